@@ -100,7 +100,7 @@ func WriteResource(w http.ResponseWriter, status int, r wire.Resource, etag stri
 // defect: its text stays on the server, the answer names the request instead.
 func WriteError(w http.ResponseWriter, err error) {
 	e := core.AsError(err)
-	if e.Code == core.CodeUnavailable {
+	if e.Code == core.CodeUnavailable || e.Code == core.CodeTooManyRequests {
 		w.Header().Set("Retry-After", "1")
 	}
 	if err := WriteJSON(w, e.Code.Status(), struct {
@@ -115,7 +115,7 @@ func WriteError(w http.ResponseWriter, err error) {
 // and what is wrong one by one, beside it.
 func WriteFlatError(w http.ResponseWriter, err error) {
 	e := core.AsError(err)
-	if e.Code == core.CodeUnavailable {
+	if e.Code == core.CodeUnavailable || e.Code == core.CodeTooManyRequests {
 		w.Header().Set("Retry-After", "1")
 	}
 	type problem struct {

@@ -44,8 +44,8 @@ type Request struct {
 	Vars map[string]string
 }
 
-// Parse takes the path of r apart. A segment that could not be part of an id is
-// a BadRequest.
+// Parse takes the path of r apart. A segment that could not be part of an id,
+// or a path longer than [core.MaxIDBytes], is a BadRequest.
 func Parse(r *http.Request) (*Request, error) {
 	req := &Request{Request: r}
 	path := r.URL.EscapedPath()
@@ -66,6 +66,11 @@ func Parse(r *http.Request) (*Request, error) {
 			return nil, err
 		}
 		req.Segments = append(req.Segments, s)
+	}
+	if len(path) >= core.MaxIDBytes { // Unescaping only shortens a path.
+		if err := core.CheckIDLength("/" + strings.Join(req.Segments, "/")); err != nil {
+			return nil, err
+		}
 	}
 	if q := r.URL.RawQuery; q != "" {
 		req.APIVersion = query(r).Get("api-version")

@@ -30,6 +30,11 @@ const (
 	CodeCanceled            Code = "OperationCanceled"
 	CodeFenced              Code = "OperationFenced"
 
+	// CodeQuotaExceeded refuses a write of a tenant that has used up its storage.
+	CodeQuotaExceeded Code = "QuotaExceeded"
+	// CodeTooManyRequests refuses a caller who has too many requests in progress.
+	CodeTooManyRequests Code = "TooManyRequests"
+
 	CodeRecipeNotFound   Code = "RecipeNotFoundFailure"
 	CodeRecipeDownload   Code = "RecipeDownloadFailed"
 	CodeRecipeInvalid    Code = "RecipeValidationFailed"
@@ -58,7 +63,7 @@ var statuses = map[Code]int{
 	CodeInvalidTemplate:  400, CodeRecipeNotFound: 400,
 	CodeUnauthorized: 401, CodeForbidden: 403, CodeNotFound: 404, CodeMethodNotAllowed: 405,
 	CodeConflict: 409, CodeNameConflict: 409, CodePrecondition: 412, CodeTooLarge: 413, CodeMediaType: 415,
-	CodeUnavailable: 503, CodeCanceled: 409,
+	CodeUnavailable: 503, CodeCanceled: 409, CodeQuotaExceeded: 409, CodeTooManyRequests: 429,
 	CodeDeploymentActive: 409, CodeInvalidDeployment: 400, CodeInvalidLink: 400,
 	CodeWrongTarget: 409, CodeScopeGone: 404, CodeCredentialsNeeded: 400,
 }

@@ -34,6 +34,19 @@ type ID struct {
 	Types []Segment
 }
 
+// MaxIDBytes is the greatest length of a new id.
+const MaxIDBytes = 2048
+
+// CheckIDLength refuses an id or a request path that is longer than
+// [MaxIDBytes]. It is called where ids enter the server. [ParseID] does not call
+// it, because stored rows, backups and statuses may hold longer ids.
+func CheckIDLength(id string) error {
+	if len(id) <= MaxIDBytes {
+		return nil
+	}
+	return Errorf(CodeBadRequest, "the id that starts with %.80q has %d bytes, and the limit is %d: use shorter names", id, len(id), MaxIDBytes)
+}
+
 // ParseID parses an id of a scope, a resource or a collection. The error
 // quotes the id and names what is missing.
 func ParseID(s string) (ID, error) {
