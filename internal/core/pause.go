@@ -5,14 +5,64 @@ import (
 	"time"
 )
 
-// Pause waits for a time to pass. When ctx ends first it returns its cause.
-func Pause(ctx context.Context, d time.Duration) error {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-ctx.Done():
-		return context.Cause(ctx)
-	case <-t.C:
-		return nil
+// Activity counts the goroutines of one operation that have work to do. While
+// there are none, the operation needs no worker.
+type Activity interface {
+	// Begin counts one more goroutine. It blocks until the operation has a
+	// worker or is being stopped.
+	Begin()
+	// End counts one goroutine less.
+	End()
+}
+
+type activityKey struct{}
+
+// WithActivity returns a context in which [Wait], [Pause] and [Go] report to a.
+// The calling goroutine must already be counted.
+func WithActivity(ctx context.Context, a Activity) context.Context {
+	return context.WithValue(ctx, activityKey{}, a)
+}
+
+// Wait calls wait, which blocks until something happens elsewhere and does little
+// work of its own. Meanwhile the calling goroutine needs no worker. The caller
+// must hold no lock that another operation may need: that operation could hold
+// the worker which Wait needs in order to return.
+func Wait(ctx context.Context, wait func(context.Context) error) error {
+	a, ok := ctx.Value(activityKey{}).(Activity)
+	if !ok {
+		return wait(ctx)
 	}
+	a.End()
+	defer a.Begin()
+	return wait(WithActivity(ctx, nil))
+}
+
+// Go runs work in a goroutine that counts for the operation of ctx, so that the
+// operation keeps its worker while its other goroutines wait.
+func Go(ctx context.Context, work func()) {
+	a, ok := ctx.Value(activityKey{}).(Activity)
+	if !ok {
+		go work()
+		return
+	}
+	a.Begin()
+	go func() {
+		defer a.End()
+		work()
+	}()
+}
+
+// Pause waits for a time to pass, as a [Wait]. When ctx ends first it returns its
+// cause.
+func Pause(ctx context.Context, d time.Duration) error {
+	return Wait(ctx, func(ctx context.Context) error {
+		t := time.NewTimer(d)
+		defer t.Stop()
+		select {
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		case <-t.C:
+			return nil
+		}
+	})
 }
