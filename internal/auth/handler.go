@@ -16,6 +16,7 @@ import (
 	"github.com/radial-project/radial/internal/arm"
 	"github.com/radial-project/radial/internal/audit"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/tenant"
 )
 
 // MaxProxiedWait bounds a held poll that comes through the aggregation layer,
@@ -251,7 +252,7 @@ func (h *handler) decide(ctx context.Context, who Identity, w *want) (Decision, 
 // onward prepares a request for the server: who it is from, and nothing by
 // which that was proved.
 func (h *handler) onward(r *http.Request, who Identity, record audit.Record) *http.Request {
-	r = r.WithContext(context.WithValue(r.Context(), callerKey{}, &Caller{Identity: who, h: h, record: record}))
+	r = r.WithContext(context.WithValue(tenant.WithCaller(r.Context(), who.Name), callerKey{}, &Caller{Identity: who, h: h, record: record}))
 	r.Header.Del("Authorization")
 	for name := range r.Header {
 		if strings.HasPrefix(name, "X-Remote-") {

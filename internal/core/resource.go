@@ -104,7 +104,10 @@ type Operation struct {
 	State      State
 	// Error is why it Failed or was Canceled; never a secret.
 	Error *Error
-	// Group is the resource group by which workers share fairly (D-47).
+	// Tenant is whose share of the workers the operation uses (package tenant).
+	// It is empty if a release without tenants accepted the operation.
+	Tenant string `json:",omitempty"`
+	// Group is the resource group. The groups of one tenant are served in turn.
 	Group string
 	// Parent is the operation that waits for this one, "" for none (D-45).
 	Parent string
@@ -117,6 +120,10 @@ type Operation struct {
 	LeaseUntil time.Time
 	// Attempts counts leases, but those that ended in parking.
 	Attempts int
+	// Crashes counts the workers that were lost while they held the operation,
+	// and Blame weighs the evidence that it was the cause. Parking resets both.
+	Crashes int `json:",omitempty"`
+	Blame   int `json:",omitempty"`
 	// CancelRequested is when its end was asked for while a worker held it,
 	// zero if it was not. The worker ends it as Canceled, the one that holds
 	// it now or the next one.

@@ -16,6 +16,7 @@ import (
 	"github.com/radial-project/radial/internal/deploy"
 	"github.com/radial-project/radial/internal/extension"
 	"github.com/radial-project/radial/internal/store"
+	"github.com/radial-project/radial/internal/tenant"
 )
 
 // actionSecureOutputs answers outputs with the values of secure ones.
@@ -234,6 +235,7 @@ func (s *Service) accept(ctx context.Context, a *asked, version string, pre arm.
 		if err != nil {
 			return stored, existed, err
 		}
+		w.Operation.Tenant = tenant.Of(ctx, stored.Owner)
 		if a.facts.Withheld {
 			s.hold(w.Operation.ID, a.in) // before a worker can lease it
 		}

@@ -16,6 +16,7 @@ import (
 	"github.com/radial-project/radial/internal/extension"
 	"github.com/radial-project/radial/internal/stack"
 	"github.com/radial-project/radial/internal/store"
+	"github.com/radial-project/radial/internal/tenant"
 )
 
 // Stacks are deployments that remember: package stack decides what becomes of what
@@ -420,7 +421,7 @@ func (s *Service) deleteStack(w http.ResponseWriter, r *arm.Request) error {
 	if err == nil {
 		_, err = s.o.Store.AcceptDelete(ctx, store.Delete{ID: id, State: core.StateDeleting, Expect: written.ETag, Now: now, Operation: &core.Operation{
 			ID: operation, ResourceID: stored.ID, Verb: core.VerbDelete, APIVersion: r.APIVersion, State: core.StateAccepted,
-			Group: id.Scope().Key(), Created: now, Deadline: now.Add(s.o.Deadline),
+			Tenant: tenant.Of(ctx, stored.Owner), Group: id.Scope().Key(), Created: now, Deadline: now.Add(s.o.Deadline),
 		}})
 	}
 	if err != nil {

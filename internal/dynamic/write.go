@@ -8,6 +8,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/manifest"
 	"github.com/radial-project/radial/internal/store"
+	"github.com/radial-project/radial/internal/tenant"
 )
 
 // Put creates or replaces a resource.
@@ -105,7 +106,7 @@ func (p *Provider) write(ctx context.Context, req Request, verb core.Verb, compo
 		}
 		if !tv.Synchronous() {
 			w.Operation = p.operation(id, verb, req.APIVersion, w)
-			w.Operation.Parent = req.Parent
+			w.Operation.Parent, w.Operation.Tenant = req.Parent, tenant.Of(ctx, w.Resource.Owner)
 			w.Resource.State = core.StateAccepted
 		}
 		r, err := p.o.Store.Accept(ctx, w)
@@ -274,7 +275,7 @@ func (p *Provider) Delete(ctx context.Context, req Request, ownerUID string) (An
 	}
 	if !tv.Synchronous() {
 		d.Operation = p.operation(id, core.VerbDelete, req.APIVersion, store.Write{Now: d.Now})
-		d.Operation.Parent = req.Parent
+		d.Operation.Parent, d.Operation.Tenant = req.Parent, tenant.Of(ctx, r.Owner)
 	}
 	r, err = p.o.Store.AcceptDelete(ctx, d)
 	switch {

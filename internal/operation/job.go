@@ -12,6 +12,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/telemetry"
+	"github.com/radial-project/radial/internal/tenant"
 )
 
 // Causes with which a job's context ends.
@@ -60,7 +61,7 @@ func (p *Pool) run(ctx context.Context, leased store.Leased) {
 		return p.o.Log.With("operation", op.ID, "verb", string(op.Verb), "resource", op.ResourceID.String())
 	}
 
-	ctx, span := telemetry.Operation(ctx, *op)
+	ctx, span := telemetry.Operation(tenant.WithOperation(ctx, *op), *op)
 	var failure error
 	defer func() { span.End(failure) }()
 	defer p.o.Metrics.Begun(*op, p.o.Now())()

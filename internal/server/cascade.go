@@ -17,6 +17,7 @@ import (
 	"github.com/radial-project/radial/internal/manifest"
 	"github.com/radial-project/radial/internal/operation"
 	"github.com/radial-project/radial/internal/store"
+	"github.com/radial-project/radial/internal/tenant"
 )
 
 // A deletion with cascade=true deletes what uses its target and then the target
@@ -71,7 +72,7 @@ func (s *Server) startCascade(w http.ResponseWriter, r *arm.Request, t target) e
 	now := s.o.Now()
 	op := &core.Operation{
 		ID: uuid.NewString(), ResourceID: id, Verb: core.VerbDelete, APIVersion: APIVersion, State: core.StateAccepted,
-		Group: localPlane.Key(), Created: now, Deadline: now.Add(s.deadline()),
+		Tenant: tenant.Of(r.Context(), core.Owner{}), Group: localPlane.Key(), Created: now, Deadline: now.Add(s.deadline()),
 	}
 	_, err = s.o.Store.Accept(r.Context(), store.Write{
 		Resource:  core.Resource{ID: id, APIVersion: APIVersion, Location: "global", Properties: raw, State: core.StateAccepted},
