@@ -9,6 +9,10 @@
 //     as soon as there is room. A sink that fails is tried again with the same
 //     records until the log is closed.
 //   - Records reach the sink in the order in which they came.
+//   - Every text of a record is bounded, and no caller can fill the queue.
+//
+// A [Throttle] before the log counts floods of refusals instead of recording
+// them, and a [BoundedStore] behind it bounds the size of what is stored.
 package audit
 
 import (
@@ -42,6 +46,9 @@ type Record struct {
 	Reason string `json:"reason,omitempty"`
 	// Lost is set in the record that stands for others which were lost.
 	Lost int64 `json:"lost,omitempty"`
+	// Count is set in a record that summarizes decisions which a [Throttle]
+	// counted. Its reason has the number too.
+	Count int64 `json:"count,omitempty"`
 }
 
 // VerbLost is the verb of a record that stands for lost ones.
@@ -84,8 +91,10 @@ type Log struct {
 
 	// mu keeps records from entering the queue after it was drained for the
 	// last time.
-	mu     sync.RWMutex
+	mu     sync.Mutex
 	closed bool
+	// queued counts the records in the queue by [Caller].
+	queued map[string]int
 
 	dropped, written, failures atomic.Int64
 	// untold are those dropped that no record tells of yet.
@@ -113,6 +122,7 @@ func New(o Options) *Log {
 		o.Retry = func(n int) time.Duration { return min(100*time.Millisecond<<min(n-1, 10), 10*time.Second) }
 	}
 	l := &Log{o: o, queue: make(chan Record, o.Queue), closing: make(chan struct{}), done: make(chan struct{})}
+	l.queued = map[string]int{}
 	l.ctx, l.cancel = context.WithCancel(context.Background())
 	go l.run()
 	return l
@@ -123,19 +133,38 @@ func (l *Log) Record(r Record) {
 	if r.At.IsZero() {
 		r.At = l.o.Now().UTC()
 	}
-	l.mu.RLock()
-	defer l.mu.RUnlock()
-	if !l.closed {
-		select {
-		case l.queue <- r:
-			return
-		default:
-		}
+	if l.enqueue(r.truncated()) {
+		return
 	}
 	l.dropped.Add(1)
 	if l.untold.Add(1) == 1 { // once until it has been recorded: a full queue must not flood the log
 		l.o.Log.Error("decisions are missing from the audit log: its queue is full because the sink does not keep up", "queue", l.o.Queue)
 	}
+}
+
+// enqueue adds a record to the queue unless its caller holds three times as many
+// slots as are free. One caller thus gets at most three quarters of the queue.
+func (l *Log) enqueue(r Record) bool {
+	caller := Caller(r.Principal)
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if free := cap(l.queue) - len(l.queue); l.closed || l.queued[caller] >= 3*free {
+		return false
+	}
+	l.queued[caller]++
+	l.queue <- r
+	return true
+}
+
+// dequeued gives the slot of a record that left the queue back to its caller.
+func (l *Log) dequeued(r Record) Record {
+	caller := Caller(r.Principal)
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.queued[caller]--; l.queued[caller] == 0 {
+		delete(l.queued, caller)
+	}
+	return r
 }
 
 // Dropped counts records that were lost.
@@ -168,7 +197,7 @@ func (l *Log) run() {
 	for {
 		select {
 		case r := <-l.queue:
-			l.write(l.gather([]Record{r}))
+			l.write(l.gather([]Record{l.dequeued(r)}))
 		case <-l.closing:
 			l.drain()
 			return
@@ -198,7 +227,7 @@ func (l *Log) take(batch []Record) []Record {
 	for len(batch) < l.o.Batch {
 		select {
 		case r := <-l.queue:
-			batch = append(batch, r)
+			batch = append(batch, l.dequeued(r))
 		default:
 			return batch
 		}
@@ -213,7 +242,7 @@ func (l *Log) gather(batch []Record) []Record {
 	for len(batch) < l.o.Batch {
 		select {
 		case r := <-l.queue:
-			batch = append(batch, r)
+			batch = append(batch, l.dequeued(r))
 		case <-timer.C:
 			return batch
 		case <-l.closing:

@@ -75,11 +75,11 @@ func TestNeverBlocksNorLosesSilently_D46(t *testing.T) {
 	t.Parallel()
 	var said bytes.Buffer
 	s := &sink{entered: make(chan struct{}, 1), gate: make(chan struct{})}
-	l := New(Options{Sink: s, Queue: 10, Batch: 1, Log: slog.New(slog.NewTextHandler(&said, nil))})
+	l := New(Options{Sink: s, Queue: 13, Batch: 1, Log: slog.New(slog.NewTextHandler(&said, nil))})
 	l.Record(Record{Verb: "first"})
 	<-s.entered // the sink holds the first; the queue is empty
 	s.entered = nil
-	for range 10 {
+	for range 10 { // one caller's share of the queue
 		l.Record(Record{Verb: "waits"})
 	}
 	for range 7 { // returns although nothing moves: this test would hang if it did not

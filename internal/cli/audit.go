@@ -24,6 +24,7 @@ func (s *session) auditList() *cobra.Command {
 		Use: "list", Aliases: []string{"ls"}, Short: "List decisions of the control plane, the latest first", Args: cobra.NoArgs,
 		Long: `Lists the decisions of the control plane about who may do what, the latest first. Owners of the plane may.
 A decision is here a moment after it was made. In developer mode nothing is decided, so nothing is listed.
+Repetitions of a refusal are counted and listed once a minute, with their number in the reason.
 
 Times are written as 2026-01-31T12:00:00Z, or as how long ago: 90m, 24h.`,
 		Example: `  radial audit list --since 24h --refused

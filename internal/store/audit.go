@@ -6,12 +6,14 @@ import (
 )
 
 // Audit keeps who was allowed and refused what (D-46). Records are added and,
-// when they are old, swept; nothing changes one.
+// when they are old or too many, deleted; nothing changes one.
 type Audit interface {
 	// AppendAudit adds records, all or none.
 	AppendAudit(ctx context.Context, records []AuditRecord) error
 	// AuditRecords returns a page, the newest first.
 	AuditRecords(ctx context.Context, q AuditQuery) (AuditPage, error)
+	// DeleteAudit deletes records by their Seq. Unknown numbers are ignored.
+	DeleteAudit(ctx context.Context, seqs []int64) error
 }
 
 // AuditRecord is one decision. It never holds a secret.

@@ -15,9 +15,11 @@ import (
 	"github.com/spf13/pflag"
 	"sigs.k8s.io/yaml"
 
+	"github.com/radial-project/radial/internal/audit"
 	"github.com/radial-project/radial/internal/auth"
 	"github.com/radial-project/radial/internal/auth/aggregation"
 	"github.com/radial-project/radial/internal/auth/serving"
+	"github.com/radial-project/radial/internal/config"
 	"github.com/radial-project/radial/internal/core"
 )
 
@@ -46,6 +48,9 @@ type Flags struct {
 	AuditFile   string
 	Aggregate   string
 	developer   bool
+
+	// AuditMaxSize bounds the audit log in the store; 0 is no bound.
+	AuditMaxSize config.Size
 }
 
 // Add declares the flags.
@@ -70,6 +75,8 @@ func (f *Flags) Add(flags *pflag.FlagSet) {
 	flags.StringSliceVar(&f.Roots, "roots", nil, "`principals` who are root beside those of the cluster: user:NAME, group:NAME or serviceAccount:NAMESPACE/NAME")
 	flags.StringSliceVar(&f.Controllers, "controllers", nil, "`accounts` of controllers, each CLUSTER=PRINCIPAL, such as local=serviceAccount:radial-system/radial-controller: the role Controller for that cluster at the whole plane")
 	flags.StringVar(&f.AuditFile, "audit-file", "", "`file` to append the audit log to as JSON lines, beside the store")
+	f.AuditMaxSize = audit.DefaultMaxBytes
+	flags.Var(&f.AuditMaxSize, "audit-max-size", "`size` of the audit log in the store; beyond it the callers with the most records lose their oldest; 0 is no limit")
 	flags.StringVar(&f.Aggregate, "aggregate", "", "stand behind the Kubernetes aggregation layer by a `Service`: NAMESPACE/NAME:PORT (an option for clients that need it, such as rad)")
 }
 

@@ -45,15 +45,17 @@ type Deps struct {
 
 // Front stands before the control plane.
 type Front struct {
-	flags  *Flags
-	deps   Deps
-	certs  serving.Certificates
-	trust  *auth.ClusterTrust
-	log    *audit.Log
-	file   *audit.File
-	assign *auth.Assignments
-	authn  *auth.Authenticator
-	root   auth.Review
+	flags    *Flags
+	deps     Deps
+	certs    serving.Certificates
+	trust    *auth.ClusterTrust
+	log      *audit.Log
+	file     *audit.File
+	throttle *audit.Throttle
+	bounded  *audit.BoundedStore
+	assign   *auth.Assignments
+	authn    *auth.Authenticator
+	root     auth.Review
 }
 
 // Open puts it together; call Run, and Close at the end. Flags must have been
@@ -77,20 +79,34 @@ func (f *Flags) Open(ctx context.Context, d Deps) (_ *Front, err error) {
 	if err := out.openAuthentication(ctx, cluster); err != nil {
 		return nil, err
 	}
-	sink := audit.Sink(audit.StoreSink{Store: d.Store})
-	if f.AuditFile != "" {
-		if out.file, err = audit.OpenFile(f.AuditFile); err != nil {
-			return nil, err
-		}
-		sink = audit.Sinks(sink, out.file)
+	if err := out.openAudit(); err != nil {
+		return nil, err
 	}
-	out.log = audit.New(audit.Options{Sink: sink, Log: d.Log})
 	controllers, err := f.controllers()
 	if err != nil {
 		return nil, err
 	}
 	out.assign = auth.NewAssignments(d.Store, d.Feed, oddOnce(d.Log), controllers...)
 	return out, nil
+}
+
+// openAudit connects the throttle, the log and its sinks.
+func (f *Front) openAudit() (err error) {
+	records := store.Audit(f.deps.Store)
+	if f.flags.AuditMaxSize > 0 {
+		f.bounded = audit.Bound(records, int64(f.flags.AuditMaxSize), f.deps.Log)
+		records = f.bounded
+	}
+	sink := audit.Sink(audit.StoreSink{Store: records})
+	if f.flags.AuditFile != "" {
+		if f.file, err = audit.OpenFile(f.flags.AuditFile); err != nil {
+			return err
+		}
+		sink = audit.Sinks(sink, f.file)
+	}
+	f.log = audit.New(audit.Options{Sink: sink, Log: f.deps.Log})
+	f.throttle = audit.NewThrottle(f.log.Record)
+	return nil
 }
 
 func (f *Front) openCertificates(ctx context.Context, cluster kubernetes.Interface) (err error) {
@@ -213,7 +229,7 @@ func (f *Front) Authorizer() *auth.Authorizer { return auth.NewAuthorizer(f.opti
 func (f *Front) options() auth.Options {
 	return auth.Options{
 		Authenticator: f.authn, Assignments: f.assign, Root: f.root, Store: f.deps.Store,
-		Audit: f.log.Record, Canonical: f.deps.Canonical, Log: f.deps.Log,
+		Audit: f.throttle.Record, Canonical: f.deps.Canonical, Log: f.deps.Log,
 	}
 }
 
@@ -223,7 +239,7 @@ func (f *Front) TLS() *tls.Config { return serving.Config(f.certs) }
 // Audit is the log of decisions, which is also a collector of its metrics.
 func (f *Front) Audit() *audit.Log { return f.log }
 
-// Run keeps certificates and trust fresh until ctx ends.
+// Run keeps certificates and trust fresh, and records counted refusals, until ctx ends.
 func (f *Front) Run(ctx context.Context) {
 	var running sync.WaitGroup
 	running.Go(func() {
@@ -234,6 +250,7 @@ func (f *Front) Run(ctx context.Context) {
 	if f.trust != nil {
 		running.Go(func() { f.trust.Run(ctx) })
 	}
+	running.Go(func() { f.throttle.Run(ctx) })
 	running.Wait()
 }
 
@@ -241,7 +258,11 @@ func (f *Front) Run(ctx context.Context) {
 // more requests come and before the store closes.
 func (f *Front) Close(ctx context.Context) error {
 	var failed []error
+	if f.bounded != nil {
+		f.bounded.Close()
+	}
 	if f.log != nil {
+		f.throttle.Flush()
 		failed = append(failed, f.log.Close(ctx))
 	}
 	if f.file != nil {

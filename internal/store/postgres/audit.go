@@ -39,3 +39,14 @@ func (s *Store) AuditRecords(ctx context.Context, q store.AuditQuery) (page stor
 	}
 	return page, nil
 }
+
+// DeleteAudit implements [store.Audit].
+func (s *Store) DeleteAudit(ctx context.Context, seqs []int64) error {
+	if len(seqs) == 0 {
+		return nil
+	}
+	return s.write(ctx, func(t *tx) error {
+		t.exec(nil, `DELETE FROM audit WHERE seq IN (SELECT seq FROM audit WHERE seq = ANY ($1::bigint[]) FOR UPDATE SKIP LOCKED)`, seqs)
+		return nil
+	})
+}

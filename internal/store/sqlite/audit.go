@@ -39,3 +39,18 @@ func (s *Store) AuditRecords(ctx context.Context, q store.AuditQuery) (page stor
 	}
 	return page, nil
 }
+
+// DeleteAudit implements [store.Audit].
+func (s *Store) DeleteAudit(ctx context.Context, seqs []int64) error {
+	if len(seqs) == 0 {
+		return nil
+	}
+	list, err := rows.ToJSON(seqs, false)
+	if err != nil {
+		return err
+	}
+	return s.writer.do(ctx, func(t *tx) error {
+		_, err := t.exec(`DELETE FROM audit WHERE seq IN (SELECT value FROM json_each(?))`, list)
+		return err
+	})
+}

@@ -477,6 +477,14 @@ var historyCases = map[string]func(*fixture){
 }
 
 var auditCases = map[string]func(*fixture){
+	"records are deleted by their numbers": func(f *fixture) {
+		f.start(nil)
+		f.wantCode(f.AppendAudit(f.ctx, []store.AuditRecord{{Principal: "a"}, {Principal: "b"}, {Principal: "c"}}), "", "append")
+		all := must(f.AuditRecords(f.ctx, store.AuditQuery{})).Records
+		f.wantCode(f.DeleteAudit(f.ctx, nil), "", "delete nothing")
+		f.wantCode(f.DeleteAudit(f.ctx, []int64{all[0].Seq, all[2].Seq, 999}), "", "delete")
+		f.same(all[1:2], must(f.AuditRecords(f.ctx, store.AuditQuery{})).Records, "the remaining records")
+	},
 	"D-46 records are kept, newest first, by each restriction": func(f *fixture) {
 		f.start(nil)
 		at := func(s int) time.Time { return f.now.Add(time.Duration(s) * time.Second) }

@@ -1,0 +1,173 @@
+package audit
+
+import (
+	"context"
+	"log/slog"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/radial-project/radial/internal/store"
+)
+
+// DefaultMaxBytes is the default size of the audit log in the store.
+const DefaultMaxBytes = 1 << 30
+
+const (
+	// trimPage is how many records one statement reads or deletes.
+	trimPage = 1000
+	// firstTrim is how long after its start a process trims for the first time,
+	// so that the size is bounded even if no process writes much in its life.
+	firstTrim = time.Minute
+	// rowOverhead estimates the bytes of a record's numbers and index entries.
+	rowOverhead = 100
+)
+
+// BoundedStore is an audit store that keeps its size near a limit. It trims in
+// the background whenever a tenth of the limit has been appended. AppendAudit is
+// for one [Log]: it must not be called concurrently.
+type BoundedStore struct {
+	store.Audit
+	limit    int64
+	appended int64
+	trim     chan struct{}
+	stop     context.CancelFunc
+	stopped  chan struct{}
+}
+
+// Bound keeps the records of s within about limit bytes until Close is called.
+func Bound(s store.Audit, limit int64, log *slog.Logger) *BoundedStore {
+	ctx, stop := context.WithCancel(context.Background())
+	b := &BoundedStore{Audit: s, limit: limit, trim: make(chan struct{}), stop: stop, stopped: make(chan struct{})}
+	go b.run(ctx, log)
+	return b
+}
+
+// AppendAudit implements [store.Audit]. It waits if the next trim is due before
+// the previous one has ended, so that appending cannot outrun trimming.
+func (b *BoundedStore) AppendAudit(ctx context.Context, records []store.AuditRecord) error {
+	if b.appended >= b.limit/10 {
+		select {
+		case b.trim <- struct{}{}:
+			b.appended = 0
+		case <-b.stopped:
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+	if err := b.Audit.AppendAudit(ctx, records); err != nil {
+		return err
+	}
+	for _, r := range records {
+		b.appended += storedBytes(r)
+	}
+	return nil
+}
+
+// Close stops trimming. Records can still be appended.
+func (b *BoundedStore) Close() {
+	b.stop()
+	<-b.stopped
+}
+
+func (b *BoundedStore) run(ctx context.Context, log *slog.Logger) {
+	defer close(b.stopped)
+	first := time.After(firstTrim)
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-first:
+		case <-b.trim:
+		}
+		deleted, err := trim(ctx, b.Audit, b.limit-b.limit/10)
+		if deleted > 0 {
+			log.Warn("the audit log reached --audit-max-size: the oldest records of the callers with the most were deleted", "records", deleted)
+		}
+		if err != nil && ctx.Err() == nil {
+			log.Error("cannot trim the audit log to --audit-max-size", "error", err.Error())
+		}
+	}
+}
+
+// partition is a set of records that push out only each other. A caller's
+// refusals, reads and changes are separate, so that a flood of reads does not
+// erase what the caller changed. All unauthenticated requests are one partition.
+type partition struct {
+	caller           string
+	allowed, changes bool
+}
+
+func partitionOf(r store.AuditRecord) partition {
+	verb, _, _ := strings.Cut(r.Action, " ")
+	if verb == VerbLost {
+		return partition{caller: VerbLost}
+	}
+	return partition{Caller(r.Principal), r.Allowed, r.Allowed && verb != verbRead && verb != verbDiscover && verb != VerbSuppressed}
+}
+
+// storedBytes estimates the size of a record. The store holds its principal and
+// its target twice.
+func storedBytes(r store.AuditRecord) int64 {
+	return int64(rowOverhead + 2*len(r.Principal) + 2*len(r.Target) + len(r.Action) + len(r.Reason) + len(r.Source) + len(r.Request))
+}
+
+// trim deletes the oldest records of the largest partitions until the rest fits
+// into limit bytes. It counts what stays rather than what goes, so replicas that
+// trim at the same time do not delete more than one would.
+func trim(ctx context.Context, s store.Audit, limit int64) (deleted int, err error) {
+	sizes := map[partition]int64{}
+	err = eachPage(ctx, s, func(records []store.AuditRecord) error {
+		for _, r := range records {
+			sizes[partitionOf(r)] += storedBytes(r)
+		}
+		return nil
+	})
+	ceiling, exceeded := fairCeiling(slices.Sorted(maps.Values(sizes)), limit)
+	if err != nil || !exceeded {
+		return 0, err
+	}
+	clear(sizes)
+	err = eachPage(ctx, s, func(records []store.AuditRecord) error {
+		var excess []int64
+		for _, r := range records {
+			p := partitionOf(r)
+			if sizes[p] += storedBytes(r); sizes[p] > ceiling {
+				excess = append(excess, r.Seq)
+			}
+		}
+		if err := s.DeleteAudit(ctx, excess); err != nil {
+			return err
+		}
+		deleted += len(excess)
+		return nil
+	})
+	return deleted, err
+}
+
+// fairCeiling returns the greatest size to which the ascending sizes can be
+// capped so that their sum fits into limit, and false if it fits already.
+func fairCeiling(sizes []int64, limit int64) (int64, bool) {
+	for i, size := range sizes {
+		if equal := limit / int64(len(sizes)-i); size > equal {
+			return equal, true
+		}
+		limit -= size
+	}
+	return 0, false
+}
+
+// eachPage visits all records, the newest first.
+func eachPage(ctx context.Context, s store.Audit, visit func([]store.AuditRecord) error) error {
+	for q := (store.AuditQuery{Limit: trimPage}); ; {
+		page, err := s.AuditRecords(ctx, q)
+		if err != nil {
+			return err
+		}
+		if err := visit(page.Records); err != nil || page.Next == "" {
+			return err
+		}
+		q.After = page.Next
+	}
+}
