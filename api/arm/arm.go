@@ -46,6 +46,11 @@ type Owner struct {
 // HeaderOwnerUID on a DELETE names the uid that the stored owner must have.
 const HeaderOwnerUID = "Radial-Owner-Uid"
 
+// HeaderOwnerNamespace names the namespace for whose object a controller sends
+// a request, as "<cluster>/<namespace>". The server then allows the controller
+// what that namespace may have, and nothing else.
+const HeaderOwnerNamespace = "Radial-Owner-Namespace"
+
 // List is a page of resources.
 type List struct {
 	Value    []Resource `json:"value"`

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"k8s.io/apimachinery/pkg/types"
+
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/connection"
 )
@@ -44,8 +46,17 @@ var reserved = []string{"radapp.io/identity", "radapp.io/protect", "radapp.io/co
 type Connection struct {
 	// Name as written after the prefix.
 	Name string
-	// Recipe is the name of a Recipe in the Deployment's namespace.
+	// Recipe is the name of a Recipe in the Deployment's namespace, or
+	// "<namespace>/<name>" of one that allows this namespace.
 	Recipe string
+}
+
+// recipeKey is the connection's Recipe, for a Deployment in a namespace.
+func (c Connection) recipeKey(from string) types.NamespacedName {
+	if namespace, name, ok := strings.Cut(c.Recipe, "/"); ok {
+		return types.NamespacedName{Namespace: namespace, Name: name}
+	}
+	return types.NamespacedName{Namespace: from, Name: c.Recipe}
 }
 
 // Intent is what the annotations of a Deployment ask for.
@@ -129,8 +140,8 @@ func ParseIntent(annotations map[string]string) Intent {
 		case strings.HasPrefix(k, AnnotationConnection) && k != AnnotationConnection:
 			name := strings.TrimPrefix(k, AnnotationConnection)
 			recipe := strings.TrimSpace(v)
-			if recipe == "" || strings.Contains(recipe, "/") {
-				in.fault(k, "%s is %q; it must be the name of a Recipe in the Deployment's namespace", k, v)
+			if recipe == "" || strings.Count(recipe, "/") > 1 || strings.HasPrefix(recipe, "/") || strings.HasSuffix(recipe, "/") {
+				in.fault(k, "%s is %q; it must be the name of a Recipe in the Deployment's namespace, or <namespace>/<recipe>", k, v)
 			}
 			in.Connections = append(in.Connections, Connection{Name: name, Recipe: recipe})
 		default:

@@ -154,7 +154,8 @@ func object(key types.NamespacedName) paired.Object {
 	return paired.Object{Kind: Kind, Namespace: key.Namespace, Name: key.Name}
 }
 
-// indexRecipes finds the Deployments of a namespace that connect to a Recipe.
+// indexRecipes finds the Deployments that connect to a Recipe, by its namespace and
+// name.
 const indexRecipes = "radapp.io/recipes"
 
 // Setup registers the controller, and the one that replays tombstones, with a
@@ -163,7 +164,7 @@ func (r *Reconciler) Setup(ctx context.Context, mgr manager.Manager) error {
 	err := mgr.GetFieldIndexer().IndexField(ctx, &appsv1.Deployment{}, indexRecipes, func(o client.Object) []string {
 		var names []string
 		for _, c := range ParseIntent(o.GetAnnotations()).Connections {
-			names = append(names, c.Recipe)
+			names = append(names, c.recipeKey(o.GetNamespace()).String())
 		}
 		return names
 	})
@@ -210,7 +211,7 @@ func (r *Reconciler) wake(o paired.Object) {
 
 func (r *Reconciler) connectedTo(ctx context.Context, recipe client.Object) []reconcile.Request {
 	var list appsv1.DeploymentList
-	err := r.Client.List(ctx, &list, client.InNamespace(recipe.GetNamespace()), client.MatchingFields{indexRecipes: recipe.GetName()})
+	err := r.Client.List(ctx, &list, client.MatchingFields{indexRecipes: client.ObjectKeyFromObject(recipe).String()})
 	if err != nil {
 		r.Log.Error("list the Deployments of a Recipe", "namespace", recipe.GetNamespace(), "recipe", recipe.GetName(), "error", err)
 		return nil

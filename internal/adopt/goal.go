@@ -3,17 +3,11 @@ package adopt
 import (
 	"context"
 	"encoding/json"
-	"fmt"
 	"reflect"
 
 	appsv1 "k8s.io/api/apps/v1"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	"k8s.io/apimachinery/pkg/api/meta"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/radial-project/radial/api/arm"
-	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/connection"
 	"github.com/radial-project/radial/internal/core"
@@ -27,84 +21,6 @@ const (
 
 // containerID is the deterministic id of a Deployment's container.
 func containerID(group core.ID, name string) core.ID { return group.Resource(containerType, name) }
-
-// recipeView is a connection with the Recipe behind it.
-type recipeView struct {
-	Connection
-	found bool
-	// id of the Recipe's resource, zero until it is known.
-	id      core.ID
-	version string
-	// reason and cause say why the connection carries nothing yet, "" when the
-	// Recipe is Ready.
-	reason string
-	cause  string
-}
-
-// recipes looks up the Recipes of all connections.
-func (r *Reconciler) recipes(ctx context.Context, d *appsv1.Deployment, in Intent) ([]recipeView, error) {
-	var views []recipeView
-	for _, c := range in.Connections {
-		v := recipeView{Connection: c}
-		if c.Recipe == "" || len(c.Recipe) > 253 || !plainName(c.Recipe) {
-			v.reason = ReasonInvalid
-			v.cause = fmt.Sprintf("%s%s is %q, which is not the name of a Recipe in namespace %s", AnnotationConnection, c.Name, c.Recipe, d.Namespace)
-			views = append(views, v)
-			continue
-		}
-		recipe := new(radapp.Recipe)
-		err := r.Client.Get(ctx, types.NamespacedName{Namespace: d.Namespace, Name: c.Recipe}, recipe)
-		switch {
-		case apierrors.IsNotFound(err):
-			v.reason = ReasonRecipeNotFound
-			v.cause = fmt.Sprintf("connection %s: there is no Recipe %s in namespace %s; create it, or correct the annotation %s%s", c.Name, c.Recipe, d.Namespace, AnnotationConnection, c.Name)
-		case err != nil:
-			return nil, err
-		default:
-			v.found = true
-			v.id, _ = core.ParseID(recipe.Status.Resource) // unreadable is unknown
-			if recipe.Status.Pairing != nil {
-				v.version = recipe.Status.Pairing.APIVersion
-			}
-			if !recipeReady(recipe) || v.id.IsZero() {
-				v.reason = ReasonRecipeNotReady
-				v.cause = fmt.Sprintf("connection %s: Recipe %s is not Ready", c.Name, c.Recipe)
-				if why := recipeCause(recipe); why != "" {
-					v.cause += ": " + why
-				}
-			}
-		}
-		views = append(views, v)
-	}
-	return views, nil
-}
-
-func plainName(s string) bool {
-	for _, c := range s {
-		if c == '/' || c == '%' || c <= ' ' {
-			return false
-		}
-	}
-	return true
-}
-
-// recipeReady reports whether a Recipe is Ready as it stands now.
-func recipeReady(r *radapp.Recipe) bool {
-	c := meta.FindStatusCondition(r.Status.Conditions, radapp.ConditionReady)
-	return r.DeletionTimestamp == nil && c != nil && c.Status == metav1.ConditionTrue && r.Status.ObservedGeneration == r.Generation
-}
-
-// recipeCause is why a Recipe is not Ready, in its own words.
-func recipeCause(r *radapp.Recipe) string {
-	if r.DeletionTimestamp != nil {
-		return "it is being deleted"
-	}
-	c := meta.FindStatusCondition(r.Status.Conditions, radapp.ConditionReady)
-	if c == nil || c.Status == metav1.ConditionTrue || r.Status.ObservedGeneration != r.Generation {
-		return ""
-	}
-	return c.Message
-}
 
 // goal is the container resource as it should be (K-8). ok is false while it
 // cannot be told, because a Recipe's id is not known yet or, for a container

@@ -35,6 +35,7 @@ const (
 
 // Reconcile brings one Deployment forward: adopted, handed back or let go.
 func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reconcile.Result, error) {
+	ctx = client.For(ctx, core.Namespace{Cluster: r.Cluster, Name: req.Namespace})
 	d := new(appsv1.Deployment)
 	if err := r.Client.Get(ctx, req.NamespacedName, d); err != nil {
 		if apierrors.IsNotFound(err) {
@@ -133,7 +134,7 @@ func (r *Reconciler) track(key types.NamespacedName, s *session, ref paired.Refe
 	}
 	ids = append(ids, pairs(s.mem, core.ID{})...)
 	for _, v := range recipes {
-		ids = append(ids, v.id)
+		ids = append(ids, v.id, v.reported)
 	}
 	r.Waker.Track(object(key), s.mem.Operation != nil || !s.unready.IsZero(), ids...)
 }
@@ -285,7 +286,7 @@ func (r *Reconciler) pair(ctx context.Context, d *appsv1.Deployment, s *session,
 				s.mem.AppliedHash = goal.Hash()
 			}
 		}
-		s.asked = err == nil || core.IsCode(err, core.CodeNotFound)
+		s.asked = err == nil || core.IsCode(err, core.CodeNotFound) || core.IsCode(err, core.CodeForbidden)
 	}
 	out, err := r.Runner.Apply(ctx, goal, &s.mem)
 	if err == nil && out.State == paired.Done && out.Cleaning {

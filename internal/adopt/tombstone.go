@@ -6,6 +6,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"strconv"
+	"strings"
 	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
@@ -23,6 +24,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 	"sigs.k8s.io/controller-runtime/pkg/source"
 
+	server "github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/paired"
 )
@@ -116,7 +118,8 @@ func (t *tombstones) Reconcile(ctx context.Context, req reconcile.Request) (reco
 	id, err := core.ParseID(stone.Data[keyID])
 	if err == nil && id.IsResource() {
 		t.r.Waker.Track(o, true, id)
-		_, err = t.r.API.Delete(ctx, id, stone.Data[keyVersion], stone.Data[keyOwner])
+		namespace, _, _ := strings.Cut(stone.Data[keyObject], "/")
+		_, err = t.r.API.Delete(server.For(ctx, core.Namespace{Cluster: t.r.Cluster, Name: namespace}), id, stone.Data[keyVersion], stone.Data[keyOwner])
 		switch core.CodeOf(err) {
 		case "", core.CodeNotFound, core.CodeNameConflict, core.CodeInvalidResourceType:
 			// Accepted, gone, or another's by now.

@@ -130,9 +130,23 @@ func (c *Client) target(path string, query url.Values) string {
 	return u.String()
 }
 
+// namespaceKey is the context's key of [For].
+type namespaceKey struct{}
+
+// For returns a context whose requests a controller sends for the objects of a
+// namespace: the server allows them what the namespace may have. The context
+// carries it, as it carries a trace, so that no request of a reconcile is sent
+// without, those of the SDK's pollers included.
+func For(ctx context.Context, n core.Namespace) context.Context {
+	return context.WithValue(ctx, namespaceKey{}, n)
+}
+
 // send sends one request and turns a missing answer into an error.
 func (c *Client) send(r *http.Request) (*http.Response, error) {
 	r.Header.Set("User-Agent", c.agent)
+	if n, ok := r.Context().Value(namespaceKey{}).(core.Namespace); ok && n.Name != "" {
+		r.Header.Set(arm.HeaderOwnerNamespace, n.String())
+	}
 	resp, err := c.http.Do(r)
 	if err != nil {
 		return nil, c.unreachable(r.Context(), err)

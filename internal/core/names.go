@@ -38,3 +38,14 @@ func ImplicitGroup(cluster, environment, application string) string {
 	}
 	return name + suffix
 }
+
+// HasClusterPrefix reports whether the name of a resource group begins as those do
+// that [ImplicitGroup] derives for a cluster other than the local one.
+func HasClusterPrefix(group, cluster string) bool {
+	const kept = maxGroupName - len("-01234567")
+	prefix := strings.ToLower(cluster) + "-"
+	if len(prefix) > kept {
+		prefix = strings.TrimRight(prefix[:kept], "-")
+	}
+	return strings.HasPrefix(strings.ToLower(group), prefix)
+}

@@ -111,7 +111,9 @@ func (r *Runner) Apply(ctx context.Context, goal Goal, m *Memory) (Outcome, erro
 		return Outcome{State: InProgress}, err
 	}
 	live, _, err := r.API.Get(ctx, goal.ID, goal.APIVersion)
-	if err != nil && !core.IsCode(err, core.CodeNotFound) {
+	// The server refuses to show a resource of another namespace. The answer to the
+	// PUT then says what to do.
+	if err != nil && !core.IsCode(err, core.CodeNotFound) && !core.IsCode(err, core.CodeForbidden) {
 		return Outcome{}, err
 	}
 	if err == nil && live.ID != "" {

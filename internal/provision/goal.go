@@ -66,12 +66,16 @@ func goalOf(recipe *radapp.Recipe, cluster string, p paired.Parents, t client.Ty
 		properties["recipe"] = chosen
 	}
 	owner := ownerOf(recipe, cluster)
+	var tags map[string]string
+	if allowed := recipe.Spec.AllowedNamespaces; len(allowed) > 0 {
+		tags = map[string]string{core.TagAllowedNamespaces: strings.Join(slices.Sorted(slices.Values(allowed)), ",")}
+	}
 	return paired.Goal{
 		ID:         p.Group.Resource(recipe.Spec.Type, recipe.Name),
 		APIVersion: t.APIVersion,
 		RetryOn:    p.ETag,
 		Body: arm.Put{
-			Resource:        arm.Resource{Location: "global", Properties: properties, Owner: &owner},
+			Resource:        arm.Resource{Location: "global", Tags: tags, Properties: properties, Owner: &owner},
 			ImplicitParents: true,
 		},
 	}, nil

@@ -231,6 +231,7 @@ func (r *reconciler) wrote(uid types.UID, version string) { r.written.Store(uid,
 
 // Reconcile takes one Recipe as far as it goes without waiting.
 func (r *reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reconcile.Result, error) {
+	ctx = client.For(ctx, core.Namespace{Cluster: r.Cluster, Name: req.Namespace})
 	object := paired.Object{Kind: Kind, Namespace: req.Namespace, Name: req.Name}
 	recipe, err := r.fetch(ctx, req.NamespacedName)
 	if apierrors.IsNotFound(err) {

@@ -125,6 +125,8 @@ func (p *pass) resolveParents(ctx context.Context) error {
 		return &stalled{radapp.ReasonEnvironmentAmbiguous, err.Error()}
 	case core.CodeBadRequest:
 		return &stalled{radapp.ReasonInvalidSpec, err.Error()}
+	case core.CodeForbidden:
+		return &waiting{reason: radapp.ReasonEnvironmentRefused, message: err.Error(), after: p.r.MaxRetry, fault: true}
 	default:
 		return err
 	}
