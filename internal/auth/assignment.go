@@ -51,8 +51,15 @@ func ParseAssignment(id core.ID, properties json.RawMessage) (Assignment, error)
 		if !ok || namespace == "" || name == "" || strings.ContainsAny(name, "/:") || strings.Contains(namespace, ":") {
 			return bad("principal.name", "is %q: a ServiceAccount is named as <namespace>/<name>", p.Principal.Name)
 		}
+	case KindNamespace:
+		if _, err := core.ParseNamespace(p.Principal.Name); err != nil {
+			return bad("principal.name", "is %q: a namespace is named as <namespace>, or as <cluster>/<namespace> outside the local cluster", p.Principal.Name)
+		}
+		if p.Role != Reader && p.Role != Contributor {
+			return bad("role", "is %q: a namespace can be Reader or Contributor", p.Role)
+		}
 	default:
-		return bad("principal.kind", "is %q: it must be user, group or serviceAccount", p.Principal.Kind)
+		return bad("principal.kind", "is %q: it must be user, group, serviceAccount or namespace", p.Principal.Kind)
 	}
 	if p.Scope != "" {
 		scope, err := core.ParseID(p.Scope)
@@ -66,6 +73,9 @@ func ParseAssignment(id core.ID, properties json.RawMessage) (Assignment, error)
 	}
 	if (p.Role == Controller) != (p.Cluster != "") {
 		return bad("cluster", "must be the name of the controller's cluster for the role Controller, and is for no other role")
+	}
+	if p.Role == Controller && len(id.Scopes) > 0 {
+		return bad("role", "is Controller, which acts for every namespace of a cluster, so only an Owner of the plane can give it: create the assignment at the plane, with properties.scope set to %s", a.Scope)
 	}
 	return a, nil
 }

@@ -64,7 +64,7 @@ func (a *Authorizer) Allow(ctx context.Context, who Identity, act Act) error {
 	case d.Clusters != nil:
 		err = core.Errorf(core.CodeForbidden, "the role Controller writes only what stands for an object of its cluster, and %s does not", act.ID).WithTarget(act.ID.String())
 	default:
-		err = h.checkLinks(ctx, who, act.Properties)
+		err = h.checkLinks(ctx, who, act.ID, act.Properties)
 	}
 	if err != nil {
 		record.Reason = core.AsError(err).Message

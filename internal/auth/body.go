@@ -5,7 +5,6 @@ import (
 	"context"
 	"io"
 	"net/http"
-	"strings"
 
 	wire "github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/arm"
@@ -18,41 +17,72 @@ func (h *handler) bound(w http.ResponseWriter, r *arm.Request, who Identity, wan
 	ctx := r.Context()
 	var put wire.Put
 	if want.body {
-		body, err := arm.ReadBody(w, r, arm.MediaJSON, arm.MediaMergePatch)
-		if err != nil {
+		var err error
+		if put, err = readBody(w, r); err != nil {
 			return err
-		}
-		r.Body = io.NopCloser(bytes.NewReader(body))
-		// A body that cannot be read is refused behind, by the same decoder.
-		if r.Method == http.MethodPut {
-			if arm.Decode(body, &put) != nil {
-				put = wire.Put{}
-			}
-		} else {
-			patch := map[string]any{}
-			_ = arm.Decode(body, &patch)
-			put.Properties, _ = patch["properties"].(map[string]any)
-		}
-		if err := h.checkLinks(ctx, who, put.Properties); err != nil {
-			return err
-		}
-		if put.ImplicitParents {
-			if err := h.checkParents(ctx, who, put.Properties); err != nil {
-				return err
-			}
-		}
-		if put.Owner != nil && d.Clusters == nil && d.Role != Owner && d.Role != Root {
-			return core.Errorf(core.CodeForbidden, "the body has an owner, and %s may not speak for a cluster's objects: that takes the role Controller for cluster %s",
-				who.Principal(), put.Owner.Cluster).WithTarget("owner")
 		}
 	}
-	if d.Clusters == nil {
+	if d.Clusters != nil {
+		switch want.Verb {
+		case Write, Delete:
+			return h.checkController(ctx, r, who, want.ID, put, d)
+		case Secrets:
+			return d.notFound // Anybody could create the resource before the server reads it.
+		}
 		return nil
 	}
-	return h.checkController(ctx, r, want, put, d)
+	if !want.body {
+		return nil
+	}
+	if err := h.checkLinks(ctx, who, want.ID, put.Properties); err != nil {
+		return err
+	}
+	if put.ImplicitParents {
+		if err := h.checkParents(ctx, who, put.Properties); err != nil {
+			return err
+		}
+	}
+	if put.Owner == nil {
+		return nil
+	}
+	return h.checkOwner(ctx, who, want.ID, put.Owner)
 }
 
-func (h *handler) checkLinks(ctx context.Context, who Identity, properties map[string]any) error {
+// checkOwner refuses an owner from a caller who is neither a controller nor governs
+// the plane: a resource has the rights of its owner's namespace.
+func (h *handler) checkOwner(ctx context.Context, who Identity, id core.ID, owner *wire.Owner) error {
+	d, err := h.decide(ctx, who, &want{Access: Access{Govern, core.ID{Plane: id.Plane}}})
+	if err != nil || d.Allowed {
+		return err
+	}
+	return core.Errorf(core.CodeForbidden, "the body has an owner, and %s may not speak for a cluster's objects: that takes the role Controller for cluster %s, or Owner of the plane",
+		who.Principal(), owner.Cluster).WithTarget("owner")
+}
+
+// readBody reads a body ahead of the server behind, which reads it again. One that
+// cannot be decoded is empty here: it is refused behind, by the same decoder.
+func readBody(w http.ResponseWriter, r *arm.Request) (wire.Put, error) {
+	var put wire.Put
+	body, err := arm.ReadBody(w, r, arm.MediaJSON, arm.MediaMergePatch)
+	if err != nil {
+		return put, err
+	}
+	r.Body = io.NopCloser(bytes.NewReader(body))
+	if r.Method == http.MethodPut {
+		if arm.Decode(body, &put) != nil {
+			put = wire.Put{}
+		}
+		return put, nil
+	}
+	patch := map[string]any{}
+	_ = arm.Decode(body, &patch)
+	put.Properties, _ = patch["properties"].(map[string]any)
+	return put, nil
+}
+
+// checkLinks refuses the properties of a resource if they name another one that the
+// caller may not use.
+func (h *handler) checkLinks(ctx context.Context, who Identity, of core.ID, properties map[string]any) error {
 	for _, l := range links(properties) {
 		id := l.ID
 		if name, ok := h.o.Canonical(id.Type()); ok {
@@ -64,6 +94,10 @@ func (h *handler) checkLinks(ctx context.Context, who Identity, properties map[s
 		}
 		if !d.Allowed {
 			return core.Errorf(core.CodeForbidden, "%s names %s: %s", l.at, l.ID, d.Reason).WithTarget(l.at)
+		}
+		// Outside the resource's own group, anybody could create the resource later.
+		if d.notFound != nil && !id.Scope().Equal(of.Scope()) {
+			return core.Errorf(core.CodeNotFound, "%s names %s, which does not exist: create it first", l.at, l.ID).WithTarget(l.at)
 		}
 	}
 	return nil
@@ -89,46 +123,4 @@ func (h *handler) checkParents(ctx context.Context, who Identity, properties map
 		return core.Errorf(core.CodeForbidden, "properties.application names %s, which implicitParents would make: %s", id, d.Reason).WithTarget("properties.application")
 	}
 	return err
-}
-
-// checkController holds a Controller to the objects of its clusters.
-func (h *handler) checkController(ctx context.Context, r *arm.Request, want want, put wire.Put, d Decision) error {
-	mine := func(cluster string) bool {
-		for _, c := range d.Clusters {
-			if c == cluster {
-				return true
-			}
-		}
-		return false
-	}
-	clusters := strings.Join(d.Clusters, ", ")
-	only := "the role Controller writes only what stands for an object of cluster " + clusters
-	if !want.ID.IsResource() {
-		return core.Errorf(core.CodeForbidden, "%s, and %s is no such resource", only, want.ID).WithTarget(want.ID.String())
-	}
-	if r.Method == http.MethodPut {
-		if put.Owner == nil {
-			return core.Errorf(core.CodeForbidden, "%s, and the body names no owner", only).WithTarget("owner")
-		}
-		if !mine(put.Owner.Cluster) {
-			return core.Errorf(core.CodeForbidden, "%s, and the body's owner is of cluster %s", only, put.Owner.Cluster).WithTarget("owner")
-		}
-	}
-	if r.Method == http.MethodDelete && r.Header.Get(wire.HeaderOwnerUID) == "" {
-		return core.Errorf(core.CodeForbidden, "%s: name the owner's uid in the header %s", only, wire.HeaderOwnerUID)
-	}
-	stored, _, err := h.o.Store.Get(ctx, want.ID)
-	switch {
-	case core.IsCode(err, core.CodeNotFound):
-		return nil
-	case err != nil:
-		return err
-	case r.Method == http.MethodPut && put.Replaces == "":
-		return nil // another owner is a NameConflict, which the store answers
-	case !stored.Owner.IsZero() && mine(stored.Owner.Cluster):
-		return nil
-	case r.Method == http.MethodDelete && stored.Owner.UID != r.Header.Get(wire.HeaderOwnerUID):
-		return nil // the same
-	}
-	return core.Errorf(core.CodeForbidden, "%s, and %s stands for another's", only, want.ID).WithTarget(want.ID.String())
 }

@@ -25,6 +25,7 @@ const MaxProxiedWait = 5 * time.Second
 
 // Store is what decisions ask of the store.
 type Store interface {
+	Lister
 	Get(ctx context.Context, id core.ID) (core.Resource, *core.Operation, error)
 	Operation(ctx context.Context, id string) (core.Operation, error)
 }
@@ -140,6 +141,9 @@ func (h *handler) admit(w http.ResponseWriter, r *http.Request, id string) (*htt
 		return nil, refused(err)
 	}
 	record.Principal, record.Authentication = who.Principal().String(), string(who.Method)
+	if who.For, err = askedFor(r.Header); err != nil {
+		return nil, refused(err)
+	}
 	if err := h.csrf.Check(r); err != nil {
 		return nil, refused(core.Errorf(core.CodeForbidden, "the request comes from a page of another site, which may not act for the caller"))
 	}
@@ -233,6 +237,12 @@ func (h *handler) decide(ctx context.Context, who Identity, w *want) (Decision, 
 				d = grants.Decide(who, w.Access)
 			}
 		}
+		if d.Allowed && d.Clusters != nil && (w.Verb == Read || w.Verb == Secrets) {
+			var err error
+			if d, err = h.ofNamespace(ctx, who, w.Access, d); err != nil {
+				return d, err
+			}
+		}
 		if d.Allowed {
 			return d, nil
 		}
@@ -295,30 +305,4 @@ type callerKey struct{}
 func From(ctx context.Context) *Caller {
 	c, _ := ctx.Value(callerKey{}).(*Caller)
 	return c
-}
-
-// Viewer returns what the request's caller may read, as things stand now: lists
-// and streams show nothing else. Where nobody was asked, everything is visible. A
-// decision that cannot be made is no. Streams ask for a new one with every batch.
-func Viewer(ctx context.Context) func(core.ID) bool {
-	c := From(ctx)
-	if c == nil {
-		return func(core.ID) bool { return true }
-	}
-	// Who may read the plane, or is root, reads all of it: that is asked once.
-	planes := map[string]bool{}
-	return func(id core.ID) bool {
-		plane := core.ID{Plane: id.Plane}
-		all, asked := planes[plane.Key()]
-		if !asked {
-			d, err := c.h.decide(ctx, c.Identity, &want{Access: Access{Read, plane}})
-			all = err == nil && d.Allowed
-			planes[plane.Key()] = all
-		}
-		if all {
-			return true
-		}
-		grants, err := c.h.o.Assignments.Grants(ctx)
-		return err == nil && grants.Decide(c.Identity, Access{Read, id}).Allowed
-	}
 }

@@ -54,6 +54,8 @@ type front struct {
 	log   *clustertest.Buffer
 	audit *records
 	store *sqlite.Store
+	// as returns the caller of a name, where an OIDC issuer names the callers.
+	as func(name string) *caller
 }
 
 type records struct {

@@ -5,6 +5,8 @@ import (
 	"strings"
 
 	"k8s.io/apiserver/pkg/authentication/user"
+
+	"github.com/radial-project/radial/internal/core"
 )
 
 // Method is how a caller proved who they are.
@@ -26,6 +28,9 @@ type Identity struct {
 	UID    string
 	Groups []string
 	Method Method
+	// For is the namespace for whose object a controller asks; zero for everybody
+	// else, and for a controller that does not say.
+	For core.Namespace
 	// extra is what the cluster added, handed back to it with a review.
 	extra map[string][]string
 }

@@ -51,3 +51,12 @@ func links(properties map[string]any) (out []link) {
 	slices.SortFunc(out, func(a, b link) int { return strings.Compare(a.at+" "+a.ID.Key(), b.at+" "+b.ID.Key()) })
 	return out
 }
+
+// Links returns the access that each id in the properties of a resource takes.
+func Links(properties map[string]any) []Access {
+	var all []Access
+	for _, l := range links(properties) {
+		all = append(all, l.Access)
+	}
+	return all
+}

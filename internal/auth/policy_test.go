@@ -18,7 +18,8 @@ func people(t *testing.T) (*front, func(name string) *caller) {
 	i := newIssuer(t, "")
 	f := start(t, nil, auth.AuthenticatorOptions{Issuers: []*auth.Issuer{newAuthIssuer(t, auth.IssuerOptions{URL: i.url, Audience: "radial-cli", CA: i.ca(), Prefix: "u-"})}},
 		auth.Principal{Kind: auth.KindUser, Name: "u-root"})
-	return f, func(name string) *caller { return f.bearer(i.token(t, i.key, map[string]any{"sub": name})) }
+	f.as = func(name string) *caller { return f.bearer(i.token(t, i.key, map[string]any{"sub": name})) }
+	return f, f.as
 }
 
 const (
@@ -212,45 +213,4 @@ func TestAuditRecords_D46(t *testing.T) {
 	for _, bad := range []string{"since=yesterday", "until=1", "refused=maybe", "id=nonsense", "top=0"} {
 		root.want(400, "GET", log+version+"&"+bad, "")
 	}
-}
-
-// TestControllerOwners_D46: a controller's account writes and deletes only what
-// stands for objects of its own cluster.
-func TestControllerOwners_D46(t *testing.T) {
-	t.Parallel()
-	f, as := people(t)
-	root := as("root")
-	root.want(200, "PUT", shop, `{}`)
-	root.want(200, "PUT", shop+env+"e", envOf)
-	for _, c := range []string{"east", "west"} {
-		root.give(plane, c, "user:u-"+c, "Controller", "cluster", c)
-	}
-	east, west := as("east"), as("west")
-	body := func(cluster, uid, more string) string {
-		return fmt.Sprintf(`{"owner":{"cluster":"%s","namespace":"n","kind":"Recipe","name":"r","uid":"%s"}%s,"properties":{"environment":"%s","type":"generic","data":{}}}`,
-			cluster, uid, more, shop+env+"e")
-	}
-	settled := func(c *caller, a answer) {
-		t.Helper()
-		f.check(c.send("GET", strings.TrimPrefix(a.header.Get("Azure-AsyncOperation"), f.url), "", "Prefer", "wait=10"), 200, "the operation")
-	}
-	at := shop + store + "r"
-	east.want(403, "PUT", at, strings.Replace(body("east", "1", ""), `"owner":`, `"other":`, 1), "names no owner")
-	east.want(403, "PUT", at, body("west", "1", ""), "owner is of cluster west")
-	settled(east, east.want(201, "PUT", at, body("east", "1", "")))
-	settled(east, east.want(201, "PUT", at, body("east", "2", `,"replaces":"1"`))) // its own former object
-	west.want(403, "PUT", at, body("west", "9", `,"replaces":"2"`), "stands for another's")
-	west.want(409, "PUT", at, body("west", "9", "")) // the store tells of the first owner
-	west.want(409, "PUT", at, body("west", "2", "")) // a uid says nothing beyond its cluster
-	if a := east.want(200, "GET", at, ""); !strings.Contains(a.raw, `"cluster":"east"`) {
-		t.Errorf("east's resource stands for another's: %s", a.raw)
-	}
-	west.want(200, "GET", at, "")
-	east.want(404, "PATCH", shop+store+"none", `{"tags":{}}`)
-	west.want(403, "PATCH", at, `{"tags":{"a":"b"}}`, "stands for another's")
-	east.want(403, "DELETE", at, "", "Radial-Owner-Uid")
-	f.check(west.send("DELETE", at, "", "Radial-Owner-Uid", "2"), 403, "another cluster's deletion", "stands for another's")
-	east.want(403, "DELETE", shop, "", "no such resource")
-	east.want(403, "PUT", shop+env+"mine", envOf, "role Owner")
-	f.check(east.send("DELETE", at, "", "Radial-Owner-Uid", "2"), 202, "its own deletion")
 }

@@ -40,8 +40,8 @@ const (
 	Reader      Role = "Reader"
 	Contributor Role = "Contributor"
 	Owner       Role = "Owner"
-	// Controller is for the controller of one cluster: it writes and deletes
-	// only what stands for objects of that cluster.
+	// Controller is for the controller of one cluster: it reads, writes and
+	// deletes for the objects of that cluster, and what their namespaces may.
 	Controller Role = "Controller"
 )
 
@@ -73,10 +73,14 @@ const (
 	KindUser           PrincipalKind = "user"
 	KindGroup          PrincipalKind = "group"
 	KindServiceAccount PrincipalKind = "serviceAccount"
+	// KindNamespace is a namespace of a cluster: what its objects may ask for,
+	// such as Recipes. Its controller asks in its name.
+	KindNamespace PrincipalKind = "namespace"
 )
 
-// Principal is to whom a role is given. Name is a user's or a group's name, or
-// "namespace/name" of a ServiceAccount.
+// Principal is to whom a role is given. Name is a user's or a group's name,
+// "namespace/name" of a ServiceAccount, or "<namespace>" or "<cluster>/<namespace>"
+// of a namespace.
 type Principal struct {
 	Kind PrincipalKind `json:"kind"`
 	Name string        `json:"name"`
@@ -159,18 +163,31 @@ type Decision struct {
 	// Role and Scope are those that allowed it; Role is Root for root.
 	Role  Role
 	Scope core.ID
-	// Clusters are those whose owners the caller may write when only a
-	// Controller's role allowed it; nil where writing is not bound to owners.
+	// Clusters are those whose objects the caller speaks for when only the role
+	// Controller allowed it: what their namespaces may then decides. nil where the
+	// caller's own roles allowed it.
 	Clusters []string
 	// Reason is for people: the assignment that allowed it, or what to ask for.
 	Reason string
+	// notFound is the store's error where a controller was allowed an access only
+	// because the resource does not exist.
+	notFound error
 }
 
 // Root is the role that only the cluster's review gives.
 const Root Role = "Root"
 
 // Grants are assignments by principal, a snapshot that never changes.
-type Grants struct{ byKey map[string][]grant }
+type Grants struct {
+	byKey map[string][]grant
+	// namespaces are the grants to namespaces, which are no callers.
+	namespaces []namespaceGrant
+}
+
+type namespaceGrant struct {
+	grant
+	namespace core.Namespace
+}
 
 // grant is an assignment with its scope's key, which every decision compares.
 type grant struct {
@@ -182,8 +199,12 @@ type grant struct {
 func NewGrants(assignments []Assignment) *Grants {
 	g := &Grants{byKey: make(map[string][]grant, len(assignments))}
 	for _, a := range assignments {
-		k := a.Principal.key()
-		g.byKey[k] = append(g.byKey[k], grant{a, a.Scope.Key()})
+		k, as := a.Principal.key(), grant{a, a.Scope.Key()}
+		if a.Principal.Kind != KindNamespace {
+			g.byKey[k] = append(g.byKey[k], as)
+		} else if n, err := core.ParseNamespace(a.Principal.Name); err == nil {
+			g.namespaces = append(g.namespaces, namespaceGrant{as, n})
+		}
 	}
 	return g
 }
@@ -200,7 +221,7 @@ func (g *Grants) Decide(who Identity, a Access) Decision {
 			}
 			d := Decision{Allowed: true, Role: as.Role, Scope: as.Scope,
 				Reason: string(as.Role) + " of " + as.Principal.String() + " at " + as.Scope.String()}
-			if as.Role != Controller || a.Verb != Write && a.Verb != Delete {
+			if as.Role != Controller || a.Verb == Discover {
 				return d
 			}
 			// Another assignment may allow the same without being bound.

@@ -113,8 +113,13 @@ func TestController_D46(t *testing.T) {
 	if diff := cmp.Diff([]string{"east", "west"}, d.Clusters); diff != "" || !d.Allowed {
 		t.Errorf("D-46: %s", diff)
 	}
-	if d := NewGrants([]Assignment{east}).Decide(robot, Access{Read, id(redis)}); d.Clusters != nil {
-		t.Error("D-46: reading is bound to owners")
+	for _, v := range []Verb{Read, Secrets, Delete} {
+		if d := NewGrants([]Assignment{east}).Decide(robot, Access{v, id(redis)}); !d.Allowed || d.Clusters == nil {
+			t.Errorf("to %s is not bound to the objects of the cluster", v)
+		}
+	}
+	if d := NewGrants([]Assignment{east}).Decide(robot, Access{Discover, id(plane)}); d.Clusters != nil {
+		t.Error("that types exist is bound to owners")
 	}
 	d = NewGrants([]Assignment{east, given("group:robots", Contributor, group)}).Decide(robot, Access{Write, id(redis)})
 	if d.Clusters != nil || d.Role != Contributor {

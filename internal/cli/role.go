@@ -19,7 +19,7 @@ import (
 const assignmentType = "System.Authorization/roleAssignments"
 
 // principalKinds are how a principal is written, and how the wire calls its kind.
-var principalKinds = map[string]string{"user": "user", "group": "group", "serviceaccount": "serviceAccount", "sa": "serviceAccount"}
+var principalKinds = map[string]string{"user": "user", "group": "group", "serviceaccount": "serviceAccount", "sa": "serviceAccount", "namespace": "namespace"}
 
 func (s *session) roleCommand() *cobra.Command {
 	c := &cobra.Command{
@@ -66,10 +66,14 @@ func (s *session) assignments(ctx context.Context) ([]assignment, resourceType, 
 	if err != nil {
 		return nil, t, err
 	}
-	list, err := c.List(ctx, s.scope().Resource(assignmentType, "").String(), t.version())
+	// An assignment at the plane can have a resource group as its scope.
+	scope := s.scope()
+	list, err := c.List(ctx, core.ID{Plane: scope.Plane}.Resource(assignmentType, "").String(), t.version())
 	var all []assignment
 	for _, r := range list {
-		all = append(all, assignmentOf(r))
+		if a := assignmentOf(r); strings.HasPrefix(strings.ToLower(a.Scope)+"/", scope.Key()+"/") {
+			all = append(all, a)
+		}
 	}
 	slices.SortFunc(all, func(a, b assignment) int {
 		return cmp.Or(cmp.Compare(a.Scope, b.Scope), cmp.Compare(a.Principal, b.Principal), cmp.Compare(a.Role, b.Role), cmp.Compare(a.ID, b.ID))
@@ -115,7 +119,7 @@ func principalOf(word string) (kind, name string, err error) {
 	kind, name, ok := strings.Cut(word, ":")
 	known := principalKinds[strings.ToLower(kind)]
 	if !ok || known == "" || name == "" {
-		return "", "", usagef("%q is no principal: write user:NAME, group:NAME or serviceAccount:NAMESPACE/NAME", word)
+		return "", "", usagef("%q is no principal: write user:NAME, group:NAME, serviceAccount:NAMESPACE/NAME or namespace:[CLUSTER/]NAME", word)
 	}
 	return known, name, nil
 }
@@ -126,9 +130,12 @@ func (s *session) roleAssign() *cobra.Command {
 		Use: "assign PRINCIPAL ROLE", Aliases: []string{"grant"}, Short: "Give somebody a role", Args: cobra.ExactArgs(2),
 		Long: `Gives a principal a role: user:NAME, group:NAME or serviceAccount:NAMESPACE/NAME, as the cluster or the OIDC
 issuer names them. It counts for the whole plane unless --group or --scope says less. The same assignment
-again changes nothing.`,
+again changes nothing.
+
+A role for namespace:NAME or namespace:CLUSTER/NAME is one for the Recipes and workloads of that namespace.`,
 		Example: `  radial role assign group:platform Owner
   radial role assign user:ann@example.com Contributor -g shop
+  radial role assign namespace:checkout Contributor -g shop
   radial role assign serviceAccount:radial-system/radial-controller Controller --cluster edge`,
 		RunE: func(c *cobra.Command, args []string) error {
 			ctx := c.Context()
@@ -151,7 +158,11 @@ again changes nothing.`,
 				return err
 			}
 			properties := map[string]any{"principal": map[string]any{"kind": kind, "name": who}, "role": role}
-			if !at.IsScope() {
+			home := at.Scope()
+			if role == "Controller" { // Only Owners of the plane may give this role.
+				home = core.ID{Plane: at.Plane}
+			}
+			if !at.Equal(home) {
 				properties["scope"] = at.String()
 			}
 			if cluster != "" {
@@ -161,7 +172,7 @@ again changes nothing.`,
 				sum := sha256.Sum256([]byte(strings.Join([]string{kind, who, role, at.Key(), cluster}, "\x00")))
 				name = strings.ToLower(role) + "-" + hex.EncodeToString(sum[:6])
 			}
-			r, err := s.write(ctx, at.Scope().Resource(assignmentType, name), t.version(), arm.Resource{Location: "global", Properties: properties}, "assigning the role")
+			r, err := s.write(ctx, home.Resource(assignmentType, name), t.version(), arm.Resource{Location: "global", Properties: properties}, "assigning the role")
 			if err != nil {
 				return err
 			}

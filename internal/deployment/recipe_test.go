@@ -20,17 +20,7 @@ import (
 // among its outputs, and go with its resource.
 func TestRecipeMakesResources_S49(t *testing.T) {
 	t.Parallel()
-	p := newPlane(t, func(p *plane) {
-		driver := template.New(template.Options{Fetcher: oci.New(oci.Options{AllowFiles: true}), Resolver: p.resolver, Now: time.Now})
-		p.engine = recipe.NewEngine(recipe.Options{
-			Drivers:   map[string]recipe.Driver{"template": driver},
-			Canonical: func(t string) (string, bool) { return t, true },
-			Load: func(ctx context.Context, id core.ID) (core.Resource, error) {
-				r, _, err := p.db.Get(ctx, id)
-				return r, err
-			},
-		})
-	})
+	p := newPlane(t, withTemplateRecipes)
 	inner := p.file("inner.json", `{`+head+`,"parameters":{"context":{"type":"object"}},"imports":{"k8s":{"provider":"Kubernetes","version":"1.0.0"}},
 	 "resources":{"c":{"import":"k8s","type":"core/ConfigMap@v1","properties":{"metadata":{"name":"[parameters('context').resource.name]"},"data":{"a":"b"}}}},
 	 "outputs":{"result":{"type":"object","value":{"values":{"host":"inner-host"}}}}}`)
@@ -99,5 +89,42 @@ func TestRecipeMakesResources_S49(t *testing.T) {
 	p.must(404, "GET", db+ucp, "")
 	if _, err := p.client.CoreV1().ConfigMaps(p.namespace).Get(t.Context(), "made-db", metav1.GetOptions{}); err == nil {
 		t.Error("what the child's recipe made is left")
+	}
+}
+
+// withTemplateRecipes runs recipes from template files.
+func withTemplateRecipes(p *plane) {
+	driver := template.New(template.Options{Fetcher: oci.New(oci.Options{AllowFiles: true}), Resolver: p.resolver, Now: time.Now})
+	p.engine = recipe.NewEngine(recipe.Options{
+		Drivers:   map[string]recipe.Driver{"template": driver},
+		Canonical: func(t string) (string, bool) { return t, true },
+		Load: func(ctx context.Context, id core.ID) (core.Resource, error) {
+			r, _, err := p.db.Get(ctx, id)
+			return r, err
+		},
+	})
+}
+
+func TestRecipeConnectsOnlyToWhatItWasGiven(t *testing.T) {
+	t.Parallel()
+	p := newPlane(t, withTemplateRecipes)
+	const bank, extenders = "/planes/radius/local/resourceGroups/bank", "/providers/Applications.Core/extenders/"
+	env, foreign := group+"/providers/Applications.Core/environments/default", bank+extenders+"db"
+	file := p.file("connects.json", `{`+head+`,"parameters":{"context":{"type":"object"}},"resources":{
+	 "child":{"type":"Applications.Core/extenders","apiVersion":"2023-10-01-preview","name":"[concat(parameters('context').resource.name,'-child')]",
+	  "properties":{"environment":"`+env+`","resourceProvisioning":"manual","connections":{"db":{"source":"`+foreign+`"}}}}}}`)
+	p.must(200, "PUT", env+ucp, `{"properties":{"compute":{"kind":"kubernetes","namespace":"`+p.namespace+`"},"recipes":{
+	 "Applications.Core/extenders":{"default":{"templateKind":"template","templatePath":"file://`+file+`"}}}}}`)
+	p.must(200, "PUT", bank+ucp, `{}`)
+	put := func(id, properties string) string {
+		a := p.must(201, "PUT", id+ucp, `{"properties":{"environment":"`+env+`"`+properties+`}}`)
+		return p.await(a.header.Get("Azure-AsyncOperation")).raw
+	}
+	put(foreign, `,"resourceProvisioning":"manual"`)
+	if end := put(group+extenders+"unasked", ""); !strings.Contains(end, "passes to the recipe") {
+		t.Errorf("a recipe that names a resource of another group by itself ended as %s, want a refusal", end)
+	}
+	if end := put(group+extenders+"given", `,"connections":{"db":{"source":"`+foreign+`"}}`); !strings.Contains(end, `"Succeeded"`) {
+		t.Errorf("a recipe that passes on a connection of its resource ended as %s", end)
 	}
 }

@@ -130,6 +130,8 @@ func putOf(id core.ID, body map[string]any) (wire.Put, error) {
 	if err := arm.Decode(raw, &put); err != nil {
 		return put, err
 	}
+	// The decoder matches names without case, so that the list above is not enough.
+	put.Owner, put.ImplicitParents, put.Replaces = nil, false, ""
 	if put.Properties == nil {
 		put.Properties = map[string]any{}
 	}

@@ -312,8 +312,12 @@ func (c *Controller) connected(ctx context.Context, from core.Resource, id core.
 	return out, err
 }
 
-// near reports whether two resources share an application or an environment.
+// near reports whether two resources share an application or an environment. If
+// objects of two namespaces own them, b must also allow the namespace of a.
 func near(a, b core.Resource) bool {
+	if !a.Owner.IsZero() && !b.Owner.IsZero() && !b.Admits(a.Owner.In()) {
+		return false
+	}
 	return !a.Application.IsZero() && a.Application.Equal(b.Application) ||
 		!a.Environment.IsZero() && a.Environment.Equal(b.Environment)
 }

@@ -96,8 +96,8 @@ type Options struct {
 	// they began ([feed.Broker.Operation]).
 	Ended func(operation string) (ended <-chan struct{}, stop func())
 	// RecipeMay decides what the recipe of a resource may do with resources of the
-	// control plane; nil is nothing.
-	RecipeMay func(ctx context.Context, of core.Resource, a Access, id core.ID) error
+	// control plane, given the properties of a write; nil allows nothing.
+	RecipeMay func(ctx context.Context, of core.Resource, a Access, id core.ID, properties map[string]any) error
 	Now       func() time.Time
 	NewID     func() string
 }

@@ -75,7 +75,7 @@ func (c *Controller) resources(job *operation.Job) (extension.ResourceAPI, strin
 	api := c.p.API(APIOptions{
 		Operation: job.Operation.ID, Owner: of.ID, Ended: c.p.o.Ended,
 		SystemData: core.SystemData{CreatedBy: of.ID.String(), CreatedByType: "Application", LastModifiedBy: of.ID.String(), LastModifiedByType: "Application"},
-		Allow: func(ctx context.Context, a Access, id core.ID, _ map[string]any) error {
+		Allow: func(ctx context.Context, a Access, id core.ID, properties map[string]any) error {
 			if id.Equal(of.ID) && a != AccessRead {
 				return core.Errorf(core.CodeConflict, "%s is the resource that the recipe runs for: a recipe answers its values, and does not write it", id).WithTarget(id.String())
 			}
@@ -84,7 +84,7 @@ func (c *Controller) resources(job *operation.Job) (extension.ResourceAPI, strin
 					return err
 				}
 			}
-			return c.p.o.RecipeMay(ctx, of, a, id)
+			return c.p.o.RecipeMay(ctx, of, a, id, properties)
 		},
 	})
 	return api, job.Operation.ID, seed, nil

@@ -41,6 +41,9 @@ func (p *Provider) Patch(ctx context.Context, req Request, patch map[string]any)
 			props = merged
 		}
 		body.Properties, body.Location, body.Tags = props, stored.Location, maps.Clone(stored.Tags)
+		if len(patch) == 0 { // A retry changes nothing, so it may act for the owner.
+			body.Owner = (*wire.Owner)(&stored.Owner)
+		}
 		if change, ok := patch["tags"]; ok {
 			if body.Tags, err = patchTags(body.Tags, change); err != nil {
 				return body, err
@@ -100,6 +103,9 @@ func (p *Provider) write(ctx context.Context, req Request, verb core.Verb, compo
 		if err != nil {
 			return Answer{}, err
 		}
+		if err := ownedByAnother(stored, body.Owner); err != nil {
+			return Answer{}, err
+		}
 		w, err := p.prepare(ctx, id, tv, req, stored, body)
 		if err != nil {
 			return Answer{}, err
@@ -139,6 +145,20 @@ func (p *Provider) write(ctx context.Context, req Request, verb core.Verb, compo
 	return Answer{}, core.Errorf(core.CodeConflict, "%s is being changed by others faster than this request could be applied: repeat it", id).WithTarget(id.String())
 }
 
+// ownedByAnother refuses a write without an owner to a resource that has one. The
+// values would reach the owner's namespace, secrets included, and the owner's
+// controller would undo the change.
+func ownedByAnother(stored core.Resource, owner *wire.Owner) error {
+	if stored.Owner.IsZero() || owner != nil && !core.Owner(*owner).IsZero() {
+		return nil // the store compares two owners
+	}
+	o := stored.Owner
+	err := core.Errorf(core.CodeNameConflict, "%s belongs to %s %s/%s of cluster %s, which decides what is in it: change that object, or delete it first",
+		stored.ID, o.Kind, o.Namespace, o.Name, o.Cluster).WithTarget(stored.ID.String())
+	err.Info = []core.ErrorInfo{{Type: "owner", Info: o}}
+	return err
+}
+
 func (p *Provider) operation(id core.ID, verb core.Verb, apiVersion string, w store.Write) *core.Operation {
 	return &core.Operation{
 		ID: p.o.NewID(), ResourceID: id, Verb: verb, APIVersion: apiVersion, State: core.StateAccepted,
@@ -176,7 +196,7 @@ func (p *Provider) prepare(ctx context.Context, id core.ID, tv *manifest.TypeVer
 	if more := p.kind(tv).Edges; more != nil {
 		edges = append(edges, more(id, props)...)
 	}
-	owner := stored.Owner
+	var owner core.Owner
 	if body.Owner != nil {
 		if owner, err = ownerOf(*body.Owner); err != nil {
 			return store.Write{}, err

@@ -87,12 +87,22 @@ func TestAllowedNamespaces_K4(t *testing.T) {
 		a := &api{a.Instance, t}
 		a.succeed(a.want(a.send("PUT", inert("cli"), props(map[string]any{"environment": closed})), 201))
 	})
-	t.Run("K-4 an owner stays bound though a later write does not name it", func(t *testing.T) {
+	t.Run("a write that does not name the owner changes nothing", func(t *testing.T) {
 		set("shop")
 		a := &api{a.Instance, t}
 		a.succeed(a.want(put(a, "local", "shop"), 201))
-		set()
-		a.want(a.send("PUT", inert("local-shop"), props(map[string]any{"environment": closed})), 403)
+		for _, method := range []string{"PUT", "PATCH"} {
+			got := a.want(a.send(method, inert("local-shop"), props(map[string]any{"environment": closed})), 409)
+			if got.code() != "NameConflict" || !strings.Contains(got.message(), "Recipe shop/r of cluster local") {
+				t.Errorf("%s answered %s", method, got.raw)
+			}
+		}
+		// A retry is a patch without a change, and keeps the owner.
+		again := a.want(a.send("PATCH", inert("local-shop"), `{}`), 202)
+		a.succeed(again)
+		if !strings.Contains(string(again.raw), `"namespace":"shop"`) {
+			t.Errorf("an empty patch lost the owner: %s", again.raw)
+		}
 	})
 	t.Run("K-4 implicit parents open nothing", func(t *testing.T) {
 		set()

@@ -154,7 +154,7 @@ func (s *Server) watch(w http.ResponseWriter, r *arm.Request) error {
 		case batch.Reset:
 			err = send(wire.Change{Reset: true, Seq: batch.Seq})
 		default:
-			visible := auth.Viewer(ctx)
+			visible := auth.Watcher(ctx)
 			lines := make([]wire.Change, 0, len(batch.Changes))
 			for _, c := range batch.Changes {
 				if c.Kind == store.ChangeManifests || visible(c.ID) {

@@ -2,7 +2,7 @@
 namespace: System.Authorization
 types:
   roleAssignments:
-    description: Gives a user, a group or a ServiceAccount a role at and below a scope.
+    description: Gives a user, a group, a ServiceAccount or a namespace a role at and below a scope.
     capabilities: [SynchronousProvisioning]
     apiVersions:
       2023-10-01-preview:
@@ -12,12 +12,12 @@ types:
             principal:
               type: object
               properties:
-                kind: {type: string, enum: [user, group, serviceAccount]}
+                kind: {type: string, enum: [user, group, serviceAccount, namespace]}
                 name:
                   type: string
                   minLength: 1
                   maxLength: 512
-                  description: The name of a user or a group, or namespace/name of a ServiceAccount.
+                  description: The name of a user or a group, namespace/name of a ServiceAccount, or namespace or cluster/namespace of a namespace.
               required: [kind, name]
             role: {type: string, enum: [Reader, Contributor, Owner, Controller]}
             scope:
