@@ -11,6 +11,7 @@ import (
 	"k8s.io/client-go/tools/clientcmd"
 	"k8s.io/klog/v2"
 
+	"github.com/radial-project/radial/internal/auth"
 	"github.com/radial-project/radial/internal/auth/front"
 	"github.com/radial-project/radial/internal/core"
 )
@@ -38,7 +39,7 @@ func openFront(ctx context.Context, c options, d front.Deps) (door, error) {
 	return door{f}, err
 }
 
-func (d door) before(h http.Handler) http.Handler {
+func (d door) before(h auth.API) http.Handler {
 	if d.Front == nil {
 		return h
 	}

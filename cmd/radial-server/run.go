@@ -159,7 +159,7 @@ func run(ctx context.Context, c options, log *slog.Logger) (err error) {
 }
 
 // handler adds what only this program serves.
-func handler(c options, s *server.Server) http.Handler {
+func handler(c options, s *server.Server) auth.API {
 	if !c.pprof {
 		return s
 	}
@@ -169,8 +169,17 @@ func handler(c options, s *server.Server) http.Handler {
 	mux.HandleFunc("GET /debug/pprof/profile", pprof.Profile)
 	mux.HandleFunc("GET /debug/pprof/trace", pprof.Trace)
 	mux.HandleFunc("GET /debug/pprof/symbol", pprof.Symbol)
-	return mux
+	return profiled{s, mux}
 }
+
+// profiled serves profiles beside an API. They are no routes of that API, so they
+// are for root alone.
+type profiled struct {
+	auth.API
+	mux *http.ServeMux
+}
+
+func (p profiled) ServeHTTP(w http.ResponseWriter, r *http.Request) { p.mux.ServeHTTP(w, r) }
 
 // announce writes the URL so that a reader sees all of it or no file.
 func announce(path, url string) error {

@@ -88,7 +88,7 @@ func mustURL(t *testing.T, path string) *url.URL {
 }
 
 func TestRoutes(t *testing.T) {
-	var rs Routes
+	var rs Routes[Handler]
 	answer := func(name string) map[string]Handler {
 		return map[string]Handler{"GET": func(w http.ResponseWriter, r *Request) error {
 			return WriteJSON(w, 200, map[string]any{"route": name, "vars": r.Vars})

@@ -16,7 +16,7 @@ import (
 // when the work comes to it. A role that was taken away meanwhile does not count.
 type Authorizer struct{ h *handler }
 
-// NewAuthorizer returns an authorizer. Of the options, Authenticator, Open and
+// NewAuthorizer returns an authorizer. Of the options, Authenticator and
 // StreamLimit are not used.
 func NewAuthorizer(o Options) *Authorizer {
 	if o.Log == nil {
@@ -46,17 +46,13 @@ type Act struct {
 // Allow returns nil when who may do it. The decision is audited.
 func (a *Authorizer) Allow(ctx context.Context, who Identity, act Act) error {
 	h := a.h
-	if name, ok := h.o.Canonical(act.ID.Type()); ok {
-		act.ID = act.ID.WithType(name)
-	}
-	if (act.Verb == Write || act.Verb == Delete) && isGoverned(act.ID.Type()) {
-		act.Verb = Govern
-	}
+	access := h.effective(Access{act.Verb, act.ID})
+	act.Verb, act.ID = access.Verb, access.ID
 	record := audit.Record{
 		At: h.o.Now().UTC(), Request: act.Operation, Method: method(act.Verb), Source: "operation", Verb: string(act.Verb), ID: shown(act.ID),
 		Principal: who.Principal().String(), Authentication: string(who.Method),
 	}
-	d, err := h.decide(ctx, who, &want{Access: Access{Verb: act.Verb, ID: act.ID}})
+	d, err := h.decide(ctx, who, &want{Access: access})
 	switch {
 	case err != nil:
 	case !d.Allowed:

@@ -84,11 +84,7 @@ func readBody(w http.ResponseWriter, r *arm.Request) (wire.Put, error) {
 // caller may not use.
 func (h *handler) checkLinks(ctx context.Context, who Identity, of core.ID, properties map[string]any) error {
 	for _, l := range links(properties) {
-		id := l.ID
-		if name, ok := h.o.Canonical(id.Type()); ok {
-			id = id.WithType(name)
-		}
-		d, err := h.decide(ctx, who, &want{Access: Access{l.Verb, id}})
+		d, err := h.decide(ctx, who, &want{Access: h.effective(l.Access)})
 		if err != nil {
 			return err
 		}
@@ -96,7 +92,7 @@ func (h *handler) checkLinks(ctx context.Context, who Identity, of core.ID, prop
 			return core.Errorf(core.CodeForbidden, "%s names %s: %s", l.at, l.ID, d.Reason).WithTarget(l.at)
 		}
 		// Outside the resource's own group, anybody could create the resource later.
-		if d.notFound != nil && !id.Scope().Equal(of.Scope()) {
+		if d.notFound != nil && !l.ID.Scope().Equal(of.Scope()) {
 			return core.Errorf(core.CodeNotFound, "%s names %s, which does not exist: create it first", l.at, l.ID).WithTarget(l.at)
 		}
 	}

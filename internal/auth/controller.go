@@ -45,8 +45,6 @@ func (h *handler) checkController(ctx context.Context, r *arm.Request, who Ident
 		return w.checkPut(ctx, put)
 	case r.Method == http.MethodDelete:
 		return w.checkDelete(r.Header.Get(wire.HeaderOwnerUID))
-	case w.stored == nil && r.Method == http.MethodPatch:
-		return err
 	case !w.actsFor(stored.Owner):
 		return w.refuse("%s belongs to none of them", id)
 	}

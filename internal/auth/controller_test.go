@@ -79,7 +79,7 @@ func TestControllerWritesOnlyForItsCluster(t *testing.T) {
 	if a := east.want(200, "GET", at, ""); !strings.Contains(a.raw, `"cluster":"east"`) {
 		t.Errorf("east's resource has another owner: %s", a.raw)
 	}
-	east.want(404, "PATCH", groupOf("east", "n")+extenders+"none", `{"tags":{}}`)
+	east.want(403, "PATCH", groupOf("east", "n")+extenders+"none", `{"tags":{}}`)
 	west.want(403, "PATCH", at, `{"tags":{"a":"b"}}`, "belongs to none of them")
 	east.want(403, "DELETE", at, "", "Radial-Owner-Uid")
 	f.check(west.send("DELETE", at, "", "Radial-Owner-Uid", "2"), 403, "another cluster's deletion", "belongs to none of them")

@@ -41,9 +41,6 @@ type Options struct {
 	Audit func(audit.Record)
 	// Canonical names a type by its present name; manifest.Registry has it.
 	Canonical func(resourceType string) (string, bool)
-	// Open are paths served to everybody, such as the files of the dashboard:
-	// exact, or with a trailing "/" all below. May be nil.
-	Open []string
 	// StreamLimit ends a stream, so that its client proves itself again; 0 is
 	// 30 minutes.
 	StreamLimit time.Duration
@@ -53,12 +50,12 @@ type Options struct {
 
 type handler struct {
 	o    Options
-	next http.Handler
+	next API
 	csrf *http.CrossOriginProtection
 }
 
 // Handler lets through to next what the caller may do.
-func Handler(next http.Handler, o Options) http.Handler {
+func Handler(next API, o Options) http.Handler {
 	if o.Log == nil {
 		o.Log = slog.New(slog.DiscardHandler)
 	}
@@ -85,7 +82,8 @@ const (
 )
 
 func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	if h.open(r.URL.Path) {
+	to := h.route(r)
+	if to.right.callers == everybody {
 		h.next.ServeHTTP(w, r)
 		return
 	}
@@ -94,7 +92,7 @@ func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if c := r.Header.Get("x-ms-client-request-id"); c != "" && len(c) <= 128 {
 		w.Header().Set("x-ms-client-request-id", c)
 	}
-	admitted, err := h.admit(w, r, id)
+	admitted, err := h.admit(w, r, to, id)
 	if err == nil {
 		h.next.ServeHTTP(w, admitted)
 		return
@@ -107,29 +105,30 @@ func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		h.o.Log.Error("a decision could not be made", "request", id, "error", err.Error())
 		err = core.Errorf(core.CodeUnavailable, "whether the request is allowed cannot be decided now: try again; the server's log has the reason under request %s", id)
 	}
-	if req, unread := arm.Parse(r); unread == nil && MembersPath(req.Segments) {
+	if to.err == nil && MembersPath(to.request.Segments) {
 		arm.WriteFlatError(w, err)
 		return
 	}
 	arm.WriteError(w, err)
 }
 
-func (h *handler) open(path string) bool {
-	for _, o := range openPaths {
-		if path == o {
-			return true
-		}
+// routed is a request with the right of its route, or why its path is invalid.
+type routed struct {
+	request *arm.Request
+	right   Right
+	err     error
+}
+
+func (h *handler) route(r *http.Request) routed {
+	req, err := arm.Parse(r)
+	if err != nil {
+		return routed{err: err}
 	}
-	for _, o := range h.o.Open {
-		if path == o || strings.HasSuffix(o, "/") && strings.HasPrefix(path, o) && !strings.Contains(path, "..") {
-			return true
-		}
-	}
-	return false
+	return routed{request: req, right: h.next.Right(req)}
 }
 
 // admit returns the request as it goes on, or why it does not.
-func (h *handler) admit(w http.ResponseWriter, r *http.Request, id string) (*http.Request, error) {
+func (h *handler) admit(w http.ResponseWriter, r *http.Request, to routed, id string) (*http.Request, error) {
 	record := audit.Record{At: h.o.Now().UTC(), Request: id, Method: r.Method, Source: source(r), Verb: "authenticate"}
 	refused := func(err error) error {
 		record.Reason = core.AsError(err).Message
@@ -147,32 +146,30 @@ func (h *handler) admit(w http.ResponseWriter, r *http.Request, id string) (*htt
 	if err := h.csrf.Check(r); err != nil {
 		return nil, refused(core.Errorf(core.CodeForbidden, "the request comes from a page of another site, which may not act for the caller"))
 	}
-	if discoveryPath(r.URL.Path) {
-		record.Verb, record.Allowed, record.Reason, record.ID = string(Discover), true, "discovery is for every caller", r.URL.Path
-		h.o.Audit(record)
-		return h.onward(r, who, record), nil
+	if to.err != nil {
+		return nil, refused(to.err)
 	}
-	req, err := arm.Parse(r)
+	req := to.request
+	want, err := h.wanted(req, to.right)
 	if err != nil {
 		return nil, refused(err)
-	}
-	if MembersPath(req.Segments) {
-		if who.Method == MethodFrontProxy && req.Base != "" {
-			if err := proxied(req, want{}); err != nil {
-				return nil, refused(err)
-			}
-		}
-		return h.onward(req.Request, who, record), nil
-	}
-	want := wanted(req, h.o.Canonical)
-	record.Verb, record.ID = string(want.Verb), shown(want.ID)
-	if want.Verb == Administer && want.ID.IsZero() {
-		record.ID = "/" + strings.Join(req.Segments, "/")
 	}
 	if who.Method == MethodFrontProxy && req.Base != "" {
 		if err := proxied(req, want); err != nil {
 			return nil, refused(err)
 		}
+	}
+	switch to.right.callers {
+	case authenticated:
+		record.Verb, record.Allowed, record.Reason, record.ID = string(Discover), true, "discovery is for every caller", r.URL.Path
+		h.o.Audit(record)
+		return h.onward(r, who, record), nil
+	case byMembership:
+		return h.onward(r, who, record), nil
+	}
+	record.Verb, record.ID = string(want.Verb), shown(want.ID)
+	if want.Verb == Administer && want.ID.IsZero() {
+		record.ID = "/" + strings.Join(req.Segments, "/")
 	}
 	d, err := h.decide(r.Context(), who, &want)
 	if err != nil {
@@ -250,7 +247,7 @@ func (h *handler) decide(ctx context.Context, who Identity, w *want) (Decision, 
 	root, unknown := h.o.Root(ctx, who)
 	switch {
 	case root:
-		return Decision{Allowed: true, Role: Root, Reason: "root by the review of the cluster"}, nil
+		return Decision{Allowed: true, Role: Root, Reason: "root of the control plane"}, nil
 	case unread != nil:
 		return d, unread
 	case unknown != nil:

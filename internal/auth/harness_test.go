@@ -47,13 +47,14 @@ const (
 // front is a whole control plane behind authentication: real store, real
 // server, a real TLS listener, and the cluster of the tests where it has one.
 type front struct {
-	t     *testing.T
-	url   string
-	port  int
-	own   *serving.Own
-	log   *clustertest.Buffer
-	audit *records
-	store *sqlite.Store
+	t      *testing.T
+	url    string
+	port   int
+	own    *serving.Own
+	log    *clustertest.Buffer
+	audit  *records
+	store  *sqlite.Store
+	server *server.Server
 	// as returns the caller of a name, where an OIDC issuer names the callers.
 	as func(name string) *caller
 }
@@ -117,6 +118,8 @@ func startAs(t *testing.T, names []string, cluster kubernetes.Interface, o auth.
 	types := manifest.NewRegistry(manifest.Builtin()...)
 	s, err := server.New(ctx, server.Options{Store: db, Feed: broker, Sealer: sealer, Types: types, Log: log})
 	must(err)
+
+	f.server = s
 
 	reviews := []auth.Review{auth.NamedRoots(roots)}
 	if cluster != nil {

@@ -1,13 +1,11 @@
 package auth
 
 import (
-	"net/http/httptest"
 	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/radial-project/radial/internal/arm"
 	"github.com/radial-project/radial/internal/core"
 )
 
@@ -163,55 +161,13 @@ func TestParseAssignment_D46(t *testing.T) {
 	}
 }
 
-// TestWanted_D46 says what every route asks for; what is not known is root's.
-func TestWanted_D46(t *testing.T) {
-	const rp = plane + "/providers/System.Resources/resourceproviders"
-	env := group + "/providers/Applications.Core/environments/e"
-	tests := []struct {
-		method, path string
-		verb         Verb
-		id           string
-	}{
-		{"GET", "/planes", Discover, ""}, {"GET", "/planes/radius", Discover, ""}, {"PUT", "/planes/radius", Administer, ""},
-		{"GET", plane, Discover, plane}, {"PUT", plane, Govern, plane}, {"DELETE", plane, Govern, plane},
-		{"GET", plane + "/resourceGroups", Discover, plane}, {"GET", plane + "/resources", Discover, plane}, {"GET", group + "/resources", Discover, group},
-		{"GET", group, Read, group}, {"PUT", group, Write, group}, {"DELETE", group, Delete, group},
-		{"GET", plane + "/providers", Discover, plane}, {"GET", plane + "/providers/Applications.Core", Discover, plane},
-		{"GET", rp, Discover, plane}, {"PUT", rp + "/My.Types/manifest", Govern, plane}, {"DELETE", rp + "/My.Types", Govern, plane},
-		{"PUT", strings.ToUpper(rp) + "/My.Types/manifest", Govern, plane},
-		{"GET", plane + "/providers/System.Resources/auditRecords", Govern, plane}, {"GET", plane + "/providers/system.resources/AUDITRECORDS/x", Govern, plane},
-		{"GET", redis, Read, redis}, {"HEAD", redis, Read, redis}, {"PUT", redis, Write, redis}, {"PATCH", redis, Write, redis}, {"DELETE", redis, Delete, redis},
-		{"POST", redis + "/listSecrets", Secrets, redis}, {"POST", redis + "/LISTSECRETS", Secrets, redis}, {"POST", app + "/getGraph", Read, app}, {"POST", redis + "/restart", Write, redis},
-		{"GET", group + "/providers/Applications.Datastores/redisCaches", Discover, group},
-		{"GET", env, Read, env}, {"PUT", env, Govern, env}, {"DELETE", env, Govern, env}, {"PUT", strings.ToLower(env), Govern, env},
-		{"PUT", group + "/providers/Radius.Core/recipePacks/p", Govern, group + "/providers/Radius.Core/recipePacks/p"},
-		{"GET", assign, Read, assign}, {"PUT", assign, Govern, assign}, {"PATCH", assign, Govern, assign}, {"DELETE", assign, Govern, assign},
-		{"PUT", group + "/providers/Old.Core/environments/e", Govern, env},
-		{"GET", plane + "/providers/X.Y/locations/global/operationStatuses/1", Read, plane},
-		{"POST", plane + "/providers/X.Y/locations/global/operationStatuses/1/cancel", Write, plane},
-		{"GET", plane + "/providers/X.Y/locations/global/operationStatuses", Discover, plane},
-		{"DELETE", app + "?cascade=true", Delete, plane}, {"DELETE", env + "?Cascade=TRUE", Govern, plane}, {"DELETE", group + "?cascade=true", Delete, plane},
-		{"GET", "/watch/changes", Discover, ""}, {"GET", "/debug/pprof/", Administer, ""}, {"GET", "/metrics", Administer, ""}, {"GET", "/something", Administer, ""},
-		{"TRACE", redis, Administer, redis}, {"GET", group + "/what/ever", Administer, plane}, {"GET", plane + "/accounts/a", Read, plane + "/accounts/a"},
-		{"GET", arm.Prefix + redis, Read, redis}, {"PUT", arm.Prefix + strings.ToLower(env), Govern, env},
-	}
-	canonical := func(name string) (string, bool) {
-		if strings.EqualFold(name, "Old.Core/environments") {
-			return "Applications.Core/environments", true
-		}
-		return "", false
-	}
-	for _, tc := range tests {
-		t.Run("D-46 "+tc.method+" "+tc.path, func(t *testing.T) {
-			r, err := arm.Parse(httptest.NewRequest(tc.method, tc.path, nil))
-			if err != nil {
-				t.Fatal(err)
-			}
-			w := wanted(r, canonical)
-			if w.Verb != tc.verb || !w.ID.Equal(id(tc.id)) {
-				t.Errorf("%s at %s, want %s at %s", w.Verb, w.ID, tc.verb, tc.id)
-			}
-		})
+func TestAliasOfAGovernedTypeTakesGovern(t *testing.T) {
+	h := handler{o: Options{Canonical: func(name string) (string, bool) {
+		return "Applications.Core/environments", strings.EqualFold(name, "Old.Core/environments")
+	}}}
+	got := h.effective(Access{Write, id(group + "/providers/old.core/environments/e")})
+	if want := id(group + "/providers/Applications.Core/environments/e"); got.Verb != Govern || !got.ID.Equal(want) {
+		t.Errorf("it takes %s at %s, want govern at %s", got.Verb, got.ID, want)
 	}
 }
 

@@ -35,8 +35,8 @@ const storedVersion = "2025-04-01"
 
 // Routes adds the routes of deployments. Call it before more general ones are
 // added: the first that fits wins.
-func (s *Service) Routes(add func(pattern string, methods map[string]arm.Handler)) {
-	type methods = map[string]arm.Handler
+func (s *Service) Routes(add func(pattern string, methods auth.Methods)) {
+	type methods = auth.Methods
 	const plane = "planes/{planeType}/{plane}"
 	const all = "/providers/Microsoft.Resources/deployments"
 	const one = plane + "/resourcegroups/{group}" + all + "/{name}"
@@ -48,13 +48,20 @@ func (s *Service) Routes(add func(pattern string, methods map[string]arm.Handler
 			return h(w, r)
 		}
 	}
-	add(plane+all, methods{"GET": v(s.list)})
-	add(plane+"/resourcegroups/{group}"+all, methods{"GET": v(s.list)})
-	add(plane+all+"/{rest...}", methods{"GET": v(s.misplaced), "PUT": v(s.misplaced), "DELETE": v(s.misplaced), "POST": v(s.misplaced), "PATCH": v(s.misplaced)})
-	add(one, methods{"GET": v(s.get), "HEAD": v(s.head), "PUT": v(s.putRoute), "DELETE": v(s.delete)})
-	add(one+"/operations", methods{"GET": v(s.listOperations)})
-	add(one+"/operations/{operation}", methods{"GET": v(s.getOperation)})
-	add(one+"/{action}", methods{"POST": v(s.action)})
+	list, misplaced := auth.AtScope(auth.Discover).To(v(s.list)), auth.AtScope(auth.Discover).To(v(s.misplaced))
+	takes := func(verb auth.Verb, h arm.Handler) auth.Endpoint { return auth.AtNamed(Type, verb).To(v(h)) }
+	add(plane+all, methods{"GET": list})
+	add(plane+"/resourcegroups/{group}"+all, methods{"GET": list})
+	add(plane+all+"/{rest...}", methods{"GET": misplaced, "PUT": misplaced, "DELETE": misplaced, "POST": misplaced, "PATCH": misplaced})
+	add(one, methods{
+		"GET": takes(auth.Read, s.get), "HEAD": takes(auth.Read, s.head), "PUT": takes(auth.Write, s.putRoute), "DELETE": takes(auth.Delete, s.delete),
+	})
+	add(one+"/operations", methods{"GET": takes(auth.Read, s.listOperations)})
+	add(one+"/operations/{operation}", methods{"GET": takes(auth.Read, s.getOperation)})
+	add(one+"/{action}", methods{"POST": auth.Actions(map[string]auth.Verb{
+		"validate": auth.Write, "whatIf": auth.Write, "cancel": auth.Write,
+		"exportTemplate": auth.Read, "getGraph": auth.Read, actionSecureOutputs: auth.Secrets,
+	}).To(v(s.action))})
 }
 
 // misplaced refuses deployments outside of a resource group.

@@ -215,8 +215,8 @@ func (s *Service) readStackRequest(ctx context.Context, id core.ID, raw []byte) 
 
 // StackRoutes adds the routes of stacks. Call it before more general ones are
 // added: the first that fits wins.
-func (s *Service) StackRoutes(add func(pattern string, methods map[string]arm.Handler)) {
-	type methods = map[string]arm.Handler
+func (s *Service) StackRoutes(add func(pattern string, methods auth.Methods)) {
+	type methods = auth.Methods
 	const plane = "planes/{planeType}/{plane}"
 	const all = "/providers/Microsoft.Resources/deploymentStacks"
 	const one = plane + "/resourcegroups/{group}" + all + "/{name}"
@@ -228,10 +228,14 @@ func (s *Service) StackRoutes(add func(pattern string, methods map[string]arm.Ha
 			return h(w, r)
 		}
 	}
-	add(plane+all, methods{"GET": v(s.listStacks)})
-	add(plane+"/resourcegroups/{group}"+all, methods{"GET": v(s.listStacks)})
-	add(one, methods{"GET": v(s.getStack), "PUT": v(s.putStack), "DELETE": v(s.deleteStack)})
-	add(one+"/{action}", methods{"POST": v(s.stackAction)})
+	list := auth.AtScope(auth.Discover).To(v(s.listStacks))
+	takes := func(verb auth.Verb, h arm.Handler) auth.Endpoint { return auth.AtNamed(stack.Type, verb).To(v(h)) }
+	add(plane+all, methods{"GET": list})
+	add(plane+"/resourcegroups/{group}"+all, methods{"GET": list})
+	add(one, methods{"GET": takes(auth.Read, s.getStack), "PUT": takes(auth.Write, s.putStack), "DELETE": takes(auth.Delete, s.deleteStack)})
+	add(one+"/{action}", methods{"POST": auth.Actions(map[string]auth.Verb{
+		"validate": auth.Write, "whatIf": auth.Write, "exportTemplate": auth.Read,
+	}).To(v(s.stackAction))})
 }
 
 func stackOf(r *arm.Request, segments int) (core.ID, error) {

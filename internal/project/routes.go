@@ -21,16 +21,16 @@ import (
 const settle = 10 * time.Second
 
 // Routes adds the plain routes. Their errors are flat ([arm.WriteFlatError]).
-func (s *Service) Routes(add func(pattern string, methods map[string]arm.Handler)) {
-	type methods = map[string]arm.Handler
-	on := func(h arm.Handler) arm.Handler {
-		return func(w http.ResponseWriter, r *arm.Request) error {
+func (s *Service) Routes(add func(pattern string, methods auth.Methods)) {
+	type methods = auth.Methods
+	on := func(h arm.Handler) auth.Endpoint {
+		return auth.Membership.To(func(w http.ResponseWriter, r *arm.Request) error {
 			if s.o.Installation == nil {
 				return errOff()
 			}
 			w.Header().Set("Cache-Control", "no-store")
 			return h(w, r)
-		}
+		})
 	}
 	add("installation", methods{"GET": on(s.getInstallation)})
 	add("auth/whoami", methods{"GET": on(s.whoami)})

@@ -68,7 +68,7 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	h, allowed, err := s.routes.Find(req)
+	endpoint, allowed, err := s.routes.Find(req)
 	if err != nil {
 		if len(allowed) > 0 {
 			w.Header().Set("Allow", strings.Join(allowed, ", "))
@@ -76,7 +76,7 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	telemetry.Routed(r.Context(), req.Pattern)
-	return h(w, req)
+	return endpoint.Serve(w, req)
 }
 
 // shown is an error as the client sees it. One that is no core.Error is a

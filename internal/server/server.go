@@ -7,8 +7,6 @@ import (
 	"context"
 	"log/slog"
 	"maps"
-	"net/http"
-	"strings"
 	"sync"
 	"time"
 
@@ -112,7 +110,7 @@ type Server struct {
 	// projects answer for organizations, projects and services.
 	projects *project.Service
 	workers  *operation.Pool
-	routes   arm.Routes
+	routes   arm.Routes[auth.Endpoint]
 	keeper   *seal.Keeper
 	// registering serialises changes of registered types. typesRaw are the
 	// manifests that are registered here, as stored, by namespace in lower case;
@@ -212,73 +210,3 @@ func (s *Server) Working() error { return s.workers.Working() }
 // Stop makes held answers (long polls, change streams) end at once. Call it
 // when the HTTP server begins to shut down.
 func (s *Server) Stop() { s.stopOnce.Do(func() { close(s.stopping) }) }
-
-func (s *Server) addRoutes() {
-	const plane = "planes/{planeType}/{plane}"
-	const registered = plane + "/providers/System.Resources/resourceproviders"
-	type methods = map[string]arm.Handler
-	ucp := func(h arm.Handler) arm.Handler { return versioned("System.Resources", h) }
-	add := s.routes.Handle
-
-	add("healthz", methods{"GET": s.healthz})
-	add("readyz", methods{"GET": s.readyz})
-	add("version", methods{"GET": s.version})
-	if s.o.HealthOnly {
-		return
-	}
-	add("", methods{"GET": s.discovery})
-	add("openapi/v3", methods{"GET": s.openAPIIndex})
-	add(strings.TrimPrefix(openAPIPath, "/"), methods{"GET": s.openAPIDocument})
-	add("watch/changes", methods{"GET": s.watch})
-
-	add("planes", methods{"GET": ucp(s.listPlanes)})
-	add("planes/{planeType}", methods{"GET": ucp(s.listPlanes)})
-	add(plane, methods{"GET": ucp(s.getScope), "PUT": ucp(s.putPlane), "DELETE": ucp(s.deleteScope)})
-	add(plane+"/resourcegroups", methods{"GET": ucp(s.listGroups)})
-	add(plane+"/resourcegroups/{group}", methods{"GET": ucp(s.getScope), "PUT": ucp(s.putGroup), "DELETE": ucp(s.deleteScope)})
-	add(plane+"/resourcegroups/{group}/resources", methods{"GET": ucp(s.listResources)})
-	add(plane+"/resources", methods{"GET": ucp(s.listResources)})
-
-	add(plane+"/providers", methods{"GET": ucp(s.listSummaries)})
-	add(registered, methods{"GET": ucp(s.listProviders)})
-	add(registered+"/{namespace}", methods{"GET": ucp(s.getProvider), "PUT": ucp(s.putProvider), "DELETE": ucp(s.deleteProvider)})
-	add(registered+"/{namespace}/manifest", methods{"GET": ucp(s.getManifest), "PUT": ucp(s.putManifest)})
-	add(registered+"/{namespace}/locations", methods{"GET": ucp(s.listLocations)})
-	add(registered+"/{namespace}/locations/{location}", methods{"GET": ucp(s.getLocation), "PUT": ucp(s.putLocation), "DELETE": ucp(s.deleteLocation)})
-	add(registered+"/{namespace}/resourcetypes", methods{"GET": ucp(s.listTypes)})
-	add(registered+"/{namespace}/resourcetypes/{type}", methods{"GET": ucp(s.getType), "PUT": ucp(s.putType), "DELETE": ucp(s.deleteType)})
-	add(registered+"/{namespace}/resourcetypes/{type}/icons/{hash}", methods{"GET": ucp(s.getIcon)})
-	add(registered+"/{namespace}/resourcetypes/{type}/apiversions", methods{"GET": ucp(s.listVersions)})
-	add(registered+"/{namespace}/resourcetypes/{type}/apiversions/{version}", methods{"GET": ucp(s.getVersion), "PUT": ucp(s.putVersion), "DELETE": ucp(s.deleteVersion)})
-	add(plane+"/providers/System.Resources/keysets", methods{"GET": ucp(s.listKeysets)})
-	add(plane+"/providers/System.Resources/keysets/rotate", methods{"POST": ucp(s.rotateKeysets)})
-	add(plane+"/providers/System.Resources/auditrecords", methods{"GET": ucp(s.listAudit)})
-	add(plane+"/providers/{namespace}", methods{"GET": ucp(s.getSummary)})
-
-	const statuses = plane + "/providers/{namespace}/locations/{location}/operationstatuses"
-	add(statuses, methods{"GET": s.listOperations})
-	add(statuses+"/{operation}", methods{"GET": s.operationStatus})
-	add(statuses+"/{operation}/messages", methods{"GET": s.operationMessages})
-	add(statuses+"/{operation}/cancel", methods{"POST": s.cancelOperation})
-	add(statuses+"/{operation}/retry", methods{"POST": s.retryOperation})
-	add(plane+"/providers/{namespace}/locations/{location}/operationresults/{operation}", methods{"GET": s.operationResult})
-
-	s.projects.Routes(add)
-	s.deployments.Routes(add)
-	s.deployments.StackRoutes(add)
-
-	// Every registered type, at the scope of a plane or of a group (D-3).
-	generic := methods{"GET": s.get, "PUT": s.put, "PATCH": s.patch, "DELETE": s.delete, "POST": s.action}
-	add(plane+"/providers/{rest...}", generic)
-	add(plane+"/resourcegroups/{group}/providers/{rest...}", generic)
-}
-
-// versioned checks the api-version of the control plane's own routes.
-func versioned(what string, h arm.Handler) arm.Handler {
-	return func(w http.ResponseWriter, r *arm.Request) error {
-		if r.APIVersion != APIVersion {
-			return core.Errorf(core.CodeInvalidAPIVersion, "API version '%s' for type '%s' is not supported. The supported api-versions are '%s'.", r.APIVersion, what, APIVersion)
-		}
-		return h(w, r)
-	}
-}

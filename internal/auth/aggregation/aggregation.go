@@ -20,6 +20,7 @@ import (
 	"k8s.io/client-go/dynamic"
 
 	"github.com/radial-project/radial/internal/arm"
+	"github.com/radial-project/radial/internal/auth"
 	"github.com/radial-project/radial/internal/core"
 )
 
@@ -33,7 +34,7 @@ const (
 // hands everything else to next. There are no Kubernetes resources in the
 // group, so that discovery, garbage collection and the deletion of namespaces
 // find nothing to walk through.
-func Handler(next http.Handler) http.Handler {
+func Handler(next auth.API) auth.API {
 	version := metav1.GroupVersionForDiscovery{GroupVersion: Group + "/" + Version, Version: Version}
 	group := metav1.APIGroup{
 		TypeMeta: metav1.TypeMeta{Kind: "APIGroup", APIVersion: "v1"}, Name: Group,
@@ -46,19 +47,35 @@ func Handler(next http.Handler) http.Handler {
 			GroupVersion: version.GroupVersion, APIResources: []metav1.APIResource{}},
 		"/openapi/v2": map[string]any{"swagger": "2.0", "info": map[string]string{"title": "Radial", "version": core.Version}, "paths": map[string]any{}},
 	}
-	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		answer, ok := answers[strings.TrimRight(r.URL.Path, "/")]
-		if !ok {
-			next.ServeHTTP(w, r)
-			return
-		}
-		if r.Method != http.MethodGet && r.Method != http.MethodHead {
-			w.Header().Set("Allow", "GET")
-			arm.WriteError(w, core.Errorf(core.CodeMethodNotAllowed, "The request method '%s' is invalid. It may be one of GET.", r.Method))
-			return
-		}
-		_ = arm.WriteJSON(w, http.StatusOK, answer)
-	})
+	return discovery{next, answers}
+}
+
+// discovery serves fixed answers by path in front of an API.
+type discovery struct {
+	next    auth.API
+	answers map[string]any
+}
+
+// Right implements [auth.API].
+func (d discovery) Right(r *arm.Request) auth.Right {
+	if _, ok := d.answers[strings.TrimRight(r.URL.Path, "/")]; ok {
+		return auth.Authenticated
+	}
+	return d.next.Right(r)
+}
+
+func (d discovery) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	answer, ok := d.answers[strings.TrimRight(r.URL.Path, "/")]
+	if !ok {
+		d.next.ServeHTTP(w, r)
+		return
+	}
+	if r.Method != http.MethodGet && r.Method != http.MethodHead {
+		w.Header().Set("Allow", "GET")
+		arm.WriteError(w, core.Errorf(core.CodeMethodNotAllowed, "The request method '%s' is invalid. It may be one of GET.", r.Method))
+		return
+	}
+	_ = arm.WriteJSON(w, http.StatusOK, answer)
 }
 
 var apiServices = schema.GroupVersionResource{Group: "apiregistration.k8s.io", Version: "v1", Resource: "apiservices"}

@@ -216,7 +216,7 @@ func (f *Front) openAuthentication(ctx context.Context, cluster kubernetes.Inter
 }
 
 // Handler puts the front before the control plane.
-func (f *Front) Handler(next http.Handler) http.Handler {
+func (f *Front) Handler(next auth.API) http.Handler {
 	if f.flags.Aggregate != "" {
 		next = aggregation.Handler(next)
 	}
