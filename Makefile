@@ -12,10 +12,12 @@ OUTSIDE_MODULES   := $(patsubst %/go.mod,%,$(wildcard devcluster/go.mod tools/*/
 PROVIDER_MODULES  := $(patsubst %/go.mod,%,$(wildcard providers/*/go.mod))
 TOOLS             := $(BIN)/helm $(BIN)/registry $(BIN)/staticcheck $(BIN)/mkimage $(BIN)/versitygw
 
-# One set of build flags everywhere, so that every build finds the cache of the others. No VCS stamp: it
+# One set of build flags everywhere, so that builds, checks and tests compile each package once. No VCS stamp: it
 # would fail in an exported tree, and the version comes in through -ldflags.
-BUILD := CGO_ENABLED=0 go build -trimpath -buildvcs=false
-ALONE := GOWORK=off CGO_ENABLED=0
+export CGO_ENABLED := 0
+export GOFLAGS     := $(shell go env GOFLAGS) -trimpath -buildvcs=false
+BUILD := go build
+ALONE := GOWORK=off
 STAMP := -X github.com/radial-project/radial/internal/core.Version=$(VERSION)
 
 # What a test may rely on: RADIAL_BIN holds the real programs, and one that is missing is a failure.
@@ -131,7 +133,7 @@ check-format: ## Source is formatted as gofmt would
 check-vet: ## go vet, every module
 	@for m in $(WORKSPACE_MODULES); do echo "vet $$m"; (cd $$m && go vet ./...) || exit 1; done
 	@for m in $(PROVIDER_MODULES); do echo "vet $$m"; (cd $$m && GOWORK=off go vet ./...) || exit 1; done
-	@echo "vet devcluster"; cd devcluster && $(ALONE) go vet -trimpath ./...
+	@echo "vet devcluster"; cd devcluster && $(ALONE) go vet ./...
 
 # The devcluster's main package is left to vet: it only names the upstream components, and staticcheck would
 # read all of Kubernetes for it.
@@ -165,7 +167,7 @@ test: build tools ## Every test of every module, with the real programs
 	@failed=; \
 	for m in $(WORKSPACE_MODULES); do (cd $$m && set -x && $(TEST_ENV) go test -timeout $(TEST_TIMEOUT) $(TESTFLAGS) ./...) || failed="$$failed $$m"; done; \
 	for m in $(PROVIDER_MODULES); do (cd $$m && set -x && GOWORK=off $(TEST_ENV) go test -timeout $(TEST_TIMEOUT) $(TESTFLAGS) ./...) || failed="$$failed $$m"; done; \
-	(cd devcluster && set -x && $(ALONE) $(TEST_ENV) go test -trimpath -timeout $(TEST_TIMEOUT) $(TESTFLAGS) ./...) || failed="$$failed devcluster"; \
+	(cd devcluster && set -x && $(ALONE) $(TEST_ENV) go test -timeout $(TEST_TIMEOUT) $(TESTFLAGS) ./...) || failed="$$failed devcluster"; \
 	[ -z "$$failed" ] || { echo "failed:$$failed" >&2; exit 1; }
 
 .PHONY: test-short
@@ -175,7 +177,7 @@ test-short: ## Tests that need no built program: go test ./... (the others skip 
 .PHONY: race
 race: build tools ## Every test of the workspace under the race detector
 	@failed=; \
-	for m in $(WORKSPACE_MODULES); do (cd $$m && set -x && $(TEST_ENV) go test -race -timeout $(TEST_TIMEOUT) $(TESTFLAGS) ./...) || failed="$$failed $$m"; done; \
+	for m in $(WORKSPACE_MODULES); do (cd $$m && set -x && $(TEST_ENV) CGO_ENABLED=1 go test -race -timeout $(TEST_TIMEOUT) $(TESTFLAGS) ./...) || failed="$$failed $$m"; done; \
 	[ -z "$$failed" ] || { echo "failed:$$failed" >&2; exit 1; }
 
 .PHONY: compat
@@ -184,7 +186,7 @@ compat: ## Play what Radius' clients record and send (RADIUS_CHECKOUT, CONTRIB_C
 
 .PHONY: test-realnode
 test-realnode: realnode ## Real pods on this machine (root; changes it while it runs, and undoes that)
-	cd devcluster && $(ALONE) $(TEST_ENV) RADIAL_REAL_NODE=1 go test -trimpath -count=1 -timeout $(TEST_TIMEOUT) -run RealNode $(TESTFLAGS) ./e2e
+	cd devcluster && $(ALONE) $(TEST_ENV) RADIAL_REAL_NODE=1 go test -count=1 -timeout $(TEST_TIMEOUT) -run RealNode $(TESTFLAGS) ./e2e
 
 # Packages that kill or race what is real say so by reading RADIAL_FAULT: a plain run takes a sample of their
 # points, this takes them all.
@@ -201,7 +203,7 @@ fuzz: ## Run every fuzz target for FUZZTIME (30s)
 
 .PHONY: bench
 bench: build tools ## Measure the figures that docs/performance.md quotes (BENCHFLAGS='-only sqlite,postgres')
-	cd test/bench/river && $(ALONE) go build -trimpath -buildvcs=false -o $(BIN)/bench-river .
+	cd test/bench/river && $(ALONE) $(BUILD) -o $(BIN)/bench-river .
 	$(TEST_ENV) go run ./test/bench $(BENCHFLAGS)
 
 ##@ See
