@@ -187,8 +187,8 @@ func (s *system) environment(t *testing.T, name string, namespaces ...string) {
 }
 
 // control starts both controllers, as cmd/radial-controller does, restricted to
-// the test's namespace. A second call restarts them.
-func (s *system) control(t *testing.T) {
+// the test's namespace and any others. A second call restarts them.
+func (s *system) control(t *testing.T, others ...string) {
 	t.Helper()
 	if s.stop != nil {
 		s.stop()
@@ -202,9 +202,13 @@ func (s *system) control(t *testing.T) {
 		})
 	})
 	log := slog.New(slog.NewTextHandler(t.Output(), &slog.HandlerOptions{Level: slog.LevelInfo}))
+	watched := map[string]cache.Config{s.ns: {}}
+	for _, name := range others {
+		watched[name] = cache.Config{}
+	}
 	mgr, err := ctrl.NewManager(config, manager.Options{
 		Scheme: testScheme(), Logger: logr.FromSlogHandler(log.Handler()),
-		Cache: cache.Options{DefaultNamespaces: map[string]cache.Config{s.ns: {}}, ByObject: map[kube.Object]cache.ByObject{&appsv1.Deployment{}: {Transform: Trim}}},
+		Cache: cache.Options{DefaultNamespaces: watched, ByObject: map[kube.Object]cache.ByObject{&appsv1.Deployment{}: {Transform: Trim}}},
 		Client: kube.Options{Cache: &kube.CacheOptions{DisableFor: []kube.Object{
 			&corev1.Secret{}, &corev1.ConfigMap{}, &appsv1.ReplicaSet{}}}},
 		Metrics:                 metricsserver.Options{BindAddress: "0"},
