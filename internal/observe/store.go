@@ -187,6 +187,22 @@ func (s *Store) Progress(ctx context.Context, op string, fence int64, state core
 	return err
 }
 
+// Release implements [store.Queue].
+func (s *Store) Release(ctx context.Context, op string, fence int64) error {
+	ctx, done := s.write(ctx, "Release")
+	err := s.Store.Release(ctx, op, fence)
+	done(err)
+	return err
+}
+
+// SetBlame implements [store.Queue].
+func (s *Store) SetBlame(ctx context.Context, op string, fence int64, blame int) error {
+	ctx, done := s.write(ctx, "SetBlame")
+	err := s.Store.SetBlame(ctx, op, fence, blame)
+	done(err)
+	return err
+}
+
 // Park implements [store.Queue].
 func (s *Store) Park(ctx context.Context, op string, fence int64) error {
 	ctx, done := s.write(ctx, "Park")

@@ -19,6 +19,7 @@
 package store
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"time"
@@ -201,7 +202,7 @@ type Write struct {
 	// disabled meanwhile is a Changed error: seal again and retry.
 	Resource core.Resource
 	// Operation is the job; ID, ResourceID, Verb, APIVersion, State, Group,
-	// Parent, Trace, Created and Deadline are given by the caller.
+	// Tenant, Parent, Trace, Created and Deadline are given by the caller.
 	Operation *core.Operation
 	// Edges replace the edges that leave the resource.
 	Edges []core.Edge
@@ -241,20 +242,26 @@ const Changed core.Code = "Changed"
 // holds a lease until when is of no interest to anybody else.
 type Queue interface {
 	// Lease takes up to max operations that wait (accepted and not parked, or
-	// with a lease that ran out), each with a new fence. Groups come in turn
-	// over all calls of a process, and each gives its oldest first: a group
-	// with a thousand operations does not hold back another's one (D-47). It
-	// returns at once, with none if there are none.
+	// with a lease that ran out), each with a new fence. Tenants come in turn
+	// over all calls of a process, and so do the groups of each tenant; a group
+	// gives its oldest first. Taking over another worker's lease counts in the
+	// operation's Crashes. It returns at once, with none if there are none.
 	Lease(ctx context.Context, l Lease) ([]Leased, error)
 	// Renew moves the end of a lease. OperationFenced if it is lost.
 	Renew(ctx context.Context, op string, fence int64, until time.Time) error
+	// Release ends a lease in an orderly way: the operation can be leased at once,
+	// and no crash is counted. Fenced.
+	Release(ctx context.Context, op string, fence int64) error
+	// SetBlame stores [core.Operation.Blame]. Fenced.
+	SetBlame(ctx context.Context, op string, fence int64, blame int) error
 	// Progress sets operation and resource to a live state (Updating).
 	Progress(ctx context.Context, op string, fence int64, s core.State) error
 	// Park gives up slot and lease until as many child operations (those with
 	// Parent op) as are live have ended (D-45); if none is live the operation
 	// waits for a worker at once. It ends the fence: whoever parked can do no
 	// more under it, and the next lease has a new one. The attempt is given
-	// back: Attempts counts workers that were lost, not waits.
+	// back: Attempts counts workers that were lost, not waits. Crashes and Blame
+	// are reset.
 	Park(ctx context.Context, op string, fence int64) error
 	// SaveOutputs records outputs of the operation's resource: put inserts or
 	// replaces by id, drop removes. Fenced.
@@ -295,6 +302,25 @@ type Lease struct {
 	Max    int
 	Now    time.Time
 	Until  time.Time
+	// Quotas bound what is taken of the tenants that they name. PerTenant bounds
+	// what is taken of each other tenant; 0 is no bound.
+	Quotas    map[string]Quota
+	PerTenant int
+}
+
+// Quota bounds what one lease takes of one tenant's operations.
+type Quota struct {
+	Max int
+	// ChildrenOnly leaves out operations without a parent.
+	ChildrenOnly bool
+}
+
+// QuotaOf returns the quota that applies to a tenant.
+func (l Lease) QuotaOf(tenant string) Quota {
+	if q, ok := l.Quotas[tenant]; ok {
+		return q
+	}
+	return Quota{Max: cmp.Or(l.PerTenant, l.Max)}
 }
 
 // Leased is an operation with its resource and inventory as they stand.

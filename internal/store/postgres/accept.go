@@ -146,9 +146,9 @@ const replaceRow = `ON CONFLICT (key) DO UPDATE SET api_version = excluded.api_v
 			owner_name = excluded.owner_name, owner_uid = excluded.owner_uid, implicit = excluded.implicit,
 			system_data = excluded.system_data, keyset = excluded.keyset`
 
-// putEdges makes the edges in $35 those that leave the row, in whatever order
+// putEdges makes the edges in $36 those that leave the row, in whatever order
 // PostgreSQL runs its parts: no two of them touch one edge.
-const putEdges = `edge AS (SELECT k, i, d, n FROM json_to_recordset($35::json) AS e (k text, i text, d text, n text)),
+const putEdges = `edge AS (SELECT k, i, d, n FROM json_to_recordset($36::json) AS e (k text, i text, d text, n text)),
 	gone AS (DELETE FROM edges WHERE from_key = $1 AND NOT EXISTS (SELECT 1 FROM edge e WHERE e.k = to_key AND e.d = kind AND e.n = name))
 	INSERT INTO edges (from_key, to_key, kind, name, to_id) SELECT DISTINCT ON (k, d, n) $1, k, d, n, i FROM edge
 	ON CONFLICT (from_key, to_key, kind, name) DO UPDATE SET to_id = excluded.to_id`
@@ -158,9 +158,9 @@ const putEdges = `edge AS (SELECT k, i, d, n FROM json_to_recordset($35::json) A
 var (
 	writeRow       = `WITH ` + putRow + ` ` + insertOperation(24)
 	writeWithEdges = `WITH ` + putRow + `, accepted AS (` + insertOperation(24) + `), ` + putEdges
-	// writeWithParents makes the rows in $36 too, unless another write has.
+	// writeWithParents makes the rows in $37 too, unless another write has.
 	writeWithParents = `WITH parents AS (
-		INSERT INTO resources SELECT * FROM json_populate_recordset(NULL::resources, $36::json) ON CONFLICT (key) DO NOTHING),
+		INSERT INTO resources SELECT * FROM json_populate_recordset(NULL::resources, $37::json) ON CONFLICT (key) DO NOTHING),
 	` + strings.TrimPrefix(writeWithEdges, `WITH `)
 )
 
@@ -168,8 +168,8 @@ var (
 // unless the first, its id, is NULL.
 func insertOperation(from int) string {
 	id := "$" + strconv.Itoa(from)
-	text := `INSERT INTO operations (id, resource_key, resource_id, verb, api_version, state, grp, parent, created, deadline, trace) SELECT ` + id + `::text`
-	for i, cast := range []string{"", "", "", "", "", "", "", "::bigint", "::bigint", ""} {
+	text := `INSERT INTO operations (id, resource_key, resource_id, verb, api_version, state, grp, parent, created, deadline, trace, tenant) SELECT ` + id + `::text`
+	for i, cast := range []string{"", "", "", "", "", "", "", "::bigint", "::bigint", "", ""} {
 		text += ", $" + strconv.Itoa(from+1+i) + cast
 	}
 	return text + ` WHERE ` + id + `::text IS NOT NULL`
@@ -178,10 +178,10 @@ func insertOperation(from int) string {
 // operationValues are the values of insertOperation.
 func (s *Store) operationValues(r core.Resource, o *core.Operation) []any {
 	if o == nil {
-		return []any{nil, "", "", "", "", "", "", nil, 0, 0, ""}
+		return []any{nil, "", "", "", "", "", "", nil, 0, 0, "", ""}
 	}
 	return []any{o.ID, r.ID.Key(), r.ID.String(), string(o.Verb), o.APIVersion, string(o.State), o.Group, rows.Nullable(o.Parent),
-		s.nanos(o.Created), rows.Column(o.Deadline), o.Trace}
+		s.nanos(o.Created), rows.Column(o.Deadline), o.Trace, o.Tenant}
 }
 
 // edgeRow is an edge as it goes to putEdges.

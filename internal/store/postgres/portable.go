@@ -201,7 +201,8 @@ func (t *tx) importRecord(r store.Record) error {
 		// A lease belongs to a worker of then; its fence still counts.
 		t.exec(nil, importOperation, o.ID, o.ResourceID.Key(), o.ResourceID.String(), string(o.Verb), o.APIVersion, string(o.State), fail,
 			o.Group, rows.Nullable(o.Parent), o.Parked, o.Children, o.Fence, o.Attempts,
-			rows.Column(o.Created), rows.Column(o.Started), rows.Column(o.Ended), rows.Column(o.Deadline), rows.Column(o.CancelRequested), o.Trace)
+			rows.Column(o.Created), rows.Column(o.Started), rows.Column(o.Ended), rows.Column(o.Deadline), rows.Column(o.CancelRequested), o.Trace,
+			o.Tenant, o.Crashes, o.Blame)
 	case store.KindMessage:
 		m := r.Message
 		t.exec(nil, `INSERT INTO messages (operation, seq, time, text) VALUES ($1, $2, $3, $4)`, m.Operation, m.Message.Seq, rows.Column(m.Message.Time), m.Message.Text)
@@ -218,8 +219,8 @@ func (t *tx) importRecord(r store.Record) error {
 }
 
 const importOperation = `INSERT INTO operations (id, resource_key, resource_id, verb, api_version, state, error, grp, parent,
-	parked, children, fence, attempts, created, started, ended, deadline, cancel_requested, trace)
-	VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15, $16, $17, $18, $19)`
+	parked, children, fence, attempts, created, started, ended, deadline, cancel_requested, trace, tenant, crashes, blame)
+	VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15, $16, $17, $18, $19, $20, $21, $22)`
 
 // Integrity implements [store.Portable]. PostgreSQL checks references and
 // uniqueness as it writes; what can go wrong below that is that an index and its

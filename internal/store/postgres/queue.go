@@ -23,100 +23,6 @@ const (
 	liveChildren = `(children, parked) = (SELECT count(*), count(*) > 0 FROM operations c WHERE c.parent = operations.id AND c.ended = 0)`
 )
 
-// waitingGroup answers the first group with waiting operations that the
-// condition lets pass: one step into the index.
-func waitingGroup(condition string) string {
-	return `(SELECT w.grp FROM operations w WHERE w.ended = 0 AND NOT w.parked AND w.lease_until <= $1` + condition + ` ORDER BY w.grp LIMIT 1)`
-}
-
-// leaseText leases up to $4 operations: it walks from group to group, first
-// those after $5 and then the others, gives each its share, and takes exactly as
-// many rows as it leases, so that another worker that skips what is locked here
-// loses nothing. Row by row it answers operation, resource and inventory, the
-// group's turn and how many groups were served.
-var leaseText = `WITH RECURSIVE later AS (
-		` + waitingGroup(` AND w.grp > $5`) + `
-		UNION ALL SELECT ` + waitingGroup(` AND w.grp > g.grp`) + ` FROM later g WHERE g.grp IS NOT NULL),
-	sooner AS (
-		` + waitingGroup(` AND w.grp <= $5`) + `
-		UNION ALL SELECT ` + waitingGroup(` AND w.grp > g.grp AND w.grp <= $5`) + ` FROM sooner g WHERE g.grp IS NOT NULL),
-	turn AS (SELECT grp, row_number() OVER () AS n, count(*) OVER () AS groups FROM (
-		SELECT grp FROM later WHERE grp IS NOT NULL UNION ALL SELECT grp FROM sooner WHERE grp IS NOT NULL LIMIT $4) served),
-	picked AS MATERIALIZED (SELECT t.n, t.groups, p.seq FROM turn t CROSS JOIN LATERAL (
-		SELECT w.seq FROM operations w WHERE w.grp = t.grp AND w.ended = 0 AND NOT w.parked AND w.lease_until <= $1
-		ORDER BY w.created, w.seq LIMIT ($4 - t.n) / t.groups + 1 FOR UPDATE SKIP LOCKED) p),
-	leased AS (UPDATE operations o SET worker = $2, fence = fence + 1, lease_until = $3, attempts = attempts + 1,
-		started = CASE started WHEN 0 THEN $1 ELSE started END FROM picked WHERE o.seq = picked.seq RETURNING picked.n, picked.groups, o.*)
-	SELECT ` + rows.OperationColumns + `, ` + rows.ResourceColumns + `, ` + outputsOf + `, o.n, o.groups
-	FROM leased o JOIN resources r ON r.key = o.resource_key ORDER BY o.n, o.created, o.seq`
-
-// outputsOf aggregates the inventory of r as [rules.ParseOutputs] takes it.
-const outputsOf = `(SELECT coalesce(json_agg(json_build_array(u.id, u.local_id, u.state, u.managed, u.depends_on, u.handle, u.claimed) ORDER BY u.ordinal), '[]')::text
-	FROM outputs u WHERE u.resource_key = r.key)`
-
-// Lease implements [store.Queue]. Groups come in turn over all calls of this
-// process: the group served last is remembered, so that a worker that takes one
-// operation at a time serves all groups as well (D-47). Each statement is a
-// transaction of its own, and what it leased is answered even if a later one
-// fails. One statement is enough unless a group has more than its share while
-// another had less.
-func (s *Store) Lease(ctx context.Context, l store.Lease) ([]store.Leased, error) {
-	var out []store.Leased
-	for len(out) < l.Max {
-		got, all, err := s.leaseSome(ctx, l, l.Max-len(out))
-		if err != nil && len(out) == 0 {
-			return nil, err
-		}
-		out = append(out, got...)
-		if err != nil || all {
-			break
-		}
-	}
-	return out, nil
-}
-
-// leaseSome leases up to most operations; all says that no group has more.
-func (s *Store) leaseSome(ctx context.Context, l store.Lease, most int) (out []store.Leased, all bool, err error) {
-	s.turn.Lock()
-	last := s.turn.group
-	s.turn.Unlock()
-	var groups int64
-	given := map[int64]int64{} // by the group's turn
-	forget := func() {
-		out, groups = nil, 0
-		clear(given)
-	}
-	args := []any{s.nanos(l.Now), l.Worker, rows.Column(l.Until), most, last}
-	err = s.single(ctx, leaseText, args, forget, func(sc scan) error {
-		var operation rows.Operation
-		var resource rows.Resource
-		var outputs string
-		var turn int64
-		if err := sc(append(append(operation.Columns(), resource.Columns()...), &outputs, &turn, &groups)...); err != nil {
-			return err
-		}
-		var l store.Leased
-		var err1, err2, err3 error
-		l.Operation, err1 = operation.Operation()
-		l.Resource, err2 = resource.Resource()
-		l.Outputs, err3 = rules.ParseOutputs(outputs)
-		out = append(out, l)
-		given[turn]++
-		return rows.First(err1, err2, err3)
-	})
-	if err != nil || len(out) == 0 {
-		return nil, true, err
-	}
-	s.turn.Lock()
-	s.turn.group = out[len(out)-1].Operation.Group
-	s.turn.Unlock()
-	all = groups < int64(most)
-	for turn, n := range given {
-		all = all && n < (int64(most)-turn)/groups+1
-	}
-	return out, all, nil
-}
-
 // single runs one statement that is a transaction of its own and tells nobody.
 // start is called before each attempt, to forget what one that failed answered.
 func (s *Store) single(ctx context.Context, q string, args []any, start func(), each func(scan) error) error {
@@ -155,8 +61,18 @@ func (s *Store) single(ctx context.Context, q string, args []any, start func(), 
 
 // Renew implements [store.Queue].
 func (s *Store) Renew(ctx context.Context, op string, fence int64, until time.Time) error {
+	return s.setLeased(ctx, op, fence, "lease_until", rows.Column(until))
+}
+
+// SetBlame implements [store.Queue].
+func (s *Store) SetBlame(ctx context.Context, op string, fence int64, blame int) error {
+	return s.setLeased(ctx, op, fence, "blame", int64(blame))
+}
+
+// setLeased sets one column of a leased operation.
+func (s *Store) setLeased(ctx context.Context, op string, fence int64, column string, value int64) error {
 	found := false
-	err := s.single(ctx, `UPDATE operations SET lease_until = $3`+held+` AND worker <> '' RETURNING 1`, []any{op, fence, rows.Column(until)}, func() { found = false }, func(sc scan) error {
+	err := s.single(ctx, `UPDATE operations SET `+column+` = $3`+held+` AND worker <> '' RETURNING 1`, []any{op, fence, value}, func() { found = false }, func(sc scan) error {
 		found = true
 		var one int
 		return sc(&one)
@@ -165,6 +81,18 @@ func (s *Store) Renew(ctx context.Context, op string, fence int64, until time.Ti
 		err = s.fenced(ctx, op, fence)
 	}
 	return err
+}
+
+// Release implements [store.Queue].
+func (s *Store) Release(ctx context.Context, op string, fence int64) error {
+	return s.write(ctx, func(t *tx) error {
+		_, id, state, err := t.hold(op, fence)
+		if err != nil {
+			return err
+		}
+		t.exec(nil, `UPDATE operations SET worker = '', lease_until = 0 WHERE id = $1`, op)
+		return t.changedOperation(id, op, core.State(state), true)
+	})
 }
 
 // selectFence answers how an operation stands, for who lost it.
@@ -229,7 +157,8 @@ func (s *Store) Park(ctx context.Context, op string, fence int64) error {
 		var found, parked bool
 		var id, state string
 		t.do(lockParking, op)
-		t.row(`UPDATE operations SET `+liveChildren+`, worker = '', lease_until = 0, fence = fence + 1, attempts = attempts - 1`+held+` RETURNING resource_id, state, parked`,
+		t.row(`UPDATE operations SET `+liveChildren+`, worker = '', lease_until = 0, fence = fence + 1, attempts = attempts - 1,
+			crashes = 0, blame = 0`+held+` RETURNING resource_id, state, parked`,
 			[]any{op, fence}, &found, &id, &state, &parked)
 		if err := t.flush(); err != nil {
 			return err

@@ -33,6 +33,7 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/store"
+	"github.com/radial-project/radial/internal/store/rules"
 )
 
 const (
@@ -72,11 +73,8 @@ type Store struct {
 	etagPrefix string
 	etagCount  atomic.Int64
 
-	// turn is the group that was served last (see Lease).
-	turn struct {
-		sync.Mutex
-		group string
-	}
+	// turns remembers whose operations were leased last.
+	turns rules.Turns
 
 	// accepts and ends are the writes that are made together.
 	accepts *batcher[*accepting]

@@ -275,12 +275,12 @@ type operations struct {
 	id, key, resource, verb, version, state, group []string
 	parent                                         []*string
 	created, deadline                              []int64
-	trace                                          []string
+	trace, tenant                                  []string
 }
 
 // tellAll adds the jobs, and the changes of all writes.
-var tellAll = `WITH accepted AS (INSERT INTO operations (id, resource_key, resource_id, verb, api_version, state, grp, parent, created, deadline, trace) SELECT * FROM ` +
-	columnsOf(2, "id", "resource_key", "resource_id", "verb", "api_version", "state", "grp", "parent", "created bigint", "deadline bigint", "trace") + `) ` + insertChanges
+var tellAll = `WITH accepted AS (INSERT INTO operations (id, resource_key, resource_id, verb, api_version, state, grp, parent, created, deadline, trace, tenant) SELECT * FROM ` +
+	columnsOf(2, "id", "resource_key", "resource_id", "verb", "api_version", "state", "grp", "parent", "created bigint", "deadline bigint", "trace", "tenant") + `) ` + insertChanges
 
 func (o *operations) add(t *tx, id core.ID, j *core.Operation) {
 	var parent *string
@@ -290,6 +290,7 @@ func (o *operations) add(t *tx, id core.ID, j *core.Operation) {
 	o.id, o.key, o.resource = append(o.id, j.ID), append(o.key, id.Key()), append(o.resource, id.String())
 	o.verb, o.version, o.state = append(o.verb, string(j.Verb)), append(o.version, j.APIVersion), append(o.state, string(j.State))
 	o.group, o.parent, o.trace = append(o.group, j.Group), append(o.parent, parent), append(o.trace, j.Trace)
+	o.tenant = append(o.tenant, j.Tenant)
 	o.created, o.deadline = append(o.created, t.s.nanos(j.Created)), append(o.deadline, rows.Column(j.Deadline))
 }
 
@@ -302,7 +303,7 @@ func (o *operations) queue(t *tx) error {
 		return err
 	}
 	t.told = true
-	t.do(tellAll, payload, o.id, o.key, o.resource, o.verb, o.version, o.state, o.group, o.parent, o.created, o.deadline, o.trace)
+	t.do(tellAll, payload, o.id, o.key, o.resource, o.verb, o.version, o.state, o.group, o.parent, o.created, o.deadline, o.trace, o.tenant)
 	return nil
 }
 

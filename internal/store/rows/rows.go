@@ -19,7 +19,8 @@ const (
 		r.application, r.environment, r.owner_cluster, r.owner_namespace, r.owner_kind, r.owner_name, r.owner_uid,
 		r.implicit, r.system_data, r.keyset`
 	OperationColumns = `o.id, o.resource_id, o.verb, o.api_version, o.state, o.error, o.grp, o.parent, o.parked, o.children,
-		o.worker, o.fence, o.lease_until, o.attempts, o.created, o.started, o.ended, o.deadline, o.cancel_requested, o.trace`
+		o.worker, o.fence, o.lease_until, o.attempts, o.created, o.started, o.ended, o.deadline, o.cancel_requested, o.trace,
+		o.tenant, o.crashes, o.blame`
 )
 
 // Bare is a column list for RETURNING, where no alias of the table stands.
@@ -60,8 +61,8 @@ type Operation struct {
 	id, resource, verb, version, state, fail, group, parent, worker sql.NullString
 	parked                                                          sql.NullBool
 	children, fence, until, attempts, created, started, ended, dead sql.NullInt64
-	cancel                                                          sql.NullInt64
-	trace                                                           sql.NullString
+	cancel, crashes, blame                                          sql.NullInt64
+	trace, tenant                                                   sql.NullString
 }
 
 // Found says that an outer join has found one.
@@ -70,7 +71,8 @@ func (w *Operation) Found() bool { return w.id.Valid }
 // Columns are the places to scan a row into.
 func (w *Operation) Columns() []any {
 	return []any{&w.id, &w.resource, &w.verb, &w.version, &w.state, &w.fail, &w.group, &w.parent, &w.parked, &w.children,
-		&w.worker, &w.fence, &w.until, &w.attempts, &w.created, &w.started, &w.ended, &w.dead, &w.cancel, &w.trace}
+		&w.worker, &w.fence, &w.until, &w.attempts, &w.created, &w.started, &w.ended, &w.dead, &w.cancel, &w.trace,
+		&w.tenant, &w.crashes, &w.blame}
 }
 
 // Operation is the row that was scanned.
@@ -81,6 +83,7 @@ func (w *Operation) Operation() (core.Operation, error) {
 		Worker: w.worker.String, Fence: w.fence.Int64, LeaseUntil: Moment(w.until.Int64), Attempts: int(w.attempts.Int64),
 		Created: Moment(w.created.Int64), Started: Moment(w.started.Int64), Ended: Moment(w.ended.Int64), Deadline: Moment(w.dead.Int64),
 		CancelRequested: Moment(w.cancel.Int64), Trace: w.trace.String,
+		Tenant: w.tenant.String, Crashes: int(w.crashes.Int64), Blame: int(w.blame.Int64),
 	}
 	if err := First(ParseID(w.resource.String, &o.ResourceID), FromJSON(w.fail, &o.Error)); err != nil {
 		return core.Operation{}, fmt.Errorf("row of operation %s: %w", o.ID, err)

@@ -140,7 +140,7 @@ func (s *Store) putOperation(t *tx, r core.Resource, o *core.Operation) error {
 	if o != nil {
 		change.Operation, change.Work = o.ID, true
 		if _, err := t.exec(insertOperation, o.ID, r.ID.Key(), r.ID.String(), string(o.Verb), o.APIVersion, string(o.State),
-			o.Group, rows.Nullable(o.Parent), s.nanos(o.Created), rows.Column(o.Deadline), o.Trace); err != nil {
+			o.Group, rows.Nullable(o.Parent), s.nanos(o.Created), rows.Column(o.Deadline), o.Trace, o.Tenant); err != nil {
 			return err
 		}
 	}

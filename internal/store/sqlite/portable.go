@@ -185,7 +185,8 @@ func (t *tx) importRecord(r store.Record) (err error) {
 		// A lease belongs to a worker of then; its fence still counts.
 		_, err = t.exec(importOperation, o.ID, o.ResourceID.Key(), o.ResourceID.String(), string(o.Verb), o.APIVersion, string(o.State), fail,
 			o.Group, rows.Nullable(o.Parent), o.Parked, o.Children, o.Fence, o.Attempts,
-			rows.Column(o.Created), rows.Column(o.Started), rows.Column(o.Ended), rows.Column(o.Deadline), rows.Column(o.CancelRequested), o.Trace)
+			rows.Column(o.Created), rows.Column(o.Started), rows.Column(o.Ended), rows.Column(o.Deadline), rows.Column(o.CancelRequested), o.Trace,
+			o.Tenant, o.Crashes, o.Blame)
 	case store.KindMessage:
 		m := r.Message
 		_, err = t.exec(`INSERT INTO messages (operation, seq, time, text) VALUES (?, ?, ?, ?)`, m.Operation, m.Message.Seq, rows.Column(m.Message.Time), m.Message.Text)
@@ -202,8 +203,8 @@ func (t *tx) importRecord(r store.Record) (err error) {
 }
 
 const importOperation = `INSERT INTO operations (id, resource_key, resource_id, verb, api_version, state, error, grp, parent,
-	parked, children, worker, fence, lease_until, attempts, created, started, ended, deadline, cancel_requested, trace)
-	VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, '', ?, 0, ?, ?, ?, ?, ?, ?, ?)`
+	parked, children, worker, fence, lease_until, attempts, created, started, ended, deadline, cancel_requested, trace, tenant, crashes, blame)
+	VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, '', ?, 0, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)`
 
 // Integrity implements [store.Portable].
 func (s *Store) Integrity(ctx context.Context) ([]string, error) {

@@ -20,96 +20,39 @@ const liveChildren = `(SELECT count(*), count(*) > 0 FROM operations c WHERE c.p
 // lives, and no newer lease was given. Its parameters: id, fence.
 const held = ` WHERE id = ? AND fence = ? AND ended = 0 AND parked = 0`
 
-// lease takes the oldest waiting operation of the next group in turn. Two
-// texts, so that each is one step into the index: the first group that has
-// work, and the first one after the last served.
-var (
-	leaseFirst = leaseText(``)
-	leaseAfter = leaseText(` AND grp > ?`)
-)
-
-func leaseText(after string) string {
-	return `UPDATE operations SET worker = ?, fence = fence + 1, lease_until = ?, attempts = attempts + 1,
-		started = CASE started WHEN 0 THEN ? ELSE started END
-		WHERE row = (SELECT row FROM operations WHERE ended = 0 AND parked = 0 AND lease_until <= ?` + after + `
-			ORDER BY grp, created, row LIMIT 1)
-		RETURNING resource_key, ` + rows.Bare(rows.OperationColumns, "o")
-}
-
-// Lease implements [store.Queue]. Groups come in turn over all calls, not only
-// within one: the group served last is remembered, so that a worker that takes
-// one operation at a time serves all groups as well (D-47).
-func (s *Store) Lease(ctx context.Context, l store.Lease) ([]store.Leased, error) {
-	var out []store.Leased
-	err := s.writer.do(ctx, func(t *tx) error {
-		out = nil
-		for len(out) < l.Max {
-			one, err := s.leaseNext(t, l)
-			if err != nil {
-				return err
-			}
-			if one == nil {
-				return nil
-			}
-			out = append(out, *one)
-		}
-		return nil
-	})
-	if err != nil {
-		return nil, err
-	}
-	return out, nil
-}
-
-func (s *Store) leaseNext(t *tx, l store.Lease) (*store.Leased, error) {
-	now := s.nanos(l.Now)
-	args := []any{l.Worker, rows.Column(l.Until), now, now}
-	var row rows.Operation
-	var key string
-	into := append([]any{&key}, row.Columns()...)
-	found, err := false, error(nil)
-	if s.lastGroup != nil {
-		found, err = t.row(leaseAfter, append(args, *s.lastGroup), into...)
-	}
-	if err == nil && !found {
-		found, err = t.row(leaseFirst, args, into...)
-	}
-	if err != nil || !found {
-		return nil, err
-	}
-	var one store.Leased
-	if one.Operation, err = row.Operation(); err != nil {
-		return nil, err
-	}
-	s.lastGroup = &one.Operation.Group
-	var resource rows.Resource
-	found, err = t.row(selectResource, []any{key}, resource.Columns()...)
-	if err != nil {
-		return nil, err
-	}
-	if !found {
-		// No transition leaves an operation without its row.
-		return nil, core.Errorf(core.CodeInternal, "operation %s has no resource %s", one.Operation.ID, key)
-	}
-	if one.Resource, err = resource.Resource(); err != nil {
-		return nil, err
-	}
-	err = t.rows(selectOutputs, []any{key}, func(sc scan) error {
-		_, o, err := scanOutput(sc)
-		one.Outputs = append(one.Outputs, o)
-		return err
-	})
-	return &one, err
-}
-
 // Renew implements [store.Queue].
 func (s *Store) Renew(ctx context.Context, op string, fence int64, until time.Time) error {
+	return s.setLeased(ctx, op, fence, "lease_until", rows.Column(until))
+}
+
+// SetBlame implements [store.Queue].
+func (s *Store) SetBlame(ctx context.Context, op string, fence int64, blame int) error {
+	return s.setLeased(ctx, op, fence, "blame", int64(blame))
+}
+
+// setLeased sets one column of a leased operation.
+func (s *Store) setLeased(ctx context.Context, op string, fence int64, column string, value int64) error {
 	return s.writer.do(ctx, func(t *tx) error {
-		n, err := t.exec(`UPDATE operations SET lease_until = ?`+held+` AND worker <> ''`, rows.Column(until), op, fence)
+		n, err := t.exec(`UPDATE operations SET `+column+` = ?`+held+` AND worker <> ''`, value, op, fence)
 		if err == nil && n == 0 {
 			err = t.fenced(op, fence)
 		}
 		return err
+	})
+}
+
+// Release implements [store.Queue].
+func (s *Store) Release(ctx context.Context, op string, fence int64) error {
+	return s.writer.do(ctx, func(t *tx) error {
+		var id, state string
+		found, err := t.row(`UPDATE operations SET worker = '', lease_until = 0`+held+` RETURNING resource_id, state`, []any{op, fence}, &id, &state)
+		if err != nil {
+			return err
+		}
+		if !found {
+			return t.fenced(op, fence)
+		}
+		return t.changedOperation(id, op, core.State(state), true)
 	})
 }
 
@@ -158,7 +101,8 @@ func (s *Store) Park(ctx context.Context, op string, fence int64) error {
 	return s.writer.do(ctx, func(t *tx) error {
 		var id, state string
 		var parked bool
-		found, err := t.row(`UPDATE operations SET (children, parked) = `+liveChildren+`, worker = '', lease_until = 0, fence = fence + 1, attempts = attempts - 1`+held+
+		found, err := t.row(`UPDATE operations SET (children, parked) = `+liveChildren+`, worker = '', lease_until = 0, fence = fence + 1, attempts = attempts - 1,
+			crashes = 0, blame = 0`+held+
 			` RETURNING resource_id, state, parked`, []any{op, fence}, &id, &state, &parked)
 		if err != nil {
 			return err

@@ -58,6 +58,6 @@ const (
 		owner_name = excluded.owner_name, owner_uid = excluded.owner_uid, implicit = excluded.implicit,
 		system_data = excluded.system_data, keyset = excluded.keyset`
 	insertOperation = `INSERT INTO operations (id, resource_key, resource_id, verb, api_version, state, grp, parent,
-		parked, children, worker, fence, lease_until, attempts, created, started, ended, deadline, trace)
-		VALUES (?, ?, ?, ?, ?, ?, ?, ?, 0, 0, '', 0, 0, 0, ?, 0, 0, ?, ?)`
+		parked, children, worker, fence, lease_until, attempts, created, started, ended, deadline, trace, tenant)
+		VALUES (?, ?, ?, ?, ?, ?, ?, ?, 0, 0, '', 0, 0, 0, ?, 0, 0, ?, ?, ?)`
 )

@@ -30,6 +30,7 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/store"
+	"github.com/radial-project/radial/internal/store/rules"
 )
 
 // applicationID marks the file as ours in its header ("RADI").
@@ -60,9 +61,8 @@ type Store struct {
 	// etags are unique over processes by the prefix, within one by the count.
 	etagPrefix string
 	etagCount  int64 // the writer's goroutine only
-	// lastGroup is the group that was served last (see Lease); the writer's
-	// goroutine only.
-	lastGroup *string
+	// turns remembers whose operations were leased last.
+	turns rules.Turns
 
 	writer *writer
 	reads  *sql.DB
@@ -169,7 +169,7 @@ func (s *Store) nanos(t time.Time) int64 {
 func (s *Store) recover(ctx context.Context) error {
 	return s.writer.do(ctx, func(t *tx) error {
 		for _, q := range []string{
-			`UPDATE operations SET worker = '', lease_until = 0 WHERE ended = 0 AND lease_until > 0`,
+			`UPDATE operations SET worker = '', lease_until = 0, crashes = crashes + 1 WHERE ended = 0 AND lease_until > 0`,
 			`UPDATE operations SET (children, parked) = ` + liveChildren + ` WHERE ended = 0 AND parked = 1`,
 		} {
 			if _, err := t.exec(q); err != nil {

@@ -217,6 +217,7 @@ func Dump(ctx context.Context, s store.Store) (string, error) {
 			return "", err
 		}
 		o.Worker, o.LeaseUntil = "", time.Time{}
+		o.Crashes = 0 // Opening a store may count the leases that it ends.
 		if err := dumpLine(&b, "operation", o, messages); err != nil {
 			return "", err
 		}

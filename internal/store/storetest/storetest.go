@@ -67,6 +67,8 @@ func Run(t *testing.T, open func(t *testing.T, o ...Option) store.Store) {
 		{"Queue", queueCases},
 		{"Park", parkCases},
 		{"Fair", fairCases},
+		{"Tenants", tenantCases},
+		{"Crashes", lostWorkerCases},
 		{"Cancel", cancelCases},
 		{"Deadline", deadlineCases},
 		{"Messages", messageCases},
@@ -166,7 +168,7 @@ func (f *fixture) operation(id core.ID, verb core.Verb) *core.Operation {
 	}
 	return &core.Operation{
 		ID: fmt.Sprintf("op-%03d", f.ops), ResourceID: id, Verb: verb, APIVersion: "2023-10-01-preview", State: s,
-		Group: id.Group(), Trace: fmt.Sprintf("00-%032x-%016x-01", f.ops, f.ops), Created: f.now.Add(time.Duration(f.ops) * time.Microsecond), Deadline: f.now.Add(24 * time.Hour),
+		Tenant: "user:test", Group: id.Group(), Trace: fmt.Sprintf("00-%032x-%016x-01", f.ops, f.ops), Created: f.now.Add(time.Duration(f.ops) * time.Microsecond), Deadline: f.now.Add(24 * time.Hour),
 	}
 }
 

@@ -1,0 +1,116 @@
+package postgres
+
+import (
+	"context"
+
+	"github.com/radial-project/radial/internal/store"
+	"github.com/radial-project/radial/internal/store/rows"
+	"github.com/radial-project/radial/internal/store/rules"
+)
+
+const (
+	// leasable selects the operations w that can be leased at the time $1.
+	leasable = `w.ended = 0 AND NOT w.parked AND w.lease_until <= $1`
+	// inPortion selects those of them that belong to the portion q.
+	inPortion = leasable + ` AND w.tenant = q.tenant AND (w.parent IS NOT NULL OR NOT q.children_only)`
+)
+
+// inTurn is a query for the distinct values of a column among the operations that
+// match a condition: first those after a cursor, then the others. Each value costs
+// one step into the index.
+func inTurn(column, condition, cursor, limit string) string {
+	column = "w." + column
+	first := func(bounds string) string {
+		return `(SELECT ` + column + ` FROM operations w WHERE ` + condition + ` AND ` + bounds + ` ORDER BY ` + column + ` LIMIT 1)`
+	}
+	return `WITH RECURSIVE later (name) AS (` + first(column+` > `+cursor) + `
+			UNION ALL SELECT ` + first(column+` > g.name`) + ` FROM later g WHERE g.name IS NOT NULL),
+		sooner (name) AS (` + first(column+` <= `+cursor) + `
+			UNION ALL SELECT ` + first(column+` > g.name AND `+column+` <= `+cursor) + ` FROM sooner g WHERE g.name < ` + cursor + `)
+		SELECT name FROM later WHERE name IS NOT NULL UNION ALL SELECT name FROM sooner WHERE name IS NOT NULL LIMIT ` + limit
+}
+
+var selectTenants = inTurn("tenant", leasable, "$2", "$3")
+
+// leaseText leases the portions in $4 to $7. It divides each among its tenant's
+// groups and locks exactly the rows that it leases, so that another worker that
+// skips locked rows loses nothing. Each row has operation, resource, inventory,
+// the number of the portion, the group's turn, and the count of groups served.
+var leaseText = `WITH picked AS MATERIALIZED (SELECT q.portion, t.n, t.groups, p.seq
+		FROM unnest($4::text[], $5::text[], $6::bigint[], $7::boolean[]) WITH ORDINALITY AS q (tenant, last_group, most, children_only, portion)
+		CROSS JOIN LATERAL (SELECT name, row_number() OVER () AS n, count(*) OVER () AS groups
+			FROM (` + inTurn("grp", inPortion, "q.last_group", "q.most") + `) served) t
+		CROSS JOIN LATERAL (SELECT w.seq FROM operations w WHERE ` + inPortion + ` AND w.grp = t.name
+			ORDER BY w.created, w.seq LIMIT (q.most - t.n) / t.groups + 1 FOR UPDATE SKIP LOCKED) p),
+	leased AS (UPDATE operations o SET worker = $2, fence = fence + 1, lease_until = $3, attempts = attempts + 1,
+		crashes = crashes + (worker NOT IN ('', $2))::integer, started = CASE started WHEN 0 THEN $1 ELSE started END
+		FROM picked WHERE o.seq = picked.seq RETURNING picked.portion, picked.n, picked.groups, o.*)
+	SELECT ` + rows.OperationColumns + `, ` + rows.ResourceColumns + `, ` + outputsOf + `, o.portion, o.n, o.groups
+	FROM leased o JOIN resources r ON r.key = o.resource_key ORDER BY o.portion, o.n, o.created, o.seq`
+
+// outputsOf aggregates the inventory of r as [rules.ParseOutputs] takes it.
+const outputsOf = `(SELECT coalesce(json_agg(json_build_array(u.id, u.local_id, u.state, u.managed, u.depends_on, u.handle, u.claimed) ORDER BY u.ordinal), '[]')::text
+	FROM outputs u WHERE u.resource_key = r.key)`
+
+// Lease implements [store.Queue]. Each round is a transaction of its own, and what
+// it leased is returned even if a later one fails. One round is enough unless a
+// tenant or group has more than its part while another has less.
+func (s *Store) Lease(ctx context.Context, l store.Lease) ([]store.Leased, error) {
+	out, err := s.turns.Lease(l, backlog{ctx, s, l})
+	if len(out) > 0 {
+		return out, nil
+	}
+	return nil, err
+}
+
+// backlog is the [rules.Backlog] of one call of Lease.
+type backlog struct {
+	ctx context.Context
+	s   *Store
+	l   store.Lease
+}
+
+func (b backlog) Tenants(after string, limit int) (names []string, err error) {
+	err = b.s.read(b.ctx, selectTenants, []any{b.s.nanos(b.l.Now), after, limit}, func(sc scan) error {
+		names = append(names, "")
+		return sc(&names[len(names)-1])
+	})
+	return names, err
+}
+
+func (b backlog) Take(portions []rules.Portion) (out []store.Leased, err error) {
+	n := len(portions)
+	tenants, after, most, children := make([]string, n), make([]string, n), make([]int64, n), make([]bool, n)
+	for i, p := range portions {
+		tenants[i], after[i], most[i], children[i] = p.Tenant, p.After, int64(p.Max), p.ChildrenOnly
+	}
+	type group struct{ portion, turn, of int }
+	given := map[group]int{}
+	forget := func() {
+		out = nil
+		clear(given)
+	}
+	args := []any{b.s.nanos(b.l.Now), b.l.Worker, rows.Column(b.l.Until), tenants, after, most, children}
+	err = b.s.single(b.ctx, leaseText, args, forget, func(sc scan) error {
+		var operation rows.Operation
+		var resource rows.Resource
+		var outputs string
+		var g group
+		if err := sc(append(append(operation.Columns(), resource.Columns()...), &outputs, &g.portion, &g.turn, &g.of)...); err != nil {
+			return err
+		}
+		var l store.Leased
+		var err1, err2, err3 error
+		l.Operation, err1 = operation.Operation()
+		l.Resource, err2 = resource.Resource()
+		l.Outputs, err3 = rules.ParseOutputs(outputs)
+		out = append(out, l)
+		given[g]++
+		return rows.First(err1, err2, err3)
+	})
+	for g, n := range given {
+		p := &portions[g.portion-1]
+		p.More = p.More || n > (p.Max-g.turn)/g.of
+	}
+	return out, err
+}

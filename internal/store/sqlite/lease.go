@@ -1,0 +1,116 @@
+package sqlite
+
+import (
+	"context"
+
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/store"
+	"github.com/radial-project/radial/internal/store/rows"
+	"github.com/radial-project/radial/internal/store/rules"
+)
+
+// leasable selects the operations that can be leased at the time ?1.
+const leasable = ` FROM operations INDEXED BY operations_waiting WHERE ended = 0 AND parked = 0 AND lease_until <= ?1`
+
+// nextTenant finds the first tenant with work after ?2, or else the first of all.
+const nextTenant = `SELECT coalesce((SELECT tenant` + leasable + ` AND tenant > ?2 ORDER BY tenant LIMIT 1),
+	(SELECT tenant` + leasable + ` ORDER BY tenant LIMIT 1))`
+
+// inPortion selects the leasable operations of the tenant ?4; with ?5, children only.
+const inPortion = leasable + ` AND tenant = ?4 AND (parent IS NOT NULL OR NOT ?5)`
+
+// leaseText leases the oldest operation of a tenant's first group with work after
+// ?6, or else of its first group of all.
+var leaseText = `UPDATE operations SET worker = ?2, fence = fence + 1, lease_until = ?3, attempts = attempts + 1,
+	crashes = crashes + (worker NOT IN ('', ?2)), started = CASE started WHEN 0 THEN ?1 ELSE started END
+	WHERE row = coalesce((SELECT row` + inPortion + ` AND grp > ?6 ORDER BY grp, created, row LIMIT 1),
+		(SELECT row` + inPortion + ` ORDER BY grp, created, row LIMIT 1))
+	RETURNING resource_key, ` + rows.Bare(rows.OperationColumns, "o")
+
+// Lease implements [store.Queue].
+func (s *Store) Lease(ctx context.Context, l store.Lease) ([]store.Leased, error) {
+	var out []store.Leased
+	err := s.writer.do(ctx, func(t *tx) (err error) {
+		out, err = s.turns.Lease(l, backlog{t, l, s.nanos(l.Now)})
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+// backlog is the [rules.Backlog] of one call of Lease.
+type backlog struct {
+	t   *tx
+	l   store.Lease
+	now int64
+}
+
+func (b backlog) Tenants(after string, limit int) (names []string, err error) {
+	for last := after; len(names) < limit; {
+		var next *string
+		if _, err := b.t.row(nextTenant, []any{b.now, last}, &next); err != nil {
+			return nil, err
+		}
+		if next == nil || len(names) > 0 && *next == names[0] {
+			break
+		}
+		names, last = append(names, *next), *next
+		if last == after {
+			break
+		}
+	}
+	return names, nil
+}
+
+func (b backlog) Take(portions []rules.Portion) (out []store.Leased, err error) {
+	for i := range portions {
+		p := &portions[i]
+		for range p.Max {
+			one, err := b.next(p)
+			if err != nil {
+				return nil, err
+			}
+			if p.More = one != nil; !p.More {
+				break
+			}
+			out, p.After = append(out, *one), one.Operation.Group
+		}
+	}
+	return out, nil
+}
+
+// next leases one operation of a portion. It returns nil if there is none.
+func (b backlog) next(p *rules.Portion) (*store.Leased, error) {
+	t := b.t
+	var row rows.Operation
+	var key string
+	args := []any{b.now, b.l.Worker, rows.Column(b.l.Until), p.Tenant, p.ChildrenOnly, p.After}
+	found, err := t.row(leaseText, args, append([]any{&key}, row.Columns()...)...)
+	if err != nil || !found {
+		return nil, err
+	}
+	var one store.Leased
+	if one.Operation, err = row.Operation(); err != nil {
+		return nil, err
+	}
+	var resource rows.Resource
+	found, err = t.row(selectResource, []any{key}, resource.Columns()...)
+	if err != nil {
+		return nil, err
+	}
+	if !found {
+		// No transition leaves an operation without its row.
+		return nil, core.Errorf(core.CodeInternal, "operation %s has no resource %s", one.Operation.ID, key)
+	}
+	if one.Resource, err = resource.Resource(); err != nil {
+		return nil, err
+	}
+	err = t.rows(selectOutputs, []any{key}, func(sc scan) error {
+		_, o, err := scanOutput(sc)
+		one.Outputs = append(one.Outputs, o)
+		return err
+	})
+	return &one, err
+}
