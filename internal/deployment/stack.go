@@ -296,6 +296,7 @@ func (s *Service) putStack(w http.ResponseWriter, r *arm.Request) error {
 		if err != nil {
 			return err
 		}
+		wr.Operation.Tenant = tenant.Of(ctx, stored.Owner)
 		if f.Withheld {
 			s.hold(wr.Operation.ID, a.in) // before a worker can lease it
 		}

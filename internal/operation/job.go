@@ -33,8 +33,9 @@ func Canceled(ctx context.Context) bool { return errors.Is(context.Cause(ctx), e
 // OperationFenced once another worker holds the operation.
 type Job struct {
 	store.Leased
-	pool *Pool
-	log  messages
+	pool     *Pool
+	activity *activity
+	log      messages
 }
 
 // Progress says that work outside has begun: operation and resource show the
@@ -53,8 +54,8 @@ func (j *Job) SaveOutputs(ctx context.Context, put []core.Output, drop []core.ID
 }
 
 // run works on one leased operation to its end.
-func (p *Pool) run(ctx context.Context, leased store.Leased) {
-	job := &Job{Leased: leased, pool: p}
+func (p *Pool) run(ctx context.Context, job *Job) {
+	defer job.activity.close()
 	job.log.job = job
 	op := &job.Operation
 	log := func() *slog.Logger { // made when there is something to say
@@ -64,7 +65,7 @@ func (p *Pool) run(ctx context.Context, leased store.Leased) {
 	ctx, span := telemetry.Operation(tenant.WithOperation(ctx, *op), *op)
 	var failure error
 	defer func() { span.End(failure) }()
-	defer p.o.Metrics.Begun(*op, p.o.Now())()
+	p.o.Metrics.Begun(*op, p.o.Now())
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	lease := p.hold(op, cancel)
@@ -73,15 +74,9 @@ func (p *Pool) run(ctx context.Context, leased store.Leased) {
 	stopWatch := p.watchCancel(ctx, op, cancel)
 	defer stopWatch()
 
-	ending := store.Ending{Operation: op.ID, Fence: op.Fence, State: core.StateFailed, Parentless: op.Parent == ""}
-	switch {
-	case !op.CancelRequested.IsZero():
-		ending.State, ending.Error = core.StateCanceled, canceledError()
-	case op.Attempts > p.o.Attempts:
-		ending.Error = core.Errorf(core.CodeInternal, "the operation was begun %d times and its worker ended each time before it did; the server's log says why. Repeat the request when that is mended", op.Attempts-1)
-	case !op.Deadline.IsZero() && !p.o.Now().Before(op.Deadline):
-		ending.State, ending.Error = core.StateCanceled, deadlineError(op)
-	default:
+	ending := store.Ending{Operation: op.ID, Fence: op.Fence, Parentless: op.Parent == ""}
+	if ending.State, ending.Error = p.refusal(op); ending.Error == nil {
+		ending.State = core.StateFailed
 		if !op.Deadline.IsZero() {
 			timer := time.AfterFunc(op.Deadline.Sub(p.o.Now()), func() { cancel(errDeadline) })
 			defer timer.Stop()
@@ -104,6 +99,7 @@ func (p *Pool) run(ctx context.Context, leased store.Leased) {
 		case errors.Is(context.Cause(ctx), errCanceled):
 			ending.State, ending.Error = core.StateCanceled, canceledError()
 		case errors.Is(context.Cause(ctx), errShutdown):
+			job.activity.close()
 			p.release(op, log)
 			return
 		case core.IsCode(err, core.CodeFenced), ctx.Err() != nil:
@@ -119,6 +115,22 @@ func (p *Pool) run(ctx context.Context, leased store.Leased) {
 		failure = ending.Error
 	}
 	p.end(ctx, ending, op, log)
+}
+
+// refusal returns the end of an operation that must not run, and a nil error for
+// one that may.
+func (p *Pool) refusal(op *core.Operation) (core.State, *core.Error) {
+	switch {
+	case !op.CancelRequested.IsZero():
+		return core.StateCanceled, canceledError()
+	case op.Blame >= maxBlame:
+		return core.StateFailed, core.Errorf(core.CodeInternal, "the server died repeatedly while running this operation, also in isolation, so it is not started again. It may need more memory than the server has: make the request smaller, or look for the cause in the server's log, then repeat it")
+	case op.Attempts > p.o.Attempts:
+		return core.StateFailed, core.Errorf(core.CodeInternal, "the operation was begun %d times and its worker ended each time before it did; the server's log says why. Repeat the request when that is mended", op.Attempts-1)
+	case !op.Deadline.IsZero() && !p.o.Now().Before(op.Deadline):
+		return core.StateCanceled, deadlineError(op)
+	}
+	return "", nil
 }
 
 func reason(ctx context.Context, err error) string {
@@ -177,8 +189,8 @@ func deadlineError(op *core.Operation) *core.Error {
 	return core.Errorf(core.CodeCanceled, "the operation did not end within %s, its deadline. What it made so far is recorded: repeat the request to go on, or delete the resource", op.Deadline.Sub(op.Created).Round(time.Second))
 }
 
-// call runs the controller and turns a panic into an error. The value of the
-// panic may hold anything, so only the stack and its kind are logged.
+// call runs the controller on a worker and turns a panic into an error. The value
+// of the panic may hold anything, so only the stack and its kind are logged.
 func (p *Pool) call(ctx context.Context, job *Job) (outcome Outcome, err error) {
 	defer func() {
 		r := recover()
@@ -189,6 +201,13 @@ func (p *Pool) call(ctx context.Context, job *Job) (outcome Outcome, err error) 
 			"kind", fmt.Sprintf("%T", r), "stack", string(debug.Stack()))
 		err = core.Errorf(core.CodeInternal, "the controller of %s panicked, which is a defect of Radial; the server's log has its stack under operation %s", job.Operation.ResourceID.Type(), job.Operation.ID)
 	}()
+	if job.Operation.Crashes >= suspectAfter {
+		p.o.Log.Warn("operation runs in isolation because its worker died repeatedly", "operation", job.Operation.ID,
+			"resource", job.Operation.ResourceID.String(), "crashes", job.Operation.Crashes)
+	}
+	if ctx, err = job.activity.start(ctx); err != nil {
+		return Outcome{}, err
+	}
 	return p.o.Controllers.Find(store.TypeOf(job.Operation.ResourceID), job.Operation.Verb).Run(ctx, job)
 }
 
@@ -232,7 +251,7 @@ func (p *Pool) end(ctx context.Context, e store.Ending, op *core.Operation, log 
 
 // release gives the operation to whoever asks next.
 func (p *Pool) release(op *core.Operation, log func() *slog.Logger) {
-	if err := p.o.Queue.Renew(context.Background(), op.ID, op.Fence, p.o.Now()); err != nil && !core.IsCode(err, core.CodeFenced) {
+	if err := p.o.Queue.Release(context.Background(), op.ID, op.Fence); err != nil && !core.IsCode(err, core.CodeFenced) {
 		log().Warn("lease could not be given back; it ends by itself", "error", err.Error())
 	}
 }

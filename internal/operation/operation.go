@@ -14,6 +14,10 @@
 //     Only shutdown and the loss of a lease leave it to another worker.
 //   - An operation whose end was asked for ends as Canceled as soon as its
 //     controller has returned, and what that has finished by then counts as done.
+//   - An operation whose goroutines all wait ([core.Wait]) holds no worker, and a
+//     tenant has only a share of the workers and of the waiting operations.
+//   - An operation whose worker died twice runs in isolation, and fails if the
+//     process keeps dying while it runs.
 package operation
 
 import (

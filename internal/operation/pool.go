@@ -15,7 +15,8 @@ import (
 const (
 	DefaultConcurrency = 32
 	DefaultLease       = 15 * time.Second
-	DefaultAttempts    = 25
+	DefaultAttempts    = 100
+	DefaultIsolation   = 10 * time.Second
 )
 
 // minPause is the first pause after the store gave an error.
@@ -34,14 +35,18 @@ type Options struct {
 	Operation func(ctx context.Context, id string) (core.Operation, error)
 	// Worker names this pool in leases.
 	Worker string
-	// Concurrency bounds the operations that run at a time.
+	// Concurrency bounds the operations that run at a time. One that only waits
+	// ([core.Wait]) does not count.
 	Concurrency int
 	// Lease is how long an operation stays ours without a renewal. A killed
 	// worker's operations are taken over that much later.
 	Lease time.Duration
-	// Attempts bounds how often an operation is begun: one that kills its
-	// process each time must not do so for ever.
+	// Attempts bounds how often an operation is begun. It is the last resort
+	// against one that kills its process in a way that isolation does not detect.
 	Attempts int
+	// Isolation bounds how long all other operations are held back so that one
+	// whose worker died twice can run alone.
+	Isolation time.Duration
 	// Renew, when not nil, is given the resource of an end that the store
 	// refused because it had changed, and says by true that it seals it with
 	// keys that are in use now.
@@ -54,9 +59,9 @@ type Options struct {
 
 // Pool is the workers of one process.
 type Pool struct {
-	o     Options
-	slots chan struct{}
-	jobs  sync.WaitGroup
+	o         Options
+	scheduler *scheduler
+	jobs      sync.WaitGroup
 	// stopping is closed when Run's context ends.
 	stopping chan struct{}
 	// checked is when the store was last asked for leases of others.
@@ -75,13 +80,16 @@ func New(o Options) *Pool {
 	if o.Attempts <= 0 {
 		o.Attempts = DefaultAttempts
 	}
+	if o.Isolation <= 0 {
+		o.Isolation = DefaultIsolation
+	}
 	if o.Log == nil {
 		o.Log = slog.New(slog.DiscardHandler)
 	}
 	if o.Now == nil {
 		o.Now = time.Now
 	}
-	return &Pool{o: o, slots: make(chan struct{}, o.Concurrency), stopping: make(chan struct{})}
+	return &Pool{o: o, scheduler: newScheduler(o), stopping: make(chan struct{})}
 }
 
 // Run leases and works until ctx ends. Then it takes nothing more, tells its
@@ -99,14 +107,19 @@ func (p *Pool) Run(ctx context.Context) {
 	wake := time.NewTimer(0) // what an earlier process left
 	defer wake.Stop()
 	pause := minPause
+	var changed <-chan struct{} // nil unless a quota may have left work in the store
 	for {
 		select {
 		case <-ctx.Done():
 			return
 		case <-p.o.Work:
 		case <-wake.C:
+		case <-changed:
 		}
-		err := p.drain(ctx, jobs)
+		limited, err := p.drain(ctx, jobs)
+		if changed = nil; limited {
+			changed = p.scheduler.changed
+		}
 		var again time.Duration
 		if err == nil {
 			again, err = p.lookAgain(ctx)
@@ -147,52 +160,53 @@ func (p *Pool) lookAgain(ctx context.Context) (time.Duration, error) {
 	return max(next.Sub(now), p.o.Lease/20), nil
 }
 
-// drain leases and starts operations until there are none.
-func (p *Pool) drain(ctx, jobs context.Context) error {
+// drain leases and starts operations until it gets no more. It reports whether a
+// tenant's quota may have been the reason.
+func (p *Pool) drain(ctx, jobs context.Context) (limited bool, err error) {
 	for {
-		// Wait for one slot, take those that are free beside it.
-		select {
-		case p.slots <- struct{}{}:
-		case <-ctx.Done():
-			return ctx.Err()
-		}
-		free := 1
-		for free < p.o.Concurrency && p.tryslot() {
-			free++
+		ask := p.scheduler.demand()
+		if ask.Max == 0 {
+			select {
+			case <-p.scheduler.changed:
+				continue
+			case <-ctx.Done():
+				return false, ctx.Err()
+			}
 		}
 		now := p.o.Now()
+		ask.Worker, ask.Now, ask.Until = p.o.Worker, now, now.Add(p.o.Lease)
 		answered := p.health.ask(now)
-		leased, err := p.o.Queue.Lease(ctx, store.Lease{Worker: p.o.Worker, Max: free, Now: now, Until: now.Add(p.o.Lease)})
+		leased, err := p.o.Queue.Lease(ctx, ask)
 		answered()
-		for range free - len(leased) {
-			<-p.slots
-		}
 		if err != nil {
-			return err
+			return false, err
 		}
 		for _, l := range leased {
-			p.jobs.Add(1)
-			go func() {
-				defer func() {
-					<-p.slots
-					p.jobs.Done()
-				}()
-				p.run(jobs, l)
-			}()
+			job := &Job{Leased: l, pool: p}
+			job.activity = p.admit(&job.Operation)
+			p.jobs.Go(func() { p.run(jobs, job) })
 		}
-		if len(leased) < free {
-			return nil
+		if len(leased) < ask.Max {
+			return reachedQuota(ask, leased), nil
 		}
 	}
 }
 
-func (p *Pool) tryslot() bool {
-	select {
-	case p.slots <- struct{}{}:
-		return true
-	default:
-		return false
+// reachedQuota reports whether any tenant got all that a lease allowed it.
+func reachedQuota(ask store.Lease, leased []store.Leased) bool {
+	for _, q := range ask.Quotas {
+		if q.Max == 0 || q.ChildrenOnly {
+			return true
+		}
 	}
+	taken := map[string]int{}
+	for i := range leased {
+		tenant := leased[i].Operation.Tenant
+		if taken[tenant]++; taken[tenant] >= ask.QuotaOf(tenant).Max {
+			return true
+		}
+	}
+	return false
 }
 
 // pause waits, and says false when the pool stops meanwhile.

@@ -137,17 +137,18 @@ func (m *Metrics) Accepted(op core.Operation) {
 	}
 }
 
-// Begun counts an operation that a worker took at now, until the returned
-// function is called.
-func (m *Metrics) Begun(op core.Operation, now time.Time) func() {
-	if m == nil {
-		return func() {}
-	}
-	if op.Fence <= 1 { // what parked comes back with a higher one
+// Begun records how long an operation waited for its first lease.
+func (m *Metrics) Begun(op core.Operation, now time.Time) {
+	if m != nil && op.Fence <= 1 { // what parked comes back with a higher one
 		m.waited.WithLabelValues(Class(op.ResourceID)).Observe(positive(now.Sub(op.Created)))
 	}
-	m.running.Inc()
-	return m.running.Dec
+}
+
+// Running records how many operations hold a worker.
+func (m *Metrics) Running(n int) {
+	if m != nil {
+		m.running.Set(float64(n))
+	}
 }
 
 // Ended counts an operation whose end was committed at now.

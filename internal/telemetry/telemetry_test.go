@@ -254,7 +254,7 @@ func TestLabelsAreBounded(t *testing.T) {
 		op := core.Operation{ResourceID: core.GroupID(word.Draw(t, "group")).Resource(word.Draw(t, "ns")+".x/"+word.Draw(t, "type"), word.Draw(t, "name")),
 			Verb: core.Verb(word.Draw(t, "verb")), State: core.State(word.Draw(t, "state"))}
 		m.Accepted(op)
-		m.Begun(op, time.Now())()
+		m.Begun(op, time.Now())
 		m.Ended(op, op.State, time.Now())
 		err := core.Errorf(core.Code(word.Draw(t, "code")), "x")
 		m.Recipe(word.Draw(t, "kind"), "execute", err, time.Second)
@@ -277,7 +277,8 @@ func TestNilMetrics(t *testing.T) {
 	t.Parallel()
 	var m *Metrics
 	m.Accepted(core.Operation{})
-	m.Begun(core.Operation{}, time.Now())()
+	m.Begun(core.Operation{}, time.Now())
+	m.Running(1)
 	m.Ended(core.Operation{}, core.StateFailed, time.Now())
 	m.LeaseLost()
 	m.Streaming()()

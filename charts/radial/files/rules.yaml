@@ -28,7 +28,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: An operation has waited for a worker for more than 5 minutes
-          description: The workers are away or all of them are busy. Compare radial_operations_running with radial_operations_running_limit; raise workerServer.maxOperationConcurrency or workers.replicas.
+          description: The workers are away, all of them are busy, or one namespace or caller has used up its share. Compare radial_operations_running with radial_operations_running_limit; raise workerServer.maxOperationConcurrency or workers.replicas.
       - alert: RadialWorkersSaturated
         expr: sum(radial_operations_running) / sum(radial_operations_running_limit) > 0.9 and max(radial_operations_live{waiting_for="worker"}) > 0
         for: 15m
