@@ -1,6 +1,10 @@
 package deploy
 
-import "context"
+import (
+	"context"
+
+	"github.com/radial-project/radial/internal/core"
+)
 
 // runGraph calls do for 0 … len(needs)-1, each after those that it needs,
 // at most parallel at a time. One that fails stops those that need it,
@@ -34,15 +38,19 @@ func runGraph(ctx context.Context, needs [][]int, parallel int, do func(ctx cont
 			ready = ready[1:]
 			called[i] = true
 			running++
-			go func() {
+			core.Go(ctx, func() {
 				errs[i] = do(ctx, i)
 				ended <- i
-			}()
+			})
 		}
 		if running == 0 {
 			break
 		}
-		i := <-ended
+		var i int
+		_ = core.Wait(ctx, func(context.Context) error { // returns no error of its own
+			i = <-ended
+			return nil
+		})
 		running--
 		if errs[i] != nil {
 			continue // what needs it keeps waiting, and so is never called

@@ -129,12 +129,14 @@ func (r *run) newFrame(in *node, p *template.Plan) (*frame, error) {
 
 // enter waits for a free place among the resources that are worked on.
 func (r *run) enter(ctx context.Context) error {
-	select {
-	case r.slots <- struct{}{}:
-		return nil
-	case <-ctx.Done():
-		return context.Cause(ctx)
-	}
+	return core.Wait(ctx, func(ctx context.Context) error {
+		select {
+		case r.slots <- struct{}{}:
+			return nil
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		}
+	})
 }
 
 func (r *run) leave() { <-r.slots }

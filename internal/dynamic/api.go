@@ -331,12 +331,17 @@ func (a *API) Await(ctx context.Context, operation string) (core.Operation, erro
 			stop()
 			return op, err
 		}
-		select {
-		case <-ended:
-			stop()
-		case <-ctx.Done():
-			stop()
-			return op, context.Cause(ctx)
+		err = core.Wait(ctx, func(ctx context.Context) error {
+			defer stop()
+			select {
+			case <-ended:
+				return nil
+			case <-ctx.Done():
+				return context.Cause(ctx)
+			}
+		})
+		if err != nil {
+			return op, err
 		}
 	}
 }

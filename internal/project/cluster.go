@@ -246,12 +246,8 @@ func persist(ctx context.Context, say func(string), do func(context.Context) err
 			last = text
 			say("the cluster does not answer and is asked again: " + text)
 		}
-		timer := time.NewTimer(pause)
-		select {
-		case <-timer.C:
-		case <-ctx.Done():
-			timer.Stop()
-			return context.Cause(ctx)
+		if err := core.Pause(ctx, pause); err != nil {
+			return err
 		}
 	}
 }

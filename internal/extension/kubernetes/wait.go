@@ -149,7 +149,7 @@ func holders(o *unstructured.Unstructured) string {
 // follow calls judge with the object, then with every later state of it, nil
 // when it is gone, until judge is done or fails. It reads the states from a
 // watch; one that breaks is opened again from a fresh read, the second and
-// later times after a growing pause.
+// later times after a growing pause. The operation needs no worker meanwhile.
 func (t *Target) follow(ctx context.Context, a addressed, o *unstructured.Unstructured, judge func(*unstructured.Unstructured) (bool, error)) error {
 	for pause := time.Duration(0); ; pause = min(max(2*pause, 100*time.Millisecond), 5*time.Second) {
 		if done, err := judge(o); done || err != nil {
@@ -160,7 +160,11 @@ func (t *Target) follow(ctx context.Context, a addressed, o *unstructured.Unstru
 				return t.c.fault(ctx, err, "watch", a.what)
 			}
 		}
-		done, err := t.watch(ctx, a, o, judge)
+		var done bool
+		err := core.Wait(ctx, func(ctx context.Context) (err error) {
+			done, err = t.watch(ctx, a, o, judge)
+			return err
+		})
 		if done || err != nil {
 			return err
 		}
@@ -209,13 +213,10 @@ func (t *Target) watch(ctx context.Context, a addressed, o *unstructured.Unstruc
 	}
 }
 
+// wait is [core.Pause] with the context's error in place of its cause.
 func wait(ctx context.Context, d time.Duration) error {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-ctx.Done():
+	if core.Pause(ctx, d) != nil {
 		return ctx.Err()
-	case <-timer.C:
-		return nil
 	}
+	return nil
 }

@@ -33,8 +33,9 @@ func (c carrier) Preview(ctx context.Context, s sdk.Specification) (sdk.Resource
 }
 
 func (c carrier) CreateOrUpdate(ctx context.Context, s sdk.Specification) (sdk.Answer, error) {
-	r, err := c.specified(ctx, "CreateOrUpdate", s, rpc.BicepExtensionClient.CreateOrUpdate)
-	return sdk.Answer{Resource: &r}, err
+	return longCall(ctx, func(ctx context.Context) (sdk.Resource, error) {
+		return c.specified(ctx, "CreateOrUpdate", s, rpc.BicepExtensionClient.CreateOrUpdate)
+	})
 }
 
 func (c carrier) Get(ctx context.Context, r sdk.Reference) (sdk.Resource, error) {
@@ -42,8 +43,20 @@ func (c carrier) Get(ctx context.Context, r sdk.Reference) (sdk.Resource, error)
 }
 
 func (c carrier) Delete(ctx context.Context, r sdk.Reference) (sdk.Answer, error) {
-	out, err := c.referred(ctx, "Delete", r, rpc.BicepExtensionClient.Delete)
-	return sdk.Answer{Resource: &out}, err
+	return longCall(ctx, func(ctx context.Context) (sdk.Resource, error) {
+		return c.referred(ctx, "Delete", r, rpc.BicepExtensionClient.Delete)
+	})
+}
+
+// longCall makes a call without holding a worker. Over gRPC, a long operation is a
+// call that does not return until the work is done.
+func longCall(ctx context.Context, call func(context.Context) (sdk.Resource, error)) (sdk.Answer, error) {
+	var r sdk.Resource
+	err := core.Wait(ctx, func(ctx context.Context) (err error) {
+		r, err = call(ctx)
+		return err
+	})
+	return sdk.Answer{Resource: &r}, err
 }
 
 // Follow is never called: no answer over gRPC is an operation.
