@@ -1,0 +1,31 @@
+package postgres
+
+import (
+	"testing"
+	"time"
+
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/pgtest"
+	"github.com/radial-project/radial/internal/store"
+)
+
+func TestOperationAcceptedByReplicaWithoutTenantsIsLeased(t *testing.T) {
+	t.Parallel()
+	s, err := Open(t.Context(), pgtest.Database(t), Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer s.Close()
+	id := core.MustParseID("/planes/radius/local")
+	if _, err := s.Accept(t.Context(), store.Write{Resource: core.Resource{ID: id}}); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := s.pool.Exec(t.Context(), `INSERT INTO operations (id, resource_key, resource_id, verb, api_version, state, grp, parent, created, deadline, trace)
+		VALUES ('old', $1, $2, 'PUT', '', 'Accepted', 'g', NULL, 1, 0, '')`, id.Key(), id.String()); err != nil {
+		t.Fatal(err)
+	}
+	got, err := s.Lease(t.Context(), store.Lease{Worker: "new", Max: 2, Until: time.Now().Add(time.Hour)})
+	if err != nil || len(got) != 1 || got[0].Operation.Tenant != "" || got[0].Operation.Crashes != 0 {
+		t.Errorf("leased %+v (%v), want the operation without tenant or crashes", got, err)
+	}
+}
