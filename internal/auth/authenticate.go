@@ -43,6 +43,8 @@ type VerifyOptions = x509request.VerifyOptionFunc
 // Proxy says whose headers are believed.
 type Proxy struct {
 	Verify VerifyOptions
+	// Cluster says that it is the cluster's own front proxy.
+	Cluster bool
 	// AllowedNames are the common names that the proxy's certificate may have;
 	// empty allows every certificate of the authority.
 	AllowedNames func() []string
@@ -162,9 +164,9 @@ func unreachable(err error) bool {
 func (a *Authenticator) Authenticate(r *http.Request) (Identity, error) {
 	presented := false // a certificate that nobody verified
 	if r.TLS != nil && len(r.TLS.PeerCertificates) > 0 {
-		for _, p := range a.proxies {
+		for i, p := range a.proxies {
 			if resp, ok, err := p.AuthenticateRequest(r); err == nil && ok {
-				return identityOf(resp.User, MethodFrontProxy), nil
+				return a.vouched(identityOf(resp.User, MethodFrontProxy), a.o.Proxies[i].Cluster)
 			}
 		}
 		for _, c := range a.certs {
@@ -173,11 +175,7 @@ func (a *Authenticator) Authenticate(r *http.Request) (Identity, error) {
 				presented = true
 				continue
 			}
-			who := identityOf(resp.User, MethodCertificate)
-			if !c.cluster && who.ofSystem() {
-				return Identity{}, refuse("the client certificate names a user or group of the cluster's system, and only the cluster's own authority may")
-			}
-			return who, nil
+			return a.vouched(identityOf(resp.User, MethodCertificate), c.cluster)
 		}
 	}
 	token, ok := bearer(r)
@@ -193,11 +191,6 @@ func (a *Authenticator) Authenticate(r *http.Request) (Identity, error) {
 
 func refuse(format string, args ...any) error {
 	return core.Errorf(core.CodeUnauthorized, format, args...)
-}
-
-// ofSystem reports whether the identity claims to be part of the cluster.
-func (i Identity) ofSystem() bool {
-	return strings.HasPrefix(i.Name, "system:") || slices.ContainsFunc(i.Groups, func(g string) bool { return strings.HasPrefix(g, "system:") })
 }
 
 func bearer(r *http.Request) (string, bool) {
@@ -227,7 +220,7 @@ func (a *Authenticator) token(ctx context.Context, token string) (Identity, erro
 	case !ok:
 		return Identity{}, a.whyNot(claims)
 	}
-	return identityOf(resp.User, MethodToken), nil
+	return a.vouched(identityOf(resp.User, MethodToken), true)
 }
 
 func (a *Authenticator) issuers() string {

@@ -67,7 +67,7 @@ func TrustOf(ctx context.Context, cluster kubernetes.Interface, log *slog.Logger
 		return nil, fmt.Errorf("the cluster's front proxy cannot be used: %w", err)
 	}
 	t.Proxies = append(t.Proxies, Proxy{
-		Verify: verify, AllowedNames: headers.AllowedClientNames, UsernameHeaders: headers.UsernameHeaders,
+		Verify: verify, Cluster: true, AllowedNames: headers.AllowedClientNames, UsernameHeaders: headers.UsernameHeaders,
 		UIDHeaders: headers.UIDHeaders, GroupHeaders: headers.GroupHeaders, ExtraPrefixes: headers.ExtraHeaderPrefixes,
 	})
 	t.runs = append(t.runs, func(ctx context.Context) { ca.Run(ctx, 1) }, func(ctx context.Context) { headers.Run(ctx, 1) })

@@ -33,6 +33,9 @@ type Identity struct {
 	For core.Namespace
 	// extra is what the cluster added, handed back to it with a review.
 	extra map[string][]string
+	// external says that the caller is not a user of the cluster, even if the
+	// cluster has one of the same name.
+	external bool
 }
 
 const serviceAccountPrefix = "system:serviceaccount:"

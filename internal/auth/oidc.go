@@ -32,6 +32,9 @@ type IssuerOptions struct {
 	// Prefix stands before every name and group, so that an issuer cannot make
 	// users of the cluster or of another issuer; "oidc:" unless set.
 	Prefix string `json:"prefix,omitempty"`
+	// SharedWithCluster says that the cluster uses this issuer with the same
+	// prefix and claims, so that a name means the same person in both.
+	SharedWithCluster bool `json:"sharedWithCluster,omitempty"`
 	// CA is a PEM bundle of authorities for the issuer's own certificate; empty
 	// are the system's (D-48).
 	CA string `json:"ca,omitempty"`
@@ -70,7 +73,7 @@ func NewIssuer(o IssuerOptions) (*Issuer, error) {
 	if o.Prefix == "" {
 		o.Prefix = "oidc:"
 	}
-	if strings.HasPrefix(o.Prefix, "system:") {
+	if strings.HasPrefix(o.Prefix, systemPrefix) || strings.HasPrefix(systemPrefix, o.Prefix) {
 		return nil, fmt.Errorf("the prefix of OIDC issuer %s is %q: names of the cluster's system are not an issuer's to give", o.URL, o.Prefix)
 	}
 	if o.UsernameClaim == "" {
@@ -144,7 +147,7 @@ func (i *Issuer) verify(ctx context.Context, raw string) (Identity, error) {
 			return Identity{}, refuse("the address in the bearer token is not verified by %s (email_verified)", i.o.URL)
 		}
 	}
-	who := Identity{Name: i.o.Prefix + name, UID: token.Subject, Method: MethodOIDC}
+	who := Identity{Name: i.o.Prefix + name, UID: token.Subject, Method: MethodOIDC, external: !i.o.SharedWithCluster}
 	switch groups := c[i.o.GroupsClaim].(type) {
 	case string:
 		who.Groups = []string{i.o.Prefix + groups}

@@ -220,6 +220,7 @@ func TestIssuerOptions_D46(t *testing.T) {
 		"no url":   {Audience: "a"},
 		"audience": {URL: "https://issuer.example"},
 		"prefix":   {URL: "https://issuer.example", Audience: "a", Prefix: "system:"},
+		"sys":      {URL: "https://issuer.example", Audience: "a", Prefix: "sys"},
 		"ca":       {URL: "https://issuer.example", Audience: "a", CA: "no certificate"},
 	} {
 		if _, err := auth.NewIssuer(o); err == nil {

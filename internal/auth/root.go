@@ -24,7 +24,8 @@ const (
 // Review answers whether a caller is root. An error means that it is not known.
 type Review func(ctx context.Context, who Identity) (bool, error)
 
-// ClusterReview asks the cluster, and believes it for as long as ttl.
+// ClusterReview asks the cluster about its own users, and believes it for as
+// long as ttl. It makes no other caller root.
 func ClusterReview(cluster kubernetes.Interface, ttl time.Duration) (Review, error) {
 	if ttl == 0 {
 		ttl = DefaultTokenTTL
@@ -39,6 +40,9 @@ func ClusterReview(cluster kubernetes.Interface, ttl time.Duration) (Review, err
 		return nil, err
 	}
 	return func(ctx context.Context, who Identity) (bool, error) {
+		if who.external {
+			return false, nil
+		}
 		ctx, cancel := context.WithTimeout(ctx, reviewTimeout)
 		defer cancel()
 		decision, _, err := a.Authorize(ctx, authorizer.AttributesRecord{

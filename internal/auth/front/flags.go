@@ -67,8 +67,9 @@ func (f *Flags) Add(flags *pflag.FlagSet) {
 	flags.StringVar(&f.Issuer.UsernameClaim, "oidc-username-claim", "sub", "`claim` that names the user")
 	flags.StringVar(&f.Issuer.GroupsClaim, "oidc-groups-claim", "groups", "`claim` that names the user's groups")
 	flags.StringVar(&f.Issuer.Prefix, "oidc-prefix", "oidc:", "`prefix` of its users and groups here")
+	flags.BoolVar(&f.Issuer.SharedWithCluster, "oidc-shared-with-cluster", false, "the cluster uses the same issuer, prefix and claims: it may vouch for the issuer's users and make them root")
 	flags.StringVar(&f.issuerCA, "oidc-ca-file", "", "`file` with authorities for the issuer's own certificate, beside the system's")
-	flags.StringVar(&f.IssuerFile, "oidc-file", "", "`file` with a list of issuers, in YAML: issuer, audience, usernameClaim, groupsClaim, prefix, ca")
+	flags.StringVar(&f.IssuerFile, "oidc-file", "", "`file` with a list of issuers, in YAML: issuer, audience, usernameClaim, groupsClaim, prefix, sharedWithCluster, ca")
 	flags.StringVar(&f.ClientCA, "client-ca-file", "", "`file` with authorities whose client certificates are accepted: common name is the user, organisations are groups")
 	flags.StringVar(&f.ProxyCA, "front-proxy-ca-file", "", "`file` with authorities of a front proxy whose X-Remote headers are believed")
 	flags.StringSliceVar(&f.ProxyNames, "front-proxy-names", nil, "common `names` that its certificate may have")
@@ -223,7 +224,6 @@ func (f *Flags) issuers() (out []auth.IssuerOptions, err error) {
 		out = append(out, list...)
 	}
 	seen := map[string]bool{}
-	prefixes := map[string]string{}
 	for i, o := range out {
 		if o.Prefix == "" {
 			out[i].Prefix = "oidc:"
@@ -231,10 +231,13 @@ func (f *Flags) issuers() (out []auth.IssuerOptions, err error) {
 		if seen[o.URL] {
 			return nil, fmt.Errorf("the OIDC issuer %s is given twice", o.URL)
 		}
-		if first, ok := prefixes[out[i].Prefix]; ok {
-			return nil, fmt.Errorf("the OIDC issuers %s and %s have the prefix %q, so that users of one would be users of the other: give each its own", first, o.URL, out[i].Prefix)
+		seen[o.URL] = true
+		for _, first := range out[:i] {
+			if a, b := first.Prefix, out[i].Prefix; strings.HasPrefix(a, b) || strings.HasPrefix(b, a) {
+				return nil, fmt.Errorf("the OIDC issuers %s and %s have the prefixes %q and %q, so that users of one would be users of the other: "+
+					"give each its own, of which neither begins with the other", first.URL, o.URL, a, b)
+			}
 		}
-		seen[o.URL], prefixes[out[i].Prefix] = true, o.URL
 	}
 	return out, nil
 }

@@ -73,11 +73,13 @@ func TestIssuers_D46(t *testing.T) {
 		return err
 	}
 	for content, says := range map[string]string{
-		"- {issuer: https://a, audience: x, prefix: 'a:'}\n- {issuer: https://b, audience: x, prefix: 'b:'}": "",
-		"- {issuer: https://a, audience: x}\n- {issuer: https://b, audience: x}":                             "users of one would be users of the other",
-		"- {issuer: https://a, audience: x, prefix: 'a:'}\n- {issuer: https://a, audience: y, prefix: 'b:'}": "twice",
-		"- {issuer: https://a, audiences: x}":                                                                "unknown field",
-		"issuer: https://a":                                                                                  "no list",
+		"- {issuer: https://a, audience: x, prefix: 'a:'}\n- {issuer: https://b, audience: x, prefix: 'b:'}":   "",
+		"- {issuer: https://a, audience: x}\n- {issuer: https://b, audience: x}":                               "users of one would be users of the other",
+		"- {issuer: https://a, audience: x, prefix: 'a:'}\n- {issuer: https://a, audience: y, prefix: 'b:'}":   "twice",
+		"- {issuer: https://a, audiences: x}":                                                                  "unknown field",
+		"- {issuer: https://a, audience: x, prefix: 'a:'}\n- {issuer: https://b, audience: x, prefix: 'a:b:'}": "neither begins",
+		"- {issuer: https://a, audience: x, prefix: 'oidc:a:'}\n- {issuer: https://b, audience: x}":            "neither begins",
+		"issuer: https://a": "no list",
 	} {
 		err := read(content)
 		if (err == nil) != (says == "") || err != nil && !strings.Contains(err.Error(), says) {
