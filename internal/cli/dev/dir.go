@@ -32,14 +32,21 @@ import (
 //	logs/                   one file per process, and NAME.log.old from the run before
 type Dir string
 
-// Open makes the directory if it is missing and returns it as an absolute path.
+// Open makes the directory if it is missing and returns it as an absolute path. It refuses a directory that
+// another user controls.
 func Open(path string) (Dir, error) {
 	abs, err := filepath.Abs(path)
 	if err != nil {
 		return "", err
 	}
+	if err := os.MkdirAll(abs, 0o700); err != nil {
+		return "", unwritable(abs, err)
+	}
+	if err := makePrivate(abs, trustedUsers()); err != nil {
+		return "", fmt.Errorf("cannot keep state in %s: %w: choose a directory of your own with --dir DIR (or RADIAL_DIR)", abs, err)
+	}
 	d := Dir(abs)
-	for _, p := range []string{abs, d.Identity(""), d.Logs(), d.Recipes()} {
+	for _, p := range []string{d.Identity(""), d.Logs(), d.Recipes()} {
 		if err := os.MkdirAll(p, 0o700); err != nil {
 			return "", unwritable(abs, err)
 		}
