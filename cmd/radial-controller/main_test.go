@@ -213,6 +213,15 @@ func TestProgram_K43_K44(t *testing.T) {
 		}
 	}
 
+	rebound, err := http.NewRequestWithContext(t.Context(), "GET", "http://"+p.metrics+"/metrics", nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	rebound.Host = "other.example"
+	if resp, err := http.DefaultClient.Do(rebound); err != nil || resp.Body.Close() != nil || resp.StatusCode != 403 {
+		t.Errorf("/metrics for another host: %v, %v; want 403", resp, err)
+	}
+
 	if anonymous, err := os.ReadFile(fmt.Sprintf("/proc/%d/smaps_rollup", p.cmd.Process.Pid)); err == nil {
 		for line := range strings.Lines(string(anonymous)) {
 			if strings.HasPrefix(line, "Anonymous:") || strings.HasPrefix(line, "Rss:") {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"net/http"
 	"time"
 
 	"github.com/go-logr/logr"
@@ -26,6 +27,7 @@ import (
 	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/client/contexts"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/loopback"
 	"github.com/radial-project/radial/internal/paired"
 	"github.com/radial-project/radial/internal/provision"
 	"github.com/radial-project/radial/internal/telemetry"
@@ -121,7 +123,7 @@ func newManager(cfg *rest.Config, c config, logger logr.Logger) (manager.Manager
 		Client: kube.Options{Cache: &kube.CacheOptions{DisableFor: []kube.Object{
 			&corev1.Secret{}, &corev1.ConfigMap{}, &corev1.Pod{}, &corev1.Namespace{}, &appsv1.ReplicaSet{},
 		}}},
-		Metrics:                       metricsserver.Options{BindAddress: c.metrics},
+		Metrics:                       metricsOptions(c),
 		HealthProbeBindAddress:        c.health,
 		LeaderElection:                c.leaderElect,
 		LeaderElectionID:              "radial-controller",
@@ -131,4 +133,16 @@ func newManager(cfg *rest.Config, c config, logger logr.Logger) (manager.Manager
 		// Tests run several in one process.
 		Controller: kubeconfig.Controller{SkipNameValidation: ptr.To(true)},
 	})
+}
+
+// metricsOptions configures the metrics listener. A controller without a token
+// runs in developer mode, where web pages must not read its metrics.
+func metricsOptions(c config) metricsserver.Options {
+	o := metricsserver.Options{BindAddress: c.metrics}
+	if c.serverToken == "" {
+		o.FilterProvider = func(*rest.Config, *http.Client) (metricsserver.Filter, error) {
+			return func(_ logr.Logger, h http.Handler) (http.Handler, error) { return loopback.Guard(c.metrics, h), nil }, nil
+		}
+	}
+	return o
 }

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/radial-project/radial/internal/loopback"
 	"github.com/radial-project/radial/internal/telemetry"
 )
 
@@ -64,8 +65,12 @@ func (o *operator) serve(ctx context.Context, d door, running *sync.WaitGroup) {
 		listener, scheme = tls.NewListener(listener, d.TLS()), d.scheme()
 	}
 	o.log.Info("metrics and probes are served", "url", scheme+"://"+listener.Addr().String())
+	handler := telemetry.Operator(o.metrics, o.probes)
+	if d.Front == nil { // Developer mode has no authentication in front.
+		handler = loopback.Guard(listener.Addr().String(), handler)
+	}
 	running.Go(func() {
-		if err := telemetry.Serve(ctx, listener, telemetry.Operator(o.metrics, o.probes), o.log); err != nil {
+		if err := telemetry.Serve(ctx, listener, handler, o.log); err != nil {
 			o.log.Error("metrics and probes are no longer served", "error", err.Error())
 		}
 	})

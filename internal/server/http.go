@@ -4,11 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
 	"net/http"
-	"net/url"
 	"runtime/debug"
-	"slices"
 	"strings"
 
 	"github.com/google/uuid"
@@ -16,6 +13,7 @@ import (
 	"github.com/radial-project/radial/internal/arm"
 	"github.com/radial-project/radial/internal/auth"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/loopback"
 	"github.com/radial-project/radial/internal/telemetry"
 )
 
@@ -60,7 +58,7 @@ func plain(r *http.Request) bool {
 
 func (s *Server) serve(w http.ResponseWriter, r *http.Request) error {
 	if s.o.Loopback {
-		if err := checkLoopback(r); err != nil {
+		if err := loopback.Check(r); err != nil {
 			return err
 		}
 	}
@@ -96,38 +94,6 @@ func (s *Server) shown(err error, r *http.Request, id string) error {
 	}
 	s.o.Log.Error("request failed", "request", id, "method", r.Method, "path", r.URL.Path, "error", err.Error())
 	return core.Errorf(core.CodeInternal, "the server met an unexpected error; its log has it under request %s", id)
-}
-
-// checkLoopback refuses what a browser sends on behalf of another site (D-48):
-// a name that was made to resolve to loopback comes as Host, and a page of
-// another origin says so in Origin or Sec-Fetch-Site.
-func checkLoopback(r *http.Request) error {
-	host := r.Host
-	if h, _, err := net.SplitHostPort(host); err == nil {
-		host = h
-	}
-	if !loopbackName(host) {
-		return core.Errorf(core.CodeForbidden, "the request is for host %q: in developer mode the server answers on loopback only, as localhost, 127.0.0.1 or [::1]", r.Host)
-	}
-	if origin := r.Header.Get("Origin"); origin != "" {
-		u, err := url.Parse(origin)
-		if err != nil || u.Host != r.Host {
-			return core.Errorf(core.CodeForbidden, "the request comes from a page of %q: in developer mode the server answers its own pages only", origin)
-		}
-	}
-	if site := r.Header.Get("Sec-Fetch-Site"); site != "" && !slices.Contains([]string{"same-origin", "none"}, site) {
-		return core.Errorf(core.CodeForbidden, "the request comes from a page of another site: in developer mode the server answers its own pages only")
-	}
-	return nil
-}
-
-func loopbackName(host string) bool {
-	host = strings.TrimSuffix(strings.TrimPrefix(host, "["), "]")
-	if strings.EqualFold(host, "localhost") {
-		return true
-	}
-	ip := net.ParseIP(host)
-	return ip != nil && ip.IsLoopback()
 }
 
 // healthz answers 503 when the process should be replaced.
