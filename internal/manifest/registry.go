@@ -22,6 +22,8 @@ type TypeVersion struct {
 	Schema     *schema.Schema
 	// Capabilities are the version's, or the type's where it has none.
 	Capabilities []string
+	// AllSchemas are the schemas of all API versions of the type.
+	AllSchemas []*schema.Schema
 }
 
 // Has reports whether the type has a capability.
@@ -133,12 +135,16 @@ func (r *Registry) publish() {
 
 func (s *snapshot) add(name string, t *Type) {
 	reg := &registered{name: name, versions: map[string]*TypeVersion{}, list: keys(t.APIVersions)}
+	var all []*schema.Schema
+	for _, a := range t.APIVersions {
+		all = append(all, a.compiled)
+	}
 	for v, a := range t.APIVersions {
 		c := a.Capabilities
 		if c == nil {
 			c = t.Capabilities
 		}
-		reg.versions[strings.ToLower(v)] = &TypeVersion{Type: name, APIVersion: v, Schema: a.compiled, Capabilities: c}
+		reg.versions[strings.ToLower(v)] = &TypeVersion{Type: name, APIVersion: v, Schema: a.compiled, Capabilities: c, AllSchemas: all}
 	}
 	s.types[strings.ToLower(name)] = reg
 	s.names = append(s.names, name)

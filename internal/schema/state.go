@@ -217,9 +217,10 @@ func (st *state) walk(path string, v any, f func(string, any) (any, error)) (any
 	return v, nil
 }
 
-// Redact puts null in the place of every sensitive value (D-25).
+// Redact puts null in the place of every sensitive value, also under a case twin.
 func (s *Schema) Redact(props map[string]any) {
 	_ = s.WalkSensitive(props, func(string, any) (any, error) { return nil, nil })
+	s.redactTwins(props)
 }
 
 // secretsProperty is the property whose members answer listSecrets under their
@@ -239,6 +240,13 @@ func (s *Schema) Secrets(props map[string]any) map[string]any {
 				out[name] = secret
 			}
 		}
+		hasTwin := false
+		walkTwins(s.state, s.state, "", map[string]any{name: v}, func(_ string, twin any) any {
+			if !hasTwin { // Redact hides the twin, so its property is listed whole.
+				hasTwin, out[name] = true, copyValue(v)
+			}
+			return twin
+		})
 	}
 	members, ok := out[secretsProperty].(map[string]any)
 	if !ok {
