@@ -101,7 +101,11 @@ func (s *session) recipeShow() *cobra.Command {
 				pairs = append(pairs, [2]string{"Plain HTTP", "yes"})
 			}
 			for _, name := range sortedKeys(r.Parameters) {
-				pairs = append(pairs, [2]string{"Parameter " + name, fmt.Sprint(r.Parameters[name])})
+				value := "(hidden)" // The server shows a sealed value as null.
+				if v := r.Parameters[name]; v != nil {
+					value = fmt.Sprint(v)
+				}
+				pairs = append(pairs, [2]string{"Parameter " + name, value})
 			}
 			return s.show(view{data: r, text: fields(pairs...)})
 		},

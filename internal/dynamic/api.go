@@ -162,7 +162,7 @@ func (a *API) Preview(ctx context.Context, id core.ID, apiVersion string, body m
 	}
 	w, err := a.p.prepare(ctx, id, tv, Request{ID: id, APIVersion: apiVersion}, stored, put)
 	if core.IsCode(err, core.CodeNotFound) {
-		return a.previewAlone(id, tv, stored, put)
+		return a.previewAlone(ctx, id, tv, stored, put)
 	}
 	if err != nil {
 		return nil, err
@@ -176,21 +176,12 @@ func (a *API) Preview(ctx context.Context, id core.ID, apiVersion string, body m
 
 // previewAlone is the preview of a resource that belongs to what is not there
 // yet: checked by its schema alone.
-func (a *API) previewAlone(id core.ID, tv *manifest.TypeVersion, stored core.Resource, put wire.Put) (map[string]any, error) {
+func (a *API) previewAlone(ctx context.Context, id core.ID, tv *manifest.TypeVersion, stored core.Resource, put wire.Put) (map[string]any, error) {
 	props := clone(put.Properties)
-	dropServers(props)
-	if tv.Schema != nil {
-		old, err := a.p.plaintext(stored, tv)
-		if err != nil {
-			return nil, err
-		}
-		tv.Schema.DropReadOnly(props, old)
-		tv.Schema.ApplyDefaults(props)
-		if err := tv.Schema.Validate(props); err != nil {
-			return nil, err
-		}
+	if err := a.p.validate(tv, props, stored); err != nil {
+		return nil, err
 	}
-	raw, err := encode(props)
+	raw, err := a.p.seal(ctx, Subject{ID: id, Type: tv, Properties: props}, stored)
 	if err != nil {
 		return nil, err
 	}

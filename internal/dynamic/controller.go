@@ -63,6 +63,9 @@ func (c *Controller) run(ctx context.Context, job *operation.Job) (operation.Out
 	if err != nil {
 		return operation.Outcome{}, err
 	}
+	if _, err := c.p.openParameters(ctx, job.Resource.ID, props); err != nil {
+		return operation.Outcome{}, err
+	}
 	c.conceal(ctx, job.Resource, tv)
 	// Stored data is checked again before anything is done with it (D-14).
 	if tv.Schema != nil {
@@ -183,7 +186,7 @@ func (c *Controller) request(ctx context.Context, job *operation.Job, tv *manife
 		Progress: func(message string) { job.Say(conceal.Text(ctx, message)) },
 	}
 	var err error
-	req.Started = job.Operation.Created
+	req.Started, req.OpenParameters = job.Operation.Created, c.p.withOpenParameters
 	if req.Resources, req.Attempt, req.Seed, err = c.resources(job); err != nil {
 		return req, err
 	}
@@ -350,17 +353,19 @@ func (c *Controller) failed(job *operation.Job, tv *manifest.TypeVersion, status
 // sealed what is secret by the recipe's word or by the schema's.
 func (c *Controller) keep(r *core.Resource, tv *manifest.TypeVersion, status *Status, result recipe.Result) error {
 	values, secrets := maps.Clone(result.Values), maps.Clone(result.Secrets)
+	secretNames := map[string]bool{}
+	for name := range secrets {
+		secretNames[lower(name)] = true
+		delete(values, name) // one that is both is a secret
+	}
 	for name, v := range values {
-		if tv.Schema != nil && tv.Schema.Sensitive(name) {
+		if secretNames[lower(name)] || tv.Schema != nil && tv.Schema.SensitiveOutput(name) {
 			if secrets == nil {
 				secrets = map[string]any{}
 			}
 			secrets[name] = v
 			delete(values, name)
 		}
-	}
-	for name := range secrets {
-		delete(values, name) // one that is both is a secret
 	}
 	before := r.Secrets
 	r.Secrets = nil

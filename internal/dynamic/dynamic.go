@@ -87,6 +87,8 @@ type Options struct {
 	Types   *manifest.Registry
 	Sealer  *seal.Sealer
 	Members Membership
+	// Templates tells which recipe parameters may be shown; nil seals them all.
+	Templates Templates
 	// Kinds by the type's name in lower case.
 	Kinds    map[string]Kind
 	Deadline time.Duration

@@ -2,6 +2,7 @@ package dynamic
 
 import (
 	"cmp"
+	"context"
 	"encoding/json"
 	"fmt"
 	"net/url"
@@ -185,9 +186,30 @@ func (p *Provider) present(id core.ID) core.ID {
 	return id
 }
 
-// seal replaces the sensitive values in props by sealed ones and encodes the
-// result. The path in a value's bound data is the schema's.
-func (p *Provider) seal(id core.ID, tv *manifest.TypeVersion, props map[string]any) (json.RawMessage, error) {
+// validate drops from props what a client may not write, applies the defaults,
+// and checks the result against the schema.
+func (p *Provider) validate(tv *manifest.TypeVersion, props map[string]any, stored core.Resource) error {
+	dropServers(props)
+	if tv.Schema == nil {
+		return nil
+	}
+	storedProps, err := p.plaintext(stored, tv)
+	if err != nil {
+		return err
+	}
+	tv.Schema.DropReadOnly(props, storedProps)
+	tv.Schema.ApplyDefaults(props)
+	if err := tv.Schema.Validate(props); err != nil {
+		return err
+	}
+	return tv.Schema.CheckTwins(props, tv.AllSchemas...)
+}
+
+// seal replaces the sensitive values and secure recipe parameters of a write by
+// sealed ones and encodes the result. A sensitive value is bound to its path in
+// the schema.
+func (p *Provider) seal(ctx context.Context, s Subject, stored core.Resource) (json.RawMessage, error) {
+	id, tv, props := s.ID, s.Type, s.Properties
 	if tv.Schema != nil {
 		err := tv.Schema.WalkSensitive(props, func(path string, v any) (any, error) {
 			if v == nil {
@@ -199,11 +221,15 @@ func (p *Provider) seal(id core.ID, tv *manifest.TypeVersion, props map[string]a
 			return nil, err
 		}
 	}
+	if err := p.sealParameters(ctx, s, stored); err != nil {
+		return nil, err
+	}
 	return encode(props)
 }
 
-// plaintext decodes the stored properties of a resource and opens what is
-// sealed in them. The result never leaves the process unredacted, but to
+// plaintext decodes the stored properties of a resource and opens its sensitive
+// values; recipe parameters stay sealed.
+// The result never leaves the process unredacted, but to
 // recipes and by listSecrets.
 func (p *Provider) plaintext(r core.Resource, tv *manifest.TypeVersion) (map[string]any, error) {
 	props, err := decode(r.Properties)
@@ -220,10 +246,10 @@ func (p *Provider) plaintext(r core.Resource, tv *manifest.TypeVersion) (map[str
 }
 
 // redact puts null in the place of every sensitive value (D-25), and of
-// whatever else is sealed: what a schema that is gone called sensitive.
+// whatever else is sealed: recipe parameters, and what a former schema called sensitive.
 func redact(props map[string]any, tv *manifest.TypeVersion) {
 	if tv != nil && tv.Schema != nil {
-		_ = tv.Schema.WalkSensitive(props, func(string, any) (any, error) { return nil, nil })
+		tv.Schema.Redact(props)
 	}
 	for name, v := range props {
 		props[name] = withoutSealed(v)

@@ -43,7 +43,9 @@ func (p *Provider) showWith(r core.Resource, tv *manifest.TypeVersion, outputs [
 	computed, late := split(status.ComputedValues, tv)
 	overlay(props, computed, tv)
 	for name := range late {
-		props[name] = nil
+		if tv.Schema.Sensitive(name) {
+			props[name] = nil
+		}
 	}
 	for name := range r.Secrets { // a secret of a declared name is there, but not shown
 		if tv != nil && tv.Schema != nil && tv.Schema.Declares(name) {
@@ -113,7 +115,7 @@ func split(computed map[string]any, tv *manifest.TypeVersion) (open, secret map[
 		return computed, nil
 	}
 	for name, v := range computed {
-		if !tv.Schema.Sensitive(name) {
+		if !tv.Schema.SensitiveOutput(name) {
 			continue
 		}
 		if secret == nil {

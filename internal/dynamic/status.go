@@ -40,8 +40,14 @@ func ReadStatus(r core.Resource) (Status, error) {
 	return s, nil
 }
 
-// encodeStatus returns nil for an empty status.
+// encodeStatus returns nil for an empty status. The recipe's parameters are
+// left out: they may be secrets, and a deletion does not need them.
 func (s Status) encode() (json.RawMessage, error) {
+	if s.Recipe != nil {
+		definition := *s.Recipe
+		definition.Parameters = nil
+		s.Recipe = &definition
+	}
 	raw, err := json.Marshal(s)
 	if err != nil || string(raw) == "{}" {
 		return nil, err

@@ -33,6 +33,10 @@ func (p *Provider) Patch(ctx context.Context, req Request, patch map[string]any)
 		if err != nil {
 			return body, err
 		}
+		opened, err := p.openParameters(ctx, stored.ID, props)
+		if err != nil {
+			return body, err
+		}
 		if change, ok := patch["properties"]; ok {
 			merged, ok := mergePatch(props, clone(change)).(map[string]any)
 			if !ok {
@@ -40,6 +44,7 @@ func (p *Provider) Patch(ctx context.Context, req Request, patch map[string]any)
 			}
 			props = merged
 		}
+		keepSealed(stored.ID, props, opened)
 		body.Properties, body.Location, body.Tags = props, stored.Location, maps.Clone(stored.Tags)
 		if len(patch) == 0 { // A retry changes nothing, so it may act for the owner.
 			body.Owner = (*wire.Owner)(&stored.Owner)
@@ -174,17 +179,8 @@ func (p *Provider) prepare(ctx context.Context, id core.ID, tv *manifest.TypeVer
 	if props == nil {
 		props = map[string]any{}
 	}
-	dropServers(props)
-	if tv.Schema != nil {
-		storedProps, err := p.plaintext(stored, tv)
-		if err != nil {
-			return store.Write{}, err
-		}
-		tv.Schema.DropReadOnly(props, storedProps)
-		tv.Schema.ApplyDefaults(props)
-		if err := tv.Schema.Validate(props); err != nil {
-			return store.Write{}, err
-		}
+	if err := p.validate(tv, props, stored); err != nil {
+		return store.Write{}, err
 	}
 	if err := checkProvisioning(props); err != nil {
 		return store.Write{}, err
@@ -216,7 +212,7 @@ func (p *Provider) prepare(ctx context.Context, id core.ID, tv *manifest.TypeVer
 			return store.Write{}, err
 		}
 	}
-	sealed, err := p.seal(id, tv, props)
+	sealed, err := p.seal(ctx, subject, stored)
 	if err != nil {
 		return store.Write{}, err
 	}

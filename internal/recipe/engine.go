@@ -48,6 +48,9 @@ type Request struct {
 	// if it belongs to one.
 	Environment core.Resource
 	Application *core.Resource
+	// OpenParameters returns the environment or a recipe pack with its sealed
+	// recipe parameters opened; nil takes them as they are.
+	OpenParameters func(context.Context, core.Resource) (core.Resource, error)
 	// Connections are the resources that it connects to, by connection name.
 	Connections map[string]core.Resource
 	// Carried is what each connection carries to a workload ([connection.Values]);
@@ -83,7 +86,7 @@ func (r *Request) progress(message string) {
 // recorded outputs stay recorded, and the result still has the definition that
 // ran, once there was one.
 func (e *Engine) Execute(ctx context.Context, r Request) (Result, error) {
-	env, err := ReadEnvironment(ctx, r.Environment, e.o.Load)
+	env, err := e.environment(ctx, r)
 	if err != nil {
 		return Result{}, err
 	}

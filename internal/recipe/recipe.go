@@ -157,7 +157,7 @@ type Driver interface {
 	// Delete deletes outputs, dependants first, and drops each as it goes. It
 	// needs no template. ErrWaiting when it has to be called again.
 	Delete(ctx context.Context, d Deletion) error
-	// Parameters returns the parameters that a template declares, by name, for
-	// recipe show.
+	// Parameters returns the parameters that a template declares, by name. The
+	// declaration of one that may hold a secret has "secure": true and no values.
 	Parameters(ctx context.Context, d Definition) (map[string]json.RawMessage, error)
 }

@@ -22,7 +22,7 @@ func (s *Sealer) Stamp(r *core.Resource) {
 	known := s.ring.Load()
 	r.Keyset = 0
 	see := func(raw []byte) {
-		const mark = `"` + envelope + `":"`
+		const mark = `"` + Envelope + `":"`
 		for {
 			_, rest, ok := bytes.Cut(raw, []byte(mark))
 			if !ok {

@@ -27,8 +27,8 @@ import (
 	"github.com/tink-crypto/tink-go/v2/tink"
 )
 
-// envelope is the one member of a sealed value: {"$sealed": "<base64>"}.
-const envelope = "$sealed"
+// Envelope is the one member of a sealed value: {"$sealed": "<base64>"}.
+const Envelope = "$sealed"
 
 // Keysets is the part of store.Store that a Sealer reads.
 type Keysets interface {
@@ -162,8 +162,8 @@ func encrypt(key tink.AEAD, id core.ID, path string, plain []byte) (json.RawMess
 	if err != nil {
 		return nil, core.Errorf(core.CodeInternal, "seal %s of %s: %w", path, id, err)
 	}
-	out := make([]byte, 0, len(envelope)+8+base64.StdEncoding.EncodedLen(len(cipher)))
-	out = append(out, `{"`+envelope+`":"`...)
+	out := make([]byte, 0, len(Envelope)+8+base64.StdEncoding.EncodedLen(len(cipher)))
+	out = append(out, `{"`+Envelope+`":"`...)
 	out = base64.StdEncoding.AppendEncode(out, cipher)
 	return append(out, `"}`...), nil
 }
@@ -222,14 +222,14 @@ func IsSealed(v any) bool {
 func content(v any) (string, bool) {
 	switch v := v.(type) {
 	case map[string]any:
-		s, ok := v[envelope].(string)
+		s, ok := v[Envelope].(string)
 		return s, ok && len(v) == 1
 	case json.RawMessage:
 		var m map[string]string
 		if !strings.HasPrefix(strings.TrimSpace(string(v)), "{") || json.Unmarshal(v, &m) != nil {
 			return "", false
 		}
-		s, ok := m[envelope]
+		s, ok := m[Envelope]
 		return s, ok && len(m) == 1
 	default:
 		return "", false

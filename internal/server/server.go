@@ -159,9 +159,10 @@ func New(ctx context.Context, o Options) (*Server, error) {
 	if !o.Loopback {
 		application.RefuseFiles(kinds)
 	}
+	templates, _ := o.Recipes.(dynamic.Templates)
 	s.provider = dynamic.New(dynamic.Options{
 		Store: o.Store, Types: s.types, Sealer: o.Sealer, Members: rules, Kinds: kinds, Now: o.Now, Deadline: o.Deadline, RecipeDeadline: o.RecipeDeadline,
-		Ended: o.Feed.Operation, RecipeMay: s.recipeMay,
+		Ended: o.Feed.Operation, RecipeMay: s.recipeMay, Templates: templates,
 	})
 	s.projects.Use(s.provider)
 	s.deployments = deployment.New(deployment.Options{

@@ -259,7 +259,7 @@ func (d *driver) Delete(ctx context.Context, q recipe.Deletion) error {
 }
 
 func (d *driver) Parameters(context.Context, recipe.Definition) (map[string]json.RawMessage, error) {
-	return nil, nil
+	return map[string]json.RawMessage{"replicas": json.RawMessage(`{"type":"int"}`)}, nil
 }
 
 func (d *driver) last(t *testing.T) recipe.Run {

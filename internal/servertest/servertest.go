@@ -365,3 +365,13 @@ func (r *Recipes) Delete(ctx context.Context, req recipe.Request) error {
 	}
 	return nil
 }
+
+// PublicParameters is called by a write. These recipes take any parameter, and
+// none of them is secure.
+func (r *Recipes) PublicParameters(_ context.Context, _ core.Resource, set recipe.ParameterSet) (map[string]bool, error) {
+	public := map[string]bool{}
+	for name := range set.Values {
+		public[strings.ToLower(name)] = true
+	}
+	return public, nil
+}

@@ -168,9 +168,31 @@ func (d *Driver) Parameters(ctx context.Context, def recipe.Definition) (map[str
 	}
 	params := map[string]json.RawMessage{}
 	for _, p := range t.Parameters() {
-		if !strings.EqualFold(p.Name, contextParameter) {
-			params[p.Name] = p.Definition
+		if strings.EqualFold(p.Name, contextParameter) {
+			continue
+		}
+		if params[p.Name], err = declaration(p); err != nil {
+			return nil, err
 		}
 	}
 	return params, nil
+}
+
+// declaration returns the declaration of a parameter. That of a secure one is
+// marked, and has null for its default and its allowed values.
+func declaration(p lang.Parameter) (json.RawMessage, error) {
+	if !p.Secure {
+		return p.Definition, nil
+	}
+	members := map[string]any{}
+	if err := json.Unmarshal(p.Definition, &members); err != nil {
+		return nil, err
+	}
+	for name := range members {
+		if strings.EqualFold(name, "defaultValue") || strings.EqualFold(name, "allowedValues") {
+			members[name] = nil
+		}
+	}
+	members["secure"] = true
+	return json.Marshal(members)
 }

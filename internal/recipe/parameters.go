@@ -1,0 +1,136 @@
+package recipe
+
+import (
+	"context"
+	"encoding/json"
+	"slices"
+	"strings"
+
+	"github.com/radial-project/radial/internal/core"
+)
+
+const packedEnvironments = "radius.core/environments"
+
+// UsesPacks reports whether a type is that of the environments which take their
+// recipes from recipe packs and give them recipeParameters.
+func UsesPacks(resourceType string) bool { return strings.EqualFold(resourceType, packedEnvironments) }
+
+// ParameterSet is an object among a resource's properties that gives values to
+// the parameters of one recipe.
+type ParameterSet struct {
+	// Path is the property names that lead to the object.
+	Path []string
+	// Values is the object itself: changing it changes the properties.
+	Values map[string]any
+
+	// resourceType and name select the recipe in an environment, unless the
+	// values are part of a registration, which names its template itself.
+	resourceType, name string
+	registration       map[string]any
+}
+
+// ParameterSets finds all values for recipe parameters in the properties of a
+// resource: those for its own recipe, and those that environments and recipe
+// packs hold for the recipes of others.
+func ParameterSets(resourceType string, props map[string]any) []ParameterSet {
+	var sets []ParameterSet
+	find := func(pattern ...string) []ParameterSet { return matchSets(nil, props, pattern) }
+	switch strings.ToLower(resourceType) {
+	case "applications.core/environments":
+		sets = find("recipes", "*", "*", "parameters")
+	case "radius.core/recipepacks":
+		sets = find("recipes", "*", "parameters")
+	case packedEnvironments:
+		for _, set := range find("recipeParameters", "*") {
+			sets = append(sets, ParameterSet{Path: set.Path, Values: set.Values, resourceType: set.Path[1]})
+		}
+	}
+	for _, set := range find("recipe", "parameters") {
+		own := ParameterSet{Path: set.Path, Values: set.Values}
+		if slices.Equal(set.Path, []string{"recipe", "parameters"}) { // Another spelling selects no recipe.
+			own.resourceType, own.name = resourceType, chosen(props).Name
+		}
+		sets = append(sets, own)
+	}
+	return sets
+}
+
+// matchSets returns the objects below parent whose path matches pattern, each
+// with the object that holds it as its registration. Names match in any case,
+// and "*" matches every name.
+func matchSets(path []string, parent map[string]any, pattern []string) (sets []ParameterSet) {
+	for name, v := range parent {
+		object, _ := v.(map[string]any)
+		if len(object) == 0 || pattern[0] != "*" && !strings.EqualFold(name, pattern[0]) {
+			continue
+		}
+		at := append(slices.Clip(path), name)
+		if len(pattern) == 1 {
+			sets = append(sets, ParameterSet{Path: at, Values: object, registration: parent})
+		} else {
+			sets = append(sets, matchSets(at, object, pattern[1:])...)
+		}
+	}
+	return sets
+}
+
+// PublicParameters fetches the template that a set gives values to, and returns
+// the lower-case names of the parameters that it declares and that are not
+// secure. environment is where the recipe is looked up.
+func (e *Engine) PublicParameters(ctx context.Context, environment core.Resource, set ParameterSet) (map[string]bool, error) {
+	declared, err := e.declarations(ctx, environment, set)
+	if err != nil {
+		return nil, err
+	}
+	public := map[string]bool{}
+	for name, raw := range declared {
+		var declaration struct{ Secure bool }
+		if json.Unmarshal(raw, &declaration) == nil && !declaration.Secure {
+			public[strings.ToLower(name)] = true
+		}
+	}
+	return public, nil
+}
+
+func (e *Engine) declarations(ctx context.Context, environment core.Resource, set ParameterSet) (map[string]json.RawMessage, error) {
+	if set.registration == nil {
+		_, declared, err := e.Parameters(ctx, environment, set.resourceType, set.name)
+		return declared, err
+	}
+	text := func(names ...string) string {
+		for _, name := range names {
+			if s, _ := set.registration[name].(string); s != "" {
+				return s
+			}
+		}
+		return ""
+	}
+	def := Definition{
+		Kind: text("templateKind", "kind", "recipeKind"), Path: text("templatePath", "source", "recipeLocation"),
+		Version: text("templateVersion"), PlainHTTP: set.registration["plainHttp"] == true,
+	}
+	driver, err := e.driver(def.Kind, "")
+	if err != nil {
+		return nil, err
+	}
+	return driver.Parameters(ctx, def)
+}
+
+// environment reads the environment of a request and its recipe packs, with
+// their sealed parameters opened.
+func (e *Engine) environment(ctx context.Context, r Request) (Environment, error) {
+	if r.OpenParameters == nil {
+		return ReadEnvironment(ctx, r.Environment, e.o.Load)
+	}
+	opened, err := r.OpenParameters(ctx, r.Environment)
+	if err != nil {
+		return Environment{}, err
+	}
+	return ReadEnvironment(ctx, opened, func(ctx context.Context, id core.ID) (core.Resource, error) {
+		pack, err := e.o.Load(ctx, id)
+		if err != nil {
+			return pack, err
+		}
+		return r.OpenParameters(ctx, pack)
+	})
+}
