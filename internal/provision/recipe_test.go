@@ -595,7 +595,7 @@ func TestRecipe_K47_DryRun(t *testing.T) {
 	}
 	// A real change afterwards passes through the same queue: what the dry runs
 	// might have caused came before it.
-	b.edit("db", func(r *radapp.Recipe) { r.Spec.AllowedNamespaces = []string{"x"} })
+	b.edit("db", func(r *radapp.Recipe) { r.Spec.Environment = "default" })
 	b.await("db", "observed", func(r *radapp.Recipe) bool { return isReady(r) })
 	if b.plane.Writes() != plane || b.secret("other") != nil {
 		t.Error("K-47: a dry run changed something")
