@@ -58,6 +58,9 @@ server:
   # Other clusters that templates may name, each {name, kubeconfigSecret}: the Secret has a kubeconfig under kubeconfig
   # (docs/scopes.md). One that changes counts from the next use.
   memberClusters: []
+  # Private destinations that users' recipes, kubeconfigs and linked templates may lead to, such as a registry in the
+  # cluster: HOST[:PORT], *.DOMAIN, IP[:PORT] or CIDR (docs/outgoing-requests.md).
+  allowPrivateAddresses: []
   # Clusters in Azure: the ids that scopes may be in; none turns the type off. With workloadIdentity the pods get the label
   # of its webhook, and serviceAccount.annotations name the identity (azure.workload.identity/client-id).
   azure:

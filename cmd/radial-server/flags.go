@@ -45,6 +45,7 @@ type options struct {
 	deadline      time.Duration
 	recipe        time.Duration
 	templateHosts []string
+	addresses     addressOptions
 	keptHistory   time.Duration
 	keptAudit     time.Duration
 	shutdown      time.Duration
@@ -113,6 +114,7 @@ answers the API only, --api=false works only and answers its health.`,
 	f.DurationVar(&c.deadline, "operation-deadline", 24*time.Hour, "how long an operation may take")
 	f.DurationVar(&c.recipe, "recipe-deadline", dynamic.DefaultRecipeDeadline, "how long one run of a recipe may take")
 	f.StringSliceVar(&c.templateHosts, "template-hosts", nil, "`hosts` of registries and web servers that linked templates of deployments may be fetched from; * is any (in developer mode all are, and files)")
+	c.addresses.add(f)
 	f.DurationVar(&c.keptHistory, "keep-operations", store.KeptOperations, "how long operations that ended can be looked at")
 	f.DurationVar(&c.keptAudit, "keep-audit", store.KeptAudit, "how long the audit log is kept")
 	f.DurationVar(&c.shutdown, "shutdown-timeout", 10*time.Second, "how long a shutdown waits for requests under way")
@@ -192,6 +194,9 @@ func (c *options) check() error {
 	}
 	if c.keptHistory <= 0 {
 		return fmt.Errorf("--keep-operations is %s: clients that wait for an operation must be able to see its end", c.keptHistory)
+	}
+	if err := c.addresses.parse(c.developerMode); err != nil {
+		return err
 	}
 	if err := c.extensions.Check(); err != nil {
 		return err

@@ -47,13 +47,14 @@ func places(c options, kept store.Reader) (extension.Resolver, error) {
 		}
 		r.Member(name, scope.File(name, path, kubernetes.Options{}, tuned))
 	}
-	r.Type(scope.TypeUserOwned, scope.UserOwned{Tune: tuned})
+	namedByUsers := kubernetes.Options{Addresses: &c.addresses.policy}
+	r.Type(scope.TypeUserOwned, scope.UserOwned{Kubernetes: namedByUsers, Tune: tuned})
 	r.Type(scope.TypeRadial, scope.Radial{Load: func(ctx context.Context, id core.ID) (core.Resource, error) {
 		found, _, err := kept.Get(ctx, id)
 		return found, err
 	}})
 	if len(c.azureScopes) > 0 {
-		o := azure.Options{Cloud: azure.Endpoint(c.azureEndpoint, ""), Tune: tuned}
+		o := azure.Options{Cloud: azure.Endpoint(c.azureEndpoint, ""), Kubernetes: namedByUsers, Tune: tuned}
 		if !slices.Contains(c.azureScopes, "*") {
 			o.Allow = c.azureScopes
 		}

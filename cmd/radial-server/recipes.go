@@ -49,7 +49,9 @@ func deployments(c options, fetcher *oci.Fetcher, resolver extension.Resolver, a
 	o := server.DeploymentOptions{
 		Resolver: resolver,
 		Base:     extension.Scope{Cluster: c.cluster},
-		Link:     deployment.Links(deployment.LinkOptions{Hosts: c.templateHosts, Developer: c.developerMode, Fetcher: fetcher}),
+		Link: deployment.Links(deployment.LinkOptions{
+			Hosts: c.templateHosts, Developer: c.developerMode, Fetcher: fetcher, Addresses: templateAddresses(c),
+		}),
 	}
 	if !c.developerMode {
 		o.Authorize = func(ctx context.Context, who auth.Identity, act auth.Act) error {

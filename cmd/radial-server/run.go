@@ -25,7 +25,6 @@ import (
 	"github.com/radial-project/radial/internal/feed"
 	"github.com/radial-project/radial/internal/manifest"
 	"github.com/radial-project/radial/internal/observe"
-	"github.com/radial-project/radial/internal/oci"
 	"github.com/radial-project/radial/internal/seal"
 	"github.com/radial-project/radial/internal/server"
 	"github.com/radial-project/radial/internal/store/address"
@@ -81,7 +80,7 @@ func run(ctx context.Context, c options, log *slog.Logger) (err error) {
 	}
 	defer known.Close()
 	resolver := observe.Resolver(known, operator.metrics)
-	fetcher := oci.New(oci.Options{AllowFiles: c.developerMode})
+	fetcher := templateFetcher(c)
 	engine := recipes(c, kept, types, fetcher, resolver, operator.metrics)
 	var decides atomic.Pointer[auth.Authorizer]
 	s, err := server.New(ctx, server.Options{

@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"net/http"
 	"net/url"
+	"regexp"
 	"strings"
 	"sync"
 	"time"
@@ -88,7 +89,7 @@ func NewIssuer(o IssuerOptions) (*Issuer, error) {
 	if o.Now == nil {
 		o.Now = time.Now
 	}
-	client, err := outgoing.Client([]byte(o.CA))
+	client, err := outgoing.ForIssuer([]byte(o.CA))
 	if err != nil {
 		return nil, fmt.Errorf("OIDC issuer %s: %w", o.URL, err)
 	}
@@ -107,12 +108,30 @@ func (i *Issuer) ready() (*oidc.IDTokenVerifier, error) {
 	// Not the request's context: the keys are fetched with it again later.
 	provider, err := oidc.NewProvider(oidc.ClientContext(context.Background(), i.client), i.o.URL)
 	if err != nil {
-		i.o.Log.Error("an OIDC issuer cannot be asked", "issuer", i.o.URL, "error", err.Error())
+		i.o.Log.Error("an OIDC issuer cannot be asked", "issuer", i.o.URL, "error", issuerFailure(err))
 		i.failed, i.retry = err, i.o.Now().Add(issuerRetry)
 		return nil, err
 	}
 	i.verifier, i.failed = provider.Verifier(&oidc.Config{ClientID: i.o.Audience, SupportedSigningAlgs: i.o.Algorithms, Now: i.o.Now}), nil
 	return i.verifier, nil
+}
+
+// issuerStatus finds the HTTP status in the errors of go-oidc, which have no type.
+var issuerStatus = regexp.MustCompile(`(?:^|get keys failed: )([1-5][0-9]{2})\b`)
+
+// issuerFailure says why a request to an issuer failed. The errors of go-oidc
+// quote whole responses, so their text is not logged.
+func issuerFailure(err error) string {
+	if mismatch, ok := errors.AsType[*oidc.IssuerMismatchError](err); ok {
+		return fmt.Sprintf("its discovery document names the issuer %.200q", mismatch.Discovered)
+	}
+	if status := issuerStatus.FindStringSubmatch(err.Error()); status != nil {
+		return "it answered with status " + status[1]
+	}
+	if strings.Contains(err.Error(), "get keys failed") {
+		return "its jwks_uri cannot be reached, has an untrusted certificate or redirects to another server"
+	}
+	return outgoing.Explain(err).Error()
 }
 
 func (i *Issuer) verify(ctx context.Context, raw string) (Identity, error) {
@@ -126,7 +145,7 @@ func (i *Issuer) verify(ctx context.Context, raw string) (Identity, error) {
 	case errors.As(err, &expired):
 		return Identity{}, refuse("the bearer token expired at %s: get a new one (radial login)", expired.Expiry.UTC().Format(time.RFC3339))
 	case err != nil && strings.Contains(err.Error(), "fetching keys"):
-		i.o.Log.Error("the keys of an OIDC issuer cannot be fetched", "issuer", i.o.URL, "error", err.Error())
+		i.o.Log.Error("the keys of an OIDC issuer cannot be fetched", "issuer", i.o.URL, "error", issuerFailure(err))
 		return Identity{}, core.Errorf(core.CodeUnavailable, "the keys of the OIDC issuer %s cannot be fetched, so its tokens cannot be verified: try again", i.o.URL)
 	case err != nil && strings.Contains(err.Error(), "audience"):
 		return Identity{}, refuse("the bearer token of %s is not for audience %q, which this server asks for", i.o.URL, i.o.Audience)

@@ -2,17 +2,21 @@ package deployment
 
 import (
 	"context"
+	"crypto/x509"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"net/http"
 	"net/url"
+	"regexp"
 	"slices"
+	"strconv"
 	"strings"
-	"time"
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/oci"
+	"github.com/radial-project/radial/internal/outgoing"
 	"github.com/radial-project/radial/internal/template"
 )
 
@@ -27,27 +31,29 @@ type LinkOptions struct {
 	Fetcher   interface {
 		Fetch(ctx context.Context, r oci.Reference) (oci.Content, error)
 	}
-	// Client fetches from web servers; nil is one with a timeout of 30 s.
-	Client *http.Client
+	// Addresses restricts the addresses of web servers; nil allows every address.
+	Addresses *outgoing.Policy
+	// Roots are the certificate authorities of web servers; nil means the system's.
+	Roots *x509.CertPool
+
+	client *http.Client
 }
 
 // Links fetches what templates link to.
 func Links(o LinkOptions) func(ctx context.Context, l template.Link) ([]byte, error) {
-	if o.Client == nil {
-		o.Client = &http.Client{Timeout: 30 * time.Second}
-	}
-	client := *o.Client
-	client.CheckRedirect = func(r *http.Request, via []*http.Request) error {
-		if len(via) > 5 {
-			return errors.New("it redirects too often")
-		}
-		if r.URL.Scheme != via[0].URL.Scheme {
-			return errors.New("it redirects to another scheme")
-		}
-		return o.allowed(r.URL.Host)
-	}
-	o.Client = &client
+	o.client = outgoing.New(outgoing.Options{
+		Addresses: o.Addresses, Roots: o.Roots, MaxBytes: maxTemplate, Redirects: o.redirects,
+	})
 	return o.fetch
+}
+
+// redirects follows a link to another server only over TLS, and only if the link
+// could have named that server itself.
+func (o *LinkOptions) redirects(first, next *url.URL) error {
+	if next.Scheme != "https" {
+		return outgoing.SameOrigin(first, next)
+	}
+	return o.allowed(next.Host)
 }
 
 func (o *LinkOptions) allowed(host string) error {
@@ -58,7 +64,7 @@ func (o *LinkOptions) allowed(host string) error {
 	if o.Developer || slices.ContainsFunc(o.Hosts, func(h string) bool { return h == "*" || strings.EqualFold(h, host) || strings.EqualFold(h, name) }) {
 		return nil
 	}
-	return fmt.Errorf("host %q is not among those that this server fetches templates from (--template-hosts): send the template itself, or have the host added", host)
+	return fmt.Errorf("host %.260q is not among those that this server fetches templates from (--template-hosts): send the template itself, or have the host added", host)
 }
 
 func (o *LinkOptions) fetch(ctx context.Context, l template.Link) ([]byte, error) {
@@ -123,27 +129,49 @@ func (o *LinkOptions) web(ctx context.Context, u *url.URL, bad func(error) ([]by
 	if err != nil {
 		return bad(errors.New("it is no URL"))
 	}
-	resp, err := o.Client.Do(r)
+	resp, err := o.client.Do(r)
 	if err != nil {
-		var e *url.Error
-		if errors.As(err, &e) {
-			err = e.Err // its text repeats the URL, which may hold a token
-		}
-		return bad(err)
+		return bad(outgoing.Explain(err))
 	}
 	defer resp.Body.Close()
 	if resp.StatusCode != http.StatusOK {
-		return bad(fmt.Errorf("the answer is %s", resp.Status))
+		return bad(fmt.Errorf("the answer is %s", outgoing.Status(resp.StatusCode)))
 	}
-	text, err := io.ReadAll(io.LimitReader(resp.Body, maxTemplate+1))
-	switch {
-	case err != nil:
-		return bad(err)
-	case len(text) > maxTemplate:
-		return bad(fmt.Errorf("it has more than %d bytes", maxTemplate))
+	text, err := io.ReadAll(resp.Body)
+	if err != nil {
+		return bad(outgoing.Explain(err))
+	}
+	if !templateOrParameters(text) {
+		return bad(errors.New("its response is neither a template nor a parameter file"))
 	}
 	return text, nil
 }
+
+// templateOrParameters reports whether text is meant to be a template or a
+// parameter file. Other text must not reach their parsers, whose errors quote it.
+func templateOrParameters(text []byte) bool {
+	var members map[string]json.RawMessage
+	if json.Unmarshal(text, &members) != nil {
+		// Templates may have comments, and their authors need to see syntax errors.
+		return templateMember.Match(text) || bareParameter.Match(text)
+	}
+	bareParameters := true
+	for name, raw := range members {
+		if templateMember.MatchString(strconv.Quote(name) + ":") {
+			return true
+		}
+		var parameter struct{ Value, Reference json.RawMessage }
+		if json.Unmarshal(raw, &parameter) != nil || parameter.Value == nil && parameter.Reference == nil {
+			bareParameters = false
+		}
+	}
+	return bareParameters
+}
+
+var (
+	templateMember = regexp.MustCompile(`(?i)"(contentVersion|resources|parameters)"\s*:`)
+	bareParameter  = regexp.MustCompile(`(?i):\s*\{\s*"(value|reference)"\s*:`)
+)
 
 // shownURI is a URI without what may be a token in it.
 func shownURI(uri string) string {

@@ -2,6 +2,7 @@ package deployment_test
 
 import (
 	"context"
+	"crypto/x509"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -35,29 +36,34 @@ func TestLinksReachNamedHostsOnly(t *testing.T) {
 			http.Redirect(w, r, strings.Replace(inner.URL, "127.0.0.1", "localhost", 1), http.StatusFound)
 		case "/down":
 			http.Redirect(w, r, strings.Replace("http://"+r.Host, "127.0.0.1", "localhost", 1), http.StatusFound)
+		case "/commented":
+			_, _ = w.Write([]byte(`{/* none */ "resources": []}`))
 		case "/big":
 			_, _ = w.Write([]byte(big))
 		default:
-			_, _ = w.Write([]byte(`{"a":1}`))
+			_, _ = w.Write([]byte(`{"resources":[]}`))
 		}
 	}))
 	defer outer.Close()
 	registry := &fetched{}
-	get := deployment.Links(deployment.LinkOptions{Hosts: []string{"127.0.0.1", "registry.example:5000"}, Fetcher: registry, Client: outer.Client()})
+	roots := x509.NewCertPool()
+	roots.AddCert(outer.Certificate())
+	get := deployment.Links(deployment.LinkOptions{Hosts: []string{"127.0.0.1", "registry.example:5000"}, Fetcher: registry, Roots: roots})
 	for uri, want := range map[string]string{
-		outer.URL + "/t.json":                      "",
-		"oci://registry.example:5000/t:1":          "",
-		"br:registry.example:5000/t:1":             "",
-		"br:other.example/t:1":                     "other.example",
-		"oci://169.254.169.254/t:1":                "169.254.169.254",
-		"https://169.254.169.254/latest/meta-data": "--template-hosts",
-		outer.URL + "/redirect":                    "localhost",
-		outer.URL + "/down":                        "another scheme",
-		outer.URL + "/big":                         "more than",
-		"http://127.0.0.1/t.json":                  "https://",
-		"file:///etc/passwd":                       "developer mode",
-		"ftp://127.0.0.1/t":                        "ftp",
-		"t.json":                                   "absolute",
+		outer.URL + "/t.json":                                   "",
+		"oci://registry.example:5000/t:1":                       "",
+		"br:registry.example:5000/t:1":                          "",
+		"br:other.example/t:1":                                  "other.example",
+		"oci://169.254.169.254/t:1":                             "169.254.169.254",
+		strings.Replace(inner.URL, "127.0.0.1", "localhost", 1): "--template-hosts",
+		outer.URL + "/redirect":                                 "localhost",
+		outer.URL + "/down":                                     "another scheme",
+		outer.URL + "/big":                                      "more than",
+		"http://127.0.0.1/t.json":                               "https://",
+		"file:///etc/passwd":                                    "developer mode",
+		"ftp://127.0.0.1/t":                                     "ftp",
+		outer.URL + "/commented":                                "",
+		"t.json":                                                "absolute",
 	} {
 		_, err := get(t.Context(), template.Link{URI: uri})
 		if want == "" && err != nil || want != "" && (!core.IsCode(err, core.CodeInvalidLink) || !strings.Contains(err.Error(), want)) {

@@ -12,6 +12,7 @@ import (
 	"net/http"
 	"net/url"
 	"os"
+	"regexp"
 	"strings"
 	"time"
 
@@ -25,6 +26,7 @@ import (
 	"oras.land/oras-go/v2/registry/remote/errcode"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/outgoing"
 )
 
 // LayerType is the media type of the layer that holds a compiled template.
@@ -62,24 +64,22 @@ type Options struct {
 	// AllowFiles lets file:// URLs in: only in developer mode, since they read
 	// the server's own files.
 	AllowFiles bool
-	// Client is the HTTP client, nil for one with a timeout.
-	Client *http.Client
+	// Addresses restricts the registries, their token services and the targets of
+	// their redirects; nil allows every address.
+	Addresses *outgoing.Policy
 }
 
 // Fetcher fetches templates and keeps a few by digest. It is safe for
 // concurrent use.
 type Fetcher struct {
-	o     Options
-	auth  *auth.Client
-	cache cache
+	o       Options
+	clients *clients
+	cache   cache
 }
 
 // New makes a Fetcher.
 func New(o Options) *Fetcher {
-	if o.Client == nil {
-		o.Client = &http.Client{Timeout: timeout}
-	}
-	return &Fetcher{o: o, auth: &auth.Client{Client: o.Client, Cache: auth.NewCache()}, cache: cache{limit: cacheBytes}}
+	return &Fetcher{o: o, clients: newClients(o.Addresses), cache: cache{limit: cacheBytes}}
 }
 
 // Fetch returns the template. Errors are of core.CodeRecipeDownload; they name
@@ -97,7 +97,7 @@ func (f *Fetcher) Fetch(ctx context.Context, r Reference) (Content, error) {
 			return c, nil
 		}
 	}
-	repo := &remote.Repository{Client: f.auth, Reference: ref, PlainHTTP: r.PlainHTTP}
+	repo := &remote.Repository{Client: f.clients.forFetch(), Reference: ref, PlainHTTP: r.PlainHTTP}
 	desc, err := repo.Resolve(ctx, ref.Reference)
 	if err != nil {
 		return Content{}, fault(ctx, err, ref, r.PlainHTTP)
@@ -190,12 +190,19 @@ func fault(ctx context.Context, err error, ref registry.Reference, plain bool) e
 		return core.Errorf(core.CodeRecipeDownload, format, args...).WithTarget(ref.String())
 	}
 	switch {
+	case errors.Is(err, outgoing.ErrRefused):
+		return say("cannot fetch %s: %w", ref, outgoing.Explain(err))
 	case errors.Is(err, errdef.ErrNotFound) || status == http.StatusNotFound:
 		return say("the registry %s has no %s in the repository %s: publish it, or correct the recipe's template path", ref.Registry, ref.Reference, ref.Repository)
 	case status == http.StatusUnauthorized || status == http.StatusForbidden || errors.Is(err, auth.ErrBasicCredentialNotFound):
 		return say("the registry %s does not let us read %s: allow anonymous reads of the repository %s", ref.Registry, ref, ref.Repository)
 	case status != 0:
-		return say("the registry %s answered %d for %s: %w", ref.Registry, status, ref, err)
+		return say("the registry %s answered %s for %s%s", ref.Registry, outgoing.Status(status), ref, registryError(answer))
+	case strings.Contains(err.Error(), "bearer realm"):
+		return say("the registry %s names a token service that is invalid, lacks TLS, or is on another host with a loopback or link-local address, "+
+			"which --%s cannot allow: correct the registry's realm", ref.Registry, outgoing.AllowFlag)
+	case errors.Is(err, content.ErrMismatchedDigest):
+		return say("the registry %s sent content for %s that does not match its digest: publish it again", ref.Registry, ref)
 	case strings.Contains(err.Error(), "server gave HTTP response to HTTPS client"):
 		return say("the registry %s speaks plain HTTP: register the recipe with plainHttp (--plain-http) to read %s", ref.Registry, ref)
 	case unreachable(err):
@@ -203,9 +210,23 @@ func fault(ctx context.Context, err error, ref registry.Reference, plain bool) e
 		if plain {
 			hint = " by plain HTTP"
 		}
-		return say("the registry %s cannot be reached%s for %s: check its name and that it runs: %w", ref.Registry, hint, ref, err)
+		return say("the registry %s cannot be reached%s for %s: check its name and that it runs: %w", ref.Registry, hint, ref, outgoing.Explain(err))
 	}
-	return say("fetch %s: %w", ref, err)
+	return say("cannot fetch %s: %w", ref, outgoing.Explain(err))
+}
+
+// registryCodes matches the error codes of the OCI distribution specification.
+var registryCodes = regexp.MustCompile(
+	`^((BLOB|BLOB_UPLOAD|DIGEST|MANIFEST|MANIFEST_BLOB|NAME|SIZE)_(UNKNOWN|INVALID)|DENIED|UNSUPPORTED|TOOMANYREQUESTS)$`)
+
+// registryError quotes the first error of a response that is in the format of a registry.
+func registryError(answer *errcode.ErrorResponse) string {
+	for _, e := range answer.Errors {
+		if registryCodes.MatchString(e.Code) {
+			return fmt.Sprintf(": %s %.200q", e.Code, e.Message)
+		}
+	}
+	return ""
 }
 
 func unreachable(err error) bool {

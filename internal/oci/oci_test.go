@@ -64,7 +64,8 @@ func TestFetch(t *testing.T) {
 	address := ocitest.Registry(t, "")
 	first := push(t, address, "recipes/redis", "1.0", map[string][]byte{LayerType: []byte(`{"v":1}`)})
 	count := &counting{}
-	f := New(Options{Client: &http.Client{Transport: count}})
+	f := New(Options{})
+	f.clients.http.Transport = count
 
 	fetch := func(path, version string) Content {
 		t.Helper()

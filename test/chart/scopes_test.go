@@ -19,6 +19,7 @@ func TestMemberClusters(t *testing.T) {
 server:
   memberClusters:
     - {name: east, kubeconfigSecret: east-kubeconfig}
+  allowPrivateAddresses: [10.1.0.0/16]
   azure: {scopes: [/subscriptions/1111], workloadIdentity: true}
 `) {
 		switch o.GetKind() + "/" + o.GetName() {
@@ -35,11 +36,12 @@ server:
 	var said struct {
 		MemberCluster []string `json:"memberCluster"`
 		AzureScopes   []string `json:"azureScopes"`
+		Allowed       []string `json:"allowPrivateAddresses"`
 	}
 	if err := yaml.Unmarshal([]byte(text), &said); err != nil {
 		t.Fatal(err)
 	}
-	if len(said.MemberCluster) != 1 || len(said.AzureScopes) != 1 {
+	if len(said.MemberCluster) != 1 || len(said.AzureScopes) != 1 || len(said.Allowed) != 1 {
 		t.Fatalf("%+v\n%s", said, text)
 	}
 	name, path, err := scope.ParseMember(said.MemberCluster[0])

@@ -32,6 +32,7 @@
 {{- range . }}{{ $list = append $list (printf "%s=/etc/radial/clusters/%s/kubeconfig" .name .name) }}{{ end -}}
 {{- $_ := set $config "memberCluster" $list -}}
 {{- end -}}
+{{- with .Values.server.allowPrivateAddresses }}{{ $_ := set $config "allowPrivateAddresses" . }}{{ end -}}
 {{- with .Values.server.azure.scopes }}{{ $_ := set $config "azureScopes" . }}{{ end -}}
 {{- with .Values.server.azure.endpoint }}{{ $_ := set $config "azureEndpoint" . }}{{ end -}}
 {{- range $k, $v := .Values.server.config }}

@@ -89,7 +89,7 @@ func (s *signIn) config(ctx context.Context) (context.Context, *oauth2.Config, e
 			return ctx, nil, fmt.Errorf("the authorities of the OIDC issuer cannot be read: %w", err)
 		}
 	}
-	client, err := outgoing.Client(ca)
+	client, err := outgoing.ForIssuer(ca)
 	if err != nil {
 		return ctx, nil, err
 	}

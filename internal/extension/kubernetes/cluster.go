@@ -25,6 +25,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/outgoing"
 )
 
 // FieldManager owns the fields that Radial's templates set.
@@ -42,6 +43,9 @@ type Options struct {
 	ReadyTimeout time.Duration
 	// DeleteTimeout bounds the wait for the end of one object; 0 is 10 minutes.
 	DeleteTimeout time.Duration
+	// Addresses restricts where a cluster that a user named may be. It is nil for
+	// a cluster that the operator configured.
+	Addresses *outgoing.Policy
 }
 
 // Cluster is a connection to one API server. It is safe for concurrent use.
@@ -72,7 +76,10 @@ func New(name string, config *rest.Config, o Options) (*Cluster, error) {
 	}
 	config = rest.CopyConfig(config)
 	config.QPS = -1 // the API server's own priority and fairness shares it out
-	client, err := rest.HTTPClientFor(config)
+	if o.Addresses != nil {
+		config.WarningHandlerWithContext = rest.NoWarnings{} // A user's server must not write to the log.
+	}
+	client, err := outgoing.ForCluster(config, o.Addresses)
 	if err != nil {
 		return nil, unusable(name, err)
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/url"
 	"regexp"
 	"strings"
 
@@ -13,6 +14,7 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/extension"
+	"github.com/radial-project/radial/internal/outgoing"
 )
 
 func isNotFound(err error) bool { return apierrors.IsNotFound(err) }
@@ -28,9 +30,13 @@ func (c *Cluster) fault(ctx context.Context, err error, verb, what string) error
 	}
 	var answer apierrors.APIStatus
 	if !errors.As(err, &answer) {
-		return core.Errorf(core.CodeTarget, "cannot %s %s: cluster %q (%s) cannot be reached: %w: see that the address is right, that the cluster runs and that its certificate is of the authority in the kubeconfig", verb, what, c.name, c.host, err)
+		return c.requestFailed(err, verb, what)
 	}
 	status := answer.Status()
+	if apierrors.IsUnexpectedServerError(err) || status.Size() > maxStatusBytes {
+		// client-go puts a body that is no Status into the message and the causes.
+		status = metav1.Status{Code: status.Code, Message: outgoing.Status(int(status.Code))}
+	}
 	say := func(code core.Code, format string, args ...any) error {
 		return core.Errorf(code, "cannot %s %s: cluster %q %s", verb, what, c.name, fmt.Sprintf(format, args...))
 	}
@@ -56,6 +62,37 @@ func (c *Cluster) fault(ctx context.Context, err error, verb, what string) error
 		return say(core.CodeTarget, "is not able to answer now: %s: try again", withoutValues(status.Message))
 	}
 	return say(core.CodeTarget, "answered %d: %s", status.Code, withoutValues(status.Message))
+}
+
+// maxStatusBytes is the size of the largest Status that an error quotes. A larger
+// one is left out, not cut, because a part of a secret would escape redaction.
+const maxStatusBytes = 64 << 10
+
+// beforeSending matches the errors that client-go returns before it sends a
+// request, which therefore quote no response.
+var beforeSending = regexp.MustCompile(`^(getting credentials: |invalid (resource name|namespace) |name is required|resource name may not|an empty namespace may not)`)
+
+// requestFailed describes a request that got no response of a Kubernetes API.
+func (c *Cluster) requestFailed(err error, verb, what string) error {
+	host := c.host
+	if u, err := url.Parse(host); err == nil {
+		host = u.Redacted()
+	}
+	failed := fmt.Sprintf("cannot %s %s: cluster %q (%s)", verb, what, c.name, host)
+	if u, ok := errors.AsType[*url.Error](err); ok {
+		err = u.Err
+	}
+	if _, own := errors.AsType[*core.Error](err); !own && !beforeSending.MatchString(err.Error()) {
+		err = outgoing.Explain(err)
+	}
+	switch {
+	case errors.Is(err, outgoing.ErrRefused):
+		return core.Errorf(core.CodeTarget, "%s: %w", failed, err)
+	case errors.Is(err, outgoing.ErrNotUnderstood):
+		return core.Errorf(core.CodeTarget, "%s: %w: check that this is the address of a running Kubernetes API", failed, err)
+	}
+	return core.Errorf(core.CodeTarget, "%s cannot be reached: %w: see that the address is right, "+
+		"that the cluster runs and that its certificate is of the authority in the kubeconfig", failed, err)
 }
 
 // missingNamespace is the name of the namespace that an answer misses, "" for

@@ -78,7 +78,7 @@ func New(o Options) (*Client, error) {
 			return nil, fmt.Errorf("its authorities cannot be read: %w", err)
 		}
 	}
-	client, err := outgoing.Client(ca)
+	roots, err := outgoing.Roots(ca)
 	if err != nil {
 		return nil, err
 	}
@@ -93,10 +93,9 @@ func New(o Options) (*Client, error) {
 	if o.Sleep == nil {
 		o.Sleep = core.Pause
 	}
-	client.Timeout = 0 // each request has its own
-	// A redirect would take configuration and token to an address that nobody
-	// registered.
-	client.CheckRedirect = func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
+	// Redirects stay refused: they would take the configuration and the token to an
+	// address that nobody registered.
+	client := outgoing.New(outgoing.Options{Roots: roots, Timeout: o.Timeout, MaxBytes: sdk.MaxResponse})
 	return &Client{o: o, base: base, http: client}, nil
 }
 
@@ -234,7 +233,7 @@ type answer struct {
 
 func (c carrier) decode(a *answer, into any) error {
 	if err := sdk.Unmarshal(a.body, into); err != nil {
-		return c.c.fault("answered with status %d and a body that is not what the contract says: %v", a.status, err)
+		return c.c.fault("answered with status %d and a body that is not what the contract says: check its address and its log", a.status)
 	}
 	return nil
 }
@@ -279,9 +278,7 @@ func (c carrier) post(ctx context.Context, path string, body any) (*answer, erro
 // once asks one time. wait is -1 where asking again is of no use, 0 where the
 // extension did not say when.
 func (c carrier) once(ctx context.Context, path, id string, raw []byte) (a *answer, wait time.Duration, err error) {
-	request, cancel := context.WithTimeout(ctx, c.c.o.Timeout)
-	defer cancel()
-	r, err := http.NewRequestWithContext(request, http.MethodPost, c.c.base.JoinPath(c.version, path).String(), bytes.NewReader(raw))
+	r, err := http.NewRequestWithContext(ctx, http.MethodPost, c.c.base.JoinPath(c.version, path).String(), bytes.NewReader(raw))
 	if err != nil {
 		return nil, -1, c.c.fault("cannot be asked: %w", err)
 	}
@@ -290,15 +287,15 @@ func (c carrier) once(ctx context.Context, path, id string, raw []byte) (a *answ
 	}
 	response, err := c.c.http.Do(r)
 	if err != nil {
-		return nil, c.again(request), c.unreached(ctx, request, err)
+		return nil, c.again(err), c.unreached(ctx, err)
 	}
 	defer response.Body.Close()
-	body, err := io.ReadAll(io.LimitReader(response.Body, sdk.MaxResponse+1))
+	body, err := io.ReadAll(response.Body)
 	switch {
-	case err != nil:
-		return nil, c.again(request), c.unreached(ctx, request, err)
-	case len(body) > sdk.MaxResponse:
+	case errors.Is(err, outgoing.ErrRefused):
 		return nil, -1, c.c.fault("answered %s with more than 20 MB, which is dropped", path)
+	case err != nil:
+		return nil, c.again(err), c.unreached(ctx, err)
 	}
 	a = &answer{status: response.StatusCode, body: body, retryAfter: seconds(response.Header.Get("Retry-After"))}
 	if a.status >= 200 && a.status < 300 {
@@ -309,26 +306,27 @@ func (c carrier) once(ctx context.Context, path, id string, raw []byte) (a *answ
 }
 
 // again is whether a request that got no answer is made once more: not one that
-// used up its time.
-func (c carrier) again(request context.Context) time.Duration {
-	if request.Err() != nil {
+// used up its time or that the client refused.
+func (c carrier) again(err error) time.Duration {
+	if timedOut(err) || errors.Is(err, outgoing.ErrRefused) {
 		return -1
 	}
 	return 0
 }
 
-func (c carrier) unreached(ctx, request context.Context, err error) error {
+// timedOut reports whether a request, and not only its connection attempt, ran out of time.
+func timedOut(err error) bool {
+	return errors.Is(err, context.DeadlineExceeded) && !errors.As(err, new(*net.OpError))
+}
+
+func (c carrier) unreached(ctx context.Context, err error) error {
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
-	if request.Err() != nil {
+	if timedOut(err) {
 		return c.c.fault("did not answer within %s: what takes longer must be answered with a status or an operation to follow", c.c.o.Timeout)
 	}
-	var u *url.Error
-	if errors.As(err, &u) {
-		err = u.Err // without the URL, which is named already
-	}
-	return c.c.fault("cannot be reached: %w", err)
+	return c.c.fault("cannot be reached: %w", outgoing.Explain(err))
 }
 
 // refused is the error of a status that is no success.

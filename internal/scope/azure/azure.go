@@ -42,7 +42,7 @@ type Options struct {
 	// Cloud is which Azure; the zero value is the public one. [Endpoint] makes
 	// one of an address.
 	Cloud cloud.Configuration
-	// Transport sends the requests, nil is the SDK's.
+	// Transport sends the requests, nil is a client of package outgoing.
 	Transport policy.Transporter
 	// Retry is how ARM is asked again after 429 and 5xx. The zero value asks
 	// three times more and waits up to a minute when ARM says how long.
@@ -71,6 +71,7 @@ var _ scope.Finder = (*Finder)(nil)
 
 // New makes a finder of managed clusters (AKS) and of fleets' hubs.
 func New(o Options) *Finder {
+	o.Transport = orDefault(o.Transport)
 	if o.Credentials == nil {
 		o.Credentials = Server(o.Cloud, o.Transport)
 	}

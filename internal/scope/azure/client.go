@@ -7,7 +7,10 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"regexp"
+	"strconv"
 	"strings"
+	"time"
 
 	"github.com/Azure/azure-sdk-for-go/sdk/azcore/arm"
 	armpolicy "github.com/Azure/azure-sdk-for-go/sdk/azcore/arm/policy"
@@ -18,6 +21,7 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/extension"
+	"github.com/radial-project/radial/internal/outgoing"
 )
 
 // The types of credentials.
@@ -32,6 +36,15 @@ type Client struct {
 	endpoint string
 	// scope is the id as the template wrote it, for errors.
 	scope string
+}
+
+// orDefault returns t, or a client for Azure's endpoints if t is nil. The operator
+// configures those, so their addresses are not restricted.
+func orDefault(t policy.Transporter) policy.Transporter {
+	if t != nil {
+		return t
+	}
+	return outgoing.New(outgoing.Options{Timeout: time.Minute, MaxBytes: 4 << 20})
 }
 
 func newClient(as As, o Options, text string) (*Client, error) {
@@ -77,10 +90,11 @@ func (c *Client) unanswered(ctx context.Context, action string, err error) error
 		return fmt.Errorf("%s of %s: %w", action, c.scope, context.Cause(ctx))
 	}
 	var signIn interface{ NonRetriable() }
-	if errors.As(err, &signIn) {
-		return core.Errorf(core.CodeTarget, "%s of %s cannot be asked: the server cannot sign in to Azure: %s: see its workload identity, or AZURE_TENANT_ID, AZURE_CLIENT_ID and the rest of its environment", action, c.scope, firstLines(err)).WithTarget(c.scope)
+	cause := outgoing.Explain(err)
+	if errors.As(err, &signIn) && errors.Is(cause, outgoing.ErrNotUnderstood) {
+		return core.Errorf(core.CodeTarget, "%s of %s cannot be asked: the server cannot sign in to Azure: %s: see its workload identity, or AZURE_TENANT_ID, AZURE_CLIENT_ID and the rest of its environment", action, c.scope, signInFailure(err)).WithTarget(c.scope)
 	}
-	return core.Errorf(core.CodeTarget, "%s of %s got no answer: %s", action, c.scope, firstLines(err)).WithTarget(c.scope)
+	return core.Errorf(core.CodeTarget, "%s of %s got no answer: %s", action, c.scope, cause).WithTarget(c.scope)
 }
 
 // refused says what ARM answered: the action, the status and ARM's own words.
@@ -114,7 +128,7 @@ func (c *Client) refused(action string, answer *http.Response, body []byte) erro
 		return say(core.CodeTarget, "it cannot be told whether it exists: see that the server's identity has access to the subscription")
 	case http.StatusTooManyRequests:
 		wait := answer.Header.Get("Retry-After")
-		if wait == "" {
+		if _, err := strconv.ParseUint(wait, 10, 32); err != nil {
 			wait = "some"
 		}
 		return say(core.CodeTarget, "ARM limits how often it is asked: try again in "+wait+" seconds")
@@ -169,10 +183,23 @@ func (a Action) Kubeconfig(ctx context.Context, c *Client, id *arm.ResourceID, c
 	return kubeconfig, nil
 }
 
-// firstLines is an error's text without the dumps of requests that the SDK adds.
-func firstLines(err error) string {
-	text, _, _ := strings.Cut(err.Error(), "\n---")
-	return cut(strings.Join(strings.Fields(text), " "))
+// signInCauses match the parts of a sign-in error that are safe to show, the most
+// helpful first. The SDK flattens its causes to text and quotes whole responses.
+var signInCauses = []*regexp.Regexp{
+	regexp.MustCompile(`AADSTS[0-9]+[^\r\n"\\]*`),
+	regexp.MustCompile(`RESPONSE [0-9]{3}`),
+	regexp.MustCompile(`no such host|connection refused|deadline exceeded|i/o timeout|redirects are not followed|` +
+		`certificate signed by unknown authority|no such file or directory|permission denied`),
+}
+
+// signInFailure says why no token was issued.
+func signInFailure(err error) string {
+	for _, cause := range signInCauses {
+		if text := cause.FindString(err.Error()); text != "" {
+			return cut(text)
+		}
+	}
+	return "the identity service gave no usable response"
 }
 
 // cut bounds what others say.

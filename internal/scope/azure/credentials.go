@@ -94,6 +94,8 @@ type OnBehalfOf struct {
 	Federated func(context.Context) (string, error)
 	Cloud     cloud.Configuration
 	Transport policy.Transporter
+	// Retry is how a failed sign-in is repeated; the zero value is the SDK's default.
+	Retry policy.RetryOptions
 	// Fallback is asked when a run has no user; nil refuses it.
 	Fallback Credentials
 }
@@ -117,6 +119,7 @@ func (b OnBehalfOf) For(ctx context.Context) (As, error) {
 	}
 	conceal.Add(ctx, token)
 	o, private := clientOptions(b.Cloud, b.Transport)
+	o.Retry = b.Retry
 	options := &azidentity.OnBehalfOfCredentialOptions{ClientOptions: o, DisableInstanceDiscovery: private}
 	var c *azidentity.OnBehalfOfCredential
 	var err error
@@ -143,7 +146,7 @@ func (f fixed) For(context.Context) (As, error) { return As{Credential: f.c}, ni
 // clientOptions are those of signing in; private says that the place to sign in
 // is not one of Azure's own, so that nobody is asked whether it is known.
 func clientOptions(c cloud.Configuration, t policy.Transporter) (o policy.ClientOptions, private bool) {
-	o = policy.ClientOptions{Cloud: c, Transport: t}
+	o = policy.ClientOptions{Cloud: c, Transport: orDefault(t)}
 	host := c.ActiveDirectoryAuthorityHost
 	if host == "" {
 		host = os.Getenv("AZURE_AUTHORITY_HOST")

@@ -53,7 +53,7 @@ func signIn(ctx context.Context, as As, kubeconfig []byte, text string) ([]byte,
 	}
 	token, err := as.Credential.GetToken(ctx, policy.TokenRequestOptions{Scopes: []string{id + "/.default"}})
 	if err != nil {
-		return nil, core.Errorf(core.CodeTarget, "the cluster %s has its users sign in with Entra ID, and no token was issued for that: %s: see the server's identity and its tenant", text, firstLines(err)).WithTarget(text)
+		return nil, core.Errorf(core.CodeTarget, "the cluster %s has its users sign in with Entra ID, and no token was issued for that: %s: see the server's identity and its tenant", text, signInFailure(err)).WithTarget(text)
 	}
 	conceal.Add(ctx, token.Token)
 	k.AuthInfos = map[string]*clientcmdapi.AuthInfo{user: {Token: token.Token}}

@@ -1,0 +1,48 @@
+package main
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/spf13/pflag"
+
+	"github.com/radial-project/radial/internal/oci"
+	"github.com/radial-project/radial/internal/outgoing"
+)
+
+// addressOptions say which addresses the server connects to when users name them.
+type addressOptions struct {
+	allowed []string
+	// policy allows only public addresses until parse has run.
+	policy outgoing.Policy
+}
+
+func (a *addressOptions) add(f *pflag.FlagSet) {
+	f.StringSliceVar(&a.allowed, outgoing.AllowFlag, nil,
+		"private or loopback `destinations` that users' kubeconfigs, recipes and linked templates may lead to: "+
+			"HOST[:PORT], *.DOMAIN, IP[:PORT] or CIDR; * is all but link-local ones, as in developer mode")
+}
+
+func (a *addressOptions) parse(developerMode bool) error {
+	entries := slices.Clone(a.allowed)
+	if developerMode {
+		entries = append(entries, "*")
+	}
+	policy, err := outgoing.ParsePolicy(entries)
+	if err != nil {
+		return fmt.Errorf("--%s: %w", outgoing.AllowFlag, err)
+	}
+	a.policy = *policy
+	return nil
+}
+
+// templateAddresses is the policy for recipes and linked templates, which also
+// trusts the hosts that the operator named as sources of templates.
+func templateAddresses(c options) *outgoing.Policy {
+	return c.addresses.policy.WithHosts(c.templateHosts)
+}
+
+// templateFetcher returns the registry client of recipes and linked templates.
+func templateFetcher(c options) *oci.Fetcher {
+	return oci.New(oci.Options{AllowFiles: c.developerMode, Addresses: templateAddresses(c)})
+}

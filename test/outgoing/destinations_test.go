@@ -1,0 +1,170 @@
+package outgoing
+
+import (
+	"bytes"
+	"context"
+	"encoding/base64"
+	"fmt"
+	"log/slog"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/Azure/azure-sdk-for-go/sdk/azcore/policy"
+	"github.com/opencontainers/go-digest"
+	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
+	"k8s.io/client-go/rest"
+
+	sdk "github.com/radial-project/radial/extensionsdk"
+	"github.com/radial-project/radial/internal/auth"
+	"github.com/radial-project/radial/internal/deployment"
+	"github.com/radial-project/radial/internal/extension"
+	"github.com/radial-project/radial/internal/extension/kubernetes"
+	"github.com/radial-project/radial/internal/extension/remote"
+	"github.com/radial-project/radial/internal/oci"
+	"github.com/radial-project/radial/internal/outgoing"
+	"github.com/radial-project/radial/internal/scope"
+	"github.com/radial-project/radial/internal/scope/armtest"
+	"github.com/radial-project/radial/internal/scope/azure"
+	"github.com/radial-project/radial/internal/template"
+)
+
+// destinations has every kind of server that the control plane connects to. visit
+// uses the real client on the server at url and returns what users or logs would show.
+var destinations = map[string]struct {
+	namedByUsers bool
+	visit        func(t *testing.T, url string, p *outgoing.Policy) error
+}{
+	"user's cluster": {true, func(t *testing.T, url string, p *outgoing.Policy) error {
+		finder := scope.UserOwned{Kubernetes: kubernetes.Options{Addresses: p}}
+		return connect(t.Context(), finder, extension.Secrets{"kubeConfig": kubeconfig(url)})
+	}},
+	"member cluster": {false, func(t *testing.T, url string, _ *outgoing.Policy) error {
+		cluster, err := kubernetes.New("east", &rest.Config{Host: url}, kubernetes.Options{})
+		if err == nil {
+			_, err = cluster.ConfigID(t.Context())
+		}
+		return err
+	}},
+	"Azure cluster": {true, func(t *testing.T, url string, p *outgoing.Policy) error {
+		return visitAzure(t, serve(t, func(w http.ResponseWriter, _ *http.Request) {
+			fmt.Fprintf(w, `{"kubeconfigs":[{"value":%q}]}`, base64.StdEncoding.EncodeToString([]byte(kubeconfig(url))))
+		}), p)
+	}},
+	"Azure Resource Manager": {false, visitAzure},
+	"Azure sign-in": {false, func(t *testing.T, url string, _ *outgoing.Policy) error {
+		cloud := azure.Endpoint(url, url)
+		credentials := azure.OnBehalfOf{Tenant: armtest.Tenant, Client: armtest.Application, Secret: "s", Cloud: cloud}
+		credentials.Retry.MaxRetries = -1
+		ctx := azure.WithUser(t.Context(), "user")
+		return connect(ctx, azure.New(azure.Options{Cloud: cloud, Credentials: credentials}), nil)
+	}},
+	"registry": {true, fetch},
+	"registry's token service": {true, func(t *testing.T, url string, p *outgoing.Policy) error {
+		return fetchFromRegistry(t, url, "", p)
+	}},
+	"registry's blob storage": {true, func(t *testing.T, url string, p *outgoing.Policy) error {
+		return fetchFromRegistry(t, "", url, p)
+	}},
+	"linked template": {true, func(t *testing.T, url string, p *outgoing.Policy) error {
+		get := deployment.Links(deployment.LinkOptions{Hosts: []string{"*"}, Addresses: p})
+		text, err := get(t.Context(), template.Link{URI: url})
+		if err == nil {
+			_, err = template.Parse(text)
+		}
+		return err
+	}},
+	"OIDC discovery": {false, visitIssuer},
+	"OIDC keys": {false, func(t *testing.T, url string, p *outgoing.Policy) error {
+		return visitIssuer(t, serve(t, func(w http.ResponseWriter, r *http.Request) {
+			fmt.Fprintf(w, `{"issuer":"https://%s","jwks_uri":%q}`, r.Host, url)
+		}), p)
+	}},
+	"extension": {false, func(t *testing.T, url string, _ *outgoing.Policy) error {
+		client, err := remote.New(remote.Options{Name: "x", URL: url, Sleep: func(context.Context, time.Duration) error { return nil }})
+		if err == nil {
+			_, err = client.Version("1").Get(t.Context(), sdk.Reference{})
+		}
+		return err
+	}},
+}
+
+func kubeconfig(url string) string {
+	return fmt.Sprintf(`{"current-context":"c","contexts":[{"name":"c","context":{"cluster":"k","user":"u"}}],
+		"clusters":[{"name":"k","cluster":{"server":%q}}],"users":[{"name":"u","user":{"token":"t"}}]}`, url)
+}
+
+func connect(ctx context.Context, finder scope.Finder, secrets extension.Secrets) error {
+	place, err := finder.Find(ctx, extension.Scope{ID: armtest.ClusterID("c")}, secrets)
+	if err != nil {
+		return err
+	}
+	cluster, err := place.Connect(ctx)
+	if err == nil {
+		_, err = cluster.ConfigID(ctx)
+	}
+	return err
+}
+
+func visitAzure(t *testing.T, url string, p *outgoing.Policy) error {
+	return connect(t.Context(), azure.New(azure.Options{
+		Cloud: azure.Endpoint(url, url), Credentials: azure.Fixed(armtest.Start(t).Credential()),
+		Retry: policy.RetryOptions{MaxRetries: -1}, Kubernetes: kubernetes.Options{Addresses: p},
+	}), nil)
+}
+
+func visitIssuer(t *testing.T, url string, _ *outgoing.Policy) error {
+	var log bytes.Buffer
+	issuer, err := auth.NewIssuer(auth.IssuerOptions{URL: url, Audience: "a", Log: slog.New(slog.NewTextHandler(&log, nil))})
+	if err != nil {
+		t.Fatal(err)
+	}
+	encode := base64.RawURLEncoding.EncodeToString
+	claims := fmt.Appendf(nil, `{"iss":%q,"aud":"a","sub":"u","exp":%d}`, url, time.Now().Add(time.Hour).Unix())
+	r := httptest.NewRequest(http.MethodGet, url, nil)
+	r.Header.Set("Authorization", "Bearer "+encode([]byte(`{"alg":"RS256"}`))+"."+encode(claims)+".AAAA")
+	authenticator, err := auth.NewAuthenticator(auth.AuthenticatorOptions{Issuers: []*auth.Issuer{issuer}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, err := authenticator.Authenticate(r); err != nil {
+		return fmt.Errorf("%w; the log has: %s", err, &log)
+	}
+	return nil
+}
+
+const recipe = `{"contentVersion":"1.0.0.0","resources":[]}`
+
+func fetch(t *testing.T, url string, p *outgoing.Policy) error {
+	content, err := oci.New(oci.Options{Addresses: p}).Fetch(t.Context(), oci.Reference{Path: url + "/r:1"})
+	if err == nil && string(content.Data) != recipe {
+		t.Errorf("fetched %q", content.Data)
+	}
+	return err
+}
+
+func fetchFromRegistry(t *testing.T, realm, storage string, p *outgoing.Policy) error {
+	registry := serveRegistry(t, realm, storage)
+	return fetch(t, registry, allow(p, registry))
+}
+
+// serveRegistry starts a registry that redirects blobs to storage, and that wants
+// a token of realm unless realm is empty.
+func serveRegistry(t *testing.T, realm, storage string) string {
+	manifest := fmt.Sprintf(`{"layers":[{"mediaType":%q,"digest":%q,"size":%d}]}`, oci.LayerType, digest.FromString(recipe), len(recipe))
+	return serve(t, func(w http.ResponseWriter, r *http.Request) {
+		switch {
+		case realm != "" && r.Header.Get("Authorization") != "Bearer pull":
+			w.Header().Set("WWW-Authenticate", fmt.Sprintf(`Bearer realm=%q,service="r"`, realm))
+			w.WriteHeader(http.StatusUnauthorized)
+		case strings.Contains(r.URL.Path, "/blobs/"):
+			http.Redirect(w, r, storage+"/blob?signature="+marker, http.StatusTemporaryRedirect)
+		default:
+			w.Header().Set("Content-Type", ocispec.MediaTypeImageManifest)
+			w.Header().Set("Docker-Content-Digest", digest.FromString(manifest).String())
+			fmt.Fprint(w, manifest)
+		}
+	})
+}
