@@ -63,7 +63,7 @@ func within(room string, names ...string) bool {
 // Persistence, queue and secrets stand below the business: they import the
 // vocabulary and each other, and nothing that decides.
 func TestSharedServicesKnowNoBusiness_D4(t *testing.T) {
-	shared := []string{"store", "feed", "seal", "operation"}
+	shared := []string{"store", "feed", "seal", "operation", "tenant"}
 	// Sealing again in the background walks values by their schema, a pure room.
 	below := append([]string{"core", "telemetry", "schema"}, shared...)
 	seen := map[string]bool{}
