@@ -77,6 +77,9 @@ type Resource struct {
 	// member and goes with its last (K-5).
 	Implicit   bool
 	SystemData SystemData
+	// Tenant is whose storage quota the resource counts against (package tenant),
+	// "" for nobody's.
+	Tenant string `json:",omitempty"`
 }
 
 // Verb is what an operation does to its resource.

@@ -36,6 +36,7 @@ type Store interface {
 	Registry
 	Keysets
 	Audit
+	Usage
 	Portable
 	// Close waits for writes under way and closes the store.
 	Close() error
@@ -215,7 +216,9 @@ type Write struct {
 	Expect string
 	// Replaces is the UID of a stored owner known to be gone.
 	Replaces string
-	Now      time.Time
+	// ForDeletion marks a write that is a step of a deletion. No quota refuses it.
+	ForDeletion bool
+	Now         time.Time
 }
 
 // Delete removes a resource.

@@ -26,6 +26,13 @@ const (
 // Bare is a column list for RETURNING, where no alias of the table stands.
 func Bare(columns, alias string) string { return strings.ReplaceAll(columns, alias+".", "") }
 
+// systemColumn is the JSON in the column system_data. The tenant is a member of
+// it because no statement selects by tenant, and older releases ignore it there.
+type systemColumn struct {
+	core.SystemData
+	Tenant string `json:"tenant,omitempty"`
+}
+
 // Resource takes the columns of ResourceColumns.
 type Resource struct {
 	r                         core.Resource
@@ -44,14 +51,16 @@ func (w *Resource) Columns() []any {
 // Resource is the row that was scanned.
 func (w *Resource) Resource() (core.Resource, error) {
 	w.r.Properties, w.r.Status, w.r.Keyset = RawJSON(w.props), RawJSON(w.stat), w.keyset.Int64
+	var system systemColumn
 	err := First(
 		ParseID(w.id, &w.r.ID), ParseID(w.application, &w.r.Application), ParseID(w.env, &w.r.Environment),
 		FromJSON(w.tags, &w.r.Tags), FromJSON(w.secret, &w.r.Secrets),
-		FromJSON(sql.NullString{String: w.sys, Valid: true}, &w.r.SystemData),
+		FromJSON(sql.NullString{String: w.sys, Valid: true}, &system),
 	)
 	if err != nil {
 		return core.Resource{}, fmt.Errorf("row of %s: %w", w.id, err)
 	}
+	w.r.SystemData, w.r.Tenant = system.SystemData, system.Tenant
 	return w.r, nil
 }
 
@@ -96,7 +105,7 @@ func (w *Operation) Operation() (core.Operation, error) {
 func ResourceValues(r core.Resource, rowType string) ([]any, error) {
 	tags, err1 := ToJSON(r.Tags, len(r.Tags) == 0)
 	secrets, err2 := ToJSON(r.Secrets, len(r.Secrets) == 0)
-	sys, err3 := json.Marshal(r.SystemData)
+	sys, err3 := json.Marshal(systemColumn{r.SystemData, r.Tenant})
 	if err := First(err1, err2, err3); err != nil {
 		return nil, core.Errorf(core.CodeInternal, "write %s: %w", r.ID, err)
 	}

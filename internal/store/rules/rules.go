@@ -108,6 +108,9 @@ func (c Standing) Compose(w store.Write) (core.Resource, []core.Resource, error)
 	if err != nil {
 		return r, nil, err
 	}
+	if err := c.checkIDLengths(w, missing); err != nil {
+		return r, nil, err
+	}
 	if err := c.Check(r.ID, w.Expect); err != nil {
 		return r, nil, err
 	}
@@ -126,6 +129,24 @@ func (c Standing) Compose(w store.Write) (core.Resource, []core.Resource, error)
 		}
 	}
 	return r, missing, nil
+}
+
+// checkIDLengths bounds the ids that a write adds. Those from templates and
+// bodies have not passed the check of request paths.
+func (c Standing) checkIDLengths(w store.Write, parents []core.Resource) error {
+	added := ids(parents)
+	if !c.Exists {
+		added = append(added, w.Resource.ID)
+	}
+	for _, e := range w.Edges {
+		added = append(added, e.To)
+	}
+	for _, id := range added {
+		if err := core.CheckIDLength(id.String()); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // Moved reports whether the row leaves an application, which may have held

@@ -80,6 +80,7 @@ func Run(t *testing.T, open func(t *testing.T, o ...Option) store.Store) {
 		{"Dependents", dependentCases},
 		{"Keysets", keysetCases},
 		{"Audit", auditCases},
+		{"Usage", usageCases},
 		{"Portable", portableCases},
 		{"Registry", registryCases},
 		{"Listener", listenerCases},
