@@ -235,10 +235,14 @@ func (c *Client) call(ctx context.Context, method, path string, query url.Values
 
 // failure turns an error answer into a core.Error.
 func (c *Client) failure(resp *http.Response, body []byte) error {
-	if e := decodeError(body); e != nil {
-		return e
+	e := decodeError(body)
+	if e == nil {
+		e = decodeFlat(body)
 	}
-	if e := decodeFlat(body); e != nil {
+	if e != nil {
+		if e.Code == core.CodeTooManyRequests {
+			e.Code = core.CodeUnavailable // Callers retry it as they retry an outage.
+		}
 		return e
 	}
 	code := core.CodeInternal

@@ -422,7 +422,7 @@ func (s *Service) deleteStack(w http.ResponseWriter, r *arm.Request) error {
 		return err
 	}
 	now := s.o.Now()
-	written, err := s.o.Store.Accept(ctx, store.Write{Resource: next, Expect: stored.ETag, Now: now})
+	written, err := s.o.Store.Accept(ctx, store.Write{Resource: next, Expect: stored.ETag, ForDeletion: true, Now: now})
 	if err == nil {
 		_, err = s.o.Store.AcceptDelete(ctx, store.Delete{ID: id, State: core.StateDeleting, Expect: written.ETag, Now: now, Operation: &core.Operation{
 			ID: operation, ResourceID: stored.ID, Verb: core.VerbDelete, APIVersion: r.APIVersion, State: core.StateAccepted,

@@ -175,6 +175,6 @@ func (s *Service) retire(ctx context.Context, kind, name string, by core.SystemD
 	_, err := s.o.Store.Accept(ctx, store.Write{Resource: core.Resource{
 		ID: retiredID(kind, name), APIVersion: APIVersion, Location: "global", Properties: []byte("{}"), State: core.StateSucceeded,
 		SystemData: core.SystemData{CreatedBy: by.LastModifiedBy, CreatedByType: by.LastModifiedByType, CreatedAt: now, LastModifiedAt: now},
-	}, Expect: "*", Now: now})
+	}, Expect: "*", ForDeletion: true, Now: now})
 	return err
 }

@@ -76,7 +76,7 @@ func (s *Server) startCascade(w http.ResponseWriter, r *arm.Request, t target) e
 	}
 	_, err = s.o.Store.Accept(r.Context(), store.Write{
 		Resource:  core.Resource{ID: id, APIVersion: APIVersion, Location: "global", Properties: raw, State: core.StateAccepted},
-		Operation: op, Expect: "*", Now: now,
+		Operation: op, Expect: "*", ForDeletion: true, Now: now,
 	})
 	if core.IsCode(err, core.CodeConflict) {
 		return core.Errorf(core.CodeConflict, "%s is being deleted with all that uses it already: wait for that", t).WithTarget(t.String())

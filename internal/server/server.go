@@ -24,6 +24,7 @@ import (
 	"github.com/radial-project/radial/internal/manifest"
 	"github.com/radial-project/radial/internal/operation"
 	"github.com/radial-project/radial/internal/project"
+	"github.com/radial-project/radial/internal/quota"
 	"github.com/radial-project/radial/internal/seal"
 	"github.com/radial-project/radial/internal/stack"
 	"github.com/radial-project/radial/internal/store"
@@ -78,6 +79,8 @@ type Options struct {
 	// of each.
 	KeepOperations, KeepAudit time.Duration
 	Expire, Sweep             time.Duration
+	// MaxRequestsPerCaller is the limit of [quota.NewRequests]; zero is no limit.
+	MaxRequestsPerCaller int
 	// Keys say how the data keysets are looked after.
 	Keys KeyOptions
 	// Deployments say what deployments of templates are run with.
@@ -111,6 +114,7 @@ type Server struct {
 	projects *project.Service
 	workers  *operation.Pool
 	routes   arm.Routes[auth.Endpoint]
+	requests *quota.Requests
 	keeper   *seal.Keeper
 	// registering serialises changes of registered types. typesRaw are the
 	// manifests that are registered here, as stored, by namespace in lower case;
@@ -140,6 +144,7 @@ func New(ctx context.Context, o Options) (*Server, error) {
 		o.Probes = &telemetry.Probes{}
 	}
 	s := &Server{o: o, types: o.Types, stopping: make(chan struct{}), typesRaw: map[string]string{}}
+	s.requests = quota.NewRequests(o.MaxRequestsPerCaller)
 	if err := s.loadTypes(ctx); err != nil {
 		return nil, err
 	}
