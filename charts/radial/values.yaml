@@ -67,6 +67,11 @@ server:
     scopes: []
     endpoint: ""
     workloadIdentity: false
+  # What one tenant or caller may take; 0 is no limit (docs/limits.md).
+  limits:
+    tenantStorageQuota: 512Mi
+    auditMaxSize: 1Gi
+    maxRequestsPerCaller: 256
   # Further keys of the server's configuration file, as radial-server --help names them.
   config: {}
   # Further variables, such as OTEL_EXPORTER_OTLP_ENDPOINT.

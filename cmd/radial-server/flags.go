@@ -50,6 +50,7 @@ type options struct {
 	keptAudit     time.Duration
 	shutdown      time.Duration
 	metricsListen string
+	limits        limits
 	front         front.Flags
 	extensions    extensions.Flags
 	pprof         bool
@@ -122,6 +123,7 @@ answers the API only, --api=false works only and answers its health.`,
 	f.StringVar(&c.logFormat, "log-format", "text", "`format` of the log on standard error: text or json")
 	f.StringVar(&c.metricsListen, "metrics-listen", "", "`address` of /metrics, /healthz and /readyz, for everybody who reaches it: plain HTTP on loopback, elsewhere by the API's certificate; 0 is none (default "+defaultOperator+", in developer mode a free port)")
 	f.BoolVar(&c.pprof, "pprof", false, "serve profiles under /debug/pprof/")
+	c.limits.add(f)
 	c.front.Add(f)
 	c.extensions.Add(f)
 	return cmd

@@ -82,13 +82,16 @@ func run(ctx context.Context, c options, log *slog.Logger) (err error) {
 	resolver := observe.Resolver(known, operator.metrics)
 	fetcher := templateFetcher(c)
 	engine := recipes(c, kept, types, fetcher, resolver, operator.metrics)
+	limited := c.limits.store(ctx, kept, c.developerMode, log)
+	defer limited.Stop()
 	var decides atomic.Pointer[auth.Authorizer]
 	s, err := server.New(ctx, server.Options{
-		Store: kept, Feed: broker, Sealer: sealer, Recipes: engine, Types: types, Loopback: c.developerMode,
+		Store: limited, Feed: broker, Sealer: sealer, Recipes: engine, Types: types, Loopback: c.developerMode,
 		Deployments: deployments(c, fetcher, resolver, decides.Load),
 		HealthOnly:  !c.api, Workless: !c.workers, Metrics: operator.metrics, Probes: operator.probes,
 		Log: log, Workers: c.maxOperations, Lease: c.lease, Deadline: c.deadline, Keys: c.key.keep(),
 		Installation: installed, RecipeDeadline: c.recipe, KeepOperations: c.keptHistory, KeepAudit: c.keptAudit,
+		MaxRequestsPerCaller: int(c.limits.requests),
 	})
 	if err != nil {
 		return err

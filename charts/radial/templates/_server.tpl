@@ -35,6 +35,7 @@
 {{- with .Values.server.allowPrivateAddresses }}{{ $_ := set $config "allowPrivateAddresses" . }}{{ end -}}
 {{- with .Values.server.azure.scopes }}{{ $_ := set $config "azureScopes" . }}{{ end -}}
 {{- with .Values.server.azure.endpoint }}{{ $_ := set $config "azureEndpoint" . }}{{ end -}}
+{{- range $k, $v := .Values.server.limits }}{{ $_ := set $config $k $v }}{{ end -}}
 {{- range $k, $v := .Values.server.config }}
 {{- if and (kindIs "map" $v) (hasKey $config $k) }}{{ $_ := set $config $k (merge (deepCopy $v) (get $config $k)) }}{{ else }}{{ $_ := set $config $k $v }}{{ end -}}
 {{- end -}}
