@@ -37,9 +37,10 @@ const (
 // called at the same time.
 type Values struct {
 	mu sync.Mutex
-	// forms are spellings, the longest first.
-	forms []string
-	known map[string]bool
+	// forms are spellings; sorted says that the longest come first.
+	forms  []string
+	sorted bool
+	known  map[string]bool
 }
 
 type contextKey struct{}
@@ -77,7 +78,13 @@ func (s *Values) Add(v any) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.walk(v)
-	slices.SortFunc(s.forms, func(a, b string) int { return len(b) - len(a) })
+}
+
+// Has reports whether text is exactly a registered value or one of its encodings.
+func (s *Values) Has(text string) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.known[text]
 }
 
 func (s *Values) walk(v any) {
@@ -155,13 +162,17 @@ func (s *Values) form(text string) {
 		s.known = map[string]bool{}
 	}
 	s.known[text] = true
-	s.forms = append(s.forms, text)
+	s.forms, s.sorted = append(s.forms, text), false
 }
 
 // Text returns text with [Mark] in the place of every registered value.
 func (s *Values) Text(text string) string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if !s.sorted {
+		slices.SortFunc(s.forms, func(a, b string) int { return len(b) - len(a) })
+		s.sorted = true
+	}
 	for _, f := range s.forms {
 		if len(f) < short {
 			for _, quote := range []string{`"`, "'", "`"} {

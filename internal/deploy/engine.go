@@ -131,6 +131,9 @@ func (e *Engine) plan(ctx context.Context, q Request, partial bool) (*template.P
 		Now: q.Started, Secret: q.Secret, Partial: partial,
 		Conceal: func(v any) { conceal.Add(ctx, v) },
 	}
+	if q.Kind != "" { // The context of a recipe carries secrets in a plain parameter.
+		o.IsSecret = conceal.From(ctx).Has
+	}
 	seed := q.Seed
 	if len(seed) == 0 && e.o.NewGUID != nil {
 		o.NewGUID = e.o.NewGUID

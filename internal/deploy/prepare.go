@@ -210,6 +210,11 @@ func (n *node) nameBefore(ctx context.Context) error {
 	case n.res.Existing, n.res.Deployment:
 		return nil
 	case n.res.Extension == nil:
+		if n.f.r.resumed {
+			// Evaluating the body registers the secrets that an earlier attempt computed
+			// for it. An error is reported when the resource is written.
+			_, _, _ = n.f.plan.KnownBody(n.res)
+		}
 		if !n.f.r.previews() {
 			return nil
 		}

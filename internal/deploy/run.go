@@ -10,7 +10,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/radial-project/radial/internal/conceal"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/template"
 )
@@ -231,11 +230,6 @@ func (f *frame) finish(ctx context.Context) error {
 		err = &outputsError{err}
 	}
 	f.r.tell(end)
-	for _, o := range f.outputs {
-		if o.Secure {
-			conceal.Add(ctx, o.Value)
-		}
-	}
 	return err
 }
 

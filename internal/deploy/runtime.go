@@ -102,6 +102,9 @@ func (rt *runtime) Ask(q template.Question) (any, error) {
 		all := map[string]any{}
 		for _, o := range n.child.outputs {
 			all[o.Name] = o.Value
+			if o.Secure {
+				all[o.Name] = template.Secret{Value: o.Value}
+			}
 		}
 		return all, nil
 	case lower != "reference" && !strings.HasPrefix(lower, "list"):

@@ -3,6 +3,7 @@ package deploy
 import (
 	"context"
 	"encoding/json"
+	"reflect"
 	"slices"
 	"strconv"
 	"strings"
@@ -30,10 +31,20 @@ func (c *Change) hide(ctx context.Context) {
 func (p *PropertyChange) hide(ctx context.Context, at string, secret func(string) bool) {
 	path := join(at, p.Path)
 	before, after := hiddenValues(ctx, path, p.Before, p.After, secret)
-	p.Before, p.After = before, after
+	p.Path, p.Before, p.After = hiddenPath(ctx, p.Path), before, after
 	for i := range p.Children {
 		p.Children[i].hide(ctx, path, secret)
 	}
+}
+
+// hiddenPath redacts a key, or the end of a path, that is a secret.
+func hiddenPath(ctx context.Context, path string) string {
+	for rest, more := path, true; more; _, rest, more = strings.Cut(rest, ".") {
+		if conceal.From(ctx).Has(rest) {
+			return path[:len(path)-len(rest)] + conceal.Text(ctx, rest)
+		}
+	}
+	return path
 }
 
 func hidden(ctx context.Context, path string, before, after map[string]any, secret func(string) bool) (b, a map[string]any) {
@@ -50,15 +61,20 @@ func hidden(ctx context.Context, path string, before, after map[string]any, secr
 // hiddenValues copies two values that stand at one place, with a mark for what is
 // secret in either: the former value of a secret is one too.
 func hiddenValues(ctx context.Context, path string, before, after any, secret func(string) bool) (any, any) {
+	if before != nil && after != nil && (isCollection(before) || isCollection(after)) && reflect.TypeOf(before) != reflect.TypeOf(after) {
+		before, _ = hiddenValues(ctx, path, before, nil, secret)
+		_, after = hiddenValues(ctx, path, nil, after, secret)
+		return before, after
+	}
 	bm, bok := before.(map[string]any)
 	am, aok := after.(map[string]any)
 	if bok || aok {
 		b, a := map[string]any{}, map[string]any{}
 		for k := range bm {
-			b[k], _ = hiddenValues(ctx, join(path, k), bm[k], am[k], secret)
+			b[hiddenPath(ctx, k)], _ = hiddenValues(ctx, join(path, k), bm[k], am[k], secret)
 		}
 		for k := range am {
-			_, a[k] = hiddenValues(ctx, join(path, k), bm[k], am[k], secret)
+			_, a[hiddenPath(ctx, k)] = hiddenValues(ctx, join(path, k), bm[k], am[k], secret)
 		}
 		return either(bok, b, before), either(aok, a, after)
 	}
@@ -83,17 +99,31 @@ func hiddenValues(ctx context.Context, path string, before, after any, secret fu
 		}
 		return either(bok, b, before), either(aok, a, after)
 	}
+	return hiddenScalars(ctx, before, after, secret(path))
+}
+
+func isCollection(v any) bool {
+	switch v.(type) {
+	case map[string]any, []any:
+		return true
+	}
+	return false
+}
+
+// hiddenScalars redacts both values if either is a secret.
+func hiddenScalars(ctx context.Context, before, after any, secret bool) (any, any) {
 	covered := func(v any) (string, bool) {
 		text, ok := v.(string)
 		if !ok {
-			return "", false
+			number, _ := json.Marshal(v)
+			return "", v != nil && conceal.From(ctx).Has(string(number))
 		}
 		shown := conceal.Text(ctx, text)
-		return shown, shown != text
+		return shown, shown != text || conceal.From(ctx).Has(text)
 	}
 	b, bs := covered(before)
 	a, as := covered(after)
-	if secret(path) || bs || as {
+	if secret || bs || as {
 		mark := func(v any, text string) any {
 			if v == nil {
 				return nil

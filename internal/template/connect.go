@@ -22,6 +22,9 @@ func (p *Plan) connect(r *Resource) error {
 				return err
 			}
 			targets := p.find(name)
+			if err := e.step(2 * len(targets)); err != nil {
+				return err
+			}
 			if len(targets) == 0 && name != "" && !p.loopNames[strings.ToLower(name)] {
 				if p.tainted(n) {
 					return n.errorf("dependsOn names what is no resource of this template")
@@ -58,7 +61,7 @@ func (p *Plan) connect(r *Resource) error {
 // n name by symbol or by name. A resource named by its id is none of them, as
 // long as the call says of which version: it is read as it is at the time.
 func (p *Plan) readBy(e *evaluator, n *node) []*Resource {
-	if n == nil || n.own {
+	if n == nil || n.own || n.data || e.step(1+len(n.text)/bytesPerStep) != nil {
 		return nil
 	}
 	var found []*Resource
@@ -91,8 +94,9 @@ func (p *Plan) readBy(e *evaluator, n *node) []*Resource {
 			if c.fn.name == "resourceInfo" || strings.HasPrefix(name, "/") && len(c.args) > 1 {
 				return nil
 			}
-			found = append(found, p.find(name)...)
-			return nil
+			targets := p.find(name)
+			found = append(found, targets...)
+			return e.step(2*len(targets) + len(name)/bytesPerStep)
 		})
 	}
 	return found

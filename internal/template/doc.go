@@ -22,6 +22,8 @@
 //   - Deterministic: the same text, options and runtime give the same plan.
 //   - Bounded: sizes, counts, nesting and work have limits ([Limits]); a
 //     template that passes one is refused with an error that names it.
+//   - Values are never code: what was computed is not parsed again.
+//   - An output that was computed from a secret is [Output].Secure.
 //   - Every error is a [core.Error] of code InvalidTemplate (or
 //     RecipeValidationFailed for a wrong parameter value) whose Target is the
 //     JSON path and whose text gives line and column.

@@ -11,7 +11,30 @@ import (
 // invalid makes the error of a fault at a place of the template.
 func invalid(path string, line, col int, format string, args ...any) *core.Error {
 	return core.Errorf(core.CodeInvalidTemplate, "%s (line %d, column %d): %s",
-		path, line, col, fmt.Sprintf(format, args...)).WithTarget(path)
+		path, line, col, messagef(format, args)).WithTarget(path)
+}
+
+// maxQuoted bounds one text in a message, in bytes.
+const maxQuoted = 4096
+
+// clip shortens a text for a message.
+func clip(text string) string {
+	if len(text) <= maxQuoted {
+		return text
+	}
+	return strings.ToValidUTF8(text[:maxQuoted], "") + "…"
+}
+
+// messagef formats a message with long arguments shortened.
+func messagef(format string, args []any) string {
+	short := make([]any, len(args))
+	for i, a := range args {
+		if text, ok := a.(string); ok {
+			a = clip(text)
+		}
+		short[i] = a
+	}
+	return fmt.Sprintf(format, short...)
 }
 
 // exprError is a fault inside an expression, before the node that holds the
@@ -26,7 +49,7 @@ type exprError struct {
 func (e *exprError) Error() string { return e.msg }
 
 func exprErrorf(off int, format string, args ...any) error {
-	return &exprError{off, fmt.Sprintf(format, args...), withheld(format, args)}
+	return &exprError{off, messagef(format, args), withheld(format, args)}
 }
 
 // locate gives a fault of an expression the place of the node that holds it.
@@ -51,10 +74,19 @@ type runtimeError struct{ function string }
 func (e *runtimeError) Error() string        { return e.function + "() " + errRuntime.Error() }
 func (e *runtimeError) Is(target error) bool { return target == errRuntime }
 
+// maxSuggested bounds the names that get a suggestion, which takes quadratic time.
+const maxSuggested = 128
+
 // nearest returns the candidate closest to name, or "" when none is close.
 func nearest(name string, candidates []string) string {
+	if len(name) > maxSuggested {
+		return ""
+	}
 	best, distance := "", max(2, len(name)/3)+1
 	for _, c := range candidates {
+		if len(c) > 2*maxSuggested {
+			continue
+		}
 		if d := editDistance(strings.ToLower(name), strings.ToLower(c), distance); d < distance {
 			best, distance = c, d
 		}
@@ -68,6 +100,14 @@ func didYouMean(name string, candidates []string) string {
 		return fmt.Sprintf("; did you mean %q?", c)
 	}
 	return ""
+}
+
+// suggest is didYouMean during evaluation, where the search is charged.
+func (e *evaluator) suggest(name string, candidates []string) string {
+	if e.step(len(candidates)*min(len(name), maxSuggested)/8) != nil {
+		return ""
+	}
+	return didYouMean(name, candidates)
 }
 
 // editDistance counts insertions, deletions, replacements and swaps of

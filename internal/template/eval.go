@@ -5,8 +5,6 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
-
-	"github.com/radial-project/radial/internal/core"
 )
 
 // evaluator evaluates nodes and expressions in one surrounding: the loops, the
@@ -31,12 +29,14 @@ type evaluator struct {
 	// it: what a function was given may be secret.
 	caller *call
 	outer  *evaluator
+	// readsBefore is Plan.secretReads at the start of the current expression.
+	readsBefore int
 }
 
 // tainted reports whether a node uses secure values, its own or those that the
 // user's function around it was called with.
 func (e *evaluator) tainted(n *node) bool {
-	if e.p.tainted(n) {
+	if e.p.secretReads > e.readsBefore || e.p.tainted(n) {
 		return true
 	}
 	for x := e; x.caller != nil; x = x.outer {
@@ -71,21 +71,6 @@ type binding struct {
 // missing stands for a value that is not known yet, see evaluator.unknown.
 type missing struct{}
 
-func (e *evaluator) step(n int) error {
-	if e.p.budget.steps.Add(-int64(n)) < 0 {
-		return core.Errorf(core.CodeInvalidTemplate, "the template takes more than %d steps to evaluate: its loops are too large", e.p.t.limits.Steps)
-	}
-	return nil
-}
-
-// charge counts memory that a function makes.
-func (e *evaluator) charge(bytes int) error {
-	if e.p.budget.bytes.Add(-int64(bytes)) < 0 {
-		return core.Errorf(core.CodeInvalidTemplate, "the template makes more than %d bytes of values", e.p.t.limits.Bytes)
-	}
-	return nil
-}
-
 func (e *evaluator) with(l loop) *evaluator {
 	c := *e
 	c.loops = append(e.loops[:len(e.loops):len(e.loops)], l)
@@ -95,37 +80,42 @@ func (e *evaluator) with(l loop) *evaluator {
 // node evaluates a node of the document; pointer is the JSON pointer of the
 // value that it becomes.
 func (e *evaluator) node(n *node, pointer string) (any, error) {
-	if err := e.step(1); err != nil {
+	if err := e.step(1 + (len(pointer)+len(n.key))/bytesPerStep); err != nil {
 		return nil, err
 	}
+	e.p.noteSecret(n.secret)
 	if n.own {
-		return n.raw(), nil // a nested deployment's: its expressions are not ours
+		return n.raw(), e.charge(n.size) // a nested deployment's: its expressions are not ours
 	}
 	switch n.kind {
 	case kindString:
 		if n.unknown {
 			if e.unknown != nil {
-				*e.unknown = append(*e.unknown, pointer)
-				return missing{}, nil
+				return missing{}, e.addUnknown(pointer)
 			}
 			return nil, &runtimeAt{n, &runtimeError{"a value of the parent deployment"}}
+		}
+		if n.data {
+			return n.text, nil
 		}
 		if n.expr == nil {
 			return n.literal, nil
 		}
-		v, err := e.expr(n.expr)
+		v, err := e.whole(n.expr)
 		if err == nil {
 			return v, nil
 		}
 		if e.unknown != nil && errors.Is(err, errRuntime) {
-			*e.unknown = append(*e.unknown, pointer)
-			return missing{}, nil
+			return missing{}, e.addUnknown(pointer)
 		}
 		if errors.Is(err, errRuntime) {
 			return nil, &runtimeAt{n, err}
 		}
 		return nil, e.locate(n, err)
 	case kindArray:
+		if err := e.charge(elementBytes * (1 + len(n.items))); err != nil {
+			return nil, err
+		}
 		a := make([]any, 0, len(n.items))
 		for i, m := range n.items {
 			v, err := e.node(m, e.join(pointer, strconv.Itoa(i)))
@@ -142,6 +132,45 @@ func (e *evaluator) node(n *node, pointer string) (any, error) {
 		return e.object(n, pointer)
 	}
 	return n.value, nil
+}
+
+// addUnknown records the pointer of a value that is not known yet.
+func (e *evaluator) addUnknown(pointer string) error {
+	*e.unknown = append(*e.unknown, pointer)
+	return e.charge(elementBytes + len(pointer))
+}
+
+// whole evaluates the expression of a string or a key. A result that was computed
+// from a secret is registered for redaction before it can be used.
+func (e *evaluator) whole(x expression) (any, error) {
+	if e.in != inFunction { // The body of a function is part of the calling expression.
+		e.readsBefore = e.p.secretReads
+	}
+	v, err := e.expr(x)
+	if err == nil && e.in == inTemplate && e.p.secretReads > e.readsBefore {
+		err = e.concealComputed(v)
+	}
+	return v, err
+}
+
+// key evaluates the name of a member.
+func (e *evaluator) key(m *node) (string, error) {
+	if m.keyExpr == nil {
+		return m.literalKey(), nil
+	}
+	reads := e.p.secretReads
+	v, err := e.whole(m.keyExpr)
+	if err == nil && e.p.secretReads > reads {
+		err = e.concealComputed(v)
+	}
+	if err != nil {
+		return "", e.locate(m, err)
+	}
+	key, ok := v.(string)
+	if !ok {
+		return "", m.errorf("the name of a member must be a string, it is of type %s", typeName(v))
+	}
+	return key, e.charge(len(key))
 }
 
 // runtimeAt is errRuntime with the node that asked.
@@ -166,14 +195,19 @@ func (e *evaluator) join(pointer, key string) string {
 }
 
 func (e *evaluator) object(n *node, pointer string) (any, error) {
-	o := NewObject()
+	if err := e.charge(objectBytes + memberBytes*len(n.members)); err != nil {
+		return nil, err
+	}
+	o := &Object{keys: make([]string, 0, len(n.members)), values: make(map[string]any, len(n.members))}
 	for _, m := range n.members {
 		if isCopyList(m) {
 			for _, c := range m.items {
 				name := c.get("name").text
 				list, err := e.copyList(c, e.join(pointer, name))
 				if e.unknown != nil && errors.Is(err, errRuntime) {
-					*e.unknown = append(*e.unknown, e.join(pointer, name))
+					if err := e.addUnknown(e.join(pointer, name)); err != nil {
+						return nil, err
+					}
 					continue
 				}
 				if err != nil {
@@ -183,19 +217,9 @@ func (e *evaluator) object(n *node, pointer string) (any, error) {
 			}
 			continue
 		}
-		key := m.key
-		if m.keyExpr != nil {
-			v, err := e.expr(m.keyExpr)
-			if err != nil {
-				return nil, e.locate(m, err)
-			}
-			s, ok := v.(string)
-			if !ok {
-				return nil, m.errorf("the name of a member must be a string, it is of type %s", typeName(v))
-			}
-			key = s
-		} else if strings.HasPrefix(key, "[[") {
-			key, _ = isExpression(key)
+		key, err := e.key(m)
+		if err != nil {
+			return nil, err
 		}
 		v, err := e.node(m, e.join(pointer, key))
 		if err != nil {
@@ -213,6 +237,9 @@ func (e *evaluator) object(n *node, pointer string) (any, error) {
 func (e *evaluator) copyList(c *node, pointer string) ([]any, error) {
 	count, err := e.count(c.get("count"))
 	if err != nil {
+		return nil, err
+	}
+	if err := e.charge(memberBytes + elementBytes*count); err != nil {
 		return nil, err
 	}
 	list := make([]any, 0, count)
@@ -250,11 +277,19 @@ func (e *evaluator) start(n *node, what string) (any, error) {
 	return v, err
 }
 
+// maxNameBytes bounds the strings that a plan is made of: names, types and ids.
+const maxNameBytes = 8192
+
 // startRaw is start with errRuntime as it is.
 func (e *evaluator) startRaw(n *node) (any, error) {
-	c := *e
-	c.unknown = nil
-	return c.node(n, "")
+	unknown := e.unknown
+	e.unknown = nil
+	v, err := e.result(n, "")
+	e.unknown = unknown
+	if text, _ := v.(string); err == nil && len(text) > maxNameBytes {
+		return nil, n.errorf("a name, type or id has more than %d bytes: shorten it", maxNameBytes)
+	}
+	return v, err
 }
 
 // startOr is start that answers missing in a partial plan.
@@ -303,13 +338,23 @@ func (e *evaluator) text(n *node, what string) (string, error) {
 }
 
 func (e *evaluator) expr(x expression) (any, error) {
-	if e.depth++; e.depth > e.p.t.limits.Depth*2 {
+	if e.depth >= e.p.t.limits.Depth*2 {
 		return nil, exprErrorf(x.offset(), "calls nest deeper than %d levels", e.p.t.limits.Depth*2)
 	}
-	defer func() { e.depth-- }()
 	if err := e.step(1); err != nil {
 		return nil, err
 	}
+	start := e.p.charged
+	e.depth++
+	v, err := e.operation(x)
+	e.depth--
+	if err != nil {
+		return nil, err
+	}
+	return e.compact(start, v), nil
+}
+
+func (e *evaluator) operation(x expression) (any, error) {
 	switch x := x.(type) {
 	case *stringLiteral:
 		return x.value, nil
@@ -320,12 +365,7 @@ func (e *evaluator) expr(x expression) (any, error) {
 		if err != nil {
 			return nil, err
 		}
-		if o, ok := base.(*Object); ok && o.Len() > 64 {
-			if err := e.step(o.Len() / 64); err != nil { // a name may be looked for without case
-				return nil, err
-			}
-		}
-		return member(base, x.name, x.off)
+		return e.member(base, x.name, x.off)
 	case *element:
 		base, err := e.expr(x.base)
 		if err != nil {
@@ -335,9 +375,12 @@ func (e *evaluator) expr(x expression) (any, error) {
 		if err != nil {
 			return nil, err
 		}
-		return at(base, index, x.off)
+		return e.at(base, index, x.off)
 	case *call:
-		return e.call(x)
+		if x.user != nil {
+			return e.callUser(x)
+		}
+		return e.callBuiltin(x)
 	}
 	panic("template: unknown kind of expression")
 }
@@ -345,26 +388,33 @@ func (e *evaluator) expr(x expression) (any, error) {
 // maxNamesShown bounds the list of properties in the error of a missing one.
 const maxNamesShown = 20
 
-func member(base any, name string, off int) (any, error) {
+func (e *evaluator) member(base any, name string, off int) (any, error) {
 	o, ok := base.(*Object)
 	if !ok {
 		return nil, exprErrorf(off, "a value of type %s has no property %q", typeName(base), name)
 	}
+	if err := e.p.budget.chargeLookup(o, name); err != nil {
+		return nil, err
+	}
+	e.p.noteSecret(o.isSecret(name))
 	v, ok := o.Get(name)
 	if !ok {
-		names := o.Keys()
-		if len(names) > maxNamesShown {
-			names = append(names[:maxNamesShown:maxNamesShown], "…")
+		var names []string
+		for _, key := range o.keys[:min(o.Len(), maxNamesShown)] {
+			names = append(names, fmt.Sprintf("%.100s", key))
 		}
-		return nil, &exprError{off, fmt.Sprintf("the object has no property %q (it has: %s)", name, listOr(names, "none")), "the object has no such property"}
+		if o.Len() > maxNamesShown {
+			names = append(names, "…")
+		}
+		return nil, &exprError{off, fmt.Sprintf("the object has no property %q (it has: %s)", clip(name), listOr(names, "none")), "the object has no such property"}
 	}
 	return v, nil
 }
 
-func at(base, index any, off int) (any, error) {
+func (e *evaluator) at(base, index any, off int) (any, error) {
 	switch i := index.(type) {
 	case string:
-		return member(base, i, off)
+		return e.member(base, i, off)
 	case int64:
 		a, ok := base.([]any)
 		if !ok {
@@ -376,26 +426,6 @@ func at(base, index any, off int) (any, error) {
 		return a[i], nil
 	}
 	return nil, exprErrorf(off, "an index is an integer or a string, this one is of type %s", typeName(index))
-}
-
-func (e *evaluator) call(c *call) (any, error) {
-	if c.user != nil {
-		return e.callUser(c)
-	}
-	if c.fn.lazy != nil {
-		v, err := c.fn.lazy(e, c)
-		return v, placed(err, c)
-	}
-	args := make([]any, len(c.args))
-	for i, a := range c.args {
-		v, err := e.expr(a)
-		if err != nil {
-			return nil, err
-		}
-		args[i] = v
-	}
-	v, err := c.fn.eval(e, args)
-	return v, placed(err, c)
 }
 
 // placed gives the error of a function's body the place of the call.
@@ -420,93 +450,12 @@ func (e *evaluator) callUser(c *call) (any, error) {
 		}
 		p := c.user.parameters[i]
 		if p.def.get("type") != nil || p.def.get("$ref") != nil {
-			if bad := e.p.t.fit(p.def, v, "the argument "+strconv.Quote(p.name)+" of "+c.user.name, 0); bad != nil {
-				return nil, exprErrorf(c.off, "%s", bad.Message)
+			if bad := e.p.checkValue(p.def, v, "the argument "+strconv.Quote(p.name)+" of "+c.user.name, e.p.secretReads > e.readsBefore); bad != nil {
+				return nil, &exprError{off: c.off, msg: bad.Message}
 			}
 		}
 		args.Set(p.name, v)
 	}
-	inner := &evaluator{p: e.p, args: args, in: inFunction, depth: e.depth, caller: c, outer: e}
+	inner := &evaluator{p: e.p, args: args, in: inFunction, depth: e.depth, caller: c, outer: e, readsBefore: e.readsBefore}
 	return inner.node(c.user.output, "")
 }
-
-// parameter returns the value of a parameter, evaluating its default when it
-// is asked for the first time.
-func (e *evaluator) parameter(name string) (any, error) {
-	p := e.p.t.paramIndex[strings.ToLower(name)]
-	if p == nil {
-		var names []string
-		for _, q := range e.p.t.parameters {
-			names = append(names, q.name)
-		}
-		return nil, failf("there is no parameter %q%s", name, didYouMean(name, names))
-	}
-	cell := e.p.params[p]
-	switch cell.state {
-	case cellDone:
-		return cell.value, nil
-	case cellBusy:
-		return nil, failf("the default of parameter %q leads back to itself", p.name)
-	case cellUnknown:
-		return nil, &runtimeError{"parameters"}
-	}
-	cell.state = cellBusy
-	inner := &evaluator{p: e.p, in: inDefault, depth: e.depth}
-	v, err := inner.node(p.def.get("defaultValue"), "")
-	if err != nil {
-		cell.state = cellNew
-		return nil, err
-	}
-	cell.state, cell.value = cellDone, v
-	return v, nil
-}
-
-func (e *evaluator) variable(name string) (any, error) {
-	key := strings.ToLower(name)
-	n := e.p.t.variables[key]
-	if n == nil {
-		return nil, failf("there is no variable %q", name)
-	}
-	cell := e.p.vars[key]
-	if cell == nil {
-		cell = &lazyValue{}
-		e.p.vars[key] = cell
-	}
-	switch cell.state {
-	case cellDone:
-		return cell.value, nil
-	case cellBusy:
-		return nil, failf("the variable %q leads back to itself", name)
-	}
-	cell.state = cellBusy
-	inner := &evaluator{p: e.p, in: inVariable, depth: e.depth}
-	var v any
-	var err error
-	if n.parent != nil && n.parent.kind == kindArray { // an entry of variables.copy
-		v, err = inner.copyList(n, "")
-	} else {
-		v, err = inner.node(n, "")
-	}
-	if err != nil {
-		cell.state = cellNew
-		return nil, err
-	}
-	cell.state, cell.value = cellDone, v
-	return v, nil
-}
-
-// lazyValue is evaluated when it is first asked for.
-type lazyValue struct {
-	state cellState
-	value any
-	given bool // by the deployment, not by a default
-}
-
-type cellState uint8
-
-const (
-	cellNew cellState = iota
-	cellBusy
-	cellDone
-	cellUnknown // a parameter that the parent does not know yet
-)

@@ -126,6 +126,10 @@ func (p *Plan) add(e *evaluator, n *node, suffix string, outer *Resource) error 
 	if err := p.name(e, r, outer); err != nil && !r.Skipped {
 		return err // of a skipped resource only what can be known counts
 	}
+	// The names are copied into the symbol and the indexes.
+	if err := e.charge(nodeBytes + 2*(len(n.key)+len(r.ResourceID))); err != nil {
+		return err
+	}
 	if p.t.symbolic {
 		r.Symbol = n.key + suffix
 		p.register(r.Symbol, r)

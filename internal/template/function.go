@@ -15,6 +15,7 @@ type function struct {
 	min, max int // number of arguments; max -1 is any
 	eval     func(e *evaluator, args []any) (any, error)
 	lazy     func(e *evaluator, c *call) (any, error)
+	cost     cost
 }
 
 // functionError is a fault of a function's arguments; the call gives it a name
@@ -25,12 +26,12 @@ type functionError struct{ msg, safe string }
 func (e *functionError) Error() string { return e.msg }
 
 func failf(format string, args ...any) error {
-	return &functionError{fmt.Sprintf(format, args...), withheld(format, args)}
+	return &functionError{messagef(format, args), withheld(format, args)}
 }
 
 // failQuoting is failf with words of its own for where values may be secret.
 func failQuoting(safe, format string, args ...any) error {
-	return &functionError{fmt.Sprintf(format, args...), safe}
+	return &functionError{messagef(format, args), safe}
 }
 
 // withheld is a message without the texts that it quotes; "" when it quotes
@@ -40,8 +41,11 @@ func withheld(format string, args []any) string {
 	quotes := false
 	kept := make([]any, len(args))
 	for i, a := range args {
-		if _, ok := a.(string); ok {
+		switch a.(type) {
+		case string:
 			quotes, a = true, "…"
+		case int64:
+			quotes, a = true, withheldNumber{}
 		}
 		kept[i] = a
 	}
@@ -51,6 +55,12 @@ func withheld(format string, args []any) string {
 	return fmt.Sprintf(format, kept...)
 }
 
+// withheldNumber is printed in place of a number that may be secret.
+type withheldNumber struct{}
+
+// Format implements [fmt.Formatter].
+func (withheldNumber) Format(f fmt.State, _ rune) { fmt.Fprint(f, "…") }
+
 var builtins = sync.OnceValue(func() map[string]*function {
 	table := map[string]*function{}
 	for _, group := range [][]function{
@@ -58,6 +68,7 @@ var builtins = sync.OnceValue(func() map[string]*function {
 		lambdaFunctions(), contextFunctions(), runtimeFunctions(), dateFunctions(), cidrFunctions(),
 	} {
 		for _, f := range group {
+			f.cost = costs[f.name]
 			table[strings.ToLower(f.name)] = &f
 		}
 	}

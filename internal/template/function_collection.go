@@ -1,6 +1,7 @@
 package template
 
 import (
+	"math"
 	"sort"
 	"strings"
 	"unicode/utf8"
@@ -90,7 +91,7 @@ func collectionFunctions() []function {
 			for i := range a {
 				a[i] = start + int64(i)
 			}
-			return a, e.charge(16 * len(a))
+			return a, nil
 		}},
 		{name: "flatten", min: 1, max: 1, eval: func(e *evaluator, args []any) (any, error) {
 			lists, err := argArray(args, 0)
@@ -105,7 +106,7 @@ func collectionFunctions() []function {
 				}
 				all = append(all, a...)
 			}
-			return all, e.charge(16 * len(all))
+			return all, nil
 		}},
 		{name: "distinct", min: 1, max: 1, eval: func(e *evaluator, args []any) (any, error) {
 			a, err := argArray(args, 0)
@@ -158,15 +159,15 @@ func collectionFunctions() []function {
 		}},
 		{name: "union", min: 1, max: -1, eval: union},
 		{name: "intersection", min: 1, max: -1, eval: intersection},
-		{name: "tryGet", min: 2, max: -1, eval: func(_ *evaluator, args []any) (any, error) {
+		{name: "tryGet", min: 2, max: -1, eval: func(e *evaluator, args []any) (any, error) {
 			v := args[0]
 			for _, key := range args[1:] {
 				if v == nil {
 					return nil, nil
 				}
-				next, err := at(v, key, 0)
+				next, err := e.at(v, key, 0)
 				if err != nil {
-					return nil, nil
+					return nil, e.step(maxNamesShown) // The discarded error was work too.
 				}
 				v = next
 			}
@@ -175,33 +176,9 @@ func collectionFunctions() []function {
 	}
 }
 
-// weight is about how much work comparing or searching a value is: the bytes of
-// text, eight for each element. Counting stops at a million.
-func weight(v any) int {
-	n := 0
-	var add func(v any)
-	add = func(v any) {
-		if n > 1_000_000 {
-			return
-		}
-		switch v := v.(type) {
-		case string:
-			n += len(v)
-		case []any:
-			n += 8 * len(v)
-			for _, m := range v {
-				add(m)
-			}
-		case *Object:
-			n += 16 * len(v.keys)
-			for _, m := range v.values {
-				add(m)
-			}
-		}
-	}
-	add(v)
-	return n
-}
+// weight is the size of an argument, or of a part of one, which the call has
+// already found to be within the budget.
+func weight(v any) int { return measure(v, math.MaxInt32).bytes }
 
 // sortedKeys orders names without case, and lower case first where only the
 // case differs: 123, abc, ABC, def, DEF.
@@ -218,9 +195,6 @@ func sortedKeys(o *Object) []string {
 }
 
 func contains(e *evaluator, args []any) (any, error) {
-	if err := e.step(weight(args[0]) / 16); err != nil {
-		return nil, err
-	}
 	switch v := args[0].(type) {
 	case string:
 		switch args[1].(type) {
@@ -288,9 +262,6 @@ func slice(bounds func(n, k int) (int, int)) func(*evaluator, []any) (any, error
 // search finds text in text without case, or an equal item in an array.
 func search(fromStart bool) func(*evaluator, []any) (any, error) {
 	return func(e *evaluator, args []any) (any, error) {
-		if err := e.step(weight(args[0]) / 16); err != nil {
-			return nil, err
-		}
 		switch v := args[0].(type) {
 		case string:
 			s, err := argString(args, 1)
@@ -339,7 +310,7 @@ func distinct(e *evaluator, a []any) ([]any, error) {
 	out := []any{}
 next:
 	for _, v := range a {
-		if err := e.step(1 + len(out)*(1+weight(v)/16)); err != nil {
+		if err := e.step(1 + len(out)*(1+weight(v)/bytesPerStep)); err != nil {
 			return nil, err
 		}
 		for _, w := range out {
@@ -361,10 +332,9 @@ func union(e *evaluator, args []any) (any, error) {
 			if err != nil {
 				return nil, err
 			}
-			if err := e.charge(32 * o.Len()); err != nil {
+			if merged, err = e.merge(merged, o); err != nil {
 				return nil, err
 			}
-			merged = merge(merged, o)
 		}
 		return merged, nil
 	}
@@ -379,7 +349,12 @@ func union(e *evaluator, args []any) (any, error) {
 	return distinct(e, all)
 }
 
-func merge(a, b *Object) *Object {
+// merge merges two objects at every depth and charges for the inner objects that
+// this creates.
+func (e *evaluator) merge(a, b *Object) (*Object, error) {
+	if err := e.step(a.Len()); err != nil {
+		return nil, err
+	}
 	out := NewObject()
 	for _, k := range a.Keys() {
 		out.Set(k, a.values[k])
@@ -388,12 +363,19 @@ func merge(a, b *Object) *Object {
 		v := b.values[k]
 		if x, ok := out.values[k].(*Object); ok {
 			if y, ok := v.(*Object); ok {
-				v = merge(x, y)
+				inner, err := e.merge(x, y)
+				if err == nil {
+					err = e.charge(shallowSize(inner).bytes)
+				}
+				if err != nil {
+					return nil, err
+				}
+				v = inner
 			}
 		}
 		out.Set(k, v)
 	}
-	return out
+	return out, nil
 }
 
 func intersection(e *evaluator, args []any) (any, error) {
@@ -425,7 +407,7 @@ func intersection(e *evaluator, args []any) (any, error) {
 		}
 		both := []any{}
 		for _, v := range out {
-			if err := e.step(1 + len(other)*(1+weight(v)/16)); err != nil {
+			if err := e.step(1 + len(other)*(1+weight(v)/bytesPerStep)); err != nil {
 				return nil, err
 			}
 			for _, w := range other {

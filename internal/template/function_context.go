@@ -17,7 +17,7 @@ func contextFunctions() []function {
 			if e.in == inFunction {
 				v, ok := e.args.Get(name)
 				if !ok {
-					return nil, failf("the function has no parameter %q%s", name, didYouMean(name, e.args.Keys()))
+					return nil, failf("the function has no parameter %q%s", name, e.suggest(name, e.args.Keys()))
 				}
 				return v, nil
 			}
@@ -112,13 +112,21 @@ func (e *evaluator) nameArgument(c *call) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return argString([]any{v}, 0)
+	name, err := argString([]any{v}, 0)
+	if err != nil {
+		return "", err
+	}
+	return name, e.afford(0, len(name)/bytesPerStep)
 }
 
 // deployment is the deployment itself: its name and what of its request a
 // template may see; secure parameters are left out.
 func (e *evaluator) deployment() (any, error) {
 	p := e.p
+	if p.self != nil {
+		return p.self, nil
+	}
+	bytes := (5 + len(p.t.parameters)) * (objectBytes + 2*memberBytes)
 	o, props, meta := NewObject(), NewObject(), NewObject()
 	o.Set("name", p.options.Deployment)
 	if p.at.level() != LevelGroup {
@@ -126,7 +134,12 @@ func (e *evaluator) deployment() (any, error) {
 	}
 	meta.Set("contentVersion", p.t.version)
 	if m := p.t.root.get("metadata"); m != nil {
-		meta.Set("metadata", m.raw())
+		metadata := m.raw()
+		bytes += measure(metadata, p.t.limits.Bytes).bytes
+		meta.Set("metadata", metadata)
+		if p.tainted(m) {
+			meta.markSecret("metadata")
+		}
 	}
 	props.Set("template", meta)
 	if p.options.URI != "" {
@@ -140,6 +153,9 @@ func (e *evaluator) deployment() (any, error) {
 		if cell := p.params[q]; cell != nil && cell.state == cellDone && !p.isSecure(q) {
 			v := NewObject()
 			v.Set("value", cell.value)
+			if cell.secret {
+				v.markSecret("value")
+			}
 			params.Set(q.name, v)
 		}
 	}
@@ -147,7 +163,11 @@ func (e *evaluator) deployment() (any, error) {
 	props.Set("mode", "Incremental")
 	props.Set("provisioningState", "Running")
 	o.Set("properties", props)
-	return o, nil
+	if e.in != inTemplate { // Defaults may still be missing.
+		return o, e.charge(bytes)
+	}
+	p.self = o
+	return o, p.budget.allocate(bytes)
 }
 
 func (p *Plan) location() string {
@@ -173,7 +193,7 @@ func surrounding(name string) function {
 			if o == nil {
 				return v, nil
 			}
-			return merge(o, v.(*Object)), nil
+			return e.merge(o, v.(*Object))
 		}
 		if o == nil {
 			return nil, failf("the deployment has no %s", map[string]string{"resourceGroup": "resource group", "managementGroup": "management group"}[name]+
@@ -272,6 +292,9 @@ func extensionConfig(e *evaluator, c *call) (any, error) {
 		}
 		entry := NewObject()
 		entry.Set("value", v)
+		if x.isSecure(k) || strings.EqualFold(k, "kubeConfig") || x.d.declared && e.p.t.secureType(x.d.config.get(k)) {
+			entry.markSecret("value")
+		}
 		config.Set(k, entry)
 	}
 	o := NewObject()
@@ -380,6 +403,9 @@ func typeAndNames(base string, args []any) (any, error) {
 	if err != nil {
 		return nil, err
 	}
+	if len(base)+measure(args, maxNameBytes).bytes > maxNameBytes {
+		return nil, failf("the id has more than %d bytes: shorten it", maxNameBytes)
+	}
 	types := strings.Split(strings.TrimSuffix(typ, "/"), "/")
 	if len(types) < 2 {
 		return nil, failf("the type has the form Namespace/type")
@@ -399,9 +425,9 @@ func typeAndNames(base string, args []any) (any, error) {
 	if len(types)-1 != len(names) {
 		return nil, failf("the type has %d segments, here are %d names", len(types)-1, len(names))
 	}
-	id := base + "/providers/" + types[0]
+	parts := []string{base, "providers", types[0]}
 	for i, t := range types[1:] {
-		id += "/" + t + "/" + names[i]
+		parts = append(parts, t, names[i])
 	}
-	return id, nil
+	return strings.Join(parts, "/"), nil
 }

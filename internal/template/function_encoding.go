@@ -18,7 +18,7 @@ func encodingFunctions() []function {
 			if err != nil {
 				return nil, err
 			}
-			return base64.StdEncoding.EncodeToString([]byte(s)), e.charge(2 * len(s))
+			return base64.StdEncoding.EncodeToString([]byte(s)), nil
 		}},
 		{name: "base64ToString", min: 1, max: 1, eval: func(_ *evaluator, args []any) (any, error) { return unbase64(args) }},
 		{name: "base64ToJson", min: 1, max: 1, eval: func(e *evaluator, args []any) (any, error) {
@@ -81,7 +81,7 @@ func encodingFunctions() []function {
 		{name: "buildUri", min: 1, max: 1, eval: buildURI},
 		{name: "dataUri", min: 1, max: 1, eval: func(e *evaluator, args []any) (any, error) {
 			s := toText(args[0])
-			return "data:text/plain;charset=utf-8;base64," + base64.StdEncoding.EncodeToString([]byte(s)), e.charge(2 * len(s))
+			return "data:text/plain;charset=utf-8;base64," + base64.StdEncoding.EncodeToString([]byte(s)), nil
 		}},
 		{name: "dataUriToString", min: 1, max: 1, eval: func(_ *evaluator, args []any) (any, error) {
 			s, err := argString(args, 0)
@@ -117,7 +117,7 @@ func unbase64(args []any) (string, error) {
 }
 
 func fromJSON(e *evaluator, s string) (any, error) {
-	if err := e.charge(4 * len(s)); err != nil {
+	if err := e.afford(parsedBytes(s), parsedBytes(s)/bytesPerStep); err != nil {
 		return nil, err
 	}
 	n, err := parseJSON(s, e.p.t.limits)

@@ -13,11 +13,7 @@ func lambdaFunctions() []function {
 			return nil, failf("a lambda stands only as an argument of map, filter, reduce, sort, toObject, groupBy or mapValues")
 		}},
 		{name: "lambdaVariables", min: 1, max: 1, lazy: func(e *evaluator, c *call) (any, error) {
-			v, err := e.expr(c.args[0])
-			if err != nil {
-				return nil, err
-			}
-			name, err := argString([]any{v}, 0)
+			name, err := e.nameArgument(c)
 			if err != nil {
 				return nil, err
 			}
@@ -75,6 +71,10 @@ func lambdaFunctions() []function {
 			if err != nil {
 				return nil, err
 			}
+			if err := e.charge(memberBytes * o.Len()); err != nil {
+				return nil, err
+			}
+			e.p.noteSecret(o.secret != nil)
 			out := NewObject()
 			for _, k := range o.Keys() {
 				r, err := f(o.values[k])
@@ -98,7 +98,11 @@ func lambdaFunctions() []function {
 			if err != nil {
 				return nil, err
 			}
+			start := e.p.charged
 			for i, v := range a {
+				if i%64 == 63 {
+					sum = e.compact(start, sum) // Earlier sums are no longer needed.
+				}
 				if sum, err = f(sum, v, int64(i)); err != nil {
 					return nil, err
 				}
@@ -108,7 +112,7 @@ func lambdaFunctions() []function {
 		{name: "toObject", min: 2, max: 3, lazy: keyed(func(o *Object, k string, v any) { o.Set(k, v) })},
 		{name: "groupBy", min: 2, max: 3, lazy: keyed(func(o *Object, k string, v any) {
 			list, _ := o.values[k].([]any)
-			o.Set(k, append(list[:len(list):len(list)], v))
+			o.Set(k, append(list, v))
 		})},
 	}
 }
@@ -188,7 +192,8 @@ func overArray(least, most int, op func([]any, lambdaCall) (any, error)) func(*e
 		if err != nil {
 			return nil, err
 		}
-		if err := e.charge(16 * len(a)); err != nil {
+		// The unfinished result occupies memory while the lambda runs.
+		if err := e.charge(elementBytes * len(a)); err != nil {
 			return nil, err
 		}
 		return op(a, f)
@@ -213,6 +218,9 @@ func keyed(put func(o *Object, k string, v any)) func(*evaluator, *call) (any, e
 				return nil, err
 			}
 		}
+		if err := e.charge(memberBytes * len(a)); err != nil {
+			return nil, err
+		}
 		out := NewObject()
 		for _, v := range a {
 			k, err := key(v)
@@ -222,6 +230,9 @@ func keyed(put func(o *Object, k string, v any)) func(*evaluator, *call) (any, e
 			name, ok := k.(string)
 			if !ok {
 				return nil, failf("the lambda must answer a string as key, it answered a value of type %s", typeName(k))
+			}
+			if err := e.step(len(name) / bytesPerStep); err != nil {
+				return nil, err
 			}
 			r, err := value(v)
 			if err != nil {

@@ -26,6 +26,9 @@ var listFunction = &function{name: "list", min: 1, max: 3, lazy: func(e *evaluat
 	for _, a := range args[min(2, len(args)):] {
 		q.Args = append(q.Args, Export(a))
 	}
+	// A nested deployment marks its secret outputs one by one.
+	nested := q.Resource != nil && q.Resource.Deployment && !q.Resource.Existing && strings.EqualFold(c.name, "listOutputsWithSecureValues")
+	e.p.noteSecret(!nested)
 	return e.ask(q)
 }}
 
@@ -59,13 +62,17 @@ func runtimeFunctions() []function {
 			if e.rt == nil {
 				return nil, &runtimeError{"references"}
 			}
-			out := []any{}
+			out, bytes := []any{}, 0
 			for _, r := range e.p.loopMembers(name) {
 				if r.Skipped {
 					continue
 				}
 				v, err := e.read(r, r.APIVersion, full)
 				if err != nil {
+					return nil, err
+				}
+				bytes += measure(v, e.p.t.limits.Bytes).bytes
+				if err := e.afford(bytes, 0); err != nil {
 					return nil, err
 				}
 				out = append(out, v)
@@ -163,18 +170,6 @@ func reference(e *evaluator, c *call) (any, error) {
 	return e.ask(Question{Function: "reference", ID: id, APIVersion: version, Full: full})
 }
 
-func (e *evaluator) arguments(c *call) ([]any, error) {
-	args := make([]any, len(c.args))
-	for i, a := range c.args {
-		v, err := e.expr(a)
-		if err != nil {
-			return nil, err
-		}
-		args[i] = v
-	}
-	return args, nil
-}
-
 func (e *evaluator) mayRead(c *call) error {
 	why := ""
 	switch e.in {
@@ -239,7 +234,7 @@ func (e *evaluator) named(name string) (*Resource, error) {
 	case len(matches) > 1:
 		return nil, failQuoting("the name is that of several resources", "%q names %d resources: name one of them", name, len(matches))
 	}
-	return nil, failQuoting("the template has no such resource", "the template has no resource %q%s", name, didYouMean(name, e.p.names()))
+	return nil, failQuoting("the template has no such resource", "the template has no resource %q%s", name, e.suggest(name, e.p.names()))
 }
 
 func (e *evaluator) read(r *Resource, version string, full bool) (any, error) {
@@ -247,13 +242,9 @@ func (e *evaluator) read(r *Resource, version string, full bool) (any, error) {
 		return e.ask(Question{Function: "reference", ID: r.ResourceID, APIVersion: version, Full: full})
 	}
 	if a, ok := e.rt.(Asker); ok && full && r.Extension == nil {
-		return answered(a.Ask(Question{Function: "reference", Resource: r, ID: r.ResourceID, APIVersion: version, Full: true}))
+		return e.answered(a.Ask(Question{Function: "reference", Resource: r, ID: r.ResourceID, APIVersion: version, Full: true}))
 	}
-	live, err := e.rt.Reference(r)
-	if err != nil {
-		return nil, err
-	}
-	v, err := Import(live)
+	v, err := e.answered(e.rt.Reference(r))
 	if err != nil || !full {
 		return v, err
 	}
@@ -268,11 +259,11 @@ func (e *evaluator) read(r *Resource, version string, full bool) (any, error) {
 // what needs none.
 func (e *evaluator) ask(q Question) (any, error) {
 	if a, ok := e.rt.(Asker); ok {
-		return answered(a.Ask(q))
+		return e.answered(a.Ask(q))
 	}
 	startTime := !strings.HasPrefix(strings.ToLower(q.Function), "list") && q.Function != "reference" && q.Function != "invokeResourceMethod"
 	if startTime && e.p.options.Ask != nil {
-		return answered(e.p.options.Ask(q))
+		return e.answered(e.p.options.Ask(q))
 	}
 	if e.rt == nil {
 		return nil, &runtimeError{q.Function}
@@ -280,9 +271,11 @@ func (e *evaluator) ask(q Question) (any, error) {
 	return nil, failf("it is not supported here: only the properties of this template's own resources can be read, with reference()")
 }
 
-func answered(v any, err error) (any, error) {
+func (e *evaluator) answered(v any, err error) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	return Import(v)
+	v, err = Import(v)
+	e.p.noteSecret(markKnownSecrets(v, e.p.secrets.Has))
+	return v, err
 }

@@ -11,7 +11,7 @@ func stringFunctions() []function {
 	return []function{
 		{name: "string", min: 1, max: 1, eval: func(e *evaluator, args []any) (any, error) {
 			s := toText(args[0])
-			return s, e.charge(len(s))
+			return s, nil
 		}},
 		{name: "concat", min: 1, max: -1, eval: concat},
 		{name: "format", min: 1, max: -1, eval: format},
@@ -43,7 +43,7 @@ func onString(op func(string) string) func(*evaluator, []any) (any, error) {
 			return nil, err
 		}
 		out := op(s)
-		return out, e.charge(len(out))
+		return out, nil
 	}
 }
 
@@ -54,9 +54,6 @@ func concat(e *evaluator, args []any) (any, error) {
 		for i := range args {
 			a, err := argArray(args, i)
 			if err != nil {
-				return nil, err
-			}
-			if err := e.charge(16 * len(a)); err != nil {
 				return nil, err
 			}
 			all = append(all, a...)
@@ -71,7 +68,7 @@ func concat(e *evaluator, args []any) (any, error) {
 		}
 		b.WriteString(toText(a))
 	}
-	return b.String(), e.charge(b.Len())
+	return b.String(), nil
 }
 
 // format replaces {n}, {n,width} and {n:form}; {{ and }} stand for braces.
@@ -104,7 +101,7 @@ func format(e *evaluator, args []any) (any, error) {
 		}
 		i += end
 	}
-	return b.String(), e.charge(b.Len())
+	return b.String(), nil
 }
 
 func formatItem(e *evaluator, b *strings.Builder, item string, args []any) error {
@@ -133,7 +130,7 @@ func formatItem(e *evaluator, b *strings.Builder, item string, args []any) error
 			text = pad + text
 		}
 	}
-	if err := e.charge(len(text)); err != nil {
+	if err := e.afford(2*(b.Len()+len(text)), len(text)/elementBytes); err != nil {
 		return err
 	}
 	b.WriteString(text)
@@ -143,7 +140,9 @@ func formatItem(e *evaluator, b *strings.Builder, item string, args []any) error
 func formatValue(v any, form string) (string, error) {
 	switch v := v.(type) {
 	case *Object, []any:
-		return quoted(v), nil
+		var b strings.Builder
+		writeQuoted(&b, v)
+		return b.String(), nil
 	case int64:
 		if form == "" {
 			return strconv.FormatInt(v, 10), nil
@@ -177,25 +176,38 @@ func formatValue(v any, form string) (string, error) {
 	return toText(v), nil
 }
 
-// quoted writes arrays and objects as format does: JSON with single quotes.
-func quoted(v any) string {
+var quoteEscape = strings.NewReplacer(`\`, `\\`, `'`, `\'`, "\n", `\n`, "\r", `\r`, "\t", `\t`)
+
+// writeQuoted writes arrays and objects as format does: JSON with single quotes.
+func writeQuoted(b *strings.Builder, v any) {
 	switch v := v.(type) {
 	case *Object:
-		parts := make([]string, 0, v.Len())
-		for _, k := range v.Keys() {
-			parts = append(parts, quoted(k)+":"+quoted(v.values[k]))
+		b.WriteByte('{')
+		for i, k := range v.keys {
+			if i > 0 {
+				b.WriteByte(',')
+			}
+			writeQuoted(b, k)
+			b.WriteByte(':')
+			writeQuoted(b, v.values[k])
 		}
-		return "{" + strings.Join(parts, ",") + "}"
+		b.WriteByte('}')
 	case []any:
-		parts := make([]string, len(v))
-		for i, e := range v {
-			parts[i] = quoted(e)
+		b.WriteByte('[')
+		for i, item := range v {
+			if i > 0 {
+				b.WriteByte(',')
+			}
+			writeQuoted(b, item)
 		}
-		return "[" + strings.Join(parts, ",") + "]"
+		b.WriteByte(']')
 	case string:
-		return "'" + strings.NewReplacer(`\`, `\\`, `'`, `\'`, "\n", `\n`, "\r", `\r`, "\t", `\t`).Replace(v) + "'"
+		b.WriteString("'" + quoteEscape.Replace(v) + "'")
+	case int64:
+		b.WriteString(toText(v))
+	default:
+		b.WriteString(toJSON(v))
 	}
-	return toJSON(v)
 }
 
 func substring(_ *evaluator, args []any) (any, error) {
@@ -217,7 +229,7 @@ func substring(_ *evaluator, args []any) (any, error) {
 			return nil, err
 		}
 	}
-	if length < 0 || start+length > int64(len(r)) {
+	if length < 0 || length > int64(len(r))-start {
 		return nil, failf("start %d and length %d reach beyond the text of %d characters", start, length, len(r))
 	}
 	return string(r[start : start+length]), nil
@@ -233,9 +245,6 @@ func replace(e *evaluator, args []any) (any, error) {
 	}
 	if s[1] == "" {
 		return nil, failf("the text to replace is empty")
-	}
-	if err := e.charge(len(s[0]) + strings.Count(s[0], s[1])*len(s[2])); err != nil {
-		return nil, err
 	}
 	return strings.ReplaceAll(s[0], s[1], s[2]), nil
 }
@@ -275,8 +284,11 @@ func split(e *evaluator, args []any) (any, error) {
 		switch {
 		case i >= len(s):
 			parts = append(parts, s[start:])
-			return parts, e.charge(16 * len(parts))
+			return parts, nil
 		case cut != "":
+			if err := e.afford(4*elementBytes*len(parts), 1); err != nil {
+				return nil, err
+			}
 			parts = append(parts, s[start:i])
 			i += len(cut)
 			start = i
@@ -296,13 +308,8 @@ func join(e *evaluator, args []any) (any, error) {
 		return nil, err
 	}
 	parts := make([]string, len(a))
-	size := 0
 	for i, v := range a {
 		parts[i] = toText(v)
-		size += len(parts[i]) + len(sep)
-	}
-	if err := e.charge(size); err != nil {
-		return nil, err
 	}
 	return strings.Join(parts, sep), nil
 }
@@ -370,12 +377,9 @@ func padLeft(e *evaluator, args []any) (any, error) {
 	if width > 1<<20 {
 		return nil, failf("the total length %d is more than a text may have (%d)", width, 1<<20)
 	}
-	n := int(width) - utf8.RuneCountInString(s)
+	n := int(max(width, 0)) - utf8.RuneCountInString(s)
 	if n <= 0 {
 		return s, nil
-	}
-	if err := e.charge(n * len(pad)); err != nil {
-		return nil, err
 	}
 	return strings.Repeat(pad, n) + s, nil
 }

@@ -344,13 +344,16 @@ func (p *Plan) configure(e *evaluator, x *Extension) (map[string]any, error) {
 	config := map[string]any{}
 	x.Missing, x.Secure = nil, nil
 	set := func(name string, n *node) error {
-		v, err := e.node(n, e.join("", name))
+		reads := p.secretReads
+		v, err := e.result(n, e.join("", name))
 		if err != nil {
 			return err
 		}
-		if p.tainted(n) {
+		if p.secretReads > reads || p.tainted(n) {
 			x.Secure = append(x.Secure, name)
-			p.secrets.Add(Export(v))
+			if err := e.concealComputed(v); err != nil {
+				return err
+			}
 		}
 		if _, gone := v.(missing); !gone {
 			config[name] = Export(v)
@@ -380,7 +383,7 @@ func (p *Plan) configure(e *evaluator, x *Extension) (map[string]any, error) {
 			}
 		}
 	default:
-		v, err := e.node(d.config, "")
+		v, err := e.result(d.config, "")
 		if err != nil {
 			return nil, err
 		}
@@ -433,7 +436,7 @@ func (p *Plan) override(x *Extension, config map[string]any) error {
 		}
 		if secure {
 			x.Secure = append(x.Secure, key)
-			p.secrets.Add(v)
+			p.conceal(v)
 		}
 		config[key] = v
 	}
@@ -497,7 +500,8 @@ func (p *Plan) secret(v any, target string) (any, error) {
 	}
 	value, err := p.options.Secret(ref)
 	if err == nil {
-		p.secrets.Add(value)
+		p.conceal(value)
+		p.noteSecret(true)
 	}
 	return value, err
 }

@@ -1,10 +1,11 @@
 package template
 
 import (
+	"crypto/sha256"
 	"errors"
 	"net/url"
-	"strconv"
 	"strings"
+	"sync"
 
 	"github.com/radial-project/radial/internal/core"
 )
@@ -32,8 +33,8 @@ type Link struct {
 //
 // With rt nil it plans what is known before: see Options.Partial.
 func (p *Plan) Nested(r *Resource, rt Runtime) (*Plan, error) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
+	p.begin(&r.charged.nested)
+	defer p.end(&r.charged.nested)
 	n, err := p.nested(r, rt)
 	if err != nil {
 		return nil, p.fault(err)
@@ -51,7 +52,7 @@ func (p *Plan) nested(r *Resource, rt Runtime) (*Plan, error) {
 	e := &evaluator{p: p, loops: r.loops, rt: rt}
 	props := r.n.get("properties")
 	o := p.options
-	o.Parameters, o.ExtensionConfigs, o.ExternalInputs = nil, nil, nil
+	o.Parameters, o.ExtensionConfigs, o.ExternalInputs, o.IsSecret = nil, nil, nil, nil
 	o.Deployment = r.Name
 	o.Scope, o.At = core.ID{}, r.At
 	if o.At == "" && p.options.At == "" && p.options.Scope.IsZero() {
@@ -90,7 +91,7 @@ func (p *Plan) nested(r *Resource, rt Runtime) (*Plan, error) {
 	if err != nil {
 		return nil, err
 	}
-	secure := map[string]bool{}
+	secure := map[string]secrecy{}
 	if inner {
 		if o.Parameters, err = p.nestedParameters(e, t, r, props, secure); err != nil {
 			return nil, err
@@ -104,7 +105,7 @@ func (p *Plan) nested(r *Resource, rt Runtime) (*Plan, error) {
 	if o.Nest != nil {
 		o.Nest(r, &o)
 	}
-	return t.plan(o, p.budget, secure)
+	return t.plan(o, p.shared, secure)
 }
 
 // isInnerPlan: parameters are for inner deployments, linked ones and those of
@@ -136,11 +137,7 @@ func (p *Plan) nestedTemplate(e *evaluator, r *Resource, props *node) (*Template
 		if err != nil {
 			return nil, "", err
 		}
-		root, err := parseJSON(string(text), p.t.limits)
-		if err != nil {
-			return nil, "", core.Errorf(core.CodeInvalidTemplate, "the linked template %s: %w", l.name(), err)
-		}
-		t, err := load(root, p.t.limits, p.t.depth+1)
+		t, err := p.loadLinked(text)
 		if err != nil {
 			return nil, "", core.Errorf(core.CodeInvalidTemplate, "the linked template %s: %w", l.name(), err)
 		}
@@ -151,7 +148,7 @@ func (p *Plan) nestedTemplate(e *evaluator, r *Resource, props *node) (*Template
 		return t, l.URI, err
 	}
 	body := props.get("template")
-	made, err := e.instantiate(body, nil)
+	made, err := e.instantiate(body)
 	if err != nil {
 		return nil, "", err
 	}
@@ -161,6 +158,61 @@ func (p *Plan) nestedTemplate(e *evaluator, r *Resource, props *node) (*Template
 	made.parent, made.key, made.at = props, body.key, body.at
 	t, err := load(made, p.t.limits, p.t.depth+1)
 	return t, p.options.URI, err
+}
+
+// loadLinked parses a linked template, once for all deployments that link to it.
+func (p *Plan) loadLinked(text []byte) (*Template, error) {
+	if err := p.budget.step(len(text) / (4 * bytesPerStep)); err != nil {
+		return nil, err
+	}
+	key := linkedKey{sha256.Sum256(text), p.t.depth}
+	load, _ := p.linked.LoadOrStore(key, sync.OnceValues(func() (*Template, error) {
+		source := string(text)
+		if err := p.budget.allocate(parsedBytes(source)); err != nil {
+			return nil, err
+		}
+		root, err := parseJSON(source, p.t.limits)
+		if err != nil {
+			return nil, err
+		}
+		return load(root, p.t.limits, p.t.depth+1)
+	}))
+	return load.(func() (*Template, error))()
+}
+
+// linkedKey identifies a linked template at one level of nesting.
+type linkedKey struct {
+	digest [sha256.Size]byte
+	depth  int
+}
+
+// linkedParameters evaluates the file that a parametersLink names.
+func (p *Plan) linkedParameters(e *evaluator, link *node, secure map[string]secrecy) (map[string]any, error) {
+	l, err := p.link(e, link)
+	if err != nil {
+		return nil, err
+	}
+	if p.options.Link == nil {
+		return nil, link.errorf("linked parameters cannot be fetched here: put them into properties.parameters")
+	}
+	text, err := p.options.Link(l)
+	if err != nil {
+		return nil, err
+	}
+	if err := e.charge(parsedBytes(string(text))); err != nil {
+		return nil, err
+	}
+	f, err := ParseParameters(text)
+	if err != nil {
+		return nil, err
+	}
+	values, _, err := f.values(ParameterSources{Secret: p.options.Secret}, p.shared)
+	for name := range values {
+		if m := f.n.get("parameters").get(name); m.get("value") == nil && m.get("expression") == nil {
+			secure[strings.ToLower(name)] = isSecret
+		}
+	}
+	return values, err
 }
 
 func (l Link) name() string {
@@ -179,7 +231,7 @@ func (p *Plan) link(e *evaluator, n *node) (Link, error) {
 		if m == nil {
 			continue
 		}
-		v, err := e.node(m, "")
+		v, err := e.result(m, "")
 		if err != nil {
 			return l, err
 		}
@@ -207,25 +259,11 @@ func (p *Plan) link(e *evaluator, n *node) (Link, error) {
 }
 
 // nestedParameters evaluates the values that the parent passes.
-func (p *Plan) nestedParameters(e *evaluator, t *Template, r *Resource, props *node, secure map[string]bool) (map[string]any, error) {
+func (p *Plan) nestedParameters(e *evaluator, t *Template, r *Resource, props *node, secure map[string]secrecy) (map[string]any, error) {
 	values := map[string]any{}
 	if link := props.get("parametersLink"); link != nil {
-		l, err := p.link(e, link)
-		if err != nil {
-			return nil, err
-		}
-		if p.options.Link == nil {
-			return nil, link.errorf("linked parameters cannot be fetched here: put them into properties.parameters")
-		}
-		text, err := p.options.Link(l)
-		if err != nil {
-			return nil, err
-		}
-		f, err := ParseParameters(text)
-		if err != nil {
-			return nil, err
-		}
-		if values, _, err = f.Values(ParameterSources{Secret: p.options.Secret}); err != nil {
+		var err error
+		if values, err = p.linkedParameters(e, link, secure); err != nil {
 			return nil, err
 		}
 	}
@@ -233,7 +271,7 @@ func (p *Plan) nestedParameters(e *evaluator, t *Template, r *Resource, props *n
 	if ps == nil {
 		return values, nil
 	}
-	if ps.kind == kindString && ps.expr != nil {
+	if ps.deferred() {
 		return p.wholeParameters(e, t, ps, values, secure)
 	}
 	if err := ps.want("the parameters of a deployment", kindObject); err != nil {
@@ -251,6 +289,8 @@ func (p *Plan) nestedParameters(e *evaluator, t *Template, r *Resource, props *n
 			}
 			return nil, m.errorf("the template of %s has no parameter %q%s (it declares: %s)", r.Symbol, m.key, didYouMean(m.key, names), listOr(names, "none"))
 		}
+		reads := p.secretReads
+		p.noteSecret(m.secret)
 		v, err := p.passed(e, m)
 		switch {
 		case err != nil && e.rt == nil && errors.Is(err, errRuntime):
@@ -259,9 +299,7 @@ func (p *Plan) nestedParameters(e *evaluator, t *Template, r *Resource, props *n
 			return nil, err
 		}
 		values[m.key] = v
-		if p.tainted(m) || m.get("reference") != nil {
-			secure[strings.ToLower(m.key)] = true
-		}
+		secure[strings.ToLower(m.key)] = p.secrecyOf(m, reads)
 	}
 	return values, nil
 }
@@ -271,16 +309,17 @@ func (p *Plan) nestedParameters(e *evaluator, t *Template, r *Resource, props *n
 func (p *Plan) passed(e *evaluator, m *node) (any, error) {
 	if m.kind == kindObject {
 		if v := m.get("value"); v != nil {
-			return e.node(v, "")
+			return e.result(v, "")
 		}
 	}
-	v, err := e.node(m, "")
+	v, err := e.result(m, "")
 	if err != nil {
 		return nil, err
 	}
 	o, ok := v.(*Object)
 	if ok {
 		if inner, has := o.Get("value"); has {
+			p.noteSecret(o.isSecret("value"))
 			return inner, nil
 		}
 		if ref, has := o.Get("reference"); has {
@@ -293,8 +332,9 @@ func (p *Plan) passed(e *evaluator, m *node) (any, error) {
 	return nil, m.errorf("a parameter of a deployment is an object with value or reference")
 }
 
-func (p *Plan) wholeParameters(e *evaluator, t *Template, ps *node, values map[string]any, secure map[string]bool) (map[string]any, error) {
-	v, err := e.node(ps, "")
+func (p *Plan) wholeParameters(e *evaluator, t *Template, ps *node, values map[string]any, secure map[string]secrecy) (map[string]any, error) {
+	reads := p.secretReads
+	v, err := e.result(ps, "")
 	if err != nil && e.rt == nil && errors.Is(err, errRuntime) {
 		for _, q := range t.parameters {
 			values[q.name] = Unknown
@@ -308,7 +348,9 @@ func (p *Plan) wholeParameters(e *evaluator, t *Template, ps *node, values map[s
 	if !ok {
 		return nil, ps.errorf("the parameters of a deployment must be an object, they are of type %s", typeName(v))
 	}
+	all := p.secrecyOf(ps, reads)
 	for _, k := range o.Keys() {
+		secure[strings.ToLower(k)] = all
 		entry, _ := o.values[k].(*Object)
 		if entry == nil {
 			return nil, ps.errorf("a parameter of a deployment is an object with value or reference")
@@ -318,10 +360,12 @@ func (p *Plan) wholeParameters(e *evaluator, t *Template, ps *node, values map[s
 			if inner, err = p.secret(ref, ps.path()+"."+k); err != nil {
 				return nil, err
 			}
-			secure[strings.ToLower(k)] = true
+			secure[strings.ToLower(k)] = isSecret
 		}
 		values[k] = inner
-		secure[strings.ToLower(k)] = secure[strings.ToLower(k)] || p.tainted(ps)
+		if entry.isSecret("value") {
+			secure[strings.ToLower(k)] = isSecret
+		}
 	}
 	return values, nil
 }
@@ -338,7 +382,7 @@ func (p *Plan) nestedConfigs(e *evaluator, n *node) (map[string]map[string]any, 
 	}
 	out := map[string]map[string]any{}
 	for _, m := range n.members {
-		v, err := e.node(m, "")
+		v, err := e.result(m, "")
 		if e.rt == nil && errors.Is(err, errRuntime) {
 			continue // not known yet
 		}
@@ -362,204 +406,4 @@ func (p *Plan) nestedConfigs(e *evaluator, n *node) (map[string]map[string]any, 
 		out[m.key] = config
 	}
 	return out, nil
-}
-
-// instantiate evaluates the template of an outer deployment with the parent's
-// values. What it makes stands at the places of what it was made of, so errors
-// keep their lines. A loop inside is expanded here, since its index and the
-// parent's values meet in the same expressions.
-func (e *evaluator) instantiate(n *node, outer *node) (*node, error) {
-	if err := e.step(1); err != nil {
-		return nil, err
-	}
-	if n.own {
-		return n.clone(), nil
-	}
-	c := &node{kind: n.kind, line: n.line, col: n.col, key: n.key, at: n.at, value: n.value, text: n.text, size: n.size}
-	if strings.HasPrefix(c.key, "[[") {
-		c.key, _ = isExpression(c.key)
-	}
-	switch n.kind {
-	case kindString:
-		if n.expr == nil {
-			c.text = n.literal // [[x] becomes [x]: an expression of the nested template
-			return c, nil
-		}
-		v, err := e.node(n, "")
-		if err != nil {
-			if e.rt == nil && errors.Is(err, errRuntime) {
-				c.unknown = true
-				return c, nil
-			}
-			return nil, err
-		}
-		return c, c.become(v, true)
-	case kindArray:
-		for _, m := range n.items {
-			if err := e.instance(c, m, n); err != nil {
-				return nil, err
-			}
-		}
-	case kindObject:
-		c.index = map[string]*node{}
-		for _, m := range n.members {
-			if err := e.instance(c, m, n); err != nil {
-				return nil, err
-			}
-		}
-	}
-	return c, nil
-}
-
-// instance adds what m becomes to c.
-func (e *evaluator) instance(c, m, from *node) error {
-	if isCopyList(m) && !isResourceLoop(m) {
-		for _, l := range m.items {
-			v, err := e.copyList(l, "")
-			if err != nil {
-				return err
-			}
-			made := &node{line: l.line, col: l.col, key: l.get("name").text}
-			if err := made.become(v, true); err != nil {
-				return err
-			}
-			c.adopt(made)
-		}
-		return nil
-	}
-	loopNode := m.get("copy")
-	if m.kind != kindObject || loopNode == nil || loopNode.kind != kindObject || m.get("type") == nil || loopNode.get("name") == nil || loopNode.get("count") == nil {
-		made, err := e.instantiate(m, nil)
-		if err != nil {
-			return err
-		}
-		if m.keyExpr != nil {
-			v, err := e.expr(m.keyExpr)
-			if err != nil {
-				return e.locate(m, err)
-			}
-			key, ok := v.(string)
-			if !ok {
-				return m.errorf("the name of a member must be a string, it is of type %s", typeName(v))
-			}
-			made.key = key
-		}
-		c.adopt(made)
-		return nil
-	}
-	count, err := e.count(loopNode.get("count"))
-	if err != nil {
-		return err
-	}
-	for i := range count {
-		inner := e.with(loop{name: loopNode.get("name").text, index: i, resource: true})
-		made := &node{kind: kindObject, line: m.line, col: m.col, key: m.key, size: m.size, index: map[string]*node{}, loopNames: []string{loopNode.get("name").text}}
-		for _, mm := range m.members {
-			if mm == loopNode {
-				continue
-			}
-			if err := inner.instance(made, mm, m); err != nil {
-				return err
-			}
-		}
-		if from.kind == kindObject {
-			made.loopNames = append(made.loopNames, m.key)
-			made.key = m.key + "[" + strconv.Itoa(i) + "]"
-		}
-		c.adopt(made)
-	}
-	return nil
-}
-
-// isResourceLoop: a list named copy that is none of properties or variables.
-func isResourceLoop(m *node) bool { return m.parent != nil && m.parent.resource }
-
-func (n *node) adopt(m *node) {
-	m.parent = n
-	if n.kind == kindArray {
-		m.at = len(n.items)
-		n.items = append(n.items, m)
-		return
-	}
-	if lower := strings.ToLower(m.key); n.index[lower] == nil {
-		n.index[lower] = m
-	}
-	n.members = append(n.members, m)
-}
-
-// become gives a node an evaluated value; text in it is literal. top says that
-// a string of an expression may be an expression of the nested template again,
-// which it is not: ARM escapes what was computed.
-func (n *node) become(v any, top bool) error {
-	switch v := v.(type) {
-	case *Object:
-		n.kind, n.index = kindObject, map[string]*node{}
-		for _, k := range v.Keys() {
-			m := &node{line: n.line, col: n.col, key: k}
-			if err := m.become(v.values[k], false); err != nil {
-				return err
-			}
-			n.adopt(m)
-		}
-	case []any:
-		n.kind = kindArray
-		for _, x := range v {
-			m := &node{line: n.line, col: n.col}
-			if err := m.become(x, false); err != nil {
-				return err
-			}
-			n.adopt(m)
-		}
-	case string:
-		n.kind, n.text = kindString, v
-		if _, is := isExpression(v); is || strings.HasPrefix(v, "[[") && strings.HasSuffix(v, "]") {
-			n.text = "[" + v
-		}
-	case nil:
-		n.kind, n.value, n.text = kindNull, nil, ""
-	case bool:
-		n.kind, n.value, n.text = kindBool, v, ""
-	default:
-		n.kind, n.value, n.text = kindNumber, v, ""
-	}
-	return nil
-}
-
-// clone copies a node as it stands, not evaluated.
-func (n *node) clone() *node {
-	c := &node{kind: n.kind, line: n.line, col: n.col, key: n.key, at: n.at, value: n.value, text: n.text, size: n.size}
-	if n.kind == kindObject {
-		c.index = map[string]*node{}
-	}
-	for _, list := range [][]*node{n.members, n.items} {
-		for _, m := range list {
-			c.adopt(m.clone())
-		}
-	}
-	return c
-}
-
-// markOwn marks, inside the template of an outer deployment, those of inner
-// ones: the parent's values do not reach them.
-func markOwn(body *node) {
-	list := body.get("resources")
-	if list == nil {
-		return
-	}
-	for _, r := range append(list.items[:len(list.items):len(list.items)], list.members...) {
-		if !isDeployment(r.get("type")) {
-			continue
-		}
-		props := r.get("properties")
-		inner := props.get("template")
-		scope := props.get("expressionEvaluationOptions").get("scope")
-		if inner == nil {
-			continue
-		}
-		if scope != nil && strings.EqualFold(scope.text, "inner") {
-			inner.own = true
-		} else {
-			markOwn(inner)
-		}
-	}
 }

@@ -24,7 +24,6 @@ func (k kind) String() string {
 
 // node is one value of the document with the place where it stands.
 type node struct {
-	kind      kind
 	line, col int // of the first character, 1-based; col counts characters
 
 	parent *node
@@ -46,17 +45,25 @@ type node struct {
 
 	// size is the length of the text that it was read from, in bytes.
 	size int
-	// own marks the template of a nested deployment with a scope of its own:
-	// its expressions are not the parent's.
-	own bool
-	// resource marks a resource; outer is the one it stands in, if any.
-	resource bool
-	outer    *node
+	// outer is the resource that this resource is declared in, if any.
+	outer *node
 	// loopNames are the loops that a resource came from whose loop the parent
 	// of its template has expanded.
 	loopNames []string
+
+	kind kind
+	// own marks the template of a nested deployment with a scope of its own:
+	// its expressions are not the parent's.
+	own bool
+	// resource marks a resource.
+	resource bool
 	// unknown marks what the parent of a nested template does not know yet.
 	unknown bool
+	// data marks a value that was computed, not written by the template's author;
+	// dataKey says the same of the member's name. Data is never compiled.
+	data, dataKey bool
+	// secret marks data that was computed from a secret.
+	secret bool
 }
 
 // path is the JSON path of the node: resources.redis.properties.spec.ports[0].
@@ -67,7 +74,7 @@ func (n *node) path() string {
 	if n.parent.kind == kindArray {
 		return n.parent.path() + "[" + strconv.Itoa(n.at) + "]"
 	}
-	key := n.key
+	key := clip(n.key)
 	if strings.ContainsAny(key, ".[]'\" ") {
 		key = "['" + key + "']"
 	} else if n.parent.parent != nil {
@@ -226,6 +233,7 @@ func (r *jsonReader) value() (*node, error) {
 
 func (r *jsonReader) object(n *node) error {
 	n.kind, n.index = kindObject, map[string]*node{}
+	var twins map[string]bool // names that differ from an earlier one only by case
 	r.pos++
 	for first := true; ; first = false {
 		if err := r.space(); err != nil {
@@ -261,8 +269,12 @@ func (r *jsonReader) object(n *node) error {
 		lower := strings.ToLower(key)
 		if n.index[lower] == nil {
 			n.index[lower] = m
-		} else if n.exact(key) != nil {
+		} else if n.index[lower].key == key || twins[key] {
 			return invalid(m.path(), line, col, "the member %q stands twice", key)
+		} else if twins == nil {
+			twins = map[string]bool{key: true}
+		} else {
+			twins[key] = true
 		}
 		n.members = append(n.members, m)
 		if done, err := r.next('}'); done || err != nil {

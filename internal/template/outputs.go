@@ -13,8 +13,8 @@ import (
 // depends on has been made: location, tags, sku, properties and the like. Of a
 // resource of an import it is properties alone. The map is the caller's.
 func (p *Plan) Body(r *Resource, rt Runtime) (map[string]any, error) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
+	p.begin(&r.charged.body)
+	defer p.end(&r.charged.body)
 	body, err := p.body(&evaluator{p: p, loops: r.loops, rt: rt}, r)
 	return body, p.fault(err)
 }
@@ -22,8 +22,8 @@ func (p *Plan) Body(r *Resource, rt Runtime) (map[string]any, error) {
 // KnownBody is Body as far as it is known before the deployment. unknown are
 // the JSON pointers of what is not.
 func (p *Plan) KnownBody(r *Resource) (body map[string]any, unknown []string, err error) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
+	p.begin(&r.charged.body)
+	defer p.end(&r.charged.body)
 	unknown = []string{}
 	body, err = p.body(&evaluator{p: p, loops: r.loops, unknown: &unknown}, r)
 	return body, unknown, p.fault(err)
@@ -35,7 +35,7 @@ func (p *Plan) body(e *evaluator, r *Resource) (map[string]any, error) {
 		if resourceMembers[strings.ToLower(m.key)] {
 			continue
 		}
-		v, err := e.node(m, e.join("", m.key))
+		v, err := e.result(m, e.join("", m.key))
 		if err != nil {
 			return nil, err
 		}
@@ -49,6 +49,9 @@ func (p *Plan) body(e *evaluator, r *Resource) (map[string]any, error) {
 // fault makes an error presentable: errRuntime, where nobody waits for it, gets
 // its place, and what secure parameters hold is taken out.
 func (p *Plan) fault(err error) error {
+	if err == nil {
+		return nil
+	}
 	var at *runtimeAt
 	if errors.As(err, &at) {
 		e := core.AsError(at.n.errorf("%v", at.err))
@@ -62,13 +65,16 @@ type Output struct {
 	Name  string
 	Type  string
 	Value any
-	// Secure outputs are secrets.
+	// Secure outputs are secrets, by their type or because they are Derived.
 	Secure bool
+	// Derived outputs have a plain type and were computed from a secret. The
+	// parent deployment reads them like any other plain output.
+	Derived bool `json:"-"`
 }
 
 // OutputsValue is what reference() of a nested deployment answers as its
-// outputs: {name: {type, value}}, secure ones without value. secure gives them
-// their values, for listOutputsWithSecureValues: {name: value}.
+// outputs: {name: {type, value}}, those of a secure type without value and
+// derived ones as a [Secret]. secure has the values of both: {name: value}.
 func OutputsValue(outs []Output) (public, secure map[string]any) {
 	public, secure = map[string]any{}, map[string]any{}
 	for _, o := range outs {
@@ -78,6 +84,9 @@ func OutputsValue(outs []Output) (public, secure map[string]any) {
 		} else {
 			entry["value"] = o.Value
 		}
+		if o.Derived {
+			entry["value"] = Secret{o.Value}
+		}
 		public[o.Name] = entry
 	}
 	return public, secure
@@ -86,8 +95,8 @@ func OutputsValue(outs []Output) (public, secure map[string]any) {
 // Outputs evaluates the outputs, in the order of the template, those with a
 // false condition left out.
 func (p *Plan) Outputs(rt Runtime) ([]Output, error) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
+	p.begin(&p.chargedOutputs)
+	defer p.end(&p.chargedOutputs)
 	outs, _, err := p.outputs(&evaluator{p: p, rt: rt})
 	return outs, p.fault(err)
 }
@@ -95,8 +104,8 @@ func (p *Plan) Outputs(rt Runtime) ([]Output, error) {
 // KnownOutputs evaluates the outputs as far as they are known before the
 // deployment; unknown are the names of the others.
 func (p *Plan) KnownOutputs() (outs []Output, unknown []string, err error) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
+	p.begin(&p.chargedOutputs)
+	defer p.end(&p.chargedOutputs)
 	outs, unknown, err = p.outputs(&evaluator{p: p, unknown: &[]string{}})
 	return outs, unknown, p.fault(err)
 }
@@ -107,6 +116,7 @@ func (p *Plan) outputs(e *evaluator) (outs []Output, unknown []string, err error
 		if err == nil && !holds {
 			continue
 		}
+		start, reads := p.charged, p.secretReads
 		var v any
 		if err == nil {
 			v, err = p.output(e, n)
@@ -120,11 +130,25 @@ func (p *Plan) outputs(e *evaluator) (outs []Output, unknown []string, err error
 			return nil, nil, err
 		}
 		q := &parameter{name: n.key, def: n}
-		secure := q.secure() || p.t.secureType(n)
-		if bad := p.t.fit(n, v, "output "+strconv.Quote(n.key), 0); bad != nil {
+		s, err := e.chargeExpanded(start, v)
+		if err != nil {
+			return nil, nil, err
+		}
+		// Outputs are copied several times on their way into the store.
+		if err := e.charge(2 * s.text); err != nil {
+			return nil, nil, err
+		}
+		declared := p.t.secureOutputs[n]
+		secure := declared || s.secret || p.secretReads > reads
+		if declared {
+			if err := e.concealComputed(v); err != nil {
+				return nil, nil, err
+			}
+		}
+		if bad := p.checkValue(n, v, "output "+strconv.Quote(n.key), secure); bad != nil {
 			return nil, nil, n.errorf("%s", bad.Message)
 		}
-		outs = append(outs, Output{Name: n.key, Type: q.typeName(), Value: Export(v), Secure: secure})
+		outs = append(outs, Output{Name: n.key, Type: q.typeName(), Value: Export(v), Secure: secure, Derived: secure && !declared})
 	}
 	return outs, unknown, nil
 }
@@ -185,8 +209,8 @@ type Assertion struct {
 
 // Asserts evaluates the asserts of the template and its resources.
 func (p *Plan) Asserts(rt Runtime) ([]Assertion, error) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
+	p.begin(&p.chargedAsserts)
+	defer p.end(&p.chargedAsserts)
 	var out []Assertion
 	each := func(e *evaluator, list []*node, of string) error {
 		for _, n := range list {
@@ -326,8 +350,8 @@ func (e *evaluator) waitOption(o *ResourceOptions, m *node, args []*node) error 
 
 // Ready evaluates the lambda of waitUntil for the live resource.
 func (p *Plan) Ready(r *Resource, o ResourceOptions, live map[string]any, rt Runtime) (bool, error) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
+	p.begin(&r.charged.ready)
+	defer p.end(&r.charged.ready)
 	e := &evaluator{p: p, loops: r.loops, rt: rt}
 	v, err := Import(live)
 	if err != nil {

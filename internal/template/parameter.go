@@ -1,6 +1,7 @@
 package template
 
 import (
+	"cmp"
 	"encoding/json"
 	"sort"
 	"strconv"
@@ -25,6 +26,8 @@ type parameter struct {
 	def  *node
 	// nullable: by its declaration, or by the type that it refers to.
 	nullable bool
+	// secure says that its type is, or holds, a secure type.
+	secure bool
 }
 
 func (p *parameter) typeName() string {
@@ -36,10 +39,6 @@ func (p *parameter) typeName() string {
 	}
 	return "any"
 }
-
-// secure reports whether the declaration itself is of a secure type; see also
-// Template.secureType.
-func (p *parameter) secure() bool { return strings.HasPrefix(strings.ToLower(p.typeName()), "secure") }
 
 func isTrue(n *node) bool { return n != nil && n.kind == kindBool && n.value == true }
 
@@ -60,7 +59,7 @@ func (t *Template) readParameters(root *node) error {
 		if err := m.want("a parameter", kindObject); err != nil {
 			return err
 		}
-		p := &parameter{name: m.key, def: m}
+		p := &parameter{name: m.key, def: m, secure: t.secureType(m)}
 		if err := t.checkType(m, 0); err != nil {
 			return err
 		}
@@ -170,14 +169,42 @@ func mismatch(where, format string, args ...any) *core.Error {
 	return core.Errorf(core.CodeRecipeInvalid, "%s "+format, append([]any{where}, args...)...)
 }
 
+// typeCheck checks one value against a declared type.
+type typeCheck struct {
+	p *Plan
+	// secret keeps the value's keys out of errors.
+	secret bool
+}
+
+// checkValue checks a value against a declared type, within the budget.
+func (p *Plan) checkValue(def *node, v any, where string, secret bool) *core.Error {
+	bad := typeCheck{p, secret}.fit(def, v, where, 0)
+	if err := p.budget.step(0); err != nil {
+		return core.AsError(err)
+	}
+	return bad
+}
+
+// shown returns a key of the value as errors may quote it.
+func (c typeCheck) shown(key string) string {
+	if c.secret {
+		return "…"
+	}
+	return clip(key)
+}
+
 // fit checks a value against the declaration of its type. where names the
 // value for errors: parameter "size", or parameter "size", property "cpu".
-func (t *Template) fit(def *node, v any, where string, depth int) *core.Error {
-	if depth > t.limits.Depth {
+func (c typeCheck) fit(def *node, v any, where string, depth int) *core.Error {
+	if depth > c.p.t.limits.Depth {
 		return mismatch(where, "nests too deep")
 	}
+	text, _ := v.(string)
+	if err := c.p.budget.step(2 + (len(where)+len(text))/bytesPerStep); err != nil {
+		return core.AsError(err)
+	}
 	nullable := isTrue(def.get("nullable"))
-	full := t.resolveType(def)
+	full := c.p.t.resolveType(def)
 	if full == nil {
 		return mismatch(where, "has a type that the template does not define")
 	}
@@ -188,7 +215,7 @@ func (t *Template) fit(def *node, v any, where string, depth int) *core.Error {
 		return mismatch(where, "is null")
 	}
 	for _, d := range []*node{full, def} {
-		if err := t.fitOne(d, v, where, depth); err != nil {
+		if err := c.fitOne(d, v, where, depth); err != nil {
 			return err
 		}
 		if full == def {
@@ -198,16 +225,16 @@ func (t *Template) fit(def *node, v any, where string, depth int) *core.Error {
 	return nil
 }
 
-func (t *Template) fitOne(def *node, v any, where string, depth int) *core.Error {
+func (c typeCheck) fitOne(def *node, v any, where string, depth int) *core.Error {
 	if typ := def.get("type"); typ != nil {
 		want := strings.TrimPrefix(strings.ToLower(typ.text), "secure")
 		if want != typeName(v) {
 			return mismatch(where, "must be of type %s, it is %s", typ.text, typeName(v))
 		}
 	}
-	if allowed := def.get("allowedValues"); allowed != nil && !isAllowed(allowed, v) {
+	if allowed := def.get("allowedValues"); allowed != nil && !c.isAllowed(allowed, v) {
 		raw := allowed.raw()
-		return mismatch(where, "must be one of %s", toJSON(raw))
+		return mismatch(where, "must be one of %s", clip(toJSON(raw)))
 	}
 	length := -1
 	switch v := v.(type) {
@@ -235,9 +262,9 @@ func (t *Template) fitOne(def *node, v any, where string, depth int) *core.Error
 	}
 	switch v := v.(type) {
 	case []any:
-		return t.fitArray(def, v, where, depth)
+		return c.fitArray(def, v, where, depth)
 	case *Object:
-		return t.fitObject(def, v, where, depth)
+		return c.fitObject(def, v, where, depth)
 	}
 	return nil
 }
@@ -254,9 +281,12 @@ func intOf(n *node) *int64 {
 
 // isAllowed: with array-valued members the whole value must match one; with
 // scalar members an array must be a subset.
-func isAllowed(allowed *node, v any) bool {
+func (c typeCheck) isAllowed(allowed *node, v any) bool {
 	member := func(v any) bool {
 		for _, a := range allowed.items {
+			if c.p.budget.step(1+a.size/elementBytes) != nil {
+				return false
+			}
 			plain := a.raw()
 			if equal(plain, v) {
 				return true
@@ -284,19 +314,20 @@ func isAllowed(allowed *node, v any) bool {
 	return true
 }
 
-func (t *Template) fitArray(def *node, v []any, where string, depth int) *core.Error {
-	prefix := def.get("prefixItems")
+func (c typeCheck) fitArray(def *node, v []any, where string, depth int) *core.Error {
+	prefix, items := def.get("prefixItems"), def.get("items")
 	for i, e := range v {
-		d := def.get("items")
+		d := items
 		if prefix != nil && i < len(prefix.items) {
 			d = prefix.items[i]
 		}
 		switch {
-		case d == nil:
+		case d == items && (d == nil || d.kind != kindObject && d.value != false):
+			return nil // The remaining items may be anything.
 		case d.kind == kindBool && d.value == false:
 			return mismatch(where, "must have no more than %d items", i)
 		case d.kind == kindObject:
-			if err := t.fit(d, e, where+", an item,", depth+1); err != nil {
+			if err := c.fit(d, e, where+", an item,", depth+1); err != nil {
 				return err
 			}
 		}
@@ -304,28 +335,31 @@ func (t *Template) fitArray(def *node, v []any, where string, depth int) *core.E
 	return nil
 }
 
-func (t *Template) fitObject(def *node, v *Object, where string, depth int) *core.Error {
+func (c typeCheck) fitObject(def *node, v *Object, where string, depth int) *core.Error {
 	if d := def.get("discriminator"); d != nil {
-		return t.fitDiscriminated(d, v, where, depth)
+		return c.fitDiscriminated(d, v, where, depth)
 	}
 	props := def.get("properties")
 	if props != nil {
 		for _, p := range props.members {
+			if err := cmp.Or(c.p.budget.step(1), c.p.budget.chargeLookup(v, p.key)); err != nil {
+				return core.AsError(err)
+			}
 			value, ok := v.Get(p.key)
 			if !ok {
-				full := t.resolveType(p)
+				full := c.p.t.resolveType(p)
 				if isTrue(p.get("nullable")) || full != nil && isTrue(full.get("nullable")) {
 					continue
 				}
 				return mismatch(where, "lacks the property %q", p.key)
 			}
-			if err := t.fit(p, value, where+", property \""+p.key+"\",", depth+1); err != nil {
+			if err := c.fit(p, value, where+", property \""+p.key+"\",", depth+1); err != nil {
 				return err
 			}
 		}
 	}
 	extra := def.get("additionalProperties")
-	if extra == nil {
+	if extra == nil || extra.kind != kindObject && extra.value != false {
 		return nil
 	}
 	for _, k := range v.Keys() {
@@ -334,14 +368,14 @@ func (t *Template) fitObject(def *node, v *Object, where string, depth int) *cor
 		}
 		if extra.kind == kindBool && extra.value == false {
 			var names []string
-			for _, p := range props.members {
+			for _, p := range cmp.Or(props, &node{}).members {
 				names = append(names, p.key)
 			}
-			return mismatch(where, "has the property %q, which its type does not declare%s", k, didYouMean(k, names))
+			return mismatch(where, "has the property %q, which its type does not declare%s", c.shown(k), didYouMean(k, names))
 		}
 		if extra.kind == kindObject {
 			value, _ := v.Get(k)
-			if err := t.fit(extra, value, where+", property \""+k+"\",", depth+1); err != nil {
+			if err := c.fit(extra, value, where+", property \""+c.shown(k)+"\",", depth+1); err != nil {
 				return err
 			}
 		}
@@ -349,7 +383,7 @@ func (t *Template) fitObject(def *node, v *Object, where string, depth int) *cor
 	return nil
 }
 
-func (t *Template) fitDiscriminated(d *node, v *Object, where string, depth int) *core.Error {
+func (c typeCheck) fitDiscriminated(d *node, v *Object, where string, depth int) *core.Error {
 	name, mapping := d.get("propertyName"), d.get("mapping")
 	if name == nil || mapping == nil {
 		return mismatch(where, "has a type whose discriminator lacks propertyName or mapping")
@@ -364,7 +398,7 @@ func (t *Template) fitDiscriminated(d *node, v *Object, where string, depth int)
 		}
 		return mismatch(where, "must have a property %q of %s", name.text, strings.Join(names, ", "))
 	}
-	return t.fit(def, v, where, depth+1)
+	return c.fit(def, v, where, depth+1)
 }
 
 // checkSupplied refuses values that the template does not declare.

@@ -122,8 +122,12 @@ func (f *ParameterFile) check(m *node, also string) error {
 // extensions for Options.ExtensionConfigs. A value that is text is text, even
 // when it looks like an expression; an error quotes none.
 func (f *ParameterFile) Values(s ParameterSources) (params map[string]any, extensions map[string]map[string]any, err error) {
+	return f.values(s, newShared(f.limits))
+}
+
+func (f *ParameterFile) values(s ParameterSources, run *shared) (params map[string]any, extensions map[string]map[string]any, err error) {
 	t := &Template{limits: f.limits, root: f.n}
-	p, err := t.Plan(Options{})
+	p, err := t.plan(Options{}, run, nil)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -205,9 +209,12 @@ func (f *ParameterFile) value(e *evaluator, m *node) (any, error) {
 	if err := e.p.t.bind(c); err != nil {
 		return nil, err
 	}
-	v, err := e.node(c, "")
+	v, err := e.result(c, "")
 	if errors.Is(err, errRuntime) {
 		return nil, x.errorf("the expression of a parameter may not read resources")
 	}
-	return Export(v), err
+	if err != nil {
+		return nil, err
+	}
+	return Export(v), nil
 }

@@ -5,7 +5,6 @@ import (
 	"strconv"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"time"
 	"unicode/utf8"
 
@@ -48,8 +47,12 @@ type Options struct {
 	// is planned: they are the parent's where the deployment says nothing else.
 	Nest func(r *Resource, o *Options)
 	// Conceal, when not nil, is told the value of every secure parameter, given
-	// or made by its default, before anything is made of it.
+	// or made by its default, before anything is made of it, and every value
+	// that is computed from a secret.
 	Conceal func(v any)
+	// IsSecret, when not nil, recognizes secrets inside parameters that are not
+	// declared secure, such as the context of a recipe.
+	IsSecret func(text string) bool
 	// Secret answers a reference to a key vault; nil refuses them.
 	Secret func(SecretReference) (string, error)
 	// Link loads a linked template, or the parameters of one; nil refuses them.
@@ -115,15 +118,21 @@ type Plan struct {
 	options    Options
 	at         address
 	extensions map[string]*Extension
-	secrets    conceal.Values
+	*shared
 	// secure are parameters that are secrets though they are not declared so:
 	// the parent made them of its secure ones.
-	secure map[string]bool
+	secure map[string]secrecy
 
 	mu     sync.Mutex // guards what follows, and evaluation
 	params map[*parameter]*lazyValue
 	vars   map[string]*lazyValue
-	budget *budget
+	// charged is the memory of the current evaluation. The other two are that of
+	// the last evaluation of the outputs and of the asserts.
+	charged, chargedOutputs, chargedAsserts int
+	// secretReads counts how often an evaluation has read a secret.
+	secretReads int
+	// self caches the result of deployment().
+	self *Object
 
 	all   []*Resource // skipped ones too
 	index map[string][]*Resource
@@ -132,8 +141,14 @@ type Plan struct {
 	loopNames map[string]bool
 }
 
-// budget is what one run may cost, its nested deployments included.
-type budget struct{ steps, bytes atomic.Int64 }
+// shared is the state that a plan has in common with its nested deployments.
+type shared struct {
+	budget  budget
+	secrets conceal.Values
+	linked  sync.Map // parsed templates by linkedKey
+}
+
+func newShared(limits Limits) *shared { return &shared{budget: budget{limits: limits}} }
 
 // Resource is one resource of a plan.
 type Resource struct {
@@ -173,6 +188,8 @@ type Resource struct {
 	n     *node
 	loops []loop
 	order int
+	// charged is the memory of the last evaluation of each kind, see Plan.begin.
+	charged struct{ body, nested, ready int }
 }
 
 // Loops returns the names and indices of the loops that the resource is made
@@ -194,14 +211,11 @@ func (r *Resource) Errorf(format string, args ...any) *core.Error {
 
 // Plan evaluates all that is known before anything is made.
 func (t *Template) Plan(o Options) (*Plan, error) {
-	b := &budget{}
-	b.steps.Store(int64(t.limits.Steps))
-	b.bytes.Store(int64(t.limits.Bytes))
-	return t.plan(o, b, nil)
+	return t.plan(o, newShared(t.limits), nil)
 }
 
-func (t *Template) plan(o Options, b *budget, secure map[string]bool) (*Plan, error) {
-	p := &Plan{t: t, options: o, params: map[*parameter]*lazyValue{}, vars: map[string]*lazyValue{}, budget: b, secure: secure,
+func (t *Template) plan(o Options, s *shared, secure map[string]secrecy) (*Plan, error) {
+	p := &Plan{t: t, options: o, params: map[*parameter]*lazyValue{}, vars: map[string]*lazyValue{}, shared: s, secure: secure,
 		index: map[string][]*Resource{}, ids: map[string]*Resource{}, loopNames: map[string]bool{}, extensions: map[string]*Extension{}}
 	switch {
 	case o.At != "":
@@ -254,6 +268,10 @@ func (p *Plan) build() error {
 	if err := p.checkCycles(); err != nil {
 		return err
 	}
+	// Some errors are tolerated above; an exceeded budget is not one of them.
+	if err := p.budget.step(0); err != nil {
+		return err
+	}
 	return p.checkDeleted()
 }
 
@@ -286,7 +304,7 @@ func (p *Plan) readParameters(values map[string]any) error {
 		supplied[strings.ToLower(name)] = v
 	}
 	for _, q := range p.t.parameters {
-		cell := &lazyValue{}
+		cell := &lazyValue{secret: q.secure || p.secure[strings.ToLower(q.name)] == isSecret}
 		p.params[q] = cell
 		raw, given := supplied[strings.ToLower(q.name)]
 		switch {
@@ -301,6 +319,9 @@ func (p *Plan) readParameters(values map[string]any) error {
 				break // null asks for the default
 			}
 			cell.state, cell.value, cell.given = cellDone, v, true
+			if p.options.IsSecret != nil && !cell.secret {
+				cell.secret = markKnownSecrets(v, p.options.IsSecret)
+			}
 		case q.def.get("defaultValue") != nil:
 		case q.nullable:
 			cell.state = cellDone
@@ -309,10 +330,15 @@ func (p *Plan) readParameters(values map[string]any) error {
 				WithTarget("parameters." + q.name)
 		}
 	}
+	return p.checkParameters()
+}
+
+// checkParameters evaluates defaults, registers secrets and checks types.
+func (p *Plan) checkParameters() error {
 	e := &evaluator{p: p, in: inDefault}
 	for _, q := range p.t.parameters {
-		if p.isSecure(q) {
-			p.secrets.Add(Export(p.params[q].value))
+		if p.isSecure(q) && p.params[q].given && p.t.depth == 0 {
+			p.conceal(p.params[q].value) // The size of the request bounds it.
 		}
 		v, err := e.parameter(q.name)
 		if p.options.Partial && errors.Is(err, errRuntime) {
@@ -323,12 +349,11 @@ func (p *Plan) readParameters(values map[string]any) error {
 			return e.locate(q.def, err)
 		}
 		if p.isSecure(q) {
-			p.secrets.Add(Export(v))
+			if err := e.concealComputed(v); err != nil {
+				return err
+			}
 		}
-		if p.options.Conceal != nil && p.isSecure(q) {
-			p.options.Conceal(Export(v))
-		}
-		if bad := p.t.fit(q.def, v, "parameter "+strconv.Quote(q.name), 0); bad != nil {
+		if bad := p.checkValue(q.def, v, "parameter "+strconv.Quote(q.name), p.params[q].secret); bad != nil {
 			return bad.WithTarget("parameters." + q.name)
 		}
 		if bad := fitsResource(q, v); bad != nil {
@@ -341,8 +366,8 @@ func (p *Plan) readParameters(values map[string]any) error {
 // Known evaluates the properties of a resource as far as they are known before
 // the deployment. unknown are the JSON pointers of what is not.
 func (p *Plan) Known(r *Resource) (props map[string]any, unknown []string, err error) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
+	p.begin(&r.charged.body)
+	defer p.end(&r.charged.body)
 	unknown = []string{}
 	props, err = p.properties(&evaluator{p: p, loops: r.loops, unknown: &unknown}, r)
 	return props, unknown, err
@@ -351,8 +376,8 @@ func (p *Plan) Known(r *Resource) (props map[string]any, unknown []string, err e
 // Properties evaluates the properties of a resource when all that it depends
 // on has been made. The map is the caller's.
 func (p *Plan) Properties(r *Resource, rt Runtime) (map[string]any, error) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
+	p.begin(&r.charged.body)
+	defer p.end(&r.charged.body)
 	return p.properties(&evaluator{p: p, loops: r.loops, rt: rt}, r)
 }
 
@@ -365,7 +390,7 @@ func (p *Plan) object(e *evaluator, n *node) (map[string]any, error) {
 	if n == nil {
 		return map[string]any{}, nil
 	}
-	v, err := e.node(n, "")
+	v, err := e.result(n, "")
 	if err != nil {
 		return nil, err
 	}

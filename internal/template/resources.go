@@ -193,7 +193,7 @@ func (t *Template) checkDeployment(r *node) error {
 	if name := r.get("name"); name == nil && r.get("import") == nil && r.get("extension") == nil {
 		return r.errorf("a deployment has a name")
 	} else if name != nil && name.kind == kindString {
-		if _, is := isExpression(name.text); !is && utf8.RuneCountInString(name.text) > t.limits.DeploymentName {
+		if !name.deferred() && utf8.RuneCountInString(name.text) > t.limits.DeploymentName {
 			return name.errorf("the name of a deployment has %d characters; the limit is %d", utf8.RuneCountInString(name.text), t.limits.DeploymentName)
 		}
 	}
@@ -208,13 +208,13 @@ func (t *Template) checkDeployment(r *node) error {
 		return link.want("templateLink", kindObject)
 	}
 	if m := props.get("mode"); m != nil && m.kind == kindString && !strings.EqualFold(m.text, "Incremental") && t.depth >= 0 {
-		if _, is := isExpression(m.text); !is && strings.EqualFold(m.text, "Complete") {
+		if is := m.deferred(); !is && strings.EqualFold(m.text, "Complete") {
 			return m.errorf("the mode Complete is allowed at the root only: a nested deployment is Incremental")
 		} else if !is {
 			return m.errorf("the mode of a deployment is Incremental")
 		}
 	}
-	if _, is := isExpression(body.text); body.kind == kindString && is {
+	if body.deferred() {
 		return nil // made by an expression: evaluated with the parent's values
 	}
 	if err := body.want("the template of a deployment", kindObject); err != nil {

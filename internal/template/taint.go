@@ -2,40 +2,61 @@ package template
 
 import "strings"
 
-// isSecure reports whether a parameter's value is a secret: by its type, or
-// because the parent made it of one.
+// secrecy says what a parent knows about a value that it passes to a nested
+// deployment.
+type secrecy uint8
+
+const (
+	notSecret secrecy = iota
+	// maybeSecret values come from an expression that mentions a secret or
+	// newGuid(). They are redacted from messages.
+	maybeSecret
+	// isSecret values were computed from a secret. So is any output made of them.
+	isSecret
+)
+
+// secrecyOf classifies n, whose evaluation began when secretReads was reads.
+func (p *Plan) secrecyOf(n *node, reads int) secrecy {
+	switch {
+	case p.secretReads > reads || n.get("reference") != nil:
+		return isSecret
+	case p.tainted(n):
+		return maybeSecret
+	}
+	return notSecret
+}
+
+// isSecure reports whether a parameter's value is redacted from messages: by its
+// type, or because of what the parent made it from.
 func (p *Plan) isSecure(q *parameter) bool {
-	return q.secure() || p.t.secureType(q.def) || p.secure[strings.ToLower(q.name)]
+	return q.secure || p.secure[strings.ToLower(q.name)] != notSecret
 }
 
 // secureType reports whether a declaration is, or holds, a secure type.
-func (t *Template) secureType(def *node) bool { return t.secureIn(def, 0) }
-
-func (t *Template) secureIn(def *node, depth int) bool {
-	if def == nil || def.kind != kindObject || depth > 16 {
-		return false
-	}
-	if typ := def.get("type"); typ != nil && strings.HasPrefix(strings.ToLower(typ.text), "secure") {
-		return true
-	}
-	if full := t.resolveType(def); full != nil && full != def && t.secureIn(full, depth+1) {
-		return true
-	}
-	for _, list := range []*node{def.get("properties"), def.get("prefixItems")} {
-		if list == nil {
+func (t *Template) secureType(def *node) bool {
+	seen := map[*node]bool{}
+	for queue := []*node{def}; len(queue) > 0; queue = queue[1:] {
+		d := queue[0]
+		if d == nil || d.kind != kindObject || seen[d] {
 			continue
 		}
-		for _, m := range append(list.members[:len(list.members):len(list.members)], list.items...) {
-			if t.secureIn(m, depth+1) {
-				return true
+		seen[d] = true
+		if typ := d.get("type"); typ != nil && foldPrefix(typ.text, "secure") {
+			return true
+		}
+		queue = append(queue, t.resolveType(d), d.get("items"), d.get("additionalProperties"))
+		for _, list := range []*node{d.get("properties"), d.get("prefixItems"), d.get("discriminator").get("mapping")} {
+			if list != nil {
+				queue = append(queue, list.contents()...)
 			}
 		}
 	}
-	return t.secureIn(def.get("items"), depth+1) || t.secureIn(def.get("additionalProperties"), depth+1)
+	return false
 }
 
 // tainted reports whether a node's expressions use secure parameters, directly
-// or by variables and defaults, or what list… functions answer.
+// or by variables and defaults, or what list… functions answer. It inspects the
+// text, so it also answers for expressions that cannot be evaluated yet.
 func (p *Plan) tainted(n *node) bool { return p.taintedIn(n, map[any]bool{}) }
 
 func (p *Plan) taintedIn(n *node, seen map[any]bool) bool {
@@ -43,6 +64,9 @@ func (p *Plan) taintedIn(n *node, seen map[any]bool) bool {
 		return false
 	}
 	seen[n] = true
+	if n.secret || p.budget.step(1+len(n.text)/bytesPerStep) != nil {
+		return true
+	}
 	for _, list := range [][]*node{n.members, n.items} {
 		for _, m := range list {
 			if p.taintedIn(m, seen) {

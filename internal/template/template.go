@@ -23,8 +23,8 @@ type Limits struct {
 	CopyCount        int
 	Nested           int // deployments inside each other
 	DeploymentName   int // characters
-	Steps            int // calls and values of one plan, its properties, outputs and nested deployments
-	Bytes            int // text and elements made by functions, likewise
+	Steps            int // calls, values and blocks of 64 bytes read or written in one run, with its nested deployments
+	Bytes            int // estimated memory of the values that one run holds
 }
 
 // DefaultLimits are the limits of [Parse].
@@ -32,7 +32,7 @@ func DefaultLimits() Limits {
 	return Limits{
 		TextBytes: 4 << 20, ResourceBytes: 1 << 20, Nodes: 300_000, Depth: 120, ExpressionLength: 24_576,
 		Parameters: 256, Variables: 512, Resources: 800, Outputs: 64, CopyCount: 800,
-		Nested: 16, DeploymentName: 64, Steps: 3_000_000, Bytes: 32 << 20,
+		Nested: 16, DeploymentName: 64, Steps: 10_000_000, Bytes: 32 << 20,
 	}
 }
 
@@ -65,6 +65,8 @@ type Template struct {
 	deleted     []*node
 	outputs     []*node
 	asserts     []*node
+	// secureOutputs are the outputs that are declared with a secure type.
+	secureOutputs map[*node]bool
 	// nested are the templates of inner deployments, by their resource.
 	nested map[*node]*Template
 	depth  int // of nesting
@@ -112,12 +114,21 @@ func Parse(text []byte) (*Template, error) { return ParseWith(text, DefaultLimit
 
 // ParseWith is Parse with other limits.
 func ParseWith(text []byte, limits Limits) (*Template, error) {
+	return parseDocument(text, limits, nil)
+}
+
+func parseDocument(text []byte, limits Limits, dataSections []string) (*Template, error) {
 	if len(text) > limits.TextBytes {
 		return nil, core.Errorf(core.CodeInvalidTemplate, "the template has %d bytes; the limit is %d", len(text), limits.TextBytes)
 	}
 	root, err := parseJSON(string(text), limits)
 	if err != nil {
 		return nil, err
+	}
+	for _, name := range dataSections {
+		if section := root.get(name); section != nil {
+			section.markData()
+		}
 	}
 	return load(root, limits, 0)
 }
@@ -238,11 +249,11 @@ func (t *Template) readVariables(root *node) error {
 // isCopyList reports whether a member is the copy of properties or variables:
 // "copy": [{"name", "count", "input"}, …].
 func isCopyList(m *node) bool {
-	if !strings.EqualFold(m.key, "copy") || m.kind != kindArray || len(m.items) == 0 {
+	if m.kind != kindArray || m.dataKey || !strings.EqualFold(m.key, "copy") || len(m.items) == 0 {
 		return false
 	}
 	for _, c := range m.items {
-		if name := c.get("name"); name == nil || name.kind != kindString || c.get("count") == nil || c.get("input") == nil {
+		if !c.writes("name") || c.get("name").kind != kindString || !c.writes("count") || !c.writes("input") {
 			return false
 		}
 	}
@@ -320,7 +331,10 @@ func (t *Template) readOutputs(root *node) error {
 			return o.errorf("the output has no type")
 		}
 	}
-	t.outputs = outs.members
+	t.outputs, t.secureOutputs = outs.members, map[*node]bool{}
+	for _, o := range t.outputs {
+		t.secureOutputs[o] = t.secureType(o)
+	}
 	return nil
 }
 
@@ -355,7 +369,7 @@ func (t *Template) bindAll(root *node) error {
 }
 
 func (t *Template) bind(n *node) error {
-	if n == nil || n.own {
+	if n == nil || n.own || n.data {
 		return nil
 	}
 	for _, m := range n.items {
@@ -364,7 +378,7 @@ func (t *Template) bind(n *node) error {
 		}
 	}
 	for _, m := range n.members {
-		if _, is := isExpression(m.key); is {
+		if _, is := isExpression(m.key); is && !m.dataKey {
 			e, err := t.compile(m.key)
 			if err != nil {
 				return m.locate(err)
@@ -476,7 +490,7 @@ func (t *Template) Parameters() []Parameter {
 	ps := make([]Parameter, len(t.parameters))
 	for i, p := range t.parameters {
 		raw, _ := json.Marshal(p.def.raw()) // made of parsed JSON: it has one
-		ps[i] = Parameter{Name: p.name, Type: p.typeName(), Required: !p.optional(), Secure: p.secure() || t.secureType(p.def), Definition: raw}
+		ps[i] = Parameter{Name: p.name, Type: p.typeName(), Required: !p.optional(), Secure: p.secure, Definition: raw}
 	}
 	return ps
 }

@@ -18,6 +18,8 @@ import (
 type Object struct {
 	keys   []string
 	values map[string]any
+	// secret holds the case-folded names of the members that are secrets.
+	secret map[string]bool
 }
 
 // NewObject returns an empty object.
@@ -95,6 +97,10 @@ func writeJSON(b *bytes.Buffer, v any) error {
 }
 
 func writeScalar(b *bytes.Buffer, v any) error {
+	if n, ok := v.(int64); ok {
+		b.Write(strconv.AppendInt(b.AvailableBuffer(), n, 10))
+		return nil
+	}
 	enc := json.NewEncoder(b)
 	enc.SetEscapeHTML(false)
 	if err := enc.Encode(v); err != nil {
@@ -149,7 +155,12 @@ func Import(v any) (any, error) {
 		sort.Strings(keys)
 		o := NewObject()
 		for _, k := range keys {
-			x, err := Import(v[k])
+			member := v[k]
+			if s, ok := member.(Secret); ok {
+				member = s.Value
+				o.markSecret(k)
+			}
+			x, err := Import(member)
 			if err != nil {
 				return nil, err
 			}

@@ -1,0 +1,90 @@
+package template
+
+import "strings"
+
+// parameter returns the value of a parameter, evaluating its default when it
+// is asked for the first time.
+func (e *evaluator) parameter(name string) (any, error) {
+	p := e.p.t.paramIndex[strings.ToLower(name)]
+	if p == nil {
+		var names []string
+		for _, q := range e.p.t.parameters {
+			names = append(names, q.name)
+		}
+		return nil, failf("there is no parameter %q%s", name, e.suggest(name, names))
+	}
+	cell := e.p.params[p]
+	switch cell.state {
+	case cellDone:
+		return e.p.readCell(cell), nil
+	case cellBusy:
+		return nil, failf("the default of parameter %q leads back to itself", p.name)
+	case cellUnknown:
+		return nil, &runtimeError{"parameters"}
+	}
+	inner := &evaluator{p: e.p, in: inDefault, depth: e.depth}
+	return e.p.fillCell(cell, func() (any, error) { return inner.node(p.def.get("defaultValue"), "") })
+}
+
+func (e *evaluator) variable(name string) (any, error) {
+	key := strings.ToLower(name)
+	n := e.p.t.variables[key]
+	if n == nil {
+		return nil, failf("there is no variable %q", name)
+	}
+	cell := e.p.vars[key]
+	if cell == nil {
+		cell = &lazyValue{}
+		e.p.vars[key] = cell
+	}
+	switch cell.state {
+	case cellDone:
+		return e.p.readCell(cell), nil
+	case cellBusy:
+		return nil, failf("the variable %q leads back to itself", name)
+	}
+	inner := &evaluator{p: e.p, in: inVariable, depth: e.depth}
+	return e.p.fillCell(cell, func() (any, error) {
+		if n.parent != nil && n.parent.kind == kindArray { // an entry of variables.copy
+			return inner.copyList(n, "")
+		}
+		return inner.node(n, "")
+	})
+}
+
+// fillCell evaluates a variable or a default and caches the result.
+func (p *Plan) fillCell(cell *lazyValue, evaluate func() (any, error)) (any, error) {
+	cell.state = cellBusy
+	charged, reads := p.charged, p.secretReads
+	v, err := evaluate()
+	if err != nil {
+		cell.state = cellNew
+		return nil, err
+	}
+	p.charged = charged // The value outlives this evaluation, so it is never refunded.
+	cell.state, cell.value, cell.secret = cellDone, v, cell.secret || p.secretReads > reads
+	return p.readCell(cell), nil
+}
+
+// readCell returns a cached value. An optional secret that is unset is no secret.
+func (p *Plan) readCell(cell *lazyValue) any {
+	p.noteSecret(cell.secret && cell.value != nil && cell.value != "")
+	return cell.value
+}
+
+// lazyValue is evaluated when it is first asked for.
+type lazyValue struct {
+	state  cellState
+	value  any
+	given  bool // by the deployment, not by a default
+	secret bool // declared secure, or computed from a secret
+}
+
+type cellState uint8
+
+const (
+	cellNew cellState = iota
+	cellBusy
+	cellDone
+	cellUnknown // a parameter that the parent does not know yet
+)

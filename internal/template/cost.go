@@ -1,0 +1,180 @@
+package template
+
+import "strings"
+
+// extent says how much of a value a function reads or allocates.
+type extent uint8
+
+const (
+	deep     extent = iota // the value and all that it contains
+	shallow                // a string, or the top level of an array or object
+	textOnly               // a string; arrays and objects take constant time
+	nothing                // the value exists already and is passed on
+)
+
+// cost says how a call is charged. The zero value charges for all arguments and
+// the whole result, so a function that has no entry in costs is still bounded.
+type cost struct {
+	reads, makes extent
+	// estimate is set for functions whose memory or time can be out of
+	// proportion to their arguments. It ignores arguments of the wrong type.
+	estimate func(args []any) (bytes, steps int)
+}
+
+// costs lists the functions that are not charged by the default rule.
+var costs = map[string]cost{
+	"parameters":      {makes: nothing},
+	"variables":       {makes: nothing},
+	"lambdaVariables": {makes: nothing},
+	"deployment":      {makes: nothing},
+	"if":              {makes: nothing},
+	"coalesce":        {makes: nothing},
+	"reduce":          {makes: nothing},
+	"empty":           {reads: nothing},
+	"length":          {reads: textOnly},
+	"tryGet":          {reads: nothing, makes: nothing},
+	"indexFromEnd":    {reads: nothing, makes: nothing},
+	"tryIndexFromEnd": {reads: nothing, makes: nothing},
+	"first":           {reads: textOnly, makes: textOnly},
+	"last":            {reads: textOnly, makes: textOnly},
+	"take":            {reads: textOnly, makes: textOnly},
+	"skip":            {reads: textOnly, makes: textOnly},
+	"array":           {reads: nothing, makes: shallow},
+	"createArray":     {reads: nothing, makes: shallow},
+	"createObject":    {reads: textOnly, makes: shallow},
+	"concat":          {reads: shallow, makes: shallow},
+	"objectKeys":      {reads: shallow, makes: shallow},
+	"map":             {makes: shallow},
+	"filter":          {makes: shallow},
+	"sort":            {makes: shallow},
+	"mapValues":       {makes: shallow},
+	"toObject":        {makes: shallow},
+	"groupBy":         {makes: shallow},
+	"flatten":         {makes: shallow},
+	"distinct":        {makes: shallow},
+	"union":           {makes: shallow},
+	"intersection":    {makes: shallow},
+	"shallowMerge":    {makes: shallow},
+	"items":           {estimate: estimateItems},
+	"join":            {estimate: estimateJoin},
+	"like":            {estimate: estimateLike},
+	"replace":         {estimate: estimateReplace},
+	"split":           {estimate: estimateSplit},
+}
+
+// callBuiltin calls a built-in function. Every call passes through here: its
+// arguments are checked against the budget before it runs, and its result is
+// charged afterwards.
+func (e *evaluator) callBuiltin(c *call) (v any, err error) {
+	if c.fn.lazy != nil {
+		v, err = c.fn.lazy(e, c)
+	} else {
+		var args []any
+		if args, err = e.arguments(c); err != nil {
+			return nil, err
+		}
+		v, err = c.fn.eval(e, args)
+	}
+	if err != nil {
+		return nil, placed(err, c)
+	}
+	s, err := e.sizeOf(v, c.fn.cost.makes)
+	if err == nil && s.bytes > 0 {
+		err = e.charge(s.bytes)
+	}
+	return v, err
+}
+
+// arguments evaluates the arguments of a call and charges for reading them.
+func (e *evaluator) arguments(c *call) ([]any, error) {
+	args := make([]any, len(c.args))
+	bytes := 0
+	for i, a := range c.args {
+		reads := e.p.secretReads
+		v, err := e.expr(a)
+		if err != nil {
+			return nil, err
+		}
+		args[i] = v
+		s, err := e.sizeOf(v, c.fn.cost.reads)
+		if err != nil {
+			return nil, err
+		}
+		_, isObject := v.(*Object)
+		e.p.noteSecret(s.secret && !(isObject && i == 0 && c.fn.name == "contains")) // contains reads only the keys.
+		if e.p.secretReads > reads && c.exposesArgument(i) {
+			if err := e.concealComputed(v); err != nil {
+				return nil, err
+			}
+		}
+		// Decoding a string into characters takes four times its length.
+		bytes += s.bytes + 3*s.text
+		if err := e.afford(bytes, s.bytes/bytesPerStep); err != nil {
+			return nil, err
+		}
+	}
+	if c.fn.cost.estimate != nil {
+		return args, e.afford(c.fn.cost.estimate(args))
+	}
+	return args, nil
+}
+
+// afford checks that bytes are available and charges steps.
+func (e *evaluator) afford(bytes, steps int) error {
+	if err := e.p.budget.require(bytes); err != nil || steps == 0 {
+		return err
+	}
+	return e.step(steps)
+}
+
+func (e *evaluator) sizeOf(v any, x extent) (size, error) {
+	_, isText := v.(string)
+	switch {
+	case x == nothing, x == textOnly && !isText:
+		return size{}, nil
+	case x == shallow, isText:
+		return shallowSize(v), nil
+	}
+	return e.measure(v)
+}
+
+// chargeLookup charges for finding a member. A name that does not match exactly
+// is compared with every key.
+func (b *budget) chargeLookup(o *Object, name string) error {
+	steps := len(name) / bytesPerStep
+	if _, exact := o.values[name]; !exact {
+		steps += o.Len() * (8 + len(name)) / (4 * bytesPerStep)
+	}
+	return b.step(steps)
+}
+
+func estimateItems(args []any) (bytes, steps int) {
+	if o, ok := args[0].(*Object); ok {
+		return o.Len() * (objectBytes + 2*memberBytes), o.Len()
+	}
+	return 0, 0
+}
+
+func estimateJoin(args []any) (bytes, steps int) {
+	list, _ := args[0].([]any)
+	separator, _ := args[1].(string)
+	return len(list) * len(separator), len(list)
+}
+
+func estimateLike(args []any) (bytes, steps int) {
+	text, _ := args[0].(string)
+	pattern, _ := args[1].(string)
+	return 0, len(text) * len(pattern) / bytesPerStep
+}
+
+func estimateReplace(args []any) (bytes, steps int) {
+	text, _ := args[0].(string)
+	old, _ := args[1].(string)
+	replacement, _ := args[2].(string)
+	return len(text) + strings.Count(text, old)*len(replacement), 0
+}
+
+func estimateSplit(args []any) (bytes, steps int) {
+	text, _ := args[0].(string)
+	return 0, len(text) * (1 + weight(args[1])/elementBytes) / bytesPerStep
+}
