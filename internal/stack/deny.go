@@ -363,7 +363,10 @@ func (r *run) applyPolicies(ctx context.Context, d DenySettings, clusters []clus
 	if err != nil {
 		return nil, err
 	}
-	q := r.request(r.next.ID.Name()+"-deny", text)
+	q, err := r.request(r.next.ID.Name()+"-deny", text)
+	if err != nil {
+		return nil, err
+	}
 	q.Run, q.Previous, q.Record = "", nil, nil
 	res, err := r.o.Engine.Deploy(ctx, q)
 	if stopped(ctx, err) {

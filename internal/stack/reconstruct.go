@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -52,7 +53,7 @@ type identity struct {
 // Reconstruct makes the template that asks the engine to delete resources, or to
 // let them go (S-27): an import for each distinct provider, scope and
 // configuration, no resources, and deletedResources. It is a function of the set:
-// their order means nothing, and it holds no secret.
+// their order means nothing, and it holds no secret. Read it with [ParseGenerated].
 func Reconstruct(owner core.ID, gone []Managed, action Action) ([]byte, error) {
 	return encode(reconstruct(owner, gone, action))
 }
@@ -72,11 +73,11 @@ func reconstruct(owner core.ID, gone []Managed, action Action) document {
 	aliases := d.imports(gone)
 	names := make([]string, len(gone)) // as dependsOn has them
 	for i, m := range gone {
-		names[i] = aliases[importKey(m.Affected)] + escapeBrackets(m.ID)
+		names[i] = aliases[importKey(m.Affected)] + m.ID
 	}
 	needs := needsOf(gone)
 	for i, m := range gone {
-		e := deletion{Import: aliases[importKey(m.Affected)], ID: escapeBrackets(m.ID), APIVersion: m.APIVersion, Identity: identityOf(owner, m), Identifiers: m.Identifiers}
+		e := deletion{Import: aliases[importKey(m.Affected)], ID: m.ID, APIVersion: m.APIVersion, Identity: identityOf(owner, m), Identifiers: m.Identifiers}
 		if action == Detach {
 			e.Unmanage = Detach
 		}
@@ -107,12 +108,10 @@ func newDocument() document {
 	return document{Schema: templateSchema, ContentVersion: "1.0.0.0", LanguageVersion: "2.0", Resources: map[string]json.RawMessage{}}
 }
 
-// escapeBrackets keeps text that looks like an expression from being one.
-func escapeBrackets(text string) string {
-	if strings.HasPrefix(text, "[") {
-		return "[" + text
-	}
-	return text
+// ParseGenerated parses a template that this package wrote. Its imports and
+// deletions come from the stack's record, so they are data and never evaluated.
+func ParseGenerated(text []byte) (*template.Template, error) {
+	return template.ParseGenerated(text, "imports", "deletedResources")
 }
 
 // importKey tells imports apart; "" is a resource of the control plane.
@@ -159,15 +158,10 @@ func (d *document) imports(list []Managed) map[string]string {
 // configOf is the configuration of an import that leads to where a resource is.
 func configOf(a deploy.Affected) map[string]any {
 	config := map[string]any{}
-	for k, v := range a.Config {
-		if text, ok := v.(string); ok {
-			v = escapeBrackets(text)
-		}
-		config[k] = v
-	}
+	maps.Copy(config, a.Config)
 	switch s := *a.Scope; s.Type {
 	case template.ScopeAzure, template.ScopeRadial:
-		config["scope"] = map[string]any{"type": s.Type, "id": escapeBrackets(s.ID)}
+		config["scope"] = map[string]any{"type": s.Type, "id": s.ID}
 	case template.ScopeUserOwned:
 		config["scope"] = map[string]any{"type": s.Type, "fingerprint": s.Fingerprint}
 	}

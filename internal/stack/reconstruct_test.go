@@ -105,7 +105,7 @@ func TestReconstruct_faults(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	parsed, err := template.Parse(text)
+	parsed, err := stack.ParseGenerated(text)
 	if err != nil {
 		t.Fatalf("%v in\n%s", err, text)
 	}
@@ -118,6 +118,33 @@ func TestReconstruct_faults(t *testing.T) {
 	}
 	if len(plan.Deleted[0].DependsOn)+len(plan.Deleted[1].DependsOn) != 1 || !plan.Deleted[0].Detach || plan.Deleted[0].Identity["owner"] != stackID.String() {
 		t.Errorf("%+v", plan.Deleted[0])
+	}
+}
+
+func TestReconstructedTemplateKeepsRecordedValuesAsData(t *testing.T) {
+	const recorded = `{"[fail('key')]":["[fail('item')]","[[x]"],"copy":[{"count":2,"input":"x","name":"n"}],"open":"[x"}`
+	m := stack.Managed{Affected: deploy.Affected{Scope: &deploy.Scope{Type: "Radial", ID: "/x"}, Extension: "Things",
+		ID: "/planes/Things/type/thing/properties.name/a", Identifiers: json.RawMessage(recorded)}}
+	if err := json.Unmarshal([]byte(recorded), &m.Config); err != nil {
+		t.Fatal(err)
+	}
+	text, err := stack.Reconstruct(stackID, []stack.Managed{m}, stack.Delete)
+	if err != nil {
+		t.Fatal(err)
+	}
+	parsed, err := stack.ParseGenerated(text)
+	if err != nil {
+		t.Fatal(err)
+	}
+	plan, err := parsed.Plan(template.Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	delete(plan.Extensions[0].Config, "scope")
+	for _, v := range []any{plan.Extensions[0].Config, plan.Deleted[0].Identifiers} {
+		if got, _ := json.Marshal(v); string(got) != recorded {
+			t.Errorf("got %s, want %s", got, recorded)
+		}
 	}
 }
 
@@ -158,7 +185,7 @@ func TestOrder_S18(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	parsed, err := template.Parse(text)
+	parsed, err := stack.ParseGenerated(text)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -83,7 +83,10 @@ func (r *run) pass(ctx context.Context, left []Managed, action Action, n int) (d
 	if err != nil {
 		return nil, nil, false, err
 	}
-	q := r.request(fmt.Sprintf("%s-%s-%d", r.next.ID.Name(), action, n), text)
+	q, err := r.request(fmt.Sprintf("%s-%s-%d", r.next.ID.Name(), action, n), text)
+	if err != nil {
+		return nil, nil, false, err
+	}
 	q.Run = r.passRun(action, n)
 	q.Previous, q.Record = r.s.Journal(), r.s.Note
 	res, err := r.o.Engine.Deploy(ctx, q)

@@ -93,11 +93,12 @@ func (m *Manager) begin(s Session, q deploy.Request, phase func(State, string)) 
 }
 
 // request is a deployment of a template of ours in the same surroundings.
-func (r *run) request(name string, text []byte) deploy.Request {
-	q := r.q
+func (r *run) request(name string, text []byte) (q deploy.Request, err error) {
+	q = r.q
 	q.Name, q.Template, q.Parameters, q.ExtensionConfigs, q.ExternalInputs = name, text, nil, nil, nil
 	q.ID = core.ID{}
-	return q
+	q.Parsed, err = ParseGenerated(text)
+	return q, err
 }
 
 // known are all resources that may exist because of a stack: those of the record,
