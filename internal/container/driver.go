@@ -3,6 +3,7 @@ package container
 import (
 	"context"
 	"encoding/json"
+	"strconv"
 	"strings"
 
 	"github.com/radial-project/radial/internal/core"
@@ -119,13 +120,10 @@ func (r Rendering) template() (*lang.Template, map[string]any, error) {
 			if o.Secret && (key == "data" || key == "stringData") {
 				parameter, values = parameterSecrets, secrets
 			}
-			part, ok := values[o.Symbol].(map[string]any)
-			if !ok {
-				part = map[string]any{}
-				values[o.Symbol] = part
-			}
-			part[key] = o.Body[key]
-			properties[key] = "[parameters('" + parameter + "')['" + o.Symbol + "']." + key + "]"
+			// A symbol can hold a name that the user chose, so it stays out of the expression.
+			slot := "v" + strconv.Itoa(len(values))
+			values[slot] = o.Body[key]
+			properties[key] = "[parameters('" + parameter + "')." + slot + "]"
 		}
 		resource := map[string]any{"import": alias, "type": o.Type, "properties": properties}
 		if len(o.Needs) > 0 {
