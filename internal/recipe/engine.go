@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"maps"
+	"slices"
 	"sort"
 	"strings"
 	"time"
@@ -111,6 +112,7 @@ func (e *Engine) Execute(ctx context.Context, r Request) (Result, error) {
 		Definition: def,
 		Context:    buildContext(env, scope, r),
 		Parameters: mergeParameters(def.Parameters, env.parametersFor(r.Resource.ID.Type(), e.o.Canonical), asked.Parameters),
+		Supplied:   slices.Collect(maps.Keys(asked.Parameters)),
 		Owner:      r.Resource.ID,
 		Scope:      scope,
 		Previous:   r.Previous,

@@ -18,11 +18,18 @@ import (
 //
 // A property that the resource does not have is null: the parameter is left out,
 // so that the module's default applies. Any other name that is not there is an
-// error of core.CodeRecipeInvalid.
-func Fill(params map[string]any, c Context) (map[string]any, error) {
-	root := map[string]any{"context": c.object()}
+// error of core.CodeRecipeInvalid. The parameters named by literal are passed on
+// unchanged.
+func Fill(params map[string]any, c Context, literal ...string) (map[string]any, error) {
+	root := &expansion{values: map[string]any{"context": c.object()}}
 	out := make(map[string]any, len(params))
+	for _, name := range literal {
+		out[name] = params[name]
+	}
 	for _, name := range slices.Sorted(maps.Keys(params)) {
+		if _, done := out[name]; done {
+			continue
+		}
 		v, err := fill(params[name], root)
 		if err != nil {
 			return nil, core.Errorf(core.CodeRecipeInvalid, "the parameter %q: %w", name, err).WithTarget("parameters." + name)
@@ -32,6 +39,15 @@ func Fill(params map[string]any, c Context) (map[string]any, error) {
 		}
 	}
 	return out, nil
+}
+
+// maxExpansion bounds what the expressions of one recipe read from the context.
+const maxExpansion = 4 << 20
+
+// expansion is the state of one call of Fill.
+type expansion struct {
+	values map[string]any
+	read   int // bytes
 }
 
 // object is the context by the wire's names, with values as they are.
@@ -53,7 +69,7 @@ func (c Context) object() map[string]any {
 // open are properties, of which one that is absent is null.
 type open map[string]any
 
-func fill(v any, root map[string]any) (any, error) {
+func fill(v any, root *expansion) (any, error) {
 	switch v := v.(type) {
 	case map[string]any:
 		out := make(map[string]any, len(v))
@@ -79,7 +95,7 @@ func fill(v any, root map[string]any) (any, error) {
 	return v, nil
 }
 
-func fillText(text string, root map[string]any) (any, error) {
+func fillText(text string, root *expansion) (any, error) {
 	var out strings.Builder
 	for rest := text; ; {
 		before, after, opens := strings.Cut(rest, "{{")
@@ -116,7 +132,7 @@ func plain(v any) string {
 // resolve evaluates what stands between the braces:
 //
 //	choice := operand [ "==" operand "?" choice ":" choice ]
-func resolve(text string, root map[string]any) (any, error) {
+func resolve(text string, root *expansion) (any, error) {
 	p := &placeholder{text: text, root: root}
 	v, err := p.choice()
 	if err == nil && p.peek() != 0 {
@@ -128,7 +144,7 @@ func resolve(text string, root map[string]any) (any, error) {
 // placeholder reads one expression.
 type placeholder struct {
 	text string // what is left
-	root map[string]any
+	root *expansion
 }
 
 // peek is the next byte that is no space, 0 at the end.
@@ -194,7 +210,7 @@ func (p *placeholder) operand() (any, error) {
 	}
 	path := p.text[:end]
 	p.text = p.text[end:]
-	var v any = p.root
+	var v any = p.root.values
 	for _, step := range strings.Split(path, ".") {
 		switch at := v.(type) {
 		case nil:
@@ -213,6 +229,9 @@ func (p *placeholder) operand() (any, error) {
 	}
 	if o, ok := v.(open); ok {
 		v = map[string]any(o)
+	}
+	if p.root.read += len(plain(v)); p.root.read > maxExpansion {
+		return nil, fmt.Errorf("the parameters take more than %d bytes from the context: refer to smaller parts of it", maxExpansion)
 	}
 	return v, nil
 }

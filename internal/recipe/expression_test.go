@@ -60,3 +60,19 @@ func TestFill(t *testing.T) {
 		}
 	}
 }
+
+func TestFillLeavesSuppliedParametersAsText(t *testing.T) {
+	const text = "{{context.resource.name}}"
+	got, err := Fill(map[string]any{"registered": text, "supplied": text}, Context{Resource: ContextResource{Name: "db"}}, "supplied")
+	if err != nil || got["registered"] != "db" || got["supplied"] != text {
+		t.Errorf("got %v, %v", got, err)
+	}
+}
+
+func TestFillRefusesUnboundedExpansion(t *testing.T) {
+	c := Context{Resource: ContextResource{Name: strings.Repeat("x", 1<<20)}}
+	_, err := Fill(map[string]any{"p": strings.Repeat("{{context.resource.name}}", 10)}, c)
+	if !core.IsCode(err, core.CodeRecipeInvalid) {
+		t.Errorf("got %v, want a refusal", err)
+	}
+}

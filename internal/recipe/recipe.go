@@ -97,6 +97,9 @@ type Run struct {
 	Context    Context
 	// Parameters are merged: definition < environment < developer (D-33).
 	Parameters map[string]any
+	// Supplied names the parameters that the developer gave. They are data: only
+	// registered parameters may refer to the context.
+	Supplied []string
 	// Owner is the resource's id, Scope where its outputs go.
 	Owner core.ID
 	Scope extension.Scope

@@ -144,7 +144,7 @@ func parameters(t *lang.Template, run recipe.Run) (map[string]any, error) {
 		params[contextParameter] = run.Context
 		return params, nil
 	}
-	return recipe.Fill(params, run.Context)
+	return recipe.Fill(params, run.Context, run.Supplied...)
 }
 
 // Delete implements recipe.Driver. Each output knows its scope.
