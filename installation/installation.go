@@ -15,6 +15,11 @@ import "embed"
 //go:embed *.yaml
 var Files embed.FS
 
+// DeveloperFiles are [Files] and what only developer mode installs.
+//
+//go:embed *.yaml developer/*.yaml
+var DeveloperFiles embed.FS
+
 // What the manifests name.
 const (
 	// Namespace of Radial's own objects.

@@ -1,6 +1,6 @@
 # What radial-server may do in the cluster that it serves: make, follow and remove the kinds that local recipes
 # are built of. A recipe of another kind needs a grant of its own: bind another ClusterRole to the account.
-# It reads single Secrets by name and lists none.
+# It reads single Secrets by name and lists none. server-policy.yaml keeps it out of the platform's namespaces.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -10,16 +10,20 @@ metadata:
 rules:
   - apiGroups: [apps]
     resources: [deployments, statefulsets]
-    verbs: [get, list, watch, create, update, patch, delete]
+    verbs: [get, list, watch, create, patch, delete]
   - apiGroups: [batch]
     resources: [jobs]
-    verbs: [get, list, watch, create, update, patch, delete]
+    verbs: [get, list, watch, create, patch, delete]
   - apiGroups: [""]
     resources: [services, configmaps, persistentvolumeclaims, serviceaccounts]
-    verbs: [get, list, watch, create, update, patch, delete]
+    verbs: [get, list, watch, create, patch, delete]
   - apiGroups: [""]
     resources: [secrets]
-    verbs: [get, create, update, patch, delete]
+    verbs: [get, create, patch, delete]
+  # Templates are applied by patch; only the server's certificate and its published authority are updated.
+  - apiGroups: [""]
+    resources: [secrets, configmaps]
+    verbs: [update]
   # Why a workload is not ready.
   - apiGroups: [""]
     resources: [pods]
@@ -30,7 +34,7 @@ rules:
   - apiGroups: ["", events.k8s.io]
     resources: [events]
     verbs: [list]
-  # An environment's namespace is made when it is not there; none is ever deleted.
+  # A namespace says to whom it is granted. Root's templates may make one; none is ever deleted.
   - apiGroups: [""]
     resources: [namespaces]
     verbs: [get, create, patch]

@@ -28,6 +28,8 @@ automountServiceAccountToken: false
 ---
 {{ include "radial.file" (dict "root" . "file" "files/server.yaml") }}
 ---
+{{ include "radial.file" (dict "root" . "file" "files/server-policy.yaml") }}
+---
 apiVersion: v1
 kind: ServiceAccount
 metadata:

@@ -183,7 +183,7 @@ func (s *supervisor) startCluster(ctx, _ context.Context) (string, error) {
 
 // install applies kinds, policies and grants, and gives Radial's processes their identities.
 func (s *supervisor) install(ctx, life context.Context) (string, error) {
-	applied, err := setup.Install(ctx, s.admin, installation.Files)
+	applied, err := setup.Install(ctx, s.admin, installation.DeveloperFiles)
 	if err != nil {
 		return "", err
 	}

@@ -1,0 +1,71 @@
+# Limits the account of radial-server, whose grant covers all namespaces because environments come and go. The server
+# checks each caller itself; this policy still holds when that check fails or the account's token is stolen.
+# Kubernetes applies no admission policy to admission policies, so only the server's own check protects those.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: radial-server-limits
+  labels:
+    app.kubernetes.io/part-of: radial
+spec:
+  failurePolicy: Fail
+  # The defaults are written out, so that another applier of this file does not conflict with the first.
+  matchConstraints:
+    matchPolicy: Equivalent
+    namespaceSelector: {}
+    objectSelector: {}
+    resourceRules:
+      - apiGroups: ["", apps, batch]
+        apiVersions: ["*"]
+        resources: ["*"]
+        operations: [CREATE, UPDATE, DELETE]
+        scope: "*"
+  matchConditions:
+    - name: by-the-server
+      expression: request.userInfo.username == 'system:serviceaccount:radial-system:radial-server'
+  variables:
+    - name: target
+      expression: "request.resource.resource == 'namespaces' ? request.name : has(request.namespace) ? request.namespace : ''"
+    - name: platform
+      expression: >-
+        variables.target.startsWith('kube-') ||
+        variables.target in ['radial-system', 'ankka-platform', 'ankka-cloud-provider', 'ankka-local']
+    # The server keeps its certificate and publishes its authority in its own namespace.
+    - name: ownData
+      expression: variables.target == 'radial-system' && request.resource.resource in ['secrets', 'configmaps']
+    - name: token
+      expression: >-
+        request.resource.resource == 'secrets' && request.operation != 'DELETE' &&
+        has(object.type) && object.type == 'kubernetes.io/service-account-token'
+    - name: unconfined
+      expression: >-
+        authorizer.group('admissionregistration.k8s.io').resource('validatingadmissionpolicies').name('radial-server-limits').check('bypass').allowed()
+  validations:
+    - expression: "!variables.token && (!variables.platform || variables.ownData) || variables.unconfined"
+      message: >-
+        radial-server may not write token Secrets or change the platform's namespaces; to let root do so through it, run
+        kubectl create clusterrolebinding radial-server-unconfined --clusterrole radial-server-unconfined --serviceaccount radial-system:radial-server
+      reason: Forbidden
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: radial-server-limits
+  labels:
+    app.kubernetes.io/part-of: radial
+spec:
+  policyName: radial-server-limits
+  validationActions: [Deny]
+---
+# Exempts the server's account from the policy above. Only developer mode binds it by itself.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: radial-server-unconfined
+  labels:
+    app.kubernetes.io/part-of: radial
+rules:
+  - apiGroups: [admissionregistration.k8s.io]
+    resources: [validatingadmissionpolicies]
+    resourceNames: [radial-server-limits]
+    verbs: [bypass]
