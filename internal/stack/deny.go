@@ -119,7 +119,13 @@ func quote(text string) string {
 // that is being deleted could not come to its end (finalizers, the garbage
 // collector, namespaces), and a Deployment not be rolled out.
 const systemMay = `"system:serviceaccounts:kube-system" in request.userInfo.groups || "system:nodes" in request.userInfo.groups || ` +
-	`request.userInfo.username in ["system:apiserver", "system:kube-controller-manager", "system:kube-scheduler", "system:serviceaccount:radial-system:radial-controller"]`
+	`request.userInfo.username in ["system:apiserver", "system:kube-controller-manager", "system:kube-scheduler"]`
+
+// isController recognises Radial's controller in whatever namespace it is installed.
+// Anybody can give an account that name, so it must also hold the controller's
+// cluster-wide grant.
+const isController = `request.userInfo.username.matches("^system:serviceaccount:[^:]+:radial-controller$") && ` +
+	`authorizer.group("radapp.io").resource("recipes").subresource("status").check("patch").allowed()`
 
 const (
 	typePolicy  = "admissionregistration.k8s.io/ValidatingAdmissionPolicy"
@@ -168,6 +174,7 @@ func policies(id core.ID, d DenySettings, clusters []cluster) ([]byte, error) {
 		conditions := []condition{
 			{"not-radial", mine},
 			{"not-the-cluster", "!(" + systemMay + ")"},
+			{"not-the-controller", "!(" + isController + ")"},
 		}
 		if len(d.Principals) > 0 {
 			list, err := json.Marshal(d.Principals)
@@ -266,6 +273,11 @@ func clustersOf(list []Managed, d DenySettings) []cluster {
 		if c == nil {
 			c = &cluster{sample: m}
 			found[key] = c
+		}
+		// A user's own API server can claim to be any cluster, so what it reports is
+		// never written into a policy with the server's credentials.
+		if strings.EqualFold(m.Scope.Type, template.ScopeUserOwned) {
+			c.sample = m
 		}
 		if id, err := template.ParseExtensionID(m.ID); err == nil {
 			if ns := id.Get(template.KeyNamespace); ns != "" && !slices.Contains(c.namespaces, ns) {
@@ -368,7 +380,7 @@ func (r *run) applyPolicies(ctx context.Context, d DenySettings, clusters []clus
 		return nil, err
 	}
 	q.Run, q.Previous, q.Record = "", nil, nil
-	res, err := r.o.Engine.Deploy(ctx, q)
+	res, err := r.o.PolicyEngine.Deploy(ctx, q)
 	if stopped(ctx, err) {
 		return nil, err
 	}
@@ -436,7 +448,7 @@ func (r *run) undeny(ctx context.Context) (*core.Error, error) {
 
 // deletePolicies deletes policies; those that stay are kept, with the failure.
 func (r *run) deletePolicies(ctx context.Context, gone []Managed) (*core.Error, error) {
-	done, still, _, err := r.pass(ctx, gone, Delete, 0)
+	done, still, _, err := r.pass(ctx, r.o.PolicyEngine, gone, Delete, 0)
 	if err != nil {
 		return nil, err
 	}

@@ -35,7 +35,7 @@ func (r *run) unmanage(ctx context.Context, gone []Managed, action Action) (wait
 	// One that waited goes on in the pass in which it did.
 	first := r.passes(action)
 	for pass, idle := first, first-1; len(left) > 0; pass++ {
-		done, still, waiting, err := r.pass(ctx, left, action, pass)
+		done, still, waiting, err := r.pass(ctx, r.o.Engine, left, action, pass)
 		if err != nil {
 			return false, nil, err
 		}
@@ -78,7 +78,7 @@ func count(n int) string {
 }
 
 // pass asks the engine once.
-func (r *run) pass(ctx context.Context, left []Managed, action Action, n int) (done []deploy.Affected, still []Managed, waiting bool, err error) {
+func (r *run) pass(ctx context.Context, engine Engine, left []Managed, action Action, n int) (done []deploy.Affected, still []Managed, waiting bool, err error) {
 	text, err := Reconstruct(r.next.ID, left, action)
 	if err != nil {
 		return nil, nil, false, err
@@ -89,7 +89,7 @@ func (r *run) pass(ctx context.Context, left []Managed, action Action, n int) (d
 	}
 	q.Run = r.passRun(action, n)
 	q.Previous, q.Record = r.s.Journal(), r.s.Note
-	res, err := r.o.Engine.Deploy(ctx, q)
+	res, err := engine.Deploy(ctx, q)
 	if stopped(ctx, err) {
 		return nil, nil, false, err
 	}

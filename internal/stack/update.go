@@ -21,7 +21,10 @@ const (
 // Options make a Manager. Engine is required.
 type Options struct {
 	Engine Engine
-	Now    func() time.Time
+	// PolicyEngine applies and deletes the admission policies of deny settings, which
+	// a stack's own template may be forbidden to touch; nil is Engine.
+	PolicyEngine Engine
+	Now          func() time.Time
 	// Pause waits between passes, until ctx ends.
 	Pause func(ctx context.Context, d time.Duration) error
 	// Passes is how many passes without any progress end a deletion; 0 is 5.
@@ -33,6 +36,9 @@ type Manager struct{ o Options }
 
 // New makes a manager.
 func New(o Options) *Manager {
+	if o.PolicyEngine == nil {
+		o.PolicyEngine = o.Engine
+	}
 	if o.Now == nil {
 		o.Now = time.Now
 	}
