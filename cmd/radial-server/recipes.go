@@ -7,6 +7,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/radial-project/radial/internal/auth"
+	"github.com/radial-project/radial/internal/confine"
 	"github.com/radial-project/radial/internal/container"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/deployment"
@@ -24,14 +25,14 @@ import (
 // recipes puts the engine together with the drivers of this release: ARM
 // templates, which are also what Bicep compiles to, and the renderer of
 // containers.
-func recipes(c options, kept store.Reader, types *manifest.Registry, fetcher *oci.Fetcher, resolver extension.Resolver, m *telemetry.Metrics) *recipe.Engine {
+func recipes(c options, kept store.Reader, types *manifest.Registry, fetcher *oci.Fetcher, resolver extension.Resolver, policy *confine.Policy, m *telemetry.Metrics) *recipe.Engine {
 	driver := template.New(template.Options{
 		Fetcher:  fetcher,
 		Resolver: resolver,
 		Now:      time.Now,
 		NewGUID:  uuid.NewString,
 	})
-	return recipe.NewEngine(recipe.Options{
+	o := recipe.Options{
 		Drivers:   map[string]recipe.Driver{"bicep": observe.Driver("bicep", driver, m), "template": observe.Driver("template", driver, m)},
 		Rendered:  container.Drivers(observe.Driver(recipe.KindRendered, container.NewRenderer(container.RendererOptions{Resolver: resolver}), m)),
 		Canonical: types.Canonical,
@@ -40,13 +41,18 @@ func recipes(c options, kept store.Reader, types *manifest.Registry, fetcher *oc
 			r, _, err := kept.Get(ctx, id)
 			return r, err
 		},
-	})
+	}
+	if policy != nil {
+		o.Guard = policy.ForRecipe
+	}
+	return recipe.NewEngine(o)
 }
 
 // deployments say what templates that are deployed by themselves are run with.
 // authorize is asked once the door stands.
-func deployments(c options, fetcher *oci.Fetcher, resolver extension.Resolver, authorize func() *auth.Authorizer) server.DeploymentOptions {
+func deployments(c options, fetcher *oci.Fetcher, resolver extension.Resolver, policy *confine.Policy, authorize func() *auth.Authorizer) server.DeploymentOptions {
 	o := server.DeploymentOptions{
+		Confine:  policy,
 		Resolver: resolver,
 		Base:     extension.Scope{Cluster: c.cluster},
 		Link: deployment.Links(deployment.LinkOptions{

@@ -81,13 +81,14 @@ func run(ctx context.Context, c options, log *slog.Logger) (err error) {
 	defer known.Close()
 	resolver := observe.Resolver(known, operator.metrics)
 	fetcher := templateFetcher(c)
-	engine := recipes(c, kept, types, fetcher, resolver, operator.metrics)
 	limited := c.limits.store(ctx, kept, c.developerMode, log)
 	defer limited.Stop()
 	var decides atomic.Pointer[auth.Authorizer]
+	policy := confinement(c, kept, decides.Load)
+	engine := recipes(c, kept, types, fetcher, resolver, policy, operator.metrics)
 	s, err := server.New(ctx, server.Options{
 		Store: limited, Feed: broker, Sealer: sealer, Recipes: engine, Types: types, Loopback: c.developerMode,
-		Deployments: deployments(c, fetcher, resolver, decides.Load),
+		Deployments: deployments(c, fetcher, resolver, policy, decides.Load),
 		HealthOnly:  !c.api, Workless: !c.workers, Metrics: operator.metrics, Probes: operator.probes,
 		Log: log, Workers: c.maxOperations, Lease: c.lease, Deadline: c.deadline, Keys: c.key.keep(),
 		Installation: installed, RecipeDeadline: c.recipe, KeepOperations: c.keptHistory, KeepAudit: c.keptAudit,

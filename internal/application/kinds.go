@@ -27,6 +27,26 @@ func properties(environment core.Resource) (environmentProperties, error) {
 	return p, nil
 }
 
+// ListedNamespaces returns the namespaces that an environment's allowedNamespaces
+// list by name, each as cluster/namespace.
+func ListedNamespaces(environment core.Resource) ([]string, error) {
+	props, err := properties(environment)
+	var names []string
+	for _, entry := range props.AllowedNamespaces {
+		switch {
+		case strings.HasSuffix(entry, "*"):
+		case strings.Contains(entry, "/"):
+			names = append(names, entry)
+		default:
+			names = append(names, core.LocalCluster+"/"+entry)
+		}
+	}
+	return names, err
+}
+
+// IsRecipePack reports whether a type is that of recipe packs.
+func IsRecipePack(resourceType string) bool { return strings.EqualFold(resourceType, typePack) }
+
 // typePack is the type of recipe packs, which environments refer to.
 const typePack = "Radius.Core/recipePacks"
 

@@ -23,13 +23,15 @@ type RendererOptions struct {
 
 // Renderer is the driver of containers: it stands where recipes are run, and has
 // the same engine make, keep and delete the objects of a container.
-type Renderer struct{ engine *deploy.Engine }
+type Renderer struct{ o RendererOptions }
 
 var _ recipe.Driver = (*Renderer)(nil)
 
 // NewRenderer makes the driver.
-func NewRenderer(o RendererOptions) *Renderer {
-	return &Renderer{deploy.New(deploy.EngineOptions{Resolver: o.Resolver, Parallel: o.Parallel})}
+func NewRenderer(o RendererOptions) *Renderer { return &Renderer{o} }
+
+func (d *Renderer) engine(guard extension.Guard) *deploy.Engine {
+	return deploy.New(deploy.EngineOptions{Resolver: extension.WithGuard(d.o.Resolver, guard), Parallel: d.o.Parallel})
 }
 
 // Drivers are those of what Radial renders itself, for [recipe.Options].
@@ -41,7 +43,7 @@ func Drivers(d recipe.Driver) map[string]recipe.Driver {
 func (d *Renderer) Execute(ctx context.Context, run recipe.Run) (recipe.Result, error) {
 	res := recipe.Result{Definition: run.Definition}
 	q := run.Request
-	env, err := recipe.ReadEnvironment(ctx, q.Environment, noPacks)
+	env, err := recipe.ReadEnvironment(ctx, q.Environment, recipe.NoPacks)
 	if err != nil {
 		return res, err
 	}
@@ -60,7 +62,7 @@ func (d *Renderer) Execute(ctx context.Context, run recipe.Run) (recipe.Result, 
 	if err != nil {
 		return res, err
 	}
-	deployed, err := d.engine.Deploy(ctx, deploy.Request{
+	deployed, err := d.engine(run.Guard).Deploy(ctx, deploy.Request{
 		Name: "container-" + run.Owner.Name(), Parsed: t, Parameters: parameters, Scope: run.Owner.Scope(), Base: run.Scope,
 		Owner: run.Owner, Kind: recipe.KindRendered, Preview: true, Started: run.Started, Run: run.Attempt, Seed: run.Seed,
 		Previous: run.Previous, Record: deploy.Record(run.Record), Progress: func(e deploy.Event) {
@@ -84,13 +86,9 @@ func (d *Renderer) Execute(ctx context.Context, run recipe.Run) (recipe.Result, 
 	return res, nil
 }
 
-// noPacks are the recipe packs of an environment that is read for its place
-// alone.
-func noPacks(_ context.Context, id core.ID) (core.Resource, error) { return core.Resource{ID: id}, nil }
-
 // Delete implements [recipe.Driver].
 func (d *Renderer) Delete(ctx context.Context, q recipe.Deletion) error {
-	_, err := d.engine.Delete(ctx, deploy.DeleteRequest{Outputs: q.Outputs, Record: q.Record})
+	_, err := d.engine(nil).Delete(ctx, deploy.DeleteRequest{Outputs: q.Outputs, Record: q.Record})
 	return err
 }
 

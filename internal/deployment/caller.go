@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/internal/auth"
+	"github.com/radial-project/radial/internal/confine"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/dynamic"
 	"github.com/radial-project/radial/internal/extension"
@@ -34,7 +35,7 @@ func (s *Service) Resources(as As) extension.ResourceAPI {
 	}
 	c := &claimed{s: s, stack: as.Stack}
 	c.ResourceAPI = s.o.Provider.API(dynamic.APIOptions{
-		Operation: as.Operation, SystemData: as.SystemData, Ended: s.o.Feed.Operation, Special: s.special,
+		Operation: as.Operation, SystemData: as.SystemData, Ended: s.o.Feed.Operation, Special: s.special, Authorship: s.authorship(as),
 		Allow: func(ctx context.Context, a dynamic.Access, id core.ID, properties map[string]any) error {
 			if (IsDeployment(id) || IsStack(id)) && (a == dynamic.AccessWrite || a == dynamic.AccessDelete) {
 				return core.Errorf(core.CodeBadRequest, "%s is a deployment or a stack: it is written and deleted by its own routes, and nested deployments run with the one that holds them", id).WithTarget(id.String())
@@ -49,15 +50,31 @@ func (s *Service) Resources(as As) extension.ResourceAPI {
 	return c
 }
 
+// authorship records the writes of a deployment as its caller's.
+func (s *Service) authorship(as As) dynamic.AuthorshipFunc {
+	if s.o.Confine == nil {
+		return nil
+	}
+	return func(ctx context.Context, c dynamic.Change) (dynamic.Authorship, error) {
+		return s.o.Confine.RecordAs(ctx, as.Caller, c)
+	}
+}
+
 // Resolver finds targets as the caller may use them: what is made with credentials
 // of the server, or with those that it finds, takes the right to govern where the
 // caller works, as registering a recipe does, or what the scope names. Whoever
-// brings their own credentials (UserOwned) needs none of ours.
-func (s *Service) Resolver(as As) extension.Resolver { return guarded{s, as} }
+// brings their own credentials (UserOwned) needs none of ours. In a cluster, the
+// caller is also confined to the namespaces that have been granted.
+func (s *Service) Resolver(as As) extension.Resolver { return guarded{s, as, s.o.Confine} }
+
+// policyResolver is [Service.Resolver] without confinement. It is only for the
+// admission policies of deny settings, whose templates the server writes itself.
+func (s *Service) policyResolver(as As) extension.Resolver { return guarded{s, as, nil} }
 
 type guarded struct {
-	s  *Service
-	as As
+	s       *Service
+	as      As
+	confine *confine.Policy
 }
 
 // Resolve implements [extension.Resolver].
@@ -86,7 +103,14 @@ func (g guarded) Resolve(ctx context.Context, scope extension.Scope, secrets ext
 	if err := g.s.allow(ctx, g.as, auth.Act{Verb: auth.Govern, ID: at, Operation: g.as.Operation}); err != nil {
 		return nil, core.Errorf(core.CodeOf(err), "resources of %s would be made with the server's own credentials: %w", scope.Extension, err).WithTarget(at.String())
 	}
-	return g.s.o.Resolver.Resolve(ctx, scope, secrets)
+	if g.confine == nil {
+		return g.s.o.Resolver.Resolve(ctx, scope, secrets)
+	}
+	guard, err := g.confine.ForCaller(ctx, *g.as.Caller, at)
+	if err != nil {
+		return nil, err
+	}
+	return extension.WithGuard(g.s.o.Resolver, guard).Resolve(ctx, scope, secrets)
 }
 
 func (s *Service) allow(ctx context.Context, as As, act auth.Act) error {

@@ -33,6 +33,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/radial-project/radial/internal/auth"
+	"github.com/radial-project/radial/internal/confine"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/deploy"
 	"github.com/radial-project/radial/internal/dynamic"
@@ -65,6 +66,9 @@ type Options struct {
 	// Authorize decides for whoever asked; nil is developer mode, where nobody is
 	// asked who they are.
 	Authorize func(ctx context.Context, who auth.Identity, act auth.Act) error
+	// Confine limits what callers do in clusters; nil sets no limit. It requires
+	// Authorize.
+	Confine *confine.Policy
 	// Deadline of one deployment; 0 is DefaultDeadline.
 	Deadline time.Duration
 	Parallel int

@@ -20,6 +20,7 @@ import (
 
 	"github.com/radial-project/radial/internal/auth"
 	"github.com/radial-project/radial/internal/clustertest"
+	"github.com/radial-project/radial/internal/confine"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/deployment"
 	"github.com/radial-project/radial/internal/dynamic"
@@ -69,6 +70,8 @@ type plane struct {
 	args, env []string
 	door      func(db *sqlite.Store, broker *feed.Broker) auth.Options
 	token     string
+	// confine, when set with door, limits what callers do in the cluster.
+	confine *confine.Policy
 }
 
 // scripted are recipes that make nothing, or what a test says.
@@ -153,6 +156,12 @@ func (p *plane) start() {
 			return decides.Load().Allow(ctx, who, act)
 		}
 	}
+	if p.confine != nil {
+		p.confine.Store = db
+		p.confine.May = func(ctx context.Context, who auth.Identity, a auth.Access) (bool, error) {
+			return decides.Load().May(ctx, who, a)
+		}
+	}
 	var recipes dynamic.Recipes = p.recipes
 	if p.engine != nil {
 		recipes = p.engine
@@ -160,7 +169,7 @@ func (p *plane) start() {
 	s, err := server.New(ctx, server.Options{
 		Store: db, Feed: broker, Sealer: sealer, Recipes: recipes, Workers: p.workers, Workless: p.workless, Loopback: p.door == nil, Log: slog.New(slog.NewTextHandler(p.log, &slog.HandlerOptions{Level: slog.LevelDebug})),
 		Deployments: server.DeploymentOptions{
-			Resolver: p.resolver, Base: extension.Scope{Cluster: "local"}, Authorize: p.authz,
+			Resolver: p.resolver, Base: extension.Scope{Cluster: "local"}, Authorize: p.authz, Confine: p.confine,
 			Link: deployment.Links(deployment.LinkOptions{Developer: true, Fetcher: oci.New(oci.Options{AllowFiles: true})}),
 		},
 	})

@@ -166,7 +166,8 @@ func (s *Service) stackInputs(job *operation.Job, f stackFacts) ([]byte, inputs,
 // stacks is the logic of stacks as somebody, for one operation.
 func (s *Service) stacks(as As, job *operation.Job, f stackFacts, root core.Resource) *stack.Manager {
 	engine := deploy.New(deploy.EngineOptions{Resolver: s.Resolver(as), Resources: s.Resources(as), Link: s.o.Link, Parallel: s.o.Parallel, Now: s.o.Now})
-	return stack.New(stack.Options{Now: s.o.Now, Engine: watched{engine, func(ctx context.Context, q deploy.Request, result *deploy.Result, err error) {
+	policies := deploy.New(deploy.EngineOptions{Resolver: s.policyResolver(as), Resources: s.Resources(as), Parallel: s.o.Parallel, Now: s.o.Now})
+	return stack.New(stack.Options{Now: s.o.Now, PolicyEngine: policies, Engine: watched{engine, func(ctx context.Context, q deploy.Request, result *deploy.Result, err error) {
 		s.endedRoot(ctx, root, f, result, err)
 		if result != nil && !result.Waiting {
 			s.endedNested(ctx, &operation.Job{Leased: store.Leased{Resource: root, Operation: job.Operation}}, f.facts, result)

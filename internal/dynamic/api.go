@@ -27,6 +27,8 @@ const (
 
 // APIOptions say for which operation, and as whom, an [API] reads and writes.
 type APIOptions struct {
+	// Authorship is that of each write's [Request].
+	Authorship AuthorshipFunc
 	// Operation is the running operation: what is written asynchronously becomes
 	// its child (D-45).
 	Operation string
@@ -219,7 +221,7 @@ func (a *API) Put(ctx context.Context, id core.ID, apiVersion string, body map[s
 		}
 		put.Tags[OwnerTag] = a.o.Owner.String()
 	}
-	req := Request{ID: id, APIVersion: apiVersion, SystemData: a.o.SystemData, Parent: a.o.Operation}
+	req := Request{ID: id, APIVersion: apiVersion, SystemData: a.o.SystemData, Parent: a.o.Operation, Authorship: a.o.Authorship}
 	var answer Answer
 	if patch {
 		change := map[string]any{"properties": put.Properties}

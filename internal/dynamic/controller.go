@@ -384,7 +384,7 @@ func (c *Controller) keep(r *core.Resource, tv *manifest.TypeVersion, status *St
 		r.Secrets[name] = sealed
 	}
 	c.p.o.Sealer.Stamp(r)
-	*status = Status{ComputedValues: values}
+	*status = Status{ComputedValues: values, Authorship: status.Authorship}
 	if !c.p.kind(tv).Renders {
 		definition := result.Definition
 		status.RecipeStatus, status.Recipe = RecipeSuccess, &definition

@@ -89,6 +89,8 @@ type Options struct {
 	Members Membership
 	// Templates tells which recipe parameters may be shown; nil seals them all.
 	Templates Templates
+	// Authorship records who writes; nil records nothing.
+	Authorship AuthorshipFunc
 	// Kinds by the type's name in lower case.
 	Kinds    map[string]Kind
 	Deadline time.Duration
@@ -144,6 +146,8 @@ type Request struct {
 	// Parent is the operation that waits for the one which the request starts,
 	// "" for none (D-45).
 	Parent string
+	// Authorship, unless nil, replaces that of [Options].
+	Authorship AuthorshipFunc
 }
 
 // resolve finds the type of an id and returns the id under the type's present

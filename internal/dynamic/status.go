@@ -11,6 +11,8 @@ import (
 // found out, beside the properties that the user wrote. Output resources are
 // rows of their own.
 type Status struct {
+	// Authorship is recorded with each write.
+	Authorship Authorship `json:"authorship,omitzero"`
 	// ComputedValues are the values that the recipe answered (D-30). Those that
 	// the schema calls sensitive are kept as secrets instead.
 	ComputedValues map[string]any `json:"computedValues,omitempty"`

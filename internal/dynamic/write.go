@@ -239,6 +239,9 @@ func (p *Provider) prepare(ctx context.Context, id core.ID, tv *manifest.TypeVer
 			return store.Write{}, err
 		}
 	}
+	if err := p.recordAuthorship(ctx, req, stored, &r, runsRecipe(tv, props)); err != nil {
+		return store.Write{}, err
+	}
 	p.o.Sealer.Stamp(&r)
 	return store.Write{Resource: r, Edges: edges, Parents: place.Parents, Expect: stored.ETag, Replaces: body.Replaces, Now: now}, nil
 }

@@ -193,4 +193,7 @@ type Scope struct {
 	// Config is the rest of the configuration, without secrets: a JSON object
 	// with sorted keys, "" for none.
 	Config string `json:"config,omitempty"`
+	// Guard limits the target. [WithGuard] sets it on the way to a resolver; it is
+	// never stored.
+	Guard Guard `json:"-"`
 }

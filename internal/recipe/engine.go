@@ -27,6 +27,9 @@ type Options struct {
 	Canonical func(resourceType string) (string, bool)
 	// Cluster is the cluster of environments that name none; "" is local.
 	Cluster string
+	// Guard makes the guard of a run; nil leaves all runs unguarded. Deletions need
+	// none: they remove only what an earlier run made.
+	Guard func(context.Context, Request) (extension.Guard, error)
 }
 
 // Engine runs recipes. It is stateless and safe for concurrent use.
@@ -108,6 +111,12 @@ func (e *Engine) Execute(ctx context.Context, r Request) (Result, error) {
 	if err != nil {
 		return ran, err
 	}
+	var guard extension.Guard
+	if e.o.Guard != nil {
+		if guard, err = e.o.Guard(ctx, r); err != nil {
+			return ran, err
+		}
+	}
 	res, err := driver.Execute(ctx, Run{
 		Definition: def,
 		Context:    buildContext(env, scope, r),
@@ -115,6 +124,7 @@ func (e *Engine) Execute(ctx context.Context, r Request) (Result, error) {
 		Supplied:   slices.Collect(maps.Keys(asked.Parameters)),
 		Owner:      r.Resource.ID,
 		Scope:      scope,
+		Guard:      guard,
 		Previous:   r.Previous,
 		Record:     r.Record,
 		Progress:   r.progress,

@@ -78,6 +78,10 @@ func ReadEnvironment(ctx context.Context, r core.Resource, load func(context.Con
 	return e, nil
 }
 
+// NoPacks loads every recipe pack as empty, for reading an environment without its
+// recipes.
+func NoPacks(_ context.Context, id core.ID) (core.Resource, error) { return core.Resource{ID: id}, nil }
+
 func (e *Environment) readRadius(ctx context.Context, r core.Resource, load func(context.Context, core.ID) (core.Resource, error)) error {
 	var props struct {
 		Simulated bool `json:"simulated"`

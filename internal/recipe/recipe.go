@@ -103,6 +103,8 @@ type Run struct {
 	// Owner is the resource's id, Scope where its outputs go.
 	Owner core.ID
 	Scope extension.Scope
+	// Guard limits what the run does in clusters; nil allows everything.
+	Guard extension.Guard
 	// Previous is the inventory before the run.
 	Previous []core.Output
 	// Record keeps outputs in the store; drivers call it with every planned

@@ -74,6 +74,7 @@ func (c *connection) renew(ctx context.Context, refused *kubernetes.Cluster) (*k
 type target struct {
 	conn      *connection
 	namespace string
+	guard     extension.Guard
 }
 
 var (
@@ -87,14 +88,14 @@ func (t *target) do(ctx context.Context, call func(*kubernetes.Target) error) er
 	if err != nil {
 		return err
 	}
-	err = call(cluster.Target(t.namespace))
+	err = call(cluster.Target(t.namespace).Guarded(t.guard))
 	if t.conn.fixed || !errors.Is(err, extension.ErrCredentials) {
 		return err
 	}
 	if cluster, err = t.conn.renew(ctx, cluster); err != nil {
 		return err
 	}
-	return call(cluster.Target(t.namespace))
+	return call(cluster.Target(t.namespace).Guarded(t.guard))
 }
 
 // Preview implements extension.Target.

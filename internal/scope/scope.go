@@ -108,7 +108,7 @@ func (r *Resolver) Resolve(ctx context.Context, s extension.Scope, secrets exten
 	if namespace == "" {
 		namespace = place.Namespace
 	}
-	return &target{conn, namespace}, nil
+	return &target{conn, namespace, s.Guard}, nil
 }
 
 func (r *Resolver) find(ctx context.Context, s extension.Scope, secrets extension.Secrets) (Place, error) {

@@ -15,6 +15,7 @@ import (
 	"github.com/radial-project/radial/internal/application"
 	"github.com/radial-project/radial/internal/arm"
 	"github.com/radial-project/radial/internal/auth"
+	"github.com/radial-project/radial/internal/confine"
 	"github.com/radial-project/radial/internal/container"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/deployment"
@@ -100,6 +101,8 @@ type DeploymentOptions struct {
 	Link func(ctx context.Context, l template.Link) ([]byte, error)
 	// Authorize decides for who asked for a deployment; nil is developer mode.
 	Authorize func(ctx context.Context, who auth.Identity, act auth.Act) error
+	// Confine limits what callers do in clusters; nil is developer mode.
+	Confine *confine.Policy
 }
 
 // Server is a control plane. It implements [http.Handler]; Work runs its
@@ -165,15 +168,19 @@ func New(ctx context.Context, o Options) (*Server, error) {
 		application.RefuseFiles(kinds)
 	}
 	templates, _ := o.Recipes.(dynamic.Templates)
+	var authorship dynamic.AuthorshipFunc
+	if o.Deployments.Confine != nil {
+		authorship = o.Deployments.Confine.Record
+	}
 	s.provider = dynamic.New(dynamic.Options{
 		Store: o.Store, Types: s.types, Sealer: o.Sealer, Members: rules, Kinds: kinds, Now: o.Now, Deadline: o.Deadline, RecipeDeadline: o.RecipeDeadline,
-		Ended: o.Feed.Operation, RecipeMay: s.recipeMay, Templates: templates,
+		Ended: o.Feed.Operation, RecipeMay: s.recipeMay, Templates: templates, Authorship: authorship,
 	})
 	s.projects.Use(s.provider)
 	s.deployments = deployment.New(deployment.Options{
 		Store: o.Store, Feed: o.Feed, Sealer: o.Sealer, Provider: s.provider, Resolver: o.Deployments.Resolver, Base: o.Deployments.Base,
 		Link: o.Deployments.Link, Authorize: o.Deployments.Authorize, Deadline: o.Deadline, Log: o.Log, Now: o.Now,
-		Workless: o.Workless,
+		Workless: o.Workless, Confine: o.Deployments.Confine,
 	})
 	controllers := operation.NewRegistry(dynamic.NewController(s.provider, o.Recipes, o.Log))
 	controllers.Register(typeCascade, core.VerbDelete, operation.ControllerFunc(s.cascade))

@@ -22,6 +22,7 @@ const maxTries = 5
 // owner recorded is changed by one call, or by none when it was read together with
 // others and stands as it is asked for. Anything else is read and judged first.
 func (t *Target) Apply(ctx context.Context, r extension.Resource) (extension.State, error) {
+	r.Existing, r.Unevaluated = false, nil // Only a preview may be checked by its name alone.
 	a, err := t.address(ctx, r, t.c.await)
 	if err != nil {
 		return extension.State{}, err
@@ -136,7 +137,7 @@ func (t *Target) change(ctx context.Context, a addressed, live *unstructured.Uns
 	case live.GetDeletionTimestamp() != nil:
 		return nil, t.outlive(ctx, a, live.GetUID())
 	}
-	if err := t.judge(a, live, owner); err != nil {
+	if err := t.judge(ctx, a, live, owner); err != nil {
 		return nil, err
 	}
 	a.guest = isGuest(live, owner)

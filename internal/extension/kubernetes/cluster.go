@@ -114,7 +114,7 @@ func (c *Cluster) Named(name string) *Cluster {
 
 // Target returns the cluster as a target whose objects go, unless they say
 // otherwise, to a namespace.
-func (c *Cluster) Target(namespace string) *Target { return &Target{c, namespace} }
+func (c *Cluster) Target(namespace string) *Target { return &Target{c: c, namespace: namespace} }
 
 // ask holds the one place for asking; the answer frees it.
 func (c *Cluster) ask(ctx context.Context) (func(), error) {

@@ -19,7 +19,7 @@ var _ extension.Releaser = (*Target)(nil)
 // Delete implements extension.Target. With a uid it is one call; without one,
 // the object is read to see whose it is.
 func (t *Target) Delete(ctx context.Context, ref extension.Ref) error {
-	a, err := t.find(ctx, ref)
+	a, err := t.find(ctx, ref, extension.Access{Write: true})
 	if isNotServed(err) {
 		// The definition went, and all objects with it; in this cluster, that is.
 		return t.c.sameCluster(ctx, ref, "delete", ref.ID.String())
@@ -42,6 +42,9 @@ func (t *Target) Delete(ctx context.Context, ref extension.Ref) error {
 		if !ref.Unverified && !isOwner(live, ref.Owner) {
 			return nil // planned, never made, and somebody else has the name
 		}
+		if err := t.authorizeChange(ctx, a, live); err != nil {
+			return err
+		}
 		uid = live.GetUID()
 	}
 	var left *unstructured.Unstructured
@@ -62,7 +65,7 @@ func (t *Target) Delete(ctx context.Context, ref extension.Ref) error {
 
 // Release implements [extension.Releaser].
 func (t *Target) Release(ctx context.Context, ref extension.Ref) error {
-	a, err := t.find(ctx, ref)
+	a, err := t.find(ctx, ref, extension.Access{Write: true})
 	if isNotServed(err) {
 		return nil
 	}

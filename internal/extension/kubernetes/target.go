@@ -20,6 +20,7 @@ import (
 type Target struct {
 	c         *Cluster
 	namespace string
+	guard     extension.Guard
 }
 
 // DefaultNamespace implements [extension.DefaultNamespace].
@@ -88,6 +89,13 @@ func (t *Target) address(ctx context.Context, r extension.Resource, find func(co
 		o.SetNamespace(t.namespace)
 	}
 	a := t.at(gvk, k, o)
+	access := extension.Access{Write: !r.Existing}
+	if len(r.Unevaluated) == 0 { // An incomplete object is only named, never sent.
+		access.Object = o.Object
+	}
+	if err := t.authorize(ctx, a, access); err != nil {
+		return addressed{}, err
+	}
 	if _, err := t.c.identity(ctx); err != nil { // references carry it
 		return addressed{}, fmt.Errorf("%s: %w", a.what, err)
 	}
@@ -132,7 +140,10 @@ func (t *Target) live(ctx context.Context, a addressed) (*unstructured.Unstructu
 // stamp is nobody else's; what has none is a plain deployment's to change (field
 // by field, as managers conflict), and a stack's only if a plain deployment of
 // ours made it.
-func (t *Target) judge(a addressed, live *unstructured.Unstructured, owner core.ID) error {
+func (t *Target) judge(ctx context.Context, a addressed, live *unstructured.Unstructured, owner core.ID) error {
+	if err := t.authorizeChange(ctx, a, live); err != nil {
+		return err
+	}
 	other := ownerOf(live)
 	switch {
 	case isOwner(live, owner), other == "" && owner.IsZero(), other == "" && isStack(owner) && isOurs(live):
@@ -166,7 +177,7 @@ func (t *Target) Preview(ctx context.Context, r extension.Resource) (extension.S
 	}
 	o := a.object.DeepCopy()
 	if live != nil {
-		if err := t.judge(a, live, r.Owner); err != nil {
+		if err := t.judge(ctx, a, live, r.Owner); err != nil {
 			return extension.State{}, err
 		}
 		a.guest = isGuest(live, r.Owner)
@@ -194,7 +205,7 @@ func (t *Target) Preview(ctx context.Context, r extension.Resource) (extension.S
 
 // Get implements extension.Target.
 func (t *Target) Get(ctx context.Context, ref extension.Ref) (extension.State, error) {
-	a, err := t.find(ctx, ref)
+	a, err := t.find(ctx, ref, extension.Access{})
 	if err != nil {
 		return extension.State{}, err
 	}
@@ -209,13 +220,16 @@ func (t *Target) Get(ctx context.Context, ref extension.Ref) (extension.State, e
 	if err != nil {
 		return extension.State{}, t.c.fault(ctx, err, "read", a.what)
 	}
+	if err := t.authorize(ctx, a, extension.Access{Object: live.Object, Foreign: !isOurs(live)}); err != nil {
+		return extension.State{}, err
+	}
 	return extension.State{Ref: t.c.ref(live, ref.Owner), Properties: content(live)}, nil
 }
 
 // find addresses the object of a reference. Its kind and group are read without
 // case, and its version is the cluster's choice when the reference's is not
-// served.
-func (t *Target) find(ctx context.Context, ref extension.Ref) (addressed, error) {
+// served. The guard is asked for the given access to it.
+func (t *Target) find(ctx context.Context, ref extension.Ref, access extension.Access) (addressed, error) {
 	namespace, name, err := identifiers(ref)
 	if err != nil {
 		return addressed{}, err
@@ -239,5 +253,6 @@ func (t *Target) find(ctx context.Context, ref extension.Ref) (addressed, error)
 	o.SetGroupVersionKind(gvk)
 	o.SetName(name)
 	o.SetNamespace(namespace)
-	return t.at(gvk, k, o), nil
+	a := t.at(gvk, k, o)
+	return a, t.authorize(ctx, a, access)
 }

@@ -1,0 +1,59 @@
+package extension
+
+import (
+	"context"
+	"strings"
+)
+
+// Guard decides which objects of a cluster one run may use with the server's
+// credentials. Implementations are pointers, so that a [Scope] stays comparable,
+// and are safe for concurrent use.
+type Guard interface {
+	// Check returns an error of core.CodeForbidden for an access that is refused.
+	// A target calls it before it touches an object, and again with the live object
+	// before it returns or changes one.
+	Check(ctx context.Context, a Access) error
+}
+
+// Access describes one use of an object of a cluster.
+type Access struct {
+	Cluster string
+	// Group and Kind are spelled as the cluster spells them.
+	Group, Kind string
+	// Namespace is "" for a cluster-scoped kind.
+	Namespace, Name string
+	// Write is false for a read, and true for an apply, a dry run or a deletion.
+	Write bool
+	// Object is the desired or the live object, nil when only its name is known.
+	Object map[string]any
+	// Foreign says that Object is a live object which Radial did not create.
+	Foreign bool
+	// Lookup reads the metadata of an object of the core API group in the same
+	// cluster. It returns nil if there is none, or if the server may not read it.
+	Lookup func(ctx context.Context, resource, namespace, name string) (*Metadata, error)
+}
+
+// Metadata is the part of an object's metadata that a [Guard] decides by.
+type Metadata struct{ Labels, Annotations map[string]string }
+
+// WithGuard returns a resolver whose Kubernetes targets ask g. A nil guard
+// allows everything.
+func WithGuard(r Resolver, g Guard) Resolver {
+	if g == nil {
+		return r
+	}
+	return withGuard{r, g}
+}
+
+type withGuard struct {
+	resolver Resolver
+	guard    Guard
+}
+
+// Resolve implements [Resolver].
+func (w withGuard) Resolve(ctx context.Context, s Scope, secrets Secrets) (Target, error) {
+	if s.Extension == "" || strings.EqualFold(s.Extension, "Kubernetes") {
+		s.Guard = w.guard
+	}
+	return w.resolver.Resolve(ctx, s, secrets)
+}
