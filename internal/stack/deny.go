@@ -279,10 +279,8 @@ func clustersOf(list []Managed, d DenySettings) []cluster {
 		if strings.EqualFold(m.Scope.Type, template.ScopeUserOwned) {
 			c.sample = m
 		}
-		if id, err := template.ParseExtensionID(m.ID); err == nil {
-			if ns := id.Get(template.KeyNamespace); ns != "" && !slices.Contains(c.namespaces, ns) {
-				c.namespaces = append(c.namespaces, ns)
-			}
+		if ns, _ := objectName(m); ns != "" && !slices.Contains(c.namespaces, ns) {
+			c.namespaces = append(c.namespaces, ns)
 		}
 		c.add(m, d)
 	}

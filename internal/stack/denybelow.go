@@ -24,10 +24,26 @@ func (s *subresources) add(m Managed, d DenySettings) {
 		s.scaled = append(s.scaled, m.Identity.UID)
 	}
 	if d.denies() && isCore(group) && strings.EqualFold(kind, "Pod") && !d.allows(group, kind, "delete") {
-		if id, err := template.ParseExtensionID(m.ID); err == nil {
-			s.pods = append(s.pods, id.Get(template.KeyNamespace)+"/"+id.Get(template.KeyName))
+		if namespace, name := objectName(m); name != "" {
+			s.pods = append(s.pods, namespace+"/"+name)
 		}
 	}
+}
+
+// objectName returns the namespace and name of a managed object. It prefers the
+// identifiers, which the target checked, to the id, which comes from the template.
+func objectName(m Managed) (namespace, name string) {
+	var ids struct {
+		Metadata struct{ Namespace, Name string }
+	}
+	if json.Unmarshal(m.Identifiers, &ids) == nil && ids.Metadata.Namespace != "" {
+		return ids.Metadata.Namespace, ids.Metadata.Name
+	}
+	id, err := template.ParseExtensionID(m.ID)
+	if err != nil {
+		return "", ""
+	}
+	return id.Get(template.KeyNamespace), id.Get(template.KeyName)
 }
 
 func isCore(group string) bool { return group == "" || strings.EqualFold(group, "core") }
