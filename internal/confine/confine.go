@@ -3,7 +3,7 @@
 //
 // A [Policy] makes one [extension.Guard] for each run, which the Kubernetes target
 // asks about every object. Root has no guard, and developer mode has no policy.
-// docs/decisions/0023-cluster-access.md gives the reasons for the rules.
+// docs/decisions/0024-cluster-access.md gives the reasons for the rules.
 package confine
 
 import (
