@@ -112,7 +112,7 @@ func (w controllerWrite) checkGroup(ctx context.Context, properties map[string]a
 	if w.grants.toNamespace(n, write) {
 		return nil
 	}
-	mine, err := w.madeFor(ctx, n, w.id.Scope(), idIn(properties, "environment"), idIn(properties, "application"))
+	mine, err := w.madeFor(ctx, n, w.id.Scope(), idIn(properties, "environment"), idIn(properties, "application"), mayJoin)
 	if err != nil || mine {
 		return err
 	}

@@ -183,7 +183,7 @@ func TestRecipesWriteOnlyIntoTheirNamespacesGroups(t *testing.T) {
 		{"another's that exists", "ops", own, 403},
 		{"a common one, first", "team", shared, 201},
 		{"a common one, second", "ops", shared, 403},
-		{"one named after it that deploys into another namespace", "mall", shared, 403},
+		{"the one named after it, which another named first", "mall", shared, 201},
 		{"another's, by the other type of application", "ops", strings.Replace(own, "Applications.Core", "Radius.Core", 1), 403},
 		{"one that people made", "team", shop + apps + "shop", 403},
 		{"one that nobody made, by id", "team", plane + "/resourceGroups/free" + apps + "x", 403},
@@ -198,6 +198,11 @@ func TestRecipesWriteOnlyIntoTheirNamespacesGroups(t *testing.T) {
 		east.settle(a)
 	}
 	root.want(404, "GET", plane+"/resourceGroups/free", "")
+	byHand := in(shared) + extenders + "by-hand"
+	root.settle(root.want(201, "PUT", byHand, `{"properties":{"environment":"`+shop+env+`e","application":"`+shared+`",`+manual+`}}`))
+	for _, namespace := range []string{"east/team", "east/mall"} {
+		f.check(east.send("POST", byHand+"/listSecrets", `{}`, ownerNamespace, namespace), 403, "secrets in a contested application, for "+namespace)
+	}
 	root.give(shop, "team", "namespace:east/team", "Contributor")
 	f.check(put("team", shop+apps+"shop", "granted"), 201, "with a role of the namespace")
 	f.check(put("ops", shop+apps+"shop", "granted2"), 403, "without one")

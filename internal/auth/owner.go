@@ -106,7 +106,11 @@ func (h *handler) readable(ctx context.Context, grants *Grants, n core.Namespace
 	case grants.toNamespace(n, a):
 		return nil
 	case r.Owner.IsZero() && !isGoverned(r.ID.Type()):
-		mine, err := h.madeFor(ctx, n, r.ID.Scope(), r.Environment, applicationOf(r))
+		app, claims := r.Application, ownsApplication
+		if application.IsApplication(r.ID.Type()) {
+			app, claims = r.ID, mayJoin
+		}
+		mine, err := h.madeFor(ctx, n, r.ID.Scope(), r.Environment, app, claims)
 		if err != nil || mine {
 			return err
 		}
@@ -130,14 +134,6 @@ func mayUse(environment core.Resource, n core.Namespace) error {
 	return application.MayUse(environment, core.Owner{Cluster: n.Cluster, Namespace: n.Name})
 }
 
-// applicationOf is the application that a resource belongs to, or is.
-func applicationOf(r core.Resource) core.ID {
-	if application.IsApplication(r.ID.Type()) {
-		return r.ID
-	}
-	return r.Application
-}
-
 // notFor refuses an access to a namespace, and names the grant that would allow it.
 func notFor(n core.Namespace, a Access) error {
 	if n.Name == "" {
@@ -153,9 +149,9 @@ func grantAdvice(n core.Namespace, a Access) string {
 
 // madeFor reports whether a resource group was made for a namespace. The group must
 // have the name that the controller derives from cluster, environment and
-// application, and the application must deploy into the namespace. A group without
+// application, and the namespace must have a claim to it. A group without
 // an application is made for the first namespace that asks.
-func (h *handler) madeFor(ctx context.Context, n core.Namespace, group, environment, app core.ID) (bool, error) {
+func (h *handler) madeFor(ctx context.Context, n core.Namespace, group, environment, app core.ID, claims claim) (bool, error) {
 	if environment.IsZero() || app.IsZero() || !app.Scope().Equal(group) ||
 		!group.Equal(core.GroupID(core.ImplicitGroup(n.Cluster, environment.Name(), app.Name()))) {
 		return false, nil
@@ -165,7 +161,7 @@ func (h *handler) madeFor(ctx context.Context, n core.Namespace, group, environm
 	}
 	r, _, err := h.o.Store.Get(ctx, app)
 	if !core.IsCode(err, core.CodeNotFound) {
-		return err == nil && deploysInto(r, n), err
+		return err == nil && claims(r, n), err
 	}
 	stored, _, err := h.o.Store.Get(ctx, group)
 	switch {
@@ -177,11 +173,27 @@ func (h *handler) madeFor(ctx context.Context, n core.Namespace, group, environm
 	// An application of the other type can have the same name, and so the same group.
 	for _, t := range []string{application.TypeApplication, application.TypeApplicationNext} {
 		page, err := h.o.Store.List(ctx, store.Query{Scope: group, Type: t, Limit: 100})
-		if err != nil || slices.ContainsFunc(page.Resources, func(r core.Resource) bool { return !deploysInto(r, n) }) {
+		if err != nil || slices.ContainsFunc(page.Resources, func(r core.Resource) bool { return !claims(r, n) }) {
 			return false, err
 		}
 	}
 	return true, nil
+}
+
+// claim reports whether an application counts as that of a namespace.
+type claim func(app core.Resource, n core.Namespace) bool
+
+// mayJoin is the claim that lets a namespace add resources to an application: it is
+// called like the namespace, or deploys into it. Nobody can therefore keep a
+// namespace out of its default application by naming that first.
+func mayJoin(app core.Resource, n core.Namespace) bool {
+	return strings.EqualFold(app.ID.Name(), n.Name) || deploysInto(app, n)
+}
+
+// ownsApplication is the claim that opens the application's resources without an
+// owner. It takes both conditions, because a stranger can bring about either one.
+func ownsApplication(app core.Resource, n core.Namespace) bool {
+	return strings.EqualFold(app.ID.Name(), n.Name) && deploysInto(app, n)
 }
 
 // deploysInto reports whether an application names a namespace as its own or, if it
