@@ -41,7 +41,7 @@ func TestMain(m *testing.M) {
 		fmt.Fprintln(os.Stderr, "no license found")
 		os.Exit(7)
 	case "silent": // serves nothing
-		select {}
+		time.Sleep(time.Hour) // An empty select would trip the deadlock detector.
 	case "deaf": // does not end when it is asked to
 		signal.Ignore(syscall.SIGTERM)
 		s := sdk.GRPC(plain{})
