@@ -152,7 +152,7 @@ func TestFront_D46(t *testing.T) {
 	}
 	east := ca.client(t, roots, "east")
 	do(east, "PUT", group+"/providers/Applications.Core/secretStores/s"+ucp, owned("west"), 403, "role Controller writes only")
-	do(east, "GET", group+ucp, "", 200, "")
+	do(east, "GET", group+ucp, "", 403, "no object of cluster east")
 	if resp, err := nobody.Get("http" + strings.TrimPrefix(p.url, "https") + "/healthz"); err == nil {
 		defer resp.Body.Close()
 		if resp.StatusCode == 200 {
