@@ -12,7 +12,7 @@ import (
 // TestThreats holds the page of threats to the sources: every mitigation names
 // a test that is there.
 func TestThreats(t *testing.T) {
-	page, err := os.ReadFile("../../docs/cloud/threats.md")
+	page, err := os.ReadFile("../../docs/threats.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -39,7 +39,7 @@ func TestThreats(t *testing.T) {
 	}
 	rows := 0
 	for line := range strings.Lines(string(page)) {
-		if !strings.HasPrefix(line, "| ") || strings.HasPrefix(line, "| who") {
+		if !strings.HasPrefix(line, "| ") || strings.HasPrefix(line, "| who or what |") {
 			continue
 		}
 		rows++
