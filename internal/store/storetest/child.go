@@ -97,7 +97,8 @@ func Hold(ctx context.Context, s store.Store, now time.Time) error {
 		return fmt.Errorf("leased %d: %w", len(ls), err)
 	}
 	fmt.Println("holding", ls[0].Operation.Fence)
-	select {}
+	time.Sleep(time.Hour) // An empty select would trip the deadlock detector.
+	return nil
 }
 
 // CrashPoint is where a child is to kill itself: 2n is before its effect n,
