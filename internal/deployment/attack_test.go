@@ -86,7 +86,7 @@ func TestKubeConfigAsObject_S39(t *testing.T) {
 		}
 		if a.status == 201 {
 			end := p.await(a.header.Get("Azure-AsyncOperation"))
-			for _, want := range []string{"cannot be reached", "127.0.0.1:1", `import \"k8s\"`} { // nobody is there
+			for _, want := range []string{"cannot be reached", "([secret])", `import \"k8s\"`} { // The address is a member of a secure object.
 				if !strings.Contains(end.raw, want) {
 					t.Errorf("an unreachable cluster: no %s in %s", want, end.raw)
 				}
