@@ -2,6 +2,7 @@ package deploy
 
 import (
 	"encoding/json"
+	"strings"
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/extension"
@@ -80,6 +81,9 @@ func (r *run) planRow(id core.ID, localID string, h Handle, needs []core.ID) *ro
 	old, err := readHandle(before)
 	if err != nil {
 		return w // made anew
+	}
+	if was, is := old.Ref.ConfigID, h.Ref.ConfigID; was != "" && is != "" && was != is && strings.EqualFold(h.Scope.Extension, providerKubernetes) {
+		return w // The entry is about an object of the same name in another cluster.
 	}
 	w.out.State = before.State
 	if w.handle.Ref.UID == "" {

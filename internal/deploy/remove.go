@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/radial-project/radial/internal/conceal"
 	"github.com/radial-project/radial/internal/core"
@@ -18,6 +19,9 @@ type removal struct {
 	f   *frame
 	d   *template.Deletion
 	out Affected
+	// resolve finds the target of an extension's resource. Entries of one import share
+	// the result, so that a cluster that does not answer is waited for only once.
+	resolve func() (*place, error)
 }
 
 func newRemoval(f *frame, d *template.Deletion) *removal {
@@ -38,9 +42,15 @@ func (r *run) remove(ctx context.Context) error {
 	index := map[*template.Deletion]int{}
 	var collect func(f *frame)
 	collect = func(f *frame) {
+		resolvers := map[*template.Extension]func() (*place, error){}
 		for _, d := range f.plan.Deleted {
 			index[d] = len(list)
-			list = append(list, newRemoval(f, d))
+			if x := d.Extension; x != nil && resolvers[x] == nil {
+				resolvers[x] = sync.OnceValues(func() (*place, error) { return f.placeOf(ctx, x) })
+			}
+			m := newRemoval(f, d)
+			m.resolve = resolvers[d.Extension]
+			list = append(list, m)
 		}
 		for _, n := range f.nodes {
 			if n.child != nil {
@@ -243,7 +253,7 @@ func (m *removal) extension(ctx context.Context, made map[string]string) error {
 		m.out.Identity = &Identity{ConfigID: ref.ConfigID, UID: ref.UID}
 	}
 	m.out.Unverified = ref.Unverified
-	p, err := m.f.placeOf(ctx, x)
+	p, err := m.resolve()
 	if core.IsCode(err, extension.CodeScopeGone) {
 		m.gone()
 		return nil
@@ -307,7 +317,7 @@ func (m *removal) ref() extension.Ref {
 // not the place where it was made (S-32).
 func erase(ctx context.Context, t extension.Target, configID string, ref extension.Ref, detach bool) error {
 	if configID != "" && ref.ConfigID != "" && configID != ref.ConfigID {
-		return core.Errorf(extension.CodeWrongTarget, "its scope leads to another place (%s) than where it was made (%s): nothing was deleted; bring the former back, or take the resource out of the record", configID, ref.ConfigID)
+		return core.Errorf(extension.CodeWrongTarget, "its scope leads to another place (%s) than where it was made (%s): nothing was deleted; point the scope at the former place again", configID, ref.ConfigID)
 	}
 	if detach {
 		d, ok := t.(extension.Releaser)

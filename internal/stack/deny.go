@@ -109,6 +109,20 @@ func (e excluded) cel() string {
 	return strings.Join(conditions, " && ")
 }
 
+// allowedCEL is the condition under which any excluded action applies, or "" if there
+// are none. It is one expression, because a policy has at most 64 match conditions.
+func (d DenySettings) allowedCEL() (string, error) {
+	terms := make([]string, len(d.Actions))
+	for i, a := range d.Actions {
+		e, err := parseAction(a)
+		if err != nil {
+			return "", err
+		}
+		terms[i] = e.cel()
+	}
+	return strings.Join(terms, " || "), nil
+}
+
 // quote writes text as a literal of CEL; those of JSON are some.
 func quote(text string) string {
 	b, _ := json.Marshal(text)
@@ -155,6 +169,10 @@ func policyName(id core.ID) string { return "radial-stack-" + OwnerLabelValue(id
 // given by one resource in it. Who Radial itself is there, the template asks the
 // cluster: the way in may be another one the next time.
 func policies(id core.ID, d DenySettings, clusters []cluster) ([]byte, error) {
+	allowed, err := d.allowedCEL()
+	if err != nil {
+		return nil, err
+	}
 	doc := newDocument()
 	samples := make([]Managed, len(clusters))
 	for i, c := range clusters {
@@ -185,12 +203,8 @@ func policies(id core.ID, d DenySettings, clusters []cluster) ([]byte, error) {
 		}
 		// What is being deleted already must get rid of its finalizers.
 		own := append(slices.Clone(conditions), condition{"not-ending", `request.operation == "DELETE" || !has(oldObject.metadata.deletionTimestamp)`})
-		for i, a := range d.Actions {
-			e, err := parseAction(a)
-			if err != nil {
-				return nil, err
-			}
-			own = append(own, condition{fmt.Sprintf("not-allowed-%d", i+1), "!(" + e.cel() + ")"})
+		if allowed != "" {
+			own = append(own, condition{"not-allowed", "!(" + allowed + ")"})
 		}
 		name := policyName(id)
 		objects := policy{
@@ -369,7 +383,7 @@ func (r *run) applyPolicies(ctx context.Context, d DenySettings, clusters []clus
 		return nil, nil
 	}
 	r.phase(StateDeny, "applying the deny settings")
-	text, err := policies(r.next.ID, d, clusters)
+	text, err := policies(r.next.ID, d, mergeByScope(clusters))
 	if err != nil {
 		return nil, err
 	}
@@ -383,30 +397,19 @@ func (r *run) applyPolicies(ctx context.Context, d DenySettings, clusters []clus
 		return nil, err
 	}
 	if res != nil {
-		have := setOf(r.next.Policies, ofManaged)
-		for _, a := range res.Resources {
-			if i, ok := have.find(a); ok && a.Identity != nil {
-				r.next.Policies[i].Identity = a.Identity
-			}
+		if err := r.recordPolicies(ctx, res.Resources); err != nil {
+			return nil, err
 		}
 	}
 	if err != nil {
 		e := core.AsError(err)
-		if forbidden(e) {
+		if causedBy(e, core.CodeForbidden) {
 			// Nothing was made now; what no uid is known of never was.
 			r.next.Policies = slices.DeleteFunc(r.next.Policies, func(m Managed) bool { return m.Identity == nil || m.Identity.UID == "" })
 		}
 		return core.Errorf(e.Code, "the deny settings could not be applied, so others may still change what the stack manages: %w", err).WithDetails(e.Details...), nil
 	}
 	return nil, nil
-}
-
-// forbidden reports whether the cluster refused all that failed, for lack of rights.
-func forbidden(e *core.Error) bool {
-	if len(e.Details) == 0 {
-		return e.Code == core.CodeForbidden
-	}
-	return !slices.ContainsFunc(e.Details, func(d core.Error) bool { return !forbidden(&d) })
 }
 
 // renewPolicies makes policies of before let in who Radial is today, so that its
@@ -447,10 +450,17 @@ func (r *run) undeny(ctx context.Context) (*core.Error, error) {
 // deletePolicies deletes policies; those that stay are kept, with the failure.
 func (r *run) deletePolicies(ctx context.Context, gone []Managed) (*core.Error, error) {
 	done, still, _, err := r.pass(ctx, r.o.PolicyEngine, gone, Delete, 0)
+	// A short outage must not make a detaching run leave policies behind.
+	for n := 1; err == nil && r.action == Detach && n < r.o.Passes && hopeful(still); n++ {
+		if err = r.o.Pause(ctx, min(firstPause<<(n-1), lastPause)); err == nil {
+			done, still, _, err = r.pass(ctx, r.o.PolicyEngine, gone, Delete, 0)
+		}
+	}
 	if err != nil {
 		return nil, err
 	}
-	out := setOf(done, itself)
+	abandoned, still := r.abandon(still)
+	out := setOf(append(done, abandoned...), itself)
 	kept := r.next.Policies[:0:0]
 	for _, p := range r.next.Policies {
 		if _, ok := out[keyOf(p.Affected)]; !ok {
@@ -461,7 +471,7 @@ func (r *run) deletePolicies(ctx context.Context, gone []Managed) (*core.Error, 
 	if len(still) == 0 {
 		return nil, nil
 	}
-	return core.Errorf(CodeUnmanage, "the deny settings could not be taken away: %s: %w", still[0].ID, still[0].Error).WithTarget(still[0].ID), nil
+	return core.Errorf(CodeUnmanage, "the deny settings could not be taken away: %s: %w%s", still[0].ID, still[0].Error, detachAdvice(still)).WithTarget(still[0].ID), nil
 }
 
 // denyStatus says of each resource what is denied.

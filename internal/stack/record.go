@@ -115,8 +115,21 @@ func idKey(a deploy.Affected) string {
 	return strings.ToLower(a.ID)
 }
 
-// keyOf identifies a resource within a stack.
-func keyOf(a deploy.Affected) string { return scopeKey(a) + "||" + idKey(a) }
+// nameKey identifies a resource as a template names it.
+func nameKey(a deploy.Affected) string { return scopeKey(a) + "||" + idKey(a) }
+
+// keyOf identifies a resource within a stack. It includes the cluster, because a
+// scope may lead to another cluster than it did before.
+func keyOf(a deploy.Affected) string { return nameKey(a) + "||" + clusterID(a) }
+
+// clusterID is the fingerprint of a Kubernetes object's cluster, or "" if it is
+// unknown. For other extensions, [idKey] includes the fingerprint.
+func clusterID(a deploy.Affected) string {
+	if a.Identity == nil || !strings.EqualFold(a.Extension, kubernetes) {
+		return ""
+	}
+	return a.Identity.ConfigID
+}
 
 // placeKey identifies a resource by the very place that it was found in, "" where
 // that is not known: the same cluster may be named by more than one scope.
@@ -127,7 +140,8 @@ func placeKey(a deploy.Affected) string {
 	return strings.ToLower(a.Extension) + "|" + a.Identity.ConfigID + "||" + idKey(a)
 }
 
-// set finds resources by both keys.
+// set finds resources by their cluster and id, or by their scope and id if the
+// cluster of either side is unknown.
 type set map[string]int
 
 func setOf[T any](list []T, affected func(T) deploy.Affected) set {
@@ -139,7 +153,7 @@ func setOf[T any](list []T, affected func(T) deploy.Affected) set {
 }
 
 func (s set) add(a deploy.Affected, i int) {
-	s[keyOf(a)] = i
+	s[keyOf(a)], s["?"+nameKey(a)] = i, i
 	if k := placeKey(a); k != "" {
 		s["@"+k] = i
 	}
@@ -154,7 +168,12 @@ func (s set) find(a deploy.Affected) (int, bool) {
 			return i, true
 		}
 	}
-	return 0, false
+	key := nameKey(a) + "||" // An entry whose cluster is unknown.
+	if clusterID(a) == "" {
+		key = "?" + nameKey(a) // An entry in any cluster.
+	}
+	i, ok := s[key]
+	return i, ok
 }
 
 func itself(a deploy.Affected) deploy.Affected { return a }
@@ -170,5 +189,5 @@ func sortAffected(list []deploy.Affected) {
 }
 
 func compare(a, b deploy.Affected) int {
-	return cmp.Or(cmp.Compare(idKey(a), idKey(b)), cmp.Compare(scopeKey(a), scopeKey(b)))
+	return cmp.Or(cmp.Compare(idKey(a), idKey(b)), cmp.Compare(scopeKey(a), scopeKey(b)), cmp.Compare(clusterID(a), clusterID(b)))
 }

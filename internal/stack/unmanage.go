@@ -59,7 +59,12 @@ func (r *run) unmanage(ctx context.Context, gone []Managed, action Action) (wait
 			}
 		}
 		if idle++; len(left) == 0 || idle >= r.o.Passes || !hopeful(left) {
-			break
+			if done, left = r.abandon(left); len(done) == 0 {
+				break
+			}
+			r.next.Detached = merge(r.next.Detached, done)
+			r.drop(done)
+			continue // Their dependencies have not been tried yet.
 		}
 		wait := min(firstPause<<(idle-1), lastPause)
 		r.phase(StateUnmanage, fmt.Sprintf("%s cannot be %s yet: next try in %s", count(len(left)), past, wait))
@@ -77,8 +82,8 @@ func count(n int) string {
 	return fmt.Sprintf("%d resources", n)
 }
 
-// pass asks the engine once.
-func (r *run) pass(ctx context.Context, engine Engine, left []Managed, action Action, n int) (done []deploy.Affected, still []Managed, waiting bool, err error) {
+// unmanageBatch gives the engine one template that deletes or detaches resources.
+func (r *run) unmanageBatch(ctx context.Context, engine Engine, left []Managed, action Action, n int) (done []deploy.Affected, still []Managed, waiting bool, err error) {
 	text, err := Reconstruct(r.next.ID, left, action)
 	if err != nil {
 		return nil, nil, false, err
@@ -152,6 +157,10 @@ func hopeful(left []Managed) bool {
 	for _, m := range left {
 		switch m.Error.Code {
 		case extension.CodeWrongTarget, extension.CodeCredentialsNeeded, core.CodeForbidden, core.CodeInvalidTemplate, core.CodeInvalidAPIVersion, core.CodeInvalidResourceType:
+		case deploy.CodeDeleteFailed: // It was skipped, unless a recipe failed to delete its outputs.
+			if m.Scope == nil {
+				return true
+			}
 		default:
 			return true
 		}
@@ -188,7 +197,7 @@ func (r *run) remaining(left []Managed, past string) *core.Error {
 	if len(details) > 1 {
 		message = fmt.Sprintf("%d resources were not %s; the first: %s", len(details), past, message)
 	}
-	return core.Errorf(CodeUnmanage, "%s. They stay managed, and the next update of the stack tries again", message).WithDetails(details...)
+	return core.Errorf(CodeUnmanage, "%s. They stay managed, and the next update of the stack tries again%s", message, detachAdvice(left)).WithDetails(details...)
 }
 
 func leftOver(e core.Error) int {
@@ -226,6 +235,7 @@ type Removal struct {
 // and first when they are let go: whoever has them then may change them at once.
 func (m *Manager) Remove(ctx context.Context, s Session, u Removal) (Outcome, error) {
 	r := m.begin(s, u.Request, u.Phase)
+	r.action = u.Unmanage
 	if err := r.save(ctx, StateDeleting); err != nil {
 		return Outcome{}, err
 	}
@@ -238,6 +248,12 @@ func (m *Manager) Remove(ctx context.Context, s Session, u Removal) (Outcome, er
 	} // what cannot be renewed may still let us in: the deletions say what it does not
 	if len(r.next.Resources) > 0 {
 		waiting, fault, err := r.unmanage(ctx, append([]Managed(nil), r.next.Resources...), u.Unmanage)
+		if fault != nil {
+			// The stack stays, but clusters that were emptied need their policies no longer.
+			if unused := r.beyond(clustersOf(r.next.Resources, r.next.Deny)); len(unused) > 0 {
+				_, err = r.deletePolicies(ctx, unused)
+			}
+		}
 		switch {
 		case err != nil || fault != nil:
 			return r.cut(ctx, fault, err)

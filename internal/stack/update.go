@@ -82,6 +82,8 @@ type run struct {
 	q     deploy.Request
 	next  Record
 	phase func(State, string)
+	// action is what this run does with resources that are no longer managed.
+	action Action
 }
 
 func (m *Manager) begin(s Session, q deploy.Request, phase func(State, string)) *run {
@@ -114,8 +116,9 @@ func known(record Record, journal []core.Output) []Managed {
 	list := append([]Managed(nil), record.Resources...)
 	have := setOf(list, ofManaged)
 	policies := setOf(record.Policies, ofManaged)
+	absent := neverCreated(journal)
 	for n, a := range deploy.JournalAffected(journal) {
-		if a.ID == "" || !mayExist(journal[n], a) {
+		if a.ID == "" || absent[n] || !mayExist(journal[n], a) {
 			continue
 		}
 		if _, ok := policies.find(a); ok {
@@ -160,11 +163,12 @@ func made(journal []core.Output) []core.Output {
 // Update makes a stack what a template says.
 func (m *Manager) Update(ctx context.Context, s Session, u Update) (Outcome, error) {
 	r := m.begin(s, u.Request, u.Phase)
-	r.next.Unmanage, r.next.Description = u.Unmanage, u.Description
+	r.action, r.next.Unmanage, r.next.Description = u.Unmanage, u.Unmanage, u.Description
 	if err := u.Deny.Check(); err != nil {
 		return r.fail(ctx, core.AsError(err))
 	}
-	if err := r.renewPolicies(ctx); err != nil && (u.Deny.denies() || stopped(ctx, err)) {
+	// A cluster that cannot be reached is reported by the step that still needs it.
+	if err := r.renewPolicies(ctx); err != nil && (u.Deny.denies() && !unreachable(err) || stopped(ctx, err)) {
 		return r.fail(ctx, err)
 	}
 	r.phase(StateDeploying, "deploying the template")
