@@ -518,14 +518,14 @@ func (l *live) draw(frame int) {
 
 // line shows one line of the log.
 func (l *live) line(m arm.OperationMessage) {
-	var e struct{ Deployment, Symbol, Operation, State string }
+	var e struct{ Deployment, Symbol, Operation, State, Text string }
 	if len(m.Event) > 0 && json.Unmarshal(m.Event, &e) == nil {
 		name := strings.TrimPrefix(e.Deployment+"/"+e.Symbol, "/")
 		if e.State == "Running" {
 			if !slices.Contains(l.running, name) {
 				l.running = append(l.running, name)
 			}
-			if l.s.Terminal {
+			if l.s.Terminal && !strings.HasPrefix(e.Text, "not ready: ") && !strings.HasPrefix(e.Text, "warning: ") {
 				return // it stands below
 			}
 		} else {

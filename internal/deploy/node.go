@@ -411,6 +411,7 @@ func (n *node) apply(ctx context.Context, o template.ResourceOptions, leave func
 	if c, ok := n.place.target.(extension.ControlPlane); ok {
 		return n.putImported(ctx, c, res, leave)
 	}
+	ctx = n.withProgress(ctx)
 	s, err := n.place.target.Apply(extension.WithSlot(ctx, r.leave, r.enter), res)
 	n.place.hide(s.Secret)
 	if err == nil || s.Ref.UID != "" {

@@ -18,14 +18,6 @@ func isCloudResource(gk schema.GroupKind) bool {
 	return gk == schema.GroupKind{Group: v1alpha1.Group, Kind: v1alpha1.CloudResourceKind}
 }
 
-// compute judges how far an object is: kstatus for all but requests.
-func compute(o *unstructured.Unstructured) (*status.Result, error) {
-	if !isCloudResource(o.GroupVersionKind().GroupKind()) {
-		return status.Compute(o)
-	}
-	return answered(o)
-}
-
 // answered judges a request by its answer. One to an older generation is none
 // (C-92); a refusal fails with the provider's words.
 func answered(o *unstructured.Unstructured) (*status.Result, error) {

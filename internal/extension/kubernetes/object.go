@@ -35,7 +35,7 @@ func OwnerHash(id core.ID) string {
 }
 
 // ReadyTimeoutKey is an annotation that bounds the wait until an object is
-// ready: a duration such as 90s or 30m, at most [maxReadyTimeout].
+// ready: a duration such as 90s or 30m, at most [maxReadyTimeout], or 0 not to wait.
 const ReadyTimeoutKey = radapp.AnnotationReadyTimeout
 
 // keepsValues reports whether a Secret gives values that count only when it has

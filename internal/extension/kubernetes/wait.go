@@ -32,20 +32,23 @@ func (t *Target) readyTimeout(a addressed) (time.Duration, error) {
 		return t.c.o.ReadyTimeout, nil
 	}
 	d, err := time.ParseDuration(text)
-	if err != nil || d <= 0 || d > maxReadyTimeout {
-		return 0, core.Errorf(core.CodeInvalidTemplate, "%s: its annotation %s is a time such as 90s or 30m, at most %s", a.what, ReadyTimeoutKey, maxReadyTimeout)
+	if err != nil || d < 0 || d > maxReadyTimeout {
+		return 0, core.Errorf(core.CodeInvalidTemplate, "%s: its annotation %s is a time such as 90s or 30m, at most %s, or 0 not to wait", a.what, ReadyTimeoutKey, maxReadyTimeout)
 	}
 	return d, nil
 }
 
-// ready waits until kstatus calls the object current, or a request to the cloud
-// provider is answered, and returns it so. It fails at once when it is called
-// failed.
+// ready waits until [compute] finds the object ready, and returns it in that state.
+// It fails as soon as the object has failed. A timeout of 0 skips the wait.
 func (t *Target) ready(ctx context.Context, a addressed, o *unstructured.Unstructured, timeout time.Duration) (*unstructured.Unstructured, error) {
+	if timeout == 0 {
+		return o, nil
+	}
 	ctx, cancel := context.WithTimeoutCause(ctx, timeout, errNotReadyInTime)
 	defer cancel()
 	uid := o.GetUID()
-	message := ""
+	message, failed := "", false
+	stopPods := t.watchPods(ctx, o)
 	look := "see: kubectl describe " + a.gvk.Kind + " " + o.GetName()
 	if ns := o.GetNamespace(); ns != "" {
 		look = fmt.Sprintf("see: kubectl -n %s describe %s %s", ns, a.gvk.Kind, o.GetName())
@@ -58,15 +61,18 @@ func (t *Target) ready(ctx context.Context, a addressed, o *unstructured.Unstruc
 		if err != nil {
 			return false, core.Errorf(extension.CodeNotReady, "%s in cluster %q: its status cannot be read: %w", a.what, t.c.name, err)
 		}
-		o, message = seen, res.Message
-		switch res.Status {
-		case status.CurrentStatus:
-			return true, nil
-		case status.FailedStatus:
-			return false, core.Errorf(extension.CodeNotReady, "%s in cluster %q failed: %s; %s", a.what, t.c.name, res.Message, look)
+		if res.Message != message && (res.Message == waitsForJob || res.Message == waitsForAddress) {
+			extension.Progress(ctx, a.what+": "+res.Message)
 		}
-		return t.waitsForConsumer(ctx, a, seen), nil
+		o, message, failed = seen, res.Message, res.Status == status.FailedStatus
+		return failed || res.Status == status.CurrentStatus || t.waitsForConsumer(ctx, a, seen), nil
 	})
+	if problem := stopPods(); problem != "" {
+		message += "; " + problem
+	}
+	if failed {
+		return nil, core.Errorf(extension.CodeNotReady, "%s in cluster %q failed: %s; %s", a.what, t.c.name, message, look)
+	}
 	if err != nil && context.Cause(ctx) == errNotReadyInTime {
 		return nil, core.Errorf(extension.CodeNotReady, "%s in cluster %q did not become ready within %s: %s; %s", a.what, t.c.name, timeout, message, look)
 	}

@@ -1,0 +1,27 @@
+package deploy
+
+import (
+	"context"
+	"strings"
+	"testing"
+)
+
+func TestReasonForWaitingIsAnEventWithoutSecrets(t *testing.T) {
+	r := newReal(t)
+	q := r.request(`{"languageVersion":"2.0","contentVersion":"1.0.0.0","parameters":{"image":{"type":"securestring"}},
+		"imports":{"k":{"provider":"Kubernetes","version":"1.0.0"}},"resources":{"p":{"import":"k","type":"core/Pod@v1","properties":{
+		"metadata":{"name":"p","annotations":{"fakenode/fate":"image"}},"spec":{"containers":[{"name":"c","image":"[parameters('image')]"}]}}}}}`)
+	q.Parameters = map[string]any{"image": "example.invalid/confidential"}
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	var reason string
+	q.Progress = func(e Event) {
+		if strings.Contains(e.Text, "cannot pull its image") {
+			reason = e.Text
+			cancel()
+		}
+	}
+	if _, err := r.e.Deploy(ctx, q); !strings.HasPrefix(reason, "not ready: pod p") || strings.Contains(reason, "confidential") {
+		t.Errorf("reason %q, error %v", reason, err)
+	}
+}
