@@ -3,6 +3,7 @@ package kubernetes
 import (
 	"context"
 	"errors"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -23,16 +24,23 @@ const maxTries = 5
 // others and stands as it is asked for. Anything else is read and judged first.
 func (t *Target) Apply(ctx context.Context, r extension.Resource) (extension.State, error) {
 	r.Existing, r.Unevaluated = false, nil // Only a preview may be checked by its name alone.
-	a, err := t.address(ctx, r, t.c.await)
-	if err != nil {
-		return extension.State{}, err
+	for try := 1; ; try++ {
+		a, err := t.address(ctx, r, t.c.await)
+		if err != nil {
+			return extension.State{}, err
+		}
+		t.c.expect(ctx, a.object)
+		state, err := t.write(ctx, a, r)
+		// The kind was cached, but its definition has been deleted since. The next lookup
+		// waits for a definition in the same run, or reports that there is none.
+		if errors.Is(err, errKindGone) && try < maxTries && wait(ctx, 50*time.Millisecond<<try) == nil {
+			continue
+		}
+		if err != nil {
+			t.c.doNotExpect(ctx, a.object)
+		}
+		return state, err
 	}
-	t.c.expect(ctx, a.object)
-	state, err := t.write(ctx, a, r)
-	if err != nil {
-		t.c.doNotExpect(ctx, a.object)
-	}
-	return state, err
 }
 
 func (t *Target) write(ctx context.Context, a addressed, r extension.Resource) (extension.State, error) {
@@ -103,7 +111,7 @@ func (t *Target) create(ctx context.Context, a addressed, owner core.ID) (*unstr
 	case apierrors.IsConflict(err):
 		return nil, errMoved
 	case err != nil:
-		return nil, t.c.fault(ctx, err, "apply", a.what)
+		return nil, t.applyFault(ctx, err, "apply", a)
 	case created:
 		return made, nil
 	}
@@ -161,7 +169,7 @@ func (t *Target) update(ctx context.Context, a addressed, live *unstructured.Uns
 	case apierrors.IsConflict(err) && !isFieldConflict(err):
 		return nil, errMoved
 	case err != nil:
-		return nil, t.c.fault(ctx, err, "apply", a.what)
+		return nil, t.applyFault(ctx, err, "apply", a)
 	case made.GetDeletionTimestamp() != nil:
 		return nil, t.outlive(ctx, a, uid)
 	}

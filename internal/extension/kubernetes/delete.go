@@ -3,6 +3,7 @@ package kubernetes
 import (
 	"context"
 	"errors"
+	"strings"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -46,6 +47,10 @@ func (t *Target) Delete(ctx context.Context, ref extension.Ref) error {
 			return err
 		}
 		uid = live.GetUID()
+	}
+	if isDefinition(a.gvk) {
+		_, group, _ := strings.Cut(a.object.GetName(), ".")
+		defer t.c.forgetGroup(group)
 	}
 	var left *unstructured.Unstructured
 	err = pastOwnPolicy(ctx, ref.Owner, func() (err error) {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -153,6 +154,13 @@ func (c *Cluster) forget(gv schema.GroupVersion) {
 	c.mu.Lock()
 	delete(c.kinds, gv)
 	c.mu.Unlock()
+}
+
+// forgetGroup drops all versions of a group from the discovery cache.
+func (c *Cluster) forgetGroup(group string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	maps.DeleteFunc(c.kinds, func(gv schema.GroupVersion, _ map[string]kind) bool { return gv.Group == group })
 }
 
 func find(known map[string]kind, gvk schema.GroupVersionKind) (schema.GroupVersionKind, kind, bool) {

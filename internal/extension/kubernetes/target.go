@@ -183,6 +183,7 @@ func (t *Target) Preview(ctx context.Context, r extension.Resource) (extension.S
 		a.guest = isGuest(live, r.Owner)
 	}
 	stamp(o, r.Owner)
+	a.owner = r.Owner
 	if err := prepareSecret(o, live); err != nil {
 		return extension.State{}, core.Errorf(core.CodeInvalidTemplate, "%s: %w", a.what, err)
 	}
@@ -195,7 +196,7 @@ func (t *Target) Preview(ctx context.Context, r extension.Resource) (extension.S
 		return named, nil
 	}
 	if err != nil {
-		return extension.State{}, t.c.fault(ctx, err, "preview", a.what)
+		return extension.State{}, t.applyFault(ctx, err, "preview", a)
 	}
 	if live == nil {
 		would.SetUID("") // the server makes one up for a dry run
