@@ -373,9 +373,14 @@ func (c carrier) headers(ctx context.Context, r *http.Request, id string) error 
 	h.Set("Referer", "https://radial.invalid/")
 	h.Set("x-ms-client-request-id", id)
 	h.Set("x-ms-correlation-request-id", id)
-	if parent := telemetry.Traceparent(ctx); parent != "" {
-		h.Set("traceparent", parent)
+	// The contract requires both trace headers, so an untraced call starts an unsampled trace.
+	parent := telemetry.Traceparent(ctx)
+	if parent == "" {
+		random := uuid.New()
+		parent = fmt.Sprintf("00-%x-%x-00", random[:], random[8:])
 	}
+	h.Set("traceparent", parent)
+	h.Set("tracestate", "radial=1")
 	if c.c.o.TokenFile != "" {
 		raw, err := os.ReadFile(c.c.o.TokenFile)
 		if err != nil {

@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"go.opentelemetry.io/otel/propagation"
 	"go.opentelemetry.io/otel/trace"
 
 	sdk "github.com/radial-project/radial/extensionsdk"
@@ -289,5 +290,18 @@ func TestTokenAndAuthority(t *testing.T) {
 		if err == nil || strings.Contains(err.Error(), "canary") {
 			t.Errorf("%v", err)
 		}
+	}
+}
+
+func TestUntracedRequestsCarryValidTraceHeaders(t *testing.T) {
+	b := newBench(t, func(w http.ResponseWriter, r *http.Request) {
+		span := trace.SpanContextFromContext(propagation.TraceContext{}.Extract(r.Context(), propagation.HeaderCarrier(r.Header)))
+		if !span.IsValid() || span.IsSampled() || span.TraceState().Len() == 0 {
+			t.Errorf("headers: %v", r.Header)
+		}
+		respond(w, 200, `{"type":"File","identifiers":{"path":"a"},"properties":{}}`)
+	})
+	if _, err := b.carrier().Get(t.Context(), file); err != nil {
+		t.Fatal(err)
 	}
 }
