@@ -14,6 +14,7 @@ import (
 	"strings"
 	"sync"
 	"time"
+	"unicode"
 
 	"github.com/Azure/azure-sdk-for-go/sdk/azcore/arm"
 	"github.com/Azure/azure-sdk-for-go/sdk/azcore/cloud"
@@ -151,7 +152,7 @@ func (f *Finder) connect(ctx context.Context, source Source, as As, id *arm.Reso
 
 // segment is what names in ids of ARM are made of. An id becomes the path of a
 // request, so nothing else gets through.
-var segment = regexp.MustCompile(`^[A-Za-z0-9_.()-]{1,260}$`)
+var segment = regexp.MustCompile(`^[\p{L}\p{Nd}_.()-]{1,260}$`)
 
 // parse reads an id and refuses one that is not that of a resource, or not
 // allowed here.
@@ -173,12 +174,23 @@ func (f *Finder) parse(text string) (*arm.ResourceID, error) {
 		return id, nil
 	}
 	for _, prefix := range f.o.Allow {
-		prefix = strings.ToLower(strings.TrimSuffix(prefix, "/"))
-		if lower := strings.ToLower(text); lower == prefix || strings.HasPrefix(lower, prefix+"/") {
+		prefix = foldCase(strings.TrimSuffix(prefix, "/"))
+		if lower := foldCase(text); lower == prefix || strings.HasPrefix(lower, prefix+"/") {
 			return id, nil
 		}
 	}
 	return nil, core.Errorf(core.CodeForbidden, "the scope %s may not be used: this server uses its rights in Azure only below %s", text, strings.Join(f.o.Allow, ", ")).WithTarget(text)
+}
+
+// foldCase lowers the case of an id. It keeps letters such as the Kelvin sign, whose
+// lower case belongs to another letter, so that they cannot match an allowed name.
+func foldCase(id string) string {
+	return strings.Map(func(c rune) rune {
+		if lower := unicode.ToLower(c); unicode.ToUpper(lower) == c {
+			return lower
+		}
+		return c
+	}, id)
 }
 
 // Endpoint is the cloud whose ARM is at an address: a sovereign one's, or a

@@ -1,6 +1,7 @@
 package azure
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -70,7 +71,11 @@ func (s *server) For(context.Context) (As, error) {
 		add(c, err)
 	}
 	if len(chain) == 0 && len(faults) == 0 {
-		c, err := azidentity.NewManagedIdentityCredential(&azidentity.ManagedIdentityCredentialOptions{ClientOptions: o})
+		options := &azidentity.ManagedIdentityCredentialOptions{ClientOptions: o}
+		if id := os.Getenv("AZURE_CLIENT_ID"); id != "" {
+			options.ID = azidentity.ClientID(id) // It selects a user-assigned identity.
+		}
+		c, err := azidentity.NewManagedIdentityCredential(options)
 		add(c, err)
 	}
 	if len(chain) == 0 {
@@ -149,11 +154,11 @@ func clientOptions(c cloud.Configuration, t policy.Transporter) (o policy.Client
 	o = policy.ClientOptions{Cloud: c, Transport: orDefault(t)}
 	host := c.ActiveDirectoryAuthorityHost
 	if host == "" {
-		host = os.Getenv("AZURE_AUTHORITY_HOST")
+		host = cmp.Or(os.Getenv("AZURE_AUTHORITY_HOST"), cloud.AzurePublic.ActiveDirectoryAuthorityHost)
 		o.Cloud.ActiveDirectoryAuthorityHost = host
 	}
 	for _, known := range []cloud.Configuration{cloud.AzurePublic, cloud.AzureGovernment, cloud.AzureChina} {
-		if host == "" || host == known.ActiveDirectoryAuthorityHost {
+		if host == known.ActiveDirectoryAuthorityHost {
 			return o, false
 		}
 	}
