@@ -134,8 +134,26 @@ func issuerFailure(err error) string {
 	return outgoing.Explain(err).Error()
 }
 
+// anonymousRefused explains an issuer's 401 or 403, which is how a Kubernetes API
+// server answers by default. It returns nil for any other outcome.
+func (i *Issuer) anonymousRefused(err error) error {
+	if err == nil {
+		return nil
+	}
+	status := issuerStatus.FindStringSubmatch(err.Error())
+	if status == nil || status[1] != "401" && status[1] != "403" {
+		return nil
+	}
+	return core.Errorf(core.CodeUnavailable, "the OIDC issuer %s refused (%s) an anonymous request for its discovery document or keys, "+
+		"so its tokens cannot be verified: if it is a Kubernetes cluster, allow anonymous requests and bind the ClusterRole "+
+		"system:service-account-issuer-discovery to the group system:unauthenticated", i.o.URL, status[1])
+}
+
 func (i *Issuer) verify(ctx context.Context, raw string) (Identity, error) {
 	v, err := i.ready()
+	if refusal := i.anonymousRefused(err); refusal != nil {
+		return Identity{}, refusal
+	}
 	if err != nil {
 		return Identity{}, core.Errorf(core.CodeUnavailable, "the OIDC issuer %s does not answer, so its tokens cannot be verified: try again", i.o.URL)
 	}
@@ -146,6 +164,9 @@ func (i *Issuer) verify(ctx context.Context, raw string) (Identity, error) {
 		return Identity{}, refuse("the bearer token expired at %s: get a new one (radial login)", expired.Expiry.UTC().Format(time.RFC3339))
 	case err != nil && strings.Contains(err.Error(), "fetching keys"):
 		i.o.Log.Error("the keys of an OIDC issuer cannot be fetched", "issuer", i.o.URL, "error", issuerFailure(err))
+		if refusal := i.anonymousRefused(err); refusal != nil {
+			return Identity{}, refusal
+		}
 		return Identity{}, core.Errorf(core.CodeUnavailable, "the keys of the OIDC issuer %s cannot be fetched, so its tokens cannot be verified: try again", i.o.URL)
 	case err != nil && strings.Contains(err.Error(), "audience"):
 		return Identity{}, refuse("the bearer token of %s is not for audience %q, which this server asks for", i.o.URL, i.o.Audience)
@@ -162,7 +183,12 @@ func (i *Issuer) verify(ctx context.Context, raw string) (Identity, error) {
 		return Identity{}, refuse("the bearer token has no claim %q, which names its user here", i.o.UsernameClaim)
 	}
 	if i.o.UsernameClaim == "email" {
-		if ok, _ := c["email_verified"].(bool); !ok {
+		switch c["email_verified"] {
+		case true, "true": // Some issuers send the claim as a string.
+		case nil: // Issuers that omit the claim may let users choose any address.
+			return Identity{}, refuse("the bearer token of %s has no claim email_verified, so its address counts as not verified: "+
+				"have the issuer send that claim, or configure another username claim, such as sub", i.o.URL)
+		default:
 			return Identity{}, refuse("the address in the bearer token is not verified by %s (email_verified)", i.o.URL)
 		}
 	}

@@ -26,6 +26,8 @@ type issuer struct {
 	key  *rsa.PrivateKey
 	down atomic.Bool
 	asks atomic.Int64
+	// forbidden is a path that answers 403.
+	forbidden atomic.Value
 }
 
 func newIssuer(t *testing.T, url string) *issuer {
@@ -47,6 +49,10 @@ func newIssuer(t *testing.T, url string) *issuer {
 	i.Server = httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if i.down.Load() {
 			http.Error(w, "down", http.StatusBadGateway)
+			return
+		}
+		if i.forbidden.Load() == r.URL.Path {
+			w.WriteHeader(http.StatusForbidden)
 			return
 		}
 		mux.ServeHTTP(w, r)
@@ -154,7 +160,21 @@ func TestOIDCEmail_D46(t *testing.T) {
 		URL: i.url, Audience: "radial-cli", CA: i.ca(), UsernameClaim: "email", GroupsClaim: "roles", Prefix: "corp:"})}},
 		auth.Principal{Kind: auth.KindUser, Name: "corp:ann@example.com"})
 	f.bearer(i.token(t, i.key, map[string]any{"email": "ann@example.com", "email_verified": true})).want(200, "PUT", shop, `{}`)
-	f.bearer(i.token(t, i.key, map[string]any{"email": "ann@example.com"})).want(401, "PUT", shop, `{}`, "not verified")
+	f.bearer(i.token(t, i.key, map[string]any{"email": "ann@example.com"})).want(401, "PUT", shop, `{}`, "no claim email_verified")
+	for verified, status := range map[any]int{"true": 200, "false": 401, false: 401} {
+		f.bearer(i.token(t, i.key, map[string]any{"email": "ann@example.com", "email_verified": verified})).want(status, "PUT", shop, `{}`)
+	}
+}
+
+func TestIssuerThatRefusesAnonymousRequestsIsExplained(t *testing.T) {
+	t.Parallel()
+	for _, path := range []string{"/.well-known/openid-configuration", "/keys"} {
+		i := newIssuer(t, "")
+		i.forbidden.Store(path)
+		f := start(t, nil, auth.AuthenticatorOptions{Issuers: []*auth.Issuer{newAuthIssuer(t, auth.IssuerOptions{URL: i.url, Audience: "radial-cli", CA: i.ca()})}},
+			auth.Principal{Kind: auth.KindUser, Name: "oidc:u-1"})
+		f.bearer(i.token(t, i.key, nil)).want(503, "PUT", shop, `{}`, "refused (403)", "system:service-account-issuer-discovery")
+	}
 }
 
 // TestOIDCOutage_D46: what cannot be verified is not a refusal.

@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -54,7 +55,8 @@ func (f *File) SignIn(ctx context.Context, c Context, show func(url, code string
 	}
 	device, err := config.DeviceAuth(ctx)
 	if err != nil {
-		return fmt.Errorf("the OIDC issuer %s did not begin the sign-in: %w", s.o.Issuer, plain(err))
+		return fmt.Errorf("the OIDC issuer %s did not begin the sign-in: %w (the scopes were %s; --oidc-scopes sets others)",
+			s.o.Issuer, plain(err), strings.Join(config.Scopes, ","))
 	}
 	url := device.VerificationURIComplete
 	if url == "" {
@@ -100,9 +102,27 @@ func (s *signIn) config(ctx context.Context) (context.Context, *oauth2.Config, e
 	}
 	scopes := s.o.Scopes
 	if len(scopes) == 0 {
-		scopes = []string{oidc.ScopeOpenID, "profile", "email", "groups", oidc.ScopeOfflineAccess}
+		scopes = defaultScopes(provider)
 	}
 	return ctx, &oauth2.Config{ClientID: s.o.ClientID, Endpoint: provider.Endpoint(), Scopes: scopes}, nil
+}
+
+// defaultScopes returns the useful scopes that an issuer advertises, or the standard
+// ones if it advertises none. Issuers may refuse a sign-in for one unknown scope.
+func defaultScopes(provider *oidc.Provider) []string {
+	var discovery struct {
+		Scopes []string `json:"scopes_supported"`
+	}
+	if provider.Claims(&discovery) != nil || len(discovery.Scopes) == 0 {
+		return []string{oidc.ScopeOpenID, "profile", "email", oidc.ScopeOfflineAccess}
+	}
+	scopes := []string{oidc.ScopeOpenID}
+	for _, scope := range []string{"profile", "email", "groups", oidc.ScopeOfflineAccess} {
+		if slices.Contains(discovery.Scopes, scope) {
+			scopes = append(scopes, scope)
+		}
+	}
+	return scopes
 }
 
 func (s *signIn) keep(token *oauth2.Token, refresh string) error {
@@ -146,6 +166,9 @@ func (s *signIn) token(ctx context.Context) (string, error) {
 		return "", again
 	case err != nil:
 		return "", fmt.Errorf("the token of context %s cannot be renewed: %w", s.name, plain(err))
+	}
+	if id, _ := token.Extra("id_token").(string); id == "" {
+		return "", fmt.Errorf("the OIDC issuer %s does not renew id tokens, so %w", s.o.Issuer, again)
 	}
 	if err := s.keep(token, k.RefreshToken); err != nil {
 		return "", err
