@@ -290,14 +290,28 @@ func (r *Runner) fail(m *Memory, hash, retryOn string, err error) Outcome {
 	return r.held(m, nil)
 }
 
+// maxFailure is the length in bytes at which the message of a failure is cut.
+const maxFailure = 2048
+
 // describe is an error with its details on one line, for a status.
 func describe(e *core.Error) string {
-	text := e.Message
-	for _, d := range e.Details {
-		text += "; " + describe(&d)
+	text := appendDetails(e.Message, e.Details)
+	if len(text) > maxFailure {
+		text = strings.ToValidUTF8(text[:maxFailure], "") + "…"
 	}
-	if len(text) > 2048 {
-		text = strings.ToValidUTF8(text[:2048], "") + "…"
+	return text
+}
+
+// appendDetails adds to text the details, at any depth, that it does not quote yet.
+func appendDetails(text string, details []core.Error) string {
+	for _, d := range details {
+		if len(text) > maxFailure {
+			break
+		}
+		if !strings.Contains(text, d.Message) {
+			text += "; " + d.Message
+		}
+		text = appendDetails(text, d.Details)
 	}
 	return text
 }
