@@ -359,7 +359,9 @@ func (w *work) connections(users map[string]bool) []string {
 		w.out.Warnings = append(w.out.Warnings, c.String())
 	}
 	maps.Copy(w.data, variables)
-	taken, overridden := connection.Share(sorted(variables), func(name string) bool { return users[name] })
+	names, skipped := connection.Usable(variables)
+	w.out.Warnings = append(w.out.Warnings, skipped...)
+	taken, overridden := connection.Share(names, func(name string) bool { return users[name] })
 	for _, name := range overridden {
 		w.out.Warnings = append(w.out.Warnings, fmt.Sprintf("%s is set by container.env, which wins over the connection's", name))
 	}

@@ -240,3 +240,21 @@ func TestConnections_K20(t *testing.T) {
 		}
 	})
 }
+
+func TestOversizedConnectionValueIsSkippedWithAWarning(t *testing.T) {
+	t.Parallel()
+	in := input(t, `connections: {redis: {source: /planes/radius/local/resourceGroups/g/providers/A.B/c/d}}`)
+	in.Carried = map[string]map[string]any{"redis": {"blob": strings.Repeat("x", 128<<10)}}
+	made, err := Render(in)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if !strings.Contains(strings.Join(made.Warnings, " "), "CONNECTION_REDIS_BLOB is not set") {
+		t.Errorf("warnings: %q", made.Warnings)
+	}
+	for _, o := range made.Objects {
+		if raw, _ := json.Marshal(o.Body); o.Symbol == symbolDeployment && strings.Contains(string(raw), "BLOB") {
+			t.Errorf("the Deployment has the variable: %s", raw)
+		}
+	}
+}
