@@ -126,6 +126,7 @@ func Setup(mgr manager.Manager, o Options) error {
 			})
 			return nil
 		})).
+		WatchesRawSource(r.secrets.Source(r.live)).
 		WatchesRawSource(o.Working.Source()).
 		WithOptions(controller.Options{
 			MaxConcurrentReconciles: 4,
@@ -136,10 +137,11 @@ func Setup(mgr manager.Manager, o Options) error {
 
 type reconciler struct {
 	Options
-	cache  kube.Client
-	live   kube.Reader
-	events events.EventRecorder
-	runner paired.Runner
+	cache   kube.Client
+	live    kube.Reader
+	events  events.EventRecorder
+	runner  paired.Runner
+	secrets paired.SecretMonitor
 	// written is the resourceVersion of the last write by uid: a cached object
 	// older than that is read anew, so that a pass never decides on a status
 	// from before its own last answer.
@@ -236,6 +238,7 @@ func (r *reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 	recipe, err := r.fetch(ctx, req.NamespacedName)
 	if apierrors.IsNotFound(err) {
 		r.Waker.Forget(object)
+		r.secrets.Forget(req.NamespacedName)
 		return reconcile.Result{}, nil
 	}
 	if err != nil {

@@ -14,11 +14,13 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	corev1ac "k8s.io/client-go/applyconfigurations/core/v1"
+	"k8s.io/utils/ptr"
 	kube "sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/connection"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/paired"
 )
 
 // AnnotationRecipe on a Secret names the Recipe that answers it. It is a hint:
@@ -119,6 +121,7 @@ func plan(s *corev1.Secret, recipe *radapp.Recipe, data map[string][]byte) work 
 func (p *pass) applySecret(ctx context.Context) error {
 	name, old := p.recipe.Spec.SecretName, secretName(p.recipe)
 	var wrote *radapp.SecretStatus
+	p.r.secrets.Forget(kube.ObjectKeyFromObject(p.recipe))
 	if name != "" {
 		values, err := valuesOf(ctx, p.r.Server, p.outcome.Resource, p.goal.ID, p.goal.APIVersion)
 		if err != nil {
@@ -148,7 +151,9 @@ func (p *pass) writeSecret(ctx context.Context, name string, data map[string][]b
 	if err != nil {
 		return err
 	}
+	var version string
 	if s != nil {
+		version = s.ResourceVersion
 		if err := p.contested(ctx, s); err != nil {
 			return err
 		}
@@ -156,13 +161,14 @@ func (p *pass) writeSecret(ctx context.Context, name string, data map[string][]b
 	w := plan(s, p.recipe, data)
 	switch {
 	case w.create:
-		err = p.r.cache.Create(ctx, p.newSecret(name, data), kube.FieldOwner(FieldManager))
+		s = p.newSecret(name, data)
+		err = p.r.cache.Create(ctx, s, kube.FieldOwner(FieldManager))
+		version = s.ResourceVersion
 		if apierrors.IsAlreadyExists(err) {
 			// Made since the look: what it is decides the next pass.
 			return apierrors.NewConflict(corev1.Resource("secrets"), name, err)
 		}
 	case len(w.drop) > 0 || w.apply:
-		version := s.ResourceVersion
 		if len(w.drop) > 0 {
 			if version, err = p.dropKeys(ctx, s, w.drop, false); err != nil {
 				break
@@ -173,6 +179,10 @@ func (p *pass) writeSecret(ctx context.Context, name string, data map[string][]b
 		apply := corev1ac.Secret(name, p.recipe.Namespace).WithUID(s.UID).WithResourceVersion(version).
 			WithAnnotations(map[string]string{AnnotationRecipe: p.recipe.Name}).WithData(data)
 		err = p.r.cache.Apply(ctx, apply, kube.ForceOwnership, kube.FieldOwner(FieldManager))
+		version = ptr.Deref(apply.ResourceVersion, "")
+	}
+	if err == nil {
+		p.r.secrets.Track(kube.ObjectKeyFromObject(p.recipe), name, version)
 	}
 	return p.secretFault(name, err)
 }
@@ -271,8 +281,8 @@ func (p *pass) secretFault(name string, err error) error {
 		return err
 	}
 	why := core.Errorf(core.CodeInternal, "cannot write Secret %s/%s: %w", p.recipe.Namespace, name, err)
-	if apierrors.IsInvalid(err) || apierrors.IsForbidden(err) {
-		return &waiting{reason: radapp.ReasonSecretFailed, message: why.Message, after: p.r.MaxRetry, fault: true}
+	if apierrors.IsInvalid(err) || apierrors.IsForbidden(err) || apierrors.IsBadRequest(err) {
+		return &waiting{reason: radapp.ReasonSecretFailed, message: why.Message, after: min(p.r.MaxRetry, paired.RefusalRetry), fault: true}
 	}
 	return why
 }
