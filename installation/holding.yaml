@@ -118,9 +118,9 @@ metadata:
 spec:
   policyName: holding.radapp.io
 ---
-# Fields that the controller owns outlive what they stand in: a container that its user renames by server-side
-# apply leaves a stub of our env entries, and a variable that its user sets in place of ours keeps our valueFrom
-# beside the new value. The API server would refuse both writes. Here ours gives way instead.
+# Injected env entries outlive what their user changes around them. A container that is renamed, removed or moved
+# by server-side apply leaves a stub with only these entries, and a variable that its user sets keeps the injected
+# secretKeyRef beside the new value or source. This policy removes the injected part.
 apiVersion: admissionregistration.k8s.io/v1
 kind: MutatingAdmissionPolicy
 metadata:
@@ -143,52 +143,62 @@ spec:
   matchConditions:
     - name: not-by-the-controller
       expression: request.userInfo.username != 'system:serviceaccount:radial-system:radial-controller'
-    # Both repairs concern objects that the API server would refuse as they are; all others pass here.
-    - name: would-be-refused
+    # A missing list of containers is null here. Kubernetes refuses that in its own words.
+    - name: has-containers
+      expression: has(object.spec.template.spec.containers) && object.spec.template.spec.containers != null
+    - name: refers-to-connection-data
       expression: >-
         (object.spec.template.spec.containers +
         (has(object.spec.template.spec.initContainers) ? object.spec.template.spec.initContainers : [])).exists(c,
-        !has(c.image) || (has(c.env) && c.env.exists(e, has(e.value) && has(e.valueFrom))))
+        has(c.env) && c.env.exists(e, e.?valueFrom.?secretKeyRef.?name.orValue('').contains('-connections-')))
   variables:
-    - name: secretPrefix
+    # An entry is injected if its Secret has such a name and its key is the variable's name.
+    - name: secretPattern
       expression: >-
-        (object.metadata.name.size() > 200 ? object.metadata.name.substring(0, 200) : object.metadata.name) + '-connections-'
-    - name: containers
-      expression: object.spec.template.spec.containers
-    - name: initContainers
-      expression: "has(object.spec.template.spec.initContainers) ? object.spec.template.spec.initContainers : []"
-    # Whoever never had an image is the user's mistake and is refused as ever.
+        '^' + (object.metadata.name.size() > 200 ? object.metadata.name.substring(0, 200) : object.metadata.name)
+        .replace('.', '[.]') + '-connections-[0-9a-f]{32}$'
+    - name: lists
+      expression: "has(object.spec.template.spec.initContainers) ? ['containers', 'initContainers'] : ['containers']"
+    # A container that never had an image is the user's mistake and is refused as ever.
     - name: had
       expression: >-
         (oldObject.spec.template.spec.containers +
         (has(oldObject.spec.template.spec.initContainers) ? oldObject.spec.template.spec.initContainers : []))
         .filter(c, has(c.image)).map(c, c.name)
+    # The fields of the pod that users declare by server-side apply. An empty value leaves no other trace.
+    - name: applied
+      expression: >-
+        object.metadata.?managedFields.orValue([])
+        .filter(m, m.?operation.orValue('') == 'Apply' && m.?manager.orValue('') != 'radial-controller')
+        .map(m, m.?fieldsV1[?'f:spec'][?'f:template'][?'f:spec'].orValue({}))
+    # The paths of injected references beside which a user has set another source or a value.
+    - name: overridden
+      expression: >-
+        variables.lists.map(l, object.spec.template.spec[l].transformList(i, c, has(c.env), c.env.transformList(j, e,
+          e.?valueFrom.?secretKeyRef.?key.orValue('') == e.name &&
+          (has(e.value) || size(e.valueFrom) > 1 ||
+            variables.applied.exists(f, dyn(f)[?('f:' + l)][?('k:{"name":"' + c.name + '"}')]
+              [?'f:env'][?('k:{"name":"' + e.name + '"}')][?'f:value'].hasValue())) &&
+          e.?valueFrom.?secretKeyRef.?name.orValue('').matches(variables.secretPattern),
+          '/spec/template/spec/' + l + '/' + string(i) + '/env/' + string(j) + '/valueFrom' +
+            (size(e.valueFrom) > 1 ? '/secretKeyRef' : '')
+        )).flatten()).flatten()
+    # The paths of stubs. The same name may be a real container in the other list.
     - name: stubs
       expression: >-
-        (variables.containers + variables.initContainers).filter(c, !has(c.image) && c.name in variables.had &&
-        has(c.env) && c.env.all(e, has(e.valueFrom) && has(e.valueFrom.secretKeyRef) &&
-        e.valueFrom.secretKeyRef.name.startsWith(variables.secretPrefix)) &&
-        !has(c.command) && !has(c.args) && !has(c.ports) && !has(c.envFrom) && !has(c.volumeMounts)).map(c, c.name)
+        variables.lists.map(l, object.spec.template.spec[l].transformList(i, c,
+          !has(c.image) && c.name in variables.had && has(c.env) &&
+          c.env.all(e, e.?valueFrom.?secretKeyRef.?key.orValue('') == e.name &&
+            e.?valueFrom.?secretKeyRef.?name.orValue('').matches(variables.secretPattern)) &&
+          !has(c.command) && !has(c.args) && !has(c.ports) && !has(c.envFrom) && !has(c.volumeMounts),
+          '/spec/template/spec/' + l + '/' + string(i))).flatten()
   mutations:
+    # Stubs are removed last and from the end, so that all indexes stay valid.
     - patchType: JSONPatch
       jsonPatch:
         expression: >-
-          variables.containers.transformList(i, c, has(c.env), c.env.transformList(j, e,
-            has(e.value) && has(e.valueFrom) && has(e.valueFrom.secretKeyRef) && e.valueFrom.secretKeyRef.name.startsWith(variables.secretPrefix),
-            JSONPatch{op: 'remove', path: '/spec/template/spec/containers/' + string(i) + '/env/' + string(j) + '/valueFrom'})).flatten() +
-          variables.initContainers.transformList(i, c, has(c.env), c.env.transformList(j, e,
-            has(e.value) && has(e.valueFrom) && has(e.valueFrom.secretKeyRef) && e.valueFrom.secretKeyRef.name.startsWith(variables.secretPrefix),
-            JSONPatch{op: 'remove', path: '/spec/template/spec/initContainers/' + string(i) + '/env/' + string(j) + '/valueFrom'})).flatten()
-    # From the last to the first, so that indexes stay true.
-    - patchType: JSONPatch
-      jsonPatch:
-        expression: >-
-          variables.containers.transformList(i, c,
-            variables.containers[variables.containers.size() - 1 - i].name in variables.stubs,
-            JSONPatch{op: 'remove', path: '/spec/template/spec/containers/' + string(variables.containers.size() - 1 - i)}) +
-          variables.initContainers.transformList(i, c,
-            variables.initContainers[variables.initContainers.size() - 1 - i].name in variables.stubs,
-            JSONPatch{op: 'remove', path: '/spec/template/spec/initContainers/' + string(variables.initContainers.size() - 1 - i)})
+          variables.overridden.map(p, JSONPatch{op: 'remove', path: string(p)}) +
+          variables.stubs.reverse().map(p, JSONPatch{op: 'remove', path: string(p)})
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: MutatingAdmissionPolicyBinding

@@ -130,25 +130,42 @@ func both(name, secret, value string) corev1.EnvVar {
 	return v
 }
 
+// withSource is an injected variable to which a user has added another source.
+func withSource(name string, source corev1.EnvVarSource) corev1.EnvVar {
+	source.SecretKeyRef = ref(newSecret, name).ValueFrom.SecretKeyRef
+	return corev1.EnvVar{Name: name, ValueFrom: &source}
+}
+
 var givingWays = []givingWay{
+	{name: "another source replaces the injected one", reason: "the user's variable wins",
+		old: []corev1.Container{container("web", "app:1")},
+		object: []corev1.Container{container("web", "app:1", ref(newSecret, "A"),
+			withSource("B", corev1.EnvVarSource{FieldRef: &corev1.ObjectFieldSelector{APIVersion: "v1", FieldPath: "status.podIP"}}),
+			withSource("C", corev1.EnvVarSource{ResourceFieldRef: &corev1.ResourceFieldSelector{Resource: "limits.cpu"}}))}},
+	{name: "a Secret with a similar name", reason: "it is the user's", refused: true,
+		old:    []corev1.Container{container("web", "app:1")},
+		object: []corev1.Container{container("web", "app:1", both("A", "web-connections-prod", "mine"))}},
+	{name: "a reference without a Secret's name", reason: "it is invalid", refused: true,
+		old:    []corev1.Container{container("web", "app:1")},
+		object: []corev1.Container{container("web", "app:1", ref(newSecret, "A"), both("B", "", "mine"), corev1.EnvVar{}), {}}},
 	{name: "a renamed container leaves a stub", reason: "server-side apply keeps what another manager owns",
-		old:    []corev1.Container{container("web", "app:1", ref("web-connections-x", "A"))},
-		object: []corev1.Container{container("web", "", ref("web-connections-x", "A"), ref("web-connections-x", "B")), container("site", "app:1")}},
+		old:    []corev1.Container{container("web", "app:1", ref(newSecret, "A"))},
+		object: []corev1.Container{container("web", "", ref(newSecret, "A"), ref(newSecret, "B")), container("site", "app:1")}},
 	{name: "two of three containers go", reason: "indexes stay true",
 		old:    []corev1.Container{container("a", "app:1"), container("b", "app:1"), container("c", "app:1")},
-		object: []corev1.Container{container("a", "", ref("web-connections-x", "A")), container("b", "app:2"), container("c", "", ref("web-connections-x", "A"))}},
+		object: []corev1.Container{container("a", "", ref(newSecret, "A")), container("b", "app:2"), container("c", "", ref(newSecret, "A"))}},
 	{name: "a variable of the user's in place of ours", reason: "K-17: the user's wins",
-		old:    []corev1.Container{container("web", "app:1", ref("web-connections-x", "A"), ref("web-connections-x", "B"))},
-		object: []corev1.Container{container("web", "app:1", both("A", "web-connections-x", "mine"), ref("web-connections-x", "B"))}},
+		old:    []corev1.Container{container("web", "app:1", ref(newSecret, "A"), ref(newSecret, "B"))},
+		object: []corev1.Container{container("web", "app:1", both("A", newSecret, "mine"), ref(newSecret, "B"))}},
 	{name: "both at once", reason: "the repairs do not disturb each other",
 		old:    []corev1.Container{container("a", "app:1"), container("b", "app:1")},
-		object: []corev1.Container{container("a", "", ref("web-connections-x", "A")), container("b", "app:1", both("A", "web-connections-x", "mine"))}},
+		object: []corev1.Container{container("a", "", ref(newSecret, "A")), container("b", "app:1", both("A", newSecret, "mine"))}},
 	{name: "a container without an image by mistake", reason: "it was never there: the user's to correct", refused: true,
 		old:    []corev1.Container{container("web", "app:1")},
-		object: []corev1.Container{container("web", "app:1"), container("new", "", ref("web-connections-x", "A"))}},
+		object: []corev1.Container{container("web", "app:1"), container("new", "", ref(newSecret, "A"))}},
 	{name: "an image removed by mistake", reason: "it holds more than our entries", refused: true,
 		old:    []corev1.Container{container("web", "app:1")},
-		object: []corev1.Container{container("web", "", ref("web-connections-x", "A"), corev1.EnvVar{Name: "OWN", Value: "1"})}},
+		object: []corev1.Container{container("web", "", ref(newSecret, "A"), corev1.EnvVar{Name: "OWN", Value: "1"})}},
 	{name: "a user's own contradiction", reason: "value and valueFrom of a Secret that is not ours", refused: true,
 		old:    []corev1.Container{container("web", "app:1")},
 		object: []corev1.Container{container("web", "app:1", both("A", "redis-secret", "mine"))}},
@@ -191,6 +208,8 @@ func TestGivingWay_K6(t *testing.T) {
 				if c.refused {
 					if err == nil {
 						t.Errorf("accepted, though: %s", c.reason)
+					} else if strings.Contains(err.Error(), "radapp.io") {
+						t.Errorf("refused by a policy, not by Kubernetes: %v", err)
 					}
 					return
 				}
@@ -240,5 +259,31 @@ func TestHold_K23_created(t *testing.T) {
 	d = w.awaitDeployment(t, d, "observed", func(d *appsv1.Deployment) bool { return d.Status.ObservedGeneration == d.Generation })
 	if n := len(w.replicaSets(t, d)); n != 0 {
 		t.Errorf("%d ReplicaSets after a resume by hand", n)
+	}
+}
+
+func TestMissingContainersAreRefusedByKubernetes(t *testing.T) {
+	w := cluster(t)
+	d := inNamespace(w.Namespace(t, "mistake"), deployment())
+	if err := w.user.Create(t.Context(), d); err != nil {
+		t.Fatal(err)
+	}
+	err := w.user.Patch(t.Context(), d, client.RawPatch(types.MergePatchType, []byte(`{"spec":{"template":{"spec":{"containers":null}}}}`)))
+	if err == nil || !strings.Contains(err.Error(), "containers: Required value") {
+		t.Errorf("got %v", err)
+	}
+}
+
+func TestThousandsOfInjectedVariablesStayWithinThePolicysBudget(t *testing.T) {
+	w := cluster(t)
+	ns := w.Namespace(t, "budget")
+	d := inNamespace(ns, deployment(pause))
+	d.APIVersion, d.Kind = "apps/v1", Kind
+	for i := range 2000 {
+		withEnv(ref(newSecret, "CONNECTION_DATABASE_PROPERTY_"+itoa(i)))(d)
+	}
+	for _, tag := range []string{"1", "2"} {
+		image(tag)(d)
+		w.applyYAML(t, ns, string(marshal(d)))
 	}
 }

@@ -142,13 +142,10 @@ func takenOver(d *appsv1.Deployment) map[string][]string {
 func disown(d *appsv1.Deployment) []op {
 	var ops []op
 	for i, m := range d.ManagedFields {
-		if m.Manager != FieldManager || m.Operation != metav1.ManagedFieldsOperationApply || m.FieldsV1 == nil {
+		if m.Manager != FieldManager {
 			continue
 		}
-		var fields map[string]any
-		if json.Unmarshal(m.FieldsV1.GetRawBytes(), &fields) != nil {
-			continue
-		}
+		fields := appliedFields(m)
 		owned := false
 		for container, names := range takenOver(d) {
 			for _, list := range []string{"f:containers", "f:initContainers"} {
@@ -157,6 +154,9 @@ func disown(d *appsv1.Deployment) []op {
 					if _, ok := env[key(name)]; ok {
 						owned = true
 						unstructured.RemoveNestedField(fields, "f:spec", "f:template", "f:spec", list, key(container), "f:env", key(name))
+						if delete(env, key(name)); len(env) == 0 {
+							unstructured.RemoveNestedField(fields, "f:spec", "f:template", "f:spec", list, key(container))
+						}
 					}
 				}
 			}
@@ -178,12 +178,14 @@ func key(name string) string { return fmt.Sprintf(`k:{"name":%s}`, marshal(name)
 type op struct {
 	Op    string `json:"op"`
 	Path  string `json:"path"`
+	From  string `json:"from,omitempty"`
 	Value any    `json:"value,omitempty"`
 }
 
-// unchanged makes a patch one of the very object that was looked at.
+// unchanged makes a patch one of the very object that was looked at: the API
+// server answers with a conflict when the object has changed since.
 func unchanged(d *appsv1.Deployment) op {
-	return op{"test", "/metadata/resourceVersion", d.ResourceVersion}
+	return op{Op: "replace", Path: "/metadata/resourceVersion", Value: d.ResourceVersion}
 }
 
 func fromUnstructured(u *unstructured.Unstructured) (*appsv1.Deployment, error) {
@@ -199,26 +201,38 @@ func fromUnstructured(u *unstructured.Unstructured) (*appsv1.Deployment, error) 
 // these reach all, also those that another tool copied with a template (kubectl
 // rollout undo) and owns since.
 func leftovers(d *appsv1.Deployment, hash string, want entries) []op {
-	var ops []op
-	for _, list := range []struct {
-		field      string
-		containers []corev1.Container
-	}{{"containers", d.Spec.Template.Spec.Containers}, {"initContainers", d.Spec.Template.Spec.InitContainers}} {
-		for i, c := range list.containers {
-			wanted := func(v corev1.EnvVar) bool {
-				return slices.ContainsFunc(want[c.Name], func(w corev1.EnvVar) bool {
-					return w.Name == v.Name && w.ValueFrom.SecretKeyRef.Name == v.ValueFrom.SecretKeyRef.Name
-				})
-			}
-			for j := len(c.Env) - 1; j >= 0; j-- { // from the end, so that indexes stay true
-				if v := c.Env[j]; isOurs(d.Name, v) && !wanted(v) {
-					ops = append(ops, op{Op: "remove", Path: fmt.Sprintf("/spec/template/spec/%s/%d/env/%d", list.field, i, j)})
-				}
-			}
-		}
-	}
+	ops := removeEnv(d, func(container string, v corev1.EnvVar) bool {
+		return isOurs(d.Name, v) && !slices.ContainsFunc(want[container], func(w corev1.EnvVar) bool {
+			return w.Name == v.Name && secretRef(w).Name == secretRef(v).Name
+		})
+	})
 	if d.Spec.Template.Annotations[AnnotationHash] != "" && hash == "" {
 		ops = append(ops, op{Op: "remove", Path: "/spec/template/metadata/annotations/" + escape(AnnotationHash)})
+	}
+	return ops
+}
+
+// envPaths returns every container by the JSON pointer of its env list.
+func envPaths(d *appsv1.Deployment) map[string]corev1.Container {
+	pod := d.Spec.Template.Spec
+	paths := make(map[string]corev1.Container)
+	for field, list := range map[string][]corev1.Container{"containers": pod.Containers, "initContainers": pod.InitContainers} {
+		for i, c := range list {
+			paths[fmt.Sprintf("/spec/template/spec/%s/%d/env", field, i)] = c
+		}
+	}
+	return paths
+}
+
+// removeEnv returns the operations that remove the matching env entries.
+func removeEnv(d *appsv1.Deployment, match func(container string, v corev1.EnvVar) bool) []op {
+	var ops []op
+	for path, c := range envPaths(d) {
+		for i, v := range slices.Backward(c.Env) { // Later removals keep their indexes.
+			if match(c.Name, v) {
+				ops = append(ops, op{Op: "remove", Path: path + "/" + itoa(i)})
+			}
+		}
 	}
 	return ops
 }
@@ -235,7 +249,7 @@ func farewell(d *appsv1.Deployment, status string) []op {
 	if have, ok := d.Annotations[AnnotationStatus]; ok && status == "" {
 		ops = append(ops, op{Op: "remove", Path: "/metadata/annotations/" + escape(AnnotationStatus)})
 	} else if status != "" && have != status {
-		ops = append(ops, op{"add", "/metadata/annotations/" + escape(AnnotationStatus), status})
+		ops = append(ops, op{Op: "add", Path: "/metadata/annotations/" + escape(AnnotationStatus), Value: status})
 	}
 	if _, marked := d.Annotations[AnnotationHeld]; marked {
 		ops = append(ops, op{Op: "remove", Path: "/metadata/annotations/" + escape(AnnotationHeld)})
@@ -276,16 +290,29 @@ func (r *Reconciler) patch(ctx context.Context, d *appsv1.Deployment, kind types
 	return out, nil
 }
 
-// bring makes a Deployment hold exactly these entries of ours.
-func (r *Reconciler) bring(ctx context.Context, d *appsv1.Deployment, hash string, env entries) (*appsv1.Deployment, error) {
-	d, err := r.apply(ctx, d, hash, env)
+// edit sends the operations, if there are any, on condition that d is current.
+func (r *Reconciler) edit(ctx context.Context, d *appsv1.Deployment, ops []op) (*appsv1.Deployment, error) {
+	if len(ops) == 0 {
+		return d, nil
+	}
+	return r.patch(ctx, d, types.JSONPatchType, marshal(append([]op{unchanged(d)}, ops...)))
+}
+
+// bring makes a Deployment hold exactly the entries of an injection.
+func (r *Reconciler) bring(ctx context.Context, d *appsv1.Deployment, inj Injection) (*appsv1.Deployment, error) {
+	// Copied entries are recognised by the hash that the apply replaces, so those
+	// that it does not overwrite go first. A copy without connections keeps them.
+	d, err := r.edit(ctx, d, removeEnv(d, func(container string, v corev1.EnvVar) bool {
+		return inj.Hash != "" && isCopied(d.Name, &d.Spec.Template, v) && !slices.Contains(inj.Variables[container], v.Name)
+	}))
 	if err != nil {
 		return nil, err
 	}
-	if rest := leftovers(d, hash, env); rest != nil {
-		return r.patch(ctx, d, types.JSONPatchType, marshal(append([]op{unchanged(d)}, rest...)))
+	env := inj.wanted()
+	if d, err = r.apply(ctx, d, inj.Hash, env); err != nil {
+		return nil, err
 	}
-	return d, nil
+	return r.edit(ctx, d, leftovers(d, inj.Hash, env))
 }
 
 // annotate is the merge patch that writes annotations of ours: nil removes

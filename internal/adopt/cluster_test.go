@@ -99,7 +99,7 @@ func cluster(t *testing.T) *world {
 				if err := w.user.Create(t.Context(), d); err != nil {
 					t.Fatal(err)
 				}
-				v := ref(d.Name+"-connections-x", "A")
+				v := ref(d.Name+"-connections-"+newHash, "A")
 				v.Value = "mine"
 				d.Spec.Template.Spec.Containers[0].Env = []corev1.EnvVar{v}
 				return w.user.Update(t.Context(), d) == nil

@@ -5,8 +5,8 @@
 // holds.
 //
 // The decisions are pure (policy.go); this controller only gathers what they
-// look at and writes what they say. What it may write is listed in applySet
-// and annotate, and nowhere else.
+// look at and writes what they say. docs/spec/deployment.md lists the fields
+// that it writes.
 package adopt
 
 import (
@@ -79,6 +79,8 @@ type Reconciler struct {
 	// Now is the clock; nil is time.Now.
 	Now func() time.Time
 
+	secrets paired.SecretMonitor
+
 	mu       sync.Mutex
 	sessions map[types.NamespacedName]*session
 	key      []byte
@@ -148,6 +150,7 @@ func (r *Reconciler) forget(key types.NamespacedName) {
 	delete(r.sessions, key)
 	r.mu.Unlock()
 	r.Waker.Forget(object(key))
+	r.secrets.Forget(key)
 }
 
 func object(key types.NamespacedName) paired.Object {
@@ -190,8 +193,12 @@ func (r *Reconciler) Setup(ctx context.Context, mgr manager.Manager) error {
 		For(&appsv1.Deployment{}, builder.WithPredicates(r.concerns())).
 		Watches(&radapp.Recipe{}, handler.EnqueueRequestsFromMapFunc(r.connectedTo), builder.WithPredicates(recipeMoves())).
 		WatchesRawSource(woken).
+		WatchesRawSource(r.secrets.Source(r.Reader)).
 		WatchesRawSource(working.Source()).
-		WithOptions(controller.Options{MaxConcurrentReconciles: workers, SkipNameValidation: ptr.To(true)}).
+		WithOptions(controller.Options{
+			MaxConcurrentReconciles: workers, SkipNameValidation: ptr.To(true),
+			RateLimiter: workqueue.NewTypedItemExponentialFailureRateLimiter[reconcile.Request](firstRetry, paired.RefusalRetry),
+		}).
 		Complete(working.Wrap(paired.Traced(Kind, r)))
 	if err != nil {
 		return err

@@ -10,6 +10,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/connection"
@@ -124,13 +125,7 @@ func declaresPause(old, object *appsv1.Deployment) bool {
 func declarers(d *appsv1.Deployment) []string {
 	var managers []string
 	for _, m := range d.ManagedFields {
-		var f struct {
-			Spec map[string]json.RawMessage `json:"f:spec"`
-		}
-		if m.Operation != metav1.ManagedFieldsOperationApply || m.FieldsV1 == nil || json.Unmarshal(m.FieldsV1.GetRawBytes(), &f) != nil {
-			continue
-		}
-		if _, ok := f.Spec["f:paused"]; ok {
+		if _, ok, _ := unstructured.NestedFieldNoCopy(appliedFields(m), "f:spec", "f:paused"); ok {
 			managers = append(managers, m.Manager)
 		}
 	}
@@ -159,8 +154,8 @@ func changed(old, object *appsv1.Deployment) bool {
 
 // GiveWay repairs, as admission does, what our fields would spoil in a write by
 // another: stubs of containers that the write renamed or removed go, and a
-// value set beside our valueFrom takes its place. It returns the template as
-// admitted.
+// value or another source set on an injected variable replaces the reference to
+// the connection Secret. It returns the template as admitted.
 func GiveWay(old, object *appsv1.Deployment) corev1.PodTemplateSpec {
 	template := *object.Spec.Template.DeepCopy()
 	had := make(map[string]bool)
@@ -169,7 +164,7 @@ func GiveWay(old, object *appsv1.Deployment) corev1.PodTemplateSpec {
 			had[c.Name] = true
 		}
 	}
-	repair := func(cs []corev1.Container) []corev1.Container {
+	repair := func(list string, cs []corev1.Container) []corev1.Container {
 		cs = slices.DeleteFunc(cs, func(c corev1.Container) bool {
 			return c.Image == "" && had[c.Name] && len(c.Env) > 0 &&
 				!slices.ContainsFunc(c.Env, func(e corev1.EnvVar) bool { return !isOurs(object.Name, e) }) &&
@@ -177,24 +172,63 @@ func GiveWay(old, object *appsv1.Deployment) corev1.PodTemplateSpec {
 		})
 		for i := range cs {
 			for j, e := range cs[i].Env {
-				if e.Value != "" && isOurs(object.Name, e) {
+				switch from := e.ValueFrom; {
+				case !isOurs(object.Name, e):
+				case from.ConfigMapKeyRef != nil, from.FieldRef != nil, from.ResourceFieldRef != nil, from.FileKeyRef != nil:
+					from.SecretKeyRef = nil
+				case e.Value != "", appliesValue(object, list, cs[i].Name, e.Name):
 					cs[i].Env[j].ValueFrom = nil
 				}
 			}
 		}
 		return cs
 	}
-	template.Spec.Containers = repair(template.Spec.Containers)
-	template.Spec.InitContainers = repair(template.Spec.InitContainers)
+	template.Spec.Containers = repair("containers", template.Spec.Containers)
+	template.Spec.InitContainers = repair("initContainers", template.Spec.InitContainers)
 	return template
+}
+
+// appliesValue reports whether a server-side apply declares the value of a
+// variable. An empty value leaves no other trace on the object.
+func appliesValue(d *appsv1.Deployment, list, container, variable string) bool {
+	return slices.ContainsFunc(d.ManagedFields, func(m metav1.ManagedFieldsEntry) bool {
+		_, found, _ := unstructured.NestedFieldNoCopy(appliedFields(m),
+			"f:spec", "f:template", "f:spec", "f:"+list, key(container), "f:env", key(variable), "f:value")
+		return found
+	})
+}
+
+// appliedFields returns the fields of a server-side apply, nil for other entries.
+func appliedFields(m metav1.ManagedFieldsEntry) map[string]any {
+	var fields map[string]any
+	if m.Operation != metav1.ManagedFieldsOperationApply || m.FieldsV1 == nil || json.Unmarshal(m.FieldsV1.GetRawBytes(), &fields) != nil {
+		return nil
+	}
+	return fields
 }
 
 // isOurs recognises an env entry that the controller wrote, by what it refers
 // to: ownership of fields moves when others copy templates, the reference does
 // not.
 func isOurs(deployment string, e corev1.EnvVar) bool {
-	return e.ValueFrom != nil && e.ValueFrom.SecretKeyRef != nil &&
-		strings.HasPrefix(e.ValueFrom.SecretKeyRef.Name, connection.SecretPrefix(deployment))
+	ref := secretRef(e)
+	return ref.Key == e.Name && connection.IsSecretName(deployment, ref.Name)
+}
+
+// isCopied recognises an env entry that was injected into another Deployment and
+// copied with its pod template: the template still has the hash of that Secret.
+func isCopied(deployment string, template *corev1.PodTemplateSpec, e corev1.EnvVar) bool {
+	ref := secretRef(e)
+	original, ok := strings.CutSuffix(ref.Name, connection.SecretName("", template.Annotations[AnnotationHash]))
+	return ok && strings.HasPrefix(e.Name, "CONNECTION_") && isOurs(original, e) && !isOurs(deployment, e)
+}
+
+// secretRef returns the Secret key that an env entry refers to, or the zero value.
+func secretRef(e corev1.EnvVar) corev1.SecretKeySelector {
+	if e.ValueFrom == nil || e.ValueFrom.SecretKeyRef == nil {
+		return corev1.SecretKeySelector{}
+	}
+	return *e.ValueFrom.SecretKeyRef
 }
 
 // Injection is what a pod template must hold: for each container by name, the
@@ -207,6 +241,8 @@ type Injection struct {
 	Variables map[string][]string
 	// Overridden are variables that the user set, as "container: NAME" (K-17).
 	Overridden []string
+	// Skipped has a message for each variable that no process could start with.
+	Skipped []string
 	// Unknown are names of radapp.io/containers that no container has.
 	Unknown []string
 	// Missed says that none of the named containers exists, so that nothing
@@ -220,7 +256,8 @@ func Plan(deployment string, in Intent, template *corev1.PodTemplateSpec, data m
 		return Injection{}
 	}
 	inj := Injection{Hash: hash, Secret: connection.SecretName(deployment, hash), Variables: map[string][]string{}}
-	names := sortedKeys(data)
+	names, skipped := connection.Usable(data)
+	inj.Skipped = skipped
 	all := slices.Concat(template.Spec.InitContainers, template.Spec.Containers)
 	for _, want := range in.Containers {
 		if !slices.ContainsFunc(all, func(c corev1.Container) bool { return c.Name == want }) {
@@ -234,7 +271,7 @@ func Plan(deployment string, in Intent, template *corev1.PodTemplateSpec, data m
 		}
 		own := make(map[string]bool)
 		for _, e := range c.Env {
-			if !isOurs(deployment, e) {
+			if !isOurs(deployment, e) && !isCopied(deployment, template, e) {
 				own[e.Name] = true
 			}
 		}
@@ -262,7 +299,7 @@ func (inj Injection) Holds(deployment string, template *corev1.PodTemplateSpec) 
 			if !isOurs(deployment, e) {
 				continue
 			}
-			if ref := e.ValueFrom.SecretKeyRef; ref.Name != inj.Secret || ref.Key != e.Name || ref.Optional != nil {
+			if secretRef(e).Name != inj.Secret {
 				return false
 			}
 			have = append(have, e.Name)
@@ -305,8 +342,8 @@ func secretsOf(deployment string, template *corev1.PodTemplateSpec) []string {
 	var names []string
 	for _, c := range slices.Concat(template.Spec.InitContainers, template.Spec.Containers) {
 		for _, e := range c.Env {
-			if isOurs(deployment, e) && !slices.Contains(names, e.ValueFrom.SecretKeyRef.Name) {
-				names = append(names, e.ValueFrom.SecretKeyRef.Name)
+			if name := secretRef(e).Name; connection.IsSecretName(deployment, name) && !slices.Contains(names, name) {
+				names = append(names, name)
 			}
 		}
 	}

@@ -258,7 +258,7 @@ func TestTrim(t *testing.T) {
 	for name, d := range map[string]*appsv1.Deployment{
 		"adopted": deployment(free()...),
 		"left by an adoption": deployment(func(d *appsv1.Deployment) {
-			d.Spec.Template.Annotations = map[string]string{AnnotationHash: "x"}
+			d.Spec.Template.Annotations = map[string]string{AnnotationHash: newHash}
 		}),
 		"with our finalizer": deployment(func(d *appsv1.Deployment) { d.Finalizers = []string{Finalizer} }),
 	} {
@@ -273,6 +273,13 @@ func TestTrim(t *testing.T) {
 	}
 }
 
+const (
+	newHash   = "0123456789abcdef0123456789abcdef"
+	oldHash   = "fedcba9876543210fedcba9876543210"
+	newSecret = "web-connections-" + newHash
+	oldSecret = "web-connections-" + oldHash
+)
+
 func ref(secret, name string) corev1.EnvVar {
 	return corev1.EnvVar{Name: name, ValueFrom: &corev1.EnvVarSource{SecretKeyRef: &corev1.SecretKeySelector{
 		LocalObjectReference: corev1.LocalObjectReference{Name: secret}, Key: name}}}
@@ -282,7 +289,7 @@ func TestPlan(t *testing.T) {
 	template := corev1.PodTemplateSpec{Spec: corev1.PodSpec{
 		InitContainers: []corev1.Container{{Name: "migrate"}},
 		Containers: []corev1.Container{
-			{Name: "web", Env: []corev1.EnvVar{{Name: "CONNECTION_REDIS_HOST", Value: "mine"}, ref("web-connections-old", "CONNECTION_REDIS_URL")}},
+			{Name: "web", Env: []corev1.EnvVar{{Name: "CONNECTION_REDIS_HOST", Value: "mine"}, ref(oldSecret, "CONNECTION_REDIS_URL")}},
 			{Name: "proxy"},
 		},
 	}}
@@ -296,27 +303,27 @@ func TestPlan(t *testing.T) {
 		"K-9 every container and init container": {
 			reason: "absent radapp.io/containers means all of them",
 			in:     Intent{Connections: []Connection{{"redis", "db"}}},
-			want: Injection{Secret: "web-connections-x", Hash: "x",
+			want: Injection{Secret: newSecret, Hash: newHash,
 				Variables:  map[string][]string{"migrate": both, "web": {"CONNECTION_REDIS_URL"}, "proxy": both},
 				Overridden: []string{"web: CONNECTION_REDIS_HOST"}},
 		},
 		"K-9 named containers only": {
 			reason: "an unknown name is told and keeps nothing from the known",
 			in:     Intent{Connections: []Connection{{"redis", "db"}}, Containers: []string{"proxy", "sidecar"}},
-			want: Injection{Secret: "web-connections-x", Hash: "x",
+			want: Injection{Secret: newSecret, Hash: newHash,
 				Variables: map[string][]string{"proxy": both}, Unknown: []string{"sidecar"}},
 		},
 		"K-9 no named container is there": {
 			reason: "data that nothing would get is no data",
 			in:     Intent{Connections: []Connection{{"redis", "db"}}, Containers: []string{"sidecar"}},
-			want: Injection{Secret: "web-connections-x", Hash: "x",
+			want: Injection{Secret: newSecret, Hash: newHash,
 				Variables: map[string][]string{}, Unknown: []string{"sidecar"}, Missed: true},
 		},
 		"no connection": {reason: "K-1: then the template holds nothing of ours", in: Intent{Adopted: true}},
 	}
 	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
-			if diff := cmp.Diff(c.want, Plan("web", c.in, &template, data, "x")); diff != "" {
+			if diff := cmp.Diff(c.want, Plan("web", c.in, &template, data, newHash)); diff != "" {
 				t.Errorf("%s\n(-want +got)\n%s", c.reason, diff)
 			}
 		})
@@ -324,7 +331,7 @@ func TestPlan(t *testing.T) {
 }
 
 func TestHolds(t *testing.T) {
-	inj := Injection{Secret: "web-connections-x", Hash: "x", Variables: map[string][]string{"web": {"A", "B"}}}
+	inj := Injection{Secret: newSecret, Hash: newHash, Variables: map[string][]string{"web": {"A", "B"}}}
 	template := func(hash string, env ...corev1.EnvVar) *corev1.PodTemplateSpec {
 		p := &corev1.PodTemplateSpec{Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: "web", Env: env}}}}
 		if hash != "" {
@@ -333,22 +340,22 @@ func TestHolds(t *testing.T) {
 		return p
 	}
 	mine := corev1.EnvVar{Name: "OWN", Value: "1"}
-	a, b := ref("web-connections-x", "A"), ref("web-connections-x", "B")
+	a, b := ref(newSecret, "A"), ref(newSecret, "B")
 	cases := map[string]struct {
 		template *corev1.PodTemplateSpec
 		want     bool
 	}{
-		"complete":                       {template("x", mine, b, a), true},
+		"complete":                       {template(newHash, mine, b, a), true},
 		"nothing yet":                    {template(""), false},
-		"hash without entries":           {template("x", mine), false},
+		"hash without entries":           {template(newHash, mine), false},
 		"entries without hash":           {template("", a, b), false},
-		"one missing":                    {template("x", a), false},
-		"one too many":                   {template("x", a, b, ref("web-connections-x", "C")), false},
-		"an old Secret":                  {template("x", a, ref("web-connections-w", "B")), false},
-		"a rolled back hash":             {template("w", a, b), false},
-		"a Secret of the user's":         {template("x", a, ref("redis-secret", "B")), false},
-		"another Deployment's Secret":    {template("x", a, ref("webshop-connections-x", "B")), false},
-		"a user's Secret reference, too": {template("x", a, b, ref("redis-secret", "URL")), true},
+		"one missing":                    {template(newHash, a), false},
+		"one too many":                   {template(newHash, a, b, ref(newSecret, "C")), false},
+		"an old Secret":                  {template(newHash, a, ref(oldSecret, "B")), false},
+		"a rolled back hash":             {template(oldHash, a, b), false},
+		"a Secret of the user's":         {template(newHash, a, ref("redis-secret", "B")), false},
+		"another Deployment's Secret":    {template(newHash, a, ref("webshop-connections-"+newHash, "B")), false},
+		"a user's Secret reference, too": {template(newHash, a, b, ref("redis-secret", "URL")), true},
 	}
 	for name, c := range cases {
 		if got := inj.Holds("web", c.template); got != c.want {
@@ -363,8 +370,8 @@ func TestHolds(t *testing.T) {
 func TestInjectedBefore_K25(t *testing.T) {
 	in := Intent{Connections: []Connection{{"redis", "db"}}}
 	with := deployment()
-	with.Spec.Template.Annotations = map[string]string{AnnotationHash: "old"}
-	with.Spec.Template.Spec.Containers[0].Env = []corev1.EnvVar{ref("web-connections-old", "A")}
+	with.Spec.Template.Annotations = map[string]string{AnnotationHash: oldHash}
+	with.Spec.Template.Spec.Containers[0].Env = []corev1.EnvVar{ref(oldSecret, "A")}
 	if !injectedBefore("web", in, &with.Spec.Template) {
 		t.Error("a template with older data counts as one written without admission: its running pods would be paused on every new value")
 	}
@@ -372,7 +379,7 @@ func TestInjectedBefore_K25(t *testing.T) {
 		t.Error("a template with nothing of ours counts as injected: its pods would start without their variables")
 	}
 	forged := deployment()
-	forged.Spec.Template.Annotations = map[string]string{AnnotationHash: "old"}
+	forged.Spec.Template.Annotations = map[string]string{AnnotationHash: oldHash}
 	if injectedBefore("web", in, &forged.Spec.Template) {
 		t.Error("a hash alone is believed")
 	}

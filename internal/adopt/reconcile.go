@@ -8,9 +8,7 @@ import (
 	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
-	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	kube "sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
@@ -29,6 +27,8 @@ const (
 	// stale is the pause after a write that met a newer object: the cache has
 	// it by then.
 	stale = 10 * time.Millisecond
+	// firstRetry is the first pause after a failed reconcile; it doubles from there.
+	firstRetry = 20 * time.Millisecond
 	// again is when to look for ReplicaSets that were still to come.
 	again = 10 * time.Second
 )
@@ -54,12 +54,14 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 	switch in := ParseIntent(d.Annotations); {
 	case d.DeletionTimestamp != nil:
 		wait, err = r.letGo(ctx, d, s, in)
+		r.reportRemoval(d, s, err)
 	case in.Adopted:
 		wait, err = r.adopt(ctx, d, s, in)
 	case !ours(d) && s.mem.Resource == "" && s.mem.Operation == nil:
 		r.forget(req.NamespacedName)
 	default:
 		wait, err = r.handBack(ctx, d, s, in)
+		r.reportRemoval(d, s, err)
 	}
 	switch {
 	case err == nil:
@@ -84,14 +86,16 @@ func (r *Reconciler) adopt(ctx context.Context, d *appsv1.Deployment, s *session
 	}
 	r.track(key, s, ref, recipes)
 
+	rep := report{}
 	if !slices.Contains(d.Finalizers, Finalizer) {
 		// Before the first PUT, so that no deletion in between leaks it. What the
 		// template holds of ours stays in the set.
-		if d, err = r.apply(ctx, d, d.Spec.Template.Annotations[AnnotationHash], present(d)); err != nil {
-			return 0, err
+		applied, err := r.apply(ctx, d, d.Spec.Template.Annotations[AnnotationHash], present(d))
+		if err != nil {
+			return r.concludeFailure(ctx, d, s, rep, fmt.Errorf("cannot add the finalizer: %w", err))
 		}
+		d = applied
 	}
-	rep := report{}
 	rep.container(r.pair(ctx, d, s, in, ref, recipes))
 	data := r.data(ctx, d, s, in, recipes)
 	rep.data(data)
@@ -105,20 +109,18 @@ func (r *Reconciler) adopt(ctx context.Context, d *appsv1.Deployment, s *session
 	}
 
 	waited := r.unreadyFor(s, rep)
+	written := d
 	switch {
-	case data.complete && !rep.blocked && !(rep.updating && waited < patience):
-		var wait time.Duration
-		if d, wait, err = r.inject(ctx, d, s, in, inj, data); err != nil {
-			return 0, err
-		}
-		rep.sooner(wait)
+	case data.complete && !rep.blocked && !rep.updatingFirst(waited):
+		written, err = r.inject(ctx, d, s, in, inj, data.variables, &rep)
 	case PauseOf(d) == Free && len(in.Connections) > 0 && !injectedBefore(d.Name, in, &d.Spec.Template):
-		if d, err = r.holdLate(ctx, d); err != nil {
-			return 0, err
-		}
+		written, err = r.holdLate(ctx, d)
 	}
 	r.track(key, s, ref, recipes) // in flight may have changed
-	return r.conclude(ctx, d, s, in, inj, rep)
+	if err != nil {
+		return r.concludeFailure(ctx, d, s, rep, err)
+	}
+	return r.conclude(ctx, written, s, inj, rep)
 }
 
 func (r *Reconciler) reference(d *appsv1.Deployment, in Intent) paired.Reference {
@@ -137,127 +139,6 @@ func (r *Reconciler) track(key types.NamespacedName, s *session, ref paired.Refe
 		ids = append(ids, v.id, v.reported)
 	}
 	r.Waker.Track(object(key), s.mem.Operation != nil || !s.unready.IsZero(), ids...)
-}
-
-// inject makes the template hold the injection, for the object it was planned
-// for. Secret first, reference second, and what is not referred to any more
-// last.
-func (r *Reconciler) inject(ctx context.Context, d *appsv1.Deployment, s *session, in Intent, inj Injection, data connectionData) (*appsv1.Deployment, time.Duration, error) {
-	before := secretsOf(d.Name, &d.Spec.Template)
-	if len(inj.Variables) > 0 {
-		if err := r.ensureSecret(ctx, d, inj.Secret, data.variables); err != nil {
-			return nil, 0, err
-		}
-	}
-	settled := d.Spec.Paused || d.Status.ObservedGeneration == d.Generation
-	if !inj.Holds(d.Name, &d.Spec.Template) {
-		late := PauseOf(d) == Free && inj.Hash != "" && !injectedBefore(d.Name, in, &d.Spec.Template)
-		var err error
-		if d, err = r.bring(ctx, d, inj.Hash, inj.wanted()); err != nil {
-			return nil, 0, err
-		}
-		if late {
-			r.eventf(d, corev1.EventTypeWarning, ReasonHeldLate,
-				"This Deployment was written while nothing held it (is the admission policy holding.radapp.io installed?): pods may have started without the variables of its connections. They are there now")
-		}
-		s.swept = false
-	}
-	if s.swept || len(before) == 0 && inj.Hash == "" {
-		return d, 0, nil
-	}
-	all, err := r.retire(ctx, d, settled, before)
-	if err != nil {
-		return nil, 0, err
-	}
-	if s.swept = all; !all {
-		return d, again, nil
-	}
-	return d, 0, nil
-}
-
-// holdLate pauses what admission did not (K-25).
-func (r *Reconciler) holdLate(ctx context.Context, d *appsv1.Deployment) (*appsv1.Deployment, error) {
-	held, err := r.patch(ctx, d, types.MergePatchType, marshal(map[string]any{
-		"metadata": map[string]any{"uid": string(d.UID), "resourceVersion": d.ResourceVersion, "annotations": map[string]any{AnnotationHeld: "true"}},
-		"spec":     map[string]any{"paused": true},
-	}))
-	if err == nil {
-		r.eventf(held, corev1.EventTypeWarning, ReasonHeldLate,
-			"This Deployment was written while nothing held it (is the admission policy holding.radapp.io installed?): pods may have started without the variables of its connections. It is held now until they are there")
-	}
-	return held, err
-}
-
-// conclude releases what may go and writes the status, in one patch where both
-// are due.
-func (r *Reconciler) conclude(ctx context.Context, d *appsv1.Deployment, s *session, in Intent, inj Injection, rep report) (time.Duration, error) {
-	release := false
-	if PauseOf(d) == Held && rep.complete && !rep.blocked && !rep.updatingFirst(r.unreadyFor(s, rep)) {
-		live := new(appsv1.Deployment)
-		if err := r.Reader.Get(ctx, kube.ObjectKeyFromObject(d), live); err != nil {
-			return 0, err
-		}
-		// The facts of this very object decide, whatever the cache said.
-		if live.UID != d.UID || ObservedHash(live) != ObservedHash(d) || PauseOf(live) != Held || !inj.Holds(live.Name, &live.Spec.Template) {
-			return stale, nil
-		}
-		d, release = live, true
-	}
-	userPaused := PauseOf(d) == Users
-	unready := r.unreadyFor(s, rep)
-
-	before := ParseStatus(d)
-	if rep.reason == ReasonServerUnavailable && PauseOf(d) != Held &&
-		before.ready().Status == metav1.ConditionTrue && before.ObservedHash == ObservedHash(d) {
-		// Ready stays Ready: what was injected stands, and a server's restart is
-		// no reason to write to every Deployment of a cluster.
-		return rep.wait, nil
-	}
-	status := rep.status(before, d, s, userPaused, r.now())
-	if !rep.ready() && !release && unready < patience {
-		return min(nonzero(rep.wait, patience), patience-unready), nil
-	}
-	annotations := map[string]any{}
-	text := status.Text()
-	if d.Annotations[AnnotationStatus] != text {
-		annotations[AnnotationStatus] = text
-	}
-	if release {
-		annotations[AnnotationHeld] = nil
-	} else if _, stray := d.Annotations[AnnotationHeld]; stray && PauseOf(d) == Free {
-		annotations[AnnotationHeld] = nil // a mark that stands for nothing
-	}
-	if len(annotations) > 0 {
-		r.note(s, text)
-		var err error
-		if d, err = r.patch(ctx, d, types.MergePatchType, annotate(d, annotations, release)); err != nil {
-			return 0, err
-		}
-	}
-	r.tell(d, s, status)
-	return rep.wait, nil
-}
-
-// note remembers the status that is about to be written, so that its own event
-// wakes nobody.
-func (r *Reconciler) note(s *session, text string) {
-	r.mu.Lock()
-	s.written = text
-	r.mu.Unlock()
-}
-
-// unreadyFor answers how long the Deployment has not been Ready for the same
-// cause, and keeps count of it.
-func (r *Reconciler) unreadyFor(s *session, rep report) time.Duration {
-	now := r.now()
-	switch {
-	case rep.ready():
-		s.unready, s.cause = time.Time{}, ""
-		return 0
-	case s.unready.IsZero(), s.cause != rep.cause():
-		s.unready, s.cause = now, rep.cause()
-	}
-	return now.Sub(s.unready)
 }
 
 // pair takes one step towards the container resource (K-27).
@@ -413,41 +294,4 @@ func (r *Reconciler) data(ctx context.Context, d *appsv1.Deployment, s *session,
 	out.hash = connection.Hash(key, d.Namespace+"/"+d.Name, out.variables)
 	out.complete = true
 	return out
-}
-
-func nonzero(d, otherwise time.Duration) time.Duration {
-	if d > 0 {
-		return d
-	}
-	return otherwise
-}
-
-func (r *Reconciler) eventf(d *appsv1.Deployment, kind, reason, format string, args ...any) {
-	r.Events.Eventf(d, nil, kind, reason, reason, format, args...)
-}
-
-// tell sends one event for each distinct cause: a reason and message that the
-// status did not have yet. Ready is told where something else was told before.
-func (r *Reconciler) tell(d *appsv1.Deployment, s *session, status Status) {
-	told := make(map[string]bool)
-	for _, c := range status.Conditions {
-		cause := c.Reason + "\x00" + c.Message
-		told[cause] = true
-		kind := corev1.EventTypeWarning
-		if c.Type == ConditionReady {
-			fine := c.Status == metav1.ConditionTrue
-			if fine || status.Phrase != PhraseFailed {
-				kind = corev1.EventTypeNormal
-			}
-			was := s.troubled
-			s.troubled = !fine
-			if fine && !was {
-				continue
-			}
-		}
-		if !s.told[cause] {
-			r.eventf(d, kind, c.Reason, "%s", c.Message)
-		}
-	}
-	s.told = told
 }

@@ -45,6 +45,13 @@ func (rep *report) fail(reason, message string, waiting bool) {
 	}
 }
 
+// writeFailed records a write that the cluster refused. It keeps the rollout held,
+// so it replaces any other reason.
+func (rep *report) writeFailed(err error) {
+	rep.waiting = true
+	rep.reason, rep.message = ReasonWriteFailed, err.Error()+"; this is retried every few seconds"
+}
+
 func (rep *report) warn(kind, message string) {
 	for i, w := range rep.warnings {
 		if w.Type == kind {
@@ -96,6 +103,9 @@ func (rep *report) injection(inj Injection) {
 		rep.complete = false
 		rep.fail(ReasonNoContainer, "no container that "+AnnotationContainers+" names is in the pod template, so nothing would get the connection data; name one of its containers", false)
 		rep.blocked = true
+	}
+	for _, message := range inj.Skipped {
+		rep.warn(ConditionSkipped, message)
 	}
 	if len(inj.Overridden) > 0 {
 		rep.warn(ConditionOverridden, "set by the pod template itself, and left as it is: "+strings.Join(inj.Overridden, ", "))

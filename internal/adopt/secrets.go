@@ -30,21 +30,21 @@ func owner(kind, name string, uid types.UID) map[string]any {
 }
 
 // ensureSecret makes the Secret that an injection refers to, or takes an equal
-// one back into the Deployment's hands.
-func (r *Reconciler) ensureSecret(ctx context.Context, d *appsv1.Deployment, name string, data map[string]string) error {
+// one back into the Deployment's hands. It returns the Secret's resourceVersion.
+func (r *Reconciler) ensureSecret(ctx context.Context, d *appsv1.Deployment, name string, data map[string]string) (string, error) {
 	have := new(corev1.Secret)
 	err := r.Reader.Get(ctx, types.NamespacedName{Namespace: d.Namespace, Name: name}, have)
 	switch {
 	case apierrors.IsNotFound(err):
 		have = nil
 	case err != nil:
-		return err
+		return "", err
 	case !holdsData(have, data):
 		// Named by its content, this one was made by somebody else.
-		return core.Errorf(core.CodeConflict,
+		return "", core.Errorf(core.CodeConflict,
 			"Secret %s/%s has the name of connection data and other content; delete it, and the controller makes its own", d.Namespace, name)
 	case have.DeletionTimestamp == nil && slices.ContainsFunc(have.OwnerReferences, func(o metav1.OwnerReference) bool { return o.UID == d.UID }):
-		return nil
+		return have.ResourceVersion, nil
 	}
 	return r.applySecret(ctx, d.Namespace, name, data, have, []any{owner("Deployment", d.Name, d.UID)})
 }
@@ -54,8 +54,9 @@ func holdsData(s *corev1.Secret, data map[string]string) bool {
 }
 
 // applySecret writes a connection Secret. Of one that exists only the owners
-// are applied anew: its data is immutable and equal.
-func (r *Reconciler) applySecret(ctx context.Context, namespace, name string, data map[string]string, have *corev1.Secret, owners []any) error {
+// are applied anew: its data is immutable and equal. It returns the new
+// resourceVersion.
+func (r *Reconciler) applySecret(ctx context.Context, namespace, name string, data map[string]string, have *corev1.Secret, owners []any) (string, error) {
 	metadata := map[string]any{
 		"name": name, "namespace": namespace, "ownerReferences": owners,
 		"labels": map[string]any{"app.kubernetes.io/managed-by": FieldManager},
@@ -69,7 +70,8 @@ func (r *Reconciler) applySecret(ctx context.Context, namespace, name string, da
 	}
 	u := &unstructured.Unstructured{Object: map[string]any{"apiVersion": "v1", "kind": "Secret", "type": string(corev1.SecretTypeOpaque),
 		"immutable": true, "metadata": metadata, "data": content}}
-	return r.Client.Apply(ctx, client.ApplyConfigurationFromUnstructured(u), client.FieldOwner(FieldManager), client.ForceOwnership)
+	err := r.Client.Apply(ctx, client.ApplyConfigurationFromUnstructured(u), client.FieldOwner(FieldManager), client.ForceOwnership)
+	return u.GetResourceVersion(), err
 }
 
 // retire lets go of the connection Secrets that the template does not refer to
@@ -124,7 +126,7 @@ func (r *Reconciler) retire(ctx context.Context, d *appsv1.Deployment, settled b
 			for k, v := range have.Data {
 				data[k] = string(v)
 			}
-			err = r.applySecret(ctx, d.Namespace, name, data, have, users[name])
+			_, err = r.applySecret(ctx, d.Namespace, name, data, have, users[name])
 		case settled:
 			err = r.Client.Delete(ctx, have, client.Preconditions{UID: &have.UID, ResourceVersion: &have.ResourceVersion})
 		default:

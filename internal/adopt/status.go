@@ -7,6 +7,7 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
+	"k8s.io/apimachinery/pkg/api/validation"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/radial-project/radial/api/radapp"
@@ -40,6 +41,10 @@ const (
 	ConditionOverridden = "VariablesOverridden"
 	// ConditionCollision: two properties claim one variable (K-18).
 	ConditionCollision = "VariableCollision"
+	// ConditionSkipped: a value cannot be passed as a variable and is left out.
+	ConditionSkipped = "VariablesSkipped"
+	// ConditionOrder: a variable refers to an injected one that is listed after it.
+	ConditionOrder = "VariablesNotExpanded"
 	// ConditionUnknownContainer: radapp.io/containers names what is not there.
 	ConditionUnknownContainer = "UnknownContainer"
 	// ConditionAnnotation: an annotation of ours cannot be understood.
@@ -63,6 +68,10 @@ const (
 	ReasonNoContainer       = "NoSuchContainer"
 	ReasonServerUnavailable = "ServerUnavailable"
 	ReasonDeleting          = "Deleting"
+	// ReasonWriteFailed says that the cluster refused or undid a write of the controller.
+	ReasonWriteFailed = "WriteFailed"
+	// ReasonStatusTruncated is an event only: the status does not fit into the annotations.
+	ReasonStatusTruncated = "StatusTruncated"
 	// ReasonHeldLate is an event only: a Deployment was written while nothing
 	// held it, and its pods may have started without their variables (K-25).
 	ReasonHeldLate = "HeldLate"
@@ -89,6 +98,31 @@ func (s Status) Text() string {
 	return string(raw)
 }
 
+// annotationReserve is the space left free for the hold's mark and for the
+// annotations that Kubernetes adds to a Deployment and to its ReplicaSets.
+const annotationReserve = 256
+
+// fit returns the text of the status that fits beside the other annotations: all
+// of it, only whether and why the Deployment is Ready, or "".
+func (s Status) fit(annotations map[string]string) (text string, whole bool) {
+	free := validation.TotalAnnotationSizeLimitB - annotationReserve - len(AnnotationStatus)
+	for k, v := range annotations {
+		if k != AnnotationStatus && k != AnnotationHeld {
+			free -= len(k) + len(v)
+		}
+	}
+	if text = s.Text(); len(text) <= free {
+		return text, true
+	}
+	ready := s.ready()
+	ready.Message = "see the events"
+	short := Status{ObservedHash: s.ObservedHash, Phrase: s.Phrase, Conditions: []metav1.Condition{ready}}
+	if text = short.Text(); len(text) <= free {
+		return text, false
+	}
+	return "", false
+}
+
 // set sets a condition with status True, or for Ready the one given, keeping
 // the time of its last transition from before.
 func (s *Status) set(before Status, kind string, status metav1.ConditionStatus, reason, message string, now metav1.Time) {
@@ -108,12 +142,13 @@ func (s Status) ready() metav1.Condition {
 }
 
 // maxMessage bounds the messages in the annotation, in bytes: all annotations
-// of an object share 256 KiB, and every ReplicaSet gets a copy.
+// of an object share 256 KiB, and every ReplicaSet gets a copy. It is also the
+// most that Kubernetes accepts as the note of an event.
 const maxMessage = 1024
 
 func shorten(text string) string {
 	if len(text) > maxMessage {
-		return strings.ToValidUTF8(text[:maxMessage], "") + "…"
+		return strings.ToValidUTF8(text[:maxMessage-len("…")], "") + "…"
 	}
 	return text
 }
