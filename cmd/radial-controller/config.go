@@ -31,6 +31,7 @@ type config struct {
 	logLevel    string
 	logFormat   string
 	version     bool
+	uninstall   bool
 }
 
 // parse reads flags; what none says, the variable RADIAL_<FLAG> says, with _
@@ -51,6 +52,7 @@ func parse(args []string, lookup func(string) (string, bool)) (config, error) {
 	f.BoolVar(&c.leaderElect, "leader-elect", false, "elect one leader among replicas")
 	f.StringVar(&c.logLevel, "log-level", "info", "debug, info, warn or error")
 	f.StringVar(&c.logFormat, "log-format", "json", "json or text")
+	f.BoolVar(&c.uninstall, "uninstall", false, "stop the controller in --namespace, remove Radial's finalizers from all Deployments and Recipes, and exit")
 	f.BoolVar(&c.version, "version", false, "print the version")
 	if err := f.Parse(args); err != nil {
 		return c, err
@@ -66,6 +68,7 @@ func parse(args []string, lookup func(string) (string, bool)) (config, error) {
 
 func (c config) check() error {
 	switch u, err := url.Parse(c.server); {
+	case c.uninstall: // It needs no server.
 	case c.server == "":
 		return fmt.Errorf("--server is missing; give the base URL of the Radial server, such as https://radial.example.com")
 	case err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https":

@@ -53,6 +53,9 @@ func run(ctx context.Context, c config, log *slog.Logger) error {
 	if err != nil {
 		return err
 	}
+	if c.uninstall {
+		return uninstall(ctx, cfg, c.namespace, log)
+	}
 	mgr, err := newManager(cfg, c, logger)
 	if err != nil {
 		return fmt.Errorf("cannot start: %w", err)

@@ -1,0 +1,106 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"time"
+
+	appsv1 "k8s.io/api/apps/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/wait"
+	"k8s.io/client-go/rest"
+	"k8s.io/client-go/util/retry"
+	"k8s.io/utils/ptr"
+	kube "sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
+
+	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/adopt"
+	"github.com/radial-project/radial/internal/provision"
+)
+
+// stopTimeout is longer than a pod's grace period. A pod that is still listed
+// after it is on a node that does not answer.
+const stopTimeout = 45 * time.Second
+
+// uninstall makes every Deployment and Recipe deletable without a controller. It
+// changes no pod template and deletes nothing, and needs only the controller's
+// own grants.
+func uninstall(ctx context.Context, cfg *rest.Config, namespace string, log *slog.Logger) error {
+	c, err := kube.New(cfg, kube.Options{FieldOwner: adopt.FieldManager})
+	if err != nil {
+		return err
+	}
+	if err := stopController(ctx, c, namespace, log); err != nil {
+		return fmt.Errorf("cannot stop the controller in namespace %s: %w", namespace, err)
+	}
+	return errors.Join(
+		removeFinalizers(ctx, c, appsv1.SchemeGroupVersion.WithKind(adopt.Kind), adopt.Finalizer, log),
+		removeFinalizers(ctx, c, radapp.GroupVersion.WithKind(provision.Kind), radapp.RecipeFinalizer, log))
+}
+
+// stopController scales the controller to zero and waits for its pods to end,
+// because a running controller puts the finalizers back.
+func stopController(ctx context.Context, c kube.Client, namespace string, log *slog.Logger) error {
+	d := &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "radial-controller"}}
+	if err := c.Patch(ctx, d, kube.RawPatch(types.MergePatchType, []byte(`{"spec":{"replicas":0}}`))); err != nil {
+		return kube.IgnoreNotFound(err)
+	}
+	err := wait.PollUntilContextTimeout(ctx, 100*time.Millisecond, stopTimeout, true, func(ctx context.Context) (bool, error) {
+		var now appsv1.Deployment
+		err := c.Get(ctx, kube.ObjectKeyFromObject(d), &now)
+		pods := now.Status.Replicas + ptr.Deref(now.Status.TerminatingReplicas, 0)
+		return now.Status.ObservedGeneration >= d.Generation && pods == 0, err
+	})
+	if wait.Interrupted(err) && ctx.Err() == nil {
+		log.Warn("pods of the controller have not ended; removing the finalizers anyway", "waited", stopTimeout.String())
+		return nil
+	}
+	return kube.IgnoreNotFound(err)
+}
+
+// removeFinalizers removes a finalizer from all objects of a kind. An object
+// that cannot be patched does not stop it from patching the others.
+func removeFinalizers(ctx context.Context, c kube.Client, kind schema.GroupVersionKind, finalizer string, log *slog.Logger) error {
+	var failures error
+	for next := ""; ; {
+		var page metav1.PartialObjectMetadataList
+		page.SetGroupVersionKind(kind.GroupVersion().WithKind(kind.Kind + "List"))
+		if err := c.List(ctx, &page, kube.Limit(200), kube.Continue(next)); meta.IsNoMatchError(err) {
+			return nil // The kind is not installed.
+		} else if err != nil {
+			return errors.Join(failures, fmt.Errorf("cannot list %ss: %w", kind.Kind, err))
+		}
+		for _, o := range page.Items {
+			if !controllerutil.ContainsFinalizer(&o, finalizer) {
+				continue
+			}
+			o.SetGroupVersionKind(kind)
+			name := o.Namespace + "/" + o.Name
+			if err := removeFinalizer(ctx, c, &o, finalizer); err != nil {
+				failures = errors.Join(failures, fmt.Errorf("cannot remove finalizer %s from %s %s: %w", finalizer, kind.Kind, name, err))
+				continue
+			}
+			log.Info("removed the finalizer", "kind", kind.Kind, "object", name)
+		}
+		if next = page.Continue; next == "" {
+			return failures
+		}
+	}
+}
+
+func removeFinalizer(ctx context.Context, c kube.Client, o *metav1.PartialObjectMetadata, finalizer string) error {
+	return kube.IgnoreNotFound(retry.RetryOnConflict(retry.DefaultBackoff, func() error {
+		if err := c.Get(ctx, kube.ObjectKeyFromObject(o), o); err != nil {
+			return err
+		}
+		patch := kube.MergeFromWithOptions(o.DeepCopy(), kube.MergeFromWithOptimisticLock{})
+		controllerutil.RemoveFinalizer(o, finalizer)
+		return c.Patch(ctx, o, patch)
+	}))
+}

@@ -1,0 +1,64 @@
+package main
+
+import (
+	"slices"
+	"testing"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	kube "sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/adopt"
+	"github.com/radial-project/radial/internal/clustertest"
+)
+
+// The test is not parallel, because uninstalling affects the whole cluster.
+func TestUninstallLeavesEverythingDeletable(t *testing.T) {
+	ns := clustertest.Start(t).Namespace(t, "uninstall")
+	must := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	runToEnd := func() {
+		p := start(t, "", "--uninstall", "--namespace", ns)
+		err := <-p.ended
+		p.ended = nil
+		must(err)
+	}
+	runToEnd() // It succeeds without a controller and without objects, too.
+
+	deployment := func(name string, finalizers ...string) *appsv1.Deployment {
+		labels := map[string]string{"app": name}
+		d := &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Namespace: ns, Name: name, Finalizers: finalizers}}
+		d.Spec.Selector, d.Spec.Template.Labels = &metav1.LabelSelector{MatchLabels: labels}, labels
+		d.Spec.Template.Spec.Containers = []corev1.Container{{Name: "main", Image: "app:1"}}
+		must(install.admin.Create(t.Context(), d))
+		return d
+	}
+	controller, web := deployment("radial-controller"), deployment("web", adopt.Finalizer, "example.com/other")
+	recipe := &radapp.Recipe{
+		ObjectMeta: metav1.ObjectMeta{Namespace: ns, Name: "db", Finalizers: []string{radapp.RecipeFinalizer}},
+		Spec:       radapp.RecipeSpec{Type: "Applications.Datastores/redisCaches"},
+	}
+	must(install.admin.Create(t.Context(), recipe))
+	must(install.admin.Delete(t.Context(), recipe))
+	runToEnd()
+
+	read := func(o kube.Object) error { return install.admin.Get(t.Context(), kube.ObjectKeyFromObject(o), o) }
+	must(read(controller))
+	if *controller.Spec.Replicas != 0 || controller.Status.Replicas != 0 {
+		t.Errorf("the controller still runs: %+v", controller.Status)
+	}
+	must(read(web))
+	if !slices.Equal(web.Finalizers, []string{"example.com/other"}) || web.Generation != 1 {
+		t.Errorf("finalizers %v, generation %d; want only the foreign finalizer and an unchanged spec", web.Finalizers, web.Generation)
+	}
+	if err := read(recipe); !apierrors.IsNotFound(err) {
+		t.Errorf("the deleted Recipe is still there: %v", err)
+	}
+}
