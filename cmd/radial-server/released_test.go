@@ -1,0 +1,55 @@
+package main
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/radial-project/radial/internal/feed"
+	"github.com/radial-project/radial/internal/seal"
+	"github.com/radial-project/radial/internal/server"
+	"github.com/radial-project/radial/internal/store/sqlite"
+)
+
+// The released program cannot list its routes and configuration keys, so testdata
+// has them. Package test/released checks the other promises of the release.
+
+func TestReleasedConfigurationKeysStillExist(t *testing.T) {
+	wantReleased(t, "released-keys.txt", settings(command().Flags()).Keys())
+}
+
+func TestReleasedRoutesStillExist(t *testing.T) {
+	must := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	dir := t.TempDir()
+	db, err := sqlite.Open(t.Context(), filepath.Join(dir, "radial.db"), sqlite.Options{})
+	must(err)
+	t.Cleanup(func() { _ = db.Close() })
+	key, err := seal.LoadOrCreateKey(filepath.Join(dir, "key"))
+	must(err)
+	sealer, err := seal.Open(t.Context(), db, key)
+	must(err)
+	s, err := server.New(t.Context(), server.Options{Store: db, Feed: feed.New(), Sealer: sealer})
+	must(err)
+	wantReleased(t, "released-routes.txt", s.Routes())
+}
+
+func wantReleased(t *testing.T, file string, present []string) {
+	t.Helper()
+	released, err := os.ReadFile(filepath.Join("testdata", file))
+	if err != nil || len(released) == 0 {
+		t.Fatalf("%s has no entries: %v", file, err)
+	}
+	for line := range strings.Lines(string(released)) {
+		entry := strings.TrimSpace(line)
+		if !slices.ContainsFunc(present, func(p string) bool { return strings.TrimSpace(p) == entry }) {
+			t.Errorf("the release has %q, which is gone", entry)
+		}
+	}
+}

@@ -1,0 +1,134 @@
+package released
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"golang.org/x/exp/apidiff"
+	"golang.org/x/tools/go/packages"
+	"sigs.k8s.io/yaml"
+)
+
+func comparePackages(t *testing.T, old, now version) {
+	load := func(v version) *apidiff.Module {
+		const module = "github.com/radial-project/radial"
+		config := &packages.Config{Dir: v.source, Mode: packages.NeedName | packages.NeedTypes, BuildFlags: []string{"-trimpath"}}
+		loaded, err := packages.Load(config, module+"/api/...", module+"/provider/...", module+"/extensionsdk/...")
+		check(t, err)
+		if packages.PrintErrors(loaded) > 0 || len(loaded) < 8 {
+			t.Fatalf("the public packages of %s do not all load: %v", v.source, loaded)
+		}
+		m := &apidiff.Module{Path: module}
+		for _, p := range loaded {
+			m.Packages = append(m.Packages, p.Types)
+		}
+		return m
+	}
+	for _, change := range apidiff.ModuleChanges(load(old), load(now)).Changes {
+		if !change.Compatible {
+			t.Errorf("a program written against the release may no longer compile: %s", change.Message)
+		}
+	}
+}
+
+var (
+	flagInHelp    = regexp.MustCompile(`(?m)^(?:  (-\w), |      |  )(--?[a-z][-a-z0-9]*)`)
+	aliasesInHelp = regexp.MustCompile(`(?m)^Aliases:\n  (.*)$`)
+	commandInList = regexp.MustCompile(`(?m)^([a-z][-a-z]*)\t`)
+)
+
+// commandsAndFlags lists every command, alias and flag in the programs' help.
+func commandsAndFlags(t *testing.T, v version) (all []string) {
+	var walk func(program string, args ...string)
+	walk = func(program string, args ...string) {
+		// Some programs print their help on standard error and exit with a status.
+		help, _ := exec.CommandContext(t.Context(), v.program(program), slices.Concat(args, []string{"--help"})...).CombinedOutput()
+		command := strings.Join(append([]string{program}, args...), " ")
+		all = append(all, command)
+		for _, flag := range flagInHelp.FindAllStringSubmatch(string(help), -1) {
+			all = append(all, command+" "+flag[2], strings.Join(strings.Fields(command+" "+flag[0]), " "))
+		}
+		if aliases := aliasesInHelp.FindSubmatch(help); aliases != nil {
+			for alias := range strings.SplitSeq(string(aliases[1]), ", ") {
+				all = append(all, command+" as "+alias)
+			}
+		}
+		if !strings.Contains(string(help), command+" [command]") {
+			return
+		}
+		list := run(t, nil, v.program(program), slices.Concat([]string{"__complete"}, args, []string{""})...)
+		for _, sub := range commandInList.FindAllStringSubmatch(list, -1) {
+			walk(program, slices.Concat(args, sub[1:])...)
+		}
+	}
+	programs, err := filepath.Glob(v.program("radial*"))
+	check(t, err)
+	for _, p := range programs {
+		walk(filepath.Base(p))
+	}
+	return all
+}
+
+// schema is the part of a JSON schema that says which values exist.
+type schema struct {
+	Type       any
+	Enum       []any
+	Properties map[string]schema
+	Items      *schema
+}
+
+// fields lists the path and type of every field, and every value of an enum.
+func (s schema) fields(path string) []string {
+	all := []string{fmt.Sprintf("%s of type %v", path, s.Type)}
+	for _, value := range s.Enum {
+		all = append(all, fmt.Sprintf("%s=%v", path, value))
+	}
+	for name, property := range s.Properties {
+		all = append(all, property.fields(path+"."+name)...)
+	}
+	if s.Items != nil {
+		all = append(all, s.Items.fields(path+"[]")...)
+	}
+	return all
+}
+
+func (v version) decode(t *testing.T, file string, into any) {
+	t.Helper()
+	raw, err := os.ReadFile(filepath.Join(v.source, file))
+	check(t, err)
+	check(t, yaml.Unmarshal(raw, into))
+}
+
+func crdFields(t *testing.T, v version) (all []string) {
+	for _, file := range []string{"crd.yaml", "ankka/crd/ankkaproject.yaml", "ankka/crd/ankkaservice.yaml", "ankka/crd/cloudresource.yaml"} {
+		var crd struct {
+			Metadata struct{ Name string }
+			Spec     struct {
+				Versions []struct {
+					Name   string
+					Served bool
+					Schema struct{ OpenAPIV3Schema schema }
+				}
+			}
+		}
+		v.decode(t, "installation/"+file, &crd)
+		for _, version := range crd.Spec.Versions {
+			if version.Served {
+				all = append(all, version.Schema.OpenAPIV3Schema.fields(crd.Metadata.Name+"/"+version.Name)...)
+			}
+		}
+	}
+	return all
+}
+
+func chartValues(t *testing.T, v version) []string {
+	var values schema
+	v.decode(t, "charts/radial/values.schema.json", &values)
+	return values.fields("values")
+}
