@@ -251,7 +251,10 @@ func TestGracefulRestarts_C94_C95(t *testing.T) {
 			client.RawPatch(types.MergePatchType, fmt.Appendf(nil, `{"metadata":{"annotations":{"test.radapp.io/applied":"%d"}}}`, i))))
 		if i%10 == 5 {
 			s.Stop(s.T)
+			logged := len(s.Output.String())
 			s.start()
+			// A process that has not logged yet may not handle SIGTERM yet.
+			s.eventually("the provider logs", func() bool { return len(s.Output.String()) > logged })
 		}
 	}
 	s.done(key)
