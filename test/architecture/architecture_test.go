@@ -99,7 +99,7 @@ func TestStoresAreChosenInOnePlace_D4(t *testing.T) {
 
 // Pure rooms do no I/O of their own: they import no room that does.
 func TestPureRooms(t *testing.T) {
-	pure := []string{"core", "template", "schema", "connection", "graph", "conceal"}
+	pure := []string{"core", "template", "schema", "connection", "graph", "conceal", "document"}
 	for room, imported := range imports(t) {
 		if !within(room, pure...) {
 			continue

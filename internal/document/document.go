@@ -1,0 +1,135 @@
+// Package document reads the JSON and YAML that users write. It either returns
+// the values as they were written or reports where and why it cannot.
+//
+// It accepts byte order marks, UTF-16, comments and empty YAML documents. It
+// refuses empty input, a second document, repeated keys and bytes that are not
+// text. Numbers are returned as [json.Number], with all their digits. Errors
+// name keys but never values, which may be secrets.
+//
+// The package does no I/O. The rules for users are in docs/files.md.
+package document
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"io"
+	"reflect"
+)
+
+// MaxDepth is how deeply objects and arrays may be nested. It is far below the
+// limits of common clients, which read a value again inside a list.
+const MaxDepth = 128
+
+// maxValues limits the values of a file, after YAML aliases are expanded.
+const maxValues = 200_000
+
+// Options describe what a document is expected to hold.
+type Options struct {
+	// Shape is the Go type that the document describes, or nil for free-form
+	// data. Two keys that match one struct field are a repeated key, whatever
+	// their case; the keys of maps are case-sensitive. An unquoted YAML scalar
+	// is read as the type of its field, so that 1.10 can be a string.
+	Shape reflect.Type
+	// KnownFields refuses keys that match no field of a struct in Shape.
+	KnownFields bool
+	// ExactTypes stops Shape from deciding between strings and numbers, for
+	// callers that report such mismatches themselves.
+	ExactTypes bool
+}
+
+// Read returns the only document of a JSON or YAML file as JSON values.
+func Read(raw []byte, o Options) (any, error) {
+	values, err := read(raw, o, true)
+	if err != nil {
+		return nil, err
+	}
+	return values[0], nil
+}
+
+// ReadAll is [Read] for files that may hold several YAML documents.
+func ReadAll(raw []byte, o Options) ([]any, error) { return read(raw, o, false) }
+
+func read(raw []byte, o Options, single bool) ([]any, error) {
+	text, err := Text(raw)
+	if err != nil {
+		return nil, err
+	}
+	s := scanner{text: text, knownFields: o.KnownFields, file: true}
+	err = s.document(o.Shape)
+	switch {
+	case err == nil:
+		var v any
+		if err := Unmarshal(s.text, &v); err != nil {
+			return nil, err
+		}
+		if v == nil {
+			return nil, ErrEmpty
+		}
+		return []any{v}, nil
+	case s.malformed && !s.edited: // YAML would read a JSON comment as text.
+		return readYAML(text, o, single)
+	}
+	return nil, err
+}
+
+// Decode reads a JSON or YAML file into the pointer v. It refuses unknown fields.
+func Decode(raw []byte, v any) error {
+	value, err := Read(raw, Options{Shape: reflect.TypeOf(v), KnownFields: true})
+	if err != nil {
+		return err
+	}
+	return convert(value, v)
+}
+
+// convert copies a value into the pointer to by way of its JSON.
+func convert(from, to any) error {
+	text, err := json.Marshal(from)
+	if err != nil {
+		return err
+	}
+	return typeError(Unmarshal(text, to))
+}
+
+// DecodeJSON reads JSON into the pointer v and ignores unknown fields. It also
+// refuses numbers beyond the range of float64, which most clients cannot read.
+func DecodeJSON(raw []byte, v any) error { return decodeJSON(raw, v, false) }
+
+// DecodeKnownJSON is like [DecodeJSON], but refuses unknown fields.
+func DecodeKnownJSON(raw []byte, v any) error { return decodeJSON(raw, v, true) }
+
+func decodeJSON(raw []byte, v any, knownFields bool) error {
+	text, err := Text(raw)
+	if err != nil {
+		return err
+	}
+	s := scanner{text: text, knownFields: knownFields}
+	shape := reflect.TypeOf(v)
+	if err := s.document(shape); err != nil {
+		return err
+	}
+	if k := kindOf(shape); (k == reflect.Struct || k == reflect.Map) && string(bytes.TrimSpace(s.text)) == "null" {
+		return &Error{Reason: "it must be a JSON object, not null"}
+	}
+	if !s.hasNumbers { // This saves the copy that a json.Decoder makes.
+		return typeError(json.Unmarshal(s.text, v))
+	}
+	return typeError(Unmarshal(s.text, v))
+}
+
+// Unmarshal is [json.Unmarshal] with [json.Number] in place of float64. It is for
+// JSON that programs wrote, such as stored rows and responses, and applies none
+// of the strict rules: data that an earlier release accepted stays readable.
+func Unmarshal(raw []byte, v any) error {
+	d := json.NewDecoder(bytes.NewReader(raw))
+	d.UseNumber()
+	if err := d.Decode(v); errors.Is(err, io.EOF) {
+		return ErrEmpty
+	} else if err != nil {
+		return err
+	}
+	if len(bytes.TrimSpace(raw[d.InputOffset():])) > 0 {
+		return errorAt(raw, int(d.InputOffset()), trailingText)
+	}
+	return nil
+}

@@ -1,0 +1,213 @@
+package document
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"reflect"
+	"regexp"
+	"strings"
+
+	"go.yaml.in/yaml/v3"
+)
+
+// maxExpanded limits the bytes of keys and scalars after aliases are expanded.
+const maxExpanded = 16 << 20
+
+// Node returns the syntax tree of the only document of a JSON or YAML file, for
+// callers that report their own errors by line. They must check for repeated
+// keys in the parts that they do not pass to [NodeValue].
+func Node(raw []byte) (*yaml.Node, error) {
+	text, err := Text(raw)
+	if err != nil {
+		return nil, err
+	}
+	if s := (scanner{text: text, file: true}); s.document(nil) == nil {
+		text = bytes.ReplaceAll(s.text, []byte("\t"), []byte(" ")) // YAML does not indent with tabs.
+	}
+	roots, err := parseYAML(text, true)
+	if err != nil {
+		return nil, err
+	}
+	return roots[0], nil
+}
+
+// NodeValue converts a part of a syntax tree as [Read] converts a document.
+func NodeValue(n *yaml.Node, o Options) (any, error) {
+	v, err := (&converter{Options: o}).value(n, o.Shape, 0)
+	if err != nil {
+		return nil, err
+	}
+	return v, nil
+}
+
+func readYAML(text []byte, o Options, single bool) ([]any, error) {
+	roots, err := parseYAML(text, single)
+	if err != nil {
+		return nil, err
+	}
+	c := converter{Options: o}
+	var values []any
+	for _, root := range roots {
+		v, err := c.value(root, o.Shape, 0)
+		if err != nil {
+			return nil, err
+		}
+		values = append(values, v)
+	}
+	return values, nil
+}
+
+// parseYAML returns the roots of the documents that are not empty: at least one.
+func parseYAML(text []byte, single bool) ([]*yaml.Node, error) {
+	var roots []*yaml.Node
+	for d := yaml.NewDecoder(bytes.NewReader(text)); ; {
+		var n yaml.Node
+		switch err := d.Decode(&n); {
+		case errors.Is(err, io.EOF) && len(roots) == 0:
+			return nil, ErrEmpty
+		case errors.Is(err, io.EOF):
+			return roots, nil
+		case err != nil:
+			reason := strings.TrimPrefix(err.Error(), "yaml: ")
+			if strings.Contains(reason, "unknown anchor") { // The message quotes the value.
+				reason = "an alias has no anchor; put values that start with * in quotes"
+			}
+			return nil, &Error{Reason: "it is not YAML or JSON: " + reason}
+		case len(n.Content) == 0 || n.Content[0].ShortTag() == "!!null":
+		case single && len(roots) > 0:
+			return nil, nodeError(&n, "it holds more than one document; put each in its own file")
+		default:
+			roots = append(roots, n.Content[0])
+		}
+	}
+}
+
+func nodeError(n *yaml.Node, reason string) *Error {
+	return &Error{Line: n.Line, Column: n.Column, Reason: reason}
+}
+
+// converter turns YAML nodes into JSON values, and counts them against the limits.
+type converter struct {
+	Options
+	values, size int
+}
+
+func (c *converter) value(n *yaml.Node, shape reflect.Type, depth int) (any, *Error) {
+	n = cmp.Or(n.Alias, n)
+	c.values++
+	c.size += len(n.Value)
+	switch {
+	case c.values > maxValues:
+		return nil, nodeError(n, tooMany)
+	case c.size > maxExpanded:
+		return nil, nodeError(n, fmt.Sprintf("it expands to more than %d bytes", maxExpanded))
+	case n.Kind == yaml.ScalarNode:
+		return c.scalar(n, kindOf(shape))
+	case depth == MaxDepth:
+		return nil, nodeError(n, tooDeep)
+	case n.Kind == yaml.MappingNode:
+		return c.mapping(n, shape, depth+1)
+	}
+	list := []any{}
+	for i, item := range n.Content {
+		v, err := c.value(item, elementOf(shape), depth+1)
+		if err != nil {
+			return nil, err.inIndex(i)
+		}
+		list = append(list, v)
+	}
+	return list, nil
+}
+
+func (c *converter) mapping(n *yaml.Node, shape reflect.Type, depth int) (any, *Error) {
+	object := map[string]any{}
+	keys := newKeySet(shape, c.KnownFields)
+	for i := 0; i+1 < len(n.Content); i += 2 {
+		key, value := cmp.Or(n.Content[i].Alias, n.Content[i]), n.Content[i+1]
+		if key.Kind != yaml.ScalarNode {
+			return nil, nodeError(key, "a key must be a plain name")
+		}
+		if key.Tag == "!!merge" {
+			if err := c.merge(object, value, shape, depth); err != nil {
+				return nil, err
+			}
+			continue
+		}
+		c.size += len(key.Value)
+		member, reason := keys.add([]byte(key.Value))
+		if reason != "" {
+			return nil, nodeError(key, reason).inKey(key.Value)
+		}
+		v, err := c.value(value, member, depth)
+		if err != nil {
+			return nil, err.inKey(key.Value)
+		}
+		object[key.Value] = v
+	}
+	return object, nil
+}
+
+// merge applies a merge key (<<): it adds the entries that object does not have.
+func (c *converter) merge(object map[string]any, n *yaml.Node, shape reflect.Type, depth int) *Error {
+	sources := []*yaml.Node{n}
+	if n.Kind == yaml.SequenceNode {
+		sources = n.Content
+	}
+	for _, source := range sources {
+		v, err := c.value(source, shape, depth)
+		if err != nil {
+			return err
+		}
+		entries, ok := v.(map[string]any)
+		if !ok {
+			return nodeError(source, "a merge key (<<) takes a mapping or a list of mappings")
+		}
+		c.values += len(entries)
+		for key, entry := range entries {
+			if _, exists := object[key]; !exists {
+				object[key] = entry
+			}
+		}
+	}
+	return nil
+}
+
+func (c *converter) scalar(n *yaml.Node, want reflect.Kind) (any, *Error) {
+	tag, plain := n.ShortTag(), n.Style == 0
+	var flag bool
+	var whole int64
+	switch {
+	case tag == "!!null":
+		return nil, nil
+	case plain && !c.ExactTypes && want == reflect.String:
+		return n.Value, nil
+	case tag == "!!int" && !c.ExactTypes && want == reflect.Int32 && n.Decode(&whole) == nil:
+		return json.Number(fmt.Sprint(whole)), nil // Kubernetes writes file modes as 0644.
+	case (tag == "!!bool" || plain && want == reflect.Bool) && n.Decode(&flag) == nil:
+		return flag, nil
+	case tag == "!!str" || tag == "!!timestamp" || tag == "!!merge":
+		return n.Value, nil
+	case (tag == "!!int" || tag == "!!float") && strings.ContainsAny(n.Value, "0123456789"):
+		return numberOrText(n), nil
+	}
+	return nil, nodeError(n, "the value has no counterpart in JSON; put it in quotes if it is text")
+}
+
+var decimal = regexp.MustCompile(`^(?:\+|(-))?(0|[1-9][0-9]*)?(?:(\.[0-9]+)|\.)?([eE][-+]?[0-9]+)?$`)
+
+// numberOrText reads a scalar that looks like a number. Forms on which YAML
+// versions disagree, such as 0042 and 1_000, stay text.
+func numberOrText(n *yaml.Node) any {
+	if m := decimal.FindStringSubmatch(n.Value); m != nil {
+		return json.Number(m[1] + cmp.Or(m[2], "0") + m[3] + m[4])
+	}
+	var whole uint64
+	if (strings.HasPrefix(n.Value, "0x") || strings.HasPrefix(n.Value, "0o")) && n.Decode(&whole) == nil {
+		return json.Number(fmt.Sprint(whole))
+	}
+	return n.Value
+}
