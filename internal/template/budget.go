@@ -1,6 +1,7 @@
 package template
 
 import (
+	"encoding/json"
 	"strings"
 	"sync/atomic"
 
@@ -167,6 +168,8 @@ func (s *size) add(v any, limit, depth int) {
 	switch v := v.(type) {
 	case string:
 		s.addText(v)
+	case json.Number:
+		s.addText(string(v))
 	case []any:
 		s.bytes += elementBytes * (1 + len(v))
 		for i := 0; i < len(v) && s.bytes <= limit; i++ {

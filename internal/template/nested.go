@@ -167,11 +167,10 @@ func (p *Plan) loadLinked(text []byte) (*Template, error) {
 	}
 	key := linkedKey{sha256.Sum256(text), p.t.depth}
 	load, _ := p.linked.LoadOrStore(key, sync.OnceValues(func() (*Template, error) {
-		source := string(text)
-		if err := p.budget.allocate(parsedBytes(source)); err != nil {
+		if err := p.budget.allocate(parsedBytes(string(text))); err != nil {
 			return nil, err
 		}
-		root, err := parseJSON(source, p.t.limits)
+		root, err := parseFile(text, p.t.limits)
 		if err != nil {
 			return nil, err
 		}

@@ -1,6 +1,7 @@
 package template
 
 import (
+	"encoding/json"
 	"strconv"
 	"strings"
 	"unicode/utf16"
@@ -336,7 +337,7 @@ func (r *jsonReader) number(n *node) error {
 }
 
 // parseNumber returns an int64 where the text is a whole number that fits,
-// else a float64.
+// a json.Number for a larger whole number, and otherwise a float64.
 func parseNumber(s string) (any, error) {
 	if i, err := strconv.ParseInt(s, 10, 64); err == nil {
 		return i, nil
@@ -347,6 +348,9 @@ func parseNumber(s string) (any, error) {
 	f, err := strconv.ParseFloat(s, 64)
 	if err != nil {
 		return nil, err
+	}
+	if !strings.ContainsAny(s, ".eE") && json.Valid([]byte(s)) {
+		return json.Number(strings.Clone(s)), nil
 	}
 	return f, nil
 }
@@ -407,6 +411,9 @@ func (r *jsonReader) escape(b *strings.Builder) error {
 			u = utf16.DecodeRune(u, low)
 			r.pos += 6
 		}
+	}
+	if utf16.IsSurrogate(u) {
+		return r.errorf("half of a surrogate pair is not a character")
 	}
 	b.WriteRune(u)
 	return nil

@@ -39,7 +39,7 @@ func ParseParameters(text []byte) (*ParameterFile, error) {
 	if len(text) > limits.TextBytes {
 		return nil, core.Errorf(core.CodeRecipeInvalid, "the parameters file has %d bytes; the limit is %d", len(text), limits.TextBytes)
 	}
-	root, err := parseJSON(string(text), limits)
+	root, err := parseFile(text, limits)
 	if err != nil {
 		return nil, core.Errorf(core.CodeRecipeInvalid, "the parameters file: %w", err)
 	}
@@ -75,6 +75,9 @@ func ParseParameters(text []byte) (*ParameterFile, error) {
 	if ps := f.n.get("parameters"); ps != nil {
 		if len(ps.members) > limits.Parameters {
 			return nil, ps.errorf("%d parameters; the limit is %d", len(ps.members), limits.Parameters)
+		}
+		if err := ps.distinctMembers(); err != nil {
+			return nil, err
 		}
 		for _, m := range ps.members {
 			if err := f.check(m, "expression"); err != nil {

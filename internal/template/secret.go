@@ -1,6 +1,9 @@
 package template
 
-import "strings"
+import (
+	"encoding/json"
+	"strings"
+)
 
 // An expression is secret if a secret was read while it was evaluated. The plan
 // counts such reads, so no function has to pass a mark on to its result. Objects
@@ -94,7 +97,7 @@ func (e *evaluator) concealComputed(v any) error {
 // eachScalar visits the strings and numbers in v.
 func eachScalar(v any, visit func(any) error) error {
 	switch v := v.(type) {
-	case string, int64, float64:
+	case string, int64, float64, json.Number:
 		return visit(v)
 	case []any:
 		for _, item := range v {

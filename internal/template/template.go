@@ -121,7 +121,7 @@ func parseDocument(text []byte, limits Limits, dataSections []string) (*Template
 	if len(text) > limits.TextBytes {
 		return nil, core.Errorf(core.CodeInvalidTemplate, "the template has %d bytes; the limit is %d", len(text), limits.TextBytes)
 	}
-	root, err := parseJSON(string(text), limits)
+	root, err := parseFile(text, limits)
 	if err != nil {
 		return nil, err
 	}

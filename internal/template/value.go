@@ -11,7 +11,8 @@ import (
 )
 
 // Values are nil, bool, int64, float64, string, []any and *Object. They are
-// never changed once made, so they are shared freely.
+// never changed once made, so they are shared freely. A whole number beyond 64
+// bits is a json.Number: it keeps its digits, but is not an int to calculate with.
 
 // Object is a JSON object that keeps the order of its members and finds them
 // without case, as the template language asks.
@@ -136,7 +137,11 @@ func Import(v any) (any, error) {
 	case float32:
 		return float64(v), nil
 	case json.Number:
-		return parseNumber(v.String())
+		n, err := parseNumber(v.String())
+		if f, ok := n.(float64); ok {
+			return Import(f) // Clients write 3.0 for the int 3.
+		}
+		return n, err
 	case []any:
 		a := make([]any, len(v))
 		for i, e := range v {
@@ -223,6 +228,8 @@ func typeName(v any) string {
 		return "int"
 	case float64:
 		return "float"
+	case json.Number:
+		return "number beyond 64 bits"
 	case string:
 		return "string"
 	case []any:
