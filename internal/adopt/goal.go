@@ -11,6 +11,7 @@ import (
 	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/connection"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/document"
 	"github.com/radial-project/radial/internal/paired"
 )
 
@@ -73,7 +74,7 @@ func covers(g paired.Goal, live *arm.Resource) bool {
 		return false
 	}
 	var want map[string]any
-	if json.Unmarshal(raw, &want) != nil {
+	if document.Unmarshal(raw, &want) != nil {
 		return false
 	}
 	// A connection too many is an edge too many.

@@ -2,7 +2,6 @@ package cli
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"strings"
@@ -12,6 +11,7 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/cli/dev"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/document"
 )
 
 // pending is an operation that this run waits for.
@@ -129,7 +129,7 @@ func wireError(e arm.Error) core.Error {
 	}
 	for _, info := range e.AdditionalInfo {
 		var v any
-		if json.Unmarshal(info.Info, &v) == nil {
+		if document.Unmarshal(info.Info, &v) == nil {
 			out.Info = append(out.Info, core.ErrorInfo{Type: info.Type, Info: v})
 		}
 	}

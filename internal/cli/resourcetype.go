@@ -15,6 +15,7 @@ import (
 	"github.com/radial-project/radial/internal/cli/setup"
 	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/document"
 	"github.com/radial-project/radial/internal/manifest"
 )
 
@@ -73,7 +74,7 @@ func typeText(t resourceType) string {
 			Properties map[string]property `json:"properties"`
 			Required   []string            `json:"required"`
 		}
-		if json.Unmarshal(t.APIVersions[v].Schema, &schema) != nil || len(schema.Properties) == 0 {
+		if document.Unmarshal(t.APIVersions[v].Schema, &schema) != nil || len(schema.Properties) == 0 {
 			out += "  (no schema: any properties)\n"
 			continue
 		}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/descriptor"
+	"github.com/radial-project/radial/internal/document"
 )
 
 type serviceShown struct {
@@ -183,7 +184,7 @@ func (s *session) waitService(ctx context.Context, project, name string) (v serv
 	err = s.working(ctx, "waiting for service "+name, func(ctx context.Context) error {
 		return c.FollowService(ctx, project, name, func(raw json.RawMessage) (bool, error) {
 			v = serviceShown{}
-			if err := json.Unmarshal(raw, &v); err != nil {
+			if err := document.Unmarshal(raw, &v); err != nil {
 				return false, core.Errorf(core.CodeInternal, "the service cannot be read: its JSON has another shape than expected")
 			}
 			s.stands = fmt.Sprintf("service %q is %s", name, v.status())

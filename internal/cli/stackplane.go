@@ -13,6 +13,7 @@ import (
 	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/deploy"
+	"github.com/radial-project/radial/internal/document"
 	"github.com/radial-project/radial/internal/extension"
 	"github.com/radial-project/radial/internal/stack"
 )
@@ -132,7 +133,7 @@ func (p planeStacks) show(ctx context.Context, name string) (w stack.Wire, err e
 	if err != nil {
 		return w, p.explain(ctx, name, err)
 	}
-	return w, json.Unmarshal(raw, &w)
+	return w, document.Unmarshal(raw, &w)
 }
 
 // explain says of a stack that does not exist which are close to it.

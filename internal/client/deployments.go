@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/document"
 )
 
 // APIVersionDeployments is the version by which deployments are asked for.
@@ -98,7 +99,7 @@ func (c *Client) deployment(ctx context.Context, method string, id core.ID, acti
 		return nil, err
 	}
 	var d Deployment
-	if err := json.Unmarshal(a.body, &d); err != nil {
+	if err := document.Unmarshal(a.body, &d); err != nil {
 		return nil, core.Errorf(core.CodeInternal, "deployment %s cannot be read: its JSON has another shape than expected", id)
 	}
 	return &d, nil
@@ -137,7 +138,7 @@ func (c *Client) WhatIf(ctx context.Context, id core.ID, body json.RawMessage) (
 			Changes []Change `json:"changes"`
 		} `json:"properties"`
 	}
-	if err := json.Unmarshal(a.body, &out); err != nil {
+	if err := document.Unmarshal(a.body, &out); err != nil {
 		return nil, core.Errorf(core.CodeInternal, "the what-if of %s cannot be read: its JSON has another shape than expected", id)
 	}
 	return out.Properties.Changes, nil

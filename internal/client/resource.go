@@ -9,6 +9,7 @@ import (
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/document"
 )
 
 // Answer is what a write answered.
@@ -148,7 +149,7 @@ func collect[T any](ctx context.Context, c *Client, path string, query url.Value
 			Value    []T    `json:"value"`
 			NextLink string `json:"nextLink"`
 		}
-		if err := json.Unmarshal(a.body, &page); err != nil {
+		if err := document.Unmarshal(a.body, &page); err != nil {
 			return nil, core.Errorf(core.CodeInternal, "the list at %s is not what a Radial server answers: %w", path, err)
 		}
 		all = append(all, page.Value...)
@@ -176,7 +177,7 @@ func (c *Client) Action(ctx context.Context, id core.ID, action, apiVersion stri
 	if err != nil || out == nil {
 		return err
 	}
-	if err := json.Unmarshal(a.body, out); err != nil {
+	if err := document.Unmarshal(a.body, out); err != nil {
 		return core.Errorf(core.CodeInternal, "the answer of %s on %s cannot be read: its JSON has another shape than expected", action, id)
 	}
 	return nil
@@ -194,7 +195,7 @@ func (c *Client) Raw(ctx context.Context, method, path string, query url.Values,
 
 func decodeResource(body []byte) (*arm.Resource, error) {
 	var r arm.Resource
-	if err := json.Unmarshal(body, &r); err != nil {
+	if err := document.Unmarshal(body, &r); err != nil {
 		return nil, core.Errorf(core.CodeInternal, "the answer is not a resource of a Radial server: %w", err)
 	}
 	return &r, nil

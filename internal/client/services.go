@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/document"
 )
 
 // Plain asks one of the routes of organizations, projects and services, and reads
@@ -24,7 +25,7 @@ func (c *Client) plain(ctx context.Context, method, path string, query url.Value
 	if err != nil || out == nil || len(a.body) == 0 {
 		return a, err
 	}
-	if json.Unmarshal(a.body, out) != nil {
+	if document.Unmarshal(a.body, out) != nil {
 		return a, core.Errorf(core.CodeInternal, "the answer to %s %s cannot be read: its JSON has another shape than expected", method, path)
 	}
 	return a, nil
@@ -75,7 +76,7 @@ func decodeFlat(body []byte) *core.Error {
 			Target  string `json:"target"`
 		} `json:"problems"`
 	}
-	if json.Unmarshal(body, &e) != nil || e.Error == "" || e.Code == "" {
+	if document.Unmarshal(body, &e) != nil || e.Error == "" || e.Code == "" {
 		return nil
 	}
 	out := &core.Error{Code: e.Code, Message: e.Error, Target: e.Target}

@@ -20,6 +20,7 @@ import (
 	"sync"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/document"
 )
 
 // Mark stands where a secret stood.
@@ -99,7 +100,7 @@ func (s *Values) walk(v any) {
 		s.value(string(v))
 	case json.RawMessage:
 		var decoded any
-		if json.Unmarshal(v, &decoded) == nil {
+		if document.Unmarshal(v, &decoded) == nil {
 			s.walk(decoded)
 		}
 	case map[string]any:
@@ -243,7 +244,7 @@ func (s *Values) clean(e core.Error) core.Error {
 		}
 		if text := s.Text(string(raw)); text != string(raw) {
 			i.Info = nil
-			if json.Unmarshal([]byte(text), &i.Info) != nil {
+			if document.Unmarshal([]byte(text), &i.Info) != nil {
 				i.Info = Mark
 			}
 		}

@@ -1,9 +1,8 @@
 package deploy
 
 import (
-	"encoding/json"
-
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/document"
 )
 
 // JournalAffected reads what a journal's entries are about, as results have it:
@@ -51,7 +50,7 @@ func JournalAffected(journal []core.Output) []Affected {
 func configOf(h Handle) map[string]any {
 	config := map[string]any{}
 	if h.Scope.Config != "" {
-		_ = json.Unmarshal([]byte(h.Scope.Config), &config) // written by this package
+		_ = document.Unmarshal([]byte(h.Scope.Config), &config) // written by this package
 	}
 	if h.Scope.Namespace != "" {
 		config["namespace"] = h.Scope.Namespace

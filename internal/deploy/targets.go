@@ -10,6 +10,7 @@ import (
 
 	"github.com/radial-project/radial/internal/conceal"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/document"
 	"github.com/radial-project/radial/internal/extension"
 	"github.com/radial-project/radial/internal/template"
 )
@@ -159,7 +160,7 @@ func (p *place) hide(pointers []string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	rest := map[string]any{}
-	if p.scope.Config == "" || json.Unmarshal([]byte(p.scope.Config), &rest) != nil {
+	if p.scope.Config == "" || document.Unmarshal([]byte(p.scope.Config), &rest) != nil {
 		return
 	}
 	config := maps.Clone(p.config)

@@ -36,6 +36,7 @@ import (
 	"github.com/radial-project/radial/internal/confine"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/deploy"
+	"github.com/radial-project/radial/internal/document"
 	"github.com/radial-project/radial/internal/dynamic"
 	"github.com/radial-project/radial/internal/extension"
 	"github.com/radial-project/radial/internal/feed"
@@ -195,7 +196,7 @@ func IsDeployment(id core.ID) bool { return strings.EqualFold(id.Type(), Type) }
 
 func readFacts(r core.Resource) (facts, error) {
 	var f facts
-	if err := json.Unmarshal(r.Properties, &f); err != nil {
+	if err := document.Unmarshal(r.Properties, &f); err != nil {
 		return f, core.Errorf(core.CodeInternal, "the stored deployment %s cannot be read", r.ID)
 	}
 	return f, nil
@@ -206,7 +207,7 @@ func readOutcome(r core.Resource) (outcome, error) {
 	if len(r.Status) == 0 {
 		return o, nil
 	}
-	if err := json.Unmarshal(r.Status, &o); err != nil {
+	if err := document.Unmarshal(r.Status, &o); err != nil {
 		return o, core.Errorf(core.CodeInternal, "what came of the stored deployment %s cannot be read", r.ID)
 	}
 	return o, nil

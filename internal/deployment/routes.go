@@ -14,6 +14,7 @@ import (
 	"github.com/radial-project/radial/internal/conceal"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/deploy"
+	"github.com/radial-project/radial/internal/document"
 	"github.com/radial-project/radial/internal/extension"
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/tenant"
@@ -474,7 +475,7 @@ func asObject(v any) (map[string]any, error) {
 		return nil, err
 	}
 	object := map[string]any{}
-	return object, json.Unmarshal(raw, &object)
+	return object, document.Unmarshal(raw, &object)
 }
 
 // look reads a request that only asks what would be, and the engine to ask.

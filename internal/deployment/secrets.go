@@ -16,6 +16,7 @@ import (
 
 	"github.com/radial-project/radial/internal/conceal"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/document"
 	"github.com/radial-project/radial/internal/seal"
 	"github.com/radial-project/radial/internal/template"
 )
@@ -45,7 +46,7 @@ func (s *Service) open(r core.Resource, name string, v any) (bool, error) {
 	}
 	text, err := json.Marshal(plain)
 	if err == nil {
-		err = json.Unmarshal(text, v)
+		err = document.Unmarshal(text, v)
 	}
 	if err != nil {
 		return true, core.Errorf(core.CodeInternal, "what deployment %s keeps sealed cannot be read", r.ID)

@@ -13,6 +13,7 @@ import (
 	"github.com/radial-project/radial/internal/arm"
 	"github.com/radial-project/radial/internal/auth"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/document"
 	"github.com/radial-project/radial/internal/extension"
 	"github.com/radial-project/radial/internal/stack"
 	"github.com/radial-project/radial/internal/store"
@@ -50,12 +51,12 @@ func IsStack(id core.ID) bool { return strings.EqualFold(id.Type(), stack.Type) 
 
 func readStack(r core.Resource) (stackFacts, stack.Record, error) {
 	var f stackFacts
-	if err := json.Unmarshal(r.Properties, &f); err != nil {
+	if err := document.Unmarshal(r.Properties, &f); err != nil {
 		return f, stack.Record{}, core.Errorf(core.CodeInternal, "the stored stack %s cannot be read", r.ID)
 	}
 	record := stack.Record{ID: r.ID}
 	if len(r.Status) > 0 {
-		if err := json.Unmarshal(r.Status, &record); err != nil {
+		if err := document.Unmarshal(r.Status, &record); err != nil {
 			return f, record, core.Errorf(core.CodeInternal, "the record of stack %s cannot be read", r.ID)
 		}
 	}
@@ -331,7 +332,7 @@ func (s *Service) writeStack(a *askedStack, stored core.Resource, version string
 		return wr, stackFacts{}, err
 	}
 	f := a.facts
-	if err := json.Unmarshal(wr.Resource.Properties, &f.facts); err != nil {
+	if err := document.Unmarshal(wr.Resource.Properties, &f.facts); err != nil {
 		return wr, f, err
 	}
 	f.Deployment = deploymentOf(wr.Resource.ID, f.Started).String()

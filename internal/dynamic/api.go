@@ -10,6 +10,7 @@ import (
 	"github.com/radial-project/radial/internal/arm"
 	"github.com/radial-project/radial/internal/conceal"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/document"
 	"github.com/radial-project/radial/internal/extension"
 	"github.com/radial-project/radial/internal/manifest"
 )
@@ -111,7 +112,7 @@ func shownAs(r wire.Resource) (map[string]any, error) {
 		return nil, err
 	}
 	object := map[string]any{}
-	if err := arm.Decode(raw, &object); err != nil {
+	if err := document.Unmarshal(raw, &object); err != nil {
 		return nil, err
 	}
 	return plain(object).(map[string]any), nil

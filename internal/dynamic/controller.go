@@ -8,6 +8,7 @@ import (
 	"maps"
 	"reflect"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/radial-project/radial/internal/conceal"
@@ -557,6 +558,9 @@ func plain(v any) any {
 	case json.Number:
 		if n, err := v.Int64(); err == nil {
 			return n
+		}
+		if !strings.ContainsAny(v.String(), ".eE") {
+			return v // A float64 would lose digits.
 		}
 		f, _ := v.Float64()
 		return f

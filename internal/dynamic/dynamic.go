@@ -22,6 +22,7 @@ import (
 	wire "github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/arm"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/document"
 	"github.com/radial-project/radial/internal/manifest"
 	"github.com/radial-project/radial/internal/seal"
 	"github.com/radial-project/radial/internal/store"
@@ -217,7 +218,7 @@ func decode(raw json.RawMessage) (map[string]any, error) {
 	if len(raw) == 0 {
 		return object, nil
 	}
-	if err := arm.Decode(raw, &object); err != nil {
+	if err := document.Unmarshal(raw, &object); err != nil {
 		return nil, err
 	}
 	if object == nil {

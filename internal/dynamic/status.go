@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/document"
 	"github.com/radial-project/radial/internal/recipe"
 )
 
@@ -36,7 +37,7 @@ func ReadStatus(r core.Resource) (Status, error) {
 	if len(r.Status) == 0 {
 		return s, nil
 	}
-	if err := json.Unmarshal(r.Status, &s); err != nil {
+	if err := document.Unmarshal(r.Status, &s); err != nil {
 		return s, core.Errorf(core.CodeInternal, "the stored status of %s cannot be read: %w", r.ID, err)
 	}
 	return s, nil

@@ -9,9 +9,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
-	"github.com/radial-project/radial/internal/arm"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/descriptor"
+	"github.com/radial-project/radial/internal/document"
 	"github.com/radial-project/radial/internal/dynamic"
 	"github.com/radial-project/radial/internal/operation"
 	"github.com/radial-project/radial/internal/store"
@@ -192,7 +192,7 @@ func (s *Service) putService(ctx context.Context, job *operation.Job) (operation
 	in, _ := projectOf(job.Resource.ID)
 	name := job.Resource.ID.Name()
 	props := map[string]any{}
-	if err := arm.Decode(job.Resource.Properties, &props); err != nil {
+	if err := document.Unmarshal(job.Resource.Properties, &props); err != nil {
 		return operation.Outcome{}, err
 	}
 	d, err := descriptor.FromProperties(props, beside...)

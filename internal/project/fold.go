@@ -6,6 +6,7 @@ import (
 
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/document"
 	"github.com/radial-project/radial/internal/dynamic"
 )
 
@@ -20,7 +21,7 @@ func observed(status any) (map[string]any, error) {
 		return nil, err
 	}
 	out := map[string]any{}
-	if err := json.Unmarshal(raw, &out); err != nil {
+	if err := document.Unmarshal(raw, &out); err != nil {
 		return nil, err
 	}
 	delete(out, "conditions")

@@ -13,8 +13,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
-	"github.com/radial-project/radial/internal/arm"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/document"
 	"github.com/radial-project/radial/internal/store"
 )
 
@@ -194,7 +194,7 @@ func (s *Service) fold(ctx context.Context, c client.Reader, k key) (busy string
 		return "", err
 	}
 	props := map[string]any{}
-	if err := arm.Decode(stored.Properties, &props); err != nil {
+	if err := document.Unmarshal(stored.Properties, &props); err != nil {
 		return "", err
 	}
 	edges := serviceEdges(id, props)
@@ -261,5 +261,5 @@ func (s *Service) foldParts(ctx context.Context, of core.Resource, subject v1alp
 // same compares JSON by what it says: a store may write it in another way.
 func same(a, b json.RawMessage) bool {
 	var x, y any
-	return json.Unmarshal(a, &x) == nil && json.Unmarshal(b, &y) == nil && reflect.DeepEqual(x, y)
+	return document.Unmarshal(a, &x) == nil && document.Unmarshal(b, &y) == nil && reflect.DeepEqual(x, y)
 }

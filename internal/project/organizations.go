@@ -10,6 +10,7 @@ import (
 	"github.com/radial-project/radial/internal/arm"
 	"github.com/radial-project/radial/internal/auth"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/document"
 	"github.com/radial-project/radial/internal/dynamic"
 )
 
@@ -145,7 +146,7 @@ func asProperties(v any) (map[string]any, error) {
 		return nil, err
 	}
 	out := map[string]any{}
-	return out, arm.Decode(raw, &out)
+	return out, document.Unmarshal(raw, &out)
 }
 
 func (s *Service) deleteOrganization(w http.ResponseWriter, r *arm.Request) error {

@@ -1,7 +1,6 @@
 package provision
 
 import (
-	"encoding/json"
 	"fmt"
 	"maps"
 	"slices"
@@ -11,6 +10,7 @@ import (
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/document"
 	"github.com/radial-project/radial/internal/paired"
 )
 
@@ -86,7 +86,7 @@ func parameters(recipe *radapp.Recipe) (map[string]any, error) {
 		return nil, nil
 	}
 	var given map[string]any
-	if err := json.Unmarshal(recipe.Spec.Parameters.Raw, &given); err != nil {
+	if err := document.Unmarshal(recipe.Spec.Parameters.Raw, &given); err != nil {
 		return nil, fmt.Errorf("spec.parameters is not a JSON object")
 	}
 	return given, nil

@@ -1,6 +1,7 @@
 package provision
 
 import (
+	"encoding/json"
 	"strings"
 	"testing"
 
@@ -36,8 +37,8 @@ func TestGoal_K11(t *testing.T) {
 	}{
 		"Plain":        {reason: "nothing asked for is nothing said", kind: open, want: map[string]any{}},
 		"RecipeName":   {reason: "spec.recipe chooses the recipe", spec: radapp.RecipeSpec{Recipe: "big"}, kind: open, want: map[string]any{"recipe": map[string]any{"name": "big"}}},
-		"Split":        {reason: "declared members are properties, others parameters", given: `{"size":1,"zone":"a"}`, kind: open, want: map[string]any{"size": float64(1), "recipe": map[string]any{"parameters": map[string]any{"zone": "a"}}}},
-		"Inert":        {reason: "an inert type takes what it declares", given: `{"size":1}`, kind: inert, want: map[string]any{"size": float64(1)}},
+		"Split":        {reason: "declared members are properties, others parameters", given: `{"size":1,"zone":"a"}`, kind: open, want: map[string]any{"size": json.Number("1"), "recipe": map[string]any{"parameters": map[string]any{"zone": "a"}}}},
+		"Inert":        {reason: "an inert type takes what it declares", given: `{"size":9007199254740993}`, kind: inert, want: map[string]any{"size": json.Number("9007199254740993")}},
 		"Undeclared":   {reason: "on an inert type an undeclared member is named", given: `{"size":1,"zone":"a"}`, kind: inert, fault: "zone"},
 		"InertRecipe":  {reason: "an inert type runs no recipe", spec: radapp.RecipeSpec{Recipe: "big"}, kind: inert, fault: "spec.recipe"},
 		"InertUnknown": {reason: "without a schema the server judges", given: `{"zone":"a"}`, kind: hidden, want: map[string]any{"zone": "a"}},

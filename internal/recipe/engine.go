@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/document"
 	"github.com/radial-project/radial/internal/extension"
 )
 
@@ -372,7 +373,7 @@ func buildContext(env Environment, scope extension.Scope, r Request) Context {
 		}
 		var props map[string]any
 		if len(res.Properties) > 0 {
-			_ = json.Unmarshal(res.Properties, &props) // the store keeps only objects
+			_ = document.Unmarshal(res.Properties, &props) // the store keeps only objects
 		}
 		c.Resource.Connections[name] = ContextConnection{ID: res.ID.String(), Name: res.ID.Name(), Type: res.ID.Type(), Properties: props}
 	}

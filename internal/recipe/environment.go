@@ -3,11 +3,11 @@ package recipe
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"sort"
 	"strings"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/document"
 )
 
 // Environment is what recipes need to know of an environment resource, of
@@ -142,7 +142,7 @@ func decode(r core.Resource, into any) error {
 	if len(r.Properties) == 0 {
 		return nil
 	}
-	if err := json.Unmarshal(r.Properties, into); err != nil {
+	if err := document.Unmarshal(r.Properties, into); err != nil {
 		return core.Errorf(core.CodeInvalidContent, "the properties of %s do not have the shape of its type: %w", r.ID, err).WithTarget(r.ID.String())
 	}
 	return nil

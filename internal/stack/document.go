@@ -62,7 +62,9 @@ func Decode(raw []byte) (Document, error) {
 			return d, core.Errorf(core.CodeInternal, "the record of a stack is damaged: %w", err)
 		}
 	}
-	if err := json.Unmarshal(raw, &d); err != nil {
+	decoder := json.NewDecoder(bytes.NewReader(raw))
+	decoder.UseNumber()
+	if err := decoder.Decode(&d); err != nil {
 		return d, core.Errorf(core.CodeInternal, "the record of a stack cannot be read: %w", err)
 	}
 	if d.Format > format {

@@ -247,6 +247,7 @@ func configuration(s extension.Scope, name string) (map[string]any, error) {
 	config := map[string]any{}
 	if s.Config != "" {
 		d := json.NewDecoder(strings.NewReader(s.Config))
+		d.UseNumber()
 		if err := d.Decode(&config); err != nil {
 			return nil, core.Errorf(core.CodeInternal, "the recorded configuration of the extension %s is no JSON object", name)
 		}

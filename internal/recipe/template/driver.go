@@ -13,6 +13,7 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/deploy"
+	"github.com/radial-project/radial/internal/document"
 	"github.com/radial-project/radial/internal/extension"
 	"github.com/radial-project/radial/internal/oci"
 	"github.com/radial-project/radial/internal/recipe"
@@ -185,7 +186,7 @@ func declaration(p lang.Parameter) (json.RawMessage, error) {
 		return p.Definition, nil
 	}
 	members := map[string]any{}
-	if err := json.Unmarshal(p.Definition, &members); err != nil {
+	if err := document.Unmarshal(p.Definition, &members); err != nil {
 		return nil, err
 	}
 	for name := range members {
