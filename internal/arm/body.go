@@ -2,7 +2,6 @@ package arm
 
 import (
 	"bytes"
-	"encoding/json"
 	"errors"
 	"io"
 	"mime"
@@ -77,55 +76,6 @@ func checkMedia(header string, accepted []string) error {
 	return core.Errorf(core.CodeMediaType, "the Content-Type %q is not supported: send %s in UTF-8", header, strings.Join(accepted, " or "))
 }
 
-// Decode reads one JSON object into v. Numbers keep the digits they were sent
-// with. The error never quotes the body: it may hold a secret.
-func Decode(body []byte, v any) error {
-	if len(bytes.TrimSpace(body)) == 0 {
-		return core.Errorf(core.CodeInvalidContent, "the request has no body: send a JSON object")
-	}
-	d := json.NewDecoder(bytes.NewReader(body))
-	d.UseNumber()
-	if err := d.Decode(v); err != nil {
-		var syntax *json.SyntaxError
-		var kind *json.UnmarshalTypeError
-		switch {
-		case errors.As(err, &kind):
-			field := kind.Field
-			if field == "" {
-				return core.Errorf(core.CodeInvalidContent, "the request's body is not a JSON object")
-			}
-			return core.Errorf(core.CodeInvalidContent, "%s must be %s, not %s", field, jsonKind(kind.Type.Kind().String()), kindOf(kind.Value)).WithTarget(field)
-		case errors.As(err, &syntax):
-			return core.Errorf(core.CodeInvalidContent, "the request's body is not valid JSON: fault at byte %d", syntax.Offset)
-		default:
-			return core.Errorf(core.CodeInvalidContent, "the request's body is not valid JSON: it ends too early")
-		}
-	}
-	if _, err := d.Token(); !errors.Is(err, io.EOF) {
-		return core.Errorf(core.CodeInvalidContent, "the request's body holds more than one JSON value")
-	}
-	return nil
-}
-
-// kindOf cuts the literal that encoding/json puts behind the kind of a number.
-func kindOf(value string) string {
-	kind, _, _ := strings.Cut(value, " ")
-	return "a JSON " + kind
-}
-
-func jsonKind(kind string) string {
-	switch kind {
-	case "map", "struct":
-		return "a JSON object"
-	case "slice", "array":
-		return "a JSON array"
-	case "bool":
-		return "true or false"
-	default:
-		return "a JSON " + kind
-	}
-}
-
 // ReadPut reads the body of a PUT. Absent properties are an empty object.
 func ReadPut(w http.ResponseWriter, r *Request) (wire.Put, error) {
 	var put wire.Put
@@ -152,11 +102,11 @@ func ReadObject(w http.ResponseWriter, r *Request, accepted ...string) (map[stri
 	if len(bytes.TrimSpace(body)) == 0 {
 		return object, nil
 	}
+	if r.Method == http.MethodPatch {
+		return DecodePatch(body)
+	}
 	if err := Decode(body, &object); err != nil {
 		return nil, err
-	}
-	if object == nil {
-		return nil, core.Errorf(core.CodeInvalidContent, "the request's body is null: send a JSON object")
 	}
 	return object, nil
 }

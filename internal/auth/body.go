@@ -74,8 +74,7 @@ func readBody(w http.ResponseWriter, r *arm.Request) (wire.Put, error) {
 		}
 		return put, nil
 	}
-	patch := map[string]any{}
-	_ = arm.Decode(body, &patch)
+	patch, _ := arm.DecodePatch(body)
 	put.Properties, _ = patch["properties"].(map[string]any)
 	return put, nil
 }

@@ -9,13 +9,12 @@
 package config
 
 import (
-	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"maps"
 	"os"
+	"reflect"
 	"slices"
 	"strconv"
 	"strings"
@@ -23,6 +22,7 @@ import (
 	"github.com/spf13/pflag"
 	"go.yaml.in/yaml/v3"
 
+	"github.com/radial-project/radial/internal/document"
 	"github.com/radial-project/radial/internal/schema"
 )
 
@@ -157,19 +157,15 @@ func (s *Settings) fromEnvironment(environment []string, set map[string]bool) (p
 // fromFile sets what the file says and nobody before it did. The file is YAML,
 // of which JSON is a part.
 func (s *Settings) fromFile(path string, raw []byte, set map[string]bool) (problems []error) {
-	var document yaml.Node
-	d := yaml.NewDecoder(bytes.NewReader(raw))
-	switch err := d.Decode(&document); {
-	case errors.Is(err, io.EOF):
-		return nil // empty
+	root, err := document.Node(raw)
+	switch {
+	case errors.Is(err, document.ErrEmpty):
+		return nil // Every setting may be commented out.
 	case err != nil:
-		return []error{fmt.Errorf("%s is not YAML: %w", path, err)}
-	}
-	if err := d.Decode(new(yaml.Node)); !errors.Is(err, io.EOF) {
-		return []error{fmt.Errorf("%s holds more than one document", path)}
+		return []error{fmt.Errorf("%s: %w", path, err)}
 	}
 	f := &file{path: path, flags: s.byKey(), set: set, settings: s}
-	f.mapping("", document.Content[0])
+	f.mapping("", root)
 	return f.problems
 }
 
@@ -253,12 +249,13 @@ func (f *file) value(key string, flag *pflag.Flag, n *yaml.Node) {
 		}
 		fallthrough
 	default:
-		if flag.Value.Type() != "json" {
+		typed, ok := flag.Value.(interface{ shape() reflect.Type })
+		if !ok {
 			f.problem(n, "%s must be a single value", key)
 			return
 		}
-		var v any
-		if err := n.Decode(&v); err != nil {
+		v, err := document.NodeValue(n, document.Options{Shape: typed.shape(), KnownFields: true})
+		if err != nil {
 			fail(err)
 			return
 		}
@@ -316,10 +313,10 @@ func (j JSON[T]) String() string {
 
 // Set implements [pflag.Value].
 func (j JSON[T]) Set(s string) error {
-	d := json.NewDecoder(strings.NewReader(s))
-	d.DisallowUnknownFields()
-	return d.Decode(j.Value)
+	return document.DecodeKnownJSON([]byte(s), j.Value)
 }
+
+func (j JSON[T]) shape() reflect.Type { return reflect.TypeFor[T]() }
 
 // Type implements [pflag.Value].
 func (j JSON[T]) Type() string { return "json" }

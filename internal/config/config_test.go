@@ -118,6 +118,7 @@ func TestRefused_D2(t *testing.T) {
 		"unknown field deep down":  {"oidcIssuers: [{uri: x}]", nil, []string{`oidcIssuers:`, `"uri"`}},
 		"twice":                    {"listen: a\nlisten: b", nil, []string{`listen`}},
 		"two documents":            {"listen: a\n---\nlisten: b", nil, []string{`more than one document`}},
+		"a key in two cases":       {"oidcIssuers: [{url: a, URL: b}]", nil, []string{`the key is repeated`}},
 		"no YAML":                  {"listen: [", nil, []string{`is not YAML`}},
 		"the file names a file":    {"config: other.yaml", nil, []string{`config is no setting`}},
 		"unknown variable":         {"", []string{"TEST_LISTNE=x"}, []string{`environment variable TEST_LISTNE is no setting: did you mean TEST_LISTEN?`}},

@@ -14,6 +14,8 @@ import (
 	"k8s.io/apimachinery/pkg/util/strategicpatch"
 	yamlutil "k8s.io/apimachinery/pkg/util/yaml"
 	"sigs.k8s.io/yaml"
+
+	"github.com/radial-project/radial/internal/document"
 )
 
 const (
@@ -69,7 +71,7 @@ func (w *work) readBase() error {
 			return err
 		}
 		// Strict, so that a field which is misspelt is not lost.
-		if err := yaml.UnmarshalStrict(doc, o); err != nil {
+		if err := document.Decode(doc, o); err != nil {
 			return fault(atBase, "the %s %s does not have the fields of its kind: see that each is spelt and typed as Kubernetes has it", head.Kind, head.Metadata.Name)
 		}
 		m := o.(metav1.ObjectMetaAccessor).GetObjectMeta()

@@ -58,6 +58,16 @@ func input(t *testing.T, properties string) Input {
 	}
 }
 
+func TestBaseKeepsUnquotedText(t *testing.T) {
+	made, err := Render(input(t, `runtimes: {kubernetes: {base: "{apiVersion: v1, kind: ConfigMap, metadata: {name: a}, data: {a: 0042, b: NO}}"}}`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if raw, _ := json.Marshal(made.Objects); !bytes.Contains(raw, []byte(`{"a":"0042","b":"NO"}`)) {
+		t.Errorf("the values changed: %s", raw)
+	}
+}
+
 // TestRender_K39 holds each container of testdata to the objects beside it. Run
 // with -update to write them anew, and read what changed.
 func TestRender_K39(t *testing.T) {

@@ -15,6 +15,7 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/document"
 	"github.com/radial-project/radial/internal/oci"
 	"github.com/radial-project/radial/internal/outgoing"
 	"github.com/radial-project/radial/internal/template"
@@ -140,6 +141,9 @@ func (o *LinkOptions) web(ctx context.Context, u *url.URL, bad func(error) ([]by
 	text, err := io.ReadAll(resp.Body)
 	if err != nil {
 		return bad(outgoing.Explain(err))
+	}
+	if decoded, err := document.Text(text); err == nil { // The template's parser reports the error.
+		text = decoded
 	}
 	if !templateOrParameters(text) {
 		return bad(errors.New("its response is neither a template nor a parameter file"))

@@ -1,7 +1,6 @@
 package deployment
 
 import (
-	"bytes"
 	"context"
 	"crypto/rand"
 	"encoding/json"
@@ -16,6 +15,7 @@ import (
 	"github.com/radial-project/radial/internal/arm"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/deploy"
+	"github.com/radial-project/radial/internal/document"
 	"github.com/radial-project/radial/internal/template"
 )
 
@@ -218,10 +218,8 @@ func (s *Service) readParameters(ctx context.Context, a *asked, raw json.RawMess
 	}
 	given := map[string]any{}
 	if len(raw) > 0 && string(raw) != "null" {
-		d := json.NewDecoder(bytes.NewReader(raw))
-		d.UseNumber()
-		if d.Decode(&given) != nil {
-			return badContent("properties.parameters", `must be a JSON object of {"value": …} by name`)
+		if err := document.DecodeJSON(raw, &given); err != nil {
+			return badContent("properties.parameters", `must be a JSON object of {"value": …} by name: %v`, err)
 		}
 	}
 	if link != nil {
@@ -294,9 +292,7 @@ func (a *asked) readInputs(given map[string]json.RawMessage) error {
 		var entry struct {
 			Value any `json:"value"`
 		}
-		d := json.NewDecoder(bytes.NewReader(raw))
-		d.UseNumber()
-		if d.Decode(&entry) != nil {
+		if document.DecodeJSON(raw, &entry) != nil {
 			return badContent("properties.externalInputs."+name, `must be {"value": …}`)
 		}
 		if a.in.ExternalInputs == nil {
@@ -347,7 +343,7 @@ func (a *asked) readProviders(raw json.RawMessage) error {
 // credentials of a cluster: they are stored nowhere.
 func (a *asked) bringsKubeConfig() bool {
 	var v any
-	if json.Unmarshal(a.text, &v) == nil && asksKubeConfig(v) {
+	if document.DecodeJSON(a.text, &v) == nil && asksKubeConfig(v) {
 		return true
 	}
 	for _, value := range a.in.Parameters {
@@ -369,7 +365,7 @@ func (a *asked) bringsKubeConfig() bool {
 // the template, or as a parameter that is not secure (S-39).
 func (a *asked) refuseOpenSecrets() error {
 	var v any
-	if json.Unmarshal(a.text, &v) == nil {
+	if document.DecodeJSON(a.text, &v) == nil {
 		if at := findKubeConfig("template", v); at != "" {
 			return core.Errorf(core.CodeInvalidTemplate, "%s is a kubeConfig: a template is stored and shown. Declare a parameter of type securestring, and send the kubeConfig as its value", at).WithTarget("properties." + at)
 		}

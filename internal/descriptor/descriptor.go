@@ -17,14 +17,11 @@ import (
 	"bytes"
 	"encoding/json"
 	"errors"
-	"fmt"
-	"io"
-
-	"go.yaml.in/yaml/v3"
-	sigsyaml "sigs.k8s.io/yaml"
+	"reflect"
 
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/document"
 )
 
 // Descriptor is a document.
@@ -151,47 +148,11 @@ func decode(text []byte) (any, error) {
 	if len(text) > MaxSize {
 		return nil, unreadable("it has %d bytes, and at most %d are read", len(text), MaxSize)
 	}
-	documents, err := count(text)
-	switch {
-	case err != nil:
-		return nil, unreadable("%s", firstLine(err))
-	case documents == 0:
-		return nil, unreadable("it is empty; it has a name and a service")
-	case documents > 1:
-		return nil, unreadable("it holds more than one document; send each by itself")
-	}
-	raw, err := sigsyaml.YAMLToJSONStrict(text)
-	if err != nil {
-		return nil, unreadable("%s", firstLine(err))
-	}
-	d := json.NewDecoder(bytes.NewReader(raw))
-	d.UseNumber()
-	var v any
-	if err := d.Decode(&v); err != nil {
-		return nil, unreadable("%s", firstLine(err))
-	}
-	return v, nil
+	v, err := document.Read(text, readOptions)
+	return v, readError(err)
 }
 
-// count is how many documents a text holds that say anything, at most 2.
-func count(text []byte) (int, error) {
-	d := yaml.NewDecoder(bytes.NewReader(text))
-	n := 0
-	for n < 2 {
-		var node yaml.Node
-		err := d.Decode(&node)
-		if errors.Is(err, io.EOF) {
-			break
-		}
-		if err != nil {
-			return 0, err
-		}
-		if !node.IsZero() && !(len(node.Content) == 1 && node.Content[0].Tag == "!!null") {
-			n++
-		}
-	}
-	return n, nil
-}
+var readOptions = document.Options{Shape: reflect.TypeFor[Descriptor](), ExactTypes: true}
 
 // Split parts a text into its documents, which [Parse] reads; those that say
 // nothing are left out.
@@ -199,32 +160,25 @@ func Split(text []byte) ([][]byte, error) {
 	if len(text) > 16*MaxSize {
 		return nil, unreadable("it has %d bytes", len(text))
 	}
-	var out [][]byte
-	for d := yaml.NewDecoder(bytes.NewReader(text)); ; {
-		var node yaml.Node
-		err := d.Decode(&node)
-		if errors.Is(err, io.EOF) {
-			break
-		}
-		if err != nil {
-			return nil, unreadable("%s", firstLine(err))
-		}
-		if node.IsZero() || len(node.Content) == 1 && node.Content[0].Tag == "!!null" {
-			continue
-		}
-		raw, err := yaml.Marshal(&node)
-		if err != nil {
-			return nil, unreadable("%s", firstLine(err))
-		}
-		out = append(out, raw)
+	values, err := document.ReadAll(text, readOptions)
+	if err != nil {
+		return nil, readError(err)
 	}
-	if len(out) == 0 {
-		return nil, unreadable("it is empty; it has a name and a service")
+	out := make([][]byte, len(values))
+	for i, v := range values {
+		if out[i], err = json.Marshal(v); err != nil {
+			return nil, err
+		}
 	}
 	return out, nil
 }
 
-func firstLine(err error) string {
-	s := v1alpha1.Clean(err.Error())
-	return fmt.Sprintf("%.300s", s)
+func readError(err error) error {
+	switch {
+	case err == nil:
+		return nil
+	case errors.Is(err, document.ErrEmpty):
+		return unreadable("it is empty; it has a name and a service")
+	}
+	return unreadable("%v", err)
 }

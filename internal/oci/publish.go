@@ -19,6 +19,7 @@ import (
 	"oras.land/oras-go/v2/registry/remote/credentials"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/document"
 )
 
 // Media types of a published template: those of a Bicep module, so that every
@@ -58,7 +59,7 @@ func (p *Publisher) Publish(ctx context.Context, r Reference, template []byte, f
 		return "", core.Errorf(core.CodeTooLarge, "the template has %d bytes, more than %d", len(template), maxTemplate)
 	}
 	var object map[string]any
-	if err := json.Unmarshal(template, &object); err != nil {
+	if err := document.DecodeJSON(template, &object); err != nil {
 		return "", core.Errorf(core.CodeRecipeInvalid, "the template is not a JSON object: compile it first (bicep build), and publish what that makes: %w", err)
 	}
 	ref, err := parse(r)

@@ -3,6 +3,7 @@ package project
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"maps"
 	"net/http"
 	"slices"
@@ -13,6 +14,7 @@ import (
 	"github.com/radial-project/radial/internal/arm"
 	"github.com/radial-project/radial/internal/auth"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/document"
 	"github.com/radial-project/radial/internal/dynamic"
 	"github.com/radial-project/radial/internal/graph"
 	"github.com/radial-project/radial/internal/store"
@@ -226,11 +228,13 @@ func (s *Service) setSecret(w http.ResponseWriter, r *arm.Request) error {
 	if err != nil {
 		return err
 	}
-	d := json.NewDecoder(strings.NewReader(string(raw)))
-	d.DisallowUnknownFields()
-	if d.Decode(&in) != nil || d.More() {
-		// What the decoder says could repeat a value.
-		return core.Errorf(core.CodeInvalidContent, `the body cannot be read: it is {"entries": {"<NAME>": "<value>" or null}}`)
+	if err := document.DecodeKnownJSON(raw, &in); err != nil {
+		// A caller who got the form wrong may have put a secret in place of a key.
+		if e, ok := errors.AsType[*document.Error](err); ok {
+			e.Path = ""
+			e.Reason, _, _ = strings.Cut(e.Reason, ` "`)
+		}
+		return core.Errorf(core.CodeInvalidContent, `the body cannot be read: it is {"entries": {"<NAME>": "<value>" or null}} (%v)`, err)
 	}
 	change, err := s.entries(secret, in.Entries)
 	if err != nil {

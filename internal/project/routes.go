@@ -2,7 +2,6 @@ package project
 
 import (
 	"context"
-	"encoding/json"
 	"net/http"
 	"strconv"
 	"strings"
@@ -12,6 +11,7 @@ import (
 	"github.com/radial-project/radial/internal/arm"
 	"github.com/radial-project/radial/internal/auth"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/document"
 	"github.com/radial-project/radial/internal/dynamic"
 	"github.com/radial-project/radial/internal/store"
 )
@@ -66,14 +66,8 @@ func body(w http.ResponseWriter, r *arm.Request, v any) error {
 	if len(strings.TrimSpace(string(raw))) == 0 {
 		return nil
 	}
-	d := json.NewDecoder(strings.NewReader(string(raw)))
-	d.DisallowUnknownFields()
-	if err := d.Decode(v); err != nil {
-		text := strings.TrimPrefix(err.Error(), "json: ")
-		return core.Errorf(core.CodeInvalidContent, "the body cannot be read: %s", text)
-	}
-	if d.More() {
-		return core.Errorf(core.CodeInvalidContent, "the body holds more than one JSON value")
+	if err := document.DecodeKnownJSON(raw, v); err != nil {
+		return core.Errorf(core.CodeInvalidContent, "the body cannot be read: %v", err)
 	}
 	return nil
 }
@@ -111,7 +105,7 @@ func (s *Service) edit(ctx context.Context, id core.ID, d core.SystemData, chang
 // properties are those that are stored.
 func properties(r core.Resource) (map[string]any, error) {
 	out := map[string]any{}
-	return out, arm.Decode(r.Properties, &out)
+	return out, document.Unmarshal(r.Properties, &out)
 }
 
 func kindOf(id core.ID) string {

@@ -21,7 +21,7 @@ import (
 func TestManifestRecordings_D5_D16(t *testing.T) {
 	root := radius(t)
 	refused := map[string]string{ // and what the fault must name
-		"pkg/cli/manifest/testdata/duplicate-key.yaml":          "types: line 8: the key stands twice",
+		"pkg/cli/manifest/testdata/duplicate-key.yaml":          "types: line 8, column 1: the key is repeated",
 		"pkg/cli/manifest/testdata/invalid-yaml.yaml":           "line 2",
 		"pkg/cli/manifest/testdata/missing-required-field.json": "namespace: is required",
 		"pkg/cli/manifest/testdata/missing-required-field.yaml": "namespace: is required",

@@ -13,7 +13,6 @@ import (
 	"time"
 
 	"github.com/spf13/pflag"
-	"sigs.k8s.io/yaml"
 
 	"github.com/radial-project/radial/internal/audit"
 	"github.com/radial-project/radial/internal/auth"
@@ -21,6 +20,7 @@ import (
 	"github.com/radial-project/radial/internal/auth/serving"
 	"github.com/radial-project/radial/internal/config"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/document"
 )
 
 // Flags are the settings.
@@ -218,7 +218,7 @@ func (f *Flags) issuers() (out []auth.IssuerOptions, err error) {
 			return nil, fmt.Errorf("--oidc-file: %w", err)
 		}
 		var list []auth.IssuerOptions
-		if err := yaml.UnmarshalStrict(raw, &list); err != nil {
+		if err := document.Decode(raw, &list); err != nil && !errors.Is(err, document.ErrEmpty) {
 			return nil, fmt.Errorf("--oidc-file %s is no list of issuers: %w", f.IssuerFile, err)
 		}
 		out = append(out, list...)

@@ -11,9 +11,8 @@ import (
 	"slices"
 	"strings"
 
-	"sigs.k8s.io/yaml"
-
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/document"
 )
 
 // File is the file of contexts.
@@ -91,7 +90,7 @@ func Load(path string) (*File, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := yaml.UnmarshalStrict(raw, f); err != nil {
+	if err := document.Decode(raw, f); err != nil && !errors.Is(err, document.ErrEmpty) {
 		return nil, fmt.Errorf("%s is no file of contexts: %w; correct it, or move it away and use radial login again", path, err)
 	}
 	f.path = path
@@ -105,7 +104,7 @@ func Load(path string) (*File, error) {
 
 // Save writes the file whole, readable by its owner only.
 func (f *File) Save() error {
-	raw, err := yaml.Marshal(f)
+	raw, err := document.MarshalYAML(f)
 	if err != nil {
 		return err
 	}
