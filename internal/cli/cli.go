@@ -54,6 +54,7 @@ type Surroundings struct {
 
 // Run runs one command line and returns its exit code.
 func Run(ctx context.Context, around Surroundings) int {
+	around.Err = printableWriter{around.Err}
 	s := &session{Surroundings: around, cancel: func() {}}
 	root := s.root()
 	root.SetArgs(around.Args[1:])
@@ -175,6 +176,9 @@ func strict(c *cobra.Command) {
 func (s *session) begin(c *cobra.Command, _ []string) error {
 	if !slices.Contains([]string{"table", "json", "yaml"}, s.output) {
 		return usagef("--output %q is not one of table, json, yaml", s.output)
+	}
+	if err := checkArguments(s.Args[1:]); err != nil {
+		return err
 	}
 	if s.timeout < 0 {
 		return usagef("--timeout %s is negative", s.timeout)

@@ -6,7 +6,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"io"
 	"maps"
 	"os"
 	"path/filepath"
@@ -21,6 +20,7 @@ import (
 	"github.com/radial-project/radial/internal/cli/setup"
 	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/document"
 	"github.com/radial-project/radial/internal/template"
 )
 
@@ -122,19 +122,12 @@ func (s *session) readTemplate(file string) ([]byte, error) {
 	if strings.EqualFold(filepath.Ext(file), ".bicep") {
 		return nil, usagef("%s is a source of Bicep: compile it first (bicep build %s), and deploy the JSON", file, file)
 	}
-	if file == "-" {
-		text, err := io.ReadAll(s.In)
-		if err != nil {
-			return nil, fmt.Errorf("standard input cannot be read: %w", err)
-		}
-		if len(bytes.TrimSpace(text)) == 0 {
-			return nil, usagef("standard input is empty: it must hold the template")
-		}
-		return text, nil
-	}
-	text, err := os.ReadFile(file)
+	text, err := s.contents(file)
 	if err != nil {
 		return nil, fmt.Errorf("the template cannot be read: %w", err)
+	}
+	if file == "-" && len(bytes.TrimSpace(text)) == 0 {
+		return nil, usagef("standard input is empty: it must hold the template")
 	}
 	return text, nil
 }
@@ -252,7 +245,13 @@ func parameterValue(p template.Parameter, value string) (any, error) {
 		if err != nil {
 			return nil, fmt.Errorf("-p %s=@%s: %w", p.Name, file, err)
 		}
+		if raw, err = fileText(file, raw); err != nil {
+			return nil, err
+		}
 		value, from = strings.TrimSuffix(strings.TrimSuffix(string(raw), "\n"), "\r"), file
+		if value == "" {
+			return nil, usagef("%s is empty: write the value into it, or use -p %s= for an empty string", file, p.Name)
+		}
 	}
 	switch strings.ToLower(p.Type) {
 	case "string", "securestring":
@@ -272,14 +271,16 @@ func parameterValue(p template.Parameter, value string) (any, error) {
 		}
 		return nil, usagef("%s: parameter %s must be true or false", from, p.Name)
 	}
-	var v any
-	d := json.NewDecoder(strings.NewReader(value))
-	d.UseNumber()
-	if err := d.Decode(&v); err != nil {
-		if p.Type == "" { // of a type that the template defines: it may be text
-			return value, nil
+	if p.Type == "" { // A type that the template defines may be text.
+		v, err := jsonOrText(value)
+		if err != nil {
+			return nil, usagef("%s: %w", from, err)
 		}
-		return nil, usagef("%s: parameter %s is of type %s and must be JSON", from, p.Name, p.Type)
+		return v, nil
+	}
+	var v any
+	if err := document.DecodeJSON([]byte(value), &v); err != nil {
+		return nil, usagef("%s: parameter %s is of type %s and must be JSON: %w", from, p.Name, p.Type, err)
 	}
 	return v, nil
 }

@@ -229,7 +229,7 @@ func (s *session) logs(ctx context.Context, op arm.Operation, follow bool) error
 	for {
 		for _, m := range all {
 			last = m.Seq
-			if _, err := fmt.Fprint(s.Out, logLine(m)); err != nil {
+			if _, err := fmt.Fprint(s.Out, printable(logLine(m))); err != nil {
 				return err
 			}
 		}

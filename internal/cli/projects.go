@@ -283,7 +283,7 @@ their values are set there.`,
 	return c
 }
 
-// contents reads a file, or standard input for "-", up to a bound.
+// contents reads a text file, or standard input for "-", up to a bound.
 func (s *session) contents(path string) ([]byte, error) {
 	const most = 16 << 20
 	in := s.In
@@ -299,7 +299,10 @@ func (s *session) contents(path string) ([]byte, error) {
 	if err == nil && len(raw) > most {
 		err = fmt.Errorf("%s has more than %d bytes", path, most)
 	}
-	return raw, err
+	if err != nil {
+		return nil, err
+	}
+	return fileText(path, raw)
 }
 
 func (s *session) secretsList() *cobra.Command {

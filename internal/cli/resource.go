@@ -3,20 +3,17 @@ package cli
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"fmt"
-	"io"
 	"maps"
-	"os"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
-	"sigs.k8s.io/yaml"
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/cli/setup"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/document"
 )
 
 func (s *session) resourceCommand() *cobra.Command {
@@ -281,58 +278,13 @@ func (s *session) showResource(r *arm.Resource) error {
 		[2]string{"Stands for", owner},
 	)
 	if len(rest) > 0 {
-		b, err := yaml.Marshal(rest)
+		b, err := document.MarshalYAML(rest)
 		if err != nil {
 			return err
 		}
 		out += "Properties:\n  " + strings.ReplaceAll(strings.TrimRight(string(b), "\n"), "\n", "\n  ")
 	}
 	return s.show(view{data: r, text: out})
-}
-
-// readBody reads a resource from a file: bare properties, or a resource that has them.
-func readBody(file string, in io.Reader) (*arm.Resource, error) {
-	body := &arm.Resource{Location: "global", Properties: map[string]any{}}
-	if file == "" {
-		return body, nil
-	}
-	raw, err := readFile(file, in)
-	if err != nil {
-		return nil, err
-	}
-	var whole map[string]any
-	if err := yaml.Unmarshal(raw, &whole); err != nil {
-		return nil, usagef("%s is neither JSON nor YAML: %w", file, err)
-	}
-	properties, ok := whole["properties"].(map[string]any)
-	if !ok {
-		if whole != nil {
-			body.Properties = whole
-		}
-		return body, nil
-	}
-	body.Properties = properties
-	if location, ok := whole["location"].(string); ok {
-		body.Location = location
-	}
-	if tags, ok := whole["tags"].(map[string]any); ok {
-		body.Tags = map[string]string{}
-		for k, v := range tags {
-			body.Tags[k] = fmt.Sprint(v)
-		}
-	}
-	return body, nil
-}
-
-func readFile(file string, in io.Reader) ([]byte, error) {
-	if file == "-" {
-		return io.ReadAll(in)
-	}
-	raw, err := os.ReadFile(file)
-	if err != nil {
-		return nil, usagef("cannot read the file: %w", err)
-	}
-	return raw, nil
 }
 
 // assign sets properties from path=value, where a path is names joined by dots and a value that reads as JSON
@@ -356,9 +308,9 @@ func assign(flag string, properties map[string]any, set []string) error {
 			}
 			at = next
 		}
-		var v any
-		if json.Unmarshal([]byte(value), &v) != nil {
-			v = value
+		v, err := jsonOrText(value)
+		if err != nil {
+			return usagef("--%s %s: %w", flag, path, err)
 		}
 		at[names[len(names)-1]] = v
 	}

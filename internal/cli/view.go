@@ -8,7 +8,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"sigs.k8s.io/yaml"
+	"github.com/radial-project/radial/internal/document"
 )
 
 // view is what a command has to show: data for programs, and a table or a text for people.
@@ -40,7 +40,7 @@ func (s *session) show(v view) error {
 		_, err = s.Out.Write(b)
 		return err
 	case "yaml":
-		b, err := yaml.Marshal(v.data)
+		b, err := document.MarshalYAML(v.data)
 		if err != nil {
 			return err
 		}
@@ -48,10 +48,10 @@ func (s *session) show(v view) error {
 		return err
 	}
 	if v.text != "" {
-		_, err := io.WriteString(s.Out, strings.TrimRight(v.text, "\n")+"\n")
+		_, err := io.WriteString(s.Out, printable(strings.TrimRight(v.text, "\n")+"\n"))
 		return err
 	}
-	_, err := io.WriteString(s.Out, v.table.String())
+	_, err := io.WriteString(s.Out, printable(v.table.String()))
 	return err
 }
 

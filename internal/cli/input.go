@@ -1,0 +1,137 @@
+package cli
+
+import (
+	"encoding/json"
+	"fmt"
+	"io"
+	"os"
+	"reflect"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/document"
+)
+
+// readFile reads a text file, or standard input for "-".
+func readFile(file string, in io.Reader) (raw []byte, err error) {
+	if file == "-" {
+		raw, err = io.ReadAll(in)
+	} else {
+		raw, err = os.ReadFile(file)
+	}
+	if err != nil {
+		return nil, usagef("cannot read the file: %w", err)
+	}
+	return fileText(file, raw)
+}
+
+// fileText converts the content of a file to UTF-8.
+func fileText(file string, raw []byte) ([]byte, error) {
+	text, err := document.Text(raw)
+	if err != nil {
+		return nil, invalidFile(file, err)
+	}
+	return text, nil
+}
+
+func invalidFile(file string, err error) error {
+	if file == "-" {
+		file = "standard input"
+	}
+	return usagef("cannot read %s: %w", file, err)
+}
+
+// readBody reads a resource from a file: bare properties, or a resource that has them.
+func readBody(file string, in io.Reader) (*arm.Resource, error) {
+	body := &arm.Resource{Location: "global", Properties: map[string]any{}}
+	if file == "" {
+		return body, nil
+	}
+	raw, err := readFile(file, in)
+	if err != nil {
+		return nil, err
+	}
+	if err := decodeResource(raw, body); err != nil {
+		return nil, invalidFile(file, err)
+	}
+	return body, nil
+}
+
+func decodeResource(raw []byte, body *arm.Resource) error {
+	v, err := document.Read(raw, document.Options{})
+	if err != nil {
+		return err
+	}
+	whole, ok := v.(map[string]any)
+	if !ok {
+		return fmt.Errorf("it must hold an object: a resource, or its properties")
+	}
+	if body.Properties, ok = fieldOf[map[string]any](whole, "properties"); !ok {
+		body.Properties = whole
+		return nil
+	}
+	// The file is a whole resource, so its tags and its location are text.
+	if v, err = document.Read(raw, document.Options{Shape: reflect.TypeFor[arm.Resource]()}); err != nil {
+		return err
+	}
+	whole = v.(map[string]any)
+	if location, ok := fieldOf[string](whole, "location"); ok {
+		body.Location = location
+	}
+	given, _ := fieldOf[any](whole, "tags")
+	tags, ok := given.(map[string]any)
+	if !ok && given != nil {
+		return fmt.Errorf("tags must be an object of strings")
+	}
+	body.Tags = map[string]string{}
+	for name, tag := range tags {
+		switch tag.(type) {
+		case string, json.Number, bool:
+			body.Tags[name] = fmt.Sprint(tag)
+		default:
+			return fmt.Errorf("the tag %q must be a string", name)
+		}
+	}
+	return nil
+}
+
+// fieldOf finds a field of type T by its name in any case, as the server does.
+func fieldOf[T any](object map[string]any, name string) (none T, found bool) {
+	for key, v := range object {
+		if value, ok := v.(T); ok && strings.EqualFold(key, name) {
+			return value, true
+		}
+	}
+	return none, false
+}
+
+// jsonOrText reads a value whose type is not declared: as JSON if it is JSON, and
+// otherwise as a string.
+func jsonOrText(value string) (any, error) {
+	var v any
+	err := document.DecodeJSON([]byte(value), &v)
+	valid, structured := json.Valid([]byte(value)), strings.ContainsAny(value, `{["`)
+	switch {
+	case err == nil && (valid || structured):
+		return v, nil
+	case valid && structured:
+		return nil, err
+	}
+	return value, nil // This includes 1//2, and a commit id such as 123e4567.
+}
+
+// checkArguments refuses NAME=VALUE arguments that JSON cannot carry unchanged.
+// File names may have any bytes.
+func checkArguments(args []string) error {
+	for i, arg := range args {
+		_, value, assignment := strings.Cut(arg, "=")
+		if !assignment || utf8.ValidString(arg) {
+			continue
+		}
+		if _, err := os.Stat(strings.TrimPrefix(value, "@")); err != nil {
+			return usagef("argument %d is not valid UTF-8: set the terminal or the script to UTF-8", i+1)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,33 @@
+package cli
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/radial-project/radial/internal/template"
+)
+
+func TestSecretFromFileIsTheSameInEveryEncoding(t *testing.T) {
+	for saved, want := range map[string]any{
+		"pé\n": "pé", "\ufeffpé\r\n": "pé", "\xff\xfep\x00\xe9\x00\r\x00\n\x00": "pé", "p\xe9": nil, "": nil,
+	} {
+		file := filepath.Join(t.TempDir(), "secret")
+		if err := os.WriteFile(file, []byte(saved), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		got, err := parameterValue(template.Parameter{Name: "password", Type: "securestring"}, "@"+file)
+		if got != want || (err != nil) != (want == nil) {
+			t.Errorf("%q: got %q, %v", saved, got, err)
+		}
+	}
+}
+
+func TestArgumentsMustBeUTF8(t *testing.T) {
+	if checkArguments([]string{"--set", "a=caf\xe9"}) == nil {
+		t.Error("a Latin-1 value is accepted")
+	}
+	if err := checkArguments([]string{"caf\xe9.json", "a=café"}); err != nil {
+		t.Error(err)
+	}
+}

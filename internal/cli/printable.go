@@ -1,0 +1,35 @@
+package cli
+
+import (
+	"fmt"
+	"io"
+	"strings"
+	"unicode"
+)
+
+// printable escapes the control characters that a terminal would act on, except
+// for tabs and line ends. Names and messages come from other people's templates.
+func printable(text string) string {
+	var b strings.Builder
+	for i, r := range text {
+		if unicode.IsControl(r) && r != '\n' && r != '\t' && !strings.HasPrefix(text[i:], "\r\n") {
+			fmt.Fprintf(&b, `\u%04x`, r)
+		} else {
+			b.WriteRune(r)
+		}
+	}
+	return b.String()
+}
+
+// printableWriter applies printable to each write. A write may start by erasing
+// the current line, which is how progress is shown.
+type printableWriter struct{ to io.Writer }
+
+// Write implements [io.Writer].
+func (w printableWriter) Write(p []byte) (int, error) {
+	text := strings.TrimPrefix(string(p), "\r\033[K")
+	if _, err := io.WriteString(w.to, string(p[:len(p)-len(text)])+printable(text)); err != nil {
+		return 0, err
+	}
+	return len(p), nil
+}
