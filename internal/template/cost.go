@@ -55,6 +55,10 @@ var costs = map[string]cost{
 	"union":           {makes: shallow},
 	"intersection":    {makes: shallow},
 	"shallowMerge":    {makes: shallow},
+	"less":            {estimate: estimateOrdering},
+	"lessOrEquals":    {estimate: estimateOrdering},
+	"greater":         {estimate: estimateOrdering},
+	"greaterOrEquals": {estimate: estimateOrdering},
 	"items":           {estimate: estimateItems},
 	"join":            {estimate: estimateJoin},
 	"like":            {estimate: estimateLike},
@@ -177,4 +181,11 @@ func estimateReplace(args []any) (bytes, steps int) {
 func estimateSplit(args []any) (bytes, steps int) {
 	text, _ := args[0].(string)
 	return 0, len(text) * (1 + weight(args[1])/elementBytes) / bytesPerStep
+}
+
+// estimateOrdering charges for collation, which is much slower than reading a text.
+func estimateOrdering(args []any) (bytes, steps int) {
+	a, _ := args[0].(string)
+	b, _ := args[1].(string)
+	return 16 * (len(a) + len(b)), (len(a) + len(b)) / 4
 }

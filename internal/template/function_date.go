@@ -74,23 +74,13 @@ func argTime(args []any, i int) (time.Time, error) {
 	return time.Time{}, failf("argument %d is not a date and time of ISO 8601", i+1)
 }
 
-// duration is one of ISO 8601; months and years have no fixed length.
+// duration is a duration of ISO 8601. As in ARM, a year has 365 days and a month 30.
 type duration struct {
-	years, months, days int
-	rest                time.Duration
+	days int
+	rest time.Duration
 }
 
-func (d duration) after(t time.Time) time.Time {
-	// A month's last day stays in its month: January 31 and one month is
-	// February 28 or 29.
-	if d.years != 0 || d.months != 0 {
-		day := t.Day()
-		first := time.Date(t.Year(), t.Month(), 1, t.Hour(), t.Minute(), t.Second(), t.Nanosecond(), t.Location()).AddDate(d.years, d.months, 0)
-		last := first.AddDate(0, 1, -1).Day()
-		t = first.AddDate(0, 0, min(day, last)-1)
-	}
-	return t.AddDate(0, 0, d.days).Add(d.rest)
-}
+func (d duration) after(t time.Time) time.Time { return t.AddDate(0, 0, d.days).Add(d.rest) }
 
 // parseDuration reads [-]P[nY][nM][nW][nD][T[nH][nM][n.nS]].
 func parseDuration(s string) (d duration, ok bool) {
@@ -124,20 +114,17 @@ func parseDuration(s string) (d duration, ok bool) {
 		}
 		return true
 	}
-	return d, units(date, "YMWD", func(unit byte, n float64) {
-		switch unit {
-		case 'Y':
-			d.years += int(n)
-		case 'M':
-			d.months += int(n)
-		case 'W':
-			d.days += 7 * int(n)
-		case 'D':
-			d.days += int(n)
-		}
+	ok = units(date, "YMWD", func(unit byte, n float64) {
+		d.days += int(n) * map[byte]int{'Y': 365, 'M': 30, 'W': 7, 'D': 1}[unit]
 	}) && units(clock, "HMS", func(unit byte, n float64) {
-		d.rest += time.Duration(n * float64(map[byte]time.Duration{'H': time.Hour, 'M': time.Minute, 'S': time.Second}[unit]))
-	}) && d.years < 10000 && d.years > -10000 && d.months < 120000 && d.months > -120000 && d.days < 4e6 && d.days > -4e6
+		// Whole days are counted apart, since a time.Duration ends at 292 years.
+		length := map[byte]time.Duration{'H': time.Hour, 'M': time.Minute, 'S': time.Second}[unit]
+		perDay := int(24 * time.Hour / length)
+		days := int(n) / perDay
+		d.days += days
+		d.rest += time.Duration((n - float64(days*perDay)) * float64(length))
+	})
+	return d, ok && d.days < 4e6 && d.days > -4e6
 }
 
 // standardForms are the one-letter forms of .NET's date formats.

@@ -120,7 +120,7 @@ func fromJSON(e *evaluator, s string) (any, error) {
 	if err := e.afford(parsedBytes(s), parsedBytes(s)/bytesPerStep); err != nil {
 		return nil, err
 	}
-	n, err := parseJSON(s, e.p.t.limits)
+	n, err := parseJSON(doubleQuoted(s), e.p.t.limits)
 	if err != nil {
 		return nil, failf("the text is not JSON")
 	}

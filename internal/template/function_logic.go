@@ -4,6 +4,10 @@ import (
 	"math"
 	"strconv"
 	"strings"
+	"sync"
+
+	"golang.org/x/text/collate"
+	"golang.org/x/text/language"
 )
 
 func logicFunctions() []function {
@@ -93,11 +97,17 @@ func ordering(want func(int) bool) func(*evaluator, []any) (any, error) {
 	}
 }
 
-// compare orders two numbers, or two strings by their code units.
+// collators holds collators for reuse, since one is not safe for concurrent use.
+var collators = sync.Pool{New: func() any { return collate.New(language.Und) }}
+
+// compare orders two numbers, or two strings as the invariant culture of .NET does:
+// alphabetically, with lower case first where only the case differs.
 func compare(args []any) (int, error) {
 	if a, ok := args[0].(string); ok {
 		b, err := argString(args, 1)
-		return strings.Compare(a, b), err
+		c := collators.Get().(*collate.Collator)
+		defer collators.Put(c)
+		return c.CompareString(a, b), err
 	}
 	a, ok := number(args[0])
 	if !ok {

@@ -1,7 +1,7 @@
 package template
 
 import (
-	"fmt"
+	"encoding/json"
 	"strconv"
 	"strings"
 	"unicode/utf8"
@@ -130,7 +130,7 @@ func formatItem(e *evaluator, b *strings.Builder, item string, args []any) error
 			text = pad + text
 		}
 	}
-	if err := e.afford(2*(b.Len()+len(text)), len(text)/elementBytes); err != nil {
+	if err := e.afford(2*(b.Len()+len(text)), len(form)+len(text)/elementBytes); err != nil {
 		return err
 	}
 	b.WriteString(text)
@@ -143,35 +143,10 @@ func formatValue(v any, form string) (string, error) {
 		var b strings.Builder
 		writeQuoted(&b, v)
 		return b.String(), nil
-	case int64:
-		if form == "" {
-			return strconv.FormatInt(v, 10), nil
+	case int64, float64, json.Number:
+		if form != "" {
+			return formatNumber(v, form)
 		}
-		width := 0
-		if len(form) > 1 {
-			w, err := strconv.Atoi(form[1:])
-			if err != nil || w < 0 || w > 99 {
-				return "", failf("the number format %q is not known", form)
-			}
-			width = w
-		}
-		switch form[0] {
-		case 'd', 'D':
-			if v < 0 {
-				return fmt.Sprintf("-%0*d", width, -v), nil
-			}
-			return fmt.Sprintf("%0*d", width, v), nil
-		case 'x':
-			return fmt.Sprintf("%0*x", width, uint64(v)), nil
-		case 'X':
-			return fmt.Sprintf("%0*X", width, uint64(v)), nil
-		case 'f', 'F':
-			if len(form) == 1 {
-				width = 2
-			}
-			return strconv.FormatFloat(float64(v), 'f', width, 64), nil
-		}
-		return "", failf("the number format %q is not supported (D, X and F are)", form)
 	}
 	return toText(v), nil
 }

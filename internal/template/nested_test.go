@@ -202,7 +202,7 @@ func TestSecureValues_S41_in_no_error(t *testing.T) {
 		"a type":           `[if(true(), parameters('pw'), 1).x]`,
 		"an index":         `[parameters('o')[toUpper(parameters('pw'))]]`,
 		"a formatted name": `[format(concat('{', toUpper(parameters('pw')), '}'))]`,
-		"a form":           `[format(concat('{0:', toUpper(parameters('pw')), '}'), 1)]`,
+		"a form":           `[format(concat('{0:', padLeft(toUpper(parameters('pw')), 300), '}'), 1)]`,
 		"a nested default": `[fail(parameters('d'))]`,
 	} {
 		text := symbolic(`"parameters":{"pw":{"type":"securestring"},"o":{"type":"secureObject"},"d":{"type":"string","defaultValue":"[concat(toUpper(parameters('pw')),'')]"}},

@@ -57,7 +57,7 @@ func TestFunctions(t *testing.T) {
 		`[dateTimeAdd(dateTimeFromEpoch(1680224438),'P1D')]`:              "2023-04-01T01:00:38Z",
 		`[dateTimeToEpoch('2023-03-31T01:00:38Z')]`:                       int64(1680224438),
 		`[dateTimeToEpoch(dateTimeFromEpoch(0))]`:                         int64(0),
-		`[dateTimeAdd('2024-01-31 00:00:00Z','P1M')]`:                     "2024-02-29T00:00:00Z",
+		`[dateTimeAdd('2024-01-31 00:00:00Z','P1M')]`:                     "2024-03-01T00:00:00Z",
 		`[dateTimeAdd('2020-04-07 14:53:14Z','P3Y')]`:                     "2023-04-07T14:53:14Z",
 		`[dateTimeAdd('2020-04-07 14:53:14Z','-P9D')]`:                    "2020-03-29T14:53:14Z",
 		`[dateTimeAdd('2020-04-07 14:53:14Z','PT1H','yyyy-MM-dd HH:mm')]`: "2020-04-07 15:53",
