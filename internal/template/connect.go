@@ -2,6 +2,7 @@ package template
 
 import (
 	"errors"
+	"slices"
 	"sort"
 	"strings"
 )
@@ -21,7 +22,7 @@ func (p *Plan) connect(r *Resource) error {
 			if err != nil {
 				return err
 			}
-			targets := p.find(name)
+			targets := p.findDependency(r, name)
 			if err := e.step(2 * len(targets)); err != nil {
 				return err
 			}
@@ -55,6 +56,32 @@ func (p *Plan) connect(r *Resource) error {
 	sort.Slice(deps, func(i, j int) bool { return deps[i].order < deps[j].order })
 	r.DependsOn = deps
 	return nil
+}
+
+// findDependency returns the resources that an entry of r's dependsOn names. A
+// short name that several children have means those nearest to r, if any.
+func (p *Plan) findDependency(r *Resource, name string) []*Resource {
+	name = strings.TrimRight(name, "/")
+	found := p.find(name)
+	if len(found) == 0 {
+		found = p.find(strings.TrimPrefix(name, "/"))
+	}
+	if len(found) < 2 || p.index[strings.ToLower(name)] != nil {
+		return found
+	}
+	found = slices.DeleteFunc(found, func(d *Resource) bool { return d == r })
+	for parent := r.Name; strings.Contains(parent, "/"); {
+		if p.budget.step(len(found)*(2+len(parent)/bytesPerStep)) != nil {
+			break // The caller reports the exceeded budget.
+		}
+		parent = parent[:strings.LastIndex(parent, "/")]
+		sibling := parent + "/" + name
+		near := slices.DeleteFunc(slices.Clone(found), func(d *Resource) bool { return !strings.EqualFold(d.Name, sibling) })
+		if len(near) > 0 {
+			return near
+		}
+	}
+	return found
 }
 
 // readBy returns the resources that reference(), references() and list… inside

@@ -127,7 +127,7 @@ func (p *Plan) add(e *evaluator, n *node, suffix string, outer *Resource) error 
 		return err // of a skipped resource only what can be known counts
 	}
 	// The names are copied into the symbol and the indexes.
-	if err := e.charge(nodeBytes + 2*(len(n.key)+len(r.ResourceID))); err != nil {
+	if err := e.charge(nodeBytes + 4*(len(n.key)+len(r.ResourceID))); err != nil {
 		return err
 	}
 	if p.t.symbolic {
@@ -149,6 +149,7 @@ func (p *Plan) add(e *evaluator, n *node, suffix string, outer *Resource) error 
 			}
 		}
 	}
+	p.registerAliases(r)
 	for _, l := range n.loopNames {
 		p.loopNames[strings.ToLower(l)] = true
 		p.register(l, r)
@@ -298,12 +299,41 @@ func (p *Plan) register(name string, rs ...*Resource) {
 	p.index[key] = append(p.index[key], rs...)
 }
 
+// registerAliases makes a resource known by its id without the scope, such as
+// Namespace/type/parent/childType/child, and a child by its short name.
+func (p *Plan) registerAliases(r *Resource) {
+	if r.Name == "" || strings.Count(r.Name, "/") != strings.Count(r.Type, "/")-1 {
+		return
+	}
+	types, names := strings.Split(r.Type, "/"), strings.Split(r.Name, "/")
+	segments := []string{types[0]}
+	for i, name := range names {
+		segments = append(segments, types[i+1], name)
+	}
+	aliases := []string{strings.Join(segments, "/")}
+	if attached, ok := cutFold(r.ResourceID, string(p.at)+"/providers/"); ok && attached != aliases[0] {
+		aliases = append(aliases, attached)
+	}
+	if len(names) > 1 && !p.t.symbolic {
+		aliases = append(aliases, names[len(names)-1])
+	}
+	for _, alias := range aliases {
+		key := strings.ToLower(alias)
+		p.aliases[key] = append(p.aliases[key], r)
+	}
+}
+
 // find returns the resources of a symbolic name, a name, a Type/name, an id or
 // a loop.
 func (p *Plan) find(name string) []*Resource {
 	seen := map[*Resource]bool{}
 	var out []*Resource
-	for _, r := range p.index[strings.ToLower(name)] {
+	key := strings.ToLower(name)
+	matches, ok := p.index[key]
+	if !ok {
+		matches = p.aliases[key]
+	}
+	for _, r := range matches {
 		if !seen[r] {
 			seen[r] = true
 			out = append(out, r)

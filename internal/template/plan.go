@@ -137,6 +137,8 @@ type Plan struct {
 	all   []*Resource // skipped ones too
 	index map[string][]*Resource
 	ids   map[string]*Resource
+	// aliases are the other names of resources, used when index has no match.
+	aliases map[string][]*Resource
 	// loopNames are names of loops, empty ones too.
 	loopNames map[string]bool
 }
@@ -216,7 +218,8 @@ func (t *Template) Plan(o Options) (*Plan, error) {
 
 func (t *Template) plan(o Options, s *shared, secure map[string]secrecy) (*Plan, error) {
 	p := &Plan{t: t, options: o, params: map[*parameter]*lazyValue{}, vars: map[string]*lazyValue{}, shared: s, secure: secure,
-		index: map[string][]*Resource{}, ids: map[string]*Resource{}, loopNames: map[string]bool{}, extensions: map[string]*Extension{}}
+		index: map[string][]*Resource{}, aliases: map[string][]*Resource{},
+		ids: map[string]*Resource{}, loopNames: map[string]bool{}, extensions: map[string]*Extension{}}
 	switch {
 	case o.At != "":
 		p.at = address(strings.TrimRight(o.At, "/"))
