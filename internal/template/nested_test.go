@@ -274,7 +274,7 @@ func TestLimits_S42_passed_by_one(t *testing.T) {
 		"definition": {func(n int) string {
 			frame := `{"import":"k","type":"t@v1","properties":{"x":""}}`
 			return symbolic(`"resources":{"r":` + strings.Replace(frame, `""`, `"`+strings.Repeat("x", n-len(frame))+`"`, 1) + `}`)
-		}, 1 << 20, "1048577 bytes; the limit is 1048576"},
+		}, 1 << 20, "1048577 bytes without white space; the limit is 1048576"},
 		"nesting": {func(n int) string {
 			if n > 16 {
 				return deep(n)

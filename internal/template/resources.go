@@ -58,8 +58,8 @@ func (t *Template) checkResource(r *node) error {
 	if t.symbolic && r.key == "" {
 		return r.errorf("the symbolic name of a resource is empty")
 	}
-	if r.size > t.limits.ResourceBytes {
-		return r.errorf("the resource's definition has %d bytes; the limit is %d", r.size, t.limits.ResourceBytes)
+	if limit := t.limits.ResourceBytes; r.size > limit && compactSize(r) > limit {
+		return r.errorf("the resource's definition has %d bytes without white space; the limit is %d", compactSize(r), limit)
 	}
 	imp, ext := r.get("import"), r.get("extension")
 	if imp != nil && ext != nil {
@@ -96,6 +96,27 @@ func (t *Template) checkResource(r *node) error {
 		}
 	}
 	return t.checkChildren(r)
+}
+
+// compactSize returns the bytes that the author wrote for a node, without white
+// space and comments. An escape counts as the character that it represents.
+func compactSize(n *node) int {
+	switch {
+	case n.data:
+		return 0
+	case n.kind == kindString:
+		return len(n.text) + len(`""`)
+	case n.kind != kindObject && n.kind != kindArray:
+		return n.size
+	}
+	bytes := 1 + max(1, len(n.contents())) // Brackets and commas.
+	for _, m := range n.contents() {
+		bytes += compactSize(m)
+		if n.kind == kindObject {
+			bytes += len(m.key) + len(`"":`)
+		}
+	}
+	return bytes
 }
 
 func (t *Template) checkMembers(r *node) error {
