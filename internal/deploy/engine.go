@@ -7,6 +7,7 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"time"
+	"unicode/utf8"
 
 	"github.com/google/uuid"
 
@@ -127,7 +128,7 @@ func (e *Engine) plan(ctx context.Context, q Request, partial bool) (*template.P
 	}
 	o := template.Options{
 		Parameters: q.Parameters, ExtensionConfigs: q.ExtensionConfigs, ExternalInputs: q.ExternalInputs,
-		Deployment: q.Name, Scope: q.Scope, At: q.At, Location: q.Location, Namespace: q.Base.Namespace,
+		Deployment: q.deploymentName(), Scope: q.Scope, At: q.At, Location: q.Location, Namespace: q.Base.Namespace,
 		Now: q.Started, Secret: q.Secret, Partial: partial,
 		Conceal: func(v any) { conceal.Add(ctx, v) },
 	}
@@ -148,6 +149,18 @@ func (e *Engine) plan(ctx context.Context, q Request, partial bool) (*template.P
 	o.NewGUID = guids(seed, "")
 	o.Nest = nest(seed, "")
 	return t.Plan(e.linked(ctx, o))
+}
+
+// deploymentName returns the value of deployment().name. A request without an id
+// is named after a resource or a stack, whose names may be longer than that of a
+// deployment. Such a name is cut and ends in a hash; the result is well below the
+// limit, because templates append to it to name their modules.
+func (q *Request) deploymentName() string {
+	if !q.ID.IsZero() || utf8.RuneCountInString(q.Name) <= template.DefaultLimits().DeploymentName {
+		return q.Name
+	}
+	sum := sha256.Sum256([]byte(q.Name))
+	return fmt.Sprintf("%.23s-%x", q.Name, sum[:8])
 }
 
 func (e *Engine) linked(ctx context.Context, o template.Options) template.Options {

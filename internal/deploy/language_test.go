@@ -176,3 +176,19 @@ func TestOddExtension_S47(t *testing.T) {
 		t.Errorf("left %v, %v", target.made, err)
 	}
 }
+
+func TestRecipesOfResourcesWithLongNamesDeploy(t *testing.T) {
+	nameInTemplate := func(name string) any {
+		s := newSeat(t)
+		s.base.ID, s.base.Name = core.ID{}, name
+		return s.must(doc(`"resources":{},"outputs":{"o":{"type":"string","value":"[deployment().name]"}}`)).Outputs[0].Value
+	}
+	longest := "recipe-" + strings.Repeat("a", 57)
+	if got := nameInTemplate(longest); got != longest {
+		t.Errorf("a name within the limit became %v", got)
+	}
+	first, again, other := nameInTemplate(longest+"a"), nameInTemplate(longest+"a"), nameInTemplate(longest+"b")
+	if first != again || first == other {
+		t.Errorf("shortened names must be stable and distinct: %v, %v, %v", first, again, other)
+	}
+}
