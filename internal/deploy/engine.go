@@ -129,7 +129,7 @@ func (e *Engine) plan(ctx context.Context, q Request, partial bool) (*template.P
 	o := template.Options{
 		Parameters: q.Parameters, ExtensionConfigs: q.ExtensionConfigs, ExternalInputs: q.ExternalInputs,
 		Deployment: q.deploymentName(), Scope: q.Scope, At: q.At, Location: q.Location, Namespace: q.Base.Namespace,
-		Now: q.Started, Secret: q.Secret, Partial: partial,
+		Now: q.Started, Secret: q.Secret, Partial: partial, CheckQuestion: checkQuestion,
 		Conceal: func(v any) { conceal.Add(ctx, v) },
 	}
 	if q.Kind != "" { // The context of a recipe carries secrets in a plain parameter.

@@ -29,6 +29,8 @@ type node struct {
 	place *place
 	id    template.ExtensionID
 	ref   extension.Ref
+	// namedWithoutState says that target() answered null while the id was computed.
+	namedWithoutState bool
 	// preview is what a target says that it would make, nil where none was asked,
 	// and about what it says of that; unsupported is why it cannot say.
 	preview     map[string]any
@@ -400,7 +402,9 @@ func (n *node) apply(ctx context.Context, o template.ResourceOptions, leave func
 	}
 	var props map[string]any
 	err := n.f.eval(ctx, func(rt template.Runtime) (err error) {
-		props, err = n.f.plan.Properties(n.res, rt)
+		if err = n.checkSameID(rt); err == nil {
+			props, err = n.f.plan.Properties(n.res, rt)
+		}
 		return err
 	})
 	if err != nil {

@@ -87,6 +87,61 @@ func (rt *runtime) state(res *template.Resource) (map[string]any, error) {
 	return nil, rt.fetch(n.read)
 }
 
+// checkQuestion refuses list functions for resources that have no actions.
+func checkQuestion(q template.Question) error {
+	r := q.Resource
+	if r == nil || r.Extension == nil || q.Function == "target" || extension.ImportsControlPlane(r.Extension.Provider) {
+		return nil
+	}
+	return r.Errorf("%s is of the import %q, whose resources answer no %s(): read their properties by reference()",
+		r.Symbol, r.Extension.Alias, q.Function)
+}
+
+// current answers target(): the resource before it is written, or nil if there is
+// none. It is read once for each evaluation of the resource's body.
+func (rt *runtime) current(q template.Question) (any, error) {
+	n, x := rt.f.byResource[q.Resource], q.Resource.Extension
+	if x != nil && !n.bound {
+		n.namedWithoutState = true
+		return nil, nil // This evaluation only finds the name by which to read it.
+	}
+	answer, fetched := rt.answers[q.Function]
+	if !fetched {
+		return nil, rt.fetch(func(ctx context.Context) error {
+			state, err := n.live(ctx)
+			if core.IsCode(err, core.CodeNotFound) {
+				state, err = nil, nil
+			}
+			concealSecret(ctx, n.res.Type, state)
+			rt.answers[q.Function] = state
+			return err
+		})
+	}
+	state, _ := answer.(map[string]any)
+	switch {
+	case state == nil:
+		return nil, nil
+	case x == nil && !q.Full:
+		return state["properties"], nil
+	case x != nil && extension.ImportsControlPlane(x.Provider):
+		return extension.Flat(state), nil
+	}
+	return state, nil
+}
+
+// checkSameID refuses a resource whose id changes with the answer of target(): it
+// would be written under another name than the one that was recorded.
+func (n *node) checkSameID(rt template.Runtime) error {
+	if !n.namedWithoutState {
+		return nil
+	}
+	id, _, err := n.f.plan.ExtensionIDIn(n.res, rt, n.place.namespace)
+	if err == nil && !id.Equal(n.id) {
+		err = n.res.Errorf("the name and namespace of %s may not depend on target()", n.res.Symbol)
+	}
+	return err
+}
+
 // Ask implements template.Asker.
 func (rt *runtime) Ask(q template.Question) (any, error) {
 	lower := strings.ToLower(q.Function)
@@ -107,10 +162,8 @@ func (rt *runtime) Ask(q template.Question) (any, error) {
 			}
 		}
 		return all, nil
-	case lower != "reference" && !strings.HasPrefix(lower, "list"):
-		return nil, core.Errorf(core.CodeInvalidTemplate, "%s() asks for what only Azure knows; it has no answer here", q.Function)
-	case imported && !extension.ImportsControlPlane(q.Resource.Extension.Provider):
-		return nil, q.Resource.Errorf("%s is of the import %q, whose resources answer no %s(): read their properties by reference()", q.Resource.Symbol, q.Resource.Extension.Alias, q.Function)
+	case lower == "target":
+		return rt.current(q)
 	}
 	symbol := ""
 	if imported { // its id is known once it is bound
@@ -203,7 +256,7 @@ func (n *node) read(ctx context.Context) error {
 		return nil
 	}
 	begun := r.e.o.Now()
-	state, err := n.live(ctx)
+	state, err := n.liveWithRetries(ctx)
 	if n.res.Existing && ctx.Err() == nil {
 		e := n.event("Read", "Succeeded", "")
 		e.Duration = r.e.o.Now().Sub(begun)
@@ -223,6 +276,23 @@ func (n *node) read(ctx context.Context) error {
 	}
 	n.keep(state, true)
 	return nil
+}
+
+// liveWithRetries is live, repeated as the resource's retryOn option asks.
+func (n *node) liveWithRetries(ctx context.Context) (map[string]any, error) {
+	o, err := n.f.plan.Options(n.res)
+	if err != nil {
+		return nil, err
+	}
+	for attempt := 0; ; attempt++ {
+		state, err := n.live(ctx)
+		if err == nil || attempt >= o.RetryCount || !isOneOf(err, o.RetryOn) {
+			return state, err
+		}
+		if err := n.f.r.e.o.Pause(ctx, pauseAfter(attempt)); err != nil {
+			return nil, err
+		}
+	}
 }
 
 // live reads the resource as it stands.

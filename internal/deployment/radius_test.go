@@ -28,15 +28,17 @@ func TestRadiusImportReads_S49(t *testing.T) {
 	 "app":{"import":"radius","type":"Applications.Core/applications@2023-10-01-preview","dependsOn":["env"],"properties":{"name":"reads","properties":{"environment":"[reference('env').id]"}}}},
 	 "outputs":{"beside":{"type":"string","value":"[reference('db').host]"},"within":{"type":"string","value":"[reference('db').properties.host]"},
 	  "id":{"type":"string","value":"[reference('env').id]"},"namespace":{"type":"string","value":"[reference('env').compute.namespace]"},
+	  "method":{"type":"bool","value":"[equals(invokeResourceMethod('db','listSecrets',createArray()).password,'made-for-db')]"},
 	  "secret":{"type":"bool","value":"[equals(listSecrets('db','2023-10-01-preview').password,'made-for-db')]"}}}`), core.StateSucceeded)
-	for name, want := range map[string]any{"beside": "db.example", "within": "db.example", "id": env, "namespace": p.namespace, "secret": nil} {
+	for name, want := range map[string]any{"beside": "db.example", "within": "db.example", "id": env, "namespace": p.namespace, "secret": nil, "method": nil} {
 		if v := at(got.body, "properties", "outputs", name, "value"); v != want {
 			t.Errorf("the output %s is %v, want %v", name, v, want)
 		}
 	}
 	// An output that is computed from a secret is secure, whatever its type.
-	if secure := p.must(200, "POST", all+"/reads/listOutputsWithSecureValues"+version, `{}`); at(secure.body, "properties", "outputs", "secret", "value") != true {
-		t.Errorf("the secure outputs are %s, want secret to be true", secure.raw)
+	if secure := p.must(200, "POST", all+"/reads/listOutputsWithSecureValues"+version, `{}`); at(secure.body, "properties", "outputs", "secret", "value") != true ||
+		at(secure.body, "properties", "outputs", "method", "value") != true {
+		t.Errorf("the secure outputs are %s, want secret and method to be true", secure.raw)
 	}
 	p.recipes.mu.Lock()
 	defer p.recipes.mu.Unlock()

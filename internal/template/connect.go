@@ -107,7 +107,7 @@ func (p *Plan) readBy(e *evaluator, n *node) []*Resource {
 				return nil
 			}
 			switch c.fn.name {
-			case "reference", "references", "list", "resourceInfo":
+			case "reference", "references", "list", "invokeResourceMethod", "resourceInfo":
 			default:
 				return nil
 			}

@@ -14,6 +14,8 @@ type evaluator struct {
 	p       *Plan
 	loops   []loop
 	lambdas []binding
+	// resource is the resource whose body is evaluated, for target().
+	resource *Resource
 	// args are the arguments of the user's function that is being called.
 	args *Object
 	// in says where the expression stands, for functions that only some places

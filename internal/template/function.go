@@ -82,7 +82,7 @@ func builtin(name string) *function {
 	if f := builtins()[lower]; f != nil {
 		return f
 	}
-	if strings.HasPrefix(lower, "list") && len(lower) > len("list") {
+	if strings.HasPrefix(lower, "list") {
 		return listFunction
 	}
 	return nil

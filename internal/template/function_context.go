@@ -66,7 +66,7 @@ func contextFunctions() []function {
 			return Import(v)
 		}},
 		surrounding("resourceGroup"), surrounding("subscription"), surrounding("tenant"), surrounding("managementGroup"),
-		surrounding("environment"), surrounding("deployer"), surrounding("target"),
+		surrounding("environment"), surrounding("deployer"),
 		{name: "resourceId", min: 2, max: -1, eval: resourceID},
 		{name: "subscriptionResourceId", min: 2, max: -1, eval: func(e *evaluator, args []any) (any, error) {
 			sub := e.p.at.subscription()

@@ -1,6 +1,10 @@
 package template
 
-import "strings"
+import (
+	"strings"
+
+	"github.com/radial-project/radial/internal/core"
+)
 
 // listFunction stands for every list… function: an action of a resource's
 // provider that answers what GET does not.
@@ -26,16 +30,90 @@ var listFunction = &function{name: "list", min: 1, max: 3, lazy: func(e *evaluat
 	for _, a := range args[min(2, len(args)):] {
 		q.Args = append(q.Args, Export(a))
 	}
+	return e.list(q)
+}}
+
+// invokeResourceMethod(symbol, method, [arguments]) is how Bicep writes a method of
+// an imported resource, such as db.listSecrets().
+func invokeResourceMethod(e *evaluator, c *call) (any, error) {
+	if err := e.mayRead(c); err != nil {
+		return nil, err
+	}
+	args, err := e.arguments(c)
+	if err != nil {
+		return nil, err
+	}
+	var q Question
+	if q.Function, err = argString(args, 1); err != nil {
+		return nil, err
+	}
+	if !foldPrefix(q.Function, "list") {
+		return nil, failf("the method %q is not supported: only methods whose names start with list are", q.Function)
+	}
+	if q.Resource, q.ID, err = e.target(c, args); err != nil {
+		return nil, err
+	}
+	if q.Resource != nil {
+		q.APIVersion = q.Resource.APIVersion
+	}
+	if len(args) == 3 {
+		passed, err := argArray(args, 2)
+		if err != nil {
+			return nil, err
+		}
+		q.Args = Export(passed).([]any)
+	}
+	return e.list(q)
+}
+
+// list calls an action of a resource and treats the answer as a secret.
+func (e *evaluator) list(q Question) (any, error) {
+	r := q.Resource
+	if r != nil && r.nullIfNotFound() && e.rt != nil {
+		v, err := e.read(r, r.APIVersion, false)
+		if v == nil || err != nil {
+			return nil, err
+		}
+		if err := e.step(weight(v) / bytesPerStep); err != nil {
+			return nil, err
+		}
+	}
 	// A nested deployment marks its secret outputs one by one.
-	nested := q.Resource != nil && q.Resource.Deployment && !q.Resource.Existing && strings.EqualFold(c.name, "listOutputsWithSecureValues")
+	nested := r != nil && r.Deployment && !r.Existing && strings.EqualFold(q.Function, "listOutputsWithSecureValues")
 	e.p.noteSecret(!nested)
 	return e.ask(q)
-}}
+}
+
+// currentState is target(['full']): the resource whose body is being evaluated, as
+// it is before the deployment writes it, or null if it does not exist.
+func currentState(e *evaluator, c *call) (any, error) {
+	r := e.resource
+	if r == nil || r.Existing {
+		return nil, failf("it may be used only in the body of a resource that the template deploys")
+	}
+	full := len(c.args) == 1
+	if full {
+		mode, err := e.nameArgument(c)
+		if err != nil {
+			return nil, err
+		}
+		if !strings.EqualFold(mode, "full") {
+			return nil, failf("the argument must be 'full' or left out")
+		}
+	}
+	v, err := e.ask(Question{Function: "target", Resource: r, Full: full})
+	if err != nil || v == nil || !full || r.Extension == nil {
+		return v, err
+	}
+	return envelope(r, v), nil
+}
 
 // runtimeFunctions read the state of resources.
 func runtimeFunctions() []function {
 	fs := []function{
 		{name: "reference", min: 1, max: 3, lazy: reference},
+		{name: "invokeResourceMethod", min: 2, max: 3, lazy: invokeResourceMethod},
+		{name: "target", max: 1, lazy: currentState},
 		{name: "references", min: 1, max: 2, lazy: func(e *evaluator, c *call) (any, error) {
 			if err := e.mayRead(c); err != nil {
 				return nil, err
@@ -99,27 +177,17 @@ func runtimeFunctions() []function {
 		min, max int
 	}{
 		{"providers", 1, 2}, {"pickZones", 3, 5}, {"toLogicalZone", 3, 3}, {"toLogicalZones", 3, 3}, {"toPhysicalZone", 3, 3},
-		{"toPhysicalZones", 3, 3}, {"invokeResourceMethod", 2, -1},
+		{"toPhysicalZones", 3, 3}, {"roleDefinitions", 1, 1},
 	} {
 		fs = append(fs, function{name: f.name, min: f.min, max: f.max, lazy: func(e *evaluator, c *call) (any, error) {
 			args, err := e.arguments(c)
 			if err != nil {
 				return nil, err
 			}
-			q := Question{Function: f.name}
-			if f.name == "invokeResourceMethod" {
-				if err := e.mayRead(c); err != nil {
-					return nil, err
-				}
-				if q.Resource, q.ID, err = e.target(c, args); err != nil {
-					return nil, err
-				}
-				args = args[1:]
+			if e.p.options.Ask == nil {
+				return nil, failf("only Azure knows the answer: pass the value as a parameter")
 			}
-			for _, a := range args {
-				q.Args = append(q.Args, Export(a))
-			}
-			return e.ask(q)
+			return e.answered(e.p.options.Ask(Question{Function: f.name, Args: Export(args).([]any)}))
 		}})
 	}
 	return fs
@@ -237,7 +305,16 @@ func (e *evaluator) named(name string) (*Resource, error) {
 	return nil, failQuoting("the template has no such resource", "the template has no resource %q%s", name, e.suggest(name, e.p.names()))
 }
 
+// read returns the live properties of a resource of the plan, or all of it.
 func (e *evaluator) read(r *Resource, version string, full bool) (any, error) {
+	v, err := e.readLive(r, version, full)
+	if err != nil && r.nullIfNotFound() && core.IsCode(err, core.CodeNotFound) {
+		return nil, nil
+	}
+	return v, err
+}
+
+func (e *evaluator) readLive(r *Resource, version string, full bool) (any, error) {
 	if r.Skipped {
 		return e.ask(Question{Function: "reference", ID: r.ResourceID, APIVersion: version, Full: full})
 	}
@@ -248,22 +325,27 @@ func (e *evaluator) read(r *Resource, version string, full bool) (any, error) {
 	if err != nil || !full {
 		return v, err
 	}
+	return envelope(r, v), nil
+}
+
+// envelope returns the full form of a resource of which only the properties are known.
+func envelope(r *Resource, properties any) *Object {
 	o := NewObject()
 	o.Set("type", r.Type)
 	o.Set("apiVersion", r.APIVersion)
-	o.Set("properties", v)
-	return o, nil
+	o.Set("properties", properties)
+	return o
 }
 
-// ask puts a question to the running deployment, or before it to who answers
-// what needs none.
+// ask puts a question to the running deployment.
 func (e *evaluator) ask(q Question) (any, error) {
+	if check := e.p.options.CheckQuestion; check != nil {
+		if err := check(q); err != nil {
+			return nil, err
+		}
+	}
 	if a, ok := e.rt.(Asker); ok {
 		return e.answered(a.Ask(q))
-	}
-	startTime := !strings.HasPrefix(strings.ToLower(q.Function), "list") && q.Function != "reference" && q.Function != "invokeResourceMethod"
-	if startTime && e.p.options.Ask != nil {
-		return e.answered(e.p.options.Ask(q))
 	}
 	if e.rt == nil {
 		return nil, &runtimeError{q.Function}

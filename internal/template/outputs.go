@@ -30,6 +30,7 @@ func (p *Plan) KnownBody(r *Resource) (body map[string]any, unknown []string, er
 }
 
 func (p *Plan) body(e *evaluator, r *Resource) (map[string]any, error) {
+	e.resource = r
 	body := map[string]any{}
 	for _, m := range r.n.members {
 		if resourceMembers[strings.ToLower(m.key)] {
@@ -275,22 +276,44 @@ func (p *Plan) Options(r *Resource) (ResourceOptions, error) {
 		if m.kind == kindObject {
 			args = m.members
 		}
+		if allowed := r.optionNames(); !containsFold(allowed, m.key) {
+			return o, p.fault(m.errorf("this resource has no option %q (it takes: %s)", m.key, listOr(allowed, "none")))
+		}
 		var err error
 		switch strings.ToLower(m.key) {
 		case "onlyifnotexists":
-			o.OnlyIfNotExists = m.kind != kindBool || m.value == true
+			o.OnlyIfNotExists = isEnabled(m)
 		case "retryon":
 			err = e.retryOption(&o, m, args)
 		case "waituntil":
 			err = e.waitOption(&o, m, args)
-		default:
-			err = m.errorf("a resource has no option %q (onlyIfNotExists, retryOn, waitUntil)", m.key)
 		}
 		if err != nil {
 			return o, p.fault(err)
 		}
 	}
 	return o, nil
+}
+
+// optionNames returns the @options that apply to a resource.
+func (r *Resource) optionNames() []string {
+	switch {
+	case r.Existing:
+		return []string{"nullIfNotFound", "retryOn"}
+	case r.Deployment:
+		return nil
+	}
+	return []string{"onlyIfNotExists", "retryOn", "waitUntil"}
+}
+
+// nullIfNotFound reports whether the resource reads as null when it is missing.
+func (r *Resource) nullIfNotFound() bool {
+	return r.Existing && isEnabled(r.n.get("@options").get("nullIfNotFound"))
+}
+
+// isEnabled reports whether an option without arguments is present and not false.
+func isEnabled(option *node) bool {
+	return option != nil && (option.kind != kindBool || isTrue(option))
 }
 
 func (e *evaluator) retryOption(o *ResourceOptions, m *node, args []*node) error {

@@ -59,9 +59,12 @@ type Options struct {
 	Link func(Link) ([]byte, error)
 	// URI is where this template came from, for relative links.
 	URI string
-	// Ask answers what is known before the deployment and of no template:
-	// providers(), pickZones(), zones. nil leaves them to the [Asker] at run time.
+	// Ask answers the functions that describe Azure: providers(), roleDefinitions()
+	// and those about zones. nil refuses them.
 	Ask func(Question) (any, error)
+	// CheckQuestion, when not nil, refuses a question that the [Asker] can never
+	// answer. It is called in previews too.
+	CheckQuestion func(Question) error
 	// Partial plans what can be known: what needs a running deployment in a
 	// condition, a count or a name makes an [Resource.Uncertain] resource instead
 	// of an error. It is for previews.
@@ -82,8 +85,7 @@ type Runtime interface {
 // Question is what a template asks beyond the properties of its own resources.
 type Question struct {
 	// Function is "reference" (of a resource outside the template, or of a whole
-	// one), a name that starts with list, or providers, pickZones, toLogicalZone,
-	// toLogicalZones, toPhysicalZone, toPhysicalZones, invokeResourceMethod.
+	// one), "target", a name that starts with list, or a function of Options.Ask.
 	Function string
 	// Resource is the resource of the plan that is meant, nil if it is another.
 	Resource *Resource
@@ -385,6 +387,7 @@ func (p *Plan) Properties(r *Resource, rt Runtime) (map[string]any, error) {
 }
 
 func (p *Plan) properties(e *evaluator, r *Resource) (map[string]any, error) {
+	e.resource = r
 	props, err := p.object(e, r.n.get("properties"))
 	return props, p.fault(err)
 }

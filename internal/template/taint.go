@@ -98,7 +98,7 @@ func (p *Plan) taintedCall(c *call, seen map[any]bool) bool {
 	}
 	name, constantName := constant(c, 0)
 	switch c.fn.name {
-	case "list":
+	case "list", "invokeResourceMethod":
 		return true
 	case "newGuid":
 		return true // passwords are made of it
