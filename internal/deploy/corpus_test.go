@@ -41,6 +41,7 @@ func TestUpstream_S13(t *testing.T) {
 		}
 		ran++
 		s := newSeat(t)
+		s.e.members = append([]string{"sku", "kind", "identity", "zones", "plan"}, controlPlaneMembers...)
 		q := s.request(string(text))
 		q.Parameters = guessed(parsed)
 		v, refused := s.e.Validate(t.Context(), q)

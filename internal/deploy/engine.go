@@ -45,6 +45,8 @@ type Engine struct {
 	// keep bounds the live states that one run holds, in bytes; most its
 	// resources.
 	keep, most int
+	// members are those that the body of a control plane resource may have.
+	members []string
 }
 
 // New makes an engine.
@@ -58,7 +60,7 @@ func New(o EngineOptions) *Engine {
 	if o.Pause == nil {
 		o.Pause = core.Pause
 	}
-	return &Engine{o, keptBytes, mostResources}
+	return &Engine{o, keptBytes, mostResources, controlPlaneMembers}
 }
 
 // Deploy runs a deployment to its end, or until nothing but operations of the
@@ -66,7 +68,7 @@ func New(o EngineOptions) *Engine {
 // error too, once the template has been planned: what was made so far.
 func (e *Engine) Deploy(ctx context.Context, q Request) (*Result, error) {
 	ctx = begin(ctx)
-	p, err := e.plan(ctx, q, false)
+	p, err := e.plan(ctx, q)
 	if err != nil {
 		return nil, err
 	}
@@ -118,7 +120,7 @@ func (r *run) forget() {
 }
 
 // plan makes the plan of a request's template.
-func (e *Engine) plan(ctx context.Context, q Request, partial bool) (*template.Plan, error) {
+func (e *Engine) plan(ctx context.Context, q Request) (*template.Plan, error) {
 	t := q.Parsed
 	if t == nil {
 		var err error
@@ -129,7 +131,7 @@ func (e *Engine) plan(ctx context.Context, q Request, partial bool) (*template.P
 	o := template.Options{
 		Parameters: q.Parameters, ExtensionConfigs: q.ExtensionConfigs, ExternalInputs: q.ExternalInputs,
 		Deployment: q.deploymentName(), Scope: q.Scope, At: q.At, Location: q.Location, Namespace: q.Base.Namespace,
-		Now: q.Started, Secret: q.Secret, Partial: partial, CheckQuestion: checkQuestion,
+		Now: q.Started, Secret: q.Secret, CheckQuestion: checkQuestion,
 		Conceal: func(v any) { conceal.Add(ctx, v) },
 	}
 	if q.Kind != "" { // The context of a recipe carries secrets in a plain parameter.

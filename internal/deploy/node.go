@@ -314,6 +314,11 @@ func (n *node) bind(ctx context.Context) error {
 // bindTo names the resource at its target, and with preview asks it what it
 // would make. unknown are what of its properties is not known.
 func (n *node) bindTo(ctx context.Context, p *place, id template.ExtensionID, props map[string]any, unknown []string, preview bool) error {
+	if _, ok := p.target.(extension.ControlPlane); ok {
+		if err := n.checkImportedMembers(props, unknown); err != nil {
+			return err
+		}
+	}
 	if !preview && len(unknown) == 0 && strings.EqualFold(p.scope.Extension, providerKubernetes) {
 		unknown = []string{"/"} // only its name counts, which needs no call
 	}
@@ -383,9 +388,6 @@ func ofImport(ctx context.Context, x *template.Extension, err error) error {
 // apply makes an extension's resource.
 func (n *node) apply(ctx context.Context, o template.ResourceOptions, leave func()) error {
 	r := n.f.r
-	if n.res.Patch {
-		return n.res.Errorf("%s: PATCH is for resources of the control plane; one of the import %q is always merged by its fields", n.res.Symbol, n.res.Extension.Alias)
-	}
 	if o.OnlyIfNotExists {
 		s, err := n.place.target.Get(ctx, n.reference())
 		if err == nil {

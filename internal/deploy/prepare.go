@@ -56,10 +56,15 @@ func (f *frame) prepare(ctx context.Context) error {
 	return f.r.rec.commit(outs)
 }
 
-// nameAll binds the nodes that can be named, in parallel. One of a type that its
+// nameAll checks the nodes and binds those that can be named. One of a type that its
 // target does not serve is asked for again after all others, which may bring it;
 // when it needs something that is made first, that may be what brings it.
 func (f *frame) nameAll(ctx context.Context) error {
+	for _, n := range f.nodes {
+		if n.err == nil && !n.res.Uncertain {
+			n.err = n.check(ctx)
+		}
+	}
 	name := func(of func(n *node) bool) error {
 		runGraph(ctx, make([][]int, len(f.nodes)), f.r.parallel(), func(ctx context.Context, i int) error {
 			n := f.nodes[i]
@@ -219,8 +224,11 @@ func (n *node) nameBefore(ctx context.Context) error {
 			return nil
 		}
 		body, unknown, err := n.f.plan.KnownBody(n.res)
-		if err != nil || len(unknown) > 0 || n.res.Patch {
+		if err != nil {
 			return err
+		}
+		if len(unknown) > 0 || n.res.Patch {
+			return n.checkType(ctx)
 		}
 		n.preview, err = n.f.r.api.Preview(ctx, n.res.ID, n.res.APIVersion, body)
 		return err

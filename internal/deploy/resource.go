@@ -165,17 +165,6 @@ func (n *node) deploy(ctx context.Context) error {
 
 func (n *node) planNested(ctx context.Context) (*frame, error) {
 	r := n.f.r
-	if id := n.res.ID; !id.IsZero() {
-		r.mu.Lock()
-		other := r.names[id.Key()]
-		if other == "" {
-			r.names[id.Key()] = n.name()
-		}
-		r.mu.Unlock()
-		if other != "" && other != n.name() {
-			return nil, n.res.Errorf("%s and %s are both the deployment %s: give one of them another name", other, n.name(), id)
-		}
-	}
 	var p *template.Plan
 	err := n.f.eval(ctx, func(rt template.Runtime) (err error) {
 		p, err = n.f.plan.Nested(n.res, rt)

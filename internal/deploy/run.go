@@ -243,6 +243,11 @@ func (f *frame) assert(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	return assertionError(all)
+}
+
+// assertionError names the asserts that do not hold; it is nil if all do.
+func assertionError(all []template.Assertion) error {
 	var broken []string
 	for _, a := range all {
 		if !a.Holds {

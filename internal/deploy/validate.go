@@ -38,6 +38,9 @@ func (e *Engine) Validate(ctx context.Context, q Request) (*Validation, error) {
 	if err := r.root.failure(); err != nil {
 		return v, err
 	}
+	if err := r.root.checkOutputs(); err != nil {
+		return v, err
+	}
 	homeless, err := r.homeless(ctx)
 	for n, reason := range homeless {
 		v.Warnings = append(v.Warnings, n.title()+": "+reason)
@@ -52,7 +55,7 @@ func (e *Engine) Validate(ctx context.Context, q Request) (*Validation, error) {
 // one refused.
 func (e *Engine) survey(ctx context.Context, q Request) (*run, error) {
 	ctx = begin(ctx)
-	p, err := e.plan(ctx, q, true)
+	p, err := e.plan(ctx, q)
 	if err != nil {
 		return nil, err
 	}
@@ -112,7 +115,10 @@ func (n *node) surveyNested(ctx context.Context) error {
 		return err
 	}
 	n.child = child
-	return child.survey(ctx)
+	if err := child.survey(ctx); err != nil {
+		return err
+	}
+	return child.checkOutputs()
 }
 
 // credentials are the parameters whose value is the kubeConfig of a scope: what

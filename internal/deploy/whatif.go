@@ -39,7 +39,7 @@ const (
 // parameters, the answer says that they change, not from and to what.
 func (e *Engine) WhatIf(ctx context.Context, q Request) ([]Change, error) {
 	ctx = begin(ctx)
-	p, err := e.plan(ctx, q, true)
+	p, err := e.plan(ctx, q)
 	if err != nil {
 		return nil, err
 	}
@@ -54,6 +54,9 @@ func (e *Engine) WhatIf(ctx context.Context, q Request) ([]Change, error) {
 		return nil, err
 	}
 	if err := r.root.failure(); err != nil {
+		return nil, err
+	}
+	if err := r.root.checkOutputs(); err != nil {
 		return nil, err
 	}
 	if w.homeless, err = r.homeless(ctx); err != nil {
@@ -101,26 +104,23 @@ func (w *whatIf) foresee(ctx context.Context, f *frame) error {
 		case n.res.Uncertain:
 			w.unsupported[n] = "whether, how often or under which name it is made is known only while it is deployed"
 		case n.possible() != nil:
-			w.unsupported[n] = n.possible().Error()
+			n.err = n.possible() // nameAll skips nodes that have an error.
+			w.unsupported[n] = n.err.Error()
 		}
 	}
 	if err := w.reach(ctx, f); err != nil {
 		return err
 	}
-	runGraph(ctx, make([][]int, len(f.nodes)), f.r.parallel(), func(ctx context.Context, i int) error {
-		if n := f.nodes[i]; w.unsupported[n] == "" {
-			n.err = n.nameBefore(ctx)
-		}
-		return nil
-	})
-	if ctx.Err() != nil {
-		return context.Cause(ctx)
+	if err := f.nameAll(ctx); err != nil {
+		return err
 	}
 	for _, n := range f.nodes {
 		switch {
+		case w.unsupported[n] != "":
+			n.err = nil
 		case n.res.Extension == nil && core.IsCode(n.err, core.CodeInvalidResourceType):
 			w.unsupported[n], n.err = n.err.Error(), nil
-		case n.err != nil || w.unsupported[n] != "" || n.res.Existing:
+		case n.err != nil || n.res.Existing:
 		case n.res.Deployment:
 			if err := w.nested(ctx, n); err != nil {
 				return err
@@ -182,6 +182,7 @@ func (w *whatIf) nested(ctx context.Context, n *node) error {
 	if n.child, err = n.f.r.newFrame(n, p); err != nil {
 		return err
 	}
+	n.err = n.child.checkOutputs()
 	return w.foresee(ctx, n.child)
 }
 

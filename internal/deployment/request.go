@@ -425,7 +425,7 @@ func (s *Service) draw(ctx context.Context, a *asked) error {
 		Parameters: a.in.Parameters, ExtensionConfigs: a.in.ExtensionConfigs, ExternalInputs: a.in.ExternalInputs,
 		Deployment: a.id.Name(), Scope: a.facts.scope(a.id), Location: "global", Namespace: s.o.Base.Namespace, Now: a.started,
 		NewGUID: func() string { n++; return fmt.Sprintf("00000000-0000-4000-8000-%012d", n) },
-		URI:     a.in.URI, Partial: true,
+		URI:     a.in.URI,
 	})
 	if err != nil {
 		return badTemplate(err)

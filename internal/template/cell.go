@@ -20,7 +20,7 @@ func (e *evaluator) parameter(name string) (any, error) {
 	case cellBusy:
 		return nil, failf("the default of parameter %q leads back to itself", p.name)
 	case cellUnknown:
-		return nil, &runtimeError{"parameters"}
+		return nil, &unknownInput{"the parameter"}
 	}
 	inner := &evaluator{p: e.p, in: inDefault, depth: e.depth}
 	return e.p.fillCell(cell, func() (any, error) { return inner.node(p.def.get("defaultValue"), "") })

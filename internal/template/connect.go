@@ -1,7 +1,6 @@
 package template
 
 import (
-	"errors"
 	"slices"
 	"sort"
 	"strings"
@@ -16,7 +15,7 @@ func (p *Plan) connect(r *Resource) error {
 		}
 		for _, n := range list.items {
 			name, err := e.text(n, "an entry of dependsOn")
-			if p.options.Partial && errors.Is(err, errRuntime) {
+			if p.awaitsParent(err) {
 				continue
 			}
 			if err != nil {
@@ -26,7 +25,7 @@ func (p *Plan) connect(r *Resource) error {
 			if err := e.step(2 * len(targets)); err != nil {
 				return err
 			}
-			if len(targets) == 0 && name != "" && !p.loopNames[strings.ToLower(name)] {
+			if len(targets) == 0 && name != "" && !p.unnamed && !p.loopNames[strings.ToLower(name)] {
 				if p.tainted(n) {
 					return n.errorf("dependsOn names what is no resource of this template")
 				}

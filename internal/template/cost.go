@@ -1,6 +1,9 @@
 package template
 
-import "strings"
+import (
+	"errors"
+	"strings"
+)
 
 // extent says how much of a value a function reads or allocates.
 type extent uint8
@@ -97,7 +100,7 @@ func (e *evaluator) arguments(c *call) ([]any, error) {
 		reads := e.p.secretReads
 		v, err := e.expr(a)
 		if err != nil {
-			return nil, err
+			return nil, e.checkRemaining(c.args[i+1:], err)
 		}
 		args[i] = v
 		s, err := e.sizeOf(v, c.fn.cost.reads)
@@ -121,6 +124,20 @@ func (e *evaluator) arguments(c *call) ([]any, error) {
 		return args, e.afford(c.fn.cost.estimate(args))
 	}
 	return args, nil
+}
+
+// checkRemaining evaluates the arguments after one that failed with err. If that one
+// is merely unknown, a mistake in a later one is returned: the deployment would meet it.
+func (e *evaluator) checkRemaining(args []expression, err error) error {
+	for _, a := range args {
+		if !errors.Is(err, errRuntime) {
+			break
+		}
+		if _, next := e.expr(a); next != nil && !e.p.awaitsParent(next) {
+			err = next
+		}
+	}
+	return err
 }
 
 // afford checks that bytes are available and charges steps.

@@ -74,6 +74,22 @@ type runtimeError struct{ function string }
 func (e *runtimeError) Error() string        { return e.function + "() " + errRuntime.Error() }
 func (e *runtimeError) Is(target error) bool { return target == errRuntime }
 
+// unknownInput is errRuntime in the preview of a nested deployment, for a value that
+// the parent will know by the time the nested deployment starts.
+type unknownInput struct{ what string }
+
+func (e *unknownInput) Error() string        { return e.what + " " + errRuntime.Error() }
+func (e *unknownInput) Is(target error) bool { return target == errRuntime }
+
+// awaitsParent reports whether err only says that a partial plan lacks an input.
+func (p *Plan) awaitsParent(err error) bool {
+	if err == nil || !p.options.Partial {
+		return false
+	}
+	var input *unknownInput
+	return errors.As(err, &input)
+}
+
 // maxSuggested bounds the names that get a suggestion, which takes quadratic time.
 const maxSuggested = 128
 

@@ -95,7 +95,7 @@ func (e *evaluator) node(n *node, pointer string) (any, error) {
 			if e.unknown != nil {
 				return missing{}, e.addUnknown(pointer)
 			}
-			return nil, &runtimeAt{n, &runtimeError{"a value of the parent deployment"}}
+			return nil, &runtimeAt{n, &unknownInput{"a value of the parent deployment"}}
 		}
 		if n.data {
 			return n.text, nil
@@ -165,6 +165,9 @@ func (e *evaluator) key(m *node) (string, error) {
 	if err == nil && e.p.secretReads > reads {
 		err = e.concealComputed(v)
 	}
+	if errors.Is(err, errRuntime) {
+		return "", &runtimeAt{m, err}
+	}
 	if err != nil {
 		return "", e.locate(m, err)
 	}
@@ -220,6 +223,9 @@ func (e *evaluator) object(n *node, pointer string) (any, error) {
 			continue
 		}
 		key, err := e.key(m)
+		if e.unknown != nil && errors.Is(err, errRuntime) {
+			return missing{}, e.addUnknown(pointer)
+		}
 		if err != nil {
 			return nil, err
 		}
@@ -273,7 +279,7 @@ func (e *evaluator) count(n *node) (int, error) {
 // start evaluates what must be known before the deployment starts.
 func (e *evaluator) start(n *node, what string) (any, error) {
 	v, err := e.startRaw(n)
-	if errors.Is(err, errRuntime) && !e.p.options.Partial {
+	if errors.Is(err, errRuntime) && !e.p.awaitsParent(err) {
 		return nil, n.errorf("%s must be known before the deployment starts; it %v", what, errRuntime)
 	}
 	return v, err
@@ -297,7 +303,7 @@ func (e *evaluator) startRaw(n *node) (any, error) {
 // startOr is start that answers missing in a partial plan.
 func (e *evaluator) startOr(n *node, what string) (any, error) {
 	v, err := e.start(n, what)
-	if e.p.options.Partial && errors.Is(err, errRuntime) {
+	if e.p.awaitsParent(err) {
 		return missing{}, nil
 	}
 	return v, err
@@ -365,7 +371,7 @@ func (e *evaluator) operation(x expression) (any, error) {
 	case *property:
 		base, err := e.expr(x.base)
 		if err != nil {
-			return nil, err
+			return nil, e.checkOutputName(x, err)
 		}
 		return e.member(base, x.name, x.off)
 	case *element:

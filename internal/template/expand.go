@@ -1,7 +1,6 @@
 package template
 
 import (
-	"errors"
 	"slices"
 	"strconv"
 	"strings"
@@ -25,7 +24,8 @@ func (p *Plan) expand(e *evaluator, n *node) error {
 	}
 	first := len(p.all)
 	count, err := e.count(loopNode.get("count"))
-	if p.options.Partial && errors.Is(err, errRuntime) {
+	if p.awaitsParent(err) {
+		p.unnamed = true
 		l := loop{name: name.text, resource: true, unknown: true}
 		if err := p.add(e.with(l), n, "[?]", nil); err != nil {
 			return err
@@ -231,7 +231,7 @@ func (p *Plan) identify(e *evaluator, r *Resource, outer *Resource) error {
 		case string:
 			r.Name = v
 		case missing:
-			r.Uncertain = true
+			r.Uncertain, p.unnamed = true, true
 		default:
 			return n.errorf("the name must be a string, it is of type %s", typeName(v))
 		}
@@ -239,6 +239,9 @@ func (p *Plan) identify(e *evaluator, r *Resource, outer *Resource) error {
 		n = r.n
 	}
 	if outer != nil && outer.Extension == nil {
+		if outer.Uncertain && outer.Name == "" {
+			r.Name = "" // It starts with the parent's name, which is not known yet.
+		}
 		// Short type and name; a full type is accepted as it stands.
 		if !strings.HasPrefix(strings.ToLower(r.Type), strings.ToLower(outer.Type)+"/") {
 			r.Type = outer.Type + "/" + r.Type

@@ -277,7 +277,7 @@ func extensionConfig(e *evaluator, c *call) (any, error) {
 	values := x.Config
 	if len(x.Unknown) > 0 {
 		if e.rt == nil {
-			return nil, &runtimeError{"extensions"}
+			return nil, &unknownInput{"the configuration of the extension"}
 		}
 		whole := *x
 		if values, err = e.p.configure(&evaluator{p: e.p, rt: e.rt, depth: e.depth}, &whole); err != nil {
@@ -335,7 +335,7 @@ func copyIndex(e *evaluator, c *call) (any, error) {
 	}
 	switch {
 	case found != nil && found.unknown:
-		return nil, &runtimeError{"copyIndex"}
+		return nil, &unknownInput{"the count of the loop"}
 	case found != nil:
 		return int64(found.index) + offset, nil
 	case name != "":

@@ -1,6 +1,7 @@
 package template
 
 import (
+	"errors"
 	"strings"
 
 	"github.com/radial-project/radial/internal/core"
@@ -223,8 +224,11 @@ func reference(e *evaluator, c *call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	if r == nil && version == "" {
+	if r == nil && version == "" && !e.p.unnamed {
 		return nil, failQuoting("that resource is not in the template: name the version of its API", "the resource %q is not in the template: name the version of its API as second argument", id)
+	}
+	if e.rt == nil && r != nil && !r.Skipped && e.p.t.nested[r.n] != nil {
+		return nil, &unknownOutputs{runtimeError{"reference"}, c, r}
 	}
 	if e.rt == nil {
 		return nil, &runtimeError{"reference"}
@@ -236,6 +240,28 @@ func reference(e *evaluator, c *call) (any, error) {
 		return e.read(r, version, full)
 	}
 	return e.ask(Question{Function: "reference", ID: id, APIVersion: version, Full: full})
+}
+
+// unknownOutputs is errRuntime for a call of reference() that names a module whose
+// template is at hand.
+type unknownOutputs struct {
+	runtimeError
+	call   *call
+	module *Resource
+}
+
+// checkOutputName refuses reference('module').outputs.name before the deployment if
+// the module declares no such output. Otherwise it returns err, the error of x's base.
+func (e *evaluator) checkOutputName(x *property, err error) error {
+	var unknown *unknownOutputs
+	outputs, ok := x.base.(*property)
+	if !ok || !errors.As(err, &unknown) || outputs.base != unknown.call || !strings.EqualFold(outputs.name, "outputs") {
+		return err
+	}
+	if e.p.t.nested[unknown.module.n].root.get("outputs").get(x.name) != nil {
+		return err
+	}
+	return exprErrorf(x.off, "the outputs of %s have no property %q", unknown.module.Symbol, x.name)
 }
 
 func (e *evaluator) mayRead(c *call) error {
@@ -301,6 +327,8 @@ func (e *evaluator) named(name string) (*Resource, error) {
 		return matches[0], nil
 	case len(matches) > 1:
 		return nil, failQuoting("the name is that of several resources", "%q names %d resources: name one of them", name, len(matches))
+	case e.p.unnamed:
+		return nil, &unknownInput{"the name of the resource"}
 	}
 	return nil, failQuoting("the template has no such resource", "the template has no resource %q%s", name, e.suggest(name, e.p.names()))
 }

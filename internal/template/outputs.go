@@ -122,7 +122,7 @@ func (p *Plan) outputs(e *evaluator) (outs []Output, unknown []string, err error
 		if err == nil {
 			v, err = p.output(e, n)
 		}
-		if _, gone := v.(missing); gone || e.unknown != nil && (len(*e.unknown) > 0 || errors.Is(err, errRuntime)) {
+		if e.unknown != nil && (err == nil && len(*e.unknown) > 0 || errors.Is(err, errRuntime)) {
 			*e.unknown = nil
 			unknown = append(unknown, n.key)
 			continue
@@ -164,7 +164,7 @@ func (p *Plan) holds(e *evaluator, c *node) (bool, error) {
 		return false, err
 	}
 	if _, gone := v.(missing); gone {
-		return true, nil
+		return false, errRuntime
 	}
 	b, ok := v.(bool)
 	if !ok {
@@ -208,7 +208,8 @@ type Assertion struct {
 	Holds          bool
 }
 
-// Asserts evaluates the asserts of the template and its resources.
+// Asserts evaluates the asserts of the template and its resources. With rt nil it
+// leaves out those that need a running deployment.
 func (p *Plan) Asserts(rt Runtime) ([]Assertion, error) {
 	p.begin(&p.chargedAsserts)
 	defer p.end(&p.chargedAsserts)
@@ -216,6 +217,9 @@ func (p *Plan) Asserts(rt Runtime) ([]Assertion, error) {
 	each := func(e *evaluator, list []*node, of string) error {
 		for _, n := range list {
 			v, err := e.node(n, "")
+			if rt == nil && errors.Is(err, errRuntime) {
+				continue
+			}
 			if err != nil {
 				return p.fault(err)
 			}
@@ -231,7 +235,7 @@ func (p *Plan) Asserts(rt Runtime) ([]Assertion, error) {
 		return nil, err
 	}
 	for _, r := range p.Resources {
-		if a := r.n.get("asserts"); a != nil {
+		if a := r.n.get("asserts"); a != nil && !r.Uncertain {
 			if err := each(&evaluator{p: p, rt: rt, loops: r.loops}, a.members, r.Symbol); err != nil {
 				return nil, err
 			}

@@ -116,6 +116,9 @@ func (t *Template) checkType(def *node, depth int) error {
 	if depth > 16 {
 		return nil // a recursive definition: checked already
 	}
+	if err := onlyMembers(def, "a parameter or type", typeMemberNames); err != nil {
+		return err
+	}
 	if ref := def.get("$ref"); ref != nil {
 		target := t.resolveType(def)
 		if target == nil {

@@ -1,7 +1,6 @@
 package template
 
 import (
-	"errors"
 	"strconv"
 	"strings"
 	"sync"
@@ -65,9 +64,9 @@ type Options struct {
 	// CheckQuestion, when not nil, refuses a question that the [Asker] can never
 	// answer. It is called in previews too.
 	CheckQuestion func(Question) error
-	// Partial plans what can be known: what needs a running deployment in a
-	// condition, a count or a name makes an [Resource.Uncertain] resource instead
-	// of an error. It is for previews.
+	// Partial is for previews of nested deployments: an [Unknown] parameter in a
+	// condition, a count or a name makes a [Resource.Uncertain] resource instead of
+	// an error.
 	Partial bool
 }
 
@@ -141,6 +140,8 @@ type Plan struct {
 	ids   map[string]*Resource
 	// aliases are the other names of resources, used when index has no match.
 	aliases map[string][]*Resource
+	// unnamed says that a partial plan has resources whose names are not known yet.
+	unnamed bool
 	// loopNames are names of loops, empty ones too.
 	loopNames map[string]bool
 }
@@ -228,7 +229,7 @@ func (t *Template) plan(o Options, s *shared, secure map[string]secrecy) (*Plan,
 	case !o.Scope.IsZero():
 		p.at = address(o.Scope.String())
 	}
-	return p, p.secrets.Error(p.build())
+	return p, p.fault(p.build())
 }
 
 func (p *Plan) build() error {
@@ -346,7 +347,7 @@ func (p *Plan) checkParameters() error {
 			p.conceal(p.params[q].value) // The size of the request bounds it.
 		}
 		v, err := e.parameter(q.name)
-		if p.options.Partial && errors.Is(err, errRuntime) {
+		if p.awaitsParent(err) {
 			p.params[q].state = cellUnknown // its default needs an unknown one
 			continue
 		}

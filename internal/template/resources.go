@@ -1,6 +1,7 @@
 package template
 
 import (
+	"cmp"
 	"strings"
 	"unicode/utf8"
 )
@@ -148,7 +149,7 @@ func (t *Template) checkMembers(r *node) error {
 			return m.errorf("the method of a resource is PUT or PATCH")
 		}
 	}
-	return nil
+	return onlyMembers(r.get("copy"), "a loop", loopMemberNames)
 }
 
 // checkChildren reads the resources inside a resource.
@@ -209,6 +210,10 @@ func (t *Template) checkDeployment(r *node) error {
 		return r.errorf("a deployment has properties")
 	}
 	if err := props.want("the properties of a deployment", kindObject); err != nil {
+		return err
+	}
+	if err := cmp.Or(onlyMembers(props, "a nested deployment", deploymentMemberNames),
+		onlyMembers(props.get("expressionEvaluationOptions"), "expressionEvaluationOptions", []string{"scope"})); err != nil {
 		return err
 	}
 	if name := r.get("name"); name == nil && r.get("import") == nil && r.get("extension") == nil {

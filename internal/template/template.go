@@ -324,6 +324,9 @@ func (t *Template) readOutputs(root *node) error {
 		if err := o.want("an output", kindObject); err != nil {
 			return err
 		}
+		if err := onlyMembers(o, "an output", outputMemberNames); err != nil {
+			return err
+		}
 		if o.get("value") == nil && o.get("copy") == nil {
 			return o.errorf("the output has neither value nor copy")
 		}
