@@ -34,15 +34,25 @@ func (s *Server) operationStatus(w http.ResponseWriter, r *arm.Request) error {
 	return arm.WriteJSON(w, http.StatusOK, operationWire(op))
 }
 
-// operationResult answers 202 while the operation runs and 204 once it ended.
+// operationResult answers 202 while the operation runs and 204 once it has
+// succeeded. A failure is 400 and a cancellation 409, whatever the error's code:
+// pollers take 404 for a finished deletion, and ask again after 429 and 5xx.
 func (s *Server) operationResult(w http.ResponseWriter, r *arm.Request) error {
 	op, err := s.await(r)
 	if err != nil {
 		return err
 	}
-	if op.State.Terminal() {
+	w.Header().Set("Cache-Control", "no-store")
+	if op.State == core.StateSucceeded {
 		w.WriteHeader(http.StatusNoContent)
 		return nil
+	}
+	if op.State.Terminal() {
+		status := http.StatusBadRequest
+		if op.State == core.StateCanceled {
+			status = http.StatusConflict
+		}
+		return arm.WriteJSON(w, status, map[string]any{"error": core.AsError(op.Failure("the operation"))})
 	}
 	arm.SetAsync(w, r, op.ResourceID, op.ID)
 	w.WriteHeader(http.StatusAccepted)
