@@ -18,6 +18,7 @@ import (
 	"github.com/google/uuid"
 	ctrllog "sigs.k8s.io/controller-runtime/pkg/log"
 
+	"github.com/radial-project/radial/internal/arm"
 	"github.com/radial-project/radial/internal/auth"
 	"github.com/radial-project/radial/internal/auth/front"
 	"github.com/radial-project/radial/internal/core"
@@ -109,9 +110,9 @@ func run(ctx context.Context, c options, log *slog.Logger) (err error) {
 	}
 	web := &http.Server{
 		Handler: telemetry.Handler(operator.metrics, door.before(handler(c, s))),
-		// A client that sends its headers slowly, or nothing more, is let go;
-		// bodies and answers have deadlines of their own (package arm), since
-		// long polls and streams may last.
+		// ReadTimeout also covers bodies that no handler reads. Answers have deadlines
+		// of their own (package arm), since long polls and streams may last.
+		ReadTimeout:       arm.BodyTimeout,
 		ReadHeaderTimeout: 10 * time.Second,
 		IdleTimeout:       2 * time.Minute,
 		MaxHeaderBytes:    64 << 10,

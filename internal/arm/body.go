@@ -16,9 +16,9 @@ import (
 // MaxBody is the largest body that a request may have, in bytes.
 const MaxBody = 1 << 20
 
-// bodyTimeout is how long a client may take to send its body, so that a slow
+// BodyTimeout is how long a client may take to send its body, so that a slow
 // one does not hold a connection for ever.
-const bodyTimeout = 30 * time.Second
+const BodyTimeout = 30 * time.Second
 
 // Media types of request bodies.
 const (
@@ -44,8 +44,7 @@ func ReadLarge(w http.ResponseWriter, r *Request, most int64, accepted ...string
 	}
 	// Not every writer knows deadlines (a test's recorder): then there is none.
 	control := http.NewResponseController(w)
-	_ = control.SetReadDeadline(time.Now().Add(bodyTimeout))
-	defer func() { _ = control.SetReadDeadline(time.Time{}) }()
+	_ = control.SetReadDeadline(time.Now().Add(BodyTimeout))
 	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, most))
 	var limit *http.MaxBytesError
 	switch {
@@ -54,6 +53,8 @@ func ReadLarge(w http.ResponseWriter, r *Request, most int64, accepted ...string
 	case err != nil:
 		return nil, core.Errorf(core.CodeBadRequest, "the request's body could not be read to its end: %v", err)
 	}
+	// After a failure the deadline stays: net/http reads the rest of the body before it answers.
+	_ = control.SetReadDeadline(time.Time{})
 	return body, nil
 }
 

@@ -130,6 +130,8 @@ func (s *Server) watch(w http.ResponseWriter, r *arm.Request) error {
 	// A client that does not read is cut off, so that it holds nothing.
 	send := func(changes ...wire.Change) error {
 		_ = control.SetWriteDeadline(time.Now().Add(heartbeat))
+		// In HTTP/2 a deadline that passes resets the stream, even an idle one.
+		defer func() { _ = control.SetWriteDeadline(time.Time{}) }()
 		for _, c := range changes {
 			if events {
 				if _, err := fmt.Fprintf(w, "id: %d\ndata: ", c.Seq); err != nil {

@@ -1,0 +1,89 @@
+package server_test
+
+import (
+	"bufio"
+	"context"
+	"fmt"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+	"time"
+)
+
+// shortDeadline replaces the server's deadlines in these tests.
+const shortDeadline = time.Second
+
+// hurried shortens every deadline that a handler sets on a real connection.
+type hurried struct{ http.ResponseWriter }
+
+func (h hurried) Unwrap() http.ResponseWriter { return h.ResponseWriter }
+
+func (h hurried) SetReadDeadline(at time.Time) error {
+	return http.NewResponseController(h.ResponseWriter).SetReadDeadline(shortened(at))
+}
+
+func (h hurried) SetWriteDeadline(at time.Time) error {
+	return http.NewResponseController(h.ResponseWriter).SetWriteDeadline(shortened(at))
+}
+
+func shortened(at time.Time) time.Time {
+	if at.IsZero() {
+		return at
+	}
+	return time.Now().Add(shortDeadline)
+}
+
+func (a *api) hurriedServer() *httptest.Server {
+	web := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { a.Server.ServeHTTP(hurried{w}, r) }))
+	a.t.Cleanup(web.Close)
+	return web
+}
+
+func TestUnfinishedBodyIsCutOff(t *testing.T) {
+	t.Parallel()
+	web := start(t, Options{}).hurriedServer()
+	web.Start()
+	conn, err := net.Dial("tcp", web.Listener.Addr().String())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer conn.Close()
+	fmt.Fprintf(conn, "PUT %s HTTP/1.1\r\nHost: localhost\r\nContent-Length: 1000\r\n\r\n{", inert("x"))
+	closed := make(chan struct{})
+	go func() {
+		defer close(closed)
+		_, _ = bufio.NewReader(conn).ReadString(0)
+	}()
+	within(t, "the end of the connection", time.Minute, closed)
+}
+
+func TestIdleChangeStreamOutlivesDeadlinesOverTLS(t *testing.T) {
+	t.Parallel()
+	for _, major := range []int{1, 2} {
+		t.Run(fmt.Sprint("HTTP ", major), func(t *testing.T) {
+			t.Parallel()
+			a := start(t, Options{})
+			web := a.hurriedServer()
+			web.EnableHTTP2, web.Config.ReadTimeout = major == 2, 2*shortDeadline
+			web.StartTLS()
+			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+			defer cancel()
+			request, _ := http.NewRequestWithContext(ctx, "GET", web.URL+"/watch/changes", nil)
+			stream, err := web.Client().Do(request)
+			if err != nil || stream.ProtoMajor != major {
+				t.Fatalf("got %v, %v", stream, err)
+			}
+			defer stream.Body.Close()
+			time.Sleep(5 * shortDeadline / 2) // Being idle is what is tested.
+			a.want(a.send("PUT", inert("late"), `{}`), 201)
+			lines := bufio.NewScanner(stream.Body)
+			for !strings.Contains(lines.Text(), "inert/late") {
+				if !lines.Scan() {
+					t.Fatalf("the stream ended: %v", lines.Err())
+				}
+			}
+		})
+	}
+}
