@@ -139,6 +139,9 @@ func TestPreconditions(t *testing.T) {
 		{"If-Match", `"a"`, "a", true}, {"If-Match", `a`, "a", true}, {"If-Match", `W/"a"`, "a", true},
 		{"If-Match", `"a"`, "b", false}, {"If-Match", `"a"`, "", false}, {"If-Match", "*", "a", true}, {"If-Match", "*", "", false},
 		{"If-None-Match", "*", "", true}, {"If-None-Match", "*", "a", false}, {"If-None-Match", `"a"`, "a", false}, {"If-None-Match", `"a"`, "b", true},
+		{"If-Match", `""`, "a", false}, {"If-Match", `""`, "", false}, {"If-Match", "", "a", false}, {"If-Match", `W/""`, "a", false},
+		{"If-Match", `"old", W/"a"`, "a", true}, {"If-Match", `"b", "c"`, "a", false}, {"If-Match", `"a,b"`, "a", false},
+		{"If-Match", `"*"`, "a", false}, {"If-None-Match", `"b", "a"`, "a", false}, {"If-None-Match", `""`, "", true},
 		{"X-Other", "*", "a", true},
 	} {
 		err := parse(t, "/x", c.header, c.value).Preconditions().Check(id, c.etag)

@@ -8,6 +8,7 @@
 package arm
 
 import (
+	"cmp"
 	"encoding/json"
 	"maps"
 	"net/http"
@@ -161,23 +162,40 @@ func (r *Request) Wait() time.Duration {
 
 // Preconditions are the conditional headers of a request.
 type Preconditions struct {
-	// IfMatch is the entity tag that the resource must have, "*" any, "" none
-	// asked for.
+	// IfMatch lists, separated by commas, the entity tags of which the resource
+	// must have one. "*" is any tag, and "" is no condition.
 	IfMatch string
-	// IfNoneMatch is "*" when the resource must not exist, or a tag that it
+	// IfNoneMatch is "*" when the resource must not exist, or lists tags that it
 	// must not have.
 	IfNoneMatch string
 }
 
-// Preconditions reads If-Match and If-None-Match: one tag or "*" each.
+// Preconditions reads If-Match and If-None-Match. A header that is present is
+// always a condition: an empty or malformed tag matches nothing.
 func (r *Request) Preconditions() Preconditions {
-	return Preconditions{IfMatch: unquote(r.Header.Get("If-Match")), IfNoneMatch: unquote(r.Header.Get("If-None-Match"))}
+	return Preconditions{IfMatch: tagList(r.Header.Values("If-Match")), IfNoneMatch: tagList(r.Header.Values("If-None-Match"))}
 }
 
-func unquote(tag string) string {
-	tag = strings.TrimSpace(tag)
-	tag = strings.TrimPrefix(tag, "W/")
-	return strings.Trim(tag, `"`)
+// tagList joins the tags of a header's lines, without their quotes.
+func tagList(lines []string) string {
+	var tags []string
+	for _, line := range lines {
+		for tag := range strings.SplitSeq(line, ",") {
+			tag = strings.TrimPrefix(strings.TrimSpace(tag), "W/")
+			if len(tag) > 2 && tag[0] == '"' && tag[len(tag)-1] == '"' && tag != `"*"` {
+				tag = tag[1 : len(tag)-1]
+			}
+			tags = append(tags, cmp.Or(tag, `""`))
+		}
+	}
+	if slices.Contains(tags, "*") {
+		return "*"
+	}
+	return strings.Join(tags, ",")
+}
+
+func listsTag(list, etag string) bool {
+	return list != "" && slices.Contains(strings.Split(list, ","), etag)
 }
 
 // Check answers PreconditionFailed when a resource with the entity tag etag
@@ -186,11 +204,11 @@ func (p Preconditions) Check(id core.ID, etag string) error {
 	switch {
 	case p.IfMatch == "*" && etag == "":
 		return core.Errorf(core.CodePrecondition, "%s does not exist, and the request is only for an existing one (If-Match: *)", id).WithTarget(id.String())
-	case p.IfMatch != "" && p.IfMatch != "*" && p.IfMatch != etag:
+	case p.IfMatch != "" && p.IfMatch != "*" && !listsTag(p.IfMatch, etag):
 		return core.Errorf(core.CodePrecondition, "%s has changed since it was read (If-Match does not match its ETag): read it again and repeat the change", id).WithTarget(id.String())
 	case p.IfNoneMatch == "*" && etag != "":
 		return core.Errorf(core.CodePrecondition, "%s exists already, and the request is only for a new one (If-None-Match: *)", id).WithTarget(id.String())
-	case p.IfNoneMatch != "" && p.IfNoneMatch == etag:
+	case listsTag(p.IfNoneMatch, etag):
 		return core.Errorf(core.CodePrecondition, "%s still has the entity tag that If-None-Match excludes", id).WithTarget(id.String())
 	}
 	return nil

@@ -265,7 +265,7 @@ func (s *Service) members(w http.ResponseWriter, r *arm.Request, status int, in 
 		return err
 	}
 	var o organization
-	op, err := s.edit(short(r), id, r.SystemData(), func(stored core.Resource) (map[string]any, error) {
+	op, err := s.edit(r, id, func(stored core.Resource) (map[string]any, error) {
 		if o, err = read[organization](stored); err != nil {
 			return nil, err
 		}

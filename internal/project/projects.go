@@ -273,7 +273,7 @@ func (s *Service) setSecret(w http.ResponseWriter, r *arm.Request) error {
 // editSecrets changes the list of a project's secrets; change may be called more
 // than once, each time with the list as it is then.
 func (s *Service) editSecrets(r *arm.Request, id core.ID, change func([]v1alpha1.ProjectSecret) []v1alpha1.ProjectSecret) (string, error) {
-	return s.edit(short(r), id, r.SystemData(), func(stored core.Resource) (map[string]any, error) {
+	return s.edit(r, id, func(stored core.Resource) (map[string]any, error) {
 		props, err := properties(stored)
 		if err != nil {
 			return nil, err

@@ -75,7 +75,8 @@ func body(w http.ResponseWriter, r *arm.Request, v any) error {
 // edit computes the properties of a resource anew and writes them, again when
 // they changed meanwhile, and waits for an operation that holds the resource. The
 // function may be called more than once; it returns nil to write nothing.
-func (s *Service) edit(ctx context.Context, id core.ID, d core.SystemData, change func(core.Resource) (map[string]any, error)) (string, error) {
+func (s *Service) edit(r *arm.Request, id core.ID, change func(core.Resource) (map[string]any, error)) (string, error) {
+	ctx, d := short(r), r.SystemData()
 	deadline, cancel := context.WithTimeout(ctx, settle)
 	defer cancel()
 	for attempt := 0; ; {
@@ -88,6 +89,9 @@ func (s *Service) edit(ctx context.Context, id core.ID, d core.SystemData, chang
 				return "", core.Errorf(core.CodeConflict, "%s %q is being changed (operation %s) and has not come to an end within %s: try again, or cancel that", kindOf(id), id.Name(), live.ID, settle).WithTarget(id.String())
 			}
 			continue
+		}
+		if err := r.Preconditions().Check(id, stored.ETag); err != nil {
+			return "", err
 		}
 		properties, err := change(stored)
 		if err != nil || properties == nil {
@@ -150,7 +154,7 @@ func (s *Service) settled(ctx context.Context, operation string) (done bool, err
 // remove deletes a resource and waits for the end of that.
 func (s *Service) remove(w http.ResponseWriter, r *arm.Request, id core.ID, missing error) error {
 	ctx := short(r)
-	a, err := s.provider.Delete(ctx, dynamic.Request{ID: id, APIVersion: APIVersion, SystemData: r.SystemData()}, "")
+	a, err := s.provider.Delete(ctx, dynamic.Request{ID: id, APIVersion: APIVersion, SystemData: r.SystemData(), Preconditions: r.Preconditions()}, "")
 	switch {
 	case err != nil:
 		return err

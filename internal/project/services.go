@@ -184,7 +184,7 @@ func (s *Service) applyService(w http.ResponseWriter, r *arm.Request) error {
 		return err
 	}
 	status := http.StatusOK
-	op, err := s.edit(short(r), id, r.SystemData(), func(stored core.Resource) (map[string]any, error) {
+	op, err := s.edit(r, id, func(stored core.Resource) (map[string]any, error) {
 		before, err := properties(stored)
 		if err != nil {
 			return nil, err
@@ -201,6 +201,9 @@ func (s *Service) applyService(w http.ResponseWriter, r *arm.Request) error {
 		return next, nil
 	})
 	if core.IsCode(err, core.CodeNotFound) {
+		if err := r.Preconditions().Check(id, ""); err != nil {
+			return err
+		}
 		status = http.StatusCreated
 		var a dynamic.Answer
 		a, err = s.provider.Put(short(r), dynamic.Request{ID: id, APIVersion: APIVersion, SystemData: r.SystemData(), Preconditions: arm.Preconditions{IfNoneMatch: "*"}}, wire.Put{Resource: wire.Resource{Properties: said}})
@@ -262,7 +265,7 @@ func (s *Service) change(w http.ResponseWriter, r *arm.Request, change func(prop
 	if err != nil {
 		return err
 	}
-	op, err := s.edit(short(r), id, r.SystemData(), func(stored core.Resource) (map[string]any, error) {
+	op, err := s.edit(r, id, func(stored core.Resource) (map[string]any, error) {
 		props, err := properties(stored)
 		if err == nil {
 			change(props)

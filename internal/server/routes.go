@@ -28,6 +28,7 @@ func (s *Server) addRoutes() {
 	type methods = auth.Methods
 	ucp := func(right auth.Right, h arm.Handler) auth.Endpoint { return right.To(versioned("System.Resources", h)) }
 	discover, govern := auth.AtScope(auth.Discover), auth.AtScope(auth.Govern)
+	register := func(h arm.Handler) auth.Endpoint { return ucp(govern, s.conditional(h)) }
 	add := s.routes.Handle
 
 	add("healthz", methods{"GET": auth.Public.To(s.healthz)})
@@ -54,18 +55,18 @@ func (s *Server) addRoutes() {
 	add(plane+"/providers", methods{"GET": ucp(discover, s.listSummaries)})
 	add(registered, methods{"GET": ucp(discover, s.listProviders)})
 	add(registered+"/{namespace}",
-		methods{"GET": ucp(discover, s.getProvider), "PUT": ucp(govern, s.putProvider), "DELETE": ucp(govern, s.deleteProvider)})
-	add(registered+"/{namespace}/manifest", methods{"GET": ucp(discover, s.getManifest), "PUT": ucp(govern, s.putManifest)})
+		methods{"GET": ucp(discover, s.getProvider), "PUT": register(s.putProvider), "DELETE": register(s.deleteProvider)})
+	add(registered+"/{namespace}/manifest", methods{"GET": ucp(discover, s.getManifest), "PUT": register(s.putManifest)})
 	add(registered+"/{namespace}/locations", methods{"GET": ucp(discover, s.listLocations)})
 	add(registered+"/{namespace}/locations/{location}",
-		methods{"GET": ucp(discover, s.getLocation), "PUT": ucp(govern, s.putLocation), "DELETE": ucp(govern, s.deleteLocation)})
+		methods{"GET": ucp(discover, s.getLocation), "PUT": register(s.putLocation), "DELETE": register(s.deleteLocation)})
 	add(registered+"/{namespace}/resourcetypes", methods{"GET": ucp(discover, s.listTypes)})
 	add(registered+"/{namespace}/resourcetypes/{type}",
-		methods{"GET": ucp(discover, s.getType), "PUT": ucp(govern, s.putType), "DELETE": ucp(govern, s.deleteType)})
+		methods{"GET": ucp(discover, s.getType), "PUT": register(s.putType), "DELETE": register(s.deleteType)})
 	add(registered+"/{namespace}/resourcetypes/{type}/icons/{hash}", methods{"GET": ucp(discover, s.getIcon)})
 	add(registered+"/{namespace}/resourcetypes/{type}/apiversions", methods{"GET": ucp(discover, s.listVersions)})
 	add(registered+"/{namespace}/resourcetypes/{type}/apiversions/{version}",
-		methods{"GET": ucp(discover, s.getVersion), "PUT": ucp(govern, s.putVersion), "DELETE": ucp(govern, s.deleteVersion)})
+		methods{"GET": ucp(discover, s.getVersion), "PUT": register(s.putVersion), "DELETE": register(s.deleteVersion)})
 	add(plane+"/providers/System.Resources/keysets", methods{"GET": ucp(govern, s.listKeysets)})
 	add(plane+"/providers/System.Resources/keysets/rotate", methods{"POST": ucp(govern, s.rotateKeysets)})
 	add(plane+"/providers/System.Resources/auditrecords", methods{"GET": ucp(govern, s.listAudit)})

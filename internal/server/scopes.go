@@ -211,7 +211,10 @@ func (s *Server) deleteScope(w http.ResponseWriter, r *arm.Request) error {
 	if err := s.forgetDeployments(r.Context(), stored.ID); err != nil {
 		return err
 	}
-	_, err = s.o.Store.AcceptDelete(r.Context(), store.Delete{ID: stored.ID, Expect: "*", Now: s.o.Now()})
+	_, err = s.o.Store.AcceptDelete(r.Context(), store.Delete{ID: stored.ID, Expect: stored.ETag, Now: s.o.Now()})
+	if core.IsCode(err, store.Changed) {
+		return s.deleteScope(w, r) // The preconditions are checked against the new tag.
+	}
 	if core.IsCode(err, core.CodeNotFound) {
 		w.WriteHeader(http.StatusNoContent)
 		return nil

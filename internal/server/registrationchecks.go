@@ -1,0 +1,41 @@
+package server
+
+import (
+	"net/http"
+
+	"github.com/radial-project/radial/internal/arm"
+	"github.com/radial-project/radial/internal/core"
+)
+
+// conditional checks the preconditions of a change to a registration.
+// Registrations have no entity tags, so only "*" can match.
+func (s *Server) conditional(h arm.Handler) arm.Handler {
+	return func(w http.ResponseWriter, r *arm.Request) error {
+		switch p := r.Preconditions(); {
+		case p.IfMatch != "" && p.IfMatch != "*":
+			return core.Errorf(core.CodePrecondition, "registrations have no ETag that If-Match could match: leave the header out, or send *")
+		case p.IfMatch == "*" && r.Method != http.MethodDelete && !s.isRegistered(r):
+			return core.Errorf(core.CodePrecondition, "%s does not exist, and the request is only for an existing one (If-Match: *)", r.URL.Path)
+		case p.IfNoneMatch == "*" && s.isRegistered(r):
+			return core.Errorf(core.CodePrecondition, "%s exists already, and the request is only for a new one (If-None-Match: *)", r.URL.Path)
+		}
+		return h(w, r)
+	}
+}
+
+// isRegistered reports whether the provider, location, type or API version that a
+// request names exists.
+func (s *Server) isRegistered(r *arm.Request) bool {
+	m, found := s.types.Manifest(r.Vars["namespace"])
+	if found && r.Vars["location"] != "" {
+		_, found = findLocation(m, r.Vars["location"])
+	}
+	if !found || r.Vars["type"] == "" {
+		return found
+	}
+	name, t, err := findType(m, r.Vars["type"])
+	if err == nil && r.Vars["version"] != "" {
+		_, _, err = findVersion(m, name, t, r.Vars["version"])
+	}
+	return err == nil
+}
