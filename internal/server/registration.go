@@ -122,7 +122,7 @@ func (s *Server) deleteProvider(w http.ResponseWriter, r *arm.Request) error {
 		found = m != nil
 		return nil, nil
 	})
-	return deleted(w, found, err)
+	return s.unregistered(w, r, found, err)
 }
 
 func deleted(w http.ResponseWriter, found bool, err error) error {
@@ -293,7 +293,7 @@ func (s *Server) deleteOf(w http.ResponseWriter, r *arm.Request, remove func(m *
 		found = m != nil && remove(m)
 		return m, nil
 	})
-	return deleted(w, found, err)
+	return s.unregistered(w, r, found, err)
 }
 
 func (s *Server) deleteType(w http.ResponseWriter, r *arm.Request) error {

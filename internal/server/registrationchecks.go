@@ -2,6 +2,8 @@ package server
 
 import (
 	"net/http"
+	"slices"
+	"strings"
 
 	"github.com/radial-project/radial/internal/arm"
 	"github.com/radial-project/radial/internal/core"
@@ -38,4 +40,30 @@ func (s *Server) isRegistered(r *arm.Request) bool {
 		_, _, err = findVersion(m, name, t, r.Vars["version"])
 	}
 	return err == nil
+}
+
+// unregistered answers the deletion of a provider, a type or an API version. found
+// says whether a stored manifest had it.
+func (s *Server) unregistered(w http.ResponseWriter, r *arm.Request, found bool, err error) error {
+	if t := (target{Namespace: r.Vars["namespace"], Type: r.Vars["type"], Version: r.Vars["version"]}); err == nil && !found && s.isBuiltin(t) {
+		return core.Errorf(core.CodeConflict, "%s is built in and cannot be deleted", t).WithTarget(t.Namespace)
+	}
+	return deleted(w, found, err)
+}
+
+// isBuiltin reports whether t is, or holds, a built-in type under any of its names.
+func (s *Server) isBuiltin(t target) bool {
+	if t.Type == "" {
+		return s.aliasSummary(t.Namespace) != nil || slices.ContainsFunc(s.types.Types(), func(name string) bool {
+			namespace, _, _ := strings.Cut(name, "/")
+			return strings.EqualFold(namespace, t.Namespace) && s.types.Builtin(name)
+		})
+	}
+	name, _ := s.types.Canonical(t.Namespace + "/" + t.Type)
+	if t.Version != "" {
+		if _, err := s.types.Lookup(name, t.Version); err != nil {
+			return false
+		}
+	}
+	return s.types.Builtin(name)
 }
