@@ -76,14 +76,22 @@ func bounded(n string) bool {
 	return err == nil && -maxExponent <= e && e <= maxExponent
 }
 
-// fault is the error of all faults.
+// maxShownFaults bounds the faults that a validation error lists.
+const maxShownFaults = 50
+
+// fault returns the error that lists the first faults and counts the others.
 func (c *collector) fault() error {
 	slices.SortStableFunc(c.faults, func(a, b core.Error) int {
 		return cmp.Or(cmp.Compare(a.Target, b.Target), cmp.Compare(a.Message, b.Message))
 	})
+	more := len(c.faults) - maxShownFaults
+	c.faults = c.faults[:min(len(c.faults), maxShownFaults)]
 	texts := make([]string, len(c.faults))
 	for i, f := range c.faults {
 		texts[i] = f.Message
+	}
+	if more > 0 {
+		texts = append(texts, fmt.Sprintf("and %d more", more))
 	}
 	return core.Errorf(core.CodeInvalidContent, "Schema validation failed: %s", strings.Join(texts, "; ")).WithDetails(c.faults...)
 }

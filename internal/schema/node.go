@@ -224,6 +224,8 @@ func (p *parser) parseType(path string, n *node, where place) {
 	_, ref := n.raw["$ref"]
 	composed := n.raw["allOf"] != nil || n.raw["anyOf"] != nil || n.raw["oneOf"] != nil
 	switch {
+	case where == placeRoot && n.typ == "" && n.raw["items"] == nil:
+		n.typ = "object"
 	case where == placeRoot && n.typ != "object":
 		p.fault(at, "the root of a schema must be of type object")
 	case n.typ == "any" && where == placePlatformOptions:

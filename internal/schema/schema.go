@@ -27,11 +27,12 @@ import (
 
 // Schema is a compiled schema.
 type Schema struct {
-	root      *node
-	state     *state
-	validator *jsonschema.Schema
-	branches  map[*node]*jsonschema.Schema // of choices with defaults below
-	names     []string                     // declared at the top level, sorted
+	root       *node
+	state      *state
+	validator  *jsonschema.Schema
+	branches   map[*node]*jsonschema.Schema // of choices with defaults below
+	names      []string                     // declared at the top level, sorted
+	enumFaults []core.Error
 }
 
 // maxDepth bounds how deep a schema document nests.
@@ -88,6 +89,7 @@ func compile(v any) (*Schema, error) {
 	if len(p.faults) > 0 {
 		return nil, invalid(p.faults)
 	}
+	s.enumFaults = enumFaults(p.order)
 	s.names = sortedKeys(s.state.props)
 	for _, n := range p.order {
 		n.raw = nil // read; the document need not be kept

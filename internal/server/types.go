@@ -155,6 +155,9 @@ func (s *Server) editOnce(ctx context.Context, namespace string, force bool, cha
 		if next, err = copyManifest(wanted); err != nil {
 			return err
 		}
+		if err := next.CheckEnums(old); err != nil {
+			return err
+		}
 		if err := checkOwn(next); err != nil {
 			return err
 		}

@@ -1,0 +1,29 @@
+package manifest
+
+import (
+	"bytes"
+
+	"github.com/radial-project/radial/internal/core"
+)
+
+// CheckEnums refuses enum values of the wrong type in the schemas that m adds to
+// old or changes. old may be nil.
+func (m *Manifest) CheckEnums(old *Manifest) error {
+	for _, name := range keys(m.Types) {
+		var before map[string]*APIVersion
+		if old != nil && old.Types[name] != nil {
+			before = old.Types[name].APIVersions
+		}
+		versions := m.Types[name].APIVersions
+		for _, v := range keys(versions) {
+			if before[v] != nil && bytes.Equal(before[v].Schema, versions[v].Schema) {
+				continue
+			}
+			if err := versions[v].compiled.CheckEnums(); err != nil {
+				return core.Errorf(core.CodeInvalidContent, "the schema of %s/%s@%s is not valid and nothing was changed: %w",
+					m.Namespace, name, v, err).WithDetails(core.AsError(err).Details...)
+			}
+		}
+	}
+	return nil
+}

@@ -1,0 +1,58 @@
+package server_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+)
+
+func manifestWithSchema(schema string) string {
+	return `{"namespace":"Test.Case","types":{"things":{"apiVersions":{"2025-01-01":{"schema":` + schema + `}}}}}`
+}
+
+func (a *api) registerSchema(schema string) answer {
+	return a.send("PUT", version(registrations+"Test.Case/manifest", ucp), manifestWithSchema(schema))
+}
+
+func TestEnumValuesMustHaveTheirType(t *testing.T) {
+	t.Parallel()
+	a := start(t, Options{})
+	for property, status := range map[string]int{
+		`{"type":"string","enum":[1.10]}`:                    400,
+		`{"type":"string","enum":["a",true]}`:                400,
+		`{"type":"integer","enum":[1.5]}`:                    400,
+		`{"items":{"type":"boolean","enum":["true"]}}`:       400,
+		`{"$ref":"#/$defs/text","enum":[1]}`:                 400,
+		`{"type":"string","oneOf":[{"enum":[1]}]}`:           400,
+		`{"type":"integer","nullable":true,"enum":[1,null]}`: 200,
+		`{"enum":[1,"a"]}`:                                   200,
+	} {
+		// The root needs no type.
+		if got := a.registerSchema(`{"$defs":{"text":{"type":"string"}},"properties":{"v":` + property + `}}`); got.status != status {
+			t.Errorf("%s: got %d %s, want %d", property, got.status, got.raw, status)
+		}
+	}
+}
+
+func TestStoredManifestWithAWrongEnumStaysUsable(t *testing.T) {
+	t.Parallel()
+	a := start(t, Options{})
+	stored := manifestWithSchema(`{"type":"object","properties":{"v":{"type":"string","enum":[1]}}}`)
+	if err := a.Store.PutManifest(t.Context(), "Test.Case", []byte(stored), nil); err != nil {
+		t.Fatal(err)
+	}
+	a.want(a.send("PUT", version(registrations+"Test.Case/resourceTypes/others", ucp), `{}`), 200)
+	a.want(a.send("GET", version(group+"/providers/Test.Case/things", "2025-01-01"), nil), 200)
+}
+
+func TestManyUnknownPropertiesGetAShortAnswer(t *testing.T) {
+	t.Parallel()
+	a := start(t, Options{})
+	unknown := map[string]any{}
+	for i := range 2000 {
+		unknown[fmt.Sprint("p", i)] = 1
+	}
+	if got := a.want(a.send("PUT", inert("x"), props(unknown)), 400); len(got.raw) > 16<<10 || !strings.HasSuffix(got.message(), "and 1950 more") {
+		t.Errorf("the answer has %d bytes: %.200s", len(got.raw), got.raw)
+	}
+}
