@@ -1,83 +1,124 @@
 package manifest
 
 import (
+	"bytes"
 	"encoding/json"
+	"math/big"
+	"slices"
 	"strings"
 )
 
-// OpenAPI returns the schema of a type version as an OpenAPI 3 document holds it
-// at the pointer at, such as "#/components/schemas/Name": with the common
-// properties, references led there, and what OpenAPI does not have said in its
-// words.
+// OpenAPI returns the schema of a type version as an OpenAPI 3.0 document holds it
+// at the pointer at, such as "#/components/schemas/Name". It includes the common
+// properties, and its references lead below at.
 func (a *APIVersion) OpenAPI(at string) map[string]any {
 	var own map[string]any
-	if len(a.Schema) > 0 && json.Unmarshal(a.Schema, &own) != nil {
-		own = nil // it was checked when it was registered
+	d := json.NewDecoder(bytes.NewReader(a.Schema))
+	d.UseNumber()
+	if d.Decode(&own) != nil {
+		own = nil // The version has no schema.
 	}
-	merged, _ := withCommon(own, true)
-	out, _ := openAPI(merged, at, false).(map[string]any)
-	return out
+	root, _ := withCommon(own, true)
+	root["type"] = "object"
+	toOpenAPI(root, at)
+	return root
 }
 
-// extensions are keywords that hold schemas and that OpenAPI does not know.
-var extensions = map[string]string{"$defs": "x-defs", "definitions": "x-definitions"}
-
-// openAPI rewrites a schema. names says that the keys of v are names of
-// properties or definitions, not keywords.
-func openAPI(v any, at string, names bool) any {
-	switch v := v.(type) {
-	case map[string]any:
-		out := make(map[string]any, len(v))
-		for key, e := range v {
-			if names {
-				out[key] = openAPI(e, at, false)
-				continue
-			}
-			switch key {
-			case "$ref":
-				if ref, ok := e.(string); ok {
-					out[key] = at + reroot(strings.TrimPrefix(ref, "#"))
-					continue
-				}
-			case "type":
-				if e == "any" {
-					continue // no type is any
-				}
-			case "default", "enum", "example":
-				out[key] = e // values, not schemas
-				continue
-			case "properties", "$defs", "definitions":
-				if x := extensions[key]; x != "" {
-					key = x
-				}
-				out[key] = openAPI(e, at, true)
-				continue
-			}
-			out[key] = openAPI(e, at, false)
-		}
-		return out
-	case []any:
-		out := make([]any, len(v))
-		for i, e := range v {
-			out[i] = openAPI(e, at, false)
-		}
-		return out
-	}
-	return v
+// extensions are the keywords that get the prefix "x-". OpenAPI 3.0 lacks the first
+// four. Registration does not check the others, and strict readers refuse a whole
+// document for one example that does not fit its schema.
+var extensions = map[string]string{
+	"$defs": "x-defs", "definitions": "x-definitions", "components": "x-components", "examples": "x-examples",
+	"example": "x-example", "externalDocs": "x-externalDocs",
 }
 
-// reroot renames the keywords in a pointer that openAPI renames.
-func reroot(pointer string) string {
-	parts := strings.Split(pointer, "/")
-	for i, p := range parts {
-		// The keyword stands where no name does: not right behind one of those
-		// that hold names.
-		if i > 0 && (parts[i-1] == "properties" || extensions[parts[i-1]] != "") {
-			continue
-		}
-		if x := extensions[p]; x != "" {
-			parts[i] = x
+// toOpenAPI rewrites a schema and its subschemas in place.
+func toOpenAPI(v any, at string) {
+	s, ok := v.(map[string]any)
+	if !ok {
+		return
+	}
+	for _, sub := range subschemas(s) {
+		toOpenAPI(sub, at)
+	}
+	for keyword, extension := range extensions {
+		if value, ok := s[keyword]; ok {
+			s[extension] = value
+			delete(s, keyword)
 		}
 	}
-	return strings.Join(parts, "/")
+	rewriteConstraints(s)
+	ref, ok := s["$ref"].(string)
+	if !ok {
+		return
+	}
+	parts := strings.Split(ref, "/")
+	if len(parts) > 1 && extensions[parts[1]] != "" { // Only the root has definitions.
+		parts[1] = extensions[parts[1]]
+	}
+	parts[0] = at
+	s["$ref"] = strings.Join(parts, "/")
+	if len(s) > 1 { // OpenAPI 3.0 allows nothing beside a reference.
+		all, _ := s["allOf"].([]any)
+		s["allOf"] = append(all, map[string]any{"$ref": s["$ref"]})
+		delete(s, "$ref")
+	}
+}
+
+func subschemas(s map[string]any) []any {
+	subs := []any{s["items"], s["additionalProperties"]}
+	components, _ := s["components"].(map[string]any)
+	for _, group := range []any{s["properties"], s["$defs"], s["definitions"], components["schemas"], s["allOf"], s["anyOf"], s["oneOf"]} {
+		switch group := group.(type) {
+		case []any:
+			subs = append(subs, group...)
+		case map[string]any:
+			for _, sub := range group {
+				subs = append(subs, sub)
+			}
+		}
+	}
+	return subs
+}
+
+// rewriteConstraints gives the constraints of one schema their OpenAPI 3.0 form.
+func rewriteConstraints(s map[string]any) {
+	if s["type"] == "any" || s["type"] == "" {
+		delete(s, "type")
+	}
+	if s["type"] == "array" && s["items"] == nil {
+		s["items"] = map[string]any{}
+	}
+	if required, _ := s["required"].([]any); len(required) == 0 {
+		delete(s, "required")
+	}
+	if enum, ok := s["enum"].([]any); ok && s["nullable"] == true && !slices.Contains(enum, nil) {
+		s["enum"] = append(enum, nil)
+	}
+	for _, keyword := range []string{"minLength", "maxLength", "minItems", "maxItems", "minProperties", "maxProperties"} {
+		if count := exactNumber(s[keyword]); count != nil {
+			s[keyword], _ = count.Int64() // It may be written as 1.0 or 1e3.
+		}
+	}
+	rewriteBound(s, "minimum", "exclusiveMinimum", +1)
+	rewriteBound(s, "maximum", "exclusiveMaximum", -1)
+}
+
+// rewriteBound writes an exclusive bound as a flag beside the bound. If there are
+// two bounds, the one that compares to the other as stricter remains.
+func rewriteBound(s map[string]any, inclusive, exclusive string, stricter int) {
+	in, ex := exactNumber(s[inclusive]), exactNumber(s[exclusive])
+	switch {
+	case ex != nil && (in == nil || in.Cmp(ex) != stricter):
+		s[inclusive], s[exclusive] = s[exclusive], true
+	case ex != nil || in == nil:
+		delete(s, exclusive)
+	}
+}
+
+// exactNumber returns v with 64 bits of precision, or nil if it is no number.
+func exactNumber(v any) *big.Float {
+	text, _ := v.(json.Number)
+	number, _ := new(big.Float).SetString(string(text))
+	return number
 }

@@ -56,3 +56,22 @@ func TestManyUnknownPropertiesGetAShortAnswer(t *testing.T) {
 		t.Errorf("the answer has %d bytes: %.200s", len(got.raw), got.raw)
 	}
 }
+
+func TestOpenAPIDocumentUsesOnlyVersion30(t *testing.T) {
+	t.Parallel()
+	a := start(t, Options{})
+	const ref = `{"$ref":"#/components/schemas/Test.Case.things.2025-01-01.properties/x-components/schemas/default"}`
+	for property, want := range map[string]string{
+		`{"type":"string","examples":["q"]}`:                      `{"type":"string","x-examples":["q"]}`,
+		`{"$ref":"#/components/schemas/default","nullable":true}`: `{"allOf":[` + ref + `],"nullable":true}`,
+		`{"type":"integer","exclusiveMaximum":9007199254740993}`:  `{"exclusiveMaximum":true,"maximum":9007199254740993,"type":"integer"}`,
+		`{"type":"integer","minimum":5,"exclusiveMinimum":1}`:     `{"minimum":5,"type":"integer"}`,
+		`{"type":"object","required":[]}`:                         `{"type":"object"}`,
+		`{"anyOf":[{"type":"array"}]}`:                            `{"anyOf":[{"items":{},"type":"array"}]}`,
+	} {
+		a.want(a.registerSchema(`{"components":{"schemas":{"default":{"type":"string"}}},"properties":{"examples":`+property+`}}`), 200)
+		if _, got, _ := strings.Cut(a.send("GET", "/openapi/v3", nil).raw, `"examples":`); !strings.HasPrefix(got, want) {
+			t.Errorf("%s became %.200s, want %s", property, got, want)
+		}
+	}
+}
