@@ -77,12 +77,18 @@ func checkMedia(header string, accepted []string) error {
 	return core.Errorf(core.CodeMediaType, "the Content-Type %q is not supported: send %s in UTF-8", header, strings.Join(accepted, " or "))
 }
 
-// ReadPut reads the body of a PUT. Absent properties are an empty object.
-func ReadPut(w http.ResponseWriter, r *Request) (wire.Put, error) {
+// ReadPut reads the body of a PUT. Absent properties are an empty object. Each
+// check may refuse the body before it is decoded.
+func ReadPut(w http.ResponseWriter, r *Request, checks ...func(*Request, []byte) error) (wire.Put, error) {
 	var put wire.Put
 	body, err := ReadBody(w, r, MediaJSON)
 	if err != nil {
 		return put, err
+	}
+	for _, check := range checks {
+		if err := check(r, body); err != nil {
+			return put, err
+		}
 	}
 	if err := Decode(body, &put); err != nil {
 		return put, err

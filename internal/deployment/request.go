@@ -21,6 +21,7 @@ import (
 
 // body is what PUT, validate and whatIf are sent.
 type body struct {
+	arm.Identity
 	Location   string            `json:"location"`
 	Tags       map[string]string `json:"tags"`
 	Properties *struct {
@@ -109,6 +110,12 @@ func (s *Service) read(ctx context.Context, id core.ID, raw []byte) (*asked, err
 	p := b.Properties
 	if p == nil {
 		return nil, badContent("properties", "is required: it holds template, parameters and mode")
+	}
+	if err := b.Identity.Check(id, strings.EqualFold); err != nil {
+		return nil, err
+	}
+	if err := arm.CheckPrintable("location", b.Location); err != nil {
+		return nil, err
 	}
 	a := &asked{id: id, location: b.Location, tags: b.Tags, started: s.o.Now().UTC()}
 	switch {

@@ -5,6 +5,7 @@ import (
 	"maps"
 
 	wire "github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/arm"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/manifest"
 	"github.com/radial-project/radial/internal/store"
@@ -179,6 +180,9 @@ func (p *Provider) prepare(ctx context.Context, id core.ID, tv *manifest.TypeVer
 	if props == nil {
 		props = map[string]any{}
 	}
+	if err := checkEnvelope(id, stored, body); err != nil {
+		return store.Write{}, err
+	}
 	if err := p.validate(tv, props, stored); err != nil {
 		return store.Write{}, err
 	}
@@ -246,6 +250,19 @@ func (p *Provider) prepare(ctx context.Context, id core.ID, tv *manifest.TypeVer
 	return store.Write{Resource: r, Edges: edges, Parents: place.Parents, Expect: stored.ETag, Replaces: body.Replaces, Now: now}, nil
 }
 
+// checkEnvelope checks the name and the location of a write, where they are new.
+func checkEnvelope(id core.ID, stored core.Resource, body wire.Put) error {
+	if stored.ID.IsZero() {
+		if err := arm.CheckNewName(id.Name()); err != nil {
+			return err
+		}
+	}
+	if body.Location == stored.Location {
+		return nil
+	}
+	return arm.CheckPrintable("location", body.Location)
+}
+
 func systemData(given, stored core.SystemData) core.SystemData {
 	out := stored
 	if stored.CreatedAt.IsZero() {
@@ -263,6 +280,9 @@ func ownerOf(o wire.Owner) (core.Owner, error) {
 		return owner, nil
 	}
 	for name, v := range map[string]string{"cluster": o.Cluster, "namespace": o.Namespace, "kind": o.Kind, "name": o.Name, "uid": o.UID} {
+		if err := arm.CheckPrintable("owner."+name, v); err != nil {
+			return owner, err
+		}
 		if v == "" {
 			return owner, core.Errorf(core.CodeInvalidContent, "owner.%s is missing: an owner names cluster, namespace, kind, name and uid", name).WithTarget("owner." + name)
 		}

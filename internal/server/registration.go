@@ -81,7 +81,7 @@ func (s *Server) getProvider(w http.ResponseWriter, r *arm.Request) error {
 }
 
 func (s *Server) putProvider(w http.ResponseWriter, r *arm.Request) error {
-	body, err := arm.ReadPut(w, r)
+	body, err := arm.ReadPut(w, r, s.checkBody)
 	if err != nil {
 		return err
 	}
@@ -234,15 +234,6 @@ func (s *Server) editType(r *arm.Request, change func(m *manifest.Manifest) erro
 	})
 }
 
-// readInto reads the body of a registration.
-func readInto(w http.ResponseWriter, r *arm.Request, body any) error {
-	raw, err := arm.ReadBody(w, r, arm.MediaJSON)
-	if err != nil {
-		return err
-	}
-	return arm.Decode(raw, body)
-}
-
 func (s *Server) putType(w http.ResponseWriter, r *arm.Request) error {
 	var body struct {
 		Properties struct {
@@ -252,7 +243,7 @@ func (s *Server) putType(w http.ResponseWriter, r *arm.Request) error {
 			Icon              string   `json:"icon"`
 		} `json:"properties"`
 	}
-	if err := readInto(w, r, &body); err != nil {
+	if err := s.readInto(w, r, &body); err != nil {
 		return err
 	}
 	p := body.Properties
@@ -371,7 +362,7 @@ func (s *Server) putVersion(w http.ResponseWriter, r *arm.Request) error {
 			Capabilities []string        `json:"capabilities"`
 		} `json:"properties"`
 	}
-	if err := readInto(w, r, &body); err != nil {
+	if err := s.readInto(w, r, &body); err != nil {
 		return err
 	}
 	if string(body.Properties.Schema) == "null" {
@@ -477,7 +468,7 @@ func (s *Server) getLocation(w http.ResponseWriter, r *arm.Request) error {
 }
 
 func (s *Server) putLocation(w http.ResponseWriter, r *arm.Request) error {
-	body, err := arm.ReadPut(w, r)
+	body, err := arm.ReadPut(w, r, s.checkBody)
 	if err != nil {
 		return err
 	}

@@ -72,7 +72,7 @@ func (s *Server) put(w http.ResponseWriter, r *arm.Request) error {
 	if err != nil {
 		return err
 	}
-	body, err := arm.ReadPut(w, r)
+	body, err := arm.ReadPut(w, r, s.checkBody)
 	if err != nil {
 		return err
 	}
@@ -90,6 +90,9 @@ func (s *Server) patch(w http.ResponseWriter, r *arm.Request) error {
 	}
 	change, err := arm.ReadObject(w, r, arm.MediaMergePatch, arm.MediaJSON)
 	if err != nil {
+		return err
+	}
+	if err := checkMembers(r, change, s.sameType); err != nil {
 		return err
 	}
 	a, err := s.provider.Patch(short(r), req, change)

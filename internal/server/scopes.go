@@ -160,13 +160,16 @@ func (s *Server) putGroup(w http.ResponseWriter, r *arm.Request) error {
 }
 
 func (s *Server) putScope(w http.ResponseWriter, r *arm.Request, id core.ID) error {
-	body, err := arm.ReadPut(w, r)
+	body, err := arm.ReadPut(w, r, s.checkBody)
 	if err != nil {
 		return err
 	}
 	for {
 		stored, _, err := s.o.Store.Get(r.Context(), id)
-		if err != nil && !core.IsCode(err, core.CodeNotFound) {
+		if core.IsCode(err, core.CodeNotFound) {
+			err = arm.CheckNewName(id.Name())
+		}
+		if err != nil {
 			return err
 		}
 		if err := r.Preconditions().Check(id, stored.ETag); err != nil {

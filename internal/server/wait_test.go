@@ -240,7 +240,7 @@ func TestHealth(t *testing.T) {
 func TestPages(t *testing.T) {
 	t.Parallel()
 	a := start(t, Options{})
-	names := []string{"a", "A_b", "a%25b", "b", "c", "d-e", "zz"}
+	names := []string{"a", "A_b", "a%26b", "b", "c", "d-e", "zz"}
 	for _, n := range names {
 		a.succeed(a.want(a.send("PUT", inert(n), props(map[string]any{})), 201))
 	}
@@ -252,7 +252,7 @@ func TestPages(t *testing.T) {
 		}
 		link, _ = got.body["nextLink"].(string)
 	}
-	if len(seen) != len(names) || seen["a%b"] != 1 {
+	if len(seen) != len(names) || seen["a&b"] != 1 {
 		t.Errorf("the pages held %v", seen)
 	}
 	for _, top := range []string{"0", "-1", "many", "100000"} {

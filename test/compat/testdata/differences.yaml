@@ -78,7 +78,7 @@
   what: missing
 - reason: location-is-optional
   pairs: [ucp/resourcegroups/PUT_APIValidation]
-  at: [status]
+  at: ['$.error*']
 - reason: operations-list
   pairs: [examples/Applications.Core/*/Operations_List]
   at: [status]

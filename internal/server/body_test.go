@@ -1,0 +1,60 @@
+package server_test
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/store"
+)
+
+func TestBodyMustFitItsPath(t *testing.T) {
+	t.Parallel()
+	a := start(t, Options{})
+	a.succeed(a.send("PUT", inert("x"), `{}`))
+	deployment := version(group+"/providers/Microsoft.Resources/deployments/d", "2025-04-01")
+	for _, c := range []struct{ method, path, body, want string }{
+		{"PUT", inert("y"), a.send("GET", inert("x"), nil).raw, "the id in the body"},
+		{"PUT", inert("x"), `{"type":"Test.Things/made"}`, "the type in the body"},
+		{"PATCH", inert("x"), `{"name":"y"}`, "the name in the body"},
+		{"PUT", version(group, ucp), `{"name":"y"}`, "the name in the body"},
+		{"PUT", version(registrations+"Test.Things/resourceTypes/made", ucp), `{"name":"inert"}`, "the name in the body"},
+		{"PUT", deployment, `{"name":"y","properties":{}}`, "the name in the body"},
+		{"PUT", inert("x"), `null`, "null"},
+		{"PUT", inert("x"), `{"propertis":{}}`, "did you mean properties?"},
+		{"PATCH", inert("x"), `{"tgas":{}}`, "did you mean tags?"},
+		{"PUT", inert("x"), `{"location":"a\u0000"}`, "control character"},
+		{"PUT", deployment, `{"location":"a\u0000","properties":{}}`, "control character"},
+		{"PUT", inert("a%2541"), `{}`, "percent sign"},
+		{"PUT", version(group+"%2541", ucp), `{}`, "percent sign"},
+	} {
+		if got := a.send(c.method, c.path, c.body); got.status != 400 || !strings.Contains(got.message(), c.want) {
+			t.Errorf("%s %s %s: got %d %s, want %q", c.method, c.path, c.body, got.status, got.raw, c.want)
+		}
+	}
+}
+
+func TestAnswerOfGetCanBeSentBack(t *testing.T) {
+	t.Parallel()
+	a := start(t, Options{})
+	alias := group + "/providers/Applications.Link/extenders/x"
+	a.succeed(a.send("PUT", version(alias, ucp), withEnv(map[string]any{"resourceProvisioning": "manual"})))
+	const typ = registrations + "Test.Things/resourceTypes/made"
+	for _, id := range []string{"/planes/radius/local", group, strings.ToUpper(envID), alias, typ, typ + "/apiVersions/" + testVersion} {
+		if got := a.send("PUT", version(id, ucp), a.send("GET", version(id, ucp), nil).raw); got.status > 201 {
+			t.Errorf("%s: got %d %s", id, got.status, got.raw)
+		}
+	}
+}
+
+func TestStoredNameWithPercentSignStaysUsable(t *testing.T) {
+	t.Parallel()
+	a := start(t, Options{})
+	stored := core.Resource{ID: core.MustParseID(group).Resource(inertType, "a%41"), APIVersion: testVersion, State: core.StateSucceeded}
+	if _, err := a.Store.Accept(t.Context(), store.Write{Resource: stored, Now: time.Now()}); err != nil {
+		t.Fatal(err)
+	}
+	a.succeed(a.send("PUT", inert("a%2541"), `{}`))
+	a.succeed(a.send("DELETE", inert("a%2541"), nil))
+}
