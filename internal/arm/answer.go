@@ -42,6 +42,15 @@ func WriteJSON(w http.ResponseWriter, status int, v any) error {
 // the first is the request's; after that the answer is broken off, so that no
 // client takes it for whole.
 func WriteEach(w http.ResponseWriter, status int, member string, each func(yield func(any) error) error) error {
+	return writeEach(w, status, member, "", each)
+}
+
+// WritePage answers a page of a list as [WriteEach] does. nextLink is "" on the last.
+func WritePage(w http.ResponseWriter, nextLink string, each func(yield func(any) error) error) error {
+	return writeEach(w, http.StatusOK, "value", nextLink, each)
+}
+
+func writeEach(w http.ResponseWriter, status int, member, nextLink string, each func(yield func(any) error) error) error {
 	name, err := json.Marshal(member)
 	if err != nil {
 		return err
@@ -83,7 +92,11 @@ func WriteEach(w http.ResponseWriter, status int, member string, each func(yield
 	case !begun:
 		begin()
 	}
-	_, _ = out.WriteString("]}\n")
+	end := []byte("]")
+	if nextLink != "" {
+		end = appendText(append(end, `,"nextLink":`...), nextLink)
+	}
+	_, _ = out.Write(append(end, "}\n"...))
 	_ = out.Flush() // a client that went away is no fault of ours
 	return nil
 }

@@ -88,6 +88,7 @@ func query(r *http.Request) url.Values {
 	for _, name := range slices.Sorted(maps.Keys(values)) {
 		if lower := strings.ToLower(name); lower != name {
 			values[lower] = append(values[lower], values[name]...)
+			delete(values, name)
 		}
 	}
 	return values

@@ -173,7 +173,8 @@ func (h *handler) madeFor(ctx context.Context, n core.Namespace, group, environm
 	// An application of the other type can have the same name, and so the same group.
 	for _, t := range []string{application.TypeApplication, application.TypeApplicationNext} {
 		page, err := h.o.Store.List(ctx, store.Query{Scope: group, Type: t, Limit: 100})
-		if err != nil || slices.ContainsFunc(page.Resources, func(r core.Resource) bool { return !claims(r, n) }) {
+		// Applications beyond the first page are not checked, so they count as foreign.
+		if err != nil || page.Next != "" || slices.ContainsFunc(page.Resources, func(r core.Resource) bool { return !claims(r, n) }) {
 			return false, err
 		}
 	}

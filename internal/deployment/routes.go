@@ -159,22 +159,22 @@ func listShown[T any](s *Service, w http.ResponseWriter, r *arm.Request, group c
 	if err != nil {
 		return err
 	}
-	list := struct {
-		Value    []T    `json:"value"`
-		NextLink string `json:"nextLink,omitempty"`
-	}{Value: []T{}, NextLink: r.NextLink(found.Next)}
 	visible := auth.Viewer(r.Context())
-	for _, stored := range found.Resources {
-		if !visible(stored.ID) || !wanted(stored) {
-			continue
+	return arm.WritePage(w, r.NextLink(found.Next), func(yield func(any) error) error {
+		for _, stored := range found.Resources {
+			if !visible(stored.ID) || !wanted(stored) {
+				continue
+			}
+			out, err := show(r.Context(), stored)
+			if err != nil {
+				return err
+			}
+			if err := yield(out); err != nil {
+				return err
+			}
 		}
-		out, err := show(r.Context(), stored)
-		if err != nil {
-			return err
-		}
-		list.Value = append(list.Value, out)
-	}
-	return arm.WriteJSON(w, http.StatusOK, list)
+		return nil
+	})
 }
 
 func (s *Service) putRoute(w http.ResponseWriter, r *arm.Request) error {

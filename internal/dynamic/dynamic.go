@@ -15,6 +15,7 @@ package dynamic
 import (
 	"context"
 	"encoding/json"
+	"slices"
 	"time"
 
 	"github.com/google/uuid"
@@ -195,21 +196,42 @@ func (p *Provider) List(ctx context.Context, collection core.ID, apiVersion stri
 	if err != nil {
 		return nil, "", err
 	}
-	ids := make([]core.ID, len(found.Resources))
-	for i, r := range found.Resources {
-		ids[i] = r.ID
-	}
-	outputs, err := p.o.Store.OutputsOf(ctx, ids)
-	if err != nil {
-		return nil, "", err
-	}
-	out := make([]wire.Resource, len(found.Resources))
-	for i, r := range found.Resources {
-		if out[i], err = p.showWith(r, p.versionOf(r, tv), outputs[r.ID.Key()]); err != nil {
+	return p.showPage(ctx, found, tv)
+}
+
+// Outputs are rows of their own, which the size of a store's page does not count.
+// They are read for outputBatch resources at a time, and a page ends at pageOutputs.
+const (
+	outputBatch = 200
+	pageOutputs = 10_000
+)
+
+// showPage shows the resources of a page, and returns where the next page begins.
+func (p *Provider) showPage(ctx context.Context, page store.Page, tv *manifest.TypeVersion) ([]wire.Resource, string, error) {
+	out := make([]wire.Resource, 0, len(page.Resources))
+	count := 0
+	for batch := range slices.Chunk(page.Resources, outputBatch) {
+		ids := make([]core.ID, len(batch))
+		for i, r := range batch {
+			ids[i] = r.ID
+		}
+		outputs, err := p.o.Store.OutputsOf(ctx, ids)
+		if err != nil {
 			return nil, "", err
 		}
+		for _, r := range batch {
+			key := r.ID.Key()
+			shown, err := p.showWith(r, p.versionOf(r, tv), outputs[key])
+			if err != nil {
+				return nil, "", err
+			}
+			out = append(out, shown)
+			if count += len(outputs[key]); count >= pageOutputs && len(out) < len(page.Resources) {
+				return out, key, nil
+			}
+		}
 	}
-	return out, found.Next, nil
+	return out, page.Next, nil
 }
 
 // decode reads a JSON object; numbers keep their digits. nil reads as empty.

@@ -68,22 +68,16 @@ func (s *Service) listOrganizations(w http.ResponseWriter, r *arm.Request) error
 	if err != nil {
 		return err
 	}
-	found, err := s.all(ctx, plane(), TypeOrganization)
-	if err != nil {
-		return err
-	}
-	var out []shownOrganization
-	for _, stored := range found {
-		o, err := read[organization](stored)
-		if err != nil {
-			return err
-		}
-		if administers || c.in(o) != nothing {
-			out = append(out, showOrganization(stored.ID.Name(), o, c))
-		}
-	}
 	c.decided(auth.Discover, plane(), true, "lists are narrowed to what the caller is a member of")
-	return list(w, out)
+	return arm.WritePage(w, "", func(yield func(any) error) error {
+		return s.each(ctx, plane(), TypeOrganization, func(stored core.Resource) error {
+			o, err := read[organization](stored)
+			if err != nil || !administers && c.in(o) == nothing {
+				return err
+			}
+			return yield(showOrganization(stored.ID.Name(), o, c))
+		})
+	})
 }
 
 func (s *Service) getOrganization(w http.ResponseWriter, r *arm.Request) error {

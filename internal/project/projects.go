@@ -100,22 +100,16 @@ func (s *Service) listProjects(w http.ResponseWriter, r *arm.Request) error {
 		c.decided(auth.Read, OrganizationID(only), false, "no member of organization "+only)
 		return noOrganization(only)
 	}
-	found, err := s.all(ctx, plane(), TypeProject)
-	if err != nil {
-		return err
-	}
 	c.decided(auth.Discover, plane(), true, "lists are narrowed to what the caller is a member of")
-	var out []shownProject
-	for _, stored := range found {
-		p, err := s.showProject(ctx, stored)
-		if err != nil {
-			return err
-		}
-		if mine[p.Organization] && (only == "" || only == p.Organization) {
-			out = append(out, p)
-		}
-	}
-	return list(w, out)
+	return arm.WritePage(w, "", func(yield func(any) error) error {
+		return s.each(ctx, plane(), TypeProject, func(stored core.Resource) error {
+			p, err := s.showProject(ctx, stored)
+			if err != nil || !mine[p.Organization] || only != "" && only != p.Organization {
+				return err
+			}
+			return yield(p)
+		})
+	})
 }
 
 func (s *Service) getProject(w http.ResponseWriter, r *arm.Request) error {

@@ -175,14 +175,27 @@ func (s *Service) remove(w http.ResponseWriter, r *arm.Request, id core.ID, miss
 // all lists resources of a type at and below a scope.
 func (s *Service) all(ctx context.Context, scope core.ID, resourceType string) ([]core.Resource, error) {
 	var out []core.Resource
+	err := s.each(ctx, scope, resourceType, func(r core.Resource) error {
+		out = append(out, r)
+		return nil
+	})
+	return out, err
+}
+
+// each visits the resources of a type at and below a scope, with one page in memory.
+func (s *Service) each(ctx context.Context, scope core.ID, resourceType string, visit func(core.Resource) error) error {
 	for q := (store.Query{Scope: scope, Type: resourceType, Limit: 500}); ; {
 		page, err := s.o.Store.List(ctx, q)
 		if err != nil {
-			return nil, err
+			return err
 		}
-		out = append(out, page.Resources...)
+		for _, r := range page.Resources {
+			if err := visit(r); err != nil {
+				return err
+			}
+		}
 		if q.After = page.Next; q.After == "" {
-			return out, nil
+			return nil
 		}
 	}
 }

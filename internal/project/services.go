@@ -82,19 +82,15 @@ func (s *Service) listServices(w http.ResponseWriter, r *arm.Request) error {
 	if _, _, err := s.mayInProject(r.Context(), auth.Read, ProjectID(project), project, member); err != nil {
 		return err
 	}
-	found, err := s.all(r.Context(), GroupID(project), TypeService)
-	if err != nil {
-		return err
-	}
-	var out []shownService
-	for _, stored := range found {
-		one, err := s.showService(r.Context(), project, stored)
-		if err != nil {
-			return err
-		}
-		out = append(out, one)
-	}
-	return list(w, out)
+	return arm.WritePage(w, "", func(yield func(any) error) error {
+		return s.each(r.Context(), GroupID(project), TypeService, func(stored core.Resource) error {
+			one, err := s.showService(r.Context(), project, stored)
+			if err != nil {
+				return err
+			}
+			return yield(one)
+		})
+	})
 }
 
 // getService answers a service. With If-None-Match and `Prefer: wait=<seconds>`

@@ -105,7 +105,7 @@ func (s *Server) operationMessages(w http.ResponseWriter, r *arm.Request) error 
 		list[i] = wire.OperationMessage{Seq: m.Seq, Time: m.Time.UTC(), Text: text, Event: event}
 	}
 	w.Header().Set("Cache-Control", "no-store")
-	return writeList(w, list)
+	return arm.WriteJSON(w, http.StatusOK, map[string]any{"value": list})
 }
 
 func (s *Server) awaitMessages(r *arm.Request, id string, after int64) ([]store.Message, error) {

@@ -21,13 +21,6 @@ func registeredResource(kind, id, name string, properties map[string]any) wire.R
 	return wire.Resource{ID: id, Name: name, Type: "System.Resources/" + kind, Properties: properties}
 }
 
-func writeList[T any](w http.ResponseWriter, items []T) error {
-	if items == nil {
-		items = []T{}
-	}
-	return arm.WriteJSON(w, http.StatusOK, map[string]any{"value": items})
-}
-
 // Summaries.
 
 func (s *Server) listSummaries(w http.ResponseWriter, _ *arm.Request) error {

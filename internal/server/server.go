@@ -118,6 +118,7 @@ type Server struct {
 	workers  *operation.Pool
 	routes   arm.Routes[auth.Endpoint]
 	requests *quota.Requests
+	lists    listQueues
 	keeper   *seal.Keeper
 	// registering serialises changes of registered types. typesRaw are the
 	// manifests that are registered here, as stored, by namespace in lower case;

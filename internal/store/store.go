@@ -101,7 +101,7 @@ type Query struct {
 	// SealedBefore, when not 0, selects rows whose oldest sealed value was
 	// sealed with a version of the data keyset below it.
 	SealedBefore int64
-	// Limit bounds the page; 0 is no bound.
+	// Limit bounds the page; 0 is no bound. A page of large rows ends before its limit.
 	Limit int
 	// After is the Next of the page before.
 	After string

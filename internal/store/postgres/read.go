@@ -3,6 +3,7 @@ package postgres
 import (
 	"context"
 	"database/sql"
+	"strconv"
 	"strings"
 
 	"github.com/radial-project/radial/internal/core"
@@ -92,7 +93,16 @@ func (s *Store) OutputsOf(ctx context.Context, ids []core.ID) (map[string][]core
 func (s *Store) List(ctx context.Context, q store.Query) (store.Page, error) {
 	w := &rows.Where{Dialect: rows.Postgres}
 	rows.WhereListed(q, w)
-	text := `SELECT ` + rows.ResourceColumns + ` FROM resources r` + w.String() + ` ORDER BY r.key` + w.Limit(q.Limit)
+	from := ` FROM resources r` + w.String() + ` ORDER BY r.key` + w.Limit(q.Limit)
+	if q.Limit > 0 {
+		// The driver receives every selected row, so the statement itself ends one row
+		// after a full page. It never counts more bytes than rows.AddListed does.
+		from = ` FROM (SELECT r.*, sum(coalesce(octet_length(r.properties), 0) + coalesce(octet_length(r.status), 0) +
+			coalesce(octet_length(r.secrets), 0) + coalesce(octet_length(r.tags), 0))
+			OVER (ORDER BY r.key ROWS BETWEEN UNBOUNDED PRECEDING AND 2 PRECEDING) AS earlier` + from + `) r
+			WHERE coalesce(earlier, 0) < ` + strconv.Itoa(rows.PageBytes) + ` ORDER BY r.key`
+	}
+	text := `SELECT ` + rows.ResourceColumns + from
 	var page store.Page
 	err := s.read(ctx, text, w.Args, rows.AddListed(&page, q.Limit))
 	if err != nil {

@@ -1,6 +1,7 @@
 package rows
 
 import (
+	"database/sql"
 	"strconv"
 	"strings"
 
@@ -42,8 +43,9 @@ func SelectOperations(q store.OperationQuery, number string, w *Where) (string, 
 // AddOperation adds the rows of SelectOperations to a page.
 func AddOperation(page *store.OperationPage, limit int) func(Scan) error {
 	var last int64
+	size := 0
 	return func(sc Scan) error {
-		if limit > 0 && len(page.Operations) == limit {
+		if limit > 0 && (len(page.Operations) == limit || size >= PageBytes) {
 			page.Next = strconv.FormatInt(last, 10)
 			return nil
 		}
@@ -51,6 +53,7 @@ func AddOperation(page *store.OperationPage, limit int) func(Scan) error {
 		if err := sc(append([]any{&last}, row.Columns()...)...); err != nil {
 			return err
 		}
+		size += len(row.fail.String)
 		o, err := row.Operation()
 		page.Operations = append(page.Operations, o)
 		return err
@@ -173,16 +176,29 @@ func WhereListed(q store.Query, w *Where) {
 	}
 }
 
+// PageBytes is the size at which a page with a limit ends, even with fewer rows.
+const PageBytes = 2 << 20
+
 // AddListed adds rows of ResourceColumns to a page.
 func AddListed(page *store.Page, limit int) func(Scan) error {
+	size := 0
 	return func(sc Scan) error {
-		if limit > 0 && len(page.Resources) == limit {
-			page.Next = page.Resources[limit-1].ID.Key()
+		if limit > 0 && (len(page.Resources) == limit || size >= PageBytes) {
+			page.Next = page.Resources[len(page.Resources)-1].ID.Key()
 			return nil
 		}
 		var row Resource
-		if err := sc(row.Columns()...); err != nil {
+		columns := row.Columns()
+		if err := sc(columns...); err != nil {
 			return err
+		}
+		for _, column := range columns {
+			switch text := column.(type) {
+			case *string:
+				size += len(*text)
+			case *sql.NullString:
+				size += len(text.String)
+			}
 		}
 		r, err := row.Resource()
 		page.Resources = append(page.Resources, r)

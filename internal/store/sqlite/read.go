@@ -131,6 +131,9 @@ func (s *Store) OutputsOf(ctx context.Context, ids []core.ID) (map[string][]core
 	return out, err
 }
 
+// errPageFull stops the reading of rows that no longer fit a page.
+var errPageFull = errors.New("the page is full")
+
 // List implements [store.Reader]. A page is one walk along one index from the
 // key after the page before: what is written meanwhile neither moves a row to
 // another page nor hides one.
@@ -139,9 +142,19 @@ func (s *Store) List(ctx context.Context, q store.Query) (store.Page, error) {
 	rows.WhereListed(q, w)
 	text := `SELECT ` + rows.ResourceColumns + ` FROM resources r` + w.String() + ` ORDER BY r.key` + w.Limit(q.Limit)
 	var page store.Page
-	err := s.readRows(ctx, text, w.Args, rows.AddListed(&page, q.Limit))
+	add := rows.AddListed(&page, q.Limit)
+	st, err := s.prepared(ctx, text)
 	if err != nil {
-		return store.Page{}, err
+		return page, err
+	}
+	err = eachRow(ctx, st, w.Args, func(sc scan) error {
+		if err := add(sc); err != nil || page.Next == "" {
+			return err
+		}
+		return errPageFull
+	})
+	if err != nil && !errors.Is(err, errPageFull) {
+		return store.Page{}, s.fault("read", err)
 	}
 	return page, nil
 }

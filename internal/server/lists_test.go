@@ -1,0 +1,30 @@
+package server_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+)
+
+func TestPagesOfLargeResourcesEndEarly(t *testing.T) {
+	t.Parallel()
+	a := start(t, Options{NoWorkers: true})
+	const resources = 7
+	for i := range resources {
+		a.want(a.send("PUT", inert(fmt.Sprint("r", i)), props(map[string]any{"color": strings.Repeat("x", 750_000)})), 201)
+	}
+	names := ""
+	for link := group + "/providers/" + inertType + "?TOP=100&Other=1&Api-Version=" + testVersion; link != ""; {
+		page := a.want(a.send("GET", link, nil), 200)
+		if len(page.raw) > 3<<20 || strings.Count(strings.ToLower(link), "api-version") != 1 {
+			t.Fatalf("the page %s has %d bytes", link, len(page.raw))
+		}
+		for _, r := range page.body["value"].([]any) {
+			names += dig(r, "name").(string)
+		}
+		link, _ = page.body["nextLink"].(string)
+	}
+	if names != "r0r1r2r3r4r5r6" {
+		t.Errorf("the pages held %s", names)
+	}
+}
