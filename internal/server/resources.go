@@ -129,7 +129,7 @@ func (s *Server) delete(w http.ResponseWriter, r *arm.Request) error {
 			return err
 		}
 	}
-	a, err := s.provider.Delete(short(r), req, r.Header.Get(wire.HeaderOwnerUID))
+	a, err := s.deleteAfterUsers(r, req)
 	switch {
 	case err != nil:
 		return err
