@@ -64,7 +64,7 @@ func (c *Controller) run(ctx context.Context, job *operation.Job) (operation.Out
 	if err != nil {
 		return operation.Outcome{}, err
 	}
-	if _, err := c.p.openParameters(ctx, job.Resource.ID, props); err != nil {
+	if _, err := openParameters(ctx, job.Resource.ID, props, c.p.o.Sealer.Open); err != nil {
 		return operation.Outcome{}, err
 	}
 	c.conceal(ctx, job.Resource, tv)
@@ -84,7 +84,7 @@ func (c *Controller) run(ctx context.Context, job *operation.Job) (operation.Out
 // from now on shows them. What does not open is no secret any more.
 func (c *Controller) conceal(ctx context.Context, r core.Resource, tv *manifest.TypeVersion) {
 	if tv != nil && tv.Schema != nil {
-		if props, err := c.p.plaintext(r, tv); err == nil {
+		if props, err := c.p.readable(r, tv); err == nil {
 			conceal.Add(ctx, tv.Schema.Secrets(props))
 		}
 	}
@@ -408,7 +408,7 @@ func (c *Controller) remove(ctx context.Context, job *operation.Job, tv *manifes
 		}
 	}
 	if len(managed) > 0 || status.Recipe != nil {
-		props, err := c.p.plaintext(job.Resource, tv)
+		props, err := c.p.readable(job.Resource, tv)
 		if err != nil {
 			return operation.Outcome{}, err
 		}

@@ -74,7 +74,7 @@ func (p *Provider) sealParameters(ctx context.Context, s Subject, stored core.Re
 			switch {
 			case v == nil && seal.IsSealed(before[path]):
 				if v, err = p.o.Sealer.Open(s.ID, path, before[path]); err != nil {
-					return err
+					return errUnreadable(s.ID, path)
 				}
 			case v == nil, sealedBySchema:
 				continue
@@ -137,7 +137,7 @@ func (p *Provider) recipeEnvironment(ctx context.Context, s Subject) (core.Resou
 
 // openParameters opens the sealed recipe parameters in props, conceals them in
 // the run of ctx, and returns copies of them by their path.
-func (p *Provider) openParameters(ctx context.Context, id core.ID, props map[string]any) (map[string]any, error) {
+func openParameters(ctx context.Context, id core.ID, props map[string]any, open opener) (map[string]any, error) {
 	opened := map[string]any{}
 	for _, set := range recipe.ParameterSets(id.Type(), props) {
 		for name, sealed := range set.Values {
@@ -145,7 +145,7 @@ func (p *Provider) openParameters(ctx context.Context, id core.ID, props map[str
 				continue
 			}
 			path := parameterPath(set, name)
-			v, err := p.o.Sealer.Open(id, path, sealed)
+			v, err := open(id, path, sealed)
 			if err != nil {
 				return nil, err
 			}
@@ -166,7 +166,7 @@ func (p *Provider) withOpenParameters(ctx context.Context, r core.Resource) (cor
 	if err != nil {
 		return r, err
 	}
-	if _, err := p.openParameters(ctx, r.ID, props); err != nil {
+	if _, err := openParameters(ctx, r.ID, props, p.o.Sealer.Open); err != nil {
 		return r, err
 	}
 	r.Properties, err = encode(props)

@@ -193,7 +193,7 @@ func (p *Provider) validate(tv *manifest.TypeVersion, props map[string]any, stor
 	if tv.Schema == nil {
 		return nil
 	}
-	storedProps, err := p.plaintext(stored, tv)
+	storedProps, err := p.readable(stored, tv)
 	if err != nil {
 		return err
 	}
@@ -232,6 +232,10 @@ func (p *Provider) seal(ctx context.Context, s Subject, stored core.Resource) (j
 // The result never leaves the process unredacted, but to
 // recipes and by listSecrets.
 func (p *Provider) plaintext(r core.Resource, tv *manifest.TypeVersion) (map[string]any, error) {
+	return openProperties(r, tv, p.o.Sealer.Open)
+}
+
+func openProperties(r core.Resource, tv *manifest.TypeVersion, open opener) (map[string]any, error) {
 	props, err := decode(r.Properties)
 	if err != nil || tv == nil || tv.Schema == nil {
 		return props, err
@@ -240,7 +244,7 @@ func (p *Provider) plaintext(r core.Resource, tv *manifest.TypeVersion) (map[str
 		if !seal.IsSealed(v) {
 			return v, nil // written before the schema called it sensitive
 		}
-		return p.o.Sealer.Open(r.ID, path, v)
+		return open(r.ID, path, v)
 	})
 	return props, err
 }

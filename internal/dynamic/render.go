@@ -18,9 +18,9 @@ import (
 // that equal data has an equal hash in every run (K-19); nothing answers it.
 const hashKeySecret = "$hash-key"
 
-// sealHashKey gives a row its key when it has none.
+// sealHashKey gives a row its key when it has none that opens.
 func (p *Provider) sealHashKey(r *core.Resource) error {
-	if _, ok := r.Secrets[hashKeySecret]; ok {
+	if key, _ := p.openRandom(*r, hashKeySecret); key != nil {
 		return nil
 	}
 	return p.sealRandom(r, hashKeySecret)

@@ -30,11 +30,11 @@ func (p *Provider) Patch(ctx context.Context, req Request, patch map[string]any)
 		if !exists {
 			return body, core.Errorf(core.CodeNotFound, "%s does not exist, so there is nothing to change: create it by PUT", req.ID).WithTarget(req.ID.String())
 		}
-		props, err := p.plaintext(stored, tv)
+		props, err := openProperties(stored, tv, p.openOrMark)
 		if err != nil {
 			return body, err
 		}
-		opened, err := p.openParameters(ctx, stored.ID, props)
+		opened, err := openParameters(ctx, stored.ID, props, p.openOrMark)
 		if err != nil {
 			return body, err
 		}
@@ -44,6 +44,9 @@ func (p *Provider) Patch(ctx context.Context, req Request, patch map[string]any)
 				return body, core.Errorf(core.CodeInvalidContent, "properties must be a JSON object").WithTarget("properties")
 			}
 			props = merged
+		}
+		if err := checkReplaced(stored.ID, props); err != nil {
+			return body, err
 		}
 		keepSealed(stored.ID, props, opened)
 		body.Properties, body.Location, body.Tags = props, stored.Location, maps.Clone(stored.Tags)

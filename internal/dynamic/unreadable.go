@@ -1,0 +1,56 @@
+package dynamic
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/manifest"
+)
+
+// A sealed value that no longer opens must not block the write that replaces it,
+// nor the deletion of its resource.
+
+// opener opens a sealed value, as [seal.Sealer.Open] does.
+type opener func(id core.ID, path string, sealed any) (any, error)
+
+// unreadable takes the place of a value that does not open. It holds the value's path.
+type unreadable string
+
+// openOrMark is an opener that returns an [unreadable] instead of an error.
+func (p *Provider) openOrMark(id core.ID, path string, sealed any) (any, error) {
+	if v, err := p.o.Sealer.Open(id, path, sealed); err == nil {
+		return v, nil
+	}
+	return unreadable(path), nil
+}
+
+// readable is [Provider.plaintext] with null for the values that do not open.
+func (p *Provider) readable(r core.Resource, tv *manifest.TypeVersion) (map[string]any, error) {
+	return openProperties(r, tv, func(id core.ID, path string, sealed any) (any, error) {
+		v, _ := p.o.Sealer.Open(id, path, sealed)
+		return v, nil
+	})
+}
+
+// checkReplaced refuses a patched value that still holds an [unreadable].
+func checkReplaced(id core.ID, v any) error {
+	switch v := v.(type) {
+	case unreadable:
+		return errUnreadable(id, string(v))
+	case map[string]any:
+		return checkReplaced(id, slices.Collect(maps.Values(v)))
+	case []any:
+		for _, e := range v {
+			if err := checkReplaced(id, e); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+func errUnreadable(id core.ID, path string) error {
+	return core.Errorf(core.CodeInvalidContent, "the stored value %s of %s cannot be decrypted, so this request cannot keep it: send a new value for it",
+		path, id).WithTarget(id.String())
+}
