@@ -152,11 +152,18 @@ func (c *Controller) recipe(ctx context.Context, job *operation.Job, tv *manifes
 	}
 	inventory := newInventory(job)
 	req, err := c.request(ctx, job, tv, props, status)
+	if err == nil && !c.p.kind(tv).Renders {
+		err = c.describeInputs(ctx, job, tv, status, &req)
+	}
 	if err != nil {
 		return c.failed(job, tv, status, recipe.Result{}, err)
 	}
 	req.Record = inventory.record
 	result, err := within(ctx, c.p.o.RecipeDeadline, core.CodeRecipeDeployment, func(ctx context.Context) (recipe.Result, error) { return c.recipes.Execute(ctx, req) })
+	if errors.Is(err, recipe.ErrUnchanged) {
+		job.Say(err.Error())
+		return operation.Outcome{}, nil
+	}
 	if errors.Is(err, recipe.ErrWaiting) {
 		return operation.Outcome{Park: true}, nil
 	}
@@ -174,6 +181,10 @@ func (c *Controller) recipe(ctx context.Context, job *operation.Job, tv *manifes
 		return operation.Outcome{}, err
 	}
 	r := job.Resource
+	status.LastRun = nil
+	if result.Fingerprint != "" {
+		status.LastRun = &LastRun{Fingerprint: result.Fingerprint, Given: slices.Sorted(maps.Keys(props))}
+	}
 	if err := c.keep(&r, tv, &status, result); err != nil {
 		return operation.Outcome{}, err
 	}
@@ -385,7 +396,7 @@ func (c *Controller) keep(r *core.Resource, tv *manifest.TypeVersion, status *St
 		r.Secrets[name] = sealed
 	}
 	c.p.o.Sealer.Stamp(r)
-	*status = Status{ComputedValues: values, Authorship: status.Authorship}
+	*status = Status{ComputedValues: values, Authorship: status.Authorship, LastRun: status.LastRun}
 	if !c.p.kind(tv).Renders {
 		definition := result.Definition
 		status.RecipeStatus, status.Recipe = RecipeSuccess, &definition

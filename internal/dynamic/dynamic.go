@@ -150,6 +150,9 @@ type Request struct {
 	Parent string
 	// Authorship, unless nil, replaces that of [Options].
 	Authorship AuthorshipFunc
+
+	// rerun runs the recipe even if its inputs are unchanged.
+	rerun bool
 }
 
 // resolve finds the type of an id and returns the id under the type's present

@@ -14,8 +14,9 @@ import (
 // workload, what else it refers to, and the key by which data is hashed.
 
 // hashKeySecret is the name among a row's secrets of the key by which the
-// resource's connection data is hashed. It lives as long as the resource, so
-// that equal data has an equal hash in every run (K-19); nothing answers it.
+// resource's connection data and its recipe's inputs are hashed. It lives as long
+// as the resource, so that equal data has an equal hash in every run. The API
+// never shows it.
 const hashKeySecret = "$hash-key"
 
 // sealHashKey gives a row its key when it has none that opens.

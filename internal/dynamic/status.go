@@ -22,6 +22,8 @@ type Status struct {
 	// Recipe is the definition as it ran, with its digest: what DELETE uses
 	// (D-32).
 	Recipe *recipe.Definition `json:"recipe,omitempty"`
+	// LastRun is nil when the next write must run the recipe.
+	LastRun *LastRun `json:"lastRun,omitempty"`
 }
 
 // How a recipe's run ended.

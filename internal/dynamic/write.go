@@ -23,8 +23,9 @@ func (p *Provider) Put(ctx context.Context, req Request, body wire.Put) (Answer,
 
 // Patch changes a resource by a JSON merge patch (RFC 7396) of its tags and
 // properties. A sensitive property that the patch leaves out keeps its value
-// (D-12).
+// (D-12). An empty patch runs the recipe again.
 func (p *Provider) Patch(ctx context.Context, req Request, patch map[string]any) (Answer, error) {
+	req.rerun = len(patch) == 0
 	return p.write(ctx, req, core.VerbPatch, func(stored core.Resource, exists bool, tv *manifest.TypeVersion) (wire.Put, error) {
 		var body wire.Put
 		if !exists {
@@ -236,13 +237,8 @@ func (p *Provider) prepare(ctx context.Context, id core.ID, tv *manifest.TypeVer
 	if r.SystemData.CreatedAt.IsZero() {
 		r.SystemData.CreatedAt = now.UTC()
 	}
-	if p.o.RecipeMay != nil && runsRecipe(tv, props) {
-		if err := p.sealSeed(&r); err != nil {
-			return store.Write{}, err
-		}
-	}
-	if p.kind(tv).Renders && runsRecipe(tv, props) {
-		if err := p.sealHashKey(&r); err != nil {
+	if runsRecipe(tv, props) {
+		if err := p.prepareRun(&r, req.rerun || stored.State != core.StateSucceeded); err != nil {
 			return store.Write{}, err
 		}
 	}

@@ -62,7 +62,7 @@ type Request struct {
 	// one that may carry nothing is absent. Uses are the resources that it refers
 	// to beside its connections, by [core.ID.Key], opened as far as it may. HashKey is a
 	// secret of the resource, the same for its life. Only what Radial renders
-	// itself gets the three.
+	// itself gets Carried and Uses.
 	Carried map[string]map[string]any
 	Uses    map[string]core.Resource
 	HashKey []byte
@@ -71,6 +71,11 @@ type Request struct {
 	// Recorded is the definition that the last successful run used, nil if
 	// there was none.
 	Recorded *Definition
+	// Inputs, with the environment, gives the fingerprint of the result. Compared is
+	// Inputs without what merely repeats the last run's results: if it gives
+	// LastFingerprint and the template is the same, Execute returns [ErrUnchanged].
+	Inputs, Compared any
+	LastFingerprint  string
 	// Record, Progress and what follows are as in Run.
 	Record    func(ctx context.Context, put []core.Output, drop []core.ID) error
 	Progress  func(message string)
@@ -118,6 +123,10 @@ func (e *Engine) Execute(ctx context.Context, r Request) (Result, error) {
 			return ran, err
 		}
 	}
+	fingerprint := r.fingerprint(r.Inputs, env, scope)
+	if r.unchanged(ctx, r.fingerprint(r.Compared, env, scope), driver, def) {
+		return ran, ErrUnchanged
+	}
 	res, err := driver.Execute(ctx, Run{
 		Definition: def,
 		Context:    buildContext(env, scope, r),
@@ -144,6 +153,7 @@ func (e *Engine) Execute(ctx context.Context, r Request) (Result, error) {
 			return ran, err
 		}
 	}
+	res.Fingerprint = fingerprint
 	return res, nil
 }
 

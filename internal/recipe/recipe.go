@@ -149,6 +149,8 @@ type Result struct {
 	Resources []string
 	// Definition as run, with Digest set (D-32).
 	Definition Definition
+	// Fingerprint identifies the inputs of the run. The engine sets it.
+	Fingerprint string
 	// Warnings for people.
 	Warnings []string
 }
