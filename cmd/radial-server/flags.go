@@ -69,7 +69,7 @@ developer mode is plain HTTP on loopback, without authentication, for the progra
 
 Every flag may also come from the environment (RADIAL_ and the flag's name in upper case, with "_"
 for "-": RADIAL_LISTEN for --listen) or from the file that --config names (in camel case, some in
-sections: listen, logLevel, workerServer.maxOperationConcurrency). A flag wins over the environment,
+sections: listen, log.level, workerServer.maxOperationConcurrency). A flag wins over the environment,
 and that over the file. A name that is not known, or a value that does not fit, ends the start.
 
 The API and the workers may run in processes of their own on one PostgreSQL store: --workers=false
