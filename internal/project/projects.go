@@ -234,6 +234,9 @@ func (s *Service) setSecret(w http.ResponseWriter, r *arm.Request) error {
 	if err != nil {
 		return err
 	}
+	if err := s.checkPreconditions(r, id); err != nil {
+		return err
+	}
 	if !s.o.Installation.Settings.ProjectSecrets {
 		if err := s.writeSecret(short(r), name, secret, change); err != nil {
 			return err
@@ -369,6 +372,9 @@ func (s *Service) deleteSecret(w http.ResponseWriter, r *arm.Request) error {
 	i := slices.IndexFunc(p.Secrets, func(e v1alpha1.ProjectSecret) bool { return e.Name == secret })
 	if i < 0 {
 		return missing
+	}
+	if err := s.checkPreconditions(r, id); err != nil {
+		return err
 	}
 	users, err := s.usersOf(ctx, name, secret)
 	if err != nil {

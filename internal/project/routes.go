@@ -297,6 +297,15 @@ func roleOf(at level) string {
 	return RoleMember
 }
 
+// checkPreconditions is for requests that change the cluster before they call edit.
+func (s *Service) checkPreconditions(r *arm.Request, id core.ID) error {
+	stored, _, err := s.o.Store.Get(r.Context(), id)
+	if err != nil {
+		return err
+	}
+	return r.Preconditions().Check(id, stored.ETag)
+}
+
 func etag(w http.ResponseWriter, r core.Resource) {
 	if r.ETag != "" {
 		w.Header().Set("ETag", strconv.Quote(r.ETag))
