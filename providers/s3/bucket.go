@@ -33,6 +33,9 @@ func (c *Cloud) EnsureBucket(ctx context.Context, r provider.Request, ask provid
 			return fail(err)
 		}
 	}
+	if have, err = c.tagNewBucket(ctx, ask.Name, have); err != nil {
+		return fail(err)
+	}
 	switch owns, here := owned(have, r, ask.Purpose); {
 	case !owns:
 		return fail(provider.Taken(ask.Name))
@@ -108,21 +111,27 @@ func (c *Cloud) makeBucket(ctx context.Context, r provider.Request, ask provider
 		return nil, false, c.fault("s3:CreateBucket", err)
 	default:
 		made = true
+		c.untagged.Store(ask.Name, want)
 	}
-	have, found, err := c.bucketTags(ctx, ask.Name)
+	have, _, err = c.bucketTags(ctx, ask.Name)
 	if err != nil {
 		return nil, false, c.fault("s3:GetBucketTagging", err)
 	}
-	if made && found && len(have) == 0 {
-		// A store that overlooks tags of a bucket that it makes. If this process
-		// dies here, the bucket is nobody's, and whoever runs the store removes
-		// it: that is told rather than taken over.
-		if _, err := c.s3.PutBucketTagging(ctx, &s3.PutBucketTaggingInput{Bucket: &ask.Name, Tagging: &types.Tagging{TagSet: tagSet(want)}}); err != nil {
-			return nil, false, c.fault("s3:PutBucketTagging", err)
-		}
-		have = want
-	}
 	return have, made, nil
+}
+
+// tagNewBucket tags a bucket that this process created in a store that ignores
+// tags at creation, and returns the bucket's tags. A failure can be retried until
+// the process ends; after that nothing proves who owns the bucket.
+func (c *Cloud) tagNewBucket(ctx context.Context, bucket string, have map[string]string) (map[string]string, error) {
+	if want, ok := c.untagged.Load(bucket); ok && len(have) == 0 {
+		have = want.(map[string]string)
+		if _, err := c.s3.PutBucketTagging(ctx, &s3.PutBucketTaggingInput{Bucket: &bucket, Tagging: &types.Tagging{TagSet: tagSet(have)}}); err != nil {
+			return nil, c.fault("s3:PutBucketTagging", err)
+		}
+	}
+	c.untagged.Delete(bucket)
+	return have, nil
 }
 
 func tagSet(tags map[string]string) []types.Tag {

@@ -14,6 +14,7 @@ import (
 	"net/url"
 	"os"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -105,6 +106,9 @@ type Cloud struct {
 	own     *keyFile
 	now     func() time.Time
 	address string
+	// untagged maps each bucket that this process created and has not yet seen
+	// with tags to the tags that it must get.
+	untagged sync.Map
 }
 
 // New is the object store's side of a provider. It reads the files that the
@@ -192,6 +196,7 @@ func (t *wholeBodies) RoundTrip(r *http.Request) (*http.Response, error) {
 func (c *Cloud) client(key aws.CredentialsProvider) *s3.Client {
 	return s3.NewFromConfig(c.base, func(o *s3.Options) {
 		o.BaseEndpoint, o.UsePathStyle, o.Credentials = aws.String(c.config.Endpoint), !c.config.VirtualHosts, key
+		o.APIOptions = append(o.APIOptions, unsignedAcceptEncoding, contentMD5)
 	})
 }
 

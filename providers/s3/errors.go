@@ -68,7 +68,10 @@ func (c *Cloud) fault(action string, err error) error {
 		return provider.Waiting("the object store at %s does not answer in time", c.address)
 	case denied(err):
 		return provider.Refused("the object store does not let the provider do %s; whoever runs it must grant that to the provider's own user", action)
-	case is(err, "InvalidAccessKeyId", "InvalidClientTokenId", "SignatureDoesNotMatch", "ExpiredToken", "InvalidToken"):
+	case is(err, "SignatureDoesNotMatch"):
+		return provider.Refused("the object store rejects the provider's signature; whoever runs the installation must check " +
+			"the provider's secret key and region, and that no proxy changes the Host header, the path or other signed headers")
+	case is(err, "InvalidAccessKeyId", "InvalidClientTokenId", "ExpiredToken", "InvalidToken"):
 		return provider.Refused("the object store does not take the provider's own key; whoever runs the installation must give the provider another")
 	case is(err, "RequestTimeTooSkewed", "RequestExpired"):
 		return provider.Waiting("the clocks of the object store and of the provider are too far apart")

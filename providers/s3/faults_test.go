@@ -126,7 +126,7 @@ func TestFaults_C97_C100_C151_C152(t *testing.T) {
 		{"PUT", 400, "TooManyBuckets", "You have attempted to create more buckets than allowed", bucket, failed, "at a limit of its own"},
 		{"PUT", 409, "BucketAlreadyExists", "taken", bucket, failed, "someone else"},
 		{"PUT", 400, "InvalidBucketName", "no", bucket, failed, "name prefix"},
-		{"GET tagging", 403, "SignatureDoesNotMatch", "key AKID and SECRET do not match", bucket, failed, "does not take the provider's own key"},
+		{"GET tagging", 403, "SignatureDoesNotMatch", "key AKID and SECRET do not match", bucket, failed, "no proxy changes"},
 		{"GET tagging", 403, "RequestTimeTooSkewed", "clocks", bucket, waiting, "clocks"},
 		{"PUT", 418, "Teapot", "the key AKID with SECRET is a teapot", bucket, failed, "Teapot"},
 		{"PUT", 418, "Teapot", strings.Repeat("hostile SECRET ", 1<<14), bucket, failed, "Teapot"},
