@@ -18,8 +18,6 @@ spec:
       enableServiceLinks: false
       # A credential that was issued is brought into its Secret before the process ends.
       terminationGracePeriodSeconds: 40
-      # Only machines that have Workload Identity's metadata server.
-      nodeSelector: {iam.gke.io/gke-metadata-server-enabled: "true"}
       securityContext:
         runAsNonRoot: true
         runAsUser: 65532

@@ -204,3 +204,11 @@ func TestRoles_C43(t *testing.T) {
 		}
 	}
 }
+
+// GKE Autopilot rejects a pod that selects nodes by their metadata server.
+func TestDeploymentSelectsNoNodes(t *testing.T) {
+	d := read[appsv1.Deployment](t, render(t, ", ../../components/gcp")["Deployment ankka-cloud-provider/radial-provider-gcp"])
+	if pod := d.Spec.Template.Spec; len(pod.Containers) == 0 || len(pod.NodeSelector) > 0 {
+		t.Errorf("the pod has %d containers and selects nodes by %v", len(pod.Containers), pod.NodeSelector)
+	}
+}
