@@ -152,7 +152,8 @@ type Credentials interface {
 	EnsureBucketAccess(ctx context.Context, r Request, ask v1alpha1.CredentialAsk) error
 	// IssueCredential makes one. It must not be retried inside after an answer
 	// that may have been lost: the package finds what was made by
-	// ListCredentials.
+	// ListCredentials. A [Refused] is reported as Waiting for as long as an earlier
+	// credential is going to end, since the cause may be a limit of keys.
 	IssueCredential(ctx context.Context, r Request, ask v1alpha1.CredentialAsk) (Credential, error)
 	// CredentialUsable says nil once the cloud takes the credential, and Waiting
 	// until then: the Secret holds it already, but it is not reported in place

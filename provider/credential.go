@@ -1,6 +1,7 @@
 package provider
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -38,6 +39,9 @@ type pending struct {
 	request    types.NamespacedName
 	credential Credential
 	generation int64
+	// journalled is true once the journal has listed the credential. If it is
+	// missing there later, another process has ended it.
+	journalled bool
 }
 
 // credential serves kind bucket-credential.
@@ -53,16 +57,11 @@ func (n *session) credential(ctx context.Context, ask v1alpha1.CredentialAsk) (t
 			return 0, errors.Join(err, n.end(ctx, ask))
 		}
 	}
+	began := n.Now()
 	if err := n.end(ctx, ask); err != nil {
 		return 0, err
 	}
-	next := n.untilRecheck()
-	for _, e := range n.obj.Status.Credentials {
-		if e.State == v1alpha1.CredentialRetiring {
-			next = min(next, e.Since.Add(n.Settings.RotationGrace).Sub(n.Now()))
-		}
-	}
-	return max(next, time.Millisecond), nil
+	return max(n.untilNextEnd(n.untilRecheck(), began), time.Millisecond), nil
 }
 
 func (n *session) issueOrCheck(ctx context.Context, ask v1alpha1.CredentialAsk, answered bool) error {
@@ -87,7 +86,7 @@ func (n *session) issueOrCheck(ctx context.Context, ask v1alpha1.CredentialAsk, 
 		}
 	}
 	if answered || n.obj.Status.CredentialGeneration >= n.obj.Spec.CredentialGeneration {
-		return n.done(ctx, map[string]string{v1alpha1.OutputSecretName: ask.SecretName}, false)
+		return n.checkSecret(ctx, ask)
 	}
 	ctx, cancel := outlasting(ctx, finish)
 	defer cancel()
@@ -203,15 +202,15 @@ func (n *session) issue(ctx context.Context, ask v1alpha1.CredentialAsk) error {
 		return n.report(ctx, ask, j, e.ID)
 	}
 	if len(j) >= maxJournal {
-		return Refused("%d credentials of the identity have not ended; no more are issued", len(j))
+		return n.issueFailed(ctx, ask, at, j, Refused("%d credentials of the identity have not ended; no more are issued", len(j)))
 	}
 	c, err := n.make(ctx, ask, &j, want)
 	if err != nil {
-		return err
+		return n.issueFailed(ctx, ask, at, j, err)
 	}
 	placed, err := n.place(ctx, at, j, c)
 	if err != nil {
-		return err
+		return n.writeFailed(ctx, j, c.ID, err)
 	}
 	if placed {
 		return n.report(ctx, ask, j, c.ID)
@@ -228,7 +227,7 @@ func (n *session) make(ctx context.Context, ask v1alpha1.CredentialAsk, j *journ
 		switch e := find(*j, p.credential.ID); {
 		case e != nil && e.State == v1alpha1.CredentialOffered && p.generation == want:
 			return p.credential, nil
-		case e != nil || p.generation != want:
+		case e != nil || p.journalled || p.generation != want:
 			p = nil
 		}
 	}
@@ -246,7 +245,7 @@ func (n *session) make(ctx context.Context, ask v1alpha1.CredentialAsk, j *journ
 		n.metrics.credentials.WithLabelValues("issued").Inc()
 		n.secrets.Add(c.SecretKey)
 		n.secrets.Add(c.AccessKey)
-		n.pending.set(n.obj.UID, &pending{types.NamespacedName{Namespace: n.obj.Namespace, Name: n.obj.Name}, c, want})
+		n.pending.set(n.obj.UID, &pending{types.NamespacedName{Namespace: n.obj.Namespace, Name: n.obj.Name}, c, want, false})
 	}
 	if c.ID == "" || c.AccessKey == "" || c.SecretKey == "" {
 		n.pending.drop(n.obj.UID)
@@ -254,6 +253,9 @@ func (n *session) make(ctx context.Context, ask v1alpha1.CredentialAsk, j *journ
 	}
 	*j = append(*j, entry{ID: c.ID, Generation: want, State: v1alpha1.CredentialOffered, Since: v1alpha1.ReportTime(n.Now())})
 	err := n.note(ctx, *j)
+	if p := n.pending.get(n.obj.UID); p != nil && err == nil {
+		p.journalled = true
+	}
 	if errors.Is(err, errStale) {
 		// Somebody else serves this request, or it is gone: nobody but this
 		// process knows of the credential.
@@ -353,17 +355,22 @@ func (n *session) holding(ctx context.Context, at secretRef, j journal, except s
 
 // search asks for each of the journal's whether the Secret holds it.
 func (n *session) search(ctx context.Context, at secretRef, j journal) (string, error) {
-	for i := range j {
-		switch f, err := n.writer.holds(ctx, at, j[i].ID); {
-		case err != nil:
-			return "", err
-		case f == absent:
-			return "", nil
+	id, _, err := n.inspect(ctx, at, j)
+	return id, err
+}
+
+// inspect is like search, and also distinguishes a missing Secret from one with
+// unknown content, provided that the journal is not empty.
+func (n *session) inspect(ctx context.Context, at secretRef, j journal) (string, fate, error) {
+	for _, e := range j {
+		switch f, err := n.writer.holds(ctx, at, e.ID); {
+		case err != nil, f == absent:
+			return "", f, err
 		case f == held:
-			return j[i].ID, nil
+			return e.ID, f, nil
 		}
 	}
-	return "", nil
+	return "", other, nil
 }
 
 // conflict ends the credential for which there was no place, and answers that
@@ -380,6 +387,15 @@ func (n *session) conflict(ctx context.Context, ask v1alpha1.CredentialAsk, at s
 	}
 	ended := n.endOne(ctx, ask, c.ID, "conflict")
 	n.pending.drop(n.obj.UID)
+	if ended != nil {
+		rest = append(rest, entry{ID: c.ID, Generation: n.obj.Spec.CredentialGeneration, State: v1alpha1.CredentialUnused, Since: v1alpha1.ReportTime(n.Now())})
+	}
+	return errors.Join(n.reportExisting(ctx, ask, rest, in), ended)
+}
+
+// reportExisting answers Ready for a Secret that existed before the request. The
+// Secret holds the credential with the id in, or an unknown one if in is empty.
+func (n *session) reportExisting(ctx context.Context, ask v1alpha1.CredentialAsk, rest journal, in string) error {
 	now := v1alpha1.ReportTime(n.Now())
 	for i := range rest {
 		e := &rest[i]
@@ -395,17 +411,16 @@ func (n *session) conflict(ctx context.Context, ask v1alpha1.CredentialAsk, at s
 			e.State, e.Since = v1alpha1.CredentialRetiring, now
 		}
 	}
-	if ended != nil {
-		rest = append(rest, entry{ID: c.ID, Generation: n.obj.Spec.CredentialGeneration, State: v1alpha1.CredentialUnused, Since: now})
-	}
-	err = n.write(ctx, func(st *v1alpha1.CloudResourceStatus) {
+	return n.write(ctx, func(st *v1alpha1.CloudResourceStatus) {
 		n.ready(st, map[string]string{v1alpha1.OutputSecretName: ask.SecretName}, false)
 		st.Credentials, st.CredentialReportedAt = rest, &now
+		if in == "" {
+			st.Detail = secretWarning(ask.SecretName, other)
+		}
 		if st.CredentialGeneration == 0 {
 			st.CredentialGeneration = n.obj.Spec.CredentialGeneration
 		}
 	})
-	return errors.Join(err, ended)
 }
 
 // report says that the credential of this id is in place, once the cloud takes
@@ -431,6 +446,8 @@ func (n *session) report(ctx context.Context, ask v1alpha1.CredentialAsk, j jour
 		switch e := &j[i]; {
 		case e.ID == id:
 		case e.State == v1alpha1.CredentialInPlace, e.State == v1alpha1.CredentialOffered && e.Generation == 0:
+			// Instances know an inherited credential by the generation last reported.
+			e.Generation = cmp.Or(e.Generation, n.obj.Status.CredentialGeneration)
 			e.State, e.Since = v1alpha1.CredentialRetiring, now
 		}
 	}
@@ -463,7 +480,7 @@ func (n *session) end(ctx context.Context, ask v1alpha1.CredentialAsk) error {
 				errs = append(errs, n.note(ctx, journal(slices.Clone(n.obj.Status.Credentials)).standing(e.ID, n.Now())))
 				return errors.Join(errs...)
 			}
-		case e.State == v1alpha1.CredentialRetiring && !n.Now().Before(e.Since.Add(n.Settings.RotationGrace)):
+		case e.State == v1alpha1.CredentialRetiring && !n.inUse(e) && !n.Now().Before(e.Since.Add(n.Settings.RotationGrace)):
 		default:
 			continue
 		}
@@ -472,6 +489,10 @@ func (n *session) end(ctx context.Context, ask v1alpha1.CredentialAsk) error {
 			continue
 		}
 		ended = append(ended, e.ID)
+		if e.State == v1alpha1.CredentialRetiring {
+			// An issue that waits at the cloud's key limit can succeed now.
+			n.retry.Forget(types.NamespacedName{Namespace: n.obj.Namespace, Name: n.obj.Name})
+		}
 	}
 	if len(ended) > 0 {
 		left := slices.DeleteFunc(slices.Clone(n.obj.Status.Credentials), func(e entry) bool { return slices.Contains(ended, e.ID) })
@@ -487,59 +508,4 @@ func (n *session) endOne(ctx context.Context, ask v1alpha1.CredentialAsk, id, wh
 		n.log.Info("ended a credential", "id", id, "why", why)
 	}
 	return err
-}
-
-// journal is the credentials that have not ended.
-type journal []entry
-
-func find(j []entry, id string) *entry {
-	for i := range j {
-		if j[i].ID == id {
-			return &j[i]
-		}
-	}
-	return nil
-}
-
-// inPlace is the newest that is in place: there are two while the cloud does not
-// yet take the newer, which is the one that the Secret holds.
-func (j journal) inPlace() *entry {
-	var newest *entry
-	for i := range j {
-		if e := &j[i]; e.State == v1alpha1.CredentialInPlace && (newest == nil || e.Generation >= newest.Generation) {
-			newest = e
-		}
-	}
-	return newest
-}
-
-// standing is the journal once the Secret turned out to hold the credential of this
-// id: what was in place has been in the Secret too, and ends with its grace.
-func (j journal) standing(id string, at time.Time) journal {
-	for i := range j {
-		switch e := &j[i]; {
-		case e.ID == id:
-			e.State, e.Since = v1alpha1.CredentialInPlace, v1alpha1.ReportTime(at)
-		case e.State == v1alpha1.CredentialInPlace:
-			e.State, e.Since = v1alpha1.CredentialRetiring, v1alpha1.ReportTime(at)
-		}
-	}
-	return j
-}
-
-func (j journal) without(id string) journal {
-	return slices.DeleteFunc(slices.Clone(j), func(e entry) bool { return e.ID == id })
-}
-
-// settle notes that the Secret holds the credential of this id now: what was
-// offered before it for this request came into no Secret.
-func (j journal) settle(id string, at time.Time) {
-	for i := range j {
-		switch e := &j[i]; {
-		case e.ID == id:
-			e.State, e.Since = v1alpha1.CredentialInPlace, v1alpha1.ReportTime(at)
-		case e.State == v1alpha1.CredentialOffered && e.Generation > 0:
-			e.State, e.Since = v1alpha1.CredentialUnused, v1alpha1.ReportTime(at)
-		}
-	}
 }

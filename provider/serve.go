@@ -369,6 +369,12 @@ type apiError struct {
 func (e *apiError) Error() string { return e.what + ": " + e.err.Error() }
 func (e *apiError) Unwrap() error { return e.err }
 
+// rejected reports whether the API server refused a write for a reason that a
+// retry does not change.
+func rejected(err error) bool {
+	return apierrors.IsForbidden(err) || apierrors.IsInvalid(err) || apierrors.IsBadRequest(err) || apierrors.IsRequestEntityTooLargeError(err)
+}
+
 // fault answers what went wrong, and says when to try again.
 func (n *session) fault(ctx context.Context, err error) time.Duration {
 	key := types.NamespacedName{Namespace: n.obj.Namespace, Name: n.obj.Name}
@@ -388,7 +394,7 @@ func (n *session) fault(ctx context.Context, err error) time.Duration {
 		// that it refuses the Secret, and will as long as it is the same: that
 		// is for whoever runs it.
 		n.log.Warn("the cluster refuses", "error", scrub(n.secrets.Text(err.Error())))
-		if !apierrors.IsForbidden(api.err) && !apierrors.IsInvalid(api.err) && !apierrors.IsBadRequest(api.err) && !apierrors.IsRequestEntityTooLargeError(api.err) {
+		if !rejected(api.err) {
 			return n.again(key)
 		}
 		o = &outcome{phase: v1alpha1.PhaseFailed, text: "the cluster refuses to " + scrub(n.secrets.Text(err.Error()))}
@@ -422,7 +428,7 @@ func (n *session) fault(ctx context.Context, err error) time.Duration {
 // again is when what went wrong is tried again. A Secret follows the account
 // within its interval also after a fault, however long that took (C-70).
 func (n *session) again(key types.NamespacedName) time.Duration {
-	after := n.retry.When(key)
+	after := n.untilNextEnd(n.retry.When(key), n.Now())
 	if n.obj.Spec.Kind == v1alpha1.KindSecretSync {
 		after = min(after, n.spread(n.SyncInterval))
 	}

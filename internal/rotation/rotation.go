@@ -1,0 +1,23 @@
+// Package rotation defines how the operator tells a cloud provider which storage
+// credentials a service's instances still use. It is an optional addition to the
+// protocol: either side works with a counterpart that does not know it.
+package rotation
+
+import (
+	"strconv"
+
+	"github.com/radial-project/radial/api/ankka/v1alpha1"
+)
+
+// AnnotationInUse is set on a bucket-credential request during a rotation. Its
+// value is the oldest credential generation that an instance may still use.
+const AnnotationInUse = v1alpha1.Group + "/credential-generation-in-use"
+
+// InUse returns the value of [AnnotationInUse], or 0 if it is absent or invalid.
+func InUse(request *v1alpha1.CloudResource) int64 {
+	n, err := strconv.ParseInt(request.Annotations[AnnotationInUse], 10, 64)
+	if err != nil {
+		return 0
+	}
+	return max(n, 0)
+}
