@@ -3,6 +3,7 @@ package gcp
 import (
 	"context"
 	"net/http"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -32,6 +33,25 @@ const (
 	minSoftDelete, maxSoftDelete = 7, 90
 	corsMaxAge                   = 3600
 )
+
+// reservedName matches what Cloud Storage allows in no bucket's name.
+var reservedName = regexp.MustCompile(`^goog|g[o0]{2}gle`)
+
+// checkBucket refuses a bucket that Cloud Storage would never create.
+func checkBucket(ask provider.BucketAsk) error {
+	if d := ask.SoftDeleteDays; d != 0 && (d < minSoftDelete || d > maxSoftDelete) {
+		return provider.Refused("softDeleteDays is %d; Google keeps removed objects for 0 days, or for %d to %d", d, minSoftDelete, maxSoftDelete)
+	}
+	word := reservedName.FindString(ask.Name)
+	if word == "" {
+		return nil
+	}
+	remedy := "rename the service or project whose name contains it"
+	if reservedName.MatchString(ask.NamePrefix) {
+		remedy = "change the installation's objectStorageNamePrefix"
+	}
+	return provider.Refused("cannot create bucket %s: Cloud Storage reserves %q in bucket names; %s", ask.Name, word, remedy)
+}
 
 func labels(r provider.Request, purpose string) map[string]string {
 	return map[string]string{labelInstallation: r.Installation, labelProject: r.Subject.Project, labelService: r.Subject.Service, labelPurpose: purpose}
@@ -102,8 +122,8 @@ func (c *Cloud) OwnsBucket(ctx context.Context, r provider.Request, bucket strin
 func (c *Cloud) EnsureBucket(ctx context.Context, r provider.Request, ask provider.BucketAsk) (v1alpha1.BucketAnswer, provider.Thing, error) {
 	var none v1alpha1.BucketAnswer
 	var thing provider.Thing
-	if d := ask.SoftDeleteDays; d != 0 && (d < minSoftDelete || d > maxSoftDelete) {
-		return none, thing, provider.Refused("softDeleteDays is %d; Google keeps removed objects for 0 days, or for %d to %d", d, minSoftDelete, maxSoftDelete)
+	if err := checkBucket(ask); err != nil {
+		return none, thing, err
 	}
 	want := wanted(r, ask)
 	b, err := c.bucket(ctx, r, ask.Name)

@@ -209,7 +209,7 @@ func TestRefusedBucket_C100_C149(t *testing.T) {
 	b := newBench(t, fakegoogle.Options{})
 	r := b.request("shop", "reports")
 	a := b.ask(r)
-	a.Name, _ = v1alpha1.BucketName("google-x", "shop", "reports")
+	a.Name = "-starts-with-a-hyphen"
 	_, _, err := b.cloud.EnsureBucket(t.Context(), r, a)
 	b.want(err, v1alpha1.PhaseFailed, "Invalid bucket name")
 	a = b.ask(r)
@@ -399,9 +399,9 @@ func TestKeyLimits_C100(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	b.want(issue(), v1alpha1.PhaseFailed, "as many keys as Google allows")
+	b.want(issue(), v1alpha1.PhaseWaiting, "as many keys as Google allows")
 	b.fake.Play(fakegoogle.Fault{Op: "storage.hmacKeys.create", Code: 403, Reason: "forbidden", Times: 1})
-	b.want(issue(), v1alpha1.PhaseFailed, "as many keys as Google allows")
+	b.want(issue(), v1alpha1.PhaseWaiting, "as many keys as Google allows")
 	// A call whose answer is lost is not made twice inside.
 	n := b.fake.Issued(ask.Identity)
 	l, _ := b.cloud.ListCredentials(t.Context(), r, ask)

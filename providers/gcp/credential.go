@@ -24,6 +24,9 @@ const roleObjects = "roles/storage.objectUser"
 // Google gives a service account so many HMAC keys that are not deleted.
 const maxKeys = 10
 
+// keyDeadline is the age after which propagation no longer explains a refused key.
+const keyDeadline = 15 * time.Minute
+
 // Keys' states.
 const (
 	active   = "ACTIVE"
@@ -76,11 +79,11 @@ func (c *Cloud) IssueCredential(ctx context.Context, r provider.Request, ask v1a
 	switch {
 	case err == nil:
 	case code(err) == http.StatusPreconditionFailed:
-		return provider.Credential{}, provider.Refused("an organization policy of account %s forbids keys (constraints/iam.disableServiceAccountKeyCreation)", c.account)
+		return provider.Credential{}, provider.Refused("an organization policy of account %s forbids keys (constraints/iam.disableServiceAccountKeyCreation or constraints/storage.restrictAuthTypes)", c.account)
+	case c.atKeyLimit(ctx, ask.Identity, err):
+		return provider.Credential{}, provider.Waiting("the identity has as many keys as Google allows (%d)", maxKeys)
 	case code(err) == http.StatusNotFound, code(err) == http.StatusBadRequest:
 		return provider.Credential{}, c.unspreadMember(ctx, r)(err)
-	case hasReason(err, "quotaExceeded") || code(err) == http.StatusForbidden && !passing(err) && !disabled(err) && c.full(ctx, ask.Identity):
-		return provider.Credential{}, provider.Refused("the identity has as many keys as Google allows (%d); delete those that nothing uses in the account", maxKeys)
 	default:
 		return provider.Credential{}, c.explain(err, storageAPI, "storage.hmacKeys.create")
 	}
@@ -90,7 +93,14 @@ func (c *Cloud) IssueCredential(ctx context.Context, r provider.Request, ask v1a
 	return provider.Credential{ID: keyID(k.Metadata.AccessId), AccessKey: k.Metadata.AccessId, SecretKey: k.Secret}, nil
 }
 
-func (c *Cloud) full(ctx context.Context, identity string) bool {
+// atKeyLimit reports whether err means that the identity can have no more keys.
+func (c *Cloud) atKeyLimit(ctx context.Context, identity string, err error) bool {
+	if hasReason(err, "quotaExceeded") || hasMessage(err, quotaFull) {
+		return true
+	}
+	if code(err) != http.StatusForbidden && code(err) != http.StatusBadRequest || passing(err) || disabled(err) {
+		return false
+	}
 	keys, err := c.keys(ctx, identity)
 	return err == nil && len(keys) >= maxKeys
 }
@@ -187,6 +197,14 @@ func (c *Cloud) CredentialUsable(ctx context.Context, r provider.Request, ask v1
 	case s == http.StatusNotFound:
 		return provider.Refused("bucket %s is not there", ask.Bucket)
 	case s == http.StatusForbidden, s == http.StatusUnauthorized, s == http.StatusBadRequest:
+		const check = "check that the identity has " + roleObjects + " on the bucket, " +
+			"and that organization policy constraints/storage.restrictAuthTypes allows HMAC keys of service accounts"
+		switch age := c.options.Now().Sub(issuedAt); {
+		case age >= keyDeadline:
+			return provider.Refused("Google keeps refusing the new key (%d); %s", s, check)
+		case age >= settlingAfter:
+			return provider.Waiting("%s; %s", notYet, check)
+		}
 		return provider.Waiting(notYet)
 	default:
 		return provider.Waiting("%s; %s does not answer as it should (%d)", notYet, storageAPI, s)

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net/http"
 	"net/url"
+	"regexp"
 	"strings"
 
 	"golang.org/x/oauth2"
@@ -62,9 +63,22 @@ func hasReason(err error, any ...string) bool {
 	return false
 }
 
+// Google distinguishes these errors from others only by their message.
+var (
+	// quotaFull comes with the status and reason of a rate limit.
+	quotaFull = regexp.MustCompile(`(?i)maximum number of .* reached`)
+	// memberGone is about any member of a policy that is being written.
+	memberGone = regexp.MustCompile(`(?i)\b(service ?account|user|group|principal) \S+ does not exist`)
+)
+
+func hasMessage(err error, message *regexp.Regexp) bool {
+	var g *googleapi.Error
+	return errors.As(err, &g) && message.MatchString(g.Message)
+}
+
 // passing is a refusal for now only.
 func passing(err error) bool {
-	return hasReason(err, "rateLimitExceeded", "userRateLimitExceeded", "RATE_LIMIT_EXCEEDED", "backendError")
+	return !hasMessage(err, quotaFull) && hasReason(err, "rateLimitExceeded", "userRateLimitExceeded", "RATE_LIMIT_EXCEEDED", "backendError")
 }
 
 // disabled is that the API is not switched on in the project.
@@ -101,6 +115,10 @@ func (c *Cloud) explain(err error, api, permission string) error {
 		return provider.Waiting("%s does not take the provider's token", api)
 	case disabled(err):
 		return provider.Refused("%s is not enabled in account %s", api, c.account)
+	case hasMessage(err, quotaFull):
+		return provider.Refused("a quota of %s is used up in account %s; ask Google to raise it: %s", api, c.account, g.Message)
+	case g.Code == http.StatusBadRequest && hasMessage(err, memberGone):
+		return provider.Waiting("an access policy names a member that was just created or deleted; the provider retries: %s", g.Message)
 	case g.Code == http.StatusTooManyRequests || g.Code == http.StatusForbidden && passing(err):
 		return provider.Waiting("%s limits how often it may be asked (%d)", api, g.Code)
 	case g.Code == http.StatusForbidden:

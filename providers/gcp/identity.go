@@ -118,7 +118,7 @@ func (c *Cloud) EnsureIdentity(ctx context.Context, r provider.Request, ask v1al
 			// Made by a call whose answer was lost, or removed a moment ago.
 			return none, thing, provider.Waiting("the identity is there already, but Google does not show it yet")
 		case code(err) == http.StatusTooManyRequests && !passing(err):
-			return none, thing, provider.Refused("the account has as many service accounts as Google allows it")
+			return none, thing, provider.Refused("the account has as many service accounts as Google allows it; ask Google to raise the quota, or delete unused service accounts")
 		case err != nil:
 			return none, thing, c.explain(err, iamAPI, "iam.serviceAccounts.create")
 		}
