@@ -227,7 +227,10 @@ func TestRecoversAtOnce_C114(t *testing.T) {
 			st.Phase, st.Detail = v1alpha1.PhaseWaiting, "it is being made"
 		})
 	}
-	s.service("reports", "with the provider's words", func(st v1alpha1.AnkkaServiceStatus) bool { return st.Detail == "object storage: it is being made" })
+	s.service("reports", "with the provider's words", func(st v1alpha1.AnkkaServiceStatus) bool {
+		// The age of the detail is appended once the short bound has passed.
+		return strings.HasPrefix(st.Detail, "object storage: it is being made")
+	})
 }
 
 // C-92: a Ready at generation 1, while 2 is asked for, changes nothing.
