@@ -164,6 +164,9 @@ func Trim(o any) (any, error) {
 	case *appsv1.Deployment:
 		o.ManagedFields = nil
 		t := corev1.PodTemplateSpec{Spec: corev1.PodSpec{ServiceAccountName: o.Spec.Template.Spec.ServiceAccountName}}
+		if g, ok := o.Spec.Template.Annotations[v1alpha1.AnnotationCredentialGeneration]; ok {
+			t.Annotations = map[string]string{v1alpha1.AnnotationCredentialGeneration: g}
+		}
 		o.Spec = appsv1.DeploymentSpec{Replicas: o.Spec.Replicas, Template: t}
 		delete(o.Annotations, "kubectl.kubernetes.io/last-applied-configuration")
 	case client.Object:

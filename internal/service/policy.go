@@ -87,6 +87,14 @@ func newPart(v *Verdict) part {
 func (p *part) done() bool   { return p.asked && p.Phase.Done() }
 func (p *part) failed() bool { return p.asked && p.Phase == v1alpha1.PhaseFailed }
 
+// warning returns the detail of a Ready answer, which is usually empty.
+func (p *part) warning() string {
+	if !p.done() || p.Phase != v1alpha1.PhaseReady {
+		return ""
+	}
+	return v1alpha1.Clean(p.Answer.Detail)
+}
+
 func (p *part) fail(err error) {
 	p.Phase, p.Detail, p.Answer = v1alpha1.PhaseFailed, v1alpha1.Clean(err.Error()), nil
 }
@@ -142,7 +150,7 @@ func Fold(a Answers) Folded {
 	}
 	if bucket.asked {
 		f.ObjectStorage = foldStorage(identity, bucket, credential, made)
-		f.StorageCredential = &v1alpha1.StorageCredentialStatus{Phase: credential.Phase, Detail: credential.Detail}
+		f.StorageCredential = &v1alpha1.StorageCredentialStatus{Phase: credential.Phase, Detail: cmp.Or(credential.Detail, credential.warning())}
 		if credential.done() {
 			f.StorageCredential.SecretName, f.StorageCredential.Generation = key.SecretName, credential.Answer.CredentialGeneration
 			f.StorageCredential.ReportedAt = credential.Answer.CredentialReportedAt
@@ -180,6 +188,9 @@ func foldStorage(identity, bucket, credential part, made v1alpha1.BucketAnswer) 
 			s.Phase = v1alpha1.PhaseWaiting
 			s.Detail = cmp.Or(s.Detail, p.Detail)
 		}
+	}
+	if s.Phase == v1alpha1.PhaseProvisioned {
+		s.Detail = credential.warning()
 	}
 	if s.Phase == v1alpha1.PhaseProvisioned && s.Recovered {
 		s.Phase = v1alpha1.PhaseRecovered
@@ -277,6 +288,8 @@ func Observe(d *appsv1.Deployment, paused bool) Running {
 		r.Lifecycle = v1alpha1.LifecyclePaused
 	case complete && r.Ready == r.Desired && !paused:
 		r.Lifecycle = v1alpha1.LifecycleReady
+	case progressing != nil && progressing.Reason == "DeploymentPaused" && !paused:
+		r.Lifecycle, r.Detail = v1alpha1.LifecycleUpdateInProgress, "the rollout is paused: run kubectl rollout resume deployment/"+d.Name
 	case progressing != nil && progressing.Reason == "NewReplicaSetAvailable" && s.UpdatedReplicas >= min(r.Desired, s.Replicas) && !paused:
 		// The rollout was done, and instances have gone since.
 		r.Lifecycle = short(r)

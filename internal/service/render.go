@@ -35,6 +35,9 @@ type Rendering struct {
 	Secrets []string
 	// Live is how many instances the autoscaler has set; 0 for none.
 	Live int32
+	// FirstBinding is the digest of the identity binding that the Deployment
+	// started with. Binding is the current digest if it differs.
+	FirstBinding, Binding string
 }
 
 // Objects are a service's apply sets apart from its ServiceAccount: the
@@ -83,6 +86,9 @@ func Render(r Rendering) Objects {
 		"strategy":             map[string]any{"type": "RollingUpdate", "rollingUpdate": map[string]any{"maxSurge": int64(1), "maxUnavailable": int64(0)}},
 		"template":             map[string]any{"metadata": r.podMetadata(), "spec": r.podSpec()},
 	}})}
+	if r.FirstBinding != "" {
+		o.Deployment.SetAnnotations(map[string]string{annotationFirstBinding: r.FirstBinding})
+	}
 	if spec.HTTP {
 		o.Service = r.object("v1", "Service", map[string]any{"spec": map[string]any{
 			"selector": selector,
@@ -129,6 +135,9 @@ func (r Rendering) podMetadata() map[string]any {
 	maps.Copy(l, labels(subjectOf(spec)))
 	if spec.Restarts > 0 {
 		a[AnnotationRestarts] = strconv.FormatInt(spec.Restarts, 10)
+	}
+	if r.Binding != "" {
+		a[annotationBinding] = r.Binding
 	}
 	if r.Storage != nil {
 		a[v1alpha1.AnnotationCredentialGeneration] = strconv.FormatInt(r.Storage.CredentialGeneration, 10)

@@ -36,6 +36,8 @@ type pass struct {
 	folded Folded
 	// project secrets that are synced.
 	synced []string
+	// inUse is the oldest credential generation in use during a rotation, else 0.
+	inUse int64
 }
 
 // Reconcile makes a service run as it is described, as far as the cloud has
@@ -71,11 +73,12 @@ func (r *services) serve(ctx context.Context, p *pass) error {
 	if err := refusal(p.service, r.settings); err != nil {
 		// What is there is only looked at, for the numbers of instances.
 		p.folded.Gate, p.folded.Detail = GateFailed, v1alpha1.Clean(err.Error())
-		_, err := r.look(ctx, p)
-		return err
 	}
 	clear, err := r.look(ctx, p)
-	if err != nil || !clear {
+	if err != nil {
+		return err
+	}
+	if err := r.protectCredential(ctx, p); err != nil || !clear || p.folded.Gate == GateFailed {
 		return err
 	}
 	answers, err := r.asks(ctx, p)
@@ -231,6 +234,9 @@ func (r *services) secrets(ctx context.Context, p *pass) ([]SecretAnswer, error)
 }
 
 func (r *services) applyAccount(ctx context.Context, p *pass) error {
+	if err := r.recordRebinding(ctx, p); err != nil {
+		return err
+	}
 	set := Rendering{Service: p.service}.Account(p.folded.Annotations)
 	current, exists := p.account, p.account != nil
 	if !exists {
@@ -263,6 +269,7 @@ func (r *services) pause(ctx context.Context, p *pass) error {
 // run applies what runs, and takes away what the descriptor no longer asks for.
 func (r *services) run(ctx context.Context, p *pass) error {
 	rendering := Rendering{Service: p.service, Storage: p.folded.Storage, Secrets: p.synced}
+	rendering.FirstBinding, rendering.Binding = bindings(p.deployment, p.folded.Annotations)
 	if p.deployment != nil && p.deployment.Spec.Replicas != nil {
 		rendering.Live = *p.deployment.Spec.Replicas
 	}
@@ -321,7 +328,8 @@ func (r *services) drop(ctx context.Context, o client.Object) error {
 
 // report writes the status where it differs.
 func (r *services) report(ctx context.Context, p *pass) error {
-	next := StatusOf(p.service, p.folded, Observe(p.deployment, p.service.Spec.Paused), r.now())
+	run := withCredential(Observe(p.deployment, p.service.Spec.Paused), p.folded.StorageCredential, p.inUse)
+	next := StatusOf(p.service, p.folded, run, r.now())
 	if equality.Semantic.DeepEqual(p.service.Status, next) {
 		return nil
 	}
