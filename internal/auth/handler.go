@@ -16,6 +16,7 @@ import (
 	"github.com/radial-project/radial/internal/arm"
 	"github.com/radial-project/radial/internal/audit"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/tenant"
 )
 
@@ -104,6 +105,8 @@ func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if !errors.As(err, &e) {
 		h.o.Log.Error("a decision could not be made", "request", id, "error", err.Error())
 		err = core.Errorf(core.CodeUnavailable, "whether the request is allowed cannot be decided now: try again; the server's log has the reason under request %s", id)
+	} else if e.Code.Status() >= 500 && r.Context().Err() == nil {
+		h.o.Log.Error("a decision could not be made", "request", id, "error", store.Explain(err).Error())
 	}
 	if to.err == nil && MembersPath(to.request.Segments) {
 		arm.WriteFlatError(w, err)

@@ -128,7 +128,7 @@ func (p *Pool) Run(ctx context.Context) {
 		case ctx.Err() != nil:
 			return
 		case err != nil:
-			p.o.Log.Warn("the store gives no work", "error", err.Error(), "again", pause)
+			p.o.Log.Warn("the store gives no work", "error", store.Explain(err).Error(), "again", pause)
 			wake.Reset(pause)
 			pause = min(pause*2, 5*time.Second)
 		case again > 0:

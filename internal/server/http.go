@@ -14,6 +14,7 @@ import (
 	"github.com/radial-project/radial/internal/auth"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/loopback"
+	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/telemetry"
 )
 
@@ -86,13 +87,14 @@ func (s *Server) shown(err error, r *http.Request, id string) error {
 	var e *core.Error
 	switch {
 	case errors.As(err, &e):
-		if e.Code.Status() >= 500 && e.Code != core.CodeUnavailable {
-			s.o.Log.Error("request failed", "request", id, "method", r.Method, "path", r.URL.Path, "code", string(e.Code), "error", err.Error())
+		if e.Code.Status() >= 500 && (e.Code != core.CodeUnavailable || r.Context().Err() == nil) {
+			s.o.Log.Error("request failed", "request", id, "method", r.Method, "path", r.URL.Path, "code", string(e.Code), "error", store.Explain(err).Error())
 		}
 		return err
 	case r.Context().Err() != nil:
 		return core.Errorf(core.CodeUnavailable, "the request ended before its answer")
 	case errors.Is(err, context.DeadlineExceeded):
+		s.o.Log.Error("request timed out", "request", id, "method", r.Method, "path", r.URL.Path, "error", err.Error())
 		return core.Errorf(core.CodeUnavailable, "the store did not answer in time: try again")
 	}
 	s.o.Log.Error("request failed", "request", id, "method", r.Method, "path", r.URL.Path, "error", err.Error())

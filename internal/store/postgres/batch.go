@@ -9,7 +9,7 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 
-	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/store"
 )
 
 const (
@@ -79,7 +79,7 @@ func (b *batcher[T]) do(ctx context.Context, w T) error {
 		}
 		<-c.done
 	}
-	return c.err
+	return store.ReportOutage(ctx, c.err)
 }
 
 // lane commits batches until nothing waits.
@@ -166,5 +166,5 @@ func outcome(s *Store, err error, committing bool) error {
 
 // unknown is the error of a write whose commit was not answered.
 func (s *Store) unknown(err error) error {
-	return core.Errorf(core.CodeUnavailable, "the connection to %s was lost during a commit, and it is not known whether the write took effect: read before repeating it (%w)", s.where, err)
+	return s.outage("the connection to the store was lost during a commit, and it is not known whether the write took effect: read before repeating it", err)
 }

@@ -10,25 +10,42 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/store"
 )
 
 // remedies say what to do about PostgreSQL's error codes, or classes of them,
 // that mean the database cannot be used now.
-var remedies = []struct{ code, remedy string }{
-	{"53100", "its disk is full: free space there"},
-	{"53200", "it is out of memory"},
-	{"53300", "it takes no more connections: raise max_connections there, or lower pool_max_conns in the store's address"},
-	{"53", "it is short of resources: look at its log"},
-	{"57P", "it is starting, stopping or recovering: try again when it is back"},
-	{"25006", "it is read-only: the address must be that of the primary"},
-	{"28", "it does not accept who we are: correct user, password or certificate in the store's address"},
-	{"3D000", "the database does not exist: create it first"},
-	{"42501", "our user may not do that: make it the owner of the database"},
-	{"08", "the connection failed: look at the network and at its log"},
-	{"58", "its disk failed: look at its log"},
-	{"XX001", "it is damaged: restore a backup"},
-	{"XX002", "it is damaged: restore a backup"},
+// The first entry whose code is a prefix and whose mention occurs in the error's
+// message or hint applies.
+var remedies = []struct {
+	code, mention, remedy string
+	// permanent is true if waiting does not help.
+	permanent bool
+}{
+	{code: diskFull, remedy: "its disk is full: free space there"},
+	{code: "53200", mention: "max_locks_per_transaction", remedy: "its lock table is full: raise max_locks_per_transaction there"},
+	{code: "53200", remedy: "it is out of memory"},
+	{code: "53300", remedy: "it takes no more connections: raise max_connections there, or lower pool_max_conns in the store's address"},
+	{code: "53", remedy: "it is short of resources: look at its log"},
+	{code: "57P", remedy: "it is starting, stopping or recovering: try again when it is back"},
+	{code: "57014", remedy: "it canceled a statement: look at its log and at statement_timeout"},
+	{code: "25006", remedy: "it is read-only: the address must be that of the primary"},
+	{code: "28", permanent: true, remedy: "it refuses the login: correct user, password or certificate in the store's address"},
+	{code: "3D000", permanent: true, remedy: "the database does not exist: create it first"},
+	{code: "42501", permanent: true, remedy: "the server's user lacks a privilege: make it the owner of the database"},
+	{mention: "unsupported startup parameter", permanent: true,
+		remedy: "the address leads to a connection pooler such as PgBouncer, which Radial cannot use: give the direct address of PostgreSQL"},
+	{code: "08", remedy: "the connection failed: look at the network and at its log"},
+	{code: "58", remedy: "its disk failed: look at its log"},
+	{code: "XX001", permanent: true, remedy: "it is damaged: restore a backup"},
+	{code: "XX002", permanent: true, remedy: "it is damaged: restore a backup"},
 }
+
+// Error codes of PostgreSQL that the store reacts to.
+const (
+	diskFull         = "53100"
+	lockNotAvailable = "55P03"
+)
 
 func code(err error) string {
 	var e *pgconn.PgError
@@ -42,7 +59,7 @@ func code(err error) string {
 // when it is run once more.
 func again(err error) bool {
 	switch code(err) {
-	case "40001", "40P01", "55P03": // serialisation, deadlock, lock not available
+	case "40001", "40P01", lockNotAvailable: // The first two are a serialisation failure and a deadlock.
 		return true
 	}
 	return false
@@ -73,24 +90,33 @@ func (s *Store) fault(what string, err error) error {
 		return core.Errorf(core.CodeBadRequest, "a name or a value holds a character that cannot be stored (%w)", err)
 	case strings.HasPrefix(c, "23"):
 		// The checks come first, so only a defect gets here; the rule held.
-		return core.Errorf(core.CodeInternal, "%s refused a write that breaks its rules: %w", s.where, err)
+		return core.Errorf(core.CodeInternal, "the store refused a write that breaks its rules: %w", err)
 	}
-	for _, r := range remedies {
-		if c != "" && strings.HasPrefix(c, r.code) {
-			return core.Errorf(core.CodeUnavailable, "%s cannot be %s: %s (%w)", s.where, what, r.remedy, err)
+	if e, ok := errors.AsType[*pgconn.PgError](err); ok {
+		for _, r := range remedies {
+			if strings.HasPrefix(c, r.code) && strings.Contains(e.Message+" "+e.Hint, r.mention) {
+				return store.Unavailable(store.Outage{
+					Summary: "the store cannot be " + what + ": " + r.remedy, Location: s.where, Transient: !r.permanent, Cause: err,
+				})
+			}
 		}
 	}
 	switch {
 	case errors.Is(err, context.DeadlineExceeded):
-		return core.Errorf(core.CodeUnavailable, "%s was not %s in time: it does not answer, or the caller stopped waiting (%w)", s.where, what, err)
+		return s.outage("the store was not "+what+" in time: it does not answer, or the caller stopped waiting", err)
 	case errors.Is(err, context.Canceled):
-		return core.Errorf(core.CodeUnavailable, "the store was not %s: the caller stopped waiting (%w)", what, err)
+		return core.Errorf(core.CodeUnavailable, "the store was not %s: the caller stopped waiting (%w)", what, context.Canceled)
 	case lost(err):
-		return core.Errorf(core.CodeUnavailable, "%s cannot be reached: is it running? The server goes on by itself when it is back (%w)", s.where, err)
+		return s.outage("the store cannot be reached: is PostgreSQL running? Try again when it is back", err)
 	}
-	return core.Errorf(core.CodeInternal, "%s: %w", s.where, err)
+	return core.Errorf(core.CodeInternal, "the store could not be %s: %w", what, err)
+}
+
+// outage returns the error for a transient outage.
+func (s *Store) outage(summary string, cause error) error {
+	return store.Unavailable(store.Outage{Summary: summary, Location: s.where, Transient: true, Cause: cause})
 }
 
 func (s *Store) closedError() error {
-	return core.Errorf(core.CodeUnavailable, "the store in %s is closed: the server is stopping; try again when it is back", s.where)
+	return core.Errorf(core.CodeUnavailable, "the store is closed: the server is stopping; try again when it is back")
 }

@@ -54,7 +54,7 @@ func (s *Store) single(ctx context.Context, q string, args []any, start func(), 
 			// leased, and that is waited out as after a killed worker.
 			dead++
 		default:
-			return s.fault("written", err)
+			return store.ReportOutage(ctx, s.fault("written", err))
 		}
 	}
 }

@@ -441,7 +441,8 @@ func TestOutage_D22(t *testing.T) {
 				return err
 			},
 		} {
-			if err := call(); !core.IsCode(err, core.CodeUnavailable) || !strings.Contains(err.Error(), "PostgreSQL at") {
+			if err := call(); !core.IsCode(err, core.CodeUnavailable) || strings.Contains(err.Error(), "user=") ||
+				strings.Contains(err.Error(), "PostgreSQL at") || !strings.Contains(store.Explain(err).Error(), "PostgreSQL at") {
 				t.Errorf("%s while the server is %s: %v", what, name, err)
 			}
 		}

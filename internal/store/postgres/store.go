@@ -98,6 +98,7 @@ var _ store.Store = (*Store)(nil)
 // pgx), migrates its schema forwards, and begins to listen. ctx bounds the
 // opening only. pool_max_conns in dsn sets the size of the pool.
 func Open(ctx context.Context, dsn string, o Options) (_ *Store, err error) {
+	defer func() { err = store.Explain(err) }()
 	if o.Clock == nil {
 		o.Clock = time.Now
 	}

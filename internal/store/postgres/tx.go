@@ -64,11 +64,11 @@ func (s *Store) write(ctx context.Context, fn func(*tx) error) error {
 			conflicts++
 			time.Sleep(time.Duration(rand.Int64N(int64(conflicts)*int64(time.Millisecond) + 1)))
 		case lost(err) && committing:
-			return s.unknown(err)
+			return store.ReportOutage(ctx, s.unknown(err))
 		case lost(err) && dead < maxLost && ctx.Err() == nil:
 			dead++
 		default:
-			return s.fault("written", err)
+			return store.ReportOutage(ctx, s.fault("written", err))
 		}
 	}
 }
@@ -210,7 +210,7 @@ func (s *Store) read(ctx context.Context, q string, args []any, each func(scan) 
 			})
 		}
 		if err == nil || began || !lost(err) || dead >= maxLost || ctx.Err() != nil {
-			return s.fault("read", err)
+			return store.ReportOutage(ctx, s.fault("read", err))
 		}
 	}
 }

@@ -10,6 +10,7 @@ import (
 	lib "modernc.org/sqlite/lib"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/store"
 )
 
 // remedies say what to do about SQLite's primary result codes that mean the
@@ -49,7 +50,10 @@ func (s *Store) fault(what string, err error) error {
 	case errors.As(err, &own):
 		return err
 	case errors.As(err, &e) && remedies[e.Code()&0xff] != "":
-		return core.Errorf(core.CodeUnavailable, "store %s cannot be %s: %s (%w)", s.path, what, remedies[e.Code()&0xff], err)
+		return store.Unavailable(store.Outage{
+			Summary: "the store cannot be " + what + ": " + remedies[e.Code()&0xff], Location: s.path,
+			Transient: e.Code()&0xff == lib.SQLITE_FULL, Cause: err,
+		})
 	case errors.As(err, &e) && e.Code()&0xff == lib.SQLITE_CONSTRAINT && what == "written":
 		// The checks come first, so only a defect gets here; the rule held.
 		return core.Errorf(core.CodeInternal, "store %s refused a write that breaks its rules: %w", s.path, err)

@@ -63,8 +63,10 @@ func TestDiskFull_D43(t *testing.T) {
 	mustAccept(t, s, plane(), group("before"))
 	before, heard := storetest.DumpOf(t, s), told.Load()
 	full.Store(true)
-	_, err := s.Accept(t.Context(), group("during"))
-	wantError(t, err, core.CodeUnavailable, dir, "disk is full", "free space")
+	var reported error
+	_, err := s.Accept(store.OnOutage(t.Context(), func(err error) { reported = err }), group("during"))
+	wantError(t, reported, core.CodeUnavailable)
+	wantError(t, store.Explain(err), core.CodeUnavailable, dir, "disk is full", "free space")
 	if got := storetest.DumpOf(t, s); got != before {
 		t.Errorf("a write that failed left:\n%s\nbefore it was:\n%s", got, before)
 	}

@@ -44,7 +44,7 @@ func (s *Store) readRow(ctx context.Context, q string, args []any, into ...any) 
 	if err == nil || errors.Is(err, sql.ErrNoRows) {
 		return err
 	}
-	return s.fault("read", err)
+	return store.ReportOutage(ctx, s.fault("read", err))
 }
 
 // readRows reads all rows of a query.
@@ -53,7 +53,7 @@ func (s *Store) readRows(ctx context.Context, q string, args []any, each func(sc
 	if err != nil {
 		return err
 	}
-	return s.fault("read", eachRow(ctx, st, args, each))
+	return store.ReportOutage(ctx, s.fault("read", eachRow(ctx, st, args, each)))
 }
 
 // Get implements [store.Reader].

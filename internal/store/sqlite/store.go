@@ -78,6 +78,7 @@ var _ store.Store = (*Store)(nil)
 // lock, migrates the schema forwards and hands operations that were under way
 // when the last process ended back to the queue. ctx bounds the opening only.
 func Open(ctx context.Context, path string, o Options) (_ *Store, err error) {
+	defer func() { err = store.Explain(err) }()
 	if o.Clock == nil {
 		o.Clock = time.Now
 	}

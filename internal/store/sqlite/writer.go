@@ -94,7 +94,7 @@ func (w *writer) do(ctx context.Context, fn func(*tx) error) error {
 		}
 		<-r.done
 	}
-	return r.err
+	return store.ReportOutage(ctx, r.err)
 }
 
 // run is the writer's goroutine: it ends when requests is closed and empty.

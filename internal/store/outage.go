@@ -1,0 +1,59 @@
+package store
+
+import (
+	"context"
+	"errors"
+
+	"github.com/radial-project/radial/internal/core"
+)
+
+// Outage is the cause of a ServiceUnavailable error that comes from the database
+// rather than from the call. Its text is safe to show to clients; [Explain] adds
+// what only operators may see.
+type Outage struct {
+	// Summary says what happened and what to do, without addresses or user names.
+	Summary string
+	// Location names the database or the file.
+	Location string
+	// Transient is true if the outage can end without a change of the configuration.
+	Transient bool
+	// Cause is the driver's error.
+	Cause error
+}
+
+func (o *Outage) Error() string { return o.Summary }
+
+// Unwrap returns the driver's error.
+func (o *Outage) Unwrap() error { return o.Cause }
+
+// Unavailable returns the ServiceUnavailable error for an outage.
+func Unavailable(o Outage) error { return core.Errorf(core.CodeUnavailable, "%w", &o) }
+
+// Explain adds the location and the driver's message to an error that an [Outage]
+// caused, and returns other errors unchanged. The result is for logs, not for clients.
+func Explain(err error) error {
+	o, ok := errors.AsType[*Outage](err)
+	if !ok {
+		return err
+	}
+	return core.Errorf(core.CodeOf(err), "%w (%s: %v)", err, o.Location, o.Cause)
+}
+
+type outageKey struct{}
+
+// OnOutage returns a context in which a store call that fails by an [Outage] calls
+// notify before it returns. The owner of the context thus learns of the outage even
+// if the code in between rewords or redacts the error.
+func OnOutage(ctx context.Context, notify func(error)) context.Context {
+	return context.WithValue(ctx, outageKey{}, notify)
+}
+
+// ReportOutage is how a store implements [OnOutage]. It returns err.
+func ReportOutage(ctx context.Context, err error) error {
+	if _, ok := errors.AsType[*Outage](err); ok && ctx.Err() == nil {
+		if notify, ok := ctx.Value(outageKey{}).(func(error)); ok {
+			notify(err)
+		}
+	}
+	return err
+}
