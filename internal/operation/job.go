@@ -81,7 +81,7 @@ func (p *Pool) run(ctx context.Context, job *Job) {
 			timer := time.AfterFunc(op.Deadline.Sub(p.o.Now()), func() { cancel(errDeadline) })
 			defer timer.Stop()
 		}
-		outcome, err := p.call(ctx, job)
+		outcome, err := p.callThroughOutages(ctx, job)
 		job.log.flush(ctx)
 		switch {
 		case err == nil && outcome.Park:
@@ -189,7 +189,7 @@ func deadlineError(op *core.Operation) *core.Error {
 	return core.Errorf(core.CodeCanceled, "the operation did not end within %s, its deadline. What it made so far is recorded: repeat the request to go on, or delete the resource", op.Deadline.Sub(op.Created).Round(time.Second))
 }
 
-// call runs the controller on a worker and turns a panic into an error. The value
+// call runs the controller once and turns a panic into an error. The value
 // of the panic may hold anything, so only the stack and its kind are logged.
 func (p *Pool) call(ctx context.Context, job *Job) (outcome Outcome, err error) {
 	defer func() {
@@ -201,13 +201,6 @@ func (p *Pool) call(ctx context.Context, job *Job) (outcome Outcome, err error) 
 			"kind", fmt.Sprintf("%T", r), "stack", string(debug.Stack()))
 		err = core.Errorf(core.CodeInternal, "the controller of %s panicked, which is a defect of Radial; the server's log has its stack under operation %s", job.Operation.ResourceID.Type(), job.Operation.ID)
 	}()
-	if job.Operation.Crashes >= suspectAfter {
-		p.o.Log.Warn("operation runs in isolation because its worker died repeatedly", "operation", job.Operation.ID,
-			"resource", job.Operation.ResourceID.String(), "crashes", job.Operation.Crashes)
-	}
-	if ctx, err = job.activity.start(ctx); err != nil {
-		return Outcome{}, err
-	}
 	return p.o.Controllers.Find(store.TypeOf(job.Operation.ResourceID), job.Operation.Verb).Run(ctx, job)
 }
 

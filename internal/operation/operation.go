@@ -12,6 +12,8 @@
 //     its lease changes nothing.
 //   - Whatever a controller does (error, panic, deadline), its operation ends.
 //     Only shutdown and the loss of a lease leave it to another worker.
+//   - An outage of the store fails no operation: its controller is stopped, and
+//     runs again when the store is back.
 //   - An operation whose end was asked for ends as Canceled as soon as its
 //     controller has returned, and what that has finished by then counts as done.
 //   - An operation whose goroutines all wait ([core.Wait]) holds no worker, and a

@@ -26,6 +26,9 @@ const minPause = 10 * time.Millisecond
 type Options struct {
 	Queue       store.Queue
 	Controllers *Registry
+	// Reader reloads a job that an outage of the store interrupted. Without it such
+	// a job fails.
+	Reader store.Reader
 	// Work is signalled when an operation may be leased; one signal may stand
 	// for many.
 	Work <-chan struct{}

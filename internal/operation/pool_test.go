@@ -25,7 +25,7 @@ import (
 // bundle is a store with what workers need, of one test.
 type bundle struct {
 	t    *testing.T
-	s    *sqlite.Store
+	s    store.Store
 	feed *feed.Broker
 	log  *lines
 }

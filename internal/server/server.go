@@ -190,7 +190,7 @@ func New(ctx context.Context, o Options) (*Server, error) {
 	controllers.Register(stack.Type, core.VerbPut, s.deployments.Stacks())
 	controllers.Register(stack.Type, core.VerbDelete, s.deployments.Stacks())
 	s.workers = operation.New(operation.Options{
-		Queue: o.Store, Controllers: controllers, Work: o.Feed.Work(), Worker: uuid.NewString(), Operation: o.Store.Operation,
+		Queue: o.Store, Reader: o.Store, Controllers: controllers, Work: o.Feed.Work(), Worker: uuid.NewString(), Operation: o.Store.Operation,
 		Canceled:    func(id string) (<-chan struct{}, func()) { return o.Feed.Alert(store.ChangeCancel, id) },
 		Concurrency: o.Workers, Lease: o.Lease, Log: o.Log, Metrics: o.Metrics, Now: o.Now, Renew: o.Sealer.Renew,
 	})
