@@ -101,19 +101,42 @@ func startFeed(ctx context.Context, s *Store, config *pgxpool.Config, o Options)
 	if f.pool, err = pgxpool.NewWithConfig(ctx, own); err != nil {
 		return nil, s.fault("opened", err)
 	}
-	var newest, pruned int64
-	err = f.pool.QueryRow(ctx, `SELECT pg_snapshot_xmin(pg_current_snapshot())::text::bigint, `+newestChange+`, (SELECT pruned FROM feed)`).Scan(&f.horizon, &newest, &pruned)
-	if err != nil {
+	if err := f.seekEnd(ctx); err != nil {
 		f.pool.Close()
 		return nil, s.fault("read", err)
 	}
-	f.next = resume(f.horizon, newest, pruned)
 	running, cancel := context.WithCancel(context.Background())
 	f.cancel = cancel
 	f.done.Go(func() { f.read(running) })
 	f.done.Go(func() { f.send(running) })
 	f.done.Go(func() { f.hear(running, config.ConnConfig) })
 	return f, nil
+}
+
+// nextXid is a transaction number that no visible commit of this server has reached.
+const nextXid = `pg_snapshot_xmax(pg_current_snapshot())`
+
+// discardForeign removes the transaction numbers that a dump brought from another
+// server. They would collide with those that this server is going to assign.
+const discardForeign = `WITH gone AS (DELETE FROM changes WHERE xid >= ` + nextXid + `)
+	UPDATE feed SET pruned = 0 WHERE pruned >= ` + nextXid + `::text::bigint`
+
+// seekEnd positions the reader after the last change, repairing a restored feed first.
+func (f *feed) seekEnd(ctx context.Context) error {
+	for {
+		var horizon, unused, newest, pruned int64
+		if err := f.pool.QueryRow(ctx, `SELECT pg_snapshot_xmin(pg_current_snapshot())::text::bigint, `+nextXid+`::text::bigint, `+
+			newestChange+`, (SELECT pruned FROM feed)`).Scan(&horizon, &unused, &newest, &pruned); err != nil {
+			return err
+		}
+		if max(newest, pruned) < unused {
+			f.next, f.horizon = resume(horizon, newest, pruned), horizon
+			return nil
+		}
+		if _, err := f.pool.Exec(ctx, discardForeign); err != nil {
+			return err
+		}
+	}
 }
 
 func (f *feed) stop() {
@@ -233,11 +256,11 @@ func (f *feed) read(ctx context.Context) {
 // step into the index, and not a walk over all changes that are kept.
 const newestChange = `coalesce((SELECT late.xid::text::bigint FROM changes late ORDER BY late.xid DESC LIMIT 1), 0)`
 
-// selectChanges answers at least one row: the oldest transaction that runs, how
+// selectChanges answers at least one row: the oldest transaction that runs, nextXid, how
 // far the feed was pruned, the newest of all changes, and those from $1 on that
 // may be taken.
 const selectChanges = `WITH h AS (SELECT pg_snapshot_xmin(pg_current_snapshot()) AS xmin)
-	SELECT h.xmin::text::bigint, (SELECT pruned FROM feed), ` + newestChange + `, c.xid::text::bigint, c.payload
+	SELECT h.xmin::text::bigint, ` + nextXid + `::text::bigint, (SELECT pruned FROM feed), ` + newestChange + `, c.xid::text::bigint, c.payload
 	FROM h LEFT JOIN changes c ON c.xid >= $1::text::xid8 AND c.xid < h.xmin ORDER BY c.xid`
 
 // resume is where to read on once all changes below the horizon are read. The
@@ -255,12 +278,12 @@ func (f *feed) take(ctx context.Context) (more bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	var horizon, pruned, newest int64
+	var horizon, unused, pruned, newest int64
 	var told []store.Change
 	err = eachRow(rows, func(sc scan) error {
 		var xid *int64
 		var payload *string
-		if err := sc(&horizon, &pruned, &newest, &xid, &payload); err != nil || xid == nil {
+		if err := sc(&horizon, &unused, &pruned, &newest, &xid, &payload); err != nil || xid == nil {
 			return err
 		}
 		var cs []feedRow
@@ -274,6 +297,12 @@ func (f *feed) take(ctx context.Context) (more bool, err error) {
 		return nil
 	})
 	if err != nil {
+		return false, err
+	}
+	if max(newest, pruned) >= unused { // A dump was restored while this process ran.
+		if err = f.seekEnd(call); err == nil {
+			f.listen([]store.Change{f.reset(f.horizon)})
+		}
 		return false, err
 	}
 	more = newest >= horizon
