@@ -5,6 +5,7 @@ package address
 import (
 	"context"
 	"fmt"
+	"log/slog"
 	"strings"
 	"time"
 
@@ -61,13 +62,15 @@ type Options struct {
 	Hint func([]store.Change)
 	// Committed is [sqlite.Options.Committed]; PostgreSQL does not call it.
 	Committed func(writes int, took time.Duration)
+	// Log, when not nil, receives warnings while the store is opened.
+	Log *slog.Logger
 }
 
 // Open opens the store. SQLite's file is made when it is missing, and an older
 // schema is brought forward.
 func (a Address) Open(ctx context.Context, o Options) (store.Store, error) {
 	if a.URL != "" {
-		return postgres.Open(ctx, a.URL, postgres.Options{Listener: o.Listener, Hint: o.Hint})
+		return postgres.Open(ctx, a.URL, postgres.Options{Listener: o.Listener, Hint: o.Hint, Log: o.Log})
 	}
 	return sqlite.Open(ctx, a.File, sqlite.Options{Listener: o.Listener, Committed: o.Committed})
 }

@@ -6,6 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"log/slog"
+	"time"
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/stdlib"
@@ -20,10 +22,35 @@ var migrations embed.FS
 // migrationLock is the advisory lock of who migrates ("radial").
 const migrationLock = 0x72616469616c
 
-// migrate brings the schema to this release's version; of several replicas that
+const (
+	// migrationLockTimeout bounds how long a migration waits for a lock. Running
+	// replicas queue behind it for that long.
+	migrationLockTimeout = "200ms"
+	maxMigrationPause    = 2 * time.Second
+)
+
+// migrate repeats tryMigrate until it gets its locks. Between attempts it holds
+// none, so a long read such as a dump delays only the upgrade.
+func (s *Store) migrate(ctx context.Context, config *pgx.ConnConfig, log *slog.Logger) error {
+	config = config.Copy()
+	config.RuntimeParams["lock_timeout"] = migrationLockTimeout
+	for pause := maxMigrationPause / 8; ; pause = min(2*pause, maxMigrationPause) {
+		if err := s.tryMigrate(ctx, config); code(err) != lockNotAvailable {
+			return err
+		}
+		if log != nil {
+			log.Warn("the migration of the store waits for another replica or for a long transaction, such as a backup")
+		}
+		if !wait(ctx, pause) {
+			return s.fault("migrated", ctx.Err())
+		}
+	}
+}
+
+// tryMigrate brings the schema to this release's version; of several replicas that
 // start together one does it and the others wait. It changes nothing in a
 // database that is not ours or that a newer release has migrated (D-44).
-func (s *Store) migrate(ctx context.Context, config *pgx.ConnConfig) (err error) {
+func (s *Store) tryMigrate(ctx context.Context, config *pgx.ConnConfig) (err error) {
 	lock, err := pgx.ConnectConfig(ctx, config)
 	if err != nil {
 		return s.fault("opened", err)

@@ -22,6 +22,7 @@ import (
 	"crypto/rand"
 	"encoding/hex"
 	"fmt"
+	"log/slog"
 	"net"
 	"runtime"
 	"sync"
@@ -59,6 +60,8 @@ type Options struct {
 	// Sweep is how often the change feed is read without being told, nil is a
 	// second. It bounds how late a change is heard of when notifications fail.
 	Sweep time.Duration
+	// Log, when not nil, receives the reason why a migration waits.
+	Log *slog.Logger
 
 	// dial makes the connections that writes and reads go over; tests only.
 	dial func(ctx context.Context, network, address string) (net.Conn, error)
@@ -131,7 +134,7 @@ func Open(ctx context.Context, dsn string, o Options) (_ *Store, err error) {
 		where: fmt.Sprintf("PostgreSQL at %s:%d, database %s", config.ConnConfig.Host, config.ConnConfig.Port, config.ConnConfig.Database)}
 	s.accepts = &batcher[*accepting]{s: s, head: func(a *accepting) *call { return &a.call }, write: (*tx).acceptAll}
 	s.ends = &batcher[*ending]{s: s, head: func(e *ending) *call { return &e.call }, write: (*tx).endAll}
-	if err := s.migrate(ctx, config.ConnConfig); err != nil {
+	if err := s.migrate(ctx, config.ConnConfig, o.Log); err != nil {
 		return nil, err
 	}
 	if s.feed, err = startFeed(ctx, s, config.Copy(), o); err != nil {

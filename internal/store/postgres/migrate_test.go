@@ -1,0 +1,58 @@
+package postgres
+
+import (
+	"testing"
+	"time"
+
+	"github.com/radial-project/radial/internal/pgtest"
+)
+
+func TestMigrationBehindALongReadBlocksNoReplica(t *testing.T) {
+	t.Parallel()
+	for name, read := range map[string]string{
+		"the altered table is locked": `SELECT count(*) FROM operations`,
+		"a snapshot delays the index": `SET TRANSACTION ISOLATION LEVEL REPEATABLE READ; SELECT 1`,
+	} {
+		t.Run(name, func(t *testing.T) {
+			ctx, dsn := t.Context(), pgtest.Database(t)
+			old := mustOpen(t, dsn, Options{})
+			mustExec(t, old, `ALTER TABLE operations DROP tenant, DROP crashes, DROP blame; DELETE FROM goose_db_version WHERE version_id = 3`)
+			dump, err := old.pool.Begin(ctx)
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer func() { _ = dump.Rollback(ctx) }()
+			if _, err := dump.Exec(ctx, read); err != nil {
+				t.Fatal(err)
+			}
+			opened := make(chan error, 1)
+			go func() {
+				s, err := Open(ctx, dsn, Options{})
+				if err == nil {
+					err = s.Close()
+				}
+				opened <- err
+			}()
+			exists := func(from string) (found bool) {
+				if err := old.pool.QueryRow(ctx, `SELECT EXISTS (SELECT FROM `+from+`)`).Scan(&found); err != nil {
+					t.Fatal(err)
+				}
+				return found
+			}
+			for !exists(`pg_stat_activity WHERE datname = current_database() AND wait_event_type = 'Lock'`) {
+				select {
+				case err := <-opened:
+					t.Fatalf("the migration did not wait: %v", err)
+				case <-time.After(10 * time.Millisecond):
+				}
+			}
+			mustExec(t, old, `SET LOCAL lock_timeout = '20s'; UPDATE operations SET worker = ''`)
+			if err := dump.Commit(ctx); err != nil {
+				t.Fatal(err)
+			}
+			if err := <-opened; err != nil || !exists(`pg_index WHERE indexrelid = 'operations_backlog'::regclass AND indisvalid`) {
+				t.Errorf("the migration left no valid index: %v", err)
+			}
+		})
+	}
+}
