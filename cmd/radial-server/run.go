@@ -28,6 +28,7 @@ import (
 	"github.com/radial-project/radial/internal/observe"
 	"github.com/radial-project/radial/internal/seal"
 	"github.com/radial-project/radial/internal/server"
+	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/store/address"
 	"github.com/radial-project/radial/internal/telemetry"
 )
@@ -93,7 +94,7 @@ func run(ctx context.Context, c options, log *slog.Logger) (err error) {
 		HealthOnly:  !c.api, Workless: !c.workers, Metrics: operator.metrics, Probes: operator.probes,
 		Log: log, Workers: c.maxOperations, Lease: c.lease, Deadline: c.deadline, Keys: c.key.keep(),
 		Installation: installed, RecipeDeadline: c.recipe, KeepOperations: c.keptHistory, KeepAudit: c.keptAudit,
-		MaxRequestsPerCaller: int(c.limits.requests),
+		MaxRequestsPerCaller: int(c.limits.requests), Now: store.ClockOf(opened),
 	})
 	if err != nil {
 		return err

@@ -26,7 +26,9 @@ var (
 
 // Collect returns a collector of what the store knows: the queue and the
 // keysets, read when they are asked for, once a second at most.
-func Collect(s store.Store) prometheus.Collector { return &collector{s: s, now: time.Now} }
+func Collect(s store.Store) prometheus.Collector {
+	return &collector{s: s, now: store.ClockOf(s)}
+}
 
 type collector struct {
 	s   store.Store
@@ -51,7 +53,7 @@ func (c *collector) Collect(ch chan<- prometheus.Metric) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	now := c.now()
-	if now.Sub(c.asked) >= queueFresh {
+	if now.Sub(c.asked).Abs() >= queueFresh {
 		ctx, cancel := context.WithTimeout(context.Background(), queueTimeout)
 		defer cancel()
 		if c.counts, c.err = c.s.Counts(ctx, now); c.err == nil {

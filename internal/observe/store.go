@@ -36,6 +36,9 @@ func NewStore(s store.Store, m *telemetry.Metrics, replica string) *Store {
 	return &Store{Store: s, m: m, now: time.Now, probe: "probe of " + replica}
 }
 
+// Now returns the time by the clock of the measured store; see [store.ClockOf].
+func (s *Store) Now() time.Time { return store.ClockOf(s.Store)() }
+
 // read and write measure one call.
 func (s *Store) read(ctx context.Context, call string) (context.Context, func(error)) {
 	begun := s.now()
@@ -90,7 +93,7 @@ func (s *Store) Writable(ctx context.Context) error {
 		return nil
 	}
 	// No rotation waits for a replica that has acknowledged every version.
-	at := s.now()
+	at := s.Now()
 	err := s.Heartbeat(ctx, store.Replica{Name: s.probe, Started: at, Seen: at, Keyset: math.MaxInt64})
 	if err == nil {
 		err = s.RemoveReplica(ctx, s.probe)
@@ -241,7 +244,7 @@ func (s *Store) Cancel(ctx context.Context, c store.Cancel) (core.Operation, err
 	op, err := s.Store.Cancel(ctx, c)
 	done(err)
 	if err == nil && op.State.Terminal() {
-		s.m.Ended(op, op.State, s.now())
+		s.m.Ended(op, op.State, s.Now())
 	}
 	return op, err
 }
@@ -253,7 +256,7 @@ func (s *Store) Expire(ctx context.Context, e store.Expiry) ([]core.Operation, e
 	s.wrote(ctx, err)
 	s.m.Store("Expire", err, s.now().Sub(begun))
 	for _, op := range ops {
-		s.m.Ended(op, op.State, s.now())
+		s.m.Ended(op, op.State, s.Now())
 	}
 	return ops, err
 }

@@ -101,7 +101,10 @@ func startFeed(ctx context.Context, s *Store, config *pgxpool.Config, o Options)
 	if f.pool, err = pgxpool.NewWithConfig(ctx, own); err != nil {
 		return nil, s.fault("opened", err)
 	}
-	if err := f.seekEnd(ctx); err != nil {
+	if err = s.databaseClock.sync(ctx, f.pool); err == nil {
+		err = f.seekEnd(ctx)
+	}
+	if err != nil {
 		f.pool.Close()
 		return nil, s.fault("read", err)
 	}
@@ -274,6 +277,9 @@ func resume(horizon, newest, pruned int64) int64 { return min(horizon, max(newes
 func (f *feed) take(ctx context.Context) (more bool, err error) {
 	call, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
+	if err := f.s.databaseClock.sync(call, f.pool); err != nil {
+		return false, err
+	}
 	rows, err := f.pool.Query(call, selectChanges, itoa(f.next))
 	if err != nil {
 		return false, err

@@ -55,7 +55,7 @@ type Options struct {
 	// and from any goroutine, before they have a place in the feed (Seq is 0):
 	// it may wake those who wait, and the Listener is told again in order.
 	Hint store.Listener
-	// Clock stands in where a call gives no time; nil is time.Now.
+	// Clock stands in where a call gives no time; nil is the database's clock.
 	Clock func() time.Time
 	// Sweep is how often the change feed is read without being told, nil is a
 	// second. It bounds how late a change is heard of when notifications fail.
@@ -72,6 +72,8 @@ type Store struct {
 	pool  *pgxpool.Pool
 	where string // host and database, for messages
 	clock func() time.Time
+	// databaseClock is synchronised by the feed's reader.
+	databaseClock *databaseClock
 
 	etagPrefix string
 	etagCount  atomic.Int64
@@ -102,8 +104,9 @@ var _ store.Store = (*Store)(nil)
 // opening only. pool_max_conns in dsn sets the size of the pool.
 func Open(ctx context.Context, dsn string, o Options) (_ *Store, err error) {
 	defer func() { err = store.Explain(err) }()
+	shared := newDatabaseClock()
 	if o.Clock == nil {
-		o.Clock = time.Now
+		o.Clock = shared.now
 	}
 	if o.Sweep <= 0 {
 		o.Sweep = time.Second
@@ -130,7 +133,7 @@ func Open(ctx context.Context, dsn string, o Options) (_ *Store, err error) {
 		"enable_seqscan": "off", "enable_hashjoin": "off", "enable_mergejoin": "off"} {
 		config.ConnConfig.RuntimeParams[name] = value
 	}
-	s := &Store{clock: o.Clock, etagPrefix: etagPrefix(), hint: o.Hint,
+	s := &Store{clock: o.Clock, databaseClock: shared, etagPrefix: etagPrefix(), hint: o.Hint,
 		where: fmt.Sprintf("PostgreSQL at %s:%d, database %s", config.ConnConfig.Host, config.ConnConfig.Port, config.ConnConfig.Database)}
 	s.accepts = &batcher[*accepting]{s: s, head: func(a *accepting) *call { return &a.call }, write: (*tx).acceptAll}
 	s.ends = &batcher[*ending]{s: s, head: func(e *ending) *call { return &e.call }, write: (*tx).endAll}
