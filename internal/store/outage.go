@@ -57,3 +57,6 @@ func ReportOutage(ctx context.Context, err error) error {
 	}
 	return err
 }
+
+// ErrLocked is the cause of the error for a store that another process has to itself.
+var ErrLocked = errors.New("one process uses a file at a time")

@@ -72,5 +72,5 @@ func (a Address) Open(ctx context.Context, o Options) (store.Store, error) {
 	if a.URL != "" {
 		return postgres.Open(ctx, a.URL, postgres.Options{Listener: o.Listener, Hint: o.Hint, Log: o.Log})
 	}
-	return sqlite.Open(ctx, a.File, sqlite.Options{Listener: o.Listener, Committed: o.Committed})
+	return sqlite.Open(ctx, a.File, sqlite.Options{Listener: o.Listener, Committed: o.Committed, Log: o.Log})
 }

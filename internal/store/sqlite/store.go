@@ -19,8 +19,8 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"log/slog"
 	"net/url"
-	"os"
 	"path/filepath"
 	"runtime"
 	"sync"
@@ -51,6 +51,8 @@ type Options struct {
 	// Committed is told of every commit: how many writes shared it and how long
 	// it took, the disk included. It must not block.
 	Committed func(writes int, took time.Duration)
+	// Log, when not nil, receives a warning if the file system is unsafe for SQLite.
+	Log *slog.Logger
 }
 
 // Store is one open file.
@@ -94,8 +96,9 @@ func Open(ctx context.Context, path string, o Options) (_ *Store, err error) {
 			err = errors.Join(err, s.lock.release())
 		}
 	}()
-	if err := private(path); err != nil {
-		return nil, err
+	if kind := remoteFileSystem(path); kind != "" && o.Log != nil {
+		o.Log.Warn("SQLite can lose data on this file system: move the store to a local disk or a block volume, or use PostgreSQL",
+			"store", path, "fileSystem", kind)
 	}
 	db, err := sql.Open("sqlite", dsn(path, "journal_mode(WAL)", "synchronous(FULL)", "foreign_keys(1)", "secure_delete(1)",
 		"cache_size(-8000)", fmt.Sprintf("journal_size_limit(%d)", logLimit)))
@@ -132,16 +135,6 @@ func Open(ctx context.Context, path string, o Options) (_ *Store, err error) {
 func dsn(path string, pragmas ...string) string {
 	q := url.Values{"_pragma": append([]string{"busy_timeout(10000)"}, pragmas...)}
 	return (&url.URL{Scheme: "file", Path: path, RawQuery: q.Encode()}).String()
-}
-
-// private makes the file with access for its user alone; SQLite gives the same
-// to the files it lays beside it.
-func private(path string) error {
-	f, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o600)
-	if err != nil {
-		return core.Errorf(core.CodeUnavailable, "open store: %w; give the server a directory that it may write", err)
-	}
-	return f.Close()
 }
 
 func etagPrefix() string {
