@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"fmt"
+	"log/slog"
 	"net"
 	"net/http"
 	"time"
@@ -19,21 +20,31 @@ import (
 // door is what stands before the API: nothing in developer mode.
 type door struct{ *front.Front }
 
-func openFront(ctx context.Context, c options, d front.Deps) (door, error) {
+// prepareFront returns the dependencies of the front that need no store.
+func prepareFront(ctx context.Context, c options, log *slog.Logger) (d front.Deps, err error) {
+	d.Log = log
 	if c.front.Developer() {
 		d.Log.Warn("developer mode: the API is open to every program of this machine, without TLS and without authentication")
-		return door{}, nil
+		return d, nil
 	}
 	klog.SetSlogLogger(d.Log) // the libraries that follow the cluster's trust log by it
 	if c.hasCluster() {
 		// Without a kubeconfig, the cluster that the pod runs in.
 		config, err := clientcmd.BuildConfigFromFlags("", c.kubeconfig)
 		if err != nil {
-			return door{}, fmt.Errorf("the cluster to authenticate by cannot be used: %w", err)
+			return d, fmt.Errorf("the cluster to authenticate by cannot be used: %w", err)
 		}
 		config = rest.AddUserAgent(config, "radial-server/"+core.Version)
 		config.QPS = -1 // every call is bounded by caches, and a queue here would hold up requests
 		d.Cluster = config
+	}
+	d.Certificates, err = c.front.OpenCertificates(ctx, d)
+	return d, err
+}
+
+func openFront(ctx context.Context, c options, d front.Deps) (door, error) {
+	if c.front.Developer() {
+		return door{}, nil
 	}
 	f, err := c.front.Open(ctx, d)
 	return door{f}, err

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/radial-project/radial/internal/auth/serving"
 	"github.com/radial-project/radial/internal/loopback"
 	"github.com/radial-project/radial/internal/telemetry"
 )
@@ -55,25 +56,32 @@ func newOperator(ctx context.Context, c options, log *slog.Logger) (*operator, e
 	return o, nil
 }
 
-// serve serves until ctx ends: on loopback in plain HTTP, elsewhere as d does.
-func (o *operator) serve(ctx context.Context, d door, running *sync.WaitGroup) {
+// serve serves until stop is called: on loopback in plain HTTP, elsewhere with certs,
+// which are nil in developer mode.
+func (o *operator) serve(certs serving.Certificates) (stop func()) {
 	if o.listener == nil {
-		return
+		return func() {}
 	}
 	listener, scheme := o.listener, "http"
-	if at, ok := listener.Addr().(*net.TCPAddr); d.Front != nil && !(ok && at.IP.IsLoopback()) {
-		listener, scheme = tls.NewListener(listener, d.TLS()), d.scheme()
+	if at, ok := listener.Addr().(*net.TCPAddr); certs != nil && !(ok && at.IP.IsLoopback()) {
+		listener, scheme = tls.NewListener(listener, serving.Config(certs)), "https"
 	}
 	o.log.Info("metrics and probes are served", "url", scheme+"://"+listener.Addr().String())
 	handler := telemetry.Operator(o.metrics, o.probes)
-	if d.Front == nil { // Developer mode has no authentication in front.
+	if certs == nil { // Developer mode has no authentication in front.
 		handler = loopback.Guard(listener.Addr().String(), handler)
 	}
+	ctx, cancel := context.WithCancel(context.Background())
+	var running sync.WaitGroup
 	running.Go(func() {
 		if err := telemetry.Serve(ctx, listener, handler, o.log); err != nil {
 			o.log.Error("metrics and probes are no longer served", "error", err.Error())
 		}
 	})
+	return func() {
+		cancel()
+		running.Wait()
+	}
 }
 
 // close sends what is left of traces.

@@ -20,7 +20,6 @@ import (
 
 	"github.com/radial-project/radial/internal/arm"
 	"github.com/radial-project/radial/internal/auth"
-	"github.com/radial-project/radial/internal/auth/front"
 	"github.com/radial-project/radial/internal/core"
 	extensions "github.com/radial-project/radial/internal/extension/registry"
 	"github.com/radial-project/radial/internal/feed"
@@ -53,8 +52,18 @@ func run(ctx context.Context, c options, log *slog.Logger) (err error) {
 	}
 	defer func() { err = errors.Join(err, operator.close()) }()
 
+	frontDeps, err := prepareFront(ctx, c, log)
+	if err != nil {
+		return err
+	}
+	start := newStartup(operator.probes, c.developerMode, log)
+	stopProbes := operator.serve(frontDeps.Certificates)
+	defer stopProbes()
+
 	broker := feed.New()
-	opened, err := c.keptAt.Open(ctx, address.Options{Listener: broker.Publish, Hint: broker.Hint, Committed: operator.metrics.Committed})
+	opened, err := awaitStore(ctx, start, func() (store.Store, error) {
+		return c.keptAt.Open(ctx, address.Options{Listener: broker.Publish, Hint: broker.Hint, Committed: operator.metrics.Committed, Log: log})
+	})
 	if err != nil {
 		return err
 	}
@@ -66,7 +75,7 @@ func run(ctx context.Context, c options, log *slog.Logger) (err error) {
 	if err != nil {
 		return err
 	}
-	sealer, err := seal.Open(ctx, kept, key)
+	sealer, err := awaitStore(ctx, start, func() (*seal.Sealer, error) { return seal.Open(ctx, kept, key) })
 	if err != nil {
 		return err
 	}
@@ -88,19 +97,21 @@ func run(ctx context.Context, c options, log *slog.Logger) (err error) {
 	var decides atomic.Pointer[auth.Authorizer]
 	policy := confinement(c, kept, decides.Load)
 	engine := recipes(c, kept, types, fetcher, resolver, policy, operator.metrics)
-	s, err := server.New(ctx, server.Options{
+	serverOptions := server.Options{
 		Store: limited, Feed: broker, Sealer: sealer, Recipes: engine, Types: types, Loopback: c.developerMode,
 		Deployments: deployments(c, fetcher, resolver, policy, decides.Load),
 		HealthOnly:  !c.api, Workless: !c.workers, Metrics: operator.metrics, Probes: operator.probes,
 		Log: log, Workers: c.maxOperations, Lease: c.lease, Deadline: c.deadline, Keys: c.key.keep(),
 		Installation: installed, RecipeDeadline: c.recipe, KeepOperations: c.keptHistory, KeepAudit: c.keptAudit,
 		MaxRequestsPerCaller: int(c.limits.requests), Now: store.ClockOf(opened),
-	})
+	}
+	s, err := awaitStore(ctx, start, func() (*server.Server, error) { return server.New(ctx, serverOptions) })
 	if err != nil {
 		return err
 	}
 
-	door, err := openFront(ctx, c, front.Deps{Store: kept, Feed: broker, Canonical: types.Canonical, Log: log})
+	frontDeps.Store, frontDeps.Feed, frontDeps.Canonical = kept, broker, types.Canonical
+	door, err := openFront(ctx, c, frontDeps)
 	if err != nil {
 		return err
 	}
@@ -120,6 +131,7 @@ func run(ctx context.Context, c options, log *slog.Logger) (err error) {
 		ErrorLog:          slog.NewLogLogger(log.Handler(), slog.LevelDebug),
 	}
 	url := door.scheme() + "://" + listener.Addr().String()
+	start.report(nil)
 	var running sync.WaitGroup
 	served := make(chan error, 1)
 	running.Go(func() { served <- door.serve(web, listener) })
@@ -129,7 +141,6 @@ func run(ctx context.Context, c options, log *slog.Logger) (err error) {
 		operator.probes.Alive("workers", func(context.Context) error { return s.Working() })
 		running.Go(func() { s.Work(work) })
 	}
-	operator.serve(work, door, &running)
 	if door.Front != nil {
 		running.Go(func() { door.Run(work) })
 	}

@@ -33,7 +33,7 @@ type Store interface {
 	store.Audit
 }
 
-// Deps are what a Front stands on. Cluster may be nil; the rest is required.
+// Deps are what a Front stands on. Cluster and Certificates may be nil; the rest is required.
 type Deps struct {
 	Store Store
 	// Feed is the store's listener.
@@ -41,6 +41,8 @@ type Deps struct {
 	Canonical func(resourceType string) (string, bool)
 	Cluster   *rest.Config
 	Log       *slog.Logger
+	// Certificates are the result of [Flags.OpenCertificates]; if nil, Open calls that.
+	Certificates serving.Certificates
 }
 
 // Front stands before the control plane.
@@ -73,8 +75,10 @@ func (f *Flags) Open(ctx context.Context, d Deps) (_ *Front, err error) {
 			return nil, err
 		}
 	}
-	if err := out.openCertificates(ctx, cluster); err != nil {
-		return nil, err
+	if out.certs = d.Certificates; out.certs == nil {
+		if out.certs, err = f.OpenCertificates(ctx, d); err != nil {
+			return nil, err
+		}
 	}
 	if err := out.openAuthentication(ctx, cluster); err != nil {
 		return nil, err
@@ -107,6 +111,20 @@ func (f *Front) openAudit() (err error) {
 	f.log = audit.New(audit.Options{Sink: sink, Log: f.deps.Log})
 	f.throttle = audit.NewThrottle(f.log.Record)
 	return nil
+}
+
+// OpenCertificates loads or makes the serving certificates. It uses only Cluster and
+// Log of d, so that probes can be served before the store is open.
+func (f *Flags) OpenCertificates(ctx context.Context, d Deps) (_ serving.Certificates, err error) {
+	var cluster kubernetes.Interface
+	if d.Cluster != nil {
+		if cluster, err = kubernetes.NewForConfig(d.Cluster); err != nil {
+			return nil, err
+		}
+	}
+	front := &Front{flags: f, deps: d}
+	err = front.openCertificates(ctx, cluster)
+	return front.certs, err
 }
 
 func (f *Front) openCertificates(ctx context.Context, cluster kubernetes.Interface) (err error) {

@@ -1,0 +1,69 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"time"
+
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/store"
+	"github.com/radial-project/radial/internal/telemetry"
+)
+
+const (
+	// lockWait is how long the server waits for another process to release the SQLite
+	// file. It is longer than the termination grace period of the chart's pods.
+	lockWait = 90 * time.Second
+	// developerLockWait is shorter, because a person is waiting for the error.
+	developerLockWait = 3 * time.Second
+	maxStartupPause   = 500 * time.Millisecond
+	// startupLogEvery is how often the reason for waiting is repeated in the log.
+	startupLogEvery = 30 * time.Second
+)
+
+// startup keeps a starting server alive and unready.
+type startup struct {
+	probes   *telemetry.Probes
+	log      *slog.Logger
+	lockWait time.Duration
+}
+
+func newStartup(probes *telemetry.Probes, developerMode bool, log *slog.Logger) startup {
+	s := startup{probes: probes, log: log, lockWait: lockWait}
+	if developerMode {
+		s.lockWait = developerLockWait
+	}
+	s.report(errors.New("the server is starting"))
+	return s
+}
+
+// report sets the reason why the server is not ready; nil means that it has started.
+func (s startup) report(reason error) {
+	s.probes.Ready("startup", func(context.Context) error { return reason })
+}
+
+// awaitStore repeats a step of the start for as long as the store has a transient
+// outage, and for a limited time while another process has locked it.
+func awaitStore[T any](ctx context.Context, s startup, step func() (T, error)) (T, error) {
+	begun := time.Now()
+	var logged time.Time
+	for pause := 20 * time.Millisecond; ; pause = min(2*pause, maxStartupPause) {
+		result, err := step()
+		switch outage, ok := errors.AsType[*store.Outage](err); {
+		case ok && outage.Transient:
+			s.report(outage) // Probes are unauthenticated, so they get no addresses.
+		case errors.Is(err, store.ErrLocked) && time.Since(begun) < s.lockWait:
+			s.report(errors.New("waiting for another process to release the store"))
+		default:
+			return result, err
+		}
+		if time.Since(logged) >= startupLogEvery {
+			logged = time.Now()
+			s.log.Warn("waiting for the store", "error", err.Error())
+		}
+		if core.Pause(ctx, pause) != nil {
+			return result, ctx.Err()
+		}
+	}
+}
