@@ -69,7 +69,7 @@ func run(ctx context.Context, c options, log *slog.Logger) (err error) {
 	}
 	kept := observe.NewStore(opened, operator.metrics, uuid.NewString())
 	defer func() { err = errors.Join(err, kept.Close()) }()
-	operator.metrics.Register(observe.Collect(opened))
+	operator.metrics.Register(observe.Collect(kept))
 	operator.probes.Ready("store", kept.Writable)
 	key, err := c.key.open(ctx, c.kubeconfig)
 	if err != nil {
@@ -132,6 +132,9 @@ func run(ctx context.Context, c options, log *slog.Logger) (err error) {
 	}
 	url := door.scheme() + "://" + listener.Addr().String()
 	start.report(nil)
+	if c.api {
+		operator.metrics.ServingAPI()
+	}
 	var running sync.WaitGroup
 	served := make(chan error, 1)
 	running.Go(func() { served <- door.serve(web, listener) })

@@ -21,11 +21,12 @@ var (
 	wait = prometheus.NewDesc("radial_operations_oldest_waiting_seconds", "Age of the operation that has waited longest for a worker, 0 when none waits.", nil, nil)
 	keys = prometheus.NewDesc("radial_keyset_versions", "Versions of the data keyset, by state.", []string{"state"}, nil)
 	age  = prometheus.NewDesc("radial_keyset_primary_created_seconds", "When the version of the data keyset that seals was made, in seconds since 1970.", nil, nil)
-	up   = prometheus.NewDesc("radial_store_up", "1 when the store answered the question for this scrape, else 0.", nil, nil)
+	up   = prometheus.NewDesc("radial_store_up", "1 when the store can be read and written, else 0.", nil, nil)
 )
 
 // Collect returns a collector of what the store knows: the queue and the
-// keysets, read when they are asked for, once a second at most.
+// keysets, read when they are asked for, once a second at most. A [Store] is also
+// checked for whether it can be written.
 func Collect(s store.Store) prometheus.Collector {
 	return &collector{s: s, now: store.ClockOf(s)}
 }
@@ -39,6 +40,8 @@ type collector struct {
 	counts store.Counts
 	keys   []store.Keyset
 	err    error
+	// readOnly is true if the store answers but takes no writes.
+	readOnly bool
 }
 
 // Describe implements [prometheus.Collector].
@@ -59,6 +62,9 @@ func (c *collector) Collect(ch chan<- prometheus.Metric) {
 		if c.counts, c.err = c.s.Counts(ctx, now); c.err == nil {
 			c.keys, c.err = c.s.Versions(ctx)
 		}
+		if measured, ok := c.s.(*Store); ok && c.err == nil {
+			c.readOnly = measured.Writable(ctx) != nil
+		}
 		c.asked = now
 	}
 	gauge := func(d *prometheus.Desc, v float64, labels ...string) {
@@ -68,7 +74,11 @@ func (c *collector) Collect(ch chan<- prometheus.Metric) {
 		gauge(up, 0)
 		return
 	}
-	gauge(up, 1)
+	if c.readOnly {
+		gauge(up, 0)
+	} else {
+		gauge(up, 1)
+	}
 	gauge(live, float64(c.counts.Waiting), "worker")
 	gauge(live, float64(c.counts.Leased), "end")
 	gauge(live, float64(c.counts.Parked), "others")

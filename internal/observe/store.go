@@ -70,6 +70,13 @@ func (s *Store) wrote(ctx context.Context, err error) {
 	}
 }
 
+// wroteRows is wrote for a call that may find nothing to change, which proves nothing.
+func (s *Store) wroteRows(ctx context.Context, rows int, err error) {
+	if rows > 0 || err != nil {
+		s.wrote(ctx, err)
+	}
+}
+
 // unexpected leaves out the answers that are no fault of the store.
 func unexpected(err error) error {
 	for _, c := range []core.Code{core.CodeNotFound, core.CodeConflict, core.CodeNameConflict, store.Changed} {
@@ -86,6 +93,11 @@ const fresh = 5 * time.Second
 // Writable reports whether the store can be written now. It writes only when
 // no other write has shown that of late: a replica that is gone at once.
 func (s *Store) Writable(ctx context.Context) error {
+	if disk, ok := s.Store.(store.SpaceChecker); ok {
+		if err := disk.CheckSpace(ctx); err != nil {
+			return err
+		}
+	}
 	s.mu.Lock()
 	known := !s.failed && s.now().Sub(s.written) < fresh
 	s.mu.Unlock()
@@ -168,7 +180,7 @@ func (s *Store) Graph(ctx context.Context, root core.ID) (store.Graph, error) {
 func (s *Store) Lease(ctx context.Context, l store.Lease) ([]store.Leased, error) {
 	begun := s.now()
 	leased, err := s.Store.Lease(ctx, l)
-	s.wrote(ctx, err)
+	s.wroteRows(ctx, len(leased), err)
 	s.m.Store("Lease", err, s.now().Sub(begun))
 	return leased, err
 }
@@ -253,7 +265,7 @@ func (s *Store) Cancel(ctx context.Context, c store.Cancel) (core.Operation, err
 func (s *Store) Expire(ctx context.Context, e store.Expiry) ([]core.Operation, error) {
 	begun := s.now()
 	ops, err := s.Store.Expire(ctx, e)
-	s.wrote(ctx, err)
+	s.wroteRows(ctx, len(ops), err)
 	s.m.Store("Expire", err, s.now().Sub(begun))
 	for _, op := range ops {
 		s.m.Ended(op, op.State, s.Now())
@@ -265,7 +277,7 @@ func (s *Store) Expire(ctx context.Context, e store.Expiry) ([]core.Operation, e
 func (s *Store) Sweep(ctx context.Context, w store.Sweep) (int, error) {
 	begun := s.now()
 	n, err := s.Store.Sweep(ctx, w)
-	s.wrote(ctx, err)
+	s.wroteRows(ctx, n, err)
 	s.m.Store("Sweep", err, s.now().Sub(begun))
 	s.m.Swept(n)
 	return n, err
@@ -277,7 +289,7 @@ func (s *Store) Reseal(ctx context.Context, r store.Resealing) error {
 	err := s.Store.Reseal(ctx, r)
 	s.wrote(ctx, err)
 	s.m.Store("Reseal", err, s.now().Sub(begun))
-	s.m.Resealed(err)
+	s.m.Resealed(r.Unreadable, err)
 	return err
 }
 

@@ -374,7 +374,7 @@ func (k *Keeper) resealRow(ctx context.Context, r core.Resource) error {
 	if dead > 0 {
 		k.o.Log.Warn("values of a resource look sealed and open with no key: they are left as they are", "resource", r.ID.String(), "values", dead)
 	}
-	return k.o.Store.Reseal(ctx, store.Resealing{ID: r.ID, Expect: r.ETag, Properties: next.Properties, Secrets: next.Secrets, Keyset: next.Keyset})
+	return k.o.Store.Reseal(ctx, store.Resealing{ID: r.ID, Expect: r.ETag, Properties: next.Properties, Secrets: next.Secrets, Keyset: next.Keyset, Unreadable: dead > 0})
 }
 
 // Rewrap wraps anew what is wrapped with a key that is on its way out.

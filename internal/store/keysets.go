@@ -105,4 +105,7 @@ type Resealing struct {
 	// Keyset is the version that all of it is sealed with now; 0 when nothing
 	// in the row turned out to be sealed.
 	Keyset int64
+	// Unreadable is true if the row has sealed values that no key opens. It is
+	// counted in metrics and not stored.
+	Unreadable bool
 }

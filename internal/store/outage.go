@@ -60,3 +60,9 @@ func ReportOutage(ctx context.Context, err error) error {
 
 // ErrLocked is the cause of the error for a store that another process has to itself.
 var ErrLocked = errors.New("one process uses a file at a time")
+
+// SpaceChecker is a store in which small writes can succeed although its disk is full.
+type SpaceChecker interface {
+	// CheckSpace fails from a write that found the disk full until there is space again.
+	CheckSpace(ctx context.Context) error
+}

@@ -34,6 +34,7 @@ type Metrics struct {
 	sealed    *prometheus.CounterVec
 	resealed  *prometheus.CounterVec
 	swept     prometheus.Counter
+	api       *prometheus.GaugeVec
 }
 
 // Buckets of durations in seconds: fast is for what takes milliseconds, slow
@@ -95,8 +96,34 @@ func NewMetrics() *Metrics {
 	}
 	build := prometheus.NewGaugeVec(prometheus.GaugeOpts{Namespace: "radial", Name: "build_info", Help: "1, with the version of Radial and of Go."}, []string{"version", "goversion"})
 	build.WithLabelValues(core.Version, runtime.Version()).Set(1)
-	r.MustRegister(build, collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
+	m.api = prometheus.NewGaugeVec(prometheus.GaugeOpts{Namespace: "radial", Name: "api_serving", Help: "1 in a process that serves the API; absent in workers and during the start."}, nil)
+	m.startAtZero()
+	r.MustRegister(build, m.api, collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	return m
+}
+
+// outcomeUnreadable is the outcome of resealing a row with a value that no key opens.
+const outcomeUnreadable = "Unreadable"
+
+// startAtZero creates the series that alerts apply increase() to. Prometheus does not
+// count the first value of a series as an increase.
+func (m *Metrics) startAtZero() {
+	for _, class := range append([]string{"Scope", "Custom"}, namespaces...) {
+		for _, verb := range []core.Verb{core.VerbPut, core.VerbPatch, core.VerbDelete} {
+			m.ended.WithLabelValues(class, Verb(verb), state(core.StateSucceeded))
+			m.ended.WithLabelValues(class, Verb(verb), state(core.StateFailed))
+		}
+	}
+	for _, outcome := range []string{outcomeUnreadable, string(core.CodeUnavailable), string(core.CodeInternal)} {
+		m.resealed.WithLabelValues(outcome)
+	}
+}
+
+// ServingAPI records that this process serves the API.
+func (m *Metrics) ServingAPI() {
+	if m != nil {
+		m.api.WithLabelValues().Set(1)
+	}
 }
 
 // Register adds a collector of what is read when it is asked for.
@@ -212,9 +239,14 @@ func (m *Metrics) Sealed(action string, err error) {
 	}
 }
 
-// Resealed counts a row that was to be sealed again.
-func (m *Metrics) Resealed(err error) {
-	if m != nil {
+// Resealed counts a row that was to be sealed again; unreadable is true if it has a
+// value that no key opens.
+func (m *Metrics) Resealed(unreadable bool, err error) {
+	switch {
+	case m == nil:
+	case unreadable && err == nil:
+		m.resealed.WithLabelValues(outcomeUnreadable).Inc()
+	default:
 		m.resealed.WithLabelValues(Outcome(err)).Inc()
 	}
 }

@@ -8,12 +8,19 @@ groups:
         annotations:
           summary: No radial-server is seen
           description: Nothing answers the API and no operation is worked on. Look at the pods of radial-server and at their logs.
+      - alert: RadialAPIAbsent
+        expr: absent(radial_api_serving) and count(radial_build_info) > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: No radial-server serves the API
+          description: Only workers or servers that are still starting are left. Look at the pods of radial-server and at their logs.
       - alert: RadialStoreUnavailable
-        expr: min(radial_store_up) == 0
+        expr: min(radial_store_up) == 0 or count(radial_build_info unless on (instance) radial_store_up) > 0
         for: 2m
         labels: {severity: critical}
         annotations:
-          summary: A server cannot read its store
+          summary: A server cannot open, read or write its store
           description: Requests fail with ServiceUnavailable until the store answers. Look at the database or the volume; /readyz says what is wrong.
       - alert: RadialRequestsFailing
         expr: sum(rate(radial_http_requests_total{code=~"5.."}[10m])) / sum(rate(radial_http_requests_total[10m])) > 0.05
@@ -56,11 +63,11 @@ groups:
           summary: Accepting a write takes more than half a second
           description: The disk or the database is slow. radial_store_commit_duration_seconds has the commits of SQLite alone.
       - alert: RadialResealingFails
-        expr: sum(increase(radial_resealed_rows_total{outcome!~"Succeeded|Changed"}[1h])) > 0
+        expr: sum(increase(radial_resealed_rows_total{outcome!~"Succeeded|Changed|NotFound"}[1h])) > 0
         labels: {severity: warning}
         annotations:
           summary: Rows cannot be sealed again after a rotation
-          description: An old version of the data keyset stays in use until they are. The server's log names the reason.
+          description: With the outcome Unreadable, no key opens a value and its resource must be written again. Otherwise an old version of the data keyset stays in use. The server's log says more.
       - alert: RadialAuditLost
         expr: sum(increase(radial_audit_records_lost_total[1h])) > 0
         labels: {severity: critical}

@@ -86,6 +86,8 @@ func (s *Store) fault(what string, err error) error {
 		return err
 	case s.closed.Load():
 		return s.closedError()
+	case c == diskFull:
+		s.full.Store(true)
 	case c == "22021", c == "22P05":
 		return core.Errorf(core.CodeBadRequest, "a name or a value holds a character that cannot be stored (%w)", err)
 	case strings.HasPrefix(c, "23"):

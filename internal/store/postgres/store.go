@@ -90,6 +90,8 @@ type Store struct {
 	feed   *feed
 	hint   store.Listener
 	closed atomic.Bool
+	// full is set when a call finds the disk full, and cleared by CheckSpace.
+	full atomic.Bool
 	// calls counts writes under way, for Close.
 	calls sync.WaitGroup
 	mu    sync.RWMutex // keeps calls.Add apart from calls.Wait

@@ -1,0 +1,20 @@
+package postgres
+
+import "context"
+
+// CheckSpace implements [store.SpaceChecker]. It fills and drops a new table, because
+// rows of an existing one may fit into pages that are already allocated.
+func (s *Store) CheckSpace(ctx context.Context) error {
+	if !s.full.Load() {
+		return nil
+	}
+	table := "space_probe_" + etagPrefix()
+	// Statements that are sent in one message are one transaction.
+	_, err := s.pool.Exec(ctx, `CREATE TABLE `+table+` AS SELECT repeat('x', 1000) FROM generate_series(1, 256); DROP TABLE `+table)
+	if err != nil && (code(err) == diskFull || code(err) == "") {
+		return s.fault("written", err)
+	}
+	// Any other refusal, such as a missing privilege, must not keep the server unready.
+	s.full.Store(false)
+	return nil
+}
