@@ -21,6 +21,8 @@ const (
 	DefaultRate   = 500
 	// liveBeats is after how many beats without one a replica is taken for gone.
 	liveBeats = 4
+	// forgetAfter is how long the row of a replica that is gone stays in the store.
+	forgetAfter = time.Hour
 	// pageSize is how many rows are listed at a time.
 	pageSize = 200
 	// rewrapEvery is how often the wrapping key is looked at.
@@ -191,6 +193,18 @@ func (k *Keeper) drives(ctx context.Context) (bool, error) {
 
 func (k *Keeper) liveSince() time.Time { return k.o.Now().Add(-liveBeats * k.o.Beat) }
 
+// removeDeadReplicas deletes the rows that killed processes left. A replica that was
+// only cut off adds its row again with its next heartbeat.
+func (k *Keeper) removeDeadReplicas(ctx context.Context) error {
+	all, err := k.o.Store.Replicas(ctx, time.Time{})
+	for _, r := range all {
+		if err == nil && r.Name != k.o.Name && k.liveSince().Sub(r.Seen) > forgetAfter {
+			err = k.o.Store.RemoveReplica(ctx, r.Name)
+		}
+	}
+	return err
+}
+
 // Rotate begins a rotation: it adds a version, and the driver does the rest.
 // Conflict while one has been added that is not promoted yet.
 func (k *Keeper) Rotate(ctx context.Context) (store.Keyset, error) {
@@ -211,7 +225,7 @@ func (k *Keeper) Advance(ctx context.Context) (more bool, err error) {
 	now := k.o.Now()
 	if now.Sub(k.rewrapped) >= rewrapEvery {
 		k.rewrapped = now
-		k.note(k.Rewrap(ctx)) // the wrapping key being away holds up nothing else
+		k.note(errors.Join(k.Rewrap(ctx), k.removeDeadReplicas(ctx))) // Neither failure holds up a rotation.
 	}
 	versions, err := k.o.Store.Versions(ctx)
 	if err != nil {
