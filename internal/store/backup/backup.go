@@ -246,11 +246,7 @@ func (r *reader) next() (store.Record, error) {
 		if end.Records != r.done || end.SHA256 != r.digest {
 			return store.Record{}, damaged("its checksum is not that of its %d records", r.done)
 		}
-		// Reading on to the end also checks the compression's own checksum.
-		if _, err := r.lines.ReadByte(); !errors.Is(err, io.EOF) {
-			return store.Record{}, damaged("something follows its end")
-		}
-		return store.Record{}, io.EOF
+		return store.Record{}, r.end()
 	}
 	r.sum.Write(line)
 	r.done++
@@ -259,4 +255,19 @@ func (r *reader) next() (store.Record, error) {
 		return store.Record{}, damaged("record %d holds nothing that this release knows", r.done)
 	}
 	return out, nil
+}
+
+// end reads past the trailer, which verifies gzip's own checksum, and returns io.EOF
+// if the file ends there.
+func (r *reader) end() error {
+	switch _, err := r.lines.ReadByte(); {
+	case errors.Is(err, io.EOF):
+		return io.EOF
+	case errors.Is(err, io.ErrUnexpectedEOF):
+		return damaged("it is cut off after its last record")
+	case err == nil, errors.Is(err, gzip.ErrHeader):
+		return damaged("something follows its end")
+	default:
+		return damaged("its end cannot be read: %w", err)
+	}
 }

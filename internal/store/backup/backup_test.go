@@ -188,6 +188,9 @@ func TestRestore_refuses(t *testing.T) {
 	refused("records swapped", zip(strings.Join([]string{lines[0], lines[1], lines[3], lines[2]}, "")+strings.Join(lines[4:], "")), "")
 	refused("a value changed", zip(strings.Replace(text, "shop", "shap", 1)), "")
 	refused("more after its end", zip(text+lines[1]), "something follows")
+	for missing := 1; missing <= 8; missing++ {
+		refused("without its last bytes", file[:len(file)-missing], "cut off")
+	}
 	for at := 20; at < len(file); at += len(file)/40 + 1 {
 		refused(fmt.Sprintf("cut off at %d", at), file[:at], "")
 		flipped := bytes.Clone(file)
