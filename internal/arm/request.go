@@ -20,6 +20,7 @@ import (
 	"unicode"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/store"
 )
 
 // Prefix is the optional base path of every route.
@@ -202,10 +203,11 @@ func listsTag(list, etag string) bool {
 // Check answers PreconditionFailed when a resource with the entity tag etag
 // ("" when there is none) does not meet the preconditions.
 func (p Preconditions) Check(id core.ID, etag string) error {
+	sameWrite := func(tag string) bool { return store.SameWrite(tag, etag) }
 	switch {
 	case p.IfMatch == "*" && etag == "":
 		return core.Errorf(core.CodePrecondition, "%s does not exist, and the request is only for an existing one (If-Match: *)", id).WithTarget(id.String())
-	case p.IfMatch != "" && p.IfMatch != "*" && !listsTag(p.IfMatch, etag):
+	case p.IfMatch != "" && p.IfMatch != "*" && !slices.ContainsFunc(strings.Split(p.IfMatch, ","), sameWrite):
 		return core.Errorf(core.CodePrecondition, "%s has changed since it was read (If-Match does not match its ETag): read it again and repeat the change", id).WithTarget(id.String())
 	case p.IfNoneMatch == "*" && etag != "":
 		return core.Errorf(core.CodePrecondition, "%s exists already, and the request is only for a new one (If-None-Match: *)", id).WithTarget(id.String())

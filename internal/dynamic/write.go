@@ -320,7 +320,7 @@ func (p *Provider) Delete(ctx context.Context, req Request, ownerUID string) (An
 	case core.IsCode(err, core.CodeNotFound):
 		return Answer{Missing: true}, nil
 	case core.IsCode(err, store.Changed):
-		return Answer{}, req.Preconditions.Check(id, "changed")
+		return p.Delete(ctx, req, ownerUID) // If only the status changed, If-Match still holds.
 	case err != nil:
 		return Answer{}, err
 	}

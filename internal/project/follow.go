@@ -201,7 +201,7 @@ func (s *Service) fold(ctx context.Context, c client.Reader, k key) (busy string
 	if k.project {
 		edges = s.projectEdges(id, props)
 	}
-	_, err = s.o.Store.Accept(ctx, store.Write{Resource: r, Edges: edges, Expect: stored.ETag, Now: s.o.Now()})
+	_, err = s.o.Store.Accept(ctx, store.Write{Resource: r, Edges: edges, Expect: stored.ETag, StatusOnly: true, Now: s.o.Now()})
 	if core.IsCode(err, store.Changed) || core.IsCode(err, core.CodeConflict) || core.IsCode(err, core.CodeNotFound) {
 		// Written meanwhile: looked at again, now or when that operation has ended.
 		return s.again(ctx, c, k)

@@ -218,7 +218,10 @@ type Write struct {
 	Replaces string
 	// ForDeletion marks a write that is a step of a deletion. No quota refuses it.
 	ForDeletion bool
-	Now         time.Time
+	// StatusOnly marks a write that records only what the server observed. It fails no
+	// client's If-Match; see [SameWrite].
+	StatusOnly bool
+	Now        time.Time
 }
 
 // Delete removes a resource.

@@ -58,6 +58,7 @@ type row struct {
 	n        int
 	tag      string // "" while no client has seen it
 	not      string // the tag before, which the unseen one differs from
+	written  string // the tag that the last write answered, "" after a DELETE
 	live     int64
 	deleting bool
 }
@@ -83,7 +84,7 @@ func step(state, input, output any) (bool, any) {
 		if r.deleting {
 			return true, row{}
 		}
-		return true, row{exists: true, n: r.n, not: r.tag}
+		return true, row{exists: true, n: r.n, not: r.tag, written: r.written}
 	case http.MethodGet:
 		if !r.exists {
 			return out.status == http.StatusNotFound, r
@@ -104,7 +105,11 @@ func step(state, input, output any) (bool, any) {
 	if in.ifNone && r.exists {
 		return out.status == http.StatusPreconditionFailed, r
 	}
-	if in.ifMatch != "" {
+	if in.ifMatch != "" && r.written != "" {
+		if !store.SameWrite(strings.Trim(in.ifMatch, `"`), strings.Trim(r.written, `"`)) {
+			return out.status == http.StatusPreconditionFailed, r
+		}
+	} else if in.ifMatch != "" {
 		bound, may := r.bind(in.ifMatch)
 		if out.status == http.StatusPreconditionFailed {
 			return !r.exists || r.tag != in.ifMatch, r // an unseen tag may be another
@@ -120,7 +125,7 @@ func step(state, input, output any) (bool, any) {
 	case in.verb == http.MethodDelete:
 		return out.status == http.StatusAccepted, row{exists: true, n: r.n, not: r.tag, live: in.key, deleting: true}
 	default:
-		return out.status == http.StatusCreated, row{exists: true, n: in.n, tag: out.tag, live: in.key}
+		return out.status == http.StatusCreated, row{exists: true, n: in.n, tag: out.tag, written: out.tag, live: in.key}
 	}
 }
 

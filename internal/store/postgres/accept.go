@@ -115,7 +115,7 @@ func (t *tx) acceptOn(c rules.Standing, w store.Write) (core.Resource, error) {
 		p.ETag, p.Implicit = t.s.etag(), true
 		t.changed(store.Change{ID: p.ID, State: p.State})
 	}
-	r.ETag = t.s.etag()
+	r.ETag = w.NextETag(c.ETag, t.s.etag())
 	change := store.Change{ID: r.ID, State: r.State}
 	if w.Operation != nil {
 		change.Operation, change.Work = w.Operation.ID, true

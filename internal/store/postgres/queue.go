@@ -19,6 +19,9 @@ const (
 	// held is the condition under which a worker may still change an
 	// operation: it lives, and no newer lease was given.
 	held = ` WHERE id = $1 AND fence = $2 AND ended = 0 AND NOT parked`
+	// keepWrite, followed by an unused tag, is a resource's entity tag after a change
+	// of its status; see [store.SameWrite].
+	keepWrite = `split_part(etag, '.', 1) || '.' || `
 	// liveChildren answers (children, parked) of an operation as it must be now.
 	liveChildren = `(children, parked) = (SELECT count(*), count(*) > 0 FROM operations c WHERE c.parent = operations.id AND c.ended = 0)`
 )
@@ -138,7 +141,7 @@ func (s *Store) Progress(ctx context.Context, op string, fence int64, state core
 		var id string
 		t.do(lockOperation, op)
 		t.row(`WITH o AS (UPDATE operations SET state = $3`+held+` RETURNING resource_key, resource_id),
-			r AS (UPDATE resources SET state = $3, etag = $4 FROM o WHERE key = o.resource_key) SELECT resource_id FROM o`,
+			r AS (UPDATE resources SET state = $3, etag = `+keepWrite+`$4 FROM o WHERE key = o.resource_key) SELECT resource_id FROM o`,
 			[]any{op, fence, string(state), s.etag()}, &found, &id)
 		if err := t.flush(); err != nil {
 			return err
@@ -274,9 +277,9 @@ var (
 	endRemoved = endOperation + `, r AS (DELETE FROM resources USING o WHERE resources.key = o.resource_key RETURNING resources.application_key,
 		ARRAY(SELECT p.key FROM resources p WHERE p.implicit AND p.key IN (resources.application_key, substring(o.resource_key FROM '^(.*)/providers/'))) AS parents)
 		SELECT o.resource_id, o.parent, r.application_key, r.parents FROM o LEFT JOIN r ON true`
-	endKept = endOperation + `, r AS (UPDATE resources SET state = $3, etag = $6, secrets = ` + withoutInputs + ` FROM o WHERE key = o.resource_key)
+	endKept = endOperation + `, r AS (UPDATE resources SET state = $3, etag = ` + keepWrite + `$6, secrets = ` + withoutInputs + ` FROM o WHERE key = o.resource_key)
 		SELECT resource_id, parent, NULL::text, NULL::text[] FROM o`
-	endReplaced = endOperation + `, r AS (UPDATE resources SET state = $3, etag = $6, properties = $7, status = $8, secrets = $9,
+	endReplaced = endOperation + `, r AS (UPDATE resources SET state = $3, etag = ` + keepWrite + `$6, properties = $7, status = $8, secrets = $9,
 		keyset = CASE WHEN $10::bigint < 0 THEN (SELECT min(version) FROM open_versions) ELSE nullif($10::bigint, 0) END FROM o WHERE key = o.resource_key)
 		SELECT resource_id, parent, NULL::text, NULL::text[] FROM o`
 )

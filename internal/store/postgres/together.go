@@ -174,7 +174,7 @@ func (p *putting) add(t *tx, jobs *operations, a *accepting, c rules.Standing) e
 	if len(missing) > 0 || c.Moved(r) {
 		return errAlone // it locks more
 	}
-	r.ETag = t.s.etag()
+	r.ETag = a.put.NextETag(c.ETag, t.s.etag())
 	values, err := rows.ResourceValues(r, store.TypeOf(r.ID))
 	if err != nil {
 		return err
@@ -355,9 +355,9 @@ var endAll = `WITH n AS (SELECT * FROM ` + columnsOf(1, "id", "fence bigint", "s
 	o AS (UPDATE operations o SET state = n.state, error = n.error, ended = n.ended, lease_until = 0 FROM n
 		WHERE o.id = n.id AND o.fence = n.fence AND o.ended = 0 AND NOT o.parked AND o.parent IS NULL AND NOT (n.removed AND EXISTS (
 			SELECT 1 FROM resources r JOIN resources p ON p.key IN (r.application_key, substring(r.key FROM '^(.*)/providers/')) WHERE r.key = o.resource_key AND p.implicit))
-		RETURNING o.*, n.removed, n.etag, n.replaced, n.new_properties, n.new_status, n.new_secrets, n.new_keyset),
+		RETURNING o.*, n.removed, n.etag AS new_etag, n.replaced, n.new_properties, n.new_status, n.new_secrets, n.new_keyset),
 	gone AS (DELETE FROM resources r USING o WHERE o.removed AND r.key = o.resource_key),
-	kept AS (UPDATE resources r SET state = o.state, etag = o.etag,
+	kept AS (UPDATE resources r SET state = o.state, etag = ` + keepWrite + `new_etag,
 		properties = CASE WHEN o.replaced THEN new_properties ELSE properties END,
 		status = CASE WHEN o.replaced THEN new_status ELSE status END,
 		secrets = CASE WHEN o.replaced THEN new_secrets ELSE ` + withoutInputs + ` END,

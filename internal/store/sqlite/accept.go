@@ -69,7 +69,7 @@ func (s *Store) accept(t *tx, w store.Write) (core.Resource, error) {
 		p.ETag, p.Implicit = s.etag(), true
 		t.changed(store.Change{ID: p.ID, State: p.State})
 	}
-	r.ETag = s.etag()
+	r.ETag = w.NextETag(c.ETag, s.etag())
 	if err := t.putResources(append(missing, r)); err != nil {
 		return r, err
 	}

@@ -70,6 +70,10 @@ func (t *tx) fenced(op string, fence int64) error {
 	return rules.Fenced(op, fence, newest, ended != 0)
 }
 
+// keepWrite, followed by an unused tag, is a resource's entity tag after a change of
+// its status; see [store.SameWrite].
+const keepWrite = `substr(etag || '.', 1, instr(etag || '.', '.')) || `
+
 // Progress implements [store.Queue].
 func (s *Store) Progress(ctx context.Context, op string, fence int64, state core.State) error {
 	return s.writer.do(ctx, func(t *tx) error {
@@ -81,7 +85,7 @@ func (s *Store) Progress(ctx context.Context, op string, fence int64, state core
 		if !found {
 			return t.fenced(op, fence)
 		}
-		if _, err := t.exec(`UPDATE resources SET state = ?, etag = ? WHERE key = ?`, string(state), s.etag(), key); err != nil {
+		if _, err := t.exec(`UPDATE resources SET state = ?, etag = `+keepWrite+`? WHERE key = ?`, string(state), s.etag(), key); err != nil {
 			return err
 		}
 		return t.changedOperation(id, op, state, false)
@@ -270,11 +274,11 @@ func (s *Store) endResource(t *tx, key string, id core.ID, e store.Ending) error
 		if err != nil {
 			return err
 		}
-		_, err = t.exec(`UPDATE resources SET state = ?, etag = ?, properties = ?, status = ?, secrets = ?, keyset = ? WHERE key = ?`,
+		_, err = t.exec(`UPDATE resources SET state = ?, etag = `+keepWrite+`?, properties = ?, status = ?, secrets = ?, keyset = ? WHERE key = ?`,
 			string(e.State), s.etag(), rows.Text(e.Resource.Properties), rows.Text(e.Resource.Status), secrets, rows.Version(keyset), key)
 		return err
 	default:
-		_, err := t.exec(`UPDATE resources SET state = ?, etag = ?, secrets = nullif(json_remove(secrets, '$."`+store.InputsSecret+`"'), '{}') WHERE key = ?`, string(e.State), s.etag(), key)
+		_, err := t.exec(`UPDATE resources SET state = ?, etag = `+keepWrite+`?, secrets = nullif(json_remove(secrets, '$."`+store.InputsSecret+`"'), '{}') WHERE key = ?`, string(e.State), s.etag(), key)
 		return err
 	}
 }

@@ -10,6 +10,36 @@ import (
 )
 
 var queueCases = map[string]func(*fixture){
+	"only a write changes the first part of the entity tag": func(f *fixture) {
+		f.start([]string{"g"})
+		id := ext("g", "a")
+		last := f.write(id)
+		changed := func(by string, sameWrite bool) {
+			r, _ := f.get(id)
+			if r.ETag == last.ETag || store.SameWrite(r.ETag, last.ETag) != sameWrite {
+				f.Errorf("%s changed the tag from %s to %s", by, last.ETag, r.ETag)
+			}
+			last = r
+		}
+		for _, state := range []core.State{core.StateSucceeded, core.StateCanceled} {
+			for _, result := range []*core.Resource{nil, {ID: id}} {
+				op := f.accept(id)
+				changed("a write", false)
+				fence := f.leaseOne().Operation.Fence
+				f.wantCode(f.Progress(f.ctx, op, fence, core.StateUpdating), "", "progress")
+				changed("progress", true)
+				f.wantCode(f.End(f.ctx, store.Ending{Operation: op, Fence: fence, State: state, Resource: result}), "", "end")
+				changed("the end", true)
+			}
+		}
+		op := f.remove(id)
+		changed("a deletion", false)
+		_, err := f.Cancel(f.ctx, store.Cancel{Operation: op})
+		f.wantCode(err, "", "cancel")
+		changed("a cancellation", true)
+		f.write(id, func(w *store.Write) { w.StatusOnly = true })
+		changed("a status", true)
+	},
 	"a lease brings operation, resource and inventory": func(f *fixture) {
 		f.start([]string{"g"})
 		op := f.accept(ext("g", "a"), func(w *store.Write) { w.Resource.Location = "here" })
