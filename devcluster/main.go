@@ -110,6 +110,7 @@ func up(args []string) error {
 	fs.IntVar(&opts.Port, "port", 0, "port of the API server; 0 keeps the one that the state directory had, or picks a free one")
 	fs.IntVar(&opts.FakeNodes, "fake-nodes", 1, "number of fake nodes, whose pods become Ready without running; 0 for none")
 	fs.StringVar(&opts.Node, "node", cluster.NodeFake, "what runs the pods: fake, or real (kubelet, containerd and runc; as root, see docs/development-cluster.md)")
+	fs.StringArrayVar(&opts.RegistryMirrors, "registry-mirror", nil, "`REGISTRY=URL` from which the real node pulls that registry's images; may be repeated")
 	fs.BoolVar(&opts.NoScheduler, "no-scheduler", false, "leave kube-scheduler out: pods stay unbound")
 	fs.BoolVar(&opts.NoController, "no-controller-manager", false, "leave kube-controller-manager out: no Deployments, no garbage collection, no ServiceAccounts")
 	fs.StringArrayVar(&apiserverArgs, "apiserver-args", nil, "more flags for kube-apiserver, split at spaces; may be repeated")

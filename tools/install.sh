@@ -19,5 +19,9 @@ if [ "$(id -u)" != 0 ]; then
   as=(sudo)
 fi
 echo "installing ${missing[*]}"
-"${as[@]}" apt-get update -qq
-"${as[@]}" env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "${missing[@]}" >/dev/null
+# Another apt may be running. Installing can wait for its lock; updating cannot, so it is tried again.
+until said=$("${as[@]}" env LC_ALL=C apt-get update -qq 2>&1); do
+  [[ $said == *"Could not get lock"* && $SECONDS -lt 300 ]] || { echo "$said" >&2; exit 1; }
+  sleep 2
+done
+"${as[@]}" env DEBIAN_FRONTEND=noninteractive apt-get -o DPkg::Lock::Timeout=300 install -y -qq --no-install-recommends "${missing[@]}" >/dev/null

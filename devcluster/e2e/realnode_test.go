@@ -49,6 +49,8 @@ func TestRealNode(t *testing.T) {
 	container.Resources.Limits = corev1.ResourceList{corev1.ResourceMemory: resource.MustParse("64Mi")}
 	container.ReadinessProbe = &corev1.Probe{PeriodSeconds: 1, ProbeHandler: corev1.ProbeHandler{
 		HTTPGet: &corev1.HTTPGetAction{Path: "/healthz", Port: intstr.FromInt32(8080)}}}
+	d.Spec.Template.Spec.Volumes = makeClaim(t, r.client())
+	container.VolumeMounts = []corev1.VolumeMount{{Name: "data", MountPath: "/data"}}
 	makeDeployment(t, r.client(), d)
 	waitAvailable(t, r.client(), "inside", 2)
 
@@ -94,6 +96,7 @@ func machine(t *testing.T) string {
 		grep -c . /proc/self/mountinfo
 		cat /proc/sys/kernel/panic /proc/sys/kernel/panic_on_oops /proc/sys/vm/overcommit_memory /proc/sys/net/ipv4/ip_forward
 		ls /run | grep devcluster-node | grep -v lock
+		ls -d /var/lib/kubelet /run/containerd
 		exit 0`).Output()
 	if err != nil {
 		t.Fatal(err)

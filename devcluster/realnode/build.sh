@@ -12,10 +12,8 @@ command -v iptables >/dev/null || missing="$missing iptables"
 [ -x /usr/lib/cni/bridge ] || missing="$missing containernetworking-plugins"
 if [ -n "$missing" ]; then
   [ "$(id -u)" = 0 ] || { echo "missing:$missing; install them, or run this as root" >&2; exit 1; }
-  echo "installing$missing"
-  apt-get update -qq
   # shellcheck disable=SC2086 # a list of package names
-  DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends $missing >/dev/null
+  ../tools/install.sh $missing
 fi
 
 ./build.sh "$output/kubelet" k8s.io/kubernetes/cmd/kubelet

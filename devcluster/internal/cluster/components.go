@@ -139,5 +139,6 @@ func (c components) realNode(claim *os.File) process.Spec {
 		"--data="+node.Data, "--programs="+node.Programs, "--ca="+node.CAFile,
 		"--kubelet-kubeconfig="+node.KubeletKubeconfig, "--proxy-kubeconfig="+node.ProxyKubeconfig)
 	s.Inherit, s.Namespaces, s.Grace = claim, syscall.CLONE_NEWPID|syscall.CLONE_NEWNS, realNodeGrace
+	s.Notify = true // The node reports restarts of its programs.
 	return s
 }

@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"io"
 	"slices"
+
+	"github.com/radial-project/radial/devcluster/internal/realnode"
 )
 
 // Kinds of node.
@@ -28,6 +30,7 @@ type Options struct {
 	ReadyFile         string   // written when the cluster can be used, removed when it stops
 	Executable        string   // this program, which is every component too
 	RealNodePrograms  string   // directory with kubelet, containerd and the rest, for NodeReal
+	RegistryMirrors   []string // REGISTRY=URL, for NodeReal
 	Out               io.Writer
 	ServiceClusterIPs string // range of Service addresses
 
@@ -51,6 +54,9 @@ func (o *Options) Validate() error {
 		return fmt.Errorf("--node %q: it is either %s or %s", o.Node, NodeFake, NodeReal)
 	case o.Node == NodeReal && (o.NoScheduler || o.NoController):
 		return errors.New("--node real needs the scheduler and the controller manager")
+	case o.Node != NodeReal && len(o.RegistryMirrors) > 0:
+		return errors.New("--registry-mirror needs --node real: the fake node pulls no images")
 	}
-	return nil
+	_, err := realnode.ParseMirrors(o.RegistryMirrors)
+	return err
 }

@@ -105,6 +105,10 @@ func (u *up) run(ctx context.Context) (err error) {
 		}
 		return err
 	}
+	if u.opts.Node == NodeReal {
+		stop := u.startAddons(ctx)
+		defer stop()
+	}
 	u.sup.Settled()
 	u.report("ready after %s: %s", u.age(), server)
 	// The file before the line: who reads the line finds the file.
@@ -182,7 +186,11 @@ func (u *up) startNodes(ctx context.Context) error {
 }
 
 func (u *up) startRealNode(ctx context.Context) (err error) {
-	if err := u.host.Prepare(); err != nil {
+	node := u.parts.realNodeConfig()
+	if err := node.SetMirrors(u.opts.RegistryMirrors); err != nil {
+		return err
+	}
+	if err := u.host.Prepare(node); err != nil {
 		return err
 	}
 	if u.relay, err = realnode.StartRelay(u.parts.port); err != nil {

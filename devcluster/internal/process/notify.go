@@ -2,6 +2,7 @@ package process
 
 import (
 	"fmt"
+	"io"
 	"net"
 	"os"
 	"strings"
@@ -9,6 +10,24 @@ import (
 )
 
 var socketCount atomic.Int64
+
+// reportKey starts a notification that the supervisor passes on to Config.Report.
+const reportKey = "X_REPORT="
+
+// ReportToParent returns the Config.Report of a supervisor that is itself a component (Spec.Notify). Each line
+// goes to log and to the outer supervisor. It takes NOTIFY_SOCKET out of the environment that children inherit.
+func ReportToParent(log io.Writer) func(format string, args ...any) {
+	socket := os.Getenv("NOTIFY_SOCKET")
+	_ = os.Unsetenv("NOTIFY_SOCKET")
+	return func(format string, args ...any) {
+		line := fmt.Sprintf(format, args...)
+		fmt.Fprintln(log, line)
+		if conn, err := net.Dial("unixgram", socket); err == nil {
+			fmt.Fprint(conn, reportKey+line)
+			conn.Close()
+		}
+	}
+}
 
 // listenNotify opens the socket on which the component reports that it serves. An abstract name needs no
 // file, and so no path that could be too long for a socket.
@@ -27,6 +46,9 @@ func (p *Process) listenNotify() error {
 				return
 			}
 			for line := range strings.SplitSeq(string(buf[:n]), "\n") {
+				if report, ok := strings.CutPrefix(line, reportKey); ok {
+					p.sup.cfg.Report("%s", report)
+				}
 				if line == "READY=1" {
 					p.readyOnce.Do(func() { close(p.ready) })
 				}

@@ -83,13 +83,19 @@ func (c Config) write() error {
 	if err != nil {
 		return err
 	}
+	return c.render(runDir, runc)
+}
+
+// render writes the configuration files into the directory run.
+func (c Config) render(run, runc string) error {
 	values := map[string]any{
-		"Data": c.Data, "Run": runDir, "Socket": Socket, "Programs": c.Programs, "Runc": runc, "CNIPlugins": cniPlugins,
+		"HasMirrors": !missing(c.hostsDir()), "HostsDir": c.hostsDir(),
+		"Data": c.Data, "Run": run, "Socket": Socket, "Programs": c.Programs, "Runc": runc, "CNIPlugins": cniPlugins,
 		"PauseImage": pauseImage, "CAFile": c.CAFile, "Cgroup": cgroup, "Address": Address, "Bridge": bridge, "PodRange": podRange,
 		"NodeName": NodeName, "ProxyKubeconfig": c.ProxyKubeconfig,
 		"KubeletPort": kubeletPort, "ProxyHealthPort": proxyHealthPort, "ProxyMetricsPort": proxyMetricsPort,
 	}
-	for _, dir := range []string{c.Data, filepath.Join(c.Data, "kubelet"), filepath.Join(c.Data, "logs"), filepath.Join(runDir, "cni")} {
+	for _, dir := range []string{c.Data, filepath.Join(c.Data, "kubelet"), filepath.Join(c.Data, "logs"), filepath.Join(run, "cni")} {
 		if err := os.MkdirAll(dir, 0o711); err != nil {
 			return err
 		}
@@ -106,9 +112,9 @@ func (c Config) write() error {
 		if err := t.Execute(&content, values); err != nil {
 			return err
 		}
-		target := filepath.Join(runDir, entry.Name())
+		target := filepath.Join(run, entry.Name())
 		if filepath.Ext(path) == ".conflist" {
-			target = filepath.Join(runDir, "cni", entry.Name())
+			target = filepath.Join(run, "cni", entry.Name())
 		}
 		return os.WriteFile(target, content.Bytes(), 0o600)
 	})

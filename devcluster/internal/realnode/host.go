@@ -22,7 +22,9 @@ type Host struct {
 
 // record is what undo has to put back. It lies outside the state directory, so that it survives that.
 type record struct {
-	Sysctls map[string]string
+	Sysctls     map[string]string
+	Data        string   // the node's data directory
+	MissingDirs []string // the fixedDirs that did not exist
 }
 
 // sysctls are the kernel settings that kubelet, kube-proxy and the bridge plugin change.
@@ -56,7 +58,7 @@ func Claim(programs string, report func(format string, args ...any)) (*Host, err
 func (h *Host) LockFile() *os.File { return h.lock }
 
 // Prepare changes the machine: after the record of what was there, control groups and the bridge.
-func (h *Host) Prepare() error {
+func (h *Host) Prepare(c Config) error {
 	chains, err := kubeChains()
 	if err != nil {
 		return err
@@ -64,7 +66,7 @@ func (h *Host) Prepare() error {
 	if len(chains) > 0 {
 		return errors.New("the packet filter has rules of another Kubernetes (chains KUBE-…): a real node would mix with it; use a machine without one")
 	}
-	r := record{Sysctls: map[string]string{}}
+	r := record{Sysctls: map[string]string{}, Data: c.Data, MissingDirs: missingDirs("/")}
 	for _, name := range sysctls {
 		if b, err := os.ReadFile(filepath.Join("/proc/sys", name)); err == nil { // not every kernel has all
 			r.Sysctls[name] = strings.TrimSpace(string(b))
@@ -122,6 +124,9 @@ func (h *Host) undo() error {
 				errs = append(errs, fmt.Errorf("sysctl %s back to %s: %w", name, value, err))
 			}
 		}
+	}
+	if err := r.removeLeftovers("/"); err != nil {
+		h.report("some files of the real node are left and can be removed by hand: %v", err)
 	}
 	errs = append(errs, os.RemoveAll(runDir))
 	if err := errors.Join(errs...); err != nil {

@@ -62,7 +62,7 @@ func Run(ctx context.Context, c Config, out io.Writer) error {
 	if err := c.write(); err != nil {
 		return err
 	}
-	report := func(format string, args ...any) { fmt.Fprintf(out, format+"\n", args...) }
+	report := process.ReportToParent(out)
 	sup := process.New(process.Config{Logs: filepath.Join(c.Data, "logs"), Report: report, Backoff: process.DefaultBackoff, Patience: 5})
 	defer sup.Shutdown()
 	program := func(name string) string { return filepath.Join(c.Programs, name) }

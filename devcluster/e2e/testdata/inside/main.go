@@ -1,5 +1,5 @@
 // Command inside runs in a container on the real node. It is healthy once it has reached the API server from
-// there, with the pod's own token, through the Service.
+// there, with the pod's own token, by the name of the Service. It needs a volume at /data.
 package main
 
 import (
@@ -16,6 +16,9 @@ import (
 const account = "/var/run/secrets/kubernetes.io/serviceaccount/"
 
 func main() {
+	if err := os.WriteFile("/data/started", nil, 0o600); err != nil {
+		log.Fatal(err)
+	}
 	http.HandleFunc("/healthz", func(w http.ResponseWriter, _ *http.Request) {
 		if err := reachAPI(); err != nil {
 			log.Print(err)
@@ -40,7 +43,7 @@ func reachAPI() error {
 	roots := x509.NewCertPool()
 	roots.AppendCertsFromPEM(ca)
 	client := http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots}}}
-	host := net.JoinHostPort(os.Getenv("KUBERNETES_SERVICE_HOST"), os.Getenv("KUBERNETES_SERVICE_PORT"))
+	host := net.JoinHostPort("kubernetes.default.svc", os.Getenv("KUBERNETES_SERVICE_PORT"))
 	req, err := http.NewRequest(http.MethodGet, "https://"+host+"/version", nil)
 	if err != nil {
 		return err

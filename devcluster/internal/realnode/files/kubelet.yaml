@@ -17,6 +17,8 @@ port: {{.KubeletPort}}
 readOnlyPort: 0
 healthzPort: 0
 resolvConf: ""
+clusterDNS: ["{{.Address}}"]
+clusterDomain: cluster.local
 podLogsDir: {{.Data}}/pod-logs
 volumePluginDir: {{.Data}}/volume-plugins
 imageGCHighThresholdPercent: 99
