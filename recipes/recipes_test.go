@@ -1,6 +1,7 @@
 package recipes
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -49,6 +50,36 @@ func TestLocal(t *testing.T) {
 			}
 			if name := props["metadata"].(map[string]any)["name"]; name != plan.Resources[0].Symbol && !strings.Contains(name.(string), "-") {
 				t.Errorf("%s: %s has the name %v", r.File, res.Symbol, name)
+			}
+		}
+	}
+}
+
+// By default the kubelet makes a volume's files group-writable at every mount, and RabbitMQ refuses such a cookie.
+// Without a volume the field stays unset, because a changed pod template would cost a running server its data.
+func TestPersistentVolumesKeepTheirFileModes(t *testing.T) {
+	context := map[string]any{
+		"resource": map[string]any{"id": "/db"}, "runtime": map[string]any{"kubernetes": map[string]any{"namespace": "ns"}},
+	}
+	for _, r := range Local() {
+		if r.File == "redis.json" {
+			continue
+		}
+		tpl, err := template.Parse(r.Content)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for storage, want := range map[string]bool{"": false, "1Gi": true} {
+			plan, err := tpl.Plan(template.Options{Parameters: map[string]any{"context": context, "storage": storage, "generated": "p"}})
+			if err != nil {
+				t.Fatal(err)
+			}
+			objects := ""
+			for _, res := range plan.Resources {
+				objects += fmt.Sprint(plan.Known(res))
+			}
+			if strings.Contains(objects, "fsGroupChangePolicy:OnRootMismatch") != want {
+				t.Errorf("%s with storage %q: %s", r.File, storage, objects)
 			}
 		}
 	}

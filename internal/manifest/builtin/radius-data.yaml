@@ -2,7 +2,7 @@
 namespace: Radius.Data
 types:
   postgreSqlDatabases:
-    description: A PostgreSQL database with an administrator whose password is given here.
+    description: A PostgreSQL database with an administrator whose password is given here or chosen by the recipe.
     apiVersions:
       2025-08-01-preview:
         schema:
@@ -15,7 +15,7 @@ types:
             initSql: {type: string, description: SQL that runs when the data directory is empty.}
             host: {type: string, readOnly: true, description: Host name of the server.}
             port: {type: string, readOnly: true, description: Port of the server.}
-          required: [environment, username, password]
+          required: [environment]
 
   mySqlDatabases:
     description: A MySQL database with an administrator whose password is given here.

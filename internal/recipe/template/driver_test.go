@@ -204,6 +204,12 @@ func (b *bench) checkURL(res recipe.Result) {
 			b.Errorf("%s is not a URL", name) // not quoted: it holds the password
 			continue
 		}
+		// redis-cli sends an empty user name as it is, AMQP reads the path "/" as the empty virtual host, and some
+		// PostgreSQL drivers demand TLS by default.
+		if u.User.Username() != res.Values["username"] || u.Scheme == "amqp" && u.EscapedPath() != "/%2F" ||
+			u.Scheme == "postgresql" && u.Query().Get("sslmode") != "disable" {
+			b.Errorf("clients cannot connect with %s", u.Redacted())
+		}
 		password, _ := u.User.Password()
 		if u.Hostname() != res.Values["host"] || password != res.Secrets["password"] {
 			b.Errorf("%s names the host %s, and the password fits: %t", name, u.Hostname(), password == res.Secrets["password"])
