@@ -107,6 +107,7 @@ images: $(BIN)/mkimage ## Build container images into dist/images, and push them
 	  for m in $(PROVIDER_MODULES); do (cd $$m && set -x && GOOS=$${p%-*} GOARCH=$${p#*-} GOWORK=off $(BUILD) -ldflags "-s -w $(STAMP)" -o $(CURDIR)/dist/programs/$$p/ ./cmd/...) || exit 1; done || exit 1; done
 	@for i in $(IMAGES) $(PROVIDER_IMAGES); do $(BIN)/mkimage -program $$i -from dist/programs -version $(VERSION) -layout dist/images/$$i \
 	  $(if $(REGISTRY),-push $(REGISTRY)/$$i:$(VERSION)) || exit 1; done
+	@echo "$(if $(REGISTRY),To use them add to helm install: --set-string image.registry=$(REGISTRY) --set-string image.tag=$(VERSION),Nothing was pushed: set REGISTRY=HOST/REPOSITORY to use them with the chart.)"
 
 .PHONY: chart-files
 chart-files: ## Copy the installation's manifests into the chart, which a test holds to them
@@ -209,8 +210,15 @@ bench: build tools ## Measure the figures that docs/performance.md quotes (BENCH
 ##@ See
 
 .PHONY: demo
-demo: build $(BIN)/helm $(if $(filter real,$(NODE)),realnode) ## Show Radial on a development cluster; KEEP=1 leaves it running, NODE=real runs real pods
+demo: demo-plan build $(BIN)/helm $(if $(filter real,$(NODE)),realnode) ## Show Radial on a development cluster; KEEP=1 leaves it running, NODE=real runs real pods
 	RADIAL_BIN=$(BIN) KEEP=$(KEEP) NODE=$(NODE) go run ./test/demo
+
+.PHONY: demo-plan
+demo-plan:
+	@echo "make demo builds Radial, Kubernetes and Helm into bin/: 5 to 10 minutes the first time, with little output."
+	@echo "Then it starts a cluster of its own and adopts the Helm chart in examples/demo, step by step."
+	@echo "$(if $(filter real,$(NODE)),NODE=real needs root: it installs missing packages and changes the network while it runs.,It installs nothing and does not use your kubeconfig.)"
+	@echo "$(if $(filter-out 0,$(KEEP)),The cluster keeps running in .radial/demo.,The cluster is removed at the end; KEEP=1 leaves it running.)"
 
 .PHONY: clean
 clean: ## Remove what the build made
