@@ -5,8 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"log/slog"
 	"net/http"
 	"os"
+	"sync/atomic"
 
 	"sigs.k8s.io/controller-runtime/pkg/healthz"
 	"sigs.k8s.io/controller-runtime/pkg/manager"
@@ -31,7 +33,7 @@ type readiness struct {
 }
 
 // add registers the probes, and what writes the file unless path is "".
-func (r readiness) add(mgr manager.Manager, path string) error {
+func (r readiness) add(mgr manager.Manager, path string, log *slog.Logger) error {
 	if err := mgr.AddHealthzCheck("ping", healthz.Ping); err != nil {
 		return err
 	}
@@ -54,7 +56,19 @@ func (r readiness) add(mgr manager.Manager, path string) error {
 			return err
 		}
 	}
-	return mgr.AddReadyzCheck("serving", func(*http.Request) error { return r.check() })
+	return mgr.AddReadyzCheck("serving", logged(r.check, log))
+}
+
+// logged logs why a check fails whenever the reason changes, because controller-runtime leaves the reason out.
+func logged(check func() error, log *slog.Logger) healthz.Checker {
+	var last atomic.Value
+	return func(*http.Request) error {
+		err := check()
+		if reason := fmt.Sprint(err); last.Swap(reason) != reason && err != nil {
+			log.Warn("not ready", "reason", reason)
+		}
+		return err
+	}
 }
 
 func closed(c <-chan struct{}) bool {

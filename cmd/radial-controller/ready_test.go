@@ -3,6 +3,7 @@ package main
 import (
 	"errors"
 	"io/fs"
+	"log/slog"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -94,5 +95,14 @@ func TestProgram_ReadyFile(t *testing.T) {
 	resp.Body.Close()
 	if resp.StatusCode != http.StatusOK {
 		t.Errorf("the file is there and /readyz answers %s", resp.Status)
+	}
+}
+
+func TestReasonForNotBeingReadyIsLoggedOnce(t *testing.T) {
+	var log strings.Builder
+	check := logged(func() error { return errors.New("no route") }, slog.New(slog.NewTextHandler(&log, nil)))
+	first, second := check(nil), check(nil)
+	if first == nil || second == nil || strings.Count(log.String(), "no route") != 1 {
+		t.Errorf("%v, %v, and the log is %q", first, second, log.String())
 	}
 }

@@ -80,7 +80,7 @@ func run(ctx context.Context, c config, log *slog.Logger) error {
 	}
 	ready := readiness{elected: mgr.Elected(), standby: c.leaderElect, recipes: recipesWork.Begun(), deployments: deploymentsWork.Begun(),
 		followed: waker.Followed(), connected: waker.Connected}
-	if err := ready.add(mgr, c.readyFile); err != nil {
+	if err := ready.add(mgr, c.readyFile, log); err != nil {
 		return err
 	}
 	log.Info("starting", "version", core.Version, "cluster", c.cluster, "server", c.server)

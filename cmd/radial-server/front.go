@@ -9,12 +9,12 @@ import (
 	"time"
 
 	"k8s.io/client-go/rest"
-	"k8s.io/client-go/tools/clientcmd"
 	"k8s.io/klog/v2"
 
 	"github.com/radial-project/radial/internal/auth"
 	"github.com/radial-project/radial/internal/auth/front"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/scope"
 )
 
 // door is what stands before the API: nothing in developer mode.
@@ -30,7 +30,7 @@ func prepareFront(ctx context.Context, c options, log *slog.Logger) (d front.Dep
 	klog.SetSlogLogger(d.Log) // the libraries that follow the cluster's trust log by it
 	if c.hasCluster() {
 		// Without a kubeconfig, the cluster that the pod runs in.
-		config, err := clientcmd.BuildConfigFromFlags("", c.kubeconfig)
+		config, err := scope.LoadKubeconfig(c.kubeconfig)
 		if err != nil {
 			return d, fmt.Errorf("the cluster to authenticate by cannot be used: %w", err)
 		}

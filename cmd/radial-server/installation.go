@@ -4,10 +4,9 @@ import (
 	"fmt"
 	"os"
 
-	"k8s.io/client-go/tools/clientcmd"
-
 	"github.com/radial-project/radial/internal/cloud"
 	"github.com/radial-project/radial/internal/project"
+	"github.com/radial-project/radial/internal/scope"
 )
 
 // installation is what the environment says of an installation with services
@@ -25,7 +24,7 @@ func installation(c options) (*project.Installation, error) {
 	if !c.hasCluster() {
 		return nil, fmt.Errorf("%s is set, and services need a cluster to run in: name it by --kubeconfig", cloud.EnvProvider)
 	}
-	config, err := clientcmd.BuildConfigFromFlags("", c.kubeconfig)
+	config, err := scope.LoadKubeconfig(c.kubeconfig)
 	if err != nil {
 		return nil, fmt.Errorf("the cluster that services run in cannot be used: %w", err)
 	}

@@ -243,6 +243,9 @@ func (a *Authenticator) whyNot(c claims) error {
 	case len(c.Audience) > 0 && !slices.ContainsFunc(a.o.Audiences, func(want string) bool { return slices.Contains(c.Audience, want) }):
 		return refuse("the bearer token is for %q, this server asks for audience %s: get one for it, such as by kubectl create token <account> --audience %s",
 			[]string(c.Audience), strings.Join(a.o.Audiences, " or "), a.o.Audiences[0])
+	case c.Issuer == "kubernetes/serviceaccount" && len(a.o.Audiences) > 0:
+		return refuse("the bearer token is from a Secret of type service-account-token, which has no audience: get one by kubectl create token <account> --audience %s",
+			a.o.Audiences[0])
 	default:
 		return refuse("the bearer token is not accepted: the cluster does not know its issuer, its signature or its account (which may be deleted); get a new one (radial login)")
 	}

@@ -55,7 +55,8 @@ func (r *Resolver) member(ctx context.Context, name string) (*connection, error)
 		if names := r.Members(); len(names) > 0 {
 			known = "known: " + strings.Join(names, ", ")
 		}
-		return nil, core.Errorf(core.CodeTarget, "there is no cluster %q (%s)", name, known).WithTarget(name)
+		return nil, core.Errorf(core.CodeTarget, "there is no cluster %q (%s): add it to the chart's server.memberClusters, "+
+			"or with radial-server --member-cluster (docs/member-clusters.md)", name, known).WithTarget(name)
 	}
 	select {
 	case m.held <- struct{}{}:
@@ -84,7 +85,7 @@ func File(name, path string, o kubernetes.Options, tune func(*rest.Config)) Memb
 	return Member{
 		Connect: func(context.Context) (*kubernetes.Cluster, error) {
 			now := stampOf(path)
-			config, err := clientcmd.BuildConfigFromFlags("", path)
+			config, err := LoadKubeconfig(path)
 			switch {
 			case err != nil && path == "":
 				return nil, fmt.Errorf("the pod's own credentials cannot be used: %w", err)
@@ -131,4 +132,13 @@ func ParseMember(text string) (name, path string, err error) {
 		return "", "", fmt.Errorf("%q does not name a member cluster: write name=kubeconfig-file", text)
 	}
 	return name, path, nil
+}
+
+// LoadKubeconfig reads one of the server's own kubeconfigs. The path "" means the pod's credentials, for which
+// clientcmd would log a misleading warning.
+func LoadKubeconfig(path string) (*rest.Config, error) {
+	if path == "" {
+		return rest.InClusterConfig()
+	}
+	return clientcmd.BuildConfigFromFlags("", path)
 }

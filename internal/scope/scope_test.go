@@ -35,7 +35,7 @@ func TestResolve(t *testing.T) {
 		scope extension.Scope
 		want  string
 	}{
-		"unknown cluster":    {extension.Scope{Extension: "Kubernetes", Cluster: "east"}, `there is no cluster "east" (known: far, local)`},
+		"unknown cluster":    {extension.Scope{Extension: "Kubernetes", Cluster: "east"}, `there is no cluster "east" (known: far, local): add it to the chart's server.memberClusters`},
 		"unusable cluster":   {extension.Scope{Extension: "Kubernetes", Cluster: "far"}, `cluster "far" cannot be used: its agent is away`},
 		"a type that is off": {extension.Scope{Extension: "Kubernetes", Type: "azureResourceManager", ID: "/subscriptions/s"}, `known are UserOwned; radial-server --azure-scopes turns this one on`},
 		"unknown extension":  {extension.Scope{Extension: "Helm"}, `there is no extension "Helm"`},
