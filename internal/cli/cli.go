@@ -67,11 +67,11 @@ func Run(ctx context.Context, around Surroundings) int {
 			end()
 		}
 	}()
-	err := root.ExecuteContext(ctx)
+	command, err := root.ExecuteContextC(ctx)
 	if err == nil {
 		return exitOK
 	}
-	s.explain(err)
+	s.explain(withLoginHint(command, err))
 	return exitCode(err)
 }
 
@@ -121,6 +121,8 @@ RADIAL_CONTEXT or RADIAL_DIR, else to the current context (see radial login), el
 		SilenceUsage:      true,
 		Annotations:       map[string]string{cobra.CommandDisplayNameAnnotation: name},
 		PersistentPreRunE: s.begin,
+		PersistentPostRun: s.warnOfOverride,
+		Version:           core.Version,
 		CompletionOptions: cobra.CompletionOptions{HiddenDefaultCmd: false},
 	}
 	flags := root.PersistentFlags()
@@ -128,7 +130,7 @@ RADIAL_CONTEXT or RADIAL_DIR, else to the current context (see radial login), el
 	flags.StringVar(&s.context, "context", "", "control plane to use, as radial login named it (RADIAL_CONTEXT, else the current one)")
 	flags.StringVar(&s.server, "server", "", "base URL of the control plane (RADIAL_SERVER)")
 	flags.StringVar(&s.dir, "dir", "", "state directory of developer mode (RADIAL_DIR, else ~/.radial)")
-	flags.DurationVar(&s.timeout, "timeout", 0, "give up waiting after this time, such as 5m (0: never)")
+	flags.DurationVar(&s.timeout, "timeout", 0, "give up waiting after this time, such as 5m (0: never, which is the default except for radial wait)")
 	root.SetFlagErrorFunc(func(c *cobra.Command, err error) error {
 		return usagef("%w (%s --help lists the flags)", err, c.CommandPath())
 	})
@@ -138,6 +140,8 @@ RADIAL_CONTEXT or RADIAL_DIR, else to the current context (see radial login), el
 	root.AddCommand(login.Commands(s.Getenv, func(data any, text string, columns []string, rows [][]string) error {
 		return s.show(view{data: data, text: text, table: table{columns: columns, rows: rows}})
 	})...)
+	root.SetVersionTemplate("radial {{.Version}}\n")
+	groupCommands(root)
 	strict(root)
 	return root
 }
@@ -245,10 +249,10 @@ func (s *session) serverURL() (string, error) {
 		return url, nil
 	}
 	if named {
-		return "", core.Errorf(core.CodeUnavailable, "Radial is not running on %[1]s: start it with radial dev start --dir %[1]s --detach", dir)
+		return "", core.Errorf(core.CodeUnavailable, "Radial is not running on %[1]s: start it with radial dev start --dir %[1]s --detach%[2]s", dir, s.overriddenContextHint())
 	}
 	return "", core.Errorf(core.CodeUnavailable,
-		"no server: set RADIAL_DIR or RADIAL_SERVER to one that runs, or start one here with radial dev start --detach")
+		"no server: set RADIAL_DIR or RADIAL_SERVER to one that runs, or start one here with radial dev start --detach; radial login signs in to an installed one")
 }
 
 func exitCode(err error) int {

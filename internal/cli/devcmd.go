@@ -45,6 +45,9 @@ func (s *session) devStart() *cobra.Command {
 		Long: `Starts everything and runs until Ctrl-C; with --detach it returns when everything is ready, and
 radial dev stop ends it. A start on a directory from before goes on with its state, on the same ports.`,
 		RunE: func(c *cobra.Command, _ []string) (err error) {
+			if len(o.RegistryMirrors) > 0 && o.Node != dev.NodeReal {
+				return usagef("--registry-mirror needs --node real: the simulated node pulls no images")
+			}
 			if o.Node != dev.NodeFake && o.Node != dev.NodeReal {
 				return usagef("--node %q is not one of %s, %s", o.Node, dev.NodeFake, dev.NodeReal)
 			}
@@ -71,6 +74,7 @@ radial dev stop ends it. A start on a directory from before goes on with its sta
 	c.Flags().BoolVarP(&detach, "detach", "d", false, "return when everything is ready")
 	c.Flags().IntVar(&o.Port, "port", 0, "port of the control plane (0: the one from before, or a free one)")
 	c.Flags().StringVar(&o.Node, "node", dev.NodeFake, "what runs the pods: fake (they become Ready, no process runs) or real (needs root)")
+	c.Flags().StringArrayVar(&o.RegistryMirrors, "registry-mirror", nil, "`REGISTRY=URL` from which the real node pulls that registry's images (may be repeated)")
 	c.Flags().BoolVar(&detached, "detached", false, "")
 	if err := c.Flags().MarkHidden("detached"); err != nil {
 		panic(err)
@@ -139,6 +143,9 @@ func (s *session) detach(ctx context.Context, o dev.Options) error {
 		return errors.Join(err, w.Close())
 	}
 	cmd := exec.Command(exe, "dev", "start", "--detached", "--dir", string(dir), "--port", strconv.Itoa(o.Port), "--node", o.Node)
+	for _, mirror := range o.RegistryMirrors {
+		cmd.Args = append(cmd.Args, "--registry-mirror", mirror)
+	}
 	cmd.Stdout, cmd.Stderr, cmd.ExtraFiles = log, log, []*os.File{w}
 	cmd.Dir = string(dir)
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}

@@ -11,6 +11,7 @@ import (
 	"github.com/radial-project/radial/internal/cli/setup"
 	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/manifest"
 	"github.com/radial-project/radial/internal/schema"
 )
 
@@ -85,16 +86,11 @@ func (s *session) typeNamed(ctx context.Context, name string) (resourceType, err
 		}
 		return resourceType{}, usagef("more than one resource type is called %q: say which of %s", name, strings.Join(names, ", "))
 	}
-	var near []string
+	var names []string
 	for _, t := range all {
-		_, short, _ := strings.Cut(t.Name, "/")
-		if strings.Contains(name, "/") {
-			near = append(near, t.Name)
-		} else if !slices.Contains(near, short) {
-			near = append(near, short)
-		}
+		names = append(names, t.Name)
 	}
-	return resourceType{}, notFound("resource type", name, near, "radial resource-type list")
+	return resourceType{}, notFoundNear("resource type", name, manifest.NearestTypes(name, names), "radial resource-type list")
 }
 
 // ofKind returns the types whose last part is kind: applications and environments live in two namespaces.
@@ -185,8 +181,12 @@ var commandOf = map[string]string{"applications": "app", "environments": "env"}
 
 // notFound says that a name does not exist, which are close to it, and what lists them.
 func notFound(what, name string, known []string, list string) error {
+	return notFoundNear(what, name, schema.Nearest(name, known), list)
+}
+
+func notFoundNear(what, name string, near []string, list string) error {
 	msg := fmt.Sprintf("%s %q does not exist", what, name)
-	if near := schema.Nearest(name, known); len(near) > 0 {
+	if len(near) > 0 {
 		msg += ": did you mean " + strings.Join(near, " or ") + "?"
 	}
 	return core.Errorf(core.CodeNotFound, "%s (%s shows what there is)", msg, list)

@@ -12,6 +12,7 @@ import (
 
 	"github.com/radial-project/radial/installation"
 	"github.com/radial-project/radial/internal/cli/setup"
+	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/oci"
 )
 
@@ -20,7 +21,10 @@ type initialised struct {
 	Cluster string          `json:"cluster"`
 	Server  string          `json:"server"`
 	Objects []setup.Applied `json:"objects"`
+	Chart   setup.Chart     `json:"chart"`
 	setup.Made
+
+	needsRegistry bool
 }
 
 func (s *session) initCommand() *cobra.Command {
@@ -31,7 +35,7 @@ func (s *session) initCommand() *cobra.Command {
 		Use: "init", Short: "Prepare a cluster and a control plane for each other", Args: cobra.NoArgs,
 		Long: `Prepares a cluster (--kubeconfig and --kube-context): installs Radial's kinds, admission
 policy, ServiceAccounts and grants by server-side apply. Prepares the control plane: makes the default
-group and environment, and registers the local recipes there.
+group and environment, and registers the local recipes there. What the Helm chart has installed is left as it is.
 
 The recipes' templates are pushed to --recipe-registry, with the credentials that Docker keeps for you. A
 control plane in developer mode can also read them from a folder on its own machine (--recipes-dir).
@@ -43,6 +47,9 @@ Running it again changes nothing that is as it should be, and no recipe that som
 				return usagef("--recipe-registry says where the recipes go: leave out --recipes-dir and --skip-recipes")
 			}
 			api, err := s.client()
+			if core.IsCode(err, core.CodeUnavailable) {
+				return fmt.Errorf("%w. For a control plane in the cluster, first run helm install and the radial login that it prints (docs/operate.md)", err)
+			}
 			if err != nil {
 				return err
 			}
@@ -51,10 +58,7 @@ Running it again changes nothing that is as it should be, and no recipe that som
 				return err
 			}
 			done := initialised{Cluster: cfg.Host, Server: api.URL()}
-			if done.Objects, err = setup.Install(ctx, cfg, installation.Files); err != nil {
-				return err
-			}
-			if err := setup.AwaitUse(ctx, cfg); err != nil {
+			if done.Chart, done.Objects, err = setup.Prepare(ctx, cfg); err != nil {
 				return err
 			}
 			var local []setup.Registration
@@ -68,6 +72,8 @@ Running it again changes nothing that is as it should be, and no recipe that som
 				if err != nil {
 					return err
 				}
+			case recipesDir == "" && strings.HasPrefix(api.URL(), "https:"): // Developer mode is plain HTTP.
+				done.needsRegistry = true
 			default:
 				if recipesDir, err = s.recipesDir(recipesDir); err != nil {
 					return err
@@ -126,11 +132,19 @@ func (d initialised) text() string {
 	for _, r := range d.Recipes {
 		fmt.Fprintf(&b, "  recipe %s for %s registered\n", r.Name, r.ResourceType)
 	}
-	if len(d.Recipes) == 0 {
+	if d.needsRegistry {
+		b.WriteString("  no recipes added, because this control plane reads no files: add them with radial init --recipe-registry HOST/REPOSITORY\n")
+	} else if len(d.Recipes) == 0 {
 		b.WriteString("  recipes as before\n")
 	}
+	if d.Chart.Controller {
+		fmt.Fprintf(&b, "\nHelm release %s in namespace %s runs the controller.\nNext: annotate a Deployment or apply a Recipe (docs/getting-started.md).\n",
+			d.Chart.Release, d.Chart.Namespace)
+		return b.String()
+	}
 	fmt.Fprintf(&b, "\nNext: run the controller against both, as ServiceAccount %s/%s (docs/getting-started.md):\n  radial-controller --kubeconfig FILE --server %s\n",
-		installation.Namespace, installation.ControllerAccount, cmp.Or(d.Server, "URL"))
+		d.Chart.Namespace, installation.ControllerAccount, cmp.Or(d.Server, "URL"))
+	fmt.Fprintf(&b, "Or let the chart run it, as release %s in that namespace, and then run radial init again (docs/operate.md).\n", d.Chart.Release)
 	return b.String()
 }
 

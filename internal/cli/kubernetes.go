@@ -24,6 +24,7 @@ import (
 	watchtools "k8s.io/client-go/tools/watch"
 
 	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
 )
 
@@ -114,14 +115,22 @@ func observe[T any](ctx context.Context, k *kubernetesFlags, gvr schema.GroupVer
 
 func (s *session) waitRecipe(ctx context.Context, k *kubernetesFlags, name string) (waited, error) {
 	w := waited{State: "Ready"}
+	log := logFollower{s: s}
+	defer log.stop()
 	err := observe(ctx, k, recipeKinds, "Recipe", name, func(r *radapp.Recipe, _ metav1.Object) (bool, error) {
 		w.Name = fmt.Sprintf("Recipe %s/%s", r.Namespace, r.Name)
 		done, stands, err := recipeStands(r)
-		s.stands = w.Name + ": " + stands
 		if err != nil {
 			return false, fmt.Errorf("%s: %w", w.Name, err)
 		}
 		w.Message = stands
+		operation := ""
+		if op := r.Status.Operation; op != nil {
+			operation = client.OperationName(op.ResumeToken)
+		}
+		if !done {
+			log.follow(ctx, w.Name+": "+stands, operation)
+		}
 		return done, nil
 	})
 	return w, err
@@ -149,11 +158,13 @@ func (s *session) waitDeployment(ctx context.Context, k *kubernetesFlags, name s
 	err := observe(ctx, k, deployments, "Deployment", name, func(d *appsv1.Deployment, _ metav1.Object) (bool, error) {
 		w.Name = fmt.Sprintf("Deployment %s/%s", d.Namespace, d.Name)
 		done, stands, err := deploymentStands(d)
-		s.stands = w.Name + ": " + stands
 		if err != nil {
 			return false, fmt.Errorf("%s: %w", w.Name, err)
 		}
 		w.Message = stands
+		if !done {
+			s.waiting(w.Name + ": " + stands)
+		}
 		return done, nil
 	})
 	return w, err

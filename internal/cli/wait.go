@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -13,6 +14,10 @@ import (
 	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
 )
+
+// waitLimit is the default --timeout of radial wait. It exceeds the ten minutes after which a recipe or a rollout
+// fails, so that their own error is shown.
+const waitLimit = 15 * time.Minute
 
 // waited is one thing that a wait was for, as it then was.
 type waited struct {
@@ -36,9 +41,16 @@ reason. Nothing is polled: the cluster and the control plane tell.
   resource/ID      the provisioning of a resource has ended; the id may be written as TYPE/NAME
   operation/ID     an operation has ended
 
-Kubernetes objects are looked for in the cluster of --kubeconfig and --kube-context. --timeout bounds the wait.`,
+Kubernetes objects are looked for in the cluster of --kubeconfig and --kube-context.
+While it waits, it shows the reason on standard error. It gives up after 15 minutes unless --timeout is set.`,
 		Example: `  radial wait deployment/web recipe/db -n shop --timeout 5m
   radial wait resource/Applications.Datastores/redisCaches/db`,
+		PersistentPreRunE: func(c *cobra.Command, args []string) error {
+			if !c.Flags().Changed("timeout") {
+				s.timeout = waitLimit
+			}
+			return s.begin(c, args)
+		},
 		RunE: func(c *cobra.Command, args []string) error {
 			var targets []func(context.Context) (waited, error)
 			for _, arg := range args {
@@ -113,7 +125,11 @@ func (s *session) waitOperation(ctx context.Context, name string) (waited, error
 	if err != nil {
 		return waited{}, err
 	}
-	s.stands = fmt.Sprintf("operation %s is %s", op.Name, op.Status)
+	if op.EndTime == nil {
+		log := logFollower{s: s}
+		defer log.stop()
+		log.follow(ctx, fmt.Sprintf("operation %s is %s", op.Name, op.Status), op.Name)
+	}
 	if op, err = c.AwaitOperation(ctx, op.Name); err != nil {
 		return waited{}, err
 	}
@@ -133,8 +149,10 @@ func (s *session) waitResource(ctx context.Context, args []string) (waited, erro
 	if err != nil {
 		return waited{}, err
 	}
+	log := logFollower{s: s}
+	defer log.stop()
 	var last *arm.Resource
-	look := func(ctx context.Context) error {
+	look := func() error {
 		r, _, err := c.Get(ctx, id, t.version())
 		if err != nil {
 			return err
@@ -143,11 +161,11 @@ func (s *session) waitResource(ctx context.Context, args []string) (waited, erro
 		if client.State(r).Terminal() {
 			return errSettled
 		}
-		s.stands = fmt.Sprintf("%s is %s", nameAndType(id.String()), state(*r))
+		log.follow(ctx, fmt.Sprintf("%s is %s", nameAndType(id.String()), state(*r)), liveOperation(ctx, c, id))
 		return nil
 	}
 	// Asked once before the stream: what does not exist, or a server that is not there, is said at once.
-	err = look(ctx)
+	err = look()
 	if err == nil {
 		watching, stop := context.WithCancelCause(ctx)
 		defer stop(nil)
@@ -157,7 +175,7 @@ func (s *session) waitResource(ctx context.Context, args []string) (waited, erro
 				return
 			}
 			// An outage is the stream's to wait out: it comes back with a Reset.
-			if err := look(watching); err != nil && !core.IsCode(err, core.CodeUnavailable) {
+			if err := look(); err != nil && !core.IsCode(err, core.CodeUnavailable) {
 				stop(err)
 			}
 		}, client.WatchOptions{})
@@ -179,6 +197,15 @@ func (s *session) waitResource(ctx context.Context, args []string) (waited, erro
 		w.State = string(core.StateSucceeded)
 	}
 	return w, nil
+}
+
+// liveOperation is the name of the operation that works on a resource, or "" if none can be found.
+func liveOperation(ctx context.Context, c *client.Client, id core.ID) string {
+	live, err := c.Operations(ctx, client.OperationQuery{Resource: id, Live: true, Limit: 1})
+	if err != nil || len(live) == 0 {
+		return ""
+	}
+	return live[0].Name
 }
 
 // lastFailure is why a resource is in a state that nobody wants: what its latest operation ended with.

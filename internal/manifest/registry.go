@@ -181,7 +181,7 @@ func (r *Registry) Lookup(resourceType, apiVersion string) (*TypeVersion, error)
 	t := s.find(resourceType)
 	if t == nil {
 		hint := "register it with radial resource-type create, or see radial resource-type list"
-		if near := schema.Nearest(resourceType, s.all); len(near) > 0 {
+		if near := NearestTypes(resourceType, s.all); len(near) > 0 {
 			hint = "did you mean " + strings.Join(near, " or ") + "?"
 		}
 		return nil, core.Errorf(core.CodeInvalidResourceType, "resource type %q is not registered: %s", resourceType, hint).WithTarget(resourceType)
@@ -226,7 +226,7 @@ func (r *Registry) Aliases() map[string]string {
 // Nearest returns the registered names, aliases included, that a misspelt type
 // most likely meant, the closest first.
 func (r *Registry) Nearest(resourceType string) []string {
-	return schema.Nearest(resourceType, r.snapshot.Load().all)
+	return NearestTypes(resourceType, r.snapshot.Load().all)
 }
 
 // Manifests returns all manifests by namespace, registered types over built-in

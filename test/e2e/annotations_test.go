@@ -66,7 +66,7 @@ func (i installation) waits(t *testing.T) {
 		t.Errorf("a missing Deployment: %d %s", a.code, a.err)
 	}
 	i.deploy(t, "waits", "web", "radapp.io/connection-cache: db")
-	i.refuses(t, wait("deployment/web", "--timeout", "3s"), "not done within 3s", "Deployment waits/web: RecipeNotFound", "db")
+	i.refuses(t, wait("deployment/web", "--timeout", "3s"), "not done within 3s", "Waiting: Deployment waits/web: RecipeNotFound", "db")
 	i.deploy(t, "waits", "plain")
 	i.refuses(t, wait("deployment/plain"), "is not adopted", "radapp.io/enabled")
 

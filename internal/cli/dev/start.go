@@ -6,9 +6,7 @@ import (
 	"fmt"
 	"net"
 	"os"
-	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"k8s.io/client-go/rest"
@@ -36,6 +34,8 @@ type Options struct {
 	Port int
 	// Node is "fake" (pods become Ready, no process runs in them) or "real".
 	Node string
+	// RegistryMirrors are the real node's, each as REGISTRY=URL.
+	RegistryMirrors []string
 }
 
 // Event is something a person wants to see of a start.
@@ -154,6 +154,9 @@ func (s *supervisor) startCluster(ctx, _ context.Context) (string, error) {
 	if s.Node == NodeReal {
 		args = append(args, "--node", NodeReal)
 	}
+	for _, mirror := range s.RegistryMirrors {
+		args = append(args, "--registry-mirror", mirror)
+	}
 	ready := s.dir.join("cluster.ready")
 	args = append(args, "--ready-file", ready)
 	c, err := s.keeper.start(program{name: "devcluster", path: s.programs.devcluster, args: args, readyFile: ready, grace: 40 * time.Second})
@@ -255,18 +258,12 @@ func (s *supervisor) defaults(ctx, _ context.Context) (string, error) {
 	if err := s.dir.writeOffered(offered); err != nil {
 		return "", err
 	}
-	var names []string
-	for _, r := range made.Recipes {
-		if _, name, _ := strings.Cut(r.ResourceType, "/"); !slices.Contains(names, name) {
-			names = append(names, name)
-		}
-	}
 	said := "environment and group default"
 	if !made.Environment {
 		said += " as before"
 	}
-	if len(names) > 0 {
-		said += ", recipes for " + strings.Join(names, ", ")
+	if len(made.Recipes) > 0 {
+		said += ", recipes: see radial recipe list"
 	}
 	return said, nil
 }

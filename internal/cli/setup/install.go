@@ -52,6 +52,14 @@ type Applied struct {
 // Install applies every manifest below root by server-side apply, kinds before the objects that need them, and
 // returns once the kinds are served. Applying again changes nothing.
 func Install(ctx context.Context, cfg *rest.Config, root fs.FS) ([]Applied, error) {
+	return install(ctx, cfg, root, func(ctx context.Context, in installer, o *unstructured.Unstructured) (Applied, error) {
+		return in.apply(ctx, o)
+	})
+}
+
+type applyFunc func(context.Context, installer, *unstructured.Unstructured) (Applied, error)
+
+func install(ctx context.Context, cfg *rest.Config, root fs.FS, apply applyFunc) ([]Applied, error) {
 	objects, err := readManifests(root)
 	if err != nil {
 		return nil, err
@@ -67,7 +75,7 @@ func Install(ctx context.Context, cfg *rest.Config, root fs.FS) ([]Applied, erro
 	in := installer{dynamic: dyn, mapper: restmapper.NewDeferredDiscoveryRESTMapper(memory.NewMemCacheClient(disco))}
 	var all []Applied
 	for _, o := range objects {
-		done, err := in.apply(ctx, o)
+		done, err := apply(ctx, in, o)
 		if err != nil {
 			return all, fmt.Errorf("cannot apply %s %s: %w", o.GetKind(), o.GetName(), err)
 		}
@@ -87,22 +95,28 @@ type installer struct {
 	mapper  *restmapper.DeferredDiscoveryRESTMapper
 }
 
-func (in installer) apply(ctx context.Context, o *unstructured.Unstructured) (Applied, error) {
-	done := Applied{Kind: o.GetKind(), Name: o.GetName()}
+// get reads the cluster's version of an object. It returns the client also when the object is not found.
+func (in installer) get(ctx context.Context, o *unstructured.Unstructured) (dynamic.ResourceInterface, *unstructured.Unstructured, error) {
 	gvk := o.GroupVersionKind()
 	mapping, err := in.mapper.RESTMapping(gvk.GroupKind(), gvk.Version)
 	if err != nil {
 		if meta.IsNoMatchError(err) {
-			return done, fmt.Errorf("the API server does not serve %s: Radial needs Kubernetes 1.36 or newer: %w", gvk, err)
+			return nil, nil, fmt.Errorf("the API server does not serve %s: Radial needs Kubernetes 1.36 or newer: %w", gvk, err)
 		}
-		return done, err
+		return nil, nil, err
 	}
 	var client dynamic.ResourceInterface = in.dynamic.Resource(mapping.Resource)
 	if mapping.Scope.Name() == meta.RESTScopeNameNamespace {
 		client = in.dynamic.Resource(mapping.Resource).Namespace(o.GetNamespace())
 	}
-	before, err := client.Get(ctx, o.GetName(), metav1.GetOptions{})
-	if err != nil && !apierrors.IsNotFound(err) {
+	live, err := client.Get(ctx, o.GetName(), metav1.GetOptions{})
+	return client, live, err
+}
+
+func (in installer) apply(ctx context.Context, o *unstructured.Unstructured) (Applied, error) {
+	done := Applied{Kind: o.GetKind(), Name: o.GetName()}
+	client, before, err := in.get(ctx, o)
+	if client == nil || ignoreNotFound(err) != nil {
 		return done, err
 	}
 	existed := err == nil
@@ -162,6 +176,13 @@ func (in installer) established(ctx context.Context, name string) error {
 // AwaitUse returns once the API server treats the first Recipe and the first workload after an installation as it
 // treats every later one. Both are seen by dry runs, since nothing else tells.
 func AwaitUse(ctx context.Context, cfg *rest.Config) error {
+	return awaitUseIn(ctx, cfg, installation.Namespace)
+}
+
+func awaitUseIn(ctx context.Context, cfg *rest.Config, namespace string) error {
+	// The probes are never stored, so warnings about them, such as those of Pod Security, concern nobody.
+	cfg = rest.CopyConfig(cfg)
+	cfg.WarningHandlerWithContext = rest.NoWarnings{}
 	dyn, err := dynamic.NewForConfig(cfg)
 	if err != nil {
 		return err
@@ -169,21 +190,21 @@ func AwaitUse(ctx context.Context, cfg *rest.Config) error {
 	ctx, cancel := context.WithTimeout(ctx, establishLimit)
 	defer cancel()
 	both, ctx := errgroup.WithContext(ctx)
-	both.Go(func() error { return awaitTaking(ctx, dyn) })
-	both.Go(func() error { return awaitHolding(ctx, dyn) })
+	both.Go(func() error { return awaitTaking(ctx, dyn, namespace) })
+	both.Go(func() error { return awaitHolding(ctx, dyn, namespace) })
 	return both.Wait()
 }
 
 // awaitTaking returns once the API server takes Recipes. For two seconds after a kind is established it holds up
 // every request that would make the first of its objects, so that all API servers of a cluster get to know the
 // kind. The wait is for the answer to one such request, which is held in the place of a user's.
-func awaitTaking(ctx context.Context, dyn dynamic.Interface) error {
+func awaitTaking(ctx context.Context, dyn dynamic.Interface, namespace string) error {
 	probe := &unstructured.Unstructured{Object: map[string]any{
 		"apiVersion": radapp.GroupVersion.String(), "kind": "Recipe",
-		"metadata": map[string]any{"generateName": "radial-taking-probe-", "namespace": installation.Namespace},
+		"metadata": map[string]any{"generateName": "radial-taking-probe-", "namespace": namespace},
 		"spec":     map[string]any{"type": "Radial.Probe/none"},
 	}}
-	client := dyn.Resource(radapp.GroupVersion.WithResource("recipes")).Namespace(installation.Namespace)
+	client := dyn.Resource(radapp.GroupVersion.WithResource("recipes")).Namespace(namespace)
 	return until(ctx, func() (bool, error) {
 		_, err := client.Create(ctx, probe.DeepCopy(), metav1.CreateOptions{DryRun: []string{metav1.DryRunAll}})
 		if apierrors.IsNotFound(err) {
@@ -195,11 +216,11 @@ func awaitTaking(ctx context.Context, dyn dynamic.Interface) error {
 
 // awaitHolding returns once the API server holds rollouts (K-25): a policy that was just installed is not in force
 // at once, and a workload applied before would start without its variables.
-func awaitHolding(ctx context.Context, dyn dynamic.Interface) error {
+func awaitHolding(ctx context.Context, dyn dynamic.Interface, namespace string) error {
 	probe := &unstructured.Unstructured{Object: map[string]any{
 		"apiVersion": "apps/v1", "kind": "Deployment",
 		"metadata": map[string]any{
-			"name": "radial-holding-probe", "namespace": installation.Namespace,
+			"name": "radial-holding-probe", "namespace": namespace,
 			"annotations": map[string]any{"radapp.io/connection-probe": "probe"},
 		},
 		"spec": map[string]any{
@@ -210,7 +231,7 @@ func awaitHolding(ctx context.Context, dyn dynamic.Interface) error {
 			},
 		},
 	}}
-	client := dyn.Resource(schema.GroupVersionResource{Group: "apps", Version: "v1", Resource: "deployments"}).Namespace(installation.Namespace)
+	client := dyn.Resource(schema.GroupVersionResource{Group: "apps", Version: "v1", Resource: "deployments"}).Namespace(namespace)
 	return until(ctx, func() (bool, error) {
 		seen, err := client.Create(ctx, probe.DeepCopy(), metav1.CreateOptions{DryRun: []string{metav1.DryRunAll}})
 		if err != nil {

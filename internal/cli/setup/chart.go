@@ -1,0 +1,146 @@
+package setup
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/client-go/kubernetes"
+	"k8s.io/client-go/rest"
+
+	"github.com/radial-project/radial/installation"
+)
+
+const releaseNameAnnotation = "meta.helm.sh/release-name"
+
+// Chart is the Helm release of a cluster. If neither Controller nor Server is set, there is none, and Release and
+// Namespace are those that the documentation uses.
+type Chart struct {
+	Release   string `json:"release"`
+	Namespace string `json:"namespace"`
+	// Controller and Server say whose accounts and grants the release has installed.
+	Controller bool `json:"controller"`
+	Server     bool `json:"server"`
+}
+
+// Prepare installs what the cluster's Helm release does not, in that release's namespace, and waits until it is in
+// force. What it installs is marked so that a later helm install or upgrade takes it over.
+func Prepare(ctx context.Context, cfg *rest.Config) (Chart, []Applied, error) {
+	chart, err := findChart(ctx, cfg)
+	if err != nil {
+		return chart, nil, fmt.Errorf("cannot look for Radial's chart in cluster %s: %w", cfg.Host, err)
+	}
+	applied, err := install(ctx, cfg, installation.Files, chart.apply)
+	if err == nil && !chart.Controller {
+		err = awaitUseIn(ctx, cfg, chart.Namespace)
+	}
+	return chart, applied, err
+}
+
+// findChart follows the ClusterRoleBindings, which no tenant can write, to the accounts. It goes by the chart's
+// label, which is also there when a GitOps tool has applied the rendered chart.
+func findChart(ctx context.Context, cfg *rest.Config) (Chart, error) {
+	chart := Chart{Release: "radial", Namespace: installation.Namespace}
+	client, err := kubernetes.NewForConfig(cfg)
+	if err != nil {
+		return chart, err
+	}
+	installed := func(name string) (bool, error) {
+		binding, err := client.RbacV1().ClusterRoleBindings().Get(ctx, name, metav1.GetOptions{})
+		if err != nil || len(binding.Subjects) == 0 || binding.Subjects[0].Namespace == "" {
+			return false, ignoreNotFound(err)
+		}
+		account, err := client.CoreV1().ServiceAccounts(binding.Subjects[0].Namespace).Get(ctx, name, metav1.GetOptions{})
+		if err != nil || account.Labels["helm.sh/chart"] == "" {
+			return false, ignoreNotFound(err)
+		}
+		chart.Release, chart.Namespace = account.Labels["app.kubernetes.io/instance"], account.Namespace
+		return true, nil
+	}
+	if chart.Server, err = installed(installation.ServerAccount); err != nil {
+		return chart, err
+	}
+	chart.Controller, err = installed(installation.ControllerAccount)
+	return chart, err
+}
+
+func ignoreNotFound(err error) error {
+	if apierrors.IsNotFound(err) {
+		return nil
+	}
+	return err
+}
+
+// manages reports whether the release's values decide about an object of the installation.
+func (c Chart) manages(o *unstructured.Unstructured) bool {
+	switch {
+	case o.GetKind() == "Namespace":
+		return c.Controller || c.Server
+	case strings.HasPrefix(o.GetName(), installation.ServerAccount):
+		return c.Server
+	}
+	return c.Controller
+}
+
+// apply installs one object unless the release manages it.
+func (c Chart) apply(ctx context.Context, in installer, o *unstructured.Unstructured) (Applied, error) {
+	raw, err := o.MarshalJSON()
+	if err != nil {
+		return Applied{}, err
+	}
+	if err := o.UnmarshalJSON(bytes.ReplaceAll(raw, []byte(installation.Namespace), []byte(c.Namespace))); err != nil {
+		return Applied{}, err
+	}
+	if c.manages(o) {
+		// The controller cannot run without its kind, so that is installed even if the release leaves it out.
+		if err := in.disown(ctx, o); !apierrors.IsNotFound(err) || o.GetKind() != "CustomResourceDefinition" {
+			return Applied{Kind: o.GetKind(), Name: o.GetName(), Result: "unchanged"}, ignoreNotFound(err)
+		}
+	}
+	done, err := in.apply(ctx, o)
+	if err != nil || o.GetKind() == "Namespace" {
+		return done, err
+	}
+	return done, in.markFor(ctx, c, o)
+}
+
+// disown removes FieldManager from an object's managers without changing a field. Fields that it shares with Helm
+// would be conflicts in the next helm upgrade that changes them.
+func (in installer) disown(ctx context.Context, o *unstructured.Unstructured) error {
+	client, live, err := in.get(ctx, o)
+	if err != nil {
+		return err
+	}
+	managers := live.GetManagedFields()
+	others := slices.DeleteFunc(managers, func(m metav1.ManagedFieldsEntry) bool { return m.Manager == FieldManager })
+	if len(others) == len(managers) || len(others) == 0 {
+		return nil
+	}
+	live.SetManagedFields(others)
+	_, err = client.Update(ctx, live, metav1.UpdateOptions{})
+	return err
+}
+
+// markFor adds the label and annotations by which Helm recognizes the objects of a release, unless the object has
+// them. They are applied as Helm's field manager, so that --take-ownership can change them without a conflict.
+func (in installer) markFor(ctx context.Context, c Chart, o *unstructured.Unstructured) error {
+	client, live, err := in.get(ctx, o)
+	if err != nil || live.GetAnnotations()[releaseNameAnnotation] != "" {
+		return err
+	}
+	marks := &unstructured.Unstructured{}
+	marks.SetGroupVersionKind(o.GroupVersionKind())
+	marks.SetName(o.GetName())
+	marks.SetLabels(map[string]string{"app.kubernetes.io/managed-by": "Helm"})
+	marks.SetAnnotations(map[string]string{releaseNameAnnotation: c.Release, "meta.helm.sh/release-namespace": c.Namespace})
+	_, err = client.Apply(ctx, o.GetName(), marks, metav1.ApplyOptions{FieldManager: "helm"})
+	if apierrors.IsConflict(err) {
+		return nil // Another tool has labelled the object as its own.
+	}
+	return err
+}
