@@ -55,9 +55,11 @@ server:
   # Extensions that templates may import, each {name, version, url, caConfigMap, tokenSecret}: the ConfigMap has the
   # authority of its certificate under ca.crt, the Secret its bearer token under token (docs/extensions.md).
   extensions: []
-  # Other clusters that templates may name, each {name, kubeconfigSecret}: the Secret has a kubeconfig under kubeconfig
-  # (docs/scopes.md). One that changes counts from the next use.
+  # Other clusters, each {name, kubeconfigSecret, controller}: the Secret has a kubeconfig under kubeconfig, and the
+  # optional controller is the principal of that cluster's controller (docs/member-clusters.md).
   memberClusters: []
+  # OIDC issuers whose tokens the server accepts, each as in the file of --oidc-file (docs/authentication.md).
+  oidcIssuers: []
   # Private destinations that users' recipes, kubeconfigs and linked templates may lead to, such as a registry in the
   # cluster: HOST[:PORT], *.DOMAIN, IP[:PORT] or CIDR (docs/outgoing-requests.md).
   allowPrivateAddresses: []
@@ -143,6 +145,8 @@ controller:
     audience: radial
     # Secret with a token under token, where the control plane does not know this cluster's ServiceAccounts.
     tokenSecret: ""
+    # Installs the ServiceAccount radial-server and its grants, with which a control plane elsewhere runs recipes here.
+    grantAccess: false
   resources:
     requests: {cpu: 50m, memory: 96Mi}
     limits: {memory: 384Mi}

@@ -89,3 +89,8 @@ readinessProbe:
 https://radial-server.{{ .Release.Namespace }}.svc:{{ .Values.server.service.port }}
 {{- end -}}
 {{- end -}}
+
+{{- /* The ConfigMap with the authority of this release's server; empty means the system's authorities. */ -}}
+{{- define "radial.caConfigMap" -}}
+{{- .Values.server.tls.caConfigMap | default (ternary "radial-server-tls-ca" "" (empty .Values.server.tls.existingSecret)) -}}
+{{- end -}}

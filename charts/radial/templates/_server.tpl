@@ -32,12 +32,16 @@
 {{- range . }}{{ $list = append $list (printf "%s=/etc/radial/clusters/%s/kubeconfig" .name .name) }}{{ end -}}
 {{- $_ := set $config "memberCluster" $list -}}
 {{- end -}}
+{{- if .Values.server.oidcIssuers }}{{ $_ := set $config "oidcFile" "/etc/radial/config/issuers.yaml" }}{{ end -}}
 {{- with .Values.server.allowPrivateAddresses }}{{ $_ := set $config "allowPrivateAddresses" . }}{{ end -}}
 {{- with .Values.server.azure.scopes }}{{ $_ := set $config "azureScopes" . }}{{ end -}}
 {{- with .Values.server.azure.endpoint }}{{ $_ := set $config "azureEndpoint" . }}{{ end -}}
 {{- range $k, $v := .Values.server.limits }}{{ $_ := set $config $k $v }}{{ end -}}
 {{- range $k, $v := .Values.server.config }}
 {{- if and (kindIs "map" $v) (hasKey $config $k) }}{{ $_ := set $config $k (merge (deepCopy $v) (get $config $k)) }}{{ else }}{{ $_ := set $config $k $v }}{{ end -}}
+{{- end -}}
+{{- range .Values.server.memberClusters -}}
+{{- if .controller }}{{ $_ := set $config "controllers" (append ($config.controllers | default list) (printf "%s=%s" .name .controller)) }}{{ end -}}
 {{- end -}}
 {{ toYaml $config }}
 {{- end -}}
@@ -74,6 +78,9 @@ spec:
         {{- end }}
       annotations:
         radapp.io/config-hash: {{ include "radial.config" $root | sha256sum | trunc 16 }}
+        {{- with $root.Values.server.oidcIssuers }}
+        radapp.io/issuers-hash: {{ toYaml . | sha256sum | trunc 16 | quote }}
+        {{- end }}
         {{- with $root.Values.server.podAnnotations }}
         {{- toYaml . | nindent 8 }}
         {{- end }}

@@ -24,7 +24,7 @@ metadata:
   {{- end }}
 automountServiceAccountToken: false
 {{- end }}
-{{- if .Values.server.enabled }}
+{{- if or .Values.server.enabled .Values.controller.server.grantAccess }}
 ---
 {{ include "radial.file" (dict "root" . "file" "files/server.yaml") }}
 ---

@@ -2,7 +2,7 @@
 {{- $meta := dict "root" . "name" "radial-controller" }}
 {{- $own := not .Values.controller.server.url }}
 {{- $ca := .Values.controller.server.caConfigMap }}
-{{- if and $own (not $ca) }}{{ $ca = .Values.server.tls.caConfigMap | default (ternary "" "radial-server-tls-ca" (not (empty .Values.server.tls.existingSecret))) }}{{ end }}
+{{- if and $own (not $ca) }}{{ $ca = include "radial.caConfigMap" . }}{{ end }}
 apiVersion: apps/v1
 kind: Deployment
 metadata:

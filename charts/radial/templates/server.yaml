@@ -10,6 +10,9 @@ metadata:
 data:
   config.yaml: |
     {{- include "radial.config" . | nindent 4 }}
+  {{- with .Values.server.oidcIssuers }}
+  issuers.yaml: {{ toYaml . | quote }}
+  {{- end }}
 ---
 {{ include "radial.serverDeployment" (dict "root" . "name" "radial-server" "replicas" .Values.server.replicas "resources" .Values.server.resources
     "place" .Values.server "args" (ternary (list "--workers=false") list .Values.workers.separate)) }}
