@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"maps"
+	"reflect"
 	"slices"
 
 	"github.com/radial-project/radial/internal/core"
@@ -41,6 +42,37 @@ func (p *Provider) prepareRun(r *core.Resource, rerun bool) error {
 	return err
 }
 
+// onlySharingChanges reports whether the owner of a provisioned resource changes
+// nothing but the namespaces that may connect to it. That needs no operation. A
+// controller makes this write after an upgrade, when the resource has no LastRun yet
+// and its recipe would otherwise run again.
+func (p *Provider) onlySharingChanges(ctx context.Context, stored, next core.Resource, tv *manifest.TypeVersion) bool {
+	if stored.Owner.IsZero() || stored.State != core.StateSucceeded || stored.Tags[core.TagAllowedNamespaces] == next.Tags[core.TagAllowedNamespaces] {
+		return false
+	}
+	rest := func(r core.Resource) []any {
+		r, err := p.withOpenParameters(ctx, r)
+		if err != nil {
+			return nil
+		}
+		props, err := p.plaintext(r, tv)
+		if err != nil {
+			return nil
+		}
+		return []any{props, r.APIVersion, r.Location, tagsForRecipe(r), r.Owner}
+	}
+	before := rest(stored)
+	return before != nil && reflect.DeepEqual(before, rest(next))
+}
+
+// tagsForRecipe are the tags whose change runs a recipe again.
+func tagsForRecipe(r core.Resource) map[string]string {
+	tags := map[string]string{}
+	maps.Copy(tags, r.Tags)
+	delete(tags, core.TagAllowedNamespaces)
+	return tags
+}
+
 // describeInputs adds to req what the engine needs to recognise an unchanged run.
 func (c *Controller) describeInputs(ctx context.Context, job *operation.Job, tv *manifest.TypeVersion, status Status, req *recipe.Request) error {
 	r := job.Resource
@@ -48,15 +80,12 @@ func (c *Controller) describeInputs(ctx context.Context, job *operation.Job, tv 
 	if err != nil {
 		return err
 	}
-	tags := map[string]string{}
-	maps.Copy(tags, r.Tags)
-	delete(tags, core.TagAllowedNamespaces)
 	connections := map[string]json.RawMessage{}
 	for name, connected := range req.Connections {
 		connections[name] = connected.Properties
 	}
 	inputs := func(props map[string]any) any {
-		return []any{withRecipeName(props), r.APIVersion, r.Location, tags, r.Owner, environment.Properties, connections}
+		return []any{withRecipeName(props), r.APIVersion, r.Location, tagsForRecipe(r), r.Owner, environment.Properties, connections}
 	}
 	req.HashKey, _ = c.p.openRandom(r, hashKeySecret) // Without a key the recipe runs.
 	req.Inputs = inputs(req.Properties)

@@ -120,7 +120,10 @@ func (p *Provider) write(ctx context.Context, req Request, verb core.Verb, compo
 		if err != nil {
 			return Answer{}, err
 		}
-		if !tv.Synchronous() {
+		if p.onlySharingChanges(ctx, stored, w.Resource, tv) {
+			w.Resource.Secrets = stored.Secrets // No operation will use or remove a seed.
+			p.o.Sealer.Stamp(&w.Resource)
+		} else if !tv.Synchronous() {
 			w.Operation = p.operation(id, verb, req.APIVersion, w)
 			w.Operation.Parent, w.Operation.Tenant = req.Parent, tenant.Of(ctx, w.Resource.Owner)
 			w.Resource.State = core.StateAccepted
