@@ -154,7 +154,7 @@ func (s *Store) List(ctx context.Context, q store.Query) (store.Page, error) {
 		return errPageFull
 	})
 	if err != nil && !errors.Is(err, errPageFull) {
-		return store.Page{}, s.fault("read", err)
+		return store.Page{}, store.ReportOutage(ctx, s.fault("read", err))
 	}
 	return page, nil
 }
