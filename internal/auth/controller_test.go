@@ -269,7 +269,7 @@ func TestForeignIdsAreRefusedInEveryProperty(t *testing.T) {
 						if err != nil {
 							t.Fatal(err)
 						}
-						answers := []answer{person.send("PUT", at, `{"properties":`+string(raw)+`}`), person.send("PATCH", at, `{"properties":`+string(raw)+`}`)}
+						answers := []answer{person.send("PUT", at, `{"properties":`+string(raw)+`}`), person.send("PATCH", at, `{"Properties":`+string(raw)+`}`)}
 						if !auth.Governs(full) {
 							body := `{"owner":{"cluster":"east","namespace":"team","kind":"Recipe","name":"r","uid":"u"},"properties":` + string(raw) + `}`
 							answers = append(answers, east.send("PUT", at, body, ownerNamespace, "east/team"))
