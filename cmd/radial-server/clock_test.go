@@ -23,7 +23,7 @@ func TestServerGoesByTheClockOfTheDatabase(t *testing.T) {
 			AS $$SELECT pg_catalog.clock_timestamp() + interval '%d hours'$$`, hours)); err != nil {
 			t.Fatal(err)
 		}
-		launch(t, t.TempDir(), "--store", storeURL(dsn))
+		launch(t, t.TempDir(), "--store", pgtest.URL(dsn))
 		var shift int
 		pollUntil(t, "a heartbeat", func() bool {
 			return conn.QueryRow(ctx, `SELECT round((seen / 1e9 - extract(epoch FROM now())) / 3600)::int FROM replicas`).Scan(&shift) == nil

@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"net/http"
-	"net/url"
 	"os"
 	"path/filepath"
 	"strings"
@@ -102,25 +101,11 @@ func TestHalves_D2(t *testing.T) {
 	}
 }
 
-// storeURL is a connection string of words as a URL.
-func storeURL(dsn string) string {
-	q, database := url.Values{}, ""
-	for word := range strings.FieldsSeq(dsn) {
-		name, value, _ := strings.Cut(word, "=")
-		if name == "dbname" {
-			database = value
-			continue
-		}
-		q.Set(name, value)
-	}
-	return "postgres:///" + database + "?" + q.Encode()
-}
-
 // On PostgreSQL both halves run at once, apart, and a client of the API is told
 // the end of what the worker does.
 func TestHalvesApart_D2(t *testing.T) {
 	t.Parallel()
-	dsn, key := storeURL(pgtest.Database(t)), filepath.Join(t.TempDir(), "key")
+	dsn, key := pgtest.URL(pgtest.Database(t)), filepath.Join(t.TempDir(), "key")
 	api := launch(t, t.TempDir(), "--workers=false", "--store", dsn, "--key-file", key)
 	api.prepare()
 	first := api.must(201, "PUT", inert+"first"+version, `{"properties":{"n":1}}`)

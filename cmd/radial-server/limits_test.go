@@ -90,7 +90,7 @@ func TestTenantOverItsStorageQuotaCanOnlyShrink(t *testing.T) {
 			dir := t.TempDir()
 			where := filepath.Join(dir, "radial.db")
 			if kind == "postgres" {
-				where = storeURL(pgtest.Database(t))
+				where = pgtest.URL(pgtest.Database(t))
 			}
 			key := filepath.Join(dir, "key")
 			ann, _ := launchForUsers(t, "--store", where, "--key-file", key, "--tenant-storage-quota", "0")

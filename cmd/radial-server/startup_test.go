@@ -17,7 +17,7 @@ func TestServerWaitsForItsDatabaseAndLogsOutages(t *testing.T) {
 	t.Parallel()
 	database, dir := pgtest.Start(t), t.TempDir()
 	cmd := program(t.Context(), nil, "--developer-mode", "--listen", "127.0.0.1:0", "--log-format", "json",
-		"--store", storeURL(database.Database(t)), "--key-file", filepath.Join(dir, "key"))
+		"--store", pgtest.URL(database.Database(t)), "--key-file", filepath.Join(dir, "key"))
 	database.Stop(t)
 	log, err := os.Create(filepath.Join(dir, "log"))
 	if err != nil {

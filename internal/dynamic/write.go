@@ -22,8 +22,8 @@ func (p *Provider) Put(ctx context.Context, req Request, body wire.Put) (Answer,
 }
 
 // Patch changes a resource by a JSON merge patch (RFC 7396) of its tags and
-// properties. A sensitive property that the patch leaves out keeps its value
-// (D-12). An empty patch runs the recipe again.
+// properties. A sensitive property that the patch leaves out keeps its value.
+// An empty patch runs the recipe again.
 func (p *Provider) Patch(ctx context.Context, req Request, patch map[string]any) (Answer, error) {
 	req.rerun = len(patch) == 0
 	return p.write(ctx, req, core.VerbPatch, func(stored core.Resource, exists bool, tv *manifest.TypeVersion) (wire.Put, error) {

@@ -82,7 +82,7 @@ func upgrade(t *testing.T, old, now version) {
 		run(t, nil, by.program("radial"), "server", "restore", "--from", backup, "--store", store)
 		compare(t, serve(t, now, store, filepath.Join(d.dir, "key")))
 	}
-	t.Run("PostgreSQL", func(t *testing.T) { restored(t, old, pgtest.Database(t)) })
+	t.Run("PostgreSQL", func(t *testing.T) { restored(t, old, pgtest.URL(pgtest.Database(t))) })
 	t.Run("backup", func(t *testing.T) { restored(t, now, "sqlite:"+filepath.Join(t.TempDir(), "radial.db")) })
 	t.Run("developer-mode directory with SQLite", func(t *testing.T) {
 		d := developerMode{now, t, d.dir}

@@ -1,0 +1,20 @@
+package pgtest
+
+import (
+	"net/url"
+	"strings"
+)
+
+// URL writes a DSN of keywords and values as the URL that --store takes.
+func URL(dsn string) string {
+	q, database := url.Values{}, ""
+	for word := range strings.FieldsSeq(dsn) {
+		name, value, _ := strings.Cut(word, "=")
+		if name == "dbname" {
+			database = value
+			continue
+		}
+		q.Set(name, value)
+	}
+	return "postgres:///" + database + "?" + q.Encode()
+}
