@@ -64,6 +64,14 @@ func (d *driver) Parameters(ctx context.Context, def recipe.Definition) (map[str
 	return p, err
 }
 
+// Digest implements [recipe.Digester]. It is empty if the wrapped driver has none.
+func (d *driver) Digest(ctx context.Context, def recipe.Definition) (string, error) {
+	if digester, ok := d.d.(recipe.Digester); ok {
+		return digester.Digest(ctx, def)
+	}
+	return "", nil
+}
+
 // Resolver measures the calls on the targets that a resolver answers.
 func Resolver(r extension.Resolver, m *telemetry.Metrics) extension.Resolver {
 	return &resolver{r, m}
