@@ -30,6 +30,7 @@ func TestConfiguration_D2(t *testing.T) {
 	}{
 		"an unknown key":                   {"developerMoed: true", nil, "developerMoed is no setting: did you mean developerMode?"},
 		"an unknown key of a section":      {"workerServer: {maxOperationsConcurrency: 1}", nil, "workerServer.maxOperationsConcurrency is no setting: did you mean workerServer.maxOperationConcurrency?"},
+		"a key in and outside its section": {"logLevel: info\nlog: {level: debug}", nil, "log.level is set twice"},
 		"a bad value":                      {"developerMode: true\nworkerServer: {lease: soon}", nil, `workerServer.lease: "soon"`},
 		"a value that cannot work":         {"developerMode: true\nworkerServer: {maxOperationConcurrency: 0}", nil, "--max-operation-concurrency is 0"},
 		"an unknown variable":              {"developerMode: true", []string{"RADIAL_LISTNE=x"}, "RADIAL_LISTNE is no setting: did you mean RADIAL_LISTEN?"},

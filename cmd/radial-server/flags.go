@@ -139,7 +139,7 @@ func settings(flags *pflag.FlagSet) *config.Settings {
 		"keep-operations":           "workerServer.keepOperations",
 		"log-level":                 "log.level",
 		"log-format":                "log.format",
-	})
+	}).Aliases(map[string]string{"logLevel": "log.level"}) // The first release's help named this key.
 }
 
 // foreign are variables that begin as ours do and belong to others: those that

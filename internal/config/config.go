@@ -32,6 +32,8 @@ type Settings struct {
 	prefix string
 	// keys by flag name, where they differ from what [Key] makes of it.
 	keys map[string]string
+	// aliases maps other spellings to keys of the file.
+	aliases map[string]string
 	// never are flags that only the command line sets.
 	never map[string]bool
 	// ignored are variables under the prefix that are not ours.
@@ -56,6 +58,12 @@ func (s *Settings) Under(keys map[string]string) *Settings {
 		}
 		s.keys[flag] = key
 	}
+	return s
+}
+
+// Aliases sets other spellings of keys, such as "logLevel" for "log.level".
+func (s *Settings) Aliases(keys map[string]string) *Settings {
+	s.aliases = keys
 	return s
 }
 
@@ -176,6 +184,8 @@ type file struct {
 	set      map[string]bool
 	settings *Settings
 	problems []error
+	// read are the keys that the file has set so far.
+	read []string
 }
 
 func (f *file) problem(n *yaml.Node, format string, args ...any) {
@@ -198,12 +208,19 @@ func (f *file) mapping(section string, n *yaml.Node) {
 	for i := 0; i+1 < len(n.Content); i += 2 {
 		name, value := n.Content[i], n.Content[i+1]
 		key := section + name.Value
+		if target, ok := f.settings.aliases[key]; ok {
+			key = target
+		}
 		if seen[key] {
 			f.problem(name, "%s stands twice", key)
 			continue
 		}
 		seen[key] = true
 		if flag := f.flags[key]; flag != nil {
+			if slices.Contains(f.read, key) {
+				f.problem(name, "%s is set twice: keep one", key)
+			}
+			f.read = append(f.read, key)
 			f.value(key, flag, value)
 			continue
 		}
