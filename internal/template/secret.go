@@ -58,9 +58,9 @@ func markKnownSecrets(v any, known func(string) bool) (secret bool) {
 
 // exposesArgument reports whether an argument can be displayed without being a
 // value in the result: as a key, or in the error of a request.
-func (c *call) exposesArgument(i int) bool {
-	return c.fn.name == "createObject" && i%2 == 0 || c.fn.name == "reference" || c.fn.name == "list" ||
-		c.fn.name == "invokeResourceMethod"
+func (e *call) exposesArgument(i int) bool {
+	return e.fn.name == "createObject" && i%2 == 0 || e.fn.name == "reference" || e.fn.name == "list" ||
+		e.fn.name == "invokeResourceMethod"
 }
 
 // conceal registers a value to be redacted from messages and previews.
