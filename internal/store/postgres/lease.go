@@ -2,6 +2,7 @@ package postgres
 
 import (
 	"context"
+	"errors"
 
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/store/rows"
@@ -36,17 +37,25 @@ var selectTenants = inTurn("tenant", leasable, "$2", "$3")
 // groups and locks exactly the rows that it leases, so that another worker that
 // skips locked rows loses nothing. Each row has operation, resource, inventory,
 // the number of the portion, the group's turn, and the count of groups served.
-var leaseText = `WITH picked AS MATERIALIZED (SELECT q.portion, t.n, t.groups, p.seq
+//
+// If $8 names a tenant and another one has work, it leases nothing and returns one
+// operation of that other tenant as portion 0.
+var leaseText = `WITH other AS MATERIALIZED (
+		(SELECT w.* FROM operations w WHERE ` + leasable + ` AND w.tenant < $8::text ORDER BY w.tenant LIMIT 1) UNION ALL
+		(SELECT w.* FROM operations w WHERE ` + leasable + ` AND w.tenant > $8::text ORDER BY w.tenant LIMIT 1) LIMIT 1),
+	picked AS MATERIALIZED (SELECT q.portion, t.n, t.groups, p.seq
 		FROM unnest($4::text[], $5::text[], $6::bigint[], $7::boolean[]) WITH ORDINALITY AS q (tenant, last_group, most, children_only, portion)
 		CROSS JOIN LATERAL (SELECT name, row_number() OVER () AS n, count(*) OVER () AS groups
 			FROM (` + inTurn("grp", inPortion, "q.last_group", "q.most") + `) served) t
 		CROSS JOIN LATERAL (SELECT w.seq FROM operations w WHERE ` + inPortion + ` AND w.grp = t.name
-			ORDER BY w.created, w.seq LIMIT (q.most - t.n) / t.groups + 1 FOR UPDATE SKIP LOCKED) p),
+			ORDER BY w.created, w.seq LIMIT (q.most - t.n) / t.groups + 1 FOR UPDATE SKIP LOCKED) p
+		WHERE NOT EXISTS (SELECT FROM other)),
 	leased AS (UPDATE operations o SET worker = $2, fence = fence + 1, lease_until = $3, attempts = attempts + 1,
 		crashes = crashes + (worker NOT IN ('', $2))::integer, started = CASE started WHEN 0 THEN $1 ELSE started END
 		FROM picked WHERE o.seq = picked.seq RETURNING picked.portion, picked.n, picked.groups, o.*)
 	SELECT ` + rows.OperationColumns + `, ` + rows.ResourceColumns + `, ` + outputsOf + `, o.portion, o.n, o.groups
-	FROM leased o JOIN resources r ON r.key = o.resource_key ORDER BY o.portion, o.n, o.created, o.seq`
+	FROM (SELECT * FROM leased UNION ALL SELECT 0, 0, 0, other.* FROM other) o
+	JOIN resources r ON r.key = o.resource_key ORDER BY o.portion, o.n, o.created, o.seq`
 
 // outputsOf aggregates the inventory of r as [rules.ParseOutputs] takes it.
 const outputsOf = `(SELECT coalesce(json_agg(json_build_array(u.id, u.local_id, u.state, u.managed, u.depends_on, u.handle, u.claimed) ORDER BY u.ordinal), '[]')::text
@@ -56,29 +65,50 @@ const outputsOf = `(SELECT coalesce(json_agg(json_build_array(u.id, u.local_id, 
 // it leased is returned even if a later one fails. One round is enough unless a
 // tenant or group has more than its part while another has less.
 func (s *Store) Lease(ctx context.Context, l store.Lease) ([]store.Leased, error) {
-	out, err := s.turns.Lease(l, backlog{ctx, s, l})
+	b := &backlog{ctx: ctx, s: s, l: l}
+	if sole := s.soleTenant.Load(); sole != nil && l.QuotaOf(*sole).Max > 0 {
+		b.assumed = sole
+	}
+	out, err := s.turns.Lease(l, b)
+	if errors.Is(err, errOtherTenants) {
+		out, err = s.turns.Lease(l, b)
+	}
 	if len(out) > 0 {
 		return out, nil
 	}
 	return nil, err
 }
 
+// errOtherTenants says that the assumed tenant is not the only one with work.
+var errOtherTenants = errors.New("other tenants have operations to lease")
+
 // backlog is the [rules.Backlog] of one call of Lease.
 type backlog struct {
 	ctx context.Context
 	s   *Store
 	l   store.Lease
+	// assumed is taken to be the only tenant with work, which saves the round trip
+	// that lists tenants. The first Take checks the assumption and clears it.
+	assumed *string
 }
 
-func (b backlog) Tenants(after string, limit int) (names []string, err error) {
+func (b *backlog) Tenants(after string, limit int) (names []string, err error) {
+	if b.assumed != nil {
+		return []string{*b.assumed}, nil
+	}
 	err = b.s.read(b.ctx, selectTenants, []any{b.s.nanos(b.l.Now), after, limit}, func(sc scan) error {
 		names = append(names, "")
 		return sc(&names[len(names)-1])
 	})
+	var sole *string
+	if len(names) == 1 {
+		sole = new(names[0])
+	}
+	b.s.soleTenant.Store(sole)
 	return names, err
 }
 
-func (b backlog) Take(portions []rules.Portion) (out []store.Leased, err error) {
+func (b *backlog) Take(portions []rules.Portion) (out []store.Leased, err error) {
 	n := len(portions)
 	tenants, after, most, children := make([]string, n), make([]string, n), make([]int64, n), make([]bool, n)
 	for i, p := range portions {
@@ -90,7 +120,8 @@ func (b backlog) Take(portions []rules.Portion) (out []store.Leased, err error) 
 		out = nil
 		clear(given)
 	}
-	args := []any{b.s.nanos(b.l.Now), b.l.Worker, rows.Column(b.l.Until), tenants, after, most, children}
+	args := []any{b.s.nanos(b.l.Now), b.l.Worker, rows.Column(b.l.Until), tenants, after, most, children, b.assumed}
+	b.assumed = nil
 	err = b.s.single(b.ctx, leaseText, args, forget, func(sc scan) error {
 		var operation rows.Operation
 		var resource rows.Resource
@@ -108,6 +139,9 @@ func (b backlog) Take(portions []rules.Portion) (out []store.Leased, err error) 
 		given[g]++
 		return rows.First(err1, err2, err3)
 	})
+	if given[group{}] > 0 {
+		return nil, errOtherTenants
+	}
 	for g, n := range given {
 		p := &portions[g.portion-1]
 		p.More = p.More || n > (p.Max-g.turn)/g.of

@@ -29,3 +29,35 @@ func TestOperationAcceptedByReplicaWithoutTenantsIsLeased(t *testing.T) {
 		t.Errorf("leased %+v (%v), want the operation without tenant or crashes", got, err)
 	}
 }
+
+func TestNewTenantIsServedAfterAnotherWasAlone(t *testing.T) {
+	t.Parallel()
+	for _, newcomer := range []string{"a", "z"} {
+		s, err := Open(t.Context(), pgtest.Database(t), Options{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer s.Close()
+		accept := func(tenant, name string) {
+			id := core.MustParseID("/planes/radius/" + name)
+			op := &core.Operation{ID: name, ResourceID: id, Verb: core.VerbPut, State: core.StateAccepted, Group: "g", Tenant: tenant}
+			if _, err := s.Accept(t.Context(), store.Write{Resource: core.Resource{ID: id}, Operation: op}); err != nil {
+				t.Fatal(err)
+			}
+		}
+		wantNext := func(name string) {
+			got, err := s.Lease(t.Context(), store.Lease{Worker: "w", Max: 1, Until: time.Now().Add(time.Hour)})
+			if err != nil || len(got) != 1 || got[0].Operation.ID != name || got[0].Operation.Fence != 1 {
+				t.Fatalf("leased %+v (%v), want the first lease of %s", got, err, name)
+			}
+		}
+		for _, name := range []string{"first", "second", "third"} {
+			accept("m", name)
+		}
+		wantNext("first")
+		wantNext("second")
+		accept(newcomer, "new")
+		wantNext("new")
+		wantNext("third")
+	}
+}

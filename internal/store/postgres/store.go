@@ -80,6 +80,8 @@ type Store struct {
 
 	// turns remembers whose operations were leased last.
 	turns rules.Turns
+	// soleTenant is set if only that tenant had work when tenants were last listed.
+	soleTenant atomic.Pointer[string]
 
 	// accepts and ends are the writes that are made together.
 	accepts *batcher[*accepting]
