@@ -1,5 +1,5 @@
 # Limits the account of radial-server, whose grant covers all namespaces because environments come and go. The server
-# checks each caller itself; this policy still holds when that check fails or the account's token is stolen.
+# checks each caller itself; this policy still holds when that check fails.
 # Kubernetes applies no admission policy to admission policies, so only the server's own check protects those.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
