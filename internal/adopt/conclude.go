@@ -136,7 +136,7 @@ func (r *Reconciler) eventf(d *appsv1.Deployment, kind, reason, format string, a
 }
 
 // tell sends one event for each distinct cause: a reason and message that the
-// status did not have yet. Ready is told where something else was told before.
+// status did not have yet. Ready is reported only after another cause was.
 func (r *Reconciler) tell(d *appsv1.Deployment, s *session, status Status) {
 	told := make(map[string]bool)
 	for _, c := range status.Conditions {

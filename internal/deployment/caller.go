@@ -63,7 +63,7 @@ func (s *Service) authorship(as As) dynamic.AuthorshipFunc {
 // Resolver finds targets as the caller may use them: what is made with credentials
 // of the server, or with those that it finds, takes the right to govern where the
 // caller works, as registering a recipe does, or what the scope names. Whoever
-// brings their own credentials (UserOwned) needs none of ours. In a cluster, the
+// brings their own credentials (UserOwned) needs no such right. In a cluster, the
 // caller is also confined to the namespaces that have been granted.
 func (s *Service) Resolver(as As) extension.Resolver { return guarded{s, as, s.o.Confine} }
 

@@ -33,7 +33,7 @@ type Store interface {
 	store.Audit
 }
 
-// Deps are what a Front stands on. Cluster and Certificates may be nil; the rest is required.
+// Deps are the dependencies of a Front. Cluster and Certificates may be nil; the rest is required.
 type Deps struct {
 	Store Store
 	// Feed is the store's listener.

@@ -55,7 +55,7 @@ type Options struct {
 	// and from any goroutine, before they have a place in the feed (Seq is 0):
 	// it may wake those who wait, and the Listener is told again in order.
 	Hint store.Listener
-	// Clock stands in where a call gives no time; nil is the database's clock.
+	// Clock is used when a call gives no time; nil is the database's clock.
 	Clock func() time.Time
 	// Sweep is how often the change feed is read without being told, nil is a
 	// second. It bounds how late a change is heard of when notifications fail.
