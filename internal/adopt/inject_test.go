@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
+	corev1ac "k8s.io/client-go/applyconfigurations/core/v1"
 	kube "sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/yaml"
 )
@@ -177,5 +178,30 @@ func TestDeletedAndOverwrittenSecretsAreRestored(t *testing.T) {
 		await(t, s.user, &corev1.SecretList{}, kube.ObjectKey{Namespace: s.ns, Name: name}, "Secret "+name, func(secret *corev1.Secret) bool {
 			return strings.HasSuffix(string(secret.Data[key]), ".example.com")
 		})
+	}
+}
+
+func TestChartConflictsWithARecipesKeysUntilItDropsThem(t *testing.T) {
+	s := start(t)
+	apply := func(data map[string][]byte) (map[string][]byte, error) {
+		secret := corev1ac.Secret("shared", s.ns).WithData(data)
+		err := s.user.Apply(t.Context(), secret, kube.FieldOwner("helm"))
+		return secret.Data, err
+	}
+	chart := map[string][]byte{"host": []byte("placeholder"), "mine": []byte("1")}
+	_, err := apply(chart)
+	must(t, err)
+	recipe := s.recipe("db")
+	recipe.Spec.SecretName = "shared"
+	s.create(t, recipe)
+	s.awaitRecipe(t, recipe)
+
+	if _, err := apply(chart); err == nil || !strings.Contains(err.Error(), `conflict with "radial-controller": .data.host`) {
+		t.Fatalf("got %v, want the documented conflict", err)
+	}
+	data, err := apply(map[string][]byte{"mine": []byte("2")})
+	must(t, err)
+	if !strings.HasSuffix(string(data["host"]), ".example.com") || string(data["mine"]) != "2" {
+		t.Errorf("the Secret has %q, want the Recipe's host and the chart's new value", data)
 	}
 }
