@@ -32,6 +32,7 @@ type config struct {
 	logFormat   string
 	version     bool
 	uninstall   bool
+	removeDeny  bool
 }
 
 // parse reads flags; what none says, the variable RADIAL_<FLAG> says, with _
@@ -53,6 +54,7 @@ func parse(args []string, lookup func(string) (string, bool)) (config, error) {
 	f.StringVar(&c.logLevel, "log-level", "info", "debug, info, warn or error")
 	f.StringVar(&c.logFormat, "log-format", "json", "json or text")
 	f.BoolVar(&c.uninstall, "uninstall", false, "stop the controller in --namespace, remove Radial's finalizers from all Deployments and Recipes, and exit")
+	f.BoolVar(&c.removeDeny, "remove-deny-policies", false, "delete the deny policies that the server in --namespace made for its stacks, and exit")
 	f.BoolVar(&c.version, "version", false, "print the version")
 	if err := f.Parse(args); err != nil {
 		return c, err
@@ -68,7 +70,7 @@ func parse(args []string, lookup func(string) (string, bool)) (config, error) {
 
 func (c config) check() error {
 	switch u, err := url.Parse(c.server); {
-	case c.uninstall: // It needs no server.
+	case c.uninstall, c.removeDeny: // They need no server.
 	case c.server == "":
 		return fmt.Errorf("--server is missing; give the base URL of the Radial server, such as https://radial.example.com")
 	case err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https":

@@ -53,8 +53,8 @@ func run(ctx context.Context, c config, log *slog.Logger) error {
 	if err != nil {
 		return err
 	}
-	if c.uninstall {
-		return uninstall(ctx, cfg, c.namespace, log)
+	if c.uninstall || c.removeDeny {
+		return cleanUp(ctx, cfg, c, log)
 	}
 	mgr, err := newManager(cfg, c, logger)
 	if err != nil {

@@ -28,6 +28,17 @@ import (
 // after it is on a node that does not answer.
 const stopTimeout = 45 * time.Second
 
+// cleanUp runs the steps of an uninstallation that the flags ask for.
+func cleanUp(ctx context.Context, cfg *rest.Config, c config, log *slog.Logger) (err error) {
+	if c.uninstall {
+		err = uninstall(ctx, cfg, c.namespace, log)
+	}
+	if err == nil && c.removeDeny {
+		err = removeDenyPolicies(ctx, cfg, c.namespace, log)
+	}
+	return err
+}
+
 // uninstall makes every Deployment and Recipe deletable without a controller. It
 // changes no pod template and deletes nothing, and needs only the controller's
 // own grants.

@@ -15,29 +15,33 @@ import (
 	"github.com/radial-project/radial/internal/clustertest"
 )
 
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// runToEnd runs the program without a server and waits for it to exit.
+func runToEnd(t *testing.T, args ...string) error {
+	t.Helper()
+	p := start(t, "", args...)
+	err := <-p.ended
+	p.ended = nil
+	return err
+}
+
 // The test is not parallel, because uninstalling affects the whole cluster.
 func TestUninstallLeavesEverythingDeletable(t *testing.T) {
 	ns := clustertest.Start(t).Namespace(t, "uninstall")
-	must := func(err error) {
-		t.Helper()
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
-	runToEnd := func() {
-		p := start(t, "", "--uninstall", "--namespace", ns)
-		err := <-p.ended
-		p.ended = nil
-		must(err)
-	}
-	runToEnd() // It succeeds without a controller and without objects, too.
+	must(t, runToEnd(t, "--uninstall", "--namespace", ns)) // It succeeds without a controller and without objects, too.
 
 	deployment := func(name string, finalizers ...string) *appsv1.Deployment {
 		labels := map[string]string{"app": name}
 		d := &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Namespace: ns, Name: name, Finalizers: finalizers}}
 		d.Spec.Selector, d.Spec.Template.Labels = &metav1.LabelSelector{MatchLabels: labels}, labels
 		d.Spec.Template.Spec.Containers = []corev1.Container{{Name: "main", Image: "app:1"}}
-		must(install.admin.Create(t.Context(), d))
+		must(t, install.admin.Create(t.Context(), d))
 		return d
 	}
 	controller, web := deployment("radial-controller"), deployment("web", adopt.Finalizer, "example.com/other")
@@ -45,16 +49,16 @@ func TestUninstallLeavesEverythingDeletable(t *testing.T) {
 		ObjectMeta: metav1.ObjectMeta{Namespace: ns, Name: "db", Finalizers: []string{radapp.RecipeFinalizer}},
 		Spec:       radapp.RecipeSpec{Type: "Applications.Datastores/redisCaches"},
 	}
-	must(install.admin.Create(t.Context(), recipe))
-	must(install.admin.Delete(t.Context(), recipe))
-	runToEnd()
+	must(t, install.admin.Create(t.Context(), recipe))
+	must(t, install.admin.Delete(t.Context(), recipe))
+	must(t, runToEnd(t, "--uninstall", "--namespace", ns))
 
 	read := func(o kube.Object) error { return install.admin.Get(t.Context(), kube.ObjectKeyFromObject(o), o) }
-	must(read(controller))
+	must(t, read(controller))
 	if *controller.Spec.Replicas != 0 || controller.Status.Replicas != 0 {
 		t.Errorf("the controller still runs: %+v", controller.Status)
 	}
-	must(read(web))
+	must(t, read(web))
 	if !slices.Equal(web.Finalizers, []string{"example.com/other"}) || web.Generation != 1 {
 		t.Errorf("finalizers %v, generation %d; want only the foreign finalizer and an unchanged spec", web.Finalizers, web.Generation)
 	}

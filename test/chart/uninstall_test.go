@@ -11,31 +11,36 @@ import (
 	"github.com/radial-project/radial/internal/clustertest"
 )
 
-func TestUninstallHookRunsWhileTheControllersGrantsExist(t *testing.T) {
+func TestUninstallHooksRunWhileTheirGrantsExist(t *testing.T) {
 	out, problems, err := helm(t.Context(), t, "template", "radial", chartDir, "--namespace", "elsewhere",
 		"--dry-run=server", "--take-ownership", "--kubeconfig", clustertest.Start(t).Kubeconfig)
 	if err != nil {
 		t.Fatalf("helm template: %v\n%s", err, problems)
 	}
-	var job batchv1.Job
-	rendered := find(t, parse(t, out), "Job", "radial-uninstall")
-	if err := runtime.DefaultUnstructuredConverter.FromUnstructured(rendered.Object, &job); err != nil {
-		t.Fatal(err)
-	}
-	pod := job.Spec.Template.Spec
-	if job.Annotations["helm.sh/hook"] != "pre-delete" || pod.ServiceAccountName != installation.ControllerAccount {
-		t.Errorf("annotations %v, account %q", job.Annotations, pod.ServiceAccountName)
-	}
-	if args := pod.Containers[0].Args; !slices.Contains(args, "--uninstall") || !slices.Contains(args, "--namespace=elsewhere") {
-		t.Errorf("arguments %q", args)
+	for flag, want := range map[string]struct{ account, weight string }{
+		"uninstall":            {installation.ControllerAccount, "0"},
+		"remove-deny-policies": {installation.ServerAccount, "1"},
+	} {
+		var job batchv1.Job
+		rendered := find(t, parse(t, out), "Job", "radial-"+flag)
+		if err := runtime.DefaultUnstructuredConverter.FromUnstructured(rendered.Object, &job); err != nil {
+			t.Fatal(err)
+		}
+		pod := job.Spec.Template.Spec
+		if job.Annotations["helm.sh/hook"] != "pre-delete" || pod.ServiceAccountName != want.account || job.Annotations["helm.sh/hook-weight"] != want.weight {
+			t.Errorf("annotations %v, account %q", job.Annotations, pod.ServiceAccountName)
+		}
+		if args := pod.Containers[0].Args; !slices.Contains(args, "--"+flag) || !slices.Contains(args, "--namespace=elsewhere") {
+			t.Errorf("arguments %q", args)
+		}
 	}
 }
 
 func TestPlainManifestsHaveNoUninstallJob(t *testing.T) {
 	t.Parallel()
 	for _, o := range render(t, installation.Namespace, "") {
-		if o.GetName() == "radial-uninstall" {
-			t.Error("applying the output of helm template would stop the controller")
+		if o.GetKind() == "Job" {
+			t.Errorf("applying the output of helm template would run the Job %s", o.GetName())
 		}
 	}
 }

@@ -1,15 +1,23 @@
+{{- /*
+These Jobs remove what would block deletions once Radial is gone: finalizers, then the deny policies of stacks. Each runs
+under the account that made them. The policies come last, so that they stay if the first Job fails.
+*/ -}}
+{{- range $order, $_ := list
+    (dict "on" .Values.controller.enabled "flag" "uninstall" "account" "radial-controller")
+    (dict "on" (or .Values.server.enabled .Values.controller.server.grantAccess) "flag" "remove-deny-policies" "account" "radial-server") }}
 {{- /* lookup finds nothing in `helm template`, whose output may be applied as it is: the Job would run at once. */ -}}
-{{- if and .Values.controller.enabled (lookup "v1" "Namespace" "" "default") }}
-{{- $meta := dict "root" . "name" "radial-uninstall" }}
-# Removes Radial's finalizers, so that Deployments, Recipes and their namespaces can be deleted without a controller.
+{{- if and .on (lookup "v1" "Namespace" "" "default") }}
+{{- $meta := dict "root" $ "name" (print "radial-" .flag) }}
+---
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: radial-uninstall
-  namespace: {{ .Release.Namespace }}
+  name: {{ $meta.name }}
+  namespace: {{ $.Release.Namespace }}
   labels: {{- include "radial.labels" $meta | nindent 4 }}
   annotations:
     helm.sh/hook: pre-delete
+    helm.sh/hook-weight: {{ $order | quote }}
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
 spec:
   backoffLimit: 2
@@ -19,23 +27,24 @@ spec:
     metadata:
       labels: {{- include "radial.labels" $meta | nindent 8 }}
       {{- /* The development cluster's simulated node ends a pod only when this annotation says so. */}}
-      annotations: {{- toYaml (merge (dict "fakenode/fate" "succeed") (.Values.controller.podAnnotations | default dict)) | nindent 8 }}
+      annotations: {{- toYaml (merge (dict "fakenode/fate" "succeed") ($.Values.controller.podAnnotations | default dict)) | nindent 8 }}
     spec:
       restartPolicy: Never
-      serviceAccountName: radial-controller
+      serviceAccountName: {{ .account }}
       automountServiceAccountToken: true
       enableServiceLinks: false
-      securityContext: {{- include "radial.podSecurity" . | nindent 8 }}
-      {{- include "radial.pullSecrets" . | nindent 6 }}
-      {{- include "radial.placement" (omit .Values.controller "affinity" "topologySpreadConstraints") | nindent 6 }}
+      securityContext: {{- include "radial.podSecurity" $ | nindent 8 }}
+      {{- include "radial.pullSecrets" $ | nindent 6 }}
+      {{- include "radial.placement" (omit $.Values.controller "affinity" "topologySpreadConstraints") | nindent 6 }}
       containers:
         - name: uninstall
-          image: {{ include "radial.image" (dict "root" . "name" "radial-controller") }}
-          imagePullPolicy: {{ .Values.image.pullPolicy }}
+          image: {{ include "radial.image" (dict "root" $ "name" "radial-controller") }}
+          imagePullPolicy: {{ $.Values.image.pullPolicy }}
           args:
-            - --uninstall
-            - --namespace={{ .Release.Namespace }}
-            - --log-format={{ .Values.controller.log.format }}
-          resources: {{- toYaml .Values.controller.resources | nindent 12 }}
-          securityContext: {{- include "radial.containerSecurity" . | nindent 12 }}
+            - --{{ .flag }}
+            - --namespace={{ $.Release.Namespace }}
+            - --log-format={{ $.Values.controller.log.format }}
+          resources: {{- toYaml $.Values.controller.resources | nindent 12 }}
+          securityContext: {{- include "radial.containerSecurity" $ | nindent 12 }}
+{{- end }}
 {{- end }}
