@@ -1,0 +1,32 @@
+package setup
+
+import (
+	"testing"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/kubernetes"
+	"k8s.io/client-go/rest"
+
+	"github.com/radial-project/radial/installation"
+	"github.com/radial-project/radial/internal/clustertest"
+)
+
+func TestProbesPrintNoPodSecurityWarning(t *testing.T) {
+	cluster := clustertest.Start(t)
+	ns := cluster.Namespace(t, "restricted")
+	label := []byte(`{"metadata":{"labels":{"pod-security.kubernetes.io/warn":"restricted"}}}`)
+	namespaces := kubernetes.NewForConfigOrDie(cluster.Config).CoreV1().Namespaces()
+	if _, err := namespaces.Patch(t.Context(), ns, types.MergePatchType, label, metav1.PatchOptions{}); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := Install(t.Context(), cluster.Config, installation.Files); err != nil {
+		t.Fatal(err)
+	}
+	var printed clustertest.Buffer
+	cfg := rest.CopyConfig(cluster.Config)
+	cfg.WarningHandler = rest.NewWarningWriter(&printed, rest.WarningWriterOptions{Deduplicate: true})
+	if err := awaitUseIn(t.Context(), cfg, ns); err != nil || printed.String() != "" {
+		t.Errorf("error %v, warnings %q; want neither", err, printed.String())
+	}
+}
