@@ -81,7 +81,7 @@ func writeEach(w http.ResponseWriter, status int, member, nextLink string, each 
 		if n++; n%1024 == 0 { // a client that reads on may take its time
 			_ = control.SetWriteDeadline(time.Now().Add(writeTimeout))
 		}
-		_, err = out.Write(raw)
+		_, err = out.Write(limitDepth(raw))
 		return err
 	})
 	switch {

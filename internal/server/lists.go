@@ -82,8 +82,11 @@ func (l *listQueues) count(caller string, delta int) chan struct{} {
 }
 
 // writeList answers a list without pages, encoding one item at a time.
-func writeList[T any](w http.ResponseWriter, items []T) error {
-	return arm.WritePage(w, "", func(yield func(any) error) error {
+func writeList[T any](w http.ResponseWriter, items []T) error { return writePage(w, items, "") }
+
+// writePage is [writeList] for one page of a list.
+func writePage[T any](w http.ResponseWriter, items []T, nextLink string) error {
+	return arm.WritePage(w, nextLink, func(yield func(any) error) error {
 		for _, item := range items {
 			if err := yield(item); err != nil {
 				return err

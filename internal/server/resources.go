@@ -64,7 +64,7 @@ func (s *Server) list(w http.ResponseWriter, r *arm.Request, collection core.ID)
 		id, err := core.ParseID(res.ID)
 		return err != nil || !visible(id)
 	})
-	return arm.WriteJSON(w, http.StatusOK, wire.List{Value: found, NextLink: r.NextLink(next)})
+	return writePage(w, found, r.NextLink(next))
 }
 
 func (s *Server) put(w http.ResponseWriter, r *arm.Request) error {

@@ -93,7 +93,7 @@ func (s *Server) listRows(w http.ResponseWriter, r *arm.Request, q store.Query) 
 			list.Value = append(list.Value, scopeResource(res))
 		}
 	}
-	return arm.WriteJSON(w, http.StatusOK, list)
+	return writePage(w, list.Value, list.NextLink)
 }
 
 func scopeResource(r core.Resource) wire.Resource {
@@ -294,5 +294,5 @@ func (s *Server) listResources(w http.ResponseWriter, r *arm.Request) error {
 			list.Value = append(list.Value, tracked{res.ID.String(), res.ID.Name(), res.ID.Type()})
 		}
 	}
-	return arm.WriteJSON(w, http.StatusOK, list)
+	return writePage(w, list.Value, list.NextLink)
 }
