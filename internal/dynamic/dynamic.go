@@ -153,6 +153,8 @@ type Request struct {
 
 	// rerun runs the recipe even if its inputs are unchanged.
 	rerun bool
+	// tagsOnly marks a PATCH that changes tags and no property.
+	tagsOnly bool
 }
 
 // resolve finds the type of an id and returns the id under the type's present

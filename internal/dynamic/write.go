@@ -25,7 +25,7 @@ func (p *Provider) Put(ctx context.Context, req Request, body wire.Put) (Answer,
 // properties. A sensitive property that the patch leaves out keeps its value.
 // An empty patch runs the recipe again.
 func (p *Provider) Patch(ctx context.Context, req Request, patch map[string]any) (Answer, error) {
-	req.rerun = len(patch) == 0
+	req.rerun, req.tagsOnly = len(patch) == 0, changesOnlyTags(patch)
 	return p.write(ctx, req, core.VerbPatch, func(stored core.Resource, exists bool, tv *manifest.TypeVersion) (wire.Put, error) {
 		var body wire.Put
 		if !exists {
@@ -46,10 +46,11 @@ func (p *Provider) Patch(ctx context.Context, req Request, patch map[string]any)
 			}
 			props = merged
 		}
-		if err := checkReplaced(stored.ID, props); err != nil {
+		if err := checkReplaced(stored.ID, props); err == nil {
+			keepSealed(stored.ID, props, opened)
+		} else if !req.tagsOnly {
 			return body, err
 		}
-		keepSealed(stored.ID, props, opened)
 		body.Properties, body.Location, body.Tags = props, stored.Location, maps.Clone(stored.Tags)
 		if len(patch) == 0 { // A retry changes nothing, so it may act for the owner.
 			body.Owner = (*wire.Owner)(&stored.Owner)
@@ -116,17 +117,9 @@ func (p *Provider) write(ctx context.Context, req Request, verb core.Verb, compo
 		if err := ownedByAnother(stored, body.Owner); err != nil {
 			return Answer{}, err
 		}
-		w, err := p.prepare(ctx, id, tv, req, stored, body)
+		w, err := p.planWrite(ctx, id, tv, req, verb, stored, body)
 		if err != nil {
 			return Answer{}, err
-		}
-		if p.onlySharingChanges(ctx, stored, w.Resource, tv) {
-			w.Resource.Secrets = stored.Secrets // No operation will use or remove a seed.
-			p.o.Sealer.Stamp(&w.Resource)
-		} else if !tv.Synchronous() {
-			w.Operation = p.operation(id, verb, req.APIVersion, w)
-			w.Operation.Parent, w.Operation.Tenant = req.Parent, tenant.Of(ctx, w.Resource.Owner)
-			w.Resource.State = core.StateAccepted
 		}
 		r, err := p.o.Store.Accept(ctx, w)
 		if core.IsCode(err, store.Changed) && p.o.Sealer.Renew(ctx, &w.Resource) {
@@ -156,6 +149,26 @@ func (p *Provider) write(ctx context.Context, req Request, verb core.Verb, compo
 		return a, err
 	}
 	return Answer{}, core.Errorf(core.CodeConflict, "%s is being changed by others faster than this request could be applied: repeat it", id).WithTarget(id.String())
+}
+
+// planWrite returns the row to commit, with an operation if the change needs one.
+func (p *Provider) planWrite(ctx context.Context, id core.ID, tv *manifest.TypeVersion, req Request, verb core.Verb, stored core.Resource, body wire.Put) (store.Write, error) {
+	if req.tagsOnly && checkReplaced(id, body.Properties) != nil {
+		return p.retag(ctx, tv, req, stored, body)
+	}
+	w, err := p.prepare(ctx, id, tv, req, stored, body)
+	if err != nil {
+		return w, err
+	}
+	if p.onlySharingChanges(ctx, stored, w.Resource, tv) {
+		w.Resource.Secrets = stored.Secrets // No operation will use or remove a seed.
+		p.o.Sealer.Stamp(&w.Resource)
+	} else if !tv.Synchronous() {
+		w.Operation = p.operation(id, verb, req.APIVersion, w)
+		w.Operation.Parent, w.Operation.Tenant = req.Parent, tenant.Of(ctx, w.Resource.Owner)
+		w.Resource.State = core.StateAccepted
+	}
+	return w, nil
 }
 
 // ownedByAnother refuses a write without an owner to a resource that has one. The

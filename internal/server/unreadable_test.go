@@ -41,8 +41,27 @@ func TestUnreadableValuesCanBeReplaced(t *testing.T) {
 		}
 		a.damage("x")
 	}
-	if got := a.want(a.send("PATCH", made("x"), `{"tags":{"a":"b"}}`), 400); !strings.Contains(got.message(), "send a new value") {
+	if got := a.want(a.send("PATCH", made("x"), `{"tags":{"a":"b"},"properties":{"password":"only-one-of-two"}}`), 400); !strings.Contains(got.message(), "send a new value") {
 		t.Errorf("got %s", got.raw)
 	}
 	a.succeed(a.send("DELETE", made("x"), nil))
+}
+
+func TestTagsChangeBesideUnreadableValues(t *testing.T) {
+	t.Parallel()
+	d := &driver{}
+	a := start(t, Options{Recipes: engine(d)})
+	a.succeed(a.send("PUT", made("x"), withEnv(map[string]any{
+		"password": "secret", "connections": map[string]any{"env": map[string]any{"source": envID}},
+	})))
+	a.damage("x")
+	a.want(a.send("PATCH", made("x"), `{"tags":{"a":"b"}}`, "If-Match", `"stale"`), 412)
+	a.want(a.send("PATCH", made("x"), `{"tags":{"a":"b"}}`), 200)
+	r, _, err := a.Store.Get(t.Context(), core.MustParseID(group).Resource(madeType, "x"))
+	if err != nil || r.Tags["a"] != "b" || !strings.Contains(string(r.Properties), `{"$sealed":"AAAA"}`) || d.count() != 1 {
+		t.Errorf("tags %v, properties %s, %d runs: %v", r.Tags, r.Properties, d.count(), err)
+	}
+	if g, err := a.Store.Graph(t.Context(), core.MustParseID(group)); err != nil || len(g.Edges) != 1 {
+		t.Errorf("edges %v: %v", g.Edges, err)
+	}
 }
