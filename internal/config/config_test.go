@@ -137,3 +137,20 @@ func TestRefused_D2(t *testing.T) {
 		}
 	}
 }
+
+func TestJSONFileIsReadAsJSON(t *testing.T) {
+	t.Parallel()
+	const written, text = `"\ud83d\ude00\/` + "\u0085\x7f\"", "\U0001F600/\u0085\x7f"
+	got, err := load(t, `{"listen"
+		: `+written+`, "api": false, /* comment */ "names": ["null", ""], "oidcIssuers": [{"url": `+written+`}],
+		"workerServer": {"maxOperationConcurrency": 7, "lease": null}}`, nil, nil)
+	want := values{Listen: text, Max: 7, Lease: time.Second, Names: []string{"null", ""}, Issuers: []issuer{{URL: text}}}
+	if diff := cmp.Diff(want, got, cmp.AllowUnexported(values{})); err != nil || diff != "" {
+		t.Errorf("%v\n%s", err, diff)
+	}
+	for file, want := range map[string]string{`{"listen":"\ud83d"}`: "half of a surrogate pair", "{\n\n\"lisen\":1}": ":3: lisen"} {
+		if _, err := load(t, file, nil, nil); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: got %v, want %s", file, err, want)
+		}
+	}
+}

@@ -25,8 +25,11 @@ func Node(raw []byte) (*yaml.Node, error) {
 	if err != nil {
 		return nil, err
 	}
-	if s := (scanner{text: text, file: true}); s.document(nil) == nil {
-		text = bytes.ReplaceAll(s.text, []byte("\t"), []byte(" ")) // YAML does not indent with tabs.
+	s := scanner{text: text, file: true}
+	if err := s.document(nil); err == nil {
+		return (&nodeReader{scanner: scanner{text: s.text, file: true}, line: 1, column: 1}).node(), nil
+	} else if !s.malformed || s.edited {
+		return nil, err
 	}
 	roots, err := parseYAML(text, true)
 	if err != nil {
