@@ -6,6 +6,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
+	"iter"
 	"slices"
 	"strings"
 	"time"
@@ -106,10 +107,13 @@ func (s step) id() string {
 
 // steps folds the log of an operation into the steps of the deployment at a path,
 // in the order in which they began.
-func steps(log []store.Message, path string) []step {
+func steps(log iter.Seq2[store.Message, error], path string) ([]step, error) {
 	at := map[string]int{}
 	var out []step
-	for _, m := range log {
+	for m, err := range log {
+		if err != nil {
+			return nil, err
+		}
 		_, raw := SplitLine(m.Text)
 		if raw == nil {
 			continue
@@ -137,7 +141,7 @@ func steps(log []store.Message, path string) []step {
 		out[i].Event = e
 	}
 	slices.SortStableFunc(out, func(a, b step) int { return cmp.Or(a.began.Compare(b.began), cmp.Compare(a.Symbol, b.Symbol)) })
-	return out
+	return out, nil
 }
 
 // shownOperation is one operation of a deployment on the wire.
@@ -200,7 +204,7 @@ func (s *Service) operations(ctx context.Context, r core.Resource) ([]shownOpera
 		return nil, err
 	}
 	list := []shownOperation{}
-	log, err := s.o.Store.Messages(ctx, f.Operation, 0, 0)
+	first, err := s.o.Store.Messages(ctx, f.Operation, 0, LogBatch)
 	if core.IsCode(err, core.CodeNotFound) {
 		return list, nil
 	}
@@ -226,7 +230,11 @@ func (s *Service) operations(ctx context.Context, r core.Resource) ([]shownOpera
 			}
 		}
 	}
-	for _, st := range steps(log, f.Path) {
+	all, err := steps(ReadLog(ctx, s.o.Store, f.Operation, first), f.Path)
+	if err != nil {
+		return nil, err
+	}
+	for _, st := range all {
 		if id := graph[st.ID]; id != "" {
 			st.ID = id
 		}

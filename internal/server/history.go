@@ -99,19 +99,26 @@ func (s *Server) operationMessages(w http.ResponseWriter, r *arm.Request) error 
 	if err != nil {
 		return err
 	}
-	list := make([]wire.OperationMessage, len(found))
-	for i, m := range found {
-		text, event := deployment.SplitLine(m.Text)
-		list[i] = wire.OperationMessage{Seq: m.Seq, Time: m.Time.UTC(), Text: text, Event: event}
-	}
 	w.Header().Set("Cache-Control", "no-store")
-	return arm.WriteJSON(w, http.StatusOK, map[string]any{"value": list})
+	return arm.WritePage(w, "", func(yield func(any) error) error {
+		for m, err := range deployment.ReadLog(r.Context(), s.o.Store, id, found) {
+			if err != nil {
+				return err
+			}
+			text, event := deployment.SplitLine(m.Text)
+			if err := yield(wire.OperationMessage{Seq: m.Seq, Time: m.Time.UTC(), Text: text, Event: event}); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
 }
 
+// awaitMessages returns the first batch of the messages above after.
 func (s *Server) awaitMessages(r *arm.Request, id string, after int64) ([]store.Message, error) {
 	wait := r.Wait()
 	if wait == 0 {
-		return s.o.Store.Messages(r.Context(), id, after, 0)
+		return s.o.Store.Messages(r.Context(), id, after, deployment.LogBatch)
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), wait)
 	defer cancel()
@@ -121,7 +128,7 @@ func (s *Server) awaitMessages(r *arm.Request, id string, after int64) ([]store.
 	ended, stopEnd := s.o.Feed.Operation(id)
 	defer stopEnd()
 	for {
-		found, err := s.o.Store.Messages(r.Context(), id, after, 0)
+		found, err := s.o.Store.Messages(r.Context(), id, after, deployment.LogBatch)
 		if err != nil || len(found) > 0 {
 			return found, err
 		}
@@ -130,7 +137,7 @@ func (s *Server) awaitMessages(r *arm.Request, id string, after int64) ([]store.
 			return nil, err
 		}
 		if op.State.Terminal() { // its last lines came before its end
-			return s.o.Store.Messages(r.Context(), id, after, 0)
+			return s.o.Store.Messages(r.Context(), id, after, deployment.LogBatch)
 		}
 		select {
 		case <-more:
