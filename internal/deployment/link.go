@@ -21,6 +21,9 @@ import (
 	"github.com/radial-project/radial/internal/template"
 )
 
+// maxDownload bounds a linked file with its white space, in bytes.
+const maxDownload = 8 << 20
+
 // LinkOptions say from where linked templates are fetched.
 type LinkOptions struct {
 	// Hosts are those of registries (oci://, br:) and web servers (https://) that
@@ -43,7 +46,7 @@ type LinkOptions struct {
 // Links fetches what templates link to.
 func Links(o LinkOptions) func(ctx context.Context, l template.Link) ([]byte, error) {
 	o.client = outgoing.New(outgoing.Options{
-		Addresses: o.Addresses, Roots: o.Roots, MaxBytes: maxTemplate, Redirects: o.redirects,
+		Addresses: o.Addresses, Roots: o.Roots, MaxBytes: maxDownload, Redirects: o.redirects,
 	})
 	return o.fetch
 }

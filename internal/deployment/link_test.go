@@ -29,7 +29,7 @@ func TestLinksReachNamedHostsOnly(t *testing.T) {
 		t.Error("the inner server was asked")
 	}))
 	defer inner.Close()
-	big := strings.Repeat("x", 4<<20+1)
+	big := strings.Repeat("x", 8<<20+1)
 	outer := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch r.URL.Path {
 		case "/redirect":

@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/rand"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"iter"
 	"maps"
@@ -182,10 +183,10 @@ func (s *Service) readTemplate(ctx context.Context, a *asked, raw json.RawMessag
 	default:
 		a.text = raw
 	}
-	if len(a.text) > maxTemplate {
-		return core.Errorf(core.CodeTooLarge, "the template has %d bytes; at most %d can be deployed: split it into linked or nested templates", len(a.text), maxTemplate).WithTarget("properties.template")
-	}
 	t, err := template.Parse(a.text)
+	if errors.Is(err, template.ErrTooLarge) {
+		return core.Errorf(core.CodeTooLarge, "the template cannot be deployed: %v; split it into linked templates", err).WithTarget("properties.template")
+	}
 	if err != nil {
 		return badTemplate(err)
 	}

@@ -54,9 +54,6 @@ func (s *Service) open(r core.Resource, name string, v any) (bool, error) {
 	return true, nil
 }
 
-// maxTemplate bounds a template, in bytes.
-const maxTemplate = 4 << 20
-
 // putTemplate seals a template, compressed: templates say much more than once.
 func (s *Service) putTemplate(r *core.Resource, text []byte) error {
 	var b bytes.Buffer
@@ -88,7 +85,7 @@ func (s *Service) template(r core.Resource) ([]byte, error) {
 	if err != nil {
 		return nil, lost
 	}
-	text, err := io.ReadAll(io.LimitReader(z, maxTemplate+1))
+	text, err := io.ReadAll(io.LimitReader(z, template.MaxFileBytes+1))
 	if err != nil {
 		return nil, lost
 	}

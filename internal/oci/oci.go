@@ -33,7 +33,7 @@ import (
 const LayerType = "application/vnd.ms.bicep.module.layer.v1+json"
 
 const (
-	maxTemplate = 4 << 20 // as package template allows
+	maxTemplate = 8 << 20 // with white space, which package template does not count
 	maxManifest = 1 << 20
 	// cacheBytes bounds the templates that are kept by their digest.
 	cacheBytes = 8 << 20

@@ -124,7 +124,7 @@ func TestFaults(t *testing.T) {
 		"no such tag":          {Reference{Path: address + "/r/text:9", PlainHTTP: true}, []string{address, "has no 9 in the repository r/text"}},
 		"no such repository":   {Reference{Path: address + "/none:1", PlainHTTP: true}, []string{"has no 1 in the repository none"}},
 		"no template in it":    {Reference{Path: address + "/r/text:1", PlainHTTP: true}, []string{"0 layers of JSON", LayerType}},
-		"too large":            {Reference{Path: address + "/r/big:1", PlainHTTP: true}, []string{"4194305 bytes, more than 4194304"}},
+		"too large":            {Reference{Path: address + "/r/big:1", PlainHTTP: true}, []string{"8388609 bytes, more than 8388608"}},
 		"plain HTTP not asked": {Reference{Path: address + "/r/text:1"}, []string{"speaks plain HTTP", "--plain-http"}},
 		"not allowed":          {Reference{Path: closed + "/r/text:1", PlainHTTP: true}, []string{closed, "does not let us read"}},
 		"unreachable":          {Reference{Path: "127.0.0.1:1/r/text:1", PlainHTTP: true}, []string{"the registry 127.0.0.1:1 cannot be reached by plain HTTP for 127.0.0.1:1/r/text:1"}},

@@ -5,11 +5,21 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/document"
 )
 
+// MaxFileBytes bounds a template or a parameters file with its white space and comments.
+const MaxFileBytes = 16 << 20
+
+// ErrTooLarge is wrapped by the error for a file beyond [MaxFileBytes] or [Limits.TextBytes].
+var ErrTooLarge = errors.New("the file is too large")
+
 // parseFile parses a template or a parameters file as an editor saved it.
 func parseFile(raw []byte, limits Limits) (*node, error) {
+	if len(raw) > MaxFileBytes {
+		return nil, core.Errorf(core.CodeInvalidTemplate, "%w: it has %d bytes; the limit is %d", ErrTooLarge, len(raw), MaxFileBytes)
+	}
 	text, err := document.Text(raw)
 	if e, ok := errors.AsType[*document.Error](err); ok {
 		return nil, invalid("$", e.Line, e.Column, "%s", e.Reason)
@@ -21,6 +31,9 @@ func parseFile(raw []byte, limits Limits) (*node, error) {
 	root, err := parseJSON(string(text), limits)
 	if err != nil {
 		return nil, err
+	}
+	if limit := limits.TextBytes; len(raw) > limit && compactSize(root) > limit {
+		return nil, core.Errorf(core.CodeInvalidTemplate, "%w: it has %d bytes without white space; the limit is %d", ErrTooLarge, compactSize(root), limit)
 	}
 	declarations := []*node{root}
 	for _, name := range []string{"parameters", "resources", "outputs"} {

@@ -3,6 +3,7 @@ package template
 import (
 	"encoding/binary"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"reflect"
@@ -51,5 +52,14 @@ func TestFilesThatWouldBeMisreadAreRefused(t *testing.T) {
 	}
 	if _, err := ParseParameters([]byte(`{"parameters":{"a":{"value":1},"A":{"value":2}}}`)); err == nil {
 		t.Error("one parameter in two cases is accepted")
+	}
+}
+
+func TestWhiteSpaceCountsOnlyForTheFileLimit(t *testing.T) {
+	t.Parallel()
+	for size, want := range map[int]error{5 << 20: nil, MaxFileBytes: ErrTooLarge} {
+		if _, err := ParseParameters([]byte("{" + strings.Repeat(" ", size) + "}")); !errors.Is(err, want) {
+			t.Errorf("%d spaces: got %v, want %v", size, err, want)
+		}
 	}
 }

@@ -296,7 +296,7 @@ func TestLimits_S42_passed_by_one(t *testing.T) {
 	if _, err := tpl.Plan(Options{Deployment: strings.Repeat("d", 65)}); err == nil || !strings.Contains(err.Error(), "65 characters; the limit is 64") {
 		t.Errorf("S-42: a deployment's name of 65 characters: %v", err)
 	}
-	if _, err := ParseParameters(make([]byte, 4<<20+1)); err == nil || !strings.Contains(err.Error(), "the limit is 4194304") {
+	if _, err := ParseParameters([]byte(`"` + strings.Repeat("x", 4<<20-1) + `"`)); err == nil || !strings.Contains(err.Error(), "the limit is 4194304") {
 		t.Errorf("S-42: a parameters file of 4 MiB and one byte: %v", err)
 	}
 }

@@ -36,9 +36,6 @@ var parameterFileMembers = []string{"$schema", "contentVersion", "metadata", "pa
 // {"reference"} or {"expression"}}}, or the bare object of parameters.
 func ParseParameters(text []byte) (*ParameterFile, error) {
 	limits := DefaultLimits()
-	if len(text) > limits.TextBytes {
-		return nil, core.Errorf(core.CodeRecipeInvalid, "the parameters file has %d bytes; the limit is %d", len(text), limits.TextBytes)
-	}
 	root, err := parseFile(text, limits)
 	if err != nil {
 		return nil, core.Errorf(core.CodeRecipeInvalid, "the parameters file: %w", err)

@@ -291,7 +291,7 @@ func TestLimits(t *testing.T) {
 	if err := plan(expression(24_577)); err == nil || !strings.Contains(err.Error(), "the limit is 24576") {
 		t.Errorf("an expression of 24,577 characters: %v", err)
 	}
-	if _, err := Parse(make([]byte, 4<<20+1)); err == nil || !strings.Contains(err.Error(), "the limit is 4194304") {
+	if _, err := Parse([]byte(`"` + strings.Repeat("x", 4<<20-1) + `"`)); err == nil || !strings.Contains(err.Error(), "the limit is 4194304") {
 		t.Errorf("4 MiB and one byte: %v", err)
 	}
 	deep := strings.Repeat("[", 500) + strings.Repeat("]", 500)

@@ -4,14 +4,12 @@ import (
 	"encoding/json"
 	"fmt"
 	"strings"
-
-	"github.com/radial-project/radial/internal/core"
 )
 
 // Limits bound what a template may cost. The counts of the document are those
 // of the ARM service; the rest keeps one evaluation within a few tens of MiB.
 type Limits struct {
-	TextBytes        int // of the template, and of a parameters file
+	TextBytes        int // of the template, and of a parameters file, without white space and comments
 	ResourceBytes    int // of one resource's definition
 	Nodes            int // JSON values in it
 	Depth            int // nesting of JSON, of expressions and of calls
@@ -118,9 +116,6 @@ func ParseWith(text []byte, limits Limits) (*Template, error) {
 }
 
 func parseDocument(text []byte, limits Limits, dataSections []string) (*Template, error) {
-	if len(text) > limits.TextBytes {
-		return nil, core.Errorf(core.CodeInvalidTemplate, "the template has %d bytes; the limit is %d", len(text), limits.TextBytes)
-	}
 	root, err := parseFile(text, limits)
 	if err != nil {
 		return nil, err
