@@ -103,9 +103,12 @@ func badTemplate(err error) error {
 
 // read reads a request's body: template and parameters are there, complete and
 // of the right types after it.
-func (s *Service) read(ctx context.Context, id core.ID, raw []byte) (*asked, error) {
+func (s *Service) read(ctx context.Context, id core.ID, raw []byte, known memberSet) (*asked, error) {
 	var b body
 	if err := arm.Decode(raw, &b); err != nil {
+		return nil, err
+	}
+	if err := known.check(raw, ""); err != nil {
 		return nil, err
 	}
 	p := b.Properties

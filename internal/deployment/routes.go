@@ -188,7 +188,7 @@ func (s *Service) putRoute(w http.ResponseWriter, r *arm.Request) error {
 	}
 	// What is accepted is finished, also for a client that goes away.
 	ctx := context.WithoutCancel(r.Context())
-	a, err := s.read(ctx, id, raw)
+	a, err := s.read(ctx, id, raw, deploymentMembers)
 	if err != nil {
 		return err
 	}
@@ -485,7 +485,7 @@ func (s *Service) look(w http.ResponseWriter, r *arm.Request, id core.ID) (conte
 		return nil, nil, nil, deploy.Request{}, err
 	}
 	ctx, _ := conceal.With(r.Context())
-	a, err := s.read(ctx, id, raw)
+	a, err := s.read(ctx, id, raw, deploymentMembers)
 	if err != nil {
 		return nil, nil, nil, deploy.Request{}, err
 	}

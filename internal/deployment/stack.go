@@ -173,7 +173,7 @@ func (s *Service) readStackRequest(ctx context.Context, id core.ID, raw []byte) 
 	if err := arm.Decode(raw, &b); err != nil {
 		return nil, err
 	}
-	a, err := s.read(ctx, id, raw)
+	a, err := s.read(ctx, id, raw, stackMembers)
 	if err != nil {
 		return nil, err
 	}
@@ -372,6 +372,9 @@ func (s *Service) deleteStack(w http.ResponseWriter, r *arm.Request) error {
 			return err
 		}
 		if len(bytes.TrimSpace(raw)) > 0 {
+			if err := stackDeletionMembers.check(raw, ""); err != nil {
+				return err
+			}
 			if err := arm.Decode(raw, &given); err != nil {
 				return err
 			}
