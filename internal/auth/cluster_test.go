@@ -221,7 +221,7 @@ func TestRoot_D46(t *testing.T) {
 			last = r.Reason
 		}
 	}
-	if !strings.Contains(last, "root") {
+	if last != "root of the control plane" {
 		t.Errorf("D-46: the reason in the audit log is %q", last)
 	}
 }
