@@ -84,7 +84,7 @@ func (n *session) issueFailed(ctx context.Context, ask v1alpha1.CredentialAsk, a
 	if secret != other {
 		n.retireLeftovers(j, in)
 	}
-	answer := n.waitForEnd(j, refusal)
+	answer := n.waitForEnd(j, refusal, at.name, secret)
 	n.abandonOffers(j, in, false)
 	if err := n.note(ctx, j); err != nil {
 		return err
@@ -114,8 +114,9 @@ func (n *session) retireLeftovers(j journal, in string) {
 }
 
 // waitForEnd turns the cloud's refusal into Waiting if a credential of the
-// journal is going to end, and says when.
-func (n *session) waitForEnd(j journal, refusal *outcome) error {
+// journal is going to end, and says when. If none can end because the named
+// Secret has unknown content, it adds the remedy to the refusal.
+func (n *session) waitForEnd(j journal, refusal *outcome, name string, secret fate) error {
 	want := n.obj.Spec.CredentialGeneration
 	what := fmt.Sprintf("credential generation %d", want)
 	if have := n.obj.Status.CredentialGeneration; have > 0 && want > have+1 {
@@ -135,6 +136,11 @@ func (n *session) waitForEnd(j journal, refusal *outcome) error {
 		return Waiting("%s is not issued yet: %v; an earlier credential ends at %s, and the provider retries then at the latest", what, refusal, first)
 	case used:
 		return Waiting("%s is not issued yet: %v; earlier credentials end once their instances are replaced or the service is paused", what, refusal)
+	case secret == other:
+		explained := *refusal
+		explained.text = fmt.Sprintf("%s is not issued: %v; no earlier key is ended, because Secret %s may hold any of them; "+
+			"at the cloud's key limit, delete a key in the cloud that the Secret does not hold, or delete the Secret", what, refusal, name)
+		return &explained
 	}
 	return refusal
 }

@@ -35,6 +35,8 @@ func TestKeyLimitNeverLocksAServiceOut(t *testing.T) {
 		"a rotation waits for the oldest key":    rotationAtLimit,
 		"leftover keys are retired":              func(t *T) { leftoversAtLimit(t, false) },
 		"a leftover key in the Secret is reused": func(t *T) { leftoversAtLimit(t, true) },
+		"unknown Secret, then deleted":           func(t *T) { unknownSecretAtLimit(t, true) },
+		"unknown Secret, then a key deleted":     func(t *T) { unknownSecretAtLimit(t, false) },
 		"restarts do not accumulate keys":        restartsWithImmutableSecret,
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -96,6 +98,40 @@ func leftoversAtLimit(t *T, inSecret bool) {
 	}
 	if waited == inSecret {
 		t.errorf("scenario", "waited for a key to end: %v, want %v", waited, !inSecret)
+	}
+}
+
+// unknownSecretAtLimit follows one of the two remedies that the refusal names.
+func unknownSecretAtLimit(t *T, deleteSecret bool) {
+	c := t.storage(t.service(t.project(), "reports"))
+	a := t.Scripted.Account
+	call := scripted.Call{Op: scripted.OpIssue, Name: c.parameters[v1alpha1.ParamBucket], Identity: c.parameters[v1alpha1.ParamIdentity],
+		Request: provider.Request{Subject: c.Subject, Account: t.Settings.Account, Installation: t.Settings.Installation}}
+	for range 2 {
+		_, err := a.Do(t.ctx, call)
+		t.must(err)
+	}
+	secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: v1alpha1.StorageSecretName(c.Subject), Namespace: c.namespace()}}
+	t.must(t.Client.Create(t.ctx, secret))
+	t.ready(c)
+	c.generation = 2
+	t.refused("scenario", c, "delete a key in the cloud that the Secret does not hold, or delete the Secret")
+	live := a.Live(c.Project)
+	if len(live) != 2 {
+		t.fatalf("scenario", "a key that may be in the Secret was ended")
+	}
+	if deleteSecret {
+		t.must(t.Client.Delete(t.ctx, secret))
+	} else {
+		call.Op, call.Name = scripted.OpEnd, live[0]
+		_, err := a.Do(t.ctx, call)
+		t.must(err)
+	}
+	t.await(c, "rotated", func(o *v1alpha1.CloudResource) bool {
+		return o.Status.CredentialGeneration == 2 && len(o.Status.Credentials) == 1
+	})
+	if access, key := pair(t.secret(c.namespace(), secret.Name)); !a.Reaches(access, key, c.parameters[v1alpha1.ParamBucket]) {
+		t.errorf("scenario", "the key in the Secret does not work")
 	}
 }
 
