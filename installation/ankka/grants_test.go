@@ -46,6 +46,7 @@ var (
 		"/serviceaccounts get list watch create patch",
 		"/services get list watch create patch delete",
 		"autoscaling/horizontalpodautoscalers get list watch create patch delete",
+		"/pods list",
 		"events.k8s.io/events create patch",
 	}
 	// In its own namespace.

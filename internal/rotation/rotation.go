@@ -1,5 +1,5 @@
 // Package rotation defines how the operator tells a cloud provider which storage
-// credentials a service's instances still use. It is an optional addition to the
+// credentials running pods still use. It is an optional addition to the
 // protocol: either side works with a counterpart that does not know it.
 package rotation
 
@@ -9,7 +9,7 @@ import (
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
 )
 
-// AnnotationInUse is set on a bucket-credential request during a rotation. Its
+// AnnotationInUse is set on a bucket-credential request by the operator. Its
 // value is the oldest credential generation that an instance may still use.
 const AnnotationInUse = v1alpha1.Group + "/credential-generation-in-use"
 

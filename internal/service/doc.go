@@ -13,6 +13,7 @@
 // kinds, in the platform's words, and copies what a provider says. It reads no
 // Secret. It stops nothing that runs, whatever a provider says or does not.
 //
-// Nothing polls: answers wake what asked for them, and what depends on time
-// alone is looked at again at the moment at which it changes.
+// Answers wake what asked for them, and what depends on time alone is looked at
+// again at the moment at which it changes. Only a fourth controller polls
+// (credential.go): it lists pods while they may use a replaced credential.
 package service

@@ -18,7 +18,7 @@ import (
 	"github.com/radial-project/radial/internal/cloud"
 )
 
-// kit is what the three controllers share.
+// kit is what the controllers share.
 type kit struct {
 	// Client reads from the manager's cache, and writes.
 	client.Client

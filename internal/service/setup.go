@@ -90,6 +90,12 @@ func Setup(mgr manager.Manager, o Options) error {
 			Watches(&v1alpha1.CloudResource{}, handler.EnqueueRequestsFromMapFunc(w.neighbours), builder.WithPredicates(predicate.NewPredicateFuncs(ofWorkload))).
 			Watches(&corev1.ServiceAccount{}, handler.EnqueueRequestsFromMapFunc(w.neighbours), builder.WithPredicates(matters())).
 			Watches(&v1alpha1.AnkkaService{}, handler.EnqueueRequestsFromMapFunc(w.neighbours), builder.WithPredicates(comesOrGoes()))
+		c := &credentials{k, mgr.GetAPIReader()}
+		if err := builder.ControllerManagedBy(mgr).Named("credentials").
+			For(&v1alpha1.CloudResource{}, builder.WithPredicates(predicate.NewPredicateFuncs(c.handles))).
+			WithOptions(options).Complete(c); err != nil {
+			return fmt.Errorf("set up the controller of credentials: %w", err)
+		}
 	}
 	for _, c := range []struct {
 		b    *builder.Builder
