@@ -126,7 +126,7 @@ func (s *session) target(ctx context.Context, args []string) (core.ID, resourceT
 	if err != nil {
 		return core.ID{}, t, err
 	}
-	all, err := c.List(ctx, plane.Resource(t.Name, "").String(), t.version())
+	all, err := c.Candidates(ctx, plane.Resource(t.Name, "").String(), t.version(), args[1])
 	if err != nil {
 		return core.ID{}, t, err
 	}

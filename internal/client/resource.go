@@ -124,6 +124,17 @@ func (c *Client) List(ctx context.Context, path, apiVersion string) ([]arm.Resou
 	return collect[arm.Resource](ctx, c, path, version(apiVersion), 0)
 }
 
+// Candidates returns the resources of a collection that have a name or, if there are
+// none, up to a thousand others for suggestions. An older server returns them all.
+func (c *Client) Candidates(ctx context.Context, path, apiVersion, name string) ([]arm.Resource, error) {
+	query := version(apiVersion)
+	query.Set("name", name)
+	if named, err := collect[arm.Resource](ctx, c, path, query, 0); err != nil || len(named) > 0 {
+		return named, err
+	}
+	return collect[arm.Resource](ctx, c, path, version(apiVersion), 1000)
+}
+
 // Members lists id, name and type of what stands in a scope, narrowed to what
 // belongs to an application and to an environment where those are not zero.
 func (c *Client) Members(ctx context.Context, scope, application, environment core.ID) ([]arm.Resource, error) {

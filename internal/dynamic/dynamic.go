@@ -189,7 +189,8 @@ func (p *Provider) Get(ctx context.Context, req Request) (Answer, error) {
 }
 
 // List answers a page of the resources of a type at and below a scope.
-func (p *Provider) List(ctx context.Context, collection core.ID, apiVersion string, page arm.PageOf) ([]wire.Resource, string, error) {
+// A name that is not "" selects the resources of that name.
+func (p *Provider) List(ctx context.Context, collection core.ID, apiVersion, name string, page arm.PageOf) ([]wire.Resource, string, error) {
 	id, tv, err := p.resolve(collection, apiVersion)
 	if err != nil {
 		return nil, "", err
@@ -197,7 +198,7 @@ func (p *Provider) List(ctx context.Context, collection core.ID, apiVersion stri
 	if _, _, err := p.o.Store.Get(ctx, id.Scope()); err != nil {
 		return nil, "", err
 	}
-	found, err := p.o.Store.List(ctx, store.Query{Scope: id.Scope(), Type: tv.Type, Limit: page.Limit, After: page.After})
+	found, err := p.o.Store.List(ctx, store.Query{Scope: id.Scope(), Type: tv.Type, Name: name, Limit: page.Limit, After: page.After})
 	if err != nil {
 		return nil, "", err
 	}

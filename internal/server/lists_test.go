@@ -28,3 +28,18 @@ func TestPagesOfLargeResourcesEndEarly(t *testing.T) {
 		t.Errorf("the pages held %s", names)
 	}
 }
+
+func TestListSelectsByName(t *testing.T) {
+	t.Parallel()
+	a := start(t, Options{Recipes: engine(&driver{})})
+	for _, name := range []string{"db", "my-db", "db2", "Büro"} {
+		a.succeed(a.send("PUT", made(name), withEnv(map[string]any{})))
+	}
+	path := version("/planes/radius/local/providers/"+madeType, testVersion) + "&name="
+	for name, want := range map[string]int{"DB": 1, "b%C3%9Cro": 1, "d_": 0, "%FF": 0, "": 4} {
+		if got := a.want(a.send("GET", path+name, nil), 200).body["value"].([]any); len(got) != want {
+			t.Errorf("name %q: got %d resources, want %d", name, len(got), want)
+		}
+	}
+	a.want(a.send("GET", path+"%00", nil), 400)
+}

@@ -55,7 +55,11 @@ func (s *Server) list(w http.ResponseWriter, r *arm.Request, collection core.ID)
 	if err != nil {
 		return err
 	}
-	found, next, err := s.provider.List(r.Context(), collection, r.APIVersion, page)
+	name := r.Query("name")
+	if err := arm.CheckPrintable("name", name); err != nil {
+		return err
+	}
+	found, next, err := s.provider.List(r.Context(), collection, r.APIVersion, name, page)
 	if err != nil {
 		return err
 	}

@@ -98,6 +98,8 @@ type Query struct {
 	Type        string
 	Application core.ID
 	Environment core.ID
+	// Name, when not "", selects the rows of that name, in any case.
+	Name string
 	// SealedBefore, when not 0, selects rows whose oldest sealed value was
 	// sealed with a version of the data keyset below it.
 	SealedBefore int64

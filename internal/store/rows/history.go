@@ -4,6 +4,7 @@ import (
 	"database/sql"
 	"strconv"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/store"
@@ -148,6 +149,10 @@ func WhereListed(q store.Query, w *Where) {
 	}
 	if !q.Environment.IsZero() {
 		w.Add(column("r.environment_key")+` = ?`, q.Environment.Key())
+	}
+	if q.Name != "" {
+		suffix := "/" + strings.ToLower(q.Name)
+		w.Add(`substr(r.key, length(r.key) + 1 - ?) = ?`, utf8.RuneCountInString(suffix), suffix)
 	}
 	if q.SealedBefore != 0 {
 		w.Add(`r.keyset < ?`, q.SealedBefore)
