@@ -3,21 +3,17 @@
 BIN     := $(CURDIR)/bin
 VERSION ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo dev)
 
-# Modules of the workspace (go.work) see each other; those outside it carry replace lines that must not reach
-# the others, so they are always built alone.
-WORKSPACE_MODULES := $(shell sed -nE 's/^[[:space:]]*(use[[:space:]]+)?(\.[^[:space:]]*).*/\2/p' go.work)
-OUTSIDE_MODULES   := $(patsubst %/go.mod,%,$(wildcard devcluster/go.mod tools/*/go.mod test/bench/*/go.mod))
-# Cloud providers are modules of their own, so that their clouds' libraries do not move the root's; each has a
-# program cmd/radial-provider-<cloud>.
-PROVIDER_MODULES  := $(patsubst %/go.mod,%,$(wildcard providers/*/go.mod))
-TOOLS             := $(BIN)/helm $(BIN)/registry $(BIN)/staticcheck $(BIN)/mkimage $(BIN)/versitygw
+# Radial is one module. The development cluster and the programs that only tests run have their own, so that their
+# dependencies do not become Radial's.
+OTHER_MODULES := $(patsubst %/go.mod,%,$(wildcard devcluster/go.mod tools/*/go.mod test/bench/*/go.mod))
+PROGRAMS      := $(wildcard ./cmd/* ./providers/*/cmd/*)
+TOOLS         := $(BIN)/helm $(BIN)/registry $(BIN)/staticcheck $(BIN)/mkimage $(BIN)/versitygw
 
 # One set of build flags everywhere, so that builds, checks and tests compile each package once. No VCS stamp: it
 # would fail in an exported tree, and the version comes in through -ldflags.
 export CGO_ENABLED := 0
 export GOFLAGS     := $(shell go env GOFLAGS) -trimpath -buildvcs=false
 BUILD := go build
-ALONE := GOWORK=off
 STAMP := -X github.com/radial-project/radial/internal/core.Version=$(VERSION)
 
 # What a test may rely on: RADIAL_BIN holds the real programs, and one that is missing is a failure.
@@ -44,11 +40,7 @@ build: programs $(BIN)/devcluster ## Build Radial's programs and the development
 .PHONY: programs
 programs: ## Build Radial's own programs into bin/ (seconds when warm)
 	@mkdir -p $(BIN)
-	$(BUILD) -ldflags "$(STAMP)" -o $(BIN)/ ./cmd/...
-	@for m in $(filter-out .,$(WORKSPACE_MODULES)); do \
-	  (cd $$m && mains=$$(go list -f '{{if eq .Name "main"}}{{.ImportPath}}{{end}}' ./...) && [ -z "$$mains" ] || \
-	  (set -x && $(BUILD) -ldflags "$(STAMP)" -o $(BIN)/ $$mains)) || exit 1; done
-	@for m in $(PROVIDER_MODULES); do (cd $$m && set -x && GOWORK=off $(BUILD) -ldflags "$(STAMP)" -o $(BIN)/ ./cmd/...) || exit 1; done
+	$(BUILD) -ldflags "$(STAMP)" -o $(BIN)/ $(PROGRAMS)
 
 .PHONY: devcluster
 devcluster: $(BIN)/devcluster ## Build the development cluster into bin/ (about 5 minutes the first time)
@@ -89,23 +81,21 @@ $(BIN)/mkimage: tools/mkimage/go.mod tools/mkimage/go.sum tools/mkimage/main.go
 # build-tool NAME PACKAGE: touch, because a build from an unchanged cache keeps the old time.
 define build-tool
 	@mkdir -p $(BIN)
-	cd tools/$(1) && GOWORK=off $(BUILD) -ldflags "-s -w" -o $@ $(2)
+	cd tools/$(1) && $(BUILD) -ldflags "-s -w" -o $@ $(2)
 	@touch $@
 endef
 
 # Images hold one static program each, FROM scratch; nothing here needs a container engine. They are pushed to
 # REGISTRY where one is given, and lie as OCI layouts in dist/images in any case.
-IMAGES    := radial-server radial-controller radial-operator radial
-PROVIDER_IMAGES := $(PROVIDER_MODULES:providers/%=radial-provider-%)
+IMAGES    := $(filter-out %-scripted,$(PROGRAMS))
 PLATFORMS ?= linux-$(shell go env GOARCH)
 REGISTRY  ?=
 
 .PHONY: images
 images: $(BIN)/mkimage ## Build container images into dist/images, and push them to REGISTRY if it is set (PLATFORMS)
 	@for p in $(PLATFORMS); do mkdir -p dist/programs/$$p && \
-	  (set -x && GOOS=$${p%-*} GOARCH=$${p#*-} $(BUILD) -ldflags "-s -w $(STAMP)" -o dist/programs/$$p/ $(IMAGES:%=./cmd/%)) && \
-	  for m in $(PROVIDER_MODULES); do (cd $$m && set -x && GOOS=$${p%-*} GOARCH=$${p#*-} GOWORK=off $(BUILD) -ldflags "-s -w $(STAMP)" -o $(CURDIR)/dist/programs/$$p/ ./cmd/...) || exit 1; done || exit 1; done
-	@for i in $(IMAGES) $(PROVIDER_IMAGES); do $(BIN)/mkimage -program $$i -from dist/programs -version $(VERSION) -layout dist/images/$$i \
+	  (set -x && GOOS=$${p%-*} GOARCH=$${p#*-} $(BUILD) -ldflags "-s -w $(STAMP)" -o dist/programs/$$p/ $(IMAGES)) || exit 1; done
+	@for i in $(notdir $(IMAGES)); do $(BIN)/mkimage -program $$i -from dist/programs -version $(VERSION) -layout dist/images/$$i \
 	  $(if $(REGISTRY),-push $(REGISTRY)/$$i:$(VERSION)) || exit 1; done
 	@echo "$(if $(REGISTRY),To use them add to helm install: --set-string image.registry=$(REGISTRY) --set-string image.tag=$(VERSION),Nothing was pushed: set REGISTRY=HOST/REPOSITORY to use them with the chart.)"
 
@@ -122,7 +112,7 @@ chart: $(BIN)/helm ## Package the chart into dist/
 ##@ Check
 
 .PHONY: check
-check: check-format check-vet check-lint check-modules check-generated check-scripts check-size ## Everything that CI checks before the tests
+check: check-format check-vet check-lint check-modules check-generated check-scripts check-size check-released ## Everything that CI checks before the tests
 
 GO_FILES = $(shell git ls-files -co --exclude-standard -- '*.go' | while read -r f; do [ -f "$$f" ] && echo "$$f"; done)
 
@@ -132,22 +122,24 @@ check-format: ## Source is formatted as gofmt would
 
 .PHONY: check-vet
 check-vet: ## go vet, every module
-	@for m in $(WORKSPACE_MODULES); do echo "vet $$m"; (cd $$m && go vet ./...) || exit 1; done
-	@for m in $(PROVIDER_MODULES); do echo "vet $$m"; (cd $$m && GOWORK=off go vet ./...) || exit 1; done
-	@echo "vet devcluster"; cd devcluster && $(ALONE) go vet ./...
+	go vet ./...
+	cd devcluster && go vet ./...
 
 # The devcluster's main package is left to vet: it only names the upstream components, and staticcheck would
 # read all of Kubernetes for it.
 .PHONY: check-lint
 check-lint: $(BIN)/staticcheck ## staticcheck, every module (exceptions and their reasons: staticcheck.conf)
-	@for m in $(WORKSPACE_MODULES); do echo "staticcheck $$m"; (cd $$m && $(BIN)/staticcheck ./...) || exit 1; done
-	@for m in $(PROVIDER_MODULES); do echo "staticcheck $$m"; (cd $$m && GOWORK=off $(BIN)/staticcheck ./...) || exit 1; done
-	@echo "staticcheck devcluster"; cd devcluster && $(ALONE) $(BIN)/staticcheck ./internal/... ./e2e/... ./realnode/...
+	$(BIN)/staticcheck ./...
+	cd devcluster && $(BIN)/staticcheck ./internal/... ./e2e/... ./realnode/...
 
 .PHONY: check-modules
 check-modules: ## go.mod and go.sum are tidy and the modules are what go.sum says
-	@for m in $(WORKSPACE_MODULES); do echo "tidy $$m"; (cd $$m && GOWORK=off go mod tidy -diff && GOWORK=off go mod verify >/dev/null) || exit 1; done
-	@for m in $(OUTSIDE_MODULES) $(PROVIDER_MODULES); do echo "tidy $$m"; (cd $$m && GOWORK=off go mod tidy -diff) || exit 1; done
+	@for m in . $(OTHER_MODULES); do echo "tidy $$m"; go -C $$m mod tidy -diff || exit 1; done
+	go mod verify
+
+.PHONY: check-released
+check-released: programs ## Public Go packages, commands, flags, CRDs and chart values of the release still exist
+	$(TEST_ENV) go test -timeout $(TEST_TIMEOUT) -run TestReleasedInterfaces ./test/released
 
 .PHONY: check-generated
 check-generated: ## Generated files are what their generators make
@@ -166,9 +158,7 @@ check-size: ## No source file passes 800 lines (a warning from 700)
 .PHONY: test
 test: build tools ## Every test of every module, with the real programs
 	@failed=; \
-	for m in $(WORKSPACE_MODULES); do (cd $$m && set -x && $(TEST_ENV) go test -timeout $(TEST_TIMEOUT) $(TESTFLAGS) ./...) || failed="$$failed $$m"; done; \
-	for m in $(PROVIDER_MODULES); do (cd $$m && set -x && GOWORK=off $(TEST_ENV) go test -timeout $(TEST_TIMEOUT) $(TESTFLAGS) ./...) || failed="$$failed $$m"; done; \
-	(cd devcluster && set -x && $(ALONE) $(TEST_ENV) go test -timeout $(TEST_TIMEOUT) $(TESTFLAGS) ./...) || failed="$$failed devcluster"; \
+	for m in . devcluster; do (cd $$m && set -x && $(TEST_ENV) go test -timeout $(TEST_TIMEOUT) $(TESTFLAGS) ./...) || failed="$$failed $$m"; done; \
 	[ -z "$$failed" ] || { echo "failed:$$failed" >&2; exit 1; }
 
 .PHONY: test-short
@@ -176,10 +166,8 @@ test-short: ## Tests that need no built program: go test ./... (the others skip 
 	go test $(TESTFLAGS) ./...
 
 .PHONY: race
-race: build tools ## Every test of the workspace under the race detector
-	@failed=; \
-	for m in $(WORKSPACE_MODULES); do (cd $$m && set -x && $(TEST_ENV) CGO_ENABLED=1 go test -race -timeout $(TEST_TIMEOUT) $(TESTFLAGS) ./...) || failed="$$failed $$m"; done; \
-	[ -z "$$failed" ] || { echo "failed:$$failed" >&2; exit 1; }
+race: build tools ## Every test of the main module under the race detector
+	$(TEST_ENV) CGO_ENABLED=1 go test -race -timeout $(TEST_TIMEOUT) $(TESTFLAGS) ./...
 
 .PHONY: compat
 compat: ## Play what Radius' clients record and send (RADIUS_CHECKOUT, CONTRIB_CHECKOUT, RADIUS_CLI, RADIUS_COMPILED; see docs/compatibility.md)
@@ -187,24 +175,23 @@ compat: ## Play what Radius' clients record and send (RADIUS_CHECKOUT, CONTRIB_C
 
 .PHONY: test-realnode
 test-realnode: realnode ## Real pods on this machine (root; changes it while it runs, and undoes that)
-	cd devcluster && $(ALONE) $(TEST_ENV) RADIAL_REAL_NODE=1 go test -count=1 -timeout $(TEST_TIMEOUT) -run RealNode $(TESTFLAGS) ./e2e
+	cd devcluster && $(TEST_ENV) RADIAL_REAL_NODE=1 go test -count=1 -timeout $(TEST_TIMEOUT) -run RealNode $(TESTFLAGS) ./e2e
 
 # Packages that kill or race what is real say so by reading RADIAL_FAULT: a plain run takes a sample of their
 # points, this takes them all.
-FAULT_PACKAGES = $(shell git grep -l RADIAL_FAULT -- '*_test.go' ':!devcluster' ':!providers' | xargs -n1 dirname | sort -u | sed 's|^|./|')
+FAULT_PACKAGES = $(shell git grep -l RADIAL_FAULT -- '*_test.go' ':!devcluster' | xargs -n1 dirname | sort -u | sed 's|^|./|')
 
 .PHONY: fault
 fault: build tools ## Kill real processes at every write, and race them: every point of every package that samples them
 	$(TEST_ENV) RADIAL_FAULT=all go test -count=1 -timeout $(TEST_TIMEOUT) $(TESTFLAGS) $(FAULT_PACKAGES)
-	@for m in $(PROVIDER_MODULES); do (cd $$m && set -x && GOWORK=off $(TEST_ENV) RADIAL_FAULT=all go test -count=1 -timeout $(TEST_TIMEOUT) $(TESTFLAGS) ./...) || exit 1; done
 
 .PHONY: fuzz
 fuzz: ## Run every fuzz target for FUZZTIME (30s)
-	@tools/fuzz.sh $(FUZZTIME) $(WORKSPACE_MODULES)
+	@tools/fuzz.sh $(FUZZTIME)
 
 .PHONY: bench
 bench: build tools ## Measure the figures that docs/performance.md quotes (BENCHFLAGS='-only sqlite,postgres')
-	cd test/bench/river && $(ALONE) $(BUILD) -o $(BIN)/bench-river .
+	cd test/bench/river && $(BUILD) -o $(BIN)/bench-river .
 	$(TEST_ENV) go run ./test/bench $(BENCHFLAGS)
 
 ##@ See

@@ -6,7 +6,7 @@ output=${1:-bin/devcluster}
 package=${2:-.}
 case $output in /*) ;; *) output=$PWD/$output ;; esac
 cd "$(dirname "$0")"
-export GOWORK=off CGO_ENABLED=0
+export CGO_ENABLED=0
 
 version=$(go list -m -f '{{.Version}}' k8s.io/kubernetes)
 minor=${version#v1.}

@@ -1,9 +1,8 @@
 #!/usr/bin/env bash
-# fuzz.sh TIME MODULE...: runs every fuzz target of the modules for TIME each. go test fuzzes one target of
+# fuzz.sh TIME: runs every fuzz target for TIME each. go test fuzzes one target of
 # one package at a time, so this lists them and walks the list.
 set -euo pipefail
 time=$1
-shift
 failed=0
 
 # fuzz TARGET TIME PACKAGE: inputs that are merely interesting are not made smaller for long, which would take
@@ -22,14 +21,10 @@ fuzz() {
   return 1
 }
 
-for module in "$@"; do
-  cd "$module"
-  for dir in $(go list -f '{{.Dir}}' ./...); do
-    for target in $(cat "$dir"/*_test.go 2>/dev/null | grep -oE '^func Fuzz[A-Za-z0-9_]+' | cut -d' ' -f2); do
-      echo "fuzz $target in $dir for $time"
-      fuzz "$target" "$time" "$dir" || failed=1
-    done
+for dir in $(go list -f '{{.Dir}}' ./...); do
+  for target in $(cat "$dir"/*_test.go 2>/dev/null | grep -oE '^func Fuzz[A-Za-z0-9_]+' | cut -d' ' -f2); do
+    echo "fuzz $target in $dir for $time"
+    fuzz "$target" "$time" "$dir" || failed=1
   done
-  cd "$OLDPWD"
 done
 exit "$failed"

@@ -18,7 +18,7 @@ fi
 
 ./build.sh "$output/kubelet" k8s.io/kubernetes/cmd/kubelet
 ./build.sh "$output/kube-proxy" k8s.io/kubernetes/cmd/kube-proxy
-export GOWORK=off CGO_ENABLED=0
+export CGO_ENABLED=0
 go build -trimpath -buildvcs=false -ldflags "-s -w" -o "$output/pause" ./realnode/pause
 cd ../tools/containerd
 echo "building containerd: about a minute the first time"

@@ -2,4 +2,4 @@
 // gRPC service of Bicep's local deploy.
 package rpc
 
-//go:generate env GOWORK=off go -C ../../tools/protogen run . ../../extensionsdk/rpc extension.proto
+//go:generate go -C ../../tools/protogen run . ../../extensionsdk/rpc extension.proto
