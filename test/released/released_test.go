@@ -25,22 +25,36 @@ func TestMain(m *testing.M) { pgtest.Main(m) }
 // version is a source tree and the directory of the programs built from it.
 type version struct{ source, bin string }
 
-func TestReleasedPromises(t *testing.T) {
+// versions returns the released commit, with the given programs built, and this tree.
+func versions(t *testing.T, programs ...string) (old, now version) {
 	clustertest.Long(t)
-	now := version{source: filepath.Join("..", ".."), bin: filepath.Dir(clustertest.Program(t, "radial"))}
-	old := buildRelease(t, now.source)
+	now = version{source: filepath.Join("..", ".."), bin: filepath.Dir(clustertest.Program(t, "radial"))}
+	old = checkOutRelease(t, now.source)
+	old.build(t, ".", programs...)
+	return old, now
+}
+
+// TestReleasedInterfacesStillExist is also run by make check.
+func TestReleasedInterfacesStillExist(t *testing.T) {
+	old, now := versions(t, "./cmd/...")
+	old.build(t, "providers/gcp", "./cmd/...")
+	old.build(t, "providers/s3", "./cmd/...")
 	t.Run("public Go packages are compatible", func(t *testing.T) { comparePackages(t, old, now) })
 	for name, list := range map[string]func(*testing.T, version) []string{
 		"commands and flags": commandsAndFlags, "CRD fields": crdFields, "chart values": chartValues,
 	} {
 		t.Run(name+" still exist", func(t *testing.T) { wantAll(t, list(t, old), list(t, now)) })
 	}
-	t.Run("stored data opens", func(t *testing.T) { upgrade(t, old, now) })
 }
 
-// buildRelease takes the released commit from the repository's history and builds
-// its programs.
-func buildRelease(t *testing.T, repository string) version {
+func TestReleasedDataOpens(t *testing.T) {
+	old, now := versions(t, "./cmd/radial", "./cmd/radial-server", "./cmd/radial-controller")
+	check(t, os.Symlink(clustertest.Program(t, "devcluster"), old.program("devcluster")))
+	upgrade(t, old, now)
+}
+
+// checkOutRelease takes the released commit from the repository's history.
+func checkOutRelease(t *testing.T, repository string) version {
 	if exec.Command("git", "-C", repository, "cat-file", "-e", commit).Run() != nil {
 		t.Skipf("the history does not have commit %s: use a full clone, or run git fetch --unshallow", commit)
 	}
@@ -48,11 +62,13 @@ func buildRelease(t *testing.T, repository string) version {
 	archive := filepath.Join(t.TempDir(), "release.tar")
 	run(t, nil, "git", "-C", repository, "archive", "-o", archive, commit)
 	run(t, nil, "tar", "-C", v.source, "-xf", archive)
-	for module, env := range map[string][]string{".": nil, "providers/gcp": {"GOWORK=off"}, "providers/s3": {"GOWORK=off"}} {
-		run(t, env, "go", "build", "-C", filepath.Join(v.source, module), "-trimpath", "-ldflags=-s -w", "-o", v.bin+"/", "./cmd/...")
-	}
-	check(t, os.Symlink(clustertest.Program(t, "devcluster"), v.program("devcluster")))
 	return v
+}
+
+// build builds programs of one module. In the release each provider is a module outside the workspace.
+func (v version) build(t *testing.T, module string, programs ...string) {
+	args := []string{"build", "-C", filepath.Join(v.source, module), "-trimpath", "-ldflags=-s -w", "-o", v.bin + "/"}
+	run(t, []string{"GOWORK=off"}, "go", append(args, programs...)...)
 }
 
 func (v version) program(name string) string { return filepath.Join(v.bin, name) }
