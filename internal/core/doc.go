@@ -11,6 +11,3 @@
 //     grows with every lease; only the holder of the newest fence may end it.
 //   - Errors are matched by [Code] and never hold a sensitive value.
 package core
-
-// Version is the release of this build, set by the linker.
-var Version = "0.0.0-dev"

@@ -1,0 +1,111 @@
+// Package install tests that the go command can fetch Radial from a git repository, as programs and as a library.
+package install
+
+import (
+	"bytes"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/radial-project/radial/internal/clustertest"
+)
+
+const module = "github.com/radial-project/radial"
+
+func TestModuleIsUsableFromABareRepository(t *testing.T) {
+	clustertest.Long(t)
+	root, err := filepath.Abs("../..")
+	check(t, err)
+	revision := publish(t, root)
+	isolateModuleCache(t)
+
+	t.Run("installed programs report their revision", func(t *testing.T) {
+		bin := t.TempDir()
+		t.Setenv("GOBIN", bin)
+		programs := []string{
+			"cmd/radial", "cmd/radial-server", "cmd/radial-controller", "cmd/radial-operator",
+			"providers/gcp/cmd/radial-provider-gcp", "providers/s3/cmd/radial-provider-s3",
+		}
+		args := []string{"install", "-ldflags=-s -w"}
+		for _, program := range programs {
+			args = append(args, module+"/"+program+"@"+revision)
+		}
+		run(t, bin, "go", args...)
+		for _, program := range programs {
+			if got := run(t, bin, filepath.Join(bin, filepath.Base(program)), "--version"); !strings.HasSuffix(got, revision) {
+				t.Errorf("%s --version prints %q, want revision %s", program, got, revision)
+			}
+		}
+	})
+
+	t.Run("another module imports the public packages", func(t *testing.T) {
+		dir := t.TempDir()
+		check(t, os.CopyFS(dir, os.DirFS("testdata")))
+		run(t, dir, "go", "mod", "init", "example.com/outside")
+		run(t, dir, "go", "mod", "edit", "-require", module+"@"+revision)
+		const want = "arm.Put radapp.Recipe v1alpha1.CloudResource provider.Request"
+		if got := run(t, dir, "go", "run", "-mod=mod", "."); got != want {
+			t.Errorf("the program prints %q, want %q", got, want)
+		}
+	})
+}
+
+// publish commits the working tree to a bare repository, directs the module's URL to it and returns the revision.
+// The same tree always gets the same revision, so that the build cache serves a repeated run.
+func publish(t *testing.T, root string) string {
+	bare := t.TempDir()
+	t.Setenv("GIT_CONFIG_GLOBAL", filepath.Join(t.TempDir(), "gitconfig"))
+	t.Setenv("GIT_ALLOW_PROTOCOL", "file")
+	for _, role := range []string{"GIT_AUTHOR", "GIT_COMMITTER"} {
+		t.Setenv(role+"_NAME", "Test")
+		t.Setenv(role+"_EMAIL", "test@example.com")
+		t.Setenv(role+"_DATE", "2026-01-01T00:00:00Z")
+	}
+	run(t, bare, "git", "config", "--global", "url.file://"+bare+".insteadOf", "https://"+module)
+	run(t, bare, "git", "init", "--bare")
+	run(t, root, "git", "--git-dir", bare, "--work-tree", root, "add", "--all")
+	run(t, root, "git", "--git-dir", bare, "--work-tree", root, "commit", "--message", "Snapshot")
+	t.Setenv("GONOPROXY", module)
+	return run(t, bare, "git", "rev-parse", "--short=12", "HEAD")
+}
+
+// isolateModuleCache gives the test a module cache that links to the user's for every module but Radial. Nothing is
+// downloaded twice, and the test's revision does not remain in the user's cache.
+func isolateModuleCache(t *testing.T) {
+	shared, own := run(t, ".", "go", "env", "GOMODCACHE"), t.TempDir()
+	for _, dir := range []string{".", "github.com", "cache/download", "cache/download/github.com"} {
+		entries, err := os.ReadDir(filepath.Join(shared, dir))
+		check(t, err)
+		check(t, os.MkdirAll(filepath.Join(own, dir), 0o755))
+		for _, entry := range entries {
+			if name := entry.Name(); name != "cache" && name != "github.com" && name != "radial-project" {
+				check(t, os.Symlink(filepath.Join(shared, dir, name), filepath.Join(own, dir, name)))
+			}
+		}
+	}
+	t.Setenv("GOMODCACHE", own)
+	t.Setenv("GONOSUMDB", module)
+	t.Setenv("GOFLAGS", "-trimpath -modcacherw")
+}
+
+// run returns the standard output of a program that must succeed.
+func run(t *testing.T, dir, program string, args ...string) string {
+	t.Helper()
+	var stderr bytes.Buffer
+	cmd := exec.CommandContext(t.Context(), program, args...)
+	cmd.Dir, cmd.Stderr = dir, &stderr
+	out, err := cmd.Output()
+	if err != nil {
+		t.Fatalf("%s: %v\n%s%s", cmd, err, out, &stderr)
+	}
+	return strings.TrimSpace(string(out))
+}
+
+func check(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
