@@ -14,7 +14,7 @@ import (
 )
 
 // The definition is written by hand; this holds it to the Go types.
-func TestCRD_K11(t *testing.T) {
+func TestCRD(t *testing.T) {
 	raw, err := fs.ReadFile(Files, "crd.yaml")
 	if err != nil {
 		t.Fatal(err)
@@ -33,14 +33,14 @@ func TestCRD_K11(t *testing.T) {
 		t.Fatal(err)
 	}
 	if len(crd.Spec.Versions) != 2 {
-		t.Fatalf("K-11: %d versions", len(crd.Spec.Versions))
+		t.Fatalf("%d versions", len(crd.Spec.Versions))
 	}
 	for _, v := range crd.Spec.Versions {
 		if want := v.Name == radapp.GroupVersion.Version; !v.Served || v.Storage != want || v.Subresources.Status == nil {
-			t.Errorf("K-11: version %s: served %v, stored %v", v.Name, v.Served, v.Storage)
+			t.Errorf("version %s: served %v, stored %v", v.Name, v.Served, v.Storage)
 		}
 		if !reflect.DeepEqual(v.Schema, crd.Spec.Versions[0].Schema) {
-			t.Errorf("K-11: version %s has a schema of its own", v.Name)
+			t.Errorf("version %s has a schema of its own", v.Name)
 		}
 	}
 	compare(t, "", reflect.TypeFor[radapp.Recipe](), crd.Spec.Versions[0].Schema.OpenAPIV3Schema)

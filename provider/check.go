@@ -12,7 +12,7 @@ import (
 )
 
 // check reads what a request asks, by its kind one of the contract's Ask types,
-// and refuses what is not the subject's (C-143). It is pure: of the request, the
+// and refuses what is not the subject's. It is pure: of the request, the
 // settings and what the cloud implements. What only the cloud knows is checked
 // once the request is claimed.
 func check(r *v1alpha1.CloudResource, s Settings, c Cloud) (any, error) {
@@ -79,7 +79,7 @@ func belongs(r *v1alpha1.CloudResource, ask any, s Settings, by schema.GroupKind
 	switch a := ask.(type) {
 	case v1alpha1.IdentityAsk:
 		// A workload runs as whatever its chart says, and a service under its own
-		// name, but neither as what every Pod of the namespace may run as (K-34).
+		// name, but neither as what every Pod of the namespace may run as.
 		if a.ServiceAccount == "default" {
 			return invalid("ServiceAccount default is every Pod's of the namespace, and is given no identity")
 		}
@@ -144,7 +144,7 @@ func belongs(r *v1alpha1.CloudResource, ask any, s Settings, by schema.GroupKind
 	return nil
 }
 
-// workloadOwner stands for whatever is neither service nor project (C-143).
+// workloadOwner stands for whatever is neither service nor project.
 var workloadOwner = schema.GroupKind{Kind: "workload"}
 
 // owner checks that the request is controlled by its subject: a service or

@@ -66,7 +66,7 @@ func must[T any](v T, err error) T {
 	return v
 }
 
-func TestCheck_C74_C78_C101_C102_C103_C143(t *testing.T) {
+func TestCheck(t *testing.T) {
 	service, project := v1alpha1.Subject{Project: "shop", Service: "reports"}, v1alpha1.Subject{Project: "shop"}
 	mine := must(v1alpha1.BucketName("acme", "shop", "reports"))
 	backup := must(v1alpha1.BackupBucketName("acme", "shop"))
@@ -139,18 +139,18 @@ func TestCheck_C74_C78_C101_C102_C103_C143(t *testing.T) {
 	}
 	for _, kind := range v1alpha1.Kinds() {
 		if _, err := check(asked(kind, service, nil), settings, bare{}); err == nil || !strings.Contains(err.Error(), "is not implemented by test 1.2.3") {
-			t.Errorf("C-101: %s: %v", kind, err)
+			t.Errorf("%s: %v", kind, err)
 		}
 	}
 	for n := 1; n <= v1alpha1.MaxNamePrefix; n++ {
 		prefix := strings.Repeat("x", n)
 		if !bucketOf(service, must(v1alpha1.BucketName(prefix, "shop", "reports"))) || !bucketOf(project, must(v1alpha1.BackupBucketName(prefix, "shop"))) {
-			t.Errorf("C-143: with a prefix of %d the subject's own bucket is not taken for its own", n)
+			t.Errorf("with a prefix of %d the subject's own bucket is not taken for its own", n)
 		}
 	}
 }
 
-func TestRecovered_C147(t *testing.T) {
+func TestRecovered(t *testing.T) {
 	created := time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
 	for name, tc := range map[string]struct {
 		thing    Thing
@@ -179,7 +179,7 @@ func TestRecovered_C147(t *testing.T) {
 	}
 }
 
-func TestScrub_C100(t *testing.T) {
+func TestScrub(t *testing.T) {
 	const canary = "wJalrXUtnFEMIbK7MDENGbPxRfiCYzEXAMPLEKEY99"
 	known := new(conceal.Values)
 	known.Add("short-known")
@@ -233,7 +233,7 @@ func (l *liveReader) Get(_ context.Context, _ client.ObjectKey, o client.Object,
 // A stale, unanswered copy that a watch delivers wakes the provider; what it
 // then does is decided from what the API server says, which is that all is
 // answered: no call of the cloud (whose methods are nil here), no write.
-func TestStaleCopy_C93_C94(t *testing.T) {
+func TestStaleCopy(t *testing.T) {
 	stale := asked(v1alpha1.KindBucketCredential, v1alpha1.Subject{Project: "shop", Service: "reports"}, map[string]string{
 		v1alpha1.ParamBucket: must(v1alpha1.BucketName("acme", "shop", "reports")), v1alpha1.ParamIdentity: "i", v1alpha1.ParamSecretName: "reports-cloud-storage"})
 	stale.ResourceVersion = "1"

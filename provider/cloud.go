@@ -12,7 +12,7 @@ import (
 // Cloud is one cloud. It also implements the interface of each kind that it
 // serves: [Identities], [SecretAccess], [SecretValues], [Buckets],
 // [Credentials], [WrappingKeys]. A kind whose interface it does not implement
-// is answered Failed, naming the kind and the version (C-101).
+// is answered Failed, naming the kind and the version.
 //
 // Methods are called from many goroutines, though never twice at once for one
 // request. Every one can be called again after any failure, of the cloud or of
@@ -33,7 +33,7 @@ type Cloud interface {
 // Request is whom a call is for. A thing that is made carries Installation,
 // Subject and purpose (labels, or whatever the cloud has); one that does not
 // carry exactly these is someone else's, in the same account too, and is
-// refused ([Taken]), never adopted (C-148).
+// refused ([Taken]), never adopted.
 type Request struct {
 	// Installation is the id of this installation: 1 to 63 characters of a-z,
 	// 0-9 and hyphens.
@@ -51,7 +51,7 @@ type Request struct {
 }
 
 // Thing tells how what an Ensure method answers came to be; Ready or Recovered
-// follows from it (C-147).
+// follows from it.
 type Thing struct {
 	// Made is that this very call made it. Then it is not Recovered, whatever
 	// the two clocks say.
@@ -70,7 +70,7 @@ type Identities interface {
 	EnsureIdentity(ctx context.Context, r Request, ask v1alpha1.IdentityAsk) (v1alpha1.IdentityAnswer, Thing, error)
 	// OwnsIdentity says whether identity is the one that EnsureIdentity answers
 	// for the subject. It changes nothing. The kinds that name an identity are
-	// checked with it (C-143).
+	// checked with it.
 	OwnsIdentity(ctx context.Context, r Request, identity string) (bool, error)
 }
 
@@ -148,7 +148,7 @@ type Issued struct {
 type Credentials interface {
 	// EnsureBucketAccess grants the identity the reading, writing and removing
 	// of objects in the bucket, and nothing else. It is called before a
-	// credential is issued and again at the slow re-check (C-151).
+	// credential is issued and again at the slow re-check.
 	EnsureBucketAccess(ctx context.Context, r Request, ask v1alpha1.CredentialAsk) error
 	// IssueCredential makes one. It must not be retried inside after an answer
 	// that may have been lost: the package finds what was made by

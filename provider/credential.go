@@ -267,7 +267,7 @@ func (n *session) make(ctx context.Context, ask v1alpha1.CredentialAsk, j *journ
 
 // place offers the credential to the Secret, or puts it in the place of the one
 // that is there. It answers false if the Secret was there and is not to be
-// touched (C-118). The journal's other entries are brought up to what that told.
+// touched. The journal's other entries are brought up to what that told.
 func (n *session) place(ctx context.Context, at secretRef, j journal, c Credential) (bool, error) {
 	wrong := func(err error) error { return &apiError{"write Secret " + at.name, err} }
 	create := func() (bool, error) {

@@ -8,7 +8,7 @@ import (
 )
 
 // ErrMoved is that the thing was made in another account or location than the
-// installation names now: Failed, in the contract's words (C-102, C-103).
+// installation names now: Failed, in the contract's words.
 var ErrMoved = errors.New(v1alpha1.DetailMoved)
 
 // An outcome is an error whose words are written for a member.
@@ -30,13 +30,13 @@ func Waiting(format string, args ...any) error {
 
 // Refused is that the cloud says no: phase Failed with these words, which say
 // what a member or an operator of the installation can do; tried again with
-// back-off, since the cause may go (C-151). They hold no secret.
+// back-off, since the cause may go. They hold no secret.
 func Refused(format string, args ...any) error {
 	return &outcome{phase: v1alpha1.PhaseFailed, text: fmt.Sprintf(format, args...)}
 }
 
 // Taken is that a bucket's name is held by someone else: another customer of
-// the cloud, or another use of the same account (C-87, C-148).
+// the cloud, or another use of the same account.
 func Taken(bucket string) error {
 	return Refused("bucket %s is held by someone else; a provider never adopts it", bucket)
 }

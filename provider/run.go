@@ -46,7 +46,7 @@ type Options struct {
 	// Now is this machine's clock: time.Now unless set. Where the API server's
 	// stands otherwise, that one counts.
 	Now func() time.Time
-	// Recheck is how often what is answered is looked at again (C-151); 10
+	// Recheck is how often what is answered is looked at again; 10
 	// minutes unless set. SyncInterval is the same for synced secrets: 30
 	// seconds, since C-70 allows a minute. Each is spread by up to a tenth less.
 	Recheck, SyncInterval time.Duration
@@ -134,7 +134,7 @@ func Run(ctx context.Context, o Options) error {
 		config.QPS = -1
 	}
 	// Graces are counted by the API server's clock: the next process may run on
-	// a node whose own is another (C-124).
+	// a node whose own is another.
 	clock := apitime.New(o.Now)
 	config.Wrap(clock.Wrap)
 	o.Now = clock.Now
@@ -201,7 +201,7 @@ func Run(ctx context.Context, o Options) error {
 
 // wakes says which events are worth a look: all but those of the status, which
 // this process writes. Whether there is anything to do is never decided here,
-// but from the object that the API server holds (C-93, C-94).
+// but from the object that the API server holds.
 func (s *server) wakes() predicate.Predicate {
 	ours := func(o client.Object) bool {
 		r, ok := o.(*v1alpha1.CloudResource)

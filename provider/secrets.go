@@ -21,7 +21,7 @@ import (
 const metadataOnly = "application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1"
 
 // secretWriter is all that a provider does to Secrets. It has no way to read
-// one (C-115): not even answers are looked at but for whether they are errors.
+// one: not even answers are looked at but for whether they are errors.
 type secretWriter struct{ rest rest.Interface }
 
 func newSecretWriter(c *rest.Config, h *http.Client) (*secretWriter, error) {
@@ -45,7 +45,7 @@ type secretRef struct {
 }
 
 // create makes the Secret, which must not be there: AlreadyExists otherwise,
-// and nothing is changed (C-118).
+// and nothing is changed.
 func (w *secretWriter) create(ctx context.Context, at secretRef, annotations map[string]string, data map[string][]byte) error {
 	labels := map[string]string{v1alpha1.LabelManagedBy: v1alpha1.ManagedBy, v1alpha1.LabelProject: at.subject.Project}
 	if at.subject.Service != "" {

@@ -42,7 +42,7 @@ type session struct {
 	*server
 	log *slog.Logger
 	// obj is the request as the API server holds it: read from there at the
-	// session's start (C-93), and again with each answer to a write.
+	// session's start, and again with each answer to a write.
 	obj *v1alpha1.CloudResource
 	req Request
 	// secrets are values in use, which no text of this session may hold.
@@ -69,8 +69,7 @@ func (s *server) Reconcile(ctx context.Context, q reconcile.Request) (reconcile.
 		return reconcile.Result{RequeueAfter: s.retry.When(q.NamespacedName)}, nil
 	}
 	if obj.Spec.Provider != s.Settings.Provider || !obj.DeletionTimestamp.IsZero() {
-		// What is removed is left as it is, in the cloud and in the cluster
-		// (C-105, C-106).
+		// What is removed is left as it is, in the cloud and in the cluster.
 		s.forget(q.NamespacedName, obj.UID)
 		return reconcile.Result{}, nil
 	}
@@ -185,7 +184,7 @@ func (n *session) outputs(format func() (map[string]string, error), t Thing) (ma
 	return o, n.recovered(t), nil
 }
 
-// recovered says whether the thing was there before the request was (C-147).
+// recovered says whether the thing was there before the request was.
 // What was said once stays. A request's time has whole seconds: what was made in
 // the same one was there before, unless a session for this request may have made
 // it.
@@ -426,7 +425,7 @@ func (n *session) fault(ctx context.Context, err error) time.Duration {
 }
 
 // again is when what went wrong is tried again. A Secret follows the account
-// within its interval also after a fault, however long that took (C-70).
+// within its interval also after a fault, however long that took.
 func (n *session) again(key types.NamespacedName) time.Duration {
 	after := n.untilNextEnd(n.retry.When(key), n.Now())
 	if n.obj.Spec.Kind == v1alpha1.KindSecretSync {
@@ -441,7 +440,7 @@ func outcomeText(n *session, o *outcome) string {
 	}
 	text := n.secrets.Text(o.text)
 	if key := n.Settings.KMSKey; len(key) >= shortKey {
-		// A cloud may quote it, and its name is not for every member (C-32).
+		// A cloud may quote it, and its name is not for every member.
 		text = strings.ReplaceAll(text, key, "[the installation's key]")
 	}
 	text = conspicuous(text)
@@ -469,7 +468,7 @@ func (n *session) spread(d time.Duration) time.Duration {
 	return d - time.Duration(h.Sum32()%1000)*d/10000
 }
 
-// sync keeps a Secret in step with the account (C-70).
+// sync keeps a Secret in step with the account.
 func (n *session) sync(ctx context.Context, ask v1alpha1.SecretSyncAsk) (time.Duration, error) {
 	every := n.spread(n.SyncInterval)
 	if n.answered() {

@@ -96,7 +96,7 @@ func newSession(read *v1alpha1.CloudResource, live client.Client, cloud Cloud, l
 // A credential that was issued for a request is ended at once if there is no
 // writing it down: the request is another by now, of the same name, or is going,
 // or somebody else serves it.
-func TestIssuedInVain_C95_C105_C144(t *testing.T) {
+func TestIssuedInVain(t *testing.T) {
 	read := asked(v1alpha1.KindBucketCredential, v1alpha1.Subject{Project: "shop", Service: "reports"}, nil)
 	for name, change := range map[string]func(*v1alpha1.CloudResource){
 		"made again":        func(r *v1alpha1.CloudResource) { r.UID = "another" },
@@ -116,7 +116,7 @@ func TestIssuedInVain_C95_C105_C144(t *testing.T) {
 
 // A request that is being removed is left as it is, in the cloud and in the
 // cluster: no call (the cloud's methods are nil here), no write.
-func TestGoing_C105_C106(t *testing.T) {
+func TestGoing(t *testing.T) {
 	live := asked(v1alpha1.KindBucketCredential, v1alpha1.Subject{Project: "shop", Service: "reports"}, map[string]string{
 		v1alpha1.ParamBucket: must(v1alpha1.BucketName("acme", "shop", "reports")), v1alpha1.ParamIdentity: "i", v1alpha1.ParamSecretName: "reports-cloud-storage"})
 	now := metav1.Now()
@@ -131,7 +131,7 @@ func TestGoing_C105_C106(t *testing.T) {
 
 // What panics on the cloud's side is a passing fault, and what it says stands
 // nowhere.
-func TestPanic_C97_C100(t *testing.T) {
+func TestPanic(t *testing.T) {
 	const canary = "wJalrXUtnFEMIbK7MDENGbPxRfiCYzEXAMPLEKEY99"
 	var log bytes.Buffer
 	n := newSession(asked(v1alpha1.KindIdentity, v1alpha1.Subject{Project: "shop", Service: "reports"}, nil), nil, everything{},
@@ -140,14 +140,14 @@ func TestPanic_C97_C100(t *testing.T) {
 	if err == nil || PhaseOf(err) != "" || strings.Contains(err.Error(), canary) {
 		t.Errorf("it is %v", err)
 	}
-	if strings.Contains(log.String(), canary) || !strings.Contains(log.String(), "TestPanic_C97_C100") {
+	if strings.Contains(log.String(), canary) || !strings.Contains(log.String(), "TestPanic") {
 		t.Errorf("the log holds what was said, or not where:\n%s", &log)
 	}
 }
 
 // Words that a cloud wrote for a member hold nothing that can be but a secret,
 // and none that this session knows.
-func TestOutcomeText_C32_C100(t *testing.T) {
+func TestOutcomeText(t *testing.T) {
 	const canary = "wJalrXUtnFEMIbK7MDENGbPxRfiCYzEXAMPLEKEY99"
 	n := newSession(asked(v1alpha1.KindIdentity, v1alpha1.Subject{Project: "shop", Service: "reports"}, nil), nil, everything{}, nil)
 	n.secrets.Add("a-value-in-use")
@@ -162,7 +162,7 @@ func TestOutcomeText_C32_C100(t *testing.T) {
 	n.Settings.KMSKey = "projects/acme/locations/here/keyRings/ring/cryptoKeys/wrap"
 	errors.As(Refused("Cloud KMS key %s is disabled", n.Settings.KMSKey), &o)
 	if got := outcomeText(n, o); got != "Cloud KMS key [the installation's key] is disabled" {
-		t.Errorf("C-32: a member reads %q", got)
+		t.Errorf("a member reads %q", got)
 	}
 	errors.As(Refused(""), &o)
 	if got := outcomeText(n, o); got != v1alpha1.DetailNoReason {
@@ -172,7 +172,7 @@ func TestOutcomeText_C32_C100(t *testing.T) {
 
 // An API server that calls every write overtaken, though nobody has written, is
 // asked again later, and not for ever at once.
-func TestConflictsWithoutEnd_C97(t *testing.T) {
+func TestConflictsWithoutEnd(t *testing.T) {
 	read := asked(v1alpha1.KindIdentity, v1alpha1.Subject{Project: "shop", Service: "reports"}, nil)
 	api := &contested{liveReader: liveReader{live: read}}
 	n := newSession(read.DeepCopy(), api, everything{}, nil)
@@ -188,7 +188,7 @@ func TestConflictsWithoutEnd_C97(t *testing.T) {
 
 // The grace of what is replaced counts from the report of what replaces it,
 // however long that was in place before.
-func TestGraceFromTheReport_C123_C124(t *testing.T) {
+func TestGraceFromTheReport(t *testing.T) {
 	now := time.Date(2026, 5, 1, 12, 0, 0, 5e8, time.UTC)
 	read := asked(v1alpha1.KindBucketCredential, v1alpha1.Subject{Project: "shop", Service: "reports"}, nil)
 	long := metav1.NewTime(now.Add(-1000 * time.Hour))
@@ -202,18 +202,18 @@ func TestGraceFromTheReport_C123_C124(t *testing.T) {
 	}
 	st, want := n.obj.Status, metav1.NewTime(now.Add(5e8))
 	if st.CredentialGeneration != 2 || !st.CredentialReportedAt.Equal(&want) {
-		t.Errorf("C-123: generation %d is reported at %s", st.CredentialGeneration, st.CredentialReportedAt)
+		t.Errorf("generation %d is reported at %s", st.CredentialGeneration, st.CredentialReportedAt)
 	}
 	for _, e := range st.Credentials {
 		if e.ID != "k2" && (e.State != v1alpha1.CredentialRetiring || !e.Since.Equal(&want)) || e.ID == "k2" && e.State != v1alpha1.CredentialInPlace {
-			t.Errorf("C-124: %s is %s since %s; the report was at %s", e.ID, e.State, e.Since, want)
+			t.Errorf("%s is %s since %s; the report was at %s", e.ID, e.State, e.Since, want)
 		}
 	}
 }
 
 // A Secret that does not hold what it should is not written over if the request
 // was served by somebody else meanwhile: they have put it there.
-func TestReplacedMeanwhile_C144(t *testing.T) {
+func TestReplacedMeanwhile(t *testing.T) {
 	var merged atomic.Int64
 	api := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Header.Get("Content-Type") != string(types.JSONPatchType) {
@@ -253,7 +253,7 @@ func TestReplacedMeanwhile_C144(t *testing.T) {
 
 // A cloud that was away for an hour keeps nobody waiting longer for a change of a
 // synced secret than the interval; other requests are tried more and more seldom.
-func TestAfterAnOutage_C70_C151(t *testing.T) {
+func TestAfterAnOutage(t *testing.T) {
 	project := v1alpha1.Subject{Project: "shop"}
 	for kind, most := range map[string]time.Duration{v1alpha1.KindSecretSync: 30 * time.Second, v1alpha1.KindWrappingKey: time.Minute} {
 		n := newSession(asked(kind, project, nil), &accepting{}, everything{}, nil)

@@ -11,7 +11,7 @@ import (
 
 // EnvInstallation is the id of the installation, set in the provider's own
 // Deployment: two installations that share an account must not take each
-// other's things for their own (C-148).
+// other's things for their own.
 const EnvInstallation = "RADIAL_PROVIDER_INSTALLATION"
 
 // Settings are what a provider is told.

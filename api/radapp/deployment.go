@@ -35,7 +35,7 @@ func Rendered(annotations map[string]string) bool {
 }
 
 // DeploymentStatus is what the controller says about a Deployment, in the
-// annotation radapp.io/status as one line of JSON (K-28). Everything in it may
+// annotation radapp.io/status as one line of JSON. Everything in it may
 // be lost, copied from elsewhere or forged: it informs people, and the
 // controller believes nothing of it that it cannot check.
 //

@@ -175,7 +175,7 @@ func (p *program) get(url string, status int) string {
 	}
 }
 
-func TestProgram_K43_K44(t *testing.T) {
+func TestProgram(t *testing.T) {
 	t.Parallel()
 	plane := servertest.Start(t)
 	p := start(t, plane.URL)
@@ -209,7 +209,7 @@ func TestProgram_K43_K44(t *testing.T) {
 	metrics := p.get("http://"+p.metrics+"/metrics", 200)
 	for _, m := range []string{`controller_runtime_reconcile_total{controller="recipe",result="success"}`, `controller="deployment"`, "rest_client_requests_total"} {
 		if !strings.Contains(metrics, m) {
-			t.Errorf("K-43: /metrics has no %s", m)
+			t.Errorf("/metrics has no %s", m)
 		}
 	}
 
@@ -245,7 +245,7 @@ func TestProgram_K43_K44(t *testing.T) {
 	for s := bufio.NewScanner(strings.NewReader(p.out.String())); s.Scan(); entries++ {
 		var e struct{ Level, Msg string }
 		if err := json.Unmarshal(s.Bytes(), &e); err != nil || e.Level == "" || e.Msg == "" {
-			t.Errorf("K-43: this line on stdout is no log entry: %s", s.Text())
+			t.Errorf("this line on stdout is no log entry: %s", s.Text())
 		}
 		if strings.Contains(s.Text(), "hunter2") {
 			t.Errorf("a secret is in the log: %s", s.Text())
@@ -255,7 +255,7 @@ func TestProgram_K43_K44(t *testing.T) {
 		}
 	}
 	if entries == 0 {
-		t.Error("K-43: nothing was logged to stdout")
+		t.Error("nothing was logged to stdout")
 	}
 }
 

@@ -57,25 +57,25 @@ func command(t *testing.T, vars map[string]string, args ...string) *exec.Cmd {
 
 // What the installation does not say, or says wrongly, stops the process at
 // once, by its name.
-func TestStopsAtStart_C16_C21_C22_C23_C25_C26_C27_C149_C155(t *testing.T) {
+func TestStopsAtStart(t *testing.T) {
 	for name, tc := range map[string]struct {
 		variable, value string // value "-" is not set
 		says            []string
 	}{
-		"UnknownProvider_C23":  {"ANKKA_CLOUD_PROVIDER", "gpc", []string{"ANKKA_CLOUD_PROVIDER", `"gpc"`, "none", "gcp", "s3"}},
-		"NoProvider_C16":       {"ANKKA_CLOUD_PROVIDER", "-", []string{"ANKKA_CLOUD_PROVIDER"}},
-		"NoAccount_C25":        {"ANKKA_CLOUD_ACCOUNT", "-", []string{"ANKKA_CLOUD_ACCOUNT"}},
-		"EmptyAccount_C25":     {"ANKKA_CLOUD_ACCOUNT", "", []string{"ANKKA_CLOUD_ACCOUNT"}},
-		"NoLocation_C26":       {"ANKKA_CLOUD_LOCATION", "-", []string{"ANKKA_CLOUD_LOCATION"}},
-		"NoBound_C21":          {"ANKKA_CLOUD_ACKNOWLEDGEMENT_BOUND", "-", []string{"ANKKA_CLOUD_ACKNOWLEDGEMENT_BOUND"}},
-		"BadBound_C27":         {"ANKKA_CLOUD_ACKNOWLEDGEMENT_BOUND", "2 minutes", []string{"ANKKA_CLOUD_ACKNOWLEDGEMENT_BOUND", "duration"}},
-		"NoGrace_C22":          {"ANKKA_CLOUD_ROTATION_GRACE", "-", []string{"ANKKA_CLOUD_ROTATION_GRACE"}},
-		"BadGrace_C27":         {"ANKKA_CLOUD_ROTATION_GRACE", "-1h", []string{"ANKKA_CLOUD_ROTATION_GRACE", "duration"}},
-		"LongPrefix_C149":      {"ANKKA_OBJECT_STORAGE_NAME_PREFIX", strings.Repeat("a", 51), []string{"ANKKA_OBJECT_STORAGE_NAME_PREFIX", "51"}},
-		"HyphenPrefix_C149":    {"ANKKA_OBJECT_STORAGE_NAME_PREFIX", "-acme", []string{"ANKKA_OBJECT_STORAGE_NAME_PREFIX", "hyphen"}},
-		"BadChoice_C155":       {"ANKKA_OBJECT_STORAGE", "clouds", []string{"ANKKA_OBJECT_STORAGE", `"clouds"`}},
-		"KeyringNoKey_C155":    {"ANKKA_KEYRING", "cloud", []string{"ANKKA_KEYRING", "ANKKA_CLOUD_KMS_KEY"}},
-		"CloudNoProvider_C155": {"ANKKA_CLOUD_PROVIDER", "none", []string{"ANKKA_OBJECT_STORAGE", "the installation has none"}},
+		"UnknownProvider": {"ANKKA_CLOUD_PROVIDER", "gpc", []string{"ANKKA_CLOUD_PROVIDER", `"gpc"`, "none", "gcp", "s3"}},
+		"NoProvider":      {"ANKKA_CLOUD_PROVIDER", "-", []string{"ANKKA_CLOUD_PROVIDER"}},
+		"NoAccount":       {"ANKKA_CLOUD_ACCOUNT", "-", []string{"ANKKA_CLOUD_ACCOUNT"}},
+		"EmptyAccount":    {"ANKKA_CLOUD_ACCOUNT", "", []string{"ANKKA_CLOUD_ACCOUNT"}},
+		"NoLocation":      {"ANKKA_CLOUD_LOCATION", "-", []string{"ANKKA_CLOUD_LOCATION"}},
+		"NoBound":         {"ANKKA_CLOUD_ACKNOWLEDGEMENT_BOUND", "-", []string{"ANKKA_CLOUD_ACKNOWLEDGEMENT_BOUND"}},
+		"BadBound":        {"ANKKA_CLOUD_ACKNOWLEDGEMENT_BOUND", "2 minutes", []string{"ANKKA_CLOUD_ACKNOWLEDGEMENT_BOUND", "duration"}},
+		"NoGrace":         {"ANKKA_CLOUD_ROTATION_GRACE", "-", []string{"ANKKA_CLOUD_ROTATION_GRACE"}},
+		"BadGrace":        {"ANKKA_CLOUD_ROTATION_GRACE", "-1h", []string{"ANKKA_CLOUD_ROTATION_GRACE", "duration"}},
+		"LongPrefix":      {"ANKKA_OBJECT_STORAGE_NAME_PREFIX", strings.Repeat("a", 51), []string{"ANKKA_OBJECT_STORAGE_NAME_PREFIX", "51"}},
+		"HyphenPrefix":    {"ANKKA_OBJECT_STORAGE_NAME_PREFIX", "-acme", []string{"ANKKA_OBJECT_STORAGE_NAME_PREFIX", "hyphen"}},
+		"BadChoice":       {"ANKKA_OBJECT_STORAGE", "clouds", []string{"ANKKA_OBJECT_STORAGE", `"clouds"`}},
+		"KeyringNoKey":    {"ANKKA_KEYRING", "cloud", []string{"ANKKA_KEYRING", "ANKKA_CLOUD_KMS_KEY"}},
+		"CloudNoProvider": {"ANKKA_CLOUD_PROVIDER", "none", []string{"ANKKA_OBJECT_STORAGE", "the installation has none"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -40,7 +40,7 @@ func run(ctx context.Context, c config, log *slog.Logger) error {
 	if err != nil {
 		return err
 	}
-	// Bounds count from when the API server wrote something, by its clock (C-113).
+	// Bounds count from when the API server wrote something, by its clock.
 	clock := apitime.New(nil)
 	cfg.Wrap(clock.Wrap)
 	scheme := runtime.NewScheme()

@@ -14,7 +14,7 @@ import (
 	"github.com/radial-project/radial/internal/pgtest"
 )
 
-func TestConfiguration_D2(t *testing.T) {
+func TestConfiguration(t *testing.T) {
 	t.Parallel()
 	write := func(text string) string {
 		path := filepath.Join(t.TempDir(), "config.yaml")
@@ -64,7 +64,7 @@ func TestConfiguration_D2(t *testing.T) {
 
 // Either half can be switched off: what an API alone accepts is worked on by a
 // process of workers alone.
-func TestHalves_D2(t *testing.T) {
+func TestHalves(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	asked := make(chan struct{}, 1)
@@ -78,7 +78,7 @@ func TestHalves_D2(t *testing.T) {
 	put := api.must(201, "PUT", id+ucp, `{"properties":{"environment":"`+environment+`"}}`)
 	link := put.header.Get("Azure-AsyncOperation")
 	if got := api.must(200, "GET", link, "", "Prefer", "wait=1"); got.body["status"] != "Accepted" || len(asked) > 0 {
-		t.Fatalf("D-2: without workers the operation is %s", got.raw)
+		t.Fatalf("without workers the operation is %s", got.raw)
 	}
 	api.kill()
 
@@ -92,19 +92,19 @@ func TestHalves_D2(t *testing.T) {
 	select {
 	case <-asked:
 	case <-time.After(20 * time.Second):
-		t.Fatal("D-2: a process of workers alone did not work")
+		t.Fatal("a process of workers alone did not work")
 	}
 	worker.kill()
 
 	whole := launch(t, dir)
 	if got := whole.must(200, "GET", link[strings.Index(link, "/planes"):], "", "Prefer", "wait=20"); got.body["status"] != "Failed" {
-		t.Errorf("D-2: the operation is %s, and no recipe could be fetched", got.raw)
+		t.Errorf("the operation is %s, and no recipe could be fetched", got.raw)
 	}
 }
 
 // On PostgreSQL both halves run at once, apart, and a client of the API is told
 // the end of what the worker does.
-func TestHalvesApart_D2(t *testing.T) {
+func TestHalvesApart(t *testing.T) {
 	t.Parallel()
 	dsn, key := pgtest.URL(pgtest.Database(t)), filepath.Join(t.TempDir(), "key")
 	api := launch(t, t.TempDir(), "--workers=false", "--store", dsn, "--key-file", key)
@@ -113,7 +113,7 @@ func TestHalvesApart_D2(t *testing.T) {
 	worker := launch(t, t.TempDir(), "--api=false", "--store", dsn, "--key-file", key)
 	for _, put := range []reply{first, api.must(201, "PUT", inert+"second"+version, `{"properties":{"n":2}}`)} {
 		if got := api.must(200, "GET", put.header.Get("Azure-AsyncOperation"), "", "Prefer", "wait=20"); got.body["status"] != "Succeeded" {
-			t.Errorf("D-2: the operation is %s", got.raw)
+			t.Errorf("the operation is %s", got.raw)
 		}
 	}
 	worker.must(404, "GET", inert+"first"+version, "")
@@ -122,7 +122,7 @@ func TestHalvesApart_D2(t *testing.T) {
 	third := api.must(201, "PUT", inert+"third"+version, `{"properties":{"n":3}}`)
 	launch(t, t.TempDir(), "--api=false", "--store", dsn, "--key-file", key)
 	if got := api.must(200, "GET", third.header.Get("Azure-AsyncOperation"), "", "Prefer", "wait=20"); got.body["status"] != "Succeeded" {
-		t.Errorf("D-2: after a worker's death the operation is %s", got.raw)
+		t.Errorf("after a worker's death the operation is %s", got.raw)
 	}
 }
 

@@ -14,9 +14,9 @@ import (
 	"github.com/radial-project/radial/internal/clustertest"
 )
 
-// TestKillDuringRendering_K39 kills the process while a container is rolled out:
+// TestKillDuringRendering kills the process while a container is rolled out:
 // the next one goes on with what was made, and takes all of it away.
-func TestKillDuringRendering_K39(t *testing.T) {
+func TestKillDuringRendering(t *testing.T) {
 	clustertest.Long(t)
 	cluster := clustertest.Start(t)
 	t.Parallel()

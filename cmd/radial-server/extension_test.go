@@ -16,7 +16,7 @@ import (
 
 // The server deploys resources of an extension that its configuration names,
 // keeps no secret of it, and leaves no process behind, however it ends.
-func TestExtension_S47(t *testing.T) {
+func TestExtension(t *testing.T) {
 	t.Parallel()
 	const passphrase = "passphrase-canary-4717"
 	dir := t.TempDir()

@@ -77,9 +77,9 @@ func (p people) client(t *testing.T, roots []byte, name string, groups ...string
 	return &http.Client{Transport: transport}
 }
 
-// TestFront_D46 runs the real program: certificates of its own making, callers
+// TestFront runs the real program: certificates of its own making, callers
 // by client certificate, roles, and an audit log that is whole after a shutdown.
-func TestFront_D46(t *testing.T) {
+func TestFront(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	ca := newPeople(t, filepath.Join(dir, "people.crt"))
@@ -156,7 +156,7 @@ func TestFront_D46(t *testing.T) {
 	if resp, err := nobody.Get("http" + strings.TrimPrefix(p.url, "https") + "/healthz"); err == nil {
 		defer resp.Body.Close()
 		if resp.StatusCode == 200 {
-			t.Error("D-48: plain HTTP is answered")
+			t.Error("plain HTTP is answered")
 		}
 	}
 
@@ -177,25 +177,25 @@ func TestFront_D46(t *testing.T) {
 		t.Fatal(err)
 	}
 	if len(page.Records) != 14 {
-		t.Errorf("D-46: %d decisions are recorded, want 14", len(page.Records))
+		t.Errorf("%d decisions are recorded, want 14", len(page.Records))
 	}
 	for _, r := range page.Records {
 		if r.Request == "" || r.Source != "127.0.0.1" || r.Reason == "" || r.Time.IsZero() {
-			t.Errorf("D-46: a record is %+v", r)
+			t.Errorf("a record is %+v", r)
 		}
 	}
 	raw, err := os.ReadFile(filepath.Join(dir, "audit.log"))
 	if lines := strings.Count(string(raw), "\n"); err != nil || lines != len(page.Records) {
-		t.Errorf("D-46: the audit file has %d lines: %v", lines, err)
+		t.Errorf("the audit file has %d lines: %v", lines, err)
 	}
 }
 
-// TestOperatorListener_D48: metrics and probes that are reached from elsewhere
+// TestOperatorListener: metrics and probes that are reached from elsewhere
 // have TLS, by the certificate of the API; on loopback they are plain.
-func TestOperatorListener_D48(t *testing.T) {
+func TestOperatorListener(t *testing.T) {
 	t.Parallel()
 	for listen, scheme := range map[string]string{"0.0.0.0:0": "https", "127.0.0.1:0": "http"} {
-		t.Run("D-48 on "+listen, func(t *testing.T) {
+		t.Run("on "+listen, func(t *testing.T) {
 			t.Parallel()
 			dir := t.TempDir()
 			ca := newPeople(t, filepath.Join(dir, "people.crt"))
@@ -234,7 +234,7 @@ func TestOperatorListener_D48(t *testing.T) {
 					defer resp.Body.Close()
 				}
 				if answered := err == nil && resp.StatusCode == http.StatusOK; answered != (s == scheme) {
-					t.Errorf("D-48: by %s /metrics is answered: %t (%v)", s, answered, err)
+					t.Errorf("by %s /metrics is answered: %t (%v)", s, answered, err)
 				}
 			}
 		})

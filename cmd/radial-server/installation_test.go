@@ -13,7 +13,7 @@ import (
 
 // What an installation says of its cloud is read before anything else: what is
 // wrong ends the process by its name, before it listens or makes its store.
-func TestInstallation_C24_C25_C26(t *testing.T) {
+func TestInstallation(t *testing.T) {
 	t.Parallel()
 	right := map[string]string{
 		"ANKKA_CLOUD_PROVIDER": "gcp", "ANKKA_CLOUD_ACCOUNT": "acme", "ANKKA_CLOUD_LOCATION": "eu", "ANKKA_CLOUD_KMS_KEY": "",
@@ -24,14 +24,14 @@ func TestInstallation_C24_C25_C26(t *testing.T) {
 		set  map[string]string // "-" takes one away
 		want []string
 	}{
-		"C-24 unknown provider":    {map[string]string{"ANKKA_CLOUD_PROVIDER": "azure"}, []string{"ANKKA_CLOUD_PROVIDER", `"azure"`, "none", "gcp", "s3"}},
-		"C-25 no account":          {map[string]string{"ANKKA_CLOUD_ACCOUNT": "-"}, []string{"ANKKA_CLOUD_ACCOUNT"}},
-		"C-25 empty account":       {map[string]string{"ANKKA_CLOUD_ACCOUNT": ""}, []string{"ANKKA_CLOUD_ACCOUNT"}},
-		"C-26 no location":         {map[string]string{"ANKKA_CLOUD_LOCATION": "-"}, []string{"ANKKA_CLOUD_LOCATION"}},
-		"C-26 empty location":      {map[string]string{"ANKKA_CLOUD_LOCATION": ""}, []string{"ANKKA_CLOUD_LOCATION"}},
-		"C-27 malformed duration":  {map[string]string{"ANKKA_CLOUD_ROTATION_GRACE": "soon"}, []string{"ANKKA_CLOUD_ROTATION_GRACE", `"soon"`}},
-		"C-16 no provider":         {map[string]string{"ANKKA_CLOUD_PROVIDER": "-"}, []string{"ANKKA_CLOUD_PROVIDER"}},
-		"C-155 cloud without one":  {map[string]string{"ANKKA_CLOUD_PROVIDER": "none"}, []string{"ANKKA_OBJECT_STORAGE"}},
+		"unknown provider":         {map[string]string{"ANKKA_CLOUD_PROVIDER": "azure"}, []string{"ANKKA_CLOUD_PROVIDER", `"azure"`, "none", "gcp", "s3"}},
+		"no account":               {map[string]string{"ANKKA_CLOUD_ACCOUNT": "-"}, []string{"ANKKA_CLOUD_ACCOUNT"}},
+		"empty account":            {map[string]string{"ANKKA_CLOUD_ACCOUNT": ""}, []string{"ANKKA_CLOUD_ACCOUNT"}},
+		"no location":              {map[string]string{"ANKKA_CLOUD_LOCATION": "-"}, []string{"ANKKA_CLOUD_LOCATION"}},
+		"empty location":           {map[string]string{"ANKKA_CLOUD_LOCATION": ""}, []string{"ANKKA_CLOUD_LOCATION"}},
+		"malformed duration":       {map[string]string{"ANKKA_CLOUD_ROTATION_GRACE": "soon"}, []string{"ANKKA_CLOUD_ROTATION_GRACE", `"soon"`}},
+		"no provider":              {map[string]string{"ANKKA_CLOUD_PROVIDER": "-"}, []string{"ANKKA_CLOUD_PROVIDER"}},
+		"cloud without one":        {map[string]string{"ANKKA_CLOUD_PROVIDER": "none"}, []string{"ANKKA_OBJECT_STORAGE"}},
 		"both are said":            {map[string]string{"ANKKA_CLOUD_ACCOUNT": "-", "ANKKA_CLOUD_LOCATION": "-"}, []string{"ANKKA_CLOUD_ACCOUNT", "ANKKA_CLOUD_LOCATION"}},
 		"services need a cluster":  {nil, []string{"--kubeconfig"}},
 		"and one that can be read": {nil, []string{"cannot be used"}},

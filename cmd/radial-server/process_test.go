@@ -151,9 +151,9 @@ func (p *process) prepare() {
 		`{"namespace":"Crash.Tests","types":{"inert":{"capabilities":["ManualResourceProvisioning"],"apiVersions":{"2026-01-01":{"schema":{"type":"object","properties":{"n":{"type":"integer"}}}}}}}}`)
 }
 
-// TestKill_D18 kills the process while clients write, again and again, and
+// TestKill kills the process while clients write, again and again, and
 // looks whether everything that was accepted ends and nothing is stuck.
-func TestKill_D18(t *testing.T) {
+func TestKill(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	p := launch(t, dir)
@@ -197,7 +197,7 @@ func TestKill_D18(t *testing.T) {
 				total++
 				got := p.must(200, "GET", link, "", "Prefer", "wait=10")
 				if got.body["status"] != "Succeeded" {
-					t.Fatalf("D-18 round %d: an accepted operation is %s", round, got.raw)
+					t.Fatalf("round %d: an accepted operation is %s", round, got.raw)
 				}
 			}
 		}
@@ -207,7 +207,7 @@ func TestKill_D18(t *testing.T) {
 				name := fmt.Sprintf("r%d-c%d-n%d", round, c, n)
 				got := p.must(201, "PUT", inert+name+version, `{"properties":{"n":-1}}`)
 				if end := p.must(200, "GET", got.header.Get("Azure-AsyncOperation"), "", "Prefer", "wait=10"); end.body["status"] != "Succeeded" {
-					t.Fatalf("D-18 round %d: %s afterwards: %s", round, name, end.raw)
+					t.Fatalf("round %d: %s afterwards: %s", round, name, end.raw)
 				}
 			}
 		}
@@ -235,9 +235,9 @@ func registry(t *testing.T, asked chan<- struct{}, answer func(http.ResponseWrit
 	return l.Addr().String()
 }
 
-// TestKillDuringRecipe_D18 kills the process while a recipe runs: the operation
+// TestKillDuringRecipe kills the process while a recipe runs: the operation
 // is taken up at once by the next one and ends, and so does a deletion after it.
-func TestKillDuringRecipe_D18(t *testing.T) {
+func TestKillDuringRecipe(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	asked, hang := make(chan struct{}, 1), &atomic.Bool{}
@@ -272,7 +272,7 @@ func TestKillDuringRecipe_D18(t *testing.T) {
 	got := p.must(200, "GET", link, "", "Prefer", "wait=20")
 	failure, _ := got.body["error"].(map[string]any)
 	if got.body["status"] != "Failed" || failure["code"] != "RecipeDownloadFailed" || !strings.Contains(fmt.Sprint(failure["message"]), address) {
-		t.Fatalf("D-18: after the kill the operation is %s", got.raw)
+		t.Fatalf("after the kill the operation is %s", got.raw)
 	}
 	gone := p.must(202, "DELETE", cache+ucp, "")
 	if end := p.must(200, "GET", gone.header.Get("Azure-AsyncOperation"), "", "Prefer", "wait=20"); end.body["status"] != "Succeeded" {
@@ -339,11 +339,11 @@ func TestStart(t *testing.T) {
 		args, environment, want []string
 	}{
 		"without developer mode":             {[]string{"--listen", "127.0.0.1:0"}, nil, []string{"--developer-mode", "loopback"}},
-		"D-48 on every address":              {append(fresh(), "--listen", "0.0.0.0:0"), nil, []string{"--listen", "0.0.0.0:0", "loopback"}},
-		"D-48 on no address":                 {append(fresh(), "--listen", ":8080"), nil, []string{"--listen", "loopback"}},
-		"D-48 on a name":                     {append(fresh(), "--listen", "example.org:80"), nil, []string{"--listen", "loopback"}},
-		"D-48 on an address by environment":  {[]string{"--developer-mode"}, []string{"RADIAL_LISTEN=10.0.0.1:80"}, []string{"10.0.0.1:80", "loopback"}},
-		"D-48 metrics on every address":      {append(fresh(), "--metrics-listen", "0.0.0.0:0"), nil, []string{"--metrics-listen", "loopback"}},
+		"on every address":                   {append(fresh(), "--listen", "0.0.0.0:0"), nil, []string{"--listen", "0.0.0.0:0", "loopback"}},
+		"on no address":                      {append(fresh(), "--listen", ":8080"), nil, []string{"--listen", "loopback"}},
+		"on a name":                          {append(fresh(), "--listen", "example.org:80"), nil, []string{"--listen", "loopback"}},
+		"on an address by environment":       {[]string{"--developer-mode"}, []string{"RADIAL_LISTEN=10.0.0.1:80"}, []string{"10.0.0.1:80", "loopback"}},
+		"metrics on every address":           {append(fresh(), "--metrics-listen", "0.0.0.0:0"), nil, []string{"--metrics-listen", "loopback"}},
 		"metrics on an address that is none": {append(fresh(), "--metrics-listen", "9090"), nil, []string{"--metrics-listen", "host:port"}},
 		"an address that is none":            {append(fresh(), "--listen", "localhost"), nil, []string{"--listen", "host:port"}},
 		"a port that is taken":               {append(fresh(), "--listen", taken.Addr().String()), nil, []string{taken.Addr().String(), "in use", "--listen"}},

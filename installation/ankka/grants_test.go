@@ -171,7 +171,7 @@ func wants(a ankkatest.Account, namespace string) map[grant]bool {
 // By access review: every group, resource, subresource and verb, in a project's
 // namespace and cluster-wide; in the other kinds of places a seeded fifth of
 // them, and all with RADIAL_FAULT=all.
-func TestGrants_Reviews_C44_C45_C46_C47_C48_C49_C50_C51_C52(t *testing.T) {
+func TestGrants_Reviews(t *testing.T) {
 	w := cluster(t)
 	all := everything(t, w)
 	reviewed := 0
@@ -250,7 +250,7 @@ func each(n int, f func(int)) {
 
 // The control plane describes services and projects, and may ask for what a
 // template holds; it answers nothing, and ends no request.
-func TestGrants_ControlPlane_C50(t *testing.T) {
+func TestGrants_ControlPlane(t *testing.T) {
 	w := cluster(t)
 	got, want := map[grant]bool{}, table([]string{
 		"ankka.thinkmorestupidless.com/cloudresources get list watch create patch",
@@ -274,11 +274,11 @@ func TestGrants_ControlPlane_C50(t *testing.T) {
 			}
 		}
 	}
-	diff(t, "C-50: the control plane", got, want)
+	diff(t, "the control plane", got, want)
 }
 
 // As the accounts themselves see it: the rules in their own tokens' eyes.
-func TestGrants_Rules_C47(t *testing.T) {
+func TestGrants_Rules(t *testing.T) {
 	w := cluster(t)
 	for _, a := range []ankkatest.Account{providerUser, operatorUser} {
 		k := ankkatest.Connect(t, w.As(t, a))
@@ -303,11 +303,11 @@ func TestGrants_Rules_C47(t *testing.T) {
 					}
 				}
 			}
-			diff(t, fmt.Sprintf("C-47: %s in %s", a.User(), ns), got, wants(a, ns))
+			diff(t, fmt.Sprintf("%s in %s", a.User(), ns), got, wants(a, ns))
 			for _, r := range review.Status.NonResourceRules {
 				for _, verb := range r.Verbs {
 					if verb != "get" {
-						t.Errorf("C-47: %s may %s %v", a.User(), verb, r.NonResourceURLs)
+						t.Errorf("%s may %s %v", a.User(), verb, r.NonResourceURLs)
 					}
 				}
 			}
@@ -318,7 +318,7 @@ func TestGrants_Rules_C47(t *testing.T) {
 // By doing it: every verb on every resource and subresource with the minted
 // tokens. Whether RBAC let it through is told by its words, since a policy or
 // a subresource may say Forbidden too.
-func TestGrants_Attempts_C7_C44_C45_C46_C47_C48_C49_C50_C51_C52(t *testing.T) {
+func TestGrants_Attempts(t *testing.T) {
 	w := cluster(t)
 	all := everything(t, w)
 	for _, a := range []ankkatest.Account{providerUser, operatorUser} {
@@ -413,7 +413,7 @@ func let(t *testing.T, c *rest.Config, r served, verb, namespace, name string) b
 
 // A Secret that is there, with something in it: neither process gets to see it,
 // and what a provider's own write answers has no value in it if it asks so.
-func TestGrants_Secrets_C7_C51_C115_C145(t *testing.T) {
+func TestGrants_Secrets(t *testing.T) {
 	w := cluster(t)
 	ns := v1alpha1.Namespace(project)
 	const canary = "c2VjcmV0LWNhbmFyeQ"
@@ -424,29 +424,29 @@ func TestGrants_Secrets_C7_C51_C115_C145(t *testing.T) {
 	secret = fmt.Sprintf(secret, v1alpha1.AnnotationCredentialID, canary)
 	code, text := request(t, provider, http.MethodPost, at, "application/json", metadataOnly, secret)
 	if code != http.StatusCreated || strings.Contains(text, canary) || strings.Contains(text, `"data"`) || !strings.Contains(text, "PartialObjectMetadata") {
-		t.Errorf("C-145: create answers %d %s", code, text)
+		t.Errorf("create answers %d %s", code, text)
 	}
-	// Taken: the answer says so and nothing of what is in it (C-118, C-119).
+	// Taken: the answer says so and nothing of what is in it.
 	code, text = request(t, provider, http.MethodPost, at, "application/json", metadataOnly, secret)
 	if code != http.StatusConflict || strings.Contains(text, canary) {
-		t.Errorf("C-145: a second create answers %d %s", code, text)
+		t.Errorf("a second create answers %d %s", code, text)
 	}
 	patch := func(id, value string) (int, string) {
 		return request(t, provider, http.MethodPatch, at+"/read-cloud-storage", "application/json-patch+json", metadataOnly, fmt.Sprintf(
 			`[{"op":"test","path":"/metadata/annotations/ankka.thinkmorestupidless.com~1credential-id","value":%q},{"op":"replace","path":"/metadata/annotations/ankka.thinkmorestupidless.com~1credential-id","value":%q},{"op":"replace","path":"/data/ANKKA_S3_SECRET_KEY","value":"eA=="}]`, id, value))
 	}
 	if code, text = patch("key-9", "key-2"); code != http.StatusUnprocessableEntity || strings.Contains(text, canary) {
-		t.Errorf("C-144: a patch on condition of another credential answers %d %s", code, text)
+		t.Errorf("a patch on condition of another credential answers %d %s", code, text)
 	}
 	if code, text = patch("key-1", "key-2"); code != http.StatusOK || strings.Contains(text, `"data"`) || strings.Contains(text, "eA==") {
-		t.Errorf("C-144 C-145: a patch answers %d %s", code, text)
+		t.Errorf("a patch answers %d %s", code, text)
 	}
 	for _, a := range []ankkatest.Account{providerUser, operatorUser} {
 		c := w.As(t, a)
 		for _, p := range []string{at + "/read-cloud-storage", at, "/api/v1/secrets", at + "?watch=1&timeoutSeconds=1", at + "?fieldSelector=metadata.Name%3Dread-cloud-storage"} {
 			for _, accept := range []string{"application/json", metadataOnly, "application/json;as=Table;g=meta.k8s.io;v=v1"} {
 				if code, text := request(t, c, http.MethodGet, p, "", accept, ""); code != http.StatusForbidden || strings.Contains(text, canary) {
-					t.Errorf("C-7 C-51: %s reads %s as %s: %d", a.User(), p, accept, code)
+					t.Errorf("%s reads %s as %s: %d", a.User(), p, accept, code)
 				}
 			}
 		}

@@ -63,15 +63,15 @@ func TestDefinitions_C53_C54_C65(t *testing.T) {
 		plural := strings.ToLower(kind) + "s"
 		if !ok || d.Spec.Group != v1alpha1.Group || d.Metadata.Name != plural+"."+v1alpha1.Group || d.Spec.Names.Plural != plural ||
 			d.Spec.Scope != "Namespaced" || d.Spec.Names.ListKind != kind+"List" || !reflect.DeepEqual(d.Spec.Names.ShortNames, []string{want.short}) {
-			t.Errorf("C-53: %s: %+v", path, d.Spec.Names)
+			t.Errorf("%s: %+v", path, d.Spec.Names)
 			continue
 		}
 		if len(d.Spec.Versions) != 1 {
-			t.Fatalf("C-53: %s has %d versions", kind, len(d.Spec.Versions))
+			t.Fatalf("%s has %d versions", kind, len(d.Spec.Versions))
 		}
 		v := d.Spec.Versions[0]
 		if v.Name != v1alpha1.GroupVersion.Version || !v.Served || !v.Storage || v.Subresources.Status == nil || len(v.AdditionalPrinterColumns) < 3 {
-			t.Errorf("C-53: %s: version %s, status %v", kind, v.Name, v.Subresources.Status)
+			t.Errorf("%s: version %s, status %v", kind, v.Name, v.Subresources.Status)
 		}
 		compare(t, kind, want.typ, v.Schema.OpenAPIV3Schema, true)
 	}
@@ -160,7 +160,7 @@ func TestDefinitions_C29(t *testing.T) {
 		properties, _ := schema["properties"].(map[string]any)
 		for name, p := range properties {
 			if l := strings.ToLower(name); strings.Contains(l, "account") || strings.Contains(l, "location") || strings.Contains(l, "provider") {
-				t.Errorf("C-29: %s.%s", path, name)
+				t.Errorf("%s.%s", path, name)
 			}
 			walk(path+"."+name, p.(map[string]any))
 		}
@@ -177,7 +177,7 @@ func TestDefinitions_C29(t *testing.T) {
 
 // `kubectl explain cloudresource` says of every field of a request and of its
 // answer what it is.
-func TestExplained_C54_C65(t *testing.T) {
+func TestExplained(t *testing.T) {
 	for _, path := range ankka.CRDs {
 		d := load(t, path)
 		if d.Spec.Names.Kind != v1alpha1.CloudResourceKind {

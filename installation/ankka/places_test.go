@@ -29,7 +29,7 @@ func deployment(namespace, name, account string) *appsv1.Deployment {
 
 // The operator cannot take the provider's power by running something as the
 // provider: it runs things in projects' namespaces alone.
-func TestOperatorPlaces_C1(t *testing.T) {
+func TestOperatorPlaces(t *testing.T) {
 	w := cluster(t)
 	operator := ankkatest.Connect(t, w.As(t, operatorUser))
 	at := func(ns string) map[string]client.Object {
@@ -50,7 +50,7 @@ func TestOperatorPlaces_C1(t *testing.T) {
 		for kind, o := range at(ns) {
 			err := operator.Create(t.Context(), o, client.DryRunAll)
 			if ok && err != nil || !ok && (!apierrors.IsForbidden(err) || !strings.Contains(err.Error(), "namespaces of projects alone")) {
-				t.Errorf("C-1: a %s in %s: %v", kind, ns, err)
+				t.Errorf("a %s in %s: %v", kind, ns, err)
 			}
 		}
 	}
@@ -76,7 +76,7 @@ func TestOperatorPlaces_C1(t *testing.T) {
 			"an end":          operator.Delete(t.Context(), s),
 		} {
 			if !apierrors.IsForbidden(err) {
-				t.Errorf("C-1: %s in %s: %v", what, ns, err)
+				t.Errorf("%s in %s: %v", what, ns, err)
 			}
 		}
 	}

@@ -122,11 +122,11 @@ func TestRender_C15_C16_C36_C155(t *testing.T) {
 		for deployment, container := range map[string]string{"ankka-operator": "operator", "radial-server": "server"} {
 			d := object[appsv1.Deployment](t, m, "Deployment", deployment)
 			if len(d.Spec.Template.Spec.Containers) != 1 || len(d.Spec.Template.Spec.InitContainers) != 0 {
-				t.Fatalf("C-16: %s has containers %v", deployment, d.Spec.Template.Spec.Containers)
+				t.Fatalf("%s has containers %v", deployment, d.Spec.Template.Spec.Containers)
 			}
 			c := d.Spec.Template.Spec.Containers[0]
 			if c.Name != container || len(c.EnvFrom) != 0 {
-				t.Errorf("C-16: %s: container %s, envFrom %v", deployment, c.Name, c.EnvFrom)
+				t.Errorf("%s: container %s, envFrom %v", deployment, c.Name, c.EnvFrom)
 			}
 			got := map[string]string{}
 			for _, e := range c.Env {
@@ -134,12 +134,12 @@ func TestRender_C15_C16_C36_C155(t *testing.T) {
 					continue
 				}
 				if _, twice := got[e.Name]; twice || e.ValueFrom != nil {
-					t.Errorf("C-16: %s has %s twice, or from elsewhere", deployment, e.Name)
+					t.Errorf("%s has %s twice, or from elsewhere", deployment, e.Name)
 				}
 				got[e.Name] = e.Value
 			}
 			if !maps.Equal(got, values) {
-				t.Errorf("C-15 C-155: %s has %v, want %v", deployment, got, values)
+				t.Errorf("%s has %v, want %v", deployment, got, values)
 			}
 		}
 		want := map[string]string{}
@@ -148,7 +148,7 @@ func TestRender_C15_C16_C36_C155(t *testing.T) {
 		}
 		c := object[corev1.ConfigMap](t, m, "ConfigMap", "ankka-cloud")
 		if !maps.Equal(c.Data, want) || c.Namespace != "ankka-cloud-provider" || len(c.BinaryData) != 0 {
-			t.Errorf("C-15 C-36: ankka-cloud in %s has %v, want %v", c.Namespace, c.Data, want)
+			t.Errorf("ankka-cloud in %s has %v, want %v", c.Namespace, c.Data, want)
 		}
 	}
 }
@@ -165,7 +165,7 @@ func TestRender_C13_C21_C22(t *testing.T) {
 		env[k.Variable] = c.Data[k.ConfigMap]
 	}
 	if got, want := slices.Sorted(maps.Keys(c.Data)), slices.Sorted(slices.Values(keys)); !slices.Equal(got, want) {
-		t.Errorf("C-13: keys %v, want %v", got, want)
+		t.Errorf("keys %v, want %v", got, want)
 	}
 	if c.Data["cloudAcknowledgementBound"] != "2m" || c.Data["cloudRotationGrace"] != "1h" || c.Data["cloudProvider"] != "none" {
 		t.Errorf("C-21 C-22: %v", c.Data)
@@ -183,7 +183,7 @@ func TestRender_C13_C21_C22(t *testing.T) {
 
 // Without component settings nothing says anything, so that the processes stop
 // rather than take something for granted.
-func TestRender_NothingByDefault_C16(t *testing.T) {
+func TestRender_NothingByDefault(t *testing.T) {
 	m, _ := distinct(t, "../../components/cloud-provider")
 	for _, deployment := range []string{"ankka-operator", "radial-server"} {
 		env := map[string]string{}
@@ -191,7 +191,7 @@ func TestRender_NothingByDefault_C16(t *testing.T) {
 			env[e.Name] = e.Value
 		}
 		if _, err := cloud.Load(func(name string) (string, bool) { v, ok := env[name]; return v, ok }); err == nil {
-			t.Errorf("C-16: %s starts without settings", deployment)
+			t.Errorf("%s starts without settings", deployment)
 		}
 	}
 }
@@ -217,7 +217,7 @@ func TestRender_C33_C34_C35_C37(t *testing.T) {
 		"ValidatingAdmissionPolicyBinding//ankka-cloud-provider-secrets",
 	}
 	if !slices.Equal(added, want) {
-		t.Errorf("C-33 C-34 C-35 C-37: the component adds %v, want %v", added, want)
+		t.Errorf("the component adds %v, want %v", added, want)
 	}
 	b := object[rbacv1.ClusterRoleBinding](t, with, "ClusterRoleBinding", "ankka-cloud-provider")
 	if b.RoleRef.Name != "ankka-cloud-provider" || !slices.Equal(b.Subjects, []rbacv1.Subject{{Kind: "ServiceAccount", Name: "ankka-cloud-provider", Namespace: "ankka-cloud-provider"}}) {
@@ -230,7 +230,7 @@ func TestRender_C33_C34_C35_C37(t *testing.T) {
 			t.Fatal(err)
 		}
 		if k := r.GetKind(); (k == "RoleBinding" || k == "ClusterRoleBinding" && r.GetName() != "ankka-cloud-provider") && strings.Contains(string(raw), "ankka-cloud-provider") {
-			t.Errorf("C-35: %s %s grants more", k, r.GetName())
+			t.Errorf("%s %s grants more", k, r.GetName())
 		}
 	}
 }
@@ -243,14 +243,14 @@ func TestRender_C1_C2(t *testing.T) {
 	operator := object[corev1.ServiceAccount](t, m, "ServiceAccount", "ankka-operator")
 	provider := object[corev1.ServiceAccount](t, m, "ServiceAccount", "ankka-cloud-provider")
 	if d.Spec.Template.Spec.ServiceAccountName != operator.Name || d.Namespace != operator.Namespace || len(operator.Annotations) != 0 {
-		t.Errorf("C-1: the operator runs as %s, annotated %v", d.Spec.Template.Spec.ServiceAccountName, operator.Annotations)
+		t.Errorf("the operator runs as %s, annotated %v", d.Spec.Template.Spec.ServiceAccountName, operator.Annotations)
 	}
 	if operator.Namespace == provider.Namespace || operator.Name == provider.Name {
-		t.Errorf("C-2: %s/%s and %s/%s", operator.Namespace, operator.Name, provider.Namespace, provider.Name)
+		t.Errorf("%s/%s and %s/%s", operator.Namespace, operator.Name, provider.Namespace, provider.Name)
 	}
 	for _, v := range d.Spec.Template.Spec.Volumes {
 		if v.Secret != nil || v.Projected != nil {
-			t.Errorf("C-1: the operator mounts %s", v.Name)
+			t.Errorf("the operator mounts %s", v.Name)
 		}
 	}
 }

@@ -64,7 +64,7 @@ func apply(ctx context.Context, k client.Client, u *unstructured.Unstructured, o
 
 // What the API server itself refuses of a request, and what it leaves to the
 // provider to refuse in words.
-func TestRequests_Schema_C53_C54_C61_C101(t *testing.T) {
+func TestRequests_Schema(t *testing.T) {
 	w := cluster(t)
 	operator := ankkatest.Connect(t, w.As(t, operatorUser))
 	s := owner(t, w, "schema")
@@ -118,7 +118,7 @@ func TestRequests_Schema_C53_C54_C61_C101(t *testing.T) {
 		c := u.DeepCopy()
 		change(c.Object["spec"].(map[string]any))
 		if err := apply(t.Context(), operator, c); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("C-54: %v; want %q", err, want)
+			t.Errorf("%v; want %q", err, want)
 		}
 	}
 	u.Object["spec"].(map[string]any)["provider"] = "other"
@@ -128,7 +128,7 @@ func TestRequests_Schema_C53_C54_C61_C101(t *testing.T) {
 }
 
 // Each side writes its own half, and a status does not raise the generation.
-func TestRequests_Halves_C49_C52_C65_C96(t *testing.T) {
+func TestRequests_Halves(t *testing.T) {
 	w := cluster(t)
 	operator, provider := ankkatest.Connect(t, w.As(t, operatorUser)), ankkatest.Connect(t, w.As(t, providerUser))
 	s := owner(t, w, "halves")
@@ -153,20 +153,20 @@ func TestRequests_Halves_C49_C52_C65_C96(t *testing.T) {
 		r.Status = *full.DeepCopy()
 		r.Status.Phase = phase
 		if err := provider.Status().Update(t.Context(), r); err != nil {
-			t.Fatalf("C-96: %s: %v", phase, err)
+			t.Fatalf("%s: %v", phase, err)
 		}
 	}
 	if r.Generation != 1 || r.Status.Phase != v1alpha1.PhaseReady {
-		t.Errorf("C-65: generation %d after a status, phase %s", r.Generation, r.Status.Phase)
+		t.Errorf("generation %d after a status, phase %s", r.Generation, r.Status.Phase)
 	}
 	if err := operator.Get(t.Context(), key, r); err != nil || !equality.Semantic.DeepEqual(r.Status, full) {
-		t.Errorf("C-65: read back %+v, %v; want %+v", r.Status, err, full)
+		t.Errorf("read back %+v, %v; want %+v", r.Status, err, full)
 	}
 	for _, phase := range []v1alpha1.Phase{"Done", "ready", "Provisioned"} {
 		c := r.DeepCopy()
 		c.Status.Phase = phase
 		if err := provider.Status().Update(t.Context(), c); !apierrors.IsInvalid(err) {
-			t.Errorf("C-96: phase %q: %v", phase, err)
+			t.Errorf("phase %q: %v", phase, err)
 		}
 	}
 	// The claim: who has read an older object writes nothing.
@@ -176,7 +176,7 @@ func TestRequests_Halves_C49_C52_C65_C96(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := provider.Status().Update(t.Context(), old); !apierrors.IsConflict(err) {
-		t.Errorf("C-93: a stale status is taken: %v", err)
+		t.Errorf("a stale status is taken: %v", err)
 	}
 	for what, err := range map[string]error{
 		"the operator writes a status":   operator.Status().Patch(t.Context(), r.DeepCopy(), client.RawPatch("application/merge-patch+json", []byte(`{"status":{"phase":"Ready"}}`))),
@@ -186,7 +186,7 @@ func TestRequests_Halves_C49_C52_C65_C96(t *testing.T) {
 		"the provider asks":              provider.Create(t.Context(), &v1alpha1.CloudResource{ObjectMeta: metav1.ObjectMeta{Name: "x-bucket", Namespace: r.Namespace}}),
 	} {
 		if !apierrors.IsForbidden(err) {
-			t.Errorf("C-49 C-50 C-52: %s: %v", what, err)
+			t.Errorf("%s: %v", what, err)
 		}
 	}
 	// The operator's main path cannot carry a status in.
@@ -196,18 +196,18 @@ func TestRequests_Halves_C49_C52_C65_C96(t *testing.T) {
 		t.Errorf("C-49: %v", err)
 	}
 	if err := operator.Get(t.Context(), key, r); err != nil || r.Status.Phase != v1alpha1.PhaseReady {
-		t.Errorf("C-49: the operator wrote phase %s, %v", r.Status.Phase, err)
+		t.Errorf("the operator wrote phase %s, %v", r.Status.Phase, err)
 	}
 }
 
 // A request goes with its owner; the Secret that its answer is in does not.
-func TestRequests_Owner_C58_C59_C106(t *testing.T) {
+func TestRequests_Owner(t *testing.T) {
 	w := cluster(t)
 	operator, provider := ankkatest.Connect(t, w.As(t, operatorUser)), ankkatest.Connect(t, w.As(t, providerUser))
 	s := owner(t, w, "owned")
 	u := ask(s, v1alpha1.KindBucketCredential)
 	if err := apply(t.Context(), operator, u); err != nil {
-		t.Fatalf("C-58: the operator sets an owner that blocks its owner's deletion: %v", err)
+		t.Fatalf("the operator sets an owner that blocks its owner's deletion: %v", err)
 	}
 	secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: "owned-cloud-storage", Namespace: s.Namespace}, StringData: map[string]string{v1alpha1.EntryAccessKey: "a"}}
 	if err := provider.Create(t.Context(), secret); err != nil {
@@ -226,19 +226,19 @@ func TestRequests_Owner_C58_C59_C106(t *testing.T) {
 		case e := <-watch.ResultChan():
 			if e.Type == "DELETED" {
 				if err := w.Admin.Get(t.Context(), client.ObjectKeyFromObject(secret), secret); err != nil {
-					t.Errorf("C-106: the Secret went with the request: %v", err)
+					t.Errorf("the Secret went with the request: %v", err)
 				}
 				return
 			}
 		case <-end:
-			t.Fatal("C-59: the request outlives its owner")
+			t.Fatal("the request outlives its owner")
 		}
 	}
 }
 
 // The generation of a credential is set by a member on the service; the control
 // plane applies all else again and again and leaves it alone.
-func TestService_CredentialGeneration_C130_C142(t *testing.T) {
+func TestService_CredentialGeneration(t *testing.T) {
 	w := cluster(t)
 	spec := map[string]any{"projectId": project, "serviceName": "rotated", "generation": int64(1), "image": "registry.test/a"}
 	u := &unstructured.Unstructured{Object: map[string]any{"apiVersion": v1alpha1.GroupVersion.String(), "kind": v1alpha1.AnkkaServiceKind,
@@ -264,7 +264,7 @@ func TestService_CredentialGeneration_C130_C142(t *testing.T) {
 		return s.Spec.CredentialGeneration()
 	}
 	if got := get(); got != 1 || s.Spec.StorageCredentialGeneration != nil {
-		t.Errorf("C-142: absent is %d", got)
+		t.Errorf("absent is %d", got)
 	}
 	if err := patch(2); err != nil {
 		t.Fatal(err)
@@ -272,11 +272,11 @@ func TestService_CredentialGeneration_C130_C142(t *testing.T) {
 	for n := range int64(3) {
 		project(n + 2)
 		if got := get(); got != 2 || s.Spec.Generation != n+2 {
-			t.Errorf("C-130: the control plane's apply %d made it %d", s.Spec.Generation, got)
+			t.Errorf("the control plane's apply %d made it %d", s.Spec.Generation, got)
 		}
 	}
 	if err := patch(1); !apierrors.IsInvalid(err) || !strings.Contains(err.Error(), "never falls") {
-		t.Errorf("C-142: falling: %v", err)
+		t.Errorf("falling: %v", err)
 	}
 }
 
@@ -329,7 +329,7 @@ func TestServicesAndProjects_Schema(t *testing.T) {
 }
 
 // Which Secrets a provider may write, and that nobody else is held to it.
-func TestSecretsPolicy_C145(t *testing.T) {
+func TestSecretsPolicy(t *testing.T) {
 	w := cluster(t)
 	ns := v1alpha1.Namespace(project)
 	c := w.As(t, providerUser)
@@ -373,11 +373,11 @@ func TestSecretsPolicy_C145(t *testing.T) {
 	} {
 		err := provider.Create(t.Context(), tc.s.DeepCopy(), client.DryRunAll)
 		if tc.ok && err != nil || !tc.ok && (!apierrors.IsForbidden(err) || strings.Contains(err.Error(), "canary")) {
-			t.Errorf("C-145: %s: %v", tc.name, err)
+			t.Errorf("%s: %v", tc.name, err)
 		}
 		if !tc.ok && tc.s.Name != "" && tc.s.Type == "" && tc.s.OwnerReferences == nil {
 			if err := w.Admin.Create(t.Context(), tc.s.DeepCopy(), client.DryRunAll); err != nil {
-				t.Errorf("C-145: %s is refused to an administrator too: %v", tc.name, err)
+				t.Errorf("%s is refused to an administrator too: %v", tc.name, err)
 			}
 		}
 	}
@@ -413,19 +413,19 @@ func TestSecretsPolicy_C145(t *testing.T) {
 		code, text := request(t, c, http.MethodPatch, "/api/v1/namespaces/"+ns+"/secrets/"+tc.secret+"?dryRun=All", "application/merge-patch+json",
 			"application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1", tc.patch)
 		if tc.ok && code != http.StatusOK || !tc.ok && code != http.StatusForbidden || strings.Contains(text, "canary") {
-			t.Errorf("C-145: patch %s: %d %s", name, code, text)
+			t.Errorf("patch %s: %d %s", name, code, text)
 		}
 	}
 	// An apply is a create where there is nothing, and held to the same.
 	code, text := request(t, c, http.MethodPatch, "/api/v1/namespaces/"+ns+"/secrets/applied?fieldManager=x", "application/apply-patch+yaml", "", `{"apiVersion":"v1","kind":"Secret","metadata":{"name":"applied"}}`)
 	if code != http.StatusForbidden {
-		t.Errorf("C-145: apply: %d %s", code, text)
+		t.Errorf("apply: %d %s", code, text)
 	}
 }
 
 // A detail is bounded by whoever reads it, not here: that a provider's words
 // are long must not keep them from being written.
-func TestRequests_LongDetail_C152(t *testing.T) {
+func TestRequests_LongDetail(t *testing.T) {
 	w := cluster(t)
 	operator, provider := ankkatest.Connect(t, w.As(t, operatorUser)), ankkatest.Connect(t, w.As(t, providerUser))
 	u := ask(owner(t, w, "long"), v1alpha1.KindIdentity)
@@ -441,14 +441,14 @@ func TestRequests_LongDetail_C152(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got := v1alpha1.Clean(r.Status.Detail); len(got) > v1alpha1.MaxDetail || strings.ContainsAny(got, "\x1b\u202e") {
-		t.Errorf("C-152: %d bytes are left", len(got))
+		t.Errorf("%d bytes are left", len(got))
 	}
 }
 
 // Since when the present spec stands is what the API server notes of it: an
 // apply that changes nothing, a word on the object and the provider's status
 // leave it, a new generation moves it.
-func TestRequests_AskedAt_C146(t *testing.T) {
+func TestRequests_AskedAt(t *testing.T) {
 	w := cluster(t)
 	operator, provider := ankkatest.Connect(t, w.As(t, operatorUser)), ankkatest.Connect(t, w.As(t, providerUser))
 	u := ask(owner(t, w, "asked"), v1alpha1.KindBucketCredential)
@@ -467,7 +467,7 @@ func TestRequests_AskedAt_C146(t *testing.T) {
 	}
 	first := get()
 	if !first.Equal(r.CreationTimestamp.Time) || !v1alpha1.SaidAt(r).IsZero() {
-		t.Errorf("C-146: asked at %v, made at %v, said at %v", first, r.CreationTimestamp, v1alpha1.SaidAt(r))
+		t.Errorf("asked at %v, made at %v, said at %v", first, r.CreationTimestamp, v1alpha1.SaidAt(r))
 	}
 	nextSecond()
 	if err := apply(t.Context(), operator, u); err != nil {
@@ -482,16 +482,16 @@ func TestRequests_AskedAt_C146(t *testing.T) {
 		t.Fatal(err)
 	}
 	if again := get(); !again.Equal(first) {
-		t.Errorf("C-146: asked at %v, and nothing was asked since %v", again, first)
+		t.Errorf("asked at %v, and nothing was asked since %v", again, first)
 	}
 	if said := v1alpha1.SaidAt(r); !said.After(first) {
-		t.Errorf("C-146: said at %v, asked at %v", said, first)
+		t.Errorf("said at %v, asked at %v", said, first)
 	}
 	u.Object["spec"].(map[string]any)["credentialGeneration"] = int64(2)
 	if err := apply(t.Context(), operator, u); err != nil {
 		t.Fatal(err)
 	}
 	if second := get(); !second.After(first) || r.Generation != 2 {
-		t.Errorf("C-146: generation %d was asked for at %v, the first at %v", r.Generation, second, first)
+		t.Errorf("generation %d was asked for at %v, the first at %v", r.Generation, second, first)
 	}
 }

@@ -59,9 +59,9 @@ func TestAdmission_K25(t *testing.T) {
 					object.Spec.Paused, gotMarked, want, paused, marked, a.reason)
 			}
 			for _, m := range object.ManagedFields {
-				// K-6: in nobody's hands, or the next apply of a chart would conflict.
+				// In nobody's hands, or the next apply of a chart would conflict.
 				if want == Hold && !written && strings.Contains(string(m.FieldsV1.GetRawBytes()), "f:paused") {
-					t.Errorf("K-6 field manager %s owns the pause that admission set", m.Manager)
+					t.Errorf("field manager %s owns the pause that admission set", m.Manager)
 				}
 			}
 		})
@@ -90,9 +90,9 @@ func TestAdmission_K47(t *testing.T) {
 	}
 }
 
-// TestAdmission_scaling_K25: scale, status and delete do not meet the policy:
+// TestAdmission_scaling: scale, status and delete do not meet the policy:
 // they succeed on a held Deployment and move neither pause nor mark.
-func TestAdmission_scaling_K25(t *testing.T) {
+func TestAdmission_scaling(t *testing.T) {
 	w := cluster(t)
 	ns := w.Namespace(t, "scale")
 	d := inNamespace(ns, deployment(free()...))
@@ -154,7 +154,7 @@ var givingWays = []givingWay{
 	{name: "two of three containers go", reason: "indexes stay true",
 		old:    []corev1.Container{container("a", "app:1"), container("b", "app:1"), container("c", "app:1")},
 		object: []corev1.Container{container("a", "", ref(newSecret, "A")), container("b", "app:2"), container("c", "", ref(newSecret, "A"))}},
-	{name: "a variable of the user's in place of ours", reason: "K-17: the user's wins",
+	{name: "a variable of the user's in place of ours", reason: "the user's wins",
 		old:    []corev1.Container{container("web", "app:1", ref(newSecret, "A"), ref(newSecret, "B"))},
 		object: []corev1.Container{container("web", "app:1", both("A", newSecret, "mine"), ref(newSecret, "B"))}},
 	{name: "both at once", reason: "the repairs do not disturb each other",
@@ -171,9 +171,9 @@ var givingWays = []givingWay{
 		object: []corev1.Container{container("web", "app:1", both("A", "redis-secret", "mine"))}},
 }
 
-// TestGivingWay_K6 runs GiveWay and the policy giving-way.radapp.io over the
+// TestGivingWay runs GiveWay and the policy giving-way.radapp.io over the
 // same cases, as containers and as init containers.
-func TestGivingWay_K6(t *testing.T) {
+func TestGivingWay(t *testing.T) {
 	w := cluster(t)
 	ns := w.Namespace(t, "giveway")
 	for _, initial := range []bool{false, true} {

@@ -29,16 +29,16 @@ func TestAdopt_K1(t *testing.T) {
 	d = s.awaitReady(t, d)
 
 	if diff := cmp.Diff(string(template), string(marshal(d.Spec))); diff != "" {
-		t.Errorf("K-1 the spec changed\n%s", diff)
+		t.Errorf("the spec changed\n%s", diff)
 	}
 	d = s.awaitRolledOut(t, d)
 	after := s.replicaSets(t, d)
 	if len(after) != 1 || after[0].UID != sets[0].UID || after[0].Generation != sets[0].Generation {
-		t.Errorf("K-1 ReplicaSets before %d, after %d, or another one", len(sets), len(after))
+		t.Errorf("ReplicaSets before %d, after %d, or another one", len(sets), len(after))
 	}
 	for _, w := range s.writes.matching("/deployments/web") {
 		if strings.Contains(w, `"spec"`) {
-			t.Errorf("K-1 the controller wrote to the spec: %s", w)
+			t.Errorf("the controller wrote to the spec: %s", w)
 		}
 	}
 
@@ -52,14 +52,14 @@ func TestAdopt_K1(t *testing.T) {
 	}
 	for k, v := range want {
 		if diff := cmp.Diff(v, c.Properties[k]); diff != "" {
-			t.Errorf("K-3 K-4 K-8 property %s of the container\n%s", k, diff)
+			t.Errorf("property %s of the container\n%s", k, diff)
 		}
 	}
 	if c.Owner == nil || c.Owner.UID != string(d.UID) || c.Owner.Namespace != s.ns || c.Owner.Cluster != "local" {
-		t.Errorf("K-49 the container's owner is %+v", c.Owner)
+		t.Errorf("the container's owner is %+v", c.Owner)
 	}
 	if _, _, err := s.api.Get(t.Context(), s.group().Resource("Applications.Core/applications", s.ns), containerVersion); err != nil {
-		t.Errorf("K-1 the application: %v", err)
+		t.Errorf("the application: %v", err)
 	}
 }
 
@@ -117,9 +117,9 @@ func TestAdopt_K4_refused(t *testing.T) {
 	s.awaitReady(t, d)
 }
 
-// TestHold_K23: Recipe and Deployment applied together give one ReplicaSet
+// TestHold: Recipe and Deployment applied together give one ReplicaSet
 // ever, with all variables, and the controller needs few writes for it.
-func TestHold_K23(t *testing.T) {
+func TestHold(t *testing.T) {
 	s := prepare(t)
 	// With the clock at rest nothing outlives a second, however slow the machine.
 	at := time.Now()
@@ -145,13 +145,13 @@ func TestHold_K23(t *testing.T) {
 		t.Fatalf("%d pods, want 1", len(pods.Items))
 	}
 	if diff := cmp.Diff(wantEnv("first"), s.env(t, pods.Items[0].Spec.Containers[0])); diff != "" {
-		t.Errorf("K-17 variables of the pod (-want +got)\n%s", diff)
+		t.Errorf("variables of the pod (-want +got)\n%s", diff)
 	}
 	if text := string(marshal(d)); strings.Contains(text, "first") {
-		t.Errorf("K-17 a secret value stands in the Deployment: %s", text)
+		t.Errorf("a secret value stands in the Deployment: %s", text)
 	}
 
-	t.Run("K-28 the status is one line of the JSON that the rule names", func(t *testing.T) {
+	t.Run("the status is one line of the JSON that the rule names", func(t *testing.T) {
 		text := d.Annotations[AnnotationStatus]
 		var keys map[string]json.RawMessage
 		if err := json.Unmarshal([]byte(text), &keys); err != nil || strings.Contains(text, "\n") {
@@ -166,7 +166,7 @@ func TestHold_K23(t *testing.T) {
 			t.Errorf("status %s", text)
 		}
 	})
-	t.Run("K-28 at most two annotation writes a rollout", func(t *testing.T) {
+	t.Run("at most two annotation writes a rollout", func(t *testing.T) {
 		if writes := s.writes.matching("/deployments/web", AnnotationStatus); len(writes) > 2 {
 			t.Errorf("%d writes of the status: %q", len(writes), writes)
 		}
@@ -174,7 +174,7 @@ func TestHold_K23(t *testing.T) {
 			t.Errorf("%d writes of the Deployment: %q", len(writes), writes)
 		}
 	})
-	t.Run("K-8 the connection is an edge of the container", func(t *testing.T) {
+	t.Run("the connection is an edge of the container", func(t *testing.T) {
 		got := s.container(t, "web").Properties["connections"]
 		want := map[string]any{"redis": map[string]any{"source": s.group().Resource("Applications.Datastores/redisCaches", "db").String()}}
 		if diff := cmp.Diff(want, got); diff != "" {
@@ -194,7 +194,7 @@ func TestHold_K23(t *testing.T) {
 			t.Errorf("Secret %s, hash %s", names[0], d.Spec.Template.Annotations[AnnotationHash])
 		}
 	})
-	t.Run("K-19 K-27 zero writes when nothing changed, after a restart of the controller", func(t *testing.T) {
+	t.Run("zero writes when nothing changed, after a restart of the controller", func(t *testing.T) {
 		s.writes.reset()
 		s.calls.reset()
 		s.control(t) // a restart reconciles everything anew
@@ -213,7 +213,7 @@ func TestHold_K23(t *testing.T) {
 			t.Errorf("writes to the control plane: %q", w)
 		}
 	})
-	t.Run("K-32 nothing is asked on a timer", func(t *testing.T) {
+	t.Run("nothing is asked on a timer", func(t *testing.T) {
 		calls := s.calls.total()
 		time.Sleep(3 * time.Second)
 		if n := s.calls.total() - calls; n > 0 {
@@ -254,13 +254,13 @@ func TestHold_K23_waits(t *testing.T) {
 	}
 	events := s.events(t, "web")
 	if withReason(events, ReasonRecipeNotFound) != 1 {
-		t.Errorf("K-31 one event per cause: %q", events)
+		t.Errorf("one event per cause: %q", events)
 	}
 }
 
-// TestPaused_K24: a user's pause stays through adoption, injection and
+// TestPaused: a user's pause stays through adoption, injection and
 // re-apply; after the user ends it, one ReplicaSet has everything.
-func TestPaused_K24(t *testing.T) {
+func TestPaused(t *testing.T) {
 	s := start(t)
 	count := s.countReplicaSets(t)
 	d := s.deployment(connect("redis", "db"), pause)
@@ -303,9 +303,9 @@ func TestPaused_K24_declared(t *testing.T) {
 	}
 }
 
-// TestHandBack_K7: without annotations everything of ours goes and the object
+// TestHandBack: without annotations everything of ours goes and the object
 // is as its user wrote it.
-func TestHandBack_K7(t *testing.T) {
+func TestHandBack(t *testing.T) {
 	for name, off := range map[string][]change{
 		"annotations removed": {unset(AnnotationConnection + "redis")},
 		"switched off":        {set(AnnotationEnabled, "false")},
@@ -349,7 +349,7 @@ func TestHandBack_K7(t *testing.T) {
 			// The old ReplicaSet still finds what it ran with; with it the data goes.
 			var secret corev1.Secret
 			if err := s.user.Get(t.Context(), kube.ObjectKey{Namespace: s.ns, Name: secrets[0]}, &secret); err != nil {
-				t.Fatalf("K-46 the data of an old revision: %v", err)
+				t.Fatalf("the data of an old revision: %v", err)
 			}
 			for _, rs := range s.replicaSets(t, d) {
 				if slices.Contains(secretsOf("web", &rs.Spec.Template), secrets[0]) {
@@ -363,10 +363,10 @@ func TestHandBack_K7(t *testing.T) {
 	}
 }
 
-// TestHandBack_replaced_K7: a replace with a file that knows nothing of Radial
+// TestHandBack_replaced: a replace with a file that knows nothing of Radial
 // takes finalizer and status off with the annotations; the container goes all
 // the same.
-func TestHandBack_replaced_K7(t *testing.T) {
+func TestHandBack_replaced(t *testing.T) {
 	for name, how := range map[string]change{"enabled": set(AnnotationEnabled, "true"), "connected": connect("redis", "db")} {
 		t.Run("K-7 "+name, func(t *testing.T) {
 			s := start(t)
@@ -402,9 +402,9 @@ func TestHandBack_released(t *testing.T) {
 	}
 }
 
-// TestContainers_K9: every container and init container gets the data unless
+// TestContainers: every container and init container gets the data unless
 // some are named; an unknown name is a condition.
-func TestContainers_K9(t *testing.T) {
+func TestContainers(t *testing.T) {
 	s := start(t)
 	more := func(d *appsv1.Deployment) {
 		d.Spec.Template.Spec.InitContainers = []corev1.Container{{Name: "migrate", Image: "app:1"}}

@@ -28,11 +28,11 @@ const (
 	// controller set. It says whose a pause is, and nothing else.
 	AnnotationHeld = radapp.AnnotationHeld
 	// AnnotationHash is ours, on the pod template: the hash of the connection
-	// data that the template refers to (K-19).
+	// data that the template refers to.
 	AnnotationHash = connection.HashAnnotation
 
 	// Finalizer keeps a Deployment until the control plane has accepted the
-	// deletion of its container (K-29).
+	// deletion of its container.
 	Finalizer = "radapp.io/deployment-finalizer"
 	// FieldManager owns what the controller applies.
 	FieldManager = "radial-controller"
@@ -61,15 +61,14 @@ func (c Connection) recipeKey(from string) types.NamespacedName {
 
 // Intent is what the annotations of a Deployment ask for.
 type Intent struct {
-	// Adopted: part of the catalogue. A connection is enough; 'false' wins
-	// (K-2).
+	// Adopted: part of the catalogue. A connection is enough; 'false' wins.
 	Adopted bool
 	// Application and Environment are names or full ids, "" for the defaults.
 	Application string
 	Environment string
 	// Connections in the order of their names.
 	Connections []Connection
-	// Containers that get the data, nil for all (K-9).
+	// Containers that get the data, nil for all.
 	Containers []string
 	// Faults are annotations of our prefix that say nothing, in order.
 	Faults []Fault

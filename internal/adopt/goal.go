@@ -23,7 +23,7 @@ const (
 // containerID is the deterministic id of a Deployment's container.
 func containerID(group core.ID, name string) core.ID { return group.Resource(containerType, name) }
 
-// goal is the container resource as it should be (K-8). ok is false while it
+// goal is the container resource as it should be. ok is false while it
 // cannot be told, because a Recipe's id is not known yet or, for a container
 // that exists, a Recipe is missing: its edge is not taken away for a moment's
 // absence.
@@ -104,7 +104,7 @@ func subset(want, have any) bool {
 	return true
 }
 
-// values asks what a connection carries (K-17).
+// values asks what a connection carries.
 func (r *Reconciler) values(ctx context.Context, v recipeView) (map[string]any, error) {
 	res, _, err := r.API.Get(ctx, v.id, v.version)
 	if err != nil {

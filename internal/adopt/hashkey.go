@@ -16,7 +16,7 @@ import (
 
 // The Secret, in the controller's own namespace, of the key by which connection
 // data is hashed. It is made when there is none; while it stays, so do the
-// hashes, over restarts and upgrades (K-19). Whoever removes it has every
+// hashes, over restarts and upgrades. Whoever removes it has every
 // connected workload roll once when the controller starts again.
 const (
 	hashKeySecret = "radial-controller-hash-key"

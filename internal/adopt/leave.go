@@ -16,7 +16,7 @@ import (
 )
 
 // unreachable is how long a deletion waits for a server that does not answer, or
-// refuses it, before a tombstone takes its place (K-29).
+// refuses it, before a tombstone takes its place.
 const unreachable = 10 * time.Second
 
 // letGo ends the pairing of a Deployment that is being deleted. Its finalizer
@@ -110,7 +110,7 @@ func pairs(m paired.Memory, id core.ID) []core.ID {
 	return ids
 }
 
-// handBack undoes an adoption whose annotations are gone (K-7): container
+// handBack undoes an adoption whose annotations are gone: container
 // resource, injected data, finalizer and status go; a hold ends. The rest is
 // as its user wrote it.
 func (r *Reconciler) handBack(ctx context.Context, d *appsv1.Deployment, s *session, in Intent) (time.Duration, error) {

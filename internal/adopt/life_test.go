@@ -18,9 +18,9 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// TestRotate_K19: a changed value rolls the pods once, an unchanged one rolls
+// TestRotate: a changed value rolls the pods once, an unchanged one rolls
 // nothing.
-func TestRotate_K19(t *testing.T) {
+func TestRotate(t *testing.T) {
 	s := start(t)
 	recipe, d := s.recipe("db"), s.deployment(connect("redis", "db"))
 	s.create(t, recipe, d)
@@ -43,7 +43,7 @@ func TestRotate_K19(t *testing.T) {
 	}
 	var secret corev1.Secret
 	if err := s.user.Get(t.Context(), kube.ObjectKey{Namespace: s.ns, Name: old}, &secret); err != nil {
-		t.Fatalf("K-46 the data of the old revision: %v", err)
+		t.Fatalf("the data of the old revision: %v", err)
 	}
 	if o := secret.OwnerReferences; len(o) != 1 || o[0].Kind != "ReplicaSet" {
 		t.Errorf("the old Secret's owners are %v, want the ReplicaSet that refers to it", o)
@@ -67,9 +67,9 @@ func TestRotate_K19(t *testing.T) {
 	}
 }
 
-// TestConflict_K49: two Deployments with one id never share it: the second says
+// TestConflict: two Deployments with one id never share it: the second says
 // who has it, changes nothing, and takes over when the first goes.
-func TestConflict_K49(t *testing.T) {
+func TestConflict(t *testing.T) {
 	s := start(t)
 	other := s.Namespace(t, "second")
 	first := s.deployment(set(AnnotationEnabled, "true"), set(AnnotationApplication, "shared-"+s.ns))
@@ -118,9 +118,9 @@ func start2(t *testing.T, s *system, ns string) *system {
 	return n
 }
 
-// TestRemoval_K29: the finalizer goes as soon as the deletion is accepted, and
+// TestRemoval: the finalizer goes as soon as the deletion is accepted, and
 // the container and all that was made for it go.
-func TestRemoval_K29(t *testing.T) {
+func TestRemoval(t *testing.T) {
 	s := start(t)
 	d := s.deployment(connect("redis", "db"))
 	recipe := s.recipe("db")
@@ -135,7 +135,7 @@ func TestRemoval_K29(t *testing.T) {
 	}
 	s.awaitGone(t, d, &appsv1.DeploymentList{}, limit)
 	s.awaitNoResource(t, containerID(s.group(), "web"), containerVersion)
-	s.awaitNoResource(t, s.group(), containerVersion) // K-5: with its last member
+	s.awaitNoResource(t, s.group(), containerVersion) // With its last member
 	s.awaitGone(t, secret, &corev1.SecretList{}, limit)
 }
 
@@ -163,7 +163,7 @@ func TestRemoval_K29_lost(t *testing.T) {
 			s.awaitNoResource(t, containerID(s.group(), "web"), containerVersion)
 		})
 	}
-	t.Run("K-29 answer of the first PUT lost", func(t *testing.T) {
+	t.Run("answer of the first PUT lost", func(t *testing.T) {
 		s := start(t)
 		s.server.Lose(func(r *http.Request) bool {
 			return r.Method == http.MethodPut && strings.HasSuffix(r.URL.Path, "/containers/web")
@@ -237,9 +237,9 @@ func TestRemoval_K29_refused(t *testing.T) {
 	s.awaitNoResource(t, containerID(s.group(), "web"), containerVersion)
 }
 
-// TestServerDown_K23: with the server away a rollout is held and nothing
+// TestServerDown: with the server away a rollout is held and nothing
 // breaks; it goes on when the server is back.
-func TestServerDown_K23(t *testing.T) {
+func TestServerDown(t *testing.T) {
 	s := start(t)
 	recipe, d := s.recipe("db"), s.deployment(connect("redis", "db"))
 	s.create(t, recipe, d)
@@ -271,10 +271,10 @@ func TestServerDown_K23(t *testing.T) {
 	}
 }
 
-// TestResume_K27: an operation that outlives a second is in the status with its
+// TestResume: an operation that outlives a second is in the status with its
 // resume token, and a controller that starts anew finishes it without another
 // PUT.
-func TestResume_K27(t *testing.T) {
+func TestResume(t *testing.T) {
 	s := start(t)
 	s.server.Refuse(func(w http.ResponseWriter, r *http.Request) bool {
 		if !strings.Contains(r.URL.Path, "/operationStatuses/") {
@@ -289,7 +289,7 @@ func TestResume_K27(t *testing.T) {
 	d = s.awaitReason(t, d, ReasonUpdating)
 	op := ParseStatus(d).Operation
 	if op == nil || op.OperationKind != "PUT" || op.ResumeToken == "" || ParseStatus(d).Phrase != PhraseUpdating {
-		t.Fatalf("K-28 status %s", d.Annotations[AnnotationStatus])
+		t.Fatalf("status %s", d.Annotations[AnnotationStatus])
 	}
 	s.stop()
 	s.server.Refuse(nil)
@@ -303,9 +303,9 @@ func TestResume_K27(t *testing.T) {
 	}
 }
 
-// TestControllerAway_K25: while the controller is away, writes are accepted
+// TestControllerAway: while the controller is away, writes are accepted
 // and held, and released when it is back.
-func TestControllerAway_K25(t *testing.T) {
+func TestControllerAway(t *testing.T) {
 	s := start(t)
 	recipe, d := s.recipe("db"), s.deployment(connect("redis", "db"))
 	s.create(t, recipe, d)
@@ -325,9 +325,9 @@ func TestControllerAway_K25(t *testing.T) {
 	}
 }
 
-// TestLate_K25: a Deployment written while admission was not there is paused
+// TestLate: a Deployment written while admission was not there is paused
 // until its data is there, and an event says what may have happened.
-func TestLate_K25(t *testing.T) {
+func TestLate(t *testing.T) {
 	s := start(t)
 	open := s.recipes.shut("db")
 	d := s.deployment(connect("redis", "db"))
@@ -351,7 +351,7 @@ func TestLate_K25(t *testing.T) {
 // TestMisspelt: an annotation that says nothing is a condition and one event
 // with the one that was meant; an object without any of ours is never spoken
 // of.
-func TestMisspelt_K31(t *testing.T) {
+func TestMisspelt(t *testing.T) {
 	s := start(t)
 	stranger := s.deployment()
 	stranger.Name = "stranger"
@@ -362,7 +362,7 @@ func TestMisspelt_K31(t *testing.T) {
 		t.Errorf("message %q", c.Message)
 	}
 	if len(d.Finalizers) > 0 {
-		t.Errorf("K-2 adopted by a misspelt annotation: %v", d.Finalizers)
+		t.Errorf("adopted by a misspelt annotation: %v", d.Finalizers)
 	}
 	s.awaitRolledOut(t, d)
 	s.update(t, d, unset("radapp.io/conection-redis"), set(AnnotationEnabled, "true"), set("radapp.io/conection-redis", "db"))
@@ -381,9 +381,9 @@ func TestMisspelt_K31(t *testing.T) {
 	}
 }
 
-// TestCollision_K18: properties that claim one variable are a condition that
+// TestCollision: properties that claim one variable are a condition that
 // names both, and none of them gets it.
-func TestCollision_K18(t *testing.T) {
+func TestCollision(t *testing.T) {
 	s := start(t)
 	d := s.deployment(connect("db.a", "db"), connect("db-a", "db"))
 	s.create(t, s.recipe("db"), d)

@@ -30,7 +30,7 @@ const (
 	Free Pause = "free"
 	// Held: paused with our mark.
 	Held Pause = "held"
-	// Users: paused without it. Never ours to end (K-24).
+	// Users: paused without it. Never ours to end.
 	Users Pause = "user's"
 )
 
@@ -80,7 +80,7 @@ func Admit(byController bool, old, object *appsv1.Deployment) Verdict {
 	switch PauseOf(old) {
 	case Held:
 		if paused && marked && declaresPause(old, object) {
-			return Unmark // the user's from now on (K-24)
+			return Unmark // the user's from now on
 		}
 		// Whatever this write says of pause and mark: a resume by hand, an
 		// apply that knows neither, a replace with an old file. What it changed
@@ -239,7 +239,7 @@ type Injection struct {
 	Hash   string
 	// Variables are the sorted names for each container that gets any.
 	Variables map[string][]string
-	// Overridden are variables that the user set, as "container: NAME" (K-17).
+	// Overridden are variables that the user set, as "container: NAME".
 	Overridden []string
 	// Skipped has a message for each variable that no process could start with.
 	Skipped []string

@@ -88,27 +88,27 @@ func free(more ...change) []change  { return append([]change{connect("redis", "d
 // it, TestAdmission_K25 the admission policy on a real API server.
 var admissions = []admission{
 	{name: "create with a connection", write: free(), want: Hold,
-		reason: "K-23: no pod starts without its variables"},
+		reason: "no pod starts without its variables"},
 	{name: "create with a connection by the controller", write: free(), byController: true, want: Leave,
 		reason: "the controller releases by writing"},
 	{name: "create without a connection", write: []change{set(AnnotationEnabled, "true")}, want: Leave,
-		reason: "K-1: enabling changes nothing of the workload"},
+		reason: "enabling changes nothing of the workload"},
 	{name: "create with nothing of ours", write: []change{noAnnotations}, want: Leave,
 		reason: "unrelated objects never notice"},
 	{name: "create switched off", write: free(set(AnnotationEnabled, "false")), want: Leave,
-		reason: "K-2: 'false' wins"},
+		reason: "'false' wins"},
 	{name: "create switched off, otherwise spelled", write: free(set(AnnotationEnabled, "False")), want: Leave,
 		reason: "the case of the value does not matter"},
 	{name: "create paused", write: users(), want: Leave,
-		reason: "K-24: paused by its user from the start"},
+		reason: "paused by its user from the start"},
 	{name: "create a copy of a held object", write: held(), want: Hold,
 		reason: "a mark is a hint: the copy is held until the facts are there"},
 	{name: "create with a copied mark, not paused", write: free(mark), want: Hold,
 		reason: "the mark proves nothing"},
 
-	{name: "create what the control plane rendered", write: free(rendered), want: Leave, reason: "K-20: it has the data before it is made"},
+	{name: "create what the control plane rendered", write: free(rendered), want: Leave, reason: "it has the data before it is made"},
 	{name: "a rendered one is annotated by hand", old: []change{rendered}, write: []change{connect("redis", "db"), image("2")}, want: Leave,
-		reason: "K-20: nobody would release it"},
+		reason: "nobody would release it"},
 	{name: "a Deployment of a recipe", write: free(set(radapp.AnnotationOwner, "/planes/radius/local/resourceGroups/g/providers/Applications.Datastores/redisCaches/c")), want: Hold,
 		reason: "only what stands for a container is its renderer's alone"},
 
@@ -128,7 +128,7 @@ var admissions = []admission{
 	{name: "template changed, no connection", old: []change{set(AnnotationEnabled, "true")}, write: []change{image("2")}, want: Leave,
 		reason: "nothing to wait for"},
 	{name: "connection added to an enabled one", old: []change{set(AnnotationEnabled, "true")}, write: []change{connect("redis", "db")}, want: Hold,
-		reason: "K-23: a change of a connection"},
+		reason: "a change of a connection"},
 	{name: "connection added to one without annotations", old: []change{noAnnotations}, write: []change{connect("redis", "db")}, want: Hold,
 		reason: "K-2"},
 	{name: "second connection", old: free(), write: []change{connect("queue", "mq")}, want: Hold, reason: "K-23"},
@@ -150,10 +150,10 @@ var admissions = []admission{
 		reason: "it never counted"},
 	{name: "application", old: free(), write: []change{set(AnnotationApplication, "shop")}, want: Hold, reason: "another application is another set of data"},
 	{name: "environment", old: free(), write: []change{set(AnnotationEnvironment, "prod")}, want: Hold, reason: "so is another environment"},
-	{name: "containers", old: free(), write: []change{set(AnnotationContainers, "web")}, want: Hold, reason: "K-9: who gets the data"},
+	{name: "containers", old: free(), write: []change{set(AnnotationContainers, "web")}, want: Hold, reason: "who gets the data"},
 	{name: "paused by its user", old: free(), write: []change{pause}, want: Leave, reason: "K-24"},
 	{name: "paused by its user with a new image", old: free(), write: []change{pause, image("2")}, want: Leave,
-		reason: "K-24: it does not roll until its user resumes it"},
+		reason: "it does not roll until its user resumes it"},
 	{name: "paused by its user under a stale mark", old: free(mark), write: []change{pause}, want: Unmark,
 		reason: "a mark left over must not make the pause ours"},
 	{name: "written under a stale mark", old: free(mark), write: []change{replicas(2)}, want: Unmark, reason: "a mark without a pause stands for nothing"},
@@ -161,16 +161,16 @@ var admissions = []admission{
 	{name: "new image under a stale mark", old: free(mark), write: []change{image("2")}, want: Hold, reason: "K-23"},
 	{name: "replaced by a held copy", old: free(), write: []change{pause, mark}, want: Hold, reason: "both came together, so the pause is a hold's"},
 	{name: "rolled back to a template and a mark", old: free(), write: []change{image("0"), mark}, want: Hold,
-		reason: "K-46: kubectl rollout undo brings annotations back"},
+		reason: "kubectl rollout undo brings annotations back"},
 
-	{name: "a user's pause, new image", old: users(), write: []change{image("2")}, want: Leave, reason: "K-24: stays paused, stays the user's"},
+	{name: "a user's pause, new image", old: users(), write: []change{image("2")}, want: Leave, reason: "stays paused, stays the user's"},
 	{name: "a user's pause, connection added", old: users(), write: []change{connect("queue", "mq")}, want: Leave, reason: "K-24"},
-	{name: "a user's pause, copied mark", old: users(), write: []change{mark}, want: Unmark, reason: "K-24: a copied mark does not make it ours"},
+	{name: "a user's pause, copied mark", old: users(), write: []change{mark}, want: Unmark, reason: "a copied mark does not make it ours"},
 	{name: "a user's pause ends", old: users(), write: []change{resume}, want: Hold, reason: "what gathered during the pause is looked at before it rolls"},
 	{name: "a user's pause ends with a new image", old: users(), write: []change{resume, image("2")}, want: Hold, reason: "K-23"},
 	{name: "a user's pause ends by the controller", old: users(), write: []change{resume}, byController: true, want: Leave, reason: "it never does, and admission is not what keeps it"},
 
-	{name: "a held one resumed by hand", old: held(), write: []change{resume}, want: Hold, reason: "K-23: not before its data is there"},
+	{name: "a held one resumed by hand", old: held(), write: []change{resume}, want: Hold, reason: "not before its data is there"},
 	{name: "a held one replaced by a file that knows neither", old: held(), write: []change{resume, markOff}, want: Hold, reason: "a re-apply does not release"},
 	{name: "a held one whose mark is taken off", old: held(), write: []change{markOff}, want: Hold, reason: "else nobody would ever release it"},
 	{name: "a held one with a new image", old: held(), write: []change{image("2")}, want: Hold, reason: "K-23"},
@@ -300,26 +300,26 @@ func TestPlan(t *testing.T) {
 		in     Intent
 		want   Injection
 	}{
-		"K-9 every container and init container": {
+		"every container and init container": {
 			reason: "absent radapp.io/containers means all of them",
 			in:     Intent{Connections: []Connection{{"redis", "db"}}},
 			want: Injection{Secret: newSecret, Hash: newHash,
 				Variables:  map[string][]string{"migrate": both, "web": {"CONNECTION_REDIS_URL"}, "proxy": both},
 				Overridden: []string{"web: CONNECTION_REDIS_HOST"}},
 		},
-		"K-9 named containers only": {
+		"named containers only": {
 			reason: "an unknown name is told and keeps nothing from the known",
 			in:     Intent{Connections: []Connection{{"redis", "db"}}, Containers: []string{"proxy", "sidecar"}},
 			want: Injection{Secret: newSecret, Hash: newHash,
 				Variables: map[string][]string{"proxy": both}, Unknown: []string{"sidecar"}},
 		},
-		"K-9 no named container is there": {
+		"no named container is there": {
 			reason: "data that nothing would get is no data",
 			in:     Intent{Connections: []Connection{{"redis", "db"}}, Containers: []string{"sidecar"}},
 			want: Injection{Secret: newSecret, Hash: newHash,
 				Variables: map[string][]string{}, Unknown: []string{"sidecar"}, Missed: true},
 		},
-		"no connection": {reason: "K-1: then the template holds nothing of ours", in: Intent{Adopted: true}},
+		"no connection": {reason: "then the template holds nothing of ours", in: Intent{Adopted: true}},
 	}
 	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
@@ -367,7 +367,7 @@ func TestHolds(t *testing.T) {
 	}
 }
 
-func TestInjectedBefore_K25(t *testing.T) {
+func TestInjectedBefore(t *testing.T) {
 	in := Intent{Connections: []Connection{{"redis", "db"}}}
 	with := deployment()
 	with.Spec.Template.Annotations = map[string]string{AnnotationHash: oldHash}
@@ -396,20 +396,20 @@ func TestParseIntent(t *testing.T) {
 		annotations map[string]string
 		want        Intent
 	}{
-		"K-1 enabled": {
+		"enabled": {
 			reason:      "enabled alone adopts",
 			annotations: map[string]string{AnnotationEnabled: "true"},
 			want:        Intent{Adopted: true},
 		},
-		"K-2 a connection adopts by itself": {
+		"a connection adopts by itself": {
 			annotations: map[string]string{"radapp.io/connection-redis": "db"},
 			want:        Intent{Adopted: true, Connections: []Connection{{"redis", "db"}}},
 		},
-		"K-2 'false' wins": {
+		"'false' wins": {
 			annotations: map[string]string{"radapp.io/connection-redis": "db", AnnotationEnabled: "false"},
 			want:        Intent{},
 		},
-		"K-3 K-4 overrides": {
+		"overrides": {
 			annotations: map[string]string{AnnotationEnabled: "True", AnnotationApplication: "shop", AnnotationEnvironment: " prod "},
 			want:        Intent{Adopted: true, Application: "shop", Environment: "prod"},
 		},
@@ -418,7 +418,7 @@ func TestParseIntent(t *testing.T) {
 			annotations: map[string]string{"radapp.io/connection-b": "2", "radapp.io/connection-a": "1"},
 			want:        Intent{Adopted: true, Connections: []Connection{{"a", "1"}, {"b", "2"}}},
 		},
-		"K-9 containers": {
+		"containers": {
 			annotations: map[string]string{AnnotationEnabled: "true", AnnotationContainers: "web, proxy,,web"},
 			want:        Intent{Adopted: true, Containers: []string{"web", "proxy"}},
 		},
@@ -456,7 +456,7 @@ func TestParseIntent(t *testing.T) {
 	}
 }
 
-func TestObservedHash_K28(t *testing.T) {
+func TestObservedHash(t *testing.T) {
 	base := deployment(free()...)
 	if ObservedHash(deployment(free(set(AnnotationStatus, "x"), mark, pause, replicas(4))...)) != ObservedHash(base) {
 		t.Error("the hash moves with our own answers, the pause or the replicas")

@@ -22,7 +22,7 @@ import (
 
 const (
 	// patience is how long a Deployment may be unready before that is written
-	// down and told: what is over sooner costs no write (K-28).
+	// down and told: what is over sooner costs no write.
 	patience = time.Second
 	// stale is the pause after a write that met a newer object: the cache has
 	// it by then.
@@ -141,7 +141,7 @@ func (r *Reconciler) track(key types.NamespacedName, s *session, ref paired.Refe
 	r.Waker.Track(object(key), s.mem.Operation != nil || !s.unready.IsZero(), ids...)
 }
 
-// pair takes one step towards the container resource (K-27).
+// pair takes one step towards the container resource.
 func (r *Reconciler) pair(ctx context.Context, d *appsv1.Deployment, s *session, in Intent, ref paired.Reference, recipes []recipeView) pairing {
 	var p pairing
 	parents, err := paired.FindParents(ctx, r.API, ref)

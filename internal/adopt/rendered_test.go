@@ -119,9 +119,9 @@ func (s *system) known(t *testing.T, application core.ID, ns string) (catalogue 
 	return catalogue, graph
 }
 
-// TestDeployAndInstall_K40: a template and a chart of annotated objects end in
+// TestDeployAndInstall: a template and a chart of annotated objects end in
 // the same catalogue and the same graph, and their pods have the same variables.
-func TestDeployAndInstall_K40(t *testing.T) {
+func TestDeployAndInstall(t *testing.T) {
 	s := start(t)
 	s.renders()
 	deployed := s.Namespace(t, "deployed")
@@ -155,14 +155,14 @@ func TestDeployAndInstall_K40(t *testing.T) {
 	wantCatalogue, wantGraph := s.known(t, s.group().Resource("Applications.Core/applications", s.ns), s.ns)
 	gotCatalogue, gotGraph := s.known(t, group.Resource("Applications.Core/applications", deployed), deployed)
 	if diff := gocmp.Diff(wantCatalogue, gotCatalogue); diff != "" || len(gotCatalogue) != 2 {
-		t.Errorf("K-40 the catalogue (-installed +deployed)\n%s", diff)
+		t.Errorf("the catalogue (-installed +deployed)\n%s", diff)
 	}
 	if diff := gocmp.Diff(wantGraph, gotGraph); diff != "" || len(gotGraph) < 2 {
-		t.Errorf("K-40 the graph (-installed +deployed)\n%s", diff)
+		t.Errorf("the graph (-installed +deployed)\n%s", diff)
 	}
 	for _, n := range gotGraph {
 		if n.Name == "web" && (!n.Stands || len(n.Connections) != 1) {
-			t.Errorf("K-40 the container is %+v", n)
+			t.Errorf("the container is %+v", n)
 		}
 	}
 	rendered := new(appsv1.Deployment)
@@ -172,13 +172,13 @@ func TestDeployAndInstall_K40(t *testing.T) {
 	want := s.env(t, adopted.Spec.Template.Spec.Containers[0])
 	delete(want, "OWN")
 	if diff := gocmp.Diff(want, s.envIn(t, deployed, rendered.Spec.Template.Spec.Containers[0])); diff != "" || len(want) == 0 {
-		t.Errorf("K-20 the variables (-installed +deployed)\n%s", diff)
+		t.Errorf("the variables (-installed +deployed)\n%s", diff)
 	}
 }
 
-// TestRenderedIsNotAdopted_K20: what the control plane rendered is nobody's to
+// TestRenderedIsNotAdopted: what the control plane rendered is nobody's to
 // adopt, hold or hand back, whatever it is annotated with.
-func TestRenderedIsNotAdopted_K20(t *testing.T) {
+func TestRenderedIsNotAdopted(t *testing.T) {
 	s := start(t)
 	s.renders()
 	s.environment(t, "default", "*", s.ns)

@@ -18,7 +18,7 @@ import (
 )
 
 // A connection Secret is immutable and named by its content, so that an old
-// ReplicaSet, and a rollback to it, finds what it ran with (K-46). Who owns it
+// ReplicaSet, and a rollback to it, finds what it ran with. Who owns it
 // decides how long it lives, and the garbage collector does the rest: the
 // Deployment while its template refers to it, afterwards the ReplicaSets that
 // still do. The controller therefore neither lists nor watches Secrets.

@@ -14,8 +14,8 @@ import (
 	"github.com/radial-project/radial/internal/paired"
 )
 
-// Status is what the controller says about a Deployment in its annotation
-// (K-28); the command line reads it too.
+// Status is what the controller says about a Deployment in its annotation;
+// the command line reads it too.
 type Status radapp.DeploymentStatus
 
 // StatusOperation resumes an operation after a restart.
@@ -37,9 +37,9 @@ const (
 // do not keep a Deployment from being Ready.
 const (
 	ConditionReady = "Ready"
-	// ConditionOverridden: the user set variables of the same name (K-17).
+	// ConditionOverridden: the user set variables of the same name.
 	ConditionOverridden = "VariablesOverridden"
-	// ConditionCollision: two properties claim one variable (K-18).
+	// ConditionCollision: two properties claim one variable.
 	ConditionCollision = "VariableCollision"
 	// ConditionSkipped: a value cannot be passed as a variable and is left out.
 	ConditionSkipped = "VariablesSkipped"
@@ -73,7 +73,7 @@ const (
 	// ReasonStatusTruncated is an event only: the status does not fit into the annotations.
 	ReasonStatusTruncated = "StatusTruncated"
 	// ReasonHeldLate is an event only: a Deployment was written while nothing
-	// held it, and its pods may have started without their variables (K-25).
+	// held it, and its pods may have started without their variables.
 	ReasonHeldLate = "HeldLate"
 	// ReasonTombstone is an event only: a deletion waits for the server.
 	ReasonTombstone = "DeletionDeferred"

@@ -31,7 +31,7 @@ import (
 
 // A tombstone is a ConfigMap in the controller's namespace that stands for a
 // deletion which the control plane has not accepted yet, so that neither a
-// namespace nor a `helm uninstall` waits for a server that is away (K-29).
+// namespace nor a `helm uninstall` waits for a server that is away.
 const (
 	// TombstoneLabel marks the ConfigMaps.
 	TombstoneLabel = "radapp.io/tombstone"

@@ -114,10 +114,10 @@ func threeWay(t *testing.T, s *system, before, now string) {
 	}
 }
 
-// TestReapply_K6: what is injected survives every tool's re-apply, none meets a
+// TestReapply: what is injected survives every tool's re-apply, none meets a
 // conflict, each upgrade is one ReplicaSet, and a renamed container takes the
 // data along and leaves nothing behind.
-func TestReapply_K6(t *testing.T) {
+func TestReapply(t *testing.T) {
 	clustertest.Long(t)
 	s := start(t)
 	s.create(t, s.recipe("db"))
@@ -172,7 +172,7 @@ func TestReapply_K6(t *testing.T) {
 			tool.apply(t, s, third, own)
 			delete(want, "OWN")
 			want["CONNECTION_REDIS_HOST"] = "mine"
-			check("K-17 a variable of the user's", "site", "app:2")
+			check("a variable of the user's", "site", "app:2")
 			d = s.awaitDeployment(t, d, "condition about the variable", func(d *appsv1.Deployment) bool {
 				for _, c := range ParseStatus(d).Conditions {
 					if c.Type == ConditionOverridden && strings.Contains(c.Message, "site: CONNECTION_REDIS_HOST") {
@@ -226,8 +226,8 @@ func TestReapply_K6_paused(t *testing.T) {
 	}
 }
 
-// TestOperations_K46: what people do to Deployments works on adopted ones.
-func TestOperations_K46(t *testing.T) {
+// TestOperations: what people do to Deployments works on adopted ones.
+func TestOperations(t *testing.T) {
 	s := start(t)
 	recipe := s.recipe("db")
 	d := s.deployment(connect("redis", "db"))
@@ -290,7 +290,7 @@ func TestOperations_K46(t *testing.T) {
 	s.update(t, d, unset(AnnotationConnection+"redis"))
 	d = s.awaitDeployment(t, d, "handed back", func(d *appsv1.Deployment) bool { return len(d.Finalizers) == 0 && !d.Spec.Paused })
 	if env := d.Spec.Template.Spec.Containers[0].Env; len(env) > 0 || d.Spec.Template.Annotations[AnnotationHash] != "" {
-		t.Errorf("K-7 after a rollback and handing back: %s", show(d))
+		t.Errorf("after a rollback and handing back: %s", show(d))
 	}
 	// And rolling back to a connected revision adopts again, by its annotations.
 	d = s.awaitRolledOut(t, d)
@@ -302,6 +302,6 @@ func TestOperations_K46(t *testing.T) {
 	s.update(t, d, unset(AnnotationConnection+"redis"))
 	d = s.awaitDeployment(t, d, "handed back", func(d *appsv1.Deployment) bool { return len(d.Finalizers) == 0 && !d.Spec.Paused })
 	if env := d.Spec.Template.Spec.Containers[0].Env; len(env) > 0 {
-		t.Errorf("K-7 entries that kubectl owns since its rollback stay: %s", marshal(env))
+		t.Errorf("entries that kubectl owns since its rollback stay: %s", marshal(env))
 	}
 }

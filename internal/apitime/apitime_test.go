@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-func TestClock_C113_C124(t *testing.T) {
+func TestClock(t *testing.T) {
 	base := time.Date(2026, 5, 1, 12, 0, 0, 300e6, time.UTC)
 	for name, tc := range map[string]struct {
 		skew, within time.Duration

@@ -45,7 +45,7 @@ func New(s store.Reader, types *manifest.Registry) *Rules { return &Rules{store:
 
 // Place finds the application and the environment of a resource. Both must
 // exist, but for an application that is to be made implicitly; an object of a
-// cluster may only use an environment that lists its namespace (K-4).
+// cluster may only use an environment that lists its namespace.
 func (r *Rules) Place(ctx context.Context, s dynamic.Subject) (dynamic.Place, error) {
 	var place dynamic.Place
 	environment, err := r.reference(s, "environment", IsEnvironment)
@@ -195,7 +195,7 @@ func Allowed(entries []string, cluster, namespace string) bool {
 }
 
 // MayUse refuses an environment to an object of a namespace that it does not
-// list (K-4).
+// list.
 func MayUse(environment core.Resource, owner core.Owner) error {
 	if owner.IsZero() {
 		return nil // written through the API by someone who may write there

@@ -28,17 +28,17 @@ func parse(t *testing.T, target string, header ...string) *Request {
 	return req
 }
 
-func TestParse_D3(t *testing.T) {
+func TestParse(t *testing.T) {
 	for _, c := range []struct {
 		reason, target string
 		base           string
 		segments       []string
 		version        string
 	}{
-		{"D-3 without prefix", "/planes/Radius/local?api-version=v1", "", []string{"planes", "Radius", "local"}, "v1"},
-		{"D-3 the prefix in any case", "/APIS/api.UCP.dev/v1alpha3/planes?API-Version=v2", "/APIS/api.UCP.dev/v1alpha3", []string{"planes"}, "v2"},
-		{"D-3 only a whole prefix is one", "/apis/api.ucp.dev/v1alpha33/planes", "", []string{"apis", "api.ucp.dev", "v1alpha33", "planes"}, ""},
-		{"D-3 escaped characters belong to names", "/planes/a%25b/c%2Bd/", "", []string{"planes", "a%b", "c+d"}, ""},
+		{"without prefix", "/planes/Radius/local?api-version=v1", "", []string{"planes", "Radius", "local"}, "v1"},
+		{"the prefix in any case", "/APIS/api.UCP.dev/v1alpha3/planes?API-Version=v2", "/APIS/api.UCP.dev/v1alpha3", []string{"planes"}, "v2"},
+		{"only a whole prefix is one", "/apis/api.ucp.dev/v1alpha33/planes", "", []string{"apis", "api.ucp.dev", "v1alpha33", "planes"}, ""},
+		{"escaped characters belong to names", "/planes/a%25b/c%2Bd/", "", []string{"planes", "a%b", "c+d"}, ""},
 	} {
 		got := parse(t, c.target)
 		if got.Base != c.base || got.APIVersion != c.version {
@@ -66,14 +66,14 @@ func TestParse_D3(t *testing.T) {
 	}
 }
 
-// TestQueryReadsTheSame_D46: the authoriser and the server each read the query,
+// TestQueryReadsTheSame: the authoriser and the server each read the query,
 // and one that spells a parameter in several ways must not mean two things.
-func TestQueryReadsTheSame_D46(t *testing.T) {
+func TestQueryReadsTheSame(t *testing.T) {
 	r := parse(t, "/planes/radius/local?CASCADE=false&Cascade=true&cascadE=false")
 	first := r.Query("cascade")
 	for range 200 {
 		if again := r.Query("cascade"); again != first {
-			t.Fatalf("D-46: cascade is %q and then %q", first, again)
+			t.Fatalf("cascade is %q and then %q", first, again)
 		}
 	}
 }
@@ -119,13 +119,13 @@ func TestRoutes(t *testing.T) {
 	}
 }
 
-func TestWait_D21(t *testing.T) {
+func TestWait(t *testing.T) {
 	for header, want := range map[string]time.Duration{
 		"": 0, "wait=5": 5 * time.Second, "respond-async, Wait=10": 10 * time.Second, `wait="3"`: 3 * time.Second,
 		"wait=0": 0, "wait=-4": 0, "wait=soon": 0, "wait": 0, "wait=100000000000": MaxWait, "wait=86400": MaxWait, "waiting=5": 0,
 	} {
 		if got := parse(t, "/x", "Prefer", header).Wait(); got != want {
-			t.Errorf("D-21: Prefer: %s waits %s, want %s", header, got, want)
+			t.Errorf("Prefer: %s waits %s, want %s", header, got, want)
 		}
 	}
 }

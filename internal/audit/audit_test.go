@@ -47,7 +47,7 @@ func (s *sink) Append(ctx context.Context, records []Record) error {
 	return nil
 }
 
-func TestBatchesInOrder_D46(t *testing.T) {
+func TestBatchesInOrder(t *testing.T) {
 	t.Parallel()
 	s := &sink{}
 	l := New(Options{Sink: s, Batch: 100})
@@ -59,7 +59,7 @@ func TestBatchesInOrder_D46(t *testing.T) {
 		t.Fatal(err)
 	}
 	if len(s.records) != n || s.batches > n/100+2 {
-		t.Fatalf("D-46: %d records in %d batches, want %d in about %d", len(s.records), s.batches, n, n/100)
+		t.Fatalf("%d records in %d batches, want %d in about %d", len(s.records), s.batches, n, n/100)
 	}
 	for i, r := range s.records {
 		if r.Lost != int64(i) || r.At.IsZero() {
@@ -71,7 +71,7 @@ func TestBatchesInOrder_D46(t *testing.T) {
 	}
 }
 
-func TestNeverBlocksNorLosesSilently_D46(t *testing.T) {
+func TestNeverBlocksNorLosesSilently(t *testing.T) {
 	t.Parallel()
 	var said bytes.Buffer
 	s := &sink{entered: make(chan struct{}, 1), gate: make(chan struct{})}
@@ -86,7 +86,7 @@ func TestNeverBlocksNorLosesSilently_D46(t *testing.T) {
 		l.Record(Record{Verb: "lost"})
 	}
 	if l.Dropped() != 7 {
-		t.Errorf("D-46: dropped is %d, want 7", l.Dropped())
+		t.Errorf("dropped is %d, want 7", l.Dropped())
 	}
 	close(s.gate)
 	if err := l.Close(t.Context()); err != nil {
@@ -102,14 +102,14 @@ func TestNeverBlocksNorLosesSilently_D46(t *testing.T) {
 		}
 	}
 	if kept != 11 || told != 7 {
-		t.Errorf("D-46: %d records and %d told of as lost, want 11 and 7", kept, told)
+		t.Errorf("%d records and %d told of as lost, want 11 and 7", kept, told)
 	}
 	if n := strings.Count(said.String(), "missing from the audit log"); n != 1 {
 		t.Errorf("the log tells of it %d times: %s", n, said.String())
 	}
 }
 
-func TestSinkFailureIsRetried_D46(t *testing.T) {
+func TestSinkFailureIsRetried(t *testing.T) {
 	t.Parallel()
 	s := &sink{fail: errors.New("disk full")}
 	tries := make(chan int, 100)
@@ -130,11 +130,11 @@ func TestSinkFailureIsRetried_D46(t *testing.T) {
 		t.Fatal(err)
 	}
 	if len(s.records) != 1 || l.Dropped() != 0 {
-		t.Errorf("D-46: the sink has %v, dropped %d", s.records, l.Dropped())
+		t.Errorf("the sink has %v, dropped %d", s.records, l.Dropped())
 	}
 }
 
-func TestCloseSaysWhatIsLost_D46(t *testing.T) {
+func TestCloseSaysWhatIsLost(t *testing.T) {
 	t.Parallel()
 	l := New(Options{Sink: &sink{fail: errors.New("disk full")}, Batch: 2, Retry: func(int) time.Duration { return time.Hour }})
 	for range 5 {
@@ -144,7 +144,7 @@ func TestCloseSaysWhatIsLost_D46(t *testing.T) {
 	cancel()
 	err := l.Close(ctx)
 	if err == nil || !strings.Contains(err.Error(), "5 decisions") || l.Dropped() != 5 {
-		t.Errorf("D-46: closing says %v, dropped %d, want 5", err, l.Dropped())
+		t.Errorf("closing says %v, dropped %d, want 5", err, l.Dropped())
 	}
 	l.Record(Record{Verb: "late"})
 	if l.Dropped() != 6 {
@@ -152,7 +152,7 @@ func TestCloseSaysWhatIsLost_D46(t *testing.T) {
 	}
 }
 
-func TestFile_D46(t *testing.T) {
+func TestFile(t *testing.T) {
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), "audit.log")
 	f, err := OpenFile(path)
@@ -164,7 +164,7 @@ func TestFile_D46(t *testing.T) {
 		t.Fatal(err)
 	}
 	if lines := read(t, path); len(lines) != 2 || lines[0].ID != "/planes/radius/local" {
-		t.Fatalf("D-46: the file holds %+v", lines)
+		t.Fatalf("the file holds %+v", lines)
 	}
 	if info, _ := os.Stat(path); info.Mode().Perm() != 0o600 {
 		t.Errorf("the file's mode is %v", info.Mode())
@@ -177,7 +177,7 @@ func TestFile_D46(t *testing.T) {
 		t.Fatal(err)
 	}
 	if lines := read(t, path); len(lines) != 1 || lines[0].Verb != "delete" {
-		t.Errorf("D-46: after a rotation the file holds %+v", lines)
+		t.Errorf("after a rotation the file holds %+v", lines)
 	}
 }
 

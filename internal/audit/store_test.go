@@ -10,7 +10,7 @@ import (
 	"github.com/radial-project/radial/internal/store/sqlite"
 )
 
-func TestStoreSink_D46(t *testing.T) {
+func TestStoreSink(t *testing.T) {
 	t.Parallel()
 	db, err := sqlite.Open(t.Context(), filepath.Join(t.TempDir(), "radial.db"), sqlite.Options{})
 	if err != nil {
@@ -31,11 +31,11 @@ func TestStoreSink_D46(t *testing.T) {
 	got := page.Records[1]
 	if got.Principal != "user:a" || got.Action != "write Applications.Core/containers" || got.Target != id || !got.Allowed || got.Reason != "Contributor" ||
 		got.Source != "10.0.0.1" || got.Request != "r1" || time.Since(got.Time) > time.Minute {
-		t.Errorf("D-46: the store has %+v", got)
+		t.Errorf("the store has %+v", got)
 	}
 }
 
-func TestSinks_D46(t *testing.T) {
+func TestSinks(t *testing.T) {
 	t.Parallel()
 	good, bad := &sink{}, &sink{fail: errors.New("down")}
 	all := Sinks(good, bad)
@@ -50,6 +50,6 @@ func TestSinks_D46(t *testing.T) {
 		t.Error(err)
 	}
 	if len(good.records) != 2 || len(bad.records) != 2 {
-		t.Errorf("D-46: %v and %v", good.records, bad.records)
+		t.Errorf("%v and %v", good.records, bad.records)
 	}
 }

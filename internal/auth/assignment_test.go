@@ -22,9 +22,9 @@ func (s *shelf) List(context.Context, store.Query) (store.Page, error) {
 	return store.Page{Resources: s.list}, s.down
 }
 
-// TestAssignmentsFollow_D46: a decision never rests on what the process knows to
+// TestAssignmentsFollow: a decision never rests on what the process knows to
 // be old, and nothing is read again without a reason.
-func TestAssignmentsFollow_D46(t *testing.T) {
+func TestAssignmentsFollow(t *testing.T) {
 	t.Parallel()
 	keep := func(name, properties string) core.Resource {
 		return core.Resource{ID: id(group + "/providers/System.Authorization/roleAssignments/" + name), Properties: []byte(properties)}
@@ -41,25 +41,25 @@ func TestAssignmentsFollow_D46(t *testing.T) {
 		return g.Decide(Identity{Name: name}, Access{Read, id(redis)}).Allowed
 	}
 	if may("alice") || !may("fixed") || s.reads != 1 {
-		t.Fatalf("D-46: at first, after %d reads", s.reads)
+		t.Fatalf("at first, after %d reads", s.reads)
 	}
 	s.list = []core.Resource{keep("a", `{"principal":{"kind":"user","name":"alice"},"role":"Reader"}`), keep("broken", `{"role":"Reader"}`)}
 	b.Publish([]store.Change{{Seq: 1, ID: id(redis)}})
 	if may("alice") || s.reads != 1 {
-		t.Errorf("D-46: another change made it read %d times", s.reads)
+		t.Errorf("another change made it read %d times", s.reads)
 	}
 	b.Publish([]store.Change{{Seq: 2, ID: s.list[0].ID}})
 	if !may("alice") || s.reads != 2 || odd != 1 {
-		t.Errorf("D-46: after its change: %d reads, %d odd", s.reads, odd)
+		t.Errorf("after its change: %d reads, %d odd", s.reads, odd)
 	}
 	s.list, s.down = nil, errors.New("disk gone")
 	b.Publish([]store.Change{{Seq: 3, ID: id(assign), Deleted: true}})
 	if _, err := a.Grants(t.Context()); !core.IsCode(err, core.CodeUnavailable) {
-		t.Errorf("D-46: what cannot be read is %v, want ServiceUnavailable", err)
+		t.Errorf("what cannot be read is %v, want ServiceUnavailable", err)
 	}
 	s.down = nil
 	if may("alice") || !may("fixed") {
-		t.Error("D-46: a role that was taken away counts")
+		t.Error("a role that was taken away counts")
 	}
 	// Who fell out of the ring reads again.
 	reads := s.reads
@@ -69,7 +69,7 @@ func TestAssignmentsFollow_D46(t *testing.T) {
 	}
 	b.Publish(flood)
 	if may("alice"); s.reads != reads+1 {
-		t.Errorf("D-46: after a gap it read %d times", s.reads-reads)
+		t.Errorf("after a gap it read %d times", s.reads-reads)
 	}
 }
 

@@ -76,9 +76,9 @@ func resign(t *testing.T, c *clustertest.Cluster, token string, change func(map[
 	return input + "." + base64.RawURLEncoding.EncodeToString(sig)
 }
 
-// TestTokens_D46: the cluster reviews tokens; what it refuses is a 401 that says
+// TestTokens: the cluster reviews tokens; what it refuses is a 401 that says
 // what to do, and never quotes the token.
-func TestTokens_D46(t *testing.T) {
+func TestTokens(t *testing.T) {
 	t.Parallel()
 	cluster, client := clusterOf(t)
 	ns := cluster.Namespace(t, "auth")
@@ -90,7 +90,7 @@ func TestTokens_D46(t *testing.T) {
 	none := f.caller()
 	a := none.want(401, "GET", shop, "", "radial login")
 	if a.header.Get("WWW-Authenticate") == "" || a.header.Get("x-ms-request-id") == "" {
-		t.Errorf("D-46: the headers are %v", a.header)
+		t.Errorf("the headers are %v", a.header)
 	}
 	none.want(200, "GET", "/healthz", "")
 
@@ -101,11 +101,11 @@ func TestTokens_D46(t *testing.T) {
 	f.bearer(good).want(403, "PUT", shop, `{}`, "role Contributor", "scope "+shop)
 	f.bearer(good).want(403, "GET", bank, "", "role Reader", "scope "+bank)
 
-	t.Run("D-46 wrong audience", func(t *testing.T) {
+	t.Run("wrong audience", func(t *testing.T) {
 		f.bearer(token(t, client, ns, "reader", "https://elsewhere.example")).want(401, "GET", shop, "", "elsewhere.example", "audience radial")
 		f.bearer(token(t, client, ns, "reader")).want(401, "GET", shop, "", "audience radial") // the API server's own
 	})
-	t.Run("D-46 expired", func(t *testing.T) {
+	t.Run("expired", func(t *testing.T) {
 		same := resign(t, cluster, good, func(map[string]any) {})
 		f.bearer(same).want(200, "GET", shop, "") // signing again works, so what follows fails for its time alone
 		old := resign(t, cluster, good, func(c map[string]any) {
@@ -114,7 +114,7 @@ func TestTokens_D46(t *testing.T) {
 		})
 		f.bearer(old).want(401, "GET", shop, "", "expired at", "radial login")
 	})
-	t.Run("D-46 forged", func(t *testing.T) {
+	t.Run("forged", func(t *testing.T) {
 		forged := good[:len(good)-6] + "AAAAAA"
 		a := f.bearer(forged).want(401, "GET", shop, "", "not accepted")
 		if strings.Contains(a.raw, forged[:40]) {
@@ -123,7 +123,7 @@ func TestTokens_D46(t *testing.T) {
 		f.bearer("x.y.z").want(401, "GET", shop, "", "not accepted")
 		f.bearer("garbage").want(401, "GET", shop, "", "not accepted")
 	})
-	t.Run("D-46 deleted account", func(t *testing.T) {
+	t.Run("deleted account", func(t *testing.T) {
 		clustertest.Long(t) // the API server believes its own cache for ten seconds
 		gone := account(t, client, ns, "gone", "radial")
 		root.give(shop, "gone", "serviceAccount:"+ns+"/gone", "Reader")
@@ -139,27 +139,27 @@ func TestTokens_D46(t *testing.T) {
 				break
 			}
 			if time.Now().After(deadline) {
-				t.Fatalf("D-46: the token of a deleted account still gets %d", a.status)
+				t.Fatalf("the token of a deleted account still gets %d", a.status)
 			}
 			time.Sleep(50 * time.Millisecond)
 		}
 	})
-	t.Run("D-46 taken away", func(t *testing.T) {
+	t.Run("taken away", func(t *testing.T) {
 		root.want(200, "DELETE", shop+roles+"reader", "")
 		f.bearer(good).want(403, "GET", shop, "", "role Reader") // at once
 	})
 	if said := f.log.String(); strings.Contains(said, good[:60]) {
-		t.Error("D-46: a token is in the log")
+		t.Error("a token is in the log")
 	}
 	for _, r := range f.audit.all() {
 		if raw, _ := json.Marshal(r); strings.Contains(string(raw), good[:60]) {
-			t.Error("D-46: a token is in the audit log")
+			t.Error("a token is in the audit log")
 		}
 	}
 }
 
-// TestRoot_D46: the cluster says who is root, by one verb of its own.
-func TestRoot_D46(t *testing.T) {
+// TestRoot: the cluster says who is root, by one verb of its own.
+func TestRoot(t *testing.T) {
 	t.Parallel()
 	cluster, client := clusterOf(t)
 	ns := cluster.Namespace(t, "auth")
@@ -192,7 +192,7 @@ func TestRoot_D46(t *testing.T) {
 				return
 			}
 			if time.Now().After(deadline) {
-				t.Fatalf("D-46: %d, want %d: %s", a.status, status, a.raw)
+				t.Fatalf("%d, want %d: %s", a.status, status, a.raw)
 			}
 			time.Sleep(50 * time.Millisecond)
 		}
@@ -222,7 +222,7 @@ func TestRoot_D46(t *testing.T) {
 		}
 	}
 	if last != "root of the control plane" {
-		t.Errorf("D-46: the reason in the audit log is %q", last)
+		t.Errorf("the reason in the audit log is %q", last)
 	}
 }
 
@@ -247,9 +247,9 @@ func signed(t *testing.T, c *clustertest.Cluster, authority, name string, from, 
 	return pair(t, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}), pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: raw}))
 }
 
-// TestCertificatesAndProxies_D46: certificates of the cluster's client
+// TestCertificatesAndProxies: certificates of the cluster's client
 // authority, and headers of nobody but the verified front proxy.
-func TestCertificatesAndProxies_D46(t *testing.T) {
+func TestCertificatesAndProxies(t *testing.T) {
 	t.Parallel()
 	cluster, client := clusterOf(t)
 	f := start(t, client, auth.AuthenticatorOptions{})
@@ -290,10 +290,10 @@ func TestCertificatesAndProxies_D46(t *testing.T) {
 		t.Errorf("the operation is at %s", status)
 	}
 	if a := front.send("GET", status, "", "Prefer", "wait=60"); a.status != 200 || a.header.Get("Preference-Applied") != "wait=5" {
-		t.Errorf("D-46: a held poll through the proxy: %d, %v", a.status, a.header)
+		t.Errorf("a held poll through the proxy: %d, %v", a.status, a.header)
 	}
 	if a := root.send("GET", status, "", "Prefer", "wait=60"); a.status != 200 || a.header.Get("Preference-Applied") != "wait=60" {
-		t.Errorf("D-46: a held poll of the server's own Service: %d, %v", a.status, a.header)
+		t.Errorf("a held poll of the server's own Service: %d, %v", a.status, a.header)
 	}
 	front.want(400, "GET", prefix+"/watch/changes", "", "Service of radial-server")
 
@@ -304,9 +304,9 @@ func TestCertificatesAndProxies_D46(t *testing.T) {
 	says(by("ca", "front-proxy-client"), "alice").want(403, "GET", shop, "", "user:front-proxy-client")
 }
 
-// TestAggregated_D46: a client that knows the API server only gets through it;
+// TestAggregated: a client that knows the API server only gets through it;
 // held polls are short there and streams are refused.
-func TestAggregated_D46(t *testing.T) {
+func TestAggregated(t *testing.T) {
 	t.Parallel()
 	cluster, client := clusterOf(t)
 	ns := cluster.Namespace(t, "aggregated")
@@ -336,18 +336,18 @@ func TestAggregated_D46(t *testing.T) {
 		}
 		if time.Now().After(deadline) {
 			state, _ := dyn.Resource(schema.GroupVersionResource{Group: "apiregistration.k8s.io", Version: "v1", Resource: "apiservices"}).Get(t.Context(), aggregation.Name, metav1.GetOptions{})
-			t.Fatalf("D-46: the aggregated API answers %d: %s\n%v", status, body, state.Object["status"])
+			t.Fatalf("the aggregated API answers %d: %s\n%v", status, body, state.Object["status"])
 		}
 		time.Sleep(100 * time.Millisecond)
 	}
 	if status, body := admin("PUT", "/planes/radius/local/resourceGroups/shop"+version, `{}`); status != 200 {
-		t.Fatalf("D-46: PUT through the API server: %d %s", status, body)
+		t.Fatalf("PUT through the API server: %d %s", status, body)
 	}
 	if status, body := admin("GET", "", ""); status != 200 || !strings.Contains(body, "APIResourceList") {
 		t.Errorf("discovery: %d %s", status, body)
 	}
 	if status, body := admin("GET", "/watch/changes", ""); status != 400 || !strings.Contains(body, "Service of radial-server") {
-		t.Errorf("D-46: the stream through the API server: %d %s", status, body)
+		t.Errorf("the stream through the API server: %d %s", status, body)
 	}
 	// The identity is the caller's, not the proxy's.
 	limited := rest.AnonymousClientConfig(cluster.Config)
@@ -370,7 +370,7 @@ func TestAggregated_D46(t *testing.T) {
 			break
 		}
 		if time.Now().After(deadline) {
-			t.Fatalf("D-46: %d: %s", status, body)
+			t.Fatalf("%d: %s", status, body)
 		}
 		time.Sleep(100 * time.Millisecond)
 	}

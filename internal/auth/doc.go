@@ -1,4 +1,4 @@
-// Package auth decides who calls the control plane and what they may do (D-46).
+// Package auth decides who calls the control plane and what they may do.
 //
 // Who: nobody is kept here. A bearer token is reviewed by the cluster
 // (TokenReview) or by the OIDC issuer that it names; a client certificate is

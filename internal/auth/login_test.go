@@ -11,9 +11,9 @@ import (
 	"github.com/radial-project/radial/internal/cli"
 )
 
-// TestLogin_D46 uses the real command line against a real control plane: a
+// TestLogin uses the real command line against a real control plane: a
 // login, contexts, and commands that carry who it is.
-func TestLogin_D46(t *testing.T) {
+func TestLogin(t *testing.T) {
 	t.Parallel()
 	cluster, client := clusterOf(t)
 	ns := cluster.Namespace(t, "login")
@@ -53,7 +53,7 @@ func TestLogin_D46(t *testing.T) {
 	says(out, "serviceAccount:"+ns+"/ann")
 	root.give(shop, "ann", "serviceAccount:"+ns+"/ann", "Reader")
 	if out = radial(0, "group", "list"); !strings.Contains(out, "shop") || strings.Contains(out, "bank") {
-		t.Errorf("D-46: ann sees %s", out)
+		t.Errorf("ann sees %s", out)
 	}
 	says(radial(1, "group", "create", "mine"), "role Contributor")
 	says(radial(0, "login", f.url, "--name", "admin", "--ca-file", ca, "--kubeconfig-user", "--kubeconfig", cluster.Kubeconfig), "Context admin is the current one")
@@ -67,6 +67,6 @@ func TestLogin_D46(t *testing.T) {
 	says(radial(4, "group", "list", "--context", "ann"), "no context")
 	raw, err := os.ReadFile(env["RADIAL_CONTEXTS"])
 	if err != nil || strings.Contains(string(raw), "PRIVATE") || strings.Contains(string(raw), "eyJ") {
-		t.Errorf("D-46: a secret lies in the file of contexts: %v", err)
+		t.Errorf("a secret lies in the file of contexts: %v", err)
 	}
 }

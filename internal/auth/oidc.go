@@ -20,7 +20,7 @@ import (
 
 // IssuerOptions describe an OIDC issuer. A member cluster is one too: its
 // ServiceAccounts' tokens are OIDC tokens, which is how its controller is known
-// to a central server (K-36).
+// to a central server.
 type IssuerOptions struct {
 	// URL is the issuer's, as its tokens have it in iss.
 	URL string `json:"issuer"`
@@ -37,7 +37,7 @@ type IssuerOptions struct {
 	// prefix and claims, so that a name means the same person in both.
 	SharedWithCluster bool `json:"sharedWithCluster,omitempty"`
 	// CA is a PEM bundle of authorities for the issuer's own certificate; empty
-	// are the system's (D-48).
+	// are the system's.
 	CA string `json:"ca,omitempty"`
 	// Algorithms that signatures may have; empty are those that the issuer says.
 	Algorithms []string `json:"algorithms,omitempty"`

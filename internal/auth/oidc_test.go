@@ -104,9 +104,9 @@ func newAuthIssuer(t *testing.T, o auth.IssuerOptions) *auth.Issuer {
 	return i
 }
 
-// TestOIDC_D46: tokens of a configured issuer, without any cluster; D-48: the
+// TestOIDC: tokens of a configured issuer, without any cluster; D-48: the
 // issuer's certificate is by an authority of its own.
-func TestOIDC_D46_D48(t *testing.T) {
+func TestOIDC(t *testing.T) {
 	t.Parallel()
 	i := newIssuer(t, "")
 	f := start(t, nil, auth.AuthenticatorOptions{Issuers: []*auth.Issuer{newAuthIssuer(t, auth.IssuerOptions{URL: i.url, Audience: "radial-cli", CA: i.ca()})}},
@@ -153,7 +153,7 @@ func TestOIDC_D46_D48(t *testing.T) {
 	}
 }
 
-func TestOIDCEmail_D46(t *testing.T) {
+func TestOIDCEmail(t *testing.T) {
 	t.Parallel()
 	i := newIssuer(t, "")
 	f := start(t, nil, auth.AuthenticatorOptions{Issuers: []*auth.Issuer{newAuthIssuer(t, auth.IssuerOptions{
@@ -177,8 +177,8 @@ func TestIssuerThatRefusesAnonymousRequestsIsExplained(t *testing.T) {
 	}
 }
 
-// TestOIDCOutage_D46: what cannot be verified is not a refusal.
-func TestOIDCOutage_D46(t *testing.T) {
+// TestOIDCOutage: what cannot be verified is not a refusal.
+func TestOIDCOutage(t *testing.T) {
 	t.Parallel()
 	i := newIssuer(t, "")
 	i.down.Store(true)
@@ -197,9 +197,9 @@ func TestOIDCOutage_D46(t *testing.T) {
 	c.want(200, "PUT", shop, `{}`)
 }
 
-// TestOIDCThroughProxy_D48: the way to the issuer leads through the proxy of the
+// TestOIDCThroughProxy: the way to the issuer leads through the proxy of the
 // environment when it says so.
-func TestOIDCThroughProxy_D48(t *testing.T) {
+func TestOIDCThroughProxy(t *testing.T) {
 	i := newIssuer(t, "https://issuer.example.com")
 	var tunnels atomic.Int64
 	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -229,11 +229,11 @@ func TestOIDCThroughProxy_D48(t *testing.T) {
 	f := start(t, nil, auth.AuthenticatorOptions{Issuers: []*auth.Issuer{configured}}, auth.Principal{Kind: auth.KindUser, Name: "oidc:u-1"})
 	f.bearer(i.token(t, i.key, nil)).want(200, "PUT", shop, `{}`)
 	if tunnels.Load() == 0 {
-		t.Error("D-48: the proxy was not used")
+		t.Error("the proxy was not used")
 	}
 }
 
-func TestIssuerOptions_D46(t *testing.T) {
+func TestIssuerOptions(t *testing.T) {
 	t.Parallel()
 	for name, o := range map[string]auth.IssuerOptions{
 		"plain":    {URL: "http://issuer.example", Audience: "a"},
@@ -244,7 +244,7 @@ func TestIssuerOptions_D46(t *testing.T) {
 		"ca":       {URL: "https://issuer.example", Audience: "a", CA: "no certificate"},
 	} {
 		if _, err := auth.NewIssuer(o); err == nil {
-			t.Errorf("D-46 %s: accepted", name)
+			t.Errorf("%s: accepted", name)
 		}
 	}
 }

@@ -29,8 +29,8 @@ const (
 	envOf  = `{"properties":{"compute":{"kind":"kubernetes","namespace":"default"},"allowedNamespaces":["*"]}}`
 )
 
-// TestRoles_D46 walks a team's ways through the real server.
-func TestRoles_D46(t *testing.T) {
+// TestRoles walks a team's ways through the real server.
+func TestRoles(t *testing.T) {
 	t.Parallel()
 	f, as := people(t)
 	root := as("root")
@@ -49,12 +49,12 @@ func TestRoles_D46(t *testing.T) {
 	put := dev.want(201, "PUT", kept, body)
 	status := strings.TrimPrefix(put.header.Get("Azure-AsyncOperation"), f.url)
 	f.check(dev.send("GET", status, "", "Prefer", "wait=10"), 200, "the operation")
-	t.Run("D-46 operations are their resource's", func(t *testing.T) {
+	t.Run("operations are their resource's", func(t *testing.T) {
 		reader.want(200, "GET", status, "")
 		as("nobody").want(403, "GET", status, "", "role Reader")
 		far.want(403, "GET", status, "", "role Reader")
 	})
-	t.Run("D-46 secrets need more than Reader", func(t *testing.T) {
+	t.Run("secrets need more than Reader", func(t *testing.T) {
 		reader.want(200, "GET", kept, "")
 		reader.want(403, "POST", kept+"/listSecrets", `{}`, "role Contributor", "scope "+shop)
 		a := dev.want(200, "POST", kept+"/listSecrets", `{}`)
@@ -62,7 +62,7 @@ func TestRoles_D46(t *testing.T) {
 			t.Errorf("no secret: %s", a.raw)
 		}
 	})
-	t.Run("D-46 governing needs Owner", func(t *testing.T) {
+	t.Run("governing needs Owner", func(t *testing.T) {
 		dev.want(403, "PUT", shop+env+"mine", envOf, "role Owner")
 		owner.want(200, "PUT", shop+env+"mine", envOf)
 		dev.want(403, "PUT", shop+roles+"x", `{"properties":{"principal":{"kind":"user","name":"u-dev"},"role":"Owner"}}`, "role Owner")
@@ -73,7 +73,7 @@ func TestRoles_D46(t *testing.T) {
 		far.want(200, "PUT", bank+env+"mine", envOf) // by a scope below where the assignment stands
 		far.want(403, "GET", shop, "")
 	})
-	t.Run("D-46 what a body names takes rights too", func(t *testing.T) {
+	t.Run("what a body names takes rights too", func(t *testing.T) {
 		dev.want(403, "PUT", shop+store+"x", strings.Replace(secret, `"type"`, `"environment":"`+bank+env+`e","type"`, 1), "properties.environment", "role Reader", "scope "+bank)
 		root.give(bank, "dev", "user:u-dev", "Reader")
 		dev.want(201, "PUT", shop+store+"x", strings.Replace(secret, `"type"`, `"environment":"`+bank+env+`e","type"`, 1))
@@ -84,7 +84,7 @@ func TestRoles_D46(t *testing.T) {
 		// No other spelling of an id is a way round.
 		dev.want(400, "PUT", shop+"/providers/Applications.Core/extenders/y", strings.Replace(link, `"source":"/planes`, `"source":"/plane\u017f`, 1))
 	})
-	t.Run("D-46 parents are made by who may write them", func(t *testing.T) {
+	t.Run("parents are made by who may write them", func(t *testing.T) {
 		of := func(app string) string {
 			return `{"implicitParents":true,"properties":{"environment":"` + shop + env + `e","application":"` + app + `"}}`
 		}
@@ -97,7 +97,7 @@ func TestRoles_D46(t *testing.T) {
 		root.want(200, "PUT", bank+app, `{"properties":{"environment":"`+bank+env+`e"}}`)
 		dev.want(201, "PUT", shop+"/providers/Applications.Core/extenders/q", of(bank+app)) // it is there: nothing is made
 	})
-	t.Run("D-46 a graph shows what its reader may see", func(t *testing.T) {
+	t.Run("a graph shows what its reader may see", func(t *testing.T) {
 		const extenders = "/providers/Applications.Core/extenders/"
 		app := shop + "/providers/Applications.Core/applications/shown"
 		root.want(200, "PUT", app, `{"properties":{"environment":"`+shop+env+`e"}}`)
@@ -110,10 +110,10 @@ func TestRoles_D46(t *testing.T) {
 			t.Errorf("who reads the group sees beyond it: %s", a.raw)
 		}
 	})
-	t.Run("D-46 owners are for controllers", func(t *testing.T) {
+	t.Run("owners are for controllers", func(t *testing.T) {
 		dev.want(403, "PUT", shop+store+"z", `{"owner":{"cluster":"east","namespace":"n","kind":"Recipe","name":"r","uid":"1"},`+secret[1:], "role Controller for cluster east")
 	})
-	t.Run("D-46 who wrote it", func(t *testing.T) {
+	t.Run("who wrote it", func(t *testing.T) {
 		a := reader.send("GET", kept, "", "x-ms-arm-resource-system-data", `{"createdBy":"mallory"}`)
 		data, _ := a.body["systemData"].(map[string]any)
 		if data["createdBy"] != "u-dev" || data["createdByType"] != "User" {
@@ -124,11 +124,11 @@ func TestRoles_D46(t *testing.T) {
 			t.Errorf("the client's own word counts: %s", said.raw)
 		}
 	})
-	t.Run("D-48 pages of other sites", func(t *testing.T) {
+	t.Run("pages of other sites", func(t *testing.T) {
 		f.check(dev.send("PUT", shop, `{}`, "Sec-Fetch-Site", "cross-site"), 403, "cross-site", "another site")
 		f.check(dev.send("PUT", shop, `{}`, "Origin", "https://evil.example"), 403, "cross-origin", "another site")
 	})
-	t.Run("D-46 every decision is recorded", func(t *testing.T) {
+	t.Run("every decision is recorded", func(t *testing.T) {
 		before := len(f.audit.all())
 		allowed := reader.want(200, "GET", kept, "")
 		refused := reader.want(403, "DELETE", kept, "")
@@ -161,9 +161,9 @@ func TestRoles_D46(t *testing.T) {
 	})
 }
 
-// TestAuditRecords_D46: the audit log is for those who govern the plane, in pages
+// TestAuditRecords: the audit log is for those who govern the plane, in pages
 // and narrowed.
-func TestAuditRecords_D46(t *testing.T) {
+func TestAuditRecords(t *testing.T) {
 	t.Parallel()
 	f, as := people(t)
 	root := as("root")
@@ -197,7 +197,7 @@ func TestAuditRecords_D46(t *testing.T) {
 		"refused=true": "x3", "principal=user:a&refused=true": "",
 	} {
 		if got := strings.Join(targets(as("governs").want(200, "GET", log+version+"&"+query, "")), " "); got != want {
-			t.Errorf("D-46: ?%s answers %q, want %q", query, got, want)
+			t.Errorf("?%s answers %q, want %q", query, got, want)
 		}
 	}
 	var got []string
@@ -208,7 +208,7 @@ func TestAuditRecords_D46(t *testing.T) {
 		next = strings.TrimPrefix(link, f.url)
 	}
 	if all := strings.Join(got, " "); all != "x4 x3 x2 x1 x0" {
-		t.Errorf("D-46: the pages have %s", all)
+		t.Errorf("the pages have %s", all)
 	}
 	for _, bad := range []string{"since=yesterday", "until=1", "refused=maybe", "id=nonsense", "top=0"} {
 		root.want(400, "GET", log+version+"&"+bad, "")

@@ -34,9 +34,9 @@ func given(principal string, role Role, scope string) Assignment {
 	return a
 }
 
-// TestDecide_D46 is the table of roles: a role allows its verbs at and below its
+// TestDecide is the table of roles: a role allows its verbs at and below its
 // scope and nothing else.
-func TestDecide_D46(t *testing.T) {
+func TestDecide(t *testing.T) {
 	alice := Identity{Name: "alice", Groups: []string{"team", "system:authenticated"}}
 	robot := Identity{Name: "system:serviceaccount:radial-system:radial-controller"}
 	tests := map[string]struct {
@@ -91,19 +91,19 @@ func TestDecide_D46(t *testing.T) {
 	}
 }
 
-func TestDenialSaysWhatToAskFor_D46(t *testing.T) {
+func TestDenialSaysWhatToAskFor(t *testing.T) {
 	robot := Identity{Name: "system:serviceaccount:ci:deployer"}
 	d := NewGrants(nil).Decide(robot, Access{Write, id(redis)})
 	for _, part := range []string{"serviceAccount:ci/deployer", "role Contributor", "scope " + group, redis} {
 		if !strings.Contains(d.Reason, part) {
-			t.Errorf("D-46: the reason %q does not say %q", d.Reason, part)
+			t.Errorf("the reason %q does not say %q", d.Reason, part)
 		}
 	}
 }
 
-// TestController_D46: a Controller's writes are bound to its clusters, unless
+// TestController: a Controller's writes are bound to its clusters, unless
 // another role allows them anyway.
-func TestController_D46(t *testing.T) {
+func TestController(t *testing.T) {
 	robot := Identity{Name: "r", Groups: []string{"robots"}}
 	east, west := given("user:r", Controller, plane), given("user:r", Controller, group)
 	west.Cluster = "west"
@@ -121,11 +121,11 @@ func TestController_D46(t *testing.T) {
 	}
 	d = NewGrants([]Assignment{east, given("group:robots", Contributor, group)}).Decide(robot, Access{Write, id(redis)})
 	if d.Clusters != nil || d.Role != Contributor {
-		t.Errorf("D-46: Contributor is bound: %+v", d)
+		t.Errorf("Contributor is bound: %+v", d)
 	}
 }
 
-func TestParseAssignment_D46(t *testing.T) {
+func TestParseAssignment(t *testing.T) {
 	tests := map[string]struct {
 		at, body string
 		scope    string
@@ -171,7 +171,7 @@ func TestAliasOfAGovernedTypeTakesGovern(t *testing.T) {
 	}
 }
 
-func TestLinks_D46(t *testing.T) {
+func TestLinks(t *testing.T) {
 	got := links(map[string]any{
 		"environment": group + "/providers/Applications.Core/environments/e",
 		"connections": map[string]any{"db": map[string]any{"source": other + "/providers/X.Y/dbs/d"}, "url": map[string]any{"source": "http://web"}},

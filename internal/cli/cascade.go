@@ -11,7 +11,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// D-6: what is in use is not deleted; the control plane refuses it and lists what uses it. A cascade is one
+// What is in use is not deleted; the control plane refuses it and lists what uses it. A cascade is one
 // operation there that deletes the users first: it can be followed and canceled like any other.
 
 func cascadeFlag(c *cobra.Command, cascade *bool, what string) {

@@ -37,7 +37,7 @@ func graphText(application string, g arm.Graph) string {
 	return b.String()
 }
 
-// elsewhereIn names the cluster of a Kubernetes object that is not in cluster local (K-36).
+// elsewhereIn names the cluster of a Kubernetes object that is not in cluster local.
 func elsewhereIn(id string) string {
 	p, err := core.ParseID(id)
 	if err != nil || !strings.EqualFold(p.Plane.Type, "kubernetes") || strings.EqualFold(p.Plane.Name, core.LocalCluster) {

@@ -44,7 +44,7 @@ type storageObserved struct {
 }
 
 // phrase says how storage stands, in the provider's words; what of the platform
-// asked for it is nobody's concern here (C-109).
+// asked for it is nobody's concern here.
 func (o *storageObserved) phrase(what string) string {
 	if o == nil {
 		return ""

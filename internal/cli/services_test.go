@@ -23,7 +23,7 @@ var projects atomic.Int64
 
 // TestServices runs the scripts of services, each against a control plane of its
 // own on a real API server with the shipped grants.
-func TestServices_C31_C109_C131(t *testing.T) {
+func TestServices(t *testing.T) {
 	w := ankkatest.Start(t)
 	operator := ankkatest.Connect(t, w.As(t, ankkatest.Operator))
 	settings := cloud.Settings{Provider: "gcp", Account: "acme-production", Location: "Europe-West2", KMSKey: "ring/key", AcknowledgementBound: time.Minute, RotationGrace: time.Hour,

@@ -38,7 +38,7 @@ func TestDeletionQuestion(t *testing.T) {
 }
 
 // An error that credentials are missing says how a command line gives them, wherever it lies.
-func TestSupplied_S37(t *testing.T) {
+func TestSupplied(t *testing.T) {
 	missing := core.Errorf(core.CodeCredentialsNeeded, "the kubeConfig is kept nowhere")
 	for name, c := range map[string]struct {
 		err  error
@@ -59,7 +59,7 @@ func TestSupplied_S37(t *testing.T) {
 }
 
 // A stack of this process says what an end before its own means: there is no server that goes on.
-func TestInterrupted_S57(t *testing.T) {
+func TestInterrupted(t *testing.T) {
 	var said strings.Builder
 	s := &session{Surroundings: Surroundings{Err: &said}}
 	(localStacks{s: s}).watch("shop", new(local.Input))()

@@ -24,7 +24,7 @@ import (
 	"github.com/radial-project/radial/internal/stack/local"
 )
 
-// localFlags say how to work without a control plane (S-57).
+// localFlags say how to work without a control plane.
 type localFlags struct {
 	local   bool
 	cluster kubernetesFlags

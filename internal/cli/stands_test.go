@@ -15,9 +15,9 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// TestDeploymentStands_K28: each way in which a Deployment is not done is told apart from each other, and those
+// TestDeploymentStands: each way in which a Deployment is not done is told apart from each other, and those
 // that time does not mend end the wait.
-func TestDeploymentStands_K28(t *testing.T) {
+func TestDeploymentStands(t *testing.T) {
 	done := func() *appsv1.Deployment {
 		d := &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "web", Generation: 3, Annotations: map[string]string{"radapp.io/connection-redis": "db"}}}
 		d.Status = appsv1.DeploymentStatus{ObservedGeneration: 3, Replicas: 1, UpdatedReplicas: 1, AvailableReplicas: 1}
@@ -98,7 +98,7 @@ func TestDeploymentStands_K28(t *testing.T) {
 	}
 }
 
-func TestRecipeStands_K28(t *testing.T) {
+func TestRecipeStands(t *testing.T) {
 	recipe := func(conditions ...metav1.Condition) *radapp.Recipe {
 		r := &radapp.Recipe{ObjectMeta: metav1.ObjectMeta{Generation: 2}}
 		r.Status.ObservedGeneration, r.Status.Conditions = 2, conditions

@@ -38,7 +38,7 @@ func gated(p *servertest.Plane) func() {
 	return func() { close(gate) }
 }
 
-func TestOperation_K27(t *testing.T) {
+func TestOperation(t *testing.T) {
 	t.Parallel()
 	p := servertest.Start(t)
 	release := gated(p)
@@ -189,7 +189,7 @@ func TestTimeout(t *testing.T) {
 	}
 }
 
-func TestNameConflict_K49(t *testing.T) {
+func TestNameConflict(t *testing.T) {
 	t.Parallel()
 	p := servertest.Start(t)
 	c := client.New(p.URL, client.Options{})
@@ -217,7 +217,7 @@ func TestNameConflict_K49(t *testing.T) {
 	}
 }
 
-func TestWatch_K32(t *testing.T) {
+func TestWatch(t *testing.T) {
 	t.Parallel()
 	p := servertest.Start(t)
 	c := client.New(p.URL, client.Options{Random: func() float64 { return 1 }})

@@ -8,7 +8,7 @@ import (
 )
 
 // Reserved says that a variable is the platform's: the six of the cloud and the
-// five that say what is kept there (C-28).
+// five that say what is kept there.
 func Reserved(variable string) bool {
 	return slices.ContainsFunc(slices.Concat(CloudKeys(), ChoiceKeys()), func(k Key) bool { return k.Variable == variable })
 }
@@ -23,7 +23,7 @@ func CheckVariable(name string) error {
 }
 
 // CheckSecretReference refuses the name of a Secret that a descriptor may not
-// refer to, and no project secret may have (C-141).
+// refer to, and no project secret may have.
 func CheckSecretReference(name string) error {
 	if v1alpha1.ReservedSecret(name) {
 		return fmt.Errorf("secret '%s' is the platform's: names that end in %s or %s are", name, v1alpha1.ReservedSecretEnding, v1alpha1.SyncedSecretEnding)

@@ -1,7 +1,7 @@
 // Package cloud reads what an installation says of its cloud: the six
 // ANKKA_CLOUD_* variables and, for operator and control plane, what is kept
 // there. Nothing has a default: the installation says each in one place, and
-// a process that is not told something stops and names it (C-16, C-21, C-22).
+// a process that is not told something stops and names it.
 package cloud
 
 import (
@@ -25,7 +25,7 @@ const (
 	EnvRotationGrace        = "ANKKA_CLOUD_ROTATION_GRACE"
 )
 
-// What is kept in the cloud, for operator and control plane alone (C-155).
+// What is kept in the cloud, for operator and control plane alone.
 const (
 	EnvObjectStorage           = "ANKKA_OBJECT_STORAGE"
 	EnvProjectSecrets          = "ANKKA_PROJECT_SECRETS"
@@ -38,7 +38,7 @@ const (
 const None = "none"
 
 // providers are the names that the platform knows. A provider for another cloud
-// is its name here and nothing else (C-8).
+// is its name here and nothing else.
 var providers = []string{"gcp", "s3"}
 
 // A Key is one setting: its key in ConfigMap ankka-platform and the variable
@@ -108,7 +108,7 @@ type Settings struct {
 }
 
 // HasProvider says whether there is one. Where there is none, nothing asks a
-// cloud for anything (C-11).
+// cloud for anything.
 func (s Settings) HasProvider() bool { return s.Provider != "" && s.Provider != None }
 
 // Lookup reads a variable, as os.LookupEnv does.

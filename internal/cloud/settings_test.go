@@ -43,12 +43,12 @@ func TestLoad_C14_C19_C20_C155(t *testing.T) {
 	want := Settings{Provider: "gcp", Account: "acme-production", Location: "Europe-West2", AcknowledgementBound: 2 * time.Minute,
 		RotationGrace: time.Hour, ObjectStorage: true, NamePrefix: "acme"}
 	if err != nil || got != want {
-		t.Errorf("C-14: %v\n%s", err, cmp.Diff(want, got))
+		t.Errorf("%v\n%s", err, cmp.Diff(want, got))
 	}
 	all := with("ANKKA_CLOUD_KMS_KEY=ring/Key", "ANKKA_OBJECT_STORAGE=none", "ANKKA_PROJECT_SECRETS=cloud", "ANKKA_BACKUPS=cloud", "ANKKA_KEYRING=cloud")
 	want.KMSKey, want.ObjectStorage, want.ProjectSecrets, want.Backups, want.Keyring = "ring/Key", false, true, true, true
 	if got, err := Load(of(all)); err != nil || got != want {
-		t.Errorf("C-155: %v\n%s", err, cmp.Diff(want, got))
+		t.Errorf("%v\n%s", err, cmp.Diff(want, got))
 	}
 	// Which key of the ConfigMap is which variable, written out once more.
 	want14 := map[string]string{
@@ -70,26 +70,26 @@ func TestLoad_C14_C19_C20_C155(t *testing.T) {
 func TestLoad_C17(t *testing.T) {
 	for _, name := range []string{"gcp", "s3"} {
 		if s, err := Load(of(with("ANKKA_CLOUD_PROVIDER=" + name))); err != nil || !s.HasProvider() {
-			t.Errorf("C-17: %s: %v", name, err)
+			t.Errorf("%s: %v", name, err)
 		}
 	}
 	s, err := Load(of(map[string]string{"ANKKA_CLOUD_PROVIDER": "none"}))
 	if err != nil || s.HasProvider() || s != (Settings{Provider: "none"}) {
-		t.Errorf("C-17: none: %+v, %v", s, err)
+		t.Errorf("none: %+v, %v", s, err)
 	}
 	// The overlay of an installation without a provider sets all of them.
 	s, err = Load(of(map[string]string{"ANKKA_CLOUD_PROVIDER": "none", "ANKKA_CLOUD_ACCOUNT": "", "ANKKA_CLOUD_LOCATION": "", "ANKKA_CLOUD_KMS_KEY": "",
 		"ANKKA_CLOUD_ACKNOWLEDGEMENT_BOUND": "2m", "ANKKA_CLOUD_ROTATION_GRACE": "1h",
 		"ANKKA_OBJECT_STORAGE": "none", "ANKKA_PROJECT_SECRETS": "cluster", "ANKKA_BACKUPS": "none", "ANKKA_KEYRING": "local", "ANKKA_OBJECT_STORAGE_NAME_PREFIX": "ankka"}))
 	if err != nil || s.HasProvider() || s.ObjectStorage || s.ProjectSecrets || s.Backups || s.Keyring {
-		t.Errorf("C-17: none in full: %+v, %v", s, err)
+		t.Errorf("none in full: %+v, %v", s, err)
 	}
 	if s, err := LoadForProvider(of(with("ANKKA_CLOUD_PROVIDER=scripted-b")), "scripted-b"); err != nil || s.Account != "acme-production" || s.ObjectStorage || s.NamePrefix != "" {
-		t.Errorf("C-17: the scripted provider answers to its name: %+v, %v", s, err)
+		t.Errorf("the scripted provider answers to its name: %+v, %v", s, err)
 	}
 	for _, c := range [][2]string{{"gcp", "s3"}, {"none", "none"}, {"none", "gcp"}, {"", "gcp"}} {
 		if s, err := LoadForProvider(of(with("ANKKA_CLOUD_PROVIDER="+c[0])), c[1]); err == nil {
-			t.Errorf("C-17: installation of %q takes provider %q: %+v", c[0], c[1], s)
+			t.Errorf("installation of %q takes provider %q: %+v", c[0], c[1], s)
 		}
 	}
 }
@@ -152,7 +152,7 @@ func TestRefused(t *testing.T) {
 }
 
 // What is wrong with one variable is said of that one, whatever it holds.
-func TestRefused_NamesTheVariable_C27(t *testing.T) {
+func TestRefused_NamesTheVariable(t *testing.T) {
 	cloudKeys := CloudKeys()
 	rapid.Check(t, func(t *rapid.T) {
 		k := rapid.SampledFrom(cloudKeys[4:]).Draw(t, "key")
@@ -162,7 +162,7 @@ func TestRefused_NamesTheVariable_C27(t *testing.T) {
 		}
 		_, err := Load(of(with(k.Variable + "=" + text)))
 		if err == nil || !strings.HasPrefix(err.Error(), k.Variable+": ") || strings.Contains(err.Error(), "\n") {
-			t.Fatalf("C-27: %q: %v", text, err)
+			t.Fatalf("%q: %v", text, err)
 		}
 	})
 }
@@ -178,10 +178,10 @@ func TestPresent(t *testing.T) {
 	}
 }
 
-func TestCheckVariable_C28(t *testing.T) {
+func TestCheckVariable(t *testing.T) {
 	for k := range full() {
 		if err := CheckVariable(k); err == nil || err.Error() != "env var '"+k+"' is set by the platform and cannot be declared" {
-			t.Errorf("C-28: %s: %v", k, err)
+			t.Errorf("%s: %v", k, err)
 		}
 	}
 	for _, k := range []string{"ANKKA_CLOUD", "ANKKA_S3_BUCKET", "MY_ANKKA_CLOUD_PROVIDER", "ankka_cloud_provider"} {
@@ -191,14 +191,14 @@ func TestCheckVariable_C28(t *testing.T) {
 	}
 	for name, ok := range map[string]bool{"stripe": true, "reports-cloud-storage": false, "x-storage": false, "stripe-cloud-secret": false} {
 		if err := CheckSecretReference(name); (err == nil) != ok {
-			t.Errorf("C-141: %s: %v", name, err)
+			t.Errorf("%s: %v", name, err)
 		}
 	}
 }
 
-// TestOneAccount_C30: a process has one account, read from one variable, and
+// TestOneAccount: a process has one account, read from one variable, and
 // the installation's page says what a second one is.
-func TestOneAccount_C30(t *testing.T) {
+func TestOneAccount(t *testing.T) {
 	accounts := 0
 	for _, k := range append(CloudKeys(), ChoiceKeys()...) {
 		if strings.Contains(strings.ToLower(k.ConfigMap+k.Variable), "account") {
@@ -206,13 +206,13 @@ func TestOneAccount_C30(t *testing.T) {
 		}
 	}
 	if accounts != 1 {
-		t.Errorf("C-30: %d settings name an account", accounts)
+		t.Errorf("%d settings name an account", accounts)
 	}
 	page, err := os.ReadFile("../../docs/cloud/installation.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	if !strings.Contains(string(page), "is a second installation") {
-		t.Error("C-30: docs/cloud/installation.md does not say what a second account is")
+		t.Error("docs/cloud/installation.md does not say what a second account is")
 	}
 }

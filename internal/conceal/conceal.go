@@ -1,5 +1,5 @@
 // Package conceal keeps secrets out of texts that are made while they are in
-// use: errors, messages and logs of a recipe's run (D-24).
+// use: errors, messages and logs of a recipe's run.
 //
 // Whoever hands a secret on registers it with the run's context; what the run
 // says goes through [Values.Text] before it is kept or shown. A template, an API

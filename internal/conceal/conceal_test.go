@@ -14,7 +14,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-func TestText_D24(t *testing.T) {
+func TestText(t *testing.T) {
 	const secret = "p@ss \"word\"\\\n<&>/é+canary"
 	for name, tc := range map[string]struct {
 		values     any
@@ -47,7 +47,7 @@ func TestText_D24(t *testing.T) {
 	Add(context.Background(), "outside a run") // no effect, no panic
 }
 
-func TestError_D24(t *testing.T) {
+func TestError(t *testing.T) {
 	var s Values
 	s.Add("hunter2")
 	plain := core.Errorf(core.CodeConflict, "no secret: %w", context.Canceled)
@@ -66,7 +66,7 @@ func TestError_D24(t *testing.T) {
 	}
 }
 
-func TestAnySpelling_D24(t *testing.T) {
+func TestAnySpelling(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		secret := rapid.StringN(short, 40, -1).Filter(func(s string) bool { return strings.TrimSpace(s) != "" && !strings.Contains(Mark, s) }).Draw(t, "secret")
 		raw, err := json.Marshal(secret)

@@ -7,7 +7,7 @@ import (
 
 // A level below debug would have client-go log the bodies of requests, and so
 // what is written into Secrets.
-func TestLogLevel_C100(t *testing.T) {
+func TestLogLevel(t *testing.T) {
 	for name, want := range map[string]slog.Level{"debug": slog.LevelDebug, "info": slog.LevelInfo, "WARN": slog.LevelWarn, "error": slog.LevelError} {
 		if got, err := LogLevel(name); err != nil || got != want {
 			t.Errorf("%s is %s, %v", name, got, err)

@@ -99,7 +99,7 @@ oidcIssuers:
 	}
 }
 
-func TestRefused_D2(t *testing.T) {
+func TestRefused(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		file        string

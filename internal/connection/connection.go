@@ -1,6 +1,5 @@
 // Package connection is the one rule by which the data of a resource becomes
-// the environment variables of a workload that is connected to it (K-17,
-// K-18). The controller, the container renderer and the documentation all use
+// the environment variables of a workload that is connected to it. The controller, the container renderer and the documentation all use
 // it; docs/connections.md shows it by examples that are tested.
 //
 // The package is pure.
@@ -20,7 +19,7 @@ import (
 )
 
 // excluded are the properties that say how a resource is managed, not how to
-// reach it (K-17). Names compare without case.
+// reach it. Names compare without case.
 var excluded = map[string]bool{
 	"application": true, "environment": true, "provisioningstate": true, "resourceprovisioning": true,
 	"recipe": true, "resources": true, "connections": true, "codereference": true, "status": true,

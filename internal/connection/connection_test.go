@@ -13,8 +13,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// TestValues_K17 proves what a connection carries.
-func TestValues_K17(t *testing.T) {
+// TestValues proves what a connection carries.
+func TestValues(t *testing.T) {
 	properties := map[string]any{
 		"application": "/a", "environment": "/e", "provisioningState": "Succeeded", "resourceProvisioning": "recipe", "recipe": map[string]any{"name": "default"},
 		"resources": []any{}, "connections": map[string]any{}, "codeReference": "https://x", "status": map[string]any{}, "Environment": "/other case",
@@ -40,9 +40,9 @@ func TestValues_K17(t *testing.T) {
 	}
 }
 
-// TestDocumentation_K18 holds the page that users read to the code: every row
+// TestDocumentation holds the page that users read to the code: every row
 // of its tables is an example that must come out.
-func TestDocumentation_K18(t *testing.T) {
+func TestDocumentation(t *testing.T) {
 	page, err := os.ReadFile("../../docs/connections.md")
 	if err != nil {
 		t.Fatal(err)
@@ -69,7 +69,7 @@ func TestDocumentation_K18(t *testing.T) {
 	for _, row := range tables["connection|property|variable"] {
 		vars, collisions := Variables(row[0], map[string]any{row[1]: "v"})
 		if diff := cmp.Diff(map[string]string{row[2]: "v"}, vars); diff != "" || len(collisions) > 0 {
-			t.Errorf("K-18 %q: %s %v", row, diff, collisions)
+			t.Errorf("%q: %s %v", row, diff, collisions)
 		}
 	}
 	for _, row := range tables["connection|property|and connection|property|both claim"] {
@@ -80,13 +80,13 @@ func TestDocumentation_K18(t *testing.T) {
 		values[row[2]][row[3]] = "two"
 		vars, collisions := Merge(values)
 		if len(vars) != 0 || len(collisions) != 1 || collisions[0].Variable != row[4] || len(collisions[0].Sources) != 2 {
-			t.Errorf("K-18 %q: %v %v", row, vars, collisions)
+			t.Errorf("%q: %v %v", row, vars, collisions)
 			continue
 		}
 		text := collisions[0].String()
 		for _, s := range []Source{{row[0], row[1]}, {row[2], row[3]}} {
 			if !strings.Contains(text, s.String()) {
-				t.Errorf("K-18 %q does not name %s", text, s)
+				t.Errorf("%q does not name %s", text, s)
 			}
 		}
 	}
@@ -101,7 +101,7 @@ func TestDocumentation_K18(t *testing.T) {
 			want = map[string]string{}
 		}
 		if diff := cmp.Diff(want, vars); diff != "" {
-			t.Errorf("K-18 %q: %s", row, diff)
+			t.Errorf("%q: %s", row, diff)
 		}
 	}
 	if len(tables) != 3 {
@@ -109,7 +109,7 @@ func TestDocumentation_K18(t *testing.T) {
 	}
 	for name := range excluded {
 		if !strings.Contains(strings.ToLower(string(page)), "`"+name+"`") {
-			t.Errorf("K-17 the page leaves out that %s is not carried", name)
+			t.Errorf("the page leaves out that %s is not carried", name)
 		}
 	}
 }
@@ -130,10 +130,10 @@ func TestText(t *testing.T) {
 
 var envName = regexp.MustCompile(`^CONNECTION_[A-Z0-9_]*_[A-Z0-9_]*$`)
 
-// TestMerge_K18 proves for any names: a variable has a name that every shell
+// TestMerge proves for any names: a variable has a name that every shell
 // can read, carries the value of exactly one property, and no property is lost
 // without a collision that names it.
-func TestMerge_K18(t *testing.T) {
+func TestMerge(t *testing.T) {
 	name := rapid.OneOf(rapid.SampledFrom([]string{"a", "A", "a_b", "a-b", "b", "b_c", "c", "", "ß", "ı", "ſ", "K"}), rapid.String())
 	rapid.Check(t, func(t *rapid.T) {
 		connections := rapid.MapOfN(name, rapid.MapOfN(name, rapid.Just(any("v")), 0, 5), 0, 4).Draw(t, "connections")
@@ -177,9 +177,9 @@ func TestMerge_K18(t *testing.T) {
 	})
 }
 
-// TestHash_K19 proves that the hash changes with the data and with nothing else,
+// TestHash proves that the hash changes with the data and with nothing else,
 // and that nobody without the key can make it.
-func TestHash_K19(t *testing.T) {
+func TestHash(t *testing.T) {
 	key := []byte("a key of the controller's own, of 32 bytes or so")
 	data := map[string]string{"CONNECTION_REDIS_URL": "redis://db", "CONNECTION_REDIS_HOST": "db"}
 	const want = "42a44dcabe33c1655866feaff4994320"

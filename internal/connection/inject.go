@@ -9,10 +9,10 @@ import (
 
 // This file is how a workload refers to the data of its connections: the same
 // for a Deployment that the controller adopts and for one that the control plane
-// renders (K-20).
+// renders.
 
 // HashAnnotation stands on a pod template: the [Hash] of the connection data
-// that the template refers to, so that new data is a new template (K-19).
+// that the template refers to, so that new data is a new template.
 const HashAnnotation = "radapp.io/connections-hash"
 
 // maxWorkload leaves room for a hash within the length of a name.
@@ -59,8 +59,8 @@ func Usable(variables map[string]string) (names, skipped []string) {
 }
 
 // Share parts the variables of a workload's connections for one container: those
-// that it takes from the Secret, and those that its user has set, which win
-// (K-17). Both keep the order of names.
+// that it takes from the Secret, and those that its user has set, which win.
+// Both keep the order of names.
 func Share(names []string, users func(name string) bool) (taken, overridden []string) {
 	for _, name := range names {
 		if users(name) {

@@ -20,7 +20,7 @@ import (
 // A container is rendered into a Deployment that is rolled out and a Service,
 // gets the data of its connection through a Secret alone, follows its changes,
 // and goes with all that was made for it.
-func TestContainerRuns_K39_K20_K17_K19(t *testing.T) {
+func TestContainerRuns(t *testing.T) {
 	s := newStage(t)
 	cache := s.id(caches, "db")
 	s.put(cache, map[string]any{"environment": s.id("Applications.Core/environments", "test").String(), "application": s.id("Applications.Core/applications", "shop").String()})
@@ -46,7 +46,7 @@ func TestContainerRuns_K39_K20_K17_K19(t *testing.T) {
 	for _, name := range []string{"CONNECTION_REDIS_HOST", "CONNECTION_REDIS_PORT", "CONNECTION_REDIS_PASSWORD"} {
 		e := env[name]
 		if e.Value != "" || e.ValueFrom == nil || e.ValueFrom.SecretKeyRef == nil || e.ValueFrom.SecretKeyRef.Name != secret || e.ValueFrom.SecretKeyRef.Key != name {
-			t.Errorf("K-17: %s is %+v, want the key of Secret %s", name, e, secret)
+			t.Errorf("%s is %+v, want the key of Secret %s", name, e, secret)
 		}
 	}
 	kept, err := s.kube.CoreV1().Secrets(s.ns).Get(t.Context(), secret, metav1.GetOptions{})
@@ -58,7 +58,7 @@ func TestContainerRuns_K39_K20_K17_K19(t *testing.T) {
 		data[k] = string(v)
 	}
 	if diff := cmp.Diff(map[string]string{"CONNECTION_REDIS_HOST": "cache.example", "CONNECTION_REDIS_PORT": "6379", "CONNECTION_REDIS_PASSWORD": "hunter2-first"}, data); diff != "" || kept.Immutable == nil || !*kept.Immutable {
-		t.Errorf("K-20: the Secret is immutable: %v\n%s", kept.Immutable, diff)
+		t.Errorf("the Secret is immutable: %v\n%s", kept.Immutable, diff)
 	}
 	service, err := s.kube.CoreV1().Services(s.ns).Get(t.Context(), "web", metav1.GetOptions{})
 	if err != nil {
@@ -88,10 +88,10 @@ func TestContainerRuns_K39_K20_K17_K19(t *testing.T) {
 		s.put(web, properties)
 		again := s.deployment("web")
 		if again.Generation != d.Generation || again.Spec.Template.Annotations[connection.HashAnnotation] != hash {
-			t.Errorf("K-19: generation %d became %d", d.Generation, again.Generation)
+			t.Errorf("generation %d became %d", d.Generation, again.Generation)
 		}
 	})
-	t.Run("K-19 a changed value rolls the pods", func(t *testing.T) {
+	t.Run("a changed value rolls the pods", func(t *testing.T) {
 		s.cacheRecipe("hunter2-second")
 		s.put(cache, map[string]any{"environment": s.id("Applications.Core/environments", "test").String(), "application": s.id("Applications.Core/applications", "shop").String()})
 		r := s.put(web, properties)

@@ -1,6 +1,6 @@
-// Package container gives meaning to containers and their two modes (K-39): a
-// manual one stands for a workload that someone else made and renders nothing
-// (K-8); for an internal one, which is what an absent mode means, Radial renders
+// Package container gives meaning to containers and their two modes: a
+// manual one stands for a workload that someone else made and renders nothing;
+// for an internal one, which is what an absent mode means, Radial renders
 // a Deployment and what belongs to it.
 //
 // [Render] is pure: from a container and what it is connected to, to objects of
@@ -103,8 +103,8 @@ func (r *Rules) check(ctx context.Context, s dynamic.Subject) error {
 }
 
 // mayUse refuses a namespace that the environment does not open: pods run with
-// what their namespace may, so where they run is the environment's owner's to say
-// (K-4). Its own namespace is open, and each that it lists by name.
+// what their namespace may, so where they run is the environment's owner's to say.
+// Its own namespace is open, and each that it lists by name.
 func mayUse(id core.ID, environment core.Resource, env recipe.Environment, scope extension.Scope) error {
 	if scope.Namespace == env.Namespace && (env.Cluster == "" || strings.EqualFold(scope.Cluster, env.Cluster)) {
 		return nil

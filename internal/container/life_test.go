@@ -30,7 +30,7 @@ func (s *stage) refused(err error, code core.Code, says ...string) {
 }
 
 // What cannot be rendered is refused before anything is stored, an update too.
-func TestRefusedBeforeItIsStored_K39(t *testing.T) {
+func TestRefusedBeforeItIsStored(t *testing.T) {
 	s := newStage(t)
 	web := s.id(containers, "web")
 	never := s.web(`{"restartPolicy":"Never"}`)
@@ -46,16 +46,16 @@ func TestRefusedBeforeItIsStored_K39(t *testing.T) {
 }
 
 // Where a container runs is the environment's to say.
-func TestNamespace_K39_K4(t *testing.T) {
+func TestNamespace(t *testing.T) {
 	s := newStage(t)
 	other := s.id(containers, "other")
 	in := func(ns string) map[string]any {
 		return s.web(`{"extensions":[{"kind":"kubernetesNamespace","namespace":"` + ns + `"}]}`)
 	}
-	t.Run("K-4 a namespace that it does not open is refused", func(t *testing.T) {
+	t.Run("a namespace that it does not open is refused", func(t *testing.T) {
 		s.refused(s.try(other, in("kube-system")), core.CodeForbidden, "kube-system", "--allow-namespace")
 	})
-	t.Run("K-4 * opens none: whoever writes a container has no rights in a namespace to show", func(t *testing.T) {
+	t.Run("* opens none: whoever writes a container has no rights in a namespace to show", func(t *testing.T) {
 		s.environment("test", map[string]any{"allowedNamespaces": []any{"*"}})
 		s.refused(s.try(other, in("kube-system")), core.CodeForbidden, "kube-system", "do not name it")
 		app := s.id("Applications.Core/applications", "elsewhere")
@@ -74,7 +74,7 @@ func TestNamespace_K39_K4(t *testing.T) {
 			t.Errorf("it is %v", r.Properties["provisioningState"])
 		}
 	})
-	t.Run("K-39 one that it opens is used", func(t *testing.T) {
+	t.Run("one that it opens is used", func(t *testing.T) {
 		ns := s.ns + "-open"
 		if _, err := s.kube.CoreV1().Namespaces().Create(t.Context(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: ns}}, metav1.CreateOptions{}); err != nil {
 			t.Fatal(err)
@@ -85,14 +85,14 @@ func TestNamespace_K39_K4(t *testing.T) {
 			t.Error(err)
 		}
 	})
-	t.Run("K-4 what the environment closed meanwhile is not written again", func(t *testing.T) {
+	t.Run("what the environment closed meanwhile is not written again", func(t *testing.T) {
 		s.environment("test", nil)
 		s.refused(s.try(other, in(s.ns+"-open")), core.CodeForbidden, "--allow-namespace")
 	})
 }
 
 // An object of somebody else's is never taken over.
-func TestTakesNothingOver_K39(t *testing.T) {
+func TestTakesNothingOver(t *testing.T) {
 	s := newStage(t)
 	mine := &corev1.Service{ObjectMeta: metav1.ObjectMeta{Name: "web"}, Spec: corev1.ServiceSpec{Ports: []corev1.ServicePort{{Port: 1}}}}
 	if _, err := s.kube.CoreV1().Services(s.ns).Create(t.Context(), mine, metav1.CreateOptions{}); err != nil {
@@ -112,7 +112,7 @@ func TestTakesNothingOver_K39(t *testing.T) {
 
 // Values of a secret store arrive through the container's own Secret, and nowhere
 // else.
-func TestSecretStore_K39(t *testing.T) {
+func TestSecretStore(t *testing.T) {
 	s := newStage(t)
 	keys := s.id("Applications.Core/secretStores", "keys")
 	application := s.id("Applications.Core/applications", "shop").String()
@@ -146,7 +146,7 @@ func TestSecretStore_K39(t *testing.T) {
 
 // A container that becomes manual is nobody's work any more: what was rendered
 // goes.
-func TestBecomesManual_K39_K8(t *testing.T) {
+func TestBecomesManual(t *testing.T) {
 	s := newStage(t)
 	web := s.id(containers, "web")
 	s.put(web, s.web(""))
@@ -160,7 +160,7 @@ func TestBecomesManual_K39_K8(t *testing.T) {
 
 // A control plane that ends while a container is rolled out goes on with it when
 // it is back: what was made is known, and is made once.
-func TestGoesOnAfterARestart_K39(t *testing.T) {
+func TestGoesOnAfterARestart(t *testing.T) {
 	s := newStage(t)
 	web := s.id(containers, "web")
 	properties := s.web(`{"runtimes":{"kubernetes":{"pod":{"schedulingGates":[{"name":"example.com/wait"}]}}}}`)
@@ -199,7 +199,7 @@ func TestGoesOnAfterARestart_K39(t *testing.T) {
 
 // Nothing is started without its data: a connection to what has not been made
 // fails the run, and one to another application's environment carries nothing.
-func TestConnectionThatCarriesNothing_K17_K21(t *testing.T) {
+func TestConnectionThatCarriesNothing(t *testing.T) {
 	s := newStage(t)
 	environment, application := s.id("Applications.Core/environments", "test").String(), s.id("Applications.Core/applications", "shop").String()
 	connected := func(to core.ID) map[string]any {
@@ -214,7 +214,7 @@ func TestConnectionThatCarriesNothing_K17_K21(t *testing.T) {
 	s.refused(s.try(web, connected(broken)), core.CodeConflict, "connection redis", "broken", "Failed")
 	s.absent("Deployment", "web")
 
-	t.Run("K-21 of another application and environment", func(t *testing.T) {
+	t.Run("of another application and environment", func(t *testing.T) {
 		s.environment("far", nil)
 		far := s.id(caches, "far")
 		s.put(far, map[string]any{"environment": s.id("Applications.Core/environments", "far").String()})

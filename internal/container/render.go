@@ -163,7 +163,7 @@ func (w *work) judgeIdentity() error {
 	return nil
 }
 
-// asksIdentity says whether the container asks for an identity (K-34).
+// asksIdentity says whether the container asks for an identity.
 func (w *work) asksIdentity() bool { return w.p.Identity != nil && w.p.Identity.Kind == identityOwn }
 
 // deployment is the Deployment without its connections' last word.
@@ -336,7 +336,7 @@ func clean(v any) any {
 }
 
 // connections are the variables of all connections, and the names of those that
-// the container takes (K-17, K-18).
+// the container takes.
 func (w *work) connections(users map[string]bool) []string {
 	carried := map[string]map[string]any{}
 	for _, name := range sorted(w.p.Connections) {

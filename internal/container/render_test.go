@@ -129,9 +129,9 @@ func TestRender_K39(t *testing.T) {
 	}
 }
 
-// TestUnrenderable_K39: what cannot be rendered is refused by the property's
+// TestUnrenderable: what cannot be rendered is refused by the property's
 // name, with what to do.
-func TestUnrenderable_K39(t *testing.T) {
+func TestUnrenderable(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ name, properties, target, says string }{
 		{"restart policy", `restartPolicy: Never`, "restartPolicy", "take it out"},
@@ -207,7 +207,7 @@ func TestUnrenderable_K39(t *testing.T) {
 
 // The same functions as the controller's make the variables, their Secret's name
 // and their hash.
-func TestConnections_K20(t *testing.T) {
+func TestConnections(t *testing.T) {
 	t.Parallel()
 	in := input(t, `connections: {redis: {source: /planes/radius/local/resourceGroups/g/providers/A.B/c/d}}`)
 	made, err := Render(in)
@@ -226,11 +226,11 @@ func TestConnections_K20(t *testing.T) {
 		}
 	}
 	if name := secret["metadata"].(map[string]any)["name"]; name != connection.SecretName("web", hash) || secret["immutable"] != true {
-		t.Errorf("K-20: the Secret is %v, immutable %v", name, secret["immutable"])
+		t.Errorf("the Secret is %v, immutable %v", name, secret["immutable"])
 	}
 	raw, err := json.Marshal(deployment)
 	if err != nil || strings.Contains(string(raw), "hunter2") || !strings.Contains(string(raw), `"`+connection.HashAnnotation+`":"`+hash+`"`) {
-		t.Errorf("K-17, K-19: the Deployment is %s", raw)
+		t.Errorf("the Deployment is %s", raw)
 	}
 	t.Run("nothing of them is in the template's text or its open parameter", func(t *testing.T) {
 		t.Parallel()

@@ -5,7 +5,7 @@
 // # Guarantees
 //
 //   - Ids and type names compare without case and keep the case first written
-//     (D-3): [ID.Key] is the form to compare and to index, [ID.String] the form
+//     : [ID.Key] is the form to compare and to index, [ID.String] the form
 //     to show.
 //   - An operation moves accepted → leased → ended and never back. Its fence
 //     grows with every lease; only the holder of the newest fence may end it.

@@ -260,7 +260,7 @@ func GroupID(name string) ID {
 }
 
 // KubernetesID returns the id of a Kubernetes object. It always carries the
-// cluster's name as the plane's name (K-36). group is the API group, "" for the
+// cluster's name as the plane's name. group is the API group, "" for the
 // legacy one; namespace is "" for cluster-scoped objects.
 //
 //	/planes/kubernetes/local/namespaces/demo/providers/apps/Deployment/web

@@ -13,7 +13,7 @@ const LocalCluster = "local"
 const maxGroupName = 63
 
 // ImplicitGroup names the resource group of an application adopted from a
-// cluster (K-5): <environment>-<application>, outside cluster "local"
+// cluster: <environment>-<application>, outside cluster "local"
 // <cluster>-<environment>-<application>. Where a part holds "-", or the name
 // passes 63 bytes, it is cut and ends in eight hex digits of SHA-256 over the
 // parts, so that no two combinations share a group.

@@ -7,7 +7,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-func TestImplicitGroup_K5(t *testing.T) {
+func TestImplicitGroup(t *testing.T) {
 	cases := []struct{ cluster, env, app, want string }{
 		{"local", "default", "demo", "default-demo"},
 		{"", "default", "demo", "default-demo"},
@@ -27,7 +27,7 @@ func TestImplicitGroup_K5(t *testing.T) {
 	}
 }
 
-func TestImplicitGroupNeverShared_K5(t *testing.T) {
+func TestImplicitGroupNeverShared(t *testing.T) {
 	name := rapid.StringMatching(`[a-z0-9]([-a-z0-9]{0,30}[a-z0-9])?`)
 	rapid.Check(t, func(t *rapid.T) {
 		a := [3]string{name.Draw(t, "cluster"), name.Draw(t, "env"), name.Draw(t, "app")}
@@ -47,7 +47,7 @@ func TestImplicitGroupNeverShared_K5(t *testing.T) {
 
 // An unhashed name has exactly as many dashes as it has boundaries, so it can
 // not equal a hashed one of fewer parts by accident; this pins the form.
-func TestImplicitGroupForm_K5(t *testing.T) {
+func TestImplicitGroupForm(t *testing.T) {
 	long := strings.Repeat("x", 60)
 	for _, c := range [][3]string{{"local", long, long}, {"local", "a-b", "c"}, {"east", "a", strings.Repeat("y", 80)}} {
 		g := ImplicitGroup(c[0], c[1], c[2])

@@ -23,7 +23,7 @@ func (s State) Terminal() bool {
 	return s == StateSucceeded || s == StateFailed || s == StateCanceled || s == ""
 }
 
-// Owner is the object of a cluster that a resource stands for (K-49). Two
+// Owner is the object of a cluster that a resource stands for. Two
 // objects that map to the same id are told apart by UID.
 type Owner struct {
 	Cluster   string `json:"cluster"`
@@ -60,10 +60,10 @@ type Resource struct {
 	// (computedValues, recipe, …), nil when there is none. Output resources
 	// are not in it: they are rows of the inventory.
 	Status json.RawMessage
-	// Secrets are the sealed secrets that a recipe returned, by name (D-27).
+	// Secrets are the sealed secrets that a recipe returned, by name.
 	Secrets map[string]json.RawMessage
 	// Keyset is the version of the data keyset with which the oldest sealed
-	// value in Properties and Secrets was sealed, 0 when none is (D-24).
+	// value in Properties and Secrets was sealed, 0 when none is.
 	Keyset int64
 	State  State
 	// ETag changes with every change of the resource.
@@ -74,7 +74,7 @@ type Resource struct {
 	Environment ID
 	Owner       Owner
 	// Implicit marks a group or an application that was made with its first
-	// member and goes with its last (K-5).
+	// member and goes with its last.
 	Implicit   bool
 	SystemData SystemData
 	// Tenant is whose storage quota the resource counts against (package tenant),
@@ -112,7 +112,7 @@ type Operation struct {
 	Tenant string `json:",omitempty"`
 	// Group is the resource group. The groups of one tenant are served in turn.
 	Group string
-	// Parent is the operation that waits for this one, "" for none (D-45).
+	// Parent is the operation that waits for this one, "" for none.
 	Parent string
 	// Parked says that it waits for Children operations to end.
 	Parked   bool
@@ -155,7 +155,7 @@ func (o Operation) Failure(what string) error {
 // OutputState says how far an output resource has come.
 type OutputState string
 
-// Planned outputs are recorded in one commit before the first is made (D-31).
+// Planned outputs are recorded in one commit before the first is made.
 const (
 	OutputPlanned OutputState = "Planned"
 	OutputMade    OutputState = "Made"

@@ -87,7 +87,7 @@ func TestIDs(t *testing.T) {
 		t.Fatalf("%v, unknown %v", err, v.Unknown)
 	}
 	if got, _ := r.client.CoreV1().ConfigMaps(r.namespace).List(t.Context(), metav1.ListOptions{LabelSelector: "!kubernetes.io/x"}); slices.ContainsFunc(got.Items, func(m corev1.ConfigMap) bool { return strings.HasPrefix(m.Name, "m.") }) {
-		t.Error("S-13: validate made something")
+		t.Error("validate made something")
 	}
 	res := r.must(r.request(text))
 	t.Cleanup(func() {
@@ -102,33 +102,33 @@ func TestIDs(t *testing.T) {
 		return out
 	}
 	if diff := cmp.Diff(names(v.Resources), names(res.Resources)); diff != "" || len(res.Resources) != 6 {
-		t.Errorf("S-13: validate and deploy name %d resources otherwise: %s", len(res.Resources), diff)
+		t.Errorf("validate and deploy name %d resources otherwise: %s", len(res.Resources), diff)
 	}
 	for _, a := range res.Resources {
 		out, err := Translate(a.ID, core.LocalCluster)
 		if err != nil || !strings.EqualFold(out, a.Output) {
-			t.Errorf("S-15: %s is %s in the graph, translated %s, %v", a.ID, a.Output, out, err)
+			t.Errorf("%s is %s in the graph, translated %s, %v", a.ID, a.Output, out, err)
 		}
 		back, err := Translate(a.Output, "")
 		if err != nil || !strings.EqualFold(back, a.ID) {
-			t.Errorf("S-15: %s translates back to %s, %v", a.Output, back, err)
+			t.Errorf("%s translates back to %s, %v", a.Output, back, err)
 		}
 		if a.Identity == nil || a.Identity.UID == "" || a.Identity.ConfigID == "" {
-			t.Errorf("S-26: %s has the identity %+v", a.ID, a.Identity)
+			t.Errorf("%s has the identity %+v", a.ID, a.Identity)
 		}
 	}
 	if got := string(mustJSON(res.Resources[0].Scope)); got != `{"type":"Cluster","id":"local"}` {
-		t.Errorf("S-15: scope %s", got)
+		t.Errorf("scope %s", got)
 	}
 	for _, id := range []string{"/planes/radius/local/resourceGroups/g/providers/A.B/c/d", "x", "/planes/File/type/File"} {
 		if out, err := Translate(id, "local"); err == nil {
-			t.Errorf("S-15: %s translated to %s", id, out)
+			t.Errorf("%s translated to %s", id, out)
 		}
 	}
 }
 
-// TestBody_S14: what a template has in properties is what the API server gets.
-func TestBody_S14(t *testing.T) {
+// TestBody: what a template has in properties is what the API server gets.
+func TestBody(t *testing.T) {
 	r := newReal(t)
 	r.must(r.request(doc(`"resources":{"m":{"import":"k","type":"core/ConfigMap@v1","properties":{"metadata":{"name":"m","labels":{"a":"b"},"annotations":{"x/y":"z"}},"data":{"text":"[format('{0}', 'ü')]","json":"[[not an expression]"},"binaryData":{"b":"AAEC"},"immutable":true}}}`)))
 	m := r.configMap("m")
@@ -138,12 +138,12 @@ func TestBody_S14(t *testing.T) {
 	want := map[string]string{"text": "ü", "json": "[not an expression]"}
 	if cmp.Diff(want, m.Data) != "" || cmp.Diff(map[string]string{"a": "b"}, m.Labels) != "" || cmp.Diff(map[string]string{"x/y": "z"}, m.Annotations) != "" ||
 		string(m.BinaryData["b"]) != "\x00\x01\x02" || m.Immutable == nil || !*m.Immutable {
-		t.Errorf("S-14: the object is %+v", m)
+		t.Errorf("the object is %+v", m)
 	}
 }
 
-// TestRuntimeNames_S17: names and definitions that come with the deployment.
-func TestRuntimeNames_S17(t *testing.T) {
+// TestRuntimeNames: names and definitions that come with the deployment.
+func TestRuntimeNames(t *testing.T) {
 	r := newReal(t)
 	group := r.namespace + ".example.com"
 	res := r.must(r.request(doc(`"resources":{
@@ -178,16 +178,16 @@ func TestDeletedFromCluster(t *testing.T) {
 	a := res.Resources[0]
 	res = r.must(r.request(doc(`"resources":{` + maps("b", "c") + `},"deletedResources":[` + entry(a) + `]`)))
 	if r.configMap("a") != nil || r.configMap("c") == nil || r.configMap("b").UID != b {
-		t.Error("S-29: a is deleted, b the same object, c there")
+		t.Error("a is deleted, b the same object, c there")
 	}
 	if len(res.Deleted) != 1 || res.Deleted[0].ID != a.ID || res.Deleted[0].Unverified {
-		t.Errorf("S-28: answered %+v", res.Deleted)
+		t.Errorf("answered %+v", res.Deleted)
 	}
-	// S-30: again.
+	// Again.
 	if res = r.must(r.request(doc(`"resources":{},"deletedResources":[` + entry(a) + `]`))); res.Deleted[0].Error != nil {
 		t.Errorf("S-30: %+v", res.Deleted)
 	}
-	// S-28: the bare form.
+	// The bare form.
 	bare := fmt.Sprintf(`{"import":"k","id":"/planes/Kubernetes/import.namespace/%s/type/core%%2Fconfigmap/properties.metadata.name/c"}`, r.namespace)
 	if res = r.must(r.request(doc(`"resources":{},"deletedResources":[` + bare + `]`))); r.configMap("c") != nil || !res.Deleted[0].Unverified {
 		t.Errorf("S-28: %+v", res.Deleted)
@@ -197,9 +197,9 @@ func TestDeletedFromCluster(t *testing.T) {
 	}
 }
 
-// TestAnotherCluster_S32: the same name of a cluster leads to another one, which
+// TestAnotherCluster: the same name of a cluster leads to another one, which
 // has an object of the same name: it survives, whatever way deletion is asked.
-func TestAnotherCluster_S32(t *testing.T) {
+func TestAnotherCluster(t *testing.T) {
 	r := newReal(t)
 	second := clustertest.Second(t)
 	other, err := clientset.NewForConfig(second.Config)
@@ -217,32 +217,32 @@ func TestAnotherCluster_S32(t *testing.T) {
 	q := r.request(doc(fmt.Sprintf(`"resources":{},"deletedResources":[{"import":"k","id":%q,"identity":%s}]`, res.Resources[0].ID, mustJSON(res.Resources[0].Identity))))
 	got, err := moved.Deploy(t.Context(), q)
 	if err == nil || !core.IsCode(got.Deleted[0].Error, extension.CodeWrongTarget) {
-		t.Errorf("S-32: by deletedResources: %v", err)
+		t.Errorf("by deletedResources: %v", err)
 	}
 	if _, err := moved.Delete(t.Context(), DeleteRequest{Outputs: r.j.previous(), Record: r.j.record}); !core.IsCode(err, CodeDeleteFailed) || !core.IsCode(&core.AsError(err).Details[0], extension.CodeWrongTarget) {
-		t.Errorf("S-32: by the journal: %v", err)
+		t.Errorf("by the journal: %v", err)
 	}
 	if _, err := other.CoreV1().ConfigMaps(r.namespace).Get(t.Context(), "a", metav1.GetOptions{}); err != nil {
-		t.Errorf("S-32: the other cluster's object: %v", err)
+		t.Errorf("the other cluster's object: %v", err)
 	}
 	if r.configMap("a") == nil || len(r.j.previous()) != 1 {
-		t.Error("S-32: something was deleted or forgotten")
+		t.Error("something was deleted or forgotten")
 	}
 }
 
-// TestMoved_S35: an object that moves into a nested deployment, and under another
+// TestMoved: an object that moves into a nested deployment, and under another
 // alias, is the same object.
-func TestMoved_S35(t *testing.T) {
+func TestMoved(t *testing.T) {
 	r := newReal(t)
 	r.base(doc(`"resources":{` + module("one", `{}`, doc(`"resources":{`+cm("x", `{"v":"1"}`, "")+`}`), "") + `}`))
 	uid := r.configMap("x").UID
 	inner := strings.NewReplacer(`"k":{`, `"kube":{`, `"import":"k"`, `"import":"kube"`).Replace(doc(`"resources":{` + cm("x", `{"v":"2"}`, "") + `}`))
 	res := r.base(doc(`"resources":{` + module("two", `{}`, inner, "") + `}`))
 	if m := r.configMap("x"); m == nil || m.UID != uid || m.Data["v"] != "2" {
-		t.Errorf("S-35: the object is %+v", m)
+		t.Errorf("the object is %+v", m)
 	}
 	if len(res.Journal) != 1 || len(r.j.previous()) != 1 || r.j.previous()[0].LocalID != "two/x" {
-		t.Errorf("S-35: the journal: %+v", r.j.previous())
+		t.Errorf("the journal: %+v", r.j.previous())
 	}
 }
 

@@ -52,7 +52,7 @@ type Request struct {
 	// half made. It costs a call for each resource.
 	Preview bool
 	// Run names this run: all attempts of one operation have the same. What the
-	// journal says was made in this run is not made again (S-45).
+	// journal says was made in this run is not made again.
 	Run string
 	// Started is utcNow(), Seed what newGuid() is derived from, the same for all
 	// attempts: 32 random bytes, a secret.
@@ -105,7 +105,7 @@ type Event struct {
 }
 
 // Affected is one resource that a deployment made or deleted, as deployments
-// and stacks answer and keep it (S-15, S-26). It holds no secret.
+// and stacks answer and keep it. It holds no secret.
 type Affected struct {
 	// Scope is that of an extension's resource, nil for the control plane's own.
 	Scope *Scope `json:"scope,omitempty"`
@@ -193,7 +193,7 @@ type Result struct {
 	// Outputs are the template's, in its order.
 	Outputs []template.Output
 	// Resources are all that were made, those of nested deployments included,
-	// sorted by id (S-16). Of a failed deployment they are those made so far.
+	// sorted by id. Of a failed deployment they are those made so far.
 	Resources []Affected
 	// Deleted is the answer to deletedResources; one that failed has Error.
 	Deleted []Affected
@@ -222,7 +222,7 @@ type Nested struct {
 }
 
 // Validation is the answer to validate: every resource with the id that the
-// deployment will report (S-13), as far as it is known before.
+// deployment will report, as far as it is known before.
 type Validation struct {
 	Resources []Affected
 	// Unknown are symbols whose id needs a running deployment.
@@ -231,11 +231,11 @@ type Validation struct {
 	// it before: a namespace that nobody makes.
 	Warnings []string
 	// Credentials are the parameters whose value is the kubeConfig of a UserOwned
-	// scope: what is not kept, not even sealed (S-45).
+	// scope: what is not kept, not even sealed.
 	Credentials []string
 }
 
-// Change is one resource of a what-if (S-46).
+// Change is one resource of a what-if.
 type Change struct {
 	Affected
 	// Kind is Create, Delete, Modify, NoChange, Ignore, Deploy or Unsupported.

@@ -15,13 +15,13 @@ import (
 	"github.com/radial-project/radial/internal/template"
 )
 
-// TestUpstream_S13 runs the compiled templates of a checkout of github.com/Azure/bicep
+// TestUpstream runs the compiled templates of a checkout of github.com/Azure/bicep
 // to their end, against a control plane that takes every type and answers what was
 // written. Those that need more than that (values that Azure makes up, parameters
 // that a sample does not guess) must fail by one of the engine's own codes; of the
 // others, validate names what the deployment answers, and a second attempt makes
 // nothing.
-func TestUpstream_S13(t *testing.T) {
+func TestUpstream(t *testing.T) {
 	dir := os.Getenv("BICEP_CHECKOUT")
 	if dir == "" {
 		t.Skip("set BICEP_CHECKOUT to a checkout of github.com/Azure/bicep to run its templates")
@@ -65,17 +65,17 @@ func TestUpstream_S13(t *testing.T) {
 			after = append(after, a.Key())
 		}
 		if len(v.Unknown) == 0 && !cmp.Equal(before, after) {
-			t.Errorf("S-13: %s: %s", path, cmp.Diff(before, after))
+			t.Errorf("%s: %s", path, cmp.Diff(before, after))
 		}
 		for _, id := range before {
 			if !slices.Contains(after, id) {
-				t.Errorf("S-13: %s: validate names %s, which was not made", path, id)
+				t.Errorf("%s: validate names %s, which was not made", path, id)
 			}
 		}
 		calls := len(s.w.calls("put")) + len(s.w.calls("apply"))
 		q.Previous = s.j.previous()
 		if _, err := s.e.Deploy(t.Context(), q); err != nil || len(s.w.calls("put"))+len(s.w.calls("apply")) != calls {
-			t.Errorf("S-45: %s: a second attempt: %v", path, err)
+			t.Errorf("%s: a second attempt: %v", path, err)
 		}
 		return nil
 	})

@@ -164,7 +164,7 @@ func index(t *testing.T, log []string, entry string) int {
 	return i
 }
 
-func TestRun_D31(t *testing.T) {
+func TestRun(t *testing.T) {
 	b := newBench(t)
 	d, err := b.run(chain)
 	if err != nil {
@@ -172,7 +172,7 @@ func TestRun_D31(t *testing.T) {
 	}
 	log := b.take()
 	if log[0] != "record c=Planned b=Planned a=Planned d=Planned" {
-		t.Errorf("D-31: the first thing done was %q; all planned ids are recorded in one commit before anything is made", log[0])
+		t.Errorf("the first thing done was %q; all planned ids are recorded in one commit before anything is made", log[0])
 	}
 	if index(t, log, "applied a") > index(t, log, "apply b") || index(t, log, "applied b") > index(t, log, "apply c") {
 		t.Errorf("out of order:\n%s", strings.Join(log, "\n"))
@@ -204,7 +204,7 @@ func TestRun_D31(t *testing.T) {
 	}
 	log = b.take()
 	if index(t, log, "deleted c") > index(t, log, "delete b") || index(t, log, "deleted b") > index(t, log, "delete a") {
-		t.Errorf("D-31: not dependants first:\n%s", strings.Join(log, "\n"))
+		t.Errorf("not dependants first:\n%s", strings.Join(log, "\n"))
 	}
 	if len(b.inventory) != 0 {
 		t.Errorf("left in the inventory: %v", b.inventory)
@@ -215,7 +215,7 @@ func TestRun_D31(t *testing.T) {
 	}
 }
 
-func TestRunFailure_S43(t *testing.T) {
+func TestRunFailure(t *testing.T) {
 	b := newBench(t)
 	b.failOn = func(entry string) error {
 		if entry == "apply b" {
@@ -228,7 +228,7 @@ func TestRunFailure_S43(t *testing.T) {
 		t.Fatalf("got %v", err)
 	}
 	if details := core.AsError(err).Details; len(details) != 1 || details[0].Target != "b" {
-		t.Errorf("S-43: reported once, with the resource: %+v", details)
+		t.Errorf("reported once, with the resource: %+v", details)
 	}
 	log := b.take()
 	index(t, log, "applied a")
@@ -236,7 +236,7 @@ func TestRunFailure_S43(t *testing.T) {
 	if slices.Contains(log, "apply c") {
 		t.Error("c was made though b failed")
 	}
-	// D-31: a failed run forgets nothing.
+	// A failed run forgets nothing.
 	if len(b.inventory) != 4 {
 		t.Errorf("the inventory has %d outputs, want all 4", len(b.inventory))
 	}
@@ -252,7 +252,7 @@ func TestRunFailure_S43(t *testing.T) {
 
 // TestRunLosesItsRecord: when an outcome cannot be recorded (the lease is
 // lost), the run stops and says so; the planned record finds what was made.
-func TestRunLosesItsRecord_D31(t *testing.T) {
+func TestRunLosesItsRecord(t *testing.T) {
 	b := newBench(t)
 	lost := core.Errorf(core.CodeFenced, "another worker holds the lease")
 	b.failOn = func(entry string) error {

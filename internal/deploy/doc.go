@@ -10,13 +10,13 @@
 //
 // # Guarantees
 //
-//   - Nothing is made before it is recorded as planned (D-31): all that can be
+//   - Nothing is made before it is recorded as planned: all that can be
 //     named before the deployment in one commit, the rest right before its turn.
 //     So a process that is killed at any point leaves nothing behind that the
 //     inventory does not name.
 //   - An attempt that finds the journal of an earlier one ends as an undisturbed
 //     run would: what is on record as made is not made again, what is not is
-//     applied as it was (S-45).
+//     applied as it was.
 //   - A failure stops what depends on it; everything else runs to its end. The
 //     error names each resource that failed, once, why, and what was not made.
 //   - Answers are sorted, and the same for every order and number of workers.

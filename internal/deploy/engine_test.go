@@ -18,7 +18,7 @@ import (
 )
 
 // three is a nest of three levels: the innermost ConfigMap's scope is the output
-// of a deployment that runs before it (S-17).
+// of a deployment that runs before it.
 var three = func() string {
 	const scopes = `{"contentVersion":"1.0.0.0","languageVersion":"2.0","resources":{"own":{"type":"Test.X/things","apiVersion":"1","name":"owner"}},
 	 "outputs":{"id":{"type":"string","value":"[reference('own','1','full').id]"}}}`
@@ -37,22 +37,22 @@ var three = func() string {
 
 const ownerID = "/planes/radius/local/resourceGroups/g/providers/Test.X/things/owner"
 
-func TestNested_S17(t *testing.T) {
+func TestNested(t *testing.T) {
 	s := newSeat(t)
 	s.w.places[ownerID] = "far"
 	res := s.must(three)
 	if got := ids(res.Resources); got != "mid/deep/leaf other top first/own" {
-		t.Errorf("S-17: the list at the root: %q", got)
+		t.Errorf("the list at the root: %q", got)
 	}
 	leaf := res.Resources[0]
 	if diff := cmp.Diff(&Scope{Type: "Radial", ID: ownerID}, leaf.Scope); diff != "" {
-		t.Errorf("S-17: the evaluated scope: %s", diff)
+		t.Errorf("the evaluated scope: %s", diff)
 	}
 	if leaf.ID != "/planes/Kubernetes/import.namespace/far/type/core%2FConfigMap/properties.metadata.name/leaf" {
 		t.Errorf("S-12: %s", leaf.ID)
 	}
 	if text := string(mustJSON(res.Resources)); strings.Contains(text, "[") && strings.Contains(text, "reference(") {
-		t.Errorf("S-17: text that was not evaluated: %s", text)
+		t.Errorf("text that was not evaluated: %s", text)
 	}
 	if len(res.Outputs) != 1 || res.Outputs[0].Value != s.w.objects["far/far/leaf"].uid {
 		t.Errorf("outputs: %v", res.Outputs)
@@ -64,19 +64,19 @@ func TestNested_S17(t *testing.T) {
 	if got := strings.Join(paths, ", "); got != "first Succeeded, mid Succeeded, mid/deep Succeeded" {
 		t.Errorf("nested deployments: %s", got)
 	}
-	// S-18: the object in the scope goes before what the scope is in, and what
+	// The object in the scope goes before what the scope is in, and what
 	// reads a deployment before all in it.
 	if got := strings.Join(leaf.DependsOn, " "); got != strings.ToLower(ownerID) {
-		t.Errorf("S-18: leaf depends on %q, want its owner", got)
+		t.Errorf("leaf depends on %q, want its owner", got)
 	}
 	if top := res.Resources[2]; !slices.Contains(top.DependsOn, leaf.Key()) {
-		t.Errorf("S-18: top depends on %v, want the leaf of the deployment that it reads", top.DependsOn)
+		t.Errorf("top depends on %v, want the leaf of the deployment that it reads", top.DependsOn)
 	}
 }
 
-// TestDeterministic_S16 runs one template with its members in other orders and at
+// TestDeterministic runs one template with its members in other orders and at
 // other parallelisms: the answers are the same.
-func TestDeterministic_S16(t *testing.T) {
+func TestDeterministic(t *testing.T) {
 	var want string
 	for i, parallel := range []int{1, 32, 32, 4} {
 		s := newSeat(t)
@@ -101,7 +101,7 @@ func TestDeterministic_S16(t *testing.T) {
 			want = got
 		}
 		if got != want {
-			t.Errorf("S-16 parallel %d: %s", parallel, cmp.Diff(want, got))
+			t.Errorf("parallel %d: %s", parallel, cmp.Diff(want, got))
 		}
 	}
 }
@@ -138,9 +138,9 @@ func shuffled(t *testing.T, text string, seed uint64) string {
 	return write(v)
 }
 
-// TestFailures_S43: what fails is said once, with its path, its type and its
+// TestFailures: what fails is said once, with its path, its type and its
 // cause; what needs it is not made, the rest is.
-func TestFailures_S43(t *testing.T) {
+func TestFailures(t *testing.T) {
 	inner := doc(`"resources":{` + cm("x", `{}`, "") + `,` + cm("y", `{}`, `"dependsOn":["x"]`) + `,` + cm("z", `{}`, "") + `}`)
 	text := doc(`"resources":{` + module("dep", `{}`, inner, "") + `,` + cm("after", `{}`, `"dependsOn":["dep"]`) + `,` + cm("beside", `{}`, "") + `}`)
 	s := newSeat(t)
@@ -153,16 +153,16 @@ func TestFailures_S43(t *testing.T) {
 	res, err := s.deploy(text)
 	want := "resource dep/x (core/ConfigMap): the cluster forbids it: grant the right; not made because of it: dep/y, after"
 	if !core.IsCode(err, CodeFailed) || err.Error() != want {
-		t.Fatalf("S-43: got %v\nwant %s", err, want)
+		t.Fatalf("got %v\nwant %s", err, want)
 	}
 	if d := core.AsError(err).Details; len(d) != 1 || d[0].Target != "dep/x" || d[0].Code != core.CodeForbidden {
-		t.Errorf("S-43: details: %+v", d)
+		t.Errorf("details: %+v", d)
 	}
 	if got := s.w.names(); got != "main/ns/beside main/ns/z" || ids(res.Resources) != "beside dep/z" {
-		t.Errorf("S-43: made %q, answered %q: the rest runs to its end", got, ids(res.Resources))
+		t.Errorf("made %q, answered %q: the rest runs to its end", got, ids(res.Resources))
 	}
 	if len(res.Deployments) != 1 || res.Deployments[0].State != core.StateFailed || !strings.HasPrefix(res.Deployments[0].Error.Message, "resource dep/x") {
-		t.Errorf("S-43: the nested deployment: %+v", res.Deployments)
+		t.Errorf("the nested deployment: %+v", res.Deployments)
 	}
 	failed := 0
 	for _, e := range s.events {
@@ -171,7 +171,7 @@ func TestFailures_S43(t *testing.T) {
 		}
 	}
 	if failed != 1 {
-		t.Errorf("S-43: %d events say that x failed", failed)
+		t.Errorf("%d events say that x failed", failed)
 	}
 	// The next run makes the rest.
 	s.w.before = nil
@@ -184,7 +184,7 @@ func TestFailures_S43(t *testing.T) {
 
 // TestOutputsThatFail: those of the root are told apart from a failed resource;
 // those of a nested deployment are that deployment's failure.
-func TestOutputsThatFail_S43(t *testing.T) {
+func TestOutputsThatFail(t *testing.T) {
 	s := newSeat(t)
 	out := `"outputs":{"o":{"type":"string","value":"[fail('broken')]"}}`
 	if err := s.refused(doc(`"resources":{`+cm("a", `{}`, "")+`},`+out), "broken"); !IsOutputs(err) {
@@ -193,13 +193,13 @@ func TestOutputsThatFail_S43(t *testing.T) {
 	s.base.Run = "run-2"
 	err := s.refused(doc(`"resources":{`+module("m", `{}`, doc(`"resources":{},`+out), "")+`,`+cm("b", `{}`, `"dependsOn":["m"]`)+`}`), "broken; not made because of it: b")
 	if IsOutputs(err) || !core.IsCode(err, CodeFailed) || !strings.HasPrefix(err.Error(), "deployment m (Microsoft.Resources/deployments): ") {
-		t.Errorf("S-43: got %v", err)
+		t.Errorf("got %v", err)
 	}
 }
 
 // TestOneBound holds the resources of two nested deployments and the root's to
 // one bound.
-func TestOneBound_S43(t *testing.T) {
+func TestOneBound(t *testing.T) {
 	loop := `"r":{"copy":{"name":"r","count":8},"import":"k","type":"core/ConfigMap@v1","properties":{"metadata":{"name":"[format('%s{0}', copyIndex())]"}}}`
 	text := doc(`"resources":{` + fmt.Sprintf(loop, "root") + `,` + module("a", `{}`, doc(`"resources":{`+fmt.Sprintf(loop, "a")+`}`), "") + `,` +
 		module("b", `{}`, doc(`"resources":{`+fmt.Sprintf(loop, "b")+`}`), "") + `}`)
@@ -236,13 +236,13 @@ func TestOneBound_S43(t *testing.T) {
 		t.Fatal(err)
 	}
 	if most != parallel {
-		t.Errorf("S-43: %d were made at a time, the bound over all deployments is %d", most, parallel)
+		t.Errorf("%d were made at a time, the bound over all deployments is %d", most, parallel)
 	}
 }
 
-// TestReadsDoNotBlock_S42: while a resource waits for what its expression reads,
+// TestReadsDoNotBlock: while a resource waits for what its expression reads,
 // another one of the same plan is evaluated and made.
-func TestReadsDoNotBlock_S42(t *testing.T) {
+func TestReadsDoNotBlock(t *testing.T) {
 	s := newSeat(t)
 	s.must(doc(`"resources":{` + cm("there", `{"v":"1"}`, "") + `}`))
 	held, free := make(chan struct{}), make(chan struct{})
@@ -262,23 +262,23 @@ func TestReadsDoNotBlock_S42(t *testing.T) {
 	 "there":{"existing":true,"import":"k","type":"core/ConfigMap@v1","properties":{"metadata":{"name":"there"}}},` +
 		cm("slow", `{"a":"[reference('there').data.v]","b":"[reference('there').metadata.uid]"}`, "") + `,` + cm("quick", `{"v":"[guid('x')]"}`, "") + `}`))
 	if got := s.w.objects["main/ns/slow"].body["data"].(map[string]any)["a"]; got != "1" {
-		t.Errorf("S-42: slow read %v", got)
+		t.Errorf("slow read %v", got)
 	}
 	if got := len(s.w.calls("get")); got != 1 {
-		t.Errorf("S-42: what exists was read %d times", got)
+		t.Errorf("what exists was read %d times", got)
 	}
-	// S-52: what is only read is none of what the deployment answers or keeps.
+	// What is only read is none of what the deployment answers or keeps.
 	if got := ids(res.Resources); got != "quick slow" {
-		t.Errorf("S-52: answered %q", got)
+		t.Errorf("answered %q", got)
 	}
 	for _, o := range s.j.previous() {
 		if o.LocalID == "there" {
-			t.Error("S-52: an existing resource is in the journal")
+			t.Error("an existing resource is in the journal")
 		}
 	}
 }
 
-func TestExistingIsNeverManaged_S52(t *testing.T) {
+func TestExistingIsNeverManaged(t *testing.T) {
 	s := newSeat(t)
 	s.base.Owner = owner
 	s.w.objects["main/ns/there"] = &object{uid: "u", body: map[string]any{"metadata": map[string]any{"name": "there"}}}
@@ -287,7 +287,7 @@ func TestExistingIsNeverManaged_S52(t *testing.T) {
 		cm("x", `{"uid":"[reference('there').metadata.uid]"}`, "") + `},"outputs":{"u":{"type":"string","value":"[reference('%s').metadata.uid]"}}`)
 	res := s.must(strings.Replace(text, "%s", "there", 1))
 	if ids(res.Resources) != "x" || len(res.Journal) != 1 {
-		t.Errorf("S-52: answered %q, journal %v", ids(res.Resources), res.Journal)
+		t.Errorf("answered %q, journal %v", ids(res.Resources), res.Journal)
 	}
 	s.base.Run = "run-2"
 	_, err := s.deploy(strings.Replace(text, "%s", "absent", 1))
@@ -298,7 +298,7 @@ func TestExistingIsNeverManaged_S52(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got := s.w.names(); got != "main/ns/there" {
-		t.Errorf("S-52: left after the deletion: %s", got)
+		t.Errorf("left after the deletion: %s", got)
 	}
 }
 
@@ -321,9 +321,9 @@ func TestOneRequestForAScope(t *testing.T) {
 	}
 }
 
-// TestScopeThroughModules_S9: main → module → module; what crosses is the id, and
+// TestScopeThroughModules: main → module → module; what crosses is the id, and
 // no credential is in anything that is kept or told (the engine's part).
-func TestScopeThroughModules_S9(t *testing.T) {
+func TestScopeThroughModules(t *testing.T) {
 	const secret = "apiVersion: v1 # the kubeConfig"
 	const aks = "/subscriptions/s/resourceGroups/g/providers/Microsoft.ContainerService/managedClusters/c"
 	leaf := `{"contentVersion":"1.0.0.0","languageVersion":"2.0","parameters":{"aks":{"type":"string"},"kube":{"type":"securestring"}},
@@ -339,7 +339,7 @@ func TestScopeThroughModules_S9(t *testing.T) {
 	q.Parameters = map[string]any{"aks": aks, "kube": secret}
 	v, err := s.e.Validate(t.Context(), q)
 	if err != nil || !slices.Equal(v.Credentials, []string{"kube"}) {
-		t.Errorf("S-45: credentials %v, %v", v, err)
+		t.Errorf("credentials %v, %v", v, err)
 	}
 	res, err := s.e.Deploy(t.Context(), q)
 	if err != nil {
@@ -349,11 +349,11 @@ func TestScopeThroughModules_S9(t *testing.T) {
 		t.Fatalf("made %s", got)
 	}
 	if diff := cmp.Diff([]*Scope{{Type: "AzureResourceManager", ID: aks}, {Type: "UserOwned", Fingerprint: "mine"}}, []*Scope{res.Resources[0].Scope, res.Resources[1].Scope}); diff != "" {
-		t.Errorf("S-15: scopes: %s", diff)
+		t.Errorf("scopes: %s", diff)
 	}
 	for name, kept := range map[string]any{"journal": s.j.previous(), "resources": res.Resources, "deployments": res.Deployments, "events": s.events, "warnings": res.Warnings} {
 		if text := string(mustJSON(kept)); strings.Contains(text, "apiVersion: v1") || strings.Contains(text, "the kubeConfig") {
-			t.Errorf("S-9: a credential is in %s: %s", name, text)
+			t.Errorf("a credential is in %s: %s", name, text)
 		}
 	}
 	// What was made under it is deleted with the kubeConfig supplied anew, and
@@ -425,7 +425,7 @@ func TestTooManyResources(t *testing.T) {
 
 // TestSecretsInErrors: what a target quotes of a secret is in no error, event or
 // journal.
-func TestSecretsInErrors_S43(t *testing.T) {
+func TestSecretsInErrors(t *testing.T) {
 	s := newSeat(t)
 	s.w.before = func(call string) error {
 		if strings.HasPrefix(call, "apply") {

@@ -10,10 +10,10 @@ import (
 	"pgregory.net/rapid"
 )
 
-// TestGraph_S43 plays random graphs with random failures (part of S-43): each
+// TestGraph plays random graphs with random failures (part of S-43): each
 // node runs after what it needs, never more than the bound at a time, exactly
 // those that need a failed one, directly or not, do not run, and the rest does.
-func TestGraph_S43(t *testing.T) {
+func TestGraph(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		n := rapid.IntRange(0, 30).Draw(t, "n")
 		parallel := rapid.IntRange(1, 5).Draw(t, "parallel")

@@ -11,8 +11,8 @@ import (
 const providerKubernetes = "Kubernetes"
 
 // Translate leads from either id of an object of Kubernetes to the other: the
-// one that deployments and stacks answer (S-12), and the one that inventory and
-// graph have (S-15), which names the cluster:
+// one that deployments and stacks answer, and the one that inventory and
+// graph have, which names the cluster:
 //
 //	/planes/Kubernetes/import.namespace/demo/type/apps%2FDeployment/properties.metadata.name/web
 //	/planes/kubernetes/local/namespaces/demo/providers/apps/Deployment/web

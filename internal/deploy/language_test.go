@@ -18,38 +18,38 @@ func TestForms(t *testing.T) {
 		return `{"$schema":"https://schema.management.azure.com/schemas/2019-04-01/deploymentTemplate.json#","contentVersion":"1.0.0.0","resources":[` + resources + `]` + more + `}`
 	}
 	for name, c := range map[string]struct{ text, own, objects, output string }{
-		"S-40 classic, by name and by id": {
+		"classic, by name and by id": {
 			text: classic(`{"type":"Test.X/things","apiVersion":"1","name":"b","dependsOn":["[resourceId('Test.X/things','a')]"],"properties":{"from":"[reference('a').v]","full":"[reference('a','1','Full').name]"}},
 				{"type":"Test.X/things","apiVersion":"1","name":"a","properties":{"v":"7"}},
 				{"type":"Test.X/sync","apiVersion":"1","name":"off","condition":false}`, `,"outputs":{"o":{"type":"string","value":"[concat(reference('b').from,reference('b').full)]"}}`),
 			own: "a b", output: "7a"},
-		"S-40 children, inside and beside": {
+		"children, inside and beside": {
 			text: classic(`{"type":"Test.X/sync","apiVersion":"1","name":"p","resources":[{"type":"kids","apiVersion":"1","name":"in","dependsOn":["p"],"properties":{}}]},
 				{"type":"Test.X/sync/kids","apiVersion":"1","name":"p/out","dependsOn":["[resourceId('Test.X/sync','p')]"]}`, ""),
 			own: "p in out"},
-		"S-40 outer nested": {
+		"outer nested": {
 			text: classic(`{"type":"Test.X/sync","apiVersion":"1","name":"a","properties":{"v":"7"}},
 				{"type":"Microsoft.Resources/deployments","apiVersion":"2021-04-01","name":"n","dependsOn":["a"],"properties":{"mode":"Incremental","template":{"contentVersion":"1.0.0.0",
 				"resources":[{"type":"Test.X/sync","apiVersion":"1","name":"[variables('n')]","properties":{"w":"[reference('a').v]"}}],"outputs":{"w":{"type":"string","value":"[variables('n')]"}}}}}`,
 				`,"variables":{"n":"inner"},"outputs":{"o":{"type":"string","value":"[reference('n').outputs.w.value]"}}`),
 			own: "a inner", output: "inner"},
-		"S-40 linked": {
+		"linked": {
 			text: classic(`{"type":"Microsoft.Resources/deployments","apiVersion":"2021-04-01","name":"l","properties":{"mode":"Incremental","templateLink":{"uri":"https://example.com/t/one.json"},"parameters":{"n":{"value":"x"}}}}`,
 				`,"outputs":{"o":{"type":"string","value":"[reference('l').outputs.o.value]"}}`),
 			own: "x-two", output: "two of x"},
-		"S-40 loops over modules": {
+		"loops over modules": {
 			text: doc(`"resources":{"m":{"copy":{"name":"m","count":3},"type":"Microsoft.Resources/deployments","apiVersion":"2025-04-01","name":"[format('m{0}', copyIndex())]","properties":{"expressionEvaluationOptions":{"scope":"inner"},
 				"parameters":{"n":{"value":"[copyIndex()]"}},"template":` + doc(`"parameters":{"n":{"type":"int"}},"resources":{"c":{"import":"k","type":"core/ConfigMap@v1","properties":{"metadata":{"name":"[format('c{0}', parameters('n'))]"}}}},
 				"outputs":{"n":{"type":"int","value":"[mul(parameters('n'),10)]"}}`) + `}}},"outputs":{"o":{"type":"string","value":"[join(map(references('m'), lambda('d', string(lambdaVariables('d').outputs.n.value))), ',')]"}}`),
 			objects: "c0 c1 c2", output: "0,10,20"},
-		"S-40 resources of a loop read by index": {
+		"resources of a loop read by index": {
 			text:    doc(`"resources":{"r":{"copy":{"name":"r","count":2},"import":"k","type":"core/ConfigMap@v1","properties":{"metadata":{"name":"[format('r{0}', copyIndex())]"},"data":{"v":"[string(copyIndex(5))]"}}}},"outputs":{"o":{"type":"string","value":"[reference('r[1]').data.v]"}}`),
 			objects: "r0 r1", output: "6"},
-		"S-40 user functions, variables and types": {
+		"user functions, variables and types": {
 			text: doc(`"definitions":{"name":{"type":"string","minLength":2}},"parameters":{"n":{"$ref":"#/definitions/name","defaultValue":"ab"}},"functions":[{"namespace":"f","members":{"twice":{"parameters":[{"name":"x","type":"string"}],"output":{"type":"string","value":"[concat(parameters('x'),parameters('x'))]"}}}}],
 				"variables":{"copy":[{"name":"l","count":2,"input":"[copyIndex('l')]"}]},"resources":{` + cm("c", `{"v":"[f.twice(parameters('n'))]","l":"[string(variables('l'))]"}`, "") + `},"outputs":{"o":{"type":"string","value":"[concat(reference('c').data.v, reference('c').data.l)]"}}`),
 			objects: "c", output: "abab[0,1]"},
-		"S-40 extensions with configurations": {
+		"extensions with configurations": {
 			text: `{"contentVersion":"1.0.0.0","languageVersion":"2.2-experimental","extensions":{"k":{"name":"Kubernetes","version":"1.0.0","config":{"namespace":{"type":"string","defaultValue":"other"}}}},
 				"resources":{"c":{"extension":"k","type":"core/ConfigMap","apiVersion":"v1","properties":{"metadata":{"name":"c"}}}},"outputs":{"o":{"type":"string","value":"[reference('c').metadata.name]"}}}`,
 			objects: "c", output: "c"},
@@ -126,7 +126,7 @@ func (r resolving) Resolve(_ context.Context, s extension.Scope, secrets extensi
 
 // TestOddExtension: a resource that is named only when it is made is recorded
 // before, found again by the next attempt, and deleted by what its target said.
-func TestOddExtension_S47(t *testing.T) {
+func TestOddExtension(t *testing.T) {
 	s := newSeat(t)
 	target := &odd{map[string]bool{}}
 	var given []extension.Secrets

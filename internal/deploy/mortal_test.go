@@ -65,12 +65,12 @@ func (t *mortalTarget) Delete(ctx context.Context, ref extension.Ref) error {
 	return t.m.around(func() error { return t.Target.Delete(ctx, ref) })
 }
 
-// TestKilledOnCluster_S45 is TestKilledAnywhere against the real API server, for a
+// TestKilledOnCluster is TestKilledAnywhere against the real API server, for a
 // plain deployment and for one of an owner: the first has objects, when it is
 // killed right after an apply, whose uid nobody has learned.
-func TestKilledOnCluster_S45(t *testing.T) {
+func TestKilledOnCluster(t *testing.T) {
 	for _, owned := range []bool{false, true} {
-		t.Run(fmt.Sprintf("S-45 owned %t", owned), func(t *testing.T) {
+		t.Run(fmt.Sprintf("owned %t", owned), func(t *testing.T) {
 			r := newReal(t)
 			text := doc(`"parameters":{"g":{"type":"string","defaultValue":"[newGuid()]"}},"resources":{` + cm("a", `{"g":"[parameters('g')]"}`, "") + `,` +
 				module("m", `{}`, doc(`"parameters":{"g":{"type":"string","defaultValue":"[newGuid()]"}},"resources":{`+
@@ -155,7 +155,7 @@ func TestKilledOnCluster_S45(t *testing.T) {
 				for at := 1; at <= calls; at++ {
 					if got, n := play(at, late); n > 0 {
 						if diff := cmp.Diff(want, got); diff != "" {
-							t.Errorf("S-45 killed at call %d (late %t): %s", at, late, diff)
+							t.Errorf("killed at call %d (late %t): %s", at, late, diff)
 						}
 					}
 				}

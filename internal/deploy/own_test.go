@@ -31,7 +31,7 @@ func TestOwnResources(t *testing.T) {
 			t.Errorf("outputs %v", res.Outputs)
 		}
 		if a := res.Resources[0]; a.Scope != nil || a.ID != "/planes/radius/local/resourceGroups/g/providers/Test.X/things/o" || a.Identity != nil {
-			t.Errorf("S-15: an ordinary resource is answered as %+v", a)
+			t.Errorf("an ordinary resource is answered as %+v", a)
 		}
 		if !strings.Contains(s.w.bodies["own/o"][0], `"tags":{"t":"1"}`) {
 			t.Errorf("the body: %s", s.w.bodies["own/o"])
@@ -59,7 +59,7 @@ func TestOwnResources(t *testing.T) {
 		s.w.refuse["o"] = core.Errorf(core.CodeRecipeDeployment, "the recipe failed: no room")
 		_, err := s.deploy(text)
 		if err == nil || err.Error() != "resource o (Test.X/things): the recipe failed: no room; not made because of it: p" || core.AsError(err).Details[0].Code != core.CodeRecipeDeployment {
-			t.Errorf("S-43: got %v", err)
+			t.Errorf("got %v", err)
 		}
 	})
 	t.Run("patched", func(t *testing.T) {
@@ -90,7 +90,7 @@ func TestOwnResources(t *testing.T) {
 
 // TestOptions: what compilers write as @options of a resource.
 func TestOptions(t *testing.T) {
-	t.Run("S-40 retryOn", func(t *testing.T) {
+	t.Run("retryOn", func(t *testing.T) {
 		s := newSeat(t)
 		fails := 2
 		s.w.before = func(call string) error {
@@ -109,7 +109,7 @@ func TestOptions(t *testing.T) {
 		s.base.Run, fails = "run-3", 3
 		s.refused(doc(`"resources":{`+cm("a", `{}`, `"@options":{"retryOn":[["TargetUnavailable"],2]}`)+`}`), "not able to answer now")
 	})
-	t.Run("S-40 waitUntil", func(t *testing.T) {
+	t.Run("waitUntil", func(t *testing.T) {
 		s := newSeat(t)
 		s.w.after = func(call string) error {
 			if len(s.w.calls("get")) == 3 { // somebody says that it is ready
@@ -124,7 +124,7 @@ func TestOptions(t *testing.T) {
 			t.Errorf("looked %d times", n)
 		}
 	})
-	t.Run("S-40 onlyIfNotExists", func(t *testing.T) {
+	t.Run("onlyIfNotExists", func(t *testing.T) {
 		s := newSeat(t)
 		text := doc(`"resources":{` + cm("a", `{"v":"1"}`, `"@options":{"onlyIfNotExists":[]}`) + `},"outputs":{"v":{"type":"string","value":"[reference('a').data.v]"}}`)
 		res := s.must(text)
@@ -142,7 +142,7 @@ func TestOptions(t *testing.T) {
 			t.Errorf("answered %q, %v: what somebody else made is not ours", ids(res.Resources), res.Outputs)
 		}
 	})
-	t.Run("S-40 serial loops", func(t *testing.T) {
+	t.Run("serial loops", func(t *testing.T) {
 		s := newSeat(t)
 		s.must(doc(`"resources":{"r":{"copy":{"name":"r","count":5,"mode":"serial","batchSize":2},"import":"k","type":"core/ConfigMap@v1","properties":{"metadata":{"name":"[format('r{0}', copyIndex())]"}}}}`))
 		order := s.w.calls("apply")
@@ -156,7 +156,7 @@ func TestOptions(t *testing.T) {
 			}
 		}
 	})
-	t.Run("S-40 conditions and asserts", func(t *testing.T) {
+	t.Run("conditions and asserts", func(t *testing.T) {
 		s := newSeat(t)
 		res := s.must(doc(`"parameters":{"on":{"type":"bool","defaultValue":false}},"resources":{` + cm("a", `{}`, `"condition":"[parameters('on')]"`) + `,` + cm("b", `{}`, `"dependsOn":["a"]`) + `}`))
 		if ids(res.Resources) != "b" {
@@ -169,7 +169,7 @@ func TestOptions(t *testing.T) {
 
 // TestSameInEveryAttempt: newGuid() is derived from the seed, nested deployment by
 // nested deployment, whatever their order; another seed gives others.
-func TestSameInEveryAttempt_S45(t *testing.T) {
+func TestSameInEveryAttempt(t *testing.T) {
 	text := doc(`"parameters":{"g":{"type":"string","defaultValue":"[newGuid()]"},"h":{"type":"string","defaultValue":"[newGuid()]"},"at":{"type":"string","defaultValue":"[utcNow('o')]"}},"resources":{` +
 		module("m", `{}`, doc(`"parameters":{"g":{"type":"string","defaultValue":"[newGuid()]"}},"resources":{},"outputs":{"g":{"type":"string","value":"[parameters('g')]"}}`), "") + `,` +
 		module("n", `{}`, doc(`"parameters":{"g":{"type":"string","defaultValue":"[newGuid()]"}},"resources":{},"outputs":{"g":{"type":"string","value":"[parameters('g')]"}}`), "") + `},
@@ -190,12 +190,12 @@ func TestSameInEveryAttempt_S45(t *testing.T) {
 				seen[g.(string)] = true
 			}
 			if len(seen) != 4 {
-				t.Errorf("S-45: the GUIDs are not all different: %s", all)
+				t.Errorf("the GUIDs are not all different: %s", all)
 			}
 		case i < 3 && all != first:
-			t.Errorf("S-45: attempts answer %s and %s", first, all)
+			t.Errorf("attempts answer %s and %s", first, all)
 		case i == 3 && all == first:
-			t.Error("S-45: another seed answers the same GUIDs")
+			t.Error("another seed answers the same GUIDs")
 		}
 	}
 }

@@ -13,7 +13,7 @@ import (
 )
 
 // prepare reaches the targets that are known, names every resource that can be
-// named, and records all of them in one commit: nothing is made before (D-31).
+// named, and records all of them in one commit: nothing is made before.
 func (f *frame) prepare(ctx context.Context) error {
 	for _, n := range f.nodes {
 		for _, dep := range n.res.DependsOn {

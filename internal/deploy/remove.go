@@ -182,7 +182,7 @@ func (m *removal) own(ctx context.Context) error {
 
 // deleteOwn begins the deletion of a resource of the control plane. One that is
 // gone is no error; nor is one whose type is not known, of which nothing can be
-// stored, and a version that is not is no reason to keep a resource (D-6).
+// stored, and a version that is not is no reason to keep a resource.
 func (r *run) deleteOwn(ctx context.Context, id core.ID, version string) (operation string, err error) {
 	operation, err = r.api.Delete(ctx, id, version)
 	if core.IsCode(err, core.CodeInvalidAPIVersion) && version != "" {
@@ -284,7 +284,7 @@ func (m *removal) extension(ctx context.Context, made map[string]string) error {
 	return err
 }
 
-// gone notes that what the resource was in is gone, and it with that (S-31).
+// gone notes that what the resource was in is gone, and it with that.
 func (m *removal) gone() {
 	m.out.Unverified = false
 	m.out.Note = "what it was in is gone, and it went with that"
@@ -314,7 +314,7 @@ func (m *removal) ref() extension.Ref {
 }
 
 // erase deletes a resource at its target, or lets go of it, unless the target is
-// not the place where it was made (S-32).
+// not the place where it was made.
 func erase(ctx context.Context, t extension.Target, configID string, ref extension.Ref, detach bool) error {
 	if configID != "" && ref.ConfigID != "" && configID != ref.ConfigID {
 		return core.Errorf(extension.CodeWrongTarget, "its scope leads to another place (%s) than where it was made (%s): nothing was deleted; point the scope at the former place again", configID, ref.ConfigID)

@@ -46,7 +46,7 @@ func TestDeletedResources(t *testing.T) {
 		s.w.take()
 		return s
 	}
-	t.Run("S-28 listed in the answer, dependants first", func(t *testing.T) {
+	t.Run("listed in the answer, dependants first", func(t *testing.T) {
 		s := after(t)
 		res := s.must(doc(`"resources":{},"deletedResources":[` + gone("a", known("a")) + `,` + gone("b", known("b")+`,"dependsOn":[`+fmt.Sprintf("%q", configMapID+"a")+`]`) + `]`))
 		if got := s.w.names(); got != "main/ns/c" || deleted(res.Deleted) != "a, b" {
@@ -56,14 +56,14 @@ func TestDeletedResources(t *testing.T) {
 			t.Errorf("deleted in the order %v", calls)
 		}
 	})
-	t.Run("S-29 removed, retained, added", func(t *testing.T) {
+	t.Run("removed, retained, added", func(t *testing.T) {
 		s := after(t)
 		res := s.must(doc(`"resources":{` + cm("b", `{}`, "") + `,` + cm("d", `{}`, "") + `},"deletedResources":[` + gone("a", known("a")) + `]`))
 		if got := s.w.names(); got != "main/ns/b main/ns/c main/ns/d" || s.w.objects["main/ns/b"].uid != "uid-b-1" || ids(res.Resources) != "b d" {
 			t.Errorf("left %q, answered %q", got, ids(res.Resources))
 		}
 	})
-	t.Run("S-30 already gone", func(t *testing.T) {
+	t.Run("already gone", func(t *testing.T) {
 		s := after(t)
 		delete(s.w.objects, "main/ns/a")
 		if res := s.must(doc(`"resources":{},"deletedResources":[` + gone("a", known("a")) + `]`)); deleted(res.Deleted) != "a" {
@@ -78,14 +78,14 @@ func TestDeletedResources(t *testing.T) {
 			t.Errorf("left %q: what is not the very object stays", got)
 		}
 	})
-	t.Run("S-28 the seed's bare entry is unverified", func(t *testing.T) {
+	t.Run("the seed's bare entry is unverified", func(t *testing.T) {
 		s := after(t)
 		res := s.must(doc(`"resources":{},"deletedResources":[` + gone("a", "") + `]`))
 		if deleted(res.Deleted) != "a unverified" || len(res.Warnings) != 1 || s.w.names() != "main/ns/b main/ns/c" {
 			t.Errorf("answered %q, warned %v, left %q", deleted(res.Deleted), res.Warnings, s.w.names())
 		}
 	})
-	t.Run("S-31 the owner is gone", func(t *testing.T) {
+	t.Run("the owner is gone", func(t *testing.T) {
 		s := after(t)
 		res := s.must(`{"contentVersion":"1.0.0.0","languageVersion":"2.0","imports":{"k":{"provider":"Kubernetes","version":"1.0.0","config":{"scope":{"type":"AzureResourceManager","id":"/subscriptions/s/gone"}}}},
 		 "resources":{},"deletedResources":[` + gone("a", `,"identity":{"configId":"x","uid":"y"}`) + `]}`)
@@ -93,7 +93,7 @@ func TestDeletedResources(t *testing.T) {
 			t.Errorf("answered %q, %+v", deleted(res.Deleted), res.Deleted)
 		}
 	})
-	t.Run("S-32 another place behind the same scope", func(t *testing.T) {
+	t.Run("another place behind the same scope", func(t *testing.T) {
 		s := after(t)
 		s.w.places[""] = "recreated"
 		s.w.objects["recreated/ns/a"] = &object{uid: "uid-a-1"}
@@ -105,7 +105,7 @@ func TestDeletedResources(t *testing.T) {
 			t.Errorf("left %q, calls %v", got, s.w.log)
 		}
 	})
-	t.Run("S-33 both, and one in both", func(t *testing.T) {
+	t.Run("both, and one in both", func(t *testing.T) {
 		s := after(t)
 		s.must(doc(`"resources":{` + cm("d", `{}`, "") + `},"deletedResources":[` + gone("a", known("a")) + `]`))
 		log := strings.Join(s.w.take(), " ")
@@ -125,7 +125,7 @@ func TestDeletedResources(t *testing.T) {
 			t.Errorf("got %v, calls %v", err, s.w.log)
 		}
 	})
-	t.Run("S-54 a failed deployment deletes nothing", func(t *testing.T) {
+	t.Run("a failed deployment deletes nothing", func(t *testing.T) {
 		s := after(t)
 		s.w.before = func(call string) error {
 			if call == "apply main/ns/d" {
@@ -138,7 +138,7 @@ func TestDeletedResources(t *testing.T) {
 			t.Errorf("got %v, %v", err, s.w.log)
 		}
 	})
-	t.Run("S-53 what fails keeps what it needs, the rest goes", func(t *testing.T) {
+	t.Run("what fails keeps what it needs, the rest goes", func(t *testing.T) {
 		s := after(t)
 		s.w.before = func(call string) error {
 			if call == "delete main/ns/b" {

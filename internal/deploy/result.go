@@ -121,7 +121,7 @@ func (r *run) result(ctx context.Context, err error) (*Result, error) {
 	return res, err
 }
 
-// sortAffected puts a list into its order: by id, then by scope (S-16).
+// sortAffected puts a list into its order: by id, then by scope.
 func sortAffected(list []Affected) {
 	slices.SortFunc(list, func(a, b Affected) int {
 		return cmp.Or(cmp.Compare(a.ID, b.ID), cmp.Compare(a.scopeKey(), b.scopeKey()))
@@ -186,7 +186,7 @@ func (n *node) planned() Affected {
 }
 
 // requires is needed, and what the scope is in where this run has made that
-// before (S-18): the inner goes before its owner. The run's lock is held, or the
+// before: the inner goes before its owner. The run's lock is held, or the
 // run has ended.
 func (n *node) requires() []*node {
 	list := n.needed()

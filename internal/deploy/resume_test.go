@@ -87,12 +87,12 @@ func (s *seat) end(res *Result) string {
 	return strings.Join(parts, "\n")
 }
 
-// TestKilledAnywhere_S45 ends the process before and after every commit of the
+// TestKilledAnywhere ends the process before and after every commit of the
 // journal, every call on a target and every write of the control plane, and runs
 // the deployment again from what the journal has. It ends as an undisturbed run
 // does; nothing is applied twice with different bodies; what the journal says is
 // made is not applied again.
-func TestKilledAnywhere_S45(t *testing.T) {
+func TestKilledAnywhere(t *testing.T) {
 	for _, sc := range scenarios {
 		for i := range 4 {
 			park, parallel := i%2 == 1, 1+7*(i/2)
@@ -206,24 +206,24 @@ func (s *seat) play(sc scenario, park bool, arm func()) (*Result, error) {
 }
 
 // TestAnotherRunAppliesAgain: only attempts of one run take each other's word.
-func TestAnotherRunAppliesAgain_S45(t *testing.T) {
+func TestAnotherRunAppliesAgain(t *testing.T) {
 	s := newSeat(t)
 	text := doc(`"resources":{` + cm("a", `{"v":"1"}`, "") + `}`)
 	s.must(text)
 	s.must(text)
 	if n := len(s.w.calls("apply")); n != 1 {
-		t.Errorf("S-45: one run applied %d times", n)
+		t.Errorf("one run applied %d times", n)
 	}
 	s.base.Run = "run-2"
 	s.must(text)
 	if n := len(s.w.calls("apply")); n != 2 {
-		t.Errorf("S-45: two runs applied %d times", n)
+		t.Errorf("two runs applied %d times", n)
 	}
 }
 
 // TestRecordedFailure: what failed while others wait for the control plane is
 // said by the attempt that ends, once, and not tried again by it.
-func TestRecordedFailure_S45(t *testing.T) {
+func TestRecordedFailure(t *testing.T) {
 	s := newSeat(t)
 	s.w.before = func(call string) error {
 		if call == "apply main/ns/bad" {
@@ -241,10 +241,10 @@ func TestRecordedFailure_S45(t *testing.T) {
 	q.Previous = s.j.previous()
 	res, err = s.e.Deploy(t.Context(), q)
 	if err == nil || err.Error() != "resource bad (core/ConfigMap): another manager owns it" || !core.IsCode(err, CodeFailed) {
-		t.Errorf("S-45: got %v", err)
+		t.Errorf("got %v", err)
 	}
 	if ids(res.Resources) != "next o" || len(s.w.calls("apply main/ns/bad")) != 1 {
-		t.Errorf("S-45: made %q, calls %v", ids(res.Resources), s.w.log)
+		t.Errorf("made %q, calls %v", ids(res.Resources), s.w.log)
 	}
 }
 

@@ -197,7 +197,7 @@ func without(m map[string]any, pointer string) {
 }
 
 // mayCarry refuses credentials where they may not be: in the text of a template,
-// which is kept and answered (S-39), and in a recipe, whose environment says
+// which is kept and answered, and in a recipe, whose environment says
 // where its resources go.
 func mayCarry(q *Request, x *template.Extension, s *template.Scope) error {
 	if q.Kind != "" {
@@ -288,7 +288,7 @@ func (t *targets) resolve(ctx context.Context, p *place) error {
 		r.asked = true
 	}
 	if want := p.scope.Fingerprint; want != "" && want != r.configID {
-		// S-38: credentials for another cluster. They may be taken back by a
+		// Credentials for another cluster. They may be taken back by a
 		// request that has the right ones.
 		return core.Errorf(extension.CodeWrongTarget, "the kubeConfig that was supplied leads to another cluster (fingerprint %s) than the scope names (%s): supply that cluster's; nothing was done in either", r.configID, want)
 	}

@@ -11,7 +11,7 @@ import (
 
 // Validate plans a deployment and asks every target that can be asked before,
 // by dry runs, without making anything. It names each resource with the id that
-// the deployment will report (S-13), as far as that is known; a fault is an error
+// the deployment will report, as far as that is known; a fault is an error
 // like that of a deployment.
 func (e *Engine) Validate(ctx context.Context, q Request) (*Validation, error) {
 	r, err := e.survey(ctx, q)
@@ -122,7 +122,7 @@ func (n *node) surveyNested(ctx context.Context) error {
 }
 
 // credentials are the parameters whose value is the kubeConfig of a scope: what
-// is not kept, not even sealed (S-45).
+// is not kept, not even sealed.
 func (r *run) credentials() []string {
 	carried := map[string]bool{}
 	var collect func(f *frame)

@@ -25,10 +25,10 @@ const (
 	ChangeUnsupported = "Unsupported"
 )
 
-// WhatIf answers what a deployment would do (S-46), from the live state of every
+// WhatIf answers what a deployment would do, from the live state of every
 // target and of the control plane. It touches nothing: targets are asked by dry
-// runs. What is in an owner that does not exist yet is a Create inside that owner
-// (S-19), and no error. A fault that the deployment would find before it made
+// runs. What is in an owner that does not exist yet is a Create inside that owner,
+// and no error. A fault that the deployment would find before it made
 // anything is an error like that of Validate; one that it would find on its way, a
 // namespace that nobody makes, is the reason of a Create.
 //

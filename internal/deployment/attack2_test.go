@@ -25,7 +25,7 @@ import (
 
 // Deny settings do not lock Radial out when it is known by another user than when
 // they were made.
-func TestDenyAnotherUser_S56(t *testing.T) {
+func TestDenyAnotherUser(t *testing.T) {
 	t.Parallel()
 	user := "radial-one"
 	p := newPlane(t, func(p *plane) {
@@ -54,13 +54,13 @@ func TestDenyAnotherUser_S56(t *testing.T) {
 			continue
 		}
 		if end := p.remove(name, "", ""); end.body["status"] != "Succeeded" || p.there() != "" {
-			t.Errorf("S-56 the deletion as another user ended as %s; there is %q", end.raw, p.there())
+			t.Errorf("the deletion as another user ended as %s; there is %q", end.raw, p.there())
 		}
 	}
 }
 
-// Of requests that come together for one name one is accepted (S-44, S-55).
-func TestTogether_S55(t *testing.T) {
+// Of requests that come together for one name one is accepted.
+func TestTogether(t *testing.T) {
 	t.Parallel()
 	p := newPlane(t)
 	for path, body := range map[string]string{all + "/one": body(p.maps("", "a")), stacks + "/one": stackBody(p.maps("", "b"), "")} {
@@ -98,7 +98,7 @@ func TestTogether_S55(t *testing.T) {
 
 // A stack whose update is canceled while it waits manages what it had made, and the
 // next update goes on.
-func TestStackCanceled_S55(t *testing.T) {
+func TestStackCanceled(t *testing.T) {
 	t.Parallel()
 	p := newPlane(t)
 	release, began := make(chan struct{}), make(chan struct{}, 1)
@@ -137,7 +137,7 @@ func TestStackCanceled_S55(t *testing.T) {
 
 // What a nested deployment made before it failed is managed, and goes when the next
 // update does not name it; ids of stacks and scopes count without case.
-func TestStackAfterPartialFailure_S54(t *testing.T) {
+func TestStackAfterPartialFailure(t *testing.T) {
 	t.Parallel()
 	cluster := clustertest.Start(t)
 	far := second(t)
@@ -152,13 +152,13 @@ func TestStackAfterPartialFailure_S54(t *testing.T) {
 	}
 	got := p.apply("Shop", stackBody(nested(aks.ID()), ""), "failed")
 	if listed(got, "resources") != "here a b" && listed(got, "resources") != "a b here" {
-		t.Errorf("S-54 it manages %s", got.raw)
+		t.Errorf("it manages %s", got.raw)
 	}
 	uid := far.uid("a")
 	upper := strings.ToUpper(aks.ID())
 	got = p.apply("SHOP", stackBody(scopedTo(`{"type":"AzureResourceManager","id":"`+upper+`"}`, far.namespace, "a"), ""), "succeeded")
 	if far.there() != "a" || p.there() != "" || far.uid("a") != uid || listed(got, "resources") != "a" {
-		t.Errorf("S-54 there is %q and %q (a was made anew: %t): %s", p.there(), far.there(), far.uid("a") != uid, got.raw)
+		t.Errorf("there is %q and %q (a was made anew: %t): %s", p.there(), far.there(), far.uid("a") != uid, got.raw)
 	}
 	// A cluster whose credentials are refused: nothing goes there, and it is said.
 	arm.Fail(armtest.Fault{ID: aks.ID(), Status: 403, Code: "AuthorizationFailed", Message: "no"})
@@ -179,7 +179,7 @@ func (e elsewhere) uid(name string) string {
 
 // A role that is taken away while a deployment waits counts for what it writes
 // after that.
-func TestRoleTakenAway_D46(t *testing.T) {
+func TestRoleTakenAway(t *testing.T) {
 	t.Parallel()
 	tokens := map[string]string{}
 	p := newPlane(t, func(p *plane) {
@@ -232,7 +232,7 @@ func TestRoleTakenAway_D46(t *testing.T) {
 	close(release)
 	end := p.await(link)
 	if end.body["status"] != "Failed" || !strings.Contains(end.raw, "no role") {
-		t.Errorf("D-46 it ended as %s", end.raw)
+		t.Errorf("it ended as %s", end.raw)
 	}
 	p.must(404, "GET", group+"/providers/Applications.Core/applications/after"+ucp, "")
 }

@@ -16,7 +16,7 @@ import (
 
 // A link's query is a password to where the template lies: it is shown and stored
 // nowhere in the clear, in whichever member it comes.
-func TestLinkTokens_S23(t *testing.T) {
+func TestLinkTokens(t *testing.T) {
 	t.Parallel()
 	p := newPlane(t)
 	const token = "sig-of-the-link-0123456789"
@@ -72,7 +72,7 @@ func TestParametersByCase(t *testing.T) {
 
 // A kubeConfig is one in whatever form it comes: also as an object, whose text a
 // template makes itself.
-func TestKubeConfigAsObject_S39(t *testing.T) {
+func TestKubeConfigAsObject(t *testing.T) {
 	t.Parallel()
 	p := newPlane(t)
 	const token = "token-in-an-object-0123456789"
@@ -82,7 +82,7 @@ func TestKubeConfigAsObject_S39(t *testing.T) {
 		 "resources":{"c":{"import":"k8s","type":"core/ConfigMap@v1","properties":{"metadata":{"name":"c"}}}}}`
 		a := p.send("PUT", all+"/"+kind+version, body(template, "kc", object))
 		if a.status != status || strings.Contains(a.raw, token) {
-			t.Errorf("S-39 as %s: status %d, want %d: %s", kind, a.status, status, a.raw)
+			t.Errorf("as %s: status %d, want %d: %s", kind, a.status, status, a.raw)
 		}
 		if a.status == 201 {
 			end := p.await(a.header.Get("Azure-AsyncOperation"))
@@ -101,7 +101,7 @@ func TestKubeConfigAsObject_S39(t *testing.T) {
 
 // A value that is secure stays so where a template passes it on: to an output that
 // is not secure, to a nested deployment, to an object that is no Secret.
-func TestSecretsPassedOn_S23(t *testing.T) {
+func TestSecretsPassedOn(t *testing.T) {
 	t.Parallel()
 	p := newPlane(t)
 	const secret = "passed-on-Horse-Battery"
@@ -127,7 +127,7 @@ func TestSecretsPassedOn_S23(t *testing.T) {
 
 // What a client of Kubernetes noted on a Secret holds its values: a what-if shows
 // them no more than the values.
-func TestWhatIfHidesNotes_S46(t *testing.T) {
+func TestWhatIfHidesNotes(t *testing.T) {
 	t.Parallel()
 	p := newPlane(t)
 	const secret = "noted-Horse-Battery"
@@ -175,7 +175,7 @@ func TestStackTakesOnlyWhatWasMade(t *testing.T) {
 
 // A resource of the control plane is managed by one stack: another that names it is
 // refused, and what stood there before the stack is nobody's to delete.
-func TestStackOfOthersResources_S49(t *testing.T) {
+func TestStackOfOthersResources(t *testing.T) {
 	t.Parallel()
 	p := newPlane(t)
 	env := group + "/providers/Applications.Core/environments/default"

@@ -35,7 +35,7 @@ func (p *plane) account(name string) string {
 // A deployment writes as whoever asked for it, by their roles when it comes to
 // each write; what it makes by the server's own credentials takes the right to
 // govern.
-func TestCaller_D46(t *testing.T) {
+func TestCaller(t *testing.T) {
 	t.Parallel()
 	var mu sync.Mutex
 	var records []audit.Record

@@ -18,7 +18,7 @@ import (
 )
 
 // Run implements [operation.Controller] for PUT: it runs a deployment to its end,
-// or until it waits for operations of the control plane (D-45).
+// or until it waits for operations of the control plane.
 func (s *Service) Run(ctx context.Context, job *operation.Job) (operation.Outcome, error) {
 	ctx, secrets := conceal.With(ctx)
 	out, err := s.run(ctx, job)

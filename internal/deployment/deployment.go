@@ -13,7 +13,7 @@
 // # Guarantees
 //
 //   - A killed worker's deployment is taken up by the next one where it was
-//     (S-45): the same run, the same time and seed for utcNow() and newGuid(), and
+//     : the same run, the same time and seed for utcNow() and newGuid(), and
 //     what was made is not made again.
 //   - What a deployment writes, it writes as whoever asked for it, by their roles
 //     at that moment. What it makes by credentials of the server takes the right

@@ -36,7 +36,7 @@ func (p *plane) shop() string {
 
 const password = "s3cr3t-Horse-Battery"
 
-// S-44: PUT, GET, HEAD, list, DELETE, operations, export and secure outputs, in the
+// PUT, GET, HEAD, list, DELETE, operations, export and secure outputs, in the
 // shapes of Azure Resource Manager; S-15: what it made; S-49: control-plane
 // resources and nested deployments by the same template.
 func TestDeployment(t *testing.T) {
@@ -47,16 +47,16 @@ func TestDeployment(t *testing.T) {
 	send := body(p.shop(), "name", `"shop"`, "password", `"`+password+`"`)
 	first := p.must(201, "PUT", all+"/shop"+version, send)
 	if got := at(first.body, "properties", "provisioningState"); got != "Accepted" {
-		t.Errorf("S-44 a new deployment is %v", got)
+		t.Errorf("a new deployment is %v", got)
 	}
 	if end := p.await(first.header.Get("Azure-AsyncOperation")); end.body["status"] != "Succeeded" {
-		t.Fatalf("S-44 it ended as %s", end.raw)
+		t.Fatalf("it ended as %s", end.raw)
 	}
 	p.must(204, "HEAD", all+"/shop"+version, "")
 	got := p.must(200, "GET", all+"/shop"+version, "")
 	props := got.body["properties"]
 
-	t.Run("S-44 GET", func(t *testing.T) {
+	t.Run("GET", func(t *testing.T) {
 		for name, want := range map[string]any{
 			"mode": "Incremental", "provisioningState": "Succeeded",
 		} {
@@ -83,7 +83,7 @@ func TestDeployment(t *testing.T) {
 			t.Errorf("secure outputs are %s", secure.raw)
 		}
 	})
-	t.Run("S-15 output resources", func(t *testing.T) {
+	t.Run("output resources", func(t *testing.T) {
 		list, _ := at(props, "outputResources").([]any)
 		var ids []string
 		for _, r := range list {
@@ -104,7 +104,7 @@ func TestDeployment(t *testing.T) {
 			t.Errorf("output resources are %q, want %q", ids, want)
 		}
 	})
-	t.Run("S-49 what it made", func(t *testing.T) {
+	t.Run("what it made", func(t *testing.T) {
 		m, err := p.client.CoreV1().ConfigMaps(p.namespace).Get(t.Context(), "shop", metav1.GetOptions{})
 		if err != nil || m.Data["host"] != "cache.example" || m.Data["size"] != "2" {
 			t.Errorf("the ConfigMap is %v, %v", m.Data, err)
@@ -135,7 +135,7 @@ func TestDeployment(t *testing.T) {
 			t.Errorf("the graph has nodes %v, outputs %v: %s", nodes, outputs, g.raw)
 		}
 	})
-	t.Run("S-44 operations", func(t *testing.T) {
+	t.Run("operations", func(t *testing.T) {
 		ops := p.must(200, "GET", all+"/shop/operations"+version, "")
 		list, _ := ops.body["value"].([]any)
 		symbols := map[string]string{}
@@ -155,7 +155,7 @@ func TestDeployment(t *testing.T) {
 			t.Errorf("the operations of the nested one are %s", inner.raw)
 		}
 	})
-	t.Run("S-44 list, export", func(t *testing.T) {
+	t.Run("list, export", func(t *testing.T) {
 		list := p.must(200, "GET", all+version, "")
 		if n := len(list.body["value"].([]any)); n != 2 {
 			t.Errorf("%d deployments are listed", n)
@@ -204,7 +204,7 @@ func TestDeployment(t *testing.T) {
 
 // S-23 for plain deployments: no secure value is in the store, in logs, answers,
 // operations or errors.
-func TestNoSecretAnywhere_S23(t *testing.T) {
+func TestNoSecretAnywhere(t *testing.T) {
 	t.Parallel()
 	p := newPlane(t)
 	params := []string{"name", `"shop"`, "password", `"` + password + `"`}
@@ -230,7 +230,7 @@ func TestNoSecretAnywhere_S23(t *testing.T) {
 }
 
 // A deployment that runs refuses a second one of its name, is watched, and is
-// canceled (S-44).
+// canceled.
 func TestRunning(t *testing.T) {
 	t.Parallel()
 	p := newPlane(t)
@@ -242,14 +242,14 @@ func TestRunning(t *testing.T) {
 	 "config":{"import":"k8s","type":"core/ConfigMap@v1","dependsOn":["cache"],"properties":{"metadata":{"name":"after"},"data":{"a":"b"}}}}}`
 	link := p.begin("slow", body(template))
 	<-began
-	t.Run("S-44 DeploymentActive", func(t *testing.T) {
+	t.Run("DeploymentActive", func(t *testing.T) {
 		a := p.must(409, "PUT", all+"/slow"+version, body(template))
 		if at(a.body, "error", "code") != "DeploymentActive" {
 			t.Errorf("the refusal is %s", a.raw)
 		}
 		p.must(409, "DELETE", all+"/slow"+version, "")
 	})
-	t.Run("S-44 progress", func(t *testing.T) {
+	t.Run("progress", func(t *testing.T) {
 		p.eventually("GET says that it runs", func() bool {
 			return at(p.must(200, "GET", all+"/slow"+version, "").body, "properties", "provisioningState") == "Running"
 		})
@@ -264,11 +264,11 @@ func TestRunning(t *testing.T) {
 			t.Errorf("the stream says %s", messages.raw)
 		}
 		status := p.must(200, "GET", link, "")
-		if at(status.body, "parked") != true { // it holds no worker while it waits (D-45)
+		if at(status.body, "parked") != true { // it holds no worker while it waits
 			p.eventually("it parks", func() bool { return at(p.must(200, "GET", link, "").body, "parked") == true })
 		}
 	})
-	t.Run("S-44 cancel", func(t *testing.T) {
+	t.Run("cancel", func(t *testing.T) {
 		p.must(204, "POST", all+"/slow/cancel"+version, `{}`)
 		if end := p.await(link); end.body["status"] != "Canceled" {
 			t.Fatalf("it ended as %s", end.raw)
@@ -283,7 +283,7 @@ func TestRunning(t *testing.T) {
 			t.Fatal(err)
 		}
 		if _, kept := r.Secrets["$operation"]; kept {
-			t.Error("S-45 the inputs of a canceled deployment are still there")
+			t.Error("the inputs of a canceled deployment are still there")
 		}
 		if _, err := p.client.CoreV1().ConfigMaps(p.namespace).Get(t.Context(), "after", metav1.GetOptions{}); err == nil {
 			t.Error("what was to come after the canceled was made")
@@ -300,7 +300,7 @@ func TestRunning(t *testing.T) {
 
 // A nested deployment says how far it is while it runs, by its own name, which is
 // not the symbol of the resource that it is.
-func TestNestedProgress_S44(t *testing.T) {
+func TestNestedProgress(t *testing.T) {
 	p := newPlane(t)
 	release, began := make(chan struct{}), make(chan struct{}, 1)
 	p.recipes.execute = blocking(began, release)
@@ -354,9 +354,8 @@ func TestRadiusClient(t *testing.T) {
 	}
 }
 
-// What is compiled for Radius names resources of the control plane by an import
-// (S-49).
-func TestRadiusImport_S49(t *testing.T) {
+// What is compiled for Radius names resources of the control plane by an import.
+func TestRadiusImport(t *testing.T) {
 	t.Parallel()
 	p := newPlane(t)
 	template := `{` + strings.Replace(head, `"2.0"`, `"2.1-experimental"`, 1) + `,"imports":{"Radius":{"provider":"Radius","version":"latest"}},"resources":{
@@ -371,7 +370,7 @@ func TestRadiusImport_S49(t *testing.T) {
 	same, _ := p.whatIf("compiled", body(template))
 	for name, c := range same {
 		if c["changeType"] != "NoChange" && c["changeType"] != "Deploy" {
-			t.Errorf("S-46 what-if of the same: %s is %v", name, c)
+			t.Errorf("what-if of the same: %s is %v", name, c)
 		}
 	}
 }

@@ -13,7 +13,7 @@ import (
 
 // What a request brought and no store may have goes from memory, too, when its
 // operation ended without having been run here.
-func TestHeldInputsGo_S23(t *testing.T) {
+func TestHeldInputsGo(t *testing.T) {
 	now := time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
 	db, err := sqlite.Open(t.Context(), filepath.Join(t.TempDir(), "radial.db"), sqlite.Options{Listener: feed.New().Publish, Clock: func() time.Time { return now }})
 	if err != nil {
@@ -51,7 +51,7 @@ func TestHeldInputsGo_S23(t *testing.T) {
 		s.hold("next", inputs{})
 		for name, want := range step.held {
 			if _, ok := s.holds(name); ok != want {
-				t.Errorf("S-23 after %s the inputs of %s are held: %t", step.after, name, ok)
+				t.Errorf("after %s the inputs of %s are held: %t", step.after, name, ok)
 			}
 		}
 	}

@@ -221,15 +221,15 @@ func (p *plane) wantWiped(names ...string) {
 			p.Fatalf("deployment %s: %v, live %v", name, err, live)
 		}
 		if _, kept := r.Secrets["$operation"]; kept {
-			p.Errorf("S-45 the sealed inputs of %s are still in the store", name)
+			p.Errorf("the sealed inputs of %s are still in the store", name)
 		}
 	}
 }
 
-// S-45: the process is killed at every effective write of a deployment, before
+// The process is killed at every effective write of a deployment, before
 // and after the cluster has done it; the next process brings it to the same end:
 // nothing is lost, and nothing made twice with another outcome.
-func TestKill_S45(t *testing.T) {
+func TestKill(t *testing.T) {
 	t.Parallel()
 	p, g, kubeconfig := killed(t)
 	server := p.launch(kubeconfig)
@@ -259,21 +259,21 @@ func TestKill_S45(t *testing.T) {
 			g.arm(0, false, nil)
 			server = p.launch(kubeconfig)
 			if end := p.await(link); end.body["status"] != "Succeeded" {
-				t.Fatalf("S-45 killed at write %d (before: %t) it ended as %s", n, before, end.raw)
+				t.Fatalf("killed at write %d (before: %t) it ended as %s", n, before, end.raw)
 			}
 			got := p.must(200, "GET", all+"/"+name+version, "")
 			made := text(at(got.body, "properties", "outputs", "made", "value"))
 			one, err := p.client.CoreV1().ConfigMaps(p.namespace).Get(t.Context(), name+"-one", metav1.GetOptions{})
 			if err != nil || one.Data["made"] != made || made == "" {
-				t.Errorf("S-45 %s: one has %v, the output says %q (%v)", name, one.Data, made, err)
+				t.Errorf("%s: one has %v, the output says %q (%v)", name, one.Data, made, err)
 			}
 			two, err := p.client.CoreV1().Secrets(p.namespace).Get(t.Context(), name+"-two", metav1.GetOptions{})
 			if err != nil || string(two.Data["made"]) != made || string(two.Data["password"]) != secret {
-				t.Errorf("S-45 %s: two: %v", name, err)
+				t.Errorf("%s: two: %v", name, err)
 			}
 			three, err := p.client.CoreV1().ConfigMaps(p.namespace).Get(t.Context(), name+"-three", metav1.GetOptions{})
 			if err != nil || three.Data["made"] != made {
-				t.Errorf("S-45 %s: three has %v (%v)", name, three.Data, err)
+				t.Errorf("%s: three has %v (%v)", name, three.Data, err)
 			}
 			// What the journal knew as made was left alone by the next attempt.
 			again := map[string]int{}
@@ -283,15 +283,15 @@ func TestKill_S45(t *testing.T) {
 			killed := name + []string{"-one", "-two", "-three"}[n-1]
 			for w, times := range again {
 				if times > 1 && !strings.HasSuffix(w, killed) && !lastBefore(first, w) {
-					t.Errorf("S-45 %s: %s was written %d times: %v then %v", name, w, times, first, g.seen())
+					t.Errorf("%s: %s was written %d times: %v then %v", name, w, times, first, g.seen())
 				}
 			}
 			if n := len(at(got.body, "properties", "outputResources").([]any)); n != 4 {
-				t.Errorf("S-45 %s: %d output resources", name, n)
+				t.Errorf("%s: %d output resources", name, n)
 			}
 			nested := p.must(200, "GET", all+"/"+name+"-in"+version, "")
 			if at(nested.body, "properties", "provisioningState") != "Succeeded" {
-				t.Errorf("S-45 %s: its nested deployment is %s", name, nested.raw)
+				t.Errorf("%s: its nested deployment is %s", name, nested.raw)
 			}
 		}
 	}
@@ -312,9 +312,9 @@ func lastBefore(writes []string, w string) bool {
 	return false
 }
 
-// S-45: a kubeConfig is in no store. A deployment that had one and was killed
+// A kubeConfig is in no store. A deployment that had one and was killed
 // ends as Failed, CredentialsNeeded, and the next PUT goes on with its run.
-func TestKillUserOwned_S45(t *testing.T) {
+func TestKillUserOwned(t *testing.T) {
 	t.Parallel()
 	p, g, kubeconfig := killed(t)
 	server := p.launch(kubeconfig)
@@ -335,11 +335,11 @@ func TestKillUserOwned_S45(t *testing.T) {
 	g.arm(0, false, nil)
 	server = p.launch(kubeconfig)
 	if end := p.await(link); at(end.body, "error", "code") != "CredentialsNeeded" {
-		t.Fatalf("S-45 it ended as %s", end.raw)
+		t.Fatalf("it ended as %s", end.raw)
 	}
 	got := p.must(200, "GET", all+"/own"+version, "")
 	if at(got.body, "properties", "error", "code") != "CredentialsNeeded" || !strings.Contains(got.raw, "send the deployment again") {
-		t.Errorf("S-45 it is %s", got.raw)
+		t.Errorf("it is %s", got.raw)
 	}
 	one, err := p.client.CoreV1().ConfigMaps(p.namespace).Get(t.Context(), "own-one", metav1.GetOptions{})
 	if err != nil {
@@ -351,10 +351,10 @@ func TestKillUserOwned_S45(t *testing.T) {
 	made := at(got.body, "properties", "outputs", "made", "value")
 	after, err := p.client.CoreV1().ConfigMaps(p.namespace).Get(t.Context(), "own-one", metav1.GetOptions{})
 	if err != nil || after.ResourceVersion != one.ResourceVersion || after.Data["made"] != made {
-		t.Errorf("S-45 what was made was made again: %v, then %v; the output is %v", one.Data, after.Data, made)
+		t.Errorf("what was made was made again: %v, then %v; the output is %v", one.Data, after.Data, made)
 	}
 	if at(got.body, "properties", "outputResources", 0, "scope", "type") != "UserOwned" || at(got.body, "properties", "outputResources", 0, "scope", "fingerprint") == nil {
-		t.Errorf("S-15 the scope of UserOwned resources is shown as %s", got.raw)
+		t.Errorf("the scope of UserOwned resources is shown as %s", got.raw)
 	}
 	wantNone(t, "GET", []byte(got.raw), token, "another-token-of-the-owner-98765")
 	// With another password it is another run.

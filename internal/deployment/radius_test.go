@@ -14,11 +14,11 @@ import (
 
 const compiled = `"$schema":"https://schema.management.azure.com/schemas/2019-04-01/deploymentTemplate.json#","contentVersion":"1.0.0.0","languageVersion":"2.1-experimental","imports":{"radius":{"provider":"Radius","version":"latest"}}`
 
-// S-49: what is compiled for Radius reads resources as its control plane answers
+// What is compiled for Radius reads resources as its control plane answers
 // them: properties beside their envelope, secrets by listSecrets(), those that
 // exist by their name. Nobody waits for their operations at a worker's place: one
 // worker is enough.
-func TestRadiusImportReads_S49(t *testing.T) {
+func TestRadiusImportReads(t *testing.T) {
 	t.Parallel()
 	p := newPlane(t, func(p *plane) { p.workers = 1 })
 	env := group + "/providers/Applications.Core/environments/default"
@@ -56,7 +56,7 @@ func TestRadiusImportReads_S49(t *testing.T) {
 
 // A recipe that is compiled for Radius makes resources of the control plane in
 // the group of its own; they are its children, and go with it.
-func TestRadiusImportInRecipes_S49(t *testing.T) {
+func TestRadiusImportInRecipes(t *testing.T) {
 	t.Parallel()
 	p := newPlane(t, func(p *plane) {
 		p.workers = 1
@@ -85,7 +85,7 @@ func TestRadiusImportInRecipes_S49(t *testing.T) {
 	}
 	got := p.must(200, "GET", extender+ucp, "")
 	if at(got.body, "properties", "host") != "inner-host" { // a property though none is declared: an extender takes any
-		t.Errorf("D-30: it answered %s", got.raw)
+		t.Errorf("it answered %s", got.raw)
 	}
 	if at(got.body, "properties", "status", "outputResources", 0, "id") != db {
 		t.Errorf("its output resources are %s", got.raw)

@@ -15,10 +15,10 @@ import (
 	"github.com/radial-project/radial/internal/store"
 )
 
-// S-49: a recipe's template may hold resources of the control plane. They are
+// A recipe's template may hold resources of the control plane. They are
 // child operations of the recipe's, for which it parks; they carry its mark, are
 // among its outputs, and go with its resource.
-func TestRecipeMakesResources_S49(t *testing.T) {
+func TestRecipeMakesResources(t *testing.T) {
 	t.Parallel()
 	p := newPlane(t, withTemplateRecipes)
 	inner := p.file("inner.json", `{`+head+`,"parameters":{"context":{"type":"object"}},"imports":{"k8s":{"provider":"Kubernetes","version":"1.0.0"}},
@@ -59,7 +59,7 @@ func TestRecipeMakesResources_S49(t *testing.T) {
 	secrets := p.must(200, "POST", cache+"/listSecrets"+ucp, `{}`)
 	r, _, err := p.db.Get(t.Context(), core.MustParseID(cache))
 	if _, kept := r.Secrets["$operation"]; err != nil || kept || strings.Contains(secrets.raw, "$operation") {
-		t.Errorf("S-45 the seed of the run is left: %v, %s", err, secrets.raw)
+		t.Errorf("the seed of the run is left: %v, %s", err, secrets.raw)
 	}
 	first, err := p.client.CoreV1().ConfigMaps(p.namespace).Get(t.Context(), "outer-first", metav1.GetOptions{})
 	if err != nil {

@@ -373,7 +373,7 @@ func (a *asked) bringsKubeConfig() bool {
 }
 
 // refuseOpenSecrets refuses a kubeConfig where it would be shown and stored: in
-// the template, or as a parameter that is not secure (S-39).
+// the template, or as a parameter that is not secure.
 func (a *asked) refuseOpenSecrets() error {
 	var v any
 	if document.DecodeJSON(a.text, &v) == nil {

@@ -21,7 +21,7 @@ func wantNone(t *testing.T, where string, data []byte, secrets ...string) {
 	for _, s := range secrets {
 		for form, needle := range map[string]string{"plain": s, "in base64": base64.StdEncoding.EncodeToString([]byte(s))} {
 			if i := bytes.Index(data, []byte(needle)); i >= 0 {
-				t.Errorf("S-23 %s: a secret is there, %s: …%q…", where, form, data[max(0, i-80):min(len(data), i+len(needle)+20)])
+				t.Errorf("%s: a secret is there, %s: …%q…", where, form, data[max(0, i-80):min(len(data), i+len(needle)+20)])
 			}
 		}
 	}

@@ -13,12 +13,12 @@ import (
 	"github.com/radial-project/radial/internal/scope/armtest"
 )
 
-// S-55 and S-31, S-21: the process is killed at effective writes of stacks in a
+// The process is killed at effective writes of stacks in a
 // cluster of Azure that is gone or goes at that moment, or whose credentials are
 // rotated before and at that moment, with those before revoked. The next process
 // brings it to the end of an undisturbed run, nothing is left, and no credential is
 // kept. RADIAL_FAULT=all takes every write, both ways.
-func TestKillScopes_S55(t *testing.T) {
+func TestKillScopes(t *testing.T) {
 	t.Parallel()
 	p, g, kubeconfig := killed(t)
 	other := second(t)
@@ -111,11 +111,11 @@ func TestKillScopes_S55(t *testing.T) {
 			end := p.await(link)
 			if at.n == 0 {
 				if writes = len(g.seen()); writes < 2 {
-					t.Fatalf("S-55 %s: only %v", s.what, g.seen())
+					t.Fatalf("%s: only %v", s.what, g.seen())
 				}
 				kills = append(kills, points(t, writes, 2)...)
 			}
-			where := fmt.Sprintf("S-55 %s killed at write %d of %d (before: %t)", s.what, at.n, writes, at.before)
+			where := fmt.Sprintf("%s killed at write %d of %d (before: %t)", s.what, at.n, writes, at.before)
 			if end.body["status"] != "Succeeded" {
 				t.Fatalf("%s: it ended as %s", where, end.raw)
 			}

@@ -162,7 +162,7 @@ type diagnostic struct {
 	Message string `json:"message"`
 }
 
-// shownResource is one resource that a deployment made (S-15): of the control
+// shownResource is one resource that a deployment made: of the control
 // plane by its id alone, of an extension with its scope.
 type shownResource struct {
 	Scope        *deploy.Scope   `json:"scope,omitempty"`

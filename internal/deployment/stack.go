@@ -257,7 +257,7 @@ func (s *Service) loadStack(ctx context.Context, id core.ID) (core.Resource, *co
 	return r, live, err
 }
 
-// activeStack is the refusal of a second update at a time (S-55).
+// activeStack is the refusal of a second update at a time.
 func activeStack(id core.ID, live *core.Operation) error {
 	return core.Errorf(core.CodeConflict, "deployment stack %s is being changed (operation %s): wait for its end, or cancel it", id, live.ID).WithTarget(id.String())
 }

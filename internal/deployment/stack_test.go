@@ -87,19 +87,19 @@ func (p *plane) there() string {
 	return strings.Join(names, " ")
 }
 
-// S-51: stacks as a resource. S-29: what is dropped goes, what stays is left.
+// Stacks as a resource. S-29: what is dropped goes, what stays is left.
 func TestStack(t *testing.T) {
 	t.Parallel()
 	p := newPlane(t)
 	p.must(404, "GET", stacks+"/shop"+version, "")
 	first := p.must(201, "PUT", stacks+"/shop"+version, stackBody(p.maps(`,"outputs":{"n":{"type":"int","value":2},"s":{"type":"securestring","value":"x"}}`, "a", "b:a"), `"description":"the shop"`))
 	if state := at(first.body, "properties", "provisioningState"); state != "creating" {
-		t.Errorf("S-51 a new stack is %v", state)
+		t.Errorf("a new stack is %v", state)
 	}
 	p.await(first.header.Get("Azure-AsyncOperation"))
 	got := p.must(200, "GET", stacks+"/shop"+version, "")
 	props := got.body["properties"]
-	t.Run("S-51 GET", func(t *testing.T) {
+	t.Run("GET", func(t *testing.T) {
 		for name, want := range map[string]any{"provisioningState": "succeeded", "description": "the shop", "deploymentScope": group} {
 			if at(props, name) != want {
 				t.Errorf("%s is %v, want %v", name, at(props, name), want)
@@ -132,7 +132,7 @@ func TestStack(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Run("S-51 what-if", func(t *testing.T) {
+	t.Run("what-if", func(t *testing.T) {
 		for action, kind := range map[string]string{"delete": "delete", "detach": "detach"} {
 			a := p.must(200, "POST", stacks+"/shop/whatIf"+version, stackBody(p.maps("", "b", "c"), `"actionOnUnmanage":{"resources":"`+action+`"}`))
 			kinds := map[string]string{}
@@ -142,28 +142,28 @@ func TestStack(t *testing.T) {
 				kinds[id[strings.LastIndexByte(id, '/')+1:]] = text(at(c, "changeType")) + " " + text(at(c, "changeCertainty"))
 			}
 			if kinds["a"] != kind+" definite" || kinds["c"] != "create definite" || kinds["b"] != "noChange definite" {
-				t.Errorf("S-51: %v: %s", kinds, a.raw)
+				t.Errorf("%v: %s", kinds, a.raw)
 			}
 		}
 		if p.there() != "a b" {
-			t.Errorf("S-46: a what-if made or took something: %s", p.there())
+			t.Errorf("a what-if made or took something: %s", p.there())
 		}
 	})
 	got = p.apply("shop", stackBody(p.maps("", "b", "c"), ""), "succeeded")
 	now, err := p.client.CoreV1().ConfigMaps(p.namespace).Get(t.Context(), "b", metav1.GetOptions{})
 	if err != nil || now.UID != b.UID {
-		t.Errorf("S-29: b is another one: %v", err)
+		t.Errorf("b is another one: %v", err)
 	}
 	if p.there() != "b c" || listed(got, "resources") != "b c" || listed(got, "deletedResources") != "a" {
-		t.Errorf("S-29: there %q; %s", p.there(), got.raw)
+		t.Errorf("there %q; %s", p.there(), got.raw)
 	}
 	got = p.apply("shop", stackBody(p.maps("", "b"), `"actionOnUnmanage":{"resources":"detach"}`), "succeeded")
 	if p.there() != "b c" || listed(got, "detachedResources") != "c" || listed(got, "deletedResources") != "" {
-		t.Errorf("S-51: there %q; %s", p.there(), got.raw)
+		t.Errorf("there %q; %s", p.there(), got.raw)
 	}
 	c, err := p.client.CoreV1().ConfigMaps(p.namespace).Get(t.Context(), "c", metav1.GetOptions{})
 	if err != nil || len(c.Labels) != 0 || len(c.Annotations) != 0 {
-		t.Errorf("S-51: what was let go is marked: %v %v, %v", c.Labels, c.Annotations, err)
+		t.Errorf("what was let go is marked: %v %v, %v", c.Labels, c.Annotations, err)
 	}
 	exported := p.must(200, "POST", stacks+"/shop/exportTemplate"+version, `{}`)
 	if at(exported.body, "template", "resources", "b") == nil {
@@ -193,9 +193,9 @@ func TestStack(t *testing.T) {
 	}
 }
 
-// S-49, S-18: resources of the control plane are managed too, and go with the
+// Resources of the control plane are managed too, and go with the
 // stack, by operations of their own.
-func TestStack_controlPlane_S49(t *testing.T) {
+func TestStack_controlPlane(t *testing.T) {
 	t.Parallel()
 	p := newPlane(t)
 	const cache = group + "/providers/Applications.Datastores/redisCaches/"
@@ -226,9 +226,9 @@ func TestStack_controlPlane_S49(t *testing.T) {
 	}
 }
 
-// S-55: a second update is refused while one runs, and a worker that stops hands
+// A second update is refused while one runs, and a worker that stops hands
 // it on.
-func TestStack_running_S55(t *testing.T) {
+func TestStack_running(t *testing.T) {
 	t.Parallel()
 	var p *plane
 	hold, held := make(chan struct{}), make(chan struct{}, 10)
@@ -241,18 +241,18 @@ func TestStack_running_S55(t *testing.T) {
 	<-held
 	busy := p.must(409, "PUT", stacks+"/shop"+version, stackBody(p.maps("", "x"), ""))
 	if !strings.Contains(text(at(busy.body, "error", "message")), "is being changed") {
-		t.Errorf("S-55: the refusal is %s", busy.raw)
+		t.Errorf("the refusal is %s", busy.raw)
 	}
 	p.must(409, "DELETE", stacks+"/shop"+version, "")
 	if state := at(p.must(200, "GET", stacks+"/shop"+version, "").body, "properties", "provisioningState"); state != "deploying" {
-		t.Errorf("S-51: while it runs it is %v", state)
+		t.Errorf("while it runs it is %v", state)
 	}
 	p.stop()
 	p.start()
 	close(hold)
 	link := a.header.Get("Azure-AsyncOperation")
 	if end := p.await(p.url + link[strings.Index(link, "/planes"):]); end.body["status"] != "Succeeded" {
-		t.Fatalf("S-45: after a restart it ended as %s", end.raw)
+		t.Fatalf("after a restart it ended as %s", end.raw)
 	}
 	if got := p.must(200, "GET", stacks+"/shop"+version, ""); listed(got, "resources") != "before slow" {
 		t.Errorf("S-45: %s", got.raw)
@@ -289,19 +289,19 @@ func TestStack_faults(t *testing.T) {
 		}
 	}
 	// What only the run can find ends it as failed, at once and with the reason; the
-	// next one succeeds (S-54).
+	// next one succeeds.
 	bad := strings.Replace(p.maps("", "a", "b"), `{"metadata":{"name":"b"}`, `{"metadata":{"name":"B C"}`, 1)
 	got := p.apply("s", stackBody(bad, ""), "failed")
 	if !strings.Contains(text(at(got.body, "properties", "error", "message")), "B C") {
 		t.Errorf("S-54: %s", got.raw)
 	}
 	if got = p.apply("s", stackBody(p.maps("", "c"), ""), "succeeded"); p.there() != "c" || listed(got, "resources") != "c" {
-		t.Errorf("S-54: there %q: %s", p.there(), got.raw)
+		t.Errorf("there %q: %s", p.there(), got.raw)
 	}
 }
 
-// S-53: what stays undeletable is failed with its reason.
-func TestStack_undeletable_S53(t *testing.T) {
+// What stays undeletable is failed with its reason.
+func TestStack_undeletable(t *testing.T) {
 	t.Parallel()
 	p := newPlane(t)
 	p.apply("shop", stackBody(p.maps("", "a"), ""), "succeeded")
@@ -319,8 +319,8 @@ func TestStack_undeletable_S53(t *testing.T) {
 }
 
 // A deletion that an operation of the control plane fails at is tried a few times,
-// and then ends; the next update tries again (S-53).
-func TestStack_childFails_S53(t *testing.T) {
+// and then ends; the next update tries again.
+func TestStack_childFails(t *testing.T) {
 	t.Parallel()
 	p := newPlane(t)
 	template := `{` + head + `,` + p.k8s() + `,"resources":{
@@ -345,7 +345,7 @@ func TestStack_childFails_S53(t *testing.T) {
 	p.recipes.undo = nil
 	p.recipes.mu.Unlock()
 	if n < 2 || n > 10 {
-		t.Errorf("S-53: its deletion was tried %d times", n)
+		t.Errorf("its deletion was tried %d times", n)
 	}
 	got = p.apply("shop", stackBody(p.maps(""), ""), "succeeded")
 	if listed(got, "deletedResources") != "stuck" || listed(got, "resources") != "" {

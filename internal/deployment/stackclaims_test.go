@@ -5,10 +5,10 @@ import (
 	"testing"
 )
 
-// S-55: of two stacks that make one resource of the control plane at the same
+// Of two stacks that make one resource of the control plane at the same
 // moment one has it, the other is refused by its name; who is refused deletes
 // nothing of it, and gets it once it is free.
-func TestStacksClaimOneResource_S55(t *testing.T) {
+func TestStacksClaimOneResource(t *testing.T) {
 	t.Parallel()
 	const env = group + "/providers/Applications.Core/environments/default"
 	const shared = group + "/providers/Applications.Core/extenders/shared"

@@ -97,14 +97,14 @@ func TestStack_azure(t *testing.T) {
 	}
 	got := p.apply("shop", in("a", "b"), "succeeded")
 	if far.there() != "a b" || p.there() != "" || at(got.body, "properties", "resources", 0, "scope", "id") != aks.ID() {
-		t.Fatalf("S-18: there %q, here %q: %s", far.there(), p.there(), got.raw)
+		t.Fatalf("there %q, here %q: %s", far.there(), p.there(), got.raw)
 	}
 	// Long after: another process, another credential, the old one revoked.
 	p.stop()
 	aks.Rotate(t)
 	p.start()
 	if got = p.apply("shop", in("b"), "succeeded"); far.there() != "b" || listed(got, "deletedResources") != "a" {
-		t.Fatalf("S-21: there %q: %s", far.there(), got.raw)
+		t.Fatalf("there %q: %s", far.there(), got.raw)
 	}
 	// The same id, and another cluster behind it: its object survives.
 	home := elsewhere{t, p.client, far.namespace}
@@ -118,13 +118,13 @@ func TestStack_azure(t *testing.T) {
 	got = p.apply("shop", in(), "failed")
 	if home.there() != "b" || far.there() != "b" || listed(got, "failedResources") != "b" || at(got.body, "properties", "failedResources", 0, "error", "code") != "TargetMismatch" ||
 		at(got.body, "properties", "resources", 0, "status") != "deleteFailed" {
-		t.Fatalf("S-32: in the new cluster %q, in the old one %q: %s", home.there(), far.there(), got.raw)
+		t.Fatalf("in the new cluster %q, in the old one %q: %s", home.there(), far.there(), got.raw)
 	}
 	// The cluster is gone: so is what was inside.
 	aks.Remove()
 	end := p.remove("shop", "", "")
 	if end.body["status"] != "Succeeded" || home.there() != "b" {
-		t.Fatalf("S-31: the deletion ended as %s", end.raw)
+		t.Fatalf("the deletion ended as %s", end.raw)
 	}
 	p.must(404, "GET", stacks+"/shop"+version, "")
 	p.stop()
@@ -134,7 +134,7 @@ func TestStack_azure(t *testing.T) {
 
 // What-if of a stack whose cluster is not there yet: the resources are created
 // inside of it.
-func TestStack_whatIfInside_S19(t *testing.T) {
+func TestStack_whatIfInside(t *testing.T) {
 	t.Parallel()
 	cluster := clustertest.Start(t)
 	p := newPlane(t, cloudy(armtest.Start(t), cluster.Config))
@@ -164,17 +164,17 @@ func TestStack_userOwned(t *testing.T) {
 	got := p.apply("shop", with(mine, "a", "b", "c"), "succeeded")
 	said.WriteString(got.raw)
 	if far.there() != "a b c" || text(at(got.body, "properties", "resources", 0, "scope", "fingerprint")) == "" {
-		t.Fatalf("S-36: there %q: %s", far.there(), got.raw)
+		t.Fatalf("there %q: %s", far.there(), got.raw)
 	}
 	if got = p.apply("shop", with(mine, "a", "b"), "succeeded"); far.there() != "a b" {
-		t.Fatalf("S-37: there %q: %s", far.there(), got.raw)
+		t.Fatalf("there %q: %s", far.there(), got.raw)
 	}
 	// Not supplied: refused, and nothing deleted.
 	none := p.maps("", "here")
 	got = p.apply("shop", stackBody(none, ""), "failed")
 	said.WriteString(got.raw)
 	if far.there() != "a b" || at(got.body, "properties", "failedResources", 0, "error", "code") != "CredentialsNeeded" {
-		t.Fatalf("S-37: there %q: %s", far.there(), got.raw)
+		t.Fatalf("there %q: %s", far.there(), got.raw)
 	}
 	credentials := func(config string) string {
 		return `"credentials":{"*":{"kubeConfig":{"value":` + quoted(config) + `}}}`
@@ -182,16 +182,16 @@ func TestStack_userOwned(t *testing.T) {
 	got = p.apply("shop", `{`+credentials(other)+`,"properties":{"template":`+none+`}}`, "failed")
 	said.WriteString(got.raw)
 	if far.there() != "a b" || at(got.body, "properties", "failedResources", 0, "error", "code") != "TargetMismatch" {
-		t.Fatalf("S-38: there %q: %s", far.there(), got.raw)
+		t.Fatalf("there %q: %s", far.there(), got.raw)
 	}
 	// The deletion of the stack likewise: without it, and with it.
 	end := p.remove("shop", "", "")
 	said.WriteString(end.raw)
 	if end.body["status"] != "Failed" || far.there() != "a b" || p.there() != "" {
-		t.Fatalf("S-37: there %q, here %q: %s", far.there(), p.there(), end.raw)
+		t.Fatalf("there %q, here %q: %s", far.there(), p.there(), end.raw)
 	}
 	if end = p.remove("shop", "", `{`+credentials(mine)+`}`); end.body["status"] != "Succeeded" || far.there() != "" {
-		t.Fatalf("S-37: there %q: %s", far.there(), end.raw)
+		t.Fatalf("there %q: %s", far.there(), end.raw)
 	}
 	p.stop()
 	said.WriteString(p.log.String())
@@ -227,7 +227,7 @@ func configMap(name string) *corev1.ConfigMap {
 
 // The seed's own template, repaired: only an import and an id. It deletes, and the
 // answer says that nothing vouched for it.
-func TestSeedDeletes_S28(t *testing.T) {
+func TestSeedDeletes(t *testing.T) {
 	t.Parallel()
 	cluster := clustertest.Start(t)
 	far := second(t)
@@ -246,8 +246,8 @@ func TestSeedDeletes_S28(t *testing.T) {
 	got := p.deploy("seed", body(fmt.Sprintf(seed, aks.ID(), far.namespace)), core.StateSucceeded)
 	one := at(got.body, "properties", "deletedResources", 0)
 	if far.there() != "other" || !strings.HasSuffix(text(at(one, "id")), "/web") || at(one, "scope", "id") != aks.ID() || at(one, "unverified") != true {
-		t.Errorf("S-28: there %q: %s", far.there(), got.raw)
+		t.Errorf("there %q: %s", far.there(), got.raw)
 	}
-	// Once more: it is gone already, which is no failure (S-30).
+	// Once more: it is gone already, which is no failure.
 	p.deploy("seed", body(fmt.Sprintf(seed, aks.ID(), far.namespace)), core.StateSucceeded)
 }

@@ -78,7 +78,7 @@ func (p *plane) policies() int {
 
 // S-56 on a real API server: others are denied, with a message that names the
 // stack; Radial, the cluster's own controllers and the excluded are not.
-func TestStack_deny_S56(t *testing.T) {
+func TestStack_deny(t *testing.T) {
 	t.Parallel()
 	p := newPlane(t)
 	name := "guarded-" + p.namespace
@@ -97,25 +97,25 @@ func TestStack_deny_S56(t *testing.T) {
 
 	p.apply(name, stackBody(of("", "a", "b", "c"), settings("denyDelete", "")), "succeeded")
 	if n := p.policies(); n != 4 {
-		t.Errorf("S-56: %d policies and bindings", n)
+		t.Errorf("%d policies and bindings", n)
 	}
 	message := p.denied(mallory, "a", true)
 	for _, want := range []string{stacks + "/" + name, "denyDelete", "excludedPrincipals"} {
 		if !strings.Contains(message, want) {
-			t.Errorf("S-56: the refusal does not say %q: %s", want, message)
+			t.Errorf("the refusal does not say %q: %s", want, message)
 		}
 	}
 	if err := patch(t, mallory, p.namespace, "a"); err != nil {
-		t.Errorf("S-56: denyDelete denies a change: %v", err)
+		t.Errorf("denyDelete denies a change: %v", err)
 	}
 	if err := mallory.CoreV1().ConfigMaps(p.namespace).Delete(t.Context(), "loose", metav1.DeleteOptions{}); err != nil {
-		t.Errorf("S-56: what is not managed is denied: %v", err)
+		t.Errorf("what is not managed is denied: %v", err)
 	}
 	if err := mallory.CoreV1().Namespaces().Delete(t.Context(), p.namespace, tryDelete); !apierrors.IsForbidden(err) && !apierrors.IsInvalid(err) || !strings.Contains(err.Error(), name) {
-		t.Errorf("S-56: the namespace around: %v", err)
+		t.Errorf("the namespace around: %v", err)
 	}
 	if err := p.client.CoreV1().ConfigMaps(p.namespace).Delete(t.Context(), "a", tryDelete); err != nil {
-		t.Errorf("S-56: Radial itself is denied: %v", err)
+		t.Errorf("Radial itself is denied: %v", err)
 	}
 	// Ours passes: b goes.
 	if got := p.apply(name, stackBody(of("", "a", "c"), settings("denyDelete", "")), "succeeded"); listed(got, "deletedResources") != "b" {
@@ -129,10 +129,10 @@ func TestStack_deny_S56(t *testing.T) {
 	}
 	p.eventually("changes are denied", func() bool { return patch(t, mallory, p.namespace, "a") != nil })
 	if err := patch(t, friend, p.namespace, "a"); err != nil {
-		t.Errorf("S-56: the excluded is denied: %v", err)
+		t.Errorf("the excluded is denied: %v", err)
 	}
 	if _, err := mallory.AppsV1().Deployments(p.namespace).Patch(t.Context(), "web", types.MergePatchType, []byte(`{"spec":{"replicas":2}}`), metav1.PatchOptions{}); err == nil {
-		t.Error("S-56: a Deployment was changed")
+		t.Error("a Deployment was changed")
 	}
 	p.apply(name, stackBody(of(strings.Replace(web, "x:1", "x:2", 1), "a", "c"), settings("denyWriteAndDelete", `,"excludedPrincipals":["friends"]`)), "succeeded")
 
@@ -147,7 +147,7 @@ func TestStack_deny_S56(t *testing.T) {
 	}
 	c.OwnerReferences = []metav1.OwnerReference{{APIVersion: "v1", Kind: "ConfigMap", Name: owner.Name, UID: owner.UID}}
 	if _, err := p.client.CoreV1().ConfigMaps(p.namespace).Update(t.Context(), c, metav1.UpdateOptions{}); err != nil {
-		t.Fatalf("S-56: Radial itself is denied: %v", err)
+		t.Fatalf("Radial itself is denied: %v", err)
 	}
 	if err := mallory.CoreV1().ConfigMaps(p.namespace).Delete(t.Context(), "owner", metav1.DeleteOptions{}); err != nil {
 		t.Fatal(err)
@@ -160,19 +160,19 @@ func TestStack_deny_S56(t *testing.T) {
 	// Off again, and with the stack.
 	p.apply(name, stackBody(of("", "a"), ""), "succeeded")
 	if n := p.policies(); n != 0 {
-		t.Errorf("S-56: %d policies and bindings are left", n)
+		t.Errorf("%d policies and bindings are left", n)
 	}
 	p.denied(mallory, "a", false)
 	p.apply(name, stackBody(of("", "a"), settings("denyDelete", "")), "succeeded")
 	p.denied(mallory, "a", true)
 	if end := p.remove(name, "", ""); end.body["status"] != "Succeeded" || p.policies() != 0 || p.there() != "" {
-		t.Errorf("S-56: its deletion ended as %s; %d policies, there %q", end.raw, p.policies(), p.there())
+		t.Errorf("its deletion ended as %s; %d policies, there %q", end.raw, p.policies(), p.there())
 	}
 }
 
 // A namespace of managed objects that Radial's own user deletes comes to its end:
 // the controller that empties it is not denied.
-func TestStack_denyNamespace_S56(t *testing.T) {
+func TestStack_denyNamespace(t *testing.T) {
 	t.Parallel()
 	p := newPlane(t)
 	name := "guarded-" + p.namespace
@@ -186,6 +186,6 @@ func TestStack_denyNamespace_S56(t *testing.T) {
 		return apierrors.IsNotFound(err)
 	})
 	if end := p.remove(name, "", ""); end.body["status"] != "Succeeded" || p.policies() != 0 {
-		t.Errorf("S-56: its deletion ended as %s; %d policies", end.raw, p.policies())
+		t.Errorf("its deletion ended as %s; %d policies", end.raw, p.policies())
 	}
 }

@@ -10,10 +10,10 @@ import (
 	clientset "k8s.io/client-go/kubernetes"
 )
 
-// S-56: a managed object is not changed by the way around, its scale, nor a managed
+// A managed object is not changed by the way around, its scale, nor a managed
 // Pod deleted by an eviction; status stays everybody's who has the right, and the
 // cluster's autoscaler goes on.
-func TestStack_denySubresources_S56(t *testing.T) {
+func TestStack_denySubresources(t *testing.T) {
 	t.Parallel()
 	p := newPlane(t)
 	name := "guarded-" + p.namespace
@@ -44,21 +44,21 @@ func TestStack_denySubresources_S56(t *testing.T) {
 		var refusal error
 		p.eventually("scaling is denied", func() bool { refusal = change(mallory, path); return refusal != nil })
 		if !strings.Contains(refusal.Error(), stacks+"/"+name) {
-			t.Errorf("S-56: the refusal of %s does not name the stack: %v", path, refusal)
+			t.Errorf("the refusal of %s does not name the stack: %v", path, refusal)
 		}
 		for who, c := range map[string]clientset.Interface{"an excluded one": friend, "the autoscaler": autoscaler} {
 			if err := change(c, path); err != nil {
-				t.Errorf("S-56: %s may not scale %s: %v", who, path, err)
+				t.Errorf("%s may not scale %s: %v", who, path, err)
 			}
 		}
 	}
 	for _, path := range []string{deployments + "web/status", policies + "custom/status"} {
 		if err := change(mallory, path); err != nil {
-			t.Errorf("S-56: status is denied at %s: %v", path, err)
+			t.Errorf("status is denied at %s: %v", path, err)
 		}
 	}
 	if err := evict(mallory, "alone"); err == nil || !strings.Contains(err.Error(), name) {
-		t.Errorf("S-56: a managed Pod is evicted: %v", err)
+		t.Errorf("a managed Pod is evicted: %v", err)
 	}
 	// What the Deployment's own controller made, and what nobody manages, is open.
 	loose, err := p.client.AppsV1().Deployments(p.namespace).Get(t.Context(), "web", metav1.GetOptions{})
@@ -70,24 +70,24 @@ func TestStack_denySubresources_S56(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := change(mallory, deployments+"loose/scale"); err != nil {
-		t.Errorf("S-56: what is not managed cannot be scaled: %v", err)
+		t.Errorf("what is not managed cannot be scaled: %v", err)
 	}
 
 	// An action that is allowed to everybody is so by its scale, too.
 	p.apply(name, stackBody(template, settings("denyWriteAndDelete", `,"excludedActions":["apps/Deployment/write"]`)), "succeeded")
 	p.eventually("scaling is allowed", func() bool { return change(mallory, deployments+"web/scale") == nil })
 	if change(mallory, policies+"custom/scale") == nil {
-		t.Error("S-56: the other is scaled")
+		t.Error("the other is scaled")
 	}
 	// Where only deletions are denied, scaling is a change like others.
 	p.apply(name, stackBody(template, settings("denyDelete", "")), "succeeded")
 	p.eventually("scaling is allowed", func() bool { return change(mallory, policies+"custom/scale") == nil })
 	if evict(mallory, "alone") == nil {
-		t.Error("S-56: a managed Pod is evicted where deletions are denied")
+		t.Error("a managed Pod is evicted where deletions are denied")
 	}
 	// Let go, since a new kind's objects end when the garbage collector has learnt it.
 	if end := p.remove(name, "&unmanageAction.Resources=detach", ""); end.body["status"] != "Succeeded" || p.policies() != 0 {
-		t.Errorf("S-56: its deletion ended as %s; %d policies", end.raw, p.policies())
+		t.Errorf("its deletion ended as %s; %d policies", end.raw, p.policies())
 	}
 }
 

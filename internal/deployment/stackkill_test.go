@@ -8,11 +8,11 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// S-55: the process is killed at effective writes of a stack that shrinks, gets
+// The process is killed at effective writes of a stack that shrinks, gets
 // deny settings, and is deleted, before and after the cluster has done them; the
 // next process brings it to the end of an undisturbed run, and nothing is left.
 // RADIAL_FAULT=all takes every write, both ways; else a sample, by a seed.
-func TestKillStack_S55(t *testing.T) {
+func TestKillStack(t *testing.T) {
 	t.Parallel()
 	p, g, kubeconfig := killed(t)
 	server := p.launch(kubeconfig)
@@ -63,11 +63,11 @@ func TestKillStack_S55(t *testing.T) {
 			if n == 0 {
 				writes = len(g.seen())
 				if writes < 4 {
-					t.Fatalf("S-55 %s: only %v", what, g.seen())
+					t.Fatalf("%s: only %v", what, g.seen())
 				}
 				kills = append(kills, points(t, writes, 3)...)
 			}
-			at := fmt.Sprintf("S-55 %s killed at write %d of %d (before: %t)", what, n, writes, before)
+			at := fmt.Sprintf("%s killed at write %d of %d (before: %t)", what, n, writes, before)
 			if end.body["status"] != "Succeeded" {
 				t.Fatalf("%s: it ended as %s", at, end.raw)
 			}

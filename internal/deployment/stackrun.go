@@ -20,7 +20,7 @@ import (
 func (s *Service) Stacks() operation.Controller { return operation.ControllerFunc(s.runStack) }
 
 // held is a stack under the lease of its operation: that is its lock, and its
-// fence guards every write (S-55). The record is written with the operation's end;
+// fence guards every write. The record is written with the operation's end;
 // until then the journal says what was made.
 type held struct {
 	ctx       context.Context

@@ -51,19 +51,19 @@ func wantKinds(t *testing.T, what string, got map[string]map[string]any, want ma
 	}
 }
 
-// S-46: what-if answers from the live state, across planes and into nested
+// What-if answers from the live state, across planes and into nested
 // deployments, and touches nothing.
-func TestWhatIf_S46(t *testing.T) {
+func TestWhatIf(t *testing.T) {
 	t.Parallel()
 	p := newPlane(t)
 	params := []string{"name", `"shop"`, "password", `"` + password + `"`}
 	first, raw := p.whatIf("shop", body(p.shop(), params...))
-	wantKinds(t, "S-46 before anything is there", first, map[string]string{
+	wantKinds(t, "before anything is there", first, map[string]string{
 		"applications/shop": "Create", "redisCaches/cache": "Create", "core/ConfigMap/shop": "Create", "core/ConfigMap/shop-deep": "Create", "core/Secret/shop": "Create",
 	})
 	wantNone(t, "what-if", []byte(raw.raw), password)
 	if list, err := p.client.CoreV1().ConfigMaps(p.namespace).List(t.Context(), metav1.ListOptions{}); err != nil || hasConfigMap(list.Items, "shop") {
-		t.Errorf("S-46 what-if made something: %v", err)
+		t.Errorf("what-if made something: %v", err)
 	}
 	p.must(404, "GET", group+"/providers/Applications.Core/applications/shop"+ucp, "")
 	p.must(404, "GET", all+"/shop"+version, "")
@@ -71,18 +71,18 @@ func TestWhatIf_S46(t *testing.T) {
 	p.deploy("shop", body(p.shop(), params...), core.StateSucceeded)
 	versions := p.versions()
 	same, _ := p.whatIf("shop", body(p.shop(), params...))
-	wantKinds(t, "S-46 after it was deployed", same, map[string]string{
+	wantKinds(t, "after it was deployed", same, map[string]string{
 		// The host of the cache is read while it is deployed: that it is the same shows only then.
 		"applications/shop": "NoChange", "redisCaches/cache": "NoChange", "core/ConfigMap/shop": "Deploy", "core/ConfigMap/shop-deep": "NoChange", "core/Secret/shop": "NoChange",
 	})
 	if got := p.versions(); got != versions {
-		t.Errorf("S-46 a what-if changed %s into %s", versions, got)
+		t.Errorf("a what-if changed %s into %s", versions, got)
 	}
 
-	t.Run("S-46 Modify names the properties", func(t *testing.T) {
+	t.Run("Modify names the properties", func(t *testing.T) {
 		changed := strings.NewReplacer(`"data":{"a":"b"}`, `"data":{"a":"c","new":"x"}`, `"size":"[string(parameters('size'))]"`, `"size":"9"`).Replace(p.shop())
 		got, _ := p.whatIf("shop", body(changed, "name", `"shop"`, "password", `"another"`))
-		wantKinds(t, "S-46 changed", got, map[string]string{
+		wantKinds(t, "changed", got, map[string]string{
 			"applications/shop": "NoChange", "redisCaches/cache": "NoChange", "core/ConfigMap/shop": "Modify", "core/ConfigMap/shop-deep": "Modify", "core/Secret/shop": "Modify",
 		})
 		delta, _ := json.Marshal(got["core/ConfigMap/shop-deep"]["delta"])
@@ -94,17 +94,17 @@ func TestWhatIf_S46(t *testing.T) {
 			t.Errorf("the delta of the Secret is %s", secret)
 		}
 	})
-	t.Run("S-46 Ignore and Delete", func(t *testing.T) {
+	t.Run("Ignore and Delete", func(t *testing.T) {
 		in := "/planes/Kubernetes/import.namespace/" + p.namespace + "/type/core%2FConfigMap/properties.metadata.name/"
 		smaller := `{` + head + `,` + p.k8s() + `,"resources":{"read":{"existing":true,"import":"k8s","type":"core/ConfigMap@v1","properties":{"metadata":{"name":"shop"}}}},
 			"deletedResources":[{"import":"k8s","id":"` + in + `shop-deep"},{"import":"k8s","id":"` + in + `never"}]}`
 		got, _ := p.whatIf("shop", body(smaller))
-		wantKinds(t, "S-46 a smaller template", got, map[string]string{
+		wantKinds(t, "a smaller template", got, map[string]string{
 			"applications/shop": "Ignore", "redisCaches/cache": "Ignore", "core/ConfigMap/shop": "Ignore", "core/Secret/shop": "Ignore",
 			"core/ConfigMap/shop-deep": "Delete", "core/ConfigMap/never": "NoChange",
 		})
 	})
-	t.Run("S-46 resultFormat", func(t *testing.T) {
+	t.Run("resultFormat", func(t *testing.T) {
 		send := strings.Replace(body(p.shop(), params...), `"mode":"Incremental"`, `"mode":"Incremental","whatIfSettings":{"resultFormat":"ResourceIdOnly"}`, 1)
 		got, _ := p.whatIf("shop", send)
 		for name, c := range got {
@@ -115,7 +115,7 @@ func TestWhatIf_S46(t *testing.T) {
 		p.must(400, "POST", all+"/shop/whatIf"+version, strings.Replace(send, "ResourceIdOnly", "Everything", 1))
 	})
 	if got := p.versions(); got != versions {
-		t.Errorf("S-46 the what-ifs changed %s into %s", versions, got)
+		t.Errorf("the what-ifs changed %s into %s", versions, got)
 	}
 }
 
@@ -155,9 +155,9 @@ func (a absent) Resolve(ctx context.Context, s extension.Scope, secrets extensio
 	return a.Resolver.Resolve(ctx, s, secrets)
 }
 
-// S-19: what is to be in a cluster that does not exist yet is a Create inside it.
-// S-13: what-if and validate name the ids that the deployment reports.
-func TestWhatIfBeforeTheOwner_S19(t *testing.T) {
+// What is to be in a cluster that does not exist yet is a Create inside it.
+// What-if and validate name the ids that the deployment reports.
+func TestWhatIfBeforeTheOwner(t *testing.T) {
 	t.Parallel()
 	p := newPlane(t, func(p *plane) { p.resolver = absent{p.resolver} })
 	const cluster = "/subscriptions/0000/resourceGroups/rg/providers/Microsoft.ContainerService/managedClusters/c1"
@@ -166,7 +166,7 @@ func TestWhatIfBeforeTheOwner_S19(t *testing.T) {
 	wantKinds(t, "S-19", got, map[string]string{"apps/Deployment/web": "Create"})
 	web := got["apps/Deployment/web"]
 	if at(web, "scope", "type") != "AzureResourceManager" || at(web, "scope", "id") != cluster {
-		t.Errorf("S-19 it is a Create, but not inside its owner: %s", raw.raw)
+		t.Errorf("it is a Create, but not inside its owner: %s", raw.raw)
 	}
 
 	t.Run("S-13", func(t *testing.T) {
@@ -192,9 +192,9 @@ func TestWhatIfBeforeTheOwner_S19(t *testing.T) {
 	})
 }
 
-// S-46: a namespace that the template makes is no fault; one that nobody makes is
+// A namespace that the template makes is no fault; one that nobody makes is
 // said with the resources that it would fail, as the deployment then says it.
-func TestWhatIfWithoutNamespace_S46(t *testing.T) {
+func TestWhatIfWithoutNamespace(t *testing.T) {
 	t.Parallel()
 	p := newPlane(t)
 	objects := func(namespace, more string) string {
@@ -209,7 +209,7 @@ func TestWhatIfWithoutNamespace_S46(t *testing.T) {
 	for name, want := range map[string]string{"a": missing, "b": missing, "there": ""} {
 		reason := text(got["core/ConfigMap/"+name]["unsupportedReason"])
 		if want == "" && reason != "" || want != "" && !strings.Contains(reason, `has no namespace "`+want+`"`) {
-			t.Errorf("S-46: of %s it says %q, want about namespace %q", name, reason, want)
+			t.Errorf("of %s it says %q, want about namespace %q", name, reason, want)
 		}
 	}
 	valid := p.must(200, "POST", all+"/lost/validate"+version, body(objects(missing, "")))
@@ -231,7 +231,7 @@ func TestWhatIfWithoutNamespace_S46(t *testing.T) {
 	} {
 		got, raw := p.whatIf("home", body(objects(made, more)))
 		if c := got["core/ConfigMap/a"]; text(c["changeType"]) != "Create" || c["unsupportedReason"] != nil {
-			t.Errorf("S-46: with a namespace made %s: %s", name, raw.raw)
+			t.Errorf("with a namespace made %s: %s", name, raw.raw)
 		}
 	}
 }

@@ -6,10 +6,10 @@ import (
 	"testing"
 )
 
-// S-45: a kubeConfig stays with the process that took the request. One that works
+// A kubeConfig stays with the process that took the request. One that works
 // on nothing says so at once, in place of a deployment that could only fail; what
 // needs none it takes.
-func TestKubeConfigWithoutWorkers_S45(t *testing.T) {
+func TestKubeConfigWithoutWorkers(t *testing.T) {
 	t.Parallel()
 	p := newPlane(t, func(p *plane) { p.workless = true })
 	kubeconfig := fmt.Sprintf("%q", "apiVersion: v1\nkind: Config\nclusters: []\nusers: []\ncontexts: []\n")
@@ -20,7 +20,7 @@ func TestKubeConfigWithoutWorkers_S45(t *testing.T) {
 	refused := func(what string, a answer) {
 		t.Helper()
 		if at(a.body, "error", "code") != "CredentialsNeeded" || !strings.Contains(a.raw, "--local") {
-			t.Errorf("S-45: %s: status %d: %s", what, a.status, a.raw)
+			t.Errorf("%s: status %d: %s", what, a.status, a.raw)
 		}
 	}
 	refused("a deployment", p.send("PUT", all+"/own"+version, with))

@@ -118,7 +118,7 @@ func TestParse_Refused(t *testing.T) {
 }
 
 // Everything that is wrong is said at once, each as a detail of its own.
-func TestParse_AllAtOnce_C28_C141(t *testing.T) {
+func TestParse_AllAtOnce(t *testing.T) {
 	_, err := descriptor.Parse([]byte(`{"name":"UP","service":{"port":"x","env":[{"name":"ANKKA_CLOUD_PROVIDER","value":"s3cr3t"},{"name":"A","secretKeyRef":{"name":"b-storage","key":"k"}}]}}`))
 	var e *core.Error
 	if !errors.As(err, &e) || len(e.Details) != 5 {
@@ -129,7 +129,7 @@ func TestParse_AllAtOnce_C28_C141(t *testing.T) {
 	}
 }
 
-func TestReservedVariables_C28(t *testing.T) {
+func TestReservedVariables(t *testing.T) {
 	for _, name := range []string{"ANKKA_CLOUD_PROVIDER", "ANKKA_CLOUD_ACCOUNT", "ANKKA_CLOUD_LOCATION", "ANKKA_CLOUD_KMS_KEY", "ANKKA_CLOUD_ACKNOWLEDGEMENT_BOUND", "ANKKA_CLOUD_ROTATION_GRACE"} {
 		for how, rest := range map[string]string{"value": `"value":"x"`, "empty value": `"value":""`, "secretKeyRef": `"secretKeyRef":{"name":"s","key":"k"}`} {
 			t.Run("C-28 "+name+" by "+how, func(t *testing.T) {
@@ -140,7 +140,7 @@ func TestReservedVariables_C28(t *testing.T) {
 	}
 }
 
-func TestReservedSecrets_C141(t *testing.T) {
+func TestReservedSecrets(t *testing.T) {
 	for _, name := range []string{"reports-cloud-storage", "x-storage", "stripe-cloud-secret"} {
 		refused(t, fmt.Sprintf(`{"name":"a","service":{"image":"x","env":[{"name":"N","secretKeyRef":{"name":%q,"key":"k"}}]}}`, name),
 			"service.env[0].secretKeyRef.name: secret '"+name+"' is the platform's")

@@ -31,7 +31,7 @@ type APIOptions struct {
 	// Authorship is that of each write's [Request].
 	Authorship AuthorshipFunc
 	// Operation is the running operation: what is written asynchronously becomes
-	// its child (D-45).
+	// its child.
 	Operation string
 	// SystemData is of whoever asked for the operation.
 	SystemData core.SystemData

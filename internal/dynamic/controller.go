@@ -28,7 +28,7 @@ type Recipes interface {
 
 // Controller is the default controller of every type and verb: inert resources
 // are stored as they are, all others run their recipe, and a deletion takes the
-// outputs first (D-29 to D-32).
+// outputs first.
 type Controller struct {
 	p       *Provider
 	recipes Recipes
@@ -68,7 +68,7 @@ func (c *Controller) run(ctx context.Context, job *operation.Job) (operation.Out
 		return operation.Outcome{}, err
 	}
 	c.conceal(ctx, job.Resource, tv)
-	// Stored data is checked again before anything is done with it (D-14).
+	// Stored data is checked again before anything is done with it.
 	if tv.Schema != nil {
 		if err := tv.Schema.Validate(props); err != nil {
 			return operation.Outcome{}, err
@@ -266,7 +266,7 @@ type connected struct {
 	core.Resource
 	// near says that the two share an application or an environment.
 	near bool
-	// carried is what the connection brings to a workload (K-17), when it is near.
+	// carried is what the connection brings to a workload, when it is near.
 	carried map[string]any
 	// settled says that its recipe, if it has one, has run.
 	settled bool
@@ -350,7 +350,7 @@ func (c *Controller) failed(job *operation.Job, tv *manifest.TypeVersion, status
 		status.RecipeStatus = RecipeSetup
 	}
 	if status.Recipe == nil && result.Definition.Path != "" {
-		status.Recipe = &result.Definition // DELETE goes by what ran last with success, or else at all (D-32)
+		status.Recipe = &result.Definition // DELETE goes by what ran last with success, or else at all
 	}
 	r := job.Resource
 	raw, encodeErr := status.encode()

@@ -1,12 +1,12 @@
 // Package dynamic is the provider of every resource type: one generic resource
 // whose behaviour comes from its type's manifest (schema, capabilities), never
-// from its name (D-1).
+// from its name.
 //
 // The front half, [Provider], answers the API: a write runs defaults, then
 // validation of the plaintext, then sealing, then one transaction that stores
-// resource, edges, implicit parents and operation (D-7). The back half,
+// resource, edges, implicit parents and operation. The back half,
 // [Controller], is the default controller of the workers: it stores inert
-// resources as they are and runs recipes for all others (D-29).
+// resources as they are and runs recipes for all others.
 //
 // What a type means beyond its manifest comes in from outside: [Membership]
 // (applications and environments) and [Kind] (checks of one type).
@@ -29,11 +29,11 @@ import (
 	"github.com/radial-project/radial/internal/store"
 )
 
-// DefaultDeadline is how long an operation may take (D-20).
+// DefaultDeadline is how long an operation may take.
 const DefaultDeadline = 24 * time.Hour
 
 // DefaultRecipeDeadline is how long one run of a recipe, or the deletion of what
-// it made, may take (D-47): less than the operation, so that its end is told as
+// it made, may take: less than the operation, so that its end is told as
 // the recipe's failure and remembered.
 const DefaultRecipeDeadline = 12 * time.Hour
 
@@ -73,7 +73,7 @@ type Membership interface {
 type Kind struct {
 	// Check refuses a write.
 	Check func(ctx context.Context, s Subject) error
-	// Unused refuses to delete what others use (D-6), in the transaction.
+	// Unused refuses to delete what others use, in the transaction.
 	Unused bool
 	// Edges are to what a resource of this type uses, beside its connections.
 	Edges func(id core.ID, props map[string]any) []core.Edge
@@ -146,7 +146,7 @@ type Request struct {
 	Preconditions arm.Preconditions
 	SystemData    core.SystemData
 	// Parent is the operation that waits for the one which the request starts,
-	// "" for none (D-45).
+	// "" for none.
 	Parent string
 	// Authorship, unless nil, replaces that of [Options].
 	Authorship AuthorshipFunc

@@ -19,7 +19,7 @@ func object(t *testing.T, text string) any {
 }
 
 // The examples of RFC 7396, appendix A, that have objects as patches.
-func TestMergePatch_D3(t *testing.T) {
+func TestMergePatch(t *testing.T) {
 	for _, c := range [][3]string{
 		{`{"a":"b"}`, `{"a":"c"}`, `{"a":"c"}`},
 		{`{"a":"b"}`, `{"b":"c"}`, `{"a":"b","b":"c"}`},
@@ -35,7 +35,7 @@ func TestMergePatch_D3(t *testing.T) {
 	} {
 		got := mergePatch(object(t, c[0]), object(t, c[1]))
 		if diff := cmp.Diff(object(t, c[2]), got); diff != "" {
-			t.Errorf("D-3: %s with %s (-want +got):\n%s", c[0], c[1], diff)
+			t.Errorf("%s with %s (-want +got):\n%s", c[0], c[1], diff)
 		}
 	}
 }

@@ -9,7 +9,7 @@ import (
 )
 
 // Fits says why a stored resource, written by a type version as it is, does not
-// fit that version as it shall be (D-5); nil when it does. Defaults count as
+// fit that version as it shall be; nil when it does. Defaults count as
 // given, as the next write fills them in. Whether a stored value is sensitive
 // must not change: it would stay in the clear, or sealed where nothing opens it.
 //

@@ -35,7 +35,7 @@ const (
 
 func lower(s string) string { return strings.ToLower(s) }
 
-// dropServers takes out what only the server writes (D-15).
+// dropServers takes out what only the server writes.
 func dropServers(props map[string]any) {
 	delete(props, propProvisioningState)
 	delete(props, propStatus)
@@ -56,7 +56,7 @@ func checkProvisioning(props map[string]any) error {
 	return core.Errorf(core.CodeInvalidContent, "properties.resourceProvisioning must be %q or %q", provisioningRecipe, provisioningManual).WithTarget("properties.resourceProvisioning")
 }
 
-// runsRecipe reports whether a resource is provisioned by a recipe (D-29).
+// runsRecipe reports whether a resource is provisioned by a recipe.
 func runsRecipe(tv *manifest.TypeVersion, props map[string]any) bool {
 	return !tv.Inert() && !tv.Synchronous() && props[propProvisioning] != provisioningManual
 }
@@ -249,7 +249,7 @@ func openProperties(r core.Resource, tv *manifest.TypeVersion, open opener) (map
 	return props, err
 }
 
-// redact puts null in the place of every sensitive value (D-25), and of
+// redact puts null in the place of every sensitive value, and of
 // whatever else is sealed: recipe parameters, and what a former schema called sensitive.
 func redact(props map[string]any, tv *manifest.TypeVersion) {
 	if tv != nil && tv.Schema != nil {

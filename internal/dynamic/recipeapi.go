@@ -15,7 +15,7 @@ import (
 )
 
 // A recipe may make resources of the control plane beside objects of clusters:
-// each is a child operation of the recipe's (D-45), carries the mark of the
+// each is a child operation of the recipe's, carries the mark of the
 // resource that it was made for, and goes with that.
 
 // maxDepth bounds recipes whose recipes make resources whose recipes make

@@ -171,7 +171,7 @@ func showOutputs(outputs []core.Output) []any {
 }
 
 // Secrets answers listSecrets: the sensitive properties of a resource and the
-// secrets that its recipe returned, in plaintext (D-26, D-27). A recipe's
+// secrets that its recipe returned, in plaintext. A recipe's
 // secret wins over a property of its name.
 func (p *Provider) Secrets(ctx context.Context, req Request) (map[string]any, error) {
 	id, tv, err := p.resolve(req.ID, req.APIVersion)

@@ -14,13 +14,12 @@ import (
 type Status struct {
 	// Authorship is recorded with each write.
 	Authorship Authorship `json:"authorship,omitzero"`
-	// ComputedValues are the values that the recipe answered (D-30). Those that
+	// ComputedValues are the values that the recipe answered. Those that
 	// the schema calls sensitive are kept as secrets instead.
 	ComputedValues map[string]any `json:"computedValues,omitempty"`
 	// RecipeStatus is how the last run went: one of the RecipeStatus constants.
 	RecipeStatus string `json:"recipeStatus,omitempty"`
-	// Recipe is the definition as it ran, with its digest: what DELETE uses
-	// (D-32).
+	// Recipe is the definition as it ran, with its digest: what DELETE uses.
 	Recipe *recipe.Definition `json:"recipe,omitempty"`
 	// LastRun is nil when the next write must run the recipe.
 	LastRun *LastRun `json:"lastRun,omitempty"`

@@ -95,7 +95,7 @@ type compose func(stored core.Resource, exists bool, tv *manifest.TypeVersion) (
 // write computes a row from the stored one and commits it, again when the
 // stored one changed meanwhile: no update is lost and none is refused for a
 // race that the client cannot see. Two first writes are the exception: the
-// second must not run on what it has not seen, and is refused (D-17).
+// second must not run on what it has not seen, and is refused.
 func (p *Provider) write(ctx context.Context, req Request, verb core.Verb, compose compose) (Answer, error) {
 	id, tv, err := p.resolve(req.ID, req.APIVersion)
 	if err != nil {
@@ -192,7 +192,7 @@ func (p *Provider) operation(id core.ID, verb core.Verb, apiVersion string, w st
 	}
 }
 
-// prepare runs a body through defaults, validation, checks and sealing (D-7).
+// prepare runs a body through defaults, validation, checks and sealing.
 // Nothing is stored before all have passed.
 func (p *Provider) prepare(ctx context.Context, id core.ID, tv *manifest.TypeVersion, req Request, stored core.Resource, body wire.Put) (store.Write, error) {
 	now := p.o.Now()

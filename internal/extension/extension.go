@@ -1,5 +1,5 @@
 // Package extension is the contract of every kind of resource that is not the
-// control plane's own (S-47): four calls on a Target. A Target is what a scope
+// control plane's own: four calls on a Target. A Target is what a scope
 // resolves to; it may hold short-lived credentials, which nothing stores.
 package extension
 
@@ -102,12 +102,12 @@ type Target interface {
 	// Delete removes and waits until it is gone, with what it made itself. A missing resource, and one
 	// whose uid is another, are already deleted: no error. A ref of another
 	// place (its ConfigID is not the target's) is an error of CodeWrongTarget,
-	// and nothing is deleted (S-32).
+	// and nothing is deleted.
 	Delete(ctx context.Context, ref Ref) error
 	// ConfigID is the mark of this very place, which a change of address or
 	// credentials does not change: for Kubernetes the uid of the namespace
 	// kube-system. "" where reading it is forbidden: deletions are then
-	// unverified (S-48).
+	// unverified.
 	ConfigID(ctx context.Context) (string, error)
 }
 
@@ -116,10 +116,10 @@ const (
 	// CodeWrongTarget: the same reference leads to another place than before.
 	CodeWrongTarget = core.CodeWrongTarget
 	// CodeScopeGone: the owner that a scope names does not exist any more, and
-	// all inside it went with it (S-31).
+	// all inside it went with it.
 	CodeScopeGone = core.CodeScopeGone
 	// CodeCredentialsNeeded: the credentials of the scope are not stored, and
-	// were not supplied with this request (S-37, S-45).
+	// were not supplied with this request.
 	CodeCredentialsNeeded = core.CodeCredentialsNeeded
 	// CodePreviewNotSupported: the target has no preview of this resource. A
 	// deployment goes on, a what-if answers Unsupported.
@@ -176,13 +176,13 @@ type Scope struct {
 	// template names it, "" for none.
 	Extension string `json:"extension"`
 	Version   string `json:"version,omitempty"`
-	// Type is that of the scope in an import's configuration (S-2):
+	// Type is that of the scope in an import's configuration:
 	// AzureResourceManager, Radial or UserOwned. "" is Cluster.
 	Type string `json:"type,omitempty"`
 	// ID is the owner's, of the types AzureResourceManager and Radial, as it
 	// was written.
 	ID string `json:"id,omitempty"`
-	// Fingerprint of a UserOwned scope is the ConfigID of its cluster (S-38).
+	// Fingerprint of a UserOwned scope is the ConfigID of its cluster.
 	Fingerprint string `json:"fingerprint,omitempty"`
 	// CredentialType is Admin or User; "" is Admin.
 	CredentialType string `json:"credentialType,omitempty"`

@@ -7,7 +7,7 @@ import (
 )
 
 // ResourceAPI is the control plane's own resources, as a deployment reads and
-// writes them (S-49). Writes are made on behalf of the running operation and of
+// writes them. Writes are made on behalf of the running operation and of
 // who asked for the deployment.
 type ResourceAPI interface {
 	// Get returns a resource as the API answers it; NotFound if there is none.

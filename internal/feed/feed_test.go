@@ -185,9 +185,9 @@ func TestOperation_registeredBeforeItsEnd(t *testing.T) {
 	<-ended
 }
 
-func TestWaitOperation_D21(t *testing.T) {
+func TestWaitOperation(t *testing.T) {
 	t.Parallel()
-	t.Run("D-21 an end of a moment ago", func(t *testing.T) {
+	t.Run("an end of a moment ago", func(t *testing.T) {
 		t.Parallel()
 		b := New()
 		b.Publish([]store.Change{end(1, "op")})
@@ -195,7 +195,7 @@ func TestWaitOperation_D21(t *testing.T) {
 			t.Error(err)
 		}
 	})
-	t.Run("D-21 the caller's time runs out", func(t *testing.T) {
+	t.Run("the caller's time runs out", func(t *testing.T) {
 		t.Parallel()
 		b := New()
 		ctx, cancel := context.WithCancel(t.Context())
@@ -207,7 +207,7 @@ func TestWaitOperation_D21(t *testing.T) {
 			t.Errorf("%d waits are left", len(b.waits))
 		}
 	})
-	t.Run("D-21 many waiters, operations and ends at once", func(t *testing.T) {
+	t.Run("many waiters, operations and ends at once", func(t *testing.T) {
 		t.Parallel()
 		b := newBroker(16) // far fewer than there are ends
 		var wg sync.WaitGroup
@@ -277,9 +277,9 @@ func BenchmarkPublish(b *testing.B) {
 	}
 }
 
-// TestHint_D21 wakes a waiting client and a worker ahead of the feed, and leaves
+// TestHint wakes a waiting client and a worker ahead of the feed, and leaves
 // the feed as it is.
-func TestHint_D21(t *testing.T) {
+func TestHint(t *testing.T) {
 	b := New()
 	b.Publish([]store.Change{{Seq: 7}})
 	reader := b.Subscribe(7)

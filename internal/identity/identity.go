@@ -1,7 +1,7 @@
 // Package identity is how a workload asks for an identity in the cloud, and how
-// it is told about it (K-34): annotations of its Deployment. The operator reads
+// it is told about it: annotations of its Deployment. The operator reads
 // and answers them, whoever made the Deployment; the container renderer writes
-// the first, and hands on the second (K-20).
+// the first, and hands on the second.
 package identity
 
 import (

@@ -93,10 +93,10 @@ func TestContribTypes(t *testing.T) {
 	}
 }
 
-// TestBuiltinSecrets_D25 proves that what is given to the portable types as a
+// TestBuiltinSecrets proves that what is given to the portable types as a
 // secret is redacted, and answered by listSecrets under the names that clients
 // and connections know.
-func TestBuiltinSecrets_D25(t *testing.T) {
+func TestBuiltinSecrets(t *testing.T) {
 	r := NewRegistry(Builtin()...)
 	for name, tc := range map[string]struct{ version, in, redacted, secrets string }{
 		"Applications.Datastores/redisCaches": {"2023-10-01-preview", `{"host":"h","secrets":{"password":"p","url":"u"}}`, `{"host":"h","secrets":null}`, `{"password":"p","url":"u"}`},

@@ -14,7 +14,7 @@ const (
 
 var capabilities = []string{CapabilityManual, CapabilitySynchronous}
 
-// common are the properties that every type knows (D-15), merged into every
+// common are the properties that every type knows, merged into every
 // schema.
 const common = `{
   "environment": {"type": "string", "description": "Id of the environment."},

@@ -3,7 +3,7 @@
 // built-in types are manifests too, embedded in this package, so that nothing
 // else knows a type by name.
 //
-// [Parse] checks a manifest whole (D-5): it returns one that is usable in
+// [Parse] checks a manifest whole: it returns one that is usable in
 // every part, or every fault with its path. A [Registry] holds all manifests
 // of a process and answers lookups.
 package manifest

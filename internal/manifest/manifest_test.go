@@ -34,9 +34,9 @@ func details(t testing.TB, err error) []string {
 	return out
 }
 
-// TestParse_D5 proves that a manifest is taken whole or refused with every
+// TestParse proves that a manifest is taken whole or refused with every
 // fault at its path.
-func TestParse_D5(t *testing.T) {
+func TestParse(t *testing.T) {
 	tests := map[string]struct {
 		in   string
 		want []string // "path: start of the message", in order; empty for none
@@ -183,9 +183,9 @@ types:
 	}
 }
 
-// TestCommonProperties_D15 proves that every type knows what every type knows,
+// TestCommonProperties proves that every type knows what every type knows,
 // and nothing else that it does not declare.
-func TestCommonProperties_D15(t *testing.T) {
+func TestCommonProperties(t *testing.T) {
 	schemas := map[string]string{
 		"declares nothing": `{"type":"object"}`,
 		"composed":         `{"type":"object","allOf":[{"type":"object","properties":{"x":{"type":"string"}}}]}`,

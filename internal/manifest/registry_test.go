@@ -10,7 +10,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-func TestCanonical_K12(t *testing.T) {
+func TestCanonical(t *testing.T) {
 	r := NewRegistry(Builtin()...)
 	for in, want := range map[string]string{
 		"Applications.Link/redisCaches":             "Applications.Datastores/redisCaches",
@@ -28,7 +28,7 @@ func TestCanonical_K12(t *testing.T) {
 		"Radius.Data/postgresqldatabases":           "Radius.Data/postgreSqlDatabases",
 	} {
 		if got, ok := r.Canonical(in); !ok || got != want {
-			t.Errorf("K-12 %s is %q, want %s", in, got, want)
+			t.Errorf("%s is %q, want %s", in, got, want)
 		}
 	}
 	if got, ok := r.Canonical("Applications.Link/nothing"); ok {
@@ -40,11 +40,11 @@ func TestCanonical_K12(t *testing.T) {
 	}
 }
 
-func TestLookupFails_K12(t *testing.T) {
+func TestLookupFails(t *testing.T) {
 	r := NewRegistry(Builtin()...)
 	_, err := r.Lookup("Applications.Datastores/redisCache", "2023-10-01-preview")
 	if !core.IsCode(err, core.CodeInvalidResourceType) || !strings.Contains(err.Error(), "did you mean Applications.Datastores/redisCaches") {
-		t.Errorf("K-12 a misspelt type: %v", err)
+		t.Errorf("a misspelt type: %v", err)
 	}
 	_, err = r.Lookup("Quite.Different/thingummies", "2023-10-01-preview")
 	if !core.IsCode(err, core.CodeInvalidResourceType) || !strings.Contains(err.Error(), "radial resource-type") {
@@ -60,8 +60,8 @@ func TestLookupFails_K12(t *testing.T) {
 	}
 }
 
-// TestLayers_D1 registers, overrides and removes types while the process runs.
-func TestLayers_D1(t *testing.T) {
+// TestLayers registers, overrides and removes types while the process runs.
+func TestLayers(t *testing.T) {
 	r := NewRegistry(Builtin()...)
 	before := r.Types()
 	set := func(text string) {

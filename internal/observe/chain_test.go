@@ -156,7 +156,7 @@ func plane(t *testing.T, cluster *rest.Config, m *telemetry.Metrics) string {
 // request, the store, the queue and the worker to the recipe and the object
 // that it makes in the cluster. Nothing of it, and no metric, holds the secret
 // that travels the same way.
-func TestTrace_K43(t *testing.T) {
+func TestTrace(t *testing.T) {
 	c := clustertest.Start(t)
 	if _, err := setup.Install(t.Context(), c.Config, installation.Files); err != nil {
 		t.Fatal(err)
@@ -243,7 +243,7 @@ func TestTrace_K43(t *testing.T) {
 			select {
 			case <-spans.more:
 			case <-ctx.Done():
-				t.Fatal("K-43: the worker's step was not traced")
+				t.Fatal("the worker's step was not traced")
 			}
 		}
 	}
@@ -267,23 +267,23 @@ func TestTrace_K43(t *testing.T) {
 	}
 	apply := named["target apply"]
 	if apply == nil {
-		t.Fatalf("K-43: no step on the target is in the operation's trace, only %v", names(named))
+		t.Fatalf("no step on the target is in the operation's trace, only %v", names(named))
 	}
 	way := strings.Join(path(apply), " → ")
 	want := "reconcile Recipe → PUT → PUT planes/{planeType}/{plane}/resourcegroups/{group}/providers/{rest...} → operation PUT → recipe execute → target apply"
 	if way != want {
-		t.Errorf("K-43: the way is\n%s\nwant\n%s", way, want)
+		t.Errorf("the way is\n%s\nwant\n%s", way, want)
 	}
 	for _, name := range []string{"store Accept", "store SaveOutputs", "store End", "target preview", "PATCH"} {
 		if named[name] == nil {
-			t.Errorf("K-43: the trace has no step %q, only %v", name, names(named))
+			t.Errorf("the trace has no step %q, only %v", name, names(named))
 		}
 	}
 
 	for _, s := range spans.all() {
 		text := fmt.Sprint(s.Name(), s.Attributes(), s.Events(), s.Status())
 		if strings.Contains(text, needle) {
-			t.Errorf("D-24: a step of a trace holds a secret: %s", text)
+			t.Errorf("a step of a trace holds a secret: %s", text)
 		}
 		for _, a := range s.Attributes() {
 			if len(a.Value.String()) > 512 {
@@ -299,7 +299,7 @@ func TestTrace_K43(t *testing.T) {
 	for _, f := range families {
 		seen[f.GetName()] = true
 		if text := f.String(); strings.Contains(text, needle) || strings.Contains(text, ns) {
-			t.Errorf("D-24: a metric holds what only a resource may: %s", text)
+			t.Errorf("a metric holds what only a resource may: %s", text)
 		}
 	}
 	for _, name := range []string{

@@ -14,9 +14,9 @@ import (
 	"github.com/radial-project/radial/internal/store"
 )
 
-// TestFair_D47: a group with a thousand operations that wait does not hold back
+// TestFair: a group with a thousand operations that wait does not hold back
 // the one of another group, with one worker.
-func TestFair_D47(t *testing.T) {
+func TestFair(t *testing.T) {
 	t.Parallel()
 	b := newBundle(t)
 	other := core.GroupID("other")
@@ -43,6 +43,6 @@ func TestFair_D47(t *testing.T) {
 	}))
 	b.ended(op.ID)
 	if n := before.Load(); n > 2 {
-		t.Errorf("D-47: %d operations of the other group went first", n)
+		t.Errorf("%d operations of the other group went first", n)
 	}
 }

@@ -39,7 +39,7 @@ type KeepOptions struct {
 }
 
 // Keep ends what waits past its deadline and removes what is older than it is to
-// be kept (D-20), until ctx ends. Any number of processes may do so at once.
+// be kept, until ctx ends. Any number of processes may do so at once.
 func Keep(ctx context.Context, o KeepOptions) {
 	if o.Operations <= 0 {
 		o.Operations = store.KeptOperations

@@ -25,7 +25,7 @@ func (s sweeps) Sweep(ctx context.Context, w store.Sweep) (int, error) {
 	return n, err
 }
 
-func TestKeep_D20(t *testing.T) {
+func TestKeep(t *testing.T) {
 	t.Parallel()
 	b := newBundle(t)
 	keep := func(k operation.Keeper, now func() time.Time) (stop func()) {
@@ -43,13 +43,13 @@ func TestKeep_D20(t *testing.T) {
 	op := b.ended(late)
 	stop()
 	if op.State != core.StateCanceled || op.Error == nil || !strings.Contains(op.Error.Message, "deadline") {
-		t.Errorf("D-20: past its deadline the operation is %s, %+v", op.State, op.Error)
+		t.Errorf("past its deadline the operation is %s, %+v", op.State, op.Error)
 	}
 	if r, live, err := b.s.Get(t.Context(), op.ResourceID); err != nil || live != nil || r.State != core.StateCanceled {
-		t.Errorf("D-20: its resource is %s, %v, %v", r.State, live, err)
+		t.Errorf("its resource is %s, %v, %v", r.State, live, err)
 	}
 	if op, err := b.s.Operation(t.Context(), early); err != nil || op.State != core.StateAccepted {
-		t.Errorf("D-20: an operation within its deadline is %s, %v", op.State, err)
+		t.Errorf("an operation within its deadline is %s, %v", op.State, err)
 	}
 
 	// Six days later the one that ended is still there, eight days later not; the
@@ -59,20 +59,20 @@ func TestKeep_D20(t *testing.T) {
 		return func() time.Time { return time.Now().Add(time.Duration(days) * 24 * time.Hour) }
 	}
 	if n, err := b.s.Sweep(t.Context(), store.Sweep{Operations: clock(6)().Add(-store.KeptOperations), Limit: 10}); err != nil || n != 0 {
-		t.Errorf("D-20: within the week %d rows went, %v", n, err)
+		t.Errorf("within the week %d rows went, %v", n, err)
 	}
 	live := b.put("Test.Things/t", "live", 1000*time.Hour)
 	stop = keep(sweeps{b.s, removed}, clock(8))
 	select {
 	case <-removed:
 	case <-time.After(10 * time.Second):
-		t.Fatal("D-20: nothing was removed")
+		t.Fatal("nothing was removed")
 	}
 	stop()
 	if _, err := b.s.Operation(t.Context(), late); !core.IsCode(err, core.CodeNotFound) {
-		t.Errorf("D-20: after eight days the operation is still there: %v", err)
+		t.Errorf("after eight days the operation is still there: %v", err)
 	}
 	if op, err := b.s.Operation(t.Context(), live); err != nil || op.State != core.StateAccepted {
-		t.Errorf("D-20: a live operation is %s, %v", op.State, err)
+		t.Errorf("a live operation is %s, %v", op.State, err)
 	}
 }

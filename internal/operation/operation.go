@@ -36,7 +36,7 @@ type Outcome struct {
 	// Removed deletes the row, also with a Failure.
 	Removed bool
 	// Park gives up slot and lease until the operations that were accepted with
-	// this one as their parent have ended (D-45). Run is called again then; the
+	// this one as their parent have ended. Run is called again then; the
 	// other fields do not count.
 	Park bool
 	// Failure, when not nil, ends the operation as Failed, and Resource is kept
@@ -66,7 +66,7 @@ type Registry struct {
 }
 
 // NewRegistry returns a registry that answers fallback for every operation that
-// has no controller of its own (D-29).
+// has no controller of its own.
 func NewRegistry(fallback Controller) *Registry {
 	return &Registry{special: map[string]Controller{}, fallback: fallback}
 }

@@ -15,10 +15,10 @@ import (
 	"github.com/radial-project/radial/internal/store"
 )
 
-// TestPark_D45: operations that wait for their own, three deep, with one worker.
+// TestPark: operations that wait for their own, three deep, with one worker.
 // Each level makes two children and parks; nobody waits for a slot that another
 // one holds.
-func TestPark_D45(t *testing.T) {
+func TestPark(t *testing.T) {
 	t.Parallel()
 	b := newBundle(t)
 	var running, most, ends atomic.Int64
@@ -58,9 +58,9 @@ func TestPark_D45(t *testing.T) {
 	}))
 	op := b.ended(b.put("Test.Things/t", "root", time.Hour))
 	if op.State != core.StateSucceeded {
-		t.Fatalf("D-45: the root ended as %s, %+v", op.State, op.Error)
+		t.Fatalf("the root ended as %s, %+v", op.State, op.Error)
 	}
 	if most.Load() != 1 || ends.Load() != 1+2+4+8 {
-		t.Errorf("D-45: %d ran at a time, %d ended", most.Load(), ends.Load())
+		t.Errorf("%d ran at a time, %d ended", most.Load(), ends.Load())
 	}
 }

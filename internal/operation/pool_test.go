@@ -119,7 +119,7 @@ func (b *bundle) pool(o operation.Options, fallback operation.Controller) (stop 
 	return stop
 }
 
-func TestRegistry_D29(t *testing.T) {
+func TestRegistry(t *testing.T) {
 	t.Parallel()
 	named := func(name string) operation.Controller {
 		return operation.ControllerFunc(func(context.Context, *operation.Job) (operation.Outcome, error) {
@@ -139,7 +139,7 @@ func TestRegistry_D29(t *testing.T) {
 	} {
 		_, err := r.Find(c.resourceType, c.verb).Run(t.Context(), nil)
 		if err == nil || err.Error() != c.want {
-			t.Errorf("D-29: the controller of %s %s is %v, want %s", c.verb, c.resourceType, err, c.want)
+			t.Errorf("the controller of %s %s is %v, want %s", c.verb, c.resourceType, err, c.want)
 		}
 	}
 }
@@ -281,7 +281,7 @@ func (c *cut) End(ctx context.Context, e store.Ending) error {
 	return c.Queue.End(ctx, e)
 }
 
-func TestTakeover_D18(t *testing.T) {
+func TestTakeover(t *testing.T) {
 	t.Parallel()
 	b := newBundle(t)
 	const lease = 600 * time.Millisecond
@@ -298,28 +298,28 @@ func TestTakeover_D18(t *testing.T) {
 	id := b.put("Test.Things/t", "a", time.Hour)
 	start := <-begun
 	if held := (<-over).Sub(start); held >= lease || held < lease/2 {
-		t.Errorf("D-18: the context of a lease of %s ended after %s", lease, held)
+		t.Errorf("the context of a lease of %s ended after %s", lease, held)
 	}
 	taken := make(chan int64, 1)
 	b.pool(operation.Options{Worker: "healthy", Lease: lease}, operation.ControllerFunc(func(_ context.Context, job *operation.Job) (operation.Outcome, error) {
 		taken <- job.Operation.Fence
 		close(release)
 		if err := <-late; !core.IsCode(err, core.CodeFenced) {
-			t.Errorf("D-18: the worker that lost its lease could record an output: %v", err)
+			t.Errorf("the worker that lost its lease could record an output: %v", err)
 		}
 		return operation.Outcome{}, nil
 	}))
 	select {
 	case fence := <-taken:
 		if fence != 2 {
-			t.Errorf("D-18: taken over under fence %d", fence)
+			t.Errorf("taken over under fence %d", fence)
 		}
 	case <-time.After(10 * time.Second):
-		t.Fatal("D-18: nobody took the operation over")
+		t.Fatal("nobody took the operation over")
 	}
 	op := b.ended(id)
 	if op.State != core.StateSucceeded || op.Worker != "healthy" || op.Attempts != 2 {
-		t.Errorf("D-18: ended as %s by %s after %d attempts", op.State, op.Worker, op.Attempts)
+		t.Errorf("ended as %s by %s after %d attempts", op.State, op.Worker, op.Attempts)
 	}
 }
 

@@ -19,7 +19,7 @@ func testGoal() Goal {
 	}
 }
 
-func TestDecide_K27_K30(t *testing.T) {
+func TestDecide(t *testing.T) {
 	goal := testGoal()
 	hash := goal.Hash()
 	live := func(state string, change ...func(*arm.Resource)) *arm.Resource {
@@ -44,7 +44,7 @@ func TestDecide_K27_K30(t *testing.T) {
 		"UpToDate":        {"what was applied and lives is left alone", snapshot{live: live("Succeeded"), mem: applied, tries: true}, actDone},
 		"ComputedMembers": {"members that the server adds are no drift", snapshot{live: live("Succeeded"), mem: settled, tries: true}, actDone},
 		"MemoryLost":      {"without memory nobody knows what was applied", snapshot{live: live("Succeeded"), tries: true}, actPut},
-		"GoalChanged":     {"K-30: up to date compares with what was last applied successfully", snapshot{live: live("Succeeded"), mem: Memory{AppliedHash: "other"}, tries: true}, actPut},
+		"GoalChanged":     {"up to date compares with what was last applied successfully", snapshot{live: live("Succeeded"), mem: Memory{AppliedHash: "other"}, tries: true}, actPut},
 		"DeletedOutside":  {"a resource that is gone is made again whatever was applied", snapshot{mem: settled, tries: true}, actPut},
 		"ChangedOutside": {"a property that somebody else changed is put back", snapshot{live: live("Succeeded", func(r *arm.Resource) {
 			r.Properties["recipe"] = map[string]any{"name": "large"}
@@ -52,12 +52,12 @@ func TestDecide_K27_K30(t *testing.T) {
 		"FailedOutside": {"a resource that failed is not up to date", snapshot{live: live("Failed"), mem: applied, tries: true}, actPut},
 		"InFlight":      {"an operation whose token was lost is waited for, not met by another", snapshot{live: live("Updating"), tries: true}, actWait},
 		"Deleting":      {"a deletion under way is waited for", snapshot{live: live("Deleting"), mem: applied, tries: true}, actWait},
-		"FailedNotDue":  {"K-31: a failed goal waits for its time", snapshot{live: live("Failed"), mem: failure("env-1"), tries: false}, actHold},
-		"FailedDue":     {"K-31: and is tried when it has come", snapshot{live: live("Failed"), mem: failure("env-1"), tries: true}, actPut},
+		"FailedNotDue":  {"a failed goal waits for its time", snapshot{live: live("Failed"), mem: failure("env-1"), tries: false}, actHold},
+		"FailedDue":     {"and is tried when it has come", snapshot{live: live("Failed"), mem: failure("env-1"), tries: true}, actPut},
 		"FailedDueOnSucceeded": {"an update that failed is tried again although the older state lives", snapshot{live: live("Succeeded"),
 			mem: Memory{AppliedHash: hash, Failure: &Failure{Hash: hash, RetryOn: "env-1"}}, tries: true}, actPut},
 		"FailedElsewhere": {"a failure under another environment's state says nothing", snapshot{live: live("Failed"), mem: failure("env-0"), tries: false}, actPut},
-		"Foreign": {"K-49: what another object has is not touched", snapshot{live: live("Succeeded", func(r *arm.Resource) {
+		"Foreign": {"what another object has is not touched", snapshot{live: live("Succeeded", func(r *arm.Resource) {
 			r.Owner = &arm.Owner{Cluster: "local", Namespace: "other", Kind: "Recipe", Name: "db", UID: "two"}
 		}), mem: applied, tries: true}, actConflict},
 	} {
@@ -70,7 +70,7 @@ func TestDecide_K27_K30(t *testing.T) {
 	}
 }
 
-func TestHash_K30(t *testing.T) {
+func TestHash(t *testing.T) {
 	base := testGoal().Hash()
 	same := testGoal()
 	same.Body.Replaces = "dead"
@@ -120,7 +120,7 @@ func TestIntend(t *testing.T) {
 	}
 }
 
-func TestBackoff_K31(t *testing.T) {
+func TestBackoff(t *testing.T) {
 	now := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 	r := &Runner{Now: func() time.Time { return now }}
 	var m Memory
@@ -140,18 +140,18 @@ func TestBackoff_K31(t *testing.T) {
 	}
 }
 
-func TestScope_K3_K4_K5(t *testing.T) {
+func TestScope(t *testing.T) {
 	for name, tc := range map[string]struct {
 		ref  Reference
 		want string
 	}{
-		"K-3 the namespace names the application":           {Reference{Namespace: "demo"}, "default-demo"},
-		"K-3 an override wins":                              {Reference{Namespace: "demo", Application: "shop"}, "default-shop"},
-		"K-4 an environment's override":                     {Reference{Namespace: "demo", Environment: "prod"}, "prod-demo"},
-		"K-4 an environment's full id counts by its name":   {Reference{Namespace: "demo", Environment: "/planes/radius/local/resourceGroups/x/providers/Applications.Core/environments/prod"}, "prod-demo"},
-		"K-5 another cluster is part of the name":           {Reference{Cluster: "east", Namespace: "demo"}, "east-default-demo"},
-		"K-5 an application's full id is taken as it is":    {Reference{Cluster: "east", Namespace: "demo", Application: "/planes/radius/local/resourceGroups/team/providers/Applications.Core/applications/shop"}, "team"},
-		"K-5 a dash in a part is told from one between two": {Reference{Namespace: "b-c", Environment: "a"}, core.ImplicitGroup("", "a", "b-c")},
+		"the namespace names the application":           {Reference{Namespace: "demo"}, "default-demo"},
+		"an override wins":                              {Reference{Namespace: "demo", Application: "shop"}, "default-shop"},
+		"an environment's override":                     {Reference{Namespace: "demo", Environment: "prod"}, "prod-demo"},
+		"an environment's full id counts by its name":   {Reference{Namespace: "demo", Environment: "/planes/radius/local/resourceGroups/x/providers/Applications.Core/environments/prod"}, "prod-demo"},
+		"another cluster is part of the name":           {Reference{Cluster: "east", Namespace: "demo"}, "east-default-demo"},
+		"an application's full id is taken as it is":    {Reference{Cluster: "east", Namespace: "demo", Application: "/planes/radius/local/resourceGroups/team/providers/Applications.Core/applications/shop"}, "team"},
+		"a dash in a part is told from one between two": {Reference{Namespace: "b-c", Environment: "a"}, core.ImplicitGroup("", "a", "b-c")},
 	} {
 		t.Run(name, func(t *testing.T) {
 			got, err := tc.ref.Scope()
@@ -163,7 +163,7 @@ func TestScope_K3_K4_K5(t *testing.T) {
 	a, _ := Reference{Environment: "a", Namespace: "b-c"}.Scope()
 	b, _ := Reference{Environment: "a-b", Namespace: "c"}.Scope()
 	if a.Equal(b) {
-		t.Errorf("K-5: environment a with b-c and a-b with c share %s", a)
+		t.Errorf("environment a with b-c and a-b with c share %s", a)
 	}
 	if _, err := (Reference{Application: "/nonsense"}).Scope(); err == nil {
 		t.Error("an application that is no id is accepted")

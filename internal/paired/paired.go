@@ -11,13 +11,13 @@
 //   - At most one operation an object is in flight. A step never waits: an
 //     asynchronous answer ends it, a synchronous one goes straight on.
 //   - "Up to date" compares with what was last applied successfully, resolved
-//     ids included, and with the live resource (K-30).
-//   - Nothing leaks (K-29): ids are deterministic, [Memory.Resource] is written
+//     ids included, and with the live resource.
+//   - Nothing leaks: ids are deterministic, [Memory.Resource] is written
 //     before the first PUT of an id, and with all memory lost the resource
 //     itself is asked. A resource of another owner is neither changed nor
-//     deleted (K-49).
+//     deleted.
 //   - A failed goal is tried again after a pause that doubles to a bound
-//     (K-31), at once when the goal or what it depends on changes.
+//     , at once when the goal or what it depends on changes.
 //
 // A step keeps no state of its own: the [Memory] is the caller's, to be stored
 // where its kind stores state (a Recipe's status, a Deployment's annotation).

@@ -7,7 +7,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// Names that hold where an object says nothing (K-4).
+// Names that hold where an object says nothing.
 const (
 	DefaultEnvironment = "default"
 	DefaultGroup       = "default"
@@ -94,7 +94,7 @@ func (r Reference) applicationID() (core.ID, error) {
 		core.GroupID("mygroup").Resource("Applications.Core/applications", "myapp"))
 }
 
-// FindParents resolves a reference (K-3, K-4). The environment is the one of
+// FindParents resolves a reference. The environment is the one of
 // that name in group default, of either kind; one that is missing is NotFound,
 // and a name that both kinds have is Conflict: both say what to do.
 func FindParents(ctx context.Context, api API, r Reference) (Parents, error) {

@@ -117,31 +117,31 @@ func TestApply_K27(t *testing.T) {
 		return servertest.Result(), nil
 	})
 	if out := b.apply(); out.State != paired.InProgress || b.mem.Operation == nil || b.mem.Operation.OperationKind != paired.PUT {
-		t.Fatalf("K-27: the first step of an asynchronous type is %+v with memory %+v", out, b.mem)
+		t.Fatalf("the first step of an asynchronous type is %+v with memory %+v", out, b.mem)
 	}
 	puts := b.plane.Requests("PUT", "/db")
 	if out := b.apply(); out.State != paired.InProgress {
-		t.Errorf("K-27: a step beside a running operation is %+v", out)
+		t.Errorf("a step beside a running operation is %+v", out)
 	}
 	b.goal.Body.Properties["recipe"] = map[string]any{"name": "default"} // the goal changes meanwhile
 	if out := b.apply(); out.State != paired.InProgress || b.plane.Requests("PUT", "/db") != puts {
-		t.Errorf("K-27: a second operation was begun beside the first: %+v", out)
+		t.Errorf("a second operation was begun beside the first: %+v", out)
 	}
 	// A new process has nothing but the stored memory.
 	b.runner = &paired.Runner{API: client.New(b.plane.URL, client.Options{}), Now: b.runner.Now}
 	close(gate)
 	if out := b.applied(); out.State != paired.Done || out.Resource.ID != b.goal.ID.String() {
-		t.Fatalf("K-27: the end is %+v", out)
+		t.Fatalf("the end is %+v", out)
 	}
 	if b.mem.AppliedHash != b.goal.Hash() || b.mem.Operation != nil {
-		t.Errorf("K-30: the memory of success is %+v", b.mem)
+		t.Errorf("the memory of success is %+v", b.mem)
 	}
 	if n := b.plane.Recipes.Runs(b.goal.ID.String()); n != 2 {
 		t.Errorf("the recipe ran %d times for two goals", n)
 	}
 	writes := b.plane.Writes()
 	if out := b.apply(); out.State != paired.Done || b.plane.Writes() != writes {
-		t.Errorf("K-27: a step on what is up to date wrote: %+v", out)
+		t.Errorf("a step on what is up to date wrote: %+v", out)
 	}
 }
 
@@ -231,7 +231,7 @@ func TestRemove_K29_Refused(t *testing.T) {
 		return b.runner.Remove(t.Context(), b.goal.ID, b.mem.APIVersion, b.goal.Body.Owner.UID, &b.mem)
 	})
 	if out.State != paired.Done {
-		t.Fatalf("K-29: a version that is gone blocks deletion: %+v", out)
+		t.Fatalf("a version that is gone blocks deletion: %+v", out)
 	}
 	b.missing(b.goal.ID)
 
@@ -247,7 +247,7 @@ func TestRemove_K29_Refused(t *testing.T) {
 			return true
 		})
 		if _, err := b.runner.Remove(t.Context(), b.goal.ID, b.goal.APIVersion, b.goal.Body.Owner.UID, &b.mem); err != nil {
-			t.Errorf("K-29: an operation that nobody may ask after (%d) blocks deletion: %v", status, err)
+			t.Errorf("an operation that nobody may ask after (%d) blocks deletion: %v", status, err)
 		}
 		b.plane.Refuse(nil)
 		b.mem.Operation = nil
@@ -289,7 +289,7 @@ func TestApply_K31(t *testing.T) {
 		}
 	}
 	if b.plane.Recipes.Runs(b.goal.ID.String()) != runs {
-		t.Error("K-31: woken steps retried before the pause was over")
+		t.Error("woken steps retried before the pause was over")
 	}
 	b.plane.Recipes.OnExecute(nil)
 	b.goal.RetryOn = "the environment changed"
@@ -315,7 +315,7 @@ func TestApply_8_1_2_FailedUpdateIsNotDone(t *testing.T) {
 	b.plane.Recipes.OnExecute(nil)
 	b.now = b.now.Add(time.Hour)
 	if out := b.applied(); out.State != paired.Done || b.mem.AppliedHash != b.goal.Hash() {
-		t.Errorf("K-30: after success it is %+v", out)
+		t.Errorf("after success it is %+v", out)
 	}
 }
 
@@ -401,11 +401,11 @@ func TestApply_AliasIsNoMove(t *testing.T) {
 	}
 	b.goal = goalOf(t, "Applications.Datastores/redisCaches", "db", "one")
 	if out := b.applied(); out.State != paired.Done || out.Cleaning {
-		t.Errorf("K-12: today's name of the same resource is taken for another: %+v, %+v", out, b.mem)
+		t.Errorf("today's name of the same resource is taken for another: %+v, %+v", out, b.mem)
 	}
 	b.goal = goalOf(t, "Applications.Link/redisCaches", "db", "one")
 	if out := b.applied(); out.State != paired.Done || out.Cleaning {
-		t.Errorf("K-12: and the way back: %+v, %+v", out, b.mem)
+		t.Errorf("and the way back: %+v, %+v", out, b.mem)
 	}
 	if out := b.removed(); out.State != paired.Done {
 		t.Fatalf("%+v", out)
@@ -429,31 +429,31 @@ func TestApply_ServerDown(t *testing.T) {
 	}
 }
 
-func TestFindParents_K4(t *testing.T) {
+func TestFindParents(t *testing.T) {
 	b := setup(t)
 	find := func(env string) (paired.Parents, error) {
 		return paired.FindParents(t.Context(), b.client, paired.Reference{Namespace: "demo", Environment: env})
 	}
 	if p, err := find(""); err != nil || p.Environment.String() != servertest.EnvironmentID("default") || p.Application.Name() != "demo" || p.ETag == "" {
-		t.Errorf("K-4: the default environment is %+v, %v", p, err)
+		t.Errorf("the default environment is %+v, %v", p, err)
 	}
 	_, err := find("prod")
 	if !core.IsCode(err, core.CodeNotFound) || !strings.Contains(err.Error(), `"prod"`) || !strings.Contains(err.Error(), "radial env create prod") {
-		t.Errorf("K-4: a missing environment is %v; it must name it and what to do", err)
+		t.Errorf("a missing environment is %v; it must name it and what to do", err)
 	}
 	radius := core.GroupID("default").Resource("Radius.Core/environments", "prod")
 	b.plane.Put(radius.String(), "2025-08-01-preview", `{"location":"global","properties":{"allowedNamespaces":["*"]}}`)
 	if p, err := find("prod"); err != nil || !p.Environment.Equal(radius) || p.Application.Provider != "Radius.Core" {
-		t.Errorf("K-4: an environment of Radius.Core is %+v, %v", p, err)
+		t.Errorf("an environment of Radius.Core is %+v, %v", p, err)
 	}
 	b.plane.Environment("prod")
 	if _, err := find("prod"); !core.IsCode(err, core.CodeConflict) || !strings.Contains(err.Error(), radius.String()) {
-		t.Errorf("K-4: a name that both kinds have is %v; it must name both", err)
+		t.Errorf("a name that both kinds have is %v; it must name both", err)
 	}
 	if p, err := find(radius.String()); err != nil || !p.Environment.Equal(radius) {
-		t.Errorf("K-4: a full id is %+v, %v", p, err)
+		t.Errorf("a full id is %+v, %v", p, err)
 	}
 	if _, err := find("/planes/nonsense"); !core.IsCode(err, core.CodeBadRequest) {
-		t.Errorf("K-4: a broken id is %v", err)
+		t.Errorf("a broken id is %v", err)
 	}
 }

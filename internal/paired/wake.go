@@ -19,7 +19,7 @@ type Streamer interface {
 }
 
 // Waker turns the one change stream of a process into wake-ups of the objects
-// that a changed resource concerns (K-32). What concerns an object it says
+// that a changed resource concerns. What concerns an object it says
 // itself, with Track, before it asks the control plane anything: so no change
 // falls between the question and the answer.
 //

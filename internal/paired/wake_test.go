@@ -30,7 +30,7 @@ func (s script) Watch(_ context.Context, f func(arm.Change), o client.WatchOptio
 	return context.Canceled
 }
 
-func TestWaker_K32(t *testing.T) {
+func TestWaker(t *testing.T) {
 	t.Parallel()
 	a, b := paired.Object{Kind: "Recipe", Namespace: "n", Name: "a"}, paired.Object{Kind: "Recipe", Namespace: "n", Name: "b"}
 	d := paired.Object{Kind: "Deployment", Namespace: "n", Name: "d"}

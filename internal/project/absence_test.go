@@ -19,7 +19,7 @@ import (
 
 // What was removed from the cluster while no control plane followed is told once
 // one follows, and of a service that the cluster never took nothing is said.
-func TestFollowAfterAnAbsence_C107(t *testing.T) {
+func TestFollowAfterAnAbsence(t *testing.T) {
 	t.Parallel()
 	w := ankkatest.Start(t)
 	broker := feed.New()

@@ -39,7 +39,7 @@ func renderProject(name string, p project) *v1alpha1.AnkkaProject {
 }
 
 // renderService is a service as the operator reads it. StorageCredentialGeneration
-// stays unset, and so is not the control plane's (C-130).
+// stays unset, and so is not the control plane's.
 func renderService(project, name string, d descriptor.Service, paused bool, restarts, generation int64) *v1alpha1.AnkkaService {
 	spec := v1alpha1.AnkkaServiceSpec{
 		ProjectID: project, ServiceName: name, Generation: generation, Image: d.Image, Paused: paused, Restarts: restarts,

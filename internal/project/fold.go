@@ -32,7 +32,7 @@ func observed(status any) (map[string]any, error) {
 }
 
 // shownToMembers leaves out by which key a keyring is wrapped: the key's name is
-// for owners of organizations, and the installation's to show (C-32).
+// for owners of organizations, and the installation's to show.
 func shownToMembers(st v1alpha1.AnkkaProjectStatus) v1alpha1.AnkkaProjectStatus {
 	if st.Keyring != nil {
 		keyring := *st.Keyring

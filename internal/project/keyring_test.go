@@ -13,7 +13,7 @@ import (
 
 // The name of the installation's key is an owner's to see, by radial
 // installation: a project says how its keyring stands, and not by which key.
-func TestKeyringNamesNoKey_C32_C107(t *testing.T) {
+func TestKeyringNamesNoKey(t *testing.T) {
 	t.Parallel()
 	h := start(t, settings())
 	_, name := h.organization()
@@ -30,16 +30,16 @@ func TestKeyringNamesNoKey_C32_C107(t *testing.T) {
 	for end := time.Now().Add(ankkatest.Limit); ; <-tick.C {
 		a := h.want(200, "bob", "GET", "/projects/"+name, "")
 		if strings.Contains(a.raw, "ring/key") {
-			t.Fatalf("C-32: a member is shown the key: %s", a.raw)
+			t.Fatalf("a member is shown the key: %s", a.raw)
 		}
 		if strings.Contains(a.raw, `"keyring":{"phase":"Ready"}`) {
 			break
 		}
 		if time.Now().After(end) {
-			t.Fatalf("C-107: the keyring's phase is not folded: %s", a.raw)
+			t.Fatalf("the keyring's phase is not folded: %s", a.raw)
 		}
 	}
 	if a := h.want(200, "root", "GET", "/planes/radius/local/resourceGroups/ankka-"+name+"/providers/Radial.Services/projects/"+name+version, ""); strings.Contains(a.raw, "ring/key") {
-		t.Errorf("C-32: the resource holds the key: %s", a.raw)
+		t.Errorf("the resource holds the key: %s", a.raw)
 	}
 }

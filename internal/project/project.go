@@ -15,7 +15,7 @@
 // # Guarantees
 //
 //   - The control plane never owns storageCredentialGeneration or
-//     backupCredentialGeneration (C-130): applying leaves them as they are set.
+//     backupCredentialGeneration: applying leaves them as they are set.
 //   - An organization has an owner at any moment.
 //   - The id of an organization or project is not given out again.
 //   - No value of a project secret is stored, logged or answered; it goes into

@@ -120,7 +120,7 @@ func TestOrganizations(t *testing.T) {
 	})
 }
 
-func TestInstallation_C31_C32(t *testing.T) {
+func TestInstallation(t *testing.T) {
 	t.Parallel()
 	h := start(t, settings())
 	h.organization()
@@ -143,7 +143,7 @@ func TestInstallation_C31_C32(t *testing.T) {
 	}
 }
 
-func TestProjects_C29(t *testing.T) {
+func TestProjects(t *testing.T) {
 	t.Parallel()
 	h := start(t, settings())
 	org, name := h.organization()
@@ -165,7 +165,7 @@ func TestProjects_C29(t *testing.T) {
 		t.Error(got.raw)
 	}
 
-	t.Run("C-29 a project names no account and no location", func(t *testing.T) {
+	t.Run("a project names no account and no location", func(t *testing.T) {
 		h := *h
 		h.t = t
 		for _, field := range []string{"account", "location", "cloudAccount"} {
@@ -312,7 +312,7 @@ func TestSecrets(t *testing.T) {
 	}
 }
 
-func TestServices_C28_C141(t *testing.T) {
+func TestServices(t *testing.T) {
 	t.Parallel()
 	h := start(t, settings())
 	_, name := h.organization()
@@ -385,7 +385,7 @@ func TestServices_C28_C141(t *testing.T) {
 
 // The generation is set on the AnkkaService, and no write of the control plane's
 // takes it back or owns it.
-func TestCredentialGeneration_C130(t *testing.T) {
+func TestCredentialGeneration(t *testing.T) {
 	t.Parallel()
 	h := start(t, settings())
 	_, name := h.organization()
@@ -406,7 +406,7 @@ func TestCredentialGeneration_C130(t *testing.T) {
 	for _, m := range a.ManagedFields {
 		if strings.Contains(m.FieldsV1.GetRawString(), "storageCredentialGeneration") {
 			if owned = true; m.Manager != "somebody" {
-				t.Errorf("C-130: %s owns it", m.Manager)
+				t.Errorf("%s owns it", m.Manager)
 			}
 		}
 	}
@@ -428,13 +428,13 @@ func TestCredentialGeneration_C130(t *testing.T) {
 	}
 	h.want(200, "bob", "PUT", "/projects/"+name+"/secrets/s", `{"entries":{"A":"b"}}`)
 	if err := h.Admin.Get(t.Context(), key, &p); err != nil || p.Spec.CredentialGeneration() != 4 || len(p.Spec.Secrets) != 1 {
-		t.Errorf("C-130: %v %+v", err, p.Spec)
+		t.Errorf("%v %+v", err, p.Spec)
 	}
 }
 
 // What the operator reports stands in the service as soon as it is written, in
 // the provider's words, cleaned; and the graph leads from it to its credential.
-func TestFold_C109_C154(t *testing.T) {
+func TestFold(t *testing.T) {
 	t.Parallel()
 	h := start(t, settings())
 	_, name := h.organization()
@@ -450,7 +450,7 @@ func TestFold_C109_C154(t *testing.T) {
 	}
 	raw, _ := json.Marshal(got)
 	if strings.Contains(string(raw), "reports-bucket") {
-		t.Errorf("C-109: the request is named: %s", raw)
+		t.Errorf("the request is named: %s", raw)
 	}
 	reported := metav1.NewTime(time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC))
 	h.report(h.service(name, "reports"), v1alpha1.AnkkaServiceStatus{
@@ -487,7 +487,7 @@ func TestFold_C109_C154(t *testing.T) {
 	for _, e := range [][2]string{{"services/reports", "projects/" + name}, {"services/reports", "buckets/reports"}, {"buckets/reports", "credentials/reports"},
 		{"buckets/reports", "CloudResource/reports-bucket"}, {"credentials/reports", "Secret/reports-cloud-storage"}} {
 		if !leads(e[0], e[1]) {
-			t.Errorf("C-154: nothing leads from %s to %s: %s", e[0], e[1], a.raw)
+			t.Errorf("nothing leads from %s to %s: %s", e[0], e[1], a.raw)
 		}
 	}
 	// The same by the wire of resources, and the bucket is one among all others.
@@ -505,7 +505,7 @@ func TestFold_C109_C154(t *testing.T) {
 	h.service(name, "reports")
 	h.remove(name, "reports")
 	if a := h.want(200, "bob", "GET", "/projects/"+name+"/graph", ""); strings.Contains(a.raw, "/buckets/reports") {
-		t.Errorf("C-154: the bucket of a service that is gone: %s", a.raw)
+		t.Errorf("the bucket of a service that is gone: %s", a.raw)
 	}
 }
 

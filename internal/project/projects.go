@@ -422,7 +422,7 @@ func (s *Service) usersOf(ctx context.Context, project, secret string) ([]string
 }
 
 // projectGraph answers the graph of a project: its services, their buckets and
-// credentials, and what else stands in its group (C-154).
+// credentials, and what else stands in its group.
 func (s *Service) projectGraph(w http.ResponseWriter, r *arm.Request) error {
 	name := r.Vars["project"]
 	if _, _, err := s.mayInProject(r.Context(), auth.Read, ProjectID(name), name, member); err != nil {

@@ -69,7 +69,7 @@ func (h *house) others() *scripted.Account {
 // The whole way: a descriptor goes in, and a bucket with a credential comes out,
 // which the control plane shows without ever having seen it; a generation that is
 // raised in the cluster stays raised while the control plane goes on writing.
-func TestWhole_C109_C130_C154(t *testing.T) {
+func TestWhole(t *testing.T) {
 	h := start(t, settings())
 	account := h.others()
 	_, name := h.organization()

@@ -22,7 +22,7 @@ var ours = map[string]string{
 	"application": "spec.application", "environment": "spec.environment", "recipe": "spec.recipe",
 }
 
-// goalOf returns the resource that a Recipe asks for (K-11). The error is a
+// goalOf returns the resource that a Recipe asks for. The error is a
 // fault of the spec.
 func goalOf(recipe *radapp.Recipe, cluster string, p paired.Parents, t client.Type) (paired.Goal, error) {
 	properties := map[string]any{

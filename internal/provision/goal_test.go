@@ -16,7 +16,7 @@ import (
 	"github.com/radial-project/radial/internal/paired"
 )
 
-func TestGoal_K11(t *testing.T) {
+func TestGoal(t *testing.T) {
 	group := core.GroupID("default-demo")
 	parents := paired.Parents{
 		Environment: core.GroupID("default").Resource("Applications.Core/environments", "default"), ETag: "e1",
@@ -71,7 +71,7 @@ func TestGoal_K11(t *testing.T) {
 	}
 }
 
-func TestData_K14(t *testing.T) {
+func TestData(t *testing.T) {
 	got, err := dataOf(map[string]any{"url": "a&b", "port": 6379, "tags": []any{"x"}, "none": nil, "with space": true})
 	if err != nil {
 		t.Fatal(err)
@@ -85,7 +85,7 @@ func TestData_K14(t *testing.T) {
 	}
 }
 
-func TestPlan_K14(t *testing.T) {
+func TestPlan(t *testing.T) {
 	recipe := &radapp.Recipe{ObjectMeta: metav1.ObjectMeta{Name: "db", UID: "u"}}
 	data := map[string][]byte{"url": []byte("new")}
 	secret := func(owned string, held map[string]string) *corev1.Secret {

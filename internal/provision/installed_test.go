@@ -41,7 +41,7 @@ func TestGrants(t *testing.T) {
 	refused("list Namespaces", c.List(t.Context(), &corev1.NamespaceList{}))
 }
 
-func TestCRD_K11(t *testing.T) {
+func TestCRD(t *testing.T) {
 	b := setupCluster(t)
 	make := func(version, name string, spec map[string]any) error {
 		u := &unstructured.Unstructured{Object: map[string]any{"spec": spec}}
@@ -56,14 +56,14 @@ func TestCRD_K11(t *testing.T) {
 	}
 	for _, v := range []string{"v1alpha3", "v1"} {
 		if err := make(v, "full-"+v, full); err != nil {
-			t.Errorf("K-11: version %s refuses the whole spec: %v", v, err)
+			t.Errorf("version %s refuses the whole spec: %v", v, err)
 		}
 		var r radapp.Recipe
 		if err := b.admin.Get(t.Context(), types.NamespacedName{Namespace: b.ns, Name: "full-" + v}, &r); err != nil {
 			t.Fatal(err)
 		}
 		if r.Spec.Recipe != "big" || string(r.Spec.Parameters.Raw) != `{"size":{"gb":4}}` || r.Spec.SecretName != "redis-secret" {
-			t.Errorf("K-11: written as %s and read as the stored version it is %+v", v, r.Spec)
+			t.Errorf("written as %s and read as the stored version it is %+v", v, r.Spec)
 		}
 	}
 	for i, tc := range []struct {
@@ -79,7 +79,7 @@ func TestCRD_K11(t *testing.T) {
 	} {
 		err := make("v1", fmt.Sprintf("bad-%d", i), tc.spec)
 		if err == nil || !strings.Contains(err.Error(), tc.field) {
-			t.Errorf("K-11: %s: %v; want a refusal that names %s", tc.what, err, tc.field)
+			t.Errorf("%s: %v; want a refusal that names %s", tc.what, err, tc.field)
 		}
 	}
 }

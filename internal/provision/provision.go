@@ -11,13 +11,13 @@
 // # Guarantees
 //
 //   - The status is written before the first PUT of an id and after every
-//     answer; with the status lost, ids are told from the spec (K-29).
+//     answer; with the status lost, ids are told from the spec.
 //   - Nothing is written, to the cluster or to the control plane, when nothing
 //     changed.
 //   - Secrets are read singly, by name and past the cache; only keys that the
-//     field manager owns are changed or removed (K-14). No value of one gets
+//     field manager owns are changed or removed. No value of one gets
 //     into a status, an event or a log.
-//   - Progress comes from the control plane's change stream (K-32).
+//   - Progress comes from the control plane's change stream.
 package provision
 
 import (
@@ -68,7 +68,7 @@ type Server interface {
 
 // Options of the controller.
 type Options struct {
-	// Cluster is the name of the controller's cluster (K-36).
+	// Cluster is the name of the controller's cluster.
 	Cluster string
 	Server  Server
 	// Waker is the process's one change stream.

@@ -34,29 +34,29 @@ func TestRecipe_K13_K14_Created(t *testing.T) {
 	group, _ := reference(r, "local").Scope()
 	id := group.Resource("Applications.Datastores/redisCaches", "db")
 	if r.Status.Resource != id.String() || r.Status.Scope != group.String() || r.Status.Environment != servertest.EnvironmentID("default") {
-		t.Errorf("K-3 K-4 K-5: status is %+v", r.Status)
+		t.Errorf("status is %+v", r.Status)
 	}
 	live, _, err := client.New(b.plane.URL, client.Options{}).Get(t.Context(), id, servertest.APIVersion)
 	if err != nil {
 		t.Fatal(err)
 	}
 	if live.Owner == nil || live.Owner.UID != string(r.UID) || live.Owner.Namespace != b.ns || live.Owner.Cluster != "local" {
-		t.Errorf("K-49: the resource's owner is %+v", live.Owner)
+		t.Errorf("the resource's owner is %+v", live.Owner)
 	}
 	if b.plane.Recipes.Runs(id.String()) != 1 {
-		t.Errorf("K-13: the recipe ran %d times", b.plane.Recipes.Runs(id.String()))
+		t.Errorf("the recipe ran %d times", b.plane.Recipes.Runs(id.String()))
 	}
 	s := b.secret("redis")
 	if s == nil {
-		t.Fatal("K-14: there is no Secret")
+		t.Fatal("there is no Secret")
 	}
 	for k, v := range map[string]string{"host": "redis.example", "port": "6379", "password": "hunter2", "url": "redis://:hunter2@redis.example:6379"} {
 		if string(s.Data[k]) != v {
-			t.Errorf("K-14: key %s of the Secret is %q, want %q (it has %v)", k, s.Data[k], v, keys(s))
+			t.Errorf("key %s of the Secret is %q, want %q (it has %v)", k, s.Data[k], v, keys(s))
 		}
 	}
 	if !madeBy(s, r) {
-		t.Errorf("K-14: the Secret is not owned by the Recipe: %+v", s.OwnerReferences)
+		t.Errorf("the Secret is not owned by the Recipe: %+v", s.OwnerReferences)
 	}
 	for _, hidden := range []string{"environment", "application", "provisioningState", "recipe", "status"} {
 		if _, there := s.Data[hidden]; there {
@@ -70,13 +70,13 @@ func TestRecipe_K13_K14_Created(t *testing.T) {
 	b.delete("db")
 	b.awaitGone("db")
 	if left := b.resources(); len(left) != 0 {
-		t.Errorf("K-29: the control plane still has %v", left)
+		t.Errorf("the control plane still has %v", left)
 	}
 	if b.plane.Recipes.Deletes(id.String()) != 1 {
 		t.Error("the recipe's outputs were not deleted")
 	}
 	if s := b.secret("redis"); s != nil {
-		t.Error("K-14: the Secret that the Recipe made outlives it")
+		t.Error("the Secret that the Recipe made outlives it")
 	}
 }
 
@@ -101,19 +101,19 @@ func TestRecipe_K14_HandMade(t *testing.T) {
 	b.awaitReady("db")
 	s := b.secret("redis-secret")
 	if string(s.Data["url"]) != "redis://:hunter2@redis.example:6379" || string(s.Data["note"]) != "mine" || s.UID != hand.UID {
-		t.Errorf("K-14: url is not taken over or note is touched: %v", keys(s))
+		t.Errorf("url is not taken over or note is touched: %v", keys(s))
 	}
 	if len(s.OwnerReferences) != 0 {
-		t.Errorf("K-14: a hand-made Secret is owned now: %v", s.OwnerReferences)
+		t.Errorf("a hand-made Secret is owned now: %v", s.OwnerReferences)
 	}
 	b.delete("db")
 	b.awaitGone("db")
 	s = b.secret("redis-secret")
 	if s == nil || s.UID != hand.UID {
-		t.Fatal("K-14: the hand-made Secret is gone")
+		t.Fatal("the hand-made Secret is gone")
 	}
 	if got := keys(s); !slices.Equal(got, []string{"note"}) {
-		t.Errorf("K-14: after the Recipe the Secret has %v, want only note", got)
+		t.Errorf("after the Recipe the Secret has %v, want only note", got)
 	}
 	if _, marked := s.Annotations[AnnotationRecipe]; marked {
 		t.Error("the mark stays behind")
@@ -129,19 +129,19 @@ func TestRecipe_K14_SecretConflict(t *testing.T) {
 	b.recipe("second", radapp.RecipeSpec{SecretName: "shared"})
 	r := b.awaitReason("second", radapp.ReasonSecretConflict)
 	if m := condition(r, radapp.ConditionReady).Message; !strings.Contains(m, "first") || !strings.Contains(m, "shared") {
-		t.Errorf("K-14: the condition names neither Recipe nor Secret: %s", m)
+		t.Errorf("the condition names neither Recipe nor Secret: %s", m)
 	}
 	if condition(r, radapp.ConditionStalled) == nil {
-		t.Error("K-28: a conflict that time does not solve is not Stalled")
+		t.Error("a conflict that time does not solve is not Stalled")
 	}
 	if s := b.secret("shared"); s.ResourceVersion != before.ResourceVersion {
-		t.Error("K-14: the second Recipe touched the first's Secret")
+		t.Error("the second Recipe touched the first's Secret")
 	}
 	b.delete("first")
 	b.awaitGone("first")
 	b.awaitReady("second")
 	if s := b.secret("shared"); s == nil || s.Annotations[AnnotationRecipe] != "second" {
-		t.Errorf("K-14: the second does not take over: %+v", s)
+		t.Errorf("the second does not take over: %+v", s)
 	}
 }
 
@@ -153,15 +153,15 @@ func TestRecipe_K15(t *testing.T) {
 	b.edit("db", func(r *radapp.Recipe) { r.Spec.SecretName = "two" })
 	b.await("db", "in Secret two", func(r *radapp.Recipe) bool { return isReady(r) && secretName(r) == "two" })
 	if s := b.secret("two"); s == nil || string(s.Data["password"]) != "hunter2" {
-		t.Error("K-15: the data did not move")
+		t.Error("the data did not move")
 	}
 	if b.secret("one") != nil {
-		t.Error("K-15: the Secret that the Recipe made under the old name stays")
+		t.Error("the Secret that the Recipe made under the old name stays")
 	}
 	b.edit("db", func(r *radapp.Recipe) { r.Spec.SecretName = "" })
 	b.await("db", "without a Secret", func(r *radapp.Recipe) bool { return isReady(r) && r.Status.Secret == nil })
 	if b.secret("two") != nil {
-		t.Error("K-15: without secretName the Secret that the Recipe made stays")
+		t.Error("without secretName the Secret that the Recipe made stays")
 	}
 }
 
@@ -171,18 +171,18 @@ func TestRecipe_K4_MissingEnvironment(t *testing.T) {
 	b.recipe("db", radapp.RecipeSpec{Environment: "prod"})
 	r := b.awaitReason("db", radapp.ReasonEnvironmentNotFound)
 	if m := condition(r, radapp.ConditionReady).Message; !strings.Contains(m, `"prod"`) || !strings.Contains(m, "radial env create prod") {
-		t.Errorf("K-4: the condition does not name it and what to do: %s", m)
+		t.Errorf("the condition does not name it and what to do: %s", m)
 	}
 	if e := b.events("db", radapp.ReasonEnvironmentNotFound); len(e) != 1 || !strings.Contains(e[0].Note, "prod") {
-		t.Errorf("K-4: the missing environment is told by %d events, want one that names it", len(e))
+		t.Errorf("the missing environment is told by %d events, want one that names it", len(e))
 	}
 	b.plane.Environment("prod") // the change stream tells; no time is waited for
 	r = b.awaitReady("db")
 	if r.Status.Environment != servertest.EnvironmentID("prod") {
-		t.Errorf("K-4: it went to %s", r.Status.Environment)
+		t.Errorf("it went to %s", r.Status.Environment)
 	}
 	if e := b.events("db", radapp.ReasonEnvironmentNotFound); len(e) != 1 {
-		t.Errorf("K-31: %d events for one cause", len(e))
+		t.Errorf("%d events for one cause", len(e))
 	}
 }
 
@@ -195,7 +195,7 @@ func TestRecipe_K4_AmbiguousEnvironment(t *testing.T) {
 	b.recipe("db", radapp.RecipeSpec{Environment: "prod"})
 	r := b.awaitReason("db", radapp.ReasonEnvironmentAmbiguous)
 	if m := condition(r, radapp.ConditionReady).Message; !strings.Contains(m, radius) || !strings.Contains(m, servertest.EnvironmentID("prod")) {
-		t.Errorf("K-4: the condition does not name both: %s", m)
+		t.Errorf("the condition does not name both: %s", m)
 	}
 	b.plane.Delete(radius, "2025-08-01-preview")
 	b.awaitReady("db")
@@ -209,7 +209,7 @@ func TestRecipe_K4_RefusedNamespace(t *testing.T) {
 	b.recipe("db", radapp.RecipeSpec{Environment: "closed"})
 	r := b.awaitReason("db", radapp.ReasonEnvironmentRefused)
 	if m := condition(r, radapp.ConditionReady).Message; !strings.Contains(m, b.ns) {
-		t.Errorf("K-4: the refusal does not name the namespace: %s", m)
+		t.Errorf("the refusal does not name the namespace: %s", m)
 	}
 	b.plane.Put(servertest.EnvironmentID("closed"), servertest.APIVersion,
 		`{"location":"global","properties":{"compute":{"kind":"kubernetes","namespace":"x"},"allowedNamespaces":["`+b.ns+`"]}}`)
@@ -228,16 +228,16 @@ func TestRecipe_K49_NameConflict(t *testing.T) {
 	other.recipe("db", radapp.RecipeSpec{Application: app})
 	r := other.awaitReason("db", radapp.ReasonNameConflict)
 	if m := condition(r, radapp.ConditionReady).Message; !strings.Contains(m, b.ns+"/db") {
-		t.Errorf("K-49: the condition does not name the first: %s", m)
+		t.Errorf("the condition does not name the first: %s", m)
 	}
 	if n := b.plane.Recipes.Runs(id); n != 1 {
-		t.Errorf("K-49: the second ran the recipe (%d runs)", n)
+		t.Errorf("the second ran the recipe (%d runs)", n)
 	}
 	b.delete("db")
 	b.awaitGone("db")
 	r = other.awaitReady("db")
 	if r.Status.Resource != id {
-		t.Errorf("K-49: it took over %s, want %s", r.Status.Resource, id)
+		t.Errorf("it took over %s, want %s", r.Status.Resource, id)
 	}
 }
 
@@ -267,7 +267,7 @@ func TestRecipe_K49_SecondDeletesNothing(t *testing.T) {
 	other.awaitGone("db")
 	id := core.MustParseID(b.get("db").Status.Resource)
 	if _, _, err := client.New(b.plane.URL, client.Options{}).Get(t.Context(), id, servertest.APIVersion); err != nil {
-		t.Errorf("K-49: deleting the second deleted the first's: %v", err)
+		t.Errorf("deleting the second deleted the first's: %v", err)
 	}
 }
 
@@ -286,12 +286,12 @@ func TestRecipe_K11_Parameters(t *testing.T) {
 	parameters, _ := chosen["parameters"].(map[string]any)
 	size, _ := parameters["size"].(map[string]any)
 	if p["username"] != "me" || chosen["name"] != "big" || fmt.Sprint(size["gb"]) != "4" || parameters["username"] != nil {
-		t.Errorf("K-11: the properties are %v", p)
+		t.Errorf("the properties are %v", p)
 	}
 	b.edit("db", func(r *radapp.Recipe) { r.Spec.Parameters.Raw = []byte(`{"environment":"x"}`) })
 	r := b.awaitReason("db", radapp.ReasonInvalidSpec)
 	if m := condition(r, radapp.ConditionReady).Message; !strings.Contains(m, "spec.environment") {
-		t.Errorf("K-11: a parameter that is a field of the spec: %s", m)
+		t.Errorf("a parameter that is a field of the spec: %s", m)
 	}
 }
 
@@ -308,10 +308,10 @@ func TestRecipe_K31_FailureIsRetriedAndToldOnce(t *testing.T) {
 	}).Status.Resource
 	r := b.awaitReason("db", radapp.ReasonProvisioningFailed)
 	if c := condition(r, radapp.ConditionReconciling); c == nil || c.Reason != "ProgressingWithRetry" {
-		t.Errorf("K-28: a failure that is retried has no Reconciling: %+v", r.Status.Conditions)
+		t.Errorf("a failure that is retried has no Reconciling: %+v", r.Status.Conditions)
 	}
 	if e := b.events("db", radapp.ReasonProvisioningFailed); len(e) != 1 || !strings.Contains(e[0].Note, "quota is used up") {
-		t.Errorf("K-31: one cause is told by %d events", len(e))
+		t.Errorf("one cause is told by %d events", len(e))
 	}
 	b.plane.Recipes.OnExecute(nil)
 	runs := b.plane.Recipes.Runs(id)
@@ -340,7 +340,7 @@ func TestRecipe_K32_ServerDown(t *testing.T) {
 	b.plane.Start()
 	b.awaitReady("db")
 	if e := b.events("db", radapp.ReasonServerUnavailable); len(e) != 1 {
-		t.Errorf("K-31: the outage is told by %d events", len(e))
+		t.Errorf("the outage is told by %d events", len(e))
 	}
 }
 
@@ -358,14 +358,14 @@ func TestRecipe_K27_RestartInFlight(t *testing.T) {
 	b.recipe("db", radapp.RecipeSpec{})
 	r := b.await("db", "in flight", func(r *radapp.Recipe) bool { return r.Status.Operation != nil })
 	if r.Status.Operation.ResumeToken == "" || r.Status.Operation.OperationKind != paired.PUT {
-		t.Errorf("K-27: the operation is %+v", r.Status.Operation)
+		t.Errorf("the operation is %+v", r.Status.Operation)
 	}
 	stop()
 	close(gate)
 	b.start()
 	r = b.awaitReady("db")
 	if n := b.plane.Recipes.Runs(r.Status.Resource); n != 1 {
-		t.Errorf("K-27: over a restart the recipe ran %d times", n)
+		t.Errorf("over a restart the recipe ran %d times", n)
 	}
 	if r.Status.Operation != nil {
 		t.Error("the operation is still in the status")
@@ -387,25 +387,25 @@ func TestRecipe_K29(t *testing.T) {
 		reason string
 		break_ func(*bundle, *reconciler)
 	}{
-		"K-29 killed between PUT and status": {"the status has nothing of the PUT", func(b *bundle, r *reconciler) {
+		"killed between PUT and status": {"the status has nothing of the PUT", func(b *bundle, r *reconciler) {
 			kill(b, r)
 		}},
-		"K-29 lost answer": {"nobody knows whether the PUT came through", func(b *bundle, r *reconciler) {
+		"lost answer": {"nobody knows whether the PUT came through", func(b *bundle, r *reconciler) {
 			b.plane.Lose(func(r *http.Request) bool { return r.Method == http.MethodPut && strings.HasSuffix(r.URL.Path, "/db") })
 			kill(b, r)
 			b.plane.Lose(nil)
 		}},
-		"K-29 lost status": {"the ids are told from the spec", func(b *bundle, r *reconciler) {
+		"lost status": {"the ids are told from the spec", func(b *bundle, r *reconciler) {
 			_, _ = b.reconcile(r, "db")
 			b.wipeStatus("db")
 		}},
-		"K-29 vanished operation": {"the resource is asked", func(b *bundle, r *reconciler) {
+		"vanished operation": {"the resource is asked", func(b *bundle, r *reconciler) {
 			_, _ = b.reconcile(r, "db")
 			b.forge("db", func(s *radapp.RecipeStatus) {
 				s.Operation = &radapp.Operation{OperationKind: paired.PUT, ResumeToken: `{"type":"Resource","token":{"type":"x"}}`}
 			})
 		}},
-		"K-29 edited after a kill": {"the id of the first PUT was stored before it", func(b *bundle, r *reconciler) {
+		"edited after a kill": {"the id of the first PUT was stored before it", func(b *bundle, r *reconciler) {
 			kill(b, r)
 			b.edit("db", func(r *radapp.Recipe) { r.Spec.Type = "Applications.Messaging/rabbitMQQueues" })
 		}},
@@ -460,12 +460,12 @@ func TestRecipe_K29_WaitsForTheControlPlane(t *testing.T) {
 		return r.Status.Operation != nil && r.Status.Operation.OperationKind == paired.DELETE
 	})
 	if !hasFinalizer(r) || condition(r, radapp.ConditionReady).Reason != radapp.ReasonDeleting {
-		t.Errorf("K-29: while the control plane deletes: finalizers %v, %+v", r.Finalizers, r.Status.Conditions)
+		t.Errorf("while the control plane deletes: finalizers %v, %+v", r.Finalizers, r.Status.Conditions)
 	}
 	close(gate)
 	b.awaitGone("db")
 	if left := b.resources(); len(left) != 0 {
-		t.Errorf("K-29: left behind: %v", left)
+		t.Errorf("left behind: %v", left)
 	}
 }
 
@@ -516,20 +516,20 @@ func TestRecipe_K28_Kstatus(t *testing.T) {
 	b.recipe("db", radapp.RecipeSpec{})
 	r := b.await("db", "in flight", func(r *radapp.Recipe) bool { return r.Status.Operation != nil })
 	if s := kstatus(r); s != status.InProgressStatus {
-		t.Errorf("K-28: while it provisions kstatus says %s", s)
+		t.Errorf("while it provisions kstatus says %s", s)
 	}
 	close(gate)
 	r = b.awaitReady("db")
 	if s := kstatus(r); s != status.CurrentStatus {
-		t.Errorf("K-28: when Ready kstatus says %s", s)
+		t.Errorf("when Ready kstatus says %s", s)
 	}
 	b.edit("db", func(r *radapp.Recipe) { r.Spec.Parameters = &runtime.RawExtension{Raw: []byte(`{"recipe":1}`)} })
 	r = b.awaitReason("db", radapp.ReasonInvalidSpec)
 	if s := kstatus(r); s != status.FailedStatus {
-		t.Errorf("K-28: when stalled kstatus says %s", s)
+		t.Errorf("when stalled kstatus says %s", s)
 	}
 	if r.Status.ObservedGeneration != r.Generation {
-		t.Errorf("K-28: observedGeneration is %d, want %d", r.Status.ObservedGeneration, r.Generation)
+		t.Errorf("observedGeneration is %d, want %d", r.Status.ObservedGeneration, r.Generation)
 	}
 }
 
@@ -567,7 +567,7 @@ func TestRecipe_K12_Alias(t *testing.T) {
 	b.recipe("db", radapp.RecipeSpec{Type: "Applications.Link/redisCaches", SecretName: "redis-secret"})
 	r := b.awaitReady("db")
 	if !strings.Contains(r.Status.Resource, "Applications.Datastores/redisCaches") {
-		t.Errorf("K-12: the resource is %s", r.Status.Resource)
+		t.Errorf("the resource is %s", r.Status.Resource)
 	}
 	if s := b.secret("redis-secret"); s == nil || string(s.Data["url"]) == "" {
 		t.Error("the Secret has no url")
@@ -598,11 +598,11 @@ func TestRecipe_K47_DryRun(t *testing.T) {
 	b.edit("db", func(r *radapp.Recipe) { r.Spec.Environment = "default" })
 	b.await("db", "observed", func(r *radapp.Recipe) bool { return isReady(r) })
 	if b.plane.Writes() != plane || b.secret("other") != nil {
-		t.Error("K-47: a dry run changed something")
+		t.Error("a dry run changed something")
 	}
 }
 
-func TestValues_K14(t *testing.T) {
+func TestValues(t *testing.T) {
 	b := setupCluster(t)
 	b.start()
 	b.recipe("db", radapp.RecipeSpec{})
@@ -631,16 +631,16 @@ func TestRecipe_K49_OwnerGone(t *testing.T) {
 	b.start()
 	r := b.awaitReady("db")
 	if r.Status.Resource != first.Status.Resource {
-		t.Errorf("K-49: it has %s, want %s", r.Status.Resource, first.Status.Resource)
+		t.Errorf("it has %s, want %s", r.Status.Resource, first.Status.Resource)
 	}
 	live, _, err := client.New(b.plane.URL, client.Options{}).Get(t.Context(), core.MustParseID(r.Status.Resource), servertest.APIVersion)
 	if err != nil || live.Owner == nil || live.Owner.UID != string(second.UID) {
-		t.Errorf("K-49: the owner is %+v, %v; want the second", live.Owner, err)
+		t.Errorf("the owner is %+v, %v; want the second", live.Owner, err)
 	}
 	b.delete("db")
 	b.awaitGone("db")
 	if left := b.resources(); len(left) != 0 {
-		t.Errorf("K-29: left behind: %v", left)
+		t.Errorf("left behind: %v", left)
 	}
 }
 

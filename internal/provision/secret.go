@@ -116,8 +116,8 @@ func plan(s *corev1.Secret, recipe *radapp.Recipe, data map[string][]byte) work 
 	return w
 }
 
-// applySecret writes what the resource answers into the Secret (K-14), then
-// takes the Recipe's keys out of the one it wrote before (K-15).
+// applySecret writes what the resource answers into the Secret, then
+// takes the Recipe's keys out of the one it wrote before.
 func (p *pass) applySecret(ctx context.Context) error {
 	name, old := p.recipe.Spec.SecretName, secretName(p.recipe)
 	var wrote *radapp.SecretStatus

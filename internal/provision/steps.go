@@ -114,7 +114,7 @@ func (p *pass) patchFinalizers(ctx context.Context, finalizers []string) error {
 	return nil
 }
 
-// resolveParents finds environment, application and group (K-3 to K-5).
+// resolveParents finds environment, application and group.
 func (p *pass) resolveParents(ctx context.Context) error {
 	parents, err := paired.FindParents(ctx, p.r.Server, reference(p.recipe, p.r.Cluster))
 	switch core.CodeOf(err) {

@@ -16,7 +16,7 @@ type ValuesAPI interface {
 	Type(ctx context.Context, resourceType string) (client.Type, error)
 }
 
-// Values returns what a connection to a resource carries (K-17): its
+// Values returns what a connection to a resource carries: its
 // properties, what its recipe computed, and its secrets. The values are in the
 // clear: keep them out of logs, errors and statuses. With an empty apiVersion
 // the type's own is looked up.

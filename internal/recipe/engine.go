@@ -92,7 +92,7 @@ func (r *Request) progress(message string) {
 }
 
 // Execute runs the recipe. After it succeeded, outputs of Previous that it did
-// not return again are deleted, dependants first (D-31); when it fails, all
+// not return again are deleted, dependants first; when it fails, all
 // recorded outputs stay recorded, and the result still has the definition that
 // ran, once there was one.
 func (e *Engine) Execute(ctx context.Context, r Request) (Result, error) {
@@ -158,7 +158,7 @@ func (e *Engine) Execute(ctx context.Context, r Request) (Result, error) {
 }
 
 // Delete deletes all that the recipe made, dependants first. It needs neither
-// the environment nor the template: each output knows who made it (D-32).
+// the environment nor the template: each output knows who made it.
 func (e *Engine) Delete(ctx context.Context, r Request) error { return e.delete(ctx, r.Previous, r) }
 
 // Parameters returns the parameters that a registered recipe declares.
@@ -291,7 +291,7 @@ func chosen(properties map[string]any) choice {
 	return c
 }
 
-// mergeParameters merges from weakest to strongest, shallow (D-33). Names
+// mergeParameters merges from weakest to strongest, shallow. Names
 // compare without case, as templates do.
 func mergeParameters(layers ...map[string]any) map[string]any {
 	merged := map[string]any{}
@@ -317,7 +317,7 @@ func (e *Engine) scope(env Environment, r Request) (extension.Scope, error) {
 	return env.Scope(r.Resource.Owner, r.Application, own, e.o.Cluster)
 }
 
-// Scope says where what is made for a resource goes (K-38): to the object that
+// Scope says where what is made for a resource goes: to the object that
 // it stands for, else to the namespace that it names itself (own), else to the
 // application's, else to the environment's. cluster is that of environments
 // which name none.

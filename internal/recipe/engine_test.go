@@ -69,7 +69,7 @@ func engine(d Driver) *Engine {
 	return NewEngine(Options{Drivers: map[string]Driver{"bicep": d, "template": d}, Canonical: canonical})
 }
 
-func TestContext_D30(t *testing.T) {
+func TestContext(t *testing.T) {
 	d := &driver{}
 	r := request()
 	app := core.Resource{ID: group.Resource("Applications.Core/applications", "shop"),
@@ -119,12 +119,12 @@ func TestContext_D30(t *testing.T) {
  }
 }`
 	if diff := cmp.Diff(want, string(got)); diff != "" {
-		t.Errorf("D-30: the context (-want +got):\n%s", diff)
+		t.Errorf("the context (-want +got):\n%s", diff)
 	}
 }
 
 // A resource that stands for an object carries it as an owner reference.
-func TestContextOwner_C143(t *testing.T) {
+func TestContextOwner(t *testing.T) {
 	for kind, want := range map[string]string{
 		"Recipe":     `{"apiVersion":"radapp.io/v1alpha3","kind":"Recipe","name":"pictures","uid":"u","controller":true}`,
 		"Deployment": `{"apiVersion":"apps/v1","kind":"Deployment","name":"pictures","uid":"u","controller":true}`,
@@ -143,7 +143,7 @@ func TestContextOwner_C143(t *testing.T) {
 	}
 }
 
-func TestParameters_D33(t *testing.T) {
+func TestParameters(t *testing.T) {
 	d := &driver{}
 	r := request()
 	r.Environment = core.Resource{ID: group.Resource("Radius.Core/environments", "dev"), Properties: json.RawMessage(`{
@@ -162,7 +162,7 @@ func TestParameters_D33(t *testing.T) {
 	}
 	want := map[string]any{"a": "definition", "b": "environment", "C": "developer", "d": map[string]any{"x": 1}}
 	if diff := cmp.Diff(want, d.run.Parameters); diff != "" {
-		t.Errorf("D-33: definition < environment < developer, shallow (-want +got):\n%s", diff)
+		t.Errorf("definition < environment < developer, shallow (-want +got):\n%s", diff)
 	}
 }
 
@@ -173,8 +173,8 @@ func TestLookup(t *testing.T) {
 		path       string
 		want       string
 	}{
-		"K-12 a recipe registered under the alias": {nil, "r/x:1", ""},
-		"another name": {map[string]any{"recipe": map[string]any{"name": "big"}}, "r/big:1", ""},
+		"a recipe registered under the alias": {nil, "r/x:1", ""},
+		"another name":                        {map[string]any{"recipe": map[string]any{"name": "big"}}, "r/big:1", ""},
 		"unknown name": {map[string]any{"recipe": map[string]any{"name": "huge"}}, "",
 			`environment "dev" has no recipe "huge" for Applications.Datastores/redisCaches (it has: big, default); register one with: radial recipe register huge`},
 	} {
@@ -194,7 +194,7 @@ func TestLookup(t *testing.T) {
 	r := request()
 	r.Resource.ID = redis.WithType("Applications.Link/redisCaches")
 	if _, err := engine(d).Execute(t.Context(), r); err != nil || d.run.Definition.Path != "r/x:1" {
-		t.Errorf("K-12: a resource of the alias ran %q, %v", d.run.Definition.Path, err)
+		t.Errorf("a resource of the alias ran %q, %v", d.run.Definition.Path, err)
 	}
 	r = request()
 	r.Environment = environment(`{"compute":{"namespace":"n"},"recipes":{"Applications.Datastores/redisCaches":{"default":{"templateKind":"helm","templatePath":"r/x:1"}}}}`)
@@ -203,7 +203,7 @@ func TestLookup(t *testing.T) {
 	}
 }
 
-func TestScope_K38(t *testing.T) {
+func TestScope(t *testing.T) {
 	app := &core.Resource{ID: group.Resource("Applications.Core/applications", "a"), Properties: json.RawMessage(`{"extensions":[{"kind":"kubernetesNamespace","namespace":"app-ns"}]}`)}
 	bare := &core.Resource{ID: group.Resource("Applications.Core/applications", "a"), Properties: json.RawMessage(`{}`)}
 	owner := core.Owner{Cluster: "edge", Namespace: "default", Kind: "Recipe", Name: "db", UID: "u"}
@@ -214,11 +214,11 @@ func TestScope_K38(t *testing.T) {
 		owner       core.Owner
 		want        extension.Scope
 	}{
-		"the environment's":               {`{"compute":{"namespace":"env-ns"},` + recipes + `}`, nil, core.Owner{}, extension.Scope{Extension: "Kubernetes", Cluster: "local", Namespace: "env-ns"}},
-		"an application that says none":   {`{"compute":{"namespace":"env-ns"},` + recipes + `}`, bare, core.Owner{}, extension.Scope{Extension: "Kubernetes", Cluster: "local", Namespace: "env-ns"}},
-		"the application's":               {`{"compute":{"namespace":"env-ns","cluster":"far"},` + recipes + `}`, app, core.Owner{}, extension.Scope{Extension: "Kubernetes", Cluster: "far", Namespace: "app-ns"}},
-		"K-38 the object's, even default": {`{"compute":{"namespace":"env-ns"},` + recipes + `}`, app, owner, extension.Scope{Extension: "Kubernetes", Cluster: "edge", Namespace: "default"}},
-		"K-38 without any of its own":     {`{` + recipes + `}`, nil, owner, extension.Scope{Extension: "Kubernetes", Cluster: "edge", Namespace: "default"}},
+		"the environment's":             {`{"compute":{"namespace":"env-ns"},` + recipes + `}`, nil, core.Owner{}, extension.Scope{Extension: "Kubernetes", Cluster: "local", Namespace: "env-ns"}},
+		"an application that says none": {`{"compute":{"namespace":"env-ns"},` + recipes + `}`, bare, core.Owner{}, extension.Scope{Extension: "Kubernetes", Cluster: "local", Namespace: "env-ns"}},
+		"the application's":             {`{"compute":{"namespace":"env-ns","cluster":"far"},` + recipes + `}`, app, core.Owner{}, extension.Scope{Extension: "Kubernetes", Cluster: "far", Namespace: "app-ns"}},
+		"the object's, even default":    {`{"compute":{"namespace":"env-ns"},` + recipes + `}`, app, owner, extension.Scope{Extension: "Kubernetes", Cluster: "edge", Namespace: "default"}},
+		"without any of its own":        {`{` + recipes + `}`, nil, owner, extension.Scope{Extension: "Kubernetes", Cluster: "edge", Namespace: "default"}},
 	} {
 		d := &driver{}
 		r := request()
@@ -241,7 +241,7 @@ func output(name, kind string, managed bool) core.Output {
 		Handle: json.RawMessage(`{"kind":"` + kind + `"}`)}
 }
 
-func TestUpdate_D31(t *testing.T) {
+func TestUpdate(t *testing.T) {
 	var dropped []string
 	record := func(_ context.Context, _ []core.Output, drop []core.ID) error {
 		for _, id := range drop {
@@ -257,7 +257,7 @@ func TestUpdate_D31(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got := strings.Join(d.deleted, " "); got != "stale" {
-		t.Errorf("D-31: deleted %q, want what the run no longer returned (ids compare without case, unmanaged stay)", got)
+		t.Errorf("deleted %q, want what the run no longer returned (ids compare without case, unmanaged stay)", got)
 	}
 	if got := strings.Join(dropped, " "); got != "stale shown" {
 		t.Errorf("dropped from the inventory: %q", got)
@@ -269,13 +269,13 @@ func TestUpdate_D31(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 	if len(failing.deleted)+len(dropped) > 0 {
-		t.Errorf("D-31: a failed run forgets nothing; deleted %v, dropped %v", failing.deleted, dropped)
+		t.Errorf("a failed run forgets nothing; deleted %v, dropped %v", failing.deleted, dropped)
 	}
 }
 
-// TestDelete_D32: the environment has another kind of recipe by now, and its
+// TestDelete: the environment has another kind of recipe by now, and its
 // registry is gone; what made the outputs deletes them.
-func TestDelete_D32(t *testing.T) {
+func TestDelete(t *testing.T) {
 	made, current := &driver{}, &driver{}
 	e := NewEngine(Options{Drivers: map[string]Driver{"template": made, "terraform": current}, Canonical: canonical})
 	r := request()
@@ -287,7 +287,7 @@ func TestDelete_D32(t *testing.T) {
 		t.Fatal(err)
 	}
 	if strings.Join(made.deleted, " ") != "a old" || len(current.deleted) > 0 {
-		t.Errorf("D-32: deleted by what made it: %v, by what is registered now: %v", made.deleted, current.deleted)
+		t.Errorf("deleted by what made it: %v, by what is registered now: %v", made.deleted, current.deleted)
 	}
 }
 

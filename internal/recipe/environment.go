@@ -24,7 +24,7 @@ type Environment struct {
 	// Recipes by resource type, as the operator spelled it, and name.
 	Recipes map[string]map[string]Definition
 	// Parameters by resource type apply to every recipe of the type; they come
-	// between the definition's and the developer's (D-33).
+	// between the definition's and the developer's.
 	Parameters map[string]map[string]any
 }
 
@@ -152,7 +152,7 @@ func decode(r core.Resource, into any) error {
 const DefaultName = "default"
 
 // Lookup finds the recipe of a type by name. Types compare by their canonical
-// names, so that a recipe registered under an alias is found (K-12). The error
+// names, so that a recipe registered under an alias is found. The error
 // names the environment, the type, what is registered, and what to do.
 func (e Environment) Lookup(resourceType, name string, canonical func(string) (string, bool)) (Definition, error) {
 	if name == "" {

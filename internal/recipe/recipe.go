@@ -78,7 +78,7 @@ type ContextKubernetes struct {
 	EnvironmentNamespace string `json:"environmentNamespace"`
 	// Owner is the object that the resource stands for, as an owner reference:
 	// what a recipe makes with it goes with that object, and a request to the
-	// cloud provider is served for it (C-143). Absent for a resource without one.
+	// cloud provider is served for it. Absent for a resource without one.
 	Owner *ContextOwner `json:"owner,omitempty"`
 }
 
@@ -95,7 +95,7 @@ type ContextOwner struct {
 type Run struct {
 	Definition Definition
 	Context    Context
-	// Parameters are merged: definition < environment < developer (D-33).
+	// Parameters are merged: definition < environment < developer.
 	Parameters map[string]any
 	// Supplied names the parameters that the developer gave. They are data: only
 	// registered parameters may refer to the context.
@@ -108,7 +108,7 @@ type Run struct {
 	// Previous is the inventory before the run.
 	Previous []core.Output
 	// Record keeps outputs in the store; drivers call it with every planned
-	// output before the first is made, and with outcomes in batches (D-31).
+	// output before the first is made, and with outcomes in batches.
 	Record func(ctx context.Context, put []core.Output, drop []core.ID) error
 	// Progress tells what is being done, for people; never a secret.
 	Progress func(message string)
@@ -147,7 +147,7 @@ type Result struct {
 	Outputs []core.Output
 	// Resources are further ids that the recipe names in result.resources.
 	Resources []string
-	// Definition as run, with Digest set (D-32).
+	// Definition as run, with Digest set.
 	Definition Definition
 	// Fingerprint identifies the inputs of the run. The engine sets it.
 	Fingerprint string

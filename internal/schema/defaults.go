@@ -176,7 +176,7 @@ func (n *node) isObject() bool {
 }
 
 // ApplyDefaults fills in what is missing and has a default, in nested objects,
-// items and map values too (D-15). An object that is missing itself is made
+// items and map values too. An object that is missing itself is made
 // when defaults alone make a valid one. Read-only properties get none; null is
 // a value and is left. Of a oneOf or anyOf one branch gives its defaults: the one
 // that the value fits.
@@ -281,7 +281,7 @@ func (ch choice) meant(b *node, v any) bool {
 }
 
 // DropReadOnly makes a request keep what only the service may set: read-only
-// properties of props are ignored, and those of stored stay (D-15). Objects
+// properties of props are ignored, and those of stored stay. Objects
 // are matched by name, items of arrays by position. Both are plaintext. A
 // parent that the request leaves out goes with what stood in it, unless
 // everything that it may hold is read-only. provisioningState and status, which

@@ -17,7 +17,7 @@ import (
 // Validate checks plaintext properties. The error is a core.Error with one
 // detail for each fault. A fault names the declared top-level property, which
 // is also its Target, and the rule; it never shows a submitted value or the
-// name of anything below the top level, because either may be a secret (D-13).
+// name of anything below the top level, because either may be a secret.
 func (s *Schema) Validate(props map[string]any) error {
 	c := &collector{schema: s, seen: map[string]bool{}}
 	// First, since rules on numbers calculate with every digit.

@@ -94,7 +94,7 @@ const (
 	placePlatformOptions // additionalProperties of a property platformOptions
 )
 
-// keywords are the schema language (D-16), each with the check of its value.
+// keywords are the schema language, each with the check of its value.
 var keywords = map[string]func(any) string{
 	"type": isString, "title": isString, "description": isString, "format": isString, "pattern": isPattern, "$ref": isString,
 	"properties": isObject, "$defs": isObject, "definitions": isObject, "components": isObject, "externalDocs": isObject,

@@ -1,4 +1,4 @@
-// Package schema knows what the properties of a resource type may be (D-16). A
+// Package schema knows what the properties of a resource type may be. A
 // schema is written as OpenAPI 3 objects; [Compile] checks that it keeps to
 // the language, and what it returns validates, fills in, and finds the
 // sensitive places of properties.
@@ -8,7 +8,7 @@
 // float64 or json.Number); a null is a value like any other and stands only
 // where the schema says nullable.
 //
-// Order matters to its users (D-7): [Schema.DropReadOnly], then
+// Order matters to its users: [Schema.DropReadOnly], then
 // [Schema.ApplyDefaults], then [Schema.Validate] on the plaintext, then
 // [Schema.WalkSensitive] to seal.
 package schema

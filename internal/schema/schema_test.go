@@ -46,9 +46,9 @@ func faults(t testing.TB, err error) []string {
 	return out
 }
 
-// TestLanguage_D16 walks through the schema language: what a value may be, and
+// TestLanguage walks through the schema language: what a value may be, and
 // what refuses it.
-func TestLanguage_D16(t *testing.T) {
+func TestLanguage(t *testing.T) {
 	tests := map[string]struct {
 		reason string
 		schema string
@@ -201,9 +201,9 @@ func TestLanguage_D16(t *testing.T) {
 	}
 }
 
-// TestLanguageFaults_D16 proves that what is outside the language is refused
+// TestLanguageFaults proves that what is outside the language is refused
 // at its path, every fault of a document at once.
-func TestLanguageFaults_D16(t *testing.T) {
+func TestLanguageFaults(t *testing.T) {
 	tests := map[string]struct {
 		schema string
 		want   []string // "path: part of the message"
@@ -245,9 +245,9 @@ func TestLanguageFaults_D16(t *testing.T) {
 	}
 }
 
-// TestPlaintextConstraints_D11 proves that what is declared about a sensitive
+// TestPlaintextConstraints proves that what is declared about a sensitive
 // value is enforced while it can still be read.
-func TestPlaintextConstraints_D11(t *testing.T) {
+func TestPlaintextConstraints(t *testing.T) {
 	s := mustCompile(t, `{"type":"object","properties":{
 		"p":{"type":"string","x-radius-sensitive":true,"minLength":8,"maxLength":12,"pattern":"^[a-z]+$"},
 		"e":{"type":"string","x-radius-sensitive":true,"enum":["gold","silver"]},
@@ -276,8 +276,8 @@ func TestPlaintextConstraints_D11(t *testing.T) {
 	}
 }
 
-// TestNull_D12 proves that a null is judged by the schema, sensitive or not.
-func TestNull_D12(t *testing.T) {
+// TestNull proves that a null is judged by the schema, sensitive or not.
+func TestNull(t *testing.T) {
 	s := mustCompile(t, `{"type":"object","properties":{
 		"a":{"type":"string","x-radius-sensitive":true},
 		"b":{"type":"string","x-radius-sensitive":true,"nullable":true}},"required":["a"]}`)
@@ -299,8 +299,8 @@ func TestNull_D12(t *testing.T) {
 	}
 }
 
-// TestMessage_D13 proves what a validation error shows and what it does not.
-func TestMessage_D13(t *testing.T) {
+// TestMessage proves what a validation error shows and what it does not.
+func TestMessage(t *testing.T) {
 	s := mustCompile(t, `{"type":"object","properties":{
 		"size":{"type":"string","enum":["S","M","L"]},
 		"port":{"type":"integer","maximum":65535},
@@ -334,8 +334,8 @@ func TestMessage_D13(t *testing.T) {
 	}
 }
 
-// TestDefaults_D15 proves where defaults land.
-func TestDefaults_D15(t *testing.T) {
+// TestDefaults proves where defaults land.
+func TestDefaults(t *testing.T) {
 	tests := map[string]struct{ reason, schema, in, want string }{
 		"missing": {"a missing property gets its default, a given one is kept, null included",
 			`{"type":"object","properties":{"a":{"type":"string","default":"x"},"b":{"type":"string","default":"y"},"c":{"type":"string","nullable":true,"default":"z"}}}`,
@@ -405,8 +405,8 @@ func TestDefaults_D15(t *testing.T) {
 	})
 }
 
-// TestReadOnly_D15 proves that what is the service's stays the service's.
-func TestReadOnly_D15(t *testing.T) {
+// TestReadOnly proves that what is the service's stays the service's.
+func TestReadOnly(t *testing.T) {
 	s := mustCompile(t, `{"type":"object","properties":{
 		"a":{"type":"string"},"host":{"type":"string","readOnly":true},
 		"secrets":{"type":"object","properties":{"name":{"type":"string","readOnly":true}}},
@@ -471,8 +471,8 @@ func BenchmarkValidate(b *testing.B) {
 	}
 }
 
-// TestDocumentation_D16 holds the list of keywords in docs/types.md to the code.
-func TestDocumentation_D16(t *testing.T) {
+// TestDocumentation holds the list of keywords in docs/types.md to the code.
+func TestDocumentation(t *testing.T) {
 	page, err := os.ReadFile("../../docs/types.md")
 	if err != nil {
 		t.Fatal(err)

@@ -175,9 +175,9 @@ func marshal(t interface{ Fatal(...any) }, v any) string {
 	return string(b)
 }
 
-// TestNoCanarySurvives_D16 seals, opens, redacts and lists the secrets of
+// TestNoCanarySurvives seals, opens, redacts and lists the secrets of
 // values of every shape that the language has.
-func TestNoCanarySurvives_D16(t *testing.T) {
+func TestNoCanarySurvives(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s, value, canaries := drawSchema(t)
 		before := marshal(t, value)
@@ -233,9 +233,9 @@ func contained(text string, canaries []string) string {
 	return ""
 }
 
-// TestNoCanaryInErrors_D13 breaks valid values everywhere and looks for what
+// TestNoCanaryInErrors breaks valid values everywhere and looks for what
 // the message tells.
-func TestNoCanaryInErrors_D13(t *testing.T) {
+func TestNoCanaryInErrors(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s, value, canaries := drawSchema(t)
 		broken := breakValue(t, value, 0).(map[string]any)
@@ -250,9 +250,9 @@ func TestNoCanaryInErrors_D13(t *testing.T) {
 	})
 }
 
-// TestDefaultsHold_D15 proves for any schema that what was valid stays valid
+// TestDefaultsHold proves for any schema that what was valid stays valid
 // with its defaults, and that filling twice is filling once.
-func TestDefaultsHold_D15(t *testing.T) {
+func TestDefaultsHold(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s, value, _ := drawSchema(t)
 		before := copyValue(value)
@@ -330,9 +330,9 @@ func breakValue(t *rapid.T, v any, depth int) any {
 	return v
 }
 
-// TestPaths_D24 pins the paths that sealed values are bound to: stored data
+// TestPaths pins the paths that sealed values are bound to: stored data
 // depends on them.
-func TestPaths_D24(t *testing.T) {
+func TestPaths(t *testing.T) {
 	s := mustCompile(t, `{"type":"object","$defs":{"s":{"type":"string","x-radius-sensitive":true}},
 		"properties":{
 			"p":{"$ref":"#/$defs/s"},
@@ -384,8 +384,8 @@ func TestPathsDiffer(t *testing.T) {
 	}
 }
 
-// TestSecrets_D26 shows what listSecrets answers.
-func TestSecrets_D26(t *testing.T) {
+// TestSecrets shows what listSecrets answers.
+func TestSecrets(t *testing.T) {
 	s := mustCompile(t, `{"type":"object","properties":{
 		"password":{"type":"string","x-radius-sensitive":true},"host":{"type":"string"},
 		"secrets":{"type":"object","x-radius-sensitive":true,"properties":{"url":{"type":"string"},"key":{"type":"string","nullable":true}}},
@@ -437,9 +437,9 @@ func FuzzSchema(f *testing.F) {
 	})
 }
 
-// TestAnyBranchSeals_D16 proves that a value is sealed when any branch that may
+// TestAnyBranchSeals proves that a value is sealed when any branch that may
 // describe it calls it sensitive, whichever applies.
-func TestAnyBranchSeals_D16(t *testing.T) {
+func TestAnyBranchSeals(t *testing.T) {
 	const secret = `{"type":"string","x-radius-sensitive":true}`
 	for name, tc := range map[string]struct{ schema, value string }{
 		"declared here, a map's value there": {`{"allOf":[{"type":"object","properties":{"x":{"type":"string"}}},{"type":"object","additionalProperties":` + secret + `}]}`, `{"x":"canary"}`},

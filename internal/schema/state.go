@@ -228,7 +228,7 @@ func (s *Schema) Redact(props map[string]any) {
 const secretsProperty = "secrets"
 
 // Secrets returns the sensitive values of opened properties as listSecrets
-// answers them (D-26): by the name of the top-level property; below one that
+// answers them: by the name of the top-level property; below one that
 // is not sensitive itself, the object or array with only its sensitive parts;
 // the members of an object named secrets each under their own name, where no
 // other property has it. Nulls are left out. The result shares no memory with props.

@@ -74,7 +74,7 @@ func TestUserOwned(t *testing.T) {
 	}
 	made, err := target.Apply(t.Context(), configMap("a", ""))
 	if err != nil || !exists(t, first.Config, ns, "a") {
-		t.Fatalf("S-36: the resource is not in the user's cluster: %v", err)
+		t.Fatalf("the resource is not in the user's cluster: %v", err)
 	}
 	mark, err := target.ConfigID(t.Context())
 	if err != nil {
@@ -85,20 +85,20 @@ func TestUserOwned(t *testing.T) {
 	}
 	s.Fingerprint = mark
 
-	t.Run("S-37 credentials are supplied anew", func(t *testing.T) {
+	t.Run("credentials are supplied anew", func(t *testing.T) {
 		for _, none := range []extension.Secrets{nil, {}, {"kubeConfig": ""}} {
 			_, err := r.Resolve(t.Context(), s, none)
 			wantError(t, err, extension.CodeCredentialsNeeded, mark, "never stored", "nothing was changed")
 		}
 	})
-	t.Run("S-38 another cluster's are refused", func(t *testing.T) {
+	t.Run("another cluster's are refused", func(t *testing.T) {
 		_, err := r.Resolve(t.Context(), s, secrets(armtest.Kubeconfig(t, second.Config)))
 		wantError(t, err, extension.CodeWrongTarget, mark, "nothing was changed")
 		if !exists(t, first.Config, ns, "a") {
 			t.Error("the object is gone")
 		}
 	})
-	t.Run("S-38 other credentials of the same cluster are good", func(t *testing.T) {
+	t.Run("other credentials of the same cluster are good", func(t *testing.T) {
 		again := []byte(base64.StdEncoding.EncodeToString(armtest.Kubeconfig(t, first.Config)))
 		target, err := r.Resolve(t.Context(), s, secrets(again))
 		if err != nil {
@@ -108,7 +108,7 @@ func TestUserOwned(t *testing.T) {
 			t.Errorf("with another token, in base64: %v", err)
 		}
 	})
-	t.Run("S-39 nothing of it shows", func(t *testing.T) {
+	t.Run("nothing of it shows", func(t *testing.T) {
 		ctx, _ := conceal.With(t.Context())
 		if _, err := r.Resolve(ctx, s, secrets(kubeconfig)); err != nil {
 			t.Fatal(err)
@@ -202,7 +202,7 @@ func TestKubeconfigsRefused(t *testing.T) {
 		if err == nil {
 			t.Errorf("%s was taken", name)
 		} else if strings.Contains(err.Error(), "s3cr3t") {
-			t.Errorf("S-39: %s: the error quotes the kubeConfig: %v", name, err)
+			t.Errorf("%s: the error quotes the kubeConfig: %v", name, err)
 		}
 	}
 }
@@ -261,7 +261,7 @@ func TestRadialScopes(t *testing.T) {
 	own.Namespace = first.Namespace(t, "own")
 	apply(own, "d")
 	if !exists(t, first.Config, own.Namespace, "d") {
-		t.Error("S-8: the import's namespace does not come before the environment's")
+		t.Error("the import's namespace does not come before the environment's")
 	}
 	apply(env("Applications.Core/environments", "moving"), "e")
 	environments["moving"] = `{"compute":{"namespace":"` + nsSecond + `","cluster":"east"}}`
@@ -290,7 +290,7 @@ func TestRadialScopes(t *testing.T) {
 }
 
 // TestNamespace proves the one rule of S-8 on the way to the call.
-func TestNamespace_S8(t *testing.T) {
+func TestNamespace(t *testing.T) {
 	first := clustertest.Start(t)
 	t.Parallel()
 	config, body := first.Namespace(t, "config"), first.Namespace(t, "body")

@@ -19,9 +19,9 @@ import (
 // kubeconfig.
 const KubeConfigSecret = "kubeConfig"
 
-// UserOwned finds clusters by a kubeconfig that comes with the request (S-36).
+// UserOwned finds clusters by a kubeconfig that comes with the request.
 // Nothing of it is kept but its cluster's mark, the scope's fingerprint, which
-// the next kubeconfig must lead to (S-38).
+// the next kubeconfig must lead to.
 type UserOwned struct {
 	Kubernetes kubernetes.Options
 	// Tune adds to a configuration what the process has for all; may be nil.

@@ -258,7 +258,7 @@ func must[T any](t testing.TB) func(T, error) T {
 	}
 }
 
-func TestRotation_D24(t *testing.T) {
+func TestRotation(t *testing.T) {
 	const rows = 25
 	ctx := context.Background()
 	h := newHouse(t)
@@ -389,9 +389,9 @@ func (h *house) end(l store.Leased) {
 	}
 }
 
-// TestCutOff_D24: a replica that was away through a whole rotation opens what it
+// TestCutOff: a replica that was away through a whole rotation opens what it
 // meets, and loses no write of its own.
-func TestCutOff_D24(t *testing.T) {
+func TestCutOff(t *testing.T) {
 	ctx := context.Background()
 	h := newHouse(t)
 	a, away := h.sealer(), h.sealer()
@@ -494,9 +494,9 @@ func (m *mortal) Heartbeat(ctx context.Context, r store.Replica) error {
 	return m.write(func() error { return m.Store.Heartbeat(ctx, r) })
 }
 
-// TestKilled_D24 kills a rotation at its writes, one after the other: nothing is
+// TestKilled kills a rotation at its writes, one after the other: nothing is
 // unreadable then, and the next process ends the rotation.
-func TestKilled_D24(t *testing.T) {
+func TestKilled(t *testing.T) {
 	const rows = 6
 	ctx := context.Background()
 	// whole goes through a rotation, destruction included, as far as it comes.
@@ -561,13 +561,13 @@ func TestKilled_D24(t *testing.T) {
 		kills = kills[:map[bool]int{false: 8, true: 3}[onPostgres]]
 	}
 	for _, k := range kills {
-		t.Run(fmt.Sprintf("D-24 killed at write %d, committed %t", k.point, k.after), func(t *testing.T) { play(t, k.point, k.after) })
+		t.Run(fmt.Sprintf("killed at write %d, committed %t", k.point, k.after), func(t *testing.T) { play(t, k.point, k.after) })
 	}
 }
 
-// TestKeepers_D24 runs two replicas as a server does: a rotation that one is
+// TestKeepers runs two replicas as a server does: a rotation that one is
 // asked for goes to its end by itself, under a load of writes.
-func TestKeepers_D24(t *testing.T) {
+func TestKeepers(t *testing.T) {
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
 	h := newHouse(t)
@@ -642,7 +642,7 @@ func TestKeepers_D24(t *testing.T) {
 	}
 }
 
-func TestWrappingKeyChanges_D24(t *testing.T) {
+func TestWrappingKeyChanges(t *testing.T) {
 	ctx := context.Background()
 	h := newHouse(t)
 	path := filepath.Join(h.dir, "key")
@@ -698,9 +698,9 @@ func TestWrappingKeyChanges_D24(t *testing.T) {
 	h.readable(h.sealer(), 1, "with the third key alone")
 }
 
-// TestResealPaths_D24: whatever place a schema gives a sensitive value, it is
+// TestResealPaths: whatever place a schema gives a sensitive value, it is
 // sealed again there without the schema; what only looks sealed stays as it is.
-func TestResealPaths_D24(t *testing.T) {
+func TestResealPaths(t *testing.T) {
 	ctx := context.Background()
 	h := newHouse(t)
 	s := h.sealer()

@@ -1,4 +1,4 @@
-// Package seal encrypts sensitive values before they reach the store (D-24).
+// Package seal encrypts sensitive values before they reach the store.
 //
 // Data keysets lie in the store, wrapped by a key that lies elsewhere: a [KEK],
 // from a file, a Secret or a key service. Each sealed value is bound to its

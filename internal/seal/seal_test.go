@@ -68,7 +68,7 @@ func open(t testing.TB, m Keysets, kek KEK) *Sealer {
 	return s
 }
 
-func TestSealAndOpen_D24(t *testing.T) {
+func TestSealAndOpen(t *testing.T) {
 	s := open(t, &memory{}, testKey(t, 1))
 	for _, v := range []any{"", "canary", true, nil, json.Number("12345678901234567890.25"), []any{"a", nil}, map[string]any{"k": []any{map[string]any{}}},
 		map[string]any{"$sealed": "looks like ours"}} {
@@ -108,9 +108,9 @@ func TestSealAndOpen_D24(t *testing.T) {
 	}
 }
 
-// TestBinding_D24 proves that a sealed value opens in its own place only, and
+// TestBinding proves that a sealed value opens in its own place only, and
 // that no error tells what it holds.
-func TestBinding_D24(t *testing.T) {
+func TestBinding(t *testing.T) {
 	m := &memory{}
 	s := open(t, m, testKey(t, 1))
 	sealed, err := s.Seal(redis, "data[*].value", "canary")
@@ -141,9 +141,9 @@ func TestBinding_D24(t *testing.T) {
 	}
 }
 
-// TestKeysetInStore_D24 runs against the real store: the keyset survives a
+// TestKeysetInStore runs against the real store: the keyset survives a
 // restart, lies there wrapped, and opens with its key only.
-func TestKeysetInStore_D24(t *testing.T) {
+func TestKeysetInStore(t *testing.T) {
 	dir := t.TempDir()
 	kek, err := LoadOrCreateKey(filepath.Join(dir, "key"))
 	if err != nil {
@@ -179,9 +179,9 @@ func TestKeysetInStore_D24(t *testing.T) {
 	}
 }
 
-// TestStartTogether_D24 proves that processes that start together seal for one
+// TestStartTogether proves that processes that start together seal for one
 // another.
-func TestStartTogether_D24(t *testing.T) {
+func TestStartTogether(t *testing.T) {
 	m, path := &memory{}, filepath.Join(t.TempDir(), "key")
 	sealers := make([]*Sealer, 8)
 	var wg sync.WaitGroup
@@ -215,7 +215,7 @@ func TestStartTogether_D24(t *testing.T) {
 	}
 }
 
-func TestKeyFile_D24(t *testing.T) {
+func TestKeyFile(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "key")
 	kek, err := LoadOrCreateKey(path)
 	if err != nil {
@@ -274,9 +274,9 @@ func TestKeyFile_D24(t *testing.T) {
 	}
 }
 
-// TestKeyFileIsWhole_D24 proves that a start that fails while it makes the key
+// TestKeyFileIsWhole proves that a start that fails while it makes the key
 // leaves no file that a later start would take for one.
-func TestKeyFileIsWhole_D24(t *testing.T) {
+func TestKeyFileIsWhole(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "key")
 	if _, err := loadOrCreate(path, bytes.NewReader(make([]byte, keySize-1))); err == nil {
 		t.Fatal("a key of too little randomness is made")
@@ -289,9 +289,9 @@ func TestKeyFileIsWhole_D24(t *testing.T) {
 	}
 }
 
-// TestSealBySchema_D24 seals by a schema's walk as a write does, moves an item
+// TestSealBySchema seals by a schema's walk as a write does, moves an item
 // as a PATCH may, and opens again.
-func TestSealBySchema_D24(t *testing.T) {
+func TestSealBySchema(t *testing.T) {
 	sch, err := schema.Compile(json.RawMessage(`{"type":"object","properties":{"l":{"type":"array","items":{"type":"object","properties":{"v":{"type":"string","x-radius-sensitive":true}}}},"host":{"type":"string"}}}`))
 	if err != nil {
 		t.Fatal(err)

@@ -32,7 +32,7 @@ func adopted(groupID, app, namespace, name, uid string) map[string]any {
 	}
 }
 
-func TestAllowedNamespaces_K4(t *testing.T) {
+func TestAllowedNamespaces(t *testing.T) {
 	t.Parallel()
 	a := start(t, Options{})
 	closed := group + "/providers/Applications.Core/environments/closed"
@@ -82,7 +82,7 @@ func TestAllowedNamespaces_K4(t *testing.T) {
 			a.want(a.send("GET", inert(c.cluster+"-"+c.namespace), nil), 404)
 		})
 	}
-	t.Run("K-4 a write through the API is not restricted by it", func(t *testing.T) {
+	t.Run("a write through the API is not restricted by it", func(t *testing.T) {
 		set()
 		a := &api{a.Instance, t}
 		a.succeed(a.want(a.send("PUT", inert("cli"), props(map[string]any{"environment": closed})), 201))
@@ -104,7 +104,7 @@ func TestAllowedNamespaces_K4(t *testing.T) {
 			t.Errorf("an empty patch lost the owner: %s", again.raw)
 		}
 	})
-	t.Run("K-4 implicit parents open nothing", func(t *testing.T) {
+	t.Run("implicit parents open nothing", func(t *testing.T) {
 		set()
 		a := &api{a.Instance, t}
 		g := "/planes/radius/local/resourceGroups/closed-shop"
@@ -113,7 +113,7 @@ func TestAllowedNamespaces_K4(t *testing.T) {
 		a.want(a.send("PUT", version(g+coreContainers+"web", ucp), body), 403)
 		a.want(a.send("GET", version(g, ucp), nil), 404)
 	})
-	t.Run("K-4 a missing environment is named with what to do", func(t *testing.T) {
+	t.Run("a missing environment is named with what to do", func(t *testing.T) {
 		a := &api{a.Instance, t}
 		missing := group + "/providers/Radius.Core/environments/nowhere"
 		got := a.want(a.send("PUT", inert("x"), props(map[string]any{"environment": missing})), 404)
@@ -123,12 +123,12 @@ func TestAllowedNamespaces_K4(t *testing.T) {
 	})
 }
 
-func TestImplicitParents_K5(t *testing.T) {
+func TestImplicitParents(t *testing.T) {
 	t.Parallel()
 	a := start(t, Options{})
 	g := "/planes/radius/local/resourceGroups/default-shop"
 	app := g + "/providers/Applications.Core/applications/shop"
-	t.Run("K-5 group and application come with the first member", func(t *testing.T) {
+	t.Run("group and application come with the first member", func(t *testing.T) {
 		a := &api{a.Instance, t}
 		a.want(a.send("GET", version(g, ucp), nil), 404)
 		a.succeed(a.want(a.send("PUT", version(g+coreContainers+"web", ucp), adopted(g, "shop", "shop", "web", "u1")), 201))
@@ -138,7 +138,7 @@ func TestImplicitParents_K5(t *testing.T) {
 			t.Errorf("the application is %s", got.raw)
 		}
 	})
-	t.Run("K-5 they stay while a member lives and go with the last", func(t *testing.T) {
+	t.Run("they stay while a member lives and go with the last", func(t *testing.T) {
 		a := &api{a.Instance, t}
 		a.succeed(a.want(a.send("PUT", version(g+coreContainers+"api", ucp), adopted(g, "shop", "shop", "api", "u2")), 201))
 		a.succeed(a.want(a.send("DELETE", version(g+coreContainers+"web", ucp), nil), 202))
@@ -147,14 +147,14 @@ func TestImplicitParents_K5(t *testing.T) {
 		a.want(a.send("GET", version(app, ucp), nil), 404)
 		a.want(a.send("GET", version(g, ucp), nil), 404)
 	})
-	t.Run("K-5 what was made explicitly stays", func(t *testing.T) {
+	t.Run("what was made explicitly stays", func(t *testing.T) {
 		a := &api{a.Instance, t}
 		a.succeed(a.want(a.send("PUT", version(group+coreContainers+"web", ucp), adopted(group, "own", "own", "web", "u3")), 201))
 		a.succeed(a.want(a.send("DELETE", version(group+coreContainers+"web", ucp), nil), 202))
 		a.want(a.send("GET", version(group, ucp), nil), 200)
 		a.want(a.send("GET", version(group+"/providers/Applications.Core/applications/own", ucp), nil), 404)
 	})
-	t.Run("K-5 a refused write leaves no parents", func(t *testing.T) {
+	t.Run("a refused write leaves no parents", func(t *testing.T) {
 		a := &api{a.Instance, t}
 		other := "/planes/radius/local/resourceGroups/default-other"
 		body := adopted(other, "other", "other", "web", "u4")
@@ -162,7 +162,7 @@ func TestImplicitParents_K5(t *testing.T) {
 		a.want(a.send("PUT", version(other+coreContainers+"web", ucp), body), 400)
 		a.want(a.send("GET", version(other, ucp), nil), 404)
 	})
-	t.Run("K-5 without them the application must exist", func(t *testing.T) {
+	t.Run("without them the application must exist", func(t *testing.T) {
 		a := &api{a.Instance, t}
 		body := adopted(group, "none", "none", "web", "u5")
 		delete(body, "implicitParents")
@@ -171,7 +171,7 @@ func TestImplicitParents_K5(t *testing.T) {
 			t.Errorf("answered %s", got.raw)
 		}
 	})
-	t.Run("K-5 members that come and go at once leave either all or nothing", func(t *testing.T) {
+	t.Run("members that come and go at once leave either all or nothing", func(t *testing.T) {
 		a := &api{a.Instance, t}
 		busy := "/planes/radius/local/resourceGroups/default-busy"
 		var wait sync.WaitGroup
@@ -204,12 +204,12 @@ func TestImplicitParents_K5(t *testing.T) {
 	})
 }
 
-func TestManualContainer_K8(t *testing.T) {
+func TestManualContainer(t *testing.T) {
 	t.Parallel()
 	d := &driver{}
 	a := start(t, Options{Recipes: engine(d)})
 	path := version(group+coreContainers+"web", ucp)
-	t.Run("K-8 a manual container lists its workload and nothing is made for it", func(t *testing.T) {
+	t.Run("a manual container lists its workload and nothing is made for it", func(t *testing.T) {
 		a := &api{a.Instance, t}
 		a.succeed(a.want(a.send("PUT", path, adopted(group, "shop", "shop", "web", "u1")), 201))
 		got := a.want(a.send("GET", path, nil), 200)
@@ -248,12 +248,12 @@ func TestManualContainer_K8(t *testing.T) {
 	}
 }
 
-func TestAliases_K12(t *testing.T) {
+func TestAliases(t *testing.T) {
 	t.Parallel()
 	d := &driver{}
 	a := start(t, Options{Recipes: engine(d)})
 	a.succeed(a.want(a.send("PUT", version(group+linkRedis+"cache", ucp), props(map[string]any{"environment": envID})), 201))
-	t.Run("K-12 one resource by either name", func(t *testing.T) {
+	t.Run("one resource by either name", func(t *testing.T) {
 		a := &api{a.Instance, t}
 		want := group + redis + "cache"
 		for _, path := range []string{group + redis + "cache", group + linkRedis + "CACHE"} {
@@ -267,12 +267,12 @@ func TestAliases_K12(t *testing.T) {
 			t.Errorf("the list by the other name is %s", list.raw)
 		}
 	})
-	t.Run("K-12 one registered recipe by either name", func(t *testing.T) {
+	t.Run("one registered recipe by either name", func(t *testing.T) {
 		if run := d.last(t); run.Definition.Path != "test/redis:1" || run.Context.Resource.Type != "Applications.Datastores/redisCaches" {
 			t.Errorf("what ran is %+v", run.Definition)
 		}
 	})
-	t.Run("K-12 a connection by the other name is the same edge", func(t *testing.T) {
+	t.Run("a connection by the other name is the same edge", func(t *testing.T) {
 		a := &api{a.Instance, t}
 		body := adopted(group, "shop", "shop", "web", "u1")
 		body["properties"].(map[string]any)["connections"] = map[string]any{"redis": map[string]any{"source": group + linkRedis + "cache"}}
@@ -282,14 +282,14 @@ func TestAliases_K12(t *testing.T) {
 			t.Errorf("the graph is %s", g.raw)
 		}
 	})
-	t.Run("K-12 the summaries answer by either namespace", func(t *testing.T) {
+	t.Run("the summaries answer by either namespace", func(t *testing.T) {
 		a := &api{a.Instance, t}
 		got := a.want(a.send("GET", version("/planes/radius/local/providers/applications.LINK", ucp), nil), 200)
 		if dig(got.body, "resourceTypes", "redisCaches") == nil {
 			t.Errorf("the summary is %s", got.raw)
 		}
 	})
-	t.Run("K-12 an unknown type is refused with the nearest names", func(t *testing.T) {
+	t.Run("an unknown type is refused with the nearest names", func(t *testing.T) {
 		a := &api{a.Instance, t}
 		got := a.want(a.send("PUT", version(group+"/providers/Applications.Datastores/redisCache/x", ucp), props(map[string]any{"environment": envID})), 400)
 		if got.code() != "InvalidResourceType" || !strings.Contains(got.message(), "Applications.Datastores/redisCaches") {
@@ -298,7 +298,7 @@ func TestAliases_K12(t *testing.T) {
 	})
 }
 
-func TestOwners_K49(t *testing.T) {
+func TestOwners(t *testing.T) {
 	t.Parallel()
 	a := start(t, Options{})
 	path := version(group+coreContainers+"web", ucp)
@@ -307,7 +307,7 @@ func TestOwners_K49(t *testing.T) {
 	a.succeed(a.want(a.send("PUT", path, first), 201))
 	before := a.want(a.send("GET", path, nil), 200)
 
-	t.Run("K-49 the second object is refused and told of the first", func(t *testing.T) {
+	t.Run("the second object is refused and told of the first", func(t *testing.T) {
 		a := &api{a.Instance, t}
 		got := a.want(a.send("PUT", path, second), 409)
 		info, _ := dig(got.body, "error", "additionalInfo").([]any)
@@ -322,7 +322,7 @@ func TestOwners_K49(t *testing.T) {
 			t.Errorf("the first one's resource changed: %s", after.raw)
 		}
 	})
-	t.Run("K-49 deleting the second deletes nothing of the first's", func(t *testing.T) {
+	t.Run("deleting the second deletes nothing of the first's", func(t *testing.T) {
 		a := &api{a.Instance, t}
 		if got := a.want(a.send("DELETE", path, nil, "Radial-Owner-Uid", "uid-2"), 409); got.code() != "NameConflict" {
 			t.Errorf("answered %s", got.raw)
@@ -331,7 +331,7 @@ func TestOwners_K49(t *testing.T) {
 			t.Errorf("the first one's resource changed: %s", after.raw)
 		}
 	})
-	t.Run("K-49 it takes over from one that it knows to be gone", func(t *testing.T) {
+	t.Run("it takes over from one that it knows to be gone", func(t *testing.T) {
 		a := &api{a.Instance, t}
 		body := adopted(group, "shop", "other", "web", "uid-2")
 		body["replaces"] = "uid-0"
@@ -342,12 +342,12 @@ func TestOwners_K49(t *testing.T) {
 			t.Errorf("answered %s", got.raw)
 		}
 	})
-	t.Run("K-49 and when the first has gone", func(t *testing.T) {
+	t.Run("and when the first has gone", func(t *testing.T) {
 		a := &api{a.Instance, t}
 		a.succeed(a.want(a.send("DELETE", path, nil, "Radial-Owner-Uid", "uid-2"), 202))
 		a.succeed(a.want(a.send("PUT", path, first), 201))
 	})
-	t.Run("K-49 half an owner is refused", func(t *testing.T) {
+	t.Run("half an owner is refused", func(t *testing.T) {
 		a := &api{a.Instance, t}
 		body := props(map[string]any{})
 		body["owner"] = map[string]any{"cluster": "local", "namespace": "shop", "kind": "Recipe", "name": "x"}

@@ -38,9 +38,9 @@ types:
           required: [d]
 `
 
-// TestBadInput_D22 is every 4xx that a client can get by what it sends: status,
+// TestBadInput is every 4xx that a client can get by what it sends: status,
 // code, what the message has to say, and what it must not.
-func TestBadInput_D22(t *testing.T) {
+func TestBadInput(t *testing.T) {
 	t.Parallel()
 	running, release := make(chan struct{}, 1), make(chan struct{})
 	d := &driver{execute: func(ctx context.Context, run recipe.Run) (recipe.Result, error) {
@@ -156,17 +156,17 @@ func TestBadInput_D22(t *testing.T) {
 					paths[path] = true
 				}
 				if len(details) < 10 || len(paths) < 10 {
-					t.Errorf("D-5: %d faults at %d paths are named: %s", len(details), len(paths), got.raw)
+					t.Errorf("%d faults at %d paths are named: %s", len(details), len(paths), got.raw)
 				}
 			}
 		})
 	}
 	// Nothing of all this left anything.
 	if got := a.send("GET", inert("x"), nil); got.status != 404 {
-		t.Errorf("D-8: a refused write left %s", got.raw)
+		t.Errorf("a refused write left %s", got.raw)
 	}
 	if got := a.want(a.send("GET", inert("there"), nil), 200); got.prop("size") != "L" {
-		t.Errorf("D-9: a refused write changed %s", got.raw)
+		t.Errorf("a refused write changed %s", got.raw)
 	}
 }
 
@@ -224,7 +224,7 @@ func (o *away) End(ctx context.Context, e store.Ending) error {
 	return o.Store.End(ctx, e)
 }
 
-func TestStoreDown_D22(t *testing.T) {
+func TestStoreDown(t *testing.T) {
 	t.Parallel()
 	running, release := make(chan struct{}, 1), make(chan struct{})
 	d := &driver{execute: func(_ context.Context, run recipe.Run) (recipe.Result, error) {
@@ -245,7 +245,7 @@ func TestStoreDown_D22(t *testing.T) {
 		"an operation": a.send("GET", under.header.Get("Azure-AsyncOperation"), nil), "readiness": a.send("GET", "/readyz", nil),
 	} {
 		if got.status != 503 || got.code() != "ServiceUnavailable" || got.header.Get("Retry-After") == "" {
-			t.Errorf("D-22: with the store away %s answers %d %s", name, got.status, got.raw)
+			t.Errorf("with the store away %s answers %d %s", name, got.status, got.raw)
 		}
 	}
 	a.want(a.send("GET", "/healthz", nil), 200) // the process is not at fault
@@ -256,9 +256,9 @@ func TestStoreDown_D22(t *testing.T) {
 	a.succeed(a.want(a.send("PUT", inert("a"), props(map[string]any{"size": "L"})), 201))
 }
 
-// TestPagesUnderWrites_D23 pages while others create and delete: what was there
+// TestPagesUnderWrites pages while others create and delete: what was there
 // all the time comes once, and nothing comes twice.
-func TestPagesUnderWrites_D23(t *testing.T) {
+func TestPagesUnderWrites(t *testing.T) {
 	t.Parallel()
 	a := start(t, Options{})
 	const still = 40
@@ -280,7 +280,7 @@ func TestPagesUnderWrites_D23(t *testing.T) {
 				for _, method := range []string{"PUT", "DELETE"} {
 					got, err := a.try(method, name, props(map[string]any{}))
 					if err != nil || got.status >= 500 {
-						t.Errorf("D-22: %s: %v %d %s", method, err, got.status, got.raw)
+						t.Errorf("%s: %v %d %s", method, err, got.status, got.raw)
 						return
 					}
 					if link := got.header.Get("Azure-AsyncOperation"); link != "" {
@@ -303,14 +303,14 @@ func TestPagesUnderWrites_D23(t *testing.T) {
 		kept := 0
 		for name, n := range seen {
 			if n != 1 {
-				t.Errorf("D-23 round %d: %s came %d times", round, name, n)
+				t.Errorf("round %d: %s came %d times", round, name, n)
 			}
 			if strings.HasSuffix(name, "still") {
 				kept++
 			}
 		}
 		if kept != still {
-			t.Errorf("D-23 round %d: %d of %d came", round, kept, still)
+			t.Errorf("round %d: %d of %d came", round, kept, still)
 		}
 	}
 	close(stop)

@@ -20,8 +20,8 @@ import (
 	"github.com/radial-project/radial/internal/tenant"
 )
 
-// A deletion with cascade=true deletes what uses its target and then the target
-// (D-6). It is an operation on a row of its own, which only says what is to go:
+// A deletion with cascade=true deletes what uses its target and then the target.
+// It is an operation on a row of its own, which only says what is to go:
 // it accepts the deletions of all users as its children and parks until they
 // have ended, in rounds until there are no users left. The target itself goes by
 // an ordinary deletion, whose transaction knows that nobody came meanwhile.

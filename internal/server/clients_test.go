@@ -42,7 +42,7 @@ func TestTypesAreListedOnce(t *testing.T) {
 	a.want(a.send("GET", "/planes/radius/local/providers/Applications.Link?api-version="+ucp, nil), 200)
 }
 
-func TestLocations_D3(t *testing.T) {
+func TestLocations(t *testing.T) {
 	a := &api{startInstance(t, Options{}), t}
 	const p = providers + "/MyCompany.Data"
 	q := "?api-version=" + ucp
@@ -59,7 +59,7 @@ func TestLocations_D3(t *testing.T) {
 	expect := func(want string) {
 		t.Helper()
 		if got := strings.Join(names(), ","); got != want {
-			t.Errorf("D-3: the locations are %s, want %s", got, want)
+			t.Errorf("the locations are %s, want %s", got, want)
 		}
 	}
 	expect("global")
@@ -79,7 +79,7 @@ func TestLocations_D3(t *testing.T) {
 
 // A type may be put into a built-in namespace step by step, as clients do that
 // find the namespace there.
-func TestTypeInBuiltinNamespace_D5(t *testing.T) {
+func TestTypeInBuiltinNamespace(t *testing.T) {
 	a := &api{startInstance(t, Options{}), t}
 	q := "?api-version=" + ucp
 	const typ = providers + "/radius.data/resourceTypes/ledgers"
@@ -142,7 +142,7 @@ func TestRecipeMetadataFromItsTemplate(t *testing.T) {
 }
 
 // What stands behind a resource may be of Azure, whose ids have no plane.
-func TestResourcesOfAzure_D3(t *testing.T) {
+func TestResourcesOfAzure(t *testing.T) {
 	a := &api{startInstance(t, Options{}), t}
 	q := "?api-version=" + ucp
 	a.want(a.send("PUT", group+q, `{}`), 200)

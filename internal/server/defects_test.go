@@ -109,10 +109,10 @@ func (d *dying) End(ctx context.Context, e store.Ending) error {
 	return d.write(func() error { return d.Store.End(ctx, e) })
 }
 
-// TestDefect8_CrashBetweenWrites_D18 kills the control plane at every store write
+// TestDefect8_CrashBetweenWrites kills the control plane at every store write
 // of a PUT and of a DELETE, before and after its commit: afterwards the operation
 // ends, or nothing is there, and the resource can be written in any case.
-func TestDefect8_CrashBetweenWrites_D18(t *testing.T) {
+func TestDefect8_CrashBetweenWrites(t *testing.T) {
 	t.Parallel()
 	kinds := []string{"PUT", "DELETE"}
 	for _, kind := range kinds {
@@ -125,7 +125,7 @@ func TestDefect8_CrashBetweenWrites_D18(t *testing.T) {
 				for at := int64(1); ; at++ {
 					if !crash(t, kind, at, after) {
 						if at < 4 {
-							t.Errorf("D-18: a %s has only %d writes to be killed at", kind, at-1)
+							t.Errorf("a %s has only %d writes to be killed at", kind, at-1)
 						}
 						return
 					}
@@ -173,7 +173,7 @@ func crash(t *testing.T, kind string, at int64, after bool) bool {
 	died := dying.dead.Load()
 	a.Stop()
 	b := &api{startInstance(t, Options{Dir: a.Dir, Recipes: engine(d), Lease: 500 * time.Millisecond}), t}
-	where := fmt.Sprintf("D-18: %s killed at write %d (after %v)", kind, at, after)
+	where := fmt.Sprintf("%s killed at write %d (after %v)", kind, at, after)
 	// Whatever was accepted ends.
 	for _, op := range b.want(b.send("GET", version(statuses+"?live=true", ucp), nil), 200).body["value"].([]any) {
 		id, _ := dig(op, "name").(string)
@@ -200,9 +200,9 @@ func crash(t *testing.T, kind string, at int64, after bool) bool {
 	return died
 }
 
-// TestDefect10_InvalidPutChangesNothing_D9: a refused update of an existing
+// TestDefect10_InvalidPutChangesNothing: a refused update of an existing
 // resource leaves it byte-identical, its tag too, and queues nothing.
-func TestDefect10_InvalidPutChangesNothing_D9(t *testing.T) {
+func TestDefect10_InvalidPutChangesNothing(t *testing.T) {
 	t.Parallel()
 	a := start(t, Options{Recipes: engine(&driver{})})
 	a.succeed(a.want(a.send("PUT", made("a"), withEnv(map[string]any{"size": "S", "password": "correct horse"})), 201))
@@ -218,21 +218,21 @@ func TestDefect10_InvalidPutChangesNothing_D9(t *testing.T) {
 	}
 	after := a.want(a.send("GET", made("a"), nil), 200)
 	if after.raw != before.raw || after.header.Get("ETag") != before.header.Get("ETag") {
-		t.Errorf("D-9: changed from %s to %s", before.raw, after.raw)
+		t.Errorf("changed from %s to %s", before.raw, after.raw)
 	}
 	now, live, err := a.Store.Get(t.Context(), id)
 	if err != nil || live != nil || cmp.Diff(row, now) != "" {
-		t.Errorf("D-9: the row changed: %v, %v\n%s", err, live, cmp.Diff(row, now))
+		t.Errorf("the row changed: %v, %v\n%s", err, live, cmp.Diff(row, now))
 	}
 	if n, _, err := a.Store.Pending(t.Context()); err != nil || n != 0 || operations() != queued {
-		t.Errorf("D-9: %d operations wait, %v", n, err)
+		t.Errorf("%d operations wait, %v", n, err)
 	}
 }
 
-// TestDefect11_RedeployForgetsOutputs_D31: what a new run no longer returns is
+// TestDefect11_RedeployForgetsOutputs: what a new run no longer returns is
 // deleted after it succeeded; what a failed one had and made is all known, and
 // goes with the resource.
-func TestDefect11_RedeployForgetsOutputs_D31(t *testing.T) {
+func TestDefect11_RedeployForgetsOutputs(t *testing.T) {
 	t.Parallel()
 	one, two, three := output("one"), output("two"), output("three")
 	var version_ atomic.Int64
@@ -267,26 +267,26 @@ func TestDefect11_RedeployForgetsOutputs_D31(t *testing.T) {
 		return strings.Join(names, ",")
 	}
 	if got := deployed(1, "Succeeded"); got != "one,two" {
-		t.Errorf("D-31: version 1 has %s", got)
+		t.Errorf("version 1 has %s", got)
 	}
 	if got := deployed(2, "Succeeded"); got != "one" || len(d.gone) != 1 || !d.gone[0].Equal(two.ID) {
-		t.Errorf("D-31: version 2 has %s, and deleted were %v", got, d.gone)
+		t.Errorf("version 2 has %s, and deleted were %v", got, d.gone)
 	}
 	if got := deployed(1, "Succeeded"); got != "one,two" {
-		t.Errorf("D-31: version 1 again has %s", got)
+		t.Errorf("version 1 again has %s", got)
 	}
 	if got := deployed(3, "Failed"); got != "one,two,three" || len(d.gone) != 1 {
-		t.Errorf("D-31: after a failed version 3 are known %s, and deleted were %v", got, d.gone)
+		t.Errorf("after a failed version 3 are known %s, and deleted were %v", got, d.gone)
 	}
 	a.succeed(a.want(a.send("DELETE", made("a"), nil), 202))
 	if gone := uniqueIDs(d.gone); len(gone) != 3 || !gone[one.ID.Key()] || !gone[three.ID.Key()] {
-		t.Errorf("D-31: the deletion took %v", d.gone)
+		t.Errorf("the deletion took %v", d.gone)
 	}
 }
 
-// TestDefect13_SecretSurvivesRetry_D28: a worker dies in the middle of a recipe;
+// TestDefect13_SecretSurvivesRetry: a worker dies in the middle of a recipe;
 // the rerun, by another one, has the secret.
-func TestDefect13_SecretSurvivesRetry_D28(t *testing.T) {
+func TestDefect13_SecretSurvivesRetry(t *testing.T) {
 	t.Parallel()
 	running := make(chan struct{})
 	first := &driver{execute: func(ctx context.Context, run recipe.Run) (recipe.Result, error) {
@@ -311,18 +311,18 @@ func TestDefect13_SecretSurvivesRetry_D28(t *testing.T) {
 	link := started.header.Get("Azure-AsyncOperation")
 	end := b.want(b.send("GET", link[strings.Index(link, "/planes"):], nil, "Prefer", "wait=30"), 200)
 	if end.body["status"] != "Succeeded" || end.body["attempts"] != 2.0 {
-		t.Fatalf("D-18: after the worker's death: %s", end.raw)
+		t.Fatalf("after the worker's death: %s", end.raw)
 	}
 	if got := again.last(t).Context.Resource.Properties["password"]; got != "correct horse" {
-		t.Error("D-28: the rerun does not have the secret")
+		t.Error("the rerun does not have the secret")
 	}
 	if secrets := b.want(b.send("POST", version(group+"/providers/"+madeType+"/a/listSecrets", testVersion), `{}`), 200); secrets.body["password"] != "correct horse" {
-		t.Errorf("D-28: stored is %s", secrets.raw)
+		t.Errorf("stored is %s", secrets.raw)
 	}
 }
 
 // Parameters: recipe definition < environment < developer.
-func TestParameters_D33(t *testing.T) {
+func TestParameters(t *testing.T) {
 	t.Parallel()
 	d := &driver{}
 	a := start(t, Options{})
@@ -347,9 +347,9 @@ func TestParameters_D33(t *testing.T) {
 	})), 200)
 	b.succeed(b.want(b.send("PUT", made("a"), props(map[string]any{"environment": env, "recipe": map[string]any{"parameters": map[string]any{"c": "developer"}}})), 201))
 	if diff := cmp.Diff(map[string]any{"a": "definition", "b": "environment", "c": "developer"}, d.last(t).Parameters); diff != "" {
-		t.Errorf("D-33 (-want +got):\n%s", diff)
+		t.Errorf("(-want +got):\n%s", diff)
 	}
 }
 
-// loaded reads recipe packs for TestParameters_D33.
+// loaded reads recipe packs for TestParameters.
 var loaded func(context.Context, core.ID) (core.Resource, error)

@@ -22,7 +22,7 @@ func manifestOf(schema string) string {
 
 const evolving = "/planes/radius/local/providers/System.Resources/resourceProviders/Evolve.Things"
 
-func TestEvolution_D5(t *testing.T) {
+func TestEvolution(t *testing.T) {
 	t.Parallel()
 	a := start(t, Options{})
 	register := func(schema, query string) answer {
@@ -57,19 +57,19 @@ func TestEvolution_D5(t *testing.T) {
 			continue
 		}
 		if got.status != 409 || got.code() != "Conflict" {
-			t.Errorf("D-5 %s: answered %d %s", name, got.status, got.raw)
+			t.Errorf("%s: answered %d %s", name, got.status, got.raw)
 			continue
 		}
 		info := dig(got.body["error"].(map[string]any)["additionalInfo"].([]any)[0], "info")
 		ids, _ := dig(info, "ids").([]any)
 		if dig(info, "count") != 12.0 || len(ids) != 10 || ids[0] != group+"/providers/Evolve.Things/one/r00" {
-			t.Errorf("D-5 %s: the offending ids are %v", name, info)
+			t.Errorf("%s: the offending ids are %v", name, info)
 		}
 		if !strings.Contains(got.raw, c.says) || !strings.Contains(got.raw, "force=true") || strings.Contains(got.raw, "needle") || strings.Contains(got.raw, "huge") {
-			t.Errorf("D-5 %s: the refusal is %s", name, got.raw)
+			t.Errorf("%s: the refusal is %s", name, got.raw)
 		}
 		if now := a.want(a.send("GET", version(evolving+"/manifest", ucp), nil), 200); !strings.Contains(now.raw, `"open"`) || strings.Contains(now.raw, "enum") {
-			t.Errorf("D-5 %s: a refused registration changed %s", name, now.raw)
+			t.Errorf("%s: a refused registration changed %s", name, now.raw)
 		}
 	}
 	// By the narrow route of one API version too, and forced.
@@ -78,7 +78,7 @@ func TestEvolution_D5(t *testing.T) {
 	a.want(a.send("PUT", version(path, ucp), narrow), 409)
 	a.want(a.send("PUT", version(path+"?force=true", ucp), narrow), 200)
 	if got := a.want(a.send("PATCH", one("r00"), props(map[string]any{"open": "y"})), 400); !strings.Contains(got.message(), "size") {
-		t.Errorf("D-5: after a forced registration the stored value counts: %s", got.raw)
+		t.Errorf("after a forced registration the stored value counts: %s", got.raw)
 	}
 	a.want(a.send("GET", one("r00"), nil), 200)
 }
@@ -96,9 +96,9 @@ func usedBy(t *testing.T, got answer) (ids []string, count int) {
 	return ids, int(dig(infos[0], "info", "count").(float64))
 }
 
-// TestDefect15_InUse_D6: what is in use is not deleted, and the refusal lists
+// TestDefect15_InUse: what is in use is not deleted, and the refusal lists
 // what uses it; lists of other types do not notice (defect 15).
-func TestDefect15_InUse_D6(t *testing.T) {
+func TestDefect15_InUse(t *testing.T) {
 	t.Parallel()
 	a := start(t, Options{})
 	const (
@@ -120,13 +120,13 @@ func TestDefect15_InUse_D6(t *testing.T) {
 		users int
 		first string
 	}{
-		"D-6 a type":              {version(registered+"/resourceTypes/inert", ucp), 12, "inert/m00"},
-		"D-6 an API version":      {version(registered+"/resourceTypes/inert/apiVersions/"+testVersion, ucp), 12, "inert/m00"},
-		"D-6 a resource provider": {version(registered, ucp), 12, "inert/m00"},
-		"D-6 a group":             {version(group, ucp), 16, "Applications.Core"},
-		"D-6 an environment":      {version(envID, ucp), 13, "Applications.Core/applications/shop"},
-		"D-6 an application":      {version(app, ucp), 12, "inert/m00"},
-		"D-6 a recipe pack":       {version(pack, radius), 1, "environments/next"},
+		"a type":              {version(registered+"/resourceTypes/inert", ucp), 12, "inert/m00"},
+		"an API version":      {version(registered+"/resourceTypes/inert/apiVersions/"+testVersion, ucp), 12, "inert/m00"},
+		"a resource provider": {version(registered, ucp), 12, "inert/m00"},
+		"a group":             {version(group, ucp), 16, "Applications.Core"},
+		"an environment":      {version(envID, ucp), 13, "Applications.Core/applications/shop"},
+		"an application":      {version(app, ucp), 12, "inert/m00"},
+		"a recipe pack":       {version(pack, radius), 1, "environments/next"},
 	} {
 		got := a.send("DELETE", c.path, nil)
 		if got.status != 409 || got.code() != "Conflict" {
@@ -139,7 +139,7 @@ func TestDefect15_InUse_D6(t *testing.T) {
 		}
 	}
 	if after := a.want(a.send("GET", version(group+"/providers/"+inertType, testVersion), nil), 200).raw; after != before {
-		t.Errorf("D-6: refused deletions changed %s to %s", before, after)
+		t.Errorf("refused deletions changed %s to %s", before, after)
 	}
 
 	// An API version that nothing was written with goes, and so does a type;
@@ -154,9 +154,9 @@ func TestDefect15_InUse_D6(t *testing.T) {
 	a.want(a.send("DELETE", version(pack, radius), nil), 200)
 }
 
-// TestDefect15_Cascade_D6: on request what uses a thing goes before it, each by
+// TestDefect15_Cascade: on request what uses a thing goes before it, each by
 // its own deletion, with one worker.
-func TestDefect15_Cascade_D6(t *testing.T) {
+func TestDefect15_Cascade(t *testing.T) {
 	t.Parallel()
 	const (
 		app   = group + "/providers/Applications.Core/applications/shop"
@@ -222,7 +222,7 @@ func TestDefect15_Cascade_D6(t *testing.T) {
 }
 
 // A cascade in which one deletion fails keeps the target and says which.
-func TestCascadeFails_D6(t *testing.T) {
+func TestCascadeFails(t *testing.T) {
 	t.Parallel()
 	var mended atomic.Bool
 	d := &driver{
@@ -254,7 +254,7 @@ func TestCascadeFails_D6(t *testing.T) {
 }
 
 // A cascade ends although what uses its target is made again each time.
-func TestCascadeEnds_D6(t *testing.T) {
+func TestCascadeEnds(t *testing.T) {
 	t.Parallel()
 	var a *api
 	var count atomic.Int32
@@ -272,7 +272,7 @@ func TestCascadeEnds_D6(t *testing.T) {
 	a.succeed(a.want(a.send("PUT", made("first"), withEnv(map[string]any{})), 201))
 	end := a.await(a.want(a.send("DELETE", version(envID+"?cascade=true", ucp), nil), 202))
 	if n := count.Load(); end.body["status"] != "Failed" || !strings.Contains(end.raw, "made again as fast as it is deleted") || n > 30 {
-		t.Errorf("D-6: after %d deletions the cascade is %s", n, end.raw)
+		t.Errorf("after %d deletions the cascade is %s", n, end.raw)
 	}
 	a.want(a.send("GET", version(envID, ucp), nil), 200)
 }

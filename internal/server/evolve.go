@@ -80,7 +80,7 @@ func (s *Server) checkRemoved(ctx context.Context, old, next *manifest.Manifest)
 	return nil
 }
 
-// checkEvolved refuses schemas that stored resources do not fit (D-5). They are
+// checkEvolved refuses schemas that stored resources do not fit. They are
 // read page by page, their sealed values opened, and nothing is changed.
 func (s *Server) checkEvolved(ctx context.Context, old, next *manifest.Manifest) error {
 	if next == nil {

@@ -11,7 +11,7 @@ import (
 
 // A registration reaches every process on the store, and who is told of it by
 // the change stream finds the type there.
-func TestRegistrationFollows_D5(t *testing.T) {
+func TestRegistrationFollows(t *testing.T) {
 	t.Parallel()
 	a := start(t, Options{})
 	b := &api{Instance: startInstance(t, Options{Beside: a.Instance, NoWorkers: true}), t: t}
@@ -39,7 +39,7 @@ func TestRegistrationFollows_D5(t *testing.T) {
 
 // Two servers on one store that change one namespace at the same time: the edits
 // of both are there.
-func TestRegistrationsAtOnce_D5(t *testing.T) {
+func TestRegistrationsAtOnce(t *testing.T) {
 	t.Parallel()
 	a := start(t, Options{})
 	b := &api{Instance: startInstance(t, Options{Beside: a.Instance, NoWorkers: true}), t: t}
@@ -66,7 +66,7 @@ func TestRegistrationsAtOnce_D5(t *testing.T) {
 	}
 	for n := range 2 * each {
 		if name := fmt.Sprintf(`"t%d":`, n); !strings.Contains(string(stored["At.Once"]), name) {
-			t.Errorf("D-5: the edit that made type %d is lost: %s, the server says %s", n, stored["At.Once"], got.raw)
+			t.Errorf("the edit that made type %d is lost: %s, the server says %s", n, stored["At.Once"], got.raw)
 		}
 	}
 }

@@ -150,7 +150,7 @@ func (s *Server) awaitMessages(r *arm.Request, id string, after int64) ([]store.
 	}
 }
 
-// cancelOperation asks for the end of an operation (D-20): 202 with the
+// cancelOperation asks for the end of an operation: 202 with the
 // operation as it is then, 409 once it has ended.
 func (s *Server) cancelOperation(w http.ResponseWriter, r *arm.Request) error {
 	op, err := s.o.Store.Cancel(r.Context(), store.Cancel{

@@ -15,10 +15,10 @@ import (
 
 const keysetsPath = "/planes/radius/local/providers/System.Resources/keysets"
 
-// TestDefect12_RotationUnderLoad_D24: keysets are rotated twice through the API
+// TestDefect12_RotationUnderLoad: keysets are rotated twice through the API
 // while clients write, patch and read secrets and recipes run: no request meets
 // a value that does not open, and the old keys are destroyed.
-func TestDefect12_RotationUnderLoad_D24(t *testing.T) {
+func TestDefect12_RotationUnderLoad(t *testing.T) {
 	t.Parallel()
 	d := &driver{execute: func(_ context.Context, run recipe.Run) (recipe.Result, error) {
 		given, _ := run.Context.Resource.Properties["password"].(string)

@@ -18,7 +18,7 @@ import (
 )
 
 // operationStatus answers an operation. With `Prefer: wait=<seconds>` the
-// answer is held until the operation has ended or the time is over (D-21).
+// answer is held until the operation has ended or the time is over.
 func (s *Server) operationStatus(w http.ResponseWriter, r *arm.Request) error {
 	op, err := s.await(r)
 	if err != nil {

@@ -26,7 +26,7 @@ func withEnv(v map[string]any) map[string]any {
 	return props(v)
 }
 
-func TestCancel_D20(t *testing.T) {
+func TestCancel(t *testing.T) {
 	t.Parallel()
 	running := make(chan struct{}, 10)
 	var hang atomic.Bool
@@ -52,19 +52,19 @@ func TestCancel_D20(t *testing.T) {
 
 	got := a.want(cancel(second.operationID()), 202)
 	if got.body["status"] != "Canceled" {
-		t.Errorf("D-20: one that no worker holds ends at once, but it is %s", got.raw)
+		t.Errorf("one that no worker holds ends at once, but it is %s", got.raw)
 	}
 	got = a.want(cancel(first.operationID()), 202)
 	if got.header.Get("Azure-AsyncOperation") == "" || got.header.Get("Location") == "" {
-		t.Errorf("D-20: the answer says not how to follow it: %v", got.header)
+		t.Errorf("the answer says not how to follow it: %v", got.header)
 	}
 	for _, started := range []answer{first, second} {
 		end := a.await(started)
 		if end.body["status"] != "Canceled" || dig(end.body, "error", "code") != "OperationCanceled" || end.body["endTime"] == nil {
-			t.Errorf("D-20: after the cancellation: %s", end.raw)
+			t.Errorf("after the cancellation: %s", end.raw)
 		}
 		if got := a.want(cancel(started.operationID()), 409); got.code() != "Conflict" || !strings.Contains(got.message(), "Canceled") {
-			t.Errorf("D-20: a second cancellation: %s", got.raw)
+			t.Errorf("a second cancellation: %s", got.raw)
 		}
 	}
 	a.want(cancel("11111111-1111-1111-1111-111111111111"), 404)
@@ -72,17 +72,17 @@ func TestCancel_D20(t *testing.T) {
 	// What was made is known, and both resources can be written again.
 	for _, name := range []string{"a", "b"} {
 		if got := a.want(a.send("GET", made(name), nil), 200); got.prop("provisioningState") != "Canceled" {
-			t.Errorf("D-19: %s is %s", name, got.raw)
+			t.Errorf("%s is %s", name, got.raw)
 		}
 	}
 	if got := a.want(a.send("GET", made("a"), nil), 200); fmt.Sprint(got.prop("status", "outputResources")) == "<nil>" {
-		t.Errorf("D-31: a canceled run forgot what it made: %s", got.raw)
+		t.Errorf("a canceled run forgot what it made: %s", got.raw)
 	}
 	hang.Store(false)
 	a.succeed(a.want(a.send("PUT", made("a"), withEnv(map[string]any{})), 201))
 }
 
-func TestOperations_D20(t *testing.T) {
+func TestOperations(t *testing.T) {
 	t.Parallel()
 	var fail atomic.Bool
 	fail.Store(true)
@@ -141,13 +141,13 @@ func TestOperations_D20(t *testing.T) {
 	}
 	a.want(a.send("GET", version(statuses+"?live=perhaps", ucp), nil), 400)
 
-	// Retried: the same again, with the secret (D-28), and only once.
+	// Retried: the same again, with the secret, and only once.
 	retry := func(op string) answer { return a.send("POST", version(statuses+"/"+op+"/retry", ucp), `{}`) }
 	fail.Store(false)
 	again := a.want(retry(started.operationID()), 202)
 	a.succeed(again)
 	if run := d.last(t); run.Context.Resource.Properties["password"] != "needle-of-the-log" {
-		t.Error("D-28: a retried operation does not have the secret")
+		t.Error("a retried operation does not have the secret")
 	}
 	if got := a.want(retry(started.operationID()), 409); !strings.Contains(got.message(), again.operationID()) {
 		t.Errorf("a retry of what was followed: %s", got.raw)
@@ -160,7 +160,7 @@ func TestOperations_D20(t *testing.T) {
 
 // A recipe has a deadline of its own: its operation ends as Failed, with what it
 // made recorded, long before the operation's would be over.
-func TestRecipeDeadline_D47(t *testing.T) {
+func TestRecipeDeadline(t *testing.T) {
 	t.Parallel()
 	d := &driver{execute: func(ctx context.Context, run recipe.Run) (recipe.Result, error) {
 		if run.Owner.Name() != "slow" {
@@ -175,17 +175,17 @@ func TestRecipeDeadline_D47(t *testing.T) {
 	a := start(t, Options{Recipes: engine(d), RecipeDeadline: 300 * time.Millisecond})
 	end := a.await(a.want(a.send("PUT", made("slow"), withEnv(map[string]any{})), 201))
 	if end.body["status"] != "Failed" || dig(end.body, "error", "code") != "RecipeDeploymentFailed" || !strings.Contains(end.raw, "300ms") {
-		t.Errorf("D-47: the operation ended as %s", end.raw)
+		t.Errorf("the operation ended as %s", end.raw)
 	}
 	if got := a.want(a.send("GET", made("slow"), nil), 200); !strings.Contains(got.raw, "half") || got.prop("recipe", "recipeStatus") != "executionError" {
-		t.Errorf("D-47: GET answers %s", got.raw)
+		t.Errorf("GET answers %s", got.raw)
 	}
 	a.succeed(a.want(a.send("PUT", made("quick"), withEnv(map[string]any{})), 201))
 }
 
 // The end of an operation that waits for others is theirs, too: a cascade that is
 // canceled stops deleting.
-func TestCancelCascade_D20(t *testing.T) {
+func TestCancelCascade(t *testing.T) {
 	t.Parallel()
 	removing := make(chan struct{}, 10)
 	d := &driver{
@@ -207,14 +207,14 @@ func TestCancelCascade_D20(t *testing.T) {
 	<-removing // by the only worker: the cascade is parked, and one of the two waits
 	got := a.want(a.send("POST", version(statuses+"/"+cascade.operationID()+"/cancel", ucp), `{}`), 202)
 	if got.body["status"] != "Canceled" {
-		t.Errorf("D-20: the cascade is %s", got.raw)
+		t.Errorf("the cascade is %s", got.raw)
 	}
 	for _, name := range []string{"a", "b"} {
 		list := a.want(a.send("GET", version(statuses+"?resource="+group+"/providers/"+madeType+"/"+name, ucp), nil), 200)
 		child, _ := dig(list.body["value"].([]any)[0], "name").(string)
 		end := a.want(a.send("GET", version(statuses+"/"+child, ucp), nil, "Prefer", "wait=20"), 200)
 		if end.body["status"] != "Canceled" || dig(end.body, "error", "code") != "OperationCanceled" {
-			t.Errorf("D-20: the deletion of %s is %s", name, end.raw)
+			t.Errorf("the deletion of %s is %s", name, end.raw)
 		}
 		a.want(a.send("GET", made(name), nil), 200)
 	}

@@ -37,14 +37,14 @@ func TestSecrets(t *testing.T) {
 		"list":  []any{[]any{map[string]any{"token": nil, "open": "o"}}},
 		"whole": nil,
 	}
-	t.Run("D-25 GET redacts to null at every depth and shape", func(t *testing.T) {
+	t.Run("GET redacts to null at every depth and shape", func(t *testing.T) {
 		a := &api{a.Instance, t}
 		got := a.want(a.send("GET", inert("s"), nil), 200)
 		if diff := cmp.Diff(redacted, got.body["properties"]); diff != "" {
 			t.Errorf("GET (-want +got):\n%s", diff)
 		}
 	})
-	t.Run("D-25 list, and the answers of writes, redact too", func(t *testing.T) {
+	t.Run("list, and the answers of writes, redact too", func(t *testing.T) {
 		a := &api{a.Instance, t}
 		list := a.want(a.send("GET", version(group+"/providers/"+inertType, testVersion), nil), 200)
 		put := a.want(a.send("PUT", inert("s"), props(shapes)), 201)
@@ -58,7 +58,7 @@ func TestSecrets(t *testing.T) {
 			}
 		}
 	})
-	t.Run("D-26 listSecrets answers them for every type", func(t *testing.T) {
+	t.Run("listSecrets answers them for every type", func(t *testing.T) {
 		a := &api{a.Instance, t}
 		got := a.want(a.send("POST", version(group+"/providers/"+inertType+"/s/LISTSECRETS", testVersion), `{}`), 200)
 		want := map[string]any{
@@ -80,9 +80,9 @@ func TestSecrets(t *testing.T) {
 	})
 }
 
-// TestRecipeSecrets_D27 follows a recipe's secrets from the run to listSecrets,
+// TestRecipeSecrets follows a recipe's secrets from the run to listSecrets,
 // over a restart.
-func TestRecipeSecrets_D27(t *testing.T) {
+func TestRecipeSecrets(t *testing.T) {
 	t.Parallel()
 	d := &driver{execute: func(_ context.Context, run recipe.Run) (recipe.Result, error) {
 		return recipe.Result{
@@ -121,9 +121,9 @@ func TestRecipeSecrets_D27(t *testing.T) {
 	check(&api{startInstance(t, Options{Dir: a.Dir, Recipes: engine(d)}), t})
 }
 
-// TestLateSecrets_D25: what a schema comes to call sensitive is a secret from
+// TestLateSecrets: what a schema comes to call sensitive is a secret from
 // then on, also where a recipe answered it before.
-func TestLateSecrets_D25(t *testing.T) {
+func TestLateSecrets(t *testing.T) {
 	t.Parallel()
 	d := &driver{execute: func(_ context.Context, run recipe.Run) (recipe.Result, error) {
 		return recipe.Result{Definition: run.Definition, Values: map[string]any{"host": "needle-host", "port": 5432}}, nil
@@ -141,44 +141,44 @@ func TestLateSecrets_D25(t *testing.T) {
 		strings.Replace(testManifest, host, host+", x-radius-sensitive: true", 1), "Content-Type", "application/yaml"), 200)
 	got := a.want(a.send("GET", made("db"), nil), 200)
 	if strings.Contains(got.raw, "needle") || got.prop("port") != 5432.0 {
-		t.Errorf("D-25: GET answered %s", got.raw)
+		t.Errorf("GET answered %s", got.raw)
 	}
 	secrets := a.want(a.send("POST", version(group+"/providers/"+madeType+"/db/listSecrets", testVersion), `{}`), 200)
 	if diff := cmp.Diff(map[string]any{"host": "needle-host"}, secrets.body); diff != "" {
-		t.Errorf("D-26: listSecrets (-want +got):\n%s", diff)
+		t.Errorf("listSecrets (-want +got):\n%s", diff)
 	}
 }
 
-func TestDefaultController_D29(t *testing.T) {
+func TestDefaultController(t *testing.T) {
 	t.Parallel()
 	d := &driver{}
 	a := start(t, Options{Recipes: engine(d)})
-	t.Run("D-29 a type with ManualResourceProvisioning is inert", func(t *testing.T) {
+	t.Run("a type with ManualResourceProvisioning is inert", func(t *testing.T) {
 		a := &api{a.Instance, t}
 		a.succeed(a.want(a.send("PUT", inert("i"), props(map[string]any{"environment": envID})), 201))
 		if n := d.count(); n != 0 {
 			t.Errorf("%d recipes ran", n)
 		}
 	})
-	t.Run("D-29 so is a resource that says manual", func(t *testing.T) {
+	t.Run("so is a resource that says manual", func(t *testing.T) {
 		a := &api{a.Instance, t}
 		a.succeed(a.want(a.send("PUT", made("m"), props(map[string]any{"environment": envID, "resourceProvisioning": "manual"})), 201))
 		if n := d.count(); n != 0 {
 			t.Errorf("%d recipes ran", n)
 		}
 	})
-	t.Run("D-29 any other runs its recipe", func(t *testing.T) {
+	t.Run("any other runs its recipe", func(t *testing.T) {
 		a := &api{a.Instance, t}
 		a.succeed(a.want(a.send("PUT", made("r"), props(map[string]any{"environment": envID})), 201))
 		if n := d.count(); n != 1 {
 			t.Errorf("%d recipes ran, want 1", n)
 		}
 	})
-	t.Run("D-29 one without an environment is refused at once", func(t *testing.T) {
+	t.Run("one without an environment is refused at once", func(t *testing.T) {
 		a := &api{a.Instance, t}
 		a.want(a.send("PUT", made("none"), props(map[string]any{})), 400)
 	})
-	t.Run("D-29 without a registered recipe the operation fails and says what to do", func(t *testing.T) {
+	t.Run("without a registered recipe the operation fails and says what to do", func(t *testing.T) {
 		a := &api{a.Instance, t}
 		path := version(group+"/providers/Applications.Datastores/mongoDatabases/m", ucp)
 		got := a.await(a.want(a.send("PUT", path, props(map[string]any{"environment": envID})), 201))
@@ -232,7 +232,7 @@ func TestRecipe_D30(t *testing.T) {
 	})
 	a.succeed(a.want(a.send("PUT", made("db"), body), 201))
 
-	t.Run("D-30 the recipe gets the context object", func(t *testing.T) {
+	t.Run("the recipe gets the context object", func(t *testing.T) {
 		run := d.last(t)
 		c := run.Context
 		if c.Resource.Name != "db" || c.Resource.Type != madeType || c.Resource.ID != group+"/providers/Test.Things/made/db" ||
@@ -248,7 +248,7 @@ func TestRecipe_D30(t *testing.T) {
 			t.Errorf("parameters: %#v", run.Parameters)
 		}
 	})
-	t.Run("D-30 values land in declared read-only properties and in computedValues, resources in outputResources", func(t *testing.T) {
+	t.Run("values land in declared read-only properties and in computedValues, resources in outputResources", func(t *testing.T) {
 		a := &api{a.Instance, t}
 		got := a.want(a.send("GET", made("db"), nil), 200)
 		want := map[string]any{
@@ -270,7 +270,7 @@ func TestRecipe_D30(t *testing.T) {
 			t.Errorf("recipe (-want +got):\n%s", diff)
 		}
 	})
-	t.Run("D-30 a failed run keeps what was answered and forgets no output", func(t *testing.T) {
+	t.Run("a failed run keeps what was answered and forgets no output", func(t *testing.T) {
 		a := &api{a.Instance, t}
 		fail = core.Errorf(core.CodeRecipeDeployment, "the template test/made:1 failed at resource web: quota exceeded").WithTarget("web")
 		got := a.await(a.want(a.send("PUT", made("db"), body), 201))
@@ -284,7 +284,7 @@ func TestRecipe_D30(t *testing.T) {
 			t.Errorf("GET answered %s", res.raw)
 		}
 	})
-	t.Run("D-30 DELETE hands the engine all outputs and then the resource goes", func(t *testing.T) {
+	t.Run("DELETE hands the engine all outputs and then the resource goes", func(t *testing.T) {
 		a := &api{a.Instance, t}
 		a.succeed(a.want(a.send("DELETE", made("db"), nil), 202))
 		a.want(a.send("GET", made("db"), nil), 404)
@@ -299,7 +299,7 @@ func TestRecipe_D30(t *testing.T) {
 }
 
 // A resource that becomes manual gives up what its recipe made.
-func TestManualAfterRecipe_D29(t *testing.T) {
+func TestManualAfterRecipe(t *testing.T) {
 	t.Parallel()
 	made1 := output("one")
 	d := &driver{execute: func(_ context.Context, run recipe.Run) (recipe.Result, error) {
@@ -321,7 +321,7 @@ func TestManualAfterRecipe_D29(t *testing.T) {
 }
 
 // A restart takes up what a shutdown interrupted, with its secrets.
-func TestRestart_D29(t *testing.T) {
+func TestRestart(t *testing.T) {
 	t.Parallel()
 	running := make(chan struct{})
 	first := &driver{execute: func(ctx context.Context, run recipe.Run) (recipe.Result, error) {
@@ -348,8 +348,8 @@ func TestRestart_D29(t *testing.T) {
 	}
 }
 
-// TestGeneric_D1 reads the code of package dynamic for names of types.
-func TestGeneric_D1(t *testing.T) {
+// TestGeneric reads the code of package dynamic for names of types.
+func TestGeneric(t *testing.T) {
 	t.Parallel()
 	names := map[string]bool{}
 	for _, m := range manifest.Builtin() {

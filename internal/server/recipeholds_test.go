@@ -30,10 +30,10 @@ func (nowhere) Resolve(context.Context, extension.Scope, extension.Secrets) (ext
 	return nil, core.Errorf(core.CodeTarget, "there is no cluster here")
 }
 
-// TestRecipeHoldsResources_S49: a recipe's template makes resources of the control
+// TestRecipeHoldsResources: a recipe's template makes resources of the control
 // plane, directly and in a nested deployment, one of which has a recipe itself. The
 // only worker does all: the recipe waits without it. What it made goes with it.
-func TestRecipeHoldsResources_S49(t *testing.T) {
+func TestRecipeHoldsResources(t *testing.T) {
 	t.Parallel()
 	driver := template.New(template.Options{Resolver: nowhere{}, Now: time.Now, NewGUID: uuid.NewString, Fetcher: texts{
 		"test/made:1": `{"contentVersion":"1.0.0.0","languageVersion":"2.0","parameters":{"context":{"type":"object"},"pw":{"type":"securestring","defaultValue":"[newGuid()]"}},"resources":{
@@ -52,23 +52,23 @@ func TestRecipeHoldsResources_S49(t *testing.T) {
 	a.succeed(a.want(a.send("PUT", made("db"), props(map[string]any{"environment": envID})), 201))
 	got := a.want(a.send("GET", made("db"), nil), 200)
 	if got.prop("host") != "cache.example" {
-		t.Errorf("S-49: it answers %s", got.raw)
+		t.Errorf("it answers %s", got.raw)
 	}
 	cache := version(group+"/providers/Applications.Datastores/redisCaches/db-cache", ucp)
 	if r := a.want(a.send("GET", cache, nil), 200); r.prop("host") != "cache.example" || r.prop("provisioningState") != "Succeeded" {
-		t.Errorf("S-49: the cache is %s", r.raw)
+		t.Errorf("the cache is %s", r.raw)
 	}
 	a.want(a.send("GET", inert("note"), nil), 200)
 	// What was made up before the recipe waited is what it answers afterwards.
 	outer := a.want(a.send("POST", version(group+"/providers/"+madeType+"/db/listSecrets", testVersion), `{}`), 200)
 	note := a.want(a.send("POST", version(group+"/providers/"+inertType+"/note/listSecrets", testVersion), `{}`), 200)
 	if pw, _ := outer.body["password"].(string); len(pw) != 36 || note.body["password"] != pw {
-		t.Errorf("S-45: the recipe answers another password than it gave")
+		t.Errorf("the recipe answers another password than it gave")
 	}
 	outputs := got.raw[max(0, strings.Index(got.raw, `"outputResources"`)):]
 	for _, name := range []string{"redisCaches/db-cache", "inert/note"} {
 		if !strings.Contains(outputs, name) {
-			t.Errorf("S-49: %s is not among its outputs: %s", name, got.raw)
+			t.Errorf("%s is not among its outputs: %s", name, got.raw)
 		}
 	}
 

@@ -131,7 +131,7 @@ func deleted(w http.ResponseWriter, found bool, err error) error {
 }
 
 // forced reads `force=true`: the schema is replaced although stored resources do
-// not fit it (D-5).
+// not fit it.
 func forced(r *arm.Request) bool { return strings.EqualFold(r.Query("force"), "true") }
 
 // Manifests, whole: our own addition to the wire.

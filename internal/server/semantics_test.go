@@ -74,7 +74,7 @@ func language(name string) string {
 	return version(group+"/providers/Test.Language/language/"+name, testVersion)
 }
 
-func TestSensitiveNulls_D12(t *testing.T) {
+func TestSensitiveNulls(t *testing.T) {
 	t.Parallel()
 	a := startLanguage(t)
 	path := group + "/providers/Test.Language/inert/a"
@@ -92,23 +92,23 @@ func TestSensitiveNulls_D12(t *testing.T) {
 		want         map[string]any // secrets afterwards
 		says         string
 	}{
-		"D-12 PATCH without the fields keeps them": {"PATCH", `{"properties":{"plain":"q"}}`, 202,
+		"PATCH without the fields keeps them": {"PATCH", `{"properties":{"plain":"q"}}`, 202,
 			map[string]any{"must": "secret-1", "may": "secret-2", "nullable": "secret-3"}, ""},
-		"D-12 PUT replaces: an optional one that is left out is gone": {"PUT", `{"properties":{"must":"new"}}`, 201,
+		"PUT replaces: an optional one that is left out is gone": {"PUT", `{"properties":{"must":"new"}}`, 201,
 			map[string]any{"must": "new"}, ""},
-		"D-12 PUT without a required one fails": {"PUT", `{"properties":{"may":"new"}}`, 400,
+		"PUT without a required one fails": {"PUT", `{"properties":{"may":"new"}}`, 400,
 			map[string]any{"must": "secret-1", "may": "secret-2", "nullable": "secret-3"}, "must: is required"},
-		"D-12 a null sent back for one that is not nullable fails": {"PUT", `{"properties":{"must":null}}`, 400,
+		"a null sent back for one that is not nullable fails": {"PUT", `{"properties":{"must":null}}`, 400,
 			map[string]any{"must": "secret-1", "may": "secret-2", "nullable": "secret-3"}, "must"},
-		"D-12 and so for an optional one": {"PUT", `{"properties":{"must":"new","may":null}}`, 400,
+		"and so for an optional one": {"PUT", `{"properties":{"must":"new","may":null}}`, 400,
 			map[string]any{"must": "secret-1", "may": "secret-2", "nullable": "secret-3"}, "may"},
-		"D-12 a null for a nullable one is null, not the old secret": {"PUT", `{"properties":{"must":"new","nullable":null}}`, 201,
+		"a null for a nullable one is null, not the old secret": {"PUT", `{"properties":{"must":"new","nullable":null}}`, 201,
 			map[string]any{"must": "new"}, ""},
-		"D-12 PATCH with null takes an optional one away": {"PATCH", `{"properties":{"may":null}}`, 202,
+		"PATCH with null takes an optional one away": {"PATCH", `{"properties":{"may":null}}`, 202,
 			map[string]any{"must": "secret-1", "nullable": "secret-3"}, ""},
-		"D-12 PATCH with null of a required one fails": {"PATCH", `{"properties":{"must":null}}`, 400,
+		"PATCH with null of a required one fails": {"PATCH", `{"properties":{"must":null}}`, 400,
 			map[string]any{"must": "secret-1", "may": "secret-2", "nullable": "secret-3"}, "must: is required"},
-		"D-15 what only the server writes is ignored": {"PATCH", `{"properties":{"host":"mine","provisioningState":"Failed","status":{"computedValues":{"a":1}}}}`, 202,
+		"what only the server writes is ignored": {"PATCH", `{"properties":{"host":"mine","provisioningState":"Failed","status":{"computedValues":{"a":1}}}}`, 202,
 			map[string]any{"must": "secret-1", "may": "secret-2", "nullable": "secret-3"}, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -135,7 +135,7 @@ func TestSensitiveNulls_D12(t *testing.T) {
 			}
 		})
 	}
-	t.Run("D-12 what GET answers, sent back as it is, is no request to keep", func(t *testing.T) {
+	t.Run("what GET answers, sent back as it is, is no request to keep", func(t *testing.T) {
 		a := &api{a.Instance, t}
 		reset()
 		seen := a.want(a.send("GET", one, nil), 200)
@@ -145,7 +145,7 @@ func TestSensitiveNulls_D12(t *testing.T) {
 	})
 }
 
-func TestFaults_D13(t *testing.T) {
+func TestFaults(t *testing.T) {
 	t.Parallel()
 	a := startLanguage(t)
 	got := a.want(a.send("PUT", language("x"), props(map[string]any{
@@ -162,15 +162,15 @@ func TestFaults_D13(t *testing.T) {
 	}
 	for _, name := range []string{"name", "size", "labels", "anyArray", "unknownOne", "unknownTwo", "tags"} {
 		if !targets[name] {
-			t.Errorf("D-13: the fault of %s is not reported: %s", name, got.raw)
+			t.Errorf("the fault of %s is not reported: %s", name, got.raw)
 		}
 	}
 	if !strings.HasPrefix(got.message(), "Schema validation failed: ") || strings.Contains(strings.ToLower(got.raw), "needle") {
-		t.Errorf("D-13: the message is %s", got.raw)
+		t.Errorf("the message is %s", got.raw)
 	}
 }
 
-func TestDefaults_D15(t *testing.T) {
+func TestDefaults(t *testing.T) {
 	t.Parallel()
 	a := startLanguage(t)
 	a.succeed(a.want(a.send("PUT", language("d"), props(map[string]any{"size": map[string]any{"unit": "m"}})), 201))
@@ -180,7 +180,7 @@ func TestDefaults_D15(t *testing.T) {
 		"size":   map[string]any{"cpu": 2.0, "unit": "m"}, "provisioningState": "Succeeded",
 	}
 	if diff := cmp.Diff(want, got.body["properties"]); diff != "" {
-		t.Errorf("D-15: defaults fill nested objects (-want +got):\n%s", diff)
+		t.Errorf("defaults fill nested objects (-want +got):\n%s", diff)
 	}
 	// Every type knows the common properties, and no others.
 	app := group + "/providers/Applications.Core/applications/app"
@@ -191,11 +191,11 @@ func TestDefaults_D15(t *testing.T) {
 		"resources": []any{map[string]any{"id": "/planes/kubernetes/local/namespaces/n/providers/core/Secret/s"}},
 	})), 201))
 	if got := a.want(a.send("PUT", language("c"), props(map[string]any{"environmnt": envID})), 400); !strings.Contains(got.message(), "environment") {
-		t.Errorf("D-15: an unknown property is refused with %s", got.raw)
+		t.Errorf("an unknown property is refused with %s", got.raw)
 	}
 }
 
-func TestLanguage_D16(t *testing.T) {
+func TestLanguage(t *testing.T) {
 	t.Parallel()
 	a := startLanguage(t)
 	for name, c := range map[string]struct{ good, bad string }{
@@ -227,11 +227,11 @@ func TestLanguage_D16(t *testing.T) {
 	a.succeed(a.want(a.send("PUT", language("s"), `{"properties":{"anyString":"s","anyNumber":1.5,"anyArray":["s"],"anyObject":{"k":"s"}}}`), 201))
 	secrets := a.want(a.send("POST", version(group+"/providers/Test.Language/language/s/listSecrets", testVersion), `{}`), 200)
 	if diff := cmp.Diff(map[string]any{"anyString": "s", "anyNumber": 1.5, "anyArray": []any{"s"}, "anyObject": map[string]any{"k": "s"}}, secrets.body); diff != "" {
-		t.Errorf("D-16: what sensitive values of every kind come back as (-want +got):\n%s", diff)
+		t.Errorf("what sensitive values of every kind come back as (-want +got):\n%s", diff)
 	}
 	if got := a.want(a.send("PUT", version("/planes/radius/local/providers/System.Resources/resourceproviders/Test.Any/manifest", ucp),
 		`{"namespace":"Test.Any","types":{"one":{"apiVersions":{"2026-01-01":{"schema":{"type":"object","properties":{"x":{"type":"any"}}}}}}}}`), 400); !strings.Contains(got.message(), "any") {
-		t.Errorf("D-16: type any elsewhere is refused with %s", got.raw)
+		t.Errorf("type any elsewhere is refused with %s", got.raw)
 	}
 }
 
@@ -253,7 +253,7 @@ func invalidate(t *testing.T, a *api, id core.ID, properties string) (operation 
 	return op.ID
 }
 
-func TestWorkerValidates_D14(t *testing.T) {
+func TestWorkerValidates(t *testing.T) {
 	t.Parallel()
 	d := &driver{}
 	a := start(t, Options{Recipes: engine(d)})
@@ -269,19 +269,19 @@ func TestWorkerValidates_D14(t *testing.T) {
 		end := a.want(a.send("GET", version(statuses+"/"+op, ucp), nil, "Prefer", "wait=20"), 200)
 		message, _ := dig(end.body, "error", "message").(string)
 		if end.body["status"] != "Failed" || dig(end.body, "error", "code") != "InvalidRequestContent" || !strings.HasPrefix(message, "Schema validation failed: ") || !strings.Contains(message, c.says) {
-			t.Errorf("D-14 %s: %s", name, end.raw)
+			t.Errorf("%s: %s", name, end.raw)
 		}
 		if strings.Contains(end.raw, "needle") || d.count() != before {
-			t.Errorf("D-14 %s: %d runs more, %s", name, d.count()-before, end.raw)
+			t.Errorf("%s: %d runs more, %s", name, d.count()-before, end.raw)
 		}
 		r, _, err := a.Store.Get(t.Context(), id)
 		if err != nil || string(r.Properties) != c.broken || r.State != core.StateFailed {
-			t.Errorf("D-14 %s: the stored data was changed to %s, state %s, %v", name, r.Properties, r.State, err)
+			t.Errorf("%s: the stored data was changed to %s, state %s, %v", name, r.Properties, r.State, err)
 		}
 	}
 }
 
-func TestStates_D19(t *testing.T) {
+func TestStates(t *testing.T) {
 	t.Parallel()
 	step, seen := make(chan struct{}), make(chan struct{})
 	d := &driver{execute: func(_ context.Context, run recipe.Run) (recipe.Result, error) {
@@ -299,12 +299,12 @@ func TestStates_D19(t *testing.T) {
 		op := a.want(a.send("GET", started.header.Get("Azure-AsyncOperation"), nil), 200)
 		res := a.want(a.send("GET", made("a"), nil), 200)
 		if op.body["status"] != want || res.prop("provisioningState") != want {
-			t.Errorf("D-19: operation %v, resource %v, want %s", op.body["status"], res.prop("provisioningState"), want)
+			t.Errorf("operation %v, resource %v, want %s", op.body["status"], res.prop("provisioningState"), want)
 		}
 	}
 	put := a.want(a.send("PUT", made("a"), withEnv(map[string]any{"size": "good"})), 201)
 	if put.prop("provisioningState") != "Accepted" {
-		t.Errorf("D-19: accepted as %s", put.raw)
+		t.Errorf("accepted as %s", put.raw)
 	}
 	<-seen
 	both(put, "Updating")
@@ -319,7 +319,7 @@ func TestStates_D19(t *testing.T) {
 	gone := a.want(a.send("DELETE", made("a"), nil), 202)
 	<-seen
 	if got := a.want(a.send("GET", made("a"), nil), 200); got.prop("provisioningState") != "Deleting" {
-		t.Errorf("D-19: while it is deleted it is %s", got.raw)
+		t.Errorf("while it is deleted it is %s", got.raw)
 	}
 	step <- struct{}{}
 	a.succeed(gone)
@@ -328,7 +328,7 @@ func TestStates_D19(t *testing.T) {
 
 // TestConnected: a recipe gets the secrets of what its resource connects to in
 // the clear, and nobody else does.
-func TestConnected_D30(t *testing.T) {
+func TestConnected(t *testing.T) {
 	t.Parallel()
 	d := &driver{}
 	a := start(t, Options{Recipes: engine(d)})
@@ -345,15 +345,15 @@ func TestConnected_D30(t *testing.T) {
 	got := d.last(t).Context.Resource.Connections["db"].Properties
 	for name, want := range map[string]any{"password": "needle-password", "token": "needle-token", "host": "h", "size": "computed"} {
 		if got[name] != want {
-			t.Errorf("D-30: the recipe got %s = %v, want %v", name, got[name], want)
+			t.Errorf("the recipe got %s = %v, want %v", name, got[name], want)
 		}
 	}
 	if strings.Contains(fmt.Sprint(got), "$sealed") {
-		t.Errorf("D-30: the recipe got something sealed: %v", got)
+		t.Errorf("the recipe got something sealed: %v", got)
 	}
 	shown := a.want(a.send("GET", made("db"), nil), 200)
 	if shown.prop("size") != "computed" || shown.prop("host") != "h" || shown.prop("undeclared") != nil || strings.Contains(shown.raw, "needle") {
-		t.Errorf("D-30: computed values land in declared properties that the user left out: %s", shown.raw)
+		t.Errorf("computed values land in declared properties that the user left out: %s", shown.raw)
 	}
 	// A type that is gone meanwhile leaves nothing sealed behind either.
 	for _, path := range []string{made("user"), version(db, testVersion)} {
@@ -365,7 +365,7 @@ func TestConnected_D30(t *testing.T) {
 
 // A first run that failed is remembered by its definition: what it made is
 // deleted by that.
-func TestFailedFirstRun_D32(t *testing.T) {
+func TestFailedFirstRun(t *testing.T) {
 	t.Parallel()
 	d := &driver{execute: func(ctx context.Context, run recipe.Run) (recipe.Result, error) {
 		if err := run.Record(ctx, []core.Output{output("half")}, nil); err != nil {
@@ -377,11 +377,11 @@ func TestFailedFirstRun_D32(t *testing.T) {
 	a.await(a.want(a.send("PUT", made("a"), withEnv(map[string]any{})), 201))
 	got := a.want(a.send("GET", made("a"), nil), 200)
 	if got.prop("status", "recipe", "templatePath") != "test/made:1" || got.prop("recipe", "recipeStatus") != "executionError" {
-		t.Errorf("D-32: after a failed first run: %s", got.raw)
+		t.Errorf("after a failed first run: %s", got.raw)
 	}
 	a.want(a.send("PUT", version(envID, ucp), props(map[string]any{"compute": map[string]any{"kind": "kubernetes", "namespace": "default"}})), 200)
 	a.succeed(a.want(a.send("DELETE", made("a"), nil), 202))
 	if len(d.gone) != 1 || d.gone[0].Name() != "half" {
-		t.Errorf("D-31: what a failed run made was not deleted: %v", d.gone)
+		t.Errorf("what a failed run made was not deleted: %v", d.gone)
 	}
 }

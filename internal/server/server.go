@@ -51,11 +51,11 @@ type Options struct {
 	// The server adds those that the store keeps.
 	Types *manifest.Registry
 	// Loopback is developer mode: Host and Origin of every request are checked,
-	// since a page of some web site must not reach it through the browser (D-48),
+	// since a page of some web site must not reach it through the browser,
 	// and templates of recipes may be files of this machine.
 	Loopback bool
 	// HealthOnly answers nothing but health and version: the process is there
-	// for its workers (D-2).
+	// for its workers.
 	HealthOnly bool
 	// Workless says that Work is not run: other processes work on the operations
 	// that this one accepts.

@@ -113,13 +113,13 @@ func (s *Server) registered(ctx context.Context, namespace string) (*manifest.Ma
 const maxEdits = 100
 
 // edit changes the manifest of a namespace as one atomic write: it is checked
-// whole, and whatever is refused changes nothing (D-5). change gets a copy, nil
+// whole, and whatever is refused changes nothing. change gets a copy, nil
 // where there is none, and returns what shall be, nil to remove it. It is called
 // again when another server has changed the manifest meanwhile, so that the edits
 // of both are there.
 //
-// What stored resources have cannot be taken away (D-6), and a schema that one of
-// them does not fit is refused unless forced (D-5).
+// What stored resources have cannot be taken away, and a schema that one of
+// them does not fit is refused unless forced.
 func (s *Server) edit(ctx context.Context, namespace string, force bool, change func(*manifest.Manifest) (*manifest.Manifest, error)) error {
 	s.registering.Lock()
 	defer s.registering.Unlock()

@@ -15,9 +15,9 @@ import (
 	"github.com/radial-project/radial/internal/recipe"
 )
 
-func TestLongPoll_D21(t *testing.T) {
+func TestLongPoll(t *testing.T) {
 	t.Parallel()
-	t.Run("D-21 the answer is held until the operation ends", func(t *testing.T) {
+	t.Run("the answer is held until the operation ends", func(t *testing.T) {
 		running, release := make(chan struct{}), make(chan struct{})
 		d := &driver{execute: func(ctx context.Context, run recipe.Run) (recipe.Result, error) {
 			close(running)
@@ -57,7 +57,7 @@ func TestLongPoll_D21(t *testing.T) {
 			t.Errorf("the waiter was told before the resource was: %s", got.raw)
 		}
 	})
-	t.Run("D-21 the answer is given when the time is over", func(t *testing.T) {
+	t.Run("the answer is given when the time is over", func(t *testing.T) {
 		a := start(t, Options{NoWorkers: true})
 		started := a.want(a.send("PUT", inert("a"), props(map[string]any{})), 201)
 		begun := time.Now()
@@ -66,7 +66,7 @@ func TestLongPoll_D21(t *testing.T) {
 			t.Errorf("after %s it answered %s", took, got.raw)
 		}
 	})
-	t.Run("D-21 a shutdown gives the answer at once", func(t *testing.T) {
+	t.Run("a shutdown gives the answer at once", func(t *testing.T) {
 		a := start(t, Options{NoWorkers: true})
 		started := a.want(a.send("PUT", inert("a"), props(map[string]any{})), 201)
 		held := make(chan answer, 1)
@@ -143,7 +143,7 @@ func next(t *testing.T, lines <-chan wire.Change, what string, is func(wire.Chan
 	}
 }
 
-func TestWatch_D21(t *testing.T) {
+func TestWatch(t *testing.T) {
 	t.Parallel()
 	a := start(t, Options{})
 	lines, cancel := stream(t, a.URL+"/apis/api.ucp.dev/v1alpha3/watch/changes")
@@ -180,7 +180,7 @@ func TestWatch_D21(t *testing.T) {
 	}
 }
 
-func TestLoopback_D48(t *testing.T) {
+func TestLoopback(t *testing.T) {
 	t.Parallel()
 	a := start(t, Options{})
 	host := strings.TrimPrefix(a.URL, "http://")
@@ -268,7 +268,7 @@ func TestPages(t *testing.T) {
 
 // A browser reads the same changes as server-sent events, and takes them up
 // where it was cut off.
-func TestEvents_D21(t *testing.T) {
+func TestEvents(t *testing.T) {
 	t.Parallel()
 	a := start(t, Options{})
 	events := func(last string) *bufio.Scanner {
@@ -328,10 +328,10 @@ func TestEvents_D21(t *testing.T) {
 	again := events(id)
 	for range 2 {
 		if _, c = event(again); c.Reset {
-			t.Fatal("D-21: a stream that is taken up begins anew")
+			t.Fatal("a stream that is taken up begins anew")
 		}
 	}
 	if !strings.HasSuffix(c.ID, "/b") {
-		t.Errorf("D-21: after the first stream comes %+v", c)
+		t.Errorf("after the first stream comes %+v", c)
 	}
 }

@@ -17,12 +17,12 @@ import (
 	"github.com/radial-project/radial/internal/store"
 )
 
-func TestRoutes_D3(t *testing.T) {
+func TestRoutes(t *testing.T) {
 	t.Parallel()
 	a := start(t, Options{})
 	a.succeed(a.want(a.send("PUT", inert("Blue"), props(map[string]any{"color": "blue"})), 201))
 
-	t.Run("D-3 ids compare without case and keep the case first written", func(t *testing.T) {
+	t.Run("ids compare without case and keep the case first written", func(t *testing.T) {
 		a := &api{a.Instance, t}
 		other := strings.ToLower(group) + "/PROVIDERS/test.things/INERT/bLUE"
 		got := a.want(a.send("GET", version(other, testVersion), nil), 200)
@@ -35,7 +35,7 @@ func TestRoutes_D3(t *testing.T) {
 			t.Errorf("an update by another case answered %s", got.raw)
 		}
 	})
-	t.Run("D-3 lists at plane and group scope", func(t *testing.T) {
+	t.Run("lists at plane and group scope", func(t *testing.T) {
 		a := &api{a.Instance, t}
 		for _, path := range []string{"/planes/radius/local/providers/test.things/inert", group + "/providers/Test.Things/inert"} {
 			got := a.want(a.send("GET", version(path, testVersion), nil), 200)
@@ -45,7 +45,7 @@ func TestRoutes_D3(t *testing.T) {
 			}
 		}
 	})
-	t.Run("D-3 the prefix of the aggregation layer is optional and kept in links", func(t *testing.T) {
+	t.Run("the prefix of the aggregation layer is optional and kept in links", func(t *testing.T) {
 		a := &api{a.Instance, t}
 		got := a.want(a.send("PUT", "/APIS/api.ucp.dev/v1alpha3"+inert("Blue"), props(map[string]any{})), 201)
 		if link := got.header.Get("Azure-AsyncOperation"); !strings.HasPrefix(link, a.URL+"/APIS/api.ucp.dev/v1alpha3/planes/radius/local/providers/Test.Things/locations/global/operationStatuses/") {
@@ -55,7 +55,7 @@ func TestRoutes_D3(t *testing.T) {
 		result := a.send("GET", got.header.Get("Location"), nil)
 		a.want(result, http.StatusNoContent)
 	})
-	t.Run("D-3 PATCH is a JSON merge patch", func(t *testing.T) {
+	t.Run("PATCH is a JSON merge patch", func(t *testing.T) {
 		a := &api{a.Instance, t}
 		a.succeed(a.want(a.send("PUT", inert("p"), map[string]any{"tags": map[string]any{"a": "1", "b": "2"}, "properties": map[string]any{
 			"color": "blue", "size": "L", "password": "correct horse", "deep": map[string]any{"pin": "1234", "label": "x"}}}), 201))
@@ -73,7 +73,7 @@ func TestRoutes_D3(t *testing.T) {
 		}
 		a.want(a.send("PATCH", inert("nobody"), `{}`), 404)
 	})
-	t.Run("D-3 what is not a route says so", func(t *testing.T) {
+	t.Run("what is not a route says so", func(t *testing.T) {
 		a := &api{a.Instance, t}
 		if got := a.want(a.send("GET", "/nothing/here", nil), 404); got.code() != "NotFound" {
 			t.Errorf("answered %s", got.raw)
@@ -91,9 +91,9 @@ func TestRoutes_D3(t *testing.T) {
 	})
 }
 
-func TestTypes_D1(t *testing.T) {
+func TestTypes(t *testing.T) {
 	t.Parallel()
-	t.Run("D-1 a type registered at run time is served at once", func(t *testing.T) {
+	t.Run("a type registered at run time is served at once", func(t *testing.T) {
 		a := start(t, Options{})
 		path := version(group+"/providers/Late.Comers/guests/g", "2026-01-01")
 		if got := a.want(a.send("PUT", path, props(map[string]any{})), 400); got.code() != "InvalidResourceType" {
@@ -112,7 +112,7 @@ func TestTypes_D1(t *testing.T) {
 			t.Errorf("after a restart: %s", got.raw)
 		}
 	})
-	t.Run("D-1 registration step by step, as the peer's clients do it", func(t *testing.T) {
+	t.Run("registration step by step, as the peer's clients do it", func(t *testing.T) {
 		a := start(t, Options{})
 		base := "/planes/radius/local/providers/System.Resources/resourceproviders/My.Company"
 		a.want(a.send("PUT", version(base, ucp), `{"location":"global","properties":{}}`), 200)
@@ -133,7 +133,7 @@ func TestTypes_D1(t *testing.T) {
 		a.want(a.send("DELETE", version(base, ucp), nil), 204)
 		a.want(a.send("GET", version("/planes/radius/local/providers/my.company", ucp), nil), 404)
 	})
-	t.Run("D-1 a type with a meaning of its own cannot be replaced", func(t *testing.T) {
+	t.Run("a type with a meaning of its own cannot be replaced", func(t *testing.T) {
 		a := start(t, Options{})
 		got := a.want(a.send("PUT", version("/planes/radius/local/providers/System.Resources/resourceproviders/Applications.Core/manifest", ucp),
 			`{"namespace":"Applications.Core","types":{"environments":{"apiVersions":{"2026-01-01":{}}}}}`), 409)
@@ -143,9 +143,9 @@ func TestTypes_D1(t *testing.T) {
 	})
 }
 
-func TestWrite_D7(t *testing.T) {
+func TestWrite(t *testing.T) {
 	t.Parallel()
-	t.Run("D-7 defaults come before validation and plaintext is validated before it is sealed", func(t *testing.T) {
+	t.Run("defaults come before validation and plaintext is validated before it is sealed", func(t *testing.T) {
 		a := start(t, Options{})
 		const secret = "plaintext-needle-7731"
 		if got := a.want(a.send("PUT", inert("a"), props(map[string]any{"password": "q7q"})), 400); strings.Contains(got.raw, "q7q") {
@@ -184,7 +184,7 @@ func TestWrite_D7(t *testing.T) {
 			}
 		}
 	})
-	t.Run("D-7 resource, operation and job are one transaction", func(t *testing.T) {
+	t.Run("resource, operation and job are one transaction", func(t *testing.T) {
 		outage := &outage{}
 		a := start(t, Options{NoWorkers: true, Wrap: outage.wrap})
 		outage.set(true)
@@ -261,7 +261,7 @@ func (r *race) Accept(ctx context.Context, w store.Write) (core.Resource, error)
 	return r.Store.Accept(ctx, w)
 }
 
-func TestRefusedCreate_D8(t *testing.T) {
+func TestRefusedCreate(t *testing.T) {
 	t.Parallel()
 	a := start(t, Options{NoWorkers: true})
 	for name, body := range map[string]any{
@@ -287,7 +287,7 @@ func TestRefusedCreate_D8(t *testing.T) {
 	}
 }
 
-func TestRefusedUpdate_D9(t *testing.T) {
+func TestRefusedUpdate(t *testing.T) {
 	t.Parallel()
 	a := start(t, Options{})
 	a.succeed(a.want(a.send("PUT", inert("a"), map[string]any{"tags": map[string]any{"k": "v"}, "properties": map[string]any{"color": "blue", "password": "correct horse"}}), 201))
@@ -330,7 +330,7 @@ func owner(namespace, name, uid string) map[string]any {
 	return map[string]any{"cluster": "local", "namespace": namespace, "kind": "Deployment", "name": name, "uid": uid}
 }
 
-func TestAnswers_D10(t *testing.T) {
+func TestAnswers(t *testing.T) {
 	t.Parallel()
 	a := start(t, Options{})
 	follow := func(got answer) {
@@ -369,11 +369,11 @@ func TestAnswers_D10(t *testing.T) {
 	a.want(a.send("DELETE", version(group+"/providers/Applications.Core/applications/app", ucp), nil), 200)
 }
 
-// TestDefect9_ConcurrentWriters_D17: of many writers at once one is accepted, one
+// TestDefect9_ConcurrentWriters: of many writers at once one is accepted, one
 // recipe runs, and nothing is a 500 (defect 9).
-func TestDefect9_ConcurrentWriters_D17(t *testing.T) {
+func TestDefect9_ConcurrentWriters(t *testing.T) {
 	t.Parallel()
-	t.Run("D-17 of fifty first PUTs at once one is accepted and one recipe runs", func(t *testing.T) {
+	t.Run("of fifty first PUTs at once one is accepted and one recipe runs", func(t *testing.T) {
 		release := make(chan struct{})
 		d := &driver{execute: func(ctx context.Context, run recipe.Run) (recipe.Result, error) {
 			select {
@@ -424,7 +424,7 @@ func TestDefect9_ConcurrentWriters_D17(t *testing.T) {
 			t.Errorf("the winner wrote %d, stored is %s", winner, got.raw)
 		}
 	})
-	t.Run("D-17 a first PUT that lost is refused even when the winner has ended", func(t *testing.T) {
+	t.Run("a first PUT that lost is refused even when the winner has ended", func(t *testing.T) {
 		race := &race{both: make(chan struct{}), after: make(chan struct{})}
 		a := start(t, Options{Wrap: race.wrap})
 		answers := make(chan answer, 2)
@@ -447,7 +447,7 @@ func TestDefect9_ConcurrentWriters_D17(t *testing.T) {
 			t.Errorf("the winner wrote %v, stored is %s", winner.prop("color"), got.raw)
 		}
 	})
-	t.Run("D-17 a second write meanwhile names the state", func(t *testing.T) {
+	t.Run("a second write meanwhile names the state", func(t *testing.T) {
 		a := start(t, Options{NoWorkers: true})
 		a.want(a.send("PUT", inert("a"), props(map[string]any{})), 201)
 		for _, method := range []string{"PUT", "PATCH", "DELETE"} {

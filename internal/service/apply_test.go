@@ -30,7 +30,7 @@ func (n *noted) Apply(_ context.Context, o runtime.ApplyConfiguration, opts ...c
 // An object that has taken the place of the one that was judged is not written:
 // the API server is told which one is meant; and one that somebody else makes at
 // the same moment is not taken over.
-func TestApplyMeansOneObject_C143(t *testing.T) {
+func TestApplyMeansOneObject(t *testing.T) {
 	there := &corev1.ServiceAccount{}
 	there.UID = "the-one-judged"
 	for name, exists := range map[string]bool{"new": false, "there": true} {

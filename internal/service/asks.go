@@ -99,7 +99,7 @@ func labels(s v1alpha1.Subject) map[string]string {
 type Wants struct{ Identity, Storage, Access bool }
 
 // wants says what a service needs, of its descriptor and the installation.
-// Where there is no provider that is nothing (C-11).
+// Where there is no provider that is nothing.
 func wants(spec *v1alpha1.AnkkaServiceSpec, s cloud.Settings) Wants {
 	if !s.HasProvider() {
 		return Wants{}

@@ -96,7 +96,7 @@ func (r *rendering) put(name, more string) string {
 // A rendered container asks for an identity by its property, exactly as an
 // adopted Deployment does by its annotation: the same operator asks the provider
 // and binds the container's own ServiceAccount.
-func TestRenderedContainerGetsAnIdentity_K34_K20_C66_C89(t *testing.T) {
+func TestRenderedContainerGetsAnIdentity(t *testing.T) {
 	s := newStage(t, nil)
 	s.provide()()
 	s.operate()
@@ -112,11 +112,11 @@ func TestRenderedContainerGetsAnIdentity_K34_K20_C66_C89(t *testing.T) {
 		t.Errorf("the request is %+v's", o)
 	}
 	if d.Spec.Template.Spec.ServiceAccountName != "web" || d.Annotations["radapp.io/enabled"] != "" || report.Identity != request.Status.Outputs["identity"] {
-		t.Errorf("K-34: it runs as %q, is annotated %v and is told %+v", d.Spec.Template.Spec.ServiceAccountName, d.Annotations, report)
+		t.Errorf("it runs as %q, is annotated %v and is told %+v", d.Spec.Template.Spec.ServiceAccountName, d.Annotations, report)
 	}
 	bound := get(s, "web", &corev1.ServiceAccount{})
 	if got := bound.Annotations["scripted.example/identity"]; got != "web" {
-		t.Errorf("C-89: the ServiceAccount has %v", bound.Annotations)
+		t.Errorf("the ServiceAccount has %v", bound.Annotations)
 	}
 	t.Run("another run leaves what the operator has bound", func(t *testing.T) {
 		r.put("web", `{"identity":{"kind":"systemAssigned"},"container":{"image":"registry.example.com/web:2"}}`)
@@ -135,18 +135,18 @@ func TestRenderedContainerGetsAnIdentity_K34_K20_C66_C89(t *testing.T) {
 
 // Where there is no identity to be had the operator says why, on the Deployment
 // and in the container's operation once it was said, and nothing is held.
-func TestRenderedContainerWithoutIdentity_K34(t *testing.T) {
+func TestRenderedContainerWithoutIdentity(t *testing.T) {
 	t.Run("no provider", func(t *testing.T) {
 		s := newStage(t, func(c *cloud.Settings) { *c = cloud.Settings{Provider: cloud.None} })
 		s.operate()
 		r := s.renders()
 		r.put("web", `{"identity":{"kind":"systemAssigned"}}`)
 		if _, d := s.reported("web", ReasonNoProvider); d.Spec.Paused || d.Status.ReadyReplicas != 1 {
-			t.Errorf("K-34: it is held: paused %v, ready %d", d.Spec.Paused, d.Status.ReadyReplicas)
+			t.Errorf("it is held: paused %v, ready %d", d.Spec.Paused, d.Status.ReadyReplicas)
 		}
 		// By now it is said.
 		if said := r.put("web", `{"identity":{"kind":"systemAssigned"}}`); !strings.Contains(said, ReasonNoProvider) {
-			t.Errorf("K-34: the operation says %q", said)
+			t.Errorf("the operation says %q", said)
 		}
 		s.absent(&v1alpha1.CloudResource{}, "web-identity")
 	})
@@ -160,7 +160,7 @@ func TestRenderedContainerWithoutIdentity_K34(t *testing.T) {
 		r.put("web", `{"identity":{"kind":"systemAssigned"},"extensions":[{"kind":"kubernetesNamespace","namespace":"`+elsewhere+`"}]}`)
 		far := &stage{t: t, w: s.w, admin: s.admin, ns: elsewhere}
 		if report, d := far.reported("web", ReasonNoProject); d.Spec.Paused || report.Identity != "" {
-			t.Errorf("K-34: it is told %+v, paused %v", report, d.Spec.Paused)
+			t.Errorf("it is told %+v, paused %v", report, d.Spec.Paused)
 		}
 		far.absent(&v1alpha1.CloudResource{}, "web-identity")
 	})

@@ -171,7 +171,7 @@ func Fold(a Answers) Folded {
 	return f
 }
 
-// foldStorage is the object storage of three answers (C-108): what fails is
+// foldStorage is the object storage of three answers: what fails is
 // said word for word, and otherwise the first thing that is said.
 func foldStorage(identity, bucket, credential part, made v1alpha1.BucketAnswer) *v1alpha1.ObjectStorageStatus {
 	s := &v1alpha1.ObjectStorageStatus{Phase: v1alpha1.PhaseProvisioned, Bucket: made.Bucket, Endpoint: made.Endpoint, Region: made.Region}

@@ -26,7 +26,7 @@ var (
 	ready      = func(o map[string]string) *Verdict { return done(v1alpha1.PhaseReady, 0, o) }
 )
 
-func TestFold_C107_C108_C110_C111_C140(t *testing.T) {
+func TestFold(t *testing.T) {
 	next := noon.Add(time.Minute)
 	for name, tc := range map[string]struct {
 		reason  string
@@ -46,18 +46,18 @@ func TestFold_C107_C108_C110_C111_C140(t *testing.T) {
 		"RecoveredIdentity": {"and of nothing else", Answers{Identity: done("Recovered", 0, anIdentity), Bucket: ready(aBucket), Credential: done("Recovered", 1, aSecret)},
 			GateOpen, "", &v1alpha1.ObjectStorageStatus{Phase: v1alpha1.PhaseProvisioned, Bucket: "b", Endpoint: "e", Region: "r", Location: "Nowhere-1"},
 			&Storage{Bucket: "b", Endpoint: "e", Region: "r", SecretName: "s", CredentialGeneration: 1}},
-		"FirstWords": {"C-111: the first that is said", Answers{Identity: waits(""), Bucket: waits("making it"), Credential: waits("later")},
+		"FirstWords": {"the first that is said", Answers{Identity: waits(""), Bucket: waits("making it"), Credential: waits("later")},
 			GateWaiting, "object storage: making it", &v1alpha1.ObjectStorageStatus{Phase: v1alpha1.PhaseWaiting, Detail: "making it"}, nil},
-		"NoWords": {"C-111: and something where nothing is", Answers{Identity: waits(""), Bucket: waits(""), Credential: waits("")},
+		"NoWords": {"and something where nothing is", Answers{Identity: waits(""), Bucket: waits(""), Credential: waits("")},
 			GateWaiting, "object storage: waiting on the cloud provider for the bucket", &v1alpha1.ObjectStorageStatus{Phase: v1alpha1.PhaseWaiting}, nil},
-		"FailedOverWaiting": {"C-140: what fails is said before what waits", Answers{Identity: waits("first"), Bucket: fails("taken"), Credential: waits("")},
+		"FailedOverWaiting": {"what fails is said before what waits", Answers{Identity: waits("first"), Bucket: fails("taken"), Credential: waits("")},
 			GateFailed, "object storage: taken", &v1alpha1.ObjectStorageStatus{Phase: v1alpha1.PhaseFailed, Detail: "taken"}, nil},
 		"FailedIdentity": {"each of the three fails it", Answers{Identity: fails("no quota"), Bucket: ready(aBucket), Credential: waits("")},
 			GateFailed, "object storage: no quota", &v1alpha1.ObjectStorageStatus{Phase: v1alpha1.PhaseFailed, Detail: "no quota", Bucket: "b", Endpoint: "e", Region: "r", Location: "Nowhere-1"}, nil},
 		"AnswerLacks": {"an answer that lacks something is Failed and says what", Answers{Identity: ready(anIdentity), Bucket: ready(map[string]string{"bucket": "b", "region": "r"}), Credential: waits("")},
 			GateFailed, "object storage: the answer is not one to kind bucket: endpoint is missing",
 			&v1alpha1.ObjectStorageStatus{Phase: v1alpha1.PhaseFailed, Detail: "the answer is not one to kind bucket: endpoint is missing"}, nil},
-		"NoGeneration": {"C-127: without the generation in place nothing can be put on the pods", Answers{Identity: ready(anIdentity), Bucket: ready(aBucket), Credential: ready(aSecret)},
+		"NoGeneration": {"without the generation in place nothing can be put on the pods", Answers{Identity: ready(anIdentity), Bucket: ready(aBucket), Credential: ready(aSecret)},
 			GateFailed, "object storage: the answer is not one to kind bucket-credential: it does not say which credential generation is in place",
 			&v1alpha1.ObjectStorageStatus{Phase: v1alpha1.PhaseFailed, Detail: "the answer is not one to kind bucket-credential: it does not say which credential generation is in place", Bucket: "b", Endpoint: "e", Region: "r", Location: "Nowhere-1"}, nil},
 		"IdentityAlone": {"without storage the identity speaks for itself", Answers{Identity: waits(""), Access: waits("")},
@@ -133,7 +133,7 @@ func TestObserve(t *testing.T) {
 
 // Whose an object is that has a name of ours: nothing of others is ours, and
 // nothing of a predecessor.
-func TestWhose_C58_C59_C143(t *testing.T) {
+func TestWhose(t *testing.T) {
 	us := Owner{APIVersion: v1alpha1.GroupVersion.String(), Kind: v1alpha1.AnkkaServiceKind, Name: "reports", UID: "now"}
 	controller := func(apiVersion, kind, name string) metav1.ObjectMeta {
 		return metav1.ObjectMeta{OwnerReferences: []metav1.OwnerReference{{APIVersion: apiVersion, Kind: kind, Name: name, Controller: new(true)}}}

@@ -98,7 +98,7 @@ func (r *projects) asks(ctx context.Context, key types.NamespacedName, p *v1alph
 		made := read(&bucket, v1alpha1.ParseBucketAnswer)
 		a.Credential = &Verdict{Phase: v1alpha1.PhaseWaiting}
 		if identity.done() && bucket.done() {
-			// The identity is that of the project's database and no other (C-78).
+			// The identity is that of the project's database and no other.
 			if a.Credential, err = ask(func() (Ask, error) {
 				return askCredential(subject, made.Bucket, known.Identity, p.Spec.CredentialGeneration())
 			}); err != nil {

@@ -16,7 +16,7 @@ import (
 
 // A project's own requests: its secrets in step, its backups' bucket and
 // credential for its database alone, its keyring's key.
-func TestProject_C56_C58_C69_C73_C78_C89_C107_C108(t *testing.T) {
+func TestProject(t *testing.T) {
 	s := newStage(t, func(c *cloud.Settings) { c.ProjectSecrets, c.Backups, c.Keyring = true, true, true })
 	start := s.provide()
 	s.account.SetSecret(v1alpha1.ProjectSecretID(s.project, "checkout", "STRIPE_KEY"), []byte("of-the-account"))
@@ -63,16 +63,16 @@ func TestProject_C56_C58_C69_C73_C78_C89_C107_C108(t *testing.T) {
 	} {
 		r := s.asked(s.project + "." + suffix)
 		if d := cmp.Diff(parameters, r.Spec.Parameters); d != "" {
-			t.Errorf("C-56: %s: %s", suffix, d)
+			t.Errorf("%s: %s", suffix, d)
 		}
 		if o := metav1.GetControllerOf(r); o == nil || o.Kind != v1alpha1.AnkkaProjectKind || o.Name != s.project {
-			t.Errorf("C-58: %s is %+v's", suffix, o)
+			t.Errorf("%s is %+v's", suffix, o)
 		}
 		if d := cmp.Diff(map[string]string{v1alpha1.LabelManagedBy: v1alpha1.ManagedBy, v1alpha1.LabelProject: s.project}, r.Labels); d != "" {
 			t.Errorf("%s: %s", suffix, d)
 		}
 	}
-	// C-78: the one who is let in is the project's database.
+	// The one who is let in is the project's database.
 	if d := cmp.Diff([]string{st.Identity.Identity}, s.account.Granted(bucket)); d != "" {
 		t.Errorf("C-78: %s", d)
 	}
@@ -87,7 +87,7 @@ func TestProject_C56_C58_C69_C73_C78_C89_C107_C108(t *testing.T) {
 
 // A service that takes a project's secret waits until it has come so far, and
 // until it may reach its own.
-func TestSecretsHoldInstances_C67_C69_C110_C111(t *testing.T) {
+func TestSecretsHoldInstances(t *testing.T) {
 	s := newStage(t, func(c *cloud.Settings) { c.ProjectSecrets = true })
 	start := s.provide()
 	s.operate()

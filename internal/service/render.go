@@ -25,7 +25,7 @@ const (
 
 // Rendering is what a service's objects are made from. Nothing else goes into
 // them: without Storage, Secrets and Annotations the objects are those of an
-// installation without a cloud (C-12).
+// installation without a cloud.
 type Rendering struct {
 	Service *v1alpha1.AnkkaService
 	// Storage, once answered.
@@ -56,7 +56,7 @@ func (r Rendering) object(apiVersion, kind string, content map[string]any) *unst
 }
 
 // Account renders the ServiceAccount with what the provider says binds it to
-// its identity, as it is (C-89).
+// its identity, as it is.
 func (r Rendering) Account(annotations map[string]string) *unstructured.Unstructured {
 	u := r.object("v1", "ServiceAccount", map[string]any{"automountServiceAccountToken": false})
 	if len(annotations) > 0 {

@@ -104,9 +104,9 @@ func TestRender_C12_C89_C127(t *testing.T) {
 	}
 }
 
-// C-12: with provider none the objects are those of a platform without the
+// With provider none the objects are those of a platform without the
 // cloud part: no answer goes into them, for any service.
-func TestRenderWithoutProvider_C11_C12(t *testing.T) {
+func TestRenderWithoutProvider(t *testing.T) {
 	for _, settings := range []cloud.Settings{{}, {Provider: cloud.None}} {
 		for name, change := range map[string]func(*v1alpha1.AnkkaServiceSpec){"plain": nil, "full": full, "storage": storage} {
 			s := sample(change)
@@ -122,8 +122,8 @@ func TestRenderWithoutProvider_C11_C12(t *testing.T) {
 	}
 }
 
-// C-129: on a rotation one annotation changes, and nothing else.
-func TestRotationChangesOneAnnotation_C129(t *testing.T) {
+// On a rotation one annotation changes, and nothing else.
+func TestRotationChangesOneAnnotation(t *testing.T) {
 	before := rendered(t, Rendering{Service: sample(full), Storage: given()}, nil)
 	rotated := given()
 	rotated.CredentialGeneration = 2
@@ -171,7 +171,7 @@ func everyAsk(t *testing.T, s cloud.Settings) []*unstructured.Unstructured {
 	return out
 }
 
-func TestRequests_C8_C9_C19_C20_C62_C63_C64_C74(t *testing.T) {
+func TestRequests(t *testing.T) {
 	settings := cloud.Settings{Provider: "gcp", Account: "acme", Location: "Europe-West2 (London)", KMSKey: "keys/wrap", NamePrefix: "acme", ObjectStorage: true}
 	first := everyAsk(t, settings)
 	var kinds []string
@@ -184,16 +184,16 @@ func TestRequests_C8_C9_C19_C20_C62_C63_C64_C74(t *testing.T) {
 			parameters[k] = v.(string)
 			for _, word := range []string{"google", "gcs", "gcp", "aws", "s3", "azure", "iam", "hmac", "blob"} {
 				if strings.Contains(strings.ToLower(k), word) {
-					t.Errorf("C-9: parameter %s of %s speaks of %s", k, kind, word)
+					t.Errorf("parameter %s of %s speaks of %s", k, kind, word)
 				}
 			}
 		}
 		if got, want := slices.Sorted(maps.Keys(parameters)), slices.Sorted(slices.Values(v1alpha1.ParameterNames(kind))); !slices.Equal(got, want) {
-			t.Errorf("C-74: %s has %v", kind, got)
+			t.Errorf("%s has %v", kind, got)
 		}
 		if kind == v1alpha1.KindBucket {
 			if parameters["location"] != settings.Location {
-				t.Errorf("C-19: location is %q", parameters["location"])
+				t.Errorf("location is %q", parameters["location"])
 			}
 		}
 	}
@@ -207,10 +207,10 @@ func TestRequests_C8_C9_C19_C20_C62_C63_C64_C74(t *testing.T) {
 	}
 	settings.KMSKey = ""
 	if p, ok := backupParameters(t, settings)["kmsKey"]; !ok || p != "" {
-		t.Errorf("C-20: kmsKey is %q, there: %v", p, ok)
+		t.Errorf("kmsKey is %q, there: %v", p, ok)
 	}
 	settings.KMSKey = "keys/wrap"
-	// C-8: another provider is another name.
+	// Another provider is another name.
 	settings.Provider = "another"
 	for i, u := range everyAsk(t, settings) {
 		spec := u.Object["spec"].(map[string]any)
@@ -233,8 +233,8 @@ func backupParameters(t *testing.T, s cloud.Settings) map[string]string {
 	return a.Parameters
 }
 
-// C-1, C-40: nothing that reaches a cloud is built into the operator.
-func TestNoCloudInTheOperator_C1_C40(t *testing.T) {
+// Nothing that reaches a cloud is built into the operator.
+func TestNoCloudInTheOperator(t *testing.T) {
 	out, err := exec.Command("go", "list", "-deps", "-f", "{{.ImportPath}}", "../../cmd/radial-operator").Output()
 	if err != nil {
 		t.Fatal(err)
@@ -247,14 +247,14 @@ func TestNoCloudInTheOperator_C1_C40(t *testing.T) {
 		for _, sdk := range []string{"cloud.google.com/", "google.golang.org/api", "golang.org/x/oauth2/google", "github.com/aws/", "github.com/Azure/", "github.com/minio/", "github.com/googleapis/",
 			"github.com/radial-project/radial/provider", "k8s.io/client-go/plugin/pkg/client/auth/gcp", "k8s.io/client-go/plugin/pkg/client/auth/azure"} {
 			if strings.HasPrefix(p, sdk) {
-				t.Errorf("C-1: the operator depends on %s", p)
+				t.Errorf("the operator depends on %s", p)
 			}
 		}
 	}
 }
 
-// C-90: nothing of the operator names a cloud, not even a comment.
-func TestNoCloudsWordsInTheOperator_C90(t *testing.T) {
+// Nothing of the operator names a cloud, not even a comment.
+func TestNoCloudsWordsInTheOperator(t *testing.T) {
 	seen := 0
 	for _, dir := range []string{".", "../../cmd/radial-operator", "../../api/ankka/v1alpha1"} {
 		err := fs.WalkDir(os.DirFS(dir), ".", func(path string, _ fs.DirEntry, err error) error {

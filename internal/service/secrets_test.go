@@ -9,7 +9,7 @@ import (
 
 // A project secret that cannot be synced is Failed and said to be, whatever the
 // others wait for; one that is behind is waited for.
-func TestFoldSecrets_C69_C107_C110(t *testing.T) {
+func TestFoldSecrets(t *testing.T) {
 	at := func(kept string) Verdict {
 		return Verdict{Phase: v1alpha1.PhaseReady, Answer: &v1alpha1.CloudResourceStatus{Outputs: map[string]string{v1alpha1.OutputEntryGeneration: kept}}}
 	}

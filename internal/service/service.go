@@ -101,7 +101,7 @@ func (r *services) serve(ctx context.Context, p *pass) error {
 
 // look finds what has the service's name already, and judges whose it is. What
 // is not the service's is left alone, and nothing is made beside it: not even
-// asked for, since a request serves whoever has its name (C-143).
+// asked for, since a request serves whoever has its name.
 func (r *services) look(ctx context.Context, p *pass) (clear bool, err error) {
 	p.deployment, p.account, p.front, p.scaler = &appsv1.Deployment{}, &corev1.ServiceAccount{}, &corev1.Service{}, &autoscalingv2.HorizontalPodAutoscaler{}
 	verdict := ours
@@ -159,7 +159,7 @@ func (r *services) look(ctx context.Context, p *pass) (clear bool, err error) {
 }
 
 // asks writes what the service needs of the cloud, in the order in which
-// answers allow it (C-75, C-76).
+// answers allow it.
 func (r *services) asks(ctx context.Context, p *pass) (Answers, error) {
 	spec := &p.service.Spec
 	subject, w := subjectOf(spec), wants(spec, r.settings)
@@ -248,7 +248,7 @@ func (r *services) applyAccount(ctx context.Context, p *pass) error {
 }
 
 // pause carries out the one wish that needs no answer: that nothing runs.
-// Everything else about what runs stays as it stands (C-110).
+// Everything else about what runs stays as it stands.
 func (r *services) pause(ctx context.Context, p *pass) error {
 	d := p.deployment
 	if !p.service.Spec.Paused || d == nil || d.Spec.Replicas != nil && *d.Spec.Replicas == 0 {

@@ -25,19 +25,19 @@ import (
 
 // A service with object storage, from nothing to running, with a provider of
 // its own process that is first not there and then slow with the bucket.
-func TestServiceGetsItsBucket_C4_C6_C75_C76_C89_C107_C108_C110_C111(t *testing.T) {
+func TestServiceGetsItsBucket(t *testing.T) {
 	s := newStage(t, nil)
 	start := s.provide()
 	s.account.Script(s.project, scripted.Script{Op: scripted.OpEnsureBucket, Phase: v1alpha1.PhaseWaiting, Text: "the bucket is being made"})
 	s.operate()
 	s.describe("reports", storage)
 
-	// C-75: identity and bucket at once. Nobody answers, so nothing runs.
+	// Identity and bucket at once. Nobody answers, so nothing runs.
 	s.asked("reports-identity")
 	bucket := s.asked("reports-bucket")
 	st := s.service("reports", "waiting", func(st v1alpha1.AnkkaServiceStatus) bool { return st.ObjectStorage != nil }).Status
 	if st.Lifecycle != v1alpha1.LifecycleUpdateInProgress || st.ObjectStorage.Phase != v1alpha1.PhaseWaiting || st.Detail != "object storage: waiting on the cloud provider for the bucket" {
-		t.Errorf("C-111: status is %+v", st)
+		t.Errorf("status is %+v", st)
 	}
 	s.absent(&appsv1.Deployment{}, "reports")
 	s.absent(&v1alpha1.CloudResource{}, "reports-storage-credential")
@@ -46,15 +46,15 @@ func TestServiceGetsItsBucket_C4_C6_C75_C76_C89_C107_C108_C110_C111(t *testing.T
 	}
 	owner := metav1.GetControllerOf(bucket)
 	if owner == nil || owner.Kind != v1alpha1.AnkkaServiceKind || owner.Name != "reports" || !*owner.BlockOwnerDeletion {
-		t.Errorf("C-58: the request's owner is %+v", owner)
+		t.Errorf("the request's owner is %+v", owner)
 	}
 
 	start()
-	// C-108, C-111: the provider's words, under the part they are for.
+	// The provider's words, under the part they are for.
 	s.service("reports", "with the provider's words", func(st v1alpha1.AnkkaServiceStatus) bool {
 		return st.ObjectStorage.Detail == "the bucket is being made" && st.Detail == "object storage: the bucket is being made" && st.Identity.Phase == v1alpha1.PhaseReady
 	})
-	// C-76: the identity is answered, the bucket is not.
+	// The identity is answered, the bucket is not.
 	s.absent(&v1alpha1.CloudResource{}, "reports-storage-credential")
 	s.absent(&appsv1.Deployment{}, "reports")
 	account := until(s, &corev1.ServiceAccountList{}, "reports", "annotated", func(a *corev1.ServiceAccount) bool { return len(a.Annotations) > 0 })
@@ -71,13 +71,13 @@ func TestServiceGetsItsBucket_C4_C6_C75_C76_C89_C107_C108_C110_C111(t *testing.T
 	}
 	want := map[string]string{"bucket": name, "identity": service.Status.Identity.Identity, "secretName": "reports-cloud-storage"}
 	if d := cmp.Diff(want, credential.Spec.Parameters); d != "" || credential.Spec.CredentialGeneration != 1 {
-		t.Errorf("C-76: generation %d\n%s", credential.Spec.CredentialGeneration, d)
+		t.Errorf("generation %d\n%s", credential.Spec.CredentialGeneration, d)
 	}
 	os := service.Status.ObjectStorage
 	if os.Phase != v1alpha1.PhaseProvisioned || os.Bucket != name || os.Location != "Nowhere-1" || os.Endpoint != scripted.Endpoint || service.Status.Detail != "" {
-		t.Errorf("C-107: status is %+v, %+v", service.Status, os)
+		t.Errorf("status is %+v, %+v", service.Status, os)
 	}
-	// C-6: what the instances read is what the provider wrote.
+	// What the instances read is what the provider wrote.
 	d := get(s, "reports", &appsv1.Deployment{})
 	env := envOf(d)
 	for v, value := range map[string]string{"ANKKA_S3_ENDPOINT": scripted.Endpoint, "ANKKA_S3_REGION": "Nowhere-1", "ANKKA_S3_BUCKET": name} {
@@ -89,11 +89,11 @@ func TestServiceGetsItsBucket_C4_C6_C75_C76_C89_C107_C108_C110_C111(t *testing.T
 	for _, v := range []string{"ANKKA_S3_ACCESS_KEY", "ANKKA_S3_SECRET_KEY"} {
 		ref := env[v].ValueFrom.SecretKeyRef
 		if ref.Name != secret.Name || len(secret.Data[ref.Key]) == 0 {
-			t.Errorf("C-6: %s comes from %v", v, ref)
+			t.Errorf("%s comes from %v", v, ref)
 		}
 	}
 	if !s.account.Reaches(string(secret.Data["ANKKA_S3_ACCESS_KEY"]), string(secret.Data["ANKKA_S3_SECRET_KEY"]), name) {
-		t.Error("C-6: the credential does not open the bucket")
+		t.Error("the credential does not open the bucket")
 	}
 	for _, o := range []any{service, d, credential, bucket, account} {
 		raw, err := json.Marshal(o)
@@ -106,20 +106,20 @@ func TestServiceGetsItsBucket_C4_C6_C75_C76_C89_C107_C108_C110_C111(t *testing.T
 			}
 		}
 	}
-	// C-7: it is not the operator's to read.
+	// It is not the operator's to read.
 	operator := ankkatest.Connect(t, s.w.As(t, ankkatest.Operator))
 	if err := operator.Get(t.Context(), s.key(secret.Name), &corev1.Secret{}); !apierrors.IsForbidden(err) {
-		t.Errorf("C-7: the operator gets the Secret: %v", err)
+		t.Errorf("the operator gets the Secret: %v", err)
 	}
 	if d.Spec.Template.Annotations[v1alpha1.AnnotationCredentialGeneration] != "1" || d.Spec.Template.Spec.ServiceAccountName != "reports" {
 		t.Errorf("template is %+v", d.Spec.Template)
 	}
 }
 
-// C-4: all that the operator ever does to requests is to write their spec, in
+// All that the operator ever does to requests is to write their spec, in
 // the project's namespace; C-94: whatever is re-applied, touched and restarted,
 // one credential is issued.
-func TestFlood_C4_C94_C95(t *testing.T) {
+func TestFlood(t *testing.T) {
 	s := newStage(t, nil)
 	start := s.provide()
 	stop := start()
@@ -169,7 +169,7 @@ func TestFlood_C4_C94_C95(t *testing.T) {
 	}
 }
 
-func TestUnanswered_C112_C113_C114_C146(t *testing.T) {
+func TestUnanswered(t *testing.T) {
 	const bound = 3 * time.Second
 	s := newStage(t, func(c *cloud.Settings) { c.AcknowledgementBound = bound })
 	start := s.provide()
@@ -182,10 +182,10 @@ func TestUnanswered_C112_C113_C114_C146(t *testing.T) {
 	})
 	now := time.Now()
 	if now.Before(asked.Add(bound)) {
-		t.Errorf("C-113: said after %v", now.Sub(asked))
+		t.Errorf("said after %v", now.Sub(asked))
 	}
 	if now.After(asked.Add(coarse + bound + 3*time.Second)) {
-		t.Errorf("C-112: said only after %v", now.Sub(asked))
+		t.Errorf("said only after %v", now.Sub(asked))
 	}
 	if said.Status.Lifecycle != v1alpha1.LifecycleUpdateInProgress || said.Status.Detail != "object storage: "+want {
 		t.Errorf("status is %+v", said.Status)
@@ -193,7 +193,7 @@ func TestUnanswered_C112_C113_C114_C146(t *testing.T) {
 	stop := start()
 	s.ready("reports")
 
-	// C-146: the bound holds for a later generation just so, and what runs goes
+	// The bound holds for a later generation just so, and what runs goes
 	// on.
 	stop()
 	before := get(s, "reports", &appsv1.Deployment{}).Generation
@@ -207,15 +207,15 @@ func TestUnanswered_C112_C113_C114_C146(t *testing.T) {
 	raised := v1alpha1.AskedAt(s.asked("reports-bucket"))
 	st := s.service("reports", "said to be unanswered again", func(st v1alpha1.AnkkaServiceStatus) bool { return st.ObjectStorage.Detail == want }).Status
 	if now := time.Now(); now.Before(raised.Add(bound)) || st.ReadyInstances != 1 || get(s, "reports", &appsv1.Deployment{}).Generation != before {
-		t.Errorf("C-146: said after %v, with %d instances", now.Sub(raised), st.ReadyInstances)
+		t.Errorf("said after %v, with %d instances", now.Sub(raised), st.ReadyInstances)
 	}
 	start()
 	s.ready("reports")
 }
 
-// C-114: from the answer to the status is a watch's way: nothing else looks again
+// From the answer to the status is a watch's way: nothing else looks again
 // within the hours that a resync takes. `make bench` measures it.
-func TestRecoversAtOnce_C114(t *testing.T) {
+func TestRecoversAtOnce(t *testing.T) {
 	s := newStage(t, func(c *cloud.Settings) { c.AcknowledgementBound = time.Second })
 	s.operate()
 	s.describe("reports", storage)
@@ -233,8 +233,8 @@ func TestRecoversAtOnce_C114(t *testing.T) {
 	})
 }
 
-// C-92: a Ready at generation 1, while 2 is asked for, changes nothing.
-func TestStaleAnswer_C92_C110(t *testing.T) {
+// A Ready at generation 1, while 2 is asked for, changes nothing.
+func TestStaleAnswer(t *testing.T) {
 	s := newStage(t, nil)
 	s.operate()
 	s.describe("reports", storage)
@@ -266,10 +266,10 @@ func TestStaleAnswer_C92_C110(t *testing.T) {
 	})
 	s.service("reports", "seen", func(st v1alpha1.AnkkaServiceStatus) bool { return st.Generation == 3 })
 	if after := get(s, "reports", &appsv1.Deployment{}); after.Generation != before.Generation {
-		t.Errorf("C-92, C-110: what runs was changed: %s", cmp.Diff(before.Spec, after.Spec))
+		t.Errorf("what runs was changed: %s", cmp.Diff(before.Spec, after.Spec))
 	}
 	if got := s.asked("reports-storage-credential").Spec.Parameters["bucket"]; got != "acme-reports" {
-		t.Errorf("C-92: the credential is asked for bucket %q", got)
+		t.Errorf("the credential is asked for bucket %q", got)
 	}
 	s.answer("reports-bucket", func(st *v1alpha1.CloudResourceStatus) {
 		st.Outputs = map[string]string{"bucket": "acme-reports", "endpoint": "https://s3.example", "region": "r1"}
@@ -279,7 +279,7 @@ func TestStaleAnswer_C92_C110(t *testing.T) {
 	})
 }
 
-func TestRotation_C127_C128_C129_C130_C142(t *testing.T) {
+func TestRotation(t *testing.T) {
 	s := newStage(t, nil)
 	start := s.provide()
 	stop := start()
@@ -298,14 +298,14 @@ func TestRotation_C127_C128_C129_C130_C142(t *testing.T) {
 	s.service("reports", "waiting for generation 2", func(st v1alpha1.AnkkaServiceStatus) bool {
 		return st.StorageCredential.Phase == v1alpha1.PhaseWaiting
 	})
-	// C-130, C-142: the control plane says again what it says, and the
+	// The control plane says again what it says, and the
 	// generation stays.
 	if got := s.describe("reports", described).Spec.StorageCredentialGeneration; got == nil || *got != 2 {
-		t.Errorf("C-130: a re-projection made the generation %v", got)
+		t.Errorf("a re-projection made the generation %v", got)
 	}
-	// C-127: asked for, and not in place.
+	// Asked for, and not in place.
 	if g := get(s, "reports", &appsv1.Deployment{}); g.Generation != before.Generation {
-		t.Errorf("C-127: the template was changed before the credential was in place: %s", cmp.Diff(before.Spec.Template, g.Spec.Template))
+		t.Errorf("the template was changed before the credential was in place: %s", cmp.Diff(before.Spec.Template, g.Spec.Template))
 	}
 	start()
 	s.service("reports", "running with generation 2", func(st v1alpha1.AnkkaServiceStatus) bool {
@@ -315,9 +315,9 @@ func TestRotation_C127_C128_C129_C130_C142(t *testing.T) {
 	want := before.Spec.DeepCopy()
 	want.Template.Annotations[v1alpha1.AnnotationCredentialGeneration] = "2"
 	if d := cmp.Diff(*want, after.Spec); d != "" {
-		t.Errorf("C-129: more than the generation changed: %s", d)
+		t.Errorf("more than the generation changed: %s", d)
 	}
-	// C-128: other instances.
+	// Other instances.
 	var sets appsv1.ReplicaSetList
 	if err := s.admin.List(t.Context(), &sets, client.InNamespace(s.ns)); err != nil {
 		t.Fatal(err)
@@ -327,15 +327,15 @@ func TestRotation_C127_C128_C129_C130_C142(t *testing.T) {
 		seen[r.Spec.Template.Annotations[v1alpha1.AnnotationCredentialGeneration]] = true
 	}
 	if d := cmp.Diff(map[string]bool{"1": true, "2": true}, seen); d != "" {
-		t.Errorf("C-128: ReplicaSets by generation: %s", d)
+		t.Errorf("ReplicaSets by generation: %s", d)
 	}
 	if live := s.account.Live(s.project); len(live) < 1 {
 		t.Errorf("live credentials: %v", live)
 	}
 }
 
-// C-140: a refused bucket starts nothing and stops nothing.
-func TestRefused_C140(t *testing.T) {
+// A refused bucket starts nothing and stops nothing.
+func TestRefused(t *testing.T) {
 	s := newStage(t, nil)
 	s.provide()()
 	const words = "the name is held by another customer of the cloud"
@@ -348,7 +348,7 @@ func TestRefused_C140(t *testing.T) {
 	}
 	for _, name := range []string{"reports-bucket", "reports-identity"} {
 		if strings.Contains(st.Detail, name) {
-			t.Errorf("C-109: %q names the request", st.Detail)
+			t.Errorf("%q names the request", st.Detail)
 		}
 	}
 	s.absent(&appsv1.Deployment{}, "reports")
@@ -369,7 +369,7 @@ func TestRefused_C140(t *testing.T) {
 	st = s.service("reports", "Failed again", func(st v1alpha1.AnkkaServiceStatus) bool { return st.Lifecycle == v1alpha1.LifecycleFailed }).Status
 	after := get(s, "reports", &appsv1.Deployment{})
 	if after.Generation != before.Generation || st.ReadyInstances != 1 {
-		t.Errorf("C-140: what runs was changed, %d ready: %s", st.ReadyInstances, cmp.Diff(before.Spec, after.Spec))
+		t.Errorf("what runs was changed, %d ready: %s", st.ReadyInstances, cmp.Diff(before.Spec, after.Spec))
 	}
 	// What its owner wants stopped is stopped all the same.
 	s.describe("reports", func(spec *v1alpha1.AnkkaServiceSpec) {
@@ -382,8 +382,8 @@ func TestRefused_C140(t *testing.T) {
 	}
 }
 
-// C-11, C-12: without a provider no request is written, nor even read.
-func TestNoProvider_C11_C12(t *testing.T) {
+// Without a provider no request is written, nor even read.
+func TestNoProvider(t *testing.T) {
 	s := newStage(t, func(c *cloud.Settings) { *c = cloud.Settings{Provider: cloud.None} })
 	s.operate()
 	s.describeProject(func(p *v1alpha1.AnkkaProjectSpec) {
@@ -414,12 +414,12 @@ func TestNoProvider_C11_C12(t *testing.T) {
 		t.Errorf("bucket: %q", refused.Status.Detail)
 	}
 	if ref := envOf(get(s, "secret", &appsv1.Deployment{}))["KEY"].ValueFrom.SecretKeyRef; ref.Name != "checkout" {
-		t.Errorf("C-12: the project secret is taken from %s", ref.Name)
+		t.Errorf("the project secret is taken from %s", ref.Name)
 	}
 	until(s, &v1alpha1.AnkkaProjectList{}, s.project, "Ready", func(p *v1alpha1.AnkkaProject) bool { return p.Status.Lifecycle == v1alpha1.LifecycleReady })
 	var list v1alpha1.CloudResourceList
 	if err := s.admin.List(t.Context(), &list, client.InNamespace(s.ns)); err != nil || len(list.Items) > 0 {
-		t.Errorf("C-11: %d requests, %v", len(list.Items), err)
+		t.Errorf("%d requests, %v", len(list.Items), err)
 	}
 	for _, c := range s.audit.all() {
 		if strings.Contains(c, "cloudresources") {
@@ -430,7 +430,7 @@ func TestNoProvider_C11_C12(t *testing.T) {
 
 // What has a service's name and is not the service's is left alone, and nothing
 // is asked beside it.
-func TestNameIsTaken_C143(t *testing.T) {
+func TestNameIsTaken(t *testing.T) {
 	s := newStage(t, nil)
 	adopted := deploymentOf(s.ns, "reports", "its-own", map[string]string{"radapp.io/enabled": "true"})
 	if err := s.admin.Create(t.Context(), adopted); err != nil {
@@ -473,9 +473,9 @@ func TestNameIsTaken_C143(t *testing.T) {
 	s.absent(&v1alpha1.CloudResource{}, "orders-identity")
 }
 
-// C-141: whoever writes an AnkkaService by hand gets no further than a
+// Whoever writes an AnkkaService by hand gets no further than a
 // descriptor does.
-func TestReservedNames_C28_C141(t *testing.T) {
+func TestReservedNames(t *testing.T) {
 	s := newStage(t, nil)
 	s.operate()
 	for name, env := range map[string]v1alpha1.EnvVar{
@@ -544,7 +544,7 @@ func TestWhatRunsFollowsTheDescriptor(t *testing.T) {
 
 // A service that is deleted and described again under its name finds what it
 // had: its bucket, and the Secret that stayed.
-func TestDescribedAgain_C59_C60_C99_C106_C118_C119(t *testing.T) {
+func TestDescribedAgain(t *testing.T) {
 	s := newStage(t, nil)
 	s.provide()()
 	s.operate()
@@ -562,24 +562,24 @@ func TestDescribedAgain_C59_C60_C99_C106_C118_C119(t *testing.T) {
 	s.service("reports", "waiting for its predecessor", func(st v1alpha1.AnkkaServiceStatus) bool { return st.Lifecycle == v1alpha1.LifecycleUpdateInProgress })
 	st := s.ready("reports").Status
 	if o := st.ObjectStorage; o.Phase != v1alpha1.PhaseRecovered || !o.Recovered || o.Bucket != bucket {
-		t.Errorf("C-99: object storage is %+v, and was %s", o, bucket)
+		t.Errorf("object storage is %+v, and was %s", o, bucket)
 	}
 	for _, suffix := range []string{"identity", "bucket", "storage-credential"} {
 		if c := metav1.GetControllerOf(s.asked("reports-" + suffix)); c.UID != again.UID {
-			t.Errorf("C-59: %s is still the predecessor's", suffix)
+			t.Errorf("%s is still the predecessor's", suffix)
 		}
 	}
 	if now := get(s, "reports-cloud-storage", &corev1.Secret{}); now.UID != secret.UID || !maps.EqualFunc(now.Data, secret.Data, func(a, b []byte) bool { return string(a) == string(b) }) {
-		t.Error("C-106, C-118: the Secret is another")
+		t.Error("the Secret is another")
 	}
 	if !s.account.Reaches(string(secret.Data["ANKKA_S3_ACCESS_KEY"]), string(secret.Data["ANKKA_S3_SECRET_KEY"]), bucket) {
-		t.Error("C-60: the credential in the Secret was ended")
+		t.Error("the credential in the Secret was ended")
 	}
 }
 
 // Every third write of the operator is refused before it is carried out and
 // every third loses its answer: it comes to the same, once.
-func TestLostWrites_C94_C95(t *testing.T) {
+func TestLostWrites(t *testing.T) {
 	s := newStage(t, func(c *cloud.Settings) { c.ProjectSecrets = true })
 	s.provide()()
 	s.audit.faulty = true

@@ -15,7 +15,7 @@ type Verdict struct {
 	// request that nothing is to be said about yet.
 	Detail string
 	// Answer is the request's status when Phase is done, and nil otherwise: an
-	// answer that is not one to the present spec is never handed on (C-92).
+	// answer that is not one to the present spec is never handed on.
 	Answer *v1alpha1.CloudResourceStatus
 	// Next is when Detail reads differently though nothing has happened; zero
 	// is never.
@@ -23,7 +23,7 @@ type Verdict struct {
 }
 
 // coarse is how much later than it says a write can have been: the API server
-// cuts times to whole seconds, and nothing is said before the bound (C-113).
+// cuts times to whole seconds, and nothing is said before the bound.
 const coarse = time.Second
 
 // Decide judges a request: pure, of the object, the acknowledgement bound and
@@ -39,7 +39,7 @@ const coarse = time.Second
 //	another phase                               → Waiting, as one without a phase
 //
 // The bound counts from when the present spec was written, so that it holds for
-// every generation (C-146).
+// every generation.
 func Decide(r *v1alpha1.CloudResource, bound time.Duration, now time.Time) Verdict {
 	if r == nil {
 		return Verdict{Phase: v1alpha1.PhaseWaiting}

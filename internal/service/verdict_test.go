@@ -23,7 +23,7 @@ func request(g int64, asked time.Time, status v1alpha1.CloudResourceStatus) *v1a
 	return r
 }
 
-func TestDecide_C92_C112_C113_C146(t *testing.T) {
+func TestDecide(t *testing.T) {
 	const bound = 2 * time.Minute
 	at := func(d time.Duration) *metav1.Time { t := metav1.NewTime(noon.Add(d)); return &t }
 	status := func(observed int64, phase v1alpha1.Phase, detail string, said time.Duration) v1alpha1.CloudResourceStatus {
@@ -39,16 +39,16 @@ func TestDecide_C92_C112_C113_C146(t *testing.T) {
 		next    time.Duration // from noon; 0 is never
 	}{
 		"Absent":             {"what is not asked is not answered", nil, "Waiting", "", false, 0},
-		"New":                {"C-113: within the bound nothing is said", request(1, noon.Add(-bound+time.Second), v1alpha1.CloudResourceStatus{}), "Waiting", "", false, time.Second},
-		"AtBound":            {"C-112: at the bound it is", request(1, noon.Add(-bound), v1alpha1.CloudResourceStatus{}), "Waiting", none, false, 0},
+		"New":                {"within the bound nothing is said", request(1, noon.Add(-bound+time.Second), v1alpha1.CloudResourceStatus{}), "Waiting", "", false, time.Second},
+		"AtBound":            {"at the bound it is", request(1, noon.Add(-bound), v1alpha1.CloudResourceStatus{}), "Waiting", none, false, 0},
 		"Late":               {"C-112", request(1, noon.Add(-time.Hour), v1alpha1.CloudResourceStatus{}), "Waiting", none, false, 0},
-		"ReadyBehind":        {"C-92: an answer to an older generation is none", request(2, noon, status(1, "Ready", "", -time.Hour)), "Waiting", "waiting on the provider for generation 2", false, bound},
-		"FailedBehind":       {"C-92: nor is a refusal", request(2, noon, status(1, "Failed", "the quota is used up", -time.Hour)), "Waiting", "waiting on the provider for generation 2", false, bound},
-		"BehindLate":         {"C-146: the bound applies to every generation", request(2, noon.Add(-bound), status(1, "Ready", "", -time.Hour)), "Waiting", none, false, 0},
+		"ReadyBehind":        {"an answer to an older generation is none", request(2, noon, status(1, "Ready", "", -time.Hour)), "Waiting", "waiting on the provider for generation 2", false, bound},
+		"FailedBehind":       {"nor is a refusal", request(2, noon, status(1, "Failed", "the quota is used up", -time.Hour)), "Waiting", "waiting on the provider for generation 2", false, bound},
+		"BehindLate":         {"the bound applies to every generation", request(2, noon.Add(-bound), status(1, "Ready", "", -time.Hour)), "Waiting", none, false, 0},
 		"Ahead":              {"an observed generation that is not yet is no answer either", request(1, noon, status(2, "Ready", "", 0)), "Waiting", "waiting on the provider for generation 1", false, bound},
 		"Acknowledged":       {"read, and nothing said", request(1, noon, status(1, "", "", -time.Second)), "Waiting", "", false, bound - time.Second},
 		"Waiting":            {"the provider's words", request(1, noon, status(1, "Waiting", "making the bucket", -time.Minute)), "Waiting", "making the bucket", false, time.Minute},
-		"WaitingLong":        {"C-146: the words stay, with their age", request(1, noon.Add(-time.Hour), status(1, "Waiting", "making the bucket", -7*time.Minute-20*time.Second)), "Waiting", "making the bucket (said 7m ago)", false, 40 * time.Second},
+		"WaitingLong":        {"the words stay, with their age", request(1, noon.Add(-time.Hour), status(1, "Waiting", "making the bucket", -7*time.Minute-20*time.Second)), "Waiting", "making the bucket (said 7m ago)", false, 40 * time.Second},
 		"WaitingLongNoWords": {"C-146", request(1, noon.Add(-time.Hour), status(1, "", "", -3*time.Hour)), "Waiting", "the provider has read the request (said 3h ago)", false, time.Hour},
 		"Ready":              {"done", request(1, noon.Add(-time.Hour), status(1, "Ready", "", 0)), "Ready", "", true, 0},
 		"Recovered":          {"done", request(3, noon.Add(-time.Hour), status(3, "Recovered", "", 0)), "Recovered", "", true, 0},
@@ -74,7 +74,7 @@ func TestDecide_C92_C112_C113_C146(t *testing.T) {
 
 // Words of any length and of any characters become fit for a status, and their
 // age stays readable behind them.
-func TestDecideHostileWords_C152(t *testing.T) {
+func TestDecideHostileWords(t *testing.T) {
 	long := strings.Repeat("a\x1b[31m\x00", 1<<18)
 	said := metav1.NewTime(noon.Add(-time.Hour))
 	v := Decide(request(1, noon.Add(-time.Hour), v1alpha1.CloudResourceStatus{ObservedGeneration: 1, Phase: v1alpha1.PhaseWaiting, Detail: long, ReportedAt: &said}), time.Minute, noon)

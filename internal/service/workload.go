@@ -19,7 +19,7 @@ import (
 	"github.com/radial-project/radial/internal/identity"
 )
 
-// workloads answers which identity an adopted Deployment runs as (K-34). It
+// workloads answers which identity an adopted Deployment runs as. It
 // writes the request, the annotations of the Deployment's ServiceAccount and
 // one annotation that reports; it holds nothing up, and forces nothing that
 // others have set.

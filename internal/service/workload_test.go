@@ -55,7 +55,7 @@ func account(namespace, name string) *corev1.ServiceAccount {
 	return &corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Name: name, Namespace: namespace}}
 }
 
-func TestAdoptedDeploymentGetsAnIdentity_K34_C66_C89_C143(t *testing.T) {
+func TestAdoptedDeploymentGetsAnIdentity(t *testing.T) {
 	s := newStage(t, nil)
 	s.provide()()
 	s.operate()
@@ -69,7 +69,7 @@ func TestAdoptedDeploymentGetsAnIdentity_K34_C66_C89_C143(t *testing.T) {
 		t.Errorf("%+v\n%s", request.Spec.Subject, d)
 	}
 	if o := metav1.GetControllerOf(request); o == nil || o.Kind != "Deployment" || o.UID != d.UID {
-		t.Errorf("C-58: the owner is %+v", o)
+		t.Errorf("the owner is %+v", o)
 	}
 	if r.Identity != request.Status.Outputs["identity"] || r.Conditions[0].Status != metav1.ConditionTrue {
 		t.Errorf("report is %+v", r)
@@ -91,7 +91,7 @@ func TestAdoptedDeploymentGetsAnIdentity_K34_C66_C89_C143(t *testing.T) {
 	s.describe("web", storage)
 	s.service("web", "refused", func(st v1alpha1.AnkkaServiceStatus) bool { return st.Lifecycle == v1alpha1.LifecycleFailed })
 	if o := metav1.GetControllerOf(s.asked("web-identity")); o.Kind != "Deployment" {
-		t.Errorf("C-143: the request is %+v's now", o)
+		t.Errorf("the request is %+v's now", o)
 	}
 	s.reported("web", ReasonServiceHasName)
 	if err := s.admin.Delete(t.Context(), get(s, "web", &v1alpha1.AnkkaService{})); err != nil {
@@ -110,7 +110,7 @@ func TestAdoptedDeploymentGetsAnIdentity_K34_C66_C89_C143(t *testing.T) {
 	until(s, &corev1.ServiceAccountList{}, "runner", "not bound", func(a *corev1.ServiceAccount) bool { return len(a.Annotations) == 0 })
 }
 
-func TestNoIdentityIsSaidWhy_K34(t *testing.T) {
+func TestNoIdentityIsSaidWhy(t *testing.T) {
 	s := newStage(t, nil)
 	elsewhere := "elsewhere-" + s.project
 	s.create(&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: elsewhere}})
@@ -157,7 +157,7 @@ func TestNoIdentityIsSaidWhy_K34(t *testing.T) {
 	}
 }
 
-func TestNoIdentityWithoutAProvider_K34_C11(t *testing.T) {
+func TestNoIdentityWithoutAProvider(t *testing.T) {
 	s := newStage(t, func(c *cloud.Settings) { *c = cloud.Settings{Provider: cloud.None} })
 	s.create(account(s.ns, "runner"), deploymentOf(s.ns, "web", "runner", asking))
 	s.operate()

@@ -8,7 +8,7 @@ import (
 )
 
 // Engine is the deployments engine: all that a stack makes, deletes or looks at
-// goes through it (S-34). *deploy.Engine is one.
+// goes through it. *deploy.Engine is one.
 type Engine interface {
 	Deploy(ctx context.Context, q deploy.Request) (*deploy.Result, error)
 	Validate(ctx context.Context, q deploy.Request) (*deploy.Validation, error)
@@ -22,7 +22,7 @@ type Records interface {
 	// List returns all records, by name.
 	List(ctx context.Context) ([]Record, error)
 	// Open locks a stack for one update: whoever else opens it meanwhile gets a
-	// Conflict that names the holder (S-55). A stack that has no record yet is
+	// Conflict that names the holder. A stack that has no record yet is
 	// opened with an empty one.
 	Open(ctx context.Context, id core.ID) (Session, error)
 }

@@ -16,7 +16,7 @@ import (
 	"github.com/radial-project/radial/internal/template"
 )
 
-// Mode says what others may not do to managed resources (S-56).
+// Mode says what others may not do to managed resources.
 type Mode string
 
 // The modes; "" is none.

@@ -12,31 +12,31 @@ func deny(mode stack.Mode) func(*stack.Update) {
 	return func(u *stack.Update) { u.Deny.Mode = mode }
 }
 
-func TestDeny_S56(t *testing.T) {
+func TestDeny(t *testing.T) {
 	b := newBench(t)
 	r := b.must(of("a"), deny(stack.DenyDelete))
 	if len(r.Policies) != 4 || managed(r) != "a" || r.Resources[0].DenyStatus != "denyDelete" {
-		t.Fatalf("S-56: policies %d, managed %q, %q", len(r.Policies), managed(r), r.Resources[0].DenyStatus)
+		t.Fatalf("policies %d, managed %q, %q", len(r.Policies), managed(r), r.Resources[0].DenyStatus)
 	}
 	for _, p := range r.Policies {
 		if p.Identity == nil || p.Identity.UID == "" || p.Identity.ConfigID != "cluster-0" {
-			t.Errorf("S-56: %s has the identity %+v", p.ID, p.Identity)
+			t.Errorf("%s has the identity %+v", p.ID, p.Identity)
 		}
 	}
 	// Another cluster comes, and the first one goes: so do their policies.
 	r = b.must(under("k", scoped, "a"), deny(stack.DenyWriteAndDelete))
 	if got := b.objects(); strings.Contains(got, " radial-stack") || strings.Count(got, "cluster-1/radial-stack") != 2 || r.Resources[0].DenyStatus != "denyWriteAndDelete" {
-		t.Errorf("S-56: there %q", got) // two names of two kinds each
+		t.Errorf("there %q", got) // two names of two kinds each
 	}
 	r = b.must(under("k", scoped, "a"))
 	if b.objects() != "cluster-1/a" || len(r.Policies) != 0 || r.Resources[0].DenyStatus != "none" {
-		t.Errorf("S-56: there %q, policies %d, %q", b.objects(), len(r.Policies), r.Resources[0].DenyStatus)
+		t.Errorf("there %q, policies %d, %q", b.objects(), len(r.Policies), r.Resources[0].DenyStatus)
 	}
 }
 
 // Objects that are deleted are denied to others to their end; those that are let
 // go are not denied any more.
-func TestDeny_order_S56(t *testing.T) {
+func TestDeny_order(t *testing.T) {
 	for action, want := range map[stack.Action][2]string{
 		stack.Delete: {"delete a", "delete radial-stack"}, stack.Detach: {"delete radial-stack", "release a"},
 	} {
@@ -57,13 +57,13 @@ func TestDeny_order_S56(t *testing.T) {
 			}
 		}
 		if first < 0 || last < 0 || first > last {
-			t.Errorf("S-56: %s: %v", action, b.w.calls)
+			t.Errorf("%s: %v", action, b.w.calls)
 		}
 	}
 }
 
 // A killed run did not learn the uids of its policies, and perhaps made none.
-func TestDeny_unlearned_S56(t *testing.T) {
+func TestDeny_unlearned(t *testing.T) {
 	b := newBench(t)
 	b.s.saveFails = func(r stack.Record) error {
 		if len(r.Policies) > 0 && r.Policies[0].Identity.UID != "" {
@@ -82,7 +82,7 @@ func TestDeny_unlearned_S56(t *testing.T) {
 	}
 }
 
-func TestDeny_failed_S56(t *testing.T) {
+func TestDeny_failed(t *testing.T) {
 	b := newBench(t)
 	b.w.refuse = func(call string) error {
 		if strings.HasPrefix(call, "apply radial-stack") {
@@ -92,7 +92,7 @@ func TestDeny_failed_S56(t *testing.T) {
 	}
 	out := b.update(of("a"), deny(stack.DenyDelete))
 	if out.Failure == nil || !strings.Contains(out.Failure.Error(), "may still change") || out.Record.Resources[0].DenyStatus != "none" || b.objects() != "a" {
-		t.Errorf("S-56: %v, %+v", out.Failure, out.Record.Resources)
+		t.Errorf("%v, %+v", out.Failure, out.Record.Resources)
 	}
 	// It is no dead end: neither to an update without them, nor to the deletion.
 	b.w.refuse = func(call string) error {
@@ -103,14 +103,14 @@ func TestDeny_failed_S56(t *testing.T) {
 	}
 	b.s.record = out.Record
 	if out = b.update(of("a", "b")); out.Failure != nil || b.objects() != "a b" {
-		t.Errorf("S-56 without deny settings: %v; there %q", out.Failure, b.objects())
+		t.Errorf("without deny settings: %v; there %q", out.Failure, b.objects())
 	}
 	if out = b.update(of("a"), deny(stack.DenyDelete)); out.Failure == nil {
-		t.Error("S-56: the settings were applied")
+		t.Error("the settings were applied")
 	}
 	b.s.record = out.Record
 	if out, err := b.m.Remove(t.Context(), b.s, stack.Removal{Request: b.request(""), Unmanage: stack.Delete}); err != nil || !out.Removed || b.objects() != "" {
-		t.Errorf("S-56 the deletion: %+v, %v; there %q", out.Failure, err, b.objects())
+		t.Errorf("the deletion: %+v, %v; there %q", out.Failure, err, b.objects())
 	}
 }
 

@@ -1,6 +1,6 @@
 // Package stack keeps what one template made together, as one thing: it knows
 // what the last update made, deletes or lets go what the next one no longer
-// asks for, and takes all of it away at the end (S-26 to S-35, S-51 to S-57).
+// asks for, and takes all of it away at the end.
 //
 // A stack asks two others and no third: the deployments [Engine], which alone
 // reaches clusters, and the [Records], which keep what is known of a stack. So

@@ -4,7 +4,7 @@ import "encoding/json"
 
 // What follows are the parts of Kubernetes' ValidatingAdmissionPolicy that deny
 // settings need, written as a template has them: this package imports no client
-// of Kubernetes (S-34).
+// of Kubernetes.
 type policy struct {
 	Metadata metadata   `json:"metadata"`
 	Spec     policySpec `json:"spec"`

@@ -51,7 +51,7 @@ type identity struct {
 }
 
 // Reconstruct makes the template that asks the engine to delete resources, or to
-// let them go (S-27): an import for each distinct provider, scope and
+// let them go: an import for each distinct provider, scope and
 // configuration, no resources, and deletedResources. It is a function of the set:
 // their order means nothing, and it holds no secret. Read it with [ParseGenerated].
 func Reconstruct(owner core.ID, gone []Managed, action Action) ([]byte, error) {
@@ -182,8 +182,8 @@ func identifier(provider string) string {
 }
 
 // needsOf are the places of what each resource needs, so that it must go before
-// them: what it depended on when it was made; the owner whose scope it is inside
-// (S-18); the namespace that it is in.
+// them: what it depended on when it was made; the owner whose scope it is inside;
+// the namespace that it is in.
 func needsOf(list []Managed) [][]int {
 	byKey, byID := map[string]int{}, map[string][]int{}
 	owners, namespaces := map[string]int{}, map[string]int{}
@@ -228,7 +228,7 @@ func needsOf(list []Managed) [][]int {
 }
 
 // acyclic drops what would close a circle: records of several updates may
-// contradict each other, and a deletion has to end (S-53).
+// contradict each other, and a deletion has to end.
 func acyclic(needs [][]int) [][]int {
 	const (
 		unseen = iota

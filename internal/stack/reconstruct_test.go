@@ -44,7 +44,7 @@ func twelve() []stack.Managed {
 	}})
 }
 
-func TestReconstruct_S27(t *testing.T) {
+func TestReconstruct(t *testing.T) {
 	list := twelve()
 	got, err := stack.Reconstruct(stackID, list, stack.Delete)
 	if err != nil {
@@ -61,14 +61,14 @@ func TestReconstruct_S27(t *testing.T) {
 		t.Fatal(err)
 	}
 	if !bytes.Equal(bytes.TrimSpace(got), bytes.TrimSpace(want)) {
-		t.Errorf("S-27: the template is\n%s\nwant\n%s", got, want)
+		t.Errorf("the template is\n%s\nwant\n%s", got, want)
 	}
 	random := rand.New(rand.NewPCG(1, 2))
 	for range 20 {
 		random.Shuffle(len(list), func(i, j int) { list[i], list[j] = list[j], list[i] })
 		again, err := stack.Reconstruct(stackID, list, stack.Delete)
 		if err != nil || !bytes.Equal(again, got) {
-			t.Fatalf("S-27: in another order the template is another one: %v\n%s", err, again)
+			t.Fatalf("in another order the template is another one: %v\n%s", err, again)
 		}
 	}
 	// The language reads it back as what it stands for.
@@ -81,7 +81,7 @@ func TestReconstruct_S27(t *testing.T) {
 		t.Fatal(err)
 	}
 	if len(plan.Extensions) != 4 || len(plan.Resources) != 0 || len(plan.Deleted) != 13 {
-		t.Fatalf("S-27: %d imports, %d resources, %d deletions", len(plan.Extensions), len(plan.Resources), len(plan.Deleted))
+		t.Fatalf("%d imports, %d resources, %d deletions", len(plan.Extensions), len(plan.Resources), len(plan.Deleted))
 	}
 	needs := 0
 	for _, d := range plan.Deleted {
@@ -149,7 +149,7 @@ func TestReconstructedTemplateKeepsRecordedValuesAsData(t *testing.T) {
 }
 
 // The record alone suffices to delete: to a fresh engine, with nothing beside.
-func TestRecord_S26(t *testing.T) {
+func TestRecord(t *testing.T) {
 	b := newBench(t)
 	b.must(under("k", scoped, "a", "b:a"))
 	raw, err := json.Marshal(b.s.record)
@@ -175,7 +175,7 @@ func TestRecord_S26(t *testing.T) {
 }
 
 // The owner of a scope goes after what is inside it.
-func TestOrder_S18(t *testing.T) {
+func TestOrder(t *testing.T) {
 	inside := stack.Managed{Affected: deploy.Affected{Scope: &deploy.Scope{Type: "Radial", ID: "/planes/radius/local/resourceGroups/g/providers/Applications.Core/environments/Dev"}, Extension: "Kubernetes",
 		ID: "/planes/Kubernetes/import.namespace/z/type/core%2FConfigMap/properties.metadata.name/a"}}
 	owner := stack.Managed{Affected: deploy.Affected{ID: "/planes/radius/local/resourceGroups/g/providers/Applications.Core/environments/dev", APIVersion: "2023-10-01-preview"}}
@@ -222,34 +222,34 @@ func supplied(config string) func(*stack.Update) {
 	}
 }
 
-func TestUserOwned_S37(t *testing.T) {
+func TestUserOwned(t *testing.T) {
 	b := newBench(t)
 	r := b.must(userOwned("a", "b"), with("config-of-mine"))
 	if raw, _ := json.Marshal([]any{b.s.record, b.s.journal}); bytes.Contains(raw, []byte("config-of")) {
-		t.Fatalf("S-37: the kubeConfig is kept: %s", raw)
+		t.Fatalf("the kubeConfig is kept: %s", raw)
 	}
 	if raw, _ := json.Marshal(r); bytes.Contains(raw, []byte("config-of")) || !bytes.Contains(raw, []byte(`"fingerprint":"mine"`)) {
-		t.Fatalf("S-37: the record is %s", raw)
+		t.Fatalf("the record is %s", raw)
 	}
 	// Dropped from a template that still has the cluster: the same parameter serves.
 	if b.must(userOwned("a"), with("config-of-mine")); b.objects() != "mine/a" {
-		t.Fatalf("S-37: there %q", b.objects())
+		t.Fatalf("there %q", b.objects())
 	}
 	out := b.update(of())
 	if out.Failure == nil || !strings.Contains(out.Failure.Error(), "kubeConfig") || b.objects() != "mine/a" || managed(out.Record) != "a" || out.Record.Resources[0].Error.Code != extension.CodeCredentialsNeeded {
-		t.Fatalf("S-37: not supplied: %v, there %q", out.Failure, b.objects())
+		t.Fatalf("not supplied: %v, there %q", out.Failure, b.objects())
 	}
 	b.w.objects["other/a"] = object{uid: "theirs"}
 	out = b.update(of(), supplied("config-of-other"))
 	if out.Failure == nil || out.Record.Resources[0].Error.Code != extension.CodeWrongTarget || b.objects() != "mine/a other/a" {
-		t.Fatalf("S-38: another cluster's: %v, there %q", out.Failure, b.objects())
+		t.Fatalf("another cluster's: %v, there %q", out.Failure, b.objects())
 	}
 	if b.must(of(), supplied("config-of-mine")); b.objects() != "other/a" {
-		t.Errorf("S-37: there %q", b.objects())
+		t.Errorf("there %q", b.objects())
 	}
 }
 
-func TestUserOwned_literal_S39(t *testing.T) {
+func TestUserOwned_literal(t *testing.T) {
 	b := newBench(t)
 	out := b.update(under("k", `"namespace":"default","scope":{"type":"UserOwned","kubeConfig":"config-of-mine"}`, "a"))
 	if out.Failure == nil || !strings.Contains(out.Failure.Error(), "securestring") || b.objects() != "" || strings.Contains(out.Failure.Error(), "config-of") {

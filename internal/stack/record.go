@@ -52,14 +52,14 @@ const (
 )
 
 // Managed is one resource of a stack, with all that it takes to delete it: the
-// scope that it is in, its id and its identity. It holds no secret (S-26).
+// scope that it is in, its id and its identity. It holds no secret.
 type Managed struct {
 	deploy.Affected
 	Status     string `json:"status,omitempty"`
 	DenyStatus string `json:"denyStatus,omitempty"`
 }
 
-// Record is what is kept of a stack. It holds no secret (S-23).
+// Record is what is kept of a stack. It holds no secret.
 type Record struct {
 	ID          core.ID      `json:"id"`
 	Description string       `json:"description,omitempty"`
@@ -179,7 +179,7 @@ func (s set) find(a deploy.Affected) (int, bool) {
 func itself(a deploy.Affected) deploy.Affected { return a }
 func ofManaged(m Managed) deploy.Affected      { return m.Affected }
 
-// sortManaged orders by id, then by scope (S-16).
+// sortManaged orders by id, then by scope.
 func sortManaged(list []Managed) {
 	slices.SortStableFunc(list, func(a, b Managed) int { return compare(a.Affected, b.Affected) })
 }

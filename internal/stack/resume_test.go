@@ -15,7 +15,7 @@ var errKilled = core.Errorf(core.CodeFenced, "the process is killed here")
 
 // Killed between the deployment and the record: the next update, another run,
 // knows by the engine's journal what was made.
-func TestOutOfSync_S55(t *testing.T) {
+func TestOutOfSync(t *testing.T) {
 	b := newBench(t)
 	b.must(of("a"))
 	b.s.saveFails = func(stack.Record) error { return errKilled }
@@ -28,7 +28,7 @@ func TestOutOfSync_S55(t *testing.T) {
 	b.s.saveFails = nil
 	r := b.must(of("a"))
 	if b.objects() != "a" || managed(r) != "a" || affected(r.Deleted) != "b" {
-		t.Errorf("S-55: there %q, managed %q, deleted %q", b.objects(), managed(r), affected(r.Deleted))
+		t.Errorf("there %q, managed %q, deleted %q", b.objects(), managed(r), affected(r.Deleted))
 	}
 	// An object that was made anew meanwhile has another uid than the record says.
 	b.s.saveFails = func(stack.Record) error { return errKilled }
@@ -38,13 +38,13 @@ func TestOutOfSync_S55(t *testing.T) {
 	}
 	b.s.saveFails = nil
 	if b.must(of()); b.objects() != "" {
-		t.Errorf("S-55: there %q", b.objects())
+		t.Errorf("there %q", b.objects())
 	}
 }
 
 // An update that is killed at any write ends, taken up again, as an undisturbed
 // one does; and so does the next one when it is not taken up.
-func TestKilled_S55(t *testing.T) {
+func TestKilled(t *testing.T) {
 	play := func(t *testing.T, kill int, resume bool) (writes int, end string) {
 		b := newBench(t)
 		b.must(of("a", "b:a", "c:b", "d"))
@@ -81,14 +81,14 @@ func TestKilled_S55(t *testing.T) {
 	for kill := 1; kill <= total; kill++ {
 		for _, resume := range []bool{true, false} {
 			if _, got := play(t, kill, resume); got != want {
-				t.Errorf("S-55: killed at write %d (taken up: %t): %s, want %s", kill, resume, got, want)
+				t.Errorf("killed at write %d (taken up: %t): %s, want %s", kill, resume, got, want)
 			}
 		}
 	}
 }
 
 // The same for a deletion of the stack.
-func TestKilledRemoval_S55(t *testing.T) {
+func TestKilledRemoval(t *testing.T) {
 	play := func(t *testing.T, kill int) int {
 		b := newBench(t)
 		b.must(of("a", "b:a", "c:b"), deny(stack.DenyDelete))
@@ -107,7 +107,7 @@ func TestKilledRemoval_S55(t *testing.T) {
 			out, err = b.m.Remove(t.Context(), b.s, stack.Removal{Request: b.request(""), Unmanage: stack.Delete})
 		}
 		if err != nil || !out.Removed || b.objects() != "" {
-			t.Errorf("S-55: killed at write %d: %+v, %v; there %q", kill, out, err, b.objects())
+			t.Errorf("killed at write %d: %+v, %v; there %q", kill, out, err, b.objects())
 		}
 		return writes
 	}
@@ -130,6 +130,6 @@ func TestTakenUp(t *testing.T) {
 	b.s.saveFails = nil
 	b.must(of("a", "b"))
 	if got := b.calls("apply"); len(strings.Fields(got)) != 2 {
-		t.Errorf("S-45: applied %q: what the first attempt made was made again", got)
+		t.Errorf("applied %q: what the first attempt made was made again", got)
 	}
 }

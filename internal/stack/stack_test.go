@@ -335,7 +335,7 @@ func members(alias string, resources ...string) string {
 	return strings.Join(out, ",")
 }
 
-func TestUpdate_S29(t *testing.T) {
+func TestUpdate(t *testing.T) {
 	b := newBench(t)
 	r := b.must(of("a", "b"))
 	if managed(r) != "a b" || b.objects() != "a b" {
@@ -344,10 +344,10 @@ func TestUpdate_S29(t *testing.T) {
 	uid := b.w.objects["cluster-0/b"].uid
 	r = b.must(of("b", "c"))
 	if b.objects() != "b c" || managed(r) != "b c" || affected(r.Deleted) != "a" {
-		t.Errorf("S-29: there %q, managed %q, deleted %q", b.objects(), managed(r), affected(r.Deleted))
+		t.Errorf("there %q, managed %q, deleted %q", b.objects(), managed(r), affected(r.Deleted))
 	}
 	if now := b.w.objects["cluster-0/b"].uid; now != uid {
-		t.Errorf("S-29: b was made anew: %s, then %s", uid, now)
+		t.Errorf("b was made anew: %s, then %s", uid, now)
 	}
 	if r = b.must(of("b", "c")); len(r.Deleted) != 0 {
 		t.Errorf("the lists are not of the last update only: %q", affected(r.Deleted))
@@ -357,23 +357,23 @@ func TestUpdate_S29(t *testing.T) {
 	}
 }
 
-func TestUpdate_detach_S51(t *testing.T) {
+func TestUpdate_detach(t *testing.T) {
 	b := newBench(t)
 	b.must(of("a", "b"))
 	r := b.must(of("b"), func(u *stack.Update) { u.Unmanage = stack.Detach })
 	if b.objects() != "a b" || managed(r) != "b" || affected(r.Detached) != "a" || len(r.Deleted) != 0 || b.calls("delete") != "" {
-		t.Errorf("S-51: there %q, managed %q, detached %q", b.objects(), managed(r), affected(r.Detached))
+		t.Errorf("there %q, managed %q, detached %q", b.objects(), managed(r), affected(r.Detached))
 	}
 	if owner := b.w.objects["cluster-0/a"].owner; !owner.IsZero() {
-		t.Errorf("S-51: what was let go still has the mark of %s", owner)
+		t.Errorf("what was let go still has the mark of %s", owner)
 	}
 	// It is nobody's now: the next update does not touch it.
 	if b.must(of()); b.objects() != "a" {
-		t.Errorf("S-51: there %q", b.objects())
+		t.Errorf("there %q", b.objects())
 	}
 }
 
-func TestUpdate_same_S35(t *testing.T) {
+func TestUpdate_same(t *testing.T) {
 	nested := func(where string) string {
 		inner := fmt.Sprintf(`{"languageVersion":"2.0","contentVersion":"1.0.0.0","imports":{"k8s":{"provider":"Kubernetes","version":"1.0.0","config":{"namespace":"default"}}},"resources":{%s}}`, members("k8s", "a"))
 		return fmt.Sprintf(`{"languageVersion":"2.0","contentVersion":"1.0.0.0","resources":{%q:{"type":"Microsoft.Resources/deployments","apiVersion":"2022-09-01","name":%q,
@@ -381,13 +381,13 @@ func TestUpdate_same_S35(t *testing.T) {
 	}
 	scoped := `"namespace":"default","scope":{"type":"AzureResourceManager","id":%q}`
 	for name, c := range map[string]struct{ first, then string }{
-		"S-35 from one nested deployment to another": {nested("m1"), nested("m2")},
-		"S-35 out of a nested deployment":            {nested("m1"), of("a")},
-		"S-35 under another alias":                   {of("a"), under("kube", `"namespace":"default"`, "a")},
-		"by another symbol":                          {of("a"), strings.Replace(of("a"), `{"a":{`, `{"z":{`, 1)},
-		"by another version of the type":             {of("a"), strings.Replace(of("a"), "ConfigMap@v1", "ConfigMap@v2", 1)},
-		"an owner's id in another case":              {under("k", fmt.Sprintf(scoped, "/c/1"), "a"), under("k", fmt.Sprintf(scoped, "/C/1"), "a")},
-		"by another scope that leads to the place":   {under("k", fmt.Sprintf(scoped, "/c/1"), "a"), under("k", fmt.Sprintf(scoped, "/c/one"), "a")},
+		"from one nested deployment to another":    {nested("m1"), nested("m2")},
+		"out of a nested deployment":               {nested("m1"), of("a")},
+		"under another alias":                      {of("a"), under("kube", `"namespace":"default"`, "a")},
+		"by another symbol":                        {of("a"), strings.Replace(of("a"), `{"a":{`, `{"z":{`, 1)},
+		"by another version of the type":           {of("a"), strings.Replace(of("a"), "ConfigMap@v1", "ConfigMap@v2", 1)},
+		"an owner's id in another case":            {under("k", fmt.Sprintf(scoped, "/c/1"), "a"), under("k", fmt.Sprintf(scoped, "/C/1"), "a")},
+		"by another scope that leads to the place": {under("k", fmt.Sprintf(scoped, "/c/1"), "a"), under("k", fmt.Sprintf(scoped, "/c/one"), "a")},
 	} {
 		t.Run(name, func(t *testing.T) {
 			b := newBench(t)
@@ -402,20 +402,20 @@ func TestUpdate_same_S35(t *testing.T) {
 	}
 }
 
-func TestUpdate_existing_S52(t *testing.T) {
+func TestUpdate_existing(t *testing.T) {
 	b := newBench(t)
 	b.w.objects["cluster-0/storage"] = object{uid: "theirs"}
 	read := strings.Replace(of("storage", "a:storage"), `"storage":{`, `"storage":{"existing":true,`, 1)
 	r := b.must(read)
 	if managed(r) != "a" {
-		t.Errorf("S-52: managed %q", managed(r))
+		t.Errorf("managed %q", managed(r))
 	}
 	if r = b.must(of()); b.objects() != "storage" || len(r.Resources) != 0 {
-		t.Errorf("S-52: there %q", b.objects())
+		t.Errorf("there %q", b.objects())
 	}
 }
 
-func TestUpdate_failed_S54(t *testing.T) {
+func TestUpdate_failed(t *testing.T) {
 	b := newBench(t)
 	b.must(of("a"))
 	b.w.refuse = func(call string) error {
@@ -429,30 +429,30 @@ func TestUpdate_failed_S54(t *testing.T) {
 		t.Fatalf("S-54: %+v", out)
 	}
 	if b.objects() != "a b" || managed(out.Record) != "a b" || b.calls("delete") != "" {
-		t.Errorf("S-54: there %q, managed %q, deleted %q", b.objects(), managed(out.Record), b.calls("delete"))
+		t.Errorf("there %q, managed %q, deleted %q", b.objects(), managed(out.Record), b.calls("delete"))
 	}
 	b.w.refuse = nil
 	r := b.must(of("c"))
 	if b.objects() != "c" || managed(r) != "c" || affected(r.Deleted) != "a b" {
-		t.Errorf("S-54: the next one: there %q, managed %q", b.objects(), managed(r))
+		t.Errorf("the next one: there %q, managed %q", b.objects(), managed(r))
 	}
 	// A template that cannot even be read changes nothing.
 	if out = b.update(`{"languageVersion":"2.0","resources":{"x":{"import":"none"}}}`); out.Failure == nil || b.objects() != "c" || managed(out.Record) != "c" {
-		t.Errorf("S-54: a bad template: %+v, there %q", out, b.objects())
+		t.Errorf("a bad template: %+v, there %q", out, b.objects())
 	}
 }
 
-func TestUnmanage_order_S53(t *testing.T) {
+func TestUnmanage_order(t *testing.T) {
 	b := newBench(t)
 	b.must(of("a", "b:a", "c:b", "d"))
 	b.forget()
 	b.must(of("d"))
 	if got := b.calls("delete"); got != "c b a" {
-		t.Errorf("S-53: deleted in the order %q", got)
+		t.Errorf("deleted in the order %q", got)
 	}
 }
 
-func TestUnmanage_passes_S53(t *testing.T) {
+func TestUnmanage_passes(t *testing.T) {
 	b := newBench(t)
 	b.must(of("a", "b:a", "c"))
 	tries := 0
@@ -465,19 +465,19 @@ func TestUnmanage_passes_S53(t *testing.T) {
 		return nil
 	}
 	if r := b.must(of()); b.objects() != "" || affected(r.Deleted) != "a b c" {
-		t.Errorf("S-53: there %q, deleted %q", b.objects(), affected(r.Deleted))
+		t.Errorf("there %q, deleted %q", b.objects(), affected(r.Deleted))
 	}
 	if len(b.waits) == 0 {
-		t.Error("S-53: it tried again without a pause")
+		t.Error("it tried again without a pause")
 	}
 	for i := 1; i < len(b.waits); i++ {
 		if b.waits[i] < b.waits[i-1] {
-			t.Errorf("S-53: pauses %v", b.waits)
+			t.Errorf("pauses %v", b.waits)
 		}
 	}
 }
 
-func TestUnmanage_ends_S53(t *testing.T) {
+func TestUnmanage_ends(t *testing.T) {
 	b := newBench(t)
 	b.must(of("a", "b:a", "c"))
 	b.w.refuse = func(call string) error {
@@ -492,32 +492,32 @@ func TestUnmanage_ends_S53(t *testing.T) {
 	}
 	r := out.Record
 	if b.objects() != "a b d" || managed(r) != "a b d" || affected(r.Deleted) != "c" || affected(r.Failed) != "a b" {
-		t.Errorf("S-53: there %q, managed %q, deleted %q, failed %q", b.objects(), managed(r), affected(r.Deleted), affected(r.Failed))
+		t.Errorf("there %q, managed %q, deleted %q, failed %q", b.objects(), managed(r), affected(r.Deleted), affected(r.Failed))
 	}
 	for _, m := range r.Resources {
 		if want := map[string]string{"d": stack.StatusManaged}[m.ID[len(m.ID)-1:]]; want == "" && (m.Status != stack.StatusDeleteFailed || m.Error == nil) || want != "" && m.Status != want {
-			t.Errorf("S-53: %s is %s, %v", m.ID, m.Status, m.Error)
+			t.Errorf("%s is %s, %v", m.ID, m.Status, m.Error)
 		}
 	}
 	b.w.refuse = nil
 	if r = b.must(of("d")); b.objects() != "d" || managed(r) != "d" || len(r.Failed) != 0 {
-		t.Errorf("S-53: the next update: there %q, managed %q", b.objects(), managed(r))
+		t.Errorf("the next update: there %q, managed %q", b.objects(), managed(r))
 	}
 }
 
-func TestUnmanage_already_S30(t *testing.T) {
+func TestUnmanage_already(t *testing.T) {
 	b := newBench(t)
 	b.must(of("a", "b"))
 	delete(b.w.objects, "cluster-0/a")
 	b.w.objects["cluster-0/b"] = object{uid: "another"} // made anew by somebody
 	if r := b.must(of()); affected(r.Deleted) != "a b" || b.objects() != "b" {
-		t.Errorf("S-30: deleted %q, there %q", affected(r.Deleted), b.objects())
+		t.Errorf("deleted %q, there %q", affected(r.Deleted), b.objects())
 	}
 }
 
 const scoped = `"namespace":"default","scope":{"type":"AzureResourceManager","id":"/c/1"}`
 
-func TestUnmanage_ownerGone_S31(t *testing.T) {
+func TestUnmanage_ownerGone(t *testing.T) {
 	b := newBench(t)
 	b.must(under("k", scoped, "a"))
 	delete(b.w.clusters, "/c/1")
@@ -527,20 +527,20 @@ func TestUnmanage_ownerGone_S31(t *testing.T) {
 	}
 }
 
-func TestUnmanage_wrongCluster_S32(t *testing.T) {
+func TestUnmanage_wrongCluster(t *testing.T) {
 	b := newBench(t)
 	b.must(under("k", scoped, "a"))
 	b.w.clusters["/c/1"] = "cluster-new"
 	b.w.objects["cluster-new/a"] = object{uid: "theirs"}
 	out := b.update(of())
 	if out.Failure == nil || !strings.Contains(out.Failure.Error(), "another place") || b.calls("delete") != "" {
-		t.Fatalf("S-32: %v, calls %v", out.Failure, b.w.calls)
+		t.Fatalf("%v, calls %v", out.Failure, b.w.calls)
 	}
 	if _, ok := b.w.objects["cluster-new/a"]; !ok || managed(out.Record) != "a" || len(b.waits) != 0 {
-		t.Errorf("S-32: there %q, managed %q, waited %v for what cannot change", b.objects(), managed(out.Record), b.waits)
+		t.Errorf("there %q, managed %q, waited %v for what cannot change", b.objects(), managed(out.Record), b.waits)
 	}
 	if out.Record.Resources[0].Error == nil || out.Record.Resources[0].Error.Code != extension.CodeWrongTarget {
-		t.Errorf("S-32: the reason of the resource: %v", out.Record.Resources[0].Error)
+		t.Errorf("the reason of the resource: %v", out.Record.Resources[0].Error)
 	}
 }
 
@@ -568,7 +568,7 @@ func TestRemove(t *testing.T) {
 
 // What an update would do, without doing it: what goes is sure, unless something
 // of the template is known to the deployment alone.
-func TestWhatIf_S51(t *testing.T) {
+func TestWhatIf(t *testing.T) {
 	b := newBench(t)
 	r := b.must(of("a", "b"))
 	b.forget()
@@ -585,13 +585,13 @@ func TestWhatIf_S51(t *testing.T) {
 		return strings.Join(out, "; ")
 	}
 	if got, want := ask(of("b", "c"), stack.Update{Unmanage: stack.Delete}), "a delete definite unmanaged; b modify definite; c create definite managed"; strings.Replace(got, "b noChange", "b modify", 1) != want {
-		t.Errorf("S-51: %s, want %s", got, want)
+		t.Errorf("%s, want %s", got, want)
 	}
 	got := ask(of("c"), stack.Update{Unmanage: stack.Detach, Deny: stack.DenySettings{Mode: stack.DenyDelete}})
 	if want := "a detach definite unmanaged; b detach definite unmanaged; c create definite managed denyDelete"; got != want {
-		t.Errorf("S-51: %s, want %s", got, want)
+		t.Errorf("%s, want %s", got, want)
 	}
 	if len(b.w.calls) != 0 || b.objects() != "a b" {
-		t.Errorf("S-46: a what-if called %v", b.w.calls)
+		t.Errorf("a what-if called %v", b.w.calls)
 	}
 }

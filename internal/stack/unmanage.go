@@ -23,8 +23,8 @@ const (
 )
 
 // unmanage deletes resources, or lets them go, by the engine: dependants first, in
-// passes as long as one gets further, and a few more with longer and longer pauses
-// (S-53). What is left stays managed with its reason, which is the failure.
+// passes as long as one gets further, and a few more with longer and longer pauses.
+// What is left stays managed with its reason, which is the failure.
 func (r *run) unmanage(ctx context.Context, gone []Managed, action Action) (waiting bool, failure *core.Error, err error) {
 	verb, past := "deleting", "deleted"
 	if action == Detach {

@@ -111,7 +111,7 @@ func (r *run) request(name string, text []byte) (q deploy.Request, err error) {
 
 // known are all resources that may exist because of a stack: those of the record,
 // and what the engine's journal has beyond it. Where both know one, the journal is
-// newer: an object that was made anew has another uid there (S-55).
+// newer: an object that was made anew has another uid there.
 func known(record Record, journal []core.Output) []Managed {
 	list := append([]Managed(nil), record.Resources...)
 	have := setOf(list, ofManaged)
@@ -184,7 +184,7 @@ func (m *Manager) Update(ctx context.Context, s Session, u Update) (Outcome, err
 	}
 	r.next.Deployment = q.ID.String()
 	if err != nil {
-		// S-54: what it made joins, and nothing is deleted.
+		// What it made joins, and nothing is deleted.
 		if res != nil {
 			r.join(res.Resources)
 		}
@@ -253,7 +253,7 @@ func (r *run) join(made []deploy.Affected) {
 }
 
 // adopt joins what a whole deployment made, and returns what was managed and is
-// not among it (S-29).
+// not among it.
 func (r *run) adopt(made []deploy.Affected) []Managed {
 	now := setOf(made, itself)
 	var gone []Managed

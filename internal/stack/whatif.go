@@ -38,7 +38,7 @@ const (
 	ChangeOther  = "unsupported"
 )
 
-// WhatIf answers what an update would do, and does nothing (S-19, S-51): the
+// WhatIf answers what an update would do, and does nothing: the
 // changes of the deployment, and what of the managed resources would go.
 func (m *Manager) WhatIf(ctx context.Context, record Record, journal []core.Output, u Update) ([]Change, error) {
 	if err := u.Deny.Check(); err != nil {

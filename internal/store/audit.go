@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// Audit keeps who was allowed and refused what (D-46). Records are added and,
+// Audit keeps who was allowed and refused what. Records are added and,
 // when they are old or too many, deleted; nothing changes one.
 type Audit interface {
 	// AppendAudit adds records, all or none.

@@ -8,8 +8,8 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// Keysets keeps the versions of the wrapped data keyset and who can open them
-// (D-24). A rotation is: [Keysets.AddKeyset]; every live replica loads it and
+// Keysets keeps the versions of the wrapped data keyset and who can open them.
+// A rotation is: [Keysets.AddKeyset]; every live replica loads it and
 // says so by its heartbeat; [Keysets.PromoteKeyset]; rows sealed with an older
 // version ([Query.SealedBefore]) are sealed again by [Keysets.Reseal];
 // [Keysets.DisableKeyset]. Each step is one transaction and may be repeated

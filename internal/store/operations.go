@@ -81,7 +81,7 @@ type Sweep struct {
 	Limit int
 }
 
-// Cancel asks for the end of an operation (D-20).
+// Cancel asks for the end of an operation.
 type Cancel struct {
 	Operation string
 	// Error is what a canceled operation shows: who asked, never a secret.

@@ -63,7 +63,7 @@ type Reader interface {
 	// group or a plane), everything it reaches by edges, those edges, and all
 	// output resources, in a constant number of statements.
 	Graph(ctx context.Context, root core.ID) (Graph, error)
-	// Dependents says what uses something (D-6).
+	// Dependents says what uses something.
 	Dependents(ctx context.Context, u Use) (Dependents, error)
 }
 
@@ -265,7 +265,7 @@ type Queue interface {
 	// Progress sets operation and resource to a live state (Updating).
 	Progress(ctx context.Context, op string, fence int64, s core.State) error
 	// Park gives up slot and lease until as many child operations (those with
-	// Parent op) as are live have ended (D-45); if none is live the operation
+	// Parent op) as are live have ended; if none is live the operation
 	// waits for a worker at once. It ends the fence: whoever parked can do no
 	// more under it, and the next lease has a new one. The attempt is given
 	// back: Attempts counts workers that were lost, not waits. Crashes and Blame

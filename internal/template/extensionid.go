@@ -8,7 +8,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// ExtensionID is the id of a resource of an import (S-12):
+// ExtensionID is the id of a resource of an import:
 //
 //	/planes/Kubernetes/import.namespace/default/type/apps%2FDeployment/properties.metadata.name/web
 //

@@ -167,7 +167,7 @@ func TestNested_S40_flat(t *testing.T) {
 	}
 }
 
-func TestChildResources_S40(t *testing.T) {
+func TestChildResources(t *testing.T) {
 	classic := `{"contentVersion":"1","resources":[{"type":"A.B/c","apiVersion":"1","name":"[concat('x','')]","condition":false,
 	 "resources":[{"type":"d","name":"y","dependsOn":["x"],"resources":[{"type":"e","apiVersion":"2","name":"z","dependsOn":["[resourceId('A.B/c/d','x','y')]"]}]}]}]}`
 	p, err := planOf(t, classic, Options{At: "/subscriptions/s/resourceGroups/g"})
@@ -182,7 +182,7 @@ func TestChildResources_S40(t *testing.T) {
 	}
 }
 
-// TestSecureValues_S41: no message holds what a secure parameter holds, in
+// TestSecureValues: no message holds what a secure parameter holds, in
 // whichever way it was made of it.
 func TestSecureValues_S41_in_no_error(t *testing.T) {
 	secret := "hunter2-and-more"
@@ -222,10 +222,10 @@ func TestSecureValues_S41_in_no_error(t *testing.T) {
 			all += strings.ToLower(e.Error())
 		}
 		if strings.Contains(all, secret) || strings.Contains(all, secret[:8]) || strings.Contains(all, "nuh") {
-			t.Errorf("S-41: %s: %v", name, err)
+			t.Errorf("%s: %v", name, err)
 		}
 		if !strings.Contains(err.Error(), "(line ") {
-			t.Errorf("S-41: %s: the message does not say where: %v", name, err)
+			t.Errorf("%s: the message does not say where: %v", name, err)
 		}
 	}
 	// The same messages do quote what is no secret.
@@ -283,10 +283,10 @@ func TestLimits_S42_passed_by_one(t *testing.T) {
 		}, 16, "nest deeper than 16 levels"},
 	} {
 		if err := plan(c.at(c.n)); err != nil {
-			t.Errorf("S-42: %s: %d: %v", name, c.n, err)
+			t.Errorf("%s: %d: %v", name, c.n, err)
 		}
 		if err := plan(c.at(c.n + 1)); err == nil || !strings.Contains(err.Error(), c.want) {
-			t.Errorf("S-42: %s: %d: got %v, want %q", name, c.n+1, err, c.want)
+			t.Errorf("%s: %d: got %v, want %q", name, c.n+1, err, c.want)
 		}
 	}
 	tpl, err := Parse([]byte(symbolic(`"resources":{}`)))
@@ -294,9 +294,9 @@ func TestLimits_S42_passed_by_one(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := tpl.Plan(Options{Deployment: strings.Repeat("d", 65)}); err == nil || !strings.Contains(err.Error(), "65 characters; the limit is 64") {
-		t.Errorf("S-42: a deployment's name of 65 characters: %v", err)
+		t.Errorf("a deployment's name of 65 characters: %v", err)
 	}
 	if _, err := ParseParameters([]byte(`"` + strings.Repeat("x", 4<<20-1) + `"`)); err == nil || !strings.Contains(err.Error(), "the limit is 4194304") {
-		t.Errorf("S-42: a parameters file of 4 MiB and one byte: %v", err)
+		t.Errorf("a parameters file of 4 MiB and one byte: %v", err)
 	}
 }

@@ -170,7 +170,7 @@ type failing struct{ err error }
 
 func (f failing) Reference(*Resource) (map[string]any, error) { return nil, f.err }
 
-func TestParameters_D33(t *testing.T) {
+func TestParameters(t *testing.T) {
 	tpl := parse(t, `"definitions":{"size":{"type":"object","properties":{"cpu":{"type":"int","minValue":1},"gpu":{"type":"bool","nullable":true}},"additionalProperties":false}},
 	 "parameters":{
 	  "name":{"type":"string","minLength":2,"maxLength":4},"kind":{"type":"string","allowedValues":["a","b"],"defaultValue":"a"},
@@ -184,7 +184,7 @@ func TestParameters_D33(t *testing.T) {
 	}{
 		"good":                 {map[string]any{"name": "ab"}, ""},
 		"missing":              {map[string]any{}, `parameter "name" (string) has no value`},
-		"D-33 unknown name":    {map[string]any{"name": "ab", "knd": "a"}, `the template has no parameter "knd"; did you mean "kind"? (it declares: name, kind, secret`},
+		"unknown name":         {map[string]any{"name": "ab", "knd": "a"}, `the template has no parameter "knd"; did you mean "kind"? (it declares: name, kind, secret`},
 		"too short":            {map[string]any{"name": "a"}, `parameter "name" must have a length of 2 or more, it has 1`},
 		"too long":             {map[string]any{"name": "abcde"}, `length of 4 or less`},
 		"wrong type":           {map[string]any{"name": 3}, `parameter "name" must be of type string, it is int`},
@@ -224,7 +224,7 @@ func TestParameters_D33(t *testing.T) {
 	}
 	cycle := parse(t, `"parameters":{"a":{"type":"string","defaultValue":"[parameters('b')]"},"b":{"type":"string","defaultValue":"[parameters('a')]"}},"resources":{}`)
 	if _, err := cycle.Plan(Options{}); err == nil || !strings.Contains(err.Error(), `the default of parameter "a" leads back to itself`) {
-		t.Errorf("D-33: a cycle of defaults: %v", err)
+		t.Errorf("a cycle of defaults: %v", err)
 	}
 }
 

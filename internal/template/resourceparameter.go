@@ -8,7 +8,7 @@ import (
 
 // fitsResource holds the value of a parameter that is declared by the type of a
 // resource (metadata.resourceType) to be the id of one: whoever passes another
-// resource is told before anything is done with it (S-6).
+// resource is told before anything is done with it.
 func fitsResource(q *parameter, v any) *core.Error {
 	want := q.def.get("metadata").get("resourceType")
 	text, ok := v.(string)

@@ -5,9 +5,9 @@ import (
 	"testing"
 )
 
-// TestResourceParameter_S6: the id of another type, or of nothing, is refused
+// TestResourceParameter: the id of another type, or of nothing, is refused
 // when the template is planned; so is one that a module is passed.
-func TestResourceParameter_S6(t *testing.T) {
+func TestResourceParameter(t *testing.T) {
 	const cluster = "/subscriptions/s/resourceGroups/g/providers/Microsoft.ContainerService/managedClusters/c"
 	root := `{"contentVersion":"1.0.0.0","languageVersion":"2.0","parameters":{"aks":{"type":"string"%s,"metadata":{"resourceType":"Microsoft.ContainerService/managedClusters@2022-04-01"}}},"resources":{}}`
 	nested := `{"contentVersion":"1.0.0.0","languageVersion":"2.0","parameters":{"id":{"type":"string"}},"resources":{"m":{"type":"Microsoft.Resources/deployments","apiVersion":"2025-04-01","name":"m",
@@ -36,9 +36,9 @@ func TestResourceParameter_S6(t *testing.T) {
 		}
 		switch {
 		case c.want == "" && err != nil:
-			t.Errorf("S-6 %s: %v", name, err)
+			t.Errorf("%s: %v", name, err)
 		case c.want != "" && (err == nil || !strings.Contains(err.Error(), c.want)):
-			t.Errorf("S-6 %s: got %v, want an error with %q", name, err, c.want)
+			t.Errorf("%s: got %v, want an error with %q", name, err, c.want)
 		}
 	}
 }

@@ -30,7 +30,7 @@ func planOf(t *testing.T, text string, o Options) (*Plan, error) {
 	return tpl.Plan(o)
 }
 
-// TestImports_S1_S10: the JSON that the seed's first snippet compiles to
+// TestImports: the JSON that the seed's first snippet compiles to
 // carries the scope in the import's configuration.
 func TestImports_S1_S10_scope_and_namespace(t *testing.T) {
 	for _, provider := range []string{`"provider":"Kubernetes"`, `"type":"Kubernetes"`, `"name":"Kubernetes"`} {
@@ -44,11 +44,11 @@ func TestImports_S1_S10_scope_and_namespace(t *testing.T) {
 			t.Fatal(err)
 		}
 		if diff := cmp.Diff(&Scope{Type: ScopeAzure, ID: cluster}, s); diff != "" || x.Alias != "k8s" || x.Provider != "Kubernetes" || x.Config["namespace"] != "default" {
-			t.Errorf("S-1, S-10: import %+v (-want +got):\n%s", x, diff)
+			t.Errorf("import %+v (-want +got):\n%s", x, diff)
 		}
 		id, known, err := p.ExtensionID(p.Resources[0], nil)
 		if err != nil || !known || id.String() != "/planes/Kubernetes/import.namespace/default/type/apps%2FDeployment/properties.metadata.name/web" {
-			t.Errorf("S-12: id %s, %v, %v", id, known, err)
+			t.Errorf("id %s, %v, %v", id, known, err)
 		}
 	}
 }
@@ -65,22 +65,22 @@ func TestExtensionID_S12(t *testing.T) {
 		id := ExtensionID{"Kubernetes", []IDPart{{KeyNamespace, "n." + name}, {KeyType, "apps/Deployment"}, {KeyName, name}}}
 		back, err := ParseExtensionID(id.String())
 		if err != nil {
-			t.Errorf("S-12: %s: %v", id, err)
+			t.Errorf("%s: %v", id, err)
 			continue
 		}
 		if diff := cmp.Diff(id, back); diff != "" {
-			t.Errorf("S-12: %s (-want +got):\n%s", id, diff)
+			t.Errorf("%s (-want +got):\n%s", id, diff)
 		}
 	}
 	a, _ := ParseExtensionID("/planes/kubernetes/type/apps%2Fdeployment/import.namespace/n/properties.metadata.name/web")
 	b, _ := ParseExtensionID("/Planes/Kubernetes/Import.Namespace/n/TYPE/apps%2FDeployment/properties.metadata.name/web")
 	c, _ := ParseExtensionID("/planes/Kubernetes/import.namespace/n/type/apps%2FDeployment/properties.metadata.name/Web")
 	if !a.Equal(b) || a.Equal(c) {
-		t.Error("S-12: provider, keys and type compare without case, names with case")
+		t.Error("provider, keys and type compare without case, names with case")
 	}
 	for _, bad := range []string{"", "/planes/K", "/planes/K/type", "planes/K/type/t", "/planes/K/type/t/type/u", "/planes/K/type/%zz", "/planes/K/name/x", "/planes/K/type//name/x"} {
 		if id, err := ParseExtensionID(bad); err == nil {
-			t.Errorf("S-12: %q is read as %v", bad, id)
+			t.Errorf("%q is read as %v", bad, id)
 		}
 	}
 	// A thousand generated resources: ids are equal exactly when provider,
@@ -102,18 +102,18 @@ func TestExtensionID_S12(t *testing.T) {
 		}
 		tuple := strings.Join([]string{provider, ns, kubernetesType(typ), name}, "\x00")
 		if other, ok := byID[id.Key()]; ok && other != tuple {
-			t.Fatalf("S-12: %q and %q have one id", other, tuple)
+			t.Fatalf("%q and %q have one id", other, tuple)
 		}
 		if other, ok := byTuple[tuple]; ok && other != id.Key() {
-			t.Fatalf("S-12: %q has two ids", tuple)
+			t.Fatalf("%q has two ids", tuple)
 		}
 		byID[id.Key()], byTuple[tuple] = tuple, id.Key()
 	}
 }
 
-// TestNamespace_S8: the body's, else the import's, else an error naming both;
+// TestNamespace: the body's, else the import's, else an error naming both;
 // what lives in no namespace has none in its id.
-func TestNamespace_S8(t *testing.T) {
+func TestNamespace(t *testing.T) {
 	for name, c := range map[string]struct {
 		typ, config, body, want string
 	}{
@@ -125,12 +125,12 @@ func TestNamespace_S8(t *testing.T) {
 		id, err := MakeExtensionID("Kubernetes", c.typ, map[string]any{"namespace": c.config}, map[string]any{"metadata": map[string]any{"name": "x", "namespace": c.body}}, "")
 		if c.want == "" {
 			if err == nil || !strings.Contains(err.Error(), "metadata.namespace") || !strings.Contains(err.Error(), "config.namespace") {
-				t.Errorf("S-8: %s: %v", name, err)
+				t.Errorf("%s: %v", name, err)
 			}
 			continue
 		}
 		if err != nil || id.String() != c.want {
-			t.Errorf("S-8: %s: %s, %v", name, id, err)
+			t.Errorf("%s: %s, %v", name, id, err)
 		}
 	}
 }
@@ -138,7 +138,7 @@ func TestNamespace_S8(t *testing.T) {
 // TestExtensionID_S13: the id is known before the call, in loops and under
 // conditions, and is what the running deployment says.
 // TestExtensionKey holds the short way to a key against the long one.
-func TestExtensionKey_S12(t *testing.T) {
+func TestExtensionKey(t *testing.T) {
 	pieces := rapid.SampledFrom([]string{"Kubernetes", "type", "TYPE", "Type", "import.namespace", "properties.metadata.name", "apps%2FDeployment", "core%2fConfigMap", "%41", "a", "B", "%C3%84", "%c3%84", "Ä",
 		"%", "%2", "%2F", "%25", "+", "$", "-._~", "", "x%20Y", "\u017f"})
 	rapid.Check(t, func(t *rapid.T) {
@@ -172,17 +172,17 @@ func TestExtensionID_S13(t *testing.T) {
 		}
 		if r.Symbol == "n" {
 			if known || after.Get(KeyName) != "late" {
-				t.Errorf("S-13: %s: known %v, then %s", r.Symbol, known, after)
+				t.Errorf("%s: known %v, then %s", r.Symbol, known, after)
 			}
 			continue
 		}
 		if !known || !before.Equal(after) {
-			t.Errorf("S-13: %s: %s before (known: %v), %s after", r.Symbol, before, known, after)
+			t.Errorf("%s: %s before (known: %v), %s after", r.Symbol, before, known, after)
 		}
 	}
 }
 
-// TestPlan_S16: the order of keys, of the template and of the parameters,
+// TestPlan: the order of keys, of the template and of the parameters,
 // changes neither the resources nor their ids.
 func TestPlan_S16_order_of_keys(t *testing.T) {
 	entries := []string{
@@ -205,13 +205,13 @@ func TestPlan_S16_order_of_keys(t *testing.T) {
 			}
 			got[id.String()] = r.Symbol
 			if r.Symbol == "b" && len(r.DependsOn) != 2 {
-				t.Errorf("S-16: b depends on %d resources", len(r.DependsOn))
+				t.Errorf("b depends on %d resources", len(r.DependsOn))
 			}
 		}
 		if text := fmt.Sprint(got); first == "" {
 			first = text
 		} else if text != first {
-			t.Errorf("S-16: %s, then %s", first, text)
+			t.Errorf("%s, then %s", first, text)
 		}
 	}
 }
@@ -221,9 +221,9 @@ const deletion = `{"contentVersion":"1.0.0.0","languageVersion":"2.0",
  "resources":{%s},
  "deletedResources":[%s]}`
 
-// TestDeletedResources_S33: resources and deletedResources may stand in one
+// TestDeletedResources: resources and deletedResources may stand in one
 // template; the same one in both is refused (the part of loading).
-func TestDeletedResources_S33(t *testing.T) {
+func TestDeletedResources(t *testing.T) {
 	web := `{"import":"k8s","id":"/planes/Kubernetes/import.namespace/default/type/apps%2FDeployment/properties.metadata.name/web"}`
 	known := strings.Replace(web, `"import"`, `"identity":{"cluster":"u","uid":"v"},"import"`, 1)
 	res := func(name string) string {
@@ -238,7 +238,7 @@ func TestDeletedResources_S33(t *testing.T) {
 		t.Errorf("S-33: %+v", d)
 	}
 	if p, err = planOf(t, fmt.Sprintf(deletion, `,"namespace":"default"`, res("other"), known), Options{}); err != nil || len(p.Resources) != 1 || p.Deleted[0].Identity["uid"] != "v" {
-		t.Errorf("S-33: both: %v", err)
+		t.Errorf("both: %v", err)
 	}
 	for name, c := range map[string]struct{ text, want string }{
 		"in both":        {fmt.Sprintf(deletion, `,"namespace":"default"`, res("web"), web), "deployed or deleted, not both"},
@@ -249,14 +249,14 @@ func TestDeletedResources_S33(t *testing.T) {
 		"bad id":         {fmt.Sprintf(deletion, "", "", `{"import":"k8s","id":"web"}`), "must start with /planes/"},
 	} {
 		if _, err := planOf(t, c.text, Options{}); err == nil || !strings.Contains(err.Error(), c.want) || !strings.Contains(err.Error(), "(line ") {
-			t.Errorf("S-33: %s: got %v, want %q with a place", name, err, c.want)
+			t.Errorf("%s: got %v, want %q with a place", name, err, c.want)
 		}
 	}
 }
 
-// TestScope_S2: the types of scopes are told apart by type, and each fault is
+// TestScope: the types of scopes are told apart by type, and each fault is
 // said with its line and column.
-func TestScope_S2(t *testing.T) {
+func TestScope(t *testing.T) {
 	imp := func(config string) string {
 		return `{"contentVersion":"1","languageVersion":"2.0","parameters":{"kc":{"type":"securestring","defaultValue":"KUBECONFIG"}},"imports":{"k":{"provider":"Kubernetes","config":` + config + `}},"resources":{}}`
 	}
@@ -271,7 +271,7 @@ func TestScope_S2(t *testing.T) {
 		`{"scope":{"type":"Radial","id":"/x"},"credentialType":"Guest"}`: `is Admin or User`,
 	} {
 		if _, err := planOf(t, imp(config), Options{}); err == nil || !strings.Contains(err.Error(), want) || !strings.Contains(err.Error(), "imports.k") || !strings.Contains(err.Error(), "(line 1, column ") {
-			t.Errorf("S-2: %s: got %v, want %q", config, err, want)
+			t.Errorf("%s: got %v, want %q", config, err, want)
 		}
 	}
 	for config, want := range map[string]*Scope{
@@ -293,9 +293,9 @@ func TestScope_S2(t *testing.T) {
 	}
 }
 
-// TestExisting_S52: what is read as existing is in the plan as such, and
+// TestExisting: what is read as existing is in the plan as such, and
 // apart from what is made (the pure part).
-func TestExisting_S52(t *testing.T) {
+func TestExisting(t *testing.T) {
 	p, err := planOf(t, symbolic(`"resources":{"e":{"existing":true,"import":"k","type":"core/Secret@v1","properties":{"metadata":{"name":"e"}}},
 	 "a":{"existing":true,"type":"My.Rp/t","apiVersion":"1","name":"x","resourceGroup":"other"},
 	 "b":{"type":"My.Rp/t","apiVersion":"1","name":"x","properties":{"v":"[reference('e').data]"}}}`), Options{At: "/subscriptions/s/resourceGroups/g"})
@@ -306,9 +306,9 @@ func TestExisting_S52(t *testing.T) {
 		t.Errorf("S-52: %+v", p.Resources)
 	}
 	if got := p.Resources[1].ResourceID; got != "/subscriptions/s/resourceGroups/other/providers/My.Rp/t/x" {
-		t.Errorf("S-52: id %s", got)
+		t.Errorf("id %s", got)
 	}
 	if d := p.Resources[2].DependsOn; len(d) != 1 || d[0] != p.Resources[0] {
-		t.Errorf("S-52: what reads an existing resource waits for it: %v", d)
+		t.Errorf("what reads an existing resource waits for it: %v", d)
 	}
 }

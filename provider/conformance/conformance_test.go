@@ -61,10 +61,10 @@ func newClient(c *rest.Config) (client.WithWatch, error) {
 	return client.NewWithWatch(c, client.Options{Scheme: ankkatest.Scheme()})
 }
 
-// TestExternal_C136_C137_C138_C139 tries the provider of a cluster that runs
+// TestExternal tries the provider of a cluster that runs
 // one. Without -external it is skipped; with it and without the variables it
 // fails.
-func TestExternal_C136_C137_C138_C139(t *testing.T) {
+func TestExternal(t *testing.T) {
 	if *external == "" {
 		t.Skip("-external names no kubeconfig")
 	}
@@ -131,7 +131,7 @@ func externalWorld(kubeconfig string, lookup func(string) (string, bool)) (*Worl
 	return w, err
 }
 
-func TestExternalNeedsVariables_C139(t *testing.T) {
+func TestExternalNeedsVariables(t *testing.T) {
 	all := map[string]string{"ANKKA_CLOUD_PROVIDER": "p", "ANKKA_CLOUD_ACCOUNT": "a", "ANKKA_CLOUD_LOCATION": "l"}
 	for name := range all {
 		_, err := externalWorld("", func(n string) (string, bool) { v, ok := all[n]; return v, ok && n != name })
@@ -142,7 +142,7 @@ func TestExternalNeedsVariables_C139(t *testing.T) {
 }
 
 // A suite of which every scenario was skipped, or that saw nothing, is no pass.
-func TestReport_C139(t *testing.T) {
+func TestReport(t *testing.T) {
 	w := &World{}
 	for name, results := range map[string][]Result{
 		"Nothing":     nil,
@@ -253,7 +253,7 @@ func run(t *testing.T, lie string, change ...func(*provider.Options)) (*World, *
 }
 
 // The honest scripted provider does all that the contract wants.
-func TestScripted_C10_C18_C132_C134_C135(t *testing.T) {
+func TestScripted(t *testing.T) {
 	t.Parallel()
 	w := world(t, "")
 	results := Run(t.Context(), w, Scenarios())
@@ -273,7 +273,7 @@ func TestScripted_C10_C18_C132_C134_C135(t *testing.T) {
 
 // What a provider sends to the API server in all, under its own token: the
 // requests and their status, and Secrets that it makes or patches.
-func TestCallsOfAProvider_C5_C115_C116_C145(t *testing.T) {
+func TestCallsOfAProvider(t *testing.T) {
 	t.Parallel()
 	var whole atomic.Int64
 	w := world(t, "", func(o *provider.Options) {
@@ -299,7 +299,7 @@ func TestCallsOfAProvider_C5_C115_C116_C145(t *testing.T) {
 	})
 	for _, r := range Run(t.Context(), w, credentialScenarios()[:3]) {
 		if r.Verdict != Passed { // the entries of the Secret are C-116's
-			t.Errorf("C-116: %s: %s", r.Name, strings.Join(r.Failures, "; "))
+			t.Errorf("%s: %s", r.Name, strings.Join(r.Failures, "; "))
 		}
 	}
 	seen := map[string]int{}
@@ -323,16 +323,16 @@ func TestCallsOfAProvider_C5_C115_C116_C145(t *testing.T) {
 		delete(seen, want)
 	}
 	for what, n := range seen {
-		t.Errorf("C-5: %d times %s", n, what)
+		t.Errorf("%d times %s", n, what)
 	}
 	if n := whole.Load(); n > 0 {
-		t.Errorf("C-145: %d answers to writes of Secrets hold more than metadata", n)
+		t.Errorf("%d answers to writes of Secrets hold more than metadata", n)
 	}
 }
 
 // The suite as it runs against a provider of which it has neither records nor
 // script: it passes, and says which steps it could not take.
-func TestScriptedFromOutside_C136_C137_C138(t *testing.T) {
+func TestScriptedFromOutside(t *testing.T) {
 	t.Parallel()
 	w := world(t, "")
 	s := w.Settings
@@ -351,13 +351,13 @@ func TestScriptedFromOutside_C136_C137_C138(t *testing.T) {
 	for _, r := range results {
 		switch {
 		case r.NeedsScript && r.Verdict != Skipped:
-			t.Errorf("C-138: %s is %s without a script", r.Name, r.Verdict)
+			t.Errorf("%s is %s without a script", r.Name, r.Verdict)
 		case !r.NeedsScript && r.Verdict != Passed:
-			t.Errorf("C-136: %s is %s", r.Name, r.Verdict)
+			t.Errorf("%s is %s", r.Name, r.Verdict)
 		}
 	}
 	if !strings.Contains(text, "step skipped: how many credentials were issued") || !strings.Contains(text, "step skipped: needs a scripted account") {
-		t.Error("C-137: the report does not say what was skipped")
+		t.Error("the report does not say what was skipped")
 	}
 }
 
@@ -412,7 +412,7 @@ func TestLiars(t *testing.T) {
 
 // A provider that restarts on a node whose clock is an hour ahead, or behind,
 // ends the credential before when its grace is over, and not by that clock.
-func TestSkewedClock_C124_C125_C126(t *testing.T) {
+func TestSkewedClock(t *testing.T) {
 	t.Parallel()
 	for name, off := range map[string]time.Duration{"ahead": time.Hour, "behind": -time.Hour} {
 		t.Run(name, func(t *testing.T) {
@@ -436,7 +436,7 @@ func TestSkewedClock_C124_C125_C126(t *testing.T) {
 
 // What the cluster will not take, however often it is sent, is told: a Secret of
 // more than its limit, by the kind's own check (1 MiB) or before it is read.
-func TestTooLargeForASecret_C70_C100(t *testing.T) {
+func TestTooLargeForASecret(t *testing.T) {
 	t.Parallel()
 	w := world(t, "")
 	x := &T{World: w, ctx: t.Context(), scenario: Scenario{Rules: []string{"C-70"}}}

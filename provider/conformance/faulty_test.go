@@ -73,7 +73,7 @@ func (f *faulty) wrap(next http.RoundTripper) http.RoundTripper {
 
 // Whatever the API server answers to whichever call, what follows is what would
 // have followed: one credential for each generation, and the one before ended.
-func TestFaultyAPIServer_C94_C95_C97_C144(t *testing.T) {
+func TestFaultyAPIServer(t *testing.T) {
 	t.Parallel()
 	f := &faulty{calls: map[string]int{}}
 	w := world(t, "", func(o *provider.Options) {

@@ -19,7 +19,7 @@ const callLimit = 5
 
 // A thousand requests (three hundred in a plain run) are each answered with at
 // most five calls of the API server, reads included.
-func TestThousandRequests_C93_C95(t *testing.T) {
+func TestThousandRequests(t *testing.T) {
 	w := world(t, "", func(o *provider.Options) { o.Recheck = time.Hour })
 	w.Limit = time.Minute
 	x := &T{World: w, ctx: t.Context(), scenario: Scenario{Rules: []string{"C-95"}}}
@@ -92,7 +92,7 @@ func TestThousandRequests_C93_C95(t *testing.T) {
 			t.Errorf("%d Secrets, %d requests", posts, len(count))
 		}
 		if issued := w.Scripted.records(p, "issued"); len(issued) != services {
-			t.Errorf("C-95: %d credentials were issued for %d services", len(issued), services)
+			t.Errorf("%d credentials were issued for %d services", len(issued), services)
 		}
 		t.Logf("%d requests in %s, written and answered; %d calls in all, at most %d for a credential and %d for another", len(count), took.Round(time.Millisecond), len(calls), most["credential"], most["other"])
 	})

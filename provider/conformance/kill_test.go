@@ -97,7 +97,7 @@ func (s *stage) live(c scripted.Call) {
 	sec := &corev1.Secret{}
 	err := s.world.Client.Get(s.t.Context(), client.ObjectKey{Namespace: v1alpha1.Namespace(c.Request.Subject.Project), Name: v1alpha1.StorageSecretName(c.Request.Subject)}, sec)
 	if err == nil && sec.Annotations[v1alpha1.AnnotationCredentialID] == c.Name {
-		s.t.Errorf("C-144: the live credential is ended")
+		s.t.Errorf("the live credential is ended")
 	}
 }
 
@@ -167,13 +167,13 @@ func (s *stage) play(t *testing.T) []string {
 		firstID := sec.Annotations[v1alpha1.AnnotationCredentialID]
 		bucket := c.parameters[v1alpha1.ParamBucket]
 		if !s.account.Reaches(firstAccess, firstKey, bucket) {
-			t.Errorf("C-117: the first credential does not reach the bucket")
+			t.Errorf("the first credential does not reach the bucket")
 		}
 		c.generation = 2
 		o := x.ready(c)
 		access, key := pair(x.secret(svc.namespace(), name))
 		if access == firstAccess || !s.account.Reaches(access, key, bucket) {
-			t.Errorf("C-122: the second credential is the first, or does not reach the bucket")
+			t.Errorf("the second credential is the first, or does not reach the bucket")
 		}
 		due := o.Status.CredentialReportedAt.Add(stageGrace)
 		x.eventuallyBy("C-126", "one credential is left", due.Add(s.world.Limit), func() bool { return len(s.account.Live(svc.Project)) == 1 })
@@ -181,7 +181,7 @@ func (s *stage) play(t *testing.T) []string {
 			return len(o.Status.Credentials) == 1 && o.Status.Credentials[0].State == v1alpha1.CredentialInPlace && o.Status.CredentialGeneration == 2
 		})
 		if !s.account.Reaches(access, key, bucket) || s.account.Reaches(firstAccess, firstKey, bucket) {
-			t.Errorf("C-144: the credential in the Secret was ended, or the one before was not")
+			t.Errorf("the credential in the Secret was ended, or the one before was not")
 		}
 		// The last point may come after all that can be seen of it.
 		select {
@@ -197,19 +197,19 @@ func (s *stage) play(t *testing.T) []string {
 				issued++
 			case "ended":
 				if r.ID == first && r.At.Before(due) {
-					t.Errorf("C-124: the first credential ended before its grace was over")
+					t.Errorf("the first credential ended before its grace was over")
 				}
 			}
 		}
 		mu.Lock()
 		defer mu.Unlock()
 		if want := 2 + lost; issued != want {
-			t.Errorf("C-95: %d credentials were issued for two generations, with %d answers lost", issued, lost)
+			t.Errorf("%d credentials were issued for two generations, with %d answers lost", issued, lost)
 		}
 		text := s.Output.String()
 		for _, v := range x.secrets {
 			if strings.Contains(text, v) {
-				t.Errorf("C-100: a key stands in the provider's output")
+				t.Errorf("a key stands in the provider's output")
 			}
 		}
 	})
@@ -279,7 +279,7 @@ func pointsOf(t *testing.T) []string {
 // The provider is killed at cloud calls and API writes of issue, rotation and
 // ending, before each is carried out and after: at every one with
 // RADIAL_FAULT=all.
-func TestKilled_C95_C124_C125_C126_C144(t *testing.T) {
+func TestKilled(t *testing.T) {
 	t.Parallel()
 	points := pointsOf(t)
 	for _, i := range sample(t, points, "", 6) {
@@ -295,7 +295,7 @@ func TestKilled_C95_C124_C125_C126_C144(t *testing.T) {
 // The answer to a write of the API server, or to a call of the cloud, is lost
 // while the process lives: it knows what it has made, so that nothing is issued
 // again but where the cloud's own answer was lost.
-func TestAnswersLost_C94_C95_C144(t *testing.T) {
+func TestAnswersLost(t *testing.T) {
 	t.Parallel()
 	points := pointsOf(t)
 	for _, i := range sample(t, points, "after ", 3) {
@@ -313,7 +313,7 @@ func TestAnswersLost_C94_C95_C144(t *testing.T) {
 
 // A request that is applied a hundred times, while the provider is restarted
 // gracefully, is issued one credential.
-func TestGracefulRestarts_C94_C95(t *testing.T) {
+func TestGracefulRestarts(t *testing.T) {
 	t.Parallel()
 	s := newStage(t, -1)
 	s.start()
@@ -340,7 +340,7 @@ func TestGracefulRestarts_C94_C95(t *testing.T) {
 			}
 		}
 		if issued != 1 {
-			t.Errorf("C-95: %d credentials were issued", issued)
+			t.Errorf("%d credentials were issued", issued)
 		}
 	})
 	for _, f := range x.failures {
@@ -350,7 +350,7 @@ func TestGracefulRestarts_C94_C95(t *testing.T) {
 
 // Two providers that serve the same requests at once, as by an accident of a
 // rollout, leave one credential, which is the one in the Secret.
-func TestTwoAtOnce_C93_C144(t *testing.T) {
+func TestTwoAtOnce(t *testing.T) {
 	t.Parallel()
 	s := newStage(t, -1)
 	s.start()
@@ -369,7 +369,7 @@ func TestTwoAtOnce_C93_C144(t *testing.T) {
 			}
 			for _, c := range all {
 				if o := x.answered(c); o.Status.CredentialGeneration != generation {
-					t.Errorf("C-123: %s is at generation %d of %d", c.name, o.Status.CredentialGeneration, generation)
+					t.Errorf("%s is at generation %d of %d", c.name, o.Status.CredentialGeneration, generation)
 				}
 			}
 		}
@@ -377,7 +377,7 @@ func TestTwoAtOnce_C93_C144(t *testing.T) {
 		for _, c := range all {
 			access, key := pair(x.secret(c.namespace(), v1alpha1.StorageSecretName(c.Subject)))
 			if !s.account.Reaches(access, key, c.parameters[v1alpha1.ParamBucket]) {
-				t.Errorf("C-144: the credential of %s was ended", c.name)
+				t.Errorf("the credential of %s was ended", c.name)
 			}
 		}
 	})

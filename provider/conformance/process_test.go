@@ -31,7 +31,7 @@ func variables() map[string]string {
 }
 
 // A provider that is not told something stops and names it.
-func TestProviderSettings_C16_C17_C22_C148(t *testing.T) {
+func TestProviderSettings(t *testing.T) {
 	for name := range variables() {
 		env := variables()
 		delete(env, name)
@@ -56,7 +56,7 @@ func TestProviderSettings_C16_C17_C22_C148(t *testing.T) {
 }
 
 // A scripted provider reaches nothing but loopback for its account.
-func TestScriptedReachesNoCloud_C133(t *testing.T) {
+func TestScriptedReachesNoCloud(t *testing.T) {
 	for _, u := range []string{"http://example.com", "http://10.0.0.1:80", "https://127.0.0.1", "file:///x"} {
 		if _, err := scripted.NewRemote(u); err == nil {
 			t.Errorf("%s is taken", u)
@@ -75,7 +75,7 @@ func TestScriptedReachesNoCloud_C133(t *testing.T) {
 }
 
 // An account in a file goes on where it was.
-func TestAccountFile_C134(t *testing.T) {
+func TestAccountFile(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "account")
 	r := provider.Request{Installation: "id", Subject: v1alpha1.Subject{Project: "p", Service: "s"}, Account: "a", Location: "l"}
 	ask := v1alpha1.CredentialAsk{Bucket: "b", Identity: "i"}
@@ -105,7 +105,7 @@ func TestAccountFile_C134(t *testing.T) {
 			}
 		}
 		if got := strings.Join(events, " "); got != "issued ended" {
-			t.Errorf("C-134: recorded are %q", got)
+			t.Errorf("recorded are %q", got)
 		}
 	}
 	if text := first.String(); strings.Contains(text, first.SecretKey) {

@@ -16,10 +16,10 @@ import (
 
 // What stands in the Secret before it is reported: the generation may be raised
 // meanwhile, and the process may die more than once.
-func TestUnreported_C121_C122_C144(t *testing.T) {
+func TestUnreported(t *testing.T) {
 	t.Parallel()
 	w := world(t, "", func(o *provider.Options) { o.Recheck = time.Hour })
-	for name, run := range map[string]func(*T){"C-122 RaisedBeforeReported": raisedBeforeReported, "C-144 DiedTwice": diedTwice} {
+	for name, run := range map[string]func(*T){"RaisedBeforeReported": raisedBeforeReported, "DiedTwice": diedTwice} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			if r := w.one(t.Context(), Scenario{Name: name, Rules: []string{"C-144"}, Kinds: storage, run: run}); r.Verdict != Passed {

@@ -15,7 +15,7 @@ import (
 
 // Main is the command of the scripted provider, with everything from outside
 // handed in; it answers the exit code. It answers to the name that
-// ANKKA_CLOUD_PROVIDER gives it (C-17).
+// ANKKA_CLOUD_PROVIDER gives it.
 func Main(ctx context.Context, args []string, lookup func(string) (string, bool), stdout, stderr io.Writer) int {
 	name, _ := lookup("ANKKA_CLOUD_PROVIDER")
 	var file, remote, listen, lie string

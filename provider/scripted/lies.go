@@ -20,19 +20,19 @@ import (
 // framework, or framework and API server, something lies: so the conformance
 // suite is tried against what a wrong provider looks like from outside.
 const (
-	LieStaleCopy         = "stale-copy"          // decides from the copy that it saw first (C-93)
-	LieReadsSecret       = "reads-secret"        // looks at the Secrets that it writes (C-115)
-	LiePhaseBehind       = "phase-behind"        // reports a phase under the older observedGeneration (C-91)
-	LieEndsEarly         = "ends-early"          // ends the credential before at once (C-124)
-	LieNeverEnds         = "never-ends"          // says that it ended credentials, and does not (C-126, C-119)
-	LieAdoptsBucket      = "adopts-bucket"       // takes somebody else's bucket (C-88)
-	LieOverwritesSecret  = "overwrites-secret"   // writes over a Secret that was there (C-118)
-	LieSecretInDetail    = "secret-in-detail"    // tells the key in its words (C-100)
-	LieIgnoresMove       = "ignores-move"        // serves what was made in another account (C-102)
-	LieTakesAnyParameter = "takes-any-parameter" // overlooks parameters that it does not know (C-74)
-	LieAlwaysRecovered   = "always-recovered"    // calls what is new Recovered (C-147)
-	LieLongDetail        = "long-detail"         // writes words without bound (C-152)
-	LieReissues          = "reissues"            // reports a rotation and leaves the Secret as it was (C-122)
+	LieStaleCopy         = "stale-copy"          // decides from the copy that it saw first
+	LieReadsSecret       = "reads-secret"        // looks at the Secrets that it writes
+	LiePhaseBehind       = "phase-behind"        // reports a phase under the older observedGeneration
+	LieEndsEarly         = "ends-early"          // ends the credential before at once
+	LieNeverEnds         = "never-ends"          // says that it ended credentials, and does not
+	LieAdoptsBucket      = "adopts-bucket"       // takes somebody else's bucket
+	LieOverwritesSecret  = "overwrites-secret"   // writes over a Secret that was there
+	LieSecretInDetail    = "secret-in-detail"    // tells the key in its words
+	LieIgnoresMove       = "ignores-move"        // serves what was made in another account
+	LieTakesAnyParameter = "takes-any-parameter" // overlooks parameters that it does not know
+	LieAlwaysRecovered   = "always-recovered"    // calls what is new Recovered
+	LieLongDetail        = "long-detail"         // writes words without bound
+	LieReissues          = "reissues"            // reports a rotation and leaves the Secret as it was
 )
 
 // Lies are all of them.

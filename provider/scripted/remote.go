@@ -65,7 +65,7 @@ type Remote struct {
 }
 
 // NewRemote refuses an address that is not loopback: a scripted provider reaches
-// no cloud (C-133).
+// no cloud.
 func NewRemote(base string) (*Remote, error) {
 	u, err := url.Parse(base)
 	if err != nil || u.Scheme != "http" {

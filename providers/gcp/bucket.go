@@ -72,7 +72,7 @@ func labelled(b *storage.Bucket, r provider.Request) bool {
 
 // bucket reads one of the subject's; nil if there is none of the name. Another's
 // is Taken, and one of the subject's in another account ErrMoved. Nothing is told by
-// the words of an error: two customers' buckets look alike to them (C-87).
+// the words of an error: two customers' buckets look alike to them.
 func (c *Cloud) bucket(ctx context.Context, r provider.Request, name string) (*storage.Bucket, error) {
 	b, err := c.storage.Buckets.Get(name).Projection("noAcl").Context(ctx).Do()
 	switch code(err) {

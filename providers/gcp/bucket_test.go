@@ -12,7 +12,7 @@ import (
 	"github.com/radial-project/radial/providers/gcp/fakegoogle"
 )
 
-func TestBucket_C71_C148(t *testing.T) {
+func TestBucket(t *testing.T) {
 	b := newBench(t, fakegoogle.Options{})
 	r := b.request("shop", "reports")
 	a := b.ask(r)
@@ -57,7 +57,7 @@ func TestBucket_C71_C148(t *testing.T) {
 	if patches() != 0 {
 		t.Error("what is as asked is patched")
 	}
-	// By hand it was opened; it comes back (C-151).
+	// By hand it was opened; it comes back.
 	b.fake.ChangeBucket(a.Name, map[string]any{"iamConfiguration": map[string]any{"publicAccessPrevention": "inherited"}, "cors": nil})
 	ensure()
 	check(map[string]string{"iamConfiguration.publicAccessPrevention": "enforced", "cors": "[map[maxAgeSeconds:3600 method:[GET PUT HEAD] origin:[https://a.example https://b.example:8443] responseHeader:[* ETag]]]"})
@@ -83,7 +83,7 @@ func TestBucket_C71_C148(t *testing.T) {
 }
 
 // Of 409s Google tells apart by words alone; the provider looks instead.
-func TestTakenBucket_C87_C88_C148(t *testing.T) {
+func TestTakenBucket(t *testing.T) {
 	mine := map[string]any{"radial-installation": "inst-1", "radial-project": "shop", "radial-service": "reports", "radial-purpose": "service"}
 	with := func(key, value string) map[string]any {
 		out := map[string]any{}
@@ -126,7 +126,7 @@ func TestTakenBucket_C87_C88_C148(t *testing.T) {
 }
 
 // The name is taken between the look and the making.
-func TestTakenMeanwhile_C87_C88(t *testing.T) {
+func TestTakenMeanwhile(t *testing.T) {
 	for owner, phase := range map[string]v1alpha1.Phase{"somebody-elses": v1alpha1.PhaseFailed, testAccount: v1alpha1.PhaseFailed, "": v1alpha1.PhaseWaiting} {
 		t.Run(owner, func(t *testing.T) {
 			b := newBench(t, fakegoogle.Options{})
@@ -153,7 +153,7 @@ func TestTakenMeanwhile_C87_C88(t *testing.T) {
 
 // The answer to the making is lost: the bucket is ours, made for this request,
 // and Ready, not Recovered.
-func TestLostBucket_C147(t *testing.T) {
+func TestLostBucket(t *testing.T) {
 	b := newBench(t, fakegoogle.Options{})
 	r := b.request("shop", "reports")
 	b.clock.add(3 * time.Second)
@@ -172,7 +172,7 @@ func TestLostBucket_C147(t *testing.T) {
 
 // Nothing is moved or made again: one of the subject's in another location or
 // account is said to be there.
-func TestMoved_C102_C103_C104(t *testing.T) {
+func TestMoved(t *testing.T) {
 	b := newBench(t, fakegoogle.Options{})
 	r := b.request("shop", "reports")
 	a := b.ask(r)
@@ -200,12 +200,12 @@ func TestMoved_C102_C103_C104(t *testing.T) {
 		t.Errorf("C-102: %v", err)
 	}
 	if writes() != n {
-		t.Error("C-104: something was made or changed")
+		t.Error("something was made or changed")
 	}
 }
 
 // What Google does not take, and what the provider may not do, in words.
-func TestRefusedBucket_C100_C149(t *testing.T) {
+func TestRefusedBucket(t *testing.T) {
 	b := newBench(t, fakegoogle.Options{})
 	r := b.request("shop", "reports")
 	a := b.ask(r)
@@ -262,7 +262,7 @@ func TestChangedMeanwhile_G8(t *testing.T) {
 
 // The key reaches its bucket and no other, its bucket lets in nobody else, and
 // after its end it reaches nothing.
-func TestKey_C72_C78_C119_C126(t *testing.T) {
+func TestKey(t *testing.T) {
 	b := newBench(t, fakegoogle.Options{KeyDelay: 30 * time.Second, EndDelay: 2 * time.Minute, DeleteDelay: 3 * time.Minute, GrantDelay: time.Minute})
 	var keys []provider.Credential
 	var asks []v1alpha1.CredentialAsk
@@ -278,7 +278,7 @@ func TestKey_C72_C78_C119_C126(t *testing.T) {
 			t.Fatal(err)
 		}
 		if strings.Contains(k.ID, k.AccessKey) || strings.Contains(fmt.Sprintf("%v %+v %#v", k, k, k), k.SecretKey) {
-			t.Error("C-100: the journal's id or the log's words hold a key")
+			t.Error("the journal's id or the log's words hold a key")
 		}
 		b.want(b.cloud.CredentialUsable(t.Context(), r, ask, k, b.clock.Now()), v1alpha1.PhaseWaiting, "does not take it yet")
 		keys, asks, requests = append(keys, k), append(asks, ask), append(requests, r)
@@ -292,7 +292,7 @@ func TestKey_C72_C78_C119_C126(t *testing.T) {
 		}
 		for j, ask := range asks {
 			if got := fakegoogle.Reaches(b.url, k.AccessKey, k.SecretKey, ask.Bucket, b.clock.Now()); got != (i == j) {
-				t.Errorf("C-78: the key of %s reaches the bucket of %s: %v", requests[i].Subject, requests[j].Subject, got)
+				t.Errorf("the key of %s reaches the bucket of %s: %v", requests[i].Subject, requests[j].Subject, got)
 			}
 		}
 		if fakegoogle.Reaches(b.url, k.AccessKey, k.SecretKey+"x", asks[i].Bucket, b.clock.Now()) {
@@ -314,7 +314,7 @@ func TestKey_C72_C78_C119_C126(t *testing.T) {
 	b.want(end(), v1alpha1.PhaseWaiting, "opens nothing")
 	b.clock.add(2*time.Minute + time.Second)
 	if fakegoogle.Reaches(b.url, keys[0].AccessKey, keys[0].SecretKey, asks[0].Bucket, b.clock.Now()) {
-		t.Error("C-126: the ended key reaches the bucket")
+		t.Error("the ended key reaches the bucket")
 	}
 	b.clock.add(time.Minute)
 	if err := end(); err != nil {
@@ -324,7 +324,7 @@ func TestKey_C72_C78_C119_C126(t *testing.T) {
 		t.Errorf("again: %v; left %v", err, list())
 	}
 	if !fakegoogle.Reaches(b.url, keys[1].AccessKey, keys[1].SecretKey, asks[1].Bucket, b.clock.Now()) {
-		t.Error("C-126: another's key ended")
+		t.Error("another's key ended")
 	}
 	b.want(b.cloud.CredentialUsable(t.Context(), requests[0], asks[0], provider.Credential{ID: keys[0].ID}, b.clock.Now()), v1alpha1.PhaseFailed, "raising the credential generation")
 }
@@ -348,7 +348,7 @@ func TestUsableAfterRestart_G14(t *testing.T) {
 
 // A backup bucket lets in its project's database alone, even if somebody let in a
 // service; people of the account stay. Grants removed by hand come back.
-func TestBackupAccess_C78_C151(t *testing.T) {
+func TestBackupAccess(t *testing.T) {
 	b := newBench(t, fakegoogle.Options{})
 	r, svc := b.request("shop", ""), b.request("shop", "reports")
 	ask := b.credential(r)
@@ -387,7 +387,7 @@ func TestBackupAccess_C78_C151(t *testing.T) {
 	b.want(b.cloud.EnsureBucketAccess(t.Context(), r, ask), v1alpha1.PhaseWaiting, "others are changing")
 }
 
-func TestKeyLimits_C100(t *testing.T) {
+func TestKeyLimits(t *testing.T) {
 	b := newBench(t, fakegoogle.Options{KeyLimit: 10})
 	r := b.request("shop", "reports")
 	ask := b.credential(r)

@@ -85,8 +85,8 @@ var (
 )
 
 // Connect makes the cloud under Workload Identity: tokens are the metadata
-// server's (C-41). It asks that alone: no API is called before a request asks
-// for something (C-3).
+// server's. It asks that alone: no API is called before a request asks
+// for something.
 func Connect(ctx context.Context, s provider.Settings, version string, o Options) (*Cloud, error) {
 	if o.Now == nil {
 		o.Now = time.Now

@@ -116,21 +116,21 @@ func (b *bench) want(err error, phase v1alpha1.Phase, words ...string) {
 	}
 }
 
-func TestNothingUnasked_C3(t *testing.T) {
+func TestNothingUnasked(t *testing.T) {
 	b := newBench(t, fakegoogle.Options{})
 	if calls := b.fake.Calls(); len(calls) != 0 {
-		t.Errorf("C-3: %v before a request", calls)
+		t.Errorf("%v before a request", calls)
 	}
 	// And what is asked makes that alone.
 	b.identity(b.request("shop", "reports"))
 	for _, c := range b.fake.Calls() {
 		if !strings.HasPrefix(c.Op, "iam.serviceAccounts.") {
-			t.Errorf("C-3: an identity took %s", c.Op)
+			t.Errorf("an identity took %s", c.Op)
 		}
 	}
 }
 
-func TestToken_C41(t *testing.T) {
+func TestToken(t *testing.T) {
 	b := newBench(t, fakegoogle.Options{})
 	b.identity(b.request("shop", "reports"))
 	if n := b.fake.Tokens(); n != 1 {
@@ -141,7 +141,7 @@ func TestToken_C41(t *testing.T) {
 	b.want(err, v1alpha1.PhaseWaiting, "token")
 }
 
-func TestNoToken_C41(t *testing.T) {
+func TestNoToken(t *testing.T) {
 	b := newBench(t, fakegoogle.Options{})
 	b.fake.Disable("metadata", true)
 	_, _, err := b.cloud.EnsureIdentity(t.Context(), b.request("shop", "reports"), v1alpha1.IdentityAsk{ServiceAccount: "reports"})
@@ -149,7 +149,7 @@ func TestNoToken_C41(t *testing.T) {
 }
 
 // The machine's own account, and none, are no Workload Identity.
-func TestConnect_C41(t *testing.T) {
+func TestConnect(t *testing.T) {
 	for email, words := range map[string]string{"123456789012-compute@developer.gserviceaccount.com": "runs as the machine", "acme-cluster.svc.id.goog": "annotate"} {
 		f := httptest.NewServer(fakegoogle.New(fakegoogle.Options{Provider: email}))
 		t.Setenv("GCE_METADATA_HOST", strings.TrimPrefix(f.URL, "http://"))
@@ -166,7 +166,7 @@ func TestConnect_C41(t *testing.T) {
 	}
 }
 
-func TestIdentity_C66(t *testing.T) {
+func TestIdentity(t *testing.T) {
 	b := newBench(t, fakegoogle.Options{})
 	r := b.request("shop", "reports")
 	a, thing, err := b.cloud.EnsureIdentity(t.Context(), r, v1alpha1.IdentityAsk{ServiceAccount: "reports"})
@@ -238,7 +238,7 @@ func TestIdentityIDs_G16(t *testing.T) {
 
 // A service account that is not the subject's, by its description, is not
 // adopted: the same name in another's hands.
-func TestForeignIdentity_C148(t *testing.T) {
+func TestForeignIdentity(t *testing.T) {
 	b := newBench(t, fakegoogle.Options{})
 	for i, desc := range []string{"", "made by hand", "radial installation=other project=shop service=reports purpose=identity asked=1"} {
 		r := b.request("shop", fmt.Sprintf("reports%d", i))
@@ -261,7 +261,7 @@ func TestForeignIdentity_C148(t *testing.T) {
 
 // What Google has only just made it does not yet know: that is Waiting, and comes
 // right without anything being made again.
-func TestFreshIdentity_C97_C147(t *testing.T) {
+func TestFreshIdentity(t *testing.T) {
 	b := newBench(t, fakegoogle.Options{AccountDelay: 40 * time.Second})
 	r := b.request("shop", "reports")
 	ensure := func() (provider.Thing, error) {
@@ -284,7 +284,7 @@ func TestFreshIdentity_C97_C147(t *testing.T) {
 	}
 }
 
-func TestSecretAccess_C67_C68(t *testing.T) {
+func TestSecretAccess(t *testing.T) {
 	b := newBench(t, fakegoogle.Options{})
 	r := b.request("shop", "reports")
 	id := b.identity(r)
@@ -311,7 +311,7 @@ func TestSecretAccess_C67_C68(t *testing.T) {
 		{other, access, own + "key", false}, {other, access, read + "stripe__KEY", true}, {other, create, "s_shop_other_key", false},
 	} {
 		if got := b.fake.May(c.id, c.permission, c.secret); got != c.may {
-			t.Errorf("C-68: %s %s on %s: %v", c.id, c.permission, c.secret, got)
+			t.Errorf("%s %s on %s: %v", c.id, c.permission, c.secret, got)
 		}
 	}
 	n := len(b.fake.Calls("resourcemanager.projects.setIamPolicy"))
@@ -322,7 +322,7 @@ func TestSecretAccess_C67_C68(t *testing.T) {
 	// Less is asked: the rest is taken away; and nobody else's is touched.
 	ensure(r, id, nil, []string{read})
 	if b.fake.May(id, access, own+"key") || b.fake.May(id, create, own+"key") || !b.fake.May(id, access, read+"x") {
-		t.Error("C-67: what is no longer asked is still granted")
+		t.Error("what is no longer asked is still granted")
 	}
 	ensure(r, id, nil, nil)
 	ensure(b.request("shop", "other"), other, nil, nil)
@@ -375,7 +375,7 @@ func TestSecretAccessAtOnce_G18(t *testing.T) {
 	wg.Wait()
 }
 
-func TestSecretValues_C69(t *testing.T) {
+func TestSecretValues(t *testing.T) {
 	b := newBench(t, fakegoogle.Options{})
 	b.fake.SetSecret("p_shop_stripe__KEY", []byte("a\x00binary value"))
 	got, err := b.cloud.SecretValues(t.Context(), b.request("shop", ""), []string{"p_shop_stripe__KEY", "p_shop_stripe__NONE"})
@@ -391,7 +391,7 @@ func TestSecretValues_C69(t *testing.T) {
 	b.want(err, v1alpha1.PhaseFailed, "secretmanager.versions.access", testAccount)
 }
 
-func TestWrappingKey_C73(t *testing.T) {
+func TestWrappingKey(t *testing.T) {
 	b := newBench(t, fakegoogle.Options{})
 	r := b.request("shop", "")
 	id := b.identity(r)
@@ -410,7 +410,7 @@ func TestWrappingKey_C73(t *testing.T) {
 
 // Every error of every API becomes words for a member, with the permission that
 // is missing.
-func TestErrors_C97_C100(t *testing.T) {
+func TestErrors(t *testing.T) {
 	ctx := context.Background()
 	for _, c := range []struct {
 		op  string

@@ -41,7 +41,7 @@ func keyID(accessID string) string {
 }
 
 // EnsureBucketAccess implements provider.Credentials. The identity gets one role on the
-// bucket and no other, and no other subject's identity has any (C-78).
+// bucket and no other, and no other subject's identity has any.
 func (c *Cloud) EnsureBucketAccess(ctx context.Context, r provider.Request, ask v1alpha1.CredentialAsk) error {
 	member := "serviceAccount:" + ask.Identity
 	return c.edit(func() ([]binding, func([]binding) error, error) {

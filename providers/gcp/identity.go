@@ -64,7 +64,7 @@ func accountDomain(project string) string {
 // A service account has no labels: its description carries what they would.
 // asked is the time of the request for which it was made, in seconds: by that
 // Ready and Recovered are told apart exactly, whatever clocks say, and whenever
-// a crash came (C-147).
+// a crash came.
 func description(r provider.Request, asked time.Time) string {
 	return owned(r) + " asked=" + strconv.FormatInt(asked.Unix(), 10)
 }

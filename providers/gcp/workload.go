@@ -96,7 +96,7 @@ var keyVariables = []string{
 const keyFileLimit = 64 << 10
 
 // RefuseKeyFiles is an error if this process was given a key of a service
-// account, whether it would use it or not (C-42): a key is for good and can be
+// account, whether it would use it or not: a key is for good and can be
 // copied, what Workload Identity gives is neither. environ is os.Environ's, home
 // the home directory.
 func RefuseKeyFiles(environ []string, home string) error {

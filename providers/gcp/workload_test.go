@@ -9,7 +9,7 @@ import (
 
 const keyFile = `{"type": "service_account", "project_id": "acme", "private_key": "-----BEGIN PRIVATE KEY-----\ncanary\n-----END PRIVATE KEY-----\n"}`
 
-func TestKeyFilesAreRefused_C42(t *testing.T) {
+func TestKeyFilesAreRefused(t *testing.T) {
 	dir := t.TempDir()
 	path := filepath.Join(dir, "key.json")
 	if err := os.WriteFile(path, []byte(keyFile), 0o600); err != nil {

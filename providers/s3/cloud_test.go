@@ -70,7 +70,7 @@ func storage(t *testing.T, c *Cloud, r provider.Request) v1alpha1.CredentialAsk 
 	return ask
 }
 
-func TestIdentity_C66_C143_C147_C148(t *testing.T) {
+func TestIdentity(t *testing.T) {
 	s := theStore(t)
 	c := s.cloud(t, nil)
 	r := newRequest("reports")
@@ -84,7 +84,7 @@ func TestIdentity_C66_C143_C147_C148(t *testing.T) {
 	if _, err := a.Outputs(); err != nil {
 		t.Error(err)
 	}
-	t.Run("C-147 the same request finds it Ready, a later one Recovered", func(t *testing.T) {
+	t.Run("the same request finds it Ready, a later one Recovered", func(t *testing.T) {
 		_, again := must[v1alpha1.IdentityAnswer, provider.Thing](t)(c.EnsureIdentity(t.Context(), r, v1alpha1.IdentityAsk{}))
 		if again.Made || again.CreatedAt.Before(r.CreatedAt) {
 			t.Errorf("%+v for a request of %v", again, r.CreatedAt)
@@ -95,7 +95,7 @@ func TestIdentity_C66_C143_C147_C148(t *testing.T) {
 			t.Errorf("%+v", again)
 		}
 	})
-	t.Run("C-143 it is its subject's alone", func(t *testing.T) {
+	t.Run("it is its subject's alone", func(t *testing.T) {
 		other := newRequest("reports")
 		for name, x := range map[string]provider.Request{"another project's": other,
 			"another installation's": {Installation: "another", Subject: r.Subject, Account: r.Account, Location: r.Location}} {
@@ -107,7 +107,7 @@ func TestIdentity_C66_C143_C147_C148(t *testing.T) {
 			t.Errorf("the subject's own: %v, %v", owns, err)
 		}
 	})
-	t.Run("C-148 a user of that name that is someone else's is not adopted", func(t *testing.T) {
+	t.Run("a user of that name that is someone else's is not adopted", func(t *testing.T) {
 		for place, path := range map[string]string{"elsewhere": "/", "in the identity's place, without tags": "here"} {
 			x := newRequest("reports")
 			if path == "here" {
@@ -127,7 +127,7 @@ func TestIdentity_C66_C143_C147_C148(t *testing.T) {
 			}
 		}
 	})
-	t.Run("C-102 in another account or location it is not served", func(t *testing.T) {
+	t.Run("in another account or location it is not served", func(t *testing.T) {
 		for _, x := range []provider.Request{{Account: "attic", Location: r.Location}, {Account: r.Account, Location: "Attic"}} {
 			x.Installation, x.Subject = r.Installation, r.Subject
 			if _, _, err := c.EnsureIdentity(t.Context(), x, v1alpha1.IdentityAsk{}); err != provider.ErrMoved {
@@ -137,7 +137,7 @@ func TestIdentity_C66_C143_C147_C148(t *testing.T) {
 	})
 }
 
-func TestBucket_C71_C79_C87_C88_C102_C104_C147_C148(t *testing.T) {
+func TestBucket(t *testing.T) {
 	s := theStore(t)
 	c := s.cloud(t, func(c *Config) { c.InstanceEndpoint = "https://s3.inside.example" })
 	r := newRequest("reports")
@@ -147,7 +147,7 @@ func TestBucket_C71_C79_C87_C88_C102_C104_C147_C148(t *testing.T) {
 		t.Errorf("%+v, %+v", a, th)
 	}
 	root := s.S3(s.root)
-	t.Run("C-148 its tags say whose it is", func(t *testing.T) {
+	t.Run("its tags say whose it is", func(t *testing.T) {
 		have := tagsOf(t, root, ask.Name)
 		for k, v := range map[string]string{tagInstallation: testInstallation, tagProject: r.Subject.Project, tagService: "reports", tagPurpose: "service"} {
 			if have[k] != v {
@@ -170,7 +170,7 @@ func TestBucket_C71_C79_C87_C88_C102_C104_C147_C148(t *testing.T) {
 			t.Errorf("%+v", again)
 		}
 	})
-	t.Run("C-87 C-88 C-148 a bucket of someone else's is left as it is", func(t *testing.T) {
+	t.Run("a bucket of someone else's is left as it is", func(t *testing.T) {
 		for name, have := range map[string]map[string]string{
 			"untagged":               nil,
 			"another installation's": {tagInstallation: "another", tagProject: "PROJECT", tagService: "reports", tagPurpose: "service"},
@@ -199,7 +199,7 @@ func TestBucket_C71_C79_C87_C88_C102_C104_C147_C148(t *testing.T) {
 			}
 		}
 	})
-	t.Run("C-102 C-103 C-104 what was made elsewhere is neither moved nor made again", func(t *testing.T) {
+	t.Run("what was made elsewhere is neither moved nor made again", func(t *testing.T) {
 		for _, x := range []provider.Request{{Account: "attic", Location: r.Location}, {Account: r.Account, Location: "Attic"}} {
 			x.Installation, x.Subject, x.CreatedAt = r.Installation, r.Subject, r.CreatedAt
 			before := tagsOf(t, root, ask.Name)
@@ -243,7 +243,7 @@ func plant(t *testing.T, c *s3.Client, name string, have map[string]string, r pr
 }
 
 // The form of a bucket is what is asked, and becomes what is asked anew.
-func TestBucketForms_C71(t *testing.T) {
+func TestBucketForms(t *testing.T) {
 	s := theStore(t)
 	c, root := s.cloud(t, nil), s.S3(s.root)
 	r := newRequest("forms")
@@ -278,7 +278,7 @@ func TestBucketForms_C71(t *testing.T) {
 
 // What the store cannot do is said, by the parameter's name, and is not passed
 // over.
-func TestBucketLimits_C71_C100(t *testing.T) {
+func TestBucketLimits(t *testing.T) {
 	s := theStore(t)
 	c := s.cloud(t, nil)
 	days := int64(7)
@@ -317,7 +317,7 @@ func TestBucketLimits_C71_C100(t *testing.T) {
 
 // A key reaches its bucket and no other, can do nothing else, and nothing once
 // it has ended.
-func TestCredential_C72_C78_C143_C144_C151(t *testing.T) {
+func TestCredential(t *testing.T) {
 	s := theStore(t)
 	c := s.cloud(t, nil)
 	r, other := newRequest("reports"), newRequest("accounts")
@@ -340,9 +340,9 @@ func TestCredential_C72_C78_C143_C144_C151(t *testing.T) {
 		t.Errorf("its own bucket: %v", err)
 	}
 	if err := s.reaches(t.Context(), b.AccessKey, b.SecretKey, backups.Bucket); err != nil {
-		t.Errorf("C-78: the database's key, the backup bucket: %v", err)
+		t.Errorf("the database's key, the backup bucket: %v", err)
 	}
-	for name, bucket := range map[string]string{"another service's": theirs.Bucket, "C-78 its project's backups": backups.Bucket} {
+	for name, bucket := range map[string]string{"another service's": theirs.Bucket, "its project's backups": backups.Bucket} {
 		if err := s.reaches(t.Context(), k.AccessKey, k.SecretKey, bucket); !is(err, "AccessDenied") {
 			t.Errorf("%s bucket: %v", name, err)
 		}
@@ -386,7 +386,7 @@ func TestCredential_C72_C78_C143_C144_C151(t *testing.T) {
 			}
 		}
 	})
-	t.Run("C-151 what was taken from it by hand comes back", func(t *testing.T) {
+	t.Run("what was taken from it by hand comes back", func(t *testing.T) {
 		if _, err := s.IAM(s.root).DeleteUserPolicy(t.Context(), &iam.DeleteUserPolicyInput{UserName: &k.ID, PolicyName: aws.String(policyName)}); err != nil {
 			t.Fatal(err)
 		}
@@ -401,7 +401,7 @@ func TestCredential_C72_C78_C143_C144_C151(t *testing.T) {
 			t.Error(err)
 		}
 	})
-	t.Run("C-144 more than two live at once, and each is listed", func(t *testing.T) {
+	t.Run("more than two live at once, and each is listed", func(t *testing.T) {
 		all := map[string]provider.Credential{k.ID: k}
 		for range 4 {
 			n := issue(r, ask)
@@ -427,7 +427,7 @@ func TestCredential_C72_C78_C143_C144_C151(t *testing.T) {
 			}
 		}
 	})
-	t.Run("C-144 what a crash left before there was a key is listed and ended", func(t *testing.T) {
+	t.Run("what a crash left before there was a key is listed and ended", func(t *testing.T) {
 		name := ask.Identity + ".halfway"
 		if _, err := s.IAM(s.root).CreateUser(t.Context(), &iam.CreateUserInput{UserName: &name, Path: aws.String(credentialPath(r, ask.Identity))}); err != nil {
 			t.Fatal(err)
@@ -476,7 +476,7 @@ func TestCredential_C72_C78_C143_C144_C151(t *testing.T) {
 			t.Errorf("the identity: %v, %v", owns, err)
 		}
 	})
-	t.Run("C-126 ended, it is refused", func(t *testing.T) {
+	t.Run("ended, it is refused", func(t *testing.T) {
 		for range 2 {
 			if err := c.EndCredential(t.Context(), r, ask, k.ID); err != nil {
 				t.Fatal(err)
@@ -493,7 +493,7 @@ func TestCredential_C72_C78_C143_C144_C151(t *testing.T) {
 }
 
 // The provider's own user can do what it must, and not more.
-func TestOwnRights_C43_C148(t *testing.T) {
+func TestOwnRights(t *testing.T) {
 	s := theStore(t)
 	own, err := s.cloud(t, nil).own.Retrieve(context.Background())
 	if err != nil {

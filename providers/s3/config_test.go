@@ -26,7 +26,7 @@ const wholeKey = "# the provider's own\n[default]\naws_access_key_id = AKIDOFTHE
 
 // A configuration that is wrong stops the provider and names the flag; nothing
 // of the key is in the words.
-func TestConfig_C153(t *testing.T) {
+func TestConfig(t *testing.T) {
 	whole := Config{Endpoint: "https://s3.example", Region: "cellar-1", CredentialsFile: keyFileOf(t, wholeKey)}
 	if _, err := New(whole); err != nil {
 		t.Fatal(err)

@@ -1,5 +1,5 @@
 // Package s3 is the cloud provider of an installation whose cloud is an object
-// store on its own premises (C-153). It serves identity, bucket and
+// store on its own premises. It serves identity, bucket and
 // bucket-credential through two APIs that such stores speak: S3 for buckets, and
 // AWS IAM for who may reach them. The other kinds it does not implement.
 //

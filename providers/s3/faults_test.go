@@ -90,7 +90,7 @@ func (f *faulty) cloud(t *testing.T, s *store) *Cloud {
 
 // What the store says becomes words that a member can read, and of the provider's
 // own key there is nothing in them.
-func TestFaults_C97_C100_C151_C152(t *testing.T) {
+func TestFaults(t *testing.T) {
 	s := theStore(t)
 	f := newFaulty(t, s)
 	c := f.cloud(t, s)
@@ -145,10 +145,10 @@ func TestFaults_C97_C100_C151_C152(t *testing.T) {
 			err := x.do()
 			wants(t, err, x.phase, x.words)
 			if err != nil && (strings.Contains(err.Error(), own.AccessKeyID) || strings.Contains(err.Error(), own.SecretAccessKey)) {
-				t.Error("C-100: the provider's own key stands in the words")
+				t.Error("the provider's own key stands in the words")
 			}
 			if err != nil && len(err.Error()) > 1024 {
-				t.Errorf("C-152: %d bytes of words", len(err.Error()))
+				t.Errorf("%d bytes of words", len(err.Error()))
 			}
 			// The cause goes, and what is asked is done.
 			f.answer(x.call, nil)
@@ -196,7 +196,7 @@ func TestFaults_C97_C100_C151_C152(t *testing.T) {
 
 // An answer that is lost is not asked for again by the SDK: a key whose answer
 // was lost would be a second one.
-func TestIssueOnce_C144(t *testing.T) {
+func TestIssueOnce(t *testing.T) {
 	s := theStore(t)
 	f := newFaulty(t, s)
 	c := f.cloud(t, s)
@@ -220,7 +220,7 @@ func TestIssueOnce_C144(t *testing.T) {
 // A store that has lifecycle rules and keys: what is asked of them is what is
 // sent, and what others have set stays. The answers to these two are given here,
 // since the store that the tests run has neither; all else is the store's.
-func TestLifecycleAndKeys_C71(t *testing.T) {
+func TestLifecycleAndKeys(t *testing.T) {
 	s := theStore(t)
 	f := newFaulty(t, s)
 	c := f.cloud(t, s)
@@ -279,7 +279,7 @@ func TestLifecycleAndKeys_C71(t *testing.T) {
 }
 
 // A store that overlooks tags of a bucket that it makes gets them afterwards.
-func TestTagsAfterwards_C148(t *testing.T) {
+func TestTagsAfterwards(t *testing.T) {
 	s := theStore(t)
 	f := newFaulty(t, s)
 	c := f.cloud(t, s)

@@ -31,7 +31,7 @@ func manifest(t *testing.T, file string, into any) {
 
 // The provider's install is a Deployment and its own settings, and the key comes
 // as a file.
-func TestInstallation_C38_C148(t *testing.T) {
+func TestInstallation(t *testing.T) {
 	files, err := fs.Glob(installation.Files, "*.yaml")
 	if err != nil || !slices.Equal(files, []string{"deployment.yaml", "kustomization.yaml", "settings.yaml"}) {
 		t.Fatalf("%v, %v", files, err)
@@ -94,7 +94,7 @@ func TestInstallation_C38_C148(t *testing.T) {
 }
 
 // A real API server takes both, field by field.
-func TestInstallationServed_C38(t *testing.T) {
+func TestInstallationServed(t *testing.T) {
 	k := ankkatest.Installed(t)
 	for file, o := range map[string]client.Object{"deployment.yaml": &appsv1.Deployment{}, "settings.yaml": &corev1.ConfigMap{}} {
 		manifest(t, file, o)

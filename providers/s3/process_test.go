@@ -20,12 +20,12 @@ import (
 	"github.com/radial-project/radial/provider/conformance"
 )
 
-// unimplemented are the kinds that the provider says it does not serve (C-153).
+// unimplemented are the kinds that the provider says it does not serve.
 var unimplemented = []string{v1alpha1.KindSecretAccess, v1alpha1.KindSecretSync, v1alpha1.KindWrappingKey}
 
 // The suite, from outside, against the provider's real process, the real store
 // and the real API server under the shipped grant.
-func TestConformance_C10_C101_C136_C137_C138_C153(t *testing.T) {
+func TestConformance(t *testing.T) {
 	s := newStage(t, Name, -1)
 	// Straight to the store, over TLS.
 	s.start("--recheck", "2s", "--endpoint", s.store.s3URL, "--iam-endpoint", s.store.iamURL, "--ca-file", s.store.ca)
@@ -58,7 +58,7 @@ func TestConformance_C10_C101_C136_C137_C138_C153(t *testing.T) {
 // The suite as its documentation has it run: by go test, with a kubeconfig and
 // the installation's variables. It is the same suite once more, and so comes with
 // RADIAL_FAULT=all only.
-func TestExternal_C136_C139(t *testing.T) {
+func TestExternal(t *testing.T) {
 	if os.Getenv("RADIAL_FAULT") != "all" {
 		t.Skip("the suite runs in this process; RADIAL_FAULT=all runs it by go test too")
 	}
@@ -78,7 +78,7 @@ func TestExternal_C136_C139(t *testing.T) {
 	}
 	t.Log(text)
 	if text, err := suite("ANKKA_CLOUD_PROVIDER="+s.name, "ANKKA_CLOUD_LOCATION=Rack 4, Cellar"); err == nil || !strings.Contains(text, "ANKKA_CLOUD_ACCOUNT") {
-		t.Errorf("C-139: without the account: %v\n%s", err, text)
+		t.Errorf("without the account: %v\n%s", err, text)
 	}
 }
 
@@ -88,7 +88,7 @@ func (s *stage) silent(values ...string) {
 	text := s.Output.String()
 	for _, v := range append(values, s.store.providerSecret, s.store.root.SecretAccessKey) {
 		if v != "" && strings.Contains(text, v) {
-			s.t.Errorf("C-100: a key stands in the provider's output")
+			s.t.Errorf("a key stands in the provider's output")
 		}
 	}
 }
@@ -124,7 +124,7 @@ func (s *stage) issued(sub v1alpha1.Subject, identity string) map[string]int {
 
 // A request that is applied a hundred times while the provider is restarted
 // gracefully is issued one credential.
-func TestReapplied_C94_C95(t *testing.T) {
+func TestReapplied(t *testing.T) {
 	s := newStage(t, "s3-reapplied", -1)
 	s.start()
 	sub, by := s.service()
@@ -144,7 +144,7 @@ func TestReapplied_C94_C95(t *testing.T) {
 	s.storage(after, byAfter)
 	id, access, key := s.secret(sub)
 	if got := s.issued(sub, ask.Identity); s.keys != 1 || len(got) != 1 || got[id] != 1 {
-		t.Errorf("C-95: %d keys were made, and the store has %v", s.keys, got)
+		t.Errorf("%d keys were made, and the store has %v", s.keys, got)
 	}
 	if err := s.store.reaches(t.Context(), access, key, ask.Bucket); err != nil {
 		t.Errorf("C-117: %v", err)
@@ -181,31 +181,31 @@ func (s *stage) play() []string {
 	s.await(sub, name, "answered", done)
 	firstID, firstAccess, firstKey := s.secret(sub)
 	if err := s.store.reaches(t.Context(), firstAccess, firstKey, ask.Bucket); err != nil {
-		t.Errorf("C-117: the first credential: %v", err)
+		t.Errorf("the first credential: %v", err)
 	}
 	s.apply(sub, by, v1alpha1.KindBucketCredential, 2, nil, params, perr)
 	o := s.await(sub, name, "answered", func(o *v1alpha1.CloudResource) bool { return done(o) && o.Status.CredentialGeneration == 2 })
 	due := o.Status.CredentialReportedAt.Add(s.grace)
 	id, access, key := s.secret(sub)
 	if id == firstID || access == firstAccess {
-		t.Errorf("C-122: the second credential is the first")
+		t.Errorf("the second credential is the first")
 	}
 	s.await(sub, name, "with one credential in its journal", func(o *v1alpha1.CloudResource) bool {
 		return len(o.Status.Credentials) == 1 && o.Status.Credentials[0].State == v1alpha1.CredentialInPlace && o.Status.CredentialGeneration == 2
 	})
 	if err := s.store.reaches(t.Context(), access, key, ask.Bucket); err != nil {
-		t.Errorf("C-144: the credential in place: %v", err)
+		t.Errorf("the credential in place: %v", err)
 	}
 	if err := s.store.reaches(t.Context(), firstAccess, firstKey, ask.Bucket); !is(err, "InvalidAccessKeyId") {
-		t.Errorf("C-126: the credential before: %v", err)
+		t.Errorf("the credential before: %v", err)
 	}
 	if got := s.issued(sub, ask.Identity); len(got) != 1 || got[id] != 1 {
-		t.Errorf("C-144: the store has %v, the Secret %s", got, id)
+		t.Errorf("the store has %v, the Secret %s", got, id)
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if at := s.ended[firstID]; !at.IsZero() && at.Before(due) {
-		t.Errorf("C-124: the credential before ended %s before its grace was over", due.Sub(at))
+		t.Errorf("the credential before ended %s before its grace was over", due.Sub(at))
 	}
 	want := 2
 	if s.kill >= 0 {
@@ -219,7 +219,7 @@ func (s *stage) play() []string {
 		}
 	}
 	if s.keys != want {
-		t.Errorf("C-95: %d keys were made for two generations, not %d", s.keys, want)
+		t.Errorf("%d keys were made for two generations, not %d", s.keys, want)
 	}
 	s.silent(key, firstKey)
 	if t.Failed() {
@@ -244,7 +244,7 @@ func (s *stage) known(sub v1alpha1.Subject, user string) bool {
 // The provider is killed at calls to the store and writes to the API server of
 // issue, rotation and ending, before they are carried out and after: at a sample
 // of them, and with RADIAL_FAULT=all at every one.
-func TestKilled_C95_C124_C125_C126_C144(t *testing.T) {
+func TestKilled(t *testing.T) {
 	var points []string
 	t.Run("undisturbed", func(t *testing.T) { points = newStage(t, "s3-undisturbed", -1).play() })
 	if t.Failed() {

@@ -40,7 +40,7 @@ func (s *stage) eventually(what string, in func() bool) {
 	}
 }
 
-func TestNothingUnasked_C3(t *testing.T) {
+func TestNothingUnasked(t *testing.T) {
 	s := newStage(t, "s3-unasked", -1)
 	s.start()
 	sub, by := s.service()
@@ -61,19 +61,19 @@ func TestNothingUnasked_C3(t *testing.T) {
 		r.Subject = x.sub
 		_, err := s.store.IAM(s.store.root).GetUser(t.Context(), &iam.GetUserInput{UserName: aws.String(identityName(r))})
 		if made := err == nil; made != x.wants {
-			t.Errorf("C-3: %s: identity %v, %v", x.sub, made, err)
+			t.Errorf("%s: identity %v, %v", x.sub, made, err)
 		}
 		name, err := v1alpha1.BucketName(testPrefix, x.sub.Project, x.sub.Service)
 		if err != nil {
 			t.Fatal(err)
 		}
 		if _, err := s.store.S3(s.store.root).HeadBucket(t.Context(), &s3.HeadBucketInput{Bucket: &name}); err == nil {
-			t.Errorf("C-3: bucket %s is there", name)
+			t.Errorf("bucket %s is there", name)
 		}
 	}
 }
 
-func TestSecretThere_C118_C119_C120(t *testing.T) {
+func TestSecretThere(t *testing.T) {
 	s := newStage(t, "s3-there", -1)
 	s.start()
 	sub, by := s.service()
@@ -88,15 +88,15 @@ func TestSecretThere_C118_C119_C120(t *testing.T) {
 		t.Errorf("C-120: %+v", o.Status)
 	}
 	if _, access, key := s.secret(sub); access != "of-before" || key != "of-before-too" {
-		t.Error("C-118: the Secret has changed")
+		t.Error("the Secret has changed")
 	}
-	s.eventually("C-119: the credential that came into no Secret has ended", func() bool { return len(s.issued(sub, ask.Identity)) == 0 })
+	s.eventually("the credential that came into no Secret has ended", func() bool { return len(s.issued(sub, ask.Identity)) == 0 })
 	if s.keys != 1 {
-		t.Errorf("C-95: %d keys were made", s.keys)
+		t.Errorf("%d keys were made", s.keys)
 	}
 }
 
-func TestRecheck_C151(t *testing.T) {
+func TestRecheck(t *testing.T) {
 	s := newStage(t, "s3-recheck", -1)
 	s.start("--recheck", "1s")
 	sub, by := s.service()
@@ -106,15 +106,15 @@ func TestRecheck_C151(t *testing.T) {
 	if _, err := s.store.IAM(s.store.root).DeleteUserPolicy(t.Context(), &iam.DeleteUserPolicyInput{UserName: &id, PolicyName: aws.String(policyName)}); err != nil {
 		t.Fatal(err)
 	}
-	s.eventually("C-151: what was taken away by hand is back", func() bool { return s.store.reaches(t.Context(), access, key, ask.Bucket) == nil })
+	s.eventually("what was taken away by hand is back", func() bool { return s.store.reaches(t.Context(), access, key, ask.Bucket) == nil })
 	if got := s.issued(sub, ask.Identity); s.keys != 1 || len(got) != 1 {
-		t.Errorf("C-151: %d keys were made, and there are %v", s.keys, got)
+		t.Errorf("%d keys were made, and there are %v", s.keys, got)
 	}
 }
 
 // Three rotations within one grace: four credentials are alive at once, more than
 // one user can have keys, and each before the last ends when it is due.
-func TestRotationsWithinGrace_C121_C124_C125_C126(t *testing.T) {
+func TestRotationsWithinGrace(t *testing.T) {
 	s := newStage(t, "s3-rotations", -1)
 	s.grace = 6 * time.Second
 	s.start()
@@ -134,30 +134,30 @@ func TestRotationsWithinGrace_C121_C124_C125_C126(t *testing.T) {
 	}
 	for i, p := range all {
 		if err := s.store.reaches(t.Context(), p.access, p.key, ask.Bucket); err != nil && time.Now().Before(due[p.id]) {
-			t.Errorf("C-124: credential %d within its grace: %v", i+1, err)
+			t.Errorf("credential %d within its grace: %v", i+1, err)
 		}
 	}
-	// C-125: by another process than the one that retired them.
+	// By another process than the one that retired them.
 	s.Stop(t)
 	s.start()
 	s.eventually("one credential is left", func() bool { return len(s.issued(sub, ask.Identity)) == 1 })
 	s.mu.Lock()
 	for id, at := range due {
 		if ended := s.ended[id]; ended.IsZero() || ended.Before(at) {
-			t.Errorf("C-124: credential %s was due at %v and ended at %v", id, at, ended)
+			t.Errorf("credential %s was due at %v and ended at %v", id, at, ended)
 		}
 	}
 	s.mu.Unlock()
 	for i, p := range all {
 		err := s.store.reaches(t.Context(), p.access, p.key, ask.Bucket)
 		if last := i == len(all)-1; last && err != nil || !last && !is(err, "InvalidAccessKeyId") {
-			t.Errorf("C-126: credential %d: %v", i+1, err)
+			t.Errorf("credential %d: %v", i+1, err)
 		}
 	}
 	s.silent(all[0].key, all[3].key)
 }
 
-func TestLostAnswers_C95_C144(t *testing.T) {
+func TestLostAnswers(t *testing.T) {
 	for _, action := range []string{"CreateUser", "PutUserPolicy", "CreateAccessKey"} {
 		t.Run(action, func(t *testing.T) {
 			s := newStage(t, "s3-lost-"+map[string]string{"CreateUser": "user", "PutUserPolicy": "policy", "CreateAccessKey": "key"}[action], -1)
@@ -169,7 +169,7 @@ func TestLostAnswers_C95_C144(t *testing.T) {
 			s.mu.Unlock()
 			s.credential(sub, by, ask, 1)
 			id, access, key := s.secret(sub)
-			s.eventually("C-144: one credential is left, the one in the Secret", func() bool {
+			s.eventually("one credential is left, the one in the Secret", func() bool {
 				got := s.issued(sub, ask.Identity)
 				return len(got) == 1 && got[id] == 1
 			})
@@ -179,7 +179,7 @@ func TestLostAnswers_C95_C144(t *testing.T) {
 			}
 			s.mu.Lock()
 			if s.lose[action] != 0 || s.keys != want {
-				t.Errorf("C-95: %d keys were made, not %d; %d answers are still to be lost", s.keys, want, s.lose[action])
+				t.Errorf("%d keys were made, not %d; %d answers are still to be lost", s.keys, want, s.lose[action])
 			}
 			s.mu.Unlock()
 			if err := s.store.reaches(t.Context(), access, key, ask.Bucket); err != nil {
@@ -191,7 +191,7 @@ func TestLostAnswers_C95_C144(t *testing.T) {
 
 // The store is away: that is said, in words, and what was asked is done when it
 // is back.
-func TestStoreAway_C97_C100(t *testing.T) {
+func TestStoreAway(t *testing.T) {
 	s := newStage(t, "s3-away", -1)
 	away := freePort()
 	s.s3 = "http://" + away
@@ -203,7 +203,7 @@ func TestStoreAway_C97_C100(t *testing.T) {
 		return o.Status.Phase == v1alpha1.PhaseWaiting && o.Status.Detail == "the object store at "+away+" cannot be reached"
 	})
 	if o.Status.ObservedGeneration != o.Generation {
-		t.Error("C-91: the request is not acknowledged")
+		t.Error("the request is not acknowledged")
 	}
 	// The same address, with the store behind it now.
 	target, err := url.Parse(s.store.s3URL)

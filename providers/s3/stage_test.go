@@ -118,7 +118,7 @@ func (s *stage) live(id string) {
 	}
 	for _, x := range all.Items {
 		if x.Annotations[v1alpha1.AnnotationCredentialID] == id {
-			s.t.Errorf("C-144: the live credential of Secret %s is ended", x.Name)
+			s.t.Errorf("the live credential of Secret %s is ended", x.Name)
 		}
 	}
 }

@@ -37,7 +37,7 @@ import (
 
 // runMain makes the test binary be the provider that answers to the name that it
 // holds, so that what is tried is its real process.
-const runMain = "RADIAL_TEST_RUN_PROVIDER_S3"
+const runMain = "RADIAL_TEST_RUN_PROVIDER"
 
 func TestMain(m *testing.M) {
 	if name := os.Getenv(runMain); name != "" {

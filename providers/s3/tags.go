@@ -12,7 +12,7 @@ import (
 	"github.com/radial-project/radial/provider"
 )
 
-// Tags of whatever the provider makes (C-148).
+// Tags of whatever the provider makes.
 const (
 	tagInstallation = "radial-installation"
 	tagProject      = "radial-project"
@@ -22,7 +22,7 @@ const (
 	tagLocation     = "radial-location"
 	// tagRequested is when the request was made that this was made for, in
 	// seconds: the API server's time, so that no second clock has a say in
-	// whether a thing was there before (C-147). Stores tell the time of a
+	// whether a thing was there before. Stores tell the time of a
 	// bucket's last change, some of them.
 	tagRequested = "radial-requested"
 )

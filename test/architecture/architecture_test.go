@@ -62,7 +62,7 @@ func within(room string, names ...string) bool {
 
 // Persistence, queue and secrets stand below the business: they import the
 // vocabulary and each other, and nothing that decides.
-func TestSharedServicesKnowNoBusiness_D4(t *testing.T) {
+func TestSharedServicesKnowNoBusiness(t *testing.T) {
 	shared := []string{"store", "feed", "seal", "operation", "tenant"}
 	// Sealing again in the background walks values by their schema, a pure room.
 	below := append([]string{"core", "telemetry", "schema"}, shared...)
@@ -87,7 +87,7 @@ func TestSharedServicesKnowNoBusiness_D4(t *testing.T) {
 
 // The business reaches a store by its contract; only what puts a process
 // together, and tools for tests, choose an implementation.
-func TestStoresAreChosenInOnePlace_D4(t *testing.T) {
+func TestStoresAreChosenInOnePlace(t *testing.T) {
 	for room, imported := range imports(t) {
 		for _, i := range imported {
 			if within(i, "store/sqlite", "store/postgres") && !within(room, "store", "cli", "servertest", "pgtest") {
@@ -137,7 +137,7 @@ func TestPureRooms(t *testing.T) {
 // A stack reaches clusters by the deployments engine alone: neither it nor
 // anything that it imports knows a client of Kubernetes. Forms of its records are
 // rooms of their own, behind its contract.
-func TestStacksReachNoCluster_S34(t *testing.T) {
+func TestStacksReachNoCluster(t *testing.T) {
 	all := imports(t)
 	var reach func(room string, seen map[string]bool)
 	reach = func(room string, seen map[string]bool) {
@@ -156,7 +156,7 @@ func TestStacksReachNoCluster_S34(t *testing.T) {
 	}
 	for room := range seen {
 		if within(room, "extension/kubernetes", "scope", "server", "store", "stack/local", "stack/clusterrecords") {
-			t.Errorf("S-34: internal/stack reaches internal/%s", room)
+			t.Errorf("internal/stack reaches internal/%s", room)
 		}
 		files, err := filepath.Glob(filepath.Join("..", "..", "internal", filepath.FromSlash(room), "*.go"))
 		if err != nil {
@@ -172,7 +172,7 @@ func TestStacksReachNoCluster_S34(t *testing.T) {
 			}
 			for _, i := range f.Imports {
 				if name, _ := strconv.Unquote(i.Path.Value); strings.HasPrefix(name, "k8s.io/") || strings.HasPrefix(name, "sigs.k8s.io/controller-runtime") {
-					t.Errorf("S-34: internal/%s, which stacks reach, imports %s", room, name)
+					t.Errorf("internal/%s, which stacks reach, imports %s", room, name)
 				}
 			}
 		}

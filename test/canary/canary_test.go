@@ -1,5 +1,5 @@
-// Package canary proves that no secret leaves the places that are meant for it
-// (D-24 to D-27): a control plane of real processes on a real cluster is given
+// Package canary proves that no secret leaves the places that are meant for it:
+// a control plane of real processes on a real cluster is given
 // secrets of a form that nothing else has, and then everything that it wrote,
 // logged, answered, exported or stored is searched for them.
 package canary
@@ -94,7 +94,7 @@ var bad = template(
 	`"s":{"import":"kubernetes","type":"core/ConfigMap@v1","properties":{"metadata":{"name":"bad","labels":{"x":"[concat(parameters('generated'), ' ')]"}},
 	  "data":"[createObject(concat(parameters('context').resource.properties.given, ' x'), 'v', concat(parameters('generated'), ' y'), 'w')]"}}`, ``)
 
-func TestCanary_D24(t *testing.T) {
+func TestCanary(t *testing.T) {
 	i := start(t)
 	i.follow()
 
@@ -133,7 +133,7 @@ func TestCanary_D24(t *testing.T) {
 	must("PUT", things+"/one", version, map[string]any{"properties": shapes})
 	must("PUT", group+"/providers/Test.Canary/open/one", version, map[string]any{"properties": map[string]any{"environment": environment, "anything": secret("open")}})
 	must("PATCH", things+"/one", version, map[string]any{"properties": map[string]any{"password": secret("patched"), "either": secret("either-string")}})
-	t.Run("D-25 GET and list redact", func(t *testing.T) {
+	t.Run("GET and list redact", func(t *testing.T) {
 		props := i.send("GET", things+"/one", version, nil).json()["properties"].(map[string]any)
 		for _, name := range []string{"pin", "password", "choice", "object", "either"} {
 			if v, there := props[name]; !there || v != nil {
@@ -146,7 +146,7 @@ func TestCanary_D24(t *testing.T) {
 			}
 		}
 	})
-	t.Run("D-26 listSecrets answers", func(t *testing.T) {
+	t.Run("listSecrets answers", func(t *testing.T) {
 		got := i.secretly("POST", things+"/one/listSecrets", version, map[string]any{})
 		for _, want := range []string{secret("named"), secret("patched"), secret("either-string"), secret("l3"), secret("m"), secret("object"), "zq81-one", "77120931"} {
 			if !strings.Contains(got.raw, want) {
@@ -184,7 +184,7 @@ func TestCanary_D24(t *testing.T) {
 	// Recipes.
 	made := group + "/providers/Test.Canary/made"
 	must("PUT", made+"/db", version, map[string]any{"properties": map[string]any{"environment": environment, "application": app, "given": secret("given")}})
-	t.Run("D-27 secrets of a recipe reach listSecrets, not GET", func(t *testing.T) {
+	t.Run("secrets of a recipe reach listSecrets, not GET", func(t *testing.T) {
 		got := i.secretly("POST", made+"/db/listSecrets", version, map[string]any{})
 		for _, want := range []string{secret("given"), secret("generated"), secret("token"), "redis://u:" + secret("generated") + "@db"} {
 			if !strings.Contains(got.raw, want) {
@@ -195,7 +195,7 @@ func TestCanary_D24(t *testing.T) {
 			t.Errorf("GET answers %v", props)
 		}
 	})
-	t.Run("D-24 a failed recipe's error is stored without the secret that it quotes", func(t *testing.T) {
+	t.Run("a failed recipe's error is stored without the secret that it quotes", func(t *testing.T) {
 		body := map[string]any{"properties": map[string]any{"environment": environment, "given": secret("quoted"), "recipe": map[string]any{"name": "bad"}}}
 		if s := i.write("PUT", made+"/bad", version, body); s != "Failed" {
 			t.Fatalf("it ended as %s", s)
@@ -224,7 +224,7 @@ func TestCanary_D24(t *testing.T) {
 		i.send("POST", graphs+"/getGraph", ucp, map[string]any{})
 	}
 
-	t.Run("D-24 defect 12: two rotations while the server runs, and everything opens", func(t *testing.T) {
+	t.Run("defect 12: two rotations while the server runs, and everything opens", func(t *testing.T) {
 		sealed := i.files(t)
 		rotate := plane + "/providers/System.Resources/keysets"
 		for n := range 2 {
@@ -511,7 +511,7 @@ func (i *system) connected(t *testing.T) {
 		raw, _ := json.Marshal(u)
 		return err == nil && strings.Contains(string(raw), "\"reason\"") && strings.Contains(string(raw), "Failed")
 	})
-	t.Run("D-27 the Secrets hold what the recipe returned", func(t *testing.T) {
+	t.Run("the Secrets hold what the recipe returned", func(t *testing.T) {
 		s, err := typed.CoreV1().Secrets(i.ns).Get(ctx, "db-values", metav1.GetOptions{})
 		if err != nil || string(s.Data["password"]) != secret("generated") {
 			t.Errorf("the Recipe's Secret holds %v, %v", s.Data, err)

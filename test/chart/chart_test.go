@@ -111,7 +111,7 @@ server: {replicas: 3}
 workers: {separate: true, replicas: 2}
 workerServer: {maxOperationConcurrency: 64}
 `,
-	"controller alone (K-35)": `
+	"controller alone": `
 server: {enabled: false}
 controller: {server: {url: "https://radial.example.com", caConfigMap: authority, tokenSecret: token}}
 cluster: east
@@ -143,7 +143,7 @@ services: {enabled: true, platform: {cloudProvider: gcp, cloudAccount: acme, clo
 
 // The grants of the chart are those of installation/, which developer mode and
 // `radial init` use: nothing more is ever asked for.
-func TestGrants_K35(t *testing.T) {
+func TestGrants(t *testing.T) {
 	t.Parallel()
 	kinds := map[string]bool{"ClusterRole": true, "ClusterRoleBinding": true, "Role": true, "RoleBinding": true,
 		"CustomResourceDefinition": true, "MutatingAdmissionPolicy": true, "MutatingAdmissionPolicyBinding": true,
@@ -181,12 +181,12 @@ func TestGrants_K35(t *testing.T) {
 		}
 	}
 	if d := cmp.Diff(index(want), index(render(t, installation.Namespace, ""))); d != "" {
-		t.Errorf("K-35: the chart's grants differ from installation/ (-installation +chart):\n%s", d)
+		t.Errorf("the chart's grants differ from installation/ (-installation +chart):\n%s", d)
 	}
 	// Each half alone asks for its half alone.
-	for _, o := range render(t, installation.Namespace, sets["controller alone (K-35)"]) {
+	for _, o := range render(t, installation.Namespace, sets["controller alone"]) {
 		if strings.Contains(o.GetName(), "server") {
-			t.Errorf("K-35: the controller alone installs %s %s", o.GetKind(), o.GetName())
+			t.Errorf("the controller alone installs %s %s", o.GetKind(), o.GetName())
 		}
 	}
 	// Another namespace is another account: no grant may lead to the default one.
@@ -234,13 +234,13 @@ func TestPods(t *testing.T) {
 	}
 }
 
-// The values that are spelled in the specification keep their names (D-42).
-func TestConcurrency_D42(t *testing.T) {
+// The values that are spelled in the specification keep their names.
+func TestConcurrency(t *testing.T) {
 	t.Parallel()
 	config := find(t, render(t, "radial-system", `workerServer: {maxOperationConcurrency: 7}`), "ConfigMap", "radial-server")
 	text, _, _ := unstructured.NestedString(config.Object, "data", "config.yaml")
 	if got := parse(t, text)[0].Object["workerServer"].(map[string]any)["maxOperationConcurrency"]; fmt.Sprint(got) != "7" {
-		t.Errorf("D-42: workerServer.maxOperationConcurrency is %v (%T)", got, got)
+		t.Errorf("workerServer.maxOperationConcurrency is %v (%T)", got, got)
 	}
 }
 
@@ -290,9 +290,9 @@ func TestSchema(t *testing.T) {
 	}
 }
 
-// TestOperatorListeners_D48: what stands off loopback at the server has TLS, and
+// TestOperatorListeners: what stands off loopback at the server has TLS, and
 // probes, policies and the ServiceMonitor know it.
-func TestOperatorListeners_D48(t *testing.T) {
+func TestOperatorListeners(t *testing.T) {
 	t.Parallel()
 	const all = "monitoring: {serviceMonitor: {enabled: true}}\nworkers: {separate: true}\nstore: {kind: postgres, postgres: {existingSecret: db}}\nkeys: {existingSecret: key}\n"
 	own := map[string]any{"configMap": map[string]any{"name": "radial-server-tls-ca", "key": "ca.crt"}}
@@ -327,7 +327,7 @@ func TestOperatorListeners_D48(t *testing.T) {
 				}
 				for _, probe := range []string{"startupProbe", "livenessProbe", "readinessProbe"} {
 					if got, _, _ := unstructured.NestedString(container, probe, "httpGet", "scheme"); got != want {
-						t.Errorf("D-48: the %s of %s is by %s, want %s", probe, o.GetName(), got, want)
+						t.Errorf("the %s of %s is by %s, want %s", probe, o.GetName(), got, want)
 					}
 				}
 			}
@@ -353,10 +353,10 @@ func TestOperatorListeners_D48(t *testing.T) {
 					server := endpoints[0].(map[string]any)
 					tls, _ := server["tlsConfig"].(map[string]any)
 					if server["port"] != "server" || server["scheme"] != "https" || tls["serverName"] != "radial-server.shop.svc" || tls["insecureSkipVerify"] != nil {
-						t.Errorf("D-48: the server is scraped by %v", server)
+						t.Errorf("the server is scraped by %v", server)
 					}
 					if diff := cmp.Diff(c.ca, tls["ca"]); diff != "" {
-						t.Errorf("D-48: its authority: %s", diff)
+						t.Errorf("its authority: %s", diff)
 					}
 				case "Service":
 					if o.GetName() != "radial-metrics" {

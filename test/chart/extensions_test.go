@@ -12,7 +12,7 @@ import (
 
 // Extensions of the values are the server's: their registrations are taken by
 // the program, and the files that these name are mounted.
-func TestExtensions_S47(t *testing.T) {
+func TestExtensions(t *testing.T) {
 	t.Parallel()
 	var server, config *unstructured.Unstructured
 	for _, o := range render(t, "radial-system", `

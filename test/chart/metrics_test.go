@@ -155,7 +155,7 @@ func TestAlerts(t *testing.T) {
 	}
 }
 
-func TestDashboard_K50(t *testing.T) {
+func TestDashboard(t *testing.T) {
 	t.Parallel()
 	config := find(t, render(t, "radial-system", `monitoring: {dashboard: {enabled: true}}`), "ConfigMap", "radial-dashboard")
 	text, _, _ := unstructured.NestedString(config.Object, "data", "radial.json")
@@ -197,7 +197,7 @@ func TestDashboard_K50(t *testing.T) {
 		}
 	}
 	if !rows["Controller"] {
-		t.Error("K-50: the dashboard has no panels of the controller")
+		t.Error("the dashboard has no panels of the controller")
 	}
 	for name := range server(t) {
 		if strings.HasPrefix(name, "radial_") && !used[name] && name != "radial_keyset_primary_created_seconds" {

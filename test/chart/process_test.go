@@ -111,9 +111,9 @@ func address(t *testing.T) string {
 
 // The real programs run with the configuration that the chart renders, under
 // the accounts and the grants that it installs: the server with certificates of
-// its own, the controller by its token, as far as following its changes (K-35).
+// its own, the controller by its token, as far as following its changes.
 // Only addresses and places of files are this machine's.
-func TestProcesses_K35(t *testing.T) {
+func TestProcesses(t *testing.T) {
 	server, controller := tool(t, "radial-server"), tool(t, "radial-controller")
 	c := clustertest.Start(t)
 	clients, err := kubernetes.NewForConfig(c.Config)
@@ -217,7 +217,7 @@ func TestProcesses_K35(t *testing.T) {
 	for !lease() {
 		select {
 		case <-ctx.Done():
-			t.Fatal("K-35: no controller leads")
+			t.Fatal("no controller leads")
 		case <-time.After(50 * time.Millisecond):
 		}
 	}
@@ -226,7 +226,7 @@ func TestProcesses_K35(t *testing.T) {
 	for _, said := range []string{"forbidden", "Forbidden"} {
 		for who, p := range map[string]*process{"server": plane, "controller": adopter} {
 			if strings.Contains(p.String(), said) {
-				t.Errorf("K-35: the %s asks for more than it is granted:\n%s", who, p)
+				t.Errorf("the %s asks for more than it is granted:\n%s", who, p)
 			}
 		}
 	}

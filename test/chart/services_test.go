@@ -37,7 +37,7 @@ func platform(t *testing.T, more string) (text string, want map[string]string) {
 }
 
 // The chart's kinds, grants and policy are those of installation/ankka.
-func TestServices_Files_C33_C34_C35_C37(t *testing.T) {
+func TestServices_Files(t *testing.T) {
 	t.Parallel()
 	err := fs.WalkDir(os.DirFS(filepath.Join(chartDir, "files/ankka")), ".", func(p string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() {
@@ -87,18 +87,18 @@ func TestServices_Files_C33_C34_C35_C37(t *testing.T) {
 		}
 	}
 	if d := cmp.Diff(want, got); d != "" {
-		t.Errorf("C-35: the chart differs from installation/ankka (-installation +chart):\n%s", d)
+		t.Errorf("the chart differs from installation/ankka (-installation +chart):\n%s", d)
 	}
 	// Beside them, the settings and the operator: no workload of a provider.
 	if d := cmp.Diff(map[string]bool{
 		"ConfigMap ankka-platform/ankka-platform": true, "ConfigMap ankka-cloud-provider/ankka-cloud": true, "Deployment ankka-platform/ankka-operator": true,
 		"PodDisruptionBudget ankka-platform/ankka-operator": true, "NetworkPolicy ankka-platform/ankka-operator": true,
 	}, rest); d != "" {
-		t.Errorf("C-37: what else comes with services (-want +got):\n%s", d)
+		t.Errorf("what else comes with services (-want +got):\n%s", d)
 	}
 }
 
-func TestServices_Settings_C13_C15_C16_C36_C155(t *testing.T) {
+func TestServices_Settings(t *testing.T) {
 	t.Parallel()
 	values, want := platform(t, "store: {kind: postgres, postgres: {existingSecret: db}}\nkeys: {existingSecret: key}\nworkers: {separate: true}\n")
 	objects := render(t, "radial-system", values)
@@ -116,12 +116,12 @@ func TestServices_Settings_C13_C15_C16_C36_C155(t *testing.T) {
 				continue
 			}
 			if _, twice := got[n]; twice {
-				t.Errorf("C-16: %s has %s twice", name, n)
+				t.Errorf("%s has %s twice", name, n)
 			}
 			got[n], _ = v["value"].(string)
 		}
 		if d := cmp.Diff(want, got); d != "" {
-			t.Errorf("C-15 C-155: %s (-want +got):\n%s", name, d)
+			t.Errorf("%s (-want +got):\n%s", name, d)
 		}
 	}
 	data, _, _ := unstructured.NestedStringMap(find(t, objects, "ConfigMap", "ankka-platform").Object, "data")
@@ -130,7 +130,7 @@ func TestServices_Settings_C13_C15_C16_C36_C155(t *testing.T) {
 		all[k.ConfigMap] = want[k.Variable]
 	}
 	if d := cmp.Diff(all, data); d != "" {
-		t.Errorf("C-13: ankka-platform (-want +got):\n%s", d)
+		t.Errorf("ankka-platform (-want +got):\n%s", d)
 	}
 	data, _, _ = unstructured.NestedStringMap(find(t, objects, "ConfigMap", "ankka-cloud").Object, "data")
 	six := map[string]string{}
@@ -138,7 +138,7 @@ func TestServices_Settings_C13_C15_C16_C36_C155(t *testing.T) {
 		six[k.Variable] = want[k.Variable]
 	}
 	if d := cmp.Diff(six, data); d != "" {
-		t.Errorf("C-36: ankka-cloud (-want +got):\n%s", d)
+		t.Errorf("ankka-cloud (-want +got):\n%s", d)
 	}
 	// The shipped values are good as they are, and are those of the overlay.
 	objects = render(t, "radial-system", "services: {enabled: true}")
@@ -149,11 +149,11 @@ func TestServices_Settings_C13_C15_C16_C36_C155(t *testing.T) {
 	}
 	shipped, _, _ := unstructured.NestedStringMap(parse(t, string(raw))[0].Object, "data")
 	if d := cmp.Diff(shipped, data); d != "" {
-		t.Errorf("C-13 C-21 C-22: the chart's settings differ from the overlay's (-overlay +chart):\n%s", d)
+		t.Errorf("the chart's settings differ from the overlay's (-overlay +chart):\n%s", d)
 	}
 	for _, o := range objects {
 		if strings.Contains(o.GetName(), "ankka-cloud") {
-			t.Errorf("C-37: without a provider there is %s %s", o.GetKind(), o.GetName())
+			t.Errorf("without a provider there is %s %s", o.GetKind(), o.GetName())
 		}
 	}
 	for _, o := range render(t, "radial-system", "") {
@@ -169,21 +169,21 @@ func TestServices_Settings_C13_C15_C16_C36_C155(t *testing.T) {
 	}
 }
 
-func TestServices_Schema_C25_C26_C149_C155(t *testing.T) {
+func TestServices_Schema(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct{ values, says string }{
-		"C-25 a provider without an account":   {`{cloudProvider: gcp, cloudLocation: l}`, "cloudAccount"},
-		"C-26 a provider without a location":   {`{cloudProvider: gcp, cloudAccount: a}`, "cloudLocation"},
-		"C-27 a bound that is none":            {`{cloudAcknowledgementBound: soon}`, "cloudAcknowledgementBound"},
-		"C-27 a grace without a unit":          {`{cloudRotationGrace: "60"}`, "cloudRotationGrace"},
-		"C-149 a prefix with a leading hyphen": {`{objectStorageNamePrefix: -a}`, "objectStorageNamePrefix"},
-		"C-149 a prefix of 51 characters":      {`{objectStorageNamePrefix: ` + strings.Repeat("n", 51) + `}`, "objectStorageNamePrefix"},
-		"C-155 buckets without a provider":     {`{objectStorage: cloud}`, "objectStorage"},
-		"C-155 backups without a provider":     {`{backups: cloud}`, "backups"},
-		"C-155 a keyring without a key":        {`{cloudProvider: gcp, cloudAccount: a, cloudLocation: l, keyring: cloud}`, "cloudKmsKey"},
-		"C-155 a store that is none":           {`{objectStorage: gcs}`, "objectStorage"},
-		"C-13 a key more":                      {`{cloudRegion: x}`, "cloudRegion"},
-		"a provider":                           {`{cloudProvider: gcp, cloudAccount: a, cloudLocation: l, objectStorage: cloud}`, ""},
+		"a provider without an account":  {`{cloudProvider: gcp, cloudLocation: l}`, "cloudAccount"},
+		"a provider without a location":  {`{cloudProvider: gcp, cloudAccount: a}`, "cloudLocation"},
+		"a bound that is none":           {`{cloudAcknowledgementBound: soon}`, "cloudAcknowledgementBound"},
+		"a grace without a unit":         {`{cloudRotationGrace: "60"}`, "cloudRotationGrace"},
+		"a prefix with a leading hyphen": {`{objectStorageNamePrefix: -a}`, "objectStorageNamePrefix"},
+		"a prefix of 51 characters":      {`{objectStorageNamePrefix: ` + strings.Repeat("n", 51) + `}`, "objectStorageNamePrefix"},
+		"buckets without a provider":     {`{objectStorage: cloud}`, "objectStorage"},
+		"backups without a provider":     {`{backups: cloud}`, "backups"},
+		"a keyring without a key":        {`{cloudProvider: gcp, cloudAccount: a, cloudLocation: l, keyring: cloud}`, "cloudKmsKey"},
+		"a store that is none":           {`{objectStorage: gcs}`, "objectStorage"},
+		"a key more":                     {`{cloudRegion: x}`, "cloudRegion"},
+		"a provider":                     {`{cloudProvider: gcp, cloudAccount: a, cloudLocation: l, objectStorage: cloud}`, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -193,11 +193,11 @@ func TestServices_Schema_C25_C26_C149_C155(t *testing.T) {
 			}
 		})
 	}
-	// A variable of the platform's is said in one place (C-16).
+	// A variable of the platform's is said in one place.
 	for _, at := range []string{"server: {env: [%s]}", "services: {operator: {env: [%s]}}"} {
 		_, problems, err := helm(t.Context(), t, "template", "radial", chartDir, "--kube-version", "1.37.0", "--values", values(t, fmt.Sprintf(at, `{name: ANKKA_CLOUD_ACCOUNT, value: x}`)))
 		if err == nil || !strings.Contains(problems, "env") {
-			t.Errorf("C-16: %s is taken: %s", at, problems)
+			t.Errorf("%s is taken: %s", at, problems)
 		}
 	}
 }

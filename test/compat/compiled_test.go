@@ -155,9 +155,9 @@ var label = regexp.MustCompile(`^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$`)
 
 var slug = regexp.MustCompile(`[^a-z0-9]+`)
 
-// TestCompiledTemplates_S13 deploys the templates of the peer's functional
+// TestCompiledTemplates deploys the templates of the peer's functional
 // tests, with what these give them.
-func TestCompiledTemplates_S13(t *testing.T) {
+func TestCompiledTemplates(t *testing.T) {
 	root := checkout(t, "RADIUS_COMPILED", "the peer's repositories with their Bicep compiled")
 	all := readCompiled(t)
 	r := startReal(t, root)

@@ -11,9 +11,9 @@ import (
 	"testing"
 )
 
-// TestCompiledRecipes_D30 runs each compiled recipe of the peer for a resource
+// TestCompiledRecipes runs each compiled recipe of the peer for a resource
 // of its type, from a registry, in a cluster: once, again, and its end.
-func TestCompiledRecipes_D30(t *testing.T) {
+func TestCompiledRecipes(t *testing.T) {
 	root := checkout(t, "RADIUS_COMPILED", "the peer's repositories with their Bicep compiled")
 	all := readCompiled(t)
 	r := startReal(t, root)
@@ -189,17 +189,17 @@ func (r *real) answered(root, file string, spec compiledRecipe, id, version stri
 	properties, _ := body["properties"].(map[string]any)
 	for _, n := range names(spec.Answers, "values") {
 		if properties[n] == nil {
-			t.Errorf("D-30: the value %q is no property of the resource: %s", n, got.raw)
+			t.Errorf("the value %q is no property of the resource: %s", n, got.raw)
 		}
 	}
 	secrets := r.request("POST", id+"/listSecrets?api-version="+version, map[string]any{})
 	m, _ := secrets.body.(map[string]any)
 	for _, n := range names(spec.Secrets, "secrets") {
 		if m[n] == nil {
-			t.Errorf("D-30: listSecrets does not have the secret %q: %s", n, secrets.raw)
+			t.Errorf("listSecrets does not have the secret %q: %s", n, secrets.raw)
 		}
 		if properties[n] != nil {
-			t.Errorf("D-30: the secret %q shows in a GET", n)
+			t.Errorf("the secret %q shows in a GET", n)
 		}
 	}
 	status, _ := properties["status"].(map[string]any)

@@ -135,10 +135,10 @@ func here(t *testing.T, body map[string]any) map[string]any {
 	return mustJSON(t, strings.ReplaceAll(string(raw), "/planes/radius/testing/", "/planes/radius/local/")).(map[string]any)
 }
 
-// TestDynamicRecordings_D3_D10_D25 plays the recorded lives of resources of
+// TestDynamicRecordings plays the recorded lives of resources of
 // registered types: one that is inert, one that a schema refuses, and one that
 // a recipe makes, whose secret is never shown.
-func TestDynamicRecordings_D3_D10_D25(t *testing.T) {
+func TestDynamicRecordings(t *testing.T) {
 	rec := readRecordings(t, filepath.Join(radius(t), "pkg", "dynamicrp", "integrationtest", "dynamic", "resource_test.go"))
 	ledger := openLedger(t, "dynamic")
 	const version, group = "2024-01-01", "/planes/radius/local/resourceGroups/test-group"
@@ -167,21 +167,21 @@ func TestDynamicRecordings_D3_D10_D25(t *testing.T) {
 		id := group + "/providers/Applications.Test/" + typ + "/" + name
 		a := p.request("PUT", id+q, rec.body(function, "resource"))
 		if a.status != 201 || a.header.Get("Location") == "" || a.header.Get("Azure-AsyncOperation") == "" {
-			t.Fatalf("D-10: PUT: %d %s %v", a.status, a.raw, a.header)
+			t.Fatalf("PUT: %d %s %v", a.status, a.raw, a.header)
 		}
 		if end := p.finish(a); end != "Succeeded" {
-			t.Fatalf("D-10: the operation ended as %s: %s", end, p.request("GET", a.header.Get("Azure-AsyncOperation"), nil).raw)
+			t.Fatalf("the operation ended as %s: %s", end, p.request("GET", a.header.Get("Azure-AsyncOperation"), nil).raw)
 		}
 		if r := p.request("GET", a.header.Get("Location"), nil); r.status != 204 {
-			t.Errorf("D-10: operationResults of an ended operation: %d", r.status)
+			t.Errorf("operationResults of an ended operation: %d", r.status)
 		}
 		for _, target := range []string{id, strings.TrimSuffix(id, "/"+name), "/planes/radius/local/providers/Applications.Test/" + typ} {
 			g := p.request("GET", target+q, nil)
 			if g.status != 200 {
-				t.Fatalf("D-3: GET %s: %d %s", target, g.status, g.raw)
+				t.Fatalf("GET %s: %d %s", target, g.status, g.raw)
 			}
 			if secret != "" && strings.Contains(g.raw, secret) {
-				t.Errorf("D-25: GET %s shows the recipe's secret", target)
+				t.Errorf("GET %s shows the recipe's secret", target)
 			}
 			if target == id {
 				compare(pair, "$", want, withoutSystemData(g.body), report)
@@ -191,10 +191,10 @@ func TestDynamicRecordings_D3_D10_D25(t *testing.T) {
 		}
 		d := p.request("DELETE", id+q, nil)
 		if d.status != 202 || p.finish(d) != "Succeeded" {
-			t.Fatalf("D-10: DELETE: %d %s", d.status, d.raw)
+			t.Fatalf("DELETE: %d %s", d.status, d.raw)
 		}
 		if g := p.request("GET", id+q, nil); g.status != 404 || g.errorCode() != "NotFound" {
-			t.Errorf("D-10: GET of a deleted resource: %d %s", g.status, g.raw)
+			t.Errorf("GET of a deleted resource: %d %s", g.status, g.raw)
 		}
 		ledger.judge(t, found)
 	}
@@ -235,11 +235,11 @@ func TestDynamicRecordings_D3_D10_D25(t *testing.T) {
 			found = append(found, difference{"dynamic/" + function, "status", "differs: recorded is 201, ours is " + itoa(a.status)})
 		}
 		if a.errorCode() != "InvalidRequestContent" || !strings.Contains(a.raw, "Schema validation failed") {
-			t.Errorf("D-8: %d %s", a.status, a.raw)
+			t.Errorf("%d %s", a.status, a.raw)
 		}
 		ledger.judge(t, found)
 		if g := p.request("GET", id+q, nil); g.status != 404 {
-			t.Errorf("D-8: the refused resource is there: %d %s", g.status, g.raw)
+			t.Errorf("the refused resource is there: %d %s", g.status, g.raw)
 		}
 	})
 	ledger.close(t)

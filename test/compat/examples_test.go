@@ -274,14 +274,14 @@ func (p *plane) seed(e example, r map[string]any, version string) (answer, bool)
 	return a, true
 }
 
-// TestRecordedExamples_D3_D10 plays every example of the API descriptions.
+// TestRecordedExamples plays every example of the API descriptions.
 //
 // A PUT or PATCH is sent as recorded; the status must be a recorded one, and
 // the resource that is read once the operation has ended must be the recorded
 // one. For a GET, a list, an action or a DELETE the recorded resource is made
 // first. Recipes return what the recorded answer shows and the request does
 // not give.
-func TestRecordedExamples_D3_D10(t *testing.T) {
+func TestRecordedExamples(t *testing.T) {
 	examples := readExamples(t, filepath.Join(radius(t), "swagger", "specification"))
 	t.Logf("%d examples", len(examples))
 	ledger := openLedger(t, "examples")

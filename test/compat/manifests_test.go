@@ -15,10 +15,10 @@ import (
 	"github.com/radial-project/radial/internal/manifest"
 )
 
-// TestManifestRecordings_D5_D16 reads the manifests that the peer's own tests
+// TestManifestRecordings reads the manifests that the peer's own tests
 // read: those that it takes, we take, and those that it refuses, we refuse,
 // each with the place of the fault.
-func TestManifestRecordings_D5_D16(t *testing.T) {
+func TestManifestRecordings(t *testing.T) {
 	root := radius(t)
 	refused := map[string]string{ // and what the fault must name
 		"pkg/cli/manifest/testdata/duplicate-key.yaml":          "types: line 8, column 1: the key is repeated",
@@ -55,11 +55,11 @@ func TestManifestRecordings_D5_D16(t *testing.T) {
 			seen[name] = refuse
 			switch {
 			case !refuse && err != nil:
-				t.Errorf("D-16: %s is refused: %v", name, err)
+				t.Errorf("%s is refused: %v", name, err)
 			case refuse && (err == nil || !strings.Contains(err.Error(), want)):
-				t.Errorf("D-5: %s: %v, want a fault that names %q", name, err, want)
+				t.Errorf("%s: %v, want a fault that names %q", name, err, want)
 			case refuse && core.CodeOf(err) != core.CodeInvalidContent:
-				t.Errorf("D-5: %s: code %s", name, core.CodeOf(err))
+				t.Errorf("%s: code %s", name, core.CodeOf(err))
 			}
 		}
 	}
@@ -82,10 +82,10 @@ func createTypes(t *testing.T, url, path string) (exit int, out string) {
 	return exit, said.String()
 }
 
-// TestSchemaRules_D16: what the schema language of the peer takes or refuses,
+// TestSchemaRules: what the schema language of the peer takes or refuses,
 // and ours. Where the two part, ours takes more; the reasons are in
 // docs/compatibility.md.
-func TestSchemaRules_D16(t *testing.T) {
+func TestSchemaRules(t *testing.T) {
 	for _, c := range []struct {
 		rule, property string
 		peer, ours     bool
@@ -117,7 +117,7 @@ func TestSchemaRules_D16(t *testing.T) {
 		text := "namespace: Test.Rules\ntypes: {aa: {apiVersions: {2025-01-01: {schema: {type: object, $defs: {word: {type: string}}, properties: {x: " + c.property + "}}}}}}"
 		_, err := manifest.Parse([]byte(text))
 		if (err == nil) != c.ours {
-			t.Errorf("D-16: %s: %v, want taken: %v", c.rule, err, c.ours)
+			t.Errorf("%s: %v, want taken: %v", c.rule, err, c.ours)
 		}
 		if c.peer && !c.ours && c.rule != "a misspelt keyword" {
 			t.Errorf("%s: the peer takes it and ours does not", c.rule)
@@ -133,7 +133,7 @@ func TestSchemaRules_D16(t *testing.T) {
 	} {
 		_, err := manifest.Parse([]byte("namespace: Test.Rules\ntypes: {aa: {apiVersions: {2025-01-01: {schema: {type: object, properties: {" + property + "}}}}}}"))
 		if (err == nil) != ours {
-			t.Errorf("D-16: %s: %v, want taken: %v", property, err, ours)
+			t.Errorf("%s: %v, want taken: %v", property, err, ours)
 		}
 	}
 }
@@ -161,10 +161,10 @@ func contributed(t *testing.T) map[string][]byte {
 	return out
 }
 
-// TestContributedTypes_D1_D5_D16 registers every contributed type unchanged:
+// TestContributedTypes registers every contributed type unchanged:
 // through the API, and through our command line, each on a control plane of its
 // own; and through the peer's command line where there is one.
-func TestContributedTypes_D1_D5_D16(t *testing.T) {
+func TestContributedTypes(t *testing.T) {
 	files := contributed(t)
 	registered := func(t *testing.T, p *plane, raw []byte) {
 		t.Helper()
@@ -185,12 +185,12 @@ func TestContributedTypes_D1_D5_D16(t *testing.T) {
 					}
 				})
 				if a.status != 200 || len(found) > 0 {
-					t.Errorf("D-5: %s/%s %s: %d, %v", m.Namespace, name, version, a.status, found)
+					t.Errorf("%s/%s %s: %d, %v", m.Namespace, name, version, a.status, found)
 				}
 			}
 		}
 	}
-	t.Run("D-1 D-5 D-16 API", func(t *testing.T) {
+	t.Run("API", func(t *testing.T) {
 		p := start(t)
 		for _, path := range slices.Sorted(maps.Keys(files)) {
 			m, err := manifest.Parse(files[path])
@@ -211,7 +211,7 @@ func TestContributedTypes_D1_D5_D16(t *testing.T) {
 			registered(t, p, files[path])
 		}
 	})
-	t.Run("D-5 whole", func(t *testing.T) {
+	t.Run("whole", func(t *testing.T) {
 		for _, path := range slices.Sorted(maps.Keys(files)) {
 			p := start(t)
 			m, err := manifest.Parse(files[path])
@@ -220,30 +220,30 @@ func TestContributedTypes_D1_D5_D16(t *testing.T) {
 			}
 			target := p.URL + "/planes/radius/local/providers/System.Resources/resourceProviders/" + m.Namespace + "/manifest" + ucpVersion
 			if status, body := p.sendYAML(target, files[path]); status >= 300 {
-				t.Errorf("D-5: %s: %d %s", path, status, body)
+				t.Errorf("%s: %d %s", path, status, body)
 				continue
 			}
 			registered(t, p, files[path])
 		}
 	})
-	t.Run("D-1 D-5 radial", func(t *testing.T) {
+	t.Run("radial", func(t *testing.T) {
 		p := start(t)
 		paths := slices.Sorted(maps.Keys(files))
 		for _, path := range paths {
 			if exit, out := createTypes(t, p.URL, path); exit != 0 {
-				t.Errorf("D-1: radial resource-type create -f %s: exit %d:\n%s", path, exit, out)
+				t.Errorf("radial resource-type create -f %s: exit %d:\n%s", path, exit, out)
 			}
 		}
 		for _, path := range paths { // each is still there when all are
 			registered(t, p, files[path])
 		}
 	})
-	t.Run("D-1 rad", func(t *testing.T) {
+	t.Run("rad", func(t *testing.T) {
 		p := start(t)
 		r := newRad(t, p.URL)
 		for _, path := range slices.Sorted(maps.Keys(files)) {
 			if out, exit := r.run("resource-type", "create", "-f", path, "-o", "json"); exit != 0 {
-				t.Errorf("D-1: rad resource-type create -f %s: exit %d:\n%s", path, exit, out)
+				t.Errorf("rad resource-type create -f %s: exit %d:\n%s", path, exit, out)
 				continue
 			}
 			registered(t, p, files[path])

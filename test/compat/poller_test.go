@@ -117,9 +117,9 @@ func held(p *servertest.Plane, result error) (begun chan string, release func())
 	return begun, func() { once.Do(func() { close(gate) }) }
 }
 
-// TestSDKPoller_D10: the pollers that the Azure SDK generates wait for our
+// TestSDKPoller: the pollers that the Azure SDK generates wait for our
 // operations, over HTTP and over TLS.
-func TestSDKPoller_D10(t *testing.T) {
+func TestSDKPoller(t *testing.T) {
 	for name, start := range map[string]func(testing.TB) *servertest.Plane{"HTTP": servertest.Start, "TLS": servertest.StartTLS} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -131,7 +131,7 @@ func TestSDKPoller_D10(t *testing.T) {
 				t.Fatalf("the plane serves %s", p.URL)
 			}
 
-			t.Run("D-10 create waits for the end and reads the result", func(t *testing.T) {
+			t.Run("create waits for the end and reads the result", func(t *testing.T) {
 				begun, release := held(p, nil)
 				defer release()
 				poller := c.begin(ctx, "PUT", cacheID+ucpVersion, cacheBody(), nil)
@@ -148,21 +148,21 @@ func TestSDKPoller_D10(t *testing.T) {
 					t.Fatalf("%v, %v", got, err)
 				}
 			})
-			t.Run("D-10 update is 201 too", func(t *testing.T) {
+			t.Run("update is 201 too", func(t *testing.T) {
 				p.Recipes.OnExecute(nil)
 				got, err := c.begin(ctx, "PUT", cacheID+ucpVersion, cacheBody(), nil).PollUntilDone(ctx, &runtime.PollUntilDoneOptions{Frequency: time.Second})
 				if err != nil || got.Properties["provisioningState"] != "Succeeded" {
 					t.Fatalf("%v, %v", got, err)
 				}
 			})
-			t.Run("D-10 PATCH reads the resource at its end", func(t *testing.T) {
+			t.Run("PATCH reads the resource at its end", func(t *testing.T) {
 				got, err := c.begin(ctx, "PATCH", cacheID+ucpVersion, map[string]any{"tags": map[string]string{"a": "b"}}, nil).
 					PollUntilDone(ctx, &runtime.PollUntilDoneOptions{Frequency: time.Second})
 				if err != nil || !strings.EqualFold(got.ID, cacheID) {
 					t.Fatalf("%v, %v", got, err)
 				}
 			})
-			t.Run("D-10 a failed operation is an error with the code", func(t *testing.T) {
+			t.Run("a failed operation is an error with the code", func(t *testing.T) {
 				begun, release := held(p, errors.New("the recipe could not"))
 				release()
 				id := cacheID + "-failing"
@@ -173,7 +173,7 @@ func TestSDKPoller_D10(t *testing.T) {
 					t.Fatalf("%v", err)
 				}
 			})
-			t.Run("D-10 DELETE by Azure-AsyncOperation, by Location, and of nothing", func(t *testing.T) {
+			t.Run("DELETE by Azure-AsyncOperation, by Location, and of nothing", func(t *testing.T) {
 				p.Recipes.OnExecute(nil)
 				p.Recipes.OnDelete(nil)
 				for _, without := range [][]string{{"Location"}, {"Azure-AsyncOperation"}} {
@@ -189,7 +189,7 @@ func TestSDKPoller_D10(t *testing.T) {
 					t.Fatalf("DELETE of nothing: %v", err)
 				}
 			})
-			t.Run("D-10 a synchronous type is done at once", func(t *testing.T) {
+			t.Run("a synchronous type is done at once", func(t *testing.T) {
 				body := map[string]any{"location": "global", "properties": map[string]any{"environment": servertest.EnvironmentID("default")}}
 				poller := c.begin(ctx, "PUT", "/planes/radius/local/resourceGroups/default/providers/Applications.Core/applications/shop"+ucpVersion, body, nil)
 				if !poller.Done() {
@@ -203,9 +203,9 @@ func TestSDKPoller_D10(t *testing.T) {
 	}
 }
 
-// TestSDKPollerKeepsToRetryAfter_D10: a poller that would wait half a minute
+// TestSDKPollerKeepsToRetryAfter: a poller that would wait half a minute
 // asks again after the second that Retry-After names.
-func TestSDKPollerKeepsToRetryAfter_D10(t *testing.T) {
+func TestSDKPollerKeepsToRetryAfter(t *testing.T) {
 	t.Parallel()
 	ctx, cancel := context.WithTimeout(t.Context(), 25*time.Second)
 	defer cancel()
@@ -223,15 +223,15 @@ func TestSDKPollerKeepsToRetryAfter_D10(t *testing.T) {
 	for len(c.polls()) < 2 { // a first poll, and one after Retry-After
 		select {
 		case err := <-done:
-			t.Fatalf("D-10: the poller ended before the operation: %v", err)
+			t.Fatalf("the poller ended before the operation: %v", err)
 		case <-ctx.Done():
-			t.Fatalf("D-10: %d polls in 25 s: the poller does not keep to Retry-After: 1", len(c.polls()))
+			t.Fatalf("%d polls in 25 s: the poller does not keep to Retry-After: 1", len(c.polls()))
 		case <-time.After(20 * time.Millisecond):
 		}
 	}
 	polls := c.polls()
 	if gap := polls[1].Sub(polls[0]); gap < 900*time.Millisecond || gap > 10*time.Second {
-		t.Errorf("D-10: polls are %s apart, Retry-After says 1 s", gap)
+		t.Errorf("polls are %s apart, Retry-After says 1 s", gap)
 	}
 	release()
 	if err := <-done; err != nil {
@@ -239,9 +239,9 @@ func TestSDKPollerKeepsToRetryAfter_D10(t *testing.T) {
 	}
 }
 
-// TestSDKPollerResumes_D10: the token of a poller continues it in another
+// TestSDKPollerResumes: the token of a poller continues it in another
 // process, also when the server was away in between.
-func TestSDKPollerResumes_D10(t *testing.T) {
+func TestSDKPollerResumes(t *testing.T) {
 	t.Parallel()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
@@ -268,7 +268,7 @@ func TestSDKPollerResumes_D10(t *testing.T) {
 	}
 	got, err := poller.PollUntilDone(ctx, &runtime.PollUntilDoneOptions{Frequency: time.Second})
 	if err != nil || !strings.EqualFold(got.ID, cacheID) || got.Properties["provisioningState"] != "Succeeded" {
-		t.Fatalf("D-10: %v, %v", got, err)
+		t.Fatalf("%v, %v", got, err)
 	}
 	if _, err := poller.ResumeToken(); err == nil {
 		t.Error("an ended poller still gives a token")
@@ -278,7 +278,7 @@ func TestSDKPollerResumes_D10(t *testing.T) {
 		_, err = lost.PollUntilDone(ctx, &runtime.PollUntilDoneOptions{Frequency: time.Second})
 		var response *azcore.ResponseError
 		if !errors.As(err, &response) || response.StatusCode != http.StatusNotFound {
-			t.Errorf("D-10: an operation that is not there: %v", err)
+			t.Errorf("an operation that is not there: %v", err)
 		}
 	}
 }

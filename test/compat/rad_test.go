@@ -141,9 +141,9 @@ types:
             host: {type: string}
 `
 
-// TestRadiusCLI_D3_D10 runs the peer's own command line, unmodified, against
+// TestRadiusCLI runs the peer's own command line, unmodified, against
 // the real program: each command with -o json, and what it says.
-func TestRadiusCLI_D3_D10(t *testing.T) {
+func TestRadiusCLI(t *testing.T) {
 	if os.Getenv("RADIUS_CLI") == "" {
 		t.Skip("RADIUS_CLI is not set: it names a built rad program, which this test drives")
 	}
@@ -246,7 +246,7 @@ func (r rad) play(rules string, steps []radStep) {
 			continue
 		}
 		if strings.Contains(out, "s3cret") {
-			t.Errorf("D-25: rad %s shows a secret:\n%s", c.command, out)
+			t.Errorf("rad %s shows a secret:\n%s", c.command, out)
 		}
 		if !strings.HasPrefix(c.want, "{") && !strings.HasPrefix(c.want, "[") {
 			if !strings.Contains(out, c.want) {

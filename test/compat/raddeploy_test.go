@@ -60,10 +60,10 @@ const coreTemplate = `{
   "env":{"import":"radius","type":"Radius.Core/environments@2025-08-01-preview","properties":{"name":"newer","properties":{"providers":{"kubernetes":{"namespace":"newer"}}}}},
   "app":{"import":"radius","type":"Radius.Core/applications@2025-08-01-preview","dependsOn":["env"],"properties":{"name":"newer","properties":{"environment":"[reference('env').id]"}}}}}`
 
-// TestRadiusCLIDeploys_S44_S49 runs the peer's `rad deploy`, unmodified, against
+// TestRadiusCLIDeploys runs the peer's `rad deploy`, unmodified, against
 // the real program and a real cluster: what it sends, what it reads of answers,
 // what it says of faults, and what its other commands then show.
-func TestRadiusCLIDeploys_S44_S49(t *testing.T) {
+func TestRadiusCLIDeploys(t *testing.T) {
 	if os.Getenv("RADIUS_CLI") == "" {
 		t.Skip("RADIUS_CLI is not set: it names a built rad program, which this test drives")
 	}
@@ -107,7 +107,7 @@ func TestRadiusCLIDeploys_S44_S49(t *testing.T) {
 
 	out, exit := r.run("deploy", main, "-p", "@"+parameters)
 	if exit != 0 {
-		t.Fatalf("S-45: rad deploy once more: exit %d:\n%s", exit, out)
+		t.Fatalf("rad deploy once more: exit %d:\n%s", exit, out)
 	}
 	_, listed, _ := strings.Cut(out, "Resources:")
 	var got []string
@@ -118,11 +118,11 @@ func TestRadiusCLIDeploys_S44_S49(t *testing.T) {
 	}
 	slices.Sort(got)
 	if want := []string{"db-rad-a Applications.Core/extenders", "rad-a Applications.Core/applications", "rad-a core/Namespace", "settings core/Secret", "web apps/Deployment", "worker apps/Deployment"}; !slices.Equal(got, want) {
-		t.Errorf("S-44: rad lists as made %q, want %q", got, want)
+		t.Errorf("rad lists as made %q, want %q", got, want)
 	}
 	kept, err := client.CoreV1().Secrets("rad-a").Get(t.Context(), "settings", metav1.GetOptions{})
 	if err != nil || string(kept.Data["password"]) != "s3cret" {
-		t.Errorf("S-40: the Secret that rad deployed: %v, %v", kept, err)
+		t.Errorf("the Secret that rad deployed: %v, %v", kept, err)
 	}
 
 	t.Run("progress", func(t *testing.T) { radProgress(t, r, client, main) })
@@ -138,7 +138,7 @@ func radProgress(t *testing.T, r rad, client kubernetes.Interface, main string) 
 	screen := onTerminal(t, cmd)
 	for _, line := range []string{"rad-p           core/Namespace", "settings        core/Secret", "web             apps/Deployment", "worker          apps/Deployment", "db-rad-p        Applications.Core/extenders"} {
 		if !screen.shows(line) {
-			t.Fatalf("S-44: rad's progress does not show %q:\n%s", line, screen)
+			t.Fatalf("rad's progress does not show %q:\n%s", line, screen)
 		}
 	}
 	nodes, err := client.CoreV1().Nodes().List(ctx, metav1.ListOptions{})
@@ -151,12 +151,12 @@ func radProgress(t *testing.T, r rad, client kubernetes.Interface, main string) 
 		}
 	}
 	if !screen.shows("Deployment Complete") {
-		t.Errorf("S-44: rad does not see the end:\n%s", screen)
+		t.Errorf("rad does not see the end:\n%s", screen)
 	}
 	if err := cmd.Wait(); err != nil {
-		t.Errorf("S-44: rad deploy: %v:\n%s", err, screen)
+		t.Errorf("rad deploy: %v:\n%s", err, screen)
 	}
 	if strings.Contains(fmt.Sprint(screen), "s3cret") {
-		t.Error("S-41: rad's progress shows a secure parameter")
+		t.Error("rad's progress shows a secure parameter")
 	}
 }

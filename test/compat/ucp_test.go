@@ -125,9 +125,9 @@ func bare(t *testing.T) *plane {
 	return p
 }
 
-// TestUCPRecordings_D3 plays the recorded conversations with planes, resource
+// TestUCPRecordings plays the recorded conversations with planes, resource
 // groups and registrations.
-func TestUCPRecordings_D3(t *testing.T) {
+func TestUCPRecordings(t *testing.T) {
 	dir := filepath.Join(radius(t), "pkg", "ucp", "integrationtests")
 	ledger := openLedger(t, "ucp")
 	t.Run("D-3", func(t *testing.T) {

@@ -83,5 +83,5 @@ spec: %s
 	})
 
 	t.Run("a misspelt annotation", i.misspelt)
-	t.Run("K-28 a wait for what kubectl cannot see", i.waits)
+	t.Run("a wait for what kubectl cannot see", i.waits)
 }

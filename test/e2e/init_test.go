@@ -29,8 +29,8 @@ type initialised struct {
 	} `json:"recipesRegistered"`
 }
 
-// TestInit_K42 prepares a cluster that knows nothing of Radial, and a control plane that is empty, for each other.
-func TestInit_K42(t *testing.T) {
+// TestInit prepares a cluster that knows nothing of Radial, and a control plane that is empty, for each other.
+func TestInit(t *testing.T) {
 	bin := programs(t)
 	cluster := clustertest.Start(t)
 	i := installation{bin: bin, dir: t.TempDir()}
@@ -53,7 +53,7 @@ func TestInit_K42(t *testing.T) {
 	}
 
 	first := run()
-	t.Run("K-42 installs kinds, policy, accounts and grants", func(t *testing.T) {
+	t.Run("installs kinds, policy, accounts and grants", func(t *testing.T) {
 		for _, o := range first.Objects {
 			if o.Result != "created" {
 				t.Errorf("%s %s was %s", o.Kind, o.Name, o.Result)
@@ -81,7 +81,7 @@ func TestInit_K42(t *testing.T) {
 			t.Error("the controller's account may do more than its work")
 		}
 	})
-	t.Run("K-42 creates the default environment and registers recipes that work", func(t *testing.T) {
+	t.Run("creates the default environment and registers recipes that work", func(t *testing.T) {
 		if !first.Group || !first.Environment || len(first.Recipes) == 0 {
 			t.Fatalf("init did not make the defaults: %+v", first)
 		}
@@ -90,7 +90,7 @@ func TestInit_K42(t *testing.T) {
 			t.Fatalf("the registered recipe does not provision: %s%s%s", a.out, a.err, i.logs())
 		}
 	})
-	t.Run("K-42 changes nothing the second time", func(t *testing.T) {
+	t.Run("changes nothing the second time", func(t *testing.T) {
 		execute(t, filepath.Join(bin, "radial"), server, "recipe", "register", "default", "--resource-type", "Applications.Datastores/redisCaches", "--template-path", "registry.example.com/mine:1")
 		second := run()
 		for _, o := range second.Objects {
@@ -106,7 +106,7 @@ func TestInit_K42(t *testing.T) {
 			t.Errorf("init has replaced a recipe that somebody registered:\n%s", a.out)
 		}
 	})
-	t.Run("K-42 pushes its recipes to a registry, from where they work", func(t *testing.T) {
+	t.Run("pushes its recipes to a registry, from where they work", func(t *testing.T) {
 		registry := ocitest.Registry(t, "")
 		other := installation{bin: bin, dir: t.TempDir()}
 		env := []string{"RADIAL_SERVER=" + startServer(t, other, cluster.Kubeconfig), "RADIAL_DIR=" + other.dir, "DOCKER_CONFIG=" + t.TempDir()}

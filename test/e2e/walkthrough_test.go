@@ -16,9 +16,9 @@ func (l testTeller) Do(command string)  { l.t.Log("$ " + command) }
 func (l testTeller) Output(text string) { l.t.Log(text) }
 func (l testTeller) Saw(fact string)    { l.t.Log("saw: " + fact) }
 
-// TestWalkthrough_K45 plays the seed's walkthrough, file by file, and demands every one of its promises: the same
+// TestWalkthrough plays the seed's walkthrough, file by file, and demands every one of its promises: the same
 // steps that the demo tells.
-func TestWalkthrough_K45(t *testing.T) {
+func TestWalkthrough(t *testing.T) {
 	i := newInstallation(t)
 	charts, err := filepath.Abs("../../examples/demo")
 	if err != nil {
@@ -49,7 +49,7 @@ func TestWalkthrough_K45(t *testing.T) {
 		}
 	}
 
-	t.Run("K-38 the namespace default is as good as any", func(t *testing.T) {
+	t.Run("the namespace default is as good as any", func(t *testing.T) {
 		w := &walkthrough.Walk{Bin: i.bin, Dir: i.dir, Charts: charts, Namespace: "default", Tell: testTeller{t}}
 		if err := w.Connect(t.Context()); err != nil {
 			t.Fatal(err)

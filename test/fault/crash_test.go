@@ -79,13 +79,13 @@ type point struct {
 	mode plane.Mode
 }
 
-// TestCrash_D18 kills a whole control plane by SIGKILL before, during and after
+// TestCrash kills a whole control plane by SIGKILL before, during and after
 // every write of its store that a PUT or a DELETE makes, starts another on what
 // is left, and wants nothing stuck (every operation ends), nothing lost (what
 // was answered is done; what was not can be asked for again) and nothing leaked
 // (no object in the cluster that the store does not know at the moment of the
 // crash, none after the resource is gone).
-func TestCrash_D18(t *testing.T) {
+func TestCrash(t *testing.T) {
 	t.Parallel()
 	for _, k := range kinds() {
 		t.Run(k.name, func(t *testing.T) {

@@ -55,10 +55,10 @@ func fly(ctx context.Context, client *plane.Client, n int) ([]string, error) {
 	}
 }
 
-// TestInFlight_D18 kills a server with a thousand accepted operations, as many
+// TestInFlight kills a server with a thousand accepted operations, as many
 // of them begun as there are workers, and wants all of them to end well: after a
 // restart, or where stores are shared by another replica that runs already.
-func TestInFlight_D18(t *testing.T) {
+func TestInFlight(t *testing.T) {
 	clustertest.Long(t)
 	t.Parallel()
 	for _, k := range kinds() {

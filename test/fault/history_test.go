@@ -294,10 +294,10 @@ func replicasOf(t *testing.T, k kind, wrap func(store.Store) store.Store) []*pla
 	return endpoints
 }
 
-// TestLinearizable_D17 checks what eight clients saw of PUT, GET and DELETE,
+// TestLinearizable checks what eight clients saw of PUT, GET and DELETE,
 // with and without If-Match and If-None-Match, against a specification in which
 // everything happens one after the other.
-func TestLinearizable_D17(t *testing.T) {
+func TestLinearizable(t *testing.T) {
 	t.Parallel()
 	for _, k := range kinds() {
 		t.Run("D-17 D-19 D-22 "+k.name, func(t *testing.T) {

@@ -30,7 +30,7 @@ func ParseIdentityAsk(p map[string]string) (IdentityAsk, error) {
 }
 
 // IdentityAnswer is the identity and the annotations that bind the
-// ServiceAccount to it, which the operator copies as they are (C-89).
+// ServiceAccount to it, which the operator copies as they are.
 //
 // +kubebuilder:object:generate=false
 type IdentityAnswer struct {
@@ -139,7 +139,7 @@ func ParseSecretSyncAnswer(o map[string]string) (SecretSyncAnswer, error) {
 type BucketAsk struct {
 	// Purpose is PurposeService or PurposeBackup.
 	Purpose string
-	// Location is the installation's, word for word (C-19).
+	// Location is the installation's, word for word.
 	Location   string
 	Versioning bool
 	// SoftDeleteDays keeps removed objects so long; 0 is not at all.

@@ -11,7 +11,7 @@ const (
 	maxBucket = 63
 	digestLen = 8
 	// backupEnding is no end of a service's bucket, whose last eight characters
-	// are a digest: 'p' is not hexadecimal (C-77, C-150).
+	// are a digest: 'p' is not hexadecimal.
 	backupEnding = "-backup"
 
 	// MaxNamePrefix leaves a character each to project and service:
@@ -19,7 +19,7 @@ const (
 	MaxNamePrefix = 50
 )
 
-// ValidateNamePrefix says whether buckets' names can start so (C-149).
+// ValidateNamePrefix says whether buckets' names can start so.
 func ValidateNamePrefix(prefix string) error {
 	switch {
 	case prefix == "":

@@ -24,7 +24,7 @@ func TestBucketName(t *testing.T) {
 		}
 	}
 	if got, _ := BucketName("ankka", x("p", 40), x("s", 40)); len(got) != 63 {
-		t.Errorf("C-84: %d characters", len(got))
+		t.Errorf("%d characters", len(got))
 	}
 	for _, c := range [][3]string{{"", "shop", "reports"}, {"acme", "shop", ""}, {"acme", "", "reports"}, {"acme", "shop", "a.b"}, {x("n", 51), "shop", "reports"}} {
 		if got, err := BucketName(c[0], c[1], c[2]); err == nil {
@@ -33,7 +33,7 @@ func TestBucketName(t *testing.T) {
 	}
 }
 
-func TestBackupBucketName_C150(t *testing.T) {
+func TestBackupBucketName(t *testing.T) {
 	x := strings.Repeat
 	for _, c := range []struct{ prefix, project, want string }{
 		{"acme", "shop", "acme-shop-" + digest("shop") + "-backup"},
@@ -42,7 +42,7 @@ func TestBackupBucketName_C150(t *testing.T) {
 	} {
 		got, err := BackupBucketName(c.prefix, c.project)
 		if err != nil || got != c.want || len(got) > 63 {
-			t.Errorf("C-150: %s: %s, %v; want %s", c.project, got, err, c.want)
+			t.Errorf("%s: %s, %v; want %s", c.project, got, err, c.want)
 		}
 	}
 	for _, c := range []struct {
@@ -54,7 +54,7 @@ func TestBackupBucketName_C150(t *testing.T) {
 		{Subject{"shop", "reports"}, PurposeBackup, false}, {Subject{Project: "shop"}, PurposeService, false}, {Subject{"shop", "reports"}, "", false},
 	} {
 		if name, err := BucketNameFor("acme", c.s, c.purpose); (err == nil) != c.ok {
-			t.Errorf("C-77: %s for %s: %s, %v", c.purpose, c.s, name, err)
+			t.Errorf("%s for %s: %s, %v", c.purpose, c.s, name, err)
 		}
 	}
 }
@@ -81,33 +81,33 @@ func checkBuckets(t *testing.T, prefix, project, service string) {
 	}
 	d := digest(project + "." + service)
 	if !strings.HasSuffix(name, "-"+d) {
-		t.Errorf("C-81: %s lost its digest %s", name, d)
+		t.Errorf("%s lost its digest %s", name, d)
 	}
 	// Not equal to this one, and not of the form of any.
 	if serviceEnd.MatchString(backup) || !strings.HasSuffix(backup, "-"+digest(project)+"-backup") {
-		t.Errorf("C-77: backup bucket %s may be a service's", backup)
+		t.Errorf("backup bucket %s may be a service's", backup)
 	}
 	p, s := len(project), len(service)
 	middle := strings.TrimSuffix(strings.TrimPrefix(name, prefix+"-"), "-"+d)
 	if full := len(prefix) + p + s + 11; full <= 63 && middle != project+"-"+service {
-		t.Errorf("C-79: %s is cut without need", name)
+		t.Errorf("%s is cut without need", name)
 	} else if full > 63 && len(name) != 63 {
-		t.Errorf("C-83: %s is cut too far", name)
+		t.Errorf("%s is cut too far", name)
 	}
 	// The service is one character before the project loses any.
 	if !strings.HasPrefix(middle, project+"-") && (middle[len(middle)-2:] != "-"+service[:1] || !strings.HasPrefix(project, middle[:len(middle)-2]) || len(middle) < 3) {
-		t.Errorf("C-84/C-85/C-86: %s of %s/%s", middle, project, service)
+		t.Errorf("%s of %s/%s", middle, project, service)
 	}
 }
 
-func FuzzBucketNames_C83(f *testing.F) {
+func FuzzBucketNames(f *testing.F) {
 	f.Add("acme", "shop", "reports")
 	f.Add("a-", "a-backup", "backup")
 	f.Add(strings.Repeat("n", 50), strings.Repeat("p", 57), strings.Repeat("s", 63))
 	f.Fuzz(checkBuckets)
 }
 
-func TestBucketNames_C83(t *testing.T) {
+func TestBucketNames(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 83))
 	text := func(limit int) string {
 		b := make([]byte, 1+r.IntN(limit))
@@ -124,7 +124,7 @@ func TestBucketNames_C83(t *testing.T) {
 		if n, err := BucketName("acme", project, service); err == nil {
 			made++
 			if was, ok := seen[n]; ok && was != project+"."+service {
-				t.Errorf("C-82: %s is both %s and %s/%s", n, was, project, service)
+				t.Errorf("%s is both %s and %s/%s", n, was, project, service)
 			}
 			seen[n] = project + "." + service
 		}
@@ -134,13 +134,13 @@ func TestBucketNames_C83(t *testing.T) {
 	}
 }
 
-func TestNamePrefix_C149(t *testing.T) {
+func TestNamePrefix(t *testing.T) {
 	for prefix, ok := range map[string]bool{
 		"acme": true, "a": true, "0-": true, strings.Repeat("n", 50): true,
 		strings.Repeat("n", 51): false, "-a": false, "A": false, "a_b": false, "a.b": false, "ä": false, "": false, "a ": false,
 	} {
 		if err := ValidateNamePrefix(prefix); (err == nil) != ok {
-			t.Errorf("C-149: %q: %v", prefix, err)
+			t.Errorf("%q: %v", prefix, err)
 		}
 	}
 }

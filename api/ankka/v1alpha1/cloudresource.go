@@ -89,12 +89,12 @@ type CloudResourceStatus struct {
 	Outputs map[string]string `json:"outputs,omitempty"`
 
 	// ReportedAt is when phase or detail last changed: the age of the
-	// provider's last words (C-146). Optional; [SaidAt] has what stands in.
+	// provider's last words. Optional; [SaidAt] has what stands in.
 	ReportedAt *metav1.Time `json:"reportedAt,omitempty"`
-	// CheckedAt is when the provider last looked at what it answered (C-151).
+	// CheckedAt is when the provider last looked at what it answered.
 	// Optional.
 	CheckedAt *metav1.Time `json:"checkedAt,omitempty"`
-	// Credentials is the provider's journal (C-144): ids of credentials, never
+	// Credentials is the provider's journal: ids of credentials, never
 	// the credentials. What a crash can leave behind is told from it.
 	Credentials []CredentialEntry `json:"credentials,omitempty"`
 }

@@ -4,7 +4,7 @@
 // how values are written as text, and the texts that are fixed.
 //
 // It depends on apimachinery alone, so that a provider or an operator written
-// elsewhere can be built on it. Nothing here speaks a cloud's words (C-9).
+// elsewhere can be built on it. Nothing here speaks a cloud's words.
 // docs/cloud/protocol.md is the reference in prose.
 //
 // +kubebuilder:object:generate=true

@@ -9,7 +9,7 @@ import (
 	"strings"
 )
 
-// Every parameter and output is a string (C-61): a list is comma separated, a
+// Every parameter and output is a string: a list is comma separated, a
 // boolean "true" or "false", a number its decimal text. The functions here are
 // the only reading and writing of them; what they write, they read back.
 

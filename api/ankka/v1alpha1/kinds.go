@@ -73,7 +73,7 @@ func Kinds() []string {
 // KnownKind says whether kind is one of the six.
 func KnownKind(kind string) bool { _, ok := keySets[kind]; return ok }
 
-// ParameterNames are exactly the parameters of a kind (C-74), in order; nil for
+// ParameterNames are exactly the parameters of a kind, in order; nil for
 // an unknown one.
 func ParameterNames(kind string) []string { return slices.Clone(keySets[kind].parameters) }
 

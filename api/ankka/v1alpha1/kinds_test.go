@@ -77,7 +77,7 @@ func wrap[T any](f func(map[string]string) (T, error)) func(map[string]string) (
 
 // The key sets are written out here once more: the contract is what the seed
 // says, not what the code says.
-func TestKeySets_C66_C67_C69_C71_C72_C73_C74(t *testing.T) {
+func TestKeySets(t *testing.T) {
 	want := map[string][2]string{
 		"identity":          {"serviceAccount", "identity serviceAccountAnnotations"},
 		"secret-access":     {"identity own read", ""},
@@ -88,12 +88,12 @@ func TestKeySets_C66_C67_C69_C71_C72_C73_C74(t *testing.T) {
 	}
 	kinds := Kinds()
 	if len(kinds) != 6 || len(want) != 6 || len(samples) != 6 {
-		t.Fatalf("C-74: %d kinds", len(kinds))
+		t.Fatalf("%d kinds", len(kinds))
 	}
 	for _, kind := range kinds {
 		got := [2]string{strings.Join(ParameterNames(kind), " "), strings.Join(OutputNames(kind), " ")}
 		if got != want[kind] || !KnownKind(kind) {
-			t.Errorf("C-74: %s asks and answers %q, want %q", kind, got, want[kind])
+			t.Errorf("%s asks and answers %q, want %q", kind, got, want[kind])
 		}
 		s := samples[kind]
 		p, err := s.ask()
@@ -104,7 +104,7 @@ func TestKeySets_C66_C67_C69_C71_C72_C73_C74(t *testing.T) {
 			t.Errorf("%s reads %v, %v; want %v", kind, a, err, s.wantAsk)
 		}
 		if !slices.Equal(slices.Sorted(maps.Keys(p)), slices.Sorted(slices.Values(ParameterNames(kind)))) {
-			t.Errorf("C-74: %s writes keys %v", kind, p)
+			t.Errorf("%s writes keys %v", kind, p)
 		}
 		if s.answer != nil {
 			o, err := s.answer()
@@ -128,23 +128,23 @@ func TestKeySets_C66_C67_C69_C71_C72_C73_C74(t *testing.T) {
 				delete(less, k)
 				var form *FormError
 				if err := check.f(kind, less); !errors.As(err, &form) || !strings.Contains(err.Error(), k+" is missing") {
-					t.Errorf("C-74: %s %s without %s: %v", kind, check.what, k, err)
+					t.Errorf("%s %s without %s: %v", kind, check.what, k, err)
 				}
 			}
 			more := maps.Clone(check.values)
 			more["colour"] = "blue-value"
 			if err := check.f(kind, more); err == nil || !strings.Contains(err.Error(), `"colour" is no `) || strings.Contains(err.Error(), "blue") {
-				t.Errorf("C-74: %s %s with one more: %v", kind, check.what, err)
+				t.Errorf("%s %s with one more: %v", kind, check.what, err)
 			}
 		}
 	}
 	if KnownKind("queue") || CheckParameters("queue", nil) == nil || CheckOutputs("queue", nil) == nil || ParameterNames("queue") != nil {
-		t.Error("C-74: an unknown kind has a form")
+		t.Error("an unknown kind has a form")
 	}
 }
 
 // The vocabulary is the platform's: no cloud's word in a kind, key or purpose.
-func TestWords_C9(t *testing.T) {
+func TestWords(t *testing.T) {
 	cloud := regexp.MustCompile(`(?i)google|gcs|gcp|aws|s3|azure|iam|arn|hmac`)
 	words := append(Kinds(), PurposeService, PurposeBackup)
 	for _, kind := range Kinds() {
@@ -152,11 +152,11 @@ func TestWords_C9(t *testing.T) {
 	}
 	for _, w := range words {
 		if cloud.MatchString(w) {
-			t.Errorf("C-9: %s is a cloud's word", w)
+			t.Errorf("%s is a cloud's word", w)
 		}
 	}
 	if p := samples[KindBucket].parameters[ParamLocation]; p != "Europe-West2" {
-		t.Errorf("C-9 C-19: location became %s", p)
+		t.Errorf("location became %s", p)
 	}
 }
 
@@ -198,7 +198,7 @@ func TestMalformed(t *testing.T) {
 			o := maps.Clone(samples[kind].outputs)
 			o[key] = value
 			if err := CheckOutputs(kind, o); err == nil || !strings.Contains(err.Error(), key+" must be text that can be printed") {
-				t.Errorf("C-152: %s %s=%.20q: %v", kind, key, value, err)
+				t.Errorf("%s %s=%.20q: %v", kind, key, value, err)
 			}
 		}
 	}
@@ -216,16 +216,16 @@ func TestMalformed(t *testing.T) {
 	}
 }
 
-func TestEncoding_C62_C63_C64(t *testing.T) {
+func TestEncoding(t *testing.T) {
 	if s, err := FormatList([]string{"a", "b c", "d"}); s != "a,b c,d" || err != nil {
-		t.Errorf("C-62: %q, %v", s, err)
+		t.Errorf("%q, %v", s, err)
 	}
 	if s, err := FormatList(nil); s != "" || err != nil {
-		t.Errorf("C-62: %q, %v", s, err)
+		t.Errorf("%q, %v", s, err)
 	}
 	for _, bad := range [][]string{{""}, {"a,b"}, {"a", ""}} {
 		if s, err := FormatList(bad); err == nil {
-			t.Errorf("C-62: %q is written %q", bad, s)
+			t.Errorf("%q is written %q", bad, s)
 		}
 	}
 	if FormatBool(true) != "true" || FormatBool(false) != "false" {
@@ -233,39 +233,39 @@ func TestEncoding_C62_C63_C64(t *testing.T) {
 	}
 	for _, bad := range []string{"", "True", "1", "yes", " true"} {
 		if _, err := ParseBool(bad); err == nil {
-			t.Errorf("C-63: %q is read", bad)
+			t.Errorf("%q is read", bad)
 		}
 	}
 	for n, text := range map[int64]string{0: "0", 7: "7", 1 << 62: "4611686018427387904"} {
 		if got, err := ParseNumber(text); got != n || err != nil || FormatNumber(n) != text {
-			t.Errorf("C-64: %s: %d, %v", text, got, err)
+			t.Errorf("%s: %d, %v", text, got, err)
 		}
 	}
 	for _, bad := range []string{"", "+1", "-1", "01", "1.0", "0x1", " 1", "9223372036854775808"} {
 		if n, err := ParseNumber(bad); err == nil {
-			t.Errorf("C-64: %q is read as %d", bad, n)
+			t.Errorf("%q is read as %d", bad, n)
 		}
 	}
 }
 
-func FuzzEncoding_C62(f *testing.F) {
+func FuzzEncoding(f *testing.F) {
 	f.Add("a", "b", "c=d")
 	f.Add("", ",", "=")
 	f.Fuzz(func(t *testing.T, a, b, c string) {
 		in := []string{a, b, c}
 		if text, err := FormatList(in); err == nil {
 			if out, err := ParseList(text); err != nil || !slices.Equal(in, out) {
-				t.Errorf("C-62: %q became %q, %v", in, out, err)
+				t.Errorf("%q became %q, %v", in, out, err)
 			}
 		}
 		pairs := map[string]string{a: b, c: a}
 		if text, err := FormatPairs(pairs); err == nil {
 			if out, err := ParsePairs(text); err != nil || !maps.Equal(pairs, out) {
-				t.Errorf("C-66: %q became %q, %v", pairs, out, err)
+				t.Errorf("%q became %q, %v", pairs, out, err)
 			}
 		}
 		if n, err := ParseNumber(a); err == nil && FormatNumber(n) != a {
-			t.Errorf("C-64: %q has two spellings", a)
+			t.Errorf("%q has two spellings", a)
 		}
 	})
 }

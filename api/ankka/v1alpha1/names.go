@@ -39,12 +39,12 @@ const (
 
 // AnnotationCredentialGeneration stands on pod templates with the storage
 // credential generation in place, so that instances are replaced when another
-// credential is (C-127).
+// credential is.
 const AnnotationCredentialGeneration = Group + "/storage-credential-generation"
 
 // AnnotationCredentialID stands on a Secret with the id (never the value) of
 // the credential that it holds. A provider writes it with the credential and
-// can test it by a conditional patch, without reading anything (C-144).
+// can test it by a conditional patch, without reading anything.
 const AnnotationCredentialID = Group + "/credential-id"
 
 // Entries of a Secret that holds a storage credential; the same names are the
@@ -57,7 +57,7 @@ const (
 	VariableBucket   = "ANKKA_S3_BUCKET"
 )
 
-// Suffixes of requests (C-55, C-56).
+// Suffixes of requests.
 const (
 	SuffixIdentity          = "identity"
 	SuffixSecretAccess      = "secret-access"
@@ -135,13 +135,13 @@ func SyncedSecret(project, requestName string) (secret string, ok bool) {
 }
 
 // Endings of Secrets that providers write. The admission policy of
-// installation/ankka holds providers to them (C-145).
+// installation/ankka holds providers to them.
 const (
 	// StorageSecretEnding ends the name of a Secret with a storage credential.
 	StorageSecretEnding = "-cloud-storage"
 	// SyncedSecretEnding ends the name of a Secret kept in step with the account.
 	SyncedSecretEnding = "-cloud-secret"
-	// ReservedSecretEnding: a descriptor names no Secret that ends so (C-141),
+	// ReservedSecretEnding: a descriptor names no Secret that ends so,
 	// nor in SyncedSecretEnding.
 	ReservedSecretEnding = "-storage"
 )

@@ -34,15 +34,15 @@ func TestRequestNames_C55_C56(t *testing.T) {
 	} {
 		got, err := RequestName(c.subject, c.kind, c.secret)
 		if got != c.want || (err == nil) != (c.want != "") {
-			t.Errorf("C-55/C-56: %s of %s: %q, %v; want %q", c.kind, c.subject, got, err, c.want)
+			t.Errorf("%s of %s: %q, %v; want %q", c.kind, c.subject, got, err, c.want)
 		}
 	}
 	if s, ok := SyncedSecret("shop", "shop.secret-sync.stripe"); s != "stripe" || !ok {
-		t.Errorf("C-56: synced secret %q, %v", s, ok)
+		t.Errorf("synced secret %q, %v", s, ok)
 	}
 	for _, name := range []string{"shop.secret-sync", "shop.secret-sync.", "shop.secret-sync.a.b", "other.secret-sync.a", "reports-bucket"} {
 		if s, ok := SyncedSecret("shop", name); ok {
-			t.Errorf("C-56: %s is said to sync %q", name, s)
+			t.Errorf("%s is said to sync %q", name, s)
 		}
 	}
 }
@@ -60,25 +60,25 @@ func checkNames(t *testing.T, project, one, other string) {
 	for _, a := range ServiceSuffixes() {
 		name := ServiceRequestName(one, a)
 		if slices.Contains(project57, name) {
-			t.Errorf("C-57: %s is a project's request and a service's", name)
+			t.Errorf("%s is a project's request and a service's", name)
 		}
 		if strings.Contains(name, ".") {
-			t.Errorf("C-57: a service's request %s has a dot", name)
+			t.Errorf("a service's request %s has a dot", name)
 		}
 		for _, b := range ServiceSuffixes() {
 			if one != other && name == ServiceRequestName(other, b) {
-				t.Errorf("C-55: services %s and %s share request %s", one, other, name)
+				t.Errorf("services %s and %s share request %s", one, other, name)
 			}
 		}
 	}
 	for _, name := range project57 {
 		if !strings.Contains(name, ".") {
-			t.Errorf("C-57: a project's request %s has no dot", name)
+			t.Errorf("a project's request %s has no dot", name)
 		}
 	}
 }
 
-func FuzzRequestNames_C57(f *testing.F) {
+func FuzzRequestNames(f *testing.F) {
 	f.Add("shop", "reports", "reports-identity")
 	f.Add("shop", "a", "a-storage")
 	f.Add("a", "a-secret", "a")
@@ -123,7 +123,7 @@ func TestValidate(t *testing.T) {
 	}
 }
 
-func TestSecretNames_C141(t *testing.T) {
+func TestSecretNames(t *testing.T) {
 	if got := StorageSecretName(Subject{"shop", "reports"}); got != "reports-cloud-storage" {
 		t.Errorf("C-141: %s", got)
 	}
@@ -135,7 +135,7 @@ func TestSecretNames_C141(t *testing.T) {
 		"-storage": true, "storage": false, "stripe": false, "reports-storage-x": false,
 	} {
 		if ReservedSecret(name) != reserved {
-			t.Errorf("C-141: %s reserved: %v", name, !reserved)
+			t.Errorf("%s reserved: %v", name, !reserved)
 		}
 	}
 	if a, b := ServiceAccountName(Subject{Project: "shop"}), ServiceAccountName(Subject{"shop", "database"}); a == b || !strings.Contains(a, ".") {

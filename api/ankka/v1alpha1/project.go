@@ -5,7 +5,7 @@ import (
 )
 
 // AnkkaProject is one project, named for it, in its own namespace. It names no
-// account and no location: there is one of each per installation (C-29).
+// account and no location: there is one of each per installation.
 //
 // +kubebuilder:object:root=true
 type AnkkaProject struct {

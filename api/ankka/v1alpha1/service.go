@@ -18,7 +18,7 @@ type AnkkaService struct {
 }
 
 // AnkkaServiceSpec is what the service is to be. The control plane applies all
-// of it but StorageCredentialGeneration, which it never owns (C-130, C-142).
+// of it but StorageCredentialGeneration, which it never owns.
 type AnkkaServiceSpec struct {
 	// ProjectID is the project; the namespace is [Namespace] of it.
 	ProjectID string `json:"projectId"`
@@ -121,7 +121,7 @@ type AnkkaServiceStatus struct {
 	ObservedGeneration int64     `json:"observedGeneration,omitempty"`
 	Lifecycle          Lifecycle `json:"lifecycle,omitempty"`
 	// Detail says why, in words for a member: a provider's words come after
-	// the part they are for, and no request is named (C-109).
+	// the part they are for, and no request is named.
 	Detail             string       `json:"detail,omitempty"`
 	LastTransitionTime *metav1.Time `json:"lastTransitionTime,omitempty"`
 	ReadyInstances     int32        `json:"readyInstances,omitempty"`
@@ -163,7 +163,7 @@ const (
 )
 
 // ObjectStorageStatus is a service's object storage: the answers to identity,
-// bucket and credential folded into one (C-108).
+// bucket and credential folded into one.
 type ObjectStorageStatus struct {
 	// Phase is Waiting, Provisioned, Recovered, Supplied or Failed.
 	Phase  Phase  `json:"phase,omitempty"`

@@ -13,23 +13,22 @@ import (
 // Texts that are part of the contract.
 const (
 	// DetailMoved is said of a request whose thing was made under other
-	// settings (C-102, C-103).
+	// settings.
 	DetailMoved = "made in another account or location"
 	// DetailBackupIdentity is said of a backup bucket's credential asked for
-	// another identity (C-78).
+	// another identity.
 	DetailBackupIdentity = "a backup bucket is granted only to its project's database"
 	// DetailNoReason stands in for a Failed without words.
 	DetailNoReason = "the provider gave no reason"
 )
 
-// DetailNotImplemented is said of a kind that a provider does not know
-// (C-101).
+// DetailNotImplemented is said of a kind that a provider does not know.
 func DetailNotImplemented(kind, providerVersion string) string {
 	return fmt.Sprintf("kind %s is not implemented by %s", Clean(kind), providerVersion)
 }
 
 // DetailUnanswered is said of a request that nobody has acknowledged for the
-// bound (C-112).
+// bound.
 func DetailUnanswered(provider string) string {
 	return "no provider for " + provider + " has answered"
 }
@@ -39,7 +38,7 @@ func DetailBehind(generation int64) string {
 	return fmt.Sprintf("waiting on the provider for generation %d", generation)
 }
 
-// MaxDetail bounds a detail, in bytes (C-152).
+// MaxDetail bounds a detail, in bytes.
 const MaxDetail = 1024
 
 // Clean makes any text fit for a status: control and formatting characters,
@@ -91,7 +90,7 @@ func ReportTime(t time.Time) metav1.Time {
 
 // AskedAt is when the present spec was written: the last write by a manager
 // that owns spec fields, else the creation. The acknowledgement bound counts
-// from it for every generation (C-146).
+// from it for every generation.
 func AskedAt(r *CloudResource) time.Time {
 	t, _ := lastWrite(r, "", "f:spec")
 	return t

@@ -1,4 +1,4 @@
-# Holding (K-23, K-25): what the API server itself does to Deployments with connections, without any process
+# Holding: what the API server itself does to Deployments with connections, without any process
 # of Radial running. docs/holding.md explains it; internal/adopt/policy.go is the same table in Go, and a test
 # runs both over the same cases. Change them together.
 #
@@ -83,7 +83,7 @@ spec:
         !(has(oldObject.metadata.managedFields) && oldObject.metadata.managedFields.exists(o,
         o.operation == 'Apply' && o.manager == m.manager && has(o.fieldsV1) &&
         'f:spec' in o.fieldsV1 && 'f:paused' in o.fieldsV1['f:spec'])))
-    # Row by row as in docs/holding.md. A pause without our mark is the user's and stays so (K-24); a pause with
+    # Row by row as in docs/holding.md. A pause without our mark is the user's and stays so; a pause with
     # our mark stays ours whatever the write says of it.
     - name: verdict
       expression: >-

@@ -1,6 +1,6 @@
 # Where the operator may run anything: in namespaces of projects. Its grant is the whole cluster's, since projects come
 # and go, and without this a pod of its making in the provider's namespace, under the provider's account, would have
-# all power over the cloud that the operator is not given (C-1). Elsewhere it may say something on a Deployment, such
+# all power over the cloud that the operator is not given. Elsewhere it may say something on a Deployment, such
 # as why one gets no identity, and leaves what runs as it is.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy

@@ -9,38 +9,38 @@ import (
 	"github.com/spf13/pflag"
 )
 
-// TestCheck_D46_D48: what would leave the server open, or with nobody who could
+// TestCheck: what would leave the server open, or with nobody who could
 // use it, ends the start under the flag's name.
-func TestCheck_D46_D48(t *testing.T) {
+func TestCheck(t *testing.T) {
 	tests := map[string]struct {
 		args      string
 		developer bool
 		cluster   bool
 		says      string
 	}{
-		"D-48 plain on every address":       {"", false, true, "--tls-cert-file"},
-		"D-48 plain on loopback":            {"", false, true, "--developer-mode"},
-		"D-46 self-made, by the cluster":    {"--tls-self-made=secret:radial-system/tls", false, true, ""},
-		"D-46 self-made in a directory":     {"--tls-self-made=/d", false, true, ""},
-		"D-46 files":                        {"--tls-cert-file=c --tls-key-file=k", false, true, ""},
-		"D-46 half of the files":            {"--tls-cert-file=c", false, true, "go together"},
-		"D-46 both":                         {"--tls-cert-file=c --tls-key-file=k --tls-self-made=d", false, true, "two certificates"},
-		"D-46 Secret without a name":        {"--tls-self-made=secret:tls", false, true, "NAMESPACE/NAME"},
-		"D-46 Secret without a cluster":     {"--tls-self-made=secret:a/b --oidc-issuer=https://i --roots=user:a", false, false, "needs a cluster"},
-		"D-46 nobody to ask":                {"--tls-self-made=d", false, false, "nobody could authenticate"},
-		"D-46 nobody is root":               {"--tls-self-made=d --oidc-issuer=https://i", false, false, "nobody would be root"},
-		"D-46 not by the cluster":           {"--tls-self-made=d --authenticate-by-cluster=false", false, true, "nobody could authenticate"},
-		"D-46 OIDC alone":                   {"--tls-self-made=d --oidc-issuer=https://i --roots=group:oidc:ops", false, false, ""},
-		"D-46 odd root":                     {"--tls-self-made=d --roots=alice", false, true, "user:NAME"},
-		"D-46 odd account":                  {"--tls-self-made=d --roots=serviceAccount:alice", false, true, "NAMESPACE/NAME"},
-		"D-46 a controller":                 {"--tls-self-made=d --controllers=local=serviceAccount:a/b,east=user:oidc:x", false, true, ""},
-		"D-46 a controller of no cluster":   {"--tls-self-made=d --controllers=serviceAccount:a/b", false, true, "CLUSTER=PRINCIPAL"},
-		"D-46 aggregated":                   {"--tls-self-made=secret:a/b --aggregate=radial-system/radial-server:443", false, true, ""},
-		"D-46 aggregated without authority": {"--tls-cert-file=c --tls-key-file=k --aggregate=a/b:1", false, true, "--tls-self-made"},
-		"D-46 odd Service":                  {"--tls-self-made=d --aggregate=b:1", false, true, "NAMESPACE/NAME"},
-		"D-46 odd port":                     {"--tls-self-made=d --aggregate=a/b:x", false, true, "no port"},
-		"D-46 every audience":               {"--tls-self-made=d --token-audiences=", false, true, "--token-audiences"},
-		"D-48 developer mode":               {"", true, false, ""},
+		"plain on every address":       {"", false, true, "--tls-cert-file"},
+		"plain on loopback":            {"", false, true, "--developer-mode"},
+		"self-made, by the cluster":    {"--tls-self-made=secret:radial-system/tls", false, true, ""},
+		"self-made in a directory":     {"--tls-self-made=/d", false, true, ""},
+		"files":                        {"--tls-cert-file=c --tls-key-file=k", false, true, ""},
+		"half of the files":            {"--tls-cert-file=c", false, true, "go together"},
+		"both":                         {"--tls-cert-file=c --tls-key-file=k --tls-self-made=d", false, true, "two certificates"},
+		"Secret without a name":        {"--tls-self-made=secret:tls", false, true, "NAMESPACE/NAME"},
+		"Secret without a cluster":     {"--tls-self-made=secret:a/b --oidc-issuer=https://i --roots=user:a", false, false, "needs a cluster"},
+		"nobody to ask":                {"--tls-self-made=d", false, false, "nobody could authenticate"},
+		"nobody is root":               {"--tls-self-made=d --oidc-issuer=https://i", false, false, "nobody would be root"},
+		"not by the cluster":           {"--tls-self-made=d --authenticate-by-cluster=false", false, true, "nobody could authenticate"},
+		"OIDC alone":                   {"--tls-self-made=d --oidc-issuer=https://i --roots=group:oidc:ops", false, false, ""},
+		"odd root":                     {"--tls-self-made=d --roots=alice", false, true, "user:NAME"},
+		"odd account":                  {"--tls-self-made=d --roots=serviceAccount:alice", false, true, "NAMESPACE/NAME"},
+		"a controller":                 {"--tls-self-made=d --controllers=local=serviceAccount:a/b,east=user:oidc:x", false, true, ""},
+		"a controller of no cluster":   {"--tls-self-made=d --controllers=serviceAccount:a/b", false, true, "CLUSTER=PRINCIPAL"},
+		"aggregated":                   {"--tls-self-made=secret:a/b --aggregate=radial-system/radial-server:443", false, true, ""},
+		"aggregated without authority": {"--tls-cert-file=c --tls-key-file=k --aggregate=a/b:1", false, true, "--tls-self-made"},
+		"odd Service":                  {"--tls-self-made=d --aggregate=b:1", false, true, "NAMESPACE/NAME"},
+		"odd port":                     {"--tls-self-made=d --aggregate=a/b:x", false, true, "no port"},
+		"every audience":               {"--tls-self-made=d --token-audiences=", false, true, "--token-audiences"},
+		"developer mode":               {"", true, false, ""},
 	}
 	for name, tc := range tests {
 		t.Run(name, func(t *testing.T) {
@@ -62,7 +62,7 @@ func TestCheck_D46_D48(t *testing.T) {
 	}
 }
 
-func TestIssuers_D46(t *testing.T) {
+func TestIssuers(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "issuers.yaml")
 	read := func(content string) error {
 		if err := os.WriteFile(path, []byte(content), 0o600); err != nil {
@@ -83,7 +83,7 @@ func TestIssuers_D46(t *testing.T) {
 	} {
 		err := read(content)
 		if (err == nil) != (says == "") || err != nil && !strings.Contains(err.Error(), says) {
-			t.Errorf("D-46 %s: %v, want %q", content, err, says)
+			t.Errorf("%s: %v, want %q", content, err, says)
 		}
 	}
 }

@@ -48,10 +48,10 @@ func leaf(t *testing.T, w *Own) *x509.Certificate {
 	return c.Leaf
 }
 
-// TestRotation_D46 lives through two years, six hours at a time: a client that
+// TestRotation lives through two years, six hours at a time: a client that
 // reads the bundle again every 14 days is always served by a certificate that it
 // trusts, and nothing is older than 90 days.
-func TestRotation_D46(t *testing.T) {
+func TestRotation(t *testing.T) {
 	t.Parallel()
 	now := begin
 	kept := &memory{}
@@ -95,7 +95,7 @@ func TestRotation_D46(t *testing.T) {
 	}
 }
 
-func TestRestartKeepsTheAuthority_D46(t *testing.T) {
+func TestRestartKeepsTheAuthority(t *testing.T) {
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "tls")
 	open := func(names ...string) *Own {
@@ -124,7 +124,7 @@ func TestRestartKeepsTheAuthority_D46(t *testing.T) {
 	}
 }
 
-func TestReplicasShareOneAuthority_D46(t *testing.T) {
+func TestReplicasShareOneAuthority(t *testing.T) {
 	t.Parallel()
 	kept := &memory{conflicts: 2}
 	o := OwnOptions{Keep: kept, Names: []string{"localhost"}, Now: func() time.Time { return begin }}
@@ -144,7 +144,7 @@ func TestReplicasShareOneAuthority_D46(t *testing.T) {
 	}
 }
 
-func TestPublish_D46(t *testing.T) {
+func TestPublish(t *testing.T) {
 	t.Parallel()
 	now, fail, told := begin, true, 0
 	w, err := OpenOwn(t.Context(), OwnOptions{Keep: &memory{}, Names: []string{"x"}, Now: func() time.Time { return now },
@@ -173,9 +173,9 @@ func TestPublish_D46(t *testing.T) {
 	}
 }
 
-// TestFiles_D46: a certificate that is replaced on disk is served without a
+// TestFiles: a certificate that is replaced on disk is served without a
 // restart.
-func TestFiles_D46(t *testing.T) {
+func TestFiles(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	cert, key := filepath.Join(dir, "tls.crt"), filepath.Join(dir, "tls.key")
@@ -237,7 +237,7 @@ func TestFiles_D46(t *testing.T) {
 	deadline := time.Now().Add(30 * time.Second) // the file system tells in moments, the sweep behind it in ten seconds
 	for !served().Equal(second) {
 		if time.Now().After(deadline) {
-			t.Fatal("D-46: the new certificate is not served")
+			t.Fatal("the new certificate is not served")
 		}
 		time.Sleep(10 * time.Millisecond)
 	}
@@ -250,7 +250,7 @@ func TestFiles_D46(t *testing.T) {
 	}
 }
 
-func TestCheckPlain_D48(t *testing.T) {
+func TestCheckPlain(t *testing.T) {
 	t.Parallel()
 	for listen, want := range map[string]struct {
 		developer bool
@@ -262,7 +262,7 @@ func TestCheckPlain_D48(t *testing.T) {
 	} {
 		err := CheckPlain(listen, want.developer)
 		if (err == nil) != (want.says == "") || err != nil && !strings.Contains(err.Error(), want.says) {
-			t.Errorf("D-48 %s (developer mode %v): %v", listen, want.developer, err)
+			t.Errorf("%s (developer mode %v): %v", listen, want.developer, err)
 		}
 	}
 }

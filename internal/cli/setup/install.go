@@ -214,7 +214,7 @@ func awaitTaking(ctx context.Context, dyn dynamic.Interface, namespace string) e
 	}, "take Recipes", "the kind was established: is one of its replicas stuck?")
 }
 
-// awaitHolding returns once the API server holds rollouts (K-25): a policy that was just installed is not in force
+// awaitHolding returns once the API server holds rollouts: a policy that was just installed is not in force
 // at once, and a workload applied before would start without its variables.
 func awaitHolding(ctx context.Context, dyn dynamic.Interface, namespace string) error {
 	probe := &unstructured.Unstructured{Object: map[string]any{

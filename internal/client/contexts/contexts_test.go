@@ -18,7 +18,7 @@ import (
 	jose "github.com/go-jose/go-jose/v4"
 )
 
-func TestFile_D46(t *testing.T) {
+func TestFile(t *testing.T) {
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), "deep", "contexts.yaml")
 	f, err := Load(path)
@@ -74,8 +74,8 @@ func TestFile_D46(t *testing.T) {
 	}
 }
 
-// TestTokenIsNotSentInPlain_D46: wherever a redirect or a mistake leads.
-func TestTokenIsNotSentInPlain_D46(t *testing.T) {
+// TestTokenIsNotSentInPlain: wherever a redirect or a mistake leads.
+func TestTokenIsNotSentInPlain(t *testing.T) {
 	t.Parallel()
 	asked := false
 	plain := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { asked = true }))
@@ -89,7 +89,7 @@ func TestTokenIsNotSentInPlain_D46(t *testing.T) {
 		_ = resp.Body.Close()
 	}
 	if err == nil || asked {
-		t.Errorf("D-46: the token went out in plain: %v", err)
+		t.Errorf("the token went out in plain: %v", err)
 	}
 }
 
@@ -165,9 +165,9 @@ func (i *issuer) token(t *testing.T) string {
 	return out
 }
 
-// TestSignIn_D46: a person signs in with a browser; the token is renewed without
+// TestSignIn: a person signs in with a browser; the token is renewed without
 // them, and when it no longer can be they are told what to do.
-func TestSignIn_D46(t *testing.T) {
+func TestSignIn(t *testing.T) {
 	t.Parallel()
 	i := newIssuer(t)
 	dir := t.TempDir()
@@ -220,7 +220,7 @@ func TestSignIn_D46(t *testing.T) {
 	}
 	first, second := <-seen, <-seen
 	if first != second || !strings.HasPrefix(first, "Bearer ey") || i.given != 2 {
-		t.Errorf("D-46: %d tokens were given, sent %q", i.given, first)
+		t.Errorf("%d tokens were given, sent %q", i.given, first)
 	}
 	// The next one is about to end, and the issuer no longer knows the sign-in.
 	i.mu.Lock()
@@ -231,13 +231,13 @@ func TestSignIn_D46(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := get(); err == nil || !strings.Contains(err.Error(), "use radial login again") || strings.Contains(err.Error(), "stolen") {
-		t.Errorf("D-46: a sign-in that is over: %v", err)
+		t.Errorf("a sign-in that is over: %v", err)
 	}
 }
 
-// TestAuthoritiesAreFollowed_D46: a server whose authority was rotated is
+// TestAuthoritiesAreFollowed: a server whose authority was rotated is
 // reached by a process that lives on.
-func TestAuthoritiesAreFollowed_D46(t *testing.T) {
+func TestAuthoritiesAreFollowed(t *testing.T) {
 	t.Parallel()
 	server := httptest.NewTLSServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
 	defer server.Close()

@@ -10,7 +10,7 @@ import (
 
 // Delete implements extension.Target.
 //
-// The place is judged twice (S-32): here, by a get before the deletion unless
+// The place is judged twice: here, by a get before the deletion unless
 // the place is known already, and by the extension, which is told the mark of
 // the place that is meant. A reference without UID was planned by a run that did
 // not live to record whether it was made. Extensions keep no stamp of who made

@@ -1,4 +1,4 @@
-// Package contract drives extensions that are programs of their own (S-47): it
+// Package contract drives extensions that are programs of their own: it
 // is the [extension.Target] over whatever carries the calls to them. The
 // carriers are [remote] (HTTP) and [local] (gRPC to a process); the rules of the
 // contract, which are the same for both, stand here once: identity, waiting for

@@ -60,7 +60,7 @@ var box = extension.Resource{Type: "Box", Properties: map[string]any{"a": "b"}}
 
 // Answers that the contract does not allow are named, and nothing goes on from
 // them.
-func TestBrokenAnswers_S47(t *testing.T) {
+func TestBrokenAnswers(t *testing.T) {
 	for name, c := range map[string]struct {
 		apply  sdk.Answer
 		follow sdk.Operation

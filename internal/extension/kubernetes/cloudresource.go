@@ -11,15 +11,15 @@ import (
 )
 
 // isCloudResource reports whether an object is a request to the cloud provider.
-// It is ready once it is answered (S-50), which kstatus cannot tell: it has no
+// It is ready once it is answered, which kstatus cannot tell: it has no
 // conditions. And it is not deleted: nobody is granted that, since it goes with
-// its owner (C-50, C-59).
+// its owner.
 func isCloudResource(gk schema.GroupKind) bool {
 	return gk == schema.GroupKind{Group: v1alpha1.Group, Kind: v1alpha1.CloudResourceKind}
 }
 
-// answered judges a request by its answer. One to an older generation is none
-// (C-92); a refusal fails with the provider's words.
+// answered judges a request by its answer. One to an older generation is none;
+// a refusal fails with the provider's words.
 func answered(o *unstructured.Unstructured) (*status.Result, error) {
 	raw, err := json.Marshal(o.Object)
 	if err != nil {

@@ -8,7 +8,7 @@ import (
 	"sigs.k8s.io/cli-utils/pkg/kstatus/status"
 )
 
-func TestReadinessOfRequests_S50_C92(t *testing.T) {
+func TestReadinessOfRequests(t *testing.T) {
 	for name, tc := range map[string]struct {
 		reason     string
 		generation int64
@@ -17,7 +17,7 @@ func TestReadinessOfRequests_S50_C92(t *testing.T) {
 		says       string
 	}{
 		"New":       {"nobody has read it", 1, nil, status.InProgressStatus, "no provider for gcp has answered"},
-		"Behind":    {"C-92: an answer to an older generation is none", 2, map[string]any{"observedGeneration": int64(1), "phase": "Ready"}, status.InProgressStatus, "generation 2"},
+		"Behind":    {"an answer to an older generation is none", 2, map[string]any{"observedGeneration": int64(1), "phase": "Ready"}, status.InProgressStatus, "generation 2"},
 		"Refused":   {"nor is an older refusal", 2, map[string]any{"observedGeneration": int64(1), "phase": "Failed", "detail": "no"}, status.InProgressStatus, "generation 2"},
 		"Waiting":   {"the provider's words", 1, map[string]any{"observedGeneration": int64(1), "phase": "Waiting", "detail": "making the bucket"}, status.InProgressStatus, "making the bucket"},
 		"Read":      {"read, and nothing said", 1, map[string]any{"observedGeneration": int64(1)}, status.InProgressStatus, "has read the request"},

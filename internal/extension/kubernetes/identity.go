@@ -17,7 +17,7 @@ var namespaces = schema.GroupVersionResource{Version: "v1", Resource: "namespace
 type identity struct{ uid string }
 
 // ConfigID implements extension.Target: the uid of the namespace kube-system,
-// which stays when address, authority and credentials change (S-48). It is
+// which stays when address, authority and credentials change. It is
 // read once for a connection, "" where reading it is forbidden.
 func (t *Target) ConfigID(ctx context.Context) (string, error) { return t.c.identity(ctx) }
 

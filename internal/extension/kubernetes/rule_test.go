@@ -99,7 +99,7 @@ func (b *bench) data(name string) map[string]string {
 
 // TestCalls holds what a resource costs: making, changing what an owner's earlier
 // run made, and deleting are one call each.
-func TestCalls_S48(t *testing.T) {
+func TestCalls(t *testing.T) {
 	b := newBench(t, Options{})
 	target, w := b.wired(Options{})
 	if _, err := target.Apply(t.Context(), configMap("warm", nil)); err != nil {
@@ -279,7 +279,7 @@ func TestTakeOver(t *testing.T) {
 }
 
 // TestDeleteIdentity proves what a deletion is vouched for by.
-func TestDeleteIdentity_S32(t *testing.T) {
+func TestDeleteIdentity(t *testing.T) {
 	b := newBench(t, Options{})
 	ids := func(name string) []byte {
 		return []byte(`{"metadata":{"name":"` + name + `","namespace":"` + b.namespace + `"}}`)
@@ -305,7 +305,7 @@ func TestDeleteIdentity_S32(t *testing.T) {
 	if !there("c") {
 		t.Fatal("the object is gone")
 	}
-	// D-31: planned, without uid: only what its owner stamped.
+	// Planned, without uid: only what its owner stamped.
 	b.apply(plain(configMap("plain", nil)))
 	for _, owner := range []core.ID{{}, ownerA, stack} {
 		if err := b.target.Delete(t.Context(), extension.Ref{Type: "core/ConfigMap", APIVersion: "v1", Identifiers: ids("plain"), Owner: owner}); err != nil || !there("plain") {
@@ -411,7 +411,7 @@ func TestImmutableFields(t *testing.T) {
 
 // TestWhatTheSameRunBrings applies a namespace, a definition and objects of both
 // at once, as templates list them.
-func TestWhatTheSameRunBrings_S48(t *testing.T) {
+func TestWhatTheSameRunBrings(t *testing.T) {
 	b := newBench(t, Options{})
 	c, err := New("local", clustertest.Start(t).Config, Options{})
 	if err != nil {
@@ -555,7 +555,7 @@ func TestClaimThatWaitsForAPod(t *testing.T) {
 
 // TestRefusals names cluster, object, verb and remedy for what an API server can
 // refuse a caller by.
-func TestRefusals_S48(t *testing.T) {
+func TestRefusals(t *testing.T) {
 	b := newBench(t, Options{})
 	made := b.apply(configMap("c", nil))
 	as := func(edit func(*rest.Config)) *Target {
@@ -598,7 +598,7 @@ func TestRefusals_S48(t *testing.T) {
 		time.Sleep(20 * time.Millisecond)
 	}
 	if _, err := b.client.CoreV1().ConfigMaps(b.namespace).Get(t.Context(), "c", metav1.GetOptions{}); !isNotFound(err) {
-		t.Errorf("S-48: without the mark a deletion does not rely on the uid: %v", err)
+		t.Errorf("without the mark a deletion does not rely on the uid: %v", err)
 	}
 
 	nobody := as(func(c *rest.Config) {

@@ -109,7 +109,7 @@ func TestApplyAndPreview(t *testing.T) {
 		t.Fatalf("Preview made something: %v", err)
 	}
 	made := b.apply(r)
-	// K-36: the id carries the cluster's name.
+	// The id carries the cluster's name.
 	want := "/planes/kubernetes/local/namespaces/" + b.namespace + "/providers/core/ConfigMap/settings"
 	if before.Ref.ID.String() != want || made.Ref.ID.String() != want {
 		t.Errorf("ids %s and %s, want %s", before.Ref.ID, made.Ref.ID, want)

@@ -1,5 +1,5 @@
 // Package local runs extensions as processes of their own and carries calls to
-// them over gRPC: the form of Bicep's local deploy (S-47). A [Process] is one
+// them over gRPC: the form of Bicep's local deploy. A [Process] is one
 // executable; it is started by the first call, shared by all deployments, and
 // started anew by the next call after it ended.
 package local

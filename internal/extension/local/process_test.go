@@ -366,7 +366,7 @@ func TestLogConceals(t *testing.T) {
 	}
 }
 
-func TestOddAnswers_S47(t *testing.T) {
+func TestOddAnswers(t *testing.T) {
 	p, _ := start(t, "odd", nil)
 	for typ, want := range map[string]string{"Both": "a resource and an error at once", "Neither": "neither a resource nor an error", "Broken": "properties that are no JSON object"} {
 		_, err := p.Carrier().CreateOrUpdate(t.Context(), sdk.Specification{Type: typ})

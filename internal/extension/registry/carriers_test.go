@@ -33,7 +33,7 @@ type side struct {
 }
 
 // One scenario, over everything that carries the contract.
-func TestCarriers_S47(t *testing.T) {
+func TestCarriers(t *testing.T) {
 	for name, build := range map[string]func(t *testing.T) side{
 		"Kubernetes in process": kubernetesSide,
 		"HTTP":                  func(t *testing.T) side { return filesSide(t, overHTTP) },
@@ -98,7 +98,7 @@ func scenario(t *testing.T, s side) {
 		t.Errorf("got %q of %+v", s.content(got), got.Ref)
 	}
 
-	// Another place behind the same configuration: nothing is deleted (S-32).
+	// Another place behind the same configuration: nothing is deleted.
 	if recorded.ConfigID == "" {
 		if recorded.ConfigID, err = s.here(t).ConfigID(ctx); err != nil {
 			t.Fatal(err)
@@ -114,7 +114,7 @@ func scenario(t *testing.T, s side) {
 		t.Fatal("the resource of another place was deleted")
 	}
 
-	// The right place: it goes, and once more is no error (S-30).
+	// The right place: it goes, and once more is no error.
 	back := s.here(t)
 	for range 2 {
 		if err := back.Delete(ctx, recorded); err != nil {
@@ -227,7 +227,7 @@ func filesSide(t *testing.T, carrier carrierOf) side {
 }
 
 // A resource that takes its time is waited for.
-func TestLongRunning_S47(t *testing.T) {
+func TestLongRunning(t *testing.T) {
 	for name, carrier := range map[string]carrierOf{"HTTP": overHTTP, "gRPC": overGRPC} {
 		t.Run("S-47 "+name, func(t *testing.T) {
 			t.Parallel()

@@ -70,7 +70,7 @@ func (j *journal) outputs() (list []core.Output) {
 
 // A template's files are made, read, packed and deleted through the engine, over
 // either carrier; the passphrase is in nothing that is kept or answered.
-func TestDeploy_S47(t *testing.T) {
+func TestDeploy(t *testing.T) {
 	const passphrase = "passphrase-canary-4714"
 	for name, carrier := range map[string]carrierOf{"HTTP": overHTTP, "gRPC": overGRPC} {
 		t.Run("S-47 "+name, func(t *testing.T) {
@@ -185,7 +185,7 @@ func TestUnknownExtension(t *testing.T) {
 }
 
 // What-if reads what is there and tells what would become of it.
-func TestWhatIf_S46(t *testing.T) {
+func TestWhatIf(t *testing.T) {
 	const one = `{"contentVersion": "1.0.0.0", "languageVersion": "2.0", "parameters": {"text": {"type": "string"}},
 	  "imports": {"files": {"provider": "Files", "version": "1.0.0", "config": {"directory": "site"}}},
 	  "resources": {"file": {"import": "files", "type": "File", "properties": {"path": "a.txt", "content": "[parameters('text')]"}},

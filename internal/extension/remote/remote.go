@@ -1,5 +1,5 @@
 // Package remote carries calls to extensions that serve contract v2 of Bicep's
-// extensibility over HTTP (S-47). A [Client] is an extension at an address;
+// extensibility over HTTP. A [Client] is an extension at an address;
 // [Client.Version] is a [contract.Carrier] of one of its versions.
 package remote
 

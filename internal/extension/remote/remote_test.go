@@ -61,7 +61,7 @@ func respond(w http.ResponseWriter, status int, body string) {
 }
 
 // The requests are the contract's: paths, bodies, headers.
-func TestRequests_S47(t *testing.T) {
+func TestRequests(t *testing.T) {
 	type request struct {
 		path, method string
 		header       http.Header
@@ -121,7 +121,7 @@ func TestRequests_S47(t *testing.T) {
 	}
 }
 
-func TestAnswers_S47(t *testing.T) {
+func TestAnswers(t *testing.T) {
 	for name, c := range map[string]struct {
 		status int
 		header map[string]string

@@ -31,7 +31,7 @@ import (
 
 // A recipe holds a request for a bucket, for the Recipe that it runs for. The
 // control plane writes it under its own grant, waits for the answer, and reads it.
-func TestCloudResourceInATemplate_S50_C143(t *testing.T) {
+func TestCloudResourceInATemplate(t *testing.T) {
 	w := ankkatest.Start(t)
 	t.Parallel()
 	ctrl.SetLogger(logr.Discard())
@@ -138,14 +138,14 @@ func TestCloudResourceInATemplate_S50_C143(t *testing.T) {
 		t.Fatal(err)
 	}
 	if o.result.Values["bucket"] != name || o.result.Values["endpoint"] != scripted.Endpoint {
-		t.Errorf("S-50: the outputs are %v", o.result.Values)
+		t.Errorf("the outputs are %v", o.result.Values)
 	}
 	r := &v1alpha1.CloudResource{}
 	if err := w.Admin.Get(t.Context(), kube.ObjectKey{Namespace: ns, Name: "pictures-bucket"}, r); err != nil {
 		t.Fatal(err)
 	}
 	if c := metav1.GetControllerOf(r); c == nil || c.Kind != "Recipe" || c.UID != stands.GetUID() {
-		t.Errorf("C-143: the request is %+v's", c)
+		t.Errorf("the request is %+v's", c)
 	}
 
 	// A later generation that is refused fails the run, with the provider's
@@ -161,7 +161,7 @@ func TestCloudResourceInATemplate_S50_C143(t *testing.T) {
 		t.Errorf("delete: %v", err)
 	}
 	if err := w.Admin.Get(t.Context(), kube.ObjectKeyFromObject(r), r); err != nil || r.DeletionTimestamp != nil {
-		t.Errorf("C-50: the request is gone: %v", err)
+		t.Errorf("the request is gone: %v", err)
 	}
 	if err := w.Admin.Delete(t.Context(), stands); err != nil {
 		t.Fatal(err)
@@ -175,6 +175,6 @@ func TestCloudResourceInATemplate_S50_C143(t *testing.T) {
 		gone = e.Type == apiwatch.Deleted
 	}
 	if !gone || !account.Holds(name) {
-		t.Errorf("C-59, C-60: the request is gone: %v, the bucket is held: %v", gone, account.Holds(name))
+		t.Errorf("the request is gone: %v, the bucket is held: %v", gone, account.Holds(name))
 	}
 }

@@ -161,7 +161,7 @@ func TestLocalRecipes(t *testing.T) {
 			}
 			b.checkURL(first)
 			if !strings.HasPrefix(first.Definition.Digest, "sha256:") {
-				t.Errorf("D-32: no digest is recorded: %q", first.Definition.Digest)
+				t.Errorf("no digest is recorded: %q", first.Definition.Digest)
 			}
 			if len(first.Outputs) != 3 || b.count() != 4 { // and the pod
 				t.Errorf("%d outputs, %d objects", len(first.Outputs), b.count())
@@ -267,14 +267,14 @@ func maps(names ...string) string {
 	return `"resources":{` + strings.Join(parts, ",") + `}`
 }
 
-func TestUpdate_D31(t *testing.T) {
+func TestUpdate(t *testing.T) {
 	b := newBench(t)
 	b.use([]byte(head + maps("a", "b") + `}`))
 	if _, err := b.engine.Execute(t.Context(), b.request("Test.X/things", nil)); err != nil {
 		t.Fatal(err)
 	}
 	if b.records[0] != "Planned a, Planned b" {
-		t.Errorf("D-31: recorded first: %q", b.records[0])
+		t.Errorf("recorded first: %q", b.records[0])
 	}
 	uid := b.configMap("b").UID
 
@@ -285,7 +285,7 @@ func TestUpdate_D31(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 	if b.configMap("a") == nil || len(b.inventory) != 3 {
-		t.Errorf("D-31: after a failure the inventory has %d outputs, want 3", len(b.inventory))
+		t.Errorf("after a failure the inventory has %d outputs, want 3", len(b.inventory))
 	}
 
 	b.use([]byte(head + maps("b", "c") + `}`))
@@ -293,12 +293,12 @@ func TestUpdate_D31(t *testing.T) {
 		t.Fatal(err)
 	}
 	if b.configMap("a") != nil || b.configMap("c") == nil || b.configMap("b").UID != uid {
-		t.Error("D-31: after the update a is gone, c is there and b is the same object")
+		t.Error("after the update a is gone, c is there and b is the same object")
 	}
 	if len(b.inventory) != 2 {
 		t.Errorf("the inventory: %v", b.inventory)
 	}
-	// D-32: the template is gone, and deletion does not need it.
+	// The template is gone, and deletion does not need it.
 	if err := os.Remove(b.file); err != nil {
 		t.Fatal(err)
 	}
@@ -306,7 +306,7 @@ func TestUpdate_D31(t *testing.T) {
 		t.Error(err)
 	}
 	if b.configMap("b") != nil || b.configMap("c") != nil {
-		t.Error("D-31: something was left")
+		t.Error("something was left")
 	}
 }
 
@@ -319,7 +319,7 @@ func (b *bench) configMap(name string) *corev1.ConfigMap {
 	return m
 }
 
-func TestAnswers_D30(t *testing.T) {
+func TestAnswers(t *testing.T) {
 	b := newBench(t)
 	id := "/planes/kubernetes/local/namespaces/x/providers/core/Secret/s"
 	for name, c := range map[string]struct {
@@ -382,14 +382,14 @@ func TestPackOutputs(t *testing.T) {
 	}
 }
 
-func TestFaults_D33(t *testing.T) {
+func TestFaults(t *testing.T) {
 	b := newBench(t)
 	b.use([]byte(head + maps("a") + `}`))
 	for name, c := range map[string]struct {
 		parameters map[string]any
 		want       string
 	}{
-		"D-33 unknown name":     {map[string]any{"sise": "M"}, `recipe "default" (file://` + b.file + `): the template has no parameter "sise"; did you mean "size"?`},
+		"unknown name":          {map[string]any{"sise": "M"}, `recipe "default" (file://` + b.file + `): the template has no parameter "sise"; did you mean "size"?`},
 		"a value not allowed":   {map[string]any{"size": "XXL"}, `parameter "size" must be one of ["S","M"]`},
 		"the context of others": {map[string]any{"Context": map[string]any{}}, `the parameter "Context" is given by Radial`},
 	} {

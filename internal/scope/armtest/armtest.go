@@ -208,7 +208,7 @@ func (s *Server) Calls() []Call {
 
 // Secrets are all tokens and kubeconfigs, and what they hold, that were ever
 // handed out, plain and in base64: they must be found in no store, log, answer
-// or error (S-23).
+// or error.
 func (s *Server) Secrets() []string {
 	s.mu.Lock()
 	defer s.mu.Unlock()

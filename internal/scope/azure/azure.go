@@ -1,6 +1,6 @@
 // Package azure finds the clusters of scopes of the type AzureResourceManager:
 // it asks Azure Resource Manager for the credentials of the cluster that the
-// scope's id names, each time a run needs them, and keeps none (S-20, S-21).
+// scope's id names, each time a run needs them, and keeps none.
 //
 // Two parts can be replaced: [Credentials], by which the server signs in to
 // Azure, and a [Source] for a type of ARM resources, which gets a kubeconfig out

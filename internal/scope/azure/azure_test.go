@@ -111,12 +111,12 @@ func (b *bench) clean(what, text string) {
 	b.Helper()
 	for _, secret := range b.arm.Secrets() {
 		if strings.Contains(text, secret) {
-			b.Errorf("S-23: %s holds a credential", what)
+			b.Errorf("%s holds a credential", what)
 		}
 	}
 }
 
-func TestCredentials_S20_S21(t *testing.T) {
+func TestCredentials(t *testing.T) {
 	b := newBench(t)
 	id := armtest.ClusterID("Prod")
 	add := b.arm.AddFront // knows at once of a rotation
@@ -136,7 +136,7 @@ func TestCredentials_S20_S21(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := client.CoreV1().ConfigMaps(b.namespace).Get(t.Context(), "a", metav1.GetOptions{}); err != nil {
-		t.Fatalf("S-20: the resource is not in the cluster: %v", err)
+		t.Fatalf("the resource is not in the cluster: %v", err)
 	}
 	other := b.scope(id)
 	other.Namespace = "other"
@@ -144,7 +144,7 @@ func TestCredentials_S20_S21(t *testing.T) {
 	b.resolve(run, r, b.scope(strings.ToUpper(id[:20])+id[20:])) // the same id in another case
 	calls := b.arm.Calls()
 	if len(calls) != 1 || calls[0].Method != http.MethodPost || calls[0].Path != id+"/listClusterAdminCredential" || calls[0].APIVersion == "" {
-		t.Errorf("S-20: ARM was asked %+v; want one POST for the id", calls)
+		t.Errorf("ARM was asked %+v; want one POST for the id", calls)
 	}
 	user := b.scope(id)
 	user.CredentialType = "User"
@@ -166,7 +166,7 @@ func TestCredentials_S20_S21(t *testing.T) {
 		t.Fatalf("S-21: %v", err)
 	}
 	if _, err := client.CoreV1().ConfigMaps(b.namespace).Get(t.Context(), "a", metav1.GetOptions{}); err == nil {
-		t.Error("S-21: the object is there after its deletion")
+		t.Error("the object is there after its deletion")
 	}
 }
 
@@ -221,7 +221,7 @@ func TestClientCertificate(t *testing.T) {
 	}
 }
 
-func TestFaults_S24(t *testing.T) {
+func TestFaults(t *testing.T) {
 	b := newBench(t)
 	id := armtest.ClusterID("c")
 	aks := b.arm.AddCluster(t, id, clustertest.Start(t).Config)
@@ -278,7 +278,7 @@ func TestFaults_S24(t *testing.T) {
 	}
 	aks.HandOut(good)
 
-	t.Run("S-24 429 is asked again when ARM says", func(t *testing.T) {
+	t.Run("429 is asked again when ARM says", func(t *testing.T) {
 		b.arm.Fail(armtest.Fault{Status: 429, RetryAfter: "1", Times: 2, Code: "TooManyRequests"})
 		before, begun := b.posts(), time.Now()
 		if _, err := b.newResolver().Resolve(t.Context(), b.scope(id), nil); err != nil {
@@ -305,7 +305,7 @@ func TestFaults_S24(t *testing.T) {
 	})
 }
 
-func TestIDs_S25(t *testing.T) {
+func TestIDs(t *testing.T) {
 	arm := armtest.Start(t)
 	b := &bench{t, arm, "n"}
 	storage := armtest.ResourceID("Microsoft.Storage/storageAccounts", "s")
@@ -324,7 +324,7 @@ func TestIDs_S25(t *testing.T) {
 	_, err = allowed.Resolve(t.Context(), b.scope(armtest.ClusterID("c")), nil)
 	wantError(t, err, core.CodeForbidden, "may not be used", "resourceGroups/gro")
 	if calls := arm.Calls(); len(calls) != 0 {
-		t.Errorf("S-25: ARM was asked for ids that can lead nowhere: %+v", calls)
+		t.Errorf("ARM was asked for ids that can lead nowhere: %+v", calls)
 	}
 }
 
@@ -343,7 +343,7 @@ func (f finder) Find(ctx context.Context, s extension.Scope, secrets extension.S
 	return f.Finder.Find(ctx, s, secrets)
 }
 
-func TestReplaceable_S22(t *testing.T) {
+func TestReplaceable(t *testing.T) {
 	b := newBench(t)
 	aks := b.arm.AddCluster(t, armtest.ClusterID("c"), clustertest.Start(t).Config)
 	options := azure.Options{Cloud: b.arm.Cloud(), Transport: b.arm.Client(), Credentials: azure.Fixed(b.arm.Credential())}
@@ -359,7 +359,7 @@ func TestReplaceable_S22(t *testing.T) {
 		calls := b.arm.Calls()
 		return calls[len(calls)-1].Subject
 	}
-	t.Run("S-22 by ARM resource type", func(t *testing.T) {
+	t.Run("by ARM resource type", func(t *testing.T) {
 		f := azure.New(options)
 		before := len(b.arm.Calls())
 		f.Source("Microsoft.Test/clusters", double{armtest.Kubeconfig(t, clustertest.Start(t).Config)})
@@ -368,17 +368,17 @@ func TestReplaceable_S22(t *testing.T) {
 			t.Error("ARM was asked past the double")
 		}
 	})
-	t.Run("S-22 another type of its own", func(t *testing.T) {
+	t.Run("another type of its own", func(t *testing.T) {
 		fleet := b.arm.AddCluster(t, armtest.ResourceID("Microsoft.ContainerService/fleets", "f"), clustertest.Start(t).Config)
 		works(t, azure.New(options), t.Context(), fleet.ID())
 		if calls := b.arm.Calls(); calls[len(calls)-1].Path != fleet.ID()+"/listCredentials" {
 			t.Errorf("a fleet was asked by %s", calls[len(calls)-1].Path)
 		}
 	})
-	t.Run("S-22 by scope type", func(t *testing.T) {
+	t.Run("by scope type", func(t *testing.T) {
 		works(t, finder{azure.New(options)}, t.Context(), armtest.ClusterID("elsewhere"))
 	})
-	t.Run("S-22 on behalf of the user", func(t *testing.T) {
+	t.Run("on behalf of the user", func(t *testing.T) {
 		o := options
 		o.Credentials = azure.OnBehalfOf{Tenant: armtest.Tenant, Client: armtest.Application, Secret: armtest.Password, Cloud: o.Cloud, Transport: o.Transport}
 		_, err := azure.New(o).Find(t.Context(), b.scope(aks.ID()), nil)
@@ -427,7 +427,7 @@ func TestServer(t *testing.T) {
 
 // TestOtherCluster recreates a cluster under its id: what was made in the first
 // is not looked for in the second.
-func TestOtherCluster_S32(t *testing.T) {
+func TestOtherCluster(t *testing.T) {
 	b := newBench(t)
 	second := clustertest.Second(t)
 	aks := b.arm.AddCluster(t, armtest.ClusterID("c"), clustertest.Start(t).Config)
@@ -457,7 +457,7 @@ func TestOtherCluster_S32(t *testing.T) {
 	_, err = target.Get(t.Context(), made.Ref)
 	wantError(t, err, extension.CodeWrongTarget)
 	if _, err := client.CoreV1().ConfigMaps(b.namespace).Get(t.Context(), "a", metav1.GetOptions{}); err != nil {
-		t.Errorf("S-32: the other cluster's object: %v", err)
+		t.Errorf("the other cluster's object: %v", err)
 	}
 
 	// A cluster that is replaced while a run goes on gets nothing of that run.

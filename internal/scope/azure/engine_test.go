@@ -32,7 +32,7 @@ func inner(depth int, namespace string) string {
 
 // TestModules passes a cluster through modules by its id alone, to two clusters
 // at once, and deletes what it made by what the result says of it.
-func TestModules_S9_S23(t *testing.T) {
+func TestModules(t *testing.T) {
 	b := newBench(t)
 	second := clustertest.Second(t)
 	clusters := []*armtest.Cluster{b.arm.AddFront(t, armtest.ClusterID("one"), clustertest.Start(t).Config), b.arm.AddFront(t, armtest.ClusterID("two"), second.Config)}
@@ -83,7 +83,7 @@ func TestModules_S9_S23(t *testing.T) {
 	for i, c := range []*clustertest.Cluster{clustertest.Start(t), second} {
 		for _, level := range []string{"level0", "level1"} {
 			if !exists(t, c.Config, namespace, level) {
-				t.Errorf("S-9: %s is not in cluster %d", level, i+1)
+				t.Errorf("%s is not in cluster %d", level, i+1)
 			}
 		}
 	}
@@ -109,7 +109,7 @@ func TestModules_S9_S23(t *testing.T) {
 		t.Fatalf("S-21: %v", err)
 	}
 	if exists(t, clustertest.Start(t).Config, namespace, "level0") || exists(t, second.Config, namespace, "level1") {
-		t.Error("S-21: objects are there after their deletion")
+		t.Error("objects are there after their deletion")
 	}
 
 	// A run that fails says no more.

@@ -41,7 +41,7 @@ func (e *entra) GetToken(ctx context.Context, o policy.TokenRequestOptions) (azc
 // A cluster without local accounts hands out a kubeconfig that signs in by a
 // plug-in of Azure's: no program is run, the server signs in for it with its own
 // identity.
-func TestClusterWithoutLocalAccounts_S20(t *testing.T) {
+func TestClusterWithoutLocalAccounts(t *testing.T) {
 	b := newBench(t)
 	const server = "6dae42f8-4368-4678-94ff-3960e28e3630"
 	id := armtest.ClusterID("Entra")
@@ -77,10 +77,10 @@ func TestClusterWithoutLocalAccounts_S20(t *testing.T) {
 		t.Fatalf("S-20: %v", err)
 	}
 	if !exists(t, clustertest.Start(t).Config, b.namespace, "entra") {
-		t.Error("S-20: the resource is not in the cluster")
+		t.Error("the resource is not in the cluster")
 	}
 	if !slices.Contains(signIn.asked, server+"/.default") {
-		t.Errorf("S-20: tokens were asked for %q", signIn.asked)
+		t.Errorf("tokens were asked for %q", signIn.asked)
 	}
 
 	// Anything but that one way to sign in stays refused.

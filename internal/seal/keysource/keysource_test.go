@@ -151,7 +151,7 @@ func wrapped(t *testing.T, db *sqlite.Store) string {
 	return string(versions[0].Wrapped)
 }
 
-func TestPlugin_D24(t *testing.T) {
+func TestPlugin(t *testing.T) {
 	v := &vault{}
 	v.turn(t, "one")
 	uri := plug(t, v)
@@ -218,7 +218,7 @@ func TestPlugin_D24(t *testing.T) {
 	}
 }
 
-func TestSecret_D24(t *testing.T) {
+func TestSecret(t *testing.T) {
 	cluster := clustertest.Start(t)
 	client, err := kubernetes.NewForConfig(cluster.Config)
 	if err != nil {
@@ -283,7 +283,7 @@ func TestSecret_D24(t *testing.T) {
 	}
 }
 
-func TestURI_D24(t *testing.T) {
+func TestURI(t *testing.T) {
 	for uri, want := range map[string]string{
 		"":                             "of no known kind",
 		"vault://x":                    "of no known kind",

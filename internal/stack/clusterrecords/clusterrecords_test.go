@@ -26,7 +26,7 @@ func client(t *testing.T) (kubernetes.Interface, *clustertest.Cluster) {
 	return api, c
 }
 
-func TestRecords_S57(t *testing.T) {
+func TestRecords(t *testing.T) {
 	api, c := client(t)
 	recordstest.Run(t, func(t *testing.T) (here, there stack.Records) {
 		ns := c.Namespace(t, "records")
@@ -55,7 +55,7 @@ func TestRecords_namespaceIsMade(t *testing.T) {
 
 // A process that was killed holds its lock until that runs out. One that was only
 // stopped, and comes back after another has taken over, can write nothing more.
-func TestRecords_lostLock_S55(t *testing.T) {
+func TestRecords_lostLock(t *testing.T) {
 	api, c := client(t)
 	ns := c.Namespace(t, "records")
 	var mu sync.Mutex

@@ -11,7 +11,7 @@ import (
 	"github.com/radial-project/radial/internal/stack/recordstest"
 )
 
-func TestRecords_S57(t *testing.T) {
+func TestRecords(t *testing.T) {
 	recordstest.Run(t, func(t *testing.T) (here, there stack.Records) {
 		path := filepath.Join(t.TempDir(), "stacks.json")
 		return New(path), New(path)
@@ -39,7 +39,7 @@ func TestRecords_damaged(t *testing.T) {
 
 // A process that was killed leaves its notes; whoever opens any stack of the file
 // next takes them up, half a line left out.
-func TestRecords_killed_S55(t *testing.T) {
+func TestRecords_killed(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "stacks.json")
 	shop, other := core.GroupID("g").Resource(stack.Type, "Shop"), core.GroupID("g").Resource(stack.Type, "other")
 	row := func(name string, state core.OutputState) core.Output {
@@ -80,7 +80,7 @@ func TestRecords_killed_S55(t *testing.T) {
 		}
 	}
 	if j := s.Journal(); len(j) != 1 || j[0].LocalID != "a" || j[0].State != core.OutputMade || s.Record().State != stack.StateDeploying {
-		t.Errorf("S-55: journal %+v, record %+v", j, s.Record())
+		t.Errorf("journal %+v, record %+v", j, s.Record())
 	}
 	if err := s.Close(); err != nil {
 		t.Fatal(err)

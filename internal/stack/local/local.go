@@ -1,4 +1,4 @@
-// Package local runs stacks without a control plane (S-57): the deployments
+// Package local runs stacks without a control plane: the deployments
 // engine in this process, against the cluster of a kubeconfig and those that
 // templates name by scope, and the records in that cluster or in a file.
 package local

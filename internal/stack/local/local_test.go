@@ -118,12 +118,12 @@ func there(t *testing.T, client clientset.Interface, namespace string) string {
 	return strings.Join(names, " ")
 }
 
-// S-57: the whole life of a stack with no control plane, its record in the
+// The whole life of a stack with no control plane, its record in the
 // cluster or in a file.
-func TestLocal_S57(t *testing.T) {
+func TestLocal(t *testing.T) {
 	for name, record := range map[string]func(l *laptop) []string{
-		"S-57 record in the cluster": func(l *laptop) []string { return []string{"--record", l.namespace} },
-		"S-57 record in a file":      func(l *laptop) []string { return []string{"--record", "file:" + filepath.Join(l.TempDir(), "s.json")} },
+		"record in the cluster": func(l *laptop) []string { return []string{"--record", l.namespace} },
+		"record in a file":      func(l *laptop) []string { return []string{"--record", "file:" + filepath.Join(l.TempDir(), "s.json")} },
 	} {
 		t.Run(name, func(t *testing.T) {
 			l := newLaptop(t)
@@ -171,7 +171,7 @@ func TestLocal_S57(t *testing.T) {
 	}
 }
 
-func TestLocal_locked_S55(t *testing.T) {
+func TestLocal_locked(t *testing.T) {
 	l := newLaptop(t)
 	l.record = []string{"--record", l.namespace}
 	other, err := clusterrecords.New(clusterrecords.Options{Client: l.client, Namespace: l.namespace, Holder: "Ann's laptop"}).Open(t.Context(), local.ID("default", "shop"))
@@ -180,7 +180,7 @@ func TestLocal_locked_S55(t *testing.T) {
 	}
 	l.fails("Ann's laptop", "apply", "shop", "-f", l.template(l.namespace, "", "a"))
 	if there(t, l.client, l.namespace) != "" {
-		t.Errorf("S-55: there is %q", there(t, l.client, l.namespace))
+		t.Errorf("there is %q", there(t, l.client, l.namespace))
 	}
 	if err := other.Close(); err != nil {
 		t.Fatal(err)
@@ -190,7 +190,7 @@ func TestLocal_locked_S55(t *testing.T) {
 
 // A second cluster by its kubeConfig: a parameter while the template names it, a
 // variable of the environment when it does not any more. Neither is kept.
-func TestLocal_userOwned_S37(t *testing.T) {
+func TestLocal_userOwned(t *testing.T) {
 	l := newLaptop(t)
 	l.record = []string{"--record", l.namespace}
 	far := clustertest.Second(t)
@@ -204,7 +204,7 @@ func TestLocal_userOwned_S37(t *testing.T) {
 	const mine = `{"type":"UserOwned","kubeConfig":"[parameters('config')]"}`
 	l.must("apply", "shop", "-f", l.template(namespace, mine, "a", "b"), "-p", "config=@"+l.file("kc", config))
 	if got := there(t, client, namespace); got != "a b" {
-		t.Fatalf("S-36: there %q", got)
+		t.Fatalf("there %q", got)
 	}
 	here := l.template(l.namespace, "", "here")
 	l.fails("kept nowhere", "apply", "shop", "-f", here)
@@ -212,13 +212,13 @@ func TestLocal_userOwned_S37(t *testing.T) {
 	l.fails("another cluster", "apply", "shop", "-f", here, "--credentials-env", "WRONG")
 	l.fails("RIGHTLY is not set", "apply", "shop", "-f", here, "--credentials-env", "RIGHTLY")
 	if got := there(t, client, namespace); got != "a b" {
-		t.Fatalf("S-38: there %q", got)
+		t.Fatalf("there %q", got)
 	}
 	l.must("apply", "shop", "-f", here, "--credentials-env", "RIGHT")
 	if there(t, client, namespace) != "" || there(t, l.client, l.namespace) != "here" {
-		t.Errorf("S-37: there %q, here %q", there(t, client, namespace), there(t, l.client, l.namespace))
+		t.Errorf("there %q, here %q", there(t, client, namespace), there(t, l.client, l.namespace))
 	}
-	// S-23: the record, unpacked, and all that was said.
+	// The record, unpacked, and all that was said.
 	secrets, err := l.client.CoreV1().Secrets(l.namespace).List(t.Context(), metav1.ListOptions{LabelSelector: "radapp.io/stack-record"})
 	if err != nil || len(secrets.Items) != 1 {
 		t.Fatalf("%d records, %v", len(secrets.Items), err)
@@ -234,26 +234,26 @@ func TestLocal_userOwned_S37(t *testing.T) {
 	for line := range strings.SplitSeq(config+"\n"+wrong, "\n") {
 		_, token, ok := strings.Cut(line, "token: ")
 		if token = strings.TrimSpace(token); ok && (bytes.Contains(record, []byte(token)) || strings.Contains(l.said.String(), token)) {
-			t.Error("S-23: a token is in the record, or was said")
+			t.Error("a token is in the record, or was said")
 		}
 	}
 }
 
 // An update that fails names the resource and the cause, deletes nothing, and the
 // next one succeeds.
-func TestLocal_failed_S54(t *testing.T) {
+func TestLocal_failed(t *testing.T) {
 	l := newLaptop(t)
 	l.record = []string{"--record", l.namespace}
 	l.must("apply", "shop", "-f", l.template(l.namespace, "", "a"))
 	l.fails("Not-A-Name", "apply", "shop", "-f", l.template(l.namespace, "", "b", "Not-A-Name"))
 	if got := there(t, l.client, l.namespace); !strings.Contains(got, "a") {
-		t.Fatalf("S-54: there %q", got)
+		t.Fatalf("there %q", got)
 	}
 	if out := l.must("list"); !strings.Contains(out, "failed") {
 		t.Errorf("S-54: %s", out)
 	}
 	l.must("apply", "shop", "-f", l.template(l.namespace, "", "b"))
 	if got := there(t, l.client, l.namespace); got != "b" {
-		t.Errorf("S-54: there %q", got)
+		t.Errorf("there %q", got)
 	}
 }

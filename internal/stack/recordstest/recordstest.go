@@ -62,7 +62,7 @@ func Run(t *testing.T, open func(t *testing.T) (here, there stack.Records)) {
 		}
 		must(t, s.Close())
 	})
-	t.Run("S-55 one update at a time, and the holder is named", func(t *testing.T) {
+	t.Run("one update at a time, and the holder is named", func(t *testing.T) {
 		here, there := open(t)
 		s := begin(t, here, id)
 		if _, err := there.Open(t.Context(), id); !core.IsCode(err, core.CodeConflict) || !strings.Contains(err.Error(), "process ") || !strings.Contains(err.Error(), "Shop.1") {

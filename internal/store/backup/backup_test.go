@@ -97,9 +97,9 @@ func soundness(t *testing.T, s store.Store) []string {
 	return r.Faults
 }
 
-// TestRestore_D43: whatever state a store is in, what is restored from it, into a store of either kind, is the
+// TestRestore: whatever state a store is in, what is restored from it, into a store of either kind, is the
 // same, sound, and goes on working.
-func TestRestore_D43(t *testing.T) {
+func TestRestore(t *testing.T) {
 	all := len(storetest.CrashSteps())
 	for from := range kinds {
 		for to := range kinds {

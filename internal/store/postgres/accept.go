@@ -372,7 +372,7 @@ const removeEmpty = `WITH apps AS (
 	SELECT id, NULL::text, false FROM apps UNION ALL SELECT id, NULL, false FROM groups UNION ALL SELECT * FROM woken`
 
 // removeEmptyParents removes what was made implicitly with the first member of
-// the application and of the group and has none left (K-5), now that id goes.
+// the application and of the group and has none left, now that id goes.
 // candidates are the keys of those that may be so; l are further locks to take, and
 // waiting is the operation that waits for the end of this one.
 func (t *tx) removeEmptyParents(id core.ID, application string, candidates []string, l locks, waiting string) error {

@@ -59,9 +59,9 @@ func childCrash(dsn string) error {
 // crashTime is after all leases of the play.
 var crashTime = time.Date(2026, 3, 1, 13, 0, 0, 0, time.UTC)
 
-// TestCrash_D18 kills a process before and in the middle of what it sends to the
+// TestCrash kills a process before and in the middle of what it sends to the
 // server; the queue runs empty once the leases ran out.
-func TestCrash_D18(t *testing.T) {
+func TestCrash(t *testing.T) {
 	t.Parallel()
 	empty := pgtest.Database(t)
 	s, err := postgres.Open(t.Context(), empty, postgres.Options{})

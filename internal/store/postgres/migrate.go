@@ -49,7 +49,7 @@ func (s *Store) migrate(ctx context.Context, config *pgx.ConnConfig, log *slog.L
 
 // tryMigrate brings the schema to this release's version; of several replicas that
 // start together one does it and the others wait. It changes nothing in a
-// database that is not ours or that a newer release has migrated (D-44).
+// database that is not ours or that a newer release has migrated.
 func (s *Store) tryMigrate(ctx context.Context, config *pgx.ConnConfig) (err error) {
 	lock, err := pgx.ConnectConfig(ctx, config)
 	if err != nil {

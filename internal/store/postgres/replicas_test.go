@@ -91,9 +91,9 @@ func about(id core.ID) func(store.Change) bool {
 	return func(c store.Change) bool { return c.ID.Equal(id) }
 }
 
-// TestFeed_D43: two replicas hear of everything that either commits, in one
+// TestFeed: two replicas hear of everything that either commits, in one
 // order and under the same numbers, and each resource's changes in theirs.
-func TestFeed_D43(t *testing.T) {
+func TestFeed(t *testing.T) {
 	t.Parallel()
 	dsn := pgtest.Database(t)
 	ears := []*ear{newEar(), newEar()}
@@ -141,9 +141,9 @@ func TestFeed_D43(t *testing.T) {
 	}
 }
 
-// TestLateCommit_D43: a transaction that began early and commits late is not
+// TestLateCommit: a transaction that began early and commits late is not
 // passed over, and while it runs readers are not left in the dark for good.
-func TestLateCommit_D43(t *testing.T) {
+func TestLateCommit(t *testing.T) {
 	t.Parallel()
 	ctx := t.Context()
 	dsn := pgtest.Database(t)
@@ -181,9 +181,9 @@ func TestLateCommit_D43(t *testing.T) {
 	}
 }
 
-// TestCrashedNumbers_D43: a server that crashes gives numbers of transactions
+// TestCrashedNumbers: a server that crashes gives numbers of transactions
 // again that a feed has seen pass. What is committed under them is told.
-func TestCrashedNumbers_D43(t *testing.T) {
+func TestCrashedNumbers(t *testing.T) {
 	t.Parallel()
 	ctx := t.Context()
 	server := pgtest.Start(t)
@@ -304,10 +304,10 @@ func childWrite(dsn string) error {
 	select {}
 }
 
-// TestReplicas_D18 kills one of two processes that share a database: what it had
+// TestReplicas kills one of two processes that share a database: what it had
 // leased is another's once the lease ran out, and not before; what it wrote, the
 // other has heard of.
-func TestReplicas_D18(t *testing.T) {
+func TestReplicas(t *testing.T) {
 	t.Parallel()
 	dsn := pgtest.Database(t)
 	e := newEar()
@@ -366,9 +366,9 @@ func TestReplicas_D18(t *testing.T) {
 	}
 }
 
-// TestWorkers_D47 lets two replicas lease side by side: every operation goes to
+// TestWorkers lets two replicas lease side by side: every operation goes to
 // one, and each serves all groups.
-func TestWorkers_D47(t *testing.T) {
+func TestWorkers(t *testing.T) {
 	t.Parallel()
 	dsn := pgtest.Database(t)
 	replicas := []store.Store{openAt(t, dsn), openAt(t, dsn)}
@@ -417,8 +417,8 @@ func TestWorkers_D47(t *testing.T) {
 	}
 }
 
-// TestOutage_D22 takes the server away under two open stores.
-func TestOutage_D22(t *testing.T) {
+// TestOutage takes the server away under two open stores.
+func TestOutage(t *testing.T) {
 	t.Parallel()
 	server := pgtest.Start(t)
 	dsn := server.Database(t)
@@ -462,8 +462,8 @@ func TestOutage_D22(t *testing.T) {
 	}
 }
 
-// TestNewerRelease_D44 opens a database that a newer release has migrated.
-func TestNewerRelease_D44(t *testing.T) {
+// TestNewerRelease opens a database that a newer release has migrated.
+func TestNewerRelease(t *testing.T) {
 	t.Parallel()
 	ctx := t.Context()
 	dsn := pgtest.Database(t)
@@ -496,7 +496,7 @@ func TestNewerRelease_D44(t *testing.T) {
 func TestOpen(t *testing.T) {
 	t.Parallel()
 	ctx := t.Context()
-	t.Run("D-44 replicas that start together migrate once", func(t *testing.T) {
+	t.Run("replicas that start together migrate once", func(t *testing.T) {
 		dsn := pgtest.Database(t)
 		errs := make(chan error)
 		for range 5 {
@@ -514,7 +514,7 @@ func TestOpen(t *testing.T) {
 			}
 		}
 	})
-	t.Run("D-44 views of an extension are no tables of another program", func(t *testing.T) {
+	t.Run("views of an extension are no tables of another program", func(t *testing.T) {
 		dsn := pgtest.Database(t)
 		conn, err := pgx.Connect(ctx, dsn)
 		if err != nil {

@@ -56,5 +56,5 @@ func open(t *testing.T, options ...storetest.Option) store.Store {
 	return openAt(t, databaseOf(t, storetest.Configure(options...).Dir), options...)
 }
 
-// TestStore_D43 runs the conformance suite against a real PostgreSQL.
-func TestStore_D43(t *testing.T) { storetest.Run(t, open) }
+// TestStore runs the conformance suite against a real PostgreSQL.
+func TestStore(t *testing.T) { storetest.Run(t, open) }

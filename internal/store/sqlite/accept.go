@@ -210,7 +210,7 @@ const (
 )
 
 // removeEmptyParents removes what was made implicitly with the first member of
-// the application and of the group and has none left (K-5), now that id went, or
+// the application and of the group and has none left, now that id went, or
 // moved to another application and still stands in its group.
 func (t *tx) removeEmptyParents(id core.ID, applicationKey string, stands bool) error {
 	var scopes []core.ID

@@ -48,10 +48,10 @@ func childCrash(dir string) error {
 	return nil
 }
 
-// TestCrash_D18 kills a process before and in the middle of effects on its
+// TestCrash kills a process before and in the middle of effects on its
 // files. The lock says then that no worker lives: nothing waits for a lease to
 // run out.
-func TestCrash_D18(t *testing.T) {
+func TestCrash(t *testing.T) {
 	t.Parallel()
 	storetest.Crash{
 		Prepare: func(t *testing.T) string { return t.TempDir() },
@@ -78,9 +78,9 @@ func childHold(dir string) error {
 	return storetest.Hold(ctx, s, crashTime)
 }
 
-// TestLock_D43 lets a second process meet the first, and takes over from it
+// TestLock lets a second process meet the first, and takes over from it
 // when it is killed.
-func TestLock_D43(t *testing.T) {
+func TestLock(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	cmd := storetest.Child(t, "hold", dir)
@@ -113,7 +113,7 @@ func TestLock_D43(t *testing.T) {
 	}
 	_ = cmd.Wait() // it was killed
 
-	t.Run("D-18 a killed worker's operation is taken over at once after a restart", func(t *testing.T) {
+	t.Run("a killed worker's operation is taken over at once after a restart", func(t *testing.T) {
 		s := open(t, storetest.Dir(dir))
 		ls, err := s.Lease(t.Context(), store.Lease{Worker: "next", Max: 2, Now: crashTime, Until: crashTime.Add(time.Second)})
 		if err != nil || len(ls) != 1 || ls[0].Operation.ID != "put-b" || int(ls[0].Operation.Fence) <= storetest.Last(said.Bytes(), "holding") {
@@ -121,7 +121,7 @@ func TestLock_D43(t *testing.T) {
 		}
 		parent, err := s.Operation(t.Context(), "put-a")
 		if err != nil || !parent.Parked || parent.Children != 1 {
-			t.Errorf("D-45: the parked operation came back as %+v (%v)", parent, err)
+			t.Errorf("the parked operation came back as %+v (%v)", parent, err)
 		}
 		if err := storetest.Drain(t.Context(), s, crashTime.Add(time.Second)); err != nil {
 			t.Error(err)

@@ -47,8 +47,8 @@ func wantError(t *testing.T, err error, code core.Code, says ...string) {
 	}
 }
 
-// TestDiskFull_D43 fills the disk under an open store.
-func TestDiskFull_D43(t *testing.T) {
+// TestDiskFull fills the disk under an open store.
+func TestDiskFull(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	var full atomic.Bool
@@ -82,8 +82,8 @@ func TestDiskFull_D43(t *testing.T) {
 	wantError(t, err, core.CodeNotFound)
 }
 
-// TestNewerRelease_D44 opens a file that a newer release has migrated.
-func TestNewerRelease_D44(t *testing.T) {
+// TestNewerRelease opens a file that a newer release has migrated.
+func TestNewerRelease(t *testing.T) {
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), "radial.db")
 	s, err := sqlite.Open(t.Context(), path, sqlite.Options{})

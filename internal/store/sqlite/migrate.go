@@ -16,7 +16,7 @@ import (
 var migrations embed.FS
 
 // migrate brings the schema to this release's version. It changes nothing in a
-// file that is not ours or that a newer release has migrated (D-44).
+// file that is not ours or that a newer release has migrated.
 func (s *Store) migrate(ctx context.Context, db *sql.DB) error {
 	var id, tables int64
 	if err := db.QueryRowContext(ctx, `SELECT (SELECT application_id FROM pragma_application_id), (SELECT count(*) FROM sqlite_schema)`).Scan(&id, &tables); err != nil {

@@ -28,5 +28,5 @@ func open(t *testing.T, options ...storetest.Option) store.Store {
 	return s
 }
 
-// TestStore_D43 runs the conformance suite against the embedded default.
-func TestStore_D43(t *testing.T) { storetest.Run(t, open) }
+// TestStore runs the conformance suite against the embedded default.
+func TestStore(t *testing.T) { storetest.Run(t, open) }

@@ -305,8 +305,8 @@ func plan(t *testing.T, s *Store, q string) []string {
 	return out
 }
 
-// TestLiveIndex_D17 breaks the rule behind the checks' back.
-func TestLiveIndex_D17(t *testing.T) {
+// TestLiveIndex breaks the rule behind the checks' back.
+func TestLiveIndex(t *testing.T) {
 	t.Parallel()
 	s := openInside(t, Options{})
 	for _, w := range []store.Write{write(planeID), write(core.GroupID("g"))} {
@@ -331,8 +331,8 @@ func TestLiveIndex_D17(t *testing.T) {
 	}
 }
 
-// TestRecover_D45 opens a file whose parked operations say what is not so.
-func TestRecover_D45(t *testing.T) {
+// TestRecover opens a file whose parked operations say what is not so.
+func TestRecover(t *testing.T) {
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), "radial.db")
 	s, err := Open(t.Context(), path, Options{})

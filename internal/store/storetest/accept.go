@@ -123,7 +123,7 @@ var acceptCases = map[string]func(*fixture){
 			f.end(f.leaseOne(), core.StateSucceeded)
 		}
 	},
-	"D-17 a second write meanwhile is a conflict that names the state": func(f *fixture) {
+	"a second write meanwhile is a conflict that names the state": func(f *fixture) {
 		f.start([]string{"g"})
 		id := ext("g", "a")
 		f.accept(id)
@@ -146,7 +146,7 @@ var acceptCases = map[string]func(*fixture){
 		f.end(f.leaseOne(), core.StateSucceeded)
 		f.accept(id)
 	},
-	"D-17 of fifty first writes at once one is accepted": func(f *fixture) {
+	"of fifty first writes at once one is accepted": func(f *fixture) {
 		f.start([]string{"g"})
 		id := ext("g", "a")
 		writes := make([]store.Write, 50)

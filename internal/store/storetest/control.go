@@ -96,7 +96,7 @@ func (f *fixture) eventually(ok func() bool, what string) {
 }
 
 var cancelCases = map[string]func(*fixture){
-	"D-20 what no worker holds ends at once with its resource": func(f *fixture) {
+	"what no worker holds ends at once with its resource": func(f *fixture) {
 		f.start([]string{"g"})
 		op := f.accept(ext("g", "a"))
 		before, _ := f.get(ext("g", "a"))
@@ -114,7 +114,7 @@ var cancelCases = map[string]func(*fixture){
 		f.wantCode(err, core.CodeNotFound, "cancel what is unknown")
 		f.accept(ext("g", "a")) // the resource is free again
 	},
-	"D-20 a worker that holds it is told, and ends it": func(f *fixture) {
+	"a worker that holds it is told, and ends it": func(f *fixture) {
 		var r recorder
 		f.start([]string{"g"}, Listener(r.listen))
 		op := f.accept(ext("g", "a"))
@@ -141,7 +141,7 @@ var cancelCases = map[string]func(*fixture){
 		f.end(l, core.StateCanceled)
 		f.same(core.StateCanceled, f.status(op).State, "state")
 	},
-	"D-20 a mark outlives its worker": func(f *fixture) {
+	"a mark outlives its worker": func(f *fixture) {
 		f.start([]string{"g"})
 		op := f.accept(ext("g", "a"))
 		f.leaseOne()
@@ -153,7 +153,7 @@ var cancelCases = map[string]func(*fixture){
 			f.Errorf("the next worker got %+v", next.Operation)
 		}
 	},
-	"D-20 D-18 a lease that ran out does not keep it, and its worker is fenced": func(f *fixture) {
+	"a lease that ran out does not keep it, and its worker is fenced": func(f *fixture) {
 		f.start([]string{"g"})
 		op := f.accept(ext("g", "a"))
 		l := f.leaseOne()
@@ -163,7 +163,7 @@ var cancelCases = map[string]func(*fixture){
 		f.wantCanceled(op, ext("g", "a"))
 		f.fencedOut(l)
 	},
-	"D-20 D-45 a parked operation ends with all below it, and wakes its own parent": func(f *fixture) {
+	"a parked operation ends with all below it, and wakes its own parent": func(f *fixture) {
 		var told recorder
 		f.start([]string{"g"}, Listener(told.listen))
 		top := f.accept(ext("g", "top"))
@@ -197,7 +197,7 @@ var cancelCases = map[string]func(*fixture){
 			f.Errorf("%d operations live beside the top (%v)", n-1, err)
 		}
 	},
-	"D-20 D-45 what its worker ends as canceled takes its children along": func(f *fixture) {
+	"what its worker ends as canceled takes its children along": func(f *fixture) {
 		f.start([]string{"g"})
 		parent := f.accept(ext("g", "parent"))
 		l := f.leaseOne()
@@ -210,7 +210,7 @@ var cancelCases = map[string]func(*fixture){
 		f.wantCanceled(second, ext("g", "second"))
 		f.wantCanceled(parent, ext("g", "parent"))
 	},
-	"D-20 a deletion that is canceled leaves the resource": func(f *fixture) {
+	"a deletion that is canceled leaves the resource": func(f *fixture) {
 		f.start([]string{"g"})
 		f.write(ext("g", "a"))
 		op := f.remove(ext("g", "a"))
@@ -218,7 +218,7 @@ var cancelCases = map[string]func(*fixture){
 		f.wantCode(err, "", "cancel")
 		f.wantCanceled(op, ext("g", "a"))
 	},
-	"D-20 of canceling and leasing at once one comes first": func(f *fixture) {
+	"of canceling and leasing at once one comes first": func(f *fixture) {
 		f.start([]string{"g"})
 		for i := range 20 {
 			op := f.accept(ext("g", fmt.Sprintf("r%d", i)))
@@ -245,7 +245,7 @@ var cancelCases = map[string]func(*fixture){
 }
 
 var deadlineCases = map[string]func(*fixture){
-	"D-20 what passed its deadline while nobody held it ends": func(f *fixture) {
+	"what passed its deadline while nobody held it ends": func(f *fixture) {
 		f.start([]string{"g"})
 		expire := func(limit int) []string {
 			f.Helper()
@@ -408,7 +408,7 @@ var historyCases = map[string]func(*fixture){
 		_, err := f.Operations(f.ctx, store.OperationQuery{After: "x"})
 		f.wantCode(err, core.CodeBadRequest, "a page that is none")
 	},
-	"D-20 history is removed once it is old, what lives never": func(f *fixture) {
+	"history is removed once it is old, what lives never": func(f *fixture) {
 		f.start([]string{"g"})
 		var old []string
 		for i := range 3 {
@@ -485,7 +485,7 @@ var auditCases = map[string]func(*fixture){
 		f.wantCode(f.DeleteAudit(f.ctx, []int64{all[0].Seq, all[2].Seq, 999}), "", "delete")
 		f.same(all[1:2], must(f.AuditRecords(f.ctx, store.AuditQuery{})).Records, "the remaining records")
 	},
-	"D-46 records are kept, newest first, by each restriction": func(f *fixture) {
+	"records are kept, newest first, by each restriction": func(f *fixture) {
 		f.start(nil)
 		at := func(s int) time.Time { return f.now.Add(time.Duration(s) * time.Second) }
 		records := []store.AuditRecord{

@@ -23,7 +23,7 @@ type CrashStep struct {
 // operation plans outputs, deploys a child, parks, is woken and ends; then both
 // are deleted; then an operation is canceled and a keyset rotates. It is the same at every call, so that the state after step n of
 // an undisturbed run is what a run that died must be in: that of the last step
-// that returned, or that of the one under way (D-18). Time stands still.
+// that returned, or that of the one under way. Time stands still.
 func CrashSteps() []CrashStep {
 	a, b := ext("prod-shop", "a"), ext("prod-shop", "b")
 	op := func(name string, id core.ID, verb core.Verb, parent string) *core.Operation {

@@ -8,7 +8,7 @@ import (
 )
 
 var dependentCases = map[string]func(*fixture){
-	"D-6 what uses a group, an environment, an application, a type, a pack": func(f *fixture) {
+	"what uses a group, an environment, an application, a type, a pack": func(f *fixture) {
 		f.start([]string{"g", "h", "g-2"})
 		env, shop := core.GroupID("g").Resource(typeEnv, "Prod"), app("g", "shop")
 		pack := core.GroupID("h").Resource("Radius.Core/recipePacks", "pack")
@@ -51,7 +51,7 @@ var dependentCases = map[string]func(*fixture){
 			}
 		}
 	},
-	"D-6 what is in use is not deleted, and the users are named": func(f *fixture) {
+	"what is in use is not deleted, and the users are named": func(f *fixture) {
 		f.start([]string{"g"})
 		env := core.GroupID("g").Resource(typeEnv, "prod")
 		f.write(env)
@@ -75,7 +75,7 @@ var dependentCases = map[string]func(*fixture){
 		_, err = f.AcceptDelete(f.ctx, store.Delete{ID: env, Expect: "*", Unused: true})
 		f.wantCode(err, "", "delete it once it is free")
 	},
-	"D-6 a user that comes as it is deleted is there, or the environment is": func(f *fixture) {
+	"a user that comes as it is deleted is there, or the environment is": func(f *fixture) {
 		f.start([]string{"g"})
 		for i := range 15 {
 			env := core.GroupID("g").Resource(typeEnv, fmt.Sprintf("e%d", i))
@@ -105,7 +105,7 @@ var dependentCases = map[string]func(*fixture){
 }
 
 var fairCases = map[string]func(*fixture){
-	"D-47 a thousand operations of a group do not hold back another's one": func(f *fixture) {
+	"a thousand operations of a group do not hold back another's one": func(f *fixture) {
 		f.start([]string{"big", "small", "tiny"})
 		for _, err := range atOnce(1000, func(i int) error {
 			w := store.Write{Resource: plain(ext("big", fmt.Sprintf("r%d", i)), core.StateAccepted), Expect: "*", Now: f.now}

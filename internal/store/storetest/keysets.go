@@ -39,7 +39,7 @@ func (f *fixture) states() map[int64]store.KeysetState {
 }
 
 var keysetCases = map[string]func(*fixture){
-	"D-24 a version is added, acknowledged, promoted, and the one before disabled": func(f *fixture) {
+	"a version is added, acknowledged, promoted, and the one before disabled": func(f *fixture) {
 		f.start([]string{"g"})
 		one, err := f.Keyset(f.ctx, []byte("one"))
 		f.wantCode(err, "", "keyset")
@@ -82,7 +82,7 @@ var keysetCases = map[string]func(*fixture){
 			f.Errorf("versions are %+v", ks)
 		}
 	},
-	"D-24 replicas come, are seen, and go": func(f *fixture) {
+	"replicas come, are seen, and go": func(f *fixture) {
 		f.start(nil)
 		a := store.Replica{Name: "a", Started: f.now, Seen: f.now, Keyset: 1}
 		f.wantCode(f.Heartbeat(f.ctx, a), "", "heartbeat")
@@ -97,7 +97,7 @@ var keysetCases = map[string]func(*fixture){
 		f.wantCode(f.RemoveReplica(f.ctx, "a"), "", "remove again")
 		f.same([]store.Replica{b}, must(f.Replicas(f.ctx, time.Time{})), "what is left")
 	},
-	"D-24 rows are sealed again without a trace, and only as they were read": func(f *fixture) {
+	"rows are sealed again without a trace, and only as they were read": func(f *fixture) {
 		var r recorder
 		f.start([]string{"g"}, Listener(r.listen))
 		_, err := f.Keyset(f.ctx, []byte("one"))
@@ -170,7 +170,7 @@ var keysetCases = map[string]func(*fixture){
 		next.Keyset = two
 		f.wantCode(f.End(f.ctx, e), "", "the end, sealed again")
 	},
-	"D-24 while a version is disabled no write comes to name it": func(f *fixture) {
+	"while a version is disabled no write comes to name it": func(f *fixture) {
 		f.start([]string{"g"})
 		_, err := f.Keyset(f.ctx, []byte("one"))
 		f.wantCode(err, "", "keyset")
@@ -196,7 +196,7 @@ var keysetCases = map[string]func(*fixture){
 			f.Errorf("disabling answered %v, the version is disabled: %t, and %d rows name it", errs[4], disabled, named)
 		}
 	},
-	"D-24 replicas are told of keysets and manifests": func(f *fixture) {
+	"replicas are told of keysets and manifests": func(f *fixture) {
 		var r recorder
 		f.start([]string{"g"}, Listener(r.listen))
 		_, err := f.Keyset(f.ctx, []byte("one"))

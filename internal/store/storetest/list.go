@@ -67,7 +67,7 @@ var listCases = map[string]func(*fixture){
 			}
 		}
 	},
-	"D-23 pages are complete and without duplicates under concurrent writes": func(f *fixture) {
+	"pages are complete and without duplicates under concurrent writes": func(f *fixture) {
 		f.start([]string{"g"})
 		const stable = 200
 		want := []string{}

@@ -14,7 +14,7 @@ import (
 )
 
 var modelCases = map[string]func(*fixture){
-	"D-17 D-18 D-45 K-5 K-49 any sequence of calls does what the model does": func(f *fixture) {
+	"any sequence of calls does what the model does": func(f *fixture) {
 		f.start(nil)
 		round := 0
 		// One store for all sequences, each with groups of its own: opening

@@ -14,7 +14,7 @@ type jsonRaw = json.RawMessage
 func secret(name string) core.ID { return core.KubernetesID("local", "demo", "", "Secret", name) }
 
 var outputCases = map[string]func(*fixture){
-	"D-31 outputs are planned, made and dropped in the order planned": func(f *fixture) {
+	"outputs are planned, made and dropped in the order planned": func(f *fixture) {
 		f.start([]string{"g"})
 		f.accept(ext("g", "a"))
 		l := f.leaseOne()
@@ -51,7 +51,7 @@ var outputCases = map[string]func(*fixture){
 		f.accept(ext("g", "a"))
 		f.same([]core.Output{x, y}, f.leaseOne().Outputs, "inventory in the next lease")
 	},
-	"D-31 two resources may name one output": func(f *fixture) {
+	"two resources may name one output": func(f *fixture) {
 		f.start([]string{"g"})
 		f.accept(ext("g", "a"))
 		f.accept(ext("g", "b"))
@@ -70,7 +70,7 @@ var outputCases = map[string]func(*fixture){
 			ext("g", "b").Key(): {{ID: secret("s"), LocalID: "b"}},
 		}, many, "outputs of both")
 	},
-	"S-55 an output is one resource's claim, until that lets go of it": func(f *fixture) {
+	"an output is one resource's claim, until that lets go of it": func(f *fixture) {
 		f.start([]string{"g"})
 		thing := ext("g", "thing")
 		claim := func(l store.Leased, state core.OutputState) {
@@ -120,7 +120,7 @@ var outputCases = map[string]func(*fixture){
 		f.wantCode(f.End(f.ctx, store.Ending{Operation: a.Operation.ID, Fence: a.Operation.Fence, State: core.StateSucceeded, Removed: true, Now: f.now}), "", "remove")
 		want(core.ID{})
 	},
-	"S-55 of claims at once one is granted": func(f *fixture) {
+	"of claims at once one is granted": func(f *fixture) {
 		f.start([]string{"g"})
 		const resources, things = 6, 4
 		for i := range resources {

@@ -12,7 +12,7 @@ func deployment(namespace, uid string) core.Owner {
 func owned(o core.Owner) func(*store.Write) { return func(w *store.Write) { w.Resource.Owner = o } }
 
 var ownerCases = map[string]func(*fixture){
-	"K-49 a second object does not get the resource of the first": func(f *fixture) {
+	"a second object does not get the resource of the first": func(f *fixture) {
 		f.start([]string{"g"})
 		first, second := deployment("one", "uid-1"), deployment("two", "uid-2")
 		id := ext("g", "web")
@@ -33,7 +33,7 @@ var ownerCases = map[string]func(*fixture){
 		f.wantCode(err, "", "delete by the first")
 		f.write(id, owned(second))
 	},
-	"K-49 the second takes over from one known to be gone": func(f *fixture) {
+	"the second takes over from one known to be gone": func(f *fixture) {
 		f.start([]string{"g"})
 		id := ext("g", "web")
 		f.write(id, owned(deployment("one", "uid-1")))
@@ -43,7 +43,7 @@ var ownerCases = map[string]func(*fixture){
 		r := f.write(id, owned(next), func(w *store.Write) { w.Replaces = "uid-1" })
 		f.same(next, r.Owner, "owner")
 	},
-	"K-49 an object of another cluster takes nothing over by its uid": func(f *fixture) {
+	"an object of another cluster takes nothing over by its uid": func(f *fixture) {
 		f.start([]string{"g"})
 		id := ext("g", "web")
 		first := deployment("one", "uid-1")
@@ -53,7 +53,7 @@ var ownerCases = map[string]func(*fixture){
 		_, err := f.Accept(f.ctx, f.put(id, owned(claims)))
 		f.same([]core.ErrorInfo{{Type: "owner", Info: first}}, f.wantCode(err, core.CodeNameConflict, "write from elsewhere").Info, "additional information")
 	},
-	"K-49 an object does not take a resource made through the API": func(f *fixture) {
+	"an object does not take a resource made through the API": func(f *fixture) {
 		f.start([]string{"g"})
 		f.write(ext("g", "web"))
 		_, err := f.Accept(f.ctx, f.put(ext("g", "web"), owned(deployment("one", "uid-1"))))
@@ -87,7 +87,7 @@ func implicit(group, application string) func(*store.Write) {
 }
 
 var parentCases = map[string]func(*fixture){
-	"K-5 parents come with the first member and go with the last": func(f *fixture) {
+	"parents come with the first member and go with the last": func(f *fixture) {
 		f.start(nil)
 		a, b := ext("prod-shop", "a"), ext("prod-shop", "b")
 		f.accept(a, implicit("prod-shop", "shop"))
@@ -112,7 +112,7 @@ var parentCases = map[string]func(*fixture){
 		f.mustNotExist(core.GroupID("prod-shop"))
 		f.same(core.StateSucceeded, f.status(op).State, "the history of what is gone")
 	},
-	"K-5 a deletion that failed leaves the parents": func(f *fixture) {
+	"a deletion that failed leaves the parents": func(f *fixture) {
 		f.start(nil)
 		f.accept(ext("g", "a"), implicit("g", "shop"))
 		f.end(f.leaseOne(), core.StateSucceeded)
@@ -120,14 +120,14 @@ var parentCases = map[string]func(*fixture){
 		f.end(f.leaseOne(), core.StateFailed)
 		f.get(app("g", "shop"))
 	},
-	"K-5 a synchronous delete of the last member takes the parents too": func(f *fixture) {
+	"a synchronous delete of the last member takes the parents too": func(f *fixture) {
 		f.start(nil)
 		f.write(ext("g", "a"), implicit("g", "shop"))
 		_, err := f.AcceptDelete(f.ctx, store.Delete{ID: ext("g", "a"), Expect: "*"})
 		f.wantCode(err, "", "delete")
 		f.mustNotExist(core.GroupID("g"))
 	},
-	"K-5 what a user made stays": func(f *fixture) {
+	"what a user made stays": func(f *fixture) {
 		f.start([]string{"g"})
 		f.write(ext("g", "a"), implicit("g", "shop"))
 		f.gone(ext("g", "a"))
@@ -138,7 +138,7 @@ var parentCases = map[string]func(*fixture){
 		f.gone(ext("g", "a"))
 		f.get(app("g", "mine"))
 	},
-	"K-5 what is written explicitly stays from then on": func(f *fixture) {
+	"what is written explicitly stays from then on": func(f *fixture) {
 		f.start(nil)
 		f.write(ext("g", "a"), implicit("g", "shop"))
 		before, _ := f.get(app("g", "shop"))
@@ -163,7 +163,7 @@ var parentCases = map[string]func(*fixture){
 			f.Error("the group is still implicit")
 		}
 	},
-	"K-5 another resource keeps the group, and an application elsewhere goes with its own": func(f *fixture) {
+	"another resource keeps the group, and an application elsewhere goes with its own": func(f *fixture) {
 		f.start(nil)
 		f.write(ext("g", "a"), implicit("g", "shop"))
 		f.write(ext("g", "other"))
@@ -178,7 +178,7 @@ var parentCases = map[string]func(*fixture){
 		f.gone(ext("g", "other"))
 		f.mustNotExist(core.GroupID("g"))
 	},
-	"K-5 a member that moves leaves its old application": func(f *fixture) {
+	"a member that moves leaves its old application": func(f *fixture) {
 		f.start(nil)
 		f.write(ext("g", "a"), implicit("g", "one"))
 		f.write(ext("g", "a"), implicit("g", "two"))
@@ -186,13 +186,13 @@ var parentCases = map[string]func(*fixture){
 		f.get(app("g", "two"))
 		f.get(core.GroupID("g"))
 	},
-	"K-5 a refused member makes no parents": func(f *fixture) {
+	"a refused member makes no parents": func(f *fixture) {
 		f.start(nil)
 		_, err := f.Accept(f.ctx, f.put(ext("g", "a"), implicit("g", "shop"), func(w *store.Write) { w.Expect = "stale" }))
 		f.wantCode(err, store.Changed, "write")
 		f.mustNotExist(core.GroupID("g"))
 	},
-	"K-5 members that come and go at once leave nothing": func(f *fixture) {
+	"members that come and go at once leave nothing": func(f *fixture) {
 		f.start(nil)
 		for i, err := range atOnce(24, func(i int) error {
 			id := ext("g", string(rune('a'+i)))

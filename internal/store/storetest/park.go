@@ -12,7 +12,7 @@ func child(of string) func(*store.Write) {
 }
 
 var parkCases = map[string]func(*fixture){
-	"D-45 the end of the last child wakes the parent": func(f *fixture) {
+	"the end of the last child wakes the parent": func(f *fixture) {
 		f.start([]string{"g"})
 		parent := f.accept(ext("g", "parent"))
 		l := f.leaseOne()
@@ -36,7 +36,7 @@ var parkCases = map[string]func(*fixture){
 		}
 		f.end(woken, core.StateSucceeded)
 	},
-	"D-45 one worker, nesting three deep": func(f *fixture) {
+	"one worker, nesting three deep": func(f *fixture) {
 		f.start([]string{"g"})
 		// Each operation on a resource of depth n needs one of depth n+1, and
 		// parks until it is there. One worker with one slot plays them all.
@@ -64,7 +64,7 @@ var parkCases = map[string]func(*fixture){
 			f.Errorf("%d operations are left (%v)", n, err)
 		}
 	},
-	"D-45 parking without live children waits for a worker at once": func(f *fixture) {
+	"parking without live children waits for a worker at once": func(f *fixture) {
 		f.start([]string{"g"})
 		parent := f.accept(ext("g", "parent"))
 		l := f.leaseOne()
@@ -74,7 +74,7 @@ var parkCases = map[string]func(*fixture){
 		f.fencedOut(l)
 		f.same(parent, f.leaseOne().Operation.ID, "leased")
 	},
-	"D-45 waiting for children is no attempt": func(f *fixture) {
+	"waiting for children is no attempt": func(f *fixture) {
 		f.start([]string{"g"})
 		parent := f.accept(ext("g", "parent"))
 		for n := range 4 {
@@ -89,7 +89,7 @@ var parkCases = map[string]func(*fixture){
 		f.same(2, f.leaseOne().Operation.Attempts, "attempts after a worker that was lost")
 		f.fencedOut(lost)
 	},
-	"D-45 children that end as the parent parks wake it once": func(f *fixture) {
+	"children that end as the parent parks wake it once": func(f *fixture) {
 		f.start([]string{"g"})
 		for round := range 10 {
 			name := fmt.Sprintf("r%d", round)

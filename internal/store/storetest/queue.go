@@ -110,7 +110,7 @@ var queueCases = map[string]func(*fixture){
 			f.Errorf("%d of 40 operations were leased", len(by))
 		}
 	},
-	"D-18 a lease that ran out is taken over under a newer fence": func(f *fixture) {
+	"a lease that ran out is taken over under a newer fence": func(f *fixture) {
 		f.start([]string{"g"})
 		op := f.accept(ext("g", "a"))
 		old := f.leaseOne()
@@ -129,7 +129,7 @@ var queueCases = map[string]func(*fixture){
 		f.fencedOut(taken)
 		f.same(core.StateSucceeded, f.status(op).State, "state after late calls")
 	},
-	"D-18 a renewed lease is not taken over": func(f *fixture) {
+	"a renewed lease is not taken over": func(f *fixture) {
 		f.start([]string{"g"})
 		f.accept(ext("g", "a"))
 		l := f.leaseOne()
@@ -145,14 +145,14 @@ var queueCases = map[string]func(*fixture){
 		f.now = until
 		f.leaseOne()
 	},
-	"D-18 a holder whose lease ran out may end while nobody took over": func(f *fixture) {
+	"a holder whose lease ran out may end while nobody took over": func(f *fixture) {
 		f.start([]string{"g"})
 		f.accept(ext("g", "a"))
 		l := f.leaseOne()
 		f.now = f.now.Add(time.Hour)
 		f.end(l, core.StateSucceeded)
 	},
-	"D-18 of many that end one operation one does": func(f *fixture) {
+	"of many that end one operation one does": func(f *fixture) {
 		f.start([]string{"g"})
 		f.accept(ext("g", "a"))
 		l := f.leaseOne()
@@ -204,7 +204,7 @@ var queueCases = map[string]func(*fixture){
 		before.State, before.ETag = core.StateCanceled, after.ETag
 		f.same(before, after, "resource")
 	},
-	"S-45 what only the operation may know goes with its end": func(f *fixture) {
+	"what only the operation may know goes with its end": func(f *fixture) {
 		f.start([]string{"g"})
 		sealed := func(w *store.Write) {
 			w.Resource.Secrets = map[string]jsonRaw{

@@ -11,7 +11,7 @@ import (
 // togetherCases are calls that come at once: a store may make several in one
 // transaction, and each must still be what it is alone.
 var togetherCases = map[string]func(*fixture){
-	"D-18 each of many writes passes or fails by its own fault": func(f *fixture) {
+	"each of many writes passes or fails by its own fault": func(f *fixture) {
 		f.start([]string{"g"})
 		const n = 24
 		at := func(kind string, i int) core.ID { return ext("g", fmt.Sprint(kind, i)) }
@@ -90,7 +90,7 @@ var togetherCases = map[string]func(*fixture){
 			}
 		}
 	},
-	"D-9 of many writes of one resource under one tag one passes": func(f *fixture) {
+	"of many writes of one resource under one tag one passes": func(f *fixture) {
 		f.start([]string{"g"})
 		for round := range 10 {
 			id := ext("g", fmt.Sprint("r", round))

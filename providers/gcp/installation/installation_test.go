@@ -105,20 +105,20 @@ func TestRender_C38_C39_C42_C148(t *testing.T) {
 	without, with := render(t, ""), render(t, ", ../../components/gcp")
 	for name, text := range with {
 		if name != deployment && name != account && without[name] != text {
-			t.Errorf("C-38: the install has or changes %s", name)
+			t.Errorf("the install has or changes %s", name)
 		}
 	}
 	if len(with) != len(without)+1 {
-		t.Errorf("C-38: %d objects become %d", len(without), len(with))
+		t.Errorf("%d objects become %d", len(without), len(with))
 	}
 	sa := read[corev1.ServiceAccount](t, with[account])
 	if !strings.HasSuffix(sa.Annotations[annotation], ".iam.gserviceaccount.com") {
-		t.Errorf("C-39: annotations %v", sa.Annotations)
+		t.Errorf("annotations %v", sa.Annotations)
 	}
 	delete(sa.Annotations, annotation)
 	before := read[corev1.ServiceAccount](t, without[account])
 	if len(sa.Annotations) != 0 || len(sa.Labels) != len(before.Labels) || len(sa.Secrets)+len(sa.ImagePullSecrets) != 0 {
-		t.Errorf("C-39: the ServiceAccount changes by more than an annotation: %+v", sa)
+		t.Errorf("the ServiceAccount changes by more than an annotation: %+v", sa)
 	}
 	d := read[appsv1.Deployment](t, with[deployment])
 	pod := d.Spec.Template.Spec
@@ -127,16 +127,16 @@ func TestRender_C38_C39_C42_C148(t *testing.T) {
 	}
 	c := pod.Containers[0]
 	if len(c.EnvFrom) != 1 || c.EnvFrom[0].ConfigMapRef == nil || c.EnvFrom[0].ConfigMapRef.Name != "ankka-cloud" {
-		t.Errorf("C-38: envFrom %+v", c.EnvFrom)
+		t.Errorf("envFrom %+v", c.EnvFrom)
 	}
 	if len(pod.Volumes) != 0 || len(c.VolumeMounts) != 0 || strings.Contains(with[deployment], "ecretKeyRef") || strings.Contains(with[deployment], "secretRef") {
-		t.Error("C-42: the Deployment has a volume or a Secret")
+		t.Error("the Deployment has a volume or a Secret")
 	}
 	// What it reads is all that the provider needs to start.
 	env := read[corev1.ConfigMap](t, with["ConfigMap ankka-cloud-provider/ankka-cloud"]).Data
 	for _, e := range c.Env {
 		if _, ok := env[e.Name]; ok || e.ValueFrom != nil {
-			t.Errorf("C-38: %s is set twice or from elsewhere", e.Name)
+			t.Errorf("%s is set twice or from elsewhere", e.Name)
 		}
 		env[e.Name] = e.Value
 	}
@@ -147,7 +147,7 @@ func TestRender_C38_C39_C42_C148(t *testing.T) {
 }
 
 // The operator's program and the platform's have nothing of Google's in them.
-func TestOwnModule_C1_C40(t *testing.T) {
+func TestOwnModule(t *testing.T) {
 	out, err := exec.Command("go", "list", "-C", "../../..", "-deps", "./cmd/...").Output()
 	if err != nil {
 		t.Fatal(err)
@@ -156,7 +156,7 @@ func TestOwnModule_C1_C40(t *testing.T) {
 	for _, d := range deps {
 		for _, of := range []string{"google.golang.org/api/", "cloud.google.com/", "golang.org/x/oauth2/google", "github.com/radial-project/radial/providers/"} {
 			if strings.HasPrefix(d, of) {
-				t.Errorf("C-40: a program of the platform holds %s", d)
+				t.Errorf("a program of the platform holds %s", d)
 			}
 		}
 	}
@@ -169,7 +169,7 @@ var permission = regexp.MustCompile(`"((?:storage\.[a-zA-Z]+|iam\.serviceAccount
 
 // The page names every permission that the provider uses, and says what they
 // come to.
-func TestRoles_C43(t *testing.T) {
+func TestRoles(t *testing.T) {
 	raw, err := os.ReadFile("../../../docs/cloud/gcp.md")
 	if err != nil {
 		t.Fatal(err)
@@ -191,7 +191,7 @@ func TestRoles_C43(t *testing.T) {
 		for _, m := range permission.FindAllStringSubmatch(string(src), -1) {
 			n++
 			if !strings.Contains(page, m[1]) {
-				t.Errorf("C-43: the page does not name %s", m[1])
+				t.Errorf("the page does not name %s", m[1])
 			}
 		}
 	}
@@ -200,7 +200,7 @@ func TestRoles_C43(t *testing.T) {
 	}
 	for _, words := range []string{"equal to an owner's", "no key file", "roles/resourcemanager.projectIamAdmin", "roles/iam.serviceAccountAdmin"} {
 		if !strings.Contains(page, words) {
-			t.Errorf("C-43: the page does not say %q", words)
+			t.Errorf("the page does not say %q", words)
 		}
 	}
 }

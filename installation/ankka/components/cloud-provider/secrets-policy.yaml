@@ -1,4 +1,4 @@
-# Which Secrets a provider may write (C-145). The grant cannot say it: RBAC knows no name forms, and a create has no
+# Which Secrets a provider may write. The grant cannot say it: RBAC knows no name forms, and a create has no
 # name to be granted. Without this, create and patch on Secrets would let a provider overwrite any Secret of the
 # cluster whose name it knows, or have a token made for any ServiceAccount. What is refused is a provider's write,
 # and no one else's; no message repeats a value.

@@ -33,7 +33,7 @@ func play(t *testing.T, kill int) []string {
 			return
 		}
 		if access, _ := s.pair(sub); access != "" && strings.HasSuffix(c.Path, "/"+access) {
-			s.Errorf("C-144: %s of the key that is in the Secret", c.Op)
+			s.Errorf("%s of the key that is in the Secret", c.Op)
 		}
 	}
 	s.mu.Unlock()
@@ -61,7 +61,7 @@ func play(t *testing.T, kill int) []string {
 	s.done(key)
 	first, firstKey := s.pair(sub)
 	if !s.reaches(first, firstKey, bucket) {
-		t.Errorf("C-117: the first key does not reach the bucket")
+		t.Errorf("the first key does not reach the bucket")
 	}
 	s.apply(sub, v1alpha1.KindBucketCredential, "", params, 2)
 	r := s.await(key, "at generation 2", func(r *v1alpha1.CloudResource) bool {
@@ -69,30 +69,30 @@ func play(t *testing.T, kill int) []string {
 	})
 	second, secondKey := s.pair(sub)
 	if second == first || !s.reaches(second, secondKey, bucket) {
-		t.Errorf("C-122: the second key is the first, or does not reach the bucket")
+		t.Errorf("the second key is the first, or does not reach the bucket")
 	}
 	due := r.Status.CredentialReportedAt.Add(grace)
 	if time.Now().Before(due.Add(-time.Second)) && !s.reaches(first, firstKey, bucket) {
-		t.Errorf("C-124: the first key ended within the grace")
+		t.Errorf("the first key ended within the grace")
 	}
 	s.eventually("one key is left", func() bool { return len(s.fake.Keys(identity)) == 1 })
 	if time.Now().Before(due) {
-		t.Errorf("C-124: the first key ended before its grace was over")
+		t.Errorf("the first key ended before its grace was over")
 	}
 	s.await(key, "left with one key in its journal", func(r *v1alpha1.CloudResource) bool {
 		return len(r.Status.Credentials) == 1 && r.Status.Credentials[0].State == v1alpha1.CredentialInPlace && r.Status.CredentialGeneration == 2
 	})
 	if access, secret := s.pair(sub); access != second || !s.reaches(access, secret, bucket) || s.reaches(first, firstKey, bucket) {
-		t.Errorf("C-144: the key in the Secret was ended, or the one before was not")
+		t.Errorf("the key in the Secret was ended, or the one before was not")
 	}
 	sec := &corev1.Secret{}
 	s.must(s.in.Admin.Get(t.Context(), client.ObjectKey{Namespace: v1alpha1.Namespace(p), Name: v1alpha1.StorageSecretName(sub)}, sec))
 	if id := sec.Annotations[v1alpha1.AnnotationCredentialID]; strings.Contains(id, second) || id == "" {
-		t.Errorf("C-144: the Secret's annotation is %q", id)
+		t.Errorf("the Secret's annotation is %q", id)
 	}
 	mu.Lock()
 	if want, got := 2+lost, s.fake.Issued(identity); got != want {
-		t.Errorf("C-95: %d keys were issued for two generations, with %d answers lost", got, lost)
+		t.Errorf("%d keys were issued for two generations, with %d answers lost", got, lost)
 	}
 	mu.Unlock()
 	if kill >= 0 {
@@ -113,7 +113,7 @@ func play(t *testing.T, kill int) []string {
 // The process is killed at every call to Google and at every write to the API
 // server of a key's issue, rotation and end, before it is carried out and after.
 // A plain run takes every fifth point, RADIAL_FAULT=all every one.
-func TestKilled_C95_C124_C125_C126_C144(t *testing.T) {
+func TestKilled(t *testing.T) {
 	step := 5
 	if os.Getenv("RADIAL_FAULT") == "all" {
 		step = 1
@@ -141,7 +141,7 @@ func TestKilled_C95_C124_C125_C126_C144(t *testing.T) {
 
 // The process is killed at every call of making identity and bucket, granting
 // secrets and the key: what comes of it is made once, and Ready, not Recovered.
-func TestKilledMaking_C99_C147(t *testing.T) {
+func TestKilledMaking(t *testing.T) {
 	play := func(t *testing.T, kill int) []string {
 		s := newStage(t, fmt.Sprintf("gcp-make-%d", kill+1), fakegoogle.Options{})
 		s.start()
@@ -173,11 +173,11 @@ func TestKilledMaking_C99_C147(t *testing.T) {
 		wrap := s.apply(db, v1alpha1.KindWrappingKey, "", map[string]string{v1alpha1.ParamIdentity: database.Status.Outputs[v1alpha1.OutputIdentity], v1alpha1.ParamKey: wrapKey}, 0)
 		for _, r := range []*v1alpha1.CloudResource{identity, database, s.done(buckets), s.done(access), s.done(wrap)} {
 			if r.Status.Phase != v1alpha1.PhaseReady || r.Status.Recovered {
-				t.Errorf("C-147: %s is %s", r.Name, r.Status.Phase)
+				t.Errorf("%s is %s", r.Name, r.Status.Phase)
 			}
 		}
 		if r := s.done(old); r.Status.Phase != v1alpha1.PhaseRecovered || !r.Status.Recovered {
-			t.Errorf("C-99: what was there is %s", r.Status.Phase)
+			t.Errorf("what was there is %s", r.Status.Phase)
 		}
 		email := identity.Status.Outputs[v1alpha1.OutputIdentity]
 		if !s.fake.May(email, "secretmanager.versions.add", v1alpha1.ServiceSecretPrefix(p, "reports")+"x") || !s.fake.MayWrap(wrapKey, database.Status.Outputs[v1alpha1.OutputIdentity]) || len(s.fake.ActsAs(email)) != 1 {
@@ -240,7 +240,7 @@ func newSlots() func() func() {
 }
 
 // A request is applied a hundred times while the provider is restarted: one key.
-func TestGracefulRestarts_C94_C95(t *testing.T) {
+func TestGracefulRestarts(t *testing.T) {
 	s := newStage(t, "gcp-restarts", fakegoogle.Options{}, "--key-settles", "100ms")
 	s.start()
 	sub := s.service(s.project(), "reports")
@@ -261,7 +261,7 @@ func TestGracefulRestarts_C94_C95(t *testing.T) {
 	// Asked after all of it, and so answered after.
 	s.done(s.identity(s.service(sub.Project, "after")))
 	if n := s.fake.Issued(params[v1alpha1.ParamIdentity]); n != 1 {
-		t.Errorf("C-95: %d keys were issued", n)
+		t.Errorf("%d keys were issued", n)
 	}
 	access, secret := s.pair(sub)
 	if !s.reaches(access, secret, params[v1alpha1.ParamBucket]) {
@@ -271,7 +271,7 @@ func TestGracefulRestarts_C94_C95(t *testing.T) {
 
 // What Google says, however long and whatever it holds, is bounded and clean
 // before a member reads it.
-func TestHostileGoogle_C100_C152(t *testing.T) {
+func TestHostileGoogle(t *testing.T) {
 	s := newStage(t, "gcp-hostile", fakegoogle.Options{})
 	s.fake.AddHMACKey("GOOG1EHOSTILEHOSTILEHOSTILEHOSTILE", "unused", "nobody@example.com")
 	canary := "Canary" + strings.Repeat("x7Q", 20)
@@ -281,10 +281,10 @@ func TestHostileGoogle_C100_C152(t *testing.T) {
 	sub := s.service(s.project(), "reports")
 	r := s.await(s.bucket(sub, nil), "refused", func(r *v1alpha1.CloudResource) bool { return r.Status.Phase == v1alpha1.PhaseFailed })
 	if d := r.Status.Detail; len(d) > v1alpha1.MaxDetail || v1alpha1.Clean(d) != d || !strings.Contains(d, "Invalid argument") {
-		t.Errorf("C-152: %d bytes: %.200q", len(d), d)
+		t.Errorf("%d bytes: %.200q", len(d), d)
 	}
 	if text := r.Status.Detail + s.Output.String(); strings.Contains(text, canary) {
-		t.Error("C-100: what looks like a key is shown")
+		t.Error("what looks like a key is shown")
 	}
 	s.clean(sub.Project)
 }

@@ -27,8 +27,8 @@ func unhurried() fakegoogle.Options {
 }
 
 // The suite against the provider's real process, under a minted token of the
-// shipped grant, as it runs against a cluster of somebody's (C-136).
-func TestConformance_C10_C136(t *testing.T) {
+// shipped grant, as it runs against a cluster of somebody's.
+func TestConformance(t *testing.T) {
 	s := newStage(t, "gcp", unhurried())
 	s.start()
 	w := &conformance.World{Client: s.in.Admin, NamePrefix: "acme", Limit: 120 * time.Second, Keep: true,
@@ -54,13 +54,13 @@ func TestConformance_C10_C136(t *testing.T) {
 	}
 	for _, k := range s.fake.AllKeys() {
 		if out := s.Output.String() + text; strings.Contains(out, k.Secret) || strings.Contains(out, k.Access) {
-			t.Error("C-100: a key stands in the provider's logs")
+			t.Error("a key stands in the provider's logs")
 		}
 	}
 }
 
-// No request, no call; a request that goes, none either (C-105).
-func TestNothingUnasked_C3_C105_C106(t *testing.T) {
+// No request, no call; a request that goes, none either.
+func TestNothingUnasked(t *testing.T) {
 	s := newStage(t, "gcp-idle", fakegoogle.Options{})
 	s.start()
 	p := s.project()
@@ -90,18 +90,18 @@ func TestNothingUnasked_C3_C105_C106(t *testing.T) {
 	}
 	for _, c := range s.fake.Calls() {
 		if !strings.HasPrefix(c.Op, "iam.serviceAccounts.") || strings.Contains(c.Path, params[v1alpha1.ParamIdentity]) {
-			t.Errorf("C-105: %s %s", c.Op, c.Path)
+			t.Errorf("%s %s", c.Op, c.Path)
 		}
 	}
 	if a, k := s.pair(sub); a != access || k != secret || !s.reaches(a, k, params[v1alpha1.ParamBucket]) {
-		t.Error("C-106: Secret, key or bucket went with the request")
+		t.Error("Secret, key or bucket went with the request")
 	}
 	s.clean(p)
 }
 
 // Each service's key reaches its bucket and no other: what is in the Secrets is
 // tried, against the S3 API.
-func TestKeysReachTheirOwn_C78_C119_C126_C143(t *testing.T) {
+func TestKeysReachTheirOwn(t *testing.T) {
 	s := newStage(t, "gcp-keys", unhurried())
 	s.start()
 	p, q := s.project(), s.project()
@@ -122,7 +122,7 @@ func TestKeysReachTheirOwn_C78_C119_C126_C143(t *testing.T) {
 		access, secret := s.pair(sub)
 		for j, b := range buckets {
 			if got := s.reaches(access, secret, b); got != (i == j) {
-				t.Errorf("C-78: the key of %s reaches %s: %v", sub, b, got)
+				t.Errorf("the key of %s reaches %s: %v", sub, b, got)
 			}
 		}
 	}
@@ -135,7 +135,7 @@ func TestKeysReachTheirOwn_C78_C119_C126_C143(t *testing.T) {
 	}
 	access, secret := s.pair(subjects[1])
 	if s.reaches(access, secret, buckets[3]) {
-		t.Error("C-78: a service reaches the backups")
+		t.Error("a service reaches the backups")
 	}
 	// Deleted and asked for again: the Secret is there, so the second key is ended.
 	first, firstKey := s.pair(subjects[0])
@@ -144,11 +144,11 @@ func TestKeysReachTheirOwn_C78_C119_C126_C143(t *testing.T) {
 	identity := params[0][v1alpha1.ParamIdentity]
 	s.eventually("the key without a place is ended", func() bool { return len(s.fake.Keys(identity)) == 1 })
 	if a, k := s.pair(subjects[0]); a != first || k != firstKey || !s.reaches(a, k, buckets[0]) || s.fake.Issued(identity) != 2 {
-		t.Errorf("C-119: the Secret changed or its key was ended; %d issued", s.fake.Issued(identity))
+		t.Errorf("the Secret changed or its key was ended; %d issued", s.fake.Issued(identity))
 	}
 	for _, k := range s.fake.AllKeys() {
 		if k.Email == identity && k.Access != first && s.reaches(k.Access, k.Secret, buckets[0]) {
-			t.Error("C-119: the key that was ended reaches the bucket")
+			t.Error("the key that was ended reaches the bucket")
 		}
 	}
 	s.clean(p)
@@ -157,7 +157,7 @@ func TestKeysReachTheirOwn_C78_C119_C126_C143(t *testing.T) {
 
 // What somebody takes away by hand comes back, and no key is issued for it; a
 // refusal of the cloud's passes when its cause does.
-func TestRecheck_C147_C151(t *testing.T) {
+func TestRecheck(t *testing.T) {
 	s := newStage(t, "gcp-recheck", fakegoogle.Options{}, "--recheck", "1s")
 	s.start()
 	p := s.project()
@@ -174,7 +174,7 @@ func TestRecheck_C147_C151(t *testing.T) {
 	}
 	s.fake.Play(fakegoogle.Fault{Op: "iam.serviceAccounts.create", Lost: true, Times: 1}, fakegoogle.Fault{Op: "iam.serviceAccounts.setIamPolicy", Code: 503, Times: 1})
 	if r := s.done(s.identity(sub)); r.Status.Phase != v1alpha1.PhaseReady {
-		t.Errorf("C-147: after a lost answer the identity is %s", r.Status.Phase)
+		t.Errorf("after a lost answer the identity is %s", r.Status.Phase)
 	}
 	params := s.storage(sub)
 	s.done(s.apply(sub, v1alpha1.KindBucketCredential, "", params, 1))
@@ -186,7 +186,7 @@ func TestRecheck_C147_C151(t *testing.T) {
 	}
 	s.eventually("the grant comes back", func() bool { return s.reaches(access, secret, bucket) })
 	if n := s.fake.Issued(identity); n != 1 {
-		t.Errorf("C-151: %d keys were issued", n)
+		t.Errorf("%d keys were issued", n)
 	}
 	// The cloud does not answer: what is there is not taken back.
 	s.fake.Play(fakegoogle.Fault{Op: "storage.buckets.get", Code: 503})
@@ -198,8 +198,8 @@ func TestRecheck_C147_C151(t *testing.T) {
 	s.clean(p)
 }
 
-// A Secret is kept in step with Secret Manager (C-69, C-70).
-func TestSecretSync_C69_C70(t *testing.T) {
+// A Secret is kept in step with Secret Manager.
+func TestSecretSync(t *testing.T) {
 	s := newStage(t, "gcp-sync", fakegoogle.Options{}, "--sync-interval", "300ms")
 	s.start()
 	p := s.project()
@@ -225,12 +225,12 @@ func TestSecretSync_C69_C70(t *testing.T) {
 	s.eventually("the Secret follows", func() bool { return value() == "second-value-in-the-account" })
 	s.clean(p)
 	if out := s.Output.String(); strings.Contains(out, "value-in-the-account") {
-		t.Error("C-100: a value stands in the logs")
+		t.Error("a value stands in the logs")
 	}
 }
 
 // The process does not start with a key file, whatever else it has.
-func TestStart_C42_C148(t *testing.T) {
+func TestStart(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "key.json")
 	if err := os.WriteFile(path, []byte(`{"type":"service_account","private_key":"canary"}`), 0o600); err != nil {
 		t.Fatal(err)
@@ -264,7 +264,7 @@ func TestStart_C42_C148(t *testing.T) {
 
 // The suite by the command that docs/cloud/write-a-provider.md gives, as anybody
 // runs it against a cluster: the same scenarios as above, from outside.
-func TestExternalCommand_C136_C137_C138(t *testing.T) {
+func TestExternalCommand(t *testing.T) {
 	if os.Getenv("RADIAL_FAULT") != "all" {
 		t.Skip("the suite's scenarios run in TestConformance; RADIAL_FAULT=all runs them by the command too")
 	}
@@ -280,9 +280,9 @@ func TestExternalCommand_C136_C137_C138(t *testing.T) {
 		t.Errorf("%v\n%s\n%s", err, text, tail(s.Output.String()))
 	}
 	if !strings.Contains(text, "step skipped: needs a scripted account") || !strings.Contains(text, "step skipped: how many credentials were issued") {
-		t.Error("C-137, C-138: the report does not say what was skipped")
+		t.Error("the report does not say what was skipped")
 	}
 	if len(s.fake.Calls("storage.hmacKeys.create")) < 3 || len(s.fake.Calls("storage.buckets.create")) < 5 {
-		t.Error("C-136: the suite passes without having asked the provider for anything")
+		t.Error("the suite passes without having asked the provider for anything")
 	}
 }

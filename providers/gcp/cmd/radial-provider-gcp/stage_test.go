@@ -264,7 +264,7 @@ func (s *stage) clean(project string) {
 	}
 	for _, k := range s.fake.AllKeys() {
 		if strings.Contains(text.String(), k.Secret) || strings.Contains(text.String(), k.Access) {
-			s.Errorf("C-100: a key stands in a status or in the provider's logs")
+			s.Errorf("a key stands in a status or in the provider's logs")
 		}
 	}
 	if s.fake.BlindWrites() != 0 {
