@@ -18,7 +18,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
-	"github.com/radial-project/radial/internal/conceal"
+	"github.com/radial-project/radial/internal/core/redact"
 )
 
 // everything implements all kinds; bare implements none.
@@ -181,13 +181,13 @@ func TestRecovered(t *testing.T) {
 
 func TestScrub(t *testing.T) {
 	const canary = "wJalrXUtnFEMIbK7MDENGbPxRfiCYzEXAMPLEKEY99"
-	known := new(conceal.Values)
+	known := new(redact.Values)
 	known.Add("short-known")
 	for _, text := range []string{
 		"secret=" + canary, `{"secretKey": "` + canary + `"}`, "Authorization: Bearer " + canary, "https://u:" + canary + "@h/", "X-Amz-Signature=" + canary,
 		"-----BEGIN RSA PRIVATE KEY-----\n" + canary + "\n-----END RSA PRIVATE KEY-----", "-----BEGIN PRIVATE KEY-----\n" + canary, "password: 'p " + canary + "'", "it was " + canary + ", it was",
 	} {
-		if got := scrub(text); strings.Contains(got, canary) || !strings.Contains(got, conceal.Mark) {
+		if got := scrub(text); strings.Contains(got, canary) || !strings.Contains(got, redact.Mark) {
 			t.Errorf("%q is left of %q", got, text)
 		}
 	}

@@ -19,7 +19,7 @@ import (
 	"k8s.io/klog/v2"
 	ctrl "sigs.k8s.io/controller-runtime"
 
-	"github.com/radial-project/radial/internal/conceal"
+	"github.com/radial-project/radial/internal/core/redact"
 )
 
 // Connect makes the cloud's side, once the settings are known to be whole. ctx
@@ -98,7 +98,7 @@ func (c Command) Run(ctx context.Context, args []string, lookup func(string) (st
 			}
 		}
 	})
-	l, err := conceal.LogLevel(level)
+	l, err := redact.LogLevel(level)
 	errs = append(errs, err)
 	s, err := LoadSettings(c.Name, lookup)
 	if err := errors.Join(append(errs, err)...); err != nil {

@@ -30,7 +30,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/predicate"
 
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
-	"github.com/radial-project/radial/internal/apitime"
+	"github.com/radial-project/radial/internal/platform/apitime"
 )
 
 // Options are what [Run] runs with.

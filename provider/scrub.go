@@ -5,7 +5,7 @@ import (
 	"strings"
 	"unicode"
 
-	"github.com/radial-project/radial/internal/conceal"
+	"github.com/radial-project/radial/internal/core/redact"
 )
 
 // Texts of clouds end in statuses and logs. Values that are known to be secret
@@ -24,13 +24,13 @@ var (
 // conspicuous takes out what can be nothing but a secret: for words that were
 // written for a member.
 func conspicuous(text string) string {
-	text = privateKey.ReplaceAllString(text, conceal.Mark)
-	text = scheme.ReplaceAllString(text, "$1 "+conceal.Mark)
-	text = userinfo.ReplaceAllString(text, "://"+conceal.Mark+"@")
-	text = accessKey.ReplaceAllString(text, conceal.Mark)
+	text = privateKey.ReplaceAllString(text, redact.Mark)
+	text = scheme.ReplaceAllString(text, "$1 "+redact.Mark)
+	text = userinfo.ReplaceAllString(text, "://"+redact.Mark+"@")
+	text = accessKey.ReplaceAllString(text, redact.Mark)
 	return token.ReplaceAllStringFunc(text, func(s string) string {
 		if strings.ContainsFunc(s, unicode.IsUpper) && strings.ContainsFunc(s, unicode.IsLower) && strings.ContainsFunc(s, unicode.IsDigit) {
-			return conceal.Mark
+			return redact.Mark
 		}
 		return s
 	})
@@ -43,5 +43,5 @@ func scrub(text string) string {
 	if len(text) > limit {
 		text = text[:limit]
 	}
-	return conspicuous(assigned.ReplaceAllString(text, "${1}${2}"+conceal.Mark))
+	return conspicuous(assigned.ReplaceAllString(text, "${1}${2}"+redact.Mark))
 }

@@ -17,7 +17,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
-	"github.com/radial-project/radial/internal/conceal"
+	"github.com/radial-project/radial/internal/core/redact"
 )
 
 const (
@@ -46,7 +46,7 @@ type session struct {
 	obj *v1alpha1.CloudResource
 	req Request
 	// secrets are values in use, which no text of this session may hold.
-	secrets *conceal.Values
+	secrets *redact.Values
 	// superseded is that obj asks for something else than was read first.
 	superseded bool
 	// first is that nobody had claimed the request when it was read: nothing was
@@ -73,7 +73,7 @@ func (s *server) Reconcile(ctx context.Context, q reconcile.Request) (reconcile.
 		s.forget(q.NamespacedName, obj.UID)
 		return reconcile.Result{}, nil
 	}
-	n := &session{server: s, log: log.With("kind", kindLabel(obj.Spec.Kind)), obj: obj, secrets: new(conceal.Values), req: Request{
+	n := &session{server: s, log: log.With("kind", kindLabel(obj.Spec.Kind)), obj: obj, secrets: new(redact.Values), req: Request{
 		Installation: s.Settings.Installation, Subject: obj.Spec.Subject, Namespace: obj.Namespace,
 		Account: s.Settings.Account, Location: s.Settings.Location, KMSKey: s.Settings.KMSKey,
 		CreatedAt: obj.CreationTimestamp.Time,

@@ -23,7 +23,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
-	"github.com/radial-project/radial/internal/conceal"
+	"github.com/radial-project/radial/internal/core/redact"
 )
 
 // contested is an API server on which somebody else has written meanwhile: every
@@ -90,7 +90,7 @@ func newSession(read *v1alpha1.CloudResource, live client.Client, cloud Cloud, l
 		return workqueue.NewTypedItemExponentialFailureRateLimiter[types.NamespacedName](time.Second, time.Minute)
 	}
 	return &session{server: &server{Options: o, live: live, metrics: processMetrics(), retry: limiter(), stale: limiter()},
-		log: o.Log, obj: read, secrets: new(conceal.Values), req: Request{CreatedAt: read.CreationTimestamp.Time}}
+		log: o.Log, obj: read, secrets: new(redact.Values), req: Request{CreatedAt: read.CreationTimestamp.Time}}
 }
 
 // A credential that was issued for a request is ended at once if there is no

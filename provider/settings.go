@@ -6,7 +6,7 @@ import (
 	"regexp"
 	"time"
 
-	"github.com/radial-project/radial/internal/cloud"
+	"github.com/radial-project/radial/internal/core/cloud"
 )
 
 // EnvInstallation is the id of the installation, set in the provider's own

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/radial-project/radial/internal/template"
+	"github.com/radial-project/radial/internal/engine/template"
 )
 
 // TestLocal checks each recipe as far as that needs no cluster: it parses,

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/radial-project/radial/internal/template"
+	"github.com/radial-project/radial/internal/engine/template"
 )
 
 // storedPassword answers references with a Secret that holds the password.

@@ -12,8 +12,8 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation"
 
 	"github.com/radial-project/radial/installation"
-	settings "github.com/radial-project/radial/internal/config"
 	"github.com/radial-project/radial/internal/core"
+	settings "github.com/radial-project/radial/internal/platform/config"
 )
 
 // config is what the program is told, by flags or by the environment.

@@ -17,11 +17,11 @@ import (
 
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/installation"
-	"github.com/radial-project/radial/internal/clustertest"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/stack"
-	"github.com/radial-project/radial/internal/stack/filerecords"
-	"github.com/radial-project/radial/internal/stack/local"
+	"github.com/radial-project/radial/internal/engine/stack"
+	"github.com/radial-project/radial/internal/engine/stack/filerecords"
+	"github.com/radial-project/radial/internal/engine/stack/local"
+	"github.com/radial-project/radial/internal/testenv/clustertest"
 )
 
 // protectedStack is a stack of one ConfigMap, in a namespace of its own, that denies deletions.

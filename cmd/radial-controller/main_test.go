@@ -29,8 +29,8 @@ import (
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/installation"
 	"github.com/radial-project/radial/internal/cli/setup"
-	"github.com/radial-project/radial/internal/clustertest"
-	"github.com/radial-project/radial/internal/servertest"
+	"github.com/radial-project/radial/internal/testenv/clustertest"
+	"github.com/radial-project/radial/internal/testenv/servertest"
 )
 
 // runMain makes the test binary be the program, so that the tests see its real

@@ -13,7 +13,7 @@ import (
 
 	"github.com/fsnotify/fsnotify"
 
-	"github.com/radial-project/radial/internal/servertest"
+	"github.com/radial-project/radial/internal/testenv/servertest"
 )
 
 // Ready is who works, not who has only read the cluster.

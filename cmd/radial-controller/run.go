@@ -23,14 +23,14 @@ import (
 	metricsserver "sigs.k8s.io/controller-runtime/pkg/metrics/server"
 
 	"github.com/radial-project/radial/api/radapp"
-	"github.com/radial-project/radial/internal/adopt"
 	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/client/contexts"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/loopback"
-	"github.com/radial-project/radial/internal/paired"
-	"github.com/radial-project/radial/internal/provision"
-	"github.com/radial-project/radial/internal/telemetry"
+	"github.com/radial-project/radial/internal/kubernetes/deployment"
+	"github.com/radial-project/radial/internal/kubernetes/pairing"
+	"github.com/radial-project/radial/internal/kubernetes/recipe"
+	"github.com/radial-project/radial/internal/platform/loopback"
+	"github.com/radial-project/radial/internal/platform/telemetry"
 )
 
 // run wires the controllers and runs them until ctx ends.
@@ -63,17 +63,17 @@ func run(ctx context.Context, c config, log *slog.Logger) error {
 	server := client.New(c.server, client.Options{
 		UserAgent: "radial-controller/" + core.Version, Transport: contexts.FileTransport(c.serverCA, c.serverToken),
 	})
-	waker, recipesWork, deploymentsWork := paired.NewWaker(server, log), paired.NewWorking(), paired.NewWorking()
+	waker, recipesWork, deploymentsWork := pairing.NewWaker(server, log), pairing.NewWorking(), pairing.NewWorking()
 	if err := mgr.Add(waker); err != nil {
 		return err
 	}
-	if err := provision.Setup(mgr, provision.Options{Cluster: c.cluster, Server: server, Waker: waker, Working: recipesWork, Log: log}); err != nil {
+	if err := recipe.Setup(mgr, recipe.Options{Cluster: c.cluster, Server: server, Waker: waker, Working: recipesWork, Log: log}); err != nil {
 		return fmt.Errorf("cannot set up the controller of Recipes: %w", err)
 	}
-	deployments := &adopt.Reconciler{
+	deployments := &deployment.Reconciler{
 		Client: mgr.GetClient(), Reader: mgr.GetAPIReader(), API: server, Waker: waker, Working: deploymentsWork,
-		Runner: &paired.Runner{API: server, Gone: provision.OwnerGone(mgr.GetAPIReader(), c.cluster)},
-		Events: mgr.GetEventRecorder(adopt.FieldManager), Log: log, Cluster: c.cluster, Namespace: c.namespace,
+		Runner: &pairing.Runner{API: server, Gone: recipe.OwnerGone(mgr.GetAPIReader(), c.cluster)},
+		Events: mgr.GetEventRecorder(deployment.FieldManager), Log: log, Cluster: c.cluster, Namespace: c.namespace,
 	}
 	if err := deployments.Setup(ctx, mgr); err != nil {
 		return fmt.Errorf("cannot set up the controller of Deployments: %w", err)
@@ -121,7 +121,7 @@ func newManager(cfg *rest.Config, c config, logger logr.Logger) (manager.Manager
 		// the API server, and a kind that would be cached by accident fails.
 		Cache: cache.Options{
 			DefaultTransform: cache.TransformStripManagedFields(),
-			ByObject:         map[kube.Object]cache.ByObject{&radapp.Recipe{}: {}, &appsv1.Deployment{}: {Transform: adopt.Trim}},
+			ByObject:         map[kube.Object]cache.ByObject{&radapp.Recipe{}: {}, &appsv1.Deployment{}: {Transform: deployment.Trim}},
 		},
 		Client: kube.Options{Cache: &kube.CacheOptions{DisableFor: []kube.Object{
 			&corev1.Secret{}, &corev1.ConfigMap{}, &corev1.Pod{}, &corev1.Namespace{}, &appsv1.ReplicaSet{},

@@ -20,8 +20,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
 
 	"github.com/radial-project/radial/api/radapp"
-	"github.com/radial-project/radial/internal/adopt"
-	"github.com/radial-project/radial/internal/provision"
+	"github.com/radial-project/radial/internal/kubernetes/deployment"
+	"github.com/radial-project/radial/internal/kubernetes/recipe"
 )
 
 // stopTimeout is longer than a pod's grace period. A pod that is still listed
@@ -43,7 +43,7 @@ func cleanUp(ctx context.Context, cfg *rest.Config, c config, log *slog.Logger) 
 // changes no pod template and deletes nothing, and needs only the controller's
 // own grants.
 func uninstall(ctx context.Context, cfg *rest.Config, namespace string, log *slog.Logger) error {
-	c, err := kube.New(cfg, kube.Options{FieldOwner: adopt.FieldManager})
+	c, err := kube.New(cfg, kube.Options{FieldOwner: deployment.FieldManager})
 	if err != nil {
 		return err
 	}
@@ -51,8 +51,8 @@ func uninstall(ctx context.Context, cfg *rest.Config, namespace string, log *slo
 		return fmt.Errorf("cannot stop the controller in namespace %s: %w", namespace, err)
 	}
 	return errors.Join(
-		removeFinalizers(ctx, c, appsv1.SchemeGroupVersion.WithKind(adopt.Kind), adopt.Finalizer, log),
-		removeFinalizers(ctx, c, radapp.GroupVersion.WithKind(provision.Kind), radapp.RecipeFinalizer, log))
+		removeFinalizers(ctx, c, appsv1.SchemeGroupVersion.WithKind(deployment.Kind), deployment.Finalizer, log),
+		removeFinalizers(ctx, c, radapp.GroupVersion.WithKind(recipe.Kind), radapp.RecipeFinalizer, log))
 }
 
 // stopController scales the controller to zero and waits for its pods to end,

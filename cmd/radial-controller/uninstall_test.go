@@ -11,8 +11,8 @@ import (
 	kube "sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/radial-project/radial/api/radapp"
-	"github.com/radial-project/radial/internal/adopt"
-	"github.com/radial-project/radial/internal/clustertest"
+	"github.com/radial-project/radial/internal/kubernetes/deployment"
+	"github.com/radial-project/radial/internal/testenv/clustertest"
 )
 
 func must(t *testing.T, err error) {
@@ -36,7 +36,7 @@ func TestUninstallLeavesEverythingDeletable(t *testing.T) {
 	ns := clustertest.Start(t).Namespace(t, "uninstall")
 	must(t, runToEnd(t, "--uninstall", "--namespace", ns)) // It succeeds without a controller and without objects, too.
 
-	deployment := func(name string, finalizers ...string) *appsv1.Deployment {
+	newDeployment := func(name string, finalizers ...string) *appsv1.Deployment {
 		labels := map[string]string{"app": name}
 		d := &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Namespace: ns, Name: name, Finalizers: finalizers}}
 		d.Spec.Selector, d.Spec.Template.Labels = &metav1.LabelSelector{MatchLabels: labels}, labels
@@ -44,7 +44,7 @@ func TestUninstallLeavesEverythingDeletable(t *testing.T) {
 		must(t, install.admin.Create(t.Context(), d))
 		return d
 	}
-	controller, web := deployment("radial-controller"), deployment("web", adopt.Finalizer, "example.com/other")
+	controller, web := newDeployment("radial-controller"), newDeployment("web", deployment.Finalizer, "example.com/other")
 	recipe := &radapp.Recipe{
 		ObjectMeta: metav1.ObjectMeta{Namespace: ns, Name: "db", Finalizers: []string{radapp.RecipeFinalizer}},
 		Spec:       radapp.RecipeSpec{Type: "Applications.Datastores/redisCaches"},

@@ -9,8 +9,8 @@ import (
 	"os"
 
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
-	"github.com/radial-project/radial/internal/cloud"
-	settings "github.com/radial-project/radial/internal/config"
+	"github.com/radial-project/radial/internal/core/cloud"
+	settings "github.com/radial-project/radial/internal/platform/config"
 )
 
 // config is what the program is told: by flags how it runs, by the ANKKA_

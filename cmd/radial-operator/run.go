@@ -23,9 +23,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/manager"
 	metricsserver "sigs.k8s.io/controller-runtime/pkg/metrics/server"
 
-	"github.com/radial-project/radial/internal/apitime"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/service"
+	"github.com/radial-project/radial/internal/kubernetes/service"
+	"github.com/radial-project/radial/internal/platform/apitime"
 )
 
 // lease is the name that the operator's grant is for.

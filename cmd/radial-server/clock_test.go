@@ -7,7 +7,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/radial-project/radial/internal/pgtest"
+	"github.com/radial-project/radial/internal/testenv/pgtest"
 )
 
 func TestServerGoesByTheClockOfTheDatabase(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"github.com/radial-project/radial/internal/pgtest"
+	"github.com/radial-project/radial/internal/testenv/pgtest"
 )
 
 func TestConfiguration(t *testing.T) {

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/radial-project/radial/internal/auth"
-	"github.com/radial-project/radial/internal/confine"
+	"github.com/radial-project/radial/internal/controlplane/auth"
+	"github.com/radial-project/radial/internal/controlplane/confine"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/store"
 )

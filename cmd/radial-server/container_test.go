@@ -11,7 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	clientset "k8s.io/client-go/kubernetes"
 
-	"github.com/radial-project/radial/internal/clustertest"
+	"github.com/radial-project/radial/internal/testenv/clustertest"
 )
 
 // TestKillDuringRendering kills the process while a container is rolled out:

@@ -11,13 +11,13 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/radial-project/radial/internal/auth/front"
-	"github.com/radial-project/radial/internal/auth/serving"
-	"github.com/radial-project/radial/internal/config"
+	"github.com/radial-project/radial/internal/controlplane/auth/gateway"
+	"github.com/radial-project/radial/internal/controlplane/auth/serving"
+	"github.com/radial-project/radial/internal/controlplane/resource"
+	"github.com/radial-project/radial/internal/controlplane/worker"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/dynamic"
-	extensions "github.com/radial-project/radial/internal/extension/registry"
-	"github.com/radial-project/radial/internal/operation"
+	extensions "github.com/radial-project/radial/internal/engine/extension/registry"
+	"github.com/radial-project/radial/internal/platform/config"
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/store/address"
 )
@@ -51,7 +51,7 @@ type options struct {
 	shutdown      time.Duration
 	metricsListen string
 	limits        limits
-	front         front.Flags
+	front         gateway.Flags
 	extensions    extensions.Flags
 	pprof         bool
 }
@@ -110,10 +110,10 @@ answers the API only, --api=false works only and answers its health.`,
 	f.StringVar(&c.readyFile, "ready-file", "", "`file` to write the API's URL to when it answers")
 	f.BoolVar(&c.api, "api", true, "answer the API; health is answered in any case")
 	f.BoolVar(&c.workers, "workers", true, "work on operations")
-	f.IntVar(&c.maxOperations, "max-operation-concurrency", operation.DefaultConcurrency, "how many operations run at a time")
-	f.DurationVar(&c.lease, "lease", operation.DefaultLease, "how long a worker holds an operation without saying that it lives")
+	f.IntVar(&c.maxOperations, "max-operation-concurrency", worker.DefaultConcurrency, "how many operations run at a time")
+	f.DurationVar(&c.lease, "lease", worker.DefaultLease, "how long a worker holds an operation without saying that it lives")
 	f.DurationVar(&c.deadline, "operation-deadline", 24*time.Hour, "how long an operation may take")
-	f.DurationVar(&c.recipe, "recipe-deadline", dynamic.DefaultRecipeDeadline, "how long one run of a recipe may take")
+	f.DurationVar(&c.recipe, "recipe-deadline", resource.DefaultRecipeDeadline, "how long one run of a recipe may take")
 	f.StringSliceVar(&c.templateHosts, "template-hosts", nil, "`hosts` of registries and web servers that linked templates of deployments may be fetched from; * is any (in developer mode all are, and files)")
 	c.addresses.add(f)
 	f.DurationVar(&c.keptHistory, "keep-operations", store.KeptOperations, "how long operations that ended can be looked at")

@@ -11,17 +11,17 @@ import (
 	"k8s.io/client-go/rest"
 	"k8s.io/klog/v2"
 
-	"github.com/radial-project/radial/internal/auth"
-	"github.com/radial-project/radial/internal/auth/front"
+	"github.com/radial-project/radial/internal/controlplane/auth"
+	"github.com/radial-project/radial/internal/controlplane/auth/gateway"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/scope"
+	"github.com/radial-project/radial/internal/engine/scope"
 )
 
 // door is what stands before the API: nothing in developer mode.
-type door struct{ *front.Front }
+type door struct{ *gateway.Front }
 
 // prepareFront returns the dependencies of the front that need no store.
-func prepareFront(ctx context.Context, c options, log *slog.Logger) (d front.Deps, err error) {
+func prepareFront(ctx context.Context, c options, log *slog.Logger) (d gateway.Deps, err error) {
 	d.Log = log
 	if c.front.Developer() {
 		d.Log.Warn("developer mode: the API is open to every program of this machine, without TLS and without authentication")
@@ -42,7 +42,7 @@ func prepareFront(ctx context.Context, c options, log *slog.Logger) (d front.Dep
 	return d, err
 }
 
-func openFront(ctx context.Context, c options, d front.Deps) (door, error) {
+func openFront(ctx context.Context, c options, d gateway.Deps) (door, error) {
 	if c.front.Developer() {
 		return door{}, nil
 	}

@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"os"
 
-	"github.com/radial-project/radial/internal/cloud"
-	"github.com/radial-project/radial/internal/project"
-	"github.com/radial-project/radial/internal/scope"
+	"github.com/radial-project/radial/internal/controlplane/project"
+	"github.com/radial-project/radial/internal/core/cloud"
+	"github.com/radial-project/radial/internal/engine/scope"
 )
 
 // installation is what the environment says of an installation with services

@@ -9,11 +9,11 @@ import (
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/clientcmd"
 
+	"github.com/radial-project/radial/internal/controlplane/server"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/seal"
-	"github.com/radial-project/radial/internal/seal/keysource"
-	"github.com/radial-project/radial/internal/server"
 	"github.com/radial-project/radial/internal/store/address"
+	"github.com/radial-project/radial/internal/store/seal"
+	"github.com/radial-project/radial/internal/store/seal/keysource"
 )
 
 // keyOptions say where the key lies that wraps the data keysets, and how those

@@ -7,8 +7,8 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"github.com/radial-project/radial/internal/config"
-	"github.com/radial-project/radial/internal/quota"
+	"github.com/radial-project/radial/internal/controlplane/quota"
+	"github.com/radial-project/radial/internal/platform/config"
 	"github.com/radial-project/radial/internal/store"
 )
 

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/radial-project/radial/internal/pgtest"
+	"github.com/radial-project/radial/internal/testenv/pgtest"
 )
 
 // user is an authenticated client of a running server.

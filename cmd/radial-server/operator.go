@@ -9,9 +9,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/radial-project/radial/internal/auth/serving"
-	"github.com/radial-project/radial/internal/loopback"
-	"github.com/radial-project/radial/internal/telemetry"
+	"github.com/radial-project/radial/internal/controlplane/auth/serving"
+	"github.com/radial-project/radial/internal/platform/loopback"
+	"github.com/radial-project/radial/internal/platform/telemetry"
 )
 
 // defaultOperator is where /metrics is served unless --metrics-listen says

@@ -6,19 +6,19 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"github.com/radial-project/radial/internal/oci"
-	"github.com/radial-project/radial/internal/outgoing"
+	"github.com/radial-project/radial/internal/engine/oci"
+	"github.com/radial-project/radial/internal/platform/httpclient"
 )
 
 // addressOptions say which addresses the server connects to when users name them.
 type addressOptions struct {
 	allowed []string
 	// policy allows only public addresses until parse has run.
-	policy outgoing.Policy
+	policy httpclient.Policy
 }
 
 func (a *addressOptions) add(f *pflag.FlagSet) {
-	f.StringSliceVar(&a.allowed, outgoing.AllowFlag, nil,
+	f.StringSliceVar(&a.allowed, httpclient.AllowFlag, nil,
 		"private or loopback `destinations` that users' kubeconfigs, recipes and linked templates may lead to: "+
 			"HOST[:PORT], *.DOMAIN, IP[:PORT] or CIDR; * is all but link-local ones, as in developer mode")
 }
@@ -28,9 +28,9 @@ func (a *addressOptions) parse(developerMode bool) error {
 	if developerMode {
 		entries = append(entries, "*")
 	}
-	policy, err := outgoing.ParsePolicy(entries)
+	policy, err := httpclient.ParsePolicy(entries)
 	if err != nil {
-		return fmt.Errorf("--%s: %w", outgoing.AllowFlag, err)
+		return fmt.Errorf("--%s: %w", httpclient.AllowFlag, err)
 	}
 	a.policy = *policy
 	return nil
@@ -38,7 +38,7 @@ func (a *addressOptions) parse(developerMode bool) error {
 
 // templateAddresses is the policy for recipes and linked templates, which also
 // trusts the hosts that the operator named as sources of templates.
-func templateAddresses(c options) *outgoing.Policy {
+func templateAddresses(c options) *httpclient.Policy {
 	return c.addresses.policy.WithHosts(c.templateHosts)
 }
 

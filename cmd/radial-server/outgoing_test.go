@@ -7,9 +7,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/radial-project/radial/internal/extension"
-	"github.com/radial-project/radial/internal/oci"
-	"github.com/radial-project/radial/internal/template"
+	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/engine/oci"
+	"github.com/radial-project/radial/internal/engine/template"
 )
 
 func TestFlagsDecideWhichAddressesUsersReach(t *testing.T) {

@@ -12,12 +12,12 @@ import (
 	"k8s.io/client-go/tools/clientcmd"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/extension"
-	"github.com/radial-project/radial/internal/extension/kubernetes"
-	"github.com/radial-project/radial/internal/scope"
-	"github.com/radial-project/radial/internal/scope/azure"
+	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
+	"github.com/radial-project/radial/internal/engine/scope"
+	"github.com/radial-project/radial/internal/engine/scope/azure"
+	"github.com/radial-project/radial/internal/platform/telemetry"
 	"github.com/radial-project/radial/internal/store"
-	"github.com/radial-project/radial/internal/telemetry"
 )
 
 // places resolves where the resources of templates go: the clusters that the

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/extension"
+	"github.com/radial-project/radial/internal/engine/extension"
 )
 
 // TestPlaces starts with places that can and cannot be: what is wrong is said

@@ -18,8 +18,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/radial-project/radial/internal/clustertest"
-	"github.com/radial-project/radial/internal/pgtest"
+	"github.com/radial-project/radial/internal/testenv/clustertest"
+	"github.com/radial-project/radial/internal/testenv/pgtest"
 )
 
 // runMain makes this test binary the program itself, so that tests can start

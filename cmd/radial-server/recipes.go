@@ -6,20 +6,20 @@ import (
 
 	"github.com/google/uuid"
 
-	"github.com/radial-project/radial/internal/auth"
-	"github.com/radial-project/radial/internal/confine"
-	"github.com/radial-project/radial/internal/container"
+	"github.com/radial-project/radial/internal/controlplane/auth"
+	"github.com/radial-project/radial/internal/controlplane/confine"
+	"github.com/radial-project/radial/internal/controlplane/container"
+	"github.com/radial-project/radial/internal/controlplane/deployment"
+	"github.com/radial-project/radial/internal/controlplane/manifest"
+	"github.com/radial-project/radial/internal/controlplane/observe"
+	"github.com/radial-project/radial/internal/controlplane/server"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/deployment"
-	"github.com/radial-project/radial/internal/extension"
-	"github.com/radial-project/radial/internal/manifest"
-	"github.com/radial-project/radial/internal/observe"
-	"github.com/radial-project/radial/internal/oci"
-	"github.com/radial-project/radial/internal/recipe"
-	"github.com/radial-project/radial/internal/recipe/template"
-	"github.com/radial-project/radial/internal/server"
+	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/engine/oci"
+	"github.com/radial-project/radial/internal/engine/recipe"
+	"github.com/radial-project/radial/internal/engine/recipe/template"
+	"github.com/radial-project/radial/internal/platform/telemetry"
 	"github.com/radial-project/radial/internal/store"
-	"github.com/radial-project/radial/internal/telemetry"
 )
 
 // recipes puts the engine together with the drivers of this release: ARM

@@ -7,9 +7,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/radial-project/radial/internal/feed"
-	"github.com/radial-project/radial/internal/seal"
-	"github.com/radial-project/radial/internal/server"
+	"github.com/radial-project/radial/internal/controlplane/server"
+	"github.com/radial-project/radial/internal/store/changefeed"
+	"github.com/radial-project/radial/internal/store/seal"
 	"github.com/radial-project/radial/internal/store/sqlite"
 )
 
@@ -35,7 +35,7 @@ func TestReleasedRoutesStillExist(t *testing.T) {
 	must(err)
 	sealer, err := seal.Open(t.Context(), db, key)
 	must(err)
-	s, err := server.New(t.Context(), server.Options{Store: db, Feed: feed.New(), Sealer: sealer})
+	s, err := server.New(t.Context(), server.Options{Store: db, Feed: changefeed.New(), Sealer: sealer})
 	must(err)
 	wantReleased(t, "released-routes.txt", s.Routes())
 }

@@ -18,18 +18,18 @@ import (
 	"github.com/google/uuid"
 	ctrllog "sigs.k8s.io/controller-runtime/pkg/log"
 
-	"github.com/radial-project/radial/internal/arm"
-	"github.com/radial-project/radial/internal/auth"
+	"github.com/radial-project/radial/internal/controlplane/armhttp"
+	"github.com/radial-project/radial/internal/controlplane/auth"
+	"github.com/radial-project/radial/internal/controlplane/manifest"
+	"github.com/radial-project/radial/internal/controlplane/observe"
+	"github.com/radial-project/radial/internal/controlplane/server"
 	"github.com/radial-project/radial/internal/core"
-	extensions "github.com/radial-project/radial/internal/extension/registry"
-	"github.com/radial-project/radial/internal/feed"
-	"github.com/radial-project/radial/internal/manifest"
-	"github.com/radial-project/radial/internal/observe"
-	"github.com/radial-project/radial/internal/seal"
-	"github.com/radial-project/radial/internal/server"
+	extensions "github.com/radial-project/radial/internal/engine/extension/registry"
+	"github.com/radial-project/radial/internal/platform/telemetry"
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/store/address"
-	"github.com/radial-project/radial/internal/telemetry"
+	"github.com/radial-project/radial/internal/store/changefeed"
+	"github.com/radial-project/radial/internal/store/seal"
 )
 
 // run serves until ctx ends, and then until what is under way has ended.
@@ -60,7 +60,7 @@ func run(ctx context.Context, c options, log *slog.Logger) (err error) {
 	stopProbes := operator.serve(frontDeps.Certificates)
 	defer stopProbes()
 
-	broker := feed.New()
+	broker := changefeed.New()
 	opened, err := awaitStore(ctx, start, func() (store.Store, error) {
 		return c.keptAt.Open(ctx, address.Options{Listener: broker.Publish, Hint: broker.Hint, Committed: operator.metrics.Committed, Log: log})
 	})
@@ -124,7 +124,7 @@ func run(ctx context.Context, c options, log *slog.Logger) (err error) {
 		Handler: telemetry.Handler(operator.metrics, door.before(handler(c, s))),
 		// ReadTimeout also covers bodies that no handler reads. Answers have deadlines
 		// of their own (package arm), since long polls and streams may last.
-		ReadTimeout:       arm.BodyTimeout,
+		ReadTimeout:       armhttp.BodyTimeout,
 		ReadHeaderTimeout: 10 * time.Second,
 		IdleTimeout:       2 * time.Minute,
 		MaxHeaderBytes:    64 << 10,

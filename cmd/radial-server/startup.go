@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/platform/telemetry"
 	"github.com/radial-project/radial/internal/store"
-	"github.com/radial-project/radial/internal/telemetry"
 )
 
 const (

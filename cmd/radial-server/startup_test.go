@@ -8,9 +8,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/radial-project/radial/internal/pgtest"
+	"github.com/radial-project/radial/internal/platform/telemetry"
 	"github.com/radial-project/radial/internal/store/sqlite"
-	"github.com/radial-project/radial/internal/telemetry"
+	"github.com/radial-project/radial/internal/testenv/pgtest"
 )
 
 func TestServerWaitsForItsDatabaseAndLogsOutages(t *testing.T) {

@@ -20,7 +20,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
-	"github.com/radial-project/radial/internal/ankkatest"
+	"github.com/radial-project/radial/internal/testenv/ankkatest"
 )
 
 // The grants in whole, written out once more: what the seed says a provider

@@ -22,8 +22,8 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/radial-project/radial/installation/ankka"
-	"github.com/radial-project/radial/internal/ankkatest"
-	"github.com/radial-project/radial/internal/cloud"
+	"github.com/radial-project/radial/internal/core/cloud"
+	"github.com/radial-project/radial/internal/testenv/ankkatest"
 )
 
 // render runs kustomize over the manifests, with files added to them.

@@ -17,7 +17,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
-	"github.com/radial-project/radial/internal/ankkatest"
+	"github.com/radial-project/radial/internal/testenv/ankkatest"
 )
 
 // owner makes the service that requests are for, as the control plane would.

@@ -17,10 +17,10 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"github.com/radial-project/radial/internal/cli"
-	"github.com/radial-project/radial/internal/clustertest"
-	"github.com/radial-project/radial/internal/ocitest"
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/store/sqlite"
+	"github.com/radial-project/radial/internal/testenv/clustertest"
+	"github.com/radial-project/radial/internal/testenv/ocitest"
 )
 
 // TestMain makes this test program the command line itself when a script calls it.

@@ -20,8 +20,8 @@ import (
 	"github.com/radial-project/radial/internal/cli/setup"
 	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/document"
-	"github.com/radial-project/radial/internal/template"
+	"github.com/radial-project/radial/internal/core/document"
+	"github.com/radial-project/radial/internal/engine/template"
 )
 
 // deployFlags are what radial deploy is told.

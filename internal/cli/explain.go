@@ -11,7 +11,7 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/cli/dev"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/document"
+	"github.com/radial-project/radial/internal/core/document"
 )
 
 // pending is an operation that this run waits for.

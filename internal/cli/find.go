@@ -10,9 +10,9 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/cli/setup"
 	"github.com/radial-project/radial/internal/client"
+	"github.com/radial-project/radial/internal/controlplane/manifest"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/manifest"
-	"github.com/radial-project/radial/internal/schema"
+	"github.com/radial-project/radial/internal/core/schema"
 )
 
 // plane is the id of the plane that resources live in.

@@ -13,7 +13,7 @@ import (
 	"github.com/radial-project/radial/installation"
 	"github.com/radial-project/radial/internal/cli/setup"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/oci"
+	"github.com/radial-project/radial/internal/engine/oci"
 )
 
 // initialised is what init did.

@@ -10,7 +10,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/radial-project/radial/api/arm"
-	"github.com/radial-project/radial/internal/document"
+	"github.com/radial-project/radial/internal/core/document"
 )
 
 // readFile reads a text file, or standard input for "-".

@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/radial-project/radial/internal/template"
+	"github.com/radial-project/radial/internal/engine/template"
 )
 
 func TestSecretFromFileIsTheSameInEveryEncoding(t *testing.T) {

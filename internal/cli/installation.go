@@ -12,7 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/schema"
+	"github.com/radial-project/radial/internal/core/schema"
 )
 
 // plain asks a route of organizations, projects or services.

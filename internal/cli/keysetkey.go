@@ -6,7 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/radial-project/radial/internal/seal"
+	"github.com/radial-project/radial/internal/store/seal"
 )
 
 func (s *session) keysetKeyCommand() *cobra.Command {

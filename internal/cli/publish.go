@@ -3,7 +3,7 @@ package cli
 import (
 	"github.com/spf13/cobra"
 
-	"github.com/radial-project/radial/internal/oci"
+	"github.com/radial-project/radial/internal/engine/oci"
 )
 
 // published is what recipe publish answers.

@@ -13,7 +13,7 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/cli/setup"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/document"
+	"github.com/radial-project/radial/internal/core/document"
 )
 
 func (s *session) resourceCommand() *cobra.Command {

@@ -8,7 +8,7 @@ import (
 
 	"github.com/radial-project/radial/internal/cli/setup"
 	"github.com/radial-project/radial/internal/client"
-	"github.com/radial-project/radial/internal/manifest"
+	"github.com/radial-project/radial/internal/controlplane/manifest"
 )
 
 func (s *session) resourceProviderCommand() *cobra.Command {

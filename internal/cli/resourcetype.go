@@ -14,9 +14,9 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/cli/setup"
 	"github.com/radial-project/radial/internal/client"
+	"github.com/radial-project/radial/internal/controlplane/manifest"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/document"
-	"github.com/radial-project/radial/internal/manifest"
+	"github.com/radial-project/radial/internal/core/document"
 )
 
 func (s *session) resourceTypeCommand() *cobra.Command {

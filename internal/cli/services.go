@@ -11,8 +11,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/descriptor"
-	"github.com/radial-project/radial/internal/document"
+	"github.com/radial-project/radial/internal/core/descriptor"
+	"github.com/radial-project/radial/internal/core/document"
 )
 
 type serviceShown struct {

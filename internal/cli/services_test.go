@@ -13,10 +13,10 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
-	"github.com/radial-project/radial/internal/ankkatest"
-	"github.com/radial-project/radial/internal/cloud"
-	"github.com/radial-project/radial/internal/project"
-	"github.com/radial-project/radial/internal/servertest"
+	"github.com/radial-project/radial/internal/controlplane/project"
+	"github.com/radial-project/radial/internal/core/cloud"
+	"github.com/radial-project/radial/internal/testenv/ankkatest"
+	"github.com/radial-project/radial/internal/testenv/servertest"
 )
 
 var projects atomic.Int64

@@ -13,9 +13,9 @@ import (
 	"github.com/radial-project/radial/internal/cli/setup"
 	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/extension"
-	"github.com/radial-project/radial/internal/stack"
-	"github.com/radial-project/radial/internal/template"
+	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/engine/stack"
+	"github.com/radial-project/radial/internal/engine/template"
 )
 
 // stackFlags are what the commands about stacks are told.

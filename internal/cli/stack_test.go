@@ -6,9 +6,9 @@ import (
 	"testing"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/deploy"
-	"github.com/radial-project/radial/internal/stack"
-	"github.com/radial-project/radial/internal/stack/local"
+	"github.com/radial-project/radial/internal/engine/deploy"
+	"github.com/radial-project/radial/internal/engine/stack"
+	"github.com/radial-project/radial/internal/engine/stack/local"
 )
 
 // What a person is asked to agree to is what goes, also where the record is behind.

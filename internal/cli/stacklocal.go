@@ -14,14 +14,14 @@ import (
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/cli/setup"
+	"github.com/radial-project/radial/internal/controlplane/deployment"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/deploy"
-	"github.com/radial-project/radial/internal/deployment"
-	"github.com/radial-project/radial/internal/extension/registry"
-	"github.com/radial-project/radial/internal/stack"
-	"github.com/radial-project/radial/internal/stack/clusterrecords"
-	"github.com/radial-project/radial/internal/stack/filerecords"
-	"github.com/radial-project/radial/internal/stack/local"
+	"github.com/radial-project/radial/internal/engine/deploy"
+	"github.com/radial-project/radial/internal/engine/extension/registry"
+	"github.com/radial-project/radial/internal/engine/stack"
+	"github.com/radial-project/radial/internal/engine/stack/clusterrecords"
+	"github.com/radial-project/radial/internal/engine/stack/filerecords"
+	"github.com/radial-project/radial/internal/engine/stack/local"
 )
 
 // localFlags say how to work without a control plane.

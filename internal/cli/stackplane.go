@@ -12,10 +12,10 @@ import (
 
 	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/deploy"
-	"github.com/radial-project/radial/internal/document"
-	"github.com/radial-project/radial/internal/extension"
-	"github.com/radial-project/radial/internal/stack"
+	"github.com/radial-project/radial/internal/core/document"
+	"github.com/radial-project/radial/internal/engine/deploy"
+	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/engine/stack"
 )
 
 // planeStacks are the stacks of the control plane.

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"github.com/radial-project/radial/internal/document"
+	"github.com/radial-project/radial/internal/core/document"
 )
 
 // view is what a command has to show: data for programs, and a table or a text for people.

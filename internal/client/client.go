@@ -35,7 +35,7 @@ import (
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/telemetry"
+	"github.com/radial-project/radial/internal/platform/telemetry"
 )
 
 // maxAnswer bounds what is read of one answer, in bytes.

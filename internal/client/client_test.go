@@ -15,8 +15,8 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/recipe"
-	"github.com/radial-project/radial/internal/servertest"
+	"github.com/radial-project/radial/internal/engine/recipe"
+	"github.com/radial-project/radial/internal/testenv/servertest"
 )
 
 var redis = core.GroupID("default").Resource("Applications.Datastores/redisCaches", "db")

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/document"
+	"github.com/radial-project/radial/internal/core/document"
 )
 
 // APIVersionDeployments is the version by which deployments are asked for.

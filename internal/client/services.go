@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/document"
+	"github.com/radial-project/radial/internal/core/document"
 )
 
 // Plain asks one of the routes of organizations, projects and services, and reads

@@ -5,15 +5,15 @@ import (
 	"net/http/httptest"
 	"testing"
 
-	"github.com/radial-project/radial/internal/arm"
 	"github.com/radial-project/radial/internal/client"
+	"github.com/radial-project/radial/internal/controlplane/armhttp"
 	"github.com/radial-project/radial/internal/core"
 )
 
 func TestTooManyRequestsIsReportedAsAnOutage(t *testing.T) {
 	t.Parallel()
 	busy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		arm.WriteError(w, core.Errorf(core.CodeTooManyRequests, "too many"))
+		armhttp.WriteError(w, core.Errorf(core.CodeTooManyRequests, "too many"))
 	}))
 	defer busy.Close()
 	_, _, err := client.New(busy.URL, client.Options{}).Get(t.Context(), redis, "v")

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"unicode"
 
-	"github.com/radial-project/radial/internal/fuzztest"
+	"github.com/radial-project/radial/internal/testenv/fuzztest"
 )
 
 func TestParseID(t *testing.T) {

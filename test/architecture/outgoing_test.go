@@ -24,13 +24,13 @@ var (
 
 // ownClients lists, by file, the clients that go nowhere on behalf of a user.
 var ownClients = map[string]struct{ name, reason string }{
-	"internal/auth/front/front.go":         {"NewForConfig", "asks the server's own cluster who is calling"},
-	"internal/project/cluster.go":          {"NewForConfig", "writes projects to the server's own cluster"},
-	"internal/seal/keysource/keysource.go": {"NewForConfig", "reads the key from the server's own cluster"},
-	"internal/seal/keysource/plugin.go":    {"NewClient", "uses the Unix socket of the key plug-in"},
-	"internal/extension/local/process.go":  {"NewClient", "uses the Unix socket of a child process"},
-	"internal/oci/publish.go":              {"Client", "is called by the command line only"},
-	"internal/telemetry/span.go":           {"DefaultTransport", "wraps the transport of its caller"},
+	"internal/controlplane/auth/gateway/gateway.go": {"NewForConfig", "asks the server's own cluster who is calling"},
+	"internal/controlplane/project/cluster.go":      {"NewForConfig", "writes projects to the server's own cluster"},
+	"internal/store/seal/keysource/keysource.go":    {"NewForConfig", "reads the key from the server's own cluster"},
+	"internal/store/seal/keysource/plugin.go":       {"NewClient", "uses the Unix socket of the key plug-in"},
+	"internal/engine/extension/local/process.go":    {"NewClient", "uses the Unix socket of a child process"},
+	"internal/engine/oci/publish.go":                {"Client", "is called by the command line only"},
+	"internal/platform/telemetry/span.go":           {"DefaultTransport", "wraps the transport of its caller"},
 }
 
 func TestServerBuildsHTTPClientsInOnePlace(t *testing.T) {
@@ -42,7 +42,7 @@ func TestServerBuildsHTTPClientsInOnePlace(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, file := range files {
-			if strings.HasSuffix(file, "_test.go") || packages[i] == "internal/outgoing" {
+			if strings.HasSuffix(file, "_test.go") || packages[i] == "internal/platform/httpclient" {
 				continue
 			}
 			imported, built := clientsIn(t, file, nil)
@@ -55,7 +55,7 @@ func TestServerBuildsHTTPClientsInOnePlace(t *testing.T) {
 			for _, name := range built {
 				used[file] = true
 				if !strings.HasSuffix(name, "."+ownClients[file].name) {
-					t.Errorf("%s uses %s: get the client from internal/outgoing", file, name)
+					t.Errorf("%s uses %s: get the client from internal/platform/httpclient", file, name)
 				}
 			}
 		}

@@ -15,10 +15,10 @@ import (
 	"k8s.io/client-go/tools/clientcmd"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/deploy"
-	"github.com/radial-project/radial/internal/extension"
-	"github.com/radial-project/radial/internal/extension/kubernetes"
-	"github.com/radial-project/radial/internal/scope"
+	"github.com/radial-project/radial/internal/engine/deploy"
+	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
+	"github.com/radial-project/radial/internal/engine/scope"
 )
 
 const (

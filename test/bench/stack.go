@@ -17,9 +17,9 @@ import (
 	"k8s.io/client-go/dynamic"
 	"k8s.io/client-go/tools/clientcmd"
 
-	"github.com/radial-project/radial/internal/stack"
-	"github.com/radial-project/radial/internal/stack/filerecords"
-	"github.com/radial-project/radial/internal/stack/local"
+	"github.com/radial-project/radial/internal/engine/stack"
+	"github.com/radial-project/radial/internal/engine/stack/filerecords"
+	"github.com/radial-project/radial/internal/engine/stack/local"
 )
 
 const (

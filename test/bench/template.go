@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/radial-project/radial/internal/template"
+	"github.com/radial-project/radial/internal/engine/template"
 )
 
 // evaluate parses, plans and evaluates a template of 800 resources and about 5,000

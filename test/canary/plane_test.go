@@ -23,7 +23,7 @@ import (
 
 	"k8s.io/client-go/rest"
 
-	"github.com/radial-project/radial/internal/clustertest"
+	"github.com/radial-project/radial/internal/testenv/clustertest"
 )
 
 func TestMain(m *testing.M) { clustertest.Main(m) }

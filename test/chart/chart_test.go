@@ -20,7 +20,7 @@ import (
 	utilyaml "k8s.io/apimachinery/pkg/util/yaml"
 
 	"github.com/radial-project/radial/installation"
-	"github.com/radial-project/radial/internal/clustertest"
+	"github.com/radial-project/radial/internal/testenv/clustertest"
 )
 
 const chartDir = "../../charts/radial"

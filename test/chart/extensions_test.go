@@ -7,7 +7,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/yaml"
 
-	extensions "github.com/radial-project/radial/internal/extension/registry"
+	extensions "github.com/radial-project/radial/internal/engine/extension/registry"
 )
 
 // Extensions of the values are the server's: their registrations are taken by

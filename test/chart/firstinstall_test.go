@@ -17,8 +17,8 @@ import (
 	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
 
 	"github.com/radial-project/radial/internal/cli/setup"
-	"github.com/radial-project/radial/internal/clustertest"
-	"github.com/radial-project/radial/internal/ocitest"
+	"github.com/radial-project/radial/internal/testenv/clustertest"
+	"github.com/radial-project/radial/internal/testenv/ocitest"
 )
 
 // terminal is an administrator's shell, with the kubeconfig contexts central (the current one) and east.

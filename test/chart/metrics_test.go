@@ -19,9 +19,9 @@ import (
 	_ "sigs.k8s.io/controller-runtime/pkg/controller" // its metrics are the controller's
 	controllermetrics "sigs.k8s.io/controller-runtime/pkg/metrics"
 
-	"github.com/radial-project/radial/internal/audit"
-	"github.com/radial-project/radial/internal/observe"
-	"github.com/radial-project/radial/internal/telemetry"
+	"github.com/radial-project/radial/internal/controlplane/audit"
+	"github.com/radial-project/radial/internal/controlplane/observe"
+	"github.com/radial-project/radial/internal/platform/telemetry"
 )
 
 var update = flag.Bool("update", false, "write the table of metrics into docs/operate.md")

@@ -25,8 +25,8 @@ import (
 
 	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/client/contexts"
-	"github.com/radial-project/radial/internal/clustertest"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/testenv/clustertest"
 )
 
 // process is a program of bin/ that runs as the chart says, on this machine.

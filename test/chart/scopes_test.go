@@ -7,7 +7,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/yaml"
 
-	"github.com/radial-project/radial/internal/scope"
+	"github.com/radial-project/radial/internal/engine/scope"
 )
 
 // Member clusters of the values are the server's, and their kubeconfigs lie where

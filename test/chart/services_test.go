@@ -15,7 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"github.com/radial-project/radial/installation/ankka"
-	"github.com/radial-project/radial/internal/cloud"
+	"github.com/radial-project/radial/internal/core/cloud"
 )
 
 // platform is services.platform with a value for each key that no other key

@@ -18,7 +18,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/template"
+	"github.com/radial-project/radial/internal/engine/template"
 )
 
 // compiledFiles is testdata/compiled.yaml: how the peer's compiled recipes and

@@ -13,7 +13,7 @@ import (
 	"testing"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/recipe"
+	"github.com/radial-project/radial/internal/engine/recipe"
 )
 
 // recordings are the values that a recorded test of the peer sends and expects.

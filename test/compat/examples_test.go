@@ -13,8 +13,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/radial-project/radial/internal/recipe"
-	"github.com/radial-project/radial/internal/servertest"
+	"github.com/radial-project/radial/internal/engine/recipe"
+	"github.com/radial-project/radial/internal/testenv/servertest"
 )
 
 // example is one recorded example of an API description: an operation, what is

@@ -11,8 +11,8 @@ import (
 	"testing"
 
 	"github.com/radial-project/radial/internal/cli"
+	"github.com/radial-project/radial/internal/controlplane/manifest"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/manifest"
 )
 
 // TestManifestRecordings reads the manifests that the peer's own tests

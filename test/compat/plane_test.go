@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/radial-project/radial/internal/recipe"
-	"github.com/radial-project/radial/internal/servertest"
+	"github.com/radial-project/radial/internal/engine/recipe"
+	"github.com/radial-project/radial/internal/testenv/servertest"
 )
 
 // checkout returns the folder that a variable names, and skips where it names none.

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/radial-project/radial/internal/servertest"
+	"github.com/radial-project/radial/internal/testenv/servertest"
 )
 
 // A step sends a recorded request and expects the recorded answer. Files are

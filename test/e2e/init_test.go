@@ -11,8 +11,8 @@ import (
 
 	"github.com/fsnotify/fsnotify"
 
-	"github.com/radial-project/radial/internal/clustertest"
-	"github.com/radial-project/radial/internal/ocitest"
+	"github.com/radial-project/radial/internal/testenv/clustertest"
+	"github.com/radial-project/radial/internal/testenv/ocitest"
 )
 
 // initialised is what the tests read of `radial init -o json`.

@@ -17,7 +17,7 @@ import (
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/clientcmd"
 
-	"github.com/radial-project/radial/internal/clustertest"
+	"github.com/radial-project/radial/internal/testenv/clustertest"
 )
 
 func TestMain(m *testing.M) { clustertest.Main(m) }

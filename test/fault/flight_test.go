@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/radial-project/radial/internal/clustertest"
 	"github.com/radial-project/radial/internal/store"
+	"github.com/radial-project/radial/internal/testenv/clustertest"
 	"github.com/radial-project/radial/test/fault/plane"
 )
 

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/radial-project/radial/internal/clustertest"
+	"github.com/radial-project/radial/internal/testenv/clustertest"
 )
 
 const module = "github.com/radial-project/radial"

@@ -18,43 +18,43 @@ import (
 	"k8s.io/client-go/rest"
 
 	sdk "github.com/radial-project/radial/extensionsdk"
-	"github.com/radial-project/radial/internal/auth"
-	"github.com/radial-project/radial/internal/deployment"
-	"github.com/radial-project/radial/internal/extension"
-	"github.com/radial-project/radial/internal/extension/kubernetes"
-	"github.com/radial-project/radial/internal/extension/remote"
-	"github.com/radial-project/radial/internal/oci"
-	"github.com/radial-project/radial/internal/outgoing"
-	"github.com/radial-project/radial/internal/scope"
-	"github.com/radial-project/radial/internal/scope/armtest"
-	"github.com/radial-project/radial/internal/scope/azure"
-	"github.com/radial-project/radial/internal/template"
+	"github.com/radial-project/radial/internal/controlplane/auth"
+	"github.com/radial-project/radial/internal/controlplane/deployment"
+	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
+	"github.com/radial-project/radial/internal/engine/extension/remote"
+	"github.com/radial-project/radial/internal/engine/oci"
+	"github.com/radial-project/radial/internal/engine/scope"
+	"github.com/radial-project/radial/internal/engine/scope/armtest"
+	"github.com/radial-project/radial/internal/engine/scope/azure"
+	"github.com/radial-project/radial/internal/engine/template"
+	"github.com/radial-project/radial/internal/platform/httpclient"
 )
 
 // destinations has every kind of server that the control plane connects to. visit
 // uses the real client on the server at url and returns what users or logs would show.
 var destinations = map[string]struct {
 	namedByUsers bool
-	visit        func(t *testing.T, url string, p *outgoing.Policy) error
+	visit        func(t *testing.T, url string, p *httpclient.Policy) error
 }{
-	"user's cluster": {true, func(t *testing.T, url string, p *outgoing.Policy) error {
+	"user's cluster": {true, func(t *testing.T, url string, p *httpclient.Policy) error {
 		finder := scope.UserOwned{Kubernetes: kubernetes.Options{Addresses: p}}
 		return connect(t.Context(), finder, extension.Secrets{"kubeConfig": kubeconfig(url)})
 	}},
-	"member cluster": {false, func(t *testing.T, url string, _ *outgoing.Policy) error {
+	"member cluster": {false, func(t *testing.T, url string, _ *httpclient.Policy) error {
 		cluster, err := kubernetes.New("east", &rest.Config{Host: url}, kubernetes.Options{})
 		if err == nil {
 			_, err = cluster.ConfigID(t.Context())
 		}
 		return err
 	}},
-	"Azure cluster": {true, func(t *testing.T, url string, p *outgoing.Policy) error {
+	"Azure cluster": {true, func(t *testing.T, url string, p *httpclient.Policy) error {
 		return visitAzure(t, serve(t, func(w http.ResponseWriter, _ *http.Request) {
 			fmt.Fprintf(w, `{"kubeconfigs":[{"value":%q}]}`, base64.StdEncoding.EncodeToString([]byte(kubeconfig(url))))
 		}), p)
 	}},
 	"Azure Resource Manager": {false, visitAzure},
-	"Azure sign-in": {false, func(t *testing.T, url string, _ *outgoing.Policy) error {
+	"Azure sign-in": {false, func(t *testing.T, url string, _ *httpclient.Policy) error {
 		cloud := azure.Endpoint(url, url)
 		credentials := azure.OnBehalfOf{Tenant: armtest.Tenant, Client: armtest.Application, Secret: "s", Cloud: cloud}
 		credentials.Retry.MaxRetries = -1
@@ -62,13 +62,13 @@ var destinations = map[string]struct {
 		return connect(ctx, azure.New(azure.Options{Cloud: cloud, Credentials: credentials}), nil)
 	}},
 	"registry": {true, fetch},
-	"registry's token service": {true, func(t *testing.T, url string, p *outgoing.Policy) error {
+	"registry's token service": {true, func(t *testing.T, url string, p *httpclient.Policy) error {
 		return fetchFromRegistry(t, url, "", p)
 	}},
-	"registry's blob storage": {true, func(t *testing.T, url string, p *outgoing.Policy) error {
+	"registry's blob storage": {true, func(t *testing.T, url string, p *httpclient.Policy) error {
 		return fetchFromRegistry(t, "", url, p)
 	}},
-	"linked template": {true, func(t *testing.T, url string, p *outgoing.Policy) error {
+	"linked template": {true, func(t *testing.T, url string, p *httpclient.Policy) error {
 		get := deployment.Links(deployment.LinkOptions{Hosts: []string{"*"}, Addresses: p})
 		text, err := get(t.Context(), template.Link{URI: url})
 		if err == nil {
@@ -77,12 +77,12 @@ var destinations = map[string]struct {
 		return err
 	}},
 	"OIDC discovery": {false, visitIssuer},
-	"OIDC keys": {false, func(t *testing.T, url string, p *outgoing.Policy) error {
+	"OIDC keys": {false, func(t *testing.T, url string, p *httpclient.Policy) error {
 		return visitIssuer(t, serve(t, func(w http.ResponseWriter, r *http.Request) {
 			fmt.Fprintf(w, `{"issuer":"https://%s","jwks_uri":%q}`, r.Host, url)
 		}), p)
 	}},
-	"extension": {false, func(t *testing.T, url string, _ *outgoing.Policy) error {
+	"extension": {false, func(t *testing.T, url string, _ *httpclient.Policy) error {
 		client, err := remote.New(remote.Options{Name: "x", URL: url, Sleep: func(context.Context, time.Duration) error { return nil }})
 		if err == nil {
 			_, err = client.Version("1").Get(t.Context(), sdk.Reference{})
@@ -108,14 +108,14 @@ func connect(ctx context.Context, finder scope.Finder, secrets extension.Secrets
 	return err
 }
 
-func visitAzure(t *testing.T, url string, p *outgoing.Policy) error {
+func visitAzure(t *testing.T, url string, p *httpclient.Policy) error {
 	return connect(t.Context(), azure.New(azure.Options{
 		Cloud: azure.Endpoint(url, url), Credentials: azure.Fixed(armtest.Start(t).Credential()),
 		Retry: policy.RetryOptions{MaxRetries: -1}, Kubernetes: kubernetes.Options{Addresses: p},
 	}), nil)
 }
 
-func visitIssuer(t *testing.T, url string, _ *outgoing.Policy) error {
+func visitIssuer(t *testing.T, url string, _ *httpclient.Policy) error {
 	var log bytes.Buffer
 	issuer, err := auth.NewIssuer(auth.IssuerOptions{URL: url, Audience: "a", Log: slog.New(slog.NewTextHandler(&log, nil))})
 	if err != nil {
@@ -137,7 +137,7 @@ func visitIssuer(t *testing.T, url string, _ *outgoing.Policy) error {
 
 const recipe = `{"contentVersion":"1.0.0.0","resources":[]}`
 
-func fetch(t *testing.T, url string, p *outgoing.Policy) error {
+func fetch(t *testing.T, url string, p *httpclient.Policy) error {
 	content, err := oci.New(oci.Options{Addresses: p}).Fetch(t.Context(), oci.Reference{Path: url + "/r:1"})
 	if err == nil && string(content.Data) != recipe {
 		t.Errorf("fetched %q", content.Data)
@@ -145,7 +145,7 @@ func fetch(t *testing.T, url string, p *outgoing.Policy) error {
 	return err
 }
 
-func fetchFromRegistry(t *testing.T, realm, storage string, p *outgoing.Policy) error {
+func fetchFromRegistry(t *testing.T, realm, storage string, p *httpclient.Policy) error {
 	registry := serveRegistry(t, realm, storage)
 	return fetch(t, registry, allow(p, registry))
 }

@@ -15,7 +15,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/radial-project/radial/internal/outgoing"
+	"github.com/radial-project/radial/internal/platform/httpclient"
 )
 
 // marker is content of a response that must show nowhere.
@@ -37,7 +37,7 @@ func serve(t *testing.T, h http.HandlerFunc) string {
 	return server.URL
 }
 
-func allow(p *outgoing.Policy, urls ...string) *outgoing.Policy {
+func allow(p *httpclient.Policy, urls ...string) *httpclient.Policy {
 	for _, url := range urls {
 		_, host, _ := strings.Cut(url, "://")
 		p = p.WithHosts([]string{host})
@@ -117,7 +117,7 @@ func TestEveryDestinationWithstandsEveryMisbehaviour(t *testing.T) {
 	for kind, d := range destinations {
 		// Only blobs and links may move to another server. For the others, the
 		// redirect must be refused although its address is allowed.
-		p := allow(&outgoing.Policy{}, plain.URL)
+		p := allow(&httpclient.Policy{}, plain.URL)
 		if kind != "registry's blob storage" && kind != "linked template" {
 			p = allow(p, other)
 		}
@@ -148,7 +148,7 @@ func TestUsersCannotNameLoopbackAddresses(t *testing.T) {
 			continue
 		}
 		for _, host := range []string{"127.0.0.1", "localhost", "[::ffff:127.0.0.1]"} {
-			err := d.visit(t, strings.Replace(url, "127.0.0.1", host, 1), &outgoing.Policy{})
+			err := d.visit(t, strings.Replace(url, "127.0.0.1", host, 1), &httpclient.Policy{})
 			if err == nil || !strings.Contains(err.Error(), "--allow-private-addresses") {
 				t.Errorf("%s at %s: got %v, want an error that names the flag", kind, host, err)
 			}
@@ -163,7 +163,7 @@ func TestSizesCountAfterDecompression(t *testing.T) {
 	_ = w.Close()
 	url := serve(t, respond(200, "Content-Encoding", "gzip", packed.String()))
 	for _, kind := range []string{"user's cluster", "Azure cluster", "Azure Resource Manager", "linked template", "extension"} {
-		err := destinations[kind].visit(t, url, allow(&outgoing.Policy{}, url))
+		err := destinations[kind].visit(t, url, allow(&httpclient.Policy{}, url))
 		if err == nil || !strings.Contains(err.Error(), "more than") {
 			t.Errorf("%s: got %v, want an error that names the limit", kind, err)
 		}
@@ -178,14 +178,14 @@ func TestRegistryMayUseTokenServiceCDNAndMirror(t *testing.T) {
 		}
 		fmt.Fprint(w, recipe)
 	})
-	if err := fetchFromRegistry(t, realm, cdn, allow(&outgoing.Policy{}, realm, cdn)); err != nil {
+	if err := fetchFromRegistry(t, realm, cdn, allow(&httpclient.Policy{}, realm, cdn)); err != nil {
 		t.Error(err)
 	}
 	mirror := serveRegistry(t, "", cdn)
 	front := serve(t, func(w http.ResponseWriter, r *http.Request) {
 		http.Redirect(w, r, mirror+r.URL.Path, http.StatusTemporaryRedirect)
 	})
-	if err := fetch(t, front, allow(&outgoing.Policy{}, front, mirror, cdn)); err != nil {
+	if err := fetch(t, front, allow(&httpclient.Policy{}, front, mirror, cdn)); err != nil {
 		t.Error(err)
 	}
 }

@@ -13,8 +13,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/radial-project/radial/internal/clustertest"
-	"github.com/radial-project/radial/internal/pgtest"
+	"github.com/radial-project/radial/internal/testenv/clustertest"
+	"github.com/radial-project/radial/internal/testenv/pgtest"
 )
 
 // commit is the release whose promises are kept.

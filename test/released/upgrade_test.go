@@ -12,7 +12,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/radial-project/radial/internal/pgtest"
+	"github.com/radial-project/radial/internal/testenv/pgtest"
 )
 
 const lockers = "Example.Storage/lockers"

@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/oci"
+	"github.com/radial-project/radial/internal/engine/oci"
 	"github.com/radial-project/radial/recipes"
 )
 

@@ -17,7 +17,7 @@ import (
 	"github.com/coreos/go-oidc/v3/oidc"
 	"golang.org/x/oauth2"
 
-	"github.com/radial-project/radial/internal/outgoing"
+	"github.com/radial-project/radial/internal/platform/httpclient"
 )
 
 // signIn is a sign-in with an OIDC issuer: its tokens are kept in a file of
@@ -91,7 +91,7 @@ func (s *signIn) config(ctx context.Context) (context.Context, *oauth2.Config, e
 			return ctx, nil, fmt.Errorf("the authorities of the OIDC issuer cannot be read: %w", err)
 		}
 	}
-	client, err := outgoing.ForIssuer(ca)
+	client, err := httpclient.ForIssuer(ca)
 	if err != nil {
 		return ctx, nil, err
 	}

@@ -8,10 +8,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/radial-project/radial/internal/pgtest"
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/store/postgres"
 	"github.com/radial-project/radial/internal/store/storetest"
+	"github.com/radial-project/radial/internal/testenv/pgtest"
 )
 
 func TestMain(m *testing.M) {

@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/pgtest"
 	"github.com/radial-project/radial/internal/store"
+	"github.com/radial-project/radial/internal/testenv/pgtest"
 )
 
 func TestOperationAcceptedByReplicaWithoutTenantsIsLeased(t *testing.T) {

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/radial-project/radial/internal/pgtest"
+	"github.com/radial-project/radial/internal/testenv/pgtest"
 )
 
 func TestMigrationBehindALongReadBlocksNoReplica(t *testing.T) {

@@ -15,10 +15,10 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/pgtest"
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/store/postgres"
 	"github.com/radial-project/radial/internal/store/storetest"
+	"github.com/radial-project/radial/internal/testenv/pgtest"
 )
 
 var planeID = core.ID{Plane: core.Segment{Type: "radius", Name: "local"}}

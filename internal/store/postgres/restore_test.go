@@ -4,8 +4,8 @@ import (
 	"testing"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/pgtest"
 	"github.com/radial-project/radial/internal/store"
+	"github.com/radial-project/radial/internal/testenv/pgtest"
 )
 
 func mustOpen(t *testing.T, dsn string, o Options) *Store {

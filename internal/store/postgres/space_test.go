@@ -3,9 +3,9 @@ package postgres
 import (
 	"testing"
 
-	"github.com/radial-project/radial/internal/observe"
-	"github.com/radial-project/radial/internal/pgtest"
+	"github.com/radial-project/radial/internal/controlplane/observe"
 	"github.com/radial-project/radial/internal/store"
+	"github.com/radial-project/radial/internal/testenv/pgtest"
 )
 
 func TestFullDiskIsReportedWhileSmallWritesSucceed(t *testing.T) {

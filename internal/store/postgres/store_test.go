@@ -5,10 +5,10 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/radial-project/radial/internal/pgtest"
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/store/postgres"
 	"github.com/radial-project/radial/internal/store/storetest"
+	"github.com/radial-project/radial/internal/testenv/pgtest"
 )
 
 // databases are those of the suite's directories, so that a store opened again

@@ -17,19 +17,19 @@ import (
 	"github.com/google/uuid"
 	"k8s.io/client-go/tools/clientcmd"
 
-	"github.com/radial-project/radial/internal/container"
+	"github.com/radial-project/radial/internal/controlplane/container"
+	"github.com/radial-project/radial/internal/controlplane/manifest"
+	"github.com/radial-project/radial/internal/controlplane/resource"
+	"github.com/radial-project/radial/internal/controlplane/server"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/dynamic"
-	"github.com/radial-project/radial/internal/extension/kubernetes"
-	"github.com/radial-project/radial/internal/feed"
-	"github.com/radial-project/radial/internal/manifest"
-	"github.com/radial-project/radial/internal/oci"
-	"github.com/radial-project/radial/internal/recipe"
-	"github.com/radial-project/radial/internal/recipe/template"
-	"github.com/radial-project/radial/internal/scope"
-	"github.com/radial-project/radial/internal/seal"
-	"github.com/radial-project/radial/internal/server"
+	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
+	"github.com/radial-project/radial/internal/engine/oci"
+	"github.com/radial-project/radial/internal/engine/recipe"
+	"github.com/radial-project/radial/internal/engine/recipe/template"
+	"github.com/radial-project/radial/internal/engine/scope"
 	"github.com/radial-project/radial/internal/store"
+	"github.com/radial-project/radial/internal/store/changefeed"
+	"github.com/radial-project/radial/internal/store/seal"
 )
 
 // Config says what a plane is made of.
@@ -70,7 +70,7 @@ func Start(ctx context.Context, c Config, wrap func(store.Store) store.Store) (_
 	if c.Verbose {
 		log = slog.Default()
 	}
-	broker := feed.New()
+	broker := changefeed.New()
 	kept, err := open(ctx, c.Store, broker.Publish, broker.Hint)
 	if err != nil {
 		return nil, err
@@ -94,7 +94,7 @@ func Start(ctx context.Context, c Config, wrap func(store.Store) store.Store) (_
 	}
 	p := &Plane{Store: kept}
 	types := manifest.NewRegistry(manifest.Builtin()...)
-	var recipes dynamic.Recipes
+	var recipes resource.Recipes
 	if c.Kubeconfig == "" {
 		p.Gate = NewGate(c.GateTime)
 		recipes = p.Gate
@@ -165,7 +165,7 @@ func NewGate(d time.Duration) *Gate { return &Gate{open: make(chan struct{}), ti
 // Open lets all runs pass, those that wait and those to come.
 func (g *Gate) Open() { g.once.Do(func() { close(g.open) }) }
 
-// Execute implements [dynamic.Recipes].
+// Execute implements [resource.Recipes].
 func (g *Gate) Execute(ctx context.Context, _ recipe.Request) (recipe.Result, error) {
 	if err := g.pass(ctx); err != nil {
 		return recipe.Result{}, err
@@ -173,7 +173,7 @@ func (g *Gate) Execute(ctx context.Context, _ recipe.Request) (recipe.Result, er
 	return recipe.Result{Values: map[string]any{"host": "made.example"}}, nil
 }
 
-// Delete implements [dynamic.Recipes].
+// Delete implements [resource.Recipes].
 func (g *Gate) Delete(ctx context.Context, _ recipe.Request) error { return g.pass(ctx) }
 
 func (g *Gate) pass(ctx context.Context) error {

@@ -7,7 +7,7 @@ import (
 	"github.com/go-logr/logr"
 	ctrl "sigs.k8s.io/controller-runtime"
 
-	"github.com/radial-project/radial/internal/clustertest"
+	"github.com/radial-project/radial/internal/testenv/clustertest"
 )
 
 // runMain makes the test binary be the provider that answers to the variable's

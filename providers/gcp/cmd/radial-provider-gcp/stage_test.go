@@ -22,7 +22,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
-	"github.com/radial-project/radial/internal/ankkatest"
+	"github.com/radial-project/radial/internal/testenv/ankkatest"
 	"github.com/radial-project/radial/provider"
 	"github.com/radial-project/radial/providers/gcp/fakegoogle"
 )

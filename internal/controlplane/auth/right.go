@@ -1,0 +1,145 @@
+package auth
+
+import (
+	"net/http"
+	"strings"
+
+	"github.com/radial-project/radial/internal/controlplane/armhttp"
+	"github.com/radial-project/radial/internal/core"
+)
+
+// API is a handler that can say which right a request takes before it serves it.
+type API interface {
+	http.Handler
+	// Right returns the right of the request's route, and fills the request's Vars.
+	// It is the zero Right for a request that has no route.
+	Right(r *armhttp.Request) Right
+}
+
+// Endpoint is the handler of a route and a method, with the right that it takes.
+type Endpoint struct {
+	Right Right
+	Serve armhttp.Handler
+}
+
+// Methods are the endpoints of a route by HTTP method.
+type Methods = map[string]Endpoint
+
+// Right says who may call an endpoint. The zero Right is for root alone.
+type Right struct {
+	callers callers
+	// want is the access that the caller's roles must allow.
+	want func(r *armhttp.Request) (want, error)
+}
+
+type callers int
+
+const (
+	byRoles callers = iota
+	everybody
+	authenticated
+	byMembership
+)
+
+// To returns the endpoint that serves callers who have the right.
+func (right Right) To(serve armhttp.Handler) Endpoint { return Endpoint{right, serve} }
+
+// Rights that do not depend on an id.
+var (
+	// Public needs no authentication.
+	Public = Right{callers: everybody}
+	// Authenticated is for every authenticated caller, with or without a role.
+	Authenticated = Right{callers: authenticated}
+	// Membership leaves the decision to the handler, which makes it by the members
+	// of an organization and audits it with [Caller.Decided].
+	Membership = Right{callers: byMembership}
+	// AnyRole is for callers who have some role somewhere.
+	AnyRole = Right{want: func(*armhttp.Request) (want, error) { return want{Access: Access{Verb: Discover}}, nil }}
+	// Stream is AnyRole for an answer that lasts.
+	Stream = Right{want: func(*armhttp.Request) (want, error) { return want{Access: Access{Verb: Discover}, stream: true}, nil }}
+)
+
+// scopeOf is the plane or the resource group in the variables of a route.
+func scopeOf(r *armhttp.Request) core.ID {
+	id := core.ID{Plane: core.Segment{Type: r.Vars["planeType"], Name: r.Vars["plane"]}}
+	if group, ok := r.Vars["group"]; ok {
+		id.Scopes = []core.Segment{{Type: "resourceGroups", Name: group}}
+	}
+	return id
+}
+
+// AtScope takes a verb at the route's {group} or, if it has none, at its {plane}.
+func AtScope(v Verb) Right {
+	return Right{want: func(r *armhttp.Request) (want, error) { return want{Access: Access{v, scopeOf(r)}}, nil }}
+}
+
+// AtOperation takes a verb at the resource of the route's {operation}.
+func AtOperation(v Verb) Right {
+	return Right{want: func(r *armhttp.Request) (want, error) {
+		return want{Access: Access{v, scopeOf(r)}, operation: r.Vars["operation"]}, nil
+	}}
+}
+
+// AtNamed takes a verb at the resource of a type that has the route's {name}. The
+// ids in the body take no right: it is for deployments and stacks, which ask the
+// [Authorizer] for each resource that they use.
+func AtNamed(resourceType string, v Verb) Right {
+	return Right{want: func(r *armhttp.Request) (want, error) {
+		return want{Access: Access{v, scopeOf(r).Resource(resourceType, r.Vars["name"])}}, nil
+	}}
+}
+
+// AtResource takes a verb at the resource that the path names and, for a write,
+// the rights to the ids in the body. Reading a collection takes Discover, because
+// lists show only what the caller may read.
+func AtResource(v Verb) Right {
+	return Right{want: func(r *armhttp.Request) (want, error) {
+		id, err := r.ID()
+		if v == Read && id.IsCollection() {
+			return want{Access: Access{Discover, id.Scope()}}, err
+		}
+		return want{Access: Access{v, id}, body: v == Write}, err
+	}}
+}
+
+// Actions is the right of POST {id}/{action}: each action takes its verb at the
+// id. An action that is not listed is for root alone.
+func Actions(verbs map[string]Verb) Right {
+	return Right{want: func(r *armhttp.Request) (want, error) {
+		last := len(r.Segments) - 1
+		for action, v := range verbs {
+			if strings.EqualFold(action, r.Segments[last]) {
+				id, err := core.ParseID("/" + strings.Join(r.Segments[:last], "/"))
+				return want{Access: Access{v, id}}, err
+			}
+		}
+		return rootOnly, nil
+	}}
+}
+
+var rootOnly = want{Access: Access{Verb: Administer}}
+
+// wanted returns the access that a request needs on a route with the given right.
+func (h *handler) wanted(r *armhttp.Request, right Right) (want, error) {
+	if right.want == nil {
+		return rootOnly, nil
+	}
+	w, err := right.want(r)
+	w.Access = h.effective(w.Access)
+	if r.Method == http.MethodDelete && strings.EqualFold(r.Query("cascade"), "true") {
+		w.ID = core.ID{Plane: w.ID.Plane} // The dependents can be in any group.
+	}
+	return w, err
+}
+
+// effective resolves an alias of the id's type, and turns a change of a governed
+// type into Govern.
+func (h *handler) effective(a Access) Access {
+	if name, ok := h.o.Canonical(a.ID.Type()); ok {
+		a.ID = a.ID.WithType(name)
+	}
+	if (a.Verb == Write || a.Verb == Delete) && isGoverned(a.ID.Type()) {
+		a.Verb = Govern
+	}
+	return a
+}

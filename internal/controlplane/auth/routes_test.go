@@ -1,0 +1,158 @@
+package auth_test
+
+import (
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/radial-project/radial/internal/controlplane/armhttp"
+)
+
+// Sets of callers, by their names in TestEveryRouteRoleAndSpelling. The callers
+// without "plane" in their name have their role in the group shop, and neighbour is
+// the Owner of another group.
+const (
+	onlyRoot      = "root"
+	planeOwners   = onlyRoot + " plane-owner"
+	planeWriters  = planeOwners + " plane-contributor"
+	planeReaders  = planeWriters + " plane-reader"
+	shopOwners    = planeOwners + " owner"
+	shopWriters   = planeWriters + " owner contributor"
+	shopReaders   = shopWriters + " plane-reader reader"
+	shopListers   = shopReaders + " controller"
+	withAnyRole   = shopListers + " neighbour"
+	authenticated = withAnyRole + " nobody"
+	anybody       = authenticated + " anonymous"
+)
+
+type routeCase struct{ methods, path, callers string }
+
+// routeCases say who gets past authorization on each route. operation is the name
+// of an operation on a resource in the group shop.
+func routeCases(operation string) []routeCase {
+	const (
+		system      = plane + "/providers/System.Resources"
+		provider    = system + "/resourceProviders/My.Types"
+		statuses    = system + "/locations/global/operationStatuses"
+		deployments = "/providers/Microsoft.Resources/deployments"
+		stacks      = "/providers/Microsoft.Resources/deploymentStacks"
+	)
+	var cases []routeCase
+	add := func(methods, callers string, paths ...string) {
+		for _, path := range paths {
+			cases = append(cases, routeCase{methods, path, callers})
+		}
+	}
+	add("GET", anybody, "/healthz", "/livez", "/readyz", "/version")
+	add("GET", authenticated, "/")
+	add("GET", onlyRoot, "/debug/pprof", "/metrics", shop+"/what/ever", plane+"/accounts/a")
+	add("GET", withAnyRole, "/openapi/v3", "/openapi/v3/apis/api.ucp.dev/v1alpha3", "/watch/changes?since=never", "/planes", "/planes/radius",
+		plane+"/resourceGroups", plane+"/resources", plane+"/providers", plane+"/providers/My.Types", system+"/resourceProviders",
+		provider+"/manifest", provider+"/locations", provider+"/resourceTypes", provider+"/resourceTypes/t/apiVersions",
+		provider+"/resourceTypes/t/icons/h", statuses, plane+deployments, plane+stacks, plane+"/providers/Applications.Core/extenders")
+	for _, path := range []string{plane, provider, provider + "/locations/l", provider + "/resourceTypes/t", provider + "/resourceTypes/t/apiVersions/v"} {
+		add("GET", withAnyRole, path)
+		add("PUT DELETE", planeOwners, path)
+	}
+	add("PUT", planeOwners, provider+"/manifest")
+	add("GET", planeOwners, system+"/keysets", system+"/auditRecords")
+	add("POST", planeOwners, system+"/keysets/rotate")
+
+	add("GET", shopReaders, statuses+"/"+operation, statuses+"/"+operation+"/messages", system+"/locations/global/operationResults/"+operation)
+	add("POST", shopWriters, statuses+"/"+operation+"/cancel", statuses+"/"+operation+"/retry")
+
+	resource, deployment, stack := shop+extenders+"db", shop+deployments+"/d", shop+stacks+"/s"
+	alias := shop + "/providers/Applications.Link/redisCaches/c"
+	add("GET", shopListers, shop+"/resources", shop+deployments, shop+stacks, shop+"/providers/Applications.Core/extenders")
+	add("GET HEAD", shopReaders, shop, resource, alias, deployment, stack, shop+roles+"x", deployment+"/operations", deployment+"/operations/1")
+	add("PUT DELETE", shopWriters, shop, deployment, stack)
+	add("PUT PATCH DELETE", shopWriters, resource, alias)
+	add("PUT PATCH DELETE", shopOwners, shop+env+"e", shop+roles+"x", shop+"/providers/Radius.Core/recipePacks/p")
+	add("DELETE", planeWriters, shop+"?cascade=true", shop+apps+"a?Cascade=TRUE")
+	add("DELETE", planeOwners, shop+env+"e?cascade=true")
+	add("POST", shopReaders, resource+"/getGraph", resource+"/getMetadata", deployment+"/getGraph", deployment+"/exportTemplate", stack+"/exportTemplate")
+	add("POST", shopWriters, resource+"/listSecrets", deployment+"/listOutputsWithSecureValues", deployment+"/validate", deployment+"/whatIf",
+		deployment+"/cancel", stack+"/validate", stack+"/whatIf")
+	add("POST", onlyRoot, resource+"/unknown", deployment+"/unknown", stack+"/unknown")
+	add("GET", planeReaders, plane+extenders+"x", plane+"/resourceGroups/providers", plane+"/resourceGroups/resources")
+	add("PUT PATCH DELETE", planeWriters, plane+extenders+"x")
+	add("POST", planeWriters, plane+extenders+"x/listSecrets")
+	add("PUT PATCH DELETE", planeOwners, plane+roles+"x")
+	// This route only answers that a deployment needs a resource group.
+	add("GET PUT PATCH POST DELETE", withAnyRole, plane+deployments+"/d")
+
+	// The handlers of these routes decide by membership; package project tests that.
+	add("GET", authenticated, "/installation", "/auth/whoami", "/organizations", "/projects", "/projects/p/graph", "/services/p", "/services/p/s/history")
+	add("GET POST DELETE", authenticated, "/organizations/o", "/projects/p")
+	add("GET POST", authenticated, "/organizations/o/members")
+	add("PUT DELETE", authenticated, "/organizations/o/members/m", "/projects/p/secrets/s")
+	add("GET PUT DELETE", authenticated, "/services/p/s")
+	add("POST", authenticated, "/services/p/s/pause", "/services/p/s/resume", "/services/p/s/restart")
+	return cases
+}
+
+// spellings are the ways to write a path that lead to the same route.
+func spellings(path string) []string {
+	var escaped strings.Builder
+	for _, c := range []byte(path) {
+		if c == '/' {
+			escaped.WriteByte(c)
+		} else {
+			fmt.Fprintf(&escaped, "%%%02X", c)
+		}
+	}
+	return []string{path, strings.ToLower(path), strings.ToUpper(armhttp.Prefix + path), path + "/", escaped.String()}
+}
+
+func TestEveryRouteRoleAndSpelling(t *testing.T) {
+	t.Parallel()
+	f, as := people(t)
+	root := as("root")
+	root.want(200, "PUT", shop, `{}`)
+	root.want(200, "PUT", bank, `{}`)
+	root.want(200, "PUT", shop+env+"e", envOf)
+	put := root.want(201, "PUT", shop+extenders+"db", `{"properties":{"environment":"`+shop+env+`e",`+manual+`}}`)
+	root.settle(put)
+	status, _, _ := strings.Cut(put.header.Get("Azure-AsyncOperation"), "?")
+	operation := status[strings.LastIndex(status, "/")+1:]
+	for _, role := range []string{"Reader", "Contributor", "Owner"} {
+		root.give(shop, role, "user:u-"+strings.ToLower(role), role)
+		root.give(plane, role, "user:u-plane-"+strings.ToLower(role), role)
+	}
+	root.give(bank, "neighbour", "user:u-neighbour", "Owner")
+	root.give(plane, "controller", "user:u-controller", "Controller", "cluster", "east")
+	callers := map[string]*caller{"anonymous": f.caller()}
+	for _, name := range strings.Fields(authenticated) {
+		callers[name] = as(name)
+	}
+
+	untested := f.server.Routes()
+	for _, c := range routeCases(operation) {
+		path, query, _ := strings.Cut(c.path, "?")
+		for _, method := range strings.Fields(c.methods) {
+			r, err := armhttp.Parse(httptest.NewRequest(method, path, nil))
+			if err != nil {
+				t.Fatal(err)
+			}
+			f.server.Right(r)
+			untested = slices.DeleteFunc(untested, func(route string) bool { return route == method+" "+r.Pattern })
+			for _, spelling := range spellings(path) {
+				// The handlers refuse this api-version, so that no request changes anything.
+				target := strings.Replace(spelling, strings.ToUpper(operation), operation, 1) + "?api-version=none&" + query
+				for name, caller := range callers {
+					a := caller.send(method, target, "")
+					got := a.status != http.StatusUnauthorized && a.status != http.StatusForbidden
+					if want := slices.Contains(strings.Fields(c.callers), name); got != want {
+						t.Errorf("%s %s as %s is allowed: %v, want %v: %d %.200s", method, target, name, got, want, a.status, a.raw)
+					}
+				}
+			}
+		}
+	}
+	for _, route := range untested {
+		t.Errorf("routeCases does not say who may call %s", route)
+	}
+}

@@ -1,0 +1,83 @@
+package confine
+
+import (
+	"cmp"
+	"context"
+
+	"github.com/radial-project/radial/internal/controlplane/application"
+	"github.com/radial-project/radial/internal/controlplane/auth"
+	"github.com/radial-project/radial/internal/controlplane/resource"
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/recipe"
+)
+
+// Record implements [resource.Options].Authorship for writes by the caller of an
+// HTTP request. A write without a caller, such as a recipe's, counts as not root's.
+func (p *Policy) Record(ctx context.Context, c resource.Change) (resource.Authorship, error) {
+	if caller := auth.From(ctx); caller != nil {
+		return p.RecordAs(ctx, &caller.Identity, c)
+	}
+	return p.RecordAs(ctx, nil, c)
+}
+
+// RecordAs returns the authorship that a resource has after who has written it.
+func (p *Policy) RecordAs(ctx context.Context, who *auth.Identity, c resource.Change) (resource.Authorship, error) {
+	typ := c.Next.ID.Type()
+	if !c.RunsRecipe && !application.IsEnvironment(typ) && !application.IsApplication(typ) && !application.IsRecipePack(typ) {
+		return resource.Authorship{}, nil
+	}
+	status, err := resource.ReadStatus(c.Stored)
+	if err != nil {
+		return resource.Authorship{}, err
+	}
+	next := resource.Authorship{Writers: resource.WritersOthers}
+	if who != nil && c.Next.Owner.IsZero() && status.Authorship.Writers != resource.WritersOthers {
+		root, err := p.May(ctx, *who, rootAccess)
+		if err != nil {
+			return next, err
+		}
+		if root {
+			next.Writers = resource.WritersRoot
+		}
+	}
+	if application.IsEnvironment(typ) {
+		next.Unapproved, err = p.unapproved(ctx, who, c)
+	}
+	return next, err
+}
+
+// unapproved returns the namespaces of a changed environment that were added by
+// somebody who does not govern the plane. A later write by root does not approve
+// them, since root may only have meant to register a recipe.
+func (p *Policy) unapproved(ctx context.Context, who *auth.Identity, c resource.Change) ([]string, error) {
+	named, approved, err := p.namespacesOf(ctx, c.Next)
+	if err != nil {
+		return nil, err
+	}
+	governsPlane := false
+	if who != nil {
+		if governsPlane, err = p.May(ctx, *who, planeAccess); err != nil {
+			return nil, err
+		}
+	}
+	if !governsPlane {
+		_, approved, err = p.namespacesOf(ctx, c.Stored)
+	}
+	return without(named, approved), err
+}
+
+// namespacesOf returns the namespaces that an environment names, its own first,
+// and those of them that are approved.
+func (p *Policy) namespacesOf(ctx context.Context, environment core.Resource) (named, approved []string, err error) {
+	env, err := recipe.ReadEnvironment(ctx, environment, recipe.NoPacks)
+	if err != nil {
+		return nil, nil, err
+	}
+	listed, err := application.ListedNamespaces(environment)
+	if err != nil {
+		return nil, nil, err
+	}
+	named = append([]string{qualified(cmp.Or(env.Cluster, p.Cluster), env.Namespace)}, listed...)
+	status, err := resource.ReadStatus(environment)
+	return named, without(named, status.Authorship.Unapproved), err
+}

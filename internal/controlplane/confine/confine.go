@@ -1,0 +1,104 @@
+// Package confine limits what deployments, stacks, recipes and containers do in a
+// cluster with the server's credentials to what their caller has been granted.
+//
+// A [Policy] makes one [extension.Guard] for each run, which the Kubernetes target
+// asks about every object. Root has no guard, and developer mode has no policy.
+// docs/decisions/0024-cluster-access.md gives the reasons for the rules.
+package confine
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/radial-project/radial/internal/controlplane/application"
+	"github.com/radial-project/radial/internal/controlplane/auth"
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/store"
+)
+
+// Policy makes guards. Store, May and Cluster are required. It is safe for
+// concurrent use.
+type Policy struct {
+	Store store.Reader
+	// May reports whether a caller has an access.
+	May func(ctx context.Context, who auth.Identity, a auth.Access) (bool, error)
+	// Cluster is the name of the server's own cluster.
+	Cluster string
+	// Namespace is the namespace that the server runs in, "" outside a cluster.
+	Namespace string
+	// Accounts are the ServiceAccounts of the server's own cluster that are root or
+	// a controller, each as namespace/name. Only root may run pods as them.
+	Accounts []string
+}
+
+var (
+	rootAccess  = auth.Access{Verb: auth.Administer}
+	planeAccess = auth.Access{Verb: auth.Govern, ID: core.MustParseID("/planes/radius/local")}
+)
+
+// ForCaller returns the guard of a deployment or stack, nil for root. The caller
+// must be known to govern the given id: a resource group, or the environment or
+// the cluster that a scope of type Radial names.
+func (p *Policy) ForCaller(ctx context.Context, who auth.Identity, governed core.ID) (extension.Guard, error) {
+	if root, err := p.May(ctx, who, rootAccess); root || err != nil {
+		return nil, err
+	}
+	governsPlane, err := p.May(ctx, who, planeAccess)
+	if err != nil {
+		return nil, err
+	}
+	g := &guard{policy: p, group: governed.Scope()}
+	switch {
+	case governsPlane, strings.EqualFold(governed.Plane.Type, "kubernetes"):
+		g.allNamespaces = true
+	case governed.IsResource():
+		environment, _, err := p.Store.Get(ctx, governed)
+		if core.IsCode(err, core.CodeNotFound) {
+			g.environment = governed // It names no namespace, and the resolver reports it as missing.
+			return g, nil
+		}
+		if err != nil {
+			return nil, err
+		}
+		return g, g.limitTo(ctx, environment)
+	default:
+		if namespace, _, ok := who.ServiceAccount(); ok {
+			g.callerNamespace = qualified(p.Cluster, namespace)
+		}
+		g.approved, err = p.approvedIn(ctx, governed)
+	}
+	return g, err
+}
+
+// approvedIn returns the approved namespaces of all environments of a group.
+func (p *Policy) approvedIn(ctx context.Context, group core.ID) ([]string, error) {
+	var all []string
+	for _, typ := range []string{application.TypeEnvironment, application.TypeEnvironmentNext} {
+		page, err := p.Store.List(ctx, store.Query{Scope: group, Type: typ})
+		if err != nil {
+			return nil, err
+		}
+		for _, environment := range page.Resources {
+			_, approved, err := p.namespacesOf(ctx, environment)
+			if err != nil {
+				return nil, err
+			}
+			all = append(all, approved...)
+		}
+	}
+	return all, nil
+}
+
+// qualified names a namespace together with its cluster.
+func qualified(cluster, namespace string) string { return strings.ToLower(cluster) + "/" + namespace }
+
+// without returns the entries of list that are not in others.
+func without(list, others []string) []string {
+	excluded := make(map[string]bool, len(others))
+	for _, entry := range others {
+		excluded[entry] = true
+	}
+	return slices.DeleteFunc(slices.Clone(list), func(entry string) bool { return excluded[entry] })
+}

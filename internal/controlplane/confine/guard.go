@@ -1,0 +1,155 @@
+package confine
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"sync"
+
+	psa "k8s.io/pod-security-admission/api"
+
+	"github.com/radial-project/radial/api/ankka/v1alpha1"
+	"github.com/radial-project/radial/installation"
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/extension"
+)
+
+// GroupsAnnotation is the annotation of a Namespace that grants it to resource
+// groups: their names, separated by commas.
+const GroupsAnnotation = "radapp.io/resource-groups"
+
+// platformAccounts mark a namespace in which Radial is installed, in any cluster.
+var platformAccounts = []string{installation.ServerAccount, installation.ControllerAccount}
+
+// guard confines one run of a caller who is not root. Its namespaces are written
+// as cluster/namespace.
+type guard struct {
+	policy *Policy
+	// group is the resource group whose grants apply.
+	group core.ID
+	// environment, unless it is zero, limits the run to the namespaces in named.
+	environment core.ID
+	named       []string
+	// approved namespaces need no grant in the cluster.
+	approved []string
+	// allNamespaces grants every namespace that is not the platform's.
+	allNamespaces bool
+	// callerNamespace is that of the caller's ServiceAccount, "" for a user.
+	callerNamespace string
+
+	mu         sync.Mutex
+	namespaces map[string]namespace
+}
+
+// namespace is what the cluster says about a namespace.
+type namespace struct {
+	extension.Metadata
+	platform bool
+}
+
+func forbidden(format string, args ...any) error {
+	return core.Errorf(core.CodeForbidden, format, args...)
+}
+
+// limitTo limits the guard to the namespaces that an environment names.
+func (g *guard) limitTo(ctx context.Context, environment core.Resource) (err error) {
+	g.environment = environment.ID
+	g.named, g.approved, err = g.policy.namespacesOf(ctx, environment)
+	return err
+}
+
+// Check implements [extension.Guard].
+func (g *guard) Check(ctx context.Context, a extension.Access) error {
+	if is(a, "", "Namespace") && !a.Write {
+		a.Namespace = a.Name // A caller may read the namespaces that it may use.
+	}
+	if a.Namespace == "" {
+		return forbidden("only root may use cluster-scoped objects with the server's credentials: " +
+			"have root deploy it, or use a kubeconfig of your own (scope UserOwned)")
+	}
+	ns, err := g.namespace(ctx, a)
+	if err != nil {
+		return err
+	}
+	if ns.platform {
+		return forbidden("namespace %s belongs to the platform, and only root may use it: choose another namespace", a.Namespace)
+	}
+	if err := g.checkGrant(a, ns); err != nil {
+		return err
+	}
+	return g.policy.checkObject(a, ns.Labels[psa.EnforceLevelLabel] == string(psa.LevelPrivileged))
+}
+
+// checkGrant refuses a namespace that has not been granted to the run.
+func (g *guard) checkGrant(a extension.Access, ns namespace) error {
+	name := qualified(a.Cluster, a.Namespace)
+	if !g.environment.IsZero() && !slices.Contains(g.named, name) {
+		return forbidden("namespace %s is not open to this resource in environment %s: its Owner can allow it with "+
+			"`radial env update %s --allow-namespace %s` (a Recipe object reaches only its own namespace and the environment's)",
+			a.Namespace, g.environment, g.environment.Name(), strings.TrimPrefix(name, core.LocalCluster+"/"))
+	}
+	if g.allNamespaces || slices.Contains(g.approved, name) || g.grantedToGroup(a, ns) {
+		return nil
+	}
+	// Other accounts may live beside the caller's, so nothing there that holds or
+	// obtains credentials is open without a grant.
+	if _, assigned := ns.Annotations[GroupsAnnotation]; name == g.callerNamespace && !assigned && is(a, "", "ConfigMap") && !a.Foreign {
+		return nil
+	}
+	return forbidden("namespace %[1]s is not granted to resource group %[2]s: a cluster administrator can grant it with "+
+		"`kubectl annotate namespace %[1]s %[3]s=%[2]s` (several groups are separated by commas)", a.Namespace, g.group.Name(), GroupsAnnotation)
+}
+
+// grantedToGroup reports whether a namespace lists the guard's group. One of the
+// server's own cluster that lists none, and is not a project's, belongs to the
+// group of the same name.
+func (g *guard) grantedToGroup(a extension.Access, ns namespace) bool {
+	groups, assigned := ns.Annotations[GroupsAnnotation]
+	if !assigned && strings.EqualFold(a.Cluster, g.policy.Cluster) && !strings.HasPrefix(a.Namespace, v1alpha1.NamespacePrefix) {
+		groups = a.Namespace
+	}
+	return slices.ContainsFunc(strings.Split(groups, ","), func(name string) bool {
+		return core.GroupID(strings.TrimSpace(name)).Equal(g.group)
+	})
+}
+
+// namespace reads the namespace of an access, once in a run.
+func (g *guard) namespace(ctx context.Context, a extension.Access) (namespace, error) {
+	if g.policy.reserved(a.Cluster, a.Namespace) {
+		return namespace{platform: true}, nil
+	}
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	key := qualified(a.Cluster, a.Namespace)
+	ns, ok := g.namespaces[key]
+	if ok {
+		return ns, nil
+	}
+	meta, err := a.Lookup(ctx, "namespaces", "", a.Namespace)
+	if err != nil {
+		return ns, err
+	}
+	if meta != nil {
+		ns.Metadata = *meta
+	}
+	for _, name := range platformAccounts {
+		account, err := a.Lookup(ctx, "serviceaccounts", a.Namespace, name)
+		if err != nil {
+			return ns, err
+		}
+		ns.platform = ns.platform || account != nil
+	}
+	if g.namespaces == nil {
+		g.namespaces = map[string]namespace{}
+	}
+	g.namespaces[key] = ns
+	return ns, nil
+}
+
+// reserved reports whether its name alone makes a namespace the platform's.
+func (p *Policy) reserved(cluster, name string) bool {
+	project, isProject := strings.CutPrefix(name, v1alpha1.NamespacePrefix)
+	return strings.HasPrefix(name, "kube-") || name == installation.Namespace ||
+		name == p.Namespace && strings.EqualFold(cluster, p.Cluster) ||
+		isProject && slices.Contains(v1alpha1.ReservedProjects(), project)
+}

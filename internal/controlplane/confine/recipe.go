@@ -1,0 +1,92 @@
+package confine
+
+import (
+	"context"
+
+	"github.com/radial-project/radial/internal/controlplane/resource"
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/engine/recipe"
+)
+
+// maxAncestors bounds the walk from a resource to those whose recipes wrote it.
+const maxAncestors = 16
+
+// ForRecipe returns the guard of a recipe or a rendered container. It is nil when
+// nobody but root has had a say in the run.
+func (p *Policy) ForRecipe(ctx context.Context, r recipe.Request) (extension.Guard, error) {
+	chain, err := p.ancestry(ctx, r.Resource)
+	if err != nil {
+		return nil, err
+	}
+	origin := chain[len(chain)-1]
+	if writers(origin) == resource.WritersRoot {
+		if others, err := p.configuredByOthers(ctx, chain); !others || err != nil {
+			return nil, err
+		}
+	}
+	g := &guard{policy: p, group: r.Environment.ID.Scope()}
+	if err := g.limitTo(ctx, r.Environment); err != nil {
+		return nil, err
+	}
+	if owner := origin.Owner; !owner.IsZero() {
+		// The other entries of allowedNamespaces are the environment's other users.
+		own := qualified(owner.Cluster, owner.Namespace)
+		g.named, g.approved = []string{g.named[0], own}, append(g.approved, own)
+	}
+	return g, nil
+}
+
+// ancestry returns r, the resource whose recipe wrote r, and so on.
+func (p *Policy) ancestry(ctx context.Context, r core.Resource) ([]core.Resource, error) {
+	chain := []core.Resource{r}
+	for len(chain) < maxAncestors && r.Owner.IsZero() && r.SystemData.LastModifiedByType == "Application" {
+		id, err := core.ParseID(r.SystemData.LastModifiedBy)
+		if err != nil {
+			break // A ServiceAccount wrote it.
+		}
+		if r, _, err = p.Store.Get(ctx, id); core.IsCode(err, core.CodeNotFound) {
+			break
+		} else if err != nil {
+			return nil, err
+		}
+		chain = append(chain, r)
+	}
+	return chain, nil
+}
+
+// configuredByOthers reports whether somebody other than root has written the
+// application, the environment or a recipe pack of one of the resources.
+func (p *Policy) configuredByOthers(ctx context.Context, resources []core.Resource) (bool, error) {
+	others := false
+	load := func(ctx context.Context, id core.ID) (core.Resource, error) {
+		if id.IsZero() {
+			return core.Resource{}, nil
+		}
+		r, _, err := p.Store.Get(ctx, id)
+		others = others || writers(r) == resource.WritersOthers
+		return r, err
+	}
+	for _, r := range resources {
+		if _, err := load(ctx, r.Application); err != nil {
+			return true, err
+		}
+		environment, err := load(ctx, r.Environment)
+		if err != nil {
+			return true, err
+		}
+		if _, err := recipe.ReadEnvironment(ctx, environment, load); err != nil {
+			return true, err
+		}
+	}
+	return others, nil
+}
+
+// writers returns who has written a resource. An unreadable status counts as others.
+func writers(r core.Resource) resource.Writers {
+	status, err := resource.ReadStatus(r)
+	if err != nil {
+		return resource.WritersOthers
+	}
+	return status.Authorship.Writers
+}

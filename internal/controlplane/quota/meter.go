@@ -1,0 +1,225 @@
+package quota
+
+import (
+	"context"
+	"log/slog"
+	"maps"
+	"math"
+	"sync"
+	"time"
+
+	"github.com/radial-project/radial/internal/controlplane/tenant"
+	"github.com/radial-project/radial/internal/store"
+)
+
+const (
+	// unlimited is the limit that everything fits into.
+	unlimited = 0
+	// page is how many rows one statement measures.
+	page = 500
+	// restFactor times the duration of a measurement passes before the next, so
+	// that refused writes cannot keep the store busy.
+	restFactor = 9
+	// A write starts a measurement if the last is older than maxAge and than
+	// ageFactor times its duration.
+	maxAge    = time.Minute
+	ageFactor = 200
+	// maxRefreshWait is how long a write waits for a measurement before it is
+	// decided by the estimate.
+	maxRefreshWait = 3 * time.Second
+	// historyGrace is how long an ended operation is kept in any case, so that its
+	// client can read the result.
+	historyGrace = time.Minute
+)
+
+// meter estimates the bytes of each tenant: the last measurement of the store,
+// plus every write of this process since then, as if none had replaced anything.
+// It measures only after writes, so an idle server does nothing.
+type meter struct {
+	store store.Usage
+	limit int64
+	log   *slog.Logger
+	now   func() time.Time
+	wake  chan struct{}
+	stop  func()
+	// maxWait bounds refresh.
+	maxWait time.Duration
+
+	mu sync.Mutex
+	// reserved are writes in progress. They move to written when they end.
+	measured, written, reserved map[string]int64
+	expires                     time.Time
+	// next is closed at the end of the measurement that starts next.
+	next chan struct{}
+}
+
+// startMeter returns a meter after waiting briefly for its first measurement.
+func startMeter(ctx context.Context, s store.Usage, limit int64, log *slog.Logger, now func() time.Time) *meter {
+	background, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	var running sync.WaitGroup
+	m := &meter{
+		store: s, limit: limit, log: log, now: now, wake: make(chan struct{}, 1), stop: func() { cancel(); running.Wait() },
+		written: map[string]int64{}, reserved: map[string]int64{}, next: make(chan struct{}), maxWait: maxRefreshWait,
+	}
+	if limit != unlimited {
+		running.Go(func() { m.run(background) })
+		m.refresh(ctx)
+	}
+	return m
+}
+
+// used returns the estimated bytes of a tenant.
+func (m *meter) used(name string) int64 {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.measured[name] + m.written[name] + m.reserved[name]
+}
+
+// reserve counts a write that is about to start, unless the tenant would then
+// exceed limit. Call settle after a reserved write, also if it failed.
+func (m *meter) reserve(name string, size, limit int64) bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if limit != unlimited && m.measured[name]+m.written[name]+m.reserved[name]+size > limit {
+		return false
+	}
+	m.reserved[name] += size
+	return true
+}
+
+// settle ends a reservation.
+func (m *meter) settle(name string, size int64) {
+	m.add(name, size)
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.reserved[name] -= size; m.reserved[name] == 0 {
+		delete(m.reserved, name)
+	}
+}
+
+// add counts a write that has ended.
+func (m *meter) add(name string, size int64) {
+	if m.limit == unlimited || size == 0 {
+		return
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.written[name] += size; m.written[name] > m.limit/8 || m.now().After(m.expires) {
+		m.request()
+	}
+}
+
+// request asks for a measurement without waiting for it.
+func (m *meter) request() {
+	select {
+	case m.wake <- struct{}{}:
+	default:
+	}
+}
+
+// refresh waits, for at most maxWait, for a measurement that starts after
+// the call and therefore sees every deletion made before it.
+func (m *meter) refresh(ctx context.Context) {
+	m.mu.Lock()
+	done := m.next
+	m.mu.Unlock()
+	m.request()
+	select {
+	case <-done:
+	case <-ctx.Done():
+	case <-time.After(m.maxWait):
+	}
+}
+
+func (m *meter) run(ctx context.Context) {
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-m.wake:
+		}
+		started := time.Now()
+		err := m.update(ctx)
+		rest := restFactor * time.Since(started)
+		if err != nil && ctx.Err() == nil {
+			m.log.Warn("cannot measure the storage of tenants; quotas use the last measurement", "error", err.Error())
+			rest = maxRefreshWait
+		}
+		select {
+		case <-ctx.Done():
+		case <-time.After(rest):
+		}
+	}
+}
+
+// update replaces the estimate by a measurement. Writes that end meanwhile stay
+// counted, because the measurement may have missed them.
+func (m *meter) update(ctx context.Context) error {
+	started := m.now()
+	m.mu.Lock()
+	seen, done := maps.Clone(m.written), m.next
+	m.next, m.expires = make(chan struct{}), started.Add(maxAge)
+	m.mu.Unlock()
+	defer close(done)
+
+	sizes, err := m.trimHistory(ctx)
+	if err != nil {
+		return err
+	}
+	if err := m.addResources(ctx, sizes); err != nil {
+		return err
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.measured, m.expires = sizes, started.Add(max(maxAge, ageFactor*m.now().Sub(started)))
+	for name, size := range seen {
+		if m.written[name] -= size; m.written[name] == 0 {
+			delete(m.written, name)
+		}
+	}
+	return nil
+}
+
+// trimHistory deletes each tenant's oldest operations beyond a quarter of the
+// quota and returns the bytes of the rest. Tenants cannot delete their history
+// themselves, so without this it would lock them out.
+func (m *meter) trimHistory(ctx context.Context) (map[string]int64, error) {
+	sizes := map[string]int64{}
+	recent := m.now().Add(-historyGrace)
+	for before := int64(math.MaxInt64); ; {
+		operations, err := m.store.OperationSizes(ctx, before, page)
+		if err != nil {
+			return nil, err
+		}
+		var excess []string
+		for _, op := range operations {
+			before = op.Seq
+			if op.Tenant == "" || op.Tenant == tenant.Anonymous {
+				continue
+			}
+			needed := op.Ended.IsZero() || op.Ended.After(recent) || op.ParentLive
+			if needed || sizes[op.Tenant]+op.Bytes <= m.limit/4 {
+				sizes[op.Tenant] += op.Bytes
+			} else {
+				excess = append(excess, op.ID)
+			}
+		}
+		if err := m.store.DeleteOperations(ctx, excess); err != nil || len(operations) < page {
+			return sizes, err
+		}
+	}
+}
+
+// addResources adds the bytes of all resources to the sizes of their tenants.
+func (m *meter) addResources(ctx context.Context, sizes map[string]int64) error {
+	for after := ""; ; {
+		resources, err := m.store.ResourceSizes(ctx, after, page)
+		for _, r := range resources {
+			after = r.Key
+			sizes[r.Tenant] += r.Bytes
+		}
+		if err != nil || len(resources) < page {
+			return err
+		}
+	}
+}

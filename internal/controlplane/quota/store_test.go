@@ -1,0 +1,157 @@
+package quota
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/radial-project/radial/internal/controlplane/tenant"
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/store"
+	"github.com/radial-project/radial/internal/store/sqlite"
+)
+
+const testQuota = 100_000
+
+var plane = core.MustParseID("/planes/radius/local")
+
+func check(t *testing.T, err error, want core.Code) {
+	t.Helper()
+	if core.CodeOf(err) != want {
+		t.Fatalf("got %v, want code %q", err, want)
+	}
+}
+
+// open returns an empty store with testQuota, and the context of a caller.
+func open(t *testing.T) (*Store, context.Context) {
+	t.Parallel()
+	db, err := sqlite.Open(t.Context(), filepath.Join(t.TempDir(), "radial.db"), sqlite.Options{})
+	check(t, err, "")
+	s := NewStore(t.Context(), db, testQuota, slog.New(slog.DiscardHandler), time.Now)
+	t.Cleanup(func() { s.Stop(); db.Close() })
+	s.meter.maxWait = time.Hour // No result depends on the load of the machine.
+	_, err = s.Accept(t.Context(), store.Write{Resource: core.Resource{ID: plane}})
+	check(t, err, "")
+	return s, tenant.WithCaller(t.Context(), "ann")
+}
+
+func thing(name string, bytes int) core.Resource {
+	return core.Resource{ID: plane.Resource("Test.Things/things", name), Properties: []byte(strconv.Quote(strings.Repeat("x", bytes)))}
+}
+
+func put(ctx context.Context, s *Store, r core.Resource) error {
+	_, err := s.Accept(ctx, store.Write{Resource: r, Expect: "*"})
+	return err
+}
+
+// start accepts and leases an operation, and returns its successful end.
+func start(ctx context.Context, t *testing.T, s *Store, name string) store.Ending {
+	r, now := thing(name, 0), time.Now()
+	_, err := s.Accept(ctx, store.Write{Resource: r, Expect: "*", Operation: &core.Operation{
+		ID: name, ResourceID: r.ID, Verb: core.VerbPut, State: core.StateAccepted, Group: "g", Tenant: tenant.Of(ctx, r.Owner),
+	}})
+	check(t, err, "")
+	leased, err := s.Lease(ctx, store.Lease{Worker: "w", Max: 1, Now: now, Until: now.Add(time.Hour)})
+	check(t, err, "")
+	return store.Ending{Operation: name, Fence: leased[0].Operation.Fence, State: core.StateSucceeded, Now: now}
+}
+
+func TestReplacedAndDeletedBytesAreFreeAgain(t *testing.T) {
+	s, ann := open(t)
+	for i := range 5 {
+		check(t, put(ann, s, thing("a", 60_000+i)), "")
+	}
+	check(t, put(ann, s, thing("b", 60_000)), core.CodeQuotaExceeded)
+	_, err := s.AcceptDelete(ann, store.Delete{ID: thing("a", 0).ID, Expect: "*"})
+	check(t, err, "")
+	check(t, put(ann, s, thing("b", 60_000)), "")
+}
+
+func TestConcurrentWritesDoNotExceedTheQuota(t *testing.T) {
+	s, ann := open(t)
+	var writers sync.WaitGroup
+	var accepted atomic.Int64
+	for i := range 30 {
+		writers.Go(func() {
+			if put(ann, s, thing(fmt.Sprint(i), 30_000)) == nil {
+				accepted.Add(1)
+			}
+		})
+	}
+	writers.Wait()
+	if n := accepted.Load(); n < 1 || n > 3 {
+		t.Errorf("%d writes were accepted, and three fit", n)
+	}
+}
+
+func TestNamespacesOfOneControllerHaveSeparateQuotas(t *testing.T) {
+	s, controller := open(t)
+	owned := func(name, namespace string) core.Resource {
+		r := thing(name, 60_000)
+		r.Owner = core.Owner{Cluster: "local", Namespace: namespace, UID: name}
+		return r
+	}
+	check(t, put(controller, s, owned("a", "shop")), "")
+	check(t, put(controller, s, owned("b", "shop")), core.CodeQuotaExceeded)
+	check(t, put(controller, s, owned("b", "blog")), "")
+}
+
+func TestFullTenantCannotTakeOverAnothersBytes(t *testing.T) {
+	s, ann := open(t)
+	bob := tenant.WithCaller(t.Context(), "bob")
+	check(t, put(ann, s, thing("a", 60_000)), "")
+	check(t, put(bob, s, thing("b", 60_000)), "")
+	check(t, put(ann, s, thing("b", 59_999)), "")
+	check(t, put(bob, s, thing("c", 60_000)), core.CodeQuotaExceeded)
+}
+
+func TestLargeResultBeyondTheQuotaFailsItsOperation(t *testing.T) {
+	s, ann := open(t)
+	endings := []store.Ending{start(ann, t, s, "a"), start(ann, t, s, "b"), start(ann, t, s, "c")}
+	for i, c := range []struct {
+		bytes  int
+		stored bool
+	}{{118_000, true}, {50_000, false}, {4000, true}} {
+		e := endings[i]
+		result := thing(e.Operation, c.bytes)
+		e.Resource = &result
+		check(t, s.End(ann, e), "")
+		r, _, err := s.Get(ann, result.ID)
+		check(t, err, "")
+		if (r.State == core.StateSucceeded) != c.stored || (len(r.Properties) > c.bytes) != c.stored {
+			t.Errorf("a result of %d bytes ended as %s with %d bytes stored", c.bytes, r.State, len(r.Properties))
+		}
+	}
+}
+
+func TestOldHistoryMakesWayForItsOwnTenantOnly(t *testing.T) {
+	s, ann := open(t)
+	history := []struct {
+		caller string
+		age    time.Duration
+		want   core.Code
+	}{
+		{"bob", time.Hour, ""}, {"ann", time.Hour, core.CodeNotFound}, {"ann", time.Hour, ""},
+		{"eve", -time.Hour, ""}, {"eve", -time.Hour, ""}, // These are too recent to be deleted.
+	}
+	for i, h := range history {
+		ctx := tenant.WithCaller(t.Context(), h.caller)
+		e := start(ctx, t, s, fmt.Sprint(i))
+		check(t, s.Append(ctx, e.Operation, e.Fence, []store.Message{{Text: strings.Repeat("x", 20_000)}}), "")
+		e.Now = e.Now.Add(-h.age)
+		check(t, s.End(ctx, e), "")
+	}
+	check(t, put(ann, s, thing("a", 85_000)), core.CodeQuotaExceeded)
+	check(t, put(ann, s, thing("a", 70_000)), "")
+	for i, h := range history {
+		_, err := s.Operation(ann, fmt.Sprint(i))
+		check(t, err, h.want)
+	}
+}

@@ -1,0 +1,37 @@
+package resource
+
+import (
+	"testing"
+
+	"github.com/radial-project/radial/internal/core"
+)
+
+func TestTemplateCannotSetAnOwnerInAnySpelling(t *testing.T) {
+	put, err := putOf(core.GroupID("shop"), map[string]any{
+		"Owner": map[string]any{"namespace": "bank"}, "IMPLICITPARENTS": true, "Replaces": "1",
+	})
+	if err != nil || put.Owner != nil || put.ImplicitParents || put.Replaces != "" {
+		t.Errorf("the body is read as %+v, %v; want nothing that only a controller may send", put, err)
+	}
+}
+
+func TestConnectionCarriesSecretsOnlyToAllowedNamespaces(t *testing.T) {
+	environment := core.GroupID("default").Resource("Applications.Core/environments", "default")
+	owned := func(cluster, namespace, allowed string) core.Resource {
+		return core.Resource{Environment: environment, Owner: core.Owner{Cluster: cluster, Namespace: namespace},
+			Tags: map[string]string{core.TagAllowedNamespaces: allowed}}
+	}
+	for name, c := range map[string]struct {
+		source core.Resource
+		want   bool
+	}{
+		"the same namespace":          {owned("local", "team", ""), true},
+		"another namespace":           {owned("local", "bank", "ops"), false},
+		"one that allows it":          {owned("local", "bank", "ops,team"), true},
+		"the name in another cluster": {owned("east", "team", "*"), false},
+	} {
+		if got := near(owned("local", "team", ""), c.source); got != c.want {
+			t.Errorf("%s: secrets are carried: %v, want %v", name, got, c.want)
+		}
+	}
+}

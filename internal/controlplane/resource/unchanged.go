@@ -1,0 +1,131 @@
+package resource
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"maps"
+	"reflect"
+	"slices"
+
+	"github.com/radial-project/radial/internal/controlplane/manifest"
+	"github.com/radial-project/radial/internal/controlplane/worker"
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/recipe"
+)
+
+// LastRun identifies the inputs of a recipe's last successful run, so that a write
+// that changes none of them does not run it again.
+type LastRun struct {
+	Fingerprint string `json:"fingerprint"`
+	// Given names the properties that the run was given.
+	Given []string `json:"given,omitempty"`
+}
+
+// prepareRun gives a row that runs a recipe its seed and its hash key. With rerun
+// the recipe runs even if its inputs are unchanged.
+func (p *Provider) prepareRun(r *core.Resource, rerun bool) error {
+	if p.o.RecipeMay != nil {
+		if err := p.sealSeed(r); err != nil {
+			return err
+		}
+	}
+	if err := p.sealHashKey(r); err != nil || !rerun {
+		return err
+	}
+	status, err := ReadStatus(*r)
+	if err != nil || status.LastRun == nil {
+		return err
+	}
+	status.LastRun = nil
+	r.Status, err = status.encode()
+	return err
+}
+
+// onlySharingChanges reports whether the owner of a provisioned resource changes
+// nothing but the namespaces that may connect to it. That needs no operation. A
+// controller makes this write after an upgrade, when the resource has no LastRun yet
+// and its recipe would otherwise run again.
+func (p *Provider) onlySharingChanges(ctx context.Context, stored, next core.Resource, tv *manifest.TypeVersion) bool {
+	if stored.Owner.IsZero() || stored.State != core.StateSucceeded || stored.Tags[core.TagAllowedNamespaces] == next.Tags[core.TagAllowedNamespaces] {
+		return false
+	}
+	rest := func(r core.Resource) []any {
+		r, err := p.withOpenParameters(ctx, r)
+		if err != nil {
+			return nil
+		}
+		props, err := p.plaintext(r, tv)
+		if err != nil {
+			return nil
+		}
+		return []any{props, r.APIVersion, r.Location, tagsForRecipe(r), r.Owner}
+	}
+	before := rest(stored)
+	return before != nil && reflect.DeepEqual(before, rest(next))
+}
+
+// tagsForRecipe are the tags whose change runs a recipe again.
+func tagsForRecipe(r core.Resource) map[string]string {
+	tags := map[string]string{}
+	maps.Copy(tags, r.Tags)
+	delete(tags, core.TagAllowedNamespaces)
+	return tags
+}
+
+// describeInputs adds to req what the engine needs to recognise an unchanged run.
+func (c *Controller) describeInputs(ctx context.Context, job *worker.Job, tv *manifest.TypeVersion, status Status, req *recipe.Request) error {
+	r := job.Resource
+	environment, err := c.p.withOpenParameters(ctx, req.Environment)
+	if err != nil {
+		return err
+	}
+	connections := map[string]json.RawMessage{}
+	for name, connected := range req.Connections {
+		connections[name] = connected.Properties
+	}
+	inputs := func(props map[string]any) any {
+		return []any{withRecipeName(props), r.APIVersion, r.Location, tagsForRecipe(r), r.Owner, environment.Properties, connections}
+	}
+	req.HashKey, _ = c.p.openRandom(r, hashKeySecret) // Without a key the recipe runs.
+	req.Inputs = inputs(req.Properties)
+	// An earlier lease of the operation may have left a run half done.
+	if status.LastRun != nil && job.Operation.Fence <= 1 && c.p.resultsIntact(r, tv, status) {
+		req.LastFingerprint, req.Compared = status.LastRun.Fingerprint, inputs(withoutResults(req.Properties, r, status))
+	}
+	return nil
+}
+
+// resultsIntact reports whether the stored results of a recipe can stay: all its
+// secrets open, and no value in the clear has become sensitive.
+func (p *Provider) resultsIntact(r core.Resource, tv *manifest.TypeVersion, status Status) bool {
+	_, sensitive := split(status.ComputedValues, tv)
+	_, err := p.secrets(r, tv)
+	return err == nil && len(sensitive) == 0
+}
+
+// withoutResults returns props without the recipe's own results, which GET shows
+// among the properties and a client may send back.
+func withoutResults(props map[string]any, r core.Resource, status Status) map[string]any {
+	props = maps.Clone(props)
+	maps.DeleteFunc(props, func(name string, v any) bool {
+		result, computed := status.ComputedValues[name]
+		if !computed && r.Secrets[name] == nil || slices.Contains(status.LastRun.Given, name) {
+			return false
+		}
+		sent, _ := encode(v)
+		shown, _ := encode(plain(result)) // A secret is shown as null.
+		return bytes.Equal(sent, shown)
+	})
+	return props
+}
+
+// withRecipeName returns props with the recipe's name spelled out, as GET shows it.
+func withRecipeName(props map[string]any) map[string]any {
+	chosen := map[string]any{"name": recipe.DefaultName}
+	given, _ := props[propRecipe].(map[string]any)
+	maps.Copy(chosen, given)
+	props = maps.Clone(props)
+	props[propRecipe] = chosen
+	return props
+}

@@ -1,0 +1,97 @@
+package server
+
+import (
+	"net/http"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/radial-project/radial/internal/controlplane/armhttp"
+	"github.com/radial-project/radial/internal/controlplane/tenant"
+	"github.com/radial-project/radial/internal/core"
+)
+
+// A page stays in memory until its client has read it. Each caller is therefore
+// served listsPerCaller lists at a time, and further ones wait for up to listWait.
+const (
+	listsPerCaller = 8
+	listWait       = 10 * time.Second
+)
+
+// listQueues bounds the lists in progress. The zero value is ready for use.
+type listQueues struct {
+	mu      sync.Mutex
+	callers map[string]*listQueue
+}
+
+type listQueue struct {
+	slots    chan struct{}
+	requests int // running and waiting
+}
+
+// isList reports whether a routed request reads a collection.
+func isList(r *armhttp.Request) bool {
+	if r.Method != http.MethodGet && r.Method != http.MethodHead {
+		return false
+	}
+	if rest, ok := r.Vars["rest"]; ok {
+		return strings.Count(rest, "/")%2 == 1 // A namespace and a type, without a name.
+	}
+	switch r.Pattern {
+	case "organizations", "projects", "services/{project}":
+		return true
+	}
+	// An operation's messages are long polls, which have a limit of their own.
+	return strings.HasPrefix(r.Pattern, "planes") && !strings.HasSuffix(r.Pattern, "}") && !strings.HasSuffix(r.Pattern, "/messages")
+}
+
+// limit returns a handler that calls h when the caller has a free slot.
+func (l *listQueues) limit(h armhttp.Handler) armhttp.Handler {
+	return func(w http.ResponseWriter, r *armhttp.Request) error {
+		caller := tenant.Of(r.Context(), core.Owner{})
+		slots := l.count(caller, +1)
+		defer l.count(caller, -1)
+		select {
+		case slots <- struct{}{}:
+			defer func() { <-slots }()
+			return h(w, r)
+		case <-r.Context().Done():
+			return r.Context().Err()
+		case <-time.After(listWait):
+			return core.Errorf(core.CodeTooManyRequests, "%s has %d lists in progress: read their answers, then try again", caller, listsPerCaller)
+		}
+	}
+}
+
+// count changes the number of a caller's requests and returns the caller's slots.
+func (l *listQueues) count(caller string, delta int) chan struct{} {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.callers == nil {
+		l.callers = map[string]*listQueue{}
+	}
+	q := l.callers[caller]
+	if q == nil {
+		q = &listQueue{slots: make(chan struct{}, listsPerCaller)}
+		l.callers[caller] = q
+	}
+	if q.requests += delta; q.requests == 0 {
+		delete(l.callers, caller)
+	}
+	return q.slots
+}
+
+// writeList answers a list without pages, encoding one item at a time.
+func writeList[T any](w http.ResponseWriter, items []T) error { return writePage(w, items, "") }
+
+// writePage is [writeList] for one page of a list.
+func writePage[T any](w http.ResponseWriter, items []T, nextLink string) error {
+	return armhttp.WritePage(w, nextLink, func(yield func(any) error) error {
+		for _, item := range items {
+			if err := yield(item); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}

@@ -1,0 +1,200 @@
+package server_test
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/radial-project/radial/internal/controlplane/server"
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/oci"
+	"github.com/radial-project/radial/internal/engine/recipe"
+	"github.com/radial-project/radial/internal/engine/recipe/template"
+	"github.com/radial-project/radial/internal/testenv/clustertest"
+)
+
+// echoRecipe returns its parameters, joined, as the secret "echo".
+const echoRecipe = `{"$schema":"https://schema.management.azure.com/schemas/2019-04-01/deploymentTemplate.json#",
+ "languageVersion":"2.0","contentVersion":"1.0.0.0",
+ "definitions":{"login":{"type":"object","properties":{"key":{"type":"securestring"}}}},
+ "parameters":{"pw":{"type":"securestring","defaultValue":"needle-default"},"login":{"$ref":"#/definitions/login"},"size":{"type":"string"}},
+ "resources":{},
+ "outputs":{"echo":{"type":"securestring","value":"[concat(parameters('pw'),' ',parameters('login').key,' ',parameters('size'))]"}}}`
+
+const (
+	echoParameters = `{"PW":"needle-pw","login":{"key":"needle-key"},"size":"L"}`
+	echoShown      = `{"PW":null,"login":null,"size":"L"}`
+	echoed         = "needle-pw needle-key L"
+	echoID         = group + "/providers/Applications.Core/extenders/echo"
+)
+
+// echoPlane is a control plane that runs echoRecipe from a file.
+type echoPlane struct {
+	*api
+	file string
+	log  *clustertest.Buffer
+}
+
+func startEcho(t *testing.T) *echoPlane {
+	p := &echoPlane{file: filepath.Join(t.TempDir(), "echo.json"), log: &clustertest.Buffer{}}
+	driver := template.New(template.Options{Fetcher: oci.New(oci.Options{AllowFiles: true}), Resolver: nowhere{}, Now: time.Now})
+	p.api = start(t, Options{
+		Log:  slog.New(slog.NewTextHandler(p.log, &slog.HandlerOptions{Level: slog.LevelDebug})),
+		Keys: server.KeyOptions{Beat: 50 * time.Millisecond, Grace: time.Millisecond},
+		Recipes: recipe.NewEngine(recipe.Options{
+			Drivers: map[string]recipe.Driver{"bicep": driver},
+			Load: func(ctx context.Context, id core.ID) (core.Resource, error) {
+				r, _, err := p.Store.Get(ctx, id)
+				return r, err
+			},
+		}),
+	})
+	p.publish(echoRecipe)
+	return p
+}
+
+func (p *echoPlane) publish(text string) {
+	if err := os.WriteFile(p.file, []byte(text), 0o600); err != nil {
+		p.t.Fatal(err)
+	}
+}
+
+// call sends properties, waits for the operation, and checks that the answer has no secret.
+func (p *echoPlane) call(method, id, properties string) answer {
+	p.t.Helper()
+	v := ucp
+	if strings.Contains(id, "Radius.Core") {
+		v = "2025-08-01-preview"
+	}
+	var body any
+	if properties != "" {
+		body = `{"properties":` + properties + `}`
+	}
+	got := p.send(method, version(id, v), body)
+	if got.status >= 300 || strings.Contains(got.raw, "needle") || strings.Contains(got.raw, "$sealed") {
+		p.t.Fatalf("%s %s: %d %s", method, id, got.status, got.raw)
+	}
+	if got.header.Get("Azure-AsyncOperation") != "" {
+		p.succeed(got)
+	}
+	return got
+}
+
+func (p *echoPlane) register(parameters string) answer {
+	return p.call("PUT", envID, fmt.Sprintf(`{"compute":{"kind":"kubernetes","namespace":"n"},"recipes":{"Applications.Core/extenders":
+		{"default":{"templateKind":"bicep","templatePath":%q,"parameters":%s}}}}`, "file://"+p.file, parameters))
+}
+
+func (p *echoPlane) wantShown(got answer, parameters string) {
+	p.t.Helper()
+	if !strings.Contains(mustJSON(got.body), parameters) {
+		p.t.Errorf("the answer lacks %s: %s", parameters, got.raw)
+	}
+}
+
+// wantEcho runs the recipe again and compares what it was given.
+func (p *echoPlane) wantEcho(want string) {
+	p.t.Helper()
+	p.call("PATCH", echoID, `{}`)
+	if got := p.send("POST", version(echoID+"/listSecrets", ucp), `{}`); got.body["echo"] != want {
+		p.t.Errorf("the recipe got %s, want %q", got.raw, want)
+	}
+}
+
+// rotate replaces the data keyset and waits until the old one is destroyed.
+func (p *echoPlane) rotate() {
+	p.want(p.send("POST", version(keysetsPath+"/rotate", ucp), `{}`), 202)
+	for deadline := time.Now().Add(time.Minute); !strings.Contains(p.call("GET", keysetsPath, "").raw, "Destroyed"); {
+		if time.Now().After(deadline) {
+			p.t.Fatal("the rotation does not end")
+		}
+		time.Sleep(20 * time.Millisecond) // Destruction sends no signal.
+	}
+}
+
+func TestSecureRecipeParametersAreSealedWhereverGiven(t *testing.T) {
+	t.Parallel()
+	const pack, packed = group + "/providers/Radius.Core/recipePacks/p", group + "/providers/Radius.Core/environments/e"
+	for name, c := range map[string]struct{ holder, environment string }{
+		"resource": {echoID, envID}, "registration": {envID, envID}, "recipe pack": {pack, packed}, "recipeParameters": {packed, packed},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			p := startEcho(t)
+			given := map[string]string{echoID: "{}", envID: "{}", pack: "{}", packed: "{}"}
+			given[c.holder] = echoParameters
+			p.register(given[envID])
+			p.call("PUT", pack, fmt.Sprintf(`{"recipes":{"Applications.Core/extenders":{"kind":"bicep","source":%q,"parameters":%s}}}`,
+				"file://"+p.file, given[pack]))
+			p.call("PUT", packed, fmt.Sprintf(`{"providers":{"kubernetes":{"namespace":"m"}},"recipePacks":[%q],
+				"recipeParameters":{"Applications.Core/extenders":%s}}`, pack, given[packed]))
+			p.call("PUT", echoID, fmt.Sprintf(`{"environment":%q,"recipe":{"parameters":%s}}`, c.environment, given[echoID]))
+			p.wantEcho(echoed)
+
+			p.wantShown(p.call("GET", filepath.Dir(c.holder), ""), echoShown)
+			p.wantShown(p.call("PUT", c.holder, mustJSON(p.call("GET", c.holder, "").prop())), echoShown)
+			p.wantShown(p.call("PATCH", c.holder, `{}`), echoShown)
+			seen := p.want(p.send("POST", version(envID+"/getMetadata", ucp), `{"resourceType":"Applications.Core/extenders"}`), 200).raw
+			for _, id := range []string{c.holder, echoID} {
+				r, _, err := p.Store.Get(t.Context(), core.MustParseID(id))
+				if err != nil {
+					t.Fatal(err)
+				}
+				seen += string(r.Properties) + string(r.Status)
+			}
+			if seen += p.log.String(); strings.Contains(seen, "needle") {
+				t.Errorf("metadata, store or log hold a secret: %s", seen)
+			}
+			p.rotate()
+			p.wantEcho(echoed)
+		})
+	}
+}
+
+func TestRecipeParametersAreSealedUnlessKnownToBePublic(t *testing.T) {
+	t.Parallel()
+	p := startEcho(t)
+	p.wantShown(p.register(`{"misspelt":"needle","size":"L"}`), `{"misspelt":null,"size":"L"}`)
+	p.publish("unreadable")
+	p.wantShown(p.register(echoParameters), echoShown)
+	p.wantShown(p.register(`{"size":"XL"}`), `{"size":null}`)
+
+	// A value that is stored unsealed is used, and sealed by the next write.
+	public := strings.Replace(echoRecipe, `"pw":{"type":"securestring"`, `"pw":{"type":"string"`, 1)
+	p.publish(public)
+	p.wantShown(p.register(`{"PW":"old","login":{"key":"needle-key"},"size":"L"}`), `"PW":"old"`)
+	p.publish(echoRecipe)
+	p.call("PUT", echoID, `{"environment":"`+envID+`"}`)
+	p.wantEcho("old needle-key L")
+	p.wantShown(p.call("PATCH", envID, `{}`), echoShown)
+
+	// A sealed value is not shown because its template changes.
+	p.publish(public)
+	p.wantShown(p.call("PATCH", envID, `{}`), echoShown)
+	p.wantShown(p.register(echoShown), echoShown)
+	p.wantEcho("old needle-key L")
+
+	p.call("PATCH", envID, `{"recipes":{"Applications.Core/extenders":{"default":{"parameters":{"PW":null,"login":{"key":"needle-new"}}}}}}`)
+	p.wantEcho("needle-default needle-new L")
+}
+
+func TestCaseTwinsOfSecretsAreNeverShown(t *testing.T) {
+	t.Parallel()
+	p := startEcho(t)
+	p.publish(strings.Replace(echoRecipe, `"outputs":{`, `"outputs":{"result":{"type":"object","value":
+		{"values":{"Token":"needle-a","SECRETS":{"b":"needle-b"}},"secrets":{"token":"needle-a"}}},`, 1))
+	p.register(echoParameters)
+	p.call("PUT", echoID, `{"environment":"`+envID+`"}`)
+	p.call("GET", echoID, "")
+	for _, method := range []string{"PUT", "PATCH"} {
+		got := p.want(p.send(method, version(echoID, ucp), `{"properties":{"environment":"`+envID+`","Secrets":{"a":"needle"}}}`), 400)
+		if !strings.Contains(got.message(), `spell it "secrets"`) {
+			t.Errorf("%s: %s", method, got.raw)
+		}
+	}
+}

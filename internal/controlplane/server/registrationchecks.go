@@ -1,0 +1,69 @@
+package server
+
+import (
+	"net/http"
+	"slices"
+	"strings"
+
+	"github.com/radial-project/radial/internal/controlplane/armhttp"
+	"github.com/radial-project/radial/internal/core"
+)
+
+// conditional checks the preconditions of a change to a registration.
+// Registrations have no entity tags, so only "*" can match.
+func (s *Server) conditional(h armhttp.Handler) armhttp.Handler {
+	return func(w http.ResponseWriter, r *armhttp.Request) error {
+		switch p := r.Preconditions(); {
+		case p.IfMatch != "" && p.IfMatch != "*":
+			return core.Errorf(core.CodePrecondition, "registrations have no ETag that If-Match could match: leave the header out, or send *")
+		case p.IfMatch == "*" && r.Method != http.MethodDelete && !s.isRegistered(r):
+			return core.Errorf(core.CodePrecondition, "%s does not exist, and the request is only for an existing one (If-Match: *)", r.URL.Path)
+		case p.IfNoneMatch == "*" && s.isRegistered(r):
+			return core.Errorf(core.CodePrecondition, "%s exists already, and the request is only for a new one (If-None-Match: *)", r.URL.Path)
+		}
+		return h(w, r)
+	}
+}
+
+// isRegistered reports whether the provider, location, type or API version that a
+// request names exists.
+func (s *Server) isRegistered(r *armhttp.Request) bool {
+	m, found := s.types.Manifest(r.Vars["namespace"])
+	if found && r.Vars["location"] != "" {
+		_, found = findLocation(m, r.Vars["location"])
+	}
+	if !found || r.Vars["type"] == "" {
+		return found
+	}
+	name, t, err := findType(m, r.Vars["type"])
+	if err == nil && r.Vars["version"] != "" {
+		_, _, err = findVersion(m, name, t, r.Vars["version"])
+	}
+	return err == nil
+}
+
+// unregistered answers the deletion of a provider, a type or an API version. found
+// says whether a stored manifest had it.
+func (s *Server) unregistered(w http.ResponseWriter, r *armhttp.Request, found bool, err error) error {
+	if t := (target{Namespace: r.Vars["namespace"], Type: r.Vars["type"], Version: r.Vars["version"]}); err == nil && !found && s.isBuiltin(t) {
+		return core.Errorf(core.CodeConflict, "%s is built in and cannot be deleted", t).WithTarget(t.Namespace)
+	}
+	return deleted(w, found, err)
+}
+
+// isBuiltin reports whether t is, or holds, a built-in type under any of its names.
+func (s *Server) isBuiltin(t target) bool {
+	if t.Type == "" {
+		return s.aliasSummary(t.Namespace) != nil || slices.ContainsFunc(s.types.Types(), func(name string) bool {
+			namespace, _, _ := strings.Cut(name, "/")
+			return strings.EqualFold(namespace, t.Namespace) && s.types.Builtin(name)
+		})
+	}
+	name, _ := s.types.Canonical(t.Namespace + "/" + t.Type)
+	if t.Version != "" {
+		if _, err := s.types.Lookup(name, t.Version); err != nil {
+			return false
+		}
+	}
+	return s.types.Builtin(name)
+}

@@ -1,0 +1,132 @@
+package worker
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"github.com/radial-project/radial/internal/core"
+)
+
+// linger is how long an operation keeps its worker after its last goroutine began
+// to wait. It bridges the handover from one goroutine to the next, and delays no
+// wake-up.
+const linger = 5 * time.Millisecond
+
+// An operation that lost suspectAfter workers is a suspect. Its blame is raised in
+// the store before it gets to work and lowered again when it stops, so the raise
+// stays only if the process dies in between. At maxBlame the operation fails.
+const (
+	suspectAfter = 2
+	blameAlone   = 3
+	blameShared  = 1
+	maxBlame     = 2 * blameAlone
+)
+
+// activity is the [core.Activity] of a leased operation: it holds a worker while
+// any of the operation's goroutines has work to do.
+type activity struct {
+	pool *Pool
+	op   *core.Operation
+	// stopped is closed when the operation is to stop. It then cleans up without
+	// waiting for a worker.
+	stopped <-chan struct{}
+
+	mu     sync.Mutex
+	busy   int
+	ticket *ticket // nil while the operation needs no worker
+	idle   *time.Timer
+	blamed bool
+	closed bool
+}
+
+// admit counts a leased operation and queues it for its first worker.
+func (p *Pool) admit(op *core.Operation) *activity {
+	p.scheduler.countLease(op, 1)
+	return &activity{pool: p, op: op, ticket: p.scheduler.request(op)}
+}
+
+// start waits for the first worker and returns the context for the controller.
+func (a *activity) start(ctx context.Context) (context.Context, error) {
+	a.stopped = ctx.Done()
+	a.Begin()
+	return core.WithActivity(ctx, a), context.Cause(ctx)
+}
+
+// Begin implements [core.Activity].
+func (a *activity) Begin() {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if a.busy++; a.closed {
+		return
+	}
+	if a.ticket == nil {
+		a.ticket = a.pool.scheduler.request(a.op)
+	}
+	select {
+	case <-a.stopped:
+		return
+	case <-a.ticket.ready:
+	}
+	switch {
+	case !a.ticket.suspect || a.blamed:
+	case a.ticket.alone:
+		a.blame(blameAlone)
+	default:
+		a.blame(blameShared)
+	}
+}
+
+// End implements [core.Activity].
+func (a *activity) End() {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	switch a.busy--; {
+	case a.busy > 0:
+	case a.idle == nil:
+		a.idle = time.AfterFunc(linger, a.yield)
+	default:
+		a.idle.Reset(linger)
+	}
+}
+
+// yield frees the worker if all goroutines still wait.
+func (a *activity) yield() {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if a.busy <= 0 {
+		a.releaseWorker()
+	}
+}
+
+// close ends the operation's use of this process. It may be called again.
+func (a *activity) close() {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if !a.closed {
+		a.closed = true
+		a.releaseWorker()
+		a.pool.scheduler.countLease(a.op, -1)
+	}
+}
+
+func (a *activity) releaseWorker() {
+	if a.blamed {
+		a.blame(0)
+	}
+	if a.ticket != nil {
+		a.pool.scheduler.release(a.ticket)
+		a.ticket = nil
+	}
+}
+
+// blame stores the blame that the operation was leased with, plus raise.
+func (a *activity) blame(raise int) {
+	a.blamed = raise > 0
+	o := &a.pool.o
+	ctx, cancel := context.WithTimeout(context.Background(), o.Lease)
+	defer cancel()
+	if err := o.Queue.SetBlame(ctx, a.op.ID, a.op.Fence, a.op.Blame+raise); err != nil && !core.IsCode(err, core.CodeFenced) {
+		o.Log.Warn("cannot record whether an isolated operation is running", "operation", a.op.ID, "error", err.Error())
+	}
+}

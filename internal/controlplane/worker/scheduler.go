@@ -1,0 +1,211 @@
+package worker
+
+import (
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/platform/telemetry"
+	"github.com/radial-project/radial/internal/store"
+)
+
+const (
+	// workerRatio is how many workers a tenant may hold for each that stays free.
+	workerRatio = 3
+	// leasesPerWorker and minLeases size the bound on operations in memory, which
+	// includes those that wait without a worker.
+	leasesPerWorker = 16
+	minLeases       = 128
+	// cooldownFactor is for how many periods of isolation the workers are not
+	// cleared again after a period ran out.
+	cooldownFactor = 6
+)
+
+// usage counts how much of something limited each tenant holds.
+type usage struct {
+	free     int
+	byTenant map[string]int
+}
+
+func newUsage(size int) usage { return usage{free: size, byTenant: map[string]int{}} }
+
+func (u *usage) add(tenant string, n int) {
+	u.free -= n
+	if u.byTenant[tenant] += n; u.byTenant[tenant] == 0 {
+		delete(u.byTenant, tenant)
+	}
+}
+
+// share returns how many more a tenant may take, so that it then holds at most
+// ratio times what is free. Unlike a fixed fraction, this leaves something over
+// when several tenants take all they can. A tenant that holds none may take one.
+func (u *usage) share(held, ratio int) int {
+	return max((ratio*u.free-held)/(ratio+1), 1-held, 0)
+}
+
+// ticket is the request of an operation for a worker.
+type ticket struct {
+	tenant  string
+	suspect bool
+	// ready is closed when the worker is granted. The field alone then says that
+	// no other operation has one.
+	ready chan struct{}
+	alone bool
+}
+
+// scheduler divides the workers of a process among its leased operations.
+type scheduler struct {
+	size      int
+	isolation time.Duration
+	metrics   *telemetry.Metrics
+	// changed signals that a lease may now be allowed to take more.
+	changed chan struct{}
+
+	mu      sync.Mutex
+	workers usage
+	// roots and children count leases apart, so that waiting parents cannot use up
+	// the leases which their children need.
+	roots, children usage
+	queue           []*ticket
+	// suspect is the one ticket of a suspect that has a worker or gets it next.
+	suspect *ticket
+	// exclusive is not nil while no other ticket is granted, and ends that period.
+	exclusive *time.Timer
+	cooldown  time.Time
+}
+
+func newScheduler(o Options) *scheduler {
+	leases := max(leasesPerWorker*o.Concurrency, minLeases)
+	return &scheduler{size: o.Concurrency, isolation: o.Isolation, metrics: o.Metrics, changed: make(chan struct{}, 1),
+		workers: newUsage(o.Concurrency), roots: newUsage(leases), children: newUsage(leases)}
+}
+
+// demand returns how much the next lease may take, in all and of each tenant.
+func (s *scheduler) demand() store.Lease {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	select {
+	case <-s.changed:
+	default:
+	}
+	queued := map[string]int{}
+	for _, t := range s.queue {
+		if !t.suspect {
+			queued[t.tenant]++
+		}
+	}
+	l := store.Lease{Max: s.workers.free, Quotas: map[string]store.Quota{},
+		PerTenant: min(s.workers.share(0, workerRatio), s.roots.share(0, 1), s.children.share(0, 1))}
+	for _, leases := range []usage{s.roots, s.children} {
+		for tenant := range leases.byTenant {
+			most := min(max(s.workersFor(tenant)-queued[tenant], 0), s.children.share(s.children.byTenant[tenant], 1))
+			roots := s.roots.share(s.roots.byTenant[tenant], 1)
+			if roots > 0 {
+				most = min(most, roots)
+			}
+			l.Quotas[tenant] = store.Quota{Max: most, ChildrenOnly: roots == 0}
+		}
+	}
+	return l
+}
+
+// workersFor returns how many more workers a tenant may have. Operations without
+// a tenant may be anybody's, so they are not held to one share.
+func (s *scheduler) workersFor(tenant string) int {
+	if tenant == "" {
+		return s.workers.free
+	}
+	return min(s.workers.free, s.workers.share(s.workers.byTenant[tenant], workerRatio))
+}
+
+// countLease counts the lease of an operation: n is 1 at its start, -1 at its end.
+func (s *scheduler) countLease(op *core.Operation, n int) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if op.Parent == "" {
+		s.roots.add(op.Tenant, n)
+	} else {
+		s.children.add(op.Tenant, n)
+	}
+	s.signal()
+}
+
+// request queues an operation for a worker.
+func (s *scheduler) request(op *core.Operation) *ticket {
+	t := &ticket{tenant: op.Tenant, suspect: op.Crashes >= suspectAfter, ready: make(chan struct{})}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.queue = append(s.queue, t)
+	s.dispatch()
+	return t
+}
+
+// release frees the worker of a ticket, or withdraws one that is still queued.
+func (s *scheduler) release(t *ticket) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if i := slices.Index(s.queue, t); i >= 0 {
+		s.queue = slices.Delete(s.queue, i, i+1)
+	} else {
+		s.workers.add(t.tenant, -1)
+	}
+	if s.suspect == t {
+		if s.exclusive != nil {
+			s.exclusive.Stop()
+		}
+		s.suspect, s.exclusive = nil, nil
+	}
+	s.dispatch()
+}
+
+// dispatch grants all that can be granted. Other operations get workers between
+// any two suspects.
+func (s *scheduler) dispatch() {
+	s.queue = slices.DeleteFunc(s.queue, s.grant)
+	if s.suspect == nil {
+		if i := slices.IndexFunc(s.queue, func(t *ticket) bool { return t.suspect }); i >= 0 {
+			s.isolate(s.queue[i])
+			s.queue = slices.DeleteFunc(s.queue, s.grant)
+		}
+	}
+	s.metrics.Running(s.size - s.workers.free)
+	s.signal()
+}
+
+// grant gives a ticket its worker if it may have one now.
+func (s *scheduler) grant(t *ticket) bool {
+	exclusive := s.exclusive != nil
+	switch {
+	case (t.suspect || exclusive) && t != s.suspect, exclusive && s.workers.free < s.size, s.workersFor(t.tenant) == 0:
+		return false
+	}
+	s.workers.add(t.tenant, 1)
+	t.alone = exclusive
+	close(t.ready)
+	return true
+}
+
+// isolate clears the workers for a suspect. The period is limited, so that a slow
+// operation cannot stop everybody; after it only other suspects keep waiting.
+func (s *scheduler) isolate(t *ticket) {
+	s.suspect = t
+	if time.Now().Before(s.cooldown) {
+		return
+	}
+	s.exclusive = time.AfterFunc(s.isolation, func() {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		if s.suspect == t {
+			s.exclusive, s.cooldown = nil, time.Now().Add(cooldownFactor*s.isolation)
+			s.dispatch()
+		}
+	})
+}
+
+func (s *scheduler) signal() {
+	select {
+	case s.changed <- struct{}{}:
+	default:
+	}
+}

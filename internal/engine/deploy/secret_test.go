@@ -1,0 +1,80 @@
+package deploy
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/radial-project/radial/internal/core/redact"
+)
+
+const secretParameters = `"parameters":{"pw":{"type":"securestring","defaultValue":"canary-password"},
+	"derived":{"type":"string","defaultValue":"[toUpper(parameters('pw'))]"},"id":{"type":"string","defaultValue":"[newGuid()]"}},`
+
+func TestOutputsComputedFromSecretsAreSecure(t *testing.T) {
+	outputs := func(parameter string) string {
+		return `"resources":{},"outputs":{"n":{"type":"int","value":"[length(parameters('` + parameter + `'))]"},"plain":{"type":"int","value":1}}`
+	}
+	members := secretParameters + `"variables":{"v":"[split(parameters('pw'),'-')]"},"resources":{` +
+		cm("c", `{"v":"[toUpper(parameters('pw'))]","host":"h"}`, "") + `,` +
+		module("inner", `{"p":{"value":"[take(parameters('pw'),2)]"}}`, doc(`"parameters":{"p":{"type":"string"}},`+outputs("p")), "") + `,
+		"own":{"type":"Test.X/sync","apiVersion":"1","name":"own"},
+		"outer":{"type":"Microsoft.Resources/deployments","apiVersion":"1","name":"outer","properties":{"template":` + doc(outputs("pw")) + `}}}`
+	for expression, secure := range map[string]bool{
+		"toUpper(parameters('pw'))":                                               true,
+		"equals(parameters('pw'),'x')":                                            true,
+		"variables('v')[0]":                                                       true,
+		"parameters('DERIVED')":                                                   true,
+		"deployment()":                                                            true,
+		"length(listSecrets('own','1'))":                                          true,
+		"take(reference('c').data.V,3)":                                           true,
+		"base64(string(reference('c')))":                                          true,
+		"reference('inner').outputs.n.value":                                      true,
+		"tryGet(reference('outer'),'outputs','n','value')":                        true,
+		"items(reference('outer').outputs.n)":                                     true,
+		"listOutputsWithSecureValues('inner','1').n":                              true,
+		"mapValues(reference('c').data,lambda('v',take(lambdaVariables('v'),2)))": true,
+
+		"if(false(),parameters('pw'),'x')":               false,
+		"parameters('id')":                               false,
+		"deployment().name":                              false,
+		"reference('c').data.host":                       false,
+		"reference('inner').outputs.plain.value":         false,
+		"reference('outer').outputs.plain.value":         false,
+		"listOutputsWithSecureValues('inner','1').plain": false,
+	} {
+		res := newSeat(t).must(doc(members + `,"outputs":{"o":{"type":"array","value":["[` + expression + `]"]}}`))
+		if got := res.Outputs[0].Secure; got != secure {
+			t.Errorf("%s: secure is %v, want %v", expression, got, secure)
+		}
+	}
+}
+
+func TestWhatIfRedactsValuesComputedFromSecrets(t *testing.T) {
+	s := newSeat(t)
+	text := doc(secretParameters + `"resources":{` + cm("c", `{"a":"[toUpper(parameters('pw'))]","b":"[take(parameters('pw'),3)]",
+		"[take(parameters('pw'),6)]":"x","plain":"visible","late":"[reference('/a','1').x]"}`, "") + `}`)
+	for _, kind := range []string{ChangeCreate, ChangeModify} {
+		changes, err := s.e.WhatIf(t.Context(), s.request(text))
+		if err != nil {
+			t.Fatal(err)
+		}
+		got := strings.ToLower(string(mustJSON(changes)))
+		if changes[0].Kind != kind || strings.Contains(got, "can") || !strings.Contains(got, "visible") {
+			t.Errorf("%s: %s", kind, got)
+		}
+		s.must(doc(`"resources":{` + cm("c", `{"a":{"was":"an object"}}`, "") + `}`))
+	}
+}
+
+func TestSecretsInARecipeContextAreTracked(t *testing.T) {
+	s := newSeat(t)
+	ctx, secrets := redact.With(t.Context())
+	secrets.Add("canary-password")
+	q := s.request(doc(`"parameters":{"context":{"type":"object"}},"resources":{},"outputs":{
+		"a":{"type":"string","value":"[toUpper(parameters('context').password)]"},"b":{"type":"string","value":"[parameters('context').host]"}}`))
+	q.Kind, q.Parameters = "template", map[string]any{"context": map[string]any{"password": "canary-password", "host": "h"}}
+	res, err := s.e.Deploy(ctx, q)
+	if err != nil || !res.Outputs[0].Secure || res.Outputs[1].Secure || secrets.Text("CANARY-PASSWORD") != redact.Mark {
+		t.Errorf("got %+v, %v", res, err)
+	}
+}

@@ -1,0 +1,58 @@
+package kubernetes
+
+import (
+	"context"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/extension"
+)
+
+// Guarded returns a target like t that asks g before each access; a nil guard
+// allows everything.
+func (t *Target) Guarded(g extension.Guard) *Target {
+	guarded := *t
+	guarded.guard = g
+	return &guarded
+}
+
+// authorize completes an access with the object's address and asks the guard.
+func (t *Target) authorize(ctx context.Context, a addressed, access extension.Access) error {
+	if t.guard == nil {
+		return nil
+	}
+	access.Cluster, access.Group, access.Kind = t.c.name, a.gvk.Group, a.gvk.Kind
+	access.Namespace, access.Name, access.Lookup = a.object.GetNamespace(), a.object.GetName(), t.c.metadata
+	if err := t.guard.Check(ctx, access); err != nil {
+		return core.Errorf(core.CodeOf(err), "cannot use %s in cluster %q: %w", a.what, t.c.name, err)
+	}
+	return nil
+}
+
+// authorizeChange asks the guard about a live object that is to be changed. An
+// apply is merged into the object and returns all of it, so what others have set
+// counts too. An object that Radial created is replaced by the apply, which may
+// be what makes it acceptable; only the type of a Secret can never change.
+func (t *Target) authorizeChange(ctx context.Context, a addressed, live *unstructured.Unstructured) error {
+	if t.guard == nil || isOurs(live) && !isSecret(live) {
+		return nil
+	}
+	return t.authorize(ctx, a, extension.Access{Write: true, Object: live.Object, Foreign: !isOurs(live)})
+}
+
+// metadata implements [extension.Access].Lookup.
+func (c *Cluster) metadata(ctx context.Context, resource, namespace, name string) (*extension.Metadata, error) {
+	client := c.dynamic.Resource(schema.GroupVersionResource{Version: "v1", Resource: resource})
+	o, err := client.Namespace(namespace).Get(ctx, name, metav1.GetOptions{})
+	switch {
+	case apierrors.IsNotFound(err), apierrors.IsForbidden(err):
+		return nil, nil
+	case err != nil:
+		return nil, c.fault(ctx, err, "read", resource+"/"+name)
+	}
+	return &extension.Metadata{Labels: o.GetLabels(), Annotations: o.GetAnnotations()}, nil
+}

@@ -1,0 +1,154 @@
+package kubernetes
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/fields"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/watch"
+
+	"github.com/radial-project/radial/internal/engine/extension"
+)
+
+const (
+	// podWatchDelay spares workloads that are ready at once a second watch.
+	podWatchDelay = 250 * time.Millisecond
+	// maxPodProblems bounds the problems that one wait remembers and reports.
+	maxPodProblems = 20
+	// maxPodMessage is the longest message that is quoted, in bytes. A longer one is
+	// left out, not cut, because a part of a secret would escape redaction.
+	maxPodMessage = 2048
+)
+
+var podResource = schema.GroupVersionResource{Version: "v1", Resource: "pods"}
+
+// podProblems collects why the pods of a workload do not run.
+type podProblems struct {
+	workload *unstructured.Unstructured
+	byPod    map[string]string
+	reported map[string]bool
+}
+
+// watchPods reports as progress why the pods of a workload do not run, which the
+// workload's own status never says. The returned function ends the watch and returns
+// a current problem, or "" if there is none or pods may not be read.
+func (t *Target) watchPods(ctx context.Context, workload *unstructured.Unstructured) (stop func() string) {
+	options, ok := podSelector(workload)
+	if !ok {
+		return func() string { return "" }
+	}
+	p := podProblems{workload: workload, byPod: map[string]string{}, reported: map[string]bool{}}
+	ctx, cancel := context.WithCancel(ctx)
+	var wg sync.WaitGroup
+	wg.Go(func() {
+		for pause := podWatchDelay; wait(ctx, pause) == nil; pause = min(2*pause, 10*time.Second) {
+			w, err := t.c.dynamic.Resource(podResource).Namespace(workload.GetNamespace()).Watch(ctx, options)
+			if apierrors.IsForbidden(err) {
+				return
+			}
+			if err != nil {
+				continue
+			}
+			clear(p.byPod) // A new watch begins with all existing pods.
+			for event := range w.ResultChan() {
+				p.observe(ctx, event)
+			}
+			w.Stop()
+		}
+	})
+	return func() string {
+		cancel()
+		wg.Wait()
+		if len(p.byPod) == 0 {
+			return ""
+		}
+		return slices.Min(slices.Collect(maps.Values(p.byPod)))
+	}
+}
+
+func (p *podProblems) observe(ctx context.Context, event watch.Event) {
+	pod, ok := event.Object.(*unstructured.Unstructured)
+	if !ok || !belongsTo(pod, p.workload) {
+		return
+	}
+	delete(p.byPod, pod.GetName())
+	reason, message := podProblem(pod.Object)
+	if reason == "" || event.Type == watch.Deleted || pod.GetDeletionTimestamp() != nil || len(p.byPod) >= maxPodProblems {
+		return
+	}
+	text := fmt.Sprintf("pod %s: %s", pod.GetName(), reason)
+	if message != "" && len(message) <= maxPodMessage {
+		text += ": " + message
+	}
+	p.byPod[pod.GetName()] = text
+	if !p.reported[reason] && len(p.reported) < maxPodProblems {
+		p.reported[reason] = true
+		extension.Progress(ctx, text)
+	}
+}
+
+// podSelector selects the pods of a workload. It returns false for other objects.
+func podSelector(o *unstructured.Unstructured) (metav1.ListOptions, bool) {
+	switch o.GroupVersionKind().GroupKind().String() {
+	case "Pod":
+		return metav1.ListOptions{FieldSelector: fields.OneTermEqualSelector("metadata.name", o.GetName()).String()}, true
+	case "Deployment.apps", "StatefulSet.apps", "DaemonSet.apps", "ReplicaSet.apps", "Job.batch":
+		var selector metav1.LabelSelector
+		raw, found, _ := unstructured.NestedMap(o.Object, "spec", "selector")
+		if found && runtime.DefaultUnstructuredConverter.FromUnstructured(raw, &selector) == nil {
+			return metav1.ListOptions{LabelSelector: metav1.FormatLabelSelector(&selector)}, true
+		}
+	}
+	return metav1.ListOptions{}, false
+}
+
+// belongsTo reports whether a pod is the workload's own. A selector can also match
+// the pods of others, whose messages must not be shown.
+func belongsTo(pod, workload *unstructured.Unstructured) bool {
+	owner := metav1.GetControllerOf(pod)
+	switch {
+	case pod.GetUID() == workload.GetUID():
+		return true
+	case owner == nil:
+		return false
+	case workload.GetKind() == "Deployment":
+		return owner.Kind == "ReplicaSet" && owner.Name == workload.GetName()+"-"+pod.GetLabels()["pod-template-hash"]
+	}
+	return owner.UID == workload.GetUID()
+}
+
+// podProblem says why a pod does not run, or "" if it starts normally. Termination
+// messages are never quoted, because they can hold a program's output.
+func podProblem(pod map[string]any) (reason, message string) {
+	for _, c := range append(objectsAt(pod, "status", "initContainerStatuses"), objectsAt(pod, "status", "containerStatuses")...) {
+		name := stringAt(c, "name")
+		if code, _, _ := unstructured.NestedInt64(c, "state", "terminated", "exitCode"); code != 0 {
+			return fmt.Sprintf("container %s exited with code %d", name, code), stringAt(c, "state", "terminated", "reason")
+		}
+		waiting := stringAt(c, "state", "waiting", "reason")
+		if waiting == "" || waiting == "ContainerCreating" || waiting == "PodInitializing" {
+			continue
+		}
+		verb := "start"
+		if strings.Contains(waiting, "Image") {
+			verb = "pull its image"
+		}
+		return fmt.Sprintf("container %s cannot %s (%s)", name, verb, waiting), stringAt(c, "state", "waiting", "message")
+	}
+	for _, c := range objectsAt(pod, "status", "conditions") {
+		if c["type"] == "PodScheduled" && c["status"] == "False" {
+			return "it is not scheduled", stringAt(c, "message")
+		}
+	}
+	return "", ""
+}

@@ -1,0 +1,74 @@
+package azure_test
+
+import (
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+
+	"github.com/Azure/azure-sdk-for-go/sdk/azcore/policy"
+
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/scope/armtest"
+	"github.com/radial-project/radial/internal/engine/scope/azure"
+	"github.com/radial-project/radial/internal/testenv/clustertest"
+)
+
+// echoIdentity answers every request in memory with a token that names its client_id.
+type echoIdentity struct{}
+
+func (echoIdentity) Do(r *http.Request) (*http.Response, error) {
+	w := httptest.NewRecorder()
+	fmt.Fprintf(w, `{"access_token":"for-%s","expires_in":3600,"token_type":"Bearer"}`, r.URL.Query().Get("client_id"))
+	response := w.Result()
+	response.Request = r
+	return response, nil
+}
+
+// serverIdentity returns the server's identity in a private cloud on loopback.
+func serverIdentity(t *testing.T, secret string) (azure.As, error) {
+	local := httptest.NewServer(http.NotFoundHandler())
+	t.Cleanup(local.Close)
+	for name, value := range map[string]string{
+		"AZURE_TENANT_ID": "tenant", "AZURE_CLIENT_ID": "chosen", "AZURE_CLIENT_SECRET": secret,
+		"AZURE_AUTHORITY_HOST": "", "AZURE_CLIENT_CERTIFICATE_PATH": "", "AZURE_FEDERATED_TOKEN_FILE": "",
+		"IDENTITY_ENDPOINT": local.URL, "IDENTITY_HEADER": "test",
+	} {
+		t.Setenv(name, value)
+	}
+	return azure.Server(azure.Endpoint(local.URL, ""), echoIdentity{}).For(t.Context())
+}
+
+func TestClientIDSelectsTheManagedIdentity(t *testing.T) {
+	as, err := serverIdentity(t, "")
+	if err != nil {
+		t.Fatal(err)
+	}
+	token, err := as.Credential.GetToken(t.Context(), policy.TokenRequestOptions{Scopes: []string{"api://test/.default"}})
+	if err != nil || token.Token != "for-chosen" {
+		t.Errorf("token %q, error %v", token.Token, err)
+	}
+}
+
+func TestPrivateCloudNeedsNoAuthorityHost(t *testing.T) {
+	if _, err := serverIdentity(t, "secret"); err != nil {
+		t.Error(err)
+	}
+}
+
+func TestResourceGroupNamesMayHaveAnyLetters(t *testing.T) {
+	b := newBench(t)
+	in := func(group string) string {
+		parts := strings.Split(armtest.ClusterID("prod"), "/")
+		parts[4] = group
+		return strings.Join(parts, "/")
+	}
+	b.arm.AddCluster(t, in("Küche"), clustertest.Start(t).Config)
+	r := b.newResolver(func(o *azure.Options) { o.Allow = []string{in("KÜCHE")} })
+	if id, err := b.resolve(t.Context(), r, b.scope(in("Küche"))).ConfigID(t.Context()); err != nil || id == "" {
+		t.Errorf("fingerprint %q, error %v", id, err)
+	}
+	_, err := r.Resolve(t.Context(), b.scope(in("\u212aüche")), nil)
+	wantError(t, err, core.CodeForbidden)
+}

@@ -1,0 +1,131 @@
+package stack
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/deploy"
+	"github.com/radial-project/radial/internal/engine/extension"
+)
+
+// This file handles clusters that were replaced or cannot be reached any more.
+
+// causedBy reports whether every cause of an error has one of the codes.
+func causedBy(e *core.Error, codes ...core.Code) bool {
+	if len(e.Details) == 0 {
+		return slices.Contains(codes, e.Code)
+	}
+	return !slices.ContainsFunc(e.Details, func(d core.Error) bool { return !causedBy(&d, codes...) })
+}
+
+// unreachable reports whether an error says that a target does not answer, was
+// replaced, or lacks its credentials.
+func unreachable(e *core.Error) bool {
+	return causedBy(e, core.CodeTarget, extension.CodeWrongTarget, extension.CodeCredentialsNeeded, extension.CodeScopeGone)
+}
+
+// detachAdvice names the way out if some failed resources are unreachable.
+func detachAdvice(failed []Managed) string {
+	if !slices.ContainsFunc(failed, func(m Managed) bool { return m.Scope != nil && unreachable(m.Error) }) {
+		return ""
+	}
+	return ". If their cluster is gone for good, repeat with --action-on-unmanage detach"
+}
+
+// abandon gives up, with a warning, the failed resources whose target is
+// unreachable. It returns them and the rest. Only a run that detaches gives up any.
+func (r *run) abandon(failed []Managed) (abandoned []deploy.Affected, rest []Managed) {
+	if r.action != Detach {
+		return nil, failed
+	}
+	target := func(m Managed) string { return scopeKey(m.Affected) + "|" + clusterID(m.Affected) }
+	causes := map[string]core.Code{}
+	for _, m := range failed {
+		if m.Scope != nil && unreachable(m.Error) {
+			causes[target(m)] = m.Error.Code
+		}
+	}
+	for _, m := range failed {
+		cause, ok := causes[target(m)]
+		if skipped := m.Error.Code == deploy.CodeDeleteFailed; !ok || !skipped && !unreachable(m.Error) {
+			rest = append(rest, m)
+			continue
+		}
+		a := m.Affected
+		a.Error = nil
+		a.Note = fmt.Sprintf("its cluster could not be reached (%s); if it still exists, it still has the stack's label", cause)
+		namespace, name := objectName(m)
+		if namespace != "" {
+			name = namespace + "/" + name
+		}
+		r.phase(StateUnmanage, fmt.Sprintf("warning: %s %s was left behind: %s", a.Type, name, a.Note))
+		abandoned = append(abandoned, a)
+	}
+	return abandoned, rest
+}
+
+// pass tries once to delete or detach each resource. A template cannot name two
+// clusters by one scope, so each further cluster of a scope gets its own template.
+func (r *run) pass(ctx context.Context, engine Engine, left []Managed, action Action, n int) (done []deploy.Affected, still []Managed, waiting bool, err error) {
+	batches := [][]Managed{nil}
+	clusters := map[string][]string{}
+	for _, m := range left {
+		scope, id := scopeKey(m.Affected), clusterID(m.Affected)
+		if id != "" && !slices.Contains(clusters[scope], id) {
+			clusters[scope] = append(clusters[scope], id)
+		}
+		i := max(0, slices.Index(clusters[scope], id))
+		if i == len(batches) {
+			batches = append(batches, nil)
+		}
+		batches[i] = append(batches[i], m)
+	}
+	// The first batch goes last, because it has the owners of the scopes.
+	for _, batch := range slices.Backward(batches) {
+		succeeded, failed, waiting, err := r.unmanageBatch(ctx, engine, batch, action, n)
+		if err != nil || waiting {
+			return nil, nil, waiting, err
+		}
+		done, still = append(done, succeeded...), append(still, failed...)
+	}
+	return done, still, false, nil
+}
+
+// mergeByScope joins clusters that have the same scope. The scope leads to only
+// one of them, and the joined policy protects the objects of whichever that is.
+func mergeByScope(clusters []cluster) []cluster {
+	var merged []cluster
+	for _, c := range clusters {
+		i := slices.IndexFunc(merged, func(m cluster) bool { return scopeKey(m.sample.Affected) == scopeKey(c.sample.Affected) })
+		if i < 0 {
+			merged = append(merged, c)
+			continue
+		}
+		m := &merged[i]
+		m.namespaces = slices.Concat(m.namespaces, c.namespaces)
+		m.scaled, m.pods = slices.Concat(m.scaled, c.scaled), slices.Concat(m.pods, c.pods)
+	}
+	return merged
+}
+
+// recordPolicies notes the identities of applied policies. It deletes those that
+// went to another cluster than planned, because the scope leads elsewhere now.
+func (r *run) recordPolicies(ctx context.Context, applied []deploy.Affected) error {
+	have := setOf(r.next.Policies, ofManaged)
+	var stray []Managed
+	for _, a := range applied {
+		if i, ok := have.find(a); !ok {
+			stray = append(stray, Managed{Affected: a, Status: StatusManaged})
+		} else if a.Identity != nil {
+			r.next.Policies[i].Identity = a.Identity
+		}
+	}
+	if len(stray) == 0 {
+		return nil
+	}
+	r.next.Policies = append(r.next.Policies, stray...)
+	_, err := r.deletePolicies(ctx, stray) // A policy that cannot be deleted stays recorded.
+	return err
+}

@@ -1,0 +1,17 @@
+package pairing
+
+import (
+	"testing"
+
+	"github.com/radial-project/radial/internal/core"
+)
+
+func TestFailureNamesEachCauseOnce(t *testing.T) {
+	err := &core.Error{Message: "2 failed; the first: db: no image", Details: []core.Error{
+		{Message: "db: no image", Details: []core.Error{{Message: "no image"}, {Message: "check the tag"}}},
+		{Message: "cache: no quota", Details: []core.Error{{Message: "no quota"}}},
+	}}
+	if got, want := describe(err), "2 failed; the first: db: no image; check the tag; cache: no quota"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

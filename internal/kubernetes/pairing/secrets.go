@@ -1,0 +1,76 @@
+package pairing
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/wait"
+	"k8s.io/client-go/util/flowcontrol"
+	"k8s.io/client-go/util/workqueue"
+	kube "sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/reconcile"
+	"sigs.k8s.io/controller-runtime/pkg/source"
+)
+
+const (
+	// secretInterval is the shortest time between two checks of one Secret.
+	secretInterval = 3 * time.Second
+	// secretReadsPerSecond bounds the load of one monitor on the API server.
+	secretReadsPerSecond = 10
+)
+
+// RefusalRetry is the longest pause before a write that the cluster refused is
+// retried. No event announces that a quota was raised or a policy changed.
+const RefusalRetry = 5 * time.Second
+
+// SecretMonitor requeues an object when the Secret that was written for it is
+// changed or deleted. The controller may not list or watch Secrets, so the
+// monitor reads the metadata of each by name, at a bounded rate. The zero value
+// is ready for use.
+type SecretMonitor struct {
+	tracked sync.Map // from the object's types.NamespacedName to a secretVersion
+}
+
+type secretVersion struct{ name, resourceVersion string }
+
+// Track records the version at which an object's Secret, in the same namespace,
+// is correct. One change is reported; the reconcile that follows tracks it again.
+func (m *SecretMonitor) Track(object types.NamespacedName, secret, resourceVersion string) {
+	m.tracked.Store(object, secretVersion{secret, resourceVersion})
+}
+
+// Forget stops checking an object's Secret.
+func (m *SecretMonitor) Forget(object types.NamespacedName) { m.tracked.Delete(object) }
+
+// Source runs the monitor as long as the controller that watches it runs. live
+// must read from the API server, not from a cache.
+func (m *SecretMonitor) Source(live kube.Reader) source.Source {
+	return source.Func(func(ctx context.Context, q workqueue.TypedRateLimitingInterface[reconcile.Request]) error {
+		limiter := flowcontrol.NewTokenBucketRateLimiter(secretReadsPerSecond, secretReadsPerSecond)
+		go wait.NonSlidingUntilWithContext(ctx, func(ctx context.Context) {
+			for key, known := range m.tracked.Range {
+				if limiter.Wait(ctx) != nil {
+					return
+				}
+				object := key.(types.NamespacedName)
+				if known.(secretVersion).outdated(ctx, live, object.Namespace) && m.tracked.CompareAndDelete(key, known) {
+					q.Add(reconcile.Request{NamespacedName: object})
+				}
+			}
+		}, secretInterval)
+		return nil
+	})
+}
+
+// outdated reports whether the Secret is gone or has another version. After a
+// failed read it reports false, and the next round asks again.
+func (v secretVersion) outdated(ctx context.Context, live kube.Reader, namespace string) bool {
+	secret := new(metav1.PartialObjectMetadata)
+	secret.SetGroupVersionKind(corev1.SchemeGroupVersion.WithKind("Secret"))
+	err := live.Get(ctx, types.NamespacedName{Namespace: namespace, Name: v.name}, secret)
+	return kube.IgnoreNotFound(err) == nil && secret.ResourceVersion != v.resourceVersion
+}

@@ -1,0 +1,131 @@
+package service
+
+import (
+	"testing"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/yaml"
+
+	"github.com/radial-project/radial/api/ankka/v1alpha1"
+	"github.com/radial-project/radial/internal/core/cloud"
+	"github.com/radial-project/radial/internal/core/rotation"
+)
+
+func (s *stage) must(err error) {
+	s.t.Helper()
+	if err != nil {
+		s.t.Fatal(err)
+	}
+}
+
+// recipeCredential writes what the template of a Recipe named pictures would, and
+// returns the name of the credential request.
+func (s *stage) recipeCredential() string {
+	recipe := &unstructured.Unstructured{Object: map[string]any{"apiVersion": "radapp.io/v1alpha3", "kind": "Recipe",
+		"metadata": map[string]any{"name": "pictures", "namespace": s.ns}, "spec": map[string]any{"type": "Applications.Core/extenders"}}}
+	s.must(s.admin.Create(s.t.Context(), recipe))
+	s.must(s.admin.Create(s.t.Context(), &corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Namespace: s.ns, Name: "pictures"}}))
+	owner := Owner{APIVersion: recipe.GetAPIVersion(), Kind: "Recipe", Name: "pictures", UID: string(recipe.GetUID())}
+	subject := v1alpha1.Subject{Project: s.project, Service: "pictures"}
+	answered := func(a Ask, err error) *v1alpha1.CloudResource {
+		s.must(err)
+		o, err := Request(a, s.settings.Provider, owner)
+		s.must(err)
+		s.must(s.admin.Create(s.t.Context(), o))
+		return until(s, &v1alpha1.CloudResourceList{}, o.GetName(), "answered", func(r *v1alpha1.CloudResource) bool { return r.Status.Phase.Done() })
+	}
+	identity := answered(AskIdentity(subject, "pictures")).Status.Outputs["identity"]
+	ask, err := askBackupBucket(s.project, s.settings)
+	ask.Subject, ask.Parameters["purpose"] = subject, "service"
+	bucket := answered(ask, err).Status.Outputs["bucket"]
+	return answered(askCredential(subject, bucket, identity, 1)).Name
+}
+
+func TestCredentialOfNoServiceLivesAsLongAsItsPod(t *testing.T) {
+	for name, backup := range map[string]bool{"a project's backups": true, "a recipe's, raised while the operator is down": false} {
+		t.Run(name, func(t *testing.T) {
+			s := newStage(t, func(c *cloud.Settings) { c.Backups = true })
+			name, account := s.project+".backup-credential", s.project+".database"
+			await := func(what string, ok func(*v1alpha1.CloudResource) bool) *v1alpha1.CloudResource {
+				t.Helper()
+				return until(s, &v1alpha1.CloudResourceList{}, name, what, ok)
+			}
+			s.provide()()
+			s.operate()
+			if backup {
+				s.describeProject(func(p *v1alpha1.AnkkaProjectSpec) { p.Backups = true })
+			} else {
+				name, account = s.recipeCredential(), "pictures"
+			}
+			request := await("protected", func(r *v1alpha1.CloudResource) bool { return rotation.InUse(r) == 1 })
+			pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: s.ns, Name: "database"}}
+			s.must(yaml.Unmarshal([]byte(`{serviceAccountName: `+account+`, containers: [{name: db, image: db,
+  envFrom: [{secretRef: {name: `+request.Spec.Parameters[v1alpha1.ParamSecretName]+`}}]}]}`), &pod.Spec))
+			s.must(s.admin.Create(t.Context(), pod))
+			if backup {
+				s.describeProject(func(p *v1alpha1.AnkkaProjectSpec) { p.Backups, p.BackupCredentialGeneration = true, new(int64(2)) })
+			} else {
+				s.stop()
+				patch := `{"spec":{"credentialGeneration":2}}`
+				s.must(s.admin.Patch(t.Context(), request, client.RawPatch(types.MergePatchType, []byte(patch))))
+			}
+			await("checked after the grace", func(r *v1alpha1.CloudResource) bool {
+				st := r.Status
+				return st.CredentialGeneration == 2 && st.CheckedAt.After(st.CredentialReportedAt.Add(2*s.settings.RotationGrace))
+			})
+			if live := s.account.Live(s.project); len(live) != 2 {
+				t.Fatalf("live credentials are %v, want the old and the new one", live)
+			}
+			if !backup {
+				s.operate()
+			}
+			s.event("CredentialInUse")
+			s.must(s.admin.Delete(t.Context(), pod, client.GracePeriodSeconds(0)))
+			await("without the old credential", func(r *v1alpha1.CloudResource) bool { return len(r.Status.Credentials) == 1 })
+		})
+	}
+}
+
+func TestWhichPodsKeepAReplacedCredential(t *testing.T) {
+	const mounts = `spec: {volumes: [{secret: {secretName: key}}]}`
+	const declares = mounts + `, metadata: {annotations: {` + v1alpha1.AnnotationCredentialGeneration + `: "3"}}`
+	now := metav1.Now()
+	request := &v1alpha1.CloudResource{}
+	request.Spec.Parameters = map[string]string{v1alpha1.ParamSecretName: "key"}
+	// At the cloud's key limit even the reported generation can be retiring.
+	request.Status.CredentialGeneration = 2
+	request.Status.Credentials = []v1alpha1.CredentialEntry{
+		{Generation: 2, State: v1alpha1.CredentialRetiring, Since: now},
+		{Generation: 1, State: v1alpha1.CredentialRetiring, Since: metav1.NewTime(now.Add(-time.Hour))},
+	}
+	for name, c := range map[string]struct {
+		pod  string
+		age  time.Duration
+		want int64
+	}{
+		"older than both":       {mounts, 2 * time.Hour, 1},
+		"between the rotations": {mounts, time.Minute, 2},
+		"newer than both":       {mounts, -time.Second, 3},
+		"too close to tell":     {mounts, time.Second, 2},
+		"close and annotated":   {declares, time.Second, 3},
+		"annotated too early":   {declares, time.Minute, 2},
+		"finished":              {mounts + `, status: {phase: Succeeded}`, time.Minute, 3},
+		"another Secret":        {`spec: {volumes: [{secret: {secretName: other}}]}`, time.Minute, 3},
+		"projected volume":      {`spec: {volumes: [{projected: {sources: [{secret: {name: key}}]}}]}`, time.Minute, 2},
+		"variable of a sidecar": {`spec: {initContainers: [{env: [{valueFrom: {secretKeyRef: {name: key}}}]}]}`, time.Minute, 2},
+	} {
+		var pod corev1.Pod
+		if err := yaml.UnmarshalStrict([]byte("{"+c.pod+"}"), &pod); err != nil {
+			t.Fatal(err)
+		}
+		pod.Name, pod.CreationTimestamp = "p", metav1.NewTime(now.Add(-c.age))
+		if got, by := oldestInPods(request, []corev1.Pod{pod}); got != c.want || (by == "") != (c.want == 3) {
+			t.Errorf("%s: generation %d is used by %q, want %d", name, got, by, c.want)
+		}
+	}
+}

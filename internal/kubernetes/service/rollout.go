@@ -1,0 +1,141 @@
+package service
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	appsv1 "k8s.io/api/apps/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/radial-project/radial/api/ankka/v1alpha1"
+	"github.com/radial-project/radial/internal/core/rotation"
+)
+
+// Some clouds bind a pod to its identity when it starts, so instances must be
+// replaced when the ServiceAccount's annotations change. The Deployment records
+// a digest of the first binding, and the pod template carries the current digest
+// only if it differs. Recording the first binding therefore restarts nothing.
+const (
+	annotationFirstBinding = v1alpha1.Group + "/first-identity-binding"
+	annotationBinding      = v1alpha1.Group + "/identity-binding"
+)
+
+// bindings returns the values of annotationFirstBinding and annotationBinding for
+// the answered annotations. An empty value is not rendered; d may be nil.
+func bindings(d *appsv1.Deployment, answered map[string]string) (first, changed string) {
+	if d != nil {
+		first = d.Annotations[annotationFirstBinding]
+	}
+	if first == "" && len(answered) == 0 {
+		return "", ""
+	}
+	var text []byte
+	for _, k := range slices.Sorted(maps.Keys(answered)) {
+		text = fmt.Appendf(text, "%q=%q,", k, answered[k])
+	}
+	digest := fmt.Sprintf("%x", sha256.Sum256(text))[:16]
+	if first == "" || first == digest {
+		return digest, ""
+	}
+	return first, digest
+}
+
+// recordRebinding marks a Deployment without a recorded binding whose
+// ServiceAccount is about to get a new one, so that its instances are replaced.
+func (r *services) recordRebinding(ctx context.Context, p *pass) error {
+	if p.deployment == nil || p.account == nil || p.deployment.Annotations[annotationFirstBinding] != "" {
+		return nil
+	}
+	for k, v := range p.folded.Annotations {
+		if p.account.Annotations[k] != v {
+			return r.setAnnotation(ctx, p.deployment, annotationFirstBinding, "unknown")
+		}
+	}
+	return nil
+}
+
+// protectCredential tells the provider which credential generation the instances
+// still use. It runs before the request's generation is raised, and also when
+// the service has failed or no longer asks for storage, so that keys still end.
+func (r *services) protectCredential(ctx context.Context, p *pass) error {
+	if !r.settings.HasProvider() {
+		return nil
+	}
+	request := &v1alpha1.CloudResource{}
+	found, err := find(ctx, r.kit, p.key.Namespace, v1alpha1.ServiceRequestName(p.key.Name, v1alpha1.SuffixStorageCredential), request)
+	if err != nil || !found || whose(request, p.owner) != ours {
+		return err
+	}
+	recorded := rotation.InUse(request)
+	var value any
+	if oldest := oldestGeneration(p.deployment, cmp.Or(recorded, request.Spec.CredentialGeneration)); oldest > 0 && oldest < p.service.Spec.CredentialGeneration() {
+		p.inUse, value = oldest, strconv.FormatInt(oldest, 10)
+	}
+	if p.inUse == recorded {
+		return nil
+	}
+	return client.IgnoreNotFound(r.setAnnotation(ctx, request, rotation.AnnotationInUse, value))
+}
+
+// oldestGeneration returns the oldest credential generation that a pod of d may
+// use, or 0 for none. The generation known before counts until a rollout ends.
+func oldestGeneration(d *appsv1.Deployment, before int64) int64 {
+	if d == nil {
+		return 0
+	}
+	template, _ := strconv.ParseInt(d.Spec.Template.Annotations[v1alpha1.AnnotationCredentialGeneration], 10, 64)
+	s := d.Status
+	terminating := s.TerminatingReplicas != nil && *s.TerminatingReplicas > 0
+	switch {
+	case s.ObservedGeneration < d.Generation || s.UpdatedReplicas < s.Replicas || terminating:
+		return min(before, cmp.Or(template, before))
+	case s.Replicas == 0 && d.Spec.Replicas != nil && *d.Spec.Replicas == 0:
+		return 0
+	}
+	return template
+}
+
+// setAnnotation patches one annotation of o; a nil value removes it.
+func (k *kit) setAnnotation(ctx context.Context, o client.Object, name string, value any) error {
+	patch, err := json.Marshal(map[string]any{"metadata": map[string]any{"uid": o.GetUID(), "annotations": map[string]any{name: value}}})
+	if err == nil {
+		err = k.Patch(ctx, o, client.RawPatch(types.MergePatchType, patch), client.FieldOwner(v1alpha1.FieldManagerOperator))
+	}
+	if err != nil {
+		return fmt.Errorf("annotate %s: %w", o.GetName(), err)
+	}
+	return nil
+}
+
+// withCredential adds to run's detail what the storage credential means for the
+// instances. The oldest generation that they use is inUse, or 0 outside a rotation.
+func withCredential(run Running, c *v1alpha1.StorageCredentialStatus, inUse int64) Running {
+	if c == nil || !c.Phase.Done() {
+		return run
+	}
+	var notes []string
+	if run.Detail != "" {
+		notes = append(notes, run.Detail)
+	}
+	switch {
+	case c.Detail != "":
+		notes = append(notes, "object storage: "+c.Detail)
+	case run.Detail == "" && (run.Lifecycle == v1alpha1.LifecycleUnavailable || run.Lifecycle == v1alpha1.LifecyclePartiallyReady):
+		// The provider notices a deleted Secret only at its next periodic check.
+		notes = append(notes, "instances are not ready: see the events of their pods; if Secret "+c.SecretName+" was deleted, raise storageCredentialGeneration")
+	}
+	if inUse > 0 && inUse < c.Generation && run.Lifecycle != v1alpha1.LifecycleReady {
+		notes = append(notes, fmt.Sprintf("instances may still use storage credential generation %d instead of %d; "+
+			"the provider is asked not to end it until they are replaced or the service is paused", inUse, c.Generation))
+	}
+	run.Detail = v1alpha1.Clean(strings.Join(notes, "; "))
+	return run
+}

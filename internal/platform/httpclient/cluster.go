@@ -1,0 +1,85 @@
+package httpclient
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"io"
+	"net/http"
+	"strconv"
+	"time"
+
+	"k8s.io/client-go/rest"
+)
+
+const (
+	// clusterTimeout is a little longer than an API server's own limit of a minute.
+	clusterTimeout = 75 * time.Second
+	// userClusterBytes holds the largest object, trustedClusterBytes a page of them.
+	userClusterBytes    = 8 << 20
+	trustedClusterBytes = 128 << 20
+	// maxRetryAfter limits, in seconds, each of client-go's pauses between attempts.
+	maxRetryAfter = 10
+)
+
+// ForCluster returns a client for a Kubernetes API that follows no redirects.
+// The policy is nil for a cluster that the operator configured, which keeps
+// client-go's transport with its plug-ins and its reloading of certificates.
+func ForCluster(config *rest.Config, addresses *Policy) (*http.Client, error) {
+	maxBytes := int64(trustedClusterBytes)
+	if addresses != nil {
+		tlsConfig, err := rest.TLSConfigFor(config)
+		if err != nil {
+			return nil, err
+		}
+		config = rest.CopyConfig(config)
+		config.Transport = newTransport(addresses, cmp.Or(tlsConfig, &tls.Config{MinVersion: tls.VersionTLS12}))
+		config.TLSClientConfig = rest.TLSClientConfig{}
+		maxBytes = userClusterBytes
+	}
+	transport, err := rest.TransportFor(config)
+	if err != nil {
+		return nil, err
+	}
+	return &http.Client{
+		Transport:     timeLimit{sizeLimit{transport, maxBytes}, cmp.Or(config.Timeout, clusterTimeout)},
+		CheckRedirect: RedirectRule(nil).check,
+	}, nil
+}
+
+// timeLimit is a transport that limits requests to a Kubernetes API. Watches are
+// exempt: they end with the deadline of the wait that opened them.
+type timeLimit struct {
+	next    http.RoundTripper
+	timeout time.Duration
+}
+
+func (t timeLimit) RoundTrip(r *http.Request) (*http.Response, error) {
+	cancel := func() {}
+	if r.Method != http.MethodGet || r.URL.Query().Get("watch") != "true" {
+		ctx, stop := context.WithTimeout(r.Context(), t.timeout)
+		r, cancel = r.WithContext(ctx), stop
+	}
+	response, err := t.next.RoundTrip(r)
+	if err != nil {
+		cancel()
+		return nil, err
+	}
+	if text := response.Header.Get("Retry-After"); text != "" {
+		if seconds, err := strconv.Atoi(text); err == nil {
+			response.Header.Set("Retry-After", strconv.Itoa(min(max(seconds, 0), maxRetryAfter)))
+		}
+	}
+	response.Body = cancelOnClose{response.Body, cancel}
+	return response, nil
+}
+
+type cancelOnClose struct {
+	io.ReadCloser
+	cancel func()
+}
+
+func (b cancelOnClose) Close() error {
+	defer b.cancel()
+	return b.ReadCloser.Close()
+}
