@@ -12,7 +12,6 @@ import (
 	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/controlplane/manifest"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/schema"
 )
 
 // plane is the id of the plane that resources live in.
@@ -181,7 +180,7 @@ var commandOf = map[string]string{"applications": "app", "environments": "env"}
 
 // notFound says that a name does not exist, which are close to it, and what lists them.
 func notFound(what, name string, known []string, list string) error {
-	return notFoundNear(what, name, schema.Nearest(name, known), list)
+	return notFoundNear(what, name, core.Nearest(name, known), list)
 }
 
 func notFoundNear(what, name string, near []string, list string) error {

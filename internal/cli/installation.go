@@ -12,7 +12,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/schema"
 )
 
 // plain asks a route of organizations, projects or services.
@@ -61,7 +60,7 @@ func (s *session) near(ctx context.Context, method, path string, missing error) 
 		if slices.Contains(names, p.name) {
 			continue
 		}
-		if close := schema.Nearest(p.name, names); p.name != "" && len(close) > 0 {
+		if close := core.Nearest(p.name, names); p.name != "" && len(close) > 0 {
 			return fmt.Errorf("%w: did you mean %s? (%s shows what there is)", missing, strings.Join(close, " or "), p.command)
 		}
 		return fmt.Errorf("%w (%s shows what there is)", missing, p.command)

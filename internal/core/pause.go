@@ -55,14 +55,5 @@ func Go(ctx context.Context, work func()) {
 // Pause waits for a time to pass, as a [Wait]. When ctx ends first it returns its
 // cause.
 func Pause(ctx context.Context, d time.Duration) error {
-	return Wait(ctx, func(ctx context.Context) error {
-		t := time.NewTimer(d)
-		defer t.Stop()
-		select {
-		case <-ctx.Done():
-			return context.Cause(ctx)
-		case <-t.C:
-			return nil
-		}
-	})
+	return Wait(ctx, func(ctx context.Context) error { return Sleep(ctx, d) })
 }

@@ -8,7 +8,6 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/document"
-	"github.com/radial-project/radial/internal/core/schema"
 )
 
 // memberSet maps the members that an object may have to their own members, or to
@@ -65,7 +64,7 @@ func (set memberSet) check(raw []byte, prefix string) error {
 		i := slices.IndexFunc(known, func(k string) bool { return strings.EqualFold(k, name) })
 		if i < 0 {
 			name, advice := short(name, 80), "remove it"
-			if near := schema.Nearest(name, known); len(near) > 0 {
+			if near := core.Nearest(name, known); len(near) > 0 {
 				advice = "did you mean " + near[0] + "?"
 			}
 			return core.Errorf(core.CodeInvalidContent, "the request's body has the unknown member %q: %s", prefix+name, advice).WithTarget(prefix + name)

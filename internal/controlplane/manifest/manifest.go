@@ -126,7 +126,7 @@ func (p *parser) object(path string, v any, known ...string) map[string]any {
 		if slices.Contains(known, k) {
 			continue
 		}
-		if near := schema.Nearest(k, known); len(near) > 0 {
+		if near := core.Nearest(k, known); len(near) > 0 {
 			p.fault(join(path, k), "unknown key: did you mean %s?", near[0])
 		} else {
 			p.fault(join(path, k), "unknown key: known here are %s", strings.Join(known, ", "))
@@ -311,7 +311,7 @@ func (p *parser) capabilities(path string, v any) []string {
 		case slices.Contains(capabilities, c):
 			out = append(out, c)
 		default:
-			near := schema.Nearest(c, capabilities)
+			near := core.Nearest(c, capabilities)
 			if len(near) == 0 {
 				near = capabilities
 			}

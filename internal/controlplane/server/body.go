@@ -10,7 +10,6 @@ import (
 
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/schema"
 )
 
 // bodyMembers may appear at the top of a resource's body. The second line has
@@ -74,7 +73,7 @@ func checkMembers[V any](r *armhttp.Request, members map[string]V, sameType func
 
 func unknownMember(name string) error {
 	advice := `a resource's own values go inside "properties"`
-	if near := schema.Nearest(name, bodyMembers); len(near) > 0 {
+	if near := core.Nearest(name, bodyMembers); len(near) > 0 {
 		advice = "did you mean " + near[0] + "?"
 	}
 	return core.Errorf(core.CodeInvalidContent, "the request's body has the unknown member %.80q: %s", name, advice)

@@ -11,7 +11,6 @@ import (
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/cloud"
-	"github.com/radial-project/radial/internal/core/schema"
 )
 
 // OwnStorePrefix starts the variables by which a service names an object store
@@ -82,7 +81,7 @@ func (r *reader) object(at string, v any, members map[string]func(at string, v a
 		switch {
 		case !ok:
 			hint := "there are " + strings.Join(known, ", ")
-			if near := schema.Nearest(name, known); len(near) > 0 {
+			if near := core.Nearest(name, known); len(near) > 0 {
 				hint = "did you mean " + strings.Join(near, " or ") + "?"
 			}
 			r.fault(below(at, shortened(name)), "is not known; %s", hint)

@@ -238,7 +238,7 @@ func (c *collector) unknown(parent []string, name string) {
 		return
 	}
 	message := fmt.Sprintf("%s: is not a property of this type", shown(name))
-	if near := Nearest(name, c.schema.names); len(near) > 0 {
+	if near := core.Nearest(name, c.schema.names); len(near) > 0 {
 		message += fmt.Sprintf("; did you mean %s?", near[0])
 	}
 	c.addTo("", message)

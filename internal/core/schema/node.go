@@ -210,7 +210,7 @@ func (p *parser) checkKeywords(path string, m map[string]any, where place) bool 
 		if strings.HasPrefix(k, "x-") && !strings.HasPrefix(k, "x-radius-") {
 			continue // an annotation of somebody else's tool
 		}
-		if near := Nearest(k, sortedKeys(keywords)); len(near) > 0 {
+		if near := core.Nearest(k, sortedKeys(keywords)); len(near) > 0 {
 			p.fault(at, "unknown keyword %q: did you mean %q?", k, near[0])
 		} else {
 			p.fault(at, "unknown keyword %q", k)

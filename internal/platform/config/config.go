@@ -22,8 +22,8 @@ import (
 	"github.com/spf13/pflag"
 	"go.yaml.in/yaml/v3"
 
+	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/document"
-	"github.com/radial-project/radial/internal/core/schema"
 )
 
 // Settings are the flags of a program.
@@ -287,7 +287,7 @@ func (f *file) value(key string, flag *pflag.Flag, n *yaml.Node) {
 
 // hint names the nearest known name, or some of them all.
 func hint(name string, known []string) string {
-	if near := schema.Nearest(name, known); len(near) > 0 {
+	if near := core.Nearest(name, known); len(near) > 0 {
 		return ": did you mean " + near[0] + "?"
 	}
 	// A key may stand in the wrong section.

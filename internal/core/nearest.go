@@ -1,4 +1,4 @@
-package schema
+package core
 
 import (
 	"cmp"
@@ -8,7 +8,7 @@ import (
 
 // Nearest returns the candidates that a misspelt name most likely meant, the
 // closest first, at most three. Case does not count. It is empty when nothing
-// is near: a wrong guess helps nobody.
+// is close.
 func Nearest(name string, candidates []string) []string {
 	type guess struct {
 		name string
@@ -19,7 +19,7 @@ func Nearest(name string, candidates []string) []string {
 	var guesses []guess
 	for _, c := range candidates {
 		lc := strings.ToLower(c)
-		if d := distance(lower, lc, limit); d <= limit && d < len(lc) {
+		if d := Distance(lower, lc, limit); d <= limit && d < len(lc) {
 			guesses = append(guesses, guess{c, d})
 		}
 	}
@@ -33,9 +33,9 @@ func Nearest(name string, candidates []string) []string {
 	return out
 }
 
-// distance is the number of inserted, dropped, changed or swapped bytes between
+// Distance is the number of inserted, dropped, changed or swapped bytes between
 // a and b, or limit+1 when it is more than limit.
-func distance(a, b string, limit int) int {
+func Distance(a, b string, limit int) int {
 	if len(a)-len(b) > limit || len(b)-len(a) > limit {
 		return limit + 1
 	}
