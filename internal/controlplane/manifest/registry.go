@@ -56,9 +56,10 @@ type snapshot struct {
 }
 
 type registered struct {
-	name     string
-	versions map[string]*TypeVersion // by lower-case version
-	list     []string
+	name           string
+	versions       map[string]*TypeVersion // by lower-case version
+	list           []string
+	defaultVersion string
 }
 
 // NewRegistry returns a registry of the built-in manifests.
@@ -134,7 +135,7 @@ func (r *Registry) publish() {
 }
 
 func (s *snapshot) add(name string, t *Type) {
-	reg := &registered{name: name, versions: map[string]*TypeVersion{}, list: keys(t.APIVersions)}
+	reg := &registered{name: name, versions: map[string]*TypeVersion{}, list: keys(t.APIVersions), defaultVersion: t.Default()}
 	var all []*schema.Schema
 	for _, a := range t.APIVersions {
 		all = append(all, a.compiled)
@@ -195,14 +196,8 @@ func (r *Registry) Lookup(resourceType, apiVersion string) (*TypeVersion, error)
 
 // Default returns the version of a type that a request without one means.
 func (r *Registry) Default(resourceType string) (*TypeVersion, error) {
-	s := r.snapshot.Load()
-	if t := s.find(resourceType); t != nil {
-		for _, m := range s.manifests {
-			namespace, name, _ := strings.Cut(t.name, "/")
-			if mt := m.Types[name]; m.Namespace == namespace && mt != nil {
-				return r.Lookup(t.name, mt.Default())
-			}
-		}
+	if t := r.snapshot.Load().find(resourceType); t != nil {
+		return r.Lookup(t.name, t.defaultVersion)
 	}
 	return r.Lookup(resourceType, "")
 }
@@ -221,12 +216,6 @@ func (r *Registry) Aliases() map[string]string {
 		}
 	}
 	return out
-}
-
-// Nearest returns the registered names, aliases included, that a misspelt type
-// most likely meant, the closest first.
-func (r *Registry) Nearest(resourceType string) []string {
-	return NearestTypes(resourceType, r.snapshot.Load().all)
 }
 
 // Manifests returns all manifests by namespace, registered types over built-in

@@ -55,7 +55,7 @@ func TestLookupFails(t *testing.T) {
 	if !core.IsCode(err, core.CodeInvalidAPIVersion) || err.Error() != want {
 		t.Errorf("an unknown version: %v", err)
 	}
-	if got := r.Nearest("applications.link/rediscache"); len(got) == 0 || got[0] != "Applications.Link/redisCaches" {
+	if got := NearestTypes("applications.link/rediscache", r.snapshot.Load().all); len(got) == 0 || got[0] != "Applications.Link/redisCaches" {
 		t.Errorf("Nearest: %q", got)
 	}
 }

@@ -1,50 +1,31 @@
 package schema
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/santhosh-tekuri/jsonschema/v6"
 )
 
-// prepareDefaults checks that every default satisfies its own schema, and
-// computes what each missing property becomes.
+// prepareDefaults checks that every default satisfies its own schema, and computes the value of each missing property.
 func (s *Schema) prepareDefaults(p *parser, c *jsonschema.Compiler) error {
-	check := func(n *node) (*jsonschema.Schema, error) {
-		for _, form := range []int{closed, open} {
-			if n.loc[form] != "" {
-				sch, err := c.Compile(documentURL + n.loc[form])
-				if err != nil {
-					return nil, core.Errorf(core.CodeInternal, "compile %s: %v", n.loc[form], err)
-				}
-				return sch, nil
-			}
-		}
-		return nil, nil // a definition that nothing refers to
-	}
 	for _, n := range p.order {
 		if !n.hasDefault {
 			continue
 		}
-		sch, err := check(n)
+		validator, err := n.validator(c)
 		if err != nil {
 			return err
 		}
-		if sch != nil && sch.Validate(n.def) != nil {
+		if validator != nil && validator.Validate(n.def) != nil {
 			p.fault(member(shownPointer(n.at), "default"), "the default does not satisfy its own schema")
 		}
 	}
 	for changed := true; changed; {
 		changed = false
 		for _, n := range p.order {
-			if n.defaultsBelow {
-				continue
-			}
-			below := n.hasDefault
-			for _, m := range n.below() {
-				below = below || m.defaultsBelow
-			}
-			if below {
+			if !n.defaultsBelow && (n.hasDefault || anyDefaults(n.below())) {
 				n.defaultsBelow, changed = true, true
 			}
 		}
@@ -54,53 +35,65 @@ func (s *Schema) prepareDefaults(p *parser, c *jsonschema.Compiler) error {
 	}
 	for _, n := range p.order {
 		for _, ch := range n.choices {
-			if !slices.ContainsFunc(ch.branches, func(b *node) bool { return b.defaultsBelow }) {
+			if !anyDefaults(ch.branches) {
 				continue
 			}
 			for _, b := range ch.branches {
-				sch, err := check(b)
-				if err != nil {
+				var err error
+				if s.branches[b], err = b.validator(c); err != nil {
 					return err
 				}
-				s.branches[b] = sch
 			}
 		}
 	}
-	done := map[*node]bool{}
-	var prepare func(n *node) error
-	prepare = func(n *node) error {
+	return s.prepareMissing(p.order, c, map[*node]bool{})
+}
+
+func anyDefaults(nodes []*node) bool {
+	return slices.ContainsFunc(nodes, func(n *node) bool { return n.defaultsBelow })
+}
+
+// validator compiles n on its own. It returns nil for a definition that nothing refers to.
+func (n *node) validator(c *jsonschema.Compiler) (*jsonschema.Schema, error) {
+	location := cmp.Or(n.loc[closed], n.loc[open])
+	if location == "" {
+		return nil, nil
+	}
+	validator, err := c.Compile(documentURL + location)
+	if err != nil {
+		return nil, core.Errorf(core.CodeInternal, "compile %s: %v", location, err)
+	}
+	return validator, nil
+}
+
+// prepareMissing computes the value that each node gets when its property is missing, children before parents.
+func (s *Schema) prepareMissing(nodes []*node, c *jsonschema.Compiler, done map[*node]bool) error {
+	for _, n := range nodes {
 		if done[n] || !n.defaultsBelow {
-			return nil
+			continue
 		}
 		done[n] = true
-		for _, m := range n.below() {
-			if err := prepare(m); err != nil {
-				return err
-			}
+		if err := s.prepareMissing(n.below(), c, done); err != nil {
+			return err
 		}
 		if v, ok := n.ownDefault(); ok {
 			n.absent, n.hasAbsent = s.fill(n, copyValue(v)), true
-			return nil
+			continue
 		}
 		if n.nullable || !n.isObject() || n.recursive() {
-			return nil
+			continue
 		}
-		made := s.fill(n, map[string]any{})
-		if m, ok := made.(map[string]any); !ok || len(m) == 0 {
-			return nil
+		object, _ := s.fill(n, map[string]any{}).(map[string]any)
+		if len(object) == 0 {
+			continue
 		}
-		// A parent that would be incomplete is not made: it would turn leaving
-		// it out, which the schema allows, into a fault.
-		sch, err := check(n)
-		if err != nil || sch == nil || sch.Validate(made) != nil {
+		validator, err := n.validator(c)
+		if err != nil {
 			return err
 		}
-		n.absent, n.hasAbsent = made, true
-		return nil
-	}
-	for _, n := range p.order {
-		if err := prepare(n); err != nil {
-			return err
+		// An incomplete object is not created, because omitting it is valid and the object would not be.
+		if validator != nil && validator.Validate(object) == nil {
+			n.absent, n.hasAbsent = object, true
 		}
 	}
 	return nil
@@ -164,15 +157,7 @@ func (n *node) isObject() bool {
 	if n.typ != "" {
 		return n.typ == "object"
 	}
-	if n.ref != nil && n.ref.isObject() {
-		return true
-	}
-	for _, m := range n.all {
-		if m.isObject() {
-			return true
-		}
-	}
-	return false
+	return n.ref != nil && n.ref.isObject() || slices.ContainsFunc(n.all, (*node).isObject)
 }
 
 // ApplyDefaults fills in what is missing and has a default, in nested objects,
@@ -275,77 +260,6 @@ func (ch choice) meant(b *node, v any) bool {
 			if other != b && declares(other, name) {
 				return false
 			}
-		}
-	}
-	return true
-}
-
-// DropReadOnly makes a request keep what only the service may set: read-only
-// properties of props are ignored, and those of stored stay. Objects
-// are matched by name, items of arrays by position. Both are plaintext. A
-// parent that the request leaves out goes with what stood in it, unless
-// everything that it may hold is read-only. provisioningState and status, which
-// no schema declares, are always the service's.
-func (s *Schema) DropReadOnly(props, stored map[string]any) {
-	delete(props, "provisioningState")
-	delete(props, "status")
-	if s.state.readOnlyBelow {
-		s.state.keep(props, stored)
-	}
-}
-
-func (st *state) keep(props, stored map[string]any) {
-	for name, v := range props {
-		c := st.child(name)
-		if c == nil || !c.readOnlyBelow {
-			continue
-		}
-		if c.readOnly {
-			delete(props, name)
-			continue
-		}
-		c.keepValue(v, stored[name])
-	}
-	for name, v := range stored {
-		c := st.child(name)
-		if c == nil || !c.readOnlyBelow || v == nil {
-			continue
-		}
-		if _, given := props[name]; !given && (c.readOnly || c.allReadOnly()) {
-			props[name] = copyValue(v)
-		}
-	}
-}
-
-func (st *state) keepValue(v, stored any) {
-	switch c := v.(type) {
-	case map[string]any:
-		old, _ := stored.(map[string]any)
-		st.keep(c, old)
-	case []any:
-		if st.items == nil || !st.items.readOnlyBelow {
-			return
-		}
-		old, _ := stored.([]any)
-		for i, e := range c {
-			var o any
-			if i < len(old) {
-				o = old[i]
-			}
-			st.items.keepValue(e, o)
-		}
-	}
-}
-
-// allReadOnly reports whether st is an object all of whose members are
-// read-only.
-func (st *state) allReadOnly() bool {
-	if len(st.props) == 0 || st.additional != nil || st.open {
-		return false
-	}
-	for _, c := range st.props {
-		if !c.readOnly {
-			return false
 		}
 	}
 	return true

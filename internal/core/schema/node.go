@@ -3,6 +3,7 @@ package schema
 import (
 	"encoding/json"
 	"fmt"
+	"maps"
 	"math"
 	"net/url"
 	"regexp"
@@ -41,7 +42,7 @@ type node struct {
 	// Set by later passes.
 	defaultsBelow bool // a default stands at or below this node
 	absent        any  // what a missing property of this schema becomes
-	hasAbsent     bool //
+	hasAbsent     bool
 	loc           [2]string
 }
 
@@ -181,7 +182,7 @@ func (p *parser) parseDefinitions(at, path string, v any) {
 		return
 	}
 	for _, name := range sortedKeys(defs) {
-		p.parse(at+"/"+escape(name), member(path, name), defs[name], placeValue)
+		p.parse(at+"/"+core.EscapePointer(name), member(path, name), defs[name], placeValue)
 	}
 }
 
@@ -259,7 +260,7 @@ func (p *parser) parseObject(at, path string, n *node) {
 		}
 		n.props = make(map[string]*node, len(props))
 		for _, name := range sortedKeys(props) {
-			n.props[name] = p.parse(at+"/properties/"+escape(name), member(member(path, "properties"), name), props[name], placeValue)
+			n.props[name] = p.parse(at+"/properties/"+core.EscapePointer(name), member(member(path, "properties"), name), props[name], placeValue)
 		}
 	}
 	extra, ok := n.raw["additionalProperties"]
@@ -356,7 +357,7 @@ func (p *parser) resolve(pointer string) (v any, path string, ok bool) {
 	}
 	v = p.doc
 	for seg := range strings.SplitSeq(rest, "/") {
-		seg = strings.NewReplacer("~1", "/", "~0", "~").Replace(seg)
+		seg = core.UnescapePointer(seg)
 		switch c := v.(type) {
 		case map[string]any:
 			if v, ok = c[seg]; !ok {
@@ -415,13 +416,9 @@ func shownPointer(at string) string {
 		return path
 	}
 	for seg := range strings.SplitSeq(at[1:], "/") {
-		path = member(path, strings.NewReplacer("~1", "/", "~0", "~").Replace(seg))
+		path = member(path, core.UnescapePointer(seg))
 	}
 	return path
-}
-
-func escape(name string) string {
-	return strings.NewReplacer("~", "~0", "/", "~1").Replace(name)
 }
 
 func anything(any) string { return "" }
@@ -548,11 +545,4 @@ func asList(v any) []any {
 	return l
 }
 
-func sortedKeys[V any](m map[string]V) []string {
-	keys := make([]string, 0, len(m))
-	for k := range m {
-		keys = append(keys, k)
-	}
-	slices.Sort(keys)
-	return keys
-}
+func sortedKeys[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }

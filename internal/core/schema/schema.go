@@ -19,7 +19,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"slices"
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/santhosh-tekuri/jsonschema/v6"
@@ -167,9 +166,6 @@ func (p *parser) checkRequired(s *Schema) {
 // Declares reports whether the schema declares a property of that name at the
 // top level. Names that only additionalProperties lets in are not declared.
 func (s *Schema) Declares(name string) bool { return s.state.props[name] != nil }
-
-// Names returns the properties declared at the top level, sorted.
-func (s *Schema) Names() []string { return slices.Clone(s.names) }
 
 // Open reports whether the top level takes properties that it does not declare.
 func (s *Schema) Open() bool { return s.state.additional != nil || s.state.open }

@@ -57,44 +57,7 @@ func buildStates(root *node) (*state, error) {
 		if i > maxStates {
 			return nil, core.Errorf(core.CodeInvalidContent, "the schema is too complex: its compositions multiply to more than %d shapes", maxStates)
 		}
-		st := queue[i]
-		var additional, items []*node
-		for _, n := range st.nodes {
-			st.sensitive = st.sensitive || n.sensitive
-			st.readOnly = st.readOnly || n.readOnly
-			st.open = st.open || n.at != "" && n.freeForm(len(st.nodes) == 1)
-			if n.additional != nil {
-				additional = append(additional, n.additional)
-			}
-			if n.items != nil {
-				items = append(items, n.items)
-			}
-		}
-		for _, n := range st.nodes {
-			for name := range n.props {
-				if st.props[name] != nil {
-					continue
-				}
-				var child []*node
-				for _, m := range st.nodes {
-					if c := m.props[name]; c != nil {
-						child = append(child, c)
-					} else if m.additional != nil {
-						child = append(child, m.additional)
-					}
-				}
-				if st.props == nil {
-					st.props = map[string]*state{}
-				}
-				st.props[name] = of(child...)
-			}
-		}
-		if additional != nil {
-			st.additional = of(additional...)
-		}
-		if items != nil {
-			st.items = of(items...)
-		}
+		queue[i].expand(of)
 	}
 	for _, st := range queue {
 		st.sensitiveBelow, st.readOnlyBelow = st.sensitive, st.readOnly
@@ -112,6 +75,47 @@ func buildStates(root *node) (*state, error) {
 		}
 	}
 	return first, nil
+}
+
+// expand sets the flags and the children of st from its nodes. of returns the state of a set of nodes.
+func (st *state) expand(of func(...*node) *state) {
+	var additional, items []*node
+	for _, n := range st.nodes {
+		st.sensitive = st.sensitive || n.sensitive
+		st.readOnly = st.readOnly || n.readOnly
+		st.open = st.open || n.at != "" && n.freeForm(len(st.nodes) == 1)
+		if n.additional != nil {
+			additional = append(additional, n.additional)
+		}
+		if n.items != nil {
+			items = append(items, n.items)
+		}
+	}
+	for _, n := range st.nodes {
+		for name := range n.props {
+			if st.props[name] != nil {
+				continue
+			}
+			var child []*node
+			for _, m := range st.nodes {
+				if c := m.props[name]; c != nil {
+					child = append(child, c)
+				} else if m.additional != nil {
+					child = append(child, m.additional)
+				}
+			}
+			if st.props == nil {
+				st.props = map[string]*state{}
+			}
+			st.props[name] = of(child...)
+		}
+	}
+	if additional != nil {
+		st.additional = of(additional...)
+	}
+	if items != nil {
+		st.items = of(items...)
+	}
 }
 
 // closure is the nodes and all that describe the same value as they do.

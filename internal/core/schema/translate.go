@@ -10,6 +10,8 @@ import (
 	"slices"
 
 	"github.com/santhosh-tekuri/jsonschema/v6"
+
+	"github.com/radial-project/radial/internal/core"
 )
 
 // documentURL names the translated document; nothing is ever loaded from it.
@@ -88,7 +90,7 @@ func (t *translator) emit(n *node, form int, loc string) map[string]any {
 	if n.props != nil {
 		props := make(map[string]any, len(n.props))
 		for name, c := range n.props {
-			props[name] = t.emit(c, closed, loc+"/properties/"+escape(name))
+			props[name] = t.emit(c, closed, loc+"/properties/"+core.EscapePointer(name))
 		}
 		out["properties"] = props
 	}
