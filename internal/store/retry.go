@@ -1,0 +1,32 @@
+package store
+
+import (
+	"context"
+	"math/rand/v2"
+	"time"
+
+	"github.com/radial-project/radial/internal/core"
+)
+
+// maxAttempts bounds the attempts of [Retry]. Of several concurrent writers, one succeeds in each round.
+const maxAttempts = 100
+
+var retryBackoff = core.Backoff{Initial: 50 * time.Microsecond, Max: 5 * time.Millisecond}
+
+// Retry calls attempt, which reads a row and writes it, until it no longer fails with [Changed]. After too many
+// attempts, or when ctx ends, it returns a Conflict that names the row by its kind (which may be empty) and id.
+func Retry(ctx context.Context, kind string, id core.ID, attempt func() error) error {
+	for n := range maxAttempts {
+		if err := attempt(); !core.IsCode(err, Changed) {
+			return err
+		}
+		if ctx.Err() != nil || core.Sleep(ctx, rand.N(retryBackoff.Delay(n))) != nil {
+			break
+		}
+	}
+	if kind != "" {
+		kind += " "
+	}
+	return core.Errorf(core.CodeConflict, "%s%s is being changed by others faster than this request could be accepted: repeat it", kind, id).
+		WithTarget(id.String())
+}
