@@ -13,13 +13,9 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/go-logr/logr"
-	"k8s.io/client-go/rest"
-	"k8s.io/client-go/tools/clientcmd"
-	"k8s.io/klog/v2"
-	ctrl "sigs.k8s.io/controller-runtime"
-
 	"github.com/radial-project/radial/internal/core/redact"
+	"github.com/radial-project/radial/internal/platform/config"
+	"github.com/radial-project/radial/internal/platform/kube"
 )
 
 // Connect makes the cloud's side, once the settings are known to be whole. ctx
@@ -87,17 +83,7 @@ func (c Command) Run(ctx context.Context, args []string, lookup func(string) (st
 	if f.NArg() > 0 {
 		return fail(2, fmt.Errorf("%q: everything is a flag", f.Arg(0)))
 	}
-	given := map[string]bool{}
-	f.Visit(func(fl *flag.Flag) { given[fl.Name] = true })
-	var errs []error
-	f.VisitAll(func(fl *flag.Flag) {
-		v := "RADIAL_PROVIDER_" + strings.ToUpper(strings.ReplaceAll(fl.Name, "-", "_"))
-		if text, ok := lookup(v); ok && text != "" && !given[fl.Name] {
-			if err := fl.Value.Set(text); err != nil {
-				errs = append(errs, fmt.Errorf("%s: %w", v, err))
-			}
-		}
-	})
+	errs := []error{config.Environment(f, "RADIAL_PROVIDER_", lookup)}
 	l, err := redact.LogLevel(level)
 	errs = append(errs, err)
 	s, err := LoadSettings(c.Name, lookup)
@@ -106,16 +92,8 @@ func (c Command) Run(ctx context.Context, args []string, lookup func(string) (st
 	}
 	o.Settings = s
 	o.Log = slog.New(slog.NewJSONHandler(stdout, &slog.HandlerOptions{Level: l}))
-	// The libraries' own words go where the provider's do.
-	logger := logr.FromSlogHandler(o.Log.Handler())
-	ctrl.SetLogger(logger)
-	klog.SetLogger(logger)
-	if kubeconfig != "" {
-		o.Config, err = clientcmd.BuildConfigFromFlags("", kubeconfig)
-	} else {
-		o.Config, err = rest.InClusterConfig()
-	}
-	if err != nil {
+	kube.SetLogger(o.Log)
+	if o.Config, err = kube.RESTConfig(kubeconfig); err != nil {
 		return fail(2, fmt.Errorf("how to reach the API server: %w", err))
 	}
 	if o.Cloud, err = c.Connect(ctx, s); err != nil {

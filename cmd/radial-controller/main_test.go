@@ -50,7 +50,7 @@ func TestParse(t *testing.T) {
 		return func(k string) (string, bool) { v, ok := vars[k]; return v, ok }
 	}
 	c, err := parse([]string{"--server", "http://127.0.0.1:1"}, env(map[string]string{"RADIAL_SERVER": "http://other", "RADIAL_CLUSTER": "east", "RADIAL_LEADER_ELECT": "true"}))
-	if err != nil || c.server != "http://127.0.0.1:1" || c.cluster != "east" || !c.leaderElect {
+	if err != nil || c.server != "http://127.0.0.1:1" || c.cluster != "east" || !c.LeaderElect {
 		t.Errorf("parse = %+v, %v; a flag wins over its variable", c, err)
 	}
 	for name, tc := range map[string]struct {

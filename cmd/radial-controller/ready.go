@@ -12,6 +12,8 @@ import (
 
 	"sigs.k8s.io/controller-runtime/pkg/healthz"
 	"sigs.k8s.io/controller-runtime/pkg/manager"
+
+	"github.com/radial-project/radial/internal/platform/kube"
 )
 
 // readiness is what /readyz and --ready-file go by: the process has read the
@@ -39,7 +41,7 @@ func (r readiness) add(mgr manager.Manager, path string, log *slog.Logger) error
 	}
 	synced := make(chan struct{})
 	r.synced = synced
-	err := mgr.Add(everywhere(func(ctx context.Context) error {
+	err := mgr.Add(kube.EveryReplica(func(ctx context.Context) error {
 		if mgr.GetCache().WaitForCacheSync(ctx) {
 			close(synced)
 		}
@@ -52,7 +54,7 @@ func (r readiness) add(mgr manager.Manager, path string, log *slog.Logger) error
 		if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) { // of a run before
 			return fmt.Errorf("cannot use --ready-file: %w", err)
 		}
-		if err := mgr.Add(everywhere(func(ctx context.Context) error { return r.announce(ctx, path) })); err != nil {
+		if err := mgr.Add(kube.EveryReplica(func(ctx context.Context) error { return r.announce(ctx, path) })); err != nil {
 			return err
 		}
 	}
@@ -121,10 +123,3 @@ func (r readiness) announce(ctx context.Context, path string) error {
 	}
 	return nil
 }
-
-// everywhere is a Runnable that needs no leadership.
-type everywhere func(context.Context) error
-
-func (f everywhere) Start(ctx context.Context) error { return f(ctx) }
-
-func (everywhere) NeedLeaderElection() bool { return false }

@@ -12,8 +12,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/client-go/rest"
-	"k8s.io/client-go/tools/clientcmd"
-	"k8s.io/klog/v2"
 	"k8s.io/utils/ptr"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/cache"
@@ -34,10 +32,7 @@ import (
 )
 
 // run wires the controllers and runs them until ctx ends.
-func run(ctx context.Context, c config, log *slog.Logger) error {
-	logger := logr.FromSlogHandler(log.Handler())
-	ctrl.SetLogger(logger)
-	klog.SetLogger(logger)
+func (c config) run(ctx context.Context, cfg *rest.Config, log *slog.Logger) error {
 	traced, err := telemetry.Exporting(ctx, "radial-controller", log)
 	if err != nil {
 		return err
@@ -49,14 +44,10 @@ func run(ctx context.Context, c config, log *slog.Logger) error {
 			log.Warn("the last traces could not be sent", "error", err.Error())
 		}
 	}()
-	cfg, err := restConfig(c)
-	if err != nil {
-		return err
-	}
 	if c.uninstall || c.removeDeny {
 		return cleanUp(ctx, cfg, c, log)
 	}
-	mgr, err := newManager(cfg, c, logger)
+	mgr, err := newManager(cfg, c)
 	if err != nil {
 		return fmt.Errorf("cannot start: %w", err)
 	}
@@ -78,7 +69,7 @@ func run(ctx context.Context, c config, log *slog.Logger) error {
 	if err := deployments.Setup(ctx, mgr); err != nil {
 		return fmt.Errorf("cannot set up the controller of Deployments: %w", err)
 	}
-	ready := readiness{elected: mgr.Elected(), standby: c.leaderElect, recipes: recipesWork.Begun(), deployments: deploymentsWork.Begun(),
+	ready := readiness{elected: mgr.Elected(), standby: c.LeaderElect, recipes: recipesWork.Begun(), deployments: deploymentsWork.Begun(),
 		followed: waker.Followed(), connected: waker.Connected}
 	if err := ready.add(mgr, c.readyFile, log); err != nil {
 		return err
@@ -90,24 +81,7 @@ func run(ctx context.Context, c config, log *slog.Logger) error {
 	return nil
 }
 
-func restConfig(c config) (*rest.Config, error) {
-	var cfg *rest.Config
-	var err error
-	if c.kubeconfig == "" {
-		cfg, err = rest.InClusterConfig()
-	} else {
-		cfg, err = clientcmd.BuildConfigFromFlags("", c.kubeconfig)
-	}
-	if err != nil {
-		return nil, fmt.Errorf("cannot find the cluster; give --kubeconfig outside a pod: %w", err)
-	}
-	// The API server's own fairness limits what a controller may ask.
-	cfg.QPS = -1
-	cfg.UserAgent = "radial-controller/" + core.Version
-	return cfg, nil
-}
-
-func newManager(cfg *rest.Config, c config, logger logr.Logger) (manager.Manager, error) {
+func newManager(cfg *rest.Config, c config) (manager.Manager, error) {
 	scheme := runtime.NewScheme()
 	for _, add := range []func(*runtime.Scheme) error{appsv1.AddToScheme, corev1.AddToScheme, radapp.AddToScheme} {
 		if err := add(scheme); err != nil {
@@ -116,7 +90,6 @@ func newManager(cfg *rest.Config, c config, logger logr.Logger) (manager.Manager
 	}
 	return ctrl.NewManager(cfg, manager.Options{
 		Scheme: scheme,
-		Logger: logger,
 		// Two kinds are cached; anything else that is read is read singly from
 		// the API server, and a kind that would be cached by accident fails.
 		Cache: cache.Options{
@@ -127,8 +100,8 @@ func newManager(cfg *rest.Config, c config, logger logr.Logger) (manager.Manager
 			&corev1.Secret{}, &corev1.ConfigMap{}, &corev1.Pod{}, &corev1.Namespace{}, &appsv1.ReplicaSet{},
 		}}},
 		Metrics:                       metricsOptions(c),
-		HealthProbeBindAddress:        c.health,
-		LeaderElection:                c.leaderElect,
+		HealthProbeBindAddress:        c.HealthListen,
+		LeaderElection:                c.LeaderElect,
 		LeaderElectionID:              "radial-controller",
 		LeaderElectionNamespace:       c.namespace,
 		LeaderElectionReleaseOnCancel: true,
@@ -141,10 +114,12 @@ func newManager(cfg *rest.Config, c config, logger logr.Logger) (manager.Manager
 // metricsOptions configures the metrics listener. A controller without a token
 // runs in developer mode, where web pages must not read its metrics.
 func metricsOptions(c config) metricsserver.Options {
-	o := metricsserver.Options{BindAddress: c.metrics}
+	o := metricsserver.Options{BindAddress: c.MetricsListen}
 	if c.serverToken == "" {
 		o.FilterProvider = func(*rest.Config, *http.Client) (metricsserver.Filter, error) {
-			return func(_ logr.Logger, h http.Handler) (http.Handler, error) { return loopback.Guard(c.metrics, h), nil }, nil
+			return func(_ logr.Logger, h http.Handler) (http.Handler, error) {
+				return loopback.Guard(c.MetricsListen, h), nil
+			}, nil
 		}
 	}
 	return o

@@ -107,10 +107,10 @@ func TestParse(t *testing.T) {
 	}
 	vars["RADIAL_LEADER_ELECT"], vars["RADIAL_LOG_LEVEL"] = "true", "warn"
 	c, err := parse([]string{"--log-level=debug", "--namespace=ankka-platform", "--health-listen=:8081", "--metrics-listen=:9090"}, lookup(vars))
-	if err != nil || !c.leaderElect || c.logLevel != "debug" || c.settings.Provider != "gcp" || c.settings.AcknowledgementBound != 2*time.Minute {
+	if err != nil || !c.LeaderElect || c.LogLevel != "debug" || c.settings.Provider != "gcp" || c.settings.AcknowledgementBound != 2*time.Minute {
 		t.Errorf("parse = %+v, %v; a flag wins over its variable", c, err)
 	}
-	if c, err = parse([]string{"--leader-elect"}, lookup(map[string]string{"ANKKA_CLOUD_PROVIDER": "none"})); err != nil || !c.leaderElect || c.settings.HasProvider() {
+	if c, err = parse([]string{"--leader-elect"}, lookup(map[string]string{"ANKKA_CLOUD_PROVIDER": "none"})); err != nil || !c.LeaderElect || c.settings.HasProvider() {
 		t.Errorf("parse = %+v, %v; without a provider that is all there is to say", c, err)
 	}
 	for name, tc := range map[string]struct {

@@ -10,15 +10,12 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/go-logr/logr"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/util/uuid"
 	coordinationv1 "k8s.io/client-go/kubernetes/typed/coordination/v1"
 	"k8s.io/client-go/rest"
-	"k8s.io/client-go/tools/clientcmd"
 	"k8s.io/client-go/tools/leaderelection/resourcelock"
-	"k8s.io/klog/v2"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/manager"
 	metricsserver "sigs.k8s.io/controller-runtime/pkg/metrics/server"
@@ -26,20 +23,14 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/kubernetes/service"
 	"github.com/radial-project/radial/internal/platform/apitime"
+	"github.com/radial-project/radial/internal/platform/kube"
 )
 
 // lease is the name that the operator's grant is for.
 const lease = "radial-operator"
 
 // run wires the controllers and runs them until ctx ends.
-func run(ctx context.Context, c config, log *slog.Logger) error {
-	logger := logr.FromSlogHandler(log.Handler())
-	ctrl.SetLogger(logger)
-	klog.SetLogger(logger)
-	cfg, err := restConfig(c)
-	if err != nil {
-		return err
-	}
+func (c config) run(ctx context.Context, cfg *rest.Config, log *slog.Logger) error {
 	// Bounds count from when the API server wrote something, by its clock.
 	clock := apitime.New(nil)
 	cfg.Wrap(clock.Wrap)
@@ -52,9 +43,9 @@ func run(ctx context.Context, c config, log *slog.Logger) error {
 		return err
 	}
 	mgr, err := ctrl.NewManager(cfg, manager.Options{
-		Scheme: scheme, Logger: logger, Cache: service.CacheOptions(),
-		Metrics: metricsserver.Options{BindAddress: c.metrics}, HealthProbeBindAddress: c.health,
-		LeaderElection: c.leaderElect, LeaderElectionResourceLockInterface: lock, LeaderElectionReleaseOnCancel: true,
+		Scheme: scheme, Cache: service.CacheOptions(),
+		Metrics: metricsserver.Options{BindAddress: c.MetricsListen}, HealthProbeBindAddress: c.HealthListen,
+		LeaderElection: c.LeaderElect, LeaderElectionResourceLockInterface: lock, LeaderElectionReleaseOnCancel: true,
 		GracefulShutdownTimeout: new(10 * time.Second),
 	})
 	if err != nil {
@@ -77,7 +68,7 @@ func run(ctx context.Context, c config, log *slog.Logger) error {
 // they are of another API group than the operator may write to, and tell no
 // user of anything.
 func leaseLock(cfg *rest.Config, c config) (resourcelock.Interface, error) {
-	if !c.leaderElect {
+	if !c.LeaderElect {
 		return nil, nil //nolint:nilnil // there is none
 	}
 	host, err := os.Hostname()
@@ -100,7 +91,7 @@ func leaseLock(cfg *rest.Config, c config) (resourcelock.Interface, error) {
 func probes(mgr manager.Manager) error {
 	var ready atomic.Bool
 	return errors.Join(
-		mgr.Add(standby(func(ctx context.Context) error {
+		mgr.Add(kube.EveryReplica(func(ctx context.Context) error {
 			ready.Store(mgr.GetCache().WaitForCacheSync(ctx))
 			return nil
 		})),
@@ -112,28 +103,4 @@ func probes(mgr manager.Manager) error {
 			return nil
 		}),
 	)
-}
-
-// standby runs whether or not this replica leads.
-type standby func(context.Context) error
-
-func (s standby) Start(ctx context.Context) error { return s(ctx) }
-
-func (standby) NeedLeaderElection() bool { return false }
-
-func restConfig(c config) (*rest.Config, error) {
-	var cfg *rest.Config
-	var err error
-	if c.kubeconfig == "" {
-		cfg, err = rest.InClusterConfig()
-	} else {
-		cfg, err = clientcmd.BuildConfigFromFlags("", c.kubeconfig)
-	}
-	if err != nil {
-		return nil, fmt.Errorf("cannot find the cluster; give --kubeconfig outside a pod: %w", err)
-	}
-	// The API server's own fairness limits what an operator may ask.
-	cfg.QPS = -1
-	cfg.UserAgent = "radial-operator/" + core.Version
-	return cfg, nil
 }
