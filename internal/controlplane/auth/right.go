@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
+	"github.com/radial-project/radial/internal/controlplane/quota"
 	"github.com/radial-project/radial/internal/core"
 )
 
@@ -20,6 +21,14 @@ type API interface {
 type Endpoint struct {
 	Right Right
 	Serve armhttp.Handler
+	// Class says which of the caller's request limits applies.
+	Class quota.Class
+}
+
+// As returns the endpoint with the given class.
+func (e Endpoint) As(class quota.Class) Endpoint {
+	e.Class = class
+	return e
 }
 
 // Methods are the endpoints of a route by HTTP method.
@@ -42,7 +51,7 @@ const (
 )
 
 // To returns the endpoint that serves callers who have the right.
-func (right Right) To(serve armhttp.Handler) Endpoint { return Endpoint{right, serve} }
+func (right Right) To(serve armhttp.Handler) Endpoint { return Endpoint{Right: right, Serve: serve} }
 
 // Rights that do not depend on an id.
 var (

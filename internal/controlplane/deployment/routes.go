@@ -11,6 +11,7 @@ import (
 
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
 	"github.com/radial-project/radial/internal/controlplane/auth"
+	"github.com/radial-project/radial/internal/controlplane/quota"
 	"github.com/radial-project/radial/internal/controlplane/tenant"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/document"
@@ -49,20 +50,20 @@ func (s *Service) Routes(add func(pattern string, methods auth.Methods)) {
 			return h(w, r)
 		}
 	}
-	list, misplaced := auth.AtScope(auth.Discover).To(v(s.list)), auth.AtScope(auth.Discover).To(v(s.misplaced))
+	list, misplaced := auth.AtScope(auth.Discover).To(v(s.list)).As(quota.Lists), auth.AtScope(auth.Discover).To(v(s.misplaced))
 	takes := func(verb auth.Verb, h armhttp.Handler) auth.Endpoint { return auth.AtNamed(Type, verb).To(v(h)) }
 	add(plane+all, methods{"GET": list})
 	add(plane+"/resourcegroups/{group}"+all, methods{"GET": list})
 	add(plane+all+"/{rest...}", methods{"GET": misplaced, "PUT": misplaced, "DELETE": misplaced, "POST": misplaced, "PATCH": misplaced})
 	add(one, methods{
-		"GET": takes(auth.Read, s.get), "HEAD": takes(auth.Read, s.head), "PUT": takes(auth.Write, s.putRoute), "DELETE": takes(auth.Delete, s.delete),
+		"GET": takes(auth.Read, s.get), "HEAD": takes(auth.Read, s.head), "PUT": takes(auth.Write, s.putRoute).As(quota.Submissions), "DELETE": takes(auth.Delete, s.delete),
 	})
-	add(one+"/operations", methods{"GET": takes(auth.Read, s.listOperations)})
+	add(one+"/operations", methods{"GET": takes(auth.Read, s.listOperations).As(quota.Lists)})
 	add(one+"/operations/{operation}", methods{"GET": takes(auth.Read, s.getOperation)})
 	add(one+"/{action}", methods{"POST": auth.Actions(map[string]auth.Verb{
 		"validate": auth.Write, "whatIf": auth.Write, "cancel": auth.Write,
 		"exportTemplate": auth.Read, "getGraph": auth.Read, actionSecureOutputs: auth.Secrets,
-	}).To(v(s.action))})
+	}).To(v(s.action)).As(quota.Evaluations.ForActions("validate", "whatIf"))})
 }
 
 // misplaced refuses deployments outside of a resource group.

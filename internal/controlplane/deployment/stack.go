@@ -12,6 +12,7 @@ import (
 
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
 	"github.com/radial-project/radial/internal/controlplane/auth"
+	"github.com/radial-project/radial/internal/controlplane/quota"
 	"github.com/radial-project/radial/internal/controlplane/tenant"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/document"
@@ -229,14 +230,14 @@ func (s *Service) StackRoutes(add func(pattern string, methods auth.Methods)) {
 			return h(w, r)
 		}
 	}
-	list := auth.AtScope(auth.Discover).To(v(s.listStacks))
+	list := auth.AtScope(auth.Discover).To(v(s.listStacks)).As(quota.Lists)
 	takes := func(verb auth.Verb, h armhttp.Handler) auth.Endpoint { return auth.AtNamed(stack.Type, verb).To(v(h)) }
 	add(plane+all, methods{"GET": list})
 	add(plane+"/resourcegroups/{group}"+all, methods{"GET": list})
-	add(one, methods{"GET": takes(auth.Read, s.getStack), "PUT": takes(auth.Write, s.putStack), "DELETE": takes(auth.Delete, s.deleteStack)})
+	add(one, methods{"GET": takes(auth.Read, s.getStack), "PUT": takes(auth.Write, s.putStack).As(quota.Submissions), "DELETE": takes(auth.Delete, s.deleteStack)})
 	add(one+"/{action}", methods{"POST": auth.Actions(map[string]auth.Verb{
 		"validate": auth.Write, "whatIf": auth.Write, "exportTemplate": auth.Read,
-	}).To(v(s.stackAction))})
+	}).To(v(s.stackAction)).As(quota.Evaluations.ForActions("validate", "whatIf"))})
 }
 
 func stackOf(r *armhttp.Request, segments int) (core.ID, error) {

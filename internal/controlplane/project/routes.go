@@ -10,6 +10,7 @@ import (
 	wire "github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
 	"github.com/radial-project/radial/internal/controlplane/auth"
+	"github.com/radial-project/radial/internal/controlplane/quota"
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/document"
@@ -35,18 +36,18 @@ func (s *Service) Routes(add func(pattern string, methods auth.Methods)) {
 	add("installation", methods{"GET": on(s.getInstallation)})
 	add("auth/whoami", methods{"GET": on(s.whoami)})
 
-	add("organizations", methods{"GET": on(s.listOrganizations)})
+	add("organizations", methods{"GET": on(s.listOrganizations).As(quota.Lists)})
 	add("organizations/{organization}", methods{"GET": on(s.getOrganization), "POST": on(s.createOrganization), "DELETE": on(s.deleteOrganization)})
 	add("organizations/{organization}/members", methods{"GET": on(s.listMembers), "POST": on(s.addMember)})
 	add("organizations/{organization}/members/{principal}", methods{"PUT": on(s.setMember), "DELETE": on(s.removeMember)})
 
-	add("projects", methods{"GET": on(s.listProjects)})
+	add("projects", methods{"GET": on(s.listProjects).As(quota.Lists)})
 	add("projects/{project}", methods{"GET": on(s.getProject), "POST": on(s.createProject), "DELETE": on(s.deleteProject)})
 	add("projects/{project}/graph", methods{"GET": on(s.projectGraph)})
 	add("projects/{project}/secrets/{secret}", methods{"PUT": on(s.setSecret), "DELETE": on(s.deleteSecret)})
 
-	add("services/{project}", methods{"GET": on(s.listServices)})
-	add("services/{project}/{service}", methods{"GET": on(s.getService), "PUT": on(s.applyService), "DELETE": on(s.deleteService)})
+	add("services/{project}", methods{"GET": on(s.listServices).As(quota.Lists)})
+	add("services/{project}/{service}", methods{"GET": on(s.getService).As(quota.LongPolls), "PUT": on(s.applyService), "DELETE": on(s.deleteService)})
 	add("services/{project}/{service}/pause", methods{"POST": on(s.pause(true))})
 	add("services/{project}/{service}/resume", methods{"POST": on(s.pause(false))})
 	add("services/{project}/{service}/restart", methods{"POST": on(s.restart)})

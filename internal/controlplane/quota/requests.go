@@ -2,6 +2,7 @@ package quota
 
 import (
 	"net/http"
+	"slices"
 	"strings"
 	"sync"
 
@@ -14,52 +15,53 @@ import (
 // in one process, unless it is configured.
 const DefaultRequests = 256
 
-// class is a kind of request with a limit of its own, so that a caller's long
-// polls do not block its writes.
-type class struct {
+// Class is a kind of request with a limit of its own, so that a caller's long polls do not block its writes.
+// Each endpoint declares its class. The zero Class is that of ordinary requests.
+type Class struct {
 	name string
 	// limit applies with DefaultRequests, and scales with the configured number.
 	limit int
+	// list says that the request also waits for one of the caller's list slots.
+	list bool
+	// applies, if set, selects the requests of the class. The others are ordinary.
+	applies func(*armhttp.Request) bool
 }
 
+// The classes.
 var (
-	ordinary    = class{"requests", DefaultRequests}
-	longPolls   = class{"long polls", 2048}
-	streams     = class{"change streams", 64}
-	submissions = class{"submissions of deployments and stacks", 32}
-	evaluations = class{"validations and what-if previews", 8}
+	ordinary    = Class{name: "requests", limit: DefaultRequests}
+	Lists       = Class{name: ordinary.name, limit: ordinary.limit, list: true}
+	LongPolls   = Class{name: "long polls", limit: 2048, applies: waits}
+	Streams     = Class{name: "change streams", limit: 64}
+	Submissions = Class{name: "submissions of deployments and stacks", limit: 32}
+	Evaluations = Class{name: "validations and what-if previews", limit: 8}
 )
 
-// classOf classifies a request whose route has been found.
-func classOf(r *armhttp.Request) class {
-	route := strings.ToLower(r.Pattern)
-	template := strings.Contains(route, "/microsoft.resources/deployment")
-	pollable := strings.Contains(route, "/{operation}") && !template || strings.HasSuffix(route, "/{service}")
-	switch action := strings.ToLower(r.Vars["action"]); {
-	case strings.HasPrefix(route, "watch/"):
-		return streams
-	case template && r.Method == http.MethodPut:
-		return submissions
-	case template && (action == "validate" || action == "whatif"):
-		return evaluations
-	case pollable && r.Method == http.MethodGet && r.Wait() > 0:
-		return longPolls
-	}
-	return ordinary
+func waits(r *armhttp.Request) bool { return r.Method == http.MethodGet && r.Wait() > 0 }
+
+// When restricts the class to some of an endpoint's requests.
+func (c Class) When(applies func(*armhttp.Request) bool) Class {
+	c.applies = applies
+	return c
+}
+
+// ForActions restricts the class to requests whose path ends in one of the actions.
+func (c Class) ForActions(actions ...string) Class {
+	return c.When(func(r *armhttp.Request) bool {
+		return slices.ContainsFunc(actions, func(action string) bool { return strings.EqualFold(action, r.Segments[len(r.Segments)-1]) })
+	})
 }
 
 // Requests bounds the requests that each authenticated caller has in progress.
 type Requests struct {
 	limit int
+	lists listQueues
 
 	mu     sync.Mutex
 	active map[slot]int
 }
 
-type slot struct {
-	caller string
-	class  class
-}
+type slot struct{ caller, class string }
 
 // NewRequests allows each caller limit ordinary requests at a time, and requests
 // of the other classes in proportion. A limit of 0 allows any number.
@@ -69,26 +71,31 @@ func NewRequests(limit int) *Requests {
 
 // Serve calls the handler of a request's route, or returns a TooManyRequests
 // error if the caller has reached its limit.
-func (q *Requests) Serve(h armhttp.Handler, w http.ResponseWriter, r *armhttp.Request) error {
+func (q *Requests) Serve(class Class, h armhttp.Handler, w http.ResponseWriter, r *armhttp.Request) error {
+	if class.name == "" || class.applies != nil && !class.applies(r) {
+		class = ordinary
+	}
+	if class.list {
+		h = q.lists.limit(h)
+	}
 	caller := tenant.Of(r.Context(), core.Owner{})
 	if q.limit == unlimited || caller == tenant.Anonymous {
 		return h(w, r)
 	}
-	s := slot{caller, classOf(r)}
-	if err := q.acquire(s); err != nil {
+	s := slot{caller, class.name}
+	if err := q.acquire(s, max(1, class.limit*q.limit/DefaultRequests)); err != nil {
 		return err
 	}
 	defer q.release(s)
 	return h(w, r)
 }
 
-func (q *Requests) acquire(s slot) error {
-	limit := max(1, s.class.limit*q.limit/DefaultRequests)
+func (q *Requests) acquire(s slot, limit int) error {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if q.active[s] >= limit {
 		return core.Errorf(core.CodeTooManyRequests, "%s has too many %s in progress (the limit is %d): "+
-			"try again when one has ended, or ask an administrator to raise --max-requests-per-caller", s.caller, s.class.name, limit)
+			"try again when one has ended, or ask an administrator to raise --max-requests-per-caller", s.caller, s.class, limit)
 	}
 	q.active[s]++
 	return nil

@@ -13,24 +13,29 @@ import (
 func TestRequestsAreAdmittedUpToTheLimitOfTheirClass(t *testing.T) {
 	t.Parallel()
 	q := NewRequests(DefaultRequests)
-	for pattern, want := range map[string]int{
-		"operationstatuses/{operation}":          2048,
-		"operationstatuses/{operation}/messages": 2048,
-		"services/{project}/{service}":           2048,
-		"watch/changes":                          64,
-		"planes":                                 256, // Asking to wait does not make it a long poll.
+	for name, c := range map[string]struct {
+		class  Class
+		prefer string
+		want   int
+	}{
+		"a long poll":                     {LongPolls, "wait=5", 2048},
+		"a poll that does not wait":       {LongPolls, "", 256},
+		"a stream":                        {Streams, "", 64},
+		"a listed action":                 {Evaluations.ForActions("whatIf"), "", 8},
+		"another action":                  {Evaluations.ForActions("validate"), "", 256},
+		"waiting where nothing is polled": {Class{}, "wait=5", 256},
 	} {
 		r := &armhttp.Request{Request: httptest.NewRequestWithContext(tenant.WithCaller(t.Context(), "ann"), "GET", "/", nil)}
-		r.Pattern = pattern
-		r.Header.Set("Prefer", "wait=5")
+		r.Segments = []string{"WHATIF"}
+		r.Header.Set("Prefer", c.prefer)
 		admitted := 0
 		var nested armhttp.Handler
 		nested = func(w http.ResponseWriter, r *armhttp.Request) error {
 			admitted++
-			return q.Serve(nested, w, r)
+			return q.Serve(c.class, nested, w, r)
 		}
-		if err := q.Serve(nested, nil, r); !core.IsCode(err, core.CodeTooManyRequests) || admitted != want || len(q.active) != 0 {
-			t.Errorf("%s: %d admitted, want %d; then %v; still active: %v", pattern, admitted, want, err, q.active)
+		if err := q.Serve(c.class, nested, nil, r); !core.IsCode(err, core.CodeTooManyRequests) || admitted != c.want || len(q.active) != 0 {
+			t.Errorf("%s: %d admitted, want %d; then %v; still active: %v", name, admitted, c.want, err, q.active)
 		}
 	}
 }

@@ -85,3 +85,18 @@ func (s *Server) sameType(a, b string) bool {
 	canonicalB, _ := s.types.Canonical(b)
 	return strings.EqualFold(cmp.Or(canonicalA, a), cmp.Or(canonicalB, b))
 }
+
+// writeList answers a list without pages, encoding one item at a time.
+func writeList[T any](w http.ResponseWriter, items []T) error { return writePage(w, items, "") }
+
+// writePage is [writeList] for one page of a list.
+func writePage[T any](w http.ResponseWriter, items []T, nextLink string) error {
+	return armhttp.WritePage(w, nextLink, func(yield func(any) error) error {
+		for _, item := range items {
+			if err := yield(item); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}

@@ -75,10 +75,7 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	telemetry.Routed(r.Context(), req.Pattern)
-	if isList(req) {
-		return s.requests.Serve(s.lists.limit(endpoint.Serve), w, req)
-	}
-	return s.requests.Serve(endpoint.Serve, w, req)
+	return s.requests.Serve(endpoint.Class, endpoint.Serve, w, req)
 }
 
 // shown is an error as the client sees it. One that is no core.Error is a

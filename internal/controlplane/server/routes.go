@@ -6,6 +6,7 @@ import (
 
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
 	"github.com/radial-project/radial/internal/controlplane/auth"
+	"github.com/radial-project/radial/internal/controlplane/quota"
 	"github.com/radial-project/radial/internal/core"
 )
 
@@ -43,45 +44,45 @@ func (s *Server) addRoutes() {
 	add("", methods{"GET": auth.Authenticated.To(s.discovery)})
 	add("openapi/v3", methods{"GET": auth.AnyRole.To(s.openAPIIndex)})
 	add(strings.TrimPrefix(openAPIPath, "/"), methods{"GET": auth.AnyRole.To(s.openAPIDocument)})
-	add("watch/changes", methods{"GET": auth.Stream.To(s.watch)})
+	add("watch/changes", methods{"GET": auth.Stream.To(s.watch).As(quota.Streams)})
 
-	add("planes", methods{"GET": ucp(auth.AnyRole, s.listPlanes)})
-	add("planes/{planeType}", methods{"GET": ucp(auth.AnyRole, s.listPlanes)})
+	add("planes", methods{"GET": ucp(auth.AnyRole, s.listPlanes).As(quota.Lists)})
+	add("planes/{planeType}", methods{"GET": ucp(auth.AnyRole, s.listPlanes).As(quota.Lists)})
 	add(plane, methods{"GET": ucp(discover, s.getScope), "PUT": ucp(govern, s.putPlane), "DELETE": ucp(govern, s.deleteScope)})
-	add(plane+"/resourcegroups", methods{"GET": ucp(discover, s.listGroups)})
+	add(plane+"/resourcegroups", methods{"GET": ucp(discover, s.listGroups).As(quota.Lists)})
 	add(plane+"/resourcegroups/{group}",
 		methods{"GET": ucp(auth.AtScope(auth.Read), s.getScope), "PUT": ucp(auth.AtScope(auth.Write), s.putGroup), "DELETE": ucp(auth.AtScope(auth.Delete), s.deleteScope)})
-	add(plane+"/resourcegroups/{group}/resources", methods{"GET": ucp(discover, s.listResources)})
-	add(plane+"/resources", methods{"GET": ucp(discover, s.listResources)})
+	add(plane+"/resourcegroups/{group}/resources", methods{"GET": ucp(discover, s.listResources).As(quota.Lists)})
+	add(plane+"/resources", methods{"GET": ucp(discover, s.listResources).As(quota.Lists)})
 
-	add(plane+"/providers", methods{"GET": ucp(discover, s.listSummaries)})
-	add(registered, methods{"GET": ucp(discover, s.listProviders)})
+	add(plane+"/providers", methods{"GET": ucp(discover, s.listSummaries).As(quota.Lists)})
+	add(registered, methods{"GET": ucp(discover, s.listProviders).As(quota.Lists)})
 	add(registered+"/{namespace}",
 		methods{"GET": ucp(discover, s.getProvider), "PUT": register(s.putProvider), "DELETE": register(s.deleteProvider)})
-	add(registered+"/{namespace}/manifest", methods{"GET": ucp(discover, s.getManifest), "PUT": register(s.putManifest)})
-	add(registered+"/{namespace}/locations", methods{"GET": ucp(discover, s.listLocations)})
+	add(registered+"/{namespace}/manifest", methods{"GET": ucp(discover, s.getManifest).As(quota.Lists), "PUT": register(s.putManifest)})
+	add(registered+"/{namespace}/locations", methods{"GET": ucp(discover, s.listLocations).As(quota.Lists)})
 	add(registered+"/{namespace}/locations/{location}",
 		methods{"GET": ucp(discover, s.getLocation), "PUT": register(s.putLocation), "DELETE": register(s.deleteLocation)})
-	add(registered+"/{namespace}/resourcetypes", methods{"GET": ucp(discover, s.listTypes)})
+	add(registered+"/{namespace}/resourcetypes", methods{"GET": ucp(discover, s.listTypes).As(quota.Lists)})
 	add(registered+"/{namespace}/resourcetypes/{type}",
 		methods{"GET": ucp(discover, s.getType), "PUT": register(s.putType), "DELETE": register(s.deleteType)})
 	add(registered+"/{namespace}/resourcetypes/{type}/icons/{hash}", methods{"GET": ucp(discover, s.getIcon)})
-	add(registered+"/{namespace}/resourcetypes/{type}/apiversions", methods{"GET": ucp(discover, s.listVersions)})
+	add(registered+"/{namespace}/resourcetypes/{type}/apiversions", methods{"GET": ucp(discover, s.listVersions).As(quota.Lists)})
 	add(registered+"/{namespace}/resourcetypes/{type}/apiversions/{version}",
 		methods{"GET": ucp(discover, s.getVersion), "PUT": register(s.putVersion), "DELETE": register(s.deleteVersion)})
-	add(plane+"/providers/System.Resources/keysets", methods{"GET": ucp(govern, s.listKeysets)})
+	add(plane+"/providers/System.Resources/keysets", methods{"GET": ucp(govern, s.listKeysets).As(quota.Lists)})
 	add(plane+"/providers/System.Resources/keysets/rotate", methods{"POST": ucp(govern, s.rotateKeysets)})
-	add(plane+"/providers/System.Resources/auditrecords", methods{"GET": ucp(govern, s.listAudit)})
+	add(plane+"/providers/System.Resources/auditrecords", methods{"GET": ucp(govern, s.listAudit).As(quota.Lists)})
 	add(plane+"/providers/{namespace}", methods{"GET": ucp(discover, s.getSummary)})
 
 	const statuses = plane + "/providers/{namespace}/locations/{location}/operationstatuses"
-	add(statuses, methods{"GET": discover.To(s.listOperations)})
-	add(statuses+"/{operation}", methods{"GET": auth.AtOperation(auth.Read).To(s.operationStatus)})
-	add(statuses+"/{operation}/messages", methods{"GET": auth.AtOperation(auth.Read).To(s.operationMessages)})
+	add(statuses, methods{"GET": discover.To(s.listOperations).As(quota.Lists)})
+	add(statuses+"/{operation}", methods{"GET": auth.AtOperation(auth.Read).To(s.operationStatus).As(quota.LongPolls)})
+	add(statuses+"/{operation}/messages", methods{"GET": auth.AtOperation(auth.Read).To(s.operationMessages).As(quota.LongPolls)})
 	add(statuses+"/{operation}/cancel", methods{"POST": auth.AtOperation(auth.Write).To(s.cancelOperation)})
 	add(statuses+"/{operation}/retry", methods{"POST": auth.AtOperation(auth.Write).To(s.retryOperation)})
 	add(plane+"/providers/{namespace}/locations/{location}/operationresults/{operation}",
-		methods{"GET": auth.AtOperation(auth.Read).To(s.operationResult)})
+		methods{"GET": auth.AtOperation(auth.Read).To(s.operationResult).As(quota.LongPolls)})
 
 	s.projects.Routes(add)
 	s.deployments.Routes(add)
@@ -89,7 +90,7 @@ func (s *Server) addRoutes() {
 
 	// Every registered type, at the scope of a plane or of a group.
 	generic := methods{
-		"GET":    auth.AtResource(auth.Read).To(s.get),
+		"GET":    auth.AtResource(auth.Read).To(s.get).As(quota.Lists.When(namesCollection)),
 		"PUT":    auth.AtResource(auth.Write).To(s.put),
 		"PATCH":  auth.AtResource(auth.Write).To(s.patch),
 		"DELETE": auth.AtResource(auth.Delete).To(s.delete),
@@ -108,3 +109,6 @@ func versioned(what string, h armhttp.Handler) armhttp.Handler {
 		return h(w, r)
 	}
 }
+
+// namesCollection reports whether a path ends in a namespace and a type, without a name.
+func namesCollection(r *armhttp.Request) bool { return strings.Count(r.Vars["rest"], "/")%2 == 1 }

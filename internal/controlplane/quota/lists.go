@@ -1,8 +1,7 @@
-package server
+package quota
 
 import (
 	"net/http"
-	"strings"
 	"sync"
 	"time"
 
@@ -27,22 +26,6 @@ type listQueues struct {
 type listQueue struct {
 	slots    chan struct{}
 	requests int // running and waiting
-}
-
-// isList reports whether a routed request reads a collection.
-func isList(r *armhttp.Request) bool {
-	if r.Method != http.MethodGet && r.Method != http.MethodHead {
-		return false
-	}
-	if rest, ok := r.Vars["rest"]; ok {
-		return strings.Count(rest, "/")%2 == 1 // A namespace and a type, without a name.
-	}
-	switch r.Pattern {
-	case "organizations", "projects", "services/{project}":
-		return true
-	}
-	// An operation's messages are long polls, which have a limit of their own.
-	return strings.HasPrefix(r.Pattern, "planes") && !strings.HasSuffix(r.Pattern, "}") && !strings.HasSuffix(r.Pattern, "/messages")
 }
 
 // limit returns a handler that calls h when the caller has a free slot.
@@ -79,19 +62,4 @@ func (l *listQueues) count(caller string, delta int) chan struct{} {
 		delete(l.callers, caller)
 	}
 	return q.slots
-}
-
-// writeList answers a list without pages, encoding one item at a time.
-func writeList[T any](w http.ResponseWriter, items []T) error { return writePage(w, items, "") }
-
-// writePage is [writeList] for one page of a list.
-func writePage[T any](w http.ResponseWriter, items []T, nextLink string) error {
-	return armhttp.WritePage(w, nextLink, func(yield func(any) error) error {
-		for _, item := range items {
-			if err := yield(item); err != nil {
-				return err
-			}
-		}
-		return nil
-	})
 }
