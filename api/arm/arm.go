@@ -57,6 +57,12 @@ type List struct {
 	NextLink string     `json:"nextLink,omitempty"`
 }
 
+// Page is a page of any list. NextLink is the URL of the next page, and empty on the last.
+type Page[T any] struct {
+	Value    []T    `json:"value"`
+	NextLink string `json:"nextLink,omitempty"`
+}
+
 // OperationStatus is the answer of operationStatuses/{id}.
 type OperationStatus struct {
 	ID        string     `json:"id"`

@@ -9,7 +9,6 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/auth"
 	"github.com/radial-project/radial/internal/controlplane/confine"
 	"github.com/radial-project/radial/internal/controlplane/container"
-	"github.com/radial-project/radial/internal/controlplane/deployment"
 	"github.com/radial-project/radial/internal/controlplane/manifest"
 	"github.com/radial-project/radial/internal/controlplane/observe"
 	"github.com/radial-project/radial/internal/controlplane/server"
@@ -18,6 +17,7 @@ import (
 	"github.com/radial-project/radial/internal/engine/oci"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/engine/recipe/template"
+	"github.com/radial-project/radial/internal/engine/templatelink"
 	"github.com/radial-project/radial/internal/platform/telemetry"
 	"github.com/radial-project/radial/internal/store"
 )
@@ -55,7 +55,7 @@ func deployments(c options, fetcher *oci.Fetcher, resolver extension.Resolver, p
 		Confine:  policy,
 		Resolver: resolver,
 		Base:     extension.Scope{Cluster: c.cluster},
-		Link: deployment.Links(deployment.LinkOptions{
+		Link: templatelink.New(templatelink.Options{
 			Hosts: c.templateHosts, Developer: c.developerMode, Fetcher: fetcher, Addresses: templateAddresses(c),
 		}),
 	}

@@ -369,7 +369,7 @@ func (s *session) placeParameters(ctx context.Context, declared map[string]templ
 }
 
 // followDeployment shows the steps of a deployment until its end, and then what came of it.
-func (s *session) followDeployment(ctx context.Context, api *client.Client, id core.ID, begun *client.Deployment) error {
+func (s *session) followDeployment(ctx context.Context, api *client.Client, id core.ID, begun *arm.Deployment) error {
 	operation := begun.Properties.Operation
 	s.waitingFor = pending{operation, "deploying " + id.Name()}
 	live := newLive(s, id.Name())
@@ -410,7 +410,7 @@ func (s *session) followDeployment(ctx context.Context, api *client.Client, id c
 }
 
 // ended shows what came of a deployment.
-func (s *session) ended(d *client.Deployment) error {
+func (s *session) ended(d *arm.Deployment) error {
 	p := d.Properties
 	for _, n := range p.Diagnostics {
 		fmt.Fprintf(s.Err, "%s: %s\n", n.Level, n.Message)
@@ -421,7 +421,7 @@ func (s *session) ended(d *client.Deployment) error {
 				return err
 			}
 		}
-		e := p.Error
+		e := core.ErrorFromWire(p.Error)
 		if e == nil {
 			e = core.Errorf(core.CodeInternal, "it ended as %s, without a reason", p.ProvisioningState)
 		}
@@ -438,13 +438,11 @@ func (s *session) ended(d *client.Deployment) error {
 	t := table{columns: []string{"OUTPUT", "TYPE", "VALUE"}}
 	for _, name := range sortedKeys(p.Outputs) {
 		o := p.Outputs[name]
-		value := string(o.Value)
-		var plain string
-		switch {
-		case len(o.Value) == 0:
+		value, isText := o.Value.(string)
+		if o.Value == nil {
 			value = "(secure)"
-		case json.Unmarshal(o.Value, &plain) == nil:
-			value = plain
+		} else if !isText {
+			value = compact(o.Value)
 		}
 		t.rows = append(t.rows, []string{name, o.Type, value})
 	}
@@ -540,7 +538,7 @@ func (l *live) line(m arm.OperationMessage) {
 }
 
 func (s *session) validateDeployment(ctx context.Context, api *client.Client, id core.ID, body json.RawMessage) error {
-	var d *client.Deployment
+	var d *arm.Deployment
 	err := s.working(ctx, "checking "+id.Name(), func(ctx context.Context) (err error) {
 		d, err = api.ValidateDeployment(ctx, id, body)
 		return err
@@ -564,7 +562,7 @@ func (s *session) validateDeployment(ctx context.Context, api *client.Client, id
 }
 
 // scopeText names a scope, "" for the control plane and for an extension that is in no scope of its own.
-func scopeText(s *client.DeploymentScope) string {
+func scopeText(s *arm.Scope) string {
 	if s == nil || s.Type == "Cluster" && s.ID == "" && s.Fingerprint == "" {
 		return ""
 	}
@@ -574,7 +572,7 @@ func scopeText(s *client.DeploymentScope) string {
 var changeSigns = map[string]string{"Create": "+", "Delete": "-", "Modify": "~", "NoChange": "=", "Ignore": "*", "Deploy": "!", "Unsupported": "?"}
 
 func (s *session) whatIfDeployment(ctx context.Context, api *client.Client, id core.ID, body json.RawMessage) error {
-	changes := []client.Change{}
+	changes := []arm.WhatIfChange{}
 	err := s.working(ctx, "comparing", func(ctx context.Context) (err error) {
 		changes, err = api.WhatIf(ctx, id, body)
 		return err
@@ -586,7 +584,7 @@ func (s *session) whatIfDeployment(ctx context.Context, api *client.Client, id c
 }
 
 // changesText is a what-if for people.
-func changesText(changes []client.Change) string {
+func changesText(changes []arm.WhatIfChange) string {
 	var b strings.Builder
 	counts := map[string]int{}
 	for _, c := range changes {
@@ -613,7 +611,7 @@ func changesText(changes []client.Change) string {
 	return b.String() + "\nNothing was changed. It would be: " + strings.Join(sums, ", ") + "."
 }
 
-func propertiesText(b *strings.Builder, changes []client.PropertyChange, indent string) {
+func propertiesText(b *strings.Builder, changes []arm.PropertyChange, indent string) {
 	for _, p := range changes {
 		switch p.Kind {
 		case "Create":

@@ -8,10 +8,8 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/cli/dev"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/document"
 )
 
 // pending is an operation that this run waits for.
@@ -120,18 +118,3 @@ func mentions(text, name string) bool {
 }
 
 func oneLine(s string) string { return strings.Join(strings.Fields(s), " ") }
-
-// wireError is an error that an operation keeps.
-func wireError(e arm.Error) core.Error {
-	out := core.Error{Code: core.Code(e.Code), Message: e.Message, Target: e.Target}
-	for _, d := range e.Details {
-		out.Details = append(out.Details, wireError(d))
-	}
-	for _, info := range e.AdditionalInfo {
-		var v any
-		if document.Unmarshal(info.Info, &v) == nil {
-			out.Info = append(out.Info, core.ErrorInfo{Type: info.Type, Info: v})
-		}
-	}
-	return out
-}

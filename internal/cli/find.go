@@ -20,7 +20,7 @@ var plane = core.ID{Plane: core.Segment{Type: "radius", Name: "local"}}
 // resourceType is one type that the control plane knows.
 type resourceType struct {
 	Name string `json:"name"`
-	client.ResourceType
+	arm.ResourceType
 }
 
 func (t resourceType) versions() []string { return sortedKeys(t.APIVersions) }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/core"
 )
 
@@ -76,23 +77,13 @@ func onlyName(what, name string) error {
 	return nil
 }
 
-type installed struct {
-	PlatformVersion string `json:"platformVersion"`
-	Cloud           *struct {
-		Provider string  `json:"provider"`
-		Account  string  `json:"account"`
-		Location string  `json:"location"`
-		KMSKey   *string `json:"kmsKey,omitempty"`
-	} `json:"cloud,omitempty"`
-}
-
 func (s *session) installationCommand() *cobra.Command {
 	return &cobra.Command{
 		Use: "installation", Short: "What the installation names: its version and its cloud", Args: cobra.NoArgs,
 		Long: `Shows the platform's version and the cloud that the installation names: provider, account and location. Any
 member of an organization may see it; the name of the key is shown to owners of one.`,
 		RunE: func(c *cobra.Command, _ []string) error {
-			var i installed
+			var i arm.Installation
 			if err := s.plain(c.Context(), http.MethodGet, "/installation", nil, nil, &i); err != nil {
 				return err
 			}

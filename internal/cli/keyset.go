@@ -7,7 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/radial-project/radial/internal/client"
+	"github.com/radial-project/radial/api/arm"
 )
 
 func (s *session) keysetCommand() *cobra.Command {
@@ -49,7 +49,7 @@ how far it is.`,
 	return c
 }
 
-func keysetTable(k client.Keysets) table {
+func keysetTable(k arm.Keysets) table {
 	t := table{columns: []string{"VERSION", "STATE", "CREATED", "CHANGED"}, empty: "There are no keysets yet."}
 	for _, v := range k.Versions {
 		t.rows = append(t.rows, []string{strconv.FormatInt(v.Version, 10), v.State, clock(v.Created), clock(v.Changed)})

@@ -135,7 +135,7 @@ func operationText(op arm.Operation) string {
 		[2]string{"Waited for by", op.Parent},
 	)
 	if e := op.Error; e != nil {
-		out += "Error: " + errorText(e.Message, wireError(*e).Details)
+		out += "Error: " + errorText(e.Message, core.ErrorFromWire(e).Details)
 	}
 	return out
 }
@@ -253,8 +253,7 @@ func endedAs(op arm.Operation) error {
 		return nil
 	}
 	if op.Error != nil {
-		e := wireError(*op.Error)
-		return &e
+		return core.ErrorFromWire(op.Error)
 	}
 	return core.Errorf(core.CodeInternal, "operation %s ended as %s, without a reason", op.Name, op.Status)
 }

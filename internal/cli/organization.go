@@ -6,21 +6,11 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+
+	"github.com/radial-project/radial/api/arm"
 )
 
-type organization struct {
-	ID          string   `json:"id"`
-	DisplayName string   `json:"displayName,omitempty"`
-	Role        string   `json:"role,omitempty"`
-	Members     []member `json:"members"`
-}
-
-type member struct {
-	Principal string `json:"principal"`
-	Role      string `json:"role"`
-}
-
-func (o organization) owners() string {
+func ownersOf(o arm.Organization) string {
 	var names []string
 	for _, m := range o.Members {
 		if m.Role == "owner" {
@@ -41,10 +31,7 @@ in it. To whoever is no member, it does not exist. An administrator of the platf
 }
 
 func (s *session) organizationsCreate() *cobra.Command {
-	var in struct {
-		DisplayName string `json:"displayName,omitempty"`
-		Owner       string `json:"owner,omitempty"`
-	}
+	var in arm.OrganizationRequest
 	c := &cobra.Command{
 		Use: "create ID", Short: "Create an organization", Args: cobra.ExactArgs(1),
 		Long: `Creates an organization, which takes an administrator of the platform: whoever is in one may run programs in the
@@ -61,11 +48,11 @@ cluster. Its id is not given out again, also not after it was deleted.`,
 				}
 				in.Owner = kind + ":" + name
 			}
-			var o organization
+			var o arm.Organization
 			if err := s.plain(c.Context(), http.MethodPost, "/organizations/"+args[0], nil, in, &o); err != nil {
 				return err
 			}
-			return s.done(o, "Organization %q is there, owned by %s.", o.ID, o.owners())
+			return s.done(o, "Organization %q is there, owned by %s.", o.ID, ownersOf(o))
 		},
 	}
 	c.Flags().StringVar(&in.DisplayName, "name", "", "name for people")
@@ -77,15 +64,13 @@ func (s *session) organizationsList() *cobra.Command {
 	return &cobra.Command{
 		Use: "list", Aliases: []string{"ls"}, Short: "List the organizations that you are in", Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
-			var list struct {
-				Value []organization `json:"value"`
-			}
+			var list arm.Page[arm.Organization]
 			if err := s.plain(c.Context(), http.MethodGet, "/organizations", nil, nil, &list); err != nil {
 				return err
 			}
 			t := table{columns: []string{"ORGANIZATION", "NAME", "ROLE", "OWNERS"}, empty: "You are in no organization: an owner of one, or an administrator of the platform, can make you a member."}
 			for _, o := range list.Value {
-				t.rows = append(t.rows, []string{o.ID, o.DisplayName, o.Role, o.owners()})
+				t.rows = append(t.rows, []string{o.ID, o.DisplayName, o.Role, ownersOf(o)})
 			}
 			return s.show(view{data: orEmpty(list.Value), table: t})
 		},
@@ -99,7 +84,7 @@ func (s *session) organizationsGet() *cobra.Command {
 			if err := onlyName("organization", args[0]); err != nil {
 				return err
 			}
-			var o organization
+			var o arm.Organization
 			if err := s.plain(c.Context(), http.MethodGet, "/organizations/"+args[0], nil, nil, &o); err != nil {
 				return err
 			}
@@ -109,7 +94,7 @@ func (s *session) organizationsGet() *cobra.Command {
 	}
 }
 
-func memberTable(list []member) table {
+func memberTable(list []arm.Member) table {
 	t := table{columns: []string{"MEMBER", "ROLE"}}
 	for _, m := range list {
 		t.rows = append(t.rows, []string{m.Principal, m.Role})
@@ -146,9 +131,7 @@ func (s *session) membersCommand() *cobra.Command {
 			if err := onlyName("organization", args[0]); err != nil {
 				return err
 			}
-			var all struct {
-				Value []member `json:"value"`
-			}
+			var all arm.Page[arm.Member]
 			if err := s.plain(c.Context(), http.MethodGet, "/organizations/"+args[0]+"/members", nil, nil, &all); err != nil {
 				return err
 			}
@@ -188,7 +171,7 @@ func (s *session) memberChange(use, short, method string) *cobra.Command {
 			if method != http.MethodPost {
 				path += "/" + strings.ReplaceAll(principal, "/", ":")
 			}
-			var o organization
+			var o arm.Organization
 			if err := s.plain(c.Context(), method, path, url.Values{}, body, &o); err != nil {
 				return err
 			}

@@ -10,32 +10,15 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/radial-project/radial/api/ankka/v1alpha1"
+	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/core"
 )
 
+// projectShown is a project with its status decoded.
 type projectShown struct {
-	ID           string           `json:"id"`
-	Organization string           `json:"organization"`
-	DisplayName  string           `json:"displayName,omitempty"`
-	Namespace    string           `json:"namespace"`
-	Backups      bool             `json:"backups"`
-	Keyring      bool             `json:"keyring"`
-	Secrets      []projectSecret  `json:"secrets"`
-	State        string           `json:"state"`
-	Error        string           `json:"error,omitempty"`
-	Status       *projectObserved `json:"status,omitempty"`
-}
-
-type projectSecret struct {
-	Name            string   `json:"name"`
-	Entries         []string `json:"entries,omitempty"`
-	EntryGeneration int64    `json:"entryGeneration,omitempty"`
-}
-
-type projectObserved struct {
-	Lifecycle string           `json:"lifecycle,omitempty"`
-	Detail    string           `json:"detail,omitempty"`
-	Backups   *storageObserved `json:"backups,omitempty"`
+	arm.Project
+	Status *v1alpha1.AnkkaProjectStatus `json:"status,omitempty"`
 }
 
 func (p projectShown) status() string {
@@ -43,7 +26,7 @@ func (p projectShown) status() string {
 	case p.State == string(core.StateFailed) || p.State == string(core.StateCanceled):
 		return p.State
 	case p.Status != nil && p.Status.Lifecycle != "":
-		return p.Status.Lifecycle
+		return string(p.Status.Lifecycle)
 	}
 	return p.State
 }
@@ -83,12 +66,7 @@ func (s *session) inProject(flag, what, name string) (string, error) {
 }
 
 func (s *session) projectsCreate() *cobra.Command {
-	var in struct {
-		Organization string `json:"organization"`
-		DisplayName  string `json:"displayName,omitempty"`
-		Backups      bool   `json:"backups,omitempty"`
-		Keyring      bool   `json:"keyring,omitempty"`
-	}
+	var in arm.ProjectRequest
 	c := &cobra.Command{
 		Use: "create ID", Short: "Create a project", Args: cobra.ExactArgs(1),
 		Long: `Creates a project in an organization, with namespace ankka-<id> in the cluster. Its id is not given out again, also
@@ -129,9 +107,7 @@ func (s *session) projectsList() *cobra.Command {
 			if organization != "" {
 				query.Set("organization", organization)
 			}
-			var list struct {
-				Value []projectShown `json:"value"`
-			}
+			var list arm.Page[projectShown]
 			if err := s.plain(c.Context(), http.MethodGet, "/projects", query, nil, &list); err != nil {
 				return err
 			}
@@ -166,7 +142,9 @@ func (s *session) projectsGet() *cobra.Command {
 				if detail == "" {
 					detail = st.Detail
 				}
-				backups = st.Backups.phrase("backups")
+				if b := st.Backups; b != nil {
+					backups = storageText(&v1alpha1.ObjectStorageStatus{Phase: b.Phase, Bucket: b.Bucket, Detail: b.Detail}, "backups")
+				}
 			}
 			return s.show(view{data: p, text: fields([2]string{"Project", p.ID}, [2]string{"Name", p.DisplayName}, [2]string{"Organization", p.Organization},
 				[2]string{"Namespace", p.Namespace}, [2]string{"Status", p.status()}, [2]string{"Detail", detail}, [2]string{"Secrets", strings.Join(names, ", ")}, [2]string{"Backups", backups})})
@@ -187,9 +165,7 @@ all that it had in the cloud: nothing of the platform may delete them.`,
 			if err := s.confirm(yes, "Delete project "+args[0]+"?"); err != nil {
 				return err
 			}
-			var going struct {
-				Operation string `json:"operation"`
-			}
+			var going arm.PendingDeletion
 			if err := s.plain(c.Context(), http.MethodDelete, "/projects/"+args[0], nil, nil, &going); err != nil {
 				return err
 			}

@@ -6,8 +6,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/cli/setup"
-	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/controlplane/manifest"
 )
 
@@ -17,7 +17,7 @@ func (s *session) resourceProviderCommand() *cobra.Command {
 	return c
 }
 
-func typesIn(p client.Provider) []string { return sortedKeys(p.ResourceTypes) }
+func typesIn(p arm.Provider) []string { return sortedKeys(p.ResourceTypes) }
 
 func (s *session) providerList() *cobra.Command {
 	return &cobra.Command{
@@ -66,7 +66,7 @@ func (s *session) providerShow() *cobra.Command {
 	}
 }
 
-func providerNamed(all []client.Provider, name string) (client.Provider, error) {
+func providerNamed(all []arm.Provider, name string) (arm.Provider, error) {
 	var known []string
 	for _, p := range all {
 		if strings.EqualFold(p.Name, name) {
@@ -74,7 +74,7 @@ func providerNamed(all []client.Provider, name string) (client.Provider, error) 
 		}
 		known = append(known, p.Name)
 	}
-	return client.Provider{}, notFound("resource provider", name, known, "radial resource-provider list")
+	return arm.Provider{}, notFound("resource provider", name, known, "radial resource-provider list")
 }
 
 func (s *session) providerCreate() *cobra.Command {

@@ -10,48 +10,28 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/radial-project/radial/api/ankka/v1alpha1"
+	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/descriptor"
 	"github.com/radial-project/radial/internal/core/document"
 )
 
+// serviceShown is a service with its status decoded.
 type serviceShown struct {
-	Name       string             `json:"name"`
-	Project    string             `json:"project"`
-	Generation int64              `json:"generation"`
-	Service    descriptor.Service `json:"service"`
-	Paused     bool               `json:"paused"`
-	Restarts   int64              `json:"restarts"`
-	State      string             `json:"state"`
-	Error      string             `json:"error,omitempty"`
-	Status     *serviceObserved   `json:"status,omitempty"`
+	arm.Service
+	Status *v1alpha1.AnkkaServiceStatus `json:"status,omitempty"`
 }
 
-// serviceObserved is what the operator reports.
-type serviceObserved struct {
-	Generation       int64            `json:"generation,omitempty"`
-	Lifecycle        string           `json:"lifecycle,omitempty"`
-	Detail           string           `json:"detail,omitempty"`
-	ReadyInstances   int64            `json:"readyInstances,omitempty"`
-	DesiredInstances int64            `json:"desiredInstances,omitempty"`
-	ObjectStorage    *storageObserved `json:"objectStorage,omitempty"`
-}
-
-type storageObserved struct {
-	Phase  string `json:"phase,omitempty"`
-	Detail string `json:"detail,omitempty"`
-	Bucket string `json:"bucket,omitempty"`
-}
-
-// phrase says how storage stands, in the provider's words; what of the platform
+// storageText says how storage stands, in the provider's words; what of the platform
 // asked for it is nobody's concern here.
-func (o *storageObserved) phrase(what string) string {
+func storageText(o *v1alpha1.ObjectStorageStatus, what string) string {
 	if o == nil {
 		return ""
 	}
-	out := map[string]string{"Waiting": "waiting", "Provisioned": "provisioned", "Recovered": "recovered existing bucket", "Supplied": "supplied", "Failed": what + " provisioning failed"}[o.Phase]
+	out := map[string]string{"Waiting": "waiting", "Provisioned": "provisioned", "Recovered": "recovered existing bucket", "Supplied": "supplied", "Failed": what + " provisioning failed"}[string(o.Phase)]
 	if out == "" {
-		out = strings.ToLower(o.Phase)
+		out = strings.ToLower(string(o.Phase))
 	}
 	if o.Bucket != "" {
 		out += " (" + o.Bucket + ")"
@@ -72,7 +52,7 @@ func (v serviceShown) status() string {
 	case v.Status.Generation < v.Generation && v.Status.Lifecycle != "NotDeployed":
 		return "UpdateInProgress"
 	}
-	return v.Status.Lifecycle
+	return string(v.Status.Lifecycle)
 }
 
 func (v serviceShown) detail() string {
@@ -89,7 +69,7 @@ func (v serviceShown) instances() string {
 	if v.Status == nil {
 		return "0/0"
 	}
-	return strconv.FormatInt(v.Status.ReadyInstances, 10) + "/" + strconv.FormatInt(v.Status.DesiredInstances, 10)
+	return fmt.Sprintf("%d/%d", v.Status.ReadyInstances, v.Status.DesiredInstances)
 }
 
 func (s *session) servicesCommand() *cobra.Command {
@@ -135,7 +115,7 @@ others): a descriptor that sets one is refused.`,
 			if err != nil {
 				return err
 			}
-			var all []descriptor.Descriptor
+			var all []arm.ServiceDescriptor
 			for i, doc := range docs {
 				d, err := descriptor.Parse(doc)
 				if err != nil && len(docs) > 1 {
@@ -234,9 +214,9 @@ provider.`,
 			}
 			storage := ""
 			if v.Status != nil {
-				storage = v.Status.ObjectStorage.phrase("object storage")
+				storage = storageText(v.Status.ObjectStorage, "object storage")
 			}
-			return s.show(view{data: v, text: fields([2]string{"Service", v.Name}, [2]string{"Project", v.Project}, [2]string{"Image", v.Service.Image}, [2]string{"Status", v.status()},
+			return s.show(view{data: v, text: fields([2]string{"Service", v.Name}, [2]string{"Project", v.Project}, [2]string{"Image", v.Spec.Image}, [2]string{"Status", v.status()},
 				[2]string{"Detail", v.detail()}, [2]string{"Instances", v.instances()}, [2]string{"Object storage", storage}, [2]string{"Generation", strconv.FormatInt(v.Generation, 10)})})
 		},
 	}
@@ -254,15 +234,13 @@ func (s *session) servicesList() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			var list struct {
-				Value []serviceShown `json:"value"`
-			}
+			var list arm.Page[serviceShown]
 			if err := s.plain(c.Context(), http.MethodGet, "/services/"+p, nil, nil, &list); err != nil {
 				return err
 			}
 			t := table{columns: []string{"SERVICE", "STATUS", "READY", "GENERATION", "IMAGE", "DETAIL"}, empty: "The project has no services: radial services apply makes one."}
 			for _, v := range list.Value {
-				t.rows = append(t.rows, []string{v.Name, v.status(), v.instances(), strconv.FormatInt(v.Generation, 10), v.Service.Image, v.detail()})
+				t.rows = append(t.rows, []string{v.Name, v.status(), v.instances(), strconv.FormatInt(v.Generation, 10), v.Spec.Image, v.detail()})
 			}
 			return s.show(view{data: orEmpty(list.Value), table: t})
 		},
@@ -286,9 +264,7 @@ Secret with its credential: a service of the same name finds them again.`,
 			if err := s.confirm(yes, "Delete service "+args[0]+" of project "+p+"?"); err != nil {
 				return err
 			}
-			var going struct {
-				Operation string `json:"operation"`
-			}
+			var going arm.PendingDeletion
 			if err := s.plain(c.Context(), http.MethodDelete, servicePath(p, args[0]), nil, nil, &going); err != nil {
 				return err
 			}

@@ -10,8 +10,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/cli/setup"
-	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/stack"
@@ -46,12 +46,12 @@ type stackInput struct {
 // stackPlace is where stacks are kept: by a control plane, or by this process.
 type stackPlace interface {
 	id(name string) core.ID
-	apply(ctx context.Context, name string, in stackInput) (stack.Wire, error)
-	show(ctx context.Context, name string) (stack.Wire, error)
-	list(ctx context.Context) ([]stack.Wire, error)
+	apply(ctx context.Context, name string, in stackInput) (arm.Stack, error)
+	show(ctx context.Context, name string) (arm.Stack, error)
+	list(ctx context.Context) ([]arm.Stack, error)
 	// remove deletes a stack; found is false when there was none.
 	remove(ctx context.Context, name string, in stackInput) (found bool, err error)
-	whatIf(ctx context.Context, name string, in stackInput) ([]stack.WireChange, error)
+	whatIf(ctx context.Context, name string, in stackInput) ([]arm.StackChange, error)
 	export(ctx context.Context, name string) (json.RawMessage, error)
 }
 
@@ -230,11 +230,11 @@ is deleted. What cannot be deleted stays managed, and the next run tries again.`
 }
 
 // stackError is why a stack did not become what was asked.
-func stackError(w stack.Wire, err error) error {
+func stackError(w arm.Stack, err error) error {
 	if err == nil && w.Properties.ProvisioningState != string(stack.StateSucceeded) {
 		err = core.Errorf(core.CodeInternal, "it ended as %s, without a reason", w.Properties.ProvisioningState)
 		if w.Properties.Error != nil {
-			err = w.Properties.Error
+			err = core.ErrorFromWire(w.Properties.Error)
 		}
 	}
 	if err == nil {
@@ -271,10 +271,10 @@ func endedAsState(state string) string {
 }
 
 // appliedText sums an update up.
-func appliedText(w stack.Wire) string {
+func appliedText(w arm.Stack) string {
 	var b strings.Builder
 	p := w.Properties
-	sum := func(what string, list []stack.WireResource) {
+	sum := func(what string, list []arm.StackResource) {
 		for _, r := range list {
 			fmt.Fprintf(&b, "%s %s%s\n", what, r.ID, inScope(r))
 			if r.Note != "" {
@@ -305,11 +305,11 @@ func appliedText(w stack.Wire) string {
 }
 
 // scopeOf says where a resource is: its scope, the extension of one that lives in none, "" for the control plane's.
-func scopeOf(r stack.WireResource) string {
+func scopeOf(r arm.StackResource) string {
 	if r.Scope == nil {
 		return ""
 	}
-	at := scopeText(&client.DeploymentScope{Type: r.Scope.Type, ID: r.Scope.ID, Fingerprint: r.Scope.Fingerprint})
+	at := scopeText(r.Scope)
 	if at == "" && r.Extension != nil {
 		return "Extension " + r.Extension.Name
 	}
@@ -317,7 +317,7 @@ func scopeOf(r stack.WireResource) string {
 }
 
 // inScope is scopeOf beside an id, where it is not what everybody expects.
-func inScope(r stack.WireResource) string {
+func inScope(r arm.StackResource) string {
 	at := scopeOf(r)
 	if at == "" || at == "Cluster "+core.LocalCluster {
 		return ""
@@ -345,7 +345,7 @@ func (s *session) stackShow() *cobra.Command {
 	return c
 }
 
-func stackText(w stack.Wire) string {
+func stackText(w arm.Stack) string {
 	p := w.Properties
 	deny := string(p.Deny.Mode)
 	if len(p.Deny.Principals) > 0 {
@@ -455,7 +455,7 @@ alone, and so is the stack.`,
 }
 
 // whatGoes lists what a deletion takes along, or lets go.
-func whatGoes(w stack.Wire, action stack.Action) string {
+func whatGoes(w arm.Stack, action stack.Action) string {
 	const most = 20
 	list := w.Properties.Resources
 	var b strings.Builder
@@ -478,7 +478,7 @@ func whatGoes(w stack.Wire, action stack.Action) string {
 	return b.String()
 }
 
-func deletionQuestion(w stack.Wire) string {
+func deletionQuestion(w arm.Stack) string {
 	switch n := len(w.Properties.Resources); {
 	case n > 0:
 		return fmt.Sprintf("Delete stack %s with %s?", w.Name, count(n, "resource"))
@@ -498,7 +498,7 @@ func (s *session) stackWhatIf() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			var changes []stack.WireChange
+			var changes []arm.StackChange
 			err = s.working(ctx, "comparing", func(ctx context.Context) (err error) {
 				changes, err = at.whatIf(ctx, args[0], in)
 				return err
@@ -516,12 +516,12 @@ func (s *session) stackWhatIf() *cobra.Command {
 
 var stackSigns = map[string]string{stack.ChangeCreate: "+", stack.ChangeDelete: "-", stack.ChangeDetach: ">", stack.ChangeModify: "~", stack.ChangeNone: "=", stack.ChangeOther: "?"}
 
-func stackChangesText(changes []stack.WireChange) string {
+func stackChangesText(changes []arm.StackChange) string {
 	var b strings.Builder
 	counts := map[string]int{}
 	for _, c := range changes {
 		counts[c.ChangeType]++
-		fmt.Fprintf(&b, "%s %s  %s%s", stackSigns[c.ChangeType], c.ChangeType, c.ID, inScope(c.WireResource))
+		fmt.Fprintf(&b, "%s %s  %s%s", stackSigns[c.ChangeType], c.ChangeType, c.ID, inScope(c.StackResource))
 		if c.Certainty == stack.Potential {
 			b.WriteString("  (perhaps: only the deployment knows)")
 		}
@@ -529,7 +529,7 @@ func stackChangesText(changes []stack.WireChange) string {
 		if c.Reason != "" {
 			fmt.Fprintf(&b, "    %s\n", c.Reason)
 		}
-		deltaText(&b, c.Delta, "    ")
+		propertiesText(&b, c.Delta, "    ")
 	}
 	var sums []string
 	for _, kind := range []string{stack.ChangeCreate, stack.ChangeModify, stack.ChangeDelete, stack.ChangeDetach, stack.ChangeNone, stack.ChangeOther} {
@@ -571,6 +571,6 @@ func (s *session) stackID(name string) core.ID {
 	return core.GroupID(cmp.Or(s.group, setup.DefaultName)).Resource(stack.Type, name)
 }
 
-func sortStacks(all []stack.Wire) {
-	slices.SortFunc(all, func(a, b stack.Wire) int { return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.ID, b.ID)) })
+func sortStacks(all []arm.Stack) {
+	slices.SortFunc(all, func(a, b arm.Stack) int { return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.ID, b.ID)) })
 }

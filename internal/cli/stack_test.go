@@ -5,18 +5,18 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/stack"
 	"github.com/radial-project/radial/internal/engine/stack/local"
 )
 
 // What a person is asked to agree to is what goes, also where the record is behind.
 func TestDeletionQuestion(t *testing.T) {
-	one := []stack.WireResource{{ID: "/planes/Files/type/File/symbol/a", Scope: &deploy.Scope{Type: "Cluster"}, Extension: &stack.WireExtension{Name: "Files"}}}
+	one := []arm.StackResource{{ID: "/planes/Files/type/File/symbol/a", Scope: &arm.Scope{Type: "Cluster"}, Extension: &arm.ResourceExtension{Name: "Files"}}}
 	for name, c := range map[string]struct {
 		state     stack.State
-		resources []stack.WireResource
+		resources []arm.StackResource
 		action    stack.Action
 		goes, ask string
 	}{
@@ -27,7 +27,7 @@ func TestDeletionQuestion(t *testing.T) {
 		"canceled, none is kept": {stack.StateCanceled, nil, stack.Delete, "Its last update did not come to its end; what that made is the stack's too.\n", "Delete stack s?"},
 		"killed, no record":      {"", nil, stack.Delete, "Its last update did not come to its end; what that made is the stack's too.\n", "Delete stack s?"},
 	} {
-		w := stack.Wire{Name: "s", Properties: stack.WireProperties{ProvisioningState: string(c.state), Resources: c.resources}}
+		w := arm.Stack{Name: "s", Properties: arm.StackProperties{ProvisioningState: string(c.state), Resources: c.resources}}
 		if got := whatGoes(w, c.action); got != c.goes {
 			t.Errorf("%s: %q, want %q", name, got, c.goes)
 		}

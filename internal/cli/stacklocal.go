@@ -14,7 +14,6 @@ import (
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/cli/setup"
-	"github.com/radial-project/radial/internal/controlplane/deployment"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/extension/registry"
@@ -22,6 +21,7 @@ import (
 	"github.com/radial-project/radial/internal/engine/stack/clusterrecords"
 	"github.com/radial-project/radial/internal/engine/stack/filerecords"
 	"github.com/radial-project/radial/internal/engine/stack/local"
+	"github.com/radial-project/radial/internal/engine/templatelink"
 )
 
 // localFlags say how to work without a control plane.
@@ -90,7 +90,7 @@ func (f *localFlags) open(s *session) (stackPlace, error) {
 	}
 	s.ends = append(s.ends, known.Close)
 	return localStacks{s, local.New(local.Options{
-		Config: cfg, Namespace: namespace, Records: records, Extensions: known, Link: deployment.Links(deployment.LinkOptions{Developer: true}),
+		Config: cfg, Namespace: namespace, Records: records, Extensions: known, Link: templatelink.New(templatelink.Options{Developer: true}),
 	})}, nil
 }
 
@@ -108,7 +108,7 @@ func (l localStacks) watch(name string, in *local.Input) (stop func()) {
 		if err != nil {
 			raw = nil
 		}
-		live.said(arm.OperationMessage{Time: e.Time, Text: deployment.EventText(e), Event: raw})
+		live.said(arm.OperationMessage{Time: e.Time, Text: deploy.EventText(e), Event: raw})
 	}
 	in.Phase = func(_ stack.State, text string) { live.said(arm.OperationMessage{Text: text}) }
 	return live.stop
@@ -121,39 +121,31 @@ func inputOf(in stackInput) local.Input {
 	}
 }
 
-func (l localStacks) apply(ctx context.Context, name string, in stackInput) (stack.Wire, error) {
+func (l localStacks) apply(ctx context.Context, name string, in stackInput) (arm.Stack, error) {
 	input := inputOf(in)
 	stop := l.watch(name, &input)
 	r, err := l.stacks.Apply(ctx, l.id(name), input)
 	stop()
 	if r.ID.IsZero() {
-		return stack.Wire{}, err
+		return arm.Stack{}, err
 	}
-	return wireOf(r), err
+	return r.Wire(), err
 }
 
-func wireOf(r stack.Record) stack.Wire {
-	w := r.Wire()
-	if r.Ended.After(r.Started) {
-		w.Properties.Duration = deployment.ISODuration(r.Ended.Sub(r.Started))
-	}
-	return w
-}
-
-func (l localStacks) show(ctx context.Context, name string) (stack.Wire, error) {
+func (l localStacks) show(ctx context.Context, name string) (arm.Stack, error) {
 	r, err := l.stacks.Show(ctx, l.id(name))
 	if err != nil {
-		return stack.Wire{}, err
+		return arm.Stack{}, err
 	}
-	return wireOf(r), nil
+	return r.Wire(), nil
 }
 
-func (l localStacks) list(ctx context.Context) ([]stack.Wire, error) {
+func (l localStacks) list(ctx context.Context) ([]arm.Stack, error) {
 	records, err := l.stacks.List(ctx)
-	var all []stack.Wire
+	var all []arm.Stack
 	for _, r := range records {
 		if l.s.group == "" || strings.EqualFold(r.ID.Group(), l.s.group) {
-			all = append(all, wireOf(r))
+			all = append(all, r.Wire())
 		}
 	}
 	sortStacks(all)
@@ -168,7 +160,7 @@ func (l localStacks) remove(ctx context.Context, name string, in stackInput) (bo
 	return true, err
 }
 
-func (l localStacks) whatIf(ctx context.Context, name string, in stackInput) ([]stack.WireChange, error) {
+func (l localStacks) whatIf(ctx context.Context, name string, in stackInput) ([]arm.StackChange, error) {
 	changes, err := l.stacks.WhatIf(ctx, l.id(name), inputOf(in))
 	return stack.WireChanges(changes), err
 }

@@ -10,10 +10,10 @@ import (
 	"net/url"
 	"strings"
 
+	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/document"
-	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/stack"
 )
@@ -97,25 +97,25 @@ func (s *session) follow(ctx context.Context, api *client.Client, operation, wha
 	}
 }
 
-func (p planeStacks) apply(ctx context.Context, name string, in stackInput) (stack.Wire, error) {
+func (p planeStacks) apply(ctx context.Context, name string, in stackInput) (arm.Stack, error) {
 	body, err := p.body(in)
 	if err != nil {
-		return stack.Wire{}, err
+		return arm.Stack{}, err
 	}
 	api, err := p.s.client()
 	if err != nil {
-		return stack.Wire{}, err
+		return arm.Stack{}, err
 	}
 	a, err := api.Put(ctx, p.id(name), client.APIVersionStacks, body)
 	if core.IsCode(err, core.CodeNotFound) {
-		return stack.Wire{}, fmt.Errorf("%w (radial group create %s)", err, p.id(name).Group())
+		return arm.Stack{}, fmt.Errorf("%w (radial group create %s)", err, p.id(name).Group())
 	}
 	if err != nil {
-		return stack.Wire{}, err
+		return arm.Stack{}, err
 	}
 	ended := p.s.follow(ctx, api, client.OperationName(a.Token), "applying stack "+name, name)
 	if ctx.Err() != nil {
-		return stack.Wire{}, ended
+		return arm.Stack{}, ended
 	}
 	w, err := p.show(ctx, name)
 	if err != nil {
@@ -124,7 +124,7 @@ func (p planeStacks) apply(ctx context.Context, name string, in stackInput) (sta
 	return w, ended
 }
 
-func (p planeStacks) show(ctx context.Context, name string) (w stack.Wire, err error) {
+func (p planeStacks) show(ctx context.Context, name string) (w arm.Stack, err error) {
 	api, err := p.s.client()
 	if err != nil {
 		return w, err
@@ -154,12 +154,12 @@ func (p planeStacks) explain(ctx context.Context, name string, err error) error 
 	return notFound("stack", name, names, "radial stack list")
 }
 
-func (p planeStacks) list(ctx context.Context) ([]stack.Wire, error) {
+func (p planeStacks) list(ctx context.Context) ([]arm.Stack, error) {
 	api, err := p.s.client()
 	if err != nil {
 		return nil, err
 	}
-	all, err := client.Collect[stack.Wire](ctx, api, p.s.scope().Resource(stack.Type, "").String(), client.APIVersionStacks)
+	all, err := client.Collect[arm.Stack](ctx, api, p.s.scope().Resource(stack.Type, "").String(), client.APIVersionStacks)
 	sortStacks(all)
 	return all, err
 }
@@ -182,7 +182,7 @@ func (p planeStacks) remove(ctx context.Context, name string, in stackInput) (bo
 	return true, p.s.follow(ctx, api, client.OperationName(a.Token), "deleting stack "+name, name)
 }
 
-func (p planeStacks) whatIf(ctx context.Context, name string, in stackInput) ([]stack.WireChange, error) {
+func (p planeStacks) whatIf(ctx context.Context, name string, in stackInput) ([]arm.StackChange, error) {
 	body, err := p.body(in)
 	if err != nil {
 		return nil, err
@@ -191,13 +191,7 @@ func (p planeStacks) whatIf(ctx context.Context, name string, in stackInput) ([]
 	if err != nil {
 		return nil, err
 	}
-	var out struct {
-		Properties struct {
-			Changes struct {
-				ResourceChanges []stack.WireChange `json:"resourceChanges"`
-			} `json:"changes"`
-		} `json:"properties"`
-	}
+	var out arm.StackWhatIfResult
 	err = api.Action(ctx, p.id(name), "whatIf", client.APIVersionStacks, body, &out)
 	return out.Properties.Changes.ResourceChanges, err
 }
@@ -207,24 +201,9 @@ func (p planeStacks) export(ctx context.Context, name string) (json.RawMessage, 
 	if err != nil {
 		return nil, err
 	}
-	var out struct {
-		Template json.RawMessage `json:"template"`
-	}
+	var out arm.ExportedTemplate
 	if err = api.Action(ctx, p.id(name), "exportTemplate", client.APIVersionStacks, nil, &out); err != nil {
 		return nil, p.explain(ctx, name, err)
 	}
 	return out.Template, nil
-}
-
-// deltaText shows the changes of properties.
-func deltaText(b *strings.Builder, changes []deploy.PropertyChange, indent string) {
-	var as func(list []deploy.PropertyChange) []client.PropertyChange
-	as = func(list []deploy.PropertyChange) []client.PropertyChange {
-		out := make([]client.PropertyChange, len(list))
-		for i, c := range list {
-			out[i] = client.PropertyChange{Path: c.Path, Kind: c.Kind, Before: c.Before, After: c.After, Children: as(c.Children)}
-		}
-		return out
-	}
-	propertiesText(b, as(changes), indent)
 }

@@ -141,7 +141,7 @@ func TestDetailTree(t *testing.T) {
 	if err := json.Unmarshal([]byte(raw), &wire); err != nil {
 		t.Fatal(err)
 	}
-	e := wireError(wire)
+	e := core.ErrorFromWire(&wire)
 	got := detailTree(e.Message, e.Details, "  ")
 	want := "  - resources.secret: Secret db: it is there and not ours; delete it\n    - metadata: owner: shop\n  - Deployment db: not ready\n"
 	if got != want {

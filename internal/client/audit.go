@@ -4,23 +4,12 @@ import (
 	"context"
 	"strconv"
 	"time"
+
+	"github.com/radial-project/radial/api/arm"
 )
 
 // auditRecords is where the audit log is read.
 const auditRecords = "/planes/radius/local/providers/System.Resources/auditRecords"
-
-// AuditRecord is one decision of the control plane about who may do what.
-type AuditRecord struct {
-	Seq       int64     `json:"seq"`
-	Time      time.Time `json:"time"`
-	Principal string    `json:"principal"`
-	Action    string    `json:"action"`
-	Target    string    `json:"target"`
-	Allowed   bool      `json:"allowed"`
-	Reason    string    `json:"reason,omitempty"`
-	Source    string    `json:"source,omitempty"`
-	Request   string    `json:"request,omitempty"`
-}
 
 // AuditQuery narrows the audit log. Zero fields do not restrict.
 type AuditQuery struct {
@@ -37,7 +26,7 @@ type AuditQuery struct {
 }
 
 // AuditRecords lists decisions, the newest first.
-func (c *Client) AuditRecords(ctx context.Context, q AuditQuery) ([]AuditRecord, error) {
+func (c *Client) AuditRecords(ctx context.Context, q AuditQuery) ([]arm.AuditRecord, error) {
 	query := version(apiVersionUCP)
 	for name, v := range map[string]string{"principal": q.Principal, "id": q.ID} {
 		if v != "" {
@@ -55,5 +44,5 @@ func (c *Client) AuditRecords(ctx context.Context, q AuditQuery) ([]AuditRecord,
 	if q.Limit > 0 {
 		query.Set("top", strconv.Itoa(min(q.Limit, 1000)))
 	}
-	return collect[AuditRecord](ctx, c, auditRecords, query, q.Limit)
+	return collect[arm.AuditRecord](ctx, c, auditRecords, query, q.Limit)
 }

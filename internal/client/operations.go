@@ -85,9 +85,7 @@ func (c *Client) Messages(ctx context.Context, id string, after int64, wait bool
 	if err != nil {
 		return nil, err
 	}
-	var page struct {
-		Value []arm.OperationMessage `json:"value"`
-	}
+	var page arm.Page[arm.OperationMessage]
 	if err := json.Unmarshal(a.body, &page); err != nil {
 		return nil, core.Errorf(core.CodeInternal, "the log of operation %s cannot be read: its JSON has another shape than expected", id)
 	}

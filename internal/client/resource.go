@@ -156,10 +156,7 @@ func collect[T any](ctx context.Context, c *Client, path string, query url.Value
 		if err != nil {
 			return nil, err
 		}
-		var page struct {
-			Value    []T    `json:"value"`
-			NextLink string `json:"nextLink"`
-		}
+		var page arm.Page[T]
 		if err := document.Unmarshal(a.body, &page); err != nil {
 			return nil, core.Errorf(core.CodeInternal, "the list at %s is not what a Radial server answers: %w", path, err)
 		}

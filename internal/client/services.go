@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/document"
 )
@@ -67,21 +68,13 @@ func (c *Client) FollowService(ctx context.Context, project, name string, see fu
 
 // decodeFlat reads an error of the plain routes; nil if there is none.
 func decodeFlat(body []byte) *core.Error {
-	var e struct {
-		Error    string    `json:"error"`
-		Code     core.Code `json:"code"`
-		Target   string    `json:"target"`
-		Problems []struct {
-			Message string `json:"message"`
-			Target  string `json:"target"`
-		} `json:"problems"`
-	}
-	if document.Unmarshal(body, &e) != nil || e.Error == "" || e.Code == "" {
+	var e arm.FlatError
+	if document.Unmarshal(body, &e) != nil || e.Message == "" || e.Code == "" {
 		return nil
 	}
-	out := &core.Error{Code: e.Code, Message: e.Error, Target: e.Target}
+	out := &core.Error{Code: core.Code(e.Code), Message: e.Message, Target: e.Target}
 	for _, p := range e.Problems {
-		out.Details = append(out.Details, core.Error{Code: e.Code, Message: p.Message, Target: p.Target})
+		out.Details = append(out.Details, core.Error{Code: core.Code(e.Code), Message: p.Message, Target: p.Target})
 	}
 	return out
 }

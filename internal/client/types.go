@@ -7,32 +7,12 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/core"
 )
 
 // apiVersionUCP is the version of planes, groups and providers.
 const apiVersionUCP = "2023-10-01-preview"
-
-// Provider is the summary of one namespace of resource types.
-type Provider struct {
-	Name          string                  `json:"name"`
-	ResourceTypes map[string]ResourceType `json:"resourceTypes"`
-}
-
-// ResourceType is the summary of one type.
-type ResourceType struct {
-	APIVersions       map[string]APIVersion `json:"apiVersions"`
-	DefaultAPIVersion string                `json:"defaultApiVersion,omitempty"`
-	Capabilities      []string              `json:"capabilities,omitempty"`
-	Description       string                `json:"description,omitempty"`
-}
-
-// APIVersion is one version of a type.
-type APIVersion struct {
-	// Schema is the OpenAPI schema of the properties, absent where the server
-	// does not show it.
-	Schema json.RawMessage `json:"schema,omitempty"`
-}
 
 // Type is what a writer of resources needs to know about their type.
 type Type struct {
@@ -52,8 +32,8 @@ type Type struct {
 const CapabilityInert = "ManualResourceProvisioning"
 
 // Providers lists all namespaces of resource types.
-func (c *Client) Providers(ctx context.Context) ([]Provider, error) {
-	return collect[Provider](ctx, c, "/planes/radius/local/providers", version(apiVersionUCP), 0)
+func (c *Client) Providers(ctx context.Context) ([]arm.Provider, error) {
+	return collect[arm.Provider](ctx, c, "/planes/radius/local/providers", version(apiVersionUCP), 0)
 }
 
 // Type looks up a resource type by its name, without case. NotFound of the
@@ -70,14 +50,14 @@ func (c *Client) Type(ctx context.Context, resourceType string) (Type, error) {
 	if err != nil {
 		return Type{}, err
 	}
-	var p Provider
+	var p arm.Provider
 	if err := json.Unmarshal(a.body, &p); err != nil {
 		return Type{}, core.Errorf(core.CodeInternal, "the summary of namespace %s cannot be read: %w", ns, err)
 	}
 	known := make([]string, 0, len(p.ResourceTypes))
 	for n, t := range p.ResourceTypes {
 		if strings.EqualFold(n, name) {
-			return t.describe(ns + "/" + n)
+			return describe(t, ns+"/"+n)
 		}
 		known = append(known, ns+"/"+n)
 	}
@@ -85,7 +65,7 @@ func (c *Client) Type(ctx context.Context, resourceType string) (Type, error) {
 	return Type{}, core.Errorf(core.CodeInvalidResourceType, "resource type %q is not registered; %s has: %s", resourceType, ns, strings.Join(known, ", "))
 }
 
-func (t ResourceType) describe(name string) (Type, error) {
+func describe(t arm.ResourceType, name string) (Type, error) {
 	d := Type{Name: name, APIVersion: t.DefaultAPIVersion, Inert: slices.Contains(t.Capabilities, CapabilityInert)}
 	if d.APIVersion == "" {
 		for v := range t.APIVersions {

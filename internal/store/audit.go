@@ -3,6 +3,8 @@ package store
 import (
 	"context"
 	"time"
+
+	"github.com/radial-project/radial/api/arm"
 )
 
 // Audit keeps who was allowed and refused what. Records are added and,
@@ -17,23 +19,7 @@ type Audit interface {
 }
 
 // AuditRecord is one decision. It never holds a secret.
-type AuditRecord struct {
-	// Seq is given by the store.
-	Seq  int64     `json:"seq"`
-	Time time.Time `json:"time"`
-	// Principal is who asked, as authentication named it.
-	Principal string `json:"principal"`
-	// Action is what was asked for, such as "write Applications.Core/containers".
-	Action string `json:"action"`
-	// Target is the id it was asked for.
-	Target  string `json:"target"`
-	Allowed bool   `json:"allowed"`
-	// Reason is the role assignment or the rule that decided.
-	Reason string `json:"reason,omitempty"`
-	// Source is the address asked from; Request the id that the logs have too.
-	Source  string `json:"source,omitempty"`
-	Request string `json:"request,omitempty"`
-}
+type AuditRecord = arm.AuditRecord
 
 // AuditQuery selects records. Zero fields do not restrict.
 type AuditQuery struct {

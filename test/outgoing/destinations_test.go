@@ -19,7 +19,6 @@ import (
 
 	sdk "github.com/radial-project/radial/extensionsdk"
 	"github.com/radial-project/radial/internal/controlplane/auth"
-	"github.com/radial-project/radial/internal/controlplane/deployment"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 	"github.com/radial-project/radial/internal/engine/extension/remote"
@@ -28,6 +27,7 @@ import (
 	"github.com/radial-project/radial/internal/engine/scope/armtest"
 	"github.com/radial-project/radial/internal/engine/scope/azure"
 	"github.com/radial-project/radial/internal/engine/template"
+	"github.com/radial-project/radial/internal/engine/templatelink"
 	"github.com/radial-project/radial/internal/platform/httpclient"
 )
 
@@ -69,7 +69,7 @@ var destinations = map[string]struct {
 		return fetchFromRegistry(t, "", url, p)
 	}},
 	"linked template": {true, func(t *testing.T, url string, p *httpclient.Policy) error {
-		get := deployment.Links(deployment.LinkOptions{Hosts: []string{"*"}, Addresses: p})
+		get := templatelink.New(templatelink.Options{Hosts: []string{"*"}, Addresses: p})
 		text, err := get(t.Context(), template.Link{URI: url})
 		if err == nil {
 			_, err = template.Parse(text)

@@ -131,19 +131,9 @@ func WriteFlatError(w http.ResponseWriter, err error) {
 	if e.Code == core.CodeUnavailable || e.Code == core.CodeTooManyRequests {
 		w.Header().Set("Retry-After", "1")
 	}
-	type problem struct {
-		Message string `json:"message"`
-		Target  string `json:"target,omitempty"`
-	}
-	out := struct {
-		Status   int       `json:"status"`
-		Error    string    `json:"error"`
-		Code     core.Code `json:"code"`
-		Target   string    `json:"target,omitempty"`
-		Problems []problem `json:"problems,omitempty"`
-	}{Status: e.Code.Status(), Error: e.Message, Code: e.Code, Target: e.Target}
+	out := wire.FlatError{Status: e.Code.Status(), Message: e.Message, Code: string(e.Code), Target: e.Target}
 	for _, d := range e.Details {
-		out.Problems = append(out.Problems, problem{d.Message, d.Target})
+		out.Problems = append(out.Problems, wire.Problem{Message: d.Message, Target: d.Target})
 	}
 	_ = WriteJSON(w, out.Status, out) // of strings alone
 }
@@ -176,32 +166,13 @@ func OperationStatus(op core.Operation) wire.OperationStatus {
 		Name:      op.ID,
 		Status:    string(op.State),
 		StartTime: op.Created.UTC(),
-		Error:     ErrorOf(op.Error),
+		Error:     op.Error.Wire(),
 	}
 	if op.State.Terminal() {
 		end := op.Ended.UTC()
 		s.EndTime = &end
 	}
 	return s
-}
-
-// ErrorOf is an error on the wire, nil for nil.
-func ErrorOf(e *core.Error) *wire.Error {
-	if e == nil {
-		return nil
-	}
-	out := &wire.Error{Code: string(e.Code), Message: e.Message, Target: e.Target}
-	for i := range e.Details {
-		out.Details = append(out.Details, *ErrorOf(&e.Details[i]))
-	}
-	for _, info := range e.Info {
-		raw, err := json.Marshal(info.Info)
-		if err != nil {
-			continue
-		}
-		out.AdditionalInfo = append(out.AdditionalInfo, wire.ErrorInfo{Type: info.Type, Info: raw})
-	}
-	return out
 }
 
 // The size of a page: what is asked for by `top`, at most MaxTop.

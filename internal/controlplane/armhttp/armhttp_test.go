@@ -237,7 +237,7 @@ func TestErrorEnvelope(t *testing.T) {
 	if w.Code != 409 || strings.TrimSpace(w.Body.String()) != want {
 		t.Errorf("%d %s", w.Code, w.Body)
 	}
-	raw, _ := json.Marshal(ErrorOf(e))
+	raw, _ := json.Marshal(e.Wire())
 	if `{"error":`+string(raw)+`}` != want {
 		t.Errorf("on an operation it is %s", raw)
 	}

@@ -32,6 +32,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/auth"
 	"github.com/radial-project/radial/internal/controlplane/confine"
 	"github.com/radial-project/radial/internal/controlplane/resource"
@@ -121,16 +122,16 @@ func New(o Options) *Service {
 type facts struct {
 	Mode         string                    `json:"mode,omitempty"`
 	TemplateHash string                    `json:"templateHash,omitempty"`
-	TemplateLink *contentLink              `json:"templateLink,omitempty"`
-	Parameters   map[string]shownParameter `json:"parameters,omitempty"`
+	TemplateLink *arm.ContentLink          `json:"templateLink,omitempty"`
+	Parameters   map[string]arm.TypedValue `json:"parameters,omitempty"`
 	// ParametersLink, ProviderConfig and Expressions are as they were sent.
-	ParametersLink *contentLink    `json:"parametersLink,omitempty"`
-	ProviderConfig json.RawMessage `json:"providerConfig,omitempty"`
-	Expressions    json.RawMessage `json:"expressionEvaluationOptions,omitempty"`
-	Providers      []provider      `json:"providers,omitempty"`
-	Dependencies   []dependency    `json:"dependencies,omitempty"`
-	Extensions     []shownExt      `json:"extensions,omitempty"`
-	Correlation    string          `json:"correlationId,omitempty"`
+	ParametersLink *arm.ContentLink         `json:"parametersLink,omitempty"`
+	ProviderConfig json.RawMessage          `json:"providerConfig,omitempty"`
+	Expressions    json.RawMessage          `json:"expressionEvaluationOptions,omitempty"`
+	Providers      []arm.DeploymentProvider `json:"providers,omitempty"`
+	Dependencies   []arm.Dependency         `json:"dependencies,omitempty"`
+	Extensions     []arm.TemplateExtension  `json:"extensions,omitempty"`
+	Correlation    string                   `json:"correlationId,omitempty"`
 	// Operation is the one that runs or ran last, Run the run that it is of.
 	Operation string    `json:"operation,omitempty"`
 	Run       string    `json:"run,omitempty"`

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/engine/deploy"
@@ -38,7 +39,7 @@ func eventLine(ctx context.Context, e deploy.Event) string {
 		e.Error = core.Errorf(e.Error.Code, "%s", short(e.Error.Message, 600)).WithTarget(short(e.Error.Target, 200))
 		raw, err = json.Marshal(e)
 	}
-	text := short(EventText(e), 400)
+	text := short(deploy.EventText(e), 400)
 	if err != nil || len(raw) > maxEvent {
 		return text
 	}
@@ -60,38 +61,6 @@ func SplitLine(line string) (text string, event json.RawMessage) {
 		return text, nil
 	}
 	return text, json.RawMessage(raw)
-}
-
-// EventText is an event for people, as one line.
-func EventText(e deploy.Event) string {
-	what := e.Symbol
-	switch {
-	case what == "" && e.ID != "": // an entry of deletedResources has no symbol
-		what = e.ID[strings.LastIndexByte(e.ID, '/')+1:]
-	case what == "":
-		what = "outputs"
-	}
-	if e.Deployment != "" {
-		what = e.Deployment + "/" + what
-	}
-	if e.Type != "" {
-		what += " (" + e.Type + ")"
-	}
-	if e.Operation == "Stack" {
-		return e.Text
-	}
-	verb := map[string]string{"Create": "", "Read": "read ", "Delete": "delete ", "Detach": "let go of ", "Action": "ask "}[e.Operation]
-	out := e.State + "  " + verb + what
-	if e.Duration > 0 && e.State != "Running" {
-		out += "  " + e.Duration.Round(time.Millisecond).String()
-	}
-	switch {
-	case e.Error != nil:
-		out += ": " + e.Error.Message
-	case e.Text != "":
-		out += ": " + e.Text
-	}
-	return out
 }
 
 // step is one operation of a deployment: the last that was said of it.
@@ -144,50 +113,22 @@ func steps(log iter.Seq2[store.Message, error], path string) ([]step, error) {
 	return out, nil
 }
 
-// shownOperation is one operation of a deployment on the wire.
-type shownOperation struct {
-	ID          string `json:"id"`
-	OperationID string `json:"operationId"`
-	Properties  struct {
-		ProvisioningOperation string        `json:"provisioningOperation"`
-		ProvisioningState     string        `json:"provisioningState"`
-		Timestamp             string        `json:"timestamp"`
-		Duration              string        `json:"duration"`
-		ServiceRequestID      string        `json:"serviceRequestId,omitempty"`
-		StatusCode            string        `json:"statusCode,omitempty"`
-		StatusMessage         *shownMessage `json:"statusMessage,omitempty"`
-		TargetResource        *shownTarget  `json:"targetResource,omitempty"`
-	} `json:"properties"`
-}
-
-type shownMessage struct {
-	Status string      `json:"status,omitempty"`
-	Error  *core.Error `json:"error,omitempty"`
-}
-
-type shownTarget struct {
-	ID           string `json:"id,omitempty"`
-	ResourceType string `json:"resourceType,omitempty"`
-	ResourceName string `json:"resourceName,omitempty"`
-	SymbolicName string `json:"symbolicName,omitempty"`
-}
-
 var statusCodes = map[string]string{"Succeeded": "OK", "Failed": "BadRequest", "Canceled": "Conflict", "Running": "Accepted"}
 
-func showStep(id core.ID, st step, operation string) shownOperation {
-	out := shownOperation{ID: id.String() + "/operations/" + st.id(), OperationID: st.id()}
+func showStep(id core.ID, st step, operation string) arm.DeploymentOperation {
+	out := arm.DeploymentOperation{ID: id.String() + "/operations/" + st.id(), OperationID: st.id()}
 	p := &out.Properties
 	p.ProvisioningOperation, p.ProvisioningState = st.Operation, st.State
 	if st.State == "NotRun" {
 		p.ProvisioningState = "NotSpecified"
 	}
-	p.Timestamp, p.Duration, p.ServiceRequestID = st.Time.UTC().Format(time.RFC3339Nano), ISODuration(st.Duration), operation
+	p.Timestamp, p.Duration, p.ServiceRequestID = st.Time.UTC().Format(time.RFC3339Nano), deploy.ISODuration(st.Duration), operation
 	p.StatusCode = statusCodes[st.State]
 	if st.Error != nil {
-		p.StatusMessage = &shownMessage{Status: st.State, Error: st.Error}
+		p.StatusMessage = &arm.StatusMessage{Status: st.State, Error: st.Error.Wire()}
 	}
 	if st.Symbol != "" {
-		t := &shownTarget{ID: st.ID, ResourceType: st.Type, SymbolicName: st.Symbol, ResourceName: st.Symbol}
+		t := &arm.TargetResource{ID: st.ID, ResourceType: st.Type, SymbolicName: st.Symbol, ResourceName: st.Symbol}
 		if rid, err := core.ParseID(st.ID); err == nil && rid.IsResource() {
 			t.ResourceName = rid.Name()
 		}
@@ -198,12 +139,12 @@ func showStep(id core.ID, st step, operation string) shownOperation {
 
 // operations are the steps of a deployment, while it runs too. They are kept as
 // long as the log of its operation.
-func (s *Service) operations(ctx context.Context, r core.Resource) ([]shownOperation, error) {
+func (s *Service) operations(ctx context.Context, r core.Resource) ([]arm.DeploymentOperation, error) {
 	f, err := readFacts(r)
 	if err != nil {
 		return nil, err
 	}
-	list := []shownOperation{}
+	list := []arm.DeploymentOperation{}
 	first, err := s.o.Store.Messages(ctx, f.Operation, 0, LogBatch)
 	if core.IsCode(err, core.CodeNotFound) {
 		return list, nil

@@ -20,7 +20,6 @@ import (
 
 	"github.com/radial-project/radial/internal/controlplane/auth"
 	"github.com/radial-project/radial/internal/controlplane/confine"
-	"github.com/radial-project/radial/internal/controlplane/deployment"
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/controlplane/server"
 	"github.com/radial-project/radial/internal/core"
@@ -29,6 +28,7 @@ import (
 	"github.com/radial-project/radial/internal/engine/oci"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/engine/scope"
+	"github.com/radial-project/radial/internal/engine/templatelink"
 	"github.com/radial-project/radial/internal/store/changefeed"
 	"github.com/radial-project/radial/internal/store/seal"
 	"github.com/radial-project/radial/internal/store/sqlite"
@@ -170,7 +170,7 @@ func (p *plane) start() {
 		Store: db, Feed: broker, Sealer: sealer, Recipes: recipes, Workers: p.workers, Workless: p.workless, Loopback: p.door == nil, Log: slog.New(slog.NewTextHandler(p.log, &slog.HandlerOptions{Level: slog.LevelDebug})),
 		Deployments: server.DeploymentOptions{
 			Resolver: p.resolver, Base: extension.Scope{Cluster: "local"}, Authorize: p.authz, Confine: p.confine,
-			Link: deployment.Links(deployment.LinkOptions{Developer: true, Fetcher: oci.New(oci.Options{AllowFiles: true})}),
+			Link: templatelink.New(templatelink.Options{Developer: true, Fetcher: oci.New(oci.Options{AllowFiles: true})}),
 		},
 	})
 	if err != nil {

@@ -13,11 +13,13 @@ import (
 	"strings"
 	"time"
 
+	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/document"
 	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/template"
+	"github.com/radial-project/radial/internal/engine/templatelink"
 )
 
 // body is what PUT, validate and whatIf are sent.
@@ -26,11 +28,11 @@ type body struct {
 	Location   string            `json:"location"`
 	Tags       map[string]string `json:"tags"`
 	Properties *struct {
-		Mode           string          `json:"mode"`
-		Template       json.RawMessage `json:"template"`
-		TemplateLink   *contentLink    `json:"templateLink"`
-		Parameters     json.RawMessage `json:"parameters"`
-		ParametersLink *contentLink    `json:"parametersLink"`
+		Mode           string           `json:"mode"`
+		Template       json.RawMessage  `json:"template"`
+		TemplateLink   *arm.ContentLink `json:"templateLink"`
+		Parameters     json.RawMessage  `json:"parameters"`
+		ParametersLink *arm.ContentLink `json:"parametersLink"`
 		// ExtensionConfigs are {alias: {entry: {value}}}.
 		ExtensionConfigs map[string]map[string]any  `json:"extensionConfigs"`
 		ExternalInputs   map[string]json.RawMessage `json:"externalInputs"`
@@ -43,20 +45,11 @@ type body struct {
 	} `json:"properties"`
 }
 
-// contentLink is templateLink or parametersLink.
-type contentLink struct {
-	URI            string `json:"uri,omitempty"`
-	ID             string `json:"id,omitempty"`
-	RelativePath   string `json:"relativePath,omitempty"`
-	QueryString    string `json:"queryString,omitempty"`
-	ContentVersion string `json:"contentVersion,omitempty"`
-}
-
-// shown is the link without its query, which is often a password to what it leads
+// redactLink is the link without its query, which is often a password to what it leads
 // to: it is kept sealed, as long as linked templates may be relative to it.
-func (l *contentLink) shown() *contentLink {
+func redactLink(l *arm.ContentLink) *arm.ContentLink {
 	c := *l
-	c.URI, c.QueryString = shownURI(l.URI), ""
+	c.URI, c.QueryString = templatelink.RedactURI(l.URI), ""
 	return &c
 }
 
@@ -164,7 +157,7 @@ func (s *Service) read(ctx context.Context, id core.ID, raw []byte, known member
 	return a, s.draw(ctx, a)
 }
 
-func (s *Service) readTemplate(ctx context.Context, a *asked, raw json.RawMessage, link *contentLink) error {
+func (s *Service) readTemplate(ctx context.Context, a *asked, raw json.RawMessage, link *arm.ContentLink) error {
 	given := len(raw) > 0 && string(raw) != "null"
 	switch {
 	case given && link != nil:
@@ -174,7 +167,7 @@ func (s *Service) readTemplate(ctx context.Context, a *asked, raw json.RawMessag
 		if err != nil {
 			return err
 		}
-		a.text, a.in.URI, a.facts.TemplateLink = text, link.URI, link.shown()
+		a.text, a.in.URI, a.facts.TemplateLink = text, link.URI, redactLink(link)
 	case !given:
 		return badContent("properties.template", "is required: the template as a JSON object, or templateLink with its uri")
 	case raw[0] == '"': // a JSON string that holds the template
@@ -204,7 +197,7 @@ func (s *Service) readTemplate(ctx context.Context, a *asked, raw json.RawMessag
 }
 
 // fetch reads what a link names.
-func (s *Service) fetch(ctx context.Context, at string, l contentLink) ([]byte, error) {
+func (s *Service) fetch(ctx context.Context, at string, l arm.ContentLink) ([]byte, error) {
 	switch {
 	case l.RelativePath != "" && l.URI == "":
 		return nil, badContent(at+".relativePath", "needs the uri of the template that it is relative to: send uri")
@@ -219,7 +212,7 @@ func (s *Service) fetch(ctx context.Context, at string, l contentLink) ([]byte, 
 }
 
 // readParameters reads {name: {value}}, or the file that a link names.
-func (s *Service) readParameters(ctx context.Context, a *asked, raw json.RawMessage, link *contentLink) error {
+func (s *Service) readParameters(ctx context.Context, a *asked, raw json.RawMessage, link *arm.ContentLink) error {
 	if len(raw) > 0 && raw[0] == '"' { // a JSON string that holds them
 		var text string
 		if err := json.Unmarshal(raw, &text); err != nil {
@@ -249,7 +242,7 @@ func (s *Service) readParameters(ctx context.Context, a *asked, raw json.RawMess
 		if err != nil {
 			return badTemplate(err)
 		}
-		a.in.Parameters, a.facts.ParametersLink = values, link.shown()
+		a.in.Parameters, a.facts.ParametersLink = values, redactLink(link)
 		if len(configs) > 0 {
 			a.in.ExtensionConfigs = configs
 		}

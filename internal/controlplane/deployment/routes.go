@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
 	"github.com/radial-project/radial/internal/controlplane/auth"
 	"github.com/radial-project/radial/internal/controlplane/quota"
@@ -349,7 +350,7 @@ func (s *Service) Forget(ctx context.Context, id core.ID) error {
 
 // operationsOf are the operations of the deployment that a request names, below
 // which it goes on by so many segments.
-func (s *Service) operationsOf(r *armhttp.Request, beyond int) (core.ID, []shownOperation, error) {
+func (s *Service) operationsOf(r *armhttp.Request, beyond int) (core.ID, []arm.DeploymentOperation, error) {
 	id, err := idOf(r, beyond)
 	if err != nil {
 		return core.ID{}, nil, err
@@ -377,7 +378,7 @@ func (s *Service) getOperation(w http.ResponseWriter, r *armhttp.Request) error 
 		return err
 	}
 	name := r.Vars["operation"]
-	i := slices.IndexFunc(list, func(o shownOperation) bool { return strings.EqualFold(o.OperationID, name) })
+	i := slices.IndexFunc(list, func(o arm.DeploymentOperation) bool { return strings.EqualFold(o.OperationID, name) })
 	if i < 0 {
 		return core.Errorf(core.CodeNotFound, "deployment %s has no operation %q: GET %s/operations lists them, as long as the log of its last run is kept", id, name, id).WithTarget(name)
 	}
@@ -461,7 +462,7 @@ func (s *Service) secureOutputs(r core.Resource) (map[string]any, error) {
 	}
 	outputs := map[string]any{}
 	for _, v := range o.Outputs {
-		outputs[v.Name] = shownValue{v.Type, v.Value}
+		outputs[v.Name] = arm.TypedValue{v.Type, v.Value}
 		if secret, ok := hidden[v.Name]; ok {
 			outputs[v.Name] = secret
 		}
@@ -526,17 +527,17 @@ func (s *Service) validate(w http.ResponseWriter, r *armhttp.Request, id core.ID
 	if err != nil {
 		return invalid(ctx, err)
 	}
-	out := shown{ID: id.String(), Name: id.Name(), Type: Type}
+	out := arm.Deployment{ID: id.String(), Name: id.Name(), Type: Type}
 	p := &out.Properties
 	p.ProvisioningState, p.Mode, p.TemplateHash, p.TemplateLink = string(core.StateSucceeded), a.facts.Mode, a.facts.TemplateHash, a.facts.TemplateLink
 	p.Parameters, p.Providers, p.Dependencies, p.Extensions, p.CorrelationID = a.facts.Parameters, a.facts.Providers, a.facts.Dependencies, a.facts.Extensions, a.facts.Correlation
-	p.Timestamp, p.Duration = s.o.Now().UTC().Format("2006-01-02T15:04:05.9999999Z07:00"), ISODuration(s.o.Now().Sub(a.started))
-	p.ValidatedResource = showResources(found.Resources, a.facts.radius())
+	p.Timestamp, p.Duration = s.o.Now().UTC().Format("2006-01-02T15:04:05.9999999Z07:00"), deploy.ISODuration(s.o.Now().Sub(a.started))
+	p.ValidatedResources = showResources(found.Resources, a.facts.radius())
 	for _, text := range found.Warnings {
-		p.Diagnostics = append(p.Diagnostics, diagnostic{"Warning", "NamespaceNotFound", text})
+		p.Diagnostics = append(p.Diagnostics, arm.Diagnostic{Level: "Warning", Code: "NamespaceNotFound", Message: text})
 	}
 	for _, symbol := range found.Unknown {
-		p.Diagnostics = append(p.Diagnostics, diagnostic{"Info", "NotKnownBefore", "the id of " + symbol + " is known when what it needs has been made"})
+		p.Diagnostics = append(p.Diagnostics, arm.Diagnostic{Level: "Info", Code: "NotKnownBefore", Message: "the id of " + symbol + " is known when what it needs has been made"})
 	}
 	return armhttp.WriteJSON(w, http.StatusOK, out)
 }

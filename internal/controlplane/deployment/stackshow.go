@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/redact"
@@ -34,10 +35,10 @@ func stackState(r core.Resource) stack.State {
 	return stack.StateSucceeded
 }
 
-func (s *Service) showStack(ctx context.Context, r core.Resource) (stack.Wire, error) {
+func (s *Service) showStack(ctx context.Context, r core.Resource) (arm.Stack, error) {
 	f, record, err := readStack(r)
 	if err != nil {
-		return stack.Wire{}, err
+		return arm.Stack{}, err
 	}
 	out := record.Wire()
 	out.ID, out.Name, out.Location, out.Tags = r.ID.String(), r.ID.Name(), r.Location, r.Tags
@@ -48,33 +49,22 @@ func (s *Service) showStack(ctx context.Context, r core.Resource) (stack.Wire, e
 	s.showAsked(p, r.ID, f)
 	p.ProvisioningState, p.DeploymentID, p.Operation = string(stackState(r)), f.Deployment, f.Operation
 	if !r.State.Terminal() && r.State != "" {
-		p.Duration, p.Outputs, p.Error = ISODuration(s.o.Now().Sub(f.Started)), nil, nil
+		p.Duration, p.Outputs, p.Error = deploy.ISODuration(s.o.Now().Sub(f.Started)), nil, nil
 		return out, nil
 	}
 	if record.Run != f.Operation && r.State != core.StateSucceeded { // ended by nobody's hand
 		if op, err := s.o.Store.Operation(ctx, f.Operation); err == nil && op.Error != nil {
-			p.Error = op.Error
+			p.Error = op.Error.Wire()
 		}
-	}
-	if record.Ended.After(record.Started) { // an update that was canceled has no end, or that of the one before
-		p.Duration = ISODuration(record.Ended.Sub(record.Started))
 	}
 	return out, nil
 }
 
 // showAsked fills in what the last request said.
-func (s *Service) showAsked(p *stack.WireProperties, id core.ID, f stackFacts) {
+func (s *Service) showAsked(p *arm.StackProperties, id core.ID, f stackFacts) {
 	p.Description, p.CorrelationID, p.DeploymentScope = f.Description, f.Correlation, id.Scope().String()
-	p.Unmanage, p.Deny = stack.WireUnmanage{Resources: f.Unmanage, ResourceGroups: stack.Detach, ManagementGroups: stack.Detach}, f.Deny
-	if len(f.Parameters) > 0 {
-		p.Parameters = f.Parameters
-	}
-	if f.TemplateLink != nil {
-		p.TemplateLink = f.TemplateLink
-	}
-	if f.ParametersLink != nil {
-		p.ParametersLink = f.ParametersLink
-	}
+	p.Unmanage, p.Deny = stack.OnUnmanage(f.Unmanage), arm.DenySettings(f.Deny)
+	p.Parameters, p.TemplateLink, p.ParametersLink = f.Parameters, f.TemplateLink, f.ParametersLink
 }
 
 func (s *Service) answerStack(w http.ResponseWriter, status int, r core.Resource) error {
@@ -206,12 +196,11 @@ func (s *Service) whatIfStack(w http.ResponseWriter, r *armhttp.Request, id core
 		return invalid(ctx, err)
 	}
 	w.Header().Set("Cache-Control", "no-store")
-	return armhttp.WriteJSON(w, http.StatusOK, map[string]any{
-		"status": string(core.StateSucceeded),
-		"properties": map[string]any{
-			"correlationId": a.facts.Correlation, "provisioningState": "succeeded", "deploymentStackResourceId": id.String(),
-			"actionOnUnmanage": stack.WireUnmanage{Resources: a.facts.Unmanage, ResourceGroups: stack.Detach, ManagementGroups: stack.Detach},
-			"changes":          map[string]any{"resourceChanges": stack.WireChanges(changes)},
+	return armhttp.WriteJSON(w, http.StatusOK, arm.StackWhatIfResult{
+		Status: string(core.StateSucceeded),
+		Properties: arm.StackWhatIfProperties{
+			CorrelationID: a.facts.Correlation, ProvisioningState: string(stack.StateSucceeded), StackID: id.String(),
+			Unmanage: stack.OnUnmanage(a.facts.Unmanage), Changes: arm.StackChanges{ResourceChanges: stack.WireChanges(changes)},
 		},
 	})
 }

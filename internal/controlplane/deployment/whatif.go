@@ -4,27 +4,13 @@ import (
 	"net/http"
 	"strings"
 
+	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/engine/deploy"
 )
 
 // formatIDs is the resultFormat that leaves payloads out.
 const formatIDs = "ResourceIdOnly"
-
-// shownChange is one change on the wire.
-type shownChange struct {
-	ResourceID string `json:"resourceId"`
-	ChangeType string `json:"changeType"`
-	shownResource
-	Symbol     string                  `json:"symbolicName,omitempty"`
-	Before     map[string]any          `json:"before,omitempty"`
-	After      map[string]any          `json:"after,omitempty"`
-	Delta      []deploy.PropertyChange `json:"delta,omitempty"`
-	Reason     string                  `json:"unsupportedReason,omitempty"`
-	Identity   *deploy.Identity        `json:"identity,omitempty"`
-	Unverified bool                    `json:"unverified,omitempty"`
-}
 
 // whatIf answers what a deployment would do. It is answered at once: nothing is
 // begun that a client could follow.
@@ -44,17 +30,18 @@ func (s *Service) whatIf(w http.ResponseWriter, r *armhttp.Request, id core.ID) 
 	if err != nil {
 		return invalid(ctx, err)
 	}
-	list := make([]shownChange, len(changes))
+	list := make([]arm.WhatIfChange, len(changes))
 	for i, c := range changes {
 		resource := showResource(c.Affected, a.facts.radius())
-		list[i] = shownChange{ResourceID: resource.ID, ChangeType: c.Kind, shownResource: resource, Symbol: c.Symbol, Reason: c.Reason, Identity: c.Identity, Unverified: c.Unverified}
+		list[i] = arm.WhatIfChange{ResourceID: resource.ID, ChangeType: c.Kind, DeploymentResource: resource, Identity: c.Identity}
+		list[i].SymbolicName, list[i].Reason = c.Symbol, c.Reason
 		if !only {
 			list[i].Before, list[i].After, list[i].Delta = c.Before, c.After, c.Properties
 		}
 	}
 	w.Header().Set("Cache-Control", "no-store")
-	return armhttp.WriteJSON(w, http.StatusOK, map[string]any{
-		"status":     string(core.StateSucceeded),
-		"properties": map[string]any{"correlationId": a.facts.Correlation, "changes": list},
+	return armhttp.WriteJSON(w, http.StatusOK, arm.WhatIfResult{
+		Status:     string(core.StateSucceeded),
+		Properties: arm.WhatIfProperties{CorrelationID: a.facts.Correlation, Changes: list},
 	})
 }

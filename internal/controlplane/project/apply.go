@@ -9,6 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
+	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/controlplane/worker"
 	"github.com/radial-project/radial/internal/core"
@@ -40,7 +41,7 @@ func renderProject(name string, p project) *v1alpha1.AnkkaProject {
 
 // renderService is a service as the operator reads it. StorageCredentialGeneration
 // stays unset, and so is not the control plane's.
-func renderService(project, name string, d descriptor.Service, paused bool, restarts, generation int64) *v1alpha1.AnkkaService {
+func renderService(project, name string, d arm.ServiceSpec, paused bool, restarts, generation int64) *v1alpha1.AnkkaService {
 	spec := v1alpha1.AnkkaServiceSpec{
 		ProjectID: project, ServiceName: name, Generation: generation, Image: d.Image, Paused: paused, Restarts: restarts,
 		Labels: d.Labels, Annotations: d.Annotations, HTTP: d.HTTP, Port: d.Port, Database: d.Database,
@@ -55,7 +56,7 @@ func renderService(project, name string, d descriptor.Service, paused bool, rest
 		spec.Env = append(spec.Env, v)
 	}
 	if r := d.Resources; r != nil {
-		spec.Resources = &v1alpha1.ServiceResources{CPU: r.CPU, Memory: r.Memory, Autoscaling: r.Autoscaling}
+		spec.Resources = &v1alpha1.ServiceResources{CPU: r.CPU, Memory: r.Memory, Autoscaling: (*v1alpha1.Autoscaling)(r.Autoscaling)}
 	}
 	return &v1alpha1.AnkkaService{
 		TypeMeta: metav1.TypeMeta{APIVersion: v1alpha1.GroupVersion.String(), Kind: "AnkkaService"},

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	wire "github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
 	"github.com/radial-project/radial/internal/controlplane/auth"
 	"github.com/radial-project/radial/internal/controlplane/resource"
@@ -14,26 +14,13 @@ import (
 	"github.com/radial-project/radial/internal/core/document"
 )
 
-type shownMember struct {
-	Principal string `json:"principal"`
-	Role      string `json:"role"`
-}
-
-type shownOrganization struct {
-	ID          string `json:"id"`
-	DisplayName string `json:"displayName,omitempty"`
-	// Role is the caller's own; "" for an administrator who is no member.
-	Role    string        `json:"role,omitempty"`
-	Members []shownMember `json:"members"`
-}
-
-func showOrganization(name string, o organization, c caller) shownOrganization {
-	out := shownOrganization{ID: name, DisplayName: o.DisplayName, Members: []shownMember{}}
+func showOrganization(name string, o organization, c caller) arm.Organization {
+	out := arm.Organization{ID: name, DisplayName: o.DisplayName, Members: []arm.Member{}}
 	if at := c.in(o); at != nothing {
 		out.Role = roleOf(at)
 	}
 	for _, m := range o.Members {
-		out.Members = append(out.Members, shownMember{m.Principal.String(), m.Role})
+		out.Members = append(out.Members, arm.Member{Principal: m.Principal.String(), Role: m.Role})
 	}
 	return out
 }
@@ -103,10 +90,7 @@ func (s *Service) createOrganization(w http.ResponseWriter, r *armhttp.Request) 
 		return core.Errorf(core.CodeForbidden, "organizations are made by an administrator of the platform, who is Owner of /planes/radius/local: ask one, and to be made its owner").WithTarget(id.String())
 	}
 	c.decided(auth.Govern, id, true, "administrator of the platform")
-	var in struct {
-		DisplayName string `json:"displayName"`
-		Owner       string `json:"owner"`
-	}
+	var in arm.OrganizationRequest
 	if err := body(w, r, &in); err != nil {
 		return err
 	}
@@ -121,7 +105,7 @@ func (s *Service) createOrganization(w http.ResponseWriter, r *armhttp.Request) 
 	if err != nil {
 		return err
 	}
-	a, err := s.provider.Put(short(r), resource.Request{ID: id, APIVersion: APIVersion, SystemData: r.SystemData(), Preconditions: armhttp.Preconditions{IfNoneMatch: "*"}}, wire.Put{Resource: wire.Resource{Properties: props}})
+	a, err := s.provider.Put(short(r), resource.Request{ID: id, APIVersion: APIVersion, SystemData: r.SystemData(), Preconditions: armhttp.Preconditions{IfNoneMatch: "*"}}, arm.Put{Resource: arm.Resource{Properties: props}})
 	if core.IsCode(err, core.CodePrecondition) {
 		return core.Errorf(core.CodeConflict, "organization %q exists already", name).WithTarget(name)
 	}
@@ -179,10 +163,7 @@ func roleNamed(role string) (string, error) {
 }
 
 func (s *Service) addMember(w http.ResponseWriter, r *armhttp.Request) error {
-	var in struct {
-		Principal string `json:"principal"`
-		Role      string `json:"role"`
-	}
+	var in arm.Member
 	return s.members(w, r, http.StatusCreated, &in, func() (auth.Principal, string, error) {
 		p, err := parsePrincipal(in.Principal)
 		if err != nil {

@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
-	wire "github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
 	"github.com/radial-project/radial/internal/controlplane/auth"
 	"github.com/radial-project/radial/internal/controlplane/graph"
@@ -20,31 +20,18 @@ import (
 	"github.com/radial-project/radial/internal/store"
 )
 
-type shownProject struct {
-	ID           string                   `json:"id"`
-	Organization string                   `json:"organization"`
-	DisplayName  string                   `json:"displayName,omitempty"`
-	Namespace    string                   `json:"namespace"`
-	Backups      bool                     `json:"backups"`
-	Keyring      bool                     `json:"keyring"`
-	Secrets      []v1alpha1.ProjectSecret `json:"secrets"`
-	State        string                   `json:"state"`
-	Error        string                   `json:"error,omitempty"`
-	Status       any                      `json:"status,omitempty"`
-}
-
-func (s *Service) showProject(ctx context.Context, r core.Resource) (shownProject, error) {
+func (s *Service) showProject(ctx context.Context, r core.Resource) (arm.Project, error) {
 	p, err := read[project](r)
 	if err != nil {
-		return shownProject{}, err
+		return arm.Project{}, err
 	}
 	st, err := values(r)
-	out := shownProject{
+	out := arm.Project{
 		ID: r.ID.Name(), Organization: p.Organization, DisplayName: p.DisplayName, Namespace: v1alpha1.Namespace(r.ID.Name()),
-		Backups: p.Backups, Keyring: p.Keyring, Secrets: p.Secrets, State: string(r.State), Status: st.ComputedValues[valueObserved],
+		Backups: p.Backups, Keyring: p.Keyring, Secrets: []arm.ProjectSecret{}, State: string(r.State), Status: st.ComputedValues[valueObserved],
 	}
-	if out.Secrets == nil {
-		out.Secrets = []v1alpha1.ProjectSecret{}
+	for _, secret := range p.Secrets {
+		out.Secrets = append(out.Secrets, arm.ProjectSecret(secret))
 	}
 	if err == nil {
 		out.Error, err = s.failure(ctx, r)
@@ -129,12 +116,7 @@ func (s *Service) getProject(w http.ResponseWriter, r *armhttp.Request) error {
 func (s *Service) createProject(w http.ResponseWriter, r *armhttp.Request) error {
 	ctx, name := r.Context(), r.Vars["project"]
 	id := ProjectID(name)
-	var in struct {
-		Organization string `json:"organization"`
-		DisplayName  string `json:"displayName"`
-		Backups      bool   `json:"backups"`
-		Keyring      bool   `json:"keyring"`
-	}
+	var in arm.ProjectRequest
 	if err := body(w, r, &in); err != nil {
 		return err
 	}
@@ -153,7 +135,7 @@ func (s *Service) createProject(w http.ResponseWriter, r *armhttp.Request) error
 		return err
 	}
 	a, err := s.provider.Put(short(r), resource.Request{ID: id, APIVersion: APIVersion, SystemData: r.SystemData(), Preconditions: armhttp.Preconditions{IfNoneMatch: "*"}},
-		wire.Put{Resource: wire.Resource{Properties: props}, ImplicitParents: true})
+		arm.Put{Resource: arm.Resource{Properties: props}, ImplicitParents: true})
 	if core.IsCode(err, core.CodePrecondition) {
 		return core.Errorf(core.CodeConflict, "project id %q is taken: choose another", name).WithTarget(name)
 	}
@@ -435,11 +417,11 @@ func (s *Service) projectGraph(w http.ResponseWriter, r *armhttp.Request) error 
 	// What stands elsewhere is not the project's to show, but that it is used.
 	inside := GroupID(name).Key() + "/"
 	return armhttp.WriteEach(w, http.StatusOK, "resources", func(yield func(any) error) error {
-		return graph.Each(g, GroupID(name), func(node wire.GraphResource) error {
+		return graph.Each(g, GroupID(name), func(node arm.GraphResource) error {
 			if !strings.HasPrefix(strings.ToLower(node.ID), inside) {
 				return nil
 			}
-			node.Connections = slices.DeleteFunc(node.Connections, func(c wire.GraphConnection) bool {
+			node.Connections = slices.DeleteFunc(node.Connections, func(c arm.GraphConnection) bool {
 				return c.Direction == graph.Inbound && !strings.HasPrefix(strings.ToLower(c.ID), inside)
 			})
 			return yield(node)

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	wire "github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
 	"github.com/radial-project/radial/internal/controlplane/auth"
 	"github.com/radial-project/radial/internal/controlplane/quota"
@@ -99,7 +99,7 @@ func (s *Service) edit(r *armhttp.Request, id core.ID, change func(core.Resource
 			return "", err
 		}
 		a, err := s.provider.Put(ctx, resource.Request{ID: id, APIVersion: APIVersion, SystemData: d, Preconditions: armhttp.Preconditions{IfMatch: stored.ETag}},
-			wire.Put{Resource: wire.Resource{Location: stored.Location, Tags: stored.Tags, Properties: properties}})
+			arm.Put{Resource: arm.Resource{Location: stored.Location, Tags: stored.Tags, Properties: properties}})
 		if attempt++; (core.IsCode(err, core.CodePrecondition) || core.IsCode(err, core.CodeConflict)) && attempt < 16 {
 			continue
 		}
@@ -167,7 +167,7 @@ func (s *Service) remove(w http.ResponseWriter, r *armhttp.Request, id core.ID, 
 		return err
 	}
 	if !done {
-		return armhttp.WriteJSON(w, http.StatusAccepted, map[string]string{"state": string(core.StateDeleting), "operation": a.Operation})
+		return armhttp.WriteJSON(w, http.StatusAccepted, arm.PendingDeletion{State: string(core.StateDeleting), Operation: a.Operation})
 	}
 	w.WriteHeader(http.StatusNoContent)
 	return nil
@@ -206,7 +206,7 @@ func list[T any](w http.ResponseWriter, items []T) error {
 	if items == nil {
 		items = []T{}
 	}
-	return armhttp.WriteJSON(w, http.StatusOK, map[string]any{"value": items})
+	return armhttp.WriteJSON(w, http.StatusOK, arm.Page[T]{Value: items})
 }
 
 // getInstallation answers what the installation names. Whoever is a member of
@@ -223,18 +223,9 @@ func (s *Service) getInstallation(w http.ResponseWriter, r *armhttp.Request) err
 		return core.Errorf(core.CodeForbidden, "what the installation names is shown to members of its organizations, and you are of none: ask an owner for membership")
 	}
 	c.decided(auth.Read, id, true, "member of an organization")
-	type named struct {
-		Provider string  `json:"provider"`
-		Account  string  `json:"account"`
-		Location string  `json:"location"`
-		KMSKey   *string `json:"kmsKey,omitempty"`
-	}
-	out := struct {
-		PlatformVersion string `json:"platformVersion"`
-		Cloud           *named `json:"cloud,omitempty"`
-	}{PlatformVersion: core.Version}
+	out := arm.Installation{PlatformVersion: core.Version}
 	if set := s.o.Installation.Settings; set.HasProvider() {
-		out.Cloud = &named{Provider: set.Provider, Account: set.Account, Location: set.Location}
+		out.Cloud = &arm.InstallationCloud{Provider: set.Provider, Account: set.Account, Location: set.Location}
 		if at == owner {
 			out.Cloud.KMSKey = &set.KMSKey
 		}

@@ -3,9 +3,8 @@ package project
 import (
 	"context"
 	"net/http"
-	"time"
 
-	wire "github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
 	"github.com/radial-project/radial/internal/controlplane/auth"
 	"github.com/radial-project/radial/internal/controlplane/resource"
@@ -14,38 +13,23 @@ import (
 	"github.com/radial-project/radial/internal/store"
 )
 
-type shownService struct {
-	Name    string `json:"name"`
-	Project string `json:"project"`
-	// Generation is how often what the operator is to run has changed.
-	Generation int64              `json:"generation"`
-	Service    descriptor.Service `json:"service"`
-	Paused     bool               `json:"paused"`
-	Restarts   int64              `json:"restarts"`
-	// State is of the last write: Succeeded once the cluster has taken it.
-	State string `json:"state"`
-	Error string `json:"error,omitempty"`
-	// Status is what the operator reports.
-	Status any `json:"status,omitempty"`
-}
-
-func serviceOf(r core.Resource) (descriptor.Service, error) {
+func serviceOf(r core.Resource) (arm.ServiceSpec, error) {
 	props, err := properties(r)
 	if err != nil {
-		return descriptor.Service{}, err
+		return arm.ServiceSpec{}, err
 	}
 	return descriptor.FromProperties(props, beside...)
 }
 
-func (s *Service) showService(ctx context.Context, project string, r core.Resource) (shownService, error) {
-	out := shownService{Name: r.ID.Name(), Project: project, State: string(r.State)}
+func (s *Service) showService(ctx context.Context, project string, r core.Resource) (arm.Service, error) {
+	out := arm.Service{Name: r.ID.Name(), Project: project, State: string(r.State)}
 	props, err := properties(r)
 	if err != nil {
 		return out, err
 	}
 	out.Paused, _ = props["paused"].(bool)
 	out.Restarts = whole(props["restarts"])
-	if out.Service, err = descriptor.FromProperties(props, beside...); err != nil {
+	if out.Spec, err = descriptor.FromProperties(props, beside...); err != nil {
 		return out, err
 	}
 	st, err := values(r)
@@ -175,7 +159,7 @@ func (s *Service) applyService(w http.ResponseWriter, r *armhttp.Request) error 
 	if d.Name != name {
 		return core.Errorf(core.CodeInvalidContent, "the descriptor is of service %q, and the request is for %q", d.Name, name).WithTarget("name")
 	}
-	said, err := d.Service.Properties()
+	said, err := descriptor.Properties(d.Service)
 	if err != nil {
 		return err
 	}
@@ -202,7 +186,7 @@ func (s *Service) applyService(w http.ResponseWriter, r *armhttp.Request) error 
 		}
 		status = http.StatusCreated
 		var a resource.Answer
-		a, err = s.provider.Put(short(r), resource.Request{ID: id, APIVersion: APIVersion, SystemData: r.SystemData(), Preconditions: armhttp.Preconditions{IfNoneMatch: "*"}}, wire.Put{Resource: wire.Resource{Properties: said}})
+		a, err = s.provider.Put(short(r), resource.Request{ID: id, APIVersion: APIVersion, SystemData: r.SystemData(), Preconditions: armhttp.Preconditions{IfNoneMatch: "*"}}, arm.Put{Resource: arm.Resource{Properties: said}})
 		if core.IsCode(err, core.CodePrecondition) {
 			err = core.Errorf(core.CodeConflict, "service %q was made by another request at the same moment: try again", name).WithTarget(name)
 		}
@@ -290,17 +274,9 @@ func (s *Service) history(w http.ResponseWriter, r *armhttp.Request) error {
 	if err != nil {
 		return err
 	}
-	type done struct {
-		Operation string     `json:"operation"`
-		Verb      string     `json:"verb"`
-		State     string     `json:"state"`
-		Error     string     `json:"error,omitempty"`
-		Began     time.Time  `json:"began"`
-		Ended     *time.Time `json:"ended,omitempty"`
-	}
-	var out []done
+	var out []arm.ServiceOperation
 	for _, op := range page.Operations {
-		d := done{Operation: op.ID, Verb: string(op.Verb), State: string(op.State), Began: op.Created.UTC()}
+		d := arm.ServiceOperation{Operation: op.ID, Verb: string(op.Verb), State: string(op.State), Began: op.Created.UTC()}
 		if op.Error != nil {
 			d.Error = op.Error.Message
 		}

@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/store"
@@ -42,10 +43,7 @@ func (s *Server) listAudit(w http.ResponseWriter, r *armhttp.Request) error {
 	if err != nil {
 		return err
 	}
-	list := struct {
-		Value    []store.AuditRecord `json:"value"`
-		NextLink string              `json:"nextLink,omitempty"`
-	}{Value: found.Records, NextLink: r.NextLink(found.Next)}
+	list := arm.Page[store.AuditRecord]{Value: found.Records, NextLink: r.NextLink(found.Next)}
 	if list.Value == nil {
 		list.Value = []store.AuditRecord{}
 	}

@@ -70,10 +70,7 @@ func (s *Server) listOperations(w http.ResponseWriter, r *armhttp.Request) error
 	if err != nil {
 		return err
 	}
-	list := struct {
-		Value    []wire.Operation `json:"value"`
-		NextLink string           `json:"nextLink,omitempty"`
-	}{Value: []wire.Operation{}, NextLink: r.NextLink(found.Next)}
+	list := wire.Page[wire.Operation]{Value: []wire.Operation{}, NextLink: r.NextLink(found.Next)}
 	visible := auth.Viewer(r.Context())
 	for _, op := range found.Operations {
 		if visible(op.ResourceID) {

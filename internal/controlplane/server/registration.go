@@ -24,13 +24,13 @@ func registeredResource(kind, id, name string, properties map[string]any) wire.R
 // Summaries.
 
 func (s *Server) listSummaries(w http.ResponseWriter, _ *armhttp.Request) error {
-	var out []summary
+	var out []wire.Provider
 	for _, m := range s.types.Manifests() {
 		out = append(out, summarise(m))
 	}
 	// Namespaces of nothing but other names are answered when asked for, but not
 	// listed: a client that lists the resources of every type would see each twice.
-	slices.SortFunc(out, func(a, b summary) int { return strings.Compare(strings.ToLower(a.Name), strings.ToLower(b.Name)) })
+	slices.SortFunc(out, func(a, b wire.Provider) int { return strings.Compare(strings.ToLower(a.Name), strings.ToLower(b.Name)) })
 	return writeList(w, out)
 }
 

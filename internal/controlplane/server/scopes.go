@@ -284,10 +284,7 @@ func (s *Server) listResources(w http.ResponseWriter, r *armhttp.Request) error 
 		Name string `json:"name"`
 		Type string `json:"type"`
 	}
-	list := struct {
-		Value    []tracked `json:"value"`
-		NextLink string    `json:"nextLink,omitempty"`
-	}{Value: []tracked{}, NextLink: r.NextLink(found.Next)}
+	list := wire.Page[tracked]{Value: []tracked{}, NextLink: r.NextLink(found.Next)}
 	visible := auth.Viewer(r.Context())
 	for _, res := range found.Resources {
 		if !res.ID.IsScope() && !strings.EqualFold(res.ID.Type(), typeCascade) && visible(res.ID) {

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/application"
 	"github.com/radial-project/radial/internal/controlplane/auth"
 	"github.com/radial-project/radial/internal/controlplane/container"
@@ -237,36 +238,17 @@ func checkOwn(m *manifest.Manifest) error {
 	return nil
 }
 
-// summary is a namespace as the provider summaries show it.
-type summary struct {
-	Name          string                     `json:"name"`
-	Locations     map[string]map[string]any  `json:"locations"`
-	ResourceTypes map[string]summarisedTypes `json:"resourceTypes"`
-}
-
-type summarisedTypes struct {
-	APIVersions       map[string]summarisedVersion `json:"apiVersions"`
-	DefaultAPIVersion string                       `json:"defaultApiVersion,omitempty"`
-	Capabilities      []string                     `json:"capabilities,omitempty"`
-	Description       string                       `json:"description,omitempty"`
-	IconHash          string                       `json:"iconHash,omitempty"`
-}
-
-type summarisedVersion struct {
-	Schema json.RawMessage `json:"schema,omitempty"`
-}
-
-func summarise(m *manifest.Manifest) summary {
-	out := summary{Name: m.Namespace, Locations: map[string]map[string]any{}, ResourceTypes: map[string]summarisedTypes{}}
+func summarise(m *manifest.Manifest) arm.Provider {
+	out := arm.Provider{Name: m.Namespace, Locations: map[string]map[string]any{}, ResourceTypes: map[string]arm.ResourceType{}}
 	for _, name := range locations(m) {
 		out.Locations[name] = map[string]any{}
 	}
 	for name, t := range m.Types {
-		versions := map[string]summarisedVersion{}
+		versions := map[string]arm.APIVersion{}
 		for v, a := range t.APIVersions {
-			versions[v] = summarisedVersion{Schema: a.Schema}
+			versions[v] = arm.APIVersion{Schema: a.Schema}
 		}
-		out.ResourceTypes[name] = summarisedTypes{
+		out.ResourceTypes[name] = arm.ResourceType{
 			APIVersions: versions, DefaultAPIVersion: t.Default(), Capabilities: t.Capabilities, Description: t.Description,
 			IconHash: iconHash(t),
 		}
@@ -276,8 +258,8 @@ func summarise(m *manifest.Manifest) summary {
 
 // aliasSummary is the summary of a namespace that holds only other names of
 // types: the clients of an older release ask by it. nil when there is none.
-func (s *Server) aliasSummary(namespace string) *summary {
-	var out *summary
+func (s *Server) aliasSummary(namespace string) *arm.Provider {
+	var out *arm.Provider
 	for alias, canonical := range s.types.Aliases() {
 		ns, name, _ := strings.Cut(alias, "/")
 		if !strings.EqualFold(ns, namespace) {
@@ -289,7 +271,7 @@ func (s *Server) aliasSummary(namespace string) *summary {
 			continue
 		}
 		if out == nil {
-			out = &summary{Name: ns, Locations: map[string]map[string]any{"global": {}}, ResourceTypes: map[string]summarisedTypes{}}
+			out = &arm.Provider{Name: ns, Locations: map[string]map[string]any{"global": {}}, ResourceTypes: map[string]arm.ResourceType{}}
 		}
 		out.ResourceTypes[name] = summarise(m).ResourceTypes[short]
 	}

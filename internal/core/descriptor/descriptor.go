@@ -20,67 +20,23 @@ import (
 	"reflect"
 
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
+	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/document"
 )
-
-// Descriptor is a document.
-type Descriptor struct {
-	Name    string  `json:"name"`
-	Service Service `json:"service"`
-}
-
-// Service is what it says of the service: the shape of properties of type
-// Radial.Services/services, without what only the control plane says.
-type Service struct {
-	Image                       string            `json:"image"`
-	Env                         []Variable        `json:"env,omitempty"`
-	Labels                      map[string]string `json:"labels,omitempty"`
-	Annotations                 map[string]string `json:"annotations,omitempty"`
-	HTTP                        bool              `json:"http,omitempty"`
-	Port                        *int32            `json:"port,omitempty"`
-	Database                    string            `json:"database,omitempty"`
-	ProvisionObjectStorage      bool              `json:"provisionObjectStorage,omitempty"`
-	ExposeObjectStorage         bool              `json:"exposeObjectStorage,omitempty"`
-	ObjectStorageOrigins        []string          `json:"objectStorageOrigins,omitempty"`
-	ObjectStorageVersioning     bool              `json:"objectStorageVersioning,omitempty"`
-	ObjectStorageSoftDeleteDays int64             `json:"objectStorageSoftDeleteDays,omitempty"`
-	ObjectStorageVersionAgeDays *int64            `json:"objectStorageVersionAgeDays,omitempty"`
-	Resources                   *Resources        `json:"resources,omitempty"`
-}
-
-// Variable is one of the container's: a value, or an entry of a project secret.
-type Variable struct {
-	Name         string        `json:"name"`
-	Value        string        `json:"value,omitempty"`
-	SecretKeyRef *SecretKeyRef `json:"secretKeyRef,omitempty"`
-}
-
-// SecretKeyRef names an entry of a secret.
-type SecretKeyRef struct {
-	Name string `json:"name"`
-	Key  string `json:"key"`
-}
-
-// Resources of an instance, and how many there are.
-type Resources struct {
-	CPU         string                `json:"cpu,omitempty"`
-	Memory      string                `json:"memory,omitempty"`
-	Autoscaling *v1alpha1.Autoscaling `json:"autoscaling,omitempty"`
-}
 
 // MaxSize bounds a document, in bytes.
 const MaxSize = 1 << 20
 
 // Parse reads one document. The error is a [core.Error] with a detail for each
 // problem.
-func Parse(text []byte) (Descriptor, error) {
+func Parse(text []byte) (arm.ServiceDescriptor, error) {
 	object, err := decode(text)
 	if err != nil {
-		return Descriptor{}, err
+		return arm.ServiceDescriptor{}, err
 	}
 	var r reader
-	var d Descriptor
+	var d arm.ServiceDescriptor
 	r.object("", object, map[string]func(at string, v any){
 		"name":    func(at string, v any) { d.Name = r.text(at, v, 63) },
 		"service": func(at string, v any) { d.Service = r.service(at, v) },
@@ -93,7 +49,7 @@ func Parse(text []byte) (Descriptor, error) {
 
 // FromProperties reads the service from the properties of a resource, of which
 // the names in besides are others' concern. It refuses what [Parse] does.
-func FromProperties(properties map[string]any, besides ...string) (Service, error) {
+func FromProperties(properties map[string]any, besides ...string) (arm.ServiceSpec, error) {
 	own := make(map[string]any, len(properties))
 	for k, v := range properties {
 		own[k] = v
@@ -120,8 +76,8 @@ func FromProperties(properties map[string]any, besides ...string) (Service, erro
 // there, that name has another meaning for every type.
 const instances = "instances"
 
-// Properties are the service as properties of a resource.
-func (s Service) Properties() (map[string]any, error) {
+// Properties returns the service as properties of a resource.
+func Properties(s arm.ServiceSpec) (map[string]any, error) {
 	raw, err := json.Marshal(s)
 	if err != nil {
 		return nil, err
@@ -152,7 +108,7 @@ func decode(text []byte) (any, error) {
 	return v, readError(err)
 }
 
-var readOptions = document.Options{Shape: reflect.TypeFor[Descriptor](), ExactTypes: true}
+var readOptions = document.Options{Shape: reflect.TypeFor[arm.ServiceDescriptor](), ExactTypes: true}
 
 // Split parts a text into its documents, which [Parse] reads; those that say
 // nothing are left out.

@@ -8,7 +8,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/radial-project/radial/api/ankka/v1alpha1"
+	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/descriptor"
 )
@@ -38,14 +38,14 @@ service:
 func ref[T any](v T) *T { return &v }
 
 func TestParse(t *testing.T) {
-	want := descriptor.Descriptor{Name: "reports", Service: descriptor.Service{
+	want := arm.ServiceDescriptor{Name: "reports", Service: arm.ServiceSpec{
 		Image: "registry.example/reports:1.4",
-		Env: []descriptor.Variable{{Name: "LOG_LEVEL", Value: "info"}, {Name: "EMPTY"},
-			{Name: "STRIPE_KEY", SecretKeyRef: &descriptor.SecretKeyRef{Name: "stripe", Key: "API_KEY"}}},
+		Env: []arm.EnvVar{{Name: "LOG_LEVEL", Value: "info"}, {Name: "EMPTY"},
+			{Name: "STRIPE_KEY", SecretKeyRef: &arm.SecretKeyRef{Name: "stripe", Key: "API_KEY"}}},
 		Labels: map[string]string{"team": "billing"}, Annotations: map[string]string{"example.com/note": "a note"},
 		HTTP: true, Port: ref(int32(9000)), Database: "none", ProvisionObjectStorage: true, ExposeObjectStorage: true,
 		ObjectStorageOrigins: []string{"https://app.example", "*"}, ObjectStorageVersioning: true, ObjectStorageSoftDeleteDays: 7, ObjectStorageVersionAgeDays: ref(int64(30)),
-		Resources: &descriptor.Resources{CPU: "500m", Memory: "256Mi", Autoscaling: &v1alpha1.Autoscaling{MinInstances: ref(int32(2)), MaxInstances: ref(int32(4))}},
+		Resources: &arm.ServiceResources{CPU: "500m", Memory: "256Mi", Autoscaling: &arm.Autoscaling{MinInstances: ref(int32(2)), MaxInstances: ref(int32(4))}},
 	}}
 	got, err := descriptor.Parse([]byte(whole))
 	if err != nil {
@@ -55,7 +55,7 @@ func TestParse(t *testing.T) {
 		t.Error(d)
 	}
 	// What it says survives the way through a resource's properties.
-	props, err := got.Service.Properties()
+	props, err := descriptor.Properties(got.Service)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -185,7 +185,7 @@ func FuzzParse(f *testing.F) {
 			}
 			return
 		}
-		props, err := d.Service.Properties()
+		props, err := descriptor.Properties(d.Service)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
+	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/cloud"
 )
@@ -196,8 +197,8 @@ func (r *reader) strings(at string, v any, each func(at, key, value string)) map
 	return out
 }
 
-func (r *reader) service(at string, v any) Service {
-	var s Service
+func (r *reader) service(at string, v any) arm.ServiceSpec {
+	var s arm.ServiceSpec
 	members := map[string]func(string, any){
 		"image": func(at string, v any) {
 			if s.Image = r.text(at, v, 1024); strings.ContainsFunc(s.Image, func(c rune) bool { return c <= ' ' || c > '~' }) {
@@ -264,8 +265,8 @@ func (r *reader) ownKey(at, key string) {
 	}
 }
 
-func (r *reader) variable(at string, v any) Variable {
-	var e Variable
+func (r *reader) variable(at string, v any) arm.EnvVar {
+	var e arm.EnvVar
 	valued := false
 	r.object(at, v, map[string]func(string, any){
 		"name": func(at string, v any) {
@@ -289,7 +290,7 @@ func (r *reader) variable(at string, v any) Variable {
 			}
 		},
 		"secretKeyRef": func(at string, v any) {
-			ref := &SecretKeyRef{}
+			ref := &arm.SecretKeyRef{}
 			r.object(at, v, map[string]func(string, any){
 				"name": func(at string, v any) {
 					if ref.Name = r.text(at, v, 63); ref.Name == "" {
@@ -316,8 +317,8 @@ func (r *reader) variable(at string, v any) Variable {
 	return e
 }
 
-func (r *reader) resources(at string, v any) *Resources {
-	out := &Resources{}
+func (r *reader) resources(at string, v any) *arm.ServiceResources {
+	out := &arm.ServiceResources{}
 	r.object(at, v, map[string]func(string, any){
 		"cpu": func(at string, v any) {
 			if out.CPU = r.text(at, v, 32); out.CPU != "" && !cpu.MatchString(out.CPU) {
@@ -330,7 +331,7 @@ func (r *reader) resources(at string, v any) *Resources {
 			}
 		},
 		"autoscaling": func(at string, v any) {
-			a := &v1alpha1.Autoscaling{}
+			a := &arm.Autoscaling{}
 			r.object(at, v, map[string]func(string, any){
 				"minInstances": func(at string, v any) { n := int32(r.number(at, v, 1, 10000)); a.MinInstances = &n },
 				"maxInstances": func(at string, v any) { n := int32(r.number(at, v, 1, 10000)); a.MaxInstances = &n },
@@ -349,7 +350,7 @@ func (r *reader) resources(at string, v any) *Resources {
 }
 
 // together are the problems that no member has alone.
-func (r *reader) together(at string, s *Service) {
+func (r *reader) together(at string, s *arm.ServiceSpec) {
 	seen := map[string]bool{}
 	for i, e := range s.Env {
 		at := fmt.Sprintf("%s[%d]", below(at, "env"), i)

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/template"
@@ -163,11 +164,7 @@ func (a Affected) Carried() (key string, ok bool) {
 // AzureResourceManager, Radial and UserOwned, or Cluster for a resource whose
 // import has no scope: it is where the request's Base says, and ID is the name
 // of that cluster.
-type Scope struct {
-	Type        string `json:"type"`
-	ID          string `json:"id,omitempty"`
-	Fingerprint string `json:"fingerprint,omitempty"`
-}
+type Scope arm.Scope
 
 // Key is type and id (of a UserOwned scope the fingerprint) in lower case.
 func (s Scope) Key() string {
@@ -181,10 +178,7 @@ func (s Scope) Key() string {
 // Identity is the cluster's mark and the object's own, as identity of an entry
 // of deletedResources has them too; there owner may stand beside them, the id
 // that the object was stamped with, for one whose uid was never learned.
-type Identity struct {
-	ConfigID string `json:"configId,omitempty"`
-	UID      string `json:"uid,omitempty"`
-}
+type Identity = arm.ResourceIdentity
 
 // Result is what came of a deployment, of a failed one too.
 type Result struct {
@@ -250,10 +244,4 @@ type Change struct {
 
 // PropertyChange is one property of a change: Kind is Create, Delete, Modify,
 // Array or NoEffect.
-type PropertyChange struct {
-	Path     string           `json:"path"`
-	Kind     string           `json:"propertyChangeType"`
-	Before   any              `json:"before,omitempty"`
-	After    any              `json:"after,omitempty"`
-	Children []PropertyChange `json:"children,omitempty"`
-}
+type PropertyChange = arm.PropertyChange

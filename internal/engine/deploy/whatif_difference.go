@@ -15,7 +15,7 @@ import (
 // applied it: that of a Secret holds its values.
 const lastApplied = "kubectl.kubernetes.io/last-applied-configuration"
 
-// hide takes secrets out of a change.
+// redactChange takes secrets out of a change.
 func (c *Change) hide(ctx context.Context) {
 	secret := func(path string) bool {
 		return strings.EqualFold(strings.TrimSuffix(c.Type, "@"+c.APIVersion), "core/Secret") &&
@@ -23,17 +23,17 @@ func (c *Change) hide(ctx context.Context) {
 	}
 	c.Before, c.After = hidden(ctx, "", c.Before, c.After, secret)
 	for i := range c.Properties {
-		c.Properties[i].hide(ctx, "", secret)
+		redactChange(ctx, &c.Properties[i], "", secret)
 	}
 	c.Reason = redact.Text(ctx, c.Reason)
 }
 
-func (p *PropertyChange) hide(ctx context.Context, at string, secret func(string) bool) {
+func redactChange(ctx context.Context, p *PropertyChange, at string, secret func(string) bool) {
 	path := join(at, p.Path)
 	before, after := hiddenValues(ctx, path, p.Before, p.After, secret)
 	p.Path, p.Before, p.After = hiddenPath(ctx, p.Path), before, after
 	for i := range p.Children {
-		p.Children[i].hide(ctx, path, secret)
+		redactChange(ctx, &p.Children[i], path, secret)
 	}
 }
 

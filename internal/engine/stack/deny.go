@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/deploy"
@@ -17,7 +18,7 @@ import (
 )
 
 // Mode says what others may not do to managed resources.
-type Mode string
+type Mode = arm.DenyMode
 
 // The modes; "" is none.
 const (
@@ -33,18 +34,7 @@ const (
 )
 
 // DenySettings are what others may not do to managed resources.
-type DenySettings struct {
-	Mode Mode `json:"mode"`
-	// Principals are users and groups that may all the same, as the cluster's
-	// API server knows them.
-	Principals []string `json:"excludedPrincipals,omitempty"`
-	// Actions are allowed to everybody: "<group>/<Kind>/<write or delete>", where
-	// each part may be *.
-	Actions []string `json:"excludedActions,omitempty"`
-	// ChildScopes is accepted and always so: what is in a namespace is denied by
-	// its own label.
-	ChildScopes bool `json:"applyToChildScopes,omitempty"`
-}
+type DenySettings arm.DenySettings
 
 // denies reports whether anything is denied.
 func (d DenySettings) denies() bool { return d.Mode != "" && d.Mode != DenyNone }

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/template"
@@ -16,7 +17,7 @@ import (
 const Type = "Microsoft.Resources/deploymentStacks"
 
 // Action is what happens to a resource that is no longer managed.
-type Action string
+type Action = arm.UnmanageAction
 
 // The actions.
 const (

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/store"
 )
@@ -417,22 +418,10 @@ func (k *Keeper) Rewrap(ctx context.Context) error {
 }
 
 // Status is the keysets as people see them.
-type Status struct {
-	Versions []VersionStatus `json:"versions"`
-	// Waiting are live replicas that have not loaded the version that is added.
-	Waiting []string `json:"waiting,omitempty"`
-	// Key is where the wrapping key lies.
-	Key string `json:"key"`
-}
+type Status = arm.Keysets
 
 // VersionStatus is one version. It holds nothing of the key.
-type VersionStatus struct {
-	Version int64 `json:"version"`
-	// State is that of the store, or Destroyed.
-	State   string    `json:"state"`
-	Created time.Time `json:"created"`
-	Changed time.Time `json:"changed"`
-}
+type VersionStatus = arm.KeysetVersion
 
 // Status says which versions there are.
 func (k *Keeper) Status(ctx context.Context) (Status, error) {

@@ -16,9 +16,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	clientset "k8s.io/client-go/kubernetes"
 
+	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/cli"
 	"github.com/radial-project/radial/internal/engine/scope/armtest"
-	"github.com/radial-project/radial/internal/engine/stack"
 	"github.com/radial-project/radial/internal/engine/stack/clusterrecords"
 	"github.com/radial-project/radial/internal/engine/stack/local"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
@@ -143,7 +143,7 @@ func TestLocal(t *testing.T) {
 			if there(t, l.client, l.namespace) != "b c" || !strings.Contains(out, "- deleted") || !strings.Contains(out, "1 deleted") {
 				t.Errorf("there %q: %s", there(t, l.client, l.namespace), out)
 			}
-			var w stack.Wire
+			var w arm.Stack
 			if err := json.Unmarshal([]byte(strings.TrimSpace(l.must("show", "shop", "-o", "json"))), &w); err != nil || len(w.Properties.Resources) != 2 || w.Properties.Resources[0].DenyStatus != "denyDelete" {
 				t.Errorf("show: %+v, %v", w, err)
 			}

@@ -1,4 +1,4 @@
-package deployment_test
+package templatelink_test
 
 import (
 	"context"
@@ -8,10 +8,10 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/radial-project/radial/internal/controlplane/deployment"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/oci"
 	"github.com/radial-project/radial/internal/engine/template"
+	"github.com/radial-project/radial/internal/engine/templatelink"
 )
 
 // fetched notes what is asked of a registry.
@@ -48,7 +48,7 @@ func TestLinksReachNamedHostsOnly(t *testing.T) {
 	registry := &fetched{}
 	roots := x509.NewCertPool()
 	roots.AddCert(outer.Certificate())
-	get := deployment.Links(deployment.LinkOptions{Hosts: []string{"127.0.0.1", "registry.example:5000"}, Fetcher: registry, Roots: roots})
+	get := templatelink.New(templatelink.Options{Hosts: []string{"127.0.0.1", "registry.example:5000"}, Fetcher: registry, Roots: roots})
 	for uri, want := range map[string]string{
 		outer.URL + "/t.json":                                   "",
 		"oci://registry.example:5000/t:1":                       "",

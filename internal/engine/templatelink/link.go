@@ -1,4 +1,5 @@
-package deployment
+// Package templatelink fetches linked templates and parameter files from web servers and registries.
+package templatelink
 
 import (
 	"context"
@@ -24,8 +25,8 @@ import (
 // maxDownload bounds a linked file with its white space, in bytes.
 const maxDownload = 8 << 20
 
-// LinkOptions say from where linked templates are fetched.
-type LinkOptions struct {
+// Options say from where linked templates are fetched.
+type Options struct {
 	// Hosts are those of registries (oci://, br:) and web servers (https://) that
 	// may be asked: a template names them, and whoever may deploy one must not
 	// reach into the server's network by it. "*" is any.
@@ -43,8 +44,8 @@ type LinkOptions struct {
 	client *http.Client
 }
 
-// Links fetches what templates link to.
-func Links(o LinkOptions) func(ctx context.Context, l template.Link) ([]byte, error) {
+// New returns a function that fetches what templates link to.
+func New(o Options) func(ctx context.Context, l template.Link) ([]byte, error) {
 	o.client = httpclient.New(httpclient.Options{
 		Addresses: o.Addresses, Roots: o.Roots, MaxBytes: maxDownload, Redirects: o.redirects,
 	})
@@ -53,14 +54,14 @@ func Links(o LinkOptions) func(ctx context.Context, l template.Link) ([]byte, er
 
 // redirects follows a link to another server only over TLS, and only if the link
 // could have named that server itself.
-func (o *LinkOptions) redirects(first, next *url.URL) error {
+func (o *Options) redirects(first, next *url.URL) error {
 	if next.Scheme != "https" {
 		return httpclient.SameOrigin(first, next)
 	}
 	return o.allowed(next.Host)
 }
 
-func (o *LinkOptions) allowed(host string) error {
+func (o *Options) allowed(host string) error {
 	name := host
 	if u, err := url.Parse("//" + host); err == nil {
 		name = u.Hostname()
@@ -71,9 +72,9 @@ func (o *LinkOptions) allowed(host string) error {
 	return fmt.Errorf("host %.260q is not among those that this server fetches templates from (--template-hosts): send the template itself, or have the host added", host)
 }
 
-func (o *LinkOptions) fetch(ctx context.Context, l template.Link) ([]byte, error) {
+func (o *Options) fetch(ctx context.Context, l template.Link) ([]byte, error) {
 	bad := func(err error) ([]byte, error) {
-		return nil, core.Errorf(core.CodeInvalidLink, "the template at %s cannot be fetched: %w", shownURI(l.URI), err).WithTarget(shownURI(l.URI))
+		return nil, core.Errorf(core.CodeInvalidLink, "the template at %s cannot be fetched: %w", RedactURI(l.URI), err).WithTarget(RedactURI(l.URI))
 	}
 	if l.ID != "" {
 		return nil, core.Errorf(core.CodeInvalidLink, "the template link names the template spec %s, which is not offered: link a uri", l.ID).WithTarget(l.ID)
@@ -114,7 +115,7 @@ func (o *LinkOptions) fetch(ctx context.Context, l template.Link) ([]byte, error
 	return o.web(ctx, u, bad)
 }
 
-func (o *LinkOptions) artifact(ctx context.Context, uri string, bad func(error) ([]byte, error)) ([]byte, error) {
+func (o *Options) artifact(ctx context.Context, uri string, bad func(error) ([]byte, error)) ([]byte, error) {
 	if o.Fetcher == nil {
 		return bad(errors.New("this server has no fetcher of artifacts"))
 	}
@@ -128,7 +129,7 @@ func (o *LinkOptions) artifact(ctx context.Context, uri string, bad func(error) 
 	return c.Data, nil
 }
 
-func (o *LinkOptions) web(ctx context.Context, u *url.URL, bad func(error) ([]byte, error)) ([]byte, error) {
+func (o *Options) web(ctx context.Context, u *url.URL, bad func(error) ([]byte, error)) ([]byte, error) {
 	r, err := http.NewRequestWithContext(ctx, http.MethodGet, u.String(), nil)
 	if err != nil {
 		return bad(errors.New("it is no URL"))
@@ -180,8 +181,8 @@ var (
 	bareParameter  = regexp.MustCompile(`(?i):\s*\{\s*"(value|reference)"\s*:`)
 )
 
-// shownURI is a URI without what may be a token in it.
-func shownURI(uri string) string {
+// RedactURI removes the user and the query of a URI, which may contain credentials.
+func RedactURI(uri string) string {
 	if i := strings.IndexByte(uri, '?'); i >= 0 {
 		uri = uri[:i]
 	}
