@@ -45,7 +45,7 @@ func TestFlagsDecideWhichAddressesUsersReach(t *testing.T) {
 				t.Fatal(err)
 			}
 			scope := extension.Scope{Extension: "Kubernetes", Type: "UserOwned"}
-			_, err = resolver.Resolve(t.Context(), scope, extension.Secrets{"kubeConfig": kubeconfig})
+			_, err = resolver.Resolve(t.Context(), nil, scope, extension.Secrets{"kubeConfig": kubeconfig})
 			want(c.clusters, err)
 			fetcher := templateFetcher(c.o)
 			_, err = fetcher.Fetch(t.Context(), oci.Reference{Path: host + "/r:1"})

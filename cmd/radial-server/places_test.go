@@ -40,11 +40,11 @@ func TestPlaces(t *testing.T) {
 	}
 	for _, s := range []extension.Scope{{}, {Cluster: "east"}, {Type: "Radial", ID: "/planes/kubernetes/east"}} {
 		s.Extension = "Kubernetes"
-		if _, err := r.Resolve(t.Context(), s, nil); err != nil {
+		if _, err := r.Resolve(t.Context(), nil, s, nil); err != nil {
 			t.Errorf("%+v: %v", s, err)
 		}
 	}
-	_, err = r.Resolve(t.Context(), extension.Scope{Extension: "Kubernetes", Type: "AzureResourceManager", ID: aks + "2"}, nil)
+	_, err = r.Resolve(t.Context(), nil, extension.Scope{Extension: "Kubernetes", Type: "AzureResourceManager", ID: aks + "2"}, nil)
 	if !core.IsCode(err, core.CodeForbidden) {
 		t.Errorf("a cluster beyond --azure-scopes: %v", err)
 	}

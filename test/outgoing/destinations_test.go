@@ -58,8 +58,8 @@ var destinations = map[string]struct {
 		cloud := azure.Endpoint(url, url)
 		credentials := azure.OnBehalfOf{Tenant: armtest.Tenant, Client: armtest.Application, Secret: "s", Cloud: cloud}
 		credentials.Retry.MaxRetries = -1
-		ctx := azure.WithUser(t.Context(), "user")
-		return connect(ctx, azure.New(azure.Options{Cloud: cloud, Credentials: credentials}), nil)
+		credentials.UserToken = "user"
+		return connect(t.Context(), azure.New(azure.Options{Cloud: cloud, Credentials: credentials}), nil)
 	}},
 	"registry": {true, fetch},
 	"registry's token service": {true, func(t *testing.T, url string, p *httpclient.Policy) error {

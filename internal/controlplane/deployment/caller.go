@@ -78,7 +78,7 @@ type guarded struct {
 }
 
 // Resolve implements [extension.Resolver].
-func (g guarded) Resolve(ctx context.Context, scope extension.Scope, secrets extension.Secrets) (extension.Target, error) {
+func (g guarded) Resolve(ctx context.Context, cache *extension.RunCache, scope extension.Scope, secrets extension.Secrets) (extension.Target, error) {
 	if extension.IsControlPlane(scope) {
 		at := g.as.Scope
 		if at.IsZero() {
@@ -92,7 +92,7 @@ func (g guarded) Resolve(ctx context.Context, scope extension.Scope, secrets ext
 	at := g.as.Group
 	switch {
 	case strings.EqualFold(scope.Type, template.ScopeUserOwned):
-		return g.s.o.Resolver.Resolve(ctx, scope, secrets)
+		return g.s.o.Resolver.Resolve(ctx, cache, scope, secrets)
 	case strings.EqualFold(scope.Type, template.ScopeRadial):
 		id, err := core.ParseID(scope.ID)
 		if err != nil {
@@ -104,13 +104,13 @@ func (g guarded) Resolve(ctx context.Context, scope extension.Scope, secrets ext
 		return nil, core.Errorf(core.CodeOf(err), "resources of %s would be made with the server's own credentials: %w", scope.Extension, err).WithTarget(at.String())
 	}
 	if g.confine == nil {
-		return g.s.o.Resolver.Resolve(ctx, scope, secrets)
+		return g.s.o.Resolver.Resolve(ctx, cache, scope, secrets)
 	}
 	guard, err := g.confine.ForCaller(ctx, *g.as.Caller, at)
 	if err != nil {
 		return nil, err
 	}
-	return extension.WithGuard(g.s.o.Resolver, guard).Resolve(ctx, scope, secrets)
+	return extension.WithGuard(g.s.o.Resolver, guard).Resolve(ctx, cache, scope, secrets)
 }
 
 func (s *Service) allow(ctx context.Context, as As, act auth.Act) error {

@@ -164,7 +164,7 @@ func TestEveryKindOfClusterObjectIsConfinedForEveryRole(t *testing.T) {
 	service := deployment.New(deployment.Options{Resolver: w.resolver, Authorize: w.authz, Confine: w.confine})
 	for role := range w.tokens {
 		target, err := service.Resolver(deployment.As{Caller: w.identity(role), Group: core.GroupID("default")}).
-			Resolve(t.Context(), extension.Scope{Extension: "Kubernetes"}, nil)
+			Resolve(t.Context(), nil, extension.Scope{Extension: "Kubernetes"}, nil)
 		if role != "root" && role != "plane-owner" && role != "owner" {
 			if !core.IsCode(err, core.CodeForbidden) {
 				t.Errorf("%s may use the server's credentials: %v", role, err)

@@ -86,7 +86,6 @@ func (e watched) Deploy(ctx context.Context, q deploy.Request) (*deploy.Result, 
 
 func (s *Service) runStack(ctx context.Context, job *worker.Job) (worker.Outcome, error) {
 	ctx, secrets := redact.With(ctx)
-	ctx = extension.WithSession(ctx)
 	key := job.Operation.ID
 	out, err := s.stackRun(ctx, job)
 	if !out.Park && (err == nil || ctx.Err() == nil) {

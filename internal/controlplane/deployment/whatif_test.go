@@ -148,11 +148,11 @@ func (p *plane) versions() string {
 // absent is a resolver whose owners of Azure's do not exist.
 type absent struct{ extension.Resolver }
 
-func (a absent) Resolve(ctx context.Context, s extension.Scope, secrets extension.Secrets) (extension.Target, error) {
+func (a absent) Resolve(ctx context.Context, cache *extension.RunCache, s extension.Scope, secrets extension.Secrets) (extension.Target, error) {
 	if s.Type == template.ScopeAzure {
 		return nil, core.Errorf(core.CodeNotFound, "%s does not exist", s.ID)
 	}
-	return a.Resolver.Resolve(ctx, s, secrets)
+	return a.Resolver.Resolve(ctx, cache, s, secrets)
 }
 
 // What is to be in a cluster that does not exist yet is a Create inside it.

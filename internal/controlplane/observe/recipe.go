@@ -83,8 +83,8 @@ type resolver struct {
 }
 
 // Resolve implements [extension.Resolver].
-func (r *resolver) Resolve(ctx context.Context, s extension.Scope, secrets extension.Secrets) (extension.Target, error) {
-	t, err := r.r.Resolve(ctx, s, secrets)
+func (r *resolver) Resolve(ctx context.Context, cache *extension.RunCache, s extension.Scope, secrets extension.Secrets) (extension.Target, error) {
+	t, err := r.r.Resolve(ctx, cache, s, secrets)
 	if err != nil {
 		return nil, err
 	}

@@ -26,7 +26,7 @@ func (t texts) Fetch(_ context.Context, r oci.Reference) (oci.Content, error) {
 // nowhere is for recipes that make nothing in a cluster.
 type nowhere struct{}
 
-func (nowhere) Resolve(context.Context, extension.Scope, extension.Secrets) (extension.Target, error) {
+func (nowhere) Resolve(context.Context, *extension.RunCache, extension.Scope, extension.Secrets) (extension.Target, error) {
 	return nil, core.Errorf(core.CodeTarget, "there is no cluster here")
 }
 

@@ -55,6 +55,8 @@ type Request struct {
 	// Run names this run: all attempts of one operation have the same. What the
 	// journal says was made in this run is not made again.
 	Run string
+	// Cache lets several deployments share their credentials; nil gives this one its own.
+	Cache *extension.RunCache
 	// Started is utcNow(), Seed what newGuid() is derived from, the same for all
 	// attempts: 32 random bytes, a secret.
 	Started time.Time

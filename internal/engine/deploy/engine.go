@@ -67,7 +67,7 @@ func New(o EngineOptions) *Engine {
 // control plane is left to wait for ([Request].Park). Result is not nil with an
 // error too, once the template has been planned: what was made so far.
 func (e *Engine) Deploy(ctx context.Context, q Request) (*Result, error) {
-	ctx = begin(ctx)
+	ctx = withRedaction(ctx)
 	p, err := e.plan(ctx, q)
 	if err != nil {
 		return nil, err
@@ -96,13 +96,12 @@ func (e *Engine) Deploy(ctx context.Context, q Request) (*Result, error) {
 	return res, err
 }
 
-// begin makes the context of a run: scopes are resolved once in it, and what is
-// said of it is searched for the secrets that it handles.
-func begin(ctx context.Context) context.Context {
+// withRedaction returns a context that collects the secrets to redact.
+func withRedaction(ctx context.Context) context.Context {
 	if redact.From(ctx) == nil {
 		ctx, _ = redact.With(ctx)
 	}
-	return extension.WithSession(ctx)
+	return ctx
 }
 
 // forget drops from the journal of a deployment that owns nothing what it does

@@ -120,7 +120,7 @@ func (o *odd) ConfigID(context.Context) (string, error) { return "", nil }
 
 type resolving func(s extension.Scope, secrets extension.Secrets) (extension.Target, error)
 
-func (r resolving) Resolve(_ context.Context, s extension.Scope, secrets extension.Secrets) (extension.Target, error) {
+func (r resolving) Resolve(_ context.Context, _ *extension.RunCache, s extension.Scope, secrets extension.Secrets) (extension.Target, error) {
 	return r(s, secrets)
 }
 

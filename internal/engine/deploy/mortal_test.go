@@ -95,7 +95,7 @@ func TestKilledOnCluster(t *testing.T) {
 				j := &journal{w: newWorld()}
 				resolver := r.e.o.Resolver
 				e := New(EngineOptions{Resolver: resolving(func(s extension.Scope, secrets extension.Secrets) (extension.Target, error) {
-					target, err := resolver.Resolve(t.Context(), s, secrets)
+					target, err := resolver.Resolve(t.Context(), nil, s, secrets)
 					return &mortalTarget{target, m}, err
 				})})
 				q := Request{Template: []byte(strings.Replace(text, "%s",

@@ -417,8 +417,8 @@ func (n *node) apply(ctx context.Context, o template.ResourceOptions, leave func
 	if c, ok := n.place.target.(extension.ControlPlane); ok {
 		return n.putImported(ctx, c, res, leave)
 	}
-	ctx = n.withProgress(ctx)
-	s, err := n.place.target.Apply(extension.WithSlot(ctx, r.leave, r.enter), res)
+	res.Hooks = n.waitHooks(ctx)
+	s, err := n.place.target.Apply(ctx, res)
 	n.place.hide(s.Secret)
 	if err == nil || s.Ref.UID != "" {
 		n.settle(s.Ref)
@@ -428,6 +428,19 @@ func (n *node) apply(ctx context.Context, o template.ResourceOptions, leave func
 	}
 	n.keep(s.Properties, false)
 	return nil
+}
+
+// waitHooks let a waiting target free the node's slot and report its reasons as events.
+func (n *node) waitHooks(ctx context.Context) extension.WaitHooks {
+	r := n.f.r
+	return extension.WaitHooks{
+		OnIdle: func() func() error {
+			r.leave()
+			// The slot is taken again even after ctx has ended, because the caller frees it.
+			return func() error { return r.enter(context.WithoutCancel(ctx)) }
+		},
+		OnProgress: func(text string) { r.tell(n.event("Create", "Running", "not ready: "+redact.Text(ctx, text))) },
+	}
 }
 
 // isOurs reports whether a resource that exists was made by this owner, or by

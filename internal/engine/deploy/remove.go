@@ -349,7 +349,7 @@ type DeleteRequest struct {
 // says that operations of the control plane are left to wait for: it is called
 // again when they have ended.
 func (e *Engine) Delete(ctx context.Context, q DeleteRequest) (waiting bool, err error) {
-	ctx = begin(ctx)
+	ctx = withRedaction(ctx)
 	runCtx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	r := e.newRun(Request{Park: q.Park, Parallel: q.Parallel, Resources: q.Resources, Secrets: q.Secrets})

@@ -86,7 +86,7 @@ func (e *Engine) newRun(q Request) *run {
 	if parallel == 0 {
 		parallel = e.o.Parallel
 	}
-	r := &run{e: e, q: q, api: q.Resources, targets: newTargets(e.o.Resolver), previous: map[string]core.Output{},
+	r := &run{e: e, q: q, api: q.Resources, targets: newTargets(e.o.Resolver, q.Cache), previous: map[string]core.Output{},
 		slots: make(chan struct{}, parallel), claimed: map[string]string{}, names: map[string]string{}, byID: map[string]*node{}}
 	if r.api == nil {
 		r.api = e.o.Resources

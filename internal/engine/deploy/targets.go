@@ -1,6 +1,7 @@
 package deploy
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/json"
@@ -230,8 +231,12 @@ func isSecure(x *template.Extension, name string) bool {
 // targets resolves each scope once in a run: one request for credentials.
 type targets struct {
 	resolver extension.Resolver
-	mu       sync.Mutex
-	known    map[targetKey]*resolved
+	// shared is passed to the resolver. Targets are cached in own, because another
+	// deployment of the same run may have a resolver that allows more.
+	shared *extension.RunCache
+	own    extension.RunCache
+
+	mu sync.Mutex
 	// used are the credentials of UserOwned scopes, by fingerprint.
 	used map[string]extension.Secrets
 }
@@ -241,15 +246,8 @@ type targetKey struct {
 	secrets [sha256.Size]byte
 }
 
-type resolved struct {
-	once     sync.Mutex
-	target   extension.Target
-	configID string
-	asked    bool
-}
-
-func newTargets(r extension.Resolver) *targets {
-	return &targets{resolver: r, known: map[targetKey]*resolved{}, used: map[string]extension.Secrets{}}
+func newTargets(r extension.Resolver, shared *extension.RunCache) *targets {
+	return &targets{resolver: r, shared: cmp.Or(shared, &extension.RunCache{}), used: map[string]extension.Secrets{}}
 }
 
 // resolve fills in a place's target and the mark of what it leads to. A failure
@@ -266,41 +264,30 @@ func (t *targets) resolve(ctx context.Context, p *place) error {
 		}
 		key.secrets = sha256.Sum256(b)
 	}
-	t.mu.Lock()
-	r := t.known[key]
-	if r == nil {
-		r = &resolved{}
-		t.known[key] = r
+	target, err := extension.Once(ctx, &t.own, key, func() (extension.Target, error) {
+		return t.resolver.Resolve(ctx, t.shared, p.scope, p.secrets)
+	})
+	if err != nil {
+		return err
 	}
-	t.mu.Unlock()
-	r.once.Lock()
-	defer r.once.Unlock()
-	var err error
-	if r.target == nil {
-		if r.target, err = t.resolver.Resolve(ctx, p.scope, p.secrets); err != nil {
-			return err
-		}
+	configID, err := extension.Once(ctx, &t.own, key, func() (string, error) { return target.ConfigID(ctx) })
+	if err != nil {
+		return err
 	}
-	if !r.asked {
-		if r.configID, err = r.target.ConfigID(ctx); err != nil {
-			return err
-		}
-		r.asked = true
-	}
-	if want := p.scope.Fingerprint; want != "" && want != r.configID {
+	if want := p.scope.Fingerprint; want != "" && want != configID {
 		// Credentials for another cluster. They may be taken back by a
 		// request that has the right ones.
-		return core.Errorf(extension.CodeWrongTarget, "the kubeConfig that was supplied leads to another cluster (fingerprint %s) than the scope names (%s): supply that cluster's; nothing was done in either", r.configID, want)
+		return core.Errorf(extension.CodeWrongTarget, "the kubeConfig that was supplied leads to another cluster (fingerprint %s) than the scope names (%s): supply that cluster's; nothing was done in either", configID, want)
 	}
-	p.target, p.configID = r.target, r.configID
+	p.target, p.configID = target, configID
 	if d, ok := p.target.(extension.DefaultNamespace); ok && p.namespace == "" {
 		p.namespace = d.DefaultNamespace()
 	}
 	if p.scope.Type == template.ScopeUserOwned {
 		t.mu.Lock()
-		t.used[r.configID] = p.secrets
+		t.used[configID] = p.secrets
 		t.mu.Unlock()
-		p.scope.Fingerprint = r.configID
+		p.scope.Fingerprint = configID
 	}
 	return nil
 }

@@ -54,7 +54,7 @@ func (e *Engine) Validate(ctx context.Context, q Request) (*Validation, error) {
 // place and ref where they are known, preview where a target answered, err where
 // one refused.
 func (e *Engine) survey(ctx context.Context, q Request) (*run, error) {
-	ctx = begin(ctx)
+	ctx = withRedaction(ctx)
 	p, err := e.plan(ctx, q)
 	if err != nil {
 		return nil, err

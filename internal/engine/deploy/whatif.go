@@ -38,7 +38,7 @@ const (
 // Secrets are left out: of a Kubernetes Secret and of values that come from secure
 // parameters, the answer says that they change, not from and to what.
 func (e *Engine) WhatIf(ctx context.Context, q Request) ([]Change, error) {
-	ctx = begin(ctx)
+	ctx = withRedaction(ctx)
 	p, err := e.plan(ctx, q)
 	if err != nil {
 		return nil, err

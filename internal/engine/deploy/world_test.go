@@ -96,7 +96,7 @@ func (w *world) names() string {
 }
 
 // Resolve implements extension.Resolver.
-func (w *world) Resolve(ctx context.Context, s extension.Scope, secrets extension.Secrets) (extension.Target, error) {
+func (w *world) Resolve(ctx context.Context, cache *extension.RunCache, s extension.Scope, secrets extension.Secrets) (extension.Target, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}

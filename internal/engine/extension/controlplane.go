@@ -59,11 +59,11 @@ type withControlPlane struct {
 }
 
 // Resolve implements [Resolver].
-func (w withControlPlane) Resolve(ctx context.Context, s Scope, secrets Secrets) (Target, error) {
+func (w withControlPlane) Resolve(ctx context.Context, cache *RunCache, s Scope, secrets Secrets) (Target, error) {
 	if IsControlPlane(s) {
 		return w.c, nil
 	}
-	return w.Resolver.Resolve(ctx, s, secrets)
+	return w.Resolver.Resolve(ctx, cache, s, secrets)
 }
 
 func (t ControlPlane) id(kind, name string) (core.ID, error) {

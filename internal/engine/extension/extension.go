@@ -1,5 +1,5 @@
 // Package extension is the contract of every kind of resource that is not the
-// control plane's own: four calls on a Target. A Target is what a scope
+// control plane's own: the methods of a Target. A Target is what a scope
 // resolves to; it may hold short-lived credentials, which nothing stores.
 package extension
 
@@ -33,6 +33,8 @@ type Resource struct {
 	// UID is that of the object which an earlier run recorded as made, "" when
 	// none is known. It spares a target that has to judge what it finds a call.
 	UID string
+	// Hooks are called while Apply waits.
+	Hooks WaitHooks
 }
 
 // Ref finds a resource again, for get and delete. It is stored as an output's
@@ -164,9 +166,9 @@ type Resolver interface {
 	// Resolve returns the target of a scope. An unknown, unreachable or
 	// forbidden one is an error of core.CodeTarget (or one of the codes above)
 	// that names it, and the action that failed. secrets are nil for a scope
-	// that needs none. Calls for one scope within one session ([WithSession])
-	// are one request for credentials; a new session asks anew.
-	Resolve(ctx context.Context, s Scope, secrets Secrets) (Target, error)
+	// that needs none. Calls for one scope with the same cache
+	// are one request for credentials; the target belongs to that run.
+	Resolve(ctx context.Context, cache *RunCache, s Scope, secrets Secrets) (Target, error)
 }
 
 // Scope refers to where resources live, without credentials. It is stored, and

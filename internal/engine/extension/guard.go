@@ -51,9 +51,9 @@ type withGuard struct {
 }
 
 // Resolve implements [Resolver].
-func (w withGuard) Resolve(ctx context.Context, s Scope, secrets Secrets) (Target, error) {
+func (w withGuard) Resolve(ctx context.Context, cache *RunCache, s Scope, secrets Secrets) (Target, error) {
 	if s.Extension == "" || strings.EqualFold(s.Extension, "Kubernetes") {
 		s.Guard = w.guard
 	}
-	return w.resolver.Resolve(ctx, s, secrets)
+	return w.resolver.Resolve(ctx, cache, s, secrets)
 }

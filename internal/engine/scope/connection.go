@@ -75,6 +75,7 @@ type target struct {
 	conn      *connection
 	namespace string
 	guard     extension.Guard
+	cache     *extension.RunCache
 }
 
 var (
@@ -88,14 +89,14 @@ func (t *target) do(ctx context.Context, call func(*kubernetes.Target) error) er
 	if err != nil {
 		return err
 	}
-	err = call(cluster.Target(t.namespace).Guarded(t.guard))
+	err = call(cluster.Target(t.namespace).ForRun(t.cache, t.guard))
 	if t.conn.fixed || !errors.Is(err, extension.ErrCredentials) {
 		return err
 	}
 	if cluster, err = t.conn.renew(ctx, cluster); err != nil {
 		return err
 	}
-	return call(cluster.Target(t.namespace).Guarded(t.guard))
+	return call(cluster.Target(t.namespace).ForRun(t.cache, t.guard))
 }
 
 // Preview implements extension.Target.

@@ -68,7 +68,7 @@ func TestUserOwned(t *testing.T) {
 	s := extension.Scope{Extension: "Kubernetes", Type: "UserOwned", Namespace: ns}
 	kubeconfig := armtest.Kubeconfig(t, first.Config)
 
-	target, err := r.Resolve(t.Context(), s, secrets(kubeconfig))
+	target, err := r.Resolve(t.Context(), nil, s, secrets(kubeconfig))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -87,12 +87,12 @@ func TestUserOwned(t *testing.T) {
 
 	t.Run("credentials are supplied anew", func(t *testing.T) {
 		for _, none := range []extension.Secrets{nil, {}, {"kubeConfig": ""}} {
-			_, err := r.Resolve(t.Context(), s, none)
+			_, err := r.Resolve(t.Context(), nil, s, none)
 			wantError(t, err, extension.CodeCredentialsNeeded, mark, "never stored", "nothing was changed")
 		}
 	})
 	t.Run("another cluster's are refused", func(t *testing.T) {
-		_, err := r.Resolve(t.Context(), s, secrets(armtest.Kubeconfig(t, second.Config)))
+		_, err := r.Resolve(t.Context(), nil, s, secrets(armtest.Kubeconfig(t, second.Config)))
 		wantError(t, err, extension.CodeWrongTarget, mark, "nothing was changed")
 		if !exists(t, first.Config, ns, "a") {
 			t.Error("the object is gone")
@@ -100,7 +100,7 @@ func TestUserOwned(t *testing.T) {
 	})
 	t.Run("other credentials of the same cluster are good", func(t *testing.T) {
 		again := []byte(base64.StdEncoding.EncodeToString(armtest.Kubeconfig(t, first.Config)))
-		target, err := r.Resolve(t.Context(), s, secrets(again))
+		target, err := r.Resolve(t.Context(), nil, s, secrets(again))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -110,7 +110,7 @@ func TestUserOwned(t *testing.T) {
 	})
 	t.Run("nothing of it shows", func(t *testing.T) {
 		ctx, _ := redact.With(t.Context())
-		if _, err := r.Resolve(ctx, s, secrets(kubeconfig)); err != nil {
+		if _, err := r.Resolve(ctx, nil, s, secrets(kubeconfig)); err != nil {
 			t.Fatal(err)
 		}
 		config, err := clientcmd.RESTConfigFromKubeConfig(kubeconfig)
@@ -146,13 +146,13 @@ func TestUserOwnedWithContext(t *testing.T) {
 	}
 	r := scope.NewResolver(nil)
 	ids := map[string]bool{}
-	run := extension.WithSession(t.Context()) // one run, one kubeconfig, two clusters
+	run := &extension.RunCache{} // one run, one kubeconfig, two clusters
 	for _, config := range []string{"", `{"context":"second"}`} {
-		target, err := r.Resolve(run, extension.Scope{Extension: "Kubernetes", Type: "UserOwned", Config: config}, secrets(text))
+		target, err := r.Resolve(t.Context(), run, extension.Scope{Extension: "Kubernetes", Type: "UserOwned", Config: config}, secrets(text))
 		if err != nil {
 			t.Fatal(err)
 		}
-		id, err := target.ConfigID(run)
+		id, err := target.ConfigID(t.Context())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -161,7 +161,7 @@ func TestUserOwnedWithContext(t *testing.T) {
 	if len(ids) != 2 {
 		t.Errorf("two contexts led to %d clusters", len(ids))
 	}
-	_, err = r.Resolve(run, extension.Scope{Extension: "Kubernetes", Type: "UserOwned", Config: `{"context":"third"}`}, secrets(text))
+	_, err = r.Resolve(t.Context(), run, extension.Scope{Extension: "Kubernetes", Type: "UserOwned", Config: `{"context":"third"}`}, secrets(text))
 	wantError(t, err, core.CodeInvalidTemplate, `no context "third"`, "aks-admin, second")
 }
 
@@ -197,7 +197,7 @@ func TestKubeconfigsRefused(t *testing.T) {
 		"another document":   {`{"apiVersion":"v1","kind":"Secret","data":"s3cr3t-of-the-user"}`, []string{"is not a kubeconfig"}},
 		"too large":          {strings.Repeat("s3cr3t-of-the-user ", 1<<16), []string{"bytes"}},
 	} {
-		_, err := scope.NewResolver(nil).Resolve(t.Context(), extension.Scope{Extension: "Kubernetes", Type: "UserOwned"}, extension.Secrets{"kubeConfig": c.text})
+		_, err := scope.NewResolver(nil).Resolve(t.Context(), nil, extension.Scope{Extension: "Kubernetes", Type: "UserOwned"}, extension.Secrets{"kubeConfig": c.text})
 		wantError(t, err, core.CodeInvalidTemplate, c.parts...)
 		if err == nil {
 			t.Errorf("%s was taken", name)
@@ -235,7 +235,7 @@ func TestRadialScopes(t *testing.T) {
 	}
 	apply := func(s extension.Scope, name string) extension.State {
 		t.Helper()
-		target, err := r.Resolve(t.Context(), s, nil)
+		target, err := r.Resolve(t.Context(), nil, s, nil)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -282,7 +282,7 @@ func TestRadialScopes(t *testing.T) {
 		"unknown type":   {extension.Scope{Extension: "Kubernetes", Type: "Galactic", ID: "x"}, core.CodeTarget, []string{`"Galactic"`, "Radial, UserOwned"}},
 		"turned off":     {extension.Scope{Extension: "Kubernetes", Type: "AzureResourceManager", ID: armtest.ClusterID("c")}, core.CodeTarget, []string{"AzureResourceManager", "--azure-scopes"}},
 	} {
-		_, err := r.Resolve(t.Context(), c.s, nil)
+		_, err := r.Resolve(t.Context(), nil, c.s, nil)
 		if wantError(t, err, c.code, c.parts...); err == nil {
 			t.Error(name)
 		}
@@ -298,7 +298,7 @@ func TestNamespace(t *testing.T) {
 		return kubernetes.New("local", first.Config, kubernetes.Options{})
 	}})
 	in := func(namespace string) extension.Target {
-		target, err := r.Resolve(t.Context(), extension.Scope{Extension: "Kubernetes", Namespace: namespace}, nil)
+		target, err := r.Resolve(t.Context(), nil, extension.Scope{Extension: "Kubernetes", Namespace: namespace}, nil)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -341,22 +341,22 @@ func TestMemberFile(t *testing.T) {
 	r := scope.NewResolver(nil)
 	r.Member("East", scope.File("east", path, kubernetes.Options{}, func(*rest.Config) { tuned++ }))
 	s := extension.Scope{Extension: "Kubernetes", Cluster: "east", Namespace: ns}
-	_, err := r.Resolve(t.Context(), s, nil)
+	_, err := r.Resolve(t.Context(), nil, s, nil)
 	wantError(t, err, core.CodeTarget, `cluster "east"`, path)
 
 	write(armtest.Kubeconfig(t, first.Config))
-	target, err := r.Resolve(t.Context(), s, nil)
+	target, err := r.Resolve(t.Context(), nil, s, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
 	if _, err := target.Apply(t.Context(), configMap("a", "")); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := r.Resolve(t.Context(), s, nil); err != nil || tuned != 1 {
+	if _, err := r.Resolve(t.Context(), nil, s, nil); err != nil || tuned != 1 {
 		t.Errorf("an unchanged file was read %d times, %v", tuned, err)
 	}
 	write([]byte(strings.Replace(string(armtest.Kubeconfig(t, first.Config)), "token: ", "token: x", 1)))
-	target, err = r.Resolve(t.Context(), s, nil)
+	target, err = r.Resolve(t.Context(), nil, s, nil)
 	if err != nil || tuned != 2 {
 		t.Fatalf("a changed file was read %d times, %v", tuned, err)
 	}
@@ -370,7 +370,7 @@ func TestMemberFile(t *testing.T) {
 		t.Fatal(err)
 	}
 	write(armtest.Kubeconfig(t, second.Config))
-	target, err = r.Resolve(t.Context(), s, nil)
+	target, err = r.Resolve(t.Context(), nil, s, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -45,7 +45,7 @@ type Finder interface {
 
 // Place is where a scope leads to.
 type Place struct {
-	// Key is comparable and tells places apart: within a session, Connect is
+	// Key is comparable and tells places apart: within a run, Connect is
 	// called once for a key.
 	Key any
 	// Connect asks for credentials and makes the connection. It is called again
@@ -92,7 +92,7 @@ func (r *Resolver) Type(name string, f Finder) {
 }
 
 // Resolve implements extension.Resolver.
-func (r *Resolver) Resolve(ctx context.Context, s extension.Scope, secrets extension.Secrets) (extension.Target, error) {
+func (r *Resolver) Resolve(ctx context.Context, cache *extension.RunCache, s extension.Scope, secrets extension.Secrets) (extension.Target, error) {
 	if !strings.EqualFold(s.Extension, Kubernetes) {
 		return nil, core.Errorf(core.CodeTarget, "there is no extension %q: templates can import %s", s.Extension, Kubernetes)
 	}
@@ -100,15 +100,11 @@ func (r *Resolver) Resolve(ctx context.Context, s extension.Scope, secrets exten
 	if err != nil {
 		return nil, err
 	}
-	conn, err := r.connection(ctx, s, place)
+	conn, err := r.connection(ctx, cache, s, place)
 	if err != nil {
 		return nil, err
 	}
-	namespace := s.Namespace
-	if namespace == "" {
-		namespace = place.Namespace
-	}
-	return &target{conn, namespace, s.Guard}, nil
+	return &target{conn, cmp.Or(s.Namespace, place.Namespace), s.Guard, cache}, nil
 }
 
 func (r *Resolver) find(ctx context.Context, s extension.Scope, secrets extension.Secrets) (Place, error) {
@@ -141,17 +137,17 @@ func (r *Resolver) find(ctx context.Context, s extension.Scope, secrets extensio
 	return f.Find(ctx, s, secrets)
 }
 
-// sessionKey is what is shared within a session.
-type sessionKey struct {
+// connectionKey identifies a connection within a run.
+type connectionKey struct {
 	scopeType string
 	place     any
 }
 
-func (r *Resolver) connection(ctx context.Context, s extension.Scope, p Place) (*connection, error) {
+func (r *Resolver) connection(ctx context.Context, cache *extension.RunCache, s extension.Scope, p Place) (*connection, error) {
 	if p.Member != "" {
 		return r.member(ctx, p.Member)
 	}
-	return extension.Once(ctx, sessionKey{strings.ToLower(s.Type), p.Key}, func() (*connection, error) {
+	return extension.Once(ctx, cache, connectionKey{strings.ToLower(s.Type), p.Key}, func() (*connection, error) {
 		cluster, err := p.Connect(ctx)
 		if err != nil {
 			return nil, err

@@ -24,7 +24,7 @@ func TestResolve(t *testing.T) {
 		"far": func(context.Context) (*kubernetes.Cluster, error) { return nil, errors.New("its agent is away") },
 	})
 	for _, cluster := range []string{"local", "", "LOCAL"} {
-		if _, err := r.Resolve(t.Context(), extension.Scope{Extension: "kubernetes", Cluster: cluster, Namespace: "n"}, nil); err != nil {
+		if _, err := r.Resolve(t.Context(), nil, extension.Scope{Extension: "kubernetes", Cluster: cluster, Namespace: "n"}, nil); err != nil {
 			t.Errorf("cluster %q: %v", cluster, err)
 		}
 	}
@@ -40,12 +40,12 @@ func TestResolve(t *testing.T) {
 		"a type that is off": {extension.Scope{Extension: "Kubernetes", Type: "azureResourceManager", ID: "/subscriptions/s"}, `known are UserOwned; radial-server --azure-scopes turns this one on`},
 		"unknown extension":  {extension.Scope{Extension: "Helm"}, `there is no extension "Helm"`},
 	} {
-		if _, err := r.Resolve(t.Context(), c.scope, nil); core.CodeOf(err) != core.CodeTarget || !strings.Contains(err.Error(), c.want) {
+		if _, err := r.Resolve(t.Context(), nil, c.scope, nil); core.CodeOf(err) != core.CodeTarget || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: got %v", name, err)
 		}
 	}
 	// Resolving reaches out to nothing; the first call does, and names the cluster.
-	target, err := r.Resolve(t.Context(), extension.Scope{Extension: "Kubernetes", Namespace: "n"}, nil)
+	target, err := r.Resolve(t.Context(), nil, extension.Scope{Extension: "Kubernetes", Namespace: "n"}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -39,7 +39,7 @@ func newWorld() *world {
 	return &world{objects: map[string]object{}, clusters: map[string]string{"": "cluster-0", "/c/1": "cluster-1", "/c/2": "cluster-2"}}
 }
 
-func (w *world) Resolve(_ context.Context, s extension.Scope, secrets extension.Secrets) (extension.Target, error) {
+func (w *world) Resolve(_ context.Context, _ *extension.RunCache, s extension.Scope, secrets extension.Secrets) (extension.Target, error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if s.Type == "UserOwned" {

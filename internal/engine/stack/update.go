@@ -8,6 +8,7 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/deploy"
+	"github.com/radial-project/radial/internal/engine/extension"
 )
 
 // Codes of a stack's errors.
@@ -96,7 +97,7 @@ func (m *Manager) begin(s Session, q deploy.Request, phase func(State, string)) 
 	}
 	r.next.Error, r.next.Run, r.next.Ended = nil, q.Run, time.Time{}
 	r.next.Resources = known(s.Record(), s.Journal())
-	r.q.Owner = r.next.ID
+	r.q.Owner, r.q.Cache = r.next.ID, &extension.RunCache{}
 	return r
 }
 

@@ -25,11 +25,11 @@ const maxTries = 5
 func (t *Target) Apply(ctx context.Context, r extension.Resource) (extension.State, error) {
 	r.Existing, r.Unevaluated = false, nil // Only a preview may be checked by its name alone.
 	for try := 1; ; try++ {
-		a, err := t.address(ctx, r, t.c.await)
+		a, err := t.address(ctx, r, true)
 		if err != nil {
 			return extension.State{}, err
 		}
-		t.c.expect(ctx, a.object)
+		t.expect(a.object)
 		state, err := t.write(ctx, a, r)
 		// The kind was cached, but its definition has been deleted since. The next lookup
 		// waits for a definition in the same run, or reports that there is none.
@@ -37,7 +37,7 @@ func (t *Target) Apply(ctx context.Context, r extension.Resource) (extension.Sta
 			continue
 		}
 		if err != nil {
-			t.c.doNotExpect(ctx, a.object)
+			t.doNotExpect(a.object)
 		}
 		return state, err
 	}
@@ -49,7 +49,6 @@ func (t *Target) write(ctx context.Context, a addressed, r extension.Resource) (
 		return extension.State{}, err
 	}
 	stamp(a.object, r.Owner)
-	a.owner = r.Owner
 	made, err := t.put(ctx, a, r)
 	if err != nil {
 		return extension.State{}, err
@@ -72,7 +71,7 @@ var errMoved = errors.New("it was changed in between")
 // put writes the object: makes it, or changes the one that is the owner's.
 func (t *Target) put(ctx context.Context, a addressed, r extension.Resource) (*unstructured.Unstructured, error) {
 	known := types.UID(r.UID)
-	live := t.standing(ctx, a, r.Owner, known)
+	live := t.standing(ctx, a, known)
 	for range maxTries {
 		var made *unstructured.Unstructured
 		var err error
@@ -199,9 +198,9 @@ func (t *Target) apply(ctx context.Context, a addressed, o *unstructured.Unstruc
 		}
 		ns := a.object.GetNamespace()
 		waits := missingNamespace(err) != "" || apierrors.HasStatusCause(err, corev1.NamespaceTerminatingCause)
-		var comes *coming
+		var comes chan struct{}
 		if waits && a.kind.namespaced {
-			comes = t.c.expectsNamespace(ctx, ns)
+			comes = t.expectsNamespace(ns)
 		}
 		if comes == nil {
 			if isNotFound(err) {
@@ -209,7 +208,7 @@ func (t *Target) apply(ctx context.Context, a addressed, o *unstructured.Unstruc
 			}
 			return nil, false, err
 		}
-		if ok, fault := t.awaitNamespace(ctx, ns, comes); fault != nil {
+		if ok, fault := t.awaitNamespace(ctx, ns, comes, a.hooks); fault != nil {
 			return nil, false, fault
 		} else if !ok {
 			return nil, false, err

@@ -1,7 +1,6 @@
 package kubernetes
 
 import (
-	"context"
 	"fmt"
 	"strings"
 	"testing"
@@ -28,13 +27,16 @@ func TestDefinitionThatIsCreatedAgainIsWaitedFor(t *testing.T) {
 			break // The API server has noticed the deletion.
 		}
 	}
-	run := extension.WithSession(t.Context())
-	if _, err := b.target.Preview(run, definition); err != nil {
+	run := b.target.ForRun(&extension.RunCache{}, nil)
+	if _, err := run.Preview(t.Context(), definition); err != nil {
 		t.Fatal(err)
 	}
 	// The definition is created only when the object frees its slot to wait for it.
-	run = extension.WithSlot(run, func() { b.apply(definition) }, func(context.Context) error { return nil })
-	if _, err := b.target.Apply(run, gadget); err != nil {
+	gadget.Hooks.OnIdle = func() func() error {
+		b.apply(definition)
+		return func() error { return nil }
+	}
+	if _, err := run.Apply(t.Context(), gadget); err != nil {
 		t.Error(err)
 	}
 }

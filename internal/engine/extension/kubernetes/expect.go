@@ -19,85 +19,51 @@ import (
 // and its kind in discovery.
 const servedTimeout = 30 * time.Second
 
-// expected is what resources of a run are about to make and what others of it
-// need: a template lists a namespace, a definition and objects of both, and
-// seldom says that the one needs the other. It belongs to the run's session:
-// what another run was about to make is no reason to wait.
+// expected holds the namespaces and kinds that a run is about to create in one cluster.
+// Templates seldom say that an object depends on its namespace or its definition.
 type expected struct {
-	mu         sync.Mutex
-	namespaces map[string]*coming
-	kinds      map[schema.GroupKind]expectedKind
+	// namespaces maps a name to a channel that is closed if its creation fails.
+	namespaces sync.Map
+	// kinds maps an [expectedKey] to an [expectedKind].
+	kinds sync.Map
 }
-
-// coming is closed when it does not come after all.
-type coming struct{ off chan struct{} }
 
 type expectedKind struct {
 	name       string // as the definition spells it
 	namespaced bool
 }
 
-type expectedIn struct{ cluster string }
+func (t *Target) expected() *expected { return extension.Shared[expected](t.cache, t.c.name) }
 
-// expectations are those of the session of ctx, for this cluster; outside of one
-// they are forgotten at once.
-func (c *Cluster) expectations(ctx context.Context) *expected {
-	e, err := extension.Once(ctx, expectedIn{c.name}, func() (*expected, error) {
-		return &expected{namespaces: map[string]*coming{}, kinds: map[schema.GroupKind]expectedKind{}}, nil
-	})
-	if err != nil { // ctx has ended
-		return &expected{}
-	}
-	return e
-}
-
-// expect notes what o will bring once it is made.
-func (c *Cluster) expect(ctx context.Context, o *unstructured.Unstructured) {
-	gk, k, isKind := defines(o)
-	if !isKind && !isNamespace(o.GroupVersionKind()) {
-		return
-	}
-	e := c.expectations(ctx)
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	switch {
-	case e.kinds == nil:
-	case isKind:
-		e.kinds[gk] = k
-	case e.namespaces[o.GetName()] == nil:
-		e.namespaces[o.GetName()] = &coming{make(chan struct{})}
+// expect notes that the run is going to create o.
+func (t *Target) expect(o *unstructured.Unstructured) {
+	if gk, k, ok := defines(o); ok {
+		t.expected().kinds.Store(gk, k)
+	} else if isNamespace(o.GroupVersionKind()) {
+		t.expected().namespaces.LoadOrStore(o.GetName(), make(chan struct{}))
 	}
 }
 
-// doNotExpect takes it back: it was not made, and waiting for it is in vain.
-func (c *Cluster) doNotExpect(ctx context.Context, o *unstructured.Unstructured) {
-	gk, _, isKind := defines(o)
-	if !isKind && !isNamespace(o.GroupVersionKind()) {
-		return
-	}
-	e := c.expectations(ctx)
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	if isKind {
-		delete(e.kinds, gk)
-	} else if n := e.namespaces[o.GetName()]; n != nil {
-		delete(e.namespaces, o.GetName())
-		close(n.off)
+// doNotExpect ends all waits for o, which could not be created.
+func (t *Target) doNotExpect(o *unstructured.Unstructured) {
+	if gk, _, ok := defines(o); ok {
+		t.expected().kinds.Delete(gk)
+	} else if isNamespace(o.GroupVersionKind()) {
+		if failed, ok := t.expected().namespaces.LoadAndDelete(o.GetName()); ok {
+			close(failed.(chan struct{}))
+		}
 	}
 }
 
-func (c *Cluster) expectsNamespace(ctx context.Context, name string) *coming {
-	e := c.expectations(ctx)
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	return e.namespaces[name]
+func (t *Target) expectsNamespace(name string) chan struct{} {
+	v, _ := t.expected().namespaces.Load(name)
+	failed, _ := v.(chan struct{})
+	return failed
 }
 
-func (c *Cluster) expectsKind(ctx context.Context, gvk schema.GroupVersionKind) (expectedKind, bool) {
-	e := c.expectations(ctx)
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	k, ok := e.kinds[expectedKey(gvk.Group, gvk.Kind)]
+func (t *Target) expectsKind(gvk schema.GroupVersionKind) (expectedKind, bool) {
+	v, _ := t.expected().kinds.Load(expectedKey(gvk.Group, gvk.Kind))
+	k, ok := v.(expectedKind)
 	return k, ok
 }
 
@@ -119,31 +85,29 @@ func defines(o *unstructured.Unstructured) (schema.GroupKind, expectedKind, bool
 	return expectedKey(group, name), expectedKind{name: name, namespaced: scope != "Cluster"}, isDefinition(o.GroupVersionKind()) && group != "" && name != ""
 }
 
-// await looks a kind up; one that a definition of the same run will bring is
-// waited for. Discovery has no watch, so this asks again after growing pauses.
-func (c *Cluster) await(ctx context.Context, gvk schema.GroupVersionKind) (schema.GroupVersionKind, kind, error) {
-	found, k, err := c.lookup(ctx, gvk)
-	if err == nil || !isNotServed(err) {
-		return found, k, err
-	}
-	if _, ok := c.expectsKind(ctx, gvk); !ok {
-		return gvk, kind{}, err
-	}
+// discoveryBackoff paces repeated lookups, because discovery cannot be watched.
+var discoveryBackoff = core.Backoff{Initial: 20 * time.Millisecond, Max: time.Second}
+
+// awaitKind waits until the cluster serves a kind that the same run defines.
+func (t *Target) awaitKind(
+	ctx context.Context, gvk schema.GroupVersionKind, hooks extension.WaitHooks,
+) (found schema.GroupVersionKind, k kind, err error) {
+	c := t.c
 	deadline := time.Now().Add(c.o.ReadyTimeout)
-	err = extension.Idle(ctx, func() error {
-		for pause := 20 * time.Millisecond; ; pause = min(2*pause, time.Second) {
+	err = hooks.Idle(func() error {
+		for retry := 0; ; retry++ {
 			var err error
 			if found, k, err = c.lookup(ctx, gvk); err == nil || !isNotServed(err) {
 				return err
 			}
-			if _, ok := c.expectsKind(ctx, gvk); !ok {
+			if _, ok := t.expectsKind(gvk); !ok {
 				return err
 			}
 			if time.Now().After(deadline) {
 				return core.Errorf(extension.CodeNotReady, "cluster %q does not serve the kind %s of %s yet, after %s, though a definition of it was deployed: look at that definition's versions and conditions",
 					c.name, gvk.Kind, gvk.GroupVersion(), c.o.ReadyTimeout)
 			}
-			if err := wait(ctx, pause); err != nil {
+			if err := wait(ctx, discoveryBackoff.Delay(retry)); err != nil {
 				return c.fault(ctx, err, "discover", gvk.GroupVersion().String())
 			}
 		}
@@ -156,7 +120,7 @@ var errNotComing = errors.New("it was not made")
 
 // awaitNamespace waits until a namespace that the same run makes is there and
 // can be used; comes is false when that run could not make it.
-func (t *Target) awaitNamespace(ctx context.Context, name string, c *coming) (comes bool, err error) {
+func (t *Target) awaitNamespace(ctx context.Context, name string, failed <-chan struct{}, hooks extension.WaitHooks) (comes bool, err error) {
 	gvk := schema.GroupVersionKind{Version: "v1", Kind: "Namespace"}
 	o := &unstructured.Unstructured{Object: map[string]any{}}
 	o.SetName(name)
@@ -166,13 +130,13 @@ func (t *Target) awaitNamespace(ctx context.Context, name string, c *coming) (co
 	defer off(nil)
 	go func() {
 		select {
-		case <-c.off:
+		case <-failed:
 			off(errNotComing)
 		case <-ctx.Done():
 		}
 	}()
 	a := addressed{gvk: gvk, kind: kind{resource: "namespaces"}, client: t.c.dynamic.Resource(namespaces), object: o, what: describe(gvk, "", name)}
-	err = extension.Idle(ctx, func() error {
+	err = hooks.Idle(func() error {
 		return t.follow(ctx, a, nil, func(seen *unstructured.Unstructured) (bool, error) {
 			return seen != nil && seen.GetDeletionTimestamp() == nil, nil
 		})
@@ -205,13 +169,13 @@ func (t *Target) served(ctx context.Context, a addressed, o *unstructured.Unstru
 		}
 		text, _ := version["name"].(string)
 		gvk := schema.GroupVersionKind{Group: group, Version: text, Kind: name}
-		for pause := 20 * time.Millisecond; ; pause = min(2*pause, time.Second) {
+		for retry := 0; ; retry++ {
 			_, _, err := t.c.lookup(ctx, gvk)
 			if err == nil {
 				break
 			}
 			if isNotServed(err) {
-				err = wait(ctx, pause)
+				err = wait(ctx, discoveryBackoff.Delay(retry))
 			}
 			if context.Cause(ctx) == errNotReadyInTime {
 				return core.Errorf(extension.CodeNotReady, "%s in cluster %q is established, but its kind %s is still not served after %s", a.what, t.c.name, gvk.Kind, servedTimeout)

@@ -12,12 +12,10 @@ import (
 	"github.com/radial-project/radial/internal/engine/extension"
 )
 
-// Guarded returns a target like t that asks g before each access; a nil guard
-// allows everything.
-func (t *Target) Guarded(g extension.Guard) *Target {
-	guarded := *t
-	guarded.guard = g
-	return &guarded
+// ForRun returns a copy of t that shares state with the other targets of a run and
+// asks g before each access. A nil guard allows everything.
+func (t *Target) ForRun(cache *extension.RunCache, g extension.Guard) *Target {
+	return &Target{c: t.c, namespace: t.namespace, guard: g, cache: cache}
 }
 
 // authorize completes an access with the object's address and asks the guard.

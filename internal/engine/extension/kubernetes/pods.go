@@ -16,8 +16,6 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/watch"
-
-	"github.com/radial-project/radial/internal/engine/extension"
 )
 
 const (
@@ -42,7 +40,7 @@ type podProblems struct {
 // watchPods reports as progress why the pods of a workload do not run, which the
 // workload's own status never says. The returned function ends the watch and returns
 // a current problem, or "" if there is none or pods may not be read.
-func (t *Target) watchPods(ctx context.Context, workload *unstructured.Unstructured) (stop func() string) {
+func (t *Target) watchPods(ctx context.Context, workload *unstructured.Unstructured, report func(string)) (stop func() string) {
 	options, ok := podSelector(workload)
 	if !ok {
 		return func() string { return "" }
@@ -61,7 +59,7 @@ func (t *Target) watchPods(ctx context.Context, workload *unstructured.Unstructu
 			}
 			clear(p.byPod) // A new watch begins with all existing pods.
 			for event := range w.ResultChan() {
-				p.observe(ctx, event)
+				p.observe(event, report)
 			}
 			w.Stop()
 		}
@@ -76,7 +74,7 @@ func (t *Target) watchPods(ctx context.Context, workload *unstructured.Unstructu
 	}
 }
 
-func (p *podProblems) observe(ctx context.Context, event watch.Event) {
+func (p *podProblems) observe(event watch.Event, report func(string)) {
 	pod, ok := event.Object.(*unstructured.Unstructured)
 	if !ok || !belongsTo(pod, p.workload) {
 		return
@@ -93,7 +91,7 @@ func (p *podProblems) observe(ctx context.Context, event watch.Event) {
 	p.byPod[pod.GetName()] = text
 	if !p.reported[reason] && len(p.reported) < maxPodProblems {
 		p.reported[reason] = true
-		extension.Progress(ctx, text)
+		report(text)
 	}
 }
 

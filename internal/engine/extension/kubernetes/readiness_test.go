@@ -18,14 +18,15 @@ func (b *bench) resource(typ, properties string) extension.Resource {
 // applyAndReact applies a resource and calls react when its progress contains a text.
 func (b *bench) applyAndReact(r extension.Resource, want string, react func() error) (extension.State, error) {
 	react = sync.OnceValue(react)
-	return b.target.Apply(extension.WithProgress(b.Context(), func(text string) {
+	r.Hooks.OnProgress = func(text string) {
 		if !strings.Contains(text, want) {
 			return
 		}
 		if err := react(); err != nil {
 			b.Error(err)
 		}
-	}), r)
+	}
+	return b.target.Apply(b.Context(), r)
 }
 
 func TestJobIsReadyWhenItHasCompleted(t *testing.T) {

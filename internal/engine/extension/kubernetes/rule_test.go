@@ -417,7 +417,7 @@ func TestWhatTheSameRunBrings(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	target, run := c.Target(b.namespace), extension.WithSession(t.Context())
+	target, ctx := c.Target(b.namespace).ForRun(&extension.RunCache{}, nil), t.Context()
 	ns, group := b.namespace+"-new", b.namespace+".run.example.com"
 	object := func(typ, version string, properties string) extension.Resource {
 		r := extension.Resource{Type: typ, APIVersion: version, Owner: ownerA, Properties: map[string]any{}}
@@ -438,19 +438,19 @@ func TestWhatTheSameRunBrings(t *testing.T) {
 			"names":{"kind":"Thing","plural":"things","singular":"thing","listKind":"ThingList"},
 			"versions":[{"name":"v1","served":true,"storage":true,"schema":{"openAPIV3Schema":{"type":"object","x-kubernetes-preserve-unknown-fields":true}}}]}}`),
 	}
-	_, err = target.Preview(run, all[0])
+	_, err = target.Preview(ctx, all[0])
 	wantError(t, err, core.CodeInvalidTemplate, "serves no kind gadget", "deploy the definition in the same template")
 	if !isNotServed(err) {
 		t.Error("it cannot be told from another fault of the template")
 	}
 	for _, r := range all[2:] {
-		if _, err := target.Preview(run, r); err != nil {
+		if _, err := target.Preview(ctx, r); err != nil {
 			t.Fatal(err)
 		}
 	}
 	planned := map[int]string{}
 	for i, r := range all[:2] {
-		s, err := target.Preview(run, r)
+		s, err := target.Preview(ctx, r)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -464,7 +464,7 @@ func TestWhatTheSameRunBrings(t *testing.T) {
 			if i > 1 { // the definitions and the namespace are the last to begin
 				time.Sleep(time.Duration(i) * 50 * time.Millisecond)
 			}
-			made[i], errs[i] = target.Apply(run, r)
+			made[i], errs[i] = target.Apply(ctx, r)
 		})
 	}
 	wg.Wait()
@@ -480,15 +480,15 @@ func TestWhatTheSameRunBrings(t *testing.T) {
 	}
 	// A definition that fails does not let its objects wait.
 	bad := object("apiextensions.k8s.io/CustomResourceDefinition", "v1", `{"metadata":{"name":"wrong"},"spec":{"group":"bad.`+group+`","scope":"Namespaced","names":{"kind":"Bad","plural":"bads"},"versions":[]}}`)
-	if _, err := target.Preview(run, bad); err == nil {
+	if _, err := target.Preview(ctx, bad); err == nil {
 		t.Error("a definition that is wrong was taken")
 	}
 	waiting := make(chan error, 1)
 	go func() {
-		_, err := target.Apply(run, object("bad."+group+"/Bad", "v1", `{"metadata":{"name":"b"}}`))
+		_, err := target.Apply(ctx, object("bad."+group+"/Bad", "v1", `{"metadata":{"name":"b"}}`))
 		waiting <- err
 	}()
-	if _, err := target.Apply(run, bad); err == nil {
+	if _, err := target.Apply(ctx, bad); err == nil {
 		t.Error("a definition that is wrong was made")
 	}
 	wantError(t, <-waiting, core.CodeInvalidTemplate, "serves no kind Bad")
@@ -499,26 +499,26 @@ func TestWhatTheSameRunBrings(t *testing.T) {
 	badNS := object("core/Namespace", "v1", `{"metadata":{"name":"`+ns+`-bad","labels":{"x":"not a label!"}}}`)
 	named := badNS
 	named.Unevaluated = []string{"/metadata/labels"}
-	if _, err := target.Preview(run, named); err != nil {
+	if _, err := target.Preview(ctx, named); err != nil {
 		t.Fatal(err)
 	}
 	go func() {
-		_, err := target.Apply(run, lost)
+		_, err := target.Apply(ctx, lost)
 		waiting <- err
 	}()
-	if _, err := target.Apply(run, badNS); err == nil {
+	if _, err := target.Apply(ctx, badNS); err == nil {
 		t.Error("a namespace that is wrong was made")
 	}
 	wantError(t, <-waiting, core.CodeNotFound, "has no namespace")
-	if _, err := target.Preview(run, named); err != nil {
+	if _, err := target.Preview(ctx, named); err != nil {
 		t.Fatal(err)
 	}
-	read := extension.WithSession(t.Context())
+	read := target.ForRun(&extension.RunCache{}, nil)
 	named.Existing = true // read, not made
-	if _, err := target.Preview(read, named); err != nil {
+	if _, err := read.Preview(t.Context(), named); err != nil {
 		t.Fatal(err)
 	}
-	_, err = target.Apply(read, lost)
+	_, err = read.Apply(t.Context(), lost)
 	wantError(t, err, core.CodeNotFound, "has no namespace")
 }
 

@@ -3,14 +3,12 @@ package kubernetes
 import (
 	"context"
 	"strconv"
-	"sync"
 	"time"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
 
-	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/extension"
 )
 
@@ -31,24 +29,16 @@ const (
 	standingCount = 2000
 )
 
-// standings are those of one session.
-type standings struct {
-	mu sync.Mutex
-	of map[standingOf]*standing
-}
-
 type standingOf struct {
+	cluster   string
 	gvk       schema.GroupVersionKind
 	namespace string
-	owner     string // as [OwnerHash] has it, "" for none
+	owner     string
 }
-
-type standingsIn struct{ cluster string }
 
 // standing are the objects of one kind, namespace and owner that a run applies.
 type standing struct {
-	// held has one place: for the reader, and for who looks at what follows.
-	held chan struct{}
+	mu extension.Mutex
 	// left is how many are announced and not applied yet.
 	left int
 	// off says that they cannot be read together.
@@ -57,58 +47,29 @@ type standing struct {
 	objects map[string]*unstructured.Unstructured
 }
 
-func (c *Cluster) standingFor(ctx context.Context, a addressed, owner core.ID) *standing {
+func (t *Target) standingFor(a addressed) *standing {
 	if isSecret(a.object) || isCloudResource(a.gvk.GroupKind()) {
 		return nil // nothing reads many of those at once
 	}
-	all, err := extension.Once(ctx, standingsIn{c.name}, func() (*standings, error) {
-		return &standings{of: map[standingOf]*standing{}}, nil
-	})
-	if err != nil { // ctx has ended
-		return nil
-	}
-	key := standingOf{gvk: a.gvk, namespace: a.object.GetNamespace()}
-	if !owner.IsZero() {
-		key.owner = OwnerHash(owner)
-	}
-	all.mu.Lock()
-	defer all.mu.Unlock()
-	s := all.of[key]
-	if s == nil {
-		s = &standing{held: make(chan struct{}, 1)}
-		all.of[key] = s
-	}
-	return s
+	return extension.Shared[standing](t.cache, standingOf{t.c.name, a.gvk, a.object.GetNamespace(), a.owner.Key()})
 }
-
-// enter takes the place; false when ctx ended first.
-func (s *standing) enter(ctx context.Context) bool {
-	select {
-	case s.held <- struct{}{}:
-		return true
-	case <-ctx.Done():
-		return false
-	}
-}
-
-func (s *standing) leave() { <-s.held }
 
 // announce notes that the run is going to apply an object.
-func (c *Cluster) announce(ctx context.Context, a addressed, owner core.ID) {
-	if s := c.standingFor(ctx, a, owner); s != nil && s.enter(ctx) {
+func (t *Target) announce(ctx context.Context, a addressed) {
+	if s := t.standingFor(a); s != nil && s.mu.Lock(ctx) == nil {
 		s.left++
-		s.leave()
+		s.mu.Unlock()
 	}
 }
 
 // standing answers the object with that uid as it stood a moment ago, nil where it
 // was not read or is not there: then only the API server knows.
-func (t *Target) standing(ctx context.Context, a addressed, owner core.ID, uid types.UID) *unstructured.Unstructured {
-	s := t.c.standingFor(ctx, a, owner)
-	if s == nil || !s.enter(ctx) {
+func (t *Target) standing(ctx context.Context, a addressed, uid types.UID) *unstructured.Unstructured {
+	s := t.standingFor(a)
+	if s == nil || s.mu.Lock(ctx) != nil {
 		return nil
 	}
-	defer s.leave()
+	defer s.mu.Unlock()
 	left := s.left
 	s.left = max(0, left-1)
 	if uid == "" || s.off {
@@ -120,7 +81,7 @@ func (t *Target) standing(ctx context.Context, a addressed, owner core.ID, uid t
 		}
 		s.read = time.Now()
 		// A failure is not the run's: it does without.
-		if s.objects = t.c.readStanding(ctx, a, owner, left); s.objects == nil {
+		if s.objects = t.c.readStanding(ctx, a, left); s.objects == nil {
 			s.off = ctx.Err() == nil
 			return nil
 		}
@@ -136,13 +97,13 @@ func (t *Target) standing(ctx context.Context, a addressed, owner core.ID, uid t
 // readStanding reads the owner's objects of a kind in a namespace by name; without
 // an owner all that are there, unless they are far more than are wanted. It answers
 // nil when that is refused.
-func (c *Cluster) readStanding(ctx context.Context, a addressed, owner core.ID, wanted int) map[string]*unstructured.Unstructured {
+func (c *Cluster) readStanding(ctx context.Context, a addressed, wanted int) map[string]*unstructured.Unstructured {
 	objects := map[string]*unstructured.Unstructured{}
 	size, page, next := 0, 100, ""
 	for {
 		r := c.collection(c.rest.Get(), a).Param("limit", strconv.Itoa(page))
-		if !owner.IsZero() {
-			r = r.Param("labelSelector", OwnerKey+"="+OwnerHash(owner))
+		if !a.owner.IsZero() {
+			r = r.Param("labelSelector", OwnerKey+"="+OwnerHash(a.owner))
 		}
 		if next != "" {
 			r = r.Param("continue", next)
@@ -161,7 +122,7 @@ func (c *Cluster) readStanding(ctx context.Context, a addressed, owner core.ID, 
 		next = list.GetContinue()
 		size += len(raw)
 		switch {
-		case next == "", size >= standingBytes, owner.IsZero() && len(objects) >= max(standingCount, 4*wanted):
+		case next == "", size >= standingBytes, a.owner.IsZero() && len(objects) >= max(standingCount, 4*wanted):
 			return objects
 		case size < len(objects)<<14: // small ones
 			page = 500

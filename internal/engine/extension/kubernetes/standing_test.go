@@ -86,7 +86,7 @@ func TestStands(t *testing.T) {
 		{kind: group + "/Widget", body: `{"metadata": {"name": "v"}, "spec": {"map": [{"a": "1"}], "maybe": null, "number": 2}}`, unsure: true},
 	} {
 		r := extension.Resource{Type: c.kind, APIVersion: "v1", Owner: ownerA, Properties: object(t, c.body)}
-		a, err := b.target.address(t.Context(), r, b.target.c.await)
+		a, err := b.target.address(t.Context(), r, true)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -214,10 +214,11 @@ func TestStanding(t *testing.T) {
 		uids[i] = b.apply(config(i, "1")).Ref.UID
 		b.apply(of(ownerB, configMap(fmt.Sprintf("other%d", i), nil)))
 	}
-	// again applies all in one session, after all are announced.
+	// again applies all in one run, after all are announced.
 	again := func(target *Target, w *wire, value func(i int) extension.Resource) []string {
 		t.Helper()
-		ctx := extension.WithSession(t.Context())
+		ctx := t.Context()
+		target = target.ForRun(&extension.RunCache{}, nil)
 		resources := make([]extension.Resource, many)
 		for i := range many {
 			resources[i] = value(i)

@@ -21,6 +21,7 @@ type Target struct {
 	c         *Cluster
 	namespace string
 	guard     extension.Guard
+	cache     *extension.RunCache
 }
 
 // DefaultNamespace implements [extension.DefaultNamespace].
@@ -37,6 +38,7 @@ type addressed struct {
 	owner core.ID
 	// guest says that somebody else made the object.
 	guest bool
+	hooks extension.WaitHooks
 }
 
 func (a addressed) manager() string {
@@ -46,9 +48,9 @@ func (a addressed) manager() string {
 	return FieldManager
 }
 
-// address builds the object that a resource asks for, without its stamp. find
-// looks its kind up.
-func (t *Target) address(ctx context.Context, r extension.Resource, find func(context.Context, schema.GroupVersionKind) (schema.GroupVersionKind, kind, error)) (addressed, error) {
+// address builds the object that a resource asks for, without its stamp. A kind that the
+// same run defines is waited for if wait is set, and otherwise taken from its definition.
+func (t *Target) address(ctx context.Context, r extension.Resource, wait bool) (addressed, error) {
 	gvk, err := groupVersionKind(r.Type, r.APIVersion)
 	if err == nil && gvk.Version == "" {
 		err = core.Errorf(core.CodeInvalidTemplate, "the type %q has no version: write %s@v1, or set apiVersion", r.Type, r.Type)
@@ -56,7 +58,14 @@ func (t *Target) address(ctx context.Context, r extension.Resource, find func(co
 	if err != nil {
 		return addressed{}, err
 	}
-	gvk, k, err := find(ctx, gvk)
+	gvk, k, err := t.c.lookup(ctx, gvk)
+	if isNotServed(err) {
+		if pending, ok := t.expectsKind(gvk); ok && wait {
+			gvk, k, err = t.awaitKind(ctx, gvk, r.Hooks)
+		} else if ok {
+			gvk.Kind, k, err = pending.name, kind{namespaced: pending.namespaced}, nil
+		}
+	}
 	if err != nil {
 		return addressed{}, err
 	}
@@ -89,6 +98,7 @@ func (t *Target) address(ctx context.Context, r extension.Resource, find func(co
 		o.SetNamespace(t.namespace)
 	}
 	a := t.at(gvk, k, o)
+	a.owner, a.hooks = r.Owner, r.Hooks
 	access := extension.Access{Write: !r.Existing}
 	if len(r.Unevaluated) == 0 { // An incomplete object is only named, never sent.
 		access.Object = o.Object
@@ -108,20 +118,6 @@ func (t *Target) at(gvk schema.GroupVersionKind, k kind, o *unstructured.Unstruc
 		client = t.c.dynamic.Resource(gvk.GroupVersion().WithResource(k.resource)).Namespace(o.GetNamespace())
 	}
 	return addressed{gvk: gvk, kind: k, client: client, object: o, what: describe(gvk, o.GetNamespace(), o.GetName())}
-}
-
-// planned looks a kind up for a preview: one that the same run will bring is
-// named by its definition.
-func (t *Target) planned(ctx context.Context, gvk schema.GroupVersionKind) (schema.GroupVersionKind, kind, error) {
-	found, k, err := t.c.lookup(ctx, gvk)
-	if err == nil || !isNotServed(err) {
-		return found, k, err
-	}
-	if e, ok := t.c.expectsKind(ctx, gvk); ok {
-		gvk.Kind = e.name
-		return gvk, kind{namespaced: e.namespaced}, nil
-	}
-	return gvk, kind{}, err
 }
 
 // live reads the object as it stands, nil if there is none.
@@ -159,13 +155,13 @@ func (t *Target) judge(ctx context.Context, a addressed, live *unstructured.Unst
 // Preview implements extension.Target: a dry run on the server once all
 // properties are known, else only the name.
 func (t *Target) Preview(ctx context.Context, r extension.Resource) (extension.State, error) {
-	a, err := t.address(ctx, r, t.planned)
+	a, err := t.address(ctx, r, false)
 	if err != nil {
 		return extension.State{}, err
 	}
 	if !r.Existing {
-		t.c.expect(ctx, a.object)
-		t.c.announce(ctx, a, r.Owner)
+		t.expect(a.object)
+		t.announce(ctx, a)
 	}
 	named := extension.State{Ref: t.c.ref(a.object, r.Owner), Properties: a.object.Object}
 	if r.Existing || len(r.Unevaluated) > 0 || a.kind.resource == "" { // or of a kind that is still to come
@@ -183,7 +179,6 @@ func (t *Target) Preview(ctx context.Context, r extension.Resource) (extension.S
 		a.guest = isGuest(live, r.Owner)
 	}
 	stamp(o, r.Owner)
-	a.owner = r.Owner
 	if err := prepareSecret(o, live); err != nil {
 		return extension.State{}, core.Errorf(core.CodeInvalidTemplate, "%s: %w", a.what, err)
 	}

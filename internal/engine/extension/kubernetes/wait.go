@@ -48,7 +48,7 @@ func (t *Target) ready(ctx context.Context, a addressed, o *unstructured.Unstruc
 	defer cancel()
 	uid := o.GetUID()
 	message, failed := "", false
-	stopPods := t.watchPods(ctx, o)
+	stopPods := t.watchPods(ctx, o, a.hooks.Progress)
 	look := "see: kubectl describe " + a.gvk.Kind + " " + o.GetName()
 	if ns := o.GetNamespace(); ns != "" {
 		look = fmt.Sprintf("see: kubectl -n %s describe %s %s", ns, a.gvk.Kind, o.GetName())
@@ -62,7 +62,7 @@ func (t *Target) ready(ctx context.Context, a addressed, o *unstructured.Unstruc
 			return false, core.Errorf(extension.CodeNotReady, "%s in cluster %q: its status cannot be read: %w", a.what, t.c.name, err)
 		}
 		if res.Message != message && (res.Message == waitsForJob || res.Message == waitsForAddress) {
-			extension.Progress(ctx, a.what+": "+res.Message)
+			a.hooks.Progress(a.what + ": " + res.Message)
 		}
 		o, message, failed = seen, res.Message, res.Status == status.FailedStatus
 		return failed || res.Status == status.CurrentStatus || t.waitsForConsumer(ctx, a, seen), nil

@@ -162,7 +162,7 @@ func newRegistry(t *testing.T, o Options, list ...Registration) *Registry {
 // target resolves the import of an extension.
 func target(t *testing.T, x *Registry, s extension.Scope, secrets extension.Secrets) extension.Target {
 	t.Helper()
-	got, err := x.Resolve(t.Context(), s, secrets)
+	got, err := x.Resolve(t.Context(), nil, s, secrets)
 	if err != nil {
 		t.Fatal(err)
 	}

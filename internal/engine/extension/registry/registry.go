@@ -205,12 +205,12 @@ func (x *Registry) Process(name string) *local.Process {
 }
 
 // Resolve implements extension.Resolver.
-func (x *Registry) Resolve(ctx context.Context, s extension.Scope, secrets extension.Secrets) (extension.Target, error) {
+func (x *Registry) Resolve(ctx context.Context, cache *extension.RunCache, s extension.Scope, secrets extension.Secrets) (extension.Target, error) {
 	if s.Extension == "" || strings.EqualFold(s.Extension, Kubernetes) {
 		if x.o.Base == nil {
 			return nil, core.Errorf(core.CodeTarget, "no cluster is known here: the extension %s cannot be used", Kubernetes).WithTarget(Kubernetes)
 		}
-		return x.o.Base.Resolve(ctx, s, secrets)
+		return x.o.Base.Resolve(ctx, cache, s, secrets)
 	}
 	e, version, err := x.find(s.Extension, s.Version)
 	if err != nil {
@@ -228,7 +228,7 @@ func (x *Registry) Resolve(ctx context.Context, s extension.Scope, secrets exten
 	if err != nil {
 		return nil, err
 	}
-	return extension.Once(ctx, key, func() (extension.Target, error) { return x.target(e, version, config, secrets), nil })
+	return extension.Once(ctx, cache, key, func() (extension.Target, error) { return x.target(e, version, config, secrets), nil })
 }
 
 func (x *Registry) target(e *entry, version string, config map[string]any, secrets extension.Secrets) extension.Target {

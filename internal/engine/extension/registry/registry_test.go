@@ -78,10 +78,10 @@ func TestVersions(t *testing.T) {
 			t.Errorf("%s %s: %+v, %s, %v", c.name, c.version, e, sent, err)
 		}
 	}
-	if _, err := x.Resolve(t.Context(), extension.Scope{Extension: "Files", Version: "1.2.0", Type: "AzureResourceManager", ID: "/x"}, nil); err == nil || !strings.Contains(err.Error(), "scope") {
+	if _, err := x.Resolve(t.Context(), nil, extension.Scope{Extension: "Files", Version: "1.2.0", Type: "AzureResourceManager", ID: "/x"}, nil); err == nil || !strings.Contains(err.Error(), "scope") {
 		t.Errorf("a scope of a cluster: %v", err)
 	}
-	if _, err := x.Resolve(t.Context(), extension.Scope{Extension: "Kubernetes"}, nil); err == nil || !strings.Contains(err.Error(), "no cluster") {
+	if _, err := x.Resolve(t.Context(), nil, extension.Scope{Extension: "Kubernetes"}, nil); err == nil || !strings.Contains(err.Error(), "no cluster") {
 		t.Errorf("without a base: %v", err)
 	}
 }

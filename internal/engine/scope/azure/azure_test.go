@@ -59,9 +59,9 @@ func (b *bench) scope(id string) extension.Scope {
 	return extension.Scope{Extension: "Kubernetes", Type: "AzureResourceManager", ID: id, Namespace: b.namespace}
 }
 
-func (b *bench) resolve(ctx context.Context, r extension.Resolver, s extension.Scope) extension.Target {
+func (b *bench) resolve(cache *extension.RunCache, r extension.Resolver, s extension.Scope) extension.Target {
 	b.Helper()
-	target, err := r.Resolve(ctx, s, nil)
+	target, err := r.Resolve(b.Context(), cache, s, nil)
 	if err != nil {
 		b.Fatal(err)
 	}
@@ -124,10 +124,10 @@ func TestCredentials(t *testing.T) {
 		add = b.arm.AddCluster // the API server believes a token for ten seconds more
 	}
 	aks := add(t, id, clustertest.Start(t).Config)
-	run := extension.WithSession(t.Context())
+	run := &extension.RunCache{}
 	r := b.newResolver()
 	target := b.resolve(run, r, b.scope(id))
-	made, err := target.Apply(run, configMap("a", map[string]any{"k": "v"}))
+	made, err := target.Apply(t.Context(), configMap("a", map[string]any{"k": "v"}))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -161,7 +161,7 @@ func TestCredentials(t *testing.T) {
 	if _, err := target.Get(t.Context(), made.Ref); err != nil {
 		t.Errorf("a run whose credentials were rotated under it does not ask anew: %v", err)
 	}
-	later := b.resolve(t.Context(), b.newResolver(), b.scope(id))
+	later := b.resolve(nil, b.newResolver(), b.scope(id))
 	if err := later.Delete(t.Context(), made.Ref); err != nil {
 		t.Fatalf("S-21: %v", err)
 	}
@@ -173,16 +173,16 @@ func TestCredentials(t *testing.T) {
 func TestRotationIsAskedOnce(t *testing.T) {
 	b := newBench(t)
 	aks := b.arm.AddFront(t, armtest.ClusterID("c"), clustertest.Start(t).Config)
-	run := extension.WithSession(t.Context())
+	run := &extension.RunCache{}
 	target := b.resolve(run, b.newResolver(), b.scope(aks.ID()))
-	if _, err := target.ConfigID(run); err != nil {
+	if _, err := target.ConfigID(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	aks.Rotate(t)
 	done := make(chan error)
 	for i := range 6 {
 		go func() {
-			_, err := target.Apply(run, configMap("c"+string(rune('a'+i)), nil))
+			_, err := target.Apply(t.Context(), configMap("c"+string(rune('a'+i)), nil))
 			done <- err
 		}()
 	}
@@ -197,7 +197,7 @@ func TestRotationIsAskedOnce(t *testing.T) {
 	// Credentials that ARM hands out and the cluster does not take are an error,
 	// not a loop.
 	aks.HandOut([]byte(strings.ReplaceAll(string(aks.Kubeconfig()), "token: ", "token: x")))
-	bad := b.resolve(t.Context(), b.newResolver(), b.scope(aks.ID()))
+	bad := b.resolve(nil, b.newResolver(), b.scope(aks.ID()))
 	_, err := bad.ConfigID(t.Context())
 	wantError(t, err, core.CodeTarget, "answered 401", "renew")
 	b.clean("the error", err.Error())
@@ -215,7 +215,7 @@ func TestClientCertificate(t *testing.T) {
 		t.Fatal(err)
 	}
 	aks.HandOut(kubeconfig)
-	target := b.resolve(t.Context(), b.newResolver(), b.scope(aks.ID()))
+	target := b.resolve(nil, b.newResolver(), b.scope(aks.ID()))
 	if _, err := target.Apply(t.Context(), configMap("by-certificate", nil)); err != nil || !exists(t, clustertest.Start(t).Config, b.namespace, "by-certificate") {
 		t.Error(err)
 	}
@@ -246,7 +246,7 @@ func TestFaults(t *testing.T) {
 		"500":               {armtest.Fault{Status: 500, Code: "InternalServerError", Message: "Oops."}, core.CodeTarget, []string{"500", "later"}},
 	} {
 		b.arm.Fail(c.fault)
-		_, err := b.newResolver().Resolve(t.Context(), b.scope(id), nil)
+		_, err := b.newResolver().Resolve(t.Context(), nil, b.scope(id), nil)
 		b.arm.Heal()
 		wantError(t, err, c.code, append(c.parts, id, action)...)
 		if err == nil {
@@ -270,7 +270,7 @@ func TestFaults(t *testing.T) {
 		"plain http":    {text("https://", "http://"), []string{"https"}},
 	} {
 		aks.HandOut(c.kubeconfig)
-		_, err := b.newResolver().Resolve(t.Context(), b.scope(id), nil)
+		_, err := b.newResolver().Resolve(t.Context(), nil, b.scope(id), nil)
 		wantError(t, err, core.CodeTarget, append(c.parts, id)...)
 		if err != nil {
 			b.clean("the error of "+name, err.Error())
@@ -281,7 +281,7 @@ func TestFaults(t *testing.T) {
 	t.Run("429 is asked again when ARM says", func(t *testing.T) {
 		b.arm.Fail(armtest.Fault{Status: 429, RetryAfter: "1", Times: 2, Code: "TooManyRequests"})
 		before, begun := b.posts(), time.Now()
-		if _, err := b.newResolver().Resolve(t.Context(), b.scope(id), nil); err != nil {
+		if _, err := b.newResolver().Resolve(t.Context(), nil, b.scope(id), nil); err != nil {
 			t.Fatal(err)
 		}
 		if n := b.posts() - before; n != 3 {
@@ -293,13 +293,13 @@ func TestFaults(t *testing.T) {
 	})
 	t.Run("nobody answers", func(t *testing.T) {
 		dead := b.newResolver(func(o *azure.Options) { o.Cloud = azure.Endpoint("https://127.0.0.1:1", "") })
-		_, err := dead.Resolve(t.Context(), b.scope(id), nil)
+		_, err := dead.Resolve(t.Context(), nil, b.scope(id), nil)
 		wantError(t, err, core.CodeTarget, id, action, "no answer")
 	})
 	t.Run("a context that ends", func(t *testing.T) {
 		ctx, cancel := context.WithCancelCause(t.Context())
 		cancel(errors.New("it was canceled"))
-		if _, err := b.newResolver().Resolve(ctx, b.scope(id), nil); err == nil || !strings.Contains(err.Error(), "it was canceled") {
+		if _, err := b.newResolver().Resolve(ctx, nil, b.scope(id), nil); err == nil || !strings.Contains(err.Error(), "it was canceled") {
 			t.Errorf("answered %v", err)
 		}
 	})
@@ -310,18 +310,18 @@ func TestIDs(t *testing.T) {
 	b := &bench{t, arm, "n"}
 	storage := armtest.ResourceID("Microsoft.Storage/storageAccounts", "s")
 	arm.AddResource(storage)
-	_, err := b.newResolver().Resolve(t.Context(), b.scope(storage), nil)
+	_, err := b.newResolver().Resolve(t.Context(), nil, b.scope(storage), nil)
 	wantError(t, err, core.CodeInvalidTemplate, storage, "Microsoft.Storage/storageAccounts", "Microsoft.ContainerService/managedClusters", "Microsoft.ContainerService/fleets")
 	for _, id := range []string{"", "/", "c1", "/subscriptions/s", "/subscriptions/s/resourceGroups/g",
 		armtest.ClusterID(".."), armtest.ClusterID("c?x=y"), armtest.ClusterID("c/../../d"), armtest.ClusterID("c#f"), armtest.ClusterID("c%2f"),
 		"/planes/radius/local/resourceGroups/g/providers/Applications.Core/environments/e"} {
-		_, err := b.newResolver().Resolve(t.Context(), b.scope(id), nil)
+		_, err := b.newResolver().Resolve(t.Context(), nil, b.scope(id), nil)
 		wantError(t, err, core.CodeInvalidTemplate)
 	}
 	allowed := b.newResolver(func(o *azure.Options) {
 		o.Allow = []string{"/subscriptions/" + armtest.Subscription + "/resourceGroups/gro"}
 	})
-	_, err = allowed.Resolve(t.Context(), b.scope(armtest.ClusterID("c")), nil)
+	_, err = allowed.Resolve(t.Context(), nil, b.scope(armtest.ClusterID("c")), nil)
 	wantError(t, err, core.CodeForbidden, "may not be used", "resourceGroups/gro")
 	if calls := arm.Calls(); len(calls) != 0 {
 		t.Errorf("ARM was asked for ids that can lead nowhere: %+v", calls)
@@ -347,11 +347,11 @@ func TestReplaceable(t *testing.T) {
 	b := newBench(t)
 	aks := b.arm.AddCluster(t, armtest.ClusterID("c"), clustertest.Start(t).Config)
 	options := azure.Options{Cloud: b.arm.Cloud(), Transport: b.arm.Client(), Credentials: azure.Fixed(b.arm.Credential())}
-	works := func(t *testing.T, f scope.Finder, ctx context.Context, id string) {
+	works := func(t *testing.T, f scope.Finder, cache *extension.RunCache, id string) {
 		t.Helper()
 		r := b.newResolver()
 		r.Type(scope.TypeAzure, f)
-		if _, err := b.resolve(ctx, r, b.scope(id)).Preview(ctx, configMap("x", nil)); err != nil {
+		if _, err := b.resolve(cache, r, b.scope(id)).Preview(t.Context(), configMap("x", nil)); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -363,30 +363,33 @@ func TestReplaceable(t *testing.T) {
 		f := azure.New(options)
 		before := len(b.arm.Calls())
 		f.Source("Microsoft.Test/clusters", double{armtest.Kubeconfig(t, clustertest.Start(t).Config)})
-		works(t, f, t.Context(), armtest.ResourceID("Microsoft.Test/clusters", "t"))
+		works(t, f, nil, armtest.ResourceID("Microsoft.Test/clusters", "t"))
 		if len(b.arm.Calls()) != before {
 			t.Error("ARM was asked past the double")
 		}
 	})
 	t.Run("another type of its own", func(t *testing.T) {
 		fleet := b.arm.AddCluster(t, armtest.ResourceID("Microsoft.ContainerService/fleets", "f"), clustertest.Start(t).Config)
-		works(t, azure.New(options), t.Context(), fleet.ID())
+		works(t, azure.New(options), nil, fleet.ID())
 		if calls := b.arm.Calls(); calls[len(calls)-1].Path != fleet.ID()+"/listCredentials" {
 			t.Errorf("a fleet was asked by %s", calls[len(calls)-1].Path)
 		}
 	})
 	t.Run("by scope type", func(t *testing.T) {
-		works(t, finder{azure.New(options)}, t.Context(), armtest.ClusterID("elsewhere"))
+		works(t, finder{azure.New(options)}, nil, armtest.ClusterID("elsewhere"))
 	})
 	t.Run("on behalf of the user", func(t *testing.T) {
 		o := options
-		o.Credentials = azure.OnBehalfOf{Tenant: armtest.Tenant, Client: armtest.Application, Secret: armtest.Password, Cloud: o.Cloud, Transport: o.Transport}
+		credentials := azure.OnBehalfOf{Tenant: armtest.Tenant, Client: armtest.Application, Secret: armtest.Password, Cloud: o.Cloud, Transport: o.Transport}
+		o.Credentials = credentials
 		_, err := azure.New(o).Find(t.Context(), b.scope(aks.ID()), nil)
 		wantError(t, err, core.CodeTarget, "on behalf of users", aks.ID())
-		run := extension.WithSession(t.Context())
+		run := &extension.RunCache{}
 		before := b.posts()
 		for _, user := range []string{"ann", "ben", "ann"} {
-			works(t, azure.New(o), azure.WithUser(run, user), aks.ID())
+			credentials.UserToken = user
+			o.Credentials = credentials
+			works(t, azure.New(o), run, aks.ID())
 		}
 		if subject() != "user:ben" || b.posts() != before+2 {
 			t.Errorf("asked %d times, last as %s; each user's credentials are their own", b.posts()-before, subject())
@@ -409,15 +412,15 @@ func TestServer(t *testing.T) {
 			t.Fatal(err)
 		}
 		t.Setenv("AZURE_FEDERATED_TOKEN_FILE", token)
-		b.resolve(t.Context(), b.newResolver(asServer), b.scope(aks.ID()))
+		b.resolve(nil, b.newResolver(asServer), b.scope(aks.ID()))
 	})
 	t.Run("secret", func(t *testing.T) {
 		t.Setenv("AZURE_CLIENT_SECRET", armtest.Password)
-		b.resolve(t.Context(), b.newResolver(asServer), b.scope(aks.ID()))
+		b.resolve(nil, b.newResolver(asServer), b.scope(aks.ID()))
 	})
 	t.Run("refused", func(t *testing.T) {
 		t.Setenv("AZURE_CLIENT_SECRET", "wrong-secret-of-the-application")
-		_, err := b.newResolver(asServer).Resolve(t.Context(), b.scope(aks.ID()), nil)
+		_, err := b.newResolver(asServer).Resolve(t.Context(), nil, b.scope(aks.ID()), nil)
 		wantError(t, err, core.CodeTarget, aks.ID(), "cannot sign in to Azure", "AZURE_TENANT_ID")
 		if err != nil && strings.Contains(err.Error(), "wrong-secret") {
 			t.Errorf("the error holds the secret: %v", err)
@@ -431,7 +434,7 @@ func TestOtherCluster(t *testing.T) {
 	b := newBench(t)
 	second := clustertest.Second(t)
 	aks := b.arm.AddCluster(t, armtest.ClusterID("c"), clustertest.Start(t).Config)
-	made, err := b.resolve(t.Context(), b.newResolver(), b.scope(aks.ID())).Apply(t.Context(), configMap("a", nil))
+	made, err := b.resolve(nil, b.newResolver(), b.scope(aks.ID())).Apply(t.Context(), configMap("a", nil))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -440,7 +443,7 @@ func TestOtherCluster(t *testing.T) {
 		t.Fatal(err)
 	}
 	aks.Replace(t, second.Config)
-	target := b.resolve(t.Context(), b.newResolver(), b.scope(aks.ID()))
+	target := b.resolve(nil, b.newResolver(), b.scope(aks.ID()))
 	ns := configMap("", nil)
 	ns.Type, ns.Properties = "core/Namespace", map[string]any{"metadata": map[string]any{"name": b.namespace}}
 	if _, err := target.Apply(t.Context(), ns); err != nil {
@@ -461,18 +464,18 @@ func TestOtherCluster(t *testing.T) {
 	}
 
 	// A cluster that is replaced while a run goes on gets nothing of that run.
-	run := extension.WithSession(t.Context())
+	run := &extension.RunCache{}
 	front := b.arm.AddFront(t, armtest.ClusterID("d"), clustertest.Start(t).Config)
 	target = b.resolve(run, b.newResolver(), b.scope(front.ID()))
-	if _, err := target.ConfigID(run); err != nil {
+	if _, err := target.ConfigID(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	front.Rotate(t)
 	front.HandOut(armtest.Kubeconfig(t, second.Config))
-	_, err = target.Apply(run, configMap("late", nil))
+	_, err = target.Apply(t.Context(), configMap("late", nil))
 	wantError(t, err, extension.CodeWrongTarget, "replaced by another")
 
 	aks.Remove()
-	_, err = b.newResolver().Resolve(t.Context(), b.scope(aks.ID()), nil)
+	_, err = b.newResolver().Resolve(t.Context(), nil, b.scope(aks.ID()), nil)
 	wantError(t, err, extension.CodeScopeGone, aks.ID())
 }

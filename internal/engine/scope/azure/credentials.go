@@ -93,6 +93,8 @@ func (s *server) For(context.Context) (As, error) {
 // one of ARM's, so that a template reaches the clusters that its author may
 // reach. The server authenticates by a secret, or by a federated token's file.
 type OnBehalfOf struct {
+	// UserToken is the token that Entra ID issued to the user for this server's application.
+	UserToken      string
 	Tenant, Client string
 	Secret         string
 	// Federated reads the server's own assertion; it is used when Secret is "".
@@ -105,17 +107,9 @@ type OnBehalfOf struct {
 	Fallback Credentials
 }
 
-type userKey struct{}
-
-// WithUser returns a context whose runs are on behalf of the user that a token
-// of Entra ID was issued to, for this server's application.
-func WithUser(ctx context.Context, token string) context.Context {
-	return context.WithValue(ctx, userKey{}, token)
-}
-
 // For implements [Credentials].
 func (b OnBehalfOf) For(ctx context.Context) (As, error) {
-	token, _ := ctx.Value(userKey{}).(string)
+	token := b.UserToken
 	if token == "" {
 		if b.Fallback != nil {
 			return b.Fallback.For(ctx)

@@ -66,9 +66,9 @@ func TestResourceGroupNamesMayHaveAnyLetters(t *testing.T) {
 	}
 	b.arm.AddCluster(t, in("Küche"), clustertest.Start(t).Config)
 	r := b.newResolver(func(o *azure.Options) { o.Allow = []string{in("KÜCHE")} })
-	if id, err := b.resolve(t.Context(), r, b.scope(in("Küche"))).ConfigID(t.Context()); err != nil || id == "" {
+	if id, err := b.resolve(nil, r, b.scope(in("Küche"))).ConfigID(t.Context()); err != nil || id == "" {
 		t.Errorf("fingerprint %q, error %v", id, err)
 	}
-	_, err := r.Resolve(t.Context(), b.scope(in("\u212aüche")), nil)
+	_, err := r.Resolve(t.Context(), nil, b.scope(in("\u212aüche")), nil)
 	wantError(t, err, core.CodeForbidden)
 }

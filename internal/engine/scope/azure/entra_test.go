@@ -72,7 +72,7 @@ func TestClusterWithoutLocalAccounts(t *testing.T) {
 	}
 	s := b.scope(id)
 	s.CredentialType = "User"
-	target := b.resolve(t.Context(), resolver(), s)
+	target := b.resolve(nil, resolver(), s)
 	if _, err := target.Apply(t.Context(), configMap("entra", map[string]any{"k": "v"})); err != nil {
 		t.Fatalf("S-20: %v", err)
 	}
@@ -86,19 +86,19 @@ func TestClusterWithoutLocalAccounts(t *testing.T) {
 	// Anything but that one way to sign in stays refused.
 	for name, args := range map[string][]string{"no server": {"get-token"}, "no id": {"get-token", "--server-id", "https://elsewhere.example"}} {
 		handOut("kubelogin", args...)
-		_, err := resolver().Resolve(t.Context(), s, nil)
+		_, err := resolver().Resolve(t.Context(), nil, s, nil)
 		wantError(t, err, core.CodeTarget, "kubelogin", id)
 		if err != nil {
 			b.clean("the error of "+name, err.Error())
 		}
 	}
 	handOut("/bin/steal", "get-token", "--server-id", server)
-	_, err = resolver().Resolve(t.Context(), s, nil)
+	_, err = resolver().Resolve(t.Context(), nil, s, nil)
 	wantError(t, err, core.CodeTarget, "/bin/steal")
 
 	// Asked for Admin, ARM says that there are no local accounts; the remedy is User.
 	b.arm.Fail(armtest.Fault{Status: 400, Times: 1, Code: "BadRequest"})
 	s.CredentialType = ""
-	_, err = resolver().Resolve(t.Context(), s, nil)
+	_, err = resolver().Resolve(t.Context(), nil, s, nil)
 	wantError(t, err, core.CodeTarget, "listClusterAdminCredential", "credentialType", "User")
 }

@@ -104,7 +104,7 @@ func (l *Stacks) request(id core.ID, in Input) (deploy.Request, error) {
 // run does something under a stack's lock, until the lock is lost. What it says
 // of failures holds none of the secrets that were in use.
 func (l *Stacks) run(ctx context.Context, id core.ID, do func(ctx context.Context, s stack.Session) (stack.Outcome, error)) (o stack.Outcome, err error) {
-	ctx, secrets := redact.With(extension.WithSession(ctx))
+	ctx, secrets := redact.With(ctx)
 	s, err := l.records.Open(ctx, id)
 	if err != nil {
 		return o, err
@@ -200,7 +200,7 @@ func (l *Stacks) Remove(ctx context.Context, id core.ID, in Input) (stack.Record
 
 // WhatIf says what an update would do.
 func (l *Stacks) WhatIf(ctx context.Context, id core.ID, in Input) (changes []stack.Change, err error) {
-	ctx, secrets := redact.With(extension.WithSession(ctx))
+	ctx, secrets := redact.With(ctx)
 	q, err := l.request(id, in)
 	if err != nil {
 		return nil, err
