@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"os/signal"
 	"path/filepath"
@@ -134,28 +135,12 @@ nodes are Ready and untainted), it prints a line KUBECONFIG=PATH. A component th
 	}
 	opts.Executable, opts.RealNodePrograms = self, filepath.Join(filepath.Dir(self), "realnode")
 	signal.Ignore(syscall.SIGPIPE) // a reader that closed our output after the ready line must not end the cluster
-	var ctx context.Context
-	ctx, opts.Kill = stopped()
+	ctx, cancel := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM, syscall.SIGQUIT)
+	defer cancel()
+	kill, cancelKill := signal.NotifyContext(context.Background(), syscall.SIGQUIT)
+	defer cancelKill()
+	opts.Kill = kill.Done()
 	return cluster.Up(ctx, opts)
-}
-
-// stopped follows the signals that end a cluster: ctx ends with the first of them, and kill is closed by SIGQUIT.
-func stopped() (ctx context.Context, kill <-chan struct{}) {
-	ctx, cancel := context.WithCancel(context.Background())
-	at := make(chan os.Signal, 8)
-	signal.Notify(at, syscall.SIGINT, syscall.SIGTERM, syscall.SIGQUIT)
-	closed := make(chan struct{})
-	go func() {
-		killed := false
-		for s := range at {
-			if s == syscall.SIGQUIT && !killed {
-				killed = true
-				close(closed)
-			}
-			cancel()
-		}
-	}()
-	return ctx, closed
 }
 
 func stop(args []string) error {
@@ -172,9 +157,7 @@ func stop(args []string) error {
 	if err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), *limit)
-	defer cancel()
-	err = state.Stop(ctx, path)
+	err = state.Stop(path, *limit)
 	if errors.Is(err, state.ErrNotRunning) {
 		fmt.Println(err)
 		return nil
@@ -222,20 +205,10 @@ func printVersion(args []string) error {
 	return nil
 }
 
-func splitAll(values []string) []string {
-	var out []string
-	for _, v := range values {
-		out = append(out, strings.Fields(v)...)
-	}
-	return out
-}
+func splitAll(values []string) []string { return strings.Fields(strings.Join(values, " ")) }
 
 func usage(w *os.File) {
-	names := make([]string, 0, len(upstream))
-	for name := range upstream {
-		names = append(names, name)
-	}
-	slices.Sort(names)
+	names := slices.Sorted(maps.Keys(upstream))
 	fmt.Fprintf(w, `devcluster is a real Kubernetes control plane in one program, for tests, demos and development.
 
   devcluster up --state DIR      start a cluster and keep it running; DIR/admin.kubeconfig is the way in

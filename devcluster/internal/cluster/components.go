@@ -7,9 +7,9 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/radial-project/radial/devcluster/internal/process"
 	"github.com/radial-project/radial/devcluster/internal/realnode"
 	"github.com/radial-project/radial/devcluster/internal/state"
+	"github.com/radial-project/radial/internal/platform/process"
 )
 
 // Names of the components: of their sub-command, their process and their log alike.
@@ -138,7 +138,7 @@ func (c components) realNode(claim *os.File) process.Spec {
 	s := c.spec(realNodeName, "--first-process",
 		"--data="+node.Data, "--programs="+node.Programs, "--ca="+node.CAFile,
 		"--kubelet-kubeconfig="+node.KubeletKubeconfig, "--proxy-kubeconfig="+node.ProxyKubeconfig)
-	s.Inherit, s.Namespaces, s.Grace = claim, syscall.CLONE_NEWPID|syscall.CLONE_NEWNS, realNodeGrace
+	s.Inherit, s.Attr.Cloneflags, s.Grace = claim, syscall.CLONE_NEWPID|syscall.CLONE_NEWNS, realNodeGrace
 	s.Notify = true // The node reports restarts of its programs.
 	return s
 }

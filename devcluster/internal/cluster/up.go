@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -12,13 +13,11 @@ import (
 	"k8s.io/client-go/tools/clientcmd"
 
 	"github.com/radial-project/radial/devcluster/internal/fakenode"
-	"github.com/radial-project/radial/devcluster/internal/process"
 	"github.com/radial-project/radial/devcluster/internal/realnode"
 	"github.com/radial-project/radial/devcluster/internal/state"
+	"github.com/radial-project/radial/internal/platform/atomicfile"
+	"github.com/radial-project/radial/internal/platform/process"
 )
-
-// startPatience is how often a component may die while the cluster starts.
-const startPatience = 3
 
 // Up starts a cluster and keeps it running until ctx ends; then it stops everything and returns nil.
 func Up(ctx context.Context, opts Options) error {
@@ -73,47 +72,28 @@ func (u *up) run(ctx context.Context) (err error) {
 		}
 		defer func() { err = errors.Join(err, release()) }() // runs after the components have ended
 	}
-	u.sup = process.New(process.Config{Logs: u.dir.Logs(), Report: u.report, Backoff: process.DefaultBackoff, Patience: startPatience})
-	over := make(chan struct{})
-	defer close(over)
-	go func() {
-		select {
-		case <-u.opts.Kill:
-			u.sup.Kill()
-		case <-over:
-		}
-	}()
+	var starting context.Context
+	u.sup, starting = process.NewSupervisor(ctx, process.Config{Logs: u.dir.Logs(), Report: u.report, Kill: u.opts.Kill})
 	defer func() {
 		stopping := time.Now()
 		u.sup.Shutdown()
 		u.report("stopped in %s", time.Since(stopping).Round(time.Millisecond))
 	}()
-
-	// A component that cannot start ends the waiting of the steps below.
-	starting, abort := context.WithCancelCause(ctx)
-	defer abort(nil)
-	go func() {
-		select {
-		case err := <-u.sup.Failed():
-			abort(err)
-		case <-starting.Done():
-		}
-	}()
 	if err := u.start(starting); err != nil {
 		if ctx.Err() != nil { // asked to stop while starting
 			return nil
 		}
-		return err
+		return cmp.Or(context.Cause(starting), err) // A component that cannot start cancels the other steps.
 	}
 	if u.opts.Node == NodeReal {
 		stop := u.startAddons(ctx)
 		defer stop()
 	}
-	u.sup.Settled()
+	u.sup.Started()
 	u.report("ready after %s: %s", u.age(), server)
 	// The file before the line: who reads the line finds the file.
 	if u.opts.ReadyFile != "" {
-		if err := state.WriteFile(u.opts.ReadyFile, []byte(u.dir.AdminKubeconfig()+"\n"), 0o600); err != nil {
+		if err := atomicfile.Write(u.opts.ReadyFile, []byte(u.dir.AdminKubeconfig()+"\n"), 0o600); err != nil {
 			return fmt.Errorf("ready file: %w", err)
 		}
 		defer func() { err = errors.Join(err, removeReadyFile(u.opts.ReadyFile)) }()
@@ -130,7 +110,7 @@ func (u *up) start(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := u.waitReported(ctx, etcd, etcdName); err != nil {
+	if err := etcd.WaitReady(ctx, etcdLimit); err != nil {
 		return err
 	}
 	if _, err := u.sup.Start(u.parts.apiServer()); err != nil {
@@ -141,11 +121,11 @@ func (u *up) start(ctx context.Context) error {
 	}
 	u.report("API server ready after %s", u.age())
 	if err := bootstrap(ctx, u.client); err != nil {
-		return cause(ctx, err)
+		return err
 	}
 	nodes := u.nodeNames()
 	if err := pruneNodes(ctx, u.client, nodes); err != nil {
-		return cause(ctx, err)
+		return err
 	}
 	if !u.opts.NoController {
 		if _, err := u.sup.Start(u.parts.controllerManager()); err != nil {
@@ -176,7 +156,7 @@ func (u *up) startNodes(ctx context.Context) error {
 		return u.startRealNode(ctx)
 	}
 	if err := withdrawAPI(ctx, u.client); err != nil {
-		return cause(ctx, err)
+		return err
 	}
 	if u.opts.FakeNodes == 0 {
 		return nil
@@ -197,7 +177,7 @@ func (u *up) startRealNode(ctx context.Context) (err error) {
 		return err
 	}
 	if err := publishAPI(ctx, u.client, realnode.Address, u.parts.port); err != nil {
-		return cause(ctx, err)
+		return err
 	}
 	_, err = u.sup.Start(u.parts.realNode(u.host.LockFile()))
 	return err
@@ -231,33 +211,12 @@ func (u *up) nodeNames() []string {
 	return names
 }
 
-func (u *up) waitReported(ctx context.Context, p *process.Process, name string) error {
-	timer := time.NewTimer(etcdLimit)
-	defer timer.Stop()
-	select {
-	case <-p.Ready():
-		return nil
-	case <-ctx.Done():
-		return context.Cause(ctx)
-	case <-timer.C:
-		return fmt.Errorf("%s did not say within %s that it serves (log: %s/%s.log)", name, etcdLimit, u.dir.Logs(), name)
-	}
-}
-
 // report tells a person what happened, one line at a time.
 func (u *up) report(format string, args ...any) {
 	fmt.Fprintf(u.opts.Out, "devcluster: "+format+"\n", args...)
 }
 
 func (u *up) age() time.Duration { return time.Since(u.begun).Round(time.Millisecond) }
-
-// cause prefers the reason why ctx ended to the error that its end made elsewhere.
-func cause(ctx context.Context, err error) error {
-	if c := context.Cause(ctx); c != nil {
-		return c
-	}
-	return err
-}
 
 func removeReadyFile(path string) error {
 	if path == "" {

@@ -19,7 +19,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/radial-project/radial/devcluster/internal/state"
+	"github.com/radial-project/radial/internal/platform/atomicfile"
 )
 
 const (
@@ -80,10 +80,10 @@ func LoadAuthority(dir, name string) (*Authority, error) {
 	}
 	a := &Authority{cert: cert, key: key, pem: certPEM(der)}
 	// The key goes first: a certificate without its key would be taken for damage, a key alone is replaced.
-	if err := state.WriteFile(keyPath, keyPEM, 0o600); err != nil {
+	if err := atomicfile.Write(keyPath, keyPEM, 0o600); err != nil {
 		return nil, err
 	}
-	return a, state.WriteFile(certPath, a.pem, 0o644)
+	return a, atomicfile.Write(certPath, a.pem, 0o644)
 }
 
 // PEM is the authority's certificate.
@@ -118,8 +118,8 @@ func (a *Authority) IssueFiles(dir, name string, s Subject) error {
 		return err
 	}
 	return errors.Join(
-		state.WriteFile(filepath.Join(dir, name+".key"), pair.Key, 0o600),
-		state.WriteFile(filepath.Join(dir, name+".crt"), pair.Cert, 0o644))
+		atomicfile.Write(filepath.Join(dir, name+".key"), pair.Key, 0o600),
+		atomicfile.Write(filepath.Join(dir, name+".crt"), pair.Cert, 0o644))
 }
 
 // EnsureSigningKey makes the key pair NAME.key, NAME.pub in dir unless it is there: service account tokens
@@ -139,10 +139,10 @@ func EnsureSigningKey(dir, name string) error {
 	if err != nil {
 		return err
 	}
-	if err := state.WriteFile(filepath.Join(dir, name+".key"), keyPEM, 0o600); err != nil {
+	if err := atomicfile.Write(filepath.Join(dir, name+".key"), keyPEM, 0o600); err != nil {
 		return err
 	}
-	return state.WriteFile(pubPath, pem.EncodeToMemory(&pem.Block{Type: "PUBLIC KEY", Bytes: der}), 0o644)
+	return atomicfile.Write(pubPath, pem.EncodeToMemory(&pem.Block{Type: "PUBLIC KEY", Bytes: der}), 0o644)
 }
 
 func newKey() (*ecdsa.PrivateKey, []byte, error) {

@@ -4,7 +4,7 @@ import (
 	"k8s.io/client-go/tools/clientcmd"
 	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
 
-	"github.com/radial-project/radial/devcluster/internal/state"
+	"github.com/radial-project/radial/internal/platform/atomicfile"
 )
 
 // WriteKubeconfig issues a client certificate for the subject and writes a kubeconfig that holds it. The file
@@ -24,5 +24,5 @@ func (a *Authority) WriteKubeconfig(path, server string, s Subject) error {
 	if err != nil {
 		return err
 	}
-	return state.WriteFile(path, content, 0o600)
+	return atomicfile.Write(path, content, 0o600)
 }

@@ -10,7 +10,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/radial-project/radial/devcluster/internal/state"
+	"github.com/radial-project/radial/internal/platform/atomicfile"
+	"github.com/radial-project/radial/internal/platform/process"
 )
 
 // Host is this machine's claim on the one real node that it can have.
@@ -36,9 +37,8 @@ var sysctls = []string{
 
 // Claim takes the machine, waits for a node that is just dying, and undoes what one that was killed has left.
 func Claim(programs string, report func(format string, args ...any)) (*Host, error) {
-	lock, err := state.LockFile(lockPath)
-	var locked *state.LockedError
-	if errors.As(err, &locked) {
+	lock, err := process.Lock(lockPath)
+	if locked, ok := errors.AsType[*process.LockedError](err); ok && locked.Alive {
 		return nil, fmt.Errorf("pid %d runs a real node, and a machine can have only one: stop that cluster first", locked.PID)
 	}
 	if err != nil {
@@ -76,7 +76,7 @@ func (h *Host) Prepare(c Config) error {
 	if err != nil {
 		return err
 	}
-	if err := state.WriteFile(recordPath, content, 0o600); err != nil {
+	if err := atomicfile.Write(recordPath, content, 0o600); err != nil {
 		return err
 	}
 	if err := makeCgroups(); err != nil {

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/devcluster/internal/image"
-	"github.com/radial-project/radial/devcluster/internal/process"
+	"github.com/radial-project/radial/internal/platform/process"
 )
 
 // containerdLimit bounds the start of containerd, which takes well under a second.
@@ -63,24 +63,24 @@ func Run(ctx context.Context, c Config, out io.Writer) error {
 		return err
 	}
 	report := process.ReportToParent(out)
-	sup := process.New(process.Config{Logs: filepath.Join(c.Data, "logs"), Report: report, Backoff: process.DefaultBackoff, Patience: 5})
+	sup, running := process.NewSupervisor(ctx, process.Config{Logs: filepath.Join(c.Data, "logs"), Report: report, StartAttempts: 5})
 	defer sup.Shutdown()
+	if err := c.runPrograms(running, sup); ctx.Err() == nil {
+		return err
+	}
+	return nil // The node was asked to stop.
+}
+
+// runPrograms starts the node's programs and returns the cause of ctx once that is canceled.
+func (c Config) runPrograms(ctx context.Context, sup *process.Supervisor) error {
 	program := func(name string) string { return filepath.Join(c.Programs, name) }
 
 	containerd, err := sup.Start(process.Spec{Name: "containerd", Path: program("containerd"), Args: []string{"--config", filepath.Join(runDir, "containerd.toml")}, Notify: true})
 	if err != nil {
 		return err
 	}
-	timer := time.NewTimer(containerdLimit)
-	defer timer.Stop()
-	select {
-	case <-containerd.Ready():
-	case <-timer.C:
-		return fmt.Errorf("containerd did not say within %s that it serves", containerdLimit)
-	case err := <-sup.Failed():
+	if err := containerd.WaitReady(ctx, containerdLimit); err != nil {
 		return err
-	case <-ctx.Done():
-		return nil
 	}
 	if err := Load(ctx, c.Programs, image.Spec{Name: pauseImage, Files: map[string]string{"/pause": program("pause")}, Entrypoint: []string{"/pause"}}); err != nil {
 		return err
@@ -96,12 +96,8 @@ func Run(ctx context.Context, c Config, out io.Writer) error {
 			return err
 		}
 	}
-	select {
-	case err := <-sup.Failed():
-		return err
-	case <-ctx.Done():
-		return nil
-	}
+	<-ctx.Done()
+	return context.Cause(ctx)
 }
 
 // Load makes an image of local files and hands it to the node's containerd: an image without an engine and

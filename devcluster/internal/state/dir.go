@@ -3,11 +3,14 @@
 package state
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"path/filepath"
+	"time"
+
+	"github.com/radial-project/radial/internal/platform/process"
 )
 
 // Dir is a state directory that this process holds alone. The shape:
@@ -24,8 +27,7 @@ type Dir struct {
 	lock *os.File
 }
 
-// Open makes the directory if it is missing and locks it. When another process holds it, the error is a
-// *LockedError.
+// Open makes the directory if it is missing and locks it. It fails if another process holds the lock.
 func Open(path string) (*Dir, error) {
 	path, err := filepath.Abs(path)
 	if err != nil {
@@ -37,7 +39,12 @@ func Open(path string) (*Dir, error) {
 			return nil, fmt.Errorf("state directory: %w", err)
 		}
 	}
-	if d.lock, err = LockFile(d.lockPath()); err != nil {
+	d.lock, err = process.Lock(d.lockPath())
+	if locked, ok := errors.AsType[*process.LockedError](err); ok && locked.Alive {
+		return nil, fmt.Errorf("state directory %[1]s is in use by pid %[2]d: "+
+			"stop that cluster (devcluster stop --state %[1]s) or choose another --state", path, locked.PID)
+	}
+	if err != nil {
 		return nil, err
 	}
 	return d, nil
@@ -73,19 +80,28 @@ func (d *Dir) AdminKubeconfig() string { return filepath.Join(d.path, "admin.kub
 func (d *Dir) lockPath() string { return filepath.Join(d.path, "lock") }
 func (d *Dir) portPath() string { return filepath.Join(d.path, "port") }
 
-// WriteFile replaces a file in one step: a reader sees the old content or the new, never half of it.
-func WriteFile(path string, content []byte, mode fs.FileMode) error {
-	f, err := os.CreateTemp(filepath.Dir(path), "."+filepath.Base(path)+".*")
-	if err != nil {
-		return err
+// Port chooses and saves the API server's port. See [process.StablePort].
+func (d *Dir) Port(requested int) (int, error) {
+	port, err := process.StablePort(d.portPath(), requested)
+	if _, taken := errors.AsType[*process.PortTakenError](err); !taken {
+		return port, err
 	}
-	_, err = f.Write(content)
-	err = errors.Join(err, f.Chmod(mode), f.Close())
-	if err == nil {
-		err = os.Rename(f.Name(), path)
+	if requested == 0 {
+		return 0, fmt.Errorf("%w: stop it, or move this cluster with --port N; "+
+			"kubeconfigs from before name the old port and then need to be read anew", err)
 	}
-	if err != nil {
-		return errors.Join(err, os.Remove(f.Name()))
+	return 0, fmt.Errorf("%w: stop it, or choose another --port (0 picks a free one)", err)
+}
+
+// ErrNotRunning is returned by Stop when no cluster uses the directory.
+var ErrNotRunning = errors.New("no cluster is running on this state directory")
+
+// Stop stops the cluster that uses the directory at path, and waits up to limit for its last component to exit.
+func Stop(path string, limit time.Duration) error {
+	d := &Dir{path: path}
+	err := process.CheckLock(d.lockPath())
+	if locked, ok := errors.AsType[*process.LockedError](err); ok {
+		return process.StopOwner(locked.Path, locked.PID, limit)
 	}
-	return nil
+	return cmp.Or(err, ErrNotRunning)
 }

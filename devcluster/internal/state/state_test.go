@@ -1,14 +1,17 @@
 package state
 
 import (
-	"context"
 	"errors"
+	"fmt"
 	"net"
 	"os"
 	"os/exec"
 	"strconv"
 	"strings"
 	"testing"
+	"time"
+
+	"github.com/radial-project/radial/internal/platform/process"
 )
 
 func TestPortIsKept(t *testing.T) {
@@ -40,8 +43,8 @@ func TestPortIsKept(t *testing.T) {
 	}
 	defer l.Close()
 	taken := l.Addr().(*net.TCPAddr).Port
-	var err2 *PortTakenError
-	if _, err := d.Port(taken); !errors.As(err, &err2) || err2.Port != taken || err2.Kept {
+	var err2 *process.PortTakenError
+	if _, err := d.Port(taken); !errors.As(err, &err2) || err2.Port != taken || !strings.Contains(err.Error(), "another --port") {
 		t.Errorf("a port that is taken: %v", err)
 	}
 	if again, err := d.Port(0); err != nil || again != first {
@@ -62,8 +65,7 @@ func TestLockNamesItsHolder(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	var locked *LockedError
-	if _, err := Open(path); !errors.As(err, &locked) || locked.PID != os.Getpid() {
+	if _, err := Open(path); err == nil || !strings.Contains(err.Error(), fmt.Sprintf("in use by pid %d:", os.Getpid())) {
 		t.Fatalf("a second holder: %v, want a refusal that names pid %d", err, os.Getpid())
 	}
 	if err := d.Close(); err != nil {
@@ -122,7 +124,7 @@ func TestLockWaitsForDyingComponents(t *testing.T) {
 
 func TestStopWithoutCluster(t *testing.T) {
 	path := t.TempDir()
-	if err := Stop(context.Background(), path); !errors.Is(err, ErrNotRunning) {
+	if err := Stop(path, time.Minute); !errors.Is(err, ErrNotRunning) {
 		t.Errorf("a directory that never had one: %v", err)
 	}
 	d, err := Open(path)
@@ -132,7 +134,7 @@ func TestStopWithoutCluster(t *testing.T) {
 	if err := d.Close(); err != nil {
 		t.Fatal(err)
 	}
-	if err := Stop(context.Background(), path); !errors.Is(err, ErrNotRunning) {
+	if err := Stop(path, time.Minute); !errors.Is(err, ErrNotRunning) {
 		t.Errorf("a directory whose cluster has stopped: %v", err)
 	}
 }

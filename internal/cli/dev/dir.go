@@ -12,9 +12,11 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"strconv"
 	"strings"
 	"time"
+
+	"github.com/radial-project/radial/internal/platform/atomicfile"
+	"github.com/radial-project/radial/internal/platform/process"
 )
 
 // Dir is the path of a state directory. The shape:
@@ -137,40 +139,19 @@ func (d Dir) offered() (map[string]bool, error) {
 
 func (d Dir) writeOffered(set map[string]bool) error { return writeJSON(d.join("offered.json"), set) }
 
-func (d Dir) keptPort() (int, error) {
-	b, err := os.ReadFile(d.join("port"))
-	if errors.Is(err, fs.ErrNotExist) {
-		return 0, nil
+// port chooses and saves the control plane's port. See [process.StablePort].
+func (d Dir) port(requested int) (int, error) {
+	if requested < 0 || requested > 65535 {
+		return 0, fmt.Errorf("--port %d is not a port: choose one between 1 and 65535", requested)
 	}
-	if err != nil {
-		return 0, err
+	port, err := process.StablePort(d.join("port"), requested)
+	if _, taken := errors.AsType[*process.PortTakenError](err); !taken {
+		return port, err
 	}
-	port, err := strconv.Atoi(strings.TrimSpace(string(b)))
-	if err != nil || port < 1 || port > 65535 {
-		return 0, fmt.Errorf("%s does not hold a port: remove the file to let a new one be chosen", d.join("port"))
+	if requested == 0 {
+		return 0, fmt.Errorf("%w: end it, or move the control plane with --port N", err)
 	}
-	return port, nil
-}
-
-func (d Dir) writePort(port int) error {
-	return writeFile(d.join("port"), []byte(strconv.Itoa(port)+"\n"), 0o600)
-}
-
-// writeFile replaces a file in one step: a reader sees the old content or the new, never half of it.
-func writeFile(path string, content []byte, mode fs.FileMode) error {
-	f, err := os.CreateTemp(filepath.Dir(path), "."+filepath.Base(path)+".*")
-	if err != nil {
-		return err
-	}
-	_, err = f.Write(content)
-	err = errors.Join(err, f.Chmod(mode), f.Close())
-	if err == nil {
-		err = os.Rename(f.Name(), path)
-	}
-	if err != nil {
-		return errors.Join(err, remove(f.Name()))
-	}
-	return nil
+	return 0, fmt.Errorf("%w: end it, or choose another --port", err)
 }
 
 func writeJSON(path string, v any) error {
@@ -178,7 +159,7 @@ func writeJSON(path string, v any) error {
 	if err != nil {
 		return err
 	}
-	return writeFile(path, append(b, '\n'), 0o600)
+	return atomicfile.Write(path, append(b, '\n'), 0o600)
 }
 
 // remove removes a file that may be gone already.

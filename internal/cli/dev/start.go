@@ -1,12 +1,16 @@
 package dev
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"net"
 	"os"
+	"path/filepath"
+	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"k8s.io/client-go/rest"
@@ -16,6 +20,8 @@ import (
 	"github.com/radial-project/radial/internal/cli/setup"
 	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/platform/atomicfile"
+	"github.com/radial-project/radial/internal/platform/process"
 )
 
 // Limits of the steps of a start, on a machine under load. On an idle one a first start takes about five seconds.
@@ -23,6 +29,9 @@ const (
 	clusterLimit = 3 * time.Minute
 	serverLimit  = time.Minute
 )
+
+// logRotateSize is the size from which a start begins a new log.
+const logRotateSize = 32 << 20
 
 // Options are what a start may be told.
 type Options struct {
@@ -77,32 +86,39 @@ func Run(ctx context.Context, o Options, report func(Event)) (err error) {
 		return err
 	}
 	note := func(s string) { report(Event{Note: s}) }
-	s := &supervisor{Options: o, dir: dir, programs: programs, port: port, report: report, note: note, keeper: newKeeper(dir.Logs(), lock, note)}
+	children, running := process.NewSupervisor(ctx, process.Config{
+		Logs: dir.Logs(), RotateSize: logRotateSize,
+		Report: func(format string, args ...any) { note(fmt.Sprintf(format, args...)) },
+	})
+	s := &supervisor{Options: o, dir: dir, lock: lock, programs: programs, port: port, report: report, note: note, children: children}
 	// What serves the children (their tokens) ends after them.
 	inner, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer func() {
-		s.keeper.shutdown()
+		children.Shutdown()
 		cancel()
 		err = errors.Join(err, dir.removeStatus())
 	}()
-	if err := s.start(ctx, inner); err != nil {
-		if ctx.Err() != nil {
-			return nil // interrupted: nothing is wrong
-		}
+	if err := s.run(running, inner); ctx.Err() == nil {
 		return err
 	}
-	s.keeper.settled.Store(true)
-	status := Status{PID: os.Getpid(), Version: core.Version, Node: o.Node, ServerURL: s.url(), Kubeconfig: dir.Kubeconfig(), Ready: time.Now().UTC()}
-	if err := dir.writeStatus(status); err != nil {
+	return nil // An interruption is not a failure.
+}
+
+// run starts everything, reports that it is ready, and returns the cause of ctx once that is canceled.
+func (s *supervisor) run(ctx, life context.Context) error {
+	if err := s.start(ctx, life); err != nil {
 		return err
 	}
-	report(Event{Ready: &status})
-	select {
-	case <-ctx.Done():
-		return nil
-	case err := <-s.keeper.failed:
+	s.children.Started()
+	status := Status{
+		PID: os.Getpid(), Version: core.Version, Node: s.Node, ServerURL: s.url(), Kubeconfig: s.dir.Kubeconfig(), Ready: time.Now().UTC(),
+	}
+	if err := s.dir.writeStatus(status); err != nil {
 		return err
 	}
+	s.report(Event{Ready: &status})
+	<-ctx.Done()
+	return context.Cause(ctx)
 }
 
 type supervisor struct {
@@ -110,7 +126,8 @@ type supervisor struct {
 	dir      Dir
 	programs programs
 	port     int
-	keeper   *keeper
+	lock     *os.File
+	children *process.Supervisor
 	report   func(Event)
 	note     func(string)
 	admin    *rest.Config
@@ -141,11 +158,26 @@ func (s *supervisor) start(ctx, life context.Context) error {
 		s.report(Event{Step: step.name})
 		done, err := step.do(ctx, life)
 		if err != nil {
-			return fmt.Errorf("%s: %w", step.name, err)
+			return fmt.Errorf("%s: %w", step.name, cmp.Or(context.Cause(ctx), err))
 		}
 		s.report(Event{Step: step.name, Done: fmt.Sprintf("%s (%.1f s)", done, time.Since(began).Seconds())})
 	}
 	return nil
+}
+
+// startProgram starts one of Radial's programs and waits until it is ready.
+func (s *supervisor) startProgram(ctx context.Context, spec process.Spec, limit time.Duration) error {
+	spec.Name, spec.Inherit = filepath.Base(spec.Path), s.lock
+	spec.Args = append(spec.Args, "--ready-file", spec.ReadyFile)
+	// The programs are configured by flags alone. These variables in the user's shell are meant for clients.
+	spec.Env = slices.DeleteFunc(os.Environ(), func(v string) bool {
+		return strings.HasPrefix(v, "RADIAL_") || strings.HasPrefix(v, "KUBECONFIG=")
+	})
+	program, err := s.children.Start(spec)
+	if err != nil {
+		return err
+	}
+	return program.WaitReady(ctx, limit)
 }
 
 // startCluster starts the development cluster and copies its kubeconfig to where people look for it.
@@ -157,20 +189,15 @@ func (s *supervisor) startCluster(ctx, _ context.Context) (string, error) {
 	for _, mirror := range s.RegistryMirrors {
 		args = append(args, "--registry-mirror", mirror)
 	}
-	ready := s.dir.join("cluster.ready")
-	args = append(args, "--ready-file", ready)
-	c, err := s.keeper.start(program{name: "devcluster", path: s.programs.devcluster, args: args, readyFile: ready, grace: 40 * time.Second})
-	if err != nil {
-		return "", err
-	}
-	if err := c.await(ctx, clusterLimit); err != nil {
+	spec := process.Spec{Path: s.programs.devcluster, Args: args, ReadyFile: s.dir.join("cluster.ready"), Grace: 40 * time.Second}
+	if err := s.startProgram(ctx, spec, clusterLimit); err != nil {
 		return "", err
 	}
 	kubeconfig, err := os.ReadFile(s.dir.join("cluster", "admin.kubeconfig"))
 	if err != nil {
 		return "", err
 	}
-	if err := writeFile(s.dir.Kubeconfig(), kubeconfig, 0o600); err != nil {
+	if err := atomicfile.Write(s.dir.Kubeconfig(), kubeconfig, 0o600); err != nil {
 		return "", err
 	}
 	if s.admin, err = clientcmd.RESTConfigFromKubeConfig(kubeconfig); err != nil {
@@ -208,27 +235,21 @@ func (s *supervisor) install(ctx, life context.Context) (string, error) {
 }
 
 func (s *supervisor) startServer(ctx, _ context.Context) (string, error) {
-	ready := s.dir.join("server.ready")
-	c, err := s.keeper.start(program{
-		name: "radial-server", path: s.programs.server, grace: 15 * time.Second,
-		args: []string{
+	spec := process.Spec{
+		Path: s.programs.server, ReadyFile: s.dir.join("server.ready"), Grace: 15 * time.Second,
+		Args: []string{
 			"--developer-mode",
 			"--listen", s.address(),
 			"--store", s.dir.join("radial.db"),
 			"--key-file", s.dir.join("key"),
 			"--kubeconfig", s.dir.Identity(installation.ServerAccount + ".kubeconfig"),
 			"--cluster", core.LocalCluster,
-			"--ready-file", ready,
 		},
-		readyFile: ready,
-	})
-	if err != nil {
+	}
+	if err := s.startProgram(ctx, spec, serverLimit); err != nil {
 		return "", err
 	}
-	if err := c.await(ctx, serverLimit); err != nil {
-		return "", err
-	}
-	return s.url(), writeFile(s.dir.URLFile(), []byte(s.url()+"\n"), 0o644)
+	return s.url(), atomicfile.Write(s.dir.URLFile(), []byte(s.url()+"\n"), 0o644)
 }
 
 // defaults makes the default group and environment and registers the local recipes: each once, so that what
@@ -269,23 +290,17 @@ func (s *supervisor) defaults(ctx, _ context.Context) (string, error) {
 }
 
 func (s *supervisor) startController(ctx, _ context.Context) (string, error) {
-	ready := s.dir.join("controller.ready")
-	c, err := s.keeper.start(program{
-		name: "radial-controller", path: s.programs.controller, grace: 15 * time.Second,
-		args: []string{
+	spec := process.Spec{
+		Path: s.programs.controller, ReadyFile: s.dir.join("controller.ready"), Grace: 15 * time.Second,
+		Args: []string{
 			"--kubeconfig", s.dir.Identity(installation.ControllerAccount + ".kubeconfig"),
 			"--server", s.url(),
 			"--cluster", core.LocalCluster,
 			"--health-listen", "0", // nobody probes it: the supervisor sees its end
 			"--metrics-listen", "127.0.0.1:0",
-			"--ready-file", ready,
 		},
-		readyFile: ready,
-	})
-	if err != nil {
-		return "", err
 	}
-	if err := c.await(ctx, serverLimit); err != nil {
+	if err := s.startProgram(ctx, spec, serverLimit); err != nil {
 		return "", err
 	}
 	return "watches Deployments and Recipes", nil
@@ -293,10 +308,5 @@ func (s *supervisor) startController(ctx, _ context.Context) (string, error) {
 
 // awaitUse waits for what install began, so that whoever is told of a start that is ready waits for nothing more.
 func (s *supervisor) awaitUse(context.Context, context.Context) (string, error) {
-	select {
-	case err := <-s.usable: // it ends with the context of the start
-		return "Recipes are taken, rollouts are held", err
-	case err := <-s.keeper.failed:
-		return "", err
-	}
+	return "Recipes are taken, rollouts are held", <-s.usable // The wait ends with the context of the start.
 }

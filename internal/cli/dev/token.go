@@ -8,6 +8,8 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/radial-project/radial/internal/cli/setup"
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/platform/atomicfile"
 )
 
 // tokenLifetime is what is asked of the API server; a token is replaced after two thirds of what it granted.
@@ -50,14 +52,7 @@ func (i *identity) start(ctx context.Context) error {
 
 func (i *identity) keep(ctx context.Context, expires time.Time) {
 	wait := time.Until(expires) * 2 / 3
-	for {
-		timer := time.NewTimer(wait)
-		select {
-		case <-ctx.Done():
-			timer.Stop()
-			return
-		case <-timer.C:
-		}
+	for core.Sleep(ctx, wait) == nil {
 		next, err := i.renew(ctx)
 		if err != nil {
 			if ctx.Err() == nil {
@@ -76,5 +71,5 @@ func (i *identity) renew(ctx context.Context) (time.Time, error) {
 	if err != nil {
 		return time.Time{}, err
 	}
-	return expires, writeFile(i.tokenFile, []byte(token), 0o600)
+	return expires, atomicfile.Write(i.tokenFile, []byte(token), 0o600)
 }

@@ -1,6 +1,7 @@
 package process
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"net"
@@ -11,6 +12,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/radial-project/radial/internal/core"
 )
 
 const limit = time.Minute
@@ -54,12 +57,13 @@ func (r *reports) wait(t *testing.T, text string, n int) {
 	}
 }
 
-func newTest(t *testing.T) (*Supervisor, *reports) {
+func newTest(t *testing.T) (*Supervisor, *reports, context.Context) {
 	t.Helper()
 	r := &reports{more: make(chan struct{})}
-	s := New(Config{Logs: t.TempDir(), Report: r.add, Patience: 3, Backoff: Backoff{First: time.Millisecond, Max: 4 * time.Millisecond, Reset: time.Hour}})
+	s, ctx := NewSupervisor(t.Context(), Config{Logs: t.TempDir(), Report: r.add})
+	s.backoff = core.Backoff{Initial: time.Millisecond, Max: 4 * time.Millisecond}
 	t.Cleanup(s.Shutdown)
-	return s, r
+	return s, r, ctx
 }
 
 func shell(script string) Spec {
@@ -68,8 +72,8 @@ func shell(script string) Spec {
 
 func TestDeadComponentIsStartedAgain(t *testing.T) {
 	t.Parallel()
-	s, r := newTest(t)
-	s.Settled()
+	s, r, _ := newTest(t)
+	s.Started()
 	if _, err := s.Start(shell("exit 3")); err != nil {
 		t.Fatal(err)
 	}
@@ -77,27 +81,48 @@ func TestDeadComponentIsStartedAgain(t *testing.T) {
 	r.wait(t, "part started again", 4)
 }
 
-func TestHopelessStartGivesUp(t *testing.T) {
+func TestFailedStartupReportsExitStatusAndLog(t *testing.T) {
 	t.Parallel()
-	s, _ := newTest(t)
-	if _, err := s.Start(shell("echo flag provided but not defined; exit 2")); err != nil {
+	s, _, ctx := newTest(t)
+	p, err := s.Start(shell("echo flag provided but not defined; exit 2"))
+	if err != nil {
 		t.Fatal(err)
 	}
-	select {
-	case err := <-s.Failed():
-		for _, want := range []string{"part", "exit status 2", "flag provided but not defined"} {
-			if !strings.Contains(err.Error(), want) {
-				t.Errorf("the error does not say %q: %v", want, err)
-			}
+	err = p.WaitReady(ctx, limit)
+	for _, want := range []string{"part does not start", "exit status 2", "flag provided but not defined"} {
+		if err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("the error does not say %q: %v", want, err)
 		}
-	case <-time.After(limit):
-		t.Fatal("it never gives up")
+	}
+}
+
+func TestStaleReadyFileIsIgnored(t *testing.T) {
+	t.Parallel()
+	s, _, ctx := newTest(t)
+	ready, gate := filepath.Join(t.TempDir(), "ready"), fifo(t)
+	if err := os.WriteFile(ready, nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	spec := shell("read x <" + gate + "; echo >" + ready + "; exec sleep 1000")
+	spec.ReadyFile = ready
+	p, err := s.Start(spec)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := p.WaitReady(ctx, time.Millisecond); err == nil || !strings.Contains(err.Error(), "part was not ready") {
+		t.Fatalf("got %v, want a timeout", err)
+	}
+	if err := os.WriteFile(gate, []byte("go\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if err := p.WaitReady(ctx, limit); err != nil {
+		t.Fatal(err)
 	}
 }
 
 func TestMissingProgram(t *testing.T) {
 	t.Parallel()
-	s, _ := newTest(t)
+	s, _, _ := newTest(t)
 	_, err := s.Start(Spec{Name: "part", Path: filepath.Join(t.TempDir(), "absent")})
 	if !errors.Is(err, os.ErrNotExist) || !strings.Contains(err.Error(), "part") {
 		t.Errorf("got %v", err)
@@ -116,8 +141,7 @@ func fifo(t *testing.T) string {
 
 func TestStopOrderAndGrace(t *testing.T) {
 	t.Parallel()
-	r := &reports{more: make(chan struct{})}
-	s := New(Config{Logs: t.TempDir(), Report: r.add, Patience: 3, Backoff: DefaultBackoff})
+	s, r, _ := newTest(t)
 	trace, up := filepath.Join(t.TempDir(), "trace"), fifo(t)
 	polite := `trap 'kill $!; echo %[1]s >>` + trace + `; exit 0' TERM; sleep 1000 & echo up >` + up + `; wait`
 	for _, c := range []struct {
@@ -153,8 +177,9 @@ func TestKill(t *testing.T) {
 	for name, beforehand := range map[string]bool{"before the end": true, "while it waits for the end": false} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			r := &reports{more: make(chan struct{})}
-			s := New(Config{Logs: t.TempDir(), Report: r.add, Patience: 3, Backoff: DefaultBackoff})
+			s, _, _ := newTest(t)
+			kill := make(chan struct{})
+			s.cfg.Kill = kill
 			asked, up := fifo(t), fifo(t)
 			scripts := []string{`trap '' TERM; echo up >` + up + `; exec sleep 1000`}
 			if !beforehand {
@@ -172,14 +197,14 @@ func TestKill(t *testing.T) {
 			}
 			ended := make(chan struct{})
 			if beforehand {
-				s.Kill()
+				close(kill)
 			}
 			go func() { s.Shutdown(); close(ended) }()
 			if !beforehand {
 				if _, err := os.ReadFile(asked); err != nil { // the other one is asked next, and does not end
 					t.Fatal(err)
 				}
-				s.Kill()
+				close(kill)
 			}
 			select {
 			case <-ended:
@@ -192,19 +217,17 @@ func TestKill(t *testing.T) {
 
 func TestNotify(t *testing.T) {
 	t.Parallel()
-	s, _ := newTest(t)
+	s, _, _ := newTest(t)
 	p, err := s.Start(Spec{Name: "part", Path: os.Args[0], Args: []string{"-test.run", "^TestHelperNotify$"}, Notify: true, Env: []string{helperEnv + "=1"}})
 	if err != nil {
 		t.Fatal(err)
 	}
-	select {
-	case <-p.Ready():
-	case <-time.After(limit):
-		t.Fatal("its report did not arrive")
+	if err := p.WaitReady(t.Context(), limit); err != nil {
+		t.Fatal(err)
 	}
 }
 
-const helperEnv = "DEVCLUSTER_TEST_NOTIFY"
+const helperEnv = "RADIAL_TEST_NOTIFY"
 
 // TestHelperNotify is the component of TestNotify.
 func TestHelperNotify(t *testing.T) {
@@ -223,17 +246,17 @@ func TestHelperNotify(t *testing.T) {
 
 func TestLogsOfOneRun(t *testing.T) {
 	t.Parallel()
-	s, _ := newTest(t)
+	s, _, _ := newTest(t)
 	up := fifo(t)
 	for i := range 2 {
-		p, err := s.Start(shell(fmt.Sprintf("echo run %d; echo up >%s; exec sleep 1000", i, up)))
+		_, err := s.Start(shell(fmt.Sprintf("echo run %d; echo up >%s; exec sleep 1000", i, up)))
 		if err != nil {
 			t.Fatal(err)
 		}
 		if _, err := os.ReadFile(up); err != nil {
 			t.Fatal(err)
 		}
-		p.Stop()
+		s.Shutdown()
 	}
 	logs := s.cfg.Logs
 	now, err := os.ReadFile(filepath.Join(logs, "part.log"))
@@ -246,14 +269,5 @@ func TestLogsOfOneRun(t *testing.T) {
 	}
 	if strings.Contains(string(now), "run 0") || strings.Contains(string(old), "run 1") {
 		t.Errorf("log %q, log of the run before %q", now, old)
-	}
-}
-
-func TestBackoff(t *testing.T) {
-	b := Backoff{First: time.Second, Max: 10 * time.Second}
-	for attempt, want := range []time.Duration{1, 2, 4, 8, 10, 10} {
-		if got := b.Delay(attempt); got != want*time.Second {
-			t.Errorf("attempt %d: %s, want %s", attempt, got, want*time.Second)
-		}
 	}
 }

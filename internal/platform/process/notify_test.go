@@ -10,12 +10,12 @@ import (
 
 func TestReportsOfANestedSupervisorReachTheOuterOne(t *testing.T) {
 	lines := make(chan string, 1)
-	p := &Process{sup: &Supervisor{cfg: Config{Report: func(f string, args ...any) { lines <- fmt.Sprintf(f, args...) }}}}
+	p := &Program{sup: &Supervisor{cfg: Config{Report: func(f string, args ...any) { lines <- fmt.Sprintf(f, args...) }}}}
 	if err := p.listenNotify(); err != nil {
 		t.Fatal(err)
 	}
 	defer p.closeNotify()
-	t.Setenv("NOTIFY_SOCKET", p.socket)
+	t.Setenv("NOTIFY_SOCKET", p.notify.LocalAddr().String())
 	ReportToParent(io.Discard)("%s started again", "kubelet")
 	select {
 	case line := <-lines:

@@ -6,6 +6,7 @@ import (
 	"net"
 	"os"
 	"strings"
+	"sync"
 	"sync/atomic"
 )
 
@@ -14,7 +15,7 @@ var socketCount atomic.Int64
 // reportKey starts a notification that the supervisor passes on to Config.Report.
 const reportKey = "X_REPORT="
 
-// ReportToParent returns the Config.Report of a supervisor that is itself a component (Spec.Notify). Each line
+// ReportToParent returns the Config.Report of a supervisor that is itself supervised (Spec.Notify). Each line
 // goes to log and to the outer supervisor. It takes NOTIFY_SOCKET out of the environment that children inherit.
 func ReportToParent(log io.Writer) func(format string, args ...any) {
 	socket := os.Getenv("NOTIFY_SOCKET")
@@ -29,16 +30,17 @@ func ReportToParent(log io.Writer) func(format string, args ...any) {
 	}
 }
 
-// listenNotify opens the socket on which the component reports that it serves. An abstract name needs no
+// listenNotify opens the socket on which the program reports that it serves. An abstract name needs no
 // file, and so no path that could be too long for a socket.
-func (p *Process) listenNotify() error {
-	name := fmt.Sprintf("@devcluster/%d/%d", os.Getpid(), socketCount.Add(1))
+func (p *Program) listenNotify() error {
+	name := fmt.Sprintf("@radial/%d/%d", os.Getpid(), socketCount.Add(1))
 	conn, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Name: name, Net: "unixgram"})
 	if err != nil {
 		return fmt.Errorf("notify socket: %w", err)
 	}
-	p.notify, p.socket = conn, name
-	go func() { // until closeNotify; it keeps reading so that a later run of the component never blocks
+	p.notify, p.notified = conn, make(chan struct{})
+	ready := sync.OnceFunc(func() { close(p.notified) })
+	go func() { // until closeNotify; it keeps reading so that a later run of the program never blocks
 		buf := make([]byte, 4096)
 		for {
 			n, err := conn.Read(buf)
@@ -50,7 +52,7 @@ func (p *Process) listenNotify() error {
 					p.sup.cfg.Report("%s", report)
 				}
 				if line == "READY=1" {
-					p.readyOnce.Do(func() { close(p.ready) })
+					ready()
 				}
 			}
 		}
@@ -58,9 +60,8 @@ func (p *Process) listenNotify() error {
 	return nil
 }
 
-func (p *Process) closeNotify() error {
-	if p.notify == nil {
-		return nil
+func (p *Program) closeNotify() {
+	if p.notify != nil {
+		_ = p.notify.Close()
 	}
-	return p.notify.Close()
 }

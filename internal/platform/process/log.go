@@ -1,7 +1,6 @@
 package process
 
 import (
-	"errors"
 	"io"
 	"os"
 	"strings"
@@ -12,18 +11,8 @@ const (
 	tailBytes = 16 << 10
 )
 
-// rotate keeps the log of the run before as PATH.old, so that a log file is about one run.
-func rotate(path string) error {
-	err := os.Rename(path, path+".old")
-	if errors.Is(err, os.ErrNotExist) {
-		return nil
-	}
-	return err
-}
-
-// logTail is the end of the component's log with its path, for an error message.
-func (p *Process) logTail() string {
-	path := p.logPath()
+// LogTail returns the path and the last lines of a log, for an error message.
+func LogTail(path string) string {
 	text, err := tail(path)
 	if err != nil {
 		return "(its log cannot be read: " + err.Error() + ")"
@@ -48,5 +37,5 @@ func tail(path string) (string, error) {
 	}
 	lines := strings.Split(strings.TrimRight(string(b), "\n"), "\n")
 	lines = lines[max(0, len(lines)-tailLines):]
-	return "  " + strings.Join(lines, "\n  "), nil
+	return "    " + strings.Join(lines, "\n    "), nil
 }
