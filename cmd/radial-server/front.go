@@ -4,26 +4,24 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
-	"net"
 	"net/http"
-	"time"
+	"net/http/pprof"
 
 	"k8s.io/client-go/rest"
 	"k8s.io/klog/v2"
 
+	"github.com/radial-project/radial/internal/controlplane/armhttp"
 	"github.com/radial-project/radial/internal/controlplane/auth"
+	"github.com/radial-project/radial/internal/controlplane/auth/aggregation"
 	"github.com/radial-project/radial/internal/controlplane/auth/gateway"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/scope"
 )
 
-// door is what stands before the API: nothing in developer mode.
-type door struct{ *gateway.Front }
-
 // prepareFront returns the dependencies of the front that need no store.
 func prepareFront(ctx context.Context, c options, log *slog.Logger) (d gateway.Deps, err error) {
 	d.Log = log
-	if c.front.Developer() {
+	if c.developerMode {
 		d.Log.Warn("developer mode: the API is open to every program of this machine, without TLS and without authentication")
 		return d, nil
 	}
@@ -42,42 +40,23 @@ func prepareFront(ctx context.Context, c options, log *slog.Logger) (d gateway.D
 	return d, err
 }
 
-func openFront(ctx context.Context, c options, d gateway.Deps) (door, error) {
-	if c.front.Developer() {
-		return door{}, nil
+// extraRoutes returns the routes that --aggregate and --pprof add.
+func extraRoutes(c options) map[string]auth.Methods {
+	routes := map[string]auth.Methods{}
+	if c.front.Aggregate != "" && !c.developerMode {
+		routes = aggregation.Routes()
 	}
-	f, err := c.front.Open(ctx, d)
-	return door{f}, err
-}
-
-func (d door) before(h auth.API) http.Handler {
-	if d.Front == nil {
-		return h
+	if c.pprof {
+		mux := http.NewServeMux()
+		mux.HandleFunc("GET /debug/pprof/", pprof.Index)
+		mux.HandleFunc("GET /debug/pprof/profile", pprof.Profile)
+		mux.HandleFunc("GET /debug/pprof/trace", pprof.Trace)
+		mux.HandleFunc("GET /debug/pprof/symbol", pprof.Symbol)
+		profiles := auth.Methods{"GET": auth.RootOnly.To(func(w http.ResponseWriter, r *armhttp.Request) error {
+			mux.ServeHTTP(w, r.Request)
+			return nil
+		})}
+		routes["debug/pprof"], routes["debug/pprof/{profile}"] = profiles, profiles
 	}
-	return d.Handler(h)
-}
-
-func (d door) scheme() string {
-	if d.Front == nil {
-		return "http"
-	}
-	return "https"
-}
-
-func (d door) serve(web *http.Server, l net.Listener) error {
-	if d.Front == nil {
-		return web.Serve(l)
-	}
-	web.TLSConfig = d.TLS()
-	return web.ServeTLS(l, "", "")
-}
-
-// close writes the rest of the audit log.
-func (d door) close(timeout time.Duration) error {
-	if d.Front == nil {
-		return nil
-	}
-	ctx, cancel := context.WithTimeout(context.Background(), timeout)
-	defer cancel()
-	return d.Front.Close(ctx)
+	return routes
 }

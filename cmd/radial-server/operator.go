@@ -50,7 +50,7 @@ func newOperator(ctx context.Context, c options, log *slog.Logger) (*operator, e
 		}
 	}
 	if o.traced, err = telemetry.Exporting(ctx, "radial-server", log); err != nil {
-		_ = o.close()
+		o.close()
 		return nil, err
 	}
 	return o, nil
@@ -85,17 +85,16 @@ func (o *operator) serve(certs serving.Certificates) (stop func()) {
 }
 
 // close sends what is left of traces.
-func (o *operator) close() error {
+func (o *operator) close() {
 	if o.listener != nil {
 		_ = o.listener.Close()
 	}
 	if o.traced == nil {
-		return nil
+		return
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 	defer cancel()
 	if err := o.traced(ctx); err != nil {
 		o.log.Warn("the last traces could not be sent", "error", err.Error())
 	}
-	return nil
 }

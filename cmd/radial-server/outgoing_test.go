@@ -50,7 +50,7 @@ func TestFlagsDecideWhichAddressesUsersReach(t *testing.T) {
 			fetcher := templateFetcher(c.o)
 			_, err = fetcher.Fetch(t.Context(), oci.Reference{Path: host + "/r:1"})
 			want(c.templates, err)
-			_, err = deployments(c.o, fetcher, resolver, nil, nil).Link(t.Context(), template.Link{URI: server.URL})
+			_, err = deployments(c.o, fetcher, resolver, nil).Link(t.Context(), template.Link{URI: server.URL})
 			want(c.templates, err)
 		})
 	}

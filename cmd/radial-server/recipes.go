@@ -6,7 +6,6 @@ import (
 
 	"github.com/google/uuid"
 
-	"github.com/radial-project/radial/internal/controlplane/auth"
 	"github.com/radial-project/radial/internal/controlplane/confine"
 	"github.com/radial-project/radial/internal/controlplane/container"
 	"github.com/radial-project/radial/internal/controlplane/manifest"
@@ -49,9 +48,8 @@ func recipes(c options, kept store.Reader, types *manifest.Registry, fetcher *oc
 }
 
 // deployments say what templates that are deployed by themselves are run with.
-// authorize is asked once the door stands.
-func deployments(c options, fetcher *oci.Fetcher, resolver extension.Resolver, policy *confine.Policy, authorize func() *auth.Authorizer) server.DeploymentOptions {
-	o := server.DeploymentOptions{
+func deployments(c options, fetcher *oci.Fetcher, resolver extension.Resolver, policy *confine.Policy) server.DeploymentOptions {
+	return server.DeploymentOptions{
 		Confine:  policy,
 		Resolver: resolver,
 		Base:     extension.Scope{Cluster: c.cluster},
@@ -59,14 +57,4 @@ func deployments(c options, fetcher *oci.Fetcher, resolver extension.Resolver, p
 			Hosts: c.templateHosts, Developer: c.developerMode, Fetcher: fetcher, Addresses: templateAddresses(c),
 		}),
 	}
-	if !c.developerMode {
-		o.Authorize = func(ctx context.Context, who auth.Identity, act auth.Act) error {
-			a := authorize()
-			if a == nil {
-				return core.Errorf(core.CodeUnavailable, "the server is still starting: try again")
-			}
-			return a.Allow(ctx, who, act)
-		}
-	}
-	return o
 }

@@ -7,11 +7,10 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
-	"net/http/pprof"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/go-logr/logr"
@@ -20,8 +19,11 @@ import (
 
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
 	"github.com/radial-project/radial/internal/controlplane/auth"
+	"github.com/radial-project/radial/internal/controlplane/auth/gateway"
+	"github.com/radial-project/radial/internal/controlplane/auth/serving"
 	"github.com/radial-project/radial/internal/controlplane/manifest"
 	"github.com/radial-project/radial/internal/controlplane/observe"
+	"github.com/radial-project/radial/internal/controlplane/project"
 	"github.com/radial-project/radial/internal/controlplane/server"
 	"github.com/radial-project/radial/internal/core"
 	extensions "github.com/radial-project/radial/internal/engine/extension/registry"
@@ -32,173 +34,200 @@ import (
 	"github.com/radial-project/radial/internal/store/seal"
 )
 
-// run serves until ctx ends, and then until what is under way has ended.
+// components are the parts of a running server, in the order in which they are opened.
+type components struct {
+	c            options
+	log          *slog.Logger
+	installation *project.Installation
+	listener     net.Listener
+	operator     *operator
+	gatewayDeps  gateway.Deps
+	startup      startup
+	feed         *changefeed.Broker
+	store        store.Store
+	now          func() time.Time
+	sealer       *seal.Sealer
+	types        *manifest.Registry
+	// gateway and authorizer are nil in developer mode.
+	gateway    *gateway.Front
+	authorizer *auth.Authorizer
+	server     *server.Server
+
+	// cleanups run in reverse order when the program ends, and add their errors to closeErrors.
+	cleanups    []func()
+	closeErrors error
+}
+
+// run serves until ctx ends, and then until the work in progress has ended.
 func run(ctx context.Context, c options, log *slog.Logger) (err error) {
-	installed, err := installation(c)
-	if err != nil {
+	p := &components{c: c, log: log, feed: changefeed.New(), types: manifest.NewRegistry(manifest.Builtin()...)}
+	if p.installation, err = installation(c); err != nil {
 		return err
 	}
-	ctrllog.SetLogger(logr.FromSlogHandler(log.Handler())) // for what follows services
-	// Then the address: a port that is taken is said before anything is made.
-	listener, err := net.Listen("tcp", c.listen)
-	if err != nil {
-		return fmt.Errorf("cannot listen on %s (%w): choose another address with --listen", c.listen, err)
+	ctrllog.SetLogger(logr.FromSlogHandler(log.Handler()))
+	for _, step := range []func(context.Context) error{p.listen, p.openStore, p.openGateway, p.openServer, p.serve} {
+		if err = step(ctx); err != nil {
+			break
+		}
 	}
-	defer listener.Close()
+	for _, cleanup := range slices.Backward(p.cleanups) {
+		cleanup()
+	}
+	return errors.Join(err, p.closeErrors)
+}
 
-	operator, err := newOperator(ctx, c, log)
-	if err != nil {
+func (p *components) onExit(cleanup func()) { p.cleanups = append(p.cleanups, cleanup) }
+
+// listen binds the addresses and serves the probes. It comes first, so that a port in use is reported before
+// anything is created.
+func (p *components) listen(ctx context.Context) (err error) {
+	if p.listener, err = net.Listen("tcp", p.c.listen); err != nil {
+		return fmt.Errorf("cannot listen on %s (%w): choose another address with --listen", p.c.listen, err)
+	}
+	p.onExit(func() { _ = p.listener.Close() })
+	if p.operator, err = newOperator(ctx, p.c, p.log); err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, operator.close()) }()
-
-	frontDeps, err := prepareFront(ctx, c, log)
-	if err != nil {
+	p.onExit(p.operator.close)
+	if p.gatewayDeps, err = prepareFront(ctx, p.c, p.log); err != nil {
 		return err
 	}
-	start := newStartup(operator.probes, c.developerMode, log)
-	stopProbes := operator.serve(frontDeps.Certificates)
-	defer stopProbes()
+	p.startup = newStartup(p.operator.probes, p.c.developerMode, p.log)
+	p.onExit(p.operator.serve(p.gatewayDeps.Certificates))
+	return nil
+}
 
-	broker := changefeed.New()
-	opened, err := awaitStore(ctx, start, func() (store.Store, error) {
-		return c.keptAt.Open(ctx, address.Options{Listener: broker.Publish, Hint: broker.Hint, Committed: operator.metrics.Committed, Log: log})
+// openStore opens the store and its encryption keys.
+func (p *components) openStore(ctx context.Context) error {
+	metrics := p.operator.metrics
+	opened, err := awaitStore(ctx, p.startup, func() (store.Store, error) {
+		return p.c.keptAt.Open(ctx, address.Options{Listener: p.feed.Publish, Hint: p.feed.Hint, Committed: metrics.Committed, Log: p.log})
 	})
 	if err != nil {
 		return err
 	}
-	kept := observe.NewStore(opened, operator.metrics, uuid.NewString())
-	defer func() { err = errors.Join(err, kept.Close()) }()
-	operator.metrics.Register(observe.Collect(kept))
-	operator.probes.Ready("store", kept.Writable)
-	key, err := c.key.open(ctx, c.kubeconfig)
+	observed := observe.NewStore(opened, metrics, uuid.NewString())
+	p.store, p.now = observed, store.ClockOf(opened)
+	p.onExit(func() { p.closeErrors = errors.Join(p.closeErrors, observed.Close()) })
+	metrics.Register(observe.Collect(observed))
+	p.operator.probes.Ready("store", observed.Writable)
+	key, err := p.c.key.open(ctx, p.c.kubeconfig)
 	if err != nil {
 		return err
 	}
-	sealer, err := awaitStore(ctx, start, func() (*seal.Sealer, error) { return seal.Open(ctx, kept, key) })
-	if err != nil {
+	if p.sealer, err = awaitStore(ctx, p.startup, func() (*seal.Sealer, error) { return seal.Open(ctx, observed, key) }); err != nil {
 		return err
 	}
-	sealer.Count(operator.metrics.Sealed)
-	types := manifest.NewRegistry(manifest.Builtin()...)
-	clusters, err := places(c, kept)
-	if err != nil {
-		return err
-	}
-	known, err := c.extensions.Open(extensions.Options{Base: clusters, Log: log})
-	if err != nil {
-		return err
-	}
-	defer known.Close()
-	resolver := observe.Resolver(known, operator.metrics)
-	fetcher := templateFetcher(c)
-	limited := c.limits.store(ctx, kept, c.developerMode, log)
-	defer limited.Stop()
-	var decides atomic.Pointer[auth.Authorizer]
-	policy := confinement(c, kept, decides.Load)
-	engine := recipes(c, kept, types, fetcher, resolver, policy, operator.metrics)
-	serverOptions := server.Options{
-		Store: limited, Feed: broker, Sealer: sealer, Recipes: engine, Types: types, Loopback: c.developerMode,
-		Deployments: deployments(c, fetcher, resolver, policy, decides.Load),
-		HealthOnly:  !c.api, Workless: !c.workers, Metrics: operator.metrics, Probes: operator.probes,
-		Log: log, Workers: c.maxOperations, Lease: c.lease, Deadline: c.deadline, Keys: c.key.keep(),
-		Installation: installed, RecipeDeadline: c.recipe, KeepOperations: c.keptHistory, KeepAudit: c.keptAudit,
-		MaxRequestsPerCaller: int(c.limits.requests), Now: store.ClockOf(opened),
-	}
-	s, err := awaitStore(ctx, start, func() (*server.Server, error) { return server.New(ctx, serverOptions) })
-	if err != nil {
-		return err
-	}
+	p.sealer.Count(metrics.Sealed)
+	return nil
+}
 
-	frontDeps.Store, frontDeps.Feed, frontDeps.Canonical = kept, broker, types.Canonical
-	door, err := openFront(ctx, c, frontDeps)
+// openGateway sets up authentication, roles and the audit log.
+func (p *components) openGateway(ctx context.Context) (err error) {
+	if p.c.developerMode {
+		return nil
+	}
+	deps := p.gatewayDeps
+	deps.Store, deps.Feed, deps.Canonical = p.store, p.feed, p.types.Canonical
+	if p.gateway, err = p.c.front.Open(ctx, deps); err != nil {
+		return err
+	}
+	p.onExit(func() {
+		ctx, cancel := context.WithTimeout(context.Background(), p.c.shutdown)
+		defer cancel()
+		p.closeErrors = errors.Join(p.closeErrors, p.gateway.Close(ctx))
+	})
+	p.operator.metrics.Register(p.gateway.Audit())
+	p.authorizer = p.gateway.Authorizer()
+	return nil
+}
+
+// openServer sets up extensions, recipes and the control plane.
+func (p *components) openServer(ctx context.Context) error {
+	c, metrics := p.c, p.operator.metrics
+	clusters, err := places(c, p.store)
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, door.close(c.shutdown)) }()
-	if door.Front != nil {
-		operator.metrics.Register(door.Audit())
-		decides.Store(door.Authorizer())
+	known, err := c.extensions.Open(extensions.Options{Base: clusters, Log: p.log})
+	if err != nil {
+		return err
 	}
-	web := &http.Server{
-		Handler: telemetry.Handler(operator.metrics, door.before(handler(c, s))),
+	p.onExit(func() { known.Close() })
+	limited := c.limits.store(ctx, p.store, c.developerMode, p.log)
+	p.onExit(limited.Stop)
+	resolver, fetcher, policy := observe.Resolver(known, metrics), templateFetcher(c), confinement(c, p.store, p.authorizer)
+	o := server.Options{
+		Store: limited, Feed: p.feed, Sealer: p.sealer, Types: p.types, Now: p.now,
+		Auth: p.authorizer, Loopback: c.developerMode, ExtraRoutes: extraRoutes(c), MaxRequestsPerCaller: int(c.limits.requests),
+		Recipes: recipes(c, p.store, p.types, fetcher, resolver, policy, metrics), Deployments: deployments(c, fetcher, resolver, policy),
+		HealthOnly: !c.api, Workless: !c.workers, Metrics: metrics, Probes: p.operator.probes,
+		Log: p.log, Workers: c.maxOperations, Lease: c.lease, Deadline: c.deadline, Keys: c.key.keep(),
+		Installation: p.installation, RecipeDeadline: c.recipe, KeepOperations: c.keptHistory, KeepAudit: c.keptAudit,
+	}
+	p.server, err = awaitStore(ctx, p.startup, func() (*server.Server, error) { return server.New(ctx, o) })
+	return err
+}
+
+// serve runs the API and the workers until ctx ends, and shuts them down in that order.
+func (p *components) serve(ctx context.Context) error {
+	var running sync.WaitGroup
+	defer running.Wait()
+	work, stopWork := context.WithCancel(context.WithoutCancel(ctx))
+	defer stopWork()
+	web := p.httpServer()
+	defer web.Close()
+
+	p.startup.report(nil)
+	if p.c.api {
+		p.operator.metrics.ServingAPI()
+	}
+	url, served := "http://"+p.listener.Addr().String(), make(chan error, 1)
+	if p.gateway == nil {
+		running.Go(func() { served <- web.Serve(p.listener) })
+	} else {
+		url, web.TLSConfig = "https://"+p.listener.Addr().String(), serving.Config(p.gatewayDeps.Certificates)
+		running.Go(func() { served <- web.ServeTLS(p.listener, "", "") })
+		running.Go(func() { p.gateway.Run(work) })
+	}
+	if p.c.workers {
+		p.operator.probes.Alive("workers", func(context.Context) error { return p.server.Working() })
+		running.Go(func() { p.server.Work(work) })
+	}
+	if p.c.readyFile != "" {
+		if err := announce(p.c.readyFile, url); err != nil {
+			return err
+		}
+		p.onExit(func() { _ = os.Remove(p.c.readyFile) })
+	}
+	p.log.Info("radial-server answers", "url", url, "version", core.Version, "store", p.c.keptAt.String(),
+		"api", p.c.api, "workers", p.c.workers, "cluster", p.c.cluster)
+
+	select {
+	case err := <-served:
+		return fmt.Errorf("the HTTP server ended: %w", err)
+	case <-ctx.Done():
+	}
+	p.log.Info("shutting down", "timeout", p.c.shutdown)
+	p.server.Stop() // Long polls and streams end, so that their clients ask the next process.
+	stopping, cancel := context.WithTimeout(context.Background(), p.c.shutdown)
+	defer cancel()
+	_ = web.Shutdown(stopping) // After the timeout, Close cuts the remaining connections.
+	return nil
+}
+
+func (p *components) httpServer() *http.Server {
+	return &http.Server{
+		Handler: telemetry.Handler(p.operator.metrics, p.server),
 		// ReadTimeout also covers bodies that no handler reads. Answers have deadlines
-		// of their own (package arm), since long polls and streams may last.
+		// of their own (package armhttp), since long polls and streams may last.
 		ReadTimeout:       armhttp.BodyTimeout,
 		ReadHeaderTimeout: 10 * time.Second,
 		IdleTimeout:       2 * time.Minute,
 		MaxHeaderBytes:    64 << 10,
-		ErrorLog:          slog.NewLogLogger(log.Handler(), slog.LevelDebug),
+		ErrorLog:          slog.NewLogLogger(p.log.Handler(), slog.LevelDebug),
 	}
-	url := door.scheme() + "://" + listener.Addr().String()
-	start.report(nil)
-	if c.api {
-		operator.metrics.ServingAPI()
-	}
-	var running sync.WaitGroup
-	served := make(chan error, 1)
-	running.Go(func() { served <- door.serve(web, listener) })
-	work, stopWork := context.WithCancel(context.WithoutCancel(ctx))
-	defer stopWork()
-	if c.workers {
-		operator.probes.Alive("workers", func(context.Context) error { return s.Working() })
-		running.Go(func() { s.Work(work) })
-	}
-	if door.Front != nil {
-		running.Go(func() { door.Run(work) })
-	}
-	if c.readyFile != "" {
-		if err := announce(c.readyFile, url); err != nil {
-			stopWork()
-			_ = web.Close()
-			running.Wait()
-			return err
-		}
-		defer os.Remove(c.readyFile)
-	}
-	log.Info("radial-server answers", "url", url, "version", core.Version, "store", c.keptAt.String(), "api", c.api, "workers", c.workers, "cluster", c.cluster)
-
-	select {
-	case err := <-served:
-		stopWork()
-		running.Wait()
-		return fmt.Errorf("the HTTP server ended: %w", err)
-	case <-ctx.Done():
-	}
-	log.Info("shutting down", "timeout", c.shutdown)
-	s.Stop() // held answers are given, so that their clients ask the next process
-	stopping, cancel := context.WithTimeout(context.Background(), c.shutdown)
-	defer cancel()
-	if err := web.Shutdown(stopping); err != nil {
-		_ = web.Close()
-	}
-	stopWork()
-	running.Wait()
-	return nil
 }
-
-// handler adds what only this program serves.
-func handler(c options, s *server.Server) auth.API {
-	if !c.pprof {
-		return s
-	}
-	mux := http.NewServeMux()
-	mux.Handle("/", s)
-	mux.HandleFunc("GET /debug/pprof/", pprof.Index)
-	mux.HandleFunc("GET /debug/pprof/profile", pprof.Profile)
-	mux.HandleFunc("GET /debug/pprof/trace", pprof.Trace)
-	mux.HandleFunc("GET /debug/pprof/symbol", pprof.Symbol)
-	return profiled{s, mux}
-}
-
-// profiled serves profiles beside an API. They are no routes of that API, so they
-// are for root alone.
-type profiled struct {
-	auth.API
-	mux *http.ServeMux
-}
-
-func (p profiled) ServeHTTP(w http.ResponseWriter, r *http.Request) { p.mux.ServeHTTP(w, r) }
 
 // announce writes the URL so that a reader sees all of it or no file.
 func announce(path, url string) error {

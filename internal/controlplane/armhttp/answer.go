@@ -214,12 +214,11 @@ const tokenSum = 8
 func (r *Request) tokenSum(after string) []byte {
 	h := sha256.New()
 	fmt.Fprintf(h, "%s\x00", strings.ToLower(strings.Join(r.Segments, "/")))
-	q := query(r.Request)
-	for _, name := range slices.Sorted(maps.Keys(q)) {
-		switch name := strings.ToLower(name); name {
+	for _, name := range slices.Sorted(maps.Keys(r.query)) {
+		switch name {
 		case "top", "skiptoken", "api-version":
 		default:
-			fmt.Fprintf(h, "%s=%s\x00", name, strings.ToLower(q.Get(name)))
+			fmt.Fprintf(h, "%s=%s\x00", name, strings.ToLower(r.query.Get(name)))
 		}
 	}
 	h.Write([]byte("\x00" + after))
@@ -231,7 +230,8 @@ func (r *Request) NextLink(next string) string {
 	if next == "" {
 		return ""
 	}
-	q := query(r.Request)
+	q := url.Values{}
+	maps.Copy(q, r.query)
 	q.Del("skiptoken")
 	q.Set("skipToken", base64.RawURLEncoding.EncodeToString(append(r.tokenSum(next), next...)))
 	path := ""

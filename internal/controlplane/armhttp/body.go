@@ -6,10 +6,10 @@ import (
 	"io"
 	"mime"
 	"net/http"
+	"slices"
 	"strings"
 	"time"
 
-	wire "github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/core"
 )
 
@@ -67,36 +67,10 @@ func checkMedia(header string, accepted []string) error {
 		return nil
 	}
 	media, params, err := mime.ParseMediaType(header)
-	if charset := params["charset"]; err == nil && (charset == "" || strings.EqualFold(charset, "utf-8")) {
-		for _, a := range accepted {
-			if media == a {
-				return nil
-			}
-		}
+	if charset := params["charset"]; err == nil && (charset == "" || strings.EqualFold(charset, "utf-8")) && slices.Contains(accepted, media) {
+		return nil
 	}
 	return core.Errorf(core.CodeMediaType, "the Content-Type %q is not supported: send %s in UTF-8", header, strings.Join(accepted, " or "))
-}
-
-// ReadPut reads the body of a PUT. Absent properties are an empty object. Each
-// check may refuse the body before it is decoded.
-func ReadPut(w http.ResponseWriter, r *Request, checks ...func(*Request, []byte) error) (wire.Put, error) {
-	var put wire.Put
-	body, err := ReadBody(w, r, MediaJSON)
-	if err != nil {
-		return put, err
-	}
-	for _, check := range checks {
-		if err := check(r, body); err != nil {
-			return put, err
-		}
-	}
-	if err := Decode(body, &put); err != nil {
-		return put, err
-	}
-	if put.Properties == nil {
-		put.Properties = map[string]any{}
-	}
-	return put, nil
 }
 
 // ReadObject reads a JSON object; an empty body is an empty object.

@@ -1,6 +1,7 @@
 package armhttp
 
 import (
+	"net/http/httptest"
 	"strings"
 	"testing"
 
@@ -54,5 +55,20 @@ func BenchmarkDecode(b *testing.B) {
 				}
 			}
 		})
+	}
+}
+
+func TestEveryReaderOfAPutGetsTheSameResult(t *testing.T) {
+	for body, want := range map[string]core.Code{
+		`{"location":"here"}`:                              "",
+		`{"location":"here","sku":{},"owner":{"later":1}}`: "",
+		`{"location":"here","propertis":{}}`:               core.CodeInvalidContent,
+	} {
+		r := &Request{Request: httptest.NewRequest("PUT", "/x", strings.NewReader(body))}
+		for range 2 {
+			if put, err := ReadPut(httptest.NewRecorder(), r); put.Location != "here" || core.CodeOf(err) != want {
+				t.Errorf("%s: got location %q and error %v, want code %q", body, put.Location, err, want)
+			}
+		}
 	}
 }

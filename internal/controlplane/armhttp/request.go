@@ -44,6 +44,12 @@ type Request struct {
 	APIVersion string
 	// Vars are the values of a route's {names}; see [Routes].
 	Vars map[string]string
+	// Author is the authenticated caller as resources record it. It is nil in developer mode.
+	Author *core.SystemData
+
+	query url.Values
+	// body is the result of the first call of ReadPut or ReadPatch.
+	body *resourceBody
 }
 
 // Parse takes the path of r apart. A segment that could not be part of an id,
@@ -74,18 +80,17 @@ func Parse(r *http.Request) (*Request, error) {
 			return nil, err
 		}
 	}
-	if q := r.URL.RawQuery; q != "" {
-		req.APIVersion = query(r).Get("api-version")
+	if r.URL.RawQuery != "" {
+		req.query = parseQuery(r)
+		req.APIVersion = req.query.Get("api-version")
 	}
 	return req, nil
 }
 
-// query parses the query once more than Values would: its names compare without
-// case, as those of the wire do.
-func query(r *http.Request) url.Values {
+// parseQuery returns the query parameters under their names in lower case.
+func parseQuery(r *http.Request) url.Values {
 	values := r.URL.Query()
-	// In an order that every reading of one request has: where a parameter is
-	// sent twice, who allows the request and who serves it must see the same.
+	// Sorting decides which value comes first when a parameter is sent in several spellings.
 	for _, name := range slices.Sorted(maps.Keys(values)) {
 		if lower := strings.ToLower(name); lower != name {
 			values[lower] = append(values[lower], values[name]...)
@@ -97,7 +102,7 @@ func query(r *http.Request) url.Values {
 
 // Query returns the first value of a query parameter; names compare without case.
 func (r *Request) Query(name string) string {
-	return query(r.Request).Get(strings.ToLower(name))
+	return r.query.Get(strings.ToLower(name))
 }
 
 func checkSegment(s string) error {
@@ -123,7 +128,12 @@ func (r *Request) ID() (core.ID, error) {
 	return core.ParseID("/" + strings.Join(r.Segments, "/"))
 }
 
-// URL returns the absolute URL of an id on this server, as the client reached
+// ParentID parses the path without its last segment, which names an action or a list.
+func (r *Request) ParentID() (core.ID, error) {
+	return core.ParseID("/" + strings.Join(r.Segments[:len(r.Segments)-1], "/"))
+}
+
+// URLOf returns the absolute URL of an id on this server, as the client reached
 // it.
 func (r *Request) URLOf(path string) string {
 	scheme := "http"
@@ -133,9 +143,11 @@ func (r *Request) URLOf(path string) string {
 	return scheme + "://" + r.Host + r.Base + path
 }
 
-// SystemData is what a front door says about who asks; nothing where it says
-// nothing that can be read.
+// SystemData returns the author of a write. Only without authentication may the client name one, in ARM's header.
 func (r *Request) SystemData() core.SystemData {
+	if r.Author != nil {
+		return *r.Author
+	}
 	var d core.SystemData
 	if header := r.Header.Get("x-ms-arm-resource-system-data"); header != "" && json.Unmarshal([]byte(header), &d) != nil {
 		return core.SystemData{}

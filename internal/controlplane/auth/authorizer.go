@@ -1,8 +1,8 @@
 package auth
 
 import (
+	"cmp"
 	"context"
-	"encoding/json"
 	"log/slog"
 	"net/http"
 	"time"
@@ -11,24 +11,82 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// Authorizer decides for work that goes on after its request has been answered,
-// such as a deployment: as whoever asked for it, and by the roles as they stand
-// when the work comes to it. A role that was taken away meanwhile does not count.
-type Authorizer struct{ h *handler }
+// Store is what decisions ask of the store.
+type Store interface {
+	Lister
+	Get(ctx context.Context, id core.ID) (core.Resource, *core.Operation, error)
+	Operation(ctx context.Context, id string) (core.Operation, error)
+}
 
-// NewAuthorizer returns an authorizer. Of the options, Authenticator and
-// StreamLimit are not used.
+// Options of an Authorizer. All but Log are required.
+type Options struct {
+	Authenticator *Authenticator
+	Assignments   *Assignments
+	// Root is asked when roles do not allow; see [ClusterReview].
+	Root  Review
+	Store Store
+	// Audit takes every decision; it must not block.
+	Audit func(audit.Record)
+	// Canonical names a type by its present name; manifest.Registry has it.
+	Canonical func(resourceType string) (string, bool)
+	Log       *slog.Logger
+}
+
+// Authorizer admits requests, and decides for work that continues after its request, such as a deployment.
+// Such work runs as its caller, with the roles that the caller has at the time of each step.
+type Authorizer struct{ o Options }
+
+// NewAuthorizer returns an authorizer.
 func NewAuthorizer(o Options) *Authorizer {
-	if o.Log == nil {
-		o.Log = slog.New(slog.DiscardHandler)
+	o.Log = cmp.Or(o.Log, slog.New(slog.DiscardHandler))
+	return &Authorizer{o: o}
+}
+
+// decide asks the roles and then who is root. It puts the resource of an
+// operation in place of the operation.
+func (h *Authorizer) decide(ctx context.Context, who Identity, w *want) (Decision, error) {
+	grants, unread := h.o.Assignments.Grants(ctx)
+	var d Decision
+	if unread == nil {
+		d = grants.Decide(who, w.Access)
+		if w.operation != "" && !(d.Allowed && d.Clusters == nil) && grants.Decide(who, Access{Verb: Discover}).Allowed {
+			op, err := h.o.Store.Operation(ctx, w.operation)
+			switch {
+			case core.IsCode(err, core.CodeNotFound):
+			case err != nil:
+				return d, err
+			default:
+				w.ID = op.ResourceID
+				d = grants.Decide(who, w.Access)
+			}
+		}
+		if d.Allowed && d.Clusters != nil && (w.Verb == Read || w.Verb == Secrets) {
+			var err error
+			if d, err = h.ofNamespace(ctx, who, w.Access, d); err != nil {
+				return d, err
+			}
+		}
+		if d.Allowed {
+			return d, nil
+		}
 	}
-	if o.Now == nil {
-		o.Now = time.Now
+	root, unknown := h.o.Root(ctx, who)
+	switch {
+	case root:
+		return Decision{Allowed: true, Role: Root, Reason: "root of the control plane"}, nil
+	case unread != nil:
+		return d, unread
+	case unknown != nil:
+		return d, unknown
 	}
-	if o.Canonical == nil {
-		o.Canonical = func(string) (string, bool) { return "", false }
-	}
-	return &Authorizer{h: &handler{o: o}}
+	return d, nil
+}
+
+// May reports whether who has an access, without auditing it. It is for finding
+// out how far an action that is already allowed may reach.
+func (h *Authorizer) May(ctx context.Context, who Identity, access Access) (bool, error) {
+	d, err := h.decide(ctx, who, &want{Access: access})
+	return d.Allowed, err
 }
 
 // Act is one thing that is done for somebody.
@@ -44,12 +102,11 @@ type Act struct {
 }
 
 // Allow returns nil when who may do it. The decision is audited.
-func (a *Authorizer) Allow(ctx context.Context, who Identity, act Act) error {
-	h := a.h
+func (h *Authorizer) Allow(ctx context.Context, who Identity, act Act) error {
 	access := h.effective(Access{act.Verb, act.ID})
 	act.Verb, act.ID = access.Verb, access.ID
 	record := audit.Record{
-		At: h.o.Now().UTC(), Request: act.Operation, Method: method(act.Verb), Source: "operation", Verb: string(act.Verb), ID: shown(act.ID),
+		At: time.Now().UTC(), Request: act.Operation, Method: method(act.Verb), Source: "operation", Verb: string(act.Verb), ID: shown(act.ID),
 		Principal: who.Principal().String(), Authentication: string(who.Method),
 	}
 	d, err := h.decide(ctx, who, &want{Access: access})
@@ -81,30 +138,4 @@ func method(v Verb) string {
 		return http.MethodPost
 	}
 	return http.MethodPut
-}
-
-// keptIdentity is an identity as an operation keeps it.
-type keptIdentity struct {
-	Name     string              `json:"name"`
-	UID      string              `json:"uid,omitempty"`
-	Groups   []string            `json:"groups,omitempty"`
-	Method   Method              `json:"method,omitempty"`
-	Extra    map[string][]string `json:"extra,omitempty"`
-	External bool                `json:"external,omitempty"`
-}
-
-// MarshalJSON writes an identity for an operation that goes on as its caller. It
-// holds nothing by which the caller proved who they are.
-func (i Identity) MarshalJSON() ([]byte, error) {
-	return json.Marshal(keptIdentity{i.Name, i.UID, i.Groups, i.Method, i.extra, i.external})
-}
-
-// UnmarshalJSON reads what MarshalJSON wrote.
-func (i *Identity) UnmarshalJSON(b []byte) error {
-	var k keptIdentity
-	if err := json.Unmarshal(b, &k); err != nil {
-		return err
-	}
-	*i = Identity{Name: k.Name, UID: k.UID, Groups: k.Groups, Method: k.Method, extra: k.Extra, external: k.External}
-	return nil
 }

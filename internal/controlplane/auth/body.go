@@ -1,9 +1,7 @@
 package auth
 
 import (
-	"bytes"
 	"context"
-	"io"
 	"net/http"
 
 	wire "github.com/radial-project/radial/api/arm"
@@ -13,7 +11,7 @@ import (
 
 // bound checks what the path does not tell: whose owners a body may name, and
 // what other resources.
-func (h *handler) bound(w http.ResponseWriter, r *armhttp.Request, who Identity, want want, d Decision) error {
+func (h *Authorizer) bound(w http.ResponseWriter, r *armhttp.Request, who Identity, want want, d Decision) error {
 	ctx := r.Context()
 	var put wire.Put
 	if want.body {
@@ -50,7 +48,7 @@ func (h *handler) bound(w http.ResponseWriter, r *armhttp.Request, who Identity,
 
 // checkOwner refuses an owner from a caller who is neither a controller nor governs
 // the plane: a resource has the rights of its owner's namespace.
-func (h *handler) checkOwner(ctx context.Context, who Identity, id core.ID, owner *wire.Owner) error {
+func (h *Authorizer) checkOwner(ctx context.Context, who Identity, id core.ID, owner *wire.Owner) error {
 	d, err := h.decide(ctx, who, &want{Access: Access{Govern, core.ID{Plane: id.Plane}}})
 	if err != nil || d.Allowed {
 		return err
@@ -59,29 +57,25 @@ func (h *handler) checkOwner(ctx context.Context, who Identity, id core.ID, owne
 		who.Principal(), owner.Cluster).WithTarget("owner")
 }
 
-// readBody reads a body ahead of the server behind, which reads it again. One that
-// cannot be decoded is empty here: it is refused behind, by the same decoder.
-func readBody(w http.ResponseWriter, r *armhttp.Request) (wire.Put, error) {
-	var put wire.Put
-	body, err := armhttp.ReadBody(w, r, armhttp.MediaJSON, armhttp.MediaMergePatch)
-	if err != nil {
-		return put, err
-	}
-	r.Body = io.NopCloser(bytes.NewReader(body))
+// readBody returns the parts of a body that take rights. A body that cannot be decoded is empty here: the handler
+// gets the same error from the request, and refuses it after its own checks of the path.
+func readBody(w http.ResponseWriter, r *armhttp.Request) (put wire.Put, err error) {
 	if r.Method == http.MethodPut {
-		if armhttp.Decode(body, &put) != nil {
-			put = wire.Put{}
-		}
+		put, err = armhttp.ReadPut(w, r)
+	} else {
+		var patch map[string]any
+		patch, err = armhttp.ReadPatch(w, r)
+		put.Properties, _ = patch["properties"].(map[string]any)
+	}
+	if core.IsCode(err, core.CodeInvalidContent) {
 		return put, nil
 	}
-	patch, _ := armhttp.DecodePatch(body)
-	put.Properties, _ = patch["properties"].(map[string]any)
-	return put, nil
+	return put, err
 }
 
 // checkLinks refuses the properties of a resource if they name another one that the
 // caller may not use.
-func (h *handler) checkLinks(ctx context.Context, who Identity, of core.ID, properties map[string]any) error {
+func (h *Authorizer) checkLinks(ctx context.Context, who Identity, of core.ID, properties map[string]any) error {
 	for _, l := range links(properties) {
 		d, err := h.decide(ctx, who, &want{Access: h.effective(l.Access)})
 		if err != nil {
@@ -100,7 +94,7 @@ func (h *handler) checkLinks(ctx context.Context, who Identity, of core.ID, prop
 
 // checkParents asks, for an application that the body brings into being, what
 // making it takes: naming one takes less.
-func (h *handler) checkParents(ctx context.Context, who Identity, properties map[string]any) error {
+func (h *Authorizer) checkParents(ctx context.Context, who Identity, properties map[string]any) error {
 	text, _ := properties["application"].(string)
 	id, err := core.ParseID(text)
 	if err != nil || !id.IsResource() {

@@ -15,7 +15,7 @@ import (
 // controllerWrite is a request that changes something, and that only the role
 // Controller allows.
 type controllerWrite struct {
-	*handler
+	*Authorizer
 	grants   *Grants
 	who      Identity
 	decision Decision
@@ -26,8 +26,8 @@ type controllerWrite struct {
 
 // checkController limits a write of a controller to what the namespace of its
 // object may do.
-func (h *handler) checkController(ctx context.Context, r *armhttp.Request, who Identity, id core.ID, put wire.Put, d Decision) (err error) {
-	w := controllerWrite{handler: h, who: who, decision: d, id: id}
+func (h *Authorizer) checkController(ctx context.Context, r *armhttp.Request, who Identity, id core.ID, put wire.Put, d Decision) (err error) {
+	w := controllerWrite{Authorizer: h, who: who, decision: d, id: id}
 	if !id.IsResource() {
 		return w.refuse("%s is no such resource", id)
 	}

@@ -12,8 +12,8 @@
 // cluster's own SubjectAccessReview decides one thing only: who is root, so
 // that somebody can make the first assignment.
 //
-// [Handler] stands before the control plane, in a process of its own rooms:
-// the server behind it needs to know nothing of roles, except to narrow lists
+// The server passes every request to [Authorizer.Admit] with the [Right] of its
+// endpoint. Handlers need to know nothing of roles, except to narrow lists
 // and streams to what the caller may see ([Viewer]).
 //
 // # Guarantees

@@ -116,11 +116,6 @@ func startAs(t *testing.T, names []string, cluster kubernetes.Interface, o auth.
 	sealer, err := seal.Open(ctx, db, key)
 	must(err)
 	types := manifest.NewRegistry(manifest.Builtin()...)
-	s, err := server.New(ctx, server.Options{Store: db, Feed: broker, Sealer: sealer, Types: types, Log: log})
-	must(err)
-
-	f.server = s
-
 	reviews := []auth.Review{auth.NamedRoots(roots)}
 	if cluster != nil {
 		o.Cluster = cluster
@@ -138,17 +133,22 @@ func startAs(t *testing.T, names []string, cluster kubernetes.Interface, o auth.
 	o.Log = log
 	a, err := auth.NewAuthenticator(o)
 	must(err)
-	handler := auth.Handler(aggregation.Handler(s), auth.Options{
+	authorizer := auth.NewAuthorizer(auth.Options{
 		Authenticator: a, Assignments: auth.NewAssignments(db, broker, nil), Root: auth.AnyReview(reviews...), Store: db,
 		Audit: f.audit.add, Canonical: types.Canonical, Log: log,
 	})
+	s, err := server.New(ctx, server.Options{
+		Store: db, Feed: broker, Sealer: sealer, Types: types, Log: log, Auth: authorizer, ExtraRoutes: aggregation.Routes(),
+	})
+	must(err)
+	f.server = s
 	f.own, err = serving.OpenOwn(ctx, serving.OwnOptions{Keep: serving.DirKeep{Dir: filepath.Join(dir, "tls")}, Names: names})
 	must(err)
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	must(err)
 	f.port = listener.Addr().(*net.TCPAddr).Port
 	f.url = "https://" + listener.Addr().String()
-	web := &http.Server{Handler: handler, ErrorLog: slog.NewLogLogger(log.Handler(), slog.LevelDebug)}
+	web := &http.Server{Handler: s, ErrorLog: slog.NewLogLogger(log.Handler(), slog.LevelDebug)}
 	work, stop := context.WithCancel(context.Background())
 	var running sync.WaitGroup
 	running.Go(func() { s.Work(work) })

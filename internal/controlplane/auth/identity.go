@@ -1,6 +1,7 @@
 package auth
 
 import (
+	"encoding/json"
 	"slices"
 	"strings"
 
@@ -77,4 +78,30 @@ func identityOf(u user.Info, m Method) Identity {
 // info is the identity in the words of k8s.io.
 func (i Identity) info() user.Info {
 	return &user.DefaultInfo{Name: i.Name, UID: i.UID, Groups: i.Groups, Extra: i.extra}
+}
+
+// keptIdentity is an identity as an operation keeps it.
+type keptIdentity struct {
+	Name     string              `json:"name"`
+	UID      string              `json:"uid,omitempty"`
+	Groups   []string            `json:"groups,omitempty"`
+	Method   Method              `json:"method,omitempty"`
+	Extra    map[string][]string `json:"extra,omitempty"`
+	External bool                `json:"external,omitempty"`
+}
+
+// MarshalJSON writes an identity for an operation that goes on as its caller. It
+// holds nothing by which the caller proved who they are.
+func (i Identity) MarshalJSON() ([]byte, error) {
+	return json.Marshal(keptIdentity{i.Name, i.UID, i.Groups, i.Method, i.extra, i.external})
+}
+
+// UnmarshalJSON reads what MarshalJSON wrote.
+func (i *Identity) UnmarshalJSON(b []byte) error {
+	var k keptIdentity
+	if err := json.Unmarshal(b, &k); err != nil {
+		return err
+	}
+	*i = Identity{Name: k.Name, UID: k.UID, Groups: k.Groups, Method: k.Method, extra: k.Extra, external: k.External}
+	return nil
 }

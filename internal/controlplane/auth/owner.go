@@ -53,7 +53,7 @@ func askers(who Identity, d Decision) []core.Namespace {
 
 // ofNamespace decides a read for the namespaces that a controller asks for. d is
 // the decision that the role Controller alone gave.
-func (h *handler) ofNamespace(ctx context.Context, who Identity, a Access, d Decision) (Decision, error) {
+func (h *Authorizer) ofNamespace(ctx context.Context, who Identity, a Access, d Decision) (Decision, error) {
 	grants, err := h.o.Assignments.Grants(ctx)
 	if err != nil {
 		return Decision{}, err
@@ -83,7 +83,7 @@ func clusterList(clusters []string) string {
 
 // readable returns nil when a namespace may have an access, NotFound when it may
 // learn that the resource does not exist, and Forbidden otherwise.
-func (h *handler) readable(ctx context.Context, grants *Grants, n core.Namespace, a Access) error {
+func (h *Authorizer) readable(ctx context.Context, grants *Grants, n core.Namespace, a Access) error {
 	if !a.ID.IsResource() {
 		if n.IsLocal() || len(a.ID.Scopes) == 0 || grants.toNamespace(n, a) {
 			return nil
@@ -105,7 +105,7 @@ func (h *handler) readable(ctx context.Context, grants *Grants, n core.Namespace
 		return core.Errorf(core.CodeForbidden, "%s belongs to an object of another namespace. A Recipe allows namespaces of its own cluster in spec.allowedNamespaces", a.ID).WithTarget(a.ID.String())
 	case grants.toNamespace(n, a):
 		return nil
-	case r.Owner.IsZero() && !isGoverned(r.ID.Type()):
+	case r.Owner.IsZero() && !Governs(r.ID.Type()):
 		app, claims := r.Application, ownsApplication
 		if application.IsApplication(r.ID.Type()) {
 			app, claims = r.ID, mayJoin
@@ -151,7 +151,7 @@ func grantAdvice(n core.Namespace, a Access) string {
 // have the name that the controller derives from cluster, environment and
 // application, and the namespace must have a claim to it. A group without
 // an application is made for the first namespace that asks.
-func (h *handler) madeFor(ctx context.Context, n core.Namespace, group, environment, app core.ID, claims claim) (bool, error) {
+func (h *Authorizer) madeFor(ctx context.Context, n core.Namespace, group, environment, app core.ID, claims claim) (bool, error) {
 	if environment.IsZero() || app.IsZero() || !app.Scope().Equal(group) ||
 		!group.Equal(core.GroupID(core.ImplicitGroup(n.Cluster, environment.Name(), app.Name()))) {
 		return false, nil

@@ -2,20 +2,13 @@ package auth
 
 import (
 	"net/http"
+	"slices"
 	"strings"
 
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
 	"github.com/radial-project/radial/internal/controlplane/quota"
 	"github.com/radial-project/radial/internal/core"
 )
-
-// API is a handler that can say which right a request takes before it serves it.
-type API interface {
-	http.Handler
-	// Right returns the right of the request's route, and fills the request's Vars.
-	// It is the zero Right for a request that has no route.
-	Right(r *armhttp.Request) Right
-}
 
 // Endpoint is the handler of a route and a method, with the right that it takes.
 type Endpoint struct {
@@ -37,6 +30,8 @@ type Methods = map[string]Endpoint
 // Right says who may call an endpoint. The zero Right is for root alone.
 type Right struct {
 	callers callers
+	// stream says that the response has no end.
+	stream bool
 	// want is the access that the caller's roles must allow.
 	want func(r *armhttp.Request) (want, error)
 }
@@ -55,6 +50,8 @@ func (right Right) To(serve armhttp.Handler) Endpoint { return Endpoint{Right: r
 
 // Rights that do not depend on an id.
 var (
+	// RootOnly is the zero Right.
+	RootOnly Right
 	// Public needs no authentication.
 	Public = Right{callers: everybody}
 	// Authenticated is for every authenticated caller, with or without a role.
@@ -65,8 +62,13 @@ var (
 	// AnyRole is for callers who have some role somewhere.
 	AnyRole = Right{want: func(*armhttp.Request) (want, error) { return want{Access: Access{Verb: Discover}}, nil }}
 	// Stream is AnyRole for an answer that lasts.
-	Stream = Right{want: func(*armhttp.Request) (want, error) { return want{Access: Access{Verb: Discover}, stream: true}, nil }}
+	Stream = Right{want: AnyRole.want, stream: true}
 )
+
+// Refuse is the right of an invalid request: it refuses every authenticated caller with err.
+func Refuse(err error) Right {
+	return Right{want: func(*armhttp.Request) (want, error) { return want{}, err }}
+}
 
 // scopeOf is the plane or the resource group in the variables of a route.
 func scopeOf(r *armhttp.Request) core.ID {
@@ -115,10 +117,9 @@ func AtResource(v Verb) Right {
 // id. An action that is not listed is for root alone.
 func Actions(verbs map[string]Verb) Right {
 	return Right{want: func(r *armhttp.Request) (want, error) {
-		last := len(r.Segments) - 1
 		for action, v := range verbs {
-			if strings.EqualFold(action, r.Segments[last]) {
-				id, err := core.ParseID("/" + strings.Join(r.Segments[:last], "/"))
+			if strings.EqualFold(action, r.Segments[len(r.Segments)-1]) {
+				id, err := r.ParentID()
 				return want{Access: Access{v, id}}, err
 			}
 		}
@@ -129,7 +130,7 @@ func Actions(verbs map[string]Verb) Right {
 var rootOnly = want{Access: Access{Verb: Administer}}
 
 // wanted returns the access that a request needs on a route with the given right.
-func (h *handler) wanted(r *armhttp.Request, right Right) (want, error) {
+func (h *Authorizer) wanted(r *armhttp.Request, right Right) (want, error) {
 	if right.want == nil {
 		return rootOnly, nil
 	}
@@ -143,12 +144,35 @@ func (h *handler) wanted(r *armhttp.Request, right Right) (want, error) {
 
 // effective resolves an alias of the id's type, and turns a change of a governed
 // type into Govern.
-func (h *handler) effective(a Access) Access {
+func (h *Authorizer) effective(a Access) Access {
 	if name, ok := h.o.Canonical(a.ID.Type()); ok {
 		a.ID = a.ID.WithType(name)
 	}
-	if (a.Verb == Write || a.Verb == Delete) && isGoverned(a.ID.Type()) {
+	if (a.Verb == Write || a.Verb == Delete) && Governs(a.ID.Type()) {
 		a.Verb = Govern
 	}
 	return a
+}
+
+// want is what a request asks for, as its route's [Right] says.
+type want struct {
+	Access
+	// operation names the operation whose resource decides, in place of ID.
+	operation string
+	// body says that the body may name owners and other resources.
+	body bool
+}
+
+// governed are the types that decide over others: with whose rights recipes
+// run, which recipes those are, and who may do what. All of System.* is, too.
+var governed = []string{
+	"applications.core/environments", "radius.core/environments", "radius.core/recipepacks",
+	"radius.core/terraformsettings", "radius.core/bicepsettings",
+	"radial.services/organizations", "radial.services/projects", "radial.services/retirednames",
+}
+
+// Governs reports whether a type decides over others: to write it takes Govern.
+func Governs(resourceType string) bool {
+	t := strings.ToLower(resourceType)
+	return strings.HasPrefix(t, "system.") || slices.Contains(governed, t)
 }

@@ -162,7 +162,7 @@ func TestParseAssignment(t *testing.T) {
 }
 
 func TestAliasOfAGovernedTypeTakesGovern(t *testing.T) {
-	h := handler{o: Options{Canonical: func(name string) (string, bool) {
+	h := Authorizer{o: Options{Canonical: func(name string) (string, bool) {
 		return "Applications.Core/environments", strings.EqualFold(name, "Old.Core/environments")
 	}}}
 	got := h.effective(Access{Write, id(group + "/providers/old.core/environments/e")})

@@ -47,7 +47,7 @@ func routeCases(operation string) []routeCase {
 		}
 	}
 	add("GET", anybody, "/healthz", "/livez", "/readyz", "/version")
-	add("GET", authenticated, "/")
+	add("GET", authenticated, "/", "/apis", "/apis/api.ucp.dev", "/openapi/v2")
 	add("GET", onlyRoot, "/debug/pprof", "/metrics", shop+"/what/ever", plane+"/accounts/a")
 	add("GET", withAnyRole, "/openapi/v3", "/openapi/v3/apis/api.ucp.dev/v1alpha3", "/watch/changes?since=never", "/planes", "/planes/radius",
 		plane+"/resourceGroups", plane+"/resources", plane+"/providers", plane+"/providers/My.Types", system+"/resourceProviders",
@@ -133,11 +133,7 @@ func TestEveryRouteRoleAndSpelling(t *testing.T) {
 	for _, c := range routeCases(operation) {
 		path, query, _ := strings.Cut(c.path, "?")
 		for _, method := range strings.Fields(c.methods) {
-			r, err := armhttp.Parse(httptest.NewRequest(method, path, nil))
-			if err != nil {
-				t.Fatal(err)
-			}
-			f.server.Right(r)
+			r, _ := f.server.Route(httptest.NewRequest(method, path, nil))
 			untested = slices.DeleteFunc(untested, func(route string) bool { return route == method+" "+r.Pattern })
 			for _, spelling := range spellings(path) {
 				// The handlers refuse this api-version, so that no request changes anything.

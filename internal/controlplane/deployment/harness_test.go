@@ -12,7 +12,6 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -20,6 +19,7 @@ import (
 
 	"github.com/radial-project/radial/internal/controlplane/auth"
 	"github.com/radial-project/radial/internal/controlplane/confine"
+	"github.com/radial-project/radial/internal/controlplane/manifest"
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/controlplane/server"
 	"github.com/radial-project/radial/internal/core"
@@ -150,17 +150,16 @@ func (p *plane) start() {
 	if err != nil {
 		fail(err)
 	}
-	var decides atomic.Pointer[auth.Authorizer]
+	types := manifest.NewRegistry(manifest.Builtin()...)
+	var authorizer *auth.Authorizer
 	if p.door != nil {
-		p.authz = func(ctx context.Context, who auth.Identity, act auth.Act) error {
-			return decides.Load().Allow(ctx, who, act)
-		}
+		o := p.door(db, broker)
+		o.Canonical = types.Canonical
+		authorizer = auth.NewAuthorizer(o)
+		p.authz = authorizer.Allow
 	}
 	if p.confine != nil {
-		p.confine.Store = db
-		p.confine.May = func(ctx context.Context, who auth.Identity, a auth.Access) (bool, error) {
-			return decides.Load().May(ctx, who, a)
-		}
+		p.confine.Store, p.confine.May = db, authorizer.May
 	}
 	var recipes resource.Recipes = p.recipes
 	if p.engine != nil {
@@ -168,22 +167,16 @@ func (p *plane) start() {
 	}
 	s, err := server.New(ctx, server.Options{
 		Store: db, Feed: broker, Sealer: sealer, Recipes: recipes, Workers: p.workers, Workless: p.workless, Loopback: p.door == nil, Log: slog.New(slog.NewTextHandler(p.log, &slog.HandlerOptions{Level: slog.LevelDebug})),
+		Types: types, Auth: authorizer,
 		Deployments: server.DeploymentOptions{
-			Resolver: p.resolver, Base: extension.Scope{Cluster: "local"}, Authorize: p.authz, Confine: p.confine,
+			Resolver: p.resolver, Base: extension.Scope{Cluster: "local"}, Confine: p.confine,
 			Link: templatelink.New(templatelink.Options{Developer: true, Fetcher: oci.New(oci.Options{AllowFiles: true})}),
 		},
 	})
 	if err != nil {
 		fail(err)
 	}
-	var h http.Handler = s
-	if p.door != nil {
-		o := p.door(db, broker)
-		o.Canonical = s.Types().Canonical
-		decides.Store(auth.NewAuthorizer(o))
-		h = auth.Handler(s, o)
-	}
-	web := httptest.NewServer(h)
+	web := httptest.NewServer(s)
 	p.url = web.URL
 	var done sync.WaitGroup
 	done.Go(func() { s.Work(ctx) })

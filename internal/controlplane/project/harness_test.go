@@ -158,16 +158,17 @@ func startBehind(t *testing.T, set cloud.Settings, away *outage) *house {
 	// The log ends with the test, before t does.
 	log := &logged{t: t}
 	t.Cleanup(log.end)
-	s, err := server.New(ctx, server.Options{Log: slog.New(slog.NewTextHandler(log, &slog.HandlerOptions{Level: slog.LevelInfo})), Store: h.store, Feed: broker, Sealer: sealer, Types: types,
-		Installation: &project.Installation{Settings: set, Config: config, Cluster: "local"}})
-	must(err)
 	a, err := auth.NewAuthenticator(auth.AuthenticatorOptions{Cluster: cluster})
 	must(err)
 	root := auth.Principal{Kind: auth.KindServiceAccount, Name: namespace + "/root"}
-	web := httptest.NewServer(auth.Handler(s, auth.Options{
+	authorizer := auth.NewAuthorizer(auth.Options{
 		Authenticator: a, Assignments: auth.NewAssignments(h.store, broker, nil), Root: auth.NamedRoots([]auth.Principal{root}), Store: h.store,
 		Audit: h.audit.add, Canonical: types.Canonical,
-	}))
+	})
+	s, err := server.New(ctx, server.Options{Log: slog.New(slog.NewTextHandler(log, &slog.HandlerOptions{Level: slog.LevelInfo})), Store: h.store, Feed: broker, Sealer: sealer, Types: types,
+		Auth: authorizer, Installation: &project.Installation{Settings: set, Config: config, Cluster: "local"}})
+	must(err)
+	web := httptest.NewServer(s)
 	h.url = web.URL
 	work, stop := context.WithCancel(context.Background())
 	var running sync.WaitGroup

@@ -2,88 +2,49 @@ package server
 
 import (
 	"cmp"
-	"encoding/json"
-	"maps"
 	"net/http"
-	"slices"
 	"strings"
 
+	wire "github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
-	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/controlplane/manifest"
 )
 
-// bodyMembers may appear at the top of a resource's body. The second line has
-// those of Azure Resource Manager's envelope, which are ignored.
-var bodyMembers = []string{
-	"properties", "tags", "location", "id", "name", "type", "systemData", "owner", "implicitParents", "replaces",
-	"apiVersion", "etag", "extendedLocation", "identity", "kind", "managedBy", "plan", "sku", "zones",
-}
-
-// readInto reads the body of a registration, after checking its top-level members.
-func (s *Server) readInto(w http.ResponseWriter, r *armhttp.Request, body any) error {
-	raw, err := armhttp.ReadBody(w, r, armhttp.MediaJSON)
+// readPut returns the body of a PUT, unless it names another resource than the path.
+func readPut(w http.ResponseWriter, r *armhttp.Request, types *manifest.Registry) (wire.Put, error) {
+	put, err := armhttp.ReadPut(w, r)
 	if err != nil {
-		return err
+		return put, err
 	}
-	if err := s.checkBody(r, raw); err != nil {
-		return err
-	}
-	return armhttp.Decode(raw, body)
+	return put, checkIdentity(r, armhttp.Identity{ID: put.ID, Name: put.Name, Type: put.Type}, types)
 }
 
-// checkBody checks the top-level members of a PUT.
-func (s *Server) checkBody(r *armhttp.Request, raw []byte) error {
-	var members map[string]json.RawMessage
-	if err := armhttp.Decode(raw, &members); err != nil {
-		return err
+// readProperties is [readPut] for registrations, whose properties have a fixed shape.
+func readProperties[P any](w http.ResponseWriter, r *armhttp.Request, types *manifest.Registry) (P, error) {
+	body, err := armhttp.ReadEnvelope[struct {
+		armhttp.Identity
+		Properties P `json:"properties"`
+	}](w, r)
+	if err == nil {
+		err = checkIdentity(r, body.Identity, types)
 	}
-	return checkMembers(r, members, s.sameType)
+	return body.Properties, err
 }
 
-// checkMembers refuses a body that has an unknown member or names another
-// resource than the request's path. The members may be decoded or raw JSON.
-func checkMembers[V any](r *armhttp.Request, members map[string]V, sameType func(a, b string) bool) error {
-	naming := map[string]V{}
-	for _, name := range slices.Sorted(maps.Keys(members)) {
-		switch strings.ToLower(name) {
-		case "id", "name", "type":
-			naming[name] = members[name]
-		}
-		if !slices.ContainsFunc(bodyMembers, func(known string) bool { return strings.EqualFold(known, name) }) {
-			return unknownMember(name)
-		}
-	}
-	if len(naming) == 0 {
+// checkIdentity refuses a body that names another resource than the path. Either may use an alias of the type.
+func checkIdentity(r *armhttp.Request, identity armhttp.Identity, types *manifest.Registry) error {
+	if identity == (armhttp.Identity{}) {
 		return nil
-	}
-	raw, err := json.Marshal(naming)
-	if err != nil {
-		return err
-	}
-	var identity armhttp.Identity
-	if err := armhttp.Decode(raw, &identity); err != nil {
-		return err
 	}
 	id, err := r.ID()
 	if err != nil {
 		return err
 	}
-	return identity.Check(id, sameType)
-}
-
-func unknownMember(name string) error {
-	advice := `a resource's own values go inside "properties"`
-	if near := core.Nearest(name, bodyMembers); len(near) > 0 {
-		advice = "did you mean " + near[0] + "?"
-	}
-	return core.Errorf(core.CodeInvalidContent, "the request's body has the unknown member %.80q: %s", name, advice)
-}
-
-// sameType reports whether two names, of which either may be an alias, are of one type.
-func (s *Server) sameType(a, b string) bool {
-	canonicalA, _ := s.types.Canonical(a)
-	canonicalB, _ := s.types.Canonical(b)
-	return strings.EqualFold(cmp.Or(canonicalA, a), cmp.Or(canonicalB, b))
+	return identity.Check(id, func(a, b string) bool {
+		canonicalA, _ := types.Canonical(a)
+		canonicalB, _ := types.Canonical(b)
+		return strings.EqualFold(cmp.Or(canonicalA, a), cmp.Or(canonicalB, b))
+	})
 }
 
 // writeList answers a list without pages, encoding one item at a time.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"runtime/debug"
+	"slices"
 	"strings"
 
 	"github.com/google/uuid"
@@ -18,13 +19,13 @@ import (
 	"github.com/radial-project/radial/internal/store"
 )
 
-// ServeHTTP answers one request.
+// flatErrorPaths are the first segments of the routes whose errors have no ARM envelope.
+var flatErrorPaths = []string{"organizations", "projects", "services", "installation", "auth"}
+
+// ServeHTTP routes a request, admits it and calls its handler.
 func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	begun := s.o.Now()
-	id := w.Header().Get(auth.HeaderRequestID) // the audit log speaks of the request by it
-	if id == "" {
-		id = uuid.NewString()
-	}
+	id := uuid.NewString()
 	w.Header().Set("x-ms-request-id", id)
 	if c := r.Header.Get("x-ms-client-request-id"); c != "" && len(c) <= 128 {
 		w.Header().Set("x-ms-client-request-id", c)
@@ -40,9 +41,10 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			armhttp.WriteError(w, core.Errorf(core.CodeInternal, "the server met a defect; its log has the stack under request %s", id))
 		}
 	}()
-	err := s.serve(w, r)
+	req, endpoint := s.Route(r)
+	err := s.serve(w, req, endpoint, id)
 	switch {
-	case err != nil && plain(r):
+	case err != nil && len(req.Segments) > 0 && slices.Contains(flatErrorPaths, strings.ToLower(req.Segments[0])):
 		armhttp.WriteFlatError(w, s.shown(err, r, id))
 	case err != nil:
 		armhttp.WriteError(w, s.shown(err, r, id))
@@ -50,32 +52,45 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	s.o.Log.Debug("request", "method", r.Method, "path", r.URL.Path, "took", s.o.Now().Sub(begun), "code", string(core.CodeOf(err)))
 }
 
-// plain reports whether a request is one of the plain routes, whose errors are
-// flat.
-func plain(r *http.Request) bool {
+// Route parses a request and finds its endpoint. A request without a route gets an endpoint that returns the error,
+// so that it is authenticated and audited like any other.
+func (s *Server) Route(r *http.Request) (*armhttp.Request, auth.Endpoint) {
 	req, err := armhttp.Parse(r)
-	return err == nil && auth.MembersPath(req.Segments)
+	if err != nil {
+		return &armhttp.Request{Request: r}, auth.Refuse(err).To(failWith(err, nil))
+	}
+	endpoint, allowed, err := s.routes.Find(req)
+	switch {
+	case core.IsCode(err, core.CodeMethodNotAllowed):
+		return req, auth.Authenticated.To(failWith(err, allowed))
+	case err != nil:
+		return req, auth.RootOnly.To(failWith(err, nil))
+	}
+	return req, endpoint
 }
 
-func (s *Server) serve(w http.ResponseWriter, r *http.Request) error {
+func failWith(err error, allowedMethods []string) armhttp.Handler {
+	return func(w http.ResponseWriter, _ *armhttp.Request) error {
+		if len(allowedMethods) > 0 {
+			w.Header().Set("Allow", strings.Join(allowedMethods, ", "))
+		}
+		return err
+	}
+}
+
+func (s *Server) serve(w http.ResponseWriter, r *armhttp.Request, endpoint auth.Endpoint, id string) error {
 	if s.o.Loopback {
-		if err := loopback.Check(r); err != nil {
+		if err := loopback.Check(r.Request); err != nil {
 			return err
 		}
 	}
-	req, err := armhttp.Parse(r)
-	if err != nil {
-		return err
-	}
-	endpoint, allowed, err := s.routes.Find(req)
-	if err != nil {
-		if len(allowed) > 0 {
-			w.Header().Set("Allow", strings.Join(allowed, ", "))
+	if s.o.Auth != nil {
+		if err := s.o.Auth.Admit(w, r, endpoint.Right, id); err != nil {
+			return err
 		}
-		return err
 	}
-	telemetry.Routed(r.Context(), req.Pattern)
-	return s.requests.Serve(endpoint.Class, endpoint.Serve, w, req)
+	telemetry.Routed(r.Context(), r.Pattern)
+	return s.requests.Serve(endpoint.Class, endpoint.Serve, w, r)
 }
 
 // shown is an error as the client sees it. One that is no core.Error is a

@@ -74,7 +74,7 @@ func (s *Server) getProvider(w http.ResponseWriter, r *armhttp.Request) error {
 }
 
 func (s *Server) putProvider(w http.ResponseWriter, r *armhttp.Request) error {
-	body, err := armhttp.ReadPut(w, r, s.checkBody)
+	body, err := readPut(w, r, s.types)
 	if err != nil {
 		return err
 	}
@@ -228,19 +228,16 @@ func (s *Server) editType(r *armhttp.Request, change func(m *manifest.Manifest) 
 }
 
 func (s *Server) putType(w http.ResponseWriter, r *armhttp.Request) error {
-	var body struct {
-		Properties struct {
-			Capabilities      []string `json:"capabilities"`
-			DefaultAPIVersion string   `json:"defaultApiVersion"`
-			Description       string   `json:"description"`
-			Icon              string   `json:"icon"`
-		} `json:"properties"`
-	}
-	if err := s.readInto(w, r, &body); err != nil {
+	p, err := readProperties[struct {
+		Capabilities      []string `json:"capabilities"`
+		DefaultAPIVersion string   `json:"defaultApiVersion"`
+		Description       string   `json:"description"`
+		Icon              string   `json:"icon"`
+	}](w, r, s.types)
+	if err != nil {
 		return err
 	}
-	p := body.Properties
-	err := s.editType(r, func(m *manifest.Manifest) error {
+	err = s.editType(r, func(m *manifest.Manifest) error {
 		_, t, err := findType(m, r.Vars["type"])
 		if err != nil {
 			t = &manifest.Type{APIVersions: map[string]*manifest.APIVersion{}}
@@ -349,19 +346,17 @@ func (s *Server) getVersion(w http.ResponseWriter, r *armhttp.Request) error {
 }
 
 func (s *Server) putVersion(w http.ResponseWriter, r *armhttp.Request) error {
-	var body struct {
-		Properties struct {
-			Schema       json.RawMessage `json:"schema"`
-			Capabilities []string        `json:"capabilities"`
-		} `json:"properties"`
-	}
-	if err := s.readInto(w, r, &body); err != nil {
+	p, err := readProperties[struct {
+		Schema       json.RawMessage `json:"schema"`
+		Capabilities []string        `json:"capabilities"`
+	}](w, r, s.types)
+	if err != nil {
 		return err
 	}
-	if string(body.Properties.Schema) == "null" {
-		body.Properties.Schema = nil
+	if string(p.Schema) == "null" {
+		p.Schema = nil
 	}
-	err := s.editType(r, func(m *manifest.Manifest) error {
+	err = s.editType(r, func(m *manifest.Manifest) error {
 		_, t, err := findType(m, r.Vars["type"])
 		if err != nil {
 			return err
@@ -370,7 +365,7 @@ func (s *Server) putVersion(w http.ResponseWriter, r *armhttp.Request) error {
 		if err != nil {
 			version = r.Vars["version"]
 		}
-		t.APIVersions[version] = &manifest.APIVersion{Schema: body.Properties.Schema, Capabilities: body.Properties.Capabilities}
+		t.APIVersions[version] = &manifest.APIVersion{Schema: p.Schema, Capabilities: p.Capabilities}
 		return nil
 	})
 	if err != nil {
@@ -461,7 +456,7 @@ func (s *Server) getLocation(w http.ResponseWriter, r *armhttp.Request) error {
 }
 
 func (s *Server) putLocation(w http.ResponseWriter, r *armhttp.Request) error {
-	body, err := armhttp.ReadPut(w, r, s.checkBody)
+	body, err := readPut(w, r, s.types)
 	if err != nil {
 		return err
 	}

@@ -76,7 +76,7 @@ func (s *Server) put(w http.ResponseWriter, r *armhttp.Request) error {
 	if err != nil {
 		return err
 	}
-	body, err := armhttp.ReadPut(w, r, s.checkBody)
+	body, err := readPut(w, r, s.types)
 	if err != nil {
 		return err
 	}
@@ -92,11 +92,15 @@ func (s *Server) patch(w http.ResponseWriter, r *armhttp.Request) error {
 	if err != nil {
 		return err
 	}
-	change, err := armhttp.ReadObject(w, r, armhttp.MediaMergePatch, armhttp.MediaJSON)
+	change, err := armhttp.ReadPatch(w, r)
 	if err != nil {
 		return err
 	}
-	if err := checkMembers(r, change, s.sameType); err != nil {
+	identity, err := armhttp.CheckMembers(change)
+	if err != nil {
+		return err
+	}
+	if err := checkIdentity(r, identity, s.types); err != nil {
 		return err
 	}
 	a, err := s.provider.Patch(short(r), req, change)
@@ -150,9 +154,7 @@ func (s *Server) delete(w http.ResponseWriter, r *armhttp.Request) error {
 
 // action answers POST {id}/{action}.
 func (s *Server) action(w http.ResponseWriter, r *armhttp.Request) error {
-	path := *r
-	path.Segments = r.Segments[:len(r.Segments)-1]
-	id, err := path.ID()
+	id, err := r.ParentID()
 	if err != nil {
 		return err
 	}

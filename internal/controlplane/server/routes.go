@@ -10,15 +10,6 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// Right implements [auth.API].
-func (s *Server) Right(r *armhttp.Request) auth.Right {
-	endpoint, _, err := s.routes.Find(r)
-	if core.IsCode(err, core.CodeMethodNotAllowed) {
-		return auth.Authenticated // No handler runs: the answer is the allowed methods.
-	}
-	return endpoint.Right
-}
-
 // Routes lists every route as "METHOD pattern".
 func (s *Server) Routes() []string { return s.routes.List() }
 
@@ -38,6 +29,9 @@ func (s *Server) addRoutes() {
 	add("livez", methods{"GET": auth.Public.To(s.healthz)})
 	add("readyz", methods{"GET": auth.Public.To(s.readyz)})
 	add("version", methods{"GET": auth.Public.To(s.version)})
+	for pattern, endpoints := range s.o.ExtraRoutes {
+		add(pattern, endpoints)
+	}
 	if s.o.HealthOnly {
 		return
 	}

@@ -160,7 +160,7 @@ func (s *Server) putGroup(w http.ResponseWriter, r *armhttp.Request) error {
 }
 
 func (s *Server) putScope(w http.ResponseWriter, r *armhttp.Request, id core.ID) error {
-	body, err := armhttp.ReadPut(w, r, s.checkBody)
+	body, err := readPut(w, r, s.types)
 	if err != nil {
 		return err
 	}
@@ -253,9 +253,7 @@ func (s *Server) forgetDeployments(ctx context.Context, group core.ID) error {
 // listResources answers id, name and type of everything in a group or in the
 // plane; `application` and `environment` narrow it to what belongs to one.
 func (s *Server) listResources(w http.ResponseWriter, r *armhttp.Request) error {
-	path := *r
-	path.Segments = r.Segments[:len(r.Segments)-1]
-	scope, err := path.ID()
+	scope, err := r.ParentID()
 	if err != nil {
 		return err
 	}

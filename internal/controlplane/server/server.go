@@ -50,6 +50,10 @@ type Options struct {
 	// Types are the registered types; nil is a registry of the built-in ones.
 	// The server adds those that the store keeps.
 	Types *manifest.Registry
+	// Auth admits requests and decides for deployments. If it is nil, as in developer mode, everything is allowed.
+	Auth *auth.Authorizer
+	// ExtraRoutes are further routes by pattern. The patterns must not overlap.
+	ExtraRoutes map[string]auth.Methods
 	// Loopback is developer mode: Host and Origin of every request are checked,
 	// since a page of some web site must not reach it through the browser,
 	// and templates of recipes may be files of this machine.
@@ -99,8 +103,6 @@ type DeploymentOptions struct {
 	Base extension.Scope
 	// Link fetches linked templates; nil refuses them.
 	Link func(ctx context.Context, l template.Link) ([]byte, error)
-	// Authorize decides for who asked for a deployment; nil is developer mode.
-	Authorize func(ctx context.Context, who auth.Identity, act auth.Act) error
 	// Confine limits what callers do in clusters; nil is developer mode.
 	Confine *confine.Policy
 }
@@ -177,9 +179,13 @@ func New(ctx context.Context, o Options) (*Server, error) {
 		Ended: o.Feed.Operation, RecipeMay: s.recipeMay, Templates: templates, Authorship: authorship,
 	})
 	s.projects.Use(s.provider)
+	var authorize func(context.Context, auth.Identity, auth.Act) error
+	if o.Auth != nil {
+		authorize = o.Auth.Allow
+	}
 	s.deployments = deployment.New(deployment.Options{
 		Store: o.Store, Feed: o.Feed, Sealer: o.Sealer, Provider: s.provider, Resolver: o.Deployments.Resolver, Base: o.Deployments.Base,
-		Link: o.Deployments.Link, Authorize: o.Deployments.Authorize, Deadline: o.Deadline, Log: o.Log, Now: o.Now,
+		Link: o.Deployments.Link, Authorize: authorize, Deadline: o.Deadline, Log: o.Log, Now: o.Now,
 		Workless: o.Workless, Confine: o.Deployments.Confine,
 	})
 	controllers := worker.NewRegistry(resource.NewController(s.provider, o.Recipes, o.Log))

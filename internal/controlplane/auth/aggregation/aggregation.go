@@ -11,7 +11,6 @@ import (
 	"context"
 	"encoding/base64"
 	"net/http"
-	"strings"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -30,52 +29,27 @@ const (
 	Version = "v1alpha3"
 )
 
-// Handler answers what the Kubernetes API server asks of an aggregated API, and
-// hands everything else to next. There are no Kubernetes resources in the
-// group, so that discovery, garbage collection and the deletion of namespaces
-// find nothing to walk through.
-func Handler(next auth.API) auth.API {
+// Routes returns the discovery routes that the Kubernetes API server needs of an aggregated API, besides
+// [armhttp.Prefix] itself. The group has no Kubernetes resources, so garbage collection and the deletion of
+// namespaces find nothing in it.
+func Routes() map[string]auth.Methods {
 	version := metav1.GroupVersionForDiscovery{GroupVersion: Group + "/" + Version, Version: Version}
 	group := metav1.APIGroup{
 		TypeMeta: metav1.TypeMeta{Kind: "APIGroup", APIVersion: "v1"}, Name: Group,
 		Versions: []metav1.GroupVersionForDiscovery{version}, PreferredVersion: version,
 	}
-	answers := map[string]any{
-		"/apis":          metav1.APIGroupList{TypeMeta: metav1.TypeMeta{Kind: "APIGroupList", APIVersion: "v1"}, Groups: []metav1.APIGroup{group}},
-		"/apis/" + Group: group,
-		armhttp.Prefix: metav1.APIResourceList{TypeMeta: metav1.TypeMeta{Kind: "APIResourceList", APIVersion: "v1"},
-			GroupVersion: version.GroupVersion, APIResources: []metav1.APIResource{}},
-		"/openapi/v2": map[string]any{"swagger": "2.0", "info": map[string]string{"title": "Radial", "version": core.Version}, "paths": map[string]any{}},
+	get := func(body any) auth.Methods {
+		return auth.Methods{"GET": auth.Authenticated.To(func(w http.ResponseWriter, _ *armhttp.Request) error {
+			return armhttp.WriteJSON(w, http.StatusOK, body)
+		})}
 	}
-	return discovery{next, answers}
-}
-
-// discovery serves fixed answers by path in front of an API.
-type discovery struct {
-	next    auth.API
-	answers map[string]any
-}
-
-// Right implements [auth.API].
-func (d discovery) Right(r *armhttp.Request) auth.Right {
-	if _, ok := d.answers[strings.TrimRight(r.URL.Path, "/")]; ok {
-		return auth.Authenticated
+	groups := metav1.APIGroupList{TypeMeta: metav1.TypeMeta{Kind: "APIGroupList", APIVersion: "v1"}, Groups: []metav1.APIGroup{group}}
+	info := map[string]string{"title": "Radial", "version": core.Version}
+	return map[string]auth.Methods{
+		"apis":          get(groups),
+		"apis/" + Group: get(group),
+		"openapi/v2":    get(map[string]any{"swagger": "2.0", "info": info, "paths": map[string]any{}}),
 	}
-	return d.next.Right(r)
-}
-
-func (d discovery) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	answer, ok := d.answers[strings.TrimRight(r.URL.Path, "/")]
-	if !ok {
-		d.next.ServeHTTP(w, r)
-		return
-	}
-	if r.Method != http.MethodGet && r.Method != http.MethodHead {
-		w.Header().Set("Allow", "GET")
-		armhttp.WriteError(w, core.Errorf(core.CodeMethodNotAllowed, "The request method '%s' is invalid. It may be one of GET.", r.Method))
-		return
-	}
-	_ = armhttp.WriteJSON(w, http.StatusOK, answer)
 }
 
 var apiServices = schema.GroupVersionResource{Group: "apiregistration.k8s.io", Version: "v1", Resource: "apiservices"}
@@ -113,11 +87,9 @@ func Register(ctx context.Context, client dynamic.Interface, s Service, bundle [
 		"spec": map[string]any{
 			"group": Group, "version": Version, "groupPriorityMinimum": int64(1000), "versionPriority": int64(15),
 			"service":  map[string]any{"namespace": s.Namespace, "name": s.Name, "port": s.Port},
-			"caBundle": bundle64(bundle),
+			"caBundle": base64.StdEncoding.EncodeToString(bundle),
 		},
 	}}
 	_, err = services.Apply(ctx, Name, o, metav1.ApplyOptions{FieldManager: "radial-server", Force: true})
 	return err
 }
-
-func bundle64(bundle []byte) string { return base64.StdEncoding.EncodeToString(bundle) }

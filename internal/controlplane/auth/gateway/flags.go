@@ -47,7 +47,6 @@ type Flags struct {
 	Controllers []string
 	AuditFile   string
 	Aggregate   string
-	developer   bool
 
 	// AuditMaxSize bounds the audit log in the store; 0 is no bound.
 	AuditMaxSize config.Size
@@ -84,7 +83,6 @@ func (f *Flags) Add(flags *pflag.FlagSet) {
 // Check refuses what cannot work, by the flag's name. listen is the address of
 // the server's listener, cluster says whether there is one to ask.
 func (f *Flags) Check(listen string, developerMode, cluster bool) error {
-	f.developer = developerMode
 	if developerMode {
 		return serving.CheckPlain(listen, true)
 	}
@@ -138,9 +136,6 @@ func (f *Flags) Check(listen string, developerMode, cluster bool) error {
 	}
 	return nil
 }
-
-// Developer reports whether the server stands open.
-func (f *Flags) Developer() bool { return f.developer }
 
 func objectName(s string) (namespace, name string, err error) {
 	namespace, name, ok := strings.Cut(s, "/")

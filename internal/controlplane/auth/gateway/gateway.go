@@ -2,11 +2,9 @@ package gateway
 
 import (
 	"context"
-	"crypto/tls"
 	"errors"
 	"fmt"
 	"log/slog"
-	"net/http"
 	"strings"
 	"sync"
 
@@ -26,22 +24,15 @@ import (
 	"github.com/radial-project/radial/internal/store/changefeed"
 )
 
-// Store is what stands behind decisions.
-type Store interface {
-	auth.Store
-	auth.Lister
-	store.Audit
-}
-
-// Deps are the dependencies of a Front. Cluster and Certificates may be nil; the rest is required.
+// Deps are the dependencies of a Front. Only Cluster may be nil.
 type Deps struct {
-	Store Store
+	Store store.Store
 	// Feed is the store's listener.
 	Feed      *changefeed.Broker
 	Canonical func(resourceType string) (string, bool)
 	Cluster   *rest.Config
 	Log       *slog.Logger
-	// Certificates are the result of [Flags.OpenCertificates]; if nil, Open calls that.
+	// Certificates are the result of [Flags.OpenCertificates].
 	Certificates serving.Certificates
 }
 
@@ -49,38 +40,24 @@ type Deps struct {
 type Front struct {
 	flags    *Flags
 	deps     Deps
-	certs    serving.Certificates
 	trust    *auth.ClusterTrust
 	log      *audit.Log
 	file     *audit.File
 	throttle *audit.Throttle
 	bounded  *audit.BoundedStore
-	assign   *auth.Assignments
-	authn    *auth.Authenticator
-	root     auth.Review
+	options  auth.Options
 }
 
 // Open puts it together; call Run, and Close at the end. Flags must have been
 // checked and not be those of developer mode.
 func (f *Flags) Open(ctx context.Context, d Deps) (_ *Front, err error) {
-	out := &Front{flags: f, deps: d}
+	out := &Front{flags: f, deps: d, options: auth.Options{Store: d.Store, Canonical: d.Canonical, Log: d.Log}}
 	defer func() {
 		if err != nil {
 			err = errors.Join(err, out.Close(ctx))
 		}
 	}()
-	var cluster kubernetes.Interface
-	if d.Cluster != nil {
-		if cluster, err = kubernetes.NewForConfig(d.Cluster); err != nil {
-			return nil, err
-		}
-	}
-	if out.certs = d.Certificates; out.certs == nil {
-		if out.certs, err = f.OpenCertificates(ctx, d); err != nil {
-			return nil, err
-		}
-	}
-	if err := out.openAuthentication(ctx, cluster); err != nil {
+	if err := out.openAuthentication(ctx); err != nil {
 		return nil, err
 	}
 	if err := out.openAudit(); err != nil {
@@ -90,7 +67,7 @@ func (f *Flags) Open(ctx context.Context, d Deps) (_ *Front, err error) {
 	if err != nil {
 		return nil, err
 	}
-	out.assign = auth.NewAssignments(d.Store, d.Feed, oddOnce(d.Log), controllers...)
+	out.options.Assignments = auth.NewAssignments(d.Store, d.Feed, oddOnce(d.Log), controllers...)
 	return out, nil
 }
 
@@ -110,48 +87,40 @@ func (f *Front) openAudit() (err error) {
 	}
 	f.log = audit.New(audit.Options{Sink: sink, Log: f.deps.Log})
 	f.throttle = audit.NewThrottle(f.log.Record)
+	f.options.Audit = f.throttle.Record
 	return nil
 }
 
 // OpenCertificates loads or makes the serving certificates. It uses only Cluster and
 // Log of d, so that probes can be served before the store is open.
-func (f *Flags) OpenCertificates(ctx context.Context, d Deps) (_ serving.Certificates, err error) {
-	var cluster kubernetes.Interface
-	if d.Cluster != nil {
-		if cluster, err = kubernetes.NewForConfig(d.Cluster); err != nil {
-			return nil, err
-		}
+func (f *Flags) OpenCertificates(ctx context.Context, d Deps) (serving.Certificates, error) {
+	if f.SelfMade == "" {
+		return serving.Files(f.CertFile, f.KeyFile)
 	}
-	front := &Front{flags: f, deps: d}
-	err = front.openCertificates(ctx, cluster)
-	return front.certs, err
-}
-
-func (f *Front) openCertificates(ctx context.Context, cluster kubernetes.Interface) (err error) {
-	if f.flags.SelfMade == "" {
-		f.certs, err = serving.Files(f.flags.CertFile, f.flags.KeyFile)
-		return err
-	}
-	o := serving.OwnOptions{Keep: serving.DirKeep{Dir: f.flags.SelfMade}, Names: f.flags.Names, Log: f.deps.Log}
+	o := serving.OwnOptions{Keep: serving.DirKeep{Dir: f.SelfMade}, Names: f.Names, Log: d.Log}
 	var publish []func(context.Context, []byte) error
-	if place, ok := strings.CutPrefix(f.flags.SelfMade, "secret:"); ok {
+	if place, ok := strings.CutPrefix(f.SelfMade, "secret:"); ok {
 		namespace, name, err := objectName(place)
 		if err != nil {
-			return err
+			return nil, err
+		}
+		cluster, err := kubernetes.NewForConfig(d.Cluster)
+		if err != nil {
+			return nil, err
 		}
 		o.Keep = serving.SecretKeep{Client: cluster, Namespace: namespace, Name: name}
 		publish = append(publish, func(ctx context.Context, bundle []byte) error {
 			return publishConfigMap(ctx, cluster, namespace, name+"-ca", bundle)
 		})
 	}
-	if f.flags.Aggregate != "" {
-		s, err := service(f.flags.Aggregate)
+	if f.Aggregate != "" {
+		s, err := service(f.Aggregate)
 		if err != nil {
-			return err
+			return nil, err
 		}
-		client, err := dynamic.NewForConfig(f.deps.Cluster)
+		client, err := dynamic.NewForConfig(d.Cluster)
 		if err != nil {
-			return err
+			return nil, err
 		}
 		o.Names = append(append([]string(nil), o.Names...), s.Name+"."+s.Namespace+".svc")
 		publish = append(publish, func(ctx context.Context, bundle []byte) error { return aggregation.Register(ctx, client, s, bundle) })
@@ -163,8 +132,7 @@ func (f *Front) openCertificates(ctx context.Context, cluster kubernetes.Interfa
 		}
 		return errors.Join(failed...)
 	}
-	f.certs, err = serving.OpenOwn(ctx, o)
-	return err
+	return serving.OpenOwn(ctx, o)
 }
 
 // publishConfigMap lays the bundle where clients in the cluster can mount it.
@@ -185,10 +153,14 @@ func publishConfigMap(ctx context.Context, client kubernetes.Interface, namespac
 	return err
 }
 
-func (f *Front) openAuthentication(ctx context.Context, cluster kubernetes.Interface) error {
+func (f *Front) openAuthentication(ctx context.Context) error {
 	o := auth.AuthenticatorOptions{Audiences: f.flags.Audiences, TokenTTL: f.flags.TokenTTL, Log: f.deps.Log}
 	reviews := []auth.Review{auth.NamedRoots(f.flags.roots())}
-	if cluster != nil && f.flags.ReviewTokens {
+	if f.deps.Cluster != nil && f.flags.ReviewTokens {
+		cluster, err := kubernetes.NewForConfig(f.deps.Cluster)
+		if err != nil {
+			return err
+		}
 		o.Cluster = cluster
 		trust, err := auth.TrustOf(ctx, cluster, f.deps.Log)
 		if err != nil {
@@ -228,31 +200,13 @@ func (f *Front) openAuthentication(ctx context.Context, cluster kubernetes.Inter
 		}
 		o.Proxies = append(o.Proxies, p)
 	}
-	f.root = auth.AnyReview(reviews...)
-	f.authn, err = auth.NewAuthenticator(o)
+	f.options.Root = auth.AnyReview(reviews...)
+	f.options.Authenticator, err = auth.NewAuthenticator(o)
 	return err
 }
 
-// Handler puts the front before the control plane.
-func (f *Front) Handler(next auth.API) http.Handler {
-	if f.flags.Aggregate != "" {
-		next = aggregation.Handler(next)
-	}
-	return auth.Handler(next, f.options())
-}
-
-// Authorizer decides for work that goes on after its request.
-func (f *Front) Authorizer() *auth.Authorizer { return auth.NewAuthorizer(f.options()) }
-
-func (f *Front) options() auth.Options {
-	return auth.Options{
-		Authenticator: f.authn, Assignments: f.assign, Root: f.root, Store: f.deps.Store,
-		Audit: f.throttle.Record, Canonical: f.deps.Canonical, Log: f.deps.Log,
-	}
-}
-
-// TLS is the configuration of the listener.
-func (f *Front) TLS() *tls.Config { return serving.Config(f.certs) }
+// Authorizer admits requests and decides for the work that they start.
+func (f *Front) Authorizer() *auth.Authorizer { return auth.NewAuthorizer(f.options) }
 
 // Audit is the log of decisions, which is also a collector of its metrics.
 func (f *Front) Audit() *audit.Log { return f.log }
@@ -261,7 +215,7 @@ func (f *Front) Audit() *audit.Log { return f.log }
 func (f *Front) Run(ctx context.Context) {
 	var running sync.WaitGroup
 	running.Go(func() {
-		if err := f.certs.Run(ctx); err != nil {
+		if err := f.deps.Certificates.Run(ctx); err != nil {
 			f.deps.Log.Error("certificates are no longer looked after", "error", err.Error())
 		}
 	})
