@@ -12,7 +12,6 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
-	"github.com/radial-project/radial/internal/controlplane/manifest"
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/controlplane/tenant"
 	"github.com/radial-project/radial/internal/controlplane/worker"
@@ -61,20 +60,27 @@ func (t target) String() string {
 // cascades reports whether a DELETE asks for it.
 func cascades(r *armhttp.Request) bool { return strings.EqualFold(r.Query("cascade"), "true") }
 
-// startCascade accepts a cascading deletion and answers how to follow it.
-func (s *Server) startCascade(w http.ResponseWriter, r *armhttp.Request, t target) error {
+// cascader starts and runs cascading deletions.
+type cascader struct {
+	deps
+	catalog  *catalog
+	deadline time.Duration
+}
+
+// start accepts a cascading deletion and answers how to follow it.
+func (s *cascader) start(w http.ResponseWriter, r *armhttp.Request, t target) error {
 	raw, err := json.Marshal(t)
 	if err != nil {
 		return err
 	}
 	sum := sha256.Sum256([]byte(strings.ToLower(t.String())))
 	id := localPlane.Resource(typeCascade, hex.EncodeToString(sum[:8]))
-	now := s.o.Now()
+	now := s.now()
 	op := &core.Operation{
 		ID: uuid.NewString(), ResourceID: id, Verb: core.VerbDelete, APIVersion: APIVersion, State: core.StateAccepted,
-		Tenant: tenant.Of(r.Context(), core.Owner{}), Group: localPlane.Key(), Created: now, Deadline: now.Add(s.deadline()),
+		Tenant: tenant.Of(r.Context(), core.Owner{}), Group: localPlane.Key(), Created: now, Deadline: now.Add(s.deadline),
 	}
-	_, err = s.o.Store.Accept(r.Context(), store.Write{
+	_, err = s.store.Accept(r.Context(), store.Write{
 		Resource:  core.Resource{ID: id, APIVersion: APIVersion, Location: "global", Properties: raw, State: core.StateAccepted},
 		Operation: op, Expect: "*", ForDeletion: true, Now: now,
 	})
@@ -89,15 +95,8 @@ func (s *Server) startCascade(w http.ResponseWriter, r *armhttp.Request, t targe
 	return nil
 }
 
-func (s *Server) deadline() time.Duration {
-	if s.o.Deadline > 0 {
-		return s.o.Deadline
-	}
-	return resource.DefaultDeadline
-}
-
-// cascade is the controller of cascading deletions. Each run is one round.
-func (s *Server) cascade(ctx context.Context, job *worker.Job) (worker.Outcome, error) {
+// Run is the controller of cascading deletions. Each run is one round.
+func (s *cascader) Run(ctx context.Context, job *worker.Job) (worker.Outcome, error) {
 	var t target
 	if err := json.Unmarshal(job.Resource.Properties, &t); err != nil {
 		return worker.Outcome{}, core.Errorf(core.CodeInternal, "the deletion %s cannot be read", job.Resource.ID)
@@ -142,12 +141,12 @@ func (s *Server) cascade(ctx context.Context, job *worker.Job) (worker.Outcome, 
 }
 
 // childrenFailed says which deletions of a cascade did not succeed.
-func (s *Server) childrenFailed(ctx context.Context, parent string) error {
+func (s *cascader) childrenFailed(ctx context.Context, parent string) error {
 	var failed store.Dependents
 	var faults []core.Error
 	q := store.OperationQuery{Parent: parent, Limit: scanPage}
 	for {
-		page, err := s.o.Store.Operations(ctx, q)
+		page, err := s.store.Operations(ctx, q)
 		if err != nil {
 			return err
 		}
@@ -174,7 +173,7 @@ func (s *Server) childrenFailed(ctx context.Context, parent string) error {
 }
 
 // users are what a target is used by.
-func (s *Server) users(ctx context.Context, t target) ([]core.ID, error) {
+func (s *cascader) users(ctx context.Context, t target) ([]core.ID, error) {
 	var uses []store.Use
 	switch {
 	case t.ID != "":
@@ -198,7 +197,7 @@ func (s *Server) users(ctx context.Context, t target) ([]core.ID, error) {
 	}
 	var out []core.ID
 	for _, u := range uses {
-		d, err := s.o.Store.Dependents(ctx, u)
+		d, err := s.store.Dependents(ctx, u)
 		if err != nil {
 			return nil, err
 		}
@@ -211,10 +210,10 @@ func (s *Server) users(ctx context.Context, t target) ([]core.ID, error) {
 // says whether there were any. When there are none, the others (applications,
 // environments, recipe packs) are deleted, as far as nothing uses them: what
 // uses one must have gone before.
-func (s *Server) deleteUsers(ctx context.Context, job *worker.Job, users []core.ID) (begun bool, err error) {
+func (s *cascader) deleteUsers(ctx context.Context, job *worker.Job, users []core.ID) (begun bool, err error) {
 	var whole []core.Resource
 	for _, id := range users {
-		r, live, err := s.o.Store.Get(ctx, id)
+		r, live, err := s.store.Get(ctx, id)
 		if core.IsCode(err, core.CodeNotFound) {
 			continue
 		}
@@ -239,10 +238,14 @@ func (s *Server) deleteUsers(ctx context.Context, job *worker.Job, users []core.
 		}
 		begun = begun || a.Operation != ""
 	}
-	if begun || len(whole) == 0 {
-		return begun, nil
+	if begun {
+		return true, nil
 	}
-	// A user of a user goes first; each pass deletes at least one, or all are held.
+	return false, s.deleteSynchronous(ctx, job, whole)
+}
+
+// deleteSynchronous deletes resources that need no operation. They may use each other, so it makes several passes.
+func (s *cascader) deleteSynchronous(ctx context.Context, job *worker.Job, whole []core.Resource) error {
 	for len(whole) > 0 {
 		var kept []core.Resource
 		var held error
@@ -252,57 +255,33 @@ func (s *Server) deleteUsers(ctx context.Context, job *worker.Job, users []core.
 			case core.IsCode(err, core.CodeConflict):
 				kept, held = append(kept, r), err
 			case err != nil:
-				return false, err
+				return err
 			default:
 				job.Say("deleted " + r.ID.String())
 			}
 		}
 		if len(kept) == len(whole) {
-			return false, held
+			return held
 		}
 		whole = kept
 	}
-	return false, nil
+	return nil
 }
 
 // deleteTarget deletes what nothing uses any more. Conflict when something does
 // after all.
-func (s *Server) deleteTarget(ctx context.Context, t target) error {
+func (s *cascader) deleteTarget(ctx context.Context, t target) error {
 	if t.ID == "" {
-		return s.removeRegistration(ctx, t)
+		_, err := s.catalog.remove(ctx, t, false)
+		return err
 	}
 	id, err := core.ParseID(t.ID)
 	if err != nil {
 		return err
 	}
-	_, err = s.o.Store.AcceptDelete(ctx, store.Delete{ID: id, Expect: "*", Unused: true, Now: s.o.Now()})
+	_, err = s.store.AcceptDelete(ctx, store.Delete{ID: id, Expect: "*", Unused: true, Now: s.now()})
 	if core.IsCode(err, core.CodeNotFound) {
 		return nil // it was made implicitly and went with its last member
 	}
 	return err
-}
-
-// removeRegistration takes a namespace, a type or an API version out of its
-// manifest.
-func (s *Server) removeRegistration(ctx context.Context, t target) error {
-	return s.edit(ctx, t.Namespace, false, func(m *manifest.Manifest) (*manifest.Manifest, error) {
-		if m == nil || t.Type == "" {
-			return nil, nil
-		}
-		name, typ, err := findType(m, t.Type)
-		if err != nil {
-			return m, nil
-		}
-		if t.Version == "" {
-			delete(m.Types, name)
-			return m, nil
-		}
-		if v, _, err := findVersion(m, name, typ, t.Version); err == nil {
-			delete(typ.APIVersions, v)
-			if typ.DefaultAPIVersion == v {
-				typ.DefaultAPIVersion = ""
-			}
-		}
-		return m, nil
-	})
 }

@@ -25,14 +25,14 @@ const (
 )
 
 // deleteAfterUsers deletes a resource, waiting for users that are being deleted too.
-func (s *Server) deleteAfterUsers(r *armhttp.Request, req resource.Request) (resource.Answer, error) {
+func (s *resourceAPI) deleteAfterUsers(r *armhttp.Request, req resource.Request) (resource.Answer, error) {
 	owner := r.Header.Get(wire.HeaderOwnerUID)
 	if !s.provider.Unused(req.ID.Type()) {
 		return s.provider.Delete(short(r), req, owner)
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), deleteWait)
 	defer cancel()
-	changes := s.o.Feed.Subscribe(s.o.Feed.Seq())
+	changes := s.feed.Subscribe(s.feed.Seq())
 	var until time.Time
 	for {
 		a, err := s.provider.Delete(short(r), req, owner)
@@ -62,10 +62,10 @@ func (s *Server) deleteAfterUsers(r *armhttp.Request, req resource.Request) (res
 
 // losingUsers reports whether one of the first users of id, or of their users, is
 // being deleted.
-func (s *Server) losingUsers(ctx context.Context, id core.ID, depth int) bool {
-	users, err := s.o.Store.Dependents(ctx, store.Use{Of: id, Limit: shownUsers})
+func (s *resourceAPI) losingUsers(ctx context.Context, id core.ID, depth int) bool {
+	users, err := s.store.Dependents(ctx, store.Use{Of: id, Limit: shownUsers})
 	return err == nil && slices.ContainsFunc(users.IDs, func(user core.ID) bool {
-		_, live, err := s.o.Store.Get(ctx, user)
+		_, live, err := s.store.Get(ctx, user)
 		return core.IsCode(err, core.CodeNotFound) || live != nil && live.Verb == core.VerbDelete ||
 			depth > 1 && s.provider.Unused(user.Type()) && s.losingUsers(ctx, user, depth-1)
 	})

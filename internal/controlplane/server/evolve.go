@@ -19,8 +19,13 @@ const shownUsers = 10
 // scanPage is how many resources are read at a time where all of a type are.
 const scanPage = 500
 
-// inUse refuses to take something away, naming who uses it.
-func inUse(what string, d store.Dependents, remedy string) error {
+// checkUnused refuses to remove something that resources use, and names them.
+func (s *catalog) checkUnused(ctx context.Context, use store.Use, what, remedy string) error {
+	use.Limit = shownUsers
+	d, err := s.store.Dependents(ctx, use)
+	if err != nil || d.Count == 0 {
+		return err
+	}
 	e := core.Errorf(core.CodeConflict, "%s is used by %s: %s", what, listed(d), remedy).WithTarget(what)
 	e.Info = []core.ErrorInfo{{Type: "dependents", Info: d}}
 	return e
@@ -41,7 +46,7 @@ func listed(d store.Dependents) string {
 
 // checkRemoved refuses to take away types and API versions that stored resources
 // have. old is nil where nothing was registered, next where nothing shall be.
-func (s *Server) checkRemoved(ctx context.Context, old, next *manifest.Manifest) error {
+func (s *catalog) checkRemoved(ctx context.Context, old, next *manifest.Manifest) error {
 	if old == nil {
 		return nil
 	}
@@ -55,12 +60,9 @@ func (s *Server) checkRemoved(ctx context.Context, old, next *manifest.Manifest)
 			if s.types.Builtin(full) {
 				continue // what is built in comes back into its own
 			}
-			used, err := s.o.Store.Dependents(ctx, store.Use{Type: full, Limit: shownUsers})
-			if err != nil {
+			const remedy = "delete them first, or repeat the deletion with cascade=true"
+			if err := s.checkUnused(ctx, store.Use{Type: full}, "type "+full, remedy); err != nil {
 				return err
-			}
-			if used.Count > 0 {
-				return inUse("type "+full, used, "delete them first, or repeat the deletion with cascade=true")
 			}
 			continue
 		}
@@ -68,12 +70,9 @@ func (s *Server) checkRemoved(ctx context.Context, old, next *manifest.Manifest)
 			if kept.APIVersions[v] != nil {
 				continue
 			}
-			used, err := s.o.Store.Dependents(ctx, store.Use{Type: full, APIVersion: v, Limit: shownUsers})
-			if err != nil {
+			const remedy = "write them with another version first, delete them, or repeat the deletion with cascade=true"
+			if err := s.checkUnused(ctx, store.Use{Type: full, APIVersion: v}, "API version "+v+" of type "+full, remedy); err != nil {
 				return err
-			}
-			if used.Count > 0 {
-				return inUse("API version "+v+" of type "+full, used, "write them with another version first, delete them, or repeat the deletion with cascade=true")
 			}
 		}
 	}
@@ -82,7 +81,7 @@ func (s *Server) checkRemoved(ctx context.Context, old, next *manifest.Manifest)
 
 // checkEvolved refuses schemas that stored resources do not fit. They are
 // read page by page, their sealed values opened, and nothing is changed.
-func (s *Server) checkEvolved(ctx context.Context, old, next *manifest.Manifest) error {
+func (s *catalog) checkEvolved(ctx context.Context, old, next *manifest.Manifest) error {
 	if next == nil {
 		return nil
 	}
@@ -116,12 +115,12 @@ func sameSchema(old, next *manifest.Manifest, name, version string) bool {
 	return bytes.Equal(old.Types[name].APIVersions[version].Schema, next.Types[name].APIVersions[version].Schema)
 }
 
-func (s *Server) checkFits(ctx context.Context, current, next *manifest.TypeVersion) error {
+func (s *catalog) checkFits(ctx context.Context, current, next *manifest.TypeVersion) error {
 	var misfits store.Dependents
 	var faults []core.Error
 	q := store.Query{Scope: localPlane, Type: next.Type, Limit: scanPage}
 	for {
-		page, err := s.o.Store.List(ctx, q)
+		page, err := s.store.List(ctx, q)
 		if err != nil {
 			return err
 		}

@@ -19,17 +19,17 @@ const openAPIPath = "/openapi/v3" + armhttp.Prefix
 
 // openAPIIndex answers /openapi/v3: the document; to the Kubernetes API server,
 // which reads such an index of every API behind it, where that lies.
-func (s *Server) openAPIIndex(w http.ResponseWriter, r *armhttp.Request) error {
-	doc, sum, err := s.openAPI()
+func (s *registrationAPI) openAPIIndex(w http.ResponseWriter, r *armhttp.Request) error {
+	if !aggregator(r) {
+		return s.openAPIDocument(w, r)
+	}
+	_, sum, err := s.openAPI()
 	if err != nil {
 		return err
 	}
-	if aggregator(r) {
-		return armhttp.WriteJSON(w, http.StatusOK, map[string]any{"paths": map[string]any{
-			strings.TrimPrefix(armhttp.Prefix, "/"): map[string]string{"serverRelativeURL": openAPIPath + "?hash=" + sum},
-		}})
-	}
-	return writeOpenAPI(w, r, doc, sum)
+	return armhttp.WriteJSON(w, http.StatusOK, map[string]any{"paths": map[string]any{
+		strings.TrimPrefix(armhttp.Prefix, "/"): map[string]string{"serverRelativeURL": openAPIPath + "?hash=" + sum},
+	}})
 }
 
 // aggregator reports whether the Kubernetes API server asks on its own behalf.
@@ -41,15 +41,11 @@ func aggregator(r *armhttp.Request) bool {
 	return r.Header.Get("X-Remote-User") == name
 }
 
-func (s *Server) openAPIDocument(w http.ResponseWriter, r *armhttp.Request) error {
+func (s *registrationAPI) openAPIDocument(w http.ResponseWriter, r *armhttp.Request) error {
 	doc, sum, err := s.openAPI()
 	if err != nil {
 		return err
 	}
-	return writeOpenAPI(w, r, doc, sum)
-}
-
-func writeOpenAPI(w http.ResponseWriter, r *armhttp.Request, doc json.RawMessage, sum string) error {
 	w.Header().Set("ETag", `"`+sum+`"`)
 	if strings.Contains(r.Header.Get("If-None-Match"), sum) {
 		w.WriteHeader(http.StatusNotModified)
@@ -59,7 +55,7 @@ func writeOpenAPI(w http.ResponseWriter, r *armhttp.Request, doc json.RawMessage
 }
 
 // openAPI is the OpenAPI 3 document of every registered type, its sum beside it.
-func (s *Server) openAPI() (json.RawMessage, string, error) {
+func (s *registrationAPI) openAPI() (json.RawMessage, string, error) {
 	schemas := map[string]any{
 		"Error": object(map[string]any{"error": object(map[string]any{
 			"code": text(), "message": text(), "target": text(),
@@ -133,17 +129,7 @@ func addPaths(paths map[string]any, resourceType string, versions []string, body
 		parameter("plane", "path", text()), parameter("group", "path", text()),
 		parameter("api-version", "query", map[string]any{"type": "string", "enum": versions}),
 	}
-	content := func(schema any) map[string]any {
-		return map[string]any{"application/json": map[string]any{"schema": schema}}
-	}
-	answer := func(what string, schema any) map[string]any {
-		a := map[string]any{"description": what}
-		if schema != nil {
-			a["content"] = content(schema)
-		}
-		return a
-	}
-	failed := answer("The request was refused.", map[string]any{"$ref": "#/components/schemas/Error"})
+	failed := response("The request was refused.", map[string]any{"$ref": "#/components/schemas/Error"})
 	call := func(verb string, answers map[string]any, media string) map[string]any {
 		answers["default"] = failed
 		c := map[string]any{
@@ -154,26 +140,38 @@ func addPaths(paths map[string]any, resourceType string, versions []string, body
 			c["description"] = description
 		}
 		if media != "" {
-			c["requestBody"] = map[string]any{"required": true, "content": map[string]any{media: map[string]any{"schema": body}}}
+			c["requestBody"] = map[string]any{"required": true, "content": content(media, body)}
 		}
 		return c
 	}
 	list := object(map[string]any{"value": map[string]any{"type": "array", "items": body}, "nextLink": text()})
 	paths[scope+resourceType] = map[string]any{
 		"parameters": shared,
-		"get":        call("list", map[string]any{"200": answer("A page of resources.", list)}, ""),
+		"get":        call("list", map[string]any{"200": response("A page of resources.", list)}, ""),
 	}
-	accepted := answer("Accepted: Azure-AsyncOperation says where to follow it.", body)
-	put := call("put", map[string]any{"200": answer("Written.", body), "201": accepted}, armhttp.MediaJSON)
-	patch := call("patch", map[string]any{"200": answer("Written.", body), "202": accepted}, "")
-	patch["requestBody"] = map[string]any{"required": true, "content": map[string]any{armhttp.MediaMergePatch: map[string]any{"schema": map[string]any{"type": "object"}}}}
+	accepted := response("Accepted: Azure-AsyncOperation says where to follow it.", body)
+	put := call("put", map[string]any{"200": response("Written.", body), "201": accepted}, armhttp.MediaJSON)
+	patch := call("patch", map[string]any{"200": response("Written.", body), "202": accepted}, "")
+	patch["requestBody"] = map[string]any{"required": true, "content": content(armhttp.MediaMergePatch, map[string]any{"type": "object"})}
 	paths[scope+resourceType+"/{name}"] = map[string]any{
 		"parameters": append(slices.Clone(shared), parameter("name", "path", text())),
-		"get":        call("get", map[string]any{"200": answer("The resource.", body)}, ""),
+		"get":        call("get", map[string]any{"200": response("The resource.", body)}, ""),
 		"put":        put,
 		"patch":      patch,
 		"delete": call("delete", map[string]any{
-			"200": answer("Deleted.", nil), "202": answer("Accepted: Azure-AsyncOperation says where to follow it.", nil), "204": answer("There was nothing to delete.", nil),
+			"200": response("Deleted.", nil), "202": response("Accepted: Azure-AsyncOperation says where to follow it.", nil), "204": response("There was nothing to delete.", nil),
 		}, ""),
 	}
+}
+
+func content(media string, schema any) map[string]any {
+	return map[string]any{media: map[string]any{"schema": schema}}
+}
+
+func response(description string, schema any) map[string]any {
+	r := map[string]any{"description": description}
+	if schema != nil {
+		r["content"] = content(armhttp.MediaJSON, schema)
+	}
+	return r
 }

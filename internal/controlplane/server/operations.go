@@ -2,24 +2,25 @@ package server
 
 import (
 	"context"
-	"encoding/json"
-	"fmt"
-	"io"
 	"net/http"
 	"strconv"
-	"strings"
 	"time"
 
 	wire "github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
 	"github.com/radial-project/radial/internal/controlplane/auth"
+	"github.com/radial-project/radial/internal/controlplane/deployment"
+	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/store"
 )
 
+// operationAPI serves the status, log and history of operations.
+type operationAPI struct{ deps }
+
 // operationStatus answers an operation. With `Prefer: wait=<seconds>` the
 // answer is held until the operation has ended or the time is over.
-func (s *Server) operationStatus(w http.ResponseWriter, r *armhttp.Request) error {
+func (s *operationAPI) operationStatus(w http.ResponseWriter, r *armhttp.Request) error {
 	op, err := s.await(r)
 	if err != nil {
 		return err
@@ -37,7 +38,7 @@ func (s *Server) operationStatus(w http.ResponseWriter, r *armhttp.Request) erro
 // operationResult answers 202 while the operation runs and 204 once it has
 // succeeded. A failure is 400 and a cancellation 409, whatever the error's code:
 // pollers take 404 for a finished deletion, and ask again after 429 and 5xx.
-func (s *Server) operationResult(w http.ResponseWriter, r *armhttp.Request) error {
+func (s *operationAPI) operationResult(w http.ResponseWriter, r *armhttp.Request) error {
 	op, err := s.await(r)
 	if err != nil {
 		return err
@@ -61,18 +62,18 @@ func (s *Server) operationResult(w http.ResponseWriter, r *armhttp.Request) erro
 
 // await reads an operation, and where the client is ready to wait, again when it
 // has ended.
-func (s *Server) await(r *armhttp.Request) (core.Operation, error) {
+func (s *operationAPI) await(r *armhttp.Request) (core.Operation, error) {
 	id := r.Vars["operation"]
 	wait := r.Wait()
 	if wait == 0 {
-		return s.o.Store.Operation(short(r), id)
+		return s.store.Operation(short(r), id)
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), wait)
 	defer cancel()
 	// Registered before the first look: an end between the two is not missed.
-	ended, stop := s.o.Feed.Operation(id)
+	ended, stop := s.feed.Operation(id)
 	defer stop()
-	op, err := s.o.Store.Operation(short(r), id)
+	op, err := s.store.Operation(short(r), id)
 	if err != nil || op.State.Terminal() {
 		return op, err
 	}
@@ -84,109 +85,198 @@ func (s *Server) await(r *armhttp.Request) (core.Operation, error) {
 			return op, err
 		}
 	}
-	return s.o.Store.Operation(short(r), id)
+	return s.store.Operation(short(r), id)
 }
 
-// mediaEvents is the media type of server-sent events.
-const mediaEvents = "text/event-stream"
+// The operations of all types are found below any namespace by their ids alone;
+// clients of ours list them below System.Resources.
 
-// watch streams changes as newline-delimited JSON, or as server-sent events to
-// who accepts them, until the client goes away or
-// the server stops. `since` takes it up where an earlier stream of the same
-// process ended.
-func (s *Server) watch(w http.ResponseWriter, r *armhttp.Request) error {
-	events := strings.Contains(r.Header.Get("Accept"), mediaEvents)
-	var since int64
-	v := r.Query("since")
-	if last := r.Header.Get("Last-Event-ID"); v == "" && events {
-		v = last // how a browser takes a stream up again
+// operationWire is an operation on the wire.
+func operationWire(op core.Operation) wire.Operation {
+	out := wire.Operation{
+		OperationStatus: armhttp.OperationStatus(op),
+		ResourceID:      op.ResourceID.String(), Verb: string(op.Verb), APIVersion: op.APIVersion,
+		Parent: op.Parent, Parked: op.Parked && !op.State.Terminal(), Children: op.Children, Attempts: op.Attempts,
+		CancelRequested: moment(op.CancelRequested), Deadline: moment(op.Deadline),
 	}
-	if v != "" {
+	if !out.Parked {
+		out.Children = 0
+	}
+	return out
+}
+
+func moment(t time.Time) *time.Time {
+	if t.IsZero() {
+		return nil
+	}
+	t = t.UTC()
+	return &t
+}
+
+// listOperations answers operations, the one accepted last first. `resource`,
+// `group` (a name) and `live=true` narrow the list.
+func (s *operationAPI) listOperations(w http.ResponseWriter, r *armhttp.Request) error {
+	page, err := r.Page()
+	if err != nil {
+		return err
+	}
+	q := store.OperationQuery{Limit: page.Limit, After: page.After}
+	if v := r.Query("resource"); v != "" {
+		id, err := core.ParseID(v)
+		if err != nil {
+			return err
+		}
+		if t, ok := s.types.Canonical(id.Type()); ok {
+			id = id.WithType(t)
+		}
+		q.Resource = id
+	}
+	if v := r.Query("group"); v != "" {
+		q.Group = core.GroupID(v).Key() // as operations are grouped for fairness
+	}
+	if v := r.Query("live"); v != "" {
+		if q.Live, err = strconv.ParseBool(v); err != nil {
+			return core.Errorf(core.CodeBadRequest, "live is %q: it must be true or false", v)
+		}
+	}
+	found, err := s.store.Operations(r.Context(), q)
+	if err != nil {
+		return err
+	}
+	list := wire.Page[wire.Operation]{Value: []wire.Operation{}, NextLink: r.NextLink(found.Next)}
+	visible := auth.Viewer(r.Context())
+	for _, op := range found.Operations {
+		if visible(op.ResourceID) {
+			list.Value = append(list.Value, operationWire(op))
+		}
+	}
+	return armhttp.WriteJSON(w, http.StatusOK, list)
+}
+
+// operationMessages answers the log of an operation above `after`. With
+// `Prefer: wait=<seconds>` an empty answer is held until there is a message or
+// the operation has ended.
+func (s *operationAPI) operationMessages(w http.ResponseWriter, r *armhttp.Request) error {
+	id := r.Vars["operation"]
+	var after int64
+	if v := r.Query("after"); v != "" {
 		var err error
-		if since, err = strconv.ParseInt(v, 10, 64); err != nil || since < 0 {
-			return core.Errorf(core.CodeBadRequest, "since is %q: it must be the seq of a change", v)
+		if after, err = strconv.ParseInt(v, 10, 64); err != nil || after < 0 {
+			return core.Errorf(core.CodeBadRequest, "after is %q: it must be the seq of a message", v)
 		}
 	}
-	ctx, cancel := context.WithCancel(r.Context())
-	defer cancel()
-	go func() {
-		select {
-		case <-s.stopping:
-			cancel()
-		case <-ctx.Done():
-		}
-	}()
-
-	defer s.o.Metrics.Streaming()()
-	subscription := s.o.Feed.Subscribe(since)
-	control := http.NewResponseController(w)
-	w.Header().Set("Content-Type", "application/x-ndjson")
-	if events {
-		w.Header().Set("Content-Type", mediaEvents)
+	found, err := s.awaitMessages(r, id, after)
+	if err != nil {
+		return err
 	}
 	w.Header().Set("Cache-Control", "no-store")
-	w.WriteHeader(http.StatusOK)
-	out := json.NewEncoder(w)
-	// A client that does not read is cut off, so that it holds nothing.
-	send := func(changes ...wire.Change) error {
-		_ = control.SetWriteDeadline(time.Now().Add(heartbeat))
-		// In HTTP/2 a deadline that passes resets the stream, even an idle one.
-		defer func() { _ = control.SetWriteDeadline(time.Time{}) }()
-		for _, c := range changes {
-			if events {
-				if _, err := fmt.Fprintf(w, "id: %d\ndata: ", c.Seq); err != nil {
-					return err
-				}
-			}
-			if err := out.Encode(c); err != nil { // which ends the line
+	return armhttp.WritePage(w, "", func(yield func(any) error) error {
+		for m, err := range deployment.ReadLog(r.Context(), s.store, id, found) {
+			if err != nil {
 				return err
 			}
-			if events {
-				if _, err := io.WriteString(w, "\n"); err != nil {
-					return err
-				}
+			text, event := deployment.SplitLine(m.Text)
+			if err := yield(wire.OperationMessage{Seq: m.Seq, Time: m.Time.UTC(), Text: text, Event: event}); err != nil {
+				return err
 			}
 		}
-		return control.Flush()
+		return nil
+	})
+}
+
+// awaitMessages returns the first batch of the messages above after.
+func (s *operationAPI) awaitMessages(r *armhttp.Request, id string, after int64) ([]store.Message, error) {
+	wait := r.Wait()
+	if wait == 0 {
+		return s.store.Messages(r.Context(), id, after, deployment.LogBatch)
 	}
-	if since > 0 { // the first line comes at once, whatever happens next
-		if err := send(wire.Change{Seq: since}); err != nil {
-			return nil
-		}
-	}
+	ctx, cancel := context.WithTimeout(r.Context(), wait)
+	defer cancel()
+	// Both are registered before the first look: nothing between is missed.
+	more, stopMessages := s.feed.Alert(store.ChangeMessages, id)
+	defer stopMessages()
+	ended, stopEnd := s.feed.Operation(id)
+	defer stopEnd()
 	for {
-		next, done := context.WithTimeout(ctx, heartbeat)
-		batch, err := subscription.Next(next)
-		done()
-		switch {
-		case ctx.Err() != nil:
-			return nil
-		case err != nil:
-			err = send(wire.Change{Seq: subscription.Seq()})
-		case batch.Reset:
-			err = send(wire.Change{Reset: true, Seq: batch.Seq})
-		default:
-			visible := auth.Watcher(ctx)
-			lines := make([]wire.Change, 0, len(batch.Changes))
-			for _, c := range batch.Changes {
-				if c.Kind == store.ChangeManifests || visible(c.ID) {
-					lines = append(lines, changeLine(c))
-				}
-				if c.Kind == store.ChangeManifests {
-					// Who is told of a type asks for it next, and here.
-					if err := s.syncTypes(ctx, c.Seq); err != nil {
-						return nil // the client comes back, and finds a Reset
-					}
-				}
-			}
-			err = send(lines...)
+		found, err := s.store.Messages(r.Context(), id, after, deployment.LogBatch)
+		if err != nil || len(found) > 0 {
+			return found, err
 		}
+		op, err := s.store.Operation(r.Context(), id)
 		if err != nil {
-			return nil // the client is gone
+			return nil, err
+		}
+		if op.State.Terminal() { // its last lines came before its end
+			return s.store.Messages(r.Context(), id, after, deployment.LogBatch)
+		}
+		select {
+		case <-more:
+		case <-ended:
+		case <-s.stopping:
+			return nil, nil
+		case <-ctx.Done():
+			return nil, r.Context().Err()
 		}
 	}
 }
 
-func changeLine(c store.Change) wire.Change {
-	return wire.Change{Seq: c.Seq, ID: c.ID.String(), Operation: c.Operation, State: string(c.State), Deleted: c.Deleted}
+// cancelOperation asks for the end of an operation: 202 with the
+// operation as it is then, 409 once it has ended.
+func (s *operationAPI) cancelOperation(w http.ResponseWriter, r *armhttp.Request) error {
+	op, err := s.store.Cancel(r.Context(), store.Cancel{
+		Operation: r.Vars["operation"], Error: core.Errorf(core.CodeCanceled, "the operation was canceled on request"), Now: s.now(),
+	})
+	if err != nil {
+		return err
+	}
+	armhttp.SetAsync(w, r, op.ResourceID, op.ID)
+	return armhttp.WriteJSON(w, http.StatusAccepted, operationWire(op))
+}
+
+// retryOperation does again what an operation did not bring to its end: 202 with
+// the new operation. It is a change of the resource that changes nothing, so
+// that sensitive values stay; or its deletion once more.
+func (s *operationAPI) retryOperation(w http.ResponseWriter, r *armhttp.Request) error {
+	op, err := s.store.Operation(r.Context(), r.Vars["operation"])
+	if err != nil {
+		return err
+	}
+	refuse := func(why string) error {
+		return core.Errorf(core.CodeConflict, "operation %s %s: there is nothing to retry", op.ID, why).WithTarget(op.ID)
+	}
+	switch {
+	case deployment.IsDeployment(op.ResourceID), deployment.IsStack(op.ResourceID):
+		return core.Errorf(core.CodeConflict, "operation %s is of a deployment or a stack, whose inputs are not kept: send it again", op.ID).WithTarget(op.ID)
+	case !op.State.Terminal():
+		return refuse("is in progress (" + string(op.State) + ")")
+	case op.State == core.StateSucceeded:
+		return refuse("has succeeded")
+	}
+	newest, err := s.store.Operations(r.Context(), store.OperationQuery{Resource: op.ResourceID, Limit: 1})
+	if err != nil {
+		return err
+	}
+	if len(newest.Operations) > 0 && newest.Operations[0].ID != op.ID {
+		return refuse("was followed by operation " + newest.Operations[0].ID)
+	}
+	stored, _, err := s.store.Get(r.Context(), op.ResourceID)
+	if err != nil {
+		return err
+	}
+	req := resource.Request{ID: stored.ID, APIVersion: stored.APIVersion, Preconditions: armhttp.Preconditions{IfMatch: stored.ETag}}
+	var a resource.Answer
+	if op.Verb == core.VerbDelete {
+		a, err = s.provider.Delete(short(r), req, "")
+	} else {
+		a, err = s.provider.Patch(short(r), req, map[string]any{})
+	}
+	if err != nil {
+		return err
+	}
+	again, err := s.store.Operation(r.Context(), a.Operation)
+	if err != nil {
+		return err
+	}
+	armhttp.SetAsync(w, r, again.ResourceID, again.ID)
+	return armhttp.WriteJSON(w, http.StatusAccepted, operationWire(again))
 }

@@ -7,14 +7,22 @@ import (
 
 	"github.com/radial-project/radial/internal/controlplane/auth"
 	"github.com/radial-project/radial/internal/controlplane/deployment"
+	"github.com/radial-project/radial/internal/controlplane/manifest"
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/store"
 )
+
+// recipePolicy limits what recipes do in the control plane.
+type recipePolicy struct {
+	store store.Reader
+	types *manifest.Registry
+}
 
 // recipeMay decides what the recipe of a resource may do in the control plane. The
 // Owner of any resource group can write a recipe, and anybody its parameters, so
 // the ids in the properties that it writes are checked as well.
-func (s *Server) recipeMay(ctx context.Context, of core.Resource, a resource.Access, id core.ID, properties map[string]any) error {
+func (s *recipePolicy) recipeMay(ctx context.Context, of core.Resource, a resource.Access, id core.ID, properties map[string]any) error {
 	if err := s.recipeMayAccess(ctx, of, a, id); err != nil {
 		return err
 	}
@@ -27,7 +35,7 @@ func (s *Server) recipeMay(ctx context.Context, of core.Resource, a resource.Acc
 		if refused == nil || namesLink(of, link) {
 			continue
 		}
-		environment, _, err := s.o.Store.Get(ctx, of.Environment)
+		environment, _, err := s.store.Get(ctx, of.Environment)
 		if err != nil {
 			return err
 		}
@@ -53,7 +61,7 @@ func namesLink(r core.Resource, link auth.Access) bool {
 // recipeMayAccess lets a recipe read the environment and the application of its
 // resource, and use the resource's own group. It may not write governed types, nor
 // use the resources that objects of other namespaces own.
-func (s *Server) recipeMayAccess(ctx context.Context, of core.Resource, a resource.Access, id core.ID) error {
+func (s *recipePolicy) recipeMayAccess(ctx context.Context, of core.Resource, a resource.Access, id core.ID) error {
 	if name, ok := s.types.Canonical(id.Type()); ok {
 		id = id.WithType(name)
 	}
@@ -68,7 +76,7 @@ func (s *Server) recipeMayAccess(ctx context.Context, of core.Resource, a resour
 	case of.Owner.IsZero() || a == resource.AccessRead:
 		return nil
 	}
-	r, _, err := s.o.Store.Get(ctx, id)
+	r, _, err := s.store.Get(ctx, id)
 	switch {
 	case core.IsCode(err, core.CodeNotFound):
 		return nil

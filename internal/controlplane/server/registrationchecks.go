@@ -6,12 +6,13 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
+	"github.com/radial-project/radial/internal/controlplane/manifest"
 	"github.com/radial-project/radial/internal/core"
 )
 
 // conditional checks the preconditions of a change to a registration.
 // Registrations have no entity tags, so only "*" can match.
-func (s *Server) conditional(h armhttp.Handler) armhttp.Handler {
+func (s *registrationAPI) conditional(h armhttp.Handler) armhttp.Handler {
 	return func(w http.ResponseWriter, r *armhttp.Request) error {
 		switch p := r.Preconditions(); {
 		case p.IfMatch != "" && p.IfMatch != "*":
@@ -25,34 +26,58 @@ func (s *Server) conditional(h armhttp.Handler) armhttp.Handler {
 	}
 }
 
-// isRegistered reports whether the provider, location, type or API version that a
-// request names exists.
-func (s *Server) isRegistered(r *armhttp.Request) bool {
+// isRegistered reports whether the provider, location, type or API version that a request names exists.
+func (s *registrationAPI) isRegistered(r *armhttp.Request) bool {
 	m, found := s.types.Manifest(r.Vars["namespace"])
 	if found && r.Vars["location"] != "" {
 		_, found = findLocation(m, r.Vars["location"])
+	} else if found {
+		_, found = targetOf(r).in(m)
 	}
-	if !found || r.Vars["type"] == "" {
-		return found
-	}
-	name, t, err := findType(m, r.Vars["type"])
-	if err == nil && r.Vars["version"] != "" {
-		_, _, err = findVersion(m, name, t, r.Vars["version"])
-	}
-	return err == nil
+	return found
 }
 
-// unregistered answers the deletion of a provider, a type or an API version. found
-// says whether a stored manifest had it.
-func (s *Server) unregistered(w http.ResponseWriter, r *armhttp.Request, found bool, err error) error {
-	if t := (target{Namespace: r.Vars["namespace"], Type: r.Vars["type"], Version: r.Vars["version"]}); err == nil && !found && s.isBuiltin(t) {
+// targetOf returns the provider, type or API version that a request names.
+func targetOf(r *armhttp.Request) target {
+	return target{Namespace: r.Vars["namespace"], Type: r.Vars["type"], Version: r.Vars["version"]}
+}
+
+// in returns t as the manifest of its namespace spells it, or false if the manifest is nil or lacks it.
+func (t target) in(m *manifest.Manifest) (target, bool) {
+	if m == nil {
+		return t, false
+	}
+	if t.Type == "" {
+		return target{Namespace: m.Namespace}, true
+	}
+	name, typ, err := findType(m, t.Type)
+	if err == nil && t.Version != "" {
+		t.Version, _, err = findVersion(m, name, typ, t.Version)
+	}
+	return target{Namespace: m.Namespace, Type: name, Version: t.Version}, err == nil
+}
+
+// unregister deletes a provider, a type or an API version; with cascade=true also its resources.
+func (s *registrationAPI) unregister(w http.ResponseWriter, r *armhttp.Request) error {
+	t := targetOf(r)
+	if cascades(r) {
+		m, _, err := s.catalog.registered(r.Context(), t.Namespace)
+		if err != nil {
+			return err
+		}
+		if stored, ok := t.in(m); ok {
+			return s.cascader.start(w, r, stored)
+		}
+	}
+	found, err := s.catalog.remove(r.Context(), t, forced(r))
+	if err == nil && !found && s.isBuiltin(t) {
 		return core.Errorf(core.CodeConflict, "%s is built in and cannot be deleted", t).WithTarget(t.Namespace)
 	}
 	return deleted(w, found, err)
 }
 
 // isBuiltin reports whether t is, or holds, a built-in type under any of its names.
-func (s *Server) isBuiltin(t target) bool {
+func (s *registrationAPI) isBuiltin(t target) bool {
 	if t.Type == "" {
 		return s.aliasSummary(t.Namespace) != nil || slices.ContainsFunc(s.types.Types(), func(name string) bool {
 			namespace, _, _ := strings.Cut(name, "/")

@@ -18,6 +18,13 @@ import (
 	"github.com/radial-project/radial/internal/engine/recipe"
 )
 
+// resourceAPI serves the resources of every registered type.
+type resourceAPI struct {
+	deps
+	cascader *cascader
+	recipes  resource.Recipes
+}
+
 // request is a request on one resource, with its preconditions.
 func request(r *armhttp.Request) (resource.Request, error) {
 	id, err := r.ID()
@@ -35,7 +42,7 @@ func request(r *armhttp.Request) (resource.Request, error) {
 // also for a client that went away; watching for that costs more than they do.
 func short(r *armhttp.Request) context.Context { return context.WithoutCancel(r.Context()) }
 
-func (s *Server) get(w http.ResponseWriter, r *armhttp.Request) error {
+func (s *resourceAPI) get(w http.ResponseWriter, r *armhttp.Request) error {
 	id, err := r.ID()
 	if err != nil {
 		return err
@@ -50,7 +57,7 @@ func (s *Server) get(w http.ResponseWriter, r *armhttp.Request) error {
 	return armhttp.WriteResource(w, http.StatusOK, a.Resource, a.ETag)
 }
 
-func (s *Server) list(w http.ResponseWriter, r *armhttp.Request, collection core.ID) error {
+func (s *resourceAPI) list(w http.ResponseWriter, r *armhttp.Request, collection core.ID) error {
 	page, err := r.Page()
 	if err != nil {
 		return err
@@ -71,7 +78,7 @@ func (s *Server) list(w http.ResponseWriter, r *armhttp.Request, collection core
 	return writePage(w, found, r.NextLink(next))
 }
 
-func (s *Server) put(w http.ResponseWriter, r *armhttp.Request) error {
+func (s *resourceAPI) put(w http.ResponseWriter, r *armhttp.Request) error {
 	req, err := request(r)
 	if err != nil {
 		return err
@@ -87,7 +94,7 @@ func (s *Server) put(w http.ResponseWriter, r *armhttp.Request) error {
 	return s.written(w, r, req.ID, a, http.StatusCreated)
 }
 
-func (s *Server) patch(w http.ResponseWriter, r *armhttp.Request) error {
+func (s *resourceAPI) patch(w http.ResponseWriter, r *armhttp.Request) error {
 	req, err := request(r)
 	if err != nil {
 		return err
@@ -112,7 +119,7 @@ func (s *Server) patch(w http.ResponseWriter, r *armhttp.Request) error {
 
 // written answers a write: status with the headers to follow where an operation
 // runs, 200 where the write is complete.
-func (s *Server) written(w http.ResponseWriter, r *armhttp.Request, id core.ID, a resource.Answer, status int) error {
+func (s *resourceAPI) written(w http.ResponseWriter, r *armhttp.Request, id core.ID, a resource.Answer, status int) error {
 	if a.Operation == "" {
 		return armhttp.WriteResource(w, http.StatusOK, a.Resource, a.ETag)
 	}
@@ -120,7 +127,7 @@ func (s *Server) written(w http.ResponseWriter, r *armhttp.Request, id core.ID, 
 	return armhttp.WriteResource(w, status, a.Resource, a.ETag)
 }
 
-func (s *Server) delete(w http.ResponseWriter, r *armhttp.Request) error {
+func (s *resourceAPI) delete(w http.ResponseWriter, r *armhttp.Request) error {
 	req, err := request(r)
 	if err != nil {
 		return err
@@ -131,7 +138,7 @@ func (s *Server) delete(w http.ResponseWriter, r *armhttp.Request) error {
 			if err := req.Preconditions.Check(req.ID, current.ETag); err != nil {
 				return err
 			}
-			return s.startCascade(w, r, target{ID: current.Resource.ID})
+			return s.cascader.start(w, r, target{ID: current.Resource.ID})
 		}
 		if !core.IsCode(err, core.CodeNotFound) {
 			return err
@@ -153,7 +160,7 @@ func (s *Server) delete(w http.ResponseWriter, r *armhttp.Request) error {
 }
 
 // action answers POST {id}/{action}.
-func (s *Server) action(w http.ResponseWriter, r *armhttp.Request) error {
+func (s *resourceAPI) action(w http.ResponseWriter, r *armhttp.Request) error {
 	id, err := r.ParentID()
 	if err != nil {
 		return err
@@ -167,34 +174,26 @@ func (s *Server) action(w http.ResponseWriter, r *armhttp.Request) error {
 	if err != nil {
 		return err
 	}
-	switch {
-	case strings.EqualFold(name, "listSecrets"):
+	if strings.EqualFold(name, "listSecrets") {
 		secrets, err := s.provider.Secrets(r.Context(), resource.Request{ID: id, APIVersion: r.APIVersion})
 		if err != nil {
 			return err
 		}
 		w.Header().Set("Cache-Control", "no-store")
 		return armhttp.WriteJSON(w, http.StatusOK, secrets)
-	case strings.EqualFold(name, "getGraph"):
-		tv, err := s.types.Lookup(id.Type(), r.APIVersion)
-		if err != nil {
-			return err
-		}
-		if tv.Type == project.TypeProject { // its group holds its services
-			return s.graph(w, r, id.Scope())
-		}
-		if !application.IsApplication(tv.Type) && !application.IsEnvironment(tv.Type) {
-			return unknown
-		}
+	}
+	getGraph := strings.EqualFold(name, "getGraph")
+	if !getGraph && !strings.EqualFold(name, "getMetadata") {
+		return unknown
+	}
+	switch tv, err := s.types.Lookup(id.Type(), r.APIVersion); {
+	case err != nil:
+		return err
+	case getGraph && tv.Type == project.TypeProject: // Its resource group holds its services.
+		return s.graph(w, r, id.Scope())
+	case getGraph && (application.IsApplication(tv.Type) || application.IsEnvironment(tv.Type)):
 		return s.graph(w, r, id.WithType(tv.Type))
-	case strings.EqualFold(name, "getMetadata"):
-		tv, err := s.types.Lookup(id.Type(), r.APIVersion)
-		if err != nil {
-			return err
-		}
-		if !application.IsEnvironment(tv.Type) {
-			return unknown
-		}
+	case application.IsEnvironment(tv.Type):
 		return s.recipe(w, r, id.WithType(tv.Type), body)
 	}
 	return unknown
@@ -207,8 +206,8 @@ type describer interface {
 
 // recipe answers getMetadata of an environment: one of its recipes, with the
 // parameters that the template declares, which is fetched for it.
-func (s *Server) recipe(w http.ResponseWriter, r *armhttp.Request, id core.ID, body map[string]any) error {
-	engine, ok := s.o.Recipes.(describer)
+func (s *resourceAPI) recipe(w http.ResponseWriter, r *armhttp.Request, id core.ID, body map[string]any) error {
+	engine, ok := s.recipes.(describer)
 	if !ok {
 		return core.Errorf(core.CodeNotFound, "this server runs no recipes, so it cannot tell their parameters: ask one that has workers")
 	}
@@ -217,7 +216,7 @@ func (s *Server) recipe(w http.ResponseWriter, r *armhttp.Request, id core.ID, b
 	if resourceType == "" {
 		return core.Errorf(core.CodeInvalidContent, "resourceType is required: the type that the recipe is registered for").WithTarget("resourceType")
 	}
-	environment, _, err := s.o.Store.Get(r.Context(), id)
+	environment, _, err := s.store.Get(r.Context(), id)
 	if err != nil {
 		return err
 	}
@@ -234,12 +233,12 @@ func (s *Server) recipe(w http.ResponseWriter, r *armhttp.Request, id core.ID, b
 	})
 }
 
-func (s *Server) graph(w http.ResponseWriter, r *armhttp.Request, id core.ID) error {
-	root, _, err := s.o.Store.Get(r.Context(), id)
+func (s *resourceAPI) graph(w http.ResponseWriter, r *armhttp.Request, id core.ID) error {
+	root, _, err := s.store.Get(r.Context(), id)
 	if err != nil {
 		return err
 	}
-	g, err := s.o.Store.Graph(r.Context(), root.ID)
+	g, err := s.store.Graph(r.Context(), root.ID)
 	if err != nil {
 		return err
 	}

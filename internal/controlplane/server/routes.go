@@ -13,18 +13,22 @@ import (
 // Routes lists every route as "METHOD pattern".
 func (s *Server) Routes() []string { return s.routes.List() }
 
-// addRoutes adds every route with the right that it takes.
-func (s *Server) addRoutes() {
-	const plane = "planes/{planeType}/{plane}"
-	const registered = plane + "/providers/System.Resources/resourceproviders"
-	type methods = auth.Methods
-	ucp := func(right auth.Right, h armhttp.Handler) auth.Endpoint {
-		return right.To(versioned("System.Resources", h))
-	}
-	discover, govern := auth.AtScope(auth.Discover), auth.AtScope(auth.Govern)
-	register := func(h armhttp.Handler) auth.Endpoint { return ucp(govern, s.conditional(h)) }
-	add := s.routes.Handle
+type (
+	methods  = auth.Methods
+	addRoute = func(pattern string, endpoints methods)
+)
 
+const (
+	planePattern  = "planes/{planeType}/{plane}"
+	groupPattern  = planePattern + "/resourcegroups/{group}"
+	systemPattern = planePattern + "/providers/System.Resources"
+)
+
+var discover, govern = auth.AtScope(auth.Discover), auth.AtScope(auth.Govern)
+
+// addRoutes adds every route with the right that it takes. The first pattern that fits a request wins.
+func (s *Server) addRoutes(topics ...func(addRoute)) {
+	add := s.routes.Handle
 	add("healthz", methods{"GET": auth.Public.To(s.healthz)})
 	add("livez", methods{"GET": auth.Public.To(s.healthz)})
 	add("readyz", methods{"GET": auth.Public.To(s.readyz)})
@@ -36,52 +40,67 @@ func (s *Server) addRoutes() {
 		return
 	}
 	add("", methods{"GET": auth.Authenticated.To(s.discovery)})
-	add("openapi/v3", methods{"GET": auth.AnyRole.To(s.openAPIIndex)})
-	add(strings.TrimPrefix(openAPIPath, "/"), methods{"GET": auth.AnyRole.To(s.openAPIDocument)})
-	add("watch/changes", methods{"GET": auth.Stream.To(s.watch).As(quota.Streams)})
+	for _, routes := range topics {
+		routes(add)
+	}
+}
 
+func (s *changeAPI) routes(add addRoute) {
+	add("watch/changes", methods{"GET": auth.Stream.To(s.watch).As(quota.Streams)})
+}
+
+func (s *scopeAPI) routes(add addRoute) {
 	add("planes", methods{"GET": ucp(auth.AnyRole, s.listPlanes).As(quota.Lists)})
 	add("planes/{planeType}", methods{"GET": ucp(auth.AnyRole, s.listPlanes).As(quota.Lists)})
-	add(plane, methods{"GET": ucp(discover, s.getScope), "PUT": ucp(govern, s.putPlane), "DELETE": ucp(govern, s.deleteScope)})
-	add(plane+"/resourcegroups", methods{"GET": ucp(discover, s.listGroups).As(quota.Lists)})
-	add(plane+"/resourcegroups/{group}",
-		methods{"GET": ucp(auth.AtScope(auth.Read), s.getScope), "PUT": ucp(auth.AtScope(auth.Write), s.putGroup), "DELETE": ucp(auth.AtScope(auth.Delete), s.deleteScope)})
-	add(plane+"/resourcegroups/{group}/resources", methods{"GET": ucp(discover, s.listResources).As(quota.Lists)})
-	add(plane+"/resources", methods{"GET": ucp(discover, s.listResources).As(quota.Lists)})
+	add(planePattern, methods{"GET": ucp(discover, s.getScope), "PUT": ucp(govern, s.putScope), "DELETE": ucp(govern, s.deleteScope)})
+	add(planePattern+"/resourcegroups", methods{"GET": ucp(discover, s.listGroups).As(quota.Lists)})
+	add(groupPattern,
+		methods{"GET": ucp(auth.AtScope(auth.Read), s.getScope), "PUT": ucp(auth.AtScope(auth.Write), s.putScope), "DELETE": ucp(auth.AtScope(auth.Delete), s.deleteScope)})
+	add(groupPattern+"/resources", methods{"GET": ucp(discover, s.listResources).As(quota.Lists)})
+	add(planePattern+"/resources", methods{"GET": ucp(discover, s.listResources).As(quota.Lists)})
+}
 
-	add(plane+"/providers", methods{"GET": ucp(discover, s.listSummaries).As(quota.Lists)})
+func (s *registrationAPI) routes(add addRoute) {
+	const registered = systemPattern + "/resourceproviders"
+	register := func(h armhttp.Handler) auth.Endpoint { return ucp(govern, s.conditional(h)) }
+	add("openapi/v3", methods{"GET": auth.AnyRole.To(s.openAPIIndex)})
+	add(strings.TrimPrefix(openAPIPath, "/"), methods{"GET": auth.AnyRole.To(s.openAPIDocument)})
+	add(planePattern+"/providers/{namespace}", methods{"GET": ucp(discover, s.getSummary)})
+	add(planePattern+"/providers", methods{"GET": ucp(discover, s.listSummaries).As(quota.Lists)})
 	add(registered, methods{"GET": ucp(discover, s.listProviders).As(quota.Lists)})
 	add(registered+"/{namespace}",
-		methods{"GET": ucp(discover, s.getProvider), "PUT": register(s.putProvider), "DELETE": register(s.deleteProvider)})
+		methods{"GET": ucp(discover, s.getProvider), "PUT": register(s.putProvider), "DELETE": register(s.unregister)})
 	add(registered+"/{namespace}/manifest", methods{"GET": ucp(discover, s.getManifest).As(quota.Lists), "PUT": register(s.putManifest)})
 	add(registered+"/{namespace}/locations", methods{"GET": ucp(discover, s.listLocations).As(quota.Lists)})
 	add(registered+"/{namespace}/locations/{location}",
 		methods{"GET": ucp(discover, s.getLocation), "PUT": register(s.putLocation), "DELETE": register(s.deleteLocation)})
 	add(registered+"/{namespace}/resourcetypes", methods{"GET": ucp(discover, s.listTypes).As(quota.Lists)})
 	add(registered+"/{namespace}/resourcetypes/{type}",
-		methods{"GET": ucp(discover, s.getType), "PUT": register(s.putType), "DELETE": register(s.deleteType)})
+		methods{"GET": ucp(discover, s.getType), "PUT": register(s.putType), "DELETE": register(s.unregister)})
 	add(registered+"/{namespace}/resourcetypes/{type}/icons/{hash}", methods{"GET": ucp(discover, s.getIcon)})
 	add(registered+"/{namespace}/resourcetypes/{type}/apiversions", methods{"GET": ucp(discover, s.listVersions).As(quota.Lists)})
 	add(registered+"/{namespace}/resourcetypes/{type}/apiversions/{version}",
-		methods{"GET": ucp(discover, s.getVersion), "PUT": register(s.putVersion), "DELETE": register(s.deleteVersion)})
-	add(plane+"/providers/System.Resources/keysets", methods{"GET": ucp(govern, s.listKeysets).As(quota.Lists)})
-	add(plane+"/providers/System.Resources/keysets/rotate", methods{"POST": ucp(govern, s.rotateKeysets)})
-	add(plane+"/providers/System.Resources/auditrecords", methods{"GET": ucp(govern, s.listAudit).As(quota.Lists)})
-	add(plane+"/providers/{namespace}", methods{"GET": ucp(discover, s.getSummary)})
+		methods{"GET": ucp(discover, s.getVersion), "PUT": register(s.putVersion), "DELETE": register(s.unregister)})
+}
 
-	const statuses = plane + "/providers/{namespace}/locations/{location}/operationstatuses"
+func (s *adminAPI) routes(add addRoute) {
+	add(systemPattern+"/keysets", methods{"GET": ucp(govern, s.listKeysets).As(quota.Lists)})
+	add(systemPattern+"/keysets/rotate", methods{"POST": ucp(govern, s.rotateKeysets)})
+	add(systemPattern+"/auditrecords", methods{"GET": ucp(govern, s.listAudit).As(quota.Lists)})
+}
+
+func (s *operationAPI) routes(add addRoute) {
+	const statuses = planePattern + "/providers/{namespace}/locations/{location}/operationstatuses"
 	add(statuses, methods{"GET": discover.To(s.listOperations).As(quota.Lists)})
 	add(statuses+"/{operation}", methods{"GET": auth.AtOperation(auth.Read).To(s.operationStatus).As(quota.LongPolls)})
 	add(statuses+"/{operation}/messages", methods{"GET": auth.AtOperation(auth.Read).To(s.operationMessages).As(quota.LongPolls)})
 	add(statuses+"/{operation}/cancel", methods{"POST": auth.AtOperation(auth.Write).To(s.cancelOperation)})
 	add(statuses+"/{operation}/retry", methods{"POST": auth.AtOperation(auth.Write).To(s.retryOperation)})
-	add(plane+"/providers/{namespace}/locations/{location}/operationresults/{operation}",
+	add(planePattern+"/providers/{namespace}/locations/{location}/operationresults/{operation}",
 		methods{"GET": auth.AtOperation(auth.Read).To(s.operationResult).As(quota.LongPolls)})
+}
 
-	s.projects.Routes(add)
-	s.deployments.Routes(add)
-	s.deployments.StackRoutes(add)
-
+func (s *resourceAPI) routes(add addRoute) {
 	// Every registered type, at the scope of a plane or of a group.
 	generic := methods{
 		"GET":    auth.AtResource(auth.Read).To(s.get).As(quota.Lists.When(namesCollection)),
@@ -90,18 +109,19 @@ func (s *Server) addRoutes() {
 		"DELETE": auth.AtResource(auth.Delete).To(s.delete),
 		"POST":   auth.Actions(map[string]auth.Verb{"listSecrets": auth.Secrets, "getGraph": auth.Read, "getMetadata": auth.Read}).To(s.action),
 	}
-	add(plane+"/providers/{rest...}", generic)
-	add(plane+"/resourcegroups/{group}/providers/{rest...}", generic)
+	add(planePattern+"/providers/{rest...}", generic)
+	add(groupPattern+"/providers/{rest...}", generic)
 }
 
-// versioned checks the api-version of the control plane's own routes.
-func versioned(what string, h armhttp.Handler) armhttp.Handler {
-	return func(w http.ResponseWriter, r *armhttp.Request) error {
+// ucp returns an endpoint of the control plane's own types, which requires [APIVersion].
+func ucp(right auth.Right, h armhttp.Handler) auth.Endpoint {
+	return right.To(func(w http.ResponseWriter, r *armhttp.Request) error {
 		if r.APIVersion != APIVersion {
-			return core.Errorf(core.CodeInvalidAPIVersion, "API version '%s' for type '%s' is not supported. The supported api-versions are '%s'.", r.APIVersion, what, APIVersion)
+			return core.Errorf(core.CodeInvalidAPIVersion,
+				"API version '%s' for type 'System.Resources' is not supported. The supported api-versions are '%s'.", r.APIVersion, APIVersion)
 		}
 		return h(w, r)
-	}
+	})
 }
 
 // namesCollection reports whether a path ends in a namespace and a type, without a name.

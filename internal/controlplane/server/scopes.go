@@ -13,6 +13,13 @@ import (
 	"github.com/radial-project/radial/internal/store"
 )
 
+// scopeAPI serves planes and resource groups.
+type scopeAPI struct {
+	deps
+	cascader    *cascader
+	deployments *deployment.Service
+}
+
 // localPlane is the plane that every installation has.
 var localPlane = core.MustParseID("/planes/radius/local")
 
@@ -20,12 +27,12 @@ var localPlane = core.MustParseID("/planes/radius/local")
 // other ways than planes of their own; lists of them are empty.
 var planeTypes = []string{"radius", "aws", "azure"}
 
-func (s *Server) ensurePlane(ctx context.Context) error {
-	_, _, err := s.o.Store.Get(ctx, localPlane)
+func (s *scopeAPI) ensurePlane(ctx context.Context) error {
+	_, _, err := s.store.Get(ctx, localPlane)
 	if !core.IsCode(err, core.CodeNotFound) {
 		return err
 	}
-	_, err = s.o.Store.Accept(ctx, s.scopeWrite(localPlane, core.Resource{}, nil))
+	_, err = s.store.Accept(ctx, s.scopeWrite(localPlane, core.Resource{}, nil))
 	if core.IsCode(err, store.Changed) { // another process did it
 		return nil
 	}
@@ -33,8 +40,8 @@ func (s *Server) ensurePlane(ctx context.Context) error {
 }
 
 // scopeWrite is the row of a plane or a group.
-func (s *Server) scopeWrite(id core.ID, stored core.Resource, tags map[string]string) store.Write {
-	now := s.o.Now()
+func (s *scopeAPI) scopeWrite(id core.ID, stored core.Resource, tags map[string]string) store.Write {
+	now := s.now()
 	r := core.Resource{
 		ID: id, APIVersion: APIVersion, Location: "global", Tags: tags, Properties: []byte("{}"),
 		State: core.StateSucceeded, Implicit: stored.Implicit, SystemData: stored.SystemData,
@@ -56,7 +63,15 @@ func planeType(r *armhttp.Request) error {
 	return core.Errorf(core.CodeInvalidPlaneType, "plane type %q is not known: it may be one of %s", r.Vars["planeType"], strings.Join(planeTypes, ", "))
 }
 
-func (s *Server) listPlanes(w http.ResponseWriter, r *armhttp.Request) error {
+// scopeID returns the plane or the resource group that the path names.
+func scopeID(r *armhttp.Request) (core.ID, error) {
+	if err := planeType(r); err != nil {
+		return core.ID{}, err
+	}
+	return r.ID()
+}
+
+func (s *scopeAPI) listPlanes(w http.ResponseWriter, r *armhttp.Request) error {
 	if t, ok := r.Vars["planeType"]; ok {
 		if err := planeType(r); err != nil {
 			return err
@@ -65,35 +80,39 @@ func (s *Server) listPlanes(w http.ResponseWriter, r *armhttp.Request) error {
 			return armhttp.WriteJSON(w, http.StatusOK, wire.List{Value: []wire.Resource{}})
 		}
 	}
-	return s.listRows(w, r, store.Query{Type: store.TypePlane})
+	return listRows(w, r, s.store, store.Query{Type: store.TypePlane}, scopeResource)
 }
 
-func (s *Server) listGroups(w http.ResponseWriter, r *armhttp.Request) error {
+func (s *scopeAPI) listGroups(w http.ResponseWriter, r *armhttp.Request) error {
 	plane := core.ID{Plane: core.Segment{Type: r.Vars["planeType"], Name: r.Vars["plane"]}}
-	if _, _, err := s.o.Store.Get(r.Context(), plane); err != nil {
+	if _, _, err := s.store.Get(r.Context(), plane); err != nil {
 		return err
 	}
-	return s.listRows(w, r, store.Query{Scope: plane, Type: store.TypeGroup})
+	return listRows(w, r, s.store, store.Query{Scope: plane, Type: store.TypeGroup}, scopeResource)
 }
 
-func (s *Server) listRows(w http.ResponseWriter, r *armhttp.Request, q store.Query) error {
+// listRows writes one page of the rows that the caller may see. A query without a type leaves out scopes and cascades.
+func listRows[T any](w http.ResponseWriter, r *armhttp.Request, rows store.Reader, q store.Query, show func(core.Resource) T) error {
 	page, err := r.Page()
 	if err != nil {
 		return err
 	}
 	q.Limit, q.After = page.Limit, page.After
-	found, err := s.o.Store.List(r.Context(), q)
+	found, err := rows.List(r.Context(), q)
 	if err != nil {
 		return err
 	}
 	visible := auth.Viewer(r.Context())
-	list := wire.List{Value: []wire.Resource{}, NextLink: r.NextLink(found.Next)}
+	var items []T
 	for _, res := range found.Resources {
-		if q.Type == store.TypePlane || visible(res.ID) { // planes are there for whoever has a role below
-			list.Value = append(list.Value, scopeResource(res))
+		if q.Type == "" && (res.ID.IsScope() || strings.EqualFold(res.ID.Type(), typeCascade)) {
+			continue
+		}
+		if q.Type == store.TypePlane || visible(res.ID) { // Any role is enough to see the planes.
+			items = append(items, show(res))
 		}
 	}
-	return writePage(w, list.Value, list.NextLink)
+	return writePage(w, items, r.NextLink(found.Next))
 }
 
 func scopeResource(r core.Resource) wire.Resource {
@@ -117,55 +136,35 @@ func orNone(tags map[string]string) map[string]string {
 	return tags
 }
 
-func (s *Server) getScope(w http.ResponseWriter, r *armhttp.Request) error {
-	if err := planeType(r); err != nil {
-		return err
-	}
-	id, err := r.ID()
+func (s *scopeAPI) getScope(w http.ResponseWriter, r *armhttp.Request) error {
+	id, err := scopeID(r)
 	if err != nil {
 		return err
 	}
-	res, _, err := s.o.Store.Get(r.Context(), id)
+	res, _, err := s.store.Get(r.Context(), id)
 	if err != nil {
 		return err
 	}
 	return armhttp.WriteResource(w, http.StatusOK, scopeResource(res), res.ETag)
 }
 
-// putPlane keeps what a client says of the local plane. There is no other: a
-// plane stands for another control plane behind this one, which is not offered.
-func (s *Server) putPlane(w http.ResponseWriter, r *armhttp.Request) error {
-	if err := planeType(r); err != nil {
+// putScope writes a resource group or the local plane. No other plane can be created.
+func (s *scopeAPI) putScope(w http.ResponseWriter, r *armhttp.Request) error {
+	id, err := scopeID(r)
+	switch {
+	case err != nil:
 		return err
-	}
-	id, err := r.ID()
-	if err != nil {
-		return err
-	}
-	if !id.Equal(localPlane) {
+	case id.Equal(localPlane):
+		id = localPlane // The plane keeps its spelling.
+	case len(id.Scopes) == 0:
 		return core.Errorf(core.CodeBadRequest, "%s cannot be made: the one plane of this server is %s", id, localPlane).WithTarget(id.String())
 	}
-	return s.putScope(w, r, localPlane)
-}
-
-func (s *Server) putGroup(w http.ResponseWriter, r *armhttp.Request) error {
-	if err := planeType(r); err != nil {
-		return err
-	}
-	id, err := r.ID()
-	if err != nil {
-		return err
-	}
-	return s.putScope(w, r, id)
-}
-
-func (s *Server) putScope(w http.ResponseWriter, r *armhttp.Request, id core.ID) error {
 	body, err := readPut(w, r, s.types)
 	if err != nil {
 		return err
 	}
-	for {
-		stored, _, err := s.o.Store.Get(r.Context(), id)
+	return store.Retry(r.Context(), "", id, func() error {
+		stored, _, err := s.store.Get(r.Context(), id)
 		if core.IsCode(err, core.CodeNotFound) {
 			err = armhttp.CheckNewName(id.Name())
 		}
@@ -175,65 +174,52 @@ func (s *Server) putScope(w http.ResponseWriter, r *armhttp.Request, id core.ID)
 		if err := r.Preconditions().Check(id, stored.ETag); err != nil {
 			return err
 		}
-		res, err := s.o.Store.Accept(r.Context(), s.scopeWrite(id, stored, body.Tags))
-		if core.IsCode(err, store.Changed) {
-			continue // someone else's write came between: theirs first, then ours
-		}
+		res, err := s.store.Accept(r.Context(), s.scopeWrite(id, stored, body.Tags))
 		if err != nil {
 			return err
 		}
 		return armhttp.WriteResource(w, http.StatusOK, scopeResource(res), res.ETag)
-	}
+	})
 }
 
-func (s *Server) deleteScope(w http.ResponseWriter, r *armhttp.Request) error {
-	if err := planeType(r); err != nil {
-		return err
-	}
-	id, err := r.ID()
+func (s *scopeAPI) deleteScope(w http.ResponseWriter, r *armhttp.Request) error {
+	id, err := scopeID(r)
 	if err != nil {
 		return err
 	}
 	if id.Equal(localPlane) {
 		return core.Errorf(core.CodeConflict, "%s is the server's own plane and stays", localPlane).WithTarget(localPlane.String())
 	}
-	stored, _, err := s.o.Store.Get(r.Context(), id)
-	if core.IsCode(err, core.CodeNotFound) {
-		w.WriteHeader(http.StatusNoContent)
-		return nil
-	}
-	if err != nil {
-		return err
-	}
-	if err := r.Preconditions().Check(id, stored.ETag); err != nil {
-		return err
-	}
-	if cascades(r) {
-		return s.startCascade(w, r, target{ID: stored.ID.String()})
-	}
-	if err := s.forgetDeployments(r.Context(), stored.ID); err != nil {
-		return err
-	}
-	_, err = s.o.Store.AcceptDelete(r.Context(), store.Delete{ID: stored.ID, Expect: stored.ETag, Now: s.o.Now()})
-	if core.IsCode(err, store.Changed) {
-		return s.deleteScope(w, r) // The preconditions are checked against the new tag.
-	}
-	if core.IsCode(err, core.CodeNotFound) {
-		w.WriteHeader(http.StatusNoContent)
-		return nil
-	}
-	if err != nil {
-		return err
-	}
-	w.WriteHeader(http.StatusOK)
-	return nil
+	return store.Retry(r.Context(), "", id, func() error {
+		stored, _, err := s.store.Get(r.Context(), id)
+		if core.IsCode(err, core.CodeNotFound) {
+			return deleted(w, false, nil)
+		}
+		if err != nil {
+			return err
+		}
+		if err := r.Preconditions().Check(id, stored.ETag); err != nil {
+			return err
+		}
+		if cascades(r) {
+			return s.cascader.start(w, r, target{ID: stored.ID.String()})
+		}
+		if err := s.forgetDeployments(r.Context(), stored.ID); err != nil {
+			return err
+		}
+		_, err = s.store.AcceptDelete(r.Context(), store.Delete{ID: stored.ID, Expect: stored.ETag, Now: s.now()})
+		if core.IsCode(err, core.CodeNotFound) {
+			return deleted(w, false, nil)
+		}
+		return deleted(w, true, err)
+	})
 }
 
 // forgetDeployments forgets those of a group that holds nothing else: their
 // history is nothing that a group could be in use for. A running one keeps it.
-func (s *Server) forgetDeployments(ctx context.Context, group core.ID) error {
+func (s *scopeAPI) forgetDeployments(ctx context.Context, group core.ID) error {
 	const most = deployment.DefaultKeep + 200
-	used, err := s.o.Store.Dependents(ctx, store.Use{Of: group, Limit: most})
+	used, err := s.store.Dependents(ctx, store.Use{Of: group, Limit: most})
 	if err != nil || used.Count != len(used.IDs) {
 		return err
 	}
@@ -252,12 +238,12 @@ func (s *Server) forgetDeployments(ctx context.Context, group core.ID) error {
 
 // listResources answers id, name and type of everything in a group or in the
 // plane; `application` and `environment` narrow it to what belongs to one.
-func (s *Server) listResources(w http.ResponseWriter, r *armhttp.Request) error {
+func (s *scopeAPI) listResources(w http.ResponseWriter, r *armhttp.Request) error {
 	scope, err := r.ParentID()
 	if err != nil {
 		return err
 	}
-	if _, _, err := s.o.Store.Get(r.Context(), scope); err != nil {
+	if _, _, err := s.store.Get(r.Context(), scope); err != nil {
 		return err
 	}
 	q := store.Query{Scope: scope}
@@ -268,26 +254,7 @@ func (s *Server) listResources(w http.ResponseWriter, r *armhttp.Request) error 
 			}
 		}
 	}
-	page, err := r.Page()
-	if err != nil {
-		return err
-	}
-	q.Limit, q.After = page.Limit, page.After
-	found, err := s.o.Store.List(r.Context(), q)
-	if err != nil {
-		return err
-	}
-	type tracked struct {
-		ID   string `json:"id"`
-		Name string `json:"name"`
-		Type string `json:"type"`
-	}
-	list := wire.Page[tracked]{Value: []tracked{}, NextLink: r.NextLink(found.Next)}
-	visible := auth.Viewer(r.Context())
-	for _, res := range found.Resources {
-		if !res.ID.IsScope() && !strings.EqualFold(res.ID.Type(), typeCascade) && visible(res.ID) {
-			list.Value = append(list.Value, tracked{res.ID.String(), res.ID.Name(), res.ID.Type()})
-		}
-	}
-	return writePage(w, list.Value, list.NextLink)
+	return listRows(w, r, s.store, q, func(res core.Resource) armhttp.Identity {
+		return armhttp.Identity{ID: res.ID.String(), Name: res.ID.Name(), Type: res.ID.Type()}
+	})
 }

@@ -4,6 +4,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
 	"maps"
@@ -35,9 +36,6 @@ import (
 
 // APIVersion is the version of planes, resource groups and registrations.
 const APIVersion = "2023-10-01-preview"
-
-// heartbeat is how often a silent change stream says that it lives.
-const heartbeat = 15 * time.Second
 
 // Options of a Server. Store, Feed, Sealer and Recipes are required; Feed must
 // be the store's listener.
@@ -80,10 +78,8 @@ type Options struct {
 	// RecipeDeadline of one run of a recipe; zero is 12 hours.
 	RecipeDeadline time.Duration
 	// KeepOperations and KeepAudit are how long operations that ended and records
-	// of the audit stay, Expire and Sweep how often is looked; zero is the default
-	// of each.
+	// of the audit stay; zero is the default of each.
 	KeepOperations, KeepAudit time.Duration
-	Expire, Sweep             time.Duration
 	// MaxRequestsPerCaller is the limit of [quota.NewRequests]; zero is no limit.
 	MaxRequestsPerCaller int
 	// Keys say how the data keysets are looked after.
@@ -111,7 +107,6 @@ type DeploymentOptions struct {
 // workers.
 type Server struct {
 	o        Options
-	types    *manifest.Registry
 	provider *resource.Provider
 	// deployments answer for Microsoft.Resources/deployments.
 	deployments *deployment.Service
@@ -120,48 +115,73 @@ type Server struct {
 	workers  *worker.Pool
 	routes   armhttp.Routes[auth.Endpoint]
 	requests *quota.Requests
-	keeper   *seal.Keeper
-	// registering serialises changes of registered types. typesRaw are the
-	// manifests that are registered here, as stored, by namespace in lower case;
-	// typesSeq is the change up to which they are.
-	registering sync.Mutex
-	typesRaw    map[string]string
-	typesSeq    int64
 	// stopping is closed when answers that are held must be given.
 	stopping chan struct{}
 	stopOnce sync.Once
+}
+
+// deps are the dependencies that the handlers of most topics share.
+type deps struct {
+	store    store.Store
+	feed     *changefeed.Broker
+	types    *manifest.Registry
+	provider *resource.Provider
+	log      *slog.Logger
+	now      func() time.Time
+	stopping <-chan struct{}
 }
 
 // New puts a control plane together over a store: it makes the local plane
 // where it is missing and loads the registered types, which it follows until ctx
 // ends.
 func New(ctx context.Context, o Options) (*Server, error) {
-	if o.Log == nil {
-		o.Log = slog.New(slog.DiscardHandler)
-	}
+	o.Log, o.Probes = cmp.Or(o.Log, slog.New(slog.DiscardHandler)), cmp.Or(o.Probes, &telemetry.Probes{})
 	if o.Now == nil {
 		o.Now = time.Now
 	}
 	if o.Types == nil {
 		o.Types = manifest.NewRegistry(manifest.Builtin()...)
 	}
-	if o.Probes == nil {
-		o.Probes = &telemetry.Probes{}
-	}
-	s := &Server{o: o, types: o.Types, stopping: make(chan struct{}), typesRaw: map[string]string{}}
-	s.requests = quota.NewRequests(o.MaxRequestsPerCaller)
-	if err := s.loadTypes(ctx); err != nil {
+	s := &Server{o: o, stopping: make(chan struct{}), requests: quota.NewRequests(o.MaxRequestsPerCaller)}
+	if err := s.createServices(); err != nil {
 		return nil, err
 	}
-	if err := s.ensurePlane(ctx); err != nil {
+	d := deps{store: o.Store, feed: o.Feed, types: o.Types, provider: s.provider, log: o.Log, now: o.Now, stopping: s.stopping}
+	types := &catalog{deps: d, stored: map[string]string{}}
+	cascades := &cascader{d, types, cmp.Or(o.Deadline, resource.DefaultDeadline)}
+	scopes := &scopeAPI{d, cascades, s.deployments}
+	if err := types.loadTypes(ctx); err != nil {
 		return nil, err
 	}
-	var err error
+	if err := scopes.ensurePlane(ctx); err != nil {
+		return nil, err
+	}
+	go types.followTypes(ctx)
+	keeper := s.keepKeysets(ctx)
+	s.workers = s.newWorkers(cascades)
+	o.Probes.Ready("plane", s.answers)
+	s.addRoutes(
+		(&changeAPI{d, types, o.Metrics}).routes,
+		scopes.routes,
+		(&registrationAPI{o.Types, types, cascades}).routes,
+		(&adminAPI{o.Store, keeper}).routes,
+		(&operationAPI{d}).routes,
+		s.projects.Routes,
+		s.deployments.Routes,
+		s.deployments.StackRoutes,
+		(&resourceAPI{d, cascades, o.Recipes}).routes, // Its patterns fit every type, so it comes last.
+	)
+	return s, nil
+}
+
+// createServices creates the services of resources, projects and deployments.
+func (s *Server) createServices() (err error) {
+	o := s.o
 	s.projects, err = project.New(project.Options{Store: o.Store, Feed: o.Feed, Installation: o.Installation, Log: o.Log, Now: o.Now, Stopping: s.stopping})
 	if err != nil {
-		return nil, err
+		return err
 	}
-	rules := application.New(o.Store, s.types)
+	rules := application.New(o.Store, o.Types)
 	kinds := rules.Kinds()
 	maps.Copy(kinds, container.New(o.Store, o.Deployments.Base.Cluster).Kinds())
 	maps.Copy(kinds, auth.Kinds())
@@ -175,8 +195,8 @@ func New(ctx context.Context, o Options) (*Server, error) {
 		authorship = o.Deployments.Confine.Record
 	}
 	s.provider = resource.New(resource.Options{
-		Store: o.Store, Types: s.types, Sealer: o.Sealer, Members: rules, Kinds: kinds, Now: o.Now, Deadline: o.Deadline, RecipeDeadline: o.RecipeDeadline,
-		Ended: o.Feed.Operation, RecipeMay: s.recipeMay, Templates: templates, Authorship: authorship,
+		Store: o.Store, Types: o.Types, Sealer: o.Sealer, Members: rules, Kinds: kinds, Now: o.Now, Deadline: o.Deadline, RecipeDeadline: o.RecipeDeadline,
+		Ended: o.Feed.Operation, RecipeMay: (&recipePolicy{o.Store, o.Types}).recipeMay, Templates: templates, Authorship: authorship,
 	})
 	s.projects.Use(s.provider)
 	var authorize func(context.Context, auth.Identity, auth.Act) error
@@ -188,36 +208,37 @@ func New(ctx context.Context, o Options) (*Server, error) {
 		Link: o.Deployments.Link, Authorize: authorize, Deadline: o.Deadline, Log: o.Log, Now: o.Now,
 		Workless: o.Workless, Confine: o.Deployments.Confine,
 	})
+	return nil
+}
+
+// newWorkers returns the worker pool, with a controller for each kind of operation.
+func (s *Server) newWorkers(cascades *cascader) *worker.Pool {
+	o := s.o
 	controllers := worker.NewRegistry(resource.NewController(s.provider, o.Recipes, o.Log))
-	controllers.Register(typeCascade, core.VerbDelete, worker.ControllerFunc(s.cascade))
+	controllers.Register(typeCascade, core.VerbDelete, cascades)
 	s.projects.Register(controllers)
 	controllers.Register(deployment.Type, core.VerbPut, s.deployments)
 	controllers.Register(stack.Type, core.VerbPut, s.deployments.Stacks())
 	controllers.Register(stack.Type, core.VerbDelete, s.deployments.Stacks())
-	s.workers = worker.New(worker.Options{
+	return worker.New(worker.Options{
 		Queue: o.Store, Reader: o.Store, Controllers: controllers, Work: o.Feed.Work(), Worker: uuid.NewString(), Operation: o.Store.Operation,
 		Canceled:    func(id string) (<-chan struct{}, func()) { return o.Feed.Alert(store.ChangeCancel, id) },
 		Concurrency: o.Workers, Lease: o.Lease, Log: o.Log, Metrics: o.Metrics, Now: o.Now, Renew: o.Sealer.Renew,
 	})
-	o.Probes.Ready("plane", s.answers)
-	s.addRoutes()
-	go s.followTypes(ctx)
-	s.keepKeysets(ctx)
-	return s, nil
 }
 
 // Types are the types that this control plane knows.
-func (s *Server) Types() *manifest.Registry { return s.types }
+func (s *Server) Types() *manifest.Registry { return s.o.Types }
 
 // Work runs the workers until ctx ends and every controller has returned.
 func (s *Server) Work(ctx context.Context) {
 	var keeping sync.WaitGroup
 	keeping.Go(func() {
 		worker.Keep(ctx, worker.KeepOptions{
-			Store: s.o.Store, Operations: s.o.KeepOperations, Audit: s.o.KeepAudit, Expire: s.o.Expire, Sweep: s.o.Sweep, Log: s.o.Log, Now: s.o.Now,
+			Store: s.o.Store, Operations: s.o.KeepOperations, Audit: s.o.KeepAudit, Log: s.o.Log, Now: s.o.Now,
 		})
 	})
-	keeping.Go(func() { s.deployments.Keep(ctx, s.o.Sweep) })
+	keeping.Go(func() { s.deployments.Keep(ctx, 0) })
 	keeping.Go(func() { s.projects.Follow(ctx) })
 	s.workers.Run(ctx)
 	keeping.Wait()
@@ -229,3 +250,28 @@ func (s *Server) Working() error { return s.workers.Working() }
 // Stop makes held answers (long polls, change streams) end at once. Call it
 // when the HTTP server begins to shut down.
 func (s *Server) Stop() { s.stopOnce.Do(func() { close(s.stopping) }) }
+
+// KeyOptions say how the data keysets are looked after; zero is the default of
+// each field of [seal.KeeperOptions].
+type KeyOptions struct {
+	Beat   time.Duration
+	MaxAge time.Duration
+	Grace  time.Duration
+	Rate   int
+}
+
+// keepKeysets begins this process's part in the care of the data keysets, which
+// ends with ctx.
+func (s *Server) keepKeysets(ctx context.Context) *seal.Keeper {
+	changed, stop := s.o.Feed.Alert(store.ChangeKeysets, "")
+	k := s.o.Keys
+	keeper := seal.NewKeeper(seal.KeeperOptions{
+		Store: s.o.Store, Sealer: s.o.Sealer, Changed: changed, Name: uuid.NewString(),
+		Beat: k.Beat, MaxAge: k.MaxAge, Grace: k.Grace, Rate: k.Rate, Now: s.o.Now, Log: s.o.Log,
+	})
+	go func() {
+		defer stop()
+		keeper.Run(ctx)
+	}()
+	return keeper
+}

@@ -4,13 +4,12 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
-	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/application"
 	"github.com/radial-project/radial/internal/controlplane/auth"
 	"github.com/radial-project/radial/internal/controlplane/container"
@@ -19,75 +18,78 @@ import (
 	"github.com/radial-project/radial/internal/store"
 )
 
+// catalog keeps the type registry of this process equal to the manifests in the store, and edits those.
+type catalog struct {
+	deps
+	mu sync.Mutex
+	// stored are the loaded manifests as the store has them, by namespace in lower case.
+	stored map[string]string
+	// seq is the last change that has been loaded.
+	seq int64
+}
+
 // followTypes keeps the registered types as the store has them, whichever
 // process changes them, until ctx ends.
-func (s *Server) followTypes(ctx context.Context) {
-	changed, stop := s.o.Feed.Alert(store.ChangeManifests, "")
+func (s *catalog) followTypes(ctx context.Context) {
+	changed, stop := s.feed.Alert(store.ChangeManifests, "")
 	defer stop()
-	for pause := time.Duration(0); ; {
+	var retry <-chan time.Time
+	for {
 		select {
 		case <-ctx.Done():
 			return
 		case <-changed:
-		case <-again(pause):
+		case <-retry:
 		}
-		pause = 0
-		if err := s.syncTypes(ctx, s.o.Feed.Seq()); err != nil && ctx.Err() == nil {
-			s.o.Log.Warn("the registered types could not be loaded again", "error", err.Error())
-			pause = time.Second
+		retry = nil
+		if err := s.syncTypes(ctx, s.feed.Seq()); err != nil && ctx.Err() == nil {
+			s.log.Warn("the registered types could not be loaded again", "error", err.Error())
+			retry = time.After(time.Second)
 		}
 	}
-}
-
-// again fires after a pause, never for none.
-func again(pause time.Duration) <-chan time.Time {
-	if pause == 0 {
-		return nil
-	}
-	return time.After(pause)
 }
 
 // syncTypes loads the registered types unless they are at least as new as the
 // change numbered seq.
-func (s *Server) syncTypes(ctx context.Context, seq int64) error {
-	s.registering.Lock()
-	defer s.registering.Unlock()
-	if s.typesSeq >= seq {
+func (s *catalog) syncTypes(ctx context.Context, seq int64) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.seq >= seq {
 		return nil
 	}
-	now := s.o.Feed.Seq()
+	now := s.feed.Seq()
 	if err := s.loadTypes(ctx); err != nil {
 		return err
 	}
-	s.typesSeq = max(now, seq)
+	s.seq = max(now, seq)
 	return nil
 }
 
 // loadTypes registers what the store keeps, and only that. A manifest that this
 // release cannot read leaves its types as they were and the rest untouched: the
-// log says which. The caller holds registering.
-func (s *Server) loadTypes(ctx context.Context) error {
-	stored, err := s.o.Store.Manifests(ctx)
+// log says which. The caller holds mu.
+func (s *catalog) loadTypes(ctx context.Context) error {
+	stored, err := s.store.Manifests(ctx)
 	if err != nil {
 		return err
 	}
-	gone := maps.Clone(s.typesRaw)
+	gone := maps.Clone(s.stored)
 	for _, namespace := range slices.Sorted(maps.Keys(stored)) {
 		key, raw := strings.ToLower(namespace), string(stored[namespace])
 		delete(gone, key)
-		if have, ok := s.typesRaw[key]; ok && have == raw {
+		if have, ok := s.stored[key]; ok && have == raw {
 			continue
 		}
-		s.typesRaw[key] = raw
+		s.stored[key] = raw
 		m, err := manifest.Parse(stored[namespace])
 		if err != nil {
-			s.o.Log.Error("a stored manifest cannot be read; its types are unknown until it is registered again", "namespace", namespace, "error", err.Error())
+			s.log.Error("a stored manifest cannot be read; its types are unknown until it is registered again", "namespace", namespace, "error", err.Error())
 			continue
 		}
 		s.types.Set(m)
 	}
 	for key := range gone {
-		delete(s.typesRaw, key)
+		delete(s.stored, key)
 		s.types.Remove(key)
 	}
 	return nil
@@ -95,8 +97,8 @@ func (s *Server) loadTypes(ctx context.Context) error {
 
 // registered returns the stored manifest of a namespace in any case, as a copy
 // that may be edited, and as it is stored; nil when there is none.
-func (s *Server) registered(ctx context.Context, namespace string) (*manifest.Manifest, json.RawMessage, error) {
-	stored, err := s.o.Store.Manifests(ctx)
+func (s *catalog) registered(ctx context.Context, namespace string) (*manifest.Manifest, json.RawMessage, error) {
+	stored, err := s.store.Manifests(ctx)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -121,9 +123,9 @@ const maxEdits = 100
 //
 // What stored resources have cannot be taken away, and a schema that one of
 // them does not fit is refused unless forced.
-func (s *Server) edit(ctx context.Context, namespace string, force bool, change func(*manifest.Manifest) (*manifest.Manifest, error)) error {
-	s.registering.Lock()
-	defer s.registering.Unlock()
+func (s *catalog) edit(ctx context.Context, namespace string, force bool, change func(*manifest.Manifest) (*manifest.Manifest, error)) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
 	for n := 1; ; n++ {
 		err := s.editOnce(ctx, namespace, force, change)
 		if !core.IsCode(err, store.Changed) {
@@ -135,7 +137,7 @@ func (s *Server) edit(ctx context.Context, namespace string, force bool, change 
 	}
 }
 
-func (s *Server) editOnce(ctx context.Context, namespace string, force bool, change func(*manifest.Manifest) (*manifest.Manifest, error)) error {
+func (s *catalog) editOnce(ctx context.Context, namespace string, force bool, change func(*manifest.Manifest) (*manifest.Manifest, error)) error {
 	old, stored, err := s.registered(ctx, namespace)
 	if err != nil {
 		return err
@@ -187,26 +189,48 @@ func (s *Server) editOnce(ctx context.Context, namespace string, force bool, cha
 	return nil
 }
 
+// remove takes a provider, a type or an API version out of the stored manifests, and reports whether it was there.
+func (s *catalog) remove(ctx context.Context, t target, force bool) (found bool, err error) {
+	err = s.edit(ctx, t.Namespace, force, func(m *manifest.Manifest) (*manifest.Manifest, error) {
+		var stored target
+		switch stored, found = t.in(m); {
+		case !found:
+		case t.Type == "":
+			return nil, nil
+		case t.Version == "":
+			delete(m.Types, stored.Type)
+		default:
+			typ := m.Types[stored.Type]
+			delete(typ.APIVersions, stored.Version)
+			if typ.DefaultAPIVersion == stored.Version {
+				typ.DefaultAPIVersion = ""
+			}
+		}
+		return m, nil
+	})
+	return found, err
+}
+
 // replaceManifest stores and registers next in the place of what is stored; nil
 // removes that. It returns what is stored then.
-func (s *Server) replaceManifest(ctx context.Context, namespace string, next *manifest.Manifest, stored json.RawMessage) (json.RawMessage, error) {
+func (s *catalog) replaceManifest(ctx context.Context, namespace string, next *manifest.Manifest, stored json.RawMessage) (json.RawMessage, error) {
 	switch {
 	case next != nil:
 		raw, err := json.Marshal(next)
 		if err != nil {
 			return nil, err
 		}
-		if err := s.o.Store.PutManifest(ctx, namespace, raw, stored); err != nil {
+		if err := s.store.PutManifest(ctx, namespace, raw, stored); err != nil {
 			return nil, err
 		}
-		s.typesRaw[strings.ToLower(namespace)] = string(raw)
+		s.stored[strings.ToLower(namespace)] = string(raw)
 		s.types.Set(next)
 		return raw, nil
 	case stored != nil:
-		if err := s.o.Store.DeleteManifest(ctx, namespace, stored); err != nil {
+		if err := s.store.DeleteManifest(ctx, namespace, stored); err != nil {
 			return nil, err
 		}
-		delete(s.typesRaw, strings.ToLower(namespace))
+		delete(s.stored, strings.ToLower(namespace))
 		s.types.Remove(namespace)
 	}
 	return nil, nil
@@ -236,83 +260,4 @@ func checkOwn(m *manifest.Manifest) error {
 		}
 	}
 	return nil
-}
-
-func summarise(m *manifest.Manifest) arm.Provider {
-	out := arm.Provider{Name: m.Namespace, Locations: map[string]map[string]any{}, ResourceTypes: map[string]arm.ResourceType{}}
-	for _, name := range locations(m) {
-		out.Locations[name] = map[string]any{}
-	}
-	for name, t := range m.Types {
-		versions := map[string]arm.APIVersion{}
-		for v, a := range t.APIVersions {
-			versions[v] = arm.APIVersion{Schema: a.Schema}
-		}
-		out.ResourceTypes[name] = arm.ResourceType{
-			APIVersions: versions, DefaultAPIVersion: t.Default(), Capabilities: t.Capabilities, Description: t.Description,
-			IconHash: iconHash(t),
-		}
-	}
-	return out
-}
-
-// aliasSummary is the summary of a namespace that holds only other names of
-// types: the clients of an older release ask by it. nil when there is none.
-func (s *Server) aliasSummary(namespace string) *arm.Provider {
-	var out *arm.Provider
-	for alias, canonical := range s.types.Aliases() {
-		ns, name, _ := strings.Cut(alias, "/")
-		if !strings.EqualFold(ns, namespace) {
-			continue
-		}
-		own, short, _ := strings.Cut(canonical, "/")
-		m, ok := s.types.Manifest(own)
-		if !ok || m.Types[short] == nil {
-			continue
-		}
-		if out == nil {
-			out = &arm.Provider{Name: ns, Locations: map[string]map[string]any{"global": {}}, ResourceTypes: map[string]arm.ResourceType{}}
-		}
-		out.ResourceTypes[name] = summarise(m).ResourceTypes[short]
-	}
-	return out
-}
-
-// providerID is the id of a registration or of what stands below it.
-func providerID(namespace string, below ...string) string {
-	id := localPlane.String() + "/providers/System.Resources/resourceProviders/" + namespace
-	for _, b := range below {
-		id += "/" + b
-	}
-	return id
-}
-
-func notRegistered(what, name, where string) error {
-	return core.Errorf(core.CodeNotFound, "%s %q is not registered%s", what, name, where).WithTarget(name)
-}
-
-// find returns the merged manifest of a namespace: built-in and registered types.
-func (s *Server) find(namespace string) (*manifest.Manifest, error) {
-	if m, ok := s.types.Manifest(namespace); ok {
-		return m, nil
-	}
-	return nil, notRegistered("resource provider", namespace, "")
-}
-
-func findType(m *manifest.Manifest, name string) (string, *manifest.Type, error) {
-	for n, t := range m.Types {
-		if strings.EqualFold(n, name) {
-			return n, t, nil
-		}
-	}
-	return "", nil, notRegistered("resource type", fmt.Sprintf("%s/%s", m.Namespace, name), "")
-}
-
-func findVersion(m *manifest.Manifest, typeName string, t *manifest.Type, version string) (string, *manifest.APIVersion, error) {
-	for v, a := range t.APIVersions {
-		if strings.EqualFold(v, version) {
-			return v, a, nil
-		}
-	}
-	return "", nil, notRegistered("API version", version, fmt.Sprintf(" for %s/%s", m.Namespace, typeName))
 }

@@ -5,16 +5,44 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/store"
+	"github.com/radial-project/radial/internal/store/seal"
 )
+
+// adminAPI serves the encryption keysets and the audit log.
+type adminAPI struct {
+	store  store.Audit
+	keeper *seal.Keeper
+}
+
+// listKeysets answers the versions of the data keyset: numbers, states and
+// times, nothing of a key.
+func (s *adminAPI) listKeysets(w http.ResponseWriter, r *armhttp.Request) error {
+	status, err := s.keeper.Status(r.Context())
+	if err != nil {
+		return err
+	}
+	return armhttp.WriteJSON(w, http.StatusOK, status)
+}
+
+// rotateKeysets begins a rotation and answers 202: the rest goes on behind it.
+func (s *adminAPI) rotateKeysets(w http.ResponseWriter, r *armhttp.Request) error {
+	if _, err := s.keeper.Rotate(r.Context()); err != nil {
+		return err
+	}
+	status, err := s.keeper.Status(r.Context())
+	if err != nil {
+		return err
+	}
+	return armhttp.WriteJSON(w, http.StatusAccepted, status)
+}
 
 // listAudit answers the records of the audit log, the newest first. `principal`,
 // `id` (what was asked at or below it), `since` and `until` (RFC 3339; the first
 // is included, the second is not) and `refused=true` narrow the list.
-func (s *Server) listAudit(w http.ResponseWriter, r *armhttp.Request) error {
+func (s *adminAPI) listAudit(w http.ResponseWriter, r *armhttp.Request) error {
 	page, err := r.Page()
 	if err != nil {
 		return err
@@ -39,14 +67,10 @@ func (s *Server) listAudit(w http.ResponseWriter, r *armhttp.Request) error {
 			return core.Errorf(core.CodeBadRequest, "refused is %q: it must be true or false", v).WithTarget("refused")
 		}
 	}
-	found, err := s.o.Store.AuditRecords(r.Context(), q)
+	found, err := s.store.AuditRecords(r.Context(), q)
 	if err != nil {
 		return err
 	}
-	list := arm.Page[store.AuditRecord]{Value: found.Records, NextLink: r.NextLink(found.Next)}
-	if list.Value == nil {
-		list.Value = []store.AuditRecord{}
-	}
 	w.Header().Set("Cache-Control", "no-store")
-	return armhttp.WriteJSON(w, http.StatusOK, list)
+	return writePage(w, found.Records, r.NextLink(found.Next))
 }

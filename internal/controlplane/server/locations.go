@@ -1,0 +1,136 @@
+package server
+
+import (
+	"maps"
+	"net/http"
+	"slices"
+	"strings"
+
+	wire "github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/controlplane/armhttp"
+	"github.com/radial-project/radial/internal/controlplane/manifest"
+	"github.com/radial-project/radial/internal/core"
+)
+
+// Every type is served everywhere, whatever the place is called:
+// there is "global", or the one location that a manifest names. What a client
+// says of one is checked against the types and kept by its name.
+
+func locations(m *manifest.Manifest) []string {
+	if len(m.Location) == 0 {
+		return []string{globalLocation}
+	}
+	return slices.Sorted(maps.Keys(m.Location))
+}
+
+const globalLocation = "global"
+
+// findLocation returns the name of a location as it was first written.
+func findLocation(m *manifest.Manifest, name string) (string, bool) {
+	for _, known := range append(locations(m), globalLocation) {
+		if strings.EqualFold(known, name) {
+			return known, true
+		}
+	}
+	return "", false
+}
+
+func locationResource(m *manifest.Manifest, name string) wire.Resource {
+	types := map[string]any{}
+	for name, t := range m.Types {
+		versions := map[string]any{}
+		for v := range t.APIVersions {
+			versions[v] = map[string]any{}
+		}
+		types[name] = map[string]any{"apiVersions": versions}
+	}
+	properties := map[string]any{"resourceTypes": types}
+	if address := m.Location[name]; address != "" {
+		properties["address"] = address
+	}
+	return registeredResource("resourceProviders/locations", providerID(m.Namespace, "locations", name), name, properties)
+}
+
+func (s *registrationAPI) listLocations(w http.ResponseWriter, r *armhttp.Request) error {
+	m, err := s.find(r.Vars["namespace"])
+	if err != nil {
+		return err
+	}
+	var out []wire.Resource
+	for _, name := range locations(m) {
+		out = append(out, locationResource(m, name))
+	}
+	return writeList(w, out)
+}
+
+func (s *registrationAPI) getLocation(w http.ResponseWriter, r *armhttp.Request) error {
+	m, err := s.find(r.Vars["namespace"])
+	if err != nil {
+		return err
+	}
+	name, ok := findLocation(m, r.Vars["location"])
+	if !ok {
+		return notRegistered("location", r.Vars["location"], ": there are "+strings.Join(locations(m), ", "))
+	}
+	return armhttp.WriteJSON(w, http.StatusOK, locationResource(m, name))
+}
+
+func (s *registrationAPI) putLocation(w http.ResponseWriter, r *armhttp.Request) error {
+	body, err := readPut(w, r, s.types)
+	if err != nil {
+		return err
+	}
+	m, err := s.find(r.Vars["namespace"])
+	if err != nil {
+		return err
+	}
+	types, _ := body.Properties["resourceTypes"].(map[string]any)
+	for name, v := range types {
+		found, t, err := findType(m, name)
+		if err != nil {
+			return err
+		}
+		listed, _ := v.(map[string]any)
+		versions, _ := listed["apiVersions"].(map[string]any)
+		for version := range versions {
+			if _, _, err := findVersion(m, found, t, version); err != nil {
+				return err
+			}
+		}
+	}
+	if _, known := findLocation(m, r.Vars["location"]); !known {
+		address, _ := body.Properties["address"].(string)
+		err := s.editManifest(r, func(m *manifest.Manifest) error {
+			if m.Location == nil {
+				m.Location = map[string]string{}
+			}
+			m.Location[r.Vars["location"]] = address
+			return nil
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return s.getLocation(w, r)
+}
+
+func (s *registrationAPI) deleteLocation(w http.ResponseWriter, r *armhttp.Request) error {
+	m, err := s.find(r.Vars["namespace"])
+	if err != nil {
+		return deleted(w, false, nil)
+	}
+	name, ok := findLocation(m, r.Vars["location"])
+	switch {
+	case !ok:
+		return deleted(w, false, nil)
+	case len(m.Location) == 0 || !slices.Contains(locations(m), name):
+		return core.Errorf(core.CodeConflict, "location %q is where all types are served and stays: delete the types themselves", name)
+	}
+	err = s.catalog.edit(r.Context(), m.Namespace, false, func(m *manifest.Manifest) (*manifest.Manifest, error) {
+		if m != nil {
+			delete(m.Location, name)
+		}
+		return m, nil
+	})
+	return deleted(w, true, err)
+}

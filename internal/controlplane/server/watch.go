@@ -1,0 +1,124 @@
+package server
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"strconv"
+	"strings"
+	"time"
+
+	wire "github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/controlplane/armhttp"
+	"github.com/radial-project/radial/internal/controlplane/auth"
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/platform/telemetry"
+	"github.com/radial-project/radial/internal/store"
+	"github.com/radial-project/radial/internal/store/changefeed"
+)
+
+// changeAPI serves the change stream.
+type changeAPI struct {
+	deps
+	catalog *catalog
+	metrics *telemetry.Metrics
+}
+
+// heartbeat is how often a silent change stream says that it lives.
+const heartbeat = 15 * time.Second
+
+// mediaEvents is the media type of server-sent events.
+const mediaEvents = "text/event-stream"
+
+// watch streams changes as newline-delimited JSON, or as server-sent events to
+// who accepts them, until the client goes away or
+// the server stops. `since` takes it up where an earlier stream of the same
+// process ended.
+func (s *changeAPI) watch(w http.ResponseWriter, r *armhttp.Request) error {
+	events := strings.Contains(r.Header.Get("Accept"), mediaEvents)
+	var since int64
+	v := r.Query("since")
+	if last := r.Header.Get("Last-Event-ID"); v == "" && events {
+		v = last // how a browser takes a stream up again
+	}
+	if v != "" {
+		var err error
+		if since, err = strconv.ParseInt(v, 10, 64); err != nil || since < 0 {
+			return core.Errorf(core.CodeBadRequest, "since is %q: it must be the seq of a change", v)
+		}
+	}
+	ctx, cancel := context.WithCancel(r.Context())
+	defer cancel()
+	go func() {
+		select {
+		case <-s.stopping:
+			cancel()
+		case <-ctx.Done():
+		}
+	}()
+
+	defer s.metrics.Streaming()()
+	subscription := s.feed.Subscribe(since)
+	w.Header().Set("Content-Type", "application/x-ndjson")
+	if events {
+		w.Header().Set("Content-Type", mediaEvents)
+	}
+	w.Header().Set("Cache-Control", "no-store")
+	w.WriteHeader(http.StatusOK)
+	if since > 0 && sendChanges(w, events, wire.Change{Seq: since}) != nil { // A resumed stream gets its first line at once.
+		return nil
+	}
+	for {
+		changes, err := s.next(ctx, subscription)
+		if err != nil || sendChanges(w, events, changes...) != nil {
+			return nil // The status has been sent, so the stream just ends and the client reconnects.
+		}
+	}
+}
+
+// next waits for changes and returns those that the caller may see, or a heartbeat.
+func (s *changeAPI) next(ctx context.Context, subscription *changefeed.Subscription) ([]wire.Change, error) {
+	wait, cancel := context.WithTimeout(ctx, heartbeat)
+	defer cancel()
+	batch, err := subscription.Next(wait)
+	switch {
+	case ctx.Err() != nil:
+		return nil, ctx.Err()
+	case err != nil:
+		return []wire.Change{{Seq: subscription.Seq()}}, nil
+	case batch.Reset:
+		return []wire.Change{{Reset: true, Seq: batch.Seq}}, nil
+	}
+	visible := auth.Watcher(ctx)
+	changes := make([]wire.Change, 0, len(batch.Changes))
+	for _, c := range batch.Changes {
+		if c.Kind == store.ChangeManifests { // The client will ask this replica for the new type next.
+			if err := s.catalog.syncTypes(ctx, c.Seq); err != nil {
+				return nil, err
+			}
+		} else if !visible(c.ID) {
+			continue
+		}
+		changes = append(changes, wire.Change{Seq: c.Seq, ID: c.ID.String(), Operation: c.Operation, State: string(c.State), Deleted: c.Deleted})
+	}
+	return changes, nil
+}
+
+// sendChanges writes changes as JSON lines or as server-sent events. A client that does not read is cut off.
+func sendChanges(w http.ResponseWriter, events bool, changes ...wire.Change) error {
+	control := http.NewResponseController(w)
+	_ = control.SetWriteDeadline(time.Now().Add(heartbeat))
+	// In HTTP/2 a deadline that passes resets the stream, even an idle one.
+	defer func() { _ = control.SetWriteDeadline(time.Time{}) }()
+	for _, c := range changes {
+		line, _ := json.Marshal(c) // Strings, numbers and booleans always encode.
+		if events {
+			line = fmt.Appendf(nil, "id: %d\ndata: %s\n", c.Seq, line)
+		}
+		if _, err := w.Write(append(line, '\n')); err != nil {
+			return err
+		}
+	}
+	return control.Flush()
+}
