@@ -3,6 +3,7 @@ package confine
 import (
 	"cmp"
 	"context"
+	"strings"
 
 	"github.com/radial-project/radial/internal/controlplane/application"
 	"github.com/radial-project/radial/internal/controlplane/auth"
@@ -63,12 +64,16 @@ func (p *Policy) unapproved(ctx context.Context, who *auth.Identity, c resource.
 	if !governsPlane {
 		_, approved, err = p.namespacesOf(ctx, c.Stored)
 	}
-	return without(named, approved), err
+	var entries []string
+	for _, n := range without(named, approved) {
+		entries = append(entries, n.Cluster+"/"+n.Name)
+	}
+	return entries, err
 }
 
 // namespacesOf returns the namespaces that an environment names, its own first,
 // and those of them that are approved.
-func (p *Policy) namespacesOf(ctx context.Context, environment core.Resource) (named, approved []string, err error) {
+func (p *Policy) namespacesOf(ctx context.Context, environment core.Resource) (named, approved []core.Namespace, err error) {
 	env, err := recipe.ReadEnvironment(ctx, environment, recipe.NoPacks)
 	if err != nil {
 		return nil, nil, err
@@ -77,7 +82,18 @@ func (p *Policy) namespacesOf(ctx context.Context, environment core.Resource) (n
 	if err != nil {
 		return nil, nil, err
 	}
-	named = append([]string{qualified(cmp.Or(env.Cluster, p.Cluster), env.Namespace)}, listed...)
+	named = append([]core.Namespace{namespaceIn(cmp.Or(env.Cluster, p.Cluster), env.Namespace)}, parseEntries(listed)...)
 	status, err := resource.ReadStatus(environment)
-	return named, without(named, status.Authorship.Unapproved), err
+	return named, without(named, parseEntries(status.Authorship.Unapproved)), err
+}
+
+// parseEntries reads stored entries of the form cluster/namespace. Unlike [core.ParseNamespace] it refuses none,
+// because an entry that was dropped from the unapproved ones would count as approved.
+func parseEntries(entries []string) []core.Namespace {
+	namespaces := make([]core.Namespace, len(entries))
+	for i, entry := range entries {
+		at := strings.LastIndex(entry, "/")
+		namespaces[i] = core.Namespace{Cluster: entry[:max(at, 0)], Name: entry[at+1:]}
+	}
+	return namespaces
 }

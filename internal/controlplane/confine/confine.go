@@ -65,7 +65,7 @@ func (p *Policy) ForCaller(ctx context.Context, who auth.Identity, governed core
 		return g, g.limitTo(ctx, environment)
 	default:
 		if namespace, _, ok := who.ServiceAccount(); ok {
-			g.callerNamespace = qualified(p.Cluster, namespace)
+			g.callerNamespace = namespaceIn(p.Cluster, namespace)
 		}
 		g.approved, err = p.approvedIn(ctx, governed)
 	}
@@ -73,8 +73,8 @@ func (p *Policy) ForCaller(ctx context.Context, who auth.Identity, governed core
 }
 
 // approvedIn returns the approved namespaces of all environments of a group.
-func (p *Policy) approvedIn(ctx context.Context, group core.ID) ([]string, error) {
-	var all []string
+func (p *Policy) approvedIn(ctx context.Context, group core.ID) ([]core.Namespace, error) {
+	var all []core.Namespace
 	for _, typ := range []string{application.TypeEnvironment, application.TypeEnvironmentNext} {
 		page, err := p.Store.List(ctx, store.Query{Scope: group, Type: typ})
 		if err != nil {
@@ -91,14 +91,16 @@ func (p *Policy) approvedIn(ctx context.Context, group core.ID) ([]string, error
 	return all, nil
 }
 
-// qualified names a namespace together with its cluster.
-func qualified(cluster, namespace string) string { return strings.ToLower(cluster) + "/" + namespace }
+// namespaceIn returns a namespace with its cluster in lower case, so that equal namespaces compare with ==.
+func namespaceIn(cluster, name string) core.Namespace {
+	return core.Namespace{Cluster: strings.ToLower(cluster), Name: name}
+}
 
 // without returns the entries of list that are not in others.
-func without(list, others []string) []string {
-	excluded := make(map[string]bool, len(others))
+func without(list, others []core.Namespace) []core.Namespace {
+	excluded := make(map[core.Namespace]bool, len(others))
 	for _, entry := range others {
 		excluded[entry] = true
 	}
-	return slices.DeleteFunc(slices.Clone(list), func(entry string) bool { return excluded[entry] })
+	return slices.DeleteFunc(slices.Clone(list), func(entry core.Namespace) bool { return excluded[entry] })
 }

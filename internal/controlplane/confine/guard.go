@@ -21,24 +21,23 @@ const GroupsAnnotation = "radapp.io/resource-groups"
 // platformAccounts mark a namespace in which Radial is installed, in any cluster.
 var platformAccounts = []string{installation.ServerAccount, installation.ControllerAccount}
 
-// guard confines one run of a caller who is not root. Its namespaces are written
-// as cluster/namespace.
+// guard confines one run of a caller who is not root.
 type guard struct {
 	policy *Policy
 	// group is the resource group whose grants apply.
 	group core.ID
 	// environment, unless it is zero, limits the run to the namespaces in named.
 	environment core.ID
-	named       []string
+	named       []core.Namespace
 	// approved namespaces need no grant in the cluster.
-	approved []string
+	approved []core.Namespace
 	// allNamespaces grants every namespace that is not the platform's.
 	allNamespaces bool
-	// callerNamespace is that of the caller's ServiceAccount, "" for a user.
-	callerNamespace string
+	// callerNamespace is that of the caller's ServiceAccount, zero for a user.
+	callerNamespace core.Namespace
 
 	mu         sync.Mutex
-	namespaces map[string]namespace
+	namespaces map[core.Namespace]namespace
 }
 
 // namespace is what the cluster says about a namespace.
@@ -82,11 +81,11 @@ func (g *guard) Check(ctx context.Context, a extension.Access) error {
 
 // checkGrant refuses a namespace that has not been granted to the run.
 func (g *guard) checkGrant(a extension.Access, ns namespace) error {
-	name := qualified(a.Cluster, a.Namespace)
+	name := namespaceIn(a.Cluster, a.Namespace)
 	if !g.environment.IsZero() && !slices.Contains(g.named, name) {
 		return forbidden("namespace %s is not open to this resource in environment %s: its Owner can allow it with "+
 			"`radial env update %s --allow-namespace %s` (a Recipe object reaches only its own namespace and the environment's)",
-			a.Namespace, g.environment, g.environment.Name(), strings.TrimPrefix(name, core.LocalCluster+"/"))
+			a.Namespace, g.environment, g.environment.Name(), name)
 	}
 	if g.allNamespaces || slices.Contains(g.approved, name) || g.grantedToGroup(a, ns) {
 		return nil
@@ -120,7 +119,7 @@ func (g *guard) namespace(ctx context.Context, a extension.Access) (namespace, e
 	}
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	key := qualified(a.Cluster, a.Namespace)
+	key := namespaceIn(a.Cluster, a.Namespace)
 	ns, ok := g.namespaces[key]
 	if ok {
 		return ns, nil
@@ -140,7 +139,7 @@ func (g *guard) namespace(ctx context.Context, a extension.Access) (namespace, e
 		ns.platform = ns.platform || account != nil
 	}
 	if g.namespaces == nil {
-		g.namespaces = map[string]namespace{}
+		g.namespaces = map[core.Namespace]namespace{}
 	}
 	g.namespaces[key] = ns
 	return ns, nil

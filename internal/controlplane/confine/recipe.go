@@ -31,8 +31,8 @@ func (p *Policy) ForRecipe(ctx context.Context, r recipe.Request) (extension.Gua
 	}
 	if owner := origin.Owner; !owner.IsZero() {
 		// The other entries of allowedNamespaces are the environment's other users.
-		own := qualified(owner.Cluster, owner.Namespace)
-		g.named, g.approved = []string{g.named[0], own}, append(g.approved, own)
+		own := namespaceIn(owner.Cluster, owner.Namespace)
+		g.named, g.approved = []core.Namespace{g.named[0], own}, append(g.approved, own)
 	}
 	return g, nil
 }
