@@ -2,7 +2,6 @@ package main
 
 import (
 	"fmt"
-	"log/slog"
 	"os"
 	"slices"
 	"strings"
@@ -88,14 +87,19 @@ answers the API only, --api=false works only and answers its health.`,
 			if err := c.check(); err != nil {
 				return err
 			}
-			log, err := c.logger()
+			log, err := config.Logger(c.logLevel, c.logFormat, os.Stderr)
 			if err != nil {
 				return err
 			}
 			return run(cmd.Context(), c, log)
 		},
 	}
-	f := cmd.Flags()
+	c.add(cmd.Flags())
+	return cmd
+}
+
+// add declares the flags, in the order of the help.
+func (c *options) add(f *pflag.FlagSet) {
 	f.SortFlags = false
 	f.StringVar(&c.configFile, "config", "", "`file` with settings, in YAML")
 	f.BoolVar(&c.developerMode, "developer-mode", false, "serve plain HTTP without authentication, on loopback only")
@@ -126,7 +130,6 @@ answers the API only, --api=false works only and answers its health.`,
 	c.limits.add(f)
 	c.front.Add(f)
 	c.extensions.Add(f)
-	return cmd
 }
 
 // settings are the flags with their keys in the configuration file.
@@ -213,8 +216,4 @@ func (c *options) check() error {
 // --kubeconfig, or in a pod its own.
 func (c *options) hasCluster() bool {
 	return c.kubeconfig != "" || os.Getenv("KUBERNETES_SERVICE_HOST") != ""
-}
-
-func (c *options) logger() (*slog.Logger, error) {
-	return config.Logger(c.logLevel, c.logFormat, os.Stderr)
 }

@@ -17,7 +17,6 @@ const (
 	lockWait = 90 * time.Second
 	// developerLockWait is shorter, because a person is waiting for the error.
 	developerLockWait = 3 * time.Second
-	maxStartupPause   = 500 * time.Millisecond
 	// startupLogEvery is how often the reason for waiting is repeated in the log.
 	startupLogEvery = 30 * time.Second
 )
@@ -48,7 +47,8 @@ func (s startup) report(reason error) {
 func awaitStore[T any](ctx context.Context, s startup, step func() (T, error)) (T, error) {
 	begun := time.Now()
 	var logged time.Time
-	for pause := 20 * time.Millisecond; ; pause = min(2*pause, maxStartupPause) {
+	backoff := core.Backoff{Initial: 20 * time.Millisecond, Max: 500 * time.Millisecond}
+	for retry := 0; ; retry++ {
 		result, err := step()
 		switch outage, ok := errors.AsType[*store.Outage](err); {
 		case ok && outage.Transient:
@@ -62,7 +62,7 @@ func awaitStore[T any](ctx context.Context, s startup, step func() (T, error)) (
 			logged = time.Now()
 			s.log.Warn("waiting for the store", "error", err.Error())
 		}
-		if core.Pause(ctx, pause) != nil {
+		if core.Sleep(ctx, backoff.Delay(retry)) != nil {
 			return result, ctx.Err()
 		}
 	}

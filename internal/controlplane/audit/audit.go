@@ -16,6 +16,7 @@
 package audit
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"log/slog"
@@ -24,6 +25,8 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/radial-project/radial/internal/core"
 )
 
 // Record is one decision.
@@ -72,7 +75,6 @@ type Options struct {
 	// 50 ms.
 	Linger time.Duration
 	Log    *slog.Logger
-	Now    func() time.Time
 	// Retry is the pause after the n-th failure of the sink in a row, from 1;
 	// nil doubles from 100 ms to 10 s.
 	Retry func(n int) time.Duration
@@ -103,23 +105,12 @@ type Log struct {
 
 // New starts a log. Close it to have everything written.
 func New(o Options) *Log {
-	if o.Queue == 0 {
-		o.Queue = 16384
-	}
-	if o.Batch == 0 {
-		o.Batch = 512
-	}
-	if o.Linger == 0 {
-		o.Linger = 50 * time.Millisecond
-	}
-	if o.Log == nil {
-		o.Log = slog.New(slog.DiscardHandler)
-	}
-	if o.Now == nil {
-		o.Now = time.Now
-	}
+	o.Queue, o.Batch, o.Linger = cmp.Or(o.Queue, 16384), cmp.Or(o.Batch, 512), cmp.Or(o.Linger, 50*time.Millisecond)
+	o.Log = cmp.Or(o.Log, slog.New(slog.DiscardHandler))
 	if o.Retry == nil {
-		o.Retry = func(n int) time.Duration { return min(100*time.Millisecond<<min(n-1, 10), 10*time.Second) }
+		o.Retry = func(n int) time.Duration {
+			return core.Backoff{Initial: 100 * time.Millisecond, Max: 10 * time.Second}.Delay(n - 1)
+		}
 	}
 	l := &Log{o: o, queue: make(chan Record, o.Queue), closing: make(chan struct{}), done: make(chan struct{})}
 	l.queued = map[string]int{}
@@ -131,7 +122,7 @@ func New(o Options) *Log {
 // Record takes one record. It never blocks.
 func (l *Log) Record(r Record) {
 	if r.At.IsZero() {
-		r.At = l.o.Now().UTC()
+		r.At = time.Now().UTC()
 	}
 	if l.enqueue(r.truncated()) {
 		return
@@ -257,7 +248,7 @@ func (l *Log) gather(batch []Record) []Record {
 func (l *Log) write(batch []Record) bool {
 	untold := l.untold.Load()
 	if untold > 0 {
-		batch = append(batch, Record{At: l.o.Now().UTC(), Verb: VerbLost, Lost: untold,
+		batch = append(batch, Record{At: time.Now().UTC(), Verb: VerbLost, Lost: untold,
 			Reason: fmt.Sprintf("%d decisions were made and could not be recorded", untold)})
 	}
 	for n := 1; ; n++ {
@@ -271,11 +262,7 @@ func (l *Log) write(batch []Record) bool {
 		if n == 1 {
 			l.o.Log.Error("the audit log cannot be written; it is tried again", "records", len(batch), "error", err.Error())
 		}
-		pause := time.NewTimer(l.o.Retry(n))
-		select {
-		case <-pause.C:
-		case <-l.ctx.Done():
-			pause.Stop()
+		if core.Sleep(l.ctx, l.o.Retry(n)) != nil {
 			if untold > 0 {
 				batch = batch[:len(batch)-1] // those it tells of are counted already
 			}

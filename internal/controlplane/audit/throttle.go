@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"sync"
 	"time"
+
+	"github.com/radial-project/radial/internal/core"
 )
 
 // VerbSuppressed is the verb of a record that counts the decisions which a
@@ -142,14 +144,7 @@ func (t *Throttle) summarize(name string, s *share) {
 
 // Run flushes at the end of every window until ctx ends.
 func (t *Throttle) Run(ctx context.Context) {
-	tick := time.NewTicker(window)
-	defer tick.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-			t.Flush()
-		}
+	for core.Sleep(ctx, window) == nil {
+		t.Flush()
 	}
 }

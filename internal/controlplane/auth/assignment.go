@@ -136,7 +136,7 @@ func (a *Assignments) Grants(ctx context.Context) (*Grants, error) {
 		if err != nil {
 			break
 		}
-		if batch.Reset || changes(batch.Changes) {
+		if batch.Reset || slices.ContainsFunc(batch.Changes, changesAssignment) {
 			a.grants = nil
 		}
 	}
@@ -166,11 +166,6 @@ func (a *Assignments) Grants(ctx context.Context) (*Grants, error) {
 	return a.grants, nil
 }
 
-func changes(list []store.Change) bool {
-	for _, c := range list {
-		if strings.EqualFold(c.ID.Type(), TypeRoleAssignment) {
-			return true
-		}
-	}
-	return false
+func changesAssignment(c store.Change) bool {
+	return strings.EqualFold(c.ID.Type(), TypeRoleAssignment)
 }

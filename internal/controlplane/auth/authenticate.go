@@ -1,6 +1,7 @@
 package auth
 
 import (
+	"cmp"
 	"context"
 	"crypto/x509"
 	"encoding/base64"
@@ -35,6 +36,9 @@ const DefaultTokenTTL = 10 * time.Second
 
 // reviewTimeout bounds one review by the cluster.
 const reviewTimeout = 10 * time.Second
+
+// reviewBackoff repeats a failed review only once, because the caller is waiting.
+var reviewBackoff = wait.Backoff{Duration: 200 * time.Millisecond, Factor: 1.5, Jitter: 0.2, Steps: 2}
 
 // VerifyOptions returns the present authorities of client certificates; false
 // means that there are none.
@@ -74,7 +78,6 @@ type AuthenticatorOptions struct {
 	// Authorities of client certificates.
 	Authorities []CertificateAuthority
 	Log         *slog.Logger
-	Now         func() time.Time
 }
 
 // Authenticator finds out who sent a request. It is safe for concurrent use.
@@ -82,36 +85,22 @@ type Authenticator struct {
 	o       AuthenticatorOptions
 	review  authenticator.Token
 	proxies []authenticator.Request
-	certs   []certificates
-}
-
-type certificates struct {
-	authenticator.Request
-	cluster bool
+	certs   []authenticator.Request
 }
 
 // NewAuthenticator returns an authenticator.
 func NewAuthenticator(o AuthenticatorOptions) (*Authenticator, error) {
-	if o.Log == nil {
-		o.Log = slog.New(slog.DiscardHandler)
-	}
-	if o.Now == nil {
-		o.Now = time.Now
-	}
+	o.Log = cmp.Or(o.Log, slog.New(slog.DiscardHandler))
 	if len(o.Audiences) == 0 {
 		o.Audiences = []string{DefaultAudience}
 	}
-	if o.TokenTTL == 0 {
-		o.TokenTTL = DefaultTokenTTL
-	}
+	o.TokenTTL = cmp.Or(o.TokenTTL, DefaultTokenTTL)
 	if o.Cluster == nil && len(o.Issuers) == 0 && len(o.Proxies) == 0 && len(o.Authorities) == 0 {
 		return nil, errors.New("nobody could authenticate: give a cluster that reviews tokens (--kubeconfig), an OIDC issuer, or an authority of client certificates")
 	}
 	a := &Authenticator{o: o}
 	if o.Cluster != nil {
-		// One try and one more: the caller waits, and knows how to try again.
-		backoff := wait.Backoff{Duration: 200 * time.Millisecond, Factor: 1.5, Jitter: 0.2, Steps: 2}
-		webhook, err := webhooktoken.NewFromInterface(o.Cluster.AuthenticationV1(), nil, backoff, reviewTimeout, webhooktoken.AuthenticatorMetrics{
+		webhook, err := webhooktoken.NewFromInterface(o.Cluster.AuthenticationV1(), nil, reviewBackoff, reviewTimeout, webhooktoken.AuthenticatorMetrics{
 			RecordRequestTotal:   func(context.Context, string) {},
 			RecordRequestLatency: func(context.Context, string, float64) {},
 		})
@@ -125,7 +114,7 @@ func NewAuthenticator(o AuthenticatorOptions) (*Authenticator, error) {
 			values(p.UsernameHeaders), values(p.UIDHeaders), values(p.GroupHeaders), values(p.ExtraPrefixes)))
 	}
 	for _, c := range o.Authorities {
-		a.certs = append(a.certs, certificates{x509request.NewDynamic(c.Verify, x509request.CommonNameUserConversion), c.Cluster})
+		a.certs = append(a.certs, x509request.NewDynamic(c.Verify, x509request.CommonNameUserConversion))
 	}
 	return a, nil
 }
@@ -169,13 +158,13 @@ func (a *Authenticator) Authenticate(r *http.Request) (Identity, error) {
 				return a.vouched(identityOf(resp.User, MethodFrontProxy), a.o.Proxies[i].Cluster)
 			}
 		}
-		for _, c := range a.certs {
+		for i, c := range a.certs {
 			resp, ok, err := c.AuthenticateRequest(r)
 			if err != nil || !ok {
 				presented = true
 				continue
 			}
-			return a.vouched(identityOf(resp.User, MethodCertificate), c.cluster)
+			return a.vouched(identityOf(resp.User, MethodCertificate), a.o.Authorities[i].Cluster)
 		}
 	}
 	token, ok := bearer(r)
@@ -238,12 +227,12 @@ func (a *Authenticator) issuers() string {
 // tells: it is the caller's own, so nothing is given away.
 func (a *Authenticator) whyNot(c claims) error {
 	switch {
-	case c.Expires != 0 && !a.o.Now().Before(time.Unix(int64(c.Expires), 0)):
+	case c.Expires != 0 && !time.Now().Before(time.Unix(int64(c.Expires), 0)):
 		return refuse("the bearer token expired at %s: get a new one (radial login)", time.Unix(int64(c.Expires), 0).UTC().Format(time.RFC3339))
 	case len(c.Audience) > 0 && !slices.ContainsFunc(a.o.Audiences, func(want string) bool { return slices.Contains(c.Audience, want) }):
 		return refuse("the bearer token is for %q, this server asks for audience %s: get one for it, such as by kubectl create token <account> --audience %s",
 			[]string(c.Audience), strings.Join(a.o.Audiences, " or "), a.o.Audiences[0])
-	case c.Issuer == "kubernetes/serviceaccount" && len(a.o.Audiences) > 0:
+	case c.Issuer == "kubernetes/serviceaccount":
 		return refuse("the bearer token is from a Secret of type service-account-token, which has no audience: get one by kubectl create token <account> --audience %s",
 			a.o.Audiences[0])
 	default:
@@ -267,10 +256,7 @@ func (a *audience) UnmarshalJSON(b []byte) error {
 		*a = audience{one}
 		return nil
 	}
-	var many []string
-	err := json.Unmarshal(b, &many)
-	*a = many
-	return err
+	return json.Unmarshal(b, (*[]string)(a))
 }
 
 func peek(token string) (c claims) {

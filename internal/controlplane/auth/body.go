@@ -76,7 +76,7 @@ func readBody(w http.ResponseWriter, r *armhttp.Request) (put wire.Put, err erro
 // checkLinks refuses the properties of a resource if they name another one that the
 // caller may not use.
 func (h *Authorizer) checkLinks(ctx context.Context, who Identity, of core.ID, properties map[string]any) error {
-	for _, l := range links(properties) {
+	for _, l := range Links(properties) {
 		d, err := h.decide(ctx, who, &want{Access: h.effective(l.Access)})
 		if err != nil {
 			return err
@@ -95,9 +95,8 @@ func (h *Authorizer) checkLinks(ctx context.Context, who Identity, of core.ID, p
 // checkParents asks, for an application that the body brings into being, what
 // making it takes: naming one takes less.
 func (h *Authorizer) checkParents(ctx context.Context, who Identity, properties map[string]any) error {
-	text, _ := properties["application"].(string)
-	id, err := core.ParseID(text)
-	if err != nil || !id.IsResource() {
+	id := idIn(properties, "application")
+	if id.IsZero() {
 		return nil // refused behind
 	}
 	if name, ok := h.o.Canonical(id.Type()); ok {

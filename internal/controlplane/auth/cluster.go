@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"log/slog"
 	"os"
+	"sync"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apiserver/pkg/authentication/request/headerrequest"
@@ -27,7 +28,7 @@ type ClusterTrust struct {
 	Authorities []CertificateAuthority
 	Proxies     []Proxy
 
-	runs []func(context.Context)
+	runs []func(ctx context.Context, workers int)
 }
 
 // TrustOf reads whom the cluster trusts. A cluster that has no front proxy or
@@ -40,29 +41,20 @@ func TrustOf(ctx context.Context, cluster kubernetes.Interface, log *slog.Logger
 	}
 	t := &ClusterTrust{}
 	if said.Data["client-ca-file"] != "" {
-		ca, err := dynamiccertificates.NewDynamicCAFromConfigMapController("client-ca", trustNamespace, trustConfigMap, "client-ca-file", cluster)
-		if err != nil {
-			return nil, err
-		}
-		verify, err := following(ca, said.Data["client-ca-file"])
+		verify, err := t.follow(cluster, "client-ca-file", said.Data)
 		if err != nil {
 			return nil, fmt.Errorf("the cluster's client authority cannot be used: %w", err)
 		}
 		t.Authorities = append(t.Authorities, CertificateAuthority{Verify: verify, Cluster: true})
-		t.runs = append(t.runs, func(ctx context.Context) { ca.Run(ctx, 1) })
 	}
 	if said.Data["requestheader-client-ca-file"] == "" {
 		log.Info("the cluster has no front proxy; requests through its aggregation layer are not believed")
 		return t, nil
 	}
-	ca, err := dynamiccertificates.NewDynamicCAFromConfigMapController("front-proxy", trustNamespace, trustConfigMap, "requestheader-client-ca-file", cluster)
-	if err != nil {
-		return nil, err
-	}
 	headers := headerrequest.NewRequestHeaderAuthRequestController(trustConfigMap, trustNamespace, cluster,
 		"requestheader-username-headers", "requestheader-uid-headers", "requestheader-group-headers",
 		"requestheader-extra-headers-prefix", "requestheader-allowed-names")
-	verify, err := following(ca, said.Data["requestheader-client-ca-file"])
+	verify, err := t.follow(cluster, "requestheader-client-ca-file", said.Data)
 	if err := errors.Join(err, headers.RunOnce(ctx)); err != nil {
 		return nil, fmt.Errorf("the cluster's front proxy cannot be used: %w", err)
 	}
@@ -70,14 +62,18 @@ func TrustOf(ctx context.Context, cluster kubernetes.Interface, log *slog.Logger
 		Verify: verify, Cluster: true, AllowedNames: headers.AllowedClientNames, UsernameHeaders: headers.UsernameHeaders,
 		UIDHeaders: headers.UIDHeaders, GroupHeaders: headers.GroupHeaders, ExtraPrefixes: headers.ExtraHeaderPrefixes,
 	})
-	t.runs = append(t.runs, func(ctx context.Context) { ca.Run(ctx, 1) }, func(ctx context.Context) { headers.Run(ctx, 1) })
+	t.runs = append(t.runs, headers.Run)
 	return t, nil
 }
 
-// following uses what was read at the start until the controller has read it
-// itself, so that nobody is refused for having come early.
-func following(ca dynamiccertificates.CAContentProvider, read string) (VerifyOptions, error) {
-	first, err := StaticAuthorities([]byte(read))
+// follow tracks the authorities under one key of the ConfigMap. It uses the initial data until the watch has synced.
+func (t *ClusterTrust) follow(cluster kubernetes.Interface, key string, initial map[string]string) (VerifyOptions, error) {
+	ca, err := dynamiccertificates.NewDynamicCAFromConfigMapController(key, trustNamespace, trustConfigMap, key, cluster)
+	if err != nil {
+		return nil, err
+	}
+	t.runs = append(t.runs, ca.Run)
+	first, err := StaticAuthorities([]byte(initial[key]))
 	if err != nil {
 		return nil, err
 	}
@@ -91,16 +87,11 @@ func following(ca dynamiccertificates.CAContentProvider, read string) (VerifyOpt
 
 // Run follows the cluster until ctx ends.
 func (t *ClusterTrust) Run(ctx context.Context) {
-	done := make(chan struct{})
+	var running sync.WaitGroup
 	for _, run := range t.runs {
-		go func() {
-			run(ctx)
-			done <- struct{}{}
-		}()
+		running.Go(func() { run(ctx, 1) })
 	}
-	for range t.runs {
-		<-done
-	}
+	running.Wait()
 }
 
 // ProxyOfFile believes a front proxy whose certificate an authority in a file

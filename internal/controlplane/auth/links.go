@@ -7,8 +7,8 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// link is another resource that a body names, and what naming it takes.
-type link struct {
+// Link is another resource that a body names, and what naming it takes.
+type Link struct {
 	at string
 	Access
 }
@@ -18,15 +18,15 @@ type link struct {
 // secrets with it, as a connection does.
 var readLinks = []string{"environment", "application", "recipepacks", "terraformsettings", "bicepsettings", "resources", "scope"}
 
-// links are the ids of other resources of ours in properties.
-func links(properties map[string]any) (out []link) {
+// Links are the ids of other resources of ours in properties.
+func Links(properties map[string]any) (out []Link) {
 	var walk func(at string, verb Verb, v any)
 	walk = func(at string, verb Verb, v any) {
 		switch v := v.(type) {
 		case string:
 			if len(v) > len("/planes/") && strings.EqualFold(v[:len("/planes/")], "/planes/") {
 				if id, err := core.ParseID(v); err == nil && strings.EqualFold(id.Plane.Type, "radius") {
-					out = append(out, link{at, Access{verb, id}})
+					out = append(out, Link{at, Access{verb, id}})
 				}
 			}
 		case []any:
@@ -34,29 +34,18 @@ func links(properties map[string]any) (out []link) {
 				walk(at, verb, e)
 			}
 		case map[string]any:
-			for name, e := range v {
-				if at == "" {
-					verb = Secrets
-					if slices.Contains(readLinks, strings.ToLower(name)) {
-						verb = Read
-					}
-					walk("properties."+name, verb, e)
-					continue
-				}
+			for _, e := range v {
 				walk(at, verb, e)
 			}
 		}
 	}
-	walk("", Secrets, properties)
-	slices.SortFunc(out, func(a, b link) int { return strings.Compare(a.at+" "+a.ID.Key(), b.at+" "+b.ID.Key()) })
-	return out
-}
-
-// Links returns the access that each id in the properties of a resource takes.
-func Links(properties map[string]any) []Access {
-	var all []Access
-	for _, l := range links(properties) {
-		all = append(all, l.Access)
+	for name, value := range properties {
+		verb := Secrets
+		if slices.Contains(readLinks, strings.ToLower(name)) {
+			verb = Read
+		}
+		walk("properties."+name, verb, value)
 	}
-	return all
+	slices.SortFunc(out, func(a, b Link) int { return strings.Compare(a.at+" "+a.ID.Key(), b.at+" "+b.ID.Key()) })
+	return out
 }

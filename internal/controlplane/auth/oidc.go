@@ -1,6 +1,7 @@
 package auth
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -71,21 +72,13 @@ func NewIssuer(o IssuerOptions) (*Issuer, error) {
 	if o.Audience == "" {
 		return nil, fmt.Errorf("the OIDC issuer %s has no audience: name the one that its tokens for Radial have", o.URL)
 	}
-	if o.Prefix == "" {
-		o.Prefix = "oidc:"
-	}
+	o.Prefix = cmp.Or(o.Prefix, "oidc:")
 	if strings.HasPrefix(o.Prefix, systemPrefix) || strings.HasPrefix(systemPrefix, o.Prefix) {
 		return nil, fmt.Errorf("the prefix of OIDC issuer %s is %q: names of the cluster's system are not an issuer's to give", o.URL, o.Prefix)
 	}
-	if o.UsernameClaim == "" {
-		o.UsernameClaim = "sub"
-	}
-	if o.GroupsClaim == "" {
-		o.GroupsClaim = "groups"
-	}
-	if o.Log == nil {
-		o.Log = slog.New(slog.DiscardHandler)
-	}
+	o.UsernameClaim = cmp.Or(o.UsernameClaim, "sub")
+	o.GroupsClaim = cmp.Or(o.GroupsClaim, "groups")
+	o.Log = cmp.Or(o.Log, slog.New(slog.DiscardHandler))
 	if o.Now == nil {
 		o.Now = time.Now
 	}
@@ -174,6 +167,11 @@ func (i *Issuer) verify(ctx context.Context, raw string) (Identity, error) {
 		// The text may quote the token: it goes nowhere.
 		return Identity{}, refuse("the bearer token is not a valid one of %s: get a new one (radial login)", i.o.URL)
 	}
+	return i.identity(token)
+}
+
+// identity returns the user and the groups that a verified token names.
+func (i *Issuer) identity(token *oidc.IDToken) (Identity, error) {
 	var c map[string]any
 	if err := token.Claims(&c); err != nil {
 		return Identity{}, refuse("the claims of the bearer token cannot be read")

@@ -172,7 +172,7 @@ func TestAliasOfAGovernedTypeTakesGovern(t *testing.T) {
 }
 
 func TestLinks(t *testing.T) {
-	got := links(map[string]any{
+	got := Links(map[string]any{
 		"environment": group + "/providers/Applications.Core/environments/e",
 		"connections": map[string]any{"db": map[string]any{"source": other + "/providers/X.Y/dbs/d"}, "url": map[string]any{"source": "http://web"}},
 		"deep":        []any{map[string]any{"x": other + "/providers/X.Y/dbs/e"}},

@@ -1,10 +1,11 @@
 package auth
 
 import (
+	"cmp"
 	"context"
+	"slices"
 	"time"
 
-	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/apiserver/pkg/authorization/authorizer"
 	"k8s.io/apiserver/pkg/authorization/authorizerfactory"
 	"k8s.io/client-go/kubernetes"
@@ -27,14 +28,12 @@ type Review func(ctx context.Context, who Identity) (bool, error)
 // ClusterReview asks the cluster about its own users, and believes it for as
 // long as ttl. It makes no other caller root.
 func ClusterReview(cluster kubernetes.Interface, ttl time.Duration) (Review, error) {
-	if ttl == 0 {
-		ttl = DefaultTokenTTL
-	}
+	ttl = cmp.Or(ttl, DefaultTokenTTL)
 	a, err := authorizerfactory.DelegatingAuthorizerConfig{
 		SubjectAccessReviewClient: cluster.AuthorizationV1(),
 		AllowCacheTTL:             ttl,
 		DenyCacheTTL:              ttl,
-		WebhookRetryBackoff:       &wait.Backoff{Duration: 200 * time.Millisecond, Factor: 1.5, Jitter: 0.2, Steps: 2},
+		WebhookRetryBackoff:       &reviewBackoff,
 	}.New()
 	if err != nil {
 		return nil, err
@@ -57,18 +56,7 @@ func ClusterReview(cluster kubernetes.Interface, ttl time.Duration) (Review, err
 
 // NamedRoots makes root those named, for a server without a cluster of its own.
 func NamedRoots(roots []Principal) Review {
-	keys := map[string]bool{}
-	for _, p := range roots {
-		keys[p.key()] = true
-	}
-	return func(_ context.Context, who Identity) (bool, error) {
-		for _, k := range who.keys() {
-			if keys[k] {
-				return true, nil
-			}
-		}
-		return false, nil
-	}
+	return func(_ context.Context, who Identity) (bool, error) { return slices.ContainsFunc(roots, who.Is), nil }
 }
 
 // AnyReview makes root whom one of the reviews does. What one does not know is

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/internal/controlplane/tenant"
+	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/store"
 )
 
@@ -145,10 +146,7 @@ func (m *meter) run(ctx context.Context) {
 			m.log.Warn("cannot measure the storage of tenants; quotas use the last measurement", "error", err.Error())
 			rest = maxRefreshWait
 		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(rest):
-		}
+		_ = core.Sleep(ctx, rest)
 	}
 }
 

@@ -48,12 +48,12 @@ func (s *recipePolicy) recipeMay(ctx context.Context, of core.Resource, a resour
 
 // namesLink reports whether a stored resource names an id in a place that takes the
 // same access or more. Whoever wrote the resource has then shown the right to it.
-func namesLink(r core.Resource, link auth.Access) bool {
+func namesLink(r core.Resource, link auth.Link) bool {
 	var properties map[string]any
 	if json.Unmarshal(r.Properties, &properties) != nil {
 		return false
 	}
-	return slices.ContainsFunc(auth.Links(properties), func(named auth.Access) bool {
+	return slices.ContainsFunc(auth.Links(properties), func(named auth.Link) bool {
 		return named.ID.Equal(link.ID) && (named.Verb == auth.Secrets || link.Verb == auth.Read)
 	})
 }

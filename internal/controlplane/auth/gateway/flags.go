@@ -122,6 +122,11 @@ func (f *Flags) Check(listen string, developerMode, cluster bool) error {
 			return fmt.Errorf("%s needs a cluster: give --kubeconfig", what)
 		}
 	}
+	return f.checkAuthentication(cluster)
+}
+
+// checkAuthentication refuses settings under which nobody could sign in or be root.
+func (f *Flags) checkAuthentication(cluster bool) error {
 	if len(f.Audiences) == 0 {
 		return errors.New("--token-audiences is empty: a token for another service must not be good for this one")
 	}

@@ -2,6 +2,7 @@ package serving
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto"
 	"crypto/ecdsa"
@@ -14,11 +15,12 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"math/big"
 	"net"
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/radial-project/radial/internal/core"
 )
 
 // How long things live. A new authority is published for overlap before
@@ -68,8 +70,6 @@ type OwnOptions struct {
 	Publish func(ctx context.Context, bundle []byte) error
 	Log     *slog.Logger
 	Now     func() time.Time
-	// Tick says when to look again; nil is every [Check].
-	Tick <-chan time.Time
 }
 
 // Own are certificates made by an authority of the server's own.
@@ -84,9 +84,7 @@ type Own struct {
 
 // OpenOwn loads what is kept, and makes what is missing or too old.
 func OpenOwn(ctx context.Context, o OwnOptions) (*Own, error) {
-	if o.Log == nil {
-		o.Log = slog.New(slog.DiscardHandler)
-	}
+	o.Log = cmp.Or(o.Log, slog.New(slog.DiscardHandler))
 	if o.Now == nil {
 		o.Now = time.Now
 	}
@@ -116,22 +114,12 @@ func (w *Own) Bundle() []byte {
 
 // Run implements [Certificates].
 func (w *Own) Run(ctx context.Context) error {
-	tick := w.o.Tick
-	if tick == nil {
-		t := time.NewTicker(Check)
-		defer t.Stop()
-		tick = t.C
-	}
-	for {
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-tick:
-			if err := w.Step(ctx); err != nil {
-				w.o.Log.Error("the server's certificates could not be looked after; it is tried again", "error", err.Error())
-			}
+	for core.Sleep(ctx, Check) == nil {
+		if err := w.Step(ctx); err != nil {
+			w.o.Log.Error("the server's certificates could not be looked after; it is tried again", "error", err.Error())
 		}
 	}
+	return nil
 }
 
 // Step looks once: loads what others made, makes what is due, publishes.
@@ -277,14 +265,7 @@ func encode(kind string, der []byte) []byte {
 
 func template(name string, from, to time.Time) (*x509.Certificate, *ecdsa.PrivateKey, error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
-	if err != nil {
-		return nil, nil, err
-	}
-	serial, err := rand.Int(rand.Reader, new(big.Int).Lsh(big.NewInt(1), 120))
-	if err != nil {
-		return nil, nil, err
-	}
-	return &x509.Certificate{SerialNumber: serial, Subject: pkix.Name{CommonName: name}, NotBefore: from, NotAfter: to, BasicConstraintsValid: true}, key, nil
+	return &x509.Certificate{Subject: pkix.Name{CommonName: name}, NotBefore: from, NotAfter: to, BasicConstraintsValid: true}, key, err
 }
 
 func newAuthority(now time.Time) (authority, error) {
