@@ -66,7 +66,7 @@ func (p *Policy) unapproved(ctx context.Context, who *auth.Identity, c resource.
 	}
 	var entries []string
 	for _, n := range without(named, approved) {
-		entries = append(entries, n.Cluster+"/"+n.Name)
+		entries = append(entries, entryOf(n))
 	}
 	return entries, err
 }
@@ -82,10 +82,14 @@ func (p *Policy) namespacesOf(ctx context.Context, environment core.Resource) (n
 	if err != nil {
 		return nil, nil, err
 	}
-	named = append([]core.Namespace{namespaceIn(cmp.Or(env.Cluster, p.Cluster), env.Namespace)}, parseEntries(listed)...)
+	own := namespaceIn(cmp.Or(env.Cluster, p.Cluster), env.Namespace)
+	named = parseEntries(append([]string{entryOf(own)}, listed...))
 	status, err := resource.ReadStatus(environment)
 	return named, without(named, parseEntries(status.Authorship.Unapproved)), err
 }
+
+// entryOf returns the stored form of a namespace, which also names the local cluster.
+func entryOf(n core.Namespace) string { return n.Cluster + "/" + n.Name }
 
 // parseEntries reads stored entries of the form cluster/namespace. Unlike [core.ParseNamespace] it refuses none,
 // because an entry that was dropped from the unapproved ones would count as approved.
