@@ -14,12 +14,10 @@ import (
 
 func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
-	code := cli.Run(ctx, cli.Surroundings{
-		Args:     os.Args,
+	code := cli.Run(ctx, os.Args, os.Getenv, cli.IOStreams{
 		In:       os.Stdin,
 		Out:      os.Stdout,
 		Err:      os.Stderr,
-		Getenv:   os.Getenv,
 		Asks:     term.IsTerminal(int(os.Stdin.Fd())) && term.IsTerminal(int(os.Stderr.Fd())),
 		Terminal: term.IsTerminal(int(os.Stderr.Fd())),
 	})

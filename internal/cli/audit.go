@@ -11,13 +11,13 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-func (s *session) auditCommand() *cobra.Command {
+func auditCommand(f *factory) *cobra.Command {
 	c := &cobra.Command{Use: "audit", Short: "The audit log: who was allowed and refused what"}
-	c.AddCommand(s.auditList())
+	c.AddCommand(auditList(f))
 	return c
 }
 
-func (s *session) auditList() *cobra.Command {
+func auditList(f *factory) *cobra.Command {
 	var q client.AuditQuery
 	var since, until string
 	c := &cobra.Command{
@@ -46,11 +46,11 @@ Times are written as 2026-01-31T12:00:00Z, or as how long ago: 90m, 24h.`,
 			if q.Until, err = moment("until", until, now); err != nil {
 				return err
 			}
-			api, err := s.client()
+			cp, err := f.connect()
 			if err != nil {
 				return err
 			}
-			all, err := api.AuditRecords(c.Context(), q)
+			all, err := cp.api.AuditRecords(c.Context(), q)
 			if err != nil {
 				return err
 			}
@@ -65,16 +65,16 @@ Times are written as 2026-01-31T12:00:00Z, or as how long ago: 90m, 24h.`,
 			if q.Limit > 0 && len(all) == q.Limit {
 				t.footer = fmt.Sprintf("The latest %d; --limit 0 lists all.", q.Limit)
 			}
-			return s.show(view{data: orEmpty(all), table: t})
+			return f.term.show(view{data: orEmpty(all), table: t})
 		},
 	}
-	f := c.Flags()
-	f.StringVar(&q.Principal, "principal", "", "only those about `who`, such as user:ann or serviceAccount:namespace/name")
-	f.StringVar(&q.ID, "id", "", "only what was asked at or below an `id`")
-	f.StringVar(&since, "since", "", "only those made at a `time` or later")
-	f.StringVar(&until, "until", "", "only those made before a `time`")
-	f.BoolVar(&q.Refused, "refused", false, "only what was refused")
-	f.IntVar(&q.Limit, "limit", 50, "list so many at most (0: all)")
+	flags := c.Flags()
+	flags.StringVar(&q.Principal, "principal", "", "only those about `who`, such as user:ann or serviceAccount:namespace/name")
+	flags.StringVar(&q.ID, "id", "", "only what was asked at or below an `id`")
+	flags.StringVar(&since, "since", "", "only those made at a `time` or later")
+	flags.StringVar(&until, "until", "", "only those made before a `time`")
+	flags.BoolVar(&q.Refused, "refused", false, "only what was refused")
+	flags.IntVar(&q.Limit, "limit", 50, "list so many at most (0: all)")
 	return c
 }
 

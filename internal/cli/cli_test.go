@@ -26,14 +26,14 @@ import (
 // TestMain makes this test program the command line itself when a script calls it.
 func TestMain(m *testing.M) {
 	run := func() {
-		os.Exit(cli.Run(context.Background(), cli.Surroundings{
-			Args: os.Args, In: os.Stdin, Out: os.Stdout, Err: os.Stderr, Getenv: os.Getenv,
+		os.Exit(cli.Run(context.Background(), os.Args, os.Getenv, cli.IOStreams{
+			In: os.Stdin, Out: os.Stdout, Err: os.Stderr,
 		}))
 	}
 	// asking behaves as on a terminal: it asks, and shows progress.
 	asking := func() {
-		os.Exit(cli.Run(context.Background(), cli.Surroundings{
-			Args: append([]string{"radial"}, os.Args[1:]...), In: os.Stdin, Out: os.Stdout, Err: os.Stderr, Getenv: os.Getenv, Asks: true, Terminal: true,
+		os.Exit(cli.Run(context.Background(), append([]string{"radial"}, os.Args[1:]...), os.Getenv, cli.IOStreams{
+			In: os.Stdin, Out: os.Stdout, Err: os.Stderr, Asks: true, Terminal: true,
 		}))
 	}
 	testscript.Main(clustered{m}, map[string]func(){"radial": run, "kubectl-radial": run, "radial-asking": asking})

@@ -27,17 +27,17 @@ const eventsFD = 3
 // stopLimit is how long dev stop waits for the end.
 const stopLimit = 2 * time.Minute
 
-func (s *session) devCommand() *cobra.Command {
+func devCommand(f *factory) *cobra.Command {
 	c := &cobra.Command{
 		Use: "dev", Short: "Run Radial on this machine, with a Kubernetes API server of its own",
 		Long: `Developer mode runs a Kubernetes API server, the control plane and the controller on this machine, on
 loopback, with all of their state in one directory: --dir or RADIAL_DIR, else ~/.radial.`,
 	}
-	c.AddCommand(s.devStart(), s.devStop(), s.devStatus())
+	c.AddCommand(devStart(f), devStop(f), devStatus(f))
 	return c
 }
 
-func (s *session) devStart() *cobra.Command {
+func devStart(f *factory) *cobra.Command {
 	var o dev.Options
 	var detach, detached bool
 	c := &cobra.Command{
@@ -51,7 +51,7 @@ radial dev stop ends it. A start on a directory from before goes on with its sta
 			if o.Node != dev.NodeFake && o.Node != dev.NodeReal {
 				return usagef("--node %q is not one of %s, %s", o.Node, dev.NodeFake, dev.NodeReal)
 			}
-			if o.Dir, _, err = s.stateDir(); err != nil {
+			if o.Dir, _, err = f.stateDir(); err != nil {
 				return err
 			}
 			if o.Bin, err = dev.Bin(); err != nil {
@@ -59,13 +59,13 @@ radial dev stop ends it. A start on a directory from before goes on with its sta
 			}
 			switch {
 			case detached:
-				return s.runDetached(c.Context(), o)
+				return runDetached(c.Context(), f, o)
 			case detach:
-				return s.detach(c.Context(), o)
+				return startDetached(c.Context(), f, o)
 			default:
-				err := dev.Run(c.Context(), o, s.narrator(false))
+				err := dev.Run(c.Context(), o, narrator(f, false))
 				if err == nil {
-					fmt.Fprintf(s.Out, "\nStopped. The state stays in %[1]s: radial dev start --dir %[1]s goes on with it.\n", o.Dir)
+					fmt.Fprintf(f.term.Out, "\nStopped. The state stays in %[1]s: radial dev start --dir %[1]s goes on with it.\n", o.Dir)
 				}
 				return err
 			}
@@ -83,32 +83,30 @@ radial dev stop ends it. A start on a directory from before goes on with its sta
 }
 
 // narrator tells a person what a start does.
-func (s *session) narrator(detach bool) func(dev.Event) {
+func narrator(f *factory, detach bool) func(dev.Event) {
 	return func(e dev.Event) {
 		switch {
 		case e.Ready != nil:
-			s.ready(*e.Ready, detach)
+			printReady(f.term, *e.Ready, detach)
 		case e.Note != "":
-			fmt.Fprintf(s.Err, "radial: %s\n", e.Note)
+			fmt.Fprintf(f.term.Err, "radial: %s\n", e.Note)
 		case e.Done != "":
-			if s.Terminal {
-				fmt.Fprint(s.Err, "\r\033[K")
-			}
-			fmt.Fprintf(s.Out, "  %-14s %s\n", e.Step, e.Done)
-		case e.Step != "" && s.Terminal:
-			fmt.Fprintf(s.Err, "  %-14s ...", e.Step)
+			f.term.status("")
+			fmt.Fprintf(f.term.Out, "  %-14s %s\n", e.Step, e.Done)
+		case e.Step != "" && f.term.Terminal:
+			fmt.Fprintf(f.term.Err, "  %-14s ...", e.Step)
 		}
 	}
 }
 
-func (s *session) ready(st dev.Status, detach bool) {
+func printReady(term *terminal, st dev.Status, detach bool) {
 	dir := filepath.Dir(st.Kubeconfig)
 	stop := "Ctrl-C stops it"
 	if detach {
 		stop = "radial dev stop stops it"
 	}
 	bin, _ := dev.Bin()
-	fmt.Fprintf(s.Out, `
+	fmt.Fprintf(term.Out, `
 Radial is ready. Its state is in %[1]s; %[2]s.
 
   export RADIAL_DIR=%[1]s KUBECONFIG=%[3]s
@@ -118,8 +116,8 @@ Radial is ready. Its state is in %[1]s; %[2]s.
 `, dir, stop, st.Kubeconfig, filepath.Join(bin, "devcluster"))
 }
 
-// detach runs the supervisor as a process of its own session and returns when it is ready or has failed.
-func (s *session) detach(ctx context.Context, o dev.Options) error {
+// startDetached runs the supervisor as a process of its own session and returns when it is ready or has failed.
+func startDetached(ctx context.Context, f *factory, o dev.Options) error {
 	dir, err := dev.Open(o.Dir) // what cannot work is said before anything starts
 	if err != nil {
 		return err
@@ -156,7 +154,7 @@ func (s *session) detach(ctx context.Context, o dev.Options) error {
 	// An interrupt while we wait stops what was begun.
 	stop := context.AfterFunc(ctx, func() { _ = cmd.Process.Signal(syscall.SIGTERM) })
 	defer stop()
-	tell := s.narrator(true)
+	tell := narrator(f, true)
 	for lines := bufio.NewScanner(r); lines.Scan(); {
 		var e dev.Event
 		if err := json.Unmarshal(lines.Bytes(), &e); err != nil {
@@ -180,12 +178,12 @@ func (s *session) detach(ctx context.Context, o dev.Options) error {
 
 // runDetached is the supervisor of a detached start. It tells its parent what happens until everything is
 // ready, and its log from then on.
-func (s *session) runDetached(ctx context.Context, o dev.Options) error {
+func runDetached(ctx context.Context, f *factory, o dev.Options) error {
 	events := os.NewFile(eventsFD, "events")
 	listening := true
 	send := func(e dev.Event) {
 		if e.Note != "" || e.Failed != "" {
-			fmt.Fprintf(s.Err, "%s %s\n", time.Now().UTC().Format(time.RFC3339), cmp.Or(e.Note, e.Failed))
+			fmt.Fprintf(f.term.Err, "%s %s\n", time.Now().UTC().Format(time.RFC3339), cmp.Or(e.Note, e.Failed))
 		}
 		if !listening {
 			return
@@ -212,26 +210,24 @@ func (s *session) runDetached(ctx context.Context, o dev.Options) error {
 	}
 }
 
-func (s *session) devStop() *cobra.Command {
+func devStop(f *factory) *cobra.Command {
 	return &cobra.Command{
 		Use: "stop", Short: "Stop everything; its state stays", Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
-			dir, _, err := s.stateDir()
+			dir, _, err := f.stateDir()
 			if err != nil {
 				return err
 			}
-			var ran bool
-			err = s.working(c.Context(), "stopping", func(context.Context) (err error) {
-				ran, err = dev.Stop(dev.Dir(dir), stopLimit)
-				return err
-			})
+			stop := f.term.working("stopping")
+			ran, err := dev.Stop(dev.Dir(dir), stopLimit)
+			stop()
 			if err != nil {
 				return err
 			}
 			if !ran {
-				return s.done(map[string]any{"dir": dir, "stopped": false}, "Radial is not running on %s.", dir)
+				return f.term.done(map[string]any{"dir": dir, "stopped": false}, "Radial is not running on %s.", dir)
 			}
-			return s.done(map[string]any{"dir": dir, "stopped": true}, "Stopped. The state stays in %[1]s: radial dev start --dir %[1]s goes on with it.", dir)
+			return f.term.done(map[string]any{"dir": dir, "stopped": true}, "Stopped. The state stays in %[1]s: radial dev start --dir %[1]s goes on with it.", dir)
 		},
 	}
 }
@@ -247,11 +243,11 @@ type devState struct {
 	Server string `json:"server,omitempty"`
 }
 
-func (s *session) devStatus() *cobra.Command {
+func devStatus(f *factory) *cobra.Command {
 	return &cobra.Command{
 		Use: "status", Short: "Tell what runs on the state directory", Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
-			path, _, err := s.stateDir()
+			path, _, err := f.stateDir()
 			if err != nil {
 				return err
 			}
@@ -261,24 +257,28 @@ func (s *session) devStatus() *cobra.Command {
 				return err
 			}
 			if st.PID == 0 {
-				return s.done(st, "Radial is not running on %[1]s: radial dev start --dir %[1]s starts it.", path)
+				return f.term.done(st, "Radial is not running on %[1]s: radial dev start --dir %[1]s starts it.", path)
 			}
 			st.Running = true
 			status, err := dir.Status()
 			if errors.Is(err, os.ErrNotExist) {
-				return s.done(st, "Radial is starting on %s (pid %d); logs are in %s.", path, st.PID, dir.Logs())
+				return f.term.done(st, "Radial is starting on %s (pid %d); logs are in %s.", path, st.PID, dir.Logs())
 			}
 			if err != nil {
 				return err
 			}
 			st.Ready, st.Status, st.Server = true, &status, "answers"
-			s.server = status.ServerURL
 			ctx, cancel := context.WithTimeout(c.Context(), 5*time.Second)
 			defer cancel()
-			if _, err := s.groups(ctx); err != nil {
+			running := factory{term: f.term, getenv: f.getenv, context: f.context, server: status.ServerURL}
+			cp, err := running.connect()
+			if err == nil {
+				_, err = cp.names.groups(ctx)
+			}
+			if err != nil {
 				st.Server = err.Error()
 			}
-			return s.show(view{data: st, text: strings.Join([]string{
+			return f.term.show(view{data: st, text: strings.Join([]string{
 				fmt.Sprintf("Radial runs on %s (pid %d) since %s.", path, st.PID, status.Ready.Local().Format(time.DateTime)),
 				fields([2]string{"Control plane", status.ServerURL + " " + st.Server}, [2]string{"Kubeconfig", status.Kubeconfig}, [2]string{"Node", status.Node}, [2]string{"Logs", dir.Logs()}),
 			}, "\n")})

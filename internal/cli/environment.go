@@ -2,6 +2,7 @@ package cli
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -10,21 +11,22 @@ import (
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/cli/setup"
+	"github.com/radial-project/radial/internal/client/contexts"
 	"github.com/radial-project/radial/internal/core"
 )
 
-func (s *session) environmentCommand() *cobra.Command {
+func environmentCommand(f *factory) *cobra.Command {
 	c := &cobra.Command{Use: "env", Aliases: []string{"environment", "environments", "envs"}, Short: "Environments: where applications go, and who may use them"}
-	c.PersistentFlags().StringVarP(&s.group, "group", "g", "", "resource group (any for what exists, default for what is created)")
-	c.AddCommand(s.environmentList(), s.environmentShow(), s.environmentCreate(), s.environmentUpdate(), s.environmentDelete(), s.environmentSwitch())
+	group := c.PersistentFlags().StringP("group", "g", "", "resource group (any for what exists, default for what is created)")
+	c.AddCommand(environmentList(f, group), environmentShow(f, group), environmentCreate(f, group), environmentUpdate(f, group), environmentDelete(f, group), environmentSwitch(f, group))
 	return c
 }
 
-func (s *session) environmentList() *cobra.Command {
+func environmentList(f *factory, group *string) *cobra.Command {
 	return &cobra.Command{
 		Use: "list", Aliases: []string{"ls"}, Short: "List the environments", Args: cobra.NoArgs,
-		RunE: func(c *cobra.Command, _ []string) error {
-			all, err := s.listKind(c.Context(), "environments")
+		RunE: f.connected(func(ctx context.Context, cp *controlPlane, _ []string) error {
+			all, err := cp.names.listKind(ctx, environmentKind, *group)
 			if err != nil {
 				return err
 			}
@@ -32,33 +34,29 @@ func (s *session) environmentList() *cobra.Command {
 			for _, r := range all {
 				t.rows = append(t.rows, []string{r.Name, groupIn(r.ID), computeNamespace(r), strings.Join(allowed(r), ","), state(r)})
 			}
-			return s.show(view{data: orEmpty(all), table: t})
-		},
+			return f.term.show(view{data: orEmpty(all), table: t})
+		}),
 	}
 }
 
-func (s *session) environmentShow() *cobra.Command {
+func environmentShow(f *factory, group *string) *cobra.Command {
 	return &cobra.Command{
 		Use: "show [NAME]", Short: "Show an environment: the one that is named, or the one in use", Args: cobra.MaximumNArgs(1),
-		RunE: func(c *cobra.Command, args []string) error {
-			name := ""
-			if len(args) > 0 {
-				name = args[0]
-			}
-			name, err := s.environmentInUse(name)
+		RunE: f.connected(func(ctx context.Context, cp *controlPlane, args []string) error {
+			name, err := cp.names.environmentInUse(cmp.Or(args...))
 			if err != nil {
 				return err
 			}
-			r, _, err := s.findKind(c.Context(), "environments", "environment", name)
+			r, _, err := cp.names.findKind(ctx, environmentKind, *group, name)
 			if err != nil {
 				return err
 			}
-			return s.showResource(r)
-		},
+			return f.term.showResource(r)
+		}),
 	}
 }
 
-func (s *session) environmentCreate() *cobra.Command {
+func environmentCreate(f *factory, group *string) *cobra.Command {
 	var namespace string
 	var allow []string
 	c := &cobra.Command{
@@ -66,14 +64,9 @@ func (s *session) environmentCreate() *cobra.Command {
 		Long: `Creates an environment. What recipes make for resources without a namespace of their own goes into
 --namespace. Objects of a cluster may use the environment only from the namespaces that --allow-namespace
 gives: a name means that namespace of cluster local, CLUSTER/NAME one of another cluster, * every one.`,
-		RunE: func(c *cobra.Command, args []string) error {
-			ctx := c.Context()
-			id := core.GroupID(cmp.Or(s.group, setup.DefaultName)).Resource(setup.EnvironmentType, args[0])
-			api, err := s.client()
-			if err != nil {
-				return err
-			}
-			if _, _, err := api.Get(ctx, id, setup.CoreVersion); err == nil {
+		RunE: f.connected(func(ctx context.Context, cp *controlPlane, args []string) error {
+			id := groupOrDefault(*group).Resource(setup.EnvironmentType, args[0])
+			if _, _, err := cp.api.Get(ctx, id, setup.CoreVersion); err == nil {
 				return fmt.Errorf("environment %q exists already in group %q: change it with radial env update", args[0], id.Group())
 			} else if !core.IsCode(err, core.CodeNotFound) {
 				return err
@@ -82,19 +75,19 @@ gives: a name means that namespace of cluster local, CLUSTER/NAME one of another
 			if len(allow) > 0 {
 				properties["allowedNamespaces"] = allow
 			}
-			r, err := s.write(ctx, id, setup.CoreVersion, arm.Resource{Location: "global", Properties: properties}, "creating the environment")
+			r, err := cp.write(ctx, id, setup.CoreVersion, arm.Resource{Location: "global", Properties: properties}, "creating the environment")
 			if err != nil {
 				return err
 			}
-			return s.done(r, "Environment %q created in group %q. Register recipes with radial recipe register -e %s.", args[0], id.Group(), args[0])
-		},
+			return f.term.done(r, "Environment %q created in group %q. Register recipes with radial recipe register -e %s.", args[0], id.Group(), args[0])
+		}),
 	}
 	c.Flags().StringVarP(&namespace, "namespace", "n", "", "namespace for what recipes make (the environment's name unless set)")
 	c.Flags().StringSliceVar(&allow, "allow-namespace", nil, "namespaces whose objects may use the environment (may be repeated)")
 	return c
 }
 
-func (s *session) environmentUpdate() *cobra.Command {
+func environmentUpdate(f *factory, group *string) *cobra.Command {
 	var namespace string
 	var allow, disallow []string
 	c := &cobra.Command{
@@ -104,20 +97,16 @@ func (s *session) environmentUpdate() *cobra.Command {
 				return usagef("nothing to change: give --allow-namespace, --disallow-namespace or --namespace")
 			}
 			ctx := c.Context()
-			_, id, err := s.findKind(ctx, "environments", "environment", args[0])
+			cp, err := f.connect()
 			if err != nil {
 				return err
 			}
-			api, err := s.client()
-			if err != nil {
-				return err
-			}
-			version, err := s.typeNamed(ctx, id.Type())
+			_, id, err := cp.names.findKind(ctx, environmentKind, *group, args[0])
 			if err != nil {
 				return err
 			}
 			var after *arm.Resource
-			err = setup.Change(ctx, api, id, version.version(), func(env *arm.Resource) (bool, error) {
+			err = cp.updateEnvironment(ctx, id, func(env *arm.Resource) bool {
 				after = env
 				before := allowed(*env)
 				now := slices.DeleteFunc(slices.Clone(before), func(n string) bool { return slices.Contains(disallow, n) })
@@ -132,7 +121,7 @@ func (s *session) environmentUpdate() *cobra.Command {
 					write = true
 					setComputeNamespace(env, namespace)
 				}
-				return write, nil
+				return write
 			})
 			if err != nil {
 				return err
@@ -141,7 +130,7 @@ func (s *session) environmentUpdate() *cobra.Command {
 			if names := allowed(*after); len(names) > 0 {
 				who = strings.Join(names, ", ")
 			}
-			return s.done(after, "Environment %q: objects may use it from %s; recipes make theirs in namespace %s.", args[0], who, computeNamespace(*after))
+			return f.term.done(after, "Environment %q: objects may use it from %s; recipes make theirs in namespace %s.", args[0], who, computeNamespace(*after))
 		},
 	}
 	c.Flags().StringVarP(&namespace, "namespace", "n", "", "namespace for what recipes make")
@@ -150,7 +139,7 @@ func (s *session) environmentUpdate() *cobra.Command {
 	return c
 }
 
-func (s *session) environmentDelete() *cobra.Command {
+func environmentDelete(f *factory, group *string) *cobra.Command {
 	var yes, cascade bool
 	c := &cobra.Command{
 		Use: "delete NAME", Aliases: []string{"rm"}, Short: "Delete an environment", Args: cobra.ExactArgs(1),
@@ -159,19 +148,19 @@ func (s *session) environmentDelete() *cobra.Command {
 
 What was adopted from a cluster comes back as long as its object there asks for it, and then waits for the
 environment.`,
-		RunE: func(c *cobra.Command, args []string) error {
-			_, id, err := s.findKind(c.Context(), "environments", "environment", args[0])
+		RunE: f.connected(func(ctx context.Context, cp *controlPlane, args []string) error {
+			_, id, err := cp.names.findKind(ctx, environmentKind, *group, args[0])
 			if err != nil {
 				return err
 			}
-			t, err := s.typeNamed(c.Context(), id.Type())
+			t, err := cp.names.typeNamed(ctx, id.Type())
 			if err != nil {
 				return err
 			}
-			return s.removeWith(c.Context(), removal{
-				id: id, version: t.version(), what: fmt.Sprintf("environment %q", id.Name()), cascade: cascade, yes: yes, users: s.members(plane, core.ID{}, id),
+			return cp.removeWith(ctx, removal{
+				id: id, version: t.version(), what: fmt.Sprintf("environment %q", id.Name()), cascade: cascade, yes: yes, users: countMembers(cp.names, plane, core.ID{}, id),
 			})
-		},
+		}),
 	}
 	confirmFlag(c, &yes)
 	cascadeFlag(c, &cascade, "delete the applications and resources that use it first")
@@ -212,4 +201,51 @@ func setComputeNamespace(env *arm.Resource, namespace string) {
 		at = next
 	}
 	at["namespace"] = namespace
+}
+
+func environmentSwitch(f *factory, group *string) *cobra.Command {
+	var unset bool
+	c := &cobra.Command{
+		Use: "switch NAME | --unset", Short: "Choose the environment that commands use unless told otherwise", Args: cobra.MaximumNArgs(1),
+		Long: `Chooses the environment of this control plane that recipe commands, env show and resource create use where
+none is named. It is kept in the file of contexts (RADIAL_CONTEXTS, else ~/.radial/contexts.yaml).`,
+		RunE: func(c *cobra.Command, args []string) error {
+			if unset == (len(args) == 1) {
+				return usagef("name the environment to use, or give --unset")
+			}
+			path, err := contexts.Path(f.getenv)
+			if err != nil {
+				return err
+			}
+			file, err := contexts.Load(path)
+			if err != nil {
+				return err
+			}
+			cp, err := f.connect()
+			if err != nil {
+				return err
+			}
+			if unset {
+				delete(file.Environments, cp.api.URL())
+				if err := file.Save(); err != nil {
+					return err
+				}
+				return f.term.done(map[string]any{"server": cp.api.URL()}, "No environment is chosen any more on %s.", cp.api.URL())
+			}
+			r, id, err := cp.names.findKind(c.Context(), environmentKind, *group, args[0])
+			if err != nil {
+				return err
+			}
+			if file.Environments == nil {
+				file.Environments = map[string]string{}
+			}
+			file.Environments[cp.api.URL()] = id.String()
+			if err := file.Save(); err != nil {
+				return err
+			}
+			return f.term.done(map[string]any{"server": cp.api.URL(), "environment": r.ID}, "Environment %q is in use on %s.", r.Name, cp.api.URL())
+		},
+	}
+	c.Flags().BoolVar(&unset, "unset", false, "choose none")
+	return c
 }

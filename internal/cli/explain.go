@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"time"
 	"unicode"
 	"unicode/utf8"
 
@@ -12,46 +13,29 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// pending is an operation that this run waits for.
-type pending struct{ name, what string }
-
 // explain writes an error for a person.
-func (s *session) explain(err error) {
+func explain(f *factory, timeout time.Duration, err error) {
 	switch {
 	case errors.Is(err, context.Canceled):
-		fmt.Fprintf(s.Err, "Interrupted. %s\n", s.goesOn())
+		fmt.Fprintf(f.term.Err, "Interrupted. %s\n", f.term.goesOn())
 		return
-	case errors.Is(err, context.DeadlineExceeded) && s.timeout > 0:
-		fmt.Fprintf(s.Err, "Error: not done within %s (--timeout). %s\n", s.timeout, s.goesOn())
+	case errors.Is(err, context.DeadlineExceeded) && timeout > 0:
+		fmt.Fprintf(f.term.Err, "Error: not done within %s (--timeout). %s\n", timeout, f.term.goesOn())
 		return
 	}
 	var e *core.Error
 	if !errors.As(err, &e) {
-		fmt.Fprintf(s.Err, "Error: %s\n", err)
+		fmt.Fprintf(f.term.Err, "Error: %s\n", err)
 		return
 	}
-	fmt.Fprint(s.Err, "Error: "+errorText(err.Error(), e.Details))
-	if e.Code == core.CodeUnavailable && s.server == "" {
-		if dir, _, err := s.stateDir(); err == nil {
+	fmt.Fprint(f.term.Err, "Error: "+errorText(err.Error(), e.Details))
+	if e.Code == core.CodeUnavailable && f.server == "" {
+		if dir, _, err := f.stateDir(); err == nil {
 			if url, _ := dev.Dir(dir).URL(); url != "" && e.Target == url {
-				fmt.Fprintf(s.Err, "The address is from %s: radial dev status --dir %s tells what runs there.\n", dev.Dir(dir).URLFile(), dir)
+				fmt.Fprintf(f.term.Err, "The address is from %s: radial dev status --dir %s tells what runs there.\n", dev.Dir(dir).URLFile(), dir)
 			}
 		}
 	}
-}
-
-// goesOn says how what the run waited for stands, and what becomes of it.
-func (s *session) goesOn() string {
-	if s.stands != "" {
-		if strings.HasSuffix(s.stands, "?") {
-			return capital(s.stands)
-		}
-		return capital(s.stands) + "."
-	}
-	if p := s.waitingFor; p.name != "" {
-		return fmt.Sprintf("The server goes on %[1]s: radial operation show %[2]s tells how it stands, radial operation cancel %[2]s ends it.", p.what, p.name)
-	}
-	return "What the server had accepted goes on there: radial operation list --live shows it."
 }
 
 // errorText is an error with its details below it. A message that strings several of them together is cut where

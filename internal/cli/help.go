@@ -7,8 +7,6 @@ import (
 	"slices"
 
 	"github.com/spf13/cobra"
-
-	"github.com/radial-project/radial/internal/client/contexts"
 )
 
 // commandGroups are the sections of radial --help. A command that none lists appears under "Additional Commands".
@@ -35,28 +33,15 @@ func groupCommands(root *cobra.Command) {
 }
 
 // warnOfOverride tells a user who has just chosen a context that a variable takes precedence over it.
-func (s *session) warnOfOverride(c *cobra.Command, _ []string) {
+func warnOfOverride(f *factory, c *cobra.Command) {
 	if c.Name() != "login" && (c.Name() != "use" || c.Parent().Name() != "context") {
 		return
 	}
 	for _, name := range []string{"RADIAL_SERVER", "RADIAL_CONTEXT", "RADIAL_DIR"} {
-		if s.Getenv(name) != "" {
-			fmt.Fprintf(s.Err, "Warning: %[1]s is set and takes precedence over the current context: run unset %[1]s\n", name)
+		if f.getenv(name) != "" {
+			fmt.Fprintf(f.term.Err, "Warning: %[1]s is set and takes precedence over the current context: run unset %[1]s\n", name)
 		}
 	}
-}
-
-// overriddenContextHint ends an error about RADIAL_DIR with the way to the current context, if there is one.
-func (s *session) overriddenContextHint() string {
-	path, err := contexts.Path(s.Getenv)
-	if err != nil || s.dir != "" {
-		return ""
-	}
-	f, err := contexts.Load(path)
-	if err != nil || f.CurrentContext == "" {
-		return ""
-	}
-	return fmt.Sprintf("; to use context %s instead, run unset RADIAL_DIR", f.CurrentContext)
 }
 
 // withLoginHint adds the next step to the error of a login that does not trust a certificate.

@@ -27,10 +27,15 @@ type initialised struct {
 	needsRegistry bool
 }
 
-func (s *session) initCommand() *cobra.Command {
-	var k kubernetesFlags
-	var recipesDir, registry string
-	var skipRecipes, plainHTTP bool
+// initOptions are the flags of radial init.
+type initOptions struct {
+	cluster                kubernetesFlags
+	recipesDir, registry   string
+	skipRecipes, plainHTTP bool
+}
+
+func initCommand(f *factory) *cobra.Command {
+	var o initOptions
 	c := &cobra.Command{
 		Use: "init", Short: "Prepare a cluster and a control plane for each other", Args: cobra.NoArgs,
 		Long: `Prepares a cluster (--kubeconfig and --kube-context): installs Radial's kinds, admission
@@ -42,64 +47,66 @@ control plane in developer mode can also read them from a folder on its own mach
 
 Running it again changes nothing that is as it should be, and no recipe that somebody registered.`,
 		RunE: func(c *cobra.Command, _ []string) error {
-			ctx := c.Context()
-			if registry != "" && (skipRecipes || recipesDir != "") {
-				return usagef("--recipe-registry says where the recipes go: leave out --recipes-dir and --skip-recipes")
-			}
-			api, err := s.client()
-			if core.IsCode(err, core.CodeUnavailable) {
-				return fmt.Errorf("%w. For a control plane in the cluster, first run helm install and the radial login that it prints (docs/operate.md)", err)
-			}
-			if err != nil {
-				return err
-			}
-			cfg, err := k.config("prepare")
-			if err != nil {
-				return err
-			}
-			done := initialised{Cluster: cfg.Host, Server: api.URL()}
-			if done.Chart, done.Objects, err = setup.Prepare(ctx, cfg); err != nil {
-				return err
-			}
-			var local []setup.Registration
-			switch {
-			case skipRecipes:
-			case registry != "":
-				err := s.working(ctx, "publishing the local recipes", func(ctx context.Context) (err error) {
-					local, err = setup.PublishRecipes(ctx, oci.NewPublisher(nil), registry, plainHTTP)
-					return err
-				})
-				if err != nil {
-					return err
-				}
-			case recipesDir == "" && strings.HasPrefix(api.URL(), "https:"): // Developer mode is plain HTTP.
-				done.needsRegistry = true
-			default:
-				if recipesDir, err = s.recipesDir(recipesDir); err != nil {
-					return err
-				}
-				if local, err = setup.WriteRecipes(recipesDir); err != nil {
-					return err
-				}
-			}
-			if done.Made, err = setup.Defaults(ctx, api, local); err != nil {
-				return err
-			}
-			return s.show(view{data: done, text: done.text()})
+			return runInit(c.Context(), f, o)
 		},
 	}
-	k.add(c)
-	c.Flags().StringVar(&recipesDir, "recipes-dir", "", "folder for the local recipes' templates (recipes/ in the state directory unless set)")
-	c.Flags().StringVar(&registry, "recipe-registry", "", "push the local recipes' templates below this HOST/REPOSITORY and register them from there")
-	c.Flags().BoolVar(&plainHTTP, "plain-http", false, "speak to that registry without TLS")
-	c.Flags().BoolVar(&skipRecipes, "skip-recipes", false, "register no recipes")
+	o.cluster.add(c)
+	c.Flags().StringVar(&o.recipesDir, "recipes-dir", "", "folder for the local recipes' templates (recipes/ in the state directory unless set)")
+	c.Flags().StringVar(&o.registry, "recipe-registry", "", "push the local recipes' templates below this HOST/REPOSITORY and register them from there")
+	c.Flags().BoolVar(&o.plainHTTP, "plain-http", false, "speak to that registry without TLS")
+	c.Flags().BoolVar(&o.skipRecipes, "skip-recipes", false, "register no recipes")
 	return c
 }
 
-// recipesDir is where init writes templates to.
-func (s *session) recipesDir(asked string) (string, error) {
+func runInit(ctx context.Context, f *factory, o initOptions) error {
+	if o.registry != "" && (o.skipRecipes || o.recipesDir != "") {
+		return usagef("--recipe-registry says where the recipes go: leave out --recipes-dir and --skip-recipes")
+	}
+	cp, err := f.connect()
+	if core.IsCode(err, core.CodeUnavailable) {
+		return fmt.Errorf("%w. For a control plane in the cluster, first run helm install and the radial login that it prints (docs/operate.md)", err)
+	}
+	if err != nil {
+		return err
+	}
+	cfg, err := o.cluster.config("prepare")
+	if err != nil {
+		return err
+	}
+	done := initialised{Cluster: cfg.Host, Server: cp.api.URL()}
+	if done.Chart, done.Objects, err = setup.Prepare(ctx, cfg); err != nil {
+		return err
+	}
+	var local []setup.Registration
+	switch {
+	case o.skipRecipes:
+	case o.registry != "":
+		stop := f.term.working("publishing the local recipes")
+		local, err = setup.PublishRecipes(ctx, oci.NewPublisher(nil), o.registry, o.plainHTTP)
+		stop()
+		if err != nil {
+			return err
+		}
+	case o.recipesDir == "" && strings.HasPrefix(cp.api.URL(), "https:"): // Developer mode is plain HTTP.
+		done.needsRegistry = true
+	default:
+		if o.recipesDir, err = makeRecipesDir(f, o.recipesDir); err != nil {
+			return err
+		}
+		if local, err = setup.WriteRecipes(o.recipesDir); err != nil {
+			return err
+		}
+	}
+	if done.Made, err = setup.Defaults(ctx, cp.api, local); err != nil {
+		return err
+	}
+	return f.term.show(view{data: done, text: done.text()})
+}
+
+// makeRecipesDir is where init writes templates to.
+func makeRecipesDir(f *factory, asked string) (string, error) {
 	if asked == "" {
-		dir, _, err := s.stateDir()
+		dir, _, err := f.stateDir()
 		if err != nil {
 			return "", err
 		}

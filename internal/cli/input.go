@@ -135,3 +135,54 @@ func checkArguments(args []string) error {
 	}
 	return nil
 }
+
+// readLimited reads a text file, or standard input for "-", up to a bound.
+func readLimited(path string, in io.Reader) ([]byte, error) {
+	const most = 16 << 20
+	if path != "-" {
+		f, err := os.Open(path)
+		if err != nil {
+			return nil, err
+		}
+		defer f.Close()
+		in = f
+	}
+	raw, err := io.ReadAll(io.LimitReader(in, most+1))
+	if err == nil && len(raw) > most {
+		err = fmt.Errorf("%s has more than %d bytes", path, most)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return fileText(path, raw)
+}
+
+// assign sets properties from path=value, where a path is names joined by dots and a value that reads as JSON
+// is JSON. The flag is the one that they came by.
+func assign(flag string, properties map[string]any, set []string) error {
+	for _, one := range set {
+		path, value, ok := strings.Cut(one, "=")
+		if !ok || path == "" {
+			return usagef("--%s %q is not of the form path=value", flag, one)
+		}
+		names := strings.Split(path, ".")
+		at := properties
+		for _, n := range names[:len(names)-1] {
+			next, ok := at[n].(map[string]any)
+			if !ok {
+				if at[n] != nil {
+					return usagef("--%s %q: %q is not an object", flag, one, n)
+				}
+				next = map[string]any{}
+				at[n] = next
+			}
+			at = next
+		}
+		v, err := jsonOrText(value)
+		if err != nil {
+			return usagef("--%s %s: %w", flag, path, err)
+		}
+		at[names[len(names)-1]] = v
+	}
+	return nil
+}

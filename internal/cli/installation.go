@@ -15,21 +15,21 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// plain asks a route of organizations, projects or services.
-func (s *session) plain(ctx context.Context, method, path string, query url.Values, body, out any) error {
-	c, err := s.client()
+// callProjectAPI asks a route of organizations, projects or services.
+func callProjectAPI(ctx context.Context, f *factory, method, path string, query url.Values, body, out any) error {
+	cp, err := f.connect()
 	if err != nil {
 		return err
 	}
-	err = c.Plain(ctx, method, path, query, body, out)
+	err = cp.api.Plain(ctx, method, path, query, body, out)
 	if core.IsCode(err, core.CodeNotFound) {
-		return s.near(ctx, method, path, err)
+		return withSuggestions(ctx, cp.names, method, path, err)
 	}
 	return err
 }
 
-// near says of an organization, project or service that does not exist which are close to it, and what lists them.
-func (s *session) near(ctx context.Context, method, path string, missing error) error {
+// withSuggestions says of an organization, project or service that does not exist which are close to it, and what lists them.
+func withSuggestions(ctx context.Context, res *resolver, method, path string, missing error) error {
 	type place struct{ list, name, command string }
 	var places []place
 	switch parts := strings.Split(strings.Trim(path, "/"), "/"); {
@@ -43,15 +43,9 @@ func (s *session) near(ctx context.Context, method, path string, missing error) 
 	case (parts[0] == "projects" || parts[0] == "organizations") && len(parts) > 1:
 		places = append(places, place{"/" + parts[0], parts[1], "radial " + parts[0] + " list"})
 	}
-	c, err := s.client()
-	if err != nil {
-		return missing
-	}
 	for _, p := range places {
-		var all struct {
-			Value []struct{ ID, Name string } `json:"value"`
-		}
-		if c.Plain(ctx, http.MethodGet, p.list, nil, nil, &all) != nil {
+		var all arm.Page[struct{ ID, Name string }]
+		if res.api.Plain(ctx, http.MethodGet, p.list, nil, nil, &all) != nil {
 			continue
 		}
 		var names []string
@@ -77,14 +71,19 @@ func onlyName(what, name string) error {
 	return nil
 }
 
-func (s *session) installationCommand() *cobra.Command {
+// checkName makes a PreRunE that applies onlyName to the first argument.
+func checkName(what string) func(*cobra.Command, []string) error {
+	return func(_ *cobra.Command, args []string) error { return onlyName(what, args[0]) }
+}
+
+func installationCommand(f *factory) *cobra.Command {
 	return &cobra.Command{
 		Use: "installation", Short: "What the installation names: its version and its cloud", Args: cobra.NoArgs,
 		Long: `Shows the platform's version and the cloud that the installation names: provider, account and location. Any
 member of an organization may see it; the name of the key is shown to owners of one.`,
 		RunE: func(c *cobra.Command, _ []string) error {
 			var i arm.Installation
-			if err := s.plain(c.Context(), http.MethodGet, "/installation", nil, nil, &i); err != nil {
+			if err := callProjectAPI(c.Context(), f, http.MethodGet, "/installation", nil, nil, &i); err != nil {
 				return err
 			}
 			rows := [][2]string{{"platform", i.PlatformVersion}}
@@ -93,18 +92,14 @@ member of an organization may see it; the name of the key is shown to owners of 
 			} else {
 				rows = append(rows, [2]string{"provider", i.Cloud.Provider}, [2]string{"account", i.Cloud.Account}, [2]string{"location", i.Cloud.Location})
 				if key := i.Cloud.KMSKey; key != nil {
-					name := *key
-					if name == "" {
-						name = "none"
-					}
-					rows = append(rows, [2]string{"kms key", name})
+					rows = append(rows, [2]string{"kms key", cmp.Or(*key, "none")})
 				}
 			}
 			var b strings.Builder
 			for _, r := range rows {
 				fmt.Fprintf(&b, "%-8s   %s\n", r[0], r[1])
 			}
-			return s.show(view{data: i, text: b.String()})
+			return f.term.show(view{data: i, text: b.String()})
 		},
 	}
 }

@@ -13,17 +13,15 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	kubefields "k8s.io/apimachinery/pkg/fields"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/watch"
 	"k8s.io/client-go/dynamic"
 	"k8s.io/client-go/rest"
-	"k8s.io/client-go/tools/cache"
 	"k8s.io/client-go/tools/clientcmd"
-	watchtools "k8s.io/client-go/tools/watch"
 
 	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/cli/setup"
 	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
 )
@@ -59,81 +57,66 @@ var (
 	recipeKinds = radapp.GroupVersion.WithResource("recipes")
 )
 
-// observe follows one object of a cluster until see says that it is settled, or returns an error.
-func observe[T any](ctx context.Context, k *kubernetesFlags, gvr schema.GroupVersionResource, kind, name string, see func(*T, metav1.Object) (bool, error)) error {
+// waitObject follows an object of a cluster until check finds it ready or fails. Until then it reports each reason.
+func waitObject[T any](ctx context.Context, k *kubernetesFlags, gvr schema.GroupVersionResource, kind, name string,
+	check func(*T) (done bool, reason string, err error), report func(object *T, reason string),
+) (w waited, err error) {
 	cfg, err := k.config("wait in")
 	if err != nil {
-		return err
+		return w, err
 	}
 	namespace := k.namespace
 	if namespace == "" {
 		if namespace, _, err = k.loaded().Namespace(); err != nil {
-			return err
+			return w, err
 		}
 	}
 	dyn, err := dynamic.NewForConfig(cfg)
 	if err != nil {
-		return err
+		return w, err
 	}
 	objects := dyn.Resource(gvr).Namespace(namespace)
 	if _, err := objects.Get(ctx, name, metav1.GetOptions{}); err != nil {
 		if apierrors.IsNotFound(err) {
-			return core.Errorf(core.CodeNotFound, "%s %s/%s does not exist in cluster %s (-n names another namespace)", kind, namespace, name, cfg.Host)
+			return w, core.Errorf(core.CodeNotFound, "%s %s/%s does not exist in cluster %s (-n names another namespace)", kind, namespace, name, cfg.Host)
 		}
-		return fmt.Errorf("cannot read %s %s/%s: %w", kind, namespace, name, err)
+		return w, fmt.Errorf("cannot read %s %s/%s: %w", kind, namespace, name, err)
 	}
-	only := kubefields.OneTermEqualSelector("metadata.name", name).String()
-	lw := &cache.ListWatch{
-		ListWithContextFunc: func(ctx context.Context, o metav1.ListOptions) (runtime.Object, error) {
-			o.FieldSelector = only
-			return objects.List(ctx, o)
-		},
-		WatchFuncWithContext: func(ctx context.Context, o metav1.ListOptions) (watch.Interface, error) {
-			o.FieldSelector = only
-			return objects.Watch(ctx, o)
-		},
-	}
-	_, err = watchtools.UntilWithSync(ctx, lw, &unstructured.Unstructured{}, nil, func(e watch.Event) (bool, error) {
-		u, ok := e.Object.(*unstructured.Unstructured)
-		if !ok {
-			return false, nil
-		}
-		if e.Type == watch.Deleted {
+	w = waited{Name: fmt.Sprintf("%s %s/%s", kind, namespace, name), State: "Ready"}
+	err = setup.WatchObject(ctx, objects, name, func(event watch.EventType, u *unstructured.Unstructured) (bool, error) {
+		if event == watch.Deleted {
 			return false, core.Errorf(core.CodeNotFound, "%s %s/%s was deleted", kind, namespace, name)
 		}
 		object := new(T)
 		if err := runtime.DefaultUnstructuredConverter.FromUnstructured(u.Object, object); err != nil {
 			return false, fmt.Errorf("%s %s/%s cannot be read: %w", kind, namespace, name, err)
 		}
-		return see(object, u)
-	})
-	if ctx.Err() != nil && !errors.As(err, new(*core.Error)) {
-		return ctx.Err() // watchtools has an error of its own for it
-	}
-	return err
-}
-
-func (s *session) waitRecipe(ctx context.Context, k *kubernetesFlags, name string) (waited, error) {
-	w := waited{State: "Ready"}
-	log := logFollower{s: s}
-	defer log.stop()
-	err := observe(ctx, k, recipeKinds, "Recipe", name, func(r *radapp.Recipe, _ metav1.Object) (bool, error) {
-		w.Name = fmt.Sprintf("Recipe %s/%s", r.Namespace, r.Name)
-		done, stands, err := recipeStands(r)
+		done, reason, err := check(object)
 		if err != nil {
 			return false, fmt.Errorf("%s: %w", w.Name, err)
 		}
-		w.Message = stands
+		w.Message = reason
+		if !done {
+			report(object, w.Name+": "+reason)
+		}
+		return done, nil
+	})
+	if ctx.Err() != nil && !errors.As(err, new(*core.Error)) {
+		return w, ctx.Err() // watchtools has an error of its own for it
+	}
+	return w, err
+}
+
+func waitRecipe(ctx context.Context, f *factory, k *kubernetesFlags, name string) (waited, error) {
+	log := waitReporter{factory: f}
+	defer log.stop()
+	return waitObject(ctx, k, recipeKinds, "Recipe", name, recipeStands, func(r *radapp.Recipe, reason string) {
 		operation := ""
 		if op := r.Status.Operation; op != nil {
 			operation = client.OperationName(op.ResumeToken)
 		}
-		if !done {
-			log.follow(ctx, w.Name+": "+stands, operation)
-		}
-		return done, nil
+		log.follow(ctx, reason, operation)
 	})
-	return w, err
 }
 
 // recipeStands says how far a Recipe is. The error is of one that does not get there by itself.
@@ -153,21 +136,10 @@ func recipeStands(r *radapp.Recipe) (done bool, stands string, err error) {
 	return false, ready.Reason + ": " + ready.Message, nil
 }
 
-func (s *session) waitDeployment(ctx context.Context, k *kubernetesFlags, name string) (waited, error) {
-	w := waited{State: "Ready"}
-	err := observe(ctx, k, deployments, "Deployment", name, func(d *appsv1.Deployment, _ metav1.Object) (bool, error) {
-		w.Name = fmt.Sprintf("Deployment %s/%s", d.Namespace, d.Name)
-		done, stands, err := deploymentStands(d)
-		if err != nil {
-			return false, fmt.Errorf("%s: %w", w.Name, err)
-		}
-		w.Message = stands
-		if !done {
-			s.waiting(w.Name + ": " + stands)
-		}
-		return done, nil
+func waitDeployment(ctx context.Context, f *factory, k *kubernetesFlags, name string) (waited, error) {
+	return waitObject(ctx, k, deployments, "Deployment", name, deploymentStands, func(_ *appsv1.Deployment, reason string) {
+		f.term.waiting(reason)
 	})
-	return w, err
 }
 
 // deploymentStands says how far an adopted Deployment is: first what the controller does for it, of which the

@@ -15,13 +15,13 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-func (s *session) operationCommand() *cobra.Command {
+func operationCommand(f *factory) *cobra.Command {
 	c := &cobra.Command{Use: "operation", Aliases: []string{"operations", "op"}, Short: "Operations: what the control plane does and did"}
-	c.AddCommand(s.operationList(), s.operationShow(), s.operationLogs(), s.operationCancel(), s.operationRetry())
+	c.AddCommand(operationList(f), operationShow(f), operationLogs(f), operationCancel(f), operationRetry(f))
 	return c
 }
 
-func (s *session) operationList() *cobra.Command {
+func operationList(f *factory) *cobra.Command {
 	var q client.OperationQuery
 	c := &cobra.Command{
 		Use: "list [TYPE NAME | ID]", Aliases: []string{"ls"}, Short: "List operations, of one resource or of all, the latest first", Args: cobra.MaximumNArgs(2),
@@ -29,22 +29,21 @@ func (s *session) operationList() *cobra.Command {
 days unless the control plane is told otherwise).`,
 		RunE: func(c *cobra.Command, args []string) error {
 			ctx := c.Context()
-			q.Group = s.group
+			if q.Limit < 0 {
+				return usagef("--limit %d is negative", q.Limit)
+			}
+			cp, err := f.connect()
+			if err != nil {
+				return err
+			}
 			if len(args) > 0 {
-				id, _, err := s.mayBeGone(ctx, args)
+				id, err := mayBeGone(ctx, cp.names, q.Group, args)
 				if err != nil {
 					return err
 				}
 				q.Resource, q.Group = id, ""
 			}
-			if q.Limit < 0 {
-				return usagef("--limit %d is negative", q.Limit)
-			}
-			api, err := s.client()
-			if err != nil {
-				return err
-			}
-			all, err := api.Operations(ctx, q)
+			all, err := cp.api.Operations(ctx, q)
 			if err != nil {
 				return err
 			}
@@ -55,10 +54,10 @@ days unless the control plane is told otherwise).`,
 			if q.Limit > 0 && len(all) == q.Limit {
 				t.footer = fmt.Sprintf("The latest %d; --limit 0 lists all.", q.Limit)
 			}
-			return s.show(view{data: orEmpty(all), table: t})
+			return f.term.show(view{data: orEmpty(all), table: t})
 		},
 	}
-	c.Flags().StringVarP(&s.group, "group", "g", "", "resource group (all groups unless set)")
+	c.Flags().StringVarP(&q.Group, "group", "g", "", "resource group (all groups unless set)")
 	c.Flags().BoolVar(&q.Live, "live", false, "only those that have not ended")
 	c.Flags().IntVar(&q.Limit, "limit", 50, "list so many at most (0: all)")
 	return c
@@ -66,59 +65,25 @@ days unless the control plane is told otherwise).`,
 
 // mayBeGone is the id that TYPE NAME or an id means, also of a resource that is not there any more: with a
 // group it is not asked for.
-func (s *session) mayBeGone(ctx context.Context, args []string) (core.ID, resourceType, error) {
-	id, t, err := s.target(ctx, args)
+func mayBeGone(ctx context.Context, res *resolver, group string, args []string) (core.ID, error) {
+	id, t, err := res.target(ctx, group, args)
 	if core.IsCode(err, core.CodeNotFound) && len(args) == 2 && t.Name != "" {
-		return id, t, fmt.Errorf("%w; what is gone is named with --group, or by its id", err)
+		return id, fmt.Errorf("%w; what is gone is named with --group, or by its id", err)
 	}
-	return id, t, err
+	return id, err
 }
 
-func (s *session) operationShow() *cobra.Command {
+func operationShow(f *factory) *cobra.Command {
 	return &cobra.Command{
 		Use: "show OPERATION", Aliases: []string{"get"}, Short: "Show an operation, and why it failed", Args: cobra.ExactArgs(1),
-		RunE: func(c *cobra.Command, args []string) error {
-			op, err := s.oneOperation(c.Context(), args[0])
+		RunE: f.connected(func(ctx context.Context, cp *controlPlane, args []string) error {
+			op, err := cp.names.oneOperation(ctx, args[0])
 			if err != nil {
 				return err
 			}
-			return s.show(view{data: op, text: operationText(op)})
-		},
+			return f.term.show(view{data: op, text: operationText(op)})
+		}),
 	}
-}
-
-// oneOperation finds an operation by its id, or by as many of its first letters as no other has.
-func (s *session) oneOperation(ctx context.Context, name string) (arm.Operation, error) {
-	c, err := s.client()
-	if err != nil {
-		return arm.Operation{}, err
-	}
-	op, err := c.Operation(ctx, name)
-	if !core.IsCode(err, core.CodeNotFound) {
-		return op, err
-	}
-	err = core.Errorf(core.CodeNotFound, "operation %q does not exist, or ended too long ago (radial operation list shows what there is)", name)
-	const shortest, longest = 4, 36
-	if len(name) < shortest || len(name) >= longest {
-		return op, err
-	}
-	all, failed := c.Operations(ctx, client.OperationQuery{Limit: 1000})
-	if failed != nil {
-		return op, failed
-	}
-	var found []arm.Operation
-	for _, o := range all {
-		if strings.HasPrefix(o.Name, strings.ToLower(name)) {
-			found = append(found, o)
-		}
-	}
-	switch len(found) {
-	case 0:
-		return op, err
-	case 1:
-		return found[0], nil
-	}
-	return op, usagef("%d operations begin with %q: say more of the id", len(found), name)
 }
 
 func operationText(op arm.Operation) string {
@@ -190,59 +155,39 @@ func attempts(op arm.Operation) string {
 	return strconv.Itoa(op.Attempts)
 }
 
-func (s *session) operationLogs() *cobra.Command {
+func operationLogs(f *factory) *cobra.Command {
 	var follow bool
 	c := &cobra.Command{
 		Use: "logs OPERATION", Aliases: []string{"log"}, Short: "Show what an operation said while it ran", Args: cobra.ExactArgs(1),
-		RunE: func(c *cobra.Command, args []string) error {
-			op, err := s.oneOperation(c.Context(), args[0])
+		RunE: f.connected(func(ctx context.Context, cp *controlPlane, args []string) error {
+			op, err := cp.names.oneOperation(ctx, args[0])
 			if err != nil {
 				return err
 			}
-			if follow && s.output != "table" {
+			if follow && f.term.output != "table" {
 				return usagef("--follow shows lines as they come: leave out --output")
 			}
-			return s.logs(c.Context(), op, follow)
-		},
+			return showLogs(ctx, cp, op, follow)
+		}),
 	}
 	c.Flags().BoolVarP(&follow, "follow", "f", false, "go on until the operation has ended")
 	return c
 }
 
-func (s *session) logs(ctx context.Context, op arm.Operation, follow bool) error {
-	c, err := s.client()
-	if err != nil {
-		return err
-	}
-	all, err := c.Messages(ctx, op.Name, 0, false)
-	if err != nil {
-		return err
-	}
+func showLogs(ctx context.Context, cp *controlPlane, op arm.Operation, follow bool) error {
 	if !follow {
-		text := ""
-		for _, m := range all {
-			text += logLine(m)
+		all, err := cp.api.Messages(ctx, op.Name, 0, false)
+		if err != nil {
+			return err
 		}
-		return s.show(view{data: orEmpty(all), text: cmp.Or(text, "It has said nothing.")})
+		return cp.term.show(view{data: orEmpty(all), text: cmp.Or(logText(all), "It has said nothing.")})
 	}
-	var last int64
-	for {
-		for _, m := range all {
-			last = m.Seq
-			if _, err := fmt.Fprint(s.Out, printable(logLine(m))); err != nil {
-				return err
-			}
-		}
-		if op.EndTime != nil && len(all) == 0 {
-			break
-		}
-		// The end is read before what was said until then, so that nothing said before it is missed.
-		if op, err = c.Operation(ctx, op.Name); err != nil {
-			return err
-		}
-		if all, err = c.Messages(ctx, op.Name, last, op.EndTime == nil); err != nil {
-			return err
-		}
+	op, err := operationLog{api: cp.api, operation: op.Name}.follow(ctx, func(messages []arm.OperationMessage) error {
+		_, err := fmt.Fprint(cp.term.Out, printable(logText(messages)))
+		return err
+	})
+	if err != nil {
+		return err
 	}
 	return endedAs(op)
 }
@@ -258,71 +203,51 @@ func endedAs(op arm.Operation) error {
 	return core.Errorf(core.CodeInternal, "operation %s ended as %s, without a reason", op.Name, op.Status)
 }
 
-func logLine(m arm.OperationMessage) string {
-	return m.Time.Local().Format(time.TimeOnly) + "  " + m.Text + "\n"
+func logText(messages []arm.OperationMessage) string {
+	var b strings.Builder
+	for _, m := range messages {
+		fmt.Fprintf(&b, "%s  %s\n", m.Time.Local().Format(time.TimeOnly), m.Text)
+	}
+	return b.String()
 }
 
-func (s *session) operationCancel() *cobra.Command {
+func operationCancel(f *factory) *cobra.Command {
 	return &cobra.Command{
 		Use: "cancel OPERATION", Short: "End an operation before its time, and wait for its end", Args: cobra.ExactArgs(1),
 		Long: `Asks for the end of an operation and waits for it. One that no worker has begun ends at once. One that a
 worker is at ends at the next point where it can: what its recipe has made is recorded, is kept, and goes
 when the resource is deleted or is taken up by the next write.`,
-		RunE: func(c *cobra.Command, args []string) error {
-			ctx := c.Context()
-			op, err := s.oneOperation(ctx, args[0])
+		RunE: f.connected(func(ctx context.Context, cp *controlPlane, args []string) error {
+			op, err := cp.names.oneOperation(ctx, args[0])
 			if err != nil {
 				return err
 			}
-			api, err := s.client()
-			if err != nil {
+			if err := cp.api.Cancel(ctx, op.Name); err != nil {
 				return err
 			}
-			if err := api.Cancel(ctx, op.Name); err != nil {
-				return err
-			}
-			op, err = s.awaitOperation(ctx, "canceling", op.Name)
+			op, err = cp.awaitOperation(ctx, "canceling", op.Name)
 			if err != nil {
 				return err
 			}
 			if core.State(op.Status) != core.StateCanceled {
 				return core.Errorf(core.CodeConflict, "operation %s ended as %s before it could be canceled", op.Name, op.Status)
 			}
-			return s.done(op, "Operation %s on %s is canceled.", op.Name, nameAndType(op.ResourceID))
-		},
+			return f.term.done(op, "Operation %s on %s is canceled.", op.Name, nameAndType(op.ResourceID))
+		}),
 	}
 }
 
-// awaitOperation waits for the end of an operation and returns it as it is then.
-func (s *session) awaitOperation(ctx context.Context, what, name string) (op arm.Operation, err error) {
-	c, err := s.client()
-	if err != nil {
-		return op, err
-	}
-	s.waitingFor = pending{name, what}
-	err = s.working(ctx, what, func(ctx context.Context) error {
-		op, err = c.AwaitOperation(ctx, name)
-		return err
-	})
-	return op, err
-}
-
-func (s *session) operationRetry() *cobra.Command {
+func operationRetry(f *factory) *cobra.Command {
 	return &cobra.Command{
 		Use: "retry OPERATION", Short: "Do again what an operation failed at", Args: cobra.ExactArgs(1),
 		Long: `Repeats the failed or canceled operation that a resource ended with, as a new one, and waits for it: a write
 with the properties as they are stored, sensitive ones included; or the deletion.`,
-		RunE: func(c *cobra.Command, args []string) error {
-			ctx := c.Context()
-			op, err := s.oneOperation(ctx, args[0])
+		RunE: f.connected(func(ctx context.Context, cp *controlPlane, args []string) error {
+			op, err := cp.names.oneOperation(ctx, args[0])
 			if err != nil {
 				return err
 			}
-			api, err := s.client()
-			if err != nil {
-				return err
-			}
-			again, err := api.Retry(ctx, op.Name)
+			again, err := cp.api.Retry(ctx, op.Name)
 			if err != nil {
 				return err
 			}
@@ -330,14 +255,14 @@ with the properties as they are stored, sensitive ones included; or the deletion
 			if core.Verb(op.Verb) == core.VerbDelete {
 				what = "deleting " + nameAndType(op.ResourceID)
 			}
-			again, err = s.awaitOperation(ctx, what, again.Name)
+			again, err = cp.awaitOperation(ctx, what, again.Name)
 			if err == nil {
 				err = endedAs(again)
 			}
 			if err != nil {
 				return err
 			}
-			return s.done(again, "%s: done, by operation %s.", capital(what), again.Name)
-		},
+			return f.term.done(again, "%s: done, by operation %s.", capital(what), again.Name)
+		}),
 	}
 }

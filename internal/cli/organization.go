@@ -20,27 +20,25 @@ func ownersOf(o arm.Organization) string {
 	return strings.Join(names, ", ")
 }
 
-func (s *session) organizationsCommand() *cobra.Command {
+func organizationsCommand(f *factory) *cobra.Command {
 	c := &cobra.Command{
 		Use: "organizations", Aliases: []string{"organization", "org", "orgs"}, Short: "Organizations: who works together on projects",
 		Long: `An organization has members, at least one of them an owner. Members work with its projects; owners also say who is
 in it. To whoever is no member, it does not exist. An administrator of the platform acts as an owner everywhere.`,
 	}
-	c.AddCommand(s.organizationsCreate(), s.organizationsList(), s.organizationsGet(), s.organizationsDelete(), s.membersCommand())
+	c.AddCommand(organizationsCreate(f), organizationsList(f), organizationsGet(f), organizationsDelete(f), membersCommand(f))
 	return c
 }
 
-func (s *session) organizationsCreate() *cobra.Command {
+func organizationsCreate(f *factory) *cobra.Command {
 	var in arm.OrganizationRequest
 	c := &cobra.Command{
 		Use: "create ID", Short: "Create an organization", Args: cobra.ExactArgs(1),
 		Long: `Creates an organization, which takes an administrator of the platform: whoever is in one may run programs in the
 cluster. Its id is not given out again, also not after it was deleted.`,
 		Example: `  radial organizations create acme --name "Acme Inc." --owner user:ann@example.com`,
+		PreRunE: checkName("organization"),
 		RunE: func(c *cobra.Command, args []string) error {
-			if err := onlyName("organization", args[0]); err != nil {
-				return err
-			}
 			if in.Owner != "" {
 				kind, name, err := principalOf(in.Owner)
 				if err != nil {
@@ -49,10 +47,10 @@ cluster. Its id is not given out again, also not after it was deleted.`,
 				in.Owner = kind + ":" + name
 			}
 			var o arm.Organization
-			if err := s.plain(c.Context(), http.MethodPost, "/organizations/"+args[0], nil, in, &o); err != nil {
+			if err := callProjectAPI(c.Context(), f, http.MethodPost, "/organizations/"+args[0], nil, in, &o); err != nil {
 				return err
 			}
-			return s.done(o, "Organization %q is there, owned by %s.", o.ID, ownersOf(o))
+			return f.term.done(o, "Organization %q is there, owned by %s.", o.ID, ownersOf(o))
 		},
 	}
 	c.Flags().StringVar(&in.DisplayName, "name", "", "name for people")
@@ -60,36 +58,34 @@ cluster. Its id is not given out again, also not after it was deleted.`,
 	return c
 }
 
-func (s *session) organizationsList() *cobra.Command {
+func organizationsList(f *factory) *cobra.Command {
 	return &cobra.Command{
 		Use: "list", Aliases: []string{"ls"}, Short: "List the organizations that you are in", Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			var list arm.Page[arm.Organization]
-			if err := s.plain(c.Context(), http.MethodGet, "/organizations", nil, nil, &list); err != nil {
+			if err := callProjectAPI(c.Context(), f, http.MethodGet, "/organizations", nil, nil, &list); err != nil {
 				return err
 			}
 			t := table{columns: []string{"ORGANIZATION", "NAME", "ROLE", "OWNERS"}, empty: "You are in no organization: an owner of one, or an administrator of the platform, can make you a member."}
 			for _, o := range list.Value {
 				t.rows = append(t.rows, []string{o.ID, o.DisplayName, o.Role, ownersOf(o)})
 			}
-			return s.show(view{data: orEmpty(list.Value), table: t})
+			return f.term.show(view{data: orEmpty(list.Value), table: t})
 		},
 	}
 }
 
-func (s *session) organizationsGet() *cobra.Command {
+func organizationsGet(f *factory) *cobra.Command {
 	return &cobra.Command{
 		Use: "get ID", Aliases: []string{"show"}, Short: "Show an organization with its members", Args: cobra.ExactArgs(1),
+		PreRunE: checkName("organization"),
 		RunE: func(c *cobra.Command, args []string) error {
-			if err := onlyName("organization", args[0]); err != nil {
-				return err
-			}
 			var o arm.Organization
-			if err := s.plain(c.Context(), http.MethodGet, "/organizations/"+args[0], nil, nil, &o); err != nil {
+			if err := callProjectAPI(c.Context(), f, http.MethodGet, "/organizations/"+args[0], nil, nil, &o); err != nil {
 				return err
 			}
 			text := fields([2]string{"Id", o.ID}, [2]string{"Name", o.DisplayName}, [2]string{"Your role", o.Role})
-			return s.show(view{data: o, text: text + "\n" + memberTable(o.Members).String()})
+			return f.term.show(view{data: o, text: text + "\n" + memberTable(o.Members).String()})
 		},
 	}
 }
@@ -102,56 +98,50 @@ func memberTable(list []arm.Member) table {
 	return t
 }
 
-func (s *session) organizationsDelete() *cobra.Command {
+func organizationsDelete(f *factory) *cobra.Command {
 	var yes bool
 	c := &cobra.Command{
 		Use: "delete ID", Aliases: []string{"rm"}, Short: "Delete an organization that has no projects", Args: cobra.ExactArgs(1),
+		PreRunE: checkName("organization"),
 		RunE: func(c *cobra.Command, args []string) error {
-			if err := onlyName("organization", args[0]); err != nil {
+			if err := f.term.confirm(yes, "Delete organization "+args[0]+"?"); err != nil {
 				return err
 			}
-			if err := s.confirm(yes, "Delete organization "+args[0]+"?"); err != nil {
+			if err := callProjectAPI(c.Context(), f, http.MethodDelete, "/organizations/"+args[0], nil, nil, nil); err != nil {
 				return err
 			}
-			if err := s.plain(c.Context(), http.MethodDelete, "/organizations/"+args[0], nil, nil, nil); err != nil {
-				return err
-			}
-			return s.done(map[string]string{"deleted": args[0]}, "Organization %q is deleted; its id is not given out again.", args[0])
+			return f.term.done(map[string]string{"deleted": args[0]}, "Organization %q is deleted; its id is not given out again.", args[0])
 		},
 	}
 	confirmFlag(c, &yes)
 	return c
 }
 
-func (s *session) membersCommand() *cobra.Command {
+func membersCommand(f *factory) *cobra.Command {
 	c := &cobra.Command{Use: "members", Aliases: []string{"member"}, Short: "Who is in an organization"}
 	list := &cobra.Command{
 		Use: "list ORGANIZATION", Aliases: []string{"ls"}, Short: "List the members of an organization", Args: cobra.ExactArgs(1),
+		PreRunE: checkName("organization"),
 		RunE: func(c *cobra.Command, args []string) error {
-			if err := onlyName("organization", args[0]); err != nil {
-				return err
-			}
 			var all arm.Page[arm.Member]
-			if err := s.plain(c.Context(), http.MethodGet, "/organizations/"+args[0]+"/members", nil, nil, &all); err != nil {
+			if err := callProjectAPI(c.Context(), f, http.MethodGet, "/organizations/"+args[0]+"/members", nil, nil, &all); err != nil {
 				return err
 			}
-			return s.show(view{data: orEmpty(all.Value), table: memberTable(all.Value)})
+			return f.term.show(view{data: orEmpty(all.Value), table: memberTable(all.Value)})
 		},
 	}
-	c.AddCommand(list, s.memberChange("add ORGANIZATION PRINCIPAL", "Make somebody a member", http.MethodPost), s.memberChange("set ORGANIZATION PRINCIPAL", "Give a member another role", http.MethodPut),
-		s.memberChange("remove ORGANIZATION PRINCIPAL", "Take somebody out of an organization", http.MethodDelete))
+	c.AddCommand(list, memberChange(f, "add ORGANIZATION PRINCIPAL", "Make somebody a member", http.MethodPost), memberChange(f, "set ORGANIZATION PRINCIPAL", "Give a member another role", http.MethodPut),
+		memberChange(f, "remove ORGANIZATION PRINCIPAL", "Take somebody out of an organization", http.MethodDelete))
 	return c
 }
 
-func (s *session) memberChange(use, short, method string) *cobra.Command {
+func memberChange(f *factory, use, short, method string) *cobra.Command {
 	var role string
 	c := &cobra.Command{
 		Use: use, Short: short, Args: cobra.ExactArgs(2),
 		Example: "  radial organizations members " + strings.ReplaceAll(strings.ReplaceAll(use, "ORGANIZATION", "acme"), "PRINCIPAL", "user:bob@example.com"),
+		PreRunE: checkName("organization"),
 		RunE: func(c *cobra.Command, args []string) error {
-			if err := onlyName("organization", args[0]); err != nil {
-				return err
-			}
 			kind, name, err := principalOf(args[1])
 			if err != nil {
 				return err
@@ -172,18 +162,18 @@ func (s *session) memberChange(use, short, method string) *cobra.Command {
 				path += "/" + strings.ReplaceAll(principal, "/", ":")
 			}
 			var o arm.Organization
-			if err := s.plain(c.Context(), method, path, url.Values{}, body, &o); err != nil {
+			if err := callProjectAPI(c.Context(), f, method, path, url.Values{}, body, &o); err != nil {
 				return err
 			}
 			if method == http.MethodDelete {
-				return s.done(o, "%s is no member of organization %q any more.", principal, args[0])
+				return f.term.done(o, "%s is no member of organization %q any more.", principal, args[0])
 			}
 			for _, m := range o.Members {
 				if m.Principal == principal {
 					role = m.Role
 				}
 			}
-			return s.done(o, said, principal, role, args[0])
+			return f.term.done(o, said, principal, role, args[0])
 		},
 	}
 	if method != http.MethodDelete {

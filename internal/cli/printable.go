@@ -27,7 +27,7 @@ type printableWriter struct{ to io.Writer }
 
 // Write implements [io.Writer].
 func (w printableWriter) Write(p []byte) (int, error) {
-	text := strings.TrimPrefix(string(p), "\r\033[K")
+	text := strings.TrimPrefix(string(p), eraseLine)
 	if _, err := io.WriteString(w.to, string(p[:len(p)-len(text)])+printable(text)); err != nil {
 		return 0, err
 	}

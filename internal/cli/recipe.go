@@ -12,13 +12,18 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/cli/setup"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/oci"
 )
 
-func (s *session) recipeCommand() *cobra.Command {
+// recipeOptions select the environment of the recipe commands.
+type recipeOptions struct{ environment, group string }
+
+func recipeCommand(f *factory) *cobra.Command {
+	o := &recipeOptions{}
 	c := &cobra.Command{Use: "recipe", Aliases: []string{"recipes"}, Short: "Recipes: what provisions the resources of a type in an environment"}
-	c.PersistentFlags().StringVarP(&s.environment, "environment", "e", "", "environment, by name or id (the one in use, see radial env switch; else default)")
-	c.PersistentFlags().StringVarP(&s.group, "group", "g", "", "resource group of the environment (any unless set)")
-	c.AddCommand(s.recipeList(), s.recipeShow(), s.recipeRegister(), s.recipeUnregister(), s.recipePublish())
+	c.PersistentFlags().StringVarP(&o.environment, "environment", "e", "", "environment, by name or id (the one in use, see radial env switch; else default)")
+	c.PersistentFlags().StringVarP(&o.group, "group", "g", "", "resource group of the environment (any unless set)")
+	c.AddCommand(recipeList(f, o), recipeShow(f, o), recipeRegister(f, o), recipeUnregister(f, o), recipePublish(f))
 	return c
 }
 
@@ -47,23 +52,23 @@ func registrations(env *arm.Resource) []registered {
 }
 
 // environmentForRecipes finds the environment of -e, which must be of the kind that holds recipes itself.
-func (s *session) environmentForRecipes(ctx context.Context) (*arm.Resource, core.ID, error) {
-	name, err := s.environmentInUse(s.environment)
+func environmentForRecipes(ctx context.Context, res *resolver, o *recipeOptions) (*arm.Resource, core.ID, error) {
+	name, err := res.environmentInUse(o.environment)
 	if err != nil {
 		return nil, core.ID{}, err
 	}
-	env, id, err := s.findKind(ctx, "environments", "environment", name)
+	env, id, err := res.findKind(ctx, environmentKind, o.group, name)
 	if err == nil && !strings.EqualFold(id.Type(), setup.EnvironmentType) {
 		return nil, id, usagef("environment %q is a %s: its recipes are in the recipe packs that it names, not in itself (radial resource show %s)", env.Name, id.Type(), id)
 	}
 	return env, id, err
 }
 
-func (s *session) recipeList() *cobra.Command {
+func recipeList(f *factory, o *recipeOptions) *cobra.Command {
 	return &cobra.Command{
 		Use: "list", Aliases: []string{"ls"}, Short: "List the recipes of an environment", Args: cobra.NoArgs,
-		RunE: func(c *cobra.Command, _ []string) error {
-			env, _, err := s.environmentForRecipes(c.Context())
+		RunE: f.connected(func(ctx context.Context, cp *controlPlane, _ []string) error {
+			env, _, err := environmentForRecipes(ctx, cp.names, o)
 			if err != nil {
 				return err
 			}
@@ -75,21 +80,21 @@ func (s *session) recipeList() *cobra.Command {
 			for _, r := range all {
 				t.rows = append(t.rows, []string{r.Name, r.ResourceType, r.Kind, r.Path})
 			}
-			return s.show(view{data: all, table: t})
-		},
+			return f.term.show(view{data: all, table: t})
+		}),
 	}
 }
 
-func (s *session) recipeShow() *cobra.Command {
+func recipeShow(f *factory, o *recipeOptions) *cobra.Command {
 	var of string
 	c := &cobra.Command{
 		Use: "show NAME --resource-type TYPE", Short: "Show a recipe", Args: cobra.ExactArgs(1),
-		RunE: func(c *cobra.Command, args []string) error {
-			env, _, err := s.environmentForRecipes(c.Context())
+		RunE: f.connected(func(ctx context.Context, cp *controlPlane, args []string) error {
+			env, _, err := environmentForRecipes(ctx, cp.names, o)
 			if err != nil {
 				return err
 			}
-			r, err := s.oneRecipe(c.Context(), env, of, args[0])
+			r, err := oneRecipe(ctx, cp.names, env, of, args[0])
 			if err != nil {
 				return err
 			}
@@ -107,17 +112,17 @@ func (s *session) recipeShow() *cobra.Command {
 				}
 				pairs = append(pairs, [2]string{"Parameter " + name, value})
 			}
-			return s.show(view{data: r, text: fields(pairs...)})
-		},
+			return f.term.show(view{data: r, text: fields(pairs...)})
+		}),
 	}
 	typeFlag(c, &of)
 	return c
 }
 
 // oneRecipe finds a recipe by name, and by type where the name is not the only one.
-func (s *session) oneRecipe(ctx context.Context, env *arm.Resource, of, name string) (registered, error) {
+func oneRecipe(ctx context.Context, res *resolver, env *arm.Resource, of, name string) (registered, error) {
 	if of != "" {
-		t, err := s.typeNamed(ctx, of)
+		t, err := res.typeNamed(ctx, of)
 		if err != nil {
 			return registered{}, err
 		}
@@ -146,7 +151,7 @@ func (s *session) oneRecipe(ctx context.Context, env *arm.Resource, of, name str
 	return registered{}, usagef("recipe %q is registered for more than one type: say which with --resource-type, of %s", name, strings.Join(types, ", "))
 }
 
-func (s *session) recipeRegister() *cobra.Command {
+func recipeRegister(f *factory, o *recipeOptions) *cobra.Command {
 	var of string
 	var t setup.Template
 	var parameters []string
@@ -159,9 +164,8 @@ mode a file:// URL.`,
 		Example: `  radial recipe register default --resource-type Applications.Datastores/redisCaches \
     --template-path registry.example.com/recipes/redis:1.0 -p memory=256Mi`,
 		Args: cobra.ExactArgs(1),
-		RunE: func(c *cobra.Command, args []string) error {
-			ctx := c.Context()
-			known, err := s.typeNamed(ctx, of)
+		RunE: f.connected(func(ctx context.Context, cp *controlPlane, args []string) error {
+			known, err := cp.names.typeNamed(ctx, of)
 			if err != nil {
 				return err
 			}
@@ -169,23 +173,17 @@ mode a file:// URL.`,
 			if err := assign("parameters", t.Parameters, parameters); err != nil {
 				return err
 			}
-			_, id, err := s.environmentForRecipes(ctx)
-			if err != nil {
-				return err
-			}
-			api, err := s.client()
+			_, id, err := environmentForRecipes(ctx, cp.names, o)
 			if err != nil {
 				return err
 			}
 			r := setup.Registration{ResourceType: known.Name, Name: args[0], Template: t}
-			err = setup.Change(ctx, api, id, setup.CoreVersion, func(env *arm.Resource) (bool, error) {
-				return setup.Register(env, r, true), nil
-			})
+			err = setup.Change(ctx, cp.api, id, setup.CoreVersion, func(env *arm.Resource) bool { return setup.Register(env, r, true) })
 			if err != nil {
 				return err
 			}
-			return s.done(r, "Recipe %q registered for %s in environment %q.", args[0], known.Name, id.Name())
-		},
+			return f.term.done(r, "Recipe %q registered for %s in environment %q.", args[0], known.Name, id.Name())
+		}),
 	}
 	typeFlag(c, &of)
 	c.Flags().StringVar(&t.Kind, "template-kind", "template", "kind of template: template (ARM JSON) or bicep, which is compiled to it")
@@ -197,33 +195,26 @@ mode a file:// URL.`,
 	return c
 }
 
-func (s *session) recipeUnregister() *cobra.Command {
+func recipeUnregister(f *factory, o *recipeOptions) *cobra.Command {
 	var of string
 	c := &cobra.Command{
 		Use: "unregister NAME --resource-type TYPE", Short: "Take a recipe out of an environment", Args: cobra.ExactArgs(1),
 		Long: `Takes a recipe out of an environment. What it has provisioned stays, and is still deleted with its resource.`,
-		RunE: func(c *cobra.Command, args []string) error {
-			ctx := c.Context()
-			env, id, err := s.environmentForRecipes(ctx)
+		RunE: f.connected(func(ctx context.Context, cp *controlPlane, args []string) error {
+			env, id, err := environmentForRecipes(ctx, cp.names, o)
 			if err != nil {
 				return err
 			}
-			r, err := s.oneRecipe(ctx, env, of, args[0])
+			r, err := oneRecipe(ctx, cp.names, env, of, args[0])
 			if err != nil {
 				return err
 			}
-			api, err := s.client()
+			err = setup.Change(ctx, cp.api, id, setup.CoreVersion, func(env *arm.Resource) bool { return setup.Unregister(env, r.ResourceType, r.Name) })
 			if err != nil {
 				return err
 			}
-			err = setup.Change(ctx, api, id, setup.CoreVersion, func(env *arm.Resource) (bool, error) {
-				return setup.Unregister(env, r.ResourceType, r.Name), nil
-			})
-			if err != nil {
-				return err
-			}
-			return s.done(r, "Recipe %q for %s is no longer registered in environment %q.", r.Name, r.ResourceType, env.Name)
-		},
+			return f.term.done(r, "Recipe %q for %s is no longer registered in environment %q.", r.Name, r.ResourceType, env.Name)
+		}),
 	}
 	typeFlag(c, &of)
 	return c
@@ -243,4 +234,40 @@ func required(c *cobra.Command, flags ...string) {
 		}
 		return nil
 	}
+}
+
+// published is what recipe publish answers.
+type published struct {
+	Target string `json:"target"`
+	Digest string `json:"digest"`
+}
+
+func recipePublish(f *factory) *cobra.Command {
+	var file string
+	var ref oci.Reference
+	var force bool
+	c := &cobra.Command{
+		Use: "publish --file FILE --target HOST/REPOSITORY:TAG", Short: "Push a template to a registry, for recipes to use", Args: cobra.NoArgs,
+		Long: `Pushes a template (ARM JSON, or what bicep build makes of a Bicep module) to an OCI registry, in the form of a
+Bicep module. Credentials are those that Docker keeps for you (docker login, or the file that DOCKER_CONFIG
+names). The control plane is not asked: it reads the template when a recipe runs.`,
+		Example: "  radial recipe publish --file redis.json --target registry.example.com/recipes/redis:1.0",
+		RunE: func(c *cobra.Command, _ []string) error {
+			template, err := readFile(file, f.term.In)
+			if err != nil {
+				return err
+			}
+			digest, err := oci.NewPublisher(nil).Publish(c.Context(), ref, template, force)
+			if err != nil {
+				return err
+			}
+			return f.term.done(published{ref.Path, digest}, "Published to %s, digest %s.", ref.Path, digest)
+		},
+	}
+	c.Flags().StringVarP(&file, "file", "f", "", "the template, - for standard input")
+	c.Flags().StringVar(&ref.Path, "target", "", "where to push it: HOST/REPOSITORY:TAG")
+	c.Flags().BoolVar(&ref.PlainHTTP, "plain-http", false, "speak to the registry without TLS")
+	c.Flags().BoolVar(&force, "force", false, "move a tag that stands for another template")
+	required(c, "file", "target")
+	return c
 }

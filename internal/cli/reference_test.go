@@ -21,8 +21,7 @@ const (
 
 // TestReference: the page on the command line has every command and every flag, as they are.
 func TestReference(t *testing.T) {
-	s := &session{Surroundings: Surroundings{Args: []string{"radial"}, Getenv: func(string) string { return "" }}, cancel: func() {}}
-	root := s.root()
+	root := rootCommand(newFactory(IOStreams{}, func(string) string { return "" }), &rootOptions{args: []string{"radial"}})
 	want := reference(root)
 	raw, err := os.ReadFile(referencePage)
 	if err != nil {

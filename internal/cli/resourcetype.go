@@ -19,39 +19,43 @@ import (
 	"github.com/radial-project/radial/internal/core/document"
 )
 
-func (s *session) resourceTypeCommand() *cobra.Command {
+func resourceTypeCommand(f *factory) *cobra.Command {
 	c := &cobra.Command{Use: "resource-type", Aliases: []string{"resource-types"}, Short: "Resource types: those built in, and your own"}
-	c.AddCommand(s.typeList(), s.typeShow(), s.typeCreate(), s.typeDelete())
+	c.AddCommand(typeList(f), typeShow(f), typeCreate(f), typeDelete(f))
 	return c
 }
 
-func (s *session) typeList() *cobra.Command {
+func typeList(f *factory) *cobra.Command {
 	return &cobra.Command{
 		Use: "list", Aliases: []string{"ls"}, Short: "List the resource types", Args: cobra.NoArgs,
-		RunE: func(c *cobra.Command, _ []string) error {
-			all, err := s.types(c.Context())
+		RunE: f.connected(func(ctx context.Context, cp *controlPlane, _ []string) error {
+			all, err := cp.names.types(ctx)
 			if err != nil {
 				return err
 			}
-			t := table{columns: []string{"TYPE", "API VERSIONS", "CAPABILITIES"}, empty: "There are no resource types."}
-			for _, one := range all {
-				t.rows = append(t.rows, []string{one.Name, strings.Join(one.versions(), ","), strings.Join(one.Capabilities, ",")})
-			}
-			return s.show(view{data: orEmpty(all), table: t})
-		},
+			return f.term.show(view{data: orEmpty(all), table: typeTable(all, "There are no resource types.")})
+		}),
 	}
 }
 
-func (s *session) typeShow() *cobra.Command {
+func typeTable(all []resourceType, empty string) table {
+	t := table{columns: []string{"TYPE", "API VERSIONS", "CAPABILITIES"}, empty: empty}
+	for _, one := range all {
+		t.rows = append(t.rows, []string{one.Name, strings.Join(one.versions(), ","), strings.Join(one.Capabilities, ",")})
+	}
+	return t
+}
+
+func typeShow(f *factory) *cobra.Command {
 	return &cobra.Command{
 		Use: "show TYPE", Short: "Show a resource type and its properties", Args: cobra.ExactArgs(1),
-		RunE: func(c *cobra.Command, args []string) error {
-			t, err := s.typeNamed(c.Context(), args[0])
+		RunE: f.connected(func(ctx context.Context, cp *controlPlane, args []string) error {
+			t, err := cp.names.typeNamed(ctx, args[0])
 			if err != nil {
 				return err
 			}
-			return s.show(view{data: t, text: typeText(t)})
-		},
+			return f.term.show(view{data: t, text: typeText(t)})
+		}),
 	}
 }
 
@@ -118,56 +122,60 @@ func sortedKeys[V any](m map[string]V) []string { return slices.Sorted(maps.Keys
 // providers is the collection under which types are registered.
 const providers = "System.Resources/resourceProviders"
 
-func (s *session) typeCreate() *cobra.Command {
-	var file string
-	var force bool
-	c := &cobra.Command{
+func typeCreate(f *factory) *cobra.Command {
+	return registerCommand(f, &cobra.Command{
 		Use: "create -f MANIFEST [TYPE]", Aliases: []string{"apply"}, Short: "Register resource types from a manifest", Args: cobra.MaximumNArgs(1),
 		Long: `Registers the types of a manifest (YAML or JSON): all of them, or the one that is named. A type that is
 registered already is replaced. The whole manifest is checked before anything is sent.
 
 A schema that resources which are stored do not fit is refused, with the list of them; --force replaces it
 all the same, and they have to fit when they are next written.`,
-		RunE: func(c *cobra.Command, args []string) error {
-			ctx := c.Context()
-			raw, err := readFile(file, s.In)
-			if err != nil {
-				return err
-			}
-			m, err := manifest.Parse(raw)
-			if err != nil {
-				return fmt.Errorf("%s: %w", file, err)
-			}
-			return s.register(ctx, m, args, force)
-		},
+	})
+}
+
+// registerCommand completes a command that registers the types of a manifest: all, or the one that its argument names.
+func registerCommand(f *factory, c *cobra.Command) *cobra.Command {
+	var file string
+	var force bool
+	c.RunE = func(c *cobra.Command, args []string) error {
+		ctx := c.Context()
+		raw, err := readFile(file, f.term.In)
+		if err != nil {
+			return err
+		}
+		m, err := manifest.Parse(raw)
+		if err != nil {
+			return fmt.Errorf("%s: %w", file, err)
+		}
+		cp, err := f.connect()
+		if err != nil {
+			return err
+		}
+		return register(ctx, cp, m, args, force)
 	}
 	c.Flags().StringVarP(&file, "file", "f", "", "manifest file, - for standard input")
-	forceFlag(c, &force)
+	c.Flags().BoolVar(&force, "force", false, "replace schemas that stored resources do not fit")
 	required(c, "file")
 	return c
 }
 
-func forceFlag(c *cobra.Command, force *bool) {
-	c.Flags().BoolVar(force, "force", false, "replace schemas that stored resources do not fit")
-}
-
-func (s *session) typeDelete() *cobra.Command {
+func typeDelete(f *factory) *cobra.Command {
 	var yes, cascade bool
 	c := &cobra.Command{
 		Use: "delete TYPE", Aliases: []string{"rm"}, Short: "Take a resource type of your own out", Args: cobra.ExactArgs(1),
 		Long: `Takes a resource type out. One that has resources is refused, with the list of them; --cascade deletes
 those first, with what their recipes made.`,
-		RunE: func(c *cobra.Command, args []string) error {
-			t, err := s.typeNamed(c.Context(), args[0])
+		RunE: f.connected(func(ctx context.Context, cp *controlPlane, args []string) error {
+			t, err := cp.names.typeNamed(ctx, args[0])
 			if err != nil {
 				return err
 			}
 			namespace, short, _ := strings.Cut(t.Name, "/")
 			id := below(plane.Resource(providers, namespace), "resourceTypes", short)
-			return s.removeWith(c.Context(), removal{
-				id: id, version: setup.GroupVersion, what: fmt.Sprintf("resource type %q", t.Name), cascade: cascade, yes: yes, users: s.ofTypes(t),
+			return cp.removeWith(ctx, removal{
+				id: id, version: setup.GroupVersion, what: fmt.Sprintf("resource type %q", t.Name), cascade: cascade, yes: yes, users: countOfTypes(cp.names, t),
 			})
-		},
+		}),
 	}
 	confirmFlag(c, &yes)
 	cascadeFlag(c, &cascade, "delete the resources of the type first")
@@ -176,11 +184,7 @@ those first, with what their recipes made.`,
 
 // register sends the types of a manifest to the control plane: as one manifest where that is all that the
 // namespace has, so that either all of it counts or nothing; beside other types one after the other.
-func (s *session) register(ctx context.Context, m *manifest.Manifest, only []string, force bool) error {
-	c, err := s.client()
-	if err != nil {
-		return err
-	}
+func register(ctx context.Context, cp *controlPlane, m *manifest.Manifest, only []string, force bool) error {
 	types := sortedKeys(m.Types)
 	if len(only) == 1 {
 		_, short, ok := strings.Cut(only[0], "/")
@@ -192,7 +196,7 @@ func (s *session) register(ctx context.Context, m *manifest.Manifest, only []str
 		}
 		types = []string{short}
 	}
-	known, err := s.types(ctx)
+	known, err := cp.names.types(ctx)
 	if err != nil {
 		return err
 	}
@@ -204,19 +208,19 @@ func (s *session) register(ctx context.Context, m *manifest.Manifest, only []str
 	if whole {
 		raw, err := json.Marshal(m)
 		if err == nil {
-			err = c.PutManifest(ctx, m.Namespace, raw, force)
+			err = cp.api.PutManifest(ctx, m.Namespace, raw, force)
 		}
 		if err != nil {
 			return forcible(err)
 		}
-	} else if err := s.registerEach(ctx, c, m, types, force); err != nil {
+	} else if err := registerEach(ctx, cp, m, types, force); err != nil {
 		return forcible(err)
 	}
 	var names []string
 	for _, name := range types {
 		names = append(names, m.Namespace+"/"+name)
 	}
-	return s.done(map[string]any{"registered": names}, "Registered: %s.", strings.Join(names, ", "))
+	return cp.term.done(map[string]any{"registered": names}, "Registered: %s.", strings.Join(names, ", "))
 }
 
 // forcible adds to a refusal of a schema that does not fit what is stored what would do it all the same.
@@ -229,13 +233,13 @@ func forcible(err error) error {
 
 // registerEach sends types in the order in which each finds what it needs: namespace, types, versions, and the
 // location last, since it lists the others.
-func (s *session) registerEach(ctx context.Context, c *client.Client, m *manifest.Manifest, types []string, force bool) error {
+func registerEach(ctx context.Context, cp *controlPlane, m *manifest.Manifest, types []string, force bool) error {
 	send := func(id core.ID, properties map[string]any) error {
-		a, err := c.Put(ctx, id, setup.GroupVersion, arm.Resource{Location: "global", Properties: properties}, client.Precondition{Force: force})
+		a, err := cp.api.Put(ctx, id, setup.GroupVersion, arm.Resource{Location: "global", Properties: properties}, client.Precondition{Force: force})
 		if err != nil {
 			return err
 		}
-		return s.wait(ctx, "registering "+id.Name(), a.Token)
+		return cp.wait(ctx, "registering "+id.Name(), a.Token)
 	}
 	namespace := plane.Resource(providers, m.Namespace)
 	if err := send(namespace, map[string]any{"description": m.Description}); err != nil {
@@ -271,4 +275,23 @@ func (s *session) registerEach(ctx context.Context, c *client.Client, m *manifes
 func below(id core.ID, kind, name string) core.ID {
 	id.Types = append(slices.Clone(id.Types), core.Segment{Type: kind, Name: name})
 	return id
+}
+
+// resourceType is one type that the control plane knows.
+type resourceType struct {
+	Name string `json:"name"`
+	arm.ResourceType
+}
+
+func (t resourceType) versions() []string { return sortedKeys(t.APIVersions) }
+
+// version is the api-version to speak: the default, else the newest.
+func (t resourceType) version() string {
+	if t.DefaultAPIVersion != "" {
+		return t.DefaultAPIVersion
+	}
+	if all := t.versions(); len(all) > 0 {
+		return all[len(all)-1]
+	}
+	return setup.CoreVersion
 }

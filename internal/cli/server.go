@@ -19,13 +19,13 @@ import (
 	"github.com/radial-project/radial/internal/store/backup"
 )
 
-func (s *session) serverCommand() *cobra.Command {
+func serverCommand(f *factory) *cobra.Command {
 	c := &cobra.Command{
 		Use: "server", Short: "Back up, restore and check the store of a control plane",
 		Long: `Works on the store itself, not through a control plane: a SQLite file (whose control plane must be stopped,
 since one process uses a file at a time) or a PostgreSQL database (whose control planes may run).`,
 	}
-	c.AddCommand(s.serverBackup(), s.serverRestore(), s.serverCheck())
+	c.AddCommand(serverBackup(f), serverRestore(f), serverCheck(f))
 	return c
 }
 
@@ -34,8 +34,8 @@ func storeFlag(c *cobra.Command, name *string) {
 }
 
 // storeAddress is the store of --store, else of RADIAL_STORE.
-func (s *session) storeAddress(named string) (address.Address, error) {
-	a, err := address.Parse(cmp.Or(named, s.Getenv("RADIAL_STORE")))
+func storeAddress(f *factory, named string) (address.Address, error) {
+	a, err := address.Parse(cmp.Or(named, f.getenv("RADIAL_STORE")))
 	if err != nil {
 		return a, usageError{err}
 	}
@@ -52,7 +52,7 @@ func openExisting(ctx context.Context, a address.Address) (store.Store, error) {
 	return a.Open(ctx, address.Options{})
 }
 
-func (s *session) serverBackup() *cobra.Command {
+func serverBackup(f *factory) *cobra.Command {
 	var named, to string
 	c := &cobra.Command{
 		Use: "backup --store STORE --to FILE", Short: "Write everything that a store holds to one file", Args: cobra.NoArgs,
@@ -64,7 +64,7 @@ A store of an older release is brought forward by this: back it up with the rele
 		Example: `  radial server backup --store sqlite:/var/lib/radial/radial.db --to radial-2026-03-01.backup
   RADIAL_STORE=postgres://... radial server backup --to - | upload`,
 		RunE: func(c *cobra.Command, _ []string) error {
-			a, err := s.storeAddress(named)
+			a, err := storeAddress(f, named)
 			if err != nil {
 				return err
 			}
@@ -75,18 +75,18 @@ A store of an older release is brought forward by this: back it up with the rele
 			defer from.Close() // it has changed nothing
 			var sum backup.Summary
 			write := func(w io.Writer) error {
-				return s.counting(c.Context(), "backing up", func(ctx context.Context, p backup.Progress) error {
-					sum, err = backup.Write(ctx, from, w, time.Now(), p)
-					return err
-				})
+				p, stop := countRecords(f.term, "backing up")
+				defer stop()
+				sum, err = backup.Write(c.Context(), from, w, time.Now(), p)
+				return err
 			}
 			if to == "-" {
-				return write(s.Out)
+				return write(f.term.Out)
 			}
 			if err := newFile(to, write); err != nil {
 				return err
 			}
-			return s.done(stored{Store: a.String(), File: to, Summary: sum}, "Backed up %s to %s: %s, sha256 %s.", a, to, contents(sum.Records), sum.SHA256)
+			return f.term.done(stored{Store: a.String(), File: to, Summary: sum}, "Backed up %s to %s: %s, sha256 %s.", a, to, contents(sum.Records), sum.SHA256)
 		},
 	}
 	storeFlag(c, &named)
@@ -130,7 +130,7 @@ func newFile(path string, write func(io.Writer) error) (err error) {
 	return os.Remove(f.Name())
 }
 
-func (s *session) serverRestore() *cobra.Command {
+func serverRestore(f *factory) *cobra.Command {
 	var named, from string
 	c := &cobra.Command{
 		Use: "restore --from FILE --store STORE", Short: "Fill an empty store from a backup", Args: cobra.NoArgs,
@@ -141,19 +141,15 @@ Stop the old control plane before a new one starts on the restored store: both w
 clusters. Operations that were under way when the backup was made are taken up again.`,
 		Example: "  radial server restore --from radial-2026-03-01.backup --store sqlite:/var/lib/radial/radial.db",
 		RunE: func(c *cobra.Command, _ []string) (err error) {
-			a, err := s.storeAddress(named)
+			a, err := storeAddress(f, named)
 			if err != nil {
 				return err
 			}
-			file := s.In
-			if from != "-" {
-				f, err := os.Open(from)
-				if err != nil {
-					return usagef("cannot read the backup: %w", err)
-				}
-				defer f.Close()
-				file = f
+			file, err := openBackup(from, f.term.In)
+			if err != nil {
+				return err
 			}
+			defer file.Close()
 			if a.File != "" {
 				if _, missing := os.Stat(a.File); errors.Is(missing, fs.ErrNotExist) {
 					defer func() {
@@ -169,15 +165,13 @@ clusters. Operations that were under way when the backup was made are taken up a
 			if err != nil {
 				return err
 			}
-			var sum backup.Summary
-			err = s.counting(c.Context(), "restoring", func(ctx context.Context, p backup.Progress) (err error) {
-				sum, err = backup.Restore(ctx, to, file, p)
-				return err
-			})
+			p, stop := countRecords(f.term, "restoring")
+			sum, err := backup.Restore(c.Context(), to, file, p)
+			stop()
 			if err := errors.Join(err, to.Close()); err != nil {
 				return err
 			}
-			return s.done(stored{Store: a.String(), File: from, Summary: sum},
+			return f.term.done(stored{Store: a.String(), File: from, Summary: sum},
 				"Restored %s of %s into %s. A control plane that starts on it needs the key of the old one.", contents(sum.Records), sum.Time.Local().Format(time.DateTime), a)
 		},
 	}
@@ -194,7 +188,7 @@ type checked struct {
 	backup.Report
 }
 
-func (s *session) serverCheck() *cobra.Command {
+func serverCheck(f *factory) *cobra.Command {
 	var named, from string
 	c := &cobra.Command{
 		Use: "check --store STORE | --from FILE", Short: "Check a store, or a backup, from end to end", Args: cobra.NoArgs,
@@ -206,9 +200,9 @@ release is brought forward.`,
 				return usagef("check one at a time: --store or --from")
 			}
 			if from != "" {
-				return s.checkFile(c.Context(), from)
+				return checkBackup(c.Context(), f, from)
 			}
-			a, err := s.storeAddress(named)
+			a, err := storeAddress(f, named)
 			if err != nil {
 				return err
 			}
@@ -218,16 +212,15 @@ release is brought forward.`,
 			}
 			defer opened.Close() // it has changed nothing
 			out := checked{Store: a.String()}
-			err = s.counting(c.Context(), "checking", func(ctx context.Context, p backup.Progress) (err error) {
-				out.Report, err = backup.Check(ctx, opened, p)
-				return err
-			})
+			p, stop := countRecords(f.term, "checking")
+			out.Report, err = backup.Check(c.Context(), opened, p)
+			stop()
 			if err != nil {
 				return err
 			}
 			if n := len(out.Faults); n > 0 {
-				if s.output != "table" {
-					if err := s.show(view{data: out}); err != nil {
+				if f.term.output != "table" {
+					if err := f.term.show(view{data: out}); err != nil {
 						return err
 					}
 				}
@@ -237,7 +230,7 @@ release is brought forward.`,
 				}
 				return e
 			}
-			return s.done(out, "%s is sound: %s.", a, contents(out.Records))
+			return f.term.done(out, "%s is sound: %s.", a, contents(out.Records))
 		},
 	}
 	storeFlag(c, &named)
@@ -245,25 +238,19 @@ release is brought forward.`,
 	return c
 }
 
-func (s *session) checkFile(ctx context.Context, from string) error {
-	file := s.In
-	if from != "-" {
-		f, err := os.Open(from)
-		if err != nil {
-			return usagef("cannot read the backup: %w", err)
-		}
-		defer f.Close()
-		file = f
-	}
-	var sum backup.Summary
-	err := s.counting(ctx, "checking", func(ctx context.Context, p backup.Progress) (err error) {
-		sum, err = backup.Verify(ctx, file, p)
-		return err
-	})
+func checkBackup(ctx context.Context, f *factory, from string) error {
+	file, err := openBackup(from, f.term.In)
 	if err != nil {
 		return err
 	}
-	return s.done(stored{File: from, Summary: sum}, "%s is whole: %s, of %s, by release %s, sha256 %s.",
+	defer file.Close()
+	p, stop := countRecords(f.term, "checking")
+	sum, err := backup.Verify(ctx, file, p)
+	stop()
+	if err != nil {
+		return err
+	}
+	return f.term.done(stored{File: from, Summary: sum}, "%s is whole: %s, of %s, by release %s, sha256 %s.",
 		from, contents(sum.Records), sum.Time.Local().Format(time.DateTime), sum.Release, sum.SHA256)
 }
 
@@ -272,18 +259,28 @@ func contents(records map[store.Kind]int) string {
 	return fmt.Sprintf("%s and %s", count(records[store.KindResource], "resource"), count(records[store.KindOperation], "operation"))
 }
 
-// counting shows on a terminal how many records are done.
-func (s *session) counting(ctx context.Context, what string, f func(context.Context, backup.Progress) error) error {
-	if !s.Terminal {
-		return f(ctx, nil)
+// countRecords shows on a terminal how many records are done, until stop is called.
+func countRecords(term *terminal, what string) (progress backup.Progress, stop func()) {
+	if !term.Terminal {
+		return nil, func() {}
 	}
-	shown := time.Time{}
-	err := f(ctx, func(done, total int) {
+	var shown time.Time
+	return func(done, total int) {
 		if now := time.Now(); now.Sub(shown) > 100*time.Millisecond || done == total {
 			shown = now
-			fmt.Fprintf(s.Err, "\r\033[K%s: %d of %d records (%d %%)", what, done, total, 100*done/max(total, 1))
+			term.status(fmt.Sprintf("%s: %d of %d records (%d %%)", what, done, total, 100*done/max(total, 1)))
 		}
-	})
-	fmt.Fprint(s.Err, "\r\033[K")
-	return err
+	}, func() { term.status("") }
+}
+
+// openBackup opens a backup file, or standard input for "-".
+func openBackup(path string, in io.Reader) (io.ReadCloser, error) {
+	if path == "-" {
+		return io.NopCloser(in), nil
+	}
+	file, err := os.Open(path)
+	if err != nil {
+		return nil, usagef("cannot read the backup: %w", err)
+	}
+	return file, nil
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"io"
 	"net/http"
 	"strconv"
 	"strings"
@@ -72,14 +73,14 @@ func (v serviceShown) instances() string {
 	return fmt.Sprintf("%d/%d", v.Status.ReadyInstances, v.Status.DesiredInstances)
 }
 
-func (s *session) servicesCommand() *cobra.Command {
+func servicesCommand(f *factory) *cobra.Command {
 	c := &cobra.Command{
 		Use: "services", Aliases: []string{"service", "svc"}, Short: "Services: what a project runs, from a descriptor",
 		Long: `A service is described by a document in YAML or JSON and run by the operator in the namespace of its project.`,
 	}
-	c.AddCommand(s.servicesApply(), s.servicesGet(), s.servicesList(), s.servicesDelete(),
-		s.servicesChange("pause", "Keep a service at no instances", "paused"), s.servicesChange("resume", "Let a paused service run again", "resumed"),
-		s.servicesChange("restart", "Replace the instances of a service", "being restarted"))
+	c.AddCommand(servicesApply(f), servicesGet(f), servicesList(f), servicesDelete(f),
+		servicesChange(f, "pause", "Keep a service at no instances", "paused"), servicesChange(f, "resume", "Let a paused service run again", "resumed"),
+		servicesChange(f, "restart", "Replace the instances of a service", "being restarted"))
 	return c
 }
 
@@ -89,7 +90,7 @@ func waitFlag(c *cobra.Command, wait *bool) {
 
 func servicePath(project, name string) string { return "/services/" + project + "/" + name }
 
-func (s *session) servicesApply() *cobra.Command {
+func servicesApply(f *factory) *cobra.Command {
 	var project, file string
 	var wait bool
 	c := &cobra.Command{
@@ -100,98 +101,102 @@ others): a descriptor that sets one is refused.`,
 		Example: `  radial services apply -f reports.yaml -p shop --wait
   cat reports.json | radial services apply -f - -p shop`,
 		RunE: func(c *cobra.Command, _ []string) error {
-			p, err := s.projectOf(project)
+			all, err := readDescriptors(file, f.term.In)
 			if err != nil {
 				return err
-			}
-			if file == "" {
-				return usagef("which descriptor? say so with -f FILE, or -f - for standard input")
-			}
-			raw, err := s.contents(file)
-			if err != nil {
-				return err
-			}
-			docs, err := descriptor.Split(raw)
-			if err != nil {
-				return err
-			}
-			var all []arm.ServiceDescriptor
-			for i, doc := range docs {
-				d, err := descriptor.Parse(doc)
-				if err != nil && len(docs) > 1 {
-					return fmt.Errorf("document %d: %w", i+1, err)
-				}
-				if err != nil {
-					return err
-				}
-				all = append(all, d)
 			}
 			shown := []serviceShown{}
 			var text strings.Builder
 			for _, d := range all {
 				var v serviceShown
-				if err := s.plain(c.Context(), http.MethodPut, servicePath(p, d.Name), nil, d, &v); err != nil {
+				if err := callProjectAPI(c.Context(), f, http.MethodPut, servicePath(project, d.Name), nil, d, &v); err != nil {
 					return err
 				}
-				said := fmt.Sprintf("Service %q of project %q is applied, at generation %d.\n", v.Name, p, v.Generation)
+				said := fmt.Sprintf("Service %q of project %q is applied, at generation %d.\n", v.Name, project, v.Generation)
 				if v.State != string(core.StateSucceeded) {
-					said = fmt.Sprintf("Service %q of project %q is kept; the cluster has not taken it yet.\n", v.Name, p)
+					said = fmt.Sprintf("Service %q of project %q is kept; the cluster has not taken it yet.\n", v.Name, project)
 				}
 				if wait {
-					if v, err = s.waitService(c.Context(), p, d.Name); err != nil {
+					if v, err = waitService(c.Context(), f, project, d.Name); err != nil {
 						return err
 					}
-					said = fmt.Sprintf("Service %q of project %q is %s.\n", v.Name, p, strings.ToLower(v.status()))
+					said = fmt.Sprintf("Service %q of project %q is %s.\n", v.Name, project, strings.ToLower(v.status()))
 				}
 				text.WriteString(said)
 				shown = append(shown, v)
 			}
-			return s.show(view{data: shown, text: text.String()})
+			return f.term.show(view{data: shown, text: text.String()})
 		},
 	}
-	s.projectFlag(c, &project)
+	projectFlag(f, c, &project, "service")
 	c.Flags().StringVarP(&file, "file", "f", "", "`file` with descriptors; - is standard input")
 	waitFlag(c, &wait)
 	return c
 }
 
+// readDescriptors reads and checks all descriptors of a file.
+func readDescriptors(file string, in io.Reader) ([]arm.ServiceDescriptor, error) {
+	if file == "" {
+		return nil, usagef("which descriptor? say so with -f FILE, or -f - for standard input")
+	}
+	raw, err := readLimited(file, in)
+	if err != nil {
+		return nil, err
+	}
+	docs, err := descriptor.Split(raw)
+	if err != nil {
+		return nil, err
+	}
+	var all []arm.ServiceDescriptor
+	for i, doc := range docs {
+		d, err := descriptor.Parse(doc)
+		if err != nil && len(docs) > 1 {
+			return nil, fmt.Errorf("document %d: %w", i+1, err)
+		}
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, d)
+	}
+	return all, nil
+}
+
 // waitService waits until what a service was last told is so, or has failed.
-func (s *session) waitService(ctx context.Context, project, name string) (v serviceShown, err error) {
-	c, err := s.client()
+func waitService(ctx context.Context, f *factory, project, name string) (v serviceShown, err error) {
+	cp, err := f.connect()
 	if err != nil {
 		return v, err
 	}
-	err = s.working(ctx, "waiting for service "+name, func(ctx context.Context) error {
-		return c.FollowService(ctx, project, name, func(raw json.RawMessage) (bool, error) {
-			v = serviceShown{}
-			if err := document.Unmarshal(raw, &v); err != nil {
-				return false, core.Errorf(core.CodeInternal, "the service cannot be read: its JSON has another shape than expected")
-			}
-			s.stands = fmt.Sprintf("service %q is %s", name, v.status())
-			if d := v.detail(); d != "" {
-				s.stands += ": " + d
-			}
-			if v.State != string(core.StateSucceeded) && !core.State(v.State).Terminal() {
-				return false, nil
-			}
-			switch v.status() {
-			case "Ready":
-				return !v.Paused, nil
-			case "Paused":
-				return v.Paused, nil
-			case "Failed", "Canceled", "NotDeployed":
-				return true, fmt.Errorf("service %q is %s: %s", name, v.status(), v.detail())
-			}
+	defer f.term.working("waiting for service " + name)()
+	err = cp.api.FollowService(ctx, project, name, func(raw json.RawMessage) (bool, error) {
+		v = serviceShown{}
+		if err := document.Unmarshal(raw, &v); err != nil {
+			return false, core.Errorf(core.CodeInternal, "the service cannot be read: its JSON has another shape than expected")
+		}
+		f.term.progress = fmt.Sprintf("service %q is %s", name, v.status())
+		if d := v.detail(); d != "" {
+			f.term.progress += ": " + d
+		}
+		if v.State != string(core.StateSucceeded) && !core.State(v.State).Terminal() {
 			return false, nil
-		})
+		}
+		switch v.status() {
+		case "Ready":
+			return !v.Paused, nil
+		case "Paused":
+			return v.Paused, nil
+		case "Failed", "Canceled", "NotDeployed":
+			return true, fmt.Errorf("service %q is %s: %s", name, v.status(), v.detail())
+		}
+		return false, nil
 	})
 	if err == nil {
-		s.stands = ""
+		f.term.progress = ""
 	}
 	return v, err
 }
 
-func (s *session) servicesGet() *cobra.Command {
+func servicesGet(f *factory) *cobra.Command {
 	var project string
 	var wait bool
 	c := &cobra.Command{
@@ -199,15 +204,12 @@ func (s *session) servicesGet() *cobra.Command {
 		Long: `Shows a service and how it stands. While it waits for something of the cloud, it says so in the words of the cloud
 provider.`,
 		RunE: func(c *cobra.Command, args []string) error {
-			p, err := s.inProject(project, "service", args[0])
-			if err != nil {
-				return err
-			}
 			var v serviceShown
+			var err error
 			if wait {
-				v, err = s.waitService(c.Context(), p, args[0])
+				v, err = waitService(c.Context(), f, project, args[0])
 			} else {
-				err = s.plain(c.Context(), http.MethodGet, servicePath(p, args[0]), nil, nil, &v)
+				err = callProjectAPI(c.Context(), f, http.MethodGet, servicePath(project, args[0]), nil, nil, &v)
 			}
 			if err != nil {
 				return err
@@ -216,40 +218,36 @@ provider.`,
 			if v.Status != nil {
 				storage = storageText(v.Status.ObjectStorage, "object storage")
 			}
-			return s.show(view{data: v, text: fields([2]string{"Service", v.Name}, [2]string{"Project", v.Project}, [2]string{"Image", v.Spec.Image}, [2]string{"Status", v.status()},
+			return f.term.show(view{data: v, text: fields([2]string{"Service", v.Name}, [2]string{"Project", v.Project}, [2]string{"Image", v.Spec.Image}, [2]string{"Status", v.status()},
 				[2]string{"Detail", v.detail()}, [2]string{"Instances", v.instances()}, [2]string{"Object storage", storage}, [2]string{"Generation", strconv.FormatInt(v.Generation, 10)})})
 		},
 	}
-	s.projectFlag(c, &project)
+	projectFlag(f, c, &project, "service")
 	waitFlag(c, &wait)
 	return c
 }
 
-func (s *session) servicesList() *cobra.Command {
+func servicesList(f *factory) *cobra.Command {
 	var project string
 	c := &cobra.Command{
 		Use: "list", Aliases: []string{"ls"}, Short: "List the services of a project", Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
-			p, err := s.projectOf(project)
-			if err != nil {
-				return err
-			}
 			var list arm.Page[serviceShown]
-			if err := s.plain(c.Context(), http.MethodGet, "/services/"+p, nil, nil, &list); err != nil {
+			if err := callProjectAPI(c.Context(), f, http.MethodGet, "/services/"+project, nil, nil, &list); err != nil {
 				return err
 			}
 			t := table{columns: []string{"SERVICE", "STATUS", "READY", "GENERATION", "IMAGE", "DETAIL"}, empty: "The project has no services: radial services apply makes one."}
 			for _, v := range list.Value {
 				t.rows = append(t.rows, []string{v.Name, v.status(), v.instances(), strconv.FormatInt(v.Generation, 10), v.Spec.Image, v.detail()})
 			}
-			return s.show(view{data: orEmpty(list.Value), table: t})
+			return f.term.show(view{data: orEmpty(list.Value), table: t})
 		},
 	}
-	s.projectFlag(c, &project)
+	projectFlag(f, c, &project, "service")
 	return c
 }
 
-func (s *session) servicesDelete() *cobra.Command {
+func servicesDelete(f *factory) *cobra.Command {
 	var project string
 	var yes, wait bool
 	c := &cobra.Command{
@@ -257,72 +255,65 @@ func (s *session) servicesDelete() *cobra.Command {
 		Long: `Deletes a service and what runs for it. Its bucket stays in the cloud account, with all that is in it, and so does the
 Secret with its credential: a service of the same name finds them again.`,
 		RunE: func(c *cobra.Command, args []string) error {
-			p, err := s.inProject(project, "service", args[0])
-			if err != nil {
-				return err
-			}
-			if err := s.confirm(yes, "Delete service "+args[0]+" of project "+p+"?"); err != nil {
+			if err := f.term.confirm(yes, "Delete service "+args[0]+" of project "+project+"?"); err != nil {
 				return err
 			}
 			var going arm.PendingDeletion
-			if err := s.plain(c.Context(), http.MethodDelete, servicePath(p, args[0]), nil, nil, &going); err != nil {
+			if err := callProjectAPI(c.Context(), f, http.MethodDelete, servicePath(project, args[0]), nil, nil, &going); err != nil {
 				return err
 			}
 			if going.Operation != "" && !wait {
-				return s.done(going, "Service %q of project %q is being deleted.", args[0], p)
+				return f.term.done(going, "Service %q of project %q is being deleted.", args[0], project)
 			}
 			if going.Operation != "" {
-				api, err := s.client()
+				cp, err := f.connect()
 				if err != nil {
 					return err
 				}
-				err = s.working(c.Context(), "waiting for the end of service "+args[0], func(ctx context.Context) error {
-					return api.FollowService(ctx, p, args[0], func(raw json.RawMessage) (bool, error) {
-						var v serviceShown
-						_ = json.Unmarshal(raw, &v)
-						if v.State == string(core.StateFailed) || v.State == string(core.StateCanceled) {
-							return true, fmt.Errorf("service %q could not be deleted: %s", args[0], v.Error)
-						}
-						return false, nil
-					})
+				stop := f.term.working("waiting for the end of service " + args[0])
+				err = cp.api.FollowService(c.Context(), project, args[0], func(raw json.RawMessage) (bool, error) {
+					var v serviceShown
+					_ = json.Unmarshal(raw, &v)
+					if v.State == string(core.StateFailed) || v.State == string(core.StateCanceled) {
+						return true, fmt.Errorf("service %q could not be deleted: %s", args[0], v.Error)
+					}
+					return false, nil
 				})
+				stop()
 				if !core.IsCode(err, core.CodeNotFound) {
 					return err
 				}
 			}
-			return s.done(map[string]string{"deleted": args[0]}, "Service %q of project %q is deleted.", args[0], p)
+			return f.term.done(map[string]string{"deleted": args[0]}, "Service %q of project %q is deleted.", args[0], project)
 		},
 	}
-	s.projectFlag(c, &project)
+	projectFlag(f, c, &project, "service")
 	confirmFlag(c, &yes)
 	c.Flags().BoolVar(&wait, "wait", false, "wait until it is gone")
 	return c
 }
 
-func (s *session) servicesChange(verb, short, said string) *cobra.Command {
+func servicesChange(f *factory, verb, short, said string) *cobra.Command {
 	var project string
 	var wait bool
 	c := &cobra.Command{
 		Use: verb + " NAME", Short: short, Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
-			p, err := s.inProject(project, "service", args[0])
-			if err != nil {
-				return err
-			}
 			var v serviceShown
-			if err := s.plain(c.Context(), http.MethodPost, servicePath(p, args[0])+"/"+verb, nil, nil, &v); err != nil {
+			if err := callProjectAPI(c.Context(), f, http.MethodPost, servicePath(project, args[0])+"/"+verb, nil, nil, &v); err != nil {
 				return err
 			}
 			if wait {
-				if v, err = s.waitService(c.Context(), p, args[0]); err != nil {
+				v, err := waitService(c.Context(), f, project, args[0])
+				if err != nil {
 					return err
 				}
-				return s.done(v, "Service %q of project %q is %s.", v.Name, p, strings.ToLower(v.status()))
+				return f.term.done(v, "Service %q of project %q is %s.", v.Name, project, strings.ToLower(v.status()))
 			}
-			return s.done(v, "Service %q of project %q is %s.", v.Name, p, said)
+			return f.term.done(v, "Service %q of project %q is %s.", v.Name, project, said)
 		},
 	}
-	s.projectFlag(c, &project)
+	projectFlag(f, c, &project, "service")
 	waitFlag(c, &wait)
 	return c
 }

@@ -61,9 +61,9 @@ func TestSupplied(t *testing.T) {
 // A stack of this process says what an end before its own means: there is no server that goes on.
 func TestInterrupted(t *testing.T) {
 	var said strings.Builder
-	s := &session{Surroundings: Surroundings{Err: &said}}
-	(localStacks{s: s}).watch("shop", new(local.Input))()
-	if got := s.goesOn(); !strings.Contains(got, "radial stack apply shop --local goes on") || strings.Contains(got, "server") {
+	term := &terminal{IOStreams: IOStreams{Err: &said}}
+	(localStacks{term: term}).watch("shop", new(local.Input))()
+	if got := term.goesOn(); !strings.Contains(got, "radial stack apply shop --local goes on") || strings.Contains(got, "server") {
 		t.Error(got)
 	}
 }

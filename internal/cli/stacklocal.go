@@ -33,21 +33,21 @@ type localFlags struct {
 	extensions registry.Flags
 }
 
-func (f *localFlags) add(c *cobra.Command) {
-	c.Flags().BoolVar(&f.local, "local", false, "without a control plane: run in this process, against the cluster of a kubeconfig")
-	f.cluster.add(c)
-	f.extensions.AddOne(c.Flags())
-	c.Flags().StringVar(&f.record, "record", "", "with --local, where records of stacks lie: file:PATH, or the `namespace` of the cluster ("+clusterrecords.DefaultNamespace+")")
+func (o *localFlags) add(c *cobra.Command) {
+	c.Flags().BoolVar(&o.local, "local", false, "without a control plane: run in this process, against the cluster of a kubeconfig")
+	o.cluster.add(c)
+	o.extensions.AddOne(c.Flags())
+	c.Flags().StringVar(&o.record, "record", "", "with --local, where records of stacks lie: file:PATH, or the `namespace` of the cluster ("+clusterrecords.DefaultNamespace+")")
 }
 
 // unused refuses flags that mean nothing without --local.
-func (f *localFlags) unused() error {
-	for name, v := range map[string]string{"kubeconfig": f.cluster.kubeconfig, "kube-context": f.cluster.context, "record": f.record} {
+func (o *localFlags) unused() error {
+	for name, v := range map[string]string{"kubeconfig": o.cluster.kubeconfig, "kube-context": o.cluster.context, "record": o.record} {
 		if v != "" {
 			return usagef("--%s is for --local: a control plane knows its clusters itself", name)
 		}
 	}
-	if list, err := f.extensions.Registrations(); err != nil || len(list) > 0 {
+	if list, err := o.extensions.Registrations(); err != nil || len(list) > 0 {
 		return usagef("--extension is for --local: a control plane has its own (radial-server --extension)")
 	}
 	return nil
@@ -55,63 +55,64 @@ func (f *localFlags) unused() error {
 
 // localStacks are the stacks that this process looks after.
 type localStacks struct {
-	s      *session
+	term   *terminal
+	group  string
 	stacks *local.Stacks
 }
 
-func (f *localFlags) open(s *session) (stackPlace, error) {
-	cfg, err := f.cluster.config("keep a stack in")
+func (o *localFlags) open(f *factory, group string) (stackBackend, error) {
+	cfg, err := o.cluster.config("keep a stack in")
 	if err != nil {
 		return nil, err
 	}
-	namespace, _, err := f.cluster.loaded().Namespace()
+	namespace, _, err := o.cluster.loaded().Namespace()
 	if err != nil {
 		return nil, err
 	}
 	var records stack.Records
-	if path, ok := strings.CutPrefix(f.record, "file:"); ok {
+	if path, ok := strings.CutPrefix(o.record, "file:"); ok {
 		if path == "" {
 			return nil, usagef("--record file: needs a path, as file:stacks.json")
 		}
 		records = filerecords.New(path)
 	} else {
-		if f.record != "" && len(validation.IsDNS1123Label(f.record)) > 0 {
-			return nil, usagef("--record %q is neither file:PATH nor the name of a namespace", f.record)
+		if o.record != "" && len(validation.IsDNS1123Label(o.record)) > 0 {
+			return nil, usagef("--record %q is neither file:PATH nor the name of a namespace", o.record)
 		}
 		client, err := clientset.NewForConfig(cfg)
 		if err != nil {
 			return nil, err
 		}
-		records = clusterrecords.New(clusterrecords.Options{Client: client, Namespace: f.record})
+		records = clusterrecords.New(clusterrecords.Options{Client: client, Namespace: o.record})
 	}
-	known, err := f.extensions.Open(registry.Options{Alone: true, Log: slog.New(slog.NewTextHandler(s.Err, &slog.HandlerOptions{Level: slog.LevelWarn}))})
+	known, err := o.extensions.Open(registry.Options{Alone: true, Log: slog.New(slog.NewTextHandler(f.term.Err, &slog.HandlerOptions{Level: slog.LevelWarn}))})
 	if err != nil {
 		return nil, usagef("%w", err)
 	}
-	s.ends = append(s.ends, known.Close)
-	return localStacks{s, local.New(local.Options{
+	f.onClose(known.Close)
+	return localStacks{f.term, group, local.New(local.Options{
 		Config: cfg, Namespace: namespace, Records: records, Extensions: known, Link: templatelink.New(templatelink.Options{Developer: true}),
 	})}, nil
 }
 
 func (l localStacks) id(name string) core.ID {
-	return local.ID(cmp.Or(l.s.group, setup.DefaultName), name)
+	return local.ID(cmp.Or(l.group, setup.DefaultName), name)
 }
 
 // watch shows the steps of a run in this process.
 func (l localStacks) watch(name string, in *local.Input) (stop func()) {
-	live := newLive(l.s, name)
+	steps := &stepPrinter{term: l.term, name: name}
 	// Nobody goes on where this process ends.
-	l.s.stands = fmt.Sprintf("what was made until then is of stack %[1]s: radial stack apply %[1]s --local goes on, radial stack delete %[1]s --local takes it away", name)
+	l.term.progress = fmt.Sprintf("what was made until then is of stack %[1]s: radial stack apply %[1]s --local goes on, radial stack delete %[1]s --local takes it away", name)
 	in.Progress = func(e deploy.Event) {
 		raw, err := json.Marshal(e)
 		if err != nil {
 			raw = nil
 		}
-		live.said(arm.OperationMessage{Time: e.Time, Text: deploy.EventText(e), Event: raw})
+		steps.line(arm.OperationMessage{Time: e.Time, Text: deploy.EventText(e), Event: raw})
 	}
-	in.Phase = func(_ stack.State, text string) { live.said(arm.OperationMessage{Text: text}) }
-	return live.stop
+	in.Phase = func(_ stack.State, text string) { steps.line(arm.OperationMessage{Text: text}) }
+	return l.term.spin(steps.label)
 }
 
 func inputOf(in stackInput) local.Input {
@@ -144,7 +145,7 @@ func (l localStacks) list(ctx context.Context) ([]arm.Stack, error) {
 	records, err := l.stacks.List(ctx)
 	var all []arm.Stack
 	for _, r := range records {
-		if l.s.group == "" || strings.EqualFold(r.ID.Group(), l.s.group) {
+		if l.group == "" || strings.EqualFold(r.ID.Group(), l.group) {
 			all = append(all, r.Wire())
 		}
 	}

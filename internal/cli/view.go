@@ -1,13 +1,16 @@
 package cli
 
 import (
-	"bytes"
 	"encoding/json"
 	"fmt"
 	"io"
+	"maps"
 	"strings"
 	"unicode/utf8"
 
+	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/client"
+	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/document"
 )
 
@@ -30,39 +33,32 @@ type table struct {
 }
 
 // show writes a view to standard output in the form that was asked for.
-func (s *session) show(v view) error {
-	switch s.output {
+func (term *terminal) show(v view) error {
+	switch term.output {
 	case "json":
-		b, err := encode(v.data)
-		if err != nil {
-			return err
-		}
-		_, err = s.Out.Write(b)
-		return err
+		return term.showJSON(v.data)
 	case "yaml":
 		b, err := document.MarshalYAML(v.data)
 		if err != nil {
 			return err
 		}
-		_, err = s.Out.Write(b)
+		_, err = term.Out.Write(b)
 		return err
 	}
 	if v.text != "" {
-		_, err := io.WriteString(s.Out, printable(strings.TrimRight(v.text, "\n")+"\n"))
+		_, err := io.WriteString(term.Out, printable(strings.TrimRight(v.text, "\n")+"\n"))
 		return err
 	}
-	_, err := io.WriteString(s.Out, printable(v.table.String()))
+	_, err := io.WriteString(term.Out, printable(v.table.String()))
 	return err
 }
 
-// encode is JSON for people who read it: indented, and with < and > as they are.
-func encode(data any) ([]byte, error) {
-	var b bytes.Buffer
-	e := json.NewEncoder(&b)
+// showJSON writes JSON for people who read it: indented, and with < and > as they are.
+func (term *terminal) showJSON(data any) error {
+	e := json.NewEncoder(term.Out)
 	e.SetEscapeHTML(false)
 	e.SetIndent("", "  ")
-	err := e.Encode(data)
-	return b.Bytes(), err
+	return e.Encode(data)
 }
 
 // String lays the table out: columns as wide as their widest cell, two spaces apart, no trailing blanks.
@@ -95,8 +91,8 @@ func (t table) String() string {
 }
 
 // done says that something was done: a sentence for people, the object for programs.
-func (s *session) done(data any, format string, args ...any) error {
-	return s.show(view{data: data, text: fmt.Sprintf(format, args...)})
+func (term *terminal) done(data any, format string, args ...any) error {
+	return term.show(view{data: data, text: fmt.Sprintf(format, args...)})
 }
 
 // fields is a text of "name: value" lines with the values under each other; empty values are left out.
@@ -115,3 +111,89 @@ func fields(pairs ...[2]string) string {
 	}
 	return b.String()
 }
+
+// showResource shows one resource: what it is and belongs to, then its properties.
+func (term *terminal) showResource(r *arm.Resource) error {
+	rest := maps.Clone(r.Properties)
+	for _, k := range []string{"application", "environment", "provisioningState"} {
+		delete(rest, k)
+	}
+	owner := ""
+	if o := r.Owner; o != nil {
+		owner = fmt.Sprintf("%s %s/%s in cluster %s", o.Kind, o.Namespace, o.Name, o.Cluster)
+	}
+	out := fields(
+		[2]string{"Name", r.Name},
+		[2]string{"Type", r.Type},
+		[2]string{"Group", groupIn(r.ID)},
+		[2]string{"State", state(*r)},
+		[2]string{"Application", nameIn(text(r.Properties, "application"))},
+		[2]string{"Environment", nameIn(text(r.Properties, "environment"))},
+		[2]string{"Stands for", owner},
+	)
+	if len(rest) > 0 {
+		b, err := document.MarshalYAML(rest)
+		if err != nil {
+			return err
+		}
+		out += "Properties:\n  " + strings.ReplaceAll(strings.TrimRight(string(b), "\n"), "\n", "\n  ")
+	}
+	return term.show(view{data: r, text: out})
+}
+
+func count(n int, what string) string {
+	if n == 1 {
+		return "1 " + what
+	}
+	return fmt.Sprintf("%d %ss", n, what)
+}
+
+// orEmpty makes an empty list show as [], not as null.
+func orEmpty[T any](list []T) []T {
+	if list == nil {
+		return []T{}
+	}
+	return list
+}
+
+func capital(s string) string {
+	if s == "" {
+		return s
+	}
+	return strings.ToUpper(s[:1]) + s[1:]
+}
+
+// text is the value at a path of properties, "" where there is none.
+func text(properties map[string]any, path ...string) string {
+	for i, p := range path {
+		v, ok := properties[p]
+		if !ok || v == nil {
+			return ""
+		}
+		if i == len(path)-1 {
+			return fmt.Sprint(v)
+		}
+		if properties, ok = v.(map[string]any); !ok {
+			return ""
+		}
+	}
+	return ""
+}
+
+// nameIn is the name of the resource that an id names, the text itself where it is none.
+func nameIn(id string) string {
+	if p, err := core.ParseID(id); err == nil {
+		return p.Name()
+	}
+	return id
+}
+
+func groupIn(id string) string {
+	p, err := core.ParseID(id)
+	if err != nil {
+		return ""
+	}
+	return p.Group()
+}
+
+func state(r arm.Resource) string { return string(client.State(&r)) }

@@ -27,7 +27,8 @@ type waited struct {
 	Message string `json:"message,omitempty"`
 }
 
-func (s *session) waitCommand() *cobra.Command {
+func waitCommand(f *factory) *cobra.Command {
+	var group string
 	var k kubernetesFlags
 	c := &cobra.Command{
 		Use: "wait deployment/NAME | recipe/NAME | resource/ID | operation/ID ...", Args: cobra.MinimumNArgs(1),
@@ -47,14 +48,16 @@ While it waits, it shows the reason on standard error. It gives up after 15 minu
   radial wait resource/Applications.Datastores/redisCaches/db`,
 		PersistentPreRunE: func(c *cobra.Command, args []string) error {
 			if !c.Flags().Changed("timeout") {
-				s.timeout = waitLimit
+				if err := c.Flags().Set("timeout", waitLimit.String()); err != nil {
+					return err
+				}
 			}
-			return s.begin(c, args)
+			return c.Root().PersistentPreRunE(c, args)
 		},
 		RunE: func(c *cobra.Command, args []string) error {
 			var targets []func(context.Context) (waited, error)
 			for _, arg := range args {
-				t, err := s.waitTarget(&k, arg)
+				t, err := waitTarget(f, &k, group, arg)
 				if err != nil {
 					return err
 				}
@@ -63,15 +66,13 @@ While it waits, it shows the reason on standard error. It gives up after 15 minu
 			all := []waited{}
 			text := ""
 			for i, target := range targets {
-				var w waited
-				err := s.working(c.Context(), "waiting for "+args[i], func(ctx context.Context) (err error) {
-					w, err = target(ctx)
-					return err
-				})
+				stop := f.term.working("waiting for " + args[i])
+				w, err := target(c.Context())
+				stop()
 				if err != nil {
 					return err
 				}
-				s.stands = ""
+				f.term.progress = ""
 				all = append(all, w)
 				verb := "is "
 				if w.State == string(core.StateSucceeded) {
@@ -79,17 +80,17 @@ While it waits, it shows the reason on standard error. It gives up after 15 minu
 				}
 				text += fmt.Sprintf("%s %s%s.\n", w.Name, verb, strings.ToLower(w.State[:1])+w.State[1:])
 			}
-			return s.show(view{data: all, text: text})
+			return f.term.show(view{data: all, text: text})
 		},
 	}
 	k.add(c)
 	c.Flags().StringVarP(&k.namespace, "namespace", "n", "", "namespace of Deployments and Recipes (the context's unless set)")
-	c.Flags().StringVarP(&s.group, "group", "g", "", "resource group of resources named as TYPE/NAME (any unless set)")
+	c.Flags().StringVarP(&group, "group", "g", "", "resource group of resources named as TYPE/NAME (any unless set)")
 	return c
 }
 
 // waitTarget reads KIND/NAME. What cannot be meant is said before anything is waited for.
-func (s *session) waitTarget(k *kubernetesFlags, arg string) (func(context.Context) (waited, error), error) {
+func waitTarget(f *factory, k *kubernetesFlags, group, arg string) (func(context.Context) (waited, error), error) {
 	kind, name, ok := strings.Cut(arg, "/")
 	bad := usagef("%q is not one of deployment/NAME, recipe/NAME, resource/ID, operation/ID", arg)
 	if !ok || name == "" {
@@ -97,11 +98,11 @@ func (s *session) waitTarget(k *kubernetesFlags, arg string) (func(context.Conte
 	}
 	switch strings.ToLower(kind) {
 	case "deployment", "deployments", "deploy", "deployments.apps", "deployment.apps":
-		return func(ctx context.Context) (waited, error) { return s.waitDeployment(ctx, k, name) }, nil
+		return func(ctx context.Context) (waited, error) { return waitDeployment(ctx, f, k, name) }, nil
 	case "recipe", "recipes", "recipes.radapp.io", "recipe.radapp.io":
-		return func(ctx context.Context) (waited, error) { return s.waitRecipe(ctx, k, name) }, nil
+		return func(ctx context.Context) (waited, error) { return waitRecipe(ctx, f, k, name) }, nil
 	case "operation", "operations", "op":
-		return func(ctx context.Context) (waited, error) { return s.waitOperation(ctx, name) }, nil
+		return func(ctx context.Context) (waited, error) { return waitOperation(ctx, f, name) }, nil
 	case "resource", "resources":
 		args := []string{"/" + strings.TrimPrefix(name, "/")}
 		if !strings.HasPrefix(strings.ToLower(args[0]), "/planes/") {
@@ -111,26 +112,26 @@ func (s *session) waitTarget(k *kubernetesFlags, arg string) (func(context.Conte
 			}
 			args = []string{name[:i], name[i+1:]}
 		}
-		return func(ctx context.Context) (waited, error) { return s.waitResource(ctx, args) }, nil
+		return func(ctx context.Context) (waited, error) { return waitResource(ctx, f, group, args) }, nil
 	}
 	return nil, bad
 }
 
-func (s *session) waitOperation(ctx context.Context, name string) (waited, error) {
-	op, err := s.oneOperation(ctx, name)
+func waitOperation(ctx context.Context, f *factory, name string) (waited, error) {
+	cp, err := f.connect()
 	if err != nil {
 		return waited{}, err
 	}
-	c, err := s.client()
+	op, err := cp.names.oneOperation(ctx, name)
 	if err != nil {
 		return waited{}, err
 	}
 	if op.EndTime == nil {
-		log := logFollower{s: s}
+		log := waitReporter{factory: f}
 		defer log.stop()
 		log.follow(ctx, fmt.Sprintf("operation %s is %s", op.Name, op.Status), op.Name)
 	}
-	if op, err = c.AwaitOperation(ctx, op.Name); err != nil {
+	if op, err = cp.api.AwaitOperation(ctx, op.Name); err != nil {
 		return waited{}, err
 	}
 	return waited{Name: "Operation " + op.Name, State: op.Status}, endedAs(op)
@@ -140,20 +141,20 @@ func (s *session) waitOperation(ctx context.Context, name string) (waited, error
 var errSettled = errors.New("settled")
 
 // waitResource follows the change stream and looks whenever the resource has changed, or may have.
-func (s *session) waitResource(ctx context.Context, args []string) (waited, error) {
-	id, t, err := s.target(ctx, args)
+func waitResource(ctx context.Context, f *factory, group string, args []string) (waited, error) {
+	cp, err := f.connect()
 	if err != nil {
 		return waited{}, err
 	}
-	c, err := s.client()
+	id, t, err := cp.names.target(ctx, group, args)
 	if err != nil {
 		return waited{}, err
 	}
-	log := logFollower{s: s}
+	log := waitReporter{factory: f}
 	defer log.stop()
 	var last *arm.Resource
 	look := func() error {
-		r, _, err := c.Get(ctx, id, t.version())
+		r, _, err := cp.api.Get(ctx, id, t.version())
 		if err != nil {
 			return err
 		}
@@ -161,27 +162,13 @@ func (s *session) waitResource(ctx context.Context, args []string) (waited, erro
 		if client.State(r).Terminal() {
 			return errSettled
 		}
-		log.follow(ctx, fmt.Sprintf("%s is %s", nameAndType(id.String()), state(*r)), liveOperation(ctx, c, id))
+		log.follow(ctx, fmt.Sprintf("%s is %s", nameAndType(id.String()), state(*r)), liveOperation(ctx, cp.api, id))
 		return nil
 	}
 	// Asked once before the stream: what does not exist, or a server that is not there, is said at once.
 	err = look()
 	if err == nil {
-		watching, stop := context.WithCancelCause(ctx)
-		defer stop(nil)
-		err = c.Watch(watching, func(ch arm.Change) {
-			changed, _ := core.ParseID(ch.ID)
-			if !ch.Reset && !changed.Equal(id) {
-				return
-			}
-			// An outage is the stream's to wait out: it comes back with a Reset.
-			if err := look(); err != nil && !core.IsCode(err, core.CodeUnavailable) {
-				stop(err)
-			}
-		}, client.WatchOptions{})
-		if ctx.Err() == nil {
-			err = context.Cause(watching)
-		}
+		err = watchResource(ctx, cp.api, id, look)
 	}
 	switch {
 	case core.IsCode(err, core.CodeNotFound) && last != nil:
@@ -191,12 +178,32 @@ func (s *session) waitResource(ctx context.Context, args []string) (waited, erro
 	}
 	w := waited{Name: capital(nameAndType(id.String())), State: state(*last)}
 	if st := client.State(last); st == core.StateFailed || st == core.StateCanceled {
-		return w, s.lastFailure(ctx, id, st)
+		return w, lastFailure(ctx, cp, id, st)
 	}
 	if w.State == "" {
 		w.State = string(core.StateSucceeded)
 	}
 	return w, nil
+}
+
+// watchResource calls look whenever a resource may have changed, until look returns an error.
+func watchResource(ctx context.Context, c *client.Client, id core.ID, look func() error) error {
+	watching, stop := context.WithCancelCause(ctx)
+	defer stop(nil)
+	err := c.Watch(watching, func(ch arm.Change) {
+		changed, _ := core.ParseID(ch.ID)
+		if !ch.Reset && !changed.Equal(id) {
+			return
+		}
+		// An outage is the stream's to wait out: it comes back with a Reset.
+		if err := look(); err != nil && !core.IsCode(err, core.CodeUnavailable) {
+			stop(err)
+		}
+	}, client.WatchOptions{})
+	if ctx.Err() == nil {
+		err = context.Cause(watching)
+	}
+	return err
 }
 
 // liveOperation is the name of the operation that works on a resource, or "" if none can be found.
@@ -209,12 +216,8 @@ func liveOperation(ctx context.Context, c *client.Client, id core.ID) string {
 }
 
 // lastFailure is why a resource is in a state that nobody wants: what its latest operation ended with.
-func (s *session) lastFailure(ctx context.Context, id core.ID, st core.State) error {
-	c, err := s.client()
-	if err != nil {
-		return err
-	}
-	all, err := c.Operations(ctx, client.OperationQuery{Resource: id, Limit: 10})
+func lastFailure(ctx context.Context, cp *controlPlane, id core.ID, st core.State) error {
+	all, err := cp.api.Operations(ctx, client.OperationQuery{Resource: id, Limit: 10})
 	if err != nil {
 		return err
 	}

@@ -75,9 +75,9 @@ func TestManifestRecordings(t *testing.T) {
 func createTypes(t *testing.T, url, path string) (exit int, out string) {
 	t.Helper()
 	var said bytes.Buffer
-	exit = cli.Run(t.Context(), cli.Surroundings{
-		Args: []string{"radial", "resource-type", "create", "-f", path, "--server", url}, In: strings.NewReader(""),
-		Out: &said, Err: &said, Getenv: func(string) string { return "" },
+	exit = cli.Run(t.Context(), []string{"radial", "resource-type", "create", "-f", path, "--server", url}, func(string) string { return "" }, cli.IOStreams{
+		In:  strings.NewReader(""),
+		Out: &said, Err: &said,
 	})
 	return exit, said.String()
 }

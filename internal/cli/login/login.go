@@ -50,15 +50,18 @@ func listedOf(f *contexts.File, c contexts.Context) listed {
 	return listed{c.Name, c.Server, by(c), c.Name == f.CurrentContext}
 }
 
+// options are the flags of radial login.
+type options struct {
+	base                     contexts.Context
+	account, audience        string
+	kubeconfig, kubeContext  string
+	kubeconfigUser           bool
+	issuer, clientID, oidcCA string
+	scopes                   []string
+}
+
 func loginCommand(open opener, show Show) *cobra.Command {
-	var (
-		c                        contexts.Context
-		account, audience        string
-		kubeconfig, kubeContext  string
-		kubeconfigUser           bool
-		issuer, clientID, oidcCA string
-		scopes                   []string
-	)
+	var o options
 	cmd := &cobra.Command{
 		Use:   "login SERVER",
 		Short: "Use a control plane, and say who you are there",
@@ -75,73 +78,88 @@ No secret is kept in the file of contexts; a sign-in is kept beside it, readable
   radial login https://localhost:8443 --ca-file ca.crt --account radial-system/ann`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			c.Server = strings.TrimRight(args[0], "/")
-			if c.Name == "" {
-				c.Name = nameOf(c.Server)
-			}
-			user := contexts.Kubeconfig{Path: kubeconfig, Context: kubeContext}
-			if account != "" {
-				namespace, name, _ := strings.Cut(account, "/")
-				c.Account = &contexts.Account{Kubeconfig: user, Namespace: namespace, Name: name, Audience: audience}
-			}
-			if kubeconfigUser {
-				c.Kubeconfig = &user
-			}
-			if issuer != "" {
-				c.OIDC = &contexts.OIDC{Issuer: issuer, ClientID: clientID, CAFile: oidcCA, Scopes: scopes}
-			}
-			for _, path := range []*string{&c.CAFile, &c.TokenFile} {
-				if *path != "" {
-					abs, err := filepath.Abs(*path)
-					if err != nil {
-						return err
-					}
-					*path = abs
-				}
-			}
-			f, err := open()
+			c, err := o.context(args[0])
 			if err != nil {
 				return err
 			}
-			if err := f.Put(c); err != nil {
-				return err
-			}
-			if c.OIDC != nil {
-				err := f.SignIn(cmd.Context(), c, func(url, code string) {
-					fmt.Fprintf(cmd.ErrOrStderr(), "Open %s\nand enter the code %s\n", url, code)
-				})
-				if err != nil {
-					return err
-				}
-			}
-			allowed, err := try(cmd.Context(), f, c)
-			if err != nil {
-				return err
-			}
-			if err := f.Use(c.Name); err != nil {
-				return err
-			}
-			said := fmt.Sprintf("Context %s is the current one: %s\n", c.Name, c.Server)
-			if allowed != nil {
-				said += fmt.Sprintf("You are known there, and have no role yet: %s\n", allowed)
-			}
-			return show(listedOf(f, c), said, nil, nil)
+			return logIn(cmd, c, open, show)
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&c.Name, "name", "", "name of the context (default: the server's host)")
-	f.StringVar(&c.CAFile, "ca-file", "", "file with authorities for the server's certificate, read at every use")
-	f.StringVar(&c.TokenFile, "token-file", "", "file with a token, read at every use")
-	f.StringVar(&account, "account", "", "ServiceAccount to ask tokens of, as NAMESPACE/NAME")
-	f.StringVar(&audience, "audience", "", "audience of those tokens (default: radial)")
-	f.BoolVar(&kubeconfigUser, "kubeconfig-user", false, "prove yourself as the user of the kubeconfig")
-	f.StringVar(&kubeconfig, "kubeconfig", "", "the kubeconfig (default: KUBECONFIG, else ~/.kube/config)")
-	f.StringVar(&kubeContext, "kube-context", "", "its context (default: the current one)")
-	f.StringVar(&issuer, "oidc-issuer", "", "URL of the OIDC issuer to sign in with")
-	f.StringVar(&clientID, "oidc-client-id", "", "client id of Radial's command line there")
-	f.StringVar(&oidcCA, "oidc-ca-file", "", "file with authorities for the issuer's certificate")
-	f.StringSliceVar(&scopes, "oidc-scopes", nil, "scopes to ask for (default: those of openid, profile, email, groups, offline_access that the issuer supports)")
+	f.StringVar(&o.base.Name, "name", "", "name of the context (default: the server's host)")
+	f.StringVar(&o.base.CAFile, "ca-file", "", "file with authorities for the server's certificate, read at every use")
+	f.StringVar(&o.base.TokenFile, "token-file", "", "file with a token, read at every use")
+	f.StringVar(&o.account, "account", "", "ServiceAccount to ask tokens of, as NAMESPACE/NAME")
+	f.StringVar(&o.audience, "audience", "", "audience of those tokens (default: radial)")
+	f.BoolVar(&o.kubeconfigUser, "kubeconfig-user", false, "prove yourself as the user of the kubeconfig")
+	f.StringVar(&o.kubeconfig, "kubeconfig", "", "the kubeconfig (default: KUBECONFIG, else ~/.kube/config)")
+	f.StringVar(&o.kubeContext, "kube-context", "", "its context (default: the current one)")
+	f.StringVar(&o.issuer, "oidc-issuer", "", "URL of the OIDC issuer to sign in with")
+	f.StringVar(&o.clientID, "oidc-client-id", "", "client id of Radial's command line there")
+	f.StringVar(&o.oidcCA, "oidc-ca-file", "", "file with authorities for the issuer's certificate")
+	f.StringSliceVar(&o.scopes, "oidc-scopes", nil, "scopes to ask for (default: those of openid, profile, email, groups, offline_access that the issuer supports)")
 	return cmd
+}
+
+// context returns the context that the flags describe.
+func (o options) context(server string) (contexts.Context, error) {
+	c := o.base
+	c.Server = strings.TrimRight(server, "/")
+	if c.Name == "" {
+		c.Name = nameOf(c.Server)
+	}
+	user := contexts.Kubeconfig{Path: o.kubeconfig, Context: o.kubeContext}
+	if o.account != "" {
+		namespace, name, _ := strings.Cut(o.account, "/")
+		c.Account = &contexts.Account{Kubeconfig: user, Namespace: namespace, Name: name, Audience: o.audience}
+	}
+	if o.kubeconfigUser {
+		c.Kubeconfig = &user
+	}
+	if o.issuer != "" {
+		c.OIDC = &contexts.OIDC{Issuer: o.issuer, ClientID: o.clientID, CAFile: o.oidcCA, Scopes: o.scopes}
+	}
+	for _, path := range []*string{&c.CAFile, &c.TokenFile} {
+		if *path != "" {
+			abs, err := filepath.Abs(*path)
+			if err != nil {
+				return c, err
+			}
+			*path = abs
+		}
+	}
+	return c, nil
+}
+
+// logIn saves a context, signs in, and makes the context the current one if the server accepts it.
+func logIn(cmd *cobra.Command, c contexts.Context, open opener, show Show) error {
+	f, err := open()
+	if err != nil {
+		return err
+	}
+	if err := f.Put(c); err != nil {
+		return err
+	}
+	if c.OIDC != nil {
+		err := f.SignIn(cmd.Context(), c, func(url, code string) {
+			fmt.Fprintf(cmd.ErrOrStderr(), "Open %s\nand enter the code %s\n", url, code)
+		})
+		if err != nil {
+			return err
+		}
+	}
+	allowed, err := try(cmd.Context(), f, c)
+	if err != nil {
+		return err
+	}
+	if err := f.Use(c.Name); err != nil {
+		return err
+	}
+	said := fmt.Sprintf("Context %s is the current one: %s\n", c.Name, c.Server)
+	if allowed != nil {
+		said += fmt.Sprintf("You are known there, and have no role yet: %s\n", allowed)
+	}
+	return show(listedOf(f, c), said, nil, nil)
 }
 
 func nameOf(server string) string {
@@ -188,7 +206,7 @@ func message(body io.Reader) error {
 	var e struct {
 		Error *core.Error `json:"error"`
 	}
-	if decode(body, &e) != nil || e.Error == nil {
+	if json.NewDecoder(io.LimitReader(body, 1<<20)).Decode(&e) != nil || e.Error == nil {
 		return fmt.Errorf("no explanation; is it a Radial server?")
 	}
 	return e.Error
@@ -269,8 +287,4 @@ func by(c contexts.Context) string {
 		return c.OIDC.Issuer
 	}
 	return "nothing"
-}
-
-func decode(body io.Reader, v any) error {
-	return json.NewDecoder(io.LimitReader(body, 1<<20)).Decode(v)
 }

@@ -19,8 +19,8 @@ const (
 	GroupVersion    = "2023-10-01-preview"
 )
 
-// DefaultEnvironment is the environment that a workload uses unless it names another.
-var DefaultEnvironment = core.GroupID(DefaultName).Resource(EnvironmentType, DefaultName)
+// defaultEnvironment is the environment that a workload uses unless it names another.
+var defaultEnvironment = core.GroupID(DefaultName).Resource(EnvironmentType, DefaultName)
 
 // Template is what an environment keeps of a recipe.
 type Template struct {
@@ -75,14 +75,14 @@ type Made struct {
 // recipe that has been registered under its type and name, by whomever, stays as it is.
 func Defaults(ctx context.Context, c *client.Client, recipes []Registration) (Made, error) {
 	var made Made
-	created, err := EnsureGroup(ctx, c, DefaultName)
+	created, err := ensureGroup(ctx, c, DefaultName)
 	if err != nil {
 		return made, err
 	}
 	made.Group = created
 	err = retry(ctx, func() error {
 		made.Recipes, made.Environment = nil, false
-		env, etag, err := c.Get(ctx, DefaultEnvironment, CoreVersion)
+		env, etag, err := c.Get(ctx, defaultEnvironment, CoreVersion)
 		condition := client.Precondition{IfMatch: etag}
 		if core.IsCode(err, core.CodeNotFound) {
 			made.Environment = true
@@ -103,13 +103,13 @@ func Defaults(ctx context.Context, c *client.Client, recipes []Registration) (Ma
 		if !made.Environment && len(made.Recipes) == 0 {
 			return nil
 		}
-		return put(ctx, c, DefaultEnvironment, CoreVersion, env, condition)
+		return put(ctx, c, defaultEnvironment, CoreVersion, env, condition)
 	})
 	return made, err
 }
 
-// EnsureGroup makes a resource group if it is missing.
-func EnsureGroup(ctx context.Context, c *client.Client, name string) (created bool, err error) {
+// ensureGroup makes a resource group if it is missing.
+func ensureGroup(ctx context.Context, c *client.Client, name string) (created bool, err error) {
 	id := core.GroupID(name)
 	if _, _, err = c.Get(ctx, id, GroupVersion); !core.IsCode(err, core.CodeNotFound) {
 		return false, err
@@ -135,14 +135,14 @@ func put(ctx context.Context, c *client.Client, id core.ID, version string, env 
 
 // Change reads an environment, lets f change it, and writes it back, again when another writer came between. f
 // says whether there is anything to write.
-func Change(ctx context.Context, c *client.Client, id core.ID, version string, f func(env *arm.Resource) (bool, error)) error {
+func Change(ctx context.Context, c *client.Client, id core.ID, version string, f func(env *arm.Resource) bool) error {
 	return retry(ctx, func() error {
 		env, etag, err := c.Get(ctx, id, version)
 		if err != nil {
 			return err
 		}
-		if write, err := f(env); err != nil || !write {
-			return err
+		if !f(env) {
+			return nil
 		}
 		return put(ctx, c, id, version, env, client.Precondition{IfMatch: etag})
 	})

@@ -140,23 +140,7 @@ var crds = schema.GroupVersionResource{Group: "apiextensions.k8s.io", Version: "
 func (in installer) established(ctx context.Context, name string) error {
 	ctx, cancel := context.WithTimeout(ctx, establishLimit)
 	defer cancel()
-	only := fields.OneTermEqualSelector("metadata.name", name).String()
-	client := in.dynamic.Resource(crds)
-	lw := &cache.ListWatch{
-		ListWithContextFunc: func(ctx context.Context, o metav1.ListOptions) (runtime.Object, error) {
-			o.FieldSelector = only
-			return client.List(ctx, o)
-		},
-		WatchFuncWithContext: func(ctx context.Context, o metav1.ListOptions) (watch.Interface, error) {
-			o.FieldSelector = only
-			return client.Watch(ctx, o)
-		},
-	}
-	_, err := watchtools.UntilWithSync(ctx, lw, &unstructured.Unstructured{}, nil, func(e watch.Event) (bool, error) {
-		o, ok := e.Object.(*unstructured.Unstructured)
-		if !ok {
-			return false, nil
-		}
+	err := WatchObject(ctx, in.dynamic.Resource(crds), name, func(_ watch.EventType, o *unstructured.Unstructured) (bool, error) {
 		// A kind that was just made has null for its conditions, which is no slice: not yet.
 		conditions, _, _ := unstructured.NestedSlice(o.Object, "status", "conditions")
 		for _, c := range conditions {
@@ -171,6 +155,30 @@ func (in installer) established(ctx context.Context, name string) error {
 		return fmt.Errorf("the API server did not start to serve %s within %s: %w", name, establishLimit, err)
 	}
 	return nil
+}
+
+// WatchObject calls done with an object and each change of it, until done returns true or an error.
+func WatchObject(ctx context.Context, client dynamic.ResourceInterface, name string,
+	done func(watch.EventType, *unstructured.Unstructured) (bool, error),
+) error {
+	only := fields.OneTermEqualSelector("metadata.name", name).String()
+	lw := &cache.ListWatch{
+		ListWithContextFunc: func(ctx context.Context, o metav1.ListOptions) (runtime.Object, error) {
+			o.FieldSelector = only
+			return client.List(ctx, o)
+		},
+		WatchFuncWithContext: func(ctx context.Context, o metav1.ListOptions) (watch.Interface, error) {
+			o.FieldSelector = only
+			return client.Watch(ctx, o)
+		},
+	}
+	_, err := watchtools.UntilWithSync(ctx, lw, &unstructured.Unstructured{}, nil, func(e watch.Event) (bool, error) {
+		if o, ok := e.Object.(*unstructured.Unstructured); ok {
+			return done(e.Type, o)
+		}
+		return false, nil
+	})
+	return err
 }
 
 // AwaitUse returns once the API server treats the first Recipe and the first workload after an installation as it

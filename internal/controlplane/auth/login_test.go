@@ -31,8 +31,7 @@ func TestLogin(t *testing.T) {
 	radial := func(want int, args ...string) string {
 		t.Helper()
 		var out bytes.Buffer
-		code := cli.Run(t.Context(), cli.Surroundings{Args: append([]string{"radial"}, args...), In: strings.NewReader(""), Out: &out, Err: &out,
-			Getenv: func(k string) string { return env[k] }})
+		code := cli.Run(t.Context(), append([]string{"radial"}, args...), func(k string) string { return env[k] }, cli.IOStreams{In: strings.NewReader(""), Out: &out, Err: &out})
 		if code != want {
 			t.Fatalf("radial %s: exit %d, want %d: %s", strings.Join(args, " "), code, want, &out)
 		}

@@ -54,8 +54,8 @@ func (l *laptop) radial(args ...string) (out string, code int) {
 	var stdout, stderr bytes.Buffer
 	line := append([]string{"radial", "stack"}, args...)
 	line = append(append(line, "--local", "--kubeconfig", l.cluster.Kubeconfig), l.record...)
-	code = cli.Run(context.Background(), cli.Surroundings{
-		Args: line, In: strings.NewReader(""), Out: &stdout, Err: &stderr, Getenv: func(name string) string { return l.env[name] },
+	code = cli.Run(context.Background(), line, func(name string) string { return l.env[name] }, cli.IOStreams{
+		In: strings.NewReader(""), Out: &stdout, Err: &stderr,
 	})
 	l.said.WriteString(stdout.String() + stderr.String())
 	return stdout.String() + stderr.String(), code

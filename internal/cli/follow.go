@@ -1,0 +1,148 @@
+package cli
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/client"
+	"github.com/radial-project/radial/internal/core"
+)
+
+// operationLog reads the log of an operation while it is written.
+type operationLog struct {
+	api       *client.Client
+	operation string
+	// waitOutOutages makes follow wait for a server that cannot be reached, instead of failing.
+	waitOutOutages bool
+}
+
+// follow passes each batch of new messages to show, and returns the operation once it has ended.
+func (l operationLog) follow(ctx context.Context, show func([]arm.OperationMessage) error) (arm.Operation, error) {
+	outage := func(err error) bool { return l.waitOutOutages && core.IsCode(err, core.CodeUnavailable) }
+	var op arm.Operation
+	for last, ended := int64(0), false; ; {
+		if !ended { // Reading the operation before its messages ensures that none from before its end is missed.
+			var err error
+			if op, err = l.api.Operation(ctx, l.operation); err != nil && !outage(err) {
+				return op, err
+			}
+			ended = err == nil && op.EndTime != nil
+		}
+		messages, err := l.api.Messages(ctx, l.operation, last, !ended)
+		switch {
+		case outage(err) && ctx.Err() == nil && !ended:
+			_, err = l.api.AwaitOperation(ctx, l.operation)
+		case err == nil && len(messages) > 0:
+			last = messages[len(messages)-1].Seq
+			err = show(messages)
+		}
+		if err != nil || ended && len(messages) == 0 { // A long log takes several batches.
+			return op, err
+		}
+	}
+}
+
+// followSteps shows the steps of the deployment or stack called name, and returns its operation once that has ended.
+func (cp *controlPlane) followSteps(ctx context.Context, operation, what, name string) (arm.Operation, error) {
+	cp.term.waitingFor = pending{operation, what}
+	steps := &stepPrinter{term: cp.term, name: name}
+	defer cp.term.spin(steps.label)()
+	log := operationLog{api: cp.api, operation: operation, waitOutOutages: true}
+	op, err := log.follow(ctx, func(messages []arm.OperationMessage) error {
+		for _, m := range messages {
+			steps.line(m)
+		}
+		return nil
+	})
+	if err == nil {
+		cp.term.waitingFor = pending{}
+	}
+	return op, err
+}
+
+// stepPrinter prints a line for each step of a deployment that ends, and names the running steps for a spinner.
+type stepPrinter struct {
+	term    *terminal
+	name    string
+	mu      sync.Mutex
+	running []string
+}
+
+func (l *stepPrinter) label() string {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	what := "deploying " + l.name
+	if n := len(l.running); n > 0 {
+		what += ": " + strings.Join(l.running[:min(n, 3)], ", ")
+		if n > 3 {
+			what += fmt.Sprintf(" and %d more", n-3)
+		}
+	}
+	return what
+}
+
+// line shows one line of the log.
+func (l *stepPrinter) line(m arm.OperationMessage) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	var e struct{ Deployment, Symbol, Operation, State, Text string }
+	if len(m.Event) > 0 && json.Unmarshal(m.Event, &e) == nil {
+		name := strings.TrimPrefix(e.Deployment+"/"+e.Symbol, "/")
+		if e.State == "Running" {
+			if !slices.Contains(l.running, name) {
+				l.running = append(l.running, name)
+			}
+			if l.term.Terminal && !strings.HasPrefix(e.Text, "not ready: ") && !strings.HasPrefix(e.Text, "warning: ") {
+				return // it stands below
+			}
+		} else {
+			l.running = slices.DeleteFunc(l.running, func(r string) bool { return r == name })
+		}
+		if e.Operation == "EvaluateDeploymentOutput" && e.State == "Succeeded" {
+			return
+		}
+	}
+	l.term.printLine(m.Text)
+}
+
+// waitReporter shows the latest line of an operation's log as the reason of a wait. The log is an extra: the wait
+// goes on if it cannot be read. The terminal's progress may be used by others only after stop.
+type waitReporter struct {
+	factory          *factory
+	state, operation string
+	cancel           func()
+}
+
+// follow shows state, and then the log of the operation unless that is "". Repeating a call changes nothing.
+func (f *waitReporter) follow(ctx context.Context, state, operation string) {
+	if state == f.state && operation == f.operation {
+		return
+	}
+	f.stop()
+	f.state, f.operation = state, operation
+	f.factory.term.waiting(state)
+	if operation == "" {
+		return
+	}
+	cp, err := f.factory.connect()
+	if err != nil {
+		return
+	}
+	f.cancel = background(ctx, func(ctx context.Context) {
+		_, _ = operationLog{api: cp.api, operation: operation}.follow(ctx, func(messages []arm.OperationMessage) error {
+			cp.term.waiting(state + ": " + messages[len(messages)-1].Text)
+			return nil
+		})
+	})
+}
+
+func (f *waitReporter) stop() {
+	if f.cancel != nil {
+		f.cancel()
+	}
+}

@@ -1,0 +1,275 @@
+package cli
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/document"
+	"github.com/radial-project/radial/internal/engine/template"
+)
+
+// parameterOptions are the flags that give values to the parameters of a template.
+type parameterOptions struct {
+	parameters, files        []string
+	environment, application string
+	// local is set if there is no control plane to look up the default environment in.
+	local bool
+}
+
+func (o *parameterOptions) addFlags(c *cobra.Command) {
+	c.Flags().StringArrayVarP(&o.parameters, "parameters", "p", nil, "name=value, name=@file or @file; may be repeated")
+	c.Flags().StringArrayVar(&o.files, "parameters-file", nil, "file of parameters, as -p @file; may be repeated")
+}
+
+// given are the inputs of a deployment.
+type given struct {
+	parameters map[string]any
+	extensions map[string]map[string]any
+}
+
+// set gives a parameter a value in the place of an earlier one, however that was written.
+func (g *given) set(name string, v any) {
+	maps.DeleteFunc(g.parameters, func(k string, _ any) bool { return strings.EqualFold(k, name) })
+	g.parameters[name] = v
+}
+
+func (g *given) has(name string) bool {
+	return slices.ContainsFunc(slices.Collect(maps.Keys(g.parameters)), func(k string) bool { return strings.EqualFold(k, name) })
+}
+
+// readTemplate reads a template from a file or from standard input, and gathers its inputs.
+func readTemplate(ctx context.Context, f *factory, file string, o parameterOptions) ([]byte, given, error) {
+	if strings.EqualFold(filepath.Ext(file), ".bicep") {
+		return nil, given{}, usagef("%s is a source of Bicep: compile it first (bicep build %s), and deploy the JSON", file, file)
+	}
+	text, err := readLimited(file, f.term.In)
+	if err != nil {
+		return nil, given{}, fmt.Errorf("the template cannot be read: %w", err)
+	}
+	if file == "-" && len(bytes.TrimSpace(text)) == 0 {
+		return nil, given{}, usagef("standard input is empty: it must hold the template")
+	}
+	t, err := template.Parse(text)
+	if err != nil {
+		return nil, given{}, fmt.Errorf("%s: %w", file, err)
+	}
+	g, err := deployParameters(ctx, f, t, o)
+	return text, g, err
+}
+
+// templateProperties returns the properties that the requests for deployments and for stacks share.
+func templateProperties(text []byte, g given) map[string]any {
+	properties := map[string]any{"template": string(text)}
+	if json.Valid(text) {
+		properties["template"] = json.RawMessage(text)
+	}
+	parameters := map[string]any{}
+	for name, v := range g.parameters {
+		parameters[name] = map[string]any{"value": v}
+	}
+	properties["parameters"] = parameters
+	if len(g.extensions) > 0 {
+		properties["extensionConfigs"] = g.extensions
+	}
+	return properties
+}
+
+// deployParameters gathers the values of parameters, the later over the earlier.
+func deployParameters(ctx context.Context, f *factory, t *template.Template, o parameterOptions) (given, error) {
+	g := given{parameters: map[string]any{}, extensions: map[string]map[string]any{}}
+	declared := map[string]template.Parameter{}
+	var names []string
+	for _, p := range t.Parameters() {
+		declared[strings.ToLower(p.Name)] = p
+		names = append(names, p.Name)
+	}
+	for _, file := range o.files {
+		if err := parametersFile(f, file, &g); err != nil {
+			return g, err
+		}
+	}
+	for _, arg := range o.parameters {
+		if file, ok := strings.CutPrefix(arg, "@"); ok {
+			if err := parametersFile(f, file, &g); err != nil {
+				return g, err
+			}
+			continue
+		}
+		name, value, ok := strings.Cut(arg, "=")
+		if !ok || name == "" {
+			return g, usagef("-p %s is not one of name=value, name=@file, @file", arg)
+		}
+		p, ok := declared[strings.ToLower(name)]
+		if !ok {
+			return g, usagef("the template has no parameter %q%s", name, hasParameters(names))
+		}
+		v, err := parameterValue(p, value)
+		if err != nil {
+			return g, err
+		}
+		g.set(p.Name, v)
+	}
+	if err := placeParameters(ctx, f, declared, o, &g); err != nil {
+		return g, err
+	}
+	var missing []string
+	for _, p := range t.Parameters() {
+		if p.Required && !g.has(p.Name) {
+			missing = append(missing, fmt.Sprintf("%s (%s)", p.Name, cmp.Or(p.Type, "of a type of its own")))
+		}
+	}
+	if len(missing) > 0 {
+		return g, usagef("the template has no default for %s: give each a value by -p NAME=VALUE or -p NAME=@FILE, or all of them by -p @FILE", strings.Join(missing, ", "))
+	}
+	return g, nil
+}
+
+func hasParameters(names []string) string {
+	if len(names) == 0 {
+		return ": it has none"
+	}
+	return ": it has " + strings.Join(names, ", ")
+}
+
+// parameterValue reads a value as the template's declaration wants it.
+func parameterValue(p template.Parameter, value string) (any, error) {
+	from := "-p " + p.Name
+	if file, ok := strings.CutPrefix(value, "@"); ok {
+		raw, err := os.ReadFile(file)
+		if err != nil {
+			return nil, fmt.Errorf("-p %s=@%s: %w", p.Name, file, err)
+		}
+		if raw, err = fileText(file, raw); err != nil {
+			return nil, err
+		}
+		value, from = strings.TrimSuffix(strings.TrimSuffix(string(raw), "\n"), "\r"), file
+		if value == "" {
+			return nil, usagef("%s is empty: write the value into it, or use -p %s= for an empty string", file, p.Name)
+		}
+	}
+	switch strings.ToLower(p.Type) {
+	case "string", "securestring":
+		return value, nil
+	case "int":
+		n, err := strconv.ParseInt(strings.TrimSpace(value), 10, 64)
+		if err != nil {
+			return nil, usagef("%s: parameter %s must be a whole number", from, p.Name)
+		}
+		return n, nil
+	case "bool":
+		switch strings.ToLower(strings.TrimSpace(value)) {
+		case "true":
+			return true, nil
+		case "false":
+			return false, nil
+		}
+		return nil, usagef("%s: parameter %s must be true or false", from, p.Name)
+	}
+	if p.Type == "" { // A type that the template defines may be text.
+		v, err := jsonOrText(value)
+		if err != nil {
+			return nil, usagef("%s: %w", from, err)
+		}
+		return v, nil
+	}
+	var v any
+	if err := document.DecodeJSON([]byte(value), &v); err != nil {
+		return nil, usagef("%s: parameter %s is of type %s and must be JSON: %w", from, p.Name, p.Type, err)
+	}
+	return v, nil
+}
+
+// parametersFile reads a file of parameters. What it refers to is read here: the server has no key vault.
+func parametersFile(f *factory, file string, g *given) error {
+	raw, err := os.ReadFile(file)
+	if err != nil {
+		return fmt.Errorf("the file of parameters cannot be read: %w", err)
+	}
+	parsed, err := template.ParseParameters(raw)
+	if err != nil {
+		return fmt.Errorf("%s: %w", file, err)
+	}
+	values, extensions, err := parsed.Values(template.ParameterSources{Input: func(name string, d template.InputDefinition) (any, error) {
+		return externalInput(f.getenv, name, d)
+	}})
+	if err != nil {
+		return fmt.Errorf("%s: %w", file, err)
+	}
+	for name, v := range values {
+		g.set(name, v)
+	}
+	maps.Copy(g.extensions, extensions)
+	return nil
+}
+
+// externalInput answers what a compiled parameters file asks of where it is used.
+func externalInput(getenv func(string) string, name string, d template.InputDefinition) (any, error) {
+	if !strings.EqualFold(d.Kind, "sys.envVar") {
+		return nil, core.Errorf(core.CodeInvalidTemplate, "the external input %q is of kind %q: sys.envVar (a variable of the environment) is what can be read here", name, d.Kind)
+	}
+	variable, _ := d.Config.(string)
+	if o, ok := d.Config.(map[string]any); ok {
+		variable, _ = o["name"].(string)
+	}
+	v := getenv(variable)
+	if v == "" {
+		return nil, core.Errorf(core.CodeInvalidTemplate, "the external input %q is the environment variable %s, which is not set", name, variable)
+	}
+	return v, nil
+}
+
+// placeParameters gives the parameters environment and application what --environment and --application say;
+// an environment that the template must have and nobody named is the one in use (radial env switch), else the one
+// called default. They may live in another group than what is deployed.
+func placeParameters(ctx context.Context, f *factory, declared map[string]template.Parameter, o parameterOptions, g *given) error {
+	place := func(kind coreKind, name string) error {
+		p, ok := declared[kind.noun]
+		if !ok && name != "" {
+			return usagef("--%s is given, and the template has no parameter of that name", kind.noun)
+		}
+		if !ok || g.has(kind.noun) {
+			return nil
+		}
+		implied := name == ""
+		if implied && (kind != environmentKind || !p.Required || o.local) {
+			return nil
+		}
+		cp, err := f.connect()
+		if err != nil {
+			return err
+		}
+		if implied {
+			if name, err = cp.names.environmentInUse(""); err != nil {
+				return err
+			}
+		}
+		_, id, err := cp.names.findKind(ctx, kind, anyGroup, name)
+		if implied && core.IsCode(err, core.CodeNotFound) {
+			return nil // that the parameter has no value is said with all that have none
+		}
+		if err != nil {
+			return err
+		}
+		if implied {
+			fmt.Fprintf(f.term.Err, "Using environment %s.\n", id.Name())
+		}
+		g.set(p.Name, id.String())
+		return nil
+	}
+	if err := place(environmentKind, o.environment); err != nil {
+		return err
+	}
+	return place(applicationKind, o.application)
+}

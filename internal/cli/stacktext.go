@@ -1,0 +1,151 @@
+package cli
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/stack"
+)
+
+// endedAsState is a state as a verb.
+func endedAsState(state string) string {
+	switch stack.State(state) {
+	case stack.StateSucceeded, stack.StateFailed:
+		return state
+	case stack.StateCanceled:
+		return "was canceled"
+	}
+	return "is " + state
+}
+
+// appliedText sums an update up.
+func appliedText(w arm.Stack) string {
+	var b strings.Builder
+	p := w.Properties
+	sum := func(what string, list []arm.StackResource) {
+		for _, r := range list {
+			fmt.Fprintf(&b, "%s %s%s\n", what, r.ID, inScope(r))
+			if r.Note != "" {
+				fmt.Fprintf(&b, "    %s\n", r.Note)
+			}
+			if r.Unverified {
+				b.WriteString("    by its name alone: nothing told it from another of that name\n")
+			}
+			if r.Error != nil {
+				fmt.Fprintf(&b, "    %s\n", r.Error.Message)
+			}
+		}
+	}
+	sum("- deleted ", p.Deleted)
+	sum("> detached", p.Detached)
+	sum("! failed  ", p.Failed)
+	fmt.Fprintf(&b, "Stack %s %s: %s managed, %d deleted, %d detached, %d failed.", w.Name, endedAsState(p.ProvisioningState),
+		count(len(p.Resources), "resource"), len(p.Deleted), len(p.Detached), len(p.Failed))
+	for _, name := range sortedKeys(p.Outputs) {
+		o := p.Outputs[name]
+		value := "(secure)"
+		if o.Value != nil {
+			value = compact(o.Value)
+		}
+		fmt.Fprintf(&b, "\n%s = %s", name, value)
+	}
+	return b.String()
+}
+
+// scopeOf says where a resource is: its scope, the extension of one that lives in none, "" for the control plane's.
+func scopeOf(r arm.StackResource) string {
+	if r.Scope == nil {
+		return ""
+	}
+	at := scopeText(r.Scope)
+	if at == "" && r.Extension != nil {
+		return "Extension " + r.Extension.Name
+	}
+	return at
+}
+
+// inScope is scopeOf beside an id, where it is not what everybody expects.
+func inScope(r arm.StackResource) string {
+	at := scopeOf(r)
+	if at == "" || at == "Cluster "+core.LocalCluster {
+		return ""
+	}
+	return "  (in " + at + ")"
+}
+
+func stackText(w arm.Stack) string {
+	p := w.Properties
+	deny := string(p.Deny.Mode)
+	if len(p.Deny.Principals) > 0 {
+		deny += ", but not to " + strings.Join(p.Deny.Principals, ", ")
+	}
+	reason := ""
+	if p.Error != nil {
+		reason = p.Error.Message
+	}
+	out := fields([2]string{"Name", w.Name}, [2]string{"Group", groupIn(w.ID)}, [2]string{"State", p.ProvisioningState}, [2]string{"Error", reason},
+		[2]string{"Description", p.Description}, [2]string{"Action on unmanage", string(p.Unmanage.Resources)}, [2]string{"Denied to others", deny},
+		[2]string{"Deployment", nameIn(p.DeploymentID)}, [2]string{"Duration", p.Duration})
+	t := table{columns: []string{"MANAGED RESOURCE", "SCOPE", "STATUS", "DENIED"}, empty: "It manages nothing."}
+	for _, r := range p.Resources {
+		t.rows = append(t.rows, []string{r.ID, scopeOf(r), r.Status, r.DenyStatus})
+	}
+	return out + t.String()
+}
+
+// whatGoes lists what a deletion takes along, or lets go.
+func whatGoes(w arm.Stack, action stack.Action) string {
+	const most = 20
+	list := w.Properties.Resources
+	var b strings.Builder
+	for i, r := range list {
+		if i == 0 && action == stack.Detach {
+			b.WriteString("To be managed by nobody any more:\n")
+		} else if i == 0 {
+			b.WriteString("To be deleted:\n")
+		}
+		if i == most {
+			fmt.Fprintf(&b, "  and %d more (radial stack show %s)\n", len(list)-most, w.Name)
+			break
+		}
+		fmt.Fprintf(&b, "  %s%s\n", r.ID, inScope(r))
+	}
+	// The record of an update that nobody brought to its end is behind.
+	if state := stack.State(w.Properties.ProvisioningState); state != stack.StateSucceeded && state != stack.StateFailed {
+		b.WriteString("Its last update did not come to its end; what that made is the stack's too.\n")
+	}
+	return b.String()
+}
+
+func deletionQuestion(w arm.Stack) string {
+	switch n := len(w.Properties.Resources); {
+	case n > 0:
+		return fmt.Sprintf("Delete stack %s with %s?", w.Name, count(n, "resource"))
+	case w.Properties.ProvisioningState == string(stack.StateSucceeded):
+		return fmt.Sprintf("Delete stack %s, which manages nothing?", w.Name)
+	}
+	return fmt.Sprintf("Delete stack %s?", w.Name)
+}
+
+var stackSigns = map[string]string{stack.ChangeCreate: "+", stack.ChangeDelete: "-", stack.ChangeDetach: ">", stack.ChangeModify: "~", stack.ChangeNone: "=", stack.ChangeOther: "?"}
+
+func stackChangesText(changes []arm.StackChange) string {
+	var b strings.Builder
+	counts := map[string]int{}
+	for _, c := range changes {
+		counts[c.ChangeType]++
+		fmt.Fprintf(&b, "%s %s  %s%s", stackSigns[c.ChangeType], c.ChangeType, c.ID, inScope(c.StackResource))
+		if c.Certainty == stack.Potential {
+			b.WriteString("  (perhaps: only the deployment knows)")
+		}
+		b.WriteByte('\n')
+		if c.Reason != "" {
+			fmt.Fprintf(&b, "    %s\n", c.Reason)
+		}
+		propertiesText(&b, c.Delta, "    ")
+	}
+	kinds := []string{stack.ChangeCreate, stack.ChangeModify, stack.ChangeDelete, stack.ChangeDetach, stack.ChangeNone, stack.ChangeOther}
+	return withChangeCounts(b.String(), counts, kinds, "The template makes nothing, and nothing would go.")
+}
