@@ -25,11 +25,11 @@ func applicationList(f *factory, group *string) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			t := table{columns: []string{"APPLICATION", "ENVIRONMENT", "GROUP", "STATE"}, empty: "There are no applications yet."}
+			t := newTable("APPLICATION", "ENVIRONMENT", "GROUP", "STATE")
 			for _, r := range all {
-				t.rows = append(t.rows, []string{r.Name, nameIn(text(r.Properties, "environment")), groupIn(r.ID), state(r)})
+				t.add(r.Name, nameIn(text(r.Properties, "environment")), groupIn(r.ID), state(r))
 			}
-			return f.term.show(view{data: orEmpty(all), table: t})
+			return showList(f.term, all, t, "There are no applications yet.")
 		}),
 	}
 }
@@ -38,11 +38,11 @@ func applicationShow(f *factory, group *string) *cobra.Command {
 	return &cobra.Command{
 		Use: "show NAME", Short: "Show an application", Args: cobra.ExactArgs(1),
 		RunE: f.connected(func(ctx context.Context, cp *controlPlane, args []string) error {
-			r, _, err := cp.names.findKind(ctx, applicationKind, *group, args[0])
+			r, err := cp.names.findKind(ctx, applicationKind, *group, args[0])
 			if err != nil {
 				return err
 			}
-			return f.term.showResource(r)
+			return f.term.showResource(r.Resource)
 		}),
 	}
 }
@@ -51,16 +51,12 @@ func applicationGraph(f *factory, group *string) *cobra.Command {
 	return &cobra.Command{
 		Use: "graph NAME", Short: "Show what an application consists of, and how it is connected", Args: cobra.ExactArgs(1),
 		RunE: f.connected(func(ctx context.Context, cp *controlPlane, args []string) error {
-			r, id, err := cp.names.findKind(ctx, applicationKind, *group, args[0])
-			if err != nil {
-				return err
-			}
-			t, err := cp.names.typeNamed(ctx, id.Type())
+			r, err := cp.names.findKind(ctx, applicationKind, *group, args[0])
 			if err != nil {
 				return err
 			}
 			var g arm.Graph
-			if err := cp.api.Action(ctx, id, "getGraph", t.version(), nil, &g); err != nil {
+			if err := cp.api.Action(ctx, r.id, "getGraph", r.version, nil, &g); err != nil {
 				return err
 			}
 			g.Resources = orEmpty(g.Resources)
@@ -78,17 +74,13 @@ func applicationDelete(f *factory, group *string) *cobra.Command {
 What was adopted from a cluster comes back as long as its object there asks for it: take the annotations
 or the objects away instead.`,
 		RunE: f.connected(func(ctx context.Context, cp *controlPlane, args []string) error {
-			r, id, err := cp.names.findKind(ctx, applicationKind, *group, args[0])
+			r, err := cp.names.findKind(ctx, applicationKind, *group, args[0])
 			if err != nil {
 				return err
 			}
 			what := fmt.Sprintf("application %q", r.Name)
-			t, err := cp.names.typeNamed(ctx, id.Type())
-			if err != nil {
-				return err
-			}
 			return cp.removeWith(ctx, removal{
-				id: id, version: t.version(), what: what, cascade: cascade, yes: yes, users: countMembers(cp.names, plane, id, core.ID{}),
+				id: r.id, version: r.version, what: what, cascade: cascade, yes: yes, users: countMembers(cp.names, plane, r.id, core.ID{}),
 			})
 		}),
 	}

@@ -54,18 +54,18 @@ Times are written as 2026-01-31T12:00:00Z, or as how long ago: 90m, 24h.`,
 			if err != nil {
 				return err
 			}
-			t := table{columns: []string{"TIME", "PRINCIPAL", "DECISION", "ACTION", "ID", "REASON"}, empty: "There are no such decisions."}
+			t := newTable("TIME", "PRINCIPAL", "DECISION", "ACTION", "ID", "REASON")
 			for _, r := range all {
 				decision := "refused"
 				if r.Allowed {
 					decision = "allowed"
 				}
-				t.rows = append(t.rows, []string{clock(r.Time), r.Principal, decision, r.Action, r.Target, strings.TrimSpace(r.Reason)})
+				t.add(clock(r.Time), r.Principal, decision, r.Action, r.Target, strings.TrimSpace(r.Reason))
 			}
 			if q.Limit > 0 && len(all) == q.Limit {
 				t.footer = fmt.Sprintf("The latest %d; --limit 0 lists all.", q.Limit)
 			}
-			return f.term.show(view{data: orEmpty(all), table: t})
+			return showList(f.term, all, t, "There are no such decisions.")
 		},
 	}
 	flags := c.Flags()

@@ -177,3 +177,15 @@ func exitCode(err error) int {
 		return exitFailed
 	}
 }
+
+// required refuses a command line without flags that the command cannot do without.
+func required(c *cobra.Command, flags ...string) {
+	c.PreRunE = func(c *cobra.Command, _ []string) error {
+		for _, f := range flags {
+			if !c.Flags().Changed(f) {
+				return usagef("%s needs --%s", c.CommandPath(), strings.Join(flags, " and --"))
+			}
+		}
+		return nil
+	}
+}

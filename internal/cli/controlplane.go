@@ -8,7 +8,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/radial-project/radial/api/arm"
-	"github.com/radial-project/radial/internal/cli/setup"
 	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
 )
@@ -18,15 +17,6 @@ type controlPlane struct {
 	api   *client.Client
 	names *resolver
 	term  *terminal
-}
-
-// updateEnvironment reads an environment, and writes it back if change reports that it has changed something.
-func (cp *controlPlane) updateEnvironment(ctx context.Context, id core.ID, change func(*arm.Resource) bool) error {
-	t, err := cp.names.typeNamed(ctx, id.Type())
-	if err != nil {
-		return err
-	}
-	return setup.Change(ctx, cp.api, id, t.version(), change)
 }
 
 // write puts a resource, waits for its end, and returns it as it then is.

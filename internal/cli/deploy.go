@@ -140,7 +140,7 @@ func showDeployment(term *terminal, d *arm.Deployment) error {
 	if len(p.Outputs) == 0 && term.output == "table" {
 		return nil
 	}
-	t := table{columns: []string{"OUTPUT", "TYPE", "VALUE"}}
+	t := newTable("OUTPUT", "TYPE", "VALUE")
 	for _, name := range sortedKeys(p.Outputs) {
 		o := p.Outputs[name]
 		value, isText := o.Value.(string)
@@ -149,7 +149,7 @@ func showDeployment(term *terminal, d *arm.Deployment) error {
 		} else if !isText {
 			value = jsonText(o.Value)
 		}
-		t.rows = append(t.rows, []string{name, o.Type, value})
+		t.add(name, o.Type, value)
 	}
 	return term.show(view{data: d, table: t})
 }
@@ -163,7 +163,7 @@ func validateDeployment(ctx context.Context, cp *controlPlane, id core.ID, body 
 	}
 	t := table{columns: []string{"RESOURCE", "SCOPE"}, empty: "It can be deployed, and makes nothing."}
 	for _, r := range d.Properties.ValidatedResources {
-		t.rows = append(t.rows, []string{r.ID, scopeText(r.Scope)})
+		t.add(r.ID, scopeText(r.Scope))
 	}
 	verdict := "It can be deployed."
 	for _, n := range d.Properties.Diagnostics {
@@ -232,20 +232,15 @@ func withChangeCounts(text string, counts map[string]int, kinds []string, empty 
 
 func propertiesText(b *strings.Builder, changes []arm.PropertyChange, indent string) {
 	for _, p := range changes {
-		switch p.Kind {
-		case "Create":
+		switch {
+		case p.Kind == "Create":
 			fmt.Fprintf(b, "%s+ %s: %s\n", indent, p.Path, compact(p.After))
-		case "Delete":
+		case p.Kind == "Delete":
 			fmt.Fprintf(b, "%s- %s: %s\n", indent, p.Path, compact(p.Before))
-		case "Array":
+		case p.Kind == "Array", len(p.Children) > 0:
 			fmt.Fprintf(b, "%s~ %s:\n", indent, p.Path)
 			propertiesText(b, p.Children, indent+"  ")
 		default:
-			if len(p.Children) > 0 {
-				fmt.Fprintf(b, "%s~ %s:\n", indent, p.Path)
-				propertiesText(b, p.Children, indent+"  ")
-				continue
-			}
 			fmt.Fprintf(b, "%s~ %s: %s -> %s\n", indent, p.Path, compact(p.Before), compact(p.After))
 		}
 	}

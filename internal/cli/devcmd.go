@@ -280,7 +280,7 @@ func devStatus(f *factory) *cobra.Command {
 			}
 			return f.term.show(view{data: st, text: strings.Join([]string{
 				fmt.Sprintf("Radial runs on %s (pid %d) since %s.", path, st.PID, status.Ready.Local().Format(time.DateTime)),
-				fields([2]string{"Control plane", status.ServerURL + " " + st.Server}, [2]string{"Kubeconfig", status.Kubeconfig}, [2]string{"Node", status.Node}, [2]string{"Logs", dir.Logs()}),
+				fields("Control plane", status.ServerURL+" "+st.Server, "Kubeconfig", status.Kubeconfig, "Node", status.Node, "Logs", dir.Logs()),
 			}, "\n")})
 		},
 	}

@@ -30,11 +30,11 @@ func environmentList(f *factory, group *string) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			t := table{columns: []string{"ENVIRONMENT", "GROUP", "NAMESPACE", "ALLOWED NAMESPACES", "STATE"}, empty: "There are no environments: radial env create NAME makes one."}
+			t := newTable("ENVIRONMENT", "GROUP", "NAMESPACE", "ALLOWED NAMESPACES", "STATE")
 			for _, r := range all {
-				t.rows = append(t.rows, []string{r.Name, groupIn(r.ID), computeNamespace(r), strings.Join(allowed(r), ","), state(r)})
+				t.add(r.Name, groupIn(r.ID), computeNamespace(r), strings.Join(allowed(r), ","), state(r))
 			}
-			return f.term.show(view{data: orEmpty(all), table: t})
+			return showList(f.term, all, t, "There are no environments: radial env create NAME makes one.")
 		}),
 	}
 }
@@ -47,11 +47,11 @@ func environmentShow(f *factory, group *string) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			r, _, err := cp.names.findKind(ctx, environmentKind, *group, name)
+			r, err := cp.names.findKind(ctx, environmentKind, *group, name)
 			if err != nil {
 				return err
 			}
-			return f.term.showResource(r)
+			return f.term.showResource(r.Resource)
 		}),
 	}
 }
@@ -101,27 +101,14 @@ func environmentUpdate(f *factory, group *string) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			_, id, err := cp.names.findKind(ctx, environmentKind, *group, args[0])
+			r, err := cp.names.findKind(ctx, environmentKind, *group, args[0])
 			if err != nil {
 				return err
 			}
 			var after *arm.Resource
-			err = cp.updateEnvironment(ctx, id, func(env *arm.Resource) bool {
+			err = setup.Change(ctx, cp.api, r.id, r.version, func(env *arm.Resource) bool {
 				after = env
-				before := allowed(*env)
-				now := slices.DeleteFunc(slices.Clone(before), func(n string) bool { return slices.Contains(disallow, n) })
-				for _, n := range allow {
-					if !slices.Contains(now, n) {
-						now = append(now, n)
-					}
-				}
-				write := !slices.Equal(before, now)
-				env.Properties["allowedNamespaces"] = now
-				if namespace != "" && namespace != computeNamespace(*env) {
-					write = true
-					setComputeNamespace(env, namespace)
-				}
-				return write
+				return changeNamespaces(env, namespace, allow, disallow)
 			})
 			if err != nil {
 				return err
@@ -139,6 +126,24 @@ func environmentUpdate(f *factory, group *string) *cobra.Command {
 	return c
 }
 
+// changeNamespaces applies the flags of radial env update, and reports whether the environment has changed.
+func changeNamespaces(env *arm.Resource, namespace string, allow, disallow []string) bool {
+	before := allowed(*env)
+	now := slices.DeleteFunc(slices.Clone(before), func(n string) bool { return slices.Contains(disallow, n) })
+	for _, n := range allow {
+		if !slices.Contains(now, n) {
+			now = append(now, n)
+		}
+	}
+	write := !slices.Equal(before, now)
+	env.Properties["allowedNamespaces"] = now
+	if namespace != "" && namespace != computeNamespace(*env) {
+		write = true
+		setComputeNamespace(env, namespace)
+	}
+	return write
+}
+
 func environmentDelete(f *factory, group *string) *cobra.Command {
 	var yes, cascade bool
 	c := &cobra.Command{
@@ -149,16 +154,12 @@ func environmentDelete(f *factory, group *string) *cobra.Command {
 What was adopted from a cluster comes back as long as its object there asks for it, and then waits for the
 environment.`,
 		RunE: f.connected(func(ctx context.Context, cp *controlPlane, args []string) error {
-			_, id, err := cp.names.findKind(ctx, environmentKind, *group, args[0])
-			if err != nil {
-				return err
-			}
-			t, err := cp.names.typeNamed(ctx, id.Type())
+			r, err := cp.names.findKind(ctx, environmentKind, *group, args[0])
 			if err != nil {
 				return err
 			}
 			return cp.removeWith(ctx, removal{
-				id: id, version: t.version(), what: fmt.Sprintf("environment %q", id.Name()), cascade: cascade, yes: yes, users: countMembers(cp.names, plane, core.ID{}, id),
+				id: r.id, version: r.version, what: fmt.Sprintf("environment %q", r.id.Name()), cascade: cascade, yes: yes, users: countMembers(cp.names, plane, core.ID{}, r.id),
 			})
 		}),
 	}
@@ -187,20 +188,11 @@ func computeNamespace(env arm.Resource) string {
 
 // setComputeNamespace writes the namespace to where the environment's type keeps it.
 func setComputeNamespace(env *arm.Resource, namespace string) {
-	path := []string{"compute"}
 	if strings.HasPrefix(env.Type, "Radius.Core/") {
-		path = []string{"providers", "kubernetes"}
+		setup.Object(setup.Object(env.Properties, "providers"), "kubernetes")["namespace"] = namespace
+	} else {
+		setup.Object(env.Properties, "compute")["namespace"] = namespace
 	}
-	at := env.Properties
-	for _, p := range path {
-		next, ok := at[p].(map[string]any)
-		if !ok {
-			next = map[string]any{}
-			at[p] = next
-		}
-		at = next
-	}
-	at["namespace"] = namespace
 }
 
 func environmentSwitch(f *factory, group *string) *cobra.Command {
@@ -232,14 +224,14 @@ none is named. It is kept in the file of contexts (RADIAL_CONTEXTS, else ~/.radi
 				}
 				return f.term.done(map[string]any{"server": cp.api.URL()}, "No environment is chosen any more on %s.", cp.api.URL())
 			}
-			r, id, err := cp.names.findKind(c.Context(), environmentKind, *group, args[0])
+			r, err := cp.names.findKind(c.Context(), environmentKind, *group, args[0])
 			if err != nil {
 				return err
 			}
 			if file.Environments == nil {
 				file.Environments = map[string]string{}
 			}
-			file.Environments[cp.api.URL()] = id.String()
+			file.Environments[cp.api.URL()] = r.id.String()
 			if err := file.Save(); err != nil {
 				return err
 			}

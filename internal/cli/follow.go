@@ -24,15 +24,13 @@ type operationLog struct {
 // follow passes each batch of new messages to show, and returns the operation once it has ended.
 func (l operationLog) follow(ctx context.Context, show func([]arm.OperationMessage) error) (arm.Operation, error) {
 	outage := func(err error) bool { return l.waitOutOutages && core.IsCode(err, core.CodeUnavailable) }
-	var op arm.Operation
-	for last, ended := int64(0), false; ; {
-		if !ended { // Reading the operation before its messages ensures that none from before its end is missed.
-			var err error
-			if op, err = l.api.Operation(ctx, l.operation); err != nil && !outage(err) {
-				return op, err
-			}
-			ended = err == nil && op.EndTime != nil
+	for last := int64(0); ; {
+		// Reading the operation before its messages ensures that none from before its end is missed.
+		op, err := l.api.Operation(ctx, l.operation)
+		if err != nil && !outage(err) {
+			return op, err
 		}
+		ended := err == nil && op.EndTime != nil
 		messages, err := l.api.Messages(ctx, l.operation, last, !ended)
 		switch {
 		case outage(err) && ctx.Err() == nil && !ended:
@@ -41,7 +39,7 @@ func (l operationLog) follow(ctx context.Context, show func([]arm.OperationMessa
 			last = messages[len(messages)-1].Seq
 			err = show(messages)
 		}
-		if err != nil || ended && len(messages) == 0 { // A long log takes several batches.
+		if err != nil || ended {
 			return op, err
 		}
 	}

@@ -20,11 +20,11 @@ func groupCommand(f *factory) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			t := table{columns: []string{"GROUP"}, empty: "There are no resource groups."}
+			t := newTable("GROUP")
 			for _, r := range all {
-				t.rows = append(t.rows, []string{r.Name})
+				t.add(r.Name)
 			}
-			return f.term.show(view{data: orEmpty(all), table: t})
+			return showList(f.term, all, t, "There are no resource groups.")
 		}),
 	}
 	show := &cobra.Command{
@@ -34,7 +34,7 @@ func groupCommand(f *factory) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return f.term.show(view{data: r, text: fields([2]string{"Name", r.Name}, [2]string{"Id", r.ID})})
+			return f.term.show(view{data: r, text: fields("Name", r.Name, "Id", r.ID)})
 		}),
 	}
 	create := &cobra.Command{

@@ -7,6 +7,8 @@ import (
 	"slices"
 
 	"github.com/spf13/cobra"
+
+	"github.com/radial-project/radial/internal/core"
 )
 
 // commandGroups are the sections of radial --help. A command that none lists appears under "Additional Commands".
@@ -51,4 +53,13 @@ func withLoginHint(c *cobra.Command, err error) error {
 	}
 	return fmt.Errorf("%w; give the server's certificate authority with --ca-file (the chart publishes it in ConfigMap radial-server-tls-ca), "+
 		"or an issuer's with --oidc-ca-file", err)
+}
+
+func versionCommand(f *factory) *cobra.Command {
+	return &cobra.Command{
+		Use: "version", Short: "Show the version of this program", Args: cobra.NoArgs,
+		RunE: func(*cobra.Command, []string) error {
+			return f.term.show(view{data: map[string]string{"version": core.Version}, text: "radial " + core.Version})
+		},
+	}
 }

@@ -31,3 +31,10 @@ func TestArgumentsMustBeUTF8(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestAssignmentErrorNamesItsFlag(t *testing.T) {
+	err := assign("parameter", map[string]any{}, []string{"a=1", "a.b=2"})
+	if want := `--parameter "a.b=2": "a" is not an object`; err == nil || err.Error() != want {
+		t.Errorf("got %v, want %s", err, want)
+	}
+}

@@ -86,20 +86,16 @@ member of an organization may see it; the name of the key is shown to owners of 
 			if err := callProjectAPI(c.Context(), f, http.MethodGet, "/installation", nil, nil, &i); err != nil {
 				return err
 			}
-			rows := [][2]string{{"platform", i.PlatformVersion}}
+			line := func(name, value string) string { return fmt.Sprintf("%-8s   %s\n", name, value) }
+			text := line("platform", i.PlatformVersion)
 			if i.Cloud == nil {
-				rows = append(rows, [2]string{"provider", "none"})
-			} else {
-				rows = append(rows, [2]string{"provider", i.Cloud.Provider}, [2]string{"account", i.Cloud.Account}, [2]string{"location", i.Cloud.Location})
-				if key := i.Cloud.KMSKey; key != nil {
-					rows = append(rows, [2]string{"kms key", cmp.Or(*key, "none")})
-				}
+				return f.term.show(view{data: i, text: text + line("provider", "none")})
 			}
-			var b strings.Builder
-			for _, r := range rows {
-				fmt.Fprintf(&b, "%-8s   %s\n", r[0], r[1])
+			text += line("provider", i.Cloud.Provider) + line("account", i.Cloud.Account) + line("location", i.Cloud.Location)
+			if key := i.Cloud.KMSKey; key != nil {
+				text += line("kms key", cmp.Or(*key, "none"))
 			}
-			return f.term.show(view{data: i, text: b.String()})
+			return f.term.show(view{data: i, text: text})
 		},
 	}
 }

@@ -47,7 +47,7 @@ how far it is.`,
 func keysetTable(k arm.Keysets) table {
 	t := table{columns: []string{"VERSION", "STATE", "CREATED", "CHANGED"}, empty: "There are no keysets yet."}
 	for _, v := range k.Versions {
-		t.rows = append(t.rows, []string{strconv.FormatInt(v.Version, 10), v.State, clock(v.Created), clock(v.Changed)})
+		t.add(strconv.FormatInt(v.Version, 10), v.State, clock(v.Created), clock(v.Changed))
 	}
 	if len(k.Waiting) > 0 {
 		t.footer = fmt.Sprintf("Not yet loaded by %s.\n", strings.Join(k.Waiting, ", "))

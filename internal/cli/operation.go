@@ -27,6 +27,7 @@ func operationList(f *factory) *cobra.Command {
 		Use: "list [TYPE NAME | ID]", Aliases: []string{"ls"}, Short: "List operations, of one resource or of all, the latest first", Args: cobra.MaximumNArgs(2),
 		Long: `Lists operations, the one accepted last first: those that run and those that ended not long ago (seven
 days unless the control plane is told otherwise).`,
+		PreRunE: checkTarget,
 		RunE: func(c *cobra.Command, args []string) error {
 			ctx := c.Context()
 			if q.Limit < 0 {
@@ -47,14 +48,14 @@ days unless the control plane is told otherwise).`,
 			if err != nil {
 				return err
 			}
-			t := table{columns: []string{"OPERATION", "VERB", "RESOURCE", "GROUP", "STATUS", "STARTED", "TOOK"}, empty: "There are no such operations."}
+			t := newTable("OPERATION", "VERB", "RESOURCE", "GROUP", "STATUS", "STARTED", "TOOK")
 			for _, op := range all {
-				t.rows = append(t.rows, []string{op.Name, op.Verb, nameAndType(op.ResourceID), groupIn(op.ResourceID), standing(op), clock(op.StartTime), took(op)})
+				t.add(op.Name, op.Verb, nameAndType(op.ResourceID), groupIn(op.ResourceID), standing(op), clock(op.StartTime), took(op))
 			}
 			if q.Limit > 0 && len(all) == q.Limit {
 				t.footer = fmt.Sprintf("The latest %d; --limit 0 lists all.", q.Limit)
 			}
-			return f.term.show(view{data: orEmpty(all), table: t})
+			return showList(f.term, all, t, "There are no such operations.")
 		},
 	}
 	c.Flags().StringVarP(&q.Group, "group", "g", "", "resource group (all groups unless set)")
@@ -88,16 +89,16 @@ func operationShow(f *factory) *cobra.Command {
 
 func operationText(op arm.Operation) string {
 	out := fields(
-		[2]string{"Operation", op.Name},
-		[2]string{"Resource", op.ResourceID},
-		[2]string{"Verb", op.Verb},
-		[2]string{"Status", standing(op)},
-		[2]string{"Started", clock(op.StartTime)},
-		[2]string{"Ended", clockOf(op.EndTime)},
-		[2]string{"Took", took(op)},
-		[2]string{"Deadline", deadline(op)},
-		[2]string{"Attempts", attempts(op)},
-		[2]string{"Waited for by", op.Parent},
+		"Operation", op.Name,
+		"Resource", op.ResourceID,
+		"Verb", op.Verb,
+		"Status", standing(op),
+		"Started", clock(op.StartTime),
+		"Ended", clockOf(op.EndTime),
+		"Took", took(op),
+		"Deadline", deadline(op),
+		"Attempts", attempts(op),
+		"Waited for by", op.Parent,
 	)
 	if e := op.Error; e != nil {
 		out += "Error: " + errorText(e.Message, core.ErrorFromWire(e).Details)

@@ -66,11 +66,11 @@ func organizationsList(f *factory) *cobra.Command {
 			if err := callProjectAPI(c.Context(), f, http.MethodGet, "/organizations", nil, nil, &list); err != nil {
 				return err
 			}
-			t := table{columns: []string{"ORGANIZATION", "NAME", "ROLE", "OWNERS"}, empty: "You are in no organization: an owner of one, or an administrator of the platform, can make you a member."}
+			t := newTable("ORGANIZATION", "NAME", "ROLE", "OWNERS")
 			for _, o := range list.Value {
-				t.rows = append(t.rows, []string{o.ID, o.DisplayName, o.Role, ownersOf(o)})
+				t.add(o.ID, o.DisplayName, o.Role, ownersOf(o))
 			}
-			return f.term.show(view{data: orEmpty(list.Value), table: t})
+			return showList(f.term, list.Value, t, "You are in no organization: an owner of one, or an administrator of the platform, can make you a member.")
 		},
 	}
 }
@@ -84,16 +84,16 @@ func organizationsGet(f *factory) *cobra.Command {
 			if err := callProjectAPI(c.Context(), f, http.MethodGet, "/organizations/"+args[0], nil, nil, &o); err != nil {
 				return err
 			}
-			text := fields([2]string{"Id", o.ID}, [2]string{"Name", o.DisplayName}, [2]string{"Your role", o.Role})
+			text := fields("Id", o.ID, "Name", o.DisplayName, "Your role", o.Role)
 			return f.term.show(view{data: o, text: text + "\n" + memberTable(o.Members).String()})
 		},
 	}
 }
 
 func memberTable(list []arm.Member) table {
-	t := table{columns: []string{"MEMBER", "ROLE"}}
+	t := newTable("MEMBER", "ROLE")
 	for _, m := range list {
-		t.rows = append(t.rows, []string{m.Principal, m.Role})
+		t.add(m.Principal, m.Role)
 	}
 	return t
 }

@@ -255,7 +255,7 @@ func placeParameters(ctx context.Context, f *factory, declared map[string]templa
 				return err
 			}
 		}
-		_, id, err := cp.names.findKind(ctx, kind, anyGroup, name)
+		r, err := cp.names.findKind(ctx, kind, anyGroup, name)
 		if implied && core.IsCode(err, core.CodeNotFound) {
 			return nil // that the parameter has no value is said with all that have none
 		}
@@ -263,9 +263,9 @@ func placeParameters(ctx context.Context, f *factory, declared map[string]templa
 			return err
 		}
 		if implied {
-			fmt.Fprintf(f.term.Err, "Using environment %s.\n", id.Name())
+			fmt.Fprintf(f.term.Err, "Using environment %s.\n", r.id.Name())
 		}
-		g.set(p.Name, id.String())
+		g.set(p.Name, r.id.String())
 		return nil
 	}
 	if err := place(environmentKind, o.environment); err != nil {

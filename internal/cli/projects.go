@@ -101,11 +101,11 @@ func projectsList(f *factory) *cobra.Command {
 			if err := callProjectAPI(c.Context(), f, http.MethodGet, "/projects", query, nil, &list); err != nil {
 				return err
 			}
-			t := table{columns: []string{"PROJECT", "NAME", "ORGANIZATION", "STATUS"}, empty: "There are no projects: radial projects create makes one."}
+			t := newTable("PROJECT", "NAME", "ORGANIZATION", "STATUS")
 			for _, p := range list.Value {
-				t.rows = append(t.rows, []string{p.ID, p.DisplayName, p.Organization, p.status()})
+				t.add(p.ID, p.DisplayName, p.Organization, p.status())
 			}
-			return f.term.show(view{data: orEmpty(list.Value), table: t})
+			return showList(f.term, list.Value, t, "There are no projects: radial projects create makes one.")
 		},
 	}
 	c.Flags().StringVarP(&organization, "organization", "O", "", "only those of an `organization`")
@@ -132,8 +132,8 @@ func projectsGet(f *factory) *cobra.Command {
 					backups = storageText(&v1alpha1.ObjectStorageStatus{Phase: b.Phase, Bucket: b.Bucket, Detail: b.Detail}, "backups")
 				}
 			}
-			return f.term.show(view{data: p, text: fields([2]string{"Project", p.ID}, [2]string{"Name", p.DisplayName}, [2]string{"Organization", p.Organization},
-				[2]string{"Namespace", p.Namespace}, [2]string{"Status", p.status()}, [2]string{"Detail", detail}, [2]string{"Secrets", strings.Join(names, ", ")}, [2]string{"Backups", backups})})
+			return f.term.show(view{data: p, text: fields("Project", p.ID, "Name", p.DisplayName, "Organization", p.Organization,
+				"Namespace", p.Namespace, "Status", p.status(), "Detail", detail, "Secrets", strings.Join(names, ", "), "Backups", backups)})
 		},
 	}
 }
@@ -260,11 +260,11 @@ func secretsList(f *factory) *cobra.Command {
 			if err := callProjectAPI(c.Context(), f, http.MethodGet, "/projects/"+project, nil, nil, &shown); err != nil {
 				return err
 			}
-			t := table{columns: []string{"SECRET", "ENTRIES"}, empty: "The project has no secrets."}
+			t := newTable("SECRET", "ENTRIES")
 			for _, sec := range shown.Secrets {
-				t.rows = append(t.rows, []string{sec.Name, strings.Join(sec.Entries, ", ")})
+				t.add(sec.Name, strings.Join(sec.Entries, ", "))
 			}
-			return f.term.show(view{data: orEmpty(shown.Secrets), table: t})
+			return showList(f.term, shown.Secrets, t, "The project has no secrets.")
 		},
 	}
 	projectFlag(f, c, &project, "secret")

@@ -52,35 +52,32 @@ func registrations(env *arm.Resource) []registered {
 }
 
 // environmentForRecipes finds the environment of -e, which must be of the kind that holds recipes itself.
-func environmentForRecipes(ctx context.Context, res *resolver, o *recipeOptions) (*arm.Resource, core.ID, error) {
+func environmentForRecipes(ctx context.Context, res *resolver, o *recipeOptions) (resolved, error) {
 	name, err := res.environmentInUse(o.environment)
 	if err != nil {
-		return nil, core.ID{}, err
+		return resolved{}, err
 	}
-	env, id, err := res.findKind(ctx, environmentKind, o.group, name)
-	if err == nil && !strings.EqualFold(id.Type(), setup.EnvironmentType) {
-		return nil, id, usagef("environment %q is a %s: its recipes are in the recipe packs that it names, not in itself (radial resource show %s)", env.Name, id.Type(), id)
+	env, err := res.findKind(ctx, environmentKind, o.group, name)
+	if err == nil && !strings.EqualFold(env.id.Type(), setup.EnvironmentType) {
+		return env, usagef("environment %q is a %s: its recipes are in the recipe packs that it names, not in itself (radial resource show %s)", env.Name, env.id.Type(), env.id)
 	}
-	return env, id, err
+	return env, err
 }
 
 func recipeList(f *factory, o *recipeOptions) *cobra.Command {
 	return &cobra.Command{
 		Use: "list", Aliases: []string{"ls"}, Short: "List the recipes of an environment", Args: cobra.NoArgs,
 		RunE: f.connected(func(ctx context.Context, cp *controlPlane, _ []string) error {
-			env, _, err := environmentForRecipes(ctx, cp.names, o)
+			env, err := environmentForRecipes(ctx, cp.names, o)
 			if err != nil {
 				return err
 			}
-			all := registrations(env)
-			t := table{
-				columns: []string{"RECIPE", "TYPE", "KIND", "TEMPLATE"},
-				empty:   fmt.Sprintf("No recipes are registered in environment %q: radial recipe register adds one.", env.Name),
-			}
+			all := registrations(env.Resource)
+			t := newTable("RECIPE", "TYPE", "KIND", "TEMPLATE")
 			for _, r := range all {
-				t.rows = append(t.rows, []string{r.Name, r.ResourceType, r.Kind, r.Path})
+				t.add(r.Name, r.ResourceType, r.Kind, r.Path)
 			}
-			return f.term.show(view{data: all, table: t})
+			return showList(f.term, all, t, fmt.Sprintf("No recipes are registered in environment %q: radial recipe register adds one.", env.Name))
 		}),
 	}
 }
@@ -90,27 +87,24 @@ func recipeShow(f *factory, o *recipeOptions) *cobra.Command {
 	c := &cobra.Command{
 		Use: "show NAME --resource-type TYPE", Short: "Show a recipe", Args: cobra.ExactArgs(1),
 		RunE: f.connected(func(ctx context.Context, cp *controlPlane, args []string) error {
-			env, _, err := environmentForRecipes(ctx, cp.names, o)
+			env, err := environmentForRecipes(ctx, cp.names, o)
 			if err != nil {
 				return err
 			}
-			r, err := oneRecipe(ctx, cp.names, env, of, args[0])
+			r, err := oneRecipe(ctx, cp.names, env.Resource, of, args[0])
 			if err != nil {
 				return err
 			}
-			pairs := [][2]string{
-				{"Name", r.Name}, {"Type", r.ResourceType}, {"Environment", env.Name},
-				{"Kind", r.Kind}, {"Template", r.Path}, {"Version", r.Version},
-			}
+			pairs := []string{"Name", r.Name, "Type", r.ResourceType, "Environment", env.Name, "Kind", r.Kind, "Template", r.Path, "Version", r.Version}
 			if r.PlainHTTP {
-				pairs = append(pairs, [2]string{"Plain HTTP", "yes"})
+				pairs = append(pairs, "Plain HTTP", "yes")
 			}
 			for _, name := range sortedKeys(r.Parameters) {
 				value := "(hidden)" // The server shows a sealed value as null.
 				if v := r.Parameters[name]; v != nil {
 					value = fmt.Sprint(v)
 				}
-				pairs = append(pairs, [2]string{"Parameter " + name, value})
+				pairs = append(pairs, "Parameter "+name, value)
 			}
 			return f.term.show(view{data: r, text: fields(pairs...)})
 		}),
@@ -170,19 +164,19 @@ mode a file:// URL.`,
 				return err
 			}
 			t.Parameters = map[string]any{}
-			if err := assign("parameters", t.Parameters, parameters); err != nil {
+			if err := assign("parameter", t.Parameters, parameters); err != nil {
 				return err
 			}
-			_, id, err := environmentForRecipes(ctx, cp.names, o)
+			env, err := environmentForRecipes(ctx, cp.names, o)
 			if err != nil {
 				return err
 			}
 			r := setup.Registration{ResourceType: known.Name, Name: args[0], Template: t}
-			err = setup.Change(ctx, cp.api, id, setup.CoreVersion, func(env *arm.Resource) bool { return setup.Register(env, r, true) })
+			err = setup.Change(ctx, cp.api, env.id, setup.CoreVersion, func(env *arm.Resource) bool { return setup.Register(env, r, true) })
 			if err != nil {
 				return err
 			}
-			return f.term.done(r, "Recipe %q registered for %s in environment %q.", args[0], known.Name, id.Name())
+			return f.term.done(r, "Recipe %q registered for %s in environment %q.", args[0], known.Name, env.id.Name())
 		}),
 	}
 	typeFlag(c, &of)
@@ -201,15 +195,15 @@ func recipeUnregister(f *factory, o *recipeOptions) *cobra.Command {
 		Use: "unregister NAME --resource-type TYPE", Short: "Take a recipe out of an environment", Args: cobra.ExactArgs(1),
 		Long: `Takes a recipe out of an environment. What it has provisioned stays, and is still deleted with its resource.`,
 		RunE: f.connected(func(ctx context.Context, cp *controlPlane, args []string) error {
-			env, id, err := environmentForRecipes(ctx, cp.names, o)
+			env, err := environmentForRecipes(ctx, cp.names, o)
 			if err != nil {
 				return err
 			}
-			r, err := oneRecipe(ctx, cp.names, env, of, args[0])
+			r, err := oneRecipe(ctx, cp.names, env.Resource, of, args[0])
 			if err != nil {
 				return err
 			}
-			err = setup.Change(ctx, cp.api, id, setup.CoreVersion, func(env *arm.Resource) bool { return setup.Unregister(env, r.ResourceType, r.Name) })
+			err = setup.Change(ctx, cp.api, env.id, setup.CoreVersion, func(env *arm.Resource) bool { return setup.Unregister(env, r.ResourceType, r.Name) })
 			if err != nil {
 				return err
 			}
@@ -222,18 +216,6 @@ func recipeUnregister(f *factory, o *recipeOptions) *cobra.Command {
 
 func typeFlag(c *cobra.Command, of *string) {
 	c.Flags().StringVar(of, "resource-type", "", "type of the resources that the recipe provisions")
-}
-
-// required refuses a command line without flags that the command cannot do without.
-func required(c *cobra.Command, flags ...string) {
-	c.PreRunE = func(c *cobra.Command, _ []string) error {
-		for _, f := range flags {
-			if !c.Flags().Changed(f) {
-				return usagef("%s needs --%s", c.CommandPath(), strings.Join(flags, " and --"))
-			}
-		}
-		return nil
-	}
 }
 
 // published is what recipe publish answers.

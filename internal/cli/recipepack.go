@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/cli/setup"
 	"github.com/radial-project/radial/internal/core"
 )
 
@@ -22,29 +23,28 @@ func recipePackCommand(f *factory) *cobra.Command {
 	return c
 }
 
-func listPacks(ctx context.Context, res *resolver, group string) ([]arm.Resource, resourceType, error) {
+func listPacks(ctx context.Context, res *resolver, group string) ([]arm.Resource, error) {
 	t, err := res.typeNamed(ctx, packType)
 	if err != nil {
-		return nil, t, err
+		return nil, err
 	}
-	all, err := res.list(ctx, group, t)
-	return all, t, err
+	return res.list(ctx, group, t)
 }
 
 func packList(f *factory, group *string) *cobra.Command {
 	return &cobra.Command{
 		Use: "list", Aliases: []string{"ls"}, Short: "List the recipe packs", Args: cobra.NoArgs,
 		RunE: f.connected(func(ctx context.Context, cp *controlPlane, _ []string) error {
-			all, _, err := listPacks(ctx, cp.names, *group)
+			all, err := listPacks(ctx, cp.names, *group)
 			if err != nil {
 				return err
 			}
-			t := table{columns: []string{"RECIPE PACK", "GROUP", "TYPES", "STATE"}, empty: "There are no recipe packs: radial recipe-pack create NAME makes one."}
+			t := newTable("RECIPE PACK", "GROUP", "TYPES", "STATE")
 			for _, r := range all {
 				recipes, _ := r.Properties["recipes"].(map[string]any)
-				t.rows = append(t.rows, []string{r.Name, groupIn(r.ID), strings.Join(sortedKeys(recipes), ","), state(r)})
+				t.add(r.Name, groupIn(r.ID), strings.Join(sortedKeys(recipes), ","), state(r))
 			}
-			return f.term.show(view{data: orEmpty(all), table: t})
+			return showList(f.term, all, t, "There are no recipe packs: radial recipe-pack create NAME makes one.")
 		}),
 	}
 }
@@ -53,28 +53,27 @@ func packShow(f *factory, group *string) *cobra.Command {
 	return &cobra.Command{
 		Use: "show NAME", Aliases: []string{"get"}, Short: "Show a recipe pack", Args: cobra.ExactArgs(1),
 		RunE: f.connected(func(ctx context.Context, cp *controlPlane, args []string) error {
-			r, _, _, err := findPack(ctx, cp.names, *group, args[0])
+			r, err := findPack(ctx, cp.names, *group, args[0])
 			if err != nil {
 				return err
 			}
 			rows := table{columns: []string{"TYPE", "KIND", "TEMPLATE"}, empty: "(no recipes)"}
 			recipes, _ := r.Properties["recipes"].(map[string]any)
 			for _, t := range sortedKeys(recipes) {
-				rows.rows = append(rows.rows, []string{t, text(recipes, t, "kind"), text(recipes, t, "source")})
+				rows.add(t, text(recipes, t, "kind"), text(recipes, t, "source"))
 			}
-			out := fields([2]string{"Name", r.Name}, [2]string{"Group", groupIn(r.ID)}, [2]string{"State", state(*r)}, [2]string{"Id", r.ID})
-			return f.term.show(view{data: r, text: out + "\n" + rows.String()})
+			out := fields("Name", r.Name, "Group", groupIn(r.ID), "State", state(*r.Resource), "Id", r.ID)
+			return f.term.show(view{data: r.Resource, text: out + "\n" + rows.String()})
 		}),
 	}
 }
 
-func findPack(ctx context.Context, res *resolver, group, name string) (*arm.Resource, core.ID, resourceType, error) {
-	all, t, err := listPacks(ctx, res, group)
+func findPack(ctx context.Context, res *resolver, group, name string) (resolved, error) {
+	all, err := listPacks(ctx, res, group)
 	if err != nil {
-		return nil, core.ID{}, t, err
+		return resolved{}, err
 	}
-	r, id, err := pick(all, "recipe pack", name, "radial recipe-pack list", hasNameOrID)
-	return r, id, t, err
+	return res.pick(ctx, all, "recipe pack", name, "radial recipe-pack list", hasNameOrID)
 }
 
 func packCreate(f *factory, group *string) *cobra.Command {
@@ -105,14 +104,10 @@ An environment of Radius.Core uses a pack when its recipePacks name it.`,
 			if err != nil {
 				return err
 			}
-			all, _ := body.Properties["recipes"].(map[string]any)
-			if all == nil {
-				all = map[string]any{}
-			}
+			all := setup.Object(body.Properties, "recipes")
 			if err := addPackRecipes(ctx, cp.names, all, recipes, plain); err != nil {
 				return err
 			}
-			body.Properties["recipes"] = all
 			id := groupOrDefault(*group).Resource(packType, args[0])
 			r, err := cp.write(ctx, id, t.version(), *body, "writing the recipe pack")
 			if err != nil {
@@ -154,7 +149,7 @@ func packDelete(f *factory, group *string) *cobra.Command {
 		Long: `Deletes a recipe pack. One that environments name is refused, with the list of them; --cascade takes it out
 of those first. What its recipes have made stays, and is still deleted with its resources.`,
 		RunE: f.connected(func(ctx context.Context, cp *controlPlane, args []string) error {
-			r, id, t, err := findPack(ctx, cp.names, *group, args[0])
+			r, err := findPack(ctx, cp.names, *group, args[0])
 			if err != nil {
 				return err
 			}
@@ -163,11 +158,11 @@ of those first. What its recipes have made stays, and is still deleted with its 
 				return err
 			}
 			if cascade {
-				if err := releasePack(ctx, cp, id); err != nil {
+				if err := releasePack(ctx, cp, r.id); err != nil {
 					return err
 				}
 			}
-			return cp.removeWith(ctx, removal{id: id, version: t.version(), what: what, yes: true})
+			return cp.removeWith(ctx, removal{id: r.id, version: r.version, what: what, yes: true})
 		}),
 	}
 	confirmFlag(c, &yes)
@@ -198,7 +193,11 @@ func releasePack(ctx context.Context, cp *controlPlane, pack core.ID) error {
 		if err != nil {
 			return err
 		}
-		err = cp.updateEnvironment(ctx, id, func(env *arm.Resource) bool {
+		t, err := cp.names.typeNamed(ctx, id.Type())
+		if err != nil {
+			return err
+		}
+		err = setup.Change(ctx, cp.api, id, t.version(), func(env *arm.Resource) bool {
 			list, _ := env.Properties["recipePacks"].([]any)
 			left := slices.DeleteFunc(slices.Clone(list), func(ref any) bool { return names(*env, ref) })
 			env.Properties["recipePacks"] = left

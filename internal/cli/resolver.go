@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/spf13/cobra"
+
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/cli/setup"
 	"github.com/radial-project/radial/internal/client"
@@ -136,31 +138,31 @@ func (res *resolver) listKind(ctx context.Context, kind coreKind, group string) 
 
 // findKind finds one application or environment by name or id. A name that lives in several groups has to be
 // told apart.
-func (res *resolver) findKind(ctx context.Context, kind coreKind, group, name string) (*arm.Resource, core.ID, error) {
+func (res *resolver) findKind(ctx context.Context, kind coreKind, group, name string) (resolved, error) {
 	all, err := res.listKind(ctx, kind, group)
 	if err != nil {
-		return nil, core.ID{}, err
+		return resolved{}, err
 	}
 	listCommand := "radial " + kind.command + " list"
 	if group != anyGroup {
 		listCommand += " -g " + group
 	}
-	r, id, err := pick(all, kind.noun, name, listCommand, hasNameOrID)
+	r, err := res.pick(ctx, all, kind.noun, name, listCommand, hasNameOrID)
 	if kind == environmentKind && core.IsCode(err, core.CodeNotFound) {
 		if switched, _ := res.switchedTo(); switched != "" && strings.EqualFold(switched, name) {
-			return nil, core.ID{}, core.Errorf(core.CodeNotFound, "environment %q of group %q, which radial env switch chose, does not exist any more: choose another one so, or none by radial env switch --unset",
+			return resolved{}, core.Errorf(core.CodeNotFound, "environment %q of group %q, which radial env switch chose, does not exist any more: choose another one so, or none by radial env switch --unset",
 				nameIn(name), groupIn(name))
 		}
 	}
-	return r, id, err
+	return r, err
 }
 
 // target is the resource that TYPE NAME, or an id alone, means.
 func (res *resolver) target(ctx context.Context, group string, args []string) (core.ID, resourceType, error) {
 	if len(args) == 1 {
-		id, err := core.ParseID(args[0])
-		if err != nil || !id.IsResource() {
-			return core.ID{}, resourceType{}, usagef("%q alone is not the id of a resource: name it as TYPE NAME, or by its whole id", args[0])
+		id, err := parseResourceID(args[0])
+		if err != nil {
+			return id, resourceType{}, err
 		}
 		t, err := res.typeNamed(ctx, id.Type())
 		return id, t, err
@@ -177,12 +179,37 @@ func (res *resolver) target(ctx context.Context, group string, args []string) (c
 	if err != nil {
 		return core.ID{}, t, err
 	}
-	_, id, err := pick(all, t.Name, args[1], "radial resource list "+t.Name, hasName)
-	return id, t, err
+	r, err := res.pick(ctx, all, t.Name, args[1], "radial resource list "+t.Name, hasName)
+	return r.id, t, err
+}
+
+func parseResourceID(arg string) (core.ID, error) {
+	id, err := core.ParseID(arg)
+	if err != nil || !id.IsResource() {
+		return core.ID{}, usagef("%q alone is not the id of a resource: name it as TYPE NAME, or by its whole id", arg)
+	}
+	return id, nil
+}
+
+// checkTarget is the PreRunE of commands that take TYPE NAME or an id. It refuses a bad id without a control plane.
+func checkTarget(_ *cobra.Command, args []string) (err error) {
+	if len(args) == 1 {
+		_, err = parseResourceID(args[0])
+	}
+	return err
+}
+
+// resolved is a resource that was found by name, with the id and the API version to address it by.
+type resolved struct {
+	*arm.Resource
+	id      core.ID
+	version string
 }
 
 // pick returns the only resource that matches a name. The error for a missing one refers to listCommand.
-func pick(all []arm.Resource, noun, name, listCommand string, matches func(arm.Resource, string) bool) (*arm.Resource, core.ID, error) {
+func (res *resolver) pick(ctx context.Context, all []arm.Resource, noun, name, listCommand string,
+	matches func(arm.Resource, string) bool,
+) (resolved, error) {
 	var found *arm.Resource
 	var ids []string
 	for _, r := range all {
@@ -192,12 +219,16 @@ func pick(all []arm.Resource, noun, name, listCommand string, matches func(arm.R
 	}
 	switch len(ids) {
 	case 0:
-		return nil, core.ID{}, notFound(noun, name, names(all), listCommand)
+		return resolved{}, notFound(noun, name, names(all), listCommand)
 	case 1:
 		id, err := core.ParseID(found.ID)
-		return found, id, err
+		if err != nil {
+			return resolved{}, err
+		}
+		t, err := res.typeNamed(ctx, id.Type())
+		return resolved{Resource: found, id: id, version: t.version()}, err
 	}
-	return nil, core.ID{}, usagef("more than one %s is called %q: say which by --group, or by its id:\n  %s", noun, name, strings.Join(ids, "\n  "))
+	return resolved{}, usagef("more than one %s is called %q: say which by --group, or by its id:\n  %s", noun, name, strings.Join(ids, "\n  "))
 }
 
 func hasName(r arm.Resource, name string) bool { return strings.EqualFold(r.Name, name) }

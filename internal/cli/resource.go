@@ -34,11 +34,11 @@ func resourceList(f *factory) *cobra.Command {
 				return application != "" && !strings.EqualFold(nameIn(text(r.Properties, "application")), application) ||
 					environment != "" && !strings.EqualFold(nameIn(text(r.Properties, "environment")), environment)
 			})
-			t := table{columns: []string{"RESOURCE", "TYPE", "GROUP", "STATE"}, empty: "There are no such resources."}
+			t := newTable("RESOURCE", "TYPE", "GROUP", "STATE")
 			for _, r := range all {
-				t.rows = append(t.rows, []string{r.Name, r.Type, groupIn(r.ID), state(r)})
+				t.add(r.Name, r.Type, groupIn(r.ID), state(r))
 			}
-			return f.term.show(view{data: orEmpty(all), table: t})
+			return showList(f.term, all, t, "There are no such resources.")
 		}),
 	}
 	c.Flags().StringVarP(&group, "group", "g", "", "resource group (all groups unless set)")
@@ -100,6 +100,7 @@ func resourceShow(f *factory) *cobra.Command {
 	var group string
 	c := &cobra.Command{
 		Use: "show TYPE NAME | ID", Aliases: []string{"get"}, Short: "Show a resource", Args: cobra.RangeArgs(1, 2),
+		PreRunE: checkTarget,
 		RunE: f.connected(func(ctx context.Context, cp *controlPlane, args []string) error {
 			id, t, err := cp.names.target(ctx, group, args)
 			if err != nil {
@@ -172,18 +173,18 @@ func setMembership(ctx context.Context, res *resolver, body *arm.Resource, envir
 		}
 	}
 	if environment != "" {
-		_, id, err := res.findKind(ctx, environmentKind, anyGroup, environment)
+		r, err := res.findKind(ctx, environmentKind, anyGroup, environment)
 		if err != nil {
 			return err
 		}
-		body.Properties["environment"] = id.String()
+		body.Properties["environment"] = r.id.String()
 	}
 	if application != "" {
-		_, id, err := res.findKind(ctx, applicationKind, anyGroup, application)
+		r, err := res.findKind(ctx, applicationKind, anyGroup, application)
 		if err != nil {
 			return err
 		}
-		body.Properties["application"] = id.String()
+		body.Properties["application"] = r.id.String()
 	}
 	return nil
 }
@@ -193,6 +194,7 @@ func resourceDelete(f *factory) *cobra.Command {
 	var yes bool
 	c := &cobra.Command{
 		Use: "delete TYPE NAME | ID", Aliases: []string{"rm"}, Short: "Delete a resource and what its recipe made", Args: cobra.RangeArgs(1, 2),
+		PreRunE: checkTarget,
 		RunE: f.connected(func(ctx context.Context, cp *controlPlane, args []string) error {
 			id, t, err := cp.names.target(ctx, group, args)
 			if err != nil {

@@ -34,11 +34,11 @@ func providerList(f *factory) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			t := table{columns: []string{"RESOURCE PROVIDER", "TYPES"}, empty: "There are no resource providers."}
+			t := newTable("RESOURCE PROVIDER", "TYPES")
 			for _, p := range all {
-				t.rows = append(t.rows, []string{p.Name, strings.Join(sortedKeys(p.ResourceTypes), ",")})
+				t.add(p.Name, strings.Join(sortedKeys(p.ResourceTypes), ","))
 			}
-			return f.term.show(view{data: orEmpty(all), table: t})
+			return showList(f.term, all, t, "There are no resource providers.")
 		}),
 	}
 }

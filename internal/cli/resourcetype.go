@@ -41,7 +41,7 @@ func typeList(f *factory) *cobra.Command {
 func typeTable(all []resourceType, empty string) table {
 	t := table{columns: []string{"TYPE", "API VERSIONS", "CAPABILITIES"}, empty: empty}
 	for _, one := range all {
-		t.rows = append(t.rows, []string{one.Name, strings.Join(one.versions(), ","), strings.Join(one.Capabilities, ",")})
+		t.add(one.Name, strings.Join(one.versions(), ","), strings.Join(one.Capabilities, ","))
 	}
 	return t
 }
@@ -71,7 +71,7 @@ type property struct {
 }
 
 func typeText(t resourceType) string {
-	out := fields([2]string{"Type", t.Name}, [2]string{"Description", t.Description}, [2]string{"Capabilities", strings.Join(t.Capabilities, ", ")}, [2]string{"Default version", t.DefaultAPIVersion})
+	out := fields("Type", t.Name, "Description", t.Description, "Capabilities", strings.Join(t.Capabilities, ", "), "Default version", t.DefaultAPIVersion)
 	for _, v := range t.versions() {
 		out += "\nAPI version " + v + "\n"
 		var schema struct {
@@ -82,10 +82,10 @@ func typeText(t resourceType) string {
 			out += "  (no schema: any properties)\n"
 			continue
 		}
-		rows := table{columns: []string{"PROPERTY", "TYPE", "", "DESCRIPTION"}}
+		rows := newTable("PROPERTY", "TYPE", "", "DESCRIPTION")
 		for _, name := range sortedKeys(schema.Properties) {
 			p := schema.Properties[name]
-			rows.rows = append(rows.rows, []string{name, cmp.Or(p.Type, "any"), p.marks(slices.Contains(schema.Required, name)), firstLine(p.Description)})
+			rows.add(name, cmp.Or(p.Type, "any"), p.marks(slices.Contains(schema.Required, name)), firstLine(p.Description))
 		}
 		out += "  " + strings.ReplaceAll(strings.TrimRight(rows.String(), "\n"), "\n", "\n  ") + "\n"
 	}

@@ -86,11 +86,11 @@ func roleList(f *factory) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			t := table{columns: []string{"PRINCIPAL", "ROLE", "SCOPE", "CLUSTER", "NAME"}, empty: "There are no role assignments: radial role assign makes one."}
+			t := newTable("PRINCIPAL", "ROLE", "SCOPE", "CLUSTER", "NAME")
 			for _, a := range all {
-				t.rows = append(t.rows, []string{a.Principal, a.Role, a.Scope, a.Cluster, a.Name})
+				t.add(a.Principal, a.Role, a.Scope, a.Cluster, a.Name)
 			}
-			return f.term.show(view{data: orEmpty(all), table: t})
+			return showList(f.term, all, t, "There are no role assignments: radial role assign makes one.")
 		}),
 	}
 	c.Flags().StringVarP(&group, "group", "g", "", "only those in this resource group")

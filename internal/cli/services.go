@@ -218,8 +218,8 @@ provider.`,
 			if v.Status != nil {
 				storage = storageText(v.Status.ObjectStorage, "object storage")
 			}
-			return f.term.show(view{data: v, text: fields([2]string{"Service", v.Name}, [2]string{"Project", v.Project}, [2]string{"Image", v.Spec.Image}, [2]string{"Status", v.status()},
-				[2]string{"Detail", v.detail()}, [2]string{"Instances", v.instances()}, [2]string{"Object storage", storage}, [2]string{"Generation", strconv.FormatInt(v.Generation, 10)})})
+			return f.term.show(view{data: v, text: fields("Service", v.Name, "Project", v.Project, "Image", v.Spec.Image, "Status", v.status(),
+				"Detail", v.detail(), "Instances", v.instances(), "Object storage", storage, "Generation", strconv.FormatInt(v.Generation, 10))})
 		},
 	}
 	projectFlag(f, c, &project, "service")
@@ -236,11 +236,11 @@ func servicesList(f *factory) *cobra.Command {
 			if err := callProjectAPI(c.Context(), f, http.MethodGet, "/services/"+project, nil, nil, &list); err != nil {
 				return err
 			}
-			t := table{columns: []string{"SERVICE", "STATUS", "READY", "GENERATION", "IMAGE", "DETAIL"}, empty: "The project has no services: radial services apply makes one."}
+			t := newTable("SERVICE", "STATUS", "READY", "GENERATION", "IMAGE", "DETAIL")
 			for _, v := range list.Value {
-				t.rows = append(t.rows, []string{v.Name, v.status(), v.instances(), strconv.FormatInt(v.Generation, 10), v.Spec.Image, v.detail()})
+				t.add(v.Name, v.status(), v.instances(), strconv.FormatInt(v.Generation, 10), v.Spec.Image, v.detail())
 			}
-			return f.term.show(view{data: orEmpty(list.Value), table: t})
+			return showList(f.term, list.Value, t, "The project has no services: radial services apply makes one.")
 		},
 	}
 	projectFlag(f, c, &project, "service")

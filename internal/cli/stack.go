@@ -278,12 +278,12 @@ func stackList(f *factory) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			t := table{columns: []string{"STACK", "GROUP", "STATE", "RESOURCES", "ON UNMANAGE", "DENIED"}, empty: "There are no stacks: radial stack apply makes one."}
+			t := newTable("STACK", "GROUP", "STATE", "RESOURCES", "ON UNMANAGE", "DENIED")
 			for _, w := range all {
 				p := w.Properties
-				t.rows = append(t.rows, []string{w.Name, groupIn(w.ID), p.ProvisioningState, fmt.Sprint(len(p.Resources)), string(p.Unmanage.Resources), string(p.Deny.Mode)})
+				t.add(w.Name, groupIn(w.ID), p.ProvisioningState, fmt.Sprint(len(p.Resources)), string(p.Unmanage.Resources), string(p.Deny.Mode))
 			}
-			return f.term.show(view{data: orEmpty(all), table: t})
+			return showList(f.term, all, t, "There are no stacks: radial stack apply makes one.")
 		},
 	}
 	o.addBackendFlags(c)

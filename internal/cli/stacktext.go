@@ -85,12 +85,12 @@ func stackText(w arm.Stack) string {
 	if p.Error != nil {
 		reason = p.Error.Message
 	}
-	out := fields([2]string{"Name", w.Name}, [2]string{"Group", groupIn(w.ID)}, [2]string{"State", p.ProvisioningState}, [2]string{"Error", reason},
-		[2]string{"Description", p.Description}, [2]string{"Action on unmanage", string(p.Unmanage.Resources)}, [2]string{"Denied to others", deny},
-		[2]string{"Deployment", nameIn(p.DeploymentID)}, [2]string{"Duration", p.Duration})
+	out := fields("Name", w.Name, "Group", groupIn(w.ID), "State", p.ProvisioningState, "Error", reason,
+		"Description", p.Description, "Action on unmanage", string(p.Unmanage.Resources), "Denied to others", deny,
+		"Deployment", nameIn(p.DeploymentID), "Duration", p.Duration)
 	t := table{columns: []string{"MANAGED RESOURCE", "SCOPE", "STATUS", "DENIED"}, empty: "It manages nothing."}
 	for _, r := range p.Resources {
-		t.rows = append(t.rows, []string{r.ID, scopeOf(r), r.Status, r.DenyStatus})
+		t.add(r.ID, scopeOf(r), r.Status, r.DenyStatus)
 	}
 	return out + t.String()
 }

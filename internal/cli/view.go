@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"slices"
 	"strings"
 	"unicode/utf8"
 
@@ -32,6 +33,16 @@ type table struct {
 	footer string
 }
 
+func newTable(columns ...string) table { return table{columns: columns} }
+
+func (t *table) add(cells ...string) { t.rows = append(t.rows, cells) }
+
+// showList shows items to programs, and their table to people, or the sentence empty if there are none.
+func showList[T any](term *terminal, items []T, t table, empty string) error {
+	t.empty = empty
+	return term.show(view{data: orEmpty(items), table: t})
+}
+
 // show writes a view to standard output in the form that was asked for.
 func (term *terminal) show(v view) error {
 	switch term.output {
@@ -45,11 +56,11 @@ func (term *terminal) show(v view) error {
 		_, err = term.Out.Write(b)
 		return err
 	}
-	if v.text != "" {
-		_, err := io.WriteString(term.Out, printable(strings.TrimRight(v.text, "\n")+"\n"))
-		return err
+	text := strings.TrimRight(v.text, "\n") + "\n"
+	if v.text == "" {
+		text = v.table.String()
 	}
-	_, err := io.WriteString(term.Out, printable(v.table.String()))
+	_, err := io.WriteString(term.Out, printable(text))
 	return err
 }
 
@@ -77,10 +88,7 @@ func (t table) String() string {
 	for _, line := range lines {
 		var row strings.Builder
 		for i, cell := range line {
-			row.WriteString(cell)
-			if i < len(line)-1 {
-				row.WriteString(strings.Repeat(" ", widths[i]-utf8.RuneCountInString(cell)+2))
-			}
+			fmt.Fprintf(&row, "%-*s  ", widths[i], cell)
 		}
 		b.WriteString(strings.TrimRight(row.String(), " ") + "\n")
 	}
@@ -95,16 +103,16 @@ func (term *terminal) done(data any, format string, args ...any) error {
 	return term.show(view{data: data, text: fmt.Sprintf(format, args...)})
 }
 
-// fields is a text of "name: value" lines with the values under each other; empty values are left out.
-func fields(pairs ...[2]string) string {
+// fields turns alternating names and values into aligned "name: value" lines. Empty values are left out.
+func fields(pairs ...string) string {
 	width := 0
-	for _, p := range pairs {
+	for p := range slices.Chunk(pairs, 2) {
 		if p[1] != "" {
 			width = max(width, len(p[0]))
 		}
 	}
 	var b strings.Builder
-	for _, p := range pairs {
+	for p := range slices.Chunk(pairs, 2) {
 		if p[1] != "" {
 			fmt.Fprintf(&b, "%s:%s  %s\n", p[0], strings.Repeat(" ", width-len(p[0])), p[1])
 		}
@@ -123,13 +131,13 @@ func (term *terminal) showResource(r *arm.Resource) error {
 		owner = fmt.Sprintf("%s %s/%s in cluster %s", o.Kind, o.Namespace, o.Name, o.Cluster)
 	}
 	out := fields(
-		[2]string{"Name", r.Name},
-		[2]string{"Type", r.Type},
-		[2]string{"Group", groupIn(r.ID)},
-		[2]string{"State", state(*r)},
-		[2]string{"Application", nameIn(text(r.Properties, "application"))},
-		[2]string{"Environment", nameIn(text(r.Properties, "environment"))},
-		[2]string{"Stands for", owner},
+		"Name", r.Name,
+		"Type", r.Type,
+		"Group", groupIn(r.ID),
+		"State", state(*r),
+		"Application", nameIn(text(r.Properties, "application")),
+		"Environment", nameIn(text(r.Properties, "environment")),
+		"Stands for", owner,
 	)
 	if len(rest) > 0 {
 		b, err := document.MarshalYAML(rest)
@@ -165,19 +173,14 @@ func capital(s string) string {
 
 // text is the value at a path of properties, "" where there is none.
 func text(properties map[string]any, path ...string) string {
-	for i, p := range path {
-		v, ok := properties[p]
-		if !ok || v == nil {
-			return ""
-		}
-		if i == len(path)-1 {
-			return fmt.Sprint(v)
-		}
-		if properties, ok = v.(map[string]any); !ok {
+	var v any = properties
+	for _, name := range path {
+		object, _ := v.(map[string]any)
+		if v = object[name]; v == nil {
 			return ""
 		}
 	}
-	return ""
+	return fmt.Sprint(v)
 }
 
 // nameIn is the name of the resource that an id names, the text itself where it is none.

@@ -162,8 +162,8 @@ func retry(ctx context.Context, f func() error) error {
 // Register puts a recipe into an environment's properties; false when nothing changes: the place is taken and
 // replace is not set, or what is there is the same.
 func Register(env *arm.Resource, r Registration, replace bool) bool {
-	all := object(env.Properties, "recipes")
-	ofType := object(all, keyOf(all, r.ResourceType))
+	all := Object(env.Properties, "recipes")
+	ofType := Object(all, keyOf(all, r.ResourceType))
 	have, taken := ofType[r.Name].(map[string]any)
 	if taken && (!replace || reflect.DeepEqual(TemplateOf(have), TemplateOf(r.entry()))) {
 		return false
@@ -174,9 +174,9 @@ func Register(env *arm.Resource, r Registration, replace bool) bool {
 
 // Unregister takes a recipe out; false when it was not there.
 func Unregister(env *arm.Resource, resourceType, name string) bool {
-	all := object(env.Properties, "recipes")
+	all := Object(env.Properties, "recipes")
 	key := keyOf(all, resourceType)
-	ofType := object(all, key)
+	ofType := Object(all, key)
 	_, there := ofType[name]
 	delete(ofType, name)
 	if len(ofType) == 0 {
@@ -195,8 +195,8 @@ func keyOf(recipes map[string]any, resourceType string) string {
 	return resourceType
 }
 
-// object returns the object under key, which it makes when it is missing.
-func object(in map[string]any, key string) map[string]any {
+// Object returns the object under key, which it makes when it is missing.
+func Object(in map[string]any, key string) map[string]any {
 	if o, ok := in[key].(map[string]any); ok {
 		return o
 	}
