@@ -95,13 +95,16 @@ RADIAL_CONTEXT or RADIAL_DIR, else to the current context (see radial login), el
 	flags.StringVar(&f.context, "context", "", "control plane to use, as radial login named it (RADIAL_CONTEXT, else the current one)")
 	flags.StringVar(&f.server, "server", "", "base URL of the control plane (RADIAL_SERVER)")
 	flags.StringVar(&f.dir, "dir", "", "state directory of developer mode (RADIAL_DIR, else ~/.radial)")
-	flags.DurationVar(&o.timeout, "timeout", 0, "give up waiting after this time, such as 5m (0: never, which is the default except for radial wait)")
+	flags.DurationVar(&o.timeout, "timeout", 0,
+		"give up waiting after this time, such as 5m (0: never, which is the default except for radial wait)")
 	root.SetFlagErrorFunc(func(c *cobra.Command, err error) error {
 		return usagef("%w (%s --help lists the flags)", err, c.CommandPath())
 	})
-	root.AddCommand(devCommand(f), initCommand(f), deployCommand(f), stackCommand(f), environmentCommand(f), groupCommand(f), applicationCommand(f),
+	root.AddCommand(devCommand(f), initCommand(f), deployCommand(f), stackCommand(f), environmentCommand(f),
+		groupCommand(f), applicationCommand(f),
 		resourceCommand(f), resourceTypeCommand(f), recipeCommand(f), resourceProviderCommand(f), recipePackCommand(f), operationCommand(f),
-		waitCommand(f), installationCommand(f), organizationsCommand(f), projectsCommand(f), servicesCommand(f), roleCommand(f), keysetCommand(f), auditCommand(f), serverCommand(f), versionCommand(f))
+		waitCommand(f), installationCommand(f), organizationsCommand(f), projectsCommand(f), servicesCommand(f),
+		roleCommand(f), keysetCommand(f), auditCommand(f), serverCommand(f), versionCommand(f))
 	root.AddCommand(login.Commands(f.getenv, func(data any, text string, columns []string, rows [][]string) error {
 		return f.term.show(view{data: data, text: text, table: table{columns: columns, rows: rows}})
 	})...)

@@ -86,7 +86,8 @@ func runDeploy(ctx context.Context, f *factory, file string, o deployOptions) er
 		return err
 	}
 	if o.noWait {
-		return f.term.done(begun, "Deployment %s has begun: radial operation logs --follow %s shows how it goes.", id.Name(), begun.Properties.Operation)
+		return f.term.done(begun, "Deployment %s has begun: radial operation logs --follow %s shows how it goes.",
+			id.Name(), begun.Properties.Operation)
 	}
 	if _, err := cp.followSteps(ctx, begun.Properties.Operation, "deploying "+id.Name(), id.Name()); err != nil {
 		return err
@@ -184,7 +185,9 @@ func scopeText(s *arm.Scope) string {
 	return strings.TrimSpace(s.Type + " " + cmp.Or(s.ID, s.Fingerprint))
 }
 
-var changeSigns = map[string]string{"Create": "+", "Delete": "-", "Modify": "~", "NoChange": "=", "Ignore": "*", "Deploy": "!", "Unsupported": "?"}
+var changeSigns = map[string]string{
+	"Create": "+", "Delete": "-", "Modify": "~", "NoChange": "=", "Ignore": "*", "Deploy": "!", "Unsupported": "?",
+}
 
 func whatIfDeployment(ctx context.Context, cp *controlPlane, id core.ID, body json.RawMessage) error {
 	stop := cp.term.working("comparing")

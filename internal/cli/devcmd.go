@@ -74,7 +74,8 @@ radial dev stop ends it. A start on a directory from before goes on with its sta
 	c.Flags().BoolVarP(&detach, "detach", "d", false, "return when everything is ready")
 	c.Flags().IntVar(&o.Port, "port", 0, "port of the control plane (0: the one from before, or a free one)")
 	c.Flags().StringVar(&o.Node, "node", dev.NodeFake, "what runs the pods: fake (they become Ready, no process runs) or real (needs root)")
-	c.Flags().StringArrayVar(&o.RegistryMirrors, "registry-mirror", nil, "`REGISTRY=URL` from which the real node pulls that registry's images (may be repeated)")
+	c.Flags().StringArrayVar(&o.RegistryMirrors, "registry-mirror", nil,
+		"`REGISTRY=URL` from which the real node pulls that registry's images (may be repeated)")
 	c.Flags().BoolVar(&detached, "detached", false, "")
 	if err := c.Flags().MarkHidden("detached"); err != nil {
 		panic(err)
@@ -227,7 +228,8 @@ func devStop(f *factory) *cobra.Command {
 			if !ran {
 				return f.term.done(map[string]any{"dir": dir, "stopped": false}, "Radial is not running on %s.", dir)
 			}
-			return f.term.done(map[string]any{"dir": dir, "stopped": true}, "Stopped. The state stays in %[1]s: radial dev start --dir %[1]s goes on with it.", dir)
+			return f.term.done(map[string]any{"dir": dir, "stopped": true},
+				"Stopped. The state stays in %[1]s: radial dev start --dir %[1]s goes on with it.", dir)
 		},
 	}
 }

@@ -16,9 +16,12 @@ import (
 )
 
 func environmentCommand(f *factory) *cobra.Command {
-	c := &cobra.Command{Use: "env", Aliases: []string{"environment", "environments", "envs"}, Short: "Environments: where applications go, and who may use them"}
+	c := &cobra.Command{
+		Use: "env", Aliases: []string{"environment", "environments", "envs"}, Short: "Environments: where applications go, and who may use them",
+	}
 	group := c.PersistentFlags().StringP("group", "g", "", "resource group (any for what exists, default for what is created)")
-	c.AddCommand(environmentList(f, group), environmentShow(f, group), environmentCreate(f, group), environmentUpdate(f, group), environmentDelete(f, group), environmentSwitch(f, group))
+	c.AddCommand(environmentList(f, group), environmentShow(f, group), environmentCreate(f, group), environmentUpdate(f, group),
+		environmentDelete(f, group), environmentSwitch(f, group))
 	return c
 }
 
@@ -79,7 +82,8 @@ gives: a name means that namespace of cluster local, CLUSTER/NAME one of another
 			if err != nil {
 				return err
 			}
-			return f.term.done(r, "Environment %q created in group %q. Register recipes with radial recipe register -e %s.", args[0], id.Group(), args[0])
+			return f.term.done(r, "Environment %q created in group %q. Register recipes with radial recipe register -e %s.",
+				args[0], id.Group(), args[0])
 		}),
 	}
 	c.Flags().StringVarP(&namespace, "namespace", "n", "", "namespace for what recipes make (the environment's name unless set)")
@@ -117,7 +121,8 @@ func environmentUpdate(f *factory, group *string) *cobra.Command {
 			if names := allowed(*after); len(names) > 0 {
 				who = strings.Join(names, ", ")
 			}
-			return f.term.done(after, "Environment %q: objects may use it from %s; recipes make theirs in namespace %s.", args[0], who, computeNamespace(*after))
+			return f.term.done(after, "Environment %q: objects may use it from %s; recipes make theirs in namespace %s.",
+				args[0], who, computeNamespace(*after))
 		},
 	}
 	c.Flags().StringVarP(&namespace, "namespace", "n", "", "namespace for what recipes make")
@@ -159,7 +164,8 @@ environment.`,
 				return err
 			}
 			return cp.removeWith(ctx, removal{
-				id: r.id, version: r.version, what: fmt.Sprintf("environment %q", r.id.Name()), cascade: cascade, yes: yes, users: countMembers(cp.names, plane, core.ID{}, r.id),
+				id: r.id, version: r.version, what: fmt.Sprintf("environment %q", r.id.Name()), cascade: cascade, yes: yes,
+				users: countMembers(cp.names, plane, core.ID{}, r.id),
 			})
 		}),
 	}

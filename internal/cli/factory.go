@@ -136,10 +136,12 @@ func (f *factory) serverURL() (string, error) {
 		return url, nil
 	}
 	if named {
-		return "", core.Errorf(core.CodeUnavailable, "Radial is not running on %[1]s: start it with radial dev start --dir %[1]s --detach%[2]s", dir, f.overriddenContextHint())
+		return "", core.Errorf(core.CodeUnavailable, "Radial is not running on %[1]s: start it with radial dev start --dir %[1]s --detach%[2]s",
+			dir, f.overriddenContextHint())
 	}
 	return "", core.Errorf(core.CodeUnavailable,
-		"no server: set RADIAL_DIR or RADIAL_SERVER to one that runs, or start one here with radial dev start --detach; radial login signs in to an installed one")
+		"no server: set RADIAL_DIR or RADIAL_SERVER to one that runs, or start one here with radial dev start --detach; "+
+			"radial login signs in to an installed one")
 }
 
 // overriddenContextHint ends an error about RADIAL_DIR with the way to the current context, if there is one.

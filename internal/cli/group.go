@@ -40,7 +40,8 @@ func groupCommand(f *factory) *cobra.Command {
 	create := &cobra.Command{
 		Use: "create NAME", Short: "Create a resource group", Args: cobra.ExactArgs(1),
 		RunE: f.connected(func(ctx context.Context, cp *controlPlane, args []string) error {
-			r, err := cp.write(ctx, core.GroupID(args[0]), setup.GroupVersion, arm.Resource{Location: "global", Properties: map[string]any{}}, "creating the group")
+			r, err := cp.write(ctx, core.GroupID(args[0]), setup.GroupVersion, arm.Resource{Location: "global", Properties: map[string]any{}},
+				"creating the group")
 			if err != nil {
 				return err
 			}
@@ -59,7 +60,8 @@ first.`,
 			}
 			id := core.GroupID(r.Name)
 			return cp.removeWith(ctx, removal{
-				id: id, version: setup.GroupVersion, what: fmt.Sprintf("group %q", r.Name), cascade: cascade, yes: yes, users: countMembers(cp.names, id, core.ID{}, core.ID{}),
+				id: id, version: setup.GroupVersion, what: fmt.Sprintf("group %q", r.Name), cascade: cascade, yes: yes,
+				users: countMembers(cp.names, id, core.ID{}, core.ID{}),
 			})
 		}),
 	}

@@ -51,7 +51,8 @@ func withLoginHint(c *cobra.Command, err error) error {
 	if c.Name() != "login" || !errors.As(err, new(x509.UnknownAuthorityError)) {
 		return err
 	}
-	return fmt.Errorf("%w; give the server's certificate authority with --ca-file (the chart publishes it in ConfigMap radial-server-tls-ca), "+
+	return fmt.Errorf("%w; give the server's certificate authority with --ca-file (the chart publishes it in ConfigMap "+
+		"radial-server-tls-ca), "+
 		"or an issuer's with --oidc-ca-file", err)
 }
 

@@ -51,8 +51,10 @@ Running it again changes nothing that is as it should be, and no recipe that som
 		},
 	}
 	o.cluster.add(c)
-	c.Flags().StringVar(&o.recipesDir, "recipes-dir", "", "folder for the local recipes' templates (recipes/ in the state directory unless set)")
-	c.Flags().StringVar(&o.registry, "recipe-registry", "", "push the local recipes' templates below this HOST/REPOSITORY and register them from there")
+	c.Flags().StringVar(&o.recipesDir, "recipes-dir", "",
+		"folder for the local recipes' templates (recipes/ in the state directory unless set)")
+	c.Flags().StringVar(&o.registry, "recipe-registry", "",
+		"push the local recipes' templates below this HOST/REPOSITORY and register them from there")
 	c.Flags().BoolVar(&o.plainHTTP, "plain-http", false, "speak to that registry without TLS")
 	c.Flags().BoolVar(&o.skipRecipes, "skip-recipes", false, "register no recipes")
 	return c
@@ -64,7 +66,8 @@ func runInit(ctx context.Context, f *factory, o initOptions) error {
 	}
 	cp, err := f.connect()
 	if core.IsCode(err, core.CodeUnavailable) {
-		return fmt.Errorf("%w. For a control plane in the cluster, first run helm install and the radial login that it prints (docs/operate.md)", err)
+		return fmt.Errorf("%w. For a control plane in the cluster, first run helm install and the radial login that it prints "+
+			"(docs/operate.md)", err)
 	}
 	if err != nil {
 		return err
@@ -135,23 +138,28 @@ func (d initialised) text() string {
 	if n := counts["unchanged"]; n > 0 {
 		fmt.Fprintf(&b, "  %s unchanged\n", count(n, "object"))
 	}
-	fmt.Fprintf(&b, "Control plane %s:\n  group %s %s\n  environment %s %s\n", d.Server, setup.DefaultName, was(d.Group), setup.DefaultName, was(d.Environment))
+	fmt.Fprintf(&b, "Control plane %s:\n  group %s %s\n  environment %s %s\n", d.Server, setup.DefaultName, was(d.Group),
+		setup.DefaultName, was(d.Environment))
 	for _, r := range d.Recipes {
 		fmt.Fprintf(&b, "  recipe %s for %s registered\n", r.Name, r.ResourceType)
 	}
 	if d.needsRegistry {
-		b.WriteString("  no recipes added, because this control plane reads no files: add them with radial init --recipe-registry HOST/REPOSITORY\n")
+		b.WriteString("  no recipes added, because this control plane reads no files: " +
+			"add them with radial init --recipe-registry HOST/REPOSITORY\n")
 	} else if len(d.Recipes) == 0 {
 		b.WriteString("  recipes as before\n")
 	}
 	if d.Chart.Controller {
-		fmt.Fprintf(&b, "\nHelm release %s in namespace %s runs the controller.\nNext: annotate a Deployment or apply a Recipe (docs/getting-started.md).\n",
+		fmt.Fprintf(&b, "\nHelm release %s in namespace %s runs the controller.\nNext: "+
+			"annotate a Deployment or apply a Recipe (docs/getting-started.md).\n",
 			d.Chart.Release, d.Chart.Namespace)
 		return b.String()
 	}
-	fmt.Fprintf(&b, "\nNext: run the controller against both, as ServiceAccount %s/%s (docs/getting-started.md):\n  radial-controller --kubeconfig FILE --server %s\n",
+	fmt.Fprintf(&b, "\nNext: run the controller against both, as ServiceAccount %s/%s (docs/getting-started.md):\n  "+
+		"radial-controller --kubeconfig FILE --server %s\n",
 		d.Chart.Namespace, installation.ControllerAccount, cmp.Or(d.Server, "URL"))
-	fmt.Fprintf(&b, "Or let the chart run it, as release %s in that namespace, and then run radial init again (docs/operate.md).\n", d.Chart.Release)
+	fmt.Fprintf(&b, "Or let the chart run it, as release %s in that namespace, and then run radial init again (docs/operate.md).\n",
+		d.Chart.Release)
 	return b.String()
 }
 

@@ -78,7 +78,8 @@ func waitObject[T any](ctx context.Context, k *kubernetesFlags, gvr schema.Group
 	objects := dyn.Resource(gvr).Namespace(namespace)
 	if _, err := objects.Get(ctx, name, metav1.GetOptions{}); err != nil {
 		if apierrors.IsNotFound(err) {
-			return w, core.Errorf(core.CodeNotFound, "%s %s/%s does not exist in cluster %s (-n names another namespace)", kind, namespace, name, cfg.Host)
+			return w, core.Errorf(core.CodeNotFound, "%s %s/%s does not exist in cluster %s (-n names another namespace)",
+				kind, namespace, name, cfg.Host)
 		}
 		return w, fmt.Errorf("cannot read %s %s/%s: %w", kind, namespace, name, err)
 	}
@@ -157,7 +158,8 @@ func deploymentStands(d *appsv1.Deployment) (done bool, stands string, err error
 	case !adopted(d.Annotations) && ready != nil && ready.Status == metav1.ConditionFalse: // a misspelt annotation
 		return fail("%s: %s", ready.Reason, ready.Message)
 	case !adopted(d.Annotations):
-		return fail("it is not adopted: annotate it with %s: 'true' or with a connection, or use kubectl rollout status", radapp.AnnotationEnabled)
+		return fail("it is not adopted: annotate it with %s: 'true' or with a connection, or use kubectl rollout status",
+			radapp.AnnotationEnabled)
 	case ready == nil || status.ObservedHash != radapp.ObservedHash(d.Annotations, d.Spec.Template):
 		return false, "the controller has not seen it as it is now; is a radial-controller running for this cluster?", nil
 	case ready.Status != metav1.ConditionTrue && status.Phrase == radapp.PhraseFailed:
@@ -179,7 +181,8 @@ func deploymentStands(d *appsv1.Deployment) (done bool, stands string, err error
 		wanted = *d.Spec.Replicas
 	}
 	at := d.Status
-	if at.ObservedGeneration < d.Generation || at.UpdatedReplicas < wanted || at.Replicas > at.UpdatedReplicas || at.AvailableReplicas < at.UpdatedReplicas {
+	if at.ObservedGeneration < d.Generation || at.UpdatedReplicas < wanted || at.Replicas > at.UpdatedReplicas ||
+		at.AvailableReplicas < at.UpdatedReplicas {
 		return false, fmt.Sprintf("rolling out: %d of %d pods are new, %d available", at.UpdatedReplicas, wanted, at.AvailableReplicas), nil
 	}
 	return true, ready.Message, nil

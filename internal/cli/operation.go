@@ -24,7 +24,8 @@ func operationCommand(f *factory) *cobra.Command {
 func operationList(f *factory) *cobra.Command {
 	var q client.OperationQuery
 	c := &cobra.Command{
-		Use: "list [TYPE NAME | ID]", Aliases: []string{"ls"}, Short: "List operations, of one resource or of all, the latest first", Args: cobra.MaximumNArgs(2),
+		Use: "list [TYPE NAME | ID]", Aliases: []string{"ls"}, Short: "List operations, of one resource or of all, the latest first",
+		Args: cobra.MaximumNArgs(2),
 		Long: `Lists operations, the one accepted last first: those that run and those that ended not long ago (seven
 days unless the control plane is told otherwise).`,
 		PreRunE: checkTarget,

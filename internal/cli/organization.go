@@ -70,7 +70,8 @@ func organizationsList(f *factory) *cobra.Command {
 			for _, o := range list.Value {
 				t.add(o.ID, o.DisplayName, o.Role, ownersOf(o))
 			}
-			return showList(f.term, list.Value, t, "You are in no organization: an owner of one, or an administrator of the platform, can make you a member.")
+			return showList(f.term, list.Value, t,
+				"You are in no organization: an owner of one, or an administrator of the platform, can make you a member.")
 		},
 	}
 }
@@ -130,7 +131,8 @@ func membersCommand(f *factory) *cobra.Command {
 			return f.term.show(view{data: orEmpty(all.Value), table: memberTable(all.Value)})
 		},
 	}
-	c.AddCommand(list, memberChange(f, "add ORGANIZATION PRINCIPAL", "Make somebody a member", http.MethodPost), memberChange(f, "set ORGANIZATION PRINCIPAL", "Give a member another role", http.MethodPut),
+	c.AddCommand(list, memberChange(f, "add ORGANIZATION PRINCIPAL", "Make somebody a member", http.MethodPost),
+		memberChange(f, "set ORGANIZATION PRINCIPAL", "Give a member another role", http.MethodPut),
 		memberChange(f, "remove ORGANIZATION PRINCIPAL", "Take somebody out of an organization", http.MethodDelete))
 	return c
 }
@@ -139,7 +141,8 @@ func memberChange(f *factory, use, short, method string) *cobra.Command {
 	var role string
 	c := &cobra.Command{
 		Use: use, Short: short, Args: cobra.ExactArgs(2),
-		Example: "  radial organizations members " + strings.ReplaceAll(strings.ReplaceAll(use, "ORGANIZATION", "acme"), "PRINCIPAL", "user:bob@example.com"),
+		Example: "  radial organizations members " + strings.ReplaceAll(strings.ReplaceAll(use, "ORGANIZATION", "acme"),
+			"PRINCIPAL", "user:bob@example.com"),
 		PreRunE: checkName("organization"),
 		RunE: func(c *cobra.Command, args []string) error {
 			kind, name, err := principalOf(args[1])

@@ -131,7 +131,8 @@ func deployParameters(ctx context.Context, f *factory, t *template.Template, o p
 		}
 	}
 	if len(missing) > 0 {
-		return g, usagef("the template has no default for %s: give each a value by -p NAME=VALUE or -p NAME=@FILE, or all of them by -p @FILE", strings.Join(missing, ", "))
+		return g, usagef("the template has no default for %s: give each a value by -p NAME=VALUE or -p NAME=@FILE, or all of them by -p @FILE",
+			strings.Join(missing, ", "))
 	}
 	return g, nil
 }
@@ -217,7 +218,8 @@ func parametersFile(f *factory, file string, g *given) error {
 // externalInput answers what a compiled parameters file asks of where it is used.
 func externalInput(getenv func(string) string, name string, d template.InputDefinition) (any, error) {
 	if !strings.EqualFold(d.Kind, "sys.envVar") {
-		return nil, core.Errorf(core.CodeInvalidTemplate, "the external input %q is of kind %q: sys.envVar (a variable of the environment) is what can be read here", name, d.Kind)
+		return nil, core.Errorf(core.CodeInvalidTemplate,
+			"the external input %q is of kind %q: sys.envVar (a variable of the environment) is what can be read here", name, d.Kind)
 	}
 	variable, _ := d.Config.(string)
 	if o, ok := d.Config.(map[string]any); ok {
@@ -225,7 +227,8 @@ func externalInput(getenv func(string) string, name string, d template.InputDefi
 	}
 	v := getenv(variable)
 	if v == "" {
-		return nil, core.Errorf(core.CodeInvalidTemplate, "the external input %q is the environment variable %s, which is not set", name, variable)
+		return nil, core.Errorf(core.CodeInvalidTemplate, "the external input %q is the environment variable %s, which is not set",
+			name, variable)
 	}
 	return v, nil
 }

@@ -182,7 +182,8 @@ their values are set there.`,
 				return err
 			}
 			var shown projectShown
-			if err := callProjectAPI(c.Context(), f, http.MethodPut, "/projects/"+project+"/secrets/"+args[0], nil, map[string]any{"entries": entries}, &shown); err != nil {
+			if err := callProjectAPI(c.Context(), f, http.MethodPut, "/projects/"+project+"/secrets/"+args[0], nil,
+				map[string]any{"entries": entries}, &shown); err != nil {
 				return err
 			}
 			for _, sec := range shown.Secrets {

@@ -20,8 +20,11 @@ type recipeOptions struct{ environment, group string }
 
 func recipeCommand(f *factory) *cobra.Command {
 	o := &recipeOptions{}
-	c := &cobra.Command{Use: "recipe", Aliases: []string{"recipes"}, Short: "Recipes: what provisions the resources of a type in an environment"}
-	c.PersistentFlags().StringVarP(&o.environment, "environment", "e", "", "environment, by name or id (the one in use, see radial env switch; else default)")
+	c := &cobra.Command{
+		Use: "recipe", Aliases: []string{"recipes"}, Short: "Recipes: what provisions the resources of a type in an environment",
+	}
+	c.PersistentFlags().StringVarP(&o.environment, "environment", "e", "",
+		"environment, by name or id (the one in use, see radial env switch; else default)")
 	c.PersistentFlags().StringVarP(&o.group, "group", "g", "", "resource group of the environment (any unless set)")
 	c.AddCommand(recipeList(f, o), recipeShow(f, o), recipeRegister(f, o), recipeUnregister(f, o), recipePublish(f))
 	return c
@@ -59,7 +62,8 @@ func environmentForRecipes(ctx context.Context, res *resolver, o *recipeOptions)
 	}
 	env, err := res.findKind(ctx, environmentKind, o.group, name)
 	if err == nil && !strings.EqualFold(env.id.Type(), setup.EnvironmentType) {
-		return env, usagef("environment %q is a %s: its recipes are in the recipe packs that it names, not in itself (radial resource show %s)", env.Name, env.id.Type(), env.id)
+		return env, usagef("environment %q is a %s: its recipes are in the recipe packs that it names, not in itself (radial resource show %s)",
+			env.Name, env.id.Type(), env.id)
 	}
 	return env, err
 }
@@ -95,7 +99,9 @@ func recipeShow(f *factory, o *recipeOptions) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			pairs := []string{"Name", r.Name, "Type", r.ResourceType, "Environment", env.Name, "Kind", r.Kind, "Template", r.Path, "Version", r.Version}
+			pairs := []string{
+				"Name", r.Name, "Type", r.ResourceType, "Environment", env.Name, "Kind", r.Kind, "Template", r.Path, "Version", r.Version,
+			}
 			if r.PlainHTTP {
 				pairs = append(pairs, "Plain HTTP", "yes")
 			}
@@ -134,7 +140,8 @@ func oneRecipe(ctx context.Context, res *resolver, env *arm.Resource, of, name s
 	case len(found) == 1:
 		return found[0], nil
 	case len(found) == 0 && of != "":
-		return registered{}, core.Errorf(core.CodeNotFound, "environment %q has no recipe %q for %s (radial recipe list -e %s shows what there is)", env.Name, name, of, env.Name)
+		return registered{}, core.Errorf(core.CodeNotFound,
+			"environment %q has no recipe %q for %s (radial recipe list -e %s shows what there is)", env.Name, name, of, env.Name)
 	case len(found) == 0:
 		return registered{}, notFound("recipe", name, names, "radial recipe list -e "+env.Name)
 	}
@@ -142,7 +149,8 @@ func oneRecipe(ctx context.Context, res *resolver, env *arm.Resource, of, name s
 	for _, r := range found {
 		types = append(types, r.ResourceType)
 	}
-	return registered{}, usagef("recipe %q is registered for more than one type: say which with --resource-type, of %s", name, strings.Join(types, ", "))
+	return registered{}, usagef("recipe %q is registered for more than one type: say which with --resource-type, of %s",
+		name, strings.Join(types, ", "))
 }
 
 func recipeRegister(f *factory, o *recipeOptions) *cobra.Command {
@@ -164,7 +172,7 @@ mode a file:// URL.`,
 				return err
 			}
 			t.Parameters = map[string]any{}
-			if err := assign("parameter", t.Parameters, parameters); err != nil {
+			if err := assign("parameters", t.Parameters, parameters); err != nil {
 				return err
 			}
 			env, err := environmentForRecipes(ctx, cp.names, o)
@@ -203,7 +211,9 @@ func recipeUnregister(f *factory, o *recipeOptions) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			err = setup.Change(ctx, cp.api, env.id, setup.CoreVersion, func(env *arm.Resource) bool { return setup.Unregister(env, r.ResourceType, r.Name) })
+			err = setup.Change(ctx, cp.api, env.id, setup.CoreVersion, func(env *arm.Resource) bool {
+				return setup.Unregister(env, r.ResourceType, r.Name)
+			})
 			if err != nil {
 				return err
 			}

@@ -17,7 +17,9 @@ import (
 const packType = "Radius.Core/recipePacks"
 
 func recipePackCommand(f *factory) *cobra.Command {
-	c := &cobra.Command{Use: "recipe-pack", Aliases: []string{"recipe-packs"}, Short: "Recipe packs: recipes that environments of Radius.Core share"}
+	c := &cobra.Command{
+		Use: "recipe-pack", Aliases: []string{"recipe-packs"}, Short: "Recipe packs: recipes that environments of Radius.Core share",
+	}
 	group := c.PersistentFlags().StringP("group", "g", "", "resource group (any for what exists, default for what is created)")
 	c.AddCommand(packList(f, group), packShow(f, group), packCreate(f, group), packDelete(f, group))
 	return c
@@ -81,7 +83,8 @@ func packCreate(f *factory, group *string) *cobra.Command {
 	var recipes []string
 	var plain bool
 	c := &cobra.Command{
-		Use: "create NAME", Aliases: []string{"apply"}, Short: "Create a recipe pack, or replace the one that has the name", Args: cobra.ExactArgs(1),
+		Use: "create NAME", Aliases: []string{"apply"}, Short: "Create a recipe pack, or replace the one that has the name",
+		Args: cobra.ExactArgs(1),
 		Long: `Creates a recipe pack from --recipe TYPE=TEMPLATE, or from the properties in a file (JSON or YAML), which can
 say more of each recipe: parameters, and the names of outputs. Both together add up.
 
@@ -113,7 +116,8 @@ An environment of Radius.Core uses a pack when its recipePacks name it.`,
 			if err != nil {
 				return err
 			}
-			return f.term.done(r, "Recipe pack %q is there, with %s. An environment uses it when its recipePacks name %s.", args[0], count(len(all), "recipe"), r.ID)
+			return f.term.done(r, "Recipe pack %q is there, with %s. An environment uses it when its recipePacks name %s.",
+				args[0], count(len(all), "recipe"), r.ID)
 		},
 	}
 	c.Flags().StringVarP(&file, "file", "f", "", "file with the properties, - for standard input")

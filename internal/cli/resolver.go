@@ -150,7 +150,8 @@ func (res *resolver) findKind(ctx context.Context, kind coreKind, group, name st
 	r, err := res.pick(ctx, all, kind.noun, name, listCommand, hasNameOrID)
 	if kind == environmentKind && core.IsCode(err, core.CodeNotFound) {
 		if switched, _ := res.switchedTo(); switched != "" && strings.EqualFold(switched, name) {
-			return resolved{}, core.Errorf(core.CodeNotFound, "environment %q of group %q, which radial env switch chose, does not exist any more: choose another one so, or none by radial env switch --unset",
+			return resolved{}, core.Errorf(core.CodeNotFound, "environment %q of group %q, which radial env switch chose, "+
+				"does not exist any more: choose another one so, or none by radial env switch --unset",
 				nameIn(name), groupIn(name))
 		}
 	}
@@ -228,7 +229,8 @@ func (res *resolver) pick(ctx context.Context, all []arm.Resource, noun, name, l
 		t, err := res.typeNamed(ctx, id.Type())
 		return resolved{Resource: found, id: id, version: t.version()}, err
 	}
-	return resolved{}, usagef("more than one %s is called %q: say which by --group, or by its id:\n  %s", noun, name, strings.Join(ids, "\n  "))
+	return resolved{}, usagef("more than one %s is called %q: say which by --group, or by its id:\n  %s", noun, name,
+		strings.Join(ids, "\n  "))
 }
 
 func hasName(r arm.Resource, name string) bool { return strings.EqualFold(r.Name, name) }
@@ -281,7 +283,8 @@ func (res *resolver) oneOperation(ctx context.Context, name string) (arm.Operati
 	if !core.IsCode(err, core.CodeNotFound) {
 		return op, err
 	}
-	err = core.Errorf(core.CodeNotFound, "operation %q does not exist, or ended too long ago (radial operation list shows what there is)", name)
+	err = core.Errorf(core.CodeNotFound,
+		"operation %q does not exist, or ended too long ago (radial operation list shows what there is)", name)
 	const shortest, longest = 4, 36
 	if len(name) < shortest || len(name) >= longest {
 		return op, err

@@ -147,7 +147,8 @@ of a whole resource, and from --set, which wins. --environment and --application
 			}
 			id := groupOrDefault(group).Resource(t.Name, args[1])
 			r, err := cp.write(ctx, id, t.version(), body, fmt.Sprintf("provisioning %s (%s)", args[1], t.Name))
-			if core.IsCode(err, core.CodeInvalidContent) && body.Properties["environment"] == nil && strings.Contains(err.Error(), "environment: is required") {
+			if core.IsCode(err, core.CodeInvalidContent) && body.Properties["environment"] == nil &&
+				strings.Contains(err.Error(), "environment: is required") {
 				return fmt.Errorf("%w (say which by --environment NAME, or by radial env switch NAME once for all commands)", err)
 			}
 			if err != nil {
@@ -159,7 +160,8 @@ of a whole resource, and from --set, which wins. --environment and --application
 	c.Flags().StringVarP(&group, "group", "g", "", "resource group (default unless set)")
 	c.Flags().StringVarP(&file, "file", "f", "", "file with the properties, - for standard input")
 	c.Flags().StringArrayVar(&set, "set", nil, "one property, as path=value; the value may be JSON (may be repeated)")
-	c.Flags().StringVarP(&environment, "environment", "e", "", "environment to belong to, by name or id (the one that radial env switch chose, where no application is named)")
+	c.Flags().StringVarP(&environment, "environment", "e", "",
+		"environment to belong to, by name or id (the one that radial env switch chose, where no application is named)")
 	c.Flags().StringVarP(&application, "application", "a", "", "application to belong to, by name or id")
 	return c
 }

@@ -12,7 +12,9 @@ import (
 )
 
 func resourceProviderCommand(f *factory) *cobra.Command {
-	c := &cobra.Command{Use: "resource-provider", Aliases: []string{"resource-providers"}, Short: "Resource providers: the namespaces of resource types"}
+	c := &cobra.Command{
+		Use: "resource-provider", Aliases: []string{"resource-providers"}, Short: "Resource providers: the namespaces of resource types",
+	}
 	c.AddCommand(providerList(f), providerShow(f), providerCreate(f), providerDelete(f))
 	return c
 }
@@ -58,7 +60,8 @@ func providerShow(f *factory) *cobra.Command {
 
 func providerCreate(f *factory) *cobra.Command {
 	return registerCommand(f, &cobra.Command{
-		Use: "create -f MANIFEST", Aliases: []string{"apply"}, Short: "Register a resource provider with all types of a manifest", Args: cobra.NoArgs,
+		Use: "create -f MANIFEST", Aliases: []string{"apply"}, Short: "Register a resource provider with all types of a manifest",
+		Args: cobra.NoArgs,
 		Long: `Registers the namespace of a manifest (YAML or JSON) with all of its types, like radial resource-type create.
 The whole manifest is checked before anything is sent.`,
 	})
@@ -67,7 +70,8 @@ The whole manifest is checked before anything is sent.`,
 func providerDelete(f *factory) *cobra.Command {
 	var yes, cascade bool
 	c := &cobra.Command{
-		Use: "delete NAMESPACE", Aliases: []string{"rm"}, Short: "Take a resource provider of your own out, with its types", Args: cobra.ExactArgs(1),
+		Use: "delete NAMESPACE", Aliases: []string{"rm"}, Short: "Take a resource provider of your own out, with its types",
+		Args: cobra.ExactArgs(1),
 		Long: `Takes a resource provider out, with all of its types. One whose types have resources is refused, with the
 list of them; --cascade deletes those first, with what their recipes made.`,
 		RunE: f.connected(func(ctx context.Context, cp *controlPlane, args []string) error {

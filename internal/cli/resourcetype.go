@@ -71,7 +71,8 @@ type property struct {
 }
 
 func typeText(t resourceType) string {
-	out := fields("Type", t.Name, "Description", t.Description, "Capabilities", strings.Join(t.Capabilities, ", "), "Default version", t.DefaultAPIVersion)
+	out := fields("Type", t.Name, "Description", t.Description, "Capabilities", strings.Join(t.Capabilities, ", "),
+		"Default version", t.DefaultAPIVersion)
 	for _, v := range t.versions() {
 		out += "\nAPI version " + v + "\n"
 		var schema struct {
@@ -124,7 +125,8 @@ const providers = "System.Resources/resourceProviders"
 
 func typeCreate(f *factory) *cobra.Command {
 	return registerCommand(f, &cobra.Command{
-		Use: "create -f MANIFEST [TYPE]", Aliases: []string{"apply"}, Short: "Register resource types from a manifest", Args: cobra.MaximumNArgs(1),
+		Use: "create -f MANIFEST [TYPE]", Aliases: []string{"apply"}, Short: "Register resource types from a manifest",
+		Args: cobra.MaximumNArgs(1),
 		Long: `Registers the types of a manifest (YAML or JSON): all of them, or the one that is named. A type that is
 registered already is replaced. The whole manifest is checked before anything is sent.
 
@@ -173,7 +175,8 @@ those first, with what their recipes made.`,
 			namespace, short, _ := strings.Cut(t.Name, "/")
 			id := below(plane.Resource(providers, namespace), "resourceTypes", short)
 			return cp.removeWith(ctx, removal{
-				id: id, version: setup.GroupVersion, what: fmt.Sprintf("resource type %q", t.Name), cascade: cascade, yes: yes, users: countOfTypes(cp.names, t),
+				id: id, version: setup.GroupVersion, what: fmt.Sprintf("resource type %q", t.Name), cascade: cascade, yes: yes,
+				users: countOfTypes(cp.names, t),
 			})
 		}),
 	}
@@ -235,7 +238,8 @@ func forcible(err error) error {
 // location last, since it lists the others.
 func registerEach(ctx context.Context, cp *controlPlane, m *manifest.Manifest, types []string, force bool) error {
 	send := func(id core.ID, properties map[string]any) error {
-		a, err := cp.api.Put(ctx, id, setup.GroupVersion, arm.Resource{Location: "global", Properties: properties}, client.Precondition{Force: force})
+		a, err := cp.api.Put(ctx, id, setup.GroupVersion, arm.Resource{Location: "global", Properties: properties},
+			client.Precondition{Force: force})
 		if err != nil {
 			return err
 		}
@@ -249,7 +253,8 @@ func registerEach(ctx context.Context, cp *controlPlane, m *manifest.Manifest, t
 	for _, name := range types {
 		t := m.Types[name]
 		id := below(namespace, "resourceTypes", name)
-		if err := send(id, map[string]any{"capabilities": orEmpty(t.Capabilities), "defaultApiVersion": t.Default(), "description": t.Description}); err != nil {
+		err := send(id, map[string]any{"capabilities": orEmpty(t.Capabilities), "defaultApiVersion": t.Default(), "description": t.Description})
+		if err != nil {
 			return err
 		}
 		versions := map[string]any{}

@@ -19,7 +19,9 @@ import (
 const assignmentType = "System.Authorization/roleAssignments"
 
 // principalKinds are how a principal is written, and how the wire calls its kind.
-var principalKinds = map[string]string{"user": "user", "group": "group", "serviceaccount": "serviceAccount", "sa": "serviceAccount", "namespace": "namespace"}
+var principalKinds = map[string]string{
+	"user": "user", "group": "group", "serviceaccount": "serviceAccount", "sa": "serviceAccount", "namespace": "namespace",
+}
 
 func roleCommand(f *factory) *cobra.Command {
 	c := &cobra.Command{

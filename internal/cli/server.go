@@ -30,7 +30,8 @@ since one process uses a file at a time) or a PostgreSQL database (whose control
 }
 
 func storeFlag(c *cobra.Command, name *string) {
-	c.Flags().StringVar(name, "store", "", "the store: sqlite:FILE or postgres://... (RADIAL_STORE, which keeps a password off the command line)")
+	c.Flags().StringVar(name, "store", "",
+		"the store: sqlite:FILE or postgres://... (RADIAL_STORE, which keeps a password off the command line)")
 }
 
 // storeAddress is the store of --store, else of RADIAL_STORE.
@@ -86,7 +87,8 @@ A store of an older release is brought forward by this: back it up with the rele
 			if err := newFile(to, write); err != nil {
 				return err
 			}
-			return f.term.done(stored{Store: a.String(), File: to, Summary: sum}, "Backed up %s to %s: %s, sha256 %s.", a, to, contents(sum.Records), sum.SHA256)
+			return f.term.done(stored{Store: a.String(), File: to, Summary: sum}, "Backed up %s to %s: %s, sha256 %s.", a,
+				to, contents(sum.Records), sum.SHA256)
 		},
 	}
 	storeFlag(c, &named)
@@ -172,7 +174,8 @@ clusters. Operations that were under way when the backup was made are taken up a
 				return err
 			}
 			return f.term.done(stored{Store: a.String(), File: from, Summary: sum},
-				"Restored %s of %s into %s. A control plane that starts on it needs the key of the old one.", contents(sum.Records), sum.Time.Local().Format(time.DateTime), a)
+				"Restored %s of %s into %s. A control plane that starts on it needs the key of the old one.", contents(sum.Records),
+				sum.Time.Local().Format(time.DateTime), a)
 		},
 	}
 	storeFlag(c, &named)

@@ -30,7 +30,10 @@ func storageText(o *v1alpha1.ObjectStorageStatus, what string) string {
 	if o == nil {
 		return ""
 	}
-	out := map[string]string{"Waiting": "waiting", "Provisioned": "provisioned", "Recovered": "recovered existing bucket", "Supplied": "supplied", "Failed": what + " provisioning failed"}[string(o.Phase)]
+	out := map[string]string{
+		"Waiting": "waiting", "Provisioned": "provisioned", "Recovered": "recovered existing bucket", "Supplied": "supplied",
+		"Failed": what + " provisioning failed",
+	}[string(o.Phase)]
 	if out == "" {
 		out = strings.ToLower(string(o.Phase))
 	}
@@ -79,7 +82,8 @@ func servicesCommand(f *factory) *cobra.Command {
 		Long: `A service is described by a document in YAML or JSON and run by the operator in the namespace of its project.`,
 	}
 	c.AddCommand(servicesApply(f), servicesGet(f), servicesList(f), servicesDelete(f),
-		servicesChange(f, "pause", "Keep a service at no instances", "paused"), servicesChange(f, "resume", "Let a paused service run again", "resumed"),
+		servicesChange(f, "pause", "Keep a service at no instances", "paused"),
+		servicesChange(f, "resume", "Let a paused service run again", "resumed"),
 		servicesChange(f, "restart", "Replace the instances of a service", "being restarted"))
 	return c
 }

@@ -77,9 +77,11 @@ func (o *stackOptions) input(c *cobra.Command) {
 	flags.StringVarP(&o.file, "file", "f", "", "the template, - for standard input")
 	o.deploy.addFlags(c)
 	o.unmanageFlag(c, "delete")
-	flags.StringVar(&o.deny, "deny-settings-mode", "none", "what others may not do to managed objects of Kubernetes: none, denyDelete or denyWriteAndDelete")
+	flags.StringVar(&o.deny, "deny-settings-mode", "none",
+		"what others may not do to managed objects of Kubernetes: none, denyDelete or denyWriteAndDelete")
 	flags.StringSliceVar(&o.principals, "deny-settings-excluded-principals", nil, "users and groups that may all the same")
-	flags.StringSliceVar(&o.actions, "deny-settings-excluded-actions", nil, "what everybody may, as <group>/<Kind>/<write or delete>; each part may be *")
+	flags.StringSliceVar(&o.actions, "deny-settings-excluded-actions", nil,
+		"what everybody may, as <group>/<Kind>/<write or delete>; each part may be *")
 	flags.StringVar(&o.description, "description", "", "what the stack is for")
 	o.credentialsFlag(c)
 	required(c, "file")
@@ -94,7 +96,9 @@ func (o *stackOptions) unmanageFlag(c *cobra.Command, value string) {
 }
 
 func (o *stackOptions) credentialsFlag(c *cobra.Command) {
-	c.Flags().StringSliceVar(&o.credentials, "credentials-env", nil, "`variable` of the environment with the kubeConfig of a cluster (UserOwned) that the template does not name any more; as FINGERPRINT=VARIABLE where there are several; as EXTENSION.ENTRY=VARIABLE with a secret entry of an extension's configuration")
+	c.Flags().StringSliceVar(&o.credentials, "credentials-env", nil, "`variable` of the environment with the kubeConfig of a "+
+		"cluster (UserOwned) that the template does not name any more; as FINGERPRINT=VARIABLE where there are several; "+
+		"as EXTENSION.ENTRY=VARIABLE with a secret entry of an extension's configuration")
 }
 
 // readCredentials reads what reaches clusters from the environment: on a command line it could be seen.
@@ -167,7 +171,8 @@ func sayAction(term *terminal, a stack.Action) {
 		fmt.Fprintln(term.Err, "Action on unmanage: detach. What the template no longer names is let go, and stays.")
 		return
 	}
-	fmt.Fprintln(term.Err, "Action on unmanage: delete. What the template no longer names is deleted (--action-on-unmanage detach lets it go).")
+	fmt.Fprintln(term.Err,
+		"Action on unmanage: delete. What the template no longer names is deleted (--action-on-unmanage detach lets it go).")
 }
 
 // beginStack reads what a run is asked for and where, and says the action.
@@ -187,7 +192,8 @@ func beginStack(ctx context.Context, f *factory, o stackOptions) (stackInput, st
 func stackApply(f *factory) *cobra.Command {
 	var o stackOptions
 	c := &cobra.Command{
-		Use: "apply NAME -f TEMPLATE", Aliases: []string{"create", "update"}, Short: "Make a stack what a template says", Args: cobra.ExactArgs(1),
+		Use: "apply NAME -f TEMPLATE", Aliases: []string{"create", "update"}, Short: "Make a stack what a template says",
+		Args: cobra.ExactArgs(1),
 		Long: `Deploys a template as a stack, and then deletes what the stack manages and the template no longer names:
 dependants first, with the identity that each object had when it was made. When the deployment fails nothing
 is deleted. What cannot be deleted stays managed, and the next run tries again.`,
@@ -227,7 +233,8 @@ func stackError(w arm.Stack, err error) error {
 		return nil
 	}
 	e := *core.AsError(supplied(err))
-	e.Message = fmt.Sprintf("stack %s %s: %s", w.Name, endedAsState(cmp.Or(w.Properties.ProvisioningState, string(stack.StateFailed))), e.Message)
+	e.Message = fmt.Sprintf("stack %s %s: %s", w.Name,
+		endedAsState(cmp.Or(w.Properties.ProvisioningState, string(stack.StateFailed))), e.Message)
 	return &e
 }
 

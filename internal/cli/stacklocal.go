@@ -37,7 +37,8 @@ func (o *localFlags) add(c *cobra.Command) {
 	c.Flags().BoolVar(&o.local, "local", false, "without a control plane: run in this process, against the cluster of a kubeconfig")
 	o.cluster.add(c)
 	o.extensions.AddOne(c.Flags())
-	c.Flags().StringVar(&o.record, "record", "", "with --local, where records of stacks lie: file:PATH, or the `namespace` of the cluster ("+clusterrecords.DefaultNamespace+")")
+	c.Flags().StringVar(&o.record, "record", "",
+		"with --local, where records of stacks lie: file:PATH, or the `namespace` of the cluster ("+clusterrecords.DefaultNamespace+")")
 }
 
 // unused refuses flags that mean nothing without --local.
@@ -85,7 +86,9 @@ func (o *localFlags) open(f *factory, group string) (stackBackend, error) {
 		}
 		records = clusterrecords.New(clusterrecords.Options{Client: client, Namespace: o.record})
 	}
-	known, err := o.extensions.Open(registry.Options{Alone: true, Log: slog.New(slog.NewTextHandler(f.term.Err, &slog.HandlerOptions{Level: slog.LevelWarn}))})
+	known, err := o.extensions.Open(registry.Options{
+		Alone: true, Log: slog.New(slog.NewTextHandler(f.term.Err, &slog.HandlerOptions{Level: slog.LevelWarn})),
+	})
 	if err != nil {
 		return nil, usagef("%w", err)
 	}
@@ -103,7 +106,8 @@ func (l localStacks) id(name string) core.ID {
 func (l localStacks) watch(name string, in *local.Input) (stop func()) {
 	steps := &stepPrinter{term: l.term, name: name}
 	// Nobody goes on where this process ends.
-	l.term.progress = fmt.Sprintf("what was made until then is of stack %[1]s: radial stack apply %[1]s --local goes on, radial stack delete %[1]s --local takes it away", name)
+	l.term.progress = fmt.Sprintf("what was made until then is of stack %[1]s: radial stack apply %[1]s --local goes on, "+
+		"radial stack delete %[1]s --local takes it away", name)
 	in.Progress = func(e deploy.Event) {
 		raw, err := json.Marshal(e)
 		if err != nil {

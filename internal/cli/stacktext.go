@@ -129,7 +129,10 @@ func deletionQuestion(w arm.Stack) string {
 	return fmt.Sprintf("Delete stack %s?", w.Name)
 }
 
-var stackSigns = map[string]string{stack.ChangeCreate: "+", stack.ChangeDelete: "-", stack.ChangeDetach: ">", stack.ChangeModify: "~", stack.ChangeNone: "=", stack.ChangeOther: "?"}
+var stackSigns = map[string]string{
+	stack.ChangeCreate: "+", stack.ChangeDelete: "-", stack.ChangeDetach: ">", stack.ChangeModify: "~", stack.ChangeNone: "=",
+	stack.ChangeOther: "?",
+}
 
 func stackChangesText(changes []arm.StackChange) string {
 	var b strings.Builder

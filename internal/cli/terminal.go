@@ -105,7 +105,8 @@ func (term *terminal) goesOn() string {
 		return capital(term.progress) + "."
 	}
 	if p := term.waitingFor; p.name != "" {
-		return fmt.Sprintf("The server goes on %[1]s: radial operation show %[2]s tells how it stands, radial operation cancel %[2]s ends it.", p.what, p.name)
+		return fmt.Sprintf("The server goes on %[1]s: radial operation show %[2]s tells how it stands, radial operation cancel %[2]s ends it.",
+			p.what, p.name)
 	}
 	return "What the server had accepted goes on there: radial operation list --live shows it."
 }

@@ -55,38 +55,42 @@ While it waits, it shows the reason on standard error. It gives up after 15 minu
 			return c.Root().PersistentPreRunE(c, args)
 		},
 		RunE: func(c *cobra.Command, args []string) error {
-			var targets []func(context.Context) (waited, error)
-			for _, arg := range args {
-				t, err := waitTarget(f, &k, group, arg)
-				if err != nil {
-					return err
-				}
-				targets = append(targets, t)
-			}
-			all := []waited{}
-			text := ""
-			for i, target := range targets {
-				stop := f.term.working("waiting for " + args[i])
-				w, err := target(c.Context())
-				stop()
-				if err != nil {
-					return err
-				}
-				f.term.progress = ""
-				all = append(all, w)
-				verb := "is "
-				if w.State == string(core.StateSucceeded) {
-					verb = "has "
-				}
-				text += fmt.Sprintf("%s %s%s.\n", w.Name, verb, strings.ToLower(w.State[:1])+w.State[1:])
-			}
-			return f.term.show(view{data: all, text: text})
+			return runWait(c.Context(), f, &k, group, args)
 		},
 	}
 	k.add(c)
 	c.Flags().StringVarP(&k.namespace, "namespace", "n", "", "namespace of Deployments and Recipes (the context's unless set)")
 	c.Flags().StringVarP(&group, "group", "g", "", "resource group of resources named as TYPE/NAME (any unless set)")
 	return c
+}
+
+func runWait(ctx context.Context, f *factory, k *kubernetesFlags, group string, args []string) error {
+	var targets []func(context.Context) (waited, error)
+	for _, arg := range args {
+		t, err := waitTarget(f, k, group, arg)
+		if err != nil {
+			return err
+		}
+		targets = append(targets, t)
+	}
+	all := []waited{}
+	text := ""
+	for i, target := range targets {
+		stop := f.term.working("waiting for " + args[i])
+		w, err := target(ctx)
+		stop()
+		if err != nil {
+			return err
+		}
+		f.term.progress = ""
+		all = append(all, w)
+		verb := "is "
+		if w.State == string(core.StateSucceeded) {
+			verb = "has "
+		}
+		text += fmt.Sprintf("%s %s%s.\n", w.Name, verb, strings.ToLower(w.State[:1])+w.State[1:])
+	}
+	return f.term.show(view{data: all, text: text})
 }
 
 // waitTarget reads KIND/NAME. What cannot be meant is said before anything is waited for.
@@ -223,7 +227,8 @@ func lastFailure(ctx context.Context, cp *controlPlane, id core.ID, st core.Stat
 	}
 	ended := slices.IndexFunc(all, func(op arm.Operation) bool { return core.State(op.Status) == st })
 	if ended < 0 {
-		return core.Errorf(core.CodeInternal, "%s is %s; its operation is too long ago to say why: write it again, or delete it", nameAndType(id.String()), st)
+		return core.Errorf(core.CodeInternal, "%s is %s; its operation is too long ago to say why: write it again, or delete it",
+			nameAndType(id.String()), st)
 	}
 	return fmt.Errorf("%s is %s: %w", nameAndType(id.String()), st, endedAs(all[ended]))
 }

@@ -97,7 +97,8 @@ No secret is kept in the file of contexts; a sign-in is kept beside it, readable
 	f.StringVar(&o.issuer, "oidc-issuer", "", "URL of the OIDC issuer to sign in with")
 	f.StringVar(&o.clientID, "oidc-client-id", "", "client id of Radial's command line there")
 	f.StringVar(&o.oidcCA, "oidc-ca-file", "", "file with authorities for the issuer's certificate")
-	f.StringSliceVar(&o.scopes, "oidc-scopes", nil, "scopes to ask for (default: those of openid, profile, email, groups, offline_access that the issuer supports)")
+	f.StringSliceVar(&o.scopes, "oidc-scopes", nil,
+		"scopes to ask for (default: those of openid, profile, email, groups, offline_access that the issuer supports)")
 	return cmd
 }
 

@@ -47,7 +47,9 @@ func PublishRecipes(ctx context.Context, p *oci.Publisher, repository string, pl
 			path += "@" + digest
 			published[r.File] = path
 		}
-		all = append(all, Registration{ResourceType: r.Type, Name: r.Name, Template: Template{Kind: "template", Path: path, PlainHTTP: plainHTTP}})
+		all = append(all, Registration{
+			ResourceType: r.Type, Name: r.Name, Template: Template{Kind: "template", Path: path, PlainHTTP: plainHTTP},
+		})
 	}
 	return all, nil
 }

@@ -17,7 +17,9 @@ import (
 
 // Token asks the API server for a token of one of Radial's ServiceAccounts. The lifetime is a wish: the server
 // may grant less, and says until when.
-func Token(ctx context.Context, cfg *rest.Config, serviceAccount string, lifetime time.Duration) (token string, expires time.Time, err error) {
+func Token(
+	ctx context.Context, cfg *rest.Config, serviceAccount string, lifetime time.Duration,
+) (token string, expires time.Time, err error) {
 	client, err := kubernetes.NewForConfig(cfg)
 	if err != nil {
 		return "", time.Time{}, err
