@@ -18,11 +18,13 @@ package client
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"math/rand/v2"
 	"net"
 	"net/http"
@@ -35,6 +37,7 @@ import (
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/document"
 	"github.com/radial-project/radial/internal/platform/telemetry"
 )
 
@@ -85,15 +88,11 @@ func New(baseURL string, o Options) *Client {
 			ExpectContinueTimeout: time.Second,
 		}
 	}
-	if o.Timeout == 0 {
-		o.Timeout = 30 * time.Second
-	}
 	if o.Random == nil {
 		o.Random = rand.Float64
 	}
-	if o.UserAgent == "" {
-		o.UserAgent = "radial/" + core.Version
-	}
+	o.Timeout = cmp.Or(o.Timeout, 30*time.Second)
+	o.UserAgent = cmp.Or(o.UserAgent, "radial/"+core.Version)
 	c := &Client{base: base, http: &http.Client{Transport: telemetry.Transport(o.Transport)}, agent: o.UserAgent, timeout: o.Timeout, random: o.Random}
 	// The SDK's pipeline only polls. It does not retry, since every caller here
 	// has a retry of its own, and it is given no credential: the SDK refuses to
@@ -207,9 +206,7 @@ func (c *Client) call(ctx context.Context, method, path string, query url.Values
 	if err != nil {
 		return nil, core.Errorf(core.CodeBadRequest, "%s %s is not a request that can be sent: %w", method, path, err)
 	}
-	for k, v := range header {
-		r.Header[k] = v
-	}
+	maps.Copy(r.Header, header)
 	r.Header.Set("Accept", "application/json")
 	if body != nil {
 		r.Header.Set("Content-Type", "application/json")
@@ -233,6 +230,30 @@ func (c *Client) call(ctx context.Context, method, path string, query url.Values
 	return &answer{Response: resp, body: read}, nil
 }
 
+// decode reads the response's body into out. what names the body in the error.
+func (a *answer) decode(what string, out any) error {
+	if document.Unmarshal(a.body, out) != nil {
+		return core.Errorf(core.CodeInternal, "%s cannot be read: its JSON has another shape than expected", what)
+	}
+	return nil
+}
+
+// fetch sends a request and returns the decoded response. what names the response in errors.
+func fetch[T any](ctx context.Context, c *Client, what, method, path, apiVersion string, body any) (out T, err error) {
+	a, err := c.call(ctx, method, path, version(apiVersion), nil, body)
+	if err == nil {
+		err = a.decode(what, &out)
+	}
+	return out, err
+}
+
+// statusCodes give a code to error responses without a body that has one.
+var statusCodes = map[int]core.Code{
+	401: core.CodeUnauthorized, 403: core.CodeForbidden, 404: core.CodeNotFound, 405: core.CodeMethodNotAllowed,
+	409: core.CodeConflict, 412: core.CodePrecondition,
+	429: core.CodeUnavailable, 502: core.CodeUnavailable, 503: core.CodeUnavailable, 504: core.CodeUnavailable,
+}
+
 // failure turns an error answer into a core.Error.
 func (c *Client) failure(resp *http.Response, body []byte) error {
 	e := decodeError(body)
@@ -245,23 +266,7 @@ func (c *Client) failure(resp *http.Response, body []byte) error {
 		}
 		return e
 	}
-	code := core.CodeInternal
-	switch resp.StatusCode {
-	case 401:
-		code = core.CodeUnauthorized
-	case 403:
-		code = core.CodeForbidden
-	case 404:
-		code = core.CodeNotFound
-	case 405:
-		code = core.CodeMethodNotAllowed
-	case 409:
-		code = core.CodeConflict
-	case 412:
-		code = core.CodePrecondition
-	case 429, 502, 503, 504:
-		code = core.CodeUnavailable
-	}
+	code := cmp.Or(statusCodes[resp.StatusCode], core.CodeInternal)
 	return core.Errorf(code, "%s %s: the server at %s answered %s without an explanation; is it a Radial server?",
 		resp.Request.Method, resp.Request.URL.Path, c.URL(), resp.Status)
 }

@@ -68,7 +68,7 @@ func (c *Client) Poll(ctx context.Context, token string) (done bool, err error) 
 	return done, err
 }
 
-func (c *Client) poll(ctx context.Context, token string) (done bool, retryAfter time.Duration, err error) {
+func (c *Client) poll(ctx context.Context, token string) (done bool, pause time.Duration, err error) {
 	p, err := runtime.NewPollerFromResumeToken[arm.Resource](token, c.pipeline, nil)
 	if err != nil {
 		return false, 0, core.Errorf(core.CodeBadRequest, "the resume token cannot be used: %w", err)
@@ -89,8 +89,7 @@ func (c *Client) poll(ctx context.Context, token string) (done bool, retryAfter 
 		return false, 0, core.Errorf(core.CodeInternal, "the operation's status cannot be read: %w", err)
 	}
 	if !p.Done() {
-		retryAfter, _ = time.ParseDuration(resp.Header.Get("Retry-After") + "s")
-		return false, max(retryAfter, time.Second), nil
+		return false, max(retryAfter(resp.Header), time.Second), nil
 	}
 	body, err := runtime.Payload(resp)
 	if err != nil {
@@ -139,8 +138,8 @@ func (c *Client) Wait(ctx context.Context, token string) error {
 		case time.Since(asked) > time.Second:
 			attempt, pause = 0, 0 // it held the answer: ask again at once
 		}
-		if err := sleep(ctx, pause); err != nil {
-			return err
+		if core.Sleep(ctx, pause) != nil {
+			return ctx.Err()
 		}
 	}
 }
@@ -148,23 +147,6 @@ func (c *Client) Wait(ctx context.Context, token string) error {
 // backoff is the pause before the next attempt: 0.2 s doubling to 10 s, of
 // which a random half is taken off, so that many clients do not return at once.
 func (c *Client) backoff(attempt int) time.Duration {
-	d := 10 * time.Second
-	if attempt < 6 {
-		d = min(d, 200*time.Millisecond<<attempt)
-	}
+	d := core.Backoff{Initial: 200 * time.Millisecond, Max: 10 * time.Second}.Delay(attempt)
 	return d - time.Duration(c.random()*float64(d)/2)
-}
-
-func sleep(ctx context.Context, d time.Duration) error {
-	if d <= 0 {
-		return ctx.Err()
-	}
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-t.C:
-		return nil
-	}
 }

@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"net/http"
@@ -55,15 +56,7 @@ func (c *Client) Operations(ctx context.Context, q OperationQuery) ([]arm.Operat
 // Operation returns one operation. NotFound if the server does not know it, or
 // has forgotten it: ended ones are kept for a time.
 func (c *Client) Operation(ctx context.Context, id string) (arm.Operation, error) {
-	var op arm.Operation
-	a, err := c.call(ctx, http.MethodGet, operationPath(id), version(apiVersionUCP), nil, nil)
-	if err != nil {
-		return op, err
-	}
-	if err := json.Unmarshal(a.body, &op); err != nil {
-		return op, core.Errorf(core.CodeInternal, "operation %s cannot be read: its JSON has another shape than expected", id)
-	}
-	return op, nil
+	return fetch[arm.Operation](ctx, c, "operation "+id, http.MethodGet, operationPath(id), apiVersionUCP, nil)
 }
 
 // Messages returns the log of an operation above after. With wait it is held
@@ -86,10 +79,8 @@ func (c *Client) Messages(ctx context.Context, id string, after int64, wait bool
 		return nil, err
 	}
 	var page arm.Page[arm.OperationMessage]
-	if err := json.Unmarshal(a.body, &page); err != nil {
-		return nil, core.Errorf(core.CodeInternal, "the log of operation %s cannot be read: its JSON has another shape than expected", id)
-	}
-	return page.Value, nil
+	err = a.decode("the log of operation "+id, &page)
+	return page.Value, err
 }
 
 // Cancel asks for the end of an operation. Nobody may wait for it to have
@@ -104,14 +95,8 @@ func (c *Client) Cancel(ctx context.Context, id string) error {
 // stored, sensitive values included, and returns the new operation. Conflict
 // when it succeeded, still runs, or was followed by another one.
 func (c *Client) Retry(ctx context.Context, id string) (op arm.Operation, err error) {
-	a, err := c.call(ctx, http.MethodPost, operationPath(id)+"/retry", version(apiVersionUCP), nil, json.RawMessage("{}"))
-	if err != nil {
-		return op, err
-	}
-	if err := json.Unmarshal(a.body, &op); err != nil {
-		return op, core.Errorf(core.CodeInternal, "the new operation cannot be read: its JSON has another shape than expected")
-	}
-	return op, nil
+	path := operationPath(id) + "/retry"
+	return fetch[arm.Operation](ctx, c, "the new operation", http.MethodPost, path, apiVersionUCP, json.RawMessage("{}"))
 }
 
 // AwaitOperation returns an operation once it has ended, by the server's long
@@ -123,8 +108,8 @@ func (c *Client) AwaitOperation(ctx context.Context, id string) (op arm.Operatio
 		cancel()
 		switch {
 		case err == nil:
-			if err := json.Unmarshal(a.body, &op); err != nil {
-				return op, core.Errorf(core.CodeInternal, "operation %s cannot be read: its JSON has another shape than expected", id)
+			if err := a.decode("operation "+id, &op); err != nil {
+				return op, err
 			}
 			if core.State(op.Status).Terminal() {
 				return op, nil
@@ -132,13 +117,13 @@ func (c *Client) AwaitOperation(ctx context.Context, id string) (op arm.Operatio
 			attempt = 0
 			// A server that does not hold its answers is not asked in a hurry.
 			if a.Header.Get("Preference-Applied") == "" {
-				err = sleep(ctx, max(retryAfter(a.Header), 200*time.Millisecond))
+				err = core.Sleep(ctx, max(retryAfter(a.Header), 200*time.Millisecond))
 			}
 		case ctx.Err() == nil && core.IsCode(err, core.CodeUnavailable):
-			err = sleep(ctx, c.backoff(attempt))
+			err = core.Sleep(ctx, c.backoff(attempt))
 		}
 		if err != nil {
-			return op, err
+			return op, cmp.Or(ctx.Err(), err)
 		}
 	}
 }

@@ -37,7 +37,7 @@ type Precondition struct {
 // version is the query that carries an api-version.
 func version(v string) url.Values {
 	if v == "" {
-		return nil
+		return url.Values{}
 	}
 	return url.Values{"api-version": {v}}
 }
@@ -102,12 +102,13 @@ func (c *Client) Remove(ctx context.Context, id core.ID, apiVersion string, r Re
 	}
 	query := version(apiVersion)
 	if r.Cascade {
-		if query == nil {
-			query = url.Values{}
-		}
 		query.Set("cascade", "true")
 	}
-	a, err := c.call(ctx, http.MethodDelete, id.String(), query, h, nil)
+	return c.delete(ctx, id, query, h, nil)
+}
+
+func (c *Client) delete(ctx context.Context, id core.ID, query url.Values, header http.Header, body any) (*Answer, error) {
+	a, err := c.call(ctx, http.MethodDelete, id.String(), query, header, body)
 	if err != nil {
 		return nil, err
 	}
@@ -185,10 +186,7 @@ func (c *Client) Action(ctx context.Context, id core.ID, action, apiVersion stri
 	if err != nil || out == nil {
 		return err
 	}
-	if err := document.Unmarshal(a.body, out); err != nil {
-		return core.Errorf(core.CodeInternal, "the answer of %s on %s cannot be read: its JSON has another shape than expected", action, id)
-	}
-	return nil
+	return a.decode("the answer of "+action+" on "+id.String(), out)
 }
 
 // Raw sends a request to a path below the base URL and returns the answer's

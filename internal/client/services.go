@@ -26,10 +26,7 @@ func (c *Client) plain(ctx context.Context, method, path string, query url.Value
 	if err != nil || out == nil || len(a.body) == 0 {
 		return a, err
 	}
-	if document.Unmarshal(a.body, out) != nil {
-		return a, core.Errorf(core.CodeInternal, "the answer to %s %s cannot be read: its JSON has another shape than expected", method, path)
-	}
-	return a, nil
+	return a, a.decode("the answer to "+method+" "+path, out)
 }
 
 // held is how long one held question lasts, below the timeout of a call.

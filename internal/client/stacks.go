@@ -3,7 +3,6 @@ package client
 import (
 	"context"
 	"encoding/json"
-	"net/http"
 
 	"github.com/radial-project/radial/internal/core"
 )
@@ -22,15 +21,7 @@ func (c *Client) RemoveStack(ctx context.Context, id core.ID, action string, bod
 	if body != nil {
 		send = body
 	}
-	a, err := c.call(ctx, http.MethodDelete, id.String(), query, nil, send)
-	if err != nil {
-		return nil, err
-	}
-	if a.StatusCode == http.StatusNoContent {
-		return &Answer{Missing: true}, nil
-	}
-	token, err := c.token(a.Response)
-	return &Answer{Token: token}, err
+	return c.delete(ctx, id, query, nil, send)
 }
 
 // Collect reads all pages of a list of items of any shape.

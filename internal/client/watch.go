@@ -43,8 +43,8 @@ func (c *Client) Watch(ctx context.Context, f func(arm.Change), o WatchOptions) 
 		if worked {
 			attempt = 0
 		}
-		if err := sleep(ctx, c.backoff(attempt)); err != nil {
-			return err
+		if core.Sleep(ctx, c.backoff(attempt)) != nil {
+			return ctx.Err()
 		}
 		attempt++
 	}

@@ -1,6 +1,7 @@
 package contexts
 
 import (
+	"cmp"
 	"context"
 	"encoding/base64"
 	"encoding/json"
@@ -58,11 +59,7 @@ func (f *File) SignIn(ctx context.Context, c Context, show func(url, code string
 		return fmt.Errorf("the OIDC issuer %s did not begin the sign-in: %w (the scopes were %s; --oidc-scopes sets others)",
 			s.o.Issuer, plain(err), strings.Join(config.Scopes, ","))
 	}
-	url := device.VerificationURIComplete
-	if url == "" {
-		url = device.VerificationURI
-	}
-	show(url, device.UserCode)
+	show(cmp.Or(device.VerificationURIComplete, device.VerificationURI), device.UserCode)
 	token, err := config.DeviceAccessToken(ctx, device)
 	if err != nil {
 		return fmt.Errorf("the sign-in with %s did not end well: %w", s.o.Issuer, plain(err))
@@ -130,10 +127,7 @@ func (s *signIn) keep(token *oauth2.Token, refresh string) error {
 	if id == "" {
 		return fmt.Errorf("the OIDC issuer %s gave no id token: ask for the scope openid", s.o.Issuer)
 	}
-	if token.RefreshToken != "" {
-		refresh = token.RefreshToken
-	}
-	raw, err := json.Marshal(kept{id, refresh})
+	raw, err := json.Marshal(kept{id, cmp.Or(token.RefreshToken, refresh)})
 	if err != nil {
 		return err
 	}

@@ -14,9 +14,9 @@
 package descriptor
 
 import (
-	"bytes"
 	"encoding/json"
 	"errors"
+	"maps"
 	"reflect"
 
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
@@ -50,23 +50,18 @@ func Parse(text []byte) (arm.ServiceDescriptor, error) {
 // FromProperties reads the service from the properties of a resource, of which
 // the names in besides are others' concern. It refuses what [Parse] does.
 func FromProperties(properties map[string]any, besides ...string) (arm.ServiceSpec, error) {
-	own := make(map[string]any, len(properties))
-	for k, v := range properties {
-		own[k] = v
-	}
+	own := maps.Clone(properties)
 	for _, name := range besides {
 		delete(own, name)
 	}
 	var r reader
-	if v, ok := own[instances]; ok {
-		if _, both := own["resources"]; both {
-			r.fault("resources", "is not known here; it is called "+instances)
-		}
-		delete(own, instances)
-		own["resources"] = v
-	} else if _, ok := own["resources"]; ok {
+	if _, ok := own["resources"]; ok {
 		r.fault("resources", "is not known here; it is called "+instances)
 		delete(own, "resources")
+	}
+	if v, ok := own[instances]; ok {
+		delete(own, instances)
+		own["resources"] = v
 	}
 	s := r.service("", own)
 	return s, r.err("the service")
@@ -78,14 +73,8 @@ const instances = "instances"
 
 // Properties returns the service as properties of a resource.
 func Properties(s arm.ServiceSpec) (map[string]any, error) {
-	raw, err := json.Marshal(s)
+	out, err := document.ToObject(s)
 	if err != nil {
-		return nil, err
-	}
-	out := map[string]any{}
-	d := json.NewDecoder(bytes.NewReader(raw))
-	d.UseNumber()
-	if err := d.Decode(&out); err != nil {
 		return nil, err
 	}
 	if v, ok := out["resources"]; ok {

@@ -119,6 +119,15 @@ func (r *reader) text(at string, v any, most int) string {
 	return s
 }
 
+// matching reads a string and reports the problem unless it matches the pattern.
+func (r *reader) matching(at string, v any, most int, pattern *regexp.Regexp, problem string) string {
+	s := r.text(at, v, most)
+	if s != "" && !pattern.MatchString(s) {
+		r.fault(at, "%s", problem)
+	}
+	return s
+}
+
 // quoteHint helps with YAML's numbers and booleans.
 func quoteHint(v any) string {
 	switch v.(type) {
@@ -230,9 +239,7 @@ func (r *reader) service(at string, v any) arm.ServiceSpec {
 		"exposeObjectStorage":     func(at string, v any) { s.ExposeObjectStorage = r.flag(at, v) },
 		"objectStorageVersioning": func(at string, v any) { s.ObjectStorageVersioning = r.flag(at, v) },
 		"database": func(at string, v any) {
-			if s.Database = r.text(at, v, 63); s.Database != "" && !database.MatchString(s.Database) {
-				r.fault(at, "must be lower-case letters, digits and hyphens")
-			}
+			s.Database = r.matching(at, v, 63, database, "must be lower-case letters, digits and hyphens")
 		},
 		"objectStorageOrigins": func(at string, v any) {
 			r.list(at, v, 64, func(at string, v any) {
@@ -303,9 +310,7 @@ func (r *reader) variable(at string, v any) arm.EnvVar {
 					r.check(at, v1alpha1.ValidateName("secret", ref.Name))
 				},
 				"key": func(at string, v any) {
-					if ref.Key = r.text(at, v, 253); ref.Key != "" && !entry.MatchString(ref.Key) {
-						r.fault(at, "is no entry's name: letters, digits, hyphens, underscores and dots")
-					}
+					ref.Key = r.matching(at, v, 253, entry, "is no entry's name: letters, digits, hyphens, underscores and dots")
 				},
 			}, "name", "key")
 			e.SecretKeyRef = ref
@@ -321,14 +326,10 @@ func (r *reader) resources(at string, v any) *arm.ServiceResources {
 	out := &arm.ServiceResources{}
 	r.object(at, v, map[string]func(string, any){
 		"cpu": func(at string, v any) {
-			if out.CPU = r.text(at, v, 32); out.CPU != "" && !cpu.MatchString(out.CPU) {
-				r.fault(at, "is no amount of CPU, such as \"500m\" or \"2\"")
-			}
+			out.CPU = r.matching(at, v, 32, cpu, "is no amount of CPU, such as \"500m\" or \"2\"")
 		},
 		"memory": func(at string, v any) {
-			if out.Memory = r.text(at, v, 32); out.Memory != "" && !memory.MatchString(out.Memory) {
-				r.fault(at, "is no amount of memory, such as \"256Mi\"")
-			}
+			out.Memory = r.matching(at, v, 32, memory, "is no amount of memory, such as \"256Mi\"")
 		},
 		"autoscaling": func(at string, v any) {
 			a := &arm.Autoscaling{}
