@@ -8,6 +8,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/confine"
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/document"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/template"
 )
@@ -78,7 +79,9 @@ type guarded struct {
 }
 
 // Resolve implements [extension.Resolver].
-func (g guarded) Resolve(ctx context.Context, cache *extension.RunCache, scope extension.Scope, secrets extension.Secrets) (extension.Target, error) {
+func (g guarded) Resolve(
+	ctx context.Context, cache *extension.RunCache, scope extension.Scope, secrets extension.Secrets,
+) (extension.Target, error) {
 	if extension.IsControlPlane(scope) {
 		at := g.as.Scope
 		if at.IsZero() {
@@ -128,7 +131,7 @@ func (s *Service) special(ctx context.Context, id core.ID, _, action string, _ m
 	if !IsDeployment(id) {
 		return nil, false, nil
 	}
-	r, _, err := s.load(ctx, id)
+	r, _, err := s.deploymentHandler().load(ctx, id)
 	if err != nil {
 		return nil, true, err
 	}
@@ -138,7 +141,7 @@ func (s *Service) special(ctx context.Context, id core.ID, _, action string, _ m
 		if err != nil {
 			return nil, true, err
 		}
-		object, err := asObject(out)
+		object, err := document.ToObject(out)
 		return object, true, err
 	case strings.EqualFold(action, actionSecureOutputs):
 		out, err := s.secureOutputs(r)

@@ -49,7 +49,7 @@ func (s *Service) mayBegin(as As) func(ctx context.Context, id core.ID) error {
 // claimed are the control plane's resources, of which each is managed by one: what
 // a recipe made for another resource is nobody else's to write, and what one stack
 // manages no other takes over or deletes. A stack claims what it is about to make
-// with the row of its journal ([inventory]), so that of two that come at the same
+// with the row of its journal ([held.Note]), so that of two that come at the same
 // moment one has the claim.
 type claimed struct {
 	extension.ResourceAPI

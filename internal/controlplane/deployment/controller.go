@@ -1,11 +1,10 @@
 package deployment
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"path"
-	"reflect"
-	"slices"
 	"strings"
 
 	"github.com/radial-project/radial/internal/controlplane/worker"
@@ -17,11 +16,15 @@ import (
 	"github.com/radial-project/radial/internal/store"
 )
 
-// Run implements [worker.Controller] for PUT: it runs a deployment to its end,
+// Run implements [worker.Controller] for deployments and stacks. It runs an operation to its end,
 // or until it waits for operations of the control plane.
 func (s *Service) Run(ctx context.Context, job *worker.Job) (worker.Outcome, error) {
 	ctx, secrets := redact.With(ctx)
-	out, err := s.run(ctx, job)
+	run := s.run
+	if IsStack(job.Resource.ID) {
+		run = s.stackRun
+	}
+	out, err := run(ctx, job)
 	if !out.Park && (err == nil || ctx.Err() == nil) {
 		s.forget(job.Operation.ID)
 	}
@@ -37,60 +40,90 @@ func (s *Service) run(ctx context.Context, job *worker.Job) (worker.Outcome, err
 	if err != nil {
 		return worker.Outcome{}, err
 	}
-	text, err := s.template(r)
+	ctx, req, err := s.loadRequest(ctx, job, f, "deployment")
 	if err != nil {
 		return s.ended(ctx, job, f, nil, err)
 	}
-	in, held := s.holds(job.Operation.ID)
-	if !held {
-		found, err := s.open(r, store.InputsSecret, &in)
-		switch {
-		case err != nil:
-			return s.ended(ctx, job, f, nil, err)
-		case !found:
-			return s.ended(ctx, job, f, nil, core.Errorf(core.CodeInternal, "the inputs of deployment %s are not there: send it again", r.ID))
-		case f.Withheld:
-			return s.ended(ctx, job, f, nil, s.lost(&job.Resource, f, in))
-		}
-	}
-	if t, err := template.Parse(text); err == nil {
-		ctx = concealInputs(ctx, t, in)
-	}
-	if job.Operation.State != core.StateUpdating {
-		if err := job.Progress(ctx, core.StateUpdating); err != nil {
-			return worker.Outcome{}, err
-		}
+	if err := markRunning(ctx, job); err != nil {
+		return worker.Outcome{}, err
 	}
 	as := As{Caller: f.Caller, Operation: job.Operation.ID, Group: r.ID.Scope(), Scope: f.scope(r.ID), SystemData: by(r.SystemData)}
-	engine := deploy.New(deploy.EngineOptions{Resolver: s.Resolver(as), Resources: s.Resources(as), Link: s.o.Link, Parallel: s.o.Parallel, Now: s.o.Now})
-	inventory := newInventory(job)
-	req := s.request(r.ID, text, in, f)
-	req.Previous, req.Record, req.Park = job.Outputs, inventory.record, true
+	inventory := worker.NewInventory(job)
+	req.Previous, req.Record = job.Outputs, inventory.Record
 	req.Begin = s.mayBegin(as)
-	req.Progress = func(e deploy.Event) {
-		job.Say(eventLine(ctx, e))
-		s.begunNested(ctx, r, f, e)
-	}
-	result, err := engine.Deploy(ctx, req)
+	req.Progress = s.progress(ctx, job, r, f)
+	result, err := s.engine(as).Deploy(ctx, req)
 	if ctx.Err() != nil && !worker.Canceled(ctx) || core.IsCode(err, core.CodeFenced) {
-		return worker.Outcome{}, errorOr(err, ctx)
+		return worker.Outcome{}, cmp.Or(err, context.Cause(ctx))
 	}
 	if err == nil && result != nil && result.Waiting {
 		return worker.Outcome{Park: true}, nil
 	}
 	if err == nil {
-		if err := inventory.settle(ctx, result.Journal); err != nil {
+		if err := inventory.Replace(ctx, result.Journal, nil); err != nil {
 			return worker.Outcome{}, err
 		}
 	}
 	return s.ended(ctx, job, f, result, err)
 }
 
-func errorOr(err error, ctx context.Context) error {
+// loadRequest reads the template and the inputs of a job. The returned context redacts the secure inputs.
+func (s *Service) loadRequest(ctx context.Context, job *worker.Job, f facts, noun string) (context.Context, deploy.Request, error) {
+	text, err := s.template(job.Resource)
 	if err != nil {
-		return err
+		return ctx, deploy.Request{}, err
 	}
-	return context.Cause(ctx)
+	in, inMemory := s.holds(job.Operation.ID)
+	if !inMemory {
+		found, err := s.open(job.Resource, store.InputsSecret, &in)
+		if !found {
+			err = core.Errorf(core.CodeInternal, "the inputs of %s %s are not there: send it again", noun, job.Resource.ID)
+		} else if err == nil && f.Withheld {
+			err = s.lost(&job.Resource, f, in)
+		}
+		if err != nil {
+			return ctx, deploy.Request{}, err
+		}
+	}
+	if t, err := template.Parse(text); err == nil {
+		ctx = concealInputs(ctx, t, in)
+	}
+	req := s.request(job.Resource.ID, text, in, f)
+	req.Park = true
+	return ctx, req, nil
+}
+
+func markRunning(ctx context.Context, job *worker.Job) error {
+	if job.Operation.State == core.StateUpdating {
+		return nil
+	}
+	return job.Progress(ctx, core.StateUpdating)
+}
+
+// engine returns a deployment engine that acts with the caller's rights.
+func (s *Service) engine(as As) *deploy.Engine {
+	return deploy.New(deploy.EngineOptions{
+		Resolver: s.Resolver(as), Resources: s.Resources(as), Link: s.o.Link, Parallel: s.o.Parallel, Now: s.o.Now,
+	})
+}
+
+// progress returns a callback that logs events and records the nested deployments of root.
+func (s *Service) progress(ctx context.Context, job *worker.Job, root core.Resource, f facts) func(deploy.Event) {
+	return func(e deploy.Event) {
+		job.Say(eventLine(ctx, e))
+		s.begunNested(ctx, root, f, e)
+	}
+}
+
+// lastingSecrets returns the secrets that a row keeps after a run: its template and, if credentials were lost, the data to resume.
+func lastingSecrets(r core.Resource, failure error) map[string]json.RawMessage {
+	secrets := map[string]json.RawMessage{}
+	for name, sealed := range r.Secrets {
+		if name == secretTemplate || name == secretResume && core.IsCode(failure, extension.CodeCredentialsNeeded) {
+			secrets[name] = sealed
+		}
+	}
+	return secrets
 }
 
 // lost is the end of a deployment whose credentials went with the process that
@@ -106,27 +139,20 @@ func (s *Service) lost(r *core.Resource, f facts, in inputs) error {
 func (s *Service) ended(ctx context.Context, job *worker.Job, f facts, result *deploy.Result, failure error) (worker.Outcome, error) {
 	r := job.Resource
 	o := outcome{Operation: job.Operation.ID, Ended: s.o.Now().UTC()}
-	resumable := core.IsCode(failure, extension.CodeCredentialsNeeded) && r.Secrets[secretResume] != nil
-	secrets := map[string]json.RawMessage{secretTemplate: r.Secrets[secretTemplate]}
-	if resumable {
-		secrets[secretResume] = r.Secrets[secretResume]
-	}
-	r.Secrets = secrets
+	r.Secrets = lastingSecrets(r, failure)
 	if result != nil {
 		o.Resources, o.Deleted = result.Resources, result.Deleted
 		for _, w := range result.Warnings {
 			o.Warnings = append(o.Warnings, redact.Text(ctx, w))
 		}
 		if failure == nil {
-			hidden, err := s.keepOutputs(ctx, &o, result.Outputs)
-			if err == nil && len(hidden) > 0 {
-				err = s.put(&r, secretOutputs, hidden)
-			}
-			if err != nil {
-				return worker.Outcome{}, err
+			if hidden := o.keepOutputs(ctx, result.Outputs); len(hidden) > 0 {
+				if err := s.put(&r, secretOutputs, hidden); err != nil {
+					return worker.Outcome{}, err
+				}
 			}
 		}
-		s.endedNested(ctx, job, f, result)
+		s.endedNested(ctx, r, f, result)
 	}
 	if failure != nil {
 		o.Error = concealError(ctx, core.AsError(failure))
@@ -143,21 +169,21 @@ func (s *Service) ended(ctx context.Context, job *worker.Job, f facts, result *d
 // keepOutputs puts outputs into the outcome, secure ones and those that pass a
 // secure parameter on without value; it returns those to seal. An output that is a
 // kubeConfig is not even that.
-func (s *Service) keepOutputs(ctx context.Context, o *outcome, outputs []template.Output) (map[string]any, error) {
+func (o *outcome) keepOutputs(ctx context.Context, outputs []template.Output) map[string]any {
 	o.Outputs = []shownOutput{}
 	hidden := map[string]any{}
 	for _, out := range outputs {
 		v := shownOutput{Name: out.Name, Type: out.Type}
-		secret := out.Secure || findKubeConfig("value", template.Export(out.Value)) != "" || holdsSecure(ctx, template.Export(out.Value))
-		switch {
-		case !secret:
-			v.Value = template.Export(out.Value)
-		case findKubeConfig("value", template.Export(out.Value)) == "":
-			hidden[out.Name] = map[string]any{"type": out.Type, "value": template.Export(out.Value)}
+		switch value := template.Export(out.Value); {
+		case findKubeConfig("value", value) != "":
+		case out.Secure || holdsSecure(ctx, value):
+			hidden[out.Name] = map[string]any{"type": out.Type, "value": value}
+		default:
+			v.Value = value
 		}
 		o.Outputs = append(o.Outputs, v)
 	}
-	return hidden, nil
+	return hidden
 }
 
 // nestedRow is the row of a nested deployment: it answers as one of its own.
@@ -189,18 +215,16 @@ func (s *Service) begunNested(ctx context.Context, root core.Resource, f facts, 
 }
 
 // endedNested writes what came of nested deployments.
-func (s *Service) endedNested(ctx context.Context, job *worker.Job, f facts, result *deploy.Result) {
+func (s *Service) endedNested(ctx context.Context, root core.Resource, f facts, result *deploy.Result) {
 	for _, n := range result.Deployments {
-		if n.ID.Equal(job.Resource.ID) || !IsDeployment(n.ID) {
+		if n.ID.Equal(root.ID) || !IsDeployment(n.ID) {
 			continue
 		}
-		r, own := s.nestedRow(job.Resource, f, n.ID, n.Path)
+		r, own := s.nestedRow(root, f, n.ID, n.Path)
 		r.State, own.Started = n.State, n.Started
 		o := outcome{Operation: f.Operation, Ended: n.Ended, Error: concealError(ctx, n.Error)}
 		if n.State == core.StateSucceeded {
-			if _, err := s.keepOutputs(ctx, &o, n.Outputs); err != nil {
-				continue
-			}
+			o.keepOutputs(ctx, n.Outputs)
 		}
 		for _, a := range result.Resources {
 			if within(a, n.Path) {
@@ -239,71 +263,9 @@ func concealError(ctx context.Context, e *core.Error) *core.Error {
 	}
 	c := *e
 	c.Message, c.Target = redact.Text(ctx, e.Message), redact.Text(ctx, e.Target)
-	c.Details = make([]core.Error, len(e.Details))
-	for i := range e.Details {
-		c.Details[i] = *concealError(ctx, &e.Details[i])
-	}
-	if len(c.Details) == 0 {
-		c.Details = nil
+	c.Details = nil
+	for _, detail := range e.Details {
+		c.Details = append(c.Details, *concealError(ctx, &detail))
 	}
 	return &c
-}
-
-// inventory follows what the store knows of a job's outputs.
-type inventory struct {
-	job  *worker.Job
-	have map[string]core.Output
-	// claims says that what is recorded of the control plane is claimed: no other
-	// may manage it.
-	claims bool
-}
-
-func newInventory(job *worker.Job) *inventory {
-	i := &inventory{job: job, have: map[string]core.Output{}}
-	for _, o := range job.Outputs {
-		i.have[o.ID.Key()] = o
-	}
-	return i
-}
-
-func (i *inventory) record(ctx context.Context, put []core.Output, drop []core.ID) error {
-	if i.claims {
-		put = slices.Clone(put)
-		for n := range put {
-			put[n].Claimed = isOwn(put[n].ID)
-		}
-	}
-	if err := i.job.SaveOutputs(ctx, put, drop); err != nil {
-		return err
-	}
-	for _, o := range put {
-		i.have[o.ID.Key()] = o
-	}
-	for _, id := range drop {
-		delete(i.have, id.Key())
-	}
-	return nil
-}
-
-// isOwn reports whether an output is a resource of the control plane.
-func isOwn(id core.ID) bool { return strings.EqualFold(id.Plane.Type, "radius") }
-
-// settle makes the inventory what a run that succeeded says it is: what earlier
-// runs made and the template does not name any more is no part of it.
-func (i *inventory) settle(ctx context.Context, want []core.Output) error {
-	var put []core.Output
-	var drop []core.ID
-	keep := map[string]bool{}
-	for _, o := range want {
-		keep[o.ID.Key()] = true
-		if have, ok := i.have[o.ID.Key()]; !ok || !reflect.DeepEqual(have, o) {
-			put = append(put, o)
-		}
-	}
-	for key, o := range i.have {
-		if !keep[key] {
-			drop = append(drop, o.ID)
-		}
-	}
-	return i.record(ctx, put, drop)
 }

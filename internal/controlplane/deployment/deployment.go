@@ -253,12 +253,3 @@ func (s *Service) forget(operation string) {
 	defer s.mu.Unlock()
 	delete(s.held, operation)
 }
-
-// load reads a deployment that must be there.
-func (s *Service) load(ctx context.Context, id core.ID) (core.Resource, *core.Operation, error) {
-	r, live, err := s.o.Store.Get(ctx, id)
-	if core.IsCode(err, core.CodeNotFound) {
-		return r, nil, core.Errorf(core.CodeNotFound, "deployment %s does not exist", id).WithTarget(id.String())
-	}
-	return r, live, err
-}

@@ -1,10 +1,10 @@
 package deployment
 
 import (
+	"cmp"
 	"net/http"
-	"strings"
 
-	wire "github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
 	"github.com/radial-project/radial/internal/controlplane/auth"
 	"github.com/radial-project/radial/internal/controlplane/graph"
@@ -28,7 +28,7 @@ func (s *Service) graph(w http.ResponseWriter, r *armhttp.Request, stored core.R
 	for _, o := range outputs {
 		switch {
 		case o.State != core.OutputMade:
-		case !strings.EqualFold(o.ID.Plane.Type, "radius"):
+		case !isOwn(o.ID):
 			own.OutputResources = append(own.OutputResources, graphOutput(o.ID))
 		case visible(o.ID):
 			made = append(made, o.ID)
@@ -38,7 +38,7 @@ func (s *Service) graph(w http.ResponseWriter, r *armhttp.Request, stored core.R
 	if err != nil {
 		return err
 	}
-	nodes := []wire.GraphResource{}
+	nodes := []arm.GraphResource{}
 	for _, id := range made {
 		res, _, err := s.o.Store.Get(ctx, id)
 		if core.IsCode(err, core.CodeNotFound) {
@@ -48,25 +48,22 @@ func (s *Service) graph(w http.ResponseWriter, r *armhttp.Request, stored core.R
 			return err
 		}
 		node := graphNode(res)
-		node.Connections = append(node.Connections, wire.GraphConnection{ID: own.ID, Direction: graph.Inbound, Kind: string(core.EdgeDependency)})
+		node.Connections = append(node.Connections, arm.GraphConnection{ID: own.ID, Direction: graph.Inbound, Kind: string(core.EdgeDependency)})
 		for _, o := range below[id.Key()] {
 			node.OutputResources = append(node.OutputResources, graphOutput(o.ID))
 		}
-		own.Connections = append(own.Connections, wire.GraphConnection{ID: node.ID, Direction: graph.Outbound, Kind: string(core.EdgeDependency)})
+		own.Connections = append(own.Connections, arm.GraphConnection{ID: node.ID, Direction: graph.Outbound, Kind: string(core.EdgeDependency)})
 		nodes = append(nodes, node)
 	}
-	return armhttp.WriteJSON(w, http.StatusOK, wire.Graph{Resources: append([]wire.GraphResource{own}, nodes...)})
+	return armhttp.WriteJSON(w, http.StatusOK, arm.Graph{Resources: append([]arm.GraphResource{own}, nodes...)})
 }
 
-func graphNode(r core.Resource) wire.GraphResource {
-	state := r.State
-	if state == "" {
-		state = core.StateSucceeded
-	}
-	return wire.GraphResource{ID: r.ID.String(), Name: r.ID.Name(), Type: r.ID.Type(), ProvisioningState: string(state),
-		Connections: []wire.GraphConnection{}, OutputResources: []wire.GraphOutput{}}
+func graphNode(r core.Resource) arm.GraphResource {
+	state := cmp.Or(r.State, core.StateSucceeded)
+	return arm.GraphResource{ID: r.ID.String(), Name: r.ID.Name(), Type: r.ID.Type(), ProvisioningState: string(state),
+		Connections: []arm.GraphConnection{}, OutputResources: []arm.GraphOutput{}}
 }
 
-func graphOutput(id core.ID) wire.GraphOutput {
-	return wire.GraphOutput{ID: id.String(), Type: id.Type(), Name: id.Name()}
+func graphOutput(id core.ID) arm.GraphOutput {
+	return arm.GraphOutput{ID: id.String(), Type: id.Type(), Name: id.Name()}
 }

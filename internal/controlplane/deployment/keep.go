@@ -22,14 +22,7 @@ func (s *Service) Keep(ctx context.Context, every time.Duration) {
 	if every <= 0 {
 		every = 10 * time.Minute
 	}
-	tick := time.NewTicker(every)
-	defer tick.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-		}
+	for core.Sleep(ctx, every) == nil {
 		if _, err := s.Sweep(ctx, DefaultKeep); err != nil && ctx.Err() == nil {
 			s.o.Log.Warn("the history of deployments could not be kept in order; it is tried again", "error", err.Error())
 		}

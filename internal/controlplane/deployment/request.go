@@ -65,6 +65,8 @@ type asked struct {
 	started  time.Time
 	// format is the resultFormat of a what-if.
 	format string
+	// stack has the settings of a stack. It is nil for a deployment.
+	stack *stackFacts
 }
 
 var namePattern = regexp.MustCompile(`^[-\w.()]{1,64}$`)
@@ -114,17 +116,9 @@ func (s *Service) read(ctx context.Context, id core.ID, raw []byte, known member
 	if err := armhttp.CheckPrintable("location", b.Location); err != nil {
 		return nil, err
 	}
-	a := &asked{id: id, location: b.Location, tags: b.Tags, started: s.o.Now().UTC()}
-	switch {
-	case p.Mode == "", strings.EqualFold(p.Mode, "Incremental"):
-		a.facts.Mode = "Incremental"
-	case strings.EqualFold(p.Mode, "Complete"):
-		return nil, badContent("properties.mode", "is Complete, which deletes what the template does not name, whoever made it: that is not offered. A deployment stack deletes what it made itself and no longer names; or use Incremental")
-	default:
-		return nil, badContent("properties.mode", "is %q: it must be Incremental", p.Mode)
-	}
-	if len(p.OnError) > 0 && string(p.OnError) != "null" {
-		return nil, badContent("properties.onErrorDeployment", "is not offered: send the deployment that shall follow when this one has failed")
+	a := &asked{id: id, location: b.Location, tags: b.Tags, started: s.o.Now().UTC(), facts: facts{Mode: "Incremental"}}
+	if err := checkMode(p.Mode, p.OnError); err != nil {
+		return nil, err
 	}
 	if err := s.readTemplate(ctx, a, p.Template, p.TemplateLink); err != nil {
 		return nil, err
@@ -155,6 +149,22 @@ func (s *Service) read(ctx context.Context, id core.ID, raw []byte, known member
 	a.in.Mark = markOf(a.in.Seed, a.facts.TemplateHash, a.in)
 	a.facts.Parameters = showParameters(a.template, a.in.Parameters)
 	return a, s.draw(ctx, a)
+}
+
+// checkMode refuses the ways of deploying that are not supported.
+func checkMode(mode string, onError json.RawMessage) error {
+	switch {
+	case mode == "", strings.EqualFold(mode, "Incremental"):
+	case strings.EqualFold(mode, "Complete"):
+		return badContent("properties.mode", "is Complete, which deletes what the template does not name, whoever made it: "+
+			"that is not offered. A deployment stack deletes what it made itself and no longer names; or use Incremental")
+	default:
+		return badContent("properties.mode", "is %q: it must be Incremental", mode)
+	}
+	if len(onError) > 0 && string(onError) != "null" {
+		return badContent("properties.onErrorDeployment", "is not offered: send the deployment that shall follow when this one has failed")
+	}
+	return nil
 }
 
 func (s *Service) readTemplate(ctx context.Context, a *asked, raw json.RawMessage, link *arm.ContentLink) error {
@@ -230,23 +240,7 @@ func (s *Service) readParameters(ctx context.Context, a *asked, raw json.RawMess
 		if len(given) > 0 {
 			return badContent("properties.parametersLink", "stands beside parameters: send one of the two")
 		}
-		text, err := s.fetch(ctx, "properties.parametersLink", *link)
-		if err != nil {
-			return err
-		}
-		f, err := template.ParseParameters(text)
-		if err != nil {
-			return badTemplate(err)
-		}
-		values, configs, err := f.Values(template.ParameterSources{})
-		if err != nil {
-			return badTemplate(err)
-		}
-		a.in.Parameters, a.facts.ParametersLink = values, redactLink(link)
-		if len(configs) > 0 {
-			a.in.ExtensionConfigs = configs
-		}
-		return nil
+		return s.fetchParameters(ctx, a, link)
 	}
 	a.in.Parameters = make(map[string]any, len(given))
 	if one, other, ok := twice(maps.Keys(given)); ok {
@@ -274,6 +268,26 @@ func (s *Service) readParameters(ctx context.Context, a *asked, raw json.RawMess
 			return badContent(at, `has no value: a parameter is {"value": …}`)
 		}
 		a.in.Parameters[name] = v
+	}
+	return nil
+}
+
+func (s *Service) fetchParameters(ctx context.Context, a *asked, link *arm.ContentLink) error {
+	text, err := s.fetch(ctx, "properties.parametersLink", *link)
+	if err != nil {
+		return err
+	}
+	f, err := template.ParseParameters(text)
+	if err != nil {
+		return badTemplate(err)
+	}
+	values, configs, err := f.Values(template.ParameterSources{})
+	if err != nil {
+		return badTemplate(err)
+	}
+	a.in.Parameters, a.facts.ParametersLink = values, redactLink(link)
+	if len(configs) > 0 {
+		a.in.ExtensionConfigs = configs
 	}
 	return nil
 }
@@ -403,11 +417,8 @@ func (a *asked) sealable() inputs {
 
 // scope is the group that the control plane's own resources are made in.
 func (f facts) scope(id core.ID) core.ID {
-	if f.Scope == "" {
-		return id.Scope()
-	}
 	scope, err := core.ParseID(f.Scope)
-	if err != nil {
+	if f.Scope == "" || err != nil {
 		return id.Scope()
 	}
 	return scope
@@ -415,9 +426,13 @@ func (f facts) scope(id core.ID) core.ID {
 
 // request is what the engine is asked.
 func (s *Service) request(id core.ID, text []byte, in inputs, f facts) deploy.Request {
+	if IsStack(id) {
+		id = deploymentOf(id, f.Started)
+	}
 	return deploy.Request{
 		ID: id, Name: id.Name(), Template: text, Parameters: in.Parameters, ExtensionConfigs: in.ExtensionConfigs, ExternalInputs: in.ExternalInputs,
 		Scope: f.scope(id), Location: "global", Base: s.o.Base, Run: f.Run, Started: f.Started, Seed: in.Seed, Parallel: s.o.Parallel,
+		Secrets: in.Credentials,
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"io"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -77,11 +78,7 @@ func (s *Service) template(r core.Resource) ([]byte, error) {
 	if !found {
 		return nil, lost
 	}
-	raw, err := base64.StdEncoding.DecodeString(packed)
-	if err != nil {
-		return nil, lost
-	}
-	z, err := gzip.NewReader(bytes.NewReader(raw))
+	z, err := gzip.NewReader(base64.NewDecoder(base64.StdEncoding, strings.NewReader(packed)))
 	if err != nil {
 		return nil, lost
 	}
@@ -175,11 +172,7 @@ func asksKubeConfig(v any) bool {
 			}
 		}
 	case []any:
-		for _, e := range v {
-			if asksKubeConfig(e) {
-				return true
-			}
-		}
+		return slices.ContainsFunc(v, asksKubeConfig)
 	case string:
 		return strings.EqualFold(v, template.ScopeUserOwned)
 	}

@@ -150,10 +150,9 @@ func (s *Service) show(ctx context.Context, r core.Resource) (arm.Deployment, er
 	if out.SystemData, err = json.Marshal(r.SystemData); err != nil {
 		return out, err
 	}
+	out.Properties = f.properties(state)
 	p := &out.Properties
-	p.ProvisioningState, p.CorrelationID, p.Mode, p.TemplateHash, p.TemplateLink = stateOf(state), f.Correlation, f.Mode, f.TemplateHash, f.TemplateLink
-	p.Parameters, p.ParametersLink, p.ExpressionOptions, p.ProviderConfig = f.Parameters, f.ParametersLink, f.Expressions, f.ProviderConfig
-	p.Providers, p.Dependencies, p.Extensions, p.Operation = f.Providers, f.Dependencies, f.Extensions, f.Operation
+	p.ParametersLink, p.ExpressionOptions, p.ProviderConfig = f.ParametersLink, f.Expressions, f.ProviderConfig
 	if p.Providers == nil {
 		p.Providers = []arm.DeploymentProvider{}
 	}
@@ -168,24 +167,33 @@ func (s *Service) show(ctx context.Context, r core.Resource) (arm.Deployment, er
 		p.Timestamp = ended.UTC().Format(time.RFC3339Nano)
 		p.Duration = deploy.ISODuration(ended.Sub(f.Started))
 	}
-	if !state.Terminal() {
-		return out, nil
+	if state.Terminal() {
+		o.addTo(p, f.radius())
 	}
-	if o.Outputs != nil {
-		p.Outputs = map[string]arm.TypedValue{}
-		for _, v := range o.Outputs {
-			p.Outputs[v.Name] = arm.TypedValue{Type: v.Type, Value: v.Value}
-		}
+	return out, nil
+}
+
+// properties returns the properties that both GET and validate respond with.
+func (f facts) properties(state core.State) arm.DeploymentProperties {
+	return arm.DeploymentProperties{
+		ProvisioningState: stateOf(state), CorrelationID: f.Correlation, Mode: f.Mode, Operation: f.Operation,
+		TemplateHash: f.TemplateHash, TemplateLink: f.TemplateLink, Parameters: f.Parameters,
+		Providers: f.Providers, Dependencies: f.Dependencies, Extensions: f.Extensions,
 	}
-	if state == core.StateSucceeded || len(o.Resources) > 0 {
-		p.OutputResources = showResources(o.Resources, f.radius())
+}
+
+// addTo adds the results of a finished deployment to its properties. See [showResource] for graph.
+func (o outcome) addTo(p *arm.DeploymentProperties, graph bool) {
+	p.Outputs = map[string]arm.TypedValue{}
+	for _, v := range o.Outputs {
+		p.Outputs[v.Name] = arm.TypedValue{Type: v.Type, Value: v.Value}
 	}
-	p.DeletedResources = showResources(o.Deleted, f.radius())
+	p.OutputResources = showResources(o.Resources, graph)
+	p.DeletedResources = showResources(o.Deleted, graph)
 	p.Error = o.Error.Wire()
 	for _, w := range o.Warnings {
 		p.Diagnostics = append(p.Diagnostics, arm.Diagnostic{Level: "Warning", Code: "DeploymentWarning", Message: w})
 	}
-	return out, nil
 }
 
 // rootState is the state of a nested deployment that its row does not know: its

@@ -2,6 +2,7 @@ package deployment
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -12,8 +13,6 @@ import (
 
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
 	"github.com/radial-project/radial/internal/controlplane/auth"
-	"github.com/radial-project/radial/internal/controlplane/quota"
-	"github.com/radial-project/radial/internal/controlplane/tenant"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/document"
 	"github.com/radial-project/radial/internal/engine/extension"
@@ -160,16 +159,10 @@ func checkStack(id core.ID) error {
 	return nil
 }
 
-// askedStack is a request about a stack that has been read.
-type askedStack struct {
-	*asked
-	facts stackFacts
-}
-
 // maxDescription bounds a stack's description, in characters.
 const maxDescription = 4096
 
-func (s *Service) readStackRequest(ctx context.Context, id core.ID, raw []byte) (*askedStack, error) {
+func (s *Service) readStackRequest(ctx context.Context, id core.ID, raw []byte) (*asked, error) {
 	var b stackBody
 	if err := armhttp.Decode(raw, &b); err != nil {
 		return nil, err
@@ -179,9 +172,7 @@ func (s *Service) readStackRequest(ctx context.Context, id core.ID, raw []byte) 
 		return nil, err
 	}
 	p := b.Properties
-	out := &askedStack{asked: a}
-	f := &out.facts
-	f.Unmanage, f.Description = stack.Delete, p.Description
+	f := &stackFacts{Unmanage: stack.Delete, Description: p.Description}
 	if len(f.Description) > maxDescription {
 		return nil, badContent("properties.description", "has %d characters: at most %d are kept", len(f.Description), maxDescription)
 	}
@@ -211,137 +202,32 @@ func (s *Service) readStackRequest(ctx context.Context, id core.ID, raw []byte) 
 	if len(a.in.Credentials) > 0 {
 		a.facts.Withheld = true
 	}
-	f.facts = a.facts
-	return out, nil
+	a.stack = f
+	return a, nil
 }
 
 // StackRoutes adds the routes of stacks. Call it before more general ones are
 // added: the first that fits wins.
 func (s *Service) StackRoutes(add func(pattern string, methods auth.Methods)) {
-	type methods = auth.Methods
-	const plane = "planes/{planeType}/{plane}"
-	const all = "/providers/Microsoft.Resources/deploymentStacks"
-	const one = plane + "/resourcegroups/{group}" + all + "/{name}"
-	v := func(h armhttp.Handler) armhttp.Handler {
-		return func(w http.ResponseWriter, r *armhttp.Request) error {
-			if !apiVersion.MatchString(r.APIVersion) {
-				return core.Errorf(core.CodeInvalidAPIVersion, "API version '%s' for type '%s' is not supported. The supported api-versions are those of Azure Resource Manager, such as '2025-07-01'.", r.APIVersion, stack.Type).WithTarget(stack.Type)
-			}
-			return h(w, r)
-		}
+	h := handler{
+		Service: s, resourceType: stack.Type, noun: "deployment stack", checkID: checkStack, checkWrite: checkStackWrite,
+		versions: "those of Azure Resource Manager, such as '2025-07-01'",
+		readBody: s.readStackRequest,
+		response: func(ctx context.Context, r core.Resource) (any, error) { return s.showStack(ctx, r) },
 	}
-	list := auth.AtScope(auth.Discover).To(v(s.listStacks)).As(quota.Lists)
-	takes := func(verb auth.Verb, h armhttp.Handler) auth.Endpoint { return auth.AtNamed(stack.Type, verb).To(v(h)) }
-	add(plane+all, methods{"GET": list})
-	add(plane+"/resourcegroups/{group}"+all, methods{"GET": list})
-	add(one, methods{"GET": takes(auth.Read, s.getStack), "PUT": takes(auth.Write, s.putStack).As(quota.Submissions), "DELETE": takes(auth.Delete, s.deleteStack)})
-	add(one+"/{action}", methods{"POST": auth.Actions(map[string]auth.Verb{
-		"validate": auth.Write, "whatIf": auth.Write, "exportTemplate": auth.Read,
-	}).To(v(s.stackAction)).As(quota.Evaluations.ForActions("validate", "whatIf"))})
+	h.addRoutes(add, auth.Methods{"DELETE": h.endpoint(auth.Delete, s.deleteStack)}, []action{
+		{"validate", auth.Write, h.dryRun(s.validateStack)},
+		{"whatIf", auth.Write, h.dryRun(s.whatIfStack)},
+		{"exportTemplate", auth.Read, h.withRow(h.exportTemplate)},
+	})
 }
 
-func stackOf(r *armhttp.Request, segments int) (core.ID, error) {
-	path := *r
-	path.Segments = r.Segments[:len(r.Segments)-segments]
-	id, err := path.ID()
-	if err != nil {
-		return id, err
+func checkStackWrite(id core.ID, live *core.Operation, precondition error) error {
+	if live != nil {
+		return core.Errorf(core.CodeConflict, "deployment stack %s is being changed (operation %s): wait for its end, or cancel it",
+			id, live.ID).WithTarget(id.String())
 	}
-	return id.WithType(stack.Type), checkStack(id.WithType(stack.Type))
-}
-
-func (s *Service) loadStack(ctx context.Context, id core.ID) (core.Resource, *core.Operation, error) {
-	r, live, err := s.o.Store.Get(ctx, id)
-	if core.IsCode(err, core.CodeNotFound) {
-		return r, nil, core.Errorf(core.CodeNotFound, "deployment stack %s does not exist", id).WithTarget(id.String())
-	}
-	return r, live, err
-}
-
-// activeStack is the refusal of a second update at a time.
-func activeStack(id core.ID, live *core.Operation) error {
-	return core.Errorf(core.CodeConflict, "deployment stack %s is being changed (operation %s): wait for its end, or cancel it", id, live.ID).WithTarget(id.String())
-}
-
-func (s *Service) putStack(w http.ResponseWriter, r *armhttp.Request) error {
-	id, err := stackOf(r, 0)
-	if err != nil {
-		return err
-	}
-	raw, err := armhttp.ReadLarge(w, r, maxBody, armhttp.MediaJSON)
-	if err != nil {
-		return err
-	}
-	// What is accepted is finished, also for a client that goes away.
-	ctx := context.WithoutCancel(r.Context())
-	a, err := s.readStackRequest(ctx, id, raw)
-	if err != nil {
-		return err
-	}
-	if err := s.holdable(id, a.facts.Withheld); err != nil {
-		return err
-	}
-	who, by, pre := caller(r.Context()), r.SystemData(), r.Preconditions()
-	for range 8 {
-		stored, live, err := s.o.Store.Get(ctx, id)
-		existed := err == nil
-		switch {
-		case err != nil && !core.IsCode(err, core.CodeNotFound):
-			return err
-		case live != nil:
-			return activeStack(id, live)
-		}
-		if err := pre.Check(id, stored.ETag); err != nil {
-			return err
-		}
-		wr, f, err := s.writeStack(a, stored, r.APIVersion, who, by)
-		if err != nil {
-			return err
-		}
-		wr.Operation.Tenant = tenant.Of(ctx, stored.Owner)
-		if f.Withheld {
-			s.hold(wr.Operation.ID, a.in) // before a worker can lease it
-		}
-		accepted, err := s.o.Store.Accept(ctx, wr)
-		if core.IsCode(err, store.Changed) && s.o.Sealer.Renew(ctx, &wr.Resource) {
-			accepted, err = s.o.Store.Accept(ctx, wr)
-		}
-		if err != nil {
-			s.forget(wr.Operation.ID)
-		}
-		switch {
-		case core.IsCode(err, store.Changed), core.IsCode(err, core.CodeConflict):
-			continue
-		case err != nil:
-			return err
-		}
-		armhttp.SetAsync(w, r, accepted.ID, wr.Operation.ID)
-		status := http.StatusCreated
-		if existed {
-			status = http.StatusOK
-		}
-		return s.answerStack(w, status, accepted)
-	}
-	return core.Errorf(core.CodeConflict, "deployment stack %s is being changed by others faster than this request could be accepted: repeat it", id).WithTarget(id.String())
-}
-
-// writeStack is the row and the operation of an accepted update. The record stays
-// what it is until the operation ends.
-func (s *Service) writeStack(a *askedStack, stored core.Resource, version string, who *auth.Identity, by core.SystemData) (store.Write, stackFacts, error) {
-	wr, err := s.write(a.asked, stored, version, who, by)
-	if err != nil {
-		return wr, stackFacts{}, err
-	}
-	f := a.facts
-	if err := document.Unmarshal(wr.Resource.Properties, &f.facts); err != nil {
-		return wr, f, err
-	}
-	f.Deployment = deploymentOf(wr.Resource.ID, f.Started).String()
-	if wr.Resource.Properties, err = json.Marshal(f); err != nil {
-		return wr, f, err
-	}
-	wr.Resource.Status, wr.Resource.APIVersion = stored.Status, stackVersion
-	return wr, f, nil
+	return precondition
 }
 
 // deploymentOf is the id of the deployment that an update runs as: named after
@@ -356,32 +242,13 @@ func deploymentOf(id core.ID, at time.Time) core.ID {
 
 // deleteStack begins the deletion of a stack and of what it manages, or only of
 // the stack: unmanageAction.Resources says so, else what the stack says itself.
-func (s *Service) deleteStack(w http.ResponseWriter, r *armhttp.Request) error {
-	id, err := stackOf(r, 0)
-	if err != nil {
-		return err
-	}
+func (s *Service) deleteStack(w http.ResponseWriter, r *armhttp.Request, id core.ID) error {
 	for _, at := range []string{"ResourceGroups", "ManagementGroups"} {
 		if v := r.Query("unmanageAction." + at); v != "" && !strings.EqualFold(v, string(stack.Detach)) {
 			return core.Errorf(core.CodeBadRequest, "unmanageAction.%s is %q, and only resources are unmanaged: leave it out, or say detach", at, v).WithTarget("unmanageAction." + at)
 		}
 	}
-	var given credentialsBody
-	if r.ContentLength != 0 {
-		raw, err := armhttp.ReadLarge(w, r, maxBody, armhttp.MediaJSON)
-		if err != nil {
-			return err
-		}
-		if len(bytes.TrimSpace(raw)) > 0 {
-			if err := stackDeletionMembers.check(raw, ""); err != nil {
-				return err
-			}
-			if err := armhttp.Decode(raw, &given); err != nil {
-				return err
-			}
-		}
-	}
-	credentials, err := given.read()
+	credentials, err := readDeletionBody(w, r)
 	if err == nil {
 		err = s.holdable(id, len(credentials) > 0)
 	}
@@ -396,52 +263,67 @@ func (s *Service) deleteStack(w http.ResponseWriter, r *armhttp.Request) error {
 		return nil
 	case err != nil:
 		return err
-	case live != nil:
-		return activeStack(id, live)
 	}
-	if err := r.Preconditions().Check(id, stored.ETag); err != nil {
+	if err := checkStackWrite(id, live, r.Preconditions().Check(id, stored.ETag)); err != nil {
 		return err
 	}
 	f, _, err := readStack(stored)
 	if err != nil {
 		return err
 	}
-	fallback := f.Unmanage
-	if fallback == "" {
-		fallback = stack.Delete
-	}
+	fallback := cmp.Or(f.Unmanage, stack.Delete)
 	gone := removal{Caller: caller(r.Context()), Withheld: len(credentials) > 0}
 	if gone.Unmanage, err = readAction("unmanageAction.Resources", r.Query("unmanageAction.Resources"), fallback); err != nil {
 		return err
 	}
-	operation := s.o.NewID()
+	op := s.newOperation(r, core.VerbDelete, stored.ID, stored.Owner)
 	if gone.Withheld {
-		gone.Held = operation
-		s.hold(operation, inputs{Credentials: credentials})
+		gone.Held = op.ID
+		s.hold(op.ID, inputs{Credentials: credentials})
 	}
-	// Two steps: a deletion that is accepted has its row as it is. What comes
-	// between them finds another entity tag.
 	f.Removal = &gone
-	next := stored
-	if next.Properties, err = json.Marshal(f); err != nil {
+	if err := s.acceptStackDeletion(ctx, stored, f, op); err != nil {
+		s.forget(op.ID)
 		return err
 	}
-	now := s.o.Now()
-	written, err := s.o.Store.Accept(ctx, store.Write{Resource: next, Expect: stored.ETag, ForDeletion: true, Now: now})
-	if err == nil {
-		_, err = s.o.Store.AcceptDelete(ctx, store.Delete{ID: id, State: core.StateDeleting, Expect: written.ETag, Now: now, Operation: &core.Operation{
-			ID: operation, ResourceID: stored.ID, Verb: core.VerbDelete, APIVersion: r.APIVersion, State: core.StateAccepted,
-			Tenant: tenant.Of(ctx, stored.Owner), Group: id.Scope().Key(), Created: now, Deadline: now.Add(s.o.Deadline),
-		}})
-	}
-	if err != nil {
-		s.forget(operation)
-		if core.IsCode(err, store.Changed) {
-			return core.Errorf(core.CodeConflict, "deployment stack %s was changed at this moment: repeat the deletion if it is still wanted", id).WithTarget(id.String())
-		}
-		return err
-	}
-	armhttp.SetAsync(w, r, stored.ID, operation)
+	armhttp.SetAsync(w, r, stored.ID, op.ID)
 	w.WriteHeader(http.StatusAccepted)
 	return nil
+}
+
+// readDeletionBody returns the credentials in the optional body of a DELETE.
+func readDeletionBody(w http.ResponseWriter, r *armhttp.Request) (map[string]extension.Secrets, error) {
+	if r.ContentLength == 0 {
+		return nil, nil
+	}
+	raw, err := armhttp.ReadLarge(w, r, maxBody, armhttp.MediaJSON)
+	if err != nil || len(bytes.TrimSpace(raw)) == 0 {
+		return nil, err
+	}
+	if err := stackDeletionMembers.check(raw, ""); err != nil {
+		return nil, err
+	}
+	var given credentialsBody
+	if err := armhttp.Decode(raw, &given); err != nil {
+		return nil, err
+	}
+	return given.read()
+}
+
+// acceptStackDeletion stores how the stack is to be deleted, and then the operation. It takes two steps because a deletion
+// cannot change its row's properties. The entity tag detects a write between them.
+func (s *Service) acceptStackDeletion(ctx context.Context, r core.Resource, f stackFacts, op *core.Operation) (err error) {
+	if r.Properties, err = json.Marshal(f); err != nil {
+		return err
+	}
+	written, err := s.o.Store.Accept(ctx, store.Write{Resource: r, Expect: r.ETag, ForDeletion: true, Now: op.Created})
+	if err == nil {
+		deletion := store.Delete{ID: r.ID, State: core.StateDeleting, Expect: written.ETag, Now: op.Created, Operation: op}
+		_, err = s.o.Store.AcceptDelete(ctx, deletion)
+	}
+	if core.IsCode(err, store.Changed) {
+		return core.Errorf(core.CodeConflict, "deployment stack %s was changed at this moment: repeat the deletion if it is still wanted",
+			r.ID).WithTarget(r.ID.String())
+	}
+	return err
 }

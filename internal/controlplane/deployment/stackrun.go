@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"slices"
+	"strings"
 
 	"github.com/radial-project/radial/internal/controlplane/worker"
 	"github.com/radial-project/radial/internal/core"
@@ -13,18 +14,14 @@ import (
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/stack"
 	"github.com/radial-project/radial/internal/engine/template"
-	"github.com/radial-project/radial/internal/store"
 )
-
-// Stacks is the controller of stacks, for PUT and DELETE.
-func (s *Service) Stacks() worker.Controller { return worker.ControllerFunc(s.runStack) }
 
 // held is a stack under the lease of its operation: that is its lock, and its
 // fence guards every write. The record is written with the operation's end;
 // until then the journal says what was made.
 type held struct {
 	ctx       context.Context
-	inventory *inventory
+	inventory *worker.Inventory
 	record    stack.Record
 	latest    stack.Record
 }
@@ -32,35 +29,27 @@ type held struct {
 // newHeld takes a stack up. What its journal has and it has no claim to, it claims:
 // another may have had the claim then, and have let go since.
 func newHeld(ctx context.Context, job *worker.Job, record stack.Record) (*held, error) {
-	h := &held{ctx: ctx, inventory: newInventory(job), record: record, latest: record}
-	h.inventory.claims = true
-	var lacking []core.Output
-	for _, o := range h.inventory.have {
-		if isOwn(o.ID) && !o.Claimed {
-			lacking = append(lacking, o)
-		}
-	}
-	if len(lacking) == 0 {
-		return h, nil
-	}
-	return h, h.inventory.record(ctx, lacking, nil)
+	h := &held{ctx: ctx, inventory: worker.NewInventory(job), record: record, latest: record}
+	unclaimed := slices.DeleteFunc(h.Journal(), func(o core.Output) bool { return o.Claimed || !isOwn(o.ID) })
+	return h, h.Note(ctx, unclaimed, nil)
 }
 
 func (h *held) Context() context.Context { return h.ctx }
 func (h *held) Record() stack.Record     { return h.record }
 func (h *held) Close() error             { return nil }
 
-func (h *held) Journal() []core.Output {
-	out := make([]core.Output, 0, len(h.inventory.have))
-	for _, o := range h.inventory.have {
-		out = append(out, o)
-	}
-	slices.SortFunc(out, func(a, b core.Output) int { return cmp.Compare(a.ID.Key(), b.ID.Key()) })
-	return out
-}
+func (h *held) Journal() []core.Output { return h.inventory.Outputs() }
 
+// isOwn reports whether an output is a resource of the control plane.
+func isOwn(id core.ID) bool { return strings.EqualFold(id.Plane.Type, "radius") }
+
+// Note records outputs. It claims those of the control plane, so that no other stack can manage them.
 func (h *held) Note(ctx context.Context, put []core.Output, drop []core.ID) error {
-	return h.inventory.record(ctx, put, drop)
+	put = slices.Clone(put)
+	for i := range put {
+		put[i].Claimed = isOwn(put[i].ID)
+	}
+	return h.inventory.Record(ctx, put, drop)
 }
 
 func (h *held) Save(_ context.Context, r stack.Record) error {
@@ -73,28 +62,15 @@ func (h *held) Remove(context.Context) error { return nil }
 // watched is an engine whose deployments answer as deployments of their own.
 type watched struct {
 	*deploy.Engine
-	ended func(ctx context.Context, q deploy.Request, result *deploy.Result, err error)
+	ended func(ctx context.Context, result *deploy.Result, err error)
 }
 
 func (e watched) Deploy(ctx context.Context, q deploy.Request) (*deploy.Result, error) {
 	result, err := e.Engine.Deploy(ctx, q)
 	if !q.ID.IsZero() && ctx.Err() == nil {
-		e.ended(context.WithoutCancel(ctx), q, result, err)
+		e.ended(context.WithoutCancel(ctx), result, err)
 	}
 	return result, err
-}
-
-func (s *Service) runStack(ctx context.Context, job *worker.Job) (worker.Outcome, error) {
-	ctx, secrets := redact.With(ctx)
-	key := job.Operation.ID
-	out, err := s.stackRun(ctx, job)
-	if !out.Park && (err == nil || ctx.Err() == nil) {
-		s.forget(key)
-	}
-	if out.Failure != nil {
-		out.Failure = core.AsError(secrets.Error(out.Failure))
-	}
-	return out, secrets.Error(err)
 }
 
 func (s *Service) stackRun(ctx context.Context, job *worker.Job) (worker.Outcome, error) {
@@ -109,69 +85,37 @@ func (s *Service) stackRun(ctx context.Context, job *worker.Job) (worker.Outcome
 	if job.Operation.Verb == core.VerbDelete {
 		return s.removeStack(ctx, job, f, h)
 	}
-	text, in, err := s.stackInputs(job, f)
+	ctx, req, err := s.loadRequest(ctx, job, f.facts, "stack")
 	if err != nil {
-		return s.endedStack(ctx, job, f, h, stack.Outcome{Record: failedRecord(record, err, s.o.Now), Failure: core.AsError(err)})
+		return s.endedStack(ctx, job, f, s.failedStack(record, stack.StateFailed, err))
 	}
-	if t, err := template.Parse(text); err == nil {
-		ctx = concealInputs(ctx, t, in)
+	if err := markRunning(ctx, job); err != nil {
+		return worker.Outcome{}, err
 	}
-	if job.Operation.State != core.StateUpdating {
-		if err := job.Progress(ctx, core.StateUpdating); err != nil {
-			return worker.Outcome{}, err
-		}
-	}
-	req := s.request(job.Resource.ID, text, in, f.facts)
-	req.ID = deploymentOf(job.Resource.ID, f.Started)
-	req.Name, req.Secrets, req.Park = req.ID.Name(), in.Credentials, true
 	root := core.Resource{ID: req.ID, APIVersion: job.Resource.APIVersion, Location: job.Resource.Location, SystemData: job.Resource.SystemData}
 	s.begunStack(ctx, job, f, root)
-	req.Progress = func(e deploy.Event) {
-		job.Say(eventLine(ctx, e))
-		s.begunNested(ctx, root, f.facts, e)
-	}
+	req.Progress = s.progress(ctx, job, root, f.facts)
 	as := As{Caller: f.Caller, Stack: job.Resource.ID, Operation: job.Operation.ID, Group: job.Resource.ID.Scope(), SystemData: by(job.Resource.SystemData)}
 	req.Begin = s.mayBegin(as)
-	outcome, err := s.stacks(as, job, f, root).Update(ctx, h, stack.Update{
+	outcome, err := s.stacks(as, f, root).Update(ctx, h, stack.Update{
 		Request: req, Unmanage: f.Unmanage, Deny: f.Deny, Description: f.Description, Phase: s.phase(ctx, job),
 	})
 	if err != nil {
 		return s.cutStack(ctx, job, f, h, err)
 	}
-	return s.endedStack(ctx, job, f, h, outcome)
-}
-
-func (s *Service) stackInputs(job *worker.Job, f stackFacts) ([]byte, inputs, error) {
-	text, err := s.template(job.Resource)
-	if err != nil {
-		return nil, inputs{}, err
-	}
-	in, ok := s.holds(job.Operation.ID)
-	if ok {
-		return text, in, nil
-	}
-	found, err := s.open(job.Resource, store.InputsSecret, &in)
-	switch {
-	case err != nil:
-		return nil, in, err
-	case !found:
-		return nil, in, core.Errorf(core.CodeInternal, "the inputs of stack %s are not there: send it again", job.Resource.ID)
-	case f.Withheld:
-		return nil, in, s.lost(&job.Resource, f.facts, in)
-	}
-	return text, in, nil
+	return s.endedStack(ctx, job, f, outcome)
 }
 
 // stacks is the logic of stacks as somebody, for one operation.
-func (s *Service) stacks(as As, job *worker.Job, f stackFacts, root core.Resource) *stack.Manager {
-	engine := deploy.New(deploy.EngineOptions{Resolver: s.Resolver(as), Resources: s.Resources(as), Link: s.o.Link, Parallel: s.o.Parallel, Now: s.o.Now})
+func (s *Service) stacks(as As, f stackFacts, root core.Resource) *stack.Manager {
 	policies := deploy.New(deploy.EngineOptions{Resolver: s.policyResolver(as), Resources: s.Resources(as), Parallel: s.o.Parallel, Now: s.o.Now})
-	return stack.New(stack.Options{Now: s.o.Now, PolicyEngine: policies, Engine: watched{engine, func(ctx context.Context, q deploy.Request, result *deploy.Result, err error) {
+	ended := func(ctx context.Context, result *deploy.Result, err error) {
 		s.endedRoot(ctx, root, f, result, err)
 		if result != nil && !result.Waiting {
-			s.endedNested(ctx, &worker.Job{Leased: store.Leased{Resource: root, Operation: job.Operation}}, f.facts, result)
+			s.endedNested(ctx, root, f.facts, result)
 		}
-	}}})
+	}
+	return stack.New(stack.Options{Now: s.o.Now, PolicyEngine: policies, Engine: watched{s.engine(as), ended}})
 }
 
 func (s *Service) phase(ctx context.Context, job *worker.Job) func(stack.State, string) {
@@ -209,7 +153,7 @@ func (s *Service) endedRoot(ctx context.Context, root core.Resource, f stackFact
 	if result != nil {
 		o.Resources = result.Resources
 		if err == nil {
-			_, _ = s.keepOutputs(ctx, &o, result.Outputs)
+			o.keepOutputs(ctx, result.Outputs)
 		}
 	}
 	if err != nil {
@@ -223,23 +167,20 @@ func (s *Service) removeStack(ctx context.Context, job *worker.Job, f stackFacts
 	if f.Removal != nil {
 		gone = *f.Removal
 	}
-	if gone.Unmanage == "" {
-		gone.Unmanage = stack.Delete
-	}
 	var in inputs
 	if gone.Withheld {
 		var ok bool
 		if in, ok = s.holds(gone.Held); !ok && gone.Held == job.Operation.ID {
 			err := core.Errorf(extension.CodeCredentialsNeeded, "the deletion was interrupted, and the credentials that came with it are stored nowhere: send it again with them, and it goes on where it was")
-			return s.endedStack(ctx, job, f, h, stack.Outcome{Record: failedRecord(h.record, err, s.o.Now), Failure: err})
+			return s.endedStack(ctx, job, f, s.failedStack(h.record, stack.StateFailed, err))
 		}
 		for _, secrets := range in.Credentials {
 			redact.Add(ctx, map[string]any(secrets))
 		}
 	}
 	as := As{Caller: gone.Caller, Stack: job.Resource.ID, Operation: job.Operation.ID, Group: job.Resource.ID.Scope(), SystemData: by(job.Resource.SystemData)}
-	outcome, err := s.stacks(as, job, f, core.Resource{}).Remove(ctx, h, stack.Removal{
-		Unmanage: gone.Unmanage, Phase: s.phase(ctx, job),
+	outcome, err := s.stacks(as, f, core.Resource{}).Remove(ctx, h, stack.Removal{
+		Unmanage: cmp.Or(gone.Unmanage, stack.Delete), Phase: s.phase(ctx, job),
 		Request: deploy.Request{
 			Scope: f.scope(job.Resource.ID), Location: "global", Base: s.o.Base, Run: job.Operation.ID, Started: job.Operation.Created.UTC(),
 			Secrets: in.Credentials, Park: true, Parallel: s.o.Parallel, Progress: func(e deploy.Event) { job.Say(eventLine(ctx, e)) },
@@ -248,12 +189,7 @@ func (s *Service) removeStack(ctx context.Context, job *worker.Job, f stackFacts
 	if err != nil {
 		return s.cutStack(ctx, job, f, h, err)
 	}
-	return s.endedStack(ctx, job, f, h, outcome)
-}
-
-func failedRecord(r stack.Record, err error, now clock) stack.Record {
-	r.State, r.Error, r.Ended = stack.StateFailed, core.AsError(err), now().UTC()
-	return r
+	return s.endedStack(ctx, job, f, outcome)
 }
 
 // cutStack is the end of a run that did not come to its end. One that was
@@ -263,13 +199,16 @@ func (s *Service) cutStack(ctx context.Context, job *worker.Job, f stackFacts, h
 		return worker.Outcome{}, err
 	}
 	failure := core.Errorf(core.CodeCanceled, "the stack's update was canceled on request: what it made stays managed, and the next update goes on")
-	r := failedRecord(h.latest, failure, s.o.Now)
-	r.State = stack.StateCanceled
-	return s.endedStack(ctx, job, f, h, stack.Outcome{Record: r, Failure: failure})
+	return s.endedStack(ctx, job, f, s.failedStack(h.latest, stack.StateCanceled, failure))
+}
+
+func (s *Service) failedStack(r stack.Record, state stack.State, err error) stack.Outcome {
+	r.State, r.Error, r.Ended = state, core.AsError(err), s.o.Now().UTC()
+	return stack.Outcome{Record: r, Failure: r.Error}
 }
 
 // endedStack makes the outcome of a run: the row keeps the record.
-func (s *Service) endedStack(ctx context.Context, job *worker.Job, f stackFacts, h *held, o stack.Outcome) (worker.Outcome, error) {
+func (s *Service) endedStack(ctx context.Context, job *worker.Job, f stackFacts, o stack.Outcome) (worker.Outcome, error) {
 	if o.Waiting {
 		return worker.Outcome{Park: true}, nil
 	}
@@ -277,14 +216,7 @@ func (s *Service) endedStack(ctx context.Context, job *worker.Job, f stackFacts,
 		return worker.Outcome{Removed: true}, nil
 	}
 	r := job.Resource
-	secrets := map[string]json.RawMessage{}
-	if t, ok := r.Secrets[secretTemplate]; ok {
-		secrets[secretTemplate] = t
-	}
-	if kept := r.Secrets[secretResume]; kept != nil && core.IsCode(o.Failure, extension.CodeCredentialsNeeded) {
-		secrets[secretResume] = kept
-	}
-	r.Secrets = secrets
+	r.Secrets = lastingSecrets(r, o.Failure)
 	record := concealRecord(ctx, o.Record)
 	record.Run = job.Operation.ID
 	f.Removal = nil

@@ -218,8 +218,8 @@ func (s *Server) newWorkers(cascades *cascader) *worker.Pool {
 	controllers.Register(typeCascade, core.VerbDelete, cascades)
 	s.projects.Register(controllers)
 	controllers.Register(deployment.Type, core.VerbPut, s.deployments)
-	controllers.Register(stack.Type, core.VerbPut, s.deployments.Stacks())
-	controllers.Register(stack.Type, core.VerbDelete, s.deployments.Stacks())
+	controllers.Register(stack.Type, core.VerbPut, s.deployments)
+	controllers.Register(stack.Type, core.VerbDelete, s.deployments)
 	return worker.New(worker.Options{
 		Queue: o.Store, Reader: o.Store, Controllers: controllers, Work: o.Feed.Work(), Worker: uuid.NewString(), Operation: o.Store.Operation,
 		Canceled:    func(id string) (<-chan struct{}, func()) { return o.Feed.Alert(store.ChangeCancel, id) },

@@ -1,0 +1,132 @@
+package deployment
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"net/http"
+
+	"github.com/radial-project/radial/internal/controlplane/armhttp"
+	"github.com/radial-project/radial/internal/controlplane/tenant"
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/store"
+)
+
+// maxConflicts bounds the retries after a Conflict. The next attempt usually finds and names the operation that caused it.
+const maxConflicts = 8
+
+// submit serves PUT: it stores the request with the operation that will run it.
+func (h handler) submit(w http.ResponseWriter, r *armhttp.Request, id core.ID) error {
+	raw, err := armhttp.ReadLarge(w, r, maxBody, armhttp.MediaJSON)
+	if err != nil {
+		return err
+	}
+	ctx := context.WithoutCancel(r.Context()) // The write finishes even if the client disconnects.
+	a, err := h.readBody(ctx, id, raw)
+	if err != nil {
+		return err
+	}
+	if err := h.holdable(id, a.facts.Withheld); err != nil {
+		return err
+	}
+	conflicts := 0
+	return store.Retry(ctx, h.noun, id, func() error {
+		status := http.StatusOK
+		stored, live, err := h.o.Store.Get(ctx, id)
+		if core.IsCode(err, core.CodeNotFound) {
+			status = http.StatusCreated
+		} else if err != nil {
+			return err
+		}
+		if err := h.checkWrite(id, live, r.Preconditions().Check(id, stored.ETag)); err != nil {
+			return err
+		}
+		write, err := h.write(r, a, stored)
+		if err != nil {
+			return err
+		}
+		accepted, err := h.accept(ctx, a, write)
+		if core.IsCode(err, core.CodeConflict) && conflicts < maxConflicts {
+			conflicts++
+			return core.Errorf(store.Changed, "%w", err)
+		}
+		if err != nil {
+			return err
+		}
+		armhttp.SetAsync(w, r, accepted.ID, write.Operation.ID)
+		return h.respond(w, r, status, accepted)
+	})
+}
+
+// accept commits a write. Inputs that must not be stored are put in memory first, before a worker can lease the operation.
+func (s *Service) accept(ctx context.Context, a *asked, w store.Write) (core.Resource, error) {
+	if a.facts.Withheld {
+		s.hold(w.Operation.ID, a.in)
+	}
+	r, err := s.o.Store.Accept(ctx, w)
+	if core.IsCode(err, store.Changed) && s.o.Sealer.Renew(ctx, &w.Resource) {
+		r, err = s.o.Store.Accept(ctx, w)
+	}
+	if err != nil {
+		s.forget(w.Operation.ID)
+	}
+	return r, err
+}
+
+func (s *Service) newOperation(r *armhttp.Request, verb core.Verb, id core.ID, owner core.Owner) *core.Operation {
+	now := s.o.Now()
+	return &core.Operation{
+		ID: s.o.NewID(), ResourceID: id, Verb: verb, APIVersion: r.APIVersion, State: core.StateAccepted,
+		Tenant: tenant.Of(r.Context(), owner), Group: id.Scope().Key(), Created: now, Deadline: now.Add(s.o.Deadline),
+	}
+}
+
+// holdable refuses a request with credentials that nobody could use: they stay in
+// the process that took it, and this one runs nothing.
+func (s *Service) holdable(id core.ID, withheld bool) error {
+	if !withheld || !s.o.Workless {
+		return nil
+	}
+	return core.Errorf(extension.CodeCredentialsNeeded, "%s comes with a kubeConfig, which is stored nowhere, and this server's workers are processes of their own, which it would never reach: use a scope whose credentials the server has (Radial with a member cluster, AzureResourceManager), a server that answers and works in one process, or radial stack apply --local", id).WithTarget(id.String())
+}
+
+// write is the row and the operation of an accepted deployment or stack.
+func (s *Service) write(req *armhttp.Request, a *asked, stored core.Resource) (store.Write, error) {
+	op := s.newOperation(req, core.VerbPut, a.id, stored.Owner)
+	now, by := op.Created, req.SystemData()
+	f := a.facts
+	f.Correlation, f.Operation, f.Run, f.Started, f.Caller = s.o.NewID(), op.ID, op.ID, a.started, caller(req.Context())
+	r := core.Resource{
+		ID: a.id, APIVersion: storedVersion, Location: cmp.Or(a.location, "global"), Tags: a.tags, State: core.StateAccepted,
+		SystemData: stored.SystemData,
+	}
+	if r.SystemData.CreatedAt.IsZero() {
+		r.SystemData = core.SystemData{CreatedBy: by.CreatedBy, CreatedByType: by.CreatedByType, CreatedAt: now.UTC()}
+	}
+	r.SystemData.LastModifiedBy, r.SystemData.LastModifiedByType, r.SystemData.LastModifiedAt = by.LastModifiedBy, by.LastModifiedByType, now.UTC()
+
+	var before resume
+	if found, err := s.open(stored, secretResume, &before); found && err == nil {
+		if markOf(before.Seed, f.TemplateHash, a.in) == before.Mark {
+			f.Run, f.Started, a.in.Seed, a.in.Mark = before.Run, before.Started, before.Seed, before.Mark
+		}
+	}
+	var properties any = f
+	if a.stack != nil { // The stack's record stays unchanged until the operation ends.
+		a.stack.facts, a.stack.Deployment = f, deploymentOf(a.id, f.Started).String()
+		properties, r.Status, r.APIVersion = a.stack, stored.Status, stackVersion
+	}
+	var err error
+	if r.Properties, err = json.Marshal(properties); err != nil {
+		return store.Write{}, err
+	}
+	if err := s.putTemplate(&r, a.text); err != nil {
+		return store.Write{}, err
+	}
+	if err := s.put(&r, store.InputsSecret, a.sealable()); err != nil {
+		return store.Write{}, err
+	}
+	s.o.Sealer.Stamp(&r)
+	return store.Write{Resource: r, Operation: op, Expect: stored.ETag, Now: now}, nil
+}
