@@ -119,13 +119,8 @@ func (r *Rules) reference(s resource.Subject, name string, is func(string) bool)
 func (r *Rules) parents(s resource.Subject, application, environment core.ID) ([]core.Resource, error) {
 	var parents []core.Resource
 	group := func(scope core.ID) {
-		if len(scope.Scopes) == 0 {
+		if len(scope.Scopes) == 0 || slices.ContainsFunc(parents, func(p core.Resource) bool { return p.ID.Equal(scope) }) {
 			return
-		}
-		for _, p := range parents {
-			if p.ID.Equal(scope) {
-				return
-			}
 		}
 		parents = append(parents, core.Resource{ID: scope, Location: "global", Properties: []byte("{}"), State: core.StateSucceeded, SystemData: s.SystemData})
 	}
@@ -137,8 +132,8 @@ func (r *Rules) parents(s resource.Subject, application, environment core.ID) ([
 		return nil, core.Errorf(core.CodeInvalidContent, "implicitParents makes application %s, which needs properties.environment", application).WithTarget("properties.environment")
 	}
 	group(application.Scope())
-	version, err := r.version(application)
-	if err != nil {
+	version := versions[strings.ToLower(application.Type())]
+	if _, err := r.types.Lookup(application.Type(), version); err != nil {
 		return nil, err
 	}
 	properties := map[string]any{"environment": environment.String()}
@@ -161,37 +156,20 @@ var versions = map[string]string{
 	strings.ToLower(TypeApplicationNext): "2025-08-01-preview",
 }
 
-func (r *Rules) version(application core.ID) (string, error) {
-	version := versions[strings.ToLower(application.Type())]
-	if _, err := r.types.Lookup(application.Type(), version); err != nil {
-		return "", err
-	}
-	return version, nil
-}
-
 // cluster and namespace of an entry of allowedNamespaces.
 var allowedEntry = regexp.MustCompile(`^(\*|([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?([a-z0-9]([-a-z0-9]*[a-z0-9])?|\*))$`)
 
 // Allowed reports whether an environment's allowedNamespaces let objects of a
 // namespace of a cluster use it: "*" is every namespace, "name" one of the
 // local cluster, "cluster/name" and "cluster/*" those of another.
-func Allowed(entries []string, cluster, namespace string) bool {
-	if cluster == "" {
-		cluster = core.LocalCluster
-	}
-	for _, e := range entries {
-		if e == "*" {
-			return true
+func Allowed(entries []string, namespace core.Namespace) bool {
+	return slices.ContainsFunc(entries, func(entry string) bool {
+		listed, err := core.ParseNamespace(entry)
+		if listed.Name == "*" {
+			listed.Name = ""
 		}
-		c, ns, ok := strings.Cut(e, "/")
-		if !ok {
-			c, ns = core.LocalCluster, e
-		}
-		if strings.EqualFold(c, cluster) && (ns == "*" || ns == namespace) {
-			return true
-		}
-	}
-	return false
+		return entry == "*" || err == nil && listed.Contains(namespace)
+	})
 }
 
 // MayUse refuses an environment to an object of a namespace that it does not
@@ -200,7 +178,7 @@ func MayUse(environment core.Resource, owner core.Owner) error {
 	if owner.IsZero() {
 		return nil // written through the API by someone who may write there
 	}
-	return listed(environment, owner.Cluster, owner.Namespace, "do not list it", true)
+	return listed(environment, owner.In(), "do not list it", true)
 }
 
 // MayRun refuses to run in a namespace that the environment does not list by its
@@ -208,12 +186,13 @@ func MayUse(environment core.Resource, owner core.Owner) error {
 // be let use an environment; who writes through the API has shown nothing of the
 // kind.
 func MayRun(environment core.Resource, cluster, namespace string) error {
-	return listed(environment, cluster, namespace, "do not name it (* is for objects that stand in their namespace already)", false)
+	return listed(environment, core.Namespace{Cluster: cluster, Name: namespace},
+		"do not name it (* is for objects that stand in their namespace already)", false)
 }
 
 // listed holds a namespace to an environment's allowedNamespaces, those with * or
 // without.
-func listed(environment core.Resource, cluster, namespace, why string, all bool) error {
+func listed(environment core.Resource, namespace core.Namespace, why string, all bool) error {
 	props, err := properties(environment)
 	if err != nil {
 		return err
@@ -222,13 +201,9 @@ func listed(environment core.Resource, cluster, namespace, why string, all bool)
 	if !all {
 		entries = slices.DeleteFunc(slices.Clone(entries), func(e string) bool { return strings.HasSuffix(e, "*") })
 	}
-	if Allowed(entries, cluster, namespace) {
+	if Allowed(entries, namespace) {
 		return nil
 	}
-	entry := namespace
-	if cluster != "" && !strings.EqualFold(cluster, core.LocalCluster) {
-		entry = cluster + "/" + namespace
-	}
 	return core.Errorf(core.CodeForbidden, "namespace %s may not use environment %s: its allowedNamespaces %s. Whoever is responsible for the environment can allow it with `radial env update %s --allow-namespace %s`",
-		entry, environment.ID, why, environment.ID.Name(), entry).WithTarget(environment.ID.String())
+		namespace, environment.ID, why, environment.ID.Name(), namespace).WithTarget(environment.ID.String())
 }

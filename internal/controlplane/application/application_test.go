@@ -28,7 +28,7 @@ func TestAllowed(t *testing.T) {
 		{"one of several", []string{"b", "east/*", "a"}, "local", "a", true},
 		{"a prefix is no match", []string{"a"}, "local", "ab", false},
 	} {
-		if got := Allowed(c.entries, c.cluster, c.namespace); got != c.want {
+		if got := Allowed(c.entries, core.Namespace{Cluster: c.cluster, Name: c.namespace}); got != c.want {
 			t.Errorf("%s: Allowed(%v, %q, %q) = %v", c.reason, c.entries, c.cluster, c.namespace, got)
 		}
 	}

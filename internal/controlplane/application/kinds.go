@@ -55,11 +55,11 @@ const typePack = "Radius.Core/recipePacks"
 // uses them.
 func (r *Rules) Kinds() map[string]resource.Kind {
 	return map[string]resource.Kind{
-		strings.ToLower(TypeEnvironment):     {Check: checkEnvironment, Unused: true},
-		strings.ToLower(TypeEnvironmentNext): {Check: checkEnvironment, Unused: true, Edges: packs},
-		strings.ToLower(TypeApplication):     {Unused: true},
-		strings.ToLower(TypeApplicationNext): {Unused: true},
-		strings.ToLower(typePack):            {Unused: true},
+		strings.ToLower(TypeEnvironment):     {Check: checkEnvironment, RefusesDeleteInUse: true},
+		strings.ToLower(TypeEnvironmentNext): {Check: checkEnvironment, RefusesDeleteInUse: true, Edges: packs},
+		strings.ToLower(TypeApplication):     {RefusesDeleteInUse: true},
+		strings.ToLower(TypeApplicationNext): {RefusesDeleteInUse: true},
+		strings.ToLower(typePack):            {RefusesDeleteInUse: true},
 	}
 }
 

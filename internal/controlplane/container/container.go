@@ -33,11 +33,8 @@ const Type = "Applications.Core/containers"
 // typeStores is the type of secrets that variables refer to by id.
 const typeStores = "Applications.Core/secretStores"
 
-// Modes of provisioning; absent means ModeInternal.
-const (
-	ModeInternal = "internal"
-	ModeManual   = "manual"
-)
+// ModeManual is the resourceProvisioning of a container that Radial does not render.
+const ModeManual = "manual"
 
 // Rules decide which containers are accepted.
 type Rules struct {

@@ -1,7 +1,9 @@
 package container
 
 import (
+	"cmp"
 	"encoding/base64"
+	"maps"
 	"math"
 	"slices"
 	"strings"
@@ -24,9 +26,7 @@ func (w *work) pod(spec *corev1.PodSpec) error {
 		links := false
 		spec.EnableServiceLinks = &links
 	}
-	if w.p.RestartPolicy != "" {
-		spec.RestartPolicy = corev1.RestartPolicy(w.p.RestartPolicy)
-	}
+	spec.RestartPolicy = cmp.Or(corev1.RestartPolicy(w.p.RestartPolicy), spec.RestartPolicy)
 	switch {
 	case w.asksIdentity() || w.base.account != nil:
 		spec.ServiceAccountName = w.name
@@ -41,18 +41,14 @@ func (w *work) pod(spec *corev1.PodSpec) error {
 	}
 	c, p := &spec.Containers[at], w.p.Container
 	c.Image = p.Image
-	if p.ImagePullPolicy != "" {
-		c.ImagePullPolicy = corev1.PullPolicy(p.ImagePullPolicy)
-	}
+	c.ImagePullPolicy = cmp.Or(corev1.PullPolicy(p.ImagePullPolicy), c.ImagePullPolicy)
 	if len(p.Command) > 0 {
 		c.Command = p.Command
 	}
 	if len(p.Args) > 0 {
 		c.Args = p.Args
 	}
-	if p.WorkingDir != "" {
-		c.WorkingDir = p.WorkingDir
-	}
+	c.WorkingDir = cmp.Or(p.WorkingDir, c.WorkingDir)
 	containerPorts(c, p.Ports)
 	var err error
 	if p.ReadinessProbe != nil {
@@ -82,46 +78,11 @@ func (w *work) variables(c *corev1.Container) error {
 		users[name] = true
 	}
 	taken := w.connections(users)
-	stored := map[string]string{} // variable → its value, for the Secret
-	var own []corev1.EnvVar
-	for _, name := range sorted(w.p.Container.Env) {
-		at := "container.env." + name
-		if faults := validation.IsEnvVarName(name); len(faults) > 0 {
-			return fault(at, "that is no name of a variable: %s", strings.Join(faults, "; "))
-		}
-		v := w.p.Container.Env[name]
-		switch {
-		case v.Value != nil && v.ValueFrom != nil:
-			return fault(at, "it has both value and valueFrom: take one of them out")
-		case v.Value != nil:
-			own = append(own, corev1.EnvVar{Name: name, Value: *v.Value})
-		case v.ValueFrom == nil || v.ValueFrom.SecretRef == nil:
-			return fault(at, "it has neither value nor valueFrom.secretRef: give it one")
-		case strings.HasPrefix(v.ValueFrom.SecretRef.Source, "/"):
-			ref := v.ValueFrom.SecretRef
-			value, secret, err := w.storeValue(at+".valueFrom.secretRef", ref.Source, ref.Key)
-			if err != nil {
-				return err
-			}
-			if faults := validation.IsConfigMapKey(name); len(faults) > 0 {
-				return fault(at, "a variable from a secret store is kept under its name in a Secret: %s", strings.Join(faults, "; "))
-			}
-			if secret != "" {
-				own = append(own, fromSecret(name, secret, ref.Key))
-				continue
-			}
-			stored[name] = value
-		default:
-			ref := v.ValueFrom.SecretRef
-			if faults := validation.IsDNS1123Subdomain(ref.Source); len(faults) > 0 {
-				return fault(at+".valueFrom.secretRef.source", "it must be the name of a Secret in the container's namespace, or the id of a resource of type %s", typeStores)
-			}
-			own = append(own, fromSecret(name, ref.Source, ref.Key))
-		}
+	own, stored, err := w.declaredVariables()
+	if err != nil {
+		return err
 	}
-	for name, v := range stored {
-		w.data[name] = v
-	}
+	maps.Copy(w.data, stored)
 	var injected []corev1.EnvVar
 	if len(w.data) > 0 {
 		for _, name := range taken {
@@ -136,6 +97,49 @@ func (w *work) variables(c *corev1.Container) error {
 	c.Env = slices.DeleteFunc(c.Env, func(e corev1.EnvVar) bool { _, set := w.p.Container.Env[e.Name]; return set })
 	c.Env = slices.Concat(injected, c.Env, own)
 	return nil
+}
+
+// declaredVariables reads container.env. It returns values from secret stores separately, because they go into the Secret.
+func (w *work) declaredVariables() ([]corev1.EnvVar, map[string]string, error) {
+	stored := map[string]string{} // variable → its value, for the Secret
+	var own []corev1.EnvVar
+	for _, name := range sorted(w.p.Container.Env) {
+		at := "container.env." + name
+		if faults := validation.IsEnvVarName(name); len(faults) > 0 {
+			return nil, nil, fault(at, "that is no name of a variable: %s", strings.Join(faults, "; "))
+		}
+		v := w.p.Container.Env[name]
+		switch {
+		case v.Value != nil && v.ValueFrom != nil:
+			return nil, nil, fault(at, "it has both value and valueFrom: take one of them out")
+		case v.Value != nil:
+			own = append(own, corev1.EnvVar{Name: name, Value: *v.Value})
+		case v.ValueFrom == nil || v.ValueFrom.SecretRef == nil:
+			return nil, nil, fault(at, "it has neither value nor valueFrom.secretRef: give it one")
+		case strings.HasPrefix(v.ValueFrom.SecretRef.Source, "/"):
+			ref := v.ValueFrom.SecretRef
+			value, secret, err := w.storeValue(at+".valueFrom.secretRef", ref.Source, ref.Key)
+			if err != nil {
+				return nil, nil, err
+			}
+			if faults := validation.IsConfigMapKey(name); len(faults) > 0 {
+				return nil, nil, fault(at, "a variable from a secret store is kept under its name in a Secret: %s", strings.Join(faults, "; "))
+			}
+			if secret != "" {
+				own = append(own, fromSecret(name, secret, ref.Key))
+				continue
+			}
+			stored[name] = value
+		default:
+			ref := v.ValueFrom.SecretRef
+			if faults := validation.IsDNS1123Subdomain(ref.Source); len(faults) > 0 {
+				return nil, nil, fault(at+".valueFrom.secretRef.source",
+					"it must be the name of a Secret in the container's namespace, or the id of a resource of type %s", typeStores)
+			}
+			own = append(own, fromSecret(name, ref.Source, ref.Key))
+		}
+	}
+	return own, stored, nil
 }
 
 func fromSecret(name, secret, key string) corev1.EnvVar {
@@ -177,17 +181,7 @@ func (w *work) volumes(spec *corev1.PodSpec, c *corev1.Container) error {
 }
 
 func (p port) protocol() corev1.Protocol {
-	if p.Protocol == "" {
-		return corev1.ProtocolTCP
-	}
-	return corev1.Protocol(p.Protocol)
-}
-
-func (p port) outside() int32 {
-	if p.Port != 0 {
-		return p.Port
-	}
-	return p.ContainerPort
+	return cmp.Or(corev1.Protocol(p.Protocol), corev1.ProtocolTCP)
 }
 
 func containerPorts(c *corev1.Container, ports map[string]port) {
@@ -217,7 +211,7 @@ func servicePorts(s *corev1.ServiceSpec, ports map[string]port) error {
 	for _, key := range sorted(ports) {
 		p, name := ports[key], strings.ToLower(key)
 		at := "container.ports." + key
-		n := number{p.outside(), p.protocol()}
+		n := number{cmp.Or(p.Port, p.ContainerPort), p.protocol()}
 		switch {
 		case len(validation.IsDNS1123Label(name)) > 0:
 			return fault(at, "a port's name is at most 63 of a-z, 0-9 and hyphens: rename it")

@@ -86,10 +86,9 @@ type volume struct {
 
 // Kinds of extensions.
 const (
-	scaling   = "manualScaling"
-	sidecar   = "daprSidecar"
-	metadata  = "kubernetesMetadata"
-	namespace = "kubernetesNamespace"
+	scaling  = "manualScaling"
+	sidecar  = "daprSidecar"
+	metadata = "kubernetesMetadata"
 )
 
 type extensionOf struct {

@@ -200,11 +200,7 @@ func (w *work) deployment() (*appsv1.Deployment, error) {
 		identity.Ask(d.Annotations)
 	}
 	if len(w.data) > 0 {
-		hash := w.hash()
-		if t.Annotations == nil {
-			t.Annotations = map[string]string{}
-		}
-		t.Annotations[connection.HashAnnotation] = hash
+		metav1.SetMetaDataAnnotation(&t.ObjectMeta, connection.HashAnnotation, w.hash())
 	}
 	if err := w.patchPod(&t.Spec); err != nil {
 		return nil, err
@@ -263,10 +259,7 @@ func (w *work) service() error {
 		s = &corev1.Service{}
 	}
 	w.meta.mark(&s.ObjectMeta, w.name)
-	if s.Spec.Selector == nil {
-		s.Spec.Selector = map[string]string{}
-	}
-	s.Spec.Selector[labelResource] = w.name
+	s.Spec.Selector = merge(s.Spec.Selector, map[string]string{labelResource: w.name})
 	if err := servicePorts(&s.Spec, w.p.Container.Ports); err != nil {
 		return err
 	}

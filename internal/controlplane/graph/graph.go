@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	wire "github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/store"
 )
@@ -25,7 +25,7 @@ const (
 // the same snapshot is the same graph to the byte. Every edge stands at both of
 // its ends; one that leads to nothing stored stands at its beginning only. root
 // itself is no node. What a node holds is overwritten when yield has returned.
-func Each(g store.Graph, root core.ID, yield func(wire.GraphResource) error) error {
+func Each(g store.Graph, root core.ID, yield func(arm.GraphResource) error) error {
 	self, rootKey := int32(-1), root.Key()
 	for i, n := range g.Nodes {
 		if strings.EqualFold(n.ID, rootKey) {
@@ -34,7 +34,7 @@ func Each(g store.Graph, root core.ID, yield func(wire.GraphResource) error) err
 	}
 	edges := append(hostEdges(g), g.Edges...)
 	leaving, arriving := ends(edges, len(g.Nodes), true), ends(edges, len(g.Nodes), false)
-	connections, made := []wire.GraphConnection{}, []wire.GraphOutput{} // of one node after the other
+	connections, made := []arm.GraphConnection{}, []arm.GraphOutput{} // of one node after the other
 	for i, n := range g.Nodes {
 		if int32(i) == self {
 			continue
@@ -43,11 +43,8 @@ func Each(g store.Graph, root core.ID, yield func(wire.GraphResource) error) err
 		if err != nil {
 			return err
 		}
-		state := n.State
-		if state == "" {
-			state = core.StateSucceeded
-		}
-		node := wire.GraphResource{ID: n.ID, Name: name, Type: kind, ProvisioningState: string(state), Connections: connections[:0]}
+		state := cmp.Or(n.State, core.StateSucceeded)
+		node := arm.GraphResource{ID: n.ID, Name: name, Type: kind, ProvisioningState: string(state), Connections: connections[:0]}
 		if made, err = outputs(made[:0], n.Outputs); err != nil {
 			return err
 		}
@@ -61,14 +58,15 @@ func Each(g store.Graph, root core.ID, yield func(wire.GraphResource) error) err
 			if e.Kind == core.EdgeReference && e.To < 0 && stands(n.Outputs, target) {
 				continue // shown among its output resources
 			}
-			node.Connections = append(node.Connections, wire.GraphConnection{ID: target, Direction: Outbound, Kind: string(e.Kind), Name: e.Name})
+			node.Connections = append(node.Connections, arm.GraphConnection{ID: target, Direction: Outbound, Kind: string(e.Kind), Name: e.Name})
 		}
 		for _, at := range arriving.of(i) {
 			if e := edges[at]; e.From != self {
-				node.Connections = append(node.Connections, wire.GraphConnection{ID: g.Nodes[e.From].ID, Direction: Inbound, Kind: string(e.Kind), Name: e.Name})
+				node.Connections = append(node.Connections,
+					arm.GraphConnection{ID: g.Nodes[e.From].ID, Direction: Inbound, Kind: string(e.Kind), Name: e.Name})
 			}
 		}
-		slices.SortFunc(node.Connections, func(a, b wire.GraphConnection) int {
+		slices.SortFunc(node.Connections, func(a, b arm.GraphConnection) int {
 			return cmp.Or(-cmp.Compare(a.Direction, b.Direction), cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Name, b.Name), cmp.Compare(a.ID, b.ID))
 		})
 		connections = node.Connections
@@ -117,13 +115,13 @@ func stands(outputs []string, id string) bool {
 }
 
 // outputs adds a node's outputs to out.
-func outputs(out []wire.GraphOutput, list []string) ([]wire.GraphOutput, error) {
+func outputs(out []arm.GraphOutput, list []string) ([]arm.GraphOutput, error) {
 	for _, o := range list {
 		name, kind, err := named(o)
 		if err != nil {
 			return nil, err
 		}
-		out = append(out, wire.GraphOutput{ID: o, Type: kind, Name: name})
+		out = append(out, arm.GraphOutput{ID: o, Type: kind, Name: name})
 	}
 	return out, nil
 }

@@ -7,6 +7,8 @@ import (
 	"encoding/json"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
 	"github.com/radial-project/radial/api/arm"
@@ -14,7 +16,6 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/worker"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/descriptor"
-	"github.com/radial-project/radial/internal/core/document"
 	"github.com/radial-project/radial/internal/store"
 )
 
@@ -41,9 +42,9 @@ func renderProject(name string, p project) *v1alpha1.AnkkaProject {
 
 // renderService is a service as the operator reads it. StorageCredentialGeneration
 // stays unset, and so is not the control plane's.
-func renderService(project, name string, d arm.ServiceSpec, paused bool, restarts, generation int64) *v1alpha1.AnkkaService {
+func renderService(project, name string, d arm.ServiceSpec, paused bool, restarts int64) *v1alpha1.AnkkaService {
 	spec := v1alpha1.AnkkaServiceSpec{
-		ProjectID: project, ServiceName: name, Generation: generation, Image: d.Image, Paused: paused, Restarts: restarts,
+		ProjectID: project, ServiceName: name, Image: d.Image, Paused: paused, Restarts: restarts,
 		Labels: d.Labels, Annotations: d.Annotations, HTTP: d.HTTP, Port: d.Port, Database: d.Database,
 		ProvisionObjectStorage: d.ProvisionObjectStorage, ExposeObjectStorage: d.ExposeObjectStorage, ObjectStorageOrigins: d.ObjectStorageOrigins,
 		ObjectStorageVersioning: d.ObjectStorageVersioning, ObjectStorageSoftDeleteDays: d.ObjectStorageSoftDeleteDays, ObjectStorageVersionAgeDays: d.ObjectStorageVersionAgeDays,
@@ -109,27 +110,12 @@ func (s *Service) removeOrganization(ctx context.Context, job *worker.Job) (work
 // putProject has the cluster take a project: its namespace, and what the
 // operator reads.
 func (s *Service) putProject(ctx context.Context, job *worker.Job) (worker.Outcome, error) {
-	if s.cluster == nil {
-		return worker.Outcome{}, errOff()
-	}
 	p, err := read[project](job.Resource)
 	if err != nil {
 		return worker.Outcome{}, err
 	}
 	name := job.Resource.ID.Name()
-	u, err := object(renderProject(name, p), []string{"spec", "backupCredentialGeneration"})
-	if err != nil {
-		return worker.Outcome{}, err
-	}
-	if err := job.Progress(ctx, core.StateUpdating); err != nil {
-		return worker.Outcome{}, err
-	}
-	err = persist(ctx, job.Say, func(ctx context.Context) error {
-		if err := s.cluster.ensureNamespace(ctx, name); err != nil {
-			return err
-		}
-		return s.cluster.apply(ctx, ankkaProjects, u)
-	})
+	err = s.applyObject(ctx, job, ankkaProjects, renderProject(name, p), "backupCredentialGeneration")
 	if err != nil {
 		return worker.Outcome{}, err
 	}
@@ -146,6 +132,24 @@ func (s *Service) putProject(ctx context.Context, job *worker.Job) (worker.Outco
 	st.ComputedValues[valueNamespace] = namespace
 	r, err := withValues(job.Resource, st)
 	return worker.Outcome{Resource: &r}, err
+}
+
+// applyObject applies an object without the named field of its spec, which others own. It creates the project's namespace
+// first, because the project's own operation may not have run yet.
+func (s *Service) applyObject(ctx context.Context, job *worker.Job, r schema.GroupVersionResource, o runtime.Object, omit string) error {
+	u, err := object(o, []string{"spec", omit})
+	if err != nil {
+		return err
+	}
+	if err := job.Progress(ctx, core.StateUpdating); err != nil {
+		return err
+	}
+	return persist(ctx, job.Say, func(ctx context.Context) error {
+		if err := s.cluster.ensureNamespace(ctx, u.GetLabels()[v1alpha1.LabelProject]); err != nil {
+			return err
+		}
+		return s.cluster.apply(ctx, r, u)
+	})
 }
 
 // outputs are the objects that stand for a resource: shown, and not deleted by
@@ -165,9 +169,6 @@ func (s *Service) outputs(ctx context.Context, job *worker.Job, ids ...core.ID) 
 // what is in it: nobody may delete namespaces. So does all in the cloud.
 func (s *Service) removeProject(ctx context.Context, job *worker.Job) (worker.Outcome, error) {
 	name := job.Resource.ID.Name()
-	if s.cluster == nil {
-		return worker.Outcome{}, errOff()
-	}
 	err := persist(ctx, job.Say, func(ctx context.Context) error {
 		return s.cluster.remove(ctx, ankkaProjects, v1alpha1.Namespace(name), name)
 	})
@@ -187,13 +188,10 @@ func (s *Service) removeProject(ctx context.Context, job *worker.Job) (worker.Ou
 // operator is to run has changed; the same again is the same generation, also
 // after a crash on the way.
 func (s *Service) putService(ctx context.Context, job *worker.Job) (worker.Outcome, error) {
-	if s.cluster == nil {
-		return worker.Outcome{}, errOff()
-	}
 	in, _ := projectOf(job.Resource.ID)
 	name := job.Resource.ID.Name()
-	props := map[string]any{}
-	if err := document.Unmarshal(job.Resource.Properties, &props); err != nil {
+	props, err := properties(job.Resource)
+	if err != nil {
 		return worker.Outcome{}, err
 	}
 	d, err := descriptor.FromProperties(props, beside...)
@@ -206,31 +204,20 @@ func (s *Service) putService(ctx context.Context, job *worker.Job) (worker.Outco
 		return worker.Outcome{}, err
 	}
 	generation := whole(st.ComputedValues[valueGeneration])
-	sum, err := hash(renderService(in, name, d, paused, whole(props["restarts"]), 0))
+	service := renderService(in, name, d, paused, whole(props["restarts"]))
+	sum, err := hash(service)
 	if err != nil {
 		return worker.Outcome{}, err
 	}
 	if st.ComputedValues[valueHash] != sum {
 		generation++
 	}
-	u, err := object(renderService(in, name, d, paused, whole(props["restarts"]), generation), []string{"spec", "storageCredentialGeneration"})
-	if err != nil {
+	service.Spec.Generation = generation
+	if err := s.applyObject(ctx, job, ankkaServices, service, "storageCredentialGeneration"); err != nil {
 		return worker.Outcome{}, err
 	}
-	if err := job.Progress(ctx, core.StateUpdating); err != nil {
-		return worker.Outcome{}, err
-	}
-	// The project may have been written a moment ago: its namespace comes with it.
-	err = persist(ctx, job.Say, func(ctx context.Context) error {
-		if err := s.cluster.ensureNamespace(ctx, in); err != nil {
-			return err
-		}
-		return s.cluster.apply(ctx, ankkaServices, u)
-	})
-	if err != nil {
-		return worker.Outcome{}, err
-	}
-	if err := s.outputs(ctx, job, core.KubernetesID(s.o.Installation.Cluster, u.GetNamespace(), v1alpha1.Group, "AnkkaService", name)); err != nil {
+	if err := s.outputs(ctx, job,
+		core.KubernetesID(s.o.Installation.Cluster, service.Namespace, v1alpha1.Group, "AnkkaService", name)); err != nil {
 		return worker.Outcome{}, err
 	}
 	st.ComputedValues[valueGeneration], st.ComputedValues[valueHash] = generation, sum
@@ -247,9 +234,6 @@ func hash(o *v1alpha1.AnkkaService) (string, error) {
 // removeService takes a service from the operator and waits until all that ran
 // for it is gone. Its bucket stays in the account, and its Secret in the cluster.
 func (s *Service) removeService(ctx context.Context, job *worker.Job) (worker.Outcome, error) {
-	if s.cluster == nil {
-		return worker.Outcome{}, errOff()
-	}
 	in, _ := projectOf(job.Resource.ID)
 	name := job.Resource.ID.Name()
 	err := persist(ctx, job.Say, func(ctx context.Context) error {

@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -160,7 +159,9 @@ func (c *cluster) setSecret(ctx context.Context, project, name string, entries m
 	}
 	// No Secret can be read. A patch that tests and changes nothing tells whose
 	// this one is.
-	mine, err := json.Marshal([]map[string]any{{"op": "test", "path": "/metadata/labels/" + strings.ReplaceAll(v1alpha1.LabelProject, "/", "~1"), "value": project}})
+	mine, err := json.Marshal([]map[string]any{
+		{"op": "test", "path": "/metadata/labels/" + core.EscapePointer(v1alpha1.LabelProject), "value": project},
+	})
 	if err != nil {
 		return err
 	}
@@ -177,8 +178,7 @@ func (c *cluster) setSecret(ctx context.Context, project, name string, entries m
 		}
 		// The metadata client cannot create; the answer to a create repeats what was
 		// sent and nothing else.
-		made := &unstructured.Unstructured{}
-		raw, err := runtime.DefaultUnstructuredConverter.ToUnstructured(&corev1.Secret{
+		made, err := object(&corev1.Secret{
 			TypeMeta:   metav1.TypeMeta{APIVersion: "v1", Kind: "Secret"},
 			ObjectMeta: metav1.ObjectMeta{Name: name, Namespace: v1alpha1.Namespace(project), Labels: labels},
 			StringData: text, Type: corev1.SecretTypeOpaque,
@@ -186,8 +186,6 @@ func (c *cluster) setSecret(ctx context.Context, project, name string, entries m
 		if err != nil {
 			return err
 		}
-		made.Object = raw
-		unstructured.RemoveNestedField(made.Object, "metadata", "creationTimestamp")
 		_, err = c.dynamic.Resource(secrets).Namespace(v1alpha1.Namespace(project)).Create(ctx, made, metav1.CreateOptions{FieldManager: fieldManager})
 		if !apierrors.IsAlreadyExists(err) {
 			return withoutValues(err)
@@ -223,18 +221,15 @@ func passing(err error) bool {
 		apierrors.IsInternalError(err) || apierrors.IsConflict(err) || apierrors.IsUnauthorized(err)
 }
 
-// pauses between attempts while the cluster does not answer.
-const (
-	firstPause = 200 * time.Millisecond
-	longPause  = 15 * time.Second
-)
+// clusterBackoff spaces the attempts while the cluster is unreachable.
+var clusterBackoff = core.Backoff{Initial: 200 * time.Millisecond, Max: 15 * time.Second}
 
 // persist does something in the cluster until it is done, or refused for good:
 // a cluster that is away for an hour is waited for. say is told of the first
 // failure, and of each that is another.
 func persist(ctx context.Context, say func(string), do func(context.Context) error) error {
 	last := ""
-	for pause := firstPause; ; pause = min(pause*2, longPause) {
+	for retry := 0; ; retry++ {
 		err := do(ctx)
 		if !passing(err) {
 			return refusal(err)
@@ -246,7 +241,7 @@ func persist(ctx context.Context, say func(string), do func(context.Context) err
 			last = text
 			say("the cluster does not answer and is asked again: " + text)
 		}
-		if err := core.Pause(ctx, pause); err != nil {
+		if err := core.Pause(ctx, clusterBackoff.Delay(retry)); err != nil {
 			return err
 		}
 	}

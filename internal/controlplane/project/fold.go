@@ -16,12 +16,8 @@ import (
 // same for Kubernetes' own tools, and with every text cleaned, since providers
 // write some of them.
 func observed(status any) (map[string]any, error) {
-	raw, err := json.Marshal(status)
+	out, err := document.ToObject(status)
 	if err != nil {
-		return nil, err
-	}
-	out := map[string]any{}
-	if err := document.Unmarshal(raw, &out); err != nil {
 		return nil, err
 	}
 	delete(out, "conditions")
@@ -131,17 +127,12 @@ func partsOf(subject v1alpha1.Subject, b bucketFacts, c *credentialFacts) (parts
 }
 
 func partRow(id core.ID, phase v1alpha1.Phase, facts any) (*core.Resource, error) {
-	raw, err := json.Marshal(facts)
+	props, err := document.ToObject(facts)
 	if err != nil {
 		return nil, err
 	}
-	props := map[string]any{}
-	d := json.NewDecoder(bytes.NewReader(raw))
-	d.UseNumber()
-	if err := d.Decode(&props); err != nil {
-		return nil, err
-	}
-	if raw, err = json.Marshal(clean(props)); err != nil {
+	raw, err := json.Marshal(clean(props))
+	if err != nil {
 		return nil, err
 	}
 	state := core.StateSucceeded

@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"reflect"
-	"time"
 
 	"k8s.io/apimachinery/pkg/runtime"
 	clientcache "k8s.io/client-go/tools/cache"
@@ -26,14 +25,11 @@ func (s *Service) Follow(ctx context.Context) {
 	if s.cluster == nil {
 		return
 	}
-	for pause := firstPause; ctx.Err() == nil; pause = min(2*pause, longPause) {
+	for retry := 0; ctx.Err() == nil; retry++ {
 		if err := s.follow(ctx); err != nil && ctx.Err() == nil {
 			s.o.Log.Warn("the cluster's services and projects cannot be followed; tried again", "error", err.Error())
 		}
-		select {
-		case <-time.After(pause):
-		case <-ctx.Done():
-		}
+		_ = core.Sleep(ctx, clusterBackoff.Delay(retry)) // The loop checks ctx.
 	}
 }
 
@@ -54,25 +50,11 @@ func (s *Service) follow(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	queue := workqueue.NewTypedRateLimitingQueue(workqueue.NewTypedItemExponentialFailureRateLimiter[key](firstPause, longPause))
+	limiter := workqueue.NewTypedItemExponentialFailureRateLimiter[key](clusterBackoff.Initial, clusterBackoff.Max)
+	queue := workqueue.NewTypedRateLimitingQueue(limiter)
 	defer queue.ShutDown()
-	for _, o := range []client.Object{&v1alpha1.AnkkaService{}, &v1alpha1.AnkkaProject{}} {
-		i, err := c.GetInformer(ctx, o, cache.BlockUntilSynced(false))
-		if err != nil {
-			return err
-		}
-		_, ofProject := o.(*v1alpha1.AnkkaProject)
-		add := func(v any) {
-			if d, ok := v.(clientcache.DeletedFinalStateUnknown); ok {
-				v = d.Obj
-			}
-			if o, ok := v.(client.Object); ok {
-				queue.Add(key{ofProject, o.GetNamespace(), o.GetName()})
-			}
-		}
-		if _, err := i.AddEventHandler(clientcache.ResourceEventHandlerFuncs{AddFunc: add, UpdateFunc: func(_, v any) { add(v) }, DeleteFunc: add}); err != nil {
-			return err
-		}
+	if err := watchObjects(ctx, c, queue.Add); err != nil {
+		return err
 	}
 	ended := make(chan error, 1)
 	go func() { ended <- c.Start(ctx) }()
@@ -113,6 +95,29 @@ func (s *Service) follow(ctx context.Context) error {
 	}
 }
 
+// watchObjects calls enqueue whenever an AnkkaService or an AnkkaProject changes.
+func watchObjects(ctx context.Context, c cache.Cache, enqueue func(key)) error {
+	for _, o := range []client.Object{&v1alpha1.AnkkaService{}, &v1alpha1.AnkkaProject{}} {
+		i, err := c.GetInformer(ctx, o, cache.BlockUntilSynced(false))
+		if err != nil {
+			return err
+		}
+		_, ofProject := o.(*v1alpha1.AnkkaProject)
+		add := func(v any) {
+			if d, ok := v.(clientcache.DeletedFinalStateUnknown); ok {
+				v = d.Obj
+			}
+			if o, ok := v.(client.Object); ok {
+				enqueue(key{ofProject, o.GetNamespace(), o.GetName()})
+			}
+		}
+		if _, err := i.AddEventHandler(clientcache.ResourceEventHandlerFuncs{AddFunc: add, UpdateFunc: func(_, v any) { add(v) }, DeleteFunc: add}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // kept are the objects of all rows that the cluster has taken once.
 func (s *Service) kept(ctx context.Context) ([]key, error) {
 	var out []key
@@ -134,49 +139,50 @@ func (s *Service) kept(ctx context.Context) ([]key, error) {
 	return out, nil
 }
 
+// operatorReport is the status of a cluster object, prepared for the rows of its service or project.
+type operatorReport struct {
+	id      core.ID
+	subject v1alpha1.Subject
+	status  map[string]any
+	parts   parts
+}
+
+// readReport reads an object from the cache. It returns nil for an object that belongs to no project.
+func readReport(ctx context.Context, c client.Reader, k key) (*operatorReport, error) {
+	project, ok := projectOf(core.GroupID(k.namespace))
+	if !ok || k.project && k.name != project {
+		return nil, nil
+	}
+	report := &operatorReport{id: ProjectID(project), subject: v1alpha1.Subject{Project: project}, status: gone()}
+	var o client.Object = &v1alpha1.AnkkaProject{}
+	if !k.project {
+		o, report.id, report.subject.Service = &v1alpha1.AnkkaService{}, ServiceID(project, k.name), k.name
+	}
+	err := c.Get(ctx, client.ObjectKey{Namespace: k.namespace, Name: k.name}, o)
+	if err != nil {
+		return report, client.IgnoreNotFound(err)
+	}
+	switch o := o.(type) {
+	case *v1alpha1.AnkkaService:
+		if report.status, err = observed(o.Status); err == nil && o.Spec.ProjectID == project {
+			report.parts, err = serviceParts(o)
+		}
+	case *v1alpha1.AnkkaProject:
+		if report.status, err = observed(shownToMembers(o.Status)); err == nil {
+			report.parts, err = projectParts(o)
+		}
+	}
+	return report, err
+}
+
 // fold brings the rows of one object up to date. busy is the operation that
 // holds its row, "" for none.
 func (s *Service) fold(ctx context.Context, c client.Reader, k key) (busy string, err error) {
-	at := client.ObjectKey{Namespace: k.namespace, Name: k.name}
-	var o client.Object = &v1alpha1.AnkkaService{}
-	if k.project {
-		o = &v1alpha1.AnkkaProject{}
-	}
-	err = c.Get(ctx, at, o)
-	there := err == nil
-	if err = client.IgnoreNotFound(err); err != nil {
+	report, err := readReport(ctx, c, k)
+	if err != nil || report == nil {
 		return "", err
 	}
-	project, ok := projectOf(core.GroupID(k.namespace))
-	if !ok {
-		return "", nil // in no project's namespace
-	}
-	subject, id := v1alpha1.Subject{Project: project}, ProjectID(project)
-	var status any
-	var stands parts
-	switch o := o.(type) {
-	case *v1alpha1.AnkkaService:
-		subject.Service, id, status = k.name, ServiceID(project, k.name), o.Status
-		if there && o.Spec.ProjectID == project {
-			stands, err = serviceParts(o)
-		}
-	case *v1alpha1.AnkkaProject:
-		if k.name != project {
-			return "", nil
-		}
-		if status = shownToMembers(o.Status); there {
-			stands, err = projectParts(o)
-		}
-	}
-	if err != nil {
-		return "", err
-	}
-	seen := gone()
-	if there {
-		if seen, err = observed(status); err != nil {
-			return "", err
-		}
-	}
+	id := report.id
 	stored, live, err := s.o.Store.Get(ctx, id)
 	switch {
 	case core.IsCode(err, core.CodeNotFound):
@@ -186,25 +192,28 @@ func (s *Service) fold(ctx context.Context, c client.Reader, k key) (busy string
 	case live != nil:
 		return s.held(ctx, live.ID)
 	}
-	if err := s.foldParts(ctx, stored, subject, stands); err != nil {
+	if err := s.foldParts(ctx, stored, report.subject, report.parts); err != nil {
 		return "", err
 	}
-	r, changed, err := folded(stored, seen)
+	r, changed, err := folded(stored, report.status)
 	if err != nil || !changed {
 		return "", err
 	}
-	props := map[string]any{}
-	if err := document.Unmarshal(stored.Properties, &props); err != nil {
+	props, err := properties(stored)
+	if err != nil {
 		return "", err
 	}
 	edges := serviceEdges(id, props)
 	if k.project {
-		edges = s.projectEdges(id, props)
+		edges = s.o.Installation.projectEdges(id, props)
 	}
 	_, err = s.o.Store.Accept(ctx, store.Write{Resource: r, Edges: edges, Expect: stored.ETag, StatusOnly: true, Now: s.o.Now()})
 	if core.IsCode(err, store.Changed) || core.IsCode(err, core.CodeConflict) || core.IsCode(err, core.CodeNotFound) {
 		// Written meanwhile: looked at again, now or when that operation has ended.
-		return s.again(ctx, c, k)
+		if ctx.Err() != nil {
+			return "", ctx.Err()
+		}
+		return s.fold(ctx, c, k)
 	}
 	return "", err
 }
@@ -216,13 +225,6 @@ func (s *Service) held(ctx context.Context, operation string) (string, error) {
 		return "", core.Errorf(core.CodeConflict, "the operation that held the resource has just ended")
 	}
 	return operation, err
-}
-
-func (s *Service) again(ctx context.Context, c client.Reader, k key) (string, error) {
-	if ctx.Err() != nil {
-		return "", ctx.Err()
-	}
-	return s.fold(ctx, c, k)
 }
 
 // foldParts writes, or removes, the rows of a subject's storage.

@@ -14,6 +14,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/cloud"
 	"github.com/radial-project/radial/internal/core/descriptor"
+	"github.com/radial-project/radial/internal/store"
 )
 
 // Roles in an organization.
@@ -63,17 +64,24 @@ func from[T any](properties map[string]any) (T, error) {
 	return v, err
 }
 
+// rules check writes of organizations, projects and services.
+type rules struct {
+	store        store.Reader
+	installation *Installation
+}
+
 // Kinds are the checks of the types, by type in lower case.
-func (s *Service) Kinds() map[string]resource.Kind {
+func Kinds(reader store.Reader, installation *Installation) map[string]resource.Kind {
+	r := rules{reader, installation}
 	kept := func(_ context.Context, w resource.Subject) error {
 		return core.Errorf(core.CodeForbidden, "%s is kept by the control plane from what is reported to it, and written by nobody else", w.ID).WithTarget(w.ID.String())
 	}
 	kinds := map[string]resource.Kind{
-		TypeOrganization: {Check: s.on(s.checkOrganization), Unused: true},
-		TypeProject:      {Check: s.on(s.checkProject), Unused: true, Edges: s.projectEdges},
-		TypeService:      {Check: s.on(s.checkService), Edges: serviceEdges},
-		TypeBucket:       {Check: kept, Unused: true},
-		TypeCredential:   {Check: kept, Unused: true},
+		TypeOrganization: {Check: r.on(r.checkOrganization), RefusesDeleteInUse: true},
+		TypeProject:      {Check: r.on(r.checkProject), RefusesDeleteInUse: true, Edges: installation.projectEdges},
+		TypeService:      {Check: r.on(r.checkService), Edges: serviceEdges},
+		TypeBucket:       {Check: kept, RefusesDeleteInUse: true},
+		TypeCredential:   {Check: kept, RefusesDeleteInUse: true},
 		TypeRetired:      {Check: kept},
 	}
 	out := map[string]resource.Kind{}
@@ -83,9 +91,9 @@ func (s *Service) Kinds() map[string]resource.Kind {
 	return out
 }
 
-func (s *Service) on(check func(context.Context, resource.Subject) error) func(context.Context, resource.Subject) error {
+func (r rules) on(check func(context.Context, resource.Subject) error) func(context.Context, resource.Subject) error {
 	return func(ctx context.Context, w resource.Subject) error {
-		if s.o.Installation == nil {
+		if r.installation == nil {
 			return errOff()
 		}
 		return check(ctx, w)
@@ -109,19 +117,22 @@ func problem(at, format string, args ...any) core.Error {
 }
 
 // fresh refuses an id that another one had, when it is about to be given out.
-func (s *Service) fresh(ctx context.Context, id core.ID, kind string) error {
-	_, _, err := s.o.Store.Get(ctx, id)
-	if err == nil || !core.IsCode(err, core.CodeNotFound) {
+func (r rules) fresh(ctx context.Context, id core.ID, kind string) error {
+	_, _, err := r.store.Get(ctx, id)
+	if !core.IsCode(err, core.CodeNotFound) {
 		return err
 	}
-	was, err := s.retired(ctx, kind, strings.ToLower(id.Name()))
-	if err == nil && was {
+	_, _, err = r.store.Get(ctx, retiredID(kind, strings.ToLower(id.Name())))
+	if core.IsCode(err, core.CodeNotFound) {
+		return nil
+	}
+	if err == nil {
 		err = core.Errorf(core.CodeConflict, "%s %s was deleted, and its id is not given out again: choose another", kind, id.Name()).WithTarget(id.String())
 	}
 	return err
 }
 
-func (s *Service) checkOrganization(ctx context.Context, w resource.Subject) error {
+func (r rules) checkOrganization(ctx context.Context, w resource.Subject) error {
 	if len(w.ID.Scopes) > 0 {
 		return core.Errorf(core.CodeInvalidContent, "an organization stands at the plane: its id is %s", OrganizationID(w.ID.Name())).WithTarget(w.ID.String())
 	}
@@ -156,12 +167,12 @@ func (s *Service) checkOrganization(ctx context.Context, w resource.Subject) err
 	if err := problems("the organization", list); err != nil {
 		return err
 	}
-	return s.fresh(ctx, w.ID, "organization")
+	return r.fresh(ctx, w.ID, "organization")
 }
 
 var entryName = regexp.MustCompile(`^[-._a-zA-Z0-9]{1,253}$`)
 
-func (s *Service) checkProject(ctx context.Context, w resource.Subject) error {
+func (r rules) checkProject(ctx context.Context, w resource.Subject) error {
 	name := w.ID.Name()
 	if !w.ID.Equal(ProjectID(name)) {
 		return core.Errorf(core.CodeInvalidContent, "a project stands in the resource group of its namespace: its id is %s", ProjectID(name)).WithTarget(w.ID.String())
@@ -180,7 +191,7 @@ func (s *Service) checkProject(ctx context.Context, w resource.Subject) error {
 		}
 	}
 	list = append(list, checkSecrets(p.Secrets)...)
-	stored, _, err := s.o.Store.Get(ctx, w.ID)
+	stored, _, err := r.store.Get(ctx, w.ID)
 	switch {
 	case core.IsCode(err, core.CodeNotFound):
 	case err != nil:
@@ -204,12 +215,12 @@ func (s *Service) checkProject(ctx context.Context, w resource.Subject) error {
 	if err := problems("the project", list); err != nil {
 		return err
 	}
-	if _, _, err := s.o.Store.Get(ctx, OrganizationID(p.Organization)); core.IsCode(err, core.CodeNotFound) {
+	if _, _, err := r.store.Get(ctx, OrganizationID(p.Organization)); core.IsCode(err, core.CodeNotFound) {
 		return core.Errorf(core.CodeInvalidContent, "organization %q of project %s does not exist", p.Organization, name).WithTarget("organization")
 	} else if err != nil {
 		return err
 	}
-	return s.fresh(ctx, w.ID, "project")
+	return r.fresh(ctx, w.ID, "project")
 }
 
 func checkSecrets(secrets []v1alpha1.ProjectSecret) (list []core.Error) {
@@ -240,7 +251,7 @@ func checkSecretName(name string) error {
 	return cloud.CheckSecretReference(name)
 }
 
-func (s *Service) checkService(ctx context.Context, w resource.Subject) error {
+func (r rules) checkService(ctx context.Context, w resource.Subject) error {
 	name := w.ID.Name()
 	in, ok := projectOf(w.ID)
 	if !ok {
@@ -252,7 +263,7 @@ func (s *Service) checkService(ctx context.Context, w resource.Subject) error {
 	if _, err := descriptor.FromProperties(w.Properties, beside...); err != nil {
 		return err
 	}
-	p, _, err := s.o.Store.Get(ctx, ProjectID(in))
+	p, _, err := r.store.Get(ctx, ProjectID(in))
 	switch {
 	case core.IsCode(err, core.CodeNotFound):
 		return core.Errorf(core.CodeNotFound, "project %q of service %s does not exist", in, name).WithTarget(ProjectID(in).String())
@@ -264,10 +275,10 @@ func (s *Service) checkService(ctx context.Context, w resource.Subject) error {
 	return nil
 }
 
-func (s *Service) projectEdges(id core.ID, props map[string]any) []core.Edge {
+func (in *Installation) projectEdges(id core.ID, props map[string]any) []core.Edge {
 	name, _ := props["organization"].(string)
 	edges := []core.Edge{{From: id, To: OrganizationID(name), Kind: core.EdgeDependency}}
-	if wants, _ := props["backups"].(bool); wants && s.o.Installation != nil && s.o.Installation.Settings.Backups {
+	if wants, _ := props["backups"].(bool); wants && in != nil && in.Settings.Backups {
 		edges = append(edges, core.Edge{From: id, To: bucketID(v1alpha1.Subject{Project: id.Name()}), Kind: core.EdgeDependency, Name: "backups"})
 	}
 	return edges

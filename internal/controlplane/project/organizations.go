@@ -1,7 +1,6 @@
 package project
 
 import (
-	"encoding/json"
 	"net/http"
 	"slices"
 	"strings"
@@ -9,7 +8,6 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
 	"github.com/radial-project/radial/internal/controlplane/auth"
-	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/document"
 )
@@ -101,30 +99,14 @@ func (s *Service) createOrganization(w http.ResponseWriter, r *armhttp.Request) 
 		}
 	}
 	o := organization{DisplayName: in.DisplayName, Members: []Member{{first, RoleOwner}}}
-	props, err := asProperties(o)
-	if err != nil {
-		return err
-	}
-	a, err := s.provider.Put(short(r), resource.Request{ID: id, APIVersion: APIVersion, SystemData: r.SystemData(), Preconditions: armhttp.Preconditions{IfNoneMatch: "*"}}, arm.Put{Resource: arm.Resource{Properties: props}})
-	if core.IsCode(err, core.CodePrecondition) {
-		return core.Errorf(core.CodeConflict, "organization %q exists already", name).WithTarget(name)
-	}
+	op, err := s.create(r, id, o, "organization %q exists already")
 	if err == nil {
-		_, err = s.settled(ctx, a.Operation)
+		_, err = s.settled(ctx, op)
 	}
 	if err != nil {
 		return err
 	}
 	return armhttp.WriteJSON(w, http.StatusCreated, showOrganization(name, o, c))
-}
-
-func asProperties(v any) (map[string]any, error) {
-	raw, err := json.Marshal(v)
-	if err != nil {
-		return nil, err
-	}
-	out := map[string]any{}
-	return out, document.Unmarshal(raw, &out)
 }
 
 func (s *Service) deleteOrganization(w http.ResponseWriter, r *armhttp.Request) error {
@@ -250,7 +232,7 @@ func (s *Service) members(w http.ResponseWriter, r *armhttp.Request, status int,
 		if !slices.ContainsFunc(o.Members, func(m Member) bool { return m.Role == RoleOwner }) {
 			return nil, core.Errorf(core.CodeConflict, "organization %q would be left without an owner: make another member one first", name).WithTarget(name)
 		}
-		return asProperties(o)
+		return document.ToObject(o)
 	})
 	if err == nil {
 		_, err = s.settled(r.Context(), op)

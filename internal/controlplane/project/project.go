@@ -62,11 +62,13 @@ type Installation struct {
 	Cluster string
 }
 
-// Options of a Service. Store, Feed and Types are required; Installation nil
+// Options of a Service. Store, Feed and Provider are required; Installation nil
 // refuses everything.
 type Options struct {
-	Store        store.Store
-	Feed         *changefeed.Broker
+	Store store.Store
+	Feed  *changefeed.Broker
+	// Provider writes resources. It must have been given [Kinds].
+	Provider     *resource.Provider
 	Installation *Installation
 	Log          *slog.Logger
 	Now          func() time.Time
@@ -77,12 +79,11 @@ type Options struct {
 // Service answers for organizations, projects and services. It is safe for
 // concurrent use.
 type Service struct {
-	o        Options
-	provider *resource.Provider
-	cluster  *cluster
+	o       Options
+	cluster *cluster
 }
 
-// New makes a service. Use is to be called before anything else.
+// New makes a service.
 func New(o Options) (*Service, error) {
 	if o.Log == nil {
 		o.Log = slog.New(slog.DiscardHandler)
@@ -100,20 +101,24 @@ func New(o Options) (*Service, error) {
 	return s, nil
 }
 
-// Use says through what resources are written.
-func (s *Service) Use(p *resource.Provider) { s.provider = p }
-
 // Register makes the service the controller of its types.
 func (s *Service) Register(r *worker.Registry) {
 	for t, c := range map[string]struct{ put, remove worker.ControllerFunc }{
 		TypeOrganization: {s.putOrganization, s.removeOrganization},
-		TypeProject:      {s.putProject, s.removeProject},
-		TypeService:      {s.putService, s.removeService},
+		TypeProject:      {s.needsCluster(s.putProject), s.needsCluster(s.removeProject)},
+		TypeService:      {s.needsCluster(s.putService), s.needsCluster(s.removeService)},
 	} {
 		r.Register(t, core.VerbPut, c.put)
 		r.Register(t, core.VerbPatch, c.put)
 		r.Register(t, core.VerbDelete, c.remove)
 	}
+}
+
+func (s *Service) needsCluster(run worker.ControllerFunc) worker.ControllerFunc {
+	if s.cluster == nil {
+		return func(context.Context, *worker.Job) (worker.Outcome, error) { return worker.Outcome{}, errOff() }
+	}
+	return run
 }
 
 // errOff is the answer where there is no installation.
@@ -159,15 +164,6 @@ func projectOf(id core.ID) (string, bool) {
 }
 
 func retiredID(kind, name string) core.ID { return plane().Resource(TypeRetired, kind+"."+name) }
-
-// retired says whether the id of an organization or project was given out before.
-func (s *Service) retired(ctx context.Context, kind, name string) (bool, error) {
-	_, _, err := s.o.Store.Get(ctx, retiredID(kind, name))
-	if core.IsCode(err, core.CodeNotFound) {
-		return false, nil
-	}
-	return err == nil, err
-}
 
 // retire keeps an id from being given out again.
 func (s *Service) retire(ctx context.Context, kind, name string, by core.SystemData) error {

@@ -14,7 +14,6 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
 	"github.com/radial-project/radial/internal/controlplane/auth"
 	"github.com/radial-project/radial/internal/controlplane/graph"
-	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/document"
 	"github.com/radial-project/radial/internal/store"
@@ -66,24 +65,16 @@ func (s *Service) projectsOf(ctx context.Context, organization string) ([]string
 // ?organization= names one.
 func (s *Service) listProjects(w http.ResponseWriter, r *armhttp.Request) error {
 	ctx, c := r.Context(), callerOf(r.Context())
-	administers, err := c.administers(ctx)
+	levels, administers, err := s.memberships(ctx, c)
 	if err != nil {
 		return err
 	}
-	organizations, err := s.all(ctx, plane(), TypeOrganization)
-	if err != nil {
-		return err
-	}
-	mine := map[string]bool{}
-	for _, stored := range organizations {
-		o, err := read[organization](stored)
-		if err != nil {
-			return err
-		}
-		mine[stored.ID.Name()] = administers || c.in(o) != nothing
+	visible := func(organization string) bool {
+		at, exists := levels[organization]
+		return exists && (administers || at != nothing)
 	}
 	only := r.Query("organization")
-	if only != "" && !mine[only] {
+	if only != "" && !visible(only) {
 		c.decided(auth.Read, OrganizationID(only), false, "no member of organization "+only)
 		return noOrganization(only)
 	}
@@ -91,7 +82,7 @@ func (s *Service) listProjects(w http.ResponseWriter, r *armhttp.Request) error 
 	return armhttp.WritePage(w, "", func(yield func(any) error) error {
 		return s.each(ctx, plane(), TypeProject, func(stored core.Resource) error {
 			p, err := s.showProject(ctx, stored)
-			if err != nil || !mine[p.Organization] || only != "" && only != p.Organization {
+			if err != nil || !visible(p.Organization) || only != "" && only != p.Organization {
 				return err
 			}
 			return yield(p)
@@ -105,12 +96,7 @@ func (s *Service) getProject(w http.ResponseWriter, r *armhttp.Request) error {
 	if err != nil {
 		return err
 	}
-	p, err := s.showProject(r.Context(), stored)
-	if err != nil {
-		return err
-	}
-	etag(w, stored)
-	return armhttp.WriteJSON(w, http.StatusOK, p)
+	return s.writeProject(w, r, http.StatusOK, stored)
 }
 
 func (s *Service) createProject(w http.ResponseWriter, r *armhttp.Request) error {
@@ -130,19 +116,12 @@ func (s *Service) createProject(w http.ResponseWriter, r *armhttp.Request) error
 	if err := v1alpha1.ValidateProject(name); err != nil {
 		return core.Errorf(core.CodeInvalidContent, "%w", err).WithTarget("name")
 	}
-	props, err := asProperties(project{Organization: in.Organization, DisplayName: in.DisplayName, Backups: in.Backups, Keyring: in.Keyring})
+	p := project{Organization: in.Organization, DisplayName: in.DisplayName, Backups: in.Backups, Keyring: in.Keyring}
+	op, err := s.create(r, id, p, "project id %q is taken: choose another")
 	if err != nil {
 		return err
 	}
-	a, err := s.provider.Put(short(r), resource.Request{ID: id, APIVersion: APIVersion, SystemData: r.SystemData(), Preconditions: armhttp.Preconditions{IfNoneMatch: "*"}},
-		arm.Put{Resource: arm.Resource{Properties: props}, ImplicitParents: true})
-	if core.IsCode(err, core.CodePrecondition) {
-		return core.Errorf(core.CodeConflict, "project id %q is taken: choose another", name).WithTarget(name)
-	}
-	if err != nil {
-		return err
-	}
-	return s.answerProject(w, r, id, a.Operation, http.StatusCreated)
+	return s.answerProject(w, r, id, op, http.StatusCreated)
 }
 
 // answerProject answers a project once what was begun with it has ended, or 202
@@ -159,6 +138,10 @@ func (s *Service) answerProject(w http.ResponseWriter, r *armhttp.Request, id co
 	if err != nil {
 		return err
 	}
+	return s.writeProject(w, r, status, stored)
+}
+
+func (s *Service) writeProject(w http.ResponseWriter, r *armhttp.Request, status int, stored core.Resource) error {
 	p, err := s.showProject(r.Context(), stored)
 	if err != nil {
 		return err
@@ -197,22 +180,7 @@ func (s *Service) setSecret(w http.ResponseWriter, r *armhttp.Request) error {
 	if _, _, err := s.mayInProject(ctx, auth.Write, id, name, member); err != nil {
 		return err
 	}
-	var in struct {
-		Entries map[string]json.RawMessage `json:"entries"`
-	}
-	raw, err := armhttp.ReadBody(w, r, armhttp.MediaJSON, armhttp.MediaMergePatch)
-	if err != nil {
-		return err
-	}
-	if err := document.DecodeKnownJSON(raw, &in); err != nil {
-		// A caller who got the form wrong may have put a secret in place of a key.
-		if e, ok := errors.AsType[*document.Error](err); ok {
-			e.Path = ""
-			e.Reason, _, _ = strings.Cut(e.Reason, ` "`)
-		}
-		return core.Errorf(core.CodeInvalidContent, `the body cannot be read: it is {"entries": {"<NAME>": "<value>" or null}} (%v)`, err)
-	}
-	change, err := s.entries(secret, in.Entries)
+	change, err := s.readEntries(w, r, secret)
 	if err != nil {
 		return err
 	}
@@ -249,6 +217,26 @@ func (s *Service) setSecret(w http.ResponseWriter, r *armhttp.Request) error {
 	return s.answerProject(w, r, id, op, http.StatusOK)
 }
 
+// readEntries reads the body of setSecret. Its errors quote no value.
+func (s *Service) readEntries(w http.ResponseWriter, r *armhttp.Request, secret string) (map[string]entryChange, error) {
+	var in struct {
+		Entries map[string]json.RawMessage `json:"entries"`
+	}
+	raw, err := armhttp.ReadBody(w, r, armhttp.MediaJSON, armhttp.MediaMergePatch)
+	if err != nil {
+		return nil, err
+	}
+	if err := document.DecodeKnownJSON(raw, &in); err != nil {
+		// A caller who got the form wrong may have put a secret in place of a key.
+		if e, ok := errors.AsType[*document.Error](err); ok {
+			e.Path = ""
+			e.Reason, _, _ = strings.Cut(e.Reason, ` "`)
+		}
+		return nil, core.Errorf(core.CodeInvalidContent, `the body cannot be read: it is {"entries": {"<NAME>": "<value>" or null}} (%v)`, err)
+	}
+	return s.entries(secret, in.Entries)
+}
+
 // editSecrets changes the list of a project's secrets; change may be called more
 // than once, each time with the list as it is then.
 func (s *Service) editSecrets(r *armhttp.Request, id core.ID, change func([]v1alpha1.ProjectSecret) []v1alpha1.ProjectSecret) (string, error) {
@@ -262,7 +250,7 @@ func (s *Service) editSecrets(r *armhttp.Request, id core.ID, change func([]v1al
 			return nil, err
 		}
 		list := change(p.Secrets)
-		m, err := asProperties(project{Secrets: list})
+		m, err := document.ToObject(project{Secrets: list})
 		if err != nil {
 			return nil, err
 		}

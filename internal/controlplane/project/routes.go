@@ -2,7 +2,9 @@ package project
 
 import (
 	"context"
+	"maps"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -47,7 +49,8 @@ func (s *Service) Routes(add func(pattern string, methods auth.Methods)) {
 	add("projects/{project}/secrets/{secret}", methods{"PUT": on(s.setSecret), "DELETE": on(s.deleteSecret)})
 
 	add("services/{project}", methods{"GET": on(s.listServices).As(quota.Lists)})
-	add("services/{project}/{service}", methods{"GET": on(s.getService).As(quota.LongPolls), "PUT": on(s.applyService), "DELETE": on(s.deleteService)})
+	add("services/{project}/{service}",
+		methods{"GET": on(s.getService).As(quota.LongPolls), "PUT": on(s.applyService), "DELETE": on(s.deleteService)})
 	add("services/{project}/{service}/pause", methods{"POST": on(s.pause(true))})
 	add("services/{project}/{service}/resume", methods{"POST": on(s.pause(false))})
 	add("services/{project}/{service}/restart", methods{"POST": on(s.restart)})
@@ -71,6 +74,22 @@ func body(w http.ResponseWriter, r *armhttp.Request, v any) error {
 		return core.Errorf(core.CodeInvalidContent, "the body cannot be read: %v", err)
 	}
 	return nil
+}
+
+// create writes a new resource and returns its operation. If the resource exists, it returns a Conflict whose message is
+// conflict, formatted with the resource's name. A project's resource group is created with the project.
+func (s *Service) create(r *armhttp.Request, id core.ID, properties any, conflict string) (string, error) {
+	props, err := document.ToObject(properties)
+	if err != nil {
+		return "", err
+	}
+	req := resource.Request{ID: id, APIVersion: APIVersion, SystemData: r.SystemData()}
+	req.Preconditions.IfNoneMatch = "*"
+	a, err := s.o.Provider.Put(short(r), req, arm.Put{Resource: arm.Resource{Properties: props}, ImplicitParents: id.Type() == TypeProject})
+	if core.IsCode(err, core.CodePrecondition) {
+		return "", core.Errorf(core.CodeConflict, conflict, id.Name()).WithTarget(id.Name())
+	}
+	return a.Operation, err
 }
 
 // edit computes the properties of a resource anew and writes them, again when
@@ -98,7 +117,8 @@ func (s *Service) edit(r *armhttp.Request, id core.ID, change func(core.Resource
 		if err != nil || properties == nil {
 			return "", err
 		}
-		a, err := s.provider.Put(ctx, resource.Request{ID: id, APIVersion: APIVersion, SystemData: d, Preconditions: armhttp.Preconditions{IfMatch: stored.ETag}},
+		a, err := s.o.Provider.Put(ctx,
+			resource.Request{ID: id, APIVersion: APIVersion, SystemData: d, Preconditions: armhttp.Preconditions{IfMatch: stored.ETag}},
 			arm.Put{Resource: arm.Resource{Location: stored.Location, Tags: stored.Tags, Properties: properties}})
 		if attempt++; (core.IsCode(err, core.CodePrecondition) || core.IsCode(err, core.CodeConflict)) && attempt < 16 {
 			continue
@@ -155,7 +175,8 @@ func (s *Service) settled(ctx context.Context, operation string) (done bool, err
 // remove deletes a resource and waits for the end of that.
 func (s *Service) remove(w http.ResponseWriter, r *armhttp.Request, id core.ID, missing error) error {
 	ctx := short(r)
-	a, err := s.provider.Delete(ctx, resource.Request{ID: id, APIVersion: APIVersion, SystemData: r.SystemData(), Preconditions: r.Preconditions()}, "")
+	a, err := s.o.Provider.Delete(ctx,
+		resource.Request{ID: id, APIVersion: APIVersion, SystemData: r.SystemData(), Preconditions: r.Preconditions()}, "")
 	switch {
 	case err != nil:
 		return err
@@ -233,53 +254,44 @@ func (s *Service) getInstallation(w http.ResponseWriter, r *armhttp.Request) err
 	return armhttp.WriteJSON(w, http.StatusOK, out)
 }
 
-// highest is the caller's level in the organization where it is highest.
+// memberships returns the caller's level in every organization, by name, and whether the caller administers the platform.
+func (s *Service) memberships(ctx context.Context, c caller) (levels map[string]level, administers bool, err error) {
+	if administers, err = c.administers(ctx); err != nil {
+		return nil, false, err
+	}
+	levels = map[string]level{}
+	err = s.each(ctx, plane(), TypeOrganization, func(stored core.Resource) error {
+		o, err := read[organization](stored)
+		levels[stored.ID.Name()] = c.in(o)
+		return err
+	})
+	return levels, administers, err
+}
+
+// highest returns the caller's highest level in any organization.
 func (s *Service) highest(ctx context.Context, c caller) (level, error) {
-	administers, err := c.administers(ctx)
-	if err != nil || administers {
+	levels, administers, err := s.memberships(ctx, c)
+	if administers {
 		return owner, err
 	}
-	found, err := s.all(ctx, plane(), TypeOrganization)
-	if err != nil {
-		return nothing, err
-	}
-	at := nothing
-	for _, stored := range found {
-		o, err := read[organization](stored)
-		if err != nil {
-			return nothing, err
-		}
-		at = max(at, c.in(o))
-	}
-	return at, nil
+	return slices.Max(slices.AppendSeq([]level{nothing}, maps.Values(levels))), err
 }
 
 func (s *Service) whoami(w http.ResponseWriter, r *armhttp.Request) error {
-	ctx, c := r.Context(), callerOf(r.Context())
-	administers, err := c.administers(ctx)
+	c := callerOf(r.Context())
+	levels, administers, err := s.memberships(r.Context(), c)
 	if err != nil {
 		return err
 	}
 	c.decided(auth.Discover, plane(), true, "everybody may know who they are")
-	found, err := s.all(ctx, plane(), TypeOrganization)
-	if err != nil {
-		return err
-	}
-	type in struct {
-		Organization string `json:"organization"`
-		Role         string `json:"role"`
-	}
-	of := []in{}
-	for _, stored := range found {
-		o, err := read[organization](stored)
-		if err != nil {
-			return err
-		}
-		if at := c.in(o); at != nothing {
-			of = append(of, in{stored.ID.Name(), roleOf(at)})
+	of := []map[string]string{}
+	for _, name := range slices.Sorted(maps.Keys(levels)) {
+		if levels[name] != nothing {
+			of = append(of, map[string]string{"organization": name, "role": roleOf(levels[name])})
 		}
 	}
-	return armhttp.WriteJSON(w, http.StatusOK, map[string]any{"principal": c.principal().String(), "administrator": administers, "organizations": of})
+	out := map[string]any{"principal": c.principal().String(), "administrator": administers, "organizations": of}
+	return armhttp.WriteJSON(w, http.StatusOK, out)
 }
 
 func roleOf(at level) string {

@@ -2,12 +2,12 @@ package project
 
 import (
 	"context"
+	"maps"
 	"net/http"
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
 	"github.com/radial-project/radial/internal/controlplane/auth"
-	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/descriptor"
 	"github.com/radial-project/radial/internal/store"
@@ -169,10 +169,7 @@ func (s *Service) applyService(w http.ResponseWriter, r *armhttp.Request) error 
 		if err != nil {
 			return nil, err
 		}
-		next := map[string]any{}
-		for k, v := range said {
-			next[k] = v
-		}
+		next := maps.Clone(said)
 		for _, k := range beside {
 			if v, ok := before[k]; ok {
 				next[k] = v
@@ -185,12 +182,7 @@ func (s *Service) applyService(w http.ResponseWriter, r *armhttp.Request) error 
 			return err
 		}
 		status = http.StatusCreated
-		var a resource.Answer
-		a, err = s.provider.Put(short(r), resource.Request{ID: id, APIVersion: APIVersion, SystemData: r.SystemData(), Preconditions: armhttp.Preconditions{IfNoneMatch: "*"}}, arm.Put{Resource: arm.Resource{Properties: said}})
-		if core.IsCode(err, core.CodePrecondition) {
-			err = core.Errorf(core.CodeConflict, "service %q was made by another request at the same moment: try again", name).WithTarget(name)
-		}
-		op = a.Operation
+		op, err = s.create(r, id, said, "service %q was made by another request at the same moment: try again")
 	}
 	if err != nil {
 		return err

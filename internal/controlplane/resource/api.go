@@ -1,11 +1,13 @@
 package resource
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"maps"
+	"slices"
 
-	wire "github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
 	"github.com/radial-project/radial/internal/controlplane/manifest"
@@ -106,30 +108,23 @@ func (a *API) Get(ctx context.Context, id core.ID, apiVersion string) (map[strin
 }
 
 // shownAs is a resource on the wire as a JSON object.
-func shownAs(r wire.Resource) (map[string]any, error) {
-	raw, err := json.Marshal(r)
-	if err != nil {
-		return nil, err
-	}
-	object := map[string]any{}
-	if err := document.Unmarshal(raw, &object); err != nil {
-		return nil, err
-	}
-	return plain(object).(map[string]any), nil
+func shownAs(r arm.Resource) (map[string]any, error) {
+	object, err := document.ToObject(r)
+	return plain(object).(map[string]any), err
 }
 
 // putOf is a body as the wire's PUT reads it. A body of an operation never speaks
 // for an object of a cluster.
-func putOf(id core.ID, body map[string]any) (wire.Put, error) {
+func putOf(id core.ID, body map[string]any) (arm.Put, error) {
 	body = maps.Clone(body)
 	for _, name := range []string{"owner", "implicitParents", "replaces", "id", "name", "type", "systemData"} {
 		delete(body, name)
 	}
 	raw, err := json.Marshal(body)
 	if err != nil {
-		return wire.Put{}, core.Errorf(core.CodeInvalidContent, "the body of %s is not JSON: %w", id, err)
+		return arm.Put{}, core.Errorf(core.CodeInvalidContent, "the body of %s is not JSON: %w", id, err)
 	}
-	var put wire.Put
+	var put arm.Put
 	if err := armhttp.Decode(raw, &put); err != nil {
 		return put, err
 	}
@@ -165,7 +160,7 @@ func (a *API) Preview(ctx context.Context, id core.ID, apiVersion string, body m
 	}
 	w, err := a.p.prepare(ctx, id, tv, Request{ID: id, APIVersion: apiVersion}, stored, put)
 	if core.IsCode(err, core.CodeNotFound) {
-		return a.previewAlone(ctx, id, tv, stored, put)
+		w.Resource, err = a.previewAlone(ctx, id, tv, stored, put)
 	}
 	if err != nil {
 		return nil, err
@@ -179,24 +174,16 @@ func (a *API) Preview(ctx context.Context, id core.ID, apiVersion string, body m
 
 // previewAlone is the preview of a resource that belongs to what is not there
 // yet: checked by its schema alone.
-func (a *API) previewAlone(ctx context.Context, id core.ID, tv *manifest.TypeVersion, stored core.Resource, put wire.Put) (map[string]any, error) {
+func (a *API) previewAlone(
+	ctx context.Context, id core.ID, tv *manifest.TypeVersion, stored core.Resource, put arm.Put,
+) (core.Resource, error) {
 	props := clone(put.Properties)
 	if err := a.p.validate(tv, props, stored); err != nil {
-		return nil, err
+		return core.Resource{}, err
 	}
 	raw, err := a.p.seal(ctx, Subject{ID: id, Type: tv, Properties: props}, stored)
-	if err != nil {
-		return nil, err
-	}
-	location := put.Location
-	if location == "" {
-		location = "global"
-	}
-	r, err := a.p.showWith(core.Resource{ID: id, APIVersion: tv.APIVersion, Location: location, Tags: put.Tags, Properties: raw, State: core.StateSucceeded}, tv, nil)
-	if err != nil {
-		return nil, err
-	}
-	return shownAs(r)
+	location := cmp.Or(put.Location, "global")
+	return core.Resource{ID: id, APIVersion: tv.APIVersion, Location: location, Tags: put.Tags, Properties: raw}, err
 }
 
 // Put implements [extension.ResourceAPI].
@@ -256,12 +243,7 @@ func (a *API) ours(ctx context.Context, id core.ID, verbs ...core.Verb) (operati
 	if err != nil || live == nil || a.o.Operation == "" || live.Parent != a.o.Operation {
 		return "", false
 	}
-	for _, v := range verbs {
-		if live.Verb == v {
-			return live.ID, true
-		}
-	}
-	return "", false
+	return live.ID, slices.Contains(verbs, live.Verb)
 }
 
 // mine reports whether a resource is this owner's to write or delete: one that

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"log/slog"
 	"maps"
-	"reflect"
 	"slices"
 	"strings"
 	"time"
@@ -102,17 +101,11 @@ func (c *Controller) inert(ctx context.Context, job *worker.Job, tv *manifest.Ty
 	if err != nil {
 		return worker.Outcome{}, err
 	}
-	var managed []core.Output
-	for _, o := range job.Outputs {
-		if o.Managed {
-			managed = append(managed, o)
-		}
-	}
-	if len(managed) > 0 || status.Recipe != nil {
+	if slices.ContainsFunc(job.Outputs, isManaged) || status.Recipe != nil {
 		if err := job.Progress(ctx, core.StateUpdating); err != nil {
 			return worker.Outcome{}, err
 		}
-		err := c.deleteOutputs(ctx, job, tv, props, managed, status)
+		err := c.deleteOutputs(ctx, job, props, status)
 		if errors.Is(err, recipe.ErrWaiting) {
 			return worker.Outcome{Park: true}, nil
 		}
@@ -128,8 +121,7 @@ func (c *Controller) inert(ctx context.Context, job *worker.Job, tv *manifest.Ty
 	for _, id := range stands {
 		want = append(want, core.Output{ID: c.p.present(id), State: core.OutputMade})
 	}
-	put, drop := difference(job.Outputs, want)
-	if err := job.SaveOutputs(ctx, put, drop); err != nil {
+	if err := worker.NewInventory(job).Replace(ctx, want, nil); err != nil {
 		return worker.Outcome{}, err
 	}
 	if job.Resource.Status == nil && job.Resource.Secrets == nil {
@@ -150,7 +142,7 @@ func (c *Controller) recipe(ctx context.Context, job *worker.Job, tv *manifest.T
 	if err != nil {
 		return worker.Outcome{}, err
 	}
-	inventory := newInventory(job)
+	inventory := worker.NewInventory(job)
 	req, err := c.request(ctx, job, tv, props, status)
 	if err == nil && !c.p.kind(tv).Renders {
 		err = c.describeInputs(ctx, job, tv, status, &req)
@@ -158,7 +150,7 @@ func (c *Controller) recipe(ctx context.Context, job *worker.Job, tv *manifest.T
 	if err != nil {
 		return c.failed(job, tv, status, recipe.Result{}, err)
 	}
-	req.Record = inventory.record
+	req.Record = inventory.Record
 	result, err := within(ctx, c.p.o.RecipeDeadline, core.CodeRecipeDeployment, func(ctx context.Context) (recipe.Result, error) { return c.recipes.Execute(ctx, req) })
 	if errors.Is(err, recipe.ErrUnchanged) {
 		job.Say(err.Error())
@@ -177,7 +169,7 @@ func (c *Controller) recipe(ctx context.Context, job *worker.Job, tv *manifest.T
 		c.log.Warn("the run warns", "resource", job.Resource.ID.String(), "warning", redact.Text(ctx, warning))
 		job.Say("warning: " + redact.Text(ctx, warning))
 	}
-	if err := inventory.settle(ctx, c.p, result); err != nil {
+	if err := c.p.settle(ctx, inventory, result); err != nil {
 		return worker.Outcome{}, err
 	}
 	r := job.Resource
@@ -193,25 +185,11 @@ func (c *Controller) recipe(ctx context.Context, job *worker.Job, tv *manifest.T
 
 // request is what the engine needs to know about the resource.
 func (c *Controller) request(ctx context.Context, job *worker.Job, tv *manifest.TypeVersion, props map[string]any, status Status) (recipe.Request, error) {
-	req := recipe.Request{
-		Resource: job.Resource, Properties: plain(props).(map[string]any), Previous: job.Outputs, Recorded: status.Recipe, Record: job.SaveOutputs,
-		Progress: func(message string) { job.Say(redact.Text(ctx, message)) },
-	}
-	var err error
-	req.Started, req.OpenParameters = job.Operation.Created, c.p.withOpenParameters
-	if req.Resources, req.Attempt, req.Seed, err = c.resources(job); err != nil {
-		return req, err
-	}
-	environment, err := c.load(ctx, job.Resource.Environment)
+	req, err := c.baseRequest(ctx, job, props, status, false)
 	if err != nil {
 		return req, err
 	}
-	if environment != nil {
-		req.Environment = *environment
-	}
-	if req.Application, err = c.load(ctx, job.Resource.Application); err != nil {
-		return req, err
-	}
+	req.Started, req.OpenParameters = job.Operation.Created, c.p.withOpenParameters
 	kind := c.p.kind(tv)
 	if kind.Renders {
 		if err := c.rendering(ctx, job, kind, props, &req); err != nil {
@@ -247,16 +225,39 @@ func (c *Controller) request(ctx context.Context, job *worker.Job, tv *manifest.
 	return req, nil
 }
 
-// load reads a resource that a recipe's resource belongs to, nil for none.
-func (c *Controller) load(ctx context.Context, id core.ID) (*core.Resource, error) {
+// baseRequest returns the part of a request that runs and deletions share. A deletion needs no environment or application.
+func (c *Controller) baseRequest(
+	ctx context.Context, job *worker.Job, props map[string]any, status Status, deleting bool,
+) (recipe.Request, error) {
+	req := recipe.Request{
+		Resource: job.Resource, Properties: plain(props).(map[string]any), Previous: job.Outputs, Recorded: status.Recipe, Record: job.SaveOutputs,
+		Progress: func(message string) { job.Say(redact.Text(ctx, message)) },
+	}
+	var err error
+	if req.Resources, req.Attempt, req.Seed, err = c.resources(job); err != nil {
+		return req, err
+	}
+	environment, err := c.load(ctx, job.Resource.Environment, deleting)
+	if err != nil {
+		return req, err
+	}
+	if environment != nil {
+		req.Environment = *environment
+	}
+	req.Application, err = c.load(ctx, job.Resource.Application, deleting)
+	return req, err
+}
+
+// load reads an application or an environment. It returns nil for a zero id, and for a missing resource that is optional.
+func (c *Controller) load(ctx context.Context, id core.ID, optional bool) (*core.Resource, error) {
 	if id.IsZero() {
 		return nil, nil
 	}
 	r, _, err := c.p.o.Store.Get(ctx, id)
-	if err != nil {
-		return nil, err
+	if optional && core.IsCode(err, core.CodeNotFound) {
+		return nil, nil
 	}
-	return &r, nil
+	return &r, err
 }
 
 // connected is a resource that another one connects to.
@@ -291,9 +292,7 @@ func (c *Controller) connected(ctx context.Context, from core.Resource, id core.
 		if props, err = c.p.plaintext(r, tv); err != nil {
 			return out, err
 		}
-		for name, v := range props { // what a type that is gone called sensitive
-			props[name] = withoutSealed(v)
-		}
+		redactSealed(props)
 		if out.opened, err = encode(props); err != nil {
 			return out, err
 		}
@@ -318,9 +317,7 @@ func (c *Controller) connected(ctx context.Context, from core.Resource, id core.
 		open, _ := split(status.ComputedValues, tv)
 		maps.Copy(props, open)
 	}
-	for name, v := range props { // what a type that is gone called sensitive
-		props[name] = withoutSealed(v)
-	}
+	redactSealed(props)
 	r.Properties, err = encode(props)
 	r.Secrets = nil
 	out.Resource = r
@@ -379,9 +376,11 @@ func (c *Controller) keep(r *core.Resource, tv *manifest.TypeVersion, status *St
 			delete(values, name)
 		}
 	}
-	before := r.Secrets
+	hashKey := r.Secrets[hashKeySecret]
 	r.Secrets = nil
-	keepHashKey(r, before)
+	if hashKey != nil {
+		r.Secrets = map[string]json.RawMessage{hashKeySecret: hashKey}
+	}
 	for name, v := range secrets {
 		if v == nil {
 			continue
@@ -412,19 +411,13 @@ func (c *Controller) remove(ctx context.Context, job *worker.Job, tv *manifest.T
 	if err != nil {
 		return worker.Outcome{}, err
 	}
-	var managed []core.Output
-	for _, o := range job.Outputs {
-		if o.Managed {
-			managed = append(managed, o)
-		}
-	}
-	if len(managed) > 0 || status.Recipe != nil {
+	if slices.ContainsFunc(job.Outputs, isManaged) || status.Recipe != nil {
 		props, err := c.p.readable(job.Resource, tv)
 		if err != nil {
 			return worker.Outcome{}, err
 		}
 		c.conceal(ctx, job.Resource, tv)
-		err = c.deleteOutputs(ctx, job, tv, props, managed, status)
+		err = c.deleteOutputs(ctx, job, props, status)
 		if errors.Is(err, recipe.ErrWaiting) {
 			return worker.Outcome{Park: true}, nil
 		}
@@ -440,28 +433,18 @@ func (c *Controller) remove(ctx context.Context, job *worker.Job, tv *manifest.T
 
 // deleteOutputs deletes outputs, dependants first, by the recipe that made
 // them. It needs neither environment nor connections to be there still.
-func (c *Controller) deleteOutputs(ctx context.Context, job *worker.Job, tv *manifest.TypeVersion, props map[string]any, managed []core.Output, status Status) error {
-	req := recipe.Request{
-		Resource: job.Resource, Properties: plain(props).(map[string]any), Previous: managed, Recorded: status.Recipe, Record: job.SaveOutputs,
-		Progress: func(message string) { job.Say(redact.Text(ctx, message)) },
-	}
-	var err error
-	if req.Resources, _, _, err = c.resources(job); err != nil {
+func (c *Controller) deleteOutputs(ctx context.Context, job *worker.Job, props map[string]any, status Status) error {
+	req, err := c.baseRequest(ctx, job, props, status, true)
+	if err != nil {
 		return err
 	}
-	environment, err := c.load(ctx, job.Resource.Environment)
-	if err != nil && !core.IsCode(err, core.CodeNotFound) {
-		return err
-	}
-	if environment != nil {
-		req.Environment = *environment
-	}
-	if req.Application, err = c.load(ctx, job.Resource.Application); err != nil && !core.IsCode(err, core.CodeNotFound) {
-		return err
-	}
+	req.Attempt, req.Seed = "", nil
+	req.Previous = slices.DeleteFunc(slices.Clone(job.Outputs), func(o core.Output) bool { return !o.Managed })
 	_, err = within(ctx, c.p.o.RecipeDeadline, core.CodeRecipeDeletion, func(ctx context.Context) (struct{}, error) { return struct{}{}, c.recipes.Delete(ctx, req) })
 	return err
 }
+
+func isManaged(o core.Output) bool { return o.Managed }
 
 // within runs a recipe under a deadline of its own.
 func within[T any](ctx context.Context, d time.Duration, code core.Code, run func(context.Context) (T, error)) (T, error) {
@@ -474,68 +457,9 @@ func within[T any](ctx context.Context, d time.Duration, code core.Code, run fun
 	return result, err
 }
 
-// difference is what turns one inventory into another.
-func difference(have, want []core.Output) (put []core.Output, drop []core.ID) {
-	had := make(map[string]core.Output, len(have))
-	for _, o := range have {
-		had[o.ID.Key()] = o
-	}
-	for _, o := range want {
-		if h, ok := had[o.ID.Key()]; !ok || !reflect.DeepEqual(h, o) {
-			put = append(put, o)
-		}
-		delete(had, o.ID.Key())
-	}
-	for _, o := range have {
-		if _, ok := had[o.ID.Key()]; ok {
-			drop = append(drop, o.ID)
-		}
-	}
-	return put, drop
-}
-
-// inventory follows what the store knows of a job's outputs, so that the last
-// correction writes only what differs.
-type inventory struct {
-	job  *worker.Job
-	have []core.Output
-}
-
-func newInventory(job *worker.Job) *inventory {
-	return &inventory{job: job, have: append([]core.Output(nil), job.Outputs...)}
-}
-
-func (i *inventory) record(ctx context.Context, put []core.Output, drop []core.ID) error {
-	if err := i.job.SaveOutputs(ctx, put, drop); err != nil {
-		return err
-	}
-	gone := map[string]bool{}
-	for _, id := range drop {
-		gone[id.Key()] = true
-	}
-	at := map[string]int{}
-	kept := i.have[:0]
-	for _, o := range i.have {
-		if !gone[o.ID.Key()] {
-			at[o.ID.Key()] = len(kept)
-			kept = append(kept, o)
-		}
-	}
-	i.have = kept
-	for _, o := range put {
-		if n, ok := at[o.ID.Key()]; ok {
-			i.have[n] = o
-			continue
-		}
-		at[o.ID.Key()] = len(i.have)
-		i.have = append(i.have, o)
-	}
-	return nil
-}
-
 // settle makes the inventory what the recipe answered: its outputs, and as
 // outputs of others the further resources that it named.
-func (i *inventory) settle(ctx context.Context, p *Provider, result recipe.Result) error {
+func (p *Provider) settle(ctx context.Context, inventory *worker.Inventory, result recipe.Result) error {
 	want := append([]core.Output(nil), result.Outputs...)
 	seen := map[string]bool{}
 	for _, o := range want {
@@ -553,41 +477,24 @@ func (i *inventory) settle(ctx context.Context, p *Provider, result recipe.Resul
 	}
 	// What is managed leaves the inventory only when its deletion said so: the
 	// engine has done that already, and what it kept must not be forgotten.
-	kept := map[string]bool{}
-	for _, o := range i.have {
-		kept[o.ID.Key()] = o.Managed
-	}
-	put, drop := difference(i.have, want)
-	drop = slices.DeleteFunc(drop, func(id core.ID) bool { return kept[id.Key()] })
-	return i.record(ctx, put, drop)
+	return inventory.Replace(ctx, want, isManaged)
 }
 
 // plain turns the numbers of decoded JSON into what templates calculate with:
 // int64 where they are whole, float64 otherwise.
 func plain(v any) any {
-	switch v := v.(type) {
-	case json.Number:
-		if n, err := v.Int64(); err == nil {
+	return mapScalars(v, func(scalar any) any {
+		number, ok := scalar.(json.Number)
+		if !ok {
+			return scalar
+		}
+		if n, err := number.Int64(); err == nil {
 			return n
 		}
-		if !strings.ContainsAny(v.String(), ".eE") {
-			return v // A float64 would lose digits.
+		if !strings.ContainsAny(number.String(), ".eE") {
+			return number // A float64 would lose digits.
 		}
-		f, _ := v.Float64()
+		f, _ := number.Float64()
 		return f
-	case map[string]any:
-		out := make(map[string]any, len(v))
-		for k, e := range v {
-			out[k] = plain(e)
-		}
-		return out
-	case []any:
-		out := make([]any, len(v))
-		for i, e := range v {
-			out[i] = plain(e)
-		}
-		return out
-	default:
-		return v
-	}
+	})
 }

@@ -63,7 +63,7 @@ func runsRecipe(tv *manifest.TypeVersion, props map[string]any) bool {
 
 // edges are what a resource uses, as its properties say: connections, routes to
 // other resources, and the resources that it stands for.
-func (p *Provider) edges(id core.ID, props map[string]any) ([]core.Edge, error) {
+func (p *Provider) edges(id core.ID, tv *manifest.TypeVersion, props map[string]any) ([]core.Edge, error) {
 	var edges []core.Edge
 	seen := map[string]bool{}
 	add := func(to core.ID, kind core.EdgeKind, name string) {
@@ -109,6 +109,9 @@ func (p *Provider) edges(id core.ID, props map[string]any) ([]core.Edge, error) 
 	slices.SortFunc(edges, func(a, b core.Edge) int {
 		return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Name, b.Name), cmp.Compare(a.To.Key(), b.To.Key()))
 	})
+	if more := p.kind(tv).Edges; more != nil {
+		edges = append(edges, more(id, props)...)
+	}
 	return edges, nil
 }
 
@@ -255,6 +258,11 @@ func redactProperties(props map[string]any, tv *manifest.TypeVersion) {
 	if tv != nil && tv.Schema != nil {
 		tv.Schema.Redact(props)
 	}
+	redactSealed(props)
+}
+
+// redactSealed replaces sealed values by null, including those that only a former schema called sensitive.
+func redactSealed(props map[string]any) {
 	for name, v := range props {
 		props[name] = withoutSealed(v)
 	}
@@ -266,9 +274,7 @@ func withoutSealed(v any) any {
 	}
 	switch v := v.(type) {
 	case map[string]any:
-		for k, e := range v {
-			v[k] = withoutSealed(e)
-		}
+		redactSealed(v)
 	case []any:
 		for i, e := range v {
 			v[i] = withoutSealed(e)

@@ -29,9 +29,7 @@ func (p *Provider) sealSeed(r *core.Resource) error { return p.sealRandom(r, sto
 // sealRandom puts a secret of 32 random bytes among those of a row.
 func (p *Provider) sealRandom(r *core.Resource, name string) error {
 	random := make([]byte, 32)
-	if _, err := rand.Read(random); err != nil {
-		return err
-	}
+	_, _ = rand.Read(random) // It never fails.
 	sealed, err := p.o.Sealer.Seal(r.ID, seal.SecretPath(name), base64.StdEncoding.EncodeToString(random))
 	if err != nil {
 		return err

@@ -2,7 +2,6 @@ package resource
 
 import (
 	"context"
-	"encoding/json"
 
 	"github.com/radial-project/radial/internal/controlplane/worker"
 	"github.com/radial-project/radial/internal/core"
@@ -25,18 +24,6 @@ func (p *Provider) sealHashKey(r *core.Resource) error {
 		return nil
 	}
 	return p.sealRandom(r, hashKeySecret)
-}
-
-// keepHashKey carries the key over into the secrets that a run answered.
-func keepHashKey(r *core.Resource, before map[string]json.RawMessage) {
-	sealed, ok := before[hashKeySecret]
-	if !ok {
-		return
-	}
-	if r.Secrets == nil {
-		r.Secrets = map[string]json.RawMessage{}
-	}
-	r.Secrets[hashKeySecret] = sealed
 }
 
 // rendering completes the request of what Radial renders.

@@ -20,7 +20,7 @@ import (
 
 	"github.com/google/uuid"
 
-	wire "github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
 	"github.com/radial-project/radial/internal/controlplane/manifest"
 	"github.com/radial-project/radial/internal/core"
@@ -36,10 +36,6 @@ const DefaultDeadline = 24 * time.Hour
 // it made, may take: less than the operation, so that its end is told as
 // the recipe's failure and remembered.
 const DefaultRecipeDeadline = 12 * time.Hour
-
-// maxRetries bounds how often a write is computed again because its row changed
-// under it.
-const maxRetries = 32
 
 // Subject is a write as checks see it: valid by its schema, in plaintext.
 type Subject struct {
@@ -73,8 +69,8 @@ type Membership interface {
 type Kind struct {
 	// Check refuses a write.
 	Check func(ctx context.Context, s Subject) error
-	// Unused refuses to delete what others use, in the transaction.
-	Unused bool
+	// RefusesDeleteInUse refuses to delete what others use, in the transaction.
+	RefusesDeleteInUse bool
 	// Edges are to what a resource of this type uses, beside its connections.
 	Edges func(id core.ID, props map[string]any) []core.Edge
 	// Renders says that Radial makes what a resource of this type stands for,
@@ -130,7 +126,7 @@ func New(o Options) *Provider {
 
 // Answer is what a write answers.
 type Answer struct {
-	Resource wire.Resource
+	Resource arm.Resource
 	ETag     string
 	// Operation is the id of the operation to follow, "" when the write is
 	// complete.
@@ -167,11 +163,11 @@ func (p *Provider) resolve(id core.ID, apiVersion string) (core.ID, *manifest.Ty
 	return id.WithType(tv.Type), tv, nil
 }
 
-// Unused reports whether a resource of a type is only deleted when nothing uses
+// RefusesDeleteInUse reports whether a resource of a type is only deleted when nothing uses
 // it.
-func (p *Provider) Unused(resourceType string) bool {
+func (p *Provider) RefusesDeleteInUse(resourceType string) bool {
 	t, ok := p.o.Types.Canonical(resourceType)
-	return ok && p.o.Kinds[lower(t)].Unused
+	return ok && p.o.Kinds[lower(t)].RefusesDeleteInUse
 }
 
 // Get answers one resource.
@@ -190,7 +186,9 @@ func (p *Provider) Get(ctx context.Context, req Request) (Answer, error) {
 
 // List answers a page of the resources of a type at and below a scope.
 // A name that is not "" selects the resources of that name.
-func (p *Provider) List(ctx context.Context, collection core.ID, apiVersion, name string, page armhttp.PageOf) ([]wire.Resource, string, error) {
+func (p *Provider) List(
+	ctx context.Context, collection core.ID, apiVersion, name string, page armhttp.PageOf,
+) ([]arm.Resource, string, error) {
 	id, tv, err := p.resolve(collection, apiVersion)
 	if err != nil {
 		return nil, "", err
@@ -213,8 +211,8 @@ const (
 )
 
 // showPage shows the resources of a page, and returns where the next page begins.
-func (p *Provider) showPage(ctx context.Context, page store.Page, tv *manifest.TypeVersion) ([]wire.Resource, string, error) {
-	out := make([]wire.Resource, 0, len(page.Resources))
+func (p *Provider) showPage(ctx context.Context, page store.Page, tv *manifest.TypeVersion) ([]arm.Resource, string, error) {
+	out := make([]arm.Resource, 0, len(page.Resources))
 	count := 0
 	for batch := range slices.Chunk(page.Resources, outputBatch) {
 		ids := make([]core.ID, len(batch))

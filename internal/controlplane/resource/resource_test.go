@@ -5,8 +5,6 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
-
-	"github.com/radial-project/radial/internal/core"
 )
 
 func object(t *testing.T, text string) any {
@@ -37,22 +35,6 @@ func TestMergePatch(t *testing.T) {
 		if diff := cmp.Diff(object(t, c[2]), got); diff != "" {
 			t.Errorf("%s with %s (-want +got):\n%s", c[0], c[1], diff)
 		}
-	}
-}
-
-func TestDifference(t *testing.T) {
-	out := func(name string, s core.OutputState) core.Output {
-		return core.Output{ID: core.KubernetesID("local", "n", "", "Secret", name), State: s, Managed: true}
-	}
-	put, drop := difference(
-		[]core.Output{out("same", core.OutputMade), out("made", core.OutputPlanned), out("gone", core.OutputMade)},
-		[]core.Output{out("same", core.OutputMade), out("made", core.OutputMade), out("new", core.OutputMade)},
-	)
-	if len(put) != 2 || put[0].ID.Name() != "made" || put[1].ID.Name() != "new" {
-		t.Errorf("put is %v", put)
-	}
-	if len(drop) != 1 || drop[0].Name() != "gone" {
-		t.Errorf("drop is %v", drop)
 	}
 }
 

@@ -1,11 +1,12 @@
 package resource
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"maps"
 
-	wire "github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/manifest"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/store"
@@ -15,28 +16,28 @@ import (
 // show is a resource as GET answers it: the user's properties with sensitive
 // values as null, what the recipe computed in the properties that the schema
 // declares for it, provisioningState, recipe and status.
-func (p *Provider) show(ctx context.Context, r core.Resource, tv *manifest.TypeVersion) (wire.Resource, error) {
+func (p *Provider) show(ctx context.Context, r core.Resource, tv *manifest.TypeVersion) (arm.Resource, error) {
 	tv = p.versionOf(r, tv)
-	if synchronous(tv) {
+	if tv != nil && tv.Synchronous() {
 		return p.showWith(r, tv, nil) // it has no operation that could make any
 	}
 	outputs, err := p.o.Store.Outputs(ctx, r.ID)
 	if err != nil {
-		return wire.Resource{}, err
+		return arm.Resource{}, err
 	}
 	return p.showWith(r, tv, outputs)
 }
 
 // showWith is show of a resource with its outputs and the type version that it
 // was written by.
-func (p *Provider) showWith(r core.Resource, tv *manifest.TypeVersion, outputs []core.Output) (wire.Resource, error) {
+func (p *Provider) showWith(r core.Resource, tv *manifest.TypeVersion, outputs []core.Output) (arm.Resource, error) {
 	props, err := decode(r.Properties)
 	if err != nil {
-		return wire.Resource{}, err
+		return arm.Resource{}, err
 	}
 	status, err := ReadStatus(r)
 	if err != nil {
-		return wire.Resource{}, err
+		return arm.Resource{}, err
 	}
 	redactProperties(props, tv)
 	manual := props[propProvisioning] == provisioningManual
@@ -55,6 +56,26 @@ func (p *Provider) showWith(r core.Resource, tv *manifest.TypeVersion, outputs [
 	if status.RecipeStatus != "" && !manual {
 		props[propRecipe] = showRecipe(props[propRecipe], status)
 	}
+	if shown := showStatus(status, computed, outputs); len(shown) > 0 {
+		props[propStatus] = shown
+	}
+	props[propProvisioningState] = string(cmp.Or(r.State, core.StateSucceeded))
+
+	out := arm.Resource{ID: r.ID.String(), Name: r.ID.Name(), Type: r.ID.Type(), Location: r.Location, Tags: r.Tags, Properties: props}
+	if r.SystemData != (core.SystemData{}) {
+		if out.SystemData, err = json.Marshal(r.SystemData); err != nil {
+			return out, err
+		}
+	}
+	if !r.Owner.IsZero() {
+		owner := arm.Owner(r.Owner)
+		out.Owner = &owner
+	}
+	return out, nil
+}
+
+// showStatus returns properties.status.
+func showStatus(status Status, computed map[string]any, outputs []core.Output) map[string]any {
 	shown := map[string]any{}
 	if len(computed) > 0 {
 		shown["computedValues"] = computed
@@ -72,29 +93,8 @@ func (p *Provider) showWith(r core.Resource, tv *manifest.TypeVersion, outputs [
 	if len(outputs) > 0 {
 		shown["outputResources"] = showOutputs(outputs)
 	}
-	if len(shown) > 0 {
-		props[propStatus] = shown
-	}
-	state := r.State
-	if state == "" {
-		state = core.StateSucceeded
-	}
-	props[propProvisioningState] = string(state)
-
-	out := wire.Resource{ID: r.ID.String(), Name: r.ID.Name(), Type: r.ID.Type(), Location: r.Location, Tags: r.Tags, Properties: props}
-	if r.SystemData != (core.SystemData{}) {
-		if out.SystemData, err = json.Marshal(r.SystemData); err != nil {
-			return out, err
-		}
-	}
-	if !r.Owner.IsZero() {
-		owner := wire.Owner(r.Owner)
-		out.Owner = &owner
-	}
-	return out, nil
+	return shown
 }
-
-func synchronous(tv *manifest.TypeVersion) bool { return tv != nil && tv.Synchronous() }
 
 // versionOf is the type version that a row was written by, tv where that is no
 // longer registered.
@@ -148,9 +148,7 @@ func overlay(props map[string]any, values map[string]any, tv *manifest.TypeVersi
 func showRecipe(given any, s Status) map[string]any {
 	out := map[string]any{}
 	if g, ok := given.(map[string]any); ok {
-		for k, v := range g {
-			out[k] = v
-		}
+		maps.Copy(out, g)
 	}
 	if _, ok := out["name"]; !ok {
 		out["name"] = "default"

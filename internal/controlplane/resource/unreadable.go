@@ -5,7 +5,7 @@ import (
 	"maps"
 	"slices"
 
-	wire "github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/manifest"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/store"
@@ -66,13 +66,12 @@ func changesOnlyTags(patch map[string]any) bool {
 
 // retag returns a write that changes the tags and keeps the stored properties byte
 // for byte. It has no operation, because a recipe cannot run without all its values.
-func (p *Provider) retag(ctx context.Context, tv *manifest.TypeVersion, req Request, stored core.Resource, body wire.Put) (store.Write, error) {
-	edges, err := p.edges(stored.ID, body.Properties)
+func (p *Provider) retag(
+	ctx context.Context, tv *manifest.TypeVersion, req Request, stored core.Resource, body arm.Put,
+) (store.Write, error) {
+	edges, err := p.edges(stored.ID, tv, body.Properties)
 	if err != nil {
 		return store.Write{}, err
-	}
-	if more := p.kind(tv).Edges; more != nil {
-		edges = append(edges, more(stored.ID, body.Properties)...)
 	}
 	r, now := stored, p.o.Now()
 	r.Tags, r.SystemData = body.Tags, systemData(req.SystemData, stored.SystemData)

@@ -1,10 +1,12 @@
 package resource
 
 import (
+	"cmp"
 	"context"
 	"maps"
+	"time"
 
-	wire "github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
 	"github.com/radial-project/radial/internal/controlplane/manifest"
 	"github.com/radial-project/radial/internal/controlplane/tenant"
@@ -13,8 +15,8 @@ import (
 )
 
 // Put creates or replaces a resource.
-func (p *Provider) Put(ctx context.Context, req Request, body wire.Put) (Answer, error) {
-	return p.write(ctx, req, core.VerbPut, func(core.Resource, bool, *manifest.TypeVersion) (wire.Put, error) {
+func (p *Provider) Put(ctx context.Context, req Request, body arm.Put) (Answer, error) {
+	return p.write(ctx, req, core.VerbPut, func(core.Resource, bool, *manifest.TypeVersion) (arm.Put, error) {
 		body := body
 		body.Properties = clone(body.Properties)
 		return body, nil
@@ -26,8 +28,8 @@ func (p *Provider) Put(ctx context.Context, req Request, body wire.Put) (Answer,
 // An empty patch runs the recipe again.
 func (p *Provider) Patch(ctx context.Context, req Request, patch map[string]any) (Answer, error) {
 	req.rerun, req.tagsOnly = len(patch) == 0, changesOnlyTags(patch)
-	return p.write(ctx, req, core.VerbPatch, func(stored core.Resource, exists bool, tv *manifest.TypeVersion) (wire.Put, error) {
-		var body wire.Put
+	return p.write(ctx, req, core.VerbPatch, func(stored core.Resource, exists bool, tv *manifest.TypeVersion) (arm.Put, error) {
+		var body arm.Put
 		if !exists {
 			return body, core.Errorf(core.CodeNotFound, "%s does not exist, so there is nothing to change: create it by PUT", req.ID).WithTarget(req.ID.String())
 		}
@@ -53,7 +55,7 @@ func (p *Provider) Patch(ctx context.Context, req Request, patch map[string]any)
 		}
 		body.Properties, body.Location, body.Tags = props, stored.Location, maps.Clone(stored.Tags)
 		if len(patch) == 0 { // A retry changes nothing, so it may act for the owner.
-			body.Owner = (*wire.Owner)(&stored.Owner)
+			body.Owner = (*arm.Owner)(&stored.Owner)
 		}
 		if change, ok := patch["tags"]; ok {
 			if body.Tags, err = patchTags(body.Tags, change); err != nil {
@@ -90,7 +92,7 @@ func patchTags(tags map[string]string, change any) (map[string]string, error) {
 }
 
 // compose makes the body of a write from the stored row.
-type compose func(stored core.Resource, exists bool, tv *manifest.TypeVersion) (wire.Put, error)
+type compose func(stored core.Resource, exists bool, tv *manifest.TypeVersion) (arm.Put, error)
 
 // write computes a row from the stored one and commits it, again when the
 // stored one changed meanwhile: no update is lost and none is refused for a
@@ -101,58 +103,66 @@ func (p *Provider) write(ctx context.Context, req Request, verb core.Verb, compo
 	if err != nil {
 		return Answer{}, err
 	}
-	for range maxRetries {
-		stored, _, err := p.o.Store.Get(ctx, id)
-		exists := err == nil
-		if err != nil && !core.IsCode(err, core.CodeNotFound) {
-			return Answer{}, err
-		}
-		if err := req.Preconditions.Check(id, stored.ETag); err != nil {
-			return Answer{}, err
-		}
-		body, err := compose(stored, exists, tv)
-		if err != nil {
-			return Answer{}, err
-		}
-		if err := ownedByAnother(stored, body.Owner); err != nil {
-			return Answer{}, err
-		}
-		w, err := p.planWrite(ctx, id, tv, req, verb, stored, body)
-		if err != nil {
-			return Answer{}, err
-		}
-		r, err := p.o.Store.Accept(ctx, w)
-		if core.IsCode(err, store.Changed) && p.o.Sealer.Renew(ctx, &w.Resource) {
-			r, err = p.o.Store.Accept(ctx, w)
-		}
-		if core.IsCode(err, store.Changed) {
-			if !exists && w.Operation != nil {
-				if err := req.Preconditions.Check(id, "created meanwhile"); err != nil {
-					return Answer{}, err
-				}
-				return Answer{}, core.Errorf(core.CodeConflict, "The target resource is in progress state: %s. Another request created %s at the same moment; repeat this one if it is still wanted.", core.StateAccepted, id).WithTarget(id.String())
-			}
-			continue
-		}
-		if err != nil {
-			return Answer{}, err
-		}
-		a := Answer{ETag: r.ETag}
-		if w.Operation != nil {
-			a.Operation = w.Operation.ID
-		}
-		if exists {
-			a.Resource, err = p.show(ctx, r, tv)
-		} else {
-			a.Resource, err = p.showWith(r, tv, nil) // a new one has no outputs
-		}
-		return a, err
+	var answer Answer
+	err = store.Retry(ctx, "", id, func() error {
+		answer, err = p.writeOnce(ctx, id, tv, req, verb, compose)
+		return err
+	})
+	return answer, err
+}
+
+// writeOnce is one attempt of [Provider.write].
+func (p *Provider) writeOnce(
+	ctx context.Context, id core.ID, tv *manifest.TypeVersion, req Request, verb core.Verb, compose compose,
+) (Answer, error) {
+	stored, _, err := p.o.Store.Get(ctx, id)
+	exists := err == nil
+	if err != nil && !core.IsCode(err, core.CodeNotFound) {
+		return Answer{}, err
 	}
-	return Answer{}, core.Errorf(core.CodeConflict, "%s is being changed by others faster than this request could be applied: repeat it", id).WithTarget(id.String())
+	if err := req.Preconditions.Check(id, stored.ETag); err != nil {
+		return Answer{}, err
+	}
+	body, err := compose(stored, exists, tv)
+	if err != nil {
+		return Answer{}, err
+	}
+	if err := ownedByAnother(stored, body.Owner); err != nil {
+		return Answer{}, err
+	}
+	w, err := p.planWrite(ctx, id, tv, req, verb, stored, body)
+	if err != nil {
+		return Answer{}, err
+	}
+	r, err := p.o.Store.Accept(ctx, w)
+	if core.IsCode(err, store.Changed) && p.o.Sealer.Renew(ctx, &w.Resource) {
+		r, err = p.o.Store.Accept(ctx, w)
+	}
+	if core.IsCode(err, store.Changed) && !exists && w.Operation != nil {
+		if err := req.Preconditions.Check(id, "created meanwhile"); err != nil {
+			return Answer{}, err
+		}
+		return Answer{}, core.Errorf(core.CodeConflict, "The target resource is in progress state: %s. Another request created %s at the same moment; repeat this one if it is still wanted.", core.StateAccepted, id).WithTarget(id.String())
+	}
+	if err != nil {
+		return Answer{}, err
+	}
+	a := Answer{ETag: r.ETag}
+	if w.Operation != nil {
+		a.Operation = w.Operation.ID
+	}
+	if exists {
+		a.Resource, err = p.show(ctx, r, tv)
+	} else {
+		a.Resource, err = p.showWith(r, tv, nil) // a new one has no outputs
+	}
+	return a, err
 }
 
 // planWrite returns the row to commit, with an operation if the change needs one.
-func (p *Provider) planWrite(ctx context.Context, id core.ID, tv *manifest.TypeVersion, req Request, verb core.Verb, stored core.Resource, body wire.Put) (store.Write, error) {
+func (p *Provider) planWrite(
+	ctx context.Context, id core.ID, tv *manifest.TypeVersion, req Request, verb core.Verb, stored core.Resource, body arm.Put,
+) (store.Write, error) {
 	if req.tagsOnly && checkReplaced(id, body.Properties) != nil {
 		return p.retag(ctx, tv, req, stored, body)
 	}
@@ -164,8 +174,7 @@ func (p *Provider) planWrite(ctx context.Context, id core.ID, tv *manifest.TypeV
 		w.Resource.Secrets = stored.Secrets // No operation will use or remove a seed.
 		p.o.Sealer.Stamp(&w.Resource)
 	} else if !tv.Synchronous() {
-		w.Operation = p.operation(id, verb, req.APIVersion, w)
-		w.Operation.Parent, w.Operation.Tenant = req.Parent, tenant.Of(ctx, w.Resource.Owner)
+		w.Operation = p.operation(id, verb, req, tenant.Of(ctx, w.Resource.Owner), w.Now)
 		w.Resource.State = core.StateAccepted
 	}
 	return w, nil
@@ -174,7 +183,7 @@ func (p *Provider) planWrite(ctx context.Context, id core.ID, tv *manifest.TypeV
 // ownedByAnother refuses a write without an owner to a resource that has one. The
 // values would reach the owner's namespace, secrets included, and the owner's
 // controller would undo the change.
-func ownedByAnother(stored core.Resource, owner *wire.Owner) error {
+func ownedByAnother(stored core.Resource, owner *arm.Owner) error {
 	if stored.Owner.IsZero() || owner != nil && !core.Owner(*owner).IsZero() {
 		return nil // the store compares two owners
 	}
@@ -185,16 +194,18 @@ func ownedByAnother(stored core.Resource, owner *wire.Owner) error {
 	return err
 }
 
-func (p *Provider) operation(id core.ID, verb core.Verb, apiVersion string, w store.Write) *core.Operation {
+func (p *Provider) operation(id core.ID, verb core.Verb, req Request, tenantName string, now time.Time) *core.Operation {
 	return &core.Operation{
-		ID: p.o.NewID(), ResourceID: id, Verb: verb, APIVersion: apiVersion, State: core.StateAccepted,
-		Group: id.Scope().Key(), Created: w.Now, Deadline: w.Now.Add(p.o.Deadline),
+		ID: p.o.NewID(), ResourceID: id, Verb: verb, APIVersion: req.APIVersion, State: core.StateAccepted,
+		Group: id.Scope().Key(), Parent: req.Parent, Tenant: tenantName, Created: now, Deadline: now.Add(p.o.Deadline),
 	}
 }
 
 // prepare runs a body through defaults, validation, checks and sealing.
 // Nothing is stored before all have passed.
-func (p *Provider) prepare(ctx context.Context, id core.ID, tv *manifest.TypeVersion, req Request, stored core.Resource, body wire.Put) (store.Write, error) {
+func (p *Provider) prepare(
+	ctx context.Context, id core.ID, tv *manifest.TypeVersion, req Request, stored core.Resource, body arm.Put,
+) (store.Write, error) {
 	now := p.o.Now()
 	props := body.Properties
 	if props == nil {
@@ -209,45 +220,23 @@ func (p *Provider) prepare(ctx context.Context, id core.ID, tv *manifest.TypeVer
 	if err := checkProvisioning(props); err != nil {
 		return store.Write{}, err
 	}
-	edges, err := p.edges(id, props)
+	edges, err := p.edges(id, tv, props)
 	if err != nil {
 		return store.Write{}, err
 	}
-	if more := p.kind(tv).Edges; more != nil {
-		edges = append(edges, more(id, props)...)
-	}
-	var owner core.Owner
-	if body.Owner != nil {
-		if owner, err = ownerOf(*body.Owner); err != nil {
-			return store.Write{}, err
-		}
-	}
-	subject := Subject{ID: id, Type: tv, Properties: props, Owner: owner, ImplicitParents: body.ImplicitParents, SystemData: req.SystemData}
-	place, err := p.o.Members.Place(ctx, subject)
-	if err != nil {
+	subject := Subject{ID: id, Type: tv, Properties: props, ImplicitParents: body.ImplicitParents, SystemData: req.SystemData}
+	if err := p.admit(ctx, &subject, body.Owner); err != nil {
 		return store.Write{}, err
-	}
-	if runsRecipe(tv, props) && place.Environment.IsZero() {
-		return store.Write{}, core.Errorf(core.CodeInvalidContent, "%s has no environment, so no recipe can be found for it: set properties.environment or properties.application, or properties.resourceProvisioning to %q", id, provisioningManual).WithTarget("properties.environment")
-	}
-	subject.Place = place
-	if check := p.kind(tv).Check; check != nil {
-		if err := check(ctx, subject); err != nil {
-			return store.Write{}, err
-		}
 	}
 	sealed, err := p.seal(ctx, subject, stored)
 	if err != nil {
 		return store.Write{}, err
 	}
 	r := core.Resource{
-		ID: id, APIVersion: tv.APIVersion, Location: body.Location, Tags: body.Tags, Properties: sealed,
+		ID: id, APIVersion: tv.APIVersion, Location: cmp.Or(body.Location, "global"), Tags: body.Tags, Properties: sealed,
 		Status: stored.Status, Secrets: stored.Secrets, State: core.StateSucceeded,
-		Application: place.Application, Environment: place.Environment, Owner: owner,
+		Application: subject.Place.Application, Environment: subject.Place.Environment, Owner: subject.Owner,
 		Implicit: stored.Implicit, SystemData: systemData(req.SystemData, stored.SystemData),
-	}
-	if r.Location == "" {
-		r.Location = "global"
 	}
 	r.SystemData.LastModifiedAt = now.UTC()
 	if r.SystemData.CreatedAt.IsZero() {
@@ -262,11 +251,32 @@ func (p *Provider) prepare(ctx context.Context, id core.ID, tv *manifest.TypeVer
 		return store.Write{}, err
 	}
 	p.o.Sealer.Stamp(&r)
-	return store.Write{Resource: r, Edges: edges, Parents: place.Parents, Expect: stored.ETag, Replaces: body.Replaces, Now: now}, nil
+	return store.Write{Resource: r, Edges: edges, Parents: subject.Place.Parents, Expect: stored.ETag, Replaces: body.Replaces, Now: now}, nil
+}
+
+// admit sets the owner, application and environment of a subject, and runs the checks of its type.
+func (p *Provider) admit(ctx context.Context, s *Subject, owner *arm.Owner) (err error) {
+	if owner != nil {
+		if s.Owner, err = ownerOf(*owner); err != nil {
+			return err
+		}
+	}
+	if s.Place, err = p.o.Members.Place(ctx, *s); err != nil {
+		return err
+	}
+	if runsRecipe(s.Type, s.Properties) && s.Place.Environment.IsZero() {
+		return core.Errorf(core.CodeInvalidContent, "%s has no environment, so no recipe can be found for it: "+
+			"set properties.environment or properties.application, or properties.resourceProvisioning to %q", s.ID, provisioningManual).
+			WithTarget("properties.environment")
+	}
+	if check := p.kind(s.Type).Check; check != nil {
+		return check(ctx, *s)
+	}
+	return nil
 }
 
 // checkEnvelope checks the name and the location of a write, where they are new.
-func checkEnvelope(id core.ID, stored core.Resource, body wire.Put) error {
+func checkEnvelope(id core.ID, stored core.Resource, body arm.Put) error {
 	if stored.ID.IsZero() {
 		if err := armhttp.CheckNewName(id.Name()); err != nil {
 			return err
@@ -289,7 +299,7 @@ func systemData(given, stored core.SystemData) core.SystemData {
 
 // ownerOf checks an owner that a controller sent: half an owner could never be
 // compared.
-func ownerOf(o wire.Owner) (core.Owner, error) {
+func ownerOf(o arm.Owner) (core.Owner, error) {
 	owner := core.Owner(o)
 	if owner.IsZero() {
 		return owner, nil
@@ -323,13 +333,14 @@ func (p *Provider) Delete(ctx context.Context, req Request, ownerUID string) (An
 	if err := req.Preconditions.Check(id, r.ETag); err != nil {
 		return Answer{}, err
 	}
-	d := store.Delete{ID: id, State: core.StateDeleting, Expect: "*", Unused: p.kind(tv).Unused, OwnerUID: ownerUID, Now: p.o.Now()}
+	d := store.Delete{
+		ID: id, State: core.StateDeleting, Expect: "*", Unused: p.kind(tv).RefusesDeleteInUse, OwnerUID: ownerUID, Now: p.o.Now(),
+	}
 	if req.Preconditions.IfMatch != "" && req.Preconditions.IfMatch != "*" {
 		d.Expect = r.ETag
 	}
 	if !tv.Synchronous() {
-		d.Operation = p.operation(id, core.VerbDelete, req.APIVersion, store.Write{Now: d.Now})
-		d.Operation.Parent, d.Operation.Tenant = req.Parent, tenant.Of(ctx, r.Owner)
+		d.Operation = p.operation(id, core.VerbDelete, req, tenant.Of(ctx, r.Owner), d.Now)
 	}
 	r, err = p.o.Store.AcceptDelete(ctx, d)
 	switch {
@@ -349,29 +360,29 @@ func (p *Provider) Delete(ctx context.Context, req Request, ownerUID string) (An
 
 // clone copies a JSON value deeply.
 func clone[T any](v T) T {
-	var walk func(any) any
-	walk = func(v any) any {
-		switch v := v.(type) {
-		case map[string]any:
-			out := make(map[string]any, len(v))
-			for k, e := range v {
-				out[k] = walk(e)
-			}
-			return out
-		case []any:
-			out := make([]any, len(v))
-			for i, e := range v {
-				out[i] = walk(e)
-			}
-			return out
-		default:
-			return v
-		}
-	}
-	if out, ok := walk(v).(T); ok {
+	if out, ok := mapScalars(v, func(scalar any) any { return scalar }).(T); ok {
 		return out
 	}
 	return v
+}
+
+// mapScalars copies a JSON value deeply, and passes everything but objects and arrays through convert.
+func mapScalars(v any, convert func(any) any) any {
+	switch v := v.(type) {
+	case map[string]any:
+		out := make(map[string]any, len(v))
+		for k, e := range v {
+			out[k] = mapScalars(e, convert)
+		}
+		return out
+	case []any:
+		out := make([]any, len(v))
+		for i, e := range v {
+			out[i] = mapScalars(e, convert)
+		}
+		return out
+	}
+	return convert(v)
 }
 
 // mergePatch applies an RFC 7396 patch to target, which it may change.

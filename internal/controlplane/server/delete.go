@@ -27,7 +27,7 @@ const (
 // deleteAfterUsers deletes a resource, waiting for users that are being deleted too.
 func (s *resourceAPI) deleteAfterUsers(r *armhttp.Request, req resource.Request) (resource.Answer, error) {
 	owner := r.Header.Get(wire.HeaderOwnerUID)
-	if !s.provider.Unused(req.ID.Type()) {
+	if !s.provider.RefusesDeleteInUse(req.ID.Type()) {
 		return s.provider.Delete(short(r), req, owner)
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), deleteWait)
@@ -67,7 +67,7 @@ func (s *resourceAPI) losingUsers(ctx context.Context, id core.ID, depth int) bo
 	return err == nil && slices.ContainsFunc(users.IDs, func(user core.ID) bool {
 		_, live, err := s.store.Get(ctx, user)
 		return core.IsCode(err, core.CodeNotFound) || live != nil && live.Verb == core.VerbDelete ||
-			depth > 1 && s.provider.Unused(user.Type()) && s.losingUsers(ctx, user, depth-1)
+			depth > 1 && s.provider.RefusesDeleteInUse(user.Type()) && s.losingUsers(ctx, user, depth-1)
 	})
 }
 

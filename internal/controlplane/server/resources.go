@@ -132,7 +132,7 @@ func (s *resourceAPI) delete(w http.ResponseWriter, r *armhttp.Request) error {
 	if err != nil {
 		return err
 	}
-	if cascades(r) && s.provider.Unused(req.ID.Type()) {
+	if cascades(r) && s.provider.RefusesDeleteInUse(req.ID.Type()) {
 		current, err := s.provider.Get(short(r), resource.Request{ID: req.ID, APIVersion: req.APIVersion})
 		if err == nil {
 			if err := req.Preconditions.Check(req.ID, current.ETag); err != nil {

@@ -177,15 +177,11 @@ func New(ctx context.Context, o Options) (*Server, error) {
 // createServices creates the services of resources, projects and deployments.
 func (s *Server) createServices() (err error) {
 	o := s.o
-	s.projects, err = project.New(project.Options{Store: o.Store, Feed: o.Feed, Installation: o.Installation, Log: o.Log, Now: o.Now, Stopping: s.stopping})
-	if err != nil {
-		return err
-	}
 	rules := application.New(o.Store, o.Types)
 	kinds := rules.Kinds()
 	maps.Copy(kinds, container.New(o.Store, o.Deployments.Base.Cluster).Kinds())
 	maps.Copy(kinds, auth.Kinds())
-	maps.Copy(kinds, s.projects.Kinds())
+	maps.Copy(kinds, project.Kinds(o.Store, o.Installation))
 	if !o.Loopback {
 		application.RefuseFiles(kinds)
 	}
@@ -198,7 +194,12 @@ func (s *Server) createServices() (err error) {
 		Store: o.Store, Types: o.Types, Sealer: o.Sealer, Members: rules, Kinds: kinds, Now: o.Now, Deadline: o.Deadline, RecipeDeadline: o.RecipeDeadline,
 		Ended: o.Feed.Operation, RecipeMay: (&recipePolicy{o.Store, o.Types}).recipeMay, Templates: templates, Authorship: authorship,
 	})
-	s.projects.Use(s.provider)
+	s.projects, err = project.New(project.Options{
+		Store: o.Store, Feed: o.Feed, Provider: s.provider, Installation: o.Installation, Log: o.Log, Now: o.Now, Stopping: s.stopping,
+	})
+	if err != nil {
+		return err
+	}
 	var authorize func(context.Context, auth.Identity, auth.Act) error
 	if o.Auth != nil {
 		authorize = o.Auth.Allow
