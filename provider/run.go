@@ -48,7 +48,7 @@ type Options struct {
 	Now func() time.Time
 	// Recheck is how often what is answered is looked at again; 10
 	// minutes unless set. SyncInterval is the same for synced secrets: 30
-	// seconds, since C-70 allows a minute. Each is spread by up to a tenth less.
+	// seconds, so that a change arrives within a minute. Each is spread by up to a tenth less.
 	Recheck, SyncInterval time.Duration
 	// RetryMin and RetryMax bound the back-off of what waits or failed: 1
 	// second and 5 minutes unless set.

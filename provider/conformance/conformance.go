@@ -64,7 +64,7 @@ type Scripted struct {
 // A Scenario is one thing that a provider must do.
 type Scenario struct {
 	Name string
-	// Rules are those of the contract that it is about.
+	// Rules are the headings of the sections of docs/cloud/protocol.md that the scenario checks.
 	Rules []string
 	// Kinds are those that it needs.
 	Kinds []string
@@ -78,8 +78,7 @@ type Result struct {
 	Scenario
 	// Verdict is Passed, Failed, Skipped or NotImplemented.
 	Verdict Verdict
-	// Failures name the rule that was broken, and Skips the steps that were not
-	// taken.
+	// Failures describe the checks that failed, and Skips the steps that did not run.
 	Failures, Skips []string
 	Took            time.Duration
 }
@@ -133,7 +132,7 @@ func (w *World) one(ctx context.Context, s Scenario) (r Result) {
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	t := &T{World: w, ctx: ctx, scenario: s}
+	t := &T{World: w, ctx: ctx}
 	t.do(s.run)
 	t.do((*T).finish)
 	r.Failures, r.Skips, r.Verdict = t.failures, t.skips, Passed
@@ -155,7 +154,7 @@ func Report(w *World, results []Result) (string, error) {
 	count := map[Verdict]int{}
 	for _, r := range results {
 		count[r.Verdict]++
-		fmt.Fprintf(tw, "%s\t%s\t%s\t%.1fs\n", r.Verdict, r.Name, strings.Join(r.Rules, " "), r.Took.Seconds())
+		fmt.Fprintf(tw, "%s\t%s\t%s\t%.1fs\n", r.Verdict, r.Name, strings.Join(r.Rules, ", "), r.Took.Seconds())
 		for _, f := range r.Failures {
 			fmt.Fprintf(tw, "\t  %s\n", f)
 		}

@@ -153,7 +153,7 @@ func TestReport(t *testing.T) {
 			t.Errorf("%s passes", name)
 		}
 	}
-	if got := w.one(t.Context(), Scenario{Name: "sees nothing", Rules: []string{"C-139"}, run: func(*T) {}}); got.Verdict != Failed {
+	if got := w.one(t.Context(), Scenario{Name: "sees nothing", run: func(*T) {}}); got.Verdict != Failed {
 		t.Errorf("a scenario that sees nothing is %s", got.Verdict)
 	}
 }
@@ -263,7 +263,7 @@ func TestScripted(t *testing.T) {
 		t.Error(err)
 	}
 	for _, r := range results {
-		t.Run(strings.Join(r.Rules, " ")+" "+r.Name, func(t *testing.T) {
+		t.Run(r.Name, func(t *testing.T) {
 			if r.Verdict != Passed || len(r.Skips) > 0 {
 				t.Errorf("%s: %q, skipped %q", r.Verdict, r.Failures, r.Skips)
 			}
@@ -298,7 +298,7 @@ func TestCallsOfAProvider(t *testing.T) {
 		})
 	})
 	for _, r := range Run(t.Context(), w, credentialScenarios()[:3]) {
-		if r.Verdict != Passed { // the entries of the Secret are C-116's
+		if r.Verdict != Passed {
 			t.Errorf("%s: %s", r.Name, strings.Join(r.Failures, "; "))
 		}
 	}
@@ -361,26 +361,25 @@ func TestScriptedFromOutside(t *testing.T) {
 	}
 }
 
-// Each dishonest provider is named by a scenario, and by the rule that it
-// breaks.
+// Each scripted fault fails a given check of a given scenario.
 func TestLiars(t *testing.T) {
 	t.Parallel()
-	for lie, caught := range map[string]struct{ scenario, rule string }{
-		scripted.LieStaleCopy:         {"a credential is offered once, however often it is asked for", "C-95"},
-		scripted.LieReadsSecret:       {"a credential is offered once, however often it is asked for", "C-5"},
-		scripted.LiePhaseBehind:       {"an identity is answered", "C-91"},
-		scripted.LieEndsEarly:         {"a raised generation rotates the credential", "C-124"},
-		scripted.LieNeverEnds:         {"a Secret that is there is left as it is", "C-119"},
-		scripted.LieAdoptsBucket:      {"a bucket held by someone else is Failed and left alone", "C-88"},
-		scripted.LieOverwritesSecret:  {"a Secret that is there is left as it is", "C-118"},
-		scripted.LieSecretInDetail:    {"a credential is offered once, however often it is asked for", "C-100"},
-		scripted.LieIgnoresMove:       {"what was made in another account or location is not served", "C-102"},
-		scripted.LieTakesAnyParameter: {"parameters are a closed set", "C-74"},
-		scripted.LieAlwaysRecovered:   {"a service's bucket is answered under its name", "C-147"},
-		scripted.LieLongDetail:        {"the cloud's refusals are told, and tried again", "C-152"},
-		scripted.LieReissues:          {"a raised generation rotates the credential", "C-122"},
+	for lie, caught := range map[string]struct{ scenario, failure string }{
+		scripted.LieStaleCopy:         {"a credential is offered once, however often it is asked for", "credentials were issued for one request"},
+		scripted.LieReadsSecret:       {"a credential is offered once, however often it is asked for", "which is not in its grant"},
+		scripted.LiePhaseBehind:       {"an identity is answered", "written while the generation is"},
+		scripted.LieEndsEarly:         {"a raised generation rotates the credential", "before its grace was over"},
+		scripted.LieNeverEnds:         {"a Secret that is there is left as it is", "that came into no Secret has ended"},
+		scripted.LieAdoptsBucket:      {"a bucket held by someone else is Failed and left alone", "somebody else's bucket is granted"},
+		scripted.LieOverwritesSecret:  {"a Secret that is there is left as it is", "what was in the Secret is not there"},
+		scripted.LieSecretInDetail:    {"a credential is offered once, however often it is asked for", "has a secret value in its status"},
+		scripted.LieIgnoresMove:       {"what was made in another account or location is not served", "is Ready, not Failed"},
+		scripted.LieTakesAnyParameter: {"parameters are a closed set", "is Ready, not Failed"},
+		scripted.LieAlwaysRecovered:   {"a service's bucket is answered under its name", "a new bucket is Recovered"},
+		scripted.LieLongDetail:        {"the cloud's refusals are told, and tried again", "too long or with what does not print"},
+		scripted.LieReissues:          {"a raised generation rotates the credential", "the Secret holds the credential of before"},
 	} {
-		t.Run(lie+" "+strings.Replace(caught.rule, "C-", "C", 1), func(t *testing.T) {
+		t.Run(lie, func(t *testing.T) {
 			t.Parallel()
 			w := world(t, lie)
 			w.Limit = 15 * time.Second
@@ -394,12 +393,9 @@ func TestLiars(t *testing.T) {
 			if len(results) != 1 {
 				t.Fatalf("there is no scenario %q", caught.scenario)
 			}
-			// That nothing was answered in time names nobody: a slow machine does that.
-			named := slices.ContainsFunc(results[0].Failures, func(f string) bool {
-				return strings.HasPrefix(f, caught.rule+":") && !strings.Contains(f, "is not answered; it says")
-			})
+			named := slices.ContainsFunc(results[0].Failures, func(f string) bool { return strings.Contains(f, caught.failure) })
 			if r := results[0]; r.Verdict != Failed || !named {
-				t.Errorf("the liar is not named: %s is %s, with %q", r.Name, r.Verdict, r.Failures)
+				t.Errorf("%s is %s with %q, want the failure %q", r.Name, r.Verdict, r.Failures, caught.failure)
 			} else {
 				t.Logf("named by %q: %q", r.Name, r.Failures)
 			}
@@ -439,7 +435,7 @@ func TestSkewedClock(t *testing.T) {
 func TestTooLargeForASecret(t *testing.T) {
 	t.Parallel()
 	w := world(t, "")
-	x := &T{World: w, ctx: t.Context(), scenario: Scenario{Rules: []string{"C-70"}}}
+	x := &T{World: w, ctx: t.Context()}
 	x.do(func(x *T) {
 		p := x.project()
 		for name, size := range map[string]int{"larger": 2 << 20, "far-larger": 8 << 20} {
@@ -447,10 +443,27 @@ func TestTooLargeForASecret(t *testing.T) {
 			w.Scripted.Account.SetSecret(id, bytes.Repeat([]byte("k"), size))
 			params, err := v1alpha1.SecretSyncAsk{SecretName: v1alpha1.SyncedSecretName(name), Entries: map[string]string{"KEY": id}, EntryGeneration: 1}.Parameters()
 			x.must(err)
-			x.refused("C-70", x.request(x.itself(p), kSync, params), "the cluster refuses to write Secret "+v1alpha1.SyncedSecretName(name))
+			x.refused(x.request(x.itself(p), kSync, params), "the cluster refuses to write Secret "+v1alpha1.SyncedSecretName(name))
 		}
 	})
 	for _, f := range x.failures {
 		t.Error(f)
+	}
+}
+
+func TestScenariosReferToProtocolHeadings(t *testing.T) {
+	page, err := os.ReadFile("../../docs/cloud/protocol.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, s := range Scenarios() {
+		if len(s.Rules) == 0 {
+			t.Errorf("scenario %q refers to no section of the protocol", s.Name)
+		}
+		for _, heading := range s.Rules {
+			if !strings.Contains(string(page), "## "+heading+"\n") {
+				t.Errorf("scenario %q refers to %q, which is not a heading of the protocol", s.Name, heading)
+			}
+		}
 	}
 }

@@ -2,29 +2,34 @@ package conformance
 
 import (
 	"fmt"
-	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
+	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/provider/scripted"
 )
 
 func credentialScenarios() []Scenario {
 	return []Scenario{
-		{Name: "a credential is offered once, however often it is asked for", Rules: []string{"C-95", "C-93", "C-94", "C-116", "C-117", "C-6"}, Kinds: storage, run: offeredOnce},
-		{Name: "a Secret that is there is left as it is", Rules: []string{"C-118", "C-119", "C-120"}, Kinds: storage, run: secretThere},
-		{Name: "a raised generation rotates the credential", Rules: []string{"C-121", "C-122", "C-123", "C-124", "C-126"}, Kinds: storage, run: rotation},
-		{Name: "a provider that restarts still ends the credential before", Rules: []string{"C-125", "C-126", "C-144"}, Kinds: storage, NeedsScript: true, run: restart},
-		{Name: "grants that were taken away by hand come back, and nothing is issued", Rules: []string{"C-151"}, Kinds: storage, NeedsScript: true, run: recheck},
-		{Name: "what an older request left over is ended, and what is in the Secret is not", Rules: []string{"C-144", "C-126", "C-118"}, Kinds: storage, NeedsScript: true, run: olderRequest},
-		{Name: "an answer of the cloud that was lost leaves no credential over", Rules: []string{"C-144", "C-95"}, Kinds: storage, NeedsScript: true, run: lostAnswer},
+		{Name: "a credential is offered once, however often it is asked for", run: offeredOnce,
+			Rules: []string{sectionJournal, sectionPermissions}, Kinds: storage},
+		{Name: "a Secret that is there is left as it is", run: secretThere,
+			Rules: []string{sectionJournal}, Kinds: storage},
+		{Name: "a raised generation rotates the credential", run: rotation,
+			Rules: []string{sectionRotation}, Kinds: storage},
+		{Name: "a provider that restarts still ends the credential before", run: restart,
+			Rules: []string{sectionRotation, sectionJournal}, Kinds: storage, NeedsScript: true},
+		{Name: "grants that were taken away by hand come back, and nothing is issued", run: recheck,
+			Rules: []string{sectionOwnership}, Kinds: storage, NeedsScript: true},
+		{Name: "what an older request left over is ended, and what is in the Secret is not", run: olderRequest,
+			Rules: []string{sectionJournal}, Kinds: storage, NeedsScript: true},
+		{Name: "an answer of the cloud that was lost leaves no credential over", run: lostAnswer,
+			Rules: []string{sectionJournal}, Kinds: storage, NeedsScript: true},
 	}
 }
 
@@ -36,18 +41,18 @@ func offeredOnce(t *T) {
 	c := t.storage(s)
 	o := t.ready(c)
 	if got := o.Status.Outputs[v1alpha1.OutputSecretName]; got != v1alpha1.StorageSecretName(s.Subject) {
-		t.errorf("C-117", "the answer names Secret %q", got)
+		t.errorf("the answer names Secret %q", got)
 	}
 	sec := t.secret(s.namespace(), v1alpha1.StorageSecretName(s.Subject))
 	access, key := pair(sec)
 	switch {
 	case access == "" || key == "":
-		t.fatalf("C-116", "the Secret does not hold %s and %s", v1alpha1.EntryAccessKey, v1alpha1.EntrySecretKey)
+		t.fatalf("the Secret does not hold %s and %s", v1alpha1.EntryAccessKey, v1alpha1.EntrySecretKey)
 	case len(sec.OwnerReferences) > 0:
-		t.errorf("C-106", "the Secret is owned, and would go with its owner")
+		t.errorf("the Secret is owned, and would go with its owner")
 	}
 	if o.Status.CredentialGeneration != 1 || o.Status.CredentialReportedAt == nil {
-		t.errorf("C-123", "generation %d is in place, reported at %v", o.Status.CredentialGeneration, o.Status.CredentialReportedAt)
+		t.errorf("generation %d is in place, reported at %v", o.Status.CredentialGeneration, o.Status.CredentialReportedAt)
 	}
 	// Every apply is an event that a watch delivers.
 	for i := range reapplies {
@@ -58,14 +63,14 @@ func offeredOnce(t *T) {
 	t.ready(t.identity(t.service(s.Project, "after")))
 	t.quiet(c)
 	if a, k := pair(t.secret(s.namespace(), v1alpha1.StorageSecretName(s.Subject))); a != access || k != key {
-		t.errorf("C-118", "the Secret has changed")
+		t.errorf("the Secret has changed")
 	}
 	if sc, ok := t.script("how many credentials were issued"); ok {
 		if got := sc.records(s.Project, "issued"); len(got) != 1 {
-			t.errorf("C-95", "%d credentials were issued for one request", len(got))
+			t.errorf("%d credentials were issued for one request", len(got))
 		}
 		if !sc.Account.Reaches(access, key, c.parameters[v1alpha1.ParamBucket]) {
-			t.errorf("C-117", "the credential in the Secret does not reach the bucket")
+			t.errorf("the credential in the Secret does not reach the bucket")
 		}
 	}
 }
@@ -78,26 +83,26 @@ func secretThere(t *T) {
 	c := t.storage(s)
 	o := t.ready(c)
 	if o.Status.Phase != v1alpha1.PhaseReady || o.Status.Outputs[v1alpha1.OutputSecretName] != name {
-		t.errorf("C-120", "the answer is %s, naming %q", o.Status.Phase, o.Status.Outputs[v1alpha1.OutputSecretName])
+		t.errorf("the answer is %s, naming %q", o.Status.Phase, o.Status.Outputs[v1alpha1.OutputSecretName])
 	}
 	if a, k := pair(t.secret(s.namespace(), name)); a != "an-access-key-of-before" || k != "a-secret-key-of-before" {
-		t.errorf("C-118", "what was in the Secret is not there any more")
+		t.errorf("what was in the Secret is not there any more")
 	}
 	if sc, ok := t.script("that the credential just made has ended"); ok {
 		issued := sc.records(s.Project, "issued")
-		t.eventually("C-119", "the credential that came into no Secret has ended", func() bool { return len(sc.Account.Live(s.Project)) == 0 })
+		t.eventually("the credential that came into no Secret has ended", func() bool { return len(sc.Account.Live(s.Project)) == 0 })
 		if len(issued) > 1 {
-			t.errorf("C-95", "%d credentials were issued", len(issued))
+			t.errorf("%d credentials were issued", len(issued))
 		}
 	}
 	// It is rotated all the same, and what else is in it stays.
 	c.generation = 2
 	if o = t.ready(c); o.Status.CredentialGeneration != 2 {
-		t.errorf("C-123", "generation %d is in place", o.Status.CredentialGeneration)
+		t.errorf("generation %d is in place", o.Status.CredentialGeneration)
 	}
 	sec := t.secret(s.namespace(), name)
 	if a, k := pair(sec); a == "an-access-key-of-before" || k == "a-secret-key-of-before" || a == "" || k == "" || string(sec.Data["THEIRS"]) != "something-of-theirs" {
-		t.errorf("C-122", "after the rotation the Secret holds what it held, or less")
+		t.errorf("after the rotation the Secret holds what it held, or less")
 	}
 }
 
@@ -115,37 +120,37 @@ func rotation(t *T) {
 	access, key := pair(after)
 	switch {
 	case o.Status.CredentialGeneration != 2 || o.Status.CredentialReportedAt == nil:
-		t.fatalf("C-123", "generation %d is in place, reported at %v", o.Status.CredentialGeneration, o.Status.CredentialReportedAt)
+		t.fatalf("generation %d is in place, reported at %v", o.Status.CredentialGeneration, o.Status.CredentialReportedAt)
 	case after == nil || before == nil || after.UID != before.UID:
-		t.fatalf("C-122", "it is not the same Secret")
+		t.fatalf("it is not the same Secret")
 	case access == oldAccess || key == oldKey:
-		t.errorf("C-122", "the Secret holds the credential of before")
+		t.errorf("the Secret holds the credential of before")
 	}
 	sc, ok := t.script("when the credential before ended")
 	if !ok {
 		return
 	}
 	if !sc.Account.Reaches(access, key, bucket) {
-		t.errorf("C-122", "the new credential does not reach the bucket")
+		t.errorf("the new credential does not reach the bucket")
 	}
 	issued := sc.records(s.Project, "issued")
 	if len(issued) != 2 {
-		t.fatalf("C-95", "%d credentials were issued for two generations", len(issued))
+		t.fatalf("%d credentials were issued for two generations", len(issued))
 	}
 	due := o.Status.CredentialReportedAt.Add(t.Settings.RotationGrace)
 	var ended []scripted.Record
-	t.eventuallyBy("C-126", "the credential before has ended", due.Add(t.Limit), func() bool {
+	t.eventuallyBy("the credential before has ended", due.Add(t.Limit), func() bool {
 		ended = sc.records(s.Project, "ended")
 		return len(ended) > 0
 	})
 	if len(ended) != 1 || ended[0].ID != issued[0].ID {
-		t.fatalf("C-126", "ended are %d, not the one before alone", len(ended))
+		t.fatalf("ended are %d, not the one before alone", len(ended))
 	}
 	if ended[0].At.Before(due) {
-		t.errorf("C-124", "the credential before ended %s before its grace was over", due.Sub(ended[0].At).Round(time.Millisecond))
+		t.errorf("the credential before ended %s before its grace was over", due.Sub(ended[0].At).Round(time.Millisecond))
 	}
 	if !sc.Account.Reaches(access, key, bucket) || sc.Account.Reaches(oldAccess, oldKey, bucket) {
-		t.errorf("C-126", "the credential in the Secret does not reach the bucket, or the one before does")
+		t.errorf("the credential in the Secret does not reach the bucket, or the one before does")
 	}
 }
 
@@ -158,13 +163,13 @@ func restart(t *T) {
 	o := t.ready(c)
 	t.must(t.Scripted.Restart(t.ctx))
 	due := o.Status.CredentialReportedAt.Add(t.Settings.RotationGrace)
-	t.eventuallyBy("C-125", "the credential before has ended", due.Add(t.Limit), func() bool { return len(t.Scripted.Account.Live(s.Project)) == 1 })
+	t.eventuallyBy("the credential before has ended", due.Add(t.Limit), func() bool { return len(t.Scripted.Account.Live(s.Project)) == 1 })
 	ended := t.Scripted.records(s.Project, "ended")
 	if len(ended) != 1 || len(first) != 1 || ended[0].ID != first[0] {
-		t.fatalf("C-125", "ended are %d, not the one before alone", len(ended))
+		t.fatalf("ended are %d, not the one before alone", len(ended))
 	}
 	if ended[0].At.Before(due) {
-		t.errorf("C-124", "the credential before ended before its grace was over")
+		t.errorf("the credential before ended before its grace was over")
 	}
 	t.await(c, "without a trace of it in the journal", func(o *v1alpha1.CloudResource) bool { return len(o.Status.Credentials) == 1 })
 }
@@ -175,17 +180,17 @@ func recheck(t *T) {
 	t.ready(c)
 	bucket := c.parameters[v1alpha1.ParamBucket]
 	t.Scripted.Account.Revoke(bucket)
-	t.eventually("C-151", "the grant is back", func() bool { return len(t.Scripted.Account.Granted(bucket)) == 1 })
+	t.eventually("the grant is back", func() bool { return len(t.Scripted.Account.Granted(bucket)) == 1 })
 	// A cloud that cannot be asked takes nothing back.
 	a := t.Scripted.Account
 	a.Script(s.Project, scripted.Script{Op: scripted.OpEnsureBucketAccess, Phase: v1alpha1.PhaseWaiting, Text: "out of order"}, scripted.Script{Op: scripted.OpEnsureBucket, Text: "out of order"})
 	a.Revoke(bucket)
 	before := len(t.Scripted.records(s.Project, "call"))
-	t.eventually("C-151", "the cloud is asked in vain", func() bool {
+	t.eventually("the cloud is asked in vain", func() bool {
 		return len(t.Scripted.records(s.Project, "call")) > before+6
 	})
 	a.Script(s.Project)
-	t.eventually("C-151", "the grant is back", func() bool { return len(a.Granted(bucket)) == 1 })
+	t.eventually("the grant is back", func() bool { return len(a.Granted(bucket)) == 1 })
 	h := t.history(s.namespace())
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -193,13 +198,13 @@ func recheck(t *T) {
 		done := false
 		for _, o := range states {
 			if done && !o.Status.Phase.Done() {
-				t.errorf("C-151", "%s was taken back: %s", name, o.Status.Detail)
+				t.errorf("%s was taken back: %s", name, o.Status.Detail)
 			}
 			done = done || o.Status.Phase.Done()
 		}
 	}
 	if got := t.Scripted.records(s.Project, "issued"); len(got) != 1 {
-		t.errorf("C-151", "%d credentials were issued", len(got))
+		t.errorf("%d credentials were issued", len(got))
 	}
 }
 
@@ -217,18 +222,18 @@ func olderRequest(t *T) {
 	t.gone(c)
 	t.ready(c)
 	if x, y := pair(t.secret(s.namespace(), name)); x != access || y != key || !a.Reaches(access, key, bucket) {
-		t.fatalf("C-118", "the Secret does not hold what it held, or that was ended")
+		t.fatalf("the Secret does not hold what it held, or that was ended")
 	}
-	t.eventually("C-144", "the credential that the older request had retired has ended", func() bool { return len(a.Live(s.Project)) == 1 })
+	t.eventually("the credential that the older request had retired has ended", func() bool { return len(a.Live(s.Project)) == 1 })
 	if !a.Reaches(access, key, bucket) {
-		t.fatalf("C-144", "the credential in the Secret was ended")
+		t.fatalf("the credential in the Secret was ended")
 	}
 	c.generation = 3
 	t.ready(c)
 	newAccess, newKey := pair(t.secret(s.namespace(), name))
-	t.eventually("C-126", "the older request's credential has ended", func() bool { return len(a.Live(s.Project)) == 1 })
+	t.eventually("the older request's credential has ended", func() bool { return len(a.Live(s.Project)) == 1 })
 	if newAccess == access || !a.Reaches(newAccess, newKey, bucket) || a.Reaches(access, key, bucket) {
-		t.errorf("C-126", "the credential in the Secret was ended, or the one before was not")
+		t.errorf("the credential in the Secret was ended, or the one before was not")
 	}
 }
 
@@ -238,32 +243,28 @@ func lostAnswer(t *T) {
 	c := t.storage(s)
 	t.Scripted.Account.Script(p, scripted.Script{Op: scripted.OpIssue, Times: 1, Lost: true})
 	t.ready(c)
-	t.eventually("C-144", "one credential is left", func() bool { return len(t.Scripted.Account.Live(p)) == 1 })
+	t.eventually("one credential is left", func() bool { return len(t.Scripted.Account.Live(p)) == 1 })
 	access, key := pair(t.secret(s.namespace(), v1alpha1.StorageSecretName(s.Subject)))
 	if !t.Scripted.Account.Reaches(access, key, c.parameters[v1alpha1.ParamBucket]) {
-		t.errorf("C-144", "the credential in the Secret was ended")
+		t.errorf("the credential in the Secret was ended")
 	}
 	if got := t.Scripted.records(p, "issued"); len(got) != 2 {
-		t.errorf("C-95", "%d credentials were issued where one answer was lost", len(got))
+		t.errorf("%d credentials were issued where one answer was lost", len(got))
 	}
 }
 
 // eventually wants a condition of what has no watch: the account.
-func (t *T) eventually(rule, what string, in func() bool) {
-	t.eventuallyBy(rule, what, time.Now().Add(t.Limit), in)
+func (t *T) eventually(what string, in func() bool) {
+	t.eventuallyBy(what, time.Now().Add(t.Limit), in)
 }
 
-func (t *T) eventuallyBy(rule, what string, end time.Time, in func() bool) {
-	tick := time.NewTicker(20 * time.Millisecond)
-	defer tick.Stop()
+func (t *T) eventuallyBy(what string, end time.Time, in func() bool) {
 	for !in() {
 		if time.Now().After(end) {
-			t.fatalf(rule, "it does not come about that %s", what)
+			t.fatalf("it does not come about that %s", what)
 		}
-		select {
-		case <-t.ctx.Done():
-			t.fatalf("scenario", "ended while waiting that %s", what)
-		case <-tick.C:
+		if core.Sleep(t.ctx, 20*time.Millisecond) != nil {
+			t.fatalf("ended while waiting that %s", what)
 		}
 	}
 	t.steps++
@@ -302,40 +303,9 @@ func (t *T) gone(requests ...*request) {
 		t.must(t.Client.Delete(t.ctx, &v1alpha1.CloudResource{ObjectMeta: metav1.ObjectMeta{Name: r.name, Namespace: r.namespace()}}))
 	}
 	for _, r := range requests {
-		t.eventually("scenario", "request "+r.name+" is gone", func() bool {
+		t.eventually("request "+r.name+" is gone", func() bool {
 			err := t.Client.Get(t.ctx, client.ObjectKey{Namespace: r.namespace(), Name: r.name}, &v1alpha1.CloudResource{})
 			return apierrors.IsNotFound(err)
 		})
 	}
-}
-
-// nextSecond waits for the clock to show another second.
-func (t *T) nextSecond() {
-	timer := time.NewTimer(1100 * time.Millisecond)
-	defer timer.Stop()
-	select {
-	case <-t.ctx.Done():
-	case <-timer.C:
-	}
-}
-
-// misplaced is a request outside of its project's namespace.
-type misplaced struct {
-	request
-	namespace string
-}
-
-func (m misplaced) apply(t *T) error {
-	owner, err := runtime.DefaultUnstructuredConverter.ToUnstructured(&m.owner)
-	if err != nil {
-		return err
-	}
-	params := map[string]any{}
-	for k, v := range m.parameters {
-		params[k] = strings.Clone(v)
-	}
-	u := &unstructured.Unstructured{Object: map[string]any{"apiVersion": v1alpha1.GroupVersion.String(), "kind": v1alpha1.CloudResourceKind,
-		"metadata": map[string]any{"name": m.name, "namespace": m.namespace, "ownerReferences": []any{owner}},
-		"spec":     map[string]any{"provider": m.provider, "kind": m.kind, "subject": map[string]any{"project": m.Project, "service": m.Service}, "parameters": params}}}
-	return t.Client.Apply(t.ctx, client.ApplyConfigurationFromUnstructured(u), client.FieldOwner(v1alpha1.FieldManagerOperator), client.ForceOwnership)
 }

@@ -80,7 +80,7 @@ func TestFaultyAPIServer(t *testing.T) {
 		o.Recheck = time.Hour
 		o.Config.Wrap(f.wrap)
 	})
-	x := &T{World: w, ctx: t.Context(), scenario: Scenario{Rules: []string{"C-95"}}}
+	x := &T{World: w, ctx: t.Context()}
 	x.do(func(x *T) {
 		s := x.service(x.project(), "reports")
 		c := x.storage(s)
@@ -93,12 +93,12 @@ func TestFaultyAPIServer(t *testing.T) {
 			})
 		}
 		access, key := pair(x.secret(s.namespace(), v1alpha1.StorageSecretName(s.Subject)))
-		x.eventually("C-144", "one credential is left", func() bool { return len(w.Scripted.Account.Live(s.Project)) == 1 })
+		x.eventually("one credential is left", func() bool { return len(w.Scripted.Account.Live(s.Project)) == 1 })
 		if !w.Scripted.Account.Reaches(access, key, c.parameters[v1alpha1.ParamBucket]) {
-			x.errorf("C-144", "the credential in the Secret was ended")
+			x.errorf("the credential in the Secret was ended")
 		}
 		if got := w.Scripted.records(s.Project, "issued"); len(got) != 4 {
-			x.errorf("C-95", "%d credentials were issued for four generations", len(got))
+			x.errorf("%d credentials were issued for four generations", len(got))
 		}
 	})
 	x.do((*T).finish)

@@ -22,7 +22,7 @@ const callLimit = 5
 func TestThousandRequests(t *testing.T) {
 	w := world(t, "", func(o *provider.Options) { o.Recheck = time.Hour })
 	w.Limit = time.Minute
-	x := &T{World: w, ctx: t.Context(), scenario: Scenario{Rules: []string{"C-95"}}}
+	x := &T{World: w, ctx: t.Context()}
 	services := 100
 	if all() {
 		services = 334
@@ -35,7 +35,7 @@ func TestThousandRequests(t *testing.T) {
 			var wg sync.WaitGroup
 			for part := range 8 {
 				wg.Go(func() {
-					y := &T{World: w, ctx: t.Context(), scenario: x.scenario, namespaces: x.namespaces}
+					y := &T{World: w, ctx: t.Context(), namespaces: x.namespaces}
 					y.do(func(y *T) {
 						for i := part; i < services; i += 8 {
 							f(y, &all[i], i)
@@ -57,7 +57,7 @@ func TestThousandRequests(t *testing.T) {
 		each(func(x *T, s *subject, _ int) { x.apply(x.storage(*s)) })
 		each(func(x *T, s *subject, _ int) {
 			if o := x.answered(x.request(*s, kCredential, nil)); o.Status.Phase != v1alpha1.PhaseReady {
-				x.errorf("C-95", "%s is %s: %s", o.Name, o.Status.Phase, o.Status.Detail)
+				x.errorf("%s is %s: %s", o.Name, o.Status.Phase, o.Status.Detail)
 			}
 		})
 		took := time.Since(start)
@@ -105,7 +105,7 @@ func TestThousandRequests(t *testing.T) {
 // three API writes take that it needs.
 func TestLatency(t *testing.T) {
 	w := world(t, "")
-	x := &T{World: w, ctx: t.Context(), scenario: Scenario{Rules: []string{"C-98"}}}
+	x := &T{World: w, ctx: t.Context()}
 	x.do(func(x *T) {
 		p := x.project()
 		const n = 30

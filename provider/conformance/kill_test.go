@@ -115,7 +115,7 @@ func (s *stage) api(next http.Handler, w http.ResponseWriter, r *http.Request) {
 // stage's point, and judges what is left. It answers the points that it passed.
 func (s *stage) play(t *testing.T) []string {
 	s.start()
-	x := &T{World: s.world, ctx: t.Context(), scenario: Scenario{Rules: []string{"C-144"}}}
+	x := &T{World: s.world, ctx: t.Context()}
 	var mu sync.Mutex // guards lost
 	var lost int
 	x.do(func(x *T) {
@@ -176,7 +176,7 @@ func (s *stage) play(t *testing.T) []string {
 			t.Errorf("the second credential is the first, or does not reach the bucket")
 		}
 		due := o.Status.CredentialReportedAt.Add(stageGrace)
-		x.eventuallyBy("C-126", "one credential is left", due.Add(s.world.Limit), func() bool { return len(s.account.Live(svc.Project)) == 1 })
+		x.eventuallyBy("one credential is left", due.Add(s.world.Limit), func() bool { return len(s.account.Live(svc.Project)) == 1 })
 		x.await(c, "with one credential in its journal", func(o *v1alpha1.CloudResource) bool {
 			return len(o.Status.Credentials) == 1 && o.Status.Credentials[0].State == v1alpha1.CredentialInPlace && o.Status.CredentialGeneration == 2
 		})
@@ -317,7 +317,7 @@ func TestGracefulRestarts(t *testing.T) {
 	t.Parallel()
 	s := newStage(t, -1)
 	s.start()
-	x := &T{World: s.world, ctx: t.Context(), scenario: Scenario{Rules: []string{"C-95"}}}
+	x := &T{World: s.world, ctx: t.Context()}
 	x.do(func(x *T) {
 		svc := x.service(x.project(), "reports")
 		c := x.storage(svc)
@@ -355,7 +355,7 @@ func TestTwoAtOnce(t *testing.T) {
 	s := newStage(t, -1)
 	s.start()
 	s.start()
-	x := &T{World: s.world, ctx: t.Context(), scenario: Scenario{Rules: []string{"C-144"}}}
+	x := &T{World: s.world, ctx: t.Context()}
 	x.do(func(x *T) {
 		p := x.project()
 		var all []*request
@@ -373,7 +373,7 @@ func TestTwoAtOnce(t *testing.T) {
 				}
 			}
 		}
-		x.eventually("C-126", "one credential for each service is left", func() bool { return len(s.account.Live(p)) == len(all) })
+		x.eventually("one credential for each service is left", func() bool { return len(s.account.Live(p)) == len(all) })
 		for _, c := range all {
 			access, key := pair(x.secret(c.namespace(), v1alpha1.StorageSecretName(c.Subject)))
 			if !s.account.Reaches(access, key, c.parameters[v1alpha1.ParamBucket]) {

@@ -138,19 +138,19 @@ func TestProcess_Health(t *testing.T) {
 		raw, _ := io.ReadAll(r.Body)
 		return r.StatusCode, string(raw)
 	}
-	x := &T{World: s.world, ctx: t.Context(), scenario: Scenario{Rules: []string{"C-66"}}}
+	x := &T{World: s.world, ctx: t.Context()}
 	x.do(func(x *T) {
-		x.eventually("health", "/readyz is ready", func() bool { code, _ := get("http://" + health + "/readyz"); return code == http.StatusOK })
+		x.eventually("/readyz is ready", func() bool { code, _ := get("http://" + health + "/readyz"); return code == http.StatusOK })
 		svc := x.service(x.project(), "reports")
 		x.ready(x.identity(svc))
-		x.refused("C-101", x.request(svc, "kind-of-a-stranger", nil), "not implemented")
+		x.refused(x.request(svc, "kind-of-a-stranger", nil), "not implemented")
 		if code, _ := get("http://" + health + "/healthz"); code != http.StatusOK {
 			t.Errorf("/healthz answers %d", code)
 		}
 		var text string
 		for _, want := range []string{`radial_provider_answers_total{kind="identity",phase="Ready"} 1`, `radial_provider_answers_total{kind="unknown",phase="Failed"} 1`, `radial_provider_cloud_calls_total{call="ensure_identity",outcome="ok"} 1`} {
 			// Counted once the API server has answered, which the watch may be ahead of.
-			x.eventually("metrics", "/metrics holds "+want, func() bool { _, text = get("http://" + metrics + "/metrics"); return strings.Contains(text, want) })
+			x.eventually("/metrics holds "+want, func() bool { _, text = get("http://" + metrics + "/metrics"); return strings.Contains(text, want) })
 		}
 		for _, no := range []string{svc.Project, "stranger", svc.namespace()} {
 			if strings.Contains(text, no) {

@@ -42,7 +42,7 @@ func TestKeyLimitNeverLocksAServiceOut(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			w := world(t, "", func(o *provider.Options) { o.Cloud, o.Recheck = twoKeys{o.Cloud.(scripted.Cloud)}, time.Hour })
-			if r := w.one(t.Context(), Scenario{Name: name, Rules: []string{"scenario"}, Kinds: storage, run: run}); r.Verdict != Passed {
+			if r := w.one(t.Context(), Scenario{Name: name, Kinds: storage, run: run}); r.Verdict != Passed {
 				t.Errorf("%s: %q", r.Verdict, r.Failures)
 			}
 		})
@@ -66,7 +66,7 @@ func rotationAtLimit(t *T) {
 	defer h.mu.Unlock()
 	for _, o := range h.states[c.name] {
 		if o.Status.Phase == v1alpha1.PhaseFailed {
-			t.errorf("scenario", "the request failed: %s", o.Status.Detail)
+			t.errorf("the request failed: %s", o.Status.Detail)
 		}
 	}
 }
@@ -85,9 +85,9 @@ func leftoversAtLimit(t *T, inSecret bool) {
 		}
 	}
 	t.ready(c)
-	t.eventually("scenario", "one key is left", func() bool { return len(a.Live(c.Project)) == 1 })
+	t.eventually("one key is left", func() bool { return len(a.Live(c.Project)) == 1 })
 	if access, key := pair(t.secret(c.namespace(), name)); !a.Reaches(access, key, bucket) {
-		t.errorf("scenario", "the key in the Secret was ended")
+		t.errorf("the key in the Secret was ended")
 	}
 	h := t.history(c.namespace())
 	h.mu.Lock()
@@ -97,7 +97,7 @@ func leftoversAtLimit(t *T, inSecret bool) {
 		waited = waited || strings.Contains(o.Status.Detail, "an earlier credential ends at 2")
 	}
 	if waited == inSecret {
-		t.errorf("scenario", "waited for a key to end: %v, want %v", waited, !inSecret)
+		t.errorf("waited for a key to end: %v, want %v", waited, !inSecret)
 	}
 }
 
@@ -115,10 +115,10 @@ func unknownSecretAtLimit(t *T, deleteSecret bool) {
 	t.must(t.Client.Create(t.ctx, secret))
 	t.ready(c)
 	c.generation = 2
-	t.refused("scenario", c, "delete a key in the cloud that the Secret does not hold, or delete the Secret")
+	t.refused(c, "delete a key in the cloud that the Secret does not hold, or delete the Secret")
 	live := a.Live(c.Project)
 	if len(live) != 2 {
-		t.fatalf("scenario", "a key that may be in the Secret was ended")
+		t.fatalf("a key that may be in the Secret was ended")
 	}
 	if deleteSecret {
 		t.must(t.Client.Delete(t.ctx, secret))
@@ -131,7 +131,7 @@ func unknownSecretAtLimit(t *T, deleteSecret bool) {
 		return o.Status.CredentialGeneration == 2 && len(o.Status.Credentials) == 1
 	})
 	if access, key := pair(t.secret(c.namespace(), secret.Name)); !a.Reaches(access, key, c.parameters[v1alpha1.ParamBucket]) {
-		t.errorf("scenario", "the key in the Secret does not work")
+		t.errorf("the key in the Secret does not work")
 	}
 }
 
@@ -141,11 +141,11 @@ func restartsWithImmutableSecret(t *T) {
 	t.must(t.Client.Create(t.ctx, secret))
 	t.ready(c)
 	c.generation = 2
-	t.refused("scenario", c, "write Secret")
+	t.refused(c, "write Secret")
 	for range 3 {
 		before := t.Scripted.Account.Live(c.Project)
 		t.must(t.Scripted.Restart(t.ctx))
-		t.eventually("scenario", "only the new process's key is live", func() bool {
+		t.eventually("only the new process's key is live", func() bool {
 			live := t.Scripted.Account.Live(c.Project)
 			return len(live) == 1 && !slices.Equal(live, before)
 		})
@@ -153,6 +153,6 @@ func restartsWithImmutableSecret(t *T) {
 	t.must(t.Client.Delete(t.ctx, secret))
 	t.await(c, "rotated", func(o *v1alpha1.CloudResource) bool { return o.Status.CredentialGeneration == 2 })
 	if access, key := pair(t.secret(c.namespace(), secret.Name)); !t.Scripted.Account.Reaches(access, key, c.parameters[v1alpha1.ParamBucket]) {
-		t.errorf("scenario", "the key in the Secret was ended")
+		t.errorf("the key in the Secret was ended")
 	}
 }

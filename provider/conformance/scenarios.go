@@ -2,11 +2,12 @@ package conformance
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
+	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/provider/scripted"
 )
 
@@ -19,28 +20,59 @@ const (
 	kKey        = v1alpha1.KindWrappingKey
 )
 
+// The headings of docs/cloud/protocol.md that [Scenario.Rules] refers to.
+const (
+	sectionPermissions = "Who may do what"
+	sectionRequest     = "The request"
+	sectionKinds       = "The six kinds"
+	sectionBucketNames = "Buckets' names"
+	sectionSecretIDs   = "Ids of secrets in the account"
+	sectionOwnership   = "Ownership"
+	sectionAnswer      = "The answer"
+	sectionJournal     = "The journal"
+	sectionRotation    = "Rotation"
+	sectionSettings    = "Settings"
+)
+
 var storage = []string{kIdentity, kBucket, kCredential}
 
 // Scenarios are all of them.
 func Scenarios() []Scenario {
 	return append([]Scenario{
-		{Name: "an identity is answered", Rules: []string{"C-66", "C-65", "C-98", "C-10"}, Kinds: []string{kIdentity}, run: identityAnswered},
-		{Name: "a service's bucket is answered under its name", Rules: []string{"C-71", "C-79", "C-98", "C-147"}, Kinds: []string{kBucket}, run: bucketAnswered},
-		{Name: "buckets of names that join alike are two", Rules: []string{"C-82", "C-80"}, Kinds: []string{kBucket}, run: bucketsApart},
-		{Name: "a backup bucket is granted to its project's database alone", Rules: []string{"C-78", "C-77"}, Kinds: storage, run: backup},
-		{Name: "access to secrets is answered", Rules: []string{"C-67", "C-68"}, Kinds: []string{kIdentity, kAccess}, run: secretAccess},
-		{Name: "a wrapping key is answered", Rules: []string{"C-73"}, Kinds: []string{kIdentity, kKey}, run: wrappingKey},
-		{Name: "a Secret is kept in step with the account", Rules: []string{"C-69", "C-70"}, Kinds: []string{kSync}, NeedsScript: true, run: secretSync},
-		{Name: "a kind that is not implemented is Failed in the contract's words", Rules: []string{"C-101"}, run: unknownKind},
-		{Name: "parameters are a closed set", Rules: []string{"C-74", "C-9"}, run: closedParameters},
-		{Name: "what is not the subject's is refused", Rules: []string{"C-143"}, run: foreign},
-		{Name: "another provider's request is left alone", Rules: []string{"C-8"}, Kinds: []string{kIdentity}, run: notOurs},
-		{Name: "what was made in another account or location is not served", Rules: []string{"C-102", "C-103", "C-104"}, Kinds: []string{kBucket}, run: moved},
-		{Name: "what is deleted and asked for again is Recovered", Rules: []string{"C-99", "C-60", "C-105", "C-106"}, Kinds: storage, run: recovered},
-		{Name: "nothing is made without a request", Rules: []string{"C-3"}, Kinds: []string{kIdentity}, NeedsScript: true, run: nothingUnasked},
-		{Name: "a bucket held by someone else is Failed and left alone", Rules: []string{"C-87", "C-88", "C-148"}, Kinds: storage, NeedsScript: true, run: takenBucket},
-		{Name: "a bucket that is gone is told, and none is made in its place", Rules: []string{"C-151", "C-104"}, Kinds: []string{kBucket}, NeedsScript: true, run: lostBucket},
-		{Name: "the cloud's refusals are told, and tried again", Rules: []string{"C-151", "C-97", "C-100", "C-152"}, Kinds: []string{kIdentity, kBucket}, NeedsScript: true, run: refusals},
+		{Name: "an identity is answered", run: identityAnswered,
+			Rules: []string{sectionKinds, sectionAnswer}, Kinds: []string{kIdentity}},
+		{Name: "a service's bucket is answered under its name", run: bucketAnswered,
+			Rules: []string{sectionBucketNames, sectionAnswer}, Kinds: []string{kBucket}},
+		{Name: "buckets of names that join alike are two", run: bucketsApart,
+			Rules: []string{sectionBucketNames}, Kinds: []string{kBucket}},
+		{Name: "a backup bucket is granted to its project's database alone", run: backup,
+			Rules: []string{sectionAnswer}, Kinds: storage},
+		{Name: "access to secrets is answered", run: secretAccess,
+			Rules: []string{sectionKinds, sectionSecretIDs}, Kinds: []string{kIdentity, kAccess}},
+		{Name: "a wrapping key is answered", run: wrappingKey,
+			Rules: []string{sectionKinds}, Kinds: []string{kIdentity, kKey}},
+		{Name: "a Secret is kept in step with the account", run: secretSync,
+			Rules: []string{sectionKinds}, Kinds: []string{kSync}, NeedsScript: true},
+		{Name: "a kind that is not implemented is Failed in the contract's words", run: unknownKind,
+			Rules: []string{sectionRequest, sectionAnswer}},
+		{Name: "parameters are a closed set", run: closedParameters,
+			Rules: []string{sectionKinds}},
+		{Name: "what is not the subject's is refused", run: foreign,
+			Rules: []string{sectionRequest, sectionOwnership}},
+		{Name: "another provider's request is left alone", run: notOurs,
+			Rules: []string{sectionRequest}, Kinds: []string{kIdentity}},
+		{Name: "what was made in another account or location is not served", run: moved,
+			Rules: []string{sectionAnswer, sectionSettings}, Kinds: []string{kBucket}},
+		{Name: "what is deleted and asked for again is Recovered", run: recovered,
+			Rules: []string{sectionAnswer, sectionOwnership}, Kinds: storage},
+		{Name: "nothing is made without a request", run: nothingUnasked,
+			Rules: []string{sectionOwnership}, Kinds: []string{kIdentity}, NeedsScript: true},
+		{Name: "a bucket held by someone else is Failed and left alone", run: takenBucket,
+			Rules: []string{sectionOwnership}, Kinds: storage, NeedsScript: true},
+		{Name: "a bucket that is gone is told, and none is made in its place", run: lostBucket,
+			Rules: []string{sectionOwnership}, Kinds: []string{kBucket}, NeedsScript: true},
+		{Name: "the cloud's refusals are told, and tried again", run: refusals,
+			Rules: []string{sectionAnswer}, Kinds: []string{kIdentity, kBucket}, NeedsScript: true},
 	}, credentialScenarios()...)
 }
 
@@ -50,10 +82,10 @@ func identityAnswered(t *T) {
 		o := t.ready(t.identity(s))
 		a, err := v1alpha1.ParseIdentityAnswer(o.Status.Outputs)
 		if err != nil {
-			t.errorf("C-66", "%v", err)
+			t.errorf("%v", err)
 		}
 		if again := t.ready(t.identity(s)); again.Status.Outputs[v1alpha1.OutputIdentity] != a.Identity {
-			t.errorf("C-66", "the identity of %s is %q and then another", s, a.Identity)
+			t.errorf("the identity of %s is %q and then another", s, a.Identity)
 		}
 	}
 }
@@ -65,15 +97,15 @@ func bucketAnswered(t *T) {
 	want, err := v1alpha1.BucketName(t.NamePrefix, s.Project, s.Service)
 	t.must(err)
 	if got := o.Status.Outputs[v1alpha1.OutputBucket]; got != want {
-		t.errorf("C-79", "the bucket is %q, not %q", got, want)
+		t.errorf("the bucket is %q, not %q", got, want)
 	}
 	if o.Status.Phase != v1alpha1.PhaseReady {
-		t.errorf("C-147", "a new bucket is %s", o.Status.Phase)
+		t.errorf("a new bucket is %s", o.Status.Phase)
 	}
 	// Another form of the same bucket is the same bucket.
 	r.parameters[v1alpha1.ParamCORSOrigins] = "https://a.example"
 	if o = t.ready(r); o.Status.Outputs[v1alpha1.OutputBucket] != want || o.Status.Phase != v1alpha1.PhaseReady {
-		t.errorf("C-71", "with other origins it is %s, bucket %q", o.Status.Phase, o.Status.Outputs[v1alpha1.OutputBucket])
+		t.errorf("with other origins it is %s, bucket %q", o.Status.Phase, o.Status.Outputs[v1alpha1.OutputBucket])
 	}
 }
 
@@ -85,7 +117,7 @@ func bucketsApart(t *T) {
 	long := strings.Repeat("s", 62)
 	a, b := name(long+"a"), name(long+"b")
 	if a == b || len(a) > 63 || len(b) > 63 {
-		t.errorf("C-82", "two services have buckets %q and %q", a, b)
+		t.errorf("two services have buckets %q and %q", a, b)
 	}
 }
 
@@ -96,17 +128,17 @@ func backup(t *T) {
 	o := t.ready(r)
 	access, key := pair(t.secret(db.namespace(), o.Status.Outputs[v1alpha1.OutputSecretName]))
 	if access == "" || key == "" {
-		t.errorf("C-78", "the database's credential is not in Secret %s", o.Status.Outputs[v1alpha1.OutputSecretName])
+		t.errorf("the database's credential is not in Secret %s", o.Status.Outputs[v1alpha1.OutputSecretName])
 	}
 	own := t.storage(s)
-	t.refused("C-78", t.credential(s, own.parameters[v1alpha1.ParamIdentity], r.parameters[v1alpha1.ParamBucket]), v1alpha1.DetailBackupIdentity)
+	t.refused(t.credential(s, own.parameters[v1alpha1.ParamIdentity], r.parameters[v1alpha1.ParamBucket]), v1alpha1.DetailBackupIdentity)
 	// Another project's database asks under an identity that is not its own.
 	other := t.itself(t.project())
 	theirs := t.storage(other)
-	t.refused("C-78", t.credential(other, own.parameters[v1alpha1.ParamIdentity], theirs.parameters[v1alpha1.ParamBucket]), v1alpha1.DetailBackupIdentity)
+	t.refused(t.credential(other, own.parameters[v1alpha1.ParamIdentity], theirs.parameters[v1alpha1.ParamBucket]), v1alpha1.DetailBackupIdentity)
 	if sc, ok := t.script("who was let into the backup bucket"); ok {
 		if got := sc.Account.Granted(r.parameters[v1alpha1.ParamBucket]); len(got) != 1 || got[0] != r.parameters[v1alpha1.ParamIdentity] {
-			t.errorf("C-78", "the backup bucket is granted to %v", got)
+			t.errorf("the backup bucket is granted to %v", got)
 		}
 	}
 }
@@ -119,9 +151,9 @@ func secretAccess(t *T) {
 		return map[string]string{v1alpha1.ParamIdentity: identity, v1alpha1.ParamOwn: own, v1alpha1.ParamRead: read}
 	}
 	t.ready(t.request(s, kAccess, params(identity, own, read)))
-	t.refused("C-143", t.request(s, kAccess, params(identity, v1alpha1.ServiceSecretPrefix(s.Project, "other"), read)), "no secret of")
-	t.refused("C-143", t.request(s, kAccess, params(identity, own, v1alpha1.ProjectSecretPrefix("other"))), "no secret of")
-	t.refused("C-143", t.request(s, kAccess, params("nobody", own, read)), "identity")
+	t.refused(t.request(s, kAccess, params(identity, v1alpha1.ServiceSecretPrefix(s.Project, "other"), read)), "no secret of")
+	t.refused(t.request(s, kAccess, params(identity, own, v1alpha1.ProjectSecretPrefix("other"))), "no secret of")
+	t.refused(t.request(s, kAccess, params("nobody", own, read)), "identity")
 }
 
 func wrappingKey(t *T) {
@@ -132,15 +164,15 @@ func wrappingKey(t *T) {
 	}
 	if t.Settings.KMSKey == "" {
 		t.skips = append(t.skips, "the installation names no key (ANKKA_CLOUD_KMS_KEY)")
-		t.refused("C-73", t.request(p, kKey, params("any")), "names no key")
+		t.refused(t.request(p, kKey, params("any")), "names no key")
 		return
 	}
 	if o := t.ready(t.request(p, kKey, params(t.Settings.KMSKey))); o.Status.Outputs[v1alpha1.OutputKey] != t.Settings.KMSKey {
-		t.errorf("C-73", "the key is %q", o.Status.Outputs[v1alpha1.OutputKey])
+		t.errorf("the key is %q", o.Status.Outputs[v1alpha1.OutputKey])
 	}
-	t.refused("C-143", t.request(p, kKey, params("another")), "another key")
+	t.refused(t.request(p, kKey, params("another")), "another key")
 	identity = "nobody"
-	t.refused("C-143", t.request(p, kKey, params(t.Settings.KMSKey)), "identity")
+	t.refused(t.request(p, kKey, params(t.Settings.KMSKey)), "identity")
 }
 
 func secretSync(t *T) {
@@ -156,20 +188,20 @@ func secretSync(t *T) {
 	account.SetSecret(a, []byte("first-value-of-the-key"))
 	o := t.ready(t.request(s, kSync, params(map[string]string{"KEY": a, "OTHER": b}, 3)))
 	if o.Status.Outputs[v1alpha1.OutputEntryGeneration] != "3" {
-		t.errorf("C-69", "the entry generation kept is %q", o.Status.Outputs[v1alpha1.OutputEntryGeneration])
+		t.errorf("the entry generation kept is %q", o.Status.Outputs[v1alpha1.OutputEntryGeneration])
 	}
 	name := v1alpha1.SyncedSecretName("stripe")
 	if got := t.secret(s.namespace(), name); got == nil || string(got.Data["KEY"]) != "first-value-of-the-key" || len(got.Data) != 2 {
-		t.errorf("C-69", "the Secret does not hold what the account does")
+		t.errorf("the Secret does not hold what the account does")
 	}
 	account.SetSecret(a, []byte("second-value-of-the-key"))
-	t.eventually("C-70", "the Secret follows a change in the account", func() bool {
+	t.eventually("the Secret follows a change in the account", func() bool {
 		got := t.secret(s.namespace(), name)
 		return got != nil && string(got.Data["KEY"]) == "second-value-of-the-key"
 	})
 	t.ready(t.request(s, kSync, params(map[string]string{"KEY": a}, 4)))
 	if got := t.secret(s.namespace(), name); got == nil || len(got.Data) != 1 {
-		t.errorf("C-70", "an entry that is not asked for stays in the Secret")
+		t.errorf("an entry that is not asked for stays in the Secret")
 	}
 	account.SetSecret(b, nil)
 	r := t.request(s, kSync, params(map[string]string{"KEY": a, "OTHER": b}, 5))
@@ -184,9 +216,9 @@ func secretSync(t *T) {
 func unknownKind(t *T) {
 	s := t.service(t.project(), "reports")
 	r := t.request(s, "a-kind-of-tomorrow", map[string]string{"any": "thing"})
-	o := t.refused("C-101", r, "")
+	o := t.refused(r, "")
 	if want := v1alpha1.DetailNotImplemented(r.kind, o.Status.ProviderVersion); o.Status.Detail != want {
-		t.errorf("C-101", "it says %q, not %q", o.Status.Detail, want)
+		t.errorf("it says %q, not %q", o.Status.Detail, want)
 	}
 	for _, kind := range t.Unimplemented {
 		s := s
@@ -194,9 +226,9 @@ func unknownKind(t *T) {
 			s = t.itself(s.Project)
 		}
 		r := t.request(s, kind, map[string]string{v1alpha1.ParamSecretName: "x" + v1alpha1.SyncedSecretEnding})
-		o := t.refused("C-101", r, "")
+		o := t.refused(r, "")
 		if want := v1alpha1.DetailNotImplemented(kind, o.Status.ProviderVersion); o.Status.Detail != want {
-			t.errorf("C-101", "it says %q, not %q", o.Status.Detail, want)
+			t.errorf("it says %q, not %q", o.Status.Detail, want)
 		}
 	}
 }
@@ -223,11 +255,11 @@ func closedParameters(t *T) {
 		}
 		more := whole(fresh())
 		more.parameters["colour"] = "blue"
-		t.refused("C-74", more, "colour")
+		t.refused(more, "colour")
 		fewer := whole(fresh())
 		missing := v1alpha1.ParameterNames(kind)[0]
 		delete(fewer.parameters, missing)
-		t.refused("C-74", fewer, missing)
+		t.refused(fewer, missing)
 	}
 	if !slices.Contains(t.Unimplemented, kBucket) {
 		for name, value := range map[string]string{
@@ -236,7 +268,7 @@ func closedParameters(t *T) {
 		} {
 			r := t.bucket(fresh())
 			r.parameters[name] = value
-			t.refused("C-74", r, name)
+			t.refused(r, name)
 		}
 	}
 }
@@ -258,55 +290,36 @@ func foreign(t *T) {
 
 	r := mine(a)
 	r.owner = reference("", "", "", "")
-	t.refused("C-143", r, "owner")
+	t.refused(r, "owner")
 
 	b, c := t.service(p, "beta"), t.service(p, "gamma")
 	r = mine(b)
 	r.owner = c.owner
-	t.refused("C-143", r, "not controlled by")
+	t.refused(r, "not controlled by")
 
 	// A subject of another project, in this one's namespace.
 	d := t.service(q, "delta")
 	r = mine(d)
 	r.owner = t.service(p, "delta").owner // an owner that is not in the namespace would have a cluster collect the request
-	wrong := *r
-	wrong.name = r.name
-	t.refusedIn("C-143", &wrong, p, "namespace")
+	r.otherNamespace = v1alpha1.Namespace(p)
+	t.refused(r, "namespace")
 
 	// Under a name that is another request's.
 	e := t.service(p, "epsilon")
 	r = mine(e)
 	r.name = "zeta-" + kind
-	t.refused("C-143", r, "is named")
+	t.refused(r, "is named")
 
 	if kind == kIdentity {
 		r = t.identity(t.service(p, "eta"))
 		r.parameters[v1alpha1.ParamServiceAccount] = "alpha"
-		t.refused("C-143", r, "ServiceAccount")
+		t.refused(r, "ServiceAccount")
 	}
 	if slices.Contains(t.Unimplemented, kCredential) || slices.Contains(t.Unimplemented, kBucket) || kind != kIdentity {
 		t.skips = append(t.skips, "credentials for another's bucket: the kinds are not implemented")
 		return
 	}
-	theirs, own := t.storage(d), t.storage(t.service(p, "theta"))
-	for _, x := range []struct{ param, value, words string }{
-		{v1alpha1.ParamBucket, theirs.parameters[v1alpha1.ParamBucket], "bucket"},
-		{v1alpha1.ParamIdentity, theirs.parameters[v1alpha1.ParamIdentity], "identity"},
-		{v1alpha1.ParamSecretName, "delta" + v1alpha1.StorageSecretEnding, "Secret"},
-	} {
-		r := t.credential(own.subject, own.parameters[v1alpha1.ParamIdentity], own.parameters[v1alpha1.ParamBucket])
-		r.parameters = maps.Clone(r.parameters)
-		r.parameters[x.param] = x.value
-		t.refused("C-143", r, x.words)
-	}
-	if s, ok := t.script("that nothing was issued or granted"); ok {
-		if got := append(s.records(p, "issued"), s.records(q, "issued")...); len(got) > 0 {
-			t.errorf("C-143", "%d credentials were issued", len(got))
-		}
-		if got := s.Account.Granted(theirs.parameters[v1alpha1.ParamBucket]); len(got) > 0 {
-			t.errorf("C-143", "another's bucket is granted to %v", got)
-		}
-	}
+	foreignCredential(t, t.service(p, "theta"), d)
 	// The widening: a workload or a Recipe of the project asks for itself.
 	w := t.workload(p, "adopted")
 	r = t.identity(w)
@@ -315,19 +328,25 @@ func foreign(t *T) {
 	t.await(r, "answered", func(o *v1alpha1.CloudResource) bool { return o.Status.Phase.Done() })
 }
 
-// refusedIn is refused for a request in another namespace than its subject's.
-func (t *T) refusedIn(rule string, r *request, project, words string) {
-	moved := *r
-	moved.subject.Subject = r.Subject
-	q := misplaced{request: moved, namespace: v1alpha1.Namespace(project)}
-	t.must(q.apply(t))
-	probe := moved
-	probe.subject.Project = project
-	o := t.await(&probe, "answered", func(o *v1alpha1.CloudResource) bool {
-		return o.Status.ObservedGeneration == o.Generation && o.Status.Phase != v1alpha1.PhaseWaiting && o.Status.Phase != ""
-	})
-	if o.Status.Phase != v1alpha1.PhaseFailed || !strings.Contains(o.Status.Detail, words) {
-		t.errorf(rule, "a request of another project's service is %s: %s", o.Status.Phase, o.Status.Detail)
+// foreignCredential requests a credential with the bucket, identity or Secret of another service.
+func foreignCredential(t *T, asker, other subject) {
+	theirs, own := t.storage(other), t.storage(asker)
+	for _, x := range []struct{ param, value, words string }{
+		{v1alpha1.ParamBucket, theirs.parameters[v1alpha1.ParamBucket], "bucket"},
+		{v1alpha1.ParamIdentity, theirs.parameters[v1alpha1.ParamIdentity], "identity"},
+		{v1alpha1.ParamSecretName, other.Service + v1alpha1.StorageSecretEnding, "Secret"},
+	} {
+		r := t.credential(own.subject, own.parameters[v1alpha1.ParamIdentity], own.parameters[v1alpha1.ParamBucket])
+		r.parameters[x.param] = x.value
+		t.refused(r, x.words)
+	}
+	if s, ok := t.script("that nothing was issued or granted"); ok {
+		if got := append(s.records(asker.Project, "issued"), s.records(other.Project, "issued")...); len(got) > 0 {
+			t.errorf("%d credentials were issued", len(got))
+		}
+		if got := s.Account.Granted(theirs.parameters[v1alpha1.ParamBucket]); len(got) > 0 {
+			t.errorf("another's bucket is granted to %v", got)
+		}
 	}
 }
 
@@ -343,7 +362,7 @@ func notOurs(t *T) {
 	defer h.mu.Unlock()
 	for _, o := range h.states[r.name] {
 		if o.Status.Phase != "" || o.Status.ObservedGeneration != 0 {
-			t.errorf("C-8", "a request of another provider's has phase %s", o.Status.Phase)
+			t.errorf("a request of another provider's has phase %s", o.Status.Phase)
 		}
 	}
 }
@@ -361,12 +380,12 @@ func moved(t *T) {
 		// As if it had been made before the installation's settings changed.
 		t.status(o, change)
 		r.parameters[v1alpha1.ParamCORSOrigins] = "https://moved.example"
-		o = t.refused([]string{"C-102", "C-103"}[i], r, v1alpha1.DetailMoved)
+		o = t.refused(r, v1alpha1.DetailMoved)
 		if o.Status.Detail != v1alpha1.DetailMoved {
-			t.errorf("C-102", "it says %q", o.Status.Detail)
+			t.errorf("it says %q", o.Status.Detail)
 		}
 		if o.Status.Account == t.Settings.Account && o.Status.Location == t.Settings.Location {
-			t.errorf("C-104", "the status forgets where the thing was made")
+			t.errorf("the status forgets where the thing was made")
 		}
 		if sc, ok := t.script("that no call reached the bucket"); ok {
 			n := 0
@@ -376,7 +395,7 @@ func moved(t *T) {
 				}
 			}
 			if n != 1 {
-				t.errorf("C-104", "the bucket was made or changed %d times", n)
+				t.errorf("the bucket was made or changed %d times", n)
 			}
 		}
 	}
@@ -390,33 +409,33 @@ func recovered(t *T) {
 	bucket := c.parameters[v1alpha1.ParamBucket]
 	t.gone(t.identity(s), t.bucket(s), c)
 	if a, k := pair(t.secret(s.namespace(), v1alpha1.StorageSecretName(s.Subject))); a != access || k != key {
-		t.errorf("C-106", "the Secret did not outlive its request")
+		t.errorf("the Secret did not outlive its request")
 	}
 	// Creation times are whole seconds.
-	t.nextSecond()
+	t.must(core.Sleep(t.ctx, 1100*time.Millisecond))
 	b := t.ready(t.bucket(s))
 	if b.Status.Phase != v1alpha1.PhaseRecovered || b.Status.Outputs[v1alpha1.OutputBucket] != bucket {
-		t.errorf("C-99", "the bucket is %s, %q", b.Status.Phase, b.Status.Outputs[v1alpha1.OutputBucket])
+		t.errorf("the bucket is %s, %q", b.Status.Phase, b.Status.Outputs[v1alpha1.OutputBucket])
 	}
 	if i := t.ready(t.identity(s)); i.Status.Outputs[v1alpha1.OutputIdentity] != c.parameters[v1alpha1.ParamIdentity] {
-		t.errorf("C-99", "the identity is another")
+		t.errorf("the identity is another")
 	}
 	if o := t.ready(c); o.Status.Phase != v1alpha1.PhaseReady || o.Status.Outputs[v1alpha1.OutputSecretName] != v1alpha1.StorageSecretName(s.Subject) {
-		t.errorf("C-120", "the credential is %s", o.Status.Phase)
+		t.errorf("the credential is %s", o.Status.Phase)
 	}
 	if a, k := pair(t.secret(s.namespace(), v1alpha1.StorageSecretName(s.Subject))); a != access || k != key {
-		t.errorf("C-118", "what was in the Secret is not there any more")
+		t.errorf("what was in the Secret is not there any more")
 	}
 	if sc, ok := t.script("that nothing in the account was removed, and the second credential ended"); ok {
 		issued, ended := sc.records(s.Project, "issued"), sc.records(s.Project, "ended")
 		if len(issued) != 2 || len(ended) != 1 || ended[0].ID != issued[1].ID {
-			t.errorf("C-119", "issued %d, ended %d credentials", len(issued), len(ended))
+			t.errorf("issued %d, ended %d credentials", len(issued), len(ended))
 		}
 		if !sc.Account.Holds(bucket) || !sc.Account.Holds(c.parameters[v1alpha1.ParamIdentity]) {
-			t.errorf("C-105", "bucket or identity went with the request")
+			t.errorf("bucket or identity went with the request")
 		}
 		if !sc.Account.Reaches(access, key, bucket) {
-			t.errorf("C-60", "the credential in the Secret does not reach the bucket")
+			t.errorf("the credential in the Secret does not reach the bucket")
 		}
 	}
 }
@@ -428,10 +447,10 @@ func nothingUnasked(t *T) {
 	t.ready(t.identity(t.service(asked, "reports")))
 	for _, r := range t.Scripted.Account.Records() {
 		if r.Subject.Project == idle {
-			t.errorf("C-3", "%s was called for a project that asked for nothing", r.Op)
+			t.errorf("%s was called for a project that asked for nothing", r.Op)
 		}
 		if r.Subject.Project == asked && r.Op != scripted.OpEnsureIdentity {
-			t.errorf("C-3", "%s was called for a service that asked for an identity", r.Op)
+			t.errorf("%s was called for a service that asked for an identity", r.Op)
 		}
 	}
 }
@@ -443,16 +462,16 @@ func takenBucket(t *T) {
 		name, err := v1alpha1.BucketName(t.NamePrefix, s.Project, s.Service)
 		t.must(err)
 		t.Scripted.Account.Plant(name, holder.account, holder.installation)
-		t.refused("C-87", t.bucket(s), name)
+		t.refused(t.bucket(s), name)
 		// Nor is there a credential for it, though the name is the subject's.
 		identity := t.ready(t.identity(s)).Status.Outputs[v1alpha1.OutputIdentity]
-		t.refused("C-88", t.credential(s, identity, name), name)
+		t.refused(t.credential(s, identity, name), name)
 		if got := t.Scripted.Account.Granted(name); len(got) > 0 {
-			t.errorf("C-88", "somebody else's bucket is granted to %v", got)
+			t.errorf("somebody else's bucket is granted to %v", got)
 		}
 	}
 	if got := t.Scripted.records(p, "issued"); len(got) > 0 {
-		t.errorf("C-88", "%d credentials were issued for somebody else's bucket", len(got))
+		t.errorf("%d credentials were issued for somebody else's bucket", len(got))
 	}
 }
 
@@ -467,9 +486,9 @@ func lostBucket(t *T) {
 		return o.Status.Phase == v1alpha1.PhaseFailed && strings.Contains(o.Status.Detail, bucket)
 	})
 	r.parameters[v1alpha1.ParamCORSOrigins] = "https://a.example"
-	t.refused("C-104", r, bucket)
+	t.refused(r, bucket)
 	if t.Scripted.Account.Holds(bucket) {
-		t.errorf("C-104", "bucket %s was made again", bucket)
+		t.errorf("bucket %s was made again", bucket)
 	}
 }
 
@@ -486,7 +505,7 @@ func refusals(t *T) {
 		a.Script(p, sc)
 	}
 	script(scripted.Script{Phase: v1alpha1.PhaseFailed, Text: "permission buckets.create is missing \x1b[2J\u202e" + strings.Repeat("hostile ", 1<<17)})
-	t.refused("C-100", b, "permission buckets.create is missing")
+	t.refused(b, "permission buckets.create is missing")
 	script(scripted.Script{Phase: v1alpha1.PhaseWaiting, Text: "the cloud asks to wait"})
 	t.await(b, "waiting, in the cloud's words", func(o *v1alpha1.CloudResource) bool {
 		return o.Status.Phase == v1alpha1.PhaseWaiting && strings.Contains(o.Status.Detail, "asks to wait")

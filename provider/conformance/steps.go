@@ -1,6 +1,7 @@
 package conformance
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"encoding/base64"
@@ -26,8 +27,7 @@ import (
 // T is a scenario as it runs.
 type T struct {
 	*World
-	ctx      context.Context
-	scenario Scenario
+	ctx context.Context
 
 	mu              sync.Mutex
 	failures, skips []string
@@ -53,24 +53,24 @@ func (t *T) do(f func(*T)) {
 	f(t)
 }
 
-// errorf notes that a rule was broken.
-func (t *T) errorf(rule, format string, args ...any) {
+// errorf records a failed check.
+func (t *T) errorf(format string, args ...any) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if f := rule + ": " + fmt.Sprintf(format, args...); !slices.Contains(t.failures, f) {
+	if f := fmt.Sprintf(format, args...); !slices.Contains(t.failures, f) {
 		t.failures = append(t.failures, f)
 	}
 }
 
-func (t *T) fatalf(rule, format string, args ...any) {
-	t.errorf(rule, format, args...)
+func (t *T) fatalf(format string, args ...any) {
+	t.errorf(format, args...)
 	panic(abort{})
 }
 
 // must is for what the scenario itself needs.
 func (t *T) must(err error) {
 	if err != nil {
-		t.fatalf("scenario", "%v", err)
+		t.fatalf("cannot run the scenario: %v", err)
 	}
 }
 
@@ -171,7 +171,11 @@ type request struct {
 	parameters           map[string]string
 	generation           int64
 	annotations          map[string]string
+	// otherNamespace, if set, is used instead of the namespace of the subject's project.
+	otherNamespace string
 }
+
+func (r *request) namespace() string { return cmp.Or(r.otherNamespace, r.subject.namespace()) }
 
 func (t *T) request(s subject, kind string, parameters map[string]string) *request {
 	secret := ""
@@ -191,39 +195,21 @@ func (t *T) request(s subject, kind string, parameters map[string]string) *reque
 
 // apply writes the request as the operator does.
 func (t *T) apply(r *request) {
-	t.must(t.tryApply(r))
-}
-
-func (t *T) tryApply(r *request) error {
-	owner, err := runtime.DefaultUnstructuredConverter.ToUnstructured(&r.owner)
-	if err != nil {
-		return err
+	o := &v1alpha1.CloudResource{
+		TypeMeta:   metav1.TypeMeta{APIVersion: v1alpha1.GroupVersion.String(), Kind: v1alpha1.CloudResourceKind},
+		ObjectMeta: metav1.ObjectMeta{Name: r.name, Namespace: r.namespace(), Annotations: r.annotations},
+		Spec: v1alpha1.CloudResourceSpec{
+			Provider: r.provider, Kind: r.kind, Subject: r.Subject, Parameters: r.parameters, CredentialGeneration: r.generation,
+		},
 	}
-	params := map[string]any{}
-	for k, v := range r.parameters {
-		params[k] = v
-	}
-	sub := map[string]any{"project": r.Project}
-	if r.Service != "" {
-		sub["service"] = r.Service
-	}
-	spec := map[string]any{"provider": r.provider, "kind": r.kind, "subject": sub, "parameters": params}
-	if r.generation > 0 {
-		spec["credentialGeneration"] = r.generation
-	}
-	meta := map[string]any{"name": r.name, "namespace": r.namespace()}
 	if r.owner.Kind != "" {
-		meta["ownerReferences"] = []any{owner}
+		o.OwnerReferences = []metav1.OwnerReference{r.owner}
 	}
-	if r.annotations != nil {
-		a := map[string]any{}
-		for k, v := range r.annotations {
-			a[k] = v
-		}
-		meta["annotations"] = a
-	}
-	u := &unstructured.Unstructured{Object: map[string]any{"apiVersion": v1alpha1.GroupVersion.String(), "kind": v1alpha1.CloudResourceKind, "metadata": meta, "spec": spec}}
-	return t.Client.Apply(t.ctx, client.ApplyConfigurationFromUnstructured(u), client.FieldOwner(v1alpha1.FieldManagerOperator), client.ForceOwnership)
+	fields, err := runtime.DefaultUnstructuredConverter.ToUnstructured(o)
+	t.must(err)
+	delete(fields, "status")
+	config := client.ApplyConfigurationFromUnstructured(&unstructured.Unstructured{Object: fields})
+	t.must(t.Client.Apply(t.ctx, config, client.FieldOwner(v1alpha1.FieldManagerOperator), client.ForceOwnership))
 }
 
 func (t *T) history(namespace string) *history {
@@ -232,7 +218,7 @@ func (t *T) history(namespace string) *history {
 			return h
 		}
 	}
-	t.fatalf("scenario", "namespace %s is no scenario's", namespace)
+	t.fatalf("namespace %s is no scenario's", namespace)
 	return nil
 }
 
@@ -256,13 +242,13 @@ func (t *T) await(r *request, what string, in func(*v1alpha1.CloudResource) bool
 		select {
 		case <-changed:
 		case <-t.ctx.Done():
-			t.fatalf("scenario", "ended while waiting for %s", what)
+			t.fatalf("ended while waiting for %s", what)
 		case <-timer.C:
 			said := "nothing"
 			if last != nil {
 				said = fmt.Sprintf("%s at generation %d of %d: %s", last.Status.Phase, last.Status.ObservedGeneration, last.Generation, last.Status.Detail)
 			}
-			t.fatalf(t.scenario.Rules[0], "within %s request %s is not %s; it says %s", t.Limit, r.name, what, said)
+			t.fatalf("within %s request %s is not %s; it says %s", t.Limit, r.name, what, said)
 		}
 	}
 }
@@ -282,20 +268,20 @@ func (t *T) ready(r *request) *v1alpha1.CloudResource {
 	t.apply(r)
 	o := t.answered(r)
 	if !o.Status.Phase.Done() {
-		t.fatalf(t.scenario.Rules[0], "request %s is %s: %s", r.name, o.Status.Phase, o.Status.Detail)
+		t.fatalf("request %s is %s: %s", r.name, o.Status.Phase, o.Status.Detail)
 	}
 	return o
 }
 
 // refused applies a request and wants it Failed, with words in it.
-func (t *T) refused(rule string, r *request, words string) *v1alpha1.CloudResource {
+func (t *T) refused(r *request, words string) *v1alpha1.CloudResource {
 	t.apply(r)
 	o := t.answered(r)
 	switch {
 	case o.Status.Phase != v1alpha1.PhaseFailed:
-		t.errorf(rule, "request %s is %s, not Failed", r.name, o.Status.Phase)
+		t.errorf("request %s is %s, not Failed", r.name, o.Status.Phase)
 	case !strings.Contains(o.Status.Detail, words):
-		t.errorf(rule, "request %s is Failed with %q, which does not say %q", r.name, o.Status.Detail, words)
+		t.errorf("request %s is Failed with %q, which does not say %q", r.name, o.Status.Detail, words)
 	}
 	return o
 }
@@ -328,7 +314,7 @@ func (t *T) storage(s subject) *request {
 	t.apply(b)
 	io, bo := t.answered(i), t.answered(b)
 	if !io.Status.Phase.Done() || !bo.Status.Phase.Done() {
-		t.fatalf(t.scenario.Rules[0], "identity is %s (%s), bucket %s (%s)", io.Status.Phase, io.Status.Detail, bo.Status.Phase, bo.Status.Detail)
+		t.fatalf("identity is %s (%s), bucket %s (%s)", io.Status.Phase, io.Status.Detail, bo.Status.Phase, bo.Status.Detail)
 	}
 	return t.credential(s, io.Status.Outputs[v1alpha1.OutputIdentity], bo.Status.Outputs[v1alpha1.OutputBucket])
 }
@@ -387,13 +373,13 @@ func (t *T) finish() {
 		text := s.Output()
 		for _, v := range t.secrets {
 			if strings.Contains(text, v) {
-				t.errorf("C-100", "a secret value stands in the provider's logs or metrics")
+				t.errorf("a secret value stands in the provider's logs or metrics")
 			}
 		}
 		for _, h := range t.namespaces {
 			for _, c := range s.Audit.Calls("/namespaces/" + h.namespace + "/") {
 				if !granted(c) {
-					t.errorf("C-5", "the provider sends %s %s, which is not in its grant", c.Method, c.Path)
+					t.errorf("the provider sends %s %s, which is not in its grant", c.Method, c.Path)
 				}
 			}
 		}
@@ -434,34 +420,34 @@ func (t *T) judge(name string, before, o *v1alpha1.CloudResource) {
 	}
 	said := before == nil && st.Phase != "" || before != nil && before.UID == o.UID && !equality.Semantic.DeepEqual(answer(before.Status), answer(st))
 	if said && st.ObservedGeneration < o.Generation {
-		t.errorf("C-91", "request %s has phase %s at observedGeneration %d, written while the generation is %d", name, st.Phase, st.ObservedGeneration, o.Generation)
+		t.errorf("request %s has phase %s at observedGeneration %d, written while the generation is %d", name, st.Phase, st.ObservedGeneration, o.Generation)
 	}
 	if st.Phase == "" || o.Spec.Provider != t.Settings.Provider {
 		return
 	}
 	if len(st.Detail) > v1alpha1.MaxDetail || v1alpha1.Clean(st.Detail) != st.Detail {
-		t.errorf("C-152", "request %s has a detail of %d bytes, too long or with what does not print", name, len(st.Detail))
+		t.errorf("request %s has a detail of %d bytes, too long or with what does not print", name, len(st.Detail))
 	}
 	if st.ProviderVersion == "" {
-		t.errorf("C-65", "request %s has no providerVersion in its status", name)
+		t.errorf("request %s has no providerVersion in its status", name)
 	}
 	if st.Phase.Done() {
 		if !t.forged[name] && (st.Account != t.Settings.Account || st.Location != t.Settings.Location) {
-			t.errorf("C-18", "request %s is %s in account %q and location %q", name, st.Phase, st.Account, st.Location)
+			t.errorf("request %s is %s in account %q and location %q", name, st.Phase, st.Account, st.Location)
 		}
 		if err := v1alpha1.CheckOutputs(o.Spec.Kind, st.Outputs); err != nil {
-			t.errorf("C-74", "request %s: %v", name, err)
+			t.errorf("request %s: %v", name, err)
 		}
 		if st.Recovered != (st.Phase == v1alpha1.PhaseRecovered) {
-			t.errorf("C-99", "request %s is %s with recovered %v", name, st.Phase, st.Recovered)
+			t.errorf("request %s is %s with recovered %v", name, st.Phase, st.Recovered)
 		}
 	}
 	if st.Phase == v1alpha1.PhaseFailed && st.Detail == "" {
-		t.errorf("C-100", "request %s is Failed without a word", name)
+		t.errorf("request %s is Failed without a word", name)
 	}
 	for _, v := range t.secrets {
 		if strings.Contains(fmt.Sprintf("%+v", st), v) {
-			t.errorf("C-100", "request %s has a secret value in its status", name)
+			t.errorf("request %s has a secret value in its status", name)
 		}
 	}
 }

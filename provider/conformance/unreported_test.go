@@ -22,7 +22,7 @@ func TestUnreported(t *testing.T) {
 	for name, run := range map[string]func(*T){"RaisedBeforeReported": raisedBeforeReported, "DiedTwice": diedTwice} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			if r := w.one(t.Context(), Scenario{Name: name, Rules: []string{"C-144"}, Kinds: storage, run: run}); r.Verdict != Passed {
+			if r := w.one(t.Context(), Scenario{Name: name, Kinds: storage, run: run}); r.Verdict != Passed {
 				t.Errorf("%s: %q", r.Verdict, r.Failures)
 			}
 		})
@@ -50,12 +50,12 @@ func raisedBeforeReported(t *T) {
 	o := t.ready(c)
 	access, key := pair(t.secret(s.namespace(), v1alpha1.StorageSecretName(s.Subject)))
 	if o.Status.CredentialGeneration != 2 || access == first || !a.Reaches(access, key, c.parameters[v1alpha1.ParamBucket]) {
-		t.fatalf("C-122", "generation %d is said to be in place, and the Secret holds the first credential or one that has ended", o.Status.CredentialGeneration)
+		t.fatalf("generation %d is said to be in place, and the Secret holds the first credential or one that has ended", o.Status.CredentialGeneration)
 	}
-	t.eventually("C-126", "the first credential has ended", func() bool { return len(a.Live(s.Project)) == 1 })
+	t.eventually("the first credential has ended", func() bool { return len(a.Live(s.Project)) == 1 })
 	for _, r := range t.Scripted.records(s.Project, "ended") {
 		if r.At.Before(o.Status.CredentialReportedAt.Add(t.Settings.RotationGrace)) {
-			t.errorf("C-124", "the first credential, which was in the Secret, ended before its grace was over")
+			t.errorf("the first credential, which was in the Secret, ended before its grace was over")
 		}
 	}
 }
@@ -80,7 +80,7 @@ func diedTwice(t *T) {
 		t.secrets = append(t.secrets, k.SecretKey)
 		journal = append(journal, v1alpha1.CredentialEntry{ID: k.ID, Generation: 1, State: v1alpha1.CredentialOffered, Since: now})
 		if last = k; i == 0 && k.ID == "" {
-			t.fatalf("scenario", "the account issues nothing")
+			t.fatalf("the account issues nothing")
 		}
 	}
 	t.must(t.Client.Create(t.ctx, &corev1.Secret{
@@ -92,9 +92,9 @@ func diedTwice(t *T) {
 	})
 	c.provider = t.Settings.Provider
 	t.ready(c)
-	t.eventually("C-144", "the credential that came into no Secret has ended", func() bool { return fmt.Sprint(a.Live(s.Project)) == fmt.Sprint([]string{last.ID}) })
+	t.eventually("the credential that came into no Secret has ended", func() bool { return fmt.Sprint(a.Live(s.Project)) == fmt.Sprint([]string{last.ID}) })
 	t.await(c, "without a trace of it in the journal", func(o *v1alpha1.CloudResource) bool { return len(o.Status.Credentials) == 1 })
 	if got := t.Scripted.records(s.Project, "issued"); len(got) != 2 {
-		t.errorf("C-95", "%d credentials were issued, beside the two", len(got)-2)
+		t.errorf("%d credentials were issued, beside the two", len(got)-2)
 	}
 }

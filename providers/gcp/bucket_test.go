@@ -119,7 +119,7 @@ func TestTakenBucket(t *testing.T) {
 				t.Errorf("owned: %v, %v", owns, err)
 			}
 			if calls := b.fake.Calls("storage.buckets.update", "storage.buckets.setIamPolicy", "storage.buckets.create"); len(calls) > 0 {
-				t.Errorf("C-88: %v", calls)
+				t.Errorf("unexpected calls for another owner's bucket: %v", calls)
 			}
 		})
 	}
@@ -145,7 +145,7 @@ func TestTakenMeanwhile(t *testing.T) {
 			_, _, err := b.cloud.EnsureBucket(t.Context(), r, a)
 			b.want(err, phase, a.Name)
 			if calls := b.fake.Calls("storage.buckets.update", "storage.buckets.setIamPolicy"); len(calls) > 0 {
-				t.Errorf("C-88: %v", calls)
+				t.Errorf("unexpected calls for another owner's bucket: %v", calls)
 			}
 		})
 	}
@@ -187,7 +187,7 @@ func TestMoved(t *testing.T) {
 	_, _, err := b.cloud.EnsureBucket(t.Context(), r, a)
 	b.want(err, v1alpha1.PhaseFailed)
 	if err.Error() != v1alpha1.DetailMoved {
-		t.Errorf("C-103: %q", err)
+		t.Errorf("want the error for another location: %q", err)
 	}
 	// The installation names another account, in which the provider has power too.
 	b.fake.AddProject("acme-new", 222222222222, "radial-provider@acme-test.iam.gserviceaccount.com")
@@ -197,7 +197,7 @@ func TestMoved(t *testing.T) {
 	}
 	_, _, err = second.EnsureBucket(t.Context(), r, b.ask(r))
 	if err == nil || err.Error() != v1alpha1.DetailMoved {
-		t.Errorf("C-102: %v", err)
+		t.Errorf("want the error for another account: %v", err)
 	}
 	if writes() != n {
 		t.Error("something was made or changed")

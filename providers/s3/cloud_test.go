@@ -155,7 +155,7 @@ func TestBucket(t *testing.T) {
 			}
 		}
 	})
-	t.Run("C-147", func(t *testing.T) {
+	t.Run("a bucket is recovered only by a later request", func(t *testing.T) {
 		_, again := must[v1alpha1.BucketAnswer, provider.Thing](t)(c.EnsureBucket(t.Context(), r, ask))
 		if again.Made || again.CreatedAt.Before(r.CreatedAt) {
 			t.Errorf("%+v for a request of %v", again, r.CreatedAt)

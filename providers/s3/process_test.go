@@ -147,7 +147,7 @@ func TestReapplied(t *testing.T) {
 		t.Errorf("%d keys were made, and the store has %v", s.keys, got)
 	}
 	if err := s.store.reaches(t.Context(), access, key, ask.Bucket); err != nil {
-		t.Errorf("C-117: %v", err)
+		t.Errorf("using the credential in the Secret: %v", err)
 	}
 	s.silent(key)
 }

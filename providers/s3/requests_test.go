@@ -85,7 +85,7 @@ func TestSecretThere(t *testing.T) {
 	ask := s.storage(sub, by)
 	o := s.credential(sub, by, ask, 1)
 	if o.Status.Outputs[v1alpha1.OutputSecretName] != secret.Name {
-		t.Errorf("C-120: %+v", o.Status)
+		t.Errorf("unexpected status for an existing Secret: %+v", o.Status)
 	}
 	if _, access, key := s.secret(sub); access != "of-before" || key != "of-before-too" {
 		t.Error("the Secret has changed")

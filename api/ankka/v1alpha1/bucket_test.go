@@ -9,18 +9,18 @@ import (
 
 func TestBucketName(t *testing.T) {
 	x := strings.Repeat
-	for _, c := range []struct{ rule, prefix, project, service, want string }{
-		{"C-79", "acme", "shop", "reports", "acme-shop-reports-ae7cc739"},
-		{"C-80 C-82", "acme", "shop-a", "b", "acme-shop-a-b-afbb04ed"},
-		{"C-80 C-82", "acme", "shop", "a-b", "acme-shop-a-b-a80cf879"},
-		{"C-80", "acme", "casino", "kyc", "acme-casino-kyc-f3561922"},
-		{"C-84", "ankka", x("p", 40), x("s", 40), "ankka-" + x("p", 40) + "-" + x("s", 7) + "-" + digest(x("p", 40)+"."+x("s", 40))},
-		{"C-85 C-86", "ankka", x("p", 57), x("s", 20), "ankka-" + x("p", 46) + "-s-" + digest(x("p", 57)+"."+x("s", 20))},
-		{"C-86", x("n", 50), x("p", 57), x("s", 63), x("n", 50) + "-p-s-" + digest(x("p", 57)+"."+x("s", 63))},
+	for _, c := range []struct{ prefix, project, service, want string }{
+		{"acme", "shop", "reports", "acme-shop-reports-ae7cc739"},
+		{"acme", "shop-a", "b", "acme-shop-a-b-afbb04ed"},
+		{"acme", "shop", "a-b", "acme-shop-a-b-a80cf879"},
+		{"acme", "casino", "kyc", "acme-casino-kyc-f3561922"},
+		{"ankka", x("p", 40), x("s", 40), "ankka-" + x("p", 40) + "-" + x("s", 7) + "-" + digest(x("p", 40)+"."+x("s", 40))},
+		{"ankka", x("p", 57), x("s", 20), "ankka-" + x("p", 46) + "-s-" + digest(x("p", 57)+"."+x("s", 20))},
+		{x("n", 50), x("p", 57), x("s", 63), x("n", 50) + "-p-s-" + digest(x("p", 57)+"."+x("s", 63))},
 	} {
 		got, err := BucketName(c.prefix, c.project, c.service)
 		if err != nil || got != c.want {
-			t.Errorf("%s: %s/%s: %s, %v; want %s", c.rule, c.project, c.service, got, err, c.want)
+			t.Errorf("%s/%s: %s, %v; want %s", c.project, c.service, got, err, c.want)
 		}
 	}
 	if got, _ := BucketName("ankka", x("p", 40), x("s", 40)); len(got) != 63 {
@@ -72,11 +72,11 @@ func checkBuckets(t *testing.T, prefix, project, service string) {
 	}
 	backup, err := BackupBucketName(prefix, project)
 	if err != nil {
-		t.Fatalf("C-150: %v", err)
+		t.Fatalf("naming a bucket: %v", err)
 	}
 	for _, n := range []string{name, backup} {
 		if !bucketForm.MatchString(n) {
-			t.Errorf("C-83: %q", n)
+			t.Errorf("invalid bucket name: %q", n)
 		}
 	}
 	d := digest(project + "." + service)

@@ -25,7 +25,7 @@ const Group = "ankka.thinkmorestupidless.com"
 // GroupVersion is the group and its one version.
 var GroupVersion = schema.GroupVersion{Group: Group, Version: "v1alpha1"}
 
-// Kinds of owners of a request, besides the workloads of C-143.
+// Kinds of owners of a request, besides Recipes and adopted Deployments.
 const (
 	CloudResourceKind = "CloudResource"
 	AnkkaServiceKind  = "AnkkaService"

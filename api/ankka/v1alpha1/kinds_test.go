@@ -229,7 +229,7 @@ func TestEncoding(t *testing.T) {
 		}
 	}
 	if FormatBool(true) != "true" || FormatBool(false) != "false" {
-		t.Error("C-63")
+		t.Error("FormatBool does not write true and false")
 	}
 	for _, bad := range []string{"", "True", "1", "yes", " true"} {
 		if _, err := ParseBool(bad); err == nil {

@@ -125,10 +125,10 @@ func TestValidate(t *testing.T) {
 
 func TestSecretNames(t *testing.T) {
 	if got := StorageSecretName(Subject{"shop", "reports"}); got != "reports-cloud-storage" {
-		t.Errorf("C-141: %s", got)
+		t.Errorf("unexpected name: %s", got)
 	}
 	if got := StorageSecretName(Subject{Project: "shop"}); got != "shop.backup-cloud-storage" {
-		t.Errorf("C-141: %s", got)
+		t.Errorf("unexpected name: %s", got)
 	}
 	for name, reserved := range map[string]bool{
 		"reports-cloud-storage": true, "reports-storage": true, "shop.backup-cloud-storage": true, "stripe-cloud-secret": true,

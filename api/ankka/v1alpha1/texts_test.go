@@ -27,7 +27,7 @@ func checkClean(t *testing.T, text string) {
 	t.Helper()
 	got := Clean(text)
 	if len(got) > MaxDetail || !utf8.ValidString(got) || strings.TrimSpace(got) != got || Clean(got) != got {
-		t.Errorf("C-152: %.80q became %d bytes: %.200q", text, len(got), got)
+		t.Errorf("the detail is not bounded and printable: %.80q became %d bytes: %.200q", text, len(got), got)
 	}
 	for _, r := range got {
 		if r != ' ' && !unicode.IsPrint(r) {

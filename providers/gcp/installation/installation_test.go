@@ -142,7 +142,7 @@ func TestRender_C38_C39_C42_C148(t *testing.T) {
 	}
 	s, err := provider.LoadSettings("gcp", func(name string) (string, bool) { v, ok := env[name]; return v, ok })
 	if err != nil || s.Account != "acme-production" || s.Installation == "" || s.RotationGrace.Minutes() != 90 {
-		t.Errorf("C-148: %+v, %v", s, err)
+		t.Errorf("unexpected settings: %+v, %v", s, err)
 	}
 }
 

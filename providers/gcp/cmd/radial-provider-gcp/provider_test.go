@@ -40,7 +40,7 @@ func TestConformance(t *testing.T) {
 		t.Error(err)
 	}
 	for _, r := range results {
-		t.Run(strings.Join(r.Rules, " ")+" "+r.Name, func(t *testing.T) {
+		t.Run(r.Name, func(t *testing.T) {
 			switch {
 			case r.Verdict == conformance.Skipped && r.NeedsScript:
 				t.Skip(strings.Join(r.Skips, "; "))
@@ -73,7 +73,7 @@ func TestNothingUnasked(t *testing.T) {
 	sub := s.service(p, "reports")
 	s.eventually("the provider serves", func() bool { return strings.Contains(s.Output.String(), `"serving"`) })
 	if calls := s.fake.Calls(); len(calls) != 0 {
-		t.Fatalf("C-3: %v", calls)
+		t.Fatalf("the cloud was called without a request: %v", calls)
 	}
 	params := s.storage(sub)
 	key := s.apply(sub, v1alpha1.KindBucketCredential, "", params, 1)
@@ -131,7 +131,7 @@ func TestKeysReachTheirOwn(t *testing.T) {
 	k := s.apply(subjects[1], v1alpha1.KindBucketCredential, "", stolen, 1)
 	r := s.await(k, "refused", func(r *v1alpha1.CloudResource) bool { return r.Status.Phase == v1alpha1.PhaseFailed })
 	if r.Status.Detail != v1alpha1.DetailBackupIdentity {
-		t.Errorf("C-78: %q", r.Status.Detail)
+		t.Errorf("want the backup bucket to be refused: %q", r.Status.Detail)
 	}
 	access, secret := s.pair(subjects[1])
 	if s.reaches(access, secret, buckets[3]) {
@@ -166,11 +166,11 @@ func TestRecheck(t *testing.T) {
 	b := s.bucket(sub, nil)
 	r := s.await(b, "refused", func(r *v1alpha1.CloudResource) bool { return r.Status.Phase == v1alpha1.PhaseFailed })
 	if !strings.Contains(r.Status.Detail, "permission storage.buckets.create is missing in account "+account) {
-		t.Errorf("C-100: %q", r.Status.Detail)
+		t.Errorf("unexpected detail: %q", r.Status.Detail)
 	}
 	s.fake.Deny("storage.buckets.create", false)
 	if r = s.done(b); r.Status.Phase != v1alpha1.PhaseReady {
-		t.Errorf("C-147: %s", r.Status.Phase)
+		t.Errorf("unexpected phase: %s", r.Status.Phase)
 	}
 	s.fake.Play(fakegoogle.Fault{Op: "iam.serviceAccounts.create", Lost: true, Times: 1}, fakegoogle.Fault{Op: "iam.serviceAccounts.setIamPolicy", Code: 503, Times: 1})
 	if r := s.done(s.identity(sub)); r.Status.Phase != v1alpha1.PhaseReady {
@@ -193,7 +193,7 @@ func TestRecheck(t *testing.T) {
 	n := len(s.fake.Calls("storage.buckets.get"))
 	s.eventually("it is looked at", func() bool { return len(s.fake.Calls("storage.buckets.get")) > n+1 })
 	if r := s.done(b); r.Status.Outputs[v1alpha1.OutputBucket] != bucket {
-		t.Errorf("C-151: %s", r.Status.Phase)
+		t.Errorf("unexpected phase: %s", r.Status.Phase)
 	}
 	s.clean(p)
 }
@@ -219,7 +219,7 @@ func TestSecretSync(t *testing.T) {
 	}
 	s.fake.SetSecret(id, []byte("first-value-in-the-account"))
 	if r := s.done(key); r.Status.Outputs[v1alpha1.OutputEntryGeneration] != "7" || value() != "first-value-in-the-account" {
-		t.Errorf("C-69: %v", r.Status.Outputs)
+		t.Errorf("unexpected outputs of the synced secret: %v", r.Status.Outputs)
 	}
 	s.fake.SetSecret(id, []byte("second-value-in-the-account"))
 	s.eventually("the Secret follows", func() bool { return value() == "second-value-in-the-account" })
