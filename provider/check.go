@@ -9,6 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
+	"github.com/radial-project/radial/internal/core/cloud"
 )
 
 // check reads what a request asks, by its kind one of the contract's Ask types,
@@ -109,30 +110,9 @@ func belongs(r *v1alpha1.CloudResource, ask any, s Settings, by schema.GroupKind
 			}
 		}
 	case v1alpha1.BucketAsk:
-		name, err := v1alpha1.BucketNameFor(a.NamePrefix, subject, a.Purpose)
-		if err != nil {
-			return invalid("%v", err)
-		}
-		switch made := r.Status.Outputs[v1alpha1.OutputBucket]; {
-		case r.Status.Location != "" && a.Location != r.Status.Location:
-			return invalid("%s", v1alpha1.DetailMoved)
-		case a.Location != s.Location:
-			return invalid("the request asks for another location than the installation's, which is %s", s.Location)
-		case a.KMSKey != "" && a.KMSKey != s.KMSKey:
-			return invalid("the request names another key than the installation's")
-		case made != "" && made != name:
-			return invalid("the bucket was made as %s; it is never made again under another name", made)
-		}
+		return checkBucket(r, a, s)
 	case v1alpha1.CredentialAsk:
-		if want := v1alpha1.StorageSecretName(subject); a.SecretName != want {
-			return invalid("the Secret of %s's storage credential is %s", subject, want)
-		}
-		if !bucketOf(subject, a.Bucket) {
-			if subject.Service != "" && bucketOf(v1alpha1.Subject{Project: subject.Project}, a.Bucket) {
-				return invalid("%s", v1alpha1.DetailBackupIdentity)
-			}
-			return invalid("the bucket is not %s's", subject)
-		}
+		return checkCredential(subject, a)
 	case v1alpha1.WrappingKeyAsk:
 		if s.KMSKey == "" {
 			return invalid("the installation names no key")
@@ -140,6 +120,37 @@ func belongs(r *v1alpha1.CloudResource, ask any, s Settings, by schema.GroupKind
 		if a.Key != s.KMSKey {
 			return invalid("the request names another key than the installation's")
 		}
+	}
+	return nil
+}
+
+func checkBucket(r *v1alpha1.CloudResource, a v1alpha1.BucketAsk, s Settings) error {
+	name, err := v1alpha1.BucketNameFor(a.NamePrefix, r.Spec.Subject, a.Purpose)
+	if err != nil {
+		return invalid("%v", err)
+	}
+	switch made := r.Status.Outputs[v1alpha1.OutputBucket]; {
+	case r.Status.Location != "" && a.Location != r.Status.Location:
+		return invalid("%s", v1alpha1.DetailMoved)
+	case a.Location != s.Location:
+		return invalid("the request asks for another location than the installation's, which is %s", s.Location)
+	case a.KMSKey != "" && a.KMSKey != s.KMSKey:
+		return invalid("the request names another key than the installation's")
+	case made != "" && made != name:
+		return invalid("the bucket was made as %s; it is never made again under another name", made)
+	}
+	return nil
+}
+
+func checkCredential(subject v1alpha1.Subject, a v1alpha1.CredentialAsk) error {
+	if want := v1alpha1.StorageSecretName(subject); a.SecretName != want {
+		return invalid("the Secret of %s's storage credential is %s", subject, want)
+	}
+	if !bucketOf(subject, a.Bucket) {
+		if subject.Service != "" && bucketOf(v1alpha1.Subject{Project: subject.Project}, a.Bucket) {
+			return invalid("%s", v1alpha1.DetailBackupIdentity)
+		}
+		return invalid("the bucket is not %s's", subject)
 	}
 	return nil
 }
@@ -176,10 +187,7 @@ func owner(r *v1alpha1.CloudResource) (schema.GroupKind, error) {
 // bucketOf says whether a bucket's name is one that the rule gives the subject
 // under any prefix. Since the digest in it is short, the cloud is asked too.
 func bucketOf(s v1alpha1.Subject, bucket string) bool {
-	purpose := v1alpha1.PurposeService
-	if s.Service == "" {
-		purpose = v1alpha1.PurposeBackup
-	}
+	purpose := cloud.BucketPurpose(s)
 	for n := 1; n <= min(v1alpha1.MaxNamePrefix, len(bucket)); n++ {
 		if name, err := v1alpha1.BucketNameFor(bucket[:n], s, purpose); err == nil && name == bucket {
 			return true

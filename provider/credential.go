@@ -140,9 +140,8 @@ func (n *session) begin(ctx context.Context, ask v1alpha1.CredentialAsk, first, 
 }
 
 func (n *session) list(ctx context.Context, ask v1alpha1.CredentialAsk) ([]Issued, error) {
-	listed, _, err := call2(ctx, n, "list_credentials", func(ctx context.Context) ([]Issued, struct{}, error) {
-		l, err := n.Cloud.(Credentials).ListCredentials(ctx, n.req, ask)
-		return l, struct{}{}, err
+	listed, err := callValue(ctx, n, "list_credentials", func(ctx context.Context) ([]Issued, error) {
+		return n.Cloud.(Credentials).ListCredentials(ctx, n.req, ask)
 	})
 	if err == nil && len(listed) > maxJournal {
 		err = Refused("the identity has %d credentials; more than %d are not kept track of", len(listed), maxJournal)
@@ -213,6 +212,7 @@ func (n *session) issue(ctx context.Context, ask v1alpha1.CredentialAsk) error {
 		return n.writeFailed(ctx, j, c.ID, err)
 	}
 	if placed {
+		j.settle(c.ID, n.Now())
 		return n.report(ctx, ask, j, c.ID)
 	}
 	return n.conflict(ctx, ask, at, j, c)
@@ -235,9 +235,8 @@ func (n *session) make(ctx context.Context, ask v1alpha1.CredentialAsk, j *journ
 		c = p.credential
 	} else {
 		var err error
-		c, _, err = call2(ctx, n, "issue_credential", func(ctx context.Context) (Credential, struct{}, error) {
-			c, err := n.Cloud.(Credentials).IssueCredential(ctx, n.req, ask)
-			return c, struct{}{}, err
+		c, err = callValue(ctx, n, "issue_credential", func(ctx context.Context) (Credential, error) {
+			return n.Cloud.(Credentials).IssueCredential(ctx, n.req, ask)
 		})
 		if err != nil {
 			return c, err
@@ -245,7 +244,7 @@ func (n *session) make(ctx context.Context, ask v1alpha1.CredentialAsk, j *journ
 		n.metrics.credentials.WithLabelValues("issued").Inc()
 		n.secrets.Add(c.SecretKey)
 		n.secrets.Add(c.AccessKey)
-		n.pending.set(n.obj.UID, &pending{types.NamespacedName{Namespace: n.obj.Namespace, Name: n.obj.Name}, c, want, false})
+		n.pending.set(n.obj.UID, &pending{n.key(), c, want, false})
 	}
 	if c.ID == "" || c.AccessKey == "" || c.SecretKey == "" {
 		n.pending.drop(n.obj.UID)
@@ -265,80 +264,53 @@ func (n *session) make(ctx context.Context, ask v1alpha1.CredentialAsk, j *journ
 	return c, err
 }
 
-// place offers the credential to the Secret, or puts it in the place of the one
-// that is there. It answers false if the Secret was there and is not to be
-// touched. The journal's other entries are brought up to what that told.
+// place writes the credential to the Secret. It returns false if an existing Secret must be left unchanged.
 func (n *session) place(ctx context.Context, at secretRef, j journal, c Credential) (bool, error) {
-	wrong := func(err error) error { return &apiError{"write Secret " + at.name, err} }
-	create := func() (bool, error) {
-		err := n.writer.create(ctx, at, map[string]string{v1alpha1.AnnotationCredentialID: c.ID}, credentialData(c))
-		switch {
-		case apierrors.IsAlreadyExists(err):
-			return false, nil
-		case err != nil:
-			return false, wrong(err)
+	// A first credential never replaces an existing Secret. It is not the first if an earlier one of this
+	// request is in the Secret, even if that one was never reported.
+	first := n.obj.Status.CredentialGeneration == 0 && j.inPlace() == nil
+	if !first {
+		if replaced, err := n.replace(ctx, at, j, c); replaced || err != nil {
+			return replaced, err
 		}
+	}
+	switch err := n.writer.create(ctx, at, map[string]string{v1alpha1.AnnotationCredentialID: c.ID}, credentialData(c)); {
+	case err == nil:
 		return true, nil
+	case !apierrors.IsAlreadyExists(err):
+		return false, at.writeError(err)
+	case !first:
+		return false, errStale
 	}
-	// The first is offered, and what is there stays. What is there may also be
-	// this request's own, not yet reported when the next one was asked for.
-	if n.obj.Status.CredentialGeneration == 0 && j.inPlace() == nil {
-		placed, err := create()
-		if placed {
-			j.settle(c.ID, n.Now())
-		}
-		return placed, err
-	}
-	// The credential that the Secret is known to hold: in place by the journal,
-	// or found by asking for each that may be.
+	return false, nil
+}
+
+// replace replaces the credential in the Secret. It returns false if the Secret does not exist.
+func (n *session) replace(ctx context.Context, at secretRef, j journal, c Credential) (bool, error) {
 	before, err := n.holding(ctx, at, j, c.ID)
 	for tries := 0; err == nil; tries++ {
-		f := other
-		if before != "" {
-			if f, err = n.writer.replaceCredential(ctx, at, before, c); err != nil {
-				return false, wrong(err)
-			}
-		} else if err = n.writer.overwriteCredential(ctx, at, c); err == nil {
-			f = held
-		} else if apierrors.IsNotFound(err) {
-			f, err = absent, nil
-		} else {
-			return false, wrong(err)
-		}
-		switch {
-		case f == held:
-			j.settle(c.ID, n.Now())
-			return true, nil
-		case f == absent:
-			placed, err := create()
-			if err == nil && !placed {
-				err = errStale
-			}
-			if placed {
-				j.settle(c.ID, n.Now())
-			}
-			return placed, err
+		switch f, err := n.writer.replaceCredential(ctx, at, before, c); {
+		case err != nil:
+			return false, at.writeError(err)
+		case f != other:
+			return f == held, nil
 		case tries > 2:
 			return false, errStale
 		}
-		// Another provider that serves this request has journalled what it puts
-		// there, so it would be seen here; else it was a hand.
-		if err := n.unchanged(ctx); err != nil {
+		// Another provider process would have changed the journal first. Otherwise the Secret was edited manually.
+		if _, err := n.reread(ctx); err != nil {
 			return false, err
 		}
 		tried := before
 		switch before, err = n.search(ctx, at, j); {
 		case err != nil:
 		case before == c.ID:
-			// An answer that was lost: it is there.
-			j.settle(c.ID, n.Now())
-			return true, nil
+			return true, nil // An earlier write succeeded, but its response was lost.
 		case before == tried:
-			// It has the annotation and no data that could be replaced.
-			before = ""
+			before = "" // The Secret has the annotation, but no data to replace.
 		}
 	}
-	return false, wrong(err)
+	return false, at.writeError(err)
 }
 
 // holding is the id that the Secret holds by what is known without asking, else
@@ -491,7 +463,7 @@ func (n *session) end(ctx context.Context, ask v1alpha1.CredentialAsk) error {
 		ended = append(ended, e.ID)
 		if e.State == v1alpha1.CredentialRetiring {
 			// An issue that waits at the cloud's key limit can succeed now.
-			n.retry.Forget(types.NamespacedName{Namespace: n.obj.Namespace, Name: n.obj.Name})
+			n.retry.Forget(n.key())
 		}
 	}
 	if len(ended) > 0 {

@@ -58,16 +58,9 @@ func (c Command) Run(ctx context.Context, args []string, lookup func(string) (st
 	f := flag.NewFlagSet(program, flag.ContinueOnError)
 	f.SetOutput(stderr)
 	f.StringVar(&kubeconfig, "kubeconfig", "", "file that says how to reach the API server; without it, the Pod's ServiceAccount")
-	f.StringVar(&o.HealthListen, "health-listen", ":8081", "address of /healthz and /readyz; 0 for none")
-	f.StringVar(&o.MetricsListen, "metrics-listen", ":8080", "address of /metrics; 0 for none")
 	f.StringVar(&level, "log-level", "info", "debug, info, warn or error")
-	f.DurationVar(&o.Recheck, "recheck", 10*time.Minute, "how often what is answered is looked at again")
-	f.DurationVar(&o.SyncInterval, "sync-interval", 30*time.Second, "how often synced secrets are brought in step")
-	f.DurationVar(&o.RetryMin, "retry-min", time.Second, "first wait before what waits or failed is tried again")
-	f.DurationVar(&o.RetryMax, "retry-max", 5*time.Minute, "longest such wait")
-	f.DurationVar(&o.CallTimeout, "call-timeout", time.Minute, "limit of each call to the cloud")
-	f.IntVar(&o.Concurrency, "concurrency", 16, "how many requests are worked on at once")
 	f.BoolVar(&version, "version", false, "say the version and end")
+	o.addFlags(f)
 	if c.Flags != nil {
 		c.Flags(f)
 	}
@@ -108,4 +101,15 @@ func (c Command) Run(ctx context.Context, args []string, lookup func(string) (st
 		return fail(1, err)
 	}
 	return 0
+}
+
+func (o *Options) addFlags(f *flag.FlagSet) {
+	f.StringVar(&o.HealthListen, "health-listen", ":8081", "address of /healthz and /readyz; 0 for none")
+	f.StringVar(&o.MetricsListen, "metrics-listen", ":8080", "address of /metrics; 0 for none")
+	f.DurationVar(&o.Recheck, "recheck", 10*time.Minute, "how often what is answered is looked at again")
+	f.DurationVar(&o.SyncInterval, "sync-interval", 30*time.Second, "how often synced secrets are brought in step")
+	f.DurationVar(&o.RetryMin, "retry-min", time.Second, "first wait before what waits or failed is tried again")
+	f.DurationVar(&o.RetryMax, "retry-max", 5*time.Minute, "longest such wait")
+	f.DurationVar(&o.CallTimeout, "call-timeout", time.Minute, "limit of each call to the cloud")
+	f.IntVar(&o.Concurrency, "concurrency", 16, "how many requests are worked on at once")
 }

@@ -48,41 +48,40 @@ func kindLabel(kind string) string {
 	return "unknown"
 }
 
-// call2 calls the cloud, bounded in time and counted.
-func call2[A, B any](ctx context.Context, n *session, name string, f func(context.Context) (A, B, error)) (A, B, error) {
+// call calls the cloud with a timeout and records metrics. A panic becomes an error that is retried. The panic's
+// stack is logged, but not its value, which may contain anything that the cloud returned.
+func (n *session) call(ctx context.Context, name string, f func(context.Context) error) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, n.CallTimeout)
 	defer cancel()
 	start := time.Now()
-	a, b, err := guarded(n, name, func() (A, B, error) { return f(ctx) })
-	n.metrics.seconds.WithLabelValues(name).Observe(time.Since(start).Seconds())
-	result := "ok"
-	var o *outcome
-	switch {
-	case errors.As(err, &o) && o.phase == v1alpha1.PhaseWaiting:
-		result = "waiting"
-	case errors.As(err, &o), errors.Is(err, ErrMoved):
-		result = "refused"
-	case err != nil:
-		result = "error"
-	}
-	n.metrics.calls.WithLabelValues(name, result).Inc()
-	return a, b, err
-}
-
-// guarded takes a panic of the cloud's side for a fault of the cloud: the request
-// says that it waits, and is tried again. Where it was is logged, and what it
-// said is not: that may be anything that the cloud has answered.
-func guarded[A, B any](n *session, name string, f func() (A, B, error)) (a A, b B, err error) {
 	defer func() {
 		if p := recover(); p != nil {
 			n.log.Error("the cloud's side has panicked", "call", name, "type", fmt.Sprintf("%T", p), "stack", string(debug.Stack()))
 			err = errors.New("the provider itself is at fault; its log tells where")
 		}
+		n.metrics.seconds.WithLabelValues(name).Observe(time.Since(start).Seconds())
+		n.metrics.calls.WithLabelValues(name, outcomeLabel(err)).Inc()
 	}()
-	return f()
+	return f(ctx)
 }
 
-func (n *session) call(ctx context.Context, name string, f func(context.Context) error) error {
-	_, _, err := call2(ctx, n, name, func(ctx context.Context) (struct{}, struct{}, error) { return struct{}{}, struct{}{}, f(ctx) })
-	return err
+// callValue is [session.call] for a call that returns a value.
+func callValue[T any](ctx context.Context, n *session, name string, f func(context.Context) (T, error)) (v T, err error) {
+	err = n.call(ctx, name, func(ctx context.Context) (err error) {
+		v, err = f(ctx)
+		return err
+	})
+	return v, err
+}
+
+func outcomeLabel(err error) string {
+	switch phase := PhaseOf(err); {
+	case err == nil:
+		return "ok"
+	case phase == v1alpha1.PhaseWaiting:
+		return "waiting"
+	case phase == v1alpha1.PhaseFailed:
+		return "refused"
+	}
+	return "error"
 }

@@ -1,6 +1,7 @@
 package provider
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -78,12 +79,8 @@ func (o *Options) complete() error {
 	if o.Log == nil {
 		o.Log = slog.New(slog.DiscardHandler)
 	}
-	if o.HealthListen == "" {
-		o.HealthListen = "0"
-	}
-	if o.MetricsListen == "" {
-		o.MetricsListen = "0"
-	}
+	o.HealthListen = cmp.Or(o.HealthListen, "0")
+	o.MetricsListen = cmp.Or(o.MetricsListen, "0")
 	s := o.Settings
 	switch {
 	case o.Cloud == nil || o.Config == nil:
@@ -174,8 +171,16 @@ func Run(ctx context.Context, o Options) error {
 	if err != nil {
 		return err
 	}
+	if err := addProbes(mgr, o); err != nil {
+		return err
+	}
+	return mgr.Start(ctx)
+}
+
+// addProbes adds the health checks. The provider is ready once it has listed the requests.
+func addProbes(mgr manager.Manager, o Options) error {
 	var ready atomic.Bool
-	if err := mgr.Add(manager.RunnableFunc(func(ctx context.Context) error {
+	awaitCache := manager.RunnableFunc(func(ctx context.Context) error {
 		if _, err := mgr.GetCache().GetInformer(ctx, &v1alpha1.CloudResource{}); err != nil {
 			return fmt.Errorf("read the requests: %w", err)
 		}
@@ -183,20 +188,16 @@ func Run(ctx context.Context, o Options) error {
 			o.Log.Info("serving", "provider", o.Settings.Provider, "version", o.Cloud.Version(), "account", o.Settings.Account, "location", o.Settings.Location)
 		}
 		return nil
-	})); err != nil {
-		return err
-	}
-	if err := errors.Join(
+	})
+	return errors.Join(
+		mgr.Add(awaitCache),
 		mgr.AddHealthzCheck("running", func(*http.Request) error { return nil }),
 		mgr.AddReadyzCheck("requests", func(*http.Request) error {
 			if !ready.Load() {
 				return errors.New("the requests are not read yet")
 			}
 			return nil
-		})); err != nil {
-		return err
-	}
-	return mgr.Start(ctx)
+		}))
 }
 
 // wakes says which events are worth a look: all but those of the status, which

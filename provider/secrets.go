@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"net/http"
-	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -15,6 +14,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
+	"github.com/radial-project/radial/internal/core"
 )
 
 // metadataOnly has the API server answer a write without what is in the object.
@@ -43,6 +43,8 @@ type secretRef struct {
 	namespace, name string
 	subject         v1alpha1.Subject
 }
+
+func (at secretRef) writeError(err error) error { return &apiError{"write Secret " + at.name, err} }
 
 // create makes the Secret, which must not be there: AlreadyExists otherwise,
 // and nothing is changed.
@@ -78,7 +80,7 @@ func (w *secretWriter) patch(ctx context.Context, at secretRef, ops ...patchOp) 
 		SetHeader("Accept", metadataOnly).Body(body).Do(ctx).Error()
 }
 
-var credentialIDPath = "/metadata/annotations/" + strings.ReplaceAll(v1alpha1.AnnotationCredentialID, "/", "~1")
+var credentialIDPath = "/metadata/annotations/" + core.EscapePointer(v1alpha1.AnnotationCredentialID)
 
 func holdsCredential(id string) patchOp { return patchOp{"test", credentialIDPath, id} }
 
@@ -111,8 +113,15 @@ func told(err error) (fate, error) {
 }
 
 // replaceCredential puts a credential into the Secret that holds the one of id
-// before: absent or other otherwise, and nothing is changed.
+// before: absent or other otherwise, and nothing is changed. An empty before overwrites any credential.
 func (w *secretWriter) replaceCredential(ctx context.Context, at secretRef, before string, c Credential) (fate, error) {
+	if before == "" {
+		err := w.overwriteCredential(ctx, at, c)
+		if apierrors.IsNotFound(err) {
+			return absent, nil
+		}
+		return held, err
+	}
 	return told(w.patch(ctx, at, holdsCredential(before),
 		patchOp{"replace", credentialIDPath, c.ID},
 		patchOp{"add", "/data/" + v1alpha1.EntryAccessKey, []byte(c.AccessKey)},

@@ -54,6 +54,10 @@ type session struct {
 	first bool
 }
 
+func (n *session) key() types.NamespacedName {
+	return types.NamespacedName{Namespace: n.obj.Namespace, Name: n.obj.Name}
+}
+
 // Reconcile looks at one request, and says when to look again.
 func (s *server) Reconcile(ctx context.Context, q reconcile.Request) (reconcile.Result, error) {
 	log := s.Log.With("namespace", q.Namespace, "request", q.Name)
@@ -119,8 +123,10 @@ func (n *session) serve(ctx context.Context) (time.Duration, error) {
 func (n *session) ensure(ctx context.Context, ask any) (map[string]string, bool, error) {
 	switch a := ask.(type) {
 	case v1alpha1.IdentityAsk:
-		answer, thing, err := call2(ctx, n, "ensure_identity", func(ctx context.Context) (v1alpha1.IdentityAnswer, Thing, error) {
-			return n.Cloud.(Identities).EnsureIdentity(ctx, n.req, a)
+		var thing Thing
+		answer, err := callValue(ctx, n, "ensure_identity", func(ctx context.Context) (answer v1alpha1.IdentityAnswer, err error) {
+			answer, thing, err = n.Cloud.(Identities).EnsureIdentity(ctx, n.req, a)
+			return answer, err
 		})
 		if err != nil {
 			return nil, false, err
@@ -164,8 +170,10 @@ func (n *session) bucket(ctx context.Context, a v1alpha1.BucketAsk) (map[string]
 			return nil, false, Refused("bucket %s was made for %s and is no longer there for it; a provider makes no other in its place", made, n.obj.Spec.Subject)
 		}
 	}
-	answer, thing, err := call2(ctx, n, "ensure_bucket", func(ctx context.Context) (v1alpha1.BucketAnswer, Thing, error) {
-		return n.Cloud.(Buckets).EnsureBucket(ctx, n.req, BucketAsk{BucketAsk: a, Name: name})
+	var thing Thing
+	answer, err := callValue(ctx, n, "ensure_bucket", func(ctx context.Context) (answer v1alpha1.BucketAnswer, err error) {
+		answer, thing, err = n.Cloud.(Buckets).EnsureBucket(ctx, n.req, BucketAsk{BucketAsk: a, Name: name})
+		return answer, err
 	})
 	if err != nil {
 		return nil, false, err
@@ -201,9 +209,8 @@ func (n *session) recovered(t Thing) bool {
 }
 
 func (n *session) ownIdentity(ctx context.Context, identity string) error {
-	owns, _, err := call2(ctx, n, "owns_identity", func(ctx context.Context) (bool, struct{}, error) {
-		owns, err := n.Cloud.(Identities).OwnsIdentity(ctx, n.req, identity)
-		return owns, struct{}{}, err
+	owns, err := callValue(ctx, n, "owns_identity", func(ctx context.Context) (bool, error) {
+		return n.Cloud.(Identities).OwnsIdentity(ctx, n.req, identity)
 	})
 	switch {
 	case err != nil:
@@ -217,11 +224,9 @@ func (n *session) ownIdentity(ctx context.Context, identity string) error {
 }
 
 func (n *session) ownsBucket(ctx context.Context, bucket string) (bool, error) {
-	owns, _, err := call2(ctx, n, "owns_bucket", func(ctx context.Context) (bool, struct{}, error) {
-		owns, err := n.Cloud.(Buckets).OwnsBucket(ctx, n.req, bucket)
-		return owns, struct{}{}, err
+	return callValue(ctx, n, "owns_bucket", func(ctx context.Context) (bool, error) {
+		return n.Cloud.(Buckets).OwnsBucket(ctx, n.req, bucket)
 	})
-	return owns, err
 }
 
 // answered says that the present generation has its answer.
@@ -318,14 +323,11 @@ func (n *session) update(ctx context.Context, journalOnly bool, change func(*v1a
 		case apierrors.IsConflict(err) && tries < maxConflicts:
 			// Only the status counts: whoever else serves this request has
 			// changed it. Labels and the like change as they please.
-			live := &v1alpha1.CloudResource{}
-			if err := n.live.Get(ctx, types.NamespacedName{Namespace: read.Namespace, Name: read.Name}, live); apierrors.IsNotFound(err) {
-				return errStale
-			} else if err != nil {
-				return &apiError{"read the request again", err}
+			live, err := n.reread(ctx)
+			if err != nil {
+				return err
 			}
-			if live.UID != read.UID || !live.DeletionTimestamp.IsZero() || !equality.Semantic.DeepEqual(live.Status, read.Status) ||
-				live.Generation != n.obj.Generation && !journalOnly {
+			if !live.DeletionTimestamp.IsZero() || live.Generation != n.obj.Generation && !journalOnly {
 				return errStale
 			}
 			read = live
@@ -343,20 +345,18 @@ func (n *session) update(ctx context.Context, journalOnly bool, change func(*v1a
 	}
 }
 
-// unchanged is errStale if somebody else has written the status since it was
-// read.
-func (n *session) unchanged(ctx context.Context) error {
+// reread reads the request again. It returns errStale if the request is gone or another process has changed its status.
+func (n *session) reread(ctx context.Context) (*v1alpha1.CloudResource, error) {
 	live := &v1alpha1.CloudResource{}
-	switch err := n.live.Get(ctx, types.NamespacedName{Namespace: n.obj.Namespace, Name: n.obj.Name}, live); {
+	switch err := n.live.Get(ctx, n.key(), live); {
 	case apierrors.IsNotFound(err):
-		return errStale
+		return nil, errStale
 	case err != nil:
-		return &apiError{"read the request again", err}
+		return nil, &apiError{"read the request again", err}
+	case live.UID != n.obj.UID || !equality.Semantic.DeepEqual(live.Status, n.obj.Status):
+		return nil, errStale
 	}
-	if live.UID != n.obj.UID || !equality.Semantic.DeepEqual(live.Status, n.obj.Status) {
-		return errStale
-	}
-	return nil
+	return live, nil
 }
 
 // apiError is of the cluster, not of the cloud.
@@ -376,7 +376,7 @@ func rejected(err error) bool {
 
 // fault answers what went wrong, and says when to try again.
 func (n *session) fault(ctx context.Context, err error) time.Duration {
-	key := types.NamespacedName{Namespace: n.obj.Namespace, Name: n.obj.Name}
+	key := n.key()
 	var o *outcome
 	var api *apiError
 	switch {
@@ -479,9 +479,8 @@ func (n *session) sync(ctx context.Context, ask v1alpha1.SecretSyncAsk) (time.Du
 		return 0, err
 	}
 	ids := slices.Sorted(maps.Values(ask.Entries))
-	values, _, err := call2(ctx, n, "secret_values", func(ctx context.Context) (map[string][]byte, struct{}, error) {
-		v, err := n.Cloud.(SecretValues).SecretValues(ctx, n.req, slices.Compact(ids))
-		return v, struct{}{}, err
+	values, err := callValue(ctx, n, "secret_values", func(ctx context.Context) (map[string][]byte, error) {
+		return n.Cloud.(SecretValues).SecretValues(ctx, n.req, slices.Compact(ids))
 	})
 	if err != nil {
 		return 0, err
@@ -502,7 +501,7 @@ func (n *session) sync(ctx context.Context, ask v1alpha1.SecretSyncAsk) (time.Du
 	}
 	at := secretRef{n.obj.Namespace, ask.SecretName, n.obj.Spec.Subject}
 	if err := n.syncSecret(ctx, at, data); err != nil {
-		return 0, &apiError{"write Secret " + ask.SecretName, err}
+		return 0, at.writeError(err)
 	}
 	n.synced.set(n.obj.UID, n.Now())
 	if n.answered() && n.untilRecheck() > 0 {

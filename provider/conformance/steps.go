@@ -21,6 +21,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
+	"github.com/radial-project/radial/internal/core/cloud"
 	"github.com/radial-project/radial/provider/scripted"
 )
 
@@ -292,10 +293,7 @@ func (t *T) identity(s subject) *request {
 }
 
 func (t *T) bucket(s subject) *request {
-	purpose := v1alpha1.PurposeService
-	if s.Service == "" {
-		purpose = v1alpha1.PurposeBackup
-	}
+	purpose := cloud.BucketPurpose(s.Subject)
 	p, err := v1alpha1.BucketAsk{Purpose: purpose, Location: t.Settings.Location, NamePrefix: t.NamePrefix}.Parameters()
 	t.must(err)
 	return t.request(s, v1alpha1.KindBucket, p)

@@ -24,6 +24,7 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
+	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/provider"
 )
 
@@ -95,6 +96,21 @@ type Script struct {
 	Delay time.Duration
 }
 
+// err returns the error that the script describes, or nil.
+func (s Script) err() error {
+	switch {
+	case s.Moved:
+		return provider.ErrMoved
+	case s.Phase == v1alpha1.PhaseWaiting:
+		return provider.Waiting("%s", s.Text)
+	case s.Phase == v1alpha1.PhaseFailed:
+		return provider.Refused("%s", s.Text)
+	case s.Text != "":
+		return errors.New(s.Text)
+	}
+	return nil
+}
+
 type owned struct {
 	Installation string
 	Subject      v1alpha1.Subject
@@ -145,10 +161,11 @@ func NewAccount(path string) (*Account, error) {
 			return nil, fmt.Errorf("the account's file: %w", err)
 		}
 	}
-	for _, m := range []any{&st.Identities, &st.Buckets} {
-		if m := m.(*map[string]*owned); *m == nil {
-			*m = map[string]*owned{}
-		}
+	if st.Identities == nil {
+		st.Identities = map[string]*owned{}
+	}
+	if st.Buckets == nil {
+		st.Buckets = map[string]*owned{}
 	}
 	if st.Keys == nil {
 		st.Keys = map[string]*key{}
@@ -261,24 +278,11 @@ var ErrLost = errors.New("connection reset by peer")
 // Do carries out a call.
 func (a *Account) Do(ctx context.Context, c Call) (Answer, error) {
 	s := a.arrive(c)
-	if s.Delay > 0 {
-		t := time.NewTimer(s.Delay)
-		defer t.Stop()
-		select {
-		case <-ctx.Done():
-			return Answer{}, ctx.Err()
-		case <-t.C:
-		}
+	if s.Delay > 0 && core.Sleep(ctx, s.Delay) != nil {
+		return Answer{}, ctx.Err()
 	}
-	switch {
-	case s.Moved:
-		return Answer{}, provider.ErrMoved
-	case s.Phase == v1alpha1.PhaseWaiting:
-		return Answer{}, provider.Waiting("%s", s.Text)
-	case s.Phase == v1alpha1.PhaseFailed:
-		return Answer{}, provider.Refused("%s", s.Text)
-	case s.Text != "":
-		return Answer{}, errors.New(s.Text)
+	if err := s.err(); err != nil {
+		return Answer{}, err
 	}
 	answer, err := a.carryOut(c)
 	if s.Lost {
@@ -382,6 +386,16 @@ func (a *Account) apply(c Call) (Answer, error) {
 		return Answer{Text: c.Bucket.Name, Thing: provider.Thing{Made: made, CreatedAt: b.CreatedAt}}, nil
 	case OpOwnsBucket:
 		return Answer{Yes: st.Buckets[c.Name].of(r)}, nil
+	case OpEnsureWrappingKey:
+		return Answer{}, nil
+	}
+	return a.applyCredentialCall(c)
+}
+
+// applyCredentialCall runs the calls of [provider.Credentials].
+func (a *Account) applyCredentialCall(c Call) (Answer, error) {
+	r, st := c.Request, &a.state
+	switch c.Op {
 	case OpEnsureBucketAccess:
 		b := st.Buckets[c.Name]
 		if b == nil {
@@ -416,8 +430,6 @@ func (a *Account) apply(c Call) (Answer, error) {
 			}
 		}
 		return Answer{Issued: l}, nil
-	case OpEnsureWrappingKey:
-		return Answer{}, nil
 	}
 	return Answer{}, fmt.Errorf("there is no call %q", c.Op)
 }

@@ -96,15 +96,8 @@ func (r *Remote) Do(ctx context.Context, c Call) (Answer, error) {
 	if err := json.NewDecoder(res.Body).Decode(&w); err != nil {
 		return Answer{}, err
 	}
-	switch {
-	case w.Moved:
-		return Answer{}, provider.ErrMoved
-	case w.Phase == v1alpha1.PhaseWaiting:
-		return Answer{}, provider.Waiting("%s", w.Fault)
-	case w.Phase == v1alpha1.PhaseFailed:
-		return Answer{}, provider.Refused("%s", w.Fault)
-	case w.Fault != "":
-		return Answer{}, errors.New(w.Fault)
+	if err := (Script{Moved: w.Moved, Phase: w.Phase, Text: w.Fault}).err(); err != nil {
+		return Answer{}, err
 	}
 	return w.Answer, nil
 }

@@ -14,18 +14,12 @@ import (
 	"k8s.io/apimachinery/pkg/api/equality"
 
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
+	"github.com/radial-project/radial/internal/core/cloud"
 	"github.com/radial-project/radial/provider"
 )
 
-// Labels of a bucket. All four of the first say whose it is; labelAsked is the
-// time of the request for which it was made, in seconds (see description).
-const (
-	labelInstallation = "radial-installation"
-	labelProject      = "radial-project"
-	labelService      = "radial-service"
-	labelPurpose      = "radial-purpose"
-	labelAsked        = "radial-asked"
-)
+// labelAsked holds the time of the request for which a bucket was created, in seconds (see description).
+const labelAsked = "radial-asked"
 
 const (
 	day = 24 * 60 * 60
@@ -53,16 +47,8 @@ func checkBucket(ask provider.BucketAsk) error {
 	return provider.Refused("cannot create bucket %s: Cloud Storage reserves %q in bucket names; %s", ask.Name, word, remedy)
 }
 
-func labels(r provider.Request, purpose string) map[string]string {
-	return map[string]string{labelInstallation: r.Installation, labelProject: r.Subject.Project, labelService: r.Subject.Service, labelPurpose: purpose}
-}
-
 func labelled(b *storage.Bucket, r provider.Request) bool {
-	purpose := v1alpha1.PurposeService
-	if r.Subject.Service == "" {
-		purpose = v1alpha1.PurposeBackup
-	}
-	for k, v := range labels(r, purpose) {
+	for k, v := range cloud.OwnerLabels(r.Installation, r.Subject, cloud.BucketPurpose(r.Subject)) {
 		if got, ok := b.Labels[k]; !ok || got != v {
 			return false
 		}
@@ -190,7 +176,7 @@ func madeFor(b *storage.Bucket) time.Time {
 // away.
 func wanted(r provider.Request, ask provider.BucketAsk) *storage.Bucket {
 	b := &storage.Bucket{
-		Labels: labels(r, ask.Purpose),
+		Labels: cloud.OwnerLabels(r.Installation, r.Subject, ask.Purpose),
 		IamConfiguration: &storage.BucketIamConfiguration{
 			PublicAccessPrevention:   "enforced",
 			UniformBucketLevelAccess: &storage.BucketIamConfigurationUniformBucketLevelAccess{Enabled: true},

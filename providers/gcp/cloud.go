@@ -1,6 +1,7 @@
 package gcp
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -94,12 +95,8 @@ func Connect(ctx context.Context, s provider.Settings, version string, o Options
 	if o.KeySettles <= 0 {
 		o.KeySettles = keySettles
 	}
-	if o.CreatorRole == "" {
-		o.CreatorRole = DefaultCreatorRole
-	}
-	if o.KeeperRole == "" {
-		o.KeeperRole = DefaultKeeperRole
-	}
+	o.CreatorRole = cmp.Or(o.CreatorRole, DefaultCreatorRole)
+	o.KeeperRole = cmp.Or(o.KeeperRole, DefaultKeeperRole)
 	for _, r := range []*string{&o.CreatorRole, &o.KeeperRole} {
 		if !strings.Contains(*r, "/") {
 			*r = "projects/" + s.Account + "/roles/" + *r
@@ -113,9 +110,7 @@ func Connect(ctx context.Context, s provider.Settings, version string, o Options
 	if err != nil {
 		return nil, err
 	}
-	if c.pool == "" {
-		c.pool = identity.project + ".svc.id.goog"
-	}
+	c.pool = cmp.Or(c.pool, identity.project+".svc.id.goog")
 	transport := http.DefaultTransport.(*http.Transport).Clone()
 	transport.MaxIdleConnsPerHost = 32
 	c.http = &http.Client{

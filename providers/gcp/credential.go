@@ -165,7 +165,7 @@ func (c *Cloud) EndCredential(ctx context.Context, r provider.Request, ask v1alp
 }
 
 // CredentialUsable implements provider.Credentials: it lists the bucket by the key, as
-// the service will. A new key may take a minute, and a grant longer (G14).
+// the service will. A new key may take a minute, and a grant longer.
 func (c *Cloud) CredentialUsable(ctx context.Context, r provider.Request, ask v1alpha1.CredentialAsk, cr provider.Credential, issuedAt time.Time) error {
 	const notYet = "the key is made and in its Secret; Google does not take it yet"
 	if cr.SecretKey == "" {
@@ -184,7 +184,9 @@ func (c *Cloud) CredentialUsable(ctx context.Context, r provider.Request, ask v1
 	if err != nil {
 		return err
 	}
-	sigv4.Sign(q, sigv4.Key{Access: cr.AccessKey, Secret: cr.SecretKey, Region: "auto", Service: "s3"}, c.options.Now())
+	if err := sigv4.Sign(q, sigv4.Key{Access: cr.AccessKey, Secret: cr.SecretKey, Region: "auto", Service: "s3"}, c.options.Now()); err != nil {
+		return err
+	}
 	// Not c.http, which would put the provider's token beside the signature.
 	res, err := anonymous.Do(q)
 	if err != nil {

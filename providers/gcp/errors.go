@@ -25,8 +25,7 @@ const (
 
 // code is the HTTP status of Google's answer; 0 if it was none, and for nil.
 func code(err error) int {
-	var g *googleapi.Error
-	if errors.As(err, &g) {
+	if g, ok := errors.AsType[*googleapi.Error](err); ok {
 		return g.Code
 	}
 	return 0

@@ -5,8 +5,6 @@ import (
 	"net/http"
 	"slices"
 
-	"k8s.io/apimachinery/pkg/api/equality"
-
 	"github.com/radial-project/radial/provider"
 )
 
@@ -41,13 +39,7 @@ func transcode[T any](from any) T {
 	return to
 }
 
-func bindings[T any](b []T) []binding {
-	out := transcode[[]binding](b)
-	if out == nil {
-		out = []binding{}
-	}
-	return out
-}
+func bindings[T any](b []T) []binding { return transcode[[]binding](b) }
 
 func native[T any](b []binding) []T { return transcode[[]T](b) }
 
@@ -81,23 +73,15 @@ func clash(err error) bool {
 
 // sameBindings compares without order.
 func sameBindings(a, b []binding) bool {
-	if len(a) != len(b) {
-		return false
-	}
-	key := func(in []binding) []string {
-		var out []string
+	sorted := func(in []binding) (out []string) {
 		for _, x := range in {
 			x.Members = slices.Sorted(slices.Values(x.Members))
-			raw, err := json.Marshal(x)
-			if err != nil {
-				panic(err)
-			}
-			out = append(out, string(raw))
+			out = append(out, string(transcode[json.RawMessage](x)))
 		}
 		slices.Sort(out)
 		return out
 	}
-	return equality.Semantic.DeepEqual(key(a), key(b))
+	return slices.Equal(sorted(a), sorted(b))
 }
 
 // grant adds member to the unconditional binding of role.

@@ -10,7 +10,6 @@ import (
 	"hash/crc32"
 	"net/http"
 	"slices"
-	"strconv"
 	"strings"
 
 	cloudresourcemanager "google.golang.org/api/cloudresourcemanager/v3"
@@ -40,11 +39,7 @@ func (c *Cloud) EnsureSecretAccess(ctx context.Context, r provider.Request, ask 
 	member := "serviceAccount:" + ask.Identity
 	var want []binding
 	add := func(role, what string, prefixes []string) {
-		b := binding{Role: role, Members: []string{member}}
-		if prefixes != nil {
-			b.Condition = c.condition(r, number, what, prefixes)
-		}
-		want = append(want, b)
+		want = append(want, binding{Role: role, Members: []string{member}, Condition: c.condition(r, number, what, prefixes)})
 	}
 	if len(ask.Own) > 0 {
 		add(c.options.KeeperRole, "keep", ask.Own)
@@ -74,34 +69,37 @@ func (c *Cloud) EnsureSecretAccess(ctx context.Context, r provider.Request, ask 
 			}
 			return c.explain(err, resourceManager, "resourcemanager.projects.setIamPolicy")
 		}, nil
-	}, func(b []binding) []binding {
-		// What is as it should be stays where it is, so that nothing is written.
-		missing := slices.Clone(want)
-		var out []binding
-		for _, x := range b {
-			if !slices.Contains(roles, x.Role) || !slices.Contains(x.Members, member) {
-				out = append(out, x)
-				continue
-			}
-			if i := slices.IndexFunc(missing, func(w binding) bool { return w.Role == x.Role && sameCondition(w.Condition, x.Condition) }); i >= 0 {
-				missing = slices.Delete(missing, i, i+1)
-				out = append(out, x)
-				continue
-			}
-			x.Members = slices.DeleteFunc(slices.Clone(x.Members), func(m string) bool { return m == member })
-			if len(x.Members) > 0 {
-				out = append(out, x)
-			}
+	}, func(b []binding) []binding { return replaceBindings(b, member, roles, want) })
+}
+
+// replaceBindings makes want the member's only bindings of the given roles. Bindings that are already correct keep
+// their position, so that an unchanged policy is not written.
+func replaceBindings(b []binding, member string, roles []string, want []binding) []binding {
+	missing := slices.Clone(want)
+	var out []binding
+	for _, x := range b {
+		if !slices.Contains(roles, x.Role) || !slices.Contains(x.Members, member) {
+			out = append(out, x)
+			continue
 		}
-		for _, w := range missing {
-			if w.Condition == nil {
-				out = grant(out, w.Role, member)
-			} else {
-				out = append(out, w)
-			}
+		if i := slices.IndexFunc(missing, func(w binding) bool { return w.Role == x.Role && sameCondition(w.Condition, x.Condition) }); i >= 0 {
+			missing = slices.Delete(missing, i, i+1)
+			out = append(out, x)
+			continue
 		}
-		return out
-	})
+		x.Members = slices.DeleteFunc(slices.Clone(x.Members), func(m string) bool { return m == member })
+		if len(x.Members) > 0 {
+			out = append(out, x)
+		}
+	}
+	for _, w := range missing {
+		if w.Condition == nil {
+			out = grant(out, w.Role, member)
+		} else {
+			out = append(out, w)
+		}
+	}
+	return out
 }
 
 // condition holds a binding to secrets whose ids start so. Google names them by
@@ -152,7 +150,7 @@ func (c *Cloud) SecretValues(ctx context.Context, r provider.Request, ids []stri
 				return nil, fmt.Errorf("%s answers a value that cannot be decoded", secretManager)
 			}
 		}
-		if sum := v.Payload.DataCrc32c; sum != 0 && strconv.FormatInt(sum, 10) != strconv.FormatUint(uint64(crc32.Checksum(raw, castagnoli)), 10) {
+		if sum := v.Payload.DataCrc32c; sum != 0 && sum != int64(crc32.Checksum(raw, castagnoli)) {
 			return nil, errors.New("a value of Secret Manager was damaged on its way")
 		}
 		out[id] = raw

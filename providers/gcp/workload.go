@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 
@@ -103,10 +104,8 @@ func RefuseKeyFiles(environ []string, home string) error {
 	const why = "the provider runs under Workload Identity alone and is given no key; remove it"
 	for _, kv := range environ {
 		name, value, _ := strings.Cut(kv, "=")
-		for _, k := range keyVariables {
-			if name == k && value != "" {
-				return fmt.Errorf("%s is set: %s", name, why)
-			}
+		if slices.Contains(keyVariables, name) && value != "" {
+			return fmt.Errorf("%s is set: %s", name, why)
 		}
 		if isKey([]byte(value)) {
 			return fmt.Errorf("variable %s holds a key of a service account: %s", name, why)

@@ -10,6 +10,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
+	"github.com/radial-project/radial/internal/core/cloud"
 	"github.com/radial-project/radial/provider"
 )
 
@@ -71,7 +72,7 @@ func (c *Cloud) OwnsBucket(ctx context.Context, r provider.Request, bucket strin
 	if err != nil || !found {
 		return false, c.fault("s3:GetBucketTagging", err)
 	}
-	owns, here := owned(have, r, purposeOf(r.Subject))
+	owns, here := owned(have, r, cloud.BucketPurpose(r.Subject))
 	return owns && here, nil
 }
 

@@ -14,6 +14,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
+	"github.com/radial-project/radial/internal/core/cloud"
 	"github.com/radial-project/radial/provider"
 )
 
@@ -25,7 +26,7 @@ func newRequest(service string) provider.Request {
 
 func bucketAsk(t *testing.T, r provider.Request) provider.BucketAsk {
 	t.Helper()
-	a := provider.BucketAsk{BucketAsk: v1alpha1.BucketAsk{Purpose: purposeOf(r.Subject), Location: r.Location, NamePrefix: testPrefix}}
+	a := provider.BucketAsk{BucketAsk: v1alpha1.BucketAsk{Purpose: cloud.BucketPurpose(r.Subject), Location: r.Location, NamePrefix: testPrefix}}
 	var err error
 	if a.Name, err = v1alpha1.BucketNameFor(testPrefix, r.Subject, a.Purpose); err != nil {
 		t.Fatal(err)
@@ -149,7 +150,7 @@ func TestBucket(t *testing.T) {
 	root := s.S3(s.root)
 	t.Run("its tags say whose it is", func(t *testing.T) {
 		have := tagsOf(t, root, ask.Name)
-		for k, v := range map[string]string{tagInstallation: testInstallation, tagProject: r.Subject.Project, tagService: "reports", tagPurpose: "service"} {
+		for k, v := range map[string]string{cloud.LabelInstallation: testInstallation, cloud.LabelProject: r.Subject.Project, cloud.LabelService: "reports", cloud.LabelPurpose: "service"} {
 			if have[k] != v {
 				t.Errorf("tag %s is %q, not %q", k, have[k], v)
 			}
@@ -173,9 +174,9 @@ func TestBucket(t *testing.T) {
 	t.Run("a bucket of someone else's is left as it is", func(t *testing.T) {
 		for name, have := range map[string]map[string]string{
 			"untagged":               nil,
-			"another installation's": {tagInstallation: "another", tagProject: "PROJECT", tagService: "reports", tagPurpose: "service"},
-			"another purpose":        {tagInstallation: testInstallation, tagProject: "PROJECT", tagService: "reports", tagPurpose: "backup"},
-			"another service's":      {tagInstallation: testInstallation, tagProject: "PROJECT", tagService: "accounts", tagPurpose: "service"},
+			"another installation's": {cloud.LabelInstallation: "another", cloud.LabelProject: "PROJECT", cloud.LabelService: "reports", cloud.LabelPurpose: "service"},
+			"another purpose":        {cloud.LabelInstallation: testInstallation, cloud.LabelProject: "PROJECT", cloud.LabelService: "reports", cloud.LabelPurpose: "backup"},
+			"another service's":      {cloud.LabelInstallation: testInstallation, cloud.LabelProject: "PROJECT", cloud.LabelService: "accounts", cloud.LabelPurpose: "service"},
 		} {
 			x := newRequest("reports")
 			xa := bucketAsk(t, x)

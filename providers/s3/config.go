@@ -2,6 +2,7 @@ package s3
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
@@ -114,15 +115,9 @@ type Cloud struct {
 // New is the object store's side of a provider. It reads the files that the
 // configuration names, and does not call the store.
 func New(c Config) (*Cloud, error) {
-	if c.IAMEndpoint == "" {
-		c.IAMEndpoint = c.Endpoint
-	}
-	if c.InstanceEndpoint == "" {
-		c.InstanceEndpoint = c.Endpoint
-	}
-	if c.IAMRegion == "" {
-		c.IAMRegion = "us-east-1"
-	}
+	c.IAMEndpoint = cmp.Or(c.IAMEndpoint, c.Endpoint)
+	c.InstanceEndpoint = cmp.Or(c.InstanceEndpoint, c.Endpoint)
+	c.IAMRegion = cmp.Or(c.IAMRegion, "us-east-1")
 	var errs []error
 	for _, e := range []struct{ flag, url string }{{"endpoint", c.Endpoint}, {"iam-endpoint", c.IAMEndpoint}, {"instance-endpoint", c.InstanceEndpoint}} {
 		if err := checkEndpoint(e.url, c.AllowHTTP); err != nil {

@@ -18,16 +18,14 @@ import (
 
 // code is the store's code of an error; empty if the store did not answer one.
 func code(err error) string {
-	var api smithy.APIError
-	if errors.As(err, &api) {
+	if api, ok := errors.AsType[smithy.APIError](err); ok {
 		return api.ErrorCode()
 	}
 	return ""
 }
 
 func status(err error) int {
-	var r *smithyhttp.ResponseError
-	if errors.As(err, &r) {
+	if r, ok := errors.AsType[*smithyhttp.ResponseError](err); ok {
 		return r.HTTPStatusCode()
 	}
 	return 0
@@ -100,8 +98,7 @@ const maxWords = 300
 
 // what is the store's own code and words.
 func (c *Cloud) what(err error) string {
-	var api smithy.APIError
-	if errors.As(err, &api) {
+	if api, ok := errors.AsType[smithy.APIError](err); ok {
 		return c.clean(api.ErrorCode() + ": " + api.ErrorMessage())
 	}
 	return http.StatusText(status(err))

@@ -8,18 +8,14 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/radial-project/radial/api/ankka/v1alpha1"
+	"github.com/radial-project/radial/internal/core/cloud"
 	"github.com/radial-project/radial/provider"
 )
 
-// Tags of whatever the provider makes.
+// The tags that every resource has in addition to [cloud.OwnerLabels].
 const (
-	tagInstallation = "radial-installation"
-	tagProject      = "radial-project"
-	tagService      = "radial-service"
-	tagPurpose      = "radial-purpose"
-	tagAccount      = "radial-account"
-	tagLocation     = "radial-location"
+	tagAccount  = "radial-account"
+	tagLocation = "radial-location"
 	// tagRequested is when the request was made that this was made for, in
 	// seconds: the API server's time, so that no second clock has a say in
 	// whether a thing was there before. Stores tell the time of a
@@ -46,9 +42,9 @@ func tagValue(text string) string {
 
 // owner are the tags that say whose a thing is.
 func owner(r provider.Request, purpose string) map[string]string {
-	tags := map[string]string{tagInstallation: r.Installation, tagProject: r.Subject.Project, tagPurpose: purpose}
-	if r.Subject.Service != "" {
-		tags[tagService] = r.Subject.Service
+	tags := cloud.OwnerLabels(r.Installation, r.Subject, purpose)
+	if r.Subject.Service == "" {
+		delete(tags, cloud.LabelService)
 	}
 	return tags
 }
@@ -66,7 +62,7 @@ func tags(r provider.Request, purpose string) map[string]string {
 func owned(have map[string]string, r provider.Request, purpose string) (owns, here bool) {
 	whose := maps.Clone(have)
 	maps.DeleteFunc(whose, func(k, _ string) bool {
-		return k != tagInstallation && k != tagProject && k != tagService && k != tagPurpose
+		return k != cloud.LabelInstallation && k != cloud.LabelProject && k != cloud.LabelService && k != cloud.LabelPurpose
 	})
 	return maps.Equal(whose, owner(r, purpose)), have[tagAccount] == tagValue(r.Account) && have[tagLocation] == tagValue(r.Location)
 }
@@ -78,12 +74,4 @@ func thing(have map[string]string, made bool) provider.Thing {
 		t.CreatedAt = time.Unix(s, 0)
 	}
 	return t
-}
-
-// purposeOf is a bucket's purpose by whose it is.
-func purposeOf(s v1alpha1.Subject) string {
-	if s.Service == "" {
-		return v1alpha1.PurposeBackup
-	}
-	return v1alpha1.PurposeService
 }

@@ -55,18 +55,7 @@ func (f *Fake) s3(w http.ResponseWriter, r *http.Request, raw []byte) {
 	}
 	switch {
 	case object == "" && r.Method == http.MethodGet:
-		type content struct{ Key string }
-		type list struct {
-			XMLName  xml.Name `xml:"ListBucketResult"`
-			Name     string
-			Contents []content
-		}
-		out := list{Name: name}
-		for _, k := range slices.Sorted(maps.Keys(b.objects)) {
-			out.Contents = append(out.Contents, content{k})
-		}
-		w.Header().Set("Content-Type", "application/xml")
-		_ = xml.NewEncoder(w).Encode(out)
+		listObjects(w, name, b)
 	case r.Method == http.MethodPut:
 		b.objects[object] = raw
 	case r.Method == http.MethodDelete:
@@ -77,6 +66,21 @@ func (f *Fake) s3(w http.ResponseWriter, r *http.Request, raw []byte) {
 	default:
 		_, _ = w.Write(b.objects[object])
 	}
+}
+
+func listObjects(w http.ResponseWriter, name string, b *bucket) {
+	type content struct{ Key string }
+	type list struct {
+		XMLName  xml.Name `xml:"ListBucketResult"`
+		Name     string
+		Contents []content
+	}
+	out := list{Name: name}
+	for _, k := range slices.Sorted(maps.Keys(b.objects)) {
+		out.Contents = append(out.Contents, content{k})
+	}
+	w.Header().Set("Content-Type", "application/xml")
+	_ = xml.NewEncoder(w).Encode(out)
 }
 
 func secretOf(k *key) string {
@@ -114,10 +118,9 @@ func (f *Fake) lets(b *bucket, member string) bool {
 func Reaches(address, access, secret, bucket string, now time.Time) bool {
 	do := func(method, path, body string) (int, string) {
 		q, err := http.NewRequest(method, address+"/"+bucket+path, strings.NewReader(body))
-		if err != nil {
+		if err != nil || sigv4.Sign(q, sigv4.Key{Access: access, Secret: secret, Region: "europe-west2", Service: "s3"}, now) != nil {
 			return 0, ""
 		}
-		sigv4.Sign(q, sigv4.Key{Access: access, Secret: secret, Region: "europe-west2", Service: "s3"}, now)
 		res, err := http.DefaultClient.Do(q)
 		if err != nil {
 			return 0, ""

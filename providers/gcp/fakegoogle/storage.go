@@ -233,10 +233,6 @@ func merge(doc, patch map[string]any) map[string]any {
 
 func (f *Fake) hmacKeys(r *http.Request, p []string, raw []byte) (operation, bool) {
 	op := operation{api: "storage", project: p[1]}
-	meta := func(k *key) map[string]any {
-		return map[string]any{"kind": "storage#hmacKeyMetadata", "id": k.project + "/" + k.access, "accessId": k.access, "projectId": k.project,
-			"serviceAccountEmail": k.email, "state": k.state, "etag": k.etag, "timeCreated": k.made.UTC().Format(time.RFC3339Nano), "updated": k.changed.UTC().Format(time.RFC3339Nano)}
-	}
 	find := func(do func(*key) (any, *apiError)) func() (any, *apiError) {
 		return func() (any, *apiError) {
 			if k := f.keys[p[3]]; k != nil && k.project == p[1] && k.state != "DELETED" {
@@ -248,27 +244,13 @@ func (f *Fake) hmacKeys(r *http.Request, p []string, raw []byte) (operation, boo
 	switch email := r.URL.Query().Get("serviceAccountEmail"); {
 	case len(p) == 3 && r.Method == http.MethodPost:
 		op.op = "storage.hmacKeys.create"
-		op.do = func() (any, *apiError) {
-			if !f.seen(f.accounts[email]) {
-				return nil, fault(http.StatusNotFound, "notFound", "Service account %s was not found.", email)
-			}
-			if n := len(f.live(email)); n >= f.o.KeyLimit {
-				return nil, fault(http.StatusForbidden, "quotaExceeded", "Service account HMAC key limit reached")
-			}
-			k := &key{project: p[1], email: email, state: "ACTIVE", etag: f.etag(), made: f.o.Now(), changed: f.o.Now()}
-			k.access = "GOOG1E" + (rand.Text() + rand.Text() + rand.Text())[:55]
-			secret := make([]byte, 30)
-			_, _ = rand.Read(secret)
-			k.secret = base64.StdEncoding.EncodeToString(secret)
-			f.keys[k.access] = k
-			return map[string]any{"kind": "storage#hmacKey", "secret": k.secret, "metadata": meta(k)}, nil
-		}
+		op.do = func() (any, *apiError) { return f.createKey(p[1], email) }
 	case len(p) == 3:
 		op.op = "storage.hmacKeys.list"
 		op.do = func() (any, *apiError) {
 			items := []any{}
 			for _, k := range f.live(email) {
-				items = append(items, meta(k))
+				items = append(items, k.metadata())
 			}
 			return map[string]any{"kind": "storage#hmacKeysMetadata", "items": items}, nil
 		}
@@ -287,7 +269,7 @@ func (f *Fake) hmacKeys(r *http.Request, p []string, raw []byte) (operation, boo
 				k.state, k.changed = in.State, f.o.Now()
 			}
 			k.etag = f.etag()
-			return meta(k), nil
+			return k.metadata(), nil
 		})
 	case len(p) == 4 && r.Method == http.MethodDelete:
 		op.op = "storage.hmacKeys.delete"
@@ -302,6 +284,27 @@ func (f *Fake) hmacKeys(r *http.Request, p []string, raw []byte) (operation, boo
 		return op, false
 	}
 	return op, true
+}
+
+func (f *Fake) createKey(project, email string) (any, *apiError) {
+	if !f.seen(f.accounts[email]) {
+		return nil, fault(http.StatusNotFound, "notFound", "Service account %s was not found.", email)
+	}
+	if n := len(f.live(email)); n >= f.o.KeyLimit {
+		return nil, fault(http.StatusForbidden, "quotaExceeded", "Service account HMAC key limit reached")
+	}
+	k := &key{project: project, email: email, state: "ACTIVE", etag: f.etag(), made: f.o.Now(), changed: f.o.Now()}
+	k.access = "GOOG1E" + (rand.Text() + rand.Text() + rand.Text())[:55]
+	secret := make([]byte, 30)
+	_, _ = rand.Read(secret)
+	k.secret = base64.StdEncoding.EncodeToString(secret)
+	f.keys[k.access] = k
+	return map[string]any{"kind": "storage#hmacKey", "secret": k.secret, "metadata": k.metadata()}, nil
+}
+
+func (k *key) metadata() map[string]any {
+	return map[string]any{"kind": "storage#hmacKeyMetadata", "id": k.project + "/" + k.access, "accessId": k.access, "projectId": k.project,
+		"serviceAccountEmail": k.email, "state": k.state, "etag": k.etag, "timeCreated": k.made.UTC().Format(time.RFC3339Nano), "updated": k.changed.UTC().Format(time.RFC3339Nano)}
 }
 
 // live are the keys of a service account that are not deleted, in the order in which they were made.

@@ -1,17 +1,18 @@
 // Package sigv4 signs requests by AWS' signature version 4, which Cloud
-// Storage's S3 API takes with HMAC keys, and verifies them.
+// Storage's S3 API takes with HMAC keys, and verifies them for the fake server.
 package sigv4
 
 import (
-	"crypto/hmac"
-	"crypto/sha256"
-	"encoding/hex"
+	"cmp"
 	"errors"
+	"maps"
 	"net/http"
-	"net/url"
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	v4 "github.com/aws/aws-sdk-go-v2/aws/signer/v4"
 )
 
 // Key is what a request is signed with, and for where.
@@ -29,22 +30,12 @@ const (
 )
 
 // Sign signs a request. The body is the hash in X-Amz-Content-Sha256, or none.
-func Sign(r *http.Request, k Key, at time.Time) {
-	r.Header.Set(headerDate, at.UTC().Format(stamp))
-	if r.Header.Get(headerHash) == "" {
-		r.Header.Set(headerHash, empty)
-	}
-	var signed []string
-	for name := range r.Header {
-		if name = strings.ToLower(name); name == "range" || strings.HasPrefix(name, "x-amz-") {
-			signed = append(signed, name)
-		}
-	}
-	signed = append(signed, "host")
-	slices.Sort(signed)
-	scope := at.UTC().Format("20060102") + "/" + k.Region + "/" + k.Service + "/aws4_request"
-	r.Header.Set("Authorization", algorithm+" Credential="+k.Access+"/"+scope+",SignedHeaders="+strings.Join(signed, ";")+
-		",Signature="+signature(r, k.Secret, scope, r.Header.Get(headerDate), signed))
+func Sign(r *http.Request, k Key, at time.Time) error {
+	hash := cmp.Or(r.Header.Get(headerHash), empty)
+	r.Header.Set(headerHash, hash)
+	// S3 escapes the path once, where other AWS services escape it twice.
+	signer := v4.NewSigner(func(o *v4.SignerOptions) { o.DisableURIPathEscaping = true })
+	return signer.SignHTTP(r.Context(), aws.Credentials{AccessKeyID: k.Access, SecretAccessKey: k.Secret}, r, hash, k.Service, k.Region, at)
 }
 
 // The errors of Verify.
@@ -67,79 +58,31 @@ func Verify(r *http.Request, now time.Time, secret func(access string) (string, 
 		k, v, _ := strings.Cut(strings.TrimSpace(p), "=")
 		parts[k] = v
 	}
-	access, scope, ok := strings.Cut(parts["Credential"], "/")
+	scope := strings.Split(parts["Credential"], "/") // Access key, date, region, service and a constant.
 	at, err := time.Parse(stamp, r.Header.Get(headerDate))
 	signed := strings.Split(parts["SignedHeaders"], ";")
-	if !ok || err != nil || !slices.Contains(signed, "host") || strings.Count(scope, "/") != 3 || !strings.HasPrefix(scope, at.Format("20060102")+"/") {
+	if err != nil || !slices.Contains(signed, "host") || len(scope) != 5 || scope[1] != at.Format("20060102") {
 		return "", ErrUnsigned
 	}
+	access := scope[0]
 	key, ok := secret(access)
 	switch {
 	case !ok:
 		return "", ErrUnknown
 	case now.Sub(at).Abs() > Skew:
 		return "", ErrSkewed
-	case !hmac.Equal([]byte(signature(r, key, scope, r.Header.Get(headerDate), signed)), []byte(parts["Signature"])):
+	case !signatureMatches(r, Key{access, key, scope[2], scope[3]}, at, signed, parts["Signature"]):
 		return "", ErrSignature
 	}
 	return access, nil
 }
 
-func signature(r *http.Request, secret, scope, date string, signed []string) string {
-	var headers strings.Builder
-	for _, name := range signed {
-		value := strings.Join(r.Header.Values(name), ",")
-		if name == "host" {
-			if value = r.Host; value == "" {
-				value = r.URL.Host
-			}
-		}
-		headers.WriteString(name + ":" + strings.TrimSpace(value) + "\n")
+// signatureMatches signs a copy of r that has only the signed headers, and compares the signatures.
+func signatureMatches(r *http.Request, k Key, at time.Time, signed []string, signature string) bool {
+	r = r.Clone(r.Context())
+	maps.DeleteFunc(r.Header, func(name string, _ []string) bool { return !slices.Contains(signed, strings.ToLower(name)) })
+	if !slices.Contains(signed, "content-length") {
+		r.ContentLength = 0
 	}
-	path := escape(r.URL.Path, true)
-	if path == "" {
-		path = "/"
-	}
-	canonical := strings.Join([]string{r.Method, path, query(r.URL), headers.String(), strings.Join(signed, ";"), r.Header.Get(headerHash)}, "\n")
-	text := strings.Join([]string{algorithm, date, scope, digest(canonical)}, "\n")
-	key := []byte("AWS4" + secret)
-	for _, part := range strings.Split(scope, "/") {
-		key = mac(key, part)
-	}
-	return hex.EncodeToString(mac(key, text))
-}
-
-func query(u *url.URL) string {
-	var out []string
-	for k, values := range u.Query() {
-		for _, v := range values {
-			out = append(out, escape(k, false)+"="+escape(v, false))
-		}
-	}
-	slices.Sort(out)
-	return strings.Join(out, "&")
-}
-
-func escape(s string, slash bool) string {
-	var b strings.Builder
-	for i := range len(s) {
-		c := s[i]
-		if c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' || c >= '0' && c <= '9' || strings.IndexByte("-_.~", c) >= 0 || slash && c == '/' {
-			b.WriteByte(c)
-		} else {
-			b.WriteString("%" + strings.ToUpper(hex.EncodeToString([]byte{c})))
-		}
-	}
-	return b.String()
-}
-
-func digest(s string) string {
-	sum := sha256.Sum256([]byte(s))
-	return hex.EncodeToString(sum[:])
-}
-
-func mac(key []byte, s string) []byte {
-	h := hmac.New(sha256.New, key)
-	h.Write([]byte(s))
-	return h.Sum(nil)
+	return Sign(r, k, at) == nil && strings.HasSuffix(r.Header.Get("Authorization"), "Signature="+signature)
 }

@@ -1,0 +1,24 @@
+package cloud
+
+import "github.com/radial-project/radial/api/ankka/v1alpha1"
+
+// The labels or tags with which providers mark the owner of a cloud resource.
+const (
+	LabelInstallation = "radial-installation"
+	LabelProject      = "radial-project"
+	LabelService      = "radial-service"
+	LabelPurpose      = "radial-purpose"
+)
+
+// OwnerLabels returns the labels of a subject's resource. For a project, the service label is empty.
+func OwnerLabels(installation string, s v1alpha1.Subject, purpose string) map[string]string {
+	return map[string]string{LabelInstallation: installation, LabelProject: s.Project, LabelService: s.Service, LabelPurpose: purpose}
+}
+
+// BucketPurpose returns the purpose of a subject's bucket. A project's own bucket holds its backups.
+func BucketPurpose(s v1alpha1.Subject) string {
+	if s.Service == "" {
+		return v1alpha1.PurposeBackup
+	}
+	return v1alpha1.PurposeService
+}
