@@ -65,7 +65,7 @@ func TestEveryFunctionIsChargedForLargeInput(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, name := range append(Functions(), "listSecrets") {
+	for _, name := range append(builtinNames(), "listSecrets") {
 		f := builtin(name)
 		for n := f.min; n <= max(f.min, min(f.max, 3)) || f.max < 0 && n <= 2; n++ {
 			for _, args := range argumentLists(choices, n) {

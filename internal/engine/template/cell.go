@@ -7,10 +7,7 @@ import "strings"
 func (e *evaluator) parameter(name string) (any, error) {
 	p := e.p.t.paramIndex[strings.ToLower(name)]
 	if p == nil {
-		var names []string
-		for _, q := range e.p.t.parameters {
-			names = append(names, q.name)
-		}
+		names := e.p.t.parameterNames()
 		return nil, failf("there is no parameter %q%s", name, e.suggest(name, names))
 	}
 	cell := e.p.params[p]

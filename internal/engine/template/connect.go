@@ -2,37 +2,35 @@ package template
 
 import (
 	"slices"
-	"sort"
 	"strings"
 )
 
 // connect finds what a resource depends on.
 func (p *Plan) connect(r *Resource) error {
 	e := &evaluator{p: p, loops: r.loops}
-	if list := r.n.get("dependsOn"); list != nil {
-		if err := list.want("dependsOn", kindArray); err != nil {
+	list, err := r.n.section("dependsOn", kindArray)
+	if err != nil {
+		return err
+	}
+	for _, n := range list {
+		name, err := e.text(n, "an entry of dependsOn")
+		if p.awaitsParent(err) {
+			continue
+		}
+		if err != nil {
 			return err
 		}
-		for _, n := range list.items {
-			name, err := e.text(n, "an entry of dependsOn")
-			if p.awaitsParent(err) {
-				continue
-			}
-			if err != nil {
-				return err
-			}
-			targets := p.findDependency(r, name)
-			if err := e.step(2 * len(targets)); err != nil {
-				return err
-			}
-			if len(targets) == 0 && name != "" && !p.unnamed && !p.loopNames[strings.ToLower(name)] {
-				if p.tainted(n) {
-					return n.errorf("dependsOn names what is no resource of this template")
-				}
-				return n.errorf("dependsOn names %q, which is no resource of this template%s", name, didYouMean(name, p.names()))
-			}
-			r.DependsOn = append(r.DependsOn, targets...)
+		targets := p.findDependency(r, name)
+		if err := e.step(2 * len(targets)); err != nil {
+			return err
 		}
+		if len(targets) == 0 && name != "" && !p.unnamed && !p.loopNames[strings.ToLower(name)] {
+			if p.tainted(n) {
+				return n.errorf("dependsOn names what is no resource of this template")
+			}
+			return n.errorf("dependsOn names %q, which is no resource of this template%s", name, didYouMean(name, p.names()))
+		}
+		r.DependsOn = append(r.DependsOn, targets...)
 	}
 	for _, m := range r.n.members {
 		switch strings.ToLower(m.key) {
@@ -44,15 +42,8 @@ func (p *Plan) connect(r *Resource) error {
 	if r.Extension != nil {
 		r.DependsOn = append(r.DependsOn, r.Extension.deps...)
 	}
-	seen := map[*Resource]bool{}
-	var deps []*Resource
-	for _, d := range r.DependsOn {
-		if !seen[d] && !d.Skipped {
-			seen[d] = true
-			deps = append(deps, d)
-		}
-	}
-	sort.Slice(deps, func(i, j int) bool { return deps[i].order < deps[j].order })
+	deps := slices.DeleteFunc(uniqueResources(r.DependsOn), func(d *Resource) bool { return d.Skipped })
+	slices.SortFunc(deps, func(a, b *Resource) int { return a.order - b.order })
 	r.DependsOn = deps
 	return nil
 }
@@ -91,10 +82,8 @@ func (p *Plan) readBy(e *evaluator, n *node) []*Resource {
 		return nil
 	}
 	var found []*Resource
-	for _, list := range [][]*node{n.members, n.items} {
-		for _, m := range list {
-			found = append(found, p.readBy(e, m)...)
-		}
+	for _, m := range n.contents() {
+		found = append(found, p.readBy(e, m)...)
 	}
 	for _, x := range []expression{n.expr, n.keyExpr} {
 		if x == nil {
@@ -139,12 +128,8 @@ func (p *Plan) checkCycles() error {
 			return nil
 		case cellBusy:
 			var names []string
-			for i, c := range chain {
-				if c == r {
-					for _, c := range chain[i:] {
-						names = append(names, c.Symbol)
-					}
-				}
+			for _, c := range chain[slices.Index(chain, r):] {
+				names = append(names, c.Symbol)
 			}
 			return r.Errorf("resources depend on each other: %s → %s", strings.Join(names, " → "), r.Symbol)
 		}

@@ -16,8 +16,11 @@ func (n *node) markData() {
 	}
 }
 
-// contents returns the items of an array or the members of an object.
+// contents returns the items of an array or the members of an object. n may be nil.
 func (n *node) contents() []*node {
+	if n == nil {
+		return nil
+	}
 	if n.kind == kindArray {
 		return n.items
 	}

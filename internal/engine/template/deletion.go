@@ -89,11 +89,8 @@ func (p *Plan) readDeletion(e *evaluator, n *node) (*Deletion, error) {
 	}
 	if alias := n.alias(); alias != nil {
 		d.Extension = p.extensions[strings.ToLower(alias.text)]
-		if d.ID, err = ParseExtensionID(text); err != nil {
-			return nil, n.get("id").errorf("%v", err)
-		}
-		if !strings.EqualFold(d.ID.Provider, d.Extension.Provider) {
-			return nil, n.get("id").errorf("the id is of the provider %s, the import %q of %s", d.ID.Provider, d.Extension.Alias, d.Extension.Provider)
+		if d.ID, err = d.Extension.parseID(n.get("id"), text); err != nil {
+			return nil, err
 		}
 		d.Type, d.Namespace, d.Name = d.ID.Get(KeyType), d.ID.Get(KeyNamespace), d.ID.Get(KeyName)
 	} else {
@@ -146,11 +143,7 @@ func (p *Plan) connectDeleted(e *evaluator) error {
 		index[d.key()] = d
 	}
 	for _, d := range p.Deleted {
-		needs := d.n.get("dependsOn")
-		if needs == nil {
-			continue
-		}
-		for _, n := range needs.items {
+		for _, n := range d.n.get("dependsOn").contents() {
 			text, err := e.text(n, "an entry of dependsOn")
 			if err != nil {
 				return err

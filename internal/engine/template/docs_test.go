@@ -25,7 +25,7 @@ func TestDocumented(t *testing.T) {
 		}
 	}
 	slices.Sort(listed)
-	have := Functions()
+	have := builtinNames()
 	slices.Sort(have)
 	for _, name := range have {
 		if !slices.Contains(listed, name) {

@@ -103,7 +103,7 @@ func nearest(name string, candidates []string) string {
 		if len(c) > 2*maxSuggested {
 			continue
 		}
-		if d := editDistance(strings.ToLower(name), strings.ToLower(c), distance); d < distance {
+		if d := core.Distance(strings.ToLower(name), strings.ToLower(c), distance-1); d < distance {
 			best, distance = c, d
 		}
 	}
@@ -124,35 +124,6 @@ func (e *evaluator) suggest(name string, candidates []string) string {
 		return ""
 	}
 	return didYouMean(name, candidates)
-}
-
-// editDistance counts insertions, deletions, replacements and swaps of
-// neighbours; it stops at limit.
-func editDistance(a, b string, limit int) int {
-	if d := len(a) - len(b); d >= limit || -d >= limit {
-		return limit
-	}
-	var before []int
-	prev := make([]int, len(b)+1)
-	for j := range prev {
-		prev[j] = j
-	}
-	for i := 1; i <= len(a); i++ {
-		cur := make([]int, len(b)+1)
-		cur[0] = i
-		for j := 1; j <= len(b); j++ {
-			cost := 1
-			if a[i-1] == b[j-1] {
-				cost = 0
-			}
-			cur[j] = min(prev[j]+1, cur[j-1]+1, prev[j-1]+cost)
-			if i > 1 && j > 1 && a[i-1] == b[j-2] && a[i-2] == b[j-1] {
-				cur[j] = min(cur[j], before[j-2]+1)
-			}
-		}
-		before, prev = prev, cur
-	}
-	return prev[len(b)]
 }
 
 // needsRuntime is errRuntime with its place.

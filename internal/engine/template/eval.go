@@ -4,7 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"strconv"
-	"strings"
+
+	"github.com/radial-project/radial/internal/core"
 )
 
 // evaluator evaluates nodes and expressions in one surrounding: the loops, the
@@ -189,14 +190,11 @@ func (e *runtimeAt) Error() string {
 }
 func (e *runtimeAt) Unwrap() error { return e.err }
 
-// pointerEscape writes a name as a segment of a JSON pointer.
-var pointerEscape = strings.NewReplacer("~", "~0", "/", "~1")
-
 func (e *evaluator) join(pointer, key string) string {
 	if e.unknown == nil {
 		return ""
 	}
-	return pointer + "/" + pointerEscape.Replace(key)
+	return pointer + "/" + core.EscapePointer(key)
 }
 
 func (e *evaluator) object(n *node, pointer string) (any, error) {
@@ -250,9 +248,15 @@ func (e *evaluator) copyList(c *node, pointer string) ([]any, error) {
 	if err := e.charge(memberBytes + elementBytes*count); err != nil {
 		return nil, err
 	}
+	return e.repeat(c.get("input"), loop{name: c.get("name").text}, count, pointer)
+}
+
+// repeat evaluates input once for each index of a loop.
+func (e *evaluator) repeat(input *node, l loop, count int, pointer string) ([]any, error) {
 	list := make([]any, 0, count)
 	for i := range count {
-		v, err := e.with(loop{name: c.get("name").text, index: i}).node(c.get("input"), e.join(pointer, strconv.Itoa(i)))
+		l.index = i
+		v, err := e.with(l).node(input, e.join(pointer, strconv.Itoa(i)))
 		if err != nil {
 			return nil, err
 		}

@@ -1,6 +1,7 @@
 package template
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 	"strings"
@@ -130,31 +131,8 @@ func (p *Plan) add(e *evaluator, n *node, suffix string, outer *Resource) error 
 	if err := e.charge(nodeBytes + 4*(len(n.key)+len(r.ResourceID))); err != nil {
 		return err
 	}
-	if p.t.symbolic {
-		r.Symbol = n.key + suffix
-		p.register(r.Symbol, r)
-		if outer != nil {
-			p.register(outer.Symbol+"::"+r.Symbol, r)
-		}
-		if r.ResourceID != "" {
-			p.register(r.ResourceID, r)
-		}
-	} else {
-		r.Symbol = r.Type + "/" + r.Name
-		if r.Name != "" {
-			p.register(r.Name, r)
-			p.register(r.Symbol, r)
-			if r.ResourceID != "" {
-				p.register(r.ResourceID, r)
-			}
-		}
-	}
-	p.registerAliases(r)
-	for _, l := range n.loopNames {
-		p.loopNames[strings.ToLower(l)] = true
-		p.register(l, r)
-	}
-	for _, c := range children(n) {
+	p.registerNames(r, suffix, outer)
+	for _, c := range n.get("resources").contents() {
 		if err := p.add(e, c, suffix, r); err != nil {
 			return err
 		}
@@ -179,10 +157,7 @@ func (p *Plan) name(e *evaluator, r *Resource, outer *Resource) error {
 		return n.errorf("the type is empty")
 	}
 	r.Deployment = r.nestedType()
-	alias := n.get("import")
-	if alias == nil {
-		alias = n.get("extension")
-	}
+	alias := n.alias()
 	if alias != nil && !p.t.importIndex[strings.ToLower(alias.text)].native() {
 		r.Extension = p.extensions[strings.ToLower(alias.text)]
 		return p.typeOfID(e, r)
@@ -200,12 +175,9 @@ func (p *Plan) typeOfID(e *evaluator, r *Resource) error {
 	if err != nil {
 		return err
 	}
-	id, err := ParseExtensionID(text)
+	id, err := r.Extension.parseID(n, text)
 	if err != nil {
-		return n.errorf("%v", err)
-	}
-	if !strings.EqualFold(id.Provider, r.Extension.Provider) {
-		return n.errorf("the id is of the provider %s, the import %q of %s", id.Provider, r.Extension.Alias, r.Extension.Provider)
+		return err
 	}
 	r.Type = id.Get(KeyType)
 	if t, v, ok := strings.Cut(r.Type, "@"); ok {
@@ -249,9 +221,7 @@ func (p *Plan) identify(e *evaluator, r *Resource, outer *Resource) error {
 		if r.Name != "" && strings.Count(r.Name, "/") < strings.Count(r.Type, "/")-1 {
 			r.Name = outer.Name + "/" + r.Name
 		}
-		if r.APIVersion == "" {
-			r.APIVersion = outer.APIVersion
-		}
+		r.APIVersion = cmp.Or(r.APIVersion, outer.APIVersion)
 		r.Deployment = false
 	}
 	at, err := p.resourceAt(e, r)
@@ -262,6 +232,11 @@ func (p *Plan) identify(e *evaluator, r *Resource, outer *Resource) error {
 	if r.Uncertain && r.Name == "" {
 		return nil
 	}
+	return p.assignID(r, n)
+}
+
+// assignID checks the name of a resource against its type and sets its id. Errors point at n.
+func (p *Plan) assignID(r *Resource, n *node) (err error) {
 	types, names := strings.Split(r.Type, "/"), strings.Split(r.Name, "/")
 	if len(types) < 2 || len(names) != len(types)-1 {
 		return n.errorf("the type %s needs a name of %d segments, this one has %d", r.Type, len(types)-1, len(names))
@@ -277,10 +252,7 @@ func (p *Plan) identify(e *evaluator, r *Resource, outer *Resource) error {
 	if p.at == "" && p.options.At == "" {
 		return nil // no scope: names are all that is known
 	}
-	r.ResourceID = r.At + "/providers/" + types[0]
-	for i, name := range names {
-		r.ResourceID += "/" + types[i+1] + "/" + name
-	}
+	r.ResourceID = r.At + "/providers/" + resourcePath(types, names)
 	if strings.HasPrefix(strings.ToLower(r.ResourceID), "/planes/") {
 		if r.ID, err = core.ParseID(r.ResourceID); err != nil {
 			return n.errorf("the name does not make a resource id")
@@ -302,6 +274,31 @@ func (p *Plan) register(name string, rs ...*Resource) {
 	p.index[key] = append(p.index[key], rs...)
 }
 
+// registerNames sets the symbol of a resource and indexes it by all its names.
+func (p *Plan) registerNames(r *Resource, suffix string, outer *Resource) {
+	if p.t.symbolic {
+		r.Symbol = r.n.key + suffix
+		p.register(r.Symbol, r)
+		if outer != nil {
+			p.register(outer.Symbol+"::"+r.Symbol, r)
+		}
+	} else {
+		r.Symbol = r.Type + "/" + r.Name
+		if r.Name != "" {
+			p.register(r.Name, r)
+			p.register(r.Symbol, r)
+		}
+	}
+	if r.ResourceID != "" {
+		p.register(r.ResourceID, r)
+	}
+	p.registerAliases(r)
+	for _, l := range r.n.loopNames {
+		p.loopNames[strings.ToLower(l)] = true
+		p.register(l, r)
+	}
+}
+
 // registerAliases makes a resource known by its id without the scope, such as
 // Namespace/type/parent/childType/child, and a child by its short name.
 func (p *Plan) registerAliases(r *Resource) {
@@ -309,11 +306,7 @@ func (p *Plan) registerAliases(r *Resource) {
 		return
 	}
 	types, names := strings.Split(r.Type, "/"), strings.Split(r.Name, "/")
-	segments := []string{types[0]}
-	for i, name := range names {
-		segments = append(segments, types[i+1], name)
-	}
-	aliases := []string{strings.Join(segments, "/")}
+	aliases := []string{resourcePath(types, names)}
 	if attached, ok := cutFold(r.ResourceID, string(p.at)+"/providers/"); ok && attached != aliases[0] {
 		aliases = append(aliases, attached)
 	}
@@ -329,14 +322,18 @@ func (p *Plan) registerAliases(r *Resource) {
 // find returns the resources of a symbolic name, a name, a Type/name, an id or
 // a loop.
 func (p *Plan) find(name string) []*Resource {
-	seen := map[*Resource]bool{}
-	var out []*Resource
 	key := strings.ToLower(name)
 	matches, ok := p.index[key]
 	if !ok {
 		matches = p.aliases[key]
 	}
-	for _, r := range matches {
+	return uniqueResources(matches)
+}
+
+// uniqueResources returns a copy of list without duplicates.
+func uniqueResources(list []*Resource) (out []*Resource) {
+	seen := map[*Resource]bool{}
+	for _, r := range list {
 		if !seen[r] {
 			seen[r] = true
 			out = append(out, r)
@@ -346,13 +343,7 @@ func (p *Plan) find(name string) []*Resource {
 }
 
 func (p *Plan) loopMembers(name string) []*Resource {
-	var out []*Resource
-	for _, r := range p.find(name) {
-		if len(r.loops) > 0 {
-			out = append(out, r)
-		}
-	}
-	return out
+	return slices.DeleteFunc(p.find(name), func(r *Resource) bool { return len(r.loops) == 0 })
 }
 
 func (p *Plan) names() []string {

@@ -1,6 +1,7 @@
 package template
 
 import (
+	"cmp"
 	"slices"
 	"sort"
 	"strings"
@@ -63,6 +64,18 @@ func ParseExtensionID(text string) (ExtensionID, error) {
 	}
 	if id.Get(KeyType) == "" {
 		return fault("it has no type")
+	}
+	return id, nil
+}
+
+// parseID parses the id of one of the import's resources. Errors point at n.
+func (x *Extension) parseID(n *node, text string) (ExtensionID, error) {
+	id, err := ParseExtensionID(text)
+	if err != nil {
+		return id, n.errorf("%v", err)
+	}
+	if !strings.EqualFold(id.Provider, x.Provider) {
+		return id, n.errorf("the id is of the provider %s, the import %q of %s", id.Provider, x.Alias, x.Provider)
 	}
 	return id, nil
 }
@@ -298,9 +311,7 @@ func MakeExtensionID(provider, typ string, config, body map[string]any, namespac
 		if ns == "" {
 			ns, _ = lookup(config, "namespace").(string)
 		}
-		if ns == "" {
-			ns = namespace
-		}
+		ns = cmp.Or(ns, namespace)
 		if ns == "" && builtinGroup(typ) {
 			return ExtensionID{}, core.Errorf(core.CodeInvalidTemplate, "%s %q has no namespace: name it in metadata.namespace of its properties, or in the import's config.namespace", typ, name)
 		}

@@ -3,7 +3,6 @@ package template
 import (
 	"bytes"
 	"errors"
-	"slices"
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/document"
@@ -37,9 +36,7 @@ func parseFile(raw []byte, limits Limits) (*node, error) {
 	}
 	declarations := []*node{root}
 	for _, name := range []string{"parameters", "resources", "outputs"} {
-		if section := root.get(name); section != nil {
-			declarations = slices.Concat(declarations, section.members, section.items)
-		}
+		declarations = append(declarations, root.get(name).contents()...)
 	}
 	for _, n := range declarations {
 		if err := n.distinctMembers(); err != nil {

@@ -1,6 +1,7 @@
 package template
 
 import (
+	"cmp"
 	"fmt"
 	"sort"
 	"strings"
@@ -13,10 +14,15 @@ import (
 type function struct {
 	name     string
 	min, max int // number of arguments; max -1 is any
-	eval     func(e *evaluator, args []any) (any, error)
-	lazy     func(e *evaluator, c *call) (any, error)
+	eval     evalFunc
+	lazy     lazyFunc
 	cost     cost
 }
+
+type (
+	evalFunc func(e *evaluator, args []any) (any, error)
+	lazyFunc func(e *evaluator, c *call) (any, error)
+)
 
 // functionError is a fault of a function's arguments; the call gives it a name
 // and a place. safe is msg without the values that it quotes; "" when it quotes
@@ -97,50 +103,84 @@ func builtinNames() []string {
 	return names
 }
 
-// Functions returns the names of the built-in functions, sorted.
-func Functions() []string { return builtinNames() }
-
-// The arg helpers return an argument as a type, or an error that names its
-// number and type.
-
-func argString(args []any, i int) (string, error) {
-	s, ok := args[i].(string)
-	if !ok {
-		return "", wrongType(args, i, "a string")
-	}
-	return s, nil
+// argType lists the types that a function can require of an argument.
+type argType interface {
+	string | int64 | bool | []any | *Object
 }
 
-func argInt(args []any, i int) (int64, error) {
-	n, ok := args[i].(int64)
-	if !ok {
-		return 0, wrongType(args, i, "an int")
+// arg returns argument i as a T, or an error that names its position and type.
+func arg[T argType](args []any, i int) (T, error) {
+	v, ok := args[i].(T)
+	if ok {
+		return v, nil
 	}
-	return n, nil
+	want := typeName(v)
+	if want == "string" || want == "bool" {
+		return v, wrongType(args, i, "a "+want)
+	}
+	return v, wrongType(args, i, "an "+want)
 }
 
-func argBool(args []any, i int) (bool, error) {
-	b, ok := args[i].(bool)
-	if !ok {
-		return false, wrongType(args, i, "a bool")
+// optionalArg is [arg] for an argument that may be omitted.
+func optionalArg[T argType](args []any, i int, fallback T) (T, error) {
+	if i >= len(args) {
+		return fallback, nil
 	}
-	return b, nil
+	return arg[T](args, i)
 }
 
-func argArray(args []any, i int) ([]any, error) {
-	a, ok := args[i].([]any)
-	if !ok {
-		return nil, wrongType(args, i, "an array")
+// allArgs is [arg] for every argument.
+func allArgs[T argType](args []any) (all []T, err error) {
+	all = make([]T, len(args))
+	for i := range args {
+		if all[i], err = arg[T](args, i); err != nil {
+			return nil, err
+		}
 	}
-	return a, nil
+	return all, nil
 }
 
-func argObject(args []any, i int) (*Object, error) {
-	o, ok := args[i].(*Object)
-	if !ok {
-		return nil, wrongType(args, i, "an object")
+// firstArg evaluates the first argument of a lazy function as a T.
+func firstArg[T argType](e *evaluator, c *call) (zero T, err error) {
+	v, err := e.expr(c.args[0])
+	if err != nil {
+		return zero, err
 	}
-	return o, nil
+	return arg[T]([]any{v}, 0)
+}
+
+// oneArg adapts a function with one typed argument.
+func oneArg[A argType](f func(*evaluator, A) (any, error)) evalFunc {
+	return func(e *evaluator, args []any) (any, error) {
+		a, err := arg[A](args, 0)
+		if err != nil {
+			return nil, err
+		}
+		return f(e, a)
+	}
+}
+
+// twoArgs adapts a function with two typed arguments.
+func twoArgs[A, B argType](f func(A, B) (any, error)) evalFunc {
+	return func(_ *evaluator, args []any) (any, error) {
+		a, errA := arg[A](args, 0)
+		b, errB := arg[B](args, 1)
+		if err := cmp.Or(errA, errB); err != nil {
+			return nil, err
+		}
+		return f(a, b)
+	}
+}
+
+// byName adapts a function that looks up its only argument, a name.
+func byName(f func(*evaluator, string) (any, error)) lazyFunc {
+	return func(e *evaluator, c *call) (any, error) {
+		name, err := e.nameArgument(c)
+		if err != nil {
+			return nil, err
+		}
+		return f(e, name)
+	}
 }
 
 func wrongType(args []any, i int, want string) error {

@@ -7,80 +7,84 @@ import (
 
 func cidrFunctions() []function {
 	return []function{
-		{name: "parseCidr", min: 1, max: 1, eval: func(_ *evaluator, args []any) (any, error) {
-			p, err := argPrefix(args)
-			if err != nil {
-				return nil, err
-			}
-			first, last := p.Masked().Addr(), lastAddr(p)
-			mask := addrAt(netip.PrefixFrom(zeroAddr(p.Addr()), 0), new(big.Int).Sub(span(p.Addr().BitLen()), span(p.Addr().BitLen()-p.Bits())))
-			o := NewObject()
-			o.Set("network", first.String())
-			o.Set("netmask", mask.String())
-			from, to := first, last
-			if p.Addr().Is4() {
-				o.Set("broadcast", last.String())
-			}
-			if p.Addr().BitLen()-p.Bits() > 1 && p.Addr().Is4() {
-				from, to = first.Next(), last.Prev()
-			}
-			o.Set("firstUsable", from.String())
-			o.Set("lastUsable", to.String())
-			o.Set("cidr", int64(p.Bits()))
-			return o, nil
-		}},
-		{name: "cidrSubnet", min: 3, max: 3, eval: func(_ *evaluator, args []any) (any, error) {
-			p, err := argPrefix(args)
-			if err != nil {
-				return nil, err
-			}
-			bits, err := argInt(args, 1)
-			if err != nil {
-				return nil, err
-			}
-			n, err := argInt(args, 2)
-			if err != nil {
-				return nil, err
-			}
-			if bits < int64(p.Bits()) || bits > int64(p.Addr().BitLen()) {
-				return nil, failf("the new prefix must have from %d to %d bits", p.Bits(), p.Addr().BitLen())
-			}
-			count := span(int(bits) - p.Bits())
-			if n < 0 || big.NewInt(n).Cmp(count) >= 0 {
-				return nil, failf("the network has %s subnets of that size: the index is out of range", count)
-			}
-			at := new(big.Int).Mul(big.NewInt(n), span(p.Addr().BitLen()-int(bits)))
-			return netip.PrefixFrom(addrAt(p, at), int(bits)).String(), nil
-		}},
-		{name: "cidrHost", min: 2, max: 2, eval: func(_ *evaluator, args []any) (any, error) {
-			p, err := argPrefix(args)
-			if err != nil {
-				return nil, err
-			}
-			n, err := argInt(args, 1)
-			if err != nil {
-				return nil, err
-			}
-			// Index 0 is the first usable address.
-			host := p.Addr().BitLen() - p.Bits()
-			at, usable := big.NewInt(n), span(host)
-			if host > 1 {
-				at.Add(at, big.NewInt(1))
-				usable.Sub(usable, big.NewInt(1))
-				if !p.Addr().Is4() {
-					usable.Add(usable, big.NewInt(1))
-				}
-			}
-			if n < 0 || at.Cmp(usable) >= 0 {
-				return nil, failf("the index is beyond the addresses of the network")
-			}
-			return addrAt(p, at).String(), nil
-		}},
+		{name: "parseCidr", min: 1, max: 1, eval: parseCIDR},
+		{name: "cidrSubnet", min: 3, max: 3, eval: cidrSubnet},
+		{name: "cidrHost", min: 2, max: 2, eval: cidrHost},
 	}
 }
 
+func parseCIDR(_ *evaluator, args []any) (any, error) {
+	p, err := argPrefix(args)
+	if err != nil {
+		return nil, err
+	}
+	first, last := p.Masked().Addr(), lastAddr(p)
+	mask := addrAt(netip.PrefixFrom(zeroAddr(p.Addr()), 0), new(big.Int).Sub(span(p.Addr().BitLen()), span(p.Addr().BitLen()-p.Bits())))
+	o := objectOf("network", first.String(), "netmask", mask.String())
+	from, to := first, last
+	if p.Addr().Is4() {
+		o.Set("broadcast", last.String())
+	}
+	if p.Addr().BitLen()-p.Bits() > 1 && p.Addr().Is4() {
+		from, to = first.Next(), last.Prev()
+	}
+	o.Set("firstUsable", from.String())
+	o.Set("lastUsable", to.String())
+	o.Set("cidr", int64(p.Bits()))
+	return o, nil
+}
+
+func cidrSubnet(_ *evaluator, args []any) (any, error) {
+	p, err := argPrefix(args)
+	if err != nil {
+		return nil, err
+	}
+	bits, err := arg[int64](args, 1)
+	if err != nil {
+		return nil, err
+	}
+	n, err := arg[int64](args, 2)
+	if err != nil {
+		return nil, err
+	}
+	if bits < int64(p.Bits()) || bits > int64(p.Addr().BitLen()) {
+		return nil, failf("the new prefix must have from %d to %d bits", p.Bits(), p.Addr().BitLen())
+	}
+	count := span(int(bits) - p.Bits())
+	if n < 0 || big.NewInt(n).Cmp(count) >= 0 {
+		return nil, failf("the network has %s subnets of that size: the index is out of range", count)
+	}
+	at := new(big.Int).Mul(big.NewInt(n), span(p.Addr().BitLen()-int(bits)))
+	return netip.PrefixFrom(addrAt(p, at), int(bits)).String(), nil
+}
+
+func cidrHost(_ *evaluator, args []any) (any, error) {
+	p, err := argPrefix(args)
+	if err != nil {
+		return nil, err
+	}
+	n, err := arg[int64](args, 1)
+	if err != nil {
+		return nil, err
+	}
+	// Index 0 is the first usable address.
+	host := p.Addr().BitLen() - p.Bits()
+	at, usable := big.NewInt(n), span(host)
+	if host > 1 {
+		at.Add(at, big.NewInt(1))
+		usable.Sub(usable, big.NewInt(1))
+		if !p.Addr().Is4() {
+			usable.Add(usable, big.NewInt(1))
+		}
+	}
+	if n < 0 || at.Cmp(usable) >= 0 {
+		return nil, failf("the index is beyond the addresses of the network")
+	}
+	return addrAt(p, at).String(), nil
+}
+
 func argPrefix(args []any) (netip.Prefix, error) {
-	s, err := argString(args, 0)
+	s, err := arg[string](args, 0)
 	if err != nil {
 		return netip.Prefix{}, err
 	}

@@ -2,6 +2,7 @@ package template
 
 import (
 	"math"
+	"slices"
 	"sort"
 	"strings"
 	"unicode/utf8"
@@ -19,44 +20,9 @@ func collectionFunctions() []function {
 			return []any{args[0]}, nil
 		}},
 		{name: "createArray", max: -1, eval: func(_ *evaluator, args []any) (any, error) { return args, nil }},
-		{name: "createObject", max: -1, eval: func(_ *evaluator, args []any) (any, error) {
-			if len(args)%2 != 0 {
-				return nil, failf("names and values must come in pairs, here are %d arguments", len(args))
-			}
-			o := NewObject()
-			for i := 0; i < len(args); i += 2 {
-				k, err := argString(args, i)
-				if err != nil {
-					return nil, err
-				}
-				o.Set(k, args[i+1])
-			}
-			return o, nil
-		}},
-		{name: "length", min: 1, max: 1, eval: func(_ *evaluator, args []any) (any, error) {
-			switch v := args[0].(type) {
-			case string:
-				return int64(utf8.RuneCountInString(v)), nil
-			case []any:
-				return int64(len(v)), nil
-			case *Object:
-				return int64(v.Len()), nil
-			}
-			return nil, wrongType(args, 0, "a string, an array or an object")
-		}},
-		{name: "empty", min: 1, max: 1, eval: func(_ *evaluator, args []any) (any, error) {
-			switch v := args[0].(type) {
-			case nil:
-				return true, nil
-			case string:
-				return v == "", nil
-			case []any:
-				return len(v) == 0, nil
-			case *Object:
-				return v.Len() == 0, nil
-			}
-			return nil, wrongType(args, 0, "a string, an array or an object")
-		}},
+		{name: "createObject", max: -1, eval: createObject},
+		{name: "length", min: 1, max: 1, eval: lengthOf},
+		{name: "empty", min: 1, max: 1, eval: isEmpty},
 		{name: "contains", min: 2, max: 2, eval: contains},
 		{name: "first", min: 1, max: 1, eval: end(func(n int) int { return 0 })},
 		{name: "last", min: 1, max: 1, eval: end(func(n int) int { return n - 1 })},
@@ -64,116 +30,130 @@ func collectionFunctions() []function {
 		{name: "skip", min: 2, max: 2, eval: slice(func(n, k int) (int, int) { return k, n })},
 		{name: "indexOf", min: 2, max: 2, eval: search(true)},
 		{name: "lastIndexOf", min: 2, max: 2, eval: search(false)},
-		{name: "indexFromEnd", min: 2, max: 2, eval: func(_ *evaluator, args []any) (any, error) {
-			v, ok, err := fromEnd(args)
-			if err == nil && !ok {
-				err = failf("the index is out of range")
-			}
-			return v, err
-		}},
-		{name: "tryIndexFromEnd", min: 2, max: 2, eval: func(_ *evaluator, args []any) (any, error) {
-			v, _, err := fromEnd(args)
-			return v, err
-		}},
-		{name: "range", min: 2, max: 2, eval: func(e *evaluator, args []any) (any, error) {
-			start, err := argInt(args, 0)
-			if err != nil {
-				return nil, err
-			}
-			count, err := argInt(args, 1)
-			if err != nil {
-				return nil, err
-			}
-			if count < 0 || count > maxRange {
-				return nil, failf("the count must be from 0 to %d", maxRange)
-			}
-			a := make([]any, count)
-			for i := range a {
-				a[i] = start + int64(i)
-			}
-			return a, nil
-		}},
-		{name: "flatten", min: 1, max: 1, eval: func(e *evaluator, args []any) (any, error) {
-			lists, err := argArray(args, 0)
-			if err != nil {
-				return nil, err
-			}
-			all := []any{}
-			for i := range lists {
-				a, ok := lists[i].([]any)
-				if !ok {
-					return nil, failf("item %d must be an array, it is of type %s", i, typeName(lists[i]))
-				}
-				all = append(all, a...)
-			}
-			return all, nil
-		}},
-		{name: "distinct", min: 1, max: 1, eval: func(e *evaluator, args []any) (any, error) {
-			a, err := argArray(args, 0)
-			if err != nil {
-				return nil, err
-			}
+		{name: "indexFromEnd", min: 2, max: 2, eval: fromEnd(failf("the index is out of range"))},
+		{name: "tryIndexFromEnd", min: 2, max: 2, eval: fromEnd(nil)},
+		{name: "range", min: 2, max: 2, eval: twoArgs(intRange)},
+		{name: "flatten", min: 1, max: 1, eval: oneArg(flatten)},
+		{name: "distinct", min: 1, max: 1, eval: oneArg(func(e *evaluator, a []any) (any, error) {
 			return distinct(e, a)
-		}},
-		{name: "items", min: 1, max: 1, eval: func(_ *evaluator, args []any) (any, error) {
-			o, err := argObject(args, 0)
-			if err != nil {
-				return nil, err
-			}
-			list := []any{}
-			for _, k := range sortedKeys(o) {
-				item := NewObject()
-				item.Set("key", k)
-				item.Set("value", o.values[k])
-				list = append(list, item)
-			}
-			return list, nil
-		}},
-		{name: "objectKeys", min: 1, max: 1, eval: func(_ *evaluator, args []any) (any, error) {
-			o, err := argObject(args, 0)
-			if err != nil {
-				return nil, err
-			}
-			list := []any{}
-			for _, k := range sortedKeys(o) {
-				list = append(list, k)
-			}
-			return list, nil
-		}},
-		{name: "shallowMerge", min: 1, max: 1, eval: func(_ *evaluator, args []any) (any, error) {
-			list, err := argArray(args, 0)
-			if err != nil {
-				return nil, err
-			}
-			merged := NewObject()
-			for i := range list {
-				o, err := argObject(list, i)
-				if err != nil {
-					return nil, err
-				}
-				for _, k := range o.Keys() {
-					merged.Set(k, o.values[k])
-				}
-			}
-			return merged, nil
-		}},
+		})},
+		{name: "items", min: 1, max: 1, eval: oneArg(objectItems)},
+		{name: "objectKeys", min: 1, max: 1, eval: oneArg(objectKeys)},
+		{name: "shallowMerge", min: 1, max: 1, eval: oneArg(shallowMerge)},
 		{name: "union", min: 1, max: -1, eval: union},
 		{name: "intersection", min: 1, max: -1, eval: intersection},
-		{name: "tryGet", min: 2, max: -1, eval: func(e *evaluator, args []any) (any, error) {
-			v := args[0]
-			for _, key := range args[1:] {
-				if v == nil {
-					return nil, nil
-				}
-				next, err := e.at(v, key, 0)
-				if err != nil {
-					return nil, e.step(maxNamesShown) // The discarded error was work too.
-				}
-				v = next
-			}
-			return v, nil
-		}},
+		{name: "tryGet", min: 2, max: -1, eval: tryGet},
 	}
+}
+
+func createObject(_ *evaluator, args []any) (any, error) {
+	if len(args)%2 != 0 {
+		return nil, failf("names and values must come in pairs, here are %d arguments", len(args))
+	}
+	o := NewObject()
+	for i := 0; i < len(args); i += 2 {
+		k, err := arg[string](args, i)
+		if err != nil {
+			return nil, err
+		}
+		o.Set(k, args[i+1])
+	}
+	return o, nil
+}
+
+func lengthOf(_ *evaluator, args []any) (any, error) {
+	switch v := args[0].(type) {
+	case string:
+		return int64(utf8.RuneCountInString(v)), nil
+	case []any:
+		return int64(len(v)), nil
+	case *Object:
+		return int64(v.Len()), nil
+	}
+	return nil, wrongType(args, 0, "a string, an array or an object")
+}
+
+func isEmpty(_ *evaluator, args []any) (any, error) {
+	switch v := args[0].(type) {
+	case nil:
+		return true, nil
+	case string:
+		return v == "", nil
+	case []any:
+		return len(v) == 0, nil
+	case *Object:
+		return v.Len() == 0, nil
+	}
+	return nil, wrongType(args, 0, "a string, an array or an object")
+}
+
+func intRange(start, count int64) (any, error) {
+	if count < 0 || count > maxRange {
+		return nil, failf("the count must be from 0 to %d", maxRange)
+	}
+	a := make([]any, count)
+	for i := range a {
+		a[i] = start + int64(i)
+	}
+	return a, nil
+}
+
+func flatten(_ *evaluator, lists []any) (any, error) {
+	all := []any{}
+	for i := range lists {
+		a, ok := lists[i].([]any)
+		if !ok {
+			return nil, failf("item %d must be an array, it is of type %s", i, typeName(lists[i]))
+		}
+		all = append(all, a...)
+	}
+	return all, nil
+}
+
+func objectItems(_ *evaluator, o *Object) (any, error) {
+	list := []any{}
+	for _, k := range sortedKeys(o) {
+		item := objectOf("key", k, "value", o.values[k])
+		list = append(list, item)
+	}
+	return list, nil
+}
+
+func objectKeys(_ *evaluator, o *Object) (any, error) {
+	list := []any{}
+	for _, k := range sortedKeys(o) {
+		list = append(list, k)
+	}
+	return list, nil
+}
+
+func shallowMerge(_ *evaluator, list []any) (any, error) {
+	merged := NewObject()
+	for i := range list {
+		o, err := arg[*Object](list, i)
+		if err != nil {
+			return nil, err
+		}
+		for _, k := range o.Keys() {
+			merged.Set(k, o.values[k])
+		}
+	}
+	return merged, nil
+}
+
+func tryGet(e *evaluator, args []any) (any, error) {
+	v := args[0]
+	for _, key := range args[1:] {
+		if v == nil {
+			return nil, nil
+		}
+		next, err := e.at(v, key, 0)
+		if err != nil {
+			return nil, e.step(maxNamesShown) // The discarded error was work too.
+		}
+		v = next
+	}
+	return v, nil
 }
 
 // weight is the size of an argument, or of a part of one, which the call has
@@ -194,6 +174,10 @@ func sortedKeys(o *Object) []string {
 	return keys
 }
 
+func containsValue(list []any, v any) bool {
+	return slices.ContainsFunc(list, func(item any) bool { return equal(v, item) })
+}
+
 func contains(e *evaluator, args []any) (any, error) {
 	switch v := args[0].(type) {
 	case string:
@@ -203,14 +187,9 @@ func contains(e *evaluator, args []any) (any, error) {
 		}
 		return nil, wrongType(args, 1, "a string")
 	case []any:
-		for _, m := range v {
-			if equal(m, args[1]) {
-				return true, nil
-			}
-		}
-		return false, nil
+		return containsValue(v, args[1]), nil
 	case *Object:
-		k, err := argString(args, 1)
+		k, err := arg[string](args, 1)
 		if err != nil {
 			return nil, err
 		}
@@ -220,7 +199,7 @@ func contains(e *evaluator, args []any) (any, error) {
 	return nil, wrongType(args, 0, "a string, an array or an object")
 }
 
-func end(pick func(n int) int) func(*evaluator, []any) (any, error) {
+func end(pick func(n int) int) evalFunc {
 	return func(_ *evaluator, args []any) (any, error) {
 		switch v := args[0].(type) {
 		case string:
@@ -239,9 +218,9 @@ func end(pick func(n int) int) func(*evaluator, []any) (any, error) {
 	}
 }
 
-func slice(bounds func(n, k int) (int, int)) func(*evaluator, []any) (any, error) {
+func slice(bounds func(n, k int) (int, int)) evalFunc {
 	return func(_ *evaluator, args []any) (any, error) {
-		k, err := argInt(args, 1)
+		k, err := arg[int64](args, 1)
 		if err != nil {
 			return nil, err
 		}
@@ -260,11 +239,11 @@ func slice(bounds func(n, k int) (int, int)) func(*evaluator, []any) (any, error
 }
 
 // search finds text in text without case, or an equal item in an array.
-func search(fromStart bool) func(*evaluator, []any) (any, error) {
+func search(fromStart bool) evalFunc {
 	return func(e *evaluator, args []any) (any, error) {
 		switch v := args[0].(type) {
 		case string:
-			s, err := argString(args, 1)
+			s, err := arg[string](args, 1)
 			if err != nil {
 				return nil, err
 			}
@@ -294,31 +273,24 @@ func search(fromStart bool) func(*evaluator, []any) (any, error) {
 }
 
 // fromEnd counts from the end: 1 is the last item.
-func fromEnd(args []any) (any, bool, error) {
-	a, err := argArray(args, 0)
-	if err != nil {
-		return nil, false, err
-	}
-	i, err := argInt(args, 1)
-	if err != nil || i < 1 || i > int64(len(a)) {
-		return nil, false, err
-	}
-	return a[int64(len(a))-i], true, nil
+func fromEnd(outOfRange error) evalFunc {
+	return twoArgs(func(a []any, i int64) (any, error) {
+		if i < 1 || i > int64(len(a)) {
+			return nil, outOfRange
+		}
+		return a[int64(len(a))-i], nil
+	})
 }
 
 func distinct(e *evaluator, a []any) ([]any, error) {
 	out := []any{}
-next:
 	for _, v := range a {
 		if err := e.step(1 + len(out)*(1+weight(v)/bytesPerStep)); err != nil {
 			return nil, err
 		}
-		for _, w := range out {
-			if equal(v, w) {
-				continue next
-			}
+		if !containsValue(out, v) {
+			out = append(out, v)
 		}
-		out = append(out, v)
 	}
 	return out, nil
 }
@@ -328,7 +300,7 @@ func union(e *evaluator, args []any) (any, error) {
 	if _, ok := args[0].(*Object); ok {
 		merged := NewObject()
 		for i := range args {
-			o, err := argObject(args, i)
+			o, err := arg[*Object](args, i)
 			if err != nil {
 				return nil, err
 			}
@@ -338,15 +310,11 @@ func union(e *evaluator, args []any) (any, error) {
 		}
 		return merged, nil
 	}
-	var all []any
-	for i := range args {
-		a, err := argArray(args, i)
-		if err != nil {
-			return nil, err
-		}
-		all = append(all, a...)
+	lists, err := allArgs[[]any](args)
+	if err != nil {
+		return nil, err
 	}
-	return distinct(e, all)
+	return distinct(e, slices.Concat(lists...))
 }
 
 // merge merges two objects at every depth and charges for the inner objects that
@@ -382,7 +350,7 @@ func intersection(e *evaluator, args []any) (any, error) {
 	if o, ok := args[0].(*Object); ok {
 		out := o
 		for i := 1; i < len(args); i++ {
-			other, err := argObject(args, i)
+			other, err := arg[*Object](args, i)
 			if err != nil {
 				return nil, err
 			}
@@ -396,12 +364,12 @@ func intersection(e *evaluator, args []any) (any, error) {
 		}
 		return out, nil
 	}
-	out, err := argArray(args, 0)
+	out, err := arg[[]any](args, 0)
 	if err != nil {
 		return nil, err
 	}
 	for i := 1; i < len(args); i++ {
-		other, err := argArray(args, i)
+		other, err := arg[[]any](args, i)
 		if err != nil {
 			return nil, err
 		}
@@ -410,11 +378,8 @@ func intersection(e *evaluator, args []any) (any, error) {
 			if err := e.step(1 + len(other)*(1+weight(v)/bytesPerStep)); err != nil {
 				return nil, err
 			}
-			for _, w := range other {
-				if equal(v, w) {
-					both = append(both, v)
-					break
-				}
+			if containsValue(other, v) {
+				both = append(both, v)
 			}
 		}
 		out = both

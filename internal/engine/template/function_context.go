@@ -1,6 +1,7 @@
 package template
 
 import (
+	"cmp"
 	"strings"
 	"time"
 )
@@ -9,40 +10,15 @@ import (
 // deployment stands.
 func contextFunctions() []function {
 	return []function{
-		{name: "parameters", min: 1, max: 1, lazy: func(e *evaluator, c *call) (any, error) {
-			name, err := e.nameArgument(c)
-			if err != nil {
-				return nil, err
-			}
-			if e.in == inFunction {
-				v, ok := e.args.Get(name)
-				if !ok {
-					return nil, failf("the function has no parameter %q%s", name, e.suggest(name, e.args.Keys()))
-				}
-				return v, nil
-			}
-			return e.parameter(name)
-		}},
-		{name: "variables", min: 1, max: 1, lazy: func(e *evaluator, c *call) (any, error) {
-			name, err := e.nameArgument(c)
-			if err != nil {
-				return nil, err
-			}
+		{name: "parameters", min: 1, max: 1, lazy: byName(parameterValue)},
+		{name: "variables", min: 1, max: 1, lazy: byName(func(e *evaluator, name string) (any, error) {
 			if e.in == inDefault {
 				return nil, failf("the default of a parameter may not use variables")
 			}
 			return e.variable(name)
-		}},
+		})},
 		{name: "copyIndex", max: 2, lazy: copyIndex},
-		{name: "newGuid", lazy: func(e *evaluator, _ *call) (any, error) {
-			if e.in != inDefault {
-				return nil, failf("it may be used only in the default of a parameter")
-			}
-			if e.p.options.NewGUID == nil {
-				return nil, failf("no source of new GUIDs is given")
-			}
-			return e.p.options.NewGUID(), nil
-		}},
+		{name: "newGuid", lazy: newGUID},
 		{name: "utcNow", max: 1, lazy: utcNow},
 		{name: "deployment", lazy: func(e *evaluator, _ *call) (any, error) { return e.deployment() }},
 		{name: "extensions", min: 1, max: 1, lazy: extensionConfig},
@@ -54,51 +30,17 @@ func contextFunctions() []function {
 			config, _ := v.(*Object).Get("config")
 			return config, nil
 		}},
-		{name: "externalInputs", min: 1, max: 1, lazy: func(e *evaluator, c *call) (any, error) {
-			name, err := e.nameArgument(c)
-			if err != nil {
-				return nil, err
-			}
-			v, ok := e.p.options.ExternalInputs[name]
-			if !ok {
-				return nil, failf("no external input %q is given", name)
-			}
-			return Import(v)
-		}},
+		{name: "externalInputs", min: 1, max: 1, lazy: byName(externalInput)},
 		surrounding("resourceGroup"), surrounding("subscription"), surrounding("tenant"), surrounding("managementGroup"),
 		surrounding("environment"), surrounding("deployer"),
 		{name: "resourceId", min: 2, max: -1, eval: resourceID},
-		{name: "subscriptionResourceId", min: 2, max: -1, eval: func(e *evaluator, args []any) (any, error) {
-			sub := e.p.at.subscription()
-			first, err := argString(args, 0)
-			if err != nil {
-				return nil, err
-			}
-			if !strings.Contains(first, "/") {
-				sub, args = first, args[1:]
-			}
-			if sub == "" {
-				return nil, failf("the deployment is in no subscription: pass its id as first argument")
-			}
-			return typeAndNames("/subscriptions/"+sub, args)
-		}},
-		{name: "managementGroupResourceId", min: 2, max: -1, eval: func(e *evaluator, args []any) (any, error) {
-			mg := e.p.at.managementGroup()
-			first, err := argString(args, 0)
-			if err != nil {
-				return nil, err
-			}
-			if !strings.Contains(first, "/") {
-				mg, args = first, args[1:]
-			}
-			if mg == "" {
-				return nil, failf("the deployment is in no management group: pass its name as first argument")
-			}
-			return typeAndNames(managementGroups+mg, args)
-		}},
+		{name: "subscriptionResourceId", min: 2, max: -1, eval: scopedResourceID("/subscriptions/", address.subscription,
+			"the deployment is in no subscription: pass its id as first argument")},
+		{name: "managementGroupResourceId", min: 2, max: -1, eval: scopedResourceID(managementGroups, address.managementGroup,
+			"the deployment is in no management group: pass its name as first argument")},
 		{name: "tenantResourceId", min: 2, max: -1, eval: func(_ *evaluator, args []any) (any, error) { return typeAndNames("", args) }},
 		{name: "extensionResourceId", min: 3, max: -1, eval: func(_ *evaluator, args []any) (any, error) {
-			base, err := argString(args, 0)
+			base, err := arg[string](args, 0)
 			if err != nil {
 				return nil, err
 			}
@@ -107,12 +49,37 @@ func contextFunctions() []function {
 	}
 }
 
-func (e *evaluator) nameArgument(c *call) (string, error) {
-	v, err := e.expr(c.args[0])
-	if err != nil {
-		return "", err
+func parameterValue(e *evaluator, name string) (any, error) {
+	if e.in == inFunction {
+		v, ok := e.args.Get(name)
+		if !ok {
+			return nil, failf("the function has no parameter %q%s", name, e.suggest(name, e.args.Keys()))
+		}
+		return v, nil
 	}
-	name, err := argString([]any{v}, 0)
+	return e.parameter(name)
+}
+
+func newGUID(e *evaluator, _ *call) (any, error) {
+	if e.in != inDefault {
+		return nil, failf("it may be used only in the default of a parameter")
+	}
+	if e.p.options.NewGUID == nil {
+		return nil, failf("no source of new GUIDs is given")
+	}
+	return e.p.options.NewGUID(), nil
+}
+
+func externalInput(e *evaluator, name string) (any, error) {
+	v, ok := e.p.options.ExternalInputs[name]
+	if !ok {
+		return nil, failf("no external input %q is given", name)
+	}
+	return Import(v)
+}
+
+func (e *evaluator) nameArgument(c *call) (string, error) {
+	name, err := firstArg[string](e, c)
 	if err != nil {
 		return "", err
 	}
@@ -143,16 +110,13 @@ func (e *evaluator) deployment() (any, error) {
 	}
 	props.Set("template", meta)
 	if p.options.URI != "" {
-		link := NewObject()
-		link.Set("uri", p.options.URI)
-		link.Set("contentVersion", p.t.version)
+		link := objectOf("uri", p.options.URI, "contentVersion", p.t.version)
 		props.Set("templateLink", link)
 	}
 	params := NewObject()
 	for _, q := range p.t.parameters {
 		if cell := p.params[q]; cell != nil && cell.state == cellDone && !p.isSecure(q) {
-			v := NewObject()
-			v.Set("value", cell.value)
+			v := objectOf("value", cell.value)
 			if cell.secret {
 				v.markSecret("value")
 			}
@@ -170,12 +134,7 @@ func (e *evaluator) deployment() (any, error) {
 	return o, p.budget.allocate(bytes)
 }
 
-func (p *Plan) location() string {
-	if p.options.Location == "" {
-		return "global"
-	}
-	return p.options.Location
-}
+func (p *Plan) location() string { return cmp.Or(p.options.Location, "global") }
 
 // surrounding is a function without arguments that says where the deployment
 // stands: what the options say, over what follows from the scope.
@@ -196,28 +155,13 @@ func surrounding(name string) function {
 			return e.merge(o, v.(*Object))
 		}
 		if o == nil {
-			return nil, failf("the deployment has no %s", map[string]string{"resourceGroup": "resource group", "managementGroup": "management group"}[name]+
-				map[bool]string{true: name, false: ""}[name != "resourceGroup" && name != "managementGroup"])
+			return nil, failf("the deployment has no %s", strings.Replace(name, "Group", " group", 1))
 		}
 		return o, nil
 	}}
 }
 
 func (p *Plan) surroundings(name string) *Object {
-	o := NewObject()
-	set := func(pairs ...any) *Object {
-		for i := 0; i < len(pairs); i += 2 {
-			o.Set(pairs[i].(string), pairs[i+1])
-		}
-		return o
-	}
-	object := func(pairs ...any) *Object {
-		o := NewObject()
-		for i := 0; i < len(pairs); i += 2 {
-			o.Set(pairs[i].(string), pairs[i+1])
-		}
-		return o
-	}
 	switch name {
 	case "resourceGroup":
 		group := p.at.group()
@@ -228,32 +172,32 @@ func (p *Plan) surroundings(name string) *Object {
 		if p.at.subscription() == "" {
 			typ = "System.Resources/resourceGroups"
 		}
-		return set("id", string(p.at), "name", group, "type", typ, "location", p.location(), "tags", NewObject(),
-			"properties", object("provisioningState", "Succeeded"))
+		return objectOf("id", string(p.at), "name", group, "type", typ, "location", p.location(), "tags", NewObject(),
+			"properties", objectOf("provisioningState", "Succeeded"))
 	case "subscription":
 		sub := p.at.subscription()
 		if sub == "" {
 			return nil
 		}
-		return set("id", "/subscriptions/"+sub, "subscriptionId", sub, "tenantId", "", "displayName", sub)
+		return objectOf("id", "/subscriptions/"+sub, "subscriptionId", sub, "tenantId", "", "displayName", sub)
 	case "managementGroup":
 		mg := p.at.managementGroup()
 		if mg == "" {
 			return nil
 		}
-		return set("id", managementGroups+mg, "name", mg, "type", "Microsoft.Management/managementGroups",
-			"properties", object("displayName", mg))
+		return objectOf("id", managementGroups+mg, "name", mg, "type", "Microsoft.Management/managementGroups",
+			"properties", objectOf("displayName", mg))
 	case "tenant":
-		return set("tenantId", "", "displayName", "", "countryCode", "")
+		return objectOf("tenantId", "", "displayName", "", "countryCode", "")
 	case "environment":
-		return set("name", "AzureCloud",
+		return objectOf("name", "AzureCloud",
 			"gallery", "https://gallery.azure.com/", "graph", "https://graph.windows.net/", "portal", "https://portal.azure.com",
 			"graphAudience", "https://graph.windows.net/", "activeDirectoryDataLake", "https://datalake.azure.net/", "batch", "https://batch.core.windows.net/",
 			"media", "https://rest.media.azure.net", "sqlManagement", "https://management.core.windows.net:8443/", "vmImageAliasDoc", "https://raw.githubusercontent.com/Azure/azure-rest-api-specs/master/arm-compute/quickstart-templates/aliases.json",
 			"resourceManager", "https://management.azure.com/",
-			"authentication", object("loginEndpoint", "https://login.microsoftonline.com/",
+			"authentication", objectOf("loginEndpoint", "https://login.microsoftonline.com/",
 				"audiences", []any{"https://management.core.windows.net/", "https://management.azure.com/"}, "tenant", "common", "identityProvider", "AAD"),
-			"suffixes", object("acrLoginServer", ".azurecr.io", "azureDatalakeAnalyticsCatalogAndJob", "azuredatalakeanalytics.net",
+			"suffixes", objectOf("acrLoginServer", ".azurecr.io", "azureDatalakeAnalyticsCatalogAndJob", "azuredatalakeanalytics.net",
 				"azureDatalakeStoreFileSystem", "azuredatalakestore.net", "azureFrontDoorEndpointSuffix", "azurefd.net", "keyvaultDns", ".vault.azure.net",
 				"sqlServerHostname", ".database.windows.net", "storage", "core.windows.net"))
 	}
@@ -268,10 +212,7 @@ func extensionConfig(e *evaluator, c *call) (any, error) {
 	}
 	x := e.p.extensions[strings.ToLower(alias)]
 	if x == nil {
-		var names []string
-		for _, d := range e.p.t.imports {
-			names = append(names, d.alias)
-		}
+		names := e.p.t.importAliases()
 		return nil, failf("no extension has the alias %q (%s)", alias, listOr(names, "the template has none"))
 	}
 	values := x.Config
@@ -290,19 +231,13 @@ func extensionConfig(e *evaluator, c *call) (any, error) {
 		if err != nil {
 			return nil, err
 		}
-		entry := NewObject()
-		entry.Set("value", v)
+		entry := objectOf("value", v)
 		if x.isSecure(k) || strings.EqualFold(k, "kubeConfig") || x.d.declared && e.p.t.secureType(x.d.config.get(k)) {
 			entry.markSecret("value")
 		}
 		config.Set(k, entry)
 	}
-	o := NewObject()
-	o.Set("alias", x.Alias)
-	o.Set("name", x.Provider)
-	o.Set("version", x.Version)
-	o.Set("config", config)
-	return o, nil
+	return objectOf("alias", x.Alias, "name", x.Provider, "version", x.Version, "config", config), nil
 }
 
 // copyIndex([loop], [offset]): without a name the innermost loop of the
@@ -322,7 +257,7 @@ func copyIndex(e *evaluator, c *call) (any, error) {
 		return nil, failf("it takes the name of a loop and an offset")
 	}
 	if len(args) == 1 {
-		if offset, err = argInt(args, 0); err != nil {
+		if offset, err = arg[int64](args, 0); err != nil {
 			return nil, err
 		}
 	}
@@ -370,7 +305,7 @@ func resourceID(e *evaluator, args []any) (any, error) {
 	at := e.p.at
 	var before []string
 	for len(args) > 0 {
-		s, err := argString(args, 0)
+		s, err := arg[string](args, 0)
 		if err != nil {
 			return nil, err
 		}
@@ -398,8 +333,27 @@ func resourceID(e *evaluator, args []any) (any, error) {
 	return typeAndNames(string(at), args)
 }
 
+// scopedResourceID returns a function that builds an id below prefix and the name of a scope. That name is
+// the optional first argument, and defaults to that of the deployment's scope.
+func scopedResourceID(prefix string, current func(address) string, noScope string) evalFunc {
+	return func(e *evaluator, args []any) (any, error) {
+		first, err := arg[string](args, 0)
+		if err != nil {
+			return nil, err
+		}
+		scope := current(e.p.at)
+		if !strings.Contains(first, "/") {
+			scope, args = first, args[1:]
+		}
+		if scope == "" {
+			return nil, &functionError{msg: noScope}
+		}
+		return typeAndNames(prefix+scope, args)
+	}
+}
+
 func typeAndNames(base string, args []any) (any, error) {
-	typ, err := argString(args, 0)
+	typ, err := arg[string](args, 0)
 	if err != nil {
 		return nil, err
 	}
@@ -410,24 +364,25 @@ func typeAndNames(base string, args []any) (any, error) {
 	if len(types) < 2 {
 		return nil, failf("the type has the form Namespace/type")
 	}
-	// Names may come joined: 'a/b' for two segments.
-	var names []string
-	for i := range args[1:] {
-		name, err := argString(args, i+1)
-		if err != nil {
-			return nil, err
-		}
-		names = append(names, name)
+	texts, err := allArgs[string](args)
+	if err != nil {
+		return nil, err
 	}
+	names := texts[1:] // Names may come joined: 'a/b' for two segments.
 	if len(types)-1 != len(names) {
 		names = strings.Split(strings.Join(names, "/"), "/")
 	}
 	if len(types)-1 != len(names) {
 		return nil, failf("the type has %d segments, here are %d names", len(types)-1, len(names))
 	}
-	parts := []string{base, "providers", types[0]}
-	for i, t := range types[1:] {
-		parts = append(parts, t, names[i])
+	return base + "/providers/" + resourcePath(types, names), nil
+}
+
+// resourcePath interleaves the segments of a type and a name: Namespace/type/name/childType/child.
+func resourcePath(types, names []string) string {
+	segments := []string{types[0]}
+	for i, name := range names {
+		segments = append(segments, types[i+1], name)
 	}
-	return strings.Join(parts, "/"), nil
+	return strings.Join(segments, "/")
 }

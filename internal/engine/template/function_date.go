@@ -1,6 +1,7 @@
 package template
 
 import (
+	"cmp"
 	"fmt"
 	"strconv"
 	"strings"
@@ -9,16 +10,12 @@ import (
 
 func dateFunctions() []function {
 	return []function{
-		{name: "dateTimeFromEpoch", min: 1, max: 1, eval: func(_ *evaluator, args []any) (any, error) {
-			s, err := argInt(args, 0)
-			if err != nil {
-				return nil, err
-			}
+		{name: "dateTimeFromEpoch", min: 1, max: 1, eval: oneArg(func(_ *evaluator, s int64) (any, error) {
 			if s < -62135596800 || s > 253402300799 {
 				return nil, failf("the time is outside of the years 1 to 9999")
 			}
 			return time.Unix(s, 0).UTC().Format("2006-01-02T15:04:05Z"), nil
-		}},
+		})},
 		{name: "dateTimeToEpoch", min: 1, max: 1, eval: func(_ *evaluator, args []any) (any, error) {
 			t, err := argTime(args, 0)
 			return t.Unix(), err
@@ -28,7 +25,7 @@ func dateFunctions() []function {
 			if err != nil {
 				return nil, err
 			}
-			text, err := argString(args, 1)
+			text, err := arg[string](args, 1)
 			if err != nil {
 				return nil, err
 			}
@@ -40,15 +37,11 @@ func dateFunctions() []function {
 			if y := t.Year(); y < 1 || y > 9999 {
 				return nil, failf("the result is outside of the years 1 to 9999")
 			}
-			form := ""
-			if len(args) == 3 {
-				if form, err = argString(args, 2); err != nil {
-					return nil, err
-				}
+			form, err := optionalArg(args, 2, "")
+			if err != nil {
+				return nil, err
 			}
-			if form == "" {
-				form = "yyyy-MM-ddTHH:mm:ssK"
-			}
+			form = cmp.Or(form, "yyyy-MM-ddTHH:mm:ssK")
 			return formatTime(t, form)
 		}},
 	}
@@ -57,7 +50,7 @@ func dateFunctions() []function {
 // argTime reads a date and time: ISO 8601, extended or basic, or one of the
 // common spellings; without a zone it is UTC.
 func argTime(args []any, i int) (time.Time, error) {
-	s, err := argString(args, i)
+	s, err := arg[string](args, i)
 	if err != nil {
 		return time.Time{}, err
 	}

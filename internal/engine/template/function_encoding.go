@@ -1,25 +1,20 @@
 package template
 
 import (
-	"crypto/sha1"
+	"cmp"
 	"encoding/base64"
 	"encoding/binary"
-	"encoding/hex"
 	"math/bits"
 	"net/url"
 	"strconv"
 	"strings"
+
+	"github.com/google/uuid"
 )
 
 func encodingFunctions() []function {
 	return []function{
-		{name: "base64", min: 1, max: 1, eval: func(e *evaluator, args []any) (any, error) {
-			s, err := argString(args, 0)
-			if err != nil {
-				return nil, err
-			}
-			return base64.StdEncoding.EncodeToString([]byte(s)), nil
-		}},
+		{name: "base64", min: 1, max: 1, eval: onString(func(s string) string { return base64.StdEncoding.EncodeToString([]byte(s)) })},
 		{name: "base64ToString", min: 1, max: 1, eval: func(_ *evaluator, args []any) (any, error) { return unbase64(args) }},
 		{name: "base64ToJson", min: 1, max: 1, eval: func(e *evaluator, args []any) (any, error) {
 			s, err := unbase64(args)
@@ -28,84 +23,58 @@ func encodingFunctions() []function {
 			}
 			return fromJSON(e, s)
 		}},
-		{name: "json", min: 1, max: 1, eval: func(e *evaluator, args []any) (any, error) {
-			s, err := argString(args, 0)
-			if err != nil {
-				return nil, err
-			}
-			return fromJSON(e, s)
-		}},
-		{name: "uniqueString", min: 1, max: -1, eval: func(_ *evaluator, args []any) (any, error) {
-			s, err := hashed(args)
-			return uniqueString(s), err
-		}},
-		{name: "guid", min: 1, max: -1, eval: func(_ *evaluator, args []any) (any, error) {
-			s, err := hashed(args)
-			return nameGUID(s), err
-		}},
+		{name: "json", min: 1, max: 1, eval: oneArg(fromJSON)},
+		{name: "uniqueString", min: 1, max: -1, eval: hashing(uniqueString)},
+		{name: "guid", min: 1, max: -1, eval: hashing(nameGUID)},
 		{name: "uriComponent", min: 1, max: 1, eval: onString(escapeURI)},
-		{name: "uriComponentToString", min: 1, max: 1, eval: func(_ *evaluator, args []any) (any, error) {
-			s, err := argString(args, 0)
-			if err != nil {
-				return nil, err
-			}
+		{name: "uriComponentToString", min: 1, max: 1, eval: oneArg(func(_ *evaluator, s string) (any, error) {
 			v, err := url.PathUnescape(s)
 			if err != nil {
 				return nil, failf("the text is not percent-encoded")
 			}
 			return v, nil
-		}},
-		{name: "uri", min: 2, max: 2, eval: func(_ *evaluator, args []any) (any, error) {
-			base, err := argString(args, 0)
-			if err != nil {
-				return nil, err
-			}
-			relative, err := argString(args, 1)
-			if err != nil {
-				return nil, err
-			}
-			b, err := url.Parse(base)
-			if err != nil || !b.IsAbs() {
-				return nil, failf("argument 1 is not an absolute URI")
-			}
-			r, err := url.Parse(relative)
-			if err != nil {
-				return nil, failf("argument 2 is not a URI")
-			}
-			if b.Path == "" {
-				b.Path = "/"
-			}
-			return b.ResolveReference(r).String(), nil
-		}},
-		{name: "parseUri", min: 1, max: 1, eval: parseURI},
-		{name: "buildUri", min: 1, max: 1, eval: buildURI},
+		})},
+		{name: "uri", min: 2, max: 2, eval: twoArgs(resolveURI)},
+		{name: "parseUri", min: 1, max: 1, eval: oneArg(parseURI)},
+		{name: "buildUri", min: 1, max: 1, eval: oneArg(buildURI)},
 		{name: "dataUri", min: 1, max: 1, eval: func(e *evaluator, args []any) (any, error) {
 			s := toText(args[0])
 			return "data:text/plain;charset=utf-8;base64," + base64.StdEncoding.EncodeToString([]byte(s)), nil
 		}},
-		{name: "dataUriToString", min: 1, max: 1, eval: func(_ *evaluator, args []any) (any, error) {
-			s, err := argString(args, 0)
-			if err != nil {
-				return nil, err
-			}
-			head, data, ok := strings.Cut(s, ",")
-			if !ok || !foldPrefix(head, "data:") {
-				return nil, failf("the text is not a data URI")
-			}
-			if foldSuffix(head, ";base64") {
-				return unbase64([]any{data})
-			}
-			v, err := url.PathUnescape(data)
-			if err != nil {
-				return nil, failf("the text is not a data URI")
-			}
-			return v, nil
-		}},
+		{name: "dataUriToString", min: 1, max: 1, eval: oneArg(decodeDataURI)},
 	}
 }
 
+func resolveURI(base, relative string) (any, error) {
+	b, err := url.Parse(base)
+	if err != nil || !b.IsAbs() {
+		return nil, failf("argument 1 is not an absolute URI")
+	}
+	r, err := url.Parse(relative)
+	if err != nil {
+		return nil, failf("argument 2 is not a URI")
+	}
+	b.Path = cmp.Or(b.Path, "/")
+	return b.ResolveReference(r).String(), nil
+}
+
+func decodeDataURI(_ *evaluator, s string) (any, error) {
+	head, data, ok := strings.Cut(s, ",")
+	if !ok || !foldPrefix(head, "data:") {
+		return nil, failf("the text is not a data URI")
+	}
+	if foldSuffix(head, ";base64") {
+		return unbase64([]any{data})
+	}
+	v, err := url.PathUnescape(data)
+	if err != nil {
+		return nil, failf("the text is not a data URI")
+	}
+	return v, nil
+}
+
 func unbase64(args []any) (string, error) {
-	s, err := argString(args, 0)
+	s, err := arg[string](args, 0)
 	if err != nil {
 		return "", err
 	}
@@ -154,20 +123,16 @@ func unescapeURI(s string) (string, bool) {
 	return v, err == nil
 }
 
+var defaultPorts = map[string]int64{"http": 80, "https": 443, "ftp": 21, "ws": 80, "wss": 443}
+
 // parseURI answers the parts of a URI.
-func parseURI(_ *evaluator, args []any) (any, error) {
-	s, err := argString(args, 0)
-	if err != nil {
-		return nil, err
-	}
+func parseURI(_ *evaluator, s string) (any, error) {
 	u, err := url.Parse(s)
 	if err != nil || !u.IsAbs() || u.Host == "" {
 		return nil, failf("the text is not an absolute URI")
 	}
-	o := NewObject()
-	o.Set("scheme", strings.ToLower(u.Scheme))
-	o.Set("host", strings.ToLower(u.Hostname()))
-	port := map[string]int64{"http": 80, "https": 443, "ftp": 21, "ws": 80, "wss": 443}[strings.ToLower(u.Scheme)]
+	o := objectOf("scheme", strings.ToLower(u.Scheme), "host", strings.ToLower(u.Hostname()))
+	port := defaultPorts[strings.ToLower(u.Scheme)]
 	if u.Port() != "" {
 		if port, err = strconv.ParseInt(u.Port(), 10, 64); err != nil || port > 65535 {
 			return nil, failf("the port of the URI is not a number up to 65535")
@@ -176,11 +141,7 @@ func parseURI(_ *evaluator, args []any) (any, error) {
 	if port != 0 {
 		o.Set("port", port)
 	}
-	path := u.EscapedPath()
-	if path == "" {
-		path = "/"
-	}
-	o.Set("path", path)
+	o.Set("path", cmp.Or(u.EscapedPath(), "/"))
 	query := ""
 	if u.RawQuery != "" {
 		query = "?" + u.RawQuery
@@ -191,11 +152,7 @@ func parseURI(_ *evaluator, args []any) (any, error) {
 
 // buildURI joins what parseURI answers; a port that the scheme implies is left
 // out.
-func buildURI(_ *evaluator, args []any) (any, error) {
-	o, err := argObject(args, 0)
-	if err != nil {
-		return nil, err
-	}
+func buildURI(_ *evaluator, o *Object) (any, error) {
 	text := map[string]string{}
 	for _, k := range []string{"scheme", "host", "path", "query"} {
 		v, ok := o.Get(k)
@@ -220,15 +177,12 @@ func buildURI(_ *evaluator, args []any) (any, error) {
 		if !ok || port < -1 || port > 65535 {
 			return nil, failf("the port must be an int up to 65535")
 		}
-		implied := map[string]int64{"http": 80, "https": 443, "ftp": 21, "ws": 80, "wss": 443}[strings.ToLower(text["scheme"])]
+		implied := defaultPorts[strings.ToLower(text["scheme"])]
 		if port > 0 && port != implied {
 			host += ":" + strconv.FormatInt(port, 10)
 		}
 	}
-	path := text["path"]
-	if !strings.HasPrefix(path, "/") {
-		path = "/" + path
-	}
+	path := "/" + strings.TrimPrefix(text["path"], "/")
 	query := text["query"]
 	if query != "" && !strings.HasPrefix(query, "?") {
 		query = "?" + query
@@ -236,32 +190,18 @@ func buildURI(_ *evaluator, args []any) (any, error) {
 	return strings.ToLower(text["scheme"]) + "://" + host + path + query, nil
 }
 
-// hashed is the text that uniqueString and guid hash: the arguments joined.
-func hashed(args []any) (string, error) {
-	parts := make([]string, len(args))
-	for i := range args {
-		s, err := argString(args, i)
-		if err != nil {
-			return "", err
-		}
-		parts[i] = s
+// hashing returns a function that hashes its arguments, joined by hyphens.
+func hashing(hash func(string) string) evalFunc {
+	return func(_ *evaluator, args []any) (any, error) {
+		parts, err := allArgs[string](args)
+		return hash(strings.Join(parts, "-")), err
 	}
-	return strings.Join(parts, "-"), nil
 }
 
 // guidNamespace is the namespace of the language's guid(), a UUID of version 5.
-var guidNamespace = [16]byte{0x11, 0xfb, 0x06, 0xfb, 0x71, 0x2d, 0x4d, 0xdd, 0x98, 0xc7, 0xe7, 0x1b, 0xbd, 0x58, 0x88, 0x30}
+var guidNamespace = uuid.MustParse("11fb06fb-712d-4ddd-98c7-e71bbd588830")
 
-func nameGUID(s string) string {
-	h := sha1.New()
-	h.Write(guidNamespace[:])
-	h.Write([]byte(s))
-	u := h.Sum(nil)[:16]
-	u[6] = u[6]&0x0f | 0x50
-	u[8] = u[8]&0x3f | 0x80
-	x := hex.EncodeToString(u)
-	return x[:8] + "-" + x[8:12] + "-" + x[12:16] + "-" + x[16:20] + "-" + x[20:]
-}
+func nameGUID(s string) string { return uuid.NewSHA1(guidNamespace, []byte(s)).String() }
 
 // uniqueString writes a 64-bit hash as thirteen characters of five bits.
 func uniqueString(s string) string {

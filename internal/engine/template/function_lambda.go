@@ -12,18 +12,7 @@ func lambdaFunctions() []function {
 		{name: "lambda", min: 1, max: -1, lazy: func(*evaluator, *call) (any, error) {
 			return nil, failf("a lambda stands only as an argument of map, filter, reduce, sort, toObject, groupBy or mapValues")
 		}},
-		{name: "lambdaVariables", min: 1, max: 1, lazy: func(e *evaluator, c *call) (any, error) {
-			name, err := e.nameArgument(c)
-			if err != nil {
-				return nil, err
-			}
-			for i := len(e.lambdas) - 1; i >= 0; i-- {
-				if strings.EqualFold(e.lambdas[i].name, name) {
-					return e.lambdas[i].value, nil
-				}
-			}
-			return nil, failf("no lambda around it has the variable %q", name)
-		}},
+		{name: "lambdaVariables", min: 1, max: 1, lazy: byName(lambdaVariable)},
 		{name: "map", min: 2, max: 2, lazy: overArray(1, 2, func(a []any, f lambdaCall) (any, error) {
 			out := make([]any, 0, len(a))
 			err := f.each(a, func(_, r any) error {
@@ -58,63 +47,72 @@ func lambdaFunctions() []function {
 			})
 			return out, fault
 		})},
-		{name: "mapValues", min: 2, max: 2, lazy: func(e *evaluator, c *call) (any, error) {
-			v, err := e.expr(c.args[0])
-			if err != nil {
-				return nil, err
-			}
-			o, err := argObject([]any{v}, 0)
-			if err != nil {
-				return nil, err
-			}
-			f, err := e.lambda(c, 1, 1, 1)
-			if err != nil {
-				return nil, err
-			}
-			if err := e.charge(memberBytes * o.Len()); err != nil {
-				return nil, err
-			}
-			e.p.noteSecret(o.secret != nil)
-			out := NewObject()
-			for _, k := range o.Keys() {
-				r, err := f(o.values[k])
-				if err != nil {
-					return nil, err
-				}
-				out.Set(k, r)
-			}
-			return out, nil
-		}},
-		{name: "reduce", min: 3, max: 3, lazy: func(e *evaluator, c *call) (any, error) {
-			a, err := e.array(c)
-			if err != nil {
-				return nil, err
-			}
-			sum, err := e.expr(c.args[1])
-			if err != nil {
-				return nil, err
-			}
-			f, err := e.lambda(c, 2, 2, 3)
-			if err != nil {
-				return nil, err
-			}
-			start := e.p.charged
-			for i, v := range a {
-				if i%64 == 63 {
-					sum = e.compact(start, sum) // Earlier sums are no longer needed.
-				}
-				if sum, err = f(sum, v, int64(i)); err != nil {
-					return nil, err
-				}
-			}
-			return sum, nil
-		}},
+		{name: "mapValues", min: 2, max: 2, lazy: mapValues},
+		{name: "reduce", min: 3, max: 3, lazy: reduce},
 		{name: "toObject", min: 2, max: 3, lazy: keyed(func(o *Object, k string, v any) { o.Set(k, v) })},
 		{name: "groupBy", min: 2, max: 3, lazy: keyed(func(o *Object, k string, v any) {
 			list, _ := o.values[k].([]any)
 			o.Set(k, append(list, v))
 		})},
 	}
+}
+
+func lambdaVariable(e *evaluator, name string) (any, error) {
+	for i := len(e.lambdas) - 1; i >= 0; i-- {
+		if strings.EqualFold(e.lambdas[i].name, name) {
+			return e.lambdas[i].value, nil
+		}
+	}
+	return nil, failf("no lambda around it has the variable %q", name)
+}
+
+func mapValues(e *evaluator, c *call) (any, error) {
+	o, err := firstArg[*Object](e, c)
+	if err != nil {
+		return nil, err
+	}
+	f, err := e.lambda(c, 1, 1, 1)
+	if err != nil {
+		return nil, err
+	}
+	if err := e.charge(memberBytes * o.Len()); err != nil {
+		return nil, err
+	}
+	e.p.noteSecret(o.secret != nil)
+	out := NewObject()
+	for _, k := range o.Keys() {
+		r, err := f(o.values[k])
+		if err != nil {
+			return nil, err
+		}
+		out.Set(k, r)
+	}
+	return out, nil
+}
+
+func reduce(e *evaluator, c *call) (any, error) {
+	a, err := firstArg[[]any](e, c)
+	if err != nil {
+		return nil, err
+	}
+	sum, err := e.expr(c.args[1])
+	if err != nil {
+		return nil, err
+	}
+	f, err := e.lambda(c, 2, 2, 3)
+	if err != nil {
+		return nil, err
+	}
+	start := e.p.charged
+	for i, v := range a {
+		if i%64 == 63 {
+			sum = e.compact(start, sum) // Earlier sums are no longer needed.
+		}
+		if sum, err = f(sum, v, int64(i)); err != nil {
+			return nil, err
+		}
+	}
+	return sum, nil
 }
 
 // lambdaCall calls a lambda with its variables; those that it does not name
@@ -145,15 +143,6 @@ func boolAnswer(r any) (bool, error) {
 	return b, nil
 }
 
-// array evaluates the first argument of c, which must be an array.
-func (e *evaluator) array(c *call) ([]any, error) {
-	v, err := e.expr(c.args[0])
-	if err != nil {
-		return nil, err
-	}
-	return argArray([]any{v}, 0)
-}
-
 // lambda reads argument i of c as a lambda of least to most variables.
 func (e *evaluator) lambda(c *call, i, least, most int) (lambdaCall, error) {
 	l, ok := c.args[i].(*call)
@@ -182,9 +171,9 @@ func (e *evaluator) lambda(c *call, i, least, most int) (lambdaCall, error) {
 	}, nil
 }
 
-func overArray(least, most int, op func([]any, lambdaCall) (any, error)) func(*evaluator, *call) (any, error) {
+func overArray(least, most int, op func([]any, lambdaCall) (any, error)) lazyFunc {
 	return func(e *evaluator, c *call) (any, error) {
-		a, err := e.array(c)
+		a, err := firstArg[[]any](e, c)
 		if err != nil {
 			return nil, err
 		}
@@ -202,9 +191,9 @@ func overArray(least, most int, op func([]any, lambdaCall) (any, error)) func(*e
 
 // keyed is toObject and groupBy: a lambda for the key, an optional one for the
 // value.
-func keyed(put func(o *Object, k string, v any)) func(*evaluator, *call) (any, error) {
+func keyed(put func(o *Object, k string, v any)) lazyFunc {
 	return func(e *evaluator, c *call) (any, error) {
-		a, err := e.array(c)
+		a, err := firstArg[[]any](e, c)
 		if err != nil {
 			return nil, err
 		}

@@ -1,7 +1,9 @@
 package template
 
 import (
+	"cmp"
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -16,11 +18,7 @@ func logicFunctions() []function {
 		{name: "false", eval: func(*evaluator, []any) (any, error) { return false, nil }},
 		{name: "null", eval: func(*evaluator, []any) (any, error) { return nil, nil }},
 		{name: "if", min: 3, max: 3, lazy: func(e *evaluator, c *call) (any, error) {
-			v, err := e.expr(c.args[0])
-			if err != nil {
-				return nil, err
-			}
-			b, err := argBool([]any{v}, 0)
+			b, err := firstArg[bool](e, c)
 			if err != nil {
 				return nil, err
 			}
@@ -32,26 +30,10 @@ func logicFunctions() []function {
 		{name: "and", min: 2, max: -1, lazy: shortCircuit(false)},
 		{name: "or", min: 2, max: -1, lazy: shortCircuit(true)},
 		{name: "not", min: 1, max: 1, eval: func(_ *evaluator, args []any) (any, error) {
-			b, err := argBool(args, 0)
+			b, err := arg[bool](args, 0)
 			return !b, err
 		}},
-		{name: "bool", min: 1, max: 1, eval: func(_ *evaluator, args []any) (any, error) {
-			switch v := args[0].(type) {
-			case bool:
-				return v, nil
-			case int64:
-				return v != 0, nil
-			case string:
-				switch strings.ToLower(v) {
-				case "true", "1":
-					return true, nil
-				case "false", "0":
-					return false, nil
-				}
-				return nil, failf("the text is neither true nor false")
-			}
-			return nil, wrongType(args, 0, "a string or an int")
-		}},
+		{name: "bool", min: 1, max: 1, eval: toBool},
 		{name: "coalesce", min: 1, max: -1, lazy: func(e *evaluator, c *call) (any, error) {
 			for _, a := range c.args {
 				v, err := e.expr(a)
@@ -71,7 +53,25 @@ func logicFunctions() []function {
 	}
 }
 
-func shortCircuit(stop bool) func(*evaluator, *call) (any, error) {
+func toBool(_ *evaluator, args []any) (any, error) {
+	switch v := args[0].(type) {
+	case bool:
+		return v, nil
+	case int64:
+		return v != 0, nil
+	case string:
+		switch strings.ToLower(v) {
+		case "true", "1":
+			return true, nil
+		case "false", "0":
+			return false, nil
+		}
+		return nil, failf("the text is neither true nor false")
+	}
+	return nil, wrongType(args, 0, "a string or an int")
+}
+
+func shortCircuit(stop bool) lazyFunc {
 	return func(e *evaluator, c *call) (any, error) {
 		for i, a := range c.args {
 			v, err := e.expr(a)
@@ -90,7 +90,7 @@ func shortCircuit(stop bool) func(*evaluator, *call) (any, error) {
 	}
 }
 
-func ordering(want func(int) bool) func(*evaluator, []any) (any, error) {
+func ordering(want func(int) bool) evalFunc {
 	return func(_ *evaluator, args []any) (any, error) {
 		c, err := compare(args)
 		return want(c), err
@@ -104,7 +104,7 @@ var collators = sync.Pool{New: func() any { return collate.New(language.Und) }}
 // alphabetically, with lower case first where only the case differs.
 func compare(args []any) (int, error) {
 	if a, ok := args[0].(string); ok {
-		b, err := argString(args, 1)
+		b, err := arg[string](args, 1)
 		c := collators.Get().(*collate.Collator)
 		defer collators.Put(c)
 		return c.CompareString(a, b), err
@@ -119,22 +119,10 @@ func compare(args []any) (int, error) {
 	}
 	if x, ok := args[0].(int64); ok { // exact beyond 2^53
 		if y, ok := args[1].(int64); ok {
-			switch {
-			case x < y:
-				return -1, nil
-			case x > y:
-				return 1, nil
-			}
-			return 0, nil
+			return cmp.Compare(x, y), nil
 		}
 	}
-	switch {
-	case a < b:
-		return -1, nil
-	case a > b:
-		return 1, nil
-	}
-	return 0, nil
+	return cmp.Compare(a, b), nil
 }
 
 func number(v any) (float64, bool) {
@@ -163,8 +151,8 @@ func numberFunctions() []function {
 		})},
 		{name: "div", min: 2, max: 2, eval: division(func(a, b int64) int64 { return a / b })},
 		{name: "mod", min: 2, max: 2, eval: division(func(a, b int64) int64 { return a % b })},
-		{name: "min", min: 1, max: -1, eval: extreme(func(a, b int64) bool { return a < b })},
-		{name: "max", min: 1, max: -1, eval: extreme(func(a, b int64) bool { return a > b })},
+		{name: "min", min: 1, max: -1, eval: extreme(slices.Min)},
+		{name: "max", min: 1, max: -1, eval: extreme(slices.Max)},
 		{name: "int", min: 1, max: 1, eval: func(_ *evaluator, args []any) (any, error) {
 			switch v := args[0].(type) {
 			case int64:
@@ -198,34 +186,18 @@ func numberFunctions() []function {
 	}
 }
 
-func arithmetic(op func(a, b int64) (int64, bool)) func(*evaluator, []any) (any, error) {
-	return func(_ *evaluator, args []any) (any, error) {
-		a, err := argInt(args, 0)
-		if err != nil {
-			return nil, err
-		}
-		b, err := argInt(args, 1)
-		if err != nil {
-			return nil, err
-		}
+func arithmetic(op func(a, b int64) (int64, bool)) evalFunc {
+	return twoArgs(func(a, b int64) (any, error) {
 		v, ok := op(a, b)
 		if !ok {
 			return nil, failf("the result is out of the range of 64 bits")
 		}
 		return v, nil
-	}
+	})
 }
 
-func division(op func(a, b int64) int64) func(*evaluator, []any) (any, error) {
-	return func(_ *evaluator, args []any) (any, error) {
-		a, err := argInt(args, 0)
-		if err != nil {
-			return nil, err
-		}
-		b, err := argInt(args, 1)
-		if err != nil {
-			return nil, err
-		}
+func division(op func(a, b int64) int64) evalFunc {
+	return twoArgs(func(a, b int64) (any, error) {
 		if b == 0 {
 			return nil, failf("division by zero")
 		}
@@ -233,11 +205,11 @@ func division(op func(a, b int64) int64) func(*evaluator, []any) (any, error) {
 			return nil, failf("the result is out of the range of 64 bits")
 		}
 		return op(a, b), nil
-	}
+	})
 }
 
 // extreme is min and max: of one array, or of all arguments.
-func extreme(better func(a, b int64) bool) func(*evaluator, []any) (any, error) {
+func extreme(pick func([]int64) int64) evalFunc {
 	return func(_ *evaluator, args []any) (any, error) {
 		if a, ok := args[0].([]any); ok && len(args) == 1 {
 			args = a
@@ -245,19 +217,10 @@ func extreme(better func(a, b int64) bool) func(*evaluator, []any) (any, error) 
 		if len(args) == 0 {
 			return nil, failf("the array is empty")
 		}
-		best, err := argInt(args, 0)
+		numbers, err := allArgs[int64](args)
 		if err != nil {
 			return nil, err
 		}
-		for i := range args {
-			v, err := argInt(args, i)
-			if err != nil {
-				return nil, err
-			}
-			if better(v, best) {
-				best = v
-			}
-		}
-		return best, nil
+		return pick(numbers), nil
 	}
 }

@@ -1,7 +1,9 @@
 package template
 
 import (
+	"cmp"
 	"errors"
+	"slices"
 	"strings"
 
 	"github.com/radial-project/radial/internal/core"
@@ -10,19 +12,16 @@ import (
 // listFunction stands for every list… function: an action of a resource's
 // provider that answers what GET does not.
 var listFunction = &function{name: "list", min: 1, max: 3, lazy: func(e *evaluator, c *call) (any, error) {
-	if err := e.mayRead(c); err != nil {
-		return nil, err
-	}
 	q := Question{Function: c.name}
-	args, err := e.arguments(c)
+	args, err := e.runtimeArguments(c)
 	if err != nil {
 		return nil, err
 	}
-	if q.Resource, q.ID, err = e.target(c, args); err != nil {
+	if q.Resource, q.ID, err = e.target(args); err != nil {
 		return nil, err
 	}
 	if len(args) > 1 {
-		if q.APIVersion, err = argString(args, 1); err != nil {
+		if q.APIVersion, err = arg[string](args, 1); err != nil {
 			return nil, err
 		}
 	} else if q.Resource == nil {
@@ -37,28 +36,25 @@ var listFunction = &function{name: "list", min: 1, max: 3, lazy: func(e *evaluat
 // invokeResourceMethod(symbol, method, [arguments]) is how Bicep writes a method of
 // an imported resource, such as db.listSecrets().
 func invokeResourceMethod(e *evaluator, c *call) (any, error) {
-	if err := e.mayRead(c); err != nil {
-		return nil, err
-	}
-	args, err := e.arguments(c)
+	args, err := e.runtimeArguments(c)
 	if err != nil {
 		return nil, err
 	}
 	var q Question
-	if q.Function, err = argString(args, 1); err != nil {
+	if q.Function, err = arg[string](args, 1); err != nil {
 		return nil, err
 	}
 	if !foldPrefix(q.Function, "list") {
 		return nil, failf("the method %q is not supported: only methods whose names start with list are", q.Function)
 	}
-	if q.Resource, q.ID, err = e.target(c, args); err != nil {
+	if q.Resource, q.ID, err = e.target(args); err != nil {
 		return nil, err
 	}
 	if q.Resource != nil {
 		q.APIVersion = q.Resource.APIVersion
 	}
 	if len(args) == 3 {
-		passed, err := argArray(args, 2)
+		passed, err := arg[[]any](args, 2)
 		if err != nil {
 			return nil, err
 		}
@@ -111,116 +107,100 @@ func currentState(e *evaluator, c *call) (any, error) {
 
 // runtimeFunctions read the state of resources.
 func runtimeFunctions() []function {
-	fs := []function{
+	return []function{
 		{name: "reference", min: 1, max: 3, lazy: reference},
 		{name: "invokeResourceMethod", min: 2, max: 3, lazy: invokeResourceMethod},
 		{name: "target", max: 1, lazy: currentState},
-		{name: "references", min: 1, max: 2, lazy: func(e *evaluator, c *call) (any, error) {
-			if err := e.mayRead(c); err != nil {
-				return nil, err
-			}
-			args, err := e.arguments(c)
+		{name: "references", min: 1, max: 2, lazy: references},
+		{name: "resourceInfo", min: 1, max: 1, lazy: byName(func(e *evaluator, name string) (any, error) {
+			r, err := e.named(name)
 			if err != nil {
 				return nil, err
 			}
-			name, err := argString(args, 0)
-			if err != nil {
-				return nil, err
-			}
-			if !e.p.loopNames[strings.ToLower(name)] {
-				return nil, failQuoting("no resource loop has that name", "no resource loop has the name %q", name)
-			}
-			full := false
-			if len(args) == 2 {
-				s, err := argString(args, 1)
-				if err != nil {
-					return nil, err
-				}
-				full = strings.EqualFold(s, "full")
-			}
-			if e.rt == nil {
-				return nil, &runtimeError{"references"}
-			}
-			out, bytes := []any{}, 0
-			for _, r := range e.p.loopMembers(name) {
-				if r.Skipped {
-					continue
-				}
-				v, err := e.read(r, r.APIVersion, full)
-				if err != nil {
-					return nil, err
-				}
-				bytes += measure(v, e.p.t.limits.Bytes).bytes
-				if err := e.afford(bytes, 0); err != nil {
-					return nil, err
-				}
-				out = append(out, v)
-			}
-			return out, nil
-		}},
-		{name: "resourceInfo", min: 1, max: 1, lazy: func(e *evaluator, c *call) (any, error) {
-			r, err := e.referred(c)
-			if err != nil {
-				return nil, err
-			}
-			o := NewObject()
-			o.Set("name", r.Name)
-			o.Set("type", r.Type)
-			o.Set("apiVersion", r.APIVersion)
+			o := objectOf("name", r.Name, "type", r.Type, "apiVersion", r.APIVersion)
 			if r.Extension == nil {
 				o.Set("id", r.ResourceID)
 			}
 			return o, nil
-		}},
+		})},
+		{name: "providers", min: 1, max: 2, lazy: askAzure},
+		{name: "pickZones", min: 3, max: 5, lazy: askAzure},
+		{name: "toLogicalZone", min: 3, max: 3, lazy: askAzure},
+		{name: "toLogicalZones", min: 3, max: 3, lazy: askAzure},
+		{name: "toPhysicalZone", min: 3, max: 3, lazy: askAzure},
+		{name: "toPhysicalZones", min: 3, max: 3, lazy: askAzure},
+		{name: "roleDefinitions", min: 1, max: 1, lazy: askAzure},
 	}
-	for _, f := range []struct {
-		name     string
-		min, max int
-	}{
-		{"providers", 1, 2}, {"pickZones", 3, 5}, {"toLogicalZone", 3, 3}, {"toLogicalZones", 3, 3}, {"toPhysicalZone", 3, 3},
-		{"toPhysicalZones", 3, 3}, {"roleDefinitions", 1, 1},
-	} {
-		fs = append(fs, function{name: f.name, min: f.min, max: f.max, lazy: func(e *evaluator, c *call) (any, error) {
-			args, err := e.arguments(c)
-			if err != nil {
-				return nil, err
-			}
-			if e.p.options.Ask == nil {
-				return nil, failf("only Azure knows the answer: pass the value as a parameter")
-			}
-			return e.answered(e.p.options.Ask(Question{Function: f.name, Args: Export(args).([]any)}))
-		}})
-	}
-	return fs
 }
 
-// reference(name or id, [apiVersion], ['Full'])
-func reference(e *evaluator, c *call) (any, error) {
-	if err := e.mayRead(c); err != nil {
+func references(e *evaluator, c *call) (any, error) {
+	args, err := e.runtimeArguments(c)
+	if err != nil {
 		return nil, err
 	}
+	name, err := arg[string](args, 0)
+	if err != nil {
+		return nil, err
+	}
+	if !e.p.loopNames[strings.ToLower(name)] {
+		return nil, failQuoting("no resource loop has that name", "no resource loop has the name %q", name)
+	}
+	mode, err := optionalArg(args, 1, "")
+	if err != nil {
+		return nil, err
+	}
+	if e.rt == nil {
+		return nil, &runtimeError{"references"}
+	}
+	out, bytes := []any{}, 0
+	for _, r := range e.p.loopMembers(name) {
+		if r.Skipped {
+			continue
+		}
+		v, err := e.read(r, r.APIVersion, strings.EqualFold(mode, "full"))
+		if err != nil {
+			return nil, err
+		}
+		bytes += measure(v, e.p.t.limits.Bytes).bytes
+		if err := e.afford(bytes, 0); err != nil {
+			return nil, err
+		}
+		out = append(out, v)
+	}
+	return out, nil
+}
+
+// askAzure evaluates a function that describes Azure, through [Options.Ask].
+func askAzure(e *evaluator, c *call) (any, error) {
 	args, err := e.arguments(c)
 	if err != nil {
 		return nil, err
 	}
-	full, version := false, ""
-	if len(args) > 1 {
-		if version, err = argString(args, 1); err != nil {
-			return nil, err
-		}
-		// reference('symbol', 'full') is the short form of symbolic names.
-		if strings.EqualFold(version, "full") && len(args) == 2 {
-			full, version = true, ""
-		}
+	if e.p.options.Ask == nil {
+		return nil, failf("only Azure knows the answer: pass the value as a parameter")
 	}
-	if len(args) == 3 {
-		s, err := argString(args, 2)
-		if err != nil {
-			return nil, err
-		}
-		full = strings.EqualFold(s, "full")
+	return e.answered(e.p.options.Ask(Question{Function: c.fn.name, Args: Export(args).([]any)}))
+}
+
+// reference(name or id, [apiVersion], ['Full'])
+func reference(e *evaluator, c *call) (any, error) {
+	args, err := e.runtimeArguments(c)
+	if err != nil {
+		return nil, err
 	}
-	r, id, err := e.target(c, args)
+	version, err := optionalArg(args, 1, "")
+	if err != nil {
+		return nil, err
+	}
+	mode, err := optionalArg(args, 2, version) // reference('symbol', 'full') is the short form of symbolic names.
+	if err != nil {
+		return nil, err
+	}
+	full := strings.EqualFold(mode, "full")
+	if full && len(args) == 2 {
+		version = ""
+	}
+	r, id, err := e.target(args)
 	if err != nil {
 		return nil, err
 	}
@@ -234,9 +214,7 @@ func reference(e *evaluator, c *call) (any, error) {
 		return nil, &runtimeError{"reference"}
 	}
 	if r != nil {
-		if version == "" {
-			version = r.APIVersion
-		}
+		version = cmp.Or(version, r.APIVersion)
 		return e.read(r, version, full)
 	}
 	return e.ask(Question{Function: "reference", ID: id, APIVersion: version, Full: full})
@@ -264,7 +242,8 @@ func (e *evaluator) checkOutputName(x *property, err error) error {
 	return exprErrorf(x.off, "the outputs of %s have no property %q", unknown.module.Symbol, x.name)
 }
 
-func (e *evaluator) mayRead(c *call) error {
+// runtimeArguments evaluates the arguments of a function that reads resources, or refuses the call where that is not allowed.
+func (e *evaluator) runtimeArguments(c *call) ([]any, error) {
 	why := ""
 	switch e.in {
 	case inDefault:
@@ -274,15 +253,15 @@ func (e *evaluator) mayRead(c *call) error {
 	case inFunction:
 		why = "a function may not use " + c.name + ": pass the value as an argument"
 	default:
-		return nil
+		return e.arguments(c)
 	}
-	return &functionError{msg: why}
+	return nil, &functionError{msg: why}
 }
 
 // target finds the resource that the first argument names: one of the plan, or
 // the id of another.
-func (e *evaluator) target(c *call, args []any) (*Resource, string, error) {
-	name, err := argString(args, 0)
+func (e *evaluator) target(args []any) (*Resource, string, error) {
+	name, err := arg[string](args, 0)
 	if err != nil {
 		return nil, "", err
 	}
@@ -296,24 +275,10 @@ func (e *evaluator) target(c *call, args []any) (*Resource, string, error) {
 	return r, r.ResourceID, nil
 }
 
-// referred is target of a resource that must be of the plan.
-func (e *evaluator) referred(c *call) (*Resource, error) {
-	name, err := e.nameArgument(c)
-	if err != nil {
-		return nil, err
-	}
-	return e.named(name)
-}
-
 func (e *evaluator) named(name string) (*Resource, error) {
 	matches := e.p.find(name)
 	if len(matches) > 1 { // two resources of one name, of which one is skipped
-		var made []*Resource
-		for _, r := range matches {
-			if !r.Skipped {
-				made = append(made, r)
-			}
-		}
+		made := slices.DeleteFunc(slices.Clone(matches), func(r *Resource) bool { return r.Skipped })
 		if len(made) == 1 {
 			matches = made
 		}
@@ -358,11 +323,7 @@ func (e *evaluator) readLive(r *Resource, version string, full bool) (any, error
 
 // envelope returns the full form of a resource of which only the properties are known.
 func envelope(r *Resource, properties any) *Object {
-	o := NewObject()
-	o.Set("type", r.Type)
-	o.Set("apiVersion", r.APIVersion)
-	o.Set("properties", properties)
-	return o
+	return objectOf("type", r.Type, "apiVersion", r.APIVersion, "properties", properties)
 }
 
 // ask puts a question to the running deployment.

@@ -1,7 +1,9 @@
 package template
 
 import (
+	"bytes"
 	"encoding/json"
+	"slices"
 	"strconv"
 	"strings"
 	"unicode/utf8"
@@ -10,8 +12,7 @@ import (
 func stringFunctions() []function {
 	return []function{
 		{name: "string", min: 1, max: 1, eval: func(e *evaluator, args []any) (any, error) {
-			s := toText(args[0])
-			return s, nil
+			return toText(args[0]), nil
 		}},
 		{name: "concat", min: 1, max: -1, eval: concat},
 		{name: "format", min: 1, max: -1, eval: format},
@@ -21,44 +22,26 @@ func stringFunctions() []function {
 		{name: "substring", min: 2, max: 3, eval: substring},
 		{name: "replace", min: 3, max: 3, eval: replace},
 		{name: "split", min: 2, max: 2, eval: split},
-		{name: "join", min: 2, max: 2, eval: join},
-		{name: "startsWith", min: 2, max: 2, eval: affix(func(s, a string) bool { return foldPrefix(s, a) })},
-		{name: "endsWith", min: 2, max: 2, eval: affix(func(s, a string) bool { return foldSuffix(s, a) })},
+		{name: "join", min: 2, max: 2, eval: twoArgs(join)},
+		{name: "startsWith", min: 2, max: 2, eval: affix(foldPrefix)},
+		{name: "endsWith", min: 2, max: 2, eval: affix(foldSuffix)},
 		{name: "like", min: 2, max: 2, eval: affix(like)},
 		{name: "padLeft", min: 2, max: 3, eval: padLeft},
-		{name: "fail", min: 1, max: 1, eval: func(_ *evaluator, args []any) (any, error) {
-			s, err := argString(args, 0)
-			if err != nil {
-				return nil, err
-			}
+		{name: "fail", min: 1, max: 1, eval: oneArg(func(_ *evaluator, s string) (any, error) {
 			return nil, failf("%s", s)
-		}},
+		})},
 	}
 }
 
-func onString(op func(string) string) func(*evaluator, []any) (any, error) {
-	return func(e *evaluator, args []any) (any, error) {
-		s, err := argString(args, 0)
-		if err != nil {
-			return nil, err
-		}
-		out := op(s)
-		return out, nil
-	}
+func onString(op func(string) string) evalFunc {
+	return oneArg(func(_ *evaluator, s string) (any, error) { return op(s), nil })
 }
 
 // concat joins texts, or arrays when the first argument is one.
 func concat(e *evaluator, args []any) (any, error) {
 	if _, ok := args[0].([]any); ok {
-		var all []any
-		for i := range args {
-			a, err := argArray(args, i)
-			if err != nil {
-				return nil, err
-			}
-			all = append(all, a...)
-		}
-		return all, nil
+		lists, err := allArgs[[]any](args)
+		return slices.Concat(lists...), err
 	}
 	var b strings.Builder
 	for i, a := range args {
@@ -73,7 +56,7 @@ func concat(e *evaluator, args []any) (any, error) {
 
 // format replaces {n}, {n,width} and {n:form}; {{ and }} stand for braces.
 func format(e *evaluator, args []any) (any, error) {
-	f, err := argString(args, 0)
+	f, err := arg[string](args, 0)
 	if err != nil {
 		return nil, err
 	}
@@ -140,9 +123,9 @@ func formatItem(e *evaluator, b *strings.Builder, item string, args []any) error
 func formatValue(v any, form string) (string, error) {
 	switch v := v.(type) {
 	case *Object, []any:
-		var b strings.Builder
-		writeQuoted(&b, v)
-		return b.String(), nil
+		var b bytes.Buffer
+		err := writeJSON(&b, v, writeQuoted)
+		return b.String(), err
 	case int64, float64, json.Number:
 		if form != "" {
 			return formatNumber(v, form)
@@ -153,56 +136,31 @@ func formatValue(v any, form string) (string, error) {
 
 var quoteEscape = strings.NewReplacer(`\`, `\\`, `'`, `\'`, "\n", `\n`, "\r", `\r`, "\t", `\t`)
 
-// writeQuoted writes arrays and objects as format does: JSON with single quotes.
-func writeQuoted(b *strings.Builder, v any) {
-	switch v := v.(type) {
-	case *Object:
-		b.WriteByte('{')
-		for i, k := range v.keys {
-			if i > 0 {
-				b.WriteByte(',')
-			}
-			writeQuoted(b, k)
-			b.WriteByte(':')
-			writeQuoted(b, v.values[k])
-		}
-		b.WriteByte('}')
-	case []any:
-		b.WriteByte('[')
-		for i, item := range v {
-			if i > 0 {
-				b.WriteByte(',')
-			}
-			writeQuoted(b, item)
-		}
-		b.WriteByte(']')
-	case string:
-		b.WriteString("'" + quoteEscape.Replace(v) + "'")
-	case int64:
-		b.WriteString(toText(v))
-	default:
-		b.WriteString(toJSON(v))
+// writeQuoted writes a scalar as format does inside arrays and objects: as JSON with single quotes.
+func writeQuoted(b *bytes.Buffer, v any) error {
+	if s, ok := v.(string); ok {
+		b.WriteString("'" + quoteEscape.Replace(s) + "'")
+		return nil
 	}
+	return writeScalar(b, v)
 }
 
 func substring(_ *evaluator, args []any) (any, error) {
-	s, err := argString(args, 0)
+	s, err := arg[string](args, 0)
 	if err != nil {
 		return nil, err
 	}
 	r := []rune(s)
-	start, err := argInt(args, 1)
+	start, err := arg[int64](args, 1)
 	if err != nil {
 		return nil, err
 	}
 	if start < 0 || start > int64(len(r)) {
 		return nil, failf("the start %d is outside the text of %d characters", start, len(r))
 	}
-	length := int64(len(r)) - start
-	if len(args) == 3 {
-		if length, err = argInt(args, 2); err != nil {
-			return nil, err
-		}
+	length, err := optionalArg(args, 2, int64(len(r))-start)
+	if err != nil {
+		return nil, err
 	}
 	if length < 0 || length > int64(len(r))-start {
 		return nil, failf("start %d and length %d reach beyond the text of %d characters", start, length, len(r))
@@ -211,12 +169,9 @@ func substring(_ *evaluator, args []any) (any, error) {
 }
 
 func replace(e *evaluator, args []any) (any, error) {
-	var s [3]string
-	for i := range s {
-		var err error
-		if s[i], err = argString(args, i); err != nil {
-			return nil, err
-		}
+	s, err := allArgs[string](args)
+	if err != nil {
+		return nil, err
 	}
 	if s[1] == "" {
 		return nil, failf("the text to replace is empty")
@@ -226,62 +181,40 @@ func replace(e *evaluator, args []any) (any, error) {
 
 // split cuts at a delimiter, or at any of an array of delimiters.
 func split(e *evaluator, args []any) (any, error) {
-	s, err := argString(args, 0)
+	s, err := arg[string](args, 0)
 	if err != nil {
 		return nil, err
 	}
-	var delims []string
+	delims := []string{""}
 	if a, ok := args[1].([]any); ok {
-		for i := range a {
-			d, err := argString(a, i)
-			if err != nil {
-				return nil, err
-			}
-			delims = append(delims, d)
-		}
+		delims, err = allArgs[string](a)
 	} else {
-		d, err := argString(args, 1)
-		if err != nil {
-			return nil, err
-		}
-		delims = []string{d}
+		delims[0], err = arg[string](args, 1)
+	}
+	if err != nil {
+		return nil, err
 	}
 	var parts []any
-	for start, i := 0, 0; ; {
-		cut := ""
-		if i < len(s) {
-			for _, d := range delims {
-				if d != "" && strings.HasPrefix(s[i:], d) && len(d) > len(cut) {
-					cut = d
-				}
+	start := 0
+	for i := 0; i < len(s); {
+		longest := 0
+		for _, d := range delims {
+			if strings.HasPrefix(s[i:], d) {
+				longest = max(longest, len(d))
 			}
 		}
-		switch {
-		case i >= len(s):
-			parts = append(parts, s[start:])
-			return parts, nil
-		case cut != "":
+		if longest > 0 {
 			if err := e.afford(4*elementBytes*len(parts), 1); err != nil {
 				return nil, err
 			}
-			parts = append(parts, s[start:i])
-			i += len(cut)
-			start = i
-		default:
-			i++
+			parts, start = append(parts, s[start:i]), i+longest
 		}
+		i += max(longest, 1)
 	}
+	return append(parts, s[start:]), nil
 }
 
-func join(e *evaluator, args []any) (any, error) {
-	a, err := argArray(args, 0)
-	if err != nil {
-		return nil, err
-	}
-	sep, err := argString(args, 1)
-	if err != nil {
-		return nil, err
-	}
+func join(a []any, sep string) (any, error) {
 	parts := make([]string, len(a))
 	for i, v := range a {
 		parts[i] = toText(v)
@@ -289,15 +222,8 @@ func join(e *evaluator, args []any) (any, error) {
 	return strings.Join(parts, sep), nil
 }
 
-func affix(op func(s, a string) bool) func(*evaluator, []any) (any, error) {
-	return func(_ *evaluator, args []any) (any, error) {
-		s, err := argString(args, 0)
-		if err != nil {
-			return nil, err
-		}
-		a, err := argString(args, 1)
-		return op(s, a), err
-	}
+func affix(op func(s, a string) bool) evalFunc {
+	return twoArgs(func(s, a string) (any, error) { return op(s, a), nil })
 }
 
 // foldPrefix and foldSuffix compare without case, as the language does.
@@ -336,18 +262,16 @@ func padLeft(e *evaluator, args []any) (any, error) {
 		return nil, wrongType(args, 0, "a string or an int")
 	}
 	s := toText(args[0])
-	width, err := argInt(args, 1)
+	width, err := arg[int64](args, 1)
 	if err != nil {
 		return nil, err
 	}
-	pad := " "
-	if len(args) == 3 {
-		if pad, err = argString(args, 2); err != nil {
-			return nil, err
-		}
-		if utf8.RuneCountInString(pad) != 1 {
-			return nil, failf("the padding must be one character")
-		}
+	pad, err := optionalArg(args, 2, " ")
+	if err != nil {
+		return nil, err
+	}
+	if utf8.RuneCountInString(pad) != 1 {
+		return nil, failf("the padding must be one character")
 	}
 	if width > 1<<20 {
 		return nil, failf("the total length %d is more than a text may have (%d)", width, 1<<20)

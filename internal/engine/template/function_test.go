@@ -1,6 +1,7 @@
 package template
 
 import (
+	"bytes"
 	"math"
 	"math/rand/v2"
 	"strings"
@@ -84,8 +85,10 @@ func FuzzQuotedJSONReadsBack(f *testing.F) {
 		if !utf8.ValidString(text) {
 			return
 		}
-		var single strings.Builder
-		writeQuoted(&single, text)
+		var single bytes.Buffer
+		if err := writeQuoted(&single, text); err != nil {
+			t.Fatal(err)
+		}
 		n, err := parseJSON(doubleQuoted("["+single.String()+","+toJSON(text)+"]"), DefaultLimits())
 		if err != nil || !equal(n.raw(), []any{text, text}) {
 			t.Errorf("%q does not read back: %v", text, err)

@@ -1,6 +1,7 @@
 package template
 
 import (
+	"cmp"
 	"encoding/json"
 	"sort"
 	"strings"
@@ -42,12 +43,7 @@ func (t *Template) readImports(root *node) error {
 			if err := m.want("an import", kindObject); err != nil {
 				return err
 			}
-			provider := m.get("provider")
-			for _, other := range []string{"name", "type"} {
-				if provider == nil {
-					provider = m.get(other)
-				}
-			}
+			provider := cmp.Or(m.get("provider"), m.get("name"), m.get("type"))
 			if provider == nil || provider.kind != kindString || provider.text == "" {
 				return m.errorf("the import %q names no provider", m.key)
 			}
@@ -75,6 +71,10 @@ func (t *Template) readImports(root *node) error {
 	return nil
 }
 
+func (t *Template) importAliases() []string {
+	return append(t.root.get("imports").keys(), t.root.get("extensions").keys()...)
+}
+
 // checkAlias refuses an alias that no import has.
 func (t *Template) checkAlias(n *node) error {
 	if err := n.want("import", kindString); err != nil {
@@ -83,10 +83,7 @@ func (t *Template) checkAlias(n *node) error {
 	if t.importIndex[strings.ToLower(n.text)] != nil {
 		return nil
 	}
-	var names []string
-	for _, d := range t.imports {
-		names = append(names, d.alias)
-	}
+	names := t.importAliases()
 	sort.Strings(names)
 	return n.errorf("no import has the alias %q (%s)", n.text, listOr(names, "the template has none"))
 }
@@ -171,22 +168,13 @@ func (x *Extension) Scope(config map[string]any) (*Scope, error) {
 	default:
 		return nil, x.configErrorf("credentialType", "credentialType of the import %q is Admin or User", x.Alias)
 	}
-	var given any
-	for k, v := range config {
-		if strings.EqualFold(k, "scope") {
-			given = v
-		}
-	}
-	if given != nil {
+	if given := lookup(config, "scope"); given != nil {
 		m, ok := given.(map[string]any)
 		if !ok {
 			return nil, x.configErrorf("scope", "the scope of the import %q must be an object with type, it is of type %s", x.Alias, typeName(given))
 		}
 		fault := x.readScope(s, m, read)
-		if err == nil {
-			err = fault
-		}
-		if err != nil {
+		if err := cmp.Or(err, fault); err != nil {
 			return nil, err
 		}
 		return s, nil
@@ -223,12 +211,7 @@ func (x *Extension) readScope(s *Scope, m map[string]any, read func(map[string]a
 		return x.configErrorf("scope", "the scope of the import %q has the type %q: it is one of %s, %s and %s", x.Alias, kind, ScopeAzure, ScopeUserOwned, ScopeRadial)
 	}
 	want := members[s.Type]
-	names := make([]string, 0, len(m))
-	for k := range m {
-		names = append(names, k)
-	}
-	sort.Strings(names)
-	for _, k := range names {
+	for _, k := range sortedNames(m) {
 		if !strings.EqualFold(k, "type") && !strings.EqualFold(k, want) && (s.Type != ScopeUserOwned || !strings.EqualFold(k, "fingerprint")) {
 			return x.configErrorf("scope", "the scope of the import %q has a property %q: a scope of type %s has type and %s", x.Alias, k, s.Type, want)
 		}
@@ -260,21 +243,11 @@ func (x *Extension) isUnknown(pointer string) bool {
 	return false
 }
 
-func (x *Extension) isSecure(name string) bool {
-	for _, s := range x.Secure {
-		if strings.EqualFold(s, name) {
-			return true
-		}
-	}
-	return false
-}
+func (x *Extension) isSecure(name string) bool { return containsFold(x.Secure, name) }
 
 // configErrorf places an error at an entry of the configuration.
 func (x *Extension) configErrorf(name, format string, args ...any) *core.Error {
-	at := x.d.config.get(name)
-	if at == nil {
-		at = x.d.n
-	}
+	at := cmp.Or(x.d.config.get(name), x.d.n)
 	return invalid(at.path(), at.line, at.col, format, args...)
 }
 
@@ -282,10 +255,7 @@ func (x *Extension) configErrorf(name, format string, args ...any) *core.Error {
 func (p *Plan) readExtensions() error {
 	for given := range p.options.ExtensionConfigs {
 		if p.t.importIndex[strings.ToLower(given)] == nil {
-			var names []string
-			for _, d := range p.t.imports {
-				names = append(names, d.alias)
-			}
+			names := p.t.importAliases()
 			return core.Errorf(core.CodeInvalidTemplate, "extensionConfigs names %q, which is no extension of the template%s (it has: %s)",
 				given, didYouMean(given, names), listOr(names, "none")).WithTarget("extensionConfigs." + given)
 		}
@@ -313,7 +283,8 @@ func (p *Plan) readConfig(x *Extension) (err error) {
 // has been made.
 func (p *Plan) Configuration(x *Extension, rt Runtime) (map[string]any, error) {
 	if len(x.Unknown) == 0 {
-		return Export(mustImport(x.Config)).(map[string]any), nil
+		config, err := Import(x.Config)
+		return asMap(Export(config)), err
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -326,59 +297,23 @@ func (p *Plan) Configuration(x *Extension, rt Runtime) (map[string]any, error) {
 	return config, p.fault(err)
 }
 
-// DependsOn are the resources that an import's configuration reads.
-func (x *Extension) DependsOn() []*Resource { return x.deps }
-
-func mustImport(v any) any {
-	x, err := Import(v)
-	if err != nil {
-		panic(err) // made by Export
-	}
-	return x
-}
-
 // configure makes a configuration: the values that the deployment gives, else
 // those of the template.
 func (p *Plan) configure(e *evaluator, x *Extension) (map[string]any, error) {
 	d := x.d
 	config := map[string]any{}
 	x.Missing, x.Secure = nil, nil
-	set := func(name string, n *node) error {
-		reads := p.secretReads
-		v, err := e.result(n, e.join("", name))
-		if err != nil {
-			return err
-		}
-		if p.secretReads > reads || p.tainted(n) {
-			x.Secure = append(x.Secure, name)
-			if err := e.concealComputed(v); err != nil {
-				return err
-			}
-		}
-		if _, gone := v.(missing); !gone {
-			config[name] = Export(v)
-		}
-		return nil
-	}
 	switch {
 	case d.config == nil:
-	case d.declared:
+	case d.config.kind == kindObject:
 		for _, c := range d.config.members {
-			value := c.get("value")
-			if value == nil {
-				value = c.get("defaultValue")
+			value := c
+			if d.declared {
+				value = cmp.Or(c.get("value"), c.get("defaultValue"))
 			}
 			if value == nil {
 				x.Missing = append(x.Missing, c.key)
-				continue
-			}
-			if err := set(c.key, value); err != nil {
-				return nil, err
-			}
-		}
-	case d.config.kind == kindObject:
-		for _, c := range d.config.members {
-			if err := set(c.key, c); err != nil {
+			} else if err := p.configureEntry(e, x, config, c.key, value); err != nil {
 				return nil, err
 			}
 		}
@@ -403,6 +338,25 @@ func (p *Plan) configure(e *evaluator, x *Extension) (map[string]any, error) {
 	return config, p.override(x, config)
 }
 
+// configureEntry evaluates one entry into config, and records whether it is secret.
+func (p *Plan) configureEntry(e *evaluator, x *Extension, config map[string]any, name string, n *node) error {
+	reads := p.secretReads
+	v, err := e.result(n, e.join("", name))
+	if err != nil {
+		return err
+	}
+	if p.secretReads > reads || p.tainted(n) {
+		x.Secure = append(x.Secure, name)
+		if err := e.concealComputed(v); err != nil {
+			return err
+		}
+	}
+	if _, gone := v.(missing); !gone {
+		config[name] = Export(v)
+	}
+	return nil
+}
+
 // override puts the deployment's values in the place of the template's.
 func (p *Plan) override(x *Extension, config map[string]any) error {
 	var given map[string]any
@@ -411,12 +365,7 @@ func (p *Plan) override(x *Extension, config map[string]any) error {
 			given = c
 		}
 	}
-	names := make([]string, 0, len(given))
-	for k := range given {
-		names = append(names, k)
-	}
-	sort.Strings(names)
-	for _, name := range names {
+	for _, name := range sortedNames(given) {
 		key := name
 		for k := range config {
 			if strings.EqualFold(k, name) {
@@ -476,10 +425,7 @@ func readSecretReference(v any, target string) (SecretReference, error) {
 		SecretName    string `json:"secretName"`
 		SecretVersion string `json:"secretVersion"`
 	}
-	if o, ok := v.(*Object); ok {
-		v = Export(o)
-	}
-	text, err := json.Marshal(v)
+	text, err := json.Marshal(Export(v))
 	if err == nil {
 		err = json.Unmarshal(text, &wire)
 	}

@@ -1,8 +1,10 @@
 package template
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"errors"
+	"maps"
 	"net/url"
 	"strings"
 	"sync"
@@ -51,32 +53,7 @@ func (p *Plan) nested(r *Resource, rt Runtime) (*Plan, error) {
 	}
 	e := &evaluator{p: p, loops: r.loops, rt: rt}
 	props := r.n.get("properties")
-	o := p.options
-	o.Parameters, o.ExtensionConfigs, o.ExternalInputs, o.IsSecret = nil, nil, nil, nil
-	o.Deployment = r.Name
-	o.Scope, o.At = core.ID{}, r.At
-	if o.At == "" && p.options.At == "" && p.options.Scope.IsZero() {
-		o.At = "" // a plan without a scope has nested ones without
-	} else if o.At == "" {
-		o.At = "/"
-	}
-	o.Partial = rt == nil
-	if s := p.options.Surroundings; s != nil && address(r.At).group() != p.at.group() {
-		moved := map[string]map[string]any{}
-		for k, v := range s {
-			if !strings.EqualFold(k, "resourceGroup") {
-				moved[k] = v
-			}
-		}
-		o.Surroundings = moved
-	}
-	if l := r.n.get("location"); l != nil {
-		if v, err := e.startRaw(l); err == nil {
-			if text, ok := v.(string); ok {
-				o.Location = text
-			}
-		}
-	}
+	o := p.nestedOptions(e, r)
 	t := p.t.nested[r.n]
 	var err error
 	if t == nil {
@@ -87,12 +64,9 @@ func (p *Plan) nested(r *Resource, rt Runtime) (*Plan, error) {
 	if t == nil {
 		return nil, &runtimeAt{props, &runtimeError{"the template of " + r.Symbol}}
 	}
-	inner, err := p.isInnerPlan(r)
-	if err != nil {
-		return nil, err
-	}
 	secure := map[string]secrecy{}
-	if inner {
+	// Only inner deployments, linked ones and those of an import have their own parameters.
+	if p.t.nested[r.n] != nil || props.get("templateLink") != nil || r.n.alias() != nil {
 		if o.Parameters, err = p.nestedParameters(e, t, r, props, secure); err != nil {
 			return nil, err
 		}
@@ -108,18 +82,28 @@ func (p *Plan) nested(r *Resource, rt Runtime) (*Plan, error) {
 	return t.plan(o, p.shared, secure)
 }
 
-// isInnerPlan: parameters are for inner deployments, linked ones and those of
-// LocalNested.
-func (p *Plan) isInnerPlan(r *Resource) (bool, error) {
-	if p.t.nested[r.n] != nil || r.n.get("properties").get("templateLink") != nil {
-		return true, nil
+// nestedOptions derives the options of a nested deployment from its parent's.
+func (p *Plan) nestedOptions(e *evaluator, r *Resource) Options {
+	o := p.options
+	o.Parameters, o.ExtensionConfigs, o.ExternalInputs, o.IsSecret = nil, nil, nil, nil
+	o.Deployment = r.Name
+	o.Scope, o.At = core.ID{}, r.At
+	if p.options.At != "" || !p.options.Scope.IsZero() { // A plan without a scope has nested plans without one.
+		o.At = cmp.Or(o.At, "/")
 	}
-	for _, name := range []string{"import", "extension"} {
-		if r.n.get(name) != nil {
-			return true, nil
+	o.Partial = e.rt == nil
+	if s := p.options.Surroundings; s != nil && address(r.At).group() != p.at.group() {
+		o.Surroundings = maps.Clone(s)
+		maps.DeleteFunc(o.Surroundings, func(k string, _ map[string]any) bool { return strings.EqualFold(k, "resourceGroup") })
+	}
+	if l := r.n.get("location"); l != nil {
+		if v, err := e.startRaw(l); err == nil {
+			if text, ok := v.(string); ok {
+				o.Location = text
+			}
 		}
 	}
-	return false, nil
+	return o
 }
 
 // nestedTemplate loads a linked template, or makes the one that the parent's
@@ -214,12 +198,7 @@ func (p *Plan) linkedParameters(e *evaluator, link *node, secure map[string]secr
 	return values, err
 }
 
-func (l Link) name() string {
-	if l.ID != "" {
-		return l.ID
-	}
-	return l.URI
-}
+func (l Link) name() string { return cmp.Or(l.ID, l.URI) }
 
 // link evaluates a templateLink or parametersLink.
 func (p *Plan) link(e *evaluator, n *node) (Link, error) {
@@ -282,10 +261,7 @@ func (p *Plan) nestedParameters(e *evaluator, t *Template, r *Resource, props *n
 		}
 		q := t.paramIndex[strings.ToLower(m.key)]
 		if q == nil {
-			var names []string
-			for _, q := range t.parameters {
-				names = append(names, q.name)
-			}
+			names := t.parameterNames()
 			return nil, m.errorf("the template of %s has no parameter %q%s (it declares: %s)", r.Symbol, m.key, didYouMean(m.key, names), listOr(names, "none"))
 		}
 		reads := p.secretReads

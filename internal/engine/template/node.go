@@ -46,8 +46,6 @@ type node struct {
 
 	// size is the length of the text that it was read from, in bytes.
 	size int
-	// outer is the resource that this resource is declared in, if any.
-	outer *node
 	// loopNames are the loops that a resource came from whose loop the parent
 	// of its template has expanded.
 	loopNames []string
@@ -96,6 +94,17 @@ func (n *node) get(name string) *node {
 	return n.index[strings.ToLower(name)]
 }
 
+// keys returns the names of an object's members. n may be nil.
+func (n *node) keys() (names []string) {
+	if n == nil {
+		return nil
+	}
+	for _, m := range n.members {
+		names = append(names, m.key)
+	}
+	return names
+}
+
 // exact returns the member of exactly that name.
 func (n *node) exact(name string) *node {
 	for _, m := range n.members {
@@ -107,7 +116,7 @@ func (n *node) exact(name string) *node {
 }
 
 // jsonReader parses JSON as templates have it: with // and /* */ comments and
-// strings that span lines.
+// strings that span lines. Unlike package document, it keeps the order and the position of every value.
 type jsonReader struct {
 	text      string
 	pos       int
@@ -123,9 +132,6 @@ type jsonReader struct {
 
 func parseJSON(text string, limits Limits) (*node, error) {
 	r := &jsonReader{text: strings.TrimPrefix(text, "\ufeff"), line: 1, limits: limits}
-	if err := r.space(); err != nil {
-		return nil, err
-	}
 	n, err := r.value()
 	if err != nil {
 		return nil, err
@@ -164,12 +170,8 @@ func (r *jsonReader) space() error {
 		case c == ' ' || c == '\t' || c == '\r':
 			r.pos++
 		case strings.HasPrefix(r.text[r.pos:], "//"):
-			end := strings.IndexByte(r.text[r.pos:], '\n')
-			if end < 0 {
-				r.pos = len(r.text)
-			} else {
-				r.pos += end
-			}
+			comment, _, _ := strings.Cut(r.text[r.pos:], "\n")
+			r.pos += len(comment)
 		case strings.HasPrefix(r.text[r.pos:], "/*"):
 			end := strings.Index(r.text[r.pos+2:], "*/")
 			if end < 0 {
@@ -188,7 +190,19 @@ func (r *jsonReader) space() error {
 	return nil
 }
 
+// accept consumes c if it is the next byte.
+func (r *jsonReader) accept(c byte) bool {
+	found := r.pos < len(r.text) && r.text[r.pos] == c
+	if found {
+		r.pos++
+	}
+	return found
+}
+
 func (r *jsonReader) value() (*node, error) {
+	if err := r.space(); err != nil {
+		return nil, err
+	}
 	if r.pos >= len(r.text) {
 		return nil, r.errorf("the template ends where a value is expected")
 	}
@@ -240,8 +254,7 @@ func (r *jsonReader) object(n *node) error {
 		if err := r.space(); err != nil {
 			return err
 		}
-		if r.pos < len(r.text) && r.text[r.pos] == '}' && first {
-			r.pos++
+		if first && r.accept('}') {
 			return nil
 		}
 		if r.pos >= len(r.text) || r.text[r.pos] != '"' {
@@ -255,12 +268,8 @@ func (r *jsonReader) object(n *node) error {
 		if err := r.space(); err != nil {
 			return err
 		}
-		if r.pos >= len(r.text) || r.text[r.pos] != ':' {
+		if !r.accept(':') {
 			return r.errorf("a colon is expected after %q", key)
-		}
-		r.pos++
-		if err := r.space(); err != nil {
-			return err
 		}
 		m, err := r.value()
 		if err != nil {
@@ -291,16 +300,14 @@ func (r *jsonReader) array(n *node) error {
 		if err := r.space(); err != nil {
 			return err
 		}
-		if r.pos < len(r.text) && r.text[r.pos] == ']' && first {
-			r.pos++
+		if first && r.accept(']') {
 			return nil
 		}
 		m, err := r.value()
 		if err != nil {
 			return err
 		}
-		m.parent, m.at = n, len(n.items)
-		n.items = append(n.items, m)
+		n.adopt(m)
 		if done, err := r.next(']'); done || err != nil {
 			return err
 		}
@@ -313,11 +320,9 @@ func (r *jsonReader) next(closing byte) (bool, error) {
 		return false, err
 	}
 	switch {
-	case r.pos < len(r.text) && r.text[r.pos] == ',':
-		r.pos++
+	case r.accept(','):
 		return false, nil
-	case r.pos < len(r.text) && r.text[r.pos] == closing:
-		r.pos++
+	case r.accept(closing):
 		return true, nil
 	}
 	return false, r.errorf("a comma or %q is expected", rune(closing))
@@ -362,8 +367,7 @@ func (r *jsonReader) str() (string, error) {
 	for r.pos < len(r.text) && r.text[r.pos] != '"' && r.text[r.pos] != '\\' && r.text[r.pos] != '\n' {
 		r.pos++
 	}
-	if r.pos < len(r.text) && r.text[r.pos] == '"' {
-		r.pos++
+	if r.accept('"') {
 		return r.text[from : r.pos-1], nil
 	}
 	var b strings.Builder
@@ -431,16 +435,18 @@ func (n *node) errorf(format string, args ...any) error {
 	return invalid(n.path(), n.line, n.col, format, args...)
 }
 
-// want returns an error unless the node is of one of the kinds.
-func (n *node) want(what string, kinds ...kind) error {
-	var names []string
-	for _, k := range kinds {
-		if n.kind == k {
-			return nil
-		}
-		names = append(names, k.String())
+// want returns an error if the node exists and is of another kind.
+func (n *node) want(what string, k kind) error {
+	if n == nil || n.kind == k {
+		return nil
 	}
-	return n.errorf("%s must be %s, it is %s", what, strings.Join(names, " or "), n.kind)
+	return n.errorf("%s must be %s, it is %s", what, k, n.kind)
+}
+
+// section returns the contents of an optional member, which must be of the given kind.
+func (n *node) section(name string, k kind) ([]*node, error) {
+	m := n.get(name)
+	return m.contents(), m.want(name, k)
 }
 
 // raw writes the node as JSON, expressions as they stand.

@@ -203,11 +203,7 @@ func (n *node) adopt(m *node) {
 // markOwn marks, inside the template of an outer deployment, those of inner
 // ones: the parent's values do not reach them.
 func markOwn(body *node) {
-	list := body.get("resources")
-	if list == nil {
-		return
-	}
-	for _, r := range append(list.items[:len(list.items):len(list.items)], list.members...) {
+	for _, r := range body.get("resources").contents() {
 		if !isDeployment(r.get("type")) {
 			continue
 		}

@@ -186,18 +186,7 @@ func (p *Plan) output(e *evaluator, n *node) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	list := make([]any, 0, count)
-	for i := range count {
-		v, err := e.with(loop{index: i, resource: true}).node(input, "")
-		if err != nil {
-			return nil, err
-		}
-		if _, gone := v.(missing); gone {
-			v = nil
-		}
-		list = append(list, v)
-	}
-	return list, nil
+	return e.repeat(input, loop{resource: true}, count, "")
 }
 
 // Assertion is one assert of the template or of a resource.
@@ -276,10 +265,6 @@ func (p *Plan) Options(r *Resource) (ResourceOptions, error) {
 	}
 	e := &evaluator{p: p, loops: r.loops}
 	for _, m := range list.members {
-		args := m.items
-		if m.kind == kindObject {
-			args = m.members
-		}
 		if allowed := r.optionNames(); !containsFold(allowed, m.key) {
 			return o, p.fault(m.errorf("this resource has no option %q (it takes: %s)", m.key, listOr(allowed, "none")))
 		}
@@ -288,9 +273,9 @@ func (p *Plan) Options(r *Resource) (ResourceOptions, error) {
 		case "onlyifnotexists":
 			o.OnlyIfNotExists = isEnabled(m)
 		case "retryon":
-			err = e.retryOption(&o, m, args)
+			err = e.retryOption(&o, m, m.contents())
 		case "waituntil":
-			err = e.waitOption(&o, m, args)
+			err = e.waitOption(&o, m, m.contents())
 		}
 		if err != nil {
 			return o, p.fault(err)

@@ -3,7 +3,7 @@ package template
 import (
 	"cmp"
 	"encoding/json"
-	"sort"
+	"slices"
 	"strconv"
 	"strings"
 	"unicode/utf8"
@@ -45,17 +45,14 @@ func isTrue(n *node) bool { return n != nil && n.kind == kindBool && n.value == 
 func (p *parameter) optional() bool { return p.def.get("defaultValue") != nil || p.nullable }
 
 func (t *Template) readParameters(root *node) error {
-	ps := root.get("parameters")
-	if ps == nil {
-		return nil
-	}
-	if err := ps.want("parameters", kindObject); err != nil {
+	ps, err := root.section("parameters", kindObject)
+	if err != nil {
 		return err
 	}
-	if len(ps.members) > t.limits.Parameters {
-		return ps.errorf("%d parameters; the limit is %d", len(ps.members), t.limits.Parameters)
+	if len(ps) > t.limits.Parameters {
+		return root.get("parameters").errorf("%d parameters; the limit is %d", len(ps), t.limits.Parameters)
 	}
-	for _, m := range ps.members {
+	for _, m := range ps {
 		if err := m.want("a parameter", kindObject); err != nil {
 			return err
 		}
@@ -89,7 +86,7 @@ func (t *Template) resolveType(def *node) *node {
 			def = t.definitions
 			for part := range strings.SplitSeq(name, "/") {
 				part, ok := unescapeURI(part)
-				part = strings.NewReplacer("~1", "/", "~0", "~").Replace(part)
+				part = core.UnescapePointer(part)
 				if !ok || def == nil {
 					return nil
 				}
@@ -217,15 +214,10 @@ func (c typeCheck) fit(def *node, v any, where string, depth int) *core.Error {
 		}
 		return mismatch(where, "is null")
 	}
-	for _, d := range []*node{full, def} {
-		if err := c.fitOne(d, v, where, depth); err != nil {
-			return err
-		}
-		if full == def {
-			break
-		}
+	if err := c.fitOne(full, v, where, depth); err != nil || full == def {
+		return err
 	}
-	return nil
+	return c.fitOne(def, v, where, depth)
 }
 
 func (c typeCheck) fitOne(def *node, v any, where string, depth int) *core.Error {
@@ -301,20 +293,10 @@ func (c typeCheck) isAllowed(allowed *node, v any) bool {
 		return true
 	}
 	list, ok := v.([]any)
-	if !ok {
+	if !ok || slices.ContainsFunc(allowed.items, func(a *node) bool { return a.kind == kindArray }) {
 		return false
 	}
-	for _, a := range allowed.items {
-		if a.kind == kindArray {
-			return false
-		}
-	}
-	for _, e := range list {
-		if !member(e) {
-			return false
-		}
-	}
-	return true
+	return !slices.ContainsFunc(list, func(item any) bool { return !member(item) })
 }
 
 func (c typeCheck) fitArray(def *node, v []any, where string, depth int) *core.Error {
@@ -370,10 +352,7 @@ func (c typeCheck) fitObject(def *node, v *Object, where string, depth int) *cor
 			continue
 		}
 		if extra.kind == kindBool && extra.value == false {
-			var names []string
-			for _, p := range cmp.Or(props, &node{}).members {
-				names = append(names, p.key)
-			}
+			names := props.keys()
 			return mismatch(where, "has the property %q, which its type does not declare%s", c.shown(k), didYouMean(k, names))
 		}
 		if extra.kind == kindObject {
@@ -395,10 +374,7 @@ func (c typeCheck) fitDiscriminated(d *node, v *Object, where string, depth int)
 	text, _ := value.(string)
 	def := mapping.exact(text)
 	if def == nil {
-		var names []string
-		for _, m := range mapping.members {
-			names = append(names, m.key)
-		}
+		names := mapping.keys()
 		return mismatch(where, "must have a property %q of %s", name.text, strings.Join(names, ", "))
 	}
 	return c.fit(def, v, where, depth+1)
@@ -406,20 +382,19 @@ func (c typeCheck) fitDiscriminated(d *node, v *Object, where string, depth int)
 
 // checkSupplied refuses values that the template does not declare.
 func (t *Template) checkSupplied(values map[string]any) error {
-	var unknown []string
-	for name := range values {
-		if t.paramIndex[strings.ToLower(name)] == nil {
-			unknown = append(unknown, name)
+	for _, name := range sortedNames(values) {
+		if !t.Declares(name) {
+			names := t.parameterNames()
+			return core.Errorf(core.CodeRecipeInvalid, "the template has no parameter %q%s (it declares: %s)",
+				name, didYouMean(name, names), listOr(names, "none")).WithTarget("parameters." + name)
 		}
 	}
-	if len(unknown) == 0 {
-		return nil
-	}
-	sort.Strings(unknown)
-	var names []string
+	return nil
+}
+
+func (t *Template) parameterNames() (names []string) {
 	for _, p := range t.parameters {
 		names = append(names, p.name)
 	}
-	return core.Errorf(core.CodeRecipeInvalid, "the template has no parameter %q%s (it declares: %s)",
-		unknown[0], didYouMean(unknown[0], names), listOr(names, "none")).WithTarget("parameters." + unknown[0])
+	return names
 }

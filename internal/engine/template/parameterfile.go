@@ -1,6 +1,7 @@
 package template
 
 import (
+	"cmp"
 	"errors"
 	"strings"
 
@@ -50,70 +51,69 @@ func ParseParameters(text []byte) (*ParameterFile, error) {
 		outer.adopt(root)
 		f.n = outer
 	}
-	for _, m := range f.n.members {
-		known := false
-		for _, name := range parameterFileMembers {
-			known = known || strings.EqualFold(name, m.key)
-		}
-		if !known {
-			return nil, m.errorf("a parameters file has no member %q%s", m.key, didYouMean(m.key, parameterFileMembers))
-		}
+	if err := f.checkSections(); err != nil {
+		return nil, err
 	}
-	if u := f.n.get("usingConfig"); u != nil && u.kind != kindNull {
-		return nil, u.errorf("usingConfig is not supported: name the template and where it is deployed on the command line")
-	}
-	for _, name := range []string{"parameters", "extensionConfigs", "externalInputs", "externalInputDefinitions"} {
-		if m := f.n.get(name); m != nil {
-			if err := m.want(name, kindObject); err != nil {
-				return nil, err
-			}
+	for _, m := range f.n.get("externalInputDefinitions").contents() {
+		kind := m.get("kind")
+		if kind == nil || kind.kind != kindString {
+			return nil, m.errorf("an external input has a kind (a string)")
 		}
-	}
-	if ps := f.n.get("parameters"); ps != nil {
-		if len(ps.members) > limits.Parameters {
-			return nil, ps.errorf("%d parameters; the limit is %d", len(ps.members), limits.Parameters)
+		def := InputDefinition{Kind: kind.text}
+		if c := m.get("config"); c != nil {
+			def.Config = Export(c.raw())
 		}
-		if err := ps.distinctMembers(); err != nil {
-			return nil, err
-		}
-		for _, m := range ps.members {
-			if err := f.check(m, "expression"); err != nil {
-				return nil, err
-			}
-		}
-	}
-	if d := f.n.get("externalInputDefinitions"); d != nil {
-		for _, m := range d.members {
-			kind := m.get("kind")
-			if kind == nil || kind.kind != kindString {
-				return nil, m.errorf("an external input has a kind (a string)")
-			}
-			def := InputDefinition{Kind: kind.text}
-			if c := m.get("config"); c != nil {
-				def.Config = Export(c.raw())
-			}
-			f.Definitions[m.key] = def
-		}
+		f.Definitions[m.key] = def
 	}
 	return f, nil
 }
 
-func (f *ParameterFile) check(m *node, also string) error {
+func (f *ParameterFile) checkSections() error {
+	for _, m := range f.n.members {
+		if !containsFold(parameterFileMembers, m.key) {
+			return m.errorf("a parameters file has no member %q%s", m.key, didYouMean(m.key, parameterFileMembers))
+		}
+	}
+	if u := f.n.get("usingConfig"); u != nil && u.kind != kindNull {
+		return u.errorf("usingConfig is not supported: name the template and where it is deployed on the command line")
+	}
+	for _, name := range []string{"parameters", "extensionConfigs", "externalInputs", "externalInputDefinitions"} {
+		if err := f.n.get(name).want(name, kindObject); err != nil {
+			return err
+		}
+	}
+	if ps := f.n.get("parameters"); ps != nil {
+		if len(ps.members) > f.limits.Parameters {
+			return ps.errorf("%d parameters; the limit is %d", len(ps.members), f.limits.Parameters)
+		}
+		if err := ps.distinctMembers(); err != nil {
+			return err
+		}
+		for _, m := range ps.members {
+			if err := checkParameterEntry(m); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+func checkParameterEntry(m *node) error {
 	if err := m.want("a parameter", kindObject); err != nil {
 		return err
 	}
 	n := 0
 	for _, x := range m.members {
 		switch strings.ToLower(x.key) {
-		case "value", "reference", "keyvaultreference", also:
+		case "value", "reference", "keyvaultreference", "expression":
 			n++
 		case "metadata":
 		default:
-			return x.errorf("a parameter's value has no member %q: it has value, reference or %s", x.key, also)
+			return x.errorf("a parameter's value has no member %q: it has value, reference or expression", x.key)
 		}
 	}
 	if n != 1 {
-		return m.errorf("%q has one of value, reference and %s", m.key, also)
+		return m.errorf("%q has one of value, reference and expression", m.key)
 	}
 	return nil
 }
@@ -137,43 +137,37 @@ func (f *ParameterFile) values(s ParameterSources, run *shared) (params map[stri
 	}
 	e := &evaluator{p: p}
 	params = map[string]any{}
-	if ps := f.n.get("parameters"); ps != nil {
-		for _, m := range ps.members {
-			if params[m.key], err = f.value(e, m); err != nil {
-				return nil, nil, p.fault(err)
-			}
+	for _, m := range f.n.get("parameters").contents() {
+		if params[m.key], err = f.value(e, m); err != nil {
+			return nil, nil, p.fault(err)
 		}
 	}
 	extensions = map[string]map[string]any{}
-	if xs := f.n.get("extensionConfigs"); xs != nil {
-		for _, x := range xs.members {
-			if err := x.want("the configuration of an extension", kindObject); err != nil {
+	for _, x := range f.n.get("extensionConfigs").contents() {
+		if err := x.want("the configuration of an extension", kindObject); err != nil {
+			return nil, nil, err
+		}
+		config := map[string]any{}
+		for _, m := range x.members {
+			if err := checkParameterEntry(m); err != nil {
 				return nil, nil, err
 			}
-			config := map[string]any{}
-			for _, m := range x.members {
-				if err := f.check(m, "expression"); err != nil {
-					return nil, nil, err
-				}
-				v, err := f.value(e, m)
-				if err != nil {
-					return nil, nil, p.fault(err)
-				}
-				config[m.key] = map[string]any{"value": v, "secure": m.get("value") == nil && m.get("expression") == nil}
+			v, err := f.value(e, m)
+			if err != nil {
+				return nil, nil, p.fault(err)
 			}
-			extensions[x.key] = config
+			config[m.key] = map[string]any{"value": v, "secure": m.get("value") == nil && m.get("expression") == nil}
 		}
+		extensions[x.key] = config
 	}
 	return params, extensions, nil
 }
 
 func (f *ParameterFile) inputs(s ParameterSources) (map[string]any, error) {
 	out := map[string]any{}
-	if given := f.n.get("externalInputs"); given != nil {
-		for _, m := range given.members {
-			if v := m.get("value"); v != nil {
-				out[m.key] = Export(v.raw())
-			}
+	for _, m := range f.n.get("externalInputs").contents() {
+		if v := m.get("value"); v != nil {
+			out[m.key] = Export(v.raw())
 		}
 	}
 	for name, d := range f.Definitions {
@@ -196,10 +190,8 @@ func (f *ParameterFile) value(e *evaluator, m *node) (any, error) {
 	if v := m.get("value"); v != nil {
 		return Export(v.raw()), nil
 	}
-	for _, name := range []string{"reference", "keyVaultReference"} {
-		if r := m.get(name); r != nil {
-			return e.p.secret(r.raw(), m.path())
-		}
+	if r := cmp.Or(m.get("reference"), m.get("keyVaultReference")); r != nil {
+		return e.p.secret(r.raw(), m.path())
 	}
 	x := m.get("expression")
 	if err := x.want("an expression", kindString); err != nil {

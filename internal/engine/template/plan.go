@@ -197,18 +197,6 @@ type Resource struct {
 	charged struct{ body, nested, ready int }
 }
 
-// Loops returns the names and indices of the loops that the resource is made
-// by, outermost first.
-func (r *Resource) Loops() (names []string, indices []int) {
-	for _, l := range r.loops {
-		names, indices = append(names, l.name), append(indices, l.index)
-	}
-	return names, indices
-}
-
-// Path is the JSON path of the resource in the template.
-func (r *Resource) Path() string { return r.n.path() }
-
 // Errorf makes an error at the resource's place in the template.
 func (r *Resource) Errorf(format string, args ...any) *core.Error {
 	return invalid(r.n.path(), r.n.line, r.n.col, format, args...)

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"strings"
 	"unicode/utf8"
+
+	"github.com/radial-project/radial/internal/core"
 )
 
 // deploymentType is the type of nested deployments.
@@ -66,9 +68,7 @@ func (t *Template) checkResource(r *node) error {
 	if imp != nil && ext != nil {
 		return r.errorf("a resource has import or extension, not both")
 	}
-	if imp == nil {
-		imp = ext
-	}
+	imp = cmp.Or(imp, ext)
 	typ := r.get("type")
 	if typ == nil && (imp == nil || r.get("id") == nil) || typ != nil && typ.kind != kindString {
 		return r.errorf("a resource has a type (a string)")
@@ -123,20 +123,13 @@ func compactSize(n *node) int {
 func (t *Template) checkMembers(r *node) error {
 	for _, m := range r.members {
 		lower := strings.ToLower(m.key)
-		if resourceMembers[lower] {
-			continue
-		}
-		known := false
-		for _, name := range bodyMembers {
-			known = known || strings.EqualFold(name, m.key)
-		}
-		if known {
+		if resourceMembers[lower] || containsFold(bodyMembers, m.key) {
 			continue
 		}
 		// Providers may know members that we do not; a near miss of one that the
 		// engine reads is a slip of the pen.
 		for name := range resourceMembers {
-			if editDistance(lower, name, 3) < 2 && len(lower) > 3 {
+			if core.Distance(lower, name, 1) <= 1 && len(lower) > 3 {
 				return m.errorf("a resource has no member %q; did you mean %q?", m.key, name)
 			}
 		}
@@ -155,9 +148,6 @@ func (t *Template) checkMembers(r *node) error {
 // checkChildren reads the resources inside a resource.
 func (t *Template) checkChildren(r *node) error {
 	list := r.get("resources")
-	if list == nil {
-		return nil
-	}
 	want := kindArray
 	if t.symbolic {
 		want = kindObject
@@ -165,10 +155,7 @@ func (t *Template) checkChildren(r *node) error {
 	if err := list.want("resources inside a resource", want); err != nil {
 		return err
 	}
-	for _, c := range append(list.items[:len(list.items):len(list.items)], list.members...) {
-		if c.kind == kindObject {
-			c.outer = r
-		}
+	for _, c := range list.contents() {
 		if err := t.checkResource(c); err != nil {
 			return err
 		}
@@ -177,18 +164,6 @@ func (t *Template) checkChildren(r *node) error {
 		}
 	}
 	return nil
-}
-
-// children are the resources inside a resource.
-func children(r *node) []*node {
-	list := r.get("resources")
-	if list == nil {
-		return nil
-	}
-	if list.kind == kindArray {
-		return list.items
-	}
-	return list.members
 }
 
 func isDeployment(typ *node) bool {
@@ -216,7 +191,7 @@ func (t *Template) checkDeployment(r *node) error {
 		onlyMembers(props.get("expressionEvaluationOptions"), "expressionEvaluationOptions", []string{"scope"})); err != nil {
 		return err
 	}
-	if name := r.get("name"); name == nil && r.get("import") == nil && r.get("extension") == nil {
+	if name := r.get("name"); name == nil && r.alias() == nil {
 		return r.errorf("a deployment has a name")
 	} else if name != nil && name.kind == kindString {
 		if !name.deferred() && utf8.RuneCountInString(name.text) > t.limits.DeploymentName {
@@ -233,13 +208,18 @@ func (t *Template) checkDeployment(r *node) error {
 	if link != nil {
 		return link.want("templateLink", kindObject)
 	}
-	if m := props.get("mode"); m != nil && m.kind == kindString && !strings.EqualFold(m.text, "Incremental") && t.depth >= 0 {
+	if m := props.get("mode"); m != nil && m.kind == kindString && !strings.EqualFold(m.text, "Incremental") {
 		if is := m.deferred(); !is && strings.EqualFold(m.text, "Complete") {
 			return m.errorf("the mode Complete is allowed at the root only: a nested deployment is Incremental")
 		} else if !is {
 			return m.errorf("the mode of a deployment is Incremental")
 		}
 	}
+	return t.loadInline(r, body)
+}
+
+// loadInline loads the template inside a deployment, unless the parent has to evaluate it first.
+func (t *Template) loadInline(r, body *node) error {
 	if body.deferred() {
 		return nil // made by an expression: evaluated with the parent's values
 	}
@@ -266,10 +246,8 @@ func (t *Template) checkDeployment(r *node) error {
 // isInner reports whether a nested deployment evaluates its template itself.
 // A LocalNested one carries it escaped, so the parent unescapes it first.
 func (t *Template) isInner(r *node) (bool, error) {
-	for _, name := range []string{"import", "extension"} {
-		if a := r.get(name); a != nil && t.importIndex[strings.ToLower(a.text)] != nil && strings.EqualFold(t.importIndex[strings.ToLower(a.text)].provider, "LocalNested") {
-			return false, nil
-		}
+	if a := r.alias(); a != nil && strings.EqualFold(t.importIndex[strings.ToLower(a.text)].provider, "LocalNested") {
+		return false, nil
 	}
 	scope := r.get("properties").get("expressionEvaluationOptions").get("scope")
 	if scope == nil {
@@ -287,14 +265,11 @@ func (t *Template) isInner(r *node) (bool, error) {
 // readDeleted reads deletedResources: what to delete, by import and id; without
 // an import it is a resource of the control plane.
 func (t *Template) readDeleted(root *node) error {
-	list := root.get("deletedResources")
-	if list == nil {
-		return nil
-	}
-	if err := list.want("deletedResources", kindArray); err != nil {
+	list, err := root.section("deletedResources", kindArray)
+	if err != nil {
 		return err
 	}
-	for _, d := range list.items {
+	for _, d := range list {
 		if err := d.want("an entry of deletedResources", kindObject); err != nil {
 			return err
 		}
@@ -310,10 +285,8 @@ func (t *Template) readDeleted(root *node) error {
 				return err
 			}
 		}
-		if needs := d.get("dependsOn"); needs != nil {
-			if err := needs.want("dependsOn", kindArray); err != nil {
-				return err
-			}
+		if err := d.get("dependsOn").want("dependsOn", kindArray); err != nil {
+			return err
 		}
 		if id := d.get("id"); id == nil {
 			return d.errorf("an entry of deletedResources has an id")
@@ -321,15 +294,10 @@ func (t *Template) readDeleted(root *node) error {
 			return err
 		}
 	}
-	t.deleted = list.items
+	t.deleted = list
 	return nil
 }
 
 // alias is the import that a resource or an entry of deletedResources names, nil
 // if it names none.
-func (n *node) alias() *node {
-	if a := n.get("import"); a != nil {
-		return a
-	}
-	return n.get("extension")
-}
+func (n *node) alias() *node { return cmp.Or(n.get("import"), n.get("extension")) }

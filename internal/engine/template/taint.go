@@ -46,9 +46,7 @@ func (t *Template) secureType(def *node) bool {
 		}
 		queue = append(queue, t.resolveType(d), d.get("items"), d.get("additionalProperties"))
 		for _, list := range []*node{d.get("properties"), d.get("prefixItems"), d.get("discriminator").get("mapping")} {
-			if list != nil {
-				queue = append(queue, list.contents()...)
-			}
+			queue = append(queue, list.contents()...)
 		}
 	}
 	return false
@@ -67,11 +65,9 @@ func (p *Plan) taintedIn(n *node, seen map[any]bool) bool {
 	if n.secret || p.budget.step(1+len(n.text)/bytesPerStep) != nil {
 		return true
 	}
-	for _, list := range [][]*node{n.members, n.items} {
-		for _, m := range list {
-			if p.taintedIn(m, seen) {
-				return true
-			}
+	for _, m := range n.contents() {
+		if p.taintedIn(m, seen) {
+			return true
 		}
 	}
 	for _, x := range []expression{n.expr, n.keyExpr} {

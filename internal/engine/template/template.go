@@ -81,7 +81,6 @@ type userFunction struct {
 	name       string // namespace.name
 	parameters []*parameter
 	output     *node
-	outputType *node
 }
 
 // Versions of the language, and which form of resources they have.
@@ -136,7 +135,7 @@ func load(root *node, limits Limits, depth int) (*Template, error) {
 	t := &Template{limits: limits, root: root, depth: depth, paramIndex: map[string]*parameter{}, variables: map[string]*node{},
 		functions: map[string]*userFunction{}, importIndex: map[string]*importDecl{}, nested: map[*node]*Template{}}
 	for _, step := range []func(*node) error{
-		t.readTop, t.readParameters, t.readVariables, t.readFunctions, t.readImports, t.readResources, t.readDeleted,
+		t.readTop, t.readDefinitions, t.readParameters, t.readVariables, t.readFunctions, t.readImports, t.readResources, t.readDeleted,
 		t.readOutputs, t.readAsserts, t.bindAll,
 	} {
 		if err := step(root); err != nil {
@@ -151,11 +150,7 @@ func (t *Template) readTop(root *node) error {
 		return err
 	}
 	for _, m := range root.members {
-		known := false
-		for _, name := range topMembers {
-			known = known || strings.EqualFold(name, m.key)
-		}
-		if !known {
+		if !containsFold(topMembers, m.key) {
 			return m.errorf("a template has no member %q%s", m.key, didYouMean(m.key, topMembers))
 		}
 	}
@@ -192,26 +187,25 @@ func (t *Template) readTop(root *node) error {
 		return root.get("languageVersion").errorf("the language version %q is not supported (1.0, 2.0, 2.1-experimental and 2.2-experimental are)", version)
 	}
 	t.symbolic = symbolic
-	if d := root.get("definitions"); d != nil {
-		t.definitions = d
-		if err := d.want("definitions", kindObject); err != nil {
+	return nil
+}
+
+func (t *Template) readDefinitions(root *node) error {
+	t.definitions = root.get("definitions")
+	if err := t.definitions.want("definitions", kindObject); err != nil {
+		return err
+	}
+	for _, m := range t.definitions.contents() {
+		if err := t.checkType(m, 0); err != nil {
 			return err
-		}
-		for _, m := range d.members {
-			if err := t.checkType(m, 0); err != nil {
-				return err
-			}
 		}
 	}
 	return nil
 }
 
 func (t *Template) readVariables(root *node) error {
-	vars := root.get("variables")
-	if vars == nil {
-		return nil
-	}
-	if err := vars.want("variables", kindObject); err != nil {
+	vars, err := root.section("variables", kindObject)
+	if err != nil {
 		return err
 	}
 	add := func(name string, n *node) error {
@@ -222,7 +216,7 @@ func (t *Template) readVariables(root *node) error {
 		t.variables[key] = n
 		return nil
 	}
-	for _, m := range vars.members {
+	for _, m := range vars {
 		if isCopyList(m) {
 			for _, c := range m.items {
 				if err := add(c.get("name").text, c); err != nil {
@@ -236,7 +230,7 @@ func (t *Template) readVariables(root *node) error {
 		}
 	}
 	if n := len(t.variables); n > t.limits.Variables {
-		return vars.errorf("%d variables; the limit is %d", n, t.limits.Variables)
+		return root.get("variables").errorf("%d variables; the limit is %d", n, t.limits.Variables)
 	}
 	return nil
 }
@@ -256,14 +250,11 @@ func isCopyList(m *node) bool {
 }
 
 func (t *Template) readFunctions(root *node) error {
-	fns := root.get("functions")
-	if fns == nil {
-		return nil
-	}
-	if err := fns.want("functions", kindArray); err != nil {
+	fns, err := root.section("functions", kindArray)
+	if err != nil {
 		return err
 	}
-	for _, ns := range fns.items {
+	for _, ns := range fns {
 		name, members := ns.get("namespace"), ns.get("members")
 		if name == nil || name.kind != kindString || members == nil || members.kind != kindObject {
 			return ns.errorf("an entry of functions has a namespace (a string) and members (an object)")
@@ -282,8 +273,7 @@ func (t *Template) readFunctions(root *node) error {
 					f.parameters = append(f.parameters, &parameter{name: pn.text, def: p})
 				}
 			}
-			f.outputType = m.get("output")
-			if f.output = f.outputType.get("value"); f.output == nil {
+			if f.output = m.get("output").get("value"); f.output == nil {
 				return m.errorf("the function %q has no output.value", f.name)
 			}
 			key := strings.ToLower(f.name)
@@ -305,17 +295,14 @@ func listOr(names []string, none string) string {
 }
 
 func (t *Template) readOutputs(root *node) error {
-	outs := root.get("outputs")
-	if outs == nil {
-		return nil
-	}
-	if err := outs.want("outputs", kindObject); err != nil {
+	outs, err := root.section("outputs", kindObject)
+	if err != nil {
 		return err
 	}
-	if len(outs.members) > t.limits.Outputs {
-		return outs.errorf("%d outputs; the limit is %d", len(outs.members), t.limits.Outputs)
+	if len(outs) > t.limits.Outputs {
+		return root.get("outputs").errorf("%d outputs; the limit is %d", len(outs), t.limits.Outputs)
 	}
-	for _, o := range outs.members {
+	for _, o := range outs {
 		if err := o.want("an output", kindObject); err != nil {
 			return err
 		}
@@ -329,7 +316,7 @@ func (t *Template) readOutputs(root *node) error {
 			return o.errorf("the output has no type")
 		}
 	}
-	t.outputs, t.secureOutputs = outs.members, map[*node]bool{}
+	t.outputs, t.secureOutputs = outs, map[*node]bool{}
 	for _, o := range t.outputs {
 		t.secureOutputs[o] = t.secureType(o)
 	}
@@ -337,13 +324,9 @@ func (t *Template) readOutputs(root *node) error {
 }
 
 // readAsserts reads the experimental asserts: names and conditions.
-func (t *Template) readAsserts(root *node) error {
-	list := root.get("asserts")
-	if list == nil {
-		return nil
-	}
-	t.asserts = list.members
-	return list.want("asserts", kindObject)
+func (t *Template) readAsserts(root *node) (err error) {
+	t.asserts, err = root.section("asserts", kindObject)
+	return err
 }
 
 // bindAll compiles every text that may be an expression.

@@ -4,10 +4,14 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"math"
+	"slices"
 	"sort"
 	"strconv"
 	"strings"
+
+	"github.com/radial-project/radial/internal/core/document"
 )
 
 // Values are nil, bool, int64, float64, string, []any and *Object. They are
@@ -25,6 +29,15 @@ type Object struct {
 
 // NewObject returns an empty object.
 func NewObject() *Object { return &Object{values: map[string]any{}} }
+
+// objectOf returns an object of alternating names and values.
+func objectOf(pairs ...any) *Object {
+	o := NewObject()
+	for i := 0; i < len(pairs); i += 2 {
+		o.Set(pairs[i].(string), pairs[i+1])
+	}
+	return o
+}
 
 // Len is the number of members.
 func (o *Object) Len() int { return len(o.keys) }
@@ -56,14 +69,14 @@ func (o *Object) Get(key string) (any, bool) {
 // MarshalJSON writes the members in their order.
 func (o *Object) MarshalJSON() ([]byte, error) {
 	var b bytes.Buffer
-	if err := writeJSON(&b, o); err != nil {
+	if err := writeJSON(&b, o, writeScalar); err != nil {
 		return nil, err
 	}
 	return b.Bytes(), nil
 }
 
-// writeJSON writes compact JSON without escaping of HTML.
-func writeJSON(b *bytes.Buffer, v any) error {
+// writeJSON writes arrays and objects as compact JSON, and calls scalar for keys and all other values.
+func writeJSON(b *bytes.Buffer, v any, scalar func(*bytes.Buffer, any) error) error {
 	switch v := v.(type) {
 	case *Object:
 		b.WriteByte('{')
@@ -71,11 +84,11 @@ func writeJSON(b *bytes.Buffer, v any) error {
 			if i > 0 {
 				b.WriteByte(',')
 			}
-			if err := writeScalar(b, k); err != nil {
+			if err := scalar(b, k); err != nil {
 				return err
 			}
 			b.WriteByte(':')
-			if err := writeJSON(b, v.values[k]); err != nil {
+			if err := writeJSON(b, v.values[k], scalar); err != nil {
 				return err
 			}
 		}
@@ -86,17 +99,18 @@ func writeJSON(b *bytes.Buffer, v any) error {
 			if i > 0 {
 				b.WriteByte(',')
 			}
-			if err := writeJSON(b, e); err != nil {
+			if err := writeJSON(b, e, scalar); err != nil {
 				return err
 			}
 		}
 		b.WriteByte(']')
 	default:
-		return writeScalar(b, v)
+		return scalar(b, v)
 	}
 	return nil
 }
 
+// writeScalar writes JSON without escaping HTML.
 func writeScalar(b *bytes.Buffer, v any) error {
 	if n, ok := v.(int64); ok {
 		b.Write(strconv.AppendInt(b.AvailableBuffer(), n, 10))
@@ -113,7 +127,7 @@ func writeScalar(b *bytes.Buffer, v any) error {
 
 func toJSON(v any) string {
 	var b bytes.Buffer
-	if err := writeJSON(&b, v); err != nil {
+	if err := writeJSON(&b, v, writeScalar); err != nil {
 		return "" // only infinities fail, and none can be made
 	}
 	return b.String()
@@ -153,38 +167,35 @@ func Import(v any) (any, error) {
 		}
 		return a, nil
 	case map[string]any:
-		keys := make([]string, 0, len(v))
-		for k := range v {
-			keys = append(keys, k)
-		}
-		sort.Strings(keys)
-		o := NewObject()
-		for _, k := range keys {
-			member := v[k]
-			if s, ok := member.(Secret); ok {
-				member = s.Value
-				o.markSecret(k)
-			}
-			x, err := Import(member)
-			if err != nil {
-				return nil, err
-			}
-			o.Set(k, x)
-		}
-		return o, nil
+		return importMap(v)
 	}
 	// Anything else (structs, typed maps and slices) by way of its JSON.
 	text, err := json.Marshal(v)
 	if err != nil {
 		return nil, fmt.Errorf("a value of type %T has no JSON: %w", v, err)
 	}
-	dec := json.NewDecoder(bytes.NewReader(text))
-	dec.UseNumber()
 	var plain any
-	if err := dec.Decode(&plain); err != nil {
+	if err := document.Unmarshal(text, &plain); err != nil {
 		return nil, err
 	}
 	return Import(plain)
+}
+
+func importMap(v map[string]any) (any, error) {
+	o := NewObject()
+	for _, k := range sortedNames(v) {
+		member := v[k]
+		if s, ok := member.(Secret); ok {
+			member = s.Value
+			o.markSecret(k)
+		}
+		x, err := Import(member)
+		if err != nil {
+			return nil, err
+		}
+		o.Set(k, x)
+	}
+	return o, nil
 }
 
 // sortedNames are the keys of a map in order.
@@ -244,27 +255,10 @@ func equal(a, b any) bool {
 	switch a := a.(type) {
 	case *Object:
 		o, ok := b.(*Object)
-		if !ok || len(a.keys) != len(o.keys) {
-			return false
-		}
-		for _, k := range a.keys {
-			v, ok := o.values[k]
-			if !ok || !equal(a.values[k], v) {
-				return false
-			}
-		}
-		return true
+		return ok && maps.EqualFunc(a.values, o.values, equal)
 	case []any:
 		s, ok := b.([]any)
-		if !ok || len(a) != len(s) {
-			return false
-		}
-		for i := range a {
-			if !equal(a[i], s[i]) {
-				return false
-			}
-		}
-		return true
+		return ok && slices.EqualFunc(a, s, equal)
 	case int64:
 		if f, ok := b.(float64); ok {
 			return float64(a) == f
@@ -273,9 +267,6 @@ func equal(a, b any) bool {
 		if i, ok := b.(int64); ok {
 			return a == float64(i)
 		}
-	}
-	if _, ok := b.([]any); ok {
-		return false
 	}
 	return a == b
 }
