@@ -298,7 +298,7 @@ func expandFile(path, file string) (expansion, error) {
 	return out, expand(tpl, corpusOptions(tpl, file), "", out)
 }
 
-// TestCorpusExpands holds the compiled files of other people to S-40: each
+// TestCorpusExpands checks the compiled files of other projects: each
 // expands without error, and the classic and the symbolic form of one file to
 // the same resources.
 func TestCorpusExpands(t *testing.T) {

@@ -270,7 +270,7 @@ func TestFaultsOfTemplates(t *testing.T) {
 	}
 }
 
-// TestLimits holds each bound at its edge (part of S-42).
+// TestLimits holds each bound at its edge.
 func TestLimits(t *testing.T) {
 	many := func(n int) string {
 		return `{"contentVersion":"1","languageVersion":"2.0","imports":{"k":{"provider":"K"}},"resources":{"a":{"copy":{"name":"l","count":` + fmt.Sprint(n) + `},"import":"k","type":"t@v1"}}}`

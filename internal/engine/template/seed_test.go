@@ -56,7 +56,7 @@ func TestImports_S1_S10_scope_and_namespace(t *testing.T) {
 func TestImports_S11_unknown_alias(t *testing.T) {
 	_, err := Parse([]byte(strings.Replace(fmt.Sprintf(seeded, `"provider":"Kubernetes"`), `"import":"k8s"`, `"import":"k9s"`, 1)))
 	if err == nil || !strings.Contains(err.Error(), `no import has the alias "k9s" (k8s)`) || !strings.Contains(err.Error(), "resources.res1.import (line 4, column") {
-		t.Errorf("S-11: %v", err)
+		t.Errorf("unexpected result: %v", err)
 	}
 }
 
@@ -235,7 +235,7 @@ func TestDeletedResources(t *testing.T) {
 	}
 	d := p.Deleted[0]
 	if d.Type != "apps/Deployment" || d.Name != "web" || d.Namespace != "default" || d.Extension.Alias != "k8s" || d.Identity != nil {
-		t.Errorf("S-33: %+v", d)
+		t.Errorf("unexpected deletion: %+v", d)
 	}
 	if p, err = planOf(t, fmt.Sprintf(deletion, `,"namespace":"default"`, res("other"), known), Options{}); err != nil || len(p.Resources) != 1 || p.Deleted[0].Identity["uid"] != "v" {
 		t.Errorf("both: %v", err)
@@ -303,7 +303,7 @@ func TestExisting(t *testing.T) {
 		t.Fatal(err)
 	}
 	if !p.Resources[0].Existing || !p.Resources[1].Existing || p.Resources[2].Existing {
-		t.Errorf("S-52: %+v", p.Resources)
+		t.Errorf("unexpected resources: %+v", p.Resources)
 	}
 	if got := p.Resources[1].ResourceID; got != "/subscriptions/s/resourceGroups/other/providers/My.Rp/t/x" {
 		t.Errorf("id %s", got)

@@ -34,7 +34,7 @@ type list = []any
 type object = map[string]any
 
 // TestFunctions holds functions against the vectors that other implementations
-// of the language publish (part of S-41).
+// of the language publish.
 func TestFunctions(t *testing.T) {
 	for expr, want := range map[string]any{
 		`plain`:                    "plain",
