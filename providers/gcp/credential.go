@@ -184,7 +184,8 @@ func (c *Cloud) CredentialUsable(ctx context.Context, r provider.Request, ask v1
 	if err != nil {
 		return err
 	}
-	if err := sigv4.Sign(q, sigv4.Key{Access: cr.AccessKey, Secret: cr.SecretKey, Region: "auto", Service: "s3"}, c.options.Now()); err != nil {
+	key := sigv4.Key{Access: cr.AccessKey, Secret: cr.SecretKey, Region: "auto", Service: "s3"}
+	if err := sigv4.Sign(q, key, c.options.Now()); err != nil {
 		return err
 	}
 	// Not c.http, which would put the provider's token beside the signature.

@@ -134,7 +134,15 @@ func (c *Cloud) EnsureIdentity(ctx context.Context, r provider.Request, ask v1al
 	thing.CreatedAt = asked
 	// Nobody but the subject's workload may act as it.
 	member := fmt.Sprintf("serviceAccount:%s[%s/%s]", c.pool, r.Namespace, ask.ServiceAccount)
-	err = c.edit(func() ([]binding, func([]binding) error, error) {
+	if err := c.bindWorkload(ctx, email, member, asked); err != nil {
+		return none, thing, err
+	}
+	return v1alpha1.IdentityAnswer{Identity: email, ServiceAccountAnnotations: map[string]string{annotationIdentity: email}}, thing, nil
+}
+
+// bindWorkload makes member the only workload that may act as the service account.
+func (c *Cloud) bindWorkload(ctx context.Context, email, member string, asked time.Time) error {
+	return c.edit(func() ([]binding, func([]binding) error, error) {
 		p, err := c.iam.Projects.ServiceAccounts.GetIamPolicy(c.resource(email)).OptionsRequestedPolicyVersion(policyVersion).Context(ctx).Do()
 		if err != nil {
 			return nil, nil, c.unspread(err, asked, "iam.serviceAccounts.getIamPolicy")
@@ -151,10 +159,6 @@ func (c *Cloud) EnsureIdentity(ctx context.Context, r provider.Request, ask v1al
 		b = slices.DeleteFunc(b, func(b binding) bool { return b.Role == roleWorkload })
 		return append(b, binding{Role: roleWorkload, Members: []string{member}})
 	})
-	if err != nil {
-		return none, thing, err
-	}
-	return v1alpha1.IdentityAnswer{Identity: email, ServiceAccountAnnotations: map[string]string{annotationIdentity: email}}, thing, nil
 }
 
 // unspread explains an error about a service account that is there. Google
