@@ -6,21 +6,14 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/radial-project/radial/internal/store"
 )
 
-const (
-	// maxBatch bounds the writes of one transaction, and so how long the first
-	// waits for the last; it is below perXid, so that each has its own place in
-	// the feed.
-	maxBatch = 64
-	// lanes is how many transactions of one kind run at a time: while one waits
-	// for the disk the next is made, and what comes meanwhile goes together.
-	lanes = 1
-)
+// maxBatch bounds the writes of one transaction, and so how long the first waits for the last. It is below perXid, so
+// that each has its own position in the feed.
+const maxBatch = 64
 
 // errAlone says that a write must be made in a transaction of its own: what it
 // needs goes beyond what writes can do together, or the transaction that it was
@@ -37,7 +30,7 @@ type call struct {
 }
 
 // batcher makes the writes that wait together, in one transaction of few
-// statements: each lane takes all there are once it has a connection, so that a
+// statements: its lane takes all there are once it has a connection, so that a
 // write which comes alone waits for nobody, and under load the work and the sync
 // of a commit are shared.
 type batcher[T any] struct {
@@ -49,12 +42,28 @@ type batcher[T any] struct {
 
 	mu      sync.Mutex
 	waiting []T
-	running int
+	running bool
 }
 
-// do adds a write and returns when it is on disk or was refused. A ctx that ends
+// do commits a write together with others if it can, and otherwise as a batch of one outside the lane, where it
+// waits for its locks and is retried.
+func (b *batcher[T]) do(ctx context.Context, w T, batchable bool) error {
+	if batchable {
+		if err := b.enqueue(ctx, w); !errors.Is(err, errAlone) {
+			return err
+		}
+	}
+	return b.s.write(ctx, func(t *tx) error {
+		if err := b.write(t, []T{w}); err != nil {
+			return err
+		}
+		return b.head(w).err
+	})
+}
+
+// enqueue adds a write and returns when it is on disk or was refused. A ctx that ends
 // withdraws what has not begun; after that its outcome is waited for.
-func (b *batcher[T]) do(ctx context.Context, w T) error {
+func (b *batcher[T]) enqueue(ctx context.Context, w T) error {
 	c := b.head(w)
 	c.done = make(chan struct{})
 	if err := ctx.Err(); err != nil {
@@ -66,8 +75,8 @@ func (b *batcher[T]) do(ctx context.Context, w T) error {
 	defer b.s.calls.Done()
 	b.mu.Lock()
 	b.waiting = append(b.waiting, w)
-	if b.running < lanes {
-		b.running++
+	if !b.running {
+		b.running = true
 		go b.lane()
 	}
 	b.mu.Unlock()
@@ -93,11 +102,8 @@ func (b *batcher[T]) lane() {
 func (b *batcher[T]) more() bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if len(b.waiting) == 0 {
-		b.running--
-		return false
-	}
-	return true
+	b.running = len(b.waiting) > 0
+	return b.running
 }
 
 // take claims what goes into one transaction, in the order in which it came.
@@ -129,13 +135,12 @@ func (b *batcher[T]) commit() {
 	}
 	batch := b.take()
 	if err == nil && len(batch) > 0 {
-		t := &tx{s: b.s, ctx: ctx, conn: conn, batch: &pgx.Batch{}}
-		t.batch.Queue("BEGIN")
-		if err = b.write(t, batch); err == nil {
-			err = t.commit()
-		}
-		t.ended(err)
-		err = outcome(b.s, err, t.committing)
+		var committing bool
+		committing, err = b.s.transact(ctx, conn, func(t *tx) error {
+			t.inLane = true
+			return b.write(t, batch)
+		})
+		err = outcome(b.s, err, committing)
 	}
 	if conn != nil {
 		conn.Release()

@@ -3,6 +3,7 @@ package postgres
 import (
 	"context"
 	"encoding/json"
+	"strconv"
 	"sync"
 	"time"
 
@@ -64,6 +65,17 @@ func feedRows(cs []store.Change) []feedRow {
 		out[i] = feedRow{c.Kind, c.ID, c.Operation, c.State, c.Deleted, c.Work}
 	}
 	return out
+}
+
+// appendChanges decodes and numbers the changes of one transaction.
+func appendChanges(to []store.Change, xid int64, payload string) ([]store.Change, error) {
+	var cs []feedRow
+	err := json.Unmarshal([]byte(payload), &cs)
+	for i, c := range cs {
+		to = append(to, store.Change{Kind: c.Kind, Seq: xid*perXid + int64(min(i, perXid-1)),
+			ID: c.ID, Operation: c.Operation, State: c.State, Deleted: c.Deleted, Work: c.Work})
+	}
+	return to, err
 }
 
 // feed reads the changes of all processes and hands them to one listener.
@@ -161,18 +173,6 @@ func poke(ch chan struct{}) {
 	}
 }
 
-// wait returns false when ctx ends first.
-func wait(ctx context.Context, d time.Duration) bool {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-		return true
-	case <-ctx.Done():
-		return false
-	}
-}
-
 // send tells the other processes, one notification for all commits meanwhile.
 func (f *feed) send(ctx context.Context) {
 	for {
@@ -181,7 +181,7 @@ func (f *feed) send(ctx context.Context) {
 			return
 		case <-f.notify:
 		}
-		if !wait(ctx, notifyPause) {
+		if core.Sleep(ctx, notifyPause) != nil {
 			return
 		}
 		select { // committed while we waited: this notification is theirs too
@@ -191,7 +191,7 @@ func (f *feed) send(ctx context.Context) {
 		call, cancel := context.WithTimeout(ctx, callTimeout)
 		_, err := f.pool.Exec(call, `SELECT pg_notify('`+channel+`', '')`)
 		cancel()
-		if err != nil && !wait(ctx, f.sweep) { // the others' sweeps find the rows meanwhile
+		if err != nil && core.Sleep(ctx, f.sweep) != nil { // the others' sweeps find the rows meanwhile
 			return
 		}
 	}
@@ -215,7 +215,7 @@ func (f *feed) hear(ctx context.Context, config *pgx.ConnConfig) {
 			}
 			_ = conn.Close(context.WithoutCancel(ctx))
 		}
-		if !wait(ctx, f.sweep) {
+		if core.Sleep(ctx, f.sweep) != nil {
 			return
 		}
 	}
@@ -226,7 +226,7 @@ func (f *feed) read(ctx context.Context) {
 	sweep := time.NewTimer(f.sweep)
 	defer sweep.Stop()
 	pruned := time.Now()
-	pause := readPause
+	backoff, retries := core.Backoff{Initial: readPause, Max: f.sweep / 4}, 0
 	for {
 		select {
 		case <-ctx.Done():
@@ -239,17 +239,17 @@ func (f *feed) read(ctx context.Context) {
 		if err == nil && more {
 			// Someone's transaction still runs below changes that are there.
 			// Its end is not told if it changed nothing of ours.
-			again = min(pause, f.sweep)
-			pause = min(2*pause, f.sweep/4)
+			again = backoff.Delay(retries)
+			retries++
 		} else {
-			pause = readPause
+			retries = 0
 		}
 		sweep.Reset(again)
 		if err == nil && time.Since(pruned) > pruneEvery {
 			pruned = time.Now()
 			f.prune(ctx)
 		}
-		if !wait(ctx, readPause) {
+		if core.Sleep(ctx, readPause) != nil {
 			return
 		}
 	}
@@ -280,7 +280,7 @@ func (f *feed) take(ctx context.Context) (more bool, err error) {
 	if err := f.s.databaseClock.sync(call, f.pool); err != nil {
 		return false, err
 	}
-	rows, err := f.pool.Query(call, selectChanges, itoa(f.next))
+	rows, err := f.pool.Query(call, selectChanges, strconv.FormatInt(f.next, 10))
 	if err != nil {
 		return false, err
 	}
@@ -292,15 +292,8 @@ func (f *feed) take(ctx context.Context) (more bool, err error) {
 		if err := sc(&horizon, &unused, &pruned, &newest, &xid, &payload); err != nil || xid == nil {
 			return err
 		}
-		var cs []feedRow
-		if err := json.Unmarshal([]byte(*payload), &cs); err != nil {
-			return err
-		}
-		for i, c := range cs {
-			told = append(told, store.Change{Kind: c.Kind, Seq: *xid*perXid + int64(min(i, perXid-1)),
-				ID: c.ID, Operation: c.Operation, State: c.State, Deleted: c.Deleted, Work: c.Work})
-		}
-		return nil
+		told, err = appendChanges(told, *xid, *payload)
+		return err
 	})
 	if err != nil {
 		return false, err

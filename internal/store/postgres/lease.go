@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"cmp"
 	"context"
 	"errors"
 
@@ -96,10 +97,7 @@ func (b *backlog) Tenants(after string, limit int) (names []string, err error) {
 	if b.assumed != nil {
 		return []string{*b.assumed}, nil
 	}
-	err = b.s.read(b.ctx, selectTenants, []any{b.s.nanos(b.l.Now), after, limit}, func(sc scan) error {
-		names = append(names, "")
-		return sc(&names[len(names)-1])
-	})
+	names, err = rows.All(b.s.Reader(b.ctx), rows.ScanValue[string], selectTenants, b.s.Nanos(b.l.Now), after, limit)
 	var sole *string
 	if len(names) == 1 {
 		sole = new(names[0])
@@ -120,7 +118,7 @@ func (b *backlog) Take(portions []rules.Portion) (out []store.Leased, err error)
 		out = nil
 		clear(given)
 	}
-	args := []any{b.s.nanos(b.l.Now), b.l.Worker, rows.Column(b.l.Until), tenants, after, most, children, b.assumed}
+	args := []any{b.s.Nanos(b.l.Now), b.l.Worker, rows.Column(b.l.Until), tenants, after, most, children, b.assumed}
 	b.assumed = nil
 	err = b.s.single(b.ctx, leaseText, args, forget, func(sc scan) error {
 		var operation rows.Operation
@@ -137,7 +135,7 @@ func (b *backlog) Take(portions []rules.Portion) (out []store.Leased, err error)
 		l.Outputs, err3 = rules.ParseOutputs(outputs)
 		out = append(out, l)
 		given[g]++
-		return rows.First(err1, err2, err3)
+		return cmp.Or(err1, err2, err3)
 	})
 	if given[group{}] > 0 {
 		return nil, errOtherTenants

@@ -43,6 +43,16 @@ const lockSorted = `CASE WHEN x THEN pg_advisory_xact_lock(h)::text ELSE pg_advi
 // lockOperation takes the resource of an operation.
 const lockOperation = `SELECT pg_advisory_xact_lock(hashtextextended('` + ownName + `' || resource_key, 0))::text FROM operations WHERE id = $1`
 
+// lockOperations takes the resources of operations.
+const lockOperations = `SELECT ` + lockTimeout + `, pg_advisory_xact_lock(h)::text FROM (
+	SELECT hashtextextended('` + ownName + `' || resource_key, 0) AS h
+	FROM operations WHERE id = ANY ($1::text[]) GROUP BY 1 ORDER BY 1) s`
+
+// lockOne returns a statement that takes the name $1 of a class exclusively.
+func lockOne(class string) string {
+	return `SELECT pg_advisory_xact_lock(hashtextextended('` + class + `' || $1::text, 0))::text`
+}
+
 // lockParking takes the resource of an operation and its children.
 const lockParking = `SELECT pg_advisory_xact_lock(hashtextextended('` + ownName + `' || resource_key, 0))::text,
 	pg_advisory_xact_lock(hashtextextended('` + childrenName + `' || id, 0))::text FROM operations WHERE id = $1`
@@ -72,7 +82,9 @@ func (l *locks) add(class, name string, alone bool) {
 }
 
 func (t *tx) lock(l locks) {
-	if len(l.names) > 0 {
-		t.do(lockNames, l.names, l.alone)
+	if t.inLane {
+		t.Exec(lockNamesSoon, l.names, l.alone)
+	} else {
+		t.Exec(lockNames, l.names, l.alone)
 	}
 }

@@ -34,14 +34,15 @@ const (
 func (s *Store) migrate(ctx context.Context, config *pgx.ConnConfig, log *slog.Logger) error {
 	config = config.Copy()
 	config.RuntimeParams["lock_timeout"] = migrationLockTimeout
-	for pause := maxMigrationPause / 8; ; pause = min(2*pause, maxMigrationPause) {
+	backoff := core.Backoff{Initial: maxMigrationPause / 8, Max: maxMigrationPause}
+	for retry := 0; ; retry++ {
 		if err := s.tryMigrate(ctx, config); code(err) != lockNotAvailable {
 			return err
 		}
 		if log != nil {
 			log.Warn("the migration of the store waits for another replica or for a long transaction, such as a backup")
 		}
-		if !wait(ctx, pause) {
+		if core.Sleep(ctx, backoff.Delay(retry)) != nil {
 			return s.fault("migrated", ctx.Err())
 		}
 	}

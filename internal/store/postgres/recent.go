@@ -1,10 +1,12 @@
 package postgres
 
 import (
+	"context"
 	"sync"
 	"time"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/store"
 )
 
 const (
@@ -55,4 +57,24 @@ func (r *recent) forget() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	clear(r.of)
+}
+
+// Operation implements [store.Reader], from memory if this process has just ended the operation.
+func (s *Store) Operation(ctx context.Context, id string) (core.Operation, error) {
+	if o, ok := s.recent.get(id); ok && !s.closed.Load() {
+		return o, nil
+	}
+	return s.Shared.Operation(ctx, id)
+}
+
+// Sweep implements [store.History].
+func (s *Store) Sweep(ctx context.Context, w store.Sweep) (int, error) {
+	defer s.recent.forget()
+	return s.Shared.Sweep(ctx, w)
+}
+
+// DeleteOperations implements [store.Usage].
+func (s *Store) DeleteOperations(ctx context.Context, ids []string) error {
+	defer s.recent.forget()
+	return s.Shared.DeleteOperations(ctx, ids)
 }

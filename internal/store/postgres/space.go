@@ -1,6 +1,9 @@
 package postgres
 
-import "context"
+import (
+	"context"
+	"crypto/rand"
+)
 
 // CheckSpace implements [store.SpaceChecker]. It fills and drops a new table, because
 // rows of an existing one may fit into pages that are already allocated.
@@ -8,7 +11,7 @@ func (s *Store) CheckSpace(ctx context.Context) error {
 	if !s.full.Load() {
 		return nil
 	}
-	table := "space_probe_" + etagPrefix()
+	table := "space_probe_" + rand.Text()
 	// Statements that are sent in one message are one transaction.
 	_, err := s.pool.Exec(ctx, `CREATE TABLE `+table+` AS SELECT repeat('x', 1000) FROM generate_series(1, 256); DROP TABLE `+table)
 	if err != nil && (code(err) == diskFull || code(err) == "") {

@@ -19,8 +19,6 @@ package postgres
 
 import (
 	"context"
-	"crypto/rand"
-	"encoding/hex"
 	"fmt"
 	"log/slog"
 	"net"
@@ -34,6 +32,7 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/store"
+	"github.com/radial-project/radial/internal/store/rows"
 	"github.com/radial-project/radial/internal/store/rules"
 )
 
@@ -69,14 +68,12 @@ type Options struct {
 
 // Store is one process's connection to the database.
 type Store struct {
+	*rows.Shared
 	pool  *pgxpool.Pool
 	where string // host and database, for messages
 	clock func() time.Time
 	// databaseClock is synchronised by the feed's reader.
 	databaseClock *databaseClock
-
-	etagPrefix string
-	etagCount  atomic.Int64
 
 	// turns remembers whose operations were leased last.
 	turns rules.Turns
@@ -118,27 +115,13 @@ func Open(ctx context.Context, dsn string, o Options) (_ *Store, err error) {
 	if o.Listener == nil {
 		o.Listener = func([]store.Change) {}
 	}
-	config, err := pgxpool.ParseConfig(dsn)
-	if err != nil { // its text has the password taken out
-		return nil, core.Errorf(core.CodeUnavailable, "the address of the store is not one of PostgreSQL: %v", err)
+	config, err := poolConfig(dsn)
+	if err != nil {
+		return nil, err
 	}
-	config.ConnConfig.ConnectTimeout = connectTimeout
-	if !setsPoolSize(dsn) {
-		config.MaxConns = int32(max(minConnections, 4*runtime.GOMAXPROCS(0)))
-	}
-	// Keys compare byte by byte, and nothing else is compared: what a database's
-	// default isolation is must not change what a write means.
-	config.ConnConfig.RuntimeParams["default_transaction_isolation"] = "read committed"
-	config.ConnConfig.RuntimeParams["application_name"] = "radial"
-	// Every statement is a few steps into indexes, whatever its values and however
-	// many rows there are: to plan it once a connection is enough, and a plan made
-	// while tables were small must not walk them when they have grown.
-	for name, value := range map[string]string{"plan_cache_mode": "force_generic_plan", "jit": "off",
-		"enable_seqscan": "off", "enable_hashjoin": "off", "enable_mergejoin": "off"} {
-		config.ConnConfig.RuntimeParams[name] = value
-	}
-	s := &Store{clock: o.Clock, databaseClock: shared, etagPrefix: etagPrefix(), hint: o.Hint,
+	s := &Store{clock: o.Clock, databaseClock: shared, hint: o.Hint,
 		where: fmt.Sprintf("PostgreSQL at %s:%d, database %s", config.ConnConfig.Host, config.ConnConfig.Port, config.ConnConfig.Database)}
+	s.Shared = rows.NewShared(database{s}, dialect, o.Clock)
 	s.accepts = &batcher[*accepting]{s: s, head: func(a *accepting) *call { return &a.call }, write: (*tx).acceptAll}
 	s.ends = &batcher[*ending]{s: s, head: func(e *ending) *call { return &e.call }, write: (*tx).endAll}
 	if err := s.migrate(ctx, config.ConnConfig, o.Log); err != nil {
@@ -161,26 +144,33 @@ func Open(ctx context.Context, dsn string, o Options) (_ *Store, err error) {
 	return s, nil
 }
 
+// poolConfig parses an address and adds the session settings that the store relies on.
+func poolConfig(dsn string) (*pgxpool.Config, error) {
+	config, err := pgxpool.ParseConfig(dsn)
+	if err != nil { // its text has the password taken out
+		return nil, core.Errorf(core.CodeUnavailable, "the address of the store is not one of PostgreSQL: %v", err)
+	}
+	config.ConnConfig.ConnectTimeout = connectTimeout
+	if !setsPoolSize(dsn) {
+		config.MaxConns = int32(max(minConnections, 4*runtime.GOMAXPROCS(0)))
+	}
+	// Keys compare byte by byte, and nothing else is compared: what a database's
+	// default isolation is must not change what a write means.
+	config.ConnConfig.RuntimeParams["default_transaction_isolation"] = "read committed"
+	config.ConnConfig.RuntimeParams["application_name"] = "radial"
+	// Every statement is a few steps into indexes, whatever its values and however
+	// many rows there are: to plan it once a connection is enough, and a plan made
+	// while tables were small must not walk them when they have grown.
+	for name, value := range map[string]string{"plan_cache_mode": "force_generic_plan", "jit": "off",
+		"enable_seqscan": "off", "enable_hashjoin": "off", "enable_mergejoin": "off"} {
+		config.ConnConfig.RuntimeParams[name] = value
+	}
+	return config, nil
+}
+
 func setsPoolSize(dsn string) bool {
 	c, err := pgx.ParseConfig(dsn)
 	return err == nil && c.RuntimeParams["pool_max_conns"] != ""
-}
-
-func etagPrefix() string {
-	var b [6]byte
-	_, _ = rand.Read(b[:]) // never fails
-	return hex.EncodeToString(b[:])
-}
-
-// etag returns an entity tag that was never used before, in any process.
-func (s *Store) etag() string { return fmt.Sprintf("%s-%x", s.etagPrefix, s.etagCount.Add(1)) }
-
-// nanos is t as the tables keep it; the zero time is the clock's.
-func (s *Store) nanos(t time.Time) int64 {
-	if t.IsZero() {
-		t = s.clock()
-	}
-	return t.UnixNano()
 }
 
 // begin counts a call in, unless the store is closed.

@@ -9,11 +9,11 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5"
-	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/store"
+	"github.com/radial-project/radial/internal/store/rows"
 )
 
 const (
@@ -25,7 +25,9 @@ const (
 	maxLost = 3
 )
 
-// tx is one write. Statements are queued and go out together (flush); the last
+type scan = rows.Scan
+
+// tx implements [rows.Tx]. Statements are queued and go out together (Flush); the last
 // of them go out with the commit, when the write's function has returned.
 type tx struct {
 	s       *Store
@@ -35,6 +37,8 @@ type tx struct {
 	changes []store.Change
 	// ends are operations as they are after the commit.
 	ends []core.Operation
+	// inLane is true if other writes wait for this transaction, which therefore waits only briefly for locks.
+	inLane bool
 	// told says that one of the statements adds the changes to the feed.
 	told bool
 	// committing says that the commit has gone out: what comes of it may
@@ -53,7 +57,7 @@ func (s *Store) write(ctx context.Context, fn func(*tx) error) error {
 	defer s.calls.Done()
 	conflicts, dead := 0, 0
 	for {
-		err, committing := s.attempt(ctx, fn)
+		committing, err := s.attempt(ctx, fn)
 		var own *core.Error
 		switch {
 		case err == nil:
@@ -73,23 +77,28 @@ func (s *Store) write(ctx context.Context, fn func(*tx) error) error {
 	}
 }
 
-func (s *Store) attempt(ctx context.Context, fn func(*tx) error) (err error, committing bool) {
+func (s *Store) attempt(ctx context.Context, fn func(*tx) error) (committing bool, err error) {
 	acquire, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	conn, err := s.pool.Acquire(acquire)
 	if err != nil {
-		return err, false
+		return false, err
 	}
 	defer conn.Release()
 	work, done := context.WithTimeout(context.WithoutCancel(ctx), callTimeout)
 	defer done()
-	t := &tx{s: s, ctx: work, conn: conn, batch: &pgx.Batch{}}
+	return s.transact(work, conn, fn)
+}
+
+// transact runs fn once in a transaction. It reports whether the commit was sent.
+func (s *Store) transact(ctx context.Context, conn *pgxpool.Conn, fn func(*tx) error) (committing bool, err error) {
+	t := &tx{s: s, ctx: ctx, conn: conn, batch: &pgx.Batch{}}
 	t.batch.Queue("BEGIN")
 	if err = fn(t); err == nil {
 		err = t.commit()
 	}
 	t.ended(err)
-	return err, t.committing
+	return t.committing, err
 }
 
 // ended leaves nothing open on the connection after a failure, and else tells
@@ -111,41 +120,28 @@ func (t *tx) ended(err error) {
 	}
 }
 
-// do queues a statement. What it answers is handled when the batch comes back.
-func (t *tx) do(q string, args ...any) *pgx.QueuedQuery {
+// queue adds a statement to the next round trip.
+func (t *tx) queue(q string, args []any) *pgx.QueuedQuery {
 	if t.s.trace != nil {
 		t.s.trace(q)
 	}
 	return t.batch.Queue(q, args...)
 }
 
-// rows queues a statement whose rows go to each.
-func (t *tx) rows(q string, args []any, each func(scan) error) {
-	t.do(q, args...).Query(func(rows pgx.Rows) error { return eachRow(rows, each) })
+// queueQuery adds a query to the next round trip, during which each is called for its rows.
+func (t *tx) queueQuery(q string, args []any, each func(scan) error) {
+	t.queue(q, args).Query(func(result pgx.Rows) error { return eachRow(result, each) })
 }
 
-// row queues a statement that answers one row at most, into the given places;
-// found says whether it did.
-func (t *tx) row(q string, args []any, found *bool, into ...any) {
-	*found = false
-	t.rows(q, args, func(sc scan) error {
-		*found = true
-		return sc(into...)
-	})
+func (t *tx) Exec(q string, args ...any) { t.queue(q, args) }
+
+func (t *tx) Query(q string, args []any, each func(scan) error) error {
+	t.queueQuery(q, args, each)
+	return t.Flush()
 }
 
-// exec queues a statement and counts the rows it touches into n, which may be nil.
-func (t *tx) exec(n *int64, q string, args ...any) {
-	t.do(q, args...).Exec(func(tag pgconn.CommandTag) error {
-		if n != nil {
-			*n = tag.RowsAffected()
-		}
-		return nil
-	})
-}
-
-// flush sends what is queued and handles the answers.
-func (t *tx) flush() error {
+// Flush sends what is queued and handles the answers.
+func (t *tx) Flush() error {
 	if t.batch.Len() == 0 {
 		return nil
 	}
@@ -161,11 +157,11 @@ func (t *tx) commit() error {
 		if err != nil {
 			return err
 		}
-		t.do(insertChanges, payload)
+		t.Exec(insertChanges, payload)
 	}
 	t.batch.Queue("COMMIT")
 	t.committing = true
-	return t.flush()
+	return t.Flush()
 }
 
 // payload is what goes to the listeners.
@@ -177,18 +173,20 @@ func (t *tx) payload() (string, error) {
 	return string(b), nil
 }
 
-// changed records what to tell once the transaction is committed.
-func (t *tx) changed(c store.Change) { t.changes = append(t.changes, c) }
+// Changed records what to tell once the transaction is committed.
+func (t *tx) Changed(c store.Change) { t.changes = append(t.changes, c) }
 
-// eachRow calls each for every row of an answer.
-func eachRow(rows pgx.Rows, each func(scan) error) error {
-	defer rows.Close()
-	for rows.Next() {
-		if err := each(rows.Scan); err != nil {
+// eachRow calls each for every row, until each returns an error or [rows.ErrStop].
+func eachRow(result pgx.Rows, each func(scan) error) error {
+	defer result.Close()
+	for result.Next() {
+		if err := each(result.Scan); errors.Is(err, rows.ErrStop) {
+			result.Close()
+		} else if err != nil {
 			return err
 		}
 	}
-	return rows.Err()
+	return result.Err()
 }
 
 // read runs a query outside of any transaction and calls each for every row.
@@ -215,11 +213,38 @@ func (s *Store) read(ctx context.Context, q string, args []any, each func(scan) 
 	}
 }
 
-// readRow reads one row; found is false when there is none.
-func (s *Store) readRow(ctx context.Context, q string, args []any, into ...any) (found bool, err error) {
-	err = s.read(ctx, q, args, func(sc scan) error {
-		found = true
-		return sc(into...)
-	})
-	return found, err
+// single runs one statement that is a transaction of its own and tells nobody.
+// start is called before each attempt, to forget what one that failed answered.
+func (s *Store) single(ctx context.Context, q string, args []any, start func(), each func(scan) error) error {
+	if err := s.begin(); err != nil {
+		return err
+	}
+	defer s.calls.Done()
+	if s.trace != nil {
+		s.trace(q)
+	}
+	for conflicts, dead := 0, 0; ; {
+		start()
+		conn, err := s.pool.Acquire(ctx)
+		if err == nil {
+			// Not interrupted half way: what it has done is to be known.
+			work, cancel := context.WithTimeout(context.WithoutCancel(ctx), callTimeout)
+			var rows pgx.Rows
+			if rows, err = conn.Query(work, q, args...); err == nil {
+				err = eachRow(rows, each)
+			}
+			cancel()
+			conn.Release()
+		}
+		switch {
+		case again(err) && conflicts < maxConflicts:
+			conflicts++
+		case err != nil && lost(err) && dead < maxLost && ctx.Err() == nil:
+			// Should it have taken effect all the same, nobody holds what it
+			// leased, and that is waited out as after a killed worker.
+			dead++
+		default:
+			return store.ReportOutage(ctx, s.fault("written", err))
+		}
+	}
 }

@@ -1,6 +1,8 @@
 package rows
 
 import (
+	"cmp"
+	"context"
 	"encoding/json"
 	"fmt"
 	"strconv"
@@ -12,11 +14,42 @@ import (
 	"github.com/radial-project/radial/internal/store/rules"
 )
 
-// AuditColumns are the columns of a record, with the alias of their table.
-const AuditColumns = `a.seq, a.time, a.principal, a.action, a.target, a.allowed, a.reason, a.source, a.request`
+// AppendAudit implements [store.Audit].
+func (s *Shared) AppendAudit(ctx context.Context, records []store.AuditRecord) error {
+	list, err := auditRows(records, s.Nanos)
+	if err != nil || len(records) == 0 {
+		return err
+	}
+	return s.exec(ctx, s.sql.InsertAudit, list)
+}
 
-// AuditRecord reads AuditColumns.
-func AuditRecord(sc Scan) (store.AuditRecord, error) {
+// AuditRecords implements [store.Audit].
+func (s *Shared) AuditRecords(ctx context.Context, q store.AuditQuery) (page store.AuditPage, err error) {
+	w := &Where{Dialect: s.sql}
+	text, err := selectAudit(q, w)
+	if err != nil {
+		return page, err
+	}
+	err = s.db.Read(ctx, text, w.Args, addAudit(&page, q.Limit))
+	if err != nil {
+		return store.AuditPage{}, err
+	}
+	return page, nil
+}
+
+// DeleteAudit implements [store.Audit].
+func (s *Shared) DeleteAudit(ctx context.Context, seqs []int64) error {
+	if len(seqs) == 0 {
+		return nil
+	}
+	return s.exec(ctx, s.deleteUnlocked("audit", "seq", `seq`+s.sql.InList), s.sql.List(seqs))
+}
+
+// auditColumns are the columns of a record, with the alias of their table.
+const auditColumns = `a.seq, a.time, a.principal, a.action, a.target, a.allowed, a.reason, a.source, a.request`
+
+// scanAudit reads auditColumns.
+func scanAudit(sc Scan) (store.AuditRecord, error) {
 	var r store.AuditRecord
 	var at int64
 	err := sc(&r.Seq, &at, &r.Principal, &r.Action, &r.Target, &r.Allowed, &r.Reason, &r.Source, &r.Request)
@@ -24,9 +57,9 @@ func AuditRecord(sc Scan) (store.AuditRecord, error) {
 	return r, err
 }
 
-// AuditRows are records as both stores insert them: an array of objects with a
+// auditRows are records as both stores insert them: an array of objects with a
 // member of one letter for each column.
-func AuditRows(records []store.AuditRecord, nanos func(time.Time) int64) (string, error) {
+func auditRows(records []store.AuditRecord, nanos func(time.Time) int64) (string, error) {
 	list := make([]map[string]any, len(records))
 	for i, r := range records {
 		list[i] = map[string]any{"t": nanos(r.Time), "p": r.Principal, "a": r.Action, "i": r.Target, "k": strings.ToLower(r.Target),
@@ -39,9 +72,9 @@ func AuditRows(records []store.AuditRecord, nanos func(time.Time) int64) (string
 	return string(b), nil
 }
 
-// SelectAudit is the statement of a page of records, newest first. They are in
+// selectAudit is the statement of a page of records, newest first. They are in
 // the order of their times; one that is written late stands where its time says.
-func SelectAudit(q store.AuditQuery, w *Where) (string, error) {
+func selectAudit(q store.AuditQuery, w *Where) (string, error) {
 	if q.Principal != "" {
 		w.Add(`a.principal = ?`, q.Principal)
 	}
@@ -65,29 +98,29 @@ func SelectAudit(q store.AuditQuery, w *Where) (string, error) {
 	} else if !q.To.IsZero() {
 		w.Add(`a.time < ?`, Column(q.To))
 	}
-	return `SELECT ` + AuditColumns + ` FROM audit a` + w.String() + ` ORDER BY a.time DESC, a.seq DESC` + w.Limit(q.Limit), nil
+	return `SELECT ` + auditColumns + ` FROM audit a` + w.String() + ` ORDER BY a.time DESC, a.seq DESC` + w.Limit(q.Limit), nil
 }
 
-// auditMark reads what AddAudit writes as Next.
+// auditMark reads what addAudit writes as Next.
 func auditMark(s string) (at, seq int64, err error) {
 	a, b, _ := strings.Cut(s, ".")
 	at, err1 := strconv.ParseInt(a, 10, 64)
 	seq, err2 := strconv.ParseInt(b, 10, 64)
-	if First(err1, err2) != nil {
+	if cmp.Or(err1, err2) != nil {
 		return 0, 0, badPage(s)
 	}
 	return at, seq, nil
 }
 
-// AddAudit adds the rows of SelectAudit to a page.
-func AddAudit(page *store.AuditPage, limit int) func(Scan) error {
+// addAudit adds the rows of selectAudit to a page.
+func addAudit(page *store.AuditPage, limit int) func(Scan) error {
 	return func(sc Scan) error {
 		if limit > 0 && len(page.Records) == limit {
 			last := page.Records[limit-1]
 			page.Next = fmt.Sprintf("%d.%d", Column(last.Time), last.Seq)
 			return nil
 		}
-		r, err := AuditRecord(sc)
+		r, err := scanAudit(sc)
 		page.Records = append(page.Records, r)
 		return err
 	}

@@ -1,9 +1,9 @@
-// Package rows reads and writes rows of the tables that both SQL stores have, in
-// columns of the same names: how a resource and an operation lie there is
-// decided once.
+// Package rows holds what the SQL stores have in common: the encoding of rows, and in [Shared] every method of the
+// store that needs no tuning for one database. A store supplies a [DB] and a [Dialect].
 package rows
 
 import (
+	"cmp"
 	"database/sql"
 	"encoding/json"
 	"fmt"
@@ -23,8 +23,11 @@ const (
 		o.tenant, o.crashes, o.blame`
 )
 
-// Bare is a column list for RETURNING, where no alias of the table stands.
-func Bare(columns, alias string) string { return strings.ReplaceAll(columns, alias+".", "") }
+// The same columns as RETURNING clauses, in which SQLite allows no alias.
+var (
+	ReturningResource  = ` RETURNING ` + strings.ReplaceAll(ResourceColumns, "r.", "")
+	ReturningOperation = ` RETURNING ` + strings.ReplaceAll(OperationColumns, "o.", "")
+)
 
 // systemColumn is the JSON in the column system_data. The tenant is a member of
 // it because no statement selects by tenant, and older releases ignore it there.
@@ -52,7 +55,7 @@ func (w *Resource) Columns() []any {
 func (w *Resource) Resource() (core.Resource, error) {
 	w.r.Properties, w.r.Status, w.r.Keyset = RawJSON(w.props), RawJSON(w.stat), w.keyset.Int64
 	var system systemColumn
-	err := First(
+	err := cmp.Or(
 		ParseID(w.id, &w.r.ID), ParseID(w.application, &w.r.Application), ParseID(w.env, &w.r.Environment),
 		FromJSON(w.tags, &w.r.Tags), FromJSON(w.secret, &w.r.Secrets),
 		FromJSON(sql.NullString{String: w.sys, Valid: true}, &system),
@@ -64,6 +67,29 @@ func (w *Resource) Resource() (core.Resource, error) {
 	return w.r, nil
 }
 
+// ScanResource decodes a row of ResourceColumns.
+func ScanResource(sc Scan) (core.Resource, error) {
+	var row Resource
+	if err := sc(row.Columns()...); err != nil {
+		return core.Resource{}, err
+	}
+	return row.Resource()
+}
+
+// ScanOperation decodes a row of OperationColumns.
+func ScanOperation(sc Scan) (core.Operation, error) {
+	var row Operation
+	if err := sc(row.Columns()...); err != nil {
+		return core.Operation{}, err
+	}
+	return row.Operation()
+}
+
+// With returns a Scan for rows that have further columns at their end, which go to more.
+func (sc Scan) With(more ...any) Scan {
+	return func(into ...any) error { return sc(append(into, more...)...) }
+}
+
 // Operation takes the columns of OperationColumns. All may be NULL, for an
 // outer join.
 type Operation struct {
@@ -73,9 +99,6 @@ type Operation struct {
 	cancel, crashes, blame                                          sql.NullInt64
 	trace, tenant                                                   sql.NullString
 }
-
-// Found says that an outer join has found one.
-func (w *Operation) Found() bool { return w.id.Valid }
 
 // Columns are the places to scan a row into.
 func (w *Operation) Columns() []any {
@@ -94,27 +117,10 @@ func (w *Operation) Operation() (core.Operation, error) {
 		CancelRequested: Moment(w.cancel.Int64), Trace: w.trace.String,
 		Tenant: w.tenant.String, Crashes: int(w.crashes.Int64), Blame: int(w.blame.Int64),
 	}
-	if err := First(ParseID(w.resource.String, &o.ResourceID), FromJSON(w.fail, &o.Error)); err != nil {
+	if err := cmp.Or(ParseID(w.resource.String, &o.ResourceID), FromJSON(w.fail, &o.Error)); err != nil {
 		return core.Operation{}, fmt.Errorf("row of operation %s: %w", o.ID, err)
 	}
 	return o, nil
-}
-
-// ResourceValues are the values of a row in the order of insertResource. The
-// second half of a row's life (an update) takes them from the fourth on.
-func ResourceValues(r core.Resource, rowType string) ([]any, error) {
-	tags, err1 := ToJSON(r.Tags, len(r.Tags) == 0)
-	secrets, err2 := ToJSON(r.Secrets, len(r.Secrets) == 0)
-	sys, err3 := json.Marshal(systemColumn{r.SystemData, r.Tenant})
-	if err := First(err1, err2, err3); err != nil {
-		return nil, core.Errorf(core.CodeInternal, "write %s: %w", r.ID, err)
-	}
-	return []any{
-		r.ID.Key(), r.ID.String(), strings.ToLower(rowType),
-		r.APIVersion, r.Location, tags, Text(r.Properties), Text(r.Status), secrets, string(r.State), r.ETag,
-		r.Application.String(), Key(r.Application), r.Environment.String(), Key(r.Environment),
-		r.Owner.Cluster, r.Owner.Namespace, r.Owner.Kind, r.Owner.Name, r.Owner.UID, r.Implicit, string(sys), Version(r.Keyset),
-	}, nil
 }
 
 // Keys are the keys of ids, as a parameter that is a list.
@@ -124,14 +130,6 @@ func Keys(ids []core.ID) []string {
 		keys[i] = id.Key()
 	}
 	return keys
-}
-
-// Key is what an indexed id column keeps: NULL for none.
-func Key(id core.ID) any {
-	if id.IsZero() {
-		return nil
-	}
-	return id.Key()
 }
 
 // Nullable is NULL for the empty string.
@@ -205,14 +203,4 @@ func Column(t time.Time) int64 {
 		return 0
 	}
 	return t.UnixNano()
-}
-
-// First is the first error that is one.
-func First(errs ...error) error {
-	for _, err := range errs {
-		if err != nil {
-			return err
-		}
-	}
-	return nil
 }

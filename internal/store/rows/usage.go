@@ -1,6 +1,7 @@
 package rows
 
 import (
+	"context"
 	"database/sql"
 	"fmt"
 	"strings"
@@ -23,49 +24,48 @@ func detailBytes(columns, from string) string {
 	return ` + (SELECT coalesce(sum(` + bytesOf(store.DetailOverhead, columns) + `), 0) FROM ` + from + `)`
 }
 
-// SelectResourceSizes is the statement of [store.Usage.ResourceSizes]. Its
+// selectResourceSizes is the statement of [store.Usage.ResourceSizes]. Its
 // parameters are the key to start after and the limit.
-var SelectResourceSizes = `SELECT r.key, r.system_data, ` +
+var selectResourceSizes = `SELECT r.key, r.system_data, ` +
 	bytesOf(store.RowOverhead, `r.id r.key r.key r.key r.location r.tags r.properties r.status r.secrets r.system_data
 		r.application r.environment r.owner_cluster r.owner_namespace r.owner_kind r.owner_name r.owner_uid`) +
 	detailBytes(`e.from_key e.from_key e.to_key e.to_key e.to_id e.name`, `edges e WHERE e.from_key = r.key`) +
 	detailBytes(`u.resource_key u.key u.id u.local_id u.depends_on u.handle`, `outputs u WHERE u.resource_key = r.key`) +
 	` FROM resources r WHERE r.key > $1 ORDER BY r.key LIMIT $2`
 
-// AddResourceSize adds the rows of SelectResourceSizes to a list.
-func AddResourceSize(list *[]store.ResourceSize) func(Scan) error {
-	return func(sc Scan) error {
-		var size store.ResourceSize
+// ResourceSizes implements [store.Usage].
+func (s *Shared) ResourceSizes(ctx context.Context, after string, limit int) ([]store.ResourceSize, error) {
+	return All(s.Reader(ctx), func(sc Scan) (size store.ResourceSize, err error) {
 		var column sql.NullString
 		if err := sc(&size.Key, &column, &size.Bytes); err != nil {
-			return err
+			return size, err
 		}
 		var system systemColumn
-		err := FromJSON(column, &system)
+		err = FromJSON(column, &system)
 		size.Tenant = system.Tenant
-		*list = append(*list, size)
-		return err
-	}
+		return size, err
+	}, selectResourceSizes, after, limit)
 }
 
-// SelectOperationSizes is the statement of [store.Usage.OperationSizes]; seq is
-// the column with the order of acceptance. Its parameters are the number to start
-// below and the limit.
-func SelectOperationSizes(seq string) string {
-	return `SELECT ` + seq + `, o.id, o.tenant, o.ended, EXISTS (SELECT 1 FROM operations p WHERE p.id = o.parent AND p.ended = 0), ` +
+// OperationSizes implements [store.Usage].
+func (s *Shared) OperationSizes(ctx context.Context, before int64, limit int) ([]store.OperationSize, error) {
+	seq := "o." + s.sql.Seq
+	q := `SELECT ` + seq + `, o.id, o.tenant, o.ended, EXISTS (SELECT 1 FROM operations p WHERE p.id = o.parent AND p.ended = 0), ` +
 		bytesOf(store.RowOverhead, `o.resource_id o.resource_key o.resource_key o.grp o.error`) +
 		detailBytes(`m.text`, `messages m WHERE m.operation = o.id`) +
 		` FROM operations o WHERE ` + seq + ` < $1 ORDER BY ` + seq + ` DESC LIMIT $2`
+	return All(s.Reader(ctx), func(sc Scan) (size store.OperationSize, err error) {
+		var ended int64
+		err = sc(&size.Seq, &size.ID, &size.Tenant, &ended, &size.ParentLive, &size.Bytes)
+		size.Ended = Moment(ended)
+		return size, err
+	}, q, before, limit)
 }
 
-// AddOperationSize adds the rows of SelectOperationSizes to a list.
-func AddOperationSize(list *[]store.OperationSize) func(Scan) error {
-	return func(sc Scan) error {
-		var size store.OperationSize
-		var ended int64
-		err := sc(&size.Seq, &size.ID, &size.Tenant, &ended, &size.ParentLive, &size.Bytes)
-		size.Ended = Moment(ended)
-		*list = append(*list, size)
-		return err
+// DeleteOperations implements [store.Usage].
+func (s *Shared) DeleteOperations(ctx context.Context, ids []string) error {
+	if len(ids) == 0 {
+		return nil
 	}
+	return s.exec(ctx, s.deleteUnlocked("operations", s.sql.Seq, `ended <> 0 AND id`+s.sql.InList), s.sql.List(ids))
 }

@@ -5,21 +5,9 @@ import (
 	"strings"
 )
 
-// Scan reads the columns of the current row.
-type Scan func(into ...any) error
-
-// Dialect is in what the statements of the two databases differ.
-type Dialect int
-
-// The dialects.
-const (
-	SQLite Dialect = iota
-	Postgres
-)
-
 // Where collects the conditions of a statement and the values for its places.
 type Where struct {
-	Dialect    Dialect
+	Dialect    *Dialect
 	Args       []any
 	conditions []string
 }
@@ -28,30 +16,13 @@ type Where struct {
 func (w *Where) Add(condition string, values ...any) {
 	for _, v := range values {
 		w.Args = append(w.Args, v)
-		if w.Dialect == Postgres {
-			condition = strings.Replace(condition, "?", w.place(), 1)
-		}
+		condition = strings.Replace(condition, "?", w.place(), 1)
 	}
 	w.conditions = append(w.conditions, condition)
 }
 
-// place is where the last value goes.
-func (w *Where) place() string {
-	if w.Dialect == Postgres {
-		return "$" + strconv.Itoa(len(w.Args))
-	}
-	return "?"
-}
-
-// unindexed is a column whose index is not to be walked, so that the narrowest
-// of those that apply is. SQLite's planner, which knows no sizes, is told by a
-// plus; PostgreSQL's knows them.
-func (w *Where) unindexed(column string) string {
-	if w.Dialect == Postgres {
-		return column
-	}
-	return "+" + column
-}
+// place is the placeholder of the last value.
+func (w *Where) place() string { return "$" + strconv.Itoa(len(w.Args)) }
 
 // narrowest passes the first column that it is given: its index is the narrowest,
 // and those of the others are not to be walked.
@@ -62,7 +33,7 @@ func (w *Where) narrowest() func(column string) string {
 			first = false
 			return column
 		}
-		return w.unindexed(column)
+		return w.Dialect.NoIndex + column
 	}
 }
 

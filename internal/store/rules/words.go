@@ -48,13 +48,9 @@ func InUse(id core.ID, d store.Dependents) *core.Error {
 	return e
 }
 
-// NotCancelable says why an operation cannot be canceled: it is unknown (nil)
-// or has ended.
-func NotCancelable(op string, o *core.Operation) *core.Error {
-	if o == nil {
-		return OperationNotFound(op)
-	}
-	return core.Errorf(core.CodeConflict, "operation %s has ended as %s: there is nothing left to cancel", op, o.State).WithTarget(op)
+// NotCancelable refuses to cancel an operation that has ended.
+func NotCancelable(o core.Operation) *core.Error {
+	return core.Errorf(core.CodeConflict, "operation %s has ended as %s: there is nothing left to cancel", o.ID, o.State).WithTarget(o.ID)
 }
 
 // LooksSealed reports whether a row seems to hold sealed values.

@@ -2,7 +2,6 @@ package sqlite
 
 import (
 	"context"
-	"database/sql"
 	"encoding/json"
 	"strings"
 
@@ -12,37 +11,28 @@ import (
 	"github.com/radial-project/radial/internal/store/rules"
 )
 
-// selectCurrent answers one row always. Its parameters: a JSON array of keys, a
-// version of the data keyset, and the key of the resource.
-const selectCurrent = `SELECT (SELECT json_group_array(key) FROM resources WHERE key IN (SELECT value FROM json_each(?))),
-	r.id, r.etag, r.state, r.owner_cluster, r.owner_namespace, r.owner_kind, r.owner_name, r.owner_uid,
-	r.application_key, r.system_data,
-	EXISTS (SELECT 1 FROM operations o WHERE o.resource_key = r.key AND o.ended = 0),
-	(SELECT min(version) FROM open_versions), EXISTS (SELECT 1 FROM open_versions WHERE version = ?)
+const (
+	resourceValues  = `(?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)`
+	insertOperation = `INSERT INTO operations (` + rows.OperationFields + `,
+		parked, children, worker, fence, lease_until, attempts, started, ended)
+		VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, 0, 0, '', 0, 0, 0, 0, 0)`
+)
+
+// selectCurrent always returns one row. It takes a version of the data keyset, a JSON array of keys, and the resource's key.
+var selectCurrent = `SELECT ` + rows.StateColumns("?") + `,
+	(SELECT json_group_array(key) FROM resources WHERE key IN (SELECT value FROM json_each(?)))
 	FROM (SELECT 1) LEFT JOIN resources r ON r.key = ?`
 
 // current reads the row of id, which of the keys have rows, and whether a
 // version of the data keyset is in use.
 func (t *tx) current(id core.ID, keys []string, keyset int64) (rules.Standing, error) {
-	asked, err := json.Marshal(keys)
-	if err != nil {
-		return rules.Standing{}, err
+	var known []byte
+	decode := func(sc scan) (rules.Standing, error) { return rows.ScanState(sc.With(&known)) }
+	c, _, err := rows.One(t, decode, selectCurrent, keyset, jsonList(keys), id.Key())
+	if err == nil {
+		err = json.Unmarshal(known, &c.Known)
 	}
-	var c rules.Standing
-	var known string
-	var stored, etag, state, cluster, namespace, kind, name, uid, application, system sql.NullString
-	var oldest sql.NullInt64
-	if _, err := t.row(selectCurrent, []any{string(asked), keyset, id.Key()}, &known, &stored, &etag, &state,
-		&cluster, &namespace, &kind, &name, &uid, &application, &system, &c.Live, &oldest, &c.Open); err != nil {
-		return rules.Standing{}, err
-	}
-	if err := rows.First(json.Unmarshal([]byte(known), &c.Known), rows.ParseID(stored.String, &c.ID), rows.FromJSON(system, &c.System)); err != nil {
-		return rules.Standing{}, err
-	}
-	c.Exists, c.ETag, c.State, c.Application = stored.Valid, etag.String, core.State(state.String), application.String
-	c.Oldest = oldest.Int64
-	c.Owner = core.Owner{Cluster: cluster.String, Namespace: namespace.String, Kind: kind.String, Name: name.String, UID: uid.String}
-	return c, nil
+	return c, err
 }
 
 // Accept implements [store.Writer].
@@ -66,23 +56,17 @@ func (s *Store) accept(t *tx, w store.Write) (core.Resource, error) {
 	}
 	for i := range missing {
 		p := &missing[i]
-		p.ETag, p.Implicit = s.etag(), true
-		t.changed(store.Change{ID: p.ID, State: p.State})
+		p.ETag, p.Implicit = s.NewETag(), true
+		t.Changed(store.Change{ID: p.ID, State: p.State})
 	}
-	r.ETag = w.NextETag(c.ETag, s.etag())
+	r.ETag = w.NextETag(c.ETag, s.NewETag())
 	if err := t.putResources(append(missing, r)); err != nil {
 		return r, err
 	}
-	if err := t.putEdges(r.ID, w.Edges, c.Exists); err != nil {
-		return r, err
-	}
-	if err := s.putOperation(t, r, w.Operation); err != nil {
-		return r, err
-	}
+	t.putEdges(r.ID, w.Edges, c.Exists)
+	s.putOperation(t, r, w.Operation)
 	if c.Moved(r) {
-		if err := t.removeEmptyParents(r.ID, c.Application, true); err != nil {
-			return r, err
-		}
+		return r, t.removeEmptyParents(r.ID, c.Application, true)
 	}
 	return r, nil
 }
@@ -91,14 +75,15 @@ func (s *Store) accept(t *tx, w store.Write) (core.Resource, error) {
 func (t *tx) putResources(rs []core.Resource) error {
 	var all []any
 	for _, r := range rs {
-		values, err := rows.ResourceValues(r, store.TypeOf(r.ID))
+		values, err := rows.ResourceValues(r)
 		if err != nil {
 			return err
 		}
 		all = append(all, values...)
 	}
-	_, err := t.exec(insertColumns+valueList+strings.Repeat(", "+valueList, len(rs)-1)+replaceResource, all...)
-	return err
+	list := resourceValues + strings.Repeat(", "+resourceValues, len(rs)-1)
+	t.Exec(`INSERT INTO resources (`+rows.ResourceFields+`) VALUES `+list+rows.ReplaceResource, all...)
+	return nil
 }
 
 // edgeRow is an edge as it goes to insertEdges.
@@ -113,39 +98,28 @@ const insertEdges = `INSERT OR REPLACE INTO edges (from_key, to_key, kind, name,
 	SELECT ?, value ->> 'k', value ->> 'd', value ->> 'n', value ->> 'i' FROM json_each(?)`
 
 // putEdges replaces the edges that leave a resource.
-func (t *tx) putEdges(from core.ID, edges []core.Edge, exists bool) error {
+func (t *tx) putEdges(from core.ID, edges []core.Edge, exists bool) {
 	if exists {
-		if _, err := t.exec(`DELETE FROM edges WHERE from_key = ?`, from.Key()); err != nil {
-			return err
-		}
+		t.Exec(`DELETE FROM edges WHERE from_key = ?`, from.Key())
 	}
 	if len(edges) == 0 {
-		return nil
+		return
 	}
-	rows := make([]edgeRow, len(edges))
+	list := make([]edgeRow, len(edges))
 	for i, e := range edges {
-		rows[i] = edgeRow{e.To.Key(), e.To.String(), string(e.Kind), e.Name}
+		list[i] = edgeRow{e.To.Key(), e.To.String(), string(e.Kind), e.Name}
 	}
-	b, err := json.Marshal(rows)
-	if err != nil {
-		return err
-	}
-	_, err = t.exec(insertEdges, from.Key(), string(b))
-	return err
+	t.Exec(insertEdges, from.Key(), jsonList(list))
 }
 
-// putOperation adds the job of a write, if it has one, and records the change.
-func (s *Store) putOperation(t *tx, r core.Resource, o *core.Operation) error {
+// putOperation adds the operation of a write, if it has one, and records the change.
+func (s *Store) putOperation(t *tx, r core.Resource, o *core.Operation) {
 	change := store.Change{ID: r.ID, State: r.State}
 	if o != nil {
 		change.Operation, change.Work = o.ID, true
-		if _, err := t.exec(insertOperation, o.ID, r.ID.Key(), r.ID.String(), string(o.Verb), o.APIVersion, string(o.State),
-			o.Group, rows.Nullable(o.Parent), s.nanos(o.Created), rows.Column(o.Deadline), o.Trace, o.Tenant); err != nil {
-			return err
-		}
+		t.Exec(insertOperation, rows.OperationValues(r.ID, o, s.Nanos(o.Created))...)
 	}
-	t.changed(change)
-	return nil
+	t.Changed(change)
 }
 
 // AcceptDelete implements [store.Writer].
@@ -168,7 +142,7 @@ func (s *Store) acceptDelete(t *tx, d store.Delete) (core.Resource, error) {
 	}
 	if c.ID.IsScope() || d.Unused {
 		// Only the transaction can know that no user came meanwhile.
-		used, err := dependents(t, store.Use{Of: c.ID, Limit: rules.ShownUsers})
+		used, err := dialect.Dependents(t, store.Use{Of: c.ID, Limit: rules.ShownUsers})
 		if err != nil {
 			return core.Resource{}, err
 		}
@@ -177,26 +151,19 @@ func (s *Store) acceptDelete(t *tx, d store.Delete) (core.Resource, error) {
 		}
 	}
 	if d.Operation == nil {
-		var row rows.Resource
-		if _, err := t.row(`DELETE FROM resources WHERE key = ? RETURNING `+rows.Bare(rows.ResourceColumns, "r"), []any{d.ID.Key()}, row.Columns()...); err != nil {
-			return core.Resource{}, err
+		r, _, err := rows.One(t, rows.ScanResource, `DELETE FROM resources WHERE key = ?`+rows.ReturningResource, d.ID.Key())
+		if err != nil {
+			return r, err
 		}
-		t.changed(store.Change{ID: c.ID, Deleted: true})
-		if err := t.removeEmptyParents(c.ID, c.Application, false); err != nil {
-			return core.Resource{}, err
-		}
-		return row.Resource()
+		t.Changed(store.Change{ID: c.ID, Deleted: true})
+		return r, t.removeEmptyParents(c.ID, c.Application, false)
 	}
-	var row rows.Resource
-	if _, err := t.row(`UPDATE resources SET state = ?, etag = ? WHERE key = ? RETURNING `+rows.Bare(rows.ResourceColumns, "r"),
-		[]any{string(d.State), s.etag(), d.ID.Key()}, row.Columns()...); err != nil {
-		return core.Resource{}, err
+	r, _, err := rows.One(t, rows.ScanResource, `UPDATE resources SET state = ?, etag = ? WHERE key = ?`+rows.ReturningResource,
+		string(d.State), s.NewETag(), d.ID.Key())
+	if err == nil {
+		s.putOperation(t, r, d.Operation)
 	}
-	r, err := row.Resource()
-	if err != nil {
-		return r, err
-	}
-	return r, s.putOperation(t, r, d.Operation)
+	return r, err
 }
 
 const (
@@ -240,15 +207,9 @@ func (t *tx) removeEmptyParents(id core.ID, applicationKey string, stands bool) 
 
 // removeImplicit runs one of the two above and returns the id of what went.
 func (t *tx) removeImplicit(q string, args ...any) (core.ID, error) {
-	var s string
-	found, err := t.row(q, args, &s)
-	if err != nil || !found {
-		return core.ID{}, err
+	id, found, err := rows.One(t, rows.ScanID, q, args...)
+	if found {
+		t.Changed(store.Change{ID: id, Deleted: true})
 	}
-	var id core.ID
-	if err := rows.ParseID(s, &id); err != nil {
-		return id, err
-	}
-	t.changed(store.Change{ID: id, Deleted: true})
-	return id, nil
+	return id, err
 }

@@ -2,6 +2,7 @@ package sqlite
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"database/sql"
 	"encoding/json"
@@ -11,7 +12,6 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/store"
-	"github.com/radial-project/radial/internal/store/rows"
 	"github.com/radial-project/radial/internal/store/rules"
 )
 
@@ -226,12 +226,12 @@ func (s *Store) draw(ctx context.Context, snapshot [2]*sql.Tx, d *rules.Drawing,
 		return err
 	}
 	if snapshot[0] == snapshot[1] || d.Len() > besideMost {
-		return rows.First(edges(), outputs())
+		return cmp.Or(edges(), outputs())
 	}
 	var beside sync.WaitGroup
 	var failed error
 	beside.Go(func() { failed = outputs() })
 	err = edges()
 	beside.Wait()
-	return rows.First(err, failed)
+	return cmp.Or(err, failed)
 }

@@ -24,14 +24,13 @@ const inPortion = leasable + ` AND tenant = ?4 AND (parent IS NOT NULL OR NOT ?5
 var leaseText = `UPDATE operations SET worker = ?2, fence = fence + 1, lease_until = ?3, attempts = attempts + 1,
 	crashes = crashes + (worker NOT IN ('', ?2)), started = CASE started WHEN 0 THEN ?1 ELSE started END
 	WHERE row = coalesce((SELECT row` + inPortion + ` AND grp > ?6 ORDER BY grp, created, row LIMIT 1),
-		(SELECT row` + inPortion + ` ORDER BY grp, created, row LIMIT 1))
-	RETURNING resource_key, ` + rows.Bare(rows.OperationColumns, "o")
+		(SELECT row` + inPortion + ` ORDER BY grp, created, row LIMIT 1))` + rows.ReturningOperation
 
 // Lease implements [store.Queue].
 func (s *Store) Lease(ctx context.Context, l store.Lease) ([]store.Leased, error) {
 	var out []store.Leased
 	err := s.writer.do(ctx, func(t *tx) (err error) {
-		out, err = s.turns.Lease(l, backlog{t, l, s.nanos(l.Now)})
+		out, err = s.turns.Lease(l, backlog{t, l, s.Nanos(l.Now)})
 		return err
 	})
 	if err != nil {
@@ -50,7 +49,7 @@ type backlog struct {
 func (b backlog) Tenants(after string, limit int) (names []string, err error) {
 	for last := after; len(names) < limit; {
 		var next *string
-		if _, err := b.t.row(nextTenant, []any{b.now, last}, &next); err != nil {
+		if _, err := rows.Row(b.t, nextTenant, []any{b.now, last}, &next); err != nil {
 			return nil, err
 		}
 		if next == nil || len(names) > 0 && *next == names[0] {
@@ -83,34 +82,19 @@ func (b backlog) Take(portions []rules.Portion) (out []store.Leased, err error) 
 
 // next leases one operation of a portion. It returns nil if there is none.
 func (b backlog) next(p *rules.Portion) (*store.Leased, error) {
-	t := b.t
-	var row rows.Operation
-	var key string
-	args := []any{b.now, b.l.Worker, rows.Column(b.l.Until), p.Tenant, p.ChildrenOnly, p.After}
-	found, err := t.row(leaseText, args, append([]any{&key}, row.Columns()...)...)
+	o, found, err := rows.One(b.t, rows.ScanOperation, leaseText, b.now, b.l.Worker, rows.Column(b.l.Until), p.Tenant, p.ChildrenOnly, p.After)
 	if err != nil || !found {
 		return nil, err
 	}
-	var one store.Leased
-	if one.Operation, err = row.Operation(); err != nil {
-		return nil, err
-	}
-	var resource rows.Resource
-	found, err = t.row(selectResource, []any{key}, resource.Columns()...)
+	key := o.ResourceID.Key()
+	r, found, err := rows.One(b.t, rows.ScanResource, selectResource, key)
 	if err != nil {
 		return nil, err
 	}
 	if !found {
 		// No transition leaves an operation without its row.
-		return nil, core.Errorf(core.CodeInternal, "operation %s has no resource %s", one.Operation.ID, key)
+		return nil, core.Errorf(core.CodeInternal, "operation %s has no resource %s", o.ID, key)
 	}
-	if one.Resource, err = resource.Resource(); err != nil {
-		return nil, err
-	}
-	err = t.rows(selectOutputs, []any{key}, func(sc scan) error {
-		_, o, err := scanOutput(sc)
-		one.Outputs = append(one.Outputs, o)
-		return err
-	})
-	return &one, err
+	outputs, err := rows.All(b.t, scanOutput, selectOutputs, key)
+	return &store.Leased{Operation: o, Resource: r, Outputs: outputs}, err
 }

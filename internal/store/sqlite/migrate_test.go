@@ -37,7 +37,7 @@ func TestMigrate_outputs(t *testing.T) {
 		t.Fatal(err)
 	}
 	id := core.GroupID("g").Resource("Test.Types/ones", "One")
-	values, err := rows.ResourceValues(core.Resource{ID: id, State: core.StateSucceeded}, id.Type())
+	values, err := rows.ResourceValues(core.Resource{ID: id, State: core.StateSucceeded})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -48,7 +48,7 @@ func TestMigrate_outputs(t *testing.T) {
 		}
 	}
 	exec(fmt.Sprintf("PRAGMA application_id = %d", applicationID))
-	exec(insertResource, values...)
+	exec(`INSERT INTO resources (`+rows.ResourceFields+`) VALUES `+resourceValues, values...)
 	var want []core.Output
 	for i, name := range []string{"Zebra", "ant", "Mole"} {
 		o := core.Output{ID: core.KubernetesID("local", "default", "core", "ConfigMap", name), LocalID: name, State: core.OutputMade,
@@ -86,10 +86,11 @@ func TestMigrate_outputs(t *testing.T) {
 	}
 	var left int
 	if err := s.writer.do(t.Context(), func(x *tx) error {
-		if _, err := x.exec(`DELETE FROM resources WHERE key = ?`, id.Key()); err != nil {
+		x.Exec(`DELETE FROM resources WHERE key = ?`, id.Key())
+		if err := x.Flush(); err != nil {
 			return err
 		}
-		_, err := x.row(`SELECT count(*) FROM outputs`, nil, &left)
+		_, err := rows.Row(x, `SELECT count(*) FROM outputs`, nil, &left)
 		return err
 	}); err != nil || left > 0 {
 		t.Errorf("%d outputs stay without their resource (%v)", left, err)

@@ -14,9 +14,7 @@ package sqlite
 
 import (
 	"context"
-	"crypto/rand"
 	"database/sql"
-	"encoding/hex"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -30,6 +28,7 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/store"
+	"github.com/radial-project/radial/internal/store/rows"
 	"github.com/radial-project/radial/internal/store/rules"
 )
 
@@ -57,12 +56,9 @@ type Options struct {
 
 // Store is one open file.
 type Store struct {
-	path  string
-	clock func() time.Time
-	lock  *lock
-	// etags are unique over processes by the prefix, within one by the count.
-	etagPrefix string
-	etagCount  int64 // the writer's goroutine only
+	*rows.Shared
+	path string
+	lock *lock
 	// turns remembers whose operations were leased last.
 	turns rules.Turns
 
@@ -87,7 +83,8 @@ func Open(ctx context.Context, path string, o Options) (_ *Store, err error) {
 	if path, err = filepath.Abs(path); err != nil {
 		return nil, core.Errorf(core.CodeUnavailable, "open store: %w", err)
 	}
-	s := &Store{path: path, clock: o.Clock, etagPrefix: etagPrefix()}
+	s := &Store{path: path}
+	s.Shared = rows.NewShared(database{s}, dialect, o.Clock)
 	if s.lock, err = acquire(path); err != nil {
 		return nil, err
 	}
@@ -137,39 +134,13 @@ func dsn(path string, pragmas ...string) string {
 	return (&url.URL{Scheme: "file", Path: path, RawQuery: q.Encode()}).String()
 }
 
-func etagPrefix() string {
-	var b [6]byte
-	_, _ = rand.Read(b[:]) // never fails
-	return hex.EncodeToString(b[:])
-}
-
-// etag returns an entity tag that was never used before.
-func (s *Store) etag() string {
-	s.etagCount++
-	return fmt.Sprintf("%s-%x", s.etagPrefix, s.etagCount)
-}
-
-// nanos is t as the tables keep it; the zero time is the clock's.
-func (s *Store) nanos(t time.Time) int64 {
-	if t.IsZero() {
-		t = s.clock()
-	}
-	return t.UnixNano()
-}
-
 // recover releases all leases: this process holds the lock of the file, so no
 // worker lives that could hold one. Parked operations stay so while a child of
 // theirs lives.
 func (s *Store) recover(ctx context.Context) error {
 	return s.writer.do(ctx, func(t *tx) error {
-		for _, q := range []string{
-			`UPDATE operations SET worker = '', lease_until = 0, crashes = crashes + 1 WHERE ended = 0 AND lease_until > 0`,
-			`UPDATE operations SET (children, parked) = ` + liveChildren + ` WHERE ended = 0 AND parked = 1`,
-		} {
-			if _, err := t.exec(q); err != nil {
-				return err
-			}
-		}
+		t.Exec(`UPDATE operations SET worker = '', lease_until = 0, crashes = crashes + 1 WHERE ended = 0 AND lease_until > 0`)
+		t.Exec(rows.RecountChildren + ` WHERE ended = 0 AND parked = 1`)
 		return nil
 	})
 }

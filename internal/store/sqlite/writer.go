@@ -1,6 +1,7 @@
 package sqlite
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 	"errors"
@@ -62,7 +63,7 @@ func startWriter(s *Store, db *sql.DB, conn *sql.Conn, o Options) *writer {
 		// Numbers of a later process are above those of an earlier one, so that
 		// a reader of the feed that was away meanwhile is not taken for one
 		// that has seen everything. Microseconds fit a JSON number.
-		seq:      s.clock().UnixMicro(),
+		seq:      o.Clock().UnixMicro(),
 		requests: make(chan *request, maxBatch), done: make(chan struct{}),
 	}
 	go w.run()
@@ -178,7 +179,8 @@ func (w *writer) runOne(r *request) error {
 		return err
 	}
 	t := &tx{w: w}
-	r.err, r.changes = r.fn(t), t.changes
+	err := r.fn(t)
+	r.err, r.changes = cmp.Or(t.err, err), t.changes
 	if r.err != nil {
 		r.changes = nil
 		var own *core.Error
@@ -249,52 +251,37 @@ func (w *writer) prepared(q string) (*sql.Stmt, error) {
 	return st, nil
 }
 
-// step runs a statement that steers the transaction.
-func (w *writer) step(q string) error {
+// step runs a statement that returns no rows.
+func (w *writer) step(q string, args ...any) error {
 	st, err := w.prepared(q)
 	if err == nil {
-		_, err = st.ExecContext(context.Background())
+		_, err = st.ExecContext(context.Background(), args...)
 	}
 	return err
 }
 
-// tx is what a write may do. It lives for one run of a request's fn.
+// tx implements [rows.Tx] for one run of a request's fn. Its statements run at once.
 type tx struct {
 	w       *writer
 	changes []store.Change
+	// err is the first error of Exec. No statement runs after it, and the request fails.
+	err error
 }
 
-// changed records what to tell once the transaction is committed.
-func (t *tx) changed(c store.Change) { t.changes = append(t.changes, c) }
+func (t *tx) Changed(c store.Change) { t.changes = append(t.changes, c) }
 
-// exec runs a statement and returns how many rows it touched.
-func (t *tx) exec(q string, args ...any) (int64, error) {
-	st, err := t.w.prepared(q)
-	if err != nil {
-		return 0, err
+func (t *tx) Exec(q string, args ...any) {
+	if t.err == nil {
+		t.err = t.w.step(q, args...)
 	}
-	res, err := st.ExecContext(context.Background(), args...)
-	if err != nil {
-		return 0, err
-	}
-	return res.RowsAffected()
 }
 
-// row runs a statement that answers one row; found is false when it has none.
-func (t *tx) row(q string, args []any, into ...any) (found bool, err error) {
-	st, err := t.w.prepared(q)
-	if err != nil {
-		return false, err
-	}
-	err = st.QueryRowContext(context.Background(), args...).Scan(into...)
-	if errors.Is(err, sql.ErrNoRows) {
-		return false, nil
-	}
-	return err == nil, err
-}
+func (t *tx) Flush() error { return t.err }
 
-// rows runs a statement and calls each for every row.
-func (t *tx) rows(q string, args []any, each func(scan) error) error {
+func (t *tx) Query(q string, args []any, each func(scan) error) error {
+	if t.err != nil {
+		return t.err
+	}
 	st, err := t.w.prepared(q)
 	if err != nil {
 		return err

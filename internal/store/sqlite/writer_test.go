@@ -123,7 +123,8 @@ func TestWriter_faultOfOne(t *testing.T) {
 				}
 				return errGone
 			}
-			_, err := x.exec(`INSERT INTO manifests (namespace, manifest) VALUES (?, '{}')`, fmt.Sprintf("n%d", i))
+			x.Exec(`INSERT INTO manifests (namespace, manifest) VALUES (?, '{}')`, fmt.Sprintf("n%d", i))
+			err := x.Flush()
 			return err
 		}}
 	}
@@ -234,7 +235,7 @@ func TestStatements(t *testing.T) {
 	seen := 0
 	check := func(q string) {
 		seen++
-		if strings.Count(q, "r.key > ?") > 1 {
+		if strings.Count(q, "r.key > ") > 1 {
 			t.Errorf("%s\nhas two lower bounds, and the walk begins at the first", q)
 		}
 		for _, line := range plan(t, s, q) {
@@ -242,7 +243,7 @@ func TestStatements(t *testing.T) {
 				// One that counts live operations walks the index that holds
 				// nothing else.
 				// A page of all operations is a walk from the newest that ends with the page.
-				page := strings.HasSuffix(q, "ORDER BY o.row DESC LIMIT ?")
+				page := strings.Contains(q, "ORDER BY o.row DESC LIMIT $")
 				if !page && strings.HasSuffix(strings.TrimSpace(line), "SCAN "+strings.TrimSpace(table)) {
 					t.Errorf("%s\nwalks a whole table: %s", q, line)
 				}
@@ -265,7 +266,7 @@ func TestStatements(t *testing.T) {
 	}
 	s.stmts.Range(func(q, _ any) bool {
 		// Dump's list of everything is what only a test asks for.
-		if q := q.(string); q != `SELECT `+rows.ResourceColumns+` FROM resources r WHERE +r.type NOT IN (?, ?) ORDER BY r.key` {
+		if q := q.(string); q != `SELECT `+rows.ResourceColumns+` FROM resources r WHERE +r.type NOT IN ($1, $2) ORDER BY r.key` {
 			check(q)
 		}
 		return true
@@ -278,13 +279,7 @@ func TestStatements(t *testing.T) {
 // plan is SQLite's plan of a statement.
 func plan(t *testing.T, s *Store, q string) []string {
 	t.Helper()
-	args := make([]any, strings.Count(q, "?"))
-	if strings.Contains(q, "?1") {
-		args = args[:0]
-		for i := 1; strings.Contains(q, fmt.Sprintf("?%d", i)); i++ {
-			args = append(args, nil)
-		}
-	}
+	args := make([]any, strings.Count(q, "?")+strings.Count(q, "$")+1) // The driver ignores surplus values.
 	rows, err := s.reads.QueryContext(t.Context(), "EXPLAIN QUERY PLAN "+q, args...)
 	if err != nil {
 		t.Fatalf("plan of %s: %v", q, err)
@@ -321,7 +316,8 @@ func TestLiveIndex(t *testing.T) {
 		t.Fatal(err)
 	}
 	err := s.writer.do(t.Context(), func(x *tx) error {
-		return s.putOperation(x, core.Resource{ID: core.GroupID("G")}, &second)
+		s.putOperation(x, core.Resource{ID: core.GroupID("G")}, &second)
+		return nil
 	})
 	if !core.IsCode(err, core.CodeInternal) || !strings.Contains(err.Error(), "breaks its rules") {
 		t.Errorf("a second live operation: %v", err)
@@ -345,7 +341,8 @@ func TestRecover(t *testing.T) {
 		}
 	}
 	if err := s.writer.do(t.Context(), func(x *tx) error {
-		_, err := x.exec(`UPDATE operations SET children = 7 WHERE id = 'put-a'`)
+		x.Exec(`UPDATE operations SET children = 7 WHERE id = 'put-a'`)
+		err := x.Flush()
 		return err
 	}); err != nil {
 		t.Fatal(err)
@@ -368,7 +365,8 @@ func TestRecover(t *testing.T) {
 		t.Errorf("the child's lease came back: %+v (%v)", kid, err)
 	}
 	if err := s.writer.do(t.Context(), func(x *tx) error {
-		_, err := x.exec(`UPDATE operations SET ended = 1 WHERE id = 'put-b'`)
+		x.Exec(`UPDATE operations SET ended = 1 WHERE id = 'put-b'`)
+		err := x.Flush()
 		return err
 	}); err != nil {
 		t.Fatal(err)
