@@ -214,7 +214,7 @@ type Write struct {
 	Parents []core.Resource
 	// Expect is the ETag of the row that the caller computed from, "" when it
 	// saw none. When the row has changed meanwhile, the error matches
-	// [Changed]: read again and retry. ["*" skips the check.]
+	// [Changed]: read again and retry. "*" skips the check.
 	Expect string
 	// Replaces is the UID of a stored owner known to be gone.
 	Replaces string

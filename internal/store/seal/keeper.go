@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/api/arm"
+
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/store"
 )
@@ -336,10 +337,8 @@ func (k *Keeper) Reseal(ctx context.Context, primary int64) (left bool, err erro
 		}
 		q.After = page.Next
 		pace := time.Duration(len(page.Resources)) * time.Second / time.Duration(k.o.Rate)
-		select {
-		case <-ctx.Done():
+		if core.Sleep(ctx, pace-time.Since(begun)) != nil {
 			return true, ctx.Err()
-		case <-time.After(pace - time.Since(begun)):
 		}
 	}
 	if done > 0 {

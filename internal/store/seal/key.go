@@ -61,12 +61,6 @@ func NewTextKEK(ctx context.Context, source string, read func(context.Context) (
 	return t, nil
 }
 
-// NewKEK makes a KEK of 32 bytes of key. source says where they came from.
-func NewKEK(key []byte, source string) (KEK, error) {
-	line := keyPrefix + base64.StdEncoding.EncodeToString(key)
-	return NewTextKEK(context.Background(), source, func(context.Context) (string, error) { return line, nil })
-}
-
 // NewKey returns a new key as a line of a key file.
 func NewKey(random io.Reader) (string, error) {
 	key := make([]byte, keySize)

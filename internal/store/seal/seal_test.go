@@ -12,11 +12,12 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+	"pgregory.net/rapid"
+
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/schema"
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/store/sqlite"
-	"pgregory.net/rapid"
 )
 
 var _ KeeperStore = store.Store(nil)
@@ -52,7 +53,9 @@ func (m *memory) Keyset(_ context.Context, initial []byte) ([]byte, error) {
 
 func testKey(t testing.TB, fill byte) KEK {
 	t.Helper()
-	kek, err := NewKEK(bytes.Repeat([]byte{fill}, keySize), "the test")
+	kek, err := NewTextKEK(context.Background(), "the test", func(context.Context) (string, error) {
+		return NewKey(bytes.NewReader(bytes.Repeat([]byte{fill}, keySize)))
+	})
 	if err != nil {
 		t.Fatal(err)
 	}

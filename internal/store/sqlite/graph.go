@@ -85,11 +85,7 @@ func (s *Store) Graph(ctx context.Context, root core.ID) (store.Graph, error) {
 		return store.Graph{}, err
 	}
 	if keys := d.Beyond(); len(keys) > 0 {
-		seeds, err := json.Marshal(keys)
-		if err != nil {
-			return store.Graph{}, err
-		}
-		if err := s.draw(ctx, snapshot, d, beyond, []any{string(seeds)}); err != nil {
+		if err := s.draw(ctx, snapshot, d, beyond, []any{jsonList(keys)}); err != nil {
 			return store.Graph{}, err
 		}
 	}
@@ -142,20 +138,45 @@ func (s *Store) draw(ctx context.Context, snapshot [2]*sql.Tx, d *rules.Drawing,
 	// The end of ctx ends the transaction and with it a read; that each row looks
 	// for it as well is what this keeps away.
 	running := context.WithoutCancel(ctx)
-	read := func(tx *sql.Tx, q string, each func(scan) error) error {
-		st, err := s.prepared(ctx, q)
-		if err != nil {
-			return err
+	query := func(tx *sql.Tx, q string) graphQuery {
+		return func(each func(scan) error) error {
+			st, err := s.prepared(ctx, q)
+			if err != nil {
+				return err
+			}
+			return s.fault("read", eachRow(running, tx.StmtContext(ctx, st), args, each))
 		}
-		return s.fault("read", eachRow(running, tx.StmtContext(ctx, st), args, each))
 	}
+	places, err := drawNodes(d, query(snapshot[0], p.nodes))
+	if err != nil {
+		return err
+	}
+	// Once all nodes are there, edges and outputs can be added concurrently.
+	edges := func() error { return drawEdges(d, places, query(snapshot[0], p.bound(graphEdge, joinEdges))) }
+	outputs := func() error { return drawOutputs(d, places, query(snapshot[1], p.bound(graphOutput, joinOutputs))) }
+	if snapshot[0] == snapshot[1] || d.Len() > besideMost {
+		return cmp.Or(edges(), outputs())
+	}
+	var beside sync.WaitGroup
+	var failed error
+	beside.Go(func() { failed = outputs() })
+	err = edges()
+	beside.Wait()
+	return cmp.Or(err, failed)
+}
+
+// graphQuery runs one statement of a graph and calls each for every row.
+type graphQuery func(each func(scan) error) error
+
+// drawNodes adds resources and returns the indexes of the new nodes by row number.
+func drawNodes(d *rules.Drawing, read graphQuery) (map[int64]int32, error) {
 	var added []int64 // rows of the nodes added
 	first := d.Len()
 	var row int64
 	var id, state string
 	var properties sql.RawBytes
 	resource := []any{&row, &id, &state, &properties}
-	err := read(snapshot[0], p.nodes, func(sc scan) error {
+	err := read(func(sc scan) error {
 		if err := sc(resource...); err != nil {
 			return err
 		}
@@ -168,70 +189,60 @@ func (s *Store) draw(ctx context.Context, snapshot [2]*sql.Tx, d *rules.Drawing,
 		}
 		return nil
 	})
-	if err != nil {
-		return err
-	}
 	places := make(map[int64]int32, len(added))
 	for i, row := range added {
 		places[row] = int32(first + i)
 	}
-	// All nodes are there: edges and outputs touch nothing of each other's.
-	edges := func() error {
-		var from int64
-		var to, kind, name string
-		edge := []any{&from, &to, &kind, &name}
-		return read(snapshot[0], p.bound(graphEdge, joinEdges), func(sc scan) error {
-			if err := sc(edge...); err != nil {
-				return err
-			}
-			if at, ok := places[from]; ok {
-				d.Edge(at, to, kind, name)
-			}
-			return nil
-		})
-	}
-	// Outputs of one resource come together, by their keys.
+	return places, err
+}
+
+func drawEdges(d *rules.Drawing, places map[int64]int32, read graphQuery) error {
+	var from int64
+	var to, kind, name string
+	edge := []any{&from, &to, &kind, &name}
+	return read(func(sc scan) error {
+		if err := sc(edge...); err != nil {
+			return err
+		}
+		if at, ok := places[from]; ok {
+			d.Edge(at, to, kind, name)
+		}
+		return nil
+	})
+}
+
+// drawOutputs adds outputs in the order planned. The rows of one resource arrive together, ordered by key.
+func drawOutputs(d *rules.Drawing, places map[int64]int32, read graphQuery) error {
 	type output struct {
 		ordinal int64
 		id      string
 	}
-	outputs := func() error {
-		var of, last int64
-		var o output
-		var list []output
-		columns := []any{&of, &o.ordinal, &o.id}
-		flush := func() {
-			at, ok := places[last]
-			if !ok {
-				list = list[:0]
-			}
-			slices.SortFunc(list, func(a, b output) int { return int(a.ordinal - b.ordinal) })
-			for _, o := range list {
-				d.Output(at, o.id)
-			}
+	var of, last int64
+	var o output
+	var list []output
+	columns := []any{&of, &o.ordinal, &o.id}
+	flush := func() {
+		at, ok := places[last]
+		if !ok {
 			list = list[:0]
 		}
-		err := read(snapshot[1], p.bound(graphOutput, joinOutputs), func(sc scan) error {
-			if err := sc(columns...); err != nil {
-				return err
-			}
-			if of != last {
-				flush()
-				last = of
-			}
-			list = append(list, o)
-			return nil
-		})
-		flush()
-		return err
+		slices.SortFunc(list, func(a, b output) int { return int(a.ordinal - b.ordinal) })
+		for _, o := range list {
+			d.Output(at, o.id)
+		}
+		list = list[:0]
 	}
-	if snapshot[0] == snapshot[1] || d.Len() > besideMost {
-		return cmp.Or(edges(), outputs())
-	}
-	var beside sync.WaitGroup
-	var failed error
-	beside.Go(func() { failed = outputs() })
-	err = edges()
-	beside.Wait()
-	return cmp.Or(err, failed)
+	err := read(func(sc scan) error {
+		if err := sc(columns...); err != nil {
+			return err
+		}
+		if of != last {
+			flush()
+			last = of
+		}
+		list = append(list, o)
+		return nil
+	})
+	flush()
+	return err
 }

@@ -1,10 +1,12 @@
 package storetest
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
-	"sort"
+	"maps"
+	"slices"
 	"strings"
 	"time"
 
@@ -25,50 +27,69 @@ type CrashStep struct {
 // an undisturbed run is what a run that died must be in: that of the last step
 // that returned, or that of the one under way. Time stands still.
 func CrashSteps() []CrashStep {
-	a, b := ext("prod-shop", "a"), ext("prod-shop", "b")
-	op := func(name string, id core.ID, verb core.Verb, parent string) *core.Operation {
-		return &core.Operation{ID: name, ResourceID: id, Verb: verb, State: core.StateAccepted, Group: id.Group(), Parent: parent, Created: epoch}
-	}
-	accept := func(id core.ID, o *core.Operation) func(context.Context, store.Store) error {
-		return func(ctx context.Context, s store.Store) error {
-			w := store.Write{Resource: plain(id, core.StateAccepted), Operation: o, Now: epoch,
-				Edges: []core.Edge{{From: id, To: b, Kind: core.EdgeConnection, Name: "b"}}}
-			implicit("prod-shop", "shop")(&w)
-			_, err := s.Accept(ctx, w)
-			return err
-		}
-	}
-	remove := func(id core.ID, name string) func(context.Context, store.Store) error {
-		return func(ctx context.Context, s store.Store) error {
-			_, err := s.AcceptDelete(ctx, store.Delete{ID: id, Operation: op(name, id, core.VerbDelete, ""), State: core.StateDeleting, Expect: "*", Now: epoch})
-			return err
-		}
-	}
-	lease := func(ctx context.Context, s store.Store) error {
-		ls, err := s.Lease(ctx, store.Lease{Worker: "w", Max: 1, Now: epoch, Until: epoch.Add(leaseFor)})
-		if err == nil && len(ls) != 1 {
-			err = fmt.Errorf("leased %d operations, want 1", len(ls))
-		}
+	return append(lifecycleSteps(), maintenanceSteps()...)
+}
+
+type action = func(context.Context, store.Store) error
+
+func playOperation(name string, id core.ID, verb core.Verb, parent string) *core.Operation {
+	return &core.Operation{ID: name, ResourceID: id, Verb: verb, State: core.StateAccepted, Group: id.Group(), Parent: parent, Created: epoch}
+}
+
+func playAccept(id core.ID, name, parent string) action {
+	return func(ctx context.Context, s store.Store) error {
+		w := store.Write{Resource: plain(id, core.StateAccepted), Operation: playOperation(name, id, core.VerbPut, parent), Now: epoch,
+			Edges: []core.Edge{{From: id, To: ext("prod-shop", "b"), Kind: core.EdgeConnection, Name: "b"}}}
+		implicit("prod-shop", "shop")(&w)
+		_, err := s.Accept(ctx, w)
 		return err
 	}
-	held := func(name string, do func(context.Context, store.Store, core.Operation) error) func(context.Context, store.Store) error {
-		return func(ctx context.Context, s store.Store) error {
-			o, err := s.Operation(ctx, name)
-			if err != nil {
-				return err
-			}
-			return do(ctx, s, o)
+}
+
+func playDelete(id core.ID, name string) action {
+	return func(ctx context.Context, s store.Store) error {
+		o := playOperation(name, id, core.VerbDelete, "")
+		_, err := s.AcceptDelete(ctx, store.Delete{ID: id, Operation: o, State: core.StateDeleting, Expect: "*", Now: epoch})
+		return err
+	}
+}
+
+func playLease(ctx context.Context, s store.Store) error {
+	ls, err := s.Lease(ctx, store.Lease{Worker: "w", Max: 1, Now: epoch, Until: epoch.Add(leaseFor)})
+	if err == nil && len(ls) != 1 {
+		err = fmt.Errorf("leased %d operations, want 1", len(ls))
+	}
+	return err
+}
+
+// asWorker calls do with the stored operation, which has the current fence.
+func asWorker(name string, do func(context.Context, store.Store, core.Operation) error) action {
+	return func(ctx context.Context, s store.Store) error {
+		o, err := s.Operation(ctx, name)
+		if err != nil {
+			return err
 		}
+		return do(ctx, s, o)
 	}
-	end := func(name string, removed bool) func(context.Context, store.Store) error {
-		return held(name, func(ctx context.Context, s store.Store, o core.Operation) error {
-			e := store.Ending{Operation: o.ID, Fence: o.Fence, State: core.StateSucceeded, Removed: removed, Now: epoch.Add(time.Second)}
-			if !removed {
-				e.Resource = &core.Resource{Properties: json.RawMessage(`{"made":true}`), Status: json.RawMessage(`{"ok":1}`)}
-			}
-			return s.End(ctx, e)
-		})
-	}
+}
+
+func playPark(name string) action {
+	return asWorker(name, func(ctx context.Context, s store.Store, o core.Operation) error { return s.Park(ctx, o.ID, o.Fence) })
+}
+
+func playEnd(name string, removed bool) action {
+	return asWorker(name, func(ctx context.Context, s store.Store, o core.Operation) error {
+		e := store.Ending{Operation: o.ID, Fence: o.Fence, State: core.StateSucceeded, Removed: removed, Now: epoch.Add(time.Second)}
+		if !removed {
+			e.Resource = &core.Resource{Properties: json.RawMessage(`{"made":true}`), Status: json.RawMessage(`{"ok":1}`)}
+		}
+		return s.End(ctx, e)
+	})
+}
+
+// lifecycleSteps create and delete a resource and its child.
+func lifecycleSteps() []CrashStep {
+	a, b := ext("prod-shop", "a"), ext("prod-shop", "b")
 	return []CrashStep{
 		{"plane", func(ctx context.Context, s store.Store) error {
 			_, err := s.Accept(ctx, store.Write{Resource: plain(planeID, core.StateSucceeded), Now: epoch})
@@ -81,37 +102,41 @@ func CrashSteps() []CrashStep {
 			_, err := s.Keyset(ctx, []byte("keyset"))
 			return err
 		}},
-		{"accept", accept(a, op("put-a", a, core.VerbPut, ""))},
-		{"lease", lease},
-		{"progress", held("put-a", func(ctx context.Context, s store.Store, o core.Operation) error {
+		{"accept", playAccept(a, "put-a", "")},
+		{"lease", playLease},
+		{"progress", asWorker("put-a", func(ctx context.Context, s store.Store, o core.Operation) error {
 			return s.Progress(ctx, o.ID, o.Fence, core.StateUpdating)
 		})},
-		{"plan outputs", held("put-a", func(ctx context.Context, s store.Store, o core.Operation) error {
+		{"plan outputs", asWorker("put-a", func(ctx context.Context, s store.Store, o core.Operation) error {
 			return s.SaveOutputs(ctx, o.ID, o.Fence, []core.Output{{ID: secret("one"), State: core.OutputPlanned, Managed: true}, {ID: secret("two"), State: core.OutputPlanned}}, nil)
 		})},
-		{"log", held("put-a", func(ctx context.Context, s store.Store, o core.Operation) error {
+		{"log", asWorker("put-a", func(ctx context.Context, s store.Store, o core.Operation) error {
 			return s.Append(ctx, o.ID, o.Fence, []store.Message{{Time: epoch, Text: "one"}, {Time: epoch, Text: "two"}})
 		})},
-		{"accept a child", accept(b, op("put-b", b, core.VerbPut, "put-a"))},
-		{"park", held("put-a", func(ctx context.Context, s store.Store, o core.Operation) error {
-			return s.Park(ctx, o.ID, o.Fence)
-		})},
-		{"lease the child", lease},
-		{"renew", held("put-b", func(ctx context.Context, s store.Store, o core.Operation) error {
+		{"accept a child", playAccept(b, "put-b", "put-a")},
+		{"park", playPark("put-a")},
+		{"lease the child", playLease},
+		{"renew", asWorker("put-b", func(ctx context.Context, s store.Store, o core.Operation) error {
 			return s.Renew(ctx, o.ID, o.Fence, epoch.Add(2*leaseFor))
 		})},
-		{"end the child", end("put-b", false)},
-		{"lease the woken", lease},
-		{"make one output, drop the other", held("put-a", func(ctx context.Context, s store.Store, o core.Operation) error {
+		{"end the child", playEnd("put-b", false)},
+		{"lease the woken", playLease},
+		{"make one output, drop the other", asWorker("put-a", func(ctx context.Context, s store.Store, o core.Operation) error {
 			return s.SaveOutputs(ctx, o.ID, o.Fence, []core.Output{{ID: secret("one"), State: core.OutputMade, Managed: true}}, []core.ID{secret("two")})
 		})},
-		{"end", end("put-a", false)},
-		{"delete b", remove(b, "delete-b")},
-		{"lease the deletion of b", lease},
-		{"end the deletion of b", end("delete-b", true)},
-		{"delete a, the last member", remove(a, "delete-a")},
-		{"lease the deletion of a", lease},
-		{"end the deletion of a", end("delete-a", true)},
+		{"end", playEnd("put-a", false)},
+		{"delete b", playDelete(b, "delete-b")},
+		{"lease the deletion of b", playLease},
+		{"end the deletion of b", playEnd("delete-b", true)},
+		{"delete a, the last member", playDelete(a, "delete-a")},
+		{"lease the deletion of a", playLease},
+		{"end the deletion of a", playEnd("delete-a", true)},
+	}
+}
+
+// maintenanceSteps cancel an operation, rotate a keyset and sweep the history.
+func maintenanceSteps() []CrashStep {
+	return []CrashStep{
 		{"write what is sealed", func(ctx context.Context, s store.Store) error {
 			w := store.Write{Resource: plain(core.GroupID("sealed"), core.StateSucceeded), Expect: "*", Now: epoch}
 			sealedWith(1)(&w)
@@ -120,7 +145,7 @@ func CrashSteps() []CrashStep {
 		}},
 		{"accept what is canceled", func(ctx context.Context, s store.Store) error {
 			id := ext("sealed", "c")
-			_, err := s.Accept(ctx, store.Write{Resource: plain(id, core.StateAccepted), Operation: op("put-c", id, core.VerbPut, ""), Now: epoch})
+			_, err := s.Accept(ctx, store.Write{Resource: plain(id, core.StateAccepted), Operation: playOperation("put-c", id, core.VerbPut, ""), Now: epoch})
 			return err
 		}},
 		{"cancel it", func(ctx context.Context, s store.Store) error {
@@ -158,69 +183,8 @@ func CrashSteps() []CrashStep {
 func Dump(ctx context.Context, s store.Store) (string, error) {
 	var b strings.Builder
 	operations := map[string]bool{}
-	for _, q := range []store.Query{{Type: store.TypePlane}, {Type: store.TypeGroup}, {}} {
-		page, err := s.List(ctx, q)
-		if err != nil {
-			return "", err
-		}
-		for _, r := range page.Resources {
-			_, live, err := s.Get(ctx, r.ID)
-			if err != nil {
-				return "", err
-			}
-			if live != nil {
-				operations[live.ID] = true
-			}
-			r.ETag = ""
-			outputs, err := s.Outputs(ctx, r.ID)
-			if err != nil {
-				return "", err
-			}
-			if err := dumpLine(&b, "resource", r, live != nil, outputs); err != nil {
-				return "", err
-			}
-		}
-		if q.Type != store.TypePlane {
-			continue
-		}
-		for _, p := range page.Resources {
-			g, err := s.Graph(ctx, p.ID)
-			if err != nil {
-				return "", err
-			}
-			if err := dumpLine(&b, "graph", g.Edges, g.Nodes); err != nil {
-				return "", err
-			}
-		}
-	}
-	all, err := s.Operations(ctx, store.OperationQuery{Limit: 1000})
-	if err != nil {
+	if err := cmp.Or(dumpResources(ctx, s, &b, operations), dumpOperations(ctx, s, &b, operations)); err != nil {
 		return "", err
-	}
-	for _, o := range all.Operations {
-		operations[o.ID] = true
-	}
-	names := make([]string, 0, len(operations))
-	for id := range operations {
-		names = append(names, id)
-	}
-	sort.Strings(names)
-	for _, id := range names {
-		o, err := s.Operation(ctx, id)
-		if core.IsCode(err, core.CodeNotFound) {
-			continue
-		} else if err != nil {
-			return "", err
-		}
-		messages, err := s.Messages(ctx, id, 0, 0)
-		if err != nil {
-			return "", err
-		}
-		o.Worker, o.LeaseUntil = "", time.Time{}
-		o.Crashes = 0 // Opening a store may count the leases that it ends.
-		if err := dumpLine(&b, "operation", o, messages); err != nil {
-			return "", err
-		}
 	}
 	versions, err := s.Versions(ctx)
 	if err != nil {
@@ -244,6 +208,75 @@ func Dump(ctx context.Context, s store.Store) (string, error) {
 	}
 	err = dumpLine(&b, "manifests", manifests)
 	return b.String(), err
+}
+
+// dumpResources writes resources and graphs, and adds the ids of their live operations to operations.
+func dumpResources(ctx context.Context, s store.Store, b *strings.Builder, operations map[string]bool) error {
+	for _, q := range []store.Query{{Type: store.TypePlane}, {Type: store.TypeGroup}, {}} {
+		page, err := s.List(ctx, q)
+		if err != nil {
+			return err
+		}
+		for _, r := range page.Resources {
+			_, live, err := s.Get(ctx, r.ID)
+			if err != nil {
+				return err
+			}
+			if live != nil {
+				operations[live.ID] = true
+			}
+			r.ETag = ""
+			outputs, err := s.Outputs(ctx, r.ID)
+			if err != nil {
+				return err
+			}
+			if err := dumpLine(b, "resource", r, live != nil, outputs); err != nil {
+				return err
+			}
+		}
+		if q.Type != store.TypePlane {
+			continue
+		}
+		for _, p := range page.Resources {
+			g, err := s.Graph(ctx, p.ID)
+			if err != nil {
+				return err
+			}
+			if err := dumpLine(b, "graph", g.Edges, g.Nodes); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// dumpOperations writes the given operations and those of the history.
+func dumpOperations(ctx context.Context, s store.Store, b *strings.Builder, operations map[string]bool) error {
+	all, err := s.Operations(ctx, store.OperationQuery{Limit: 1000})
+	if err != nil {
+		return err
+	}
+	for _, o := range all.Operations {
+		operations[o.ID] = true
+	}
+	for _, id := range slices.Sorted(maps.Keys(operations)) {
+		o, err := s.Operation(ctx, id)
+		if core.IsCode(err, core.CodeNotFound) {
+			continue
+		} else if err != nil {
+			return err
+		}
+		messages, err := s.Messages(ctx, id, 0, 0)
+		if err != nil {
+			return err
+		}
+		o.Worker, o.LeaseUntil = "", time.Time{}
+		o.Crashes = 0 // Opening a store may count the leases that it ends.
+		if err := dumpLine(b, "operation", o, messages); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func dumpLine(b *strings.Builder, values ...any) error {
@@ -331,37 +364,16 @@ func HeavySteps() []CrashStep {
 		}
 	}
 	op := func(name string, id core.ID, verb core.Verb, parent string) func(*store.Write) {
-		return func(w *store.Write) {
-			w.Operation = &core.Operation{ID: name, ResourceID: id, Verb: verb, State: core.StateAccepted, Group: id.Group(), Parent: parent, Created: epoch}
-		}
-	}
-	lease := func(ctx context.Context, s store.Store) (store.Leased, error) {
-		ls, err := s.Lease(ctx, store.Lease{Worker: "w", Max: 1, Now: epoch, Until: epoch.Add(leaseFor)})
-		if err == nil && len(ls) != 1 {
-			err = fmt.Errorf("leased %d operations, want 1", len(ls))
-		}
-		if err != nil {
-			return store.Leased{}, err
-		}
-		return ls[0], nil
-	}
-	var held store.Leased
-	take := func(ctx context.Context, s store.Store) (err error) {
-		held, err = lease(ctx, s)
-		return err
+		return func(w *store.Write) { w.Operation = playOperation(name, id, verb, parent) }
 	}
 	return []CrashStep{
 		{"first member", write(a, implicit("moving", "one"))},
 		{"member that moves", write(a, implicit("moving", "two"), op("heavy-move", a, core.VerbPut, ""))},
-		{"lease the move", take},
+		{"lease the move", playLease},
 		{"accept a child whose parent waits", write(b, implicit("moving", "three"), op("heavy-b", b, core.VerbDelete, "heavy-move"))},
-		{"park", func(ctx context.Context, s store.Store) error {
-			return s.Park(ctx, held.Operation.ID, held.Operation.Fence)
-		}},
-		{"lease the child", take},
-		{"end a deletion that empties its application and wakes its parent", func(ctx context.Context, s store.Store) error {
-			return s.End(ctx, store.Ending{Operation: held.Operation.ID, Fence: held.Operation.Fence, State: core.StateSucceeded, Removed: true, Now: epoch})
-		}},
+		{"park", playPark("heavy-move")},
+		{"lease the child", playLease},
+		{"end a deletion that empties its application and wakes its parent", playEnd("heavy-b", true)},
 		{"cancel what was woken", func(ctx context.Context, s store.Store) error {
 			_, err := s.Cancel(ctx, store.Cancel{Operation: "heavy-move", Error: byAlice, Now: epoch})
 			return err
