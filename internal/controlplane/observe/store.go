@@ -39,21 +39,22 @@ func NewStore(s store.Store, m *telemetry.Metrics, replica string) *Store {
 // Now returns the time by the clock of the measured store; see [store.ClockOf].
 func (s *Store) Now() time.Time { return store.ClockOf(s.Store)() }
 
-// read and write measure one call.
-func (s *Store) read(ctx context.Context, call string) (context.Context, func(error)) {
+// read and write measure one call, until the returned function is given its error, which it passes on.
+func (s *Store) read(ctx context.Context, call string) (context.Context, func(error) error) {
 	begun := s.now()
 	ctx, span := telemetry.Step(ctx, "store "+call)
-	return ctx, func(err error) {
+	return ctx, func(err error) error {
 		span.End(unexpected(err))
 		s.m.Store(call, err, s.now().Sub(begun))
+		return err
 	}
 }
 
-func (s *Store) write(ctx context.Context, call string) (context.Context, func(error)) {
+func (s *Store) write(ctx context.Context, call string) (context.Context, func(error) error) {
 	ctx, done := s.read(ctx, call)
-	return ctx, func(err error) {
+	return ctx, func(err error) error {
 		s.wrote(ctx, err)
-		done(err)
+		return done(err)
 	}
 }
 
@@ -119,8 +120,7 @@ func (s *Store) Accept(ctx context.Context, w store.Write) (core.Resource, error
 	w.Operation = traced(ctx, w.Operation)
 	ctx, done := s.write(ctx, "Accept")
 	r, err := s.Store.Accept(ctx, w)
-	done(err)
-	if err == nil && w.Operation != nil {
+	if done(err) == nil && w.Operation != nil {
 		s.m.Accepted(*w.Operation)
 	}
 	return r, err
@@ -131,8 +131,7 @@ func (s *Store) AcceptDelete(ctx context.Context, d store.Delete) (core.Resource
 	d.Operation = traced(ctx, d.Operation)
 	ctx, done := s.write(ctx, "AcceptDelete")
 	r, err := s.Store.AcceptDelete(ctx, d)
-	done(err)
-	if err == nil && d.Operation != nil {
+	if done(err) == nil && d.Operation != nil {
 		s.m.Accepted(*d.Operation)
 	}
 	return r, err
@@ -155,24 +154,21 @@ func traced(ctx context.Context, op *core.Operation) *core.Operation {
 func (s *Store) Get(ctx context.Context, id core.ID) (core.Resource, *core.Operation, error) {
 	ctx, done := s.read(ctx, "Get")
 	r, op, err := s.Store.Get(ctx, id)
-	done(err)
-	return r, op, err
+	return r, op, done(err)
 }
 
 // List implements [store.Reader].
 func (s *Store) List(ctx context.Context, q store.Query) (store.Page, error) {
 	ctx, done := s.read(ctx, "List")
 	p, err := s.Store.List(ctx, q)
-	done(err)
-	return p, err
+	return p, done(err)
 }
 
 // Graph implements [store.Reader].
 func (s *Store) Graph(ctx context.Context, root core.ID) (store.Graph, error) {
 	ctx, done := s.read(ctx, "Graph")
 	g, err := s.Store.Graph(ctx, root)
-	done(err)
-	return g, err
+	return g, done(err)
 }
 
 // Lease implements [store.Queue]. It belongs to no trace: those of the
@@ -197,65 +193,50 @@ func (s *Store) Renew(ctx context.Context, op string, fence int64, until time.Ti
 // Progress implements [store.Queue].
 func (s *Store) Progress(ctx context.Context, op string, fence int64, state core.State) error {
 	ctx, done := s.write(ctx, "Progress")
-	err := s.Store.Progress(ctx, op, fence, state)
-	done(err)
-	return err
+	return done(s.Store.Progress(ctx, op, fence, state))
 }
 
 // Release implements [store.Queue].
 func (s *Store) Release(ctx context.Context, op string, fence int64) error {
 	ctx, done := s.write(ctx, "Release")
-	err := s.Store.Release(ctx, op, fence)
-	done(err)
-	return err
+	return done(s.Store.Release(ctx, op, fence))
 }
 
 // SetBlame implements [store.Queue].
 func (s *Store) SetBlame(ctx context.Context, op string, fence int64, blame int) error {
 	ctx, done := s.write(ctx, "SetBlame")
-	err := s.Store.SetBlame(ctx, op, fence, blame)
-	done(err)
-	return err
+	return done(s.Store.SetBlame(ctx, op, fence, blame))
 }
 
 // Park implements [store.Queue].
 func (s *Store) Park(ctx context.Context, op string, fence int64) error {
 	ctx, done := s.write(ctx, "Park")
-	err := s.Store.Park(ctx, op, fence)
-	done(err)
-	return err
+	return done(s.Store.Park(ctx, op, fence))
 }
 
 // SaveOutputs implements [store.Queue].
 func (s *Store) SaveOutputs(ctx context.Context, op string, fence int64, put []core.Output, drop []core.ID) error {
 	ctx, done := s.write(ctx, "SaveOutputs")
-	err := s.Store.SaveOutputs(ctx, op, fence, put, drop)
-	done(err)
-	return err
+	return done(s.Store.SaveOutputs(ctx, op, fence, put, drop))
 }
 
 // Append implements [store.Queue].
 func (s *Store) Append(ctx context.Context, op string, fence int64, messages []store.Message) error {
 	ctx, done := s.write(ctx, "Append")
-	err := s.Store.Append(ctx, op, fence, messages)
-	done(err)
-	return err
+	return done(s.Store.Append(ctx, op, fence, messages))
 }
 
 // End implements [store.Queue].
 func (s *Store) End(ctx context.Context, e store.Ending) error {
 	ctx, done := s.write(ctx, "End")
-	err := s.Store.End(ctx, e)
-	done(err)
-	return err
+	return done(s.Store.End(ctx, e))
 }
 
 // Cancel implements [store.Queue]. What no worker held has ended by it.
 func (s *Store) Cancel(ctx context.Context, c store.Cancel) (core.Operation, error) {
 	ctx, done := s.write(ctx, "Cancel")
 	op, err := s.Store.Cancel(ctx, c)
-	done(err)
-	if err == nil && op.State.Terminal() {
+	if done(err) == nil && op.State.Terminal() {
 		s.m.Ended(op, op.State, s.Now())
 	}
 	return op, err
@@ -309,7 +290,5 @@ func (s *Store) Purge(ctx context.Context) error {
 		return nil
 	}
 	ctx, done := s.read(ctx, "Purge")
-	err := p.Purge(ctx)
-	done(err)
-	return err
+	return done(p.Purge(ctx))
 }

@@ -1,6 +1,7 @@
 package worker
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -76,40 +77,29 @@ func (p *Pool) run(ctx context.Context, job *Job) {
 
 	ending := store.Ending{Operation: op.ID, Fence: op.Fence, Parentless: op.Parent == ""}
 	if ending.State, ending.Error = p.refusal(op); ending.Error == nil {
-		ending.State = core.StateFailed
 		if !op.Deadline.IsZero() {
 			timer := time.AfterFunc(op.Deadline.Sub(p.o.Now()), func() { cancel(errDeadline) })
 			defer timer.Stop()
 		}
 		outcome, err := p.callThroughOutages(ctx, job)
 		job.log.flush(ctx)
-		switch {
+		switch cause := context.Cause(ctx); {
 		case err == nil && outcome.Park:
 			p.park(ctx, op, log)
 			return
-		case err == nil && outcome.Failure == nil:
-			ending.State, ending.Resource, ending.Removed = core.StateSucceeded, outcome.Resource, outcome.Removed
-		case err == nil:
-			ending.Error, ending.Resource, ending.Removed = outcome.Failure, outcome.Resource, outcome.Removed
-			if errors.Is(context.Cause(ctx), errCanceled) {
-				ending.State, ending.Error = core.StateCanceled, canceledError()
-			}
-		case errors.Is(context.Cause(ctx), errDeadline):
-			ending.State, ending.Error = core.StateCanceled, deadlineError(op)
-		case errors.Is(context.Cause(ctx), errCanceled):
-			ending.State, ending.Error = core.StateCanceled, canceledError()
-		case errors.Is(context.Cause(ctx), errShutdown):
+		case err == nil, errors.Is(cause, errDeadline), errors.Is(cause, errCanceled):
+		// The operation ends, even during a shutdown.
+		case errors.Is(cause, errShutdown):
 			job.activity.close()
 			p.release(op, log)
 			return
-		case core.IsCode(err, core.CodeFenced), ctx.Err() != nil:
+		case core.IsCode(err, core.CodeFenced), cause != nil:
 			failure = core.Errorf(core.CodeFenced, "the lease was lost")
 			p.o.Metrics.LeaseLost()
-			log().Warn("operation left to another worker", "reason", reason(ctx, err))
+			log().Warn("operation left to another worker", "reason", cmp.Or(cause, err).Error())
 			return
-		default:
-			ending.Error = core.AsError(err)
 		}
+		conclude(&ending, op, outcome, err, context.Cause(ctx))
 	}
 	if ending.Error != nil {
 		failure = ending.Error
@@ -133,11 +123,23 @@ func (p *Pool) refusal(op *core.Operation) (core.State, *core.Error) {
 	return "", nil
 }
 
-func reason(ctx context.Context, err error) string {
-	if cause := context.Cause(ctx); cause != nil {
-		return cause.Error()
+// conclude fills in the end of an operation from its controller's result and the cause of its context.
+func conclude(e *store.Ending, op *core.Operation, outcome Outcome, err, cause error) {
+	if err == nil {
+		e.Resource, e.Removed = outcome.Resource, outcome.Removed
 	}
-	return err.Error()
+	switch {
+	case err == nil && outcome.Failure == nil:
+		e.State = core.StateSucceeded
+	case errors.Is(cause, errCanceled):
+		e.State, e.Error = core.StateCanceled, canceledError()
+	case err == nil:
+		e.State, e.Error = core.StateFailed, outcome.Failure
+	case errors.Is(cause, errDeadline):
+		e.State, e.Error = core.StateCanceled, deadlineError(op)
+	default:
+		e.State, e.Error = core.StateFailed, core.AsError(err)
+	}
 }
 
 func canceledError() *core.Error {
@@ -167,7 +169,7 @@ func (p *Pool) watchCancel(ctx context.Context, op *core.Operation, cancel conte
 					}
 					break
 				}
-				if ctx.Err() != nil || !p.pause(time.Second) {
+				if core.Sleep(ctx, time.Second) != nil {
 					return
 				}
 			}
@@ -210,8 +212,8 @@ func (p *Pool) end(ctx context.Context, e store.Ending, op *core.Operation, log 
 	if e.State != core.StateSucceeded {
 		log().Info("operation ended", "state", string(e.State), "code", string(e.Error.Code), "error", e.Error.Message)
 	}
-	pause := 5 * time.Millisecond
-	for {
+	backoff := core.Backoff{Initial: 5 * time.Millisecond, Max: time.Second}
+	for retry := 0; ; retry++ {
 		e.Now = p.o.Now()
 		// A shutdown does not take back what was done: the end is committed.
 		err := p.o.Queue.End(context.WithoutCancel(ctx), e)
@@ -234,11 +236,10 @@ func (p *Pool) end(ctx context.Context, e store.Ending, op *core.Operation, log 
 			log().Error("the end of an operation was not accepted", "error", err.Error())
 			return
 		}
-		if errors.Is(context.Cause(ctx), errLeaseLost) || !p.pause(pause) {
+		if errors.Is(context.Cause(ctx), errLeaseLost) || core.Sleep(p.running, backoff.Delay(retry)) != nil {
 			log().Warn("the end of an operation could not be stored; it is left to another worker", "error", err.Error())
 			return
 		}
-		pause = min(pause*2, time.Second)
 	}
 }
 

@@ -35,7 +35,8 @@ func (p *Pool) callThroughOutages(ctx context.Context, job *Job) (Outcome, error
 	if p.o.Reader == nil {
 		return p.call(ctx, job)
 	}
-	for pause := minPause; ; pause = min(2*pause, maxRerunPause) {
+	backoff := core.Backoff{Initial: minPause, Max: maxRerunPause}
+	for rerun := 0; ; rerun++ {
 		run, cancel := context.WithCancelCause(ctx)
 		outcome, err := p.call(store.OnOutage(run, func(error) { cancel(errOutage) }), job)
 		cancel(nil)
@@ -47,7 +48,7 @@ func (p *Pool) callThroughOutages(ctx context.Context, job *Job) (Outcome, error
 		}
 		p.o.Log.Warn("the store is unavailable; the operation continues when it is back", "operation", job.Operation.ID)
 		job.Say("The store was unavailable; continuing from what was recorded.")
-		if err := p.awaitStore(ctx, job, pause); err != nil {
+		if err := p.awaitStore(ctx, job, backoff.Delay(rerun)); err != nil {
 			return Outcome{}, err
 		}
 	}
@@ -55,13 +56,15 @@ func (p *Pool) callThroughOutages(ctx context.Context, job *Job) (Outcome, error
 
 // awaitStore pauses, and then reloads the job as soon as the store answers.
 func (p *Pool) awaitStore(ctx context.Context, job *Job, pause time.Duration) error {
-	for ; ; pause = min(2*pause, maxReloadPause) {
+	backoff := core.Backoff{Initial: pause, Max: maxReloadPause}
+	for retry := 1; ; retry++ {
 		if err := core.Pause(ctx, pause); err != nil {
 			return err
 		}
 		if err := p.reload(ctx, job); !core.IsCode(err, core.CodeUnavailable) {
 			return err
 		}
+		pause = backoff.Delay(retry)
 	}
 }
 

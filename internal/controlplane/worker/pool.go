@@ -4,6 +4,7 @@ import (
 	"context"
 	"log/slog"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/radial-project/radial/internal/core"
@@ -65,11 +66,13 @@ type Pool struct {
 	o         Options
 	scheduler *scheduler
 	jobs      sync.WaitGroup
-	// stopping is closed when Run's context ends.
-	stopping chan struct{}
+	// running is the context of Run.
+	running context.Context
 	// checked is when the store was last asked for leases of others.
 	checked time.Time
-	health  health
+	// working is true during Run. leasingSince is the start of the current call of Lease, or nil.
+	working      atomic.Bool
+	leasingSince atomic.Pointer[time.Time]
 }
 
 // New returns a pool that works once Run is called.
@@ -92,24 +95,25 @@ func New(o Options) *Pool {
 	if o.Now == nil {
 		o.Now = time.Now
 	}
-	return &Pool{o: o, scheduler: newScheduler(o), stopping: make(chan struct{})}
+	return &Pool{o: o, scheduler: newScheduler(o)}
 }
 
 // Run leases and works until ctx ends. Then it takes nothing more, tells its
 // controllers to stop, gives back the leases of those that did not end, and
 // returns when all have returned. Call it once.
 func (p *Pool) Run(ctx context.Context) {
+	p.running = ctx
 	p.o.Metrics.Workers(p.o.Concurrency)
-	defer p.health.run()()
+	p.working.Store(true)
+	defer p.working.Store(false)
 	jobs, cancel := context.WithCancelCause(context.WithoutCancel(ctx))
 	defer func() {
-		close(p.stopping)
 		cancel(errShutdown)
 		p.jobs.Wait()
 	}()
 	wake := time.NewTimer(0) // what an earlier process left
 	defer wake.Stop()
-	pause := minPause
+	backoff, failures := core.Backoff{Initial: minPause, Max: 5 * time.Second}, 0
 	var changed <-chan struct{} // nil unless a quota may have left work in the store
 	for {
 		select {
@@ -131,14 +135,15 @@ func (p *Pool) Run(ctx context.Context) {
 		case ctx.Err() != nil:
 			return
 		case err != nil:
+			pause := backoff.Delay(failures)
 			p.o.Log.Warn("the store gives no work", "error", store.Explain(err).Error(), "again", pause)
 			wake.Reset(pause)
-			pause = min(pause*2, 5*time.Second)
+			failures++
 		case again > 0:
-			pause = minPause
+			failures = 0
 			wake.Reset(again)
 		default:
-			pause = minPause
+			failures = 0
 			wake.Stop()
 		}
 	}
@@ -178,9 +183,9 @@ func (p *Pool) drain(ctx, jobs context.Context) (limited bool, err error) {
 		}
 		now := p.o.Now()
 		ask.Worker, ask.Now, ask.Until = p.o.Worker, now, now.Add(p.o.Lease)
-		answered := p.health.ask(now)
+		p.leasingSince.Store(&now)
 		leased, err := p.o.Queue.Lease(ctx, ask)
-		answered()
+		p.leasingSince.Store(nil)
 		if err != nil {
 			return false, err
 		}
@@ -210,16 +215,4 @@ func reachedQuota(ask store.Lease, leased []store.Leased) bool {
 		}
 	}
 	return false
-}
-
-// pause waits, and says false when the pool stops meanwhile.
-func (p *Pool) pause(d time.Duration) bool {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-		return true
-	case <-p.stopping:
-		return false
-	}
 }
