@@ -1,13 +1,14 @@
 package kubernetes
 
 import (
-	"encoding/json"
-	"reflect"
-	"strings"
+	"bytes"
+	"maps"
+	"slices"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/runtime"
+	"sigs.k8s.io/structured-merge-diff/v6/fieldpath"
+	"sigs.k8s.io/structured-merge-diff/v6/value"
 )
 
 // stands reports whether an apply of asked by that manager would change nothing:
@@ -28,14 +29,16 @@ func stands(asked, live *unstructured.Unstructured, manager string) bool {
 		}
 		mine = f.FieldsV1.GetRawBytes()
 	}
-	var fields map[string]any
-	if json.Unmarshal(mine, &fields) != nil {
+	fields := &fieldpath.Set{}
+	if len(mine) == 0 || fields.FromJSON(bytes.NewReader(mine)) != nil {
 		return false
 	}
-	body := runtime.DeepCopyJSON(asked.Object)
+	body := maps.Clone(asked.Object)
 	delete(body, "apiVersion")
 	delete(body, "kind")
 	meta, _ := body["metadata"].(map[string]any)
+	meta = maps.Clone(meta)
+	body["metadata"] = meta
 	for _, name := range []string{"name", "namespace", "uid"} { // what no manager has
 		delete(meta, name)
 	}
@@ -45,152 +48,53 @@ func stands(asked, live *unstructured.Unstructured, manager string) bool {
 	return has(fields, body, live.Object)
 }
 
-// has compares what a manager has (in the form of FieldsV1) with what is asked for
-// and with what is there.
-func has(fields map[string]any, asked, live any) bool {
-	if len(fields) == 0 { // the whole value is one field
-		return equal(asked, live)
+// has reports whether fields are exactly those of asked, and live has the same values in them.
+func has(fields *fieldpath.Set, asked, live any) bool {
+	if fields == nil || fields.Empty() { // The whole value is one field.
+		return equal(value.NewValueInterface(asked), live)
 	}
+	elements := slices.Collect(fields.Members.All())
+	fields.Children.Iterate(func(e fieldpath.PathElement) {
+		if !fields.Members.Has(e) {
+			elements = append(elements, e)
+		}
+	})
 	switch asked := asked.(type) {
 	case map[string]any:
-		there, ok := live.(map[string]any)
-		if !ok || len(asked) == 0 || count(fields) != len(asked) {
+		live, _ := live.(map[string]any)
+		for name, want := range asked {
+			e := fieldpath.PathElement{FieldName: &name}
+			below, owned := fields.Children.Get(e)
+			if got, ok := live[name]; !ok || !owned && !fields.Members.Has(e) || !has(below, want, got) {
+				return false
+			}
+		}
+		return len(elements) == len(asked)
+	case []any:
+		live, _ := live.([]any)
+		if len(live) != len(asked) || len(elements) != len(asked) {
 			return false
 		}
-		for name, value := range asked {
-			of, ok := fields["f:"+name].(map[string]any)
-			if !ok {
+		seen := make([]bool, len(asked))
+		for _, e := range elements {
+			i := slices.IndexFunc(asked, func(item any) bool { return selects(e, item) })
+			if below, _ := fields.Children.Get(e); i < 0 || seen[i] || !has(below, asked[i], live[i]) {
 				return false
 			}
-			if at, ok := there[name]; !ok || !has(of, value, at) {
-				return false
-			}
+			seen[i] = true
 		}
 		return true
-	case []any:
-		there, ok := live.([]any)
-		if !ok || len(there) != len(asked) || count(fields) != len(asked) {
-			return false
-		}
-		return hasItems(fields, asked, there)
 	}
 	return false
 }
 
-// hasItems compares a list of which each item is a field of its own.
-func hasItems(fields map[string]any, asked, live []any) bool {
-	seen := make([]bool, len(asked))
-	for name, of := range fields {
-		if name == "." {
-			continue
-		}
-		of, ok := of.(map[string]any)
-		if !ok {
-			return false
-		}
-		i := itemOf(name, asked)
-		if i < 0 || seen[i] || !has(without(of), asked[i], live[i]) {
-			return false
-		}
-		seen[i] = true
+// selects reports whether a path element names an item of a list, by its keys or by its value.
+func selects(e fieldpath.PathElement, item any) bool {
+	if e.Key == nil {
+		return e.Value != nil && equal(*e.Value, item)
 	}
-	return true
+	object, ok := item.(map[string]any)
+	return ok && !slices.ContainsFunc(*e.Key, func(key value.Field) bool { return !equal(key.Value, object[key.Name]) })
 }
 
-// itemOf finds the item that a field of a list names, by its keys (k:{"name":"a"})
-// or by its value (v:"a"); -1 if none has all of that.
-func itemOf(field string, list []any) int {
-	kind, text, _ := strings.Cut(field, ":")
-	var named any
-	if json.Unmarshal([]byte(text), &named) != nil {
-		return -1
-	}
-	for i, item := range list {
-		switch kind {
-		case "v":
-			if equal(named, item) {
-				return i
-			}
-		case "k":
-			keys, ok := named.(map[string]any)
-			object, is := item.(map[string]any)
-			if !ok || !is {
-				return -1
-			}
-			matches := true
-			for key, value := range keys {
-				matches = matches && equal(value, object[key])
-			}
-			if matches {
-				return i
-			}
-		}
-	}
-	return -1
-}
-
-// count is how many fields there are, besides the mark of the whole itself.
-func count(fields map[string]any) int {
-	n := len(fields)
-	if _, ok := fields["."]; ok {
-		n--
-	}
-	return n
-}
-
-// without takes the mark of an item itself away; a scalar has nothing else.
-func without(fields map[string]any) map[string]any {
-	if _, ok := fields["."]; !ok {
-		return fields
-	}
-	rest := make(map[string]any, len(fields))
-	for name, of := range fields {
-		if name != "." {
-			rest[name] = of
-		}
-	}
-	return rest
-}
-
-// equal compares JSON values, numbers by what they are.
-func equal(a, b any) bool {
-	switch a := a.(type) {
-	case map[string]any:
-		b, ok := b.(map[string]any)
-		if !ok || len(a) != len(b) {
-			return false
-		}
-		for name, value := range a {
-			if other, ok := b[name]; !ok || !equal(value, other) {
-				return false
-			}
-		}
-		return true
-	case []any:
-		b, ok := b.([]any)
-		if !ok || len(a) != len(b) {
-			return false
-		}
-		for i := range a {
-			if !equal(a[i], b[i]) {
-				return false
-			}
-		}
-		return true
-	}
-	if x, ok := number(a); ok {
-		y, ok := number(b)
-		return ok && x == y
-	}
-	return reflect.DeepEqual(a, b)
-}
-
-func number(v any) (float64, bool) {
-	switch v := v.(type) {
-	case int64:
-		return float64(v), v > -1<<53 && v < 1<<53
-	case float64:
-		return v, true
-	}
-	return 0, false
-}
+func equal(a value.Value, b any) bool { return value.Equals(a, value.NewValueInterface(b)) }
