@@ -1,6 +1,7 @@
 package deploy
 
 import (
+	"cmp"
 	"context"
 	"crypto/hmac"
 	"crypto/rand"
@@ -51,9 +52,7 @@ type Engine struct {
 
 // New makes an engine.
 func New(o EngineOptions) *Engine {
-	if o.Parallel == 0 {
-		o.Parallel = defaultParallel
-	}
+	o.Parallel = cmp.Or(o.Parallel, defaultParallel)
 	if o.Now == nil {
 		o.Now = time.Now
 	}
@@ -68,12 +67,8 @@ func New(o EngineOptions) *Engine {
 // error too, once the template has been planned: what was made so far.
 func (e *Engine) Deploy(ctx context.Context, q Request) (*Result, error) {
 	ctx = withRedaction(ctx)
-	p, err := e.plan(ctx, q)
+	r, err := e.start(ctx, q)
 	if err != nil {
-		return nil, err
-	}
-	r := e.newRun(q)
-	if r.root, err = r.newFrame(nil, p); err != nil {
 		return nil, err
 	}
 	runCtx, cancel := context.WithCancelCause(ctx)
@@ -90,10 +85,18 @@ func (e *Engine) Deploy(ctx context.Context, q Request) (*Result, error) {
 	}
 	lost := r.rec.close()
 	res, err := r.result(runCtx, err)
-	if lost != nil {
-		return res, lost
+	return res, cmp.Or(lost, err)
+}
+
+// start plans a request's template and returns a run of it.
+func (e *Engine) start(ctx context.Context, q Request) (*run, error) {
+	p, err := e.plan(ctx, q)
+	if err != nil {
+		return nil, err
 	}
-	return res, err
+	r := e.newRun(q)
+	r.root, err = r.newFrame(nil, p)
+	return r, err
 }
 
 // withRedaction returns a context that collects the secrets to redact.
@@ -136,20 +139,21 @@ func (e *Engine) plan(ctx context.Context, q Request) (*template.Plan, error) {
 	if q.Kind != "" { // The context of a recipe carries secrets in a plain parameter.
 		o.IsSecret = redact.From(ctx).Has
 	}
+	if e.o.Link != nil {
+		o.Link = func(l template.Link) ([]byte, error) { return e.o.Link(ctx, l) }
+	}
 	seed := q.Seed
 	if len(seed) == 0 && e.o.NewGUID != nil {
 		o.NewGUID = e.o.NewGUID
-		return t.Plan(e.linked(ctx, o))
+		return t.Plan(o)
 	}
 	if len(seed) == 0 {
 		seed = make([]byte, 32)
-		if _, err := rand.Read(seed); err != nil {
-			return nil, err
-		}
+		rand.Read(seed)
 	}
 	o.NewGUID = guids(seed, "")
 	o.Nest = nest(seed, "")
-	return t.Plan(e.linked(ctx, o))
+	return t.Plan(o)
 }
 
 // deploymentName returns the value of deployment().name. A request without an id
@@ -162,13 +166,6 @@ func (q *Request) deploymentName() string {
 	}
 	sum := sha256.Sum256([]byte(q.Name))
 	return fmt.Sprintf("%.23s-%x", q.Name, sum[:8])
-}
-
-func (e *Engine) linked(ctx context.Context, o template.Options) template.Options {
-	if e.o.Link != nil {
-		o.Link = func(l template.Link) ([]byte, error) { return e.o.Link(ctx, l) }
-	}
-	return o
 }
 
 // nest gives each nested deployment GUIDs of its own.

@@ -1,6 +1,7 @@
 package deploy
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/radial-project/radial/internal/core"
@@ -67,4 +68,10 @@ func runGraph(ctx context.Context, needs [][]int, parallel int, do func(ctx cont
 		}
 	}
 	return errs, notRun
+}
+
+// forEach calls do for 0 … n-1 in parallel. It returns the first error, or the cause of ctx.
+func (r *run) forEach(ctx context.Context, n int, do func(i int) error) error {
+	errs, _ := runGraph(ctx, make([][]int, n), r.parallel(), func(_ context.Context, i int) error { return do(i) })
+	return cmp.Or(cmp.Or(errs...), context.Cause(ctx))
 }

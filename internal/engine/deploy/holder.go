@@ -20,13 +20,8 @@ const namespaceType = "core/Namespace"
 // Nothing is said where it cannot be known: a nested deployment or a namespace has
 // no name yet, or the cluster does not let namespaces be read.
 func (r *run) homeless(ctx context.Context) (map[*node]string, error) {
-	type home struct {
-		ref  extension.Ref
-		at   *place
-		keep []*node
-	}
-	made, homes := map[string]bool{}, map[string]*home{}
-	var order []*home
+	exists := map[string]bool{} // by the key of a namespace's id
+	var objects []*node
 	unknown := false
 	r.root.walk(func(n *node) {
 		switch {
@@ -36,39 +31,31 @@ func (r *run) homeless(ctx context.Context) (map[*node]string, error) {
 		case strings.EqualFold(n.res.Type, namespaceType) && (!n.bound || n.res.Uncertain):
 			unknown = true
 		case strings.EqualFold(n.res.Type, namespaceType):
-			made[n.ref.ID.Key()] = true
+			exists[n.ref.ID.Key()] = true
 		case n.bound && n.place.target != nil:
-			ref, ok := homeOf(n.ref)
-			if !ok {
-				return
-			}
-			h := homes[ref.ID.Key()]
-			if h == nil {
-				h = &home{ref: ref, at: n.place}
-				homes[ref.ID.Key()] = h
-				order = append(order, h)
-			}
-			h.keep = append(h.keep, n)
+			objects = append(objects, n)
 		}
 	})
 	if unknown {
 		return nil, nil
 	}
 	out := map[*node]string{}
-	for _, h := range order {
-		if made[h.ref.ID.Key()] {
+	for _, n := range objects {
+		ref, namespaced := homeOf(n.ref)
+		if !namespaced {
 			continue
 		}
-		_, err := h.at.target.Get(ctx, h.ref)
-		if ctx.Err() != nil {
-			return nil, context.Cause(ctx)
+		key := ref.ID.Key()
+		if _, known := exists[key]; !known {
+			_, err := n.place.target.Get(ctx, ref)
+			if ctx.Err() != nil {
+				return nil, context.Cause(ctx)
+			}
+			exists[key] = !core.IsCode(err, core.CodeNotFound)
 		}
-		if !core.IsCode(err, core.CodeNotFound) {
-			continue
-		}
-		for _, n := range h.keep {
+		if !exists[key] {
 			out[n] = fmt.Sprintf("cluster %q has no namespace %q, and nothing in this template makes it: deployed as it is, this would fail. Make the namespace before (kubectl create namespace %s), or as a resource of the template",
-				h.ref.ID.Plane.Name, h.ref.ID.Name(), h.ref.ID.Name())
+				ref.ID.Plane.Name, ref.ID.Name(), ref.ID.Name())
 		}
 	}
 	return out, nil

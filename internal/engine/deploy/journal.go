@@ -1,6 +1,7 @@
 package deploy
 
 import (
+	"cmp"
 	"encoding/json"
 	"strings"
 
@@ -86,9 +87,7 @@ func (r *run) planRow(id core.ID, localID string, h Handle, needs []core.ID) *ro
 		return w // The entry is about an object of the same name in another cluster.
 	}
 	w.out.State = before.State
-	if w.handle.Ref.UID == "" {
-		w.handle.Ref.UID = old.Ref.UID
-	}
+	w.handle.Ref.UID = cmp.Or(w.handle.Ref.UID, old.Ref.UID)
 	if r.q.Run != "" && old.Run == r.q.Run {
 		w.handle.Done, w.handle.Error, w.handle.Operation = old.Done, old.Error, old.Operation
 		if old.Ref.ConfigID != "" {

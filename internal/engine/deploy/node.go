@@ -1,6 +1,7 @@
 package deploy
 
 import (
+	"cmp"
 	"context"
 	"encoding/base64"
 	"fmt"
@@ -91,14 +92,10 @@ func (n *node) do(ctx context.Context) (err error) {
 	if n.res.Deployment && r.q.Begin != nil && !n.res.ID.IsZero() {
 		err = r.q.Begin(ctx, n.res.ID)
 	}
-	if err != nil {
-		text = "" // it does not begin
-	} else if n.row != nil && n.row.taken(r) {
-		text = "" // made in an attempt before: nothing is done
-	} else {
-		r.tell(n.event("Create", "Running", text))
-	}
 	if err == nil {
+		if n.row == nil || !n.row.taken(r) { // Otherwise an earlier attempt has created it.
+			r.tell(n.event("Create", "Running", text))
+		}
 		err = work(ctx)
 	}
 	if err == errWaiting {
@@ -134,13 +131,7 @@ func (n *node) makeResource(ctx context.Context) error {
 	if err := r.enter(ctx); err != nil {
 		return err
 	}
-	slot := true
-	leave := func() {
-		if slot {
-			slot = false
-			r.leave()
-		}
-	}
+	leave := sync.OnceFunc(r.leave)
 	defer leave()
 	if n.res.Extension != nil {
 		if err := n.bind(ctx); err != nil {
@@ -168,23 +159,7 @@ func (n *node) makeResource(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	for attempt := 0; ; attempt++ {
-		if n.res.Extension == nil {
-			err = n.put(ctx, options, leave)
-		} else {
-			err = n.apply(ctx, options, leave)
-		}
-		if err == nil || ctx.Err() != nil || err == errWaiting || attempt >= options.RetryCount || !isOneOf(err, options.RetryOn) {
-			break
-		}
-		r.tell(n.event("Create", "Running", fmt.Sprintf("trying %s again: %s", n.title(), core.CodeOf(err))))
-		r.mu.Lock()
-		n.row.handle.Operation = ""
-		r.mu.Unlock()
-		if err := r.e.o.Pause(ctx, pauseAfter(attempt)); err != nil {
-			return err
-		}
-	}
+	err = n.writeWithRetries(ctx, options, leave)
 	if err == nil && options.WaitUntil {
 		n.record()
 		err = n.waitUntil(ctx, options)
@@ -202,6 +177,28 @@ func (n *node) makeResource(ctx context.Context) error {
 	return err
 }
 
+// writeWithRetries writes the resource, and repeats that as its retryOn option asks.
+func (n *node) writeWithRetries(ctx context.Context, options template.ResourceOptions, leave func()) (err error) {
+	r := n.f.r
+	for attempt := 0; ; attempt++ {
+		if n.res.Extension == nil {
+			err = n.put(ctx, options, leave)
+		} else {
+			err = n.apply(ctx, options, leave)
+		}
+		if err == nil || ctx.Err() != nil || err == errWaiting || attempt >= options.RetryCount || !isOneOf(err, options.RetryOn) {
+			return err
+		}
+		r.tell(n.event("Create", "Running", fmt.Sprintf("trying %s again: %s", n.title(), core.CodeOf(err))))
+		r.mu.Lock()
+		n.row.handle.Operation = ""
+		r.mu.Unlock()
+		if err := r.e.o.Pause(ctx, retryBackoff.Delay(attempt)); err != nil {
+			return err
+		}
+	}
+}
+
 // record keeps how far the resource came.
 func (n *node) record() {
 	n.f.r.mu.Lock()
@@ -214,10 +211,11 @@ func (n *node) record() {
 // the codes.
 func isOneOf(err error, codes []string) bool {
 	e := core.AsError(err)
-	if slices.ContainsFunc(codes, func(c string) bool { return strings.EqualFold(c, string(e.Code)) }) {
-		return true
-	}
-	return slices.ContainsFunc(e.Details, func(d core.Error) bool { return isOneOf(&d, codes) })
+	return containsFold(codes, string(e.Code)) || slices.ContainsFunc(e.Details, func(d core.Error) bool { return isOneOf(&d, codes) })
+}
+
+func containsFold(list []string, text string) bool {
+	return slices.ContainsFunc(list, func(s string) bool { return strings.EqualFold(s, text) })
 }
 
 // planLate records a resource whose id needed a running deployment, before it
@@ -286,13 +284,12 @@ func (n *node) bind(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	var props map[string]any
 	var id template.ExtensionID
-	err = n.f.eval(ctx, func(rt template.Runtime) (err error) {
-		if id, _, err = n.f.plan.ExtensionIDIn(n.res, rt, place.namespace); err == nil {
-			props, err = n.f.plan.Properties(n.res, rt)
+	props, err := evaluate(ctx, n.f, func(rt template.Runtime) (_ map[string]any, err error) {
+		if id, _, err = n.f.plan.ExtensionIDIn(n.res, rt, place.namespace); err != nil {
+			return nil, err
 		}
-		return err
+		return n.f.plan.Properties(n.res, rt)
 	})
 	if err != nil {
 		return err
@@ -339,9 +336,7 @@ func (n *node) bindTo(ctx context.Context, p *place, id template.ExtensionID, pr
 		n.preview, n.about = s.Properties, s.About
 	}
 	n.place, n.id, n.ref, n.bound = p, id, s.Ref, true
-	if n.ref.ConfigID == "" {
-		n.ref.ConfigID = p.configID
-	}
+	n.ref.ConfigID = cmp.Or(n.ref.ConfigID, p.configID)
 	if len(n.ref.Identifiers) == 0 {
 		n.ref.Identifiers = identifiersOf(id)
 	}
@@ -357,11 +352,7 @@ func (f *frame) placeOf(ctx context.Context, x *template.Extension) (*place, err
 	if at.p != nil && at.p.target != nil {
 		return at.p, nil
 	}
-	var config map[string]any
-	err := f.eval(ctx, func(rt template.Runtime) (err error) {
-		config, err = f.plan.Configuration(x, rt)
-		return err
-	})
+	config, err := evaluate(ctx, f, func(rt template.Runtime) (map[string]any, error) { return f.plan.Configuration(x, rt) })
 	if err != nil {
 		return nil, err
 	}
@@ -402,12 +393,11 @@ func (n *node) apply(ctx context.Context, o template.ResourceOptions, leave func
 			return err
 		}
 	}
-	var props map[string]any
-	err := n.f.eval(ctx, func(rt template.Runtime) (err error) {
-		if err = n.checkSameID(rt); err == nil {
-			props, err = n.f.plan.Properties(n.res, rt)
+	props, err := evaluate(ctx, n.f, func(rt template.Runtime) (map[string]any, error) {
+		if err := n.checkSameID(rt); err != nil {
+			return nil, err
 		}
-		return err
+		return n.f.plan.Properties(n.res, rt)
 	})
 	if err != nil {
 		return err
@@ -457,12 +447,9 @@ func (r *run) isOurs(n *node, s extension.State) bool {
 	}
 	meta, _ := s.Properties["metadata"].(map[string]any)
 	notes, _ := meta["annotations"].(map[string]any)
-	stamp, _ := notes[ownerAnnotation].(string)
+	stamp, _ := notes[radapp.AnnotationOwner].(string)
 	return strings.EqualFold(stamp, r.q.Owner.String())
 }
-
-// ownerAnnotation is where objects of Kubernetes carry their owner's id.
-const ownerAnnotation = radapp.AnnotationOwner
 
 // settle notes the very object that was made.
 func (n *node) settle(ref extension.Ref) {
@@ -471,9 +458,7 @@ func (n *node) settle(ref extension.Ref) {
 	defer r.mu.Unlock()
 	n.made = true
 	if n.place != nil {
-		if ref.ConfigID == "" {
-			ref.ConfigID = n.place.configID
-		}
+		ref.ConfigID = cmp.Or(ref.ConfigID, n.place.configID)
 		n.row.handle.Scope, _ = n.place.kept()
 	}
 	if ref.Owner.IsZero() {
@@ -507,20 +492,14 @@ const maxWait = 30 * time.Minute
 // waitUntil looks at the live resource until the template's lambda is content.
 func (n *node) waitUntil(ctx context.Context, o template.ResourceOptions) error {
 	r := n.f.r
-	if o.MaxWait == 0 {
-		o.MaxWait = maxWait
-	}
+	o.MaxWait = cmp.Or(o.MaxWait, maxWait)
 	begun := r.e.o.Now()
 	for attempt := 0; ; attempt++ {
 		live, err := n.live(ctx)
 		if err != nil {
 			return err
 		}
-		ready := false
-		err = n.f.eval(ctx, func(rt template.Runtime) (err error) {
-			ready, err = n.f.plan.Ready(n.res, o, live, rt)
-			return err
-		})
+		ready, err := evaluate(ctx, n.f, func(rt template.Runtime) (bool, error) { return n.f.plan.Ready(n.res, o, live, rt) })
 		if err != nil {
 			return err
 		}
@@ -531,7 +510,7 @@ func (n *node) waitUntil(ctx context.Context, o template.ResourceOptions) error 
 		if r.e.o.Now().Sub(begun) >= o.MaxWait {
 			return core.Errorf(extension.CodeNotReady, "what it waits for (waitUntil) did not come within %s", o.MaxWait)
 		}
-		if err := r.e.o.Pause(ctx, min(200*time.Millisecond<<min(attempt, 5), 5*time.Second)); err != nil {
+		if err := r.e.o.Pause(ctx, waitBackoff.Delay(attempt)); err != nil {
 			return err
 		}
 	}

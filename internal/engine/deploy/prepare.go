@@ -16,9 +16,6 @@ import (
 // named, and records all of them in one commit: nothing is made before.
 func (f *frame) prepare(ctx context.Context) error {
 	for _, n := range f.nodes {
-		for _, dep := range n.res.DependsOn {
-			n.needs = append(n.needs, f.byResource[dep].at)
-		}
 		if err := n.possible(); err != nil {
 			return err
 		}
@@ -66,7 +63,7 @@ func (f *frame) nameAll(ctx context.Context) error {
 		}
 	}
 	name := func(of func(n *node) bool) error {
-		runGraph(ctx, make([][]int, len(f.nodes)), f.r.parallel(), func(ctx context.Context, i int) error {
+		return f.r.forEach(ctx, len(f.nodes), func(i int) error {
 			n := f.nodes[i]
 			if !of(n) || n.res.Uncertain {
 				return nil
@@ -78,10 +75,6 @@ func (f *frame) nameAll(ctx context.Context) error {
 			n.err = n.nameBefore(ctx)
 			return nil
 		})
-		if ctx.Err() != nil {
-			return context.Cause(ctx)
-		}
-		return nil
 	}
 	if err := name(func(n *node) bool { return n.err == nil }); err != nil {
 		return err
@@ -101,7 +94,7 @@ func (f *frame) nameAll(ctx context.Context) error {
 // possible refuses at once what this engine has nothing to make with.
 func (n *node) possible() error {
 	switch {
-	case n.res.Extension != nil || n.res.Deployment && !n.res.Existing || n.res.Existing:
+	case n.res.Extension != nil || n.res.Deployment || n.res.Existing:
 		return nil
 	case n.f.r.api == nil:
 		return n.res.Errorf("%v", noResources(n.title()))
@@ -120,50 +113,42 @@ func (f *frame) reach(ctx context.Context) error {
 			users[x] = append(users[x], n)
 		}
 	}
-	var known []*template.Extension
-	for _, x := range f.plan.Extensions {
-		if len(users[x]) == 0 || len(x.Unknown) > 0 {
-			continue
-		}
-		p, err := readPlace(&f.r.q, x, x.Config)
-		if err != nil {
-			return err
-		}
-		f.places[x].p = p
-		if !f.owned(p.scope, users[x]) {
-			known = append(known, x)
-		}
+	known, err := f.readPlaces(func(x *template.Extension) bool { return len(users[x]) > 0 })
+	if err != nil {
+		return err
 	}
-	errs, _ := runGraph(ctx, make([][]int, len(known)), f.r.parallel(), func(ctx context.Context, i int) error {
+	known = slices.DeleteFunc(known, func(x *template.Extension) bool { return f.owned(f.places[x].p.scope, users[x]) })
+	return f.r.forEach(ctx, len(known), func(i int) error {
 		x := known[i]
 		p := f.places[x].p
 		err := f.r.targets.resolve(ctx, p)
-		if err == nil {
+		// A missing target is resolved again later if a dependency may create it.
+		if err == nil || p.mayCome(err) && !slices.ContainsFunc(users[x], (*node).onlyExisting) {
 			return nil
-		}
-		if p.mayCome(err) && !slices.ContainsFunc(users[x], func(n *node) bool { return n.onlyExisting() }) {
-			return nil // what they depend on may make it: asked again then
 		}
 		return ofImport(ctx, x, err)
 	})
-	for _, err := range errs {
-		if err != nil {
-			return err
+}
+
+// readPlaces reads the places of the used imports whose configuration is known, and returns those imports.
+func (f *frame) readPlaces(used func(*template.Extension) bool) (known []*template.Extension, err error) {
+	for _, x := range f.plan.Extensions {
+		if !used(x) || len(x.Unknown) > 0 {
+			continue
 		}
+		if f.places[x].p, err = readPlace(&f.r.q, x, x.Config); err != nil {
+			return nil, err
+		}
+		known = append(known, x)
 	}
-	return ctx.Err()
+	return known, nil
 }
 
 func (r *run) parallel() int { return cap(r.slots) }
 
 // onlyExisting reports whether nothing is made before the node.
 func (n *node) onlyExisting() bool {
-	for _, i := range n.needs {
-		if !n.f.nodes[i].res.Existing {
-			return false
-		}
-	}
-	return true
+	return !slices.ContainsFunc(n.needs, func(i int) bool { return !n.f.nodes[i].res.Existing })
 }
 
 // owned reports whether this run makes what a scope is in, and lets those that

@@ -40,8 +40,7 @@ func newRemoval(f *frame, d *template.Deletion) *removal {
 func (r *run) remove(ctx context.Context) error {
 	var list []*removal
 	index := map[*template.Deletion]int{}
-	var collect func(f *frame)
-	collect = func(f *frame) {
+	for _, f := range r.root.frames() {
 		resolvers := map[*template.Extension]func() (*place, error){}
 		for _, d := range f.plan.Deleted {
 			index[d] = len(list)
@@ -52,13 +51,7 @@ func (r *run) remove(ctx context.Context) error {
 			m.resolve = resolvers[d.Extension]
 			list = append(list, m)
 		}
-		for _, n := range f.nodes {
-			if n.child != nil {
-				collect(n.child)
-			}
-		}
 	}
-	collect(r.root)
 	if len(list) == 0 {
 		return nil
 	}
@@ -80,8 +73,12 @@ func (r *run) remove(ctx context.Context) error {
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
-	var details []core.Error
-	var causes []error
+	return r.reportRemovals(list, errs, notRun)
+}
+
+// reportRemovals records the outcome of each removal and sums up the failures.
+func (r *run) reportRemovals(list []*removal, errs []error, notRun []int) error {
+	var failed failures
 	waiting := false
 	for i, m := range list {
 		err := errs[i]
@@ -97,9 +94,8 @@ func (r *run) remove(ctx context.Context) error {
 			e.Target = m.d.Text()
 			m.out.Error = &e
 			if !slices.Contains(notRun, i) {
-				e.Message = fmt.Sprintf("%s was not deleted: %s", m.d.Text(), e.Message)
-				details = append(details, e)
-				causes = append(causes, err)
+				failed.add(e.Target, e.Target+" was not deleted: ", err)
+				e = failed.details[len(failed.details)-1]
 			}
 		}
 		if m.out.Unverified && err == nil {
@@ -111,17 +107,13 @@ func (r *run) remove(ctx context.Context) error {
 	if waiting {
 		return errWaiting
 	}
-	if len(details) == 0 && len(notRun) > 0 {
+	if len(failed.details) == 0 && len(notRun) > 0 {
 		return list[notRun[0]].d.Errorf("entries of deletedResources depend on each other in a circle: %s is one of them", list[notRun[0]].d.Text())
 	}
-	if len(details) == 0 {
+	if len(failed.details) == 0 {
 		return nil
 	}
-	message := details[0].Message
-	if len(details) > 1 {
-		message = fmt.Sprintf("%d of %d resources were not deleted; the first: %s", len(details), len(list), message)
-	}
-	return core.Errorf(CodeFailed, "%w", &joined{message, errors.Join(causes...)}).WithDetails(details...)
+	return failed.summary(CodeFailed, len(list), "resources were not deleted", failed.details[0].Message)
 }
 
 func (m *removal) run(ctx context.Context, made map[string]string) error {
@@ -367,7 +359,7 @@ func (e *Engine) Delete(ctx context.Context, q DeleteRequest) (waiting bool, err
 		}
 	}
 	errs, notRun := runGraph(runCtx, needs, r.parallel(), func(ctx context.Context, i int) error {
-		if err := r.deleteOutput(ctx, q, q.Outputs[i]); err != nil {
+		if err := r.deleteOutput(ctx, q.Outputs[i]); err != nil {
 			return err
 		}
 		r.rec.drop(q.Outputs[i].ID)
@@ -376,37 +368,30 @@ func (e *Engine) Delete(ctx context.Context, q DeleteRequest) (waiting bool, err
 	if err := r.rec.close(); err != nil {
 		return false, err
 	}
-	var details []core.Error
-	var causes []error
+	var failed failures
 	for i, err := range errs {
 		switch {
 		case errors.Is(err, errWaiting):
 			waiting = true
 		case err != nil:
-			e := *core.AsError(err)
-			e.Target = q.Outputs[i].ID.String()
-			details = append(details, e)
-			causes = append(causes, err)
+			failed.add(q.Outputs[i].ID.String(), "", err)
 		}
 	}
 	switch {
 	case ctx.Err() == nil && waiting:
 		return true, nil
-	case len(details) == 0 && len(notRun) == 0:
+	case len(failed.details) == 0 && len(notRun) == 0:
 		return false, nil
-	case len(details) == 0 && ctx.Err() != nil:
+	case len(failed.details) == 0 && ctx.Err() != nil:
 		return false, context.Cause(ctx)
-	case len(details) == 0:
+	case len(failed.details) == 0:
 		return false, core.Errorf(core.CodeInternal, "the recorded outputs depend on each other in a circle: %s is one of them", q.Outputs[notRun[0]].ID)
 	}
-	message := fmt.Sprintf("output %s was not deleted: %s", details[0].Target, details[0].Message)
-	if len(details) > 1 {
-		message = fmt.Sprintf("%d of %d outputs were not deleted; the first: %s", len(details), len(q.Outputs), message)
-	}
-	return false, core.Errorf(CodeDeleteFailed, "%w", &joined{message, errors.Join(causes...)}).WithDetails(details...)
+	message := fmt.Sprintf("output %s was not deleted: %s", failed.details[0].Target, failed.details[0].Message)
+	return false, failed.summary(CodeDeleteFailed, len(q.Outputs), "outputs were not deleted", message)
 }
 
-func (r *run) deleteOutput(ctx context.Context, q DeleteRequest, o core.Output) error {
+func (r *run) deleteOutput(ctx context.Context, o core.Output) error {
 	h, err := readHandle(o)
 	if err != nil {
 		return err
@@ -427,7 +412,7 @@ func (r *run) deleteOutput(ctx context.Context, q DeleteRequest, o core.Output) 
 	p := &place{scope: h.Scope}
 	switch {
 	case h.Scope.Type == template.ScopeUserOwned:
-		p.secrets = r.q.secretsOf(h.Scope)
+		p.secrets, _ = supplied(r.q.Secrets, h.Scope.Fingerprint) // The resolver reports missing credentials.
 	case !strings.EqualFold(h.Scope.Extension, providerKubernetes):
 		p.secrets = r.q.secretsFor(h.Scope.Extension)
 	}

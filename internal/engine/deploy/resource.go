@@ -33,11 +33,7 @@ func (n *node) put(ctx context.Context, o template.ResourceOptions, leave func()
 				return err
 			}
 		}
-		var body map[string]any
-		err := n.f.eval(ctx, func(rt template.Runtime) (err error) {
-			body, err = n.f.plan.Body(n.res, rt)
-			return err
-		})
+		body, err := evaluate(ctx, n.f, func(rt template.Runtime) (map[string]any, error) { return n.f.plan.Body(n.res, rt) })
 		if err != nil {
 			return err
 		}
@@ -165,11 +161,7 @@ func (n *node) deploy(ctx context.Context) error {
 
 func (n *node) planNested(ctx context.Context) (*frame, error) {
 	r := n.f.r
-	var p *template.Plan
-	err := n.f.eval(ctx, func(rt template.Runtime) (err error) {
-		p, err = n.f.plan.Nested(n.res, rt)
-		return err
-	})
+	p, err := evaluate(ctx, n.f, func(rt template.Runtime) (*template.Plan, error) { return n.f.plan.Nested(n.res, rt) })
 	if err != nil {
 		return nil, err
 	}

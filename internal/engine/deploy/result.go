@@ -50,11 +50,30 @@ type joined struct {
 func (j *joined) Error() string { return j.text }
 func (j *joined) Unwrap() error { return j.cause }
 
+// failures collects the errors of several resources.
+type failures struct {
+	details []core.Error
+	causes  []error
+}
+
+func (f *failures) add(target, prefix string, err error) {
+	e := *core.AsError(err)
+	e.Target, e.Message = target, prefix+e.Message
+	f.details, f.causes = append(f.details, e), append(f.causes, err)
+}
+
+// summary returns one error for all failures. If there are several, their count precedes the message.
+func (f *failures) summary(code core.Code, total int, what, message string) error {
+	if len(f.details) > 1 {
+		message = fmt.Sprintf("%d of %d %s; the first: %s", len(f.details), total, what, message)
+	}
+	return core.Errorf(code, "%w", &joined{message, errors.Join(f.causes...)}).WithDetails(f.details...)
+}
+
 // failure sums up what went wrong, once for each resource, those of nested
 // deployments by their path; nil if nothing did.
 func (f *frame) failure() error {
-	var details []core.Error
-	var causes []error
+	var failed failures
 	var notMade []string
 	total := 0
 	f.walk(func(n *node) {
@@ -63,29 +82,20 @@ func (f *frame) failure() error {
 		case n.notRun:
 			notMade = append(notMade, n.name())
 		case n.err == nil, errors.Is(n.err, errBelow), errors.Is(n.err, errWaiting):
+		case n.res.Deployment:
+			failed.add(n.name(), "deployment "+n.title()+": ", n.err)
 		default:
-			e := *core.AsError(n.err)
-			e.Target = n.name()
-			what := "resource"
-			if n.res.Deployment {
-				what = "deployment"
-			}
-			e.Message = fmt.Sprintf("%s %s: %s", what, n.title(), e.Message)
-			details = append(details, e)
-			causes = append(causes, n.err)
+			failed.add(n.name(), "resource "+n.title()+": ", n.err)
 		}
 	})
-	if len(details) == 0 {
+	if len(failed.details) == 0 {
 		return nil
 	}
-	message := details[0].Message
-	if len(details) > 1 {
-		message = fmt.Sprintf("%d of %d resources failed; the first: %s", len(details), total, message)
-	}
+	message := failed.details[0].Message
 	if len(notMade) > 0 {
 		message += "; not made because of it: " + strings.Join(notMade, ", ")
 	}
-	return core.Errorf(CodeFailed, "%w", &joined{message, errors.Join(causes...)}).WithDetails(details...)
+	return failed.summary(CodeFailed, total, "resources failed", message)
 }
 
 // result gathers what came of a run.

@@ -2,6 +2,7 @@ package deploy
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -82,15 +83,10 @@ type placing struct {
 const mostResources = 8000
 
 func (e *Engine) newRun(q Request) *run {
-	parallel := q.Parallel
-	if parallel == 0 {
-		parallel = e.o.Parallel
-	}
-	r := &run{e: e, q: q, api: q.Resources, targets: newTargets(e.o.Resolver, q.Cache), previous: map[string]core.Output{},
-		slots: make(chan struct{}, parallel), claimed: map[string]string{}, names: map[string]string{}, byID: map[string]*node{}}
-	if r.api == nil {
-		r.api = e.o.Resources
-	}
+	parallel := cmp.Or(q.Parallel, e.o.Parallel)
+	r := &run{e: e, q: q, api: cmp.Or(q.Resources, e.o.Resources), targets: newTargets(e.o.Resolver, q.Cache),
+		previous: map[string]core.Output{},
+		slots:    make(chan struct{}, parallel), claimed: map[string]string{}, names: map[string]string{}, byID: map[string]*node{}}
 	for _, o := range q.Previous {
 		r.previous[o.ID.Key()] = o
 		if !r.resumed && q.Run != "" && bytes.Contains(o.Handle, []byte(q.Run)) {
@@ -114,6 +110,11 @@ func (r *run) newFrame(in *node, p *template.Plan) (*frame, error) {
 		f.nodes = append(f.nodes, n)
 		f.byResource[res] = n
 	}
+	for _, n := range f.nodes {
+		for _, dep := range n.res.DependsOn {
+			n.needs = append(n.needs, f.byResource[dep].at)
+		}
+	}
 	for _, x := range p.Extensions {
 		f.places[x] = &placing{}
 	}
@@ -121,7 +122,8 @@ func (r *run) newFrame(in *node, p *template.Plan) (*frame, error) {
 	defer r.mu.Unlock()
 	r.count += len(f.nodes)
 	if r.count > r.e.most {
-		return nil, core.Errorf(core.CodeInvalidTemplate, "the deployment and its nested ones have more than %d resources: split it into several", r.e.most)
+		return nil, core.Errorf(core.CodeInvalidTemplate,
+			"the deployment and its nested ones have more than %d resources: split it into several", r.e.most)
 	}
 	return f, nil
 }
@@ -190,15 +192,10 @@ func (f *frame) run(ctx context.Context) error {
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
-	failed, waiting := false, false
-	for _, err := range errs {
-		waiting = waiting || errors.Is(err, errWaiting)
-		failed = failed || err != nil
-	}
 	switch {
-	case waiting:
+	case errors.Is(errors.Join(errs...), errWaiting):
 		return errWaiting // what failed is on record, and said with the end
-	case failed:
+	case cmp.Or(errs...) != nil:
 		for _, i := range notRun {
 			f.r.tell(f.nodes[i].event("Create", "NotRun", "not made, since what it needs failed"))
 		}
@@ -214,11 +211,8 @@ func (f *frame) finish(ctx context.Context) error {
 	}
 	defer f.r.leave()
 	begun := f.r.e.o.Now()
-	err := f.eval(ctx, func(rt template.Runtime) (err error) {
-		f.outputs, err = f.plan.Outputs(rt)
-		return err
-	})
-	if err == nil {
+	var err error
+	if f.outputs, err = evaluate(ctx, f, f.plan.Outputs); err == nil {
 		err = f.assert(ctx)
 	}
 	if ctx.Err() != nil {
@@ -235,11 +229,7 @@ func (f *frame) finish(ctx context.Context) error {
 
 // assert evaluates the asserts of the template and its resources.
 func (f *frame) assert(ctx context.Context) error {
-	var all []template.Assertion
-	err := f.eval(ctx, func(rt template.Runtime) (err error) {
-		all, err = f.plan.Asserts(rt)
-		return err
-	})
+	all, err := evaluate(ctx, f, f.plan.Asserts)
 	if err != nil {
 		return err
 	}
@@ -333,8 +323,19 @@ func (f *frame) walk(do func(n *node)) {
 	}
 }
 
-// pauseAfter is the pause after an attempt: from a second, doubled each time, up
-// to a minute.
-func pauseAfter(attempt int) time.Duration {
-	return min(time.Second<<min(attempt, 6), time.Minute)
+// frames returns f and all deployments nested in it, parents first.
+func (f *frame) frames() []*frame {
+	all := []*frame{f}
+	for _, n := range f.nodes {
+		if n.child != nil {
+			all = append(all, n.child.frames()...)
+		}
+	}
+	return all
 }
+
+// The delays between the attempts of retryOn and between the reads of waitUntil.
+var (
+	retryBackoff = core.Backoff{Initial: time.Second, Max: time.Minute}
+	waitBackoff  = core.Backoff{Initial: 200 * time.Millisecond, Max: 5 * time.Second}
+)

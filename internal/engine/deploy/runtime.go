@@ -30,17 +30,17 @@ type runtime struct {
 
 var _ template.Asker = (*runtime)(nil)
 
-// eval evaluates until nothing more has to be fetched. do must be repeatable.
-func (f *frame) eval(ctx context.Context, do func(rt template.Runtime) error) error {
+// evaluate calls do until nothing more has to be fetched for it. do must be repeatable.
+func evaluate[T any](ctx context.Context, f *frame, do func(template.Runtime) (T, error)) (T, error) {
 	rt := &runtime{f: f, answers: map[string]any{}}
 	for {
 		rt.missing = nil
-		err := do(rt)
+		v, err := do(rt)
 		if rt.missing == nil {
-			return err
+			return v, err
 		}
 		if err := rt.missing(ctx); err != nil {
-			return err
+			return v, err
 		}
 	}
 }
@@ -145,7 +145,6 @@ func (n *node) checkSameID(rt template.Runtime) error {
 // Ask implements template.Asker.
 func (rt *runtime) Ask(q template.Question) (any, error) {
 	lower := strings.ToLower(q.Function)
-	imported := q.Resource != nil && q.Resource.Extension != nil
 	switch {
 	case lower == "reference" && q.Resource != nil:
 		return rt.state(q.Resource)
@@ -165,6 +164,12 @@ func (rt *runtime) Ask(q template.Question) (any, error) {
 	case lower == "target":
 		return rt.current(q)
 	}
+	return rt.askControlPlane(lower, q)
+}
+
+// askControlPlane returns the answer to a question if it has been fetched, and otherwise schedules that.
+func (rt *runtime) askControlPlane(lower string, q template.Question) (any, error) {
+	imported := q.Resource != nil && q.Resource.Extension != nil
 	symbol := ""
 	if imported { // its id is known once it is bound
 		symbol = q.Resource.Symbol
@@ -289,7 +294,7 @@ func (n *node) liveWithRetries(ctx context.Context) (map[string]any, error) {
 		if err == nil || attempt >= o.RetryCount || !isOneOf(err, o.RetryOn) {
 			return state, err
 		}
-		if err := n.f.r.e.o.Pause(ctx, pauseAfter(attempt)); err != nil {
+		if err := n.f.r.e.o.Pause(ctx, retryBackoff.Delay(attempt)); err != nil {
 			return nil, err
 		}
 	}

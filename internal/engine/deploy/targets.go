@@ -5,7 +5,6 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/json"
-	"maps"
 	"strings"
 	"sync"
 
@@ -76,10 +75,19 @@ func readPlace(q *Request, x *template.Extension, config map[string]any) (*place
 				return nil, err
 			}
 		}
-		if scope.CredentialType = canonical(scope.CredentialType, "User"); scope.CredentialType == "User" {
-			p.scope.CredentialType = scope.CredentialType
+		if strings.EqualFold(scope.CredentialType, "User") {
+			p.scope.CredentialType = "User"
 		}
 	}
+	if err := p.configure(q, x, config, scope != nil); err != nil {
+		return nil, err
+	}
+	return p, nil
+}
+
+// configure sorts the entries of an import's configuration into the place's scope, configuration and secrets.
+func (p *place) configure(q *Request, x *template.Extension, config map[string]any, scoped bool) error {
+	kube := strings.EqualFold(x.Provider, providerKubernetes)
 	rest := map[string]any{}
 	for name, v := range config {
 		text, isText := v.(string)
@@ -87,19 +95,19 @@ func readPlace(q *Request, x *template.Extension, config map[string]any) (*place
 			continue
 		}
 		switch lower := strings.ToLower(name); {
-		case lower == "scope", lower == "clustertype", lower == "managedclusterid", lower == "kubeconfig" && scope != nil:
+		case lower == "scope", lower == "clustertype", lower == "managedclusterid", lower == "kubeconfig" && scoped:
 			continue
-		case isSecure(x, name):
+		case containsFold(x.Secure, name):
 			p.secrets[name] = v
 			continue
 		case lower == "namespace" && kube:
 			if !isText {
-				return nil, x.Errorf("the namespace of the import %q must be a string", x.Alias)
+				return x.Errorf("the namespace of the import %q must be a string", x.Alias)
 			}
 			p.scope.Namespace = text
 		case lower == "credentialtype":
 		case lower == "context" && q.Kind != "":
-			return nil, x.Errorf("the import %q carries a %s: where a recipe's resources go is the environment's to say; leave it empty", x.Alias, name)
+			return x.Errorf("the import %q carries a %s: where a recipe's resources go is the environment's to say; leave it empty", x.Alias, name)
 		default:
 			rest[name] = v
 		}
@@ -115,11 +123,11 @@ func readPlace(q *Request, x *template.Extension, config map[string]any) (*place
 	if len(rest) > 0 {
 		b, err := json.Marshal(rest)
 		if err != nil {
-			return nil, x.Errorf("the configuration of the import %q: %v", x.Alias, err)
+			return x.Errorf("the configuration of the import %q: %v", x.Alias, err)
 		}
 		p.scope.Config = string(b)
 	}
-	return p, nil
+	return nil
 }
 
 // supplied finds the credentials of a UserOwned scope that is known by its
@@ -130,15 +138,8 @@ func supplied(secrets map[string]extension.Secrets, fingerprint string) (extensi
 			return given, nil
 		}
 	}
-	return nil, core.Errorf(extension.CodeCredentialsNeeded, "the kubeConfig of the cluster with the fingerprint %s is kept nowhere, and was not supplied with this request: supply it and repeat; nothing was done there", fingerprint)
-}
-
-// secretsOf are the credentials that came with the request for a scope.
-func (q *Request) secretsOf(s extension.Scope) extension.Secrets {
-	if found, ok := q.Secrets[s.Fingerprint]; ok {
-		return found
-	}
-	return q.Secrets[""]
+	return nil, core.Errorf(extension.CodeCredentialsNeeded, "the kubeConfig of the cluster with the fingerprint %s is kept "+
+		"nowhere, and was not supplied with this request: supply it and repeat; nothing was done there", fingerprint)
 }
 
 // secretsFor are the secret entries of another extension's configuration that
@@ -164,12 +165,8 @@ func (p *place) hide(pointers []string) {
 	if p.scope.Config == "" || document.Unmarshal([]byte(p.scope.Config), &rest) != nil {
 		return
 	}
-	config := maps.Clone(p.config)
-	for _, pointer := range pointers {
-		without(rest, pointer)
-		without(config, pointer)
-	}
-	p.config, p.scope.Config = config, ""
+	rest = lacking(rest, pointers...)
+	p.config, p.scope.Config = lacking(p.config, pointers...), ""
 	if len(rest) > 0 {
 		p.scope.Config = string(mustJSON(rest))
 	}
@@ -182,21 +179,6 @@ func (p *place) kept() (extension.Scope, map[string]any) {
 	return p.scope, p.config
 }
 
-// without takes out what a JSON pointer leads to; objects on the way are copied.
-func without(m map[string]any, pointer string) {
-	name, rest, deeper := strings.Cut(strings.TrimPrefix(pointer, "/"), "/")
-	name = strings.NewReplacer("~1", "/", "~0", "~").Replace(name)
-	if !deeper {
-		delete(m, name)
-		return
-	}
-	if inner, ok := m[name].(map[string]any); ok {
-		inner = maps.Clone(inner)
-		m[name] = inner
-		without(inner, "/"+rest)
-	}
-}
-
 // mayCarry refuses credentials where they may not be: in the text of a template,
 // which is kept and answered, and in a recipe, whose environment says
 // where its resources go.
@@ -205,27 +187,10 @@ func mayCarry(q *Request, x *template.Extension, s *template.Scope) error {
 		return x.Errorf("the import %q carries a kubeConfig: where a recipe's resources go is the environment's to say; leave it empty", x.Alias)
 	}
 	if !s.Secure && s.KubeConfig != "" && len(x.Unknown) == 0 {
-		return x.Errorf("the import %q has a kubeConfig as plain text: declare a parameter of type securestring and pass it through that, so that it is never kept", x.Alias)
+		return x.Errorf("the import %q has a kubeConfig as plain text: declare a parameter of type securestring and pass it "+
+			"through that, so that it is never kept", x.Alias)
 	}
 	return nil
-}
-
-func canonical(text string, names ...string) string {
-	for _, n := range names {
-		if strings.EqualFold(n, text) {
-			return n
-		}
-	}
-	return text
-}
-
-func isSecure(x *template.Extension, name string) bool {
-	for _, s := range x.Secure {
-		if strings.EqualFold(s, name) {
-			return true
-		}
-	}
-	return false
 }
 
 // targets resolves each scope once in a run: one request for credentials.
@@ -277,7 +242,8 @@ func (t *targets) resolve(ctx context.Context, p *place) error {
 	if want := p.scope.Fingerprint; want != "" && want != configID {
 		// Credentials for another cluster. They may be taken back by a
 		// request that has the right ones.
-		return core.Errorf(extension.CodeWrongTarget, "the kubeConfig that was supplied leads to another cluster (fingerprint %s) than the scope names (%s): supply that cluster's; nothing was done in either", configID, want)
+		return core.Errorf(extension.CodeWrongTarget, "the kubeConfig that was supplied leads to another cluster (fingerprint %s) "+
+			"than the scope names (%s): supply that cluster's; nothing was done in either", configID, want)
 	}
 	p.target, p.configID = target, configID
 	if d, ok := p.target.(extension.DefaultNamespace); ok && p.namespace == "" {

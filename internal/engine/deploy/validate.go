@@ -55,13 +55,9 @@ func (e *Engine) Validate(ctx context.Context, q Request) (*Validation, error) {
 // one refused.
 func (e *Engine) survey(ctx context.Context, q Request) (*run, error) {
 	ctx = withRedaction(ctx)
-	p, err := e.plan(ctx, q)
-	if err != nil {
-		return nil, err
-	}
 	q.Preview, q.Previous = true, nil
-	r := e.newRun(q)
-	if r.root, err = r.newFrame(nil, p); err != nil {
+	r, err := e.start(ctx, q)
+	if err != nil {
 		return nil, err
 	}
 	return r, r.root.survey(ctx)
@@ -69,9 +65,6 @@ func (e *Engine) survey(ctx context.Context, q Request) (*run, error) {
 
 func (f *frame) survey(ctx context.Context) error {
 	for _, n := range f.nodes {
-		for _, dep := range n.res.DependsOn {
-			n.needs = append(n.needs, f.byResource[dep].at)
-		}
 		if err := n.possible(); err != nil && !n.res.Uncertain {
 			n.err = err
 		}
@@ -125,20 +118,13 @@ func (n *node) surveyNested(ctx context.Context) error {
 // is not kept, not even sealed.
 func (r *run) credentials() []string {
 	carried := map[string]bool{}
-	var collect func(f *frame)
-	collect = func(f *frame) {
+	for _, f := range r.root.frames() {
 		for _, x := range f.plan.Extensions {
 			if s, err := x.Scope(x.Config); err == nil && s != nil && s.KubeConfig != "" {
 				carried[s.KubeConfig] = true
 			}
 		}
-		for _, n := range f.nodes {
-			if n.child != nil {
-				collect(n.child)
-			}
-		}
 	}
-	collect(r.root)
 	var names []string
 	for name, v := range r.q.Parameters {
 		if text, ok := v.(string); ok && carried[text] {

@@ -39,14 +39,10 @@ const (
 // parameters, the answer says that they change, not from and to what.
 func (e *Engine) WhatIf(ctx context.Context, q Request) ([]Change, error) {
 	ctx = withRedaction(ctx)
-	p, err := e.plan(ctx, q)
-	if err != nil {
-		return nil, err
-	}
 	previous := q.Previous
 	q.Preview, q.Previous = true, nil
-	r := e.newRun(q)
-	if r.root, err = r.newFrame(nil, p); err != nil {
+	r, err := e.start(ctx, q)
+	if err != nil {
 		return nil, err
 	}
 	w := &whatIf{r: r, unsupported: map[*node]string{}}
@@ -97,9 +93,6 @@ type whatIf struct {
 // exist for one that is still to come.
 func (w *whatIf) foresee(ctx context.Context, f *frame) error {
 	for _, n := range f.nodes {
-		for _, dep := range n.res.DependsOn {
-			n.needs = append(n.needs, f.byResource[dep].at)
-		}
 		switch {
 		case n.res.Uncertain:
 			w.unsupported[n] = "whether, how often or under which name it is made is known only while it is deployed"
@@ -143,30 +136,16 @@ func (w *whatIf) reach(ctx context.Context, f *frame) error {
 	for _, d := range f.plan.Deleted {
 		used[d.Extension] = true
 	}
-	var known []*template.Extension
-	for _, x := range f.plan.Extensions {
-		if !used[x] || len(x.Unknown) > 0 {
-			continue
-		}
-		p, err := readPlace(&f.r.q, x, x.Config)
-		if err != nil {
-			return err
-		}
-		f.places[x].p = p
-		known = append(known, x)
+	known, err := f.readPlaces(func(x *template.Extension) bool { return used[x] })
+	if err != nil {
+		return err
 	}
-	errs, _ := runGraph(ctx, make([][]int, len(known)), f.r.parallel(), func(ctx context.Context, i int) error {
-		if err := f.r.targets.resolve(ctx, f.places[known[i]].p); err != nil && !isToCome(err) {
+	return f.r.forEach(ctx, len(known), func(i int) error {
+		if err := f.r.targets.resolve(ctx, f.places[known[i]].p); err != nil && !missingOwner(err) {
 			return ofImport(ctx, known[i], err)
 		}
 		return nil
 	})
-	for _, err := range errs {
-		if err != nil {
-			return err
-		}
-	}
-	return ctx.Err()
 }
 
 func (w *whatIf) nested(ctx context.Context, n *node) error {
@@ -189,32 +168,21 @@ func (w *whatIf) nested(ctx context.Context, n *node) error {
 // changes compares what was foreseen with what is there.
 func (w *whatIf) changes(ctx context.Context) ([]Change, error) {
 	var jobs []func(ctx context.Context) (*Change, error)
-	var collect func(f *frame)
-	collect = func(f *frame) {
-		for _, n := range f.nodes {
-			jobs = append(jobs, func(ctx context.Context) (*Change, error) { return w.change(ctx, n) })
-			if n.child != nil {
-				collect(n.child)
-			}
-		}
+	w.r.root.walk(func(n *node) {
+		jobs = append(jobs, func(ctx context.Context) (*Change, error) { return w.change(ctx, n) })
+	})
+	for _, f := range w.r.root.frames() {
 		for _, d := range f.plan.Deleted {
-			m := &removal{f: f, d: d}
-			jobs = append(jobs, func(ctx context.Context) (*Change, error) { return m.foresee(ctx) })
+			jobs = append(jobs, (&removal{f: f, d: d}).foresee)
 		}
 	}
-	collect(w.r.root)
 	found := make([]*Change, len(jobs))
-	errs, _ := runGraph(ctx, make([][]int, len(jobs)), w.r.parallel(), func(ctx context.Context, i int) (err error) {
+	err := w.r.forEach(ctx, len(jobs), func(i int) (err error) {
 		found[i], err = jobs[i](ctx)
 		return err
 	})
-	for _, err := range errs {
-		if err != nil {
-			return nil, err
-		}
-	}
-	if ctx.Err() != nil {
-		return nil, context.Cause(ctx)
+	if err != nil {
+		return nil, err
 	}
 	changes := []Change{}
 	for _, c := range found {
@@ -263,8 +231,7 @@ func (w *whatIf) existing(n *node, c *Change) *Change {
 		return nil
 	}
 	n.id, n.place = id, n.f.places[n.res.Extension].p
-	affected := n.planned()
-	c.Affected = affected
+	c.Affected = n.planned()
 	return c
 }
 
@@ -348,23 +315,23 @@ func (w *whatIf) extension(ctx context.Context, n *node, c *Change) error {
 	case options.OnlyIfNotExists:
 		c.Kind, c.Reason = ChangeIgnore, "it exists, and is only made when it does not"
 	case n.preview != nil:
-		before, after := clean(s.Properties), clean(n.preview)
-		if a := n.about; a != nil {
-			for _, pointer := range slices.Concat(a.ReadOnly, a.Unknown, a.Calculated, a.Unevaluated) {
-				before, after = lacking(before, pointer), lacking(after, pointer)
-			}
-		}
-		c.compare(before, after)
+		c.compare(n.predictable(s.Properties), n.predictable(n.preview))
 	default:
 		c.overlay(clean(s.Properties), clean(props), unknown)
-		if n.unsupported != nil && c.Kind == ChangeNone {
-			c.Kind, c.Reason = ChangeDeploy, "the extension cannot say what it would do: "+n.unsupported.Error()
-		}
 	}
 	if c.Identity == nil && s.Ref.UID != "" {
 		c.Identity = &Identity{ConfigID: at.configID, UID: s.Ref.UID}
 	}
 	return nil
+}
+
+// predictable returns an object without the values that the node's preview cannot predict.
+func (n *node) predictable(object map[string]any) map[string]any {
+	object = clean(object)
+	if a := n.about; a != nil {
+		object = lacking(object, slices.Concat(a.ReadOnly, a.Unknown, a.Calculated, a.Unevaluated)...)
+	}
+	return object
 }
 
 func ofNode(n *node, err error) error {
@@ -461,9 +428,7 @@ func laid(under, over any) any {
 		return over
 	}
 	out := make(map[string]any, len(a))
-	for k, v := range a {
-		out[k] = v
-	}
+	maps.Copy(out, a)
 	for k, v := range b {
 		out[k] = laid(a[k], v)
 	}
@@ -473,7 +438,7 @@ func laid(under, over any) any {
 // ownPart is a resource of the control plane without what only the server writes.
 func ownPart(whole map[string]any) map[string]any {
 	out := map[string]any{}
-	for _, name := range []string{"location", "tags", "properties"} {
+	for _, name := range controlPlaneMembers {
 		if v, ok := whole[name]; ok && v != nil {
 			out[name] = v
 		}
@@ -488,20 +453,12 @@ func ownPart(whole map[string]any) map[string]any {
 	if !ok {
 		return out
 	}
-	kept := make(map[string]any, len(props))
-	for k, v := range props {
-		if k != "provisioningState" && k != "status" {
-			kept[k] = v
-		}
-	}
+	kept := lacking(props, "/provisioningState", "/status", "/recipe/recipeStatus")
 	if recipe, ok := kept["recipe"].(map[string]any); ok {
-		mine := map[string]any{}
-		for k, v := range recipe {
-			if k != "recipeStatus" && !(k == "name" && v == "default") {
-				mine[k] = v
-			}
+		if recipe["name"] == "default" {
+			delete(recipe, "name") // lacking has copied it.
 		}
-		if kept["recipe"] = mine; len(mine) == 0 {
+		if len(recipe) == 0 {
 			delete(kept, "recipe")
 		}
 	}
@@ -512,49 +469,23 @@ func ownPart(whole map[string]any) map[string]any {
 // clean is an object of a cluster without what only the cluster writes; of other
 // extensions nothing of that kind is there.
 func clean(object map[string]any) map[string]any {
+	return lacking(object, "/status", "/metadata/uid", "/metadata/resourceVersion", "/metadata/generation",
+		"/metadata/creationTimestamp", "/metadata/managedFields", "/metadata/selfLink")
+}
+
+// lacking returns a copy of an object without the values at some JSON pointers. The
+// objects on the way to each value are copied too.
+func lacking(object map[string]any, pointers ...string) map[string]any {
 	out := make(map[string]any, len(object))
-	for k, v := range object {
-		if k != "status" {
-			out[k] = v
+	maps.Copy(out, object)
+	for _, pointer := range pointers {
+		name, rest, deeper := strings.Cut(strings.TrimPrefix(pointer, "/"), "/")
+		name = core.UnescapePointer(name)
+		if !deeper {
+			delete(out, name)
+		} else if inner, ok := out[name].(map[string]any); ok {
+			out[name] = lacking(inner, "/"+rest)
 		}
 	}
-	meta, ok := out["metadata"].(map[string]any)
-	if !ok {
-		return out
-	}
-	kept := make(map[string]any, len(meta))
-	for k, v := range meta {
-		switch k {
-		case "uid", "resourceVersion", "generation", "creationTimestamp", "managedFields", "selfLink":
-			continue
-		}
-		kept[k] = v
-	}
-	out["metadata"] = kept
 	return out
-}
-
-// lacking is an object without the value at a JSON pointer.
-func lacking(object map[string]any, pointer string) map[string]any {
-	name, rest, deeper := strings.Cut(strings.TrimPrefix(pointer, "/"), "/")
-	name = strings.NewReplacer("~1", "/", "~0", "~").Replace(name)
-	v, ok := object[name]
-	if !ok {
-		return object
-	}
-	out := maps.Clone(object)
-	inner, isObject := v.(map[string]any)
-	switch {
-	case !deeper:
-		delete(out, name)
-	case isObject:
-		out[name] = lacking(inner, "/"+rest)
-	}
-	return out
-}
-
-// isToCome reports whether an error says that what a scope is in does not exist:
-// in a preview it is still to come.
-func isToCome(err error) bool {
-	return core.IsCode(err, core.CodeNotFound) || core.IsCode(err, extension.CodeScopeGone)
 }

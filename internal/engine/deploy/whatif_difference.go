@@ -3,6 +3,7 @@ package deploy
 import (
 	"context"
 	"encoding/json"
+	"maps"
 	"reflect"
 	"slices"
 	"strconv"
@@ -82,14 +83,8 @@ func hiddenValues(ctx context.Context, path string, before, after any, secret fu
 	al, aok := after.([]any)
 	if bok || aok {
 		b, a := make([]any, len(bl)), make([]any, len(al))
-		at := func(list []any, i int) any {
-			if i < len(list) {
-				return list[i]
-			}
-			return nil
-		}
 		for i := range max(len(bl), len(al)) {
-			x, y := hiddenValues(ctx, join(path, "[]"), at(bl, i), at(al, i), secret)
+			x, y := hiddenValues(ctx, join(path, "[]"), itemAt(bl, i), itemAt(al, i), secret)
 			if i < len(bl) {
 				b[i] = x
 			}
@@ -100,6 +95,13 @@ func hiddenValues(ctx context.Context, path string, before, after any, secret fu
 		return either(bok, b, before), either(aok, a, after)
 	}
 	return hiddenScalars(ctx, before, after, secret(path))
+}
+
+func itemAt(list []any, i int) any {
+	if i < 0 || i >= len(list) {
+		return nil
+	}
+	return list[i]
 }
 
 func isCollection(v any) bool {
@@ -155,20 +157,10 @@ func join(path, name string) string {
 // difference lists what changes between two objects, by the paths of properties;
 // a list is one change with its elements as children.
 func difference(path string, before, after map[string]any) []PropertyChange {
-	names := map[string]bool{}
-	for k := range before {
-		names[k] = true
-	}
-	for k := range after {
-		names[k] = true
-	}
-	sorted := make([]string, 0, len(names))
-	for k := range names {
-		sorted = append(sorted, k)
-	}
-	slices.Sort(sorted)
+	names := slices.AppendSeq(slices.Collect(maps.Keys(before)), maps.Keys(after))
+	slices.Sort(names)
 	var out []PropertyChange
-	for _, k := range sorted {
+	for _, k := range slices.Compact(names) {
 		out = append(out, differenceAt(join(path, k), before[k], after[k])...)
 	}
 	return out
@@ -219,23 +211,12 @@ func elements(before, after []any) []PropertyChange {
 	others, all := namesOf(after)
 	if !named || !all {
 		for i := range max(len(before), len(after)) {
-			var b, a any
-			if i < len(before) {
-				b = before[i]
-			}
-			if i < len(after) {
-				a = after[i]
-			}
-			add(strconv.Itoa(i), b, a)
+			add(strconv.Itoa(i), itemAt(before, i), itemAt(after, i))
 		}
 		return out
 	}
 	for i, a := range after {
-		var b any
-		if j := slices.Index(names, others[i]); j >= 0 {
-			b = before[j]
-		}
-		add(strconv.Itoa(i), b, a)
+		add(strconv.Itoa(i), itemAt(before, slices.Index(names, others[i])), a)
 	}
 	for j, b := range before {
 		if !slices.Contains(others, names[j]) {

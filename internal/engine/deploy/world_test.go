@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/extension"
 )
@@ -196,7 +197,7 @@ func (o *object) live() map[string]any {
 	meta = maps.Clone(meta)
 	meta["uid"] = o.uid
 	if !o.owner.IsZero() {
-		meta["annotations"] = map[string]any{ownerAnnotation: o.owner.String()}
+		meta["annotations"] = map[string]any{radapp.AnnotationOwner: o.owner.String()}
 	}
 	live["metadata"] = meta
 	return live
