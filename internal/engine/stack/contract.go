@@ -11,7 +11,6 @@ import (
 // goes through it. *deploy.Engine is one.
 type Engine interface {
 	Deploy(ctx context.Context, q deploy.Request) (*deploy.Result, error)
-	Validate(ctx context.Context, q deploy.Request) (*deploy.Validation, error)
 	WhatIf(ctx context.Context, q deploy.Request) ([]deploy.Change, error)
 }
 

@@ -1,6 +1,7 @@
 package stack
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -44,13 +45,16 @@ func (d DenySettings) Check() error {
 	switch d.Mode {
 	case "", DenyNone, DenyDelete, DenyWriteAndDelete:
 	default:
-		return core.Errorf(core.CodeInvalidContent, "denySettings.mode is %q: it is one of %s, %s and %s", d.Mode, DenyNone, DenyDelete, DenyWriteAndDelete).WithTarget("denySettings.mode")
+		return core.Errorf(core.CodeInvalidContent, "denySettings.mode is %q: it is one of %s, %s and %s", d.Mode,
+			DenyNone, DenyDelete, DenyWriteAndDelete).WithTarget("denySettings.mode")
 	}
 	if len(d.Principals) > maxPrincipals {
-		return core.Errorf(core.CodeInvalidContent, "denySettings.excludedPrincipals has %d entries: at most %d are allowed", len(d.Principals), maxPrincipals).WithTarget("denySettings.excludedPrincipals")
+		return core.Errorf(core.CodeInvalidContent, "denySettings.excludedPrincipals has %d entries: at most %d are allowed",
+			len(d.Principals), maxPrincipals).WithTarget("denySettings.excludedPrincipals")
 	}
 	if len(d.Actions) > maxActions {
-		return core.Errorf(core.CodeInvalidContent, "denySettings.excludedActions has %d entries: at most %d are allowed", len(d.Actions), maxActions).WithTarget("denySettings.excludedActions")
+		return core.Errorf(core.CodeInvalidContent, "denySettings.excludedActions has %d entries: at most %d are allowed",
+			len(d.Actions), maxActions).WithTarget("denySettings.excludedActions")
 	}
 	for _, a := range d.Actions {
 		if _, err := parseAction(a); err != nil {
@@ -71,7 +75,9 @@ func parseAction(text string) (excluded, error) {
 			return e, nil
 		}
 	}
-	return excluded{}, core.Errorf(core.CodeInvalidContent, "denySettings.excludedActions has %q: an action is <group>/<Kind>/<write or delete>, such as apps/Deployment/write; each part may be *", text).WithTarget("denySettings.excludedActions")
+	return excluded{}, core.Errorf(core.CodeInvalidContent, "denySettings.excludedActions has %q: "+
+		"an action is <group>/<Kind>/<write or delete>, such as apps/Deployment/write; each part may be *", text).
+		WithTarget("denySettings.excludedActions")
 }
 
 // cel is the condition under which the action is allowed.
@@ -113,9 +119,9 @@ func (d DenySettings) allowedCEL() (string, error) {
 	return strings.Join(terms, " || "), nil
 }
 
-// quote writes text as a literal of CEL; those of JSON are some.
-func quote(text string) string {
-	b, _ := json.Marshal(text)
+// quote writes a string or a list of strings as a CEL literal, which looks like JSON.
+func quote[T string | []string](v T) string {
+	b, _ := json.Marshal(v)
 	return string(b)
 }
 
@@ -169,88 +175,69 @@ func policies(id core.ID, d DenySettings, clusters []cluster) ([]byte, error) {
 		samples[i] = c.sample
 	}
 	aliases := doc.imports(samples)
-	operations := []string{"DELETE"}
-	what := "deletions"
-	if d.Mode == DenyWriteAndDelete {
-		operations, what = []string{"UPDATE", "DELETE"}, "changes and deletions"
-	}
 	for i, c := range clusters {
 		alias, n := aliases[importKey(c.sample.Affected)], fmt.Sprint(i+1)
-		// Expressions of the template make lists of CEL: its string() of an array
-		// is JSON.
-		mine := "[concat('!(request.userInfo.username in ', string(createArray(reference('me" + n + "').status.userInfo.username)), ')')]"
-		conditions := []condition{
-			{"not-radial", mine},
-			{"not-the-cluster", "!(" + systemMay + ")"},
-			{"not-the-controller", "!(" + isController + ")"},
+		doc.Resources["me"+n] = item{
+			Import: alias, Existing: true, Type: typeReview + "@v1", Body: map[string]any{"metadata": metadata{"radial"}},
 		}
-		if len(d.Principals) > 0 {
-			list, err := json.Marshal(d.Principals)
-			if err != nil {
-				return nil, err
-			}
-			conditions = append(conditions, condition{"not-excluded", fmt.Sprintf("!(request.userInfo.username in %[1]s || request.userInfo.groups.exists(g, g in %[1]s))", list)})
-		}
-		// What is being deleted already must get rid of its finalizers.
-		own := append(slices.Clone(conditions), condition{"not-ending", `request.operation == "DELETE" || !has(oldObject.metadata.deletionTimestamp)`})
-		if allowed != "" {
-			own = append(own, condition{"not-allowed", "!(" + allowed + ")"})
-		}
-		name := policyName(id)
-		objects := policy{
-			Metadata: metadata{Name: name},
-			Spec: policySpec{
-				Failure: "Fail",
-				Match: match{
-					Selector: &selector{map[string]string{ownerLabel: OwnerLabelValue(id)}},
-					// Those two carry the whole Pod, label and all. Status stays the controllers'.
-					Rules: []rule{{[]string{"*"}, []string{"*"}, operations, []string{"*", "pods/ephemeralcontainers", "pods/resize"}, "*"}},
-				},
-				Conditions: own,
-				Validations: []validation{{"false", fmt.Sprintf("this object is managed by the stack %s (%s), whose deny settings (%s) refuse %s by others: change it through the stack, or let its excludedPrincipals have you",
-					id.Name(), id, d.Mode, what)}},
-			},
-		}
-		if err := doc.policy(alias, n, objects); err != nil {
-			return nil, err
-		}
-		if c.hasSubresources() {
-			below := policy{
-				Metadata: metadata{Name: name + subresourcesSuffix},
-				Spec: policySpec{
-					Failure:     "Fail",
-					Match:       match{Rules: c.subresourceRules()},
-					Conditions:  append(slices.Clone(conditions), condition{"of-managed", c.subresourceOf()}),
-					Validations: objects.Spec.Validations,
-				},
-			}
-			if err := doc.policy(alias, n+"s", below); err != nil {
-				return nil, err
-			}
-		}
-		if len(c.namespaces) == 0 {
-			continue
-		}
-		// With a namespace all that is in it goes, by controllers that always may.
-		list, err := json.Marshal(c.namespaces)
-		if err != nil {
-			return nil, err
-		}
-		around := policy{
-			Metadata: metadata{Name: name + namespacesSuffix},
-			Spec: policySpec{
-				Failure:    "Fail",
-				Match:      match{Rules: []rule{{[]string{""}, []string{"*"}, []string{"DELETE"}, []string{"namespaces"}, "*"}}},
-				Conditions: append(slices.Clone(conditions), condition{"holds-managed", "request.name in " + string(list)}),
-				Validations: []validation{{"false", fmt.Sprintf("this namespace holds objects of the stack %s (%s), whose deny settings (%s) refuse deletions by others: delete the stack first",
-					id.Name(), id, d.Mode)}},
-			},
-		}
-		if err := doc.policy(alias, n+"n", around); err != nil {
-			return nil, err
+		for suffix, p := range c.policies(id, d, d.exemptions("me"+n), allowed) {
+			doc.policy(alias, n+suffix, p)
 		}
 	}
 	return encode(doc)
+}
+
+// exemptions returns the conditions that exclude the users whom no policy restricts.
+// self is the symbol of the resource that reads Radial's own user name.
+func (d DenySettings) exemptions(self string) []condition {
+	conditions := []condition{
+		// The template's string() of an array is JSON, and thus a CEL list.
+		{"not-radial", "[concat('!(request.userInfo.username in ', string(createArray(reference('" + self +
+			"').status.userInfo.username)), ')')]"},
+		{"not-the-cluster", "!(" + systemMay + ")"},
+		{"not-the-controller", "!(" + isController + ")"},
+	}
+	if len(d.Principals) > 0 {
+		const excluded = "!(request.userInfo.username in %[1]s || request.userInfo.groups.exists(g, g in %[1]s))"
+		conditions = append(conditions, condition{"not-excluded", fmt.Sprintf(excluded, quote(d.Principals))})
+	}
+	return conditions
+}
+
+// policies returns the policies of one cluster by the suffix of their symbols in the template.
+func (c cluster) policies(id core.ID, d DenySettings, exemptions []condition, allowed string) map[string]policy {
+	denial := func(suffix, message string, m match, conditions ...condition) policy {
+		return policy{metadata{policyName(id) + suffix}, policySpec{
+			Failure: "Fail", Match: m, Conditions: slices.Concat(exemptions, conditions), Validations: []validation{{"false", message}},
+		}}
+	}
+	operations, what := []string{"DELETE"}, "deletions"
+	if d.Mode == DenyWriteAndDelete {
+		operations, what = []string{"UPDATE", "DELETE"}, "changes and deletions"
+	}
+	// An object that is being deleted must be able to lose its finalizers.
+	conditions := []condition{{"not-ending", `request.operation == "DELETE" || !has(oldObject.metadata.deletionTimestamp)`}}
+	if allowed != "" {
+		conditions = append(conditions, condition{"not-allowed", "!(" + allowed + ")"})
+	}
+	message := fmt.Sprintf("this object is managed by the stack %s (%s), whose deny settings (%s) refuse %s by others: "+
+		"change it through the stack, or let its excludedPrincipals have you", id.Name(), id, d.Mode, what)
+	objects := match{
+		Selector: &selector{map[string]string{ownerLabel: OwnerLabelValue(id)}},
+		// These two subresources carry the whole Pod with its label. Status is left to controllers.
+		Rules: []rule{{[]string{"*"}, []string{"*"}, operations, []string{"*", "pods/ephemeralcontainers", "pods/resize"}, "*"}},
+	}
+	all := map[string]policy{"": denial("", message, objects, conditions...)}
+	if c.hasSubresources() {
+		all["s"] = denial(subresourcesSuffix, message, match{Rules: c.subresourceRules()}, condition{"of-managed", c.subresourceOf()})
+	}
+	if len(c.namespaces) > 0 { // The objects of a deleted namespace are removed by controllers, which are exempt.
+		message := fmt.Sprintf("this namespace holds objects of the stack %s (%s), whose deny settings (%s) refuse deletions by others: "+
+			"delete the stack first", id.Name(), id, d.Mode)
+		namespaces := match{Rules: []rule{{[]string{""}, []string{"*"}, []string{"DELETE"}, []string{"namespaces"}, "*"}}}
+		all["n"] = denial(namespacesSuffix, message, namespaces, condition{"holds-managed", "request.name in " + quote(c.namespaces)})
+	}
+	return all
 }
 
 // cluster is one in which resources are managed: one of them, which leads there,
@@ -269,10 +256,7 @@ func clustersOf(list []Managed, d DenySettings) []cluster {
 		if m.Scope == nil || !strings.EqualFold(m.Extension, kubernetes) {
 			continue
 		}
-		key := scopeKey(m.Affected)
-		if m.Identity != nil && m.Identity.ConfigID != "" {
-			key = m.Identity.ConfigID
-		}
+		key := cmp.Or(clusterID(m.Affected), scopeKey(m.Affected))
 		c := found[key]
 		if c == nil {
 			c = &cluster{sample: m}
@@ -314,9 +298,12 @@ func planned(id core.ID, clusters []cluster) []Managed {
 		for _, name := range names {
 			var before string
 			for _, kind := range []string{typePolicy, typeBinding} {
-				x := template.ExtensionID{Provider: kubernetes, Parts: []template.IDPart{{Key: template.KeyType, Value: kind}, {Key: template.KeyName, Value: name}}}
+				x := template.ExtensionID{
+					Provider: kubernetes, Parts: []template.IDPart{{Key: template.KeyType, Value: kind}, {Key: template.KeyName, Value: name}},
+				}
 				m := Managed{Status: StatusManaged, Affected: deploy.Affected{
-					Scope: c.sample.Scope, ID: x.String(), Extension: c.sample.Extension, Version: c.sample.Version, Config: c.sample.Config, Type: kind, APIVersion: "v1",
+					Scope: c.sample.Scope, ID: x.String(), Extension: c.sample.Extension, Version: c.sample.Version,
+					Config: c.sample.Config, Type: kind, APIVersion: "v1",
 				}}
 				if c.sample.Identity != nil && c.sample.Identity.ConfigID != "" {
 					m.Identity = &deploy.Identity{ConfigID: c.sample.Identity.ConfigID}
@@ -344,13 +331,7 @@ func (r *run) deny(ctx context.Context, d DenySettings) (*core.Error, error) {
 	}
 	clusters := clustersOf(r.next.Resources, d)
 	want := planned(r.next.ID, clusters)
-	var gone []Managed
-	wanted := setOf(want, ofManaged)
-	for _, p := range r.next.Policies {
-		if _, ok := wanted.find(p.Affected); !ok {
-			gone = append(gone, p)
-		}
-	}
+	gone := setOf(want, ofManaged).missing(r.next.Policies)
 	fault, err := r.applyPolicies(ctx, d, clusters, want, gone)
 	if err != nil {
 		return nil, err
@@ -397,7 +378,8 @@ func (r *run) applyPolicies(ctx context.Context, d DenySettings, clusters []clus
 			// Nothing was made now; what no uid is known of never was.
 			r.next.Policies = slices.DeleteFunc(r.next.Policies, func(m Managed) bool { return m.Identity == nil || m.Identity.UID == "" })
 		}
-		return core.Errorf(e.Code, "the deny settings could not be applied, so others may still change what the stack manages: %w", err).WithDetails(e.Details...), nil
+		return core.Errorf(e.Code, "the deny settings could not be applied, so others may still change what the stack manages: %w", err).
+			WithDetails(e.Details...), nil
 	}
 	return nil, nil
 }
@@ -418,14 +400,7 @@ func (r *run) renewPolicies(ctx context.Context) *core.Error {
 
 // beyond are the recorded policies that clusters do not have.
 func (r *run) beyond(clusters []cluster) []Managed {
-	have := setOf(planned(r.next.ID, clusters), ofManaged)
-	var out []Managed
-	for _, p := range r.next.Policies {
-		if _, ok := have.find(p.Affected); !ok {
-			out = append(out, p)
-		}
-	}
-	return out
+	return setOf(planned(r.next.ID, clusters), ofManaged).missing(r.next.Policies)
 }
 
 // undeny takes all policies away.
@@ -442,7 +417,7 @@ func (r *run) deletePolicies(ctx context.Context, gone []Managed) (*core.Error, 
 	done, still, _, err := r.pass(ctx, r.o.PolicyEngine, gone, Delete, 0)
 	// A short outage must not make a detaching run leave policies behind.
 	for n := 1; err == nil && r.action == Detach && n < r.o.Passes && hopeful(still); n++ {
-		if err = r.o.Pause(ctx, min(firstPause<<(n-1), lastPause)); err == nil {
+		if err = r.o.Pause(ctx, passBackoff.Delay(n-1)); err == nil {
 			done, still, _, err = r.pass(ctx, r.o.PolicyEngine, gone, Delete, 0)
 		}
 	}
@@ -450,18 +425,12 @@ func (r *run) deletePolicies(ctx context.Context, gone []Managed) (*core.Error, 
 		return nil, err
 	}
 	abandoned, still := r.abandon(still)
-	out := setOf(append(done, abandoned...), itself)
-	kept := r.next.Policies[:0:0]
-	for _, p := range r.next.Policies {
-		if _, ok := out[keyOf(p.Affected)]; !ok {
-			kept = append(kept, p)
-		}
-	}
-	r.next.Policies = kept
+	r.next.Policies = without(r.next.Policies, append(done, abandoned...))
 	if len(still) == 0 {
 		return nil, nil
 	}
-	return core.Errorf(CodeUnmanage, "the deny settings could not be taken away: %s: %w%s", still[0].ID, still[0].Error, detachAdvice(still)).WithTarget(still[0].ID), nil
+	return core.Errorf(CodeUnmanage, "the deny settings could not be taken away: %s: %w%s", still[0].ID, still[0].Error, detachAdvice(still)).
+		WithTarget(still[0].ID), nil
 }
 
 // denyStatus says of each resource what is denied.

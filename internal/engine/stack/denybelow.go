@@ -90,10 +90,6 @@ func (s subresources) subresourceRules() []rule {
 
 // subresourceOf is the condition that a request is about one of a managed object.
 func (s subresources) subresourceOf() string {
-	list := func(entries []string) string {
-		b, _ := json.Marshal(append([]string{}, entries...)) // of text
-		return string(b)
-	}
-	return `request.subResource == "eviction" ? request.namespace + "/" + request.name in ` + list(s.pods) +
-		` : has(oldObject.metadata.uid) && oldObject.metadata.uid in ` + list(s.scaled)
+	return `request.subResource == "eviction" ? request.namespace + "/" + request.name in ` + quote(append([]string{}, s.pods...)) +
+		` : has(oldObject.metadata.uid) && oldObject.metadata.uid in ` + quote(append([]string{}, s.scaled...))
 }

@@ -5,6 +5,9 @@ import (
 	"compress/gzip"
 	"encoding/json"
 	"io"
+	"slices"
+	"strings"
+	"sync"
 
 	"github.com/radial-project/radial/internal/core"
 )
@@ -73,29 +76,86 @@ func Decode(raw []byte) (Document, error) {
 	return d, nil
 }
 
-// Noted returns a journal with entries put and dropped.
-func Noted(journal []core.Output, put []core.Output, drop []core.ID) []core.Output {
+// DecodeRecords returns the records of encoded documents, sorted by id.
+func DecodeRecords[T ~[]byte](documents []T) (list []Record, err error) {
+	for _, raw := range documents {
+		d, err := Decode(raw)
+		if err != nil {
+			return nil, err
+		}
+		list = append(list, d.Record)
+	}
+	slices.SortFunc(list, func(a, b Record) int { return strings.Compare(a.ID.Key(), b.ID.Key()) })
+	return list, nil
+}
+
+// JournalChange drops entries from a journal and then inserts or replaces others.
+type JournalChange struct {
+	Put  []core.Output `json:"put,omitempty"`
+	Drop []core.ID     `json:"drop,omitempty"`
+}
+
+// Noted returns a copy of a journal with changes applied in order.
+func Noted(journal []core.Output, changes ...JournalChange) []core.Output {
 	at := make(map[string]int, len(journal))
-	gone := make(map[string]bool, len(drop))
-	for _, id := range drop {
-		gone[id.Key()] = true
-	}
-	kept := make([]core.Output, 0, len(journal)+len(put))
-	for _, o := range journal {
-		if !gone[o.ID.Key()] {
-			at[o.ID.Key()] = len(kept)
-			kept = append(kept, o)
+	entries := make([]core.Output, 0, len(journal))
+	for _, c := range append([]JournalChange{{Put: journal}}, changes...) {
+		for _, id := range c.Drop {
+			if i, ok := at[id.Key()]; ok {
+				entries[i].ID = core.ID{}
+				delete(at, id.Key())
+			}
+		}
+		for _, o := range c.Put {
+			key := o.ID.Key()
+			if i, ok := at[key]; ok {
+				entries[i] = o
+			} else {
+				at[key], entries = len(entries), append(entries, o)
+			}
 		}
 	}
-	for _, o := range put {
-		if i, ok := at[o.ID.Key()]; ok {
-			kept[i] = o
-			continue
-		}
-		at[o.ID.Key()] = len(kept)
-		kept = append(kept, o)
+	return slices.DeleteFunc(entries, func(o core.Output) bool { return o.ID.IsZero() })
+}
+
+// WorkingCopy is the document of an open [Session] in memory. Sessions embed it and
+// hold its lock while they use its fields or call Merge.
+type WorkingCopy struct {
+	sync.Mutex
+	Doc Document
+	// Pending changes are not in Doc yet, because each merge walks the whole journal.
+	Pending []JournalChange
+}
+
+// Load decodes a stored document. If raw is empty, the stack is new.
+func (w *WorkingCopy) Load(id core.ID, raw []byte) (err error) {
+	w.Doc = Document{Record: Record{ID: id}}
+	if len(raw) > 0 {
+		w.Doc, err = Decode(raw)
 	}
-	return kept
+	return err
+}
+
+// Merge applies the pending changes and returns the document.
+func (w *WorkingCopy) Merge() Document {
+	if len(w.Pending) > 0 {
+		w.Doc.Journal, w.Pending = Noted(w.Doc.Journal, w.Pending...), nil
+	}
+	return w.Doc
+}
+
+// Record implements [Session].
+func (w *WorkingCopy) Record() Record {
+	w.Lock()
+	defer w.Unlock()
+	return w.Doc.Record
+}
+
+// Journal implements [Session].
+func (w *WorkingCopy) Journal() []core.Output {
+	w.Lock()
+	defer w.Unlock()
+	return slices.Clone(w.Merge().Journal)
 }
 
 // LockedError is the Conflict of a stack that another holds.

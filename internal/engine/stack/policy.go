@@ -1,7 +1,5 @@
 package stack
 
-import "encoding/json"
-
 // What follows are the parts of Kubernetes' ValidatingAdmissionPolicy that deny
 // settings need, written as a template has them: this package imports no client
 // of Kubernetes.
@@ -57,33 +55,11 @@ type item struct {
 	Body      any      `json:"properties"`
 }
 
-// policy adds a policy and its binding, and the question who asks.
-func (d *document) policy(alias, n string, p policy) error {
-	me := "me" + trimLetters(n)
-	for name, r := range map[string]item{
-		me:            {Import: alias, Existing: true, Type: typeReview + "@v1", Body: map[string]any{"metadata": metadata{"radial"}}},
-		"policy" + n:  {Import: alias, Type: typePolicy + "@v1", Body: p},
-		"binding" + n: {Import: alias, Type: typeBinding + "@v1", DependsOn: []string{"policy" + n}, Body: binding(p.Metadata.Name)},
-	} {
-		raw, err := json.Marshal(r)
-		if err != nil {
-			return err
-		}
-		d.Resources[name] = raw
-	}
-	return nil
-}
-
-func binding(policy string) map[string]any {
-	return map[string]any{
-		"metadata": metadata{policy},
-		"spec":     map[string]any{"policyName": policy, "validationActions": []string{"Deny"}},
-	}
-}
-
-func trimLetters(n string) string {
-	for len(n) > 0 && n[len(n)-1] > '9' {
-		n = n[:len(n)-1]
-	}
-	return n
+// policy adds a policy and its binding.
+func (d *document) policy(alias, n string, p policy) {
+	d.Resources["policy"+n] = item{Import: alias, Type: typePolicy + "@v1", Body: p}
+	d.Resources["binding"+n] = item{Import: alias, Type: typeBinding + "@v1", DependsOn: []string{"policy" + n}, Body: map[string]any{
+		"metadata": p.Metadata,
+		"spec":     map[string]any{"policyName": p.Metadata.Name, "validationActions": []string{"Deny"}},
+	}}
 }

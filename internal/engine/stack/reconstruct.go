@@ -17,12 +17,12 @@ const templateSchema = "https://schema.management.azure.com/schemas/2019-04-01/d
 
 // document is a template as this package writes it.
 type document struct {
-	Schema          string                     `json:"$schema"`
-	ContentVersion  string                     `json:"contentVersion"`
-	LanguageVersion string                     `json:"languageVersion"`
-	Imports         map[string]importConfig    `json:"imports,omitempty"`
-	Resources       map[string]json.RawMessage `json:"resources"`
-	Deleted         []deletion                 `json:"deletedResources,omitempty"`
+	Schema          string                  `json:"$schema"`
+	ContentVersion  string                  `json:"contentVersion"`
+	LanguageVersion string                  `json:"languageVersion"`
+	Imports         map[string]importConfig `json:"imports,omitempty"`
+	Resources       map[string]item         `json:"resources"`
+	Deleted         []deletion              `json:"deletedResources,omitempty"`
 }
 
 type importConfig struct {
@@ -105,7 +105,7 @@ func identityOf(owner core.ID, m Managed) *identity {
 }
 
 func newDocument() document {
-	return document{Schema: templateSchema, ContentVersion: "1.0.0.0", LanguageVersion: "2.0", Resources: map[string]json.RawMessage{}}
+	return document{Schema: templateSchema, ContentVersion: "1.0.0.0", LanguageVersion: "2.0", Resources: map[string]item{}}
 }
 
 // ParseGenerated parses a template that this package wrote. Its imports and
@@ -134,11 +134,7 @@ func (d *document) imports(list []Managed) map[string]string {
 			}
 		}
 	}
-	keys := make([]string, 0, len(first))
-	for k := range first {
-		keys = append(keys, k)
-	}
-	slices.Sort(keys)
+	keys := slices.Sorted(maps.Keys(first))
 	aliases, count := map[string]string{"": ""}, map[string]int{}
 	for _, k := range keys {
 		a := first[k]

@@ -49,7 +49,6 @@ func (s State) Terminal() bool {
 const (
 	StatusManaged      = "managed"
 	StatusDeleteFailed = "deleteFailed"
-	StatusDenyFailed   = "removeDenyFailed"
 )
 
 // Managed is one resource of a stack, with all that it takes to delete it: the
@@ -175,6 +174,23 @@ func (s set) find(a deploy.Affected) (int, bool) {
 	}
 	i, ok := s[key]
 	return i, ok
+}
+
+// missing returns the entries of list that the set does not find.
+func (s set) missing(list []Managed) []Managed {
+	return slices.DeleteFunc(slices.Clone(list), func(m Managed) bool {
+		_, found := s.find(m.Affected)
+		return found
+	})
+}
+
+// without returns list without the entries that have exactly the key of a removed resource.
+func without(list []Managed, removed []deploy.Affected) []Managed {
+	s := setOf(removed, itself)
+	return slices.DeleteFunc(slices.Clone(list), func(m Managed) bool {
+		_, found := s[keyOf(m.Affected)]
+		return found
+	})
 }
 
 func itself(a deploy.Affected) deploy.Affected { return a }

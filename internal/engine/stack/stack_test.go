@@ -185,7 +185,7 @@ func (s *session) Note(_ context.Context, put []core.Output, drop []core.ID) err
 			return err
 		}
 	}
-	s.journal = stack.Noted(s.journal, put, drop)
+	s.journal = stack.Noted(s.journal, stack.JournalChange{Put: put, Drop: drop})
 	return nil
 }
 

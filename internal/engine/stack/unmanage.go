@@ -16,11 +16,8 @@ import (
 	"github.com/radial-project/radial/internal/engine/extension"
 )
 
-// The first pause between passes, and the longest.
-const (
-	firstPause = 200 * time.Millisecond
-	lastPause  = 5 * time.Second
-)
+// passBackoff is the delay after a pass that made no progress.
+var passBackoff = core.Backoff{Initial: 200 * time.Millisecond, Max: 5 * time.Second}
 
 // unmanage deletes resources, or lets them go, by the engine: dependants first, in
 // passes as long as one gets further, and a few more with longer and longer pauses.
@@ -36,18 +33,15 @@ func (r *run) unmanage(ctx context.Context, gone []Managed, action Action) (wait
 	first := r.passes(action)
 	for pass, idle := first, first-1; len(left) > 0; pass++ {
 		done, still, waiting, err := r.pass(ctx, r.o.Engine, left, action, pass)
-		if err != nil {
-			return false, nil, err
-		}
-		if waiting {
-			return true, nil, nil
+		if err != nil || waiting {
+			return waiting, nil, err
 		}
 		if action == Detach {
 			r.next.Detached = merge(r.next.Detached, done)
 		} else {
 			r.next.Deleted = merge(r.next.Deleted, done)
 		}
-		r.drop(done)
+		r.next.Resources = without(r.next.Resources, done)
 		left = still
 		if len(done) > 0 && len(left) > 0 {
 			if err := r.save(ctx, StateUnmanage); err != nil {
@@ -63,10 +57,10 @@ func (r *run) unmanage(ctx context.Context, gone []Managed, action Action) (wait
 				break
 			}
 			r.next.Detached = merge(r.next.Detached, done)
-			r.drop(done)
+			r.next.Resources = without(r.next.Resources, done)
 			continue // Their dependencies have not been tried yet.
 		}
-		wait := min(firstPause<<(idle-1), lastPause)
+		wait := passBackoff.Delay(idle - 1)
 		r.phase(StateUnmanage, fmt.Sprintf("%s cannot be %s yet: next try in %s", count(len(left)), past, wait))
 		if err := r.o.Pause(ctx, wait); err != nil {
 			return false, nil, err

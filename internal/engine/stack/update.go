@@ -1,9 +1,11 @@
 package stack
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"maps"
+	"slices"
 	"time"
 
 	"github.com/radial-project/radial/internal/core"
@@ -46,9 +48,7 @@ func New(o Options) *Manager {
 	if o.Pause == nil {
 		o.Pause = core.Pause
 	}
-	if o.Passes == 0 {
-		o.Passes = 5
-	}
+	o.Passes = cmp.Or(o.Passes, 5)
 	return &Manager{o}
 }
 
@@ -152,13 +152,7 @@ func mayExist(o core.Output, a deploy.Affected) bool {
 
 // made are the entries of a journal whose resources are known to be made.
 func made(journal []core.Output) []core.Output {
-	var out []core.Output
-	for _, o := range journal {
-		if o.State == core.OutputMade {
-			out = append(out, o)
-		}
-	}
-	return out
+	return slices.DeleteFunc(slices.Clone(journal), func(o core.Output) bool { return o.State != core.OutputMade })
 }
 
 // Update makes a stack what a template says.
@@ -192,6 +186,11 @@ func (m *Manager) Update(ctx context.Context, s Session, u Update) (Outcome, err
 		r.next.Resources = known(r.next, made(s.Journal()))
 		return r.fail(ctx, core.AsError(err))
 	}
+	return r.finishUpdate(ctx, u, res)
+}
+
+// finishUpdate follows a successful deployment: it removes obsolete resources and applies the deny settings.
+func (r *run) finishUpdate(ctx context.Context, u Update, res *deploy.Result) (Outcome, error) {
 	r.next.Outputs = nil
 	for _, o := range res.Outputs {
 		if o.Secure {
@@ -214,12 +213,8 @@ func (m *Manager) Update(ctx context.Context, s Session, u Update) (Outcome, err
 		}
 		failure = fault
 	}
-	if fault, err := r.deny(ctx, u.Deny); err != nil {
-		return Outcome{}, err
-	} else if failure == nil {
-		failure = fault
-	}
-	return r.end(ctx, failure)
+	fault, err := r.deny(ctx, u.Deny)
+	return r.cut(ctx, cmp.Or(failure, fault), err)
 }
 
 // supply takes over the credentials that came with the template's parameters: what
@@ -256,30 +251,10 @@ func (r *run) join(made []deploy.Affected) {
 // adopt joins what a whole deployment made, and returns what was managed and is
 // not among it.
 func (r *run) adopt(made []deploy.Affected) []Managed {
-	now := setOf(made, itself)
-	var gone []Managed
-	kept := r.next.Resources[:0:0]
-	for _, m := range r.next.Resources {
-		if _, ok := now.find(m.Affected); !ok {
-			gone = append(gone, m)
-			kept = append(kept, m)
-		}
-	}
-	r.next.Resources = kept // the rest comes anew, with what is known of it now
+	gone := setOf(made, itself).missing(r.next.Resources)
+	r.next.Resources = slices.Clone(gone)
 	r.join(made)
 	return gone
-}
-
-// drop takes a resource out of the managed ones.
-func (r *run) drop(gone []deploy.Affected) {
-	out := setOf(gone, itself)
-	kept := r.next.Resources[:0:0]
-	for _, m := range r.next.Resources {
-		if _, ok := out[keyOf(m.Affected)]; !ok {
-			kept = append(kept, m)
-		}
-	}
-	r.next.Resources = kept
 }
 
 // save keeps what is known so far, for who reads it and for whoever goes on.

@@ -10,15 +10,14 @@
 package clusterrecords
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
 	"fmt"
 	"os"
-	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/google/uuid"
@@ -26,6 +25,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/kubernetes"
+	typedcorev1 "k8s.io/client-go/kubernetes/typed/core/v1"
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/stack"
@@ -59,18 +59,17 @@ type Options struct {
 }
 
 // Records are those of one namespace.
-type Records struct{ o Options }
+type Records struct {
+	o       Options
+	secrets typedcorev1.SecretInterface
+}
 
 var _ stack.Records = (*Records)(nil)
 
 // New returns the records of a namespace, which is made with the first record.
 func New(o Options) *Records {
-	if o.Namespace == "" {
-		o.Namespace = DefaultNamespace
-	}
-	if o.Lease == 0 {
-		o.Lease = DefaultLease
-	}
+	o.Namespace = cmp.Or(o.Namespace, DefaultNamespace)
+	o.Lease = cmp.Or(o.Lease, DefaultLease)
 	if o.Now == nil {
 		o.Now = time.Now
 	}
@@ -81,7 +80,7 @@ func New(o Options) *Records {
 		}
 		o.Holder = fmt.Sprintf("process %d on %s", os.Getpid(), host)
 	}
-	return &Records{o}
+	return &Records{o, o.Client.CoreV1().Secrets(o.Namespace)}
 }
 
 // name is the Secret's: readable, and unique for the id.
@@ -104,45 +103,37 @@ func (r *Records) fault(err error, doing string) error {
 	return core.Errorf(code, "cannot %s the record of the stack in namespace %s of the cluster: %w", doing, r.o.Namespace, err)
 }
 
-func decode(s *corev1.Secret) (stack.Document, error) { return stack.Decode(s.Data[documentKey]) }
-
 // Read implements [stack.Records].
 func (r *Records) Read(ctx context.Context, id core.ID) (stack.Record, error) {
-	s, err := r.o.Client.CoreV1().Secrets(r.o.Namespace).Get(ctx, name(id), metav1.GetOptions{})
+	s, err := r.secrets.Get(ctx, name(id), metav1.GetOptions{})
 	if apierrors.IsNotFound(err) || err == nil && len(s.Data[documentKey]) == 0 {
 		return stack.Record{}, stack.NotFoundError(id, "in namespace "+r.o.Namespace)
 	}
 	if err != nil {
 		return stack.Record{}, r.fault(err, "read")
 	}
-	d, err := decode(s)
+	d, err := stack.Decode(s.Data[documentKey])
 	return d.Record, err
 }
 
 // List implements [stack.Records].
 func (r *Records) List(ctx context.Context) ([]stack.Record, error) {
-	found, err := r.o.Client.CoreV1().Secrets(r.o.Namespace).List(ctx, metav1.ListOptions{LabelSelector: label})
+	found, err := r.secrets.List(ctx, metav1.ListOptions{LabelSelector: label})
 	if err != nil {
 		return nil, r.fault(err, "list")
 	}
-	var list []stack.Record
+	var documents [][]byte
 	for _, s := range found.Items {
-		if len(s.Data[documentKey]) == 0 {
-			continue // locked, and nothing done yet
+		if raw := s.Data[documentKey]; len(raw) > 0 { // A new stack has only its lock.
+			documents = append(documents, raw)
 		}
-		d, err := decode(&s)
-		if err != nil {
-			return nil, err
-		}
-		list = append(list, d.Record)
 	}
-	slices.SortFunc(list, func(a, b stack.Record) int { return strings.Compare(a.ID.Key(), b.ID.Key()) })
-	return list, nil
+	return stack.DecodeRecords(documents)
 }
 
 // Open implements [stack.Records].
 func (r *Records) Open(ctx context.Context, id core.ID) (stack.Session, error) {
-	api := r.o.Client.CoreV1().Secrets(r.o.Namespace)
+	api := r.secrets
 	holder := r.o.Holder + " (" + uuid.NewString()[:8] + ")"
 	for {
 		s, err := api.Get(ctx, name(id), metav1.GetOptions{})
@@ -171,14 +162,11 @@ func (r *Records) Open(ctx context.Context, id core.ID) (stack.Session, error) {
 		if err != nil {
 			return nil, r.fault(err, "lock")
 		}
-		d := stack.Document{Record: stack.Record{ID: id}}
-		if len(s.Data[documentKey]) > 0 {
-			if d, err = decode(s); err != nil {
-				return nil, err
-			}
+		session := &session{r: r, id: id, holder: holder, secret: s, stop: make(chan struct{}), stopped: make(chan struct{})}
+		if err := session.Load(id, s.Data[documentKey]); err != nil {
+			return nil, err
 		}
-		held, cancel := context.WithCancelCause(ctx)
-		session := &session{r: r, id: id, ctx: held, cancel: cancel, holder: holder, secret: s, doc: d, stop: make(chan struct{}), stopped: make(chan struct{})}
+		session.ctx, session.cancel = context.WithCancelCause(ctx)
 		go session.renew()
 		return session, nil
 	}
@@ -194,16 +182,16 @@ func (r *Records) stamp(s *corev1.Secret, holder string) {
 
 // create makes the Secret, and its namespace where that is missing.
 func (r *Records) create(ctx context.Context, s *corev1.Secret) (*corev1.Secret, error) {
-	api := r.o.Client.CoreV1()
-	made, err := api.Secrets(r.o.Namespace).Create(ctx, s, metav1.CreateOptions{})
+	made, err := r.secrets.Create(ctx, s, metav1.CreateOptions{})
 	if !apierrors.IsNotFound(err) {
 		return made, err
 	}
-	_, err = api.Namespaces().Create(ctx, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: r.o.Namespace}}, metav1.CreateOptions{})
+	_, err = r.o.Client.CoreV1().Namespaces().Create(ctx, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: r.o.Namespace}},
+		metav1.CreateOptions{})
 	if err != nil && !apierrors.IsAlreadyExists(err) {
 		return nil, err
 	}
-	return api.Secrets(r.o.Namespace).Create(ctx, s, metav1.CreateOptions{})
+	return r.secrets.Create(ctx, s, metav1.CreateOptions{})
 }
 
 type session struct {
@@ -213,10 +201,9 @@ type session struct {
 	cancel context.CancelCauseFunc
 	holder string
 
-	mu      sync.Mutex
-	secret  *corev1.Secret
-	doc     stack.Document
-	removed bool
+	stack.WorkingCopy // Its lock also guards the fields below.
+	secret            *corev1.Secret
+	removed           bool
 	// later writes what became of resources, nil when nothing waits.
 	later *time.Timer
 
@@ -224,18 +211,6 @@ type session struct {
 }
 
 func (s *session) Context() context.Context { return s.ctx }
-
-func (s *session) Record() stack.Record {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.doc.Record
-}
-
-func (s *session) Journal() []core.Output {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return slices.Clone(s.doc.Journal)
-}
 
 // renew keeps the lock. When it could not be renewed for most of its time, the
 // session ends before another may begin.
@@ -267,27 +242,27 @@ func (s *session) renew() {
 
 // write stores what change makes of the document, under the lock.
 func (s *session) write(ctx context.Context, change func(*stack.Document)) error {
-	s.mu.Lock()
-	defer s.mu.Unlock()
+	s.Lock()
+	defer s.Unlock()
 	if s.removed {
 		return nil
 	}
-	next, secret := s.doc, s.secret.DeepCopy()
+	next, secret := s.Merge(), s.secret.DeepCopy()
 	if change != nil || s.later != nil {
 		if s.later != nil {
 			s.later.Stop()
 			s.later = nil
 		}
-		if change == nil {
-			change = func(*stack.Document) {}
+		if change != nil {
+			change(&next)
 		}
-		change(&next)
 		packed, err := next.Pack()
 		if err != nil {
 			return err
 		}
 		if len(packed) > maxPacked {
-			return core.Errorf(core.CodeTooLarge, "the record of stack %s has %d KiB, more than a Secret holds: keep it in a file (--record file:PATH), or split the stack", s.id.Name(), len(packed)>>10)
+			return core.Errorf(core.CodeTooLarge, "the record of stack %s has %d KiB, more than a Secret holds: "+
+				"keep it in a file (--record file:PATH), or split the stack", s.id.Name(), len(packed)>>10)
 		}
 		if secret.Data == nil {
 			secret.Data = map[string][]byte{}
@@ -304,7 +279,7 @@ func (s *session) write(ctx context.Context, change func(*stack.Document)) error
 	if err != nil {
 		return s.r.fault(err, "write")
 	}
-	s.secret, s.doc = written, next
+	s.secret, s.Doc = written, next
 	return nil
 }
 
@@ -312,7 +287,7 @@ func (s *session) write(ctx context.Context, change func(*stack.Document)) error
 // an own write may have been lost, or somebody put a label on it. Whoever takes the
 // lock writes its name.
 func (s *session) update(ctx context.Context, secret *corev1.Secret) (*corev1.Secret, error) {
-	api := s.r.o.Client.CoreV1().Secrets(s.r.o.Namespace)
+	api := s.r.secrets
 	for {
 		written, err := api.Update(ctx, secret, metav1.UpdateOptions{})
 		if !apierrors.IsConflict(err) {
@@ -333,9 +308,9 @@ func (s *session) update(ctx context.Context, secret *corev1.Secret) (*corev1.Se
 // what comes until then: a Secret is written whole. What a killed process did not
 // get to note was planned, so that it is found by the stack's mark on it.
 func (s *session) Note(ctx context.Context, put []core.Output, drop []core.ID) error {
-	s.mu.Lock()
+	s.Lock()
 	known := map[string]bool{}
-	for _, o := range s.doc.Journal {
+	for _, o := range s.Doc.Journal {
 		known[o.ID.Key()] = true
 	}
 	late := len(drop) == 0
@@ -343,14 +318,14 @@ func (s *session) Note(ctx context.Context, put []core.Output, drop []core.ID) e
 		late = late && known[o.ID.Key()]
 	}
 	if !late {
-		s.mu.Unlock()
-		return s.write(ctx, func(d *stack.Document) { d.Journal = stack.Noted(d.Journal, put, drop) })
+		s.Unlock()
+		return s.write(ctx, func(d *stack.Document) { d.Journal = stack.Noted(d.Journal, stack.JournalChange{Put: put, Drop: drop}) })
 	}
-	defer s.mu.Unlock()
+	defer s.Unlock()
 	if cause := context.Cause(s.ctx); cause != nil {
 		return cause
 	}
-	s.doc.Journal = stack.Noted(s.doc.Journal, put, drop)
+	s.Pending = append(s.Pending, stack.JournalChange{Put: put})
 	if s.later == nil {
 		s.later = time.AfterFunc(gather, func() {
 			ctx, cancel := context.WithTimeout(context.WithoutCancel(s.ctx), s.r.o.Lease/4)
@@ -369,10 +344,9 @@ func (s *session) Save(ctx context.Context, r stack.Record) error {
 }
 
 func (s *session) Remove(ctx context.Context) error {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	version := s.secret.ResourceVersion
-	err := s.r.o.Client.CoreV1().Secrets(s.r.o.Namespace).Delete(ctx, name(s.id), metav1.DeleteOptions{Preconditions: &metav1.Preconditions{ResourceVersion: &version}})
+	s.Lock()
+	defer s.Unlock()
+	err := s.r.secrets.Delete(ctx, s.secret.Name, *metav1.NewRVDeletionPrecondition(s.secret.ResourceVersion))
 	switch {
 	case apierrors.IsConflict(err):
 		lost := stack.LostError(s.id)
@@ -389,9 +363,9 @@ func (s *session) Remove(ctx context.Context) error {
 func (s *session) Close() error {
 	close(s.stop)
 	<-s.stopped
-	s.mu.Lock()
+	s.Lock()
 	waits := s.later != nil
-	s.mu.Unlock()
+	s.Unlock()
 	if waits && s.ctx.Err() == nil {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(s.ctx), s.r.o.Lease/4)
 		defer cancel()
@@ -400,26 +374,23 @@ func (s *session) Close() error {
 		}
 	}
 	defer s.cancel(errors.New("the session is closed"))
-	s.mu.Lock()
-	defer s.mu.Unlock()
+	s.Lock()
+	defer s.Unlock()
 	if s.removed || s.ctx.Err() != nil && core.IsCode(context.Cause(s.ctx), core.CodeFenced) {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(s.ctx), s.r.o.Lease/4)
 	defer cancel()
-	api := s.r.o.Client.CoreV1().Secrets(s.r.o.Namespace)
+	var err error
 	if len(s.secret.Data[documentKey]) == 0 {
-		version := s.secret.ResourceVersion
-		err := api.Delete(ctx, s.secret.Name, metav1.DeleteOptions{Preconditions: &metav1.Preconditions{ResourceVersion: &version}})
-		if err != nil && !apierrors.IsNotFound(err) && !apierrors.IsConflict(err) {
-			return s.r.fault(err, "unlock")
-		}
-		return nil
+		err = s.r.secrets.Delete(ctx, s.secret.Name, *metav1.NewRVDeletionPrecondition(s.secret.ResourceVersion))
+	} else {
+		free := s.secret.DeepCopy()
+		delete(free.Annotations, holderKey)
+		delete(free.Annotations, untilKey)
+		_, err = s.r.secrets.Update(ctx, free, metav1.UpdateOptions{})
 	}
-	free := s.secret.DeepCopy()
-	delete(free.Annotations, holderKey)
-	delete(free.Annotations, untilKey)
-	if _, err := api.Update(ctx, free, metav1.UpdateOptions{}); err != nil && !apierrors.IsConflict(err) && !apierrors.IsNotFound(err) {
+	if err != nil && !apierrors.IsConflict(err) && !apierrors.IsNotFound(err) {
 		return s.r.fault(err, "unlock")
 	}
 	return nil

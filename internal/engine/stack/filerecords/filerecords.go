@@ -16,12 +16,11 @@ import (
 	"errors"
 	"io"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
-	"strings"
-	"sync"
 	"syscall"
 
 	"github.com/radial-project/radial/internal/core"
@@ -115,16 +114,7 @@ func (r *Records) List(context.Context) ([]stack.Record, error) {
 	if err != nil {
 		return nil, err
 	}
-	var list []stack.Record
-	for _, raw := range f.Stacks {
-		d, err := stack.Decode(raw)
-		if err != nil {
-			return nil, err
-		}
-		list = append(list, d.Record)
-	}
-	slices.SortFunc(list, func(a, b stack.Record) int { return strings.Compare(a.ID.Key(), b.ID.Key()) })
-	return list, nil
+	return stack.DecodeRecords(slices.Collect(maps.Values(f.Stacks)))
 }
 
 // Open implements [stack.Records].
@@ -133,7 +123,7 @@ func (r *Records) Open(ctx context.Context, id core.ID) (stack.Session, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &session{records: r, ctx: ctx, lock: lock, doc: stack.Document{Record: stack.Record{ID: id}}}
+	s := &session{records: r, ctx: ctx, lock: lock}
 	if err := s.load(id); err != nil {
 		return nil, errors.Join(err, s.Close())
 	}
@@ -142,9 +132,8 @@ func (r *Records) Open(ctx context.Context, id core.ID) (stack.Session, error) {
 
 // note is one line of the file of notes.
 type note struct {
-	Stack string        `json:"stack"`
-	Put   []core.Output `json:"put,omitempty"`
-	Drop  []core.ID     `json:"drop,omitempty"`
+	Stack string `json:"stack"`
+	stack.JournalChange
 }
 
 // load reads the document, and over it the notes of a process that was killed. To
@@ -153,10 +142,8 @@ func (s *session) load(id core.ID) (err error) {
 	if s.all, err = s.records.read(); err != nil {
 		return err
 	}
-	if raw, ok := s.all.Stacks[id.Key()]; ok {
-		if s.doc, err = stack.Decode(raw); err != nil {
-			return err
-		}
+	if err := s.Load(id, s.all.Stacks[id.Key()]); err != nil {
+		return err
 	}
 	path := s.records.path + ".notes"
 	if s.notes, err = os.OpenFile(path, os.O_RDWR|os.O_CREATE|os.O_APPEND, 0o600); err != nil {
@@ -185,7 +172,7 @@ func (s *session) load(id core.ID) (err error) {
 // take puts a note into the document that it is of.
 func (s *session) take(id core.ID, n note) error {
 	if n.Stack == id.Key() {
-		s.doc.Journal = stack.Noted(s.doc.Journal, n.Put, n.Drop)
+		s.Pending = append(s.Pending, n.JournalChange)
 		return nil
 	}
 	d := stack.Document{}
@@ -197,7 +184,7 @@ func (s *session) take(id core.ID, n note) error {
 	} else if err := d.Record.ID.UnmarshalText([]byte(n.Stack)); err != nil {
 		return err
 	}
-	d.Journal = stack.Noted(d.Journal, n.Put, n.Drop)
+	d.Journal = stack.Noted(d.Journal, n.JournalChange)
 	raw, err := d.Encode()
 	s.all.Stacks[n.Stack] = raw
 	return err
@@ -205,15 +192,15 @@ func (s *session) take(id core.ID, n note) error {
 
 // store writes all documents, and then the notes are not needed any more.
 func (s *session) store() error {
-	s.fold()
+	s.Merge()
 	if s.removed {
-		delete(s.all.Stacks, s.doc.Record.ID.Key())
-	} else if s.doc.Record.State != "" || len(s.doc.Journal) > 0 {
-		raw, err := s.doc.Encode()
+		delete(s.all.Stacks, s.Doc.Record.ID.Key())
+	} else if s.Doc.Record.State != "" || len(s.Doc.Journal) > 0 {
+		raw, err := s.Doc.Encode()
 		if err != nil {
 			return err
 		}
-		s.all.Stacks[s.doc.Record.ID.Key()] = raw
+		s.all.Stacks[s.Doc.Record.ID.Key()] = raw
 	}
 	if err := s.records.write(s.all); err != nil {
 		return err
@@ -260,66 +247,18 @@ type session struct {
 	lock    *os.File
 	notes   *os.File
 
-	mu      sync.Mutex
-	all     file
-	doc     stack.Document
-	removed bool
-	// pending are notes on disk that doc does not have yet: it takes them all at
-	// once, since each time costs a walk over the whole journal.
-	pending []note
-}
-
-// fold takes the notes that are pending into the document.
-func (s *session) fold() {
-	if len(s.pending) == 0 {
-		return
-	}
-	last := map[string]*core.Output{} // nil: dropped
-	var keys []string
-	var drop []core.ID
-	for _, n := range s.pending {
-		for _, id := range n.Drop {
-			drop = append(drop, id)
-			last[id.Key()] = nil
-		}
-		for i := range n.Put {
-			key := n.Put[i].ID.Key()
-			if last[key] == nil {
-				keys = append(keys, key)
-			}
-			last[key] = &n.Put[i]
-		}
-	}
-	var put []core.Output
-	for _, key := range keys {
-		if o := last[key]; o != nil {
-			put = append(put, *o)
-			last[key] = nil // one that was dropped in between stands in keys twice
-		}
-	}
-	s.doc.Journal, s.pending = stack.Noted(s.doc.Journal, put, drop), nil
+	stack.WorkingCopy // Its lock also guards the fields below.
+	all               file
+	removed           bool
 }
 
 func (s *session) Context() context.Context { return s.ctx }
 
-func (s *session) Record() stack.Record {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.doc.Record
-}
-
-func (s *session) Journal() []core.Output {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.fold()
-	return slices.Clone(s.doc.Journal)
-}
-
 // Note appends: an update of thousands of resources notes them many times.
 func (s *session) Note(_ context.Context, put []core.Output, drop []core.ID) error {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	n := note{s.doc.Record.ID.Key(), put, drop}
+	s.Lock()
+	defer s.Unlock()
+	n := note{s.Doc.Record.ID.Key(), stack.JournalChange{Put: put, Drop: drop}}
 	raw, err := json.Marshal(n)
 	if err == nil {
 		_, err = s.notes.Write(append(raw, '\n'))
@@ -330,28 +269,28 @@ func (s *session) Note(_ context.Context, put []core.Output, drop []core.ID) err
 	if err != nil {
 		return core.Errorf(core.CodeUnavailable, "the notes of an update cannot be written: %w", err)
 	}
-	s.pending = append(s.pending, n)
+	s.Pending = append(s.Pending, n.JournalChange)
 	return nil
 }
 
 func (s *session) Save(_ context.Context, r stack.Record) error {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.doc.Record = r
+	s.Lock()
+	defer s.Unlock()
+	s.Doc.Record = r
 	return s.store()
 }
 
 func (s *session) Remove(context.Context) error {
-	s.mu.Lock()
-	defer s.mu.Unlock()
+	s.Lock()
+	defer s.Unlock()
 	s.removed = true
 	return s.store()
 }
 
 // Close gives the lock back, with the notes in their document.
 func (s *session) Close() error {
-	s.mu.Lock()
-	defer s.mu.Unlock()
+	s.Lock()
+	defer s.Unlock()
 	var err error
 	if s.notes != nil {
 		if at, seek := s.notes.Seek(0, io.SeekEnd); seek == nil && at > 0 {

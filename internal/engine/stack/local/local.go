@@ -4,6 +4,7 @@
 package local
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -53,7 +54,6 @@ func New(o Options) *Stacks {
 		r := scope.NewResolver(map[string]scope.Connect{core.LocalCluster: func(context.Context) (*kubernetes.Cluster, error) {
 			return kubernetes.New(core.LocalCluster, o.Config, kubernetes.Options{})
 		}})
-		r.Type(template.ScopeUserOwned, scope.UserOwned{})
 		// As whoever is signed in on this machine, when a template asks for it.
 		r.Type(template.ScopeAzure, azure.New(azure.Options{}))
 		o.Resolver = r
@@ -90,15 +90,13 @@ type Input struct {
 	Phase       func(stack.State, string)
 }
 
-func (l *Stacks) request(id core.ID, in Input) (deploy.Request, error) {
+func (l *Stacks) request(id core.ID, in Input) deploy.Request {
 	seed := make([]byte, 32)
-	if _, err := rand.Read(seed); err != nil {
-		return deploy.Request{}, err
-	}
+	rand.Read(seed)
 	return deploy.Request{
 		Name: id.Name(), Template: in.Template, Parameters: in.Parameters, ExtensionConfigs: in.ExtensionConfigs, Scope: id.Scope(), Location: "global",
 		Base: l.base, Run: uuid.NewString(), Started: time.Now().UTC(), Seed: seed, Secrets: in.Credentials, Progress: in.Progress,
-	}, nil
+	}
 }
 
 // run does something under a stack's lock, until the lock is lost. What it says
@@ -159,10 +157,7 @@ func concealed(secrets *redact.Values, r stack.Record) stack.Record {
 // Apply makes a stack what the template says. A failed update is an error beside
 // the record that it left.
 func (l *Stacks) Apply(ctx context.Context, id core.ID, in Input) (stack.Record, error) {
-	q, err := l.request(id, in)
-	if err != nil {
-		return stack.Record{}, err
-	}
+	q := l.request(id, in)
 	o, err := l.run(ctx, id, func(ctx context.Context, s stack.Session) (stack.Outcome, error) {
 		return l.manager.Update(ctx, s, stack.Update{Request: q, Unmanage: in.Unmanage, Deny: in.Deny, Description: in.Description, Phase: in.Phase})
 	})
@@ -178,21 +173,12 @@ func outcome(o stack.Outcome, err error) error {
 
 // Remove deletes a stack. With action "" it does what the stack says itself.
 func (l *Stacks) Remove(ctx context.Context, id core.ID, in Input) (stack.Record, error) {
-	q, err := l.request(id, in)
-	if err != nil {
-		return stack.Record{}, err
-	}
+	q := l.request(id, in)
 	o, err := l.run(ctx, id, func(ctx context.Context, s stack.Session) (stack.Outcome, error) {
 		if len(s.Journal()) == 0 && s.Record().State == "" {
 			return stack.Outcome{}, stack.NotFoundError(id, "nothing is recorded of it")
 		}
-		action := in.Unmanage
-		if action == "" {
-			action = s.Record().Unmanage
-		}
-		if action == "" {
-			action = stack.Delete
-		}
+		action := cmp.Or(in.Unmanage, s.Record().Unmanage, stack.Delete)
 		return l.manager.Remove(ctx, s, stack.Removal{Request: q, Unmanage: action, Phase: in.Phase})
 	})
 	return o.Record, outcome(o, err)
@@ -201,10 +187,7 @@ func (l *Stacks) Remove(ctx context.Context, id core.ID, in Input) (stack.Record
 // WhatIf says what an update would do.
 func (l *Stacks) WhatIf(ctx context.Context, id core.ID, in Input) (changes []stack.Change, err error) {
 	ctx, secrets := redact.With(ctx)
-	q, err := l.request(id, in)
-	if err != nil {
-		return nil, err
-	}
+	q := l.request(id, in)
 	record, err := l.records.Read(ctx, id)
 	if core.IsCode(err, core.CodeNotFound) {
 		record, err = stack.Record{ID: id}, nil
