@@ -10,13 +10,8 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// Radius is the import by which templates that are compiled for Radius name
-// resources of the control plane: {"import": "Radius", "type":
-// "Applications.Core/applications@2023-10-01-preview", "properties": {"name",
-// "properties", "tags"}}.
-const Radius = "Radius"
-
-// ControlPlane makes resources of the control plane for that import, in Group.
+// ControlPlane makes resources of the control plane in Group, for templates that name
+// them by the import Radius: {"import": "Radius", "type": …, "properties": {"name", "properties", "tags"}}.
 // Its writes are operations; whoever can wait for these without holding a
 // worker's place writes by Address and API instead of Apply, which waits here.
 type ControlPlane struct {
@@ -86,12 +81,8 @@ func (t ControlPlane) ref(r Resource, id core.ID) Ref {
 func (t ControlPlane) Address(r Resource) (core.ID, map[string]any, error) {
 	name, _ := r.Properties["name"].(string)
 	id, err := t.id(r.Type, name)
-	body := make(map[string]any, len(r.Properties))
-	for k, v := range r.Properties {
-		if k != "name" {
-			body[k] = v
-		}
-	}
+	body := maps.Clone(r.Properties)
+	delete(body, "name")
 	return id, body, err
 }
 

@@ -3,6 +3,7 @@
 package oci
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -134,12 +135,8 @@ func parse(r Reference) (registry.Reference, error) {
 	if err != nil {
 		return ref, core.Errorf(core.CodeRecipeDownload, "the template path %q is not a reference: write <registry>/<repository>:<tag> or …@<digest>", r.Path).WithTarget(r.Path)
 	}
-	if ref.Reference == "" {
-		ref.Reference = r.Version
-	}
-	if ref.Reference == "" {
-		ref.Reference = "latest"
-	}
+	ref.Reference = cmp.Or(ref.Reference, r.Version)
+	ref.Reference = cmp.Or(ref.Reference, "latest")
 	if err := ref.ValidateReference(); err != nil {
 		return ref, core.Errorf(core.CodeRecipeDownload, "%q of the template path %q is neither a tag nor a digest", ref.Reference, r.Path).WithTarget(r.Path)
 	}
@@ -230,10 +227,7 @@ func registryError(answer *errcode.ErrorResponse) string {
 }
 
 func unreachable(err error) bool {
-	var op *net.OpError
-	var dns *net.DNSError
-	var u *url.Error
-	return errors.As(err, &op) || errors.As(err, &dns) || errors.As(err, &u)
+	return errors.As(err, new(*net.OpError)) || errors.As(err, new(*net.DNSError)) || errors.As(err, new(*url.Error))
 }
 
 // file reads a template from a file:// URL.

@@ -1,6 +1,7 @@
 package oci
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -8,7 +9,6 @@ import (
 	"net/http"
 	"strings"
 
-	"github.com/opencontainers/go-digest"
 	"github.com/opencontainers/image-spec/specs-go"
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 	"oras.land/oras-go/v2/content"
@@ -70,8 +70,8 @@ func (p *Publisher) Publish(ctx context.Context, r Reference, template []byte, f
 		return "", core.Errorf(core.CodeBadRequest, "%s names a digest: publish to a tag, and use the digest that this answers", r.Path).WithTarget(r.Path)
 	}
 	repo := &remote.Repository{Client: p.auth, Reference: ref, PlainHTTP: r.PlainHTTP}
-	config := ocispec.Descriptor{MediaType: ConfigType, Digest: digest.FromBytes(nothing), Size: int64(len(nothing))}
-	layer := ocispec.Descriptor{MediaType: LayerType, Digest: digest.FromBytes(template), Size: int64(len(template))}
+	config := content.NewDescriptorFromBytes(ConfigType, nothing)
+	layer := content.NewDescriptorFromBytes(LayerType, template)
 	raw, err := json.Marshal(ocispec.Manifest{
 		Versioned: specs.Versioned{SchemaVersion: 2}, MediaType: ocispec.MediaTypeImageManifest,
 		ArtifactType: ArtifactType, Config: config, Layers: []ocispec.Descriptor{layer},
@@ -89,15 +89,14 @@ func (p *Publisher) Publish(ctx context.Context, r Reference, template []byte, f
 	case err != nil && !errors.Is(err, errdef.ErrNotFound):
 		return "", p.fault(ctx, err, ref, r.PlainHTTP)
 	}
-	for _, blob := range []struct {
-		d    ocispec.Descriptor
-		data []byte
-	}{{config, nothing}, {layer, template}} {
-		if err := pushBlob(ctx, repo, blob.d, blob.data); err != nil {
-			return "", p.fault(ctx, err, ref, r.PlainHTTP)
-		}
+	err = pushBlob(ctx, repo, config, nothing)
+	if err == nil {
+		err = pushBlob(ctx, repo, layer, template)
 	}
-	if err := repo.PushReference(ctx, desc, strings.NewReader(string(raw)), ref.Reference); err != nil {
+	if err == nil {
+		err = repo.PushReference(ctx, desc, bytes.NewReader(raw), ref.Reference)
+	}
+	if err != nil {
 		return "", p.fault(ctx, err, ref, r.PlainHTTP)
 	}
 	return desc.Digest.String(), nil

@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"maps"
 	"slices"
-	"sort"
 	"strings"
 	"time"
 
@@ -38,9 +37,6 @@ type Engine struct{ o Options }
 
 // NewEngine makes an engine.
 func NewEngine(o Options) *Engine {
-	if o.Cluster == "" {
-		o.Cluster = core.LocalCluster
-	}
 	return &Engine{o}
 }
 
@@ -147,11 +143,8 @@ func (e *Engine) Execute(ctx context.Context, r Request) (Result, error) {
 	if err != nil {
 		return ran, err
 	}
-	if stale := without(r.Previous, res.Outputs); len(stale) > 0 {
-		r.progress("deleting what is no longer made")
-		if err := e.delete(ctx, stale, r); err != nil {
-			return ran, err
-		}
+	if err := e.prune(ctx, r, res.Outputs); err != nil {
+		return ran, err
 	}
 	res.Fingerprint = fingerprint
 	return res, nil
@@ -207,11 +200,7 @@ func (e *Engine) driver(kind, resourceType string) (Driver, *core.Error) {
 	if d := e.o.Drivers[strings.ToLower(kind)]; d != nil {
 		return d, nil
 	}
-	kinds := make([]string, 0, len(e.o.Drivers))
-	for k := range e.o.Drivers {
-		kinds = append(kinds, k)
-	}
-	sort.Strings(kinds)
+	kinds := slices.Sorted(maps.Keys(e.o.Drivers))
 	return nil, core.Errorf(core.CodeRecipeInvalid, "no driver runs recipes of kind %q (known: %s): register the recipe again with one of them",
 		kind, strings.Join(kinds, ", "))
 }
@@ -242,12 +231,7 @@ func (e *Engine) delete(ctx context.Context, outputs []core.Output, r Request) e
 		kind := strings.ToLower(h.Kind)
 		groups[kind] = append(groups[kind], o)
 	}
-	kinds := make([]string, 0, len(groups))
-	for k := range groups {
-		kinds = append(kinds, k)
-	}
-	sort.Strings(kinds)
-	for _, kind := range kinds {
+	for _, kind := range slices.Sorted(maps.Keys(groups)) {
 		driver, err := e.driver(kind, r.Resource.ID.Type())
 		if err != nil {
 			return err.WithTarget(r.Resource.ID.String())
@@ -262,19 +246,18 @@ func (e *Engine) delete(ctx context.Context, outputs []core.Output, r Request) e
 	return nil
 }
 
-// without returns the outputs of previous that current does not have.
-func without(previous, current []core.Output) []core.Output {
+// prune deletes the previous outputs that are not among the current ones.
+func (e *Engine) prune(ctx context.Context, r Request, current []core.Output) error {
 	keep := make(map[string]bool, len(current))
 	for _, o := range current {
 		keep[o.ID.Key()] = true
 	}
-	var stale []core.Output
-	for _, o := range previous {
-		if !keep[o.ID.Key()] {
-			stale = append(stale, o)
-		}
+	stale := slices.DeleteFunc(slices.Clone(r.Previous), func(o core.Output) bool { return keep[o.ID.Key()] })
+	if len(stale) == 0 {
+		return nil
 	}
-	return stale
+	r.progress("deleting what is no longer made")
+	return e.delete(ctx, stale, r)
 }
 
 // choice is what the developer says under properties.recipe.

@@ -3,7 +3,7 @@ package recipe
 import (
 	"cmp"
 	"context"
-	"sort"
+	"slices"
 	"strings"
 
 	"github.com/radial-project/radial/internal/core"
@@ -27,6 +27,9 @@ type Environment struct {
 	// between the definition's and the developer's.
 	Parameters map[string]map[string]any
 }
+
+// location is where an environment deploys, on the wire.
+type location struct{ Namespace, Cluster string }
 
 // registered is a recipe on the wire of Applications.Core.
 type registered struct {
@@ -57,12 +60,9 @@ func ReadEnvironment(ctx context.Context, r core.Resource, load func(context.Con
 		return e, e.readRadius(ctx, r, load)
 	}
 	var props struct {
-		Simulated bool `json:"simulated"`
-		Compute   struct {
-			Namespace string `json:"namespace"`
-			Cluster   string `json:"cluster"`
-		} `json:"compute"`
-		Recipes map[string]map[string]registered `json:"recipes"`
+		Simulated bool                             `json:"simulated"`
+		Compute   location                         `json:"compute"`
+		Recipes   map[string]map[string]registered `json:"recipes"`
 	}
 	if err := decode(r, &props); err != nil {
 		return e, err
@@ -86,10 +86,7 @@ func (e *Environment) readRadius(ctx context.Context, r core.Resource, load func
 	var props struct {
 		Simulated bool `json:"simulated"`
 		Providers struct {
-			Kubernetes struct {
-				Namespace string `json:"namespace"`
-				Cluster   string `json:"cluster"`
-			} `json:"kubernetes"`
+			Kubernetes location `json:"kubernetes"`
 		} `json:"providers"`
 		Compute struct {
 			Cluster string `json:"cluster"`
@@ -125,13 +122,8 @@ func (e *Environment) readRadius(ctx context.Context, r core.Resource, load func
 					e.Name, typ, other, id.Name()).WithTarget(r.ID.String())
 			}
 			from[strings.ToLower(typ)] = id.Name()
-			def := Definition{Name: DefaultName, Kind: d.Kind, Path: d.Source, Parameters: d.Parameters, PlainHTTP: d.PlainHTTP, Outputs: d.Outputs}
-			if def.Kind == "" {
-				def.Kind = d.RecipeKind
-			}
-			if def.Path == "" {
-				def.Path = d.RecipeLocation
-			}
+			def := Definition{Name: DefaultName, Kind: cmp.Or(d.Kind, d.RecipeKind), Path: cmp.Or(d.Source, d.RecipeLocation),
+				Parameters: d.Parameters, PlainHTTP: d.PlainHTTP, Outputs: d.Outputs}
 			e.Recipes[typ] = map[string]Definition{DefaultName: def}
 		}
 	}
@@ -155,9 +147,7 @@ const DefaultName = "default"
 // names, so that a recipe registered under an alias is found. The error
 // names the environment, the type, what is registered, and what to do.
 func (e Environment) Lookup(resourceType, name string, canonical func(string) (string, bool)) (Definition, error) {
-	if name == "" {
-		name = DefaultName
-	}
+	name = cmp.Or(name, DefaultName)
 	want := canonicalType(resourceType, canonical)
 	var names []string
 	for typ, byName := range e.Recipes {
@@ -171,7 +161,7 @@ func (e Environment) Lookup(resourceType, name string, canonical func(string) (s
 			names = append(names, n)
 		}
 	}
-	sort.Strings(names)
+	slices.Sort(names)
 	has := "it has no recipe for this type"
 	if len(names) > 0 {
 		has = "it has: " + strings.Join(names, ", ")

@@ -11,32 +11,17 @@ import (
 
 // connection is a cluster whose credentials can be asked for again.
 type connection struct {
-	// held has the one place of who may read or replace the cluster.
-	held    chan struct{}
+	mu      extension.Mutex // guards cluster
 	cluster *kubernetes.Cluster
 	connect Connect
 	fixed   bool
 }
 
-func newConnection(c *kubernetes.Cluster, connect Connect, fixed bool) *connection {
-	return &connection{held: make(chan struct{}, 1), cluster: c, connect: connect, fixed: fixed}
-}
-
-func (c *connection) hold(ctx context.Context) (func(), error) {
-	select {
-	case c.held <- struct{}{}:
-		return func() { <-c.held }, nil
-	case <-ctx.Done():
-		return nil, context.Cause(ctx)
-	}
-}
-
 func (c *connection) current(ctx context.Context) (*kubernetes.Cluster, error) {
-	free, err := c.hold(ctx)
-	if err != nil {
+	if err := c.mu.Lock(ctx); err != nil {
 		return nil, err
 	}
-	defer free()
+	defer c.mu.Unlock()
 	return c.cluster, nil
 }
 
@@ -44,11 +29,10 @@ func (c *connection) current(ctx context.Context) (*kubernetes.Cluster, error) {
 // who were refused. They must lead to the same cluster: what was planned for one
 // is not made in another.
 func (c *connection) renew(ctx context.Context, refused *kubernetes.Cluster) (*kubernetes.Cluster, error) {
-	free, err := c.hold(ctx)
-	if err != nil {
+	if err := c.mu.Lock(ctx); err != nil {
 		return nil, err
 	}
-	defer free()
+	defer c.mu.Unlock()
 	if c.cluster != refused {
 		return c.cluster, nil
 	}
@@ -84,65 +68,52 @@ var (
 	_ extension.DefaultNamespace = (*target)(nil)
 )
 
-func (t *target) do(ctx context.Context, call func(*kubernetes.Target) error) error {
+// withRenewal makes a call, and once more with new credentials if the old ones are refused.
+func withRenewal[T any](ctx context.Context, t *target, call func(*kubernetes.Target) (T, error)) (result T, err error) {
 	cluster, err := t.conn.current(ctx)
 	if err != nil {
-		return err
+		return result, err
 	}
-	err = call(cluster.Target(t.namespace).ForRun(t.cache, t.guard))
+	result, err = call(cluster.Target(t.namespace).ForRun(t.cache, t.guard))
 	if t.conn.fixed || !errors.Is(err, extension.ErrCredentials) {
-		return err
+		return result, err
 	}
 	if cluster, err = t.conn.renew(ctx, cluster); err != nil {
-		return err
+		return result, err
 	}
 	return call(cluster.Target(t.namespace).ForRun(t.cache, t.guard))
 }
 
 // Preview implements extension.Target.
-func (t *target) Preview(ctx context.Context, r extension.Resource) (s extension.State, err error) {
-	err = t.do(ctx, func(k *kubernetes.Target) error {
-		s, err = k.Preview(ctx, r)
-		return err
-	})
-	return s, err
+func (t *target) Preview(ctx context.Context, r extension.Resource) (extension.State, error) {
+	return withRenewal(ctx, t, func(k *kubernetes.Target) (extension.State, error) { return k.Preview(ctx, r) })
 }
 
 // Apply implements extension.Target.
-func (t *target) Apply(ctx context.Context, r extension.Resource) (s extension.State, err error) {
-	err = t.do(ctx, func(k *kubernetes.Target) error {
-		s, err = k.Apply(ctx, r)
-		return err
-	})
-	return s, err
+func (t *target) Apply(ctx context.Context, r extension.Resource) (extension.State, error) {
+	return withRenewal(ctx, t, func(k *kubernetes.Target) (extension.State, error) { return k.Apply(ctx, r) })
 }
 
 // Get implements extension.Target.
-func (t *target) Get(ctx context.Context, ref extension.Ref) (s extension.State, err error) {
-	err = t.do(ctx, func(k *kubernetes.Target) error {
-		s, err = k.Get(ctx, ref)
-		return err
-	})
-	return s, err
+func (t *target) Get(ctx context.Context, ref extension.Ref) (extension.State, error) {
+	return withRenewal(ctx, t, func(k *kubernetes.Target) (extension.State, error) { return k.Get(ctx, ref) })
 }
 
 // Delete implements extension.Target.
 func (t *target) Delete(ctx context.Context, ref extension.Ref) error {
-	return t.do(ctx, func(k *kubernetes.Target) error { return k.Delete(ctx, ref) })
+	_, err := withRenewal(ctx, t, func(k *kubernetes.Target) (any, error) { return nil, k.Delete(ctx, ref) })
+	return err
 }
 
 // Release implements extension.Releaser.
 func (t *target) Release(ctx context.Context, ref extension.Ref) error {
-	return t.do(ctx, func(k *kubernetes.Target) error { return k.Release(ctx, ref) })
+	_, err := withRenewal(ctx, t, func(k *kubernetes.Target) (any, error) { return nil, k.Release(ctx, ref) })
+	return err
 }
 
 // ConfigID implements extension.Target.
-func (t *target) ConfigID(ctx context.Context) (id string, err error) {
-	err = t.do(ctx, func(k *kubernetes.Target) error {
-		id, err = k.ConfigID(ctx)
-		return err
-	})
-	return id, err
+func (t *target) ConfigID(ctx context.Context) (string, error) {
+	return withRenewal(ctx, t, func(k *kubernetes.Target) (string, error) { return k.ConfigID(ctx) })
 }
 
 // DefaultNamespace implements extension.DefaultNamespace.

@@ -1,11 +1,13 @@
 package scope
 
 import (
+	"cmp"
 	"encoding/base64"
 	"errors"
 	"fmt"
+	"maps"
 	"net/url"
-	"sort"
+	"slices"
 	"strings"
 
 	"k8s.io/client-go/rest"
@@ -37,16 +39,10 @@ func ReadKubeconfig(text []byte, context string) (*rest.Config, error) {
 	if err != nil || k == nil {
 		return nil, errNotKubeconfig
 	}
-	if context == "" {
-		context = k.CurrentContext
-	}
+	context = cmp.Or(context, k.CurrentContext)
 	at := k.Contexts[context]
 	if at == nil {
-		names := make([]string, 0, len(k.Contexts))
-		for n := range k.Contexts {
-			names = append(names, n)
-		}
-		sort.Strings(names)
+		names := slices.Sorted(maps.Keys(k.Contexts))
 		switch {
 		case len(names) == 0:
 			return nil, errNotKubeconfig

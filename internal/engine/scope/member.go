@@ -3,7 +3,9 @@ package scope
 import (
 	"context"
 	"fmt"
+	"maps"
 	"os"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -12,6 +14,7 @@ import (
 	"k8s.io/client-go/tools/clientcmd"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 )
 
@@ -25,8 +28,7 @@ type Member struct {
 
 type member struct {
 	Member
-	// held has the one place of who may connect.
-	held chan struct{}
+	mu   extension.Mutex // guards conn
 	conn *connection
 }
 
@@ -35,14 +37,14 @@ type member struct {
 func (r *Resolver) Member(name string, m Member) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.members[strings.ToLower(name)] = &member{Member: m, held: make(chan struct{}, 1)}
+	r.members[strings.ToLower(name)] = &member{Member: m}
 }
 
 // Members are the names of the clusters that the server was told of, sorted.
 func (r *Resolver) Members() []string {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return keys(r.members)
+	return slices.Sorted(maps.Keys(r.members))
 }
 
 func (r *Resolver) member(ctx context.Context, name string) (*connection, error) {
@@ -58,12 +60,10 @@ func (r *Resolver) member(ctx context.Context, name string) (*connection, error)
 		return nil, core.Errorf(core.CodeTarget, "there is no cluster %q (%s): add it to the chart's server.memberClusters, "+
 			"or with radial-server --member-cluster (docs/member-clusters.md)", name, known).WithTarget(name)
 	}
-	select {
-	case m.held <- struct{}{}:
-		defer func() { <-m.held }()
-	case <-ctx.Done():
-		return nil, context.Cause(ctx)
+	if err := m.mu.Lock(ctx); err != nil {
+		return nil, err
 	}
+	defer m.mu.Unlock()
 	if m.conn != nil && (m.Changed == nil || !m.Changed()) {
 		return m.conn, nil
 	}
@@ -71,7 +71,7 @@ func (r *Resolver) member(ctx context.Context, name string) (*connection, error)
 	if err != nil {
 		return nil, core.Errorf(core.CodeTarget, "cluster %q cannot be used: %w", name, err).WithTarget(name)
 	}
-	m.conn = newConnection(c, m.Connect, false)
+	m.conn = &connection{cluster: c, connect: m.Connect}
 	return m.conn, nil
 }
 

@@ -43,17 +43,12 @@ func (f Radial) Find(ctx context.Context, s extension.Scope, _ extension.Secrets
 	if err != nil {
 		return Place{}, core.Errorf(core.CodeTarget, "the environment %s cannot be read: %w", s.ID, err).WithTarget(s.ID)
 	}
+	type location struct{ Namespace, Cluster string }
 	var props struct {
-		Simulated bool `json:"simulated"`
-		Compute   struct {
-			Namespace string `json:"namespace"`
-			Cluster   string `json:"cluster"`
-		} `json:"compute"`
+		Simulated bool     `json:"simulated"`
+		Compute   location `json:"compute"`
 		Providers struct {
-			Kubernetes struct {
-				Namespace string `json:"namespace"`
-				Cluster   string `json:"cluster"`
-			} `json:"kubernetes"`
+			Kubernetes location `json:"kubernetes"`
 		} `json:"providers"`
 	}
 	if err := json.Unmarshal(r.Properties, &props); err != nil {

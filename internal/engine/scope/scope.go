@@ -13,7 +13,6 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
-	"sort"
 	"strings"
 	"sync"
 
@@ -109,14 +108,7 @@ func (r *Resolver) Resolve(ctx context.Context, cache *extension.RunCache, s ext
 
 func (r *Resolver) find(ctx context.Context, s extension.Scope, secrets extension.Secrets) (Place, error) {
 	if s.Type == "" || strings.EqualFold(s.Type, TypeCluster) {
-		name := s.Cluster
-		if name == "" {
-			name = s.ID // as answers write it
-		}
-		if name == "" {
-			name = core.LocalCluster
-		}
-		return Place{Member: name}, nil
+		return Place{Member: cmp.Or(s.Cluster, s.ID, core.LocalCluster)}, nil // Responses have the name in ID.
 	}
 	r.mu.Lock()
 	f := r.finders[strings.ToLower(s.Type)]
@@ -152,17 +144,8 @@ func (r *Resolver) connection(ctx context.Context, cache *extension.RunCache, s 
 		if err != nil {
 			return nil, err
 		}
-		return newConnection(cluster, p.Connect, p.Fixed), nil
+		return &connection{cluster: cluster, connect: p.Connect, fixed: p.Fixed}, nil
 	})
-}
-
-func keys[T any](m map[string]T) []string {
-	names := make([]string, 0, len(m))
-	for n := range m {
-		names = append(names, n)
-	}
-	sort.Strings(names)
-	return names
 }
 
 // ClusterName is the name that a cluster found by an id has in the ids of its

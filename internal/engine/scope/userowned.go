@@ -1,6 +1,7 @@
 package scope
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -83,9 +84,7 @@ func (u UserOwned) connect(ctx context.Context, config *rest.Config, fingerprint
 		return nil, core.Errorf(extension.CodeWrongTarget,
 			"the kubeConfig leads to another cluster than the scope's: the uid of its namespace kube-system is %s, that of the scope's is %s; nothing was changed: supply the kubeConfig of that cluster", mark, fingerprint).WithTarget(fingerprint)
 	}
-	if mark == "" {
-		mark = fingerprint
-	}
+	mark = cmp.Or(mark, fingerprint)
 	if mark == "" { // reading it is forbidden
 		sum := sha256.Sum256([]byte(config.Host + "\x00" + string(config.CAData)))
 		mark = hex.EncodeToString(sum[:])

@@ -1,6 +1,7 @@
 package contract
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -61,9 +62,7 @@ func (t *Target) refusal(e *sdk.Error, about call) *core.Error {
 		code = extension.CodeWrongTarget
 	}
 	message := strings.TrimSpace(e.Message)
-	if message == "" {
-		message = "it gave no reason"
-	}
+	message = cmp.Or(message, "it gave no reason")
 	out := core.Errorf(code, "%s cannot %s %s: %s (%s)", t, about.does, describe(about), strings.TrimSuffix(message, "."), aside(e))
 	if len(about.identifiers) > 0 {
 		out.Target = describe(about)
@@ -84,10 +83,7 @@ const maxInner = 4 << 10
 
 // aside is an error's code and what of the request it is about.
 func aside(e *sdk.Error) string {
-	code := e.Code
-	if code == "" {
-		code = "no code"
-	}
+	code := cmp.Or(e.Code, "no code")
 	if e.Target == "" || e.Target == "/" {
 		return code
 	}
@@ -102,7 +98,7 @@ func member(pointer string) string {
 	}
 	var b strings.Builder
 	for part := range strings.SplitSeq(pointer[1:], "/") {
-		part = strings.NewReplacer("~1", "/", "~0", "~").Replace(part)
+		part = core.UnescapePointer(part)
 		switch {
 		case part != "" && strings.Trim(part, "0123456789") == "":
 			b.WriteString("[" + part + "]")

@@ -2,52 +2,32 @@ package contract
 
 import (
 	"strconv"
-	"strings"
+
+	"github.com/radial-project/radial/internal/core"
 )
 
 // placeholder stands where a value is not known yet: the contract wants an
 // expression there, and says by a pointer that it is one.
 const placeholder = "[unevaluated()]"
 
-// place puts a placeholder at a JSON pointer, and makes the objects on the way.
-// In a list only what is there can be replaced: a list of unknown length has
-// the pointer of the list itself.
-func place(properties map[string]any, pointer string) {
-	parts := strings.Split(pointer, "/")
-	if len(parts) < 2 {
-		return // the whole body: there is nothing to stand in for
+// place puts a placeholder at a path of JSON pointer segments, creates the objects on the
+// way, and returns the changed value. Lists never grow: one of unknown length is itself unknown.
+func place(at any, path []string) any {
+	if len(path) == 0 {
+		return placeholder
 	}
-	var at any = properties
-	for i, part := range parts[1:] {
-		part = strings.NewReplacer("~1", "/", "~0", "~").Replace(part)
-		last := i == len(parts)-2
-		switch v := at.(type) {
-		case map[string]any:
-			if last {
-				v[part] = placeholder
-				return
-			}
-			if v[part] == nil {
-				v[part] = map[string]any{}
-			}
-			at = v[part]
-		case []any:
-			n, err := strconv.Atoi(part)
-			if err != nil || n < 0 || n >= len(v) {
-				return
-			}
-			if last {
-				v[n] = placeholder
-				return
-			}
-			if v[n] == nil {
-				v[n] = map[string]any{}
-			}
-			at = v[n]
-		default:
-			return
+	name := core.UnescapePointer(path[0])
+	switch v := at.(type) {
+	case nil:
+		return place(map[string]any{}, path)
+	case map[string]any:
+		v[name] = place(v[name], path[1:])
+	case []any:
+		if n, err := strconv.Atoi(name); err == nil && n >= 0 && n < len(v) {
+			v[n] = place(v[n], path[1:])
 		}
 	}
+	return at
 }
 
 // withoutPlaceholders takes the echoed ones out again.

@@ -131,7 +131,7 @@ func (t *Target) Preview(ctx context.Context, r extension.Resource) (extension.S
 		s.Properties = deepCopy(s.Properties).(map[string]any)
 		s.Metadata = &sdk.SpecificationMetadata{}
 		for _, pointer := range unevaluated {
-			place(s.Properties, pointer)
+			place(s.Properties, strings.Split(pointer, "/")[1:])
 			s.Metadata.Unevaluated = append(s.Metadata.Unevaluated, "/properties"+pointer)
 		}
 	}
@@ -277,7 +277,7 @@ func (t *Target) state(ctx context.Context, r sdk.Resource, typ, apiVersion stri
 // notEchoed walks what of a configuration an answer left out.
 func notEchoed(config, echo map[string]any, at string, found func(pointer string, v any)) {
 	for k, v := range config {
-		pointer := at + "/" + strings.NewReplacer("~", "~0", "/", "~1").Replace(k)
+		pointer := at + "/" + core.EscapePointer(k)
 		e, ok := echo[k]
 		if !ok {
 			found(pointer, v)

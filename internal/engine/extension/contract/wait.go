@@ -1,6 +1,7 @@
 package contract
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"time"
@@ -43,9 +44,7 @@ func (l *looks) pause(said *int, otherwise time.Duration) time.Duration {
 	if otherwise > 0 {
 		return otherwise
 	}
-	if l.next == 0 {
-		l.next = firstLook
-	}
+	l.next = cmp.Or(l.next, firstLook)
 	d := l.next
 	l.next = min(l.next*3/2, longestLook)
 	return d

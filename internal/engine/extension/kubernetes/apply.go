@@ -3,7 +3,6 @@ package kubernetes
 import (
 	"context"
 	"errors"
-	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -33,7 +32,7 @@ func (t *Target) Apply(ctx context.Context, r extension.Resource) (extension.Sta
 		state, err := t.write(ctx, a, r)
 		// The kind was cached, but its definition has been deleted since. The next lookup
 		// waits for a definition in the same run, or reports that there is none.
-		if errors.Is(err, errKindGone) && try < maxTries && wait(ctx, 50*time.Millisecond<<try) == nil {
+		if errors.Is(err, errKindGone) && try < maxTries && core.Pause(ctx, retryBackoff.Delay(try-1)) == nil {
 			continue
 		}
 		if err != nil {
@@ -77,9 +76,9 @@ func (t *Target) put(ctx context.Context, a addressed, r extension.Resource) (*u
 		var err error
 		switch {
 		case live != nil:
-			made, err = t.change(ctx, a, live, r.Owner)
+			made, err = t.change(ctx, a, live)
 		case known == "":
-			made, err = t.create(ctx, a, r.Owner)
+			made, err = t.create(ctx, a)
 		case !r.Owner.IsZero() && !keepsValues(a.object):
 			made, err = t.update(ctx, a, nil, known) // its stamp says whose it is, and ours is on it
 		default:
@@ -87,7 +86,7 @@ func (t *Target) put(ctx context.Context, a addressed, r extension.Resource) (*u
 		}
 		if errors.Is(err, errMoved) {
 			if live, err = t.live(ctx, a); err == nil {
-				made, err = t.change(ctx, a, live, r.Owner)
+				made, err = t.change(ctx, a, live)
 			}
 		}
 		if known, live = "", nil; errors.Is(err, errMoved) {
@@ -99,7 +98,7 @@ func (t *Target) put(ctx context.Context, a addressed, r extension.Resource) (*u
 }
 
 // create makes the object, errMoved if there is one already.
-func (t *Target) create(ctx context.Context, a addressed, owner core.ID) (*unstructured.Unstructured, error) {
+func (t *Target) create(ctx context.Context, a addressed) (*unstructured.Unstructured, error) {
 	o := a.object.DeepCopy()
 	if err := prepareSecret(o, nil); err != nil {
 		return nil, core.Errorf(core.CodeInvalidTemplate, "%s: %w", a.what, err)
@@ -114,14 +113,14 @@ func (t *Target) create(ctx context.Context, a addressed, owner core.ID) (*unstr
 	case created:
 		return made, nil
 	}
-	return t.merged(ctx, a, made, owner)
+	return t.merged(ctx, a, made)
 }
 
 // merged judges an apply that was to make an object, and changed one that was
 // there: an API server that does not compare versions did that. What was not the
 // owner's to write is given back.
-func (t *Target) merged(ctx context.Context, a addressed, made *unstructured.Unstructured, owner core.ID) (*unstructured.Unstructured, error) {
-	if owner.IsZero() {
+func (t *Target) merged(ctx context.Context, a addressed, made *unstructured.Unstructured) (*unstructured.Unstructured, error) {
+	if a.owner.IsZero() {
 		return made, nil // a plain deployment may change what exists
 	}
 	back := &unstructured.Unstructured{Object: map[string]any{}}
@@ -137,17 +136,17 @@ func (t *Target) merged(ctx context.Context, a addressed, made *unstructured.Uns
 
 // change judges the object as it was read and changes it, unless it stands as it
 // is asked for; errMoved if it is not there any more.
-func (t *Target) change(ctx context.Context, a addressed, live *unstructured.Unstructured, owner core.ID) (*unstructured.Unstructured, error) {
+func (t *Target) change(ctx context.Context, a addressed, live *unstructured.Unstructured) (*unstructured.Unstructured, error) {
 	switch {
 	case live == nil:
 		return nil, errMoved
 	case live.GetDeletionTimestamp() != nil:
 		return nil, t.outlive(ctx, a, live.GetUID())
 	}
-	if err := t.judge(ctx, a, live, owner); err != nil {
+	if err := t.judge(ctx, a, live, a.owner); err != nil {
 		return nil, err
 	}
-	a.guest = isGuest(live, owner)
+	a.guest = isGuest(live, a.owner)
 	if stands(a.object, live, a.manager()) {
 		return live, nil
 	}

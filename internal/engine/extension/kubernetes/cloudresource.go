@@ -1,6 +1,7 @@
 package kubernetes
 
 import (
+	"cmp"
 	"encoding/json"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -41,13 +42,9 @@ func answered(o *unstructured.Unstructured) (*status.Result, error) {
 	case r.Status.Phase.Done():
 		return &status.Result{Status: status.CurrentStatus, Message: string(r.Status.Phase)}, nil
 	case r.Status.Phase == v1alpha1.PhaseFailed:
-		if detail == "" {
-			detail = v1alpha1.DetailNoReason
-		}
+		detail = cmp.Or(detail, v1alpha1.DetailNoReason)
 		return &status.Result{Status: status.FailedStatus, Message: detail}, nil
 	}
-	if detail == "" {
-		detail = "the provider has read the request"
-	}
+	detail = cmp.Or(detail, "the provider has read the request")
 	return waits(detail)
 }

@@ -15,9 +15,9 @@
 package kubernetes
 
 import (
-	"context"
-	"fmt"
+	"cmp"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"k8s.io/apimachinery/pkg/runtime/schema"
@@ -25,6 +25,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/platform/httpclient"
 )
 
@@ -58,22 +59,18 @@ type Cluster struct {
 
 	mu    sync.Mutex
 	kinds map[schema.GroupVersion]map[string]kind // discovery, by kind's name
-	// asking has one place: who holds it asks for what all share (discovery,
+	// asking is held while reading what all share (discovery,
 	// identity), so that many resources at once ask once.
-	asking chan struct{}
-	// id is the mark of the cluster, once known.
-	id *identity
+	asking extension.Mutex
+	// id is the mark of the cluster, nil until it is read and "" if that is forbidden.
+	id atomic.Pointer[string]
 }
 
 // New makes the connection of a cluster; it does not reach out. name is the
 // cluster's name in ids.
 func New(name string, config *rest.Config, o Options) (*Cluster, error) {
-	if o.ReadyTimeout == 0 {
-		o.ReadyTimeout = 10 * time.Minute
-	}
-	if o.DeleteTimeout == 0 {
-		o.DeleteTimeout = 10 * time.Minute
-	}
+	o.ReadyTimeout = cmp.Or(o.ReadyTimeout, 10*time.Minute)
+	o.DeleteTimeout = cmp.Or(o.DeleteTimeout, 10*time.Minute)
 	config = rest.CopyConfig(config)
 	config.QPS = -1 // the API server's own priority and fairness shares it out
 	if o.Addresses != nil {
@@ -81,24 +78,24 @@ func New(name string, config *rest.Config, o Options) (*Cluster, error) {
 	}
 	client, err := httpclient.ForCluster(config, o.Addresses)
 	if err != nil {
-		return nil, unusable(name, err)
+		return nil, unusable(name)
 	}
-	c := &Cluster{name: name, host: config.Host, o: o, kinds: map[schema.GroupVersion]map[string]kind{}, asking: make(chan struct{}, 1)}
+	c := &Cluster{name: name, host: config.Host, o: o, kinds: map[schema.GroupVersion]map[string]kind{}}
 	if c.dynamic, err = dynamic.NewForConfigAndClient(config, client); err != nil {
-		return nil, unusable(name, err)
+		return nil, unusable(name)
 	}
 	raw := dynamic.ConfigFor(config)
 	raw.GroupVersion = &schema.GroupVersion{}
 	raw.APIPath = "/"
 	if c.rest, err = rest.RESTClientForConfigAndClient(raw, client); err != nil {
-		return nil, unusable(name, err)
+		return nil, unusable(name)
 	}
 	return c, nil
 }
 
 // unusable names a configuration that no connection can be made of. The cause
 // may quote a key or a certificate, so its text is left out.
-func unusable(name string, _ error) error {
+func unusable(name string) error {
 	return core.Errorf(core.CodeTarget, "cluster %q: its configuration cannot be used: look at the address, the certificates and the keys of its kubeconfig", name)
 }
 
@@ -108,20 +105,11 @@ func (c *Cluster) Name() string { return c.name }
 // Named is the same connection under another name in ids.
 func (c *Cluster) Named(name string) *Cluster {
 	n := &Cluster{name: name, host: c.host, dynamic: c.dynamic, rest: c.rest, o: c.o,
-		kinds: map[schema.GroupVersion]map[string]kind{}, asking: make(chan struct{}, 1), id: c.knownIdentity()}
+		kinds: map[schema.GroupVersion]map[string]kind{}}
+	n.id.Store(c.id.Load())
 	return n
 }
 
 // Target returns the cluster as a target whose objects go, unless they say
 // otherwise, to a namespace.
 func (c *Cluster) Target(namespace string) *Target { return &Target{c: c, namespace: namespace} }
-
-// ask holds the one place for asking; the answer frees it.
-func (c *Cluster) ask(ctx context.Context) (func(), error) {
-	select {
-	case c.asking <- struct{}{}:
-		return func() { <-c.asking }, nil
-	case <-ctx.Done():
-		return nil, fmt.Errorf("cluster %q: %w", c.name, context.Cause(ctx))
-	}
-}

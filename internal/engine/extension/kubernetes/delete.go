@@ -111,6 +111,8 @@ func propagation(gvk schema.GroupVersionKind) metav1.DeletionPropagation {
 // made.
 const stackType = "Microsoft.Resources/deploymentStacks"
 
-func isStack(owner core.ID) bool { return !owner.IsZero() && equalFold(owner.Type(), stackType) }
+func isStack(owner core.ID) bool {
+	return !owner.IsZero() && strings.EqualFold(owner.Type(), stackType)
+}
 
 var errNotGoneInTime = errors.New("the time to be gone ran out")

@@ -49,11 +49,10 @@ func (c *Cluster) lookup(ctx context.Context, gvk schema.GroupVersionKind) (sche
 	if found, k, ok := c.remembered(gvk); ok {
 		return found, k, nil
 	}
-	free, err := c.ask(ctx)
-	if err != nil {
-		return gvk, kind{}, err
+	if err := c.asking.Lock(ctx); err != nil {
+		return gvk, kind{}, fmt.Errorf("cluster %q: %w", c.name, err)
 	}
-	defer free()
+	defer c.asking.Unlock()
 	if found, k, ok := c.remembered(gvk); ok { // by who asked before us
 		return found, k, nil
 	}
@@ -73,9 +72,8 @@ func (c *Cluster) lookup(ctx context.Context, gvk schema.GroupVersionKind) (sche
 
 func (c *Cluster) remembered(gvk schema.GroupVersionKind) (schema.GroupVersionKind, kind, bool) {
 	c.mu.Lock()
-	known := c.kinds[gvk.GroupVersion()]
-	c.mu.Unlock()
-	return find(known, gvk)
+	defer c.mu.Unlock()
+	return find(c.kinds[gvk.GroupVersion()], gvk)
 }
 
 // lookupAny is lookup for what exists already: where the version is not said, or
@@ -85,7 +83,7 @@ func (c *Cluster) remembered(gvk schema.GroupVersionKind) (schema.GroupVersionKi
 func (c *Cluster) lookupAny(ctx context.Context, gvk schema.GroupVersionKind) (schema.GroupVersionKind, kind, error) {
 	if gvk.Version != "" {
 		found, k, err := c.lookup(ctx, gvk)
-		if err == nil || !isNotServed(err) {
+		if !isNotServed(err) {
 			return found, k, err
 		}
 	}
@@ -97,7 +95,7 @@ func (c *Cluster) lookupAny(ctx context.Context, gvk schema.GroupVersionKind) (s
 		other := gvk
 		other.Version = v
 		found, k, err := c.lookup(ctx, other)
-		if err == nil || !isNotServed(err) {
+		if !isNotServed(err) {
 			return found, k, err
 		}
 	}
@@ -109,16 +107,9 @@ func (c *Cluster) versions(ctx context.Context, group string) ([]string, error) 
 	if group == "" {
 		return []string{"v1"}, nil
 	}
-	raw, err := c.rest.Get().AbsPath("/apis/" + group).Do(ctx).Raw()
-	if isNotFound(err) {
-		return nil, nil
-	}
-	if err != nil {
-		return nil, c.fault(ctx, err, "discover", group)
-	}
 	var answer metav1.APIGroup
-	if err := json.Unmarshal(raw, &answer); err != nil {
-		return nil, core.Errorf(core.CodeTarget, "cluster %q answered discovery of %s with something that is not a group", c.name, group)
+	if err := c.readDiscovery(ctx, "/apis/"+group, group, "a group", &answer); err != nil {
+		return nil, err
 	}
 	var versions []string
 	if v := answer.PreferredVersion.Version; v != "" {
@@ -181,16 +172,9 @@ func (c *Cluster) discover(ctx context.Context, gv schema.GroupVersion) (map[str
 	if gv.Group == "" {
 		path = "/api/" + gv.Version
 	}
-	raw, err := c.rest.Get().AbsPath(path).Do(ctx).Raw()
-	if isNotFound(err) {
-		return nil, nil
-	}
-	if err != nil {
-		return nil, c.fault(ctx, err, "discover", gv.String())
-	}
 	var list metav1.APIResourceList
-	if err := json.Unmarshal(raw, &list); err != nil {
-		return nil, core.Errorf(core.CodeTarget, "cluster %q answered discovery of %s with something that is not a list of resources", c.name, gv)
+	if err := c.readDiscovery(ctx, path, gv.String(), "a list of resources", &list); err != nil {
+		return nil, err
 	}
 	kinds := map[string]kind{}
 	for _, r := range list.APIResources {
@@ -199,6 +183,19 @@ func (c *Cluster) discover(ctx context.Context, gv schema.GroupVersion) (map[str
 		}
 	}
 	return kinds, nil
+}
+
+// readDiscovery decodes a discovery document. If there is none, into stays empty.
+func (c *Cluster) readDiscovery(ctx context.Context, path, name, expected string, into any) error {
+	raw, err := c.rest.Get().AbsPath(path).Do(ctx).Raw()
+	switch {
+	case isNotFound(err):
+	case err != nil:
+		return c.fault(ctx, err, "discover", name)
+	case json.Unmarshal(raw, into) != nil:
+		return core.Errorf(core.CodeTarget, "cluster %q answered discovery of %s with something that is not %s", c.name, name, expected)
+	}
+	return nil
 }
 
 // describe names an object for people.

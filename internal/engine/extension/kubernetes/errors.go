@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/url"
 	"regexp"
+	"slices"
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
@@ -145,14 +146,8 @@ func isOtherUID(err error) bool {
 	if apierrors.IsConflict(err) {
 		return strings.Contains(strings.ToLower(s.Message), "uid")
 	}
-	if apierrors.IsInvalid(err) && s.Details != nil {
-		for _, cause := range s.Details.Causes {
-			if cause.Field == "metadata.uid" {
-				return true
-			}
-		}
-	}
-	return false
+	return apierrors.IsInvalid(err) && s.Details != nil &&
+		slices.ContainsFunc(s.Details.Causes, func(c metav1.StatusCause) bool { return c.Field == "metadata.uid" })
 }
 
 // reasons says which fields are wrong and why, without their values.

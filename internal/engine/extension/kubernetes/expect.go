@@ -107,7 +107,7 @@ func (t *Target) awaitKind(
 				return core.Errorf(extension.CodeNotReady, "cluster %q does not serve the kind %s of %s yet, after %s, though a definition of it was deployed: look at that definition's versions and conditions",
 					c.name, gvk.Kind, gvk.GroupVersion(), c.o.ReadyTimeout)
 			}
-			if err := wait(ctx, discoveryBackoff.Delay(retry)); err != nil {
+			if err := core.Pause(ctx, discoveryBackoff.Delay(retry)); err != nil {
 				return c.fault(ctx, err, "discover", gvk.GroupVersion().String())
 			}
 		}
@@ -159,23 +159,20 @@ func (t *Target) served(ctx context.Context, a addressed, o *unstructured.Unstru
 	}
 	group, _, _ := unstructured.NestedString(o.Object, "spec", "group")
 	name, _, _ := unstructured.NestedString(o.Object, "spec", "names", "kind")
-	versions, _, _ := unstructured.NestedSlice(o.Object, "spec", "versions")
 	ctx, cancel := context.WithTimeoutCause(ctx, servedTimeout, errNotReadyInTime)
 	defer cancel()
-	for _, v := range versions {
-		version, ok := v.(map[string]any)
-		if !ok || version["served"] != true {
+	for _, version := range objectsAt(o.Object, "spec", "versions") {
+		if version["served"] != true {
 			continue
 		}
-		text, _ := version["name"].(string)
-		gvk := schema.GroupVersionKind{Group: group, Version: text, Kind: name}
+		gvk := schema.GroupVersionKind{Group: group, Version: stringAt(version, "name"), Kind: name}
 		for retry := 0; ; retry++ {
 			_, _, err := t.c.lookup(ctx, gvk)
 			if err == nil {
 				break
 			}
 			if isNotServed(err) {
-				err = wait(ctx, discoveryBackoff.Delay(retry))
+				err = core.Pause(ctx, discoveryBackoff.Delay(retry))
 			}
 			if context.Cause(ctx) == errNotReadyInTime {
 				return core.Errorf(extension.CodeNotReady, "%s in cluster %q is established, but its kind %s is still not served after %s", a.what, t.c.name, gvk.Kind, servedTimeout)

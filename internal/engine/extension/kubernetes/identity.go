@@ -2,6 +2,7 @@ package kubernetes
 
 import (
 	"context"
+	"fmt"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -13,49 +14,35 @@ import (
 
 var namespaces = schema.GroupVersionResource{Version: "v1", Resource: "namespaces"}
 
-// identity is a cluster's mark; uid is "" where reading it is forbidden.
-type identity struct{ uid string }
-
 // ConfigID implements extension.Target: the uid of the namespace kube-system,
 // which stays when address, authority and credentials change. It is
 // read once for a connection, "" where reading it is forbidden.
-func (t *Target) ConfigID(ctx context.Context) (string, error) { return t.c.identity(ctx) }
-
-// ConfigID is that of the cluster's targets.
-func (c *Cluster) ConfigID(ctx context.Context) (string, error) { return c.identity(ctx) }
+func (t *Target) ConfigID(ctx context.Context) (string, error) { return t.c.ConfigID(ctx) }
 
 var _ extension.Target = (*Target)(nil)
 
-func (c *Cluster) identity(ctx context.Context) (string, error) {
-	if id := c.knownIdentity(); id != nil {
-		return id.uid, nil
+// ConfigID is that of the cluster's targets.
+func (c *Cluster) ConfigID(ctx context.Context) (string, error) {
+	if id := c.id.Load(); id != nil {
+		return *id, nil
 	}
-	free, err := c.ask(ctx)
-	if err != nil {
-		return "", err
+	if err := c.asking.Lock(ctx); err != nil {
+		return "", fmt.Errorf("cluster %q: %w", c.name, err)
 	}
-	defer free()
-	if id := c.knownIdentity(); id != nil {
-		return id.uid, nil
+	defer c.asking.Unlock()
+	if id := c.id.Load(); id != nil {
+		return *id, nil
 	}
-	id := &identity{}
+	uid := ""
 	ns, err := c.dynamic.Resource(namespaces).Get(ctx, metav1.NamespaceSystem, metav1.GetOptions{})
 	switch {
 	case err == nil:
-		id.uid = string(ns.GetUID())
+		uid = string(ns.GetUID())
 	case !apierrors.IsForbidden(err):
 		return "", c.fault(ctx, err, "read", "Namespace "+metav1.NamespaceSystem)
 	}
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.id = id
-	return id.uid, nil
-}
-
-func (c *Cluster) knownIdentity() *identity {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.id
+	c.id.Store(&uid)
+	return uid, nil
 }
 
 // sameCluster refuses a reference to an object of another cluster. Where the
@@ -65,7 +52,7 @@ func (c *Cluster) sameCluster(ctx context.Context, ref extension.Ref, verb, what
 	if ref.ConfigID == "" {
 		return nil
 	}
-	id, err := c.identity(ctx)
+	id, err := c.ConfigID(ctx)
 	if err != nil || id == "" || id == ref.ConfigID {
 		return err
 	}
@@ -77,8 +64,8 @@ func (c *Cluster) sameCluster(ctx context.Context, ref extension.Ref, verb, what
 
 // KnownConfigID is ConfigID as far as it was read before, else "".
 func (c *Cluster) KnownConfigID() string {
-	if id := c.knownIdentity(); id != nil {
-		return id.uid
+	if id := c.id.Load(); id != nil {
+		return *id
 	}
 	return ""
 }

@@ -20,7 +20,7 @@ const policyLag = 15 * time.Second
 func pastOwnPolicy(ctx context.Context, owner core.ID, call func() error) error {
 	err := call()
 	for begun := time.Now(); deniedByOwn(err, owner) && time.Since(begun) < policyLag; err = call() {
-		if fault := wait(ctx, 250*time.Millisecond); fault != nil {
+		if fault := core.Pause(ctx, 250*time.Millisecond); fault != nil {
 			return err
 		}
 	}

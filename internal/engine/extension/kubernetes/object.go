@@ -1,6 +1,7 @@
 package kubernetes
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/base64"
 	"encoding/hex"
@@ -10,6 +11,7 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/radial-project/radial/api/radapp"
@@ -58,8 +60,6 @@ func isOurs(o *unstructured.Unstructured) bool {
 	return false
 }
 
-func equalFold(a, b string) bool { return strings.EqualFold(a, b) }
-
 // ownerOf reads the stamp; "" if there is none.
 func ownerOf(o *unstructured.Unstructured) string { return o.GetAnnotations()[OwnerKey] }
 
@@ -72,17 +72,8 @@ func stamp(o *unstructured.Unstructured, id core.ID) {
 	if id.IsZero() {
 		return
 	}
-	annotations, labels := o.GetAnnotations(), o.GetLabels()
-	if annotations == nil {
-		annotations = map[string]string{}
-	}
-	if labels == nil {
-		labels = map[string]string{}
-	}
-	annotations[OwnerKey] = id.String()
-	labels[OwnerKey] = OwnerHash(id)
-	o.SetAnnotations(annotations)
-	o.SetLabels(labels)
+	o.SetAnnotations(labels.Merge(o.GetAnnotations(), labels.Set{OwnerKey: id.String()}))
+	o.SetLabels(labels.Merge(o.GetLabels(), labels.Set{OwnerKey: OwnerHash(id)}))
 }
 
 func isSecret(o *unstructured.Unstructured) bool {
@@ -126,10 +117,7 @@ func prepareSecret(o, live *unstructured.Unstructured) error {
 // ref makes the reference of an object.
 func (c *Cluster) ref(o *unstructured.Unstructured, owner core.ID) extension.Ref {
 	gvk := o.GroupVersionKind()
-	group := gvk.Group
-	if group == "" {
-		group = "core"
-	}
+	group := cmp.Or(gvk.Group, "core")
 	meta := map[string]string{"name": o.GetName()}
 	if ns := o.GetNamespace(); ns != "" {
 		meta["namespace"] = ns
@@ -138,18 +126,15 @@ func (c *Cluster) ref(o *unstructured.Unstructured, owner core.ID) extension.Ref
 	if err != nil {
 		panic(err) // two strings
 	}
-	ref := extension.Ref{
+	return extension.Ref{
 		ID:          core.KubernetesID(c.name, o.GetNamespace(), gvk.Group, gvk.Kind, o.GetName()),
 		Type:        group + "/" + gvk.Kind,
 		APIVersion:  gvk.Version,
 		Identifiers: ids,
 		UID:         string(o.GetUID()),
 		Owner:       owner,
+		ConfigID:    c.KnownConfigID(),
 	}
-	if id := c.knownIdentity(); id != nil {
-		ref.ConfigID = id.uid
-	}
-	return ref
 }
 
 // identifiers reads what ref wrote.

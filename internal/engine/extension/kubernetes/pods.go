@@ -16,6 +16,8 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/watch"
+
+	"github.com/radial-project/radial/internal/core"
 )
 
 const (
@@ -49,7 +51,8 @@ func (t *Target) watchPods(ctx context.Context, workload *unstructured.Unstructu
 	ctx, cancel := context.WithCancel(ctx)
 	var wg sync.WaitGroup
 	wg.Go(func() {
-		for pause := podWatchDelay; wait(ctx, pause) == nil; pause = min(2*pause, 10*time.Second) {
+		backoff := core.Backoff{Initial: podWatchDelay, Max: 10 * time.Second}
+		for try := 0; core.Pause(ctx, backoff.Delay(try)) == nil; try++ {
 			w, err := t.c.dynamic.Resource(podResource).Namespace(workload.GetNamespace()).Watch(ctx, options)
 			if apierrors.IsForbidden(err) {
 				return

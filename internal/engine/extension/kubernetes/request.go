@@ -1,6 +1,7 @@
 package kubernetes
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"net/http"
@@ -53,7 +54,7 @@ func (c *Cluster) apply(ctx context.Context, a addressed, o *unstructured.Unstru
 	answer := r.Body(body).Do(ctx).StatusCode(&status)
 	raw, err := answer.Raw()
 	if err != nil {
-		return nil, false, answerError(answer, err)
+		return nil, false, cmp.Or(answer.Error(), err)
 	}
 	made, err = decode(raw)
 	return made, status == http.StatusCreated, err
@@ -74,21 +75,13 @@ func (c *Cluster) remove(ctx context.Context, a addressed, uid types.UID) (left 
 	answer := c.request(c.rest.Delete(), a).SetHeader("Content-Type", runtime.ContentTypeJSON).Body(body).Do(ctx)
 	raw, err := answer.Raw()
 	if err != nil {
-		return nil, answerError(answer, err)
+		return nil, cmp.Or(answer.Error(), err)
 	}
 	o2, err := decode(raw)
 	if err != nil || o2.GetKind() == "Status" {
 		return nil, err // it was deleted at once
 	}
 	return o2, nil
-}
-
-// answerError is the error of an answer, read from its body where it has one.
-func answerError(answer rest.Result, err error) error {
-	if of := answer.Error(); of != nil {
-		return of
-	}
-	return err
 }
 
 func decode(raw []byte) (*unstructured.Unstructured, error) {

@@ -69,7 +69,28 @@ func (t *Target) address(ctx context.Context, r extension.Resource, wait bool) (
 	if err != nil {
 		return addressed{}, err
 	}
-	o := &unstructured.Unstructured{Object: runtime.DeepCopyJSON(r.Properties)}
+	o, err := t.object(gvk, k, r.Properties)
+	if err != nil {
+		return addressed{}, err
+	}
+	a := t.at(gvk, k, o)
+	a.owner, a.hooks = r.Owner, r.Hooks
+	access := extension.Access{Write: !r.Existing}
+	if len(r.Unevaluated) == 0 { // An incomplete object is only named, never sent.
+		access.Object = o.Object
+	}
+	if err := t.authorize(ctx, a, access); err != nil {
+		return addressed{}, err
+	}
+	if _, err := t.c.ConfigID(ctx); err != nil { // references carry it
+		return addressed{}, fmt.Errorf("%s: %w", a.what, err)
+	}
+	return a, nil
+}
+
+// object builds an object from a resource's properties, and checks its name and namespace.
+func (t *Target) object(gvk schema.GroupVersionKind, k kind, properties map[string]any) (*unstructured.Unstructured, error) {
+	o := &unstructured.Unstructured{Object: runtime.DeepCopyJSON(properties)}
 	if o.Object == nil {
 		o.Object = map[string]any{}
 	}
@@ -81,35 +102,23 @@ func (t *Target) address(ctx context.Context, r extension.Resource, wait bool) (
 	}
 	name := o.GetName()
 	if name == "" {
-		return addressed{}, core.Errorf(core.CodeInvalidTemplate, "a %s needs metadata.name", gvk.Kind)
+		return nil, core.Errorf(core.CodeInvalidTemplate, "a %s needs metadata.name", gvk.Kind)
 	}
 	for _, text := range []string{name, o.GetNamespace()} {
 		if faults := rest.IsValidPathSegmentName(text); len(faults) > 0 {
-			return addressed{}, core.Errorf(core.CodeInvalidTemplate, "%s cannot be named %q: a name %s", gvk.Kind, text, strings.Join(faults, ", "))
+			return nil, core.Errorf(core.CodeInvalidTemplate, "%s cannot be named %q: a name %s", gvk.Kind, text, strings.Join(faults, ", "))
 		}
 	}
 	switch {
 	case !k.namespaced && o.GetNamespace() != "":
-		return addressed{}, core.Errorf(core.CodeInvalidTemplate, "%s %s belongs to the cluster and can have no namespace: take metadata.namespace out", gvk.Kind, name)
+		return nil, core.Errorf(core.CodeInvalidTemplate, "%s %s belongs to the cluster and can have no namespace: take metadata.namespace out", gvk.Kind, name)
 	case k.namespaced && o.GetNamespace() == "":
 		if t.namespace == "" {
-			return addressed{}, core.Errorf(core.CodeInvalidTemplate, "%s %s has no namespace, and neither has the scope it is made in: set metadata.namespace or the import's namespace", gvk.Kind, name)
+			return nil, core.Errorf(core.CodeInvalidTemplate, "%s %s has no namespace, and neither has the scope it is made in: set metadata.namespace or the import's namespace", gvk.Kind, name)
 		}
 		o.SetNamespace(t.namespace)
 	}
-	a := t.at(gvk, k, o)
-	a.owner, a.hooks = r.Owner, r.Hooks
-	access := extension.Access{Write: !r.Existing}
-	if len(r.Unevaluated) == 0 { // An incomplete object is only named, never sent.
-		access.Object = o.Object
-	}
-	if err := t.authorize(ctx, a, access); err != nil {
-		return addressed{}, err
-	}
-	if _, err := t.c.identity(ctx); err != nil { // references carry it
-		return addressed{}, fmt.Errorf("%s: %w", a.what, err)
-	}
-	return a, nil
+	return o, nil
 }
 
 func (t *Target) at(gvk schema.GroupVersionKind, k kind, o *unstructured.Unstructured) addressed {

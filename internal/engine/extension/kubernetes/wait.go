@@ -1,6 +1,7 @@
 package kubernetes
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -92,11 +93,7 @@ func (t *Target) waitsForConsumer(ctx context.Context, a addressed, o *unstructu
 		return false
 	}
 	class, err := t.c.dynamic.Resource(storageClasses).Get(ctx, name, metav1.GetOptions{})
-	if err != nil {
-		return false // its phase tells, later
-	}
-	mode, _, _ := unstructured.NestedString(class.Object, "volumeBindingMode")
-	return mode == "WaitForFirstConsumer"
+	return err == nil && stringAt(class.Object, "volumeBindingMode") == "WaitForFirstConsumer"
 }
 
 // gone waits until the object with that uid does not exist; o is it as it was
@@ -122,10 +119,7 @@ func (t *Target) gone(ctx context.Context, a addressed, o *unstructured.Unstruct
 	if err == nil || ctx.Err() == nil {
 		return err
 	}
-	why := "nothing that its object tells"
-	if held := holders(last); held != "" {
-		why = held
-	}
+	why := cmp.Or(holders(last), "nothing that its object tells")
 	if context.Cause(ctx) == errNotGoneInTime {
 		return core.Errorf(extension.CodeNotReady, "%s in cluster %q is being deleted, but not gone after %s; it is held by %s: let that end, or take it away by hand", a.what, t.c.name, t.c.o.DeleteTimeout, why)
 	}
@@ -141,28 +135,28 @@ func holders(o *unstructured.Unstructured) string {
 	if names, _, _ := unstructured.NestedStringSlice(o.Object, "spec", "finalizers"); len(names) > 0 {
 		parts = append(parts, "its finalizers "+strings.Join(names, ", "))
 	}
-	conditions, _, _ := unstructured.NestedSlice(o.Object, "status", "conditions")
-	for _, c := range conditions { // a namespace's say what is left in it
-		if m, ok := c.(map[string]any); ok && m["status"] == "True" && isNamespace(o.GroupVersionKind()) {
-			if text, ok := m["message"].(string); ok && text != "" {
-				parts = append(parts, text)
-			}
+	for _, c := range objectsAt(o.Object, "status", "conditions") { // Those of a namespace say what is left in it.
+		if text := stringAt(c, "message"); text != "" && c["status"] == "True" && isNamespace(o.GroupVersionKind()) {
+			parts = append(parts, text)
 		}
 	}
 	return strings.Join(parts, "; ")
 }
+
+// retryBackoff paces a watch or an apply that has to be repeated.
+var retryBackoff = core.Backoff{Initial: 100 * time.Millisecond, Max: 5 * time.Second}
 
 // follow calls judge with the object, then with every later state of it, nil
 // when it is gone, until judge is done or fails. It reads the states from a
 // watch; one that breaks is opened again from a fresh read, the second and
 // later times after a growing pause. The operation needs no worker meanwhile.
 func (t *Target) follow(ctx context.Context, a addressed, o *unstructured.Unstructured, judge func(*unstructured.Unstructured) (bool, error)) error {
-	for pause := time.Duration(0); ; pause = min(max(2*pause, 100*time.Millisecond), 5*time.Second) {
+	for try := 0; ; try++ {
 		if done, err := judge(o); done || err != nil {
 			return err
 		}
-		if pause > 0 {
-			if err := wait(ctx, pause); err != nil {
+		if try > 0 {
+			if err := core.Pause(ctx, retryBackoff.Delay(try-1)); err != nil {
 				return t.c.fault(ctx, err, "watch", a.what)
 			}
 		}
@@ -217,12 +211,4 @@ func (t *Target) watch(ctx context.Context, a addressed, o *unstructured.Unstruc
 			}
 		}
 	}
-}
-
-// wait is [core.Pause] with the context's error in place of its cause.
-func wait(ctx context.Context, d time.Duration) error {
-	if core.Pause(ctx, d) != nil {
-		return ctx.Err()
-	}
-	return nil
 }

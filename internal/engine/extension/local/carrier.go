@@ -26,7 +26,9 @@ func (p *Process) Carrier() contract.Carrier { return carrier{p} }
 
 type carrier struct{ p *Process }
 
-type answerOf func(context.Context, rpc.BicepExtensionClient, ...grpc.CallOption) (*rpc.LocalExtensibilityOperationResponse, error)
+type response = rpc.LocalExtensibilityOperationResponse
+
+type answerOf func(context.Context, rpc.BicepExtensionClient, ...grpc.CallOption) (*response, error)
 
 func (c carrier) Preview(ctx context.Context, s sdk.Specification) (sdk.Resource, error) {
 	return c.specified(ctx, "Preview", s, rpc.BicepExtensionClient.Preview)
@@ -64,40 +66,28 @@ func (c carrier) Follow(context.Context, map[string]any) (sdk.Operation, error) 
 	return sdk.Operation{}, core.Errorf(core.CodeInternal, "the local-deploy service has no operations to follow")
 }
 
-type specifiedCall func(rpc.BicepExtensionClient, context.Context, *rpc.ResourceSpecification, ...grpc.CallOption) (*rpc.LocalExtensibilityOperationResponse, error)
+type specifiedCall func(rpc.BicepExtensionClient, context.Context, *rpc.ResourceSpecification, ...grpc.CallOption) (*response, error)
 
 func (c carrier) specified(ctx context.Context, name string, s sdk.Specification, call specifiedCall) (sdk.Resource, error) {
 	request := &rpc.ResourceSpecification{Type: s.Type}
 	var err error
-	if request.Properties, err = text(s.Properties); err != nil {
+	if request.Properties, request.Config, request.ApiVersion, err = encode(s.Properties, s.Config, s.APIVersion); err != nil {
 		return sdk.Resource{}, err
 	}
-	if request.Config, err = optional(s.Config); err != nil {
-		return sdk.Resource{}, err
-	}
-	if s.APIVersion != "" {
-		request.ApiVersion = &s.APIVersion
-	}
-	return c.ask(ctx, name, s.ConfigID, func(ctx context.Context, client rpc.BicepExtensionClient, o ...grpc.CallOption) (*rpc.LocalExtensibilityOperationResponse, error) {
+	return c.ask(ctx, name, s.ConfigID, func(ctx context.Context, client rpc.BicepExtensionClient, o ...grpc.CallOption) (*response, error) {
 		return call(client, ctx, request, o...)
 	})
 }
 
-type referredCall func(rpc.BicepExtensionClient, context.Context, *rpc.ResourceReference, ...grpc.CallOption) (*rpc.LocalExtensibilityOperationResponse, error)
+type referredCall func(rpc.BicepExtensionClient, context.Context, *rpc.ResourceReference, ...grpc.CallOption) (*response, error)
 
 func (c carrier) referred(ctx context.Context, name string, r sdk.Reference, call referredCall) (sdk.Resource, error) {
 	request := &rpc.ResourceReference{Type: r.Type}
 	var err error
-	if request.Identifiers, err = text(r.Identifiers); err != nil {
+	if request.Identifiers, request.Config, request.ApiVersion, err = encode(r.Identifiers, r.Config, r.APIVersion); err != nil {
 		return sdk.Resource{}, err
 	}
-	if request.Config, err = optional(r.Config); err != nil {
-		return sdk.Resource{}, err
-	}
-	if r.APIVersion != "" {
-		request.ApiVersion = &r.APIVersion
-	}
-	return c.ask(ctx, name, r.ConfigID, func(ctx context.Context, client rpc.BicepExtensionClient, o ...grpc.CallOption) (*rpc.LocalExtensibilityOperationResponse, error) {
+	return c.ask(ctx, name, r.ConfigID, func(ctx context.Context, client rpc.BicepExtensionClient, o ...grpc.CallOption) (*response, error) {
 		return call(client, ctx, request, o...)
 	})
 }
@@ -188,7 +178,7 @@ func (c carrier) fault(ctx context.Context, r *running, name string, err error) 
 }
 
 // convert reads an answer: a resource or an error, and never both.
-func (c carrier) convert(name string, a *rpc.LocalExtensibilityOperationResponse) (sdk.Resource, error) {
+func (c carrier) convert(name string, a *response) (sdk.Resource, error) {
 	switch {
 	case (a.GetResource() == nil) == (a.GetErrorData() == nil):
 		both := "neither a resource nor an error"
@@ -201,18 +191,12 @@ func (c carrier) convert(name string, a *rpc.LocalExtensibilityOperationResponse
 	}
 	r := a.GetResource()
 	out := sdk.Resource{Type: r.GetType(), APIVersion: r.GetApiVersion(), Status: r.GetStatus()}
-	for member, text := range map[string]string{"identifiers": r.GetIdentifiers(), "properties": r.GetProperties()} {
-		m := map[string]any{}
-		if text != "" {
-			if err := sdk.Unmarshal([]byte(text), &m); err != nil {
-				return sdk.Resource{}, c.p.fault("answered %s with %s that are no JSON object", name, member)
-			}
-		}
-		if member == "identifiers" {
-			out.Identifiers = m
-		} else {
-			out.Properties = m
-		}
+	out.Identifiers, out.Properties = map[string]any{}, map[string]any{}
+	if text := r.GetIdentifiers(); text != "" && sdk.Unmarshal([]byte(text), &out.Identifiers) != nil {
+		return sdk.Resource{}, c.p.fault("answered %s with identifiers that are no JSON object", name)
+	}
+	if text := r.GetProperties(); text != "" && sdk.Unmarshal([]byte(text), &out.Properties) != nil {
+		return sdk.Resource{}, c.p.fault("answered %s with properties that are no JSON object", name)
 	}
 	return out, nil
 }
@@ -258,10 +242,14 @@ func text(v map[string]any) (string, error) {
 	return string(raw), nil
 }
 
-func optional(v map[string]any) (*string, error) {
-	if v == nil {
-		return nil, nil
+// encode converts the fields that all requests have. Absent optional ones are nil.
+func encode(body, config map[string]any, apiVersion string) (bodyText string, configText, version *string, err error) {
+	if apiVersion != "" {
+		version = &apiVersion
 	}
-	s, err := text(v)
-	return &s, err
+	if bodyText, err = text(body); err == nil && config != nil {
+		configText = new(string)
+		*configText, err = text(config)
+	}
+	return bodyText, configText, version, err
 }

@@ -5,6 +5,7 @@
 package local
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -111,12 +112,8 @@ func New(o Options) (*Process, error) {
 	if o.Log == nil {
 		o.Log = slog.Default()
 	}
-	if o.StartTimeout == 0 {
-		o.StartTimeout = StartTimeout
-	}
-	if o.CallTimeout == 0 {
-		o.CallTimeout = CallTimeout
-	}
+	o.StartTimeout = cmp.Or(o.StartTimeout, StartTimeout)
+	o.CallTimeout = cmp.Or(o.CallTimeout, CallTimeout)
 	if o.Sleep == nil {
 		o.Sleep = core.Pause
 	}
@@ -222,7 +219,7 @@ func (p *Process) pause() time.Duration {
 	if p.deaths < 2 {
 		return 0
 	}
-	return min(firstPause<<min(p.deaths-2, 16), longestPause)
+	return core.Backoff{Initial: firstPause, Max: longestPause}.Delay(p.deaths - 2)
 }
 
 func (p *Process) died(r *running) {
@@ -359,11 +356,9 @@ func (p *Process) end(r *running) {
 	default:
 	}
 	terminateGroup(r.pid)
-	t := time.NewTimer(endTimeout)
-	defer t.Stop()
 	select {
 	case <-r.ended:
-	case <-t.C:
+	case <-time.After(endTimeout):
 		killGroup(r.pid)
 		<-r.ended
 	}

@@ -3,6 +3,7 @@
 package registry
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -14,6 +15,7 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/document"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/extension/contract"
 	"github.com/radial-project/radial/internal/engine/extension/local"
@@ -124,9 +126,6 @@ var _ extension.Resolver = (*Registry)(nil)
 // New makes a registry. Files that registrations name must be there;
 // extensions need not be: they are reached when a template needs them.
 func New(registrations []Registration, o Options) (*Registry, error) {
-	if o.Log == nil {
-		o.Log = slog.Default()
-	}
 	x := &Registry{o: o}
 	for _, r := range registrations {
 		if err := r.Check(); err != nil {
@@ -155,10 +154,7 @@ func New(registrations []Registration, o Options) (*Registry, error) {
 		x.entries = append(x.entries, e)
 	}
 	slices.SortFunc(x.entries, func(a, b *entry) int {
-		if c := strings.Compare(strings.ToLower(a.Name), strings.ToLower(b.Name)); c != 0 {
-			return c
-		}
-		return compareVersions(a.Version, b.Version)
+		return cmp.Or(strings.Compare(strings.ToLower(a.Name), strings.ToLower(b.Name)), compareVersions(a.Version, b.Version))
 	})
 	return x, nil
 }
@@ -224,10 +220,11 @@ func (x *Registry) Resolve(ctx context.Context, cache *extension.RunCache, s ext
 	if err != nil {
 		return nil, err
 	}
-	key, err := keyOf(s, secrets)
+	raw, err := json.Marshal(secrets)
 	if err != nil {
-		return nil, err
+		return nil, core.Errorf(core.CodeInvalidTemplate, "the configuration of the extension %s cannot be written as JSON", s.Extension)
 	}
+	key := once{s, extension.Mark("", "", "", raw)}
 	return extension.Once(ctx, cache, key, func() (extension.Target, error) { return x.target(e, version, config, secrets), nil })
 }
 
@@ -245,12 +242,8 @@ func (x *Registry) target(e *entry, version string, config map[string]any, secre
 // namespace of a scope is an entry of it like any other.
 func configuration(s extension.Scope, name string) (map[string]any, error) {
 	config := map[string]any{}
-	if s.Config != "" {
-		d := json.NewDecoder(strings.NewReader(s.Config))
-		d.UseNumber()
-		if err := d.Decode(&config); err != nil {
-			return nil, core.Errorf(core.CodeInternal, "the recorded configuration of the extension %s is no JSON object", name)
-		}
+	if s.Config != "" && document.Unmarshal([]byte(s.Config), &config) != nil {
+		return nil, core.Errorf(core.CodeInternal, "the recorded configuration of the extension %s is no JSON object", name)
 	}
 	if _, ok := config["namespace"]; !ok && s.Namespace != "" {
 		config["namespace"] = s.Namespace
@@ -262,14 +255,6 @@ func configuration(s extension.Scope, name string) (map[string]any, error) {
 type once struct {
 	scope   extension.Scope
 	secrets string
-}
-
-func keyOf(s extension.Scope, secrets extension.Secrets) (once, error) {
-	raw, err := json.Marshal(secrets)
-	if err != nil {
-		return once{}, core.Errorf(core.CodeInvalidTemplate, "the configuration of the extension %s cannot be written as JSON", s.Extension)
-	}
-	return once{s, extension.Mark("", "", "", raw)}, nil
 }
 
 // find picks the registration for a name and the version that an import asks
@@ -313,10 +298,8 @@ func compatible(registered, wanted string) bool {
 
 func compareVersions(a, b string) int {
 	x, y := parts(a), parts(b)
-	for i := range x {
-		if x[i] != y[i] {
-			return x[i] - y[i]
-		}
+	if c := slices.Compare(x[:], y[:]); c != 0 {
+		return c
 	}
 	// A version before its release is older than that.
 	preA, preB := strings.Contains(a, "-"), strings.Contains(b, "-")

@@ -5,6 +5,7 @@ package remote
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -87,9 +88,7 @@ func New(o Options) (*Client, error) {
 			return nil, fmt.Errorf("its token cannot be read: %w", err)
 		}
 	}
-	if o.Timeout == 0 {
-		o.Timeout = Timeout
-	}
+	o.Timeout = cmp.Or(o.Timeout, Timeout)
 	if o.Sleep == nil {
 		o.Sleep = core.Pause
 	}
@@ -128,11 +127,7 @@ func checkURL(text string) (*url.URL, error) {
 }
 
 func loopback(host string) bool {
-	if strings.EqualFold(host, "localhost") {
-		return true
-	}
-	ip := net.ParseIP(host)
-	return ip != nil && ip.IsLoopback()
+	return strings.EqualFold(host, "localhost") || net.ParseIP(host).IsLoopback()
 }
 
 // Place is where the extension is, for texts.
@@ -253,7 +248,7 @@ func (c carrier) post(ctx context.Context, path string, body any) (*answer, erro
 		return nil, core.Errorf(core.CodeTooLarge, "the extension %s takes requests of at most 4 MB, this one has %d bytes: make the resource smaller", c.c.o.Name, len(raw))
 	}
 	id := uuid.NewString()
-	pause := firstPause
+	backoff, retry := core.Backoff{Initial: firstPause, Max: longestPause}, 0
 	for attempt := 1; ; attempt++ {
 		a, wait, err := c.once(ctx, path, id, raw)
 		if err == nil || wait < 0 || ctx.Err() != nil {
@@ -263,8 +258,8 @@ func (c carrier) post(ctx context.Context, path string, body any) (*answer, erro
 			return nil, core.Errorf(core.CodeOf(err), "%w (asked %d times)", err, attempts)
 		}
 		if wait == 0 {
-			wait = pause
-			pause *= 2
+			wait = backoff.Delay(retry)
+			retry++
 		}
 		if wait > longestPause {
 			return nil, core.Errorf(core.CodeOf(err), "%w; it wants to be asked again in %s, which is longer than a deployment waits", err, wait)

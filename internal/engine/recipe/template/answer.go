@@ -2,7 +2,8 @@ package template
 
 import (
 	"fmt"
-	"sort"
+	"maps"
+	"slices"
 	"strings"
 
 	"github.com/radial-project/radial/internal/core"
@@ -44,12 +45,7 @@ func readResult(res *recipe.Result, o lang.Output, def recipe.Definition) error 
 	if !ok {
 		return fault("must be an object with values, secrets and resources")
 	}
-	names := make([]string, 0, len(fields))
-	for name := range fields {
-		names = append(names, name)
-	}
-	sort.Strings(names)
-	for _, name := range names {
+	for _, name := range slices.Sorted(maps.Keys(fields)) {
 		v := fields[name]
 		if v == nil {
 			continue

@@ -197,3 +197,9 @@ func declaration(p lang.Parameter) (json.RawMessage, error) {
 	members["secure"] = true
 	return json.Marshal(members)
 }
+
+// Digest implements [recipe.Digester].
+func (d *Driver) Digest(ctx context.Context, def recipe.Definition) (string, error) {
+	_, digest, err := d.load(ctx, def)
+	return digest, err
+}

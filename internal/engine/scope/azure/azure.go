@@ -8,9 +8,10 @@
 package azure
 
 import (
+	"cmp"
 	"context"
 	"regexp"
-	"sort"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -72,6 +73,8 @@ var _ scope.Finder = (*Finder)(nil)
 
 // New makes a finder of managed clusters (AKS) and of fleets' hubs.
 func New(o Options) *Finder {
+	o.Retry.MaxRetries = cmp.Or(o.Retry.MaxRetries, 3)
+	o.Retry.MaxRetryDelay = cmp.Or(o.Retry.MaxRetryDelay, time.Minute)
 	o.Transport = orDefault(o.Transport)
 	if o.Credentials == nil {
 		o.Credentials = Server(o.Cloud, o.Transport)
@@ -107,13 +110,10 @@ func (f *Finder) Find(ctx context.Context, s extension.Scope, _ extension.Secret
 	}
 	f.mu.Unlock()
 	if !ok {
-		sort.Strings(known)
+		slices.Sort(known)
 		return scope.Place{}, core.Errorf(core.CodeInvalidTemplate, "the scope %s is of the type %s, which has no credentials for a cluster: supported are %s", s.ID, id.ResourceType, strings.Join(known, ", ")).WithTarget(s.ID)
 	}
-	credentialType := s.CredentialType
-	if credentialType == "" {
-		credentialType = Admin
-	}
+	credentialType := cmp.Or(s.CredentialType, Admin)
 	as, err := f.o.Credentials.For(ctx)
 	if err != nil {
 		return scope.Place{}, core.Errorf(core.CodeTarget, "the scope %s cannot be used: %w", s.ID, err).WithTarget(s.ID)
@@ -207,15 +207,4 @@ func Endpoint(endpoint, authority string) cloud.Configuration {
 		ActiveDirectoryAuthorityHost: authority,
 		Services:                     map[cloud.ServiceName]cloud.ServiceConfiguration{cloud.ResourceManager: {Endpoint: endpoint, Audience: endpoint}},
 	}
-}
-
-// defaultRetry is how ARM is asked again.
-func defaultRetry(o policy.RetryOptions) policy.RetryOptions {
-	if o.MaxRetries == 0 {
-		o.MaxRetries = 3
-	}
-	if o.MaxRetryDelay == 0 {
-		o.MaxRetryDelay = time.Minute
-	}
-	return o
 }

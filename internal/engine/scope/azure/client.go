@@ -1,6 +1,7 @@
 package azure
 
 import (
+	"cmp"
 	"context"
 	"encoding/base64"
 	"encoding/json"
@@ -48,13 +49,17 @@ func orDefault(t policy.Transporter) policy.Transporter {
 }
 
 func newClient(as As, o Options, text string) (*Client, error) {
-	options := policy.ClientOptions{Cloud: o.Cloud, Transport: o.Transport, Retry: defaultRetry(o.Retry), Telemetry: policy.TelemetryOptions{ApplicationID: "radial/" + core.Version}}
+	options := policy.ClientOptions{
+		Cloud: o.Cloud, Transport: o.Transport, Retry: o.Retry, Telemetry: policy.TelemetryOptions{ApplicationID: "radial/" + core.Version},
+	}
 	if len(o.Cloud.Services) == 0 {
 		options.Cloud = cloud.AzurePublic
 	}
-	p, err := armruntime.NewPipeline("radial", core.Version, as.Credential, runtime.PipelineOptions{}, &armpolicy.ClientOptions{ClientOptions: options, DisableRPRegistration: true})
+	p, err := armruntime.NewPipeline("radial", core.Version, as.Credential, runtime.PipelineOptions{},
+		&armpolicy.ClientOptions{ClientOptions: options, DisableRPRegistration: true})
 	if err != nil {
-		return nil, core.Errorf(core.CodeTarget, "the scope %s cannot be used: the server's settings for Azure are wrong: %w", text, err).WithTarget(text)
+		return nil, core.Errorf(core.CodeTarget, "the scope %s cannot be used: the server's settings for Azure are wrong: %w", text, err).
+			WithTarget(text)
 	}
 	return &Client{p, options.Cloud.Services[cloud.ResourceManager].Endpoint, text}, nil
 }
@@ -63,7 +68,8 @@ func newClient(as As, o Options, text string) (*Client, error) {
 func (c *Client) Post(ctx context.Context, id *arm.ResourceID, action, apiVersion string) ([]byte, error) {
 	r, err := runtime.NewRequest(ctx, http.MethodPost, runtime.JoinPaths(c.endpoint, id.String(), action))
 	if err != nil {
-		return nil, core.Errorf(core.CodeTarget, "%s of %s cannot be asked: the endpoint of Azure Resource Manager is wrong", action, c.scope).WithTarget(c.scope)
+		return nil, core.Errorf(core.CodeTarget, "%s of %s cannot be asked: the endpoint of Azure Resource Manager is wrong", action, c.scope).
+			WithTarget(c.scope)
 	}
 	query := r.Raw().URL.Query()
 	query.Set("api-version", apiVersion)
@@ -92,7 +98,9 @@ func (c *Client) unanswered(ctx context.Context, action string, err error) error
 	var signIn interface{ NonRetriable() }
 	cause := httpclient.Explain(err)
 	if errors.As(err, &signIn) && errors.Is(cause, httpclient.ErrNotUnderstood) {
-		return core.Errorf(core.CodeTarget, "%s of %s cannot be asked: the server cannot sign in to Azure: %s: see its workload identity, or AZURE_TENANT_ID, AZURE_CLIENT_ID and the rest of its environment", action, c.scope, signInFailure(err)).WithTarget(c.scope)
+		return core.Errorf(core.CodeTarget, "%s of %s cannot be asked: the server cannot sign in to Azure: %s: "+
+			"see its workload identity, or AZURE_TENANT_ID, AZURE_CLIENT_ID and the rest of its environment", action, c.scope, signInFailure(err)).
+			WithTarget(c.scope)
 	}
 	return core.Errorf(core.CodeTarget, "%s of %s got no answer: %s", action, c.scope, cause).WithTarget(c.scope)
 }
@@ -117,7 +125,8 @@ func (c *Client) refused(action string, answer *http.Response, body []byte) erro
 	case http.StatusUnauthorized:
 		return say(core.CodeTarget, "the server's sign-in is not taken there: see its tenant and its identity")
 	case http.StatusForbidden:
-		return say(core.CodeForbidden, "grant the server's identity the action, for AKS by the role Azure Kubernetes Service Cluster Admin Role (or User Role for credentialType User)")
+		return say(core.CodeForbidden, "grant the server's identity the action, for AKS by the role Azure Kubernetes Service "+
+			"Cluster Admin Role (or User Role for credentialType User)")
 	case http.StatusNotFound:
 		switch strings.ToLower(fault.Error.Code) {
 		case "resourcenotfound", "resourcegroupnotfound", "notfound":
@@ -133,7 +142,9 @@ func (c *Client) refused(action string, answer *http.Response, body []byte) erro
 		}
 		return say(core.CodeTarget, "ARM limits how often it is asked: try again in "+wait+" seconds")
 	case http.StatusBadRequest:
-		return say(core.CodeTarget, "if local accounts are turned off for the cluster, there are no credentials of the type Admin: write credentialType: \"User\" beside the scope, and grant the server's identity rights in the cluster; or use a kubeConfig of your own (scope type UserOwned)")
+		return say(core.CodeTarget, "if local accounts are turned off for the cluster, there are no credentials of the type Admin: "+
+			"write credentialType: \"User\" beside the scope, and grant the server's identity rights in the cluster; "+
+			"or use a kubeConfig of your own (scope type UserOwned)")
 	}
 	if answer.StatusCode >= 500 {
 		return say(core.CodeTarget, "try again later")
@@ -151,19 +162,17 @@ type Action struct {
 
 // Kubeconfig implements [Source].
 func (a Action) Kubeconfig(ctx context.Context, c *Client, id *arm.ResourceID, credentialType string) ([]byte, error) {
-	action := a.Admin
-	if strings.EqualFold(credentialType, User) || action == "" {
-		action = a.User
-	}
-	if action == "" {
-		action = a.Admin
+	action := cmp.Or(a.Admin, a.User)
+	if strings.EqualFold(credentialType, User) {
+		action = cmp.Or(a.User, a.Admin)
 	}
 	body, err := c.Post(ctx, id, action, a.APIVersion)
 	if err != nil {
 		return nil, err
 	}
 	fault := func(why string) error {
-		return core.Errorf(core.CodeTarget, "%s of %s answered 200, but %s: see the state of the cluster in Azure", action, c.scope, why).WithTarget(c.scope)
+		return core.Errorf(core.CodeTarget, "%s of %s answered 200, but %s: see the state of the cluster in Azure", action, c.scope, why).
+			WithTarget(c.scope)
 	}
 	var answer struct {
 		Kubeconfigs []struct {

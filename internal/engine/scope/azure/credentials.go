@@ -63,20 +63,19 @@ func (s *server) For(context.Context) (As, error) {
 		chain = append(chain, c)
 	}
 	if os.Getenv("AZURE_CLIENT_SECRET") != "" || os.Getenv("AZURE_CLIENT_CERTIFICATE_PATH") != "" {
-		c, err := azidentity.NewEnvironmentCredential(&azidentity.EnvironmentCredentialOptions{ClientOptions: o, DisableInstanceDiscovery: private})
-		add(c, err)
+		add(azidentity.NewEnvironmentCredential(&azidentity.EnvironmentCredentialOptions{ClientOptions: o, DisableInstanceDiscovery: private}))
 	}
 	if os.Getenv("AZURE_FEDERATED_TOKEN_FILE") != "" {
-		c, err := azidentity.NewWorkloadIdentityCredential(&azidentity.WorkloadIdentityCredentialOptions{ClientOptions: o, DisableInstanceDiscovery: private})
-		add(c, err)
+		add(azidentity.NewWorkloadIdentityCredential(&azidentity.WorkloadIdentityCredentialOptions{
+			ClientOptions: o, DisableInstanceDiscovery: private,
+		}))
 	}
 	if len(chain) == 0 && len(faults) == 0 {
 		options := &azidentity.ManagedIdentityCredentialOptions{ClientOptions: o}
 		if id := os.Getenv("AZURE_CLIENT_ID"); id != "" {
 			options.ID = azidentity.ClientID(id) // It selects a user-assigned identity.
 		}
-		c, err := azidentity.NewManagedIdentityCredential(options)
-		add(c, err)
+		add(azidentity.NewManagedIdentityCredential(options))
 	}
 	if len(chain) == 0 {
 		return As{}, errors.Join(faults...)
