@@ -7,6 +7,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/collectors"
+	"github.com/prometheus/client_golang/prometheus/promauto"
 
 	"github.com/radial-project/radial/internal/core"
 )
@@ -29,8 +30,8 @@ type Metrics struct {
 	recipes   *prometheus.HistogramVec
 	targets   *prometheus.HistogramVec
 	store     *prometheus.HistogramVec
-	commits   prometheus.Histogram
-	coalesced prometheus.Histogram
+	commits   prometheus.Observer
+	coalesced prometheus.Observer
 	sealed    *prometheus.CounterVec
 	resealed  *prometheus.CounterVec
 	swept     prometheus.Counter
@@ -47,59 +48,61 @@ var (
 // NewMetrics returns the metrics of a server process, all of them at zero.
 func NewMetrics() *Metrics {
 	r := prometheus.NewRegistry()
-	counter := func(name, help string, labels ...string) *prometheus.CounterVec {
-		c := prometheus.NewCounterVec(prometheus.CounterOpts{Namespace: "radial", Name: name, Help: help}, labels)
-		r.MustRegister(c)
-		return c
-	}
-	gauge := func(name, help string) prometheus.Gauge {
-		g := prometheus.NewGauge(prometheus.GaugeOpts{Namespace: "radial", Name: name, Help: help})
-		r.MustRegister(g)
-		return g
-	}
-	histogram := func(name, help string, buckets []float64, labels ...string) *prometheus.HistogramVec {
-		h := prometheus.NewHistogramVec(prometheus.HistogramOpts{Namespace: "radial", Name: name, Help: help, Buckets: buckets}, labels)
-		r.MustRegister(h)
-		return h
-	}
-	single := func(name, help string, buckets []float64) prometheus.Histogram {
-		h := prometheus.NewHistogram(prometheus.HistogramOpts{Namespace: "radial", Name: name, Help: help, Buckets: buckets})
-		r.MustRegister(h)
-		return h
-	}
-	plain := func(name, help string) prometheus.Counter {
-		c := prometheus.NewCounter(prometheus.CounterOpts{Namespace: "radial", Name: name, Help: help})
-		r.MustRegister(c)
-		return c
-	}
+	f := factory{promauto.With(r)}
 	m := &Metrics{
-		registry:  r,
-		requests:  counter("http_requests_total", "Requests answered, by route, method and status code.", "route", "method", "code"),
-		latency:   histogram("http_request_duration_seconds", "Time to answer a request, without held polls and streams.", fast, "route", "method"),
-		inFlight:  gauge("http_requests_in_flight", "Requests being answered, held polls and streams included."),
-		streams:   gauge("change_stream_clients", "Clients that follow the change stream."),
-		accepted:  counter("operations_accepted_total", "Operations accepted, by the namespace of their type (Custom for registered ones) and verb.", "class", "verb"),
-		ended:     counter("operations_ended_total", "Operations ended by this process, by the namespace of their type, verb and outcome.", "class", "verb", "outcome"),
-		waited:    histogram("operation_wait_seconds", "Time from the acceptance of an operation to its first worker.", slow, "class"),
-		took:      histogram("operation_duration_seconds", "Time from the acceptance of an operation to its end.", slow, "class", "verb"),
-		running:   gauge("operations_running", "Operations that this process's workers run."),
-		limit:     gauge("operations_running_limit", "How many operations this process's workers run at most; 0 where they are switched off."),
-		lost:      plain("lease_losses_total", "Leases that were lost to another worker or ran out while this process worked."),
-		recipes:   histogram("recipe_duration_seconds", "Time that recipes ran, by kind, action (execute, delete) and outcome.", slow, "kind", "action", "outcome"),
-		targets:   histogram("target_call_duration_seconds", "Time of calls on the targets of recipes, by extension, call and outcome.", slow, "extension", "call", "outcome"),
-		store:     histogram("store_call_duration_seconds", "Time of the store's transactions as their callers see it, by call and outcome.", fast, "call", "outcome"),
-		commits:   single("store_commit_duration_seconds", "Time of the commits that writes share, the disk included (SQLite).", fast),
-		coalesced: single("store_commit_writes", "Writes that shared a commit (SQLite).", []float64{1, 2, 4, 8, 16, 32, 64, 128, 256}),
-		sealed:    counter("sealed_values_total", "Values sealed and opened, by action and outcome.", "action", "outcome"),
-		resealed:  counter("resealed_rows_total", "Rows sealed again with a newer version of the data keyset, by outcome.", "outcome"),
-		swept:     plain("store_swept_rows_total", "Rows removed because their time was over: ended operations, audit records."),
+		registry: r,
+		requests: f.counter("http_requests_total", "Requests answered, by route, method and status code.", "route", "method", "code"),
+		latency: f.histogram("http_request_duration_seconds", "Time to answer a request, without held polls and streams.",
+			fast, "route", "method"),
+		inFlight: f.gauge("http_requests_in_flight", "Requests being answered, held polls and streams included.").WithLabelValues(),
+		streams:  f.gauge("change_stream_clients", "Clients that follow the change stream.").WithLabelValues(),
+		accepted: f.counter("operations_accepted_total",
+			"Operations accepted, by the namespace of their type (Custom for registered ones) and verb.", "class", "verb"),
+		ended: f.counter("operations_ended_total", "Operations ended by this process, by the namespace of their type, verb and outcome.",
+			"class", "verb", "outcome"),
+		waited:  f.histogram("operation_wait_seconds", "Time from the acceptance of an operation to its first worker.", slow, "class"),
+		took:    f.histogram("operation_duration_seconds", "Time from the acceptance of an operation to its end.", slow, "class", "verb"),
+		running: f.gauge("operations_running", "Operations that this process's workers run.").WithLabelValues(),
+		limit: f.gauge("operations_running_limit", "How many operations this process's workers run at most; 0 where they are switched off.").
+			WithLabelValues(),
+		lost: f.counter("lease_losses_total", "Leases that were lost to another worker or ran out while this process worked.").
+			WithLabelValues(),
+		recipes: f.histogram("recipe_duration_seconds", "Time that recipes ran, by kind, action (execute, delete) and outcome.",
+			slow, "kind", "action", "outcome"),
+		targets: f.histogram("target_call_duration_seconds", "Time of calls on the targets of recipes, by extension, call and outcome.",
+			slow, "extension", "call", "outcome"),
+		store: f.histogram("store_call_duration_seconds", "Time of the store's transactions as their callers see it, by call and outcome.",
+			fast, "call", "outcome"),
+		commits: f.histogram("store_commit_duration_seconds", "Time of the commits that writes share, the disk included (SQLite).", fast).
+			WithLabelValues(),
+		coalesced: f.histogram("store_commit_writes", "Writes that shared a commit (SQLite).", []float64{1, 2, 4, 8, 16, 32, 64, 128, 256}).
+			WithLabelValues(),
+		sealed:   f.counter("sealed_values_total", "Values sealed and opened, by action and outcome.", "action", "outcome"),
+		resealed: f.counter("resealed_rows_total", "Rows sealed again with a newer version of the data keyset, by outcome.", "outcome"),
+		swept: f.counter("store_swept_rows_total", "Rows removed because their time was over: ended operations, audit records.").
+			WithLabelValues(),
+		api: f.gauge("api_serving", "1 in a process that serves the API; absent in workers and during the start."),
 	}
-	build := prometheus.NewGaugeVec(prometheus.GaugeOpts{Namespace: "radial", Name: "build_info", Help: "1, with the version of Radial and of Go."}, []string{"version", "goversion"})
+	build := f.gauge("build_info", "1, with the version of Radial and of Go.", "version", "goversion")
 	build.WithLabelValues(core.Version, runtime.Version()).Set(1)
-	m.api = prometheus.NewGaugeVec(prometheus.GaugeOpts{Namespace: "radial", Name: "api_serving", Help: "1 in a process that serves the API; absent in workers and during the start."}, nil)
 	m.startAtZero()
-	r.MustRegister(build, m.api, collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
+	r.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	return m
+}
+
+// factory creates and registers metrics.
+type factory struct{ promauto.Factory }
+
+func (f factory) counter(name, help string, labels ...string) *prometheus.CounterVec {
+	return f.NewCounterVec(prometheus.CounterOpts{Namespace: "radial", Name: name, Help: help}, labels)
+}
+
+func (f factory) gauge(name, help string, labels ...string) *prometheus.GaugeVec {
+	return f.NewGaugeVec(prometheus.GaugeOpts{Namespace: "radial", Name: name, Help: help}, labels)
+}
+
+func (f factory) histogram(name, help string, buckets []float64, labels ...string) *prometheus.HistogramVec {
+	return f.NewHistogramVec(prometheus.HistogramOpts{Namespace: "radial", Name: name, Help: help, Buckets: buckets}, labels)
 }
 
 // outcomeUnreadable is the outcome of resealing a row with a value that no key opens.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"log/slog"
 	"net"
 	"net/http"
@@ -89,19 +90,10 @@ func (p *Probes) run(ctx context.Context, sets ...*map[string]Check) error {
 	slices.SortFunc(failed, func(a, b named) int { return strings.Compare(a.name, b.name) })
 	errs := make([]error, len(failed))
 	for i, f := range failed {
-		errs[i] = &failure{f.name, f.err}
+		errs[i] = fmt.Errorf("%s: %w", f.name, f.err)
 	}
 	return errors.Join(errs...)
 }
-
-// failure is a check that failed.
-type failure struct {
-	check string
-	cause error
-}
-
-func (f *failure) Error() string { return f.check + ": " + f.cause.Error() }
-func (f *failure) Unwrap() error { return f.cause }
 
 // Operator serves what is for those who operate the process, and for nobody
 // else: /metrics, /healthz and /readyz.
