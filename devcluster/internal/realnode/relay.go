@@ -1,6 +1,7 @@
 package realnode
 
 import (
+	"context"
 	"io"
 	"net"
 	"strconv"
@@ -13,9 +14,7 @@ type Relay struct {
 	listener net.Listener
 	target   string
 	wg       sync.WaitGroup
-
-	mu    sync.Mutex
-	conns map[net.Conn]bool
+	cancel   context.CancelFunc // closes all connections
 }
 
 // StartRelay listens on the node's address, which Prepare has made.
@@ -28,72 +27,44 @@ func startRelay(listen, target string) (*Relay, error) {
 	if err != nil {
 		return nil, err
 	}
-	r := &Relay{listener: l, target: target, conns: map[net.Conn]bool{}}
-	r.wg.Go(r.accept)
+	ctx, cancel := context.WithCancel(context.Background())
+	r := &Relay{listener: l, target: target, cancel: cancel}
+	r.wg.Go(func() { r.accept(ctx) })
 	return r, nil
 }
 
-func (r *Relay) accept() {
+func (r *Relay) accept(ctx context.Context) {
 	for {
 		from, err := r.listener.Accept()
 		if err != nil {
 			return
 		}
-		r.wg.Go(func() { r.pass(from) })
+		r.wg.Go(func() { r.pass(ctx, from) })
 	}
 }
 
-func (r *Relay) pass(from net.Conn) {
-	if !r.keep(from) {
-		return
-	}
-	defer r.drop(from)
+func (r *Relay) pass(ctx context.Context, from net.Conn) {
+	defer from.Close()
 	to, err := net.Dial("tcp", r.target)
 	if err != nil {
 		return
 	}
-	if !r.keep(to) {
-		return
-	}
-	defer r.drop(to)
-	done := make(chan struct{}, 2)
+	defer to.Close()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
 	for _, pair := range [][2]net.Conn{{from, to}, {to, from}} {
 		go func() {
 			_, _ = io.Copy(pair[0], pair[1]) // either end may go at any time
-			done <- struct{}{}
+			cancel()                         // TLS has no use for half a connection.
 		}()
 	}
-	<-done // one direction has ended: TLS has no use for half a connection
-}
-
-// keep remembers a connection for Close; after Close it closes it and returns false.
-func (r *Relay) keep(c net.Conn) bool {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if r.conns == nil {
-		c.Close()
-		return false
-	}
-	r.conns[c] = true
-	return true
-}
-
-func (r *Relay) drop(c net.Conn) {
-	c.Close()
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	delete(r.conns, c)
+	<-ctx.Done()
 }
 
 // Close ends the relay and every connection through it.
 func (r *Relay) Close() error {
 	err := r.listener.Close()
-	r.mu.Lock()
-	for c := range r.conns {
-		c.Close()
-	}
-	r.conns = nil
-	r.mu.Unlock()
+	r.cancel()
 	r.wg.Wait()
 	return err
 }
