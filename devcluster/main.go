@@ -89,7 +89,8 @@ type usageError struct{ error }
 func parse(fs *pflag.FlagSet, args []string, about string, what ...string) ([]string, error) {
 	fs.SortFlags = false
 	fs.Usage = func() {
-		fmt.Fprintf(os.Stdout, "devcluster %s\n\n%s\n\nFlags:\n%s", strings.Join(append([]string{fs.Name(), "[flags]"}, what...), " "), about, fs.FlagUsagesWrapped(100))
+		fmt.Fprintf(os.Stdout, "devcluster %s\n\n%s\n\nFlags:\n%s", strings.Join(append([]string{fs.Name(), "[flags]"}, what...), " "),
+			about, fs.FlagUsagesWrapped(100))
 	}
 	if err := fs.Parse(args); err != nil {
 		if errors.Is(err, pflag.ErrHelp) {
@@ -110,14 +111,20 @@ func up(args []string) error {
 	fs.StringVar(&opts.State, "state", "", "directory for data, certificates, kubeconfigs and logs (needed; made if missing)")
 	fs.IntVar(&opts.Port, "port", 0, "port of the API server; 0 keeps the one that the state directory had, or picks a free one")
 	fs.IntVar(&opts.FakeNodes, "fake-nodes", 1, "number of fake nodes, whose pods become Ready without running; 0 for none")
-	fs.StringVar(&opts.Node, "node", cluster.NodeFake, "what runs the pods: fake, or real (kubelet, containerd and runc; as root, see docs/development-cluster.md)")
-	fs.StringArrayVar(&opts.RegistryMirrors, "registry-mirror", nil, "`REGISTRY=URL` from which the real node pulls that registry's images; may be repeated")
+	fs.StringVar(&opts.Node, "node", cluster.NodeFake,
+		"what runs the pods: fake, or real (kubelet, containerd and runc; as root, see docs/development-cluster.md)")
+	fs.StringArrayVar(&opts.RegistryMirrors, "registry-mirror", nil,
+		"`REGISTRY=URL` from which the real node pulls that registry's images; may be repeated")
 	fs.BoolVar(&opts.NoScheduler, "no-scheduler", false, "leave kube-scheduler out: pods stay unbound")
-	fs.BoolVar(&opts.NoController, "no-controller-manager", false, "leave kube-controller-manager out: no Deployments, no garbage collection, no ServiceAccounts")
+	fs.BoolVar(&opts.NoController, "no-controller-manager", false,
+		"leave kube-controller-manager out: no Deployments, no garbage collection, no ServiceAccounts")
 	fs.StringArrayVar(&apiserverArgs, "apiserver-args", nil, "more flags for kube-apiserver, split at spaces; may be repeated")
-	fs.StringArrayVar(&controllerArgs, "controller-manager-args", nil, "more flags for kube-controller-manager, split at spaces; may be repeated")
-	fs.StringVar(&opts.ReadyFile, "ready-file", "", "file to write the kubeconfig's path to once the cluster can be used; removed when it stops")
-	if _, err := parse(fs, args, `Starts a cluster on the state directory and keeps it running until SIGINT or SIGTERM; SIGQUIT kills it at once,
+	fs.StringArrayVar(&controllerArgs, "controller-manager-args", nil,
+		"more flags for kube-controller-manager, split at spaces; may be repeated")
+	fs.StringVar(&opts.ReadyFile, "ready-file", "",
+		"file to write the kubeconfig's path to once the cluster can be used; removed when it stops")
+	if _, err := parse(fs, args,
+		`Starts a cluster on the state directory and keeps it running until SIGINT or SIGTERM; SIGQUIT kills it at once,
 for a directory that nobody uses again. A directory that had a cluster before goes on where that one stopped, on the same port and with the same authorities, so that
 old kubeconfigs stay good. Everything listens on 127.0.0.1 or on sockets inside the directory.
 
@@ -147,7 +154,8 @@ func stop(args []string) error {
 	fs := pflag.NewFlagSet("stop", pflag.ContinueOnError)
 	dir := fs.String("state", "", "state directory of the cluster (needed)")
 	limit := fs.Duration("timeout", time.Minute, "how long to wait for its end")
-	if _, err := parse(fs, args, "Stops the cluster that runs on the state directory, and returns when its last component has ended."); err != nil {
+	if _, err := parse(fs, args,
+		"Stops the cluster that runs on the state directory, and returns when its last component has ended."); err != nil {
 		return err
 	}
 	if *dir == "" {

@@ -64,7 +64,8 @@ func (h *Host) Prepare(c Config) error {
 		return err
 	}
 	if len(chains) > 0 {
-		return errors.New("the packet filter has rules of another Kubernetes (chains KUBE-…): a real node would mix with it; use a machine without one")
+		return errors.New("the packet filter has rules of another Kubernetes (chains KUBE-…): a real node would mix with it; " +
+			"use a machine without one")
 	}
 	r := record{Sysctls: map[string]string{}, Data: c.Data, MissingDirs: missingDirs("/")}
 	for _, name := range sysctls {

@@ -75,14 +75,17 @@ func Run(ctx context.Context, c Config, out io.Writer) error {
 func (c Config) runPrograms(ctx context.Context, sup *process.Supervisor) error {
 	program := func(name string) string { return filepath.Join(c.Programs, name) }
 
-	containerd, err := sup.Start(process.Spec{Name: "containerd", Path: program("containerd"), Args: []string{"--config", filepath.Join(runDir, "containerd.toml")}, Notify: true})
+	containerd, err := sup.Start(process.Spec{
+		Name: "containerd", Path: program("containerd"), Args: []string{"--config", filepath.Join(runDir, "containerd.toml")}, Notify: true,
+	})
 	if err != nil {
 		return err
 	}
 	if err := containerd.WaitReady(ctx, containerdLimit); err != nil {
 		return err
 	}
-	if err := Load(ctx, c.Programs, image.Spec{Name: pauseImage, Files: map[string]string{"/pause": program("pause")}, Entrypoint: []string{"/pause"}}); err != nil {
+	if err := Load(ctx, c.Programs,
+		image.Spec{Name: pauseImage, Files: map[string]string{"/pause": program("pause")}, Entrypoint: []string{"/pause"}}); err != nil {
 		return err
 	}
 	for _, spec := range []process.Spec{

@@ -24,7 +24,8 @@ type RunningError struct {
 }
 
 func (e *RunningError) Error() string {
-	return fmt.Sprintf("Radial is already running on %[1]s (pid %[2]d): use it as it is (radial dev status --dir %[1]s), end it first (radial dev stop --dir %[1]s), or choose another --dir", e.Dir, e.PID)
+	return fmt.Sprintf("Radial is already running on %[1]s (pid %[2]d): use it as it is (radial dev status --dir %[1]s), "+
+		"end it first (radial dev stop --dir %[1]s), or choose another --dir", e.Dir, e.PID)
 }
 
 func (d Dir) lockPath() string { return d.join("lock") }
