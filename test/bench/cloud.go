@@ -2,13 +2,11 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
-	"syscall"
 	"time"
 
 	"github.com/go-logr/logr"
@@ -17,7 +15,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/rest"
-	"k8s.io/client-go/tools/clientcmd"
 	"k8s.io/klog/v2"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -26,6 +23,7 @@ import (
 	"github.com/radial-project/radial/installation/ankka"
 	"github.com/radial-project/radial/internal/testenv/ankkatest"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
+	"github.com/radial-project/radial/internal/testenv/proctest"
 	"github.com/radial-project/radial/provider"
 	"github.com/radial-project/radial/provider/scripted"
 )
@@ -44,22 +42,18 @@ const (
 func (b *bench) cloud() error {
 	ctrl.SetLogger(logr.Discard())
 	klog.SetLogger(logr.Discard())
-	if err := b.startCluster(); err != nil {
-		return err
-	}
-	config, err := clientcmd.BuildConfigFromFlags("", filepath.Join(b.dir, "kubeconfig"))
+	cs, err := b.cluster()
 	if err != nil {
 		return err
 	}
-	config.QPS = -1
-	c, err := cloudClient(config)
+	c, err := client.NewWithWatch(cs.config, client.Options{Scheme: ankkatest.Scheme()})
 	if err != nil {
 		return err
 	}
 	if err := b.installCloud(c); err != nil {
 		return err
 	}
-	stop, err := b.provide(c, config)
+	stop, err := b.provide(c, cs.config)
 	if err != nil {
 		return err
 	}
@@ -80,12 +74,16 @@ func (b *bench) cloud() error {
 		Beside: quantile(writes, .5), What: "the three writes"}.ratioAtMost(3))
 	b.add(figure{Name: "cloud request to Ready, instant provider, p95", Value: quantile(requests, .95), Unit: "ms",
 		Beside: quantile(writes, .95), What: "the three writes"})
+	return b.cloudServices(c, cs.config, quantile(writes, .5))
+}
 
-	end, err := b.operate(c, config)
+// cloudServices measures services with object storage. writes is the milliseconds of one request's three writes.
+func (b *bench) cloudServices(c client.WithWatch, config *rest.Config, writes float64) error {
+	operator, err := b.operate(c, config)
 	if err != nil {
 		return err
 	}
-	defer end()
+	defer operator.Terminate()
 	var wakes, services []float64
 	for i := range cloudRounds {
 		wake, whole, err := b.cloudService(c, fmt.Sprintf("reports-%d", i))
@@ -96,15 +94,11 @@ func (b *bench) cloud() error {
 			wakes, services = append(wakes, wake), append(services, whole)
 		}
 	}
-	b.add(figure{Name: "last answer to the service's status, worst", Value: maxOf(wakes), Unit: "ms"}.atMost(1000))
+	b.add(figure{Name: "last answer to the service's status, worst", Value: slices.Max(wakes), Unit: "ms"}.atMost(1000))
 	b.add(figure{Name: "last answer to the service's status, median", Value: quantile(wakes, .5), Unit: "ms"})
 	b.add(figure{Name: "service to bucket and credential in its status, median", Value: quantile(services, .5), Unit: "ms",
-		Beside: 3 * quantile(writes, .5), What: "the nine writes of its three requests"})
+		Beside: 3 * writes, What: "the nine writes of its three requests"})
 	return nil
-}
-
-func cloudClient(c *rest.Config) (client.WithWatch, error) {
-	return client.NewWithWatch(c, client.Options{Scheme: ankkatest.Scheme()})
 }
 
 // installCloud installs kinds, accounts and grants, and waits until they are
@@ -118,12 +112,7 @@ func (b *bench) installCloud(c client.WithWatch) error {
 		return err
 	}
 	return wait.PollUntilContextTimeout(b.ctx, 20*time.Millisecond, time.Minute, true, func(ctx context.Context) (bool, error) {
-		for _, l := range []client.ObjectList{&v1alpha1.CloudResourceList{}, &v1alpha1.AnkkaServiceList{}, &v1alpha1.AnkkaProjectList{}} {
-			if c.List(ctx, l) != nil {
-				return false, nil
-			}
-		}
-		return true, nil
+		return ankkatest.KindsServed(ctx, c), nil
 	})
 }
 
@@ -150,7 +139,9 @@ func (b *bench) provide(c client.Client, config *rest.Config) (func(), error) {
 	ended := make(chan error, 1)
 	go func() {
 		ended <- provider.Run(ctx, provider.Options{Cloud: scripted.Cloud{Account: account}, Config: as,
-			Settings: provider.Settings{Provider: cloudProvider, Account: "acme", Location: "Nowhere-1", RotationGrace: time.Hour, Installation: "bench"}})
+			Settings: provider.Settings{
+				Provider: cloudProvider, Account: "acme", Location: "Nowhere-1", RotationGrace: time.Hour, Installation: "bench",
+			}})
 	}()
 	return func() {
 		cancel()
@@ -159,7 +150,7 @@ func (b *bench) provide(c client.Client, config *rest.Config) (func(), error) {
 }
 
 // operate runs the operator as it is shipped.
-func (b *bench) operate(c client.Client, config *rest.Config) (func(), error) {
+func (b *bench) operate(c client.Client, config *rest.Config) (*proctest.Process, error) {
 	as, err := b.as(c, config, v1alpha1.PlatformNamespace, v1alpha1.OperatorAccount)
 	if err != nil {
 		return nil, err
@@ -173,22 +164,11 @@ func (b *bench) operate(c client.Client, config *rest.Config) (func(), error) {
 		return nil, err
 	}
 	cmd := exec.CommandContext(b.ctx, filepath.Join(b.bin, "radial-operator"), "--kubeconfig", path, "--health-listen=0", "--metrics-listen=0")
-	cmd.Env = append(os.Environ(), "ANKKA_CLOUD_PROVIDER="+cloudProvider, "ANKKA_CLOUD_ACCOUNT=acme", "ANKKA_CLOUD_LOCATION=Nowhere-1", "ANKKA_CLOUD_KMS_KEY=",
+	cmd.Env = append(os.Environ(), "ANKKA_CLOUD_PROVIDER="+cloudProvider, "ANKKA_CLOUD_ACCOUNT=acme",
+		"ANKKA_CLOUD_LOCATION=Nowhere-1", "ANKKA_CLOUD_KMS_KEY=",
 		"ANKKA_CLOUD_ACKNOWLEDGEMENT_BOUND=2m", "ANKKA_CLOUD_ROTATION_GRACE=1h", "ANKKA_OBJECT_STORAGE=cloud", "ANKKA_PROJECT_SECRETS=cluster",
 		"ANKKA_BACKUPS=none", "ANKKA_KEYRING=local", "ANKKA_OBJECT_STORAGE_NAME_PREFIX=acme")
-	log, err := os.Create(filepath.Join(b.dir, "operator.log"))
-	if err != nil {
-		return nil, err
-	}
-	cmd.Stdout, cmd.Stderr = log, log
-	if err := cmd.Start(); err != nil {
-		return nil, errors.Join(err, log.Close())
-	}
-	return func() {
-		_ = cmd.Process.Signal(syscall.SIGTERM)
-		_ = cmd.Wait()
-		_ = log.Close()
-	}, nil
+	return proctest.Start(cmd, filepath.Join(b.dir, "operator.log"))
 }
 
 // owned makes a service that nobody serves yet, and a request for an identity of
@@ -202,7 +182,8 @@ func (b *bench) owned(c client.Client, name, provider string) (*v1alpha1.CloudRe
 	return &v1alpha1.CloudResource{
 		ObjectMeta: metav1.ObjectMeta{Name: name + "-identity", Namespace: s.Namespace, OwnerReferences: []metav1.OwnerReference{
 			*metav1.NewControllerRef(s, v1alpha1.GroupVersion.WithKind(v1alpha1.AnkkaServiceKind))}},
-		Spec: v1alpha1.CloudResourceSpec{Provider: provider, Kind: v1alpha1.KindIdentity, Subject: v1alpha1.Subject{Project: cloudProject, Service: name},
+		Spec: v1alpha1.CloudResourceSpec{Provider: provider, Kind: v1alpha1.KindIdentity,
+			Subject:    v1alpha1.Subject{Project: cloudProject, Service: name},
 			Parameters: map[string]string{v1alpha1.ParamServiceAccount: name}},
 	}, nil
 }
@@ -262,7 +243,8 @@ func (b *bench) cloudService(c client.WithWatch, name string) (wake, whole float
 	ctx, cancel := context.WithTimeout(b.ctx, time.Minute)
 	defer cancel()
 	ns := v1alpha1.Namespace(cloudProject)
-	answers, err := c.Watch(ctx, &v1alpha1.CloudResourceList{}, client.InNamespace(ns), client.MatchingFields{"metadata.name": v1alpha1.ServiceRequestName(name, v1alpha1.SuffixStorageCredential)})
+	answers, err := c.Watch(ctx, &v1alpha1.CloudResourceList{}, client.InNamespace(ns),
+		client.MatchingFields{"metadata.name": v1alpha1.ServiceRequestName(name, v1alpha1.SuffixStorageCredential)})
 	if err != nil {
 		return 0, 0, err
 	}

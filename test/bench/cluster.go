@@ -1,12 +1,12 @@
 package main
 
 import (
-	"bufio"
 	"context"
 	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -18,32 +18,46 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/dynamic"
 	"k8s.io/client-go/kubernetes"
+	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/clientcmd"
 	"k8s.io/utils/ptr"
+
+	"github.com/radial-project/radial/internal/core"
 )
 
-func (b *bench) clients() (kubernetes.Interface, dynamic.Interface, error) {
-	cfg, err := clientcmd.BuildConfigFromFlags("", filepath.Join(b.dir, "kubeconfig"))
-	if err != nil {
-		return nil, nil, err
+// cluster holds the clients of the developer-mode cluster.
+type cluster struct {
+	kubernetes.Interface
+	dynamic dynamic.Interface
+	config  *rest.Config
+}
+
+// cluster starts developer mode if necessary and returns new clients without rate limits.
+func (b *bench) cluster() (c cluster, err error) {
+	if err := b.startCluster(); err != nil {
+		return c, err
 	}
-	cfg.QPS = -1
-	cs, err := kubernetes.NewForConfig(cfg)
-	if err != nil {
-		return nil, nil, err
+	if c.config, err = clientcmd.BuildConfigFromFlags("", filepath.Join(b.dir, "kubeconfig")); err != nil {
+		return c, err
 	}
-	dyn, err := dynamic.NewForConfig(cfg)
-	return cs, dyn, err
+	c.config.QPS = -1
+	if c.Interface, err = kubernetes.NewForConfig(c.config); err != nil {
+		return c, err
+	}
+	c.dynamic, err = dynamic.NewForConfig(c.config)
+	return c, err
+}
+
+func (c cluster) createNamespace(ctx context.Context, name string) error {
+	_, err := c.CoreV1().Namespaces().Create(ctx, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name}}, metav1.CreateOptions{})
+	return err
 }
 
 // adopt applies a Recipe of an inert type and a connected Deployment together,
 // several times, and measures until the Deployment is available with its
 // variables; beside it the same Deployment without Radial.
 func (b *bench) adopt() error {
-	if err := b.startCluster(); err != nil {
-		return err
-	}
-	cs, dyn, err := b.clients()
+	cs, err := b.cluster()
 	if err != nil {
 		return err
 	}
@@ -52,15 +66,15 @@ func (b *bench) adopt() error {
 	sets := 0
 	for i := range rounds {
 		ns := fmt.Sprintf("bench-%d", i)
-		if _, err := cs.CoreV1().Namespaces().Create(b.ctx, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: ns}}, metav1.CreateOptions{}); err != nil {
+		if err := cs.createNamespace(b.ctx, ns); err != nil {
 			return err
 		}
-		took, _, err := b.rollout(cs, dyn, ns, "plain", false)
+		took, _, err := b.rollout(cs, ns, "plain", false)
 		if err != nil {
 			return err
 		}
 		plain = append(plain, took)
-		took, n, err := b.rollout(cs, dyn, ns, "web", true)
+		took, n, err := b.rollout(cs, ns, "web", true)
 		if err != nil {
 			return err
 		}
@@ -68,8 +82,8 @@ func (b *bench) adopt() error {
 	}
 	b.add(figure{Name: "Recipe and connected Deployment to Available, right after a start", Value: with[0], Unit: "ms",
 		Beside: plain[0], What: "the same Deployment without Radial"}.atMost(1000))
-	b.add(figure{Name: "Recipe and connected Deployment to Available, worst of those after it", Value: maxOf(with[1:]), Unit: "ms",
-		Beside: maxOf(plain[1:]), What: "the same Deployment without Radial"}.atMost(1000))
+	b.add(figure{Name: "Recipe and connected Deployment to Available, worst of those after it", Value: slices.Max(with[1:]), Unit: "ms",
+		Beside: slices.Max(plain[1:]), What: "the same Deployment without Radial"}.atMost(1000))
 	b.add(figure{Name: "ReplicaSets of that Deployment", Value: float64(sets)}.atMost(1))
 	return nil
 }
@@ -78,7 +92,7 @@ var recipes = schema.GroupVersionResource{Group: "radapp.io", Version: "v1alpha3
 
 // rollout creates the Deployment, and with adopted the Recipe it connects to,
 // and returns the milliseconds until it is available and its ReplicaSets.
-func (b *bench) rollout(cs kubernetes.Interface, dyn dynamic.Interface, ns, name string, adopted bool) (float64, int, error) {
+func (b *bench) rollout(cs cluster, ns, name string, adopted bool) (float64, int, error) {
 	ctx, cancel := context.WithTimeout(b.ctx, time.Minute)
 	defer cancel()
 	labels := map[string]string{"app": name}
@@ -102,7 +116,7 @@ func (b *bench) rollout(cs kubernetes.Interface, dyn dynamic.Interface, ns, name
 			"apiVersion": "radapp.io/v1alpha3", "kind": "Recipe", "metadata": map[string]any{"name": "note"},
 			"spec": map[string]any{"type": benchType, "parameters": map[string]any{"text": "hello", "url": "redis://example"}},
 		}}
-		if _, err := dyn.Resource(recipes).Namespace(ns).Create(ctx, r, metav1.CreateOptions{}); err != nil {
+		if _, err := cs.dynamic.Resource(recipes).Namespace(ns).Create(ctx, r, metav1.CreateOptions{}); err != nil {
 			return 0, 0, err
 		}
 	}
@@ -111,10 +125,11 @@ func (b *bench) rollout(cs kubernetes.Interface, dyn dynamic.Interface, ns, name
 	}
 	for e := range w.ResultChan() {
 		d, ok := e.Object.(*appsv1.Deployment)
-		if !ok || d.Status.AvailableReplicas != 1 || d.Status.UpdatedReplicas != 1 || d.Status.ObservedGeneration != d.Generation || d.Spec.Paused {
+		if !ok || d.Status.AvailableReplicas != 1 || d.Status.UpdatedReplicas != 1 ||
+			d.Status.ObservedGeneration != d.Generation || d.Spec.Paused {
 			continue
 		}
-		took := float64(time.Since(start).Microseconds()) / 1000
+		took := milliseconds(time.Since(start))
 		if adopted && !hasVariable(d, "CONNECTION_NOTE_URL") {
 			return 0, 0, errors.New("the Deployment is available without CONNECTION_NOTE_URL")
 		}
@@ -128,21 +143,13 @@ func (b *bench) rollout(cs kubernetes.Interface, dyn dynamic.Interface, ns, name
 }
 
 func hasVariable(d *appsv1.Deployment, name string) bool {
-	for _, e := range d.Spec.Template.Spec.Containers[0].Env {
-		if e.Name == name {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(d.Spec.Template.Spec.Containers[0].Env, func(e corev1.EnvVar) bool { return e.Name == name })
 }
 
 // idle measures what an installation costs when nothing changes: anonymous
 // memory of our processes and writes to the API server.
 func (b *bench) idle() error {
-	if err := b.startCluster(); err != nil {
-		return err
-	}
-	cs, _, err := b.clients()
+	cs, err := b.cluster()
 	if err != nil {
 		return err
 	}
@@ -151,10 +158,8 @@ func (b *bench) idle() error {
 		return err
 	}
 	const idle = 20 * time.Second
-	select { // the measurement is of time itself
-	case <-time.After(idle):
-	case <-b.ctx.Done():
-		return b.ctx.Err()
+	if err := core.Sleep(b.ctx, idle); err != nil {
+		return err
 	}
 	after, err := b.writes(cs)
 	if err != nil {
@@ -216,25 +221,7 @@ func (b *bench) anonymous(name string) (float64, error) {
 		if err != nil || filepath.Base(args[0]) != name || !strings.Contains(string(cmd), b.dir) {
 			continue
 		}
-		f, err := os.Open(filepath.Join(filepath.Dir(p), "smaps_rollup"))
-		if err != nil {
-			return 0, err
-		}
-		defer f.Close()
-		for s := bufio.NewScanner(f); s.Scan(); {
-			if kb, ok := strings.CutPrefix(s.Text(), "Pss_Anon:"); ok {
-				v, err := strconv.ParseFloat(strings.TrimSpace(strings.TrimSuffix(kb, "kB")), 64)
-				return v / 1024, err
-			}
-		}
+		return megabytes(filepath.Join(filepath.Dir(p), "smaps_rollup"), "Pss_Anon")
 	}
 	return 0, fmt.Errorf("no process %s of %s found", name, b.dir)
-}
-
-func maxOf(v []float64) float64 {
-	m := 0.0
-	for _, x := range v {
-		m = max(m, x)
-	}
-	return m
 }

@@ -18,10 +18,9 @@ import (
 // floor is what any server must pay for a write that is accepted, leased and
 // ended: three commits of the same rows on the same disk, one after the other,
 // and two loopback requests.
-type floor interface {
-	// write makes the three commits of one write.
-	write(ctx context.Context, name string) error
-	close()
+type floor struct {
+	db    *sql.DB
+	stmts [3][]*sql.Stmt
 }
 
 // floorTables hold as many columns and bytes as a resource and its operation.
@@ -33,18 +32,13 @@ CREATE TABLE operations (id TEXT PRIMARY KEY, resource TEXT NOT NULL, state TEXT
 var floorCommits = [3][]string{
 	{`INSERT INTO resources VALUES ($1, $1, $2, 'Accepted', '1')`, `INSERT INTO operations VALUES ($1, $1, 'Accepted', NULL, 0)`},
 	{`UPDATE operations SET worker = 'w', fence = fence + 1 WHERE id = $1`},
-	{`UPDATE resources SET state = 'Succeeded', etag = '2' WHERE key = $1`, `UPDATE operations SET state = 'Succeeded', worker = NULL WHERE id = $1`},
+	{`UPDATE resources SET state = 'Succeeded', etag = '2' WHERE key = $1`,
+		`UPDATE operations SET state = 'Succeeded', worker = NULL WHERE id = $1`},
 }
 
 var floorContent = strings.Repeat("x", 600)
 
-// sqlFloor makes the commits by database/sql.
-type sqlFloor struct {
-	db    *sql.DB
-	stmts [3][]*sql.Stmt
-}
-
-func sqliteFloor(ctx context.Context, path string) (floor, error) {
+func sqliteFloor(ctx context.Context, path string) (*floor, error) {
 	db, err := sql.Open("sqlite", path+"?_pragma=journal_mode(WAL)&_pragma=synchronous(FULL)")
 	if err != nil {
 		return nil, err
@@ -53,8 +47,8 @@ func sqliteFloor(ctx context.Context, path string) (floor, error) {
 	return newSQLFloor(ctx, db)
 }
 
-func newSQLFloor(ctx context.Context, db *sql.DB) (floor, error) {
-	f := &sqlFloor{db: db}
+func newSQLFloor(ctx context.Context, db *sql.DB) (*floor, error) {
+	f := &floor{db: db}
 	for _, table := range strings.Split(floorTables, ";") {
 		if _, err := db.ExecContext(ctx, table); err != nil {
 			return nil, err
@@ -72,7 +66,8 @@ func newSQLFloor(ctx context.Context, db *sql.DB) (floor, error) {
 	return f, nil
 }
 
-func (f *sqlFloor) write(ctx context.Context, name string) error {
+// write makes the three commits of one write.
+func (f *floor) write(ctx context.Context, name string) error {
 	for i, commit := range f.stmts {
 		tx, err := f.db.BeginTx(ctx, nil)
 		if err != nil {
@@ -94,10 +89,10 @@ func (f *sqlFloor) write(ctx context.Context, name string) error {
 	return nil
 }
 
-func (f *sqlFloor) close() { _ = f.db.Close() }
+func (f *floor) close() { _ = f.db.Close() }
 
 // timeFloor measures n writes of the floor, in milliseconds each.
-func timeFloor(ctx context.Context, f floor, from, n int) ([]float64, error) {
+func timeFloor(ctx context.Context, f *floor, from, n int) ([]float64, error) {
 	srv := httptest.NewServer(http.HandlerFunc(func(rw http.ResponseWriter, r *http.Request) {
 		_, _ = io.Copy(io.Discard, r.Body)
 		_, _ = io.WriteString(rw, `{"status":"Succeeded"}`)

@@ -6,11 +6,13 @@
 //
 // Parts: sqlite, postgres, slowdisk, river and statements (writes on the wire), scale and
 // graph (100,000 stored resources), recovery (a killed server), adopt, idle (with
-// what was adopted, before other workloads are left to settle), template, deploy, stack and cloud. The binaries are looked for in $RADIAL_BIN,
+// what was adopted, before other workloads are left to settle), template, deploy, stack and cloud. The
+// binaries are looked for in $RADIAL_BIN,
 // else in bin/.
 package main
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -22,8 +24,12 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+
+	"github.com/radial-project/radial/internal/testenv/pgtest"
 	"github.com/radial-project/radial/test/fault/plane"
 )
 
@@ -49,8 +55,8 @@ type bench struct {
 	dir     string
 	n       int
 	figures []figure
-	cluster bool // the embedded defaults run in dir
-	pg      *postgres
+	started bool // developer mode runs in dir
+	pg      *pgtest.Server
 }
 
 // part is something that can be measured alone.
@@ -61,9 +67,11 @@ type part struct {
 
 func parts() []part {
 	return []part{
-		{"sqlite", (*bench).sqlite}, {"postgres", (*bench).postgres}, {"slowdisk", (*bench).slowDisk}, {"river", (*bench).river}, {"statements", (*bench).statements},
+		{"sqlite", (*bench).sqlite}, {"postgres", (*bench).postgres}, {"slowdisk", (*bench).slowDisk}, {"river", (*bench).river},
+		{"statements", (*bench).statements},
 		{"scale", (*bench).scale}, {"graph", (*bench).graph}, {"recovery", (*bench).recovery},
-		{"adopt", (*bench).adopt}, {"idle", (*bench).idle}, {"template", (*bench).evaluate}, {"deploy", (*bench).deploy}, {"stack", (*bench).stack}, {"cloud", (*bench).cloud},
+		{"adopt", (*bench).adopt}, {"idle", (*bench).idle}, {"template", (*bench).evaluate}, {"deploy", (*bench).deploy},
+		{"stack", (*bench).stack}, {"cloud", (*bench).cloud},
 	}
 }
 
@@ -87,11 +95,8 @@ func main() {
 }
 
 func run(ctx context.Context, only []string, n int, asJSON, keep bool) (err error) {
-	bin := os.Getenv("RADIAL_BIN")
-	if bin == "" {
-		bin = "bin"
-	}
-	if bin, err = filepath.Abs(bin); err != nil {
+	bin, err := filepath.Abs(cmp.Or(os.Getenv("RADIAL_BIN"), "bin"))
+	if err != nil {
 		return err
 	}
 	if _, err := os.Stat(filepath.Join(bin, "radial-server")); err != nil {
@@ -109,7 +114,10 @@ func run(ctx context.Context, only []string, n int, asJSON, keep bool) (err erro
 	b := &bench{ctx: ctx, bin: bin, dir: dir, n: n}
 	defer func() {
 		b.ctx = context.WithoutCancel(ctx)
-		err = errors.Join(err, b.stopCluster(), b.stopPostgres())
+		err = errors.Join(err, b.stopCluster())
+		if b.pg != nil {
+			b.pg.Shutdown()
+		}
 		if err == nil && !keep {
 			err = os.RemoveAll(dir)
 		} else {
@@ -123,11 +131,19 @@ func run(ctx context.Context, only []string, n int, asJSON, keep bool) (err erro
 		}
 		before := len(b.figures)
 		fmt.Fprintf(os.Stderr, "measuring %s…\n", p.name)
-		if err := p.measure(b); err != nil {
+		if err := p.measure(b); errors.Is(err, pgtest.ErrMissing) {
+			fmt.Fprintln(os.Stderr, "  left out:", err)
+		} else if err != nil {
 			return fmt.Errorf("%s: %w", p.name, err)
 		}
 		print(b.figures[before:], asJSON)
 	}
+	b.summarize(time.Since(begun))
+	return nil
+}
+
+// summarize prints how many goals were met and which were missed.
+func (b *bench) summarize(took time.Duration) {
 	met, missed := 0, []string(nil)
 	for _, f := range b.figures {
 		switch {
@@ -138,11 +154,10 @@ func run(ctx context.Context, only []string, n int, asJSON, keep bool) (err erro
 			missed = append(missed, f.Name)
 		}
 	}
-	fmt.Fprintf(os.Stderr, "%d goals met, %d missed, in %s\n", met, len(missed), time.Since(begun).Round(time.Second))
+	fmt.Fprintf(os.Stderr, "%d goals met, %d missed, in %s\n", met, len(missed), took.Round(time.Second))
 	for _, name := range missed {
 		fmt.Fprintln(os.Stderr, "  missed:", name)
 	}
-	return nil
 }
 
 func print(fs []figure, asJSON bool) {
@@ -187,41 +202,39 @@ func (f figure) ratioAtMost(limit float64) figure {
 
 // startCluster starts the embedded defaults once.
 func (b *bench) startCluster() error {
-	if b.cluster {
+	if b.started {
 		return nil
 	}
 	fmt.Fprintln(os.Stderr, "starting the embedded defaults…")
-	if _, err := b.radial("dev", "start", "--dir", b.dir, "--detach"); err != nil {
+	if err := b.radial("dev", "start", "--dir", b.dir, "--detach"); err != nil {
 		return err
 	}
-	b.cluster = true
-	manifest, err := b.file("bench-type.yaml", benchKind)
+	b.started = true
+	manifest, err := b.file("bench-type.json", benchJSON)
 	if err != nil {
 		return err
 	}
-	_, err = b.radial("resource-type", "create", "-f", manifest)
-	return err
+	return b.radial("resource-type", "create", "-f", manifest)
 }
 
 func (b *bench) stopCluster() error {
-	if !b.cluster {
+	if !b.started {
 		return nil
 	}
-	_, err := b.radial("dev", "stop", "--dir", b.dir)
-	return err
+	return b.radial("dev", "stop", "--dir", b.dir)
 }
 
 // radial runs the command line against the bench's own directory.
-func (b *bench) radial(args ...string) (string, error) {
+func (b *bench) radial(args ...string) error {
 	ctx, cancel := context.WithTimeout(b.ctx, 3*time.Minute)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, filepath.Join(b.bin, "radial"), args...)
 	cmd.Env = append(os.Environ(), "RADIAL_DIR="+b.dir)
 	out, err := cmd.CombinedOutput()
 	if err != nil {
-		return "", fmt.Errorf("radial %s: %w\n%s", strings.Join(args, " "), err, out)
+		return fmt.Errorf("radial %s: %w\n%s", strings.Join(args, " "), err, out)
 	}
-	return string(out), nil
+	return nil
 }
 
 func (b *bench) file(name, content string) (string, error) {
@@ -239,3 +252,21 @@ func quantile(values []float64, q float64) float64 {
 }
 
 func milliseconds(d time.Duration) float64 { return float64(d.Microseconds()) / 1000 }
+
+// parallel calls do for 0 to n-1 from a fixed number of goroutines and stops at the first error.
+func parallel(n, workers int, do func(i int) error) error {
+	var next atomic.Int64
+	var g errgroup.Group
+	for range workers {
+		g.Go(func() error {
+			for i := int(next.Add(1)) - 1; i < n; i = int(next.Add(1)) - 1 {
+				if err := do(i); err != nil {
+					next.Store(int64(n))
+					return err
+				}
+			}
+			return nil
+		})
+	}
+	return g.Wait()
+}

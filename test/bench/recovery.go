@@ -1,11 +1,9 @@
 package main
 
 import (
-	"errors"
 	"fmt"
 	"net/http"
 	"path/filepath"
-	"sync"
 	"time"
 
 	"github.com/radial-project/radial/test/fault/plane"
@@ -23,7 +21,7 @@ func (b *bench) flight(c *plane.Client) ([]string, error) {
 		return nil, err
 	}
 	links := make([]string, inFlight)
-	err := spread(inFlight, func(i int) error {
+	err := parallel(inFlight, 16, func(i int) error {
 		r, err := c.Send(b.ctx, http.MethodPut, fmt.Sprintf("%sr%d%s", plane.Made, i, plane.Version),
 			fmt.Sprintf(`{"properties":{"n":%d,"environment":%q}}`, i, plane.Env))
 		if err == nil && r.Operation() == "" {
@@ -37,42 +35,13 @@ func (b *bench) flight(c *plane.Client) ([]string, error) {
 
 // land waits for the end of all.
 func (b *bench) land(c *plane.Client, links []string) error {
-	return spread(len(links), func(i int) error {
+	return parallel(len(links), 16, func(i int) error {
 		r, err := c.Await(b.ctx, links[i])
 		if err == nil && r.Body.Status != "Succeeded" {
 			err = fmt.Errorf("operation ended as %s", r.Raw)
 		}
 		return err
 	})
-}
-
-// spread calls do for 0…n-1 from sixteen goroutines.
-func spread(n int, do func(i int) error) error {
-	var mu sync.Mutex
-	var all error
-	next := 0
-	var running sync.WaitGroup
-	for range 16 {
-		running.Go(func() {
-			for {
-				mu.Lock()
-				i := next
-				next++
-				stop := i >= n || all != nil
-				mu.Unlock()
-				if stop {
-					return
-				}
-				if err := do(i); err != nil {
-					mu.Lock()
-					all = errors.Join(all, err)
-					mu.Unlock()
-				}
-			}
-		})
-	}
-	running.Wait()
-	return all
 }
 
 // recovery measures how long a thousand accepted operations take undisturbed,
@@ -93,9 +62,6 @@ func (b *bench) recovery() error {
 	f.Met = killed <= 1.3*plain+1000
 	b.add(f)
 	url, err := b.database("recovery")
-	if errors.Is(err, errNoPostgres) {
-		return nil
-	}
 	if err != nil {
 		return err
 	}
@@ -103,7 +69,10 @@ func (b *bench) recovery() error {
 	if err != nil {
 		return err
 	}
-	b.add(figure{Name: fmt.Sprintf("PostgreSQL: %d operations in flight, from the kill to the last end by another replica", inFlight), Value: killed, Unit: "ms"}.atMost(20_000))
+	b.add(figure{
+		Name:  fmt.Sprintf("PostgreSQL: %d operations in flight, from the kill to the last end by another replica", inFlight),
+		Value: killed, Unit: "ms",
+	}.atMost(20_000))
 	return nil
 }
 

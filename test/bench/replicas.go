@@ -16,29 +16,21 @@ import (
 	"time"
 
 	_ "github.com/jackc/pgx/v5/stdlib" // the driver "pgx"
-)
 
-// absent says that a part needs PostgreSQL and there is none: the rest of the
-// bench is worth having.
-func absent(err error) error {
-	if errors.Is(err, errNoPostgres) {
-		fmt.Fprintln(os.Stderr, "  left out:", err)
-		return nil
-	}
-	return err
-}
+	"github.com/radial-project/radial/internal/testenv/pgtest"
+)
 
 func (b *bench) postgres() error {
 	url, err := b.database("wire")
 	if err != nil {
-		return absent(err)
+		return err
 	}
 	return b.writesOn(b.pg, url, goals{name: "PostgreSQL", rate: 800, bound: true,
 		floor: "three commits of the same rows, synchronous_commit=on, and two loopback requests"})
 }
 
-func (b *bench) writesOn(pg *postgres, url string, g goals) error {
-	floor, err := pg.database("floor")
+func (b *bench) writesOn(pg *pgtest.Server, url string, g goals) error {
+	floor, err := pg.CreateDatabase("floor")
 	if err != nil {
 		return err
 	}
@@ -62,11 +54,10 @@ const slowDelay = 2 * time.Millisecond
 func (b *bench) slowDisk() error {
 	pg, err := b.startPostgres(slowDelay)
 	if err != nil {
-		return absent(err)
+		return err
 	}
-	defer pg.stop()
-	fmt.Fprintln(os.Stderr, "  the slow disk:", pg.how)
-	url, err := pg.database("wire")
+	defer pg.Shutdown()
+	url, err := pg.CreateDatabase("wire")
 	if err != nil {
 		return err
 	}
@@ -78,7 +69,7 @@ func (b *bench) slowDisk() error {
 func (b *bench) river() error {
 	url, err := b.database("river")
 	if err != nil {
-		return absent(err)
+		return err
 	}
 	program := filepath.Join(b.bin, "bench-river")
 	if _, err := os.Stat(program); err != nil {
@@ -105,18 +96,18 @@ func (b *bench) river() error {
 	if err != nil {
 		return err
 	}
-	defer slow.stop()
-	if url, err = slow.database("river"); err != nil {
+	defer slow.Shutdown()
+	if url, err = slow.CreateDatabase("river"); err != nil {
 		return err
 	}
 	return measure(url, ", "+slowDelay.String()+" more each fsync")
 }
 
-// statements counts what a PUT and a DELETE cost PostgreSQL, by its own log.
+// statements counts what a PUT costs PostgreSQL, by its own log.
 func (b *bench) statements() error {
 	url, err := b.database("statements")
 	if err != nil {
-		return absent(err)
+		return err
 	}
 	db, err := sql.Open("pgx", url)
 	if err != nil {
@@ -130,23 +121,21 @@ func (b *bench) statements() error {
 	if err != nil {
 		return err
 	}
-	defer p.stop()
-	for _, w := range []struct{ method, body string }{{http.MethodPut, body}} {
-		before, err := os.ReadFile(b.pg.log)
-		if err != nil {
-			return err
-		}
-		if r, err := p.Send(b.ctx, w.method, notePath("counted", 0), w.body); err != nil || r.Status >= 300 {
-			return fmt.Errorf("%s: %w: %s", w.method, err, r.Raw)
-		}
-		after, err := os.ReadFile(b.pg.log)
-		if err != nil {
-			return err
-		}
-		transactions, most := count(after[len(before):])
-		b.add(figure{Name: "transactions that write of a " + w.method + " on PostgreSQL", Value: float64(transactions)}.atMost(1))
-		b.add(figure{Name: "statements of the transaction of a " + w.method + " on PostgreSQL", Value: float64(most)}.atMost(6))
+	defer p.Terminate()
+	before, err := os.ReadFile(b.pg.Log())
+	if err != nil {
+		return err
 	}
+	if r, err := p.Send(b.ctx, http.MethodPut, notePath("counted", 0), body); err != nil || r.Status >= 300 {
+		return fmt.Errorf("PUT: %w: %s", err, r.Raw)
+	}
+	after, err := os.ReadFile(b.pg.Log())
+	if err != nil {
+		return err
+	}
+	transactions, most := count(after[len(before):])
+	b.add(figure{Name: "transactions that write of a PUT on PostgreSQL", Value: float64(transactions)}.atMost(1))
+	b.add(figure{Name: "statements of the transaction of a PUT on PostgreSQL", Value: float64(most)}.atMost(6))
 	return nil
 }
 

@@ -7,6 +7,7 @@ import (
 	"io"
 	"net/http"
 	"path/filepath"
+	"strings"
 	"time"
 
 	"github.com/radial-project/radial/internal/core"
@@ -29,7 +30,8 @@ func fill(ctx context.Context, location string, n int) error {
 	}
 	defer s.Close()
 	group := core.GroupID("g")
-	environment, application := group.Resource("Applications.Core/environments", "env"), group.Resource("Applications.Core/applications", "app")
+	environment, application := group.Resource("Applications.Core/environments", "env"),
+		group.Resource("Applications.Core/applications", "app")
 	now := time.Now().UTC()
 	member := func(i int) core.ID { return group.Resource(benchType, fmt.Sprintf("stored%d", i)) }
 	i := -5
@@ -52,9 +54,13 @@ func fill(ctx context.Context, location string, n int) error {
 		case i < n:
 			r.ID, r.APIVersion, r.Application, r.Environment = member(i), benchVersion, application, environment
 			before := member(max(i-1, 0))
-			r.Properties = json.RawMessage(fmt.Sprintf(`{"text":"hello","environment":%q,"application":%q,"connections":{"before":{"source":%q}}}`, environment, application, before))
+			r.Properties = json.RawMessage(fmt.Sprintf(`{"text":"hello","environment":%q,"application":%q,"connections":{"before":{"source":%q}}}`,
+				environment, application, before))
 			record.Edges = []core.Edge{{From: r.ID, To: before, Kind: core.EdgeConnection, Name: "before"}}
-			record.Outputs = []core.Output{{ID: core.KubernetesID(core.LocalCluster, "default", "core", "ConfigMap", fmt.Sprintf("stored%d", i)), State: core.OutputMade, Managed: true}}
+			record.Outputs = []core.Output{
+				{ID: core.KubernetesID(core.LocalCluster, "default", "core", "ConfigMap", fmt.Sprintf("stored%d", i)),
+					State: core.OutputMade, Managed: true},
+			}
 		default:
 			return store.Record{}, io.EOF
 		}
@@ -77,7 +83,7 @@ func (b *bench) scale() error {
 		if err != nil {
 			return err
 		}
-		defer p.stop()
+		defer p.Terminate()
 		if _, _, err := p.load(b.ctx, "warm", 50, 2); err != nil {
 			return err
 		}
@@ -111,7 +117,7 @@ func (b *bench) graph() error {
 		if err != nil {
 			return err
 		}
-		defer p.stop()
+		defer p.Terminate()
 		idle, err := p.memory("VmRSS")
 		if err != nil {
 			return err
@@ -142,7 +148,9 @@ func (b *bench) graph() error {
 			if err != nil {
 				return err
 			}
-			b.add(figure{Name: fmt.Sprintf("resident memory after list and graph of %d", n), Value: after, Unit: "MB", Beside: idle, What: "before"}.atMost(200))
+			b.add(figure{
+				Name: fmt.Sprintf("resident memory after list and graph of %d", n), Value: after, Unit: "MB", Beside: idle, What: "before",
+			}.atMost(200))
 		}
 	}
 	return nil
@@ -164,10 +172,7 @@ func (p *process) listAll(ctx context.Context) (int, error) {
 			return n, err
 		}
 		n += len(page.Value)
-		link = page.NextLink
-		if i := len(p.Base); len(link) > i && link[:i] == p.Base {
-			link = link[i:]
-		}
+		link = strings.TrimPrefix(page.NextLink, p.Base)
 	}
 	return n, nil
 }

@@ -11,11 +11,9 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
-	"sync"
-	"sync/atomic"
-	"syscall"
 	"time"
 
+	"github.com/radial-project/radial/internal/testenv/proctest"
 	"github.com/radial-project/radial/test/fault/plane"
 )
 
@@ -23,19 +21,7 @@ import (
 const (
 	benchType    = "Bench.Radial/notes"
 	benchVersion = "2026-01-01"
-	benchKind    = `namespace: Bench.Radial
-types:
-  notes:
-    capabilities: ["ManualResourceProvisioning"]
-    apiVersions:
-      "2026-01-01":
-        schema:
-          type: object
-          properties:
-            text: {type: string}
-            url: {type: string}
-`
-	benchJSON = `{"namespace":"Bench.Radial","types":{"notes":{"capabilities":["ManualResourceProvisioning"],"apiVersions":{"2026-01-01":` +
+	benchJSON    = `{"namespace":"Bench.Radial","types":{"notes":{"capabilities":["ManualResourceProvisioning"],"apiVersions":{"2026-01-01":` +
 		`{"schema":{"type":"object","properties":{"text":{"type":"string"},"url":{"type":"string"}}}}}}}}`
 	body = `{"location":"global","properties":{"text":"hello"}}`
 )
@@ -43,56 +29,42 @@ types:
 // process is a running radial-server, the real program.
 type process struct {
 	*plane.Client
-	cmd *exec.Cmd
+	*proctest.Process
 }
 
 // server starts a radial-server on a store: the path of a file, or a URL.
 func (b *bench) server(store string, args ...string) (*process, error) {
-	ready := filepath.Join(b.dir, fmt.Sprintf("ready-%d", time.Now().UnixNano()))
-	log, err := os.OpenFile(filepath.Join(b.dir, "server.log"), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
+	name := filepath.Join(b.dir, fmt.Sprintf("server-%d", time.Now().UnixNano()))
+	cmd := exec.Command(filepath.Join(b.bin, "radial-server"), append([]string{"--developer-mode", "--listen", "127.0.0.1:0",
+		"--store", store, "--key-file", filepath.Join(b.dir, "key"), "--ready-file", name + ".ready"}, args...)...)
+	child, err := proctest.Start(cmd, name+".log")
 	if err != nil {
 		return nil, err
 	}
-	defer log.Close()
-	cmd := exec.Command(filepath.Join(b.bin, "radial-server"), append([]string{"--developer-mode", "--listen", "127.0.0.1:0",
-		"--store", store, "--key-file", filepath.Join(b.dir, "key"), "--ready-file", ready}, args...)...)
-	cmd.Stderr = log
-	if err := cmd.Start(); err != nil {
+	url, err := child.WaitFor(name+".ready", `\S+`)
+	if err != nil {
 		return nil, err
 	}
-	ended := make(chan struct{})
-	go func() { _ = cmd.Wait(); close(ended) }()
-	limit := time.After(time.Minute)
-	for tick := time.NewTicker(5 * time.Millisecond); ; {
-		select {
-		case <-ended:
-			return nil, fmt.Errorf("radial-server ended: see %s", log.Name())
-		case <-limit:
-			return nil, errors.Join(errors.New("radial-server was not ready within a minute"), cmd.Process.Kill())
-		case <-tick.C:
-			raw, err := os.ReadFile(ready)
-			if err != nil {
-				continue
-			}
-			tick.Stop()
-			p := &process{plane.NewClient(strings.TrimSpace(string(raw))), cmd}
-			return p, p.register(b.ctx)
-		}
-	}
+	p := &process{plane.NewClient(url), child}
+	return p, p.register(b.ctx)
 }
 
 func (p *process) register(ctx context.Context) error {
 	if err := p.Do(ctx, http.MethodPut, plane.Group+plane.UCP, `{}`); err != nil {
 		return err
 	}
-	return p.Do(ctx, http.MethodPut, "/planes/radius/local/providers/System.Resources/resourceproviders/Bench.Radial/manifest"+plane.UCP, benchJSON)
+	return p.Do(ctx, http.MethodPut,
+		"/planes/radius/local/providers/System.Resources/resourceproviders/Bench.Radial/manifest"+plane.UCP, benchJSON)
 }
-
-func (p *process) stop() { _ = p.cmd.Process.Signal(syscall.SIGTERM); _, _ = p.cmd.Process.Wait() }
 
 // memory is a line of /proc/…/status in megabytes.
 func (p *process) memory(name string) (float64, error) {
-	raw, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", p.cmd.Process.Pid))
+	return megabytes(fmt.Sprintf("/proc/%d/status", p.PID()), name)
+}
+
+// megabytes reads a line of the form "name: 123 kB" from a file in /proc.
+func megabytes(path, name string) (float64, error) {
+	raw, err := os.ReadFile(path)
 	if err != nil {
 		return 0, err
 	}
@@ -107,7 +79,7 @@ func (p *process) memory(name string) (float64, error) {
 
 // processor is the processor time that the process has used, in milliseconds.
 func (p *process) processor() (float64, error) {
-	raw, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", p.cmd.Process.Pid))
+	raw, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", p.PID()))
 	if err != nil {
 		return 0, err
 	}
@@ -115,7 +87,7 @@ func (p *process) processor() (float64, error) {
 	// second; the second is the name in parentheses.
 	fields := strings.Fields(string(raw[bytes.LastIndexByte(raw, ')')+1:]))
 	if len(fields) < 13 {
-		return 0, fmt.Errorf("/proc/%d/stat has %d fields", p.cmd.Process.Pid, len(fields))
+		return 0, fmt.Errorf("/proc/%d/stat has %d fields", p.PID(), len(fields))
 	}
 	user, err1 := strconv.ParseFloat(fields[11], 64)
 	system, err2 := strconv.ParseFloat(fields[12], 64)
@@ -131,35 +103,17 @@ func notePath(prefix string, i int) string {
 // DELETEs) a second.
 func (p *process) load(ctx context.Context, prefix string, n, clients int) ([]float64, float64, error) {
 	times := make([]float64, n)
-	var next atomic.Int64
-	var wg sync.WaitGroup
-	errs := make(chan error, clients)
 	start := time.Now()
-	for range clients {
-		wg.Go(func() {
-			for i := int(next.Add(1)) - 1; i < n; i = int(next.Add(1)) - 1 {
-				path := notePath(prefix, i)
-				t := time.Now()
-				if err := p.Do(ctx, http.MethodPut, path, body); err != nil {
-					errs <- err
-					return
-				}
-				times[i] = milliseconds(time.Since(t))
-				if err := p.Do(ctx, http.MethodDelete, path, ""); err != nil {
-					errs <- err
-					return
-				}
-			}
-		})
-	}
-	wg.Wait()
-	took := time.Since(start).Seconds()
-	select {
-	case err := <-errs:
-		return nil, 0, err
-	default:
-	}
-	return times, float64(2*n) / took, nil
+	err := parallel(n, clients, func(i int) error {
+		path := notePath(prefix, i)
+		t := time.Now()
+		if err := p.Do(ctx, http.MethodPut, path, body); err != nil {
+			return err
+		}
+		times[i] = milliseconds(time.Since(t))
+		return p.Do(ctx, http.MethodDelete, path, "")
+	})
+	return times, float64(2*n) / time.Since(start).Seconds(), err
 }
 
 // goals of one kind of store.
@@ -171,14 +125,14 @@ type goals struct {
 	bound bool // the ratio to the floor is a goal here
 }
 
-// writes measures a store on the wire: one client beside the floor in turns, so
+// wire measures a store on the wire: one client beside the floor in turns, so
 // that both see the same machine, and then eight and sixteen.
-func (b *bench) wire(store string, f floor, g goals) error {
+func (b *bench) wire(store string, f *floor, g goals) error {
 	p, err := b.server(store)
 	if err != nil {
 		return err
 	}
-	defer p.stop()
+	defer p.Terminate()
 	if _, _, err := p.load(b.ctx, "warm", 50, 2); err != nil {
 		return err
 	}
@@ -195,12 +149,22 @@ func (b *bench) wire(store string, f floor, g goals) error {
 		}
 		ours, theirs = append(ours, o...), append(theirs, t...)
 	}
-	p50 := figure{Name: g.name + ": PUT to Succeeded, one client, p50", Value: quantile(ours, .5), Unit: "ms", Beside: quantile(theirs, .5), What: g.floor}
+	p50 := figure{
+		Name: g.name + ": PUT to Succeeded, one client, p50", Value: quantile(ours, .5), Unit: "ms", Beside: quantile(theirs, .5), What: g.floor,
+	}
 	if g.bound {
 		p50 = p50.ratioAtMost(2)
 	}
 	b.add(p50)
-	b.add(figure{Name: g.name + ": PUT to Succeeded, one client, p99", Value: quantile(ours, .99), Unit: "ms", Beside: quantile(theirs, .99), What: "the same"})
+	b.add(figure{
+		Name: g.name + ": PUT to Succeeded, one client, p99", Value: quantile(ours, .99), Unit: "ms", Beside: quantile(theirs, .99),
+		What: "the same",
+	})
+	return b.throughput(p, g)
+}
+
+// throughput measures a server under eight and sixteen clients.
+func (b *bench) throughput(p *process, g goals) error {
 	if g.eight > 0 {
 		_, rate, err := p.load(b.ctx, "eight", b.n*6, 8)
 		if err != nil {

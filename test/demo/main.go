@@ -7,6 +7,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -36,19 +37,13 @@ func run(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	bin := os.Getenv("RADIAL_BIN")
-	if bin == "" {
-		bin = filepath.Join(root, "bin")
-	}
+	bin := cmp.Or(os.Getenv("RADIAL_BIN"), filepath.Join(root, "bin"))
 	charts := filepath.Join(root, "examples", "demo")
 	if _, err := os.Stat(charts); err != nil {
 		return fmt.Errorf("run it from the root of the repository: %w", err)
 	}
 	keep := os.Getenv("KEEP") != "" && os.Getenv("KEEP") != "0"
-	node := os.Getenv("NODE")
-	if node == "" {
-		node = "fake"
-	}
+	node := cmp.Or(os.Getenv("NODE"), "fake")
 	dir, err := stateDir(root, keep)
 	if err != nil {
 		return err
@@ -63,21 +58,8 @@ func run(ctx context.Context) (err error) {
 		return err
 	}
 	defer func() {
-		if keep && err == nil {
-			return
-		}
-		// The end is cleaned up even when the demo was interrupted.
-		after, cancel := context.WithTimeout(context.WithoutCancel(ctx), 2*time.Minute)
-		defer cancel()
-		if stopErr := radial(after, bin, dir, "dev", "stop"); stopErr != nil && err == nil {
-			err = stopErr
-		}
-		if err != nil {
-			fmt.Fprintf(os.Stderr, "\nState and logs are left in %s.\n", dir)
-			return
-		}
-		if err = os.RemoveAll(dir); err == nil {
-			fmt.Println("And removed: this was a demo.")
+		if !keep || err != nil {
+			err = cleanUp(ctx, bin, dir, err)
 		}
 	}()
 	w := &walkthrough.Walk{Bin: bin, Dir: dir, Charts: charts, Namespace: namespace, Tell: say, Keep: keep}
@@ -99,6 +81,21 @@ func run(ctx context.Context) (err error) {
 	if keep {
 		tryNext(bin, dir)
 	}
+	return nil
+}
+
+// cleanUp stops Radial, even after an interruption, and removes its state unless something failed.
+func cleanUp(ctx context.Context, bin, dir string, failure error) error {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 2*time.Minute)
+	defer cancel()
+	if err := cmp.Or(failure, radial(ctx, bin, dir, "dev", "stop")); err != nil {
+		fmt.Fprintf(os.Stderr, "\nState and logs are left in %s.\n", dir)
+		return err
+	}
+	if err := os.RemoveAll(dir); err != nil {
+		return err
+	}
+	fmt.Println("And removed: this was a demo.")
 	return nil
 }
 

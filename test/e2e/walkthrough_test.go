@@ -40,7 +40,7 @@ func TestWalkthrough(t *testing.T) {
 	for n, s := range walkthrough.Steps() {
 		ok := t.Run(fmt.Sprintf("%d %s (%s)", n+1, s.Title, strings.Join(rules[n], " ")), func(t *testing.T) {
 			w.Tell = testTeller{t}
-			if err := w.Play(t.Context(), s); err != nil {
+			if err := s.Do(t.Context(), w); err != nil {
 				t.Fatalf("%v%s", err, i.logs())
 			}
 		})

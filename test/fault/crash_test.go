@@ -215,7 +215,7 @@ func (b *crashBench) crash(t *testing.T, p play, at point, name string) {
 		}()
 	}
 	select {
-	case <-process.Exited:
+	case <-process.Done():
 	case <-ended:
 		// How many writes tell of outputs depends on how many are done at a time:
 		// a run may come to its end before the point. Then it dies here.

@@ -119,7 +119,8 @@ func (w *World) As(tb testing.TB, a Account) *rest.Config {
 	r := &authenticationv1.TokenRequest{}
 	// A namespace's default account is made after the namespace.
 	err := wait.PollUntilContextTimeout(tb.Context(), 20*time.Millisecond, Limit, true, func(ctx context.Context) (bool, error) {
-		err := w.Admin.SubResource("token").Create(ctx, &corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Name: a.Name, Namespace: a.Namespace}}, r)
+		err := w.Admin.SubResource("token").Create(ctx,
+			&corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Name: a.Name, Namespace: a.Namespace}}, r)
 		return err == nil, client.IgnoreNotFound(err)
 	})
 	if err != nil {
@@ -147,7 +148,8 @@ func (w *World) install(ctx context.Context) error {
 	if err := Apply(ctx, w.Admin, installation.Files, "namespace.yaml", "crd.yaml", "server.yaml"); err != nil {
 		return err
 	}
-	if err := Apply(ctx, w.Admin, ankka.Files, slices.Concat(ankka.CRDs, ankka.OperatorGrant, ankka.ControlPlaneGrant, ankka.ProviderGrant)...); err != nil {
+	if err := Apply(ctx, w.Admin, ankka.Files,
+		slices.Concat(ankka.CRDs, ankka.OperatorGrant, ankka.ControlPlaneGrant, ankka.ProviderGrant)...); err != nil {
 		return err
 	}
 	// The API server takes kinds, grants and policies up through watches of its
@@ -170,13 +172,12 @@ func (w *World) install(ctx context.Context) error {
 		return err
 	}
 	return wait.PollUntilContextTimeout(ctx, 20*time.Millisecond, Limit, true, func(ctx context.Context) (bool, error) {
-		for _, list := range []client.ObjectList{&v1alpha1.CloudResourceList{}, &v1alpha1.AnkkaServiceList{}, &v1alpha1.AnkkaProjectList{}} {
-			if w.Admin.List(ctx, list) != nil {
-				return false, nil
-			}
+		if !KindsServed(ctx, w.Admin) {
+			return false, nil
 		}
 		for account, resource := range map[Account]string{Provider: "secrets", Operator: "serviceaccounts", ControlPlane: "namespaces"} {
-			review := authorizationv1.SubjectAccessReview{Spec: authorizationv1.SubjectAccessReviewSpec{User: account.User(), Groups: account.Groups(),
+			review := authorizationv1.SubjectAccessReview{Spec: authorizationv1.SubjectAccessReviewSpec{User: account.User(),
+				Groups:             account.Groups(),
 				ResourceAttributes: &authorizationv1.ResourceAttributes{Verb: "create", Resource: resource, Namespace: namespace}}}
 			if err := w.Admin.Create(ctx, &review); err != nil || !review.Status.Allowed {
 				return false, err
@@ -187,6 +188,12 @@ func (w *World) install(ctx context.Context) error {
 		return apierrors.IsForbidden(provider.Create(ctx, &corev1.Secret{ObjectMeta: probe}, client.DryRunAll)) &&
 			apierrors.IsForbidden(operator.Create(ctx, &corev1.ServiceAccount{ObjectMeta: elsewhere}, client.DryRunAll)), nil
 	})
+}
+
+// KindsServed reports whether the API server serves the installed custom resources yet.
+func KindsServed(ctx context.Context, c client.Client) bool {
+	lists := []client.ObjectList{&v1alpha1.CloudResourceList{}, &v1alpha1.AnkkaServiceList{}, &v1alpha1.AnkkaProjectList{}}
+	return !slices.ContainsFunc(lists, func(list client.ObjectList) bool { return c.List(ctx, list) != nil })
 }
 
 // Apply applies the documents of files as an installer does.
@@ -206,7 +213,8 @@ func Apply(ctx context.Context, c client.Client, files embed.FS, paths ...string
 			if len(u.Object) == 0 {
 				continue
 			}
-			if err := c.Apply(ctx, client.ApplyConfigurationFromUnstructured(&u), client.FieldOwner("installer"), client.ForceOwnership); err != nil {
+			err := c.Apply(ctx, client.ApplyConfigurationFromUnstructured(&u), client.FieldOwner("installer"), client.ForceOwnership)
+			if err != nil {
 				return fmt.Errorf("%s: %w", path, err)
 			}
 		}

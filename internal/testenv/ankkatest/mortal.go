@@ -2,6 +2,7 @@ package ankkatest
 
 import (
 	"encoding/pem"
+	"maps"
 	"net/http"
 	"net/http/httptest"
 	"net/http/httputil"
@@ -16,12 +17,15 @@ import (
 
 	"k8s.io/client-go/rest"
 
+	"github.com/radial-project/radial/internal/platform/process"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 )
 
 // Behind stands before the API server: each call of an account comes to serve,
 // which hands it on by next. It answers the path of the account's kubeconfig.
-func (w *World) Behind(tb testing.TB, a Account, serve func(next http.Handler, w http.ResponseWriter, r *http.Request)) (kubeconfig string) {
+func (w *World) Behind(
+	tb testing.TB, a Account, serve func(next http.Handler, w http.ResponseWriter, r *http.Request),
+) (kubeconfig string) {
 	tb.Helper()
 	transport, err := rest.TransportFor(rest.AnonymousClientConfig(w.Config))
 	if err != nil {
@@ -54,17 +58,12 @@ type Mortal struct {
 	Spared bool
 
 	mu      sync.Mutex
-	process *process
+	process *process.Child
 	// armed counts the points from then on; at point kill the process dies.
 	armed  bool
 	kill   int
 	points []string
 	died   chan struct{}
-}
-
-type process struct {
-	cmd   *exec.Cmd
-	ended chan struct{}
 }
 
 // NewMortal is one without a process.
@@ -73,15 +72,14 @@ func NewMortal() *Mortal { return &Mortal{died: make(chan struct{})} }
 // Start starts a process; it is killed at the test's end.
 func (m *Mortal) Start(tb testing.TB, cmd *exec.Cmd) error {
 	cmd.Stdout, cmd.Stderr = &m.Output, &m.Output
-	if err := cmd.Start(); err != nil {
+	p, err := process.Start(cmd, syscall.SIGKILL)
+	if err != nil {
 		return err
 	}
-	p := &process{cmd, make(chan struct{})}
-	go func() { _ = cmd.Wait(); close(p.ended) }()
 	m.mu.Lock()
 	m.process = p
 	m.mu.Unlock()
-	tb.Cleanup(func() { _ = cmd.Process.Kill(); <-p.ended })
+	tb.Cleanup(p.Kill)
 	return nil
 }
 
@@ -91,9 +89,8 @@ func (m *Mortal) Stop(tb testing.TB) {
 	m.mu.Lock()
 	p := m.process
 	m.mu.Unlock()
-	_ = p.cmd.Process.Signal(syscall.SIGTERM)
-	<-p.ended
-	if code := p.cmd.ProcessState.ExitCode(); code != 0 {
+	p.Stop(syscall.SIGTERM, Limit)
+	if code := p.Wait().ExitCode(); code != 0 {
 		tb.Fatalf("the provider exits %d on SIGTERM:\n%s", code, m.Output.String())
 	}
 }
@@ -128,8 +125,7 @@ func (m *Mortal) Point(what string) bool {
 		return false
 	}
 	if !m.Spared {
-		_ = m.process.cmd.Process.Kill()
-		<-m.process.ended
+		m.process.Kill()
 	}
 	close(m.died)
 	return true
@@ -146,9 +142,7 @@ func (m *Mortal) Between(what string, w http.ResponseWriter, do func(http.Respon
 	if m.Point("after " + what) {
 		panic(http.ErrAbortHandler)
 	}
-	for k, v := range rec.Header() {
-		w.Header()[k] = v
-	}
+	maps.Copy(w.Header(), rec.Header())
 	w.WriteHeader(rec.Code)
 	_, _ = w.Write(rec.Body.Bytes())
 }

@@ -16,17 +16,11 @@
 package clustertest
 
 import (
-	"bufio"
-	"bytes"
-	"context"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"runtime"
-	"strings"
 	"sync"
 	"syscall"
 	"testing"
@@ -38,11 +32,14 @@ import (
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/clientcmd"
+
+	"github.com/radial-project/radial/internal/testenv/proctest"
 )
 
-// startLimit bounds the start of a cluster on a machine under load; on an idle
-// one it takes about three seconds.
-const startLimit = 3 * time.Minute
+const (
+	upLog     = "up.log" // the output of devcluster up, in the state directory
+	stopLimit = 30 * time.Second
+)
 
 // Cluster is a running Kubernetes control plane with one simulated node: pods
 // are scheduled and become Ready, no process runs in them.
@@ -55,9 +52,7 @@ type Cluster struct {
 	// Dir is the cluster's state directory, with its logs.
 	Dir string
 
-	process *exec.Cmd
-	ended   chan struct{} // closed when the process has ended
-	output  *tail
+	process *proctest.Process
 }
 
 // sharedCluster is a cluster that all tests of a package use.
@@ -237,124 +232,34 @@ func start(alone bool) (*Cluster, error) {
 // launch starts the program on a state directory, and returns when the cluster
 // can be used. It removes the directory when that fails.
 func launch(program, dir string) (_ *Cluster, err error) {
-	c := &Cluster{Dir: dir, ended: make(chan struct{}), output: &tail{}}
+	c := &Cluster{Dir: dir}
 	defer func() {
 		if err != nil {
 			err = errors.Join(err, c.remove())
 		}
 	}()
-	c.process = exec.Command(program, "up", "--state", dir)
-	c.process.SysProcAttr = dieWithParent()
-	if _, set := os.LookupEnv("GOGC"); !set { // a short life: memory for time
-		c.process.Env = append(os.Environ(), "GOGC=400")
+	cmd := exec.Command(program, "up", "--state", dir)
+	if _, set := os.LookupEnv("GOGC"); !set { // A short-lived cluster can trade memory for speed.
+		cmd.Env = append(os.Environ(), "GOGC=400")
 	}
-	stdout, err := c.process.StdoutPipe()
-	if err != nil {
+	log := filepath.Join(dir, upLog)
+	if c.process, err = proctest.Start(cmd, log); err != nil {
 		return nil, err
 	}
-	c.process.Stderr = c.output
-	if err := c.run(); err != nil {
-		return nil, fmt.Errorf("%s: %w", program, err)
+	if c.Kubeconfig, err = c.process.WaitFor(log, `(?m)^KUBECONFIG=(.+)\n`); err != nil {
+		return nil, err
 	}
-	// The last line that `up` prints tells that all is usable and where the
-	// kubeconfig lies.
-	ready := make(chan string, 1)
-	go func() {
-		lines := bufio.NewScanner(io.TeeReader(stdout, c.output))
-		for lines.Scan() {
-			if path, ok := strings.CutPrefix(lines.Text(), "KUBECONFIG="); ok {
-				select {
-				case ready <- path:
-				default:
-				}
-			}
-		}
-	}()
-	ctx, cancel := context.WithTimeout(context.Background(), startLimit)
-	defer cancel()
-	select {
-	case c.Kubeconfig = <-ready:
-	case <-c.ended:
-		return nil, fmt.Errorf("%s up ended before it was ready; its last output:\n%s", program, c.output)
-	case <-ctx.Done():
-		return nil, fmt.Errorf("%s up was not ready within %s; its last output:\n%s", program, startLimit, c.output)
-	}
-	c.Config, err = clientcmd.BuildConfigFromFlags("", c.Kubeconfig)
-	if err != nil {
+	if c.Config, err = clientcmd.BuildConfigFromFlags("", c.Kubeconfig); err != nil {
 		return nil, err
 	}
 	c.Config.QPS = -1
 	return c, nil
 }
 
-// run starts the process from a thread that lives until the process has
-// ended: the signal on the parent's death follows the thread, not the process.
-func (c *Cluster) run() error {
-	started := make(chan error, 1)
-	go func() {
-		runtime.LockOSThread()
-		defer runtime.UnlockOSThread()
-		defer close(c.ended)
-		err := c.process.Start()
-		started <- err
-		if err == nil {
-			_, _ = c.process.Process.Wait()
-		}
-	}()
-	return <-started
-}
-
-// How a cluster ends: so that its directory can be used again, or at once.
-const (
-	inOrder = syscall.SIGTERM
-	atOnce  = syscall.SIGQUIT
-)
-
-// end asks the process to end in one of the two ways, and returns when it has.
-func (c *Cluster) end(how syscall.Signal) error {
-	if c.process == nil || c.process.Process == nil {
-		return nil
-	}
-	_ = c.process.Process.Signal(how) // it may have ended already
-	timer := time.NewTimer(30 * time.Second)
-	defer timer.Stop()
-	select {
-	case <-c.ended:
-		return nil
-	case <-timer.C:
-		_ = c.process.Process.Kill()
-		<-c.ended
-		return errors.New("devcluster up did not end within 30s and was killed")
-	}
-}
-
-// remove ends the cluster, whose objects nobody needs any more, and removes its
-// directory.
+// remove stops the cluster without an orderly shutdown and deletes its directory.
 func (c *Cluster) remove() error {
-	_ = c.end(atOnce) // killed or not, it has ended
-	return os.RemoveAll(c.Dir)
-}
-
-// tail keeps the last few KiB written to it.
-type tail struct {
-	mu  sync.Mutex
-	buf []byte
-}
-
-const tailSize = 8 << 10
-
-func (t *tail) Write(p []byte) (int, error) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	t.buf = append(t.buf, p...)
-	if over := len(t.buf) - tailSize; over > 0 {
-		t.buf = append(t.buf[:0], t.buf[over:]...)
+	if c.process != nil {
+		c.process.Stop(syscall.SIGQUIT, stopLimit)
 	}
-	return len(p), nil
-}
-
-func (t *tail) String() string {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	return string(bytes.TrimSpace(t.buf))
+	return os.RemoveAll(c.Dir)
 }

@@ -9,6 +9,10 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"syscall"
+	"time"
+
+	"github.com/radial-project/radial/internal/platform/process"
 )
 
 // A new cluster spends half its start on what is the same in all of them: the
@@ -20,8 +24,8 @@ import (
 // why [Second] starts without one.
 
 // fromTemplate fills dir with a copy of the program's template, making it
-// first where it is missing. Without a folder for caches, or without locks of
-// files, it leaves dir empty: the cluster then starts from nothing.
+// first where it is missing. Without a folder for caches,
+// it leaves dir empty: the cluster then starts from nothing.
 func fromTemplate(program, dir string) error {
 	caches, err := os.UserCacheDir()
 	if err != nil {
@@ -38,13 +42,11 @@ func fromTemplate(program, dir string) error {
 		return nil
 	}
 	template := filepath.Join(home, name.build)
-	unlock, err := lock(filepath.Join(home, "lock"))
-	if errors.Is(err, errors.ErrUnsupported) {
-		return nil
-	} else if err != nil {
+	lock, err := process.WaitLock(filepath.Join(home, "lock"), 10*time.Minute)
+	if err != nil {
 		return fmt.Errorf("lock the cluster's template: %w", err)
 	}
-	defer unlock()
+	defer lock.Close()
 	if _, err := os.Stat(template); errors.Is(err, fs.ErrNotExist) {
 		if err := makeTemplate(program, home, template); err != nil {
 			return fmt.Errorf("make the cluster's template: %w", err)
@@ -86,14 +88,18 @@ func makeTemplate(program, home, template string) error {
 			}
 		}
 	}
-	c, err := launch(program, filepath.Join(home, "new"))
+	dir, err := os.MkdirTemp(home, "new")
 	if err != nil {
 		return err
 	}
-	if err := c.end(inOrder); err != nil {
+	c, err := launch(program, dir)
+	if err != nil {
 		return err
 	}
-	for _, left := range []string{"lock", "port", "logs"} { // of that run alone
+	if !c.process.Stop(syscall.SIGTERM, stopLimit) {
+		return fmt.Errorf("devcluster up did not stop within %s and was killed", stopLimit)
+	}
+	for _, left := range []string{"lock", "port", "logs", upLog} { // of that run alone
 		if err := os.RemoveAll(filepath.Join(c.Dir, left)); err != nil {
 			return err
 		}

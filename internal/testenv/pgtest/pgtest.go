@@ -11,21 +11,15 @@
 package pgtest
 
 import (
-	"bufio"
-	"bytes"
 	"context"
 	"errors"
 	"flag"
 	"fmt"
-	"io"
-	"net"
 	"os"
 	"os/exec"
 	"os/user"
 	"path/filepath"
-	"runtime"
 	"strconv"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"syscall"
@@ -33,6 +27,9 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5"
+
+	"github.com/radial-project/radial/internal/platform/process"
+	"github.com/radial-project/radial/internal/testenv/proctest"
 )
 
 // Main runs the tests of a package and stops the server that they shared:
@@ -118,12 +115,12 @@ func Start(tb testing.TB) *Server {
 	return s
 }
 
-// errMissing says that there is no PostgreSQL on this machine.
-var errMissing = errors.New("PostgreSQL is not installed: run make tools, or install Debian's package postgresql")
+// ErrMissing says that there is no PostgreSQL on this machine.
+var ErrMissing = errors.New("PostgreSQL is not installed: run make tools, or install Debian's package postgresql")
 
 func missing(tb testing.TB, err error) {
 	tb.Helper()
-	if errors.Is(err, errMissing) && os.Getenv("RADIAL_REQUIRE_TOOLS") != "1" {
+	if errors.Is(err, ErrMissing) && os.Getenv("RADIAL_REQUIRE_TOOLS") != "1" {
 		tb.Skip(err)
 	}
 	tb.Fatal(err)
@@ -133,13 +130,16 @@ func missing(tb testing.TB, err error) {
 type Server struct {
 	bin, dir string
 	port     int
-	fsync    string              // on or off
-	as       *syscall.Credential // nil: ourselves
+	options  Options
+	as       *syscall.Credential // nil means the current user
+	process  atomic.Pointer[proctest.Process]
+}
 
-	mu   sync.Mutex
-	pid  int
-	gone chan struct{}
-	log  *tail
+// Options configure a server from [New]. Anything else has PostgreSQL's default.
+type Options struct {
+	Parent   string   // where to create the server's directory; empty means the temporary directory
+	Settings []string // PostgreSQL settings as name=value
+	Env      []string // additional environment variables
 }
 
 // benchmarks reports whether the run is one that measures.
@@ -163,7 +163,7 @@ func find() (string, error) {
 		}
 	}
 	if newest == "" {
-		return "", errMissing
+		return "", ErrMissing
 	}
 	return newest, nil
 }
@@ -188,11 +188,13 @@ func account() (*syscall.Credential, error) {
 	return nil, errors.New("run PostgreSQL: there is neither a user postgres nor nobody, and it refuses to run as root")
 }
 
-func start(sync bool) (_ *Server, err error) {
-	s := &Server{fsync: "off"}
-	if sync {
-		s.fsync = "on"
-	}
+func start(fsync bool) (*Server, error) {
+	return New(Options{Settings: []string{fmt.Sprint("fsync=", fsync), "max_connections=400", "shared_buffers=64MB"}})
+}
+
+// New starts a server outside a test. The caller stops it and removes its directory.
+func New(o Options) (_ *Server, err error) {
+	s := &Server{options: o}
 	if s.bin, err = find(); err != nil {
 		return nil, err
 	}
@@ -200,7 +202,7 @@ func start(sync bool) (_ *Server, err error) {
 		return nil, err
 	}
 	// Not below a test's own folder: a socket's path is at most 107 bytes long.
-	if s.dir, err = os.MkdirTemp("", "pg"); err != nil {
+	if s.dir, err = os.MkdirTemp(o.Parent, "pg"); err != nil {
 		return nil, err
 	}
 	defer func() {
@@ -217,12 +219,7 @@ func start(sync bool) (_ *Server, err error) {
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return nil, fmt.Errorf("initdb: %w\n%s", err, out)
 	}
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		return nil, err
-	}
-	s.port = l.Addr().(*net.TCPAddr).Port
-	if err := l.Close(); err != nil {
+	if s.port, err = process.FreePort(); err != nil {
 		return nil, err
 	}
 	return s, s.run()
@@ -240,76 +237,32 @@ func (s *Server) command(program string, args ...string) *exec.Cmd {
 
 // run starts the server and returns when it answers.
 func (s *Server) run() error {
-	cmd := s.command("postgres", "-D", s.data(), "-p", strconv.Itoa(s.port), "-k", s.dir, "-c", "listen_addresses=127.0.0.1",
-		"-c", "fsync="+s.fsync, "-c", "max_connections=400", "-c", "shared_buffers=64MB", "-c", "logging_collector=off")
-	ready, gone := make(chan error, 1), make(chan struct{})
-	log := &tail{}
-	go func() {
-		// The signal at our death goes out when the thread that started the
-		// server ends, so that it must not end before we do.
-		runtime.LockOSThread()
-		defer close(gone)
-		stderr, err := cmd.StderrPipe()
-		if err == nil {
-			err = cmd.Start()
-		}
-		if err != nil {
-			ready <- err
-			return
-		}
-		s.mu.Lock()
-		s.pid, s.gone, s.log = cmd.Process.Pid, gone, log
-		s.mu.Unlock()
-		for lines := bufio.NewScanner(io.TeeReader(stderr, log)); lines.Scan(); {
-			if strings.Contains(lines.Text(), "ready to accept connections") {
-				select {
-				case ready <- nil:
-				default:
-				}
-			}
-		}
-		select {
-		case ready <- fmt.Errorf("postgres ended: %v\n%s", cmd.Wait(), log):
-		default:
-			_ = cmd.Wait()
-		}
-	}()
-	select {
-	case err := <-ready:
+	cmd := s.command("postgres", "-D", s.data(), "-p", strconv.Itoa(s.port), "-k", s.dir, "-h", "127.0.0.1", "-c", "logging_collector=off")
+	for _, setting := range s.options.Settings {
+		cmd.Args = append(cmd.Args, "-c", setting)
+	}
+	cmd.Env = append(cmd.Env, s.options.Env...)
+	p, err := proctest.Start(cmd, s.Log())
+	if err != nil {
 		return err
-	case <-time.After(time.Minute):
-		return fmt.Errorf("postgres does not answer:\n%s", log)
 	}
+	s.process.Store(p)
+	_, err = p.WaitFor(s.Log(), "ready to accept connections")
+	return err
 }
 
-// tail keeps the end of what is written to it.
-type tail struct {
-	mu sync.Mutex
-	b  bytes.Buffer
-}
-
-func (t *tail) Write(p []byte) (int, error) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if t.b.Len() > 1<<16 {
-		t.b.Reset()
-	}
-	return t.b.Write(p)
-}
-
-func (t *tail) String() string {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	return t.b.String()
-}
+// Log returns the path of the server's log.
+func (s *Server) Log() string { return filepath.Join(s.dir, "postgres.log") }
 
 // DSN says how to reach a database over the socket.
 func (s *Server) DSN(database string) string {
 	return fmt.Sprintf("host=%s port=%d user=postgres dbname=%s sslmode=disable", s.dir, s.port, database)
 }
 
-// Port is the server's port on the loopback address.
-func (s *Server) Port() int { return s.port }
+// CreateDatabase creates an empty database and returns its URL on the loopback address.
+func (s *Server) CreateDatabase(name string) (string, error) {
+	return fmt.Sprintf("postgres://postgres@127.0.0.1:%d/%s?sslmode=disable", s.port, name), s.exec("postgres", "CREATE DATABASE "+name)
+}
 
 // Database makes an empty database and returns how to connect to it.
 func (s *Server) Database(tb testing.TB) (dsn string) {
@@ -322,31 +275,33 @@ func (s *Server) Database(tb testing.TB) (dsn string) {
 // Exec runs a statement in a database.
 func (s *Server) Exec(tb testing.TB, database, statement string) {
 	tb.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
-	defer cancel()
-	conn, err := pgx.Connect(ctx, s.DSN(database))
-	if err != nil {
-		tb.Fatalf("connect to the test's PostgreSQL: %v", err)
-	}
-	defer conn.Close(ctx)
-	if _, err := conn.Exec(ctx, statement); err != nil {
+	if err := s.exec(database, statement); err != nil {
 		tb.Fatalf("%s: %v", statement, err)
 	}
 }
 
+func (s *Server) exec(database, statement string) error {
+	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
+	defer cancel()
+	conn, err := pgx.Connect(ctx, s.DSN(database))
+	if err != nil {
+		return err
+	}
+	defer conn.Close(ctx)
+	_, err = conn.Exec(ctx, statement)
+	return err
+}
+
 // Stop ends the server in order, with all its connections, and returns when it
 // is gone. [Server.Restart] starts it again with the same data.
-func (s *Server) Stop(tb testing.TB) {
-	tb.Helper()
-	s.signal(syscall.SIGINT)
-}
+func (s *Server) Stop(testing.TB) { s.Shutdown() }
+
+// Shutdown is [Server.Stop] for callers outside a test.
+func (s *Server) Shutdown() { s.signal(syscall.SIGINT) }
 
 // Crash ends the server as a failure of the machine would: what was not synced
 // may be lost, and the next start recovers.
-func (s *Server) Crash(tb testing.TB) {
-	tb.Helper()
-	s.signal(syscall.SIGQUIT)
-}
+func (s *Server) Crash(testing.TB) { s.signal(syscall.SIGQUIT) }
 
 // Restart starts a stopped server.
 func (s *Server) Restart(tb testing.TB) {
@@ -356,18 +311,7 @@ func (s *Server) Restart(tb testing.TB) {
 	}
 }
 
-func (s *Server) signal(sig syscall.Signal) {
-	s.mu.Lock()
-	pid, gone := s.pid, s.gone
-	s.mu.Unlock()
-	select {
-	case <-gone:
-		return
-	default:
-	}
-	_ = syscall.Kill(pid, sig) // the process is ours and not waited for yet
-	<-gone
-}
+func (s *Server) signal(sig syscall.Signal) { s.process.Load().Stop(sig, 5*time.Minute) }
 
 func (s *Server) close() {
 	s.signal(syscall.SIGQUIT)

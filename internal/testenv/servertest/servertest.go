@@ -7,6 +7,7 @@
 package servertest
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"encoding/json"
@@ -39,8 +40,6 @@ type Plane struct {
 
 	tb  testing.TB
 	dir string
-	// installation, when set, has the plane keep services.
-	installation *project.Installation
 	// change, when set, has the last word on what the server is made of.
 	change func(*server.Options)
 	// tls, when set, is what the plane serves by, and client whom it trusts.
@@ -70,7 +69,7 @@ func Start(tb testing.TB) *Plane {
 // services.
 func StartServices(tb testing.TB, i project.Installation) *Plane {
 	tb.Helper()
-	return start(tb, &Plane{client: http.DefaultClient, installation: &i})
+	return StartWith(tb, func(o *server.Options) { o.Installation = &i })
 }
 
 // StartWith is Start of a plane of which the test makes more than the recipes:
@@ -117,15 +116,13 @@ func (p *Plane) Start() {
 }
 
 func (p *Plane) start() (func(), error) {
-	ctx, cancel := context.WithCancel(context.Background())
+	ctx := context.Background()
 	broker := changefeed.New()
 	db, err := sqlite.Open(ctx, filepath.Join(p.dir, "radial.db"), sqlite.Options{Listener: broker.Publish})
 	if err != nil {
-		cancel()
 		return nil, err
 	}
 	fail := func(err error) (func(), error) {
-		cancel()
 		return nil, errors.Join(err, db.Close())
 	}
 	kek, err := seal.LoadOrCreateKey(filepath.Join(p.dir, "key"))
@@ -136,19 +133,11 @@ func (p *Plane) start() (func(), error) {
 	if err != nil {
 		return fail(err)
 	}
-	o := server.Options{Store: db, Feed: broker, Sealer: sealer, Recipes: p.Recipes, Installation: p.installation}
+	o := server.Options{Store: db, Feed: broker, Sealer: sealer, Recipes: p.Recipes}
 	if p.change != nil {
 		p.change(&o)
 	}
-	s, err := server.New(ctx, o)
-	if err != nil {
-		return fail(err)
-	}
-	addr := p.addr
-	if addr == "" {
-		addr = "127.0.0.1:0"
-	}
-	l, err := net.Listen("tcp", addr)
+	l, err := net.Listen("tcp", cmp.Or(p.addr, "127.0.0.1:0"))
 	if err != nil {
 		return fail(err)
 	}
@@ -157,7 +146,29 @@ func (p *Plane) start() (func(), error) {
 	if p.tls != nil {
 		l, p.URL = tls.NewListener(l, p.tls), "https://"+p.addr
 	}
-	h := &http.Server{Handler: p.observe(s)}
+	stop, err := Serve(o, l, p.observe)
+	if err != nil {
+		return fail(err)
+	}
+	return func() {
+		stop()
+		_ = db.Close()
+	}, nil
+}
+
+// Serve runs a server and its workers on l, behind the middleware if that is not nil. The returned function cuts all
+// connections and stops the workers. It leaves the store open.
+func Serve(o server.Options, l net.Listener, middleware func(http.Handler) http.Handler) (stop func(), err error) {
+	ctx, cancel := context.WithCancel(context.Background())
+	s, err := server.New(ctx, o)
+	if err != nil {
+		cancel()
+		return nil, errors.Join(err, l.Close())
+	}
+	h := &http.Server{Handler: s}
+	if middleware != nil {
+		h.Handler = middleware(s)
+	}
 	var done sync.WaitGroup
 	done.Go(func() { s.Work(ctx) })
 	done.Go(func() { _ = h.Serve(l) })
@@ -166,7 +177,6 @@ func (p *Plane) start() (func(), error) {
 		_ = h.Close()
 		cancel()
 		done.Wait()
-		_ = db.Close()
 	}, nil
 }
 
@@ -191,18 +201,12 @@ func (p *Plane) observe(h http.Handler) http.Handler {
 			return
 		}
 		if lose != nil && lose(r) {
-			h.ServeHTTP(discard{http.Header{}}, r)
+			h.ServeHTTP(httptest.NewRecorder(), r)
 			panic(http.ErrAbortHandler) // the connection breaks, the work is done
 		}
 		h.ServeHTTP(w, r)
 	})
 }
-
-type discard struct{ h http.Header }
-
-func (d discard) Header() http.Header         { return d.h }
-func (d discard) Write(b []byte) (int, error) { return len(b), nil }
-func (d discard) WriteHeader(int)             {}
 
 // Refuse answers the requests for which f returns true in the server's place;
 // nil ends it.
@@ -242,29 +246,19 @@ func (p *Plane) Writes() int {
 // Put writes a resource as an administrator would and waits for its end.
 func (p *Plane) Put(id string, apiVersion, body string) {
 	p.tb.Helper()
-	r := p.do(http.MethodPut, id, apiVersion, body)
-	defer r.Body.Close()
-	if r.StatusCode >= 300 {
-		var e json.RawMessage
-		_ = json.NewDecoder(r.Body).Decode(&e)
-		p.tb.Fatalf("PUT %s: %s: %s", id, r.Status, e)
-	}
+	p.do(http.MethodPut, id, apiVersion, body)
 }
 
 // Delete deletes a resource as an administrator would.
 func (p *Plane) Delete(id, apiVersion string) {
 	p.tb.Helper()
-	r := p.do(http.MethodDelete, id, apiVersion, "")
-	r.Body.Close()
-	if r.StatusCode >= 300 {
-		p.tb.Fatalf("DELETE %s: %s", id, r.Status)
-	}
+	p.do(http.MethodDelete, id, apiVersion, "")
 }
 
-func (p *Plane) do(method, id, apiVersion, body string) *http.Response {
+func (p *Plane) do(method, id, apiVersion, body string) {
 	p.tb.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), 30*time.Second)
-	p.tb.Cleanup(cancel)
+	defer cancel()
 	req, err := http.NewRequestWithContext(ctx, method, p.URL+id+"?api-version="+apiVersion, strings.NewReader(body))
 	if err != nil {
 		p.tb.Fatal(err)
@@ -274,7 +268,12 @@ func (p *Plane) do(method, id, apiVersion, body string) *http.Response {
 	if err != nil {
 		p.tb.Fatal(err)
 	}
-	return r
+	defer r.Body.Close()
+	if r.StatusCode >= 300 {
+		var e json.RawMessage
+		_ = json.NewDecoder(r.Body).Decode(&e)
+		p.tb.Fatalf("%s %s: %s: %s", method, id, r.Status, e)
+	}
 }
 
 // APIVersion is that of the types of Applications.*.

@@ -22,6 +22,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/riverqueue/river"
 	"github.com/riverqueue/river/riverdriver/riverpgxv5"
@@ -84,6 +85,14 @@ func run(ctx context.Context, url string, n, clients int) error {
 	if err := client.Start(ctx); err != nil {
 		return err
 	}
+	if err := measure(ctx, client, events, n, clients); err != nil {
+		return err
+	}
+	return client.Stop(ctx)
+}
+
+// measure prints the latency and the throughput. events reports each completed job.
+func measure(ctx context.Context, client *river.Client[pgx.Tx], events <-chan *river.Event, n, clients int) error {
 	// One client that waits, for the latency.
 	var times []float64
 	for i := range 120 {
@@ -123,8 +132,5 @@ func run(ctx context.Context, url string, n, clients int) error {
 	}
 	took := time.Since(begun).Seconds()
 	slices.Sort(times)
-	if err := json.NewEncoder(os.Stdout).Encode(map[string]float64{"rate": float64(n) / took, "p50": times[len(times)/2]}); err != nil {
-		return err
-	}
-	return client.Stop(ctx)
+	return json.NewEncoder(os.Stdout).Encode(map[string]float64{"rate": float64(n) / took, "p50": times[len(times)/2]})
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -29,6 +30,7 @@ var (
 	pods        = schema.GroupVersionResource{Version: "v1", Resource: "pods"}
 	secrets     = schema.GroupVersionResource{Version: "v1", Resource: "secrets"}
 	services    = schema.GroupVersionResource{Version: "v1", Resource: "services"}
+	allKinds    = []schema.GroupVersionResource{recipes, deployments, replicaSets, pods, secrets, services}
 )
 
 // apiVersion of the built-in types.
@@ -55,7 +57,7 @@ type birth struct {
 func (w *Walk) observe(ctx context.Context) *observer {
 	o := &observer{changed: make(chan struct{}, 1), born: map[string]birth{}}
 	factory := dynamicinformer.NewFilteredDynamicSharedInformerFactory(w.dynamic, 0, w.Namespace, nil)
-	for _, gvr := range []schema.GroupVersionResource{recipes, deployments, replicaSets, pods, secrets, services} {
+	for _, gvr := range allKinds {
 		_, err := factory.ForResource(gvr).Informer().AddEventHandler(cache.ResourceEventHandlerFuncs{
 			AddFunc:    func(obj any) { o.note(obj); o.wake() },
 			UpdateFunc: func(_, obj any) { o.note(obj); o.wake() },
@@ -217,7 +219,8 @@ func (w *Walk) rolledOut(ctx context.Context, also func(*appsv1.Deployment) stri
 		case s.ObservedGeneration < d.Generation:
 			return "the Deployment controller has not seen the newest generation", nil
 		case s.UpdatedReplicas < *d.Spec.Replicas || s.AvailableReplicas < s.UpdatedReplicas || s.Replicas > s.UpdatedReplicas:
-			return fmt.Sprintf("%d of %d pods are new, %d available, %d in all", s.UpdatedReplicas, *d.Spec.Replicas, s.AvailableReplicas, s.Replicas), nil
+			return fmt.Sprintf("%d of %d pods are new, %d available, %d in all", s.UpdatedReplicas, *d.Spec.Replicas,
+				s.AvailableReplicas, s.Replicas), nil
 		case also != nil:
 			return also(d), nil
 		}
@@ -302,12 +305,7 @@ func (w *Walk) untouched(ctx context.Context) error {
 
 // secretKeys are the names, never the values, of what a Secret holds.
 func secretKeys(s *corev1.Secret) []string {
-	var keys []string
-	for k := range s.Data {
-		keys = append(keys, k)
-	}
-	slices.Sort(keys)
-	return keys
+	return slices.Sorted(maps.Keys(s.Data))
 }
 
 // variable finds an environment variable of the web site's container.
@@ -365,7 +363,7 @@ func node(g arm.Graph, name string) *arm.GraphResource {
 // leftovers lists what is in the namespace beside what Kubernetes itself puts there.
 func (w *Walk) leftovers(ctx context.Context) ([]string, error) {
 	var left []string
-	for _, gvr := range []schema.GroupVersionResource{recipes, deployments, replicaSets, pods, services, secrets} {
+	for _, gvr := range allKinds {
 		list, err := w.dynamic.Resource(gvr).Namespace(w.Namespace).List(ctx, metav1.ListOptions{})
 		if err != nil {
 			return nil, err

@@ -83,15 +83,20 @@ type Step struct {
 	Do  func(ctx context.Context, w *Walk) error
 }
 
-// Steps returns the walkthrough in order.
+// Steps returns the walkthrough in order. Every step relies on those before it.
 func Steps() []Step {
 	return []Step{
-		{"A Helm chart, and nothing of Radial in it", "The team's chart as it is today: a web site whose Redis was made by hand, its URL in a Secret.", before},
+		{"A Helm chart, and nothing of Radial in it",
+			"The team's chart as it is today: a web site whose Redis was made by hand, its URL in a Secret.", before},
 		{"radapp.io/enabled: 'true'", "One annotation puts the site into the catalogue. Nothing of the workload changes.", enabled},
-		{"A Recipe takes the place of what was made by hand", "The environment's recipe for the type provisions Redis and answers into the Secret that the chart already reads.", recipe},
-		{"The connection takes the place of the Secret", "The chart names what it connects to; the variables arrive by themselves, in one rollout.", connect},
-		{"The graph, and the end", "What belongs together is one graph; helm uninstall takes away all that the chart and Radial made.", uninstall},
-		{"The finished chart, from nothing", "Recipe and Deployment at once: the rollout is held until the data is there, and happens once.", fromNothing},
+		{"A Recipe takes the place of what was made by hand",
+			"The environment's recipe for the type provisions Redis and answers into the Secret that the chart already reads.", recipe},
+		{"The connection takes the place of the Secret",
+			"The chart names what it connects to; the variables arrive by themselves, in one rollout.", connect},
+		{"The graph, and the end",
+			"What belongs together is one graph; helm uninstall takes away all that the chart and Radial made.", uninstall},
+		{"The finished chart, from nothing",
+			"Recipe and Deployment at once: the rollout is held until the data is there, and happens once.", fromNothing},
 	}
 }
 
@@ -126,15 +131,12 @@ func (w *Walk) Run(ctx context.Context, next func(number int, s Step)) error {
 	}
 	for i, s := range Steps() {
 		next(i+1, s)
-		if err := w.Play(ctx, s); err != nil {
+		if err := s.Do(ctx, w); err != nil {
 			return fmt.Errorf("step %d (%s): %w", i+1, s.Title, err)
 		}
 	}
 	return nil
 }
-
-// Play plays one step. Every step relies on those before it.
-func (w *Walk) Play(ctx context.Context, s Step) error { return s.Do(ctx, w) }
 
 // PlayFromNothing plays the last step alone, in a namespace that may exist and holds nothing of the chart.
 func (w *Walk) PlayFromNothing(ctx context.Context) error { return fromNothing(ctx, w) }
@@ -166,7 +168,8 @@ func (w *Walk) command(ctx context.Context, name string, args ...string) (string
 	w.Tell.Do(w.short(strings.Join(shown, " ")))
 	cmd := exec.CommandContext(ctx, filepath.Join(w.Bin, name), args...)
 	cmd.Env = append(os.Environ(), "RADIAL_DIR="+w.Dir, "RADIAL_SERVER=", "KUBECONFIG="+w.kubeconfig(),
-		"HELM_CACHE_HOME="+filepath.Join(w.Dir, "helm"), "HELM_CONFIG_HOME="+filepath.Join(w.Dir, "helm"), "HELM_DATA_HOME="+filepath.Join(w.Dir, "helm"))
+		"HELM_CACHE_HOME="+filepath.Join(w.Dir, "helm"), "HELM_CONFIG_HOME="+filepath.Join(w.Dir, "helm"),
+		"HELM_DATA_HOME="+filepath.Join(w.Dir, "helm"))
 	var out, errs bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &out, &errs
 	if err := cmd.Run(); err != nil {

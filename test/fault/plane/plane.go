@@ -10,7 +10,6 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
-	"net/http"
 	"sync"
 	"time"
 
@@ -30,6 +29,7 @@ import (
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/store/changefeed"
 	"github.com/radial-project/radial/internal/store/seal"
+	"github.com/radial-project/radial/internal/testenv/servertest"
 )
 
 // Config says what a plane is made of.
@@ -101,28 +101,20 @@ func Start(ctx context.Context, c Config, wrap func(store.Store) store.Store) (_
 	} else if recipes, err = engine(c, st, types); err != nil {
 		return nil, err
 	}
-	s, err := server.New(ctx, server.Options{
-		Store: st, Feed: broker, Sealer: sealer, Recipes: recipes, Types: types,
-		Log: log, Workers: c.Workers, Lease: c.Lease, Loopback: true,
-	})
-	if err != nil {
-		return nil, err
-	}
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		return nil, err
 	}
 	p.URL = "http://" + listener.Addr().String()
-	web := &http.Server{Handler: s, ReadHeaderTimeout: 10 * time.Second}
-	work, cancel := context.WithCancel(context.WithoutCancel(ctx))
-	var running sync.WaitGroup
-	running.Go(func() { _ = web.Serve(listener) })
-	running.Go(func() { s.Work(work) })
+	stop, err := servertest.Serve(server.Options{
+		Store: st, Feed: broker, Sealer: sealer, Recipes: recipes, Types: types,
+		Log: log, Workers: c.Workers, Lease: c.Lease, Loopback: true,
+	}, listener, nil)
+	if err != nil {
+		return nil, err
+	}
 	p.stop = sync.OnceFunc(func() {
-		s.Stop()
-		_ = web.Close()
-		cancel()
-		running.Wait()
+		stop()
 		_ = kept.Close()
 	})
 	return p, nil
@@ -142,8 +134,9 @@ func engine(c Config, st store.Reader, types *manifest.Registry) (*recipe.Engine
 		Fetcher: oci.New(oci.Options{AllowFiles: true}), Resolver: resolver, Now: time.Now, NewGUID: uuid.NewString,
 	})
 	return recipe.NewEngine(recipe.Options{
-		Drivers:  map[string]recipe.Driver{"template": driver},
-		Rendered: container.Drivers(container.NewRenderer(container.RendererOptions{Resolver: resolver})), Canonical: types.Canonical, Cluster: core.LocalCluster,
+		Drivers:   map[string]recipe.Driver{"template": driver},
+		Rendered:  container.Drivers(container.NewRenderer(container.RendererOptions{Resolver: resolver})),
+		Canonical: types.Canonical, Cluster: core.LocalCluster,
 		Load: func(ctx context.Context, id core.ID) (core.Resource, error) {
 			r, _, err := st.Get(ctx, id)
 			return r, err
@@ -185,12 +178,5 @@ func (g *Gate) pass(ctx context.Context) error {
 	if g.time == 0 {
 		return nil
 	}
-	work := time.NewTimer(g.time) // what a cloud takes, not a wait for an event
-	defer work.Stop()
-	select {
-	case <-work.C:
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
+	return core.Sleep(ctx, g.time) // This simulates the time that a cloud takes.
 }

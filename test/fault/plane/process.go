@@ -15,6 +15,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/radial-project/radial/internal/platform/process"
 	"github.com/radial-project/radial/internal/store"
 )
 
@@ -80,16 +81,13 @@ func serve(config string) error {
 
 // Process is a control plane in a process of its own.
 type Process struct {
+	*process.Child
 	URL string
-	// Exited is closed when the process has ended.
-	Exited chan struct{}
 
-	cmd    *exec.Cmd
 	in     io.WriteCloser
 	out    *bufio.Reader
 	stderr bytes.Buffer
 	mu     sync.Mutex
-	err    error
 }
 
 // Launch starts this very program as a control plane, and returns when it
@@ -103,10 +101,10 @@ func Launch(c Config) (*Process, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &Process{Exited: make(chan struct{}), cmd: exec.Command(exe)}
-	p.cmd.Env = append(os.Environ(), role+"="+string(config))
-	p.cmd.Stderr = &p.stderr
-	if p.in, err = p.cmd.StdinPipe(); err != nil {
+	p, cmd := &Process{}, exec.Command(exe)
+	cmd.Env = append(os.Environ(), role+"="+string(config))
+	cmd.Stderr = &p.stderr
+	if p.in, err = cmd.StdinPipe(); err != nil {
 		return nil, err
 	}
 	// A pipe of our own: Wait would close the command's before all is read.
@@ -114,23 +112,19 @@ func Launch(c Config) (*Process, error) {
 	if err != nil {
 		return nil, err
 	}
-	p.cmd.Stdout = w
-	if err := p.cmd.Start(); err != nil {
+	cmd.Stdout = w
+	if p.Child, err = process.Start(cmd, syscall.SIGKILL); err != nil {
 		return nil, err
 	}
 	_ = w.Close()
 	p.out = bufio.NewReader(r)
-	go func() {
-		p.err = p.cmd.Wait()
-		close(p.Exited)
-	}()
-	watchdog := time.AfterFunc(startLimit, func() { _ = p.cmd.Process.Kill() })
+	watchdog := time.AfterFunc(startLimit, p.Kill)
 	defer watchdog.Stop()
 	line, err := p.out.ReadString('\n')
 	url, ok := strings.CutPrefix(strings.TrimSpace(line), "url ")
 	if err != nil || !ok {
 		p.Kill()
-		return nil, fmt.Errorf("the control plane did not start: %w\n%s", p.err, p.stderr.String())
+		return nil, fmt.Errorf("the control plane did not start: %s\n%s", p.Wait(), p.stderr.String())
 	}
 	p.URL = url
 	return p, nil
@@ -168,18 +162,8 @@ func (p *Process) Open() error {
 	return err
 }
 
-// Kill ends the process as a power cut does, and waits for its end.
-func (p *Process) Kill() {
-	_ = p.cmd.Process.Kill()
-	<-p.Exited
-}
-
 // Killed reports whether an ended process ended by SIGKILL, and what it said.
 func (p *Process) Killed() (bool, string) {
-	<-p.Exited
-	status, ok := p.cmd.ProcessState.Sys().(syscall.WaitStatus)
+	status, ok := p.Wait().Sys().(syscall.WaitStatus)
 	return ok && status.Signaled() && status.Signal() == syscall.SIGKILL, p.stderr.String()
 }
-
-// PID is the process's id.
-func (p *Process) PID() int { return p.cmd.Process.Pid }
