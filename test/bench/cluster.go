@@ -37,7 +37,7 @@ func (b *bench) cluster() (c cluster, err error) {
 	if err := b.startCluster(); err != nil {
 		return c, err
 	}
-	if c.config, err = clientcmd.BuildConfigFromFlags("", filepath.Join(b.dir, "kubeconfig")); err != nil {
+	if c.config, err = clientcmd.BuildConfigFromFlags("", filepath.Join(b.stateDir(), "kubeconfig")); err != nil {
 		return c, err
 	}
 	c.config.QPS = -1
@@ -218,10 +218,10 @@ func (b *bench) anonymous(name string) (float64, error) {
 	for _, p := range procs {
 		cmd, err := os.ReadFile(p)
 		args := strings.Split(string(cmd), "\x00")
-		if err != nil || filepath.Base(args[0]) != name || !strings.Contains(string(cmd), b.dir) {
+		if err != nil || filepath.Base(args[0]) != name || !strings.Contains(string(cmd), b.stateDir()) {
 			continue
 		}
 		return megabytes(filepath.Join(filepath.Dir(p), "smaps_rollup"), "Pss_Anon")
 	}
-	return 0, fmt.Errorf("no process %s of %s found", name, b.dir)
+	return 0, fmt.Errorf("no process %s of %s found", name, b.stateDir())
 }

@@ -55,7 +55,7 @@ type bench struct {
 	dir     string
 	n       int
 	figures []figure
-	started bool // developer mode runs in dir
+	started bool // developer mode is running
 	pg      *pgtest.Server
 }
 
@@ -200,13 +200,16 @@ func (f figure) ratioAtMost(limit float64) figure {
 	return f
 }
 
+// stateDir is developer mode's own directory. It must not contain PostgreSQL's files, which may belong to another user.
+func (b *bench) stateDir() string { return filepath.Join(b.dir, "dev") }
+
 // startCluster starts the embedded defaults once.
 func (b *bench) startCluster() error {
 	if b.started {
 		return nil
 	}
 	fmt.Fprintln(os.Stderr, "starting the embedded defaults…")
-	if err := b.radial("dev", "start", "--dir", b.dir, "--detach"); err != nil {
+	if err := b.radial("dev", "start", "--dir", b.stateDir(), "--detach"); err != nil {
 		return err
 	}
 	b.started = true
@@ -221,7 +224,7 @@ func (b *bench) stopCluster() error {
 	if !b.started {
 		return nil
 	}
-	return b.radial("dev", "stop", "--dir", b.dir)
+	return b.radial("dev", "stop", "--dir", b.stateDir())
 }
 
 // radial runs the command line against the bench's own directory.
@@ -229,7 +232,7 @@ func (b *bench) radial(args ...string) error {
 	ctx, cancel := context.WithTimeout(b.ctx, 3*time.Minute)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, filepath.Join(b.bin, "radial"), args...)
-	cmd.Env = append(os.Environ(), "RADIAL_DIR="+b.dir)
+	cmd.Env = append(os.Environ(), "RADIAL_DIR="+b.stateDir())
 	out, err := cmd.CombinedOutput()
 	if err != nil {
 		return fmt.Errorf("radial %s: %w\n%s", strings.Join(args, " "), err, out)
