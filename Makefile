@@ -46,7 +46,7 @@ programs: ## Build Radial's own programs into bin/ (seconds when warm)
 devcluster: $(BIN)/devcluster ## Build the development cluster into bin/ (about 5 minutes the first time)
 
 DEVCLUSTER_SOURCES := $(wildcard devcluster/*.go devcluster/go.mod devcluster/go.sum devcluster/build.sh) \
-	$(filter-out %_test.go,$(wildcard internal/core/*.go)) \
+	$(filter-out %_test.go,$(wildcard internal/core/*.go api/arm/*.go)) \
 	$(shell find devcluster/internal internal/platform/process internal/platform/atomicfile -type f -not -name '*_test.go' 2>/dev/null)
 $(BIN)/devcluster: $(DEVCLUSTER_SOURCES)
 	@mkdir -p $(BIN)
