@@ -8,7 +8,6 @@ import (
 	"net"
 	"net/http"
 	"os"
-	"path/filepath"
 	"slices"
 	"sync"
 	"time"
@@ -27,6 +26,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/server"
 	"github.com/radial-project/radial/internal/core"
 	extensions "github.com/radial-project/radial/internal/engine/extension/registry"
+	"github.com/radial-project/radial/internal/platform/atomicfile"
 	"github.com/radial-project/radial/internal/platform/telemetry"
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/store/address"
@@ -195,8 +195,8 @@ func (p *components) serve(ctx context.Context) error {
 		running.Go(func() { p.server.Work(work) })
 	}
 	if p.c.readyFile != "" {
-		if err := announce(p.c.readyFile, url); err != nil {
-			return err
+		if err := atomicfile.Write(p.c.readyFile, []byte(url+"\n"), 0o644); err != nil {
+			return fmt.Errorf("cannot write --ready-file: %w", err)
 		}
 		p.onExit(func() { _ = os.Remove(p.c.readyFile) })
 	}
@@ -227,16 +227,4 @@ func (p *components) httpServer() *http.Server {
 		MaxHeaderBytes:    64 << 10,
 		ErrorLog:          slog.NewLogLogger(p.log.Handler(), slog.LevelDebug),
 	}
-}
-
-// announce writes the URL so that a reader sees all of it or no file.
-func announce(path, url string) error {
-	temporary := path + ".new"
-	if err := os.WriteFile(temporary, []byte(url+"\n"), 0o644); err != nil {
-		return fmt.Errorf("cannot write --ready-file: %w", err)
-	}
-	if err := os.Rename(temporary, filepath.Clean(path)); err != nil {
-		return fmt.Errorf("cannot write --ready-file: %w", err)
-	}
-	return nil
 }

@@ -14,6 +14,8 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/kubernetes"
+
+	"github.com/radial-project/radial/internal/platform/atomicfile"
 )
 
 // SecretKeep keeps certificates in a Secret, which all replicas share.
@@ -99,15 +101,8 @@ func (k DirKeep) Save(ctx context.Context, data map[string][]byte, loaded string
 	if err := os.MkdirAll(k.Dir, 0o700); err != nil {
 		return err
 	}
-	if err := replace(filepath.Join(k.Dir, keptFile), raw, 0o600); err != nil {
+	if err := atomicfile.Write(filepath.Join(k.Dir, keptFile), raw, 0o600); err != nil {
 		return err
 	}
-	return replace(filepath.Join(k.Dir, bundleFile), data[keyBundle], 0o644)
-}
-
-func replace(path string, content []byte, mode os.FileMode) error {
-	if err := os.WriteFile(path+".new", content, mode); err != nil {
-		return err
-	}
-	return os.Rename(path+".new", path)
+	return atomicfile.Write(filepath.Join(k.Dir, bundleFile), data[keyBundle], 0o644)
 }

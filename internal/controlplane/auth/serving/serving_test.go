@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/radial-project/radial/internal/platform/atomicfile"
 )
 
 var begin = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
@@ -189,7 +191,7 @@ func TestFiles(t *testing.T) {
 			t.Fatal(err)
 		}
 		for path, content := range map[string][]byte{cert: c, key: k} {
-			if err := replace(path, content, 0o600); err != nil {
+			if err := atomicfile.Write(path, content, 0o600); err != nil {
 				t.Fatal(err)
 			}
 		}
