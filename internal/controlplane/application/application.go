@@ -87,7 +87,10 @@ func (r *Rules) Place(ctx context.Context, s resource.Subject) (resource.Place, 
 		return place, err
 	}
 	place.Environment = stored.ID
-	return place, MayUse(stored, s.Owner)
+	if s.Owner.IsZero() { // The roles of the caller decide alone.
+		return place, nil
+	}
+	return place, listed(stored, s.Owner.In(), "do not list it", true)
 }
 
 // reference reads an id among the properties, under the present name of its
@@ -172,13 +175,18 @@ func Allowed(entries []string, namespace core.Namespace) bool {
 	})
 }
 
-// MayUse refuses an environment to an object of a namespace that it does not
-// list.
-func MayUse(environment core.Resource, owner core.Owner) error {
-	if owner.IsZero() {
-		return nil // written through the API by someone who may write there
+// MayUse refuses an environment that does not allow the namespace or, if only a cluster is named, any namespace of it.
+func MayUse(environment core.Resource, n core.Namespace) error {
+	if n.Name == "" {
+		props, err := properties(environment)
+		if err != nil || slices.ContainsFunc(props.AllowedNamespaces, func(entry string) bool {
+			allowed, err := core.ParseNamespace(entry)
+			return err == nil && n.Contains(allowed)
+		}) {
+			return err
+		}
 	}
-	return listed(environment, owner.In(), "do not list it", true)
+	return listed(environment, n, "do not list it", true)
 }
 
 // MayRun refuses to run in a namespace that the environment does not list by its

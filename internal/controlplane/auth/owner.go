@@ -97,7 +97,7 @@ func (h *Authorizer) readable(ctx context.Context, grants *Grants, n core.Namesp
 	case err != nil:
 		return err
 	case application.IsEnvironment(r.ID.Type()) && a.Verb == Read:
-		return mayUse(r, n)
+		return application.MayUse(r, n)
 	case r.Admits(n):
 		return nil
 	case !r.Owner.IsZero() && a.Verb == Secrets:
@@ -118,21 +118,6 @@ func (h *Authorizer) readable(ctx context.Context, grants *Grants, n core.Namesp
 	return notFor(n, a)
 }
 
-// mayUse refuses an environment that does not allow the namespace or, where only a
-// cluster is named, any namespace of that cluster.
-func mayUse(environment core.Resource, n core.Namespace) error {
-	var p struct {
-		AllowedNamespaces []string `json:"allowedNamespaces"`
-	}
-	if n.Name == "" && json.Unmarshal(environment.Properties, &p) == nil {
-		for _, entry := range p.AllowedNamespaces {
-			if listed, err := core.ParseNamespace(entry); err == nil && n.Contains(listed) {
-				return nil
-			}
-		}
-	}
-	return application.MayUse(environment, core.Owner{Cluster: n.Cluster, Namespace: n.Name})
-}
 
 // notFor refuses an access to a namespace, and names the grant that would allow it.
 func notFor(n core.Namespace, a Access) error {

@@ -31,7 +31,7 @@ type listQueue struct {
 // limit returns a handler that calls h when the caller has a free slot.
 func (l *listQueues) limit(h armhttp.Handler) armhttp.Handler {
 	return func(w http.ResponseWriter, r *armhttp.Request) error {
-		caller := tenant.Of(r.Context(), core.Owner{})
+		caller := tenant.Of(r.Context(), core.Namespace{})
 		slots := l.count(caller, +1)
 		defer l.count(caller, -1)
 		select {

@@ -78,7 +78,7 @@ func (q *Requests) Serve(class Class, h armhttp.Handler, w http.ResponseWriter, 
 	if class.list {
 		h = q.lists.limit(h)
 	}
-	caller := tenant.Of(r.Context(), core.Owner{})
+	caller := tenant.Of(r.Context(), core.Namespace{})
 	if q.limit == unlimited || caller == tenant.Anonymous {
 		return h(w, r)
 	}

@@ -42,7 +42,7 @@ func (s *Store) Stop() { s.meter.stop() }
 // Accept implements [store.Writer]. The resource then counts for the tenant of
 // the write.
 func (s *Store) Accept(ctx context.Context, w store.Write) (core.Resource, error) {
-	name := tenant.Of(ctx, w.Resource.Owner)
+	name := tenant.Of(ctx, w.Resource.Owner.In())
 	if name == tenant.Anonymous {
 		return s.Store.Accept(ctx, w)
 	}
@@ -99,7 +99,7 @@ func (s *Store) exceeded(name, what string, needed int64) *core.Error {
 // result of a tenant that is more than a quarter over its quota is not stored,
 // and the operation fails. Its outputs stay recorded, as after a cancellation.
 func (s *Store) End(ctx context.Context, e store.Ending) error {
-	name := tenant.Of(ctx, core.Owner{})
+	name := tenant.Of(ctx, core.Namespace{})
 	defer s.meter.add(name, errorBytes(e.Error))
 	if e.Resource == nil || e.Removed || name == tenant.Anonymous {
 		return s.Store.End(ctx, e)
@@ -159,7 +159,7 @@ func (s *Store) SaveOutputs(ctx context.Context, op string, fence int64, put []c
 	for _, o := range put {
 		size += int64(store.DetailOverhead + (3+len(o.DependsOn))*len(o.ID.String()) + len(o.LocalID) + len(o.Handle))
 	}
-	defer s.meter.add(tenant.Of(ctx, core.Owner{}), size)
+	defer s.meter.add(tenant.Of(ctx, core.Namespace{}), size)
 	return s.Store.SaveOutputs(ctx, op, fence, put, drop)
 }
 
@@ -170,7 +170,7 @@ func (s *Store) Append(ctx context.Context, op string, fence int64, messages []s
 	for _, m := range messages {
 		size += int64(store.DetailOverhead + len(m.Text))
 	}
-	defer s.meter.add(tenant.Of(ctx, core.Owner{}), size)
+	defer s.meter.add(tenant.Of(ctx, core.Namespace{}), size)
 	return s.Store.Append(ctx, op, fence, messages)
 }
 

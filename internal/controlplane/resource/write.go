@@ -174,7 +174,7 @@ func (p *Provider) planWrite(
 		w.Resource.Secrets = stored.Secrets // No operation will use or remove a seed.
 		p.o.Sealer.Stamp(&w.Resource)
 	} else if !tv.Synchronous() {
-		w.Operation = p.operation(id, verb, req, tenant.Of(ctx, w.Resource.Owner), w.Now)
+		w.Operation = p.operation(id, verb, req, tenant.Of(ctx, w.Resource.Owner.In()), w.Now)
 		w.Resource.State = core.StateAccepted
 	}
 	return w, nil
@@ -340,7 +340,7 @@ func (p *Provider) Delete(ctx context.Context, req Request, ownerUID string) (An
 		d.Expect = r.ETag
 	}
 	if !tv.Synchronous() {
-		d.Operation = p.operation(id, core.VerbDelete, req, tenant.Of(ctx, r.Owner), d.Now)
+		d.Operation = p.operation(id, core.VerbDelete, req, tenant.Of(ctx, r.Owner.In()), d.Now)
 	}
 	r, err = p.o.Store.AcceptDelete(ctx, d)
 	switch {

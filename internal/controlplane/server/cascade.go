@@ -78,7 +78,7 @@ func (s *cascader) start(w http.ResponseWriter, r *armhttp.Request, t target) er
 	now := s.now()
 	op := &core.Operation{
 		ID: uuid.NewString(), ResourceID: id, Verb: core.VerbDelete, APIVersion: APIVersion, State: core.StateAccepted,
-		Tenant: tenant.Of(r.Context(), core.Owner{}), Group: localPlane.Key(), Created: now, Deadline: now.Add(s.deadline),
+		Tenant: tenant.Of(r.Context(), core.Namespace{}), Group: localPlane.Key(), Created: now, Deadline: now.Add(s.deadline),
 	}
 	_, err = s.store.Accept(r.Context(), store.Write{
 		Resource:  core.Resource{ID: id, APIVersion: APIVersion, Location: "global", Properties: raw, State: core.StateAccepted},

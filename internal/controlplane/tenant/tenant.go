@@ -20,15 +20,15 @@ type (
 	operationKey struct{}
 )
 
-// Of returns the tenant of a write to a resource with the given owner. A write
+// Of returns the tenant of a write whose owner is in the given namespace. A write
 // made by an operation counts for that operation's tenant. Any other counts for
 // the owner's namespace or, if the owner is zero, for the caller.
-func Of(ctx context.Context, owner core.Owner) string {
+func Of(ctx context.Context, owner core.Namespace) string {
 	if name, _ := ctx.Value(operationKey{}).(string); name != "" {
 		return name
 	}
 	if !owner.IsZero() {
-		return "namespace:" + owner.Cluster + "/" + owner.Namespace
+		return "namespace:" + owner.Cluster + "/" + owner.Name
 	}
 	if user, ok := ctx.Value(callerKey{}).(string); ok {
 		return OfCaller(user)

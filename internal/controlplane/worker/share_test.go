@@ -109,7 +109,7 @@ func TestWaitingOperationsAreBoundedAndTheirChildrenStillRun(t *testing.T) {
 		if n := working.Add(1); n > 1 {
 			t.Errorf("%d operations resumed on one worker", n)
 		}
-		child := b.putFor(tenant.Of(ctx, core.Owner{}), op.ID+"-child", op.ID)
+		child := b.putFor(tenant.Of(ctx, core.Namespace{}), op.ID+"-child", op.ID)
 		working.Add(-1)
 		return core.Wait(ctx, func(ctx context.Context) error { return b.feed.WaitOperation(ctx, child) })
 	}))
