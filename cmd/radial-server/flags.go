@@ -104,13 +104,18 @@ func (c *options) add(f *pflag.FlagSet) {
 	f.StringVar(&c.configFile, "config", "", "`file` with settings, in YAML")
 	f.BoolVar(&c.developerMode, "developer-mode", false, "serve plain HTTP without authentication, on loopback only")
 	f.StringVar(&c.listen, "listen", "127.0.0.1:8080", "`address` to listen on; port 0 takes a free one")
-	f.StringVar(&c.store, "store", "radial.db", "`where` everything is kept: a file or sqlite:FILE (made where it is missing), or postgres://… for more than one machine")
+	f.StringVar(&c.store, "store", "radial.db",
+		"`where` everything is kept: a file or sqlite:FILE (made where it is missing), or postgres://… for more than one machine")
 	c.key.add(f)
-	f.StringVar(&c.kubeconfig, "kubeconfig", "", "`file` that names the cluster recipes are run against; without it, in a pod, the pod's own; elsewhere recipes that make Kubernetes objects fail")
+	f.StringVar(&c.kubeconfig, "kubeconfig", "", "`file` that names the cluster recipes are run against; without it, in a pod, "+
+		"the pod's own; elsewhere recipes that make Kubernetes objects fail")
 	f.StringVar(&c.cluster, "cluster", core.LocalCluster, "`name` of that cluster in ids")
-	f.StringSliceVar(&c.members, "member-cluster", nil, "`name=file`: another cluster that templates may name, by its kubeconfig; may be repeated")
-	f.StringSliceVar(&c.azureScopes, "azure-scopes", nil, "`ids` of Azure subscriptions, groups or clusters that scopes of type AzureResourceManager may be in; * is all that the server's identity reaches, none turns the type off")
-	f.StringVar(&c.azureEndpoint, "azure-endpoint", "", "`URL` of Azure Resource Manager, for a sovereign cloud (default https://management.azure.com)")
+	f.StringSliceVar(&c.members, "member-cluster", nil,
+		"`name=file`: another cluster that templates may name, by its kubeconfig; may be repeated")
+	f.StringSliceVar(&c.azureScopes, "azure-scopes", nil, "`ids` of Azure subscriptions, groups or clusters that scopes of type "+
+		"AzureResourceManager may be in; * is all that the server's identity reaches, none turns the type off")
+	f.StringVar(&c.azureEndpoint, "azure-endpoint", "",
+		"`URL` of Azure Resource Manager, for a sovereign cloud (default https://management.azure.com)")
 	f.StringVar(&c.readyFile, "ready-file", "", "`file` to write the API's URL to when it answers")
 	f.BoolVar(&c.api, "api", true, "answer the API; health is answered in any case")
 	f.BoolVar(&c.workers, "workers", true, "work on operations")
@@ -118,14 +123,17 @@ func (c *options) add(f *pflag.FlagSet) {
 	f.DurationVar(&c.lease, "lease", worker.DefaultLease, "how long a worker holds an operation without saying that it lives")
 	f.DurationVar(&c.deadline, "operation-deadline", 24*time.Hour, "how long an operation may take")
 	f.DurationVar(&c.recipe, "recipe-deadline", resource.DefaultRecipeDeadline, "how long one run of a recipe may take")
-	f.StringSliceVar(&c.templateHosts, "template-hosts", nil, "`hosts` of registries and web servers that linked templates of deployments may be fetched from; * is any (in developer mode all are, and files)")
+	f.StringSliceVar(&c.templateHosts, "template-hosts", nil, "`hosts` of registries and web servers that linked templates of "+
+		"deployments may be fetched from; * is any (in developer mode all are, and files)")
 	c.addresses.add(f)
 	f.DurationVar(&c.keptHistory, "keep-operations", store.KeptOperations, "how long operations that ended can be looked at")
 	f.DurationVar(&c.keptAudit, "keep-audit", store.KeptAudit, "how long the audit log is kept")
 	f.DurationVar(&c.shutdown, "shutdown-timeout", 10*time.Second, "how long a shutdown waits for requests under way")
 	f.StringVar(&c.logLevel, "log-level", "info", "least `level` to log: debug, info, warn or error")
 	f.StringVar(&c.logFormat, "log-format", "text", "`format` of the log on standard error: text or json")
-	f.StringVar(&c.metricsListen, "metrics-listen", "", "`address` of /metrics, /healthz and /readyz, for everybody who reaches it: plain HTTP on loopback, elsewhere by the API's certificate; 0 is none (default "+defaultOperator+", in developer mode a free port)")
+	f.StringVar(&c.metricsListen, "metrics-listen", "",
+		"`address` of /metrics, /healthz and /readyz, for everybody who reaches it: plain HTTP on loopback, "+
+			"elsewhere by the API's certificate; 0 is none (default "+defaultOperator+", in developer mode a free port)")
 	f.BoolVar(&c.pprof, "pprof", false, "serve profiles under /debug/pprof/")
 	c.limits.add(f)
 	c.front.Add(f)

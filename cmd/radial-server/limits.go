@@ -20,7 +20,8 @@ type limits struct {
 
 func (l *limits) add(f *pflag.FlagSet) {
 	l.storage = quota.DefaultStorage
-	f.Var(&l.storage, "tenant-storage-quota", "`size` of what one namespace or caller may keep in the store; 0 is no limit, and developer mode has none")
+	f.Var(&l.storage, "tenant-storage-quota",
+		"`size` of what one namespace or caller may keep in the store; 0 is no limit, and developer mode has none")
 	f.Uint32Var(&l.requests, "max-requests-per-caller", quota.DefaultRequests,
 		"`number` of requests that one caller may have in progress; the limits of long polls, streams and previews scale with it; 0 is no limit")
 }

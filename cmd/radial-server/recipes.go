@@ -24,7 +24,10 @@ import (
 // recipes puts the engine together with the drivers of this release: ARM
 // templates, which are also what Bicep compiles to, and the renderer of
 // containers.
-func recipes(c options, kept store.Reader, types *manifest.Registry, fetcher *oci.Fetcher, resolver extension.Resolver, policy *confine.Policy, m *telemetry.Metrics) *recipe.Engine {
+func recipes(
+	c options, kept store.Reader, types *manifest.Registry, fetcher *oci.Fetcher, resolver extension.Resolver,
+	policy *confine.Policy, m *telemetry.Metrics,
+) *recipe.Engine {
 	driver := template.New(template.Options{
 		Fetcher:  fetcher,
 		Resolver: resolver,
@@ -32,8 +35,9 @@ func recipes(c options, kept store.Reader, types *manifest.Registry, fetcher *oc
 		NewGUID:  uuid.NewString,
 	})
 	o := recipe.Options{
-		Drivers:   map[string]recipe.Driver{"bicep": observe.Driver("bicep", driver, m), "template": observe.Driver("template", driver, m)},
-		Rendered:  container.Drivers(observe.Driver(recipe.KindRendered, container.NewRenderer(container.RendererOptions{Resolver: resolver}), m)),
+		Drivers: map[string]recipe.Driver{"bicep": observe.Driver("bicep", driver, m), "template": observe.Driver("template", driver, m)},
+		Rendered: container.Drivers(observe.Driver(recipe.KindRendered,
+			container.NewRenderer(container.RendererOptions{Resolver: resolver}), m)),
 		Canonical: types.Canonical,
 		Cluster:   c.cluster,
 		Load: func(ctx context.Context, id core.ID) (core.Resource, error) {

@@ -197,7 +197,8 @@ func (r *Request) Page() (PageOf, error) {
 	if token := r.Query("skipToken"); token != "" {
 		raw, err := base64.RawURLEncoding.DecodeString(token)
 		if err != nil || len(raw) <= tokenSum || !bytes.Equal(raw[:tokenSum], r.tokenSum(string(raw[tokenSum:]))) {
-			return p, core.Errorf(core.CodeBadRequest, "the skipToken is none that this server gave for this list: take it from nextLink unchanged, with the rest of the link").WithTarget("skipToken")
+			return p, core.Errorf(core.CodeBadRequest, "the skipToken is none that this server gave for this list: "+
+				"take it from nextLink unchanged, with the rest of the link").WithTarget("skipToken")
 		}
 		p.After = string(raw[tokenSum:])
 	}

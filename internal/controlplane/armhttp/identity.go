@@ -28,7 +28,8 @@ func (b Identity) Check(id core.ID, sameType func(a, b string) bool) error {
 	default:
 		return nil
 	}
-	return core.Errorf(core.CodeInvalidContent, "the %s in the body is not that of %s: correct the path, or leave id, name and type out of the body",
+	return core.Errorf(core.CodeInvalidContent,
+		"the %s in the body is not that of %s: correct the path, or leave id, name and type out of the body",
 		member, id).WithTarget(member)
 }
 

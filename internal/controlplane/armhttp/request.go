@@ -116,7 +116,8 @@ func checkSegment(s string) error {
 		return core.Errorf(core.CodeBadRequest, "%q is not a name", s)
 	}
 	for _, c := range s {
-		if unicode.IsControl(c) || unicode.IsSpace(c) || c == unicode.ReplacementChar || core.PosesAsASCII(c) || strings.ContainsRune(`/\?#<>"`, c) {
+		if unicode.IsControl(c) || unicode.IsSpace(c) || c == unicode.ReplacementChar || core.PosesAsASCII(c) ||
+			strings.ContainsRune(`/\?#<>"`, c) {
 			return core.Errorf(core.CodeBadRequest, "the path segment %q holds the character %q, which no name may", s, c)
 		}
 	}
@@ -218,11 +219,14 @@ func (p Preconditions) Check(id core.ID, etag string) error {
 	sameWrite := func(tag string) bool { return store.SameWrite(tag, etag) }
 	switch {
 	case p.IfMatch == "*" && etag == "":
-		return core.Errorf(core.CodePrecondition, "%s does not exist, and the request is only for an existing one (If-Match: *)", id).WithTarget(id.String())
+		return core.Errorf(core.CodePrecondition, "%s does not exist, and the request is only for an existing one (If-Match: *)", id).
+			WithTarget(id.String())
 	case p.IfMatch != "" && p.IfMatch != "*" && !slices.ContainsFunc(strings.Split(p.IfMatch, ","), sameWrite):
-		return core.Errorf(core.CodePrecondition, "%s has changed since it was read (If-Match does not match its ETag): read it again and repeat the change", id).WithTarget(id.String())
+		return core.Errorf(core.CodePrecondition, "%s has changed since it was read (If-Match does not match its ETag): "+
+			"read it again and repeat the change", id).WithTarget(id.String())
 	case p.IfNoneMatch == "*" && etag != "":
-		return core.Errorf(core.CodePrecondition, "%s exists already, and the request is only for a new one (If-None-Match: *)", id).WithTarget(id.String())
+		return core.Errorf(core.CodePrecondition, "%s exists already, and the request is only for a new one (If-None-Match: *)", id).
+			WithTarget(id.String())
 	case listsTag(p.IfNoneMatch, etag):
 		return core.Errorf(core.CodePrecondition, "%s still has the entity tag that If-None-Match excludes", id).WithTarget(id.String())
 	}

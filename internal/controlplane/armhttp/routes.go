@@ -67,7 +67,8 @@ func (rs *Routes[E]) Find(r *Request) (E, []string, error) {
 					allowed = append(allowed, m)
 				}
 			}
-			return none, allowed, core.Errorf(core.CodeMethodNotAllowed, "The request method '%s' is invalid. It may be one of %s.", r.Method, strings.Join(allowed, ", "))
+			return none, allowed, core.Errorf(core.CodeMethodNotAllowed, "The request method '%s' is invalid. It may be one of %s.",
+				r.Method, strings.Join(allowed, ", "))
 		}
 		r.Vars, r.Pattern = vars, rt.pattern
 		return h, nil, nil

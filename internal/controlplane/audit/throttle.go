@@ -136,7 +136,8 @@ func (t *Throttle) summarize(name string, s *share) {
 		if name == "" {
 			name = "various callers"
 		}
-		r.Reason = fmt.Sprintf("%d more requests of %s within a minute were only counted; the last was to %s: %s", r.Count, name, r.Verb, r.Reason)
+		r.Reason = fmt.Sprintf("%d more requests of %s within a minute were only counted; the last was to %s: %s",
+			r.Count, name, r.Verb, r.Reason)
 		r.Verb = VerbSuppressed
 		t.record(r)
 	}

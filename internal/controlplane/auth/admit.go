@@ -122,7 +122,8 @@ func source(r *http.Request) string {
 // proxied holds a request through the aggregation layer to its limits.
 func proxied(r *armhttp.Request, right Right) error {
 	if right.stream {
-		return core.Errorf(core.CodeBadRequest, "streams are not served through the Kubernetes API server, which cuts them at 60 seconds: connect to the Service of radial-server itself")
+		return core.Errorf(core.CodeBadRequest, "streams are not served through the Kubernetes API server, "+
+			"which cuts them at 60 seconds: connect to the Service of radial-server itself")
 	}
 	if r.Wait() > MaxProxiedWait {
 		r.Header.Set("Prefer", "wait="+strconv.Itoa(int(MaxProxiedWait/time.Second)))

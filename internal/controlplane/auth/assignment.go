@@ -53,7 +53,8 @@ func ParseAssignment(id core.ID, properties json.RawMessage) (Assignment, error)
 		}
 	case KindNamespace:
 		if _, err := core.ParseNamespace(p.Principal.Name); err != nil {
-			return bad("principal.name", "is %q: a namespace is named as <namespace>, or as <cluster>/<namespace> outside the local cluster", p.Principal.Name)
+			return bad("principal.name", "is %q: a namespace is named as <namespace>, or as <cluster>/<namespace> outside the local cluster",
+				p.Principal.Name)
 		}
 		if p.Role != Reader && p.Role != Contributor {
 			return bad("role", "is %q: a namespace can be Reader or Contributor", p.Role)
@@ -75,7 +76,8 @@ func ParseAssignment(id core.ID, properties json.RawMessage) (Assignment, error)
 		return bad("cluster", "must be the name of the controller's cluster for the role Controller, and is for no other role")
 	}
 	if p.Role == Controller && len(id.Scopes) > 0 {
-		return bad("role", "is Controller, which acts for every namespace of a cluster, so only an Owner of the plane can give it: create the assignment at the plane, with properties.scope set to %s", a.Scope)
+		return bad("role", "is Controller, which acts for every namespace of a cluster, so only an Owner of the plane can give it: "+
+			"create the assignment at the plane, with properties.scope set to %s", a.Scope)
 	}
 	return a, nil
 }

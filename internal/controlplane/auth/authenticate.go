@@ -96,14 +96,16 @@ func NewAuthenticator(o AuthenticatorOptions) (*Authenticator, error) {
 	}
 	o.TokenTTL = cmp.Or(o.TokenTTL, DefaultTokenTTL)
 	if o.Cluster == nil && len(o.Issuers) == 0 && len(o.Proxies) == 0 && len(o.Authorities) == 0 {
-		return nil, errors.New("nobody could authenticate: give a cluster that reviews tokens (--kubeconfig), an OIDC issuer, or an authority of client certificates")
+		return nil, errors.New("nobody could authenticate: give a cluster that reviews tokens (--kubeconfig), an OIDC issuer, " +
+			"or an authority of client certificates")
 	}
 	a := &Authenticator{o: o}
 	if o.Cluster != nil {
-		webhook, err := webhooktoken.NewFromInterface(o.Cluster.AuthenticationV1(), nil, reviewBackoff, reviewTimeout, webhooktoken.AuthenticatorMetrics{
-			RecordRequestTotal:   func(context.Context, string) {},
-			RecordRequestLatency: func(context.Context, string, float64) {},
-		})
+		webhook, err := webhooktoken.NewFromInterface(o.Cluster.AuthenticationV1(), nil, reviewBackoff, reviewTimeout,
+			webhooktoken.AuthenticatorMetrics{
+				RecordRequestTotal:   func(context.Context, string) {},
+				RecordRequestLatency: func(context.Context, string, float64) {},
+			})
 		if err != nil {
 			return nil, err
 		}
@@ -172,7 +174,8 @@ func (a *Authenticator) Authenticate(r *http.Request) (Identity, error) {
 	case ok:
 		return a.token(r.Context(), token)
 	case presented:
-		return Identity{}, refuse("the client certificate is not accepted: it is expired, not for clients, or not signed by an authority that this server knows")
+		return Identity{}, refuse("the client certificate is not accepted: it is expired, not for clients, " +
+			"or not signed by an authority that this server knows")
 	default:
 		return Identity{}, refuse("the request says not who sends it: send a bearer token (radial login), or a client certificate")
 	}
@@ -205,7 +208,8 @@ func (a *Authenticator) token(ctx context.Context, token string) (Identity, erro
 		return Identity{}, core.Errorf(core.CodeUnavailable, "the request ended before its token was reviewed")
 	case err != nil:
 		a.o.Log.Error("the cluster did not review a token", "error", err.Error())
-		return Identity{}, core.Errorf(core.CodeUnavailable, "the cluster that reviews tokens does not answer: try again; the server's log says more")
+		return Identity{}, core.Errorf(core.CodeUnavailable,
+			"the cluster that reviews tokens does not answer: try again; the server's log says more")
 	case !ok:
 		return Identity{}, a.whyNot(claims)
 	}
@@ -230,13 +234,16 @@ func (a *Authenticator) whyNot(c claims) error {
 	case c.Expires != 0 && !time.Now().Before(time.Unix(int64(c.Expires), 0)):
 		return refuse("the bearer token expired at %s: get a new one (radial login)", time.Unix(int64(c.Expires), 0).UTC().Format(time.RFC3339))
 	case len(c.Audience) > 0 && !slices.ContainsFunc(a.o.Audiences, func(want string) bool { return slices.Contains(c.Audience, want) }):
-		return refuse("the bearer token is for %q, this server asks for audience %s: get one for it, such as by kubectl create token <account> --audience %s",
+		return refuse("the bearer token is for %q, this server asks for audience %s: get one for it, "+
+			"such as by kubectl create token <account> --audience %s",
 			[]string(c.Audience), strings.Join(a.o.Audiences, " or "), a.o.Audiences[0])
 	case c.Issuer == "kubernetes/serviceaccount":
-		return refuse("the bearer token is from a Secret of type service-account-token, which has no audience: get one by kubectl create token <account> --audience %s",
+		return refuse("the bearer token is from a Secret of type service-account-token, which has no audience: "+
+			"get one by kubectl create token <account> --audience %s",
 			a.o.Audiences[0])
 	default:
-		return refuse("the bearer token is not accepted: the cluster does not know its issuer, its signature or its account (which may be deleted); get a new one (radial login)")
+		return refuse("the bearer token is not accepted: the cluster does not know its issuer, " +
+			"its signature or its account (which may be deleted); get a new one (radial login)")
 	}
 }
 

@@ -115,7 +115,8 @@ func (h *Authorizer) Allow(ctx context.Context, who Identity, act Act) error {
 	case !d.Allowed:
 		err = core.Errorf(core.CodeForbidden, "%s", d.Reason).WithTarget(act.ID.String())
 	case d.Clusters != nil:
-		err = core.Errorf(core.CodeForbidden, "the role Controller writes only what stands for an object of its cluster, and %s does not", act.ID).WithTarget(act.ID.String())
+		err = core.Errorf(core.CodeForbidden,
+			"the role Controller writes only what stands for an object of its cluster, and %s does not", act.ID).WithTarget(act.ID.String())
 	default:
 		err = h.checkLinks(ctx, who, act.ID, act.Properties)
 	}

@@ -53,7 +53,8 @@ func (h *Authorizer) checkOwner(ctx context.Context, who Identity, id core.ID, o
 	if err != nil || d.Allowed {
 		return err
 	}
-	return core.Errorf(core.CodeForbidden, "the body has an owner, and %s may not speak for a cluster's objects: that takes the role Controller for cluster %s, or Owner of the plane",
+	return core.Errorf(core.CodeForbidden, "the body has an owner, and %s may not speak for a cluster's objects: "+
+		"that takes the role Controller for cluster %s, or Owner of the plane",
 		who.Principal(), owner.Cluster).WithTarget("owner")
 }
 
@@ -108,7 +109,8 @@ func (h *Authorizer) checkParents(ctx context.Context, who Identity, properties 
 	}
 	_, _, err = h.o.Store.Get(ctx, id)
 	if core.IsCode(err, core.CodeNotFound) {
-		return core.Errorf(core.CodeForbidden, "properties.application names %s, which implicitParents would make: %s", id, d.Reason).WithTarget("properties.application")
+		return core.Errorf(core.CodeForbidden, "properties.application names %s, which implicitParents would make: %s", id, d.Reason).
+			WithTarget("properties.application")
 	}
 	return err
 }

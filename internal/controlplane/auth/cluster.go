@@ -36,7 +36,8 @@ type ClusterTrust struct {
 func TrustOf(ctx context.Context, cluster kubernetes.Interface, log *slog.Logger) (*ClusterTrust, error) {
 	said, err := cluster.CoreV1().ConfigMaps(trustNamespace).Get(ctx, trustConfigMap, metav1.GetOptions{})
 	if err != nil {
-		return nil, fmt.Errorf("cannot read whom the cluster trusts: %w; bind the Role %s/extension-apiserver-authentication-reader to the server's account",
+		return nil, fmt.Errorf("cannot read whom the cluster trusts: %w; bind the Role "+
+			"%s/extension-apiserver-authentication-reader to the server's account",
 			err, trustNamespace)
 	}
 	t := &ClusterTrust{}

@@ -26,7 +26,9 @@ type controllerWrite struct {
 
 // checkController limits a write of a controller to what the namespace of its
 // object may do.
-func (h *Authorizer) checkController(ctx context.Context, r *armhttp.Request, who Identity, id core.ID, put wire.Put, d Decision) (err error) {
+func (h *Authorizer) checkController(
+	ctx context.Context, r *armhttp.Request, who Identity, id core.ID, put wire.Put, d Decision,
+) (err error) {
 	w := controllerWrite{Authorizer: h, who: who, decision: d, id: id}
 	if !id.IsResource() {
 		return w.refuse("%s is no such resource", id)
@@ -63,7 +65,8 @@ func (w controllerWrite) actsFor(o core.Owner) bool {
 
 // taken says that the resource has another owner, without saying which.
 func (w controllerWrite) taken() error {
-	err := core.Errorf(core.CodeNameConflict, "%s belongs to no object of this namespace: rename the object, or have that resource deleted", w.id).WithTarget(w.id.String())
+	err := core.Errorf(core.CodeNameConflict,
+		"%s belongs to no object of this namespace: rename the object, or have that resource deleted", w.id).WithTarget(w.id.String())
 	if w.stored.Owner.IsZero() {
 		err.Info = []core.ErrorInfo{{Type: "owner", Info: core.Owner{}}}
 	}
@@ -116,7 +119,8 @@ func (w controllerWrite) checkGroup(ctx context.Context, properties map[string]a
 	if err != nil || mine {
 		return err
 	}
-	return core.Errorf(core.CodeForbidden, "resource group %s was not made for namespace %s: name an application that no other namespace uses. %s",
+	return core.Errorf(core.CodeForbidden,
+		"resource group %s was not made for namespace %s: name an application that no other namespace uses. %s",
 		w.id.Group(), n, grantAdvice(n, write)).WithTarget(w.id.Scope().String())
 }
 
@@ -127,7 +131,8 @@ func (w controllerWrite) checkType(properties map[string]any) error {
 	if adopted || RecipeMayAsk(w.id.Type()) || w.grants.toNamespace(w.who.For, write) {
 		return nil
 	}
-	return core.Errorf(core.CodeForbidden, "a Recipe may ask for dependencies, such as databases, and for registered types, but not for type %s. %s",
+	return core.Errorf(core.CodeForbidden,
+		"a Recipe may ask for dependencies, such as databases, and for registered types, but not for type %s. %s",
 		w.id.Type(), grantAdvice(w.who.For, write)).WithTarget(w.id.String())
 }
 

@@ -19,7 +19,8 @@ func (a *Authenticator) vouched(who Identity, byCluster bool) (Identity, error) 
 	// and nothing else vouches for names of the system.
 	mayNameSystem := byCluster || who.Method == MethodFrontProxy && a.o.Cluster == nil
 	if name, ok := who.nameWith(systemPrefix); ok && !mayNameSystem {
-		return Identity{}, refuse("the %s names %q, a user or group of the cluster's system, and only the cluster's own authority may", who.Method, name)
+		return Identity{}, refuse("the %s names %q, a user or group of the cluster's system, and only the cluster's own authority may",
+			who.Method, name)
 	}
 	for _, issuer := range a.o.Issuers {
 		name, ok := who.nameWith(issuer.o.Prefix)

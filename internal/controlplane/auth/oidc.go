@@ -148,7 +148,8 @@ func (i *Issuer) verify(ctx context.Context, raw string) (Identity, error) {
 		return Identity{}, refusal
 	}
 	if err != nil {
-		return Identity{}, core.Errorf(core.CodeUnavailable, "the OIDC issuer %s does not answer, so its tokens cannot be verified: try again", i.o.URL)
+		return Identity{}, core.Errorf(core.CodeUnavailable,
+			"the OIDC issuer %s does not answer, so its tokens cannot be verified: try again", i.o.URL)
 	}
 	token, err := v.Verify(ctx, raw)
 	var expired *oidc.TokenExpiredError
@@ -160,7 +161,8 @@ func (i *Issuer) verify(ctx context.Context, raw string) (Identity, error) {
 		if refusal := i.anonymousRefused(err); refusal != nil {
 			return Identity{}, refusal
 		}
-		return Identity{}, core.Errorf(core.CodeUnavailable, "the keys of the OIDC issuer %s cannot be fetched, so its tokens cannot be verified: try again", i.o.URL)
+		return Identity{}, core.Errorf(core.CodeUnavailable,
+			"the keys of the OIDC issuer %s cannot be fetched, so its tokens cannot be verified: try again", i.o.URL)
 	case err != nil && strings.Contains(err.Error(), "audience"):
 		return Identity{}, refuse("the bearer token of %s is not for audience %q, which this server asks for", i.o.URL, i.o.Audience)
 	case err != nil:

@@ -102,7 +102,8 @@ func (h *Authorizer) readable(ctx context.Context, grants *Grants, n core.Namesp
 		return nil
 	case !r.Owner.IsZero() && a.Verb == Secrets:
 		// No role opens these secrets to a namespace: the owning object decides.
-		return core.Errorf(core.CodeForbidden, "%s belongs to an object of another namespace. A Recipe allows namespaces of its own cluster in spec.allowedNamespaces", a.ID).WithTarget(a.ID.String())
+		return core.Errorf(core.CodeForbidden, "%s belongs to an object of another namespace. "+
+			"A Recipe allows namespaces of its own cluster in spec.allowedNamespaces", a.ID).WithTarget(a.ID.String())
 	case grants.toNamespace(n, a):
 		return nil
 	case r.Owner.IsZero() && !Governs(r.ID.Type()):
@@ -118,13 +119,13 @@ func (h *Authorizer) readable(ctx context.Context, grants *Grants, n core.Namesp
 	return notFor(n, a)
 }
 
-
 // notFor refuses an access to a namespace, and names the grant that would allow it.
 func notFor(n core.Namespace, a Access) error {
 	if n.Name == "" {
 		return core.Errorf(core.CodeForbidden, "%s belongs to no object of cluster %s", shown(a.ID), n.Cluster).WithTarget(a.ID.String())
 	}
-	return core.Errorf(core.CodeForbidden, "%s does not belong to namespace %s. %s", shown(a.ID), n, grantAdvice(n, a)).WithTarget(a.ID.String())
+	return core.Errorf(core.CodeForbidden, "%s does not belong to namespace %s. %s", shown(a.ID), n, grantAdvice(n, a)).
+		WithTarget(a.ID.String())
 }
 
 // grantAdvice is a sentence with the command that gives a namespace an access.

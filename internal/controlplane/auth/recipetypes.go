@@ -14,12 +14,14 @@ import (
 // routes of their own that ask for other rights.
 var recipeTypes = []string{
 	"Applications.Core/extenders", "Applications.Core/gateways", "Applications.Core/secretStores", "Applications.Core/volumes",
-	"Applications.Dapr/configurationStores", "Applications.Dapr/pubSubBrokers", "Applications.Dapr/secretStores", "Applications.Dapr/stateStores",
+	"Applications.Dapr/configurationStores", "Applications.Dapr/pubSubBrokers", "Applications.Dapr/secretStores",
+	"Applications.Dapr/stateStores",
 	"Applications.Datastores/mongoDatabases", "Applications.Datastores/redisCaches", "Applications.Datastores/sqlDatabases",
 	"Applications.Messaging/rabbitMQQueues",
 	"Radius.AI/models", "Radius.AI/search",
 	"Radius.Compute/containerImages", "Radius.Compute/persistentVolumes", "Radius.Compute/routes",
-	"Radius.Data/mongoDatabases", "Radius.Data/mySqlDatabases", "Radius.Data/neo4jDatabases", "Radius.Data/postgreSqlDatabases", "Radius.Data/redisCaches", "Radius.Data/sqlServerDatabases",
+	"Radius.Data/mongoDatabases", "Radius.Data/mySqlDatabases", "Radius.Data/neo4jDatabases", "Radius.Data/postgreSqlDatabases",
+	"Radius.Data/redisCaches", "Radius.Data/sqlServerDatabases",
 	"Radius.Messaging/kafka", "Radius.Messaging/rabbitMQ",
 	"Radius.Security/secrets",
 	"Radius.Storage/objectStorage",

@@ -249,7 +249,10 @@ func denied(who Identity, a Access) Decision {
 	role := Least(a.Verb)
 	at := askAt(a)
 	if role == "" {
-		return Decision{Reason: who.Principal().String() + " is not root, and only root may " + string(a.Verb) + ". A path or an action that the API does not have is also for root alone: check the spelling"}
+		return Decision{
+			Reason: who.Principal().String() + " is not root, and only root may " + string(a.Verb) +
+				". A path or an action that the API does not have is also for root alone: check the spelling",
+		}
 	}
 	return Decision{Scope: at, Reason: who.Principal().String() + " has no role that may " + string(a.Verb) + " at " + shown(a.ID) +
 		": ask an owner for the role " + string(role) + " at scope " + shown(at)}

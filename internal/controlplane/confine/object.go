@@ -110,7 +110,8 @@ func podTemplates(a extension.Access) ([]corev1.PodTemplateSpec, error) {
 		if err == nil {
 			pods = append(pods, pod)
 		} else if !strings.Contains(a.Group, ".") { // A custom kind may mean something else by "template".
-			return nil, core.Errorf(core.CodeInvalidTemplate, "a field of its pod has a value of the wrong type: compare it with `kubectl explain pod.spec`")
+			return nil, core.Errorf(core.CodeInvalidTemplate,
+				"a field of its pod has a value of the wrong type: compare it with `kubectl explain pod.spec`")
 		}
 	}
 	return pods, nil

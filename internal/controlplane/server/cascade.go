@@ -137,7 +137,8 @@ func (s *cascader) Run(ctx context.Context, job *worker.Job) (worker.Outcome, er
 			return worker.Outcome{Park: true}, nil
 		}
 	}
-	return fail(core.Errorf(core.CodeConflict, "%s was not deleted: what uses it is made again as fast as it is deleted. Stop what makes it, and repeat the request", t))
+	return fail(core.Errorf(core.CodeConflict,
+		"%s was not deleted: what uses it is made again as fast as it is deleted. Stop what makes it, and repeat the request", t))
 }
 
 // childrenFailed says which deletions of a cascade did not succeed.
@@ -225,7 +226,8 @@ func (s *cascader) deleteUsers(ctx context.Context, job *worker.Job, users []cor
 				begun = true
 				continue
 			}
-			return begun, core.Errorf(core.CodeConflict, "%s is in progress (%s) and cannot be deleted now: repeat the request when operation %s has ended", id, r.State, live.ID).WithTarget(id.String())
+			return begun, core.Errorf(core.CodeConflict, "%s is in progress (%s) and cannot be deleted now: "+
+				"repeat the request when operation %s has ended", id, r.State, live.ID).WithTarget(id.String())
 		}
 		if tv, err := s.types.Lookup(id.Type(), r.APIVersion); err == nil && tv.Synchronous() {
 			whole = append(whole, r)

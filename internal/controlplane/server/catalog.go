@@ -83,7 +83,8 @@ func (s *catalog) loadTypes(ctx context.Context) error {
 		s.stored[key] = raw
 		m, err := manifest.Parse(stored[namespace])
 		if err != nil {
-			s.log.Error("a stored manifest cannot be read; its types are unknown until it is registered again", "namespace", namespace, "error", err.Error())
+			s.log.Error("a stored manifest cannot be read; its types are unknown until it is registered again", "namespace",
+				namespace, "error", err.Error())
 			continue
 		}
 		s.types.Set(m)
@@ -123,7 +124,9 @@ const maxEdits = 100
 //
 // What stored resources have cannot be taken away, and a schema that one of
 // them does not fit is refused unless forced.
-func (s *catalog) edit(ctx context.Context, namespace string, force bool, change func(*manifest.Manifest) (*manifest.Manifest, error)) error {
+func (s *catalog) edit(
+	ctx context.Context, namespace string, force bool, change func(*manifest.Manifest) (*manifest.Manifest, error),
+) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for n := 1; ; n++ {
@@ -132,12 +135,15 @@ func (s *catalog) edit(ctx context.Context, namespace string, force bool, change
 			return err
 		}
 		if n == maxEdits || ctx.Err() != nil {
-			return core.Errorf(core.CodeConflict, "the resource provider %s is being changed by others all the time: repeat the request", namespace).WithTarget(namespace)
+			return core.Errorf(core.CodeConflict,
+				"the resource provider %s is being changed by others all the time: repeat the request", namespace).WithTarget(namespace)
 		}
 	}
 }
 
-func (s *catalog) editOnce(ctx context.Context, namespace string, force bool, change func(*manifest.Manifest) (*manifest.Manifest, error)) error {
+func (s *catalog) editOnce(
+	ctx context.Context, namespace string, force bool, change func(*manifest.Manifest) (*manifest.Manifest, error),
+) error {
 	old, stored, err := s.registered(ctx, namespace)
 	if err != nil {
 		return err
@@ -213,7 +219,9 @@ func (s *catalog) remove(ctx context.Context, t target, force bool) (found bool,
 
 // replaceManifest stores and registers next in the place of what is stored; nil
 // removes that. It returns what is stored then.
-func (s *catalog) replaceManifest(ctx context.Context, namespace string, next *manifest.Manifest, stored json.RawMessage) (json.RawMessage, error) {
+func (s *catalog) replaceManifest(
+	ctx context.Context, namespace string, next *manifest.Manifest, stored json.RawMessage,
+) (json.RawMessage, error) {
 	switch {
 	case next != nil:
 		raw, err := json.Marshal(next)

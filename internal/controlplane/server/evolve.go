@@ -146,7 +146,8 @@ func (s *catalog) checkFits(ctx context.Context, current, next *manifest.TypeVer
 	if misfits.Count == 0 {
 		return nil
 	}
-	e := core.Errorf(core.CodeConflict, "the new schema of %s@%s does not fit what is stored, and nothing was changed: %s. Change those resources first, register another API version, or repeat the request with force=true",
+	e := core.Errorf(core.CodeConflict, "the new schema of %s@%s does not fit what is stored, and nothing was changed: %s. "+
+		"Change those resources first, register another API version, or repeat the request with force=true",
 		next.Type, next.APIVersion, listed(misfits)).WithTarget(next.Type).WithDetails(faults...)
 	e.Info = []core.ErrorInfo{{Type: "dependents", Info: misfits}}
 	return e

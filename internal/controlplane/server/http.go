@@ -100,7 +100,8 @@ func (s *Server) shown(err error, r *http.Request, id string) error {
 	switch {
 	case errors.As(err, &e):
 		if e.Code.Status() >= 500 && (e.Code != core.CodeUnavailable || r.Context().Err() == nil) {
-			s.o.Log.Error("request failed", "request", id, "method", r.Method, "path", r.URL.Path, "code", string(e.Code), "error", store.Explain(err).Error())
+			s.o.Log.Error("request failed", "request", id, "method", r.Method, "path", r.URL.Path, "code", string(e.Code),
+				"error", store.Explain(err).Error())
 		}
 		return err
 	case r.Context().Err() != nil:

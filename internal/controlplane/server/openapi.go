@@ -159,7 +159,8 @@ func addPaths(paths map[string]any, resourceType string, versions []string, body
 		"put":        put,
 		"patch":      patch,
 		"delete": call("delete", map[string]any{
-			"200": response("Deleted.", nil), "202": response("Accepted: Azure-AsyncOperation says where to follow it.", nil), "204": response("There was nothing to delete.", nil),
+			"200": response("Deleted.", nil), "202": response("Accepted: Azure-AsyncOperation says where to follow it.", nil),
+			"204": response("There was nothing to delete.", nil),
 		}, ""),
 	}
 }

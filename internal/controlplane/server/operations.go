@@ -246,7 +246,8 @@ func (s *operationAPI) retryOperation(w http.ResponseWriter, r *armhttp.Request)
 	}
 	switch {
 	case deployment.IsDeployment(op.ResourceID), deployment.IsStack(op.ResourceID):
-		return core.Errorf(core.CodeConflict, "operation %s is of a deployment or a stack, whose inputs are not kept: send it again", op.ID).WithTarget(op.ID)
+		return core.Errorf(core.CodeConflict, "operation %s is of a deployment or a stack, whose inputs are not kept: send it again", op.ID).
+			WithTarget(op.ID)
 	case !op.State.Terminal():
 		return refuse("is in progress (" + string(op.State) + ")")
 	case op.State == core.StateSucceeded:

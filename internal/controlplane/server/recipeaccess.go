@@ -40,7 +40,8 @@ func (s *recipePolicy) recipeMay(ctx context.Context, of core.Resource, a resour
 			return err
 		}
 		if !namesLink(environment, link) {
-			return core.Errorf(core.CodeOf(refused), "%s names an id that neither %s nor its environment passes to the recipe: %w", id, of.ID, refused).WithTarget(link.ID.String())
+			return core.Errorf(core.CodeOf(refused), "%s names an id that neither %s nor its environment passes to the recipe: %w",
+				id, of.ID, refused).WithTarget(link.ID.String())
 		}
 	}
 	return nil
@@ -70,9 +71,11 @@ func (s *recipePolicy) recipeMayAccess(ctx context.Context, of core.Resource, a 
 	case a == resource.AccessRead && (id.Equal(of.Environment) || id.Equal(of.Application) || id.Equal(of.ID.Scope())):
 		return nil
 	case !id.Scope().Equal(of.ID.Scope()):
-		return core.Errorf(core.CodeForbidden, "a recipe may use resources of its resource's own group %s, and %s is in another", of.ID.Scope(), id).WithTarget(id.String())
+		return core.Errorf(core.CodeForbidden, "a recipe may use resources of its resource's own group %s, and %s is in another",
+			of.ID.Scope(), id).WithTarget(id.String())
 	case writes && (auth.Governs(id.Type()) || deployment.IsDeployment(id) || deployment.IsStack(id)):
-		return core.Errorf(core.CodeForbidden, "a recipe may not write %s: resources of type %s decide over others, or have routes of their own", id, id.Type()).WithTarget(id.String())
+		return core.Errorf(core.CodeForbidden, "a recipe may not write %s: resources of type %s decide over others, "+
+			"or have routes of their own", id, id.Type()).WithTarget(id.String())
 	case of.Owner.IsZero() || a == resource.AccessRead:
 		return nil
 	}
@@ -83,5 +86,6 @@ func (s *recipePolicy) recipeMayAccess(ctx context.Context, of core.Resource, a 
 	case err != nil || r.Owner.IsZero() || r.Admits(of.Owner.In()):
 		return err
 	}
-	return core.Errorf(core.CodeForbidden, "%s belongs to an object of namespace %s, and the recipe runs for one of namespace %s", id, r.Owner.In(), of.Owner.In()).WithTarget(id.String())
+	return core.Errorf(core.CodeForbidden, "%s belongs to an object of namespace %s, and the recipe runs for one of namespace %s",
+		id, r.Owner.In(), of.Owner.In()).WithTarget(id.String())
 }

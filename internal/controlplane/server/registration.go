@@ -119,7 +119,8 @@ func (s *registrationAPI) putManifest(w http.ResponseWriter, r *armhttp.Request)
 		return err
 	}
 	if !strings.EqualFold(next.Namespace, r.Vars["namespace"]) {
-		return core.Errorf(core.CodeInvalidContent, "the manifest is of namespace %s, but was sent to %s", next.Namespace, r.Vars["namespace"]).WithTarget("namespace")
+		return core.Errorf(core.CodeInvalidContent, "the manifest is of namespace %s, but was sent to %s", next.Namespace, r.Vars["namespace"]).
+			WithTarget("namespace")
 	}
 	err = s.catalog.edit(r.Context(), next.Namespace, forced(r), func(*manifest.Manifest) (*manifest.Manifest, error) { return next, nil })
 	if err != nil {
@@ -225,7 +226,8 @@ func versionResource(m *manifest.Manifest, typeName, version string, a *manifest
 	if len(a.Capabilities) > 0 {
 		properties["capabilities"] = a.Capabilities
 	}
-	return registeredResource("resourceProviders/resourceTypes/apiVersions", providerID(m.Namespace, "resourceTypes", typeName, "apiVersions", version), version, properties)
+	return registeredResource("resourceProviders/resourceTypes/apiVersions",
+		providerID(m.Namespace, "resourceTypes", typeName, "apiVersions", version), version, properties)
 }
 
 func (s *registrationAPI) listVersions(w http.ResponseWriter, r *armhttp.Request) error {

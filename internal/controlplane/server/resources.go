@@ -32,7 +32,8 @@ func request(r *armhttp.Request) (resource.Request, error) {
 		return resource.Request{}, err
 	}
 	if !id.IsResource() {
-		return resource.Request{}, core.Errorf(core.CodeMethodNotAllowed, "The request method '%s' is invalid: %s names a collection, and only a resource can be written.", r.Method, id)
+		return resource.Request{}, core.Errorf(core.CodeMethodNotAllowed,
+			"The request method '%s' is invalid: %s names a collection, and only a resource can be written.", r.Method, id)
 	}
 	return resource.Request{ID: id, APIVersion: r.APIVersion, Preconditions: r.Preconditions(), SystemData: r.SystemData()}, nil
 }
@@ -201,7 +202,9 @@ func (s *resourceAPI) action(w http.ResponseWriter, r *armhttp.Request) error {
 
 // describer tells what a registered recipe takes; [recipe.Engine] does.
 type describer interface {
-	Parameters(ctx context.Context, environment core.Resource, resourceType, name string) (recipe.Definition, map[string]json.RawMessage, error)
+	Parameters(
+		ctx context.Context, environment core.Resource, resourceType, name string,
+	) (recipe.Definition, map[string]json.RawMessage, error)
 }
 
 // recipe answers getMetadata of an environment: one of its recipes, with the
@@ -214,7 +217,8 @@ func (s *resourceAPI) recipe(w http.ResponseWriter, r *armhttp.Request, id core.
 	resourceType, _ := body["resourceType"].(string)
 	name, _ := body["name"].(string)
 	if resourceType == "" {
-		return core.Errorf(core.CodeInvalidContent, "resourceType is required: the type that the recipe is registered for").WithTarget("resourceType")
+		return core.Errorf(core.CodeInvalidContent, "resourceType is required: the type that the recipe is registered for").
+			WithTarget("resourceType")
 	}
 	environment, _, err := s.store.Get(r.Context(), id)
 	if err != nil {

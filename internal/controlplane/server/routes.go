@@ -55,7 +55,10 @@ func (s *scopeAPI) routes(add addRoute) {
 	add(planePattern, methods{"GET": ucp(discover, s.getScope), "PUT": ucp(govern, s.putScope), "DELETE": ucp(govern, s.deleteScope)})
 	add(planePattern+"/resourcegroups", methods{"GET": ucp(discover, s.listGroups).As(quota.Lists)})
 	add(groupPattern,
-		methods{"GET": ucp(auth.AtScope(auth.Read), s.getScope), "PUT": ucp(auth.AtScope(auth.Write), s.putScope), "DELETE": ucp(auth.AtScope(auth.Delete), s.deleteScope)})
+		methods{
+			"GET": ucp(auth.AtScope(auth.Read), s.getScope), "PUT": ucp(auth.AtScope(auth.Write), s.putScope),
+			"DELETE": ucp(auth.AtScope(auth.Delete), s.deleteScope),
+		})
 	add(groupPattern+"/resources", methods{"GET": ucp(discover, s.listResources).As(quota.Lists)})
 	add(planePattern+"/resources", methods{"GET": ucp(discover, s.listResources).As(quota.Lists)})
 }

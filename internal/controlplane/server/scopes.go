@@ -60,7 +60,8 @@ func planeType(r *armhttp.Request) error {
 			return nil
 		}
 	}
-	return core.Errorf(core.CodeInvalidPlaneType, "plane type %q is not known: it may be one of %s", r.Vars["planeType"], strings.Join(planeTypes, ", "))
+	return core.Errorf(core.CodeInvalidPlaneType, "plane type %q is not known: it may be one of %s", r.Vars["planeType"],
+		strings.Join(planeTypes, ", "))
 }
 
 // scopeID returns the plane or the resource group that the path names.

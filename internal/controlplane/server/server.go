@@ -191,8 +191,9 @@ func (s *Server) createServices() (err error) {
 		authorship = o.Deployments.Confine.Record
 	}
 	s.provider = resource.New(resource.Options{
-		Store: o.Store, Types: o.Types, Sealer: o.Sealer, Members: rules, Kinds: kinds, Now: o.Now, Deadline: o.Deadline, RecipeDeadline: o.RecipeDeadline,
-		Ended: o.Feed.Operation, RecipeMay: (&recipePolicy{o.Store, o.Types}).recipeMay, Templates: templates, Authorship: authorship,
+		Store: o.Store, Types: o.Types, Sealer: o.Sealer, Members: rules, Kinds: kinds, Now: o.Now, Deadline: o.Deadline,
+		RecipeDeadline: o.RecipeDeadline,
+		Ended:          o.Feed.Operation, RecipeMay: (&recipePolicy{o.Store, o.Types}).recipeMay, Templates: templates, Authorship: authorship,
 	})
 	s.projects, err = project.New(project.Options{
 		Store: o.Store, Feed: o.Feed, Provider: s.provider, Installation: o.Installation, Log: o.Log, Now: o.Now, Stopping: s.stopping,

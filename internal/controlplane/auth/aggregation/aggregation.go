@@ -77,7 +77,8 @@ func Register(ctx context.Context, client dynamic.Interface, s Service, bundle [
 		namespace, _, _ := unstructured.NestedString(there.Object, "spec", "service", "namespace")
 		name, _, _ := unstructured.NestedString(there.Object, "spec", "service", "name")
 		if namespace != s.Namespace || name != s.Name {
-			return core.Errorf(core.CodeConflict, "APIService %s leads to the Service %s/%s, not to %s/%s: delete it to let Radial answer there (an installation of Radius may use it)",
+			return core.Errorf(core.CodeConflict, "APIService %s leads to the Service %s/%s, not to %s/%s: "+
+				"delete it to let Radial answer there (an installation of Radius may use it)",
 				Name, namespace, name, s.Namespace, s.Name)
 		}
 	}

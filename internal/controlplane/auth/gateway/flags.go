@@ -54,30 +54,42 @@ type Flags struct {
 
 // Add declares the flags.
 func (f *Flags) Add(flags *pflag.FlagSet) {
-	flags.StringVar(&f.CertFile, "tls-cert-file", "", "`file` with the certificate to serve by, its chain behind it; read again when it changes")
+	flags.StringVar(&f.CertFile, "tls-cert-file", "",
+		"`file` with the certificate to serve by, its chain behind it; read again when it changes")
 	flags.StringVar(&f.KeyFile, "tls-key-file", "", "`file` with its key")
-	flags.StringVar(&f.SelfMade, "tls-self-made", "", "make certificates, and keep them in a `place`: secret:NAMESPACE/NAME, or a directory; its ca.crt is for clients")
-	flags.StringSliceVar(&f.Names, "tls-names", []string{"radial-server.radial-system.svc", "localhost", "127.0.0.1"}, "`names` and addresses that self-made certificates are for")
-	flags.BoolVar(&f.ReviewTokens, "authenticate-by-cluster", true, "believe the cluster of --kubeconfig (in a pod: its own) about tokens, its client certificates, its front proxy, and who is root")
-	flags.StringSliceVar(&f.Audiences, "token-audiences", []string{auth.DefaultAudience}, "`audiences` of which a token that the cluster reviews must have one")
+	flags.StringVar(&f.SelfMade, "tls-self-made", "",
+		"make certificates, and keep them in a `place`: secret:NAMESPACE/NAME, or a directory; its ca.crt is for clients")
+	flags.StringSliceVar(&f.Names, "tls-names", []string{"radial-server.radial-system.svc", "localhost", "127.0.0.1"},
+		"`names` and addresses that self-made certificates are for")
+	flags.BoolVar(&f.ReviewTokens, "authenticate-by-cluster", true,
+		"believe the cluster of --kubeconfig (in a pod: its own) about tokens, its client certificates, its front proxy, and who is root")
+	flags.StringSliceVar(&f.Audiences, "token-audiences", []string{auth.DefaultAudience},
+		"`audiences` of which a token that the cluster reviews must have one")
 	flags.DurationVar(&f.TokenTTL, "token-cache", auth.DefaultTokenTTL, "how `long` the review of a token is believed")
 	flags.StringVar(&f.Issuer.URL, "oidc-issuer", "", "`URL` of an OIDC issuer whose tokens are accepted")
 	flags.StringVar(&f.Issuer.Audience, "oidc-audience", "", "`audience` (client id) that its tokens must have")
 	flags.StringVar(&f.Issuer.UsernameClaim, "oidc-username-claim", "sub", "`claim` that names the user")
 	flags.StringVar(&f.Issuer.GroupsClaim, "oidc-groups-claim", "groups", "`claim` that names the user's groups")
 	flags.StringVar(&f.Issuer.Prefix, "oidc-prefix", "oidc:", "`prefix` of its users and groups here")
-	flags.BoolVar(&f.Issuer.SharedWithCluster, "oidc-shared-with-cluster", false, "the cluster uses the same issuer, prefix and claims: it may vouch for the issuer's users and make them root")
+	flags.BoolVar(&f.Issuer.SharedWithCluster, "oidc-shared-with-cluster", false,
+		"the cluster uses the same issuer, prefix and claims: it may vouch for the issuer's users and make them root")
 	flags.StringVar(&f.issuerCA, "oidc-ca-file", "", "`file` with authorities for the issuer's own certificate, beside the system's")
-	flags.StringVar(&f.IssuerFile, "oidc-file", "", "`file` with a list of issuers, in YAML: issuer, audience, usernameClaim, groupsClaim, prefix, sharedWithCluster, ca")
-	flags.StringVar(&f.ClientCA, "client-ca-file", "", "`file` with authorities whose client certificates are accepted: common name is the user, organisations are groups")
+	flags.StringVar(&f.IssuerFile, "oidc-file", "",
+		"`file` with a list of issuers, in YAML: issuer, audience, usernameClaim, groupsClaim, prefix, sharedWithCluster, ca")
+	flags.StringVar(&f.ClientCA, "client-ca-file", "",
+		"`file` with authorities whose client certificates are accepted: common name is the user, organisations are groups")
 	flags.StringVar(&f.ProxyCA, "front-proxy-ca-file", "", "`file` with authorities of a front proxy whose X-Remote headers are believed")
 	flags.StringSliceVar(&f.ProxyNames, "front-proxy-names", nil, "common `names` that its certificate may have")
-	flags.StringSliceVar(&f.Roots, "roots", nil, "`principals` who are root beside those of the cluster: user:NAME, group:NAME or serviceAccount:NAMESPACE/NAME")
-	flags.StringSliceVar(&f.Controllers, "controllers", nil, "`accounts` of controllers, each CLUSTER=PRINCIPAL, such as local=serviceAccount:radial-system/radial-controller: the role Controller for that cluster at the whole plane")
+	flags.StringSliceVar(&f.Roots, "roots", nil,
+		"`principals` who are root beside those of the cluster: user:NAME, group:NAME or serviceAccount:NAMESPACE/NAME")
+	flags.StringSliceVar(&f.Controllers, "controllers", nil, "`accounts` of controllers, each CLUSTER=PRINCIPAL, "+
+		"such as local=serviceAccount:radial-system/radial-controller: the role Controller for that cluster at the whole plane")
 	flags.StringVar(&f.AuditFile, "audit-file", "", "`file` to append the audit log to as JSON lines, beside the store")
 	f.AuditMaxSize = audit.DefaultMaxBytes
-	flags.Var(&f.AuditMaxSize, "audit-max-size", "`size` of the audit log in the store; beyond it the callers with the most records lose their oldest; 0 is no limit")
-	flags.StringVar(&f.Aggregate, "aggregate", "", "stand behind the Kubernetes aggregation layer by a `Service`: NAMESPACE/NAME:PORT (an option for clients that need it, such as rad)")
+	flags.Var(&f.AuditMaxSize, "audit-max-size",
+		"`size` of the audit log in the store; beyond it the callers with the most records lose their oldest; 0 is no limit")
+	flags.StringVar(&f.Aggregate, "aggregate", "", "stand behind the Kubernetes aggregation layer by a `Service`: "+
+		"NAMESPACE/NAME:PORT (an option for clients that need it, such as rad)")
 }
 
 // Check refuses what cannot work, by the flag's name. listen is the address of
@@ -134,7 +146,8 @@ func (f *Flags) checkAuthentication(cluster bool) error {
 		return fmt.Errorf("--token-cache is %s: it cannot be negative", f.TokenTTL)
 	}
 	if f.IssuerFile == "" && f.Issuer.URL == "" && f.ClientCA == "" && f.ProxyCA == "" && !(cluster && f.ReviewTokens) {
-		return errors.New("nobody could authenticate: give --kubeconfig (with --authenticate-by-cluster), --oidc-issuer, --client-ca-file or --front-proxy-ca-file")
+		return errors.New("nobody could authenticate: give --kubeconfig (with --authenticate-by-cluster), --oidc-issuer, " +
+			"--client-ca-file or --front-proxy-ca-file")
 	}
 	if !(cluster && f.ReviewTokens) && len(f.Roots) == 0 {
 		return errors.New("nobody would be root: without a cluster that says who is, name at least one principal with --roots")

@@ -57,10 +57,12 @@ func CheckPlain(listen string, developerMode bool) error {
 		return fmt.Errorf("--listen is %q: it must be host:port, such as 127.0.0.1:8080", listen)
 	}
 	if !developerMode {
-		return errors.New("a listener without TLS is for developer mode only: give --tls-cert-file and --tls-key-file, let the server make its own certificates with --tls-self-made, or add --developer-mode on loopback")
+		return errors.New("a listener without TLS is for developer mode only: give --tls-cert-file and --tls-key-file, " +
+			"let the server make its own certificates with --tls-self-made, or add --developer-mode on loopback")
 	}
 	if !loopback(host) {
-		return fmt.Errorf("--listen is %q: with --developer-mode the server answers without TLS and without authentication, so it listens on loopback only, such as 127.0.0.1:8080", listen)
+		return fmt.Errorf("--listen is %q: with --developer-mode the server answers without TLS and without authentication, "+
+			"so it listens on loopback only, such as 127.0.0.1:8080", listen)
 	}
 	return nil
 }
@@ -77,7 +79,8 @@ func CheckOperator(listen string, developerMode bool) error {
 		return fmt.Errorf("--metrics-listen is %q: it must be host:port, such as 127.0.0.1:9090, or 0 for none", listen)
 	}
 	if developerMode && !loopback(host) {
-		return fmt.Errorf("--metrics-listen is %q: with --developer-mode metrics and probes are plain HTTP, so they are on loopback only, such as 127.0.0.1:9090", listen)
+		return fmt.Errorf("--metrics-listen is %q: with --developer-mode metrics and probes are plain HTTP, "+
+			"so they are on loopback only, such as 127.0.0.1:9090", listen)
 	}
 	return nil
 }
