@@ -36,10 +36,6 @@ type applier struct {
 
 type written struct{ set, live [sha256.Size]byte }
 
-// errForeign is the cause where an object that is not ours has a name that it
-// would need.
-var errForeign = errors.New("is not the service's")
-
 // apply writes set and returns the object as it is then, which is the cached
 // one where nothing was to be written. current is the object in the cache, nil
 // for none; whose it is has been judged (foreign). force takes over fields that
@@ -48,16 +44,19 @@ var errForeign = errors.New("is not the service's")
 // A new object is never forced: if somebody else has made one under its name in
 // the meantime, the conflict says so. One that was there carries its uid, so
 // that a set is never applied to another that has taken its place.
-func apply[T client.Object](ctx context.Context, a *applier, by types.NamespacedName, set *unstructured.Unstructured, current T, exists, force bool) (T, error) {
+func apply[T any, P objectPointer[T]](
+	ctx context.Context, a *applier, by types.NamespacedName, set *unstructured.Unstructured, current P, force bool,
+) (P, error) {
 	raw, err := json.Marshal(set.Object)
 	if err != nil {
-		var none T
-		return none, err
+		return nil, err
 	}
 	key, sum := set.GetKind()+"/"+set.GetName(), sha256.Sum256(raw)
 	opts := []client.ApplyOption{client.FieldOwner(v1alpha1.FieldManagerOperator)}
 	set = set.DeepCopy()
-	if exists {
+	if current == nil {
+		current = new(T)
+	} else {
 		if a.knows(by, key, written{sum, fingerprint(current)}) {
 			return current, nil
 		}
@@ -67,16 +66,12 @@ func apply[T client.Object](ctx context.Context, a *applier, by types.Namespaced
 		}
 	}
 	if err := a.client.Apply(ctx, client.ApplyConfigurationFromUnstructured(set), opts...); err != nil {
-		var none T
-		return none, fmt.Errorf("apply %s %s: %w", set.GetKind(), set.GetName(), err)
+		return nil, fmt.Errorf("apply %s %s: %w", set.GetKind(), set.GetName(), err)
 	}
 	if err := runtime.DefaultUnstructuredConverter.FromUnstructured(set.Object, current); err != nil {
-		var none T
-		return none, fmt.Errorf("apply %s %s: %w", set.GetKind(), set.GetName(), err)
+		return nil, fmt.Errorf("apply %s %s: %w", set.GetKind(), set.GetName(), err)
 	}
-	if trimmed, err := Trim(any(current)); err == nil {
-		current = trimmed.(T)
-	}
+	_, _ = Trim(current) // It works in place and never fails.
 	a.remember(by, key, written{sum, fingerprint(current)})
 	return current, nil
 }

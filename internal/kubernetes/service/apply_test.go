@@ -34,11 +34,13 @@ func TestApplyMeansOneObject(t *testing.T) {
 	there := &corev1.ServiceAccount{}
 	there.UID = "the-one-judged"
 	for name, exists := range map[string]bool{"new": false, "there": true} {
-		n, current := &noted{}, &corev1.ServiceAccount{}
+		n, current := &noted{}, (*corev1.ServiceAccount)(nil)
 		if exists {
 			current = there.DeepCopy()
 		}
-		if _, err := apply(t.Context(), &applier{client: n}, types.NamespacedName{Name: name}, Rendering{Service: sample(nil)}.Account(nil), current, exists, true); err != nil {
+		_, err := apply(t.Context(), &applier{client: n}, types.NamespacedName{Name: name}, Rendering{Service: sample(nil)}.Account(nil),
+			current, true)
+		if err != nil {
 			t.Fatal(err)
 		}
 		if got := strings.Contains(n.body, `"uid":"the-one-judged"`); got != exists || n.forced != exists {

@@ -3,6 +3,7 @@ package service
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -56,25 +57,24 @@ func Request(a Ask, provider string, owner Owner) (*unstructured.Unstructured, e
 	if a.Subject.Service != "" {
 		subject["service"] = a.Subject.Service
 	}
-	parameters := map[string]any{}
-	for k, v := range a.Parameters {
-		parameters[k] = v
-	}
-	spec := map[string]any{"provider": provider, "kind": a.Kind, "subject": subject, "parameters": parameters}
+	spec := map[string]any{"provider": provider, "kind": a.Kind, "subject": subject, "parameters": texts(a.Parameters)}
 	if a.CredentialGeneration > 0 {
 		spec["credentialGeneration"] = a.CredentialGeneration
 	}
-	return object(v1alpha1.GroupVersion.String(), v1alpha1.CloudResourceKind, v1alpha1.Namespace(a.Subject.Project), name, labels(a.Subject), owner, map[string]any{"spec": spec}), nil
+	return object(v1alpha1.GroupVersion.String(), v1alpha1.CloudResourceKind, v1alpha1.Namespace(a.Subject.Project),
+		name, labels(a.Subject), owner, map[string]any{"spec": spec}), nil
 }
 
 // object is an apply set.
-func object(apiVersion, kind, namespace, name string, labels map[string]string, owner Owner, content map[string]any) *unstructured.Unstructured {
+func object(
+	apiVersion, kind, namespace, name string, labels map[string]string, owner Owner, content map[string]any,
+) *unstructured.Unstructured {
 	u := &unstructured.Unstructured{Object: map[string]any{}}
-	for k, v := range content {
-		u.Object[k] = v
-	}
+	maps.Copy(u.Object, content)
 	u.Object["apiVersion"], u.Object["kind"] = apiVersion, kind
-	u.Object["metadata"] = map[string]any{"name": name, "namespace": namespace, "labels": texts(labels), "ownerReferences": []any{owner.reference()}}
+	u.Object["metadata"] = map[string]any{
+		"name": name, "namespace": namespace, "labels": texts(labels), "ownerReferences": []any{owner.reference()},
+	}
 	return u
 }
 
@@ -128,7 +128,8 @@ func AskIdentity(s v1alpha1.Subject, serviceAccount string) (Ask, error) {
 func askBucket(spec *v1alpha1.AnkkaServiceSpec, s cloud.Settings) (Ask, error) {
 	a := v1alpha1.BucketAsk{
 		Purpose: v1alpha1.PurposeService, Location: s.Location, KMSKey: s.KMSKey, NamePrefix: s.NamePrefix,
-		Versioning: spec.ObjectStorageVersioning, SoftDeleteDays: spec.ObjectStorageSoftDeleteDays, NoncurrentVersionDays: spec.ObjectStorageVersionAgeDays,
+		Versioning: spec.ObjectStorageVersioning, SoftDeleteDays: spec.ObjectStorageSoftDeleteDays,
+		NoncurrentVersionDays: spec.ObjectStorageVersionAgeDays,
 	}
 	if spec.ExposeObjectStorage {
 		a.CORSOrigins = spec.ObjectStorageOrigins
@@ -158,13 +159,17 @@ func askSync(project string, secret v1alpha1.ProjectSecret) (Ask, error) {
 	for _, e := range secret.Entries {
 		entries[e] = v1alpha1.ProjectSecretID(project, secret.Name, e)
 	}
-	p, err := v1alpha1.SecretSyncAsk{SecretName: v1alpha1.SyncedSecretName(secret.Name), Entries: entries, EntryGeneration: secret.EntryGeneration}.Parameters()
+	p, err := v1alpha1.SecretSyncAsk{
+		SecretName: v1alpha1.SyncedSecretName(secret.Name), Entries: entries, EntryGeneration: secret.EntryGeneration,
+	}.Parameters()
 	return Ask{Kind: v1alpha1.KindSecretSync, Subject: v1alpha1.Subject{Project: project}, Secret: secret.Name, Parameters: p}, err
 }
 
 // askBackupBucket asks for the bucket that a project's backups go to.
 func askBackupBucket(project string, s cloud.Settings) (Ask, error) {
-	p, err := v1alpha1.BucketAsk{Purpose: v1alpha1.PurposeBackup, Location: s.Location, KMSKey: s.KMSKey, NamePrefix: s.NamePrefix}.Parameters()
+	p, err := v1alpha1.BucketAsk{
+		Purpose: v1alpha1.PurposeBackup, Location: s.Location, KMSKey: s.KMSKey, NamePrefix: s.NamePrefix,
+	}.Parameters()
 	return Ask{Kind: v1alpha1.KindBucket, Subject: v1alpha1.Subject{Project: project}, Parameters: p}, err
 }
 
@@ -200,7 +205,8 @@ func refusal(s *v1alpha1.AnkkaService, settings cloud.Settings) error {
 	switch {
 	case !spec.ProvisionObjectStorage:
 	case suppliesStorage(spec):
-		return errors.New("object storage: the descriptor sets ANKKA_S3_ variables of a store of its own, and asks for one with provisionObjectStorage; it can have one of them")
+		return errors.New("object storage: the descriptor sets ANKKA_S3_ variables of a store of its own, " +
+			"and asks for one with provisionObjectStorage; it can have one of them")
 	case !settings.HasProvider():
 		return errors.New("object storage: it needs a cloud provider, and the installation has none")
 	case !settings.ObjectStorage:

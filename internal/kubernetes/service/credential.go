@@ -46,8 +46,8 @@ func (r *credentials) handles(o client.Object) bool {
 // stays between rotations, because one can happen while the operator is down.
 func (r *credentials) Reconcile(ctx context.Context, req reconcile.Request) (reconcile.Result, error) {
 	var result reconcile.Result
-	request := &v1alpha1.CloudResource{}
-	if found, err := find(ctx, r.kit, req.Namespace, req.Name, request); !found || !r.handles(request) {
+	request, err := find[v1alpha1.CloudResource](ctx, r.kit, req.Namespace, req.Name)
+	if request == nil || !r.handles(request) {
 		return result, err
 	}
 	var pods corev1.PodList

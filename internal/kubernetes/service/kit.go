@@ -1,6 +1,7 @@
 package service
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"log/slog"
@@ -29,48 +30,78 @@ type kit struct {
 	events   events.EventRecorder
 }
 
-// find reads an object from the cache.
-func find[T client.Object](ctx context.Context, k *kit, namespace, name string, into T) (found bool, err error) {
-	err = k.Get(ctx, types.NamespacedName{Namespace: namespace, Name: name}, into)
-	if apierrors.IsNotFound(err) {
-		return false, nil
-	}
-	return err == nil, err
+// objectPointer is a pointer to the Kubernetes type T.
+type objectPointer[T any] interface {
+	*T
+	client.Object
 }
 
-// ask writes a request and judges it as it is then. build's error is what is
-// wrong with what is asked, and is the verdict.
-func (k *kit) ask(ctx context.Context, by types.NamespacedName, owner Owner, build func() (Ask, error)) (*Verdict, error) {
-	a, err := build()
+// find reads an object from the cache. It returns nil if there is none.
+func find[T any, P objectPointer[T]](ctx context.Context, k *kit, namespace, name string) (P, error) {
+	o := P(new(T))
+	if err := k.Get(ctx, types.NamespacedName{Namespace: namespace, Name: name}, o); err != nil {
+		return nil, client.IgnoreNotFound(err)
+	}
+	return o, nil
+}
+
+// requester writes the cloud requests of one owner during one reconcile. After the first error of the API server
+// it writes nothing more; the caller checks err at the end.
+type requester struct {
+	*kit
+	ctx   context.Context
+	key   types.NamespacedName
+	owner Owner
+	err   error
+}
+
+// ask writes a request and returns its current state. invalid is the error of building the request.
+func (q *requester) ask(a Ask, invalid error) *Verdict {
+	if err := cmp.Or(q.err, invalid); err != nil {
+		return failedVerdict(v1alpha1.Clean(err.Error()))
+	}
+	set, err := Request(a, q.settings.Provider, q.owner)
 	if err != nil {
-		return &Verdict{Phase: v1alpha1.PhaseFailed, Detail: v1alpha1.Clean(err.Error())}, nil
+		return failedVerdict(v1alpha1.Clean(err.Error()))
 	}
-	set, err := Request(a, k.settings.Provider, owner)
-	if err != nil {
-		return &Verdict{Phase: v1alpha1.PhaseFailed, Detail: v1alpha1.Clean(err.Error())}, nil
+	request, err := find[v1alpha1.CloudResource](q.ctx, q.kit, set.GetNamespace(), set.GetName())
+	switch {
+	case err != nil:
+	case request == nil || whose(request, q.owner) == ours:
+		request, err = apply(q.ctx, q.applier, q.key, set, request, true)
+	case whose(request, q.owner) == leaving:
+		return &Verdict{Phase: v1alpha1.PhaseWaiting, Detail: textLeaving}
+	default:
+		return failedVerdict("what it needs of the cloud is asked for by something else under its name")
 	}
-	current := &v1alpha1.CloudResource{}
-	exists, err := find(ctx, k, set.GetNamespace(), set.GetName(), current)
-	if err != nil {
-		return nil, err
-	}
-	if exists {
-		switch whose(current, owner) {
-		case foreign:
-			return &Verdict{Phase: v1alpha1.PhaseFailed, Detail: "what it needs of the cloud is asked for by something else under its name"}, nil
-		case leaving:
-			return &Verdict{Phase: v1alpha1.PhaseWaiting, Detail: textLeaving}, nil
-		case ours:
-		}
-	}
-	r, err := apply(ctx, k.applier, by, set, current, exists, true)
 	if text := refused(err); text != "" {
-		return &Verdict{Phase: v1alpha1.PhaseFailed, Detail: text}, nil
-	} else if err != nil {
-		return nil, err
+		return failedVerdict(text)
 	}
-	v := Decide(r, k.settings.AcknowledgementBound, k.now())
-	return &v, nil
+	q.err = err
+	return new(Decide(request, q.settings.AcknowledgementBound, q.now()))
+}
+
+func failedVerdict(detail string) *Verdict {
+	return &Verdict{Phase: v1alpha1.PhaseFailed, Detail: detail}
+}
+
+// askFor writes a request that names an identity, once the provider has created that identity.
+func (q *requester) askFor(identity *Verdict, build func(identity string) (Ask, error)) *Verdict {
+	p := newPart(identity)
+	if answer := read(&p, v1alpha1.ParseIdentityAnswer); p.done() {
+		return q.ask(build(answer.Identity))
+	}
+	return &Verdict{Phase: v1alpha1.PhaseWaiting}
+}
+
+// credential requests the credential of an identity for a bucket, once the provider has created both.
+func (q *requester) credential(s v1alpha1.Subject, identity, bucket *Verdict, generation int64) *Verdict {
+	p := newPart(bucket)
+	if answer := read(&p, v1alpha1.ParseBucketAnswer); p.done() {
+		v := q.askFor(identity, func(id string) (Ask, error) { return askCredential(s, answer.Bucket, id, generation) })
+		return inSecret(v, v1alpha1.StorageSecretName(s))
+	}
+	return &Verdict{Phase: v1alpha1.PhaseWaiting}
 }
 
 const textLeaving = "waiting for what had this name before to be gone"
@@ -97,7 +128,9 @@ func overtaken(err error) error {
 }
 
 // conditions of a whole: Ready always, Progressing and Stalled while true.
-func conditions(before []metav1.Condition, generation int64, lifecycle v1alpha1.Lifecycle, detail string, now time.Time) []metav1.Condition {
+func conditions(
+	before []metav1.Condition, generation int64, lifecycle v1alpha1.Lifecycle, detail string, now time.Time,
+) []metav1.Condition {
 	out := append([]metav1.Condition(nil), before...)
 	set := func(kind string, is bool) {
 		status := metav1.ConditionFalse

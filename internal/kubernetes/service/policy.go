@@ -3,6 +3,7 @@ package service
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -31,8 +32,6 @@ type Answers struct {
 	// Secrets are the synced project secrets that the descriptor takes entries
 	// of.
 	Secrets []SecretAnswer
-	// Generation is the credential generation that is asked for.
-	Generation int64
 }
 
 // SecretAnswer is the verdict on one synced project secret.
@@ -130,20 +129,12 @@ func Fold(a Answers) Folded {
 	var f Folded
 	identity, bucket, credential, access := newPart(a.Identity), newPart(a.Bucket), newPart(a.Credential), newPart(a.Access)
 
-	id := read(&identity, v1alpha1.ParseIdentityAnswer)
-	if identity.done() {
-		f.Annotations = id.ServiceAccountAnnotations
-		if f.Annotations == nil {
-			f.Annotations = map[string]string{}
-		}
-	}
-	if identity.asked {
-		f.Identity = &v1alpha1.IdentityStatus{Phase: identity.Phase, Detail: identity.Detail, Identity: id.Identity}
-	}
+	f.Identity, f.Annotations = foldIdentity(&identity)
 	made := read(&bucket, v1alpha1.ParseBucketAnswer)
 	key := read(&credential, v1alpha1.ParseCredentialAnswer)
 	if credential.done() && credential.Answer.CredentialGeneration < 1 {
-		credential.fail(fmt.Errorf("the answer is not one to kind %s: it does not say which credential generation is in place", v1alpha1.KindBucketCredential))
+		credential.fail(fmt.Errorf("the answer is not one to kind %s: it does not say which credential generation is in place",
+			v1alpha1.KindBucketCredential))
 	}
 	if access.asked {
 		f.SecretAccess = &v1alpha1.PartStatus{Phase: access.Phase, Detail: access.Detail}
@@ -169,6 +160,19 @@ func Fold(a Answers) Folded {
 		f.Next = earliest(f.Next, s.Next)
 	}
 	return f
+}
+
+// foldIdentity returns the status of a requested identity, and its ServiceAccount's annotations once they are known.
+func foldIdentity(p *part) (status *v1alpha1.IdentityStatus, annotations map[string]string) {
+	answer := read(p, v1alpha1.ParseIdentityAnswer)
+	if p.done() {
+		annotations = map[string]string{}
+		maps.Copy(annotations, answer.ServiceAccountAnnotations)
+	}
+	if p.asked {
+		status = &v1alpha1.IdentityStatus{Phase: p.Phase, Detail: p.Detail, Identity: answer.Identity}
+	}
+	return status, annotations
 }
 
 // foldStorage is the object storage of three answers: what fails is
@@ -210,7 +214,10 @@ func foldSecrets(secrets []SecretAnswer) *v1alpha1.PartStatus {
 		kept := read(&p, v1alpha1.ParseSecretSyncAnswer)
 		switch {
 		case p.failed():
-			return &v1alpha1.PartStatus{Phase: v1alpha1.PhaseFailed, Detail: v1alpha1.Clean(fmt.Sprintf("the cloud provider could not sync the project secret '%s': %s", a.Name, p.Detail))}
+			return &v1alpha1.PartStatus{
+				Phase:  v1alpha1.PhaseFailed,
+				Detail: v1alpha1.Clean(fmt.Sprintf("the cloud provider could not sync the project secret '%s': %s", a.Name, p.Detail)),
+			}
 		case !p.done() || kept.EntryGeneration < a.EntryGeneration:
 			s.Phase = v1alpha1.PhaseWaiting
 			s.Detail = cmp.Or(s.Detail, p.Detail, fmt.Sprintf("waiting on the cloud provider for the project secret '%s'", a.Name))

@@ -20,12 +20,11 @@ type projects struct{ *kit }
 
 // Reconcile asks for what a project needs and says where it stands.
 func (r *projects) Reconcile(ctx context.Context, req reconcile.Request) (reconcile.Result, error) {
-	p := &v1alpha1.AnkkaProject{}
-	found, err := find(ctx, r.kit, req.Namespace, req.Name, p)
+	p, err := find[v1alpha1.AnkkaProject](ctx, r.kit, req.Namespace, req.Name)
 	if err != nil {
 		return reconcile.Result{}, err
 	}
-	if !found || p.DeletionTimestamp != nil {
+	if p == nil || p.DeletionTimestamp != nil {
 		r.applier.forget(projectKey(req.NamespacedName))
 		return reconcile.Result{}, nil
 	}
@@ -68,54 +67,25 @@ func (r *projects) asks(ctx context.Context, key types.NamespacedName, p *v1alph
 		return a, nil
 	}
 	id, subject := p.Spec.ProjectID, v1alpha1.Subject{Project: p.Spec.ProjectID}
-	ask := func(build func() (Ask, error)) (*Verdict, error) {
-		return r.ask(ctx, projectKey(key), ownerOf(v1alpha1.AnkkaProjectKind, p.ObjectMeta), build)
-	}
+	q := requester{kit: r.kit, ctx: ctx, key: projectKey(key), owner: ownerOf(v1alpha1.AnkkaProjectKind, p.ObjectMeta)}
 	if s.ProjectSecrets {
 		for _, secret := range p.Spec.Secrets {
-			v, err := ask(func() (Ask, error) { return askSync(id, secret) })
-			if err != nil {
-				return a, err
-			}
+			v := q.ask(askSync(id, secret))
 			a.Secrets = append(a.Secrets, SecretAnswer{Verdict: *v, Name: secret.Name, EntryGeneration: secret.EntryGeneration})
 		}
 	}
 	backups, keyring := p.Spec.Backups && s.Backups, p.Spec.Keyring && s.Keyring
-	if !backups && !keyring {
-		return a, nil
+	if backups || keyring { // The identity is that of the project's database.
+		a.Identity = q.ask(AskIdentity(subject, v1alpha1.ServiceAccountName(subject)))
 	}
-	var err error
-	if a.Identity, err = ask(func() (Ask, error) { return AskIdentity(subject, v1alpha1.ServiceAccountName(subject)) }); err != nil {
-		return a, err
-	}
-	identity := newPart(a.Identity)
-	known := read(&identity, v1alpha1.ParseIdentityAnswer)
 	if backups {
-		if a.Bucket, err = ask(func() (Ask, error) { return askBackupBucket(id, s) }); err != nil {
-			return a, err
-		}
-		bucket := newPart(a.Bucket)
-		made := read(&bucket, v1alpha1.ParseBucketAnswer)
-		a.Credential = &Verdict{Phase: v1alpha1.PhaseWaiting}
-		if identity.done() && bucket.done() {
-			// The identity is that of the project's database and no other.
-			if a.Credential, err = ask(func() (Ask, error) {
-				return askCredential(subject, made.Bucket, known.Identity, p.Spec.CredentialGeneration())
-			}); err != nil {
-				return a, err
-			}
-			a.Credential = inSecret(a.Credential, v1alpha1.StorageSecretName(subject))
-		}
+		a.Bucket = q.ask(askBackupBucket(id, s))
+		a.Credential = q.credential(subject, a.Identity, a.Bucket, p.Spec.CredentialGeneration())
 	}
 	if keyring {
-		a.Key = &Verdict{Phase: v1alpha1.PhaseWaiting}
-		if identity.done() {
-			if a.Key, err = ask(func() (Ask, error) { return askWrappingKey(id, known.Identity, s) }); err != nil {
-				return a, err
-			}
-		}
+		a.Key = q.askFor(a.Identity, func(identity string) (Ask, error) { return askWrappingKey(id, identity, s) })
 	}
-	return a, nil
+	return a, q.err
 }
 
 // account applies the ServiceAccount of the project's database, which the
@@ -126,12 +96,11 @@ func (r *projects) account(ctx context.Context, key types.NamespacedName, p *v1a
 		return nil
 	}
 	subject, owner := v1alpha1.Subject{Project: p.Spec.ProjectID}, ownerOf(v1alpha1.AnkkaProjectKind, p.ObjectMeta)
-	current := &corev1.ServiceAccount{}
-	exists, err := find(ctx, r.kit, key.Namespace, v1alpha1.ServiceAccountName(subject), current)
+	current, err := find[corev1.ServiceAccount](ctx, r.kit, key.Namespace, v1alpha1.ServiceAccountName(subject))
 	if err != nil {
 		return err
 	}
-	if exists {
+	if current != nil {
 		switch whose(current, owner) {
 		case foreign:
 			f.Lifecycle, f.Detail = v1alpha1.LifecycleFailed, "identity: ServiceAccount "+current.Name+" is there already and is not the project's"
@@ -145,11 +114,12 @@ func (r *projects) account(ctx context.Context, key types.NamespacedName, p *v1a
 			return nil
 		}
 	}
-	set := object("v1", "ServiceAccount", key.Namespace, v1alpha1.ServiceAccountName(subject), labels(subject), owner, map[string]any{"automountServiceAccountToken": false})
+	set := object("v1", "ServiceAccount", key.Namespace, v1alpha1.ServiceAccountName(subject), labels(subject), owner,
+		map[string]any{"automountServiceAccountToken": false})
 	if len(f.Annotations) > 0 {
 		set.SetAnnotations(f.Annotations)
 	}
-	_, err = apply(ctx, r.applier, projectKey(key), set, current, exists, true)
+	_, err = apply(ctx, r.applier, projectKey(key), set, current, true)
 	return err
 }
 
@@ -161,7 +131,8 @@ func (r *projects) report(ctx context.Context, p *v1alpha1.AnkkaProject, f Folde
 	}
 	after := p.DeepCopy()
 	after.Status = next
-	err := r.Status().Patch(ctx, after, client.MergeFromWithOptions(p, client.MergeFromWithOptimisticLock{}), client.FieldOwner(v1alpha1.FieldManagerOperator))
+	err := r.Status().Patch(ctx, after, client.MergeFromWithOptions(p, client.MergeFromWithOptimisticLock{}),
+		client.FieldOwner(v1alpha1.FieldManagerOperator))
 	if err != nil {
 		return overtaken(err)
 	}

@@ -33,13 +33,7 @@ type FoldedProject struct {
 func FoldProject(a ProjectAnswers) FoldedProject {
 	f := FoldedProject{Lifecycle: v1alpha1.LifecycleReady}
 	identity, bucket, credential, wrap := newPart(a.Identity), newPart(a.Bucket), newPart(a.Credential), newPart(a.Key)
-	id := read(&identity, v1alpha1.ParseIdentityAnswer)
-	if identity.done() {
-		f.Annotations = id.ServiceAccountAnnotations
-		if f.Annotations == nil {
-			f.Annotations = map[string]string{}
-		}
-	}
+	f.Identity, f.Annotations = foldIdentity(&identity)
 	made := read(&bucket, v1alpha1.ParseBucketAnswer)
 	key := read(&credential, v1alpha1.ParseCredentialAnswer)
 	wrapped := read(&wrap, v1alpha1.ParseWrappingKeyAnswer)
@@ -47,7 +41,9 @@ func FoldProject(a ProjectAnswers) FoldedProject {
 	for _, s := range a.Secrets {
 		p := newPart(&s.Verdict)
 		kept := read(&p, v1alpha1.ParseSecretSyncAnswer)
-		st := v1alpha1.ProjectSecretStatus{Name: s.Name, Phase: p.Phase, Detail: p.Detail, SecretName: v1alpha1.SyncedSecretName(s.Name), EntryGeneration: kept.EntryGeneration}
+		st := v1alpha1.ProjectSecretStatus{
+			Name: s.Name, Phase: p.Phase, Detail: p.Detail, SecretName: v1alpha1.SyncedSecretName(s.Name), EntryGeneration: kept.EntryGeneration,
+		}
 		if p.done() && kept.EntryGeneration < s.EntryGeneration {
 			st.Phase = v1alpha1.PhaseWaiting
 		}
@@ -55,12 +51,12 @@ func FoldProject(a ProjectAnswers) FoldedProject {
 		f.need(fmt.Sprintf("project secret '%s'", s.Name), st.Phase, st.Detail)
 		f.Next = earliest(f.Next, s.Next)
 	}
-	if identity.asked {
-		f.Identity = &v1alpha1.IdentityStatus{Phase: identity.Phase, Detail: identity.Detail, Identity: id.Identity}
-	}
 	if bucket.asked {
 		s := foldStorage(identity, bucket, credential, made)
-		f.Backups = &v1alpha1.BackupStatus{Phase: s.Phase, Detail: s.Detail, Bucket: s.Bucket, Endpoint: s.Endpoint, Region: s.Region, Recovered: s.Recovered, SecretName: key.SecretName}
+		f.Backups = &v1alpha1.BackupStatus{
+			Phase: s.Phase, Detail: s.Detail, Bucket: s.Bucket, Endpoint: s.Endpoint, Region: s.Region, Recovered: s.Recovered,
+			SecretName: key.SecretName,
+		}
 		if credential.done() {
 			f.Backups.CredentialGeneration = credential.Answer.CredentialGeneration
 		}

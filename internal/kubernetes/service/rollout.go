@@ -69,14 +69,15 @@ func (r *services) protectCredential(ctx context.Context, p *pass) error {
 	if !r.settings.HasProvider() {
 		return nil
 	}
-	request := &v1alpha1.CloudResource{}
-	found, err := find(ctx, r.kit, p.key.Namespace, v1alpha1.ServiceRequestName(p.key.Name, v1alpha1.SuffixStorageCredential), request)
-	if err != nil || !found || whose(request, p.owner) != ours {
+	request, err := find[v1alpha1.CloudResource](ctx, r.kit, p.key.Namespace,
+		v1alpha1.ServiceRequestName(p.key.Name, v1alpha1.SuffixStorageCredential))
+	if request == nil || whose(request, p.owner) != ours {
 		return err
 	}
 	recorded := rotation.InUse(request)
 	var value any
-	if oldest := oldestGeneration(p.deployment, cmp.Or(recorded, request.Spec.CredentialGeneration)); oldest > 0 && oldest < p.service.Spec.CredentialGeneration() {
+	oldest := oldestGeneration(p.deployment, cmp.Or(recorded, request.Spec.CredentialGeneration))
+	if oldest > 0 && oldest < p.service.Spec.CredentialGeneration() {
 		p.inUse, value = oldest, strconv.FormatInt(oldest, 10)
 	}
 	if p.inUse == recorded {
@@ -130,7 +131,8 @@ func withCredential(run Running, c *v1alpha1.StorageCredentialStatus, inUse int6
 		notes = append(notes, "object storage: "+c.Detail)
 	case run.Detail == "" && (run.Lifecycle == v1alpha1.LifecycleUnavailable || run.Lifecycle == v1alpha1.LifecyclePartiallyReady):
 		// The provider notices a deleted Secret only at its next periodic check.
-		notes = append(notes, "instances are not ready: see the events of their pods; if Secret "+c.SecretName+" was deleted, raise storageCredentialGeneration")
+		notes = append(notes,
+			"instances are not ready: see the events of their pods; if Secret "+c.SecretName+" was deleted, raise storageCredentialGeneration")
 	}
 	if inUse > 0 && inUse < c.Generation && run.Lifecycle != v1alpha1.LifecycleReady {
 		notes = append(notes, fmt.Sprintf("instances may still use storage credential generation %d instead of %d; "+

@@ -1,6 +1,7 @@
 package service
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -43,12 +44,11 @@ type pass struct {
 // Reconcile makes a service run as it is described, as far as the cloud has
 // answered, and says where it stands.
 func (r *services) Reconcile(ctx context.Context, req reconcile.Request) (reconcile.Result, error) {
-	s := &v1alpha1.AnkkaService{}
-	found, err := find(ctx, r.kit, req.Namespace, req.Name, s)
+	s, err := find[v1alpha1.AnkkaService](ctx, r.kit, req.Namespace, req.Name)
 	if err != nil {
 		return reconcile.Result{}, err
 	}
-	if !found || s.DeletionTimestamp != nil {
+	if s == nil || s.DeletionTimestamp != nil {
 		// What runs, and what was asked, goes with its owner.
 		r.applier.forget(req.NamespacedName)
 		return reconcile.Result{}, nil
@@ -74,11 +74,10 @@ func (r *services) serve(ctx context.Context, p *pass) error {
 		// What is there is only looked at, for the numbers of instances.
 		p.folded.Gate, p.folded.Detail = GateFailed, v1alpha1.Clean(err.Error())
 	}
-	clear, err := r.look(ctx, p)
-	if err != nil {
+	if err := r.look(ctx, p); err != nil {
 		return err
 	}
-	if err := r.protectCredential(ctx, p); err != nil || !clear || p.folded.Gate == GateFailed {
+	if err := r.protectCredential(ctx, p); err != nil || p.folded.Gate == GateWaiting || p.folded.Gate == GateFailed {
 		return err
 	}
 	answers, err := r.asks(ctx, p)
@@ -102,115 +101,63 @@ func (r *services) serve(ctx context.Context, p *pass) error {
 // look finds what has the service's name already, and judges whose it is. What
 // is not the service's is left alone, and nothing is made beside it: not even
 // asked for, since a request serves whoever has its name.
-func (r *services) look(ctx context.Context, p *pass) (clear bool, err error) {
-	p.deployment, p.account, p.front, p.scaler = &appsv1.Deployment{}, &corev1.ServiceAccount{}, &corev1.Service{}, &autoscalingv2.HorizontalPodAutoscaler{}
-	verdict := ours
-	judge := func(kind, name string, o client.Object) (bool, error) {
-		found, err := find(ctx, r.kit, p.key.Namespace, name, o)
-		if err != nil || !found {
-			return false, err
-		}
-		switch whose(o, p.owner) {
-		case foreign:
-			if verdict != foreign && p.folded.Gate != GateFailed {
-				p.folded.Gate, p.folded.Detail = GateFailed, fmt.Sprintf("a %s of that name is there already and %v; give one of them another name", kind, errForeign)
-			}
-			verdict = foreign
-			return false, nil
-		case leaving:
-			if verdict == ours && p.folded.Gate != GateFailed {
-				p.folded.Gate, p.folded.Detail = GateWaiting, textLeaving
-			}
-			verdict = max(verdict, leaving)
-			return false, nil
-		case ours:
-		}
-		return true, nil
-	}
-	if ok, err := judge("Deployment", p.key.Name, p.deployment); err != nil {
-		return false, err
-	} else if !ok {
-		p.deployment = nil
-	}
-	if ok, err := judge("ServiceAccount", p.key.Name, p.account); err != nil {
-		return false, err
-	} else if !ok {
-		p.account = nil
-	}
-	if ok, err := judge("Service", p.key.Name, p.front); err != nil {
-		return false, err
-	} else if !ok {
-		p.front = nil
-	}
-	if ok, err := judge("HorizontalPodAutoscaler", p.key.Name, p.scaler); err != nil {
-		return false, err
-	} else if !ok {
-		p.scaler = nil
-	}
-	if !r.settings.HasProvider() {
-		return verdict == ours, nil
-	}
+func (r *services) look(ctx context.Context, p *pass) error {
+	var errs [4]error
+	p.deployment, errs[0] = findOwned[appsv1.Deployment](ctx, r.kit, p, "Deployment", p.key.Name)
+	p.account, errs[1] = findOwned[corev1.ServiceAccount](ctx, r.kit, p, "ServiceAccount", p.key.Name)
+	p.front, errs[2] = findOwned[corev1.Service](ctx, r.kit, p, "Service", p.key.Name)
+	p.scaler, errs[3] = findOwned[autoscalingv2.HorizontalPodAutoscaler](ctx, r.kit, p, "HorizontalPodAutoscaler", p.key.Name)
+	err := errors.Join(errs[:]...)
 	for _, suffix := range v1alpha1.ServiceSuffixes() {
-		if _, err := judge("workload", v1alpha1.ServiceRequestName(p.key.Name, suffix), &v1alpha1.CloudResource{}); err != nil {
-			return false, err
+		if err == nil && r.settings.HasProvider() {
+			_, err = findOwned[v1alpha1.CloudResource](ctx, r.kit, p, "workload", v1alpha1.ServiceRequestName(p.key.Name, suffix))
 		}
 	}
-	return verdict == ours, nil
+	return err
+}
+
+// findOwned returns the service's object of a name, or nil. If another owner has the name, it closes the gate.
+func findOwned[T any, P objectPointer[T]](ctx context.Context, k *kit, p *pass, kind, name string) (P, error) {
+	o, err := find[T, P](ctx, k, p.key.Namespace, name)
+	switch {
+	case o == nil || whose(o, p.owner) == ours:
+		return o, err
+	case p.folded.Gate == GateFailed: // Only the first failure is reported.
+	case whose(o, p.owner) == leaving:
+		p.folded.Gate, p.folded.Detail = GateWaiting, textLeaving
+	default:
+		p.folded.Gate = GateFailed
+		p.folded.Detail = fmt.Sprintf("a %s of that name is there already and is not the service's; give one of them another name", kind)
+	}
+	return nil, nil
 }
 
 // asks writes what the service needs of the cloud, in the order in which
 // answers allow it.
-func (r *services) asks(ctx context.Context, p *pass) (Answers, error) {
+func (r *services) asks(ctx context.Context, p *pass) (a Answers, err error) {
 	spec := &p.service.Spec
 	subject, w := subjectOf(spec), wants(spec, r.settings)
-	a := Answers{Generation: spec.CredentialGeneration()}
-	ask := func(build func() (Ask, error)) (*Verdict, error) { return r.ask(ctx, p.key, p.owner, build) }
-	var err error
-	var identity, bucket part
-	var id v1alpha1.IdentityAnswer
-	var made v1alpha1.BucketAnswer
+	q := requester{kit: r.kit, ctx: ctx, key: p.key, owner: p.owner}
 	if w.Identity {
-		if a.Identity, err = ask(func() (Ask, error) { return AskIdentity(subject, v1alpha1.ServiceAccountName(subject)) }); err != nil {
-			return a, err
-		}
-		identity = newPart(a.Identity)
-		id = read(&identity, v1alpha1.ParseIdentityAnswer)
+		a.Identity = q.ask(AskIdentity(subject, v1alpha1.ServiceAccountName(subject)))
 	}
 	if w.Storage {
-		if a.Bucket, err = ask(func() (Ask, error) { return askBucket(spec, r.settings) }); err != nil {
-			return a, err
-		}
-		bucket = newPart(a.Bucket)
-		made = read(&bucket, v1alpha1.ParseBucketAnswer)
-		a.Credential = &Verdict{Phase: v1alpha1.PhaseWaiting}
-		if identity.done() && bucket.done() {
-			if a.Credential, err = ask(func() (Ask, error) { return askCredential(subject, made.Bucket, id.Identity, a.Generation) }); err != nil {
-				return a, err
-			}
-			a.Credential = inSecret(a.Credential, v1alpha1.StorageSecretName(subject))
-		}
+		a.Bucket = q.ask(askBucket(spec, r.settings))
+		a.Credential = q.credential(subject, a.Identity, a.Bucket, spec.CredentialGeneration())
 	}
 	if w.Access {
-		a.Access = &Verdict{Phase: v1alpha1.PhaseWaiting}
-		if identity.done() {
-			if a.Access, err = ask(func() (Ask, error) { return askAccess(subject, id.Identity) }); err != nil {
-				return a, err
-			}
-		}
-		if a.Secrets, err = r.secrets(ctx, p); err != nil {
-			return a, err
-		}
+		a.Access = q.askFor(a.Identity, func(id string) (Ask, error) { return askAccess(subject, id) })
+		a.Secrets, err = r.secrets(ctx, p)
 	}
-	return a, nil
+	return a, cmp.Or(q.err, err)
 }
 
 // secrets judges the synced project secrets that the descriptor takes entries
 // of. The project asks for them; the service waits.
 func (r *services) secrets(ctx context.Context, p *pass) ([]SecretAnswer, error) {
 	spec := &p.service.Spec
-	project := &v1alpha1.AnkkaProject{}
-	found, err := find(ctx, r.kit, p.key.Namespace, spec.ProjectID, project)
-	if err != nil || !found {
+	project, err := find[v1alpha1.AnkkaProject](ctx, r.kit, p.key.Namespace, spec.ProjectID)
+	if project == nil {
 		return nil, err
 	}
 	var out []SecretAnswer
@@ -220,12 +167,11 @@ func (r *services) secrets(ctx context.Context, p *pass) ([]SecretAnswer, error)
 		}
 		p.synced = append(p.synced, s.Name)
 		answer := SecretAnswer{Name: s.Name, EntryGeneration: s.EntryGeneration, Verdict: Decide(nil, 0, time.Time{})}
-		request := &v1alpha1.CloudResource{}
-		found, err := find(ctx, r.kit, p.key.Namespace, v1alpha1.SecretSyncName(spec.ProjectID, s.Name), request)
+		request, err := find[v1alpha1.CloudResource](ctx, r.kit, p.key.Namespace, v1alpha1.SecretSyncName(spec.ProjectID, s.Name))
 		if err != nil {
 			return nil, err
 		}
-		if found && whose(request, ownerOf(v1alpha1.AnkkaProjectKind, project.ObjectMeta)) == ours {
+		if request != nil && whose(request, ownerOf(v1alpha1.AnkkaProjectKind, project.ObjectMeta)) == ours {
 			answer.Verdict = Decide(request, r.settings.AcknowledgementBound, r.now())
 		}
 		out = append(out, answer)
@@ -238,12 +184,8 @@ func (r *services) applyAccount(ctx context.Context, p *pass) error {
 		return err
 	}
 	set := Rendering{Service: p.service}.Account(p.folded.Annotations)
-	current, exists := p.account, p.account != nil
-	if !exists {
-		current = &corev1.ServiceAccount{}
-	}
 	var err error
-	p.account, err = apply(ctx, r.applier, p.key, set, current, exists, true)
+	p.account, err = apply(ctx, r.applier, p.key, set, p.account, true)
 	return err
 }
 
@@ -281,28 +223,16 @@ func (r *services) run(ctx context.Context, p *pass) error {
 		}
 	}
 	var err error
-	current, exists := p.deployment, p.deployment != nil
-	if !exists {
-		current = &appsv1.Deployment{}
-	}
-	if p.deployment, err = apply(ctx, r.applier, p.key, o.Deployment, current, exists, true); err != nil {
+	if p.deployment, err = apply(ctx, r.applier, p.key, o.Deployment, p.deployment, true); err != nil {
 		return err
 	}
 	if o.Autoscaler != nil {
-		current, exists := p.scaler, p.scaler != nil
-		if !exists {
-			current = &autoscalingv2.HorizontalPodAutoscaler{}
-		}
-		if _, err := apply(ctx, r.applier, p.key, o.Autoscaler, current, exists, true); err != nil {
+		if _, err := apply(ctx, r.applier, p.key, o.Autoscaler, p.scaler, true); err != nil {
 			return err
 		}
 	}
 	if o.Service != nil {
-		current, exists := p.front, p.front != nil
-		if !exists {
-			current = &corev1.Service{}
-		}
-		_, err = apply(ctx, r.applier, p.key, o.Service, current, exists, true)
+		_, err = apply(ctx, r.applier, p.key, o.Service, p.front, true)
 		return err
 	}
 	if p.front != nil {
@@ -333,13 +263,14 @@ func (r *services) report(ctx context.Context, p *pass) error {
 	if equality.Semantic.DeepEqual(p.service.Status, next) {
 		return nil
 	}
-	before := p.service.DeepCopy()
 	after := p.service.DeepCopy()
 	after.Status = next
-	if err := r.Status().Patch(ctx, after, client.MergeFromWithOptions(before, client.MergeFromWithOptimisticLock{}), client.FieldOwner(v1alpha1.FieldManagerOperator)); err != nil {
+	err := r.Status().Patch(ctx, after, client.MergeFromWithOptions(p.service, client.MergeFromWithOptimisticLock{}),
+		client.FieldOwner(v1alpha1.FieldManagerOperator))
+	if err != nil {
 		return overtaken(err)
 	}
-	r.tell(p.service, before.Status.Lifecycle, next.Lifecycle, next.Detail)
+	r.tell(p.service, p.service.Status.Lifecycle, next.Lifecycle, next.Detail)
 	return nil
 }
 
@@ -350,7 +281,8 @@ func StatusOf(s *v1alpha1.AnkkaService, f Folded, run Running, now time.Time) v1
 		Generation: s.Spec.Generation, ObservedGeneration: s.Generation,
 		Lifecycle: run.Lifecycle, Detail: run.Detail, LastTransitionTime: s.Status.LastTransitionTime,
 		ReadyInstances: run.Ready, DesiredInstances: run.Desired,
-		Identity: f.Identity, ObjectStorage: f.ObjectStorage, StorageCredential: f.StorageCredential, SecretAccess: f.SecretAccess, ProjectSecrets: f.ProjectSecrets,
+		Identity: f.Identity, ObjectStorage: f.ObjectStorage, StorageCredential: f.StorageCredential, SecretAccess: f.SecretAccess,
+		ProjectSecrets: f.ProjectSecrets,
 	}
 	if next.ObjectStorage == nil && suppliesStorage(&s.Spec) && !s.Spec.ProvisionObjectStorage {
 		next.ObjectStorage = &v1alpha1.ObjectStorageStatus{Phase: v1alpha1.PhaseSupplied}

@@ -1,6 +1,7 @@
 package service
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -35,8 +36,6 @@ type Options struct {
 	Now func() time.Time
 	// Log is silent unless set.
 	Log *slog.Logger
-	// Workers is how many of each kind are worked on at once: 8 unless set.
-	Workers int
 }
 
 // AddToScheme registers the kinds that the controllers read and write.
@@ -54,17 +53,12 @@ func Setup(mgr manager.Manager, o Options) error {
 	if o.Now == nil {
 		o.Now = time.Now
 	}
-	if o.Log == nil {
-		o.Log = slog.New(slog.DiscardHandler)
-	}
-	if o.Workers <= 0 {
-		o.Workers = 8
-	}
+	o.Log = cmp.Or(o.Log, slog.New(slog.DiscardHandler))
 	k := &kit{
 		Client: mgr.GetClient(), applier: &applier{client: mgr.GetClient()}, settings: o.Settings, now: o.Now, log: o.Log,
 		events: mgr.GetEventRecorder(v1alpha1.FieldManagerOperator),
 	}
-	options := controller.Options{MaxConcurrentReconciles: o.Workers, SkipNameValidation: new(true)}
+	options := controller.Options{MaxConcurrentReconciles: 8, SkipNameValidation: new(true)}
 	s, p, w := &services{k}, &projects{k}, &workloads{k}
 
 	serviceBuilder := builder.ControllerManagedBy(mgr).Named("services").
@@ -72,7 +66,9 @@ func Setup(mgr manager.Manager, o Options) error {
 		Watches(&v1alpha1.AnkkaProject{}, handler.EnqueueRequestsFromMapFunc(s.ofProject)).
 		WithOptions(options)
 	// What has a service's name wakes it, whoever made it.
-	for _, o := range []client.Object{&appsv1.Deployment{}, &corev1.ServiceAccount{}, &corev1.Service{}, &autoscalingv2.HorizontalPodAutoscaler{}} {
+	for _, o := range []client.Object{
+		&appsv1.Deployment{}, &corev1.ServiceAccount{}, &corev1.Service{}, &autoscalingv2.HorizontalPodAutoscaler{},
+	} {
 		serviceBuilder = serviceBuilder.Watches(o, handler.EnqueueRequestsFromMapFunc(s.named), builder.WithPredicates(matters()))
 	}
 	projectBuilder := builder.ControllerManagedBy(mgr).Named("projects").
@@ -87,7 +83,8 @@ func Setup(mgr manager.Manager, o Options) error {
 		projectBuilder = projectBuilder.Watches(&v1alpha1.CloudResource{}, handler.EnqueueRequestsFromMapFunc(ownedByProject))
 		workloadBuilder = workloadBuilder.
 			Watches(&appsv1.Deployment{}, handler.EnqueueRequestsFromMapFunc(w.neighbours), builder.WithPredicates(addressed())).
-			Watches(&v1alpha1.CloudResource{}, handler.EnqueueRequestsFromMapFunc(w.neighbours), builder.WithPredicates(predicate.NewPredicateFuncs(ofWorkload))).
+			Watches(&v1alpha1.CloudResource{}, handler.EnqueueRequestsFromMapFunc(w.neighbours),
+				builder.WithPredicates(predicate.NewPredicateFuncs(ofWorkload))).
 			Watches(&corev1.ServiceAccount{}, handler.EnqueueRequestsFromMapFunc(w.neighbours), builder.WithPredicates(matters())).
 			Watches(&v1alpha1.AnkkaService{}, handler.EnqueueRequestsFromMapFunc(w.neighbours), builder.WithPredicates(comesOrGoes()))
 		c := &credentials{k, mgr.GetAPIReader()}
@@ -97,14 +94,8 @@ func Setup(mgr manager.Manager, o Options) error {
 			return fmt.Errorf("set up the controller of credentials: %w", err)
 		}
 	}
-	for _, c := range []struct {
-		b    *builder.Builder
-		r    reconcile.Reconciler
-		name string
-	}{{serviceBuilder, s, "services"}, {projectBuilder, p, "projects"}, {workloadBuilder, w, "workloads"}} {
-		if err := c.b.Complete(c.r); err != nil {
-			return fmt.Errorf("set up the controller of %s: %w", c.name, err)
-		}
+	if err := errors.Join(serviceBuilder.Complete(s), projectBuilder.Complete(p), workloadBuilder.Complete(w)); err != nil {
+		return fmt.Errorf("set up the controllers: %w", err)
 	}
 	return observe(mgr, k)
 }
@@ -198,11 +189,15 @@ func (r *workloads) neighbours(ctx context.Context, o client.Object) (out []reco
 // status, of the others what an apply set of ours can change.
 func matters() predicate.Predicate {
 	return predicate.Funcs{UpdateFunc: func(e event.UpdateEvent) bool {
-		if _, ok := e.ObjectNew.(*appsv1.Deployment); ok {
-			return true
-		}
-		return fingerprint(e.ObjectOld) != fingerprint(e.ObjectNew) || (e.ObjectOld.GetDeletionTimestamp() == nil) != (e.ObjectNew.GetDeletionTimestamp() == nil)
+		_, isDeployment := e.ObjectNew.(*appsv1.Deployment)
+		return isDeployment || modified(e)
 	}}
+}
+
+// modified reports whether an update changes the object's fingerprint or starts its deletion.
+func modified(e event.UpdateEvent) bool {
+	return fingerprint(e.ObjectOld) != fingerprint(e.ObjectNew) ||
+		(e.ObjectOld.GetDeletionTimestamp() == nil) != (e.ObjectNew.GetDeletionTimestamp() == nil)
 }
 
 // comesOrGoes lets through that an object is made and that it is gone.
@@ -217,13 +212,7 @@ func addressed() predicate.Predicate {
 		a := o.GetAnnotations()
 		return a[identity.Annotation] != "" || a[identity.AnnotationStatus] != ""
 	}
-	return predicate.Funcs{
-		CreateFunc:  func(e event.CreateEvent) bool { return speaks(e.Object) },
-		DeleteFunc:  func(e event.DeleteEvent) bool { return speaks(e.Object) },
-		GenericFunc: func(e event.GenericEvent) bool { return speaks(e.Object) },
-		UpdateFunc: func(e event.UpdateEvent) bool {
-			return (speaks(e.ObjectOld) || speaks(e.ObjectNew)) &&
-				(fingerprint(e.ObjectOld) != fingerprint(e.ObjectNew) || (e.ObjectOld.GetDeletionTimestamp() == nil) != (e.ObjectNew.GetDeletionTimestamp() == nil))
-		},
-	}
+	filter := predicate.NewPredicateFuncs(speaks)
+	filter.UpdateFunc = func(e event.UpdateEvent) bool { return (speaks(e.ObjectOld) || speaks(e.ObjectNew)) && modified(e) }
+	return filter
 }

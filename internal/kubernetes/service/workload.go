@@ -1,7 +1,9 @@
 package service
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"slices"
 	"strings"
 	"time"
@@ -27,13 +29,12 @@ type workloads struct{ *kit }
 
 // Reconcile asks for a Deployment's identity and binds its ServiceAccount.
 func (r *workloads) Reconcile(ctx context.Context, req reconcile.Request) (reconcile.Result, error) {
-	d := &appsv1.Deployment{}
-	found, err := find(ctx, r.kit, req.Namespace, req.Name, d)
+	d, err := find[appsv1.Deployment](ctx, r.kit, req.Namespace, req.Name)
 	if err != nil {
 		return reconcile.Result{}, err
 	}
 	key := workloadKey(req.NamespacedName)
-	if !found || d.DeletionTimestamp != nil {
+	if d == nil || d.DeletionTimestamp != nil {
 		r.applier.forget(key)
 		return reconcile.Result{}, nil
 	}
@@ -42,7 +43,7 @@ func (r *workloads) Reconcile(ctx context.Context, req reconcile.Request) (recon
 		if d.Annotations[identity.AnnotationStatus] == "" {
 			return reconcile.Result{}, nil
 		}
-		if err := r.release(ctx, key, d, ""); err != nil {
+		if err := r.unbind(ctx, key, d, ""); err != nil {
 			return reconcile.Result{}, err
 		}
 		return reconcile.Result{}, r.say(ctx, key, d, "")
@@ -66,21 +67,24 @@ func workloadKey(k types.NamespacedName) types.NamespacedName {
 	return k
 }
 
+// inspect reads the objects that decide whether a Deployment can have an identity. account is nil if there is none.
+func (r *workloads) inspect(ctx context.Context, d *appsv1.Deployment) (w Workload, account *corev1.ServiceAccount, err error) {
+	w = Workload{Deployment: d, Provider: r.settings.HasProvider()}
+	if !w.Provider || projectOf(d.Namespace) == "" {
+		return w, nil, nil
+	}
+	service, serviceErr := find[v1alpha1.AnkkaService](ctx, r.kit, d.Namespace, d.Name)
+	account, accountErr := find[corev1.ServiceAccount](ctx, r.kit, d.Namespace, runsAs(d))
+	w.Service, w.Account = service != nil, account != nil
+	w.AccountService = w.Account && account.Labels[v1alpha1.LabelManagedBy] == v1alpha1.ManagedBy
+	w.First, err = r.first(ctx, d)
+	return w, account, errors.Join(serviceErr, accountErr, err)
+}
+
 func (r *workloads) serve(ctx context.Context, key types.NamespacedName, d *appsv1.Deployment) (said, time.Time, error) {
-	w := Workload{Deployment: d, Provider: r.settings.HasProvider()}
-	account := &corev1.ServiceAccount{}
-	if w.Provider && projectOf(d.Namespace) != "" {
-		var err error
-		if w.Service, err = find(ctx, r.kit, d.Namespace, d.Name, &v1alpha1.AnkkaService{}); err != nil {
-			return said{}, time.Time{}, err
-		}
-		if w.Account, err = find(ctx, r.kit, d.Namespace, runsAs(d), account); err != nil {
-			return said{}, time.Time{}, err
-		}
-		w.AccountService = account.Labels[v1alpha1.LabelManagedBy] == v1alpha1.ManagedBy
-		if w.First, err = r.first(ctx, d); err != nil {
-			return said{}, time.Time{}, err
-		}
+	w, account, err := r.inspect(ctx, d)
+	if err != nil {
+		return said{}, time.Time{}, err
 	}
 	if h := w.hindrance(); h != nil {
 		return *h, time.Time{}, nil
@@ -88,13 +92,9 @@ func (r *workloads) serve(ctx context.Context, key types.NamespacedName, d *apps
 	subject := v1alpha1.Subject{Project: projectOf(d.Namespace), Service: d.Name}
 	if w.First != "" {
 		// One identity for each ServiceAccount: two would overwrite each other.
-		request := &v1alpha1.CloudResource{}
-		found, err := find(ctx, r.kit, d.Namespace, v1alpha1.ServiceRequestName(w.First, v1alpha1.SuffixIdentity), request)
+		request, err := find[v1alpha1.CloudResource](ctx, r.kit, d.Namespace, v1alpha1.ServiceRequestName(w.First, v1alpha1.SuffixIdentity))
 		if err != nil {
 			return said{}, time.Time{}, err
-		}
-		if !found {
-			request = nil
 		}
 		v := Decide(request, r.settings.AcknowledgementBound, r.now())
 		s, _ := judgeIdentity(v, account.Name)
@@ -104,20 +104,22 @@ func (r *workloads) serve(ctx context.Context, key types.NamespacedName, d *apps
 		}
 		return s, v.Next, nil
 	}
-	if err := r.release(ctx, key, d, account.Name); err != nil {
+	if err := r.unbind(ctx, key, d, account.Name); err != nil {
 		return said{}, time.Time{}, err
 	}
-	v, err := r.ask(ctx, key, Owner{APIVersion: appsv1.SchemeGroupVersion.String(), Kind: "Deployment", Name: d.Name, UID: string(d.UID)},
-		func() (Ask, error) { return AskIdentity(subject, account.Name) })
-	if err != nil {
-		return said{}, time.Time{}, err
+	owner := Owner{APIVersion: appsv1.SchemeGroupVersion.String(), Kind: "Deployment", Name: d.Name, UID: string(d.UID)}
+	q := requester{kit: r.kit, ctx: ctx, key: key, owner: owner}
+	v := q.ask(AskIdentity(subject, account.Name))
+	if q.err != nil {
+		return said{}, time.Time{}, q.err
 	}
 	s, annotations := judgeIdentity(*v, account.Name)
 	if s.ok {
 		switch err := r.annotate(ctx, key, account, annotations); {
 		case apierrors.IsConflict(err) && ctx.Err() == nil:
 			s = said{reason: ReasonAccountConflict, identity: s.identity,
-				message: "ServiceAccount " + account.Name + " has an annotation that binds it otherwise, set by someone else; take it away: " + conflicting(err)}
+				message: "ServiceAccount " + account.Name + " has an annotation that binds it otherwise, set by someone else; take it away: " +
+					conflicting(err)}
 		case err != nil:
 			return said{}, time.Time{}, err
 		}
@@ -141,10 +143,7 @@ func (r *workloads) first(ctx context.Context, d *appsv1.Deployment) (string, er
 			slices.ContainsFunc(services.Items, func(s v1alpha1.AnkkaService) bool { return s.Name == o.Name })
 	})
 	slices.SortFunc(asking, func(a, b appsv1.Deployment) int {
-		if c := a.CreationTimestamp.Compare(b.CreationTimestamp.Time); c != 0 {
-			return c
-		}
-		return strings.Compare(a.Name, b.Name)
+		return cmp.Or(a.CreationTimestamp.Compare(b.CreationTimestamp.Time), strings.Compare(a.Name, b.Name))
 	})
 	if len(asking) == 0 || asking[0].Name == d.Name {
 		return "", nil
@@ -163,9 +162,11 @@ func (r *workloads) asking(ctx context.Context, namespace string) ([]appsv1.Depl
 
 // annotate applies annotations to a ServiceAccount that is somebody else's:
 // never forced, and never made.
-func (r *workloads) annotate(ctx context.Context, key types.NamespacedName, account *corev1.ServiceAccount, annotations map[string]string) error {
+func (r *workloads) annotate(
+	ctx context.Context, key types.NamespacedName, account *corev1.ServiceAccount, annotations map[string]string,
+) error {
 	set := bare("v1", "ServiceAccount", account.Namespace, account.Name, annotations)
-	_, err := apply(ctx, r.applier, key, set, account.DeepCopy(), true, false)
+	_, err := apply(ctx, r.applier, key, set, account.DeepCopy(), false)
 	return err
 }
 
@@ -177,18 +178,20 @@ func bare(apiVersion, kind, namespace, name string, annotations map[string]strin
 	return &unstructured.Unstructured{Object: map[string]any{"apiVersion": apiVersion, "kind": kind, "metadata": metadata}}
 }
 
-// release takes our annotations off the ServiceAccount that was asked for
+// unbind takes our annotations off the ServiceAccount that was asked for
 // before, unless it is the one kept. The request itself stays, as every request
 // does until its owner goes.
-func (r *workloads) release(ctx context.Context, key types.NamespacedName, d *appsv1.Deployment, kept string) error {
+func (r *workloads) unbind(ctx context.Context, key types.NamespacedName, d *appsv1.Deployment, kept string) error {
 	if !r.settings.HasProvider() || projectOf(d.Namespace) == "" {
 		return nil
 	}
-	request := &v1alpha1.CloudResource{}
-	found, err := find(ctx, r.kit, d.Namespace, v1alpha1.ServiceRequestName(d.Name, v1alpha1.SuffixIdentity), request)
-	before := request.Spec.Parameters[v1alpha1.ParamServiceAccount]
-	if err != nil || !found || before == "" || before == kept || !metav1.IsControlledBy(request, d) {
+	request, err := find[v1alpha1.CloudResource](ctx, r.kit, d.Namespace, v1alpha1.ServiceRequestName(d.Name, v1alpha1.SuffixIdentity))
+	if request == nil {
 		return err
+	}
+	before := request.Spec.Parameters[v1alpha1.ParamServiceAccount]
+	if before == "" || before == kept || !metav1.IsControlledBy(request, d) {
+		return nil
 	}
 	asking, err := r.asking(ctx, d.Namespace)
 	if err != nil {
@@ -197,8 +200,8 @@ func (r *workloads) release(ctx context.Context, key types.NamespacedName, d *ap
 	if slices.ContainsFunc(asking, func(o appsv1.Deployment) bool { return o.Name != d.Name && runsAs(&o) == before }) {
 		return nil // another has it now
 	}
-	account := &corev1.ServiceAccount{}
-	if found, err := find(ctx, r.kit, d.Namespace, before, account); err != nil || !found || account.Labels[v1alpha1.LabelManagedBy] == v1alpha1.ManagedBy {
+	account, err := find[corev1.ServiceAccount](ctx, r.kit, d.Namespace, before)
+	if account == nil || account.Labels[v1alpha1.LabelManagedBy] == v1alpha1.ManagedBy {
 		return err
 	}
 	return r.annotate(ctx, key, account, nil)
@@ -214,17 +217,14 @@ func (r *workloads) say(ctx context.Context, key types.NamespacedName, d *appsv1
 		annotations[identity.AnnotationStatus] = report
 	}
 	set := bare(appsv1.SchemeGroupVersion.String(), "Deployment", d.Namespace, d.Name, annotations)
-	_, err := apply(ctx, r.applier, key, set, d.DeepCopy(), true, true)
+	_, err := apply(ctx, r.applier, key, set, d.DeepCopy(), true)
 	return client.IgnoreNotFound(err)
 }
 
 // conflicting names the fields of a conflict, and who set them.
 func conflicting(err error) string {
-	status, ok := err.(apierrors.APIStatus)
-	if !ok {
-		if u, is := err.(interface{ Unwrap() error }); is {
-			return conflicting(u.Unwrap())
-		}
+	var status apierrors.APIStatus
+	if !errors.As(err, &status) {
 		return err.Error()
 	}
 	var out []string
