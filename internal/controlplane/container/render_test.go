@@ -214,7 +214,7 @@ func TestConnections(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	variables, _ := connection.Variables("redis", in.Carried["redis"])
+	variables, _ := connection.Merge(map[string]map[string]any{"redis": in.Carried["redis"]})
 	hash := connection.Hash(in.HashKey, "shop/web", variables)
 	var secret, deployment map[string]any
 	for _, o := range made.Objects {

@@ -7,6 +7,7 @@ package connection
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/hmac"
 	"crypto/sha256"
 	"encoding/binary"
@@ -99,11 +100,6 @@ func (c Collision) String() string {
 	return fmt.Sprintf("%s is claimed by %s: rename one of them", c.Variable, strings.Join(names, " and "))
 }
 
-// Variables returns the variables of one connection. See [Merge].
-func Variables(connection string, values map[string]any) (map[string]string, []Collision) {
-	return Merge(map[string]map[string]any{connection: values})
-}
-
 // Merge returns the variables of all connections of a workload, values by
 // connection name as [Values] makes them, and the collisions among them in the
 // order of their variables. Strings stand as they are; numbers, booleans,
@@ -129,10 +125,7 @@ func Merge(connections map[string]map[string]any) (map[string]string, []Collisio
 		}
 		delete(vars, name)
 		slices.SortFunc(from, func(a, b Source) int {
-			if c := strings.Compare(a.Connection, b.Connection); c != 0 {
-				return c
-			}
-			return strings.Compare(a.Property, b.Property)
+			return cmp.Or(strings.Compare(a.Connection, b.Connection), strings.Compare(a.Property, b.Property))
 		})
 		collisions = append(collisions, Collision{name, from})
 	}

@@ -16,9 +16,11 @@ import (
 // TestValues proves what a connection carries.
 func TestValues(t *testing.T) {
 	properties := map[string]any{
-		"application": "/a", "environment": "/e", "provisioningState": "Succeeded", "resourceProvisioning": "recipe", "recipe": map[string]any{"name": "default"},
-		"resources": []any{}, "connections": map[string]any{}, "codeReference": "https://x", "status": map[string]any{}, "Environment": "/other case",
-		"host": "from the user", "port": 6379.0, "password": nil, "database": "0",
+		"application": "/a", "environment": "/e", "provisioningState": "Succeeded", "resourceProvisioning": "recipe",
+		"recipe":    map[string]any{"name": "default"},
+		"resources": []any{}, "connections": map[string]any{}, "codeReference": "https://x", "status": map[string]any{},
+		"Environment": "/other case",
+		"host":        "from the user", "port": 6379.0, "password": nil, "database": "0",
 	}
 	computed := map[string]any{"host": "from the recipe", "size": "S", "database": nil}
 	secrets := map[string]any{"password": "secret", "url": "redis://", "size": nil}
@@ -27,15 +29,19 @@ func TestValues(t *testing.T) {
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
-	if v := Values(map[string]any{"password": "from the properties"}, map[string]any{"password": "computed"}, map[string]any{"password": "secret"})["password"]; v != "secret" {
+	v := Values(map[string]any{"password": "from the properties"}, map[string]any{"password": "computed"},
+		map[string]any{"password": "secret"})["password"]
+	if v != "secret" {
 		t.Errorf("a secret does not win over a property of its name: %v", v)
 	}
 	if got := Values(nil, nil, nil); len(got) != 0 {
 		t.Errorf("nothing carries %v", got)
 	}
-	vars, collisions := Variables("redis", got)
-	if diff := cmp.Diff(map[string]string{"CONNECTION_REDIS_HOST": "from the recipe", "CONNECTION_REDIS_PORT": "6379", "CONNECTION_REDIS_DATABASE": "0",
-		"CONNECTION_REDIS_SIZE": "S", "CONNECTION_REDIS_PASSWORD": "secret", "CONNECTION_REDIS_URL": "redis://"}, vars); diff != "" || collisions != nil {
+	vars, collisions := Merge(map[string]map[string]any{"redis": got})
+	if diff := cmp.Diff(map[string]string{"CONNECTION_REDIS_HOST": "from the recipe", "CONNECTION_REDIS_PORT": "6379",
+		"CONNECTION_REDIS_DATABASE": "0",
+		"CONNECTION_REDIS_SIZE":     "S", "CONNECTION_REDIS_PASSWORD": "secret", "CONNECTION_REDIS_URL": "redis://"}, vars); diff != "" ||
+		collisions != nil {
 		t.Errorf("variables (-want +got):\n%s\n%v", diff, collisions)
 	}
 }
@@ -67,7 +73,7 @@ func TestDocumentation(t *testing.T) {
 		}
 	}
 	for _, row := range tables["connection|property|variable"] {
-		vars, collisions := Variables(row[0], map[string]any{row[1]: "v"})
+		vars, collisions := Merge(map[string]map[string]any{row[0]: {row[1]: "v"}})
 		if diff := cmp.Diff(map[string]string{row[2]: "v"}, vars); diff != "" || len(collisions) > 0 {
 			t.Errorf("%q: %s %v", row, diff, collisions)
 		}
@@ -95,7 +101,7 @@ func TestDocumentation(t *testing.T) {
 		if err := json.Unmarshal([]byte(row[0]), &v); err != nil {
 			t.Fatalf("%q: %v", row[0], err)
 		}
-		vars, _ := Variables("c", map[string]any{"p": v})
+		vars, _ := Merge(map[string]map[string]any{"c": {"p": v}})
 		want := map[string]string{"CONNECTION_C_P": row[1]}
 		if row[1] == "*no variable*" {
 			want = map[string]string{}
@@ -186,7 +192,9 @@ func TestHash(t *testing.T) {
 	if got := Hash(key, "shop/web", data); got != want {
 		t.Errorf("the hash of data has changed to %s: every connected workload of every installation would roll", got)
 	}
-	for name, other := range map[string]string{"key": Hash([]byte("another"), "shop/web", data), "no key": Hash(nil, "shop/web", data), "scope": Hash(key, "shop/web2", data)} {
+	for name, other := range map[string]string{
+		"key": Hash([]byte("another"), "shop/web", data), "no key": Hash(nil, "shop/web", data), "scope": Hash(key, "shop/web2", data),
+	} {
 		if other == want {
 			t.Errorf("another %s gives the same hash", name)
 		}
@@ -195,7 +203,8 @@ func TestHash(t *testing.T) {
 		t.Error("no data has several hashes")
 	}
 	different := []map[string]string{
-		nil, {"a": ""}, {"": "a"}, {"a": "b"}, {"ab": ""}, {"a": "bc"}, {"ab": "c"}, {"a": "b", "c": "d"}, {"a": "bcd"}, {"a": "b\x00c", "d": ""}, {"a": "d", "c": "b"},
+		nil, {"a": ""}, {"": "a"}, {"a": "b"}, {"ab": ""}, {"a": "bc"}, {"ab": "c"}, {"a": "b", "c": "d"}, {"a": "bcd"},
+		{"a": "b\x00c", "d": ""}, {"a": "d", "c": "b"},
 	}
 	seen := map[string]int{}
 	for i, m := range different {
