@@ -1,5 +1,5 @@
 # Holding: what the API server itself does to Deployments with connections, without any process
-# of Radial running. docs/holding.md explains it; internal/kubernetes/deployment/policy.go is the same table in Go, and a test
+# of Radial running. docs/holding.md explains it; internal/kubernetes/deployment/admission.go is the same table in Go, and a test
 # runs both over the same cases. Change them together.
 #
 # Everything here reads only the object and the old object. Nothing here reads a mark as a fact: a mark decides

@@ -32,13 +32,17 @@ func parse(args []string, lookup func(string) (string, bool)) (config, error) {
 	var c config
 	f := flag.NewFlagSet("radial-controller", flag.ContinueOnError)
 	f.StringVar(&c.server, "server", "", "base URL of the Radial server (required)")
-	f.StringVar(&c.serverCA, "server-ca-file", "", "file with authorities for the server's certificate, read again when it changes; empty are the system's")
-	f.StringVar(&c.serverToken, "server-token-file", "", "file with the token to prove who this is, read again when it changes; empty is none, as in developer mode")
+	f.StringVar(&c.serverCA, "server-ca-file", "",
+		"file with authorities for the server's certificate, read again when it changes; empty are the system's")
+	f.StringVar(&c.serverToken, "server-token-file", "",
+		"file with the token to prove who this is, read again when it changes; empty is none, as in developer mode")
 	f.StringVar(&c.cluster, "cluster", core.LocalCluster, "name of this cluster, as ids and environments have it")
 	f.StringVar(&c.namespace, "namespace", installation.Namespace, "namespace of the controller's own objects")
 	f.StringVar(&c.readyFile, "ready-file", "", "`file` to write once /readyz would first answer ok")
-	f.BoolVar(&c.uninstall, "uninstall", false, "stop the controller in --namespace, remove Radial's finalizers from all Deployments and Recipes, and exit")
-	f.BoolVar(&c.removeDeny, "remove-deny-policies", false, "delete the deny policies that the server in --namespace made for its stacks, and exit")
+	f.BoolVar(&c.uninstall, "uninstall", false,
+		"stop the controller in --namespace, remove Radial's finalizers from all Deployments and Recipes, and exit")
+	f.BoolVar(&c.removeDeny, "remove-deny-policies", false,
+		"delete the deny policies that the server in --namespace made for its stacks, and exit")
 	err := c.Parse(f, args, lookup, c.check)
 	return c, err
 }

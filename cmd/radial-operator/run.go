@@ -57,7 +57,8 @@ func (c config) run(ctx context.Context, cfg *rest.Config, log *slog.Logger) err
 	if err := probes(mgr); err != nil {
 		return err
 	}
-	log.Info("starting", "version", core.Version, "provider", c.settings.Provider, "account", c.settings.Account, "location", c.settings.Location)
+	log.Info("starting", "version", core.Version, "provider", c.settings.Provider, "account", c.settings.Account,
+		"location", c.settings.Location)
 	if err := mgr.Start(ctx); err != nil {
 		return fmt.Errorf("stopped: %w", err)
 	}

@@ -1,6 +1,7 @@
 package deployment
 
 import (
+	"strconv"
 	"strings"
 	"testing"
 
@@ -9,6 +10,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/radial-project/radial/api/radapp"
 )
 
 // TestAdmission_K25 runs the table of TestAdmit against installation/holding.yaml
@@ -25,10 +28,10 @@ func TestAdmission_K25(t *testing.T) {
 		t.Run(a.name, func(t *testing.T) {
 			t.Parallel()
 			old, object := a.objects()
-			want := Admit(a.byController, old, object)
+			want := admit(a.byController, old, object)
 			paused, marked := expected(want, object)
 			written := object.Spec.Paused
-			name := "web-" + itoa(i)
+			name := "web-" + strconv.Itoa(i)
 			writer := w.user
 			if a.byController {
 				writer = controller
@@ -53,7 +56,7 @@ func TestAdmission_K25(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			_, gotMarked := object.Annotations[AnnotationHeld]
+			_, gotMarked := object.Annotations[radapp.AnnotationHeld]
 			if object.Spec.Paused != paused || gotMarked != marked {
 				t.Errorf("after the write: paused %v, marked %v; Admit says %s, which is paused %v, marked %v\n%s",
 					object.Spec.Paused, gotMarked, want, paused, marked, a.reason)
@@ -102,8 +105,8 @@ func TestAdmission_scaling(t *testing.T) {
 	w.mustKubectl(t, "", "-n", ns, "scale", "deployment/web", "--replicas=3")
 	w.mustKubectl(t, "", "-n", ns, "autoscale", "deployment/web", "--min=1", "--max=4", "--cpu=80%")
 	d = w.awaitDeployment(t, d, "scaled", func(d *appsv1.Deployment) bool { return *d.Spec.Replicas == 3 })
-	if PauseOf(d) != Held {
-		t.Errorf("after scaling the pause is %s, want held", PauseOf(d))
+	if Observe(d).pause != pausedByHold {
+		t.Errorf("after scaling the pause is %s, want held", Observe(d).pause)
 	}
 	if err := w.user.Delete(t.Context(), d); err != nil {
 		t.Fatal(err)
@@ -194,7 +197,7 @@ func TestGivingWay(t *testing.T) {
 					return d
 				}
 				old, object := with(c.old), with(c.object)
-				want := GiveWay(old, object)
+				want := GiveWay(Observe(old), Observe(object))
 				t.Cleanup(func() { _ = w.user.Delete(t.Context(), old) })
 				if err := w.user.Create(t.Context(), old); err != nil {
 					t.Fatal(err)
@@ -253,8 +256,8 @@ func TestHold_K23_created(t *testing.T) {
 	if err := w.user.Patch(t.Context(), d, client.RawPatch(types.MergePatchType, []byte(`{"spec":{"paused":null}}`))); err != nil {
 		t.Fatal(err)
 	}
-	if PauseOf(d) != Held {
-		t.Errorf("after a resume by hand the pause is %s, want held", PauseOf(d))
+	if Observe(d).pause != pausedByHold {
+		t.Errorf("after a resume by hand the pause is %s, want held", Observe(d).pause)
 	}
 	d = w.awaitDeployment(t, d, "observed", func(d *appsv1.Deployment) bool { return d.Status.ObservedGeneration == d.Generation })
 	if n := len(w.replicaSets(t, d)); n != 0 {
@@ -280,7 +283,7 @@ func TestThousandsOfInjectedVariablesStayWithinThePolicysBudget(t *testing.T) {
 	d := inNamespace(ns, deployment(pause))
 	d.APIVersion, d.Kind = "apps/v1", Kind
 	for i := range 2000 {
-		withEnv(ref(newSecret, "CONNECTION_DATABASE_PROPERTY_"+itoa(i)))(d)
+		withEnv(ref(newSecret, "CONNECTION_DATABASE_PROPERTY_"+strconv.Itoa(i)))(d)
 	}
 	for _, tag := range []string{"1", "2"} {
 		image(tag)(d)

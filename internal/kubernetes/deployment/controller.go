@@ -4,20 +4,22 @@
 // resource, injects connection data, and releases rollouts that admission
 // holds.
 //
-// The decisions are pure (policy.go); this controller only gathers what they
-// look at and writes what they say. docs/spec/deployment.md lists the fields
-// that it writes.
+// A reconcile observes the workload once (snapshot.go), decides without effects (decide.go) and acts in a list of
+// named steps (reconcile.go). release.go releases a held rollout, and stop.go stops managing a workload. Everything
+// that is specific to the Deployment kind is in kind.go. docs/spec/deployment.md lists the fields that are written.
 package deployment
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
-	"strings"
+	"slices"
 	"sync"
 	"time"
 
-	appsv1 "k8s.io/api/apps/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/tools/events"
 	"k8s.io/client-go/util/workqueue"
@@ -30,30 +32,11 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/manager"
 	"sigs.k8s.io/controller-runtime/pkg/predicate"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
-	"sigs.k8s.io/controller-runtime/pkg/source"
 
 	"github.com/radial-project/radial/api/radapp"
-	"github.com/radial-project/radial/internal/core"
+	server "github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/kubernetes/pairing"
 )
-
-// Kind under which Deployments are known to the Waker and to owners.
-const Kind = "Deployment"
-
-// API is what the controller asks of the control plane; *client.Client is one.
-type API interface {
-	pairing.API
-	// Action calls POST {id}/{action}.
-	Action(ctx context.Context, id core.ID, action, apiVersion string, body, out any) error
-}
-
-// Waker tells when something in the control plane changes that concerns an
-// object; *pairing.Waker is one.
-type Waker interface {
-	Handle(kind string, f func(pairing.Object))
-	Track(o pairing.Object, flying bool, ids ...core.ID)
-	Forget(o pairing.Object)
-}
 
 // Reconciler adopts Deployments. Its exported fields are set before Setup.
 type Reconciler struct {
@@ -63,9 +46,9 @@ type Reconciler struct {
 	// Reader reads from the API server itself: Secrets and ReplicaSets, which
 	// are never cached, and Deployments right before a release.
 	Reader client.Reader
-	API    API
+	API    *server.Client
 	Runner *pairing.Runner
-	Waker  Waker
+	Waker  *pairing.Waker
 	// Working, if set, is told when the workers run.
 	Working *pairing.Working
 	Events  events.EventRecorder
@@ -74,18 +57,15 @@ type Reconciler struct {
 	Cluster string
 	// Namespace is the controller's own, where tombstones lie.
 	Namespace string
-	// Workers is how many Deployments are reconciled at a time; 0 is 4.
-	Workers int
 	// Now is the clock; nil is time.Now.
 	Now func() time.Time
 
 	secrets pairing.SecretMonitor
 
-	mu       sync.Mutex
-	sessions map[types.NamespacedName]*session
-	key      []byte
-	queue    workqueue.TypedRateLimitingInterface[reconcile.Request]
-	graves   workqueue.TypedRateLimitingInterface[reconcile.Request]
+	mu         sync.Mutex
+	sessions   map[types.NamespacedName]*session
+	key        []byte
+	tombstones pairing.Queue
 }
 
 // session is what the controller remembers of a Deployment between reconciles.
@@ -101,15 +81,35 @@ type session struct {
 	// unready is since when it has not been Ready for cause, zero while it is.
 	unready time.Time
 	cause   string
-	// down is when the control plane stopped answering, zero while it does.
-	down     time.Time
+	// attempts counts the calls to the control plane that failed in a row.
 	attempts int
 	// written is the status annotation as last written here.
 	written string
-	// told are the causes in the status, all of which an event told about;
+	// reported are the causes in the status, each of which has had its event;
 	// troubled says that Ready was false among them.
-	told     map[string]bool
+	reported map[string]bool
 	troubled bool
+}
+
+// paired reports whether the workload has, or may have, a container resource.
+func (s *session) paired() bool { return s.mem.Resource != "" || s.mem.Operation != nil }
+
+// nextDelay counts a failed call to the control plane and returns the delay before the next one.
+func (s *session) nextDelay() time.Duration {
+	s.attempts++
+	return serverBackoff.Delay(s.attempts - 1)
+}
+
+// unreadyFor records the report's cause and returns how long the workload has not been Ready for that cause.
+func (s *session) unreadyFor(rep *report, now time.Time) time.Duration {
+	if rep.ready() {
+		s.unready, s.cause = time.Time{}, ""
+		return 0
+	}
+	if cause := rep.reason + "\x00" + rep.message; s.unready.IsZero() || s.cause != cause {
+		s.unready, s.cause = now, cause
+	}
+	return now.Sub(s.unready)
 }
 
 func (r *Reconciler) now() time.Time {
@@ -121,22 +121,22 @@ func (r *Reconciler) now() time.Time {
 
 // session returns the memory of a Deployment, made anew when it is not known
 // or another object has taken its name.
-func (r *Reconciler) session(d *appsv1.Deployment) *session {
+func (r *Reconciler) session(o client.Object) *session {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	key := client.ObjectKeyFromObject(d)
-	if s := r.sessions[key]; s != nil && s.uid == d.UID {
+	key := client.ObjectKeyFromObject(o)
+	if s := r.sessions[key]; s != nil && s.uid == o.GetUID() {
 		return s
 	}
-	status := ParseStatus(d)
-	s := &session{uid: d.UID, written: d.Annotations[AnnotationStatus], told: map[string]bool{}}
+	status := ParseStatus(o)
+	s := &session{uid: o.GetUID(), written: o.GetAnnotations()[radapp.AnnotationStatus], reported: map[string]bool{}}
 	s.mem = pairing.Memory{Resource: status.Container, APIVersion: containerVersion}
 	if op := status.Operation; op != nil {
 		s.mem.Operation = &pairing.Operation{ResumeToken: op.ResumeToken, OperationKind: op.OperationKind, Target: status.Container}
 	}
 	for _, c := range status.Conditions {
-		s.told[c.Reason+"\x00"+c.Message] = true // told before a restart
-		s.troubled = s.troubled || c.Type == ConditionReady && c.Status == metav1.ConditionFalse
+		s.reported[c.Reason+"\x00"+c.Message] = true // The event was sent before a restart.
+		s.troubled = s.troubled || c.Type == radapp.ConditionReady && c.Status == metav1.ConditionFalse
 	}
 	if r.sessions == nil {
 		r.sessions = map[types.NamespacedName]*session{}
@@ -164,7 +164,7 @@ const indexRecipes = "radapp.io/recipes"
 // Setup registers the controller, and the one that replays tombstones, with a
 // manager whose scheme knows apps/v1 and radapp.io.
 func (r *Reconciler) Setup(ctx context.Context, mgr manager.Manager) error {
-	err := mgr.GetFieldIndexer().IndexField(ctx, &appsv1.Deployment{}, indexRecipes, func(o client.Object) []string {
+	err := mgr.GetFieldIndexer().IndexField(ctx, newObject(), indexRecipes, func(o client.Object) []string {
 		var names []string
 		for _, c := range ParseIntent(o.GetAnnotations()).Connections {
 			names = append(names, c.recipeKey(o.GetNamespace()).String())
@@ -174,29 +174,15 @@ func (r *Reconciler) Setup(ctx context.Context, mgr manager.Manager) error {
 	if err != nil {
 		return err
 	}
-	workers := r.Workers
-	if workers == 0 {
-		workers = 4
-	}
-	working := r.Working
-	if working == nil {
-		working = pairing.NewWorking()
-	}
-	woken := source.Func(func(_ context.Context, q workqueue.TypedRateLimitingInterface[reconcile.Request]) error {
-		r.mu.Lock()
-		r.queue = q
-		r.mu.Unlock()
-		r.Waker.Handle(Kind, r.wake)
-		return nil
-	})
+	working := cmp.Or(r.Working, pairing.NewWorking())
 	err = builder.ControllerManagedBy(mgr).Named("deployment").
-		For(&appsv1.Deployment{}, builder.WithPredicates(r.concerns())).
+		For(newObject(), builder.WithPredicates(r.concerns())).
 		Watches(&radapp.Recipe{}, handler.EnqueueRequestsFromMapFunc(r.connectedTo), builder.WithPredicates(recipeMoves())).
-		WatchesRawSource(woken).
+		WatchesRawSource(r.Waker.Source(Kind)).
 		WatchesRawSource(r.secrets.Source(r.Reader)).
 		WatchesRawSource(working.Source()).
 		WithOptions(controller.Options{
-			MaxConcurrentReconciles: workers, SkipNameValidation: ptr.To(true),
+			MaxConcurrentReconciles: 4, SkipNameValidation: ptr.To(true),
 			RateLimiter: workqueue.NewTypedItemExponentialFailureRateLimiter[reconcile.Request](firstRetry, pairing.RefusalRetry),
 		}).
 		Complete(working.Wrap(pairing.Traced(Kind, r)))
@@ -206,94 +192,46 @@ func (r *Reconciler) Setup(ctx context.Context, mgr manager.Manager) error {
 	return r.setupTombstones(mgr)
 }
 
-// wake is told by the change stream.
-func (r *Reconciler) wake(o pairing.Object) {
-	r.mu.Lock()
-	q := r.queue
-	r.mu.Unlock()
-	if q != nil {
-		q.Add(reconcile.Request{NamespacedName: types.NamespacedName{Namespace: o.Namespace, Name: o.Name}})
-	}
-}
-
 func (r *Reconciler) connectedTo(ctx context.Context, recipe client.Object) []reconcile.Request {
-	var list appsv1.DeploymentList
-	err := r.Client.List(ctx, &list, client.MatchingFields{indexRecipes: client.ObjectKeyFromObject(recipe).String()})
+	list := newList()
+	err := r.Client.List(ctx, list, client.MatchingFields{indexRecipes: client.ObjectKeyFromObject(recipe).String()})
 	if err != nil {
 		r.Log.Error("list the Deployments of a Recipe", "namespace", recipe.GetNamespace(), "recipe", recipe.GetName(), "error", err)
 		return nil
 	}
 	var requests []reconcile.Request
-	for i := range list.Items {
-		requests = append(requests, reconcile.Request{NamespacedName: client.ObjectKeyFromObject(&list.Items[i])})
-	}
+	_ = meta.EachListItem(list, func(o runtime.Object) error { // It fails only for an object that is not a list.
+		requests = append(requests, reconcile.Request{NamespacedName: client.ObjectKeyFromObject(o.(client.Object))})
+		return nil
+	})
 	return requests
-}
-
-// ours reports whether a Deployment concerns the controller at all.
-func ours(d *appsv1.Deployment) bool {
-	if radapp.Rendered(d.Annotations) {
-		return false // the control plane's, with hash and connection data of its own
-	}
-	if Addressed(d.Annotations) || d.Spec.Template.Annotations[AnnotationHash] != "" {
-		return true
-	}
-	for _, f := range d.Finalizers {
-		if f == Finalizer {
-			return true
-		}
-	}
-	return false
-}
-
-// Trim is the transform of the cache of Deployments: of those that nobody
-// annotated only the name is kept, since nothing else of them is ever read, and
-// of the others everything but managedFields. A cluster may have thousands.
-func Trim(o any) (any, error) {
-	d, ok := o.(*appsv1.Deployment)
-	if !ok {
-		return o, nil // a tombstone of the cache
-	}
-	d.ManagedFields = nil
-	if !ours(d) {
-		d.Labels, d.Annotations, d.OwnerReferences = nil, nil, nil
-		d.Spec, d.Status = appsv1.DeploymentSpec{}, appsv1.DeploymentStatus{}
-	}
-	return d, nil
 }
 
 // concerns lets through what can change a decision: objects that are ours, and
 // of their updates not those of status, scale or our own writes.
 func (r *Reconciler) concerns() predicate.Predicate {
-	return predicate.Funcs{
-		CreateFunc: func(e event.CreateEvent) bool { return ours(e.Object.(*appsv1.Deployment)) },
-		DeleteFunc: func(e event.DeleteEvent) bool { return ours(e.Object.(*appsv1.Deployment)) },
-		UpdateFunc: func(e event.UpdateEvent) bool {
-			before, now := e.ObjectOld.(*appsv1.Deployment), e.ObjectNew.(*appsv1.Deployment)
-			if !ours(before) && !ours(now) {
-				return false
-			}
-			if before.ResourceVersion == now.ResourceVersion {
-				return false // the cache's own resync
-			}
-			return before.UID != now.UID || PauseOf(before) != PauseOf(now) ||
-				(before.DeletionTimestamp == nil) != (now.DeletionTimestamp == nil) ||
-				strings.Join(before.Finalizers, ",") != strings.Join(now.Finalizers, ",") ||
-				before.Annotations[AnnotationHeld] != now.Annotations[AnnotationHeld] ||
-				before.Annotations[AnnotationStatus] != now.Annotations[AnnotationStatus] && !r.wrote(now) ||
-				ObservedHash(before) != ObservedHash(now)
-		},
-		GenericFunc: func(event.GenericEvent) bool { return true },
+	filter := predicate.NewPredicateFuncs(isRelevant)
+	filter.UpdateFunc = func(e event.UpdateEvent) bool {
+		resync := e.ObjectOld.GetResourceVersion() == e.ObjectNew.GetResourceVersion()
+		if resync || !isRelevant(e.ObjectOld) && !isRelevant(e.ObjectNew) {
+			return false
+		}
+		before, now := Observe(e.ObjectOld), Observe(e.ObjectNew)
+		return before.UID != now.UID || before.pause != now.pause || before.observedHash != now.observedHash ||
+			(before.DeletionTimestamp == nil) != (now.DeletionTimestamp == nil) || !slices.Equal(before.Finalizers, now.Finalizers) ||
+			before.Annotations[radapp.AnnotationHeld] != now.Annotations[radapp.AnnotationHeld] ||
+			before.Annotations[radapp.AnnotationStatus] != now.Annotations[radapp.AnnotationStatus] && !r.wrote(e.ObjectNew)
 	}
+	return filter
 }
 
 // wrote reports whether the status on an object is the one that was written
 // here: then there is nothing to look at.
-func (r *Reconciler) wrote(d *appsv1.Deployment) bool {
+func (r *Reconciler) wrote(o client.Object) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	s := r.sessions[client.ObjectKeyFromObject(d)]
-	return s != nil && s.written == d.Annotations[AnnotationStatus]
+	s := r.sessions[client.ObjectKeyFromObject(o)]
+	return s != nil && s.written == o.GetAnnotations()[radapp.AnnotationStatus]
 }
 
 // recipeMoves lets through what a connected Deployment looks at.

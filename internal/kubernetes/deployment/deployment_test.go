@@ -13,7 +13,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	kube "sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/connection"
 )
 
 // TestAdopt_K1: enabling a running Deployment makes an application and a
@@ -25,7 +27,7 @@ func TestAdopt_K1(t *testing.T) {
 	d = s.awaitRolledOut(t, d)
 	template, sets := marshal(d.Spec), s.replicaSets(t, d)
 
-	s.update(t, d, set(AnnotationEnabled, "true"))
+	s.update(t, d, set(radapp.AnnotationEnabled, "true"))
 	d = s.awaitReady(t, d)
 
 	if diff := cmp.Diff(string(template), string(marshal(d.Spec))); diff != "" {
@@ -67,7 +69,7 @@ func TestAdopt_K1(t *testing.T) {
 func TestAdopt_K3_K4(t *testing.T) {
 	s := start(t)
 	s.environment(t, "prod", s.ns)
-	d := s.deployment(set(AnnotationEnabled, "true"), set(AnnotationApplication, "shop"), set(AnnotationEnvironment, "prod"))
+	d := s.deployment(set(radapp.AnnotationEnabled, "true"), set(AnnotationApplication, "shop"), set(AnnotationEnvironment, "prod"))
 	s.create(t, d)
 	d = s.awaitReady(t, d)
 	group := core.GroupID(core.ImplicitGroup("local", "prod", "shop"))
@@ -84,9 +86,9 @@ func TestAdopt_K3_K4(t *testing.T) {
 // event, both saying what to do, and its appearance is enough.
 func TestAdopt_K4_missing(t *testing.T) {
 	s := start(t)
-	d := s.deployment(set(AnnotationEnabled, "true"), set(AnnotationEnvironment, "staging"))
+	d := s.deployment(set(radapp.AnnotationEnabled, "true"), set(AnnotationEnvironment, "staging"))
 	s.create(t, d)
-	d = s.awaitReason(t, d, ReasonEnvironment)
+	d = s.awaitReason(t, d, radapp.ReasonEnvironmentNotFound)
 	if c := ParseStatus(d).ready(); !strings.Contains(c.Message, "staging") || !strings.Contains(c.Message, "radial env create staging") {
 		t.Errorf("the condition does not say what to do: %q", c.Message)
 	}
@@ -97,7 +99,7 @@ func TestAdopt_K4_missing(t *testing.T) {
 	}
 	s.environment(t, "staging", "*")
 	s.awaitReady(t, d)
-	if n := withReason(s.events(t, "web"), ReasonEnvironment); n != 1 {
+	if n := withReason(s.events(t, "web"), radapp.ReasonEnvironmentNotFound); n != 1 {
 		t.Errorf("%d events about the environment, want 1: %q", n, s.events(t, "web"))
 	}
 }
@@ -109,9 +111,9 @@ func TestAdopt_K4_refused(t *testing.T) {
 	s.environment(t, "closed", "somewhere-else")
 	d := s.deployment(set(AnnotationEnvironment, "closed"), connect("redis", "db"))
 	s.create(t, s.recipe("db"), d)
-	d = s.awaitReason(t, d, ReasonRefused)
-	if PauseOf(d) != Held || len(present(d)) > 0 {
-		t.Errorf("refused, yet pause %s and entries %v", PauseOf(d), present(d))
+	d = s.awaitReason(t, d, radapp.ReasonEnvironmentRefused)
+	if Observe(d).pause != pausedByHold || len(Observe(d).injected) > 0 {
+		t.Errorf("refused, yet pause %s and entries %v", Observe(d).pause, Observe(d).injected)
 	}
 	s.environment(t, "closed", "somewhere-else", s.ns)
 	s.awaitReady(t, d)
@@ -152,7 +154,7 @@ func TestHold(t *testing.T) {
 	}
 
 	t.Run("the status is one line of the JSON that the rule names", func(t *testing.T) {
-		text := d.Annotations[AnnotationStatus]
+		text := d.Annotations[radapp.AnnotationStatus]
 		var keys map[string]json.RawMessage
 		if err := json.Unmarshal([]byte(text), &keys); err != nil || strings.Contains(text, "\n") {
 			t.Fatalf("%v: %s", err, text)
@@ -162,12 +164,12 @@ func TestHold(t *testing.T) {
 		if diff := cmp.Diff(want, got); diff != "" {
 			t.Errorf("members (-want +got)\n%s", diff)
 		}
-		if s := ParseStatus(d); s.Phrase != PhraseReady || s.ready().Reason != ReasonReady {
+		if s := ParseStatus(d); s.Phrase != radapp.PhraseReady || s.ready().Reason != radapp.ReasonReady {
 			t.Errorf("status %s", text)
 		}
 	})
 	t.Run("at most two annotation writes a rollout", func(t *testing.T) {
-		if writes := s.writes.matching("/deployments/web", AnnotationStatus); len(writes) > 2 {
+		if writes := s.writes.matching("/deployments/web", radapp.AnnotationStatus); len(writes) > 2 {
 			t.Errorf("%d writes of the status: %q", len(writes), writes)
 		}
 		if writes := s.writes.matching("/deployments/web"); len(writes) > 5 {
@@ -190,8 +192,8 @@ func TestHold(t *testing.T) {
 		if secret.Immutable == nil || !*secret.Immutable || len(secret.OwnerReferences) != 1 || secret.OwnerReferences[0].UID != d.UID {
 			t.Errorf("immutable %v, owners %v", secret.Immutable, secret.OwnerReferences)
 		}
-		if names[0] != "web-connections-"+d.Spec.Template.Annotations[AnnotationHash] {
-			t.Errorf("Secret %s, hash %s", names[0], d.Spec.Template.Annotations[AnnotationHash])
+		if names[0] != "web-connections-"+d.Spec.Template.Annotations[connection.HashAnnotation] {
+			t.Errorf("Secret %s, hash %s", names[0], d.Spec.Template.Annotations[connection.HashAnnotation])
 		}
 	})
 	t.Run("zero writes when nothing changed, after a restart of the controller", func(t *testing.T) {
@@ -199,7 +201,7 @@ func TestHold(t *testing.T) {
 		s.calls.reset()
 		s.control(t) // a restart reconciles everything anew
 		// Something that comes after: when it is Ready, so was the first looked at.
-		other := s.deployment(set(AnnotationEnabled, "true"))
+		other := s.deployment(set(radapp.AnnotationEnabled, "true"))
 		other.Name = "zz"
 		s.create(t, other)
 		s.awaitReady(t, other)
@@ -230,8 +232,8 @@ func TestHold_K23_waits(t *testing.T) {
 	count := s.countReplicaSets(t)
 	d := s.deployment(connect("redis", "db"))
 	s.create(t, d)
-	d = s.awaitReason(t, d, ReasonRecipeNotFound)
-	if c := ParseStatus(d); c.Phrase != PhraseWaiting || !strings.Contains(c.ready().Message, "no Recipe db in namespace "+s.ns) {
+	d = s.awaitReason(t, d, radapp.ReasonRecipeNotFound)
+	if c := ParseStatus(d); c.Phrase != radapp.PhraseWaiting || !strings.Contains(c.ready().Message, "no Recipe db in namespace "+s.ns) {
 		t.Errorf("status %s", c.Text())
 	}
 	s.create(t, s.recipe("db"))
@@ -253,7 +255,7 @@ func TestHold_K23_waits(t *testing.T) {
 		t.Errorf("image %s", got)
 	}
 	events := s.events(t, "web")
-	if withReason(events, ReasonRecipeNotFound) != 1 {
+	if withReason(events, radapp.ReasonRecipeNotFound) != 1 {
 		t.Errorf("one event per cause: %q", events)
 	}
 }
@@ -272,8 +274,8 @@ func TestPaused(t *testing.T) {
 	d = s.awaitDeployment(t, d, "Ready while paused", func(d *appsv1.Deployment) bool {
 		return settled(d) && ParseStatus(d).ready().Reason == ReasonPaused
 	})
-	if PauseOf(d) != Users || count() != 0 {
-		t.Errorf("pause %s with %d ReplicaSets, want the user's with none", PauseOf(d), count())
+	if Observe(d).pause != pausedByUser || count() != 0 {
+		t.Errorf("pause %s with %d ReplicaSets, want the user's with none", Observe(d).pause, count())
 	}
 	s.mustKubectl(t, "", "-n", s.ns, "rollout", "resume", "deployment/web")
 	d = s.awaitRolledOut(t, d)
@@ -293,13 +295,14 @@ func TestPaused_K24_declared(t *testing.T) {
 	defer open()
 	d := s.deployment(connect("redis", "db"))
 	s.create(t, s.recipe("db"), d)
-	s.mustKubectl(t, manifest("web", "web", "app:1", "  paused: true\n"), "-n", s.ns, "apply", "--server-side", "--force-conflicts", "--field-manager=chart", "-f", "-")
+	s.mustKubectl(t, manifest("web", "web", "app:1", "  paused: true\n"), "-n", s.ns, "apply", "--server-side",
+		"--force-conflicts", "--field-manager=chart", "-f", "-")
 	open()
 	d = s.awaitDeployment(t, d, "Ready while paused", func(d *appsv1.Deployment) bool {
 		return settled(d) && ParseStatus(d).ready().Reason == ReasonPaused
 	})
-	if PauseOf(d) != Users {
-		t.Errorf("pause %s, want the user's", PauseOf(d))
+	if Observe(d).pause != pausedByUser {
+		t.Errorf("pause %s, want the user's", Observe(d).pause)
 	}
 }
 
@@ -307,8 +310,8 @@ func TestPaused_K24_declared(t *testing.T) {
 // is as its user wrote it.
 func TestHandBack(t *testing.T) {
 	for name, off := range map[string][]change{
-		"annotations removed": {unset(AnnotationConnection + "redis")},
-		"switched off":        {set(AnnotationEnabled, "false")},
+		"annotations removed": {unset(radapp.AnnotationConnection + "redis")},
+		"switched off":        {set(radapp.AnnotationEnabled, "false")},
 	} {
 		t.Run("K-7 "+name, func(t *testing.T) {
 			s := start(t)
@@ -325,7 +328,7 @@ func TestHandBack(t *testing.T) {
 
 			s.update(t, d, off...)
 			d = s.awaitDeployment(t, d, "handed back", func(d *appsv1.Deployment) bool {
-				_, status := d.Annotations[AnnotationStatus]
+				_, status := d.Annotations[radapp.AnnotationStatus]
 				return !status && len(d.Finalizers) == 0 && !d.Spec.Paused
 			})
 			d = s.awaitRolledOut(t, d)
@@ -367,7 +370,7 @@ func TestHandBack(t *testing.T) {
 // takes finalizer and status off with the annotations; the container goes all
 // the same.
 func TestHandBack_replaced(t *testing.T) {
-	for name, how := range map[string]change{"enabled": set(AnnotationEnabled, "true"), "connected": connect("redis", "db")} {
+	for name, how := range map[string]change{"enabled": set(radapp.AnnotationEnabled, "true"), "connected": connect("redis", "db")} {
 		t.Run("K-7 "+name, func(t *testing.T) {
 			s := start(t)
 			d := s.deployment(how)
@@ -379,9 +382,9 @@ func TestHandBack_replaced(t *testing.T) {
 			}
 			s.awaitNoResource(t, containerID(s.group(), "web"), containerVersion)
 			// The resource goes first, what stands on the object after it.
-			d = s.awaitDeployment(t, d, "handed back", func(d *appsv1.Deployment) bool { return !ours(d) })
+			d = s.awaitDeployment(t, d, "handed back", func(d *appsv1.Deployment) bool { return !isRelevant(d) })
 			d = s.awaitRolledOut(t, d)
-			if ours(d) {
+			if isRelevant(d) {
 				t.Errorf("left behind: %s", show(d))
 			}
 		})
@@ -394,7 +397,7 @@ func TestHandBack_released(t *testing.T) {
 	s := start(t)
 	d := s.deployment(connect("redis", "missing"))
 	s.create(t, d)
-	s.awaitReason(t, d, ReasonRecipeNotFound)
+	s.awaitReason(t, d, radapp.ReasonRecipeNotFound)
 	s.update(t, d, noAnnotations)
 	d = s.awaitRolledOut(t, d)
 	if len(d.Finalizers) > 0 || len(d.Spec.Template.Annotations) > 0 {
@@ -413,7 +416,7 @@ func TestContainers(t *testing.T) {
 	d := s.deployment(connect("redis", "db"), more)
 	s.create(t, s.recipe("db"), d)
 	d = s.awaitReady(t, d)
-	with := func(d *appsv1.Deployment) []string { return sortedKeys(present(d)) }
+	with := func(d *appsv1.Deployment) []string { return sortedKeys(Observe(d).injected) }
 	if diff := cmp.Diff([]string{"migrate", "proxy", "web"}, with(d)); diff != "" {
 		t.Errorf("containers with data (-want +got)\n%s", diff)
 	}
@@ -427,6 +430,6 @@ func TestContainers(t *testing.T) {
 		found = found || c.Type == ConditionUnknownContainer && strings.Contains(c.Message, "sidecar") && c.Status == metav1.ConditionTrue
 	}
 	if !found {
-		t.Errorf("no condition about the unknown container: %s", d.Annotations[AnnotationStatus])
+		t.Errorf("no condition about the unknown container: %s", d.Annotations[radapp.AnnotationStatus])
 	}
 }

@@ -2,6 +2,7 @@ package deployment
 
 import (
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -14,6 +15,8 @@ import (
 	corev1ac "k8s.io/client-go/applyconfigurations/core/v1"
 	kube "sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/yaml"
+
+	"github.com/radial-project/radial/api/radapp"
 )
 
 const hostVariable = "CONNECTION_REDIS_HOST"
@@ -46,7 +49,7 @@ func TestOwnSecretReferencesSurviveAdoption(t *testing.T) {
 	alias := ref(newSecret, hostVariable)
 	alias.Name = "ALIAS"
 	own := []corev1.EnvVar{ref("web-connections-prod", "URL"), alias, ref("api-connections-"+newHash, hostVariable)}
-	d := s.deployment(set(AnnotationEnabled, "true"), withEnv(own...))
+	d := s.deployment(set(radapp.AnnotationEnabled, "true"), withEnv(own...))
 	s.create(t, d)
 	if diff := cmp.Diff(own, envOf(s.awaitReady(t, d))); diff != "" {
 		t.Errorf("variables (-want +got)\n%s", diff)
@@ -84,7 +87,8 @@ func TestServerSideApplyOverridesAndRestoresAVariable(t *testing.T) {
 func TestContainerMovesToInitContainersAndBack(t *testing.T) {
 	s := start(t)
 	s.create(t, s.recipe("db"))
-	const regular, sidecar = "        - {name: proxy, image: proxy}", "      initContainers: [{name: proxy, image: proxy, restartPolicy: Always}]"
+	const regular, sidecar = "        - {name: proxy, image: proxy}", "      initContainers: [{name: proxy, image: proxy, " +
+		"restartPolicy: Always}]"
 	for i, proxy := range []string{regular, sidecar, regular} {
 		s.applyYAML(t, s.ns, manifest("web", "web", "app:1", "")+proxy)
 		pod := s.awaitReady(t, s.deployment()).Spec.Template.Spec
@@ -101,10 +105,10 @@ func TestCopyOfADeploymentGetsItsOwnSecret(t *testing.T) {
 	s.create(t, s.recipe("db"), d)
 	d = s.awaitReady(t, d)
 	d.Name, d.UID, d.ResourceVersion, d.ManagedFields = "canary", "", "", nil
-	unset(AnnotationConnection + "other")(d)
+	unset(radapp.AnnotationConnection + "other")(d)
 	s.create(t, d)
 	env := envOf(s.awaitReady(t, d))
-	if len(env) != len(wantEnv("")) || slices.ContainsFunc(env, func(e corev1.EnvVar) bool { return !isOurs("canary", e) }) {
+	if len(env) != len(wantEnv("")) || slices.ContainsFunc(env, func(e corev1.EnvVar) bool { return !isInjected("canary", e) }) {
 		t.Errorf("variables of the copy: %s", marshal(env))
 	}
 }
@@ -132,8 +136,8 @@ func TestReferencedVariablesComeFirst(t *testing.T) {
 
 	t.Run("the order of an earlier release is reported and rolls nothing", func(t *testing.T) {
 		const env = "/spec/template/spec/containers/0/env/"
-		_, err := (&Reconciler{Client: s.asController(t)}).patch(t.Context(), d, types.JSONPatchType,
-			marshal([]op{{Op: "move", From: env + itoa(last), Path: env + "0"}}))
+		err := s.asController(t).Patch(t.Context(), d.DeepCopy(), kube.RawPatch(types.JSONPatchType,
+			marshal([]op{{Op: "move", From: env + strconv.Itoa(last), Path: env + "0"}})), kube.FieldOwner(FieldManager))
 		must(t, err)
 		check(t, 0, 2)
 		if !meta.IsStatusConditionTrue(ParseStatus(d).Conditions, ConditionOrder) {
@@ -150,10 +154,12 @@ func TestReferencedVariablesComeFirst(t *testing.T) {
 func TestValuesThatNoProcessAcceptsAreSkipped(t *testing.T) {
 	longest := strings.Repeat("x", 128<<10-len("A=\x00"))
 	d := deployment(connect("redis", "db"))
-	inj := Plan(d.Name, ParseIntent(d.Annotations), &d.Spec.Template, map[string]string{"A": longest, "B": longest + "x", "C": "a\x00b"}, newHash)
+	inj := Plan(d.Name, ParseIntent(d.Annotations), &d.Spec.Template,
+		map[string]string{"A": longest, "B": longest + "x", "C": "a\x00b"}, newHash)
 	var rep report
 	rep.injection(inj)
-	if !slices.Equal(inj.Variables["web"], []string{"A"}) || len(inj.Skipped) != 2 || meta.FindStatusCondition(rep.warnings, ConditionSkipped) == nil {
+	if !slices.Equal(inj.Variables["web"], []string{"A"}) || len(inj.Skipped) != 2 ||
+		meta.FindStatusCondition(rep.warnings, ConditionSkipped) == nil {
 		t.Errorf("variables %v, warnings %v", inj.Variables, rep.warnings)
 	}
 }

@@ -13,8 +13,10 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	kube "sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/installation"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/connection"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 )
 
@@ -51,7 +53,8 @@ func TestRotate(t *testing.T) {
 
 	// The recipe runs again and answers the same.
 	runs := s.server.Recipes.Runs(s.group().Resource("Applications.Datastores/redisCaches", "db").String())
-	if err := s.user.Patch(t.Context(), recipe, kube.RawPatch(types.MergePatchType, []byte(`{"spec":{"parameters":{"size":"another"}}}`))); err != nil {
+	err := s.user.Patch(t.Context(), recipe, kube.RawPatch(types.MergePatchType, []byte(`{"spec":{"parameters":{"size":"another"}}}`)))
+	if err != nil {
 		t.Fatal(err)
 	}
 	s.awaitRecipe(t, recipe)
@@ -59,7 +62,8 @@ func TestRotate(t *testing.T) {
 		t.Fatalf("the recipe ran %d times, want once more than %d", again, runs)
 	}
 	after := s.awaitReady(t, d)
-	if after.Annotations[AnnotationStatus] != d.Annotations[AnnotationStatus] && after.Spec.Template.Annotations[AnnotationHash] != d.Spec.Template.Annotations[AnnotationHash] {
+	if after.Annotations[radapp.AnnotationStatus] != d.Annotations[radapp.AnnotationStatus] &&
+		after.Spec.Template.Annotations[connection.HashAnnotation] != d.Spec.Template.Annotations[connection.HashAnnotation] {
 		t.Error("an equal answer moved the template")
 	}
 	if n := count(); n != 2 {
@@ -72,14 +76,14 @@ func TestRotate(t *testing.T) {
 func TestConflict(t *testing.T) {
 	s := start(t)
 	other := s.Namespace(t, "second")
-	first := s.deployment(set(AnnotationEnabled, "true"), set(AnnotationApplication, "shared-"+s.ns))
+	first := s.deployment(set(radapp.AnnotationEnabled, "true"), set(AnnotationApplication, "shared-"+s.ns))
 	s.create(t, first)
 	s.awaitReady(t, first)
 
 	second := start2(t, s, other)
-	d := inNamespace(other, deployment(set(AnnotationEnabled, "true"), set(AnnotationApplication, "shared-"+s.ns), image("2")))
+	d := inNamespace(other, deployment(set(radapp.AnnotationEnabled, "true"), set(AnnotationApplication, "shared-"+s.ns), image("2")))
 	second.create(t, d)
-	d = second.awaitReason(t, d, ReasonNameConflict)
+	d = second.awaitReason(t, d, radapp.ReasonNameConflict)
 	if c := ParseStatus(d).ready(); !strings.Contains(c.Message, s.ns+"/web") {
 		t.Errorf("the condition does not name the first: %q", c.Message)
 	}
@@ -97,9 +101,9 @@ func TestConflict(t *testing.T) {
 		t.Errorf("after the second's deletion: %v, owner %+v", err, r)
 	}
 
-	d = inNamespace(other, deployment(set(AnnotationEnabled, "true"), set(AnnotationApplication, "shared-"+s.ns), image("2")))
+	d = inNamespace(other, deployment(set(radapp.AnnotationEnabled, "true"), set(AnnotationApplication, "shared-"+s.ns), image("2")))
 	second.create(t, d)
-	second.awaitReason(t, d, ReasonNameConflict)
+	second.awaitReason(t, d, radapp.ReasonNameConflict)
 	if err := s.user.Delete(t.Context(), first); err != nil {
 		t.Fatal(err)
 	}
@@ -143,14 +147,14 @@ func TestRemoval(t *testing.T) {
 // PUT whose answer was lost, keeps a deletion or leaks the container.
 func TestRemoval_K29_lost(t *testing.T) {
 	for name, spoil := range map[string]change{
-		"status lost":    unset(AnnotationStatus),
-		"status corrupt": set(AnnotationStatus, "{"),
-		"status of another object": set(AnnotationStatus,
+		"status lost":    unset(radapp.AnnotationStatus),
+		"status corrupt": set(radapp.AnnotationStatus, "{"),
+		"status of another object": set(radapp.AnnotationStatus,
 			`{"container":"/planes/radius/local/resourceGroups/other/providers/Applications.Core/containers/web","operation":{"resumeToken":"{}","operationKind":"PUT"}}`),
 	} {
 		t.Run("K-29 "+name, func(t *testing.T) {
 			s := start(t)
-			d := s.deployment(set(AnnotationEnabled, "true"))
+			d := s.deployment(set(radapp.AnnotationEnabled, "true"))
 			s.create(t, d)
 			d = s.awaitReady(t, d)
 			s.stop()
@@ -168,7 +172,7 @@ func TestRemoval_K29_lost(t *testing.T) {
 		s.server.Lose(func(r *http.Request) bool {
 			return r.Method == http.MethodPut && strings.HasSuffix(r.URL.Path, "/containers/web")
 		})
-		d := s.deployment(set(AnnotationEnabled, "true"))
+		d := s.deployment(set(radapp.AnnotationEnabled, "true"))
 		s.create(t, d)
 		s.awaitDeployment(t, d, "finalizer", func(d *appsv1.Deployment) bool { return slices.Contains(d.Finalizers, Finalizer) })
 		if err := s.user.Delete(t.Context(), d); err != nil {
@@ -185,7 +189,7 @@ func TestRemoval_K29_lost(t *testing.T) {
 func TestRemoval_K29_unreachable(t *testing.T) {
 	clustertest.Long(t)
 	s := start(t)
-	d := s.deployment(set(AnnotationEnabled, "true"))
+	d := s.deployment(set(radapp.AnnotationEnabled, "true"))
 	s.create(t, d)
 	d = s.awaitReady(t, d)
 	s.server.Stop()
@@ -215,7 +219,7 @@ func TestRemoval_K29_unreachable(t *testing.T) {
 func TestRemoval_K29_refused(t *testing.T) {
 	clustertest.Long(t)
 	s := start(t)
-	d := s.deployment(set(AnnotationEnabled, "true"))
+	d := s.deployment(set(radapp.AnnotationEnabled, "true"))
 	s.create(t, d)
 	d = s.awaitReady(t, d)
 	s.server.Refuse(func(w http.ResponseWriter, r *http.Request) bool {
@@ -250,23 +254,23 @@ func TestServerDown(t *testing.T) {
 	// What is Ready stays so, even for a controller that starts meanwhile.
 	s.writes.reset()
 	s.control(t)
-	other := s.deployment(set(AnnotationEnabled, "true"))
+	other := s.deployment(set(radapp.AnnotationEnabled, "true"))
 	other.Name = "zz"
 	s.create(t, other)
-	s.awaitReason(t, other, ReasonServerUnavailable)
+	s.awaitReason(t, other, radapp.ReasonServerUnavailable)
 	if w := s.writes.matching("/deployments/web"); len(w) > 0 {
 		t.Errorf("an outage of the server was written to a Deployment that is Ready: %q", w)
 	}
 
 	s.update(t, d, image("2"))
-	d = s.awaitReason(t, d, ReasonServerUnavailable)
-	if PauseOf(d) != Held {
-		t.Errorf("pause %s, want held", PauseOf(d))
+	d = s.awaitReason(t, d, radapp.ReasonServerUnavailable)
+	if Observe(d).pause != pausedByHold {
+		t.Errorf("pause %s, want held", Observe(d).pause)
 	}
 	s.server.Start()
 	s.awaitReady(t, d)
 	s.awaitRolledOut(t, d)
-	if n := withReason(s.events(t, "web"), ReasonServerUnavailable); n != 1 {
+	if n := withReason(s.events(t, "web"), radapp.ReasonServerUnavailable); n != 1 {
 		t.Errorf("%d events, want one: %q", n, s.events(t, "web"))
 	}
 }
@@ -284,19 +288,19 @@ func TestResume(t *testing.T) {
 		_, _ = w.Write([]byte(`{"id":"x","name":"x","status":"Updating","startTime":"2026-01-01T00:00:00Z"}`))
 		return true
 	})
-	d := s.deployment(set(AnnotationEnabled, "true"))
+	d := s.deployment(set(radapp.AnnotationEnabled, "true"))
 	s.create(t, d)
 	d = s.awaitReason(t, d, ReasonUpdating)
 	op := ParseStatus(d).Operation
-	if op == nil || op.OperationKind != "PUT" || op.ResumeToken == "" || ParseStatus(d).Phrase != PhraseUpdating {
-		t.Fatalf("status %s", d.Annotations[AnnotationStatus])
+	if op == nil || op.OperationKind != "PUT" || op.ResumeToken == "" || ParseStatus(d).Phrase != radapp.PhraseUpdating {
+		t.Fatalf("status %s", d.Annotations[radapp.AnnotationStatus])
 	}
 	s.stop()
 	s.server.Refuse(nil)
 	s.control(t)
 	d = s.awaitReady(t, d)
 	if ParseStatus(d).Operation != nil {
-		t.Errorf("the ended operation is still in the status: %s", d.Annotations[AnnotationStatus])
+		t.Errorf("the ended operation is still in the status: %s", d.Annotations[radapp.AnnotationStatus])
 	}
 	if n := s.server.Requests(http.MethodPut, "/containers/web"); n != 1 {
 		t.Errorf("%d PUTs of the container, want 1", n)
@@ -314,8 +318,8 @@ func TestControllerAway(t *testing.T) {
 	count := s.countReplicaSets(t)
 	s.stop()
 	d = s.update(t, d, image("2"))
-	if PauseOf(d) != Held {
-		t.Errorf("pause %s, want held", PauseOf(d))
+	if Observe(d).pause != pausedByHold {
+		t.Errorf("pause %s, want held", Observe(d).pause)
 	}
 	s.control(t)
 	s.awaitReady(t, d)
@@ -335,7 +339,7 @@ func TestLate(t *testing.T) {
 	if err := s.impersonating(t, controllerUser).Create(t.Context(), d); err != nil {
 		t.Fatal(err)
 	}
-	d = s.awaitDeployment(t, d, "paused", func(d *appsv1.Deployment) bool { return PauseOf(d) == Held })
+	d = s.awaitDeployment(t, d, "paused", func(d *appsv1.Deployment) bool { return Observe(d).pause == pausedByHold })
 	s.create(t, s.recipe("db"))
 	open()
 	d = s.awaitReady(t, d)
@@ -365,10 +369,10 @@ func TestMisspelt(t *testing.T) {
 		t.Errorf("adopted by a misspelt annotation: %v", d.Finalizers)
 	}
 	s.awaitRolledOut(t, d)
-	s.update(t, d, unset("radapp.io/conection-redis"), set(AnnotationEnabled, "true"), set("radapp.io/conection-redis", "db"))
+	s.update(t, d, unset("radapp.io/conection-redis"), set(radapp.AnnotationEnabled, "true"), set("radapp.io/conection-redis", "db"))
 	d = s.awaitReady(t, d) // adopted by the right one, and still told about the other
 	if !slices.ContainsFunc(ParseStatus(d).Conditions, func(c condition) bool { return c.Type == ConditionAnnotation }) {
-		t.Errorf("status %s", d.Annotations[AnnotationStatus])
+		t.Errorf("status %s", d.Annotations[radapp.AnnotationStatus])
 	}
 	if n := withReason(s.events(t, "web"), ConditionAnnotation); n != 1 {
 		t.Errorf("%d events, want 1: %q", n, s.events(t, "web"))
@@ -390,12 +394,13 @@ func TestCollision(t *testing.T) {
 	d = s.awaitReady(t, d)
 	i := slices.IndexFunc(ParseStatus(d).Conditions, func(c condition) bool { return c.Type == ConditionCollision })
 	if i < 0 {
-		t.Fatalf("status %s", d.Annotations[AnnotationStatus])
+		t.Fatalf("status %s", d.Annotations[radapp.AnnotationStatus])
 	}
-	if m := ParseStatus(d).Conditions[i].Message; !strings.Contains(m, `"db.a"`) || !strings.Contains(m, `"db-a"`) || !strings.Contains(m, "CONNECTION_DB_A_HOST") {
+	if m := ParseStatus(d).Conditions[i].Message; !strings.Contains(m, `"db.a"`) || !strings.Contains(m, `"db-a"`) ||
+		!strings.Contains(m, "CONNECTION_DB_A_HOST") {
 		t.Errorf("message %q", m)
 	}
-	if len(present(d)) > 0 {
-		t.Errorf("injected all the same: %v", present(d))
+	if len(Observe(d).injected) > 0 {
+		t.Errorf("injected all the same: %v", Observe(d).injected)
 	}
 }

@@ -16,7 +16,7 @@ import (
 // change edits a Deployment in a case of the table.
 type change func(*appsv1.Deployment)
 
-func connect(name, recipe string) change { return set(AnnotationConnection+name, recipe) }
+func connect(name, recipe string) change { return set(radapp.AnnotationConnection+name, recipe) }
 
 func set(key, value string) change {
 	return func(d *appsv1.Deployment) {
@@ -35,8 +35,8 @@ func pause(d *appsv1.Deployment)  { d.Spec.Paused = true }
 func resume(d *appsv1.Deployment) { d.Spec.Paused = false }
 
 var (
-	mark    = set(AnnotationHeld, "true")
-	markOff = unset(AnnotationHeld)
+	mark    = set(radapp.AnnotationHeld, "true")
+	markOff = unset(radapp.AnnotationHeld)
 )
 
 func image(tag string) change {
@@ -91,13 +91,13 @@ var admissions = []admission{
 		reason: "no pod starts without its variables"},
 	{name: "create with a connection by the controller", write: free(), byController: true, want: Leave,
 		reason: "the controller releases by writing"},
-	{name: "create without a connection", write: []change{set(AnnotationEnabled, "true")}, want: Leave,
+	{name: "create without a connection", write: []change{set(radapp.AnnotationEnabled, "true")}, want: Leave,
 		reason: "enabling changes nothing of the workload"},
 	{name: "create with nothing of ours", write: []change{noAnnotations}, want: Leave,
 		reason: "unrelated objects never notice"},
-	{name: "create switched off", write: free(set(AnnotationEnabled, "false")), want: Leave,
+	{name: "create switched off", write: free(set(radapp.AnnotationEnabled, "false")), want: Leave,
 		reason: "'false' wins"},
-	{name: "create switched off, otherwise spelled", write: free(set(AnnotationEnabled, "False")), want: Leave,
+	{name: "create switched off, otherwise spelled", write: free(set(radapp.AnnotationEnabled, "False")), want: Leave,
 		reason: "the case of the value does not matter"},
 	{name: "create paused", write: users(), want: Leave,
 		reason: "paused by its user from the start"},
@@ -109,7 +109,9 @@ var admissions = []admission{
 	{name: "create what the control plane rendered", write: free(rendered), want: Leave, reason: "it has the data before it is made"},
 	{name: "a rendered one is annotated by hand", old: []change{rendered}, write: []change{connect("redis", "db"), image("2")}, want: Leave,
 		reason: "nobody would release it"},
-	{name: "a Deployment of a recipe", write: free(set(radapp.AnnotationOwner, "/planes/radius/local/resourceGroups/g/providers/Applications.Datastores/redisCaches/c")), want: Hold,
+	{name: "a Deployment of a recipe",
+		write:  free(set(radapp.AnnotationOwner, "/planes/radius/local/resourceGroups/g/providers/Applications.Datastores/redisCaches/c")),
+		want:   Hold,
 		reason: "only what stands for a container is its renderer's alone"},
 
 	{name: "nothing changed", old: free(), want: Leave, reason: "nothing to hold"},
@@ -125,30 +127,36 @@ var admissions = []admission{
 	}}, want: Hold, reason: "a restart is a rollout like any other"},
 	{name: "template changed by the controller", old: free(), write: []change{image("2")}, byController: true, want: Leave,
 		reason: "an injection is no user's change"},
-	{name: "template changed, no connection", old: []change{set(AnnotationEnabled, "true")}, write: []change{image("2")}, want: Leave,
+	{name: "template changed, no connection", old: []change{set(radapp.AnnotationEnabled, "true")}, write: []change{image("2")}, want: Leave,
 		reason: "nothing to wait for"},
-	{name: "connection added to an enabled one", old: []change{set(AnnotationEnabled, "true")}, write: []change{connect("redis", "db")}, want: Hold,
+	{name: "connection added to an enabled one", old: []change{set(radapp.AnnotationEnabled, "true")},
+		write: []change{connect("redis", "db")}, want: Hold,
 		reason: "a change of a connection"},
 	{name: "connection added to one without annotations", old: []change{noAnnotations}, write: []change{connect("redis", "db")}, want: Hold,
 		reason: "K-2"},
 	{name: "second connection", old: free(), write: []change{connect("queue", "mq")}, want: Hold, reason: "K-23"},
 	{name: "connection to another Recipe", old: free(), write: []change{connect("redis", "cache")}, want: Hold, reason: "K-23"},
-	{name: "one of two connections removed", old: free(connect("queue", "mq")), write: []change{unset(AnnotationConnection + "queue")}, want: Hold, reason: "K-23"},
-	{name: "last connection removed", old: free(set("example.com/a", "b")), write: []change{unset(AnnotationConnection + "redis")}, want: Hold,
+	{name: "one of two connections removed", old: free(connect("queue", "mq")),
+		write: []change{unset(radapp.AnnotationConnection + "queue")}, want: Hold, reason: "K-23"},
+	{name: "last connection removed", old: free(set("example.com/a", "b")), write: []change{unset(radapp.AnnotationConnection + "redis")},
+		want:   Hold,
 		reason: "what was injected goes in the same rollout"},
 	{name: "last annotation removed", old: free(), write: []change{noAnnotations}, want: Hold,
 		reason: "the mark needs annotations that are not there"},
 	{name: "last connection removed with a new image", old: free(), write: []change{noAnnotations, image("2")}, want: Hold,
 		reason: "one ReplicaSet, not two"},
-	{name: "switched off", old: free(), write: []change{set(AnnotationEnabled, "false")}, want: Leave,
+	{name: "switched off", old: free(), write: []change{set(radapp.AnnotationEnabled, "false")}, want: Leave,
 		reason: "the way out works without a controller"},
-	{name: "switched off with a new image", old: free(), write: []change{set(AnnotationEnabled, "false"), image("2")}, want: Leave,
+	{name: "switched off with a new image", old: free(), write: []change{set(radapp.AnnotationEnabled, "false"), image("2")}, want: Leave,
 		reason: "the way out"},
-	{name: "switched on again", old: free(set(AnnotationEnabled, "false")), write: []change{set(AnnotationEnabled, "true")}, want: Hold,
+	{name: "switched on again", old: free(set(radapp.AnnotationEnabled, "false")), write: []change{set(radapp.AnnotationEnabled, "true")},
+		want:   Hold,
 		reason: "connections begin to count"},
-	{name: "connection of a switched off one removed", old: free(set(AnnotationEnabled, "false")), write: []change{noAnnotations}, want: Leave,
+	{name: "connection of a switched off one removed", old: free(set(radapp.AnnotationEnabled, "false")),
+		write: []change{noAnnotations}, want: Leave,
 		reason: "it never counted"},
-	{name: "application", old: free(), write: []change{set(AnnotationApplication, "shop")}, want: Hold, reason: "another application is another set of data"},
+	{name: "application", old: free(), write: []change{set(AnnotationApplication, "shop")}, want: Hold,
+		reason: "another application is another set of data"},
 	{name: "environment", old: free(), write: []change{set(AnnotationEnvironment, "prod")}, want: Hold, reason: "so is another environment"},
 	{name: "containers", old: free(), write: []change{set(AnnotationContainers, "web")}, want: Hold, reason: "who gets the data"},
 	{name: "paused by its user", old: free(), write: []change{pause}, want: Leave, reason: "K-24"},
@@ -156,32 +164,43 @@ var admissions = []admission{
 		reason: "it does not roll until its user resumes it"},
 	{name: "paused by its user under a stale mark", old: free(mark), write: []change{pause}, want: Unmark,
 		reason: "a mark left over must not make the pause ours"},
-	{name: "written under a stale mark", old: free(mark), write: []change{replicas(2)}, want: Unmark, reason: "a mark without a pause stands for nothing"},
+	{name: "written under a stale mark", old: free(mark), write: []change{replicas(2)}, want: Unmark,
+		reason: "a mark without a pause stands for nothing"},
 	{name: "marked by hand", old: free(), write: []change{mark}, want: Unmark, reason: "a mark is admission's to set"},
 	{name: "new image under a stale mark", old: free(mark), write: []change{image("2")}, want: Hold, reason: "K-23"},
-	{name: "replaced by a held copy", old: free(), write: []change{pause, mark}, want: Hold, reason: "both came together, so the pause is a hold's"},
+	{name: "replaced by a held copy", old: free(), write: []change{pause, mark}, want: Hold,
+		reason: "both came together, so the pause is a hold's"},
 	{name: "rolled back to a template and a mark", old: free(), write: []change{image("0"), mark}, want: Hold,
 		reason: "kubectl rollout undo brings annotations back"},
 
 	{name: "a user's pause, new image", old: users(), write: []change{image("2")}, want: Leave, reason: "stays paused, stays the user's"},
 	{name: "a user's pause, connection added", old: users(), write: []change{connect("queue", "mq")}, want: Leave, reason: "K-24"},
 	{name: "a user's pause, copied mark", old: users(), write: []change{mark}, want: Unmark, reason: "a copied mark does not make it ours"},
-	{name: "a user's pause ends", old: users(), write: []change{resume}, want: Hold, reason: "what gathered during the pause is looked at before it rolls"},
+	{name: "a user's pause ends", old: users(), write: []change{resume}, want: Hold,
+		reason: "what gathered during the pause is looked at before it rolls"},
 	{name: "a user's pause ends with a new image", old: users(), write: []change{resume, image("2")}, want: Hold, reason: "K-23"},
-	{name: "a user's pause ends by the controller", old: users(), write: []change{resume}, byController: true, want: Leave, reason: "it never does, and admission is not what keeps it"},
+	{name: "a user's pause ends by the controller", old: users(), write: []change{resume}, byController: true,
+		want: Leave, reason: "it never does, and admission is not what keeps it"},
 
 	{name: "a held one resumed by hand", old: held(), write: []change{resume}, want: Hold, reason: "not before its data is there"},
-	{name: "a held one replaced by a file that knows neither", old: held(), write: []change{resume, markOff}, want: Hold, reason: "a re-apply does not release"},
-	{name: "a held one whose mark is taken off", old: held(), write: []change{markOff}, want: Hold, reason: "else nobody would ever release it"},
+	{name: "a held one replaced by a file that knows neither", old: held(), write: []change{resume, markOff}, want: Hold,
+		reason: "a re-apply does not release"},
+	{name: "a held one whose mark is taken off", old: held(), write: []change{markOff}, want: Hold,
+		reason: "else nobody would ever release it"},
 	{name: "a held one with a new image", old: held(), write: []change{image("2")}, want: Hold, reason: "K-23"},
 	{name: "a held one resumed with a new image", old: held(), write: []change{resume, image("2")}, want: Hold, reason: "K-23"},
 	{name: "a held one scaled", old: held(), write: []change{replicas(3)}, want: Hold, reason: "stays as it is"},
-	{name: "a held one released", old: held(), write: []change{resume, markOff}, byController: true, want: Leave, reason: "only the controller releases"},
-	{name: "a held one loses its connection", old: held(), write: []change{unset(AnnotationConnection + "redis")}, want: Hold, reason: "the controller hands it back and releases"},
-	{name: "a held one without connection resumed", old: []change{mark, pause, set(AnnotationEnabled, "true")}, write: []change{resume}, want: Leave,
+	{name: "a held one released", old: held(), write: []change{resume, markOff}, byController: true, want: Leave,
+		reason: "only the controller releases"},
+	{name: "a held one loses its connection", old: held(), write: []change{unset(radapp.AnnotationConnection + "redis")},
+		want: Hold, reason: "the controller hands it back and releases"},
+	{name: "a held one without connection resumed", old: []change{mark, pause, set(radapp.AnnotationEnabled, "true")},
+		write: []change{resume}, want: Leave,
 		reason: "the way out without a controller: no connection, then resume"},
-	{name: "a held one switched off", old: held(), write: []change{set(AnnotationEnabled, "false")}, want: Leave, reason: "the controller releases; without it, resume by hand"},
-	{name: "a held and switched off one resumed", old: held(set(AnnotationEnabled, "false")), write: []change{resume}, want: Leave, reason: "the way out without a controller"},
+	{name: "a held one switched off", old: held(), write: []change{set(radapp.AnnotationEnabled, "false")}, want: Leave,
+		reason: "the controller releases; without it, resume by hand"},
+	{name: "a held and switched off one resumed", old: held(set(radapp.AnnotationEnabled, "false")), write: []change{resume},
+		want: Leave, reason: "the way out without a controller"},
 }
 
 // objects builds the two sides of a case.
@@ -194,7 +213,7 @@ func (a admission) objects() (old, object *appsv1.Deployment) {
 
 // expected is the object as a verdict leaves it.
 func expected(v Verdict, object *appsv1.Deployment) (paused, marked bool) {
-	_, marked = object.Annotations[AnnotationHeld]
+	_, marked = object.Annotations[radapp.AnnotationHeld]
 	switch v {
 	case Hold:
 		return true, true
@@ -204,11 +223,18 @@ func expected(v Verdict, object *appsv1.Deployment) (paused, marked bool) {
 	return object.Spec.Paused, marked
 }
 
+func admit(byController bool, old, object *appsv1.Deployment) Verdict {
+	if old == nil {
+		return Admit(byController, nil, Observe(object))
+	}
+	return Admit(byController, Observe(old), Observe(object))
+}
+
 func TestAdmit(t *testing.T) {
 	for _, a := range admissions {
 		t.Run(a.name, func(t *testing.T) {
 			old, object := a.objects()
-			if got := Admit(a.byController, old, object); got != a.want {
+			if got := admit(a.byController, old, object); got != a.want {
 				t.Errorf("Admit = %s, want %s: %s", got, a.want, a.reason)
 			}
 		})
@@ -216,7 +242,7 @@ func TestAdmit(t *testing.T) {
 	t.Run("an object on its way out", func(t *testing.T) {
 		d := deployment(free(image("2"))...)
 		d.DeletionTimestamp = &metav1.Time{}
-		if got := Admit(false, deployment(free()...), d); got != Leave {
+		if got := admit(false, deployment(free()...), d); got != Leave {
 			t.Errorf("Admit = %s, want leave: nothing of it rolls any more", got)
 		}
 	})
@@ -243,7 +269,7 @@ func TestAdmit_K24_declared(t *testing.T) {
 		"an update, which declares none": {held(), []change{applies("kubectl", "Update", declared)}, Hold},
 	}
 	for name, c := range cases {
-		if got := Admit(false, deployment(c.old...), deployment(append(slices.Clone(c.old), c.write...)...)); got != c.want {
+		if got := admit(false, deployment(c.old...), deployment(append(slices.Clone(c.old), c.write...)...)); got != c.want {
 			t.Errorf("%s: Admit = %s, want %s", name, got, c.want)
 		}
 	}
@@ -258,7 +284,7 @@ func TestTrim(t *testing.T) {
 	for name, d := range map[string]*appsv1.Deployment{
 		"adopted": deployment(free()...),
 		"left by an adoption": deployment(func(d *appsv1.Deployment) {
-			d.Spec.Template.Annotations = map[string]string{AnnotationHash: newHash}
+			d.Spec.Template.Annotations = map[string]string{connection.HashAnnotation: newHash}
 		}),
 		"with our finalizer": deployment(func(d *appsv1.Deployment) { d.Finalizers = []string{Finalizer} }),
 	} {
@@ -302,20 +328,20 @@ func TestPlan(t *testing.T) {
 	}{
 		"every container and init container": {
 			reason: "absent radapp.io/containers means all of them",
-			in:     Intent{Connections: []Connection{{"redis", "db"}}},
+			in:     Intent{Connections: []connectionRef{{"redis", "db"}}},
 			want: Injection{Secret: newSecret, Hash: newHash,
 				Variables:  map[string][]string{"migrate": both, "web": {"CONNECTION_REDIS_URL"}, "proxy": both},
 				Overridden: []string{"web: CONNECTION_REDIS_HOST"}},
 		},
 		"named containers only": {
 			reason: "an unknown name is told and keeps nothing from the known",
-			in:     Intent{Connections: []Connection{{"redis", "db"}}, Containers: []string{"proxy", "sidecar"}},
+			in:     Intent{Connections: []connectionRef{{"redis", "db"}}, Containers: []string{"proxy", "sidecar"}},
 			want: Injection{Secret: newSecret, Hash: newHash,
 				Variables: map[string][]string{"proxy": both}, Unknown: []string{"sidecar"}},
 		},
 		"no named container is there": {
 			reason: "data that nothing would get is no data",
-			in:     Intent{Connections: []Connection{{"redis", "db"}}, Containers: []string{"sidecar"}},
+			in:     Intent{Connections: []connectionRef{{"redis", "db"}}, Containers: []string{"sidecar"}},
 			want: Injection{Secret: newSecret, Hash: newHash,
 				Variables: map[string][]string{}, Unknown: []string{"sidecar"}, Missed: true},
 		},
@@ -335,7 +361,7 @@ func TestHolds(t *testing.T) {
 	template := func(hash string, env ...corev1.EnvVar) *corev1.PodTemplateSpec {
 		p := &corev1.PodTemplateSpec{Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: "web", Env: env}}}}
 		if hash != "" {
-			p.Annotations = map[string]string{AnnotationHash: hash}
+			p.Annotations = map[string]string{connection.HashAnnotation: hash}
 		}
 		return p
 	}
@@ -368,9 +394,9 @@ func TestHolds(t *testing.T) {
 }
 
 func TestInjectedBefore(t *testing.T) {
-	in := Intent{Connections: []Connection{{"redis", "db"}}}
+	in := Intent{Connections: []connectionRef{{"redis", "db"}}}
 	with := deployment()
-	with.Spec.Template.Annotations = map[string]string{AnnotationHash: oldHash}
+	with.Spec.Template.Annotations = map[string]string{connection.HashAnnotation: oldHash}
 	with.Spec.Template.Spec.Containers[0].Env = []corev1.EnvVar{ref(oldSecret, "A")}
 	if !injectedBefore("web", in, &with.Spec.Template) {
 		t.Error("a template with older data counts as one written without admission: its running pods would be paused on every new value")
@@ -379,12 +405,12 @@ func TestInjectedBefore(t *testing.T) {
 		t.Error("a template with nothing of ours counts as injected: its pods would start without their variables")
 	}
 	forged := deployment()
-	forged.Spec.Template.Annotations = map[string]string{AnnotationHash: oldHash}
+	forged.Spec.Template.Annotations = map[string]string{connection.HashAnnotation: oldHash}
 	if injectedBefore("web", in, &forged.Spec.Template) {
 		t.Error("a hash alone is believed")
 	}
 	none := deployment()
-	none.Spec.Template.Annotations = map[string]string{AnnotationHash: connection.None}
+	none.Spec.Template.Annotations = map[string]string{connection.HashAnnotation: connection.None}
 	if !injectedBefore("web", in, &none.Spec.Template) {
 		t.Error("connections that carried nothing left nothing but their hash, and that is complete")
 	}
@@ -398,28 +424,28 @@ func TestParseIntent(t *testing.T) {
 	}{
 		"enabled": {
 			reason:      "enabled alone adopts",
-			annotations: map[string]string{AnnotationEnabled: "true"},
+			annotations: map[string]string{radapp.AnnotationEnabled: "true"},
 			want:        Intent{Adopted: true},
 		},
 		"a connection adopts by itself": {
 			annotations: map[string]string{"radapp.io/connection-redis": "db"},
-			want:        Intent{Adopted: true, Connections: []Connection{{"redis", "db"}}},
+			want:        Intent{Adopted: true, Connections: []connectionRef{{"redis", "db"}}},
 		},
 		"'false' wins": {
-			annotations: map[string]string{"radapp.io/connection-redis": "db", AnnotationEnabled: "false"},
+			annotations: map[string]string{"radapp.io/connection-redis": "db", radapp.AnnotationEnabled: "false"},
 			want:        Intent{},
 		},
 		"overrides": {
-			annotations: map[string]string{AnnotationEnabled: "True", AnnotationApplication: "shop", AnnotationEnvironment: " prod "},
+			annotations: map[string]string{radapp.AnnotationEnabled: "True", AnnotationApplication: "shop", AnnotationEnvironment: " prod "},
 			want:        Intent{Adopted: true, Application: "shop", Environment: "prod"},
 		},
 		"connections are sorted": {
 			reason:      "the order of a map must not reach anything",
 			annotations: map[string]string{"radapp.io/connection-b": "2", "radapp.io/connection-a": "1"},
-			want:        Intent{Adopted: true, Connections: []Connection{{"a", "1"}, {"b", "2"}}},
+			want:        Intent{Adopted: true, Connections: []connectionRef{{"a", "1"}, {"b", "2"}}},
 		},
 		"containers": {
-			annotations: map[string]string{AnnotationEnabled: "true", AnnotationContainers: "web, proxy,,web"},
+			annotations: map[string]string{radapp.AnnotationEnabled: "true", AnnotationContainers: "web, proxy,,web"},
 			want:        Intent{Adopted: true, Containers: []string{"web", "proxy"}},
 		},
 		"misspelt connection": {
@@ -438,13 +464,15 @@ func TestParseIntent(t *testing.T) {
 				"radapp.io/connection is not an annotation that Radial knows; did you mean radapp.io/connection-<name>?"}}},
 		},
 		"enabled with another word": {
-			annotations: map[string]string{AnnotationEnabled: "yes"},
-			want:        Intent{Faults: []Fault{{AnnotationEnabled, `radapp.io/enabled is "yes"; it must be 'true' or 'false'`}}},
+			annotations: map[string]string{radapp.AnnotationEnabled: "yes"},
+			want:        Intent{Faults: []Fault{{radapp.AnnotationEnabled, `radapp.io/enabled is "yes"; it must be 'true' or 'false'`}}},
 		},
 		"what others own": {
-			reason:      "our own answers and other prefixes say nothing",
-			annotations: map[string]string{AnnotationStatus: "{", AnnotationHeld: "true", "example.com/enabled": "true", "radapp.io/protect": "true"},
-			want:        Intent{},
+			reason: "our own answers and other prefixes say nothing",
+			annotations: map[string]string{
+				radapp.AnnotationStatus: "{", radapp.AnnotationHeld: "true", "example.com/enabled": "true", "radapp.io/protect": "true",
+			},
+			want: Intent{},
 		},
 	}
 	for name, c := range cases {
@@ -458,11 +486,13 @@ func TestParseIntent(t *testing.T) {
 
 func TestObservedHash(t *testing.T) {
 	base := deployment(free()...)
-	if ObservedHash(deployment(free(set(AnnotationStatus, "x"), mark, pause, replicas(4))...)) != ObservedHash(base) {
+	if Observe(deployment(free(set(radapp.AnnotationStatus, "x"), mark, pause, replicas(4))...)).observedHash != Observe(base).observedHash {
 		t.Error("the hash moves with our own answers, the pause or the replicas")
 	}
-	for name, c := range map[string]change{"template": image("2"), "connection": connect("redis", "other"), "application": set(AnnotationApplication, "a")} {
-		if ObservedHash(deployment(free(c)...)) == ObservedHash(base) {
+	for name, c := range map[string]change{
+		"template": image("2"), "connection": connect("redis", "other"), "application": set(AnnotationApplication, "a"),
+	} {
+		if Observe(deployment(free(c)...)).observedHash == Observe(base).observedHash {
 			t.Errorf("the hash does not cover the %s", name)
 		}
 	}

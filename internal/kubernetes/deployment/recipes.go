@@ -6,19 +6,20 @@ import (
 	"slices"
 	"strings"
 
-	appsv1 "k8s.io/api/apps/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/radial-project/radial/api/radapp"
+	server "github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/connection"
 	"github.com/radial-project/radial/internal/kubernetes/pairing"
 )
 
 // recipeView is a connection with the Recipe behind it.
 type recipeView struct {
-	Connection
+	connectionRef
 	found bool
 	// id is that of the Recipe's resource, zero until the resource was requested.
 	// reported is the id in the Recipe's status, which has the present name of the
@@ -31,26 +32,70 @@ type recipeView struct {
 	cause  string
 }
 
-// recipes looks up the Recipes of all connections.
-func (r *Reconciler) recipes(ctx context.Context, d *appsv1.Deployment, in Intent) ([]recipeView, error) {
-	var views []recipeView
-	for _, c := range in.Connections {
-		v, err := r.recipe(ctx, d.Namespace, c)
+// findRecipes looks up the Recipes of all connections.
+func (p *pass) findRecipes(ctx context.Context) error {
+	for _, c := range p.intent.Connections {
+		v, err := p.r.recipe(ctx, p.key.Namespace, c)
 		if err != nil {
-			return nil, err
+			return err
 		}
-		views = append(views, v)
+		p.recipes = append(p.recipes, v)
 	}
-	return views, nil
+	p.track()
+	return nil
+}
+
+// planInjection reads the data of all connections and plans the variables. Missing data blocks the rollout.
+func (p *pass) planInjection(ctx context.Context) error {
+	if len(p.recipes) == 0 || !p.report.recipesReady(p.recipes) {
+		return nil
+	}
+	values := make(map[string]map[string]any, len(p.recipes))
+	for _, v := range p.recipes {
+		var err error
+		if values[v.Name], err = p.r.values(ctx, v); core.IsCode(err, core.CodeUnavailable) {
+			p.retryLater(radapp.ReasonServerUnavailable, unavailable(err))
+			return nil
+		} else if err != nil {
+			p.retryLater(ReasonConnectionFailed, fmt.Sprintf("connection %s: %s", v.Name, core.AsError(err).Message))
+			return nil
+		}
+	}
+	key, err := p.r.hashKey(ctx)
+	if err != nil {
+		p.retryLater(ReasonConnectionFailed, core.AsError(err).Message)
+		return nil
+	}
+	variables, collisions := connection.Merge(values)
+	for _, c := range collisions {
+		p.report.warn(ConditionCollision, c.String())
+	}
+	p.variables = variables
+	p.injection = Plan(p.key.Name, p.intent, p.current.template, variables, connection.Hash(key, p.key.String(), variables))
+	p.report.injection(p.injection)
+	return nil
+}
+
+// values asks what a connection carries.
+func (r *Reconciler) values(ctx context.Context, v recipeView) (map[string]any, error) {
+	res, _, err := r.API.Get(ctx, v.id, v.version)
+	if err != nil {
+		return nil, err
+	}
+	if s := server.State(res); !s.Terminal() {
+		return nil, core.Errorf(core.CodeConflict, "%s is %s", v.id, s)
+	}
+	return pairing.Values(ctx, r.API, res, v.id, v.version)
 }
 
 // recipe looks up the Recipe of a connection from a namespace.
-func (r *Reconciler) recipe(ctx context.Context, from string, c Connection) (recipeView, error) {
-	v := recipeView{Connection: c}
+func (r *Reconciler) recipe(ctx context.Context, from string, c connectionRef) (recipeView, error) {
+	v := recipeView{connectionRef: c}
 	key := c.recipeKey(from)
 	if c.Recipe == "" || len(key.Name) > 253 || !plainName(key.Name) || !plainName(key.Namespace) {
 		v.reason = ReasonInvalid
-		v.cause = fmt.Sprintf("%s%s is %q, which is neither the name of a Recipe in namespace %s nor <namespace>/<recipe>", AnnotationConnection, c.Name, c.Recipe, from)
+		v.cause = fmt.Sprintf("%s%s is %q, which is neither the name of a Recipe in namespace %s nor <namespace>/<recipe>",
+			radapp.AnnotationConnection, c.Name, c.Recipe, from)
 		return v, nil
 	}
 	recipe := new(radapp.Recipe)
@@ -60,10 +105,12 @@ func (r *Reconciler) recipe(ctx context.Context, from string, c Connection) (rec
 	}
 	// A Recipe that does not allow a namespace is for it as if it did not exist.
 	if missing := err != nil; missing || !allows(recipe, from) {
-		v.reason = ReasonRecipeNotFound
-		v.cause = fmt.Sprintf("connection %s: there is no Recipe %s in namespace %s; create it, or correct the annotation %s%s", c.Name, key.Name, key.Namespace, AnnotationConnection, c.Name)
+		v.reason = radapp.ReasonRecipeNotFound
+		v.cause = fmt.Sprintf("connection %s: there is no Recipe %s in namespace %s; create it, or correct the annotation %s%s",
+			c.Name, key.Name, key.Namespace, radapp.AnnotationConnection, c.Name)
 		if key.Namespace != from {
-			v.cause = fmt.Sprintf("connection %s: there is no Recipe %s in namespace %s that namespace %s may connect to; its owner can allow that by adding %s to the Recipe's spec.allowedNamespaces",
+			v.cause = fmt.Sprintf("connection %s: there is no Recipe %s in namespace %s that namespace %s may connect to; "+
+				"its owner can allow that by adding %s to the Recipe's spec.allowedNamespaces",
 				c.Name, key.Name, key.Namespace, from, from)
 		}
 		return v, nil
@@ -110,12 +157,7 @@ func (r *Reconciler) resourceOf(recipe *radapp.Recipe) (id, reported core.ID) {
 }
 
 func plainName(s string) bool {
-	for _, c := range s {
-		if c == '/' || c == '%' || c <= ' ' {
-			return false
-		}
-	}
-	return true
+	return !strings.ContainsFunc(s, func(c rune) bool { return c == '/' || c == '%' || c <= ' ' })
 }
 
 // recipeReady reports whether a Recipe is Ready for its current spec.

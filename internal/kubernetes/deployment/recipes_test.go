@@ -20,7 +20,8 @@ func TestConnectionToAnotherNamespaceNeedsTheRecipesConsent(t *testing.T) {
 	d := s.deployment(connect("redis", db.Namespace+"/db"))
 	s.create(t, db, d)
 	s.awaitRecipe(t, db)
-	if got := s.env(t, s.awaitReason(t, d, ReasonRecipeNotFound).Spec.Template.Spec.Containers[0]); got["CONNECTION_REDIS_PASSWORD"] != "" {
+	got := s.env(t, s.awaitReason(t, d, radapp.ReasonRecipeNotFound).Spec.Template.Spec.Containers[0])
+	if got["CONNECTION_REDIS_PASSWORD"] != "" {
 		t.Fatal("the password was injected before the Recipe allowed the namespace")
 	}
 

@@ -16,6 +16,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	kube "sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/radial-project/radial/api/radapp"
 	renderer "github.com/radial-project/radial/internal/controlplane/container"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
@@ -51,7 +52,8 @@ func (s *system) renders() {
 // deploy runs a template to its end.
 func (s *system) deploy(t *testing.T, group core.ID, template string) {
 	t.Helper()
-	d, err := s.api.Deploy(t.Context(), group.Resource("Microsoft.Resources/deployments", "shop"), json.RawMessage(`{"properties":{"mode":"Incremental","template":`+template+`}}`))
+	d, err := s.api.Deploy(t.Context(), group.Resource("Microsoft.Resources/deployments", "shop"),
+		json.RawMessage(`{"properties":{"mode":"Incremental","template":`+template+`}}`))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -69,7 +71,8 @@ func shop(application, environment, namespace string) string {
    "extensions":[{"kind":"kubernetesNamespace","namespace":%q}]}}},
  "db":{"import":"Radius","type":"Applications.Datastores/redisCaches@2023-10-01-preview","properties":{"name":"db","properties":{"environment":%[2]q,"application":"[reference('app').id]"}}},
  "web":{"import":"Radius","type":"Applications.Core/containers@2023-10-01-preview","properties":{"name":"web","properties":{"application":"[reference('app').id]",
-   "container":{"image":"app:1","ports":{"web":{"containerPort":3000}}},"connections":{"redis":{"source":"[reference('db').id]"}}}}}}}`, application, environment, namespace)
+   "container":{"image":"app:1","ports":{"web":{"containerPort":3000}}},"connections":{"redis":{"source":"[reference('db').id]"}}}}}}}`,
+		application, environment, namespace)
 }
 
 // node is what a graph and a catalogue tell of a resource, without the group that
@@ -135,7 +138,8 @@ func TestDeployAndInstall(t *testing.T) {
 	for name, text := range map[string]string{
 		"Chart.yaml":                "apiVersion: v2\nname: shop\nversion: 1.0.0\n",
 		"templates/deployment.yaml": manifest("web", "web", "app:1", ""),
-		"templates/recipe.yaml":     "apiVersion: radapp.io/v1alpha3\nkind: Recipe\nmetadata: {name: db}\nspec: {type: Applications.Datastores/redisCaches}\n",
+		"templates/recipe.yaml": "apiVersion: radapp.io/v1alpha3\nkind: Recipe\nmetadata: {name: db}\nspec: {type: " +
+			"Applications.Datastores/redisCaches}\n",
 	} {
 		path := filepath.Join(chart, name)
 		if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
@@ -182,14 +186,15 @@ func TestRenderedIsNotAdopted(t *testing.T) {
 	s := start(t)
 	s.renders()
 	s.environment(t, "default", "*", s.ns)
-	s.deploy(t, core.GroupID("default"), shop(s.ns, core.GroupID("default").Resource("Applications.Core/environments", "default").String(), s.ns))
+	s.deploy(t, core.GroupID("default"),
+		shop(s.ns, core.GroupID("default").Resource("Applications.Core/environments", "default").String(), s.ns))
 	web := new(appsv1.Deployment)
 	if err := s.user.Get(t.Context(), kube.ObjectKey{Namespace: s.ns, Name: "web"}, web); err != nil {
 		t.Fatal(err)
 	}
 	before := marshal(web.Spec)
 	s.create(t, s.recipe("other"))
-	web = s.update(t, web, set(AnnotationEnabled, "true"), connect("redis", "other"))
+	web = s.update(t, web, set(radapp.AnnotationEnabled, "true"), connect("redis", "other"))
 	// What comes after it is adopted: the controller has seen the former.
 	d := s.deployment(connect("redis", "other"))
 	d.Name = "after"
@@ -198,7 +203,8 @@ func TestRenderedIsNotAdopted(t *testing.T) {
 	if err := s.user.Get(t.Context(), kube.ObjectKeyFromObject(web), web); err != nil {
 		t.Fatal(err)
 	}
-	if diff := gocmp.Diff(string(before), string(marshal(web.Spec))); diff != "" || len(web.Finalizers) > 0 || web.Annotations[AnnotationStatus] != "" || PauseOf(web) != Free {
+	diff := gocmp.Diff(string(before), string(marshal(web.Spec)))
+	if diff != "" || len(web.Finalizers) > 0 || web.Annotations[radapp.AnnotationStatus] != "" || Observe(web).pause != notPaused {
 		t.Errorf("it was touched: finalizers %v, annotations %v\n%s", web.Finalizers, web.Annotations, diff)
 	}
 	if _, _, err := s.api.Get(t.Context(), containerID(s.group(), "web"), containerVersion); !core.IsCode(err, core.CodeNotFound) {

@@ -4,51 +4,45 @@ import (
 	"strings"
 	"time"
 
-	appsv1 "k8s.io/api/apps/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/kubernetes/pairing"
 )
 
-// pairingResult is how far the container resource came.
-type pairingResult struct {
-	state   pairing.State
-	parents pairing.Parents
-	reason  string
-	message string
-	// waiting: a failure that ends by itself when something appears.
-	waiting bool
-	wait    time.Duration
-}
-
-// report gathers what a reconcile found, and says what follows.
+// report collects the findings of a pass.
 type report struct {
-	pairing pairingResult
-	// updating: an operation on the container is in flight.
+	parents pairing.Parents
+	// updating says that an operation on the container resource is running.
 	updating bool
-	// blocked: the control plane has not taken the Deployment in; nothing is
-	// injected or released.
+	// blocked says that nothing may be injected or released.
 	blocked bool
-	// complete: the data of all connections is there.
-	complete bool
-	// reason is the first cause of not being Ready, "" for none.
-	reason   string
-	message  string
-	waiting  bool
-	warnings []metav1.Condition
-	wait     time.Duration
+	// phrase, reason and message describe the first cause of not being Ready, if there is one.
+	phrase          radapp.Phrase
+	reason, message string
+	warnings        []metav1.Condition
+	// wait is when to reconcile again if no watch triggers it sooner; 0 is never.
+	wait time.Duration
 }
 
-func (rep *report) fail(reason, message string, waiting bool) {
+// fail records a cause of not being Ready, unless there is one already.
+func (rep *report) fail(phrase radapp.Phrase, reason, message string) {
 	if rep.reason == "" {
-		rep.reason, rep.message, rep.waiting = reason, message, waiting
+		rep.phrase, rep.reason, rep.message = phrase, reason, message
 	}
+}
+
+// block records a cause that also keeps the rollout held.
+func (rep *report) block(phrase radapp.Phrase, reason, message string) {
+	rep.fail(phrase, reason, message)
+	rep.blocked = true
 }
 
 // writeFailed records a write that the cluster refused. It keeps the rollout held,
 // so it replaces any other reason.
 func (rep *report) writeFailed(err error) {
-	rep.waiting = true
+	rep.phrase = radapp.PhraseWaiting
 	rep.reason, rep.message = ReasonWriteFailed, err.Error()+"; this is retried every few seconds"
 }
 
@@ -69,29 +63,24 @@ func (rep *report) sooner(d time.Duration) {
 	}
 }
 
-func (rep *report) container(p pairingResult) {
-	rep.pairing = p
-	rep.sooner(p.wait)
-	switch p.state {
-	case pairing.InProgress:
-		rep.updating = true
-	case pairing.Failed:
-		rep.fail(p.reason, p.message, p.waiting)
-		// A container that fails where the control plane did not refuse the
-		// Deployment does not keep a rollout whose data is complete.
-		rep.blocked = p.reason != ReasonContainerFailed
+// recipesReady reports whether all Recipes are Ready. If not, it blocks the rollout and names each of the others.
+func (rep *report) recipesReady(recipes []recipeView) bool {
+	var reason string
+	var causes []string
+	for _, v := range recipes {
+		if v.cause != "" {
+			causes = append(causes, v.cause)
+			if reason == "" || v.reason != ReasonRecipeNotReady {
+				reason = v.reason
+			}
+		}
 	}
-}
-
-func (rep *report) data(c connectionData) {
-	rep.complete = c.complete
-	rep.sooner(c.wait)
-	if !c.complete {
-		rep.fail(c.reason, c.message, c.reason != ReasonInvalid)
+	if reason == ReasonInvalid {
+		rep.block(radapp.PhraseFailed, reason, strings.Join(causes, "; "))
+	} else if reason != "" {
+		rep.block(radapp.PhraseWaiting, reason, strings.Join(causes, "; "))
 	}
-	for _, clash := range c.collisions {
-		rep.warn(ConditionCollision, clash.String())
-	}
+	return reason == ""
 }
 
 func (rep *report) injection(inj Injection) {
@@ -100,9 +89,8 @@ func (rep *report) injection(inj Injection) {
 			", which the pod template does not have")
 	}
 	if inj.Missed {
-		rep.complete = false
-		rep.fail(ReasonNoContainer, "no container that "+AnnotationContainers+" names is in the pod template, so nothing would get the connection data; name one of its containers", false)
-		rep.blocked = true
+		rep.block(radapp.PhraseFailed, ReasonNoContainer, "no container that "+AnnotationContainers+
+			" names is in the pod template, so nothing would get the connection data; name one of its containers")
 	}
 	for _, message := range inj.Skipped {
 		rep.warn(ConditionSkipped, message)
@@ -112,54 +100,46 @@ func (rep *report) injection(inj Injection) {
 	}
 }
 
-// cause identifies why it is not Ready.
-func (rep *report) cause() string {
-	if rep.reason == "" {
-		return ReasonUpdating
-	}
-	return rep.reason + "\x00" + rep.message
-}
-
 func (rep *report) ready() bool { return rep.reason == "" && !rep.updating }
 
-// updatingFirst reports whether a release should wait for the operation in
-// flight: it ends in milliseconds, and then one patch says it all. One that
-// takes long does not keep a rollout.
-func (rep *report) updatingFirst(waited time.Duration) bool { return rep.updating && waited < patience }
-
-// status is the report as the annotation says it.
-func (rep *report) status(before Status, d *appsv1.Deployment, s *session, userPaused bool, at time.Time) Status {
-	now := metav1.NewTime(at.UTC().Truncate(time.Second))
-	st := Status{ObservedHash: ObservedHash(d), Container: s.mem.Resource}
-	if p := rep.pairing.parents; !p.Group.IsZero() {
+// status turns the report into the content of the status annotation.
+func (rep *report) status(w *Snapshot, mem pairing.Memory, now time.Time) Status {
+	before := ParseStatus(w)
+	st := Status{
+		ObservedHash: w.observedHash, Container: mem.Resource, Phrase: radapp.PhraseReady,
+		Scope: before.Scope, Application: before.Application, Environment: before.Environment,
+	}
+	if p := rep.parents; !p.Group.IsZero() {
 		st.Scope, st.Application, st.Environment = p.Group.String(), p.Application.String(), p.Environment.String()
-	} else {
-		st.Scope, st.Application, st.Environment = before.Scope, before.Application, before.Environment
 	}
-	if len(s.mem.Previous) > 0 {
-		// Until what was before is gone, a restart must find it.
-		st.Container = s.mem.Previous[0].ID
+	if len(mem.Previous) > 0 { // After a restart the controller must find the resource that it has yet to delete.
+		st.Container = mem.Previous[0].ID
 	}
-	st.Operation = operation(&s.mem)
+	if op := mem.Operation; op != nil {
+		st.Operation = &radapp.DeploymentOperation{ResumeToken: op.ResumeToken, OperationKind: op.OperationKind}
+	}
+	add := func(kind string, status metav1.ConditionStatus, reason, message string) {
+		c := metav1.Condition{Type: kind, Status: status, Reason: reason, Message: shorten(message), LastTransitionTime: metav1.NewTime(now)}
+		if old := meta.FindStatusCondition(before.Conditions, kind); old != nil && old.Status == status {
+			c.LastTransitionTime = old.LastTransitionTime
+		}
+		st.Conditions = append(st.Conditions, c)
+	}
 	switch {
 	case rep.reason != "":
-		st.Phrase = PhraseFailed
-		if rep.waiting {
-			st.Phrase = PhraseWaiting
-		}
-		st.set(before, ConditionReady, metav1.ConditionFalse, rep.reason, rep.message, now)
+		st.Phrase = rep.phrase
+		add(radapp.ConditionReady, metav1.ConditionFalse, rep.reason, rep.message)
 	case rep.updating:
-		st.Phrase = PhraseUpdating
-		st.set(before, ConditionReady, metav1.ConditionFalse, ReasonUpdating, "the control plane is working on the container resource", now)
-	case userPaused:
-		st.Phrase = PhraseReady
-		st.set(before, ConditionReady, metav1.ConditionTrue, ReasonPaused, "the pod template is up to date; its user paused the Deployment, and `kubectl rollout resume` rolls it out", now)
+		st.Phrase = radapp.PhraseUpdating
+		add(radapp.ConditionReady, metav1.ConditionFalse, ReasonUpdating, "the control plane is working on the container resource")
+	case w.pause == pausedByUser:
+		add(radapp.ConditionReady, metav1.ConditionTrue, ReasonPaused,
+			"the pod template is up to date; its user paused the Deployment, and `kubectl rollout resume` rolls it out")
 	default:
-		st.Phrase = PhraseReady
-		st.set(before, ConditionReady, metav1.ConditionTrue, ReasonReady, "the container resource and the connection data are up to date", now)
+		add(radapp.ConditionReady, metav1.ConditionTrue, radapp.ReasonReady, "the container resource and the connection data are up to date")
 	}
 	for _, w := range rep.warnings {
-		st.set(before, w.Type, metav1.ConditionTrue, w.Type, w.Message, now)
+		add(w.Type, metav1.ConditionTrue, w.Type, w.Message)
 	}
 	return st
 }

@@ -1,20 +1,22 @@
 package deployment
 
 import (
+	"bytes"
 	"context"
-	"encoding/base64"
+	"errors"
 	"maps"
 	"slices"
 
-	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
+	corev1ac "k8s.io/client-go/applyconfigurations/core/v1"
+	metav1ac "k8s.io/client-go/applyconfigurations/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/redact"
 )
 
 // A connection Secret is immutable and named by its content, so that an old
@@ -23,118 +25,123 @@ import (
 // Deployment while its template refers to it, afterwards the ReplicaSets that
 // still do. The controller therefore neither lists nor watches Secrets.
 
-// owner is an entry of ownerReferences. blockOwnerDeletion is not set: nothing
-// waits for a Secret.
-func owner(kind, name string, uid types.UID) map[string]any {
-	return map[string]any{"apiVersion": "apps/v1", "kind": kind, "name": name, "uid": string(uid)}
+// ownerReference does not set blockOwnerDeletion, because nothing needs to wait for a Secret.
+func ownerReference(kind string, o client.Object) *metav1ac.OwnerReferenceApplyConfiguration {
+	return metav1ac.OwnerReference().WithAPIVersion(groupVersion.String()).WithKind(kind).WithName(o.GetName()).WithUID(o.GetUID())
 }
 
-// ensureSecret makes the Secret that an injection refers to, or takes an equal
-// one back into the Deployment's hands. It returns the Secret's resourceVersion.
-func (r *Reconciler) ensureSecret(ctx context.Context, d *appsv1.Deployment, name string, data map[string]string) (string, error) {
-	have := new(corev1.Secret)
-	err := r.Reader.Get(ctx, types.NamespacedName{Namespace: d.Namespace, Name: name}, have)
+func (w *Snapshot) owns(s *corev1.Secret) bool {
+	return slices.ContainsFunc(s.OwnerReferences, func(o metav1.OwnerReference) bool { return o.UID == w.UID })
+}
+
+// applySecret makes sure that the injection's Secret exists and is monitored.
+func (p *pass) applySecret(ctx context.Context) error {
+	if !p.decision.inject {
+		return nil
+	}
+	if len(p.injection.Variables) == 0 {
+		p.r.secrets.Forget(p.key)
+		return nil
+	}
+	s := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: p.key.Namespace, Name: p.injection.Secret}}
+	err := p.ensureSecret(ctx, s)
 	switch {
+	case err == nil:
+		p.r.secrets.Track(p.key, s.Name, s.ResourceVersion)
+	case !superseded(err): // A policy may quote the data that it refuses.
+		var values redact.Values
+		values.Add(p.variables)
+		err = errors.New(values.Text(err.Error()))
+	}
+	return p.reportFailure(ctx, "cannot write the connection Secret", err)
+}
+
+// ensureSecret creates the Secret that s names, or makes the workload the owner of an existing one with equal data.
+func (p *pass) ensureSecret(ctx context.Context, s *corev1.Secret) error {
+	data := make(map[string][]byte, len(p.variables))
+	for name, value := range p.variables {
+		data[name] = []byte(value)
+	}
+	switch err := p.r.Reader.Get(ctx, client.ObjectKeyFromObject(s), s); {
 	case apierrors.IsNotFound(err):
-		have = nil
+		s.Data = data
 	case err != nil:
-		return "", err
-	case !holdsData(have, data):
-		// Named by its content, this one was made by somebody else.
-		return "", core.Errorf(core.CodeConflict,
-			"Secret %s/%s has the name of connection data and other content; delete it, and the controller makes its own", d.Namespace, name)
-	case have.DeletionTimestamp == nil && slices.ContainsFunc(have.OwnerReferences, func(o metav1.OwnerReference) bool { return o.UID == d.UID }):
-		return have.ResourceVersion, nil
+		return err
+	case !maps.EqualFunc(s.Data, data, bytes.Equal):
+		return core.Errorf(core.CodeConflict,
+			"Secret %s/%s has the name of connection data and other content; delete it, and the controller makes its own", s.Namespace, s.Name)
+	case s.DeletionTimestamp == nil && p.current.owns(s):
+		return nil
 	}
-	return r.applySecret(ctx, d.Namespace, name, data, have, []any{owner("Deployment", d.Name, d.UID)})
+	return p.writeSecret(ctx, s, ownerReference(Kind, p.current.object))
 }
 
-func holdsData(s *corev1.Secret, data map[string]string) bool {
-	return maps.EqualFunc(s.Data, data, func(a []byte, b string) bool { return string(a) == b })
+// writeSecret applies a connection Secret with the given owners and updates the resourceVersion of s.
+func (p *pass) writeSecret(ctx context.Context, s *corev1.Secret, owners ...*metav1ac.OwnerReferenceApplyConfiguration) error {
+	set := corev1ac.Secret(s.Name, s.Namespace).WithType(corev1.SecretTypeOpaque).WithImmutable(true).WithData(s.Data).
+		WithOwnerReferences(owners...).WithLabels(map[string]string{"app.kubernetes.io/managed-by": FieldManager})
+	if s.UID != "" {
+		set.WithUID(s.UID).WithResourceVersion(s.ResourceVersion)
+	}
+	if err := p.r.Client.Apply(ctx, set, client.FieldOwner(FieldManager), client.ForceOwnership); err != nil {
+		return err
+	}
+	s.ResourceVersion = *set.ResourceVersion
+	return nil
 }
 
-// applySecret writes a connection Secret. Of one that exists only the owners
-// are applied anew: its data is immutable and equal. It returns the new
-// resourceVersion.
-func (r *Reconciler) applySecret(ctx context.Context, namespace, name string, data map[string]string, have *corev1.Secret, owners []any) (string, error) {
-	metadata := map[string]any{
-		"name": name, "namespace": namespace, "ownerReferences": owners,
-		"labels": map[string]any{"app.kubernetes.io/managed-by": FieldManager},
+// retireOldSecrets cleans up after each change of the template. A failure is no reason to hold the rollout.
+func (p *pass) retireOldSecrets(ctx context.Context) (err error) {
+	if !p.decision.inject || p.session.swept || len(p.initial.secrets) == 0 && p.injection.Hash == "" {
+		return nil
 	}
-	if have != nil {
-		metadata["uid"], metadata["resourceVersion"] = string(have.UID), have.ResourceVersion
+	if p.session.swept, err = p.retireSecrets(ctx); superseded(err) {
+		return err
+	} else if err != nil { // Only the reason is logged, because a policy's message may quote the old data.
+		p.r.Log.Warn("cannot clean up old connection Secrets",
+			"namespace", p.key.Namespace, "deployment", p.key.Name, "reason", apierrors.ReasonForError(err))
 	}
-	content := make(map[string]any, len(data))
-	for k, v := range data {
-		content[k] = base64.StdEncoding.EncodeToString([]byte(v))
+	if !p.session.swept {
+		p.report.sooner(revisionRetryDelay)
 	}
-	u := &unstructured.Unstructured{Object: map[string]any{"apiVersion": "v1", "kind": "Secret", "type": string(corev1.SecretTypeOpaque),
-		"immutable": true, "metadata": metadata, "data": content}}
-	err := r.Client.Apply(ctx, client.ApplyConfigurationFromUnstructured(u), client.FieldOwner(FieldManager), client.ForceOwnership)
-	return u.GetResourceVersion(), err
+	return nil
 }
 
-// retire lets go of the connection Secrets that the template does not refer to
-// any more: with no ReplicaSet that does, they go at once, otherwise with the
-// last of those. before are names that the template referred to until now.
-//
-// settled says that the Deployment controller has seen every earlier template
-// or was kept from it by a pause, so that no ReplicaSet is still to come. When
-// it is not, what nothing refers to is kept, and retire answers false: look
-// again.
-func (r *Reconciler) retire(ctx context.Context, d *appsv1.Deployment, settled bool, before []string) (bool, error) {
-	selector, err := metav1.LabelSelectorAsSelector(d.Spec.Selector)
+// retireSecrets transfers each Secret that the template no longer uses to the revisions that still do, or deletes
+// it if there are none. done is false if a Secret stays because such a revision may yet be created.
+func (p *pass) retireSecrets(ctx context.Context) (done bool, err error) {
+	revisions, err := listRevisions(ctx, p.r.Reader, p.current.object)
 	if err != nil {
-		return true, nil // the API server would not have let it in
-	}
-	sets := new(appsv1.ReplicaSetList)
-	if err := r.Reader.List(ctx, sets, client.InNamespace(d.Namespace), client.MatchingLabelsSelector{Selector: selector}); err != nil {
 		return false, err
 	}
-	users := make(map[string][]any)
-	for _, name := range before {
-		users[name] = nil
+	owners := make(map[string][]*metav1ac.OwnerReferenceApplyConfiguration)
+	for _, name := range p.initial.secrets {
+		owners[name] = nil
 	}
-	for i := range sets.Items {
-		rs := &sets.Items[i]
-		if ref := metav1.GetControllerOf(rs); ref == nil || ref.UID != d.UID {
-			continue
-		}
-		for _, name := range secretsOf(d.Name, &rs.Spec.Template) {
-			users[name] = append(users[name], owner("ReplicaSet", rs.Name, rs.UID))
+	for _, r := range revisions {
+		for _, name := range secretsOf(p.key.Name, r.template) {
+			owners[name] = append(owners[name], r.owner)
 		}
 	}
-	for _, name := range secretsOf(d.Name, &d.Spec.Template) {
-		delete(users, name)
+	for _, name := range p.current.secrets {
+		delete(owners, name)
 	}
-	all := true
-	for _, name := range sortedKeys(users) {
-		have := new(corev1.Secret)
-		err := r.Reader.Get(ctx, types.NamespacedName{Namespace: d.Namespace, Name: name}, have)
-		if apierrors.IsNotFound(err) {
-			continue
-		}
-		if err != nil {
-			return false, err
-		}
-		if !slices.ContainsFunc(have.OwnerReferences, func(o metav1.OwnerReference) bool { return o.UID == d.UID }) {
-			continue // retired before, or never ours
-		}
+	done = true
+	for _, name := range sortedKeys(owners) {
+		s := new(corev1.Secret)
+		err := p.r.Reader.Get(ctx, types.NamespacedName{Namespace: p.key.Namespace, Name: name}, s)
 		switch {
-		case len(users[name]) > 0:
-			data := make(map[string]string, len(have.Data))
-			for k, v := range have.Data {
-				data[k] = string(v)
-			}
-			_, err = r.applySecret(ctx, d.Namespace, name, data, have, users[name])
-		case settled:
-			err = r.Client.Delete(ctx, have, client.Preconditions{UID: &have.UID, ResourceVersion: &have.ResourceVersion})
+		case err != nil, !p.current.owns(s):
+		case len(owners[name]) > 0:
+			err = p.writeSecret(ctx, s, owners[name]...)
+		case p.initial.revisionsComplete:
+			err = p.r.Client.Delete(ctx, s, client.Preconditions{UID: &s.UID, ResourceVersion: &s.ResourceVersion})
 		default:
-			all = false
+			done = false
 		}
-		if err != nil && !apierrors.IsNotFound(err) {
+		if client.IgnoreNotFound(err) != nil {
 			return false, err
 		}
 	}
-	return all, nil
+	return done, nil
 }

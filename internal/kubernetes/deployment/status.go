@@ -1,42 +1,22 @@
 package deployment
 
 import (
-	"encoding/json"
-	"slices"
 	"strings"
 
-	appsv1 "k8s.io/api/apps/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/api/validation"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/radial-project/radial/api/radapp"
-	"github.com/radial-project/radial/internal/kubernetes/pairing"
 )
 
 // Status is what the controller says about a Deployment in its annotation;
 // the command line reads it too.
 type Status radapp.DeploymentStatus
 
-// StatusOperation resumes an operation after a restart.
-type StatusOperation = radapp.DeploymentOperation
-
-// Phrase sums the status up in a word.
-type Phrase = radapp.Phrase
-
-// Phrases.
-const (
-	PhraseWaiting  = radapp.PhraseWaiting
-	PhraseUpdating = radapp.PhraseUpdating
-	PhraseReady    = radapp.PhraseReady
-	PhraseDeleting = radapp.PhraseDeleting
-	PhraseFailed   = radapp.PhraseFailed
-)
-
-// Types of conditions. All but Ready are there only while they are true, and
+// Types of conditions besides Ready. They are there only while they are true, and
 // do not keep a Deployment from being Ready.
 const (
-	ConditionReady = "Ready"
 	// ConditionOverridden: the user set variables of the same name.
 	ConditionOverridden = "VariablesOverridden"
 	// ConditionCollision: two properties claim one variable.
@@ -51,23 +31,15 @@ const (
 	ConditionAnnotation = "UnknownAnnotation"
 )
 
-// Reasons of condition Ready, and of events.
+// Reasons of condition Ready, and of events, besides those in api/radapp.
 const (
-	ReasonReady             = "Ready"
-	ReasonPaused            = "PausedByUser"
-	ReasonUpdating          = "Updating"
-	ReasonRecipeNotFound    = "RecipeNotFound"
-	ReasonRecipeNotReady    = "RecipeNotReady"
-	ReasonEnvironment       = "EnvironmentNotFound"
-	ReasonAmbiguous         = "EnvironmentAmbiguous"
-	ReasonRefused           = "EnvironmentRefused"
-	ReasonInvalid           = "InvalidAnnotation"
-	ReasonNameConflict      = "NameConflict"
-	ReasonContainerFailed   = "ContainerFailed"
-	ReasonConnectionFailed  = "ConnectionFailed"
-	ReasonNoContainer       = "NoSuchContainer"
-	ReasonServerUnavailable = "ServerUnavailable"
-	ReasonDeleting          = "Deleting"
+	ReasonPaused           = "PausedByUser"
+	ReasonUpdating         = "Updating"
+	ReasonRecipeNotReady   = "RecipeNotReady"
+	ReasonInvalid          = "InvalidAnnotation"
+	ReasonContainerFailed  = "ContainerFailed"
+	ReasonConnectionFailed = "ConnectionFailed"
+	ReasonNoContainer      = "NoSuchContainer"
 	// ReasonWriteFailed says that the cluster refused or undid a write of the controller.
 	ReasonWriteFailed = "WriteFailed"
 	// ReasonStatusTruncated is an event only: the status does not fit into the annotations.
@@ -79,24 +51,13 @@ const (
 	ReasonTombstone = "DeletionDeferred"
 )
 
-// ObservedHash covers what a status speaks of, see [radapp.ObservedHash].
-func ObservedHash(d *appsv1.Deployment) string {
-	return radapp.ObservedHash(d.Annotations, d.Spec.Template)
-}
-
 // ParseStatus reads the annotation.
-func ParseStatus(d *appsv1.Deployment) Status {
-	return Status(radapp.ParseDeploymentStatus(d.Annotations))
+func ParseStatus(o metav1.Object) Status {
+	return Status(radapp.ParseDeploymentStatus(o.GetAnnotations()))
 }
 
 // Text is the annotation's value.
-func (s Status) Text() string {
-	raw, err := json.Marshal(s)
-	if err != nil {
-		panic("adopt: a status that is no JSON: " + err.Error()) // strings and times
-	}
-	return string(raw)
-}
+func (s Status) Text() string { return string(marshal(s)) }
 
 // annotationReserve is the space left free for the hold's mark and for the
 // annotations that Kubernetes adds to a Deployment and to its ReplicaSets.
@@ -105,9 +66,9 @@ const annotationReserve = 256
 // fit returns the text of the status that fits beside the other annotations: all
 // of it, only whether and why the Deployment is Ready, or "".
 func (s Status) fit(annotations map[string]string) (text string, whole bool) {
-	free := validation.TotalAnnotationSizeLimitB - annotationReserve - len(AnnotationStatus)
+	free := validation.TotalAnnotationSizeLimitB - annotationReserve - len(radapp.AnnotationStatus)
 	for k, v := range annotations {
-		if k != AnnotationStatus && k != AnnotationHeld {
+		if k != radapp.AnnotationStatus && k != radapp.AnnotationHeld {
 			free -= len(k) + len(v)
 		}
 	}
@@ -123,19 +84,9 @@ func (s Status) fit(annotations map[string]string) (text string, whole bool) {
 	return "", false
 }
 
-// set sets a condition with status True, or for Ready the one given, keeping
-// the time of its last transition from before.
-func (s *Status) set(before Status, kind string, status metav1.ConditionStatus, reason, message string, now metav1.Time) {
-	c := metav1.Condition{Type: kind, Status: status, Reason: reason, Message: shorten(message), LastTransitionTime: now}
-	if old := meta.FindStatusCondition(before.Conditions, kind); old != nil && old.Status == status {
-		c.LastTransitionTime = old.LastTransitionTime
-	}
-	s.Conditions = append(slices.DeleteFunc(s.Conditions, func(o metav1.Condition) bool { return o.Type == kind }), c)
-}
-
 // ready returns the condition Ready, or a zero one.
 func (s Status) ready() metav1.Condition {
-	if c := meta.FindStatusCondition(s.Conditions, ConditionReady); c != nil {
+	if c := meta.FindStatusCondition(s.Conditions, radapp.ConditionReady); c != nil {
 		return *c
 	}
 	return metav1.Condition{}
@@ -151,12 +102,4 @@ func shorten(text string) string {
 		return strings.ToValidUTF8(text[:maxMessage-len("…")], "") + "…"
 	}
 	return text
-}
-
-// operation is what of a memory is worth storing.
-func operation(m *pairing.Memory) *StatusOperation {
-	if m.Operation == nil {
-		return nil
-	}
-	return &StatusOperation{ResumeToken: m.Operation.ResumeToken, OperationKind: m.Operation.OperationKind}
 }

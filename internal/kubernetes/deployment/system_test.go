@@ -171,7 +171,9 @@ func start(t *testing.T) *system {
 func prepare(t *testing.T) *system {
 	t.Helper()
 	w := cluster(t)
-	s := &system{world: w, ns: w.Namespace(t, "adopt"), server: servertest.Start(t), recipes: &cloud{password: "first", gates: map[string]chan struct{}{}}}
+	s := &system{
+		world: w, ns: w.Namespace(t, "adopt"), server: servertest.Start(t), recipes: &cloud{password: "first", gates: map[string]chan struct{}{}},
+	}
 	s.server.Recipes.OnExecute(s.recipes.Execute)
 	s.api = client.New(s.server.URL, client.Options{})
 	s.now = time.Now
@@ -225,7 +227,8 @@ func (s *system) control(t *testing.T, others ...string) {
 	if err := mgr.Add(waker); err != nil {
 		t.Fatal(err)
 	}
-	if err := recipecontroller.Setup(mgr, recipecontroller.Options{Cluster: core.LocalCluster, Server: api, Waker: waker, Log: log}); err != nil {
+	if err := recipecontroller.Setup(mgr,
+		recipecontroller.Options{Cluster: core.LocalCluster, Server: api, Waker: waker, Log: log}); err != nil {
 		t.Fatal(err)
 	}
 	deployments := &Reconciler{
@@ -267,7 +270,9 @@ func (s *system) create(t *testing.T, objects ...kube.Object) {
 
 // recipe is a Redis.
 func (s *system) recipe(name string) *radapp.Recipe {
-	return &radapp.Recipe{ObjectMeta: metav1.ObjectMeta{Namespace: s.ns, Name: name}, Spec: radapp.RecipeSpec{Type: "Applications.Datastores/redisCaches"}}
+	return &radapp.Recipe{
+		ObjectMeta: metav1.ObjectMeta{Namespace: s.ns, Name: name}, Spec: radapp.RecipeSpec{Type: "Applications.Datastores/redisCaches"},
+	}
 }
 
 // update changes an object as its user does, again where another write came
@@ -292,13 +297,15 @@ func (s *system) update(t *testing.T, d *appsv1.Deployment, changes ...change) *
 }
 
 // settled is a Deployment whose status speaks of it as it is.
-func settled(d *appsv1.Deployment) bool { return ParseStatus(d).ObservedHash == ObservedHash(d) }
+func settled(d *appsv1.Deployment) bool {
+	return ParseStatus(d).ObservedHash == Observe(d).observedHash
+}
 
 // awaitReady waits until the controller says Ready of the object as it is.
 func (s *system) awaitReady(t *testing.T, d *appsv1.Deployment) *appsv1.Deployment {
 	t.Helper()
 	return s.awaitDeployment(t, d, "Ready", func(d *appsv1.Deployment) bool {
-		return settled(d) && ParseStatus(d).ready().Status == metav1.ConditionTrue && PauseOf(d) != Held
+		return settled(d) && ParseStatus(d).ready().Status == metav1.ConditionTrue && Observe(d).pause != pausedByHold
 	})
 }
 
@@ -475,3 +482,5 @@ func (s *system) awaitRecipe(t *testing.T, r *radapp.Recipe) {
 		return r.Generation >= generation && recipeReady(r)
 	})
 }
+
+func containerID(group core.ID, name string) core.ID { return group.Resource(containerType, name) }

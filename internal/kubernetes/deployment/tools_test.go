@@ -14,6 +14,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/core/connection"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 )
 
@@ -207,8 +208,8 @@ func TestReapply_K6_paused(t *testing.T) {
 			if err := s.user.Get(t.Context(), kube.ObjectKeyFromObject(d), d); err != nil {
 				t.Fatal(err)
 			}
-			if PauseOf(d) != Held {
-				t.Errorf("pause %s, want held", PauseOf(d))
+			if Observe(d).pause != pausedByHold {
+				t.Errorf("pause %s, want held", Observe(d).pause)
 			}
 			open()
 			d = s.awaitReady(t, d)
@@ -271,7 +272,8 @@ func TestOperations(t *testing.T) {
 	// pods get today's.
 	s.rotate(t, recipe, "second")
 	d = s.awaitDeployment(t, d, "rotated", func(d *appsv1.Deployment) bool {
-		return settled(d) && PauseOf(d) == Free && s.env(t, d.Spec.Template.Spec.Containers[0])["CONNECTION_REDIS_PASSWORD"] == "second"
+		return settled(d) && Observe(d).pause == notPaused &&
+			s.env(t, d.Spec.Template.Spec.Containers[0])["CONNECTION_REDIS_PASSWORD"] == "second"
 	})
 	d = ready()
 	for _, rs := range s.replicaSets(t, d) {
@@ -287,9 +289,9 @@ func TestOperations(t *testing.T) {
 	}
 
 	// What a rollback copied is ours by what it refers to: handing back takes it.
-	s.update(t, d, unset(AnnotationConnection+"redis"))
+	s.update(t, d, unset(radapp.AnnotationConnection+"redis"))
 	d = s.awaitDeployment(t, d, "handed back", func(d *appsv1.Deployment) bool { return len(d.Finalizers) == 0 && !d.Spec.Paused })
-	if env := d.Spec.Template.Spec.Containers[0].Env; len(env) > 0 || d.Spec.Template.Annotations[AnnotationHash] != "" {
+	if env := d.Spec.Template.Spec.Containers[0].Env; len(env) > 0 || d.Spec.Template.Annotations[connection.HashAnnotation] != "" {
 		t.Errorf("after a rollback and handing back: %s", show(d))
 	}
 	// And rolling back to a connected revision adopts again, by its annotations.
@@ -299,7 +301,7 @@ func TestOperations(t *testing.T) {
 	if diff := cmp.Diff(wantEnv("second"), s.env(t, d.Spec.Template.Spec.Containers[0])); diff != "" {
 		t.Errorf("after rolling back to a connected revision, variables (-want +got)\n%s", diff)
 	}
-	s.update(t, d, unset(AnnotationConnection+"redis"))
+	s.update(t, d, unset(radapp.AnnotationConnection+"redis"))
 	d = s.awaitDeployment(t, d, "handed back", func(d *appsv1.Deployment) bool { return len(d.Finalizers) == 0 && !d.Spec.Paused })
 	if env := d.Spec.Template.Spec.Containers[0].Env; len(env) > 0 {
 		t.Errorf("entries that kubectl owns since its rollback stay: %s", marshal(env))

@@ -1,6 +1,7 @@
 package pairing
 
 import (
+	"cmp"
 	"context"
 	"strings"
 
@@ -57,7 +58,7 @@ type snapshot struct {
 	tries bool // a failed goal's pause is over
 }
 
-// decide is the flowchart's middle: from what is to what to do. It is called
+// decide chooses the next action and gives the reason. It is called
 // with no operation of ours in flight.
 func decide(s snapshot) (action, string) {
 	failed := s.mem.Failure != nil && s.mem.Failure.Hash == s.hash && s.mem.Failure.RetryOn == s.goal.RetryOn
@@ -119,88 +120,88 @@ func (r *Runner) Apply(ctx context.Context, goal Goal, m *Memory) (Outcome, erro
 	if err == nil && live.ID != "" {
 		m.Resource = live.ID
 	}
-	for replaces := ""; ; {
-		s := snapshot{goal: goal, hash: hash, live: live, mem: *m,
-			tries: m.Failure == nil || !r.now().Before(m.Failure.RetryAt)}
-		act, _ := decide(s)
-		if act == actConflict && replaces == "" {
-			if replaces, err = r.successor(ctx, *live.Owner); err != nil {
-				return Outcome{}, err
-			}
-			if replaces == "" {
-				return conflict(goal, *live.Owner), nil
-			}
-			act = actPut
-		}
-		if act == actPut && running {
-			act = actWait // what it was paired with before is being deleted: one at a time
-		}
-		switch act {
-		case actWait:
-			return Outcome{State: InProgress, Resource: live}, nil
-		case actHold:
-			return r.held(m, live), nil
-		case actDone:
-			m.APIVersion = goal.APIVersion
-			m.Previous = without(m.Previous, m.Resource)
-			if len(m.Previous) == 0 || m.Failure != nil && m.Failure.Hash == hash {
-				m.Failure = nil // a failed deletion of what was before keeps its pause
-			}
-			m.LiveHash = liveHash(goal.Body.Properties, live.Properties)
-			return Outcome{State: Done, Resource: live, Cleaning: len(m.Previous) > 0}, nil
-		}
-
-		body := goal.Body
-		body.Replaces = replaces
-		a, err := r.API.Put(ctx, goal.ID, goal.APIVersion, body)
-		switch core.CodeOf(err) {
-		case "":
-		case core.CodeUnavailable, core.CodeUnauthorized:
+	act, _ := decide(snapshot{goal: goal, hash: hash, live: live, mem: *m, tries: m.Failure == nil || !r.now().Before(m.Failure.RetryAt)})
+	goal.Body.Replaces = ""
+	switch act {
+	case actHold:
+		return r.held(m, live), nil
+	case actDone:
+		return m.complete(goal, hash, live), nil
+	case actConflict:
+		if goal.Body.Replaces, err = r.successor(ctx, *live.Owner); err != nil {
 			return Outcome{}, err
-		case core.CodeConflict:
-			// Most likely an operation on the resource, whose end the change stream
-			// tells; a group on its way out tells nothing, hence the time.
-			return Outcome{State: InProgress, Resource: live, RetryAfter: conflictRetry}, nil
-		case core.CodeNameConflict:
-			owner, ok := client.Owner(err)
-			if !ok {
-				return r.fail(m, hash, goal.RetryOn, err), nil
-			}
-			next, gerr := r.successor(ctx, owner)
-			if gerr != nil {
-				return Outcome{}, gerr
-			}
-			if next == "" || next == replaces {
-				return conflict(goal, owner), nil
-			}
-			replaces = next
-			continue
-		default:
-			if ctx.Err() != nil {
-				return Outcome{}, err
-			}
-			return r.fail(m, hash, goal.RetryOn, err), nil
 		}
-		if a.Resource != nil && a.Resource.ID != "" {
-			m.Resource = a.Resource.ID
-		}
-		m.APIVersion = goal.APIVersion
-		if a.Token != "" {
-			m.Operation = &Operation{ResumeToken: a.Token, OperationKind: PUT, Hash: hash, Started: r.now()}
-			return Outcome{State: InProgress, Resource: a.Resource}, nil
-		}
-		m.AppliedHash, m.LiveHash, m.Failure = hash, "", nil
-		live, replaces = a.Resource, ""
-		if live.Owner == nil {
-			live.Owner = goal.Body.Owner
-		}
-		if !client.State(live).Terminal() {
-			return Outcome{State: InProgress, Resource: live}, nil
-		}
-		if !succeeded(live) {
-			return r.fail(m, hash, goal.RetryOn, core.Errorf(core.CodeInternal, "%s ended as %s", live.ID, client.State(live))), nil
+		if goal.Body.Replaces == "" {
+			return conflict(goal, *live.Owner), nil
 		}
 	}
+	if act == actWait || running { // Only one operation runs at a time, including the deletion of a former resource.
+		return Outcome{State: InProgress, Resource: live}, nil
+	}
+	return r.put(ctx, goal, hash, live, m)
+}
+
+// complete records that the live resource matches the goal.
+func (m *Memory) complete(goal Goal, hash string, live *arm.Resource) Outcome {
+	m.APIVersion = goal.APIVersion
+	m.Previous = without(m.Previous, m.Resource)
+	if len(m.Previous) == 0 || m.Failure != nil && m.Failure.Hash == hash {
+		m.Failure = nil // The failed deletion of a former resource keeps its retry delay.
+	}
+	m.LiveHash = liveHash(goal.Body.Properties, live.Properties)
+	return Outcome{State: Done, Resource: live, Cleaning: len(m.Previous) > 0}
+}
+
+// put sends the goal. If the resource belongs to an object that no longer exists, it takes the resource over.
+func (r *Runner) put(ctx context.Context, goal Goal, hash string, live *arm.Resource, m *Memory) (Outcome, error) {
+	a, err := r.API.Put(ctx, goal.ID, goal.APIVersion, goal.Body)
+	switch core.CodeOf(err) {
+	case "":
+		return r.accepted(goal, hash, a, m), nil
+	case core.CodeUnavailable, core.CodeUnauthorized:
+		return Outcome{}, err
+	case core.CodeConflict:
+		// The change stream announces the end of another operation, but not the end of a group's deletion.
+		return Outcome{State: InProgress, Resource: live, RetryAfter: conflictRetry}, nil
+	case core.CodeNameConflict:
+		if owner, ok := client.Owner(err); ok {
+			next, err := r.successor(ctx, owner)
+			if err != nil {
+				return Outcome{}, err
+			}
+			if next == "" || next == goal.Body.Replaces {
+				return conflict(goal, owner), nil
+			}
+			goal.Body.Replaces = next
+			return r.put(ctx, goal, hash, live, m)
+		}
+	}
+	if ctx.Err() != nil {
+		return Outcome{}, err
+	}
+	return r.fail(m, hash, goal.RetryOn, err), nil
+}
+
+// accepted records the answer to a successful PUT.
+func (r *Runner) accepted(goal Goal, hash string, a *client.Answer, m *Memory) Outcome {
+	live := a.Resource
+	if live != nil && live.ID != "" {
+		m.Resource = live.ID
+	}
+	m.APIVersion = goal.APIVersion
+	if a.Token != "" {
+		m.Operation = &Operation{ResumeToken: a.Token, OperationKind: PUT, Hash: hash, Started: r.now()}
+		return Outcome{State: InProgress, Resource: live}
+	}
+	m.AppliedHash, m.LiveHash, m.Failure = hash, "", nil
+	live.Owner = cmp.Or(live.Owner, goal.Body.Owner)
+	switch {
+	case !client.State(live).Terminal():
+		return Outcome{State: InProgress, Resource: live}
+	case !succeeded(live):
+		return r.fail(m, hash, goal.RetryOn, core.Errorf(core.CodeInternal, "%s ended as %s", live.ID, client.State(live)))
+	}
+	return m.complete(goal, hash, live)
 }
 
 // poll asks after the operation in flight. It reports whether one still runs;
@@ -270,7 +271,8 @@ func (r *Runner) successor(ctx context.Context, o arm.Owner) (string, error) {
 // retried by time: the change stream tells when the first goes.
 func conflict(goal Goal, first arm.Owner) Outcome {
 	err := core.Errorf(core.CodeNameConflict,
-		"%s %s/%s of cluster %s has the resource %s already; rename this object, or give it another application or environment. It takes over when the first is deleted",
+		"%s %s/%s of cluster %s has the resource %s already; rename this object, or give it another application or environment. "+
+			"It takes over when the first is deleted",
 		first.Kind, first.Namespace, first.Name, first.Cluster, goal.ID)
 	return Outcome{State: Failed, Err: err, Conflict: &first}
 }
@@ -282,10 +284,7 @@ func (r *Runner) fail(m *Memory, hash, retryOn string, err error) Outcome {
 	if m.Failure != nil && m.Failure.Hash == hash {
 		count = m.Failure.Count + 1
 	}
-	pause := maxRetry
-	if count <= 8 {
-		pause = min(maxRetry, firstRetry<<(count-1))
-	}
+	pause := core.Backoff{Initial: firstRetry, Max: maxRetry}.Delay(count - 1)
 	m.Failure = &Failure{Hash: hash, RetryOn: retryOn, Code: e.Code, Message: describe(e), Count: count, RetryAt: r.now().Add(pause)}
 	return r.held(m, nil)
 }

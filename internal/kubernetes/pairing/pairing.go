@@ -1,7 +1,6 @@
 // Package pairing keeps a resource of the control plane in step with an object
-// of a cluster: the resource paired with it. It is the adoption document's
-// flowchart as a step function that any controller may call as often as it
-// likes:
+// of a cluster: the resource paired with it. It is a step function that a
+// controller may call as often as it likes:
 //
 //	poll the operation in flight → read the resource → PUT what differs →
 //	delete what the object was paired with before → done
@@ -16,8 +15,8 @@
 //     before the first PUT of an id, and with all memory lost the resource
 //     itself is asked. A resource of another owner is neither changed nor
 //     deleted.
-//   - A failed goal is tried again after a pause that doubles to a bound
-//     , at once when the goal or what it depends on changes.
+//   - A failed goal is tried again after a pause that doubles to a bound,
+//     and at once when the goal or what it depends on changes.
 //
 // A step keeps no state of its own: the [Memory] is the caller's, to be stored
 // where its kind stores state (a Recipe's status, a Deployment's annotation).
@@ -28,7 +27,6 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
-	"maps"
 	"slices"
 	"time"
 
@@ -85,6 +83,16 @@ type Memory struct {
 	Operation *Operation `json:"operation,omitempty"`
 	// Failure is the last failure of the present goal.
 	Failure *Failure `json:"failure,omitempty"`
+}
+
+// IDs returns id and the resources that the object is or was paired with, without duplicates and invalid ids.
+func (m *Memory) IDs(id core.ID) (ids []core.ID) {
+	for _, f := range append([]Former{{ID: id.String()}, {ID: m.Resource}}, m.Previous...) {
+		if p, err := core.ParseID(f.ID); err == nil && p.IsResource() && !slices.ContainsFunc(ids, p.Equal) {
+			ids = append(ids, p)
+		}
+	}
+	return ids
 }
 
 // Former is a resource that an object was paired with before.
@@ -191,13 +199,7 @@ func hashJSON(v any) string {
 }
 
 // liveHash hashes the live values of the properties that the goal sets.
-func liveHash(goal, live map[string]any) string {
-	seen := make(map[string]any, len(goal))
-	for _, k := range slices.Sorted(maps.Keys(goal)) {
-		seen[k] = project(goal[k], live[k])
-	}
-	return hashJSON(seen)
-}
+func liveHash(goal, live map[string]any) string { return hashJSON(project(goal, live)) }
 
 // project reduces a live value to the members that the goal's value has, so
 // that what the server computes inside an object is not taken for drift.

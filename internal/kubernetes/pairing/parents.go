@@ -1,6 +1,7 @@
 package pairing
 
 import (
+	"cmp"
 	"context"
 	"strings"
 
@@ -56,28 +57,25 @@ func (r Reference) Scope() (core.ID, error) {
 		}
 		env = id.Name()
 	}
-	app := r.Application
-	if app == "" {
-		app = r.Namespace
-	}
-	return core.GroupID(core.ImplicitGroup(r.Cluster, env, app)), nil
+	return core.GroupID(core.ImplicitGroup(r.Cluster, env, r.application())), nil
 }
 
-func (r Reference) environment() string {
-	if r.Environment == "" {
-		return DefaultEnvironment
+// ResourceID returns the id of a resource in the reference's scope, or the zero id if the reference is invalid.
+func (r Reference) ResourceID(resourceType, name string) core.ID {
+	group, err := r.Scope()
+	if err != nil {
+		return core.ID{}
 	}
-	return r.Environment
+	return group.Resource(resourceType, name)
 }
+
+func (r Reference) environment() string { return cmp.Or(r.Environment, DefaultEnvironment) }
+func (r Reference) application() string { return cmp.Or(r.Application, r.Namespace) }
 
 func (r Reference) environmentID() (core.ID, error) {
 	id, err := core.ParseID(r.Environment)
-	if err == nil && id.IsResource() {
-		for _, t := range environmentTypes {
-			if strings.EqualFold(id.Type(), t.namespace+"/environments") {
-				return id, nil
-			}
-		}
+	if err == nil && id.IsResource() && environmentVersion(id) != "" {
+		return id, nil
 	}
 	return core.ID{}, core.Errorf(core.CodeBadRequest,
 		"environment %q is not the id of an environment; give its name, or an id such as %s", r.Environment,
@@ -102,58 +100,45 @@ func FindParents(ctx context.Context, api API, r Reference) (Parents, error) {
 	if err != nil {
 		return Parents{}, err
 	}
+	candidates := r.Candidates()
+	if len(candidates) == 0 {
+		_, err := r.environmentID()
+		return Parents{}, err
+	}
 	p := Parents{Group: group}
-	if strings.HasPrefix(r.environment(), "/") {
-		id, err := r.environmentID()
-		if err != nil {
+	for _, id := range candidates {
+		env, etag, err := api.Get(ctx, id, environmentVersion(id))
+		switch {
+		case core.IsCode(err, core.CodeNotFound):
+		case err != nil:
 			return Parents{}, err
-		}
-		for _, t := range environmentTypes {
-			if !strings.EqualFold(id.Provider, t.namespace) {
-				continue
-			}
-			env, etag, err := api.Get(ctx, id, t.apiVersion)
-			if core.IsCode(err, core.CodeNotFound) {
-				return Parents{}, missing(r, []core.ID{id})
-			}
-			if err != nil {
-				return Parents{}, err
-			}
+		case p.Environment.IsZero():
 			p.Environment, p.ETag = canonical(env.ID, id), etag
-		}
-	} else {
-		candidates := r.Candidates()
-		var found []core.ID
-		for i, id := range candidates {
-			env, etag, err := api.Get(ctx, id, environmentTypes[i].apiVersion)
-			if core.IsCode(err, core.CodeNotFound) {
-				continue
-			}
-			if err != nil {
-				return Parents{}, err
-			}
-			found = append(found, canonical(env.ID, id))
-			p.ETag = etag
-		}
-		switch len(found) {
-		case 0:
-			return Parents{}, missing(r, candidates)
-		case 1:
-			p.Environment = found[0]
 		default:
 			return Parents{}, core.Errorf(core.CodeConflict,
-				"environment %q is ambiguous: there are %s and %s; give the full id of the one that is meant", r.Environment, found[0], found[1])
+				"environment %q is ambiguous: there are %s and %s; give the full id of the one that is meant",
+				r.Environment, p.Environment, canonical(env.ID, id))
 		}
 	}
 	switch {
+	case p.Environment.IsZero():
+		return Parents{}, missing(r, candidates)
 	case strings.HasPrefix(r.Application, "/"):
 		p.Application, err = r.applicationID()
-	case r.Application != "":
-		p.Application = group.Resource(p.Environment.Provider+"/applications", r.Application)
 	default:
-		p.Application = group.Resource(p.Environment.Provider+"/applications", r.Namespace)
+		p.Application = group.Resource(p.Environment.Provider+"/applications", r.application())
 	}
 	return p, err
+}
+
+// environmentVersion returns the API version in which to read an environment, or "" for another type of resource.
+func environmentVersion(id core.ID) string {
+	for _, t := range environmentTypes {
+		if strings.EqualFold(id.Type(), t.namespace+"/environments") {
+			return t.apiVersion
+		}
+	}
+	return ""
 }
 
 // Candidates are the ids that the environment's name may mean, so that a
@@ -187,6 +172,7 @@ func missing(r Reference, asked []core.ID) error {
 		names[i] = id.String()
 	}
 	return core.Errorf(core.CodeNotFound,
-		"environment %q does not exist (looked for %s); create it with `radial env create %s`, or name another one. This is tried again as soon as it exists",
+		"environment %q does not exist (looked for %s); create it with `radial env create %s`, or name another one. "+
+			"This is tried again as soon as it exists",
 		r.environment(), strings.Join(names, " and "), asked[0].Name()).WithTarget(asked[0].String())
 }

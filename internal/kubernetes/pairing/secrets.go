@@ -10,7 +10,6 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/util/flowcontrol"
-	"k8s.io/client-go/util/workqueue"
 	kube "sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 	"sigs.k8s.io/controller-runtime/pkg/source"
@@ -49,7 +48,7 @@ func (m *SecretMonitor) Forget(object types.NamespacedName) { m.tracked.Delete(o
 // Source runs the monitor as long as the controller that watches it runs. live
 // must read from the API server, not from a cache.
 func (m *SecretMonitor) Source(live kube.Reader) source.Source {
-	return source.Func(func(ctx context.Context, q workqueue.TypedRateLimitingInterface[reconcile.Request]) error {
+	return source.Func(func(ctx context.Context, q Queue) error {
 		limiter := flowcontrol.NewTokenBucketRateLimiter(secretReadsPerSecond, secretReadsPerSecond)
 		go wait.NonSlidingUntilWithContext(ctx, func(ctx context.Context) {
 			for key, known := range m.tracked.Range {

@@ -5,6 +5,11 @@ import (
 	"log/slog"
 	"sync"
 
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/util/workqueue"
+	"sigs.k8s.io/controller-runtime/pkg/reconcile"
+	"sigs.k8s.io/controller-runtime/pkg/source"
+
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
@@ -56,6 +61,19 @@ func (w *Waker) Handle(kind string, f func(Object)) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.wake[kind] = f
+}
+
+// Queue is the work queue of a controller.
+type Queue = workqueue.TypedRateLimitingInterface[reconcile.Request]
+
+// Source queues the objects of a kind whenever a resource that they track changes.
+func (w *Waker) Source(kind string) source.Source {
+	return source.Func(func(_ context.Context, q Queue) error {
+		w.Handle(kind, func(o Object) {
+			q.Add(reconcile.Request{NamespacedName: types.NamespacedName{Namespace: o.Namespace, Name: o.Name}})
+		})
+		return nil
+	})
 }
 
 // Track replaces the ids that concern an object. flying marks those with

@@ -4,7 +4,6 @@ import (
 	"context"
 	"sync"
 
-	"k8s.io/client-go/util/workqueue"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 	"sigs.k8s.io/controller-runtime/pkg/source"
 )
@@ -29,7 +28,7 @@ func (w *Working) Begun() <-chan struct{} { return w.begun }
 
 // Source is to be watched by the controller.
 func (w *Working) Source() source.Source {
-	return source.Func(func(_ context.Context, q workqueue.TypedRateLimitingInterface[reconcile.Request]) error {
+	return source.Func(func(_ context.Context, q Queue) error {
 		q.Add(reconcile.Request{})
 		return nil
 	})

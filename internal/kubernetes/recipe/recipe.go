@@ -21,6 +21,7 @@
 package recipe
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"log/slog"
@@ -28,6 +29,7 @@ import (
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/resourceversion"
@@ -42,7 +44,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/manager"
 	"sigs.k8s.io/controller-runtime/pkg/predicate"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
-	"sigs.k8s.io/controller-runtime/pkg/source"
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/api/radapp"
@@ -61,9 +62,8 @@ const FieldManager = "radial-controller"
 // one.
 type Server interface {
 	pairing.API
-	ValuesAPI
+	pairing.ActionAPI
 	Type(ctx context.Context, resourceType string) (client.Type, error)
-	URL() string
 }
 
 // Options of the controller.
@@ -82,32 +82,16 @@ type Options struct {
 	// FirstRetry and MaxRetry bound the back-off of passes that got no answer;
 	// 0 is 0.5 s and 1 min.
 	FirstRetry, MaxRetry time.Duration
-	// Name of the controller in metrics and logs, "" for "recipe".
-	Name string
 }
 
 // Setup registers the controller with a manager.
 func Setup(mgr manager.Manager, o Options) error {
-	if o.Cluster == "" {
-		o.Cluster = core.LocalCluster
-	}
-	if o.Log == nil {
-		o.Log = slog.New(slog.DiscardHandler)
-	}
+	o.Cluster = cmp.Or(o.Cluster, core.LocalCluster)
+	o.Log = cmp.Or(o.Log, slog.New(slog.DiscardHandler))
+	o.FirstRetry, o.MaxRetry = cmp.Or(o.FirstRetry, 500*time.Millisecond), cmp.Or(o.MaxRetry, time.Minute)
+	o.Working = cmp.Or(o.Working, pairing.NewWorking())
 	if o.Now == nil {
 		o.Now = time.Now
-	}
-	if o.FirstRetry == 0 {
-		o.FirstRetry = 500 * time.Millisecond
-	}
-	if o.MaxRetry == 0 {
-		o.MaxRetry = time.Minute
-	}
-	if o.Name == "" {
-		o.Name = "recipe"
-	}
-	if o.Working == nil {
-		o.Working = pairing.NewWorking()
 	}
 	r := &reconciler{
 		Options: o,
@@ -117,15 +101,10 @@ func Setup(mgr manager.Manager, o Options) error {
 	}
 	r.runner = pairing.Runner{API: o.Server, Gone: OwnerGone(r.live, o.Cluster), Now: o.Now}
 	return ctrl.NewControllerManagedBy(mgr).
-		Named(o.Name).
+		Named("recipe").
 		For(&radapp.Recipe{}, builder.WithPredicates(predicate.Funcs{UpdateFunc: r.notOurs})).
 		Watches(&radapp.Recipe{}, r.siblings()).
-		WatchesRawSource(source.Func(func(_ context.Context, q workqueue.TypedRateLimitingInterface[reconcile.Request]) error {
-			o.Waker.Handle(Kind, func(o pairing.Object) {
-				q.Add(reconcile.Request{NamespacedName: types.NamespacedName{Namespace: o.Namespace, Name: o.Name}})
-			})
-			return nil
-		})).
+		WatchesRawSource(o.Waker.Source(Kind)).
 		WatchesRawSource(r.secrets.Source(r.live)).
 		WatchesRawSource(o.Working.Source()).
 		WithOptions(controller.Options{
@@ -169,11 +148,7 @@ func (r *reconciler) pause(uid types.UID) time.Duration {
 	n, _ := r.unanswered.LoadOrStore(uid, 0)
 	count := n.(int)
 	r.unanswered.Store(uid, count+1)
-	d := r.MaxRetry
-	if count < 16 {
-		d = min(d, r.FirstRetry<<count)
-	}
-	return d
+	return core.Backoff{Initial: r.FirstRetry, Max: r.MaxRetry}.Delay(count)
 }
 
 // drop forgets a Recipe that is gone.
@@ -186,7 +161,7 @@ func (r *reconciler) drop(o pairing.Object, uid types.UID) {
 // siblings wakes the Recipes that wait for a Secret's name when the one that
 // has it gives it up.
 func (r *reconciler) siblings() handler.EventHandler {
-	wake := func(ctx context.Context, gone kube.Object, q workqueue.TypedRateLimitingInterface[reconcile.Request]) {
+	wake := func(ctx context.Context, gone kube.Object, q pairing.Queue) {
 		var list radapp.RecipeList
 		if err := r.cache.List(ctx, &list, kube.InNamespace(gone.GetNamespace())); err != nil {
 			return
@@ -198,14 +173,14 @@ func (r *reconciler) siblings() handler.EventHandler {
 		}
 	}
 	return handler.Funcs{
-		UpdateFunc: func(ctx context.Context, e event.UpdateEvent, q workqueue.TypedRateLimitingInterface[reconcile.Request]) {
+		UpdateFunc: func(ctx context.Context, e event.UpdateEvent, q pairing.Queue) {
 			before, ok := e.ObjectOld.(*radapp.Recipe)
 			after, also := e.ObjectNew.(*radapp.Recipe)
 			if ok && also && (before.Spec.SecretName != after.Spec.SecretName || secretName(before) != secretName(after)) {
 				wake(ctx, after, q)
 			}
 		},
-		DeleteFunc: func(ctx context.Context, e event.DeleteEvent, q workqueue.TypedRateLimitingInterface[reconcile.Request]) {
+		DeleteFunc: func(ctx context.Context, e event.DeleteEvent, q pairing.Queue) {
 			wake(ctx, e.Object, q)
 		},
 	}
@@ -298,12 +273,7 @@ func OwnerGone(live kube.Reader, cluster string) func(context.Context, arm.Owner
 }
 
 func condition(r *radapp.Recipe, kind string) *metav1.Condition {
-	for i := range r.Status.Conditions {
-		if r.Status.Conditions[i].Type == kind {
-			return &r.Status.Conditions[i]
-		}
-	}
-	return nil
+	return meta.FindStatusCondition(r.Status.Conditions, kind)
 }
 
 func secretName(r *radapp.Recipe) string {

@@ -50,7 +50,9 @@ func TestRecipe_K13_K14_Created(t *testing.T) {
 	if s == nil {
 		t.Fatal("there is no Secret")
 	}
-	for k, v := range map[string]string{"host": "redis.example", "port": "6379", "password": "hunter2", "url": "redis://:hunter2@redis.example:6379"} {
+	for k, v := range map[string]string{
+		"host": "redis.example", "port": "6379", "password": "hunter2", "url": "redis://:hunter2@redis.example:6379",
+	} {
 		if string(s.Data[k]) != v {
 			t.Errorf("key %s of the Secret is %q, want %q (it has %v)", k, s.Data[k], v, keys(s))
 		}
@@ -194,7 +196,8 @@ func TestRecipe_K4_AmbiguousEnvironment(t *testing.T) {
 	b.start()
 	b.recipe("db", radapp.RecipeSpec{Environment: "prod"})
 	r := b.awaitReason("db", radapp.ReasonEnvironmentAmbiguous)
-	if m := condition(r, radapp.ConditionReady).Message; !strings.Contains(m, radius) || !strings.Contains(m, servertest.EnvironmentID("prod")) {
+	if m := condition(r, radapp.ConditionReady).Message; !strings.Contains(m, radius) ||
+		!strings.Contains(m, servertest.EnvironmentID("prod")) {
 		t.Errorf("the condition does not name both: %s", m)
 	}
 	b.plane.Delete(radius, "2025-08-01-preview")
@@ -606,8 +609,13 @@ func TestValues(t *testing.T) {
 	b := setupCluster(t)
 	b.start()
 	b.recipe("db", radapp.RecipeSpec{})
-	id := core.MustParseID(b.awaitReady("db").Status.Resource)
-	v, err := Values(t.Context(), client.New(b.plane.URL, client.Options{Timeout: time.Minute}), id, "")
+	status := b.awaitReady("db").Status
+	id, api := core.MustParseID(status.Resource), client.New(b.plane.URL, client.Options{Timeout: time.Minute})
+	live, _, err := api.Get(t.Context(), id, status.Pairing.APIVersion)
+	if err != nil {
+		t.Fatal(err)
+	}
+	v, err := pairing.Values(t.Context(), api, live, id, status.Pairing.APIVersion)
 	if err != nil || v["password"] != "hunter2" || v["host"] != "redis.example" {
 		t.Errorf("Values = %d values, %v", len(v), err)
 	}

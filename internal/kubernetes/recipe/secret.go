@@ -16,6 +16,7 @@ import (
 	corev1ac "k8s.io/client-go/applyconfigurations/core/v1"
 	"k8s.io/utils/ptr"
 	kube "sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/structured-merge-diff/v6/fieldpath"
 
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/core"
@@ -44,7 +45,8 @@ func dataOf(values map[string]any) (map[string][]byte, error) {
 			return '_'
 		}, name)
 		if other, taken := from[key]; taken {
-			return nil, fmt.Errorf("properties %q and %q would both be the key %q of the Secret; rename one of them in the resource type", other, name, key)
+			return nil, fmt.Errorf("properties %q and %q would both be the key %q of the Secret; rename one of them in the resource type",
+				other, name, key)
 		}
 		from[key] = name
 		data[key] = []byte(connection.Text(values[name]))
@@ -56,20 +58,13 @@ func dataOf(values map[string]any) (map[string][]byte, error) {
 func ownedKeys(s *corev1.Secret) map[string]bool {
 	owned := map[string]bool{}
 	for _, m := range s.ManagedFields {
-		if m.Manager != FieldManager || m.FieldsV1 == nil {
+		var fields fieldpath.Set
+		if m.Manager != FieldManager || m.FieldsV1 == nil || fields.FromJSON(bytes.NewReader(m.FieldsV1.GetRawBytes())) != nil {
 			continue
 		}
-		var fields struct {
-			Data map[string]json.RawMessage `json:"f:data"`
-		}
-		if json.Unmarshal(m.FieldsV1.GetRawBytes(), &fields) != nil {
-			continue
-		}
-		for f := range fields.Data {
-			if key, ok := strings.CutPrefix(f, "f:"); ok {
-				if _, there := s.Data[key]; there {
-					owned[key] = true
-				}
+		for key := range s.Data {
+			if fields.Has(fieldpath.MakePathOrDie("data", key)) {
+				owned[key] = true
 			}
 		}
 	}
@@ -79,12 +74,7 @@ func ownedKeys(s *corev1.Secret) map[string]bool {
 // madeBy reports whether the Secret was made for the Recipe: it then goes with
 // it.
 func madeBy(s *corev1.Secret, recipe *radapp.Recipe) bool {
-	for _, o := range s.OwnerReferences {
-		if o.UID == recipe.UID {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(s.OwnerReferences, func(o metav1.OwnerReference) bool { return o.UID == recipe.UID })
 }
 
 // work is what has to happen to a Secret.
@@ -123,7 +113,7 @@ func (p *pass) applySecret(ctx context.Context) error {
 	var wrote *radapp.SecretStatus
 	p.r.secrets.Forget(kube.ObjectKeyFromObject(p.recipe))
 	if name != "" {
-		values, err := valuesOf(ctx, p.r.Server, p.outcome.Resource, p.goal.ID, p.goal.APIVersion)
+		values, err := pairing.Values(ctx, p.r.Server, p.outcome.Resource, p.goal.ID, p.goal.APIVersion)
 		if err != nil {
 			return err
 		}
@@ -188,15 +178,11 @@ func (p *pass) writeSecret(ctx context.Context, name string, data map[string][]b
 }
 
 func (p *pass) newSecret(name string, data map[string][]byte) *corev1.Secret {
-	yes := true
 	return &corev1.Secret{
 		ObjectMeta: metav1.ObjectMeta{
 			Name: name, Namespace: p.recipe.Namespace,
-			Annotations: map[string]string{AnnotationRecipe: p.recipe.Name},
-			OwnerReferences: []metav1.OwnerReference{{
-				APIVersion: radapp.GroupVersion.String(), Kind: Kind, Name: p.recipe.Name, UID: p.recipe.UID,
-				Controller: &yes, BlockOwnerDeletion: &yes,
-			}},
+			Annotations:     map[string]string{AnnotationRecipe: p.recipe.Name},
+			OwnerReferences: []metav1.OwnerReference{*metav1.NewControllerRef(p.recipe, radapp.GroupVersion.WithKind(Kind))},
 		},
 		Data: data,
 	}
@@ -220,7 +206,8 @@ func (p *pass) contested(ctx context.Context, s *corev1.Secret) error {
 		return nil
 	}
 	return &stalled{radapp.ReasonSecretConflict, fmt.Sprintf(
-		"Secret %s is answered by Recipe %s already; give spec.secretName another name. This Recipe takes it over when the other gives it up", s.Name, name)}
+		"Secret %s is answered by Recipe %s already; give spec.secretName another name. This Recipe takes it over when the other gives it up",
+		s.Name, name)}
 }
 
 // leaveSecret takes back what the Recipe gave a Secret: the whole of one that

@@ -12,7 +12,6 @@ import (
 	kube "sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/radial-project/radial/api/radapp"
-	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/kubernetes/pairing"
 )
@@ -26,7 +25,6 @@ type pass struct {
 	memory pairing.Memory
 
 	parents pairing.Parents
-	kind    client.Type
 	goal    pairing.Goal
 	outcome pairing.Outcome
 
@@ -67,15 +65,7 @@ var (
 func (p *pass) concerns() []core.ID {
 	ref := reference(p.recipe, p.r.Cluster)
 	ids := append(ref.Candidates(), namespaceOf(p.recipe.Spec.Type))
-	if group, err := ref.Scope(); err == nil {
-		ids = append(ids, group.Resource(p.recipe.Spec.Type, p.recipe.Name))
-	}
-	for _, f := range append([]pairing.Former{{ID: p.memory.Resource}}, p.memory.Previous...) {
-		if id, err := core.ParseID(f.ID); err == nil {
-			ids = append(ids, id)
-		}
-	}
-	return ids
+	return append(ids, p.memory.IDs(ref.ResourceID(p.recipe.Spec.Type, p.recipe.Name))...)
 }
 
 func hasFinalizer(r *radapp.Recipe) bool {
@@ -147,7 +137,6 @@ func (p *pass) computeGoal(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	p.kind = t
 	if p.goal, err = goalOf(p.recipe, p.r.Cluster, p.parents, t); err != nil {
 		return &stalled{radapp.ReasonInvalidSpec, err.Error()}
 	}
@@ -223,11 +212,7 @@ func (p *pass) removePrevious(ctx context.Context) error {
 
 // removeResource steps the deletion of everything that was ever paired.
 func (p *pass) removeResource(ctx context.Context) error {
-	var id core.ID
-	ref := reference(p.recipe, p.r.Cluster)
-	if group, err := ref.Scope(); err == nil {
-		id = group.Resource(p.recipe.Spec.Type, p.recipe.Name)
-	}
+	id := reference(p.recipe, p.r.Cluster).ResourceID(p.recipe.Spec.Type, p.recipe.Name)
 	version := p.memory.APIVersion
 	if version == "" {
 		t, err := p.r.Server.Type(ctx, p.recipe.Spec.Type)
@@ -251,5 +236,7 @@ func (p *pass) removeResource(ctx context.Context) error {
 	case pairing.InProgress:
 		return &waiting{reason: radapp.ReasonDeleting, message: "the control plane deletes " + id.String(), after: out.RetryAfter}
 	}
-	return &waiting{reason: radapp.ReasonDeletionFailed, message: fmt.Sprintf("%s: %s", out.Err.Code, out.Err.Message), after: out.RetryAfter, fault: true}
+	return &waiting{
+		reason: radapp.ReasonDeletionFailed, message: fmt.Sprintf("%s: %s", out.Err.Code, out.Err.Message), after: out.RetryAfter, fault: true,
+	}
 }

@@ -3,6 +3,7 @@ package deployment
 import (
 	"context"
 	"fmt"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -13,12 +14,15 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/wait"
 	kube "sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/radial-project/radial/api/radapp"
 )
 
 // eventually polls for a state of the cluster.
 func eventually(t *testing.T, what string, done func() bool) {
 	t.Helper()
-	err := wait.PollUntilContextTimeout(t.Context(), 50*time.Millisecond, limit, true, func(context.Context) (bool, error) { return done(), nil })
+	err := wait.PollUntilContextTimeout(t.Context(), 50*time.Millisecond, limit, true,
+		func(context.Context) (bool, error) { return done(), nil })
 	if err != nil {
 		t.Fatalf("%s: %v", what, err)
 	}
@@ -50,7 +54,8 @@ spec:
 // mutation is the rule of a policy that patches Deployments once they have variables.
 func mutation(patch string) string {
 	return `reinvocationPolicy: Never
-  mutations: [{patchType: JSONPatch, jsonPatch: {expression: "has(object.spec.template.spec.containers[0].env) ? [JSONPatch{` + patch + `}] : []"}}]`
+  mutations: [{patchType: JSONPatch, jsonPatch: {expression: "has(object.spec.template.spec.containers[0].env) ? [JSONPatch{` +
+		patch + `}] : []"}}]`
 }
 
 func TestHoldNamesAFailedWriteAndEndsWithIt(t *testing.T) {
@@ -59,9 +64,11 @@ func TestHoldNamesAFailedWriteAndEndsWithIt(t *testing.T) {
 		inStatus                    bool
 	}{
 		"the Secret is refused": {"Validating", "secrets",
-			`validations: [{expression: "false", messageExpression: "'over quota: ' + string(object.data.CONNECTION_REDIS_URL)"}]`, "over quota", true},
+			`validations: [{expression: "false", messageExpression: "'over quota: ' + string(object.data.CONNECTION_REDIS_URL)"}]`,
+			"over quota", true},
 		"every patch is refused": {"Validating", "deployments", `validations: [{expression: "false", message: frozen}]`, "frozen", false},
-		"the release is refused": {"Validating", "deployments", `validations: [{expression: "has(object.spec.paused)", message: frozen}]`, "frozen", true},
+		"the release is refused": {"Validating", "deployments", `validations: [{expression: "has(object.spec.paused)", message: frozen}]`,
+			"frozen", true},
 		"the variables are removed": {"Mutating", "deployments",
 			mutation(`op: 'remove', path: '/spec/template/spec/containers/0/env'`), "mutating admission", true},
 	} {
@@ -75,7 +82,8 @@ func TestHoldNamesAFailedWriteAndEndsWithIt(t *testing.T) {
 			if c.inStatus {
 				d = s.awaitReason(t, d, ReasonWriteFailed)
 				const encodedURL = "cmVkaXM6Ly86Zmlyc3RA" // redis://:first@
-				if m := ParseStatus(d).ready().Message; PauseOf(d) != Held || !strings.Contains(m, c.says) || strings.Contains(m, encodedURL) {
+				if m := ParseStatus(d).ready().Message; Observe(d).pause != pausedByHold || !strings.Contains(m, c.says) ||
+					strings.Contains(m, encodedURL) {
 					t.Errorf("want a hold that names its cause and no secret: %s", show(d))
 				}
 			}
@@ -99,9 +107,9 @@ func TestMutatorMayCompleteSecretReferences(t *testing.T) {
 func TestRolloutStartsWhenTheStatusDoesNotFit(t *testing.T) {
 	s := start(t)
 	s.create(t, s.recipe("db"))
-	for free, phrase := range map[int]Phrase{700: PhraseReady, 250: ""} {
+	for free, phrase := range map[int]radapp.Phrase{700: radapp.PhraseReady, 250: ""} {
 		d := s.deployment(connect("redis", "db"), set("notes", strings.Repeat("x", 256<<10-free)))
-		d.Name = "web-" + itoa(free)
+		d.Name = "web-" + strconv.Itoa(free)
 		s.create(t, d)
 		s.awaitRolledOut(t, d)
 		s.awaitDeployment(t, d, "the status that fits", func(d *appsv1.Deployment) bool { return ParseStatus(d).Phrase == phrase })

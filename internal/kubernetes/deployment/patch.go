@@ -1,0 +1,207 @@
+package deployment
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/structured-merge-diff/v6/fieldpath"
+
+	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/connection"
+)
+
+// fieldPath is the path to a field of a workload.
+type fieldPath []string
+
+// pointer returns the JSON pointer of the field, or of the given members and indexes below it.
+func (f fieldPath) pointer(below ...any) string {
+	pointer := "/" + strings.Join(f, "/")
+	for _, segment := range below {
+		pointer += "/" + core.EscapePointer(fmt.Sprint(segment))
+	}
+	return pointer
+}
+
+// managed returns the path that the field, or one below it, has in managedFields.
+func (f fieldPath) managed(below ...any) (path fieldpath.Path) {
+	for _, name := range f {
+		path = append(path, fieldpath.FieldNameElement(name))
+	}
+	return append(path, fieldpath.MakePathOrDie(below...)...)
+}
+
+// with returns a JSON object in which only this field is set.
+func (f fieldPath) with(value any) map[string]any {
+	if len(f) > 1 {
+		value = f[1:].with(value)
+	}
+	return map[string]any{f[0]: value}
+}
+
+var metadataPath = fieldPath{"metadata"}
+
+func byName(name string) fieldpath.PathElement { return fieldpath.KeyElementByFields("name", name) }
+
+// containerPath returns the path that a container, or a field below it, has in managedFields.
+func containerPath(list, name string, below ...any) fieldpath.Path {
+	return templatePath.managed(append([]any{"spec", list, byName(name)}, below...)...)
+}
+
+// envPointer returns the JSON pointer of the container's i-th variable.
+func (c podContainer) envPointer(i int) string {
+	return templatePath.pointer("spec", c.list, c.index, "env", i)
+}
+
+// appliedFields returns the fields of a server-side apply. The set is empty for other entries.
+func appliedFields(m metav1.ManagedFieldsEntry) *fieldpath.Set {
+	fields := fieldpath.NewSet()
+	if m.Operation != metav1.ManagedFieldsOperationApply || m.FieldsV1 == nil ||
+		fields.FromJSON(bytes.NewReader(m.FieldsV1.GetRawBytes())) != nil {
+		return fieldpath.NewSet()
+	}
+	return fields
+}
+
+// op is one operation of a JSON patch.
+type op struct {
+	Op    string `json:"op"`
+	Path  string `json:"path"`
+	From  string `json:"from,omitempty"`
+	Value any    `json:"value,omitempty"`
+}
+
+func marshal(v any) []byte {
+	raw, err := json.Marshal(v)
+	if err != nil {
+		panic("adopt: a patch that is no JSON: " + err.Error()) // strings and numbers
+	}
+	return raw
+}
+
+// applySet is the whole of what the controller ever applies to a Deployment:
+// the finalizer, the template's hash, and env entries. What is not in it and
+// was before goes. The resourceVersion makes it a write to the object that was
+// decided on, and to no later one.
+func applySet(w *Snapshot, hash string, env entries) map[string]any {
+	set, template, pod := map[string]any{}, map[string]any{}, map[string][]any{}
+	for _, c := range w.containers {
+		if len(env[c.Name]) > 0 {
+			pod[c.list] = append(pod[c.list], map[string]any{"name": c.Name, "env": env[c.Name]})
+			template["spec"] = pod
+		}
+	}
+	if hash != "" {
+		template["metadata"] = map[string]any{"annotations": map[string]any{connection.HashAnnotation: hash}}
+	}
+	if len(template) > 0 {
+		set = templatePath.with(template)
+	}
+	set["apiVersion"], set["kind"] = groupVersion.String(), Kind
+	set["metadata"] = map[string]any{
+		"name": w.Name, "namespace": w.Namespace, "uid": w.UID, "resourceVersion": w.ResourceVersion, "finalizers": []string{Finalizer},
+	}
+	return set
+}
+
+// pausePatch is the merge patch that sets the pause (true) or removes it (nil) together with annotations, on
+// condition that the snapshot is current.
+func pausePatch(w *Snapshot, paused any, annotations map[string]any) map[string]any {
+	patch := pausePath.with(paused)
+	patch["metadata"] = map[string]any{"uid": w.UID, "resourceVersion": w.ResourceVersion, "annotations": annotations}
+	return patch
+}
+
+// withoutUserVariables removes the user's variables from a set of managed fields, and each container that has no
+// other variables in it.
+func withoutUserVariables(w *Snapshot, fields *fieldpath.Set) *fieldpath.Set {
+	for _, c := range w.containers {
+		for _, name := range w.userVariables[c.Name] {
+			rest := fields.RecursiveDifference(fieldpath.NewSet(containerPath(c.list, c.Name, "env", byName(name))))
+			env := rest
+			for _, element := range containerPath(c.list, c.Name, "env") {
+				env = env.WithPrefix(element)
+			}
+			if env.Empty() && !rest.Equals(fields) {
+				rest = rest.RecursiveDifference(fieldpath.NewSet(containerPath(c.list, c.Name)))
+			}
+			fields = rest
+		}
+	}
+	return fields
+}
+
+// leftovers returns the operations that remove the injected variables and the hash that are not part of inj. Unlike
+// an apply, they also reach fields that another tool owns since it copied the template (kubectl rollout undo).
+func leftovers(w *Snapshot, inj Injection) []op {
+	ops := removeEnv(w, func(container string, e corev1.EnvVar) bool {
+		return isInjected(w.Name, e) && (secretRef(e).Name != inj.Secret || !slices.Contains(inj.Variables[container], e.Name))
+	})
+	if w.dataHash != "" && inj.Hash == "" {
+		ops = append(ops, op{Op: "remove", Path: templatePath.pointer("metadata", "annotations", connection.HashAnnotation)})
+	}
+	return ops
+}
+
+// removeEnv returns the operations that remove the matching env entries.
+func removeEnv(w *Snapshot, match func(container string, e corev1.EnvVar) bool) (ops []op) {
+	for _, c := range w.containers {
+		for i, e := range slices.Backward(c.Env) { // Later removals keep their indexes.
+			if match(c.Name, e) {
+				ops = append(ops, op{Op: "remove", Path: c.envPointer(i)})
+			}
+		}
+	}
+	return ops
+}
+
+// reorder returns the operations that move the injected variables of misordered
+// containers to the front. A server-side apply can only add them at the end.
+func (inj Injection) reorder(w *Snapshot) []op {
+	var ops []op
+	for _, c := range w.containers {
+		if !inj.refersAhead(c) {
+			continue
+		}
+		front := 0
+		for i, e := range c.Env {
+			if isInjected(w.Name, e) {
+				ops = append(ops, op{Op: "move", From: c.envPointer(i), Path: c.envPointer(front)})
+				front++
+			}
+		}
+	}
+	return ops
+}
+
+// removeAllFields returns the operations that remove everything that Radial wrote, whoever owns those fields now,
+// and its entries in managedFields. status is the status annotation to leave behind, or "" for none.
+func removeAllFields(w *Snapshot, status string) []op {
+	ops := leftovers(w, Injection{})
+	remove := func(pointer string) { ops = append(ops, op{Op: "remove", Path: pointer}) }
+	if i := slices.Index(w.Finalizers, Finalizer); i >= 0 {
+		remove(metadataPath.pointer("finalizers", i))
+	}
+	if have, ok := w.Annotations[radapp.AnnotationStatus]; ok && status == "" {
+		remove(metadataPath.pointer("annotations", radapp.AnnotationStatus))
+	} else if have != status {
+		ops = append(ops, op{Op: "add", Path: metadataPath.pointer("annotations", radapp.AnnotationStatus), Value: status})
+	}
+	if w.marked {
+		remove(metadataPath.pointer("annotations", radapp.AnnotationHeld))
+	}
+	if w.pause == pausedByHold {
+		remove(pausePath.pointer())
+	}
+	for i, m := range slices.Backward(w.ManagedFields) {
+		if len(ops) > 0 && m.Manager == FieldManager && m.Subresource == "" {
+			remove(metadataPath.pointer("managedFields", i))
+		}
+	}
+	return ops
+}

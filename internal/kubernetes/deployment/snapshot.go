@@ -1,0 +1,146 @@
+package deployment
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/core/connection"
+)
+
+// pauseState says whether a rollout is paused, and by whom. The held annotation proves nothing beyond that, because
+// objects are copied, restored and rolled back with their annotations.
+type pauseState string
+
+const (
+	notPaused    pauseState = "not paused"
+	pausedByHold pauseState = "held"
+	// pausedByUser is a pause without the held annotation. The controller never ends it.
+	pausedByUser pauseState = "paused by the user"
+)
+
+// Snapshot has the facts about one version of a workload, whatever its kind. It is never modified: a write yields a
+// new snapshot.
+type Snapshot struct {
+	*metav1.ObjectMeta
+	object     client.Object
+	template   *corev1.PodTemplateSpec
+	containers []podContainer
+
+	pause pauseState
+	// marked says that the held annotation is set. Without a pause it is left over from an earlier hold.
+	marked bool
+	// revisionsComplete says that Kubernetes will create no more revisions of this template or of earlier ones.
+	revisionsComplete bool
+
+	// observedHash identifies the template and the user's annotations, see [radapp.ObservedHash].
+	observedHash string
+	// dataHash identifies the connection data that the template refers to.
+	dataHash string
+	// injected are the variables that the controller wrote, and secrets the connection Secrets in use.
+	injected entries
+	secrets  []string
+	// userVariables are the names of the other CONNECTION_ variables, by container.
+	userVariables map[string][]string
+}
+
+func newSnapshot(o client.Object, metadata *metav1.ObjectMeta, template *corev1.PodTemplateSpec, paused bool) *Snapshot {
+	w := &Snapshot{
+		ObjectMeta: metadata, object: o, template: template, containers: containersOf(template), pause: notPaused,
+		observedHash: radapp.ObservedHash(metadata.Annotations, template), dataHash: template.Annotations[connection.HashAnnotation],
+		injected: entries{}, secrets: secretsOf(metadata.Name, template), userVariables: map[string][]string{},
+	}
+	if _, w.marked = w.Annotations[radapp.AnnotationHeld]; paused && w.marked {
+		w.pause = pausedByHold
+	} else if paused {
+		w.pause = pausedByUser
+	}
+	for _, c := range w.containers {
+		for _, e := range c.Env {
+			if isInjected(w.Name, e) {
+				w.injected.add(c.Name, e.Name, secretRef(e).Name)
+			} else if strings.HasPrefix(e.Name, "CONNECTION_") {
+				w.userVariables[c.Name] = append(w.userVariables[c.Name], e.Name)
+			}
+		}
+	}
+	return w
+}
+
+// isRelevant reports whether a workload has an annotation or the finalizer of Radial. The controller never writes
+// to other workloads, nor to those that the control plane renders.
+func isRelevant(o client.Object) bool {
+	return !radapp.Rendered(o.GetAnnotations()) && (hasPrefix(o.GetAnnotations(), radapp.AnnotationPrefix) ||
+		templateOf(o).Annotations[connection.HashAnnotation] != "" || slices.Contains(o.GetFinalizers(), Finalizer))
+}
+
+// podContainer is a container with its position in the pod template.
+type podContainer struct {
+	*corev1.Container
+	list  string // "initContainers" or "containers"
+	index int
+}
+
+func containersOf(template *corev1.PodTemplateSpec) (all []podContainer) {
+	for i := range template.Spec.InitContainers {
+		all = append(all, podContainer{&template.Spec.InitContainers[i], "initContainers", i})
+	}
+	for i := range template.Spec.Containers {
+		all = append(all, podContainer{&template.Spec.Containers[i], "containers", i})
+	}
+	return all
+}
+
+// entries are injected variables by the name of their container.
+type entries map[string][]corev1.EnvVar
+
+func (e entries) add(container, variable, secret string) {
+	ref := &corev1.SecretKeySelector{LocalObjectReference: corev1.LocalObjectReference{Name: secret}, Key: variable}
+	e[container] = append(e[container], corev1.EnvVar{Name: variable, ValueFrom: &corev1.EnvVarSource{SecretKeyRef: ref}})
+}
+
+// isInjected recognises an env entry that the controller wrote, by what it refers
+// to: ownership of fields moves when others copy templates, the reference does
+// not.
+func isInjected(deployment string, e corev1.EnvVar) bool {
+	ref := secretRef(e)
+	return ref.Key == e.Name && connection.IsSecretName(deployment, ref.Name)
+}
+
+// isCopied recognises an env entry that was injected into another Deployment and
+// copied with its pod template: the template still has the hash of that Secret.
+func isCopied(deployment string, template *corev1.PodTemplateSpec, e corev1.EnvVar) bool {
+	ref := secretRef(e)
+	original, ok := strings.CutSuffix(ref.Name, connection.SecretName("", template.Annotations[connection.HashAnnotation]))
+	return ok && strings.HasPrefix(e.Name, "CONNECTION_") && isInjected(original, e) && !isInjected(deployment, e)
+}
+
+// secretRef returns the Secret key that an env entry refers to, or the zero value.
+func secretRef(e corev1.EnvVar) corev1.SecretKeySelector {
+	if e.ValueFrom == nil || e.ValueFrom.SecretKeyRef == nil {
+		return corev1.SecretKeySelector{}
+	}
+	return *e.ValueFrom.SecretKeyRef
+}
+
+// secretsOf returns the names of the connection Secrets that a template of the
+// Deployment refers to, sorted.
+func secretsOf(deployment string, template *corev1.PodTemplateSpec) []string {
+	var names []string
+	for _, c := range containersOf(template) {
+		for _, e := range c.Env {
+			if name := secretRef(e).Name; connection.IsSecretName(deployment, name) && !slices.Contains(names, name) {
+				names = append(names, name)
+			}
+		}
+	}
+	slices.Sort(names)
+	return names
+}
+
+func sortedKeys[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }

@@ -1,0 +1,161 @@
+package deployment
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/kubernetes/pairing"
+)
+
+// stopReason says why the controller stops managing a workload.
+type stopReason string
+
+const (
+	// stopDeleted means that the workload is being deleted. Only its finalizer is removed, and the garbage
+	// collector deletes its Secrets.
+	stopDeleted stopReason = "deleted"
+	// stopOptedOut means that the annotations no longer ask for adoption. The workload stays as its user wrote it.
+	stopOptedOut stopReason = "opted out"
+)
+
+// deletionTimeout is how long a workload waits for the control plane to accept the deletion of its container
+// resource. After that a tombstone takes over, so that an outage blocks neither the workload nor its namespace.
+const deletionTimeout = 10 * time.Second
+
+// stopManaging deletes the container resource and then removes Radial's fields from the workload.
+func (p *pass) stopManaging(ctx context.Context, reason stopReason) error {
+	if reason == stopDeleted && !slices.Contains(p.current.Finalizers, Finalizer) {
+		return nil
+	}
+	p.stopReason = reason
+	err := p.run(ctx, stopping)
+	if apierrors.IsForbidden(err) || apierrors.IsInvalid(err) || apierrors.IsBadRequest(err) {
+		p.report.writeFailed(fmt.Errorf("cannot remove Radial's fields from the Deployment: %w", err))
+		p.sendEvents(p.report.status(p.current, pairing.Memory{}, p.r.now()))
+	}
+	return err
+}
+
+// removeContainer succeeds once the deletion of the container resource is accepted or recorded in a tombstone.
+func (p *pass) removeContainer(ctx context.Context) error {
+	w, s := p.current, p.session
+	if p.stopReason == stopDeleted {
+		return p.requestDeletion(ctx, w.DeletionTimestamp.Time)
+	}
+	// kubectl replace can remove the finalizer and the status, so any trace of an adoption counts. A needless
+	// request is safe, because the control plane refuses to delete the resource of another owner.
+	if !slices.Contains(w.Finalizers, Finalizer) && ParseStatus(w).Container == "" && !s.paired() && !w.marked && w.dataHash == "" {
+		return nil
+	}
+	if s.unready.IsZero() {
+		s.unready = p.r.now()
+	}
+	if err := p.requestDeletion(ctx, s.unready); err != nil {
+		return err
+	}
+	s.mem = pairing.Memory{}
+	return nil
+}
+
+// requestDeletion asks the control plane to delete every resource of the workload. deletionTimeout counts from since.
+func (p *pass) requestDeletion(ctx context.Context, since time.Time) error {
+	s, id := p.session, p.containerID()
+	p.track()
+	out, err := p.r.Runner.Remove(ctx, id, containerVersion, string(p.current.UID), &s.mem)
+	p.track()
+	var message string
+	switch op := s.mem.Operation; {
+	case err != nil:
+		out.RetryAfter = s.nextDelay()
+		message = "the Radial server cannot be reached; its container resource will be deleted when it is back"
+	case out.State == pairing.Done:
+		s.attempts = 0
+		return nil
+	case op != nil && op.OperationKind == pairing.DELETE: // One deletion is accepted. Tombstones take over the others.
+		s.attempts = 0
+		accepted, _ := core.ParseID(op.Target)
+		return p.writeTombstones(ctx, slices.DeleteFunc(s.mem.IDs(id), accepted.Equal))
+	case out.State == pairing.Failed:
+		p.sendEvents(p.failedStatus(ReasonContainerFailed, out.Err.Message))
+		message = "the Radial server refuses to delete its container resource; that is tried again without it"
+	default:
+		p.report.sooner(out.RetryAfter)
+		return errWaiting
+	}
+	if left := deletionTimeout - p.r.now().Sub(since); left > 0 {
+		p.report.sooner(min(out.RetryAfter, left))
+		return errWaiting
+	}
+	if err := p.writeTombstones(ctx, s.mem.IDs(id)); err != nil {
+		return err
+	}
+	p.event(corev1.EventTypeWarning, ReasonTombstone, message)
+	return nil
+}
+
+func (p *pass) failedStatus(reason, message string) Status {
+	rep := report{phrase: radapp.PhraseFailed, reason: reason, message: message}
+	return rep.status(p.current, pairing.Memory{}, p.r.now())
+}
+
+// removeFields removes the finalizer and, from a workload that stays, the variables, the hold and the status.
+func (p *pass) removeFields(ctx context.Context) error {
+	if p.stopReason == stopDeleted {
+		path := metadataPath.pointer("finalizers", slices.Index(p.current.Finalizers, Finalizer))
+		return p.patch(ctx, types.JSONPatchType, []op{
+			{Op: "test", Path: "/metadata/uid", Value: p.current.UID},
+			{Op: "test", Path: path, Value: Finalizer},
+			{Op: "remove", Path: path},
+		})
+	}
+	if err := p.refresh(ctx); err != nil {
+		return err
+	}
+	if ParseIntent(p.current.Annotations).Adopted {
+		return errStale
+	}
+	p.initial = p.current // The cached object may have had no template.
+	var status Status
+	var text string
+	if len(p.intent.Faults) > 0 { // A status stays to explain why a misspelt annotation has no effect.
+		var messages []string
+		for _, f := range p.intent.Faults {
+			messages = append(messages, f.Message)
+		}
+		status = p.failedStatus(ConditionAnnotation, strings.Join(messages, "; "))
+		text = status.Text()
+	}
+	p.rememberStatus(text)
+	if err := p.edit(ctx, removeAllFields(p.current, text)); err != nil {
+		return err
+	}
+	p.session.unready = time.Time{}
+	p.sendEvents(status)
+	return nil
+}
+
+// removeSecrets retires the connection Secrets of a workload that stays, and then drops its session.
+func (p *pass) removeSecrets(ctx context.Context) error {
+	if p.stopReason == stopDeleted {
+		return nil
+	}
+	if len(p.initial.secrets) > 0 {
+		if done, err := p.retireSecrets(ctx); !done {
+			p.report.sooner(revisionRetryDelay)
+			return err
+		}
+	}
+	if len(p.intent.Faults) == 0 {
+		p.r.forget(p.key)
+	}
+	return nil
+}
