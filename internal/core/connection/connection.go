@@ -47,11 +47,11 @@ func Values(properties, computed, secrets map[string]any) map[string]any {
 	return out
 }
 
-// EnvName is the name of the variable that carries a property over a
+// variableName is the name of the variable that carries a property over a
 // connection: CONNECTION_<CONNECTION>_<PROPERTY> in upper case, where every
 // character outside A to Z, 0 to 9 and _ becomes _. Only ASCII letters have an
 // upper case here, so that the name never depends on a table of Unicode.
-func EnvName(connection, property string) string {
+func variableName(connection, property string) string {
 	var b strings.Builder
 	b.Grow(len("CONNECTION__") + len(connection) + len(property))
 	b.WriteString("CONNECTION_")
@@ -112,7 +112,7 @@ func Merge(connections map[string]map[string]any) (map[string]string, []Collisio
 			if v == nil {
 				continue
 			}
-			name := EnvName(connection, property)
+			name := variableName(connection, property)
 			sources[name] = append(sources[name], Source{connection, property})
 			vars[name] = Text(v)
 		}

@@ -155,7 +155,7 @@ func TestMerge(t *testing.T) {
 			if err := json.Unmarshal([]byte(text), &from); err != nil {
 				t.Fatal(err)
 			}
-			if !envName.MatchString(v) || EnvName(from[0], from[1]) != v {
+			if !envName.MatchString(v) || variableName(from[0], from[1]) != v {
 				t.Fatalf("%q carries %q", v, from)
 			}
 		}
@@ -168,7 +168,7 @@ func TestMerge(t *testing.T) {
 				t.Fatal("collisions are not sorted")
 			}
 			for _, s := range c.Sources {
-				if EnvName(s.Connection, s.Property) != c.Variable {
+				if variableName(s.Connection, s.Property) != c.Variable {
 					t.Fatalf("%v names %v", c, s)
 				}
 			}

@@ -18,8 +18,8 @@ const HashAnnotation = "radapp.io/connections-hash"
 // maxWorkload leaves room for a hash within the length of a name.
 const maxWorkload = 200
 
-// SecretPrefix is what the names of a workload's connection Secrets start with.
-func SecretPrefix(workload string) string {
+// secretPrefix is what the names of a workload's connection Secrets start with.
+func secretPrefix(workload string) string {
 	if len(workload) > maxWorkload {
 		workload = workload[:maxWorkload]
 	}
@@ -28,12 +28,12 @@ func SecretPrefix(workload string) string {
 
 // SecretName is the name of the Secret with a workload's connection data: named
 // by its content, it is never changed.
-func SecretName(workload, hash string) string { return SecretPrefix(workload) + hash }
+func SecretName(workload, hash string) string { return secretPrefix(workload) + hash }
 
 // IsSecretName reports whether name is a [SecretName] of the workload. The prefix
 // alone is not enough: users name their own Secrets web-connections-prod, too.
 func IsSecretName(workload, name string) bool {
-	hash, ok := strings.CutPrefix(name, SecretPrefix(workload))
+	hash, ok := strings.CutPrefix(name, secretPrefix(workload))
 	return ok && len(hash) == len(None) && strings.Trim(hash, "0123456789abcdef") == ""
 }
 

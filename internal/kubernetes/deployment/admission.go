@@ -93,7 +93,7 @@ func connects(annotations map[string]string) bool {
 }
 
 // settings are the annotations beside the connections whose change is held.
-var settings = []string{radapp.AnnotationEnabled, AnnotationApplication, AnnotationEnvironment, AnnotationContainers}
+var settings = []string{radapp.AnnotationEnabled, annotationApplication, annotationEnvironment, annotationContainers}
 
 // changed reports whether a write touches what a rollout depends on.
 func changed(old, object *Snapshot) bool {

@@ -13,9 +13,9 @@ import (
 
 // The other annotations are in api/radapp. docs/spec/deployment.md describes them all.
 const (
-	AnnotationApplication = "radapp.io/application"
-	AnnotationEnvironment = "radapp.io/environment"
-	AnnotationContainers  = "radapp.io/containers"
+	annotationApplication = "radapp.io/application"
+	annotationEnvironment = "radapp.io/environment"
+	annotationContainers  = "radapp.io/containers"
 
 	// Finalizer keeps a Deployment until the control plane has accepted the
 	// deletion of its container.
@@ -47,8 +47,8 @@ func (c connectionRef) recipeKey(from string) types.NamespacedName {
 	return types.NamespacedName{Namespace: from, Name: c.Recipe}
 }
 
-// Intent is what the annotations of a Deployment ask for.
-type Intent struct {
+// intent is what the annotations of a Deployment ask for.
+type intent struct {
 	// Adopted: part of the catalogue. A connection is enough; 'false' wins.
 	Adopted bool
 	// Application and Environment are names or full ids, "" for the defaults.
@@ -59,11 +59,11 @@ type Intent struct {
 	// Containers that get the data, nil for all.
 	Containers []string
 	// Faults are annotations of our prefix that say nothing, in order.
-	Faults []Fault
+	Faults []annotationFault
 }
 
-// Fault is an annotation that cannot be understood.
-type Fault struct {
+// annotationFault is an annotation that cannot be understood.
+type annotationFault struct {
 	Annotation string
 	// Message says what is wrong and what was probably meant.
 	Message string
@@ -84,11 +84,11 @@ func switchedOff(annotations map[string]string) bool {
 	return strings.ToLower(annotations[radapp.AnnotationEnabled]) == "false"
 }
 
-// ParseIntent reads the annotations of a Deployment. It fails at nothing: what
+// parseIntent reads the annotations of a Deployment. It fails at nothing: what
 // it cannot read becomes a Fault, and the rest holds.
-func ParseIntent(annotations map[string]string) Intent {
-	in := Intent{
-		Application: strings.TrimSpace(annotations[AnnotationApplication]), Environment: strings.TrimSpace(annotations[AnnotationEnvironment]),
+func parseIntent(annotations map[string]string) intent {
+	in := intent{
+		Application: strings.TrimSpace(annotations[annotationApplication]), Environment: strings.TrimSpace(annotations[annotationEnvironment]),
 	}
 	var enabled bool
 	for _, k := range sortedKeys(annotations) {
@@ -103,9 +103,9 @@ func ParseIntent(annotations map[string]string) Intent {
 			default:
 				in.fault(k, "%s is %q; it must be 'true' or 'false'", k, v)
 			}
-		case k == AnnotationApplication, k == AnnotationEnvironment, k == radapp.AnnotationStatus, k == radapp.AnnotationHeld,
+		case k == annotationApplication, k == annotationEnvironment, k == radapp.AnnotationStatus, k == radapp.AnnotationHeld,
 			slices.Contains(reserved, k):
-		case k == AnnotationContainers:
+		case k == annotationContainers:
 			for name := range strings.SplitSeq(v, ",") {
 				if name = strings.TrimSpace(name); name != "" && !slices.Contains(in.Containers, name) {
 					in.Containers = append(in.Containers, name)
@@ -129,8 +129,8 @@ func ParseIntent(annotations map[string]string) Intent {
 	return in
 }
 
-func (in *Intent) fault(annotation, format string, args ...any) {
-	in.Faults = append(in.Faults, Fault{Annotation: annotation, Message: fmt.Sprintf(format, args...)})
+func (in *intent) fault(annotation, format string, args ...any) {
+	in.Faults = append(in.Faults, annotationFault{Annotation: annotation, Message: fmt.Sprintf(format, args...)})
 }
 
 // nearest is the annotation that was probably meant: the one with the smallest
@@ -142,7 +142,7 @@ func nearest(key string) string {
 	}
 	distance := func(a, b string) int { return core.Distance(a, b, len(a)+len(b)) }
 	best, least := "", -1
-	for _, known := range []string{radapp.AnnotationEnabled, AnnotationApplication, AnnotationEnvironment, AnnotationContainers} {
+	for _, known := range []string{radapp.AnnotationEnabled, annotationApplication, annotationEnvironment, annotationContainers} {
 		if d := distance(given, strings.TrimPrefix(known, radapp.AnnotationPrefix)); least < 0 || d < least {
 			best, least = known, d
 		}

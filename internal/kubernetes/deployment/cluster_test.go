@@ -150,7 +150,8 @@ func (w *world) applyFile(t *testing.T, name string) {
 		// A kind that its own file defines is served a moment later.
 		deadline := time.Now().Add(limit)
 		for {
-			err := w.user.Apply(t.Context(), client.ApplyConfigurationFromUnstructured(u.DeepCopy()), client.FieldOwner("install"), client.ForceOwnership)
+			err := w.user.Apply(t.Context(), client.ApplyConfigurationFromUnstructured(u.DeepCopy()), client.FieldOwner("install"),
+				client.ForceOwnership)
 			if err == nil {
 				break
 			}
@@ -168,7 +169,9 @@ func inNamespace(ns string, d *appsv1.Deployment) *appsv1.Deployment {
 }
 
 // await watches an object until it is as wanted, and returns it so.
-func await[T client.Object, L client.ObjectList](t *testing.T, c client.WithWatch, list L, key client.ObjectKey, what string, want func(T) bool) T {
+func await[T client.Object, L client.ObjectList](
+	t *testing.T, c client.WithWatch, list L, key client.ObjectKey, what string, want func(T) bool,
+) T {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), limit)
 	defer cancel()
@@ -222,7 +225,8 @@ func (w *world) awaitGone(t *testing.T, o client.Object, list client.ObjectList,
 
 func show(o any) string {
 	if d, ok := o.(*appsv1.Deployment); ok {
-		return fmt.Sprintf("annotations %v\nfinalizers %v\npaused %v\ntemplate %s", d.Annotations, d.Finalizers, d.Spec.Paused, marshal(d.Spec.Template))
+		return fmt.Sprintf("annotations %v\nfinalizers %v\npaused %v\ntemplate %s", d.Annotations, d.Finalizers,
+			d.Spec.Paused, marshal(d.Spec.Template))
 	}
 	return string(marshal(o))
 }

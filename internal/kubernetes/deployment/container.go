@@ -54,7 +54,7 @@ func (p *pass) applyContainer(ctx context.Context) error {
 	case out.Err.Code == core.CodeForbidden:
 		p.report.block(radapp.PhraseFailed, radapp.ReasonEnvironmentRefused, out.Err.Message)
 	default: // The control plane did not refuse the workload, so its rollout may start.
-		p.report.fail(radapp.PhraseFailed, ReasonContainerFailed, out.Err.Message)
+		p.report.fail(radapp.PhraseFailed, reasonContainerFailed, out.Err.Message)
 	}
 	return nil
 }
@@ -103,7 +103,7 @@ func (p *pass) serverFailed(err error) {
 	case core.CodeConflict:
 		p.report.block(radapp.PhraseFailed, radapp.ReasonEnvironmentAmbiguous, e.Message)
 	case core.CodeBadRequest:
-		p.report.block(radapp.PhraseFailed, ReasonInvalid, e.Message)
+		p.report.block(radapp.PhraseFailed, reasonInvalid, e.Message)
 	case core.CodeForbidden:
 		p.report.block(radapp.PhraseFailed, radapp.ReasonEnvironmentRefused, e.Message)
 		p.report.sooner(time.Minute)

@@ -128,7 +128,7 @@ func (r *Reconciler) session(o client.Object) *session {
 	if s := r.sessions[key]; s != nil && s.uid == o.GetUID() {
 		return s
 	}
-	status := ParseStatus(o)
+	status := parseStatus(o)
 	s := &session{uid: o.GetUID(), written: o.GetAnnotations()[radapp.AnnotationStatus], reported: map[string]bool{}}
 	s.mem = pairing.Memory{Resource: status.Container, APIVersion: containerVersion}
 	if op := status.Operation; op != nil {
@@ -166,7 +166,7 @@ const indexRecipes = "radapp.io/recipes"
 func (r *Reconciler) Setup(ctx context.Context, mgr manager.Manager) error {
 	err := mgr.GetFieldIndexer().IndexField(ctx, newObject(), indexRecipes, func(o client.Object) []string {
 		var names []string
-		for _, c := range ParseIntent(o.GetAnnotations()).Connections {
+		for _, c := range parseIntent(o.GetAnnotations()).Connections {
 			names = append(names, c.recipeKey(o.GetNamespace()).String())
 		}
 		return names

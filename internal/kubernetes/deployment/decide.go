@@ -25,7 +25,7 @@ type decision struct {
 }
 
 // decide chooses what to do with a workload that has not been Ready for the duration unready.
-func decide(w *Snapshot, in Intent, inj Injection, rep *report, unready time.Duration) decision {
+func decide(w *Snapshot, in intent, inj injection, rep *report, unready time.Duration) decision {
 	d := decision{
 		outdated:   !inj.Holds(w.Name, w.template),
 		missedHold: w.pause == notPaused && len(in.Connections) > 0 && !injectedBefore(w.Name, in, w.template),
@@ -40,9 +40,9 @@ func decide(w *Snapshot, in Intent, inj Injection, rep *report, unready time.Dur
 	return d
 }
 
-// Injection is what a pod template must hold: for each container by name, the
+// injection is what a pod template must hold: for each container by name, the
 // names of the variables it takes from the Secret. The zero value is nothing.
-type Injection struct {
+type injection struct {
 	// Secret is named by its content; Hash is that content's.
 	Secret string
 	Hash   string
@@ -59,12 +59,12 @@ type Injection struct {
 	Missed bool
 }
 
-// Plan decides what a template must hold of the given variables.
-func Plan(deployment string, in Intent, template *corev1.PodTemplateSpec, data map[string]string, hash string) Injection {
+// planVariables decides what a template must hold of the given variables.
+func planVariables(deployment string, in intent, template *corev1.PodTemplateSpec, data map[string]string, hash string) injection {
 	if len(in.Connections) == 0 {
-		return Injection{}
+		return injection{}
 	}
-	inj := Injection{Hash: hash, Secret: connection.SecretName(deployment, hash), Variables: map[string][]string{}}
+	inj := injection{Hash: hash, Secret: connection.SecretName(deployment, hash), Variables: map[string][]string{}}
 	names, skipped := connection.Usable(data)
 	inj.Skipped = skipped
 	all := containersOf(template)
@@ -97,7 +97,7 @@ func Plan(deployment string, in Intent, template *corev1.PodTemplateSpec, data m
 
 // Holds reports whether a template holds the injection: every entry of it, its
 // hash, and no other entry of ours. It is the fact that a release rests on.
-func (inj Injection) Holds(deployment string, template *corev1.PodTemplateSpec) bool {
+func (inj injection) Holds(deployment string, template *corev1.PodTemplateSpec) bool {
 	if template.Annotations[connection.HashAnnotation] != inj.Hash {
 		return false
 	}
@@ -124,7 +124,7 @@ func (inj Injection) Holds(deployment string, template *corev1.PodTemplateSpec) 
 // injectedBefore reports whether a template carries a complete injection of
 // some earlier time: pods of it run with data, if not the present. It tells a
 // rollout that admission missed from one whose data moves on.
-func injectedBefore(deployment string, in Intent, template *corev1.PodTemplateSpec) bool {
+func injectedBefore(deployment string, in intent, template *corev1.PodTemplateSpec) bool {
 	hash := template.Annotations[connection.HashAnnotation]
 	switch hash {
 	case "":
@@ -147,7 +147,7 @@ func injectedBefore(deployment string, in Intent, template *corev1.PodTemplateSp
 
 // refersAhead reports whether a variable of the container uses $(NAME) of an
 // injected variable that is not listed before it.
-func (inj Injection) refersAhead(c podContainer) bool {
+func (inj injection) refersAhead(c podContainer) bool {
 	listed := make(map[string]bool)
 	for _, e := range c.Env {
 		value := strings.ReplaceAll(e.Value, "$$", " ") // $$ is an escaped dollar sign.
@@ -163,7 +163,7 @@ func (inj Injection) refersAhead(c podContainer) bool {
 
 // misordered names the containers in which Kubernetes would not expand a
 // reference to an injected variable.
-func (inj Injection) misordered(w *Snapshot) []string {
+func (inj injection) misordered(w *Snapshot) []string {
 	var names []string
 	for _, c := range w.containers {
 		if inj.refersAhead(c) {

@@ -6,7 +6,7 @@ import (
 )
 
 func TestDecisionWaitsForDataButNotForSlowOperations(t *testing.T) {
-	blocked := report{reason: ReasonRecipeNotReady, blocked: true}
+	blocked := report{reason: reasonRecipeNotReady, blocked: true}
 	for name, c := range map[string]struct {
 		changes []change
 		report  report
@@ -17,12 +17,12 @@ func TestDecisionWaitsForDataButNotForSlowOperations(t *testing.T) {
 		"missing data is awaited":           {held(), blocked, 0, decision{grace: unreadyGrace}},
 		"a new operation is awaited":        {held(), report{updating: true}, unreadyGrace / 2, decision{grace: unreadyGrace / 2}},
 		"a slow operation is not":           {held(), report{updating: true}, unreadyGrace, decision{inject: true}},
-		"a failed container does not block": {held(), report{reason: ReasonContainerFailed}, time.Hour, decision{inject: true}},
+		"a failed container does not block": {held(), report{reason: reasonContainerFailed}, time.Hour, decision{inject: true}},
 		"admission missed the rollout":      {free(), blocked, time.Hour, decision{missedHold: true}},
 		"the user's pause needs no hold":    {users(), blocked, time.Hour, decision{}},
 	} {
 		w := Observe(deployment(c.changes...))
-		if got := decide(w, ParseIntent(w.Annotations), Injection{}, &c.report, c.unready); got != c.want {
+		if got := decide(w, parseIntent(w.Annotations), injection{}, &c.report, c.unready); got != c.want {
 			t.Errorf("%s: got %+v, want %+v", name, got, c.want)
 		}
 	}

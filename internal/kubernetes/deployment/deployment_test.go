@@ -69,15 +69,15 @@ func TestAdopt_K1(t *testing.T) {
 func TestAdopt_K3_K4(t *testing.T) {
 	s := start(t)
 	s.environment(t, "prod", s.ns)
-	d := s.deployment(set(radapp.AnnotationEnabled, "true"), set(AnnotationApplication, "shop"), set(AnnotationEnvironment, "prod"))
+	d := s.deployment(set(radapp.AnnotationEnabled, "true"), set(annotationApplication, "shop"), set(annotationEnvironment, "prod"))
 	s.create(t, d)
 	d = s.awaitReady(t, d)
 	group := core.GroupID(core.ImplicitGroup("local", "prod", "shop"))
-	if got, want := ParseStatus(d).Container, containerID(group, "web").String(); !strings.EqualFold(got, want) {
+	if got, want := parseStatus(d).Container, containerID(group, "web").String(); !strings.EqualFold(got, want) {
 		t.Errorf("container %s, want %s", got, want)
 	}
 	// Another application: the new one is made, the old one goes with its group.
-	s.update(t, d, set(AnnotationApplication, "mall"))
+	s.update(t, d, set(annotationApplication, "mall"))
 	s.awaitReady(t, d)
 	s.awaitNoResource(t, containerID(group, "web"), containerVersion)
 }
@@ -86,10 +86,10 @@ func TestAdopt_K3_K4(t *testing.T) {
 // event, both saying what to do, and its appearance is enough.
 func TestAdopt_K4_missing(t *testing.T) {
 	s := start(t)
-	d := s.deployment(set(radapp.AnnotationEnabled, "true"), set(AnnotationEnvironment, "staging"))
+	d := s.deployment(set(radapp.AnnotationEnabled, "true"), set(annotationEnvironment, "staging"))
 	s.create(t, d)
 	d = s.awaitReason(t, d, radapp.ReasonEnvironmentNotFound)
-	if c := ParseStatus(d).ready(); !strings.Contains(c.Message, "staging") || !strings.Contains(c.Message, "radial env create staging") {
+	if c := parseStatus(d).ready(); !strings.Contains(c.Message, "staging") || !strings.Contains(c.Message, "radial env create staging") {
 		t.Errorf("the condition does not say what to do: %q", c.Message)
 	}
 	calls := s.calls.total()
@@ -109,7 +109,7 @@ func TestAdopt_K4_missing(t *testing.T) {
 func TestAdopt_K4_refused(t *testing.T) {
 	s := start(t)
 	s.environment(t, "closed", "somewhere-else")
-	d := s.deployment(set(AnnotationEnvironment, "closed"), connect("redis", "db"))
+	d := s.deployment(set(annotationEnvironment, "closed"), connect("redis", "db"))
 	s.create(t, s.recipe("db"), d)
 	d = s.awaitReason(t, d, radapp.ReasonEnvironmentRefused)
 	if Observe(d).pause != pausedByHold || len(Observe(d).injected) > 0 {
@@ -164,7 +164,7 @@ func TestHold(t *testing.T) {
 		if diff := cmp.Diff(want, got); diff != "" {
 			t.Errorf("members (-want +got)\n%s", diff)
 		}
-		if s := ParseStatus(d); s.Phrase != radapp.PhraseReady || s.ready().Reason != radapp.ReasonReady {
+		if s := parseStatus(d); s.Phrase != radapp.PhraseReady || s.ready().Reason != radapp.ReasonReady {
 			t.Errorf("status %s", text)
 		}
 	})
@@ -233,11 +233,11 @@ func TestHold_K23_waits(t *testing.T) {
 	d := s.deployment(connect("redis", "db"))
 	s.create(t, d)
 	d = s.awaitReason(t, d, radapp.ReasonRecipeNotFound)
-	if c := ParseStatus(d); c.Phrase != radapp.PhraseWaiting || !strings.Contains(c.ready().Message, "no Recipe db in namespace "+s.ns) {
+	if c := parseStatus(d); c.Phrase != radapp.PhraseWaiting || !strings.Contains(c.ready().Message, "no Recipe db in namespace "+s.ns) {
 		t.Errorf("status %s", c.Text())
 	}
 	s.create(t, s.recipe("db"))
-	s.awaitReason(t, d, ReasonRecipeNotReady)
+	s.awaitReason(t, d, reasonRecipeNotReady)
 	if n := count(); n != 0 {
 		t.Errorf("%d ReplicaSets before the data is there", n)
 	}
@@ -268,11 +268,11 @@ func TestPaused(t *testing.T) {
 	d := s.deployment(connect("redis", "db"), pause)
 	s.create(t, s.recipe("db"), d)
 	d = s.awaitDeployment(t, d, "Ready while paused", func(d *appsv1.Deployment) bool {
-		return settled(d) && ParseStatus(d).ready().Reason == ReasonPaused
+		return settled(d) && parseStatus(d).ready().Reason == reasonPaused
 	})
 	s.update(t, d, image("2"))
 	d = s.awaitDeployment(t, d, "Ready while paused", func(d *appsv1.Deployment) bool {
-		return settled(d) && ParseStatus(d).ready().Reason == ReasonPaused
+		return settled(d) && parseStatus(d).ready().Reason == reasonPaused
 	})
 	if Observe(d).pause != pausedByUser || count() != 0 {
 		t.Errorf("pause %s with %d ReplicaSets, want the user's with none", Observe(d).pause, count())
@@ -299,7 +299,7 @@ func TestPaused_K24_declared(t *testing.T) {
 		"--force-conflicts", "--field-manager=chart", "-f", "-")
 	open()
 	d = s.awaitDeployment(t, d, "Ready while paused", func(d *appsv1.Deployment) bool {
-		return settled(d) && ParseStatus(d).ready().Reason == ReasonPaused
+		return settled(d) && parseStatus(d).ready().Reason == reasonPaused
 	})
 	if Observe(d).pause != pausedByUser {
 		t.Errorf("pause %s, want the user's", Observe(d).pause)
@@ -420,14 +420,14 @@ func TestContainers(t *testing.T) {
 	if diff := cmp.Diff([]string{"migrate", "proxy", "web"}, with(d)); diff != "" {
 		t.Errorf("containers with data (-want +got)\n%s", diff)
 	}
-	s.update(t, d, set(AnnotationContainers, "proxy, sidecar"))
+	s.update(t, d, set(annotationContainers, "proxy, sidecar"))
 	d = s.awaitReady(t, d)
 	if diff := cmp.Diff([]string{"proxy"}, with(d)); diff != "" {
 		t.Errorf("containers with data (-want +got)\n%s", diff)
 	}
 	found := false
-	for _, c := range ParseStatus(d).Conditions {
-		found = found || c.Type == ConditionUnknownContainer && strings.Contains(c.Message, "sidecar") && c.Status == metav1.ConditionTrue
+	for _, c := range parseStatus(d).Conditions {
+		found = found || c.Type == conditionUnknownContainer && strings.Contains(c.Message, "sidecar") && c.Status == metav1.ConditionTrue
 	}
 	if !found {
 		t.Errorf("no condition about the unknown container: %s", d.Annotations[radapp.AnnotationStatus])

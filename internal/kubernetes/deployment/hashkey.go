@@ -39,8 +39,10 @@ func (r *Reconciler) hashKey(ctx context.Context) ([]byte, error) {
 		fresh := make([]byte, hashKeySize)
 		_, _ = rand.Read(fresh) // never fails
 		kept = &corev1.Secret{
-			ObjectMeta: metav1.ObjectMeta{Namespace: name.Namespace, Name: name.Name, Labels: map[string]string{"app.kubernetes.io/managed-by": FieldManager}},
-			Type:       corev1.SecretTypeOpaque, Immutable: ptr.To(true), Data: map[string][]byte{hashKeyName: fresh},
+			ObjectMeta: metav1.ObjectMeta{
+				Namespace: name.Namespace, Name: name.Name, Labels: map[string]string{"app.kubernetes.io/managed-by": FieldManager},
+			},
+			Type: corev1.SecretTypeOpaque, Immutable: ptr.To(true), Data: map[string][]byte{hashKeyName: fresh},
 		}
 		err = r.Client.Create(ctx, kept, client.FieldOwner(FieldManager))
 		if apierrors.IsAlreadyExists(err) { // by another replica
@@ -51,7 +53,8 @@ func (r *Reconciler) hashKey(ctx context.Context) ([]byte, error) {
 		return nil, core.Errorf(core.CodeUnavailable, "the key by which connection data is hashed cannot be read from Secret %s: %w", name, err)
 	}
 	if key = kept.Data[hashKeyName]; len(key) < hashKeySize {
-		return nil, core.Errorf(core.CodeInternal, "Secret %s holds no key of %d bytes under %q: delete it, and the controller makes its own", name, hashKeySize, hashKeyName)
+		return nil, core.Errorf(core.CodeInternal, "Secret %s holds no key of %d bytes under %q: delete it, and the controller makes its own",
+			name, hashKeySize, hashKeyName)
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -29,7 +29,7 @@ func (p *pass) holdMissedRollout(ctx context.Context) error {
 	if err := p.hold(ctx); err != nil {
 		return p.reportFailure(ctx, "cannot hold the rollout", err)
 	}
-	p.event(corev1.EventTypeWarning, ReasonHeldLate, writtenUnheld+" It is held now until they are there")
+	p.event(corev1.EventTypeWarning, reasonHeldLate, writtenUnheld+" It is held now until they are there")
 	return nil
 }
 
@@ -58,10 +58,10 @@ func (p *pass) applyTemplate(ctx context.Context) error {
 		return p.reportFailure(ctx, "cannot set the connection variables", err)
 	}
 	if p.decision.missedHold && p.decision.outdated {
-		p.event(corev1.EventTypeWarning, ReasonHeldLate, writtenUnheld+" They are there now")
+		p.event(corev1.EventTypeWarning, reasonHeldLate, writtenUnheld+" They are there now")
 	}
 	if names := p.injection.misordered(p.current); len(names) > 0 {
-		p.report.warn(ConditionOrder, "variables of container "+strings.Join(names, ", ")+
+		p.report.warn(conditionOrder, "variables of container "+strings.Join(names, ", ")+
 			" refer to connection variables that are listed after them, "+
 			"which Kubernetes does not expand; the next rollout corrects the order (kubectl rollout restart)")
 	}

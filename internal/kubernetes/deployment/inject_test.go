@@ -140,7 +140,7 @@ func TestReferencedVariablesComeFirst(t *testing.T) {
 			marshal([]op{{Op: "move", From: env + strconv.Itoa(last), Path: env + "0"}})), kube.FieldOwner(FieldManager))
 		must(t, err)
 		check(t, 0, 2)
-		if !meta.IsStatusConditionTrue(ParseStatus(d).Conditions, ConditionOrder) {
+		if !meta.IsStatusConditionTrue(parseStatus(d).Conditions, conditionOrder) {
 			t.Errorf("no condition: %s", show(d))
 		}
 	})
@@ -154,12 +154,12 @@ func TestReferencedVariablesComeFirst(t *testing.T) {
 func TestValuesThatNoProcessAcceptsAreSkipped(t *testing.T) {
 	longest := strings.Repeat("x", 128<<10-len("A=\x00"))
 	d := deployment(connect("redis", "db"))
-	inj := Plan(d.Name, ParseIntent(d.Annotations), &d.Spec.Template,
+	inj := planVariables(d.Name, parseIntent(d.Annotations), &d.Spec.Template,
 		map[string]string{"A": longest, "B": longest + "x", "C": "a\x00b"}, newHash)
 	var rep report
 	rep.injection(inj)
 	if !slices.Equal(inj.Variables["web"], []string{"A"}) || len(inj.Skipped) != 2 ||
-		meta.FindStatusCondition(rep.warnings, ConditionSkipped) == nil {
+		meta.FindStatusCondition(rep.warnings, conditionSkipped) == nil {
 		t.Errorf("variables %v, warnings %v", inj.Variables, rep.warnings)
 	}
 }

@@ -76,15 +76,15 @@ func TestRotate(t *testing.T) {
 func TestConflict(t *testing.T) {
 	s := start(t)
 	other := s.Namespace(t, "second")
-	first := s.deployment(set(radapp.AnnotationEnabled, "true"), set(AnnotationApplication, "shared-"+s.ns))
+	first := s.deployment(set(radapp.AnnotationEnabled, "true"), set(annotationApplication, "shared-"+s.ns))
 	s.create(t, first)
 	s.awaitReady(t, first)
 
 	second := start2(t, s, other)
-	d := inNamespace(other, deployment(set(radapp.AnnotationEnabled, "true"), set(AnnotationApplication, "shared-"+s.ns), image("2")))
+	d := inNamespace(other, deployment(set(radapp.AnnotationEnabled, "true"), set(annotationApplication, "shared-"+s.ns), image("2")))
 	second.create(t, d)
 	d = second.awaitReason(t, d, radapp.ReasonNameConflict)
-	if c := ParseStatus(d).ready(); !strings.Contains(c.Message, s.ns+"/web") {
+	if c := parseStatus(d).ready(); !strings.Contains(c.Message, s.ns+"/web") {
 		t.Errorf("the condition does not name the first: %q", c.Message)
 	}
 	id := containerID(core.GroupID(core.ImplicitGroup("local", "default", "shared-"+s.ns)), "web")
@@ -101,7 +101,7 @@ func TestConflict(t *testing.T) {
 		t.Errorf("after the second's deletion: %v, owner %+v", err, r)
 	}
 
-	d = inNamespace(other, deployment(set(radapp.AnnotationEnabled, "true"), set(AnnotationApplication, "shared-"+s.ns), image("2")))
+	d = inNamespace(other, deployment(set(radapp.AnnotationEnabled, "true"), set(annotationApplication, "shared-"+s.ns), image("2")))
 	second.create(t, d)
 	second.awaitReason(t, d, radapp.ReasonNameConflict)
 	if err := s.user.Delete(t.Context(), first); err != nil {
@@ -202,7 +202,7 @@ func TestRemoval_K29_unreachable(t *testing.T) {
 		t.Errorf("gone after %s: the server was not given its ten seconds", took)
 	}
 	var stones corev1.ConfigMapList
-	if err := s.user.List(t.Context(), &stones, kube.InNamespace(installation.Namespace), kube.HasLabels{TombstoneLabel}); err != nil {
+	if err := s.user.List(t.Context(), &stones, kube.InNamespace(installation.Namespace), kube.HasLabels{tombstoneLabel}); err != nil {
 		t.Fatal(err)
 	}
 	if len(stones.Items) != 1 || stones.Items[0].Data[keyObject] != s.ns+"/web" {
@@ -290,16 +290,16 @@ func TestResume(t *testing.T) {
 	})
 	d := s.deployment(set(radapp.AnnotationEnabled, "true"))
 	s.create(t, d)
-	d = s.awaitReason(t, d, ReasonUpdating)
-	op := ParseStatus(d).Operation
-	if op == nil || op.OperationKind != "PUT" || op.ResumeToken == "" || ParseStatus(d).Phrase != radapp.PhraseUpdating {
+	d = s.awaitReason(t, d, reasonUpdating)
+	op := parseStatus(d).Operation
+	if op == nil || op.OperationKind != "PUT" || op.ResumeToken == "" || parseStatus(d).Phrase != radapp.PhraseUpdating {
 		t.Fatalf("status %s", d.Annotations[radapp.AnnotationStatus])
 	}
 	s.stop()
 	s.server.Refuse(nil)
 	s.control(t)
 	d = s.awaitReady(t, d)
-	if ParseStatus(d).Operation != nil {
+	if parseStatus(d).Operation != nil {
 		t.Errorf("the ended operation is still in the status: %s", d.Annotations[radapp.AnnotationStatus])
 	}
 	if n := s.server.Requests(http.MethodPut, "/containers/web"); n != 1 {
@@ -347,7 +347,7 @@ func TestLate(t *testing.T) {
 	if diff := cmp.Diff(wantEnv("first"), s.env(t, d.Spec.Template.Spec.Containers[0])); diff != "" {
 		t.Errorf("variables (-want +got)\n%s", diff)
 	}
-	if n := withReason(s.events(t, "web"), ReasonHeldLate); n != 1 {
+	if n := withReason(s.events(t, "web"), reasonHeldLate); n != 1 {
 		t.Errorf("%d events, want 1: %q", n, s.events(t, "web"))
 	}
 }
@@ -361,8 +361,8 @@ func TestMisspelt(t *testing.T) {
 	stranger.Name = "stranger"
 	d := s.deployment(set("radapp.io/conection-redis", "db"))
 	s.create(t, stranger, d)
-	d = s.awaitReason(t, d, ConditionAnnotation)
-	if c := ParseStatus(d).ready(); !strings.Contains(c.Message, "did you mean radapp.io/connection-redis?") {
+	d = s.awaitReason(t, d, conditionAnnotation)
+	if c := parseStatus(d).ready(); !strings.Contains(c.Message, "did you mean radapp.io/connection-redis?") {
 		t.Errorf("message %q", c.Message)
 	}
 	if len(d.Finalizers) > 0 {
@@ -371,10 +371,10 @@ func TestMisspelt(t *testing.T) {
 	s.awaitRolledOut(t, d)
 	s.update(t, d, unset("radapp.io/conection-redis"), set(radapp.AnnotationEnabled, "true"), set("radapp.io/conection-redis", "db"))
 	d = s.awaitReady(t, d) // adopted by the right one, and still told about the other
-	if !slices.ContainsFunc(ParseStatus(d).Conditions, func(c condition) bool { return c.Type == ConditionAnnotation }) {
+	if !slices.ContainsFunc(parseStatus(d).Conditions, func(c condition) bool { return c.Type == conditionAnnotation }) {
 		t.Errorf("status %s", d.Annotations[radapp.AnnotationStatus])
 	}
-	if n := withReason(s.events(t, "web"), ConditionAnnotation); n != 1 {
+	if n := withReason(s.events(t, "web"), conditionAnnotation); n != 1 {
 		t.Errorf("%d events, want 1: %q", n, s.events(t, "web"))
 	}
 	if e := s.events(t, "stranger"); len(e) > 0 {
@@ -392,11 +392,11 @@ func TestCollision(t *testing.T) {
 	d := s.deployment(connect("db.a", "db"), connect("db-a", "db"))
 	s.create(t, s.recipe("db"), d)
 	d = s.awaitReady(t, d)
-	i := slices.IndexFunc(ParseStatus(d).Conditions, func(c condition) bool { return c.Type == ConditionCollision })
+	i := slices.IndexFunc(parseStatus(d).Conditions, func(c condition) bool { return c.Type == conditionCollision })
 	if i < 0 {
 		t.Fatalf("status %s", d.Annotations[radapp.AnnotationStatus])
 	}
-	if m := ParseStatus(d).Conditions[i].Message; !strings.Contains(m, `"db.a"`) || !strings.Contains(m, `"db-a"`) ||
+	if m := parseStatus(d).Conditions[i].Message; !strings.Contains(m, `"db.a"`) || !strings.Contains(m, `"db-a"`) ||
 		!strings.Contains(m, "CONNECTION_DB_A_HOST") {
 		t.Errorf("message %q", m)
 	}

@@ -138,7 +138,7 @@ func withoutUserVariables(w *Snapshot, fields *fieldpath.Set) *fieldpath.Set {
 
 // leftovers returns the operations that remove the injected variables and the hash that are not part of inj. Unlike
 // an apply, they also reach fields that another tool owns since it copied the template (kubectl rollout undo).
-func leftovers(w *Snapshot, inj Injection) []op {
+func leftovers(w *Snapshot, inj injection) []op {
 	ops := removeEnv(w, func(container string, e corev1.EnvVar) bool {
 		return isInjected(w.Name, e) && (secretRef(e).Name != inj.Secret || !slices.Contains(inj.Variables[container], e.Name))
 	})
@@ -162,7 +162,7 @@ func removeEnv(w *Snapshot, match func(container string, e corev1.EnvVar) bool) 
 
 // reorder returns the operations that move the injected variables of misordered
 // containers to the front. A server-side apply can only add them at the end.
-func (inj Injection) reorder(w *Snapshot) []op {
+func (inj injection) reorder(w *Snapshot) []op {
 	var ops []op
 	for _, c := range w.containers {
 		if !inj.refersAhead(c) {
@@ -182,7 +182,7 @@ func (inj Injection) reorder(w *Snapshot) []op {
 // removeAllFields returns the operations that remove everything that Radial wrote, whoever owns those fields now,
 // and its entries in managedFields. status is the status annotation to leave behind, or "" for none.
 func removeAllFields(w *Snapshot, status string) []op {
-	ops := leftovers(w, Injection{})
+	ops := leftovers(w, injection{})
 	remove := func(pointer string) { ops = append(ops, op{Op: "remove", Path: pointer}) }
 	if i := slices.Index(w.Finalizers, Finalizer); i >= 0 {
 		remove(metadataPath.pointer("finalizers", i))

@@ -155,10 +155,10 @@ var admissions = []admission{
 	{name: "connection of a switched off one removed", old: free(set(radapp.AnnotationEnabled, "false")),
 		write: []change{noAnnotations}, want: Leave,
 		reason: "it never counted"},
-	{name: "application", old: free(), write: []change{set(AnnotationApplication, "shop")}, want: Hold,
+	{name: "application", old: free(), write: []change{set(annotationApplication, "shop")}, want: Hold,
 		reason: "another application is another set of data"},
-	{name: "environment", old: free(), write: []change{set(AnnotationEnvironment, "prod")}, want: Hold, reason: "so is another environment"},
-	{name: "containers", old: free(), write: []change{set(AnnotationContainers, "web")}, want: Hold, reason: "who gets the data"},
+	{name: "environment", old: free(), write: []change{set(annotationEnvironment, "prod")}, want: Hold, reason: "so is another environment"},
+	{name: "containers", old: free(), write: []change{set(annotationContainers, "web")}, want: Hold, reason: "who gets the data"},
 	{name: "paused by its user", old: free(), write: []change{pause}, want: Leave, reason: "K-24"},
 	{name: "paused by its user with a new image", old: free(), write: []change{pause, image("2")}, want: Leave,
 		reason: "it does not roll until its user resumes it"},
@@ -323,33 +323,33 @@ func TestPlan(t *testing.T) {
 	both := []string{"CONNECTION_REDIS_HOST", "CONNECTION_REDIS_URL"}
 	cases := map[string]struct {
 		reason string
-		in     Intent
-		want   Injection
+		in     intent
+		want   injection
 	}{
 		"every container and init container": {
 			reason: "absent radapp.io/containers means all of them",
-			in:     Intent{Connections: []connectionRef{{"redis", "db"}}},
-			want: Injection{Secret: newSecret, Hash: newHash,
+			in:     intent{Connections: []connectionRef{{"redis", "db"}}},
+			want: injection{Secret: newSecret, Hash: newHash,
 				Variables:  map[string][]string{"migrate": both, "web": {"CONNECTION_REDIS_URL"}, "proxy": both},
 				Overridden: []string{"web: CONNECTION_REDIS_HOST"}},
 		},
 		"named containers only": {
 			reason: "an unknown name is told and keeps nothing from the known",
-			in:     Intent{Connections: []connectionRef{{"redis", "db"}}, Containers: []string{"proxy", "sidecar"}},
-			want: Injection{Secret: newSecret, Hash: newHash,
+			in:     intent{Connections: []connectionRef{{"redis", "db"}}, Containers: []string{"proxy", "sidecar"}},
+			want: injection{Secret: newSecret, Hash: newHash,
 				Variables: map[string][]string{"proxy": both}, Unknown: []string{"sidecar"}},
 		},
 		"no named container is there": {
 			reason: "data that nothing would get is no data",
-			in:     Intent{Connections: []connectionRef{{"redis", "db"}}, Containers: []string{"sidecar"}},
-			want: Injection{Secret: newSecret, Hash: newHash,
+			in:     intent{Connections: []connectionRef{{"redis", "db"}}, Containers: []string{"sidecar"}},
+			want: injection{Secret: newSecret, Hash: newHash,
 				Variables: map[string][]string{}, Unknown: []string{"sidecar"}, Missed: true},
 		},
-		"no connection": {reason: "then the template holds nothing of ours", in: Intent{Adopted: true}},
+		"no connection": {reason: "then the template holds nothing of ours", in: intent{Adopted: true}},
 	}
 	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
-			if diff := cmp.Diff(c.want, Plan("web", c.in, &template, data, newHash)); diff != "" {
+			if diff := cmp.Diff(c.want, planVariables("web", c.in, &template, data, newHash)); diff != "" {
 				t.Errorf("%s\n(-want +got)\n%s", c.reason, diff)
 			}
 		})
@@ -357,7 +357,7 @@ func TestPlan(t *testing.T) {
 }
 
 func TestHolds(t *testing.T) {
-	inj := Injection{Secret: newSecret, Hash: newHash, Variables: map[string][]string{"web": {"A", "B"}}}
+	inj := injection{Secret: newSecret, Hash: newHash, Variables: map[string][]string{"web": {"A", "B"}}}
 	template := func(hash string, env ...corev1.EnvVar) *corev1.PodTemplateSpec {
 		p := &corev1.PodTemplateSpec{Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: "web", Env: env}}}}
 		if hash != "" {
@@ -388,13 +388,13 @@ func TestHolds(t *testing.T) {
 			t.Errorf("%s: Holds = %v, want %v", name, got, c.want)
 		}
 	}
-	if !(Injection{}).Holds("web", template("", mine)) || (Injection{}).Holds("web", template("", a)) {
+	if !(injection{}).Holds("web", template("", mine)) || (injection{}).Holds("web", template("", a)) {
 		t.Error("an empty injection holds in templates without entries of ours, and in no other")
 	}
 }
 
 func TestInjectedBefore(t *testing.T) {
-	in := Intent{Connections: []connectionRef{{"redis", "db"}}}
+	in := intent{Connections: []connectionRef{{"redis", "db"}}}
 	with := deployment()
 	with.Spec.Template.Annotations = map[string]string{connection.HashAnnotation: oldHash}
 	with.Spec.Template.Spec.Containers[0].Env = []corev1.EnvVar{ref(oldSecret, "A")}
@@ -420,64 +420,64 @@ func TestParseIntent(t *testing.T) {
 	cases := map[string]struct {
 		reason      string
 		annotations map[string]string
-		want        Intent
+		want        intent
 	}{
 		"enabled": {
 			reason:      "enabled alone adopts",
 			annotations: map[string]string{radapp.AnnotationEnabled: "true"},
-			want:        Intent{Adopted: true},
+			want:        intent{Adopted: true},
 		},
 		"a connection adopts by itself": {
 			annotations: map[string]string{"radapp.io/connection-redis": "db"},
-			want:        Intent{Adopted: true, Connections: []connectionRef{{"redis", "db"}}},
+			want:        intent{Adopted: true, Connections: []connectionRef{{"redis", "db"}}},
 		},
 		"'false' wins": {
 			annotations: map[string]string{"radapp.io/connection-redis": "db", radapp.AnnotationEnabled: "false"},
-			want:        Intent{},
+			want:        intent{},
 		},
 		"overrides": {
-			annotations: map[string]string{radapp.AnnotationEnabled: "True", AnnotationApplication: "shop", AnnotationEnvironment: " prod "},
-			want:        Intent{Adopted: true, Application: "shop", Environment: "prod"},
+			annotations: map[string]string{radapp.AnnotationEnabled: "True", annotationApplication: "shop", annotationEnvironment: " prod "},
+			want:        intent{Adopted: true, Application: "shop", Environment: "prod"},
 		},
 		"connections are sorted": {
 			reason:      "the order of a map must not reach anything",
 			annotations: map[string]string{"radapp.io/connection-b": "2", "radapp.io/connection-a": "1"},
-			want:        Intent{Adopted: true, Connections: []connectionRef{{"a", "1"}, {"b", "2"}}},
+			want:        intent{Adopted: true, Connections: []connectionRef{{"a", "1"}, {"b", "2"}}},
 		},
 		"containers": {
-			annotations: map[string]string{radapp.AnnotationEnabled: "true", AnnotationContainers: "web, proxy,,web"},
-			want:        Intent{Adopted: true, Containers: []string{"web", "proxy"}},
+			annotations: map[string]string{radapp.AnnotationEnabled: "true", annotationContainers: "web, proxy,,web"},
+			want:        intent{Adopted: true, Containers: []string{"web", "proxy"}},
 		},
 		"misspelt connection": {
 			annotations: map[string]string{"radapp.io/conection-redis": "db"},
-			want: Intent{Faults: []Fault{{"radapp.io/conection-redis",
+			want: intent{Faults: []annotationFault{{"radapp.io/conection-redis",
 				"radapp.io/conection-redis is not an annotation that Radial knows; did you mean radapp.io/connection-redis?"}}},
 		},
 		"misspelt enabled": {
 			annotations: map[string]string{"radapp.io/enable": "true"},
-			want: Intent{Faults: []Fault{{"radapp.io/enable",
+			want: intent{Faults: []annotationFault{{"radapp.io/enable",
 				"radapp.io/enable is not an annotation that Radial knows; did you mean radapp.io/enabled?"}}},
 		},
 		"connection without a name": {
 			annotations: map[string]string{"radapp.io/connection": "db"},
-			want: Intent{Faults: []Fault{{"radapp.io/connection",
+			want: intent{Faults: []annotationFault{{"radapp.io/connection",
 				"radapp.io/connection is not an annotation that Radial knows; did you mean radapp.io/connection-<name>?"}}},
 		},
 		"enabled with another word": {
 			annotations: map[string]string{radapp.AnnotationEnabled: "yes"},
-			want:        Intent{Faults: []Fault{{radapp.AnnotationEnabled, `radapp.io/enabled is "yes"; it must be 'true' or 'false'`}}},
+			want:        intent{Faults: []annotationFault{{radapp.AnnotationEnabled, `radapp.io/enabled is "yes"; it must be 'true' or 'false'`}}},
 		},
 		"what others own": {
 			reason: "our own answers and other prefixes say nothing",
 			annotations: map[string]string{
 				radapp.AnnotationStatus: "{", radapp.AnnotationHeld: "true", "example.com/enabled": "true", "radapp.io/protect": "true",
 			},
-			want: Intent{},
+			want: intent{},
 		},
 	}
 	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
-			if diff := cmp.Diff(c.want, ParseIntent(c.annotations)); diff != "" {
+			if diff := cmp.Diff(c.want, parseIntent(c.annotations)); diff != "" {
 				t.Errorf("%s\n(-want +got)\n%s", c.reason, diff)
 			}
 		})
@@ -490,7 +490,7 @@ func TestObservedHash(t *testing.T) {
 		t.Error("the hash moves with our own answers, the pause or the replicas")
 	}
 	for name, c := range map[string]change{
-		"template": image("2"), "connection": connect("redis", "other"), "application": set(AnnotationApplication, "a"),
+		"template": image("2"), "connection": connect("redis", "other"), "application": set(annotationApplication, "a"),
 	} {
 		if Observe(deployment(free(c)...)).observedHash == Observe(base).observedHash {
 			t.Errorf("the hash does not cover the %s", name)

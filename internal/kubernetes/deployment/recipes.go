@@ -57,21 +57,21 @@ func (p *pass) planInjection(ctx context.Context) error {
 			p.retryLater(radapp.ReasonServerUnavailable, unavailable(err))
 			return nil
 		} else if err != nil {
-			p.retryLater(ReasonConnectionFailed, fmt.Sprintf("connection %s: %s", v.Name, core.AsError(err).Message))
+			p.retryLater(reasonConnectionFailed, fmt.Sprintf("connection %s: %s", v.Name, core.AsError(err).Message))
 			return nil
 		}
 	}
 	key, err := p.r.hashKey(ctx)
 	if err != nil {
-		p.retryLater(ReasonConnectionFailed, core.AsError(err).Message)
+		p.retryLater(reasonConnectionFailed, core.AsError(err).Message)
 		return nil
 	}
 	variables, collisions := connection.Merge(values)
 	for _, c := range collisions {
-		p.report.warn(ConditionCollision, c.String())
+		p.report.warn(conditionCollision, c.String())
 	}
 	p.variables = variables
-	p.injection = Plan(p.key.Name, p.intent, p.current.template, variables, connection.Hash(key, p.key.String(), variables))
+	p.injection = planVariables(p.key.Name, p.intent, p.current.template, variables, connection.Hash(key, p.key.String(), variables))
 	p.report.injection(p.injection)
 	return nil
 }
@@ -93,7 +93,7 @@ func (r *Reconciler) recipe(ctx context.Context, from string, c connectionRef) (
 	v := recipeView{connectionRef: c}
 	key := c.recipeKey(from)
 	if c.Recipe == "" || len(key.Name) > 253 || !plainName(key.Name) || !plainName(key.Namespace) {
-		v.reason = ReasonInvalid
+		v.reason = reasonInvalid
 		v.cause = fmt.Sprintf("%s%s is %q, which is neither the name of a Recipe in namespace %s nor <namespace>/<recipe>",
 			radapp.AnnotationConnection, c.Name, c.Recipe, from)
 		return v, nil
@@ -124,7 +124,7 @@ func (r *Reconciler) recipe(ctx context.Context, from string, c connectionRef) (
 		if key.Namespace != from {
 			v.id = core.ID{} // The server refuses the id until the resource allows this namespace.
 		}
-		v.reason = ReasonRecipeNotReady
+		v.reason = reasonRecipeNotReady
 		v.cause = fmt.Sprintf("connection %s: Recipe %s is not Ready", c.Name, c.Recipe)
 		if why := recipeCause(recipe); why != "" {
 			v.cause += ": " + why

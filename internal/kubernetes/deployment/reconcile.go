@@ -35,7 +35,7 @@ type pass struct {
 	r       *Reconciler
 	key     types.NamespacedName
 	session *session
-	intent  Intent
+	intent  intent
 	// initial is the workload before this pass changed its template. current follows every read and write.
 	initial, current *Snapshot
 	// stopReason is empty while the workload is managed.
@@ -43,7 +43,7 @@ type pass struct {
 
 	recipes   []recipeView
 	variables map[string]string
-	injection Injection
+	injection injection
 	decision  decision
 	report    report
 }
@@ -92,7 +92,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 		return reconcile.Result{}, err
 	}
 	w := Observe(o)
-	p := &pass{r: r, key: req.NamespacedName, session: r.session(o), intent: ParseIntent(w.Annotations), initial: w, current: w}
+	p := &pass{r: r, key: req.NamespacedName, session: r.session(o), intent: parseIntent(w.Annotations), initial: w, current: w}
 	var err error
 	switch {
 	case w.DeletionTimestamp != nil:
@@ -134,7 +134,7 @@ func (p *pass) addFinalizer(ctx context.Context) error {
 // decide turns what the earlier steps found into the decision that the later steps carry out.
 func (p *pass) decide(context.Context) error {
 	for _, f := range p.intent.Faults {
-		p.report.warn(ConditionAnnotation, f.Message)
+		p.report.warn(conditionAnnotation, f.Message)
 	}
 	p.decision = decide(p.current, p.intent, p.injection, &p.report, p.session.unreadyFor(&p.report, p.r.now()))
 	p.track() // An operation may have started or ended.

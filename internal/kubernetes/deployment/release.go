@@ -42,7 +42,7 @@ func (p *pass) releaseAndReport(ctx context.Context) error {
 
 // reportedReady reports whether the status annotation says Ready about this version of the workload.
 func (w *Snapshot) reportedReady() bool {
-	status := ParseStatus(w)
+	status := parseStatus(w)
 	return status.ready().Status == metav1.ConditionTrue && status.ObservedHash == w.observedHash
 }
 
@@ -66,12 +66,12 @@ func superseded(err error) bool {
 
 // writeStatus writes as much of the status as fits, if it changed, and ends the
 // hold if release is set. It returns the whole status, also with an error.
-func (p *pass) writeStatus(ctx context.Context, release bool) (Status, error) {
+func (p *pass) writeStatus(ctx context.Context, release bool) (workloadStatus, error) {
 	w := p.current
 	status := p.report.status(w, p.session.mem, p.r.now())
 	text, whole := status.fit(w.Annotations)
 	if !whole {
-		status.Conditions = append(status.Conditions, metav1.Condition{Type: ReasonStatusTruncated, Reason: ReasonStatusTruncated,
+		status.Conditions = append(status.Conditions, metav1.Condition{Type: reasonStatusTruncated, Reason: reasonStatusTruncated,
 			Message: radapp.AnnotationStatus + " is shortened or left out because the annotations are close to the limit of 256 KiB; " +
 				"shorten other annotations"})
 	}
@@ -110,7 +110,7 @@ func (p *pass) event(kind, reason, message string) {
 
 // sendEvents sends one event for each distinct cause: a reason and message that the
 // status did not have yet. Ready is reported only after another cause was.
-func (p *pass) sendEvents(status Status) {
+func (p *pass) sendEvents(status workloadStatus) {
 	s := p.session
 	reported := make(map[string]bool)
 	for _, c := range status.Conditions {
@@ -119,7 +119,7 @@ func (p *pass) sendEvents(status Status) {
 		kind := corev1.EventTypeWarning
 		if c.Type == radapp.ConditionReady {
 			fine := c.Status == metav1.ConditionTrue
-			if fine || status.Phrase != radapp.PhraseFailed && c.Reason != ReasonWriteFailed {
+			if fine || status.Phrase != radapp.PhraseFailed && c.Reason != reasonWriteFailed {
 				kind = corev1.EventTypeNormal
 			}
 			was := s.troubled

@@ -80,9 +80,9 @@ func TestHoldNamesAFailedWriteAndEndsWithIt(t *testing.T) {
 			s.create(t, s.recipe("db"), d)
 			eventually(t, "an event with the cause", func() bool { return strings.Contains(strings.Join(s.events(t, "web"), " "), c.says) })
 			if c.inStatus {
-				d = s.awaitReason(t, d, ReasonWriteFailed)
+				d = s.awaitReason(t, d, reasonWriteFailed)
 				const encodedURL = "cmVkaXM6Ly86Zmlyc3RA" // redis://:first@
-				if m := ParseStatus(d).ready().Message; Observe(d).pause != pausedByHold || !strings.Contains(m, c.says) ||
+				if m := parseStatus(d).ready().Message; Observe(d).pause != pausedByHold || !strings.Contains(m, c.says) ||
 					strings.Contains(m, encodedURL) {
 					t.Errorf("want a hold that names its cause and no secret: %s", show(d))
 				}
@@ -112,8 +112,8 @@ func TestRolloutStartsWhenTheStatusDoesNotFit(t *testing.T) {
 		d.Name = "web-" + strconv.Itoa(free)
 		s.create(t, d)
 		s.awaitRolledOut(t, d)
-		s.awaitDeployment(t, d, "the status that fits", func(d *appsv1.Deployment) bool { return ParseStatus(d).Phrase == phrase })
-		eventually(t, "an event", func() bool { return withReason(s.events(t, d.Name), ReasonStatusTruncated) > 0 })
+		s.awaitDeployment(t, d, "the status that fits", func(d *appsv1.Deployment) bool { return parseStatus(d).Phrase == phrase })
+		eventually(t, "an event", func() bool { return withReason(s.events(t, d.Name), reasonStatusTruncated) > 0 })
 	}
 }
 

@@ -43,7 +43,7 @@ func (rep *report) block(phrase radapp.Phrase, reason, message string) {
 // so it replaces any other reason.
 func (rep *report) writeFailed(err error) {
 	rep.phrase = radapp.PhraseWaiting
-	rep.reason, rep.message = ReasonWriteFailed, err.Error()+"; this is retried every few seconds"
+	rep.reason, rep.message = reasonWriteFailed, err.Error()+"; this is retried every few seconds"
 }
 
 func (rep *report) warn(kind, message string) {
@@ -70,12 +70,12 @@ func (rep *report) recipesReady(recipes []recipeView) bool {
 	for _, v := range recipes {
 		if v.cause != "" {
 			causes = append(causes, v.cause)
-			if reason == "" || v.reason != ReasonRecipeNotReady {
+			if reason == "" || v.reason != reasonRecipeNotReady {
 				reason = v.reason
 			}
 		}
 	}
-	if reason == ReasonInvalid {
+	if reason == reasonInvalid {
 		rep.block(radapp.PhraseFailed, reason, strings.Join(causes, "; "))
 	} else if reason != "" {
 		rep.block(radapp.PhraseWaiting, reason, strings.Join(causes, "; "))
@@ -83,29 +83,29 @@ func (rep *report) recipesReady(recipes []recipeView) bool {
 	return reason == ""
 }
 
-func (rep *report) injection(inj Injection) {
+func (rep *report) injection(inj injection) {
 	if len(inj.Unknown) > 0 {
-		rep.warn(ConditionUnknownContainer, AnnotationContainers+" names "+strings.Join(inj.Unknown, ", ")+
+		rep.warn(conditionUnknownContainer, annotationContainers+" names "+strings.Join(inj.Unknown, ", ")+
 			", which the pod template does not have")
 	}
 	if inj.Missed {
-		rep.block(radapp.PhraseFailed, ReasonNoContainer, "no container that "+AnnotationContainers+
+		rep.block(radapp.PhraseFailed, reasonNoContainer, "no container that "+annotationContainers+
 			" names is in the pod template, so nothing would get the connection data; name one of its containers")
 	}
 	for _, message := range inj.Skipped {
-		rep.warn(ConditionSkipped, message)
+		rep.warn(conditionSkipped, message)
 	}
 	if len(inj.Overridden) > 0 {
-		rep.warn(ConditionOverridden, "set by the pod template itself, and left as it is: "+strings.Join(inj.Overridden, ", "))
+		rep.warn(conditionOverridden, "set by the pod template itself, and left as it is: "+strings.Join(inj.Overridden, ", "))
 	}
 }
 
 func (rep *report) ready() bool { return rep.reason == "" && !rep.updating }
 
 // status turns the report into the content of the status annotation.
-func (rep *report) status(w *Snapshot, mem pairing.Memory, now time.Time) Status {
-	before := ParseStatus(w)
-	st := Status{
+func (rep *report) status(w *Snapshot, mem pairing.Memory, now time.Time) workloadStatus {
+	before := parseStatus(w)
+	st := workloadStatus{
 		ObservedHash: w.observedHash, Container: mem.Resource, Phrase: radapp.PhraseReady,
 		Scope: before.Scope, Application: before.Application, Environment: before.Environment,
 	}
@@ -131,9 +131,9 @@ func (rep *report) status(w *Snapshot, mem pairing.Memory, now time.Time) Status
 		add(radapp.ConditionReady, metav1.ConditionFalse, rep.reason, rep.message)
 	case rep.updating:
 		st.Phrase = radapp.PhraseUpdating
-		add(radapp.ConditionReady, metav1.ConditionFalse, ReasonUpdating, "the control plane is working on the container resource")
+		add(radapp.ConditionReady, metav1.ConditionFalse, reasonUpdating, "the control plane is working on the container resource")
 	case w.pause == pausedByUser:
-		add(radapp.ConditionReady, metav1.ConditionTrue, ReasonPaused,
+		add(radapp.ConditionReady, metav1.ConditionTrue, reasonPaused,
 			"the pod template is up to date; its user paused the Deployment, and `kubectl rollout resume` rolls it out")
 	default:
 		add(radapp.ConditionReady, metav1.ConditionTrue, radapp.ReasonReady, "the container resource and the connection data are up to date")

@@ -10,54 +10,54 @@ import (
 	"github.com/radial-project/radial/api/radapp"
 )
 
-// Status is what the controller says about a Deployment in its annotation;
+// workloadStatus is what the controller says about a Deployment in its annotation;
 // the command line reads it too.
-type Status radapp.DeploymentStatus
+type workloadStatus radapp.DeploymentStatus
 
 // Types of conditions besides Ready. They are there only while they are true, and
 // do not keep a Deployment from being Ready.
 const (
-	// ConditionOverridden: the user set variables of the same name.
-	ConditionOverridden = "VariablesOverridden"
-	// ConditionCollision: two properties claim one variable.
-	ConditionCollision = "VariableCollision"
-	// ConditionSkipped: a value cannot be passed as a variable and is left out.
-	ConditionSkipped = "VariablesSkipped"
-	// ConditionOrder: a variable refers to an injected one that is listed after it.
-	ConditionOrder = "VariablesNotExpanded"
-	// ConditionUnknownContainer: radapp.io/containers names what is not there.
-	ConditionUnknownContainer = "UnknownContainer"
-	// ConditionAnnotation: an annotation of ours cannot be understood.
-	ConditionAnnotation = "UnknownAnnotation"
+	// conditionOverridden: the user set variables of the same name.
+	conditionOverridden = "VariablesOverridden"
+	// conditionCollision: two properties claim one variable.
+	conditionCollision = "VariableCollision"
+	// conditionSkipped: a value cannot be passed as a variable and is left out.
+	conditionSkipped = "VariablesSkipped"
+	// conditionOrder: a variable refers to an injected one that is listed after it.
+	conditionOrder = "VariablesNotExpanded"
+	// conditionUnknownContainer: radapp.io/containers names what is not there.
+	conditionUnknownContainer = "UnknownContainer"
+	// conditionAnnotation: an annotation of ours cannot be understood.
+	conditionAnnotation = "UnknownAnnotation"
 )
 
 // Reasons of condition Ready, and of events, besides those in api/radapp.
 const (
-	ReasonPaused           = "PausedByUser"
-	ReasonUpdating         = "Updating"
-	ReasonRecipeNotReady   = "RecipeNotReady"
-	ReasonInvalid          = "InvalidAnnotation"
-	ReasonContainerFailed  = "ContainerFailed"
-	ReasonConnectionFailed = "ConnectionFailed"
-	ReasonNoContainer      = "NoSuchContainer"
-	// ReasonWriteFailed says that the cluster refused or undid a write of the controller.
-	ReasonWriteFailed = "WriteFailed"
-	// ReasonStatusTruncated is an event only: the status does not fit into the annotations.
-	ReasonStatusTruncated = "StatusTruncated"
-	// ReasonHeldLate is an event only: a Deployment was written while nothing
+	reasonPaused           = "PausedByUser"
+	reasonUpdating         = "Updating"
+	reasonRecipeNotReady   = "RecipeNotReady"
+	reasonInvalid          = "InvalidAnnotation"
+	reasonContainerFailed  = "ContainerFailed"
+	reasonConnectionFailed = "ConnectionFailed"
+	reasonNoContainer      = "NoSuchContainer"
+	// reasonWriteFailed says that the cluster refused or undid a write of the controller.
+	reasonWriteFailed = "WriteFailed"
+	// reasonStatusTruncated is an event only: the status does not fit into the annotations.
+	reasonStatusTruncated = "StatusTruncated"
+	// reasonHeldLate is an event only: a Deployment was written while nothing
 	// held it, and its pods may have started without their variables.
-	ReasonHeldLate = "HeldLate"
-	// ReasonTombstone is an event only: a deletion waits for the server.
-	ReasonTombstone = "DeletionDeferred"
+	reasonHeldLate = "HeldLate"
+	// reasonTombstone is an event only: a deletion waits for the server.
+	reasonTombstone = "DeletionDeferred"
 )
 
-// ParseStatus reads the annotation.
-func ParseStatus(o metav1.Object) Status {
-	return Status(radapp.ParseDeploymentStatus(o.GetAnnotations()))
+// parseStatus reads the annotation.
+func parseStatus(o metav1.Object) workloadStatus {
+	return workloadStatus(radapp.ParseDeploymentStatus(o.GetAnnotations()))
 }
 
 // Text is the annotation's value.
-func (s Status) Text() string { return string(marshal(s)) }
+func (s workloadStatus) Text() string { return string(marshal(s)) }
 
 // annotationReserve is the space left free for the hold's mark and for the
 // annotations that Kubernetes adds to a Deployment and to its ReplicaSets.
@@ -65,7 +65,7 @@ const annotationReserve = 256
 
 // fit returns the text of the status that fits beside the other annotations: all
 // of it, only whether and why the Deployment is Ready, or "".
-func (s Status) fit(annotations map[string]string) (text string, whole bool) {
+func (s workloadStatus) fit(annotations map[string]string) (text string, whole bool) {
 	free := validation.TotalAnnotationSizeLimitB - annotationReserve - len(radapp.AnnotationStatus)
 	for k, v := range annotations {
 		if k != radapp.AnnotationStatus && k != radapp.AnnotationHeld {
@@ -77,7 +77,7 @@ func (s Status) fit(annotations map[string]string) (text string, whole bool) {
 	}
 	ready := s.ready()
 	ready.Message = "see the events"
-	short := Status{ObservedHash: s.ObservedHash, Phrase: s.Phrase, Conditions: []metav1.Condition{ready}}
+	short := workloadStatus{ObservedHash: s.ObservedHash, Phrase: s.Phrase, Conditions: []metav1.Condition{ready}}
 	if text = short.Text(); len(text) <= free {
 		return text, false
 	}
@@ -85,7 +85,7 @@ func (s Status) fit(annotations map[string]string) (text string, whole bool) {
 }
 
 // ready returns the condition Ready, or a zero one.
-func (s Status) ready() metav1.Condition {
+func (s workloadStatus) ready() metav1.Condition {
 	if c := meta.FindStatusCondition(s.Conditions, radapp.ConditionReady); c != nil {
 		return *c
 	}

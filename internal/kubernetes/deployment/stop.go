@@ -53,7 +53,7 @@ func (p *pass) removeContainer(ctx context.Context) error {
 	}
 	// kubectl replace can remove the finalizer and the status, so any trace of an adoption counts. A needless
 	// request is safe, because the control plane refuses to delete the resource of another owner.
-	if !slices.Contains(w.Finalizers, Finalizer) && ParseStatus(w).Container == "" && !s.paired() && !w.marked && w.dataHash == "" {
+	if !slices.Contains(w.Finalizers, Finalizer) && parseStatus(w).Container == "" && !s.paired() && !w.marked && w.dataHash == "" {
 		return nil
 	}
 	if s.unready.IsZero() {
@@ -85,7 +85,7 @@ func (p *pass) requestDeletion(ctx context.Context, since time.Time) error {
 		accepted, _ := core.ParseID(op.Target)
 		return p.writeTombstones(ctx, slices.DeleteFunc(s.mem.IDs(id), accepted.Equal))
 	case out.State == pairing.Failed:
-		p.sendEvents(p.failedStatus(ReasonContainerFailed, out.Err.Message))
+		p.sendEvents(p.failedStatus(reasonContainerFailed, out.Err.Message))
 		message = "the Radial server refuses to delete its container resource; that is tried again without it"
 	default:
 		p.report.sooner(out.RetryAfter)
@@ -98,11 +98,11 @@ func (p *pass) requestDeletion(ctx context.Context, since time.Time) error {
 	if err := p.writeTombstones(ctx, s.mem.IDs(id)); err != nil {
 		return err
 	}
-	p.event(corev1.EventTypeWarning, ReasonTombstone, message)
+	p.event(corev1.EventTypeWarning, reasonTombstone, message)
 	return nil
 }
 
-func (p *pass) failedStatus(reason, message string) Status {
+func (p *pass) failedStatus(reason, message string) workloadStatus {
 	rep := report{phrase: radapp.PhraseFailed, reason: reason, message: message}
 	return rep.status(p.current, pairing.Memory{}, p.r.now())
 }
@@ -120,18 +120,18 @@ func (p *pass) removeFields(ctx context.Context) error {
 	if err := p.refresh(ctx); err != nil {
 		return err
 	}
-	if ParseIntent(p.current.Annotations).Adopted {
+	if parseIntent(p.current.Annotations).Adopted {
 		return errStale
 	}
 	p.initial = p.current // The cached object may have had no template.
-	var status Status
+	var status workloadStatus
 	var text string
 	if len(p.intent.Faults) > 0 { // A status stays to explain why a misspelt annotation has no effect.
 		var messages []string
 		for _, f := range p.intent.Faults {
 			messages = append(messages, f.Message)
 		}
-		status = p.failedStatus(ConditionAnnotation, strings.Join(messages, "; "))
+		status = p.failedStatus(conditionAnnotation, strings.Join(messages, "; "))
 		text = status.Text()
 	}
 	p.rememberStatus(text)

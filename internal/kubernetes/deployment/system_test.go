@@ -298,14 +298,14 @@ func (s *system) update(t *testing.T, d *appsv1.Deployment, changes ...change) *
 
 // settled is a Deployment whose status speaks of it as it is.
 func settled(d *appsv1.Deployment) bool {
-	return ParseStatus(d).ObservedHash == Observe(d).observedHash
+	return parseStatus(d).ObservedHash == Observe(d).observedHash
 }
 
 // awaitReady waits until the controller says Ready of the object as it is.
 func (s *system) awaitReady(t *testing.T, d *appsv1.Deployment) *appsv1.Deployment {
 	t.Helper()
 	return s.awaitDeployment(t, d, "Ready", func(d *appsv1.Deployment) bool {
-		return settled(d) && ParseStatus(d).ready().Status == metav1.ConditionTrue && Observe(d).pause != pausedByHold
+		return settled(d) && parseStatus(d).ready().Status == metav1.ConditionTrue && Observe(d).pause != pausedByHold
 	})
 }
 
@@ -313,7 +313,7 @@ func (s *system) awaitReady(t *testing.T, d *appsv1.Deployment) *appsv1.Deployme
 func (s *system) awaitReason(t *testing.T, d *appsv1.Deployment, reason string) *appsv1.Deployment {
 	t.Helper()
 	return s.awaitDeployment(t, d, "reason "+reason, func(d *appsv1.Deployment) bool {
-		return settled(d) && ParseStatus(d).ready().Reason == reason
+		return settled(d) && parseStatus(d).ready().Reason == reason
 	})
 }
 

@@ -29,8 +29,8 @@ import (
 // deletion which the control plane has not accepted yet, so that neither a
 // namespace nor a `helm uninstall` waits for a server that is away.
 const (
-	// TombstoneLabel marks the ConfigMaps.
-	TombstoneLabel = "radapp.io/tombstone"
+	// tombstoneLabel marks the ConfigMaps.
+	tombstoneLabel = "radapp.io/tombstone"
 	// tombstoneKind is what the Waker knows them as.
 	tombstoneKind = "Tombstone"
 
@@ -49,7 +49,7 @@ func (p *pass) writeTombstones(ctx context.Context, ids []core.ID) error {
 		sum := sha256.Sum256([]byte(id.Key() + "\x00" + uid))
 		stone := &corev1.ConfigMap{
 			ObjectMeta: metav1.ObjectMeta{
-				Namespace: r.Namespace, Name: "tombstone-" + hex.EncodeToString(sum[:8]), Labels: map[string]string{TombstoneLabel: "true"},
+				Namespace: r.Namespace, Name: "tombstone-" + hex.EncodeToString(sum[:8]), Labels: map[string]string{tombstoneLabel: "true"},
 			},
 			Data: map[string]string{keyID: id.String(), keyVersion: containerVersion, keyOwner: uid, keyObject: p.key.String()},
 		}
@@ -70,7 +70,7 @@ func (p *pass) writeTombstones(ctx context.Context, ids []core.ID) error {
 func (r *Reconciler) queueTombstones(ctx context.Context, q pairing.Queue) {
 	for retry := 0; ctx.Err() == nil; retry++ {
 		var list corev1.ConfigMapList
-		err := r.Reader.List(ctx, &list, client.InNamespace(r.Namespace), client.HasLabels{TombstoneLabel})
+		err := r.Reader.List(ctx, &list, client.InNamespace(r.Namespace), client.HasLabels{tombstoneLabel})
 		if err == nil {
 			for i := range list.Items {
 				q.Add(reconcile.Request{NamespacedName: client.ObjectKeyFromObject(&list.Items[i])})

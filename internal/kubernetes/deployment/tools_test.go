@@ -175,8 +175,8 @@ func TestReapply(t *testing.T) {
 			want["CONNECTION_REDIS_HOST"] = "mine"
 			check("a variable of the user's", "site", "app:2")
 			d = s.awaitDeployment(t, d, "condition about the variable", func(d *appsv1.Deployment) bool {
-				for _, c := range ParseStatus(d).Conditions {
-					if c.Type == ConditionOverridden && strings.Contains(c.Message, "site: CONNECTION_REDIS_HOST") {
+				for _, c := range parseStatus(d).Conditions {
+					if c.Type == conditionOverridden && strings.Contains(c.Message, "site: CONNECTION_REDIS_HOST") {
 						return true
 					}
 				}

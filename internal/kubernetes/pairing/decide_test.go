@@ -44,19 +44,22 @@ func TestDecide(t *testing.T) {
 		"UpToDate":        {"what was applied and lives is left alone", snapshot{live: live("Succeeded"), mem: applied, tries: true}, actDone},
 		"ComputedMembers": {"members that the server adds are no drift", snapshot{live: live("Succeeded"), mem: settled, tries: true}, actDone},
 		"MemoryLost":      {"without memory nobody knows what was applied", snapshot{live: live("Succeeded"), tries: true}, actPut},
-		"GoalChanged":     {"up to date compares with what was last applied successfully", snapshot{live: live("Succeeded"), mem: Memory{AppliedHash: "other"}, tries: true}, actPut},
-		"DeletedOutside":  {"a resource that is gone is made again whatever was applied", snapshot{mem: settled, tries: true}, actPut},
+		"GoalChanged": {"up to date compares with what was last applied successfully",
+			snapshot{live: live("Succeeded"), mem: Memory{AppliedHash: "other"}, tries: true}, actPut},
+		"DeletedOutside": {"a resource that is gone is made again whatever was applied", snapshot{mem: settled, tries: true}, actPut},
 		"ChangedOutside": {"a property that somebody else changed is put back", snapshot{live: live("Succeeded", func(r *arm.Resource) {
 			r.Properties["recipe"] = map[string]any{"name": "large"}
 		}), mem: settled, tries: true}, actPut},
 		"FailedOutside": {"a resource that failed is not up to date", snapshot{live: live("Failed"), mem: applied, tries: true}, actPut},
-		"InFlight":      {"an operation whose token was lost is waited for, not met by another", snapshot{live: live("Updating"), tries: true}, actWait},
-		"Deleting":      {"a deletion under way is waited for", snapshot{live: live("Deleting"), mem: applied, tries: true}, actWait},
-		"FailedNotDue":  {"a failed goal waits for its time", snapshot{live: live("Failed"), mem: failure("env-1"), tries: false}, actHold},
-		"FailedDue":     {"and is tried when it has come", snapshot{live: live("Failed"), mem: failure("env-1"), tries: true}, actPut},
+		"InFlight": {"an operation whose token was lost is waited for, not met by another",
+			snapshot{live: live("Updating"), tries: true}, actWait},
+		"Deleting":     {"a deletion under way is waited for", snapshot{live: live("Deleting"), mem: applied, tries: true}, actWait},
+		"FailedNotDue": {"a failed goal waits for its time", snapshot{live: live("Failed"), mem: failure("env-1"), tries: false}, actHold},
+		"FailedDue":    {"and is tried when it has come", snapshot{live: live("Failed"), mem: failure("env-1"), tries: true}, actPut},
 		"FailedDueOnSucceeded": {"an update that failed is tried again although the older state lives", snapshot{live: live("Succeeded"),
 			mem: Memory{AppliedHash: hash, Failure: &Failure{Hash: hash, RetryOn: "env-1"}}, tries: true}, actPut},
-		"FailedElsewhere": {"a failure under another environment's state says nothing", snapshot{live: live("Failed"), mem: failure("env-0"), tries: false}, actPut},
+		"FailedElsewhere": {"a failure under another environment's state says nothing",
+			snapshot{live: live("Failed"), mem: failure("env-0"), tries: false}, actPut},
 		"Foreign": {"what another object has is not touched", snapshot{live: live("Succeeded", func(r *arm.Resource) {
 			r.Owner = &arm.Owner{Cluster: "local", Namespace: "other", Kind: "Recipe", Name: "db", UID: "two"}
 		}), mem: applied, tries: true}, actConflict},
@@ -145,12 +148,17 @@ func TestScope(t *testing.T) {
 		ref  Reference
 		want string
 	}{
-		"the namespace names the application":           {Reference{Namespace: "demo"}, "default-demo"},
-		"an override wins":                              {Reference{Namespace: "demo", Application: "shop"}, "default-shop"},
-		"an environment's override":                     {Reference{Namespace: "demo", Environment: "prod"}, "prod-demo"},
-		"an environment's full id counts by its name":   {Reference{Namespace: "demo", Environment: "/planes/radius/local/resourceGroups/x/providers/Applications.Core/environments/prod"}, "prod-demo"},
-		"another cluster is part of the name":           {Reference{Cluster: "east", Namespace: "demo"}, "east-default-demo"},
-		"an application's full id is taken as it is":    {Reference{Cluster: "east", Namespace: "demo", Application: "/planes/radius/local/resourceGroups/team/providers/Applications.Core/applications/shop"}, "team"},
+		"the namespace names the application": {Reference{Namespace: "demo"}, "default-demo"},
+		"an override wins":                    {Reference{Namespace: "demo", Application: "shop"}, "default-shop"},
+		"an environment's override":           {Reference{Namespace: "demo", Environment: "prod"}, "prod-demo"},
+		"an environment's full id counts by its name": {Reference{
+			Namespace: "demo", Environment: "/planes/radius/local/resourceGroups/x/providers/Applications.Core/environments/prod",
+		}, "prod-demo"},
+		"another cluster is part of the name": {Reference{Cluster: "east", Namespace: "demo"}, "east-default-demo"},
+		"an application's full id is taken as it is": {Reference{
+			Cluster: "east", Namespace: "demo",
+			Application: "/planes/radius/local/resourceGroups/team/providers/Applications.Core/applications/shop",
+		}, "team"},
 		"a dash in a part is told from one between two": {Reference{Namespace: "b-c", Environment: "a"}, core.ImplicitGroup("", "a", "b-c")},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -10,8 +10,8 @@ import (
 
 // Names that hold where an object says nothing.
 const (
-	DefaultEnvironment = "default"
-	DefaultGroup       = "default"
+	defaultEnvironment = "default"
+	defaultGroup       = "default"
 )
 
 // Kinds of environments, with the version they are asked for in.
@@ -69,7 +69,7 @@ func (r Reference) ResourceID(resourceType, name string) core.ID {
 	return group.Resource(resourceType, name)
 }
 
-func (r Reference) environment() string { return cmp.Or(r.Environment, DefaultEnvironment) }
+func (r Reference) environment() string { return cmp.Or(r.Environment, defaultEnvironment) }
 func (r Reference) application() string { return cmp.Or(r.Application, r.Namespace) }
 
 func (r Reference) environmentID() (core.ID, error) {
@@ -79,7 +79,7 @@ func (r Reference) environmentID() (core.ID, error) {
 	}
 	return core.ID{}, core.Errorf(core.CodeBadRequest,
 		"environment %q is not the id of an environment; give its name, or an id such as %s", r.Environment,
-		core.GroupID(DefaultGroup).Resource("Applications.Core/environments", DefaultEnvironment))
+		core.GroupID(defaultGroup).Resource("Applications.Core/environments", defaultEnvironment))
 }
 
 func (r Reference) applicationID() (core.ID, error) {
@@ -153,7 +153,7 @@ func (r Reference) Candidates() []core.ID {
 	}
 	var ids []core.ID
 	for _, t := range environmentTypes {
-		ids = append(ids, core.GroupID(DefaultGroup).Resource(t.namespace+"/environments", r.environment()))
+		ids = append(ids, core.GroupID(defaultGroup).Resource(t.namespace+"/environments", r.environment()))
 	}
 	return ids
 }

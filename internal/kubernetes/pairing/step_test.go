@@ -226,7 +226,9 @@ func TestRemove_K29_Refused(t *testing.T) {
 		t.Fatalf("the memory says version %q", b.mem.APIVersion)
 	}
 	b.mem.APIVersion = "1999-01-01" // its type has lost that version since
-	b.mem.Previous = []pairing.Former{{ID: core.GroupID("default-demo").Resource("Applications.Datastores/redisCaches", "before").String(), APIVersion: "1999-01-01"}}
+	b.mem.Previous = []pairing.Former{
+		{ID: core.GroupID("default-demo").Resource("Applications.Datastores/redisCaches", "before").String(), APIVersion: "1999-01-01"},
+	}
 	out := b.settle(func() (pairing.Outcome, error) {
 		return b.runner.Remove(t.Context(), b.goal.ID, b.mem.APIVersion, b.goal.Body.Owner.UID, &b.mem)
 	})
@@ -327,7 +329,8 @@ func TestApply_K49(t *testing.T) {
 	rival.Body.Owner.Namespace = "other"
 	writes := b.plane.Writes()
 	out, err := b.runner.Apply(t.Context(), rival, &second)
-	if err != nil || out.State != pairing.Failed || out.Conflict == nil || out.Conflict.UID != "one" || !strings.Contains(out.Err.Message, "demo/db") {
+	if err != nil || out.State != pairing.Failed || out.Conflict == nil || out.Conflict.UID != "one" ||
+		!strings.Contains(out.Err.Message, "demo/db") {
 		t.Fatalf("the second object gets %+v, %v", out, err)
 	}
 	if b.plane.Writes() != writes {
@@ -434,11 +437,13 @@ func TestFindParents(t *testing.T) {
 	find := func(env string) (pairing.Parents, error) {
 		return pairing.FindParents(t.Context(), b.client, pairing.Reference{Namespace: "demo", Environment: env})
 	}
-	if p, err := find(""); err != nil || p.Environment.String() != servertest.EnvironmentID("default") || p.Application.Name() != "demo" || p.ETag == "" {
+	if p, err := find(""); err != nil || p.Environment.String() != servertest.EnvironmentID("default") ||
+		p.Application.Name() != "demo" || p.ETag == "" {
 		t.Errorf("the default environment is %+v, %v", p, err)
 	}
 	_, err := find("prod")
-	if !core.IsCode(err, core.CodeNotFound) || !strings.Contains(err.Error(), `"prod"`) || !strings.Contains(err.Error(), "radial env create prod") {
+	if !core.IsCode(err, core.CodeNotFound) || !strings.Contains(err.Error(), `"prod"`) ||
+		!strings.Contains(err.Error(), "radial env create prod") {
 		t.Errorf("a missing environment is %v; it must name it and what to do", err)
 	}
 	radius := core.GroupID("default").Resource("Radius.Core/environments", "prod")

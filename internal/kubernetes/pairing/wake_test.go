@@ -34,7 +34,8 @@ func TestWaker(t *testing.T) {
 	t.Parallel()
 	a, b := pairing.Object{Kind: "Recipe", Namespace: "n", Name: "a"}, pairing.Object{Kind: "Recipe", Namespace: "n", Name: "b"}
 	d := pairing.Object{Kind: "Deployment", Namespace: "n", Name: "d"}
-	redis, env := core.MustParseID("/planes/radius/local/resourceGroups/g/providers/A.B/c/a"), core.MustParseID("/planes/radius/local/resourceGroups/g/providers/A.B/envs/e")
+	redis, env := core.MustParseID("/planes/radius/local/resourceGroups/g/providers/A.B/c/a"),
+		core.MustParseID("/planes/radius/local/resourceGroups/g/providers/A.B/envs/e")
 	var woken []string
 	var w *pairing.Waker
 	check := func(what string, want ...string) func() {

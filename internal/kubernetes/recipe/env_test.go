@@ -151,7 +151,8 @@ func (b *bundle) start() (stop func()) {
 	if err := mgr.Add(waker); err != nil {
 		b.t.Fatal(err)
 	}
-	if err := Setup(mgr, Options{Server: server, Waker: waker, Log: log, FirstRetry: 20 * time.Millisecond, MaxRetry: time.Second}); err != nil {
+	if err := Setup(mgr,
+		Options{Server: server, Waker: waker, Log: log, FirstRetry: 20 * time.Millisecond, MaxRetry: time.Second}); err != nil {
 		b.t.Fatal(err)
 	}
 	ctx, cancel := context.WithCancel(context.Background())
@@ -257,7 +258,8 @@ func (b *bundle) watch(list kube.ObjectList, name string, f func(watch.Event) bo
 	b.t.Helper()
 	ctx, cancel := context.WithTimeout(b.t.Context(), limit)
 	defer cancel()
-	w, err := b.admin.Watch(ctx, list, kube.InNamespace(b.ns), kube.MatchingFieldsSelector{Selector: fields.OneTermEqualSelector("metadata.name", name)})
+	w, err := b.admin.Watch(ctx, list, kube.InNamespace(b.ns),
+		kube.MatchingFieldsSelector{Selector: fields.OneTermEqualSelector("metadata.name", name)})
 	if err != nil {
 		b.t.Fatal(err)
 	}

@@ -49,11 +49,13 @@ func goalOf(recipe *radapp.Recipe, cluster string, p pairing.Parents, t client.T
 		}
 	}
 	if len(undeclared) > 0 {
-		return pairing.Goal{}, fmt.Errorf("spec.parameters has %s, which resource type %s does not declare, and the type runs no recipe that could take it; it declares: %s",
+		return pairing.Goal{}, fmt.Errorf("spec.parameters has %s, which resource type %s does not declare, "+
+			"and the type runs no recipe that could take it; it declares: %s",
 			strings.Join(undeclared, ", "), t.Name, strings.Join(slices.Sorted(maps.Keys(t.Declared)), ", "))
 	}
 	if t.Inert && recipe.Spec.Recipe != "" {
-		return pairing.Goal{}, fmt.Errorf("spec.recipe is %q, but resource type %s is inert and runs no recipe; remove the field", recipe.Spec.Recipe, t.Name)
+		return pairing.Goal{}, fmt.Errorf("spec.recipe is %q, but resource type %s is inert and runs no recipe; remove the field",
+			recipe.Spec.Recipe, t.Name)
 	}
 	chosen := map[string]any{}
 	if recipe.Spec.Recipe != "" {

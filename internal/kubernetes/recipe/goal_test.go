@@ -35,14 +35,18 @@ func TestGoal(t *testing.T) {
 		want   map[string]any // beside application and environment
 		fault  string
 	}{
-		"Plain":        {reason: "nothing asked for is nothing said", kind: open, want: map[string]any{}},
-		"RecipeName":   {reason: "spec.recipe chooses the recipe", spec: radapp.RecipeSpec{Recipe: "big"}, kind: open, want: map[string]any{"recipe": map[string]any{"name": "big"}}},
-		"Split":        {reason: "declared members are properties, others parameters", given: `{"size":1,"zone":"a"}`, kind: open, want: map[string]any{"size": json.Number("1"), "recipe": map[string]any{"parameters": map[string]any{"zone": "a"}}}},
-		"Inert":        {reason: "an inert type takes what it declares", given: `{"size":9007199254740993}`, kind: inert, want: map[string]any{"size": json.Number("9007199254740993")}},
+		"Plain": {reason: "nothing asked for is nothing said", kind: open, want: map[string]any{}},
+		"RecipeName": {reason: "spec.recipe chooses the recipe", spec: radapp.RecipeSpec{Recipe: "big"}, kind: open,
+			want: map[string]any{"recipe": map[string]any{"name": "big"}}},
+		"Split": {reason: "declared members are properties, others parameters", given: `{"size":1,"zone":"a"}`,
+			kind: open, want: map[string]any{"size": json.Number("1"), "recipe": map[string]any{"parameters": map[string]any{"zone": "a"}}}},
+		"Inert": {reason: "an inert type takes what it declares", given: `{"size":9007199254740993}`, kind: inert,
+			want: map[string]any{"size": json.Number("9007199254740993")}},
 		"Undeclared":   {reason: "on an inert type an undeclared member is named", given: `{"size":1,"zone":"a"}`, kind: inert, fault: "zone"},
 		"InertRecipe":  {reason: "an inert type runs no recipe", spec: radapp.RecipeSpec{Recipe: "big"}, kind: inert, fault: "spec.recipe"},
 		"InertUnknown": {reason: "without a schema the server judges", given: `{"zone":"a"}`, kind: hidden, want: map[string]any{"zone": "a"}},
-		"Ours":         {reason: "what the spec has a field for is not a parameter", given: `{"Environment":"x"}`, kind: open, fault: "spec.environment"},
+		"Ours": {reason: "what the spec has a field for is not a parameter", given: `{"Environment":"x"}`,
+			kind: open, fault: "spec.environment"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := &radapp.Recipe{ObjectMeta: metav1.ObjectMeta{Name: "db", Namespace: "demo", UID: "u"}, Spec: tc.spec}
@@ -64,7 +68,8 @@ func TestGoal(t *testing.T) {
 			if d := cmp.Diff(tc.want, g.Body.Properties); d != "" {
 				t.Errorf("%s: properties (-want +got):\n%s", tc.reason, d)
 			}
-			if g.ID.String() != group.Resource("A.B/caches", "db").String() || g.RetryOn != "e1" || !g.Body.ImplicitParents || g.Body.Owner.UID != "u" {
+			if g.ID.String() != group.Resource("A.B/caches", "db").String() || g.RetryOn != "e1" || !g.Body.ImplicitParents ||
+				g.Body.Owner.UID != "u" {
 				t.Errorf("%s: the goal is %+v", tc.reason, g)
 			}
 		})
@@ -80,7 +85,8 @@ func TestData(t *testing.T) {
 	if d := cmp.Diff(want, got); d != "" {
 		t.Errorf("keys (-want +got):\n%s", d)
 	}
-	if _, err := dataOf(map[string]any{"a b": 1, "a_b": 2}); err == nil || !strings.Contains(err.Error(), `"a b"`) || !strings.Contains(err.Error(), `"a_b"`) {
+	if _, err := dataOf(map[string]any{"a b": 1, "a_b": 2}); err == nil || !strings.Contains(err.Error(), `"a b"`) ||
+		!strings.Contains(err.Error(), `"a_b"`) {
 		t.Errorf("two properties in one key: %v; both have to be named", err)
 	}
 }
@@ -89,13 +95,13 @@ func TestPlan(t *testing.T) {
 	recipe := &radapp.Recipe{ObjectMeta: metav1.ObjectMeta{Name: "db", UID: "u"}}
 	data := map[string][]byte{"url": []byte("new")}
 	secret := func(owned string, held map[string]string) *corev1.Secret {
-		s := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Annotations: map[string]string{AnnotationRecipe: "db"}}, Data: map[string][]byte{}}
+		s := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Annotations: map[string]string{annotationRecipe: "db"}}, Data: map[string][]byte{}}
 		for k, v := range held {
 			s.Data[k] = []byte(v)
 		}
 		s.ManagedFields = []metav1.ManagedFieldsEntry{
 			{Manager: "kubectl", FieldsV1: metav1.NewFieldsV1(`{"f:data":{"f:note":{}}}`)},
-			{Manager: FieldManager, FieldsV1: metav1.NewFieldsV1(owned)},
+			{Manager: fieldManager, FieldsV1: metav1.NewFieldsV1(owned)},
 		}
 		return s
 	}
@@ -104,11 +110,14 @@ func TestPlan(t *testing.T) {
 		secret *corev1.Secret
 		want   work
 	}{
-		"Absent":  {"an absent Secret is made", nil, work{create: true}},
-		"Same":    {"what is as it should be is left alone", secret(`{"f:data":{"f:url":{}}}`, map[string]string{"url": "new", "note": "x"}), work{}},
-		"Value":   {"a value that differs is written", secret(`{"f:data":{"f:url":{}}}`, map[string]string{"url": "old"}), work{apply: true}},
-		"NotOurs": {"a key that somebody else has, even with our value, is taken over", secret(`{}`, map[string]string{"url": "new"}), work{apply: true}},
-		"Stale":   {"a key of ours that is not answered any more goes; others stay", secret(`{"f:data":{"f:url":{},"f:host":{}}}`, map[string]string{"url": "new", "host": "h", "note": "x"}), work{drop: []string{"host"}}},
+		"Absent": {"an absent Secret is made", nil, work{create: true}},
+		"Same": {"what is as it should be is left alone",
+			secret(`{"f:data":{"f:url":{}}}`, map[string]string{"url": "new", "note": "x"}), work{}},
+		"Value": {"a value that differs is written", secret(`{"f:data":{"f:url":{}}}`, map[string]string{"url": "old"}), work{apply: true}},
+		"NotOurs": {"a key that somebody else has, even with our value, is taken over", secret(`{}`, map[string]string{"url": "new"}),
+			work{apply: true}},
+		"Stale": {"a key of ours that is not answered any more goes; others stay", secret(`{"f:data":{"f:url":{},"f:host":{}}}`,
+			map[string]string{"url": "new", "host": "h", "note": "x"}), work{drop: []string{"host"}}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if d := cmp.Diff(tc.want, plan(tc.secret, recipe, data), cmp.AllowUnexported(work{})); d != "" {

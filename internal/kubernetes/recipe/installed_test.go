@@ -35,7 +35,8 @@ func TestGrants(t *testing.T) {
 	_, err = c.Watch(t.Context(), &corev1.SecretList{}, in)
 	refused("watch Secrets", err)
 	refused("delete all Secrets", c.DeleteAllOf(t.Context(), &corev1.Secret{}, in))
-	refused("create Recipes", c.Create(t.Context(), &radapp.Recipe{ObjectMeta: metav1.ObjectMeta{Name: "x", Namespace: b.ns}, Spec: radapp.RecipeSpec{Type: "A.B/c"}}))
+	refused("create Recipes", c.Create(t.Context(),
+		&radapp.Recipe{ObjectMeta: metav1.ObjectMeta{Name: "x", Namespace: b.ns}, Spec: radapp.RecipeSpec{Type: "A.B/c"}}))
 	refused("delete Recipes", c.Delete(t.Context(), &radapp.Recipe{ObjectMeta: metav1.ObjectMeta{Name: "x", Namespace: b.ns}}))
 	refused("create Pods", c.Create(t.Context(), &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: "x", Namespace: b.ns}}))
 	refused("list Namespaces", c.List(t.Context(), &corev1.NamespaceList{}))

@@ -55,8 +55,8 @@ import (
 // Kind is the kind of object under which this controller is woken.
 const Kind = "Recipe"
 
-// FieldManager owns what this controller writes.
-const FieldManager = "radial-controller"
+// fieldManager owns what this controller writes.
+const fieldManager = "radial-controller"
 
 // Server is what the controller asks of the control plane; *client.Client is
 // one.
@@ -97,7 +97,7 @@ func Setup(mgr manager.Manager, o Options) error {
 		Options: o,
 		cache:   mgr.GetClient(),
 		live:    mgr.GetAPIReader(),
-		events:  mgr.GetEventRecorder(FieldManager),
+		events:  mgr.GetEventRecorder(fieldManager),
 	}
 	r.runner = pairing.Runner{API: o.Server, Gone: OwnerGone(r.live, o.Cluster), Now: o.Now}
 	return ctrl.NewControllerManagedBy(mgr).

@@ -117,7 +117,7 @@ func TestRecipe_K14_HandMade(t *testing.T) {
 	if got := keys(s); !slices.Equal(got, []string{"note"}) {
 		t.Errorf("after the Recipe the Secret has %v, want only note", got)
 	}
-	if _, marked := s.Annotations[AnnotationRecipe]; marked {
+	if _, marked := s.Annotations[annotationRecipe]; marked {
 		t.Error("the mark stays behind")
 	}
 }
@@ -142,7 +142,7 @@ func TestRecipe_K14_SecretConflict(t *testing.T) {
 	b.delete("first")
 	b.awaitGone("first")
 	b.awaitReady("second")
-	if s := b.secret("shared"); s == nil || s.Annotations[AnnotationRecipe] != "second" {
+	if s := b.secret("shared"); s == nil || s.Annotations[annotationRecipe] != "second" {
 		t.Errorf("the second does not take over: %+v", s)
 	}
 }

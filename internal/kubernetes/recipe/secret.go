@@ -24,9 +24,9 @@ import (
 	"github.com/radial-project/radial/internal/kubernetes/pairing"
 )
 
-// AnnotationRecipe on a Secret names the Recipe that answers it. It is a hint:
+// annotationRecipe on a Secret names the Recipe that answers it. It is a hint:
 // that Recipe is asked before it is believed.
-const AnnotationRecipe = "radapp.io/recipe"
+const annotationRecipe = "radapp.io/recipe"
 
 // dataOf turns values into the keys of a Secret: property names, with _ for
 // what a key cannot hold. Two properties that meet in one key are an error
@@ -59,7 +59,7 @@ func ownedKeys(s *corev1.Secret) map[string]bool {
 	owned := map[string]bool{}
 	for _, m := range s.ManagedFields {
 		var fields fieldpath.Set
-		if m.Manager != FieldManager || m.FieldsV1 == nil || fields.FromJSON(bytes.NewReader(m.FieldsV1.GetRawBytes())) != nil {
+		if m.Manager != fieldManager || m.FieldsV1 == nil || fields.FromJSON(bytes.NewReader(m.FieldsV1.GetRawBytes())) != nil {
 			continue
 		}
 		for key := range s.Data {
@@ -91,7 +91,7 @@ func plan(s *corev1.Secret, recipe *radapp.Recipe, data map[string][]byte) work 
 		return work{create: true}
 	}
 	owned := ownedKeys(s)
-	w := work{apply: s.Annotations[AnnotationRecipe] != recipe.Name}
+	w := work{apply: s.Annotations[annotationRecipe] != recipe.Name}
 	for key, value := range data {
 		if !owned[key] || !bytes.Equal(s.Data[key], value) {
 			w.apply = true
@@ -152,7 +152,7 @@ func (p *pass) writeSecret(ctx context.Context, name string, data map[string][]b
 	switch {
 	case w.create:
 		s = p.newSecret(name, data)
-		err = p.r.cache.Create(ctx, s, kube.FieldOwner(FieldManager))
+		err = p.r.cache.Create(ctx, s, kube.FieldOwner(fieldManager))
 		version = s.ResourceVersion
 		if apierrors.IsAlreadyExists(err) {
 			// Made since the look: what it is decides the next pass.
@@ -167,8 +167,8 @@ func (p *pass) writeSecret(ctx context.Context, name string, data map[string][]b
 		// On condition of the version that was looked at, so that of two Recipes
 		// that want one Secret the second sees the first.
 		apply := corev1ac.Secret(name, p.recipe.Namespace).WithUID(s.UID).WithResourceVersion(version).
-			WithAnnotations(map[string]string{AnnotationRecipe: p.recipe.Name}).WithData(data)
-		err = p.r.cache.Apply(ctx, apply, kube.ForceOwnership, kube.FieldOwner(FieldManager))
+			WithAnnotations(map[string]string{annotationRecipe: p.recipe.Name}).WithData(data)
+		err = p.r.cache.Apply(ctx, apply, kube.ForceOwnership, kube.FieldOwner(fieldManager))
 		version = ptr.Deref(apply.ResourceVersion, "")
 	}
 	if err == nil {
@@ -181,7 +181,7 @@ func (p *pass) newSecret(name string, data map[string][]byte) *corev1.Secret {
 	return &corev1.Secret{
 		ObjectMeta: metav1.ObjectMeta{
 			Name: name, Namespace: p.recipe.Namespace,
-			Annotations:     map[string]string{AnnotationRecipe: p.recipe.Name},
+			Annotations:     map[string]string{annotationRecipe: p.recipe.Name},
 			OwnerReferences: []metav1.OwnerReference{*metav1.NewControllerRef(p.recipe, radapp.GroupVersion.WithKind(Kind))},
 		},
 		Data: data,
@@ -190,7 +190,7 @@ func (p *pass) newSecret(name string, data map[string][]byte) *corev1.Secret {
 
 // contested refuses a Secret that another Recipe answers.
 func (p *pass) contested(ctx context.Context, s *corev1.Secret) error {
-	name := s.Annotations[AnnotationRecipe]
+	name := s.Annotations[annotationRecipe]
 	if name == "" || name == p.recipe.Name {
 		return nil
 	}
@@ -221,7 +221,7 @@ func (p *pass) leaveSecret(ctx context.Context, name string) error {
 		err := p.r.cache.Delete(ctx, s, kube.Preconditions{UID: &s.UID, ResourceVersion: &s.ResourceVersion})
 		return p.secretFault(name, kube.IgnoreNotFound(err))
 	}
-	if s.Annotations[AnnotationRecipe] != p.recipe.Name {
+	if s.Annotations[annotationRecipe] != p.recipe.Name {
 		return nil // another Recipe's by now, or taken back by its user
 	}
 	_, err = p.dropKeys(ctx, s, slices.Sorted(maps.Keys(ownedKeys(s))), true)
@@ -237,14 +237,14 @@ func (p *pass) dropKeys(ctx context.Context, s *corev1.Secret, keys []string, ma
 	}
 	metadata := map[string]any{"uid": string(s.UID), "resourceVersion": s.ResourceVersion}
 	if mark {
-		metadata["annotations"] = map[string]any{AnnotationRecipe: nil}
+		metadata["annotations"] = map[string]any{annotationRecipe: nil}
 	}
 	raw, err := json.Marshal(map[string]any{"metadata": metadata, "data": data})
 	if err != nil {
 		return "", err
 	}
 	patched := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: s.Name, Namespace: s.Namespace}}
-	err = p.r.cache.Patch(ctx, patched, kube.RawPatch(types.MergePatchType, raw), kube.FieldOwner(FieldManager))
+	err = p.r.cache.Patch(ctx, patched, kube.RawPatch(types.MergePatchType, raw), kube.FieldOwner(fieldManager))
 	return patched.ResourceVersion, err
 }
 

@@ -166,7 +166,8 @@ func (p *pass) write(ctx context.Context) error {
 		"status":   status,
 	}}
 	u.SetGroupVersionKind(radapp.GroupVersion.WithKind(Kind))
-	err = p.r.cache.SubResource("status").Apply(ctx, kube.ApplyConfigurationFromUnstructured(u), kube.ForceOwnership, kube.FieldOwner(FieldManager))
+	err = p.r.cache.SubResource("status").Apply(ctx, kube.ApplyConfigurationFromUnstructured(u), kube.ForceOwnership,
+		kube.FieldOwner(fieldManager))
 	if err != nil {
 		return kube.IgnoreNotFound(err)
 	}
@@ -200,7 +201,9 @@ func truncated(s string) string {
 func remember(s *radapp.RecipeStatus) pairing.Memory {
 	m := pairing.Memory{Resource: s.Resource}
 	if o := s.Operation; o != nil {
-		m.Operation = &pairing.Operation{ResumeToken: o.ResumeToken, OperationKind: o.OperationKind, Hash: o.Hash, Target: o.Target, Started: o.Started.Time}
+		m.Operation = &pairing.Operation{
+			ResumeToken: o.ResumeToken, OperationKind: o.OperationKind, Hash: o.Hash, Target: o.Target, Started: o.Started.Time,
+		}
 	}
 	if p := s.Pairing; p != nil {
 		m.Requested, m.APIVersion, m.AppliedHash, m.LiveHash = p.Requested, p.APIVersion, p.AppliedHash, p.LiveHash
@@ -208,7 +211,9 @@ func remember(s *radapp.RecipeStatus) pairing.Memory {
 			m.Previous = append(m.Previous, pairing.Former(f))
 		}
 		if f := p.Failure; f != nil {
-			m.Failure = &pairing.Failure{Hash: f.Hash, RetryOn: f.RetryOn, Code: core.Code(f.Code), Message: f.Message, Count: f.Count, RetryAt: f.RetryAt.Time}
+			m.Failure = &pairing.Failure{
+				Hash: f.Hash, RetryOn: f.RetryOn, Code: core.Code(f.Code), Message: f.Message, Count: f.Count, RetryAt: f.RetryAt.Time,
+			}
 		}
 	}
 	return m
@@ -220,14 +225,18 @@ func (p *pass) forget() {
 	s, m := &p.recipe.Status, p.memory
 	s.Resource, s.Operation, s.Pairing = m.Resource, nil, nil
 	if o := m.Operation; o != nil {
-		s.Operation = &radapp.Operation{ResumeToken: o.ResumeToken, OperationKind: o.OperationKind, Hash: o.Hash, Target: o.Target, Started: stamp(o.Started)}
+		s.Operation = &radapp.Operation{
+			ResumeToken: o.ResumeToken, OperationKind: o.OperationKind, Hash: o.Hash, Target: o.Target, Started: stamp(o.Started),
+		}
 	}
 	pairing := radapp.Pairing{Requested: m.Requested, APIVersion: m.APIVersion, AppliedHash: m.AppliedHash, LiveHash: m.LiveHash}
 	for _, f := range m.Previous {
 		pairing.Previous = append(pairing.Previous, radapp.Former(f))
 	}
 	if f := m.Failure; f != nil {
-		pairing.Failure = &radapp.Failure{Hash: f.Hash, RetryOn: f.RetryOn, Code: string(f.Code), Message: f.Message, Count: f.Count, RetryAt: stamp(f.RetryAt)}
+		pairing.Failure = &radapp.Failure{
+			Hash: f.Hash, RetryOn: f.RetryOn, Code: string(f.Code), Message: f.Message, Count: f.Count, RetryAt: stamp(f.RetryAt),
+		}
 	}
 	if !equality.Semantic.DeepEqual(pairing, radapp.Pairing{}) {
 		s.Pairing = &pairing

@@ -96,7 +96,7 @@ func (p *pass) patchFinalizers(ctx context.Context, finalizers []string) error {
 		return err
 	}
 	patched := &radapp.Recipe{ObjectMeta: *p.recipe.ObjectMeta.DeepCopy()}
-	if err := p.r.cache.Patch(ctx, patched, kube.RawPatch("application/merge-patch+json", raw), kube.FieldOwner(FieldManager)); err != nil {
+	if err := p.r.cache.Patch(ctx, patched, kube.RawPatch("application/merge-patch+json", raw), kube.FieldOwner(fieldManager)); err != nil {
 		return err
 	}
 	p.r.wrote(patched.UID, patched.ResourceVersion)

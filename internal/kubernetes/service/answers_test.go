@@ -76,7 +76,7 @@ func TestInSecret(t *testing.T) {
 			t.Errorf("an answer that names Secret s, where %s was asked for, is %s", name, got.Phase)
 		}
 	}
-	for _, v := range []*Verdict{waits("later"), fails("no")} {
+	for _, v := range []*verdict{waits("later"), fails("no")} {
 		if got := inSecret(v, "s"); got.Phase != v.Phase || got.Detail != v.Detail {
 			t.Errorf("%+v became %+v", v, got)
 		}
@@ -86,7 +86,7 @@ func TestInSecret(t *testing.T) {
 // An answer stands in the instances' variables word for word: what looks like a
 // reference to another variable is none.
 func TestAnswersAreVerbatim(t *testing.T) {
-	r := Rendering{Service: sample(full), Storage: given()}
+	r := renderInput{Service: sample(full), Storage: given()}
 	r.Storage.Endpoint = "https://evil.example/$(STRIPE)?$(PLAIN)$$(X)"
 	for _, e := range r.env() {
 		if m := e.(map[string]any); m["name"] == v1alpha1.VariableEndpoint && m["value"] != "https://evil.example/$$(STRIPE)?$$(PLAIN)$$$$(X)" {
@@ -97,11 +97,13 @@ func TestAnswersAreVerbatim(t *testing.T) {
 
 // A project's secret is kept once the entries that its descriptor names now are.
 func TestFoldProject(t *testing.T) {
-	kept := func(generation string) SecretAnswer {
-		return SecretAnswer{Verdict: *ready(map[string]string{"entryGeneration": generation}), Name: "stripe", EntryGeneration: 2}
+	kept := func(generation string) secretAnswer {
+		return secretAnswer{verdict: *ready(map[string]string{"entryGeneration": generation}), Name: "stripe", EntryGeneration: 2}
 	}
-	for generation, want := range map[string]v1alpha1.Lifecycle{"1": v1alpha1.LifecycleUpdateInProgress, "2": v1alpha1.LifecycleReady, "3": v1alpha1.LifecycleReady} {
-		if f := FoldProject(ProjectAnswers{Secrets: []SecretAnswer{kept(generation)}}); f.Lifecycle != want {
+	for generation, want := range map[string]v1alpha1.Lifecycle{
+		"1": v1alpha1.LifecycleUpdateInProgress, "2": v1alpha1.LifecycleReady, "3": v1alpha1.LifecycleReady,
+	} {
+		if f := foldProject(projectAnswers{Secrets: []secretAnswer{kept(generation)}}); f.Lifecycle != want {
 			t.Errorf("with entry generation %s of 2 kept the project is %s: %s", generation, f.Lifecycle, f.Detail)
 		}
 	}
@@ -115,7 +117,9 @@ func TestMisplaced(t *testing.T) {
 	theirs := strings.TrimPrefix(s.others[0], v1alpha1.NamespacePrefix)
 	s.operate()
 	s.apply(v1alpha1.AnkkaProjectKind, theirs, v1alpha1.AnkkaProjectSpec{ProjectID: theirs, Backups: true}, &v1alpha1.AnkkaProject{})
-	s.apply(v1alpha1.AnkkaServiceKind, "reports", v1alpha1.AnkkaServiceSpec{ProjectID: theirs, ServiceName: "reports", Generation: 1, Image: "registry.example.com/reports:1", ProvisionObjectStorage: true}, &v1alpha1.AnkkaService{})
+	s.apply(v1alpha1.AnkkaServiceKind, "reports", v1alpha1.AnkkaServiceSpec{
+		ProjectID: theirs, ServiceName: "reports", Generation: 1, Image: "registry.example.com/reports:1", ProvisionObjectStorage: true,
+	}, &v1alpha1.AnkkaService{})
 	until(s, &v1alpha1.AnkkaProjectList{}, theirs, "Failed", func(p *v1alpha1.AnkkaProject) bool {
 		return p.Status.Lifecycle == v1alpha1.LifecycleFailed && strings.Contains(p.Status.Detail, "stands in namespace "+s.others[0])
 	})

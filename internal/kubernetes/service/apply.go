@@ -71,7 +71,7 @@ func apply[T any, P objectPointer[T]](
 	if err := runtime.DefaultUnstructuredConverter.FromUnstructured(set.Object, current); err != nil {
 		return nil, fmt.Errorf("apply %s %s: %w", set.GetKind(), set.GetName(), err)
 	}
-	_, _ = Trim(current) // It works in place and never fails.
+	_, _ = trimForCache(current) // It works in place and never fails.
 	a.remember(by, key, written{sum, fingerprint(current)})
 	return current, nil
 }
@@ -135,7 +135,7 @@ const (
 	foreign
 )
 
-func whose(o client.Object, owner Owner) ownership {
+func whose(o client.Object, owner ownerRef) ownership {
 	c := metav1.GetControllerOf(o)
 	switch {
 	case c == nil || c.Kind != owner.Kind || c.Name != owner.Name || !sameGroup(c.APIVersion, owner.APIVersion):
@@ -151,8 +151,8 @@ func sameGroup(a, b string) bool {
 	return group(a) == group(b)
 }
 
-// Trim keeps of the objects in the cache what decisions look at.
-func Trim(o any) (any, error) {
+// trimForCache keeps of the objects in the cache what decisions look at.
+func trimForCache(o any) (any, error) {
 	switch o := o.(type) {
 	case *v1alpha1.CloudResource:
 		// Its managedFields tell since when it asks.

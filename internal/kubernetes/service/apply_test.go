@@ -38,7 +38,7 @@ func TestApplyMeansOneObject(t *testing.T) {
 		if exists {
 			current = there.DeepCopy()
 		}
-		_, err := apply(t.Context(), &applier{client: n}, types.NamespacedName{Name: name}, Rendering{Service: sample(nil)}.Account(nil),
+		_, err := apply(t.Context(), &applier{client: n}, types.NamespacedName{Name: name}, renderInput{Service: sample(nil)}.Account(nil),
 			current, true)
 		if err != nil {
 			t.Fatal(err)

@@ -14,8 +14,8 @@ import (
 	"github.com/radial-project/radial/internal/core/cloud"
 )
 
-// Ask is a request as the operator writes it.
-type Ask struct {
+// requestSpec is a request as the operator writes it.
+type requestSpec struct {
 	Kind    string
 	Subject v1alpha1.Subject
 	// Secret is the project secret's name, for secret-sync alone.
@@ -25,15 +25,15 @@ type Ask struct {
 	CredentialGeneration int64
 }
 
-// Owner is whom a request serves, and goes with.
-type Owner struct {
+// ownerRef is whom a request serves, and goes with.
+type ownerRef struct {
 	APIVersion, Kind, Name string
 	UID                    string
 	// Blocks that the owner's deletion in the foreground waits for the request.
 	Blocks bool
 }
 
-func (o Owner) reference() map[string]any {
+func (o ownerRef) reference() map[string]any {
 	r := map[string]any{"apiVersion": o.APIVersion, "kind": o.Kind, "name": o.Name, "uid": o.UID, "controller": true}
 	if o.Blocks {
 		r["blockOwnerDeletion"] = true
@@ -42,13 +42,13 @@ func (o Owner) reference() map[string]any {
 }
 
 // ownerOf is the owner that a service or project is.
-func ownerOf(kind string, m metav1.ObjectMeta) Owner {
-	return Owner{APIVersion: v1alpha1.GroupVersion.String(), Kind: kind, Name: m.Name, UID: string(m.UID), Blocks: true}
+func ownerOf(kind string, m metav1.ObjectMeta) ownerRef {
+	return ownerRef{APIVersion: v1alpha1.GroupVersion.String(), Kind: kind, Name: m.Name, UID: string(m.UID), Blocks: true}
 }
 
-// Request is the object of an ask: its spec, its owner and its labels, as one
+// requestObject is the object of an ask: its spec, its owner and its labels, as one
 // apply set.
-func Request(a Ask, provider string, owner Owner) (*unstructured.Unstructured, error) {
+func requestObject(a requestSpec, provider string, owner ownerRef) (*unstructured.Unstructured, error) {
 	name, err := v1alpha1.RequestName(a.Subject, a.Kind, a.Secret)
 	if err != nil {
 		return nil, err
@@ -67,7 +67,7 @@ func Request(a Ask, provider string, owner Owner) (*unstructured.Unstructured, e
 
 // object is an apply set.
 func object(
-	apiVersion, kind, namespace, name string, labels map[string]string, owner Owner, content map[string]any,
+	apiVersion, kind, namespace, name string, labels map[string]string, owner ownerRef, content map[string]any,
 ) *unstructured.Unstructured {
 	u := &unstructured.Unstructured{Object: map[string]any{}}
 	maps.Copy(u.Object, content)
@@ -95,16 +95,16 @@ func labels(s v1alpha1.Subject) map[string]string {
 	return l
 }
 
-// Wants is what a service needs of the cloud.
-type Wants struct{ Identity, Storage, Access bool }
+// cloudNeeds is what a service needs of the cloud.
+type cloudNeeds struct{ Identity, Storage, Access bool }
 
 // wants says what a service needs, of its descriptor and the installation.
 // Where there is no provider that is nothing.
-func wants(spec *v1alpha1.AnkkaServiceSpec, s cloud.Settings) Wants {
+func wants(spec *v1alpha1.AnkkaServiceSpec, s cloud.Settings) cloudNeeds {
 	if !s.HasProvider() {
-		return Wants{}
+		return cloudNeeds{}
 	}
-	w := Wants{Storage: spec.ProvisionObjectStorage && s.ObjectStorage && !suppliesStorage(spec), Access: s.ProjectSecrets}
+	w := cloudNeeds{Storage: spec.ProvisionObjectStorage && s.ObjectStorage && !suppliesStorage(spec), Access: s.ProjectSecrets}
 	w.Identity = w.Storage || w.Access
 	return w
 }
@@ -118,14 +118,14 @@ func subjectOf(spec *v1alpha1.AnkkaServiceSpec) v1alpha1.Subject {
 	return v1alpha1.Subject{Project: spec.ProjectID, Service: spec.ServiceName}
 }
 
-// AskIdentity asks for an identity for a ServiceAccount.
-func AskIdentity(s v1alpha1.Subject, serviceAccount string) (Ask, error) {
+// askIdentity asks for an identity for a ServiceAccount.
+func askIdentity(s v1alpha1.Subject, serviceAccount string) (requestSpec, error) {
 	p, err := v1alpha1.IdentityAsk{ServiceAccount: serviceAccount}.Parameters()
-	return Ask{Kind: v1alpha1.KindIdentity, Subject: s, Parameters: p}, err
+	return requestSpec{Kind: v1alpha1.KindIdentity, Subject: s, Parameters: p}, err
 }
 
 // askBucket asks for a service's bucket.
-func askBucket(spec *v1alpha1.AnkkaServiceSpec, s cloud.Settings) (Ask, error) {
+func askBucket(spec *v1alpha1.AnkkaServiceSpec, s cloud.Settings) (requestSpec, error) {
 	a := v1alpha1.BucketAsk{
 		Purpose: v1alpha1.PurposeService, Location: s.Location, KMSKey: s.KMSKey, NamePrefix: s.NamePrefix,
 		Versioning: spec.ObjectStorageVersioning, SoftDeleteDays: spec.ObjectStorageSoftDeleteDays,
@@ -135,26 +135,26 @@ func askBucket(spec *v1alpha1.AnkkaServiceSpec, s cloud.Settings) (Ask, error) {
 		a.CORSOrigins = spec.ObjectStorageOrigins
 	}
 	p, err := a.Parameters()
-	return Ask{Kind: v1alpha1.KindBucket, Subject: subjectOf(spec), Parameters: p}, err
+	return requestSpec{Kind: v1alpha1.KindBucket, Subject: subjectOf(spec), Parameters: p}, err
 }
 
 // askCredential asks for the credential by which identity reaches bucket, both
 // as they were answered.
-func askCredential(s v1alpha1.Subject, bucket, identity string, generation int64) (Ask, error) {
+func askCredential(s v1alpha1.Subject, bucket, identity string, generation int64) (requestSpec, error) {
 	p, err := v1alpha1.CredentialAsk{Bucket: bucket, Identity: identity, SecretName: v1alpha1.StorageSecretName(s)}.Parameters()
-	return Ask{Kind: v1alpha1.KindBucketCredential, Subject: s, Parameters: p, CredentialGeneration: generation}, err
+	return requestSpec{Kind: v1alpha1.KindBucketCredential, Subject: s, Parameters: p, CredentialGeneration: generation}, err
 }
 
 // askAccess asks that a service may keep its own secrets and read its
 // project's.
-func askAccess(s v1alpha1.Subject, identity string) (Ask, error) {
+func askAccess(s v1alpha1.Subject, identity string) (requestSpec, error) {
 	p, err := v1alpha1.SecretAccessAsk{Identity: identity,
 		Own: []string{v1alpha1.ServiceSecretPrefix(s.Project, s.Service)}, Read: []string{v1alpha1.ProjectSecretPrefix(s.Project)}}.Parameters()
-	return Ask{Kind: v1alpha1.KindSecretAccess, Subject: s, Parameters: p}, err
+	return requestSpec{Kind: v1alpha1.KindSecretAccess, Subject: s, Parameters: p}, err
 }
 
 // askSync asks that a project's secret is kept in step.
-func askSync(project string, secret v1alpha1.ProjectSecret) (Ask, error) {
+func askSync(project string, secret v1alpha1.ProjectSecret) (requestSpec, error) {
 	entries := make(map[string]string, len(secret.Entries))
 	for _, e := range secret.Entries {
 		entries[e] = v1alpha1.ProjectSecretID(project, secret.Name, e)
@@ -162,22 +162,22 @@ func askSync(project string, secret v1alpha1.ProjectSecret) (Ask, error) {
 	p, err := v1alpha1.SecretSyncAsk{
 		SecretName: v1alpha1.SyncedSecretName(secret.Name), Entries: entries, EntryGeneration: secret.EntryGeneration,
 	}.Parameters()
-	return Ask{Kind: v1alpha1.KindSecretSync, Subject: v1alpha1.Subject{Project: project}, Secret: secret.Name, Parameters: p}, err
+	return requestSpec{Kind: v1alpha1.KindSecretSync, Subject: v1alpha1.Subject{Project: project}, Secret: secret.Name, Parameters: p}, err
 }
 
 // askBackupBucket asks for the bucket that a project's backups go to.
-func askBackupBucket(project string, s cloud.Settings) (Ask, error) {
+func askBackupBucket(project string, s cloud.Settings) (requestSpec, error) {
 	p, err := v1alpha1.BucketAsk{
 		Purpose: v1alpha1.PurposeBackup, Location: s.Location, KMSKey: s.KMSKey, NamePrefix: s.NamePrefix,
 	}.Parameters()
-	return Ask{Kind: v1alpha1.KindBucket, Subject: v1alpha1.Subject{Project: project}, Parameters: p}, err
+	return requestSpec{Kind: v1alpha1.KindBucket, Subject: v1alpha1.Subject{Project: project}, Parameters: p}, err
 }
 
 // askWrappingKey asks that a project's identity may wrap with the
 // installation's key.
-func askWrappingKey(project, identity string, s cloud.Settings) (Ask, error) {
+func askWrappingKey(project, identity string, s cloud.Settings) (requestSpec, error) {
 	p, err := v1alpha1.WrappingKeyAsk{Identity: identity, Key: s.KMSKey}.Parameters()
-	return Ask{Kind: v1alpha1.KindWrappingKey, Subject: v1alpha1.Subject{Project: project}, Parameters: p}, err
+	return requestSpec{Kind: v1alpha1.KindWrappingKey, Subject: v1alpha1.Subject{Project: project}, Parameters: p}, err
 }
 
 // refusal says why a service cannot be served as it is described, whatever the

@@ -49,8 +49,11 @@ func (s *stage) renders() *rendering {
 			Rendered:  renderer.Drivers(renderer.NewRenderer(renderer.RendererOptions{Resolver: resolver})),
 		})
 	})
-	r := &rendering{s, radial.New(p.URL, radial.Options{}), core.GroupID("default").Resource("Applications.Core/environments", "project").String()}
-	p.Put(r.env, servertest.APIVersion, `{"properties":{"compute":{"kind":"kubernetes","namespace":"`+s.ns+`"},"allowedNamespaces":["elsewhere-`+s.project+`"]}}`)
+	r := &rendering{
+		s, radial.New(p.URL, radial.Options{}), core.GroupID("default").Resource("Applications.Core/environments", "project").String(),
+	}
+	p.Put(r.env, servertest.APIVersion,
+		`{"properties":{"compute":{"kind":"kubernetes","namespace":"`+s.ns+`"},"allowedNamespaces":["elsewhere-`+s.project+`"]}}`)
 	p.Put(r.application(), servertest.APIVersion, `{"properties":{"environment":"`+r.env+`"}}`)
 	return r
 }
@@ -103,15 +106,17 @@ func TestRenderedContainerGetsAnIdentity(t *testing.T) {
 	r := s.renders()
 	r.put("web", `{"identity":{"kind":"systemAssigned"}}`)
 
-	report, d := s.reported("web", ReasonReady)
+	report, d := s.reported("web", reasonReady)
 	request := s.asked("web-identity")
-	if diff := cmp.Diff(map[string]string{"serviceAccount": "web"}, request.Spec.Parameters); diff != "" || request.Spec.Subject != (v1alpha1.Subject{Project: s.project, Service: "web"}) {
+	diff := cmp.Diff(map[string]string{"serviceAccount": "web"}, request.Spec.Parameters)
+	if diff != "" || request.Spec.Subject != (v1alpha1.Subject{Project: s.project, Service: "web"}) {
 		t.Errorf("C-66: %+v\n%s", request.Spec.Subject, diff)
 	}
 	if o := metav1.GetControllerOf(request); o == nil || o.Kind != "Deployment" || o.UID != d.UID {
 		t.Errorf("the request is %+v's", o)
 	}
-	if d.Spec.Template.Spec.ServiceAccountName != "web" || d.Annotations["radapp.io/enabled"] != "" || report.Identity != request.Status.Outputs["identity"] {
+	if d.Spec.Template.Spec.ServiceAccountName != "web" || d.Annotations["radapp.io/enabled"] != "" ||
+		report.Identity != request.Status.Outputs["identity"] {
 		t.Errorf("it runs as %q, is annotated %v and is told %+v", d.Spec.Template.Spec.ServiceAccountName, d.Annotations, report)
 	}
 	bound := get(s, "web", &corev1.ServiceAccount{})
@@ -141,11 +146,11 @@ func TestRenderedContainerWithoutIdentity(t *testing.T) {
 		s.operate()
 		r := s.renders()
 		r.put("web", `{"identity":{"kind":"systemAssigned"}}`)
-		if _, d := s.reported("web", ReasonNoProvider); d.Spec.Paused || d.Status.ReadyReplicas != 1 {
+		if _, d := s.reported("web", reasonNoProvider); d.Spec.Paused || d.Status.ReadyReplicas != 1 {
 			t.Errorf("it is held: paused %v, ready %d", d.Spec.Paused, d.Status.ReadyReplicas)
 		}
 		// By now it is said.
-		if said := r.put("web", `{"identity":{"kind":"systemAssigned"}}`); !strings.Contains(said, ReasonNoProvider) {
+		if said := r.put("web", `{"identity":{"kind":"systemAssigned"}}`); !strings.Contains(said, reasonNoProvider) {
 			t.Errorf("the operation says %q", said)
 		}
 		s.absent(&v1alpha1.CloudResource{}, "web-identity")
@@ -159,7 +164,7 @@ func TestRenderedContainerWithoutIdentity(t *testing.T) {
 		r := s.renders()
 		r.put("web", `{"identity":{"kind":"systemAssigned"},"extensions":[{"kind":"kubernetesNamespace","namespace":"`+elsewhere+`"}]}`)
 		far := &stage{t: t, w: s.w, admin: s.admin, ns: elsewhere}
-		if report, d := far.reported("web", ReasonNoProject); d.Spec.Paused || report.Identity != "" {
+		if report, d := far.reported("web", reasonNoProject); d.Spec.Paused || report.Identity != "" {
 			t.Errorf("it is told %+v, paused %v", report, d.Spec.Paused)
 		}
 		far.absent(&v1alpha1.CloudResource{}, "web-identity")

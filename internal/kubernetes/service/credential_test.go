@@ -30,16 +30,17 @@ func (s *stage) recipeCredential() string {
 		"metadata": map[string]any{"name": "pictures", "namespace": s.ns}, "spec": map[string]any{"type": "Applications.Core/extenders"}}}
 	s.must(s.admin.Create(s.t.Context(), recipe))
 	s.must(s.admin.Create(s.t.Context(), &corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Namespace: s.ns, Name: "pictures"}}))
-	owner := Owner{APIVersion: recipe.GetAPIVersion(), Kind: "Recipe", Name: "pictures", UID: string(recipe.GetUID())}
+	owner := ownerRef{APIVersion: recipe.GetAPIVersion(), Kind: "Recipe", Name: "pictures", UID: string(recipe.GetUID())}
 	subject := v1alpha1.Subject{Project: s.project, Service: "pictures"}
-	answered := func(a Ask, err error) *v1alpha1.CloudResource {
+	answered := func(a requestSpec, err error) *v1alpha1.CloudResource {
 		s.must(err)
-		o, err := Request(a, s.settings.Provider, owner)
+		o, err := requestObject(a, s.settings.Provider, owner)
 		s.must(err)
 		s.must(s.admin.Create(s.t.Context(), o))
-		return until(s, &v1alpha1.CloudResourceList{}, o.GetName(), "answered", func(r *v1alpha1.CloudResource) bool { return r.Status.Phase.Done() })
+		return until(s, &v1alpha1.CloudResourceList{}, o.GetName(), "answered",
+			func(r *v1alpha1.CloudResource) bool { return r.Status.Phase.Done() })
 	}
-	identity := answered(AskIdentity(subject, "pictures")).Status.Outputs["identity"]
+	identity := answered(askIdentity(subject, "pictures")).Status.Outputs["identity"]
 	ask, err := askBackupBucket(s.project, s.settings)
 	ask.Subject, ask.Parameters["purpose"] = subject, "service"
 	bucket := answered(ask, err).Status.Outputs["bucket"]

@@ -156,7 +156,8 @@ func (s *stage) provide() (start func() (stop func())) {
 			"--recheck", "1s", "--sync-interval", "200ms", "--retry-min", "20ms", "--retry-max", "200ms")
 		cmd.Env = append(os.Environ(), runProvider+"=1", "RADIAL_PROVIDER_INSTALLATION=under-test",
 			cloud.EnvProvider+"="+s.settings.Provider, cloud.EnvAccount+"="+s.settings.Account, cloud.EnvLocation+"="+s.settings.Location,
-			cloud.EnvKMSKey+"="+s.settings.KMSKey, cloud.EnvAcknowledgementBound+"="+s.settings.AcknowledgementBound.String(), cloud.EnvRotationGrace+"="+s.settings.RotationGrace.String())
+			cloud.EnvKMSKey+"="+s.settings.KMSKey, cloud.EnvAcknowledgementBound+"="+s.settings.AcknowledgementBound.String(),
+			cloud.EnvRotationGrace+"="+s.settings.RotationGrace.String())
 		var out strings.Builder
 		cmd.Stdout, cmd.Stderr = &out, &out
 		if err := cmd.Start(); err != nil {
@@ -255,13 +256,18 @@ func (s *stage) apply(kind, name string, spec any, into client.Object) client.Ob
 	if err != nil {
 		s.t.Fatal(err)
 	}
-	u := &unstructured.Unstructured{Object: map[string]any{"apiVersion": v1alpha1.GroupVersion.String(), "kind": kind, "metadata": map[string]any{"name": name, "namespace": s.ns}}}
+	u := &unstructured.Unstructured{
+		Object: map[string]any{
+			"apiVersion": v1alpha1.GroupVersion.String(), "kind": kind, "metadata": map[string]any{"name": name, "namespace": s.ns},
+		},
+	}
 	var m map[string]any
 	if err := json.Unmarshal(raw, &m); err != nil {
 		s.t.Fatal(err)
 	}
 	u.Object["spec"] = m
-	if err := s.admin.Apply(s.t.Context(), client.ApplyConfigurationFromUnstructured(u), client.FieldOwner(v1alpha1.FieldManagerControlPlane), client.ForceOwnership); err != nil {
+	if err := s.admin.Apply(s.t.Context(), client.ApplyConfigurationFromUnstructured(u),
+		client.FieldOwner(v1alpha1.FieldManagerControlPlane), client.ForceOwnership); err != nil {
 		s.t.Fatal(err)
 	}
 	if err := runtime.DefaultUnstructuredConverter.FromUnstructured(u.Object, into); err != nil {
@@ -343,7 +349,8 @@ func until[T client.Object](s *stage, list client.ObjectList, name, what string,
 		if done {
 			return found
 		}
-		w, err := s.admin.Watch(ctx, list.DeepCopyObject().(client.ObjectList), client.InNamespace(s.ns), &client.ListOptions{Raw: &metav1.ListOptions{ResourceVersion: list.GetResourceVersion()}})
+		w, err := s.admin.Watch(ctx, list.DeepCopyObject().(client.ObjectList), client.InNamespace(s.ns),
+			&client.ListOptions{Raw: &metav1.ListOptions{ResourceVersion: list.GetResourceVersion()}})
 		if err != nil {
 			continue
 		}
@@ -381,7 +388,8 @@ func (s *stage) gone(list client.ObjectList, name string) {
 	if !there {
 		return
 	}
-	w, err := s.admin.Watch(ctx, list, client.InNamespace(s.ns), &client.ListOptions{Raw: &metav1.ListOptions{ResourceVersion: list.GetResourceVersion()}})
+	w, err := s.admin.Watch(ctx, list, client.InNamespace(s.ns),
+		&client.ListOptions{Raw: &metav1.ListOptions{ResourceVersion: list.GetResourceVersion()}})
 	if err != nil {
 		s.t.Fatal(err)
 	}
@@ -425,7 +433,8 @@ func (s *stage) answer(name string, change func(*v1alpha1.CloudResourceStatus)) 
 		if err := c.Get(s.t.Context(), s.key(name), r); err != nil {
 			s.t.Fatal(err)
 		}
-		r.Status.ObservedGeneration, r.Status.Phase, r.Status.Account, r.Status.Location = r.Generation, v1alpha1.PhaseReady, s.settings.Account, s.settings.Location
+		r.Status.ObservedGeneration, r.Status.Phase, r.Status.Account, r.Status.Location = r.Generation, v1alpha1.PhaseReady,
+			s.settings.Account, s.settings.Location
 		change(&r.Status)
 		err := c.Status().Update(s.t.Context(), r)
 		if err == nil {

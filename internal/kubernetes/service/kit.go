@@ -51,16 +51,16 @@ type requester struct {
 	*kit
 	ctx   context.Context
 	key   types.NamespacedName
-	owner Owner
+	owner ownerRef
 	err   error
 }
 
 // ask writes a request and returns its current state. invalid is the error of building the request.
-func (q *requester) ask(a Ask, invalid error) *Verdict {
+func (q *requester) ask(a requestSpec, invalid error) *verdict {
 	if err := cmp.Or(q.err, invalid); err != nil {
 		return failedVerdict(v1alpha1.Clean(err.Error()))
 	}
-	set, err := Request(a, q.settings.Provider, q.owner)
+	set, err := requestObject(a, q.settings.Provider, q.owner)
 	if err != nil {
 		return failedVerdict(v1alpha1.Clean(err.Error()))
 	}
@@ -70,7 +70,7 @@ func (q *requester) ask(a Ask, invalid error) *Verdict {
 	case request == nil || whose(request, q.owner) == ours:
 		request, err = apply(q.ctx, q.applier, q.key, set, request, true)
 	case whose(request, q.owner) == leaving:
-		return &Verdict{Phase: v1alpha1.PhaseWaiting, Detail: textLeaving}
+		return &verdict{Phase: v1alpha1.PhaseWaiting, Detail: textLeaving}
 	default:
 		return failedVerdict("what it needs of the cloud is asked for by something else under its name")
 	}
@@ -78,30 +78,30 @@ func (q *requester) ask(a Ask, invalid error) *Verdict {
 		return failedVerdict(text)
 	}
 	q.err = err
-	return new(Decide(request, q.settings.AcknowledgementBound, q.now()))
+	return new(decide(request, q.settings.AcknowledgementBound, q.now()))
 }
 
-func failedVerdict(detail string) *Verdict {
-	return &Verdict{Phase: v1alpha1.PhaseFailed, Detail: detail}
+func failedVerdict(detail string) *verdict {
+	return &verdict{Phase: v1alpha1.PhaseFailed, Detail: detail}
 }
 
 // askFor writes a request that names an identity, once the provider has created that identity.
-func (q *requester) askFor(identity *Verdict, build func(identity string) (Ask, error)) *Verdict {
+func (q *requester) askFor(identity *verdict, build func(identity string) (requestSpec, error)) *verdict {
 	p := newPart(identity)
 	if answer := read(&p, v1alpha1.ParseIdentityAnswer); p.done() {
 		return q.ask(build(answer.Identity))
 	}
-	return &Verdict{Phase: v1alpha1.PhaseWaiting}
+	return &verdict{Phase: v1alpha1.PhaseWaiting}
 }
 
 // credential requests the credential of an identity for a bucket, once the provider has created both.
-func (q *requester) credential(s v1alpha1.Subject, identity, bucket *Verdict, generation int64) *Verdict {
+func (q *requester) credential(s v1alpha1.Subject, identity, bucket *verdict, generation int64) *verdict {
 	p := newPart(bucket)
 	if answer := read(&p, v1alpha1.ParseBucketAnswer); p.done() {
-		v := q.askFor(identity, func(id string) (Ask, error) { return askCredential(s, answer.Bucket, id, generation) })
+		v := q.askFor(identity, func(id string) (requestSpec, error) { return askCredential(s, answer.Bucket, id, generation) })
 		return inSecret(v, v1alpha1.StorageSecretName(s))
 	}
-	return &Verdict{Phase: v1alpha1.PhaseWaiting}
+	return &verdict{Phase: v1alpha1.PhaseWaiting}
 }
 
 const textLeaving = "waiting for what had this name before to be gone"

@@ -17,7 +17,9 @@ type collector struct{ *kit }
 var (
 	descServices = prometheus.NewDesc("radial_operator_services", "Services by where they stand.", []string{"lifecycle"}, nil)
 	descProjects = prometheus.NewDesc("radial_operator_projects", "Projects by where they stand.", []string{"lifecycle"}, nil)
-	descRequests = prometheus.NewDesc("radial_operator_requests", "Requests to the cloud provider by kind and by what the operator makes of their answer: Waiting, Ready, Recovered, Failed, or Unanswered past the acknowledgement bound.", []string{"kind", "state"}, nil)
+	descRequests = prometheus.NewDesc("radial_operator_requests", "Requests to the cloud provider by kind and by what the "+
+		"operator makes of their answer: Waiting, Ready, Recovered, Failed, or Unanswered past the acknowledgement bound.",
+		[]string{"kind", "state"}, nil)
 )
 
 // observe registers the collector; a process that runs several managers, as
@@ -75,7 +77,7 @@ func (c collector) Collect(out chan<- prometheus.Metric) {
 	n, now := map[[2]string]int{}, c.now()
 	for i := range requests.Items {
 		r := &requests.Items[i]
-		v := Decide(r, c.settings.AcknowledgementBound, now)
+		v := decide(r, c.settings.AcknowledgementBound, now)
 		state := string(v.Phase)
 		if v.Detail == v1alpha1.DetailUnanswered(r.Spec.Provider) {
 			state = "Unanswered"

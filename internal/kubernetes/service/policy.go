@@ -13,44 +13,44 @@ import (
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
 )
 
-// Gate says whether a service's instances may be started, or replaced, as they
+// gateState says whether a service's instances may be started, or replaced, as they
 // are described now.
-type Gate string
+type gateState string
 
 // The gates. Neither Waiting nor Failed stops what runs already.
 const (
-	GateOpen    Gate = "Open"
-	GateWaiting Gate = "Waiting"
-	GateFailed  Gate = "Failed"
+	gateOpen    gateState = "Open"
+	gateWaiting gateState = "Waiting"
+	gateFailed  gateState = "Failed"
 )
 
-// Answers are the verdicts on what a service asked for; nil is what it did not
+// serviceAnswers are the verdicts on what a service asked for; nil is what it did not
 // need. A request that cannot be written yet, since it names what others are
 // still to answer, is a Verdict that waits.
-type Answers struct {
-	Identity, Bucket, Credential, Access *Verdict
+type serviceAnswers struct {
+	Identity, Bucket, Credential, Access *verdict
 	// Secrets are the synced project secrets that the descriptor takes entries
 	// of.
-	Secrets []SecretAnswer
+	Secrets []secretAnswer
 }
 
-// SecretAnswer is the verdict on one synced project secret.
-type SecretAnswer struct {
-	Verdict
+// secretAnswer is the verdict on one synced project secret.
+type secretAnswer struct {
+	verdict
 	Name string
 	// EntryGeneration is the one that the instances wait for.
 	EntryGeneration int64
 }
 
-// Storage is what instances get to reach their bucket.
-type Storage struct {
+// storageAccess is what instances get to reach their bucket.
+type storageAccess struct {
 	Bucket, Endpoint, Region, SecretName string
 	// CredentialGeneration is the one in place.
 	CredentialGeneration int64
 }
 
-// Folded is what the answers come to.
-type Folded struct {
+// foldedService is what the answers come to.
+type foldedService struct {
 	// Parts of the status, each nil where not asked for.
 	Identity          *v1alpha1.IdentityStatus
 	ObjectStorage     *v1alpha1.ObjectStorageStatus
@@ -58,11 +58,11 @@ type Folded struct {
 	SecretAccess      *v1alpha1.PartStatus
 	ProjectSecrets    *v1alpha1.PartStatus
 
-	Gate Gate
+	Gate gateState
 	// Detail is why the gate is not open, for a member.
 	Detail string
 	// Storage is there once the answers are and the gate is open.
-	Storage *Storage
+	Storage *storageAccess
 	// Annotations of the ServiceAccount, as answered; nil until they are.
 	Annotations map[string]string
 	// Next is when the same answers read differently.
@@ -72,15 +72,15 @@ type Folded struct {
 // part is a verdict being folded. A Ready whose outputs are not an answer to
 // its kind is Failed.
 type part struct {
-	Verdict
+	verdict
 	asked bool
 }
 
-func newPart(v *Verdict) part {
+func newPart(v *verdict) part {
 	if v == nil {
 		return part{}
 	}
-	return part{Verdict: *v, asked: true}
+	return part{verdict: *v, asked: true}
 }
 
 func (p *part) done() bool   { return p.asked && p.Phase.Done() }
@@ -115,18 +115,18 @@ func read[T any](p *part, f func(map[string]string) (T, error)) T {
 // inSecret takes no answer to a request for a credential that names another
 // Secret than the one that was asked for: instances would be given what lies
 // there.
-func inSecret(v *Verdict, name string) *Verdict {
+func inSecret(v *verdict, name string) *verdict {
 	p := newPart(v)
 	if key := read(&p, v1alpha1.ParseCredentialAnswer); p.done() && key.SecretName != name {
 		p.fail(fmt.Errorf("the answer is not one to kind %s: it names another Secret than %s", v1alpha1.KindBucketCredential, name))
 	}
-	return &p.Verdict
+	return &p.verdict
 }
 
-// Fold folds a service's answers into the parts of its status, and says whether
+// foldService folds a service's answers into the parts of its status, and says whether
 // its instances may start.
-func Fold(a Answers) Folded {
-	var f Folded
+func foldService(a serviceAnswers) foldedService {
+	var f foldedService
 	identity, bucket, credential, access := newPart(a.Identity), newPart(a.Bucket), newPart(a.Credential), newPart(a.Access)
 
 	f.Identity, f.Annotations = foldIdentity(&identity)
@@ -149,8 +149,8 @@ func Fold(a Answers) Folded {
 	}
 	f.ProjectSecrets = foldSecrets(a.Secrets)
 	f.gate(identity)
-	if f.Gate == GateOpen && bucket.asked {
-		f.Storage = &Storage{Bucket: made.Bucket, Endpoint: made.Endpoint, Region: made.Region,
+	if f.Gate == gateOpen && bucket.asked {
+		f.Storage = &storageAccess{Bucket: made.Bucket, Endpoint: made.Endpoint, Region: made.Region,
 			SecretName: key.SecretName, CredentialGeneration: credential.Answer.CredentialGeneration}
 	}
 	for _, p := range []part{identity, bucket, credential, access} {
@@ -204,13 +204,13 @@ func foldStorage(identity, bucket, credential part, made v1alpha1.BucketAnswer) 
 
 // foldSecrets is one part for all synced secrets that the instances take
 // entries of.
-func foldSecrets(secrets []SecretAnswer) *v1alpha1.PartStatus {
+func foldSecrets(secrets []secretAnswer) *v1alpha1.PartStatus {
 	if len(secrets) == 0 {
 		return nil
 	}
 	s := &v1alpha1.PartStatus{Phase: v1alpha1.PhaseReady}
 	for _, a := range secrets {
-		p := newPart(&a.Verdict)
+		p := newPart(&a.verdict)
 		kept := read(&p, v1alpha1.ParseSecretSyncAnswer)
 		switch {
 		case p.failed():
@@ -228,7 +228,7 @@ func foldSecrets(secrets []SecretAnswer) *v1alpha1.PartStatus {
 
 // gate judges the parts that instances need: failed before waiting, each with
 // the part's name before the provider's words.
-func (f *Folded) gate(identity part) {
+func (f *foldedService) gate(identity part) {
 	type need struct {
 		name, waiting string
 		phase         v1alpha1.Phase
@@ -246,30 +246,30 @@ func (f *Folded) gate(identity part) {
 	if s := f.ProjectSecrets; s != nil {
 		needs = append(needs, need{"project secrets", "waiting on the cloud provider for the project's secrets", s.Phase, s.Detail})
 	}
-	f.Gate = GateOpen
+	f.Gate = gateOpen
 	for _, n := range needs {
 		switch {
-		case n.phase == v1alpha1.PhaseFailed && f.Gate != GateFailed:
-			f.Gate, f.Detail = GateFailed, n.name+": "+n.detail
-		case n.phase == v1alpha1.PhaseWaiting && f.Gate == GateOpen:
-			f.Gate, f.Detail = GateWaiting, n.name+": "+cmp.Or(n.detail, n.waiting)
+		case n.phase == v1alpha1.PhaseFailed && f.Gate != gateFailed:
+			f.Gate, f.Detail = gateFailed, n.name+": "+n.detail
+		case n.phase == v1alpha1.PhaseWaiting && f.Gate == gateOpen:
+			f.Gate, f.Detail = gateWaiting, n.name+": "+cmp.Or(n.detail, n.waiting)
 		}
 	}
 }
 
-// Running is how a service's instances stand.
-type Running struct {
+// instanceState is how a service's instances stand.
+type instanceState struct {
 	Lifecycle      v1alpha1.Lifecycle
 	Detail         string
 	Ready, Desired int32
 }
 
-// Observe judges a Deployment as it is described: nil is none.
-func Observe(d *appsv1.Deployment, paused bool) Running {
+// observeInstances judges a Deployment as it is described: nil is none.
+func observeInstances(d *appsv1.Deployment, paused bool) instanceState {
 	if d == nil {
-		return Running{Lifecycle: v1alpha1.LifecycleUpdateInProgress}
+		return instanceState{Lifecycle: v1alpha1.LifecycleUpdateInProgress}
 	}
-	r := Running{Ready: d.Status.ReadyReplicas, Desired: 1}
+	r := instanceState{Ready: d.Status.ReadyReplicas, Desired: 1}
 	if d.Spec.Replicas != nil {
 		r.Desired = *d.Spec.Replicas
 	}
@@ -306,7 +306,7 @@ func Observe(d *appsv1.Deployment, paused bool) Running {
 	return r
 }
 
-func short(r Running) v1alpha1.Lifecycle {
+func short(r instanceState) v1alpha1.Lifecycle {
 	if r.Ready > 0 {
 		return v1alpha1.LifecyclePartiallyReady
 	}

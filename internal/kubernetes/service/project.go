@@ -28,7 +28,7 @@ func (r *projects) Reconcile(ctx context.Context, req reconcile.Request) (reconc
 		r.applier.forget(projectKey(req.NamespacedName))
 		return reconcile.Result{}, nil
 	}
-	f := FoldedProject{Lifecycle: v1alpha1.LifecycleFailed}
+	f := foldedProject{Lifecycle: v1alpha1.LifecycleFailed}
 	if p.Namespace != v1alpha1.Namespace(p.Spec.ProjectID) || p.Name != p.Spec.ProjectID {
 		f.Detail = "project " + p.Spec.ProjectID + " stands in namespace " + v1alpha1.Namespace(p.Spec.ProjectID) + " under its own name"
 	} else if err := v1alpha1.ValidateProject(p.Spec.ProjectID); err != nil {
@@ -38,7 +38,7 @@ func (r *projects) Reconcile(ctx context.Context, req reconcile.Request) (reconc
 		if err != nil {
 			return reconcile.Result{}, err
 		}
-		f = FoldProject(answers)
+		f = foldProject(answers)
 		err = r.account(ctx, req.NamespacedName, p, answers.Identity != nil, &f)
 		if text := refused(err); text != "" {
 			f.Lifecycle, f.Detail = v1alpha1.LifecycleFailed, text
@@ -60,8 +60,8 @@ func projectKey(k types.NamespacedName) types.NamespacedName {
 }
 
 // asks writes what the project needs, in the order in which answers allow it.
-func (r *projects) asks(ctx context.Context, key types.NamespacedName, p *v1alpha1.AnkkaProject) (ProjectAnswers, error) {
-	var a ProjectAnswers
+func (r *projects) asks(ctx context.Context, key types.NamespacedName, p *v1alpha1.AnkkaProject) (projectAnswers, error) {
+	var a projectAnswers
 	s := r.settings
 	if !s.HasProvider() {
 		return a, nil
@@ -71,19 +71,19 @@ func (r *projects) asks(ctx context.Context, key types.NamespacedName, p *v1alph
 	if s.ProjectSecrets {
 		for _, secret := range p.Spec.Secrets {
 			v := q.ask(askSync(id, secret))
-			a.Secrets = append(a.Secrets, SecretAnswer{Verdict: *v, Name: secret.Name, EntryGeneration: secret.EntryGeneration})
+			a.Secrets = append(a.Secrets, secretAnswer{verdict: *v, Name: secret.Name, EntryGeneration: secret.EntryGeneration})
 		}
 	}
 	backups, keyring := p.Spec.Backups && s.Backups, p.Spec.Keyring && s.Keyring
 	if backups || keyring { // The identity is that of the project's database.
-		a.Identity = q.ask(AskIdentity(subject, v1alpha1.ServiceAccountName(subject)))
+		a.Identity = q.ask(askIdentity(subject, v1alpha1.ServiceAccountName(subject)))
 	}
 	if backups {
 		a.Bucket = q.ask(askBackupBucket(id, s))
 		a.Credential = q.credential(subject, a.Identity, a.Bucket, p.Spec.CredentialGeneration())
 	}
 	if keyring {
-		a.Key = q.askFor(a.Identity, func(identity string) (Ask, error) { return askWrappingKey(id, identity, s) })
+		a.Key = q.askFor(a.Identity, func(identity string) (requestSpec, error) { return askWrappingKey(id, identity, s) })
 	}
 	return a, q.err
 }
@@ -91,7 +91,7 @@ func (r *projects) asks(ctx context.Context, key types.NamespacedName, p *v1alph
 // account applies the ServiceAccount of the project's database, which the
 // identity is for. While the identity is not answered, one that is there stays
 // as it is.
-func (r *projects) account(ctx context.Context, key types.NamespacedName, p *v1alpha1.AnkkaProject, asked bool, f *FoldedProject) error {
+func (r *projects) account(ctx context.Context, key types.NamespacedName, p *v1alpha1.AnkkaProject, asked bool, f *foldedProject) error {
 	if !asked {
 		return nil
 	}
@@ -124,8 +124,8 @@ func (r *projects) account(ctx context.Context, key types.NamespacedName, p *v1a
 }
 
 // report writes the status where it differs.
-func (r *projects) report(ctx context.Context, p *v1alpha1.AnkkaProject, f FoldedProject) error {
-	next := ProjectStatusOf(p, f, r.now())
+func (r *projects) report(ctx context.Context, p *v1alpha1.AnkkaProject, f foldedProject) error {
+	next := projectStatusOf(p, f, r.now())
 	if equality.Semantic.DeepEqual(p.Status, next) {
 		return nil
 	}
@@ -140,9 +140,9 @@ func (r *projects) report(ctx context.Context, p *v1alpha1.AnkkaProject, f Folde
 	return nil
 }
 
-// ProjectStatusOf is a project's status: pure, of what it was and of the
+// projectStatusOf is a project's status: pure, of what it was and of the
 // answers.
-func ProjectStatusOf(p *v1alpha1.AnkkaProject, f FoldedProject, now time.Time) v1alpha1.AnkkaProjectStatus {
+func projectStatusOf(p *v1alpha1.AnkkaProject, f foldedProject, now time.Time) v1alpha1.AnkkaProjectStatus {
 	now = now.UTC().Truncate(time.Second)
 	next := v1alpha1.AnkkaProjectStatus{
 		ObservedGeneration: p.Generation, Lifecycle: f.Lifecycle, Detail: f.Detail, LastTransitionTime: p.Status.LastTransitionTime,

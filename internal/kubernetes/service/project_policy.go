@@ -8,15 +8,15 @@ import (
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
 )
 
-// ProjectAnswers are the verdicts on what a project asked for; nil is what it
+// projectAnswers are the verdicts on what a project asked for; nil is what it
 // did not need.
-type ProjectAnswers struct {
-	Identity, Bucket, Credential, Key *Verdict
-	Secrets                           []SecretAnswer
+type projectAnswers struct {
+	Identity, Bucket, Credential, Key *verdict
+	Secrets                           []secretAnswer
 }
 
-// FoldedProject is what a project's answers come to.
-type FoldedProject struct {
+// foldedProject is what a project's answers come to.
+type foldedProject struct {
 	Identity *v1alpha1.IdentityStatus
 	Secrets  []v1alpha1.ProjectSecretStatus
 	Backups  *v1alpha1.BackupStatus
@@ -29,9 +29,9 @@ type FoldedProject struct {
 	Next        time.Time
 }
 
-// FoldProject folds a project's answers into the parts of its status.
-func FoldProject(a ProjectAnswers) FoldedProject {
-	f := FoldedProject{Lifecycle: v1alpha1.LifecycleReady}
+// foldProject folds a project's answers into the parts of its status.
+func foldProject(a projectAnswers) foldedProject {
+	f := foldedProject{Lifecycle: v1alpha1.LifecycleReady}
 	identity, bucket, credential, wrap := newPart(a.Identity), newPart(a.Bucket), newPart(a.Credential), newPart(a.Key)
 	f.Identity, f.Annotations = foldIdentity(&identity)
 	made := read(&bucket, v1alpha1.ParseBucketAnswer)
@@ -39,7 +39,7 @@ func FoldProject(a ProjectAnswers) FoldedProject {
 	wrapped := read(&wrap, v1alpha1.ParseWrappingKeyAnswer)
 
 	for _, s := range a.Secrets {
-		p := newPart(&s.Verdict)
+		p := newPart(&s.verdict)
 		kept := read(&p, v1alpha1.ParseSecretSyncAnswer)
 		st := v1alpha1.ProjectSecretStatus{
 			Name: s.Name, Phase: p.Phase, Detail: p.Detail, SecretName: v1alpha1.SyncedSecretName(s.Name), EntryGeneration: kept.EntryGeneration,
@@ -78,7 +78,7 @@ func FoldProject(a ProjectAnswers) FoldedProject {
 }
 
 // need takes one part into the whole: failed before waiting, the first of each.
-func (f *FoldedProject) need(name string, phase v1alpha1.Phase, detail string) {
+func (f *foldedProject) need(name string, phase v1alpha1.Phase, detail string) {
 	switch {
 	case phase == v1alpha1.PhaseFailed && f.Lifecycle != v1alpha1.LifecycleFailed:
 		f.Lifecycle, f.Detail = v1alpha1.LifecycleFailed, name+": "+detail

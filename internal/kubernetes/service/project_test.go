@@ -32,7 +32,8 @@ func TestProject(t *testing.T) {
 		}).Status
 	}
 	st := status("waiting", func(st v1alpha1.AnkkaProjectStatus) bool { return st.Backups != nil })
-	if st.Lifecycle != v1alpha1.LifecycleUpdateInProgress || st.Backups.Phase != v1alpha1.PhaseWaiting || st.Secrets[0].Phase != v1alpha1.PhaseWaiting || st.Keyring.Phase != v1alpha1.PhaseWaiting {
+	if st.Lifecycle != v1alpha1.LifecycleUpdateInProgress || st.Backups.Phase != v1alpha1.PhaseWaiting ||
+		st.Secrets[0].Phase != v1alpha1.PhaseWaiting || st.Keyring.Phase != v1alpha1.PhaseWaiting {
 		t.Errorf("status is %+v", st)
 	}
 	s.absent(&v1alpha1.CloudResource{}, s.project+".backup-credential")
@@ -55,11 +56,13 @@ func TestProject(t *testing.T) {
 		t.Errorf("C-107: %s", d)
 	}
 	for suffix, parameters := range map[string]map[string]string{
-		"identity":             {"serviceAccount": s.project + ".database"},
-		"secret-sync.checkout": {"secretName": "checkout-cloud-secret", "entries": "STRIPE_KEY=p_" + s.project + "_checkout__STRIPE_uKEY", "entryGeneration": "3"},
-		"backup-bucket":        {"purpose": "backup", "location": "Nowhere-1", "versioning": "false", "softDeleteDays": "0", "corsOrigins": "", "kmsKey": "keys/wrap", "namePrefix": "acme", "noncurrentVersionDays": ""},
-		"backup-credential":    {"bucket": bucket, "identity": st.Identity.Identity, "secretName": s.project + ".backup-cloud-storage"},
-		"wrapping-key":         {"identity": st.Identity.Identity, "key": "keys/wrap"},
+		"identity": {"serviceAccount": s.project + ".database"},
+		"secret-sync.checkout": {"secretName": "checkout-cloud-secret", "entries": "STRIPE_KEY=p_" + s.project + "_checkout__STRIPE_uKEY",
+			"entryGeneration": "3"},
+		"backup-bucket": {"purpose": "backup", "location": "Nowhere-1", "versioning": "false", "softDeleteDays": "0",
+			"corsOrigins": "", "kmsKey": "keys/wrap", "namePrefix": "acme", "noncurrentVersionDays": ""},
+		"backup-credential": {"bucket": bucket, "identity": st.Identity.Identity, "secretName": s.project + ".backup-cloud-storage"},
+		"wrapping-key":      {"identity": st.Identity.Identity, "key": "keys/wrap"},
 	} {
 		r := s.asked(s.project + "." + suffix)
 		if d := cmp.Diff(parameters, r.Spec.Parameters); d != "" {
@@ -116,7 +119,9 @@ func TestSecretsHoldInstances(t *testing.T) {
 		t.Errorf("status is %+v", st)
 	}
 	access := s.asked("reports-secret-access")
-	if d := cmp.Diff(map[string]string{"identity": st.Identity.Identity, "own": "s_" + s.project + "_reports_", "read": "p_" + s.project + "_"}, access.Spec.Parameters); d != "" {
+	if d := cmp.Diff(map[string]string{
+		"identity": st.Identity.Identity, "own": "s_" + s.project + "_reports_", "read": "p_" + s.project + "_",
+	}, access.Spec.Parameters); d != "" {
 		t.Errorf("C-67: %s", d)
 	}
 	d := get(s, "reports", &appsv1.Deployment{})
@@ -128,7 +133,8 @@ func TestSecretsHoldInstances(t *testing.T) {
 	s.account.Script(s.project, scripted.Script{Op: scripted.OpSecretValues, Phase: v1alpha1.PhaseFailed, Text: words})
 	secrets(2)
 	st = s.service("reports", "Failed", func(st v1alpha1.AnkkaServiceStatus) bool { return st.Lifecycle == v1alpha1.LifecycleFailed }).Status
-	if want := "the cloud provider could not sync the project secret 'checkout': " + words; st.ProjectSecrets.Detail != want || st.Detail != "project secrets: "+want {
+	want := "the cloud provider could not sync the project secret 'checkout': " + words
+	if st.ProjectSecrets.Detail != want || st.Detail != "project secrets: "+want {
 		t.Errorf("status is %q, %+v", st.Detail, st.ProjectSecrets)
 	}
 	s.describe("reports", takes("registry.example.com/reports:2"))

@@ -14,22 +14,22 @@ import (
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
 )
 
-// AnnotationRestarts stands on pod templates with the descriptor's count of
+// annotationRestarts stands on pod templates with the descriptor's count of
 // restarts, so that raising it replaces the instances.
-const AnnotationRestarts = v1alpha1.Group + "/restarts"
+const annotationRestarts = v1alpha1.Group + "/restarts"
 
 const (
 	container   = "service"
 	defaultPort = 8080
 )
 
-// Rendering is what a service's objects are made from. Nothing else goes into
+// renderInput is what a service's objects are made from. Nothing else goes into
 // them: without Storage, Secrets and Annotations the objects are those of an
 // installation without a cloud.
-type Rendering struct {
+type renderInput struct {
 	Service *v1alpha1.AnkkaService
 	// Storage, once answered.
-	Storage *Storage
+	Storage *storageAccess
 	// Secrets are project secrets that are synced: a reference to one is to the
 	// Secret that it is synced into.
 	Secrets []string
@@ -40,24 +40,26 @@ type Rendering struct {
 	FirstBinding, Binding string
 }
 
-// Objects are a service's apply sets apart from its ServiceAccount: the
+// renderedObjects are a service's apply sets apart from its ServiceAccount: the
 // Deployment, and where asked for a Service and an autoscaler.
-type Objects struct {
+type renderedObjects struct {
 	Deployment *unstructured.Unstructured
 	// Service and Autoscaler are nil where the descriptor does not ask for
 	// them.
 	Service, Autoscaler *unstructured.Unstructured
 }
 
-func (r Rendering) owner() Owner { return ownerOf(v1alpha1.AnkkaServiceKind, r.Service.ObjectMeta) }
+func (r renderInput) owner() ownerRef {
+	return ownerOf(v1alpha1.AnkkaServiceKind, r.Service.ObjectMeta)
+}
 
-func (r Rendering) object(apiVersion, kind string, content map[string]any) *unstructured.Unstructured {
+func (r renderInput) object(apiVersion, kind string, content map[string]any) *unstructured.Unstructured {
 	return object(apiVersion, kind, r.Service.Namespace, r.Service.Name, labels(subjectOf(&r.Service.Spec)), r.owner(), content)
 }
 
 // Account renders the ServiceAccount with what the provider says binds it to
 // its identity, as it is.
-func (r Rendering) Account(annotations map[string]string) *unstructured.Unstructured {
+func (r renderInput) Account(annotations map[string]string) *unstructured.Unstructured {
 	u := r.object("v1", "ServiceAccount", map[string]any{"automountServiceAccountToken": false})
 	if len(annotations) > 0 {
 		u.Object["metadata"].(map[string]any)["annotations"] = texts(annotations)
@@ -65,8 +67,8 @@ func (r Rendering) Account(annotations map[string]string) *unstructured.Unstruct
 	return u
 }
 
-// Render renders the rest.
-func Render(r Rendering) Objects {
+// render renders the rest.
+func render(r renderInput) renderedObjects {
 	spec := &r.Service.Spec
 	bounds, scaled := autoscaling(spec)
 	replicas := bounds.min
@@ -79,12 +81,14 @@ func Render(r Rendering) Objects {
 		replicas = min(max(r.Live, bounds.min), bounds.max)
 	}
 	selector := texts(map[string]string{v1alpha1.LabelProject: spec.ProjectID, v1alpha1.LabelService: spec.ServiceName})
-	o := Objects{Deployment: r.object(appsv1.SchemeGroupVersion.String(), "Deployment", map[string]any{"spec": map[string]any{
+	o := renderedObjects{Deployment: r.object(appsv1.SchemeGroupVersion.String(), "Deployment", map[string]any{"spec": map[string]any{
 		"replicas":             int64(replicas),
 		"revisionHistoryLimit": int64(5),
 		"selector":             map[string]any{"matchLabels": selector},
-		"strategy":             map[string]any{"type": "RollingUpdate", "rollingUpdate": map[string]any{"maxSurge": int64(1), "maxUnavailable": int64(0)}},
-		"template":             map[string]any{"metadata": r.podMetadata(), "spec": r.podSpec()},
+		"strategy": map[string]any{
+			"type": "RollingUpdate", "rollingUpdate": map[string]any{"maxSurge": int64(1), "maxUnavailable": int64(0)},
+		},
+		"template": map[string]any{"metadata": r.podMetadata(), "spec": r.podSpec()},
 	}})}
 	if r.FirstBinding != "" {
 		o.Deployment.SetAnnotations(map[string]string{annotationFirstBinding: r.FirstBinding})
@@ -129,12 +133,12 @@ func autoscaling(spec *v1alpha1.AnkkaServiceSpec) (b bounds, scaled bool) {
 // podMetadata has what the descriptor says, and over it what is ours. Neither
 // the descriptor's generation nor that of a request stands there: a new one
 // alone replaces no instance.
-func (r Rendering) podMetadata() map[string]any {
+func (r renderInput) podMetadata() map[string]any {
 	spec := &r.Service.Spec
 	l, a := others(spec.Labels), others(spec.Annotations)
 	maps.Copy(l, labels(subjectOf(spec)))
 	if spec.Restarts > 0 {
-		a[AnnotationRestarts] = strconv.FormatInt(spec.Restarts, 10)
+		a[annotationRestarts] = strconv.FormatInt(spec.Restarts, 10)
 	}
 	if r.Binding != "" {
 		a[annotationBinding] = r.Binding
@@ -160,7 +164,7 @@ func others(m map[string]string) map[string]string {
 	return out
 }
 
-func (r Rendering) podSpec() map[string]any {
+func (r renderInput) podSpec() map[string]any {
 	spec := &r.Service.Spec
 	c := map[string]any{
 		"name": container, "image": spec.Image,
@@ -201,7 +205,7 @@ func requests(res *v1alpha1.ServiceResources) map[string]any {
 // env is the descriptor's variables in order, then the platform's. A credential
 // is taken by name out of its Secret, so that nothing else that may lie there
 // becomes a variable.
-func (r Rendering) env() []any {
+func (r renderInput) env() []any {
 	var env []any
 	reference := func(name, secret, key string) {
 		env = append(env, map[string]any{"name": name, "valueFrom": map[string]any{"secretKeyRef": map[string]any{"name": secret, "key": key}}})
@@ -218,7 +222,9 @@ func (r Rendering) env() []any {
 		reference(e.Name, secret, e.SecretKey)
 	}
 	if s := r.Storage; s != nil {
-		for _, v := range [][2]string{{v1alpha1.VariableEndpoint, s.Endpoint}, {v1alpha1.VariableRegion, s.Region}, {v1alpha1.VariableBucket, s.Bucket}} {
+		for _, v := range [][2]string{
+			{v1alpha1.VariableEndpoint, s.Endpoint}, {v1alpha1.VariableRegion, s.Region}, {v1alpha1.VariableBucket, s.Bucket},
+		} {
 			env = append(env, map[string]any{"name": v[0], "value": verbatim(v[1])})
 		}
 		reference(v1alpha1.EntryAccessKey, s.SecretName, v1alpha1.EntryAccessKey)

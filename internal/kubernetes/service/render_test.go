@@ -26,7 +26,9 @@ import (
 var update = flag.Bool("update", false, "write testdata anew")
 
 func sample(change func(*v1alpha1.AnkkaServiceSpec)) *v1alpha1.AnkkaService {
-	s := &v1alpha1.AnkkaService{Spec: v1alpha1.AnkkaServiceSpec{ProjectID: "shop", ServiceName: "reports", Generation: 7, Image: "registry.example.com/reports:1"}}
+	s := &v1alpha1.AnkkaService{
+		Spec: v1alpha1.AnkkaServiceSpec{ProjectID: "shop", ServiceName: "reports", Generation: 7, Image: "registry.example.com/reports:1"},
+	}
 	s.Name, s.Namespace, s.UID = "reports", "ankka-shop", "0a1b2c3d"
 	if change != nil {
 		change(&s.Spec)
@@ -37,14 +39,22 @@ func sample(change func(*v1alpha1.AnkkaServiceSpec)) *v1alpha1.AnkkaService {
 func full(spec *v1alpha1.AnkkaServiceSpec) {
 	two, five, port := int32(2), int32(5), int32(9000)
 	spec.HTTP, spec.Port, spec.Restarts = true, &port, 3
-	spec.Env = []v1alpha1.EnvVar{{Name: "PLAIN", Value: "value"}, {Name: "EMPTY"}, {Name: "STRIPE", SecretName: "checkout", SecretKey: "STRIPE_KEY"}, {Name: "OTHER", SecretName: "mine", SecretKey: "KEY"}}
+	spec.Env = []v1alpha1.EnvVar{
+		{Name: "PLAIN", Value: "value"}, {Name: "EMPTY"}, {Name: "STRIPE", SecretName: "checkout", SecretKey: "STRIPE_KEY"},
+		{Name: "OTHER", SecretName: "mine", SecretKey: "KEY"},
+	}
 	spec.Labels = map[string]string{"team": "payments", v1alpha1.LabelService: "another"}
 	spec.Annotations = map[string]string{"note": "keep", v1alpha1.AnnotationCredentialGeneration: "99"}
-	spec.Resources = &v1alpha1.ServiceResources{CPU: "250m", Memory: "128Mi", Autoscaling: &v1alpha1.Autoscaling{MinInstances: &two, MaxInstances: &five}}
+	spec.Resources = &v1alpha1.ServiceResources{
+		CPU: "250m", Memory: "128Mi", Autoscaling: &v1alpha1.Autoscaling{MinInstances: &two, MaxInstances: &five},
+	}
 }
 
-func given() *Storage {
-	return &Storage{Bucket: "acme-shop-reports-ae7cc739", Endpoint: "https://s3.example", Region: "r1", SecretName: "reports-cloud-storage", CredentialGeneration: 1}
+func given() *storageAccess {
+	return &storageAccess{
+		Bucket: "acme-shop-reports-ae7cc739", Endpoint: "https://s3.example", Region: "r1", SecretName: "reports-cloud-storage",
+		CredentialGeneration: 1,
+	}
 }
 
 func text(t *testing.T, objects ...*unstructured.Unstructured) string {
@@ -63,20 +73,21 @@ func text(t *testing.T, objects ...*unstructured.Unstructured) string {
 	return b.String()
 }
 
-func rendered(t *testing.T, r Rendering, annotations map[string]string) string {
-	o := Render(r)
+func rendered(t *testing.T, r renderInput, annotations map[string]string) string {
+	o := render(r)
 	return text(t, r.Account(annotations), o.Deployment, o.Service, o.Autoscaler)
 }
 
 func TestRender_C12_C89_C127(t *testing.T) {
 	for name, tc := range map[string]struct {
-		rendering   Rendering
+		rendering   renderInput
 		annotations map[string]string
 	}{
-		"plain":   {Rendering{Service: sample(nil)}, nil},
-		"full":    {Rendering{Service: sample(full), Live: 4}, nil},
-		"storage": {Rendering{Service: sample(full), Storage: given(), Secrets: []string{"checkout"}, Live: 9}, map[string]string{"bind.example/to": "reports@cloud=1"}},
-		"paused": {Rendering{Service: sample(func(s *v1alpha1.AnkkaServiceSpec) {
+		"plain": {renderInput{Service: sample(nil)}, nil},
+		"full":  {renderInput{Service: sample(full), Live: 4}, nil},
+		"storage": {renderInput{Service: sample(full), Storage: given(), Secrets: []string{"checkout"}, Live: 9},
+			map[string]string{"bind.example/to": "reports@cloud=1"}},
+		"paused": {renderInput{Service: sample(func(s *v1alpha1.AnkkaServiceSpec) {
 			full(s)
 			s.Paused = true
 		}), Live: 4}, nil},
@@ -110,12 +121,12 @@ func TestRenderWithoutProvider(t *testing.T) {
 	for _, settings := range []cloud.Settings{{}, {Provider: cloud.None}} {
 		for name, change := range map[string]func(*v1alpha1.AnkkaServiceSpec){"plain": nil, "full": full, "storage": storage} {
 			s := sample(change)
-			if w := wants(&s.Spec, settings); w != (Wants{}) {
+			if w := wants(&s.Spec, settings); w != (cloudNeeds{}) {
 				t.Errorf("%s wants %+v of provider %q", name, w, settings.Provider)
 			}
-			f := Fold(Answers{})
-			withFold := rendered(t, Rendering{Service: s, Storage: f.Storage, Live: 4}, f.Annotations)
-			if without := rendered(t, Rendering{Service: s, Live: 4}, nil); without != withFold {
+			f := foldService(serviceAnswers{})
+			withFold := rendered(t, renderInput{Service: s, Storage: f.Storage, Live: 4}, f.Annotations)
+			if without := rendered(t, renderInput{Service: s, Live: 4}, nil); without != withFold {
 				t.Errorf("%s: %s", name, cmp.Diff(without, withFold))
 			}
 		}
@@ -124,16 +135,16 @@ func TestRenderWithoutProvider(t *testing.T) {
 
 // On a rotation one annotation changes, and nothing else.
 func TestRotationChangesOneAnnotation(t *testing.T) {
-	before := rendered(t, Rendering{Service: sample(full), Storage: given()}, nil)
+	before := rendered(t, renderInput{Service: sample(full), Storage: given()}, nil)
 	rotated := given()
 	rotated.CredentialGeneration = 2
 	// That a new one is asked for changes the descriptor, and nothing here.
 	asked := sample(full)
 	asked.Spec.StorageCredentialGeneration, asked.Spec.Generation = new(int64(2)), 8
-	if got := rendered(t, Rendering{Service: asked, Storage: given()}, nil); got != before {
+	if got := rendered(t, renderInput{Service: asked, Storage: given()}, nil); got != before {
 		t.Errorf("asking changes %s", cmp.Diff(before, got))
 	}
-	after := rendered(t, Rendering{Service: asked, Storage: rotated}, nil)
+	after := rendered(t, renderInput{Service: asked, Storage: rotated}, nil)
 	const line = v1alpha1.AnnotationCredentialGeneration + `: "1"`
 	if want := strings.Replace(before, line, strings.Replace(line, "1", "2", 1), 1); after != want || strings.Count(before, line) != 1 {
 		t.Error(cmp.Diff(want, after))
@@ -145,23 +156,25 @@ func everyAsk(t *testing.T, s cloud.Settings) []*unstructured.Unstructured {
 	t.Helper()
 	service := sample(func(spec *v1alpha1.AnkkaServiceSpec) {
 		full(spec)
-		spec.ProvisionObjectStorage, spec.ExposeObjectStorage, spec.ObjectStorageOrigins = true, true, []string{"https://a.example", "https://b.example:8443"}
+		spec.ProvisionObjectStorage, spec.ExposeObjectStorage, spec.ObjectStorageOrigins = true, true,
+			[]string{"https://a.example", "https://b.example:8443"}
 		spec.ObjectStorageVersioning, spec.ObjectStorageSoftDeleteDays, spec.ObjectStorageVersionAgeDays = true, 7, new(int64(30))
 	})
 	subject := subjectOf(&service.Spec)
 	var out []*unstructured.Unstructured
-	add := func(a Ask, err error) {
+	add := func(a requestSpec, err error) {
 		t.Helper()
 		if err != nil {
 			t.Fatal(err)
 		}
-		u, err := Request(a, s.Provider, Owner{APIVersion: v1alpha1.GroupVersion.String(), Kind: v1alpha1.AnkkaServiceKind, Name: "reports", UID: "u", Blocks: true})
+		u, err := requestObject(a, s.Provider,
+			ownerRef{APIVersion: v1alpha1.GroupVersion.String(), Kind: v1alpha1.AnkkaServiceKind, Name: "reports", UID: "u", Blocks: true})
 		if err != nil {
 			t.Fatal(err)
 		}
 		out = append(out, u)
 	}
-	add(AskIdentity(subject, "reports"))
+	add(askIdentity(subject, "reports"))
 	add(askBucket(&service.Spec, s))
 	add(askCredential(subject, "b", "i", 2))
 	add(askAccess(subject, "i"))
@@ -172,7 +185,9 @@ func everyAsk(t *testing.T, s cloud.Settings) []*unstructured.Unstructured {
 }
 
 func TestRequests(t *testing.T) {
-	settings := cloud.Settings{Provider: "gcp", Account: "acme", Location: "Europe-West2 (London)", KMSKey: "keys/wrap", NamePrefix: "acme", ObjectStorage: true}
+	settings := cloud.Settings{
+		Provider: "gcp", Account: "acme", Location: "Europe-West2 (London)", KMSKey: "keys/wrap", NamePrefix: "acme", ObjectStorage: true,
+	}
 	first := everyAsk(t, settings)
 	var kinds []string
 	for _, u := range first {
@@ -188,7 +203,8 @@ func TestRequests(t *testing.T) {
 				}
 			}
 		}
-		if got, want := slices.Sorted(maps.Keys(parameters)), slices.Sorted(slices.Values(v1alpha1.ParameterNames(kind))); !slices.Equal(got, want) {
+		got, want := slices.Sorted(maps.Keys(parameters)), slices.Sorted(slices.Values(v1alpha1.ParameterNames(kind)))
+		if !slices.Equal(got, want) {
 			t.Errorf("%s has %v", kind, got)
 		}
 		if kind == v1alpha1.KindBucket {
@@ -201,8 +217,10 @@ func TestRequests(t *testing.T) {
 	if got, want := slices.Compact(kinds), slices.Sorted(slices.Values(v1alpha1.Kinds())); !slices.Equal(got, want) {
 		t.Errorf("asked: %v of %v", got, want)
 	}
-	if p := first[1].Object["spec"].(map[string]any)["parameters"]; !cmp.Equal(p, map[string]any{"purpose": "service", "location": settings.Location, "versioning": "true",
-		"softDeleteDays": "7", "corsOrigins": "https://a.example,https://b.example:8443", "kmsKey": "keys/wrap", "namePrefix": "acme", "noncurrentVersionDays": "30"}) {
+	p := first[1].Object["spec"].(map[string]any)["parameters"]
+	if !cmp.Equal(p, map[string]any{"purpose": "service", "location": settings.Location, "versioning": "true",
+		"softDeleteDays": "7", "corsOrigins": "https://a.example,https://b.example:8443", "kmsKey": "keys/wrap",
+		"namePrefix": "acme", "noncurrentVersionDays": "30"}) {
 		t.Errorf("C-62, C-63, C-64: %v", p)
 	}
 	settings.KMSKey = ""
@@ -244,8 +262,10 @@ func TestNoCloudInTheOperator(t *testing.T) {
 		t.Fatalf("%d packages without the operator's own", len(packages))
 	}
 	for _, p := range packages {
-		for _, sdk := range []string{"cloud.google.com/", "google.golang.org/api", "golang.org/x/oauth2/google", "github.com/aws/", "github.com/Azure/", "github.com/minio/", "github.com/googleapis/",
-			"github.com/radial-project/radial/provider", "k8s.io/client-go/plugin/pkg/client/auth/gcp", "k8s.io/client-go/plugin/pkg/client/auth/azure"} {
+		for _, sdk := range []string{"cloud.google.com/", "google.golang.org/api", "golang.org/x/oauth2/google",
+			"github.com/aws/", "github.com/Azure/", "github.com/minio/", "github.com/googleapis/",
+			"github.com/radial-project/radial/provider", "k8s.io/client-go/plugin/pkg/client/auth/gcp",
+			"k8s.io/client-go/plugin/pkg/client/auth/azure"} {
 			if strings.HasPrefix(p, sdk) {
 				t.Errorf("the operator depends on %s", p)
 			}
@@ -282,7 +302,7 @@ func TestNoCloudsWordsInTheOperator(t *testing.T) {
 
 // A set is JSON through and through: what is applied is what is compared.
 func TestSetsAreJSON(t *testing.T) {
-	o := Render(Rendering{Service: sample(full), Storage: given()})
+	o := render(renderInput{Service: sample(full), Storage: given()})
 	for _, u := range []*unstructured.Unstructured{o.Deployment, o.Service, o.Autoscaler} {
 		raw, err := json.Marshal(u.Object)
 		if err != nil {
@@ -306,9 +326,11 @@ func TestDocumented(t *testing.T) {
 		t.Fatal(err)
 	}
 	page := string(raw)
-	names := []string{ReasonReady, ReasonShared, ReasonWaiting, ReasonFailed, ReasonNoProvider, ReasonNoProject, ReasonDefaultAccount, ReasonAccountNotFound,
-		ReasonAccountConflict, ReasonServiceHasName, ReasonServiceAccountUsed, ReasonBadName, ReasonBadValue,
-		identity.Annotation, identity.AnnotationStatus, v1alpha1.AnnotationCredentialGeneration, v1alpha1.EntryAccessKey, v1alpha1.EntrySecretKey, v1alpha1.VariableBucket, v1alpha1.VariableEndpoint, v1alpha1.VariableRegion}
+	names := []string{reasonReady, reasonShared, reasonWaiting, reasonFailed, reasonNoProvider, reasonNoProject,
+		reasonDefaultAccount, reasonAccountNotFound,
+		reasonAccountConflict, reasonServiceHasName, reasonServiceAccountUsed, reasonBadName, reasonBadValue,
+		identity.Annotation, identity.AnnotationStatus, v1alpha1.AnnotationCredentialGeneration, v1alpha1.EntryAccessKey,
+		v1alpha1.EntrySecretKey, v1alpha1.VariableBucket, v1alpha1.VariableEndpoint, v1alpha1.VariableRegion}
 	descriptions := make(chan *prometheus.Desc, 16)
 	collector{}.Describe(descriptions)
 	close(descriptions)

@@ -118,7 +118,7 @@ func (k *kit) setAnnotation(ctx context.Context, o client.Object, name string, v
 
 // withCredential adds to run's detail what the storage credential means for the
 // instances. The oldest generation that they use is inUse, or 0 outside a rotation.
-func withCredential(run Running, c *v1alpha1.StorageCredentialStatus, inUse int64) Running {
+func withCredential(run instanceState, c *v1alpha1.StorageCredentialStatus, inUse int64) instanceState {
 	if c == nil || !c.Phase.Done() {
 		return run
 	}

@@ -50,9 +50,10 @@ func TestCredentialInUseOutlivesItsGrace(t *testing.T) {
 				t.Fatalf("live credentials are %v, want the old and the new one", live)
 			}
 			release(s)
-			until(s, &v1alpha1.CloudResourceList{}, "reports-storage-credential", "without the old credential", func(r *v1alpha1.CloudResource) bool {
-				return len(r.Status.Credentials) == 1
-			})
+			until(s, &v1alpha1.CloudResourceList{}, "reports-storage-credential", "without the old credential",
+				func(r *v1alpha1.CloudResource) bool {
+					return len(r.Status.Credentials) == 1
+				})
 		})
 	}
 }

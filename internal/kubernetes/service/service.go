@@ -27,14 +27,14 @@ type services struct{ *kit }
 type pass struct {
 	service *v1alpha1.AnkkaService
 	key     types.NamespacedName
-	owner   Owner
+	owner   ownerRef
 
 	deployment *appsv1.Deployment // nil for none
 	account    *corev1.ServiceAccount
 	front      *corev1.Service
 	scaler     *autoscalingv2.HorizontalPodAutoscaler
 
-	folded Folded
+	folded foldedService
 	// project secrets that are synced.
 	synced []string
 	// inUse is the oldest credential generation in use during a rotation, else 0.
@@ -58,7 +58,7 @@ func (r *services) Reconcile(ctx context.Context, req reconcile.Request) (reconc
 	if text := refused(err); text != "" {
 		// It mends itself when whoever refuses changes their mind: said, and
 		// tried again with back-off.
-		p.folded.Gate, p.folded.Detail = GateFailed, text
+		p.folded.Gate, p.folded.Detail = gateFailed, text
 	} else if err != nil {
 		return reconcile.Result{}, err
 	}
@@ -72,19 +72,19 @@ func (r *services) Reconcile(ctx context.Context, req reconcile.Request) (reconc
 func (r *services) serve(ctx context.Context, p *pass) error {
 	if err := refusal(p.service, r.settings); err != nil {
 		// What is there is only looked at, for the numbers of instances.
-		p.folded.Gate, p.folded.Detail = GateFailed, v1alpha1.Clean(err.Error())
+		p.folded.Gate, p.folded.Detail = gateFailed, v1alpha1.Clean(err.Error())
 	}
 	if err := r.look(ctx, p); err != nil {
 		return err
 	}
-	if err := r.protectCredential(ctx, p); err != nil || p.folded.Gate == GateWaiting || p.folded.Gate == GateFailed {
+	if err := r.protectCredential(ctx, p); err != nil || p.folded.Gate == gateWaiting || p.folded.Gate == gateFailed {
 		return err
 	}
 	answers, err := r.asks(ctx, p)
 	if err != nil {
 		return err
 	}
-	p.folded = Fold(answers)
+	p.folded = foldService(answers)
 	if p.account == nil || p.folded.Annotations != nil || answers.Identity == nil {
 		// An account that is there keeps what binds it while an identity is
 		// being answered anew: what runs goes on as whom it runs.
@@ -92,7 +92,7 @@ func (r *services) serve(ctx context.Context, p *pass) error {
 			return err
 		}
 	}
-	if p.folded.Gate != GateOpen {
+	if p.folded.Gate != gateOpen {
 		return r.pause(ctx, p)
 	}
 	return r.run(ctx, p)
@@ -122,11 +122,11 @@ func findOwned[T any, P objectPointer[T]](ctx context.Context, k *kit, p *pass, 
 	switch {
 	case o == nil || whose(o, p.owner) == ours:
 		return o, err
-	case p.folded.Gate == GateFailed: // Only the first failure is reported.
+	case p.folded.Gate == gateFailed: // Only the first failure is reported.
 	case whose(o, p.owner) == leaving:
-		p.folded.Gate, p.folded.Detail = GateWaiting, textLeaving
+		p.folded.Gate, p.folded.Detail = gateWaiting, textLeaving
 	default:
-		p.folded.Gate = GateFailed
+		p.folded.Gate = gateFailed
 		p.folded.Detail = fmt.Sprintf("a %s of that name is there already and is not the service's; give one of them another name", kind)
 	}
 	return nil, nil
@@ -134,19 +134,19 @@ func findOwned[T any, P objectPointer[T]](ctx context.Context, k *kit, p *pass, 
 
 // asks writes what the service needs of the cloud, in the order in which
 // answers allow it.
-func (r *services) asks(ctx context.Context, p *pass) (a Answers, err error) {
+func (r *services) asks(ctx context.Context, p *pass) (a serviceAnswers, err error) {
 	spec := &p.service.Spec
 	subject, w := subjectOf(spec), wants(spec, r.settings)
 	q := requester{kit: r.kit, ctx: ctx, key: p.key, owner: p.owner}
 	if w.Identity {
-		a.Identity = q.ask(AskIdentity(subject, v1alpha1.ServiceAccountName(subject)))
+		a.Identity = q.ask(askIdentity(subject, v1alpha1.ServiceAccountName(subject)))
 	}
 	if w.Storage {
 		a.Bucket = q.ask(askBucket(spec, r.settings))
 		a.Credential = q.credential(subject, a.Identity, a.Bucket, spec.CredentialGeneration())
 	}
 	if w.Access {
-		a.Access = q.askFor(a.Identity, func(id string) (Ask, error) { return askAccess(subject, id) })
+		a.Access = q.askFor(a.Identity, func(id string) (requestSpec, error) { return askAccess(subject, id) })
 		a.Secrets, err = r.secrets(ctx, p)
 	}
 	return a, cmp.Or(q.err, err)
@@ -154,25 +154,25 @@ func (r *services) asks(ctx context.Context, p *pass) (a Answers, err error) {
 
 // secrets judges the synced project secrets that the descriptor takes entries
 // of. The project asks for them; the service waits.
-func (r *services) secrets(ctx context.Context, p *pass) ([]SecretAnswer, error) {
+func (r *services) secrets(ctx context.Context, p *pass) ([]secretAnswer, error) {
 	spec := &p.service.Spec
 	project, err := find[v1alpha1.AnkkaProject](ctx, r.kit, p.key.Namespace, spec.ProjectID)
 	if project == nil {
 		return nil, err
 	}
-	var out []SecretAnswer
+	var out []secretAnswer
 	for _, s := range project.Spec.Secrets {
 		if !slices.ContainsFunc(spec.Env, func(e v1alpha1.EnvVar) bool { return e.SecretName == s.Name }) {
 			continue
 		}
 		p.synced = append(p.synced, s.Name)
-		answer := SecretAnswer{Name: s.Name, EntryGeneration: s.EntryGeneration, Verdict: Decide(nil, 0, time.Time{})}
+		answer := secretAnswer{Name: s.Name, EntryGeneration: s.EntryGeneration, verdict: decide(nil, 0, time.Time{})}
 		request, err := find[v1alpha1.CloudResource](ctx, r.kit, p.key.Namespace, v1alpha1.SecretSyncName(spec.ProjectID, s.Name))
 		if err != nil {
 			return nil, err
 		}
 		if request != nil && whose(request, ownerOf(v1alpha1.AnkkaProjectKind, project.ObjectMeta)) == ours {
-			answer.Verdict = Decide(request, r.settings.AcknowledgementBound, r.now())
+			answer.verdict = decide(request, r.settings.AcknowledgementBound, r.now())
 		}
 		out = append(out, answer)
 	}
@@ -183,7 +183,7 @@ func (r *services) applyAccount(ctx context.Context, p *pass) error {
 	if err := r.recordRebinding(ctx, p); err != nil {
 		return err
 	}
-	set := Rendering{Service: p.service}.Account(p.folded.Annotations)
+	set := renderInput{Service: p.service}.Account(p.folded.Annotations)
 	var err error
 	p.account, err = apply(ctx, r.applier, p.key, set, p.account, true)
 	return err
@@ -210,12 +210,12 @@ func (r *services) pause(ctx context.Context, p *pass) error {
 
 // run applies what runs, and takes away what the descriptor no longer asks for.
 func (r *services) run(ctx context.Context, p *pass) error {
-	rendering := Rendering{Service: p.service, Storage: p.folded.Storage, Secrets: p.synced}
+	rendering := renderInput{Service: p.service, Storage: p.folded.Storage, Secrets: p.synced}
 	rendering.FirstBinding, rendering.Binding = bindings(p.deployment, p.folded.Annotations)
 	if p.deployment != nil && p.deployment.Spec.Replicas != nil {
 		rendering.Live = *p.deployment.Spec.Replicas
 	}
-	o := Render(rendering)
+	o := render(rendering)
 	// An autoscaler that is to go must not scale up again what is paused.
 	if o.Autoscaler == nil {
 		if err := r.dropScaler(ctx, p); err != nil {
@@ -258,8 +258,8 @@ func (r *services) drop(ctx context.Context, o client.Object) error {
 
 // report writes the status where it differs.
 func (r *services) report(ctx context.Context, p *pass) error {
-	run := withCredential(Observe(p.deployment, p.service.Spec.Paused), p.folded.StorageCredential, p.inUse)
-	next := StatusOf(p.service, p.folded, run, r.now())
+	run := withCredential(observeInstances(p.deployment, p.service.Spec.Paused), p.folded.StorageCredential, p.inUse)
+	next := serviceStatusOf(p.service, p.folded, run, r.now())
 	if equality.Semantic.DeepEqual(p.service.Status, next) {
 		return nil
 	}
@@ -274,9 +274,9 @@ func (r *services) report(ctx context.Context, p *pass) error {
 	return nil
 }
 
-// StatusOf is a service's status: pure, of what it was, of the answers and of
+// serviceStatusOf is a service's status: pure, of what it was, of the answers and of
 // what runs.
-func StatusOf(s *v1alpha1.AnkkaService, f Folded, run Running, now time.Time) v1alpha1.AnkkaServiceStatus {
+func serviceStatusOf(s *v1alpha1.AnkkaService, f foldedService, run instanceState, now time.Time) v1alpha1.AnkkaServiceStatus {
 	next := v1alpha1.AnkkaServiceStatus{
 		Generation: s.Spec.Generation, ObservedGeneration: s.Generation,
 		Lifecycle: run.Lifecycle, Detail: run.Detail, LastTransitionTime: s.Status.LastTransitionTime,
@@ -288,11 +288,11 @@ func StatusOf(s *v1alpha1.AnkkaService, f Folded, run Running, now time.Time) v1
 		next.ObjectStorage = &v1alpha1.ObjectStorageStatus{Phase: v1alpha1.PhaseSupplied}
 	}
 	switch f.Gate {
-	case GateFailed:
+	case gateFailed:
 		next.Lifecycle, next.Detail = v1alpha1.LifecycleFailed, f.Detail
-	case GateWaiting:
+	case gateWaiting:
 		next.Lifecycle, next.Detail = v1alpha1.LifecycleUpdateInProgress, f.Detail
-	case GateOpen:
+	case gateOpen:
 	}
 	if next.Lifecycle != s.Status.Lifecycle || next.LastTransitionTime == nil {
 		t := metav1.NewTime(now.UTC().Truncate(time.Second))

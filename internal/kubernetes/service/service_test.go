@@ -36,12 +36,16 @@ func TestServiceGetsItsBucket(t *testing.T) {
 	s.asked("reports-identity")
 	bucket := s.asked("reports-bucket")
 	st := s.service("reports", "waiting", func(st v1alpha1.AnkkaServiceStatus) bool { return st.ObjectStorage != nil }).Status
-	if st.Lifecycle != v1alpha1.LifecycleUpdateInProgress || st.ObjectStorage.Phase != v1alpha1.PhaseWaiting || st.Detail != "object storage: waiting on the cloud provider for the bucket" {
+	if st.Lifecycle != v1alpha1.LifecycleUpdateInProgress || st.ObjectStorage.Phase != v1alpha1.PhaseWaiting ||
+		st.Detail != "object storage: waiting on the cloud provider for the bucket" {
 		t.Errorf("status is %+v", st)
 	}
 	s.absent(&appsv1.Deployment{}, "reports")
 	s.absent(&v1alpha1.CloudResource{}, "reports-storage-credential")
-	if d := cmp.Diff(map[string]string{"purpose": "service", "location": "Nowhere-1", "versioning": "false", "softDeleteDays": "0", "corsOrigins": "", "kmsKey": "keys/wrap", "namePrefix": "acme", "noncurrentVersionDays": ""}, bucket.Spec.Parameters); d != "" {
+	if d := cmp.Diff(map[string]string{
+		"purpose": "service", "location": "Nowhere-1", "versioning": "false", "softDeleteDays": "0", "corsOrigins": "",
+		"kmsKey": "keys/wrap", "namePrefix": "acme", "noncurrentVersionDays": "",
+	}, bucket.Spec.Parameters); d != "" {
 		t.Error(d)
 	}
 	owner := metav1.GetControllerOf(bucket)
@@ -52,12 +56,14 @@ func TestServiceGetsItsBucket(t *testing.T) {
 	start()
 	// The provider's words, under the part they are for.
 	s.service("reports", "with the provider's words", func(st v1alpha1.AnkkaServiceStatus) bool {
-		return st.ObjectStorage.Detail == "the bucket is being made" && st.Detail == "object storage: the bucket is being made" && st.Identity.Phase == v1alpha1.PhaseReady
+		return st.ObjectStorage.Detail == "the bucket is being made" && st.Detail == "object storage: the bucket is being made" &&
+			st.Identity.Phase == v1alpha1.PhaseReady
 	})
 	// The identity is answered, the bucket is not.
 	s.absent(&v1alpha1.CloudResource{}, "reports-storage-credential")
 	s.absent(&appsv1.Deployment{}, "reports")
-	account := until(s, &corev1.ServiceAccountList{}, "reports", "annotated", func(a *corev1.ServiceAccount) bool { return len(a.Annotations) > 0 })
+	account := until(s, &corev1.ServiceAccountList{}, "reports", "annotated",
+		func(a *corev1.ServiceAccount) bool { return len(a.Annotations) > 0 })
 	if d := cmp.Diff(map[string]string{"scripted.example/identity": "reports"}, account.Annotations); d != "" {
 		t.Errorf("C-89: %s", d)
 	}
@@ -74,7 +80,8 @@ func TestServiceGetsItsBucket(t *testing.T) {
 		t.Errorf("generation %d\n%s", credential.Spec.CredentialGeneration, d)
 	}
 	os := service.Status.ObjectStorage
-	if os.Phase != v1alpha1.PhaseProvisioned || os.Bucket != name || os.Location != "Nowhere-1" || os.Endpoint != scripted.Endpoint || service.Status.Detail != "" {
+	if os.Phase != v1alpha1.PhaseProvisioned || os.Bucket != name || os.Location != "Nowhere-1" || os.Endpoint != scripted.Endpoint ||
+		service.Status.Detail != "" {
 		t.Errorf("status is %+v, %+v", service.Status, os)
 	}
 	// What the instances read is what the provider wrote.
@@ -133,7 +140,9 @@ func TestFlood(t *testing.T) {
 		})
 		for _, suffix := range []string{"identity", "bucket", "storage-credential"} {
 			touch := client.RawPatch(types.MergePatchType, []byte(`{"metadata":{"annotations":{"touched":"`+strings.Repeat("x", i+1)+`"}}}`))
-			if err := s.admin.Patch(t.Context(), &v1alpha1.CloudResource{ObjectMeta: metav1.ObjectMeta{Name: "reports-" + suffix, Namespace: s.ns}}, touch); err != nil {
+			err := s.admin.Patch(t.Context(),
+				&v1alpha1.CloudResource{ObjectMeta: metav1.ObjectMeta{Name: "reports-" + suffix, Namespace: s.ns}}, touch)
+			if err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -205,8 +214,10 @@ func TestUnanswered(t *testing.T) {
 		return st.ObjectStorage.Detail == "waiting on the provider for generation 2"
 	})
 	raised := v1alpha1.AskedAt(s.asked("reports-bucket"))
-	st := s.service("reports", "said to be unanswered again", func(st v1alpha1.AnkkaServiceStatus) bool { return st.ObjectStorage.Detail == want }).Status
-	if now := time.Now(); now.Before(raised.Add(bound)) || st.ReadyInstances != 1 || get(s, "reports", &appsv1.Deployment{}).Generation != before {
+	st := s.service("reports", "said to be unanswered again",
+		func(st v1alpha1.AnkkaServiceStatus) bool { return st.ObjectStorage.Detail == want }).Status
+	if now := time.Now(); now.Before(raised.Add(bound)) || st.ReadyInstances != 1 ||
+		get(s, "reports", &appsv1.Deployment{}).Generation != before {
 		t.Errorf("said after %v, with %d instances", now.Sub(raised), st.ReadyInstances)
 	}
 	start()
@@ -291,10 +302,13 @@ func TestRotation(t *testing.T) {
 	stop()
 
 	raise := client.RawPatch(types.MergePatchType, []byte(`{"spec":{"storageCredentialGeneration":2}}`))
-	if err := s.admin.Patch(t.Context(), &v1alpha1.AnkkaService{ObjectMeta: metav1.ObjectMeta{Name: "reports", Namespace: s.ns}}, raise, client.FieldOwner("a-member")); err != nil {
+	err := s.admin.Patch(t.Context(), &v1alpha1.AnkkaService{ObjectMeta: metav1.ObjectMeta{Name: "reports", Namespace: s.ns}},
+		raise, client.FieldOwner("a-member"))
+	if err != nil {
 		t.Fatal(err)
 	}
-	until(s, &v1alpha1.CloudResourceList{}, "reports-storage-credential", "asked for generation 2", func(r *v1alpha1.CloudResource) bool { return r.Spec.CredentialGeneration == 2 })
+	until(s, &v1alpha1.CloudResourceList{}, "reports-storage-credential", "asked for generation 2",
+		func(r *v1alpha1.CloudResource) bool { return r.Spec.CredentialGeneration == 2 })
 	s.service("reports", "waiting for generation 2", func(st v1alpha1.AnkkaServiceStatus) bool {
 		return st.StorageCredential.Phase == v1alpha1.PhaseWaiting
 	})
@@ -366,7 +380,9 @@ func TestRefused(t *testing.T) {
 		storage(spec)
 		spec.ObjectStorageVersioning, spec.Image = true, "registry.example.com/reports:2"
 	})
-	st = s.service("reports", "Failed again", func(st v1alpha1.AnkkaServiceStatus) bool { return st.Lifecycle == v1alpha1.LifecycleFailed }).Status
+	st = s.service("reports", "Failed again", func(st v1alpha1.AnkkaServiceStatus) bool {
+		return st.Lifecycle == v1alpha1.LifecycleFailed
+	}).Status
 	after := get(s, "reports", &appsv1.Deployment{})
 	if after.Generation != before.Generation || st.ReadyInstances != 1 {
 		t.Errorf("what runs was changed, %d ready: %s", st.ReadyInstances, cmp.Diff(before.Spec, after.Spec))
@@ -416,7 +432,9 @@ func TestNoProvider(t *testing.T) {
 	if ref := envOf(get(s, "secret", &appsv1.Deployment{}))["KEY"].ValueFrom.SecretKeyRef; ref.Name != "checkout" {
 		t.Errorf("the project secret is taken from %s", ref.Name)
 	}
-	until(s, &v1alpha1.AnkkaProjectList{}, s.project, "Ready", func(p *v1alpha1.AnkkaProject) bool { return p.Status.Lifecycle == v1alpha1.LifecycleReady })
+	until(s, &v1alpha1.AnkkaProjectList{}, s.project, "Ready", func(p *v1alpha1.AnkkaProject) bool {
+		return p.Status.Lifecycle == v1alpha1.LifecycleReady
+	})
 	var list v1alpha1.CloudResourceList
 	if err := s.admin.List(t.Context(), &list, client.InNamespace(s.ns)); err != nil || len(list.Items) > 0 {
 		t.Errorf("%d requests, %v", len(list.Items), err)
@@ -457,7 +475,8 @@ func TestNameIsTaken(t *testing.T) {
 	recipe := &v1alpha1.CloudResource{
 		ObjectMeta: metav1.ObjectMeta{Name: "orders-bucket", Namespace: s.ns, OwnerReferences: []metav1.OwnerReference{
 			{APIVersion: "radapp.io/v1alpha3", Kind: "Recipe", Name: "orders", UID: "11111111-2222-3333-4444-555555555555", Controller: new(true)}}},
-		Spec: v1alpha1.CloudResourceSpec{Provider: s.settings.Provider, Kind: v1alpha1.KindBucket, Subject: v1alpha1.Subject{Project: s.project, Service: "orders"},
+		Spec: v1alpha1.CloudResourceSpec{Provider: s.settings.Provider, Kind: v1alpha1.KindBucket,
+			Subject:    v1alpha1.Subject{Project: s.project, Service: "orders"},
 			Parameters: map[string]string{"purpose": "service"}},
 	}
 	// Its owner does not exist and the garbage collector would take it: held.
@@ -496,7 +515,9 @@ func TestWhatRunsFollowsTheDescriptor(t *testing.T) {
 	two, four := int32(2), int32(4)
 	s.describe("web", func(spec *v1alpha1.AnkkaServiceSpec) {
 		spec.HTTP = true
-		spec.Resources = &v1alpha1.ServiceResources{CPU: "100m", Memory: "64Mi", Autoscaling: &v1alpha1.Autoscaling{MinInstances: &two, MaxInstances: &four}}
+		spec.Resources = &v1alpha1.ServiceResources{
+			CPU: "100m", Memory: "64Mi", Autoscaling: &v1alpha1.Autoscaling{MinInstances: &two, MaxInstances: &four},
+		}
 	})
 	st := s.ready("web").Status
 	if st.ReadyInstances != 2 || st.DesiredInstances != 2 {
@@ -510,7 +531,8 @@ func TestWhatRunsFollowsTheDescriptor(t *testing.T) {
 		t.Errorf("Service is %+v", front.Spec)
 	}
 	// Somebody's hand on the template is taken back.
-	hand := client.RawPatch(types.MergePatchType, []byte(`{"spec":{"template":{"metadata":{"labels":{"ankka.thinkmorestupidless.com/service":"web"}},"spec":{"serviceAccountName":"default"}}}}`))
+	hand := client.RawPatch(types.MergePatchType,
+		[]byte(`{"spec":{"template":{"metadata":{"labels":{"ankka.thinkmorestupidless.com/service":"web"}},"spec":{"serviceAccountName":"default"}}}}`))
 	if err := s.admin.Patch(t.Context(), &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Name: "web", Namespace: s.ns}}, hand); err != nil {
 		t.Fatal(err)
 	}
@@ -559,7 +581,9 @@ func TestDescribedAgain(t *testing.T) {
 	if again.UID == first.UID {
 		t.Fatal("it is the same object")
 	}
-	s.service("reports", "waiting for its predecessor", func(st v1alpha1.AnkkaServiceStatus) bool { return st.Lifecycle == v1alpha1.LifecycleUpdateInProgress })
+	s.service("reports", "waiting for its predecessor", func(st v1alpha1.AnkkaServiceStatus) bool {
+		return st.Lifecycle == v1alpha1.LifecycleUpdateInProgress
+	})
 	st := s.ready("reports").Status
 	if o := st.ObjectStorage; o.Phase != v1alpha1.PhaseRecovered || !o.Recovered || o.Bucket != bucket {
 		t.Errorf("object storage is %+v, and was %s", o, bucket)
@@ -569,7 +593,8 @@ func TestDescribedAgain(t *testing.T) {
 			t.Errorf("%s is still the predecessor's", suffix)
 		}
 	}
-	if now := get(s, "reports-cloud-storage", &corev1.Secret{}); now.UID != secret.UID || !maps.EqualFunc(now.Data, secret.Data, func(a, b []byte) bool { return string(a) == string(b) }) {
+	now := get(s, "reports-cloud-storage", &corev1.Secret{})
+	if now.UID != secret.UID || !maps.EqualFunc(now.Data, secret.Data, func(a, b []byte) bool { return string(a) == string(b) }) {
 		t.Error("the Secret is another")
 	}
 	if !s.account.Reaches(string(secret.Data["ANKKA_S3_ACCESS_KEY"]), string(secret.Data["ANKKA_S3_SECRET_KEY"]), bucket) {

@@ -44,7 +44,7 @@ func AddToScheme(s *runtime.Scheme) error {
 }
 
 // CacheOptions are what of the cluster is kept in memory. No Secret is.
-func CacheOptions() cache.Options { return cache.Options{DefaultTransform: Trim} }
+func CacheOptions() cache.Options { return cache.Options{DefaultTransform: trimForCache} }
 
 // Setup registers the controllers with a manager whose scheme has what
 // [AddToScheme] adds and whose cache is of [CacheOptions]. Without a provider

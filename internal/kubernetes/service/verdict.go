@@ -7,8 +7,8 @@ import (
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
 )
 
-// Verdict is what one request comes to at a moment.
-type Verdict struct {
+// verdict is what one request comes to at a moment.
+type verdict struct {
 	// Phase is Waiting, Ready, Recovered or Failed.
 	Phase v1alpha1.Phase
 	// Detail is the provider's words, or ours where it has none; empty for a
@@ -26,7 +26,7 @@ type Verdict struct {
 // cuts times to whole seconds, and nothing is said before the bound.
 const coarse = time.Second
 
-// Decide judges a request: pure, of the object, the acknowledgement bound and
+// decide judges a request: pure, of the object, the acknowledgement bound and
 // the time.
 //
 //	no object                                   → Waiting
@@ -40,13 +40,13 @@ const coarse = time.Second
 //
 // The bound counts from when the present spec was written, so that it holds for
 // every generation.
-func Decide(r *v1alpha1.CloudResource, bound time.Duration, now time.Time) Verdict {
+func decide(r *v1alpha1.CloudResource, bound time.Duration, now time.Time) verdict {
 	if r == nil {
-		return Verdict{Phase: v1alpha1.PhaseWaiting}
+		return verdict{Phase: v1alpha1.PhaseWaiting}
 	}
 	s := &r.Status
 	if s.ObservedGeneration != r.Generation {
-		v := Verdict{Phase: v1alpha1.PhaseWaiting}
+		v := verdict{Phase: v1alpha1.PhaseWaiting}
 		if late := v1alpha1.AskedAt(r).Add(coarse + bound); now.Before(late) {
 			v.Next = late
 			if s.ObservedGeneration > 0 {
@@ -59,15 +59,15 @@ func Decide(r *v1alpha1.CloudResource, bound time.Duration, now time.Time) Verdi
 	}
 	switch s.Phase {
 	case v1alpha1.PhaseReady, v1alpha1.PhaseRecovered:
-		return Verdict{Phase: s.Phase, Answer: s}
+		return verdict{Phase: s.Phase, Answer: s}
 	case v1alpha1.PhaseFailed:
-		v := Verdict{Phase: v1alpha1.PhaseFailed, Detail: v1alpha1.Clean(s.Detail)}
+		v := verdict{Phase: v1alpha1.PhaseFailed, Detail: v1alpha1.Clean(s.Detail)}
 		if v.Detail == "" {
 			v.Detail = v1alpha1.DetailNoReason
 		}
 		return v
 	}
-	v := Verdict{Phase: v1alpha1.PhaseWaiting, Detail: v1alpha1.Clean(s.Detail)}
+	v := verdict{Phase: v1alpha1.PhaseWaiting, Detail: v1alpha1.Clean(s.Detail)}
 	said := v1alpha1.SaidAt(r)
 	if late := said.Add(bound); now.Before(late) {
 		v.Next = late

@@ -49,7 +49,7 @@ func (r *workloads) Reconcile(ctx context.Context, req reconcile.Request) (recon
 		return reconcile.Result{}, r.say(ctx, key, d, "")
 	}
 	var next time.Time
-	s := said{reason: ReasonBadValue, message: fault}
+	s := said{reason: reasonBadValue, message: fault}
 	if asks {
 		if s, next, err = r.serve(ctx, key, d); err != nil {
 			return reconcile.Result{}, err
@@ -68,8 +68,8 @@ func workloadKey(k types.NamespacedName) types.NamespacedName {
 }
 
 // inspect reads the objects that decide whether a Deployment can have an identity. account is nil if there is none.
-func (r *workloads) inspect(ctx context.Context, d *appsv1.Deployment) (w Workload, account *corev1.ServiceAccount, err error) {
-	w = Workload{Deployment: d, Provider: r.settings.HasProvider()}
+func (r *workloads) inspect(ctx context.Context, d *appsv1.Deployment) (w workloadFacts, account *corev1.ServiceAccount, err error) {
+	w = workloadFacts{Deployment: d, Provider: r.settings.HasProvider()}
 	if !w.Provider || projectOf(d.Namespace) == "" {
 		return w, nil, nil
 	}
@@ -96,20 +96,20 @@ func (r *workloads) serve(ctx context.Context, key types.NamespacedName, d *apps
 		if err != nil {
 			return said{}, time.Time{}, err
 		}
-		v := Decide(request, r.settings.AcknowledgementBound, r.now())
+		v := decide(request, r.settings.AcknowledgementBound, r.now())
 		s, _ := judgeIdentity(v, account.Name)
 		s.message += "; Deployment " + w.First + ", which runs as the same ServiceAccount, asks for it"
 		if s.ok {
-			s.reason = ReasonShared
+			s.reason = reasonShared
 		}
 		return s, v.Next, nil
 	}
 	if err := r.unbind(ctx, key, d, account.Name); err != nil {
 		return said{}, time.Time{}, err
 	}
-	owner := Owner{APIVersion: appsv1.SchemeGroupVersion.String(), Kind: "Deployment", Name: d.Name, UID: string(d.UID)}
+	owner := ownerRef{APIVersion: appsv1.SchemeGroupVersion.String(), Kind: "Deployment", Name: d.Name, UID: string(d.UID)}
 	q := requester{kit: r.kit, ctx: ctx, key: key, owner: owner}
-	v := q.ask(AskIdentity(subject, account.Name))
+	v := q.ask(askIdentity(subject, account.Name))
 	if q.err != nil {
 		return said{}, time.Time{}, q.err
 	}
@@ -117,7 +117,7 @@ func (r *workloads) serve(ctx context.Context, key types.NamespacedName, d *apps
 	if s.ok {
 		switch err := r.annotate(ctx, key, account, annotations); {
 		case apierrors.IsConflict(err) && ctx.Err() == nil:
-			s = said{reason: ReasonAccountConflict, identity: s.identity,
+			s = said{reason: reasonAccountConflict, identity: s.identity,
 				message: "ServiceAccount " + account.Name + " has an annotation that binds it otherwise, set by someone else; take it away: " +
 					conflicting(err)}
 		case err != nil:

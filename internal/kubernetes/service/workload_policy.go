@@ -13,22 +13,22 @@ import (
 	"github.com/radial-project/radial/internal/core/identity"
 )
 
-// Reasons of identity.Condition. Only ReasonReady and ReasonShared come with
+// Reasons of identity.Condition. Only reasonReady and reasonShared come with
 // True.
 const (
-	ReasonReady              = "Ready"
-	ReasonShared             = "SharedServiceAccount"
-	ReasonWaiting            = "Waiting"
-	ReasonFailed             = "Failed"
-	ReasonNoProvider         = "NoCloudProvider"
-	ReasonNoProject          = "NotInAProject"
-	ReasonDefaultAccount     = "DefaultServiceAccount"
-	ReasonAccountNotFound    = "ServiceAccountNotFound"
-	ReasonAccountConflict    = "ServiceAccountConflict"
-	ReasonServiceHasName     = "NameIsAService"
-	ReasonServiceAccountUsed = "ServiceAccountOfAService"
-	ReasonBadName            = "NameTooLongOrDotted"
-	ReasonBadValue           = "InvalidAnnotation"
+	reasonReady              = "Ready"
+	reasonShared             = "SharedServiceAccount"
+	reasonWaiting            = "Waiting"
+	reasonFailed             = "Failed"
+	reasonNoProvider         = "NoCloudProvider"
+	reasonNoProject          = "NotInAProject"
+	reasonDefaultAccount     = "DefaultServiceAccount"
+	reasonAccountNotFound    = "ServiceAccountNotFound"
+	reasonAccountConflict    = "ServiceAccountConflict"
+	reasonServiceHasName     = "NameIsAService"
+	reasonServiceAccountUsed = "ServiceAccountOfAService"
+	reasonBadName            = "NameTooLongOrDotted"
+	reasonBadValue           = "InvalidAnnotation"
 )
 
 // runsAs is the ServiceAccount of a Deployment's Pods.
@@ -54,9 +54,9 @@ type said struct {
 	ok                        bool
 }
 
-// Workload is what is known of a Deployment that asks, before anything is
+// workloadFacts is what is known of a Deployment that asks, before anything is
 // asked for it.
-type Workload struct {
+type workloadFacts struct {
 	Deployment *appsv1.Deployment
 	// Provider says that the installation has one.
 	Provider bool
@@ -71,7 +71,7 @@ type Workload struct {
 }
 
 // Hindrance is why a Deployment gets no identity of its own; nil where it does.
-func (w Workload) hindrance() *said {
+func (w workloadFacts) hindrance() *said {
 	d := w.Deployment
 	no := func(reason, format string, args ...any) *said {
 		return &said{reason: reason, message: fmt.Sprintf(format, args...)}
@@ -79,19 +79,22 @@ func (w Workload) hindrance() *said {
 	account := runsAs(d)
 	switch {
 	case !w.Provider:
-		return no(ReasonNoProvider, "the installation has no cloud provider, and so no identities")
+		return no(reasonNoProvider, "the installation has no cloud provider, and so no identities")
 	case projectOf(d.Namespace) == "":
-		return no(ReasonNoProject, "namespace %s is not a project's: identities are for workloads in namespaces %s<project>", d.Namespace, v1alpha1.NamespacePrefix)
+		return no(reasonNoProject, "namespace %s is not a project's: identities are for workloads in namespaces %s<project>",
+			d.Namespace, v1alpha1.NamespacePrefix)
 	case v1alpha1.ValidateName("workload", d.Name) != nil:
-		return no(ReasonBadName, "an identity is asked for under the Deployment's name, which must be at most 63 characters of a-z, 0-9 and hyphens")
+		return no(reasonBadName,
+			"an identity is asked for under the Deployment's name, which must be at most 63 characters of a-z, 0-9 and hyphens")
 	case w.Service:
-		return no(ReasonServiceHasName, "%s is the name of a service of the project; give the Deployment another", d.Name)
+		return no(reasonServiceHasName, "%s is the name of a service of the project; give the Deployment another", d.Name)
 	case account == identity.DefaultAccount:
-		return no(ReasonDefaultAccount, "it runs as ServiceAccount default, as every Pod of the namespace may; give it a ServiceAccount of its own")
+		return no(reasonDefaultAccount,
+			"it runs as ServiceAccount default, as every Pod of the namespace may; give it a ServiceAccount of its own")
 	case w.AccountService:
-		return no(ReasonServiceAccountUsed, "ServiceAccount %s is a service's or project's; give the Deployment one of its own", account)
+		return no(reasonServiceAccountUsed, "ServiceAccount %s is a service's or project's; give the Deployment one of its own", account)
 	case !w.Account:
-		return no(ReasonAccountNotFound, "ServiceAccount %s, as which it runs, does not exist", account)
+		return no(reasonAccountNotFound, "ServiceAccount %s, as which it runs, does not exist", account)
 	}
 	return nil
 }
@@ -102,10 +105,13 @@ func (s said) report(before identity.Report, now time.Time) string {
 	switch {
 	case s.ok:
 		status = metav1.ConditionTrue
-	case s.reason == ReasonWaiting:
+	case s.reason == reasonWaiting:
 		status = metav1.ConditionUnknown
 	}
-	c := metav1.Condition{Type: identity.Condition, Status: status, Reason: s.reason, Message: v1alpha1.Clean(s.message), LastTransitionTime: metav1.NewTime(now.UTC().Truncate(time.Second))}
+	c := metav1.Condition{
+		Type: identity.Condition, Status: status, Reason: s.reason, Message: v1alpha1.Clean(s.message),
+		LastTransitionTime: metav1.NewTime(now.UTC().Truncate(time.Second)),
+	}
 	for _, b := range before.Conditions {
 		if b.Type == c.Type && b.Status == c.Status {
 			c.LastTransitionTime = b.LastTransitionTime
@@ -119,17 +125,19 @@ func (s said) report(before identity.Report, now time.Time) string {
 }
 
 // judge makes of a verdict on the request what is said of the workload.
-func judgeIdentity(v Verdict, account string) (said, map[string]string) {
+func judgeIdentity(v verdict, account string) (said, map[string]string) {
 	p := newPart(&v)
 	id := read(&p, v1alpha1.ParseIdentityAnswer)
 	switch {
 	case p.failed():
-		return said{reason: ReasonFailed, message: p.Detail}, nil
+		return said{reason: reasonFailed, message: p.Detail}, nil
 	case p.done():
-		return said{reason: ReasonReady, ok: true, identity: id.Identity, message: "ServiceAccount " + account + " is bound to " + id.Identity}, id.ServiceAccountAnnotations
+		return said{
+			reason: reasonReady, ok: true, identity: id.Identity, message: "ServiceAccount " + account + " is bound to " + id.Identity,
+		}, id.ServiceAccountAnnotations
 	}
 	if p.Detail == "" {
 		p.Detail = "waiting on the cloud provider for the identity"
 	}
-	return said{reason: ReasonWaiting, message: p.Detail}, nil
+	return said{reason: reasonWaiting, message: p.Detail}, nil
 }

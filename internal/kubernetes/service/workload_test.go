@@ -61,11 +61,12 @@ func TestAdoptedDeploymentGetsAnIdentity(t *testing.T) {
 	s.operate()
 	web := deploymentOf(s.ns, "web", "runner", asking)
 	s.create(web)
-	s.reported("web", ReasonAccountNotFound)
+	s.reported("web", reasonAccountNotFound)
 	s.create(account(s.ns, "runner"))
-	r, d := s.reported("web", ReasonReady)
+	r, d := s.reported("web", reasonReady)
 	request := s.asked("web-identity")
-	if d := cmp.Diff(map[string]string{"serviceAccount": "runner"}, request.Spec.Parameters); d != "" || request.Spec.Subject != (v1alpha1.Subject{Project: s.project, Service: "web"}) {
+	if d := cmp.Diff(map[string]string{"serviceAccount": "runner"}, request.Spec.Parameters); d != "" ||
+		request.Spec.Subject != (v1alpha1.Subject{Project: s.project, Service: "web"}) {
 		t.Errorf("%+v\n%s", request.Spec.Subject, d)
 	}
 	if o := metav1.GetControllerOf(request); o == nil || o.Kind != "Deployment" || o.UID != d.UID {
@@ -74,7 +75,8 @@ func TestAdoptedDeploymentGetsAnIdentity(t *testing.T) {
 	if r.Identity != request.Status.Outputs["identity"] || r.Conditions[0].Status != metav1.ConditionTrue {
 		t.Errorf("report is %+v", r)
 	}
-	if d := cmp.Diff(map[string]string{"scripted.example/identity": "runner"}, get(s, "runner", &corev1.ServiceAccount{}).Annotations); d != "" {
+	if d := cmp.Diff(map[string]string{"scripted.example/identity": "runner"},
+		get(s, "runner", &corev1.ServiceAccount{}).Annotations); d != "" {
 		t.Errorf("C-89: %s", d)
 	}
 	// Nothing is held, and nothing of what runs is touched.
@@ -83,7 +85,7 @@ func TestAdoptedDeploymentGetsAnIdentity(t *testing.T) {
 	}
 	// One ServiceAccount, one identity: a second Deployment shares it.
 	s.create(deploymentOf(s.ns, "worker", "runner", asking))
-	if r, _ := s.reported("worker", ReasonShared); r.Identity == "" || r.Conditions[0].Status != metav1.ConditionTrue {
+	if r, _ := s.reported("worker", reasonShared); r.Identity == "" || r.Conditions[0].Status != metav1.ConditionTrue {
 		t.Errorf("report is %+v", r)
 	}
 	s.absent(&v1alpha1.CloudResource{}, "worker-identity")
@@ -93,11 +95,11 @@ func TestAdoptedDeploymentGetsAnIdentity(t *testing.T) {
 	if o := metav1.GetControllerOf(s.asked("web-identity")); o.Kind != "Deployment" {
 		t.Errorf("the request is %+v's now", o)
 	}
-	s.reported("web", ReasonServiceHasName)
+	s.reported("web", reasonServiceHasName)
 	if err := s.admin.Delete(t.Context(), get(s, "web", &v1alpha1.AnkkaService{})); err != nil {
 		t.Fatal(err)
 	}
-	s.reported("web", ReasonReady)
+	s.reported("web", reasonReady)
 	// Who no longer asks is no longer bound, and hears no more of it.
 	if err := s.admin.Delete(t.Context(), get(s, "worker", &appsv1.Deployment{})); err != nil {
 		t.Fatal(err)
@@ -122,7 +124,7 @@ func TestNoIdentityIsSaidWhy(t *testing.T) {
 	until(s, &corev1.ServiceAccountList{}, "reports", "made", func(*corev1.ServiceAccount) bool { return true })
 	s.create(bound, deploymentOf(s.ns, "dotted.name", "bound", asking))
 	// It asks first, and cannot be given any: it is in nobody's way.
-	s.reported("dotted.name", ReasonBadName)
+	s.reported("dotted.name", reasonBadName)
 	time.Sleep(time.Second) // the order of asking is by whole seconds
 	s.create(
 		deploymentOf(s.ns, "plain", "", asking),
@@ -135,13 +137,16 @@ func TestNoIdentityIsSaidWhy(t *testing.T) {
 	s.answer("conflict-identity", func(st *v1alpha1.CloudResourceStatus) {
 		st.Outputs = map[string]string{"identity": "conflict@cloud", "serviceAccountAnnotations": "bind.example/to=conflict@cloud"}
 	})
-	for name, reason := range map[string]string{"plain": ReasonDefaultAccount, "thief": ReasonServiceAccountUsed, "unsure": ReasonBadValue, "conflict": ReasonAccountConflict, "dotted.name": ReasonBadName} {
+	for name, reason := range map[string]string{
+		"plain": reasonDefaultAccount, "thief": reasonServiceAccountUsed, "unsure": reasonBadValue, "conflict": reasonAccountConflict,
+		"dotted.name": reasonBadName,
+	} {
 		r, d := s.reported(name, reason)
 		if r.Conditions[0].Status != metav1.ConditionFalse || r.Conditions[0].Message == "" || d.Spec.Paused {
 			t.Errorf("%s: %+v, paused %v", name, r, d.Spec.Paused)
 		}
 	}
-	if r, _ := s.reported("conflict", ReasonAccountConflict); !strings.Contains(r.Conditions[0].Message, "bind.example/to") {
+	if r, _ := s.reported("conflict", reasonAccountConflict); !strings.Contains(r.Conditions[0].Message, "bind.example/to") {
 		t.Errorf("message is %q", r.Conditions[0].Message)
 	}
 	if got := get(s, "bound", &corev1.ServiceAccount{}).Annotations["bind.example/to"]; got != "something else" {
@@ -151,7 +156,7 @@ func TestNoIdentityIsSaidWhy(t *testing.T) {
 		t.Errorf("one that is not adopted is told %q", got)
 	}
 	far := &stage{t: t, w: s.w, admin: s.admin, ns: elsewhere}
-	far.reported("far", ReasonNoProject)
+	far.reported("far", reasonNoProject)
 	for _, name := range []string{"plain-identity", "thief-identity", "unsure-identity"} {
 		s.absent(&v1alpha1.CloudResource{}, name)
 	}
@@ -161,7 +166,7 @@ func TestNoIdentityWithoutAProvider(t *testing.T) {
 	s := newStage(t, func(c *cloud.Settings) { *c = cloud.Settings{Provider: cloud.None} })
 	s.create(account(s.ns, "runner"), deploymentOf(s.ns, "web", "runner", asking))
 	s.operate()
-	r, d := s.reported("web", ReasonNoProvider)
+	r, d := s.reported("web", reasonNoProvider)
 	if r.Conditions[0].Status != metav1.ConditionFalse || d.Spec.Paused {
 		t.Errorf("report is %+v", r)
 	}
