@@ -21,6 +21,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
+	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/testenv/ankkatest"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 )
@@ -204,8 +205,15 @@ func TestServes(t *testing.T) {
 			t.Errorf("%s: %d %s", path, code, body)
 		}
 	}
-	if _, body := fetch("http://" + metrics + "/metrics"); !strings.Contains(body, `radial_operator_services{lifecycle="UpdateInProgress"} 1`) || !strings.Contains(body, `radial_operator_requests{kind="bucket",state="Waiting"} 1`) {
-		t.Errorf("metrics:\n%s", body)
+	for { // The metrics come from the operator's cache, which can be behind this test's watch.
+		_, body := fetch("http://" + metrics + "/metrics")
+		if strings.Contains(body, `radial_operator_services{lifecycle="UpdateInProgress"} 1`) &&
+			strings.Contains(body, `radial_operator_requests{kind="bucket",state="Waiting"} 1`) {
+			break
+		}
+		if core.Sleep(ctx, 20*time.Millisecond) != nil {
+			t.Fatalf("metrics:\n%s", body)
+		}
 	}
 	lease := &coordinationv1.Lease{ObjectMeta: metav1.ObjectMeta{Name: "radial-operator", Namespace: v1alpha1.PlatformNamespace}}
 	if err := w.Admin.Get(t.Context(), client.ObjectKeyFromObject(lease), lease); err != nil || lease.Spec.HolderIdentity == nil || *lease.Spec.HolderIdentity == "" {
