@@ -176,7 +176,7 @@ func (p *program) get(url string, status int) string {
 }
 
 func TestProgram(t *testing.T) {
-	t.Parallel()
+	// This test is not parallel, because the controllers of other tests would write to its Recipe.
 	plane := servertest.Start(t)
 	p := start(t, plane.URL)
 	p.get("http://"+p.health+"/readyz", 200)
