@@ -10,43 +10,47 @@ import (
 	"github.com/radial-project/radial/internal/store/rules"
 )
 
-// accepting is a PUT or a DELETE in a batch.
-type accepting struct {
+// acceptCall is a PUT or a DELETE in a batch.
+type acceptCall struct {
 	call
 	put *store.Write
 	del *store.Delete
-	// current and users are read before the write; stored is its result.
-	current rules.Standing
-	users   store.Dependents
-	stored  core.Resource
+	// current and dependents are read before the write; stored is its result.
+	current    rules.RowState
+	dependents store.Dependents
+	stored     core.Resource
 }
 
-// checksUsers reports whether the write deletes something that must be unused. Such a write is a batch of one.
-func (a *accepting) checksUsers() bool { return a.del != nil && (a.del.Unused || a.del.ID.IsScope()) }
+// checksDependents reports whether the write deletes a resource that must be unused. Such a write is a batch of
+// one.
+func (a *acceptCall) checksDependents() bool {
+	return a.del != nil && (a.del.Unused || a.del.ID.IsScope())
+}
 
 // Accept implements [store.Writer].
 func (s *Store) Accept(ctx context.Context, w store.Write) (core.Resource, error) {
-	a := &accepting{call: call{key: w.Resource.ID.Key()}, put: &w}
+	a := &acceptCall{call: call{key: w.Resource.ID.Key()}, put: &w}
 	err := s.accepts.do(ctx, a, true)
-	if keysetGone(err) {
-		err = rules.KeysetGone(w.Resource.ID, w.Resource.Keyset)
+	if isKeysetRace(err) {
+		err = rules.KeysetDisabled(w.Resource.ID, w.Resource.Keyset)
 	}
 	return a.stored, err
 }
 
 // AcceptDelete implements [store.Writer].
 func (s *Store) AcceptDelete(ctx context.Context, d store.Delete) (core.Resource, error) {
-	a := &accepting{call: call{key: d.ID.Key()}, del: &d}
-	err := s.accepts.do(ctx, a, d.Operation != nil && !a.checksUsers())
+	a := &acceptCall{call: call{key: d.ID.Key()}, del: &d}
+	err := s.accepts.do(ctx, a, d.Operation != nil && !a.checksDependents())
 	return a.stored, err
 }
 
-// acceptAll locks and reads for a batch in one round trip, and queues the writes that pass their checks for the
-// round trip of the commit. The refusal of a write goes to its err field; a returned error fails the transaction.
-func (t *tx) acceptAll(all []*accepting) error {
-	var l locks
+// acceptAll takes the locks and reads the rows of a batch in one round trip. It queues the writes that pass
+// their checks, to be sent with the commit. A rejected write gets the error in its err field; a returned error
+// fails the transaction.
+func (t *tx) acceptAll(all []*acceptCall) error {
+	var l lockSet
 	for _, a := range all {
-		l.accept(a)
+		l.addForAccept(a)
 	}
 	t.lock(l)
 	if err := t.readCurrent(all); err != nil {
@@ -67,22 +71,22 @@ func (t *tx) acceptAll(all []*accepting) error {
 	return b.queueOperations()
 }
 
-// accept adds what a write locks.
-func (l *locks) accept(a *accepting) {
-	l.add(ownName, a.key, true)
-	if a.checksUsers() {
-		l.add(membersName, a.key, true)
+// addForAccept adds the locks that a write needs.
+func (l *lockSet) addForAccept(a *acceptCall) {
+	l.add(resourceLock, a.key, true)
+	if a.checksDependents() {
+		l.add(membersLock, a.key, true)
 	}
 	if a.put == nil {
 		return
 	}
-	for _, key := range rules.Asked(*a.put) {
-		l.add(membersName, key, false)
+	for _, key := range rules.KeysToCheck(*a.put) {
+		l.add(membersLock, key, false)
 	}
-	l.add(membersName, a.put.Resource.Application.Key(), false)
-	l.add(membersName, a.put.Resource.Environment.Key(), false)
+	l.add(membersLock, a.put.Resource.Application.Key(), false)
+	l.add(membersLock, a.put.Resource.Environment.Key(), false)
 	for _, e := range a.put.Edges {
-		l.add(membersName, e.To.Key(), false)
+		l.add(membersLock, e.To.Key(), false)
 	}
 }
 
@@ -93,28 +97,28 @@ var currentColumns = `SELECT ` + rows.StateColumns("q.v") +
 
 const currentFrom = ` FROM unnest($1::text[], $2::bigint[]) WITH ORDINALITY q (k, v, n) LEFT JOIN resources r ON r.key = q.k ORDER BY q.n`
 
-// readCurrent reads what the checks of each write need.
-func (t *tx) readCurrent(all []*accepting) error {
+// readCurrent reads the state that each write is checked against.
+func (t *tx) readCurrent(all []*acceptCall) error {
 	keys, versions := make([]string, len(all)), make([]int64, len(all))
-	var asked, known []string
+	var keysToCheck, known []string
 	for i, a := range all {
 		keys[i] = a.key
 		if a.put != nil {
 			versions[i] = a.put.Resource.Keyset
-			asked = append(asked, rules.Asked(*a.put)...)
+			keysToCheck = append(keysToCheck, rules.KeysToCheck(*a.put)...)
 		}
 	}
-	w := &rows.Where{Dialect: dialect, Args: []any{keys, versions, asked}}
+	w := &rows.Where{Dialect: dialect, Args: []any{keys, versions, keysToCheck}}
 	columns, more := currentColumns, []any{&known}
-	if a := all[0]; a.checksUsers() {
-		users := rows.SelectUsers(store.Use{Of: a.del.ID, Limit: rules.ShownUsers}, w)
-		columns += `, (SELECT json_build_object('count', coalesce(max(u.n), 0), 'ids', json_agg(u.id)) FROM (` + users + `) u)`
-		more = append(more, &a.users)
+	if a := all[0]; a.checksDependents() {
+		dependents := rows.SelectDependents(store.Use{Of: a.del.ID, Limit: rules.MaxListedDependents}, w)
+		columns += `, (SELECT json_build_object('count', coalesce(max(u.n), 0), 'ids', json_agg(u.id)) FROM (` + dependents + `) u)`
+		more = append(more, &a.dependents)
 	}
 	next := 0
 	return t.Query(columns+currentFrom, w.Args, func(sc scan) error {
 		c, err := rows.ScanState(sc.With(more...))
-		c.Known, more[0] = known, nil // The driver skips that column in later rows.
+		c.ExistingKeys, more[0] = known, nil // The driver skips that column in later rows.
 		all[next].current = c
 		next++
 		return err
@@ -124,7 +128,7 @@ func (t *tx) readCurrent(all []*accepting) error {
 // acceptBatch collects the rows that the writes of one transaction add or change.
 type acceptBatch struct {
 	t   *tx
-	all []*accepting
+	all []*acceptCall
 	// edgeSources are the keys of the resources whose edges are replaced.
 	edgeSources []string
 
@@ -132,11 +136,11 @@ type acceptBatch struct {
 }
 
 // put checks a PUT and adds its rows.
-func (b *acceptBatch) put(a *accepting) error {
+func (b *acceptBatch) put(a *acceptCall) error {
 	c := a.current
-	r, parents, err := c.Compose(*a.put)
-	if err == nil && len(b.all) > 1 && (len(parents) > 0 || c.Moved(r)) {
-		err = errAlone // It needs further locks, which a batch could not take in the common order.
+	r, parents, err := c.PrepareWrite(*a.put)
+	if err == nil && len(b.all) > 1 && (len(parents) > 0 || c.LeavesApplication(r)) {
+		err = errNotBatchable // It needs more locks, which a batch could not take in the right order.
 	}
 	if a.err = err; err != nil {
 		return nil
@@ -155,7 +159,7 @@ func (b *acceptBatch) put(a *accepting) error {
 	for _, e := range a.put.Edges {
 		b.edges.add(a.key, e.To.Key(), string(e.Kind), e.Name, e.To.String())
 	}
-	if err := b.addResource(&b.resources, r, a.put.Operation); err != nil || !c.Moved(r) {
+	if err := b.addResource(&b.resources, r, a.put.Operation); err != nil || !c.LeavesApplication(r) {
 		return err
 	}
 	return b.t.removeEmptyParents(r.ID, c.Application, parentKeys(r.ID, c.Application), "")
@@ -184,11 +188,12 @@ func (b *acceptBatch) addChange(id core.ID, state core.State, o *core.Operation)
 const deleteResource = `DELETE FROM resources r WHERE key = $1 RETURNING ` + rows.ResourceColumns + `,
 	ARRAY(SELECT p.key FROM resources p WHERE p.implicit AND p.key IN (r.application_key, $2))`
 
-// delete checks a DELETE and adds its rows. One without an operation is a batch of one and deletes at once.
-func (b *acceptBatch) delete(a *accepting) (err error) {
+// delete checks a DELETE and adds its rows. A DELETE without an operation is a batch of one and takes effect
+// immediately.
+func (b *acceptBatch) delete(a *acceptCall) (err error) {
 	t, c := b.t, a.current
-	if a.err = c.CheckDelete(*a.del); a.err == nil && a.users.Count > 0 {
-		a.err = rules.InUse(c.ID, a.users)
+	if a.err = c.CheckDelete(*a.del); a.err == nil && a.dependents.Count > 0 {
+		a.err = rules.InUse(c.ID, a.dependents)
 	}
 	if a.err != nil {
 		return nil
@@ -213,8 +218,8 @@ func insertResources(first int) string {
 
 const edgeKey = `from_key, to_key, kind, name`
 
-// Each of these statements extends the one before. A batch uses the shortest that it can, because a part costs time
-// even without rows.
+// Each of these statements extends the previous one. A batch uses the shortest that suffices, because every
+// part costs time even without rows.
 var (
 	putResources = insertResources(1) + rows.ReplaceResource
 	// putWithEdges replaces the edges of the resources $24. No edge is both deleted and inserted, so the order in which
@@ -223,7 +228,7 @@ var (
 		gone AS (DELETE FROM edges WHERE from_key = ANY ($24::text[]) AND (` + edgeKey + `) NOT IN (SELECT * FROM ` + unnest(25, edgeKey) + `))
 		INSERT INTO edges (` + edgeKey + `, to_id) SELECT DISTINCT ON (` + edgeKey + `) *
 		FROM ` + unnest(25, edgeKey+`, to_id`) + rows.ReplaceEdge
-	// putWithParents creates implicit parents, unless a concurrent write has.
+	// putWithParents also creates implicit parents, unless a concurrent write has created them.
 	putWithParents = `WITH parents AS (` + insertResources(30) + ` ON CONFLICT (key) DO NOTHING),` + strings.TrimPrefix(putWithEdges, `WITH`)
 )
 
@@ -272,7 +277,7 @@ func (b *acceptBatch) queueOperations() error {
 	if err != nil {
 		return err
 	}
-	b.t.told = true
+	b.t.published = true
 	b.t.Exec(insertOperations, b.operations.appendTo([]any{payload})...)
 	return nil
 }

@@ -11,33 +11,31 @@ import (
 	"github.com/radial-project/radial/internal/store"
 )
 
-// maxBatch bounds the writes of one transaction, and so how long the first waits for the last. It is below perXid, so
-// that each has its own position in the feed.
+// maxBatch limits the number of writes in a transaction, and thus how long the first waits for the last. It is
+// less than seqsPerXID, so that each write has its own position in the feed.
 const maxBatch = 64
 
-// errAlone says that a write must be made in a transaction of its own: what it
-// needs goes beyond what writes can do together, or the transaction that it was
-// part of failed for whatever reason, and it is to fail by its own fault only.
-var errAlone = errors.New("to be written alone")
+// errNotBatchable means that a write must be retried in its own transaction. Either a batch cannot perform it,
+// or its batch failed, possibly because of another write.
+var errNotBatchable = errors.New("the write needs its own transaction")
 
-// call is a write that may be made together with others of its kind.
+// call is the state that a batcher needs for each write.
 type call struct {
-	// key names what no two writes of one transaction may share.
+	// key identifies the target of the write. Writes with the same key never share a transaction.
 	key     string
 	claimed atomic.Bool
 	done    chan struct{}
 	err     error
 }
 
-// batcher makes the writes that wait together, in one transaction of few
-// statements: its lane takes all there are once it has a connection, so that a
-// write which comes alone waits for nobody, and under load the work and the sync
-// of a commit are shared.
+// batcher combines waiting writes into one transaction of few statements. Its loop takes the waiting writes as
+// soon as it has a connection, so a single write is not delayed, and under load many writes share the cost of a
+// commit.
 type batcher[T any] struct {
-	s    *Store
-	head func(T) *call
-	// write makes the writes of one transaction. It sets the err of each,
-	// errAlone for those of which it has changed nothing.
+	s      *Store
+	callOf func(T) *call
+	// write performs a batch in one transaction. It sets the err of each call, using errNotBatchable for those
+	// that it skipped.
 	write func(*tx, []T) error
 
 	mu      sync.Mutex
@@ -45,11 +43,11 @@ type batcher[T any] struct {
 	running bool
 }
 
-// do commits a write together with others if it can, and otherwise as a batch of one outside the lane, where it
-// waits for its locks and is retried.
+// do commits a write in a shared batch if possible. Otherwise it runs a batch of one on the caller's goroutine,
+// where the write can wait for locks and be retried.
 func (b *batcher[T]) do(ctx context.Context, w T, batchable bool) error {
 	if batchable {
-		if err := b.enqueue(ctx, w); !errors.Is(err, errAlone) {
+		if err := b.enqueue(ctx, w); !errors.Is(err, errNotBatchable) {
 			return err
 		}
 	}
@@ -57,19 +55,19 @@ func (b *batcher[T]) do(ctx context.Context, w T, batchable bool) error {
 		if err := b.write(t, []T{w}); err != nil {
 			return err
 		}
-		return b.head(w).err
+		return b.callOf(w).err
 	})
 }
 
-// enqueue adds a write and returns when it is on disk or was refused. A ctx that ends
-// withdraws what has not begun; after that its outcome is waited for.
+// enqueue queues a write and returns once it is durable or has failed. Canceling ctx withdraws the write only
+// if it has not started; otherwise enqueue waits for the result.
 func (b *batcher[T]) enqueue(ctx context.Context, w T) error {
-	c := b.head(w)
+	c := b.callOf(w)
 	c.done = make(chan struct{})
 	if err := ctx.Err(); err != nil {
-		return b.s.fault("written", err)
+		return b.s.translateError("written", err)
 	}
-	if err := b.s.begin(); err != nil {
+	if err := b.s.beginCall(); err != nil {
 		return err
 	}
 	defer b.s.calls.Done()
@@ -77,43 +75,43 @@ func (b *batcher[T]) enqueue(ctx context.Context, w T) error {
 	b.waiting = append(b.waiting, w)
 	if !b.running {
 		b.running = true
-		go b.lane()
+		go b.loop()
 	}
 	b.mu.Unlock()
 	select {
 	case <-c.done:
 	case <-ctx.Done():
 		if c.claimed.CompareAndSwap(false, true) {
-			return b.s.fault("written", ctx.Err())
+			return b.s.translateError("written", ctx.Err())
 		}
 		<-c.done
 	}
 	return store.ReportOutage(ctx, c.err)
 }
 
-// lane commits batches until nothing waits.
-func (b *batcher[T]) lane() {
-	for b.more() {
+// loop commits batches until the queue is empty.
+func (b *batcher[T]) loop() {
+	for b.keepRunning() {
 		b.commit()
 	}
 }
 
-// more says whether something waits; if not, the lane has ended.
-func (b *batcher[T]) more() bool {
+// keepRunning reports whether writes are waiting. If not, it marks the loop as stopped.
+func (b *batcher[T]) keepRunning() bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.running = len(b.waiting) > 0
 	return b.running
 }
 
-// take claims what goes into one transaction, in the order in which it came.
-func (b *batcher[T]) take() []T {
+// nextBatch claims the writes for one transaction, in arrival order.
+func (b *batcher[T]) nextBatch() []T {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	var batch, left []T
 	keys := map[string]bool{}
 	for _, w := range b.waiting {
-		switch c := b.head(w); {
+		switch c := b.callOf(w); {
 		case len(batch) == maxBatch || keys[c.key]:
 			left = append(left, w)
 		case c.claimed.CompareAndSwap(false, true):
@@ -125,28 +123,28 @@ func (b *batcher[T]) take() []T {
 	return batch
 }
 
-// commit makes one batch.
+// commit runs one batch and notifies its callers.
 func (b *batcher[T]) commit() {
 	ctx, cancel := context.WithTimeout(context.Background(), callTimeout)
 	defer cancel()
 	conn, err := b.s.pool.Acquire(ctx)
 	if err != nil {
-		err = errAlone // as the only one it knows what to do about it
+		err = errNotBatchable // Store.write retries and reports connection errors.
 	}
-	batch := b.take()
+	batch := b.nextBatch()
 	if err == nil && len(batch) > 0 {
 		var committing bool
 		committing, err = b.s.transact(ctx, conn, func(t *tx) error {
-			t.inLane = true
+			t.batched = true
 			return b.write(t, batch)
 		})
-		err = outcome(b.s, err, committing)
+		err = batchError(b.s, err, committing)
 	}
 	if conn != nil {
 		conn.Release()
 	}
 	for _, w := range batch {
-		c := b.head(w)
+		c := b.callOf(w)
 		if err != nil {
 			c.err = err
 		}
@@ -154,22 +152,23 @@ func (b *batcher[T]) commit() {
 	}
 }
 
-// outcome is what a failure of their transaction means for its writes.
-func outcome(s *Store, err error, committing bool) error {
-	var refused *pgconn.PgError
+// batchError converts the error of a batch's transaction to the error for each of its writes.
+func batchError(s *Store, err error, committing bool) error {
+	var pgErr *pgconn.PgError
 	switch {
 	case err == nil:
 		return nil
-	case !committing || errors.As(err, &refused) && !lost(err):
-		return errAlone // nothing was changed
-	case lost(err):
-		return s.unknown(err)
+	case !committing || errors.As(err, &pgErr) && !isConnectionError(err):
+		return errNotBatchable // The transaction was rolled back.
+	case isConnectionError(err):
+		return s.ambiguousCommitError(err)
 	default:
-		return s.fault("written", err)
+		return s.translateError("written", err)
 	}
 }
 
-// unknown is the error of a write whose commit was not answered.
-func (s *Store) unknown(err error) error {
-	return s.outage("the connection to the store was lost during a commit, and it is not known whether the write took effect: read before repeating it", err)
+// ambiguousCommitError returns the error for a commit that got no response.
+func (s *Store) ambiguousCommitError(err error) error {
+	return s.outage("the connection to the store was lost during a commit, and it is not known whether the write took effect: "+
+		"check the current state before retrying", err)
 }

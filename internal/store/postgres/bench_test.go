@@ -12,8 +12,8 @@ import (
 	"github.com/radial-project/radial/internal/testenv/pgtest"
 )
 
-// Benchmark measures the store on a real PostgreSQL with fsync on;
-// docs/stores.md has figures.
+// Benchmark measures the store on a real PostgreSQL server with fsync enabled. The results are in
+// docs/stores.md.
 func Benchmark(b *testing.B) {
 	var watch *pgx.Conn
 	storetest.Bench(b, func(b *testing.B) store.Store {
@@ -33,7 +33,7 @@ func Benchmark(b *testing.B) {
 		})
 		return s
 	}, func() int64 {
-		// How many writes shared a sync of the log; every sync is counted.
+		// Count all WAL syncs, to show how many writes share one.
 		var n int64
 		_ = watch.QueryRow(context.Background(), `SELECT wal_sync FROM pg_stat_wal`).Scan(&n)
 		return n

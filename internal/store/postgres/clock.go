@@ -8,8 +8,8 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 )
 
-// clockSyncEvery is how often the database's clock is read.
-const clockSyncEvery = 5 * time.Second
+// clockSyncInterval is how often the database's clock is read.
+const clockSyncInterval = 5 * time.Second
 
 // databaseClock follows the clock of the database server. Between readings it
 // advances by the monotonic clock, so setting this machine's time does not move it.
@@ -31,10 +31,10 @@ func (c *databaseClock) now() time.Time {
 	return time.Unix(0, c.origin.Load()).Add(time.Since(c.started))
 }
 
-// sync reads the database's clock if that is due. It corrects only the difference that
-// the round trip cannot explain, so a slow answer does no harm. Calls must not overlap.
+// sync reads the database's clock if a reading is due. It corrects only the offset that the round trip cannot
+// explain, so a slow response does no harm. Calls must not overlap.
 func (c *databaseClock) sync(ctx context.Context, pool *pgxpool.Pool) error {
-	if time.Since(c.synced) < clockSyncEvery {
+	if time.Since(c.synced) < clockSyncInterval {
 		return nil
 	}
 	var read time.Time
@@ -47,5 +47,5 @@ func (c *databaseClock) sync(ctx context.Context, pool *pgxpool.Pool) error {
 	return nil
 }
 
-// Now returns the time by the database's clock, without a round trip.
+// Now returns the database's current time without a round trip.
 func (s *Store) Now() time.Time { return s.clock() }

@@ -18,20 +18,19 @@ func TestMain(m *testing.M) {
 	storetest.Main(func() { pgtest.Main(m) }, map[string]func(dsn string) error{"crash": childCrash, "hold": childHold, "write": childWrite})
 }
 
-// killer is a connection that kills the process at a point of its writes.
-type killer struct {
+// crashingConn kills the process before or during a chosen write.
+type crashingConn struct {
 	net.Conn
 	writes *atomic.Int64
 	point  int64
 }
 
-func (k killer) Write(p []byte) (int, error) {
+func (k crashingConn) Write(p []byte) (int, error) {
 	storetest.Die(k.point, k.writes.Add(1)-1, func() { _, _ = k.Conn.Write(p[:len(p)/2]) })
 	return k.Conn.Write(p)
 }
 
-// childCrash plays the steps, and the effects that it counts are writes to the
-// server.
+// childCrash runs the crash scenario in a child process. Every network write is a crash point.
 func childCrash(dsn string) error {
 	point, err := storetest.CrashPoint()
 	if err != nil {
@@ -44,7 +43,7 @@ func childCrash(dsn string) error {
 		if err != nil {
 			return nil, err
 		}
-		return killer{conn, &writes, point}, nil
+		return crashingConn{conn, &writes, point}, nil
 	}))
 	if err != nil {
 		return err
@@ -56,12 +55,12 @@ func childCrash(dsn string) error {
 	return nil
 }
 
-// crashTime is after all leases of the play.
+// crashTime is a time at which all leases of the crash scenario have expired.
 var crashTime = time.Date(2026, 3, 1, 13, 0, 0, 0, time.UTC)
 
-// TestCrash kills a process before and in the middle of what it sends to the
-// server; the queue runs empty once the leases ran out.
-func TestCrash(t *testing.T) {
+// TestStoreSurvivesClientCrash kills a process before and during its writes to the server. The queue must drain
+// once the leases have expired.
+func TestStoreSurvivesClientCrash(t *testing.T) {
 	t.Parallel()
 	empty := pgtest.Database(t)
 	s, err := postgres.Open(t.Context(), empty, postgres.Options{})

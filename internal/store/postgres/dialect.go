@@ -12,26 +12,25 @@ import (
 	"github.com/radial-project/radial/internal/store/rows"
 )
 
-const keepWrite = `split_part(etag, '.', 1) || '.' || `
+const statusETagPrefix = `split_part(etag, '.', 1) || '.' || `
 
-// withoutInputs takes [store.InputsSecret] out of a row's secrets. The text keeps
-// its form, which the search for sealed values goes by; no sealed value holds a
-// brace or a comma.
+// withoutInputs removes [store.InputsSecret] from a row's secrets. It edits the JSON as a string to preserve
+// the formatting, which the search for sealed values relies on. Sealed values contain no braces or commas.
 const withoutInputs = `nullif(replace(regexp_replace(secrets, '"\` + store.InputsSecret + `":\{[^}]*\},?', ''), ',}', '}'), '{}')`
 
 var dialect = &rows.Dialect{
-	Seq:           "seq",
-	ManifestKey:   "namespace_key",
-	True:          "true",
-	InList:        ` = ANY ($1)`,
-	List:          func(slice any) any { return slice },
-	BoundPage:     boundPage,
-	KeepWrite:     keepWrite,
-	WithoutInputs: withoutInputs,
-	ExpireBatch:   1, // No operation waits for the locks of another.
-	KeysetGone:    keysetGone,
-	PutOutputs:    putOutputs,
-	OutputsOf:     outputsOf,
+	Seq:              "seq",
+	ManifestKey:      "namespace_key",
+	True:             "true",
+	InList:           ` = ANY ($1)`,
+	List:             func(slice any) any { return slice },
+	LimitPageBytes:   limitPageBytes,
+	StatusETagPrefix: statusETagPrefix,
+	WithoutInputs:    withoutInputs,
+	ExpireBatch:      1, // No operation waits for the locks of another.
+	IsKeysetRace:     isKeysetRace,
+	PutOutputs:       putOutputs,
+	OutputsOf:        outputsOf,
 
 	EdgesOf: `(SELECT coalesce(json_agg(json_build_array(e.to_id, e.kind, e.name) ORDER BY e.to_key, e.kind, e.name), '[]')::text
 		FROM edges e WHERE e.from_key = r.key)`,
@@ -45,30 +44,30 @@ var dialect = &rows.Dialect{
 		FROM ROWS FROM (json_to_recordset($2::json) AS (t bigint, x text)) WITH ORDINALITY AS j (t, x, n)`,
 
 	Locks: rows.Locks{
-		Rows:       ` FOR UPDATE`,
-		FreeRows:   ` FOR UPDATE SKIP LOCKED`,
-		Keysets:    `LOCK TABLE versions IN SHARE ROW EXCLUSIVE MODE`,
-		Everything: `LOCK TABLE versions, resources, operations, manifests, audit IN SHARE ROW EXCLUSIVE MODE`,
-		Resource:   lockOne(ownName),
-		Operation:  lockOperation,
-		Children:   lockOne(childrenName),
-		Parking:    lockParking,
-		Family:     lockFamily,
+		Rows:         ` FOR UPDATE`,
+		UnlockedRows: ` FOR UPDATE SKIP LOCKED`,
+		Keysets:      `LOCK TABLE versions IN SHARE ROW EXCLUSIVE MODE`,
+		Everything:   `LOCK TABLE versions, resources, operations, manifests, audit IN SHARE ROW EXCLUSIVE MODE`,
+		Resource:     lockOne(resourceLock),
+		Operation:    lockOperation,
+		Children:     lockOne(childrenLock),
+		Parking:      lockParking,
+		Family:       lockFamily,
 	},
 }
 
-// boundPage ends a list one row after a full page, because the driver receives every selected row. It never counts
-// more bytes than the reader of the page does.
-func boundPage(from string) string {
+// limitPageBytes cuts a list off one row after a full page, because the driver receives every selected row. It
+// never counts more bytes than the code that reads the page.
+func limitPageBytes(from string) string {
 	return ` FROM (SELECT r.*, sum(coalesce(octet_length(r.properties), 0) + coalesce(octet_length(r.status), 0) +
 		coalesce(octet_length(r.secrets), 0) + coalesce(octet_length(r.tags), 0))
 		OVER (ORDER BY r.key ROWS BETWEEN UNBOUNDED PRECEDING AND 2 PRECEDING) AS earlier` + from + `) r
 		WHERE coalesce(earlier, 0) < ` + strconv.Itoa(rows.PageBytes) + ` ORDER BY r.key`
 }
 
-// keysetGone reports whether a row named a version of the data keyset that was
-// disabled between its checks and its write.
-func keysetGone(err error) bool {
+// isKeysetRace reports whether err violates the foreign key from resources to the enabled keyset versions. That
+// happens if a version is disabled concurrently with a write that uses it.
+func isKeysetRace(err error) bool {
 	var e *pgconn.PgError
 	return errors.As(err, &e) && e.ConstraintName == "resources_keyset_fkey"
 }
@@ -81,16 +80,16 @@ func (s database) Read(ctx context.Context, q string, args []any, each func(scan
 }
 
 func (s database) Snapshot(ctx context.Context, fn func(rows.Querier) error) error {
-	if err := s.begin(); err != nil {
+	if err := s.beginCall(); err != nil {
 		return err
 	}
 	defer s.calls.Done()
 	tx, err := s.pool.BeginTx(ctx, pgx.TxOptions{IsoLevel: pgx.RepeatableRead, AccessMode: pgx.ReadOnly})
 	if err != nil {
-		return s.fault("read", err)
+		return s.translateError("read", err)
 	}
-	defer func() { _ = tx.Rollback(context.WithoutCancel(ctx)) }() // it has changed nothing
-	return s.fault("read", fn(rows.QuerierFunc(func(q string, args []any, each func(scan) error) error {
+	defer func() { _ = tx.Rollback(context.WithoutCancel(ctx)) }() // The transaction is read-only.
+	return s.translateError("read", fn(rows.QuerierFunc(func(q string, args []any, each func(scan) error) error {
 		result, err := tx.Query(ctx, q, args...)
 		if err != nil {
 			return err

@@ -13,41 +13,41 @@ import (
 	"github.com/radial-project/radial/internal/store"
 )
 
-// remedies say what to do about PostgreSQL's error codes, or classes of them,
-// that mean the database cannot be used now.
-// The first entry whose code is a prefix and whose mention occurs in the error's
-// message or hint applies.
+// remedies gives advice for the error codes and classes that mean the database is unavailable. The first
+// matching entry applies. An entry matches if its code is a prefix of the error's code and its substring occurs
+// in the error's message or hint.
 var remedies = []struct {
-	code, mention, remedy string
+	code, substring, remedy string
 	// permanent is true if waiting does not help.
 	permanent bool
 }{
-	{code: diskFull, remedy: "its disk is full: free space there"},
-	{code: "53200", mention: "max_locks_per_transaction", remedy: "its lock table is full: raise max_locks_per_transaction there"},
+	{code: diskFull, remedy: "its disk is full: free space on the database server"},
+	{code: "53200", substring: "max_locks_per_transaction", remedy: "its lock table is full: raise max_locks_per_transaction in PostgreSQL"},
 	{code: "53200", remedy: "it is out of memory"},
-	{code: "53300", remedy: "it takes no more connections: raise max_connections there, or lower pool_max_conns in the store's address"},
-	{code: "53", remedy: "it is short of resources: look at its log"},
-	{code: "57P", remedy: "it is starting, stopping or recovering: try again when it is back"},
-	{code: "57014", remedy: "it canceled a statement: look at its log and at statement_timeout"},
-	{code: "25006", remedy: "it is read-only: the address must be that of the primary"},
-	{code: "28", permanent: true, remedy: "it refuses the login: correct user, password or certificate in the store's address"},
+	{code: "53300", remedy: "it has too many connections: raise max_connections in PostgreSQL, " +
+		"or lower pool_max_conns in the store's address"},
+	{code: "53", remedy: "it has insufficient resources: check the PostgreSQL log"},
+	{code: "57P", remedy: "it is starting, stopping or recovering: try again later"},
+	{code: "57014", remedy: "it canceled a statement: check the PostgreSQL log and statement_timeout"},
+	{code: "25006", remedy: "it is read-only: use the address of the primary"},
+	{code: "28", permanent: true, remedy: "authentication failed: check the user, password or certificate in the store's address"},
 	{code: "3D000", permanent: true, remedy: "the database does not exist: create it first"},
 	{code: "42501", permanent: true, remedy: "the server's user lacks a privilege: make it the owner of the database"},
-	{mention: "unsupported startup parameter", permanent: true,
-		remedy: "the address leads to a connection pooler such as PgBouncer, which Radial cannot use: give the direct address of PostgreSQL"},
-	{code: "08", remedy: "the connection failed: look at the network and at its log"},
-	{code: "58", remedy: "its disk failed: look at its log"},
+	{substring: "unsupported startup parameter", permanent: true,
+		remedy: "the address points to a connection pooler such as PgBouncer, which Radial cannot use: use the direct address of PostgreSQL"},
+	{code: "08", remedy: "the connection failed: check the network and the PostgreSQL log"},
+	{code: "58", remedy: "disk I/O failed: check the PostgreSQL log"},
 	{code: "XX001", permanent: true, remedy: "it is damaged: restore a backup"},
 	{code: "XX002", permanent: true, remedy: "it is damaged: restore a backup"},
 }
 
-// Error codes of PostgreSQL that the store reacts to.
+// These PostgreSQL error codes get special handling.
 const (
 	diskFull         = "53100"
 	lockNotAvailable = "55P03"
 )
 
-func code(err error) string {
+func sqlState(err error) string {
 	var e *pgconn.PgError
 	if errors.As(err, &e) {
 		return e.Code
@@ -55,70 +55,71 @@ func code(err error) string {
 	return ""
 }
 
-// again reports whether a transaction that failed changed nothing and may pass
-// when it is run once more.
-func again(err error) bool {
-	switch code(err) {
+// isRetryable reports whether a transaction was rolled back because of contention and may succeed if it is
+// retried.
+func isRetryable(err error) bool {
+	switch sqlState(err) {
 	case "40001", "40P01", lockNotAvailable: // The first two are a serialisation failure and a deadlock.
 		return true
 	}
 	return false
 }
 
-// lost reports whether err is that of a connection which is no more.
-func lost(err error) bool {
+// isConnectionError reports whether err means that the connection was lost or could not be established.
+func isConnectionError(err error) bool {
 	var n net.Error
 	var connect *pgconn.ConnectError
-	c := code(err)
+	c := sqlState(err)
 	return errors.As(err, &n) || errors.As(err, &connect) || errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) ||
 		strings.HasPrefix(c, "08") || strings.HasPrefix(c, "57P") || strings.Contains(err.Error(), "conn closed")
 }
 
-// fault makes the error of the contract out of one of PostgreSQL's, the
-// network's or a context's. One that is neither is a defect, and Internal.
-func (s *Store) fault(what string, err error) error {
-	var own *core.Error
-	c := code(err)
+// translateError converts an error from PostgreSQL, the network or a context to one that package store
+// documents. Any other error is a bug and becomes Internal. The action is a participle, such as "read" or
+// "written".
+func (s *Store) translateError(action string, err error) error {
+	var coreErr *core.Error
+	c := sqlState(err)
 	switch {
 	case err == nil:
 		return nil
-	case errors.As(err, &own):
+	case errors.As(err, &coreErr):
 		return err
 	case s.closed.Load():
 		return s.closedError()
 	case c == diskFull:
 		s.full.Store(true)
 	case c == "22021", c == "22P05":
-		return core.Errorf(core.CodeBadRequest, "a name or a value holds a character that cannot be stored (%w)", err)
+		return core.Errorf(core.CodeBadRequest, "a name or a value contains a character that cannot be stored (%w)", err)
 	case strings.HasPrefix(c, "23"):
-		// The checks come first, so only a defect gets here; the rule held.
-		return core.Errorf(core.CodeInternal, "the store refused a write that breaks its rules: %w", err)
+		// Writes are validated first, so a constraint violation is a bug.
+		return core.Errorf(core.CodeInternal, "the store rejected a write that violates a constraint: %w", err)
 	}
 	if e, ok := errors.AsType[*pgconn.PgError](err); ok {
 		for _, r := range remedies {
-			if strings.HasPrefix(c, r.code) && strings.Contains(e.Message+" "+e.Hint, r.mention) {
+			if strings.HasPrefix(c, r.code) && strings.Contains(e.Message+" "+e.Hint, r.substring) {
 				return store.Unavailable(store.Outage{
-					Summary: "the store cannot be " + what + ": " + r.remedy, Location: s.where, Transient: !r.permanent, Cause: err,
+					Summary: "the store cannot be " + action + ": " + r.remedy, Location: s.location, Transient: !r.permanent, Cause: err,
 				})
 			}
 		}
 	}
 	switch {
 	case errors.Is(err, context.DeadlineExceeded):
-		return s.outage("the store was not "+what+" in time: it does not answer, or the caller stopped waiting", err)
+		return s.outage("the store was not "+action+" in time: it is not responding, or the caller stopped waiting", err)
 	case errors.Is(err, context.Canceled):
-		return core.Errorf(core.CodeUnavailable, "the store was not %s: the caller stopped waiting (%w)", what, context.Canceled)
-	case lost(err):
-		return s.outage("the store cannot be reached: is PostgreSQL running? Try again when it is back", err)
+		return core.Errorf(core.CodeUnavailable, "the store was not %s: the caller stopped waiting (%w)", action, context.Canceled)
+	case isConnectionError(err):
+		return s.outage("the store cannot be reached: is PostgreSQL running? Try again when it is available", err)
 	}
-	return core.Errorf(core.CodeInternal, "the store could not be %s: %w", what, err)
+	return core.Errorf(core.CodeInternal, "the store could not be %s: %w", action, err)
 }
 
 // outage returns the error for a transient outage.
 func (s *Store) outage(summary string, cause error) error {
-	return store.Unavailable(store.Outage{Summary: summary, Location: s.where, Transient: true, Cause: cause})
+	return store.Unavailable(store.Outage{Summary: summary, Location: s.location, Transient: true, Cause: cause})
 }
 
 func (s *Store) closedError() error {
-	return core.Errorf(core.CodeUnavailable, "the store is closed: the server is stopping; try again when it is back")
+	return core.Errorf(core.CodeUnavailable, "the store is closed: the server is stopping; try again after it restarts")
 }

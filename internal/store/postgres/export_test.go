@@ -5,17 +5,14 @@ import (
 	"net"
 )
 
-// WithDial sets what makes connections.
+// WithDial returns options that open connections with dial.
 func (o Options) WithDial(dial func(ctx context.Context, network, address string) (net.Conn, error)) Options {
 	o.dial = dial
 	return o
 }
 
-// Trace tells f of every statement of the writes that begin after it.
+// Trace calls f for every statement of subsequent writes.
 func (s *Store) Trace(f func(string)) { s.trace = f }
 
-// Stalled and InsertChanges are what tests of the feed need.
-const (
-	Stalled       = stalled
-	InsertChanges = insertChanges
-)
+// InsertChanges lets tests write to the feed directly.
+const InsertChanges = insertChanges

@@ -15,41 +15,37 @@ import (
 	"github.com/radial-project/radial/internal/store"
 )
 
-// The feed is how a process hears of what all processes commit.
+// The feed delivers the commits of all processes to every process.
 //
-// A transaction's number (xid) is its changes' place in it. Numbers are given
-// at the first write and commits come in any order, so a reader takes only what
-// lies below the oldest transaction that still runs: nothing can appear there
-// any more. Every process reads the same changes in the same order, under the
-// same numbers, so that a client may go on at another replica where it stopped
-// at this one.
+// Changes are ordered by transaction id (xid). PostgreSQL assigns the id at the first write, but transactions
+// commit in any order. A reader therefore consumes only changes below the horizon, which is the id of the
+// oldest running transaction; no new changes can appear there. Every process sees the same changes in the same
+// order with the same sequence numbers, so a client can resume at another replica.
 //
-// A notification says that there is something; it is sent outside of the
-// transactions, because inside one it would make commits wait for each other,
-// and once for all commits of a few milliseconds. It carries nothing: when one
-// is lost, the sweep finds the rows.
+// A NOTIFY signals that there are new changes. It is sent outside the transactions, because it would otherwise
+// serialize their commits, and it covers all commits of a few milliseconds. It has no payload, so if it is
+// lost, the next poll finds the rows.
 
 const (
 	channel = "radial_changes"
-	// perXid are the places of one transaction's changes in [store.Change.Seq];
-	// 2^53, what a JSON number carries, then allows for 2^45 transactions.
-	perXid = 256
-	// notifyPause is for how long notifications are collected.
-	notifyPause = 3 * time.Millisecond
-	// readPause is the least time between two reads.
-	readPause = time.Millisecond
-	// stalled is how long changes may lie above a transaction that does not
-	// end (of whatever database of the server) before readers are told to look
-	// for themselves.
-	stalled = 2 * time.Second
-	// keepChanges is how long a replica may be away without a Reset.
-	keepChanges = 15 * time.Minute
-	pruneEvery  = time.Minute
+	// seqsPerXID is the number of [store.Change.Seq] values reserved for each transaction. A JSON number is
+	// exact up to 2^53, which allows for 2^45 transactions.
+	seqsPerXID = 256
+	// notifyDelay is how long commits are collected for one notification.
+	notifyDelay = 3 * time.Millisecond
+	// minReadInterval is the minimum time between two reads of the feed.
+	minReadInterval = time.Millisecond
+	// stallTimeout is how long a running transaction, in any database of the server, may block the delivery of
+	// changes before the listener receives a reset.
+	stallTimeout = 2 * time.Second
+	// changeRetention is how long a replica can be disconnected without needing a reset.
+	changeRetention = 15 * time.Minute
+	pruneInterval   = time.Minute
 )
 
 const insertChanges = `INSERT INTO changes (payload) VALUES ($1)`
 
-// feedRow is a change as the table keeps it.
+// feedRow is the stored form of a change.
 type feedRow struct {
 	Kind      store.ChangeKind `json:"k,omitempty"`
 	ID        core.ID          `json:"i"`
@@ -72,80 +68,80 @@ func appendChanges(to []store.Change, xid int64, payload string) ([]store.Change
 	var cs []feedRow
 	err := json.Unmarshal([]byte(payload), &cs)
 	for i, c := range cs {
-		to = append(to, store.Change{Kind: c.Kind, Seq: xid*perXid + int64(min(i, perXid-1)),
+		to = append(to, store.Change{Kind: c.Kind, Seq: xid*seqsPerXID + int64(min(i, seqsPerXID-1)),
 			ID: c.ID, Operation: c.Operation, State: c.State, Deleted: c.Deleted, Work: c.Work})
 	}
 	return to, err
 }
 
-// feed reads the changes of all processes and hands them to one listener.
+// feed reads the changes of all processes and passes them to one listener.
 type feed struct {
-	s      *Store
-	pool   *pgxpool.Pool
-	listen store.Listener
-	sweep  time.Duration
+	s            *Store
+	pool         *pgxpool.Pool
+	listen       store.Listener
+	pollInterval time.Duration
 
-	wake   chan struct{} // there may be changes to read
-	notify chan struct{} // we have committed some
+	wake   chan struct{} // wake signals that there may be changes to read.
+	notify chan struct{} // notify signals that this process has committed changes.
 	cancel context.CancelFunc
 	done   sync.WaitGroup
-	// ours are the processes of the server that our notifications come from.
-	ours sync.Map
+	// ownPIDs is the set of backend processes that send this feed's notifications.
+	ownPIDs sync.Map
 
-	// next is the lowest number not read yet, horizon the oldest transaction that
-	// ran at the last read; the reader's alone.
+	// next is the lowest unread transaction id, and horizon is the oldest transaction that was running at the
+	// last read. Only readLoop uses them.
 	next, horizon int64
-	since         time.Time // when the reader first saw changes that it may not take
+	stalledSince  time.Time // stalledSince is when changes were first seen above an unmoving horizon.
 }
 
 func startFeed(ctx context.Context, s *Store, config *pgxpool.Config, o Options) (*feed, error) {
-	own := config.Copy()
-	// A notification that is lost with the machine is found by the sweep.
-	own.ConnConfig.RuntimeParams["synchronous_commit"] = "off"
-	own.MaxConns = 2
-	f := &feed{s: s, listen: o.Listener, sweep: o.Sweep, wake: make(chan struct{}, 1), notify: make(chan struct{}, 1)}
-	own.AfterConnect = func(_ context.Context, conn *pgx.Conn) error {
-		f.ours.Store(conn.PgConn().PID(), true)
+	feedConfig := config.Copy()
+	// Notifications need not be durable, because polling makes up for lost ones.
+	feedConfig.ConnConfig.RuntimeParams["synchronous_commit"] = "off"
+	feedConfig.MaxConns = 2
+	f := &feed{s: s, listen: o.Listener, pollInterval: o.PollInterval, wake: make(chan struct{}, 1), notify: make(chan struct{}, 1)}
+	feedConfig.AfterConnect = func(_ context.Context, conn *pgx.Conn) error {
+		f.ownPIDs.Store(conn.PgConn().PID(), true)
 		return nil
 	}
-	own.BeforeClose = func(conn *pgx.Conn) { f.ours.Delete(conn.PgConn().PID()) }
+	feedConfig.BeforeClose = func(conn *pgx.Conn) { f.ownPIDs.Delete(conn.PgConn().PID()) }
 	var err error
-	if f.pool, err = pgxpool.NewWithConfig(ctx, own); err != nil {
-		return nil, s.fault("opened", err)
+	if f.pool, err = pgxpool.NewWithConfig(ctx, feedConfig); err != nil {
+		return nil, s.translateError("opened", err)
 	}
 	if err = s.databaseClock.sync(ctx, f.pool); err == nil {
 		err = f.seekEnd(ctx)
 	}
 	if err != nil {
 		f.pool.Close()
-		return nil, s.fault("read", err)
+		return nil, s.translateError("read", err)
 	}
 	running, cancel := context.WithCancel(context.Background())
 	f.cancel = cancel
-	f.done.Go(func() { f.read(running) })
-	f.done.Go(func() { f.send(running) })
-	f.done.Go(func() { f.hear(running, config.ConnConfig) })
+	f.done.Go(func() { f.readLoop(running) })
+	f.done.Go(func() { f.notifyLoop(running) })
+	f.done.Go(func() { f.listenLoop(running, config.ConnConfig) })
 	return f, nil
 }
 
-// nextXid is a transaction number that no visible commit of this server has reached.
-const nextXid = `pg_snapshot_xmax(pg_current_snapshot())`
+// nextXID is a transaction id above that of every visible commit on this server.
+const nextXID = `pg_snapshot_xmax(pg_current_snapshot())`
 
-// discardForeign removes the transaction numbers that a dump brought from another
-// server. They would collide with those that this server is going to assign.
-const discardForeign = `WITH gone AS (DELETE FROM changes WHERE xid >= ` + nextXid + `)
-	UPDATE feed SET pruned = 0 WHERE pruned >= ` + nextXid + `::text::bigint`
+// discardForeign removes the transaction ids that were restored from another server's dump. They would collide
+// with those that this server is going to assign.
+const discardForeign = `WITH gone AS (DELETE FROM changes WHERE xid >= ` + nextXID + `)
+	UPDATE feed SET pruned = 0 WHERE pruned >= ` + nextXID + `::text::bigint`
 
 // seekEnd positions the reader after the last change, repairing a restored feed first.
 func (f *feed) seekEnd(ctx context.Context) error {
 	for {
 		var horizon, unused, newest, pruned int64
-		if err := f.pool.QueryRow(ctx, `SELECT pg_snapshot_xmin(pg_current_snapshot())::text::bigint, `+nextXid+`::text::bigint, `+
+		if err := f.pool.QueryRow(ctx, `SELECT pg_snapshot_xmin(pg_current_snapshot())::text::bigint, `+nextXID+`::text::bigint, `+
 			newestChange+`, (SELECT pruned FROM feed)`).Scan(&horizon, &unused, &newest, &pruned); err != nil {
 			return err
 		}
 		if max(newest, pruned) < unused {
-			f.next, f.horizon = resume(horizon, newest, pruned), horizon
+			f.next, f.horizon = resumePosition(horizon, newest, pruned), horizon
 			return nil
 		}
 		if _, err := f.pool.Exec(ctx, discardForeign); err != nil {
@@ -160,146 +156,145 @@ func (f *feed) stop() {
 	f.pool.Close()
 }
 
-// committed says that this process has committed changes.
-func (f *feed) committed() {
-	poke(f.wake)
-	poke(f.notify)
+// notifyCommit signals that this process has committed changes.
+func (f *feed) notifyCommit() {
+	signal(f.wake)
+	signal(f.notify)
 }
 
-func poke(ch chan struct{}) {
+func signal(ch chan struct{}) {
 	select {
 	case ch <- struct{}{}:
 	default:
 	}
 }
 
-// send tells the other processes, one notification for all commits meanwhile.
-func (f *feed) send(ctx context.Context) {
+// notifyLoop notifies the other processes, coalescing the commits within notifyDelay.
+func (f *feed) notifyLoop(ctx context.Context) {
 	for {
 		select {
 		case <-ctx.Done():
 			return
 		case <-f.notify:
 		}
-		if core.Sleep(ctx, notifyPause) != nil {
+		if core.Sleep(ctx, notifyDelay) != nil {
 			return
 		}
-		select { // committed while we waited: this notification is theirs too
+		select { // This notification also covers the commits during the delay.
 		case <-f.notify:
 		default:
 		}
-		call, cancel := context.WithTimeout(ctx, callTimeout)
-		_, err := f.pool.Exec(call, `SELECT pg_notify('`+channel+`', '')`)
+		callCtx, cancel := context.WithTimeout(ctx, callTimeout)
+		_, err := f.pool.Exec(callCtx, `SELECT pg_notify('`+channel+`', '')`)
 		cancel()
-		if err != nil && core.Sleep(ctx, f.sweep) != nil { // the others' sweeps find the rows meanwhile
+		if err != nil && core.Sleep(ctx, f.pollInterval) != nil { // The other processes find the rows by polling.
 			return
 		}
 	}
 }
 
-// hear listens on a connection of its own and makes a new one when it fails.
-func (f *feed) hear(ctx context.Context, config *pgx.ConnConfig) {
+// listenLoop receives notifications on a dedicated connection and reconnects when it fails.
+func (f *feed) listenLoop(ctx context.Context, config *pgx.ConnConfig) {
 	for ctx.Err() == nil {
 		conn, err := pgx.ConnectConfig(ctx, config)
 		if err == nil {
 			_, err = conn.Exec(ctx, `LISTEN `+channel)
-			poke(f.wake) // what came before this connection
+			signal(f.wake) // Catch up on the changes from before this connection.
 			for err == nil {
-				var told *pgconn.Notification
-				if told, err = conn.WaitForNotification(ctx); err != nil {
+				var notification *pgconn.Notification
+				if notification, err = conn.WaitForNotification(ctx); err != nil {
 					break
 				}
-				if _, own := f.ours.Load(told.PID); !own { // of ours we knew at their commit
-					poke(f.wake)
+				if _, own := f.ownPIDs.Load(notification.PID); !own { // Local commits have already woken the reader.
+					signal(f.wake)
 				}
 			}
 			_ = conn.Close(context.WithoutCancel(ctx))
 		}
-		if core.Sleep(ctx, f.sweep) != nil {
+		if core.Sleep(ctx, f.pollInterval) != nil {
 			return
 		}
 	}
 }
 
-// read reads whenever there may be something.
-func (f *feed) read(ctx context.Context) {
-	sweep := time.NewTimer(f.sweep)
-	defer sweep.Stop()
+// readLoop reads the feed whenever it is woken or the poll interval has passed.
+func (f *feed) readLoop(ctx context.Context) {
+	timer := time.NewTimer(f.pollInterval)
+	defer timer.Stop()
 	pruned := time.Now()
-	backoff, retries := core.Backoff{Initial: readPause, Max: f.sweep / 4}, 0
+	backoff, retries := core.Backoff{Initial: minReadInterval, Max: f.pollInterval / 4}, 0
 	for {
 		select {
 		case <-ctx.Done():
 			return
 		case <-f.wake:
-		case <-sweep.C:
+		case <-timer.C:
 		}
-		more, err := f.take(ctx)
-		again := f.sweep
+		more, err := f.deliver(ctx)
+		delay := f.pollInterval
 		if err == nil && more {
-			// Someone's transaction still runs below changes that are there.
-			// Its end is not told if it changed nothing of ours.
-			again = backoff.Delay(retries)
+			// A running transaction is blocking newer changes. Poll again soon, because it sends no
+			// notification unless it changed this store.
+			delay = backoff.Delay(retries)
 			retries++
 		} else {
 			retries = 0
 		}
-		sweep.Reset(again)
-		if err == nil && time.Since(pruned) > pruneEvery {
+		timer.Reset(delay)
+		if err == nil && time.Since(pruned) > pruneInterval {
 			pruned = time.Now()
 			f.prune(ctx)
 		}
-		if core.Sleep(ctx, readPause) != nil {
+		if core.Sleep(ctx, minReadInterval) != nil {
 			return
 		}
 	}
 }
 
-// newestChange is the highest number of all changes: asked in this way it is one
-// step into the index, and not a walk over all changes that are kept.
+// newestChange selects the highest transaction id in the feed. This form is one index lookup rather than a scan
+// of all changes.
 const newestChange = `coalesce((SELECT late.xid::text::bigint FROM changes late ORDER BY late.xid DESC LIMIT 1), 0)`
 
-// selectChanges answers at least one row: the oldest transaction that runs, nextXid, how
-// far the feed was pruned, the newest of all changes, and those from $1 on that
-// may be taken.
+// selectChanges returns the changes from $1 up to the horizon, and at least one row. Every row starts with the
+// horizon, nextXID, the highest pruned id and newestChange.
 const selectChanges = `WITH h AS (SELECT pg_snapshot_xmin(pg_current_snapshot()) AS xmin)
-	SELECT h.xmin::text::bigint, ` + nextXid + `::text::bigint, (SELECT pruned FROM feed), ` + newestChange + `, c.xid::text::bigint, c.payload
+	SELECT h.xmin::text::bigint, ` + nextXID + `::text::bigint, (SELECT pruned FROM feed), ` + newestChange + `,
+		c.xid::text::bigint, c.payload
 	FROM h LEFT JOIN changes c ON c.xid >= $1::text::xid8 AND c.xid < h.xmin ORDER BY c.xid`
 
-// resume is where to read on once all changes below the horizon are read. The
-// horizon itself will not do: a server that crashes takes back the numbers of
-// transactions of which nothing was on disk (those of notifications, say), and
-// gives them to others.
-func resume(horizon, newest, pruned int64) int64 { return min(horizon, max(newest, pruned)+1) }
+// resumePosition returns where to continue after reading all changes below the horizon. The horizon itself is
+// not safe: after a crash, PostgreSQL reuses the ids of transactions that never reached the disk, such as those
+// of notifications.
+func resumePosition(horizon, newest, pruned int64) int64 { return min(horizon, max(newest, pruned)+1) }
 
-// take reads what is there and hands it on; more says that there are changes
-// which may not be taken yet.
-func (f *feed) take(ctx context.Context) (more bool, err error) {
-	call, cancel := context.WithTimeout(ctx, callTimeout)
+// deliver passes new changes to the listener. It reports whether more changes are waiting at or above the
+// horizon.
+func (f *feed) deliver(ctx context.Context) (more bool, err error) {
+	callCtx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
-	if err := f.s.databaseClock.sync(call, f.pool); err != nil {
+	if err := f.s.databaseClock.sync(callCtx, f.pool); err != nil {
 		return false, err
 	}
-	rows, err := f.pool.Query(call, selectChanges, strconv.FormatInt(f.next, 10))
+	rows, err := f.pool.Query(callCtx, selectChanges, strconv.FormatInt(f.next, 10))
 	if err != nil {
 		return false, err
 	}
 	var horizon, unused, pruned, newest int64
-	var told []store.Change
+	var changes []store.Change
 	err = eachRow(rows, func(sc scan) error {
 		var xid *int64
 		var payload *string
 		if err := sc(&horizon, &unused, &pruned, &newest, &xid, &payload); err != nil || xid == nil {
 			return err
 		}
-		told, err = appendChanges(told, *xid, *payload)
+		changes, err = appendChanges(changes, *xid, *payload)
 		return err
 	})
 	if err != nil {
 		return false, err
 	}
 	if max(newest, pruned) >= unused { // A dump was restored while this process ran.
-		if err = f.seekEnd(call); err == nil {
+		if err = f.seekEnd(callCtx); err == nil {
 			f.listen([]store.Change{f.reset(f.horizon)})
 		}
 		return false, err
@@ -307,38 +302,37 @@ func (f *feed) take(ctx context.Context) (more bool, err error) {
 	more = newest >= horizon
 	switch now := time.Now(); {
 	case horizon < f.next || pruned >= f.next:
-		// Another server under the same address, or we were away too long.
-		told = append([]store.Change{f.reset(horizon)}, told...)
+		// The address now points to a different server, or unread changes were pruned.
+		changes = append([]store.Change{f.reset(horizon)}, changes...)
 		if horizon < f.next {
-			told = told[:1]
+			changes = changes[:1]
 		}
 	case !more || horizon > f.horizon:
-		f.since = time.Time{}
-	case f.since.IsZero():
-		f.since = now
-	case now.Sub(f.since) > stalled:
-		f.since = now
-		told = append(told, f.reset(f.next))
+		f.stalledSince = time.Time{}
+	case f.stalledSince.IsZero():
+		f.stalledSince = now
+	case now.Sub(f.stalledSince) > stallTimeout:
+		f.stalledSince = now
+		changes = append(changes, f.reset(f.next))
 	}
-	f.next, f.horizon = resume(horizon, newest, pruned), horizon
-	if len(told) > 0 {
-		f.listen(told)
+	f.next, f.horizon = resumePosition(horizon, newest, pruned), horizon
+	if len(changes) > 0 {
+		f.listen(changes)
 	}
 	return more, nil
 }
 
-// reset is the change that says that others were missed, below a number.
+// reset returns a change that signals that changes below xid may have been missed.
 func (f *feed) reset(xid int64) store.Change {
-	return store.Change{Kind: store.ChangeReset, Seq: xid*perXid - 1}
+	return store.Change{Kind: store.ChangeReset, Seq: xid*seqsPerXID - 1}
 }
 
-// prune removes what every replica has read long ago; that several do it at
-// once costs little.
+// prune deletes changes older than changeRetention. It is cheap enough for all replicas to run it concurrently.
 func (f *feed) prune(ctx context.Context) {
-	call, cancel := context.WithTimeout(ctx, callTimeout)
+	callCtx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
-	// A failure leaves rows to the next time.
-	_, _ = f.pool.Exec(call, `WITH gone AS (DELETE FROM changes WHERE at < now() - make_interval(secs => $1)
+	// If this fails, the next run deletes the rows.
+	_, _ = f.pool.Exec(callCtx, `WITH gone AS (DELETE FROM changes WHERE at < now() - make_interval(secs => $1)
 			AND xid < pg_snapshot_xmin(pg_current_snapshot()) RETURNING xid::text::bigint AS xid)
-		UPDATE feed SET pruned = greatest(pruned, (SELECT max(xid) FROM gone)) WHERE EXISTS (SELECT 1 FROM gone)`, keepChanges.Seconds())
+		UPDATE feed SET pruned = greatest(pruned, (SELECT max(xid) FROM gone)) WHERE EXISTS (SELECT 1 FROM gone)`, changeRetention.Seconds())
 }

@@ -13,14 +13,13 @@ import (
 const (
 	// leasable selects the operations w that can be leased at the time $1.
 	leasable = `w.ended = 0 AND NOT w.parked AND w.lease_until <= $1`
-	// inPortion selects those of them that belong to the portion q.
-	inPortion = leasable + ` AND w.tenant = q.tenant AND (w.parent IS NOT NULL OR NOT q.children_only)`
+	// inShare selects the leasable operations that belong to the share q.
+	inShare = leasable + ` AND w.tenant = q.tenant AND (w.parent IS NOT NULL OR NOT q.children_only)`
 )
 
-// inTurn is a query for the distinct values of a column among the operations that
-// match a condition: first those after a cursor, then the others. Each value costs
-// one step into the index.
-func inTurn(column, condition, cursor, limit string) string {
+// roundRobinQuery returns a query for the distinct values of a column among the operations that match a
+// condition. It starts after the cursor and wraps around. Each value costs one index lookup.
+func roundRobinQuery(column, condition, cursor, limit string) string {
 	column = "w." + column
 	first := func(bounds string) string {
 		return `(SELECT ` + column + ` FROM operations w WHERE ` + condition + ` AND ` + bounds + ` ORDER BY ` + column + ` LIMIT 1)`
@@ -32,47 +31,48 @@ func inTurn(column, condition, cursor, limit string) string {
 		SELECT name FROM later WHERE name IS NOT NULL UNION ALL SELECT name FROM sooner WHERE name IS NOT NULL LIMIT ` + limit
 }
 
-var selectTenants = inTurn("tenant", leasable, "$2", "$3")
+var selectTenants = roundRobinQuery("tenant", leasable, "$2", "$3")
 
-// leaseText leases the portions in $4 to $7. It divides each among its tenant's
-// groups and locks exactly the rows that it leases, so that another worker that
-// skips locked rows loses nothing. Each row has operation, resource, inventory,
-// the number of the portion, the group's turn, and the count of groups served.
+// leaseQuery leases the shares in $4 to $7. It divides each among its tenant's groups and locks exactly the
+// rows that it leases, so that a worker that skips locked rows misses nothing. Each row has the operation, its
+// resource and inventory, the number of the share, the position of the group, and the
+// number of groups served.
 //
-// If $8 names a tenant and another one has work, it leases nothing and returns one
-// operation of that other tenant as portion 0.
-var leaseText = `WITH other AS MATERIALIZED (
+// If $8 names a tenant and another tenant has work, it leases nothing and returns one operation of that other
+// tenant as share 0.
+var leaseQuery = `WITH other AS MATERIALIZED (
 		(SELECT w.* FROM operations w WHERE ` + leasable + ` AND w.tenant < $8::text ORDER BY w.tenant LIMIT 1) UNION ALL
 		(SELECT w.* FROM operations w WHERE ` + leasable + ` AND w.tenant > $8::text ORDER BY w.tenant LIMIT 1) LIMIT 1),
-	picked AS MATERIALIZED (SELECT q.portion, t.n, t.groups, p.seq
-		FROM unnest($4::text[], $5::text[], $6::bigint[], $7::boolean[]) WITH ORDINALITY AS q (tenant, last_group, most, children_only, portion)
+	picked AS MATERIALIZED (SELECT q.share, t.n, t.groups, p.seq
+		FROM unnest($4::text[], $5::text[], $6::bigint[], $7::boolean[]) WITH ORDINALITY AS q (tenant, last_group, most, children_only, share)
 		CROSS JOIN LATERAL (SELECT name, row_number() OVER () AS n, count(*) OVER () AS groups
-			FROM (` + inTurn("grp", inPortion, "q.last_group", "q.most") + `) served) t
-		CROSS JOIN LATERAL (SELECT w.seq FROM operations w WHERE ` + inPortion + ` AND w.grp = t.name
+			FROM (` + roundRobinQuery("grp", inShare, "q.last_group", "q.most") + `) served) t
+		CROSS JOIN LATERAL (SELECT w.seq FROM operations w WHERE ` + inShare + ` AND w.grp = t.name
 			ORDER BY w.created, w.seq LIMIT (q.most - t.n) / t.groups + 1 FOR UPDATE SKIP LOCKED) p
 		WHERE NOT EXISTS (SELECT FROM other)),
 	leased AS (UPDATE operations o SET worker = $2, fence = fence + 1, lease_until = $3, attempts = attempts + 1,
 		crashes = crashes + (worker NOT IN ('', $2))::integer, started = CASE started WHEN 0 THEN $1 ELSE started END
-		FROM picked WHERE o.seq = picked.seq RETURNING picked.portion, picked.n, picked.groups, o.*)
-	SELECT ` + rows.OperationColumns + `, ` + rows.ResourceColumns + `, ` + outputsOf + `, o.portion, o.n, o.groups
+		FROM picked WHERE o.seq = picked.seq RETURNING picked.share, picked.n, picked.groups, o.*)
+	SELECT ` + rows.OperationColumns + `, ` + rows.ResourceColumns + `, ` + outputsOf + `, o.share, o.n, o.groups
 	FROM (SELECT * FROM leased UNION ALL SELECT 0, 0, 0, other.* FROM other) o
-	JOIN resources r ON r.key = o.resource_key ORDER BY o.portion, o.n, o.created, o.seq`
+	JOIN resources r ON r.key = o.resource_key ORDER BY o.share, o.n, o.created, o.seq`
 
-// outputsOf aggregates the inventory of r as [rules.ParseOutputs] takes it.
-const outputsOf = `(SELECT coalesce(json_agg(json_build_array(u.id, u.local_id, u.state, u.managed, u.depends_on, u.handle, u.claimed) ORDER BY u.ordinal), '[]')::text
+// outputsOf aggregates the inventory of r for [rules.ParseOutputs].
+const outputsOf = `(SELECT coalesce(json_agg(json_build_array(u.id, u.local_id, u.state, u.managed, u.depends_on, u.handle, u.claimed)
+		ORDER BY u.ordinal), '[]')::text
 	FROM outputs u WHERE u.resource_key = r.key)`
 
-// Lease implements [store.Queue]. Each round is a transaction of its own, and what
-// it leased is returned even if a later one fails. One round is enough unless a
-// tenant or group has more than its part while another has less.
+// Lease implements [store.Queue]. Each round is a separate transaction, and its operations are returned even if
+// a later round fails. One round is enough unless one tenant or group has more work than its share while
+// another has less.
 func (s *Store) Lease(ctx context.Context, l store.Lease) ([]store.Leased, error) {
 	b := &backlog{ctx: ctx, s: s, l: l}
 	if sole := s.soleTenant.Load(); sole != nil && l.QuotaOf(*sole).Max > 0 {
-		b.assumed = sole
+		b.assumedTenant = sole
 	}
-	out, err := s.turns.Lease(l, b)
+	out, err := s.scheduler.Lease(l, b)
 	if errors.Is(err, errOtherTenants) {
-		out, err = s.turns.Lease(l, b)
+		out, err = s.scheduler.Lease(l, b)
 	}
 	if len(out) > 0 {
 		return out, nil
@@ -80,7 +80,7 @@ func (s *Store) Lease(ctx context.Context, l store.Lease) ([]store.Leased, error
 	return nil, err
 }
 
-// errOtherTenants says that the assumed tenant is not the only one with work.
+// errOtherTenants means that the assumed tenant is not the only one with work.
 var errOtherTenants = errors.New("other tenants have operations to lease")
 
 // backlog is the [rules.Backlog] of one call of Lease.
@@ -88,14 +88,14 @@ type backlog struct {
 	ctx context.Context
 	s   *Store
 	l   store.Lease
-	// assumed is taken to be the only tenant with work, which saves the round trip
-	// that lists tenants. The first Take checks the assumption and clears it.
-	assumed *string
+	// assumedTenant is assumed to be the only tenant with work, which saves the round trip that lists tenants.
+	// The first Take checks the assumption and clears it.
+	assumedTenant *string
 }
 
 func (b *backlog) Tenants(after string, limit int) (names []string, err error) {
-	if b.assumed != nil {
-		return []string{*b.assumed}, nil
+	if b.assumedTenant != nil {
+		return []string{*b.assumedTenant}, nil
 	}
 	names, err = rows.All(b.s.Reader(b.ctx), rows.ScanValue[string], selectTenants, b.s.Nanos(b.l.Now), after, limit)
 	var sole *string
@@ -106,26 +106,26 @@ func (b *backlog) Tenants(after string, limit int) (names []string, err error) {
 	return names, err
 }
 
-func (b *backlog) Take(portions []rules.Portion) (out []store.Leased, err error) {
-	n := len(portions)
-	tenants, after, most, children := make([]string, n), make([]string, n), make([]int64, n), make([]bool, n)
-	for i, p := range portions {
-		tenants[i], after[i], most[i], children[i] = p.Tenant, p.After, int64(p.Max), p.ChildrenOnly
+func (b *backlog) Take(shares []rules.Share) (out []store.Leased, err error) {
+	n := len(shares)
+	tenants, after, limits, children := make([]string, n), make([]string, n), make([]int64, n), make([]bool, n)
+	for i, p := range shares {
+		tenants[i], after[i], limits[i], children[i] = p.Tenant, p.After, int64(p.Max), p.ChildrenOnly
 	}
-	type group struct{ portion, turn, of int }
-	given := map[group]int{}
-	forget := func() {
+	type group struct{ share, turn, count int }
+	counts := map[group]int{}
+	reset := func() {
 		out = nil
-		clear(given)
+		clear(counts)
 	}
-	args := []any{b.s.Nanos(b.l.Now), b.l.Worker, rows.Column(b.l.Until), tenants, after, most, children, b.assumed}
-	b.assumed = nil
-	err = b.s.single(b.ctx, leaseText, args, forget, func(sc scan) error {
+	args := []any{b.s.Nanos(b.l.Now), b.l.Worker, rows.EncodeTime(b.l.Until), tenants, after, limits, children, b.assumedTenant}
+	b.assumedTenant = nil
+	err = b.s.autocommit(b.ctx, leaseQuery, args, reset, func(sc scan) error {
 		var operation rows.Operation
 		var resource rows.Resource
 		var outputs string
 		var g group
-		if err := sc(append(append(operation.Columns(), resource.Columns()...), &outputs, &g.portion, &g.turn, &g.of)...); err != nil {
+		if err := sc(append(append(operation.Columns(), resource.Columns()...), &outputs, &g.share, &g.turn, &g.count)...); err != nil {
 			return err
 		}
 		var l store.Leased
@@ -134,15 +134,15 @@ func (b *backlog) Take(portions []rules.Portion) (out []store.Leased, err error)
 		l.Resource, err2 = resource.Resource()
 		l.Outputs, err3 = rules.ParseOutputs(outputs)
 		out = append(out, l)
-		given[g]++
+		counts[g]++
 		return cmp.Or(err1, err2, err3)
 	})
-	if given[group{}] > 0 {
+	if counts[group{}] > 0 {
 		return nil, errOtherTenants
 	}
-	for g, n := range given {
-		p := &portions[g.portion-1]
-		p.More = p.More || n > (p.Max-g.turn)/g.of
+	for g, n := range counts {
+		p := &shares[g.share-1]
+		p.More = p.More || n > (p.Max-g.turn)/g.count
 	}
 	return out, err
 }

@@ -20,7 +20,8 @@ func TestOperationAcceptedByReplicaWithoutTenantsIsLeased(t *testing.T) {
 	if _, err := s.Accept(t.Context(), store.Write{Resource: core.Resource{ID: id}}); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := s.pool.Exec(t.Context(), `INSERT INTO operations (id, resource_key, resource_id, verb, api_version, state, grp, parent, created, deadline, trace)
+	if _, err := s.pool.Exec(t.Context(),
+		`INSERT INTO operations (id, resource_key, resource_id, verb, api_version, state, grp, parent, created, deadline, trace)
 		VALUES ('old', $1, $2, 'PUT', '', 'Accepted', 'g', NULL, 1, 0, '')`, id.Key(), id.String()); err != nil {
 		t.Fatal(err)
 	}

@@ -11,22 +11,22 @@ import (
 
 // Import implements [store.Portable].
 func (s *Store) Import(ctx context.Context, next func() (store.Record, error)) error {
-	if err := s.begin(); err != nil {
+	if err := s.beginCall(); err != nil {
 		return err
 	}
 	defer s.calls.Done()
 	conn, err := s.pool.Acquire(ctx)
 	if err != nil {
-		return s.fault("written", err)
+		return s.translateError("written", err)
 	}
 	defer conn.Release()
-	_, err = s.transact(ctx, conn, func(t *tx) error { return dialect.Import(t, "the store in "+s.where, next) })
-	return s.fault("written", err)
+	_, err = s.transact(ctx, conn, func(t *tx) error { return dialect.Import(t, "the store in "+s.location, next) })
+	return s.translateError("written", err)
 }
 
-// Integrity implements [store.Portable]. PostgreSQL checks references and
-// uniqueness as it writes; what can go wrong below that is that an index and its
-// table disagree, which reading each both ways shows.
+// Integrity implements [store.Portable]. PostgreSQL enforces references and uniqueness on every write, so only
+// corrupt storage can break them. Integrity detects that by reading the main tables in full and looking for
+// orphaned rows.
 func (s *Store) Integrity(ctx context.Context) ([]string, error) {
 	var out []string
 	for _, table := range []string{"resources", "operations", "outputs", "edges", "messages", "audit"} {
@@ -38,20 +38,20 @@ func (s *Store) Integrity(ctx context.Context) ([]string, error) {
 			out = append(out, "table "+table+" cannot be read: "+err.Error())
 		}
 	}
-	for _, one := range []struct{ says, q string }{
+	for _, check := range []struct{ problem, q string }{
 		{"outputs belong to no resource",
 			`SELECT count(*) FROM outputs u WHERE NOT EXISTS (SELECT 1 FROM resources r WHERE r.key = u.resource_key)`},
-		{"edges leave no resource",
+		{"edges have no source resource",
 			`SELECT count(*) FROM edges e WHERE NOT EXISTS (SELECT 1 FROM resources r WHERE r.key = e.from_key)`},
 		{"messages belong to no operation",
 			`SELECT count(*) FROM messages m WHERE NOT EXISTS (SELECT 1 FROM operations o WHERE o.id = m.operation)`},
 	} {
 		var n int64
-		if _, err := rows.Row(s.Reader(ctx), one.q, nil, &n); err != nil {
+		if _, err := rows.Row(s.Reader(ctx), check.q, nil, &n); err != nil {
 			return nil, err
 		}
 		if n > 0 {
-			out = append(out, strconv.FormatInt(n, 10)+" "+one.says)
+			out = append(out, strconv.FormatInt(n, 10)+" "+check.problem)
 		}
 	}
 	return out, nil

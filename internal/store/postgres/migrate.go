@@ -19,14 +19,14 @@ import (
 //go:embed migrations/*.sql
 var migrations embed.FS
 
-// migrationLock is the advisory lock of who migrates ("radial").
+// migrationLock is the advisory lock that serializes migrations. It spells "radial".
 const migrationLock = 0x72616469616c
 
 const (
-	// migrationLockTimeout bounds how long a migration waits for a lock. Running
-	// replicas queue behind it for that long.
+	// migrationLockTimeout limits how long a migration waits for a lock. Running replicas queue behind it for
+	// that long.
 	migrationLockTimeout = "200ms"
-	maxMigrationPause    = 2 * time.Second
+	maxMigrationDelay    = 2 * time.Second
 )
 
 // migrate repeats tryMigrate until it gets its locks. Between attempts it holds
@@ -34,41 +34,43 @@ const (
 func (s *Store) migrate(ctx context.Context, config *pgx.ConnConfig, log *slog.Logger) error {
 	config = config.Copy()
 	config.RuntimeParams["lock_timeout"] = migrationLockTimeout
-	backoff := core.Backoff{Initial: maxMigrationPause / 8, Max: maxMigrationPause}
+	backoff := core.Backoff{Initial: maxMigrationDelay / 8, Max: maxMigrationDelay}
 	for retry := 0; ; retry++ {
-		if err := s.tryMigrate(ctx, config); code(err) != lockNotAvailable {
+		if err := s.tryMigrate(ctx, config); sqlState(err) != lockNotAvailable {
 			return err
 		}
 		if log != nil {
-			log.Warn("the migration of the store waits for another replica or for a long transaction, such as a backup")
+			log.Warn("the store migration is waiting for another replica or for a long transaction, such as a backup")
 		}
 		if core.Sleep(ctx, backoff.Delay(retry)) != nil {
-			return s.fault("migrated", ctx.Err())
+			return s.translateError("migrated", ctx.Err())
 		}
 	}
 }
 
-// tryMigrate brings the schema to this release's version; of several replicas that
-// start together one does it and the others wait. It changes nothing in a
-// database that is not ours or that a newer release has migrated.
+// tryMigrate upgrades the schema to this release's version. If several replicas start concurrently, one
+// migrates and the others wait. It does not modify a database that belongs to another program or that a newer
+// release has migrated.
 func (s *Store) tryMigrate(ctx context.Context, config *pgx.ConnConfig) (err error) {
 	lock, err := pgx.ConnectConfig(ctx, config)
 	if err != nil {
-		return s.fault("opened", err)
+		return s.translateError("opened", err)
 	}
-	defer lock.Close(context.WithoutCancel(ctx)) // frees the lock
+	defer lock.Close(context.WithoutCancel(ctx)) // Closing the connection releases the lock.
 	if _, err := lock.Exec(ctx, `SELECT pg_advisory_lock($1)`, int64(migrationLock)); err != nil {
-		return s.fault("opened", err)
+		return s.translateError("opened", err)
 	}
-	// What an extension of PostgreSQL brings along (managed databases have some) is nobody's data.
-	var ours, tables bool
+	// Ignore relations that belong to PostgreSQL extensions, which managed databases often install.
+	var initialized, tables bool
 	if err := lock.QueryRow(ctx, `SELECT to_regclass('goose_db_version') IS NOT NULL,
 		EXISTS (SELECT 1 FROM pg_class c WHERE relnamespace = current_schema()::regnamespace AND relkind IN ('r', 'p', 'v', 'm', 'f')
-			AND NOT EXISTS (SELECT 1 FROM pg_depend WHERE classid = 'pg_class'::regclass AND objid = c.oid AND deptype = 'e'))`).Scan(&ours, &tables); err != nil {
-		return s.fault("read", err)
+			AND NOT EXISTS (SELECT 1 FROM pg_depend WHERE classid = 'pg_class'::regclass AND objid = c.oid AND deptype = 'e'))`).
+		Scan(&initialized, &tables); err != nil {
+		return s.translateError("read", err)
 	}
-	if !ours && tables {
-		return core.Errorf(core.CodeUnavailable, "%s holds tables of another program: nothing was changed; choose another database for the store", s.where)
+	if !initialized && tables {
+		return core.Errorf(core.CodeUnavailable,
+			"%s contains tables of another program: nothing was changed; choose another database for the store", s.location)
 	}
 	dir, err := fs.Sub(migrations, "migrations")
 	if err != nil {
@@ -80,22 +82,23 @@ func (s *Store) tryMigrate(ctx context.Context, config *pgx.ConnConfig) (err err
 	if err != nil {
 		return fmt.Errorf("embedded migrations: %w", err)
 	}
-	if ours {
-		have, know, err := provider.GetVersions(ctx)
+	if initialized {
+		current, latest, err := provider.GetVersions(ctx)
 		if err != nil {
-			return s.fault("read", err)
+			return s.translateError("read", err)
 		}
-		if have > know {
+		if current > latest {
 			return core.Errorf(core.CodeUnavailable,
-				"the store in %s has schema version %d and this release (%s) knows versions up to %d: a newer release has used it; start that release, or restore the backup made before the upgrade. Nothing was changed",
-				s.where, have, core.Version, know)
+				"the store in %s has schema version %d, but this release (%s) supports versions up to %d: a newer release has used it; "+
+					"start that release, or restore the backup from before the upgrade. Nothing was changed",
+				s.location, current, core.Version, latest)
 		}
-		if have == know {
+		if current == latest {
 			return nil
 		}
 	}
 	if _, err := provider.Up(ctx); err != nil {
-		return s.fault("migrated", err)
+		return s.translateError("migrated", err)
 	}
 	return nil
 }

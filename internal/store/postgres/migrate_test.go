@@ -42,7 +42,7 @@ func TestMigrationBehindALongReadBlocksNoReplica(t *testing.T) {
 			for !exists(`pg_stat_activity WHERE datname = current_database() AND wait_event_type = 'Lock'`) {
 				select {
 				case err := <-opened:
-					t.Fatalf("the migration did not wait: %v", err)
+					t.Fatalf("Open returned %v, want it to wait for the read", err)
 				case <-time.After(10 * time.Millisecond):
 				}
 			}
@@ -51,7 +51,7 @@ func TestMigrationBehindALongReadBlocksNoReplica(t *testing.T) {
 				t.Fatal(err)
 			}
 			if err := <-opened; err != nil || !exists(`pg_index WHERE indexrelid = 'operations_backlog'::regclass AND indisvalid`) {
-				t.Errorf("the migration left no valid index: %v", err)
+				t.Errorf("Open returned %v, want success and a valid operations_backlog index", err)
 			}
 		})
 	}

@@ -9,7 +9,7 @@ import (
 	"github.com/radial-project/radial/internal/store/rows"
 )
 
-// groupKey is the key of the group that a resource is in, "" for none.
+// groupKey returns the key of a resource's group, or "" if it has none.
 func groupKey(id core.ID) string {
 	if id.IsScope() || len(id.Scopes) == 0 {
 		return ""
@@ -17,7 +17,7 @@ func groupKey(id core.ID) string {
 	return id.Scope().Key()
 }
 
-// parentKeys are the keys of the group and the application of a resource.
+// parentKeys returns the keys of a resource's group and application.
 func parentKeys(id core.ID, application string) []string {
 	var keys []string
 	for _, k := range []string{groupKey(id), application} {
@@ -28,11 +28,9 @@ func parentKeys(id core.ID, application string) []string {
 	return keys
 }
 
-// removeEmpty removes those of the parents in $4 that were made implicitly and
-// have no member left but $2: applications (an operation that runs on one keeps
-// it), and then groups that hold nothing beside these. It also looks again at
-// the operation $1 ("" for none), which waits for its children: the row with a
-// state is its.
+// removeEmpty deletes the empty implicit parents among the keys $4: first applications with no live operation
+// and no member other than $2, then groups (of type $3) that contain only those applications. It also wakes the
+// parent operation $1, which may be "". Only the result row for that operation has a state.
 const removeEmpty = `WITH apps AS (
 		DELETE FROM resources a WHERE a.key = ANY ($4::text[]) AND a.implicit AND a.type <> $3
 		AND NOT EXISTS (SELECT 1 FROM resources m WHERE m.application_key = a.key AND m.key <> a.key AND m.key <> $2)
@@ -44,14 +42,13 @@ const removeEmpty = `WITH apps AS (
 	woken AS (` + rows.WakeParent + `)
 	SELECT id, '', '', false FROM apps UNION ALL SELECT id, '', '', false FROM groups UNION ALL SELECT * FROM woken`
 
-// removeEmptyParents removes what was made implicitly with the first member of
-// the application and of the group and has none left, now that id goes.
-// candidates are the keys of those that may be so;
-// waiting is the operation that waits for the end of this one.
-func (t *tx) removeEmptyParents(id core.ID, application string, candidates []string, waiting string) error {
+// removeEmptyParents deletes the implicit application and groups that become empty when id is deleted or leaves
+// its application. The candidates are the keys of the parents to check. It also wakes parentOperation, if that
+// is set and has no live children.
+func (t *tx) removeEmptyParents(id core.ID, application string, candidates []string, parentOperation string) error {
 	keys := slices.Clone(candidates)
 	if application != "" {
-		// An application elsewhere may be the last of its group.
+		// The application may be the last resource in a different group.
 		a, err := core.ParseID(application)
 		if err != nil {
 			return err
@@ -60,13 +57,13 @@ func (t *tx) removeEmptyParents(id core.ID, application string, candidates []str
 			keys = append(keys, g)
 		}
 	}
-	var l locks // One statement takes all locks, in the order that avoids deadlocks.
-	l.add(childrenName, waiting, true)
+	var l lockSet // One statement takes all locks, in the order that avoids deadlocks.
+	l.add(childrenLock, parentOperation, true)
 	for _, k := range keys {
-		l.add(membersName, k, true)
+		l.add(membersLock, k, true)
 	}
 	t.lock(l)
-	changes, err := rows.All(t, rows.ScanChange, removeEmpty, waiting, id.Key(), strings.ToLower(store.TypeGroup), keys)
+	changes, err := rows.All(t, rows.ScanChange, removeEmpty, parentOperation, id.Key(), strings.ToLower(store.TypeGroup), keys)
 	for _, c := range changes {
 		if c.Deleted = c.Operation == ""; c.Deleted || c.Work {
 			t.Changed(c)

@@ -11,7 +11,7 @@ import (
 
 // Renew implements [store.Queue].
 func (s *Store) Renew(ctx context.Context, op string, fence int64, until time.Time) error {
-	return s.setLeased(ctx, op, fence, "lease_until", rows.Column(until))
+	return s.setLeased(ctx, op, fence, "lease_until", rows.EncodeTime(until))
 }
 
 // SetBlame implements [store.Queue].
@@ -23,7 +23,7 @@ func (s *Store) SetBlame(ctx context.Context, op string, fence int64, blame int)
 func (s *Store) setLeased(ctx context.Context, op string, fence int64, column string, value int64) error {
 	found := false
 	q := `UPDATE operations SET ` + column + ` = $3` + rows.WhereLeased + ` AND worker <> '' RETURNING true`
-	err := s.single(ctx, q, []any{op, fence, value}, func() { found = false }, func(sc scan) error { return sc(&found) })
+	err := s.autocommit(ctx, q, []any{op, fence, value}, func() { found = false }, func(sc scan) error { return sc(&found) })
 	if err == nil && !found {
 		err = rows.Fenced(s.Reader(ctx), op, fence)
 	}
@@ -33,7 +33,7 @@ func (s *Store) setLeased(ctx context.Context, op string, fence int64, column st
 // Progress implements [store.Queue].
 func (s *Store) Progress(ctx context.Context, op string, fence int64, state core.State) error {
 	const q = `WITH o AS (UPDATE operations SET state = $3` + rows.WhereLeased + ` RETURNING resource_key, resource_id, id, state),
-		r AS (UPDATE resources SET state = $3, etag = ` + keepWrite + `$4 FROM o WHERE key = o.resource_key)
+		r AS (UPDATE resources SET state = $3, etag = ` + statusETagPrefix + `$4 FROM o WHERE key = o.resource_key)
 		SELECT resource_id, id, state, false FROM o`
 	return s.write(ctx, func(t *tx) error {
 		t.Exec(lockOperation, op)
@@ -42,27 +42,28 @@ func (s *Store) Progress(ctx context.Context, op string, fence int64, state core
 	})
 }
 
-// putOutputs keeps the place of what is there and appends what is new. What is
-// another's claim is not claimed.
+// putOutputs updates existing outputs in their position and appends new ones. It does not claim an output that
+// another resource has claimed.
 const putOutputs = `INSERT INTO outputs (resource_key, key, ordinal, id, local_id, state, managed, depends_on, handle, claimed)
 	SELECT $1, j.k, (SELECT coalesce(max(ordinal), 0) FROM outputs WHERE resource_key = $1) + j.n, j.i, j.l, j.s, j.m, j.d, j.h,
 		j.c AND NOT EXISTS (SELECT 1 FROM outputs x WHERE x.key = j.k AND x.claimed AND x.resource_key <> $1)
-	FROM ROWS FROM (json_to_recordset($2::json) AS (k text, i text, l text, s text, m boolean, d text, h text, c boolean)) WITH ORDINALITY AS j (k, i, l, s, m, d, h, c, n)
+	FROM ROWS FROM (json_to_recordset($2::json) AS (k text, i text, l text, s text, m boolean, d text, h text, c boolean))
+		WITH ORDINALITY AS j (k, i, l, s, m, d, h, c, n)
 	ON CONFLICT (resource_key, key) DO UPDATE SET id = excluded.id, local_id = excluded.local_id, state = excluded.state,
 		managed = excluded.managed, depends_on = excluded.depends_on, handle = excluded.handle, claimed = excluded.claimed`
 
-// lockClaimants keeps operations from beginning on the resources whose claims
-// freeClaims ends: those to what they planned and do not work on.
+// freeClaims removes other resources' claims on outputs that are only planned, unless the resource has a live
+// operation. lockClaimants prevents operations from starting on those resources in the meantime.
 const (
-	lockClaimants = `SELECT 1 FROM resources WHERE key IN (SELECT resource_key FROM outputs WHERE key = ANY ($1::text[]) AND claimed AND resource_key <> $2
-		AND state = '` + string(core.OutputPlanned) + `') ORDER BY key FOR UPDATE`
-	freeClaims = `UPDATE outputs SET claimed = false WHERE key = ANY ($1::text[]) AND claimed AND resource_key <> $2
-		AND state = '` + string(core.OutputPlanned) + `'
+	lockClaimants = `SELECT 1 FROM resources WHERE key IN (SELECT resource_key FROM outputs WHERE key = ANY ($1::text[])
+		AND claimed AND resource_key <> $2 AND state = '` + string(core.OutputPlanned) + `') ORDER BY key FOR UPDATE`
+	freeClaims = `UPDATE outputs SET claimed = false WHERE key = ANY ($1::text[])
+		AND claimed AND resource_key <> $2 AND state = '` + string(core.OutputPlanned) + `'
 		AND NOT EXISTS (SELECT 1 FROM operations o WHERE o.resource_key = outputs.resource_key AND o.ended = 0)`
 )
 
-// SaveOutputs implements [store.Queue]: all of it in one commit, in eight
-// statements however many outputs there are.
+// SaveOutputs implements [store.Queue]. It uses one commit and at most eight statements for any number of
+// outputs.
 func (s *Store) SaveOutputs(ctx context.Context, op string, fence int64, put []core.Output, drop []core.ID) error {
 	list, err := rows.OutputRows(put)
 	if err != nil {
@@ -102,5 +103,5 @@ func (s *Store) Pending(ctx context.Context) (int, time.Time, error) {
 	var next sql.NullInt64
 	_, err := rows.Row(s.Reader(ctx), `SELECT count(*), min(lease_until) FILTER (WHERE lease_until > 0)
 		FROM operations WHERE ended = 0`, nil, &n, &next)
-	return n, rows.Moment(next.Int64), err
+	return n, rows.DecodeTime(next.Int64), err
 }

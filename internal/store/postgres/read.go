@@ -18,7 +18,7 @@ func (s *Store) Outputs(ctx context.Context, id core.ID) ([]core.Output, error) 
 		return nil, err
 	}
 	out, err := rules.ParseOutputs(outputs)
-	return out, s.fault("read", err)
+	return out, s.translateError("read", err)
 }
 
 // OutputsOf implements [store.Reader].
@@ -37,40 +37,41 @@ func (s *Store) OutputsOf(ctx context.Context, ids []core.ID) (map[string][]core
 	return out, err
 }
 
-// Graph implements [store.Reader]: one statement, and so one snapshot, however
-// many resources there are. The walk along edges ends on cycles, because a key
-// that was reached is not reached again.
+// Graph implements [store.Reader]. It uses one statement, and thus one snapshot, for a graph of any size. Each
+// key is visited once, so cycles terminate.
 func (s *Store) Graph(ctx context.Context, root core.ID) (store.Graph, error) {
-	members, args := `SELECT key FROM resources WHERE application_key = $1 UNION SELECT key FROM resources WHERE environment_key = $1`, []any{root.Key()}
+	members, args := `SELECT key FROM resources WHERE application_key = $1 UNION SELECT key FROM resources WHERE environment_key = $1`,
+		[]any{root.Key()}
 	if root.IsScope() {
-		from, to := rules.Below(root.Key())
+		from, to := rules.KeyRange(root.Key())
 		members, args = `SELECT key FROM resources WHERE key > $1 AND key < $2 AND type NOT IN ($3, $4)`,
 			[]any{from, to, strings.ToLower(store.TypeGroup), strings.ToLower(store.TypePlane)}
 	}
-	d := rules.NewDrawing()
+	gb := rules.NewDrawing()
 	type edge struct {
 		from             int32
 		toID, kind, name string
 	}
-	var edges []edge // until all nodes are known
-	err := s.read(ctx, `WITH RECURSIVE reached (key) AS (`+members+` UNION SELECT e.to_key FROM reached JOIN edges e ON e.from_key = reached.key)
+	var edges []edge // Edges are added after all nodes.
+	err := s.read(ctx, `WITH RECURSIVE reached (key) AS (`+members+
+		` UNION SELECT e.to_key FROM reached JOIN edges e ON e.from_key = reached.key)
 		SELECT r.key, r.id, r.state, CASE WHEN strpos(r.properties, '://') > 0 THEN r.properties END,
 		ARRAY(SELECT ARRAY[e.to_id, e.kind, e.name] FROM edges e WHERE e.from_key = r.key ORDER BY e.to_key, e.kind, e.name),
 		ARRAY(SELECT u.id FROM outputs u WHERE u.resource_key = r.key ORDER BY u.ordinal)
 		FROM reached JOIN resources r ON r.key = reached.key ORDER BY r.key`, args, func(sc scan) error {
 		var key, id, state string
 		var properties sql.NullString
-		var leave [][]string
+		var outgoing [][]string
 		var outputs []string
-		if err := sc(&key, &id, &state, &properties, &leave, &outputs); err != nil {
+		if err := sc(&key, &id, &state, &properties, &outgoing, &outputs); err != nil {
 			return err
 		}
-		at, _ := d.Node(key, id, state, rows.RawJSON(properties))
-		for _, e := range leave {
+		at, _ := gb.Node(key, id, state, rows.DecodeRaw(properties))
+		for _, e := range outgoing {
 			edges = append(edges, edge{at, e[0], e[1], e[2]})
 		}
 		for _, o := range outputs {
-			d.Output(at, o)
+			gb.Output(at, o)
 		}
 		return nil
 	})
@@ -78,7 +79,7 @@ func (s *Store) Graph(ctx context.Context, root core.ID) (store.Graph, error) {
 		return store.Graph{}, err
 	}
 	for _, e := range edges {
-		d.Edge(e.from, e.toID, e.kind, e.name)
+		gb.Edge(e.from, e.toID, e.kind, e.name)
 	}
-	return d.Graph(), nil
+	return gb.Graph(), nil
 }

@@ -27,7 +27,7 @@ func resource(group, name string) core.ID {
 	return core.GroupID(group).Resource("Applications.Core/extenders", name)
 }
 
-// write makes or replaces a row, at once.
+// write creates or replaces resources synchronously.
 func write(t *testing.T, s store.Store, ids ...core.ID) {
 	t.Helper()
 	for _, id := range ids {
@@ -37,67 +37,67 @@ func write(t *testing.T, s store.Store, ids ...core.ID) {
 	}
 }
 
-// put accepts an operation on a row.
+// put returns a write with a PUT operation.
 func put(id core.ID, op string) store.Write {
 	return store.Write{Resource: core.Resource{ID: id, State: core.StateAccepted}, Expect: "*",
 		Operation: &core.Operation{ID: op, ResourceID: id, Verb: core.VerbPut, State: core.StateAccepted, Group: id.Group()}}
 }
 
-// ear keeps what a listener is told.
-type ear struct {
-	mu    sync.Mutex
-	told  []store.Change
-	heard chan struct{}
+// changeRecorder records the changes that a listener receives.
+type changeRecorder struct {
+	mu      sync.Mutex
+	changes []store.Change
+	updated chan struct{}
 }
 
-func newEar() *ear { return &ear{heard: make(chan struct{}, 1)} }
+func newChangeRecorder() *changeRecorder { return &changeRecorder{updated: make(chan struct{}, 1)} }
 
-func (e *ear) listen(cs []store.Change) {
-	e.mu.Lock()
-	e.told = append(e.told, cs...)
-	e.mu.Unlock()
+func (recorder *changeRecorder) listen(cs []store.Change) {
+	recorder.mu.Lock()
+	recorder.changes = append(recorder.changes, cs...)
+	recorder.mu.Unlock()
 	select {
-	case e.heard <- struct{}{}:
+	case recorder.updated <- struct{}{}:
 	default:
 	}
 }
 
-func (e *ear) all() []store.Change {
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	return append([]store.Change(nil), e.told...)
+func (recorder *changeRecorder) all() []store.Change {
+	recorder.mu.Lock()
+	defer recorder.mu.Unlock()
+	return append([]store.Change(nil), recorder.changes...)
 }
 
-// until waits for a change and returns all up to and with it.
-func (e *ear) until(t *testing.T, what string, is func(store.Change) bool) []store.Change {
+// waitFor waits for a matching change and returns all changes up to and including it.
+func (recorder *changeRecorder) waitFor(t *testing.T, what string, matches func(store.Change) bool) []store.Change {
 	t.Helper()
 	timeout := time.After(30 * time.Second)
 	for {
-		all := e.all()
+		all := recorder.all()
 		for i, c := range all {
-			if is(c) {
+			if matches(c) {
 				return all[:i+1]
 			}
 		}
 		select {
-		case <-e.heard:
+		case <-recorder.updated:
 		case <-timeout:
-			t.Fatalf("not told of %s", what)
+			t.Fatalf("timed out waiting for %s", what)
 		}
 	}
 }
 
-func about(id core.ID) func(store.Change) bool {
+func changeOf(id core.ID) func(store.Change) bool {
 	return func(c store.Change) bool { return c.ID.Equal(id) }
 }
 
-// TestFeed: two replicas hear of everything that either commits, in one
-// order and under the same numbers, and each resource's changes in theirs.
-func TestFeed(t *testing.T) {
+// TestReplicasReceiveIdenticalFeeds checks that two replicas receive all commits in the same order with the
+// same sequence numbers, and that the changes of each resource are in commit order.
+func TestReplicasReceiveIdenticalFeeds(t *testing.T) {
 	t.Parallel()
 	dsn := pgtest.Database(t)
-	ears := []*ear{newEar(), newEar()}
-	replicas := []store.Store{openAt(t, dsn, storetest.Listener(ears[0].listen)), openAt(t, dsn, storetest.Listener(ears[1].listen))}
+	recorders := []*changeRecorder{newChangeRecorder(), newChangeRecorder()}
+	replicas := []store.Store{openAt(t, dsn, storetest.Listener(recorders[0].listen)), openAt(t, dsn, storetest.Listener(recorders[1].listen))}
 	write(t, replicas[0], planeID, core.GroupID("g"))
 	const workers, each = 8, 25
 	var wg sync.WaitGroup
@@ -117,18 +117,18 @@ func TestFeed(t *testing.T) {
 	wg.Wait()
 	finish := resource("g", "finish")
 	write(t, replicas[1], finish)
-	first := ears[0].until(t, "the last write", about(finish))
-	second := ears[1].until(t, "the last write", about(finish))
+	first := recorders[0].waitFor(t, "the last write", changeOf(finish))
+	second := recorders[1].waitFor(t, "the last write", changeOf(finish))
 	if d := cmp.Diff(first, second); d != "" {
-		t.Errorf("the replicas were told different things:\n%s", d)
+		t.Errorf("the replicas received different changes (-first +second):\n%s", d)
 	}
 	if len(first) != workers*each+3 {
-		t.Errorf("told of %d changes, want %d", len(first), workers*each+3)
+		t.Errorf("got %d changes, want %d", len(first), workers*each+3)
 	}
 	newest := map[string]core.State{}
 	for i, c := range first {
 		if i > 0 && c.Seq <= first[i-1].Seq {
-			t.Fatalf("change %d came after %d", c.Seq, first[i-1].Seq)
+			t.Fatalf("got Seq %d after %d, want increasing numbers", c.Seq, first[i-1].Seq)
 		}
 		newest[c.ID.Key()] = c.State
 	}
@@ -136,21 +136,21 @@ func TestFeed(t *testing.T) {
 		id := resource("g", fmt.Sprint("r", w))
 		r, _, err := replicas[0].Get(t.Context(), id)
 		if err != nil || r.State != newest[id.Key()] {
-			t.Errorf("%s is %s (%v), and the last that was told is %s", id, r.State, err, newest[id.Key()])
+			t.Errorf("%s has state %s (%v), want %s as in its last change", id, r.State, err, newest[id.Key()])
 		}
 	}
 }
 
-// TestLateCommit: a transaction that began early and commits late is not
-// passed over, and while it runs readers are not left in the dark for good.
-func TestLateCommit(t *testing.T) {
+// TestFeedWaitsForSlowTransaction checks that a transaction that starts early and commits late is not skipped,
+// and that the listener receives a reset while it blocks the feed.
+func TestFeedWaitsForSlowTransaction(t *testing.T) {
 	t.Parallel()
 	ctx := t.Context()
 	dsn := pgtest.Database(t)
-	e := newEar()
-	s := openAt(t, dsn, storetest.Listener(e.listen))
+	recorder := newChangeRecorder()
+	s := openAt(t, dsn, storetest.Listener(recorder.listen))
 	write(t, s, planeID)
-	e.until(t, "the plane", about(planeID))
+	recorder.waitFor(t, "the plane", changeOf(planeID))
 	conn, err := pgx.Connect(ctx, dsn)
 	if err != nil {
 		t.Fatal(err)
@@ -165,38 +165,38 @@ func TestLateCommit(t *testing.T) {
 		t.Fatal(err)
 	}
 	early := core.GroupID("early")
-	write(t, s, early) // committed, and above the one that runs
-	told := e.until(t, "a stalled feed", func(c store.Change) bool { return c.Kind == store.ChangeReset })
-	for _, c := range told {
-		if about(early)(c) {
-			t.Errorf("a change above a running transaction was taken: the one below would be lost")
+	write(t, s, early) // This commit has a higher id than the open transaction.
+	changes := recorder.waitFor(t, "a reset of the stalled feed", func(c store.Change) bool { return c.Kind == store.ChangeReset })
+	for _, c := range changes {
+		if changeOf(early)(c) {
+			t.Errorf("a change was delivered ahead of an older running transaction, whose changes would be lost")
 		}
 	}
 	if err := tx.Commit(ctx); err != nil {
 		t.Fatal(err)
 	}
-	told = e.until(t, "the early write", about(early))
-	if before := told[len(told)-2]; !about(late)(before) {
-		t.Errorf("before %+v came %+v, want the late commit's change", told[len(told)-1], before)
+	changes = recorder.waitFor(t, "the early write", changeOf(early))
+	if before := changes[len(changes)-2]; !changeOf(late)(before) {
+		t.Errorf("%+v was preceded by %+v, want the late commit's change", changes[len(changes)-1], before)
 	}
 }
 
-// TestCrashedNumbers: a server that crashes gives numbers of transactions
-// again that a feed has seen pass. What is committed under them is told.
-func TestCrashedNumbers(t *testing.T) {
+// TestFeedHandlesReusedTransactionIDs crashes the server so that it reuses transaction ids that the feed's
+// horizon has passed. Commits with those ids must still be delivered.
+func TestFeedHandlesReusedTransactionIDs(t *testing.T) {
 	t.Parallel()
 	ctx := t.Context()
 	server := pgtest.Start(t)
 	dsn := server.Database(t)
-	e := newEar()
-	s := openAt(t, dsn, storetest.Listener(e.listen))
+	recorder := newChangeRecorder()
+	s := openAt(t, dsn, storetest.Listener(recorder.listen))
 	write(t, s, planeID)
-	e.until(t, "the plane", about(planeID))
+	recorder.waitFor(t, "the plane", changeOf(planeID))
 	conn, err := pgx.Connect(ctx, dsn)
 	if err != nil {
 		t.Fatal(err)
 	}
-	// Nothing is brought to the disk before it must be.
+	// Delay WAL flushes for as long as possible.
 	for _, q := range []string{`ALTER SYSTEM SET wal_writer_delay = '10s'`, `SELECT pg_reload_conf()`, `SET synchronous_commit = off`} {
 		if _, err := conn.Exec(ctx, q); err != nil {
 			t.Fatal(err)
@@ -211,33 +211,31 @@ func TestCrashedNumbers(t *testing.T) {
 	if _, err := conn.Exec(ctx, `NOTIFY radial_changes`); err != nil {
 		t.Fatal(err)
 	}
-	for read := false; !read; { // the feed has looked at least once since
+	for read := false; !read; { // Wait until the feed has been read again.
 		if err := conn.QueryRow(ctx, `SELECT EXISTS (SELECT 1 FROM pg_stat_activity WHERE query_start > $1 AND state = 'idle'
 			AND query LIKE 'WITH h AS%changes%')`, now).Scan(&read); err != nil {
 			t.Fatal(err)
 		}
 	}
 	server.Crash(t)
-	_ = conn.Close(ctx) // it went with the server
+	_ = conn.Close(ctx) // The crash has already broken the connection.
 	server.Restart(t)
 	if conn, err = pgx.Connect(ctx, dsn); err != nil {
 		t.Fatal(err)
 	}
 	defer conn.Close(context.Background())
-	const again = 30
-	for i := range again {
+	const writes = 30
+	for i := range writes {
 		if _, err := conn.Exec(ctx, postgres.InsertChanges, `[{"i":"`+core.GroupID(fmt.Sprint("after", i)).String()+`"}]`); err != nil {
 			t.Fatal(err)
 		}
 	}
-	for i := range again {
-		e.until(t, "what was written after the crash", about(core.GroupID(fmt.Sprint("after", i))))
+	for i := range writes {
+		recorder.waitFor(t, "the writes after the crash", changeOf(core.GroupID(fmt.Sprint("after", i))))
 	}
 }
 
-// TestWaiting: a write that has to wait for another replica holds back no other
-// write of its process.
-func TestWaiting(t *testing.T) {
+func TestBlockedWriteDoesNotBlockOthers(t *testing.T) {
 	t.Parallel()
 	ctx := t.Context()
 	dsn := pgtest.Database(t)
@@ -262,14 +260,15 @@ func TestWaiting(t *testing.T) {
 		done <- err
 	}()
 	for waits := false; !waits; {
-		if err := tx.QueryRow(ctx, `SELECT EXISTS (SELECT 1 FROM pg_locks WHERE locktype = 'advisory' AND NOT granted)`).Scan(&waits); err != nil {
+		err := tx.QueryRow(ctx, `SELECT EXISTS (SELECT 1 FROM pg_locks WHERE locktype = 'advisory' AND NOT granted)`).Scan(&waits)
+		if err != nil {
 			t.Fatal(err)
 		}
 	}
 	write(t, s, resource("g", "free"))
 	select {
 	case err := <-done:
-		t.Fatalf("the write did not wait: %v", err)
+		t.Fatalf("Accept returned %v, want it to wait for the lock", err)
 	default:
 	}
 	if err := tx.Rollback(ctx); err != nil {
@@ -289,14 +288,16 @@ func childHold(dsn string) error {
 	return storetest.Hold(context.Background(), s, crashTime)
 }
 
-// childWrite writes until it is killed.
+// childWrite writes 20 resources and waits to be killed.
 func childWrite(dsn string) error {
 	s, err := postgres.Open(context.Background(), dsn, postgres.Options{})
 	if err != nil {
 		return err
 	}
 	for i := range 20 {
-		if _, err := s.Accept(context.Background(), store.Write{Resource: core.Resource{ID: resource("g", fmt.Sprint("child", i)), State: core.StateSucceeded}, Expect: "*"}); err != nil {
+		_, err := s.Accept(context.Background(),
+			store.Write{Resource: core.Resource{ID: resource("g", fmt.Sprint("child", i)), State: core.StateSucceeded}, Expect: "*"})
+		if err != nil {
 			return err
 		}
 	}
@@ -304,14 +305,13 @@ func childWrite(dsn string) error {
 	select {}
 }
 
-// TestReplicas kills one of two processes that share a database: what it had
-// leased is another's once the lease ran out, and not before; what it wrote, the
-// other has heard of.
-func TestReplicas(t *testing.T) {
+// TestReplicaTakesOverFromKilledReplica kills processes that share the database. The surviving replica must
+// receive their changes, and can lease their operation once the lease has expired, but not before.
+func TestReplicaTakesOverFromKilledReplica(t *testing.T) {
 	t.Parallel()
 	dsn := pgtest.Database(t)
-	e := newEar()
-	s := openAt(t, dsn, storetest.Listener(e.listen))
+	recorder := newChangeRecorder()
+	s := openAt(t, dsn, storetest.Listener(recorder.listen))
 	write(t, s, planeID, core.GroupID("g"))
 	if _, err := s.Accept(t.Context(), put(resource("g", "a"), "op")); err != nil {
 		t.Fatal(err)
@@ -328,7 +328,7 @@ func TestReplicas(t *testing.T) {
 		}
 		lines := bufio.NewScanner(stdout)
 		if !lines.Scan() {
-			t.Fatalf("the child ended: %v", cmd.Wait())
+			t.Fatalf("the child process exited early: %v", cmd.Wait())
 		}
 		if role == "hold" {
 			fences = storetest.Last(lines.Bytes(), "holding")
@@ -336,10 +336,10 @@ func TestReplicas(t *testing.T) {
 		if err := cmd.Process.Kill(); err != nil {
 			t.Fatal(err)
 		}
-		_ = cmd.Wait() // it was killed
+		_ = cmd.Wait() // The error only reports the kill.
 	}
 	for i := range 20 {
-		e.until(t, "the other process's writes", about(resource("g", fmt.Sprint("child", i))))
+		recorder.waitFor(t, "the other process's writes", changeOf(resource("g", fmt.Sprint("child", i))))
 	}
 	lease := func(at time.Time) []store.Leased {
 		t.Helper()
@@ -351,24 +351,23 @@ func TestReplicas(t *testing.T) {
 	}
 	end := crashTime.Add(time.Hour)
 	if ls := lease(end.Add(-time.Nanosecond)); len(ls) != 0 {
-		t.Fatalf("leased %s while the killed process's lease held", ls[0].Operation.ID)
+		t.Fatalf("leased %s before the killed process's lease expired", ls[0].Operation.ID)
 	}
 	ls := lease(end)
 	if len(ls) != 1 || int(ls[0].Operation.Fence) <= fences {
-		t.Fatalf("leased %+v, want op under a newer fence than %d", ls, fences)
+		t.Fatalf("leased %+v, want op with a fence above %d", ls, fences)
 	}
 	o := ls[0].Operation
-	if err := s.End(t.Context(), store.Ending{Operation: o.ID, Fence: int64(fences), State: core.StateFailed}); !core.IsCode(err, core.CodeFenced) {
-		t.Errorf("an end under the old fence: %v", err)
+	if err := s.End(t.Context(), store.Ending{Operation: o.ID, Fence: int64(fences), State: core.StateFailed}); !core.IsCode(err,
+		core.CodeFenced) {
+		t.Errorf("End with the old fence returned %v, want OperationFenced", err)
 	}
 	if err := s.End(t.Context(), store.Ending{Operation: o.ID, Fence: o.Fence, State: core.StateSucceeded}); err != nil {
 		t.Error(err)
 	}
 }
 
-// TestWorkers lets two replicas lease side by side: every operation goes to
-// one, and each serves all groups.
-func TestWorkers(t *testing.T) {
+func TestReplicasLeaseEachOperationOnce(t *testing.T) {
 	t.Parallel()
 	dsn := pgtest.Database(t)
 	replicas := []store.Store{openAt(t, dsn), openAt(t, dsn)}
@@ -401,7 +400,7 @@ func TestWorkers(t *testing.T) {
 					}
 					all := len(seen)
 					mu.Unlock()
-					// None may mean that another has what waits in its hands.
+					// An empty result may only mean that another worker has locked the remaining rows.
 					if len(ls) == 0 && all == 4*each {
 						return
 					}
@@ -412,24 +411,23 @@ func TestWorkers(t *testing.T) {
 	wg.Wait()
 	for op, n := range seen {
 		if n != 1 {
-			t.Errorf("%s was leased %d times", op, n)
+			t.Errorf("%s was leased %d times, want once", op, n)
 		}
 	}
 }
 
-// TestOutage takes the server away under two open stores.
-func TestOutage(t *testing.T) {
+func TestStoreRecoversFromServerOutage(t *testing.T) {
 	t.Parallel()
 	server := pgtest.Start(t)
 	dsn := server.Database(t)
-	e := newEar()
-	s, other := openAt(t, dsn, storetest.Listener(e.listen)), openAt(t, dsn)
+	recorder := newChangeRecorder()
+	s, other := openAt(t, dsn, storetest.Listener(recorder.listen)), openAt(t, dsn)
 	write(t, s, planeID)
 	if _, err := s.Accept(t.Context(), put(core.GroupID("g"), "op")); err != nil {
 		t.Fatal(err)
 	}
-	for name, away := range map[string]func(testing.TB){"stopped": server.Stop, "crashed": server.Crash} {
-		away(t)
+	for name, stop := range map[string]func(testing.TB){"stopped": server.Stop, "crashed": server.Crash} {
+		stop(t)
 		for what, call := range map[string]func() error{
 			"write": func() error {
 				_, err := s.Accept(t.Context(), store.Write{Resource: core.Resource{ID: core.GroupID("during")}, Expect: "*"})
@@ -443,27 +441,26 @@ func TestOutage(t *testing.T) {
 		} {
 			if err := call(); !core.IsCode(err, core.CodeUnavailable) || strings.Contains(err.Error(), "user=") ||
 				strings.Contains(err.Error(), "PostgreSQL at") || !strings.Contains(store.Explain(err).Error(), "PostgreSQL at") {
-				t.Errorf("%s while the server is %s: %v", what, name, err)
+				t.Errorf("%s with a %s server returned %v, want ServiceUnavailable with the location only in Explain", what, name, err)
 			}
 		}
 		server.Restart(t)
 		if _, _, err := s.Get(t.Context(), planeID); err != nil {
-			t.Errorf("read after it was %s: %v", name, err)
+			t.Errorf("read after restarting the %s server: %v", name, err)
 		}
 		after := core.GroupID("after-" + name)
 		write(t, other, after)
-		e.until(t, "a write of the other replica after the server was "+name, about(after))
+		recorder.waitFor(t, "a write of the other replica after the server was "+name, changeOf(after))
 	}
 	if _, _, err := s.Get(t.Context(), core.GroupID("during")); !core.IsCode(err, core.CodeNotFound) {
-		t.Errorf("a write that was refused is there: %v", err)
+		t.Errorf("Get after a failed write returned %v, want NotFound", err)
 	}
 	if ls, err := s.Lease(t.Context(), store.Lease{Worker: "w", Max: 1, Now: crashTime, Until: crashTime}); err != nil || len(ls) != 1 {
-		t.Errorf("leased %d after the outage (%v)", len(ls), err)
+		t.Errorf("leased %d operations after the outage (%v), want 1", len(ls), err)
 	}
 }
 
-// TestNewerRelease opens a database that a newer release has migrated.
-func TestNewerRelease(t *testing.T) {
+func TestOpenRejectsNewerSchema(t *testing.T) {
 	t.Parallel()
 	ctx := t.Context()
 	dsn := pgtest.Database(t)
@@ -481,22 +478,22 @@ func TestNewerRelease(t *testing.T) {
 	if err == nil {
 		_ = s.Close()
 	}
-	if !core.IsCode(err, core.CodeUnavailable) || !strings.Contains(err.Error(), "900") || !strings.Contains(err.Error(), "a newer release has used it") {
-		t.Fatalf("open: %v", err)
+	if !core.IsCode(err, core.CodeUnavailable) || !strings.Contains(err.Error(), "900") ||
+		!strings.Contains(err.Error(), "a newer release has used it") {
+		t.Fatalf("Open returned %v, want ServiceUnavailable for the newer schema version 900", err)
 	}
 	if _, err := conn.Exec(ctx, `DELETE FROM goose_db_version WHERE version_id = 900`); err != nil {
 		t.Fatal(err)
 	}
 	if _, _, err := openAt(t, dsn).Get(ctx, planeID); err != nil {
-		t.Errorf("after the refusal: %v", err)
+		t.Errorf("read after resetting the schema version: %v", err)
 	}
 }
 
-// TestOpen opens what is not there, not ours, and what others open at once.
-func TestOpen(t *testing.T) {
+func TestOpenAcceptsOnlyUsableDatabases(t *testing.T) {
 	t.Parallel()
 	ctx := t.Context()
-	t.Run("replicas that start together migrate once", func(t *testing.T) {
+	t.Run("replicas that start concurrently migrate once", func(t *testing.T) {
 		dsn := pgtest.Database(t)
 		errs := make(chan error)
 		for range 5 {
@@ -514,7 +511,7 @@ func TestOpen(t *testing.T) {
 			}
 		}
 	})
-	t.Run("views of an extension are no tables of another program", func(t *testing.T) {
+	t.Run("views of a PostgreSQL extension are ignored", func(t *testing.T) {
 		dsn := pgtest.Database(t)
 		conn, err := pgx.Connect(ctx, dsn)
 		if err != nil {
@@ -538,54 +535,52 @@ func TestOpen(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer conn.Close(context.Background())
-	if _, err := conn.Exec(ctx, `CREATE TABLE theirs (a int)`); err != nil {
+	if _, err := conn.Exec(ctx, `CREATE TABLE unrelated (a int)`); err != nil {
 		t.Fatal(err)
 	}
-	for name, c := range map[string]struct{ dsn, says string }{
-		"another program's": {foreign, "another program"},
-		"no database":       {strings.Replace(foreign, "dbname=", "dbname=none_", 1), "does not exist"},
-		"no server":         {"host=127.0.0.1 port=1 user=postgres dbname=x sslmode=disable password=hunter2", "cannot be reached"},
-		"no address":        {"postgres://user:hunter2@host:port", "not one of PostgreSQL"},
+	for name, c := range map[string]struct{ dsn, want string }{
+		"another program's database": {foreign, "another program"},
+		"missing database":           {strings.Replace(foreign, "dbname=", "dbname=none_", 1), "does not exist"},
+		"unreachable server":         {"host=127.0.0.1 port=1 user=postgres dbname=x sslmode=disable password=hunter2", "cannot be reached"},
+		"invalid address":            {"postgres://user:hunter2@host:port", "invalid PostgreSQL address"},
 	} {
 		s, err := postgres.Open(ctx, c.dsn, postgres.Options{})
 		if err == nil {
 			_ = s.Close()
 		}
-		if !core.IsCode(err, core.CodeUnavailable) || !strings.Contains(err.Error(), c.says) || strings.Contains(err.Error(), "hunter2") {
-			t.Errorf("%s: %v", name, err)
+		if !core.IsCode(err, core.CodeUnavailable) || !strings.Contains(err.Error(), c.want) || strings.Contains(err.Error(), "hunter2") {
+			t.Errorf("%s: Open returned %v, want ServiceUnavailable containing %q and no password", name, err, c.want)
 		}
 	}
 }
 
-// TestStatements counts what each call of the play costs.
-func TestStatements(t *testing.T) {
+func TestCallsUseFewStatements(t *testing.T) {
 	t.Parallel()
 	s := openAt(t, pgtest.Database(t))
-	var said []string
-	s.Trace(func(q string) { said = append(said, q) })
+	var statements []string
+	s.Trace(func(q string) { statements = append(statements, q) })
 	steps := append(storetest.CrashSteps(), storetest.HeavySteps()...)
 	for _, step := range steps {
-		said = nil
+		statements = nil
 		if err := step.Do(t.Context(), s); err != nil {
 			t.Fatalf("%s: %v", step.Name, err)
 		}
-		if len(said) > 6 {
-			t.Errorf("%s takes %d statements:\n%s", step.Name, len(said), strings.Join(said, "\n"))
+		if len(statements) > 6 {
+			t.Errorf("%s ran %d statements, want at most 6:\n%s", step.Name, len(statements), strings.Join(statements, "\n"))
 		}
 	}
 }
 
-// TestCanceled withdraws what has not begun.
-func TestCanceled(t *testing.T) {
+func TestCanceledWriteIsWithdrawn(t *testing.T) {
 	t.Parallel()
 	s := openAt(t, pgtest.Database(t))
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	_, err := s.Accept(ctx, store.Write{Resource: core.Resource{ID: planeID}, Expect: "*"})
 	if !core.IsCode(err, core.CodeUnavailable) || !errors.Is(err, context.Canceled) {
-		t.Errorf("accept: %v", err)
+		t.Errorf("Accept returned %v, want ServiceUnavailable wrapping context.Canceled", err)
 	}
 	if _, _, err := s.Get(t.Context(), planeID); !core.IsCode(err, core.CodeNotFound) {
-		t.Errorf("get: %v", err)
+		t.Errorf("Get returned %v, want NotFound", err)
 	}
 }

@@ -27,7 +27,7 @@ func mustExec(t *testing.T, s *Store, statements string) {
 
 var writePlane = store.Write{Resource: core.Resource{ID: core.MustParseID("/planes/radius/local")}, Expect: "*"}
 
-func TestDumpOfAnotherServerTakesWrites(t *testing.T) {
+func TestRestoredDumpOfAnotherServerAcceptsWrites(t *testing.T) {
 	t.Parallel()
 	dsn := pgtest.Start(t).Database(t)
 	const restore = `INSERT INTO changes (xid, payload)

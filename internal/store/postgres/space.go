@@ -14,10 +14,10 @@ func (s *Store) CheckSpace(ctx context.Context) error {
 	table := "space_probe_" + rand.Text()
 	// Statements that are sent in one message are one transaction.
 	_, err := s.pool.Exec(ctx, `CREATE TABLE `+table+` AS SELECT repeat('x', 1000) FROM generate_series(1, 256); DROP TABLE `+table)
-	if err != nil && (code(err) == diskFull || code(err) == "") {
-		return s.fault("written", err)
+	if err != nil && (sqlState(err) == diskFull || sqlState(err) == "") {
+		return s.translateError("written", err)
 	}
-	// Any other refusal, such as a missing privilege, must not keep the server unready.
+	// Any other database error, such as a missing privilege, must not keep the server unready.
 	s.full.Store(false)
 	return nil
 }

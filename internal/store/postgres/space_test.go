@@ -18,16 +18,16 @@ func TestFullDiskIsReportedWhileSmallWritesSucceed(t *testing.T) {
 	observed := observe.NewStore(s, nil, "a")
 	reported := false
 	if _, err := observed.Accept(store.OnOutage(ctx, func(error) { reported = true }), writePlane); err == nil || !reported {
-		t.Fatalf("the write answered %v; outage reported: %t", err, reported)
+		t.Fatalf("Accept returned %v (outage reported: %t), want an error and a report", err, reported)
 	}
 	if err := observed.Heartbeat(ctx, store.Replica{Name: "a"}); err != nil {
 		t.Fatal(err)
 	}
 	if observed.Writable(ctx) == nil {
-		t.Error("the store counts as writable on a full disk")
+		t.Error("Writable returned nil on a full disk, want an error")
 	}
 	mustExec(t, s, `DROP EVENT TRIGGER no_table`)
 	if err := observed.Writable(ctx); err != nil {
-		t.Errorf("with space again: %v", err)
+		t.Errorf("Writable returned %v after space was freed, want nil", err)
 	}
 }

@@ -1,20 +1,16 @@
-// Package postgres keeps the control plane in a PostgreSQL database, for more
-// than one machine: any number of replicas, of the API and of workers, share
-// it. It is a [store.Store]; package storetest holds the suite that proves it.
+// Package postgres implements [store.Store] with a PostgreSQL database, which any number of API and worker
+// replicas can share. It passes the conformance suite in package storetest.
 //
-// # How a write goes
+// # Writes
 //
-// A write is one transaction of at most six statements, in two round trips for
-// most: the first locks and reads, the second writes and commits. What it must
-// be alone with, it locks by name before it writes anything (see locks.go), so
-// that it waits but does not fail; a deadlock or a conflict that remains is
-// tried again inside.
+// A write is one transaction, typically of at most six statements in two round trips: the first locks and
+// reads, and the second writes and commits. It takes advisory locks before writing (see locks.go), so
+// conflicting writes wait instead of failing. Remaining deadlocks and conflicts are retried internally.
 //
-// # How replicas hear of each other
+// # Change feed
 //
-// Every transaction adds what it changed to a table. Each process reads that
-// table below the oldest transaction that still runs, and so hears of all
-// changes of all processes in one order (see feed.go).
+// Every transaction appends its changes to a table. Each process reads that table up to the oldest running
+// transaction, so all processes see all changes in the same order (see feed.go).
 package postgres
 
 import (
@@ -37,80 +33,78 @@ import (
 )
 
 const (
-	// callTimeout bounds a call to a database that does not answer.
+	// callTimeout limits a call to an unresponsive database.
 	callTimeout = 30 * time.Second
-	// connectTimeout bounds the making of a connection.
+	// connectTimeout limits the time to establish a connection.
 	connectTimeout = 5 * time.Second
-	// minConnections is how many connections the pool may have at least.
-	minConnections = 16
+	// minPoolSize is the lower limit of the default pool size.
+	minPoolSize = 16
 )
 
-// Options are what a store is opened with. The zero value is good.
+// Options configures a store. All fields are optional.
 type Options struct {
-	// Listener is told of every commit of every process, on a goroutine of
-	// the store's: it must not block.
+	// Listener receives the commits of all processes on the feed's goroutine. It must not block.
 	Listener store.Listener
-	// Hint, when not nil, is told of the commits of this process alone, at once
-	// and from any goroutine, before they have a place in the feed (Seq is 0):
-	// it may wake those who wait, and the Listener is told again in order.
+	// Hint receives the commits of this process immediately, on any goroutine, before they have a position in
+	// the feed (Seq is 0). It can wake waiters early. Listener still receives the same changes in order.
 	Hint store.Listener
-	// Clock is used when a call gives no time; nil is the database's clock.
+	// Clock is used when a call gives no time. The default is the database's clock.
 	Clock func() time.Time
-	// Sweep is how often the change feed is read without being told, nil is a
-	// second. It bounds how late a change is heard of when notifications fail.
-	Sweep time.Duration
+	// PollInterval is how often the feed is read without a notification. It limits the delay of changes when
+	// notifications fail. The default is one second.
+	PollInterval time.Duration
 	// Log, when not nil, receives the reason why a migration waits.
 	Log *slog.Logger
 
-	// dial makes the connections that writes and reads go over; tests only.
+	// dial opens the connections for reads and writes. Only tests set it.
 	dial func(ctx context.Context, network, address string) (net.Conn, error)
 }
 
 // Store is one process's connection to the database.
 type Store struct {
 	*rows.Shared
-	pool  *pgxpool.Pool
-	where string // host and database, for messages
-	clock func() time.Time
+	pool     *pgxpool.Pool
+	location string // location names the host and database in messages.
+	clock    func() time.Time
 	// databaseClock is synchronised by the feed's reader.
 	databaseClock *databaseClock
 
-	// turns remembers whose operations were leased last.
-	turns rules.Turns
+	// scheduler remembers the tenants and groups that were served last.
+	scheduler rules.Scheduler
 	// soleTenant is set if only that tenant had work when tenants were last listed.
 	soleTenant atomic.Pointer[string]
 
-	// accepts and ends are the writes that are made together.
-	accepts *batcher[*accepting]
-	ends    *batcher[*ending]
+	// accepts batches the calls of Accept and AcceptDelete, and ends those of End.
+	accepts *batcher[*acceptCall]
+	ends    *batcher[*endCall]
 
-	recent recent
+	finished finishedCache
 
 	feed   *feed
 	hint   store.Listener
 	closed atomic.Bool
 	// full is set when a call finds the disk full, and cleared by CheckSpace.
 	full atomic.Bool
-	// calls counts writes under way, for Close.
+	// calls counts the calls in progress, which Close waits for.
 	calls sync.WaitGroup
-	mu    sync.RWMutex // keeps calls.Add apart from calls.Wait
-	// trace is told of every statement of a write; tests only.
+	mu    sync.RWMutex // mu prevents calls.Add from racing with calls.Wait.
+	// trace is called for every statement of a write. Only tests set it.
 	trace func(statement string)
 }
 
 var _ store.Store = (*Store)(nil)
 
-// Open connects to the database that dsn names (a URL or key=value words, see
-// pgx), migrates its schema forwards, and begins to listen. ctx bounds the
-// opening only. pool_max_conns in dsn sets the size of the pool.
+// Open connects to the database, migrates its schema and starts the change feed. The dsn is a URL or a list of
+// key=value pairs, as pgx accepts them; its pool_max_conns sets the pool size. The context applies only to this
+// call.
 func Open(ctx context.Context, dsn string, o Options) (_ *Store, err error) {
 	defer func() { err = store.Explain(err) }()
 	shared := newDatabaseClock()
 	if o.Clock == nil {
 		o.Clock = shared.now
 	}
-	if o.Sweep <= 0 {
-		o.Sweep = time.Second
+	if o.PollInterval <= 0 {
+		o.PollInterval = time.Second
 	}
 	if o.Listener == nil {
 		o.Listener = func([]store.Change) {}
@@ -120,10 +114,10 @@ func Open(ctx context.Context, dsn string, o Options) (_ *Store, err error) {
 		return nil, err
 	}
 	s := &Store{clock: o.Clock, databaseClock: shared, hint: o.Hint,
-		where: fmt.Sprintf("PostgreSQL at %s:%d, database %s", config.ConnConfig.Host, config.ConnConfig.Port, config.ConnConfig.Database)}
+		location: fmt.Sprintf("PostgreSQL at %s:%d, database %s", config.ConnConfig.Host, config.ConnConfig.Port, config.ConnConfig.Database)}
 	s.Shared = rows.NewShared(database{s}, dialect, o.Clock)
-	s.accepts = &batcher[*accepting]{s: s, head: func(a *accepting) *call { return &a.call }, write: (*tx).acceptAll}
-	s.ends = &batcher[*ending]{s: s, head: func(e *ending) *call { return &e.call }, write: (*tx).endAll}
+	s.accepts = &batcher[*acceptCall]{s: s, callOf: func(a *acceptCall) *call { return &a.call }, write: (*tx).acceptAll}
+	s.ends = &batcher[*endCall]{s: s, callOf: func(e *endCall) *call { return &e.call }, write: (*tx).endAll}
 	if err := s.migrate(ctx, config.ConnConfig, o.Log); err != nil {
 		return nil, err
 	}
@@ -139,7 +133,7 @@ func Open(ctx context.Context, dsn string, o Options) (_ *Store, err error) {
 		config.ConnConfig.DialFunc = o.dial
 	}
 	if s.pool, err = pgxpool.NewWithConfig(ctx, config); err != nil {
-		return nil, s.fault("opened", err)
+		return nil, s.translateError("opened", err)
 	}
 	return s, nil
 }
@@ -147,20 +141,18 @@ func Open(ctx context.Context, dsn string, o Options) (_ *Store, err error) {
 // poolConfig parses an address and adds the session settings that the store relies on.
 func poolConfig(dsn string) (*pgxpool.Config, error) {
 	config, err := pgxpool.ParseConfig(dsn)
-	if err != nil { // its text has the password taken out
-		return nil, core.Errorf(core.CodeUnavailable, "the address of the store is not one of PostgreSQL: %v", err)
+	if err != nil { // pgx redacts the password in this error.
+		return nil, core.Errorf(core.CodeUnavailable, "invalid PostgreSQL address for the store: %v", err)
 	}
 	config.ConnConfig.ConnectTimeout = connectTimeout
 	if !setsPoolSize(dsn) {
-		config.MaxConns = int32(max(minConnections, 4*runtime.GOMAXPROCS(0)))
+		config.MaxConns = int32(max(minPoolSize, 4*runtime.GOMAXPROCS(0)))
 	}
-	// Keys compare byte by byte, and nothing else is compared: what a database's
-	// default isolation is must not change what a write means.
+	// The behavior of writes must not depend on the database's default isolation level.
 	config.ConnConfig.RuntimeParams["default_transaction_isolation"] = "read committed"
 	config.ConnConfig.RuntimeParams["application_name"] = "radial"
-	// Every statement is a few steps into indexes, whatever its values and however
-	// many rows there are: to plan it once a connection is enough, and a plan made
-	// while tables were small must not walk them when they have grown.
+	// Every statement is a few index lookups, regardless of its arguments and the table sizes, so one plan per
+	// connection is enough. Scans are disabled so that a plan for small tables stays fast when they grow.
 	for name, value := range map[string]string{"plan_cache_mode": "force_generic_plan", "jit": "off",
 		"enable_seqscan": "off", "enable_hashjoin": "off", "enable_mergejoin": "off"} {
 		config.ConnConfig.RuntimeParams[name] = value
@@ -173,8 +165,8 @@ func setsPoolSize(dsn string) bool {
 	return err == nil && c.RuntimeParams["pool_max_conns"] != ""
 }
 
-// begin counts a call in, unless the store is closed.
-func (s *Store) begin() error {
+// beginCall registers a call in progress. It fails if the store is closed.
+func (s *Store) beginCall() error {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	if s.closed.Load() {
@@ -184,13 +176,13 @@ func (s *Store) begin() error {
 	return nil
 }
 
-// Close waits for calls under way and closes the connections. Calls after it
-// fail with ServiceUnavailable.
+// Close waits for calls in progress and closes the connections. Later calls to the store fail with
+// ServiceUnavailable.
 func (s *Store) Close() error {
 	s.mu.Lock()
-	was := s.closed.Swap(true)
+	wasClosed := s.closed.Swap(true)
 	s.mu.Unlock()
-	if was {
+	if wasClosed {
 		return nil
 	}
 	s.calls.Wait()

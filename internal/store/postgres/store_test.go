@@ -11,11 +11,10 @@ import (
 	"github.com/radial-project/radial/internal/testenv/pgtest"
 )
 
-// databases are those of the suite's directories, so that a store opened again
-// finds its data.
+// databases maps the suite's directories to databases, so that a reopened store finds its data.
 var databases struct {
 	sync.Mutex
-	of map[string]string
+	byDir map[string]string
 }
 
 func databaseOf(t *testing.T, dir string) string {
@@ -26,13 +25,13 @@ func databaseOf(t *testing.T, dir string) string {
 	dir = filepath.Clean(dir)
 	databases.Lock()
 	defer databases.Unlock()
-	if databases.of == nil {
-		databases.of = map[string]string{}
+	if databases.byDir == nil {
+		databases.byDir = map[string]string{}
 	}
-	if databases.of[dir] == "" {
-		databases.of[dir] = pgtest.Database(t)
+	if databases.byDir[dir] == "" {
+		databases.byDir[dir] = pgtest.Database(t)
 	}
-	return databases.of[dir]
+	return databases.byDir[dir]
 }
 
 func openAt(t *testing.T, dsn string, options ...storetest.Option) *postgres.Store {
@@ -50,11 +49,10 @@ func openAt(t *testing.T, dsn string, options ...storetest.Option) *postgres.Sto
 	return s
 }
 
-// open is the store of one test.
+// open opens a store that is closed when the test ends.
 func open(t *testing.T, options ...storetest.Option) store.Store {
 	t.Helper()
 	return openAt(t, databaseOf(t, storetest.Configure(options...).Dir), options...)
 }
 
-// TestStore runs the conformance suite against a real PostgreSQL.
-func TestStore(t *testing.T) { storetest.Run(t, open) }
+func TestStorePassesConformanceSuite(t *testing.T) { storetest.Run(t, open) }

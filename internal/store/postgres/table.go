@@ -28,7 +28,7 @@ func (t table) appendTo(args []any) []any {
 	return args
 }
 
-// columnTypes has the columns of tables that are not text.
+// columnTypes maps column names to SQL types. Other columns have the type text.
 var columnTypes = map[string]string{
 	"implicit": "boolean", "removed": "boolean", "replaced": "boolean",
 	"keyset": "bigint", "new_keyset": "bigint", "fence": "bigint", "created": "bigint", "deadline": "bigint", "ended": "bigint",

@@ -17,62 +17,61 @@ import (
 )
 
 const (
-	// maxConflicts bounds how often a transaction that lost against another
-	// is run again.
+	// maxConflicts limits the retries of a transaction after conflicts with other transactions.
 	maxConflicts = 50
-	// maxLost bounds how often one is run again whose connection was found
-	// dead before it could commit: the pool may hold several such.
-	maxLost = 3
+	// maxReconnects limits the retries after a connection fails before the commit. The pool may contain several
+	// dead connections.
+	maxReconnects = 3
 )
 
 type scan = rows.Scan
 
-// tx implements [rows.Tx]. Statements are queued and go out together (Flush); the last
-// of them go out with the commit, when the write's function has returned.
+// tx implements [rows.Tx]. It queues statements until Flush sends them in one round trip. Statements that are
+// still queued when the write's function returns are sent with the commit.
 type tx struct {
 	s       *Store
 	ctx     context.Context
 	conn    *pgxpool.Conn
 	batch   *pgx.Batch
 	changes []store.Change
-	// ends are operations as they are after the commit.
-	ends []core.Operation
-	// inLane is true if other writes wait for this transaction, which therefore waits only briefly for locks.
-	inLane bool
-	// told says that one of the statements adds the changes to the feed.
-	told bool
-	// committing says that the commit has gone out: what comes of it may
-	// never be known.
+	// finished holds the operations that this transaction finishes, in their final state.
+	finished []core.Operation
+	// batched is true in a batcher's loop, where other writes wait for this transaction. It then waits only
+	// briefly for locks.
+	batched bool
+	// published is true if a queued statement already adds the changes to the feed.
+	published bool
+	// committing is true once the commit has been sent. If the connection fails after that, the outcome is
+	// unknown.
 	committing bool
 }
 
-// write runs fn in a transaction and returns when that is on disk, or has
-// changed nothing. A ctx that ends withdraws what has not begun; after that the
-// outcome is waited for. fn may run more than once, and must then do the same
-// again from the start.
+// write runs fn in a transaction and returns once it is durable or has failed. Canceling ctx withdraws the
+// write only if it has not started; otherwise write waits for the result. fn must be safe to run again after a
+// rollback.
 func (s *Store) write(ctx context.Context, fn func(*tx) error) error {
-	if err := s.begin(); err != nil {
+	if err := s.beginCall(); err != nil {
 		return err
 	}
 	defer s.calls.Done()
-	conflicts, dead := 0, 0
+	conflicts, reconnects := 0, 0
 	for {
 		committing, err := s.attempt(ctx, fn)
-		var own *core.Error
+		var coreErr *core.Error
 		switch {
 		case err == nil:
 			return nil
-		case errors.As(err, &own):
+		case errors.As(err, &coreErr):
 			return err
-		case again(err) && conflicts < maxConflicts:
+		case isRetryable(err) && conflicts < maxConflicts:
 			conflicts++
 			time.Sleep(time.Duration(rand.Int64N(int64(conflicts)*int64(time.Millisecond) + 1)))
-		case lost(err) && committing:
-			return store.ReportOutage(ctx, s.unknown(err))
-		case lost(err) && dead < maxLost && ctx.Err() == nil:
-			dead++
+		case isConnectionError(err) && committing:
+			return store.ReportOutage(ctx, s.ambiguousCommitError(err))
+		case isConnectionError(err) && reconnects < maxReconnects && ctx.Err() == nil:
+			reconnects++
 		default:
-			return store.ReportOutage(ctx, s.fault("written", err))
+			return store.ReportOutage(ctx, s.translateError("written", err))
 		}
 	}
 }
@@ -85,9 +84,9 @@ func (s *Store) attempt(ctx context.Context, fn func(*tx) error) (committing boo
 		return false, err
 	}
 	defer conn.Release()
-	work, done := context.WithTimeout(context.WithoutCancel(ctx), callTimeout)
+	callCtx, done := context.WithTimeout(context.WithoutCancel(ctx), callTimeout)
 	defer done()
-	return s.transact(work, conn, fn)
+	return s.transact(callCtx, conn, fn)
 }
 
 // transact runs fn once in a transaction. It reports whether the commit was sent.
@@ -97,23 +96,22 @@ func (s *Store) transact(ctx context.Context, conn *pgxpool.Conn, fn func(*tx) e
 	if err = fn(t); err == nil {
 		err = t.commit()
 	}
-	t.ended(err)
+	t.finish(err)
 	return t.committing, err
 }
 
-// ended leaves nothing open on the connection after a failure, and else tells
-// this process what was committed.
-func (t *tx) ended(err error) {
+// finish rolls back after an error. After a commit, it notifies this process of the changes.
+func (t *tx) finish(err error) {
 	switch {
 	case err != nil:
-		if t.conn.Conn().PgConn().TxStatus() != 'I' { // else nothing was begun
-			_, _ = t.conn.Exec(t.ctx, "ROLLBACK") // a broken connection has no transaction either
+		if t.conn.Conn().PgConn().TxStatus() != 'I' { // 'I' means that no transaction is open.
+			_, _ = t.conn.Exec(t.ctx, "ROLLBACK") // If the connection is broken, the server rolls back.
 		}
 	case len(t.changes) > 0:
-		for _, o := range t.ends { // before anybody is told to look
-			t.s.recent.add(o)
+		for _, o := range t.finished { // Fill the cache before waking any reader.
+			t.s.finished.add(o)
 		}
-		t.s.feed.committed()
+		t.s.feed.notifyCommit()
 		if t.s.hint != nil {
 			t.s.hint(t.changes)
 		}
@@ -140,7 +138,7 @@ func (t *tx) Query(q string, args []any, each func(scan) error) error {
 	return t.Flush()
 }
 
-// Flush sends what is queued and handles the answers.
+// Flush sends the queued statements and processes their results.
 func (t *tx) Flush() error {
 	if t.batch.Len() == 0 {
 		return nil
@@ -150,9 +148,9 @@ func (t *tx) Flush() error {
 	return t.conn.SendBatch(t.ctx, b).Close()
 }
 
-// commit sends what is left, what is told to the listeners, and the commit.
+// commit sends the queued statements, the feed entry and the COMMIT.
 func (t *tx) commit() error {
-	if len(t.changes) > 0 && !t.told {
+	if len(t.changes) > 0 && !t.published {
 		payload, err := t.payload()
 		if err != nil {
 			return err
@@ -164,16 +162,16 @@ func (t *tx) commit() error {
 	return t.Flush()
 }
 
-// payload is what goes to the listeners.
+// payload encodes the transaction's changes for the feed.
 func (t *tx) payload() (string, error) {
 	b, err := json.Marshal(feedRows(t.changes))
 	if err != nil {
-		return "", fmt.Errorf("changes: %w", err)
+		return "", fmt.Errorf("encode changes: %w", err)
 	}
 	return string(b), nil
 }
 
-// Changed records what to tell once the transaction is committed.
+// Changed records a change to publish after the commit.
 func (t *tx) Changed(c store.Change) { t.changes = append(t.changes, c) }
 
 // eachRow calls each for every row, until each returns an error or [rows.ErrStop].
@@ -189,62 +187,62 @@ func eachRow(result pgx.Rows, each func(scan) error) error {
 	return result.Err()
 }
 
-// read runs a query outside of any transaction and calls each for every row.
-// It is begun anew on a dead connection while no row has come.
+// read runs a query outside a transaction and calls each for every row. It retries if the connection fails
+// before the first row.
 func (s *Store) read(ctx context.Context, q string, args []any, each func(scan) error) error {
-	if err := s.begin(); err != nil {
+	if err := s.beginCall(); err != nil {
 		return err
 	}
 	defer s.calls.Done()
-	work, cancel := context.WithTimeout(ctx, callTimeout)
+	callCtx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
-	for dead := 0; ; dead++ {
-		began := false
-		rows, err := s.pool.Query(work, q, args...)
+	for reconnects := 0; ; reconnects++ {
+		gotRow := false
+		rows, err := s.pool.Query(callCtx, q, args...)
 		if err == nil {
 			err = eachRow(rows, func(sc scan) error {
-				began = true
+				gotRow = true
 				return each(sc)
 			})
 		}
-		if err == nil || began || !lost(err) || dead >= maxLost || ctx.Err() != nil {
-			return store.ReportOutage(ctx, s.fault("read", err))
+		if err == nil || gotRow || !isConnectionError(err) || reconnects >= maxReconnects || ctx.Err() != nil {
+			return store.ReportOutage(ctx, s.translateError("read", err))
 		}
 	}
 }
 
-// single runs one statement that is a transaction of its own and tells nobody.
-// start is called before each attempt, to forget what one that failed answered.
-func (s *Store) single(ctx context.Context, q string, args []any, start func(), each func(scan) error) error {
-	if err := s.begin(); err != nil {
+// autocommit runs one statement as its own transaction and publishes no changes. It calls reset before each
+// attempt, so that the caller can discard the rows of a failed one.
+func (s *Store) autocommit(ctx context.Context, q string, args []any, reset func(), each func(scan) error) error {
+	if err := s.beginCall(); err != nil {
 		return err
 	}
 	defer s.calls.Done()
 	if s.trace != nil {
 		s.trace(q)
 	}
-	for conflicts, dead := 0, 0; ; {
-		start()
+	for conflicts, reconnects := 0, 0; ; {
+		reset()
 		conn, err := s.pool.Acquire(ctx)
 		if err == nil {
-			// Not interrupted half way: what it has done is to be known.
-			work, cancel := context.WithTimeout(context.WithoutCancel(ctx), callTimeout)
+			// Ignore cancellation, because the caller must learn the result.
+			callCtx, cancel := context.WithTimeout(context.WithoutCancel(ctx), callTimeout)
 			var rows pgx.Rows
-			if rows, err = conn.Query(work, q, args...); err == nil {
+			if rows, err = conn.Query(callCtx, q, args...); err == nil {
 				err = eachRow(rows, each)
 			}
 			cancel()
 			conn.Release()
 		}
 		switch {
-		case again(err) && conflicts < maxConflicts:
+		case isRetryable(err) && conflicts < maxConflicts:
 			conflicts++
-		case err != nil && lost(err) && dead < maxLost && ctx.Err() == nil:
-			// Should it have taken effect all the same, nobody holds what it
-			// leased, and that is waited out as after a killed worker.
-			dead++
+		case err != nil && isConnectionError(err) && reconnects < maxReconnects && ctx.Err() == nil:
+			// If the statement took effect anyway, its leases have no worker and expire as they would after a
+			// crash.
+			reconnects++
 		default:
-			return store.ReportOutage(ctx, s.fault("written", err))
+			return store.ReportOutage(ctx, s.translateError("written", err))
 		}
 	}
 }

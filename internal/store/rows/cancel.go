@@ -25,8 +25,8 @@ func (s *Shared) Cancel(ctx context.Context, c store.Cancel) (o core.Operation, 
 	return o, err
 }
 
-// cancel asks the worker of a leased operation to stop, and ends any other live one. It returns the operation as it
-// is afterwards, and false if it had ended before.
+// cancel requests cancellation of a leased operation, and finishes an unleased one immediately. It returns the
+// updated operation, and false if the operation had already finished.
 func (s *Shared) cancel(t Tx, c store.Cancel) (o core.Operation, canceled bool, err error) {
 	const request = `UPDATE operations SET cancel_requested = CASE cancel_requested WHEN 0 THEN $2 ELSE cancel_requested END
 		WHERE id = $1 AND ended = 0 AND worker <> '' AND lease_until > $2`
@@ -45,8 +45,8 @@ func (s *Shared) cancel(t Tx, c store.Cancel) (o core.Operation, canceled bool, 
 	}
 }
 
-// endUnleased ends an operation as Canceled unless it is leased or has ended. It raises the fence, which stops a
-// worker whose lease has expired.
+// endUnleased finishes an operation as Canceled unless it is leased or already finished. It increments the
+// fence, which stops a worker whose lease has expired.
 func (s *Shared) endUnleased(t Tx, c store.Cancel) (o core.Operation, ended bool, err error) {
 	const end = `UPDATE operations SET state = $2, error = $3, ended = $4, worker = '', lease_until = 0, fence = fence + 1,
 		parked = false, children = 0 WHERE id = $1 AND ended = 0 AND lease_until <= $4`
@@ -58,13 +58,14 @@ func (s *Shared) endUnleased(t Tx, c store.Cancel) (o core.Operation, ended bool
 	if err != nil || !ended {
 		return o, false, err
 	}
-	t.Exec(`UPDATE resources SET state = $2, etag = `+s.sql.KeepWrite+`$3, secrets = `+s.sql.WithoutInputs+` WHERE key = $1`,
+	t.Exec(`UPDATE resources SET state = $2, etag = `+s.sql.StatusETagPrefix+`$3, secrets = `+s.sql.WithoutInputs+` WHERE key = $1`,
 		o.ResourceID.Key(), string(o.State), s.NewETag())
 	t.Changed(store.Change{ID: o.ResourceID, Operation: o.ID, State: o.State})
 	return o, true, s.sql.Wake(t, o.Parent)
 }
 
-// CancelChildren cancels the live descendants of an operation, nearest first. The caller has taken [Locks.Family].
+// CancelChildren cancels the live descendants of an operation, breadth first. The caller must hold
+// [Locks.Family].
 func (s *Shared) CancelChildren(t Tx, c store.Cancel) error {
 	for at, family := 0, []string{c.Operation}; at < len(family); at++ {
 		live, err := All(t, ScanValue[string], `SELECT id FROM operations WHERE parent = $1 AND ended = 0 ORDER BY `+s.sql.Seq, family[at])
@@ -105,7 +106,8 @@ func (s *Shared) Expire(ctx context.Context, e store.Expiry) (all []core.Operati
 	return all, nil
 }
 
-// expire cancels operations with their descendants. It skips those that were leased or have ended meanwhile.
+// expire cancels operations and their descendants. It skips operations that were leased or finished in the
+// meantime.
 func (s *Shared) expire(t Tx, ids []string, e store.Expiry) (expired []core.Operation, err error) {
 	for _, id := range ids {
 		lock(t, s.sql.Locks.Family, id)

@@ -11,20 +11,20 @@ import (
 	"github.com/radial-project/radial/internal/store"
 )
 
-// badPage refuses a mark that no page ended with.
-func badPage(after string) *core.Error {
-	return core.Errorf(core.CodeBadRequest, "%q is not the mark of a page: begin with the first page again", after)
+// invalidPageToken returns the error for a malformed page token.
+func invalidPageToken(after string) *core.Error {
+	return core.Errorf(core.CodeBadRequest, "invalid page token %q: start again from the first page", after)
 }
 
-// Operations implements [store.History]. A page is one walk down one index from the end of the previous page.
+// Operations implements [store.History]. Each page is one index scan that starts where the previous page ended.
 func (s *Shared) Operations(ctx context.Context, q store.OperationQuery) (page store.OperationPage, err error) {
 	w, number := &Where{Dialect: s.sql}, "o."+s.sql.Seq
-	column := w.narrowest()
-	for _, one := range []struct{ column, value string }{
+	column := w.indexFirstColumn()
+	for _, filter := range []struct{ column, value string }{
 		{"o.resource_key", q.Resource.Key()}, {"o.parent", q.Parent}, {"o.grp", q.Group},
 	} {
-		if one.value != "" {
-			w.Add(column(one.column)+` = ?`, one.value)
+		if filter.value != "" {
+			w.Add(column(filter.column)+` = ?`, filter.value)
 		}
 	}
 	if q.Live {
@@ -33,19 +33,20 @@ func (s *Shared) Operations(ctx context.Context, q store.OperationQuery) (page s
 	if q.After != "" {
 		after, err := strconv.ParseInt(q.After, 10, 64)
 		if err != nil {
-			return page, badPage(q.After)
+			return page, invalidPageToken(q.After)
 		}
 		w.Add(number+` < ?`, after)
 	}
-	text := `SELECT ` + number + `, ` + OperationColumns + ` FROM operations o` + w.String() +
+	query := `SELECT ` + number + `, ` + OperationColumns + ` FROM operations o` + w.String() +
 		` ORDER BY ` + number + ` DESC` + w.Limit(q.Limit)
-	if err := s.db.Read(ctx, text, w.Args, addOperation(&page, q.Limit)); err != nil {
+	if err := s.db.Read(ctx, query, w.Args, addOperation(&page, q.Limit)); err != nil {
 		return store.OperationPage{}, err
 	}
 	return page, nil
 }
 
-// addOperation adds numbered rows of OperationColumns to a page.
+// addOperation returns a callback that adds rows to a page. Each row has a sequence number followed by
+// OperationColumns.
 func addOperation(page *store.OperationPage, limit int) func(Scan) error {
 	var last int64
 	size := 0
@@ -58,7 +59,7 @@ func addOperation(page *store.OperationPage, limit int) func(Scan) error {
 		if err := sc(append([]any{&last}, row.Columns()...)...); err != nil {
 			return err
 		}
-		size += len(row.fail.String)
+		size += len(row.failure.String)
 		o, err := row.Operation()
 		page.Operations = append(page.Operations, o)
 		return err
@@ -81,7 +82,7 @@ func (s *Shared) Messages(ctx context.Context, op string, after int64, limit int
 func scanMessage(sc Scan) (m store.Message, err error) {
 	var at int64
 	err = sc(&m.Seq, &at, &m.Text)
-	m.Time = Moment(at)
+	m.Time = DecodeTime(at)
 	return m, err
 }
 
@@ -99,7 +100,7 @@ func (s *Shared) Counts(ctx context.Context, now time.Time) (store.Counts, error
 		}
 		c.States[state] = all
 		c.Parked, c.Leased, c.Waiting = c.Parked+parked, c.Leased+leased, c.Waiting+all-parked-leased
-		if at := Moment(oldest); !at.IsZero() && (c.Oldest.IsZero() || at.Before(c.Oldest)) {
+		if at := DecodeTime(oldest); !at.IsZero() && (c.Oldest.IsZero() || at.Before(c.Oldest)) {
 			c.Oldest = at
 		}
 		return nil
@@ -113,10 +114,10 @@ func (s *Shared) Sweep(ctx context.Context, w store.Sweep) (int, error) {
 	err := s.db.Write(ctx, func(t Tx) (err error) {
 		if !w.Operations.IsZero() {
 			q := s.deleteUnlocked("operations", s.sql.Seq, `ended > 0 AND ended < $1 ORDER BY ended LIMIT $2`)
-			operations, err = affected(t, q, Column(w.Operations), w.Limit)
+			operations, err = execCount(t, q, EncodeTime(w.Operations), w.Limit)
 		}
 		if err == nil && !w.Audit.IsZero() {
-			audit, err = affected(t, s.deleteUnlocked("audit", "seq", `time < $1 ORDER BY time, seq LIMIT $2`), Column(w.Audit), w.Limit)
+			audit, err = execCount(t, s.deleteUnlocked("audit", "seq", `time < $1 ORDER BY time, seq LIMIT $2`), EncodeTime(w.Audit), w.Limit)
 		}
 		return err
 	})
@@ -125,5 +126,6 @@ func (s *Shared) Sweep(ctx context.Context, w store.Sweep) (int, error) {
 
 // deleteUnlocked returns a statement that deletes the selected rows, except those that another transaction has locked.
 func (s *Shared) deleteUnlocked(table, key, selection string) string {
-	return fmt.Sprintf(`DELETE FROM %[1]s WHERE %[2]s IN (SELECT %[2]s FROM %[1]s WHERE %[3]s)`, table, key, selection+s.sql.Locks.FreeRows)
+	return fmt.Sprintf(`DELETE FROM %[1]s WHERE %[2]s IN (SELECT %[2]s FROM %[1]s WHERE %[3]s)`, table, key,
+		selection+s.sql.Locks.UnlockedRows)
 }

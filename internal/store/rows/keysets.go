@@ -18,13 +18,13 @@ const (
 func scanKeyset(sc Scan) (k store.Keyset, err error) {
 	var created, changed int64
 	err = sc(&k.Version, &k.State, &k.Wrapped, &created, &changed)
-	k.Created, k.Changed = Moment(created), Moment(changed)
+	k.Created, k.Changed = DecodeTime(created), DecodeTime(changed)
 	return k, err
 }
 
 func insertKeyset(t Tx, k store.Keyset) {
 	t.Exec(`INSERT INTO versions (version, state, wrapped, created, changed) VALUES ($1, $2, $3, $4, $5)`,
-		k.Version, string(k.State), k.Wrapped, Column(k.Created), Column(k.Changed))
+		k.Version, string(k.State), k.Wrapped, EncodeTime(k.Created), EncodeTime(k.Changed))
 	if k.State != store.KeysetDisabled {
 		t.Exec(`INSERT INTO open_versions (version) VALUES ($1)`, k.Version)
 	}
@@ -35,7 +35,7 @@ func (s *Shared) lockKeyset(t Tx, version int64) (store.Keyset, error) {
 	lock(t, s.sql.Locks.Keysets)
 	k, found, err := One(t, scanKeyset, selectKeysets+` WHERE version = $1`, version)
 	if err == nil && !found {
-		err = rules.KeysetNot(version, nil, "")
+		err = rules.KeysetStateError(version, nil, "")
 	}
 	return k, err
 }
@@ -73,9 +73,9 @@ func (s *Shared) AddKeyset(ctx context.Context, wrapped []byte, now time.Time) (
 			return err
 		}
 		if added.Valid {
-			return rules.KeysetWaits(added.Int64)
+			return rules.KeysetPending(added.Int64)
 		}
-		at := Moment(s.Nanos(now))
+		at := DecodeTime(s.Nanos(now))
 		k = store.Keyset{Version: last.Int64 + 1, State: store.KeysetAdded, Wrapped: wrapped, Created: at, Changed: at}
 		insertKeyset(t, k)
 		t.Changed(store.Change{Kind: store.ChangeKeysets})
@@ -92,10 +92,10 @@ func (s *Shared) PromoteKeyset(ctx context.Context, version int64, liveSince, no
 			return err
 		}
 		if k.State != store.KeysetAdded {
-			return rules.KeysetNot(version, &k, store.KeysetAdded)
+			return rules.KeysetStateError(version, &k, store.KeysetAdded)
 		}
 		behind, err := All(t, ScanValue[string],
-			`SELECT name FROM replicas WHERE seen >= $1 AND keyset < $2 ORDER BY name`, Column(liveSince), version)
+			`SELECT name FROM replicas WHERE seen >= $1 AND keyset < $2 ORDER BY name`, EncodeTime(liveSince), version)
 		if err != nil {
 			return err
 		}
@@ -119,7 +119,7 @@ func (s *Shared) DisableKeyset(ctx context.Context, version int64, now time.Time
 			return err
 		}
 		if k.State == store.KeysetPrimary {
-			return rules.KeysetNot(version, &k, store.KeysetRetired)
+			return rules.KeysetStateError(version, &k, store.KeysetRetired)
 		}
 		sealed, _, err := One(t, ScanValue[int64], `SELECT count(*) FROM resources WHERE keyset = $1`, version)
 		if err != nil {
@@ -133,7 +133,7 @@ func (s *Shared) DisableKeyset(ctx context.Context, version int64, now time.Time
 		t.Changed(store.Change{Kind: store.ChangeKeysets})
 		return nil
 	})
-	if s.sql.KeysetGone(err) {
+	if s.sql.IsKeysetRace(err) {
 		return rules.KeysetInUse(version, 1)
 	}
 	return err
@@ -142,10 +142,10 @@ func (s *Shared) DisableKeyset(ctx context.Context, version int64, now time.Time
 // Rewrap implements [store.Keysets].
 func (s *Shared) Rewrap(ctx context.Context, version int64, wrapped []byte) error {
 	return s.db.Write(ctx, func(t Tx) error {
-		if n, err := affected(t, `UPDATE versions SET wrapped = $1 WHERE version = $2`, wrapped, version); err != nil || n > 0 {
+		if n, err := execCount(t, `UPDATE versions SET wrapped = $1 WHERE version = $2`, wrapped, version); err != nil || n > 0 {
 			return err
 		}
-		return rules.KeysetNot(version, nil, "")
+		return rules.KeysetStateError(version, nil, "")
 	})
 }
 
@@ -153,15 +153,15 @@ func (s *Shared) Rewrap(ctx context.Context, version int64, wrapped []byte) erro
 func (s *Shared) Reseal(ctx context.Context, r store.Resealing) error {
 	secrets, err := ToJSON(r.Secrets, len(r.Secrets) == 0)
 	if err != nil {
-		return core.Errorf(core.CodeInternal, "seal %s again: %w", r.ID, err)
+		return core.Errorf(core.CodeInternal, "reseal %s: %w", r.ID, err)
 	}
 	const keysetOpen = `(EXISTS (SELECT 1 FROM open_versions WHERE version = $2) OR $2 IS NULL)`
-	key, version := r.ID.Key(), Version(r.Keyset)
+	key, version := r.ID.Key(), EncodeVersion(r.Keyset)
 	err = s.db.Write(ctx, func(t Tx) error {
 		lock(t, s.sql.Locks.Resource, key)
-		n, err := affected(t, `UPDATE resources SET keyset = $2, properties = $3, secrets = $4
+		n, err := execCount(t, `UPDATE resources SET keyset = $2, properties = $3, secrets = $4
 			WHERE key = $1 AND (etag = $5 OR $5 = '*') AND keyset IS NOT NULL AND (keyset < $2 OR $2 IS NULL) AND `+keysetOpen,
-			key, version, Text(r.Properties), secrets, r.Expect)
+			key, version, EncodeRaw(r.Properties), secrets, r.Expect)
 		if err != nil || n > 0 {
 			return err
 		}
@@ -171,12 +171,12 @@ func (s *Shared) Reseal(ctx context.Context, r store.Resealing) error {
 		case !exists:
 			return rules.NotFound(r.ID)
 		case !open:
-			return rules.KeysetGone(r.ID, r.Keyset)
+			return rules.KeysetDisabled(r.ID, r.Keyset)
 		}
 		return rules.ChangedError(r.ID)
 	})
-	if s.sql.KeysetGone(err) {
-		return rules.KeysetGone(r.ID, r.Keyset)
+	if s.sql.IsKeysetRace(err) {
+		return rules.KeysetDisabled(r.ID, r.Keyset)
 	}
 	return err
 }
@@ -193,9 +193,9 @@ func (s *Shared) Replicas(ctx context.Context, since time.Time) ([]store.Replica
 	return All(s.Reader(ctx), func(sc Scan) (r store.Replica, err error) {
 		var started, seen int64
 		err = sc(&r.Name, &started, &seen, &r.Keyset)
-		r.Started, r.Seen = Moment(started), Moment(seen)
+		r.Started, r.Seen = DecodeTime(started), DecodeTime(seen)
 		return r, err
-	}, `SELECT name, started, seen, keyset FROM replicas WHERE seen >= $1 ORDER BY name`, Column(since))
+	}, `SELECT name, started, seen, keyset FROM replicas WHERE seen >= $1 ORDER BY name`, EncodeTime(since))
 }
 
 // RemoveReplica implements [store.Keysets].

@@ -54,13 +54,13 @@ func (s *Shared) Export(ctx context.Context, begin func(map[store.Kind]int) erro
 	return cmp.Or(callerErr, err)
 }
 
-// export reads all records of one kind.
+// export describes how to read all records of one kind.
 type export struct {
 	query  string
 	decode func(Scan) (store.Record, error)
 }
 
-// exports are in the order of [store.Kinds].
+// exports returns one export per kind, in the order of [store.Kinds].
 func (s *Shared) exports() []export {
 	return []export{
 		{selectKeysets + ` ORDER BY version`, func(sc Scan) (store.Record, error) {
@@ -93,7 +93,7 @@ func scanResourceRecord(sc Scan) (_ store.Record, err error) {
 	var r store.ResourceRecord
 	var edges, outputs string
 	if r.Resource, err = ScanResource(sc.With(&edges, &outputs)); err == nil {
-		r.Edges, r.Outputs, err = rules.ParseBelongings(r.Resource.ID, edges, outputs)
+		r.Edges, r.Outputs, err = rules.ParseEdgesAndOutputs(r.Resource.ID, edges, outputs)
 	}
 	return store.Record{Resource: &r}, err
 }
@@ -132,7 +132,7 @@ func (d *Dialect) Import(t Tx, name string, next func() (store.Record, error)) e
 	}
 }
 
-// importOperation drops the lease, whose worker is gone, but keeps the fence.
+// importOperation preserves the fence but drops the lease, whose worker no longer exists.
 const importOperation = `INSERT INTO operations (` + OperationFields + `,
 	error, parked, children, fence, attempts, started, ended, cancel_requested, crashes, blame, worker, lease_until)
 	VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15, $16, $17, $18, $19, $20, $21, $22, '', 0)`
@@ -151,19 +151,20 @@ func (d *Dialect) importRecord(t Tx, r store.Record) error {
 		if err != nil {
 			return err
 		}
-		t.Exec(importOperation, append(OperationValues(o.ResourceID, o, Column(o.Created)), failure, o.Parked, o.Children, o.Fence,
-			o.Attempts, Column(o.Started), Column(o.Ended), Column(o.CancelRequested), o.Crashes, o.Blame)...)
+		t.Exec(importOperation, append(OperationValues(o.ResourceID, o, EncodeTime(o.Created)), failure, o.Parked, o.Children, o.Fence,
+			o.Attempts, EncodeTime(o.Started), EncodeTime(o.Ended), EncodeTime(o.CancelRequested), o.Crashes, o.Blame)...)
 	case store.KindMessage:
 		m := r.Message.Message
-		t.Exec(`INSERT INTO messages (operation, seq, time, text) VALUES ($1, $2, $3, $4)`, r.Message.Operation, m.Seq, Column(m.Time), m.Text)
+		t.Exec(`INSERT INTO messages (operation, seq, time, text) VALUES ($1, $2, $3, $4)`, r.Message.Operation, m.Seq,
+			EncodeTime(m.Time), m.Text)
 	case store.KindAudit:
-		list, err := auditRows([]store.AuditRecord{*r.Audit}, Column)
+		list, err := auditRows([]store.AuditRecord{*r.Audit}, EncodeTime)
 		if err != nil {
 			return err
 		}
 		t.Exec(d.InsertAudit, list)
 	default:
-		return core.Errorf(core.CodeInvalidContent, "a record holds nothing that this release knows")
+		return core.Errorf(core.CodeInvalidContent, "cannot import a record: its kind is unknown to this release")
 	}
 	return nil
 }

@@ -15,7 +15,7 @@ const (
 	// RecountChildren starts an UPDATE that parks operations with live children and unparks the others.
 	RecountChildren = `UPDATE operations SET (children, parked) =
 		(SELECT count(*), count(*) > 0 FROM operations c WHERE c.parent = operations.id AND c.ended = 0)`
-	// WakeParent unparks the operation $1 if its last child has ended. Its row is for [ScanChange].
+	// WakeParent unparks the operation $1 if its last child has finished. [ScanChange] decodes its result.
 	WakeParent = RecountChildren + ` WHERE id = $1 AND ended = 0 AND parked RETURNING resource_id, id, state, NOT parked`
 )
 
@@ -34,8 +34,8 @@ func Fenced(from Querier, op string, fence int64) error {
 	return rules.Fenced(op, fence, o.Fence, !o.Ended.IsZero())
 }
 
-// ChangeLeased runs a statement with [WhereLeased] whose row is for [ScanChange], and records that change. It returns
-// the key of the operation's resource, or the error of [Fenced].
+// ChangeLeased runs a statement that uses [WhereLeased], decodes its result with [ScanChange] and records that
+// change. It returns the key of the operation's resource, or the error of [Fenced].
 func ChangeLeased(t Tx, q, op string, fence int64, more ...any) (key string, err error) {
 	c, err := queryLeased(t, q, op, fence, more...)
 	t.Changed(c)
@@ -56,7 +56,7 @@ func (d *Dialect) LockLeased(t Tx, op string, fence int64) (store.Change, error)
 	return queryLeased(t, `SELECT resource_id, id, state, false FROM operations`+WhereLeased+d.Locks.Rows, op, fence)
 }
 
-// Wake unparks an operation if its last child has ended. It does nothing for an empty id.
+// Wake unparks an operation if its last child has finished. It does nothing for an empty id.
 func (d *Dialect) Wake(t Tx, parent string) error {
 	if parent == "" {
 		return nil
@@ -79,7 +79,7 @@ func (s *Shared) Release(ctx context.Context, op string, fence int64) error {
 	})
 }
 
-// Park implements [store.Queue]. It raises the fence, so that the worker cannot go on as if it still had the lease.
+// Park implements [store.Queue]. It increments the fence, so that the worker cannot continue to use its lease.
 func (s *Shared) Park(ctx context.Context, op string, fence int64) error {
 	const q = RecountChildren + `, worker = '', lease_until = 0, fence = fence + 1, attempts = attempts - 1, crashes = 0, blame = 0` +
 		WhereLeased + ` RETURNING resource_id, id, state, NOT parked`
@@ -90,7 +90,7 @@ func (s *Shared) Park(ctx context.Context, op string, fence int64) error {
 	})
 }
 
-// messageRow is a message as it goes to Dialect.InsertMessages.
+// messageRow is the encoding of a message for [Dialect.InsertMessages].
 type messageRow struct {
 	Time int64  `json:"t"`
 	Text string `json:"x"`
@@ -107,7 +107,7 @@ func (s *Shared) Append(ctx context.Context, op string, fence int64, messages []
 	}
 	b, err := json.Marshal(list)
 	if err != nil {
-		return core.Errorf(core.CodeInternal, "log of operation %s: %w", op, err)
+		return core.Errorf(core.CodeInternal, "encode the messages of operation %s: %w", op, err)
 	}
 	return s.db.Write(ctx, func(t Tx) error {
 		c, err := s.sql.LockLeased(t, op, fence)

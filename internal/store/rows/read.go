@@ -56,17 +56,16 @@ func (s *Shared) Dependents(ctx context.Context, u store.Use) (store.Dependents,
 	return s.sql.Dependents(s.Reader(ctx), u)
 }
 
-// Dependents reads the users of something.
-func (d *Dialect) Dependents(from Querier, u store.Use) (users store.Dependents, err error) {
+// Dependents runs the query of [store.Reader.Dependents] with the given Querier.
+func (d *Dialect) Dependents(from Querier, u store.Use) (dependents store.Dependents, err error) {
 	w := &Where{Dialect: d}
-	q := SelectUsers(u, w)
-	users.IDs, err = All(from, func(sc Scan) (core.ID, error) { return ScanID(sc.With(&users.Count)) }, q, w.Args...)
-	return users, err
+	q := SelectDependents(u, w)
+	dependents.IDs, err = All(from, func(sc Scan) (core.ID, error) { return ScanID(sc.With(&dependents.Count)) }, q, w.Args...)
+	return dependents, err
 }
 
-// SelectUsers is the statement of the first users of something, each beside the
-// count n of all.
-func SelectUsers(u store.Use, w *Where) string {
+// SelectDependents builds the query for the first dependents. Each row has an id and the total count n.
+func SelectDependents(u store.Use, w *Where) string {
 	switch {
 	case u.Type != "":
 		w.Add(`r.type = ?`, strings.ToLower(u.Type))
@@ -74,10 +73,10 @@ func SelectUsers(u store.Use, w *Where) string {
 			w.Add(w.Dialect.NoIndex+`r.api_version = ?`, u.APIVersion)
 		}
 	case u.Of.IsScope():
-		from, to := rules.Below(u.Of.Key())
+		from, to := rules.KeyRange(u.Of.Key())
 		w.Add(`r.key > ? AND r.key < ?`, from, to)
 		if store.TypeOf(u.Of) != store.TypePlane {
-			w.noScopes()
+			w.excludeScopes()
 		}
 	default:
 		k := u.Of.Key()
@@ -85,38 +84,38 @@ func SelectUsers(u store.Use, w *Where) string {
 		w.Add(`r.key IN (SELECT key FROM resources WHERE application_key = ? UNION SELECT key FROM resources WHERE environment_key = ?
 			UNION SELECT from_key FROM edges WHERE to_key = ?)`, k, k, k)
 	}
-	text := `SELECT r.id, count(*) OVER () AS n FROM resources r` + w.String() + ` ORDER BY r.key`
+	query := `SELECT r.id, count(*) OVER () AS n FROM resources r` + w.String() + ` ORDER BY r.key`
 	if u.Limit > 0 {
-		text += ` LIMIT ` + strconv.Itoa(u.Limit)
+		query += ` LIMIT ` + strconv.Itoa(u.Limit)
 	}
-	return text
+	return query
 }
 
-// noScopes leaves out groups and planes.
-func (w *Where) noScopes() {
+// excludeScopes adds a condition that excludes groups and planes.
+func (w *Where) excludeScopes() {
 	w.Add(w.Dialect.NoIndex+`r.type NOT IN (?, ?)`, strings.ToLower(store.TypeGroup), strings.ToLower(store.TypePlane))
 }
 
-// List implements [store.Reader]. A page is one walk along one index from the last key of the previous page, so
-// concurrent writes neither move a row to another page nor hide one.
+// List implements [store.Reader]. Each page is one index scan that starts at the last key of the previous page,
+// so concurrent writes cannot cause rows to be repeated or skipped.
 func (s *Shared) List(ctx context.Context, q store.Query) (page store.Page, err error) {
 	w := &Where{Dialect: s.sql}
-	whereListed(q, w)
+	addListConditions(q, w)
 	from := ` FROM resources r` + w.String() + ` ORDER BY r.key` + w.Limit(q.Limit)
-	if q.Limit > 0 && s.sql.BoundPage != nil {
-		from = s.sql.BoundPage(from)
+	if q.Limit > 0 && s.sql.LimitPageBytes != nil {
+		from = s.sql.LimitPageBytes(from)
 	}
-	if err := s.db.Read(ctx, `SELECT `+ResourceColumns+from, w.Args, addListed(&page, q.Limit)); err != nil {
+	if err := s.db.Read(ctx, `SELECT `+ResourceColumns+from, w.Args, addResource(&page, q.Limit)); err != nil {
 		return store.Page{}, err
 	}
 	return page, nil
 }
 
-// whereListed is the condition of a list.
-func whereListed(q store.Query, w *Where) {
+// addListConditions adds the filters of q to w.
+func addListConditions(q store.Query, w *Where) {
 	rowType := strings.ToLower(q.Type)
 	scopes := rowType == strings.ToLower(store.TypeGroup) || rowType == strings.ToLower(store.TypePlane)
-	column := w.narrowest()
+	column := w.indexFirstColumn()
 	if !q.Application.IsZero() {
 		w.Add(column("r.application_key")+` = ?`, q.Application.Key())
 	}
@@ -133,17 +132,17 @@ func whereListed(q store.Query, w *Where) {
 	if q.Type != "" {
 		w.Add(column("r.type")+` = ?`, rowType)
 	} else {
-		w.noScopes()
+		w.excludeScopes()
 	}
-	// One lower bound only: SQLite walks an index from the first it is given,
-	// and would walk all pages before this one again.
+	// Use only one lower bound. SQLite starts its index scan at the first bound in the query, and would
+	// otherwise rescan all previous pages.
 	low := q.After
 	if !q.Scope.IsZero() {
-		from, to := rules.Below(q.Scope.Key())
+		from, to := rules.KeyRange(q.Scope.Key())
 		w.Add(`r.key < ?`, to)
 		switch {
 		case low > from:
-		case scopes && low == "": // a scope matches itself; "-" sorts before "/"
+		case scopes && low == "": // Match the scope itself, but not siblings such as "name-2", which sort before "name/".
 			w.Add(`r.key >= ? AND (r.key > ? OR r.key = ?)`, q.Scope.Key(), from, q.Scope.Key())
 		default:
 			low = from
@@ -157,8 +156,8 @@ func whereListed(q store.Query, w *Where) {
 // PageBytes is the size at which a page with a limit ends, even with fewer rows.
 const PageBytes = 2 << 20
 
-// addListed adds rows of ResourceColumns to a page.
-func addListed(page *store.Page, limit int) func(Scan) error {
+// addResource returns a callback that adds rows of ResourceColumns to a page.
+func addResource(page *store.Page, limit int) func(Scan) error {
 	size := 0
 	return func(sc Scan) error {
 		if limit > 0 && (len(page.Resources) == limit || size >= PageBytes) {

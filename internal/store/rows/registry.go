@@ -9,7 +9,7 @@ import (
 	"github.com/radial-project/radial/internal/store/rules"
 )
 
-// PutManifest implements [store.Registry]. Namespaces compare without case.
+// PutManifest implements [store.Registry]. Namespaces are case-insensitive.
 func (s *Shared) PutManifest(ctx context.Context, namespace string, manifest, expect json.RawMessage) error {
 	key := strings.ToLower(namespace)
 	if expect == nil {
@@ -28,7 +28,7 @@ func (s *Shared) DeleteManifest(ctx context.Context, namespace string, expect js
 // changeManifest commits a statement that affects a row only if the manifest is still the expected one.
 func (s *Shared) changeManifest(ctx context.Context, namespace, q string, args ...any) error {
 	return s.db.Write(ctx, func(t Tx) error {
-		n, err := affected(t, q, args...)
+		n, err := execCount(t, q, args...)
 		if err == nil && n == 0 {
 			return rules.ManifestChanged(namespace)
 		}

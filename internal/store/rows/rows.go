@@ -1,5 +1,5 @@
-// Package rows holds what the SQL stores have in common: the encoding of rows, and in [Shared] every method of the
-// store that needs no tuning for one database. A store supplies a [DB] and a [Dialect].
+// Package rows contains the code that the SQL stores share: the encoding of rows and, in [Shared], every store
+// method that needs no database-specific tuning. A store supplies a [DB] and a [Dialect].
 package rows
 
 import (
@@ -13,7 +13,8 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// The columns of the two, with the alias of their table.
+// ResourceColumns and OperationColumns list the columns of the tables resources and operations, aliased as r
+// and o.
 const (
 	ResourceColumns = `r.id, r.api_version, r.location, r.tags, r.properties, r.status, r.secrets, r.state, r.etag,
 		r.application, r.environment, r.owner_cluster, r.owner_namespace, r.owner_kind, r.owner_name, r.owner_uid,
@@ -23,20 +24,21 @@ const (
 		o.tenant, o.crashes, o.blame`
 )
 
-// The same columns as RETURNING clauses, in which SQLite allows no alias.
+// ReturningResource and ReturningOperation list the same columns as RETURNING clauses, in which SQLite allows
+// no alias.
 var (
 	ReturningResource  = ` RETURNING ` + strings.ReplaceAll(ResourceColumns, "r.", "")
 	ReturningOperation = ` RETURNING ` + strings.ReplaceAll(OperationColumns, "o.", "")
 )
 
-// systemColumn is the JSON in the column system_data. The tenant is a member of
-// it because no statement selects by tenant, and older releases ignore it there.
+// systemColumn is the JSON in the system_data column. The tenant is stored here because no query filters
+// resources by tenant, and older releases ignore the extra field.
 type systemColumn struct {
 	core.SystemData
 	Tenant string `json:"tenant,omitempty"`
 }
 
-// Resource takes the columns of ResourceColumns.
+// Resource is the scan destination for [ResourceColumns].
 type Resource struct {
 	r                         core.Resource
 	id, application, env, sys string
@@ -44,16 +46,16 @@ type Resource struct {
 	keyset                    sql.NullInt64
 }
 
-// Columns are the places to scan a row into.
+// Columns returns the pointers to pass to a [Scan].
 func (w *Resource) Columns() []any {
 	o := &w.r.Owner
 	return []any{&w.id, &w.r.APIVersion, &w.r.Location, &w.tags, &w.props, &w.stat, &w.secret, &w.r.State, &w.r.ETag,
 		&w.application, &w.env, &o.Cluster, &o.Namespace, &o.Kind, &o.Name, &o.UID, &w.r.Implicit, &w.sys, &w.keyset}
 }
 
-// Resource is the row that was scanned.
+// Resource decodes the scanned row.
 func (w *Resource) Resource() (core.Resource, error) {
-	w.r.Properties, w.r.Status, w.r.Keyset = RawJSON(w.props), RawJSON(w.stat), w.keyset.Int64
+	w.r.Properties, w.r.Status, w.r.Keyset = DecodeRaw(w.props), DecodeRaw(w.stat), w.keyset.Int64
 	var system systemColumn
 	err := cmp.Or(
 		ParseID(w.id, &w.r.ID), ParseID(w.application, &w.r.Application), ParseID(w.env, &w.r.Environment),
@@ -61,7 +63,7 @@ func (w *Resource) Resource() (core.Resource, error) {
 		FromJSON(sql.NullString{String: w.sys, Valid: true}, &system),
 	)
 	if err != nil {
-		return core.Resource{}, fmt.Errorf("row of %s: %w", w.id, err)
+		return core.Resource{}, fmt.Errorf("decode resource %s: %w", w.id, err)
 	}
 	w.r.SystemData, w.r.Tenant = system.SystemData, system.Tenant
 	return w.r, nil
@@ -85,45 +87,45 @@ func ScanOperation(sc Scan) (core.Operation, error) {
 	return row.Operation()
 }
 
-// With returns a Scan for rows that have further columns at their end, which go to more.
+// With returns a Scan that also reads additional trailing columns into more.
 func (sc Scan) With(more ...any) Scan {
 	return func(into ...any) error { return sc(append(into, more...)...) }
 }
 
-// Operation takes the columns of OperationColumns. All may be NULL, for an
-// outer join.
+// Operation is the scan destination for [OperationColumns]. All columns are nullable, to support outer joins.
 type Operation struct {
-	id, resource, verb, version, state, fail, group, parent, worker sql.NullString
-	parked                                                          sql.NullBool
-	children, fence, until, attempts, created, started, ended, dead sql.NullInt64
-	cancel, crashes, blame                                          sql.NullInt64
-	trace, tenant                                                   sql.NullString
+	id, resource, verb, version, state, failure, group, parent, worker  sql.NullString
+	parked                                                              sql.NullBool
+	children, fence, until, attempts, created, started, ended, deadline sql.NullInt64
+	cancel, crashes, blame                                              sql.NullInt64
+	trace, tenant                                                       sql.NullString
 }
 
-// Columns are the places to scan a row into.
+// Columns returns the pointers to pass to a [Scan].
 func (w *Operation) Columns() []any {
-	return []any{&w.id, &w.resource, &w.verb, &w.version, &w.state, &w.fail, &w.group, &w.parent, &w.parked, &w.children,
-		&w.worker, &w.fence, &w.until, &w.attempts, &w.created, &w.started, &w.ended, &w.dead, &w.cancel, &w.trace,
+	return []any{&w.id, &w.resource, &w.verb, &w.version, &w.state, &w.failure, &w.group, &w.parent, &w.parked, &w.children,
+		&w.worker, &w.fence, &w.until, &w.attempts, &w.created, &w.started, &w.ended, &w.deadline, &w.cancel, &w.trace,
 		&w.tenant, &w.crashes, &w.blame}
 }
 
-// Operation is the row that was scanned.
+// Operation decodes the scanned row.
 func (w *Operation) Operation() (core.Operation, error) {
 	o := core.Operation{
 		ID: w.id.String, Verb: core.Verb(w.verb.String), APIVersion: w.version.String, State: core.State(w.state.String),
 		Group: w.group.String, Parent: w.parent.String, Parked: w.parked.Bool, Children: int(w.children.Int64),
-		Worker: w.worker.String, Fence: w.fence.Int64, LeaseUntil: Moment(w.until.Int64), Attempts: int(w.attempts.Int64),
-		Created: Moment(w.created.Int64), Started: Moment(w.started.Int64), Ended: Moment(w.ended.Int64), Deadline: Moment(w.dead.Int64),
-		CancelRequested: Moment(w.cancel.Int64), Trace: w.trace.String,
+		Worker: w.worker.String, Fence: w.fence.Int64, LeaseUntil: DecodeTime(w.until.Int64), Attempts: int(w.attempts.Int64),
+		Created: DecodeTime(w.created.Int64), Started: DecodeTime(w.started.Int64), Ended: DecodeTime(w.ended.Int64),
+		Deadline:        DecodeTime(w.deadline.Int64),
+		CancelRequested: DecodeTime(w.cancel.Int64), Trace: w.trace.String,
 		Tenant: w.tenant.String, Crashes: int(w.crashes.Int64), Blame: int(w.blame.Int64),
 	}
-	if err := cmp.Or(ParseID(w.resource.String, &o.ResourceID), FromJSON(w.fail, &o.Error)); err != nil {
-		return core.Operation{}, fmt.Errorf("row of operation %s: %w", o.ID, err)
+	if err := cmp.Or(ParseID(w.resource.String, &o.ResourceID), FromJSON(w.failure, &o.Error)); err != nil {
+		return core.Operation{}, fmt.Errorf("decode operation %s: %w", o.ID, err)
 	}
 	return o, nil
 }
 
-// Keys are the keys of ids, as a parameter that is a list.
+// Keys returns the key of each id.
 func Keys(ids []core.ID) []string {
 	keys := make([]string, len(ids))
 	for i, id := range ids {
@@ -132,48 +134,48 @@ func Keys(ids []core.ID) []string {
 	return keys
 }
 
-// Nullable is NULL for the empty string.
-func Nullable(s string) any {
+// nullIfEmpty encodes the empty string as NULL.
+func nullIfEmpty(s string) any {
 	if s == "" {
 		return nil
 	}
 	return s
 }
 
-// Version is a version of the data keyset as a row names it: NULL for none.
-func Version(v int64) any {
+// EncodeVersion encodes a version of the data keyset as a column value, with NULL for 0.
+func EncodeVersion(v int64) any {
 	if v == 0 {
 		return nil
 	}
 	return v
 }
 
-// Text is a JSON value as a column keeps it.
-func Text(raw json.RawMessage) any {
+// EncodeRaw encodes raw JSON as a column value, with NULL for nil.
+func EncodeRaw(raw json.RawMessage) any {
 	if raw == nil {
 		return nil
 	}
 	return string(raw)
 }
 
-// RawJSON is a column as a JSON value, nil for NULL.
-func RawJSON(s sql.NullString) json.RawMessage {
+// DecodeRaw returns a column value as raw JSON, or nil for NULL.
+func DecodeRaw(s sql.NullString) json.RawMessage {
 	if !s.Valid {
 		return nil
 	}
 	return json.RawMessage(s.String)
 }
 
-// ToJSON is a value as a column keeps it: NULL for none.
-func ToJSON(v any, none bool) (any, error) {
-	if none {
+// ToJSON encodes v as a JSON column value. It returns NULL if null is true.
+func ToJSON(v any, null bool) (any, error) {
+	if null {
 		return nil, nil
 	}
 	b, err := json.Marshal(v)
 	return string(b), err
 }
 
-// FromJSON reads what ToJSON wrote.
+// FromJSON decodes a column value that [ToJSON] encoded.
 func FromJSON(s sql.NullString, into any) error {
 	if !s.Valid || s.String == "" {
 		return nil
@@ -181,7 +183,7 @@ func FromJSON(s sql.NullString, into any) error {
 	return json.Unmarshal([]byte(s.String), into)
 }
 
-// ParseID reads an id; empty text is the zero ID.
+// ParseID parses an id column. An empty string leaves the destination unchanged.
 func ParseID(s string, into *core.ID) (err error) {
 	if s != "" {
 		*into, err = core.ParseID(s)
@@ -189,16 +191,16 @@ func ParseID(s string, into *core.ID) (err error) {
 	return err
 }
 
-// Moment is a column's time; 0 is the zero time.
-func Moment(nanos int64) time.Time {
+// DecodeTime converts Unix nanoseconds to a time, with the zero time for 0.
+func DecodeTime(nanos int64) time.Time {
 	if nanos == 0 {
 		return time.Time{}
 	}
 	return time.Unix(0, nanos).UTC()
 }
 
-// Column is a time as a column keeps it.
-func Column(t time.Time) int64 {
+// EncodeTime converts a time to Unix nanoseconds, with 0 for the zero time.
+func EncodeTime(t time.Time) int64 {
 	if t.IsZero() {
 		return 0
 	}

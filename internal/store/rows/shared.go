@@ -14,7 +14,7 @@ import (
 	"github.com/radial-project/radial/internal/store"
 )
 
-// DB is the access to a database that [Shared] needs. Its methods return the errors of the store's contract.
+// DB is the database access that [Shared] needs. Its methods return the errors that package store documents.
 type DB interface {
 	// Read runs one query outside a transaction and calls each for every row.
 	Read(ctx context.Context, q string, args []any, each func(Scan) error) error
@@ -44,7 +44,7 @@ type Tx interface {
 // Scan reads the columns of the current row.
 type Scan func(into ...any) error
 
-// ErrStop is returned for a row to end its query early without an error.
+// ErrStop is returned by a row callback to stop the query early without an error.
 var ErrStop = errors.New("no more rows are needed")
 
 // Shared implements the methods of [store.Store] that are the same in every SQL database. A store embeds it.
@@ -52,7 +52,7 @@ type Shared struct {
 	db    DB
 	sql   *Dialect
 	clock func() time.Time
-	// Entity tags are unique across processes by the prefix, and within one by the count.
+	// etagPrefix makes entity tags unique across processes, and etagCount within one.
 	etagPrefix string
 	etagCount  atomic.Int64
 }
@@ -140,8 +140,8 @@ func ScanID(sc Scan) (core.ID, error) {
 	return core.ParseID(text)
 }
 
-// affected runs an INSERT, UPDATE or DELETE and counts the rows that it changes.
-func affected(t Tx, q string, args ...any) (int, error) {
+// execCount runs an INSERT, UPDATE or DELETE and counts the rows that it changes.
+func execCount(t Tx, q string, args ...any) (int, error) {
 	changed, err := All(t, ScanValue[int], q+` RETURNING 1`, args...)
 	return len(changed), err
 }

@@ -9,8 +9,8 @@ import (
 	"github.com/radial-project/radial/internal/store"
 )
 
-// bytesOf is the expression that adds the lengths of columns to an overhead. A
-// column is listed again for each index that repeats it.
+// bytesOf returns an expression that adds the lengths of columns to an overhead. Callers repeat a column for
+// each index that contains it.
 func bytesOf(overhead int, columns string) string {
 	terms := []string{fmt.Sprint(overhead)}
 	for column := range strings.FieldsSeq(columns) {
@@ -19,7 +19,7 @@ func bytesOf(overhead int, columns string) string {
 	return strings.Join(terms, " + ")
 }
 
-// detailBytes is the term that adds the sizes of the rows that from selects.
+// detailBytes returns a term that adds the sizes of the rows in the given FROM clause.
 func detailBytes(columns, from string) string {
 	return ` + (SELECT coalesce(sum(` + bytesOf(store.DetailOverhead, columns) + `), 0) FROM ` + from + `)`
 }
@@ -57,7 +57,7 @@ func (s *Shared) OperationSizes(ctx context.Context, before int64, limit int) ([
 	return All(s.Reader(ctx), func(sc Scan) (size store.OperationSize, err error) {
 		var ended int64
 		err = sc(&size.Seq, &size.ID, &size.Tenant, &ended, &size.ParentLive, &size.Bytes)
-		size.Ended = Moment(ended)
+		size.Ended = DecodeTime(ended)
 		return size, err
 	}, q, before, limit)
 }

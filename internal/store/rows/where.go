@@ -5,28 +5,28 @@ import (
 	"strings"
 )
 
-// Where collects the conditions of a statement and the values for its places.
+// Where builds a WHERE clause and collects its arguments.
 type Where struct {
 	Dialect    *Dialect
 	Args       []any
 	conditions []string
 }
 
-// Add adds a condition, in which a question mark stands for each value.
+// Add adds a condition that contains one question mark for each value.
 func (w *Where) Add(condition string, values ...any) {
 	for _, v := range values {
 		w.Args = append(w.Args, v)
-		condition = strings.Replace(condition, "?", w.place(), 1)
+		condition = strings.Replace(condition, "?", w.placeholder(), 1)
 	}
 	w.conditions = append(w.conditions, condition)
 }
 
-// place is the placeholder of the last value.
-func (w *Where) place() string { return "$" + strconv.Itoa(len(w.Args)) }
+// placeholder returns the placeholder of the last argument.
+func (w *Where) placeholder() string { return "$" + strconv.Itoa(len(w.Args)) }
 
-// narrowest passes the first column that it is given: its index is the narrowest,
-// and those of the others are not to be walked.
-func (w *Where) narrowest() func(column string) string {
+// indexFirstColumn returns a function that disables the index of every column except the first one that it is
+// called with. Callers pass the most selective column first.
+func (w *Where) indexFirstColumn() func(column string) string {
 	first := true
 	return func(column string) string {
 		if first {
@@ -37,7 +37,7 @@ func (w *Where) narrowest() func(column string) string {
 	}
 }
 
-// String is the WHERE clause, empty without conditions.
+// String returns the WHERE clause, or "" if there are no conditions.
 func (w *Where) String() string {
 	if len(w.conditions) == 0 {
 		return ""
@@ -45,12 +45,12 @@ func (w *Where) String() string {
 	return " WHERE " + strings.Join(w.conditions, " AND ")
 }
 
-// Limit is a LIMIT clause for a page and one row more, which tells whether there
-// is a next page; empty for all rows.
+// Limit returns a LIMIT clause for n+1 rows; the extra row shows whether there is a next page. It returns "" if
+// n is not positive.
 func (w *Where) Limit(n int) string {
 	if n <= 0 {
 		return ""
 	}
 	w.Args = append(w.Args, n+1)
-	return " LIMIT " + w.place()
+	return " LIMIT " + w.placeholder()
 }

@@ -17,7 +17,8 @@ const (
 		application, application_key, environment, environment_key,
 		owner_cluster, owner_namespace, owner_kind, owner_name, owner_uid, implicit, system_data, keyset`
 	OperationFields = `id, resource_key, resource_id, verb, api_version, state, grp, parent, created, deadline, trace, tenant`
-	// ReplaceResource ends an INSERT that replaces all of an existing row except its key, id and type.
+	// ReplaceResource is the conflict clause that replaces all columns of an existing resource except its key,
+	// id and type.
 	ReplaceResource = ` ON CONFLICT (key) DO UPDATE SET api_version = excluded.api_version, location = excluded.location,
 		tags = excluded.tags, properties = excluded.properties, status = excluded.status, secrets = excluded.secrets,
 		state = excluded.state, etag = excluded.etag, application = excluded.application, application_key = excluded.application_key,
@@ -25,7 +26,7 @@ const (
 		owner_cluster = excluded.owner_cluster, owner_namespace = excluded.owner_namespace, owner_kind = excluded.owner_kind,
 		owner_name = excluded.owner_name, owner_uid = excluded.owner_uid, implicit = excluded.implicit,
 		system_data = excluded.system_data, keyset = excluded.keyset`
-	// ReplaceEdge ends an INSERT that may meet an existing edge.
+	// ReplaceEdge is the conflict clause that replaces an existing edge.
 	ReplaceEdge = ` ON CONFLICT (from_key, to_key, kind, name) DO UPDATE SET to_id = excluded.to_id`
 )
 
@@ -39,42 +40,43 @@ func ResourceValues(r core.Resource) ([]any, error) {
 	}
 	return []any{
 		r.ID.Key(), r.ID.String(), strings.ToLower(store.TypeOf(r.ID)),
-		r.APIVersion, r.Location, tags, Text(r.Properties), Text(r.Status), secrets, string(r.State), r.ETag,
-		r.Application.String(), Nullable(r.Application.Key()), r.Environment.String(), Nullable(r.Environment.Key()),
-		r.Owner.Cluster, r.Owner.Namespace, r.Owner.Kind, r.Owner.Name, r.Owner.UID, r.Implicit, string(sys), Version(r.Keyset),
+		r.APIVersion, r.Location, tags, EncodeRaw(r.Properties), EncodeRaw(r.Status), secrets, string(r.State), r.ETag,
+		r.Application.String(), nullIfEmpty(r.Application.Key()), r.Environment.String(), nullIfEmpty(r.Environment.Key()),
+		r.Owner.Cluster, r.Owner.Namespace, r.Owner.Kind, r.Owner.Name, r.Owner.UID, r.Implicit, string(sys), EncodeVersion(r.Keyset),
 	}, nil
 }
 
 // OperationValues returns the values for [OperationFields] of an operation on a resource.
 func OperationValues(resource core.ID, o *core.Operation, created int64) []any {
-	return []any{o.ID, resource.Key(), resource.String(), string(o.Verb), o.APIVersion, string(o.State), o.Group, Nullable(o.Parent),
-		created, Column(o.Deadline), o.Trace, o.Tenant}
+	return []any{o.ID, resource.Key(), resource.String(), string(o.Verb), o.APIVersion, string(o.State), o.Group, nullIfEmpty(o.Parent),
+		created, EncodeTime(o.Deadline), o.Trace, o.Tenant}
 }
 
-// StateColumns selects what the checks of a write need to know about the resource r, which may come from an outer
-// join, and about a version of the data keyset.
+// StateColumns returns the columns of a [rules.RowState] for a version of the data keyset and the resource r,
+// which may come from an outer join.
 func StateColumns(version string) string {
 	return `r.id, r.etag, r.state, r.owner_cluster, r.owner_namespace, r.owner_kind, r.owner_name, r.owner_uid,
 		r.application_key, r.system_data, EXISTS (SELECT 1 FROM operations o WHERE o.resource_key = r.key AND o.ended = 0),
 		(SELECT min(version) FROM open_versions), EXISTS (SELECT 1 FROM open_versions WHERE version = ` + version + `)`
 }
 
-// ScanState decodes a row of [StateColumns]. It leaves Known to the caller.
-func ScanState(sc Scan) (c rules.Standing, err error) {
+// ScanState decodes a row of [StateColumns]. The caller must set ExistingKeys.
+func ScanState(sc Scan) (c rules.RowState, err error) {
 	var id, etag, state, cluster, namespace, kind, name, uid, application, system sql.NullString
 	var oldest sql.NullInt64
-	if err := sc(&id, &etag, &state, &cluster, &namespace, &kind, &name, &uid, &application, &system, &c.Live, &oldest, &c.Open); err != nil {
+	if err := sc(&id, &etag, &state, &cluster, &namespace, &kind, &name, &uid, &application, &system, &c.Live, &oldest,
+		&c.KeysetEnabled); err != nil {
 		return c, err
 	}
 	c.Exists, c.ETag, c.State = id.Valid, etag.String, core.State(state.String)
-	c.Application, c.Oldest = application.String, oldest.Int64
+	c.Application, c.OldestKeyset = application.String, oldest.Int64
 	c.Owner = core.Owner{Cluster: cluster.String, Namespace: namespace.String, Kind: kind.String, Name: name.String, UID: uid.String}
 	err = cmp.Or(ParseID(id.String, &c.ID), FromJSON(system, &c.System))
 	return c, err
 }
 
-// outputRow is an output as it goes to Dialect.PutOutputs; dep and handle are JSON
-// within JSON.
+// outputRow is the encoding of an output for [Dialect.PutOutputs]. Depends and Handle are nil or strings that
+// contain JSON.
 type outputRow struct {
 	Key     string `json:"k"`
 	ID      string `json:"i"`
@@ -94,7 +96,7 @@ func OutputRows(put []core.Output) (string, error) {
 		if err != nil {
 			return "", core.Errorf(core.CodeInternal, "save output %s: %w", o.ID, err)
 		}
-		list[i] = outputRow{o.ID.Key(), o.ID.String(), o.LocalID, string(o.State), o.Managed, depends, Text(o.Handle), o.Claimed}
+		list[i] = outputRow{o.ID.Key(), o.ID.String(), o.LocalID, string(o.State), o.Managed, depends, EncodeRaw(o.Handle), o.Claimed}
 	}
 	b, err := json.Marshal(list)
 	if err != nil {

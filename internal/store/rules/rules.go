@@ -1,7 +1,6 @@
-// Package rules holds what every implementation of the store decides by the same
-// rules and says in the same words: given what stands in the database, may a
-// write pass, and what becomes of the row. It is pure; the transaction around it
-// is the implementation's.
+// Package rules contains the checks and error messages that all store implementations share. Given the current
+// state of a row, it decides whether a write is allowed and computes the new row. It performs no I/O; the
+// implementation provides the transaction.
 package rules
 
 import (
@@ -14,31 +13,32 @@ import (
 	"github.com/radial-project/radial/internal/store"
 )
 
-// ShownUsers is how many users a refused deletion names.
-const ShownUsers = 10
+// MaxListedDependents is the number of dependents that the error for a rejected deletion lists.
+const MaxListedDependents = 10
 
-// Standing is what the checks of a write need of the row that stands.
-type Standing struct {
+// RowState is the stored state that a write is checked against.
+type RowState struct {
 	Exists bool
 	ID     core.ID
 	ETag   string
 	State  core.State
 	Owner  core.Owner
-	// Application is a key, "" for none.
+	// Application is the key of the row's application, or "".
 	Application string
 	System      core.SystemData
-	// Live says that an operation lives on it.
+	// Live is true if the resource has an unfinished operation.
 	Live bool
-	// Oldest is the oldest version of the data keyset in use, 0 for none; Open
-	// says that the version of the new row is in use.
-	Oldest int64
-	Open   bool
-	// Known are those of the keys asked for that have a row.
-	Known []string
+	// OldestKeyset is the oldest enabled version of the data keyset, or 0. KeysetEnabled is true if the version
+	// that sealed the new row is enabled.
+	OldestKeyset  int64
+	KeysetEnabled bool
+	// ExistingKeys is the subset of [KeysToCheck] for which rows exist.
+	ExistingKeys []string
 }
 
-// Check is the part of the checks that updates and deletes share, in order.
-func (c Standing) Check(id core.ID, expect string) error {
+// Check runs the checks that updates and deletions share: the entity tag must match, and no operation may be in
+// progress.
+func (c RowState) Check(id core.ID, expect string) error {
 	if expect != "*" && expect != c.ETag {
 		return ChangedError(id)
 	}
@@ -48,8 +48,8 @@ func (c Standing) Check(id core.ID, expect string) error {
 	return nil
 }
 
-// CheckDelete is all checks of a delete but those of its users.
-func (c Standing) CheckDelete(d store.Delete) error {
+// CheckDelete runs all checks of a deletion except the check for dependents.
+func (c RowState) CheckDelete(d store.Delete) error {
 	if !c.Exists {
 		return NotFound(d.ID)
 	}
@@ -62,34 +62,35 @@ func (c Standing) CheckDelete(d store.Delete) error {
 	return nil
 }
 
-// ownerConflict says that an object of a cluster has the resource already.
-func (c Standing) ownerConflict(id core.ID) error {
-	e := core.Errorf(core.CodeNameConflict, "%s belongs to %s %s/%s of cluster %s: rename the new object, or remove that one",
+// ownerConflict returns the error for a resource that has a different owner or none.
+func (c RowState) ownerConflict(id core.ID) error {
+	e := core.Errorf(core.CodeNameConflict, "%s belongs to %s %s/%s of cluster %s: rename the new object, or delete the existing one",
 		id, c.Owner.Kind, c.Owner.Namespace, c.Owner.Name, c.Owner.Cluster)
 	if c.Owner.IsZero() {
-		e = core.Errorf(core.CodeNameConflict, "%s was made through the API and stands for no object of a cluster: rename the object, or delete that resource", id)
+		e = core.Errorf(core.CodeNameConflict,
+			"%s was created through the API and is not owned by a cluster object: rename the object, or delete that resource", id)
 	}
 	e = e.WithTarget(id.String())
 	e.Info = []core.ErrorInfo{{Type: "owner", Info: c.Owner}}
 	return e
 }
 
-// sameOwner compares by uid, which only its cluster vouches for.
+// sameOwner compares owners by UID and cluster, because a UID can be trusted only within its cluster.
 func sameOwner(a, b core.Owner) bool {
 	return a == b || a.UID != "" && a.UID == b.UID && strings.EqualFold(a.Cluster, b.Cluster)
 }
 
-// Asked are the keys of which a write must know whether they have rows.
-func Asked(w store.Write) []string {
-	var asked []string
+// KeysToCheck returns the keys whose existence must be looked up before a write.
+func KeysToCheck(w store.Write) []string {
+	var keys []string
 	for _, id := range append([]core.ID{w.Resource.ID}, ids(w.Parents)...) {
-		if scope := ParentScope(id); !scope.IsZero() {
-			asked = append(asked, scope.Key())
+		if scope := parentScope(id); !scope.IsZero() {
+			keys = append(keys, scope.Key())
 		}
-		asked = append(asked, id.Key())
+		keys = append(keys, id.Key())
 	}
-	slices.Sort(asked)
-	return slices.Compact(asked)
+	slices.Sort(keys)
+	return slices.Compact(keys)
 }
 
 func ids(rs []core.Resource) []core.ID {
@@ -100,11 +101,11 @@ func ids(rs []core.Resource) []core.ID {
 	return out
 }
 
-// Compose runs the checks of a write and returns the row to be stored, without
-// its entity tag, and the parents to be made before it.
-func (c Standing) Compose(w store.Write) (core.Resource, []core.Resource, error) {
+// PrepareWrite checks a write. It returns the row to store, without its entity tag, and the parents to create
+// first.
+func (c RowState) PrepareWrite(w store.Write) (core.Resource, []core.Resource, error) {
 	r := w.Resource
-	missing, err := missingParents(r.ID, w.Parents, c.Known)
+	missing, err := missingParents(r.ID, w.Parents, c.ExistingKeys)
 	if err != nil {
 		return r, nil, err
 	}
@@ -117,13 +118,14 @@ func (c Standing) Compose(w store.Write) (core.Resource, []core.Resource, error)
 	if c.Exists && !r.Owner.IsZero() && !sameOwner(c.Owner, r.Owner) && (w.Replaces == "" || w.Replaces != c.Owner.UID) {
 		return r, nil, c.ownerConflict(c.ID)
 	}
-	if r.Keyset, err = SealedWith(r, c.Oldest, c.Open); err != nil {
+	if r.Keyset, err = KeysetVersion(r, c.OldestKeyset, c.KeysetEnabled); err != nil {
 		return r, nil, err
 	}
 	r.Implicit = false
 	if c.Exists {
 		r.ID = c.ID
-		r.SystemData.CreatedAt, r.SystemData.CreatedBy, r.SystemData.CreatedByType = c.System.CreatedAt, c.System.CreatedBy, c.System.CreatedByType
+		r.SystemData.CreatedAt, r.SystemData.CreatedBy, r.SystemData.CreatedByType = c.System.CreatedAt, c.System.CreatedBy,
+			c.System.CreatedByType
 		if r.Owner.IsZero() {
 			r.Owner = c.Owner
 		}
@@ -131,9 +133,9 @@ func (c Standing) Compose(w store.Write) (core.Resource, []core.Resource, error)
 	return r, missing, nil
 }
 
-// checkIDLengths bounds the ids that a write adds. Those from templates and
-// bodies have not passed the check of request paths.
-func (c Standing) checkIDLengths(w store.Write, parents []core.Resource) error {
+// checkIDLengths limits the length of the ids that a write adds. Ids from templates and request bodies have not
+// been through the validation of request paths.
+func (c RowState) checkIDLengths(w store.Write, parents []core.Resource) error {
 	added := ids(parents)
 	if !c.Exists {
 		added = append(added, w.Resource.ID)
@@ -149,14 +151,14 @@ func (c Standing) checkIDLengths(w store.Write, parents []core.Resource) error {
 	return nil
 }
 
-// Moved reports whether the row leaves an application, which may have held
-// nothing else.
-func (c Standing) Moved(r core.Resource) bool {
+// LeavesApplication reports whether writing r removes the resource from its application, which may then be
+// empty.
+func (c RowState) LeavesApplication(r core.Resource) bool {
 	return c.Application != "" && c.Application != r.Application.Key()
 }
 
-// missingParents returns those of parents that have no row, and NotFound when
-// the scope of id, or of one to be made, neither has nor gets one.
+// missingParents returns the parents that do not exist yet. It returns NotFound if the scope of id, or of a
+// missing parent, neither exists nor will be created.
 func missingParents(id core.ID, parents []core.Resource, known []string) ([]core.Resource, error) {
 	known = slices.Clone(known)
 	var missing []core.Resource
@@ -164,30 +166,30 @@ func missingParents(id core.ID, parents []core.Resource, known []string) ([]core
 		if slices.Contains(known, p.ID.Key()) {
 			continue
 		}
-		if err := inScope(p.ID, known); err != nil {
+		if err := checkScopeExists(p.ID, known); err != nil {
 			return nil, err
 		}
 		known = append(known, p.ID.Key())
 		missing = append(missing, p)
 	}
-	return missing, inScope(id, known)
+	return missing, checkScopeExists(id, known)
 }
 
-func inScope(id core.ID, known []string) error {
-	scope := ParentScope(id)
+func checkScopeExists(id core.ID, known []string) error {
+	scope := parentScope(id)
 	if scope.IsZero() || slices.Contains(known, scope.Key()) {
 		return nil
 	}
-	what := "plane"
+	kind := "plane"
 	if len(scope.Scopes) > 0 {
-		what = "resource group"
+		kind = "resource group"
 	}
-	return core.Errorf(core.CodeNotFound, "the %s %s does not exist: create it first", what, scope).WithTarget(scope.String())
+	return core.Errorf(core.CodeNotFound, "the %s %s does not exist: create it first", kind, scope).WithTarget(scope.String())
 }
 
-// ParentScope is the scope whose row must be there before a row of id: its
-// group or plane; the zero ID for a plane.
-func ParentScope(id core.ID) core.ID {
+// parentScope returns the group or plane that must exist before id can be created. It returns the zero ID for a
+// plane.
+func parentScope(id core.ID) core.ID {
 	if id.Provider != "" {
 		return id.Scope()
 	}
@@ -197,25 +199,25 @@ func ParentScope(id core.ID) core.ID {
 	return core.ID{}
 }
 
-// Below are the bounds, exclusive, of the keys below a scope: "0" is the
-// character after "/". No pattern is matched, so a name may hold any character.
-func Below(scopeKey string) (from, to string) { return scopeKey + "/", scopeKey + "0" }
+// KeyRange returns the exclusive bounds of the keys below a scope; "0" is the character after "/". Unlike a
+// pattern, a range needs no escaping, so names may contain any character.
+func KeyRange(scopeKey string) (from, to string) { return scopeKey + "/", scopeKey + "0" }
 
-// Fenced is the error for a worker that lost its operation, whose fence stands
-// at newest; ended says that it has ended.
+// Fenced returns the error for a worker that has lost its operation, because the operation has finished or its
+// fence has advanced to newest.
 func Fenced(op string, fence, newest int64, ended bool) *core.Error {
 	if ended {
-		return core.Errorf(core.CodeFenced, "operation %s has ended: the work of fence %d no longer counts", op, fence).WithTarget(op)
+		return core.Errorf(core.CodeFenced, "operation %s has already finished: writes with fence %d are rejected", op, fence).WithTarget(op)
 	}
-	return core.Errorf(core.CodeFenced, "operation %s is under fence %d now: the work of fence %d no longer counts", op, newest, fence).WithTarget(op)
+	return core.Errorf(core.CodeFenced, "operation %s now has fence %d: writes with fence %d are rejected", op, newest, fence).WithTarget(op)
 }
 
-// WithoutInputs are a resource's secrets when its operation has ended.
+// WithoutInputs returns secrets without [store.InputsSecret]. It does not modify its argument.
 func WithoutInputs(secrets map[string]json.RawMessage) map[string]json.RawMessage {
 	if _, ok := secrets[store.InputsSecret]; !ok {
 		return secrets
 	}
-	kept := maps.Clone(secrets)
-	delete(kept, store.InputsSecret)
-	return kept
+	remaining := maps.Clone(secrets)
+	delete(remaining, store.InputsSecret)
+	return remaining
 }

@@ -23,14 +23,14 @@ var selectCurrent = `SELECT ` + rows.StateColumns("?") + `,
 	(SELECT json_group_array(key) FROM resources WHERE key IN (SELECT value FROM json_each(?)))
 	FROM (SELECT 1) LEFT JOIN resources r ON r.key = ?`
 
-// current reads the row of id, which of the keys have rows, and whether a
-// version of the data keyset is in use.
-func (t *tx) current(id core.ID, keys []string, keyset int64) (rules.Standing, error) {
+// readState reads the state of the row for id, which of the keys exist, and whether the keyset version is
+// enabled.
+func (t *tx) readState(id core.ID, keys []string, keyset int64) (rules.RowState, error) {
 	var known []byte
-	decode := func(sc scan) (rules.Standing, error) { return rows.ScanState(sc.With(&known)) }
+	decode := func(sc scan) (rules.RowState, error) { return rows.ScanState(sc.With(&known)) }
 	c, _, err := rows.One(t, decode, selectCurrent, keyset, jsonList(keys), id.Key())
 	if err == nil {
-		err = json.Unmarshal(known, &c.Known)
+		err = json.Unmarshal(known, &c.ExistingKeys)
 	}
 	return c, err
 }
@@ -46,11 +46,11 @@ func (s *Store) Accept(ctx context.Context, w store.Write) (core.Resource, error
 }
 
 func (s *Store) accept(t *tx, w store.Write) (core.Resource, error) {
-	c, err := t.current(w.Resource.ID, rules.Asked(w), w.Resource.Keyset)
+	c, err := t.readState(w.Resource.ID, rules.KeysToCheck(w), w.Resource.Keyset)
 	if err != nil {
 		return core.Resource{}, err
 	}
-	r, missing, err := c.Compose(w)
+	r, missing, err := c.PrepareWrite(w)
 	if err != nil {
 		return r, err
 	}
@@ -65,13 +65,13 @@ func (s *Store) accept(t *tx, w store.Write) (core.Resource, error) {
 	}
 	t.putEdges(r.ID, w.Edges, c.Exists)
 	s.putOperation(t, r, w.Operation)
-	if c.Moved(r) {
+	if c.LeavesApplication(r) {
 		return r, t.removeEmptyParents(r.ID, c.Application, true)
 	}
 	return r, nil
 }
 
-// putResources writes whole rows, in one statement.
+// putResources inserts or replaces resources in one statement.
 func (t *tx) putResources(rs []core.Resource) error {
 	var all []any
 	for _, r := range rs {
@@ -86,7 +86,7 @@ func (t *tx) putResources(rs []core.Resource) error {
 	return nil
 }
 
-// edgeRow is an edge as it goes to insertEdges.
+// edgeRow is the encoding of an edge for insertEdges.
 type edgeRow struct {
 	Key  string `json:"k"`
 	ID   string `json:"i"`
@@ -97,7 +97,7 @@ type edgeRow struct {
 const insertEdges = `INSERT OR REPLACE INTO edges (from_key, to_key, kind, name, to_id)
 	SELECT ?, value ->> 'k', value ->> 'd', value ->> 'n', value ->> 'i' FROM json_each(?)`
 
-// putEdges replaces the edges that leave a resource.
+// putEdges replaces the outgoing edges of a resource.
 func (t *tx) putEdges(from core.ID, edges []core.Edge, exists bool) {
 	if exists {
 		t.Exec(`DELETE FROM edges WHERE from_key = ?`, from.Key())
@@ -133,7 +133,7 @@ func (s *Store) AcceptDelete(ctx context.Context, d store.Delete) (core.Resource
 }
 
 func (s *Store) acceptDelete(t *tx, d store.Delete) (core.Resource, error) {
-	c, err := t.current(d.ID, []string{}, 0)
+	c, err := t.readState(d.ID, []string{}, 0)
 	if err != nil {
 		return core.Resource{}, err
 	}
@@ -141,8 +141,8 @@ func (s *Store) acceptDelete(t *tx, d store.Delete) (core.Resource, error) {
 		return core.Resource{}, err
 	}
 	if c.ID.IsScope() || d.Unused {
-		// Only the transaction can know that no user came meanwhile.
-		used, err := dialect.Dependents(t, store.Use{Of: c.ID, Limit: rules.ShownUsers})
+		// Checking inside the transaction ensures that no dependent is added concurrently.
+		used, err := dialect.Dependents(t, store.Use{Of: c.ID, Limit: rules.MaxListedDependents})
 		if err != nil {
 			return core.Resource{}, err
 		}
@@ -167,8 +167,7 @@ func (s *Store) acceptDelete(t *tx, d store.Delete) (core.Resource, error) {
 }
 
 const (
-	// removeEmptyApplication removes an implicit application without members
-	// (an operation that runs on it keeps it).
+	// removeEmptyApplication deletes an implicit application that has no members and no live operation.
 	removeEmptyApplication = `DELETE FROM resources WHERE key = ?1 AND implicit = 1
 		AND NOT EXISTS (SELECT 1 FROM resources m WHERE m.application_key = ?1 AND m.key <> ?1)
 		AND NOT EXISTS (SELECT 1 FROM operations o WHERE o.resource_key = ?1 AND o.ended = 0) RETURNING id`
@@ -176,28 +175,27 @@ const (
 		AND NOT EXISTS (SELECT 1 FROM resources m WHERE m.key > ?2 AND m.key < ?3) RETURNING id`
 )
 
-// removeEmptyParents removes what was made implicitly with the first member of
-// the application and of the group and has none left, now that id went, or
-// moved to another application and still stands in its group.
-func (t *tx) removeEmptyParents(id core.ID, applicationKey string, stands bool) error {
+// removeEmptyParents deletes the implicit application and groups that became empty when id was deleted. If
+// moved is true, id only left the application and is still in its group.
+func (t *tx) removeEmptyParents(id core.ID, applicationKey string, moved bool) error {
 	var scopes []core.ID
-	if !stands {
+	if !moved {
 		scopes = append(scopes, id.Scope())
 	}
 	if applicationKey != "" && applicationKey != id.Key() {
-		gone, err := t.removeImplicit(removeEmptyApplication, applicationKey)
+		deleted, err := t.removeImplicit(removeEmptyApplication, applicationKey)
 		if err != nil {
 			return err
 		}
-		if scope := gone.Scope(); !gone.IsZero() && !scope.Equal(id.Scope()) {
+		if scope := deleted.Scope(); !deleted.IsZero() && !scope.Equal(id.Scope()) {
 			scopes = append(scopes, scope)
 		}
 	}
 	for _, scope := range scopes {
 		if len(scope.Scopes) == 0 {
-			continue // planes are not made implicitly
+			continue // Planes are never implicit.
 		}
-		from, to := rules.Below(scope.Key())
+		from, to := rules.KeyRange(scope.Key())
 		if _, err := t.removeImplicit(removeEmptyGroup, scope.Key(), from, to); err != nil {
 			return err
 		}
@@ -205,7 +203,7 @@ func (t *tx) removeEmptyParents(id core.ID, applicationKey string, stands bool) 
 	return nil
 }
 
-// removeImplicit runs one of the two above and returns the id of what went.
+// removeImplicit runs removeEmptyApplication or removeEmptyGroup and returns the deleted id, if any.
 func (t *tx) removeImplicit(q string, args ...any) (core.ID, error) {
 	id, found, err := rows.One(t, rows.ScanID, q, args...)
 	if found {

@@ -22,15 +22,15 @@ func TestMain(m *testing.M) {
 	storetest.Main(func() { os.Exit(m.Run()) }, map[string]func(dir string) error{"crash": childCrash, "hold": childHold})
 }
 
-// childCrash plays the steps, and the effects that it counts are on the disk.
+// childCrash runs the crash scenario in a child process. Every disk operation is a crash point.
 func childCrash(dir string) error {
 	point, err := storetest.CrashPoint()
 	if err != nil {
 		return err
 	}
 	var effects atomic.Int64
-	watchDisk(nil, dir, func(e effect) int32 {
-		storetest.Die(point, effects.Add(1)-1, e.half)
+	watchDisk(nil, dir, func(e diskOp) int32 {
+		storetest.Die(point, effects.Add(1)-1, e.writeHalf)
 		return 0
 	})
 	ctx := context.Background()
@@ -48,10 +48,10 @@ func childCrash(dir string) error {
 	return nil
 }
 
-// TestCrash kills a process before and in the middle of effects on its
-// files. The lock says then that no worker lives: nothing waits for a lease to
-// run out.
-func TestCrash(t *testing.T) {
+// TestStoreSurvivesCrashDuringDiskIO kills a process before and during its disk operations. After the restart,
+// the file lock proves that no worker is alive, so operations resume without waiting for their leases to
+// expire.
+func TestStoreSurvivesCrashDuringDiskIO(t *testing.T) {
 	t.Parallel()
 	storetest.Crash{
 		Prepare: func(t *testing.T) string { return t.TempDir() },
@@ -60,10 +60,11 @@ func TestCrash(t *testing.T) {
 	}.Run(t)
 }
 
-// crashTime is the time of all leases in the play.
+// crashTime is the time at which the crash scenario takes its leases.
 var crashTime = time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 
-// childHold opens the store, plays until the parent is parked, and holds a lease.
+// childHold runs the crash scenario until the parent operation is parked, then takes a lease and waits to be
+// killed.
 func childHold(dir string) error {
 	ctx := context.Background()
 	s, err := sqlite.Open(ctx, filepath.Join(dir, "radial.db"), sqlite.Options{})
@@ -78,9 +79,7 @@ func childHold(dir string) error {
 	return storetest.Hold(ctx, s, crashTime)
 }
 
-// TestLock lets a second process meet the first, and takes over from it
-// when it is killed.
-func TestLock(t *testing.T) {
+func TestStoreIsLockedUntilItsProcessDies(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	cmd := storetest.Child(t, "hold", dir)
@@ -91,37 +90,38 @@ func TestLock(t *testing.T) {
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
-	var said bytes.Buffer
-	for lines := bufio.NewScanner(stdout); !strings.Contains(said.String(), "holding"); {
+	var output bytes.Buffer
+	for lines := bufio.NewScanner(stdout); !strings.Contains(output.String(), "holding"); {
 		if !lines.Scan() {
-			t.Fatalf("the child ended: %v", cmd.Wait())
+			t.Fatalf("the child process exited before taking a lease: %v", cmd.Wait())
 		}
-		said.Write(lines.Bytes())
-		said.WriteByte('\n')
+		output.Write(lines.Bytes())
+		output.WriteByte('\n')
 	}
 	_, err = sqlite.Open(t.Context(), filepath.Join(dir, "radial.db"), sqlite.Options{})
 	if !core.IsCode(err, core.CodeUnavailable) {
-		t.Fatalf("second process: %v", err)
+		t.Fatalf("Open in a second process returned %v, want ServiceUnavailable", err)
 	}
 	for _, part := range []string{dir, fmt.Sprintf("process %d", cmd.Process.Pid), "stop that process"} {
 		if !strings.Contains(err.Error(), part) {
-			t.Errorf("error %q does not say %q", err, part)
+			t.Errorf("got error %q, want it to contain %q", err, part)
 		}
 	}
 	if err := cmd.Process.Kill(); err != nil {
 		t.Fatal(err)
 	}
-	_ = cmd.Wait() // it was killed
+	_ = cmd.Wait() // The error only reports the kill.
 
-	t.Run("a killed worker's operation is taken over at once after a restart", func(t *testing.T) {
+	t.Run("a killed worker's operation is leased immediately after a restart", func(t *testing.T) {
 		s := open(t, storetest.Dir(dir))
 		ls, err := s.Lease(t.Context(), store.Lease{Worker: "next", Max: 2, Now: crashTime, Until: crashTime.Add(time.Second)})
-		if err != nil || len(ls) != 1 || ls[0].Operation.ID != "put-b" || int(ls[0].Operation.Fence) <= storetest.Last(said.Bytes(), "holding") {
-			t.Fatalf("leased %+v (%v), want put-b under a newer fence", ls, err)
+		if err != nil || len(ls) != 1 || ls[0].Operation.ID != "put-b" ||
+			int(ls[0].Operation.Fence) <= storetest.Last(output.Bytes(), "holding") {
+			t.Fatalf("leased %+v (%v), want put-b with a newer fence", ls, err)
 		}
 		parent, err := s.Operation(t.Context(), "put-a")
 		if err != nil || !parent.Parked || parent.Children != 1 {
-			t.Errorf("the parked operation came back as %+v (%v)", parent, err)
+			t.Errorf("got parent %+v (%v), want it parked with one child", parent, err)
 		}
 		if err := storetest.Drain(t.Context(), s, crashTime.Add(time.Second)); err != nil {
 			t.Error(err)

@@ -10,23 +10,23 @@ import (
 )
 
 const (
-	keepWrite     = `substr(etag || '.', 1, instr(etag || '.', '.')) || `
-	withoutInputs = `nullif(json_remove(secrets, '$."` + store.InputsSecret + `"'), '{}')`
+	statusETagPrefix = `substr(etag || '.', 1, instr(etag || '.', '.')) || `
+	withoutInputs    = `nullif(json_remove(secrets, '$."` + store.InputsSecret + `"'), '{}')`
 )
 
-// dialect has no locks and no races, because one goroutine makes all writes.
+// dialect needs no locks and has no races, because one goroutine performs all writes.
 var dialect = &rows.Dialect{
-	Seq:           "row",
-	ManifestKey:   "namespace",
-	True:          "1",
-	NoIndex:       "+", // The planner knows no table sizes, so it needs this hint.
-	InList:        ` IN (SELECT value FROM json_each($1))`,
-	List:          jsonList,
-	KeepWrite:     keepWrite,
-	WithoutInputs: withoutInputs,
-	ExpireBatch:   math.MaxInt32,
-	KeysetGone:    func(error) bool { return false },
-	PutOutputs:    putOutputs,
+	Seq:              "row",
+	ManifestKey:      "namespace",
+	True:             "1",
+	NoIndex:          "+", // The planner has no table statistics, so it needs this hint.
+	InList:           ` IN (SELECT value FROM json_each($1))`,
+	List:             jsonList,
+	StatusETagPrefix: statusETagPrefix,
+	WithoutInputs:    withoutInputs,
+	ExpireBatch:      math.MaxInt32,
+	IsKeysetRace:     func(error) bool { return false },
+	PutOutputs:       putOutputs,
 
 	EdgesOf: `(SELECT json_group_array(json_array(e.to_id, e.kind, e.name)) FROM edges e WHERE e.from_key = r.key)`,
 	OutputsOf: `(SELECT json_group_array(json_array(u.id, u.local_id, u.state, u.managed, u.depends_on, u.handle, u.claimed)
@@ -51,20 +51,20 @@ func jsonList(slice any) any {
 type database struct{ *Store }
 
 func (s database) Read(ctx context.Context, q string, args []any, each func(scan) error) error {
-	st, err := s.prepared(ctx, q)
+	st, err := s.prepare(ctx, q)
 	if err != nil {
 		return err
 	}
-	return store.ReportOutage(ctx, s.fault("read", eachRow(ctx, st, args, each)))
+	return store.ReportOutage(ctx, s.translateError("read", eachRow(ctx, st, args, each)))
 }
 
 func (s database) Snapshot(ctx context.Context, fn func(rows.Querier) error) error {
 	snapshot, err := s.reads.BeginTx(ctx, nil)
 	if err != nil {
-		return s.fault("read", err)
+		return s.translateError("read", err)
 	}
 	defer func() { _ = snapshot.Rollback() }() // This also closes its statements.
-	return s.fault("read", fn(rows.QuerierFunc(func(q string, args []any, each func(scan) error) error {
+	return s.translateError("read", fn(rows.QuerierFunc(func(q string, args []any, each func(scan) error) error {
 		st, err := snapshot.PrepareContext(ctx, q)
 		if err != nil {
 			return err

@@ -11,27 +11,27 @@ import (
 	lib "modernc.org/sqlite/lib"
 )
 
-// effect is one thing that SQLite is about to do to a file.
-type effect struct {
-	kind string // write, sync, truncate
+// diskOp is an operation that SQLite is about to perform on a file.
+type diskOp struct {
+	kind string // kind is "write", "sync" or "truncate".
 	path string
-	// half does the first half of a write.
-	half func()
+	// writeHalf performs the first half of a write.
+	writeHalf func()
 }
 
-// disk stands between SQLite and its files: it hands every effect on a file
-// below a watched directory to that directory's rule first. A result code other
-// than SQLITE_OK is what SQLite gets instead of the effect.
+// disk intercepts SQLite's file I/O. Every operation on a file in a watched directory is first passed to that
+// directory's hook. If the hook returns a code other than SQLITE_OK, the operation is skipped and SQLite
+// receives that code.
 //
-// SQLite reaches files through tables of C functions. Ours are copies of the
-// system's with three entries replaced, so that everything else stays real.
+// SQLite accesses files through tables of C functions. The tests copy these tables and replace three entries,
+// so all other I/O is unchanged.
 var disk struct {
 	install sync.Once
 	mu      sync.Mutex
-	rules   map[string]func(effect) int32 // by directory
-	paths   map[uintptr]string            // of open files
-	methods map[uintptr]uintptr           // the system's tables and our copies
-	keep    []any                         // the functions that C tables point to
+	hooks   map[string]func(diskOp) int32 // hooks is keyed by directory.
+	paths   map[uintptr]string            // paths is keyed by open file.
+	methods map[uintptr]uintptr           // methods maps original tables to their copies.
+	pinned  []any                         // pinned keeps the functions in C tables alive.
 }
 
 type (
@@ -41,31 +41,30 @@ type (
 	syncFunc     = func(tls *libc.TLS, file uintptr, flags int32) int32
 )
 
-// watchDisk sets the rule for files below dir until the test ends (t may be nil
-// in a child process).
-func watchDisk(t *testing.T, dir string, rule func(effect) int32) {
+// watchDisk installs a hook for the files in dir until the test ends. In a child process, t may be nil.
+func watchDisk(t *testing.T, dir string, hook func(diskOp) int32) {
 	disk.install.Do(installDisk)
 	disk.mu.Lock()
 	defer disk.mu.Unlock()
-	disk.rules[dir] = rule
+	disk.hooks[dir] = hook
 	if t != nil {
 		t.Cleanup(func() {
 			disk.mu.Lock()
 			defer disk.mu.Unlock()
-			delete(disk.rules, dir)
+			delete(disk.hooks, dir)
 		})
 	}
 }
 
 func installDisk() {
-	disk.rules, disk.paths = map[string]func(effect) int32{}, map[uintptr]string{}
+	disk.hooks, disk.paths = map[string]func(diskOp) int32{}, map[uintptr]string{}
 	disk.methods = map[uintptr]uintptr{}
 	tls := libc.NewTLS()
 	defer tls.Close()
 	if rc := lib.Xsqlite3_initialize(tls); rc != lib.SQLITE_OK {
 		panic("sqlite3_initialize")
 	}
-	vfs := at[lib.Tsqlite3_vfs](lib.Xsqlite3_vfs_find(tls, 0))
+	vfs := cStruct[lib.Tsqlite3_vfs](lib.Xsqlite3_vfs_find(tls, 0))
 	system := goFunc[openFunc](vfs.FxOpen)
 	vfs.FxOpen = cFunc(func(tls *libc.TLS, vfs, name, file uintptr, flags int32, out uintptr) int32 {
 		rc := system(tls, vfs, name, file, flags, out)
@@ -76,37 +75,37 @@ func installDisk() {
 	})
 }
 
-// wrapFile gives a file of a watched directory our methods.
+// wrapFile installs the intercepting methods on a file if its directory is watched.
 func wrapFile(tls *libc.TLS, file uintptr, path string) {
 	disk.mu.Lock()
 	defer disk.mu.Unlock()
-	if disk.rules[filepath.Dir(path)] == nil {
+	if disk.hooks[filepath.Dir(path)] == nil {
 		return
 	}
 	disk.paths[file] = path
-	f := at[lib.Tsqlite3_file](file)
+	f := cStruct[lib.Tsqlite3_file](file)
 	table := disk.methods[f.FpMethods]
 	if table == 0 {
-		system := at[lib.Tsqlite3_io_methods](f.FpMethods)
-		// In C's memory, as SQLite expects it; files use it until the process ends.
+		system := cStruct[lib.Tsqlite3_io_methods](f.FpMethods)
+		// SQLite expects the table in C memory. It is in use until the process exits.
 		table = libc.Xmalloc(tls, libc.Tsize_t(unsafe.Sizeof(*system)))
-		ours := at[lib.Tsqlite3_io_methods](table)
-		*ours = *system
-		ours.FxWrite = cFunc(func(tls *libc.TLS, file, from uintptr, n int32, offset int64) int32 {
+		patched := cStruct[lib.Tsqlite3_io_methods](table)
+		*patched = *system
+		patched.FxWrite = cFunc(func(tls *libc.TLS, file, from uintptr, n int32, offset int64) int32 {
 			write := goFunc[writeFunc](system.FxWrite)
-			if rc := before(file, "write", func() { write(tls, file, from, n/2, offset) }); rc != lib.SQLITE_OK {
+			if rc := runHook(file, "write", func() { write(tls, file, from, n/2, offset) }); rc != lib.SQLITE_OK {
 				return rc
 			}
 			return write(tls, file, from, n, offset)
 		})
-		ours.FxTruncate = cFunc(func(tls *libc.TLS, file uintptr, size int64) int32 {
-			if rc := before(file, "truncate", func() {}); rc != lib.SQLITE_OK {
+		patched.FxTruncate = cFunc(func(tls *libc.TLS, file uintptr, size int64) int32 {
+			if rc := runHook(file, "truncate", func() {}); rc != lib.SQLITE_OK {
 				return rc
 			}
 			return goFunc[truncateFunc](system.FxTruncate)(tls, file, size)
 		})
-		ours.FxSync = cFunc(func(tls *libc.TLS, file uintptr, flags int32) int32 {
-			if rc := before(file, "sync", func() {}); rc != lib.SQLITE_OK {
+		patched.FxSync = cFunc(func(tls *libc.TLS, file uintptr, flags int32) int32 {
+			if rc := runHook(file, "sync", func() {}); rc != lib.SQLITE_OK {
 				return rc
 			}
 			return goFunc[syncFunc](system.FxSync)(tls, file, flags)
@@ -116,29 +115,29 @@ func wrapFile(tls *libc.TLS, file uintptr, path string) {
 	f.FpMethods = table
 }
 
-// before asks the rule of a file.
-func before(file uintptr, kind string, half func()) int32 {
+// runHook calls the hook for a file, if there is one.
+func runHook(file uintptr, kind string, half func()) int32 {
 	disk.mu.Lock()
 	path := disk.paths[file]
-	rule := disk.rules[filepath.Dir(path)]
+	hook := disk.hooks[filepath.Dir(path)]
 	disk.mu.Unlock()
-	if rule == nil || strings.HasSuffix(path, "-shm") {
+	if hook == nil || strings.HasSuffix(path, "-shm") {
 		return lib.SQLITE_OK
 	}
-	return rule(effect{kind: kind, path: path, half: half})
+	return hook(diskOp{kind: kind, path: path, writeHalf: half})
 }
 
-// at is the C structure at an address.
-func at[T any](p uintptr) *T { return *(**T)(unsafe.Pointer(&p)) }
+// cStruct returns the C structure at an address.
+func cStruct[T any](p uintptr) *T { return *(**T)(unsafe.Pointer(&p)) }
 
-// goFunc is the function behind a pointer in a C table.
+// goFunc converts a pointer from a C table to a function.
 func goFunc[F any](p uintptr) F {
 	s := struct{ p uintptr }{p}
 	return *(*F)(unsafe.Pointer(&s))
 }
 
-// cFunc is the pointer to put into a C table; the function is never freed.
+// cFunc converts a function to a pointer for a C table. The function is never freed.
 func cFunc[F any](f F) uintptr {
-	disk.keep = append(disk.keep, f)
+	disk.pinned = append(disk.pinned, f)
 	return *(*uintptr)(unsafe.Pointer(&f))
 }

@@ -12,7 +12,7 @@ import (
 func lockData(f *os.File) error {
 	err := unix.FcntlFlock(f.Fd(), unix.F_OFD_SETLK, &unix.Flock_t{Type: unix.F_WRLCK, Len: 1})
 	if errors.Is(err, unix.EAGAIN) || errors.Is(err, unix.EACCES) {
-		return inUse(f.Name(), "another process, under another path")
+		return lockedError(f.Name(), "another process, under another path")
 	}
 	return nil
 }

@@ -27,11 +27,11 @@ func TestStoreIsLockedUnderEveryPath(t *testing.T) {
 				t.Fatal(err)
 			}
 			if _, err := Open(t.Context(), other, Options{}); !errors.Is(err, store.ErrLocked) {
-				t.Errorf("opening it twice: %v", err)
+				t.Errorf("the second Open returned %v, want ErrLocked", err)
 			}
 			_ = s.Close()
 			if s, err = Open(t.Context(), other, Options{}); err != nil {
-				t.Fatalf("opening it after it was closed: %v", err)
+				t.Fatalf("open after Close: %v", err)
 			}
 			_ = s.Close()
 		})
@@ -55,6 +55,6 @@ func TestOpenWarnsOfRemoteFileSystem(t *testing.T) {
 	}
 	defer s.Close()
 	if !strings.Contains(log.String(), "fileSystem=NFS") {
-		t.Errorf("the log has no warning: %q", log.String())
+		t.Errorf("got log %q, want a warning about NFS", log.String())
 	}
 }

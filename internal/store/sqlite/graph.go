@@ -15,10 +15,9 @@ import (
 	"github.com/radial-project/radial/internal/store/rules"
 )
 
-// What a graph shows of a resource, an edge and an output. Resources are read in
-// the order in which they lie, since they are large, what is bound to them in
-// that of their keys, which is how it lies. CROSS JOIN fixes the order of the
-// joins: from the resources' index into the other table.
+// These are the columns and joins of the graph queries. Each table is read in storage order: resources, which
+// are large, by row number, and edges and outputs by key. CROSS JOIN forces the join order, from the index on
+// resources to the other table.
 const (
 	graphResource = `r.row, r.id, r.state, r.properties`
 	graphEdge     = `r.row, e.to_id, e.kind, e.name`
@@ -27,151 +26,152 @@ const (
 	joinOutputs   = ` CROSS JOIN outputs u ON u.resource_key = r.key`
 )
 
-// part are the statements that read resources of a graph, and what is bound to
-// them: columns of r and, with a join, of the other table.
-type part struct {
-	nodes string
-	bound func(columns, join string) string
+// subgraph holds the queries for a set of resources. The nodes query reads the resources, and details builds a
+// query that joins them to their edges or outputs.
+type subgraph struct {
+	nodes   string
+	details func(columns, join string) string
 }
 
 var (
-	// What belongs to an application or an environment.
-	members = part{
+	// memberSubgraph selects the members of an application or an environment.
+	memberSubgraph = subgraph{
 		nodes: `SELECT ` + graphResource + ` FROM resources r WHERE r.row IN (
 			SELECT row FROM resources WHERE application_key = ?1 UNION ALL SELECT row FROM resources WHERE environment_key = ?1)`,
-		bound: func(columns, join string) string {
+		details: func(columns, join string) string {
 			return `SELECT ` + columns + ` FROM resources r` + join + ` WHERE r.application_key = ?1
 				UNION ALL SELECT ` + columns + ` FROM resources r` + join + ` WHERE r.environment_key = ?1`
 		},
 	}
-	// What lies below a scope; scopes, which are no nodes, have nothing bound to them.
-	below = part{
-		nodes: `SELECT ` + graphResource + ` FROM resources r WHERE r.row IN (SELECT row FROM resources WHERE key > ?1 AND key < ?2) AND +r.type NOT IN ('` +
+	// scopeSubgraph selects the resources in a scope. Scopes are not nodes and have no edges or outputs.
+	scopeSubgraph = subgraph{
+		nodes: `SELECT ` + graphResource +
+			` FROM resources r WHERE r.row IN (SELECT row FROM resources WHERE key > ?1 AND key < ?2) AND +r.type NOT IN ('` +
 			strings.ToLower(store.TypeGroup) + `', '` + strings.ToLower(store.TypePlane) + `')`,
-		bound: func(columns, join string) string {
+		details: func(columns, join string) string {
 			return `SELECT ` + columns + ` FROM resources r` + join + ` WHERE r.key > ?1 AND r.key < ?2`
 		},
 	}
-	// What edges reach from the keys of a JSON array. The walk ends on cycles,
-	// because a key that was reached is not reached again.
-	beyond = part{nodes: reached(graphResource, ``), bound: reached}
+	// reachableSubgraph selects the resources reachable from a JSON array of keys. Each key is visited once, so
+	// cycles terminate.
+	reachableSubgraph = subgraph{nodes: selectReachable(graphResource, ``), details: selectReachable}
 )
 
-func reached(columns, join string) string {
-	return `WITH RECURSIVE reached (key) AS (SELECT value FROM json_each(?1) UNION SELECT e.to_key FROM reached CROSS JOIN edges e ON e.from_key = reached.key)
+func selectReachable(columns, join string) string {
+	return `WITH RECURSIVE reached (key) AS (SELECT value FROM json_each(?1)
+		UNION SELECT e.to_key FROM reached CROSS JOIN edges e ON e.from_key = reached.key)
 		SELECT ` + columns + ` FROM reached CROSS JOIN resources r ON r.key = reached.key` + join
 }
 
-// besideMost bounds the graphs that are read on two connections: with more nodes
-// what both hold at once would be most of a small server's memory.
-const besideMost = 20_000
+// maxParallelNodes is the size of the largest graph that is read on two connections in parallel. For larger
+// graphs, parallel reads would use most of a small server's memory.
+const maxParallelNodes = 20_000
 
-// Graph implements [store.Reader]: three statements on one snapshot for what
-// belongs to root, and three more when edges lead beyond, however many
-// resources there are.
+// Graph implements [store.Reader]. Regardless of the graph's size, it runs three statements on one snapshot for
+// the members of root, and three more if edges lead to other resources.
 func (s *Store) Graph(ctx context.Context, root core.ID) (store.Graph, error) {
-	first, args := members, []any{root.Key()}
+	first, args := memberSubgraph, []any{root.Key()}
 	if root.IsScope() {
-		from, to := rules.Below(root.Key())
-		first, args = below, []any{from, to}
+		from, to := rules.KeyRange(root.Key())
+		first, args = scopeSubgraph, []any{from, to}
 	}
 	snapshot, release, err := s.snapshot(ctx)
 	if err != nil {
 		return store.Graph{}, err
 	}
 	defer release()
-	d := rules.NewDrawing()
-	if err := s.draw(ctx, snapshot, d, first, args); err != nil {
+	gb := rules.NewDrawing()
+	if err := s.readSubgraph(ctx, snapshot, gb, first, args); err != nil {
 		return store.Graph{}, err
 	}
-	if keys := d.Beyond(); len(keys) > 0 {
-		if err := s.draw(ctx, snapshot, d, beyond, []any{jsonList(keys)}); err != nil {
+	if keys := gb.MissingTargets(); len(keys) > 0 {
+		if err := s.readSubgraph(ctx, snapshot, gb, reachableSubgraph, []any{jsonList(keys)}); err != nil {
 			return store.Graph{}, err
 		}
 	}
-	return d.Graph(), nil
+	return gb.Graph(), nil
 }
 
-// snapshot begins two reads that see the same commits, so that two statements
-// run side by side. While others do so it is one, twice: whoever holds one
-// connection and waits for a second must be alone in that.
+// snapshot begins two read transactions that see the same commits, so that two statements can run in parallel.
+// Only one caller at a time gets two connections, because several callers waiting for their second one could
+// deadlock. Other callers get the same transaction twice.
 func (s *Store) snapshot(ctx context.Context) (txs [2]*sql.Tx, release func(), err error) {
-	two := s.drawing.TryLock()
+	parallel := s.parallelGraph.TryLock()
 	release = func() {
 		for _, tx := range txs {
 			if tx != nil {
-				_ = tx.Rollback() // it has changed nothing, and may have ended
+				_ = tx.Rollback() // The transaction is read-only and may already be closed.
 			}
 		}
-		if two {
-			s.drawing.Unlock()
+		if parallel {
+			s.parallelGraph.Unlock()
 		}
 	}
 	for i := range txs {
-		if i > 0 && !two {
+		if i > 0 && !parallel {
 			txs[i] = txs[0]
 		} else if txs[i], err = s.reads.BeginTx(ctx, nil); err != nil {
 			release()
-			return txs, nil, s.fault("read", err)
+			return txs, nil, s.translateError("read", err)
 		}
 	}
-	if !two {
+	if !parallel {
 		return txs, release, nil
 	}
-	// A transaction sees what was committed before its first read, and nobody
-	// commits but our writer.
+	// A transaction sees the commits before its first read. Only this store's writer commits, so block it until
+	// both transactions have read.
 	s.writer.commits.RLock()
 	defer s.writer.commits.RUnlock()
 	for _, tx := range txs {
 		var one int
 		if err := tx.QueryRowContext(ctx, `SELECT count(*) FROM (SELECT 1 FROM resources LIMIT 1)`).Scan(&one); err != nil {
 			release()
-			return txs, nil, s.fault("read", err)
+			return txs, nil, s.translateError("read", err)
 		}
 	}
 	return txs, release, nil
 }
 
-// draw adds the resources of a part, with what belongs to them; those that are
-// there already are passed over.
-func (s *Store) draw(ctx context.Context, snapshot [2]*sql.Tx, d *rules.Drawing, p part, args []any) error {
-	// The end of ctx ends the transaction and with it a read; that each row looks
-	// for it as well is what this keeps away.
-	running := context.WithoutCancel(ctx)
+// readSubgraph adds the resources of a subgraph, with their edges and outputs. It skips resources that are
+// already in the graph.
+func (s *Store) readSubgraph(ctx context.Context, snapshot [2]*sql.Tx, gb *rules.Drawing, p subgraph, args []any) error {
+	// Canceling ctx already aborts the transaction and its reads, so avoid the cost of checking it for every
+	// row.
+	queryCtx := context.WithoutCancel(ctx)
 	query := func(tx *sql.Tx, q string) graphQuery {
 		return func(each func(scan) error) error {
-			st, err := s.prepared(ctx, q)
+			st, err := s.prepare(ctx, q)
 			if err != nil {
 				return err
 			}
-			return s.fault("read", eachRow(running, tx.StmtContext(ctx, st), args, each))
+			return s.translateError("read", eachRow(queryCtx, tx.StmtContext(ctx, st), args, each))
 		}
 	}
-	places, err := drawNodes(d, query(snapshot[0], p.nodes))
+	indexes, err := addNodes(gb, query(snapshot[0], p.nodes))
 	if err != nil {
 		return err
 	}
-	// Once all nodes are there, edges and outputs can be added concurrently.
-	edges := func() error { return drawEdges(d, places, query(snapshot[0], p.bound(graphEdge, joinEdges))) }
-	outputs := func() error { return drawOutputs(d, places, query(snapshot[1], p.bound(graphOutput, joinOutputs))) }
-	if snapshot[0] == snapshot[1] || d.Len() > besideMost {
+	// Once all nodes are added, edges and outputs can be added concurrently.
+	edges := func() error { return addEdges(gb, indexes, query(snapshot[0], p.details(graphEdge, joinEdges))) }
+	outputs := func() error { return addOutputs(gb, indexes, query(snapshot[1], p.details(graphOutput, joinOutputs))) }
+	if snapshot[0] == snapshot[1] || gb.Len() > maxParallelNodes {
 		return cmp.Or(edges(), outputs())
 	}
-	var beside sync.WaitGroup
-	var failed error
-	beside.Go(func() { failed = outputs() })
+	var wg sync.WaitGroup
+	var outputsErr error
+	wg.Go(func() { outputsErr = outputs() })
 	err = edges()
-	beside.Wait()
-	return cmp.Or(err, failed)
+	wg.Wait()
+	return cmp.Or(err, outputsErr)
 }
 
 // graphQuery runs one statement of a graph and calls each for every row.
 type graphQuery func(each func(scan) error) error
 
-// drawNodes adds resources and returns the indexes of the new nodes by row number.
-func drawNodes(d *rules.Drawing, read graphQuery) (map[int64]int32, error) {
-	var added []int64 // rows of the nodes added
-	first := d.Len()
+// addNodes adds resources and returns the indexes of the new nodes by row number.
+func addNodes(gb *rules.Drawing, read graphQuery) (map[int64]int32, error) {
+	var added []int64 // added holds the row numbers of the new nodes.
+	first := gb.Len()
 	var row int64
 	var id, state string
 	var properties sql.RawBytes
@@ -180,23 +180,23 @@ func drawNodes(d *rules.Drawing, read graphQuery) (map[int64]int32, error) {
 		if err := sc(resource...); err != nil {
 			return err
 		}
-		var shown json.RawMessage
+		var nodeProperties json.RawMessage
 		if bytes.Contains(properties, []byte("://")) {
-			shown = bytes.Clone(properties)
+			nodeProperties = bytes.Clone(properties)
 		}
-		if _, ok := d.Node(strings.ToLower(id), id, state, shown); ok {
+		if _, ok := gb.Node(strings.ToLower(id), id, state, nodeProperties); ok {
 			added = append(added, row)
 		}
 		return nil
 	})
-	places := make(map[int64]int32, len(added))
+	indexes := make(map[int64]int32, len(added))
 	for i, row := range added {
-		places[row] = int32(first + i)
+		indexes[row] = int32(first + i)
 	}
-	return places, err
+	return indexes, err
 }
 
-func drawEdges(d *rules.Drawing, places map[int64]int32, read graphQuery) error {
+func addEdges(gb *rules.Drawing, indexes map[int64]int32, read graphQuery) error {
 	var from int64
 	var to, kind, name string
 	edge := []any{&from, &to, &kind, &name}
@@ -204,31 +204,31 @@ func drawEdges(d *rules.Drawing, places map[int64]int32, read graphQuery) error 
 		if err := sc(edge...); err != nil {
 			return err
 		}
-		if at, ok := places[from]; ok {
-			d.Edge(at, to, kind, name)
+		if at, ok := indexes[from]; ok {
+			gb.Edge(at, to, kind, name)
 		}
 		return nil
 	})
 }
 
-// drawOutputs adds outputs in the order planned. The rows of one resource arrive together, ordered by key.
-func drawOutputs(d *rules.Drawing, places map[int64]int32, read graphQuery) error {
+// addOutputs adds outputs in their planned order. The rows of one resource are consecutive and ordered by key.
+func addOutputs(gb *rules.Drawing, indexes map[int64]int32, read graphQuery) error {
 	type output struct {
 		ordinal int64
 		id      string
 	}
-	var of, last int64
+	var row, last int64
 	var o output
 	var list []output
-	columns := []any{&of, &o.ordinal, &o.id}
+	columns := []any{&row, &o.ordinal, &o.id}
 	flush := func() {
-		at, ok := places[last]
+		at, ok := indexes[last]
 		if !ok {
 			list = list[:0]
 		}
 		slices.SortFunc(list, func(a, b output) int { return int(a.ordinal - b.ordinal) })
 		for _, o := range list {
-			d.Output(at, o.id)
+			gb.Output(at, o.id)
 		}
 		list = list[:0]
 	}
@@ -236,9 +236,9 @@ func drawOutputs(d *rules.Drawing, places map[int64]int32, read graphQuery) erro
 		if err := sc(columns...); err != nil {
 			return err
 		}
-		if of != last {
+		if row != last {
 			flush()
-			last = of
+			last = row
 		}
 		list = append(list, o)
 		return nil

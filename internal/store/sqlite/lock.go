@@ -13,10 +13,10 @@ import (
 	"github.com/radial-project/radial/internal/store"
 )
 
-// lock lets one process use a store. It has two parts: a flocked file beside the
-// store, which names its holder, and a lock on the store's own file, which also
-// covers hard links and bind mounts. The kernel frees both with the process. The lock
-// file stays, because removing it would let two processes lock two files of one name.
+// lock gives one process exclusive use of a store. It consists of a flock on a lock file, which names its
+// holder, and a lock on the database file, which also covers hard links and bind mounts. The kernel releases
+// both when the process exits. The lock file is never deleted, because two processes could then lock different
+// files with the same name.
 type lock struct {
 	f *os.File
 	// data must stay open as long as SQLite uses the file: closing any descriptor
@@ -33,7 +33,7 @@ func acquire(path string) (*lock, error) {
 		l.f, err = openPrivate(target + ".lock")
 	}
 	if err != nil {
-		return nil, core.Errorf(core.CodeUnavailable, "lock store %s: %w; give the server a directory that exists and that it may write", path, err)
+		return nil, core.Errorf(core.CodeUnavailable, "lock store %s: %w; make sure that its directory exists and is writable", path, err)
 	}
 	if err := l.take(path); err != nil {
 		return nil, errors.Join(err, l.release())
@@ -44,13 +44,13 @@ func acquire(path string) (*lock, error) {
 func (l *lock) take(path string) error {
 	err := syscall.Flock(int(l.f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB)
 	if errors.Is(err, syscall.EWOULDBLOCK) {
-		return inUse(path, holder(l.f.Name()))
+		return lockedError(path, holder(l.f.Name()))
 	}
 	if err != nil {
-		return core.Errorf(core.CodeUnavailable, "lock store %s: %w; put it on a file system that knows flock", path, err)
+		return core.Errorf(core.CodeUnavailable, "lock store %s: %w; use a file system that supports flock", path, err)
 	}
 	if l.data, err = openPrivate(path); err != nil {
-		return core.Errorf(core.CodeUnavailable, "open store: %w; give the server a directory that it may write", err)
+		return core.Errorf(core.CodeUnavailable, "open store: %w; make sure that the file and its directory are writable", err)
 	}
 	if err := lockData(l.data); err != nil {
 		return err
@@ -80,14 +80,15 @@ func resolve(path string) (string, error) {
 	return filepath.EvalSymlinks(path)
 }
 
-// openPrivate opens a file or creates it for its user alone. SQLite gives the mode of
-// the store to the files that it creates beside it.
+// openPrivate opens a file, creating it with mode 0600 if necessary. SQLite copies the mode of the database
+// file to its auxiliary files.
 func openPrivate(path string) (*os.File, error) {
 	return os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o600)
 }
 
-func inUse(path, holder string) error {
-	return core.Errorf(core.CodeUnavailable, "store %s is in use by %s: %w; stop that process, or choose another file", path, holder, store.ErrLocked)
+func lockedError(path, holder string) error {
+	return core.Errorf(core.CodeUnavailable, "store %s is in use by %s: %w; stop that process, or choose another file",
+		path, holder, store.ErrLocked)
 }
 
 // holder names the process that wrote the lock file.
@@ -96,12 +97,11 @@ func holder(name string) string {
 	if pid := strings.TrimSpace(string(b)); err == nil && pid != "" {
 		return "process " + pid
 	}
-	return "another process" // between its lock and its first write
+	return "another process" // The holder has not written its name yet.
 }
 
-// release frees the lock. Unlocking frees it for every copy of the descriptor:
-// a process that is being started holds one between its fork and its exec, and
-// closing alone would leave the store locked until then.
+// release releases the lock. It unlocks explicitly, because a child process has a copy of the descriptor
+// between fork and exec. Only closing the file would leave the store locked until then.
 func (l *lock) release() (err error) {
 	if l.data != nil {
 		unlockData(l.data)

@@ -10,12 +10,12 @@ import (
 
 // Import implements [store.Portable].
 func (s *Store) Import(ctx context.Context, next func() (store.Record, error)) error {
-	begun := false
+	started := false
 	return s.writer.do(ctx, func(t *tx) error {
-		if begun { // a failed disk under other writes: what was read is gone
-			return core.Errorf(core.CodeUnavailable, "restoring into store %s was interrupted and has changed nothing: restore again", s.path)
+		if started { // The batch failed and is being retried, but the consumed records cannot be read again.
+			return core.Errorf(core.CodeUnavailable, "the restore into store %s was interrupted and changed nothing: run it again", s.path)
 		}
-		begun = true
+		started = true
 		return dialect.Import(t, "store "+s.path, next)
 	})
 }
@@ -39,22 +39,21 @@ func (s *Store) Integrity(ctx context.Context) ([]string, error) {
 		var row sql.NullInt64
 		var key int64
 		err := sc(&table, &row, &parent, &key)
-		out = append(out, "a row of "+table+" names a row of "+parent+" that is not there")
+		out = append(out, "a row of "+table+" references a row of "+parent+" that does not exist")
 		return err
 	})
 	return out, err
 }
 
-// Purge implements [store.Purger]: it folds the log into the file and empties
-// it. What rows held before is overwritten in the file when they change
-// (secure_delete).
+// Purge implements [store.Purger] by checkpointing and truncating the write-ahead log. In the database file
+// itself, secure_delete overwrites old data as soon as a row changes.
 func (s *Store) Purge(ctx context.Context) error {
 	var busy, pages, moved int
 	if err := s.reads.QueryRowContext(ctx, `PRAGMA wal_checkpoint(TRUNCATE)`).Scan(&busy, &pages, &moved); err != nil {
-		return s.fault("purged", err)
+		return s.translateError("purged", err)
 	}
 	if busy != 0 {
-		return core.Errorf(core.CodeUnavailable, "purge the store: a reader holds the log; it is tried again")
+		return core.Errorf(core.CodeUnavailable, "cannot purge the store while a reader is using the write-ahead log; the purge will be retried")
 	}
 	return nil
 }

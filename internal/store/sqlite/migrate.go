@@ -15,15 +15,17 @@ import (
 //go:embed migrations/*.sql
 var migrations embed.FS
 
-// migrate brings the schema to this release's version. It changes nothing in a
-// file that is not ours or that a newer release has migrated.
+// migrate upgrades the schema to this release's version. It does not modify a file that belongs to another
+// program or that a newer release has migrated.
 func (s *Store) migrate(ctx context.Context, db *sql.DB) error {
 	var id, tables int64
-	if err := db.QueryRowContext(ctx, `SELECT (SELECT application_id FROM pragma_application_id), (SELECT count(*) FROM sqlite_schema)`).Scan(&id, &tables); err != nil {
-		return s.fault("read", err)
+	if err := db.QueryRowContext(ctx, `SELECT (SELECT application_id FROM pragma_application_id), (SELECT count(*) FROM sqlite_schema)`).
+		Scan(&id, &tables); err != nil {
+		return s.translateError("read", err)
 	}
 	if id != applicationID && (id != 0 || tables > 0) {
-		return core.Errorf(core.CodeUnavailable, "%s is a SQLite file of another program: nothing was changed; choose another file for the store", s.path)
+		return core.Errorf(core.CodeUnavailable,
+			"%s is a SQLite file of another program: nothing was changed; choose another file for the store", s.path)
 	}
 	dir, err := fs.Sub(migrations, "migrations")
 	if err != nil {
@@ -34,26 +36,27 @@ func (s *Store) migrate(ctx context.Context, db *sql.DB) error {
 		return fmt.Errorf("embedded migrations: %w", err)
 	}
 	if id == applicationID {
-		have, know, err := provider.GetVersions(ctx)
+		current, latest, err := provider.GetVersions(ctx)
 		if err != nil {
-			return s.fault("read", err)
+			return s.translateError("read", err)
 		}
-		if have > know {
+		if current > latest {
 			return core.Errorf(core.CodeUnavailable,
-				"store %s has schema version %d and this release (%s) knows versions up to %d: a newer release has used it; start that release, or restore the copy made before the upgrade. Nothing was changed",
-				s.path, have, core.Version, know)
+				"store %s has schema version %d, but this release (%s) supports versions up to %d: a newer release has used it; "+
+					"start that release, or restore the backup from before the upgrade. Nothing was changed",
+				s.path, current, core.Version, latest)
 		}
-		if have == know {
+		if current == latest {
 			return nil
 		}
 	}
-	// Marked first: a crash between here and the end leaves a file that the
-	// next start recognises and goes on with.
+	// Set the application id first, so that after a crash the next start recognizes the file and resumes the
+	// migration.
 	if _, err := db.ExecContext(ctx, fmt.Sprintf("PRAGMA application_id = %d", applicationID)); err != nil {
-		return s.fault("migrated", err)
+		return s.translateError("migrated", err)
 	}
 	if _, err := provider.Up(ctx); err != nil {
-		return s.fault("migrated", err)
+		return s.translateError("migrated", err)
 	}
 	return nil
 }

@@ -15,9 +15,9 @@ import (
 	"github.com/radial-project/radial/internal/store/rows"
 )
 
-// TestMigrate_outputs brings a file of the release before 00003 forwards: what
-// a resource has made stays, in the order planned, and goes with the resource.
-func TestMigrate_outputs(t *testing.T) {
+// TestMigrationPreservesOutputs upgrades a file from before migration 00003. Outputs must keep their planned
+// order and still be deleted with their resource.
+func TestMigrationPreservesOutputs(t *testing.T) {
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), "radial.db")
 	db, err := sql.Open("sqlite", dsn(path, "journal_mode(WAL)", "foreign_keys(1)"))
@@ -60,8 +60,9 @@ func TestMigrate_outputs(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		exec(`INSERT INTO outputs (resource_key, key, ordinal, id, local_id, state, managed, depends_on, handle) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)`,
-			id.Key(), o.ID.Key(), i+1, o.ID.String(), o.LocalID, string(o.State), o.Managed, depends, rows.Text(o.Handle))
+		exec(`INSERT INTO outputs (resource_key, key, ordinal, id, local_id, state, managed, depends_on, handle)
+			VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)`,
+			id.Key(), o.ID.Key(), i+1, o.ID.String(), o.LocalID, string(o.State), o.Managed, depends, rows.EncodeRaw(o.Handle))
 		want = append(want, o)
 	}
 	if err := db.Close(); err != nil {
@@ -81,8 +82,9 @@ func TestMigrate_outputs(t *testing.T) {
 		t.Errorf("outputs (-before +after):\n%s", diff)
 	}
 	g, err := s.Graph(t.Context(), core.GroupID("g"))
-	if err != nil || len(g.Nodes) != 1 || !slices.Equal(g.Nodes[0].Outputs, []string{want[0].ID.String(), want[1].ID.String(), want[2].ID.String()}) {
-		t.Errorf("the graph is %+v (%v)", g, err)
+	if err != nil || len(g.Nodes) != 1 ||
+		!slices.Equal(g.Nodes[0].Outputs, []string{want[0].ID.String(), want[1].ID.String(), want[2].ID.String()}) {
+		t.Errorf("got graph %+v (%v), want one node with three outputs in their planned order", g, err)
 	}
 	var left int
 	if err := s.writer.do(t.Context(), func(x *tx) error {
@@ -93,9 +95,9 @@ func TestMigrate_outputs(t *testing.T) {
 		_, err := rows.Row(x, `SELECT count(*) FROM outputs`, nil, &left)
 		return err
 	}); err != nil || left > 0 {
-		t.Errorf("%d outputs stay without their resource (%v)", left, err)
+		t.Errorf("got %d outputs after deleting their resource (%v), want 0", left, err)
 	}
-	if faults, err := s.Integrity(t.Context()); err != nil || len(faults) > 0 {
-		t.Errorf("the file holds %v (%v)", faults, err)
+	if problems, err := s.Integrity(t.Context()); err != nil || len(problems) > 0 {
+		t.Errorf("Integrity returned %v (%v), want no problems", problems, err)
 	}
 }

@@ -14,7 +14,7 @@ import (
 
 // Renew implements [store.Queue].
 func (s *Store) Renew(ctx context.Context, op string, fence int64, until time.Time) error {
-	return s.setLeased(ctx, op, fence, "lease_until", rows.Column(until))
+	return s.setLeased(ctx, op, fence, "lease_until", rows.EncodeTime(until))
 }
 
 // SetBlame implements [store.Queue].
@@ -46,10 +46,10 @@ func (s *Store) Progress(ctx context.Context, op string, fence int64, state core
 }
 
 // setState starts a change of a resource's status. It takes the state and an unused entity tag.
-const setState = `UPDATE resources SET state = ?, etag = ` + keepWrite + `?`
+const setState = `UPDATE resources SET state = ?, etag = ` + statusETagPrefix + `?`
 
-// putOutputs keeps the place of what is there and appends what is new. What is
-// another's claim is not claimed.
+// putOutputs updates existing outputs in their position and appends new ones. It does not claim an output that
+// another resource has claimed.
 const putOutputs = `INSERT INTO outputs (resource_key, key, ordinal, id, local_id, state, managed, depends_on, handle, claimed)
 	SELECT ?1, value ->> 'k', (SELECT coalesce(max(ordinal), 0) FROM outputs WHERE resource_key = ?1) + 1 + j.key,
 		value ->> 'i', value ->> 'l', value ->> 's', value ->> 'm', value ->> 'd', value ->> 'h',
@@ -58,13 +58,14 @@ const putOutputs = `INSERT INTO outputs (resource_key, key, ordinal, id, local_i
 	ON CONFLICT (resource_key, key) DO UPDATE SET id = excluded.id, local_id = excluded.local_id, state = excluded.state,
 		managed = excluded.managed, depends_on = excluded.depends_on, handle = excluded.handle, claimed = excluded.claimed`
 
-// freeClaims ends the claims of others to what they planned and do not work on.
+// freeClaims removes other resources' claims on outputs that are only planned, unless the resource has a live
+// operation.
 const freeClaims = `UPDATE outputs SET claimed = 0 WHERE key IN (SELECT value ->> 'k' FROM json_each(?2) WHERE value ->> 'c')
 	AND claimed = 1 AND resource_key <> ?1 AND state = '` + string(core.OutputPlanned) + `'
 	AND NOT EXISTS (SELECT 1 FROM operations o WHERE o.resource_key = outputs.resource_key AND o.ended = 0)`
 
-// SaveOutputs implements [store.Queue]: all of it in one commit, in five
-// statements however many outputs there are.
+// SaveOutputs implements [store.Queue]. It uses one commit and at most four statements for any number of
+// outputs.
 func (s *Store) SaveOutputs(ctx context.Context, op string, fence int64, put []core.Output, drop []core.ID) error {
 	putJSON, err := rows.OutputRows(put)
 	if err != nil {
@@ -96,14 +97,14 @@ func (s *Store) End(ctx context.Context, e store.Ending) error {
 }
 
 func (s *Store) end(t *tx, e store.Ending) error {
-	fail, err := rows.ToJSON(e.Error, e.Error == nil)
+	failure, err := rows.ToJSON(e.Error, e.Error == nil)
 	if err != nil {
-		return core.Errorf(core.CodeInternal, "end operation %s: %w", e.Operation, err)
+		return core.Errorf(core.CodeInternal, "finish operation %s: %w", e.Operation, err)
 	}
 	var parent sql.NullString
 	id, found, err := rows.One(t, func(sc scan) (core.ID, error) { return rows.ScanID(sc.With(&parent)) },
 		`UPDATE operations SET state = $3, error = $4, ended = $5, lease_until = 0`+rows.WhereLeased+` RETURNING resource_id, parent`,
-		e.Operation, e.Fence, string(e.State), fail, s.Nanos(e.Now))
+		e.Operation, e.Fence, string(e.State), failure, s.Nanos(e.Now))
 	if err != nil {
 		return err
 	}
@@ -120,7 +121,7 @@ func (s *Store) end(t *tx, e store.Ending) error {
 	return s.CancelChildren(t, store.Cancel{Operation: e.Operation, Error: e.Error, Now: e.Now})
 }
 
-// endResource brings the row to where the operation ended.
+// endResource updates or deletes the resource of a finished operation.
 func (s *Store) endResource(t *tx, id core.ID, e store.Ending) error {
 	switch key := id.Key(); {
 	case e.Removed:
@@ -130,25 +131,26 @@ func (s *Store) endResource(t *tx, id core.ID, e store.Ending) error {
 		}
 		return t.removeEmptyParents(id, application.String, false)
 	case e.Resource != nil:
-		kept := rules.WithoutInputs(e.Resource.Secrets)
-		secrets, err := rows.ToJSON(kept, len(kept) == 0)
+		remaining := rules.WithoutInputs(e.Resource.Secrets)
+		secrets, err := rows.ToJSON(remaining, len(remaining) == 0)
 		if err != nil {
-			return core.Errorf(core.CodeInternal, "end operation %s: %w", e.Operation, err)
+			return core.Errorf(core.CodeInternal, "finish operation %s: %w", e.Operation, err)
 		}
-		keyset, err := t.sealed(*e.Resource)
+		keyset, err := t.keysetVersion(*e.Resource)
 		if err != nil {
 			return err
 		}
 		t.Exec(setState+`, properties = ?, status = ?, secrets = ?, keyset = ? WHERE key = ?`,
-			string(e.State), s.NewETag(), rows.Text(e.Resource.Properties), rows.Text(e.Resource.Status), secrets, rows.Version(keyset), key)
+			string(e.State), s.NewETag(), rows.EncodeRaw(e.Resource.Properties), rows.EncodeRaw(e.Resource.Status), secrets,
+			rows.EncodeVersion(keyset), key)
 	default:
 		t.Exec(setState+`, secrets = `+withoutInputs+` WHERE key = ?`, string(e.State), s.NewETag(), key)
 	}
 	return nil
 }
 
-// sealed is the version of the data keyset that a row is to name.
-func (t *tx) sealed(r core.Resource) (int64, error) {
+// keysetVersion returns the version of the data keyset to record for r.
+func (t *tx) keysetVersion(r core.Resource) (int64, error) {
 	var oldest sql.NullInt64
 	var open bool
 	if r.Keyset == 0 && !rules.LooksSealed(r) {
@@ -158,7 +160,7 @@ func (t *tx) sealed(r core.Resource) (int64, error) {
 		[]any{r.Keyset}, &oldest, &open); err != nil {
 		return 0, err
 	}
-	return rules.SealedWith(r, oldest.Int64, open)
+	return rules.KeysetVersion(r, oldest.Int64, open)
 }
 
 // Pending implements [store.Queue].
@@ -167,5 +169,5 @@ func (s *Store) Pending(ctx context.Context) (int, time.Time, error) {
 	var next sql.NullInt64
 	_, err := rows.Row(s.Reader(ctx), `SELECT (SELECT count(*) FROM operations WHERE ended = 0),
 		(SELECT min(lease_until) FROM operations WHERE ended = 0 AND lease_until > 0)`, nil, &n, &next)
-	return n, rows.Moment(next.Int64), err
+	return n, rows.DecodeTime(next.Int64), err
 }

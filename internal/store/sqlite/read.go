@@ -19,18 +19,18 @@ const (
 	selectOutputs = `SELECT ` + outputColumns + ` FROM outputs u WHERE u.resource_key = ? ORDER BY u.ordinal`
 )
 
-// prepared returns the read for a text, prepared once a connection.
-func (s *Store) prepared(ctx context.Context, q string) (*sql.Stmt, error) {
+// prepare returns the cached read statement for q, which is prepared once per connection.
+func (s *Store) prepare(ctx context.Context, q string) (*sql.Stmt, error) {
 	if st, ok := s.stmts.Load(q); ok {
 		return st.(*sql.Stmt), nil
 	}
 	st, err := s.reads.PrepareContext(ctx, q)
 	if err != nil {
-		return nil, s.fault("read", err)
+		return nil, s.translateError("read", err)
 	}
-	if had, ok := s.stmts.LoadOrStore(q, st); ok {
+	if cached, ok := s.stmts.LoadOrStore(q, st); ok {
 		_ = st.Close()
-		return had.(*sql.Stmt), nil
+		return cached.(*sql.Stmt), nil
 	}
 	return st, nil
 }
@@ -54,14 +54,14 @@ func eachRow(ctx context.Context, st *sql.Stmt, args []any, each func(scan) erro
 	return result.Err()
 }
 
-// scanOutput reads outputColumns.
+// scanOutput decodes a row of outputColumns.
 func scanOutput(s scan) (o core.Output, err error) {
 	var id string
 	var depends, handle sql.NullString
 	if err := s(&id, &o.LocalID, &o.State, &o.Managed, &depends, &handle, &o.Claimed); err != nil {
 		return o, err
 	}
-	o.Handle = rows.RawJSON(handle)
+	o.Handle = rows.DecodeRaw(handle)
 	if err := cmp.Or(rows.ParseID(id, &o.ID), rows.FromJSON(depends, &o.DependsOn)); err != nil {
 		return o, fmt.Errorf("output %s: %w", id, err)
 	}

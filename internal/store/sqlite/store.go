@@ -1,15 +1,13 @@
-// Package sqlite keeps the control plane in one SQLite file: the embedded
-// default for one machine. It is a [store.Store]; package storetest holds the
-// suite that proves it.
+// Package sqlite implements [store.Store] with a single SQLite file. It is the default store for a single
+// machine and passes the conformance suite in package storetest.
 //
-// One goroutine writes. It takes all writes that wait, runs each in its own
-// savepoint of one transaction and commits once for all of them, so that many
-// clients share the cost of reaching the disk and one client pays for nothing
-// but its own. Reads run beside it on a pool of their own (write-ahead log) and
-// see what is committed. Every commit is on disk (synchronous=FULL).
+// One goroutine performs all writes. It batches the waiting writes into one transaction, each in its own
+// savepoint, so concurrent clients share the cost of a disk sync and a single client is not delayed. Reads run
+// concurrently on a separate connection pool (in WAL mode) and see only committed data. Every commit is durable
+// (synchronous=FULL).
 //
-// One process uses a file at a time, held by a lock beside it. That is why Open
-// may release all leases: whoever held them is gone.
+// A file lock ensures that only one process uses the store at a time. Open can therefore clear all leases,
+// because their workers no longer exist.
 package sqlite
 
 import (
@@ -32,49 +30,47 @@ import (
 	"github.com/radial-project/radial/internal/store/rules"
 )
 
-// applicationID marks the file as ours in its header ("RADI").
+// applicationID identifies a Radial store in the file header. It spells "RADI".
 const applicationID = 0x52414449
 
-// logLimit is the size in bytes to which the write-ahead log shrinks again
-// after a burst.
-const logLimit = 64 << 20
+// walSizeLimit is the size in bytes to which the write-ahead log shrinks after a burst of writes.
+const walSizeLimit = 64 << 20
 
-// Options are what a store is opened with. The zero value is good.
+// Options configures a store. All fields are optional.
 type Options struct {
-	// Listener is told of every commit, on the writer's goroutine: it must not
-	// block and must not call the store.
+	// Listener receives the changes of every commit on the writer's goroutine. It must not block or call the
+	// store.
 	Listener store.Listener
-	// Clock stands in where a call gives no time, and numbers the changes; nil
-	// is time.Now.
+	// Clock is used when a call gives no time, and seeds the sequence numbers of changes. The default is
+	// time.Now.
 	Clock func() time.Time
-	// Committed is told of every commit: how many writes shared it and how long
-	// it took, the disk included. It must not block.
+	// Committed is called after a batch is committed, with its number of writes and its duration, including the
+	// disk sync. It must not block.
 	Committed func(writes int, took time.Duration)
 	// Log, when not nil, receives a warning if the file system is unsafe for SQLite.
 	Log *slog.Logger
 }
 
-// Store is one open file.
+// Store is an open SQLite store.
 type Store struct {
 	*rows.Shared
 	path string
 	lock *lock
-	// turns remembers whose operations were leased last.
-	turns rules.Turns
+	// scheduler remembers the tenants and groups that were served last.
+	scheduler rules.Scheduler
 
 	writer *writer
 	reads  *sql.DB
-	// drawing is held by the graph that reads on two connections (see snapshot).
-	drawing sync.Mutex
-	// stmts are the prepared reads by their text.
+	// parallelGraph is held by the Graph call that uses two connections; see snapshot.
+	parallelGraph sync.Mutex
+	// stmts caches prepared read statements by their SQL.
 	stmts sync.Map
 }
 
 var _ store.Store = (*Store)(nil)
 
-// Open opens the file at path and makes it when there is none. It takes the
-// lock, migrates the schema forwards and hands operations that were under way
-// when the last process ended back to the queue. ctx bounds the opening only.
+// Open opens the file at path, creating it if necessary. It takes the lock, migrates the schema and requeues
+// the operations that were running when the previous process exited. The context applies only to this call.
 func Open(ctx context.Context, path string, o Options) (_ *Store, err error) {
 	defer func() { err = store.Explain(err) }()
 	if o.Clock == nil {
@@ -98,9 +94,9 @@ func Open(ctx context.Context, path string, o Options) (_ *Store, err error) {
 			"store", path, "fileSystem", kind)
 	}
 	db, err := sql.Open("sqlite", dsn(path, "journal_mode(WAL)", "synchronous(FULL)", "foreign_keys(1)", "secure_delete(1)",
-		"cache_size(-8000)", fmt.Sprintf("journal_size_limit(%d)", logLimit)))
+		"cache_size(-8000)", fmt.Sprintf("journal_size_limit(%d)", walSizeLimit)))
 	if err != nil {
-		return nil, s.fault("opened", err)
+		return nil, s.translateError("opened", err)
 	}
 	db.SetMaxOpenConns(1)
 	defer func() {
@@ -113,31 +109,30 @@ func Open(ctx context.Context, path string, o Options) (_ *Store, err error) {
 	}
 	conn, err := db.Conn(ctx)
 	if err != nil {
-		return nil, s.fault("opened", err)
+		return nil, s.translateError("opened", err)
 	}
 	if s.reads, err = sql.Open("sqlite", dsn(path, "query_only(1)", "cache_size(-4000)")); err != nil {
-		return nil, s.fault("opened", err)
+		return nil, s.translateError("opened", err)
 	}
-	readers := min(max(runtime.GOMAXPROCS(0), 2), 8) + 1 // a graph takes two
+	readers := min(max(runtime.GOMAXPROCS(0), 2), 8) + 1 // A Graph call can use two connections.
 	s.reads.SetMaxOpenConns(readers)
 	s.reads.SetMaxIdleConns(readers)
 	s.writer = startWriter(s, db, conn, o)
-	if err := s.recover(ctx); err != nil {
+	if err := s.recoverOperations(ctx); err != nil {
 		return nil, errors.Join(err, s.writer.close(), s.reads.Close())
 	}
 	return s, nil
 }
 
-// dsn is the driver's name for the file with these pragmas on each connection.
+// dsn returns a data source name that applies the pragmas to each connection.
 func dsn(path string, pragmas ...string) string {
 	q := url.Values{"_pragma": append([]string{"busy_timeout(10000)"}, pragmas...)}
 	return (&url.URL{Scheme: "file", Path: path, RawQuery: q.Encode()}).String()
 }
 
-// recover releases all leases: this process holds the lock of the file, so no
-// worker lives that could hold one. Parked operations stay so while a child of
-// theirs lives.
-func (s *Store) recover(ctx context.Context) error {
+// recoverOperations clears all leases. This process has locked the file, so no other worker can be alive.
+// Parked operations remain parked if they have a live child.
+func (s *Store) recoverOperations(ctx context.Context) error {
 	return s.writer.do(ctx, func(t *tx) error {
 		t.Exec(`UPDATE operations SET worker = '', lease_until = 0, crashes = crashes + 1 WHERE ended = 0 AND lease_until > 0`)
 		t.Exec(rows.RecountChildren + ` WHERE ended = 0 AND parked = 1`)
@@ -145,8 +140,8 @@ func (s *Store) recover(ctx context.Context) error {
 	})
 }
 
-// Close waits for writes under way and closes the file. Calls after it fail
-// with ServiceUnavailable.
+// Close waits for writes in progress and closes the file. Later calls to the store fail with
+// ServiceUnavailable.
 func (s *Store) Close() error {
 	if !s.writer.stop() {
 		return nil
@@ -155,7 +150,7 @@ func (s *Store) Close() error {
 		_ = v.(*sql.Stmt).Close()
 		return true
 	})
-	// The readers close first, so that the writer's connection is the last and
-	// folds the log into the file.
+	// Close the readers first, so that the writer's connection is the last one and checkpoints the write-ahead
+	// log.
 	return errors.Join(s.reads.Close(), s.writer.close(), s.lock.release())
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/radial-project/radial/internal/store/storetest"
 )
 
-// open is the store of one test.
+// open opens a store that is closed when the test ends.
 func open(t *testing.T, options ...storetest.Option) store.Store {
 	t.Helper()
 	c := storetest.Configure(options...)
@@ -28,5 +28,4 @@ func open(t *testing.T, options ...storetest.Option) store.Store {
 	return s
 }
 
-// TestStore runs the conformance suite against the embedded default.
-func TestStore(t *testing.T) { storetest.Run(t, open) }
+func TestStorePassesConformanceSuite(t *testing.T) { storetest.Run(t, open) }

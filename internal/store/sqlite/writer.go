@@ -14,40 +14,38 @@ import (
 	"github.com/radial-project/radial/internal/store"
 )
 
-// maxBatch bounds how many writes share a commit, and so how long the first of
-// them waits for the others.
+// maxBatch limits the number of writes in a commit, and thus how long the first write waits for the others.
 const maxBatch = 256
 
-// writer owns the one connection that writes.
+// writer owns the only write connection.
 type writer struct {
 	s      *Store
 	db     *sql.DB
 	conn   *sql.Conn
 	stmts  map[string]*sql.Stmt
 	listen store.Listener
-	// committed is told of commits, see Options.
+	// committed is [Options.Committed].
 	committed func(writes int, took time.Duration)
 	seq       int64
-	trace     func(statement string) // tests count statements; else nil
+	trace     func(statement string) // trace is set only by tests.
 
 	requests chan *request
-	done     chan struct{} // closed when the goroutine has ended
+	done     chan struct{} // done is closed when the goroutine exits.
 
-	// commits is held while a commit is made: who shares it sees no commit
-	// between its first read on one connection and that on another.
+	// commits is locked during a commit. A reader takes the read lock to start identical snapshots on two
+	// connections.
 	commits sync.RWMutex
 
-	mu     sync.RWMutex // keeps sends on requests apart from its close
-	closed atomic.Bool  // set under mu
+	mu     sync.RWMutex // mu prevents a send on requests while it is being closed.
+	closed atomic.Bool  // closed is set while mu is held.
 }
 
-// request is one write on its way. Its fn may run more than once (see commit),
-// and must then do the same again from the start.
+// request is a queued write. Its fn must be safe to run again after a rollback; see commit.
 type request struct {
 	fn      func(*tx) error
 	changes []store.Change
 	err     error
-	claimed atomic.Bool // by the writer, or by a caller that gave up
+	claimed atomic.Bool // claimed is set by the writer or by a canceled caller, whichever is first.
 	done    chan struct{}
 }
 
@@ -60,9 +58,8 @@ func startWriter(s *Store, db *sql.DB, conn *sql.Conn, o Options) *writer {
 	}
 	w := &writer{
 		s: s, db: db, conn: conn, listen: o.Listener, committed: o.Committed, stmts: map[string]*sql.Stmt{},
-		// Numbers of a later process are above those of an earlier one, so that
-		// a reader of the feed that was away meanwhile is not taken for one
-		// that has seen everything. Microseconds fit a JSON number.
+		// Starting from the clock keeps sequence numbers increasing across restarts, so a feed client that
+		// reconnects is not mistaken for being up to date. Microseconds fit in a JSON number.
 		seq:      o.Clock().UnixMicro(),
 		requests: make(chan *request, maxBatch), done: make(chan struct{}),
 	}
@@ -70,9 +67,8 @@ func startWriter(s *Store, db *sql.DB, conn *sql.Conn, o Options) *writer {
 	return w
 }
 
-// do runs fn in a transaction and returns when that is on disk, or has changed
-// nothing. A ctx that ends before the writer comes to it withdraws the write;
-// after that its outcome is waited for.
+// do runs fn in a transaction and returns once it is durable or rolled back. Canceling ctx withdraws the write
+// only if the writer has not started it; otherwise do waits for the result.
 func (w *writer) do(ctx context.Context, fn func(*tx) error) error {
 	r := &request{fn: fn, done: make(chan struct{})}
 	w.mu.RLock()
@@ -85,20 +81,20 @@ func (w *writer) do(ctx context.Context, fn func(*tx) error) error {
 		w.mu.RUnlock()
 	case <-ctx.Done():
 		w.mu.RUnlock()
-		return w.s.fault("written", ctx.Err())
+		return w.s.translateError("written", ctx.Err())
 	}
 	select {
 	case <-r.done:
 	case <-ctx.Done():
 		if r.claimed.CompareAndSwap(false, true) {
-			return w.s.fault("written", ctx.Err())
+			return w.s.translateError("written", ctx.Err())
 		}
 		<-r.done
 	}
 	return store.ReportOutage(ctx, r.err)
 }
 
-// run is the writer's goroutine: it ends when requests is closed and empty.
+// run is the writer's main loop. It returns when requests is closed and drained.
 func (w *writer) run() {
 	defer close(w.done)
 	batch := make([]*request, 0, maxBatch)
@@ -129,20 +125,19 @@ func claim(batch []*request, r *request) []*request {
 	return batch
 }
 
-// commit writes a batch and tells everyone. When SQLite itself fails (a full
-// disk, say) the whole transaction is gone, the innocent with the guilty; each
-// is then tried once more alone, so that a write fails by its own fault only.
+// commit writes a batch and notifies its callers and the listener. An error such as a full disk aborts the
+// whole transaction. Each write is then retried separately, so that one write cannot cause another to fail.
 func (w *writer) commit(batch []*request) {
-	begun := time.Now()
+	started := time.Now()
 	if err := w.attempt(batch); err == nil {
-		w.committed(len(batch), time.Since(begun))
+		w.committed(len(batch), time.Since(started))
 		w.publish(batch)
 	} else if len(batch) == 1 {
-		batch[0].err = w.s.fault("written", err)
+		batch[0].err = w.s.translateError("written", err)
 	} else {
 		for i := range batch {
 			if err := w.attempt(batch[i : i+1]); err != nil {
-				batch[i].err = w.s.fault("written", err)
+				batch[i].err = w.s.translateError("written", err)
 			} else {
 				w.publish(batch[i : i+1])
 			}
@@ -153,15 +148,15 @@ func (w *writer) commit(batch []*request) {
 	}
 }
 
-// attempt runs a batch in one transaction. The error is SQLite's, and then
-// nothing was changed; that of a single write lies in its request.
+// attempt runs a batch in one transaction. A returned error means that the whole transaction was rolled back.
+// Errors of individual writes are stored in their requests.
 func (w *writer) attempt(batch []*request) (err error) {
-	if err := w.step("BEGIN IMMEDIATE"); err != nil {
+	if err := w.exec("BEGIN IMMEDIATE"); err != nil {
 		return err
 	}
 	defer func() {
 		if err != nil {
-			_ = w.step("ROLLBACK") // fails when SQLite has rolled back itself
+			_ = w.exec("ROLLBACK") // This fails if SQLite has already rolled back.
 		}
 	}()
 	for _, r := range batch {
@@ -171,11 +166,11 @@ func (w *writer) attempt(batch []*request) (err error) {
 	}
 	w.commits.Lock()
 	defer w.commits.Unlock()
-	return w.step("COMMIT")
+	return w.exec("COMMIT")
 }
 
 func (w *writer) runOne(r *request) error {
-	if err := w.step("SAVEPOINT one"); err != nil {
+	if err := w.exec("SAVEPOINT one"); err != nil {
 		return err
 	}
 	t := &tx{w: w}
@@ -183,21 +178,21 @@ func (w *writer) runOne(r *request) error {
 	r.err, r.changes = cmp.Or(t.err, err), t.changes
 	if r.err != nil {
 		r.changes = nil
-		var own *core.Error
-		if !errors.As(r.err, &own) {
-			if unusable(r.err) {
+		var coreErr *core.Error
+		if !errors.As(r.err, &coreErr) {
+			if abortsTransaction(r.err) {
 				return r.err
 			}
-			r.err = w.s.fault("written", r.err)
+			r.err = w.s.translateError("written", r.err)
 		}
-		if err := w.step("ROLLBACK TO one"); err != nil {
+		if err := w.exec("ROLLBACK TO one"); err != nil {
 			return err
 		}
 	}
-	return w.step("RELEASE one")
+	return w.exec("RELEASE one")
 }
 
-// publish numbers the changes of a committed batch and hands them on.
+// publish numbers the changes of a committed batch and passes them to the listener.
 func (w *writer) publish(batch []*request) {
 	var all []store.Change
 	for _, r := range batch {
@@ -212,20 +207,19 @@ func (w *writer) publish(batch []*request) {
 	}
 }
 
-// stop lets no more writes in and waits for those under way. It reports false
-// when that was done before.
+// stop rejects new writes and waits for queued ones. It returns false if the writer was already stopped.
 func (w *writer) stop() bool {
 	w.mu.Lock()
-	was := w.closed.Swap(true)
-	if !was {
+	wasClosed := w.closed.Swap(true)
+	if !wasClosed {
 		close(w.requests)
 	}
 	w.mu.Unlock()
 	<-w.done
-	return !was
+	return !wasClosed
 }
 
-// close ends the goroutine and closes the connection.
+// close stops the writer and closes its connection.
 func (w *writer) close() error {
 	w.stop()
 	for _, st := range w.stmts {
@@ -234,15 +228,15 @@ func (w *writer) close() error {
 	return errors.Join(w.conn.Close(), w.db.Close())
 }
 
-// prepared returns the statement for a text, prepared once; the caller runs it.
-func (w *writer) prepared(q string) (*sql.Stmt, error) {
+// prepare returns the cached prepared statement for q.
+func (w *writer) prepare(q string) (*sql.Stmt, error) {
 	if w.trace != nil {
 		w.trace(q)
 	}
 	if st, ok := w.stmts[q]; ok {
 		return st, nil
 	}
-	// No context: a statement of the writer is never interrupted half way.
+	// The writer's statements must never be interrupted, so they use the background context.
 	st, err := w.conn.PrepareContext(context.Background(), q)
 	if err != nil {
 		return nil, fmt.Errorf("prepare %q: %w", q, err)
@@ -251,16 +245,16 @@ func (w *writer) prepared(q string) (*sql.Stmt, error) {
 	return st, nil
 }
 
-// step runs a statement that returns no rows.
-func (w *writer) step(q string, args ...any) error {
-	st, err := w.prepared(q)
+// exec runs a statement that returns no rows.
+func (w *writer) exec(q string, args ...any) error {
+	st, err := w.prepare(q)
 	if err == nil {
 		_, err = st.ExecContext(context.Background(), args...)
 	}
 	return err
 }
 
-// tx implements [rows.Tx] for one run of a request's fn. Its statements run at once.
+// tx implements [rows.Tx] for one run of a request's fn. Its statements run immediately.
 type tx struct {
 	w       *writer
 	changes []store.Change
@@ -272,7 +266,7 @@ func (t *tx) Changed(c store.Change) { t.changes = append(t.changes, c) }
 
 func (t *tx) Exec(q string, args ...any) {
 	if t.err == nil {
-		t.err = t.w.step(q, args...)
+		t.err = t.w.exec(q, args...)
 	}
 }
 
@@ -282,7 +276,7 @@ func (t *tx) Query(q string, args []any, each func(scan) error) error {
 	if t.err != nil {
 		return t.err
 	}
-	st, err := t.w.prepared(q)
+	st, err := t.w.prepare(q)
 	if err != nil {
 		return err
 	}

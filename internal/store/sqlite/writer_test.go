@@ -14,7 +14,7 @@ import (
 	"github.com/radial-project/radial/internal/store/storetest"
 )
 
-func openInside(t *testing.T, o Options) *Store {
+func openStore(t *testing.T, o Options) *Store {
 	t.Helper()
 	s, err := Open(t.Context(), filepath.Join(t.TempDir(), "radial.db"), o)
 	if err != nil {
@@ -28,20 +28,21 @@ func openInside(t *testing.T, o Options) *Store {
 	return s
 }
 
-// traced returns the statements of each call of run since the last.
-func traced(t *testing.T, s *Store) (take func() []string) {
+// traceStatements records the writer's statements. The returned function returns those recorded since its last
+// call.
+func traceStatements(t *testing.T, s *Store) (take func() []string) {
 	t.Helper()
-	var said []string
+	var statements []string
 	if err := s.writer.do(t.Context(), func(x *tx) error {
-		x.w.trace = func(q string) { said = append(said, q) }
+		x.w.trace = func(q string) { statements = append(statements, q) }
 		return nil
 	}); err != nil {
 		t.Fatal(err)
 	}
-	// Reads are safe between calls: each returned after the writer was done.
+	// No lock is needed between store calls, because each returns only after the writer is done.
 	return func() []string {
-		out := said
-		said = nil
+		out := statements
+		statements = nil
 		return out
 	}
 }
@@ -52,25 +53,25 @@ func write(id core.ID) store.Write {
 
 var planeID = core.ID{Plane: core.Segment{Type: "radius", Name: "local"}}
 
-// TestWriter_coalesces holds the writer in its listener while ten writes queue
-// up: they share one commit, and the one that fails takes no other with it.
-func TestWriter_coalesces(t *testing.T) {
+// TestWriterBatchesQueuedWrites blocks the writer in its listener while ten writes are queued. They must share
+// one commit, and the rejected write must not affect the others.
+func TestWriterBatchesQueuedWrites(t *testing.T) {
 	t.Parallel()
-	told := make(chan struct{})
+	notified := make(chan struct{})
 	gate := make(chan struct{})
-	s := openInside(t, Options{Listener: func(cs []store.Change) {
+	s := openStore(t, Options{Listener: func(cs []store.Change) {
 		if cs[0].ID.Equal(planeID) {
-			close(told)
+			close(notified)
 			<-gate
 		}
 	}})
-	take := traced(t, s)
+	take := traceStatements(t, s)
 	first := make(chan error, 1)
 	go func() {
 		_, err := s.Accept(t.Context(), write(planeID))
 		first <- err
 	}()
-	<-told
+	<-notified
 	var queued []*request
 	for i := range 10 {
 		id := core.GroupID(fmt.Sprintf("g%d", i))
@@ -90,7 +91,7 @@ func TestWriter_coalesces(t *testing.T) {
 	for i, r := range queued {
 		<-r.done
 		if want := map[bool]core.Code{true: core.CodeNotFound}[i == 4]; core.CodeOf(r.err) != want {
-			t.Errorf("write %d: %v, want %q", i, r.err, want)
+			t.Errorf("write %d returned %v, want code %q", i, r.err, want)
 		}
 	}
 	count := map[string]int{}
@@ -98,37 +99,37 @@ func TestWriter_coalesces(t *testing.T) {
 		count[q]++
 	}
 	if count["BEGIN IMMEDIATE"] != 1 || count["COMMIT"] != 1 || count["ROLLBACK TO one"] != 1 {
-		t.Errorf("transactions: %v, want one with one write rolled back", count)
+		t.Errorf("got statements %v, want one transaction with one write rolled back", count)
 	}
 	page, err := s.List(t.Context(), store.Query{Type: store.TypeGroup})
 	if err != nil || len(page.Resources) != 9 {
-		t.Errorf("%d groups (%v), want the 9 that were accepted", len(page.Resources), err)
+		t.Errorf("got %d groups (%v), want the 9 that were accepted", len(page.Resources), err)
 	}
 }
 
-// TestWriter_faultOfOne lets SQLite itself fail in one of three writes that
-// share a transaction: the others are committed all the same.
-func TestWriter_faultOfOne(t *testing.T) {
+// TestWriterRetriesAbortedBatchIndividually lets one of three batched writes abort the transaction. The other
+// two must still be committed.
+func TestWriterRetriesAbortedBatchIndividually(t *testing.T) {
 	t.Parallel()
-	s := openInside(t, Options{})
+	s := openStore(t, Options{})
 	var runs [3]int
 	batch := make([]*request, 3)
 	for i := range batch {
 		batch[i] = &request{done: make(chan struct{}), fn: func(x *tx) error {
 			runs[i]++
 			if i == 1 {
-				// The kind of error after which SQLite has no transaction any more.
-				if err := x.w.step("ROLLBACK"); err != nil {
+				// Simulate an error after which SQLite has rolled back the transaction.
+				if err := x.w.exec("ROLLBACK"); err != nil {
 					return err
 				}
-				return errGone
+				return errAborted
 			}
 			x.Exec(`INSERT INTO manifests (namespace, manifest) VALUES (?, '{}')`, fmt.Sprintf("n%d", i))
 			err := x.Flush()
 			return err
 		}}
 	}
-	// Hold the writer in another write until all three wait for it.
+	// Block the writer in another write until all three are queued.
 	entered, hold, held := make(chan struct{}), make(chan struct{}), make(chan error, 1)
 	go func() {
 		held <- s.writer.do(t.Context(), func(*tx) error {
@@ -148,49 +149,49 @@ func TestWriter_faultOfOne(t *testing.T) {
 	for i, r := range batch {
 		<-r.done
 		if (r.err != nil) != (i == 1) {
-			t.Errorf("write %d: %v", i, r.err)
+			t.Errorf("write %d returned %v, want only write 1 to fail", i, r.err)
 		}
 	}
 	if runs != [3]int{2, 2, 1} {
-		t.Errorf("the writes ran %v times, want the first two together and then each alone", runs)
+		t.Errorf("the writes ran %v times, want [2 2 1]: the first two in a batch, then each separately", runs)
 	}
 	if !core.IsCode(batch[1].err, core.CodeUnavailable) {
-		t.Errorf("the write that failed got %v", batch[1].err)
+		t.Errorf("the failed write returned %v, want ServiceUnavailable", batch[1].err)
 	}
 	ms, err := s.Manifests(t.Context())
 	if err != nil || len(ms) != 2 {
-		t.Errorf("stored %v (%v), want the two innocent", ms, err)
+		t.Errorf("stored %v (%v), want the manifests of the two successful writes", ms, err)
 	}
 }
 
-// TestStatements counts what each call of the play costs, and asks SQLite how
-// it answers each statement: through an index, so that no call grows with the
-// number of rows.
-func TestStatements(t *testing.T) {
+// TestCallsUseFewIndexedStatements counts the statements of each call and checks that their query plans use
+// indexes, so that no call slows down as the tables grow.
+func TestCallsUseFewIndexedStatements(t *testing.T) {
 	t.Parallel()
 	ctx := t.Context()
-	s := openInside(t, Options{})
-	take := traced(t, s)
+	s := openStore(t, Options{})
+	take := traceStatements(t, s)
 	for _, step := range append(storetest.CrashSteps(), storetest.HeavySteps()...) {
 		take()
 		if err := step.Do(ctx, s); err != nil {
 			t.Fatalf("%s: %v", step.Name, err)
 		}
-		var own []string
+		var coreErr []string
 		for _, q := range take() {
 			switch q {
 			case "BEGIN IMMEDIATE", "COMMIT", "SAVEPOINT one", "RELEASE one":
 			default:
-				own = append(own, q)
+				coreErr = append(coreErr, q)
 			}
 		}
-		if len(own) > 6 {
-			t.Errorf("%s takes %d statements:\n%s", step.Name, len(own), strings.Join(own, "\n"))
+		if len(coreErr) > 6 {
+			t.Errorf("%s ran %d statements, want at most 6:\n%s", step.Name, len(coreErr), strings.Join(coreErr, "\n"))
 		}
 	}
 	app := core.GroupID("g").Resource("Applications.Core/applications", "a")
 	for _, q := range []store.Query{
-		{Scope: core.GroupID("g")}, {Scope: core.GroupID("g"), Type: "a/b", Limit: 5, After: core.GroupID("g").Key() + "/x"}, {Application: app}, {Environment: app},
+		{Scope: core.GroupID("g")}, {Scope: core.GroupID("g"), Type: "a/b", Limit: 5, After: core.GroupID("g").Key() + "/x"},
+		{Application: app}, {Environment: app},
 		{Application: app, Environment: app, Type: "a/b", Scope: planeID}, {Type: store.TypeGroup, Scope: planeID}, {Type: store.TypePlane},
 	} {
 		if _, err := s.List(ctx, q); err != nil {
@@ -218,7 +219,9 @@ func TestStatements(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	for _, q := range []store.AuditQuery{{Limit: 5}, {Principal: "a", Limit: 5, After: "1.1"}, {From: time.Unix(1, 0), To: time.Unix(2, 0), Limit: 5}} {
+	for _, q := range []store.AuditQuery{
+		{Limit: 5}, {Principal: "a", Limit: 5, After: "1.1"}, {From: time.Unix(1, 0), To: time.Unix(2, 0), Limit: 5},
+	} {
 		if _, err := s.AuditRecords(ctx, q); err != nil {
 			t.Fatal(err)
 		}
@@ -236,21 +239,20 @@ func TestStatements(t *testing.T) {
 	check := func(q string) {
 		seen++
 		if strings.Count(q, "r.key > ") > 1 {
-			t.Errorf("%s\nhas two lower bounds, and the walk begins at the first", q)
+			t.Errorf("%s\nhas several lower bounds, want one, because the scan starts at the first", q)
 		}
-		for _, line := range plan(t, s, q) {
+		for _, line := range queryPlan(t, s, q) {
 			for _, table := range []string{"resources", "operations", "outputs", "edges", " r", " o", " u", " e", " m", " c"} {
-				// One that counts live operations walks the index that holds
-				// nothing else.
-				// A page of all operations is a walk from the newest that ends with the page.
+				// Two scans are allowed. Counting live operations scans a partial index that contains only
+				// those. Listing all operations scans from the newest and stops at the end of the page.
 				page := strings.Contains(q, "ORDER BY o.row DESC LIMIT $")
 				if !page && strings.HasSuffix(strings.TrimSpace(line), "SCAN "+strings.TrimSpace(table)) {
-					t.Errorf("%s\nwalks a whole table: %s", q, line)
+					t.Errorf("%s\nscans a whole table: %s", q, line)
 				}
 			}
-			counts := strings.Contains(q, "count(*) OVER ()") // all that it counts it must see
+			counts := strings.Contains(q, "count(*) OVER ()") // A count has to visit every matching row.
 			if !counts && strings.Contains(line, "TEMP B-TREE") && strings.Contains(q, "LIMIT") {
-				t.Errorf("%s\nsorts before it limits: %s", q, line)
+				t.Errorf("%s\nsorts before applying its limit: %s", q, line)
 			}
 		}
 	}
@@ -265,24 +267,24 @@ func TestStatements(t *testing.T) {
 		t.Fatal(err)
 	}
 	s.stmts.Range(func(q, _ any) bool {
-		// Dump's list of everything is what only a test asks for.
+		// Skip the unfiltered list, which only storetest.Dump uses.
 		if q := q.(string); q != `SELECT `+rows.ResourceColumns+` FROM resources r WHERE +r.type NOT IN ($1, $2) ORDER BY r.key` {
 			check(q)
 		}
 		return true
 	})
 	if seen < 30 {
-		t.Errorf("only %d statements were looked at", seen)
+		t.Errorf("checked %d statements, want at least 30", seen)
 	}
 }
 
-// plan is SQLite's plan of a statement.
-func plan(t *testing.T, s *Store, q string) []string {
+// queryPlan returns SQLite's plan for a statement.
+func queryPlan(t *testing.T, s *Store, q string) []string {
 	t.Helper()
 	args := make([]any, strings.Count(q, "?")+strings.Count(q, "$")+1) // The driver ignores surplus values.
 	rows, err := s.reads.QueryContext(t.Context(), "EXPLAIN QUERY PLAN "+q, args...)
 	if err != nil {
-		t.Fatalf("plan of %s: %v", q, err)
+		t.Fatalf("explain %s: %v", q, err)
 	}
 	defer rows.Close()
 	var out []string
@@ -300,10 +302,10 @@ func plan(t *testing.T, s *Store, q string) []string {
 	return out
 }
 
-// TestLiveIndex breaks the rule behind the checks' back.
-func TestLiveIndex(t *testing.T) {
+// TestSchemaRejectsSecondLiveOperation bypasses the checks of Accept to reach the unique index.
+func TestSchemaRejectsSecondLiveOperation(t *testing.T) {
 	t.Parallel()
-	s := openInside(t, Options{})
+	s := openStore(t, Options{})
 	for _, w := range []store.Write{write(planeID), write(core.GroupID("g"))} {
 		if _, err := s.Accept(t.Context(), w); err != nil {
 			t.Fatal(err)
@@ -319,23 +321,22 @@ func TestLiveIndex(t *testing.T) {
 		s.putOperation(x, core.Resource{ID: core.GroupID("G")}, &second)
 		return nil
 	})
-	if !core.IsCode(err, core.CodeInternal) || !strings.Contains(err.Error(), "breaks its rules") {
-		t.Errorf("a second live operation: %v", err)
+	if !core.IsCode(err, core.CodeInternal) || !strings.Contains(err.Error(), "violates a constraint") {
+		t.Errorf("inserting a second live operation returned %v, want a constraint violation", err)
 	}
 	if n, _, err := s.Pending(t.Context()); err != nil || n != 1 {
-		t.Errorf("%d live operations (%v)", n, err)
+		t.Errorf("got %d live operations (%v), want 1", n, err)
 	}
 }
 
-// TestRecover opens a file whose parked operations say what is not so.
-func TestRecover(t *testing.T) {
+func TestOpenClearsLeasesAndRecountsChildren(t *testing.T) {
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), "radial.db")
 	s, err := Open(t.Context(), path, Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, step := range storetest.CrashSteps()[:11] { // the parent parked, its child leased
+	for _, step := range storetest.CrashSteps()[:11] { // These steps park the parent and lease its child.
 		if err := step.Do(t.Context(), s); err != nil {
 			t.Fatalf("%s: %v", step.Name, err)
 		}
@@ -358,11 +359,11 @@ func TestRecover(t *testing.T) {
 	reopen()
 	parent, err := s.Operation(t.Context(), "put-a")
 	if err != nil || !parent.Parked || parent.Children != 1 {
-		t.Errorf("parent is %+v (%v), want parked for its one child", parent, err)
+		t.Errorf("got parent %+v (%v), want it parked with one child", parent, err)
 	}
-	kid, err := s.Operation(t.Context(), "put-b")
-	if err != nil || kid.Worker != "" || !kid.LeaseUntil.IsZero() {
-		t.Errorf("the child's lease came back: %+v (%v)", kid, err)
+	child, err := s.Operation(t.Context(), "put-b")
+	if err != nil || child.Worker != "" || !child.LeaseUntil.IsZero() {
+		t.Errorf("got child %+v (%v), want it without a lease", child, err)
 	}
 	if err := s.writer.do(t.Context(), func(x *tx) error {
 		x.Exec(`UPDATE operations SET ended = 1 WHERE id = 'put-b'`)
@@ -374,12 +375,12 @@ func TestRecover(t *testing.T) {
 	reopen()
 	ls, err := s.Lease(t.Context(), store.Lease{Worker: "w", Max: 5, Now: time.Unix(1, 0), Until: time.Unix(2, 0)})
 	if err != nil || len(ls) != 1 || ls[0].Operation.ID != "put-a" {
-		t.Errorf("leased %+v (%v), want the parent that waits for nobody", ls, err)
+		t.Errorf("leased %+v (%v), want the parent, which has no live children", ls, err)
 	}
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
 }
 
-// errGone is one of the errors after which a transaction is no more.
-var errGone = sql.ErrConnDone
+// errAborted is an error that aborts the whole transaction.
+var errAborted = sql.ErrConnDone

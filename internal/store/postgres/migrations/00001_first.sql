@@ -1,6 +1,6 @@
--- Times are nanoseconds since 1970 in UTC, 0 for none. Keys are ids in lower
--- case, compared byte by byte so that a scope is a range of them; the id beside
--- a key keeps the case first written. JSON stands as text, as it was written.
+-- Times are Unix nanoseconds, or 0 if unset. Keys are lower-case ids. They are compared
+-- bytewise, so a scope is a range of keys. The id next to a key preserves its original case.
+-- JSON is stored as text, exactly as it was written.
 
 -- +goose Up
 CREATE TABLE versions (
@@ -12,8 +12,8 @@ CREATE TABLE versions (
 );
 CREATE UNIQUE INDEX versions_one ON versions (state) WHERE state IN ('Primary', 'Added');
 
--- Versions that rows may name: all but the disabled ones. The reference below
--- keeps one here while a row names it, and a row from naming one that is gone.
+-- This table lists the versions that resources may reference: all that are not disabled. The
+-- foreign key below prevents disabling a referenced version and referencing a disabled one.
 CREATE TABLE open_versions (version bigint PRIMARY KEY);
 
 CREATE TABLE resources (
@@ -47,9 +47,9 @@ CREATE INDEX resources_environment ON resources (environment_key, key) WHERE env
 CREATE INDEX resources_sealed ON resources (key, keyset) WHERE keyset IS NOT NULL;
 CREATE INDEX resources_keyset ON resources (keyset) WHERE keyset IS NOT NULL;
 
--- The queue, the operation statuses and the history at once. Live is ended = 0.
--- Rows of a queue are changed a few times and then rest: room on the page keeps
--- a lease from touching any index, and vacuum comes often.
+-- This table is the work queue, the operation statuses and the history. An operation is live
+-- while ended = 0. Rows are updated a few times and then never again. Free space on each
+-- page lets a lease avoid index updates, and vacuum runs often.
 CREATE TABLE operations (
   seq          bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY,
   id           text COLLATE "C" NOT NULL UNIQUE,
@@ -142,15 +142,15 @@ CREATE TABLE replicas (
   keyset  bigint NOT NULL
 );
 
--- What each transaction has changed, for the listeners of all processes. The
--- transaction's own number is its place in the feed: a reader takes those below
--- the oldest that still runs, so that one that commits late is not passed over.
+-- This table holds the changes of each transaction, for the listeners of all processes. The
+-- transaction id is the position in the feed. Readers consume only ids below the oldest
+-- running transaction, so a late commit is not skipped.
 CREATE TABLE changes (
   xid     xid8 PRIMARY KEY DEFAULT pg_current_xact_id(),
   at      timestamptz NOT NULL DEFAULT now(),
   payload text NOT NULL                       -- array of changes
 );
 CREATE INDEX changes_at ON changes (at);
--- The highest number that was removed from the feed.
+-- pruned is the highest transaction id that was removed from the feed.
 CREATE TABLE feed (pruned bigint NOT NULL);
 INSERT INTO feed VALUES (0);

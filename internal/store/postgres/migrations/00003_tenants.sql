@@ -1,4 +1,4 @@
--- Operations are leased by tenant, and remember the workers that died with them.
+-- Operations are leased by tenant and count the workers that crashed while running them.
 -- The index operations_waiting stays for replicas of the previous release.
 -- There is no transaction, so that those replicas keep working while the index is
 -- built. Every statement can therefore be repeated.

@@ -1,6 +1,5 @@
--- Times are nanoseconds since 1970 in UTC, 0 for none. Keys are ids in lower
--- case: what is compared and indexed; the id beside a key keeps the case first
--- written. JSON stands as text.
+-- Times are Unix nanoseconds, or 0 if unset. Keys are lower-case ids, used for comparisons
+-- and indexes. The id next to a key preserves its original case. JSON is stored as text.
 
 -- +goose Up
 CREATE TABLE resources (
@@ -32,7 +31,8 @@ CREATE INDEX resources_type ON resources (type, key);
 CREATE INDEX resources_application ON resources (application_key, key) WHERE application_key IS NOT NULL;
 CREATE INDEX resources_environment ON resources (environment_key, key) WHERE environment_key IS NOT NULL;
 
--- The queue, the operation statuses and the history at once. Live is ended = 0.
+-- This table is the work queue, the operation statuses and the history. An operation is live
+-- while ended = 0.
 CREATE TABLE operations (
   row          INTEGER PRIMARY KEY,           -- the order of acceptance
   id           TEXT NOT NULL UNIQUE,
@@ -55,7 +55,7 @@ CREATE TABLE operations (
   ended        INTEGER NOT NULL,
   deadline     INTEGER NOT NULL
 );
--- One live operation a resource: the rule that holds even where code is wrong.
+-- This index enforces at most one live operation per resource, even if the code has a bug.
 CREATE UNIQUE INDEX operations_live ON operations (resource_key) WHERE ended = 0;
 CREATE INDEX operations_waiting ON operations (grp, created) WHERE ended = 0 AND parked = 0;
 CREATE INDEX operations_children ON operations (parent) WHERE ended = 0 AND parent IS NOT NULL;

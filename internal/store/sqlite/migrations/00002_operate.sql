@@ -1,5 +1,5 @@
--- Versions of the data keyset, logs and cancellation of operations, the audit,
--- and indexes for lists of operations and for what uses what.
+-- This migration adds data keyset versions, operation logs, cancellation, the audit log, and
+-- indexes for listing operations and dependents.
 
 -- +goose Up
 CREATE TABLE versions (
@@ -13,8 +13,8 @@ INSERT INTO versions SELECT 1, 'Primary', keyset, 0, 0 FROM keysets WHERE name =
 DROP TABLE keysets;
 CREATE UNIQUE INDEX versions_one ON versions (state) WHERE state IN ('Primary', 'Added');
 
--- Versions that rows may name: all but the disabled ones. A version leaves this
--- table only when no row names it.
+-- This table lists the versions that resources may reference: all that are not disabled. A
+-- version is removed only when no resource references it.
 CREATE TABLE open_versions (version INTEGER PRIMARY KEY);
 INSERT INTO open_versions SELECT version FROM versions;
 

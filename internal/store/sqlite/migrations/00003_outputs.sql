@@ -1,5 +1,5 @@
--- Outputs lie in the order of their keys, with no second tree that leads there:
--- reads that go from resource to resource walk along them.
+-- Outputs are clustered by their primary key, without a separate index, so reading the
+-- outputs of many resources is sequential.
 
 -- +goose Up
 CREATE TABLE ordered (

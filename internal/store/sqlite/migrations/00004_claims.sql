@@ -1,4 +1,4 @@
--- An output may be one resource's alone.
+-- A resource can claim an output exclusively.
 
 -- +goose Up
 ALTER TABLE outputs ADD COLUMN claimed INTEGER NOT NULL DEFAULT 0;

@@ -1,4 +1,4 @@
--- Operations are leased by tenant, and remember the workers that died with them.
+-- Operations are leased by tenant and count the workers that crashed while running them.
 
 -- +goose Up
 ALTER TABLE operations ADD COLUMN tenant TEXT NOT NULL DEFAULT '';

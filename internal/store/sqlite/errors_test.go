@@ -22,7 +22,9 @@ func group(name string) store.Write {
 }
 
 func plane() store.Write {
-	return store.Write{Resource: core.Resource{ID: core.ID{Plane: core.Segment{Type: "radius", Name: "local"}}, State: core.StateSucceeded}, Expect: "*"}
+	return store.Write{
+		Resource: core.Resource{ID: core.ID{Plane: core.Segment{Type: "radius", Name: "local"}}, State: core.StateSucceeded}, Expect: "*",
+	}
 }
 
 func mustAccept(t *testing.T, s store.Store, ws ...store.Write) {
@@ -34,44 +36,43 @@ func mustAccept(t *testing.T, s store.Store, ws ...store.Write) {
 	}
 }
 
-// wantError checks code and text.
-func wantError(t *testing.T, err error, code core.Code, says ...string) {
+// wantError checks that err has the given code and contains each substring.
+func wantError(t *testing.T, err error, code core.Code, substrings ...string) {
 	t.Helper()
 	if core.CodeOf(err) != code {
-		t.Fatalf("error is %q (%v), want %q", core.CodeOf(err), err, code)
+		t.Fatalf("got error code %q (%v), want %q", core.CodeOf(err), err, code)
 	}
-	for _, s := range says {
+	for _, s := range substrings {
 		if !strings.Contains(err.Error(), s) {
-			t.Errorf("error %q does not say %q", err, s)
+			t.Errorf("got error %q, want it to contain %q", err, s)
 		}
 	}
 }
 
-// TestDiskFull fills the disk under an open store.
-func TestDiskFull(t *testing.T) {
+func TestWriteOnFullDiskFailsCleanly(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	var full atomic.Bool
-	watchDisk(t, dir, func(e effect) int32 {
+	watchDisk(t, dir, func(e diskOp) int32 {
 		if full.Load() && e.kind == "write" {
 			return lib.SQLITE_FULL
 		}
 		return lib.SQLITE_OK
 	})
-	var told atomic.Int64
-	s := open(t, storetest.Dir(dir), storetest.Listener(func(cs []store.Change) { told.Add(int64(len(cs))) }))
+	var notified atomic.Int64
+	s := open(t, storetest.Dir(dir), storetest.Listener(func(cs []store.Change) { notified.Add(int64(len(cs))) }))
 	mustAccept(t, s, plane(), group("before"))
-	before, heard := storetest.DumpOf(t, s), told.Load()
+	before, notifiedBefore := storetest.DumpOf(t, s), notified.Load()
 	full.Store(true)
 	var reported error
 	_, err := s.Accept(store.OnOutage(t.Context(), func(err error) { reported = err }), group("during"))
 	wantError(t, reported, core.CodeUnavailable)
 	wantError(t, store.Explain(err), core.CodeUnavailable, dir, "disk is full", "free space")
 	if got := storetest.DumpOf(t, s); got != before {
-		t.Errorf("a write that failed left:\n%s\nbefore it was:\n%s", got, before)
+		t.Errorf("after a failed write, the store contains:\n%s\nwant it unchanged:\n%s", got, before)
 	}
-	if told.Load() != heard {
-		t.Error("a write that failed was told to the listener")
+	if notified.Load() != notifiedBefore {
+		t.Error("the listener was notified of a failed write")
 	}
 	full.Store(false)
 	mustAccept(t, s, group("after"))
@@ -82,8 +83,7 @@ func TestDiskFull(t *testing.T) {
 	wantError(t, err, core.CodeNotFound)
 }
 
-// TestNewerRelease opens a file that a newer release has migrated.
-func TestNewerRelease(t *testing.T) {
+func TestOpenRejectsNewerSchema(t *testing.T) {
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), "radial.db")
 	s, err := sqlite.Open(t.Context(), path, sqlite.Options{})
@@ -94,7 +94,7 @@ func TestNewerRelease(t *testing.T) {
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
-	raw(t, path, `INSERT INTO goose_db_version (version_id, is_applied) VALUES (900, 1)`)
+	execSQL(t, path, `INSERT INTO goose_db_version (version_id, is_applied) VALUES (900, 1)`)
 	before, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)
@@ -106,20 +106,20 @@ func TestNewerRelease(t *testing.T) {
 		t.Fatal(err)
 	}
 	if string(before) != string(after) {
-		t.Error("the refused file was changed")
+		t.Error("Open modified the file that it rejected")
 	}
-	raw(t, path, `DELETE FROM goose_db_version WHERE version_id = 900`)
+	execSQL(t, path, `DELETE FROM goose_db_version WHERE version_id = 900`)
 	s, err = sqlite.Open(t.Context(), path, sqlite.Options{})
 	if err != nil {
-		t.Fatalf("after the refusal: %v", err)
+		t.Fatalf("open after resetting the schema version: %v", err)
 	}
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
 }
 
-// raw runs a statement in a file that no store has open.
-func raw(t *testing.T, path, statement string) {
+// execSQL runs a statement directly on a file that no store has open.
+func execSQL(t *testing.T, path, statement string) {
 	t.Helper()
 	db, err := sql.Open("sqlite", path)
 	if err != nil {
@@ -131,14 +131,14 @@ func raw(t *testing.T, path, statement string) {
 	}
 }
 
-func TestOpen_refuses(t *testing.T) {
+func TestOpenRejectsInvalidFiles(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		prepare func(t *testing.T, path string)
-		says    string
+		want    string
 	}{
-		"a file of another program": {func(t *testing.T, path string) { raw(t, path, `CREATE TABLE theirs (a)`) }, "another program"},
-		"what is no database": {func(t *testing.T, path string) {
+		"a file of another program": {func(t *testing.T, path string) { execSQL(t, path, `CREATE TABLE unrelated (a)`) }, "another program"},
+		"a file that is not a database": {func(t *testing.T, path string) {
 			if err := os.WriteFile(path, []byte(strings.Repeat("no database\n", 1000)), 0o600); err != nil {
 				t.Fatal(err)
 			}
@@ -154,30 +154,29 @@ func TestOpen_refuses(t *testing.T) {
 			path := filepath.Join(t.TempDir(), "radial.db")
 			c.prepare(t, path)
 			_, err := sqlite.Open(t.Context(), path, sqlite.Options{})
-			wantError(t, err, core.CodeUnavailable, path, c.says)
-			// The lock is free again for who corrects the cause.
+			wantError(t, err, core.CodeUnavailable, path, c.want)
+			// The failed Open must have released the lock.
 			if err := os.RemoveAll(path); err != nil {
 				t.Fatal(err)
 			}
 			s, err := sqlite.Open(t.Context(), path, sqlite.Options{})
 			if err != nil {
-				t.Fatalf("after the cause is gone: %v", err)
+				t.Fatalf("open after removing the invalid file: %v", err)
 			}
 			if err := s.Close(); err != nil {
 				t.Error(err)
 			}
 		})
 	}
-	t.Run("a directory that is not there", func(t *testing.T) {
+	t.Run("a missing directory", func(t *testing.T) {
 		t.Parallel()
 		path := filepath.Join(t.TempDir(), "none", "radial.db")
 		_, err := sqlite.Open(t.Context(), path, sqlite.Options{})
-		wantError(t, err, core.CodeUnavailable, path, "a directory that exists")
+		wantError(t, err, core.CodeUnavailable, path, "its directory exists")
 	})
 }
 
-// TestOpen_paths opens files whose names mean something in a URI.
-func TestOpen_paths(t *testing.T) {
+func TestOpenCreatesPrivateFilesWithSpecialNames(t *testing.T) {
 	t.Parallel()
 	for _, name := range []string{"a b?mode=ro.db", "100%41.db", "#x&_pragma=y.db", "ümläut.db"} {
 		path := filepath.Join(t.TempDir(), name)
@@ -192,7 +191,7 @@ func TestOpen_paths(t *testing.T) {
 				t.Fatal(err)
 			}
 			if info.Mode().Perm() != 0o600 {
-				t.Errorf("%s has mode %v: others may read it", f, info.Mode())
+				t.Errorf("%s has mode %v, want 0600", f, info.Mode())
 			}
 		}
 		if err := s.Close(); err != nil {
@@ -201,17 +200,16 @@ func TestOpen_paths(t *testing.T) {
 	}
 }
 
-// TestCanceled withdraws what has not begun.
-func TestCanceled(t *testing.T) {
+func TestCanceledWriteIsWithdrawn(t *testing.T) {
 	t.Parallel()
 	s := open(t)
 	mustAccept(t, s, plane())
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	_, err := s.Accept(ctx, group("g"))
-	if err == nil { // the writer was faster than the caller's giving up: then it is committed
+	if err == nil { // The writer started before the caller noticed the cancellation, so the write must be committed.
 		if _, _, err := s.Get(t.Context(), core.GroupID("g")); err != nil {
-			t.Errorf("Accept returned nil and nothing is there: %v", err)
+			t.Errorf("Accept succeeded, but Get returned %v", err)
 		}
 		return
 	}

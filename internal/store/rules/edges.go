@@ -7,31 +7,30 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// ParseBelongings reads the edges and outputs of a row that a database has
-// aggregated: edges as [[to, kind, name], …], outputs as [[id, local id, state,
-// managed, depends on, handle, claimed], …], depends on and handle as JSON within a
-// string.
-func ParseBelongings(from core.ID, edges, outputs string) ([]core.Edge, []core.Output, error) {
+// ParseEdgesAndOutputs decodes the edges and outputs of a resource, which the database has aggregated into
+// JSON. Edges have the form [[to, kind, name], …] and outputs [[id, localID, state, managed, dependsOn,
+// handle, claimed], …], where dependsOn and handle are strings that contain JSON.
+func ParseEdgesAndOutputs(from core.ID, edges, outputs string) ([]core.Edge, []core.Output, error) {
 	var es [][3]string
 	if err := json.Unmarshal([]byte(edges), &es); err != nil {
-		return nil, nil, fmt.Errorf("edges of %s: %w", from, err)
+		return nil, nil, fmt.Errorf("decode the edges of %s: %w", from, err)
 	}
 	var out []core.Edge
 	for _, e := range es {
 		to, err := core.ParseID(e[0])
 		if err != nil {
-			return nil, nil, fmt.Errorf("edges of %s: %w", from, err)
+			return nil, nil, fmt.Errorf("decode the edges of %s: %w", from, err)
 		}
 		out = append(out, core.Edge{From: from, To: to, Kind: core.EdgeKind(e[1]), Name: e[2]})
 	}
 	inventory, err := ParseOutputs(outputs)
 	if err != nil {
-		return nil, nil, fmt.Errorf("outputs of %s: %w", from, err)
+		return nil, nil, fmt.Errorf("decode the outputs of %s: %w", from, err)
 	}
 	return out, inventory, nil
 }
 
-// ParseOutputs reads aggregated outputs, see [ParseBelongings].
+// ParseOutputs decodes aggregated outputs. See [ParseEdgesAndOutputs] for the format.
 func ParseOutputs(outputs string) ([]core.Output, error) {
 	var rows [][7]json.RawMessage
 	if err := json.Unmarshal([]byte(outputs), &rows); err != nil {
