@@ -7,35 +7,35 @@ import (
 	"github.com/radial-project/radial/api/arm"
 )
 
-// Audit keeps who was allowed and refused what. Records are added and,
-// when they are old or too many, deleted; nothing changes one.
+// Audit stores authorization decisions. Records are immutable; they are deleted when they are too old or too
+// many.
 type Audit interface {
-	// AppendAudit adds records, all or none.
+	// AppendAudit adds records atomically.
 	AppendAudit(ctx context.Context, records []AuditRecord) error
-	// AuditRecords returns a page, the newest first.
+	// AuditRecords returns a page of records, newest first.
 	AuditRecords(ctx context.Context, q AuditQuery) (AuditPage, error)
 	// DeleteAudit deletes records by their Seq. Unknown numbers are ignored.
 	DeleteAudit(ctx context.Context, seqs []int64) error
 }
 
-// AuditRecord is one decision. It never holds a secret.
+// AuditRecord is one authorization decision. It never contains a secret.
 type AuditRecord = arm.AuditRecord
 
-// AuditQuery selects records. Zero fields do not restrict.
+// AuditQuery selects audit records. Zero fields match everything.
 type AuditQuery struct {
 	Principal string
-	// Target is an id; what was asked at or below it matches, without case.
+	// Target selects requests for this id or any id below it, ignoring case.
 	Target string
-	// Refused leaves out what was allowed.
+	// Refused selects only denied requests.
 	Refused bool
-	// From is included, To is not.
+	// From is inclusive and To is exclusive.
 	From, To time.Time
 	Limit    int
-	// After is the Next of the page before.
+	// After is the Next token of the previous page.
 	After string
 }
 
-// AuditPage is one page of records; Next is "" on the last.
+// AuditPage is one page of audit records. Next is empty on the last page.
 type AuditPage struct {
 	Records []AuditRecord
 	Next    string

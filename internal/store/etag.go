@@ -2,17 +2,15 @@ package store
 
 import "strings"
 
-// An entity tag has the form WRITE or WRITE.STATUS. A write draws a new first part.
-// The progress and the end of its operation draw only a new second part. So the whole
-// tag changes with everything that a reader can see, and its first part changes only
-// when somebody writes the resource.
+// An entity tag has the form WRITE or WRITE.STATUS. A write generates a new first part. The progress and
+// completion of its operation generate only a new second part. The whole tag therefore changes with every
+// visible change, and the first part changes only when the resource is written.
 
 // SameWrite reports whether a resource was not written between two of its entity
 // tags, though its status may have changed. It is the comparison for If-Match.
 func SameWrite(a, b string) bool { return a != "" && b != "" && writePart(a) == writePart(b) }
 
-// NextETag returns the entity tag that w gives to a row, from the stored tag and one
-// that was never used.
+// NextETag returns the entity tag of the row after w, given the stored tag and a newly generated one.
 func (w Write) NextETag(stored, unused string) string {
 	if w.StatusOnly && stored != "" {
 		return writePart(stored) + "." + unused

@@ -7,91 +7,87 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// History answers what operations did and do.
+// History queries and prunes current and past operations.
 type History interface {
-	// Operations returns a page of operations, the one accepted last first. A
-	// walk over all pages shows each operation that was there when it began
-	// and matches once.
+	// Operations returns a page of operations, most recently accepted first. Reading all pages returns each
+	// matching operation that existed at the start exactly once.
 	Operations(ctx context.Context, q OperationQuery) (OperationPage, error)
-	// Messages returns up to limit messages of an operation above after, in
-	// order; 0 is no bound. NotFound if the operation is unknown.
+	// Messages returns, in order, up to limit messages of an operation whose Seq is greater than after. A limit
+	// of 0 means no limit. It returns NotFound for an unknown operation.
 	Messages(ctx context.Context, op string, after int64, limit int) ([]Message, error)
-	// Counts says how the queue stands at now, without walking the history.
+	// Counts returns the queue statistics at the given time. It does not scan finished operations.
 	Counts(ctx context.Context, now time.Time) (Counts, error)
-	// Sweep removes what is older than it is to be kept, with at most Limit
-	// rows of each kind in its one transaction. It returns how many rows went:
-	// as many as the limit, and there may be more.
+	// Sweep deletes up to s.Limit expired rows of each kind in one transaction and returns the total. If that
+	// reaches the limit, more rows may remain.
 	Sweep(ctx context.Context, s Sweep) (int, error)
 }
 
-// OperationQuery selects operations. Zero fields do not restrict.
+// OperationQuery selects operations. Zero fields match everything.
 type OperationQuery struct {
 	Resource core.ID
-	// Group is [core.Operation.Group], letter by letter.
+	// Group matches [core.Operation.Group] exactly.
 	Group string
-	// Parent lists the operations that another waits for.
+	// Parent selects the children of this operation.
 	Parent string
-	// Live leaves out those that ended.
+	// Live excludes finished operations.
 	Live bool
-	// Limit bounds the page; 0 is no bound.
+	// Limit is the maximum page size; 0 means no limit.
 	Limit int
-	// After is the Next of the page before. It is the store's own and opaque.
+	// After is the opaque Next token of the previous page.
 	After string
 }
 
-// OperationPage is one page of operations; Next is "" on the last.
+// OperationPage is one page of operations. Next is empty on the last page.
 type OperationPage struct {
 	Operations []core.Operation
 	Next       string
 }
 
-// Message is one line of an operation's log. It never holds a secret.
+// Message is one line of an operation's log. It never contains a secret.
 type Message struct {
-	// Seq counts the messages of one operation from 1, over all its workers.
+	// Seq numbers the messages of an operation from 1, across all of its workers.
 	Seq  int64
 	Time time.Time
 	Text string
 }
 
-// Counts are live operations by what they wait for and by state.
+// Counts holds statistics about live operations.
 type Counts struct {
-	// Waiting may be leased; Leased are held by a worker; Parked wait for
-	// others.
+	// Waiting operations can be leased, Leased ones have a worker, and Parked ones wait for their children.
 	Waiting, Leased, Parked int
-	// States counts all three by state.
+	// States counts all live operations by state.
 	States map[core.State]int
-	// Oldest is when the operation that has waited longest was accepted, zero
-	// when none waits.
+	// Oldest is the time at which the oldest waiting operation was accepted, or zero if none is waiting.
 	Oldest time.Time
 }
 
-// Kept is how long ended operations and records of the audit stay, unless set.
+// These are the default retention periods of finished operations and audit records.
 const (
 	KeptOperations = 7 * 24 * time.Hour
 	KeptAudit      = 90 * 24 * time.Hour
 )
 
-// Sweep bounds what stays. Zero times remove nothing.
+// Sweep selects the rows that [History.Sweep] deletes. A zero time selects nothing.
 type Sweep struct {
-	// Operations that ended before go, with their messages. Live ones stay,
-	// however old they are.
+	// Operations selects the operations that finished before this time, with their messages. Live operations
+	// are never deleted.
 	Operations time.Time
-	// Audit records made before go.
+	// Audit selects the audit records from before this time.
 	Audit time.Time
 	Limit int
 }
 
-// Cancel asks for the end of an operation.
+// Cancel is a request to cancel an operation.
 type Cancel struct {
 	Operation string
-	// Error is what a canceled operation shows: who asked, never a secret.
+	// Error is stored in the canceled operation. It names the requester and must not contain a secret.
 	Error *core.Error
 	Now   time.Time
 }
 
-// Expiry ends what passed its deadline.
+// Expiry is a request to cancel operations that are past their deadline.
 type Expiry struct {
-	// Error is what an operation that is ended shows.
+	// Error is stored in each expired operation.
 	Error *core.Error
 	Now   time.Time
 	Limit int

@@ -7,9 +7,8 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// Outage is the cause of a ServiceUnavailable error that comes from the database
-// rather than from the call. Its text is safe to show to clients; [Explain] adds
-// what only operators may see.
+// Outage is the cause of a ServiceUnavailable error that comes from the database rather than from the call. Its
+// message is safe to show to clients; [Explain] adds the details that only operators may see.
 type Outage struct {
 	// Summary says what happened and what to do, without addresses or user names.
 	Summary string
@@ -41,14 +40,13 @@ func Explain(err error) error {
 
 type outageKey struct{}
 
-// OnOutage returns a context in which a store call that fails by an [Outage] calls
-// notify before it returns. The owner of the context thus learns of the outage even
-// if the code in between rewords or redacts the error.
+// OnOutage returns a context in which a store call that fails with an [Outage] calls notify before it returns.
+// The owner of the context thus learns of the outage even if intermediate code rewords or redacts the error.
 func OnOutage(ctx context.Context, notify func(error)) context.Context {
 	return context.WithValue(ctx, outageKey{}, notify)
 }
 
-// ReportOutage is how a store implements [OnOutage]. It returns err.
+// ReportOutage calls the [OnOutage] callback of ctx if err is an [Outage] and ctx is not done. It returns err.
 func ReportOutage(ctx context.Context, err error) error {
 	if _, ok := errors.AsType[*Outage](err); ok && ctx.Err() == nil {
 		if notify, ok := ctx.Value(outageKey{}).(func(error)); ok {
@@ -58,11 +56,11 @@ func ReportOutage(ctx context.Context, err error) error {
 	return err
 }
 
-// ErrLocked is the cause of the error for a store that another process has to itself.
-var ErrLocked = errors.New("one process uses a file at a time")
+// ErrLocked indicates that another process has locked the store.
+var ErrLocked = errors.New("only one process can use the file at a time")
 
 // SpaceChecker is a store in which small writes can succeed although its disk is full.
 type SpaceChecker interface {
-	// CheckSpace fails from a write that found the disk full until there is space again.
+	// CheckSpace returns an error if a write has found the disk full and it is still full.
 	CheckSpace(ctx context.Context) error
 }

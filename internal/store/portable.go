@@ -7,30 +7,26 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// Portable moves everything a store holds, whatever it is made of; package
-// backup writes it to a file and reads it back.
+// Portable exports and imports the contents of a store in a form that is independent of the database. Package
+// backup uses it to write and read backup files.
 type Portable interface {
-	// Export calls begin with the number of records of each kind, then each
-	// for every record, from one snapshot: writes go on meanwhile and are not
-	// in it. Kinds come in the order of [Kinds], so that what is referred to
-	// comes before what refers to it. An error of either ends it.
+	// Export calls begin with the number of records of each kind, and then calls each for every record. It
+	// reads one snapshot, which neither blocks nor includes concurrent writes. Records are ordered by [Kinds],
+	// so referenced records come first. An error from either callback stops the export.
 	//
-	// Leases, heartbeats and the change feed are not exported: they belong to
-	// running processes.
+	// Leases, heartbeats and the change feed are not exported, because they belong to running processes.
 	Export(ctx context.Context, begin func(map[Kind]int) error, each func(Record) error) error
-	// Import fills an empty store from next, which ends with io.EOF, in one
-	// transaction: all or nothing. Conflict when the store holds anything.
-	// Entity tags are kept, so that what clients hold stays right.
+	// Import fills an empty store in one transaction, calling next until it returns io.EOF. It returns Conflict
+	// if the store is not empty. Entity tags are preserved, so those that clients have remain valid.
 	Import(ctx context.Context, next func() (Record, error)) error
-	// Integrity asks the database whether its own structures are sound, and
-	// returns what it answers; empty is well. It may take long.
+	// Integrity runs the database's consistency checks and returns the problems found. It can take a long time.
 	Integrity(ctx context.Context) ([]string, error)
 }
 
 // Kind is a kind of record.
 type Kind string
 
-// The kinds of records.
+// These are the kinds of records.
 const (
 	KindKeyset    Kind = "keyset"
 	KindManifest  Kind = "manifest"
@@ -40,10 +36,10 @@ const (
 	KindAudit     Kind = "audit"
 )
 
-// Kinds is the order of an export.
+// Kinds lists the kinds in export order.
 var Kinds = []Kind{KindKeyset, KindManifest, KindResource, KindOperation, KindMessage, KindAudit}
 
-// Record is one thing in a store. The field of its kind is set.
+// Record is one exported item. Exactly one field is set.
 type Record struct {
 	Keyset    *Keyset
 	Manifest  *ManifestRecord
@@ -53,7 +49,7 @@ type Record struct {
 	Audit     *AuditRecord
 }
 
-// Kind is the kind of the record, "" of an empty one.
+// Kind returns the kind of the record, or "" if it is empty.
 func (r Record) Kind() Kind {
 	switch {
 	case r.Keyset != nil:
@@ -78,8 +74,7 @@ type ManifestRecord struct {
 	Manifest  json.RawMessage
 }
 
-// ResourceRecord is a row with all that goes with it. Outputs are in the order
-// planned.
+// ResourceRecord is a resource with its edges and outputs. The outputs are in their planned order.
 type ResourceRecord struct {
 	Resource core.Resource
 	Edges    []core.Edge

@@ -8,7 +8,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// maxAttempts bounds the attempts of [Retry]. Of several concurrent writers, one succeeds in each round.
+// maxAttempts limits the attempts of [Retry]. One of several concurrent writers succeeds in each round.
 const maxAttempts = 100
 
 var retryBackoff = core.Backoff{Initial: 50 * time.Microsecond, Max: 5 * time.Millisecond}
@@ -27,6 +27,6 @@ func Retry(ctx context.Context, kind string, id core.ID, attempt func() error) e
 	if kind != "" {
 		kind += " "
 	}
-	return core.Errorf(core.CodeConflict, "%s%s is being changed by others faster than this request could be accepted: repeat it", kind, id).
+	return core.Errorf(core.CodeConflict, "%s%s is being modified by too many concurrent requests: try again", kind, id).
 		WithTarget(id.String())
 }

@@ -15,10 +15,10 @@ func TestRetryRepeatsOnlyAfterConcurrentWrites(t *testing.T) {
 		then               error
 		want               core.Code
 	}{
-		"succeeds after two changes": {changes: 2, wantCalls: 3},
-		"returns another error":      {then: core.Errorf(core.CodeNotFound, "gone"), wantCalls: 1, want: core.CodeNotFound},
-		"gives up":                   {changes: 2 * maxAttempts, wantCalls: maxAttempts, want: core.CodeConflict},
-		"stops with its context":     {changes: 2, canceled: true, wantCalls: 1, want: core.CodeConflict},
+		"succeeds after two changes":         {changes: 2, wantCalls: 3},
+		"returns another error":              {then: core.Errorf(core.CodeNotFound, "gone"), wantCalls: 1, want: core.CodeNotFound},
+		"gives up after too many attempts":   {changes: 2 * maxAttempts, wantCalls: maxAttempts, want: core.CodeConflict},
+		"stops when the context is canceled": {changes: 2, canceled: true, wantCalls: 1, want: core.CodeConflict},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			ctx, cancel := context.WithCancel(t.Context())
@@ -34,7 +34,7 @@ func TestRetryRepeatsOnlyAfterConcurrentWrites(t *testing.T) {
 				return c.then
 			})
 			if calls != c.wantCalls || core.CodeOf(err) != c.want {
-				t.Errorf("%s: %d calls and %v, want %d calls and code %q", name, calls, err, c.wantCalls, c.want)
+				t.Errorf("%s: got %d calls and error %v, want %d calls and code %q", name, calls, err, c.wantCalls, c.want)
 			}
 		})
 	}

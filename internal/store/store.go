@@ -1,21 +1,18 @@
-// Package store says what the control plane asks of its persistence. Two
-// implementations stand behind it: one SQLite file (package sqlite) and, for
-// more than one machine, PostgreSQL; package storetest is the suite both pass.
+// Package store defines the persistence interface of the control plane. Package sqlite implements it for a
+// single machine and package postgres for several. Both pass the conformance suite in package storetest.
 //
-// Nothing of the business lives here: a method is one transaction, its checks
-// are those that only a transaction can make (one live operation a resource,
-// fences, entity tags, owners, implicit parents).
+// The store contains no business logic. Each method is one transaction and performs only the checks that need a
+// transaction: fences, entity tags, owners, implicit parents, and at most one live (unfinished) operation per
+// resource.
 //
 // # Guarantees
 //
-//   - A method either commits whole or changes nothing; when it returns nil the
-//     change is on disk.
-//   - Ids compare without case ([core.ID.Key]) and come back in the case first
-//     written.
-//   - Listeners see a change only after its commit, in the order of commits.
-//   - Errors are [core.Error]s: NotFound, Conflict, NameConflict,
-//     OperationFenced, ServiceUnavailable (the store cannot be reached or
-//     written), and [Changed]; anything else is a defect.
+//   - A method either commits completely or changes nothing. When it returns nil, the change is on disk.
+//   - Ids are case-insensitive ([core.ID.Key]) and are returned as they were first written.
+//   - Listeners receive a change only after its commit, in commit order.
+//   - Errors are of type [core.Error], with the code NotFound, Conflict, NameConflict, OperationFenced,
+//     ServiceUnavailable (the store cannot be reached or written) or [Changed]. Apart from rejections of
+//     invalid input, any other code indicates a bug.
 package store
 
 import (
@@ -27,7 +24,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// Store is the contract. Implementations are safe for concurrent use.
+// Store is the complete persistence interface. Implementations are safe for concurrent use.
 type Store interface {
 	Reader
 	Writer
@@ -38,85 +35,79 @@ type Store interface {
 	Audit
 	Usage
 	Portable
-	// Close waits for writes under way and closes the store.
+	// Close waits for writes in progress and closes the store.
 	Close() error
 }
 
-// Reader answers from committed state.
+// Reader reads committed state.
 type Reader interface {
-	// Get returns one resource, a group or a plane included, and its live
-	// operation if it has one. NotFound if there is none.
+	// Get returns a resource, group or plane, and its live operation if it has one. It returns NotFound for an
+	// unknown id.
 	Get(ctx context.Context, id core.ID) (core.Resource, *core.Operation, error)
-	// List returns a page of resources in the order of their keys.
+	// List returns a page of resources, ordered by key.
 	List(ctx context.Context, q Query) (Page, error)
 	// Outputs returns the inventory of a resource in the order it was planned.
 	Outputs(ctx context.Context, id core.ID) ([]core.Output, error)
-	// OutputsOf returns the inventories of many resources by [core.ID.Key], in
-	// one statement; a resource without outputs is not in the map.
+	// OutputsOf reads the inventories of many resources in one statement and returns them by [core.ID.Key].
+	// Resources without outputs are omitted.
 	OutputsOf(ctx context.Context, ids []core.ID) (map[string][]core.Output, error)
-	// Claimant returns the resource that has claimed an output (see
-	// [Queue.SaveOutputs]), the zero ID for none.
+	// Claimant returns the resource that has claimed an output (see [Queue.SaveOutputs]), or the zero ID.
 	Claimant(ctx context.Context, output core.ID) (core.ID, error)
-	// Operation returns one operation, live or ended. NotFound if unknown.
+	// Operation returns a live or finished operation. It returns NotFound for an unknown id.
 	Operation(ctx context.Context, id string) (core.Operation, error)
-	// Graph returns what belongs to root (an application, an environment, a
-	// group or a plane), everything it reaches by edges, those edges, and all
-	// output resources, in a constant number of statements.
+	// Graph returns the members of root (an application, environment, group or plane) and all resources
+	// reachable from them, with their edges and outputs. It uses a constant number of statements.
 	Graph(ctx context.Context, root core.ID) (Graph, error)
-	// Dependents says what uses something.
+	// Dependents returns the resources that depend on a resource, scope or type.
 	Dependents(ctx context.Context, u Use) (Dependents, error)
 }
 
-// Use names what may be in use: Of, or Type.
+// DependentsQuery selects the dependents of either Of or Type.
 type Use struct {
-	// Of is a scope (used by all resources at and below it, a plane by its
-	// groups too), or a resource: an environment or an application (used by
-	// its members), or anything else (used by the resources that have an edge
-	// to it, as an environment has to its recipe packs). It does not use
-	// itself.
+	// Of is a scope or a resource. The dependents of a scope are all resources in it, including the groups of a
+	// plane. Those of an environment or application are its members. Those of any resource include the
+	// resources with an edge to it, such as the environments that use a recipe pack. A resource is never its
+	// own dependent.
 	Of core.ID
-	// Type is used by its resources, with APIVersion not "" by those written
-	// with that version.
+	// Type selects the resources of this type. APIVersion, if set, selects only those written with that
+	// version.
 	Type, APIVersion string
-	// Limit bounds the ids that are returned, not the count; 0 is no bound.
+	// Limit is the maximum number of ids returned; 0 means no limit. It does not affect the count.
 	Limit int
 }
 
-// Dependents are the users of something: the first of them in the order of
-// their keys, and how many there are.
+// Dependents holds the first dependents, ordered by key, and their total number.
 type Dependents struct {
 	IDs   []core.ID `json:"ids"`
 	Count int       `json:"count"`
 }
 
-// Query selects resources. Zero fields do not restrict.
+// Query selects resources. Zero fields match everything.
 type Query struct {
-	// Scope is a plane, or a group; resources at and below it match. Scopes
-	// themselves (groups) match only when Type says so.
+	// Scope selects the resources in a plane or group. Scopes themselves match only if Type selects them.
 	Scope core.ID
 	// Type is "Namespace/type"; [TypeGroup] and [TypePlane] list scopes.
 	Type        string
 	Application core.ID
 	Environment core.ID
-	// Name, when not "", selects the rows of that name, in any case.
+	// Name selects the resources with this name, ignoring case.
 	Name string
-	// SealedBefore, when not 0, selects rows whose oldest sealed value was
-	// sealed with a version of the data keyset below it.
+	// SealedBefore selects the rows that contain a value sealed with an older version of the data keyset than
+	// this one.
 	SealedBefore int64
-	// Limit bounds the page; 0 is no bound. A page of large rows ends before its limit.
+	// Limit is the maximum page size; 0 means no limit. A page of large rows may be shorter.
 	Limit int
-	// After is the Next of the page before.
+	// After is the Next token of the previous page.
 	After string
 }
 
-// Types of the rows that keep scopes.
+// TypeGroup and TypePlane are the types under which scopes are stored.
 const (
 	TypeGroup = "System.Resources/resourceGroups"
 	TypePlane = "System.Resources/planes"
 )
 
-// TypeOf is the type under which a row of id is kept: the id's own, or
-// TypeGroup and TypePlane for scopes.
+// TypeOf returns the type under which id is stored: its resource type, or TypeGroup or TypePlane for a scope.
 func TypeOf(id core.ID) string {
 	switch {
 	case id.Provider != "":
@@ -128,19 +119,18 @@ func TypeOf(id core.ID) string {
 	}
 }
 
-// Page is one page of a list; Next is "" on the last.
+// Page is one page of resources. Next is empty on the last page.
 type Page struct {
 	Resources []core.Resource
 	Next      string
 }
 
-// Graph is a snapshot of resources and what binds them: as much as a graph
-// shows, and no more, since there may be very many.
+// Graph is a snapshot of resources and their edges. It contains only the fields needed to display a graph,
+// because it can be very large.
 type Graph struct {
-	// Nodes in the order of their keys.
+	// Nodes are ordered by key.
 	Nodes []Node
-	// Edges leave nodes: in the order of these, then of the keys they lead to,
-	// their kinds and names.
+	// Edges are ordered by source node, target key, kind and name.
 	Edges []GraphEdge
 }
 
@@ -148,17 +138,16 @@ type Graph struct {
 type Node struct {
 	ID    string
 	State core.State
-	// Properties only where they hold a URL ("://").
+	// Properties is set only if the properties contain a URL ("://").
 	Properties json.RawMessage
-	// Outputs are the ids of the inventory, in the order planned.
+	// Outputs are the ids in the resource's inventory, in their planned order.
 	Outputs []string
 }
 
-// GraphEdge is an edge between nodes, given by their places in Nodes.
+// GraphEdge is an edge between two nodes, which are identified by their indexes in [Graph.Nodes].
 type GraphEdge struct {
 	From int32
-	// To is -1 where nothing of that id is stored; ToID is then the id as it
-	// was written, else "".
+	// To is -1 if the target is not stored. Only then is ToID set, to the id as it was written.
 	To   int32
 	ToID string
 	Kind core.EdgeKind
@@ -167,159 +156,150 @@ type GraphEdge struct {
 
 // Writer changes resources.
 type Writer interface {
-	// Accept commits a write of a resource in one transaction: the row, its
-	// edges, its implicit parents, and its operation, which is the job. With
-	// w.Operation nil the write is complete in itself (a synchronous type).
+	// Accept writes a resource, its edges, its implicit parents and its operation in one transaction, and
+	// returns the stored resource with its new ETag. If w.Operation is nil, the write is synchronous and queues
+	// no work.
 	//
-	// Checks, in this order: the scope exists or is among w.Parents (NotFound
-	// naming it); Expect (Changed, see there); no live operation (Conflict:
-	// "The target resource is in progress state: X."); the owner is the same,
-	// or w.Replaces names the one stored (NameConflict, with the stored
-	// core.Owner as Info "owner"). An owner on a resource that has none, made
-	// through the API, is a NameConflict too, with a zero core.Owner as Info;
-	// a write without an owner passes, and the stored owner stays.
+	// It runs these checks in order:
 	//
-	// A write of a group or an application that was made implicitly makes it
-	// explicit: from then on it stays when its last member goes. The same
-	// resource among w.Parents does not.
+	//   - The scope must exist or be in w.Parents. Otherwise the error is a NotFound that names it.
+	//   - The entity tag must match [Write.Expect]. Otherwise the error is [Changed].
+	//   - The resource must have no live operation. Otherwise the error is the Conflict "The target resource is
+	//     in progress state: X."
+	//   - The owner must be unchanged, or w.Replaces must name the stored owner. Otherwise the error is a
+	//     NameConflict whose Info "owner" is the stored [core.Owner].
 	//
-	// It returns the resource as stored, with its new ETag.
+	// Setting an owner on a resource that was created through the API without one is also a NameConflict, with
+	// a zero owner as Info. A write without an owner passes the check and preserves the stored owner.
+	//
+	// Writing an implicitly created group or application makes it explicit, so that it is no longer deleted
+	// with its last member. Listing it in w.Parents does not.
 	Accept(ctx context.Context, w Write) (core.Resource, error)
-	// AcceptDelete commits the operation that deletes a resource and sets its
-	// state. Same checks; NotFound if there is no such resource; Conflict for a
-	// scope that holds anything, and with d.Unused for what is in use, naming
-	// the first users. With d.Operation nil the row goes at once, with its
-	// edges and outputs, and implicit parents that it leaves empty.
+	// AcceptDelete queues the operation that deletes a resource and sets the resource's state. It runs the same
+	// checks as Accept and returns NotFound if the resource does not exist. For a scope that is not empty, and
+	// with d.Unused for a resource that is in use, it returns a Conflict that lists the first dependents.
+	//
+	// If d.Operation is nil, the resource is deleted immediately, with its edges, its outputs and any implicit
+	// parents that become empty.
 	AcceptDelete(ctx context.Context, d Delete) (core.Resource, error)
 }
 
-// Write is a create or an update.
+// Write is a request to create or update a resource.
 type Write struct {
-	// Resource is the whole new row. ID keeps the stored case on an update.
-	// SystemData's created fields, and Owner when zero, are kept from the
-	// stored row. Implicit is ignored: only Parents make implicit rows.
+	// Resource is the complete new row. An update preserves the stored case of ID, the creation fields of
+	// SystemData, and the stored owner if Owner is zero. Implicit is ignored; only Parents creates implicit
+	// rows.
 	//
-	// Keyset must name the version of the oldest sealed value in the row, or
-	// an older one. With 0, a row that looks as if it held sealed values is
-	// taken to be sealed with the oldest version in use. A version that was
-	// disabled meanwhile is a Changed error: seal again and retry.
+	// Keyset must be no newer than the version of the oldest sealed value in the row. If it is 0 and the row
+	// appears to contain sealed values, the oldest enabled version is assumed. If the version has been
+	// disabled, the write fails with [Changed], and the caller should seal again and retry.
 	Resource core.Resource
-	// Operation is the job; ID, ResourceID, Verb, APIVersion, State, Group,
-	// Tenant, Parent, Trace, Created and Deadline are given by the caller.
+	// Operation is the job to queue. The caller sets ID, ResourceID, Verb, APIVersion, State, Group, Tenant,
+	// Parent, Trace, Created and Deadline.
 	Operation *core.Operation
-	// Edges replace the edges that leave the resource.
+	// Edges replace the outgoing edges of the resource.
 	Edges []core.Edge
-	// Parents are groups and applications made when they do not exist yet, in
-	// order, marked Implicit.
+	// Parents are groups and applications to create, in order, if they do not exist. They are marked Implicit.
 	Parents []core.Resource
-	// Expect is the ETag of the row that the caller computed from, "" when it
-	// saw none. When the row has changed meanwhile, the error matches
-	// [Changed]: read again and retry. "*" skips the check.
+	// Expect is the ETag that the caller read, or "" if the row did not exist. If the row has changed since,
+	// the write fails with [Changed], and the caller should read again and retry. "*" skips the check.
 	Expect string
-	// Replaces is the UID of a stored owner known to be gone.
+	// Replaces is the UID of a stored owner that is known to be deleted.
 	Replaces string
-	// ForDeletion marks a write that is a step of a deletion. No quota refuses it.
+	// ForDeletion marks a write that is part of a deletion. It is exempt from quotas.
 	ForDeletion bool
-	// StatusOnly marks a write that records only what the server observed. It fails no
-	// client's If-Match; see [SameWrite].
+	// StatusOnly marks a write that records only observed state. It does not invalidate a client's If-Match;
+	// see [SameWrite].
 	StatusOnly bool
 	Now        time.Time
 }
 
-// Delete removes a resource.
+// Delete is a request to delete a resource.
 type Delete struct {
 	ID        core.ID
 	Operation *core.Operation
-	// State is the resource's state while the operation lives.
+	// State is the resource's state while the operation runs.
 	State core.State
-	// Expect as in Write, letter by letter: "" is the tag of no row, so that a
-	// delete must name a tag or "*".
+	// Expect works like [Write.Expect]. Because "" matches no existing row, it must be an entity tag or "*".
 	Expect string
-	// Unused refuses to delete what something uses ([Use]), checked in the
-	// same transaction: no user can come between.
+	// Unused rejects the deletion if the resource has dependents; see [Reader.Dependents]. The check is part of
+	// the transaction, so no dependent can be added concurrently.
 	Unused bool
-	// OwnerUID, when not "", must be the stored owner's (else NameConflict).
+	// OwnerUID, if set, must match the stored owner. Otherwise the deletion fails with NameConflict.
 	OwnerUID string
 	Now      time.Time
 }
 
-// Changed is the code of the error that says a row changed since it was read.
+// Changed is the error code for a row that was modified after it was read.
 const Changed core.Code = "Changed"
 
-// Queue is the operations table as a queue. Lease and Renew tell no change: who
-// holds a lease until when is of no interest to anybody else.
+// Queue treats the operations table as a work queue. Methods that take a fence return OperationFenced if the
+// worker has lost its lease. Lease and Renew do not notify listeners, because a lease concerns only its worker.
 type Queue interface {
-	// Lease takes up to max operations that wait (accepted and not parked, or
-	// with a lease that ran out), each with a new fence. Tenants come in turn
-	// over all calls of a process, and so do the groups of each tenant; a group
-	// gives its oldest first. Taking over another worker's lease counts in the
-	// operation's Crashes. It returns at once, with none if there are none.
+	// Lease leases up to l.Max waiting operations and gives each a new fence. An operation is waiting if it is
+	// not parked and has no lease or an expired one. Tenants, and the groups of each tenant, are served round
+	// robin across all calls of a process; within a group, the oldest operation is first. Taking over another
+	// worker's lease increments the operation's Crashes. Lease does not wait for work.
 	Lease(ctx context.Context, l Lease) ([]Leased, error)
-	// Renew moves the end of a lease. OperationFenced if it is lost.
+	// Renew extends a lease until the given time.
 	Renew(ctx context.Context, op string, fence int64, until time.Time) error
-	// Release ends a lease in an orderly way: the operation can be leased at once,
-	// and no crash is counted. Fenced.
+	// Release gives up a lease without counting a crash. The operation can be leased again immediately.
 	Release(ctx context.Context, op string, fence int64) error
-	// SetBlame stores [core.Operation.Blame]. Fenced.
+	// SetBlame stores [core.Operation.Blame].
 	SetBlame(ctx context.Context, op string, fence int64, blame int) error
-	// Progress sets operation and resource to a live state (Updating).
+	// Progress sets the operation and its resource to a non-terminal state, such as Updating.
 	Progress(ctx context.Context, op string, fence int64, s core.State) error
-	// Park gives up slot and lease until as many child operations (those with
-	// Parent op) as are live have ended; if none is live the operation
-	// waits for a worker at once. It ends the fence: whoever parked can do no
-	// more under it, and the next lease has a new one. The attempt is given
-	// back: Attempts counts workers that were lost, not waits. Crashes and Blame
-	// are reset.
+	// Park gives up the lease and suspends the operation until all of its children (the operations whose Parent
+	// is op) have finished. Without live children, it can be leased again immediately. Park invalidates the
+	// fence and resets Crashes and Blame. It also decrements Attempts, which counts lost workers rather than
+	// waits.
 	Park(ctx context.Context, op string, fence int64) error
-	// SaveOutputs records outputs of the operation's resource: put inserts or
-	// replaces by id, drop removes. Fenced.
+	// SaveOutputs updates the inventory of the operation's resource. It inserts or replaces the outputs in put
+	// by id, and removes those in drop.
 	//
-	// One that is to be Claimed, and is another resource's claim, is recorded
-	// without: [Reader.Claimant] says whose it is. A claim lasts as long as the
-	// output is recorded as claimed; a planned one of a resource on which no
-	// operation lives goes to whoever claims it next.
+	// An output that another resource has claimed is stored with Claimed set to false; [Reader.Claimant]
+	// returns that resource. A claim lasts as long as the output is stored as claimed. However, the claim on an
+	// output that is only planned passes to the next claimant if its resource has no live operation.
 	SaveOutputs(ctx context.Context, op string, fence int64, put []core.Output, drop []core.ID) error
-	// Append adds messages to the log of an operation; Seq is given by the
-	// store. Fenced.
+	// Append adds messages to the log of an operation. The store assigns their Seq.
 	Append(ctx context.Context, op string, fence int64, messages []Message) error
-	// End ends operation and resource together, wakes the parent when its last
-	// child ended, and removes implicit parents left empty by a deletion. The
-	// end of an operation as Canceled cancels its live children as Cancel does.
-	// OperationFenced if another worker holds a newer lease or it has ended.
+	// End finishes an operation and updates its resource atomically. It wakes the parent operation if this was
+	// its last live child, and removes implicit parents that a deletion leaves empty. Finishing as Canceled
+	// also cancels the live children, as Cancel does. End returns OperationFenced if another worker has a newer
+	// lease or the operation has already finished.
 	End(ctx context.Context, e Ending) error
-	// Pending counts live operations, and says when the earliest lease of
-	// another worker ends (zero if none): when to look again without a signal.
+	// Pending returns the number of live operations and the earliest expiry of a lease, or the zero time if
+	// there is none. Workers should poll at that time, because an expiry causes no notification.
 	Pending(ctx context.Context) (n int, next time.Time, err error)
-	// Cancel ends an operation that no worker holds (waiting, parked, or with
-	// a lease that ran out) at once as Canceled, with its resource, and wakes
-	// its parent as End does. One that a worker holds is marked
-	// (CancelRequested) and its worker told by a [ChangeCancel]; to mark it
-	// again is nil. Its live children, and theirs, are canceled alike in the
-	// same transaction. It returns the operation as it is then. Conflict if it
-	// has ended, NotFound if it is unknown.
+	// Cancel cancels an operation and its live descendants in one transaction, and returns the updated
+	// operation.
+	//
+	// An operation without a valid lease (waiting, parked or expired) and its resource become Canceled
+	// immediately, and its parent is woken as by End. A leased operation is marked CancelRequested, and a
+	// [ChangeCancel] notifies its worker; marking it again is not an error. Cancel returns Conflict for a
+	// finished operation and NotFound for an unknown one.
 	Cancel(ctx context.Context, c Cancel) (core.Operation, error)
-	// Expire ends up to Limit operations that passed their deadline while no
-	// worker held them, as Cancel does, and returns them, without the children
-	// that it canceled with them. Those held are their worker's to end.
+	// Expire cancels, as Cancel does, up to e.Limit unleased operations that are past their deadline. It
+	// returns them without their canceled descendants. Leased operations are left to their workers.
 	Expire(ctx context.Context, e Expiry) ([]core.Operation, error)
 }
 
-// Lease asks for work.
+// Lease is a request to lease operations.
 type Lease struct {
 	Worker string
 	Max    int
 	Now    time.Time
 	Until  time.Time
-	// Quotas bound what is taken of the tenants that they name. PerTenant bounds
-	// what is taken of each other tenant; 0 is no bound.
+	// Quotas limits the operations leased from specific tenants. PerTenant is the limit for every other tenant;
+	// 0 means no limit.
 	Quotas    map[string]Quota
 	PerTenant int
 }
 
-// Quota bounds what one lease takes of one tenant's operations.
+// Quota limits the operations of one tenant in one call of Lease.
 type Quota struct {
 	Max int
-	// ChildrenOnly leaves out operations without a parent.
+	// ChildrenOnly excludes operations without a parent.
 	ChildrenOnly bool
 }
 
@@ -331,93 +311,87 @@ func (l Lease) QuotaOf(tenant string) Quota {
 	return Quota{Max: cmp.Or(l.PerTenant, l.Max)}
 }
 
-// Leased is an operation with its resource and inventory as they stand.
+// Leased is a leased operation with its current resource and inventory.
 type Leased struct {
 	Operation core.Operation
 	Resource  core.Resource
 	Outputs   []core.Output
 }
 
-// InputsSecret is the name among a resource's secrets of what only the operation
-// that runs on it may know, sealed: its inputs. It goes with the operation's end,
-// in the same transaction, however and by whomever that is ended.
+// InputsSecret is the key, in a resource's secrets, of the sealed inputs that only its running operation may
+// read. The transaction that finishes the operation always removes it, whatever the outcome.
 const InputsSecret = "$operation"
 
-// Ending is the end of an operation.
+// Ending is a request to finish an operation.
 type Ending struct {
 	Operation string
 	Fence     int64
 	State     core.State
 	Error     *core.Error
-	// Resource, when not nil, replaces Properties, Status and Secrets of the
-	// row. State and ETag are set in any case.
+	// Resource, if not nil, replaces the Properties, Status and Secrets of the row. State and ETag are always
+	// updated.
 	Resource *core.Resource
 	// Removed deletes the row with its edges and outputs.
 	Removed bool
-	// Parentless says that the leased operation has no Parent, so that its end
-	// wakes nobody. It changes nothing but what an end costs.
+	// Parentless indicates that the operation has no parent to wake. It is only a performance hint.
 	Parentless bool
 	Now        time.Time
 }
 
-// Registry keeps what is neither resource nor operation.
+// Registry stores resource provider manifests and the initial data keyset.
 type Registry interface {
-	// PutManifest stores the manifest of one namespace, whole. Expect is the
-	// manifest that the caller computed from, byte for byte, nil when it saw
-	// none. When another one is stored meanwhile, the error matches [Changed]:
-	// read again and retry.
+	// PutManifest stores the complete manifest of a namespace. The caller passes the exact bytes that it read
+	// as expect, or nil if there was no manifest. If the stored manifest differs, PutManifest fails with
+	// [Changed], and the caller should read again and retry.
 	PutManifest(ctx context.Context, namespace string, manifest, expect json.RawMessage) error
-	// DeleteManifest removes the manifest that the caller saw, likewise.
+	// DeleteManifest deletes a manifest. It checks expect as PutManifest does.
 	DeleteManifest(ctx context.Context, namespace string, expect json.RawMessage) error
 	// Manifests returns all stored manifests by namespace.
 	Manifests(ctx context.Context) (map[string]json.RawMessage, error)
-	// Keyset returns the primary version of the data keyset, wrapped; when
-	// there is none, it stores initial as version 1 and returns that.
+	// Keyset returns the wrapped primary version of the data keyset. If there is none, it stores initial as
+	// version 1 and returns that.
 	Keyset(ctx context.Context, initial []byte) ([]byte, error)
 }
 
-// ChangeKind says what a change is about.
+// ChangeKind classifies a [Change].
 type ChangeKind string
 
-// The kinds of changes. All but ChangeState are for the server's processes and
-// of no interest to clients.
+// These are the kinds of changes. All except ChangeState are internal to the server.
 const (
-	// ChangeState: a resource or an operation changed.
+	// ChangeState means that a resource or an operation changed.
 	ChangeState ChangeKind = ""
-	// ChangeCancel: the end of the leased Operation was asked for.
+	// ChangeCancel means that cancellation of a leased operation was requested.
 	ChangeCancel ChangeKind = "cancel"
-	// ChangeMessages: Operation has more messages.
+	// ChangeMessages means that an operation has new messages.
 	ChangeMessages ChangeKind = "messages"
-	// ChangeManifests and ChangeKeysets: they are to be loaded again. Which
-	// manifest it was says ID, see [ProviderID].
+	// ChangeManifests and ChangeKeysets mean that the manifests or keysets must be reloaded. The ID of the
+	// change identifies the manifest; see [ProviderID].
 	ChangeManifests ChangeKind = "manifests"
 	ChangeKeysets   ChangeKind = "keysets"
-	// ChangeReset: changes may have been missed; whatever was read before may
-	// be stale. A store of several processes says it, and one that was filled
-	// from a backup. Its Seq may be that of the Reset before.
+	// ChangeReset means that changes may have been missed, so earlier reads may be stale. It comes from a store
+	// that several processes share, or follows an import. Its Seq may equal that of the previous reset.
 	ChangeReset ChangeKind = "reset"
 )
 
-// Change tells that a commit touched a resource or an operation.
+// Change describes one effect of a commit.
 type Change struct {
 	Kind ChangeKind `json:"kind,omitempty"`
-	// Seq grows by at least one with every change that a process is told.
+	// Seq increases with every change that a process receives.
 	Seq       int64      `json:"seq"`
 	ID        core.ID    `json:"id"`
 	Operation string     `json:"operation,omitempty"`
 	State     core.State `json:"state,omitempty"`
-	// Deleted says that the resource is gone.
+	// Deleted is true if the resource was deleted.
 	Deleted bool `json:"deleted,omitempty"`
-	// Work says that an operation may now be leased.
+	// Work is true if an operation has become leasable.
 	Work bool `json:"-"`
 }
 
-// ProviderID is the id under which a change of a namespace's manifest is told.
+// ProviderID returns the id under which changes to a namespace's manifest are published.
 func ProviderID(namespace string) core.ID {
 	return core.ID{Plane: core.Segment{Type: "radius", Name: "local"}}.Resource("System.Resources/resourceProviders", namespace)
 }
 
-// Listener is told of changes after their commit, in order: those of its own
-// process and those of all others on the same store. It must not block and must
-// not call the store.
+// Listener receives the committed changes of all processes that share the store, in order. It must not block or
+// call the store.
 type Listener func([]Change)

@@ -11,15 +11,15 @@ type Usage interface {
 	// ResourceSizes returns up to limit resources whose keys come after the given
 	// one, in the order of their keys.
 	ResourceSizes(ctx context.Context, after string, limit int) ([]ResourceSize, error)
-	// OperationSizes returns up to limit operations whose Seq is below before,
-	// the one accepted last first.
+	// OperationSizes returns up to limit operations whose Seq is less than before, most recently accepted
+	// first.
 	OperationSizes(ctx context.Context, before int64, limit int) ([]OperationSize, error)
 	// DeleteOperations deletes operations with their messages. It skips those
 	// that are live or unknown.
 	DeleteOperations(ctx context.Context, ids []string) error
 }
 
-// Estimates of what a row occupies besides its long texts, in bytes.
+// These constants estimate the size of a row in bytes, excluding its long strings.
 const (
 	// RowOverhead is added for each resource and each operation.
 	RowOverhead = 512
@@ -42,6 +42,6 @@ type OperationSize struct {
 	Bytes  int64
 	// Ended is zero while the operation is live.
 	Ended time.Time
-	// ParentLive says that the operation which started this one has not ended.
+	// ParentLive is true if the parent operation has not finished.
 	ParentLive bool
 }

@@ -1,5 +1,5 @@
-// Package address reads what names a store, and opens it: a file or
-// sqlite:FILE, or postgres://…
+// Package address parses the address of a store and opens the store. An address is a file path, sqlite:FILE or
+// a postgres:// URL.
 package address
 
 import (
@@ -14,34 +14,34 @@ import (
 	"github.com/radial-project/radial/internal/store/sqlite"
 )
 
-// Address names a store. One of its fields is set.
+// Address identifies a store. Exactly one of its fields is set.
 type Address struct {
-	// File is that of SQLite.
+	// File is the path of a SQLite database.
 	File string
-	// URL is that of PostgreSQL; it may hold a password.
+	// URL is a PostgreSQL connection URL. It may contain a password.
 	URL string
 }
 
-// Parse reads an address.
+// Parse parses a store address.
 func Parse(s string) (Address, error) {
 	scheme, rest, ok := strings.Cut(s, ":")
 	switch {
 	case ok && scheme == "sqlite":
 		if rest = strings.TrimPrefix(rest, "//"); rest == "" {
-			return Address{}, fmt.Errorf("the store %q names no file: write sqlite:radial.db", s)
+			return Address{}, fmt.Errorf("store address %q has no file name: use, for example, sqlite:radial.db", s)
 		}
 		return Address{File: rest}, nil
 	case ok && (scheme == "postgres" || scheme == "postgresql"):
 		return Address{URL: s}, nil
 	case ok && strings.HasPrefix(rest, "//"):
-		return Address{}, fmt.Errorf("the store begins with %q: it must be a file, sqlite:FILE or postgres://…", scheme+"://")
+		return Address{}, fmt.Errorf("unsupported store scheme %q: use a file path, sqlite:FILE or postgres://…", scheme+"://")
 	case s == "":
-		return Address{}, fmt.Errorf("no store is named: write sqlite:FILE or postgres://…")
+		return Address{}, fmt.Errorf("the store address is empty: use sqlite:FILE or postgres://…")
 	}
 	return Address{File: s}, nil
 }
 
-// String names the store without its password.
+// String returns the address without credentials or query parameters.
 func (a Address) String() string {
 	if a.URL == "" {
 		return a.File
@@ -54,9 +54,9 @@ func (a Address) String() string {
 	return scheme + "://" + rest
 }
 
-// Options of an open store, all of which may be missing.
+// Options configures a store. All fields are optional.
 type Options struct {
-	// Listener is told of changes.
+	// Listener receives committed changes.
 	Listener store.Listener
 	// Hint is [postgres.Options.Hint]; SQLite does not call it.
 	Hint func([]store.Change)
@@ -66,8 +66,7 @@ type Options struct {
 	Log *slog.Logger
 }
 
-// Open opens the store. SQLite's file is made when it is missing, and an older
-// schema is brought forward.
+// Open opens the store. It creates a missing SQLite file and migrates an older schema.
 func (a Address) Open(ctx context.Context, o Options) (store.Store, error) {
 	if a.URL != "" {
 		return postgres.Open(ctx, a.URL, postgres.Options{Listener: o.Listener, Hint: o.Hint, Log: o.Log})
