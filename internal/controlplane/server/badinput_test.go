@@ -131,7 +131,7 @@ func TestBadInput(t *testing.T) {
 		"no such action":                  {"POST", version(group+"/providers/"+inertType+"/there/explode", testVersion), `{}`, nil, 404, "NotFound", []string{"explode"}},
 		"no such route":                   {"GET", "/nothing", nil, nil, 404, "NotFound", nil},
 		"another method":                  {"PATCH", version(group, ucp), `{}`, nil, 405, "MethodNotAllowed", []string{"PATCH"}},
-		"a group that is not empty":       {"DELETE", version(group, ucp), nil, nil, 409, "Conflict", []string{"still holds"}},
+		"a group that is not empty":       {"DELETE", version(group, ucp), nil, nil, 409, "Conflict", []string{"still contains"}},
 		"a page of another site":          {"GET", inert("there"), nil, []string{"Origin", "https://evil.example"}, 403, "AuthorizationFailed", nil},
 	} {
 		t.Run("D-22 "+name, func(t *testing.T) {
