@@ -13,11 +13,11 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// MaxBody is the largest body that a request may have, in bytes.
-const MaxBody = 1 << 20
+// maxBodyBytes is the default size limit of a request body.
+const maxBodyBytes = 1 << 20
 
-// BodyTimeout is how long a client may take to send its body, so that a slow
-// one does not hold a connection for ever.
+// BodyTimeout is how long a client may take to send a request body, so that a slow client cannot occupy a
+// connection indefinitely.
 const BodyTimeout = 30 * time.Second
 
 // Media types of request bodies.
@@ -27,39 +27,38 @@ const (
 	MediaYAML       = "application/yaml"
 )
 
-// ReadBody reads the whole body: 413 above MaxBody, 415 for a media type that is
-// not among those accepted. No Content-Type at all reads as the first.
+// ReadBody reads the whole request body. It fails with 413 if the body exceeds 1 MiB and with 415 if its media
+// type is not accepted. A request without a Content-Type is accepted.
 func ReadBody(w http.ResponseWriter, r *Request, accepted ...string) ([]byte, error) {
-	return ReadLarge(w, r, MaxBody, accepted...)
+	return ReadLarge(w, r, maxBodyBytes, accepted...)
 }
 
-// ReadLarge is ReadBody with another bound, in bytes, for routes whose bodies are
-// documents.
-func ReadLarge(w http.ResponseWriter, r *Request, most int64, accepted ...string) ([]byte, error) {
+// ReadLarge is like [ReadBody] with a custom size limit in bytes, for routes that accept large documents.
+func ReadLarge(w http.ResponseWriter, r *Request, maxBytes int64, accepted ...string) ([]byte, error) {
 	if err := checkMedia(r.Header.Get("Content-Type"), accepted); err != nil {
 		return nil, err
 	}
-	if r.ContentLength > most {
-		return nil, tooLarge(most)
+	if r.ContentLength > maxBytes {
+		return nil, tooLargeError(maxBytes)
 	}
-	// Not every writer knows deadlines (a test's recorder): then there is none.
+	// Some writers, such as httptest's recorder, do not support deadlines.
 	control := http.NewResponseController(w)
 	_ = control.SetReadDeadline(time.Now().Add(BodyTimeout))
-	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, most))
+	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxBytes))
 	var limit *http.MaxBytesError
 	switch {
 	case errors.As(err, &limit):
-		return nil, tooLarge(most)
+		return nil, tooLargeError(maxBytes)
 	case err != nil:
-		return nil, core.Errorf(core.CodeBadRequest, "the request's body could not be read to its end: %v", err)
+		return nil, core.Errorf(core.CodeBadRequest, "cannot read the request body: %v", err)
 	}
-	// After a failure the deadline stays: net/http reads the rest of the body before it answers.
+	// The deadline is cleared only on success, because net/http drains the rest of the body before it responds.
 	_ = control.SetReadDeadline(time.Time{})
 	return body, nil
 }
 
-func tooLarge(most int64) error {
-	return core.Errorf(core.CodeTooLarge, "the request's body is larger than %d bytes", most)
+func tooLargeError(maxBytes int64) error {
+	return core.Errorf(core.CodeTooLarge, "the request body is larger than %d bytes", maxBytes)
 }
 
 func checkMedia(header string, accepted []string) error {
@@ -84,7 +83,7 @@ func ReadObject(w http.ResponseWriter, r *Request, accepted ...string) (map[stri
 		return object, nil
 	}
 	if r.Method == http.MethodPatch {
-		return DecodePatch(body)
+		return decodePatch(body)
 	}
 	if err := Decode(body, &object); err != nil {
 		return nil, err

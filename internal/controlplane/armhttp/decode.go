@@ -19,16 +19,16 @@ func Decode(body []byte, v any) error {
 	if errors.Is(err, document.ErrEmpty) {
 		return core.Errorf(core.CodeInvalidContent, "the request has no body: send a JSON object")
 	}
-	refusal := core.Errorf(core.CodeInvalidContent, "the request's body cannot be read: %v", err)
+	invalid := core.Errorf(core.CodeInvalidContent, "the request body cannot be read: %v", err)
 	if e, ok := errors.AsType[*document.Error](err); ok {
-		return refusal.WithTarget(e.Path)
+		return invalid.WithTarget(e.Path)
 	}
-	return refusal
+	return invalid
 }
 
-// DecodePatch reads the merge patch of a resource. As in a PUT, the resource's
-// own fields match in any case; the result has them in lower case.
-func DecodePatch(body []byte) (map[string]any, error) {
+// decodePatch decodes the merge patch of a resource. As in a PUT, top-level fields are case-insensitive; the
+// result has them in lower case.
+func decodePatch(body []byte) (map[string]any, error) {
 	var patch map[string]any
 	if err := Decode(body, &patch); err != nil {
 		return nil, err
@@ -40,7 +40,7 @@ func DecodePatch(body []byte) (map[string]any, error) {
 			}
 			if _, repeated := patch[field]; repeated {
 				return nil, core.Errorf(core.CodeInvalidContent,
-					"the request's body cannot be read: %s: the key is repeated in another case; keep only one", key).WithTarget(key)
+					"the request body cannot be read: %s: the key is repeated in another case; keep only one", key).WithTarget(key)
 			}
 			delete(patch, key)
 			patch[field] = value

@@ -21,7 +21,7 @@ func TestPutAndPatchRefuseTheSameBodies(t *testing.T) {
 		`null`:                              "JSON object",
 		strings.Repeat(`{"a":`, 9998) + "1" + strings.Repeat("}", 9998): "nested",
 	} {
-		_, patchErr := DecodePatch([]byte(body))
+		_, patchErr := decodePatch([]byte(body))
 		for _, err := range []error{Decode([]byte(body), new(wire.Put)), patchErr} {
 			if !core.IsCode(err, core.CodeInvalidContent) || !strings.Contains(err.Error(), want) {
 				t.Errorf("%.50q: got %v, want %q", body, err, want)
@@ -34,11 +34,11 @@ func TestOnlyFieldsOfTheResourceMatchInAnyCase(t *testing.T) {
 	body := []byte(`{"Properties":{"HTTP_PROXY":"a","http_proxy":"b"}}`)
 	var put wire.Put
 	if err := Decode(body, &put); err != nil || len(put.Properties) != 2 {
-		t.Errorf("PUT: %v, %v", put.Properties, err)
+		t.Errorf("PUT: got %v, %v; want both properties", put.Properties, err)
 	}
-	patch, err := DecodePatch(body)
+	patch, err := decodePatch(body)
 	if properties, _ := patch["properties"].(map[string]any); err != nil || len(properties) != 2 {
-		t.Errorf("PATCH: %v, %v", patch, err)
+		t.Errorf("PATCH: got %v, %v; want both properties", patch, err)
 	}
 }
 

@@ -16,7 +16,7 @@ func TestLimitDepthReplacesOnlyWhatIsTooDeep(t *testing.T) {
 		`[],"\\",{"]":[["}"]]},2`: `null,"\\",null,2`,
 	} {
 		if got := string(limitDepth([]byte(nest(given)))); got != nest(want) {
-			t.Errorf("%s became %s", given, strings.Trim(got, "[]"))
+			t.Errorf("limitDepth(%s) = %s, want only the values beyond the limit replaced", given, strings.Trim(got, "[]"))
 		}
 	}
 }

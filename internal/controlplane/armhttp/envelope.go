@@ -13,22 +13,23 @@ import (
 	"github.com/radial-project/radial/internal/core/document"
 )
 
-// bodyMembers may appear at the top of a resource's body. The second line has
-// those of Azure Resource Manager's envelope, which are ignored.
-var bodyMembers = []string{
+// envelopeFields are the fields allowed at the top level of a resource body. Those on the second line belong to
+// Azure Resource Manager's envelope and are ignored.
+var envelopeFields = []string{
 	"properties", "tags", "location", "id", "name", "type", "systemData", "owner", "implicitParents", "replaces",
 	"apiVersion", "etag", "extendedLocation", "identity", "kind", "managedBy", "plan", "sku", "zones",
 }
 
-// resourceBody is a decoded PUT or PATCH. The request caches it, so that the handler gets the very value, or the
-// error, that authorization has seen.
+// resourceBody is a decoded PUT or PATCH body. The request caches it, so that the handler sees the same value
+// or error as the authorizer.
 type resourceBody struct {
 	put   wire.Put
 	patch map[string]any
 	err   error
 }
 
-// ReadPut returns the body of a PUT, which only the first call reads. Absent properties are an empty object.
+// ReadPut returns the body of a PUT, which is read once and cached. Missing properties default to an empty
+// object.
 func ReadPut(w http.ResponseWriter, r *Request) (wire.Put, error) {
 	if r.body == nil {
 		put, err := ReadEnvelope[wire.Put](w, r)
@@ -40,7 +41,7 @@ func ReadPut(w http.ResponseWriter, r *Request) (wire.Put, error) {
 	return r.body.put, r.body.err
 }
 
-// ReadPatch returns the merge patch of a PATCH, which only the first call reads.
+// ReadPatch returns the merge patch of a PATCH, which is read once and cached.
 func ReadPatch(w http.ResponseWriter, r *Request) (map[string]any, error) {
 	if r.body == nil {
 		patch, err := ReadObject(w, r, MediaMergePatch, MediaJSON)
@@ -49,53 +50,53 @@ func ReadPatch(w http.ResponseWriter, r *Request) (map[string]any, error) {
 	return r.body.patch, r.body.err
 }
 
-// ReadEnvelope reads the body of a resource into a struct whose fields are among a resource's top-level members.
-// If the only fault is an unknown member, it returns the body together with the error.
+// ReadEnvelope decodes a resource body into a struct that has some of a resource's top-level fields. If the
+// only problem is an unknown field, it returns both the body and the error.
 func ReadEnvelope[T any](w http.ResponseWriter, r *Request) (T, error) {
-	var exact, lenient, none T
+	var exact, lenient, zero T
 	raw, err := ReadBody(w, r, MediaJSON)
 	if err != nil || document.DecodeKnownJSON(raw, &exact) == nil {
 		return exact, err
 	}
-	// The body is invalid, or it has members that T lacks. Only then does it need a closer look.
-	var members map[string]json.RawMessage
-	if err := Decode(raw, &members); err != nil {
-		return none, err
+	// Slow path: the body is invalid or has fields that T lacks.
+	var fields map[string]json.RawMessage
+	if err := Decode(raw, &fields); err != nil {
+		return zero, err
 	}
-	_, refusal := CheckMembers(members)
+	_, invalid := CheckMembers(fields)
 	if err := Decode(raw, &lenient); err != nil {
-		return none, cmp.Or(refusal, err)
+		return zero, cmp.Or(invalid, err)
 	}
-	return lenient, refusal
+	return lenient, invalid
 }
 
-// CheckMembers refuses unknown top-level members and returns those that name the resource. The members may be
+// CheckFields rejects unknown top-level fields and returns those that identify the resource. The values may be
 // decoded or raw JSON.
-func CheckMembers[V any](members map[string]V) (identity Identity, err error) {
-	naming := map[string]V{}
-	for _, name := range slices.Sorted(maps.Keys(members)) {
+func CheckMembers[V any](fields map[string]V) (identity Identity, err error) {
+	identifying := map[string]V{}
+	for _, name := range slices.Sorted(maps.Keys(fields)) {
 		switch strings.ToLower(name) {
 		case "id", "name", "type":
-			naming[name] = members[name]
+			identifying[name] = fields[name]
 		}
-		if !slices.ContainsFunc(bodyMembers, func(known string) bool { return strings.EqualFold(known, name) }) {
-			return identity, unknownMember(name)
+		if !slices.ContainsFunc(envelopeFields, func(known string) bool { return strings.EqualFold(known, name) }) {
+			return identity, unknownFieldError(name)
 		}
 	}
-	if len(naming) == 0 {
+	if len(identifying) == 0 {
 		return identity, nil
 	}
-	raw, err := json.Marshal(naming)
+	raw, err := json.Marshal(identifying)
 	if err == nil {
 		err = Decode(raw, &identity)
 	}
 	return identity, err
 }
 
-func unknownMember(name string) error {
+func unknownFieldError(name string) error {
 	advice := `a resource's own values go inside "properties"`
-	if near := core.Nearest(name, bodyMembers); len(near) > 0 {
+	if near := core.Nearest(name, envelopeFields); len(near) > 0 {
 		advice = "did you mean " + near[0] + "?"
 	}
-	return core.Errorf(core.CodeInvalidContent, "the request's body has the unknown member %.80q: %s", name, advice)
+	return core.Errorf(core.CodeInvalidContent, "the request body has an unknown field %.80q: %s", name, advice)
 }

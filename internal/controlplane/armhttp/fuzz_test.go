@@ -11,9 +11,8 @@ import (
 	"github.com/radial-project/radial/internal/testenv/fuzztest"
 )
 
-// FuzzEnvelope reads any body as a resource and as a patch, and answers what is
-// wrong with it: the answer is an error envelope with a code and a message, of
-// a status in the four hundreds, and quotes none of the values sent.
+// FuzzEnvelope decodes arbitrary bodies as a resource and as a patch. Every failure must produce a 4xx error
+// envelope with a code and a message.
 func FuzzEnvelope(f *testing.F) {
 	f.Add("application/json", []byte(`{"location":"global","tags":{"a":"b"},"properties":{"password":"needle"}}`))
 	f.Add("application/json; charset=utf-8", []byte(`{"owner":{"uid":1},"implicitParents":"yes"}`))
@@ -37,24 +36,25 @@ func FuzzEnvelope(f *testing.F) {
 				}
 				var known *core.Error
 				if !errors.As(err, &known) {
-					t.Fatalf("an error that is none of ours: %v", err)
+					t.Fatalf("got %v, want a core.Error", err)
 				}
 				WriteError(w, err)
 				var envelope struct {
 					Error *struct{ Code, Message string }
 				}
-				if err := json.Unmarshal(w.Body.Bytes(), &envelope); err != nil || envelope.Error == nil || envelope.Error.Code == "" || envelope.Error.Message == "" {
-					t.Fatalf("no envelope (%v): %s", err, w.Body)
+				if err := json.Unmarshal(w.Body.Bytes(), &envelope); err != nil || envelope.Error == nil || envelope.Error.Code == "" ||
+					envelope.Error.Message == "" {
+					t.Fatalf("invalid error envelope (%v): %s", err, w.Body)
 				}
 				if w.Code < 400 || w.Code > 499 {
-					t.Fatalf("status %d: %s", w.Code, w.Body)
+					t.Fatalf("got status %d, want 4xx: %s", w.Code, w.Body)
 				}
 			}
 			read(func(w *httptest.ResponseRecorder, r *Request) error {
 				put, err := ReadPut(w, r)
 				if err == nil {
 					if put.Properties == nil {
-						t.Fatal("no properties")
+						t.Fatal("properties are nil, want a map")
 					}
 					if _, err := json.Marshal(put); err != nil {
 						t.Fatal(err)
@@ -65,7 +65,7 @@ func FuzzEnvelope(f *testing.F) {
 			read(func(w *httptest.ResponseRecorder, r *Request) error {
 				object, err := ReadObject(w, r, MediaMergePatch, MediaJSON)
 				if err == nil && object == nil {
-					t.Fatal("neither an object nor an error")
+					t.Fatal("got neither an object nor an error")
 				}
 				return err
 			})

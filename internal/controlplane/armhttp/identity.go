@@ -7,30 +7,30 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// Identity holds the members by which a body may name its resource. All are optional.
+// Identity holds the optional fields of a request body that identify its resource.
 type Identity struct {
 	ID   string `json:"id"`
 	Name string `json:"name"`
 	Type string `json:"type"`
 }
 
-// Check refuses a body that names another resource than id, the one of the path.
-// sameType reports whether two names are those of one type.
+// Check rejects a body that identifies a resource other than id, which comes from the request path. sameType
+// reports whether two names refer to the same type.
 func (b Identity) Check(id core.ID, sameType func(a, b string) bool) error {
-	var member string
+	var field string
 	switch {
 	case b.ID != "" && !sameResource(b.ID, id, sameType):
-		member = "id"
+		field = "id"
 	case b.Name != "" && !strings.EqualFold(b.Name, id.Name()):
-		member = "name"
+		field = "name"
 	case b.Type != "" && id.IsResource() && !sameType(b.Type, id.Type()):
-		member = "type"
+		field = "type"
 	default:
 		return nil
 	}
 	return core.Errorf(core.CodeInvalidContent,
-		"the %s in the body is not that of %s: correct the path, or leave id, name and type out of the body",
-		member, id).WithTarget(member)
+		"the %s in the body does not match %s: correct the path, or omit id, name and type from the body",
+		field, id).WithTarget(field)
 }
 
 func sameResource(text string, id core.ID, sameType func(a, b string) bool) bool {
@@ -41,19 +41,19 @@ func sameResource(text string, id core.ID, sameType func(a, b string) bool) bool
 	return named.IsResource() && id.IsResource() && sameType(named.Type(), id.Type()) && named.WithType(id.Type()).Equal(id)
 }
 
-// CheckNewName refuses a percent sign in the name of something new: its id, used as
-// a URL, would lead elsewhere. Existing names of that kind remain reachable.
+// CheckNewName rejects a percent sign in the name of a new resource, because its ID would address a different
+// resource when used as a URL. Existing resources with such names remain reachable.
 func CheckNewName(name string) error {
 	if strings.Contains(name, "%") {
-		return core.Errorf(core.CodeBadRequest, "the name %q has a percent sign, which no name may: choose another name", name).WithTarget("name")
+		return core.Errorf(core.CodeBadRequest, "the name %q must not contain a percent sign: choose another name", name).WithTarget("name")
 	}
 	return nil
 }
 
-// CheckPrintable refuses control characters in a member of a body.
-func CheckPrintable(member, value string) error {
+// CheckPrintable rejects control characters in the value of a field.
+func CheckPrintable(field, value string) error {
 	if strings.ContainsFunc(value, unicode.IsControl) {
-		return core.Errorf(core.CodeInvalidContent, "%s has a control character: remove it", member).WithTarget(member)
+		return core.Errorf(core.CodeInvalidContent, "%s contains a control character: remove it", field).WithTarget(field)
 	}
 	return nil
 }

@@ -1,10 +1,9 @@
-// Package armhttp speaks the ARM wire of the control plane: it reads paths,
-// versions, preconditions and bodies, and writes resources, pages, errors and
-// the headers of asynchronous operations. It knows no resource type.
+// Package armhttp implements the HTTP conventions of Azure Resource Manager (ARM). It parses paths, API
+// versions, preconditions and bodies, and writes resources, pages, errors and the headers of asynchronous
+// operations. It is independent of resource types.
 //
-// Paths compare without case and may carry [Prefix], under which the
-// Kubernetes aggregation layer forwards requests; links in answers keep the
-// prefix that the request came with.
+// Paths are case-insensitive and may start with [Prefix], under which the Kubernetes aggregation layer forwards
+// requests. Links in responses use the same prefix as the request.
 package armhttp
 
 import (
@@ -26,21 +25,20 @@ import (
 // Prefix is the optional base path of every route.
 const Prefix = "/apis/api.ucp.dev/v1alpha3"
 
-// MaxWait bounds what `Prefer: wait=<seconds>` may ask for.
-const MaxWait = 60 * time.Second
+// maxWait is the longest wait that `Prefer: wait=<seconds>` can request.
+const maxWait = 60 * time.Second
 
-// maxSegment is the longest segment of a path, in bytes.
+// maxSegment is the maximum length of a path segment in bytes.
 const maxSegment = 260
 
-// Request is a request with its path taken apart.
+// Request is an HTTP request with a parsed path and query.
 type Request struct {
 	*http.Request
-	// Base is the prefix that the request was made under: "" or Prefix in the
-	// case it was written.
+	// Base is Prefix as the client spelled it, or "" if the path has no prefix.
 	Base string
-	// Segments of the path below Base, unescaped, in the case they were written.
+	// Segments are the unescaped path segments after Base, in their original case.
 	Segments []string
-	// APIVersion is the api-version parameter, "" where there is none.
+	// APIVersion is the api-version query parameter, if any.
 	APIVersion string
 	// Vars are the values of a route's {names}; see [Routes].
 	Vars map[string]string
@@ -52,8 +50,8 @@ type Request struct {
 	body *resourceBody
 }
 
-// Parse takes the path of r apart. A segment that could not be part of an id,
-// or a path longer than [core.MaxIDBytes], is a BadRequest.
+// Parse parses the path and query of r. It returns BadRequest if a segment is not valid in an ID or the path is
+// longer than [core.MaxIDBytes].
 func Parse(r *http.Request) (*Request, error) {
 	req := &Request{Request: r}
 	path := r.URL.EscapedPath()
@@ -63,12 +61,12 @@ func Parse(r *http.Request) (*Request, error) {
 	}
 	path = strings.Trim(path, "/")
 	for part := range strings.SplitSeq(path, "/") {
-		if path == "" { // the prefix itself, or the root
+		if path == "" { // The path is the root or just the prefix.
 			break
 		}
 		s, err := url.PathUnescape(part)
 		if err != nil {
-			return nil, core.Errorf(core.CodeBadRequest, "the path holds %q, which is not well escaped", part)
+			return nil, core.Errorf(core.CodeBadRequest, "the path segment %q contains an invalid escape sequence", part)
 		}
 		if err := checkSegment(s); err != nil {
 			return nil, err
@@ -100,7 +98,7 @@ func parseQuery(r *http.Request) url.Values {
 	return values
 }
 
-// Query returns the first value of a query parameter; names compare without case.
+// Query returns the first value of a query parameter. Names are case-insensitive.
 func (r *Request) Query(name string) string {
 	return r.query.Get(strings.ToLower(name))
 }
@@ -110,15 +108,15 @@ func checkSegment(s string) error {
 		return core.Errorf(core.CodeBadRequest, "the path has an empty segment")
 	}
 	if len(s) > maxSegment {
-		return core.Errorf(core.CodeBadRequest, "the path has a segment of %d bytes; names have at most %d", len(s), maxSegment)
+		return core.Errorf(core.CodeBadRequest, "the path has a segment of %d bytes; the limit is %d", len(s), maxSegment)
 	}
 	if s == "." || s == ".." {
-		return core.Errorf(core.CodeBadRequest, "%q is not a name", s)
+		return core.Errorf(core.CodeBadRequest, "%q is not a valid name", s)
 	}
 	for _, c := range s {
 		if unicode.IsControl(c) || unicode.IsSpace(c) || c == unicode.ReplacementChar || core.PosesAsASCII(c) ||
 			strings.ContainsRune(`/\?#<>"`, c) {
-			return core.Errorf(core.CodeBadRequest, "the path segment %q holds the character %q, which no name may", s, c)
+			return core.Errorf(core.CodeBadRequest, "the path segment %q contains the invalid character %q", s, c)
 		}
 	}
 	return nil
@@ -134,8 +132,7 @@ func (r *Request) ParentID() (core.ID, error) {
 	return core.ParseID("/" + strings.Join(r.Segments[:len(r.Segments)-1], "/"))
 }
 
-// URLOf returns the absolute URL of an id on this server, as the client reached
-// it.
+// URLOf returns the absolute URL of a path on this server, using the scheme, host and prefix of the request.
 func (r *Request) URLOf(path string) string {
 	scheme := "http"
 	if r.TLS != nil {
@@ -144,7 +141,8 @@ func (r *Request) URLOf(path string) string {
 	return scheme + "://" + r.Host + r.Base + path
 }
 
-// SystemData returns the author of a write. Only without authentication may the client name one, in ARM's header.
+// SystemData returns the author of a write. ARM's system data header is used only if authentication is
+// disabled.
 func (r *Request) SystemData() core.SystemData {
 	if r.Author != nil {
 		return *r.Author
@@ -156,8 +154,8 @@ func (r *Request) SystemData() core.SystemData {
 	return d
 }
 
-// Wait returns how long the client is ready to wait for an answer, by
-// `Prefer: wait=<seconds>` (RFC 7240), at most MaxWait; 0 where it said nothing.
+// Wait returns how long the client is willing to wait according to `Prefer: wait=<seconds>` (RFC 7240), capped
+// at one minute. It returns 0 if the header is missing or invalid.
 func (r *Request) Wait() time.Duration {
 	for _, header := range r.Header.Values("Prefer") {
 		for part := range strings.FieldsFuncSeq(header, func(c rune) bool { return c == ',' || c == ';' }) {
@@ -169,7 +167,7 @@ func (r *Request) Wait() time.Duration {
 			if err != nil || seconds <= 0 {
 				return 0
 			}
-			return min(time.Duration(min(seconds, 3600))*time.Second, MaxWait)
+			return min(time.Duration(min(seconds, 3600))*time.Second, maxWait)
 		}
 	}
 	return 0
@@ -177,8 +175,8 @@ func (r *Request) Wait() time.Duration {
 
 // Preconditions are the conditional headers of a request.
 type Preconditions struct {
-	// IfMatch lists, separated by commas, the entity tags of which the resource
-	// must have one. "*" is any tag, and "" is no condition.
+	// IfMatch is a comma-separated list of ETags, one of which the resource must have. "*" matches any ETag,
+	// and "" means no condition.
 	IfMatch string
 	// IfNoneMatch is "*" when the resource must not exist, or lists tags that it
 	// must not have.
@@ -209,26 +207,26 @@ func tagList(lines []string) string {
 	return strings.Join(tags, ",")
 }
 
-func listsTag(list, etag string) bool {
+func containsETag(list, etag string) bool {
 	return list != "" && slices.Contains(strings.Split(list, ","), etag)
 }
 
-// Check answers PreconditionFailed when a resource with the entity tag etag
-// ("" when there is none) does not meet the preconditions.
+// Check returns PreconditionFailed if a resource with the given ETag does not meet the preconditions. An empty
+// etag means that the resource does not exist.
 func (p Preconditions) Check(id core.ID, etag string) error {
 	sameWrite := func(tag string) bool { return store.SameWrite(tag, etag) }
 	switch {
 	case p.IfMatch == "*" && etag == "":
-		return core.Errorf(core.CodePrecondition, "%s does not exist, and the request is only for an existing one (If-Match: *)", id).
+		return core.Errorf(core.CodePrecondition, "%s does not exist, but the request requires an existing resource (If-Match: *)", id).
 			WithTarget(id.String())
 	case p.IfMatch != "" && p.IfMatch != "*" && !slices.ContainsFunc(strings.Split(p.IfMatch, ","), sameWrite):
 		return core.Errorf(core.CodePrecondition, "%s has changed since it was read (If-Match does not match its ETag): "+
-			"read it again and repeat the change", id).WithTarget(id.String())
+			"read it again and retry the change", id).WithTarget(id.String())
 	case p.IfNoneMatch == "*" && etag != "":
-		return core.Errorf(core.CodePrecondition, "%s exists already, and the request is only for a new one (If-None-Match: *)", id).
+		return core.Errorf(core.CodePrecondition, "%s already exists, but the request requires a new resource (If-None-Match: *)", id).
 			WithTarget(id.String())
-	case listsTag(p.IfNoneMatch, etag):
-		return core.Errorf(core.CodePrecondition, "%s still has the entity tag that If-None-Match excludes", id).WithTarget(id.String())
+	case containsETag(p.IfNoneMatch, etag):
+		return core.Errorf(core.CodePrecondition, "%s still has the ETag that If-None-Match excludes", id).WithTarget(id.String())
 	}
 	return nil
 }

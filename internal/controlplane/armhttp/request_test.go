@@ -9,7 +9,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-func TestParseBoundsTheWholePath(t *testing.T) {
+func TestParseLimitsPathLength(t *testing.T) {
 	t.Parallel()
 	longest := strings.Repeat("/abc", core.MaxIDBytes/4)
 	for name, c := range map[string]struct {

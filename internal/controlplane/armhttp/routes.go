@@ -8,14 +8,12 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// Handler answers a request; an error becomes the error envelope.
+// Handler serves a request. A returned error is written as the error response.
 type Handler func(w http.ResponseWriter, r *Request) error
 
-// Routes maps paths to endpoints of type E. A pattern is a path below the prefix:
-// fixed segments compare without case (which net/http's patterns cannot), {name}
-// stands for one segment, and a last {name...} for the rest, at least one
-// segment. The first pattern that fits wins, so put the special before the
-// general.
+// Routes maps paths to endpoints of type E. A pattern is a path without the prefix. Literal segments are
+// case-insensitive, which net/http's patterns do not support. {name} matches one segment, and a trailing
+// {name...} matches one or more. The first matching pattern wins, so add specific patterns before general ones.
 type Routes[E any] struct {
 	routes []route[E]
 }
@@ -26,10 +24,10 @@ type route[E any] struct {
 	methods  map[string]E
 }
 
-// Handle adds a route. methods are by name, such as "GET".
+// Handle adds a route. The keys of methods are HTTP methods, such as "GET".
 func (rs *Routes[E]) Handle(pattern string, methods map[string]E) {
 	rt := route[E]{pattern: pattern, methods: methods}
-	if pattern = strings.Trim(pattern, "/"); pattern != "" { // "" is the prefix itself
+	if pattern = strings.Trim(pattern, "/"); pattern != "" { // The empty pattern matches the prefix itself.
 		rt.segments = strings.Split(pattern, "/")
 	}
 	rs.routes = append(rs.routes, rt)
@@ -47,10 +45,10 @@ func (rs *Routes[E]) List() []string {
 	return all
 }
 
-// Find returns the endpoint for r and fills r.Vars and r.Pattern. NotFound if no route fits,
-// MethodNotAllowed (with the allowed methods) if one does but not by the method.
+// Find returns the endpoint for r and sets r.Vars and r.Pattern. It returns NotFound if no route matches the
+// path, and MethodNotAllowed with the allowed methods if the route does not support the method.
 func (rs *Routes[E]) Find(r *Request) (E, []string, error) {
-	var none E
+	var zero E
 	for _, rt := range rs.routes {
 		vars, ok := rt.match(r.Segments)
 		if !ok {
@@ -67,17 +65,17 @@ func (rs *Routes[E]) Find(r *Request) (E, []string, error) {
 					allowed = append(allowed, m)
 				}
 			}
-			return none, allowed, core.Errorf(core.CodeMethodNotAllowed, "The request method '%s' is invalid. It may be one of %s.",
+			return zero, allowed, core.Errorf(core.CodeMethodNotAllowed, "The request method '%s' is invalid. It may be one of %s.",
 				r.Method, strings.Join(allowed, ", "))
 		}
 		r.Vars, r.Pattern = vars, rt.pattern
 		return h, nil, nil
 	}
-	return none, nil, core.Errorf(core.CodeNotFound, "The request '%s %s' is invalid.", r.Method, r.URL.Path)
+	return zero, nil, core.Errorf(core.CodeNotFound, "The request '%s %s' is invalid.", r.Method, r.URL.Path)
 }
 
-// match compares the fixed segments first, so that a route that does not fit
-// allocates nothing.
+// match returns the route's variables if it matches the segments. It compares literal segments first, so that a
+// mismatch does not allocate.
 func (rt route[E]) match(segments []string) (map[string]string, bool) {
 	if len(segments) < len(rt.segments) || len(segments) > len(rt.segments) && !strings.HasSuffix(rt.pattern, "...}") {
 		return nil, false

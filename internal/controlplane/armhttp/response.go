@@ -19,10 +19,10 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// writeTimeout is how long a client may take to read an answer.
+// writeTimeout is how long a client may take to read a response.
 const writeTimeout = 30 * time.Second
 
-// WriteJSON answers v with the status.
+// WriteJSON writes v as a JSON response with the given status.
 func WriteJSON(w http.ResponseWriter, status int, v any) error {
 	body, err := json.Marshal(v)
 	if err != nil {
@@ -33,33 +33,32 @@ func WriteJSON(w http.ResponseWriter, status int, v any) error {
 	h.Set("Content-Length", strconv.Itoa(len(body)+1))
 	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(writeTimeout))
 	w.WriteHeader(status)
-	_, _ = w.Write(append(body, '\n')) // a client that went away is no fault of ours
+	_, _ = w.Write(append(body, '\n')) // A disconnected client is not a server error.
 	return nil
 }
 
-// WriteEach answers an object whose one member is the list of what each yields,
-// written as it comes: an answer of any size takes no memory. An error before
-// the first is the request's; after that the answer is broken off, so that no
-// client takes it for whole.
-func WriteEach(w http.ResponseWriter, status int, member string, each func(yield func(any) error) error) error {
-	return writeEach(w, status, member, "", each)
+// WriteEach streams a JSON object with a single field, the list of values that each yields. Memory use does not
+// grow with the size of the response. An error before the first value is returned. A later error aborts the
+// response, so that the client cannot mistake it for a complete one.
+func WriteEach(w http.ResponseWriter, status int, field string, each func(yield func(any) error) error) error {
+	return writeEach(w, status, field, "", each)
 }
 
-// WritePage answers a page of a list as [WriteEach] does. nextLink is "" on the last.
+// WritePage streams one page of a list like [WriteEach]. nextLink is empty on the last page.
 func WritePage(w http.ResponseWriter, nextLink string, each func(yield func(any) error) error) error {
 	return writeEach(w, http.StatusOK, "value", nextLink, each)
 }
 
-func writeEach(w http.ResponseWriter, status int, member, nextLink string, each func(yield func(any) error) error) error {
-	name, err := json.Marshal(member)
+func writeEach(w http.ResponseWriter, status int, field, nextLink string, each func(yield func(any) error) error) error {
+	name, err := json.Marshal(field)
 	if err != nil {
 		return err
 	}
 	control := http.NewResponseController(w)
 	out := bufio.NewWriterSize(w, 64<<10)
-	begun := false
+	started := false
 	begin := func() {
-		begun = true
+		started = true
 		w.Header().Set("Content-Type", "application/json; charset=utf-8")
 		_ = control.SetWriteDeadline(time.Now().Add(writeTimeout))
 		w.WriteHeader(status)
@@ -73,35 +72,35 @@ func writeEach(w http.ResponseWriter, status int, member, nextLink string, each 
 			return err
 		}
 		switch {
-		case !begun:
+		case !started:
 			begin()
 		default:
-			_ = out.WriteByte(',') // its errors stay until Flush
+			_ = out.WriteByte(',') // The next Write returns any error.
 		}
-		if n++; n%1024 == 0 { // a client that reads on may take its time
+		if n++; n%1024 == 0 { // Extend the deadline while the client keeps reading.
 			_ = control.SetWriteDeadline(time.Now().Add(writeTimeout))
 		}
 		_, err = out.Write(limitDepth(raw))
 		return err
 	})
 	switch {
-	case err != nil && !begun:
+	case err != nil && !started:
 		return err
 	case err != nil:
 		panic(http.ErrAbortHandler)
-	case !begun:
+	case !started:
 		begin()
 	}
 	end := []byte("]")
 	if nextLink != "" {
-		end = appendText(append(end, `,"nextLink":`...), nextLink)
+		end = appendString(append(end, `,"nextLink":`...), nextLink)
 	}
 	_, _ = out.Write(append(end, "}\n"...))
-	_ = out.Flush() // a client that went away is no fault of ours
+	_ = out.Flush() // A disconnected client is not a server error.
 	return nil
 }
 
-// WriteResource answers a resource with its entity tag.
+// WriteResource writes a resource and its ETag.
 func WriteResource(w http.ResponseWriter, status int, r wire.Resource, etag string) error {
 	if etag != "" {
 		w.Header().Set("ETag", `"`+etag+`"`)
@@ -109,8 +108,9 @@ func WriteResource(w http.ResponseWriter, status int, r wire.Resource, etag stri
 	return WriteJSON(w, status, r)
 }
 
-// WriteError answers the error envelope. An error that is no [core.Error] is a
-// defect: its text stays on the server, the answer names the request instead.
+// WriteError writes err in the ARM error envelope. Any error other than a [core.Error] is reported as an
+// internal error with its message,
+// so the caller must replace messages that clients should not see.
 func WriteError(w http.ResponseWriter, err error) {
 	e := core.AsError(err)
 	if e.Code == core.CodeUnavailable || e.Code == core.CodeTooManyRequests {
@@ -118,14 +118,13 @@ func WriteError(w http.ResponseWriter, err error) {
 	}
 	if err := WriteJSON(w, e.Code.Status(), struct {
 		Error *core.Error `json:"error"`
-	}{e}); err != nil { // additionalInfo that is no JSON
+	}{e}); err != nil { // The additionalInfo field could not be encoded.
 		w.WriteHeader(http.StatusInternalServerError)
 	}
 }
 
-// WriteFlatError answers an error as the routes of organizations, projects and
-// services do: {"status": 409, "error": "<what a person reads>"}, with the code,
-// and what is wrong one by one, beside it.
+// WriteFlatError writes err in the format of the organization, project and service routes: {"status": 409,
+// "error": "<message>"}, plus the error code and a list of individual problems.
 func WriteFlatError(w http.ResponseWriter, err error) {
 	e := core.AsError(err)
 	if e.Code == core.CodeUnavailable || e.Code == core.CodeTooManyRequests {
@@ -135,13 +134,12 @@ func WriteFlatError(w http.ResponseWriter, err error) {
 	for _, d := range e.Details {
 		out.Problems = append(out.Problems, wire.Problem{Message: d.Message, Target: d.Target})
 	}
-	_ = WriteJSON(w, out.Status, out) // of strings alone
+	_ = WriteJSON(w, out.Status, out) // Strings and integers always encode.
 }
 
-// OperationPath is the id of an operation's status ("operationStatuses") or
-// result ("operationResults"): below the plane and the namespace of the
-// resource's type.
-func OperationPath(resource core.ID, kind, operation string) string {
+// operationPath returns the ID of an operation's status (kind "operationStatuses") or result
+// ("operationResults"). The ID is under the resource's plane and provider namespace.
+func operationPath(resource core.ID, kind, operation string) string {
 	plane := core.ID{Plane: resource.Plane}
 	namespace := resource.Provider
 	if namespace == "" {
@@ -150,19 +148,19 @@ func OperationPath(resource core.ID, kind, operation string) string {
 	return plane.String() + "/providers/" + namespace + "/locations/global/" + kind + "/" + operation
 }
 
-// SetAsync sets the headers by which a client follows an operation.
+// SetAsync sets the headers that a client uses to poll an operation.
 func SetAsync(w http.ResponseWriter, r *Request, resource core.ID, operation string) {
 	version := "?api-version=" + url.QueryEscape(r.APIVersion)
 	h := w.Header()
-	h.Set("Azure-AsyncOperation", r.URLOf(OperationPath(resource, "operationStatuses", operation))+version)
-	h.Set("Location", r.URLOf(OperationPath(resource, "operationResults", operation))+version)
+	h.Set("Azure-AsyncOperation", r.URLOf(operationPath(resource, "operationStatuses", operation))+version)
+	h.Set("Location", r.URLOf(operationPath(resource, "operationResults", operation))+version)
 	h.Set("Retry-After", "1")
 }
 
-// OperationStatus is an operation on the wire.
+// OperationStatus converts an operation to its ARM status.
 func OperationStatus(op core.Operation) wire.OperationStatus {
 	s := wire.OperationStatus{
-		ID:        OperationPath(op.ResourceID, "operationStatuses", op.ID),
+		ID:        operationPath(op.ResourceID, "operationStatuses", op.ID),
 		Name:      op.ID,
 		Status:    string(op.State),
 		StartTime: op.Created.UTC(),
@@ -175,44 +173,44 @@ func OperationStatus(op core.Operation) wire.OperationStatus {
 	return s
 }
 
-// The size of a page: what is asked for by `top`, at most MaxTop.
-const MaxTop = 1000
+// maxPageSize is the maximum and the default value of the `top` query parameter.
+const maxPageSize = 1000
 
-// PageOf is what a list request asks for.
+// PageRequest is the size and position of the page that a client requested.
 type PageOf struct {
 	Limit int
 	After string
 }
 
-// Page reads `top` (1 to MaxTop, which is also the default) and `skipToken`.
+// Page parses the `top` and `skipToken` query parameters.
 func (r *Request) Page() (PageOf, error) {
-	p := PageOf{Limit: MaxTop}
+	p := PageOf{Limit: maxPageSize}
 	if top := r.Query("top"); top != "" {
 		n, err := strconv.Atoi(top)
-		if err != nil || n < 1 || n > MaxTop {
-			return p, core.Errorf(core.CodeBadRequest, "top is %q: it must be a number from 1 to %d", top, MaxTop)
+		if err != nil || n < 1 || n > maxPageSize {
+			return p, core.Errorf(core.CodeBadRequest, "invalid value %q for top: must be a number from 1 to %d", top, maxPageSize)
 		}
 		p.Limit = n
 	}
 	if token := r.Query("skipToken"); token != "" {
 		raw, err := base64.RawURLEncoding.DecodeString(token)
-		if err != nil || len(raw) <= tokenSum || !bytes.Equal(raw[:tokenSum], r.tokenSum(string(raw[tokenSum:]))) {
-			return p, core.Errorf(core.CodeBadRequest, "the skipToken is none that this server gave for this list: "+
-				"take it from nextLink unchanged, with the rest of the link").WithTarget("skipToken")
+		if err != nil || len(raw) <= tokenChecksumSize ||
+			!bytes.Equal(raw[:tokenChecksumSize], r.tokenChecksum(string(raw[tokenChecksumSize:]))) {
+			return p, core.Errorf(core.CodeBadRequest, "invalid skipToken for this list: "+
+				"use the nextLink of the previous page unchanged").WithTarget("skipToken")
 		}
-		p.After = string(raw[tokenSum:])
+		p.After = string(raw[tokenChecksumSize:])
 	}
 	return p, nil
 }
 
-// tokenSum is the length of the sum in front of a skipToken, in bytes.
-const tokenSum = 8
+// tokenChecksumSize is the length in bytes of the checksum at the start of a skipToken.
+const tokenChecksumSize = 8
 
-// tokenSum ties a place in a list to that list: its path and what narrows it. It
-// keeps no secret and guards none (every page is asked for on its own authority);
-// it tells a token that was cut, changed or moved to another list from one that
-// was given, so that no page is silently left out. Any replica can check it.
-func (r *Request) tokenSum(after string) []byte {
+// tokenChecksum binds a list position to the list's path and filters. It detects a token that was truncated,
+// modified or taken from another list, so that no page is silently skipped. It is not a security measure,
+// because every page request is authorized separately. It uses no key, so any replica can verify it.
+func (r *Request) tokenChecksum(after string) []byte {
 	h := sha256.New()
 	fmt.Fprintf(h, "%s\x00", strings.ToLower(strings.Join(r.Segments, "/")))
 	for _, name := range slices.Sorted(maps.Keys(r.query)) {
@@ -223,10 +221,10 @@ func (r *Request) tokenSum(after string) []byte {
 		}
 	}
 	h.Write([]byte("\x00" + after))
-	return h.Sum(nil)[:tokenSum]
+	return h.Sum(nil)[:tokenChecksumSize]
 }
 
-// NextLink is the URL of the page after the one that r asked for, "" on the last.
+// NextLink returns the URL of the page at position next, or "" if next is empty.
 func (r *Request) NextLink(next string) string {
 	if next == "" {
 		return ""
@@ -234,7 +232,7 @@ func (r *Request) NextLink(next string) string {
 	q := url.Values{}
 	maps.Copy(q, r.query)
 	q.Del("skiptoken")
-	q.Set("skipToken", base64.RawURLEncoding.EncodeToString(append(r.tokenSum(next), next...)))
+	q.Set("skipToken", base64.RawURLEncoding.EncodeToString(append(r.tokenChecksum(next), next...)))
 	path := ""
 	for _, s := range r.Segments {
 		path += "/" + url.PathEscape(s)
