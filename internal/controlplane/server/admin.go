@@ -13,35 +13,33 @@ import (
 
 // adminAPI serves the encryption keysets and the audit log.
 type adminAPI struct {
-	store  store.Audit
-	keeper *seal.Keeper
+	store   store.Audit
+	rotator *seal.Keeper
 }
 
-// listKeysets answers the versions of the data keyset: numbers, states and
-// times, nothing of a key.
+// listKeysets returns the number, state and timestamps of each version of the data keyset, but no key material.
 func (s *adminAPI) listKeysets(w http.ResponseWriter, r *armhttp.Request) error {
-	status, err := s.keeper.Status(r.Context())
+	status, err := s.rotator.Status(r.Context())
 	if err != nil {
 		return err
 	}
 	return armhttp.WriteJSON(w, http.StatusOK, status)
 }
 
-// rotateKeysets begins a rotation and answers 202: the rest goes on behind it.
+// rotateKeysets starts a key rotation, which continues in the background, and returns 202.
 func (s *adminAPI) rotateKeysets(w http.ResponseWriter, r *armhttp.Request) error {
-	if _, err := s.keeper.Rotate(r.Context()); err != nil {
+	if _, err := s.rotator.Rotate(r.Context()); err != nil {
 		return err
 	}
-	status, err := s.keeper.Status(r.Context())
+	status, err := s.rotator.Status(r.Context())
 	if err != nil {
 		return err
 	}
 	return armhttp.WriteJSON(w, http.StatusAccepted, status)
 }
 
-// listAudit answers the records of the audit log, the newest first. `principal`,
-// `id` (what was asked at or below it), `since` and `until` (RFC 3339; the first
-// is included, the second is not) and `refused=true` narrow the list.
+// listAudit returns audit records, newest first. The filters are `principal`, `id` (requests at or below that
+// ID), `since` (inclusive), `until` (exclusive) and `refused=true`. Times are in RFC 3339 format.
 func (s *adminAPI) listAudit(w http.ResponseWriter, r *armhttp.Request) error {
 	page, err := r.Page()
 	if err != nil {
@@ -58,13 +56,13 @@ func (s *adminAPI) listAudit(w http.ResponseWriter, r *armhttp.Request) error {
 	for name, at := range map[string]*time.Time{"since": &q.From, "until": &q.To} {
 		if v := r.Query(name); v != "" {
 			if *at, err = time.Parse(time.RFC3339, v); err != nil {
-				return core.Errorf(core.CodeBadRequest, "%s is %q: it must be a time such as 2026-01-31T12:00:00Z", name, v).WithTarget(name)
+				return core.Errorf(core.CodeBadRequest, "invalid value for %s: %q is not a time such as 2026-01-31T12:00:00Z", name, v).WithTarget(name)
 			}
 		}
 	}
 	if v := r.Query("refused"); v != "" {
 		if q.Refused, err = strconv.ParseBool(v); err != nil {
-			return core.Errorf(core.CodeBadRequest, "refused is %q: it must be true or false", v).WithTarget("refused")
+			return core.Errorf(core.CodeBadRequest, "invalid value %q for refused: must be true or false", v).WithTarget("refused")
 		}
 	}
 	found, err := s.store.AuditRecords(r.Context(), q)

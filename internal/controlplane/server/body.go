@@ -10,7 +10,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/manifest"
 )
 
-// readPut returns the body of a PUT, unless it names another resource than the path.
+// readPut returns the body of a PUT and checks that it matches the resource in the path.
 func readPut(w http.ResponseWriter, r *armhttp.Request, types *manifest.Registry) (wire.Put, error) {
 	put, err := armhttp.ReadPut(w, r)
 	if err != nil {
@@ -31,7 +31,7 @@ func readProperties[P any](w http.ResponseWriter, r *armhttp.Request, types *man
 	return body.Properties, err
 }
 
-// checkIdentity refuses a body that names another resource than the path. Either may use an alias of the type.
+// checkIdentity rejects a body that identifies a different resource than the path. Either may use a type alias.
 func checkIdentity(r *armhttp.Request, identity armhttp.Identity, types *manifest.Registry) error {
 	if identity == (armhttp.Identity{}) {
 		return nil
@@ -47,7 +47,7 @@ func checkIdentity(r *armhttp.Request, identity armhttp.Identity, types *manifes
 	})
 }
 
-// writeList answers a list without pages, encoding one item at a time.
+// writeList writes an unpaginated list, encoding one item at a time.
 func writeList[T any](w http.ResponseWriter, items []T) error { return writePage(w, items, "") }
 
 // writePage is [writeList] for one page of a list.

@@ -9,7 +9,7 @@ import (
 	"github.com/radial-project/radial/internal/store"
 )
 
-func TestBodyMustFitItsPath(t *testing.T) {
+func TestBodyMustMatchItsPath(t *testing.T) {
 	t.Parallel()
 	a := start(t, Options{})
 	a.succeed(a.send("PUT", inert("x"), `{}`))
@@ -35,7 +35,7 @@ func TestBodyMustFitItsPath(t *testing.T) {
 	}
 }
 
-func TestAnswerOfGetCanBeSentBack(t *testing.T) {
+func TestGetResponseIsAValidPutBody(t *testing.T) {
 	t.Parallel()
 	a := start(t, Options{})
 	alias := group + "/providers/Applications.Link/extenders/x"
@@ -43,7 +43,7 @@ func TestAnswerOfGetCanBeSentBack(t *testing.T) {
 	const typ = registrations + "Test.Things/resourceTypes/made"
 	for _, id := range []string{"/planes/radius/local", group, strings.ToUpper(envID), alias, typ, typ + "/apiVersions/" + testVersion} {
 		if got := a.send("PUT", version(id, ucp), a.send("GET", version(id, ucp), nil).raw); got.status > 201 {
-			t.Errorf("%s: got %d %s", id, got.status, got.raw)
+			t.Errorf("%s: got %d %s, want 200 or 201", id, got.status, got.raw)
 		}
 	}
 }

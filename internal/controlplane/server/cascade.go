@@ -19,33 +19,32 @@ import (
 	"github.com/radial-project/radial/internal/store"
 )
 
-// A deletion with cascade=true deletes what uses its target and then the target.
-// It is an operation on a row of its own, which only says what is to go:
-// it accepts the deletions of all users as its children and parks until they
-// have ended, in rounds until there are no users left. The target itself goes by
-// an ordinary deletion, whose transaction knows that nobody came meanwhile.
+// A DELETE with cascade=true deletes the target's dependents and then the target. It runs as an operation on a
+// separate row that only records the target. The operation starts a child operation for each dependent, parks
+// until they finish, and repeats until no dependents remain. The target is then deleted normally, in a
+// transaction that verifies that it has no new dependents.
 
 // typeCascade is the type of the rows that cascading deletions run on.
 const typeCascade = "System.Resources/deletions"
 
-// maxRounds bounds how often a cascade looks for users again: what is made
-// faster than it is deleted ends it.
+// maxRounds limits how often one run lists the dependents, so that a cascade fails if they are created faster
+// than they are deleted.
 const maxRounds = 12
 
-// maxWaits bounds how often it waits for deletions, for the same reason: each
-// wait takes two fences, and is no attempt.
+// maxWaits limits how often a cascade parks, for the same reason. Each wait advances the fence by two and does
+// not count as an attempt.
 const maxWaits = 24
 
-// target is what a cascade deletes: a scope or a resource, or a registration.
-type target struct {
+// deleteUnused identifies the scope, resource or registration to delete.
+type deleteTarget struct {
 	ID string `json:"id,omitempty"`
-	// Namespace alone is a whole resource provider.
+	// Namespace without Type identifies a whole resource provider.
 	Namespace string `json:"namespace,omitempty"`
 	Type      string `json:"type,omitempty"`
 	Version   string `json:"apiVersion,omitempty"`
 }
 
-func (t target) String() string {
+func (t deleteTarget) String() string {
 	switch {
 	case t.ID != "":
 		return t.ID
@@ -57,8 +56,8 @@ func (t target) String() string {
 	return "resource provider " + t.Namespace
 }
 
-// cascades reports whether a DELETE asks for it.
-func cascades(r *armhttp.Request) bool { return strings.EqualFold(r.Query("cascade"), "true") }
+// wantsCascade reports whether a request has cascade=true.
+func wantsCascade(r *armhttp.Request) bool { return strings.EqualFold(r.Query("cascade"), "true") }
 
 // cascader starts and runs cascading deletions.
 type cascader struct {
@@ -67,8 +66,8 @@ type cascader struct {
 	deadline time.Duration
 }
 
-// start accepts a cascading deletion and answers how to follow it.
-func (s *cascader) start(w http.ResponseWriter, r *armhttp.Request, t target) error {
+// start accepts a cascading deletion and returns 202 with the headers to poll it.
+func (s *cascader) start(w http.ResponseWriter, r *armhttp.Request, t deleteTarget) error {
 	raw, err := json.Marshal(t)
 	if err != nil {
 		return err
@@ -77,15 +76,16 @@ func (s *cascader) start(w http.ResponseWriter, r *armhttp.Request, t target) er
 	id := localPlane.Resource(typeCascade, hex.EncodeToString(sum[:8]))
 	now := s.now()
 	op := &core.Operation{
-		ID: uuid.NewString(), ResourceID: id, Verb: core.VerbDelete, APIVersion: APIVersion, State: core.StateAccepted,
+		ID: uuid.NewString(), ResourceID: id, Verb: core.VerbDelete, APIVersion: systemAPIVersion, State: core.StateAccepted,
 		Tenant: tenant.Of(r.Context(), core.Namespace{}), Group: localPlane.Key(), Created: now, Deadline: now.Add(s.deadline),
 	}
 	_, err = s.store.Accept(r.Context(), store.Write{
-		Resource:  core.Resource{ID: id, APIVersion: APIVersion, Location: "global", Properties: raw, State: core.StateAccepted},
+		Resource:  core.Resource{ID: id, APIVersion: systemAPIVersion, Location: "global", Properties: raw, State: core.StateAccepted},
 		Operation: op, Expect: "*", ForDeletion: true, Now: now,
 	})
 	if core.IsCode(err, core.CodeConflict) {
-		return core.Errorf(core.CodeConflict, "%s is being deleted with all that uses it already: wait for that", t).WithTarget(t.String())
+		return core.Errorf(core.CodeConflict, "a cascading deletion of %s is already in progress: wait for it to finish", t).
+			WithTarget(t.String())
 	}
 	if err != nil {
 		return err
@@ -95,11 +95,11 @@ func (s *cascader) start(w http.ResponseWriter, r *armhttp.Request, t target) er
 	return nil
 }
 
-// Run is the controller of cascading deletions. Each run is one round.
+// Run advances a cascading deletion until it finishes or has to wait for child operations.
 func (s *cascader) Run(ctx context.Context, job *worker.Job) (worker.Outcome, error) {
-	var t target
+	var t deleteTarget
 	if err := json.Unmarshal(job.Resource.Properties, &t); err != nil {
-		return worker.Outcome{}, core.Errorf(core.CodeInternal, "the deletion %s cannot be read", job.Resource.ID)
+		return worker.Outcome{}, core.Errorf(core.CodeInternal, "cannot decode the deletion %s", job.Resource.ID)
 	}
 	fail := func(err error) (worker.Outcome, error) {
 		if ctx.Err() != nil || core.IsCode(err, core.CodeFenced) || core.IsCode(err, core.CodeUnavailable) {
@@ -107,18 +107,18 @@ func (s *cascader) Run(ctx context.Context, job *worker.Job) (worker.Outcome, er
 		}
 		return worker.Outcome{Removed: true, Failure: core.AsError(err)}, nil
 	}
-	if err := s.childrenFailed(ctx, job.Operation.ID); err != nil {
+	if err := s.checkChildren(ctx, job.Operation.ID); err != nil {
 		return fail(err)
 	}
 	for range maxRounds {
-		users, err := s.users(ctx, t)
+		dependents, err := s.dependents(ctx, t)
 		if err != nil {
 			return fail(err)
 		}
-		if len(users) == 0 {
-			err := s.deleteTarget(ctx, t)
+		if len(dependents) == 0 {
+			err := s.deleteUnused(ctx, t)
 			if core.IsCode(err, core.CodeConflict) {
-				job.Say("something uses " + t.String() + " again: looking once more")
+				job.Say("found new dependents of " + t.String() + "; retrying")
 				continue
 			}
 			if err != nil {
@@ -129,23 +129,23 @@ func (s *cascader) Run(ctx context.Context, job *worker.Job) (worker.Outcome, er
 		if job.Operation.Fence > 2*maxWaits {
 			break
 		}
-		begun, err := s.deleteUsers(ctx, job, users)
+		started, err := s.deleteDependents(ctx, job, dependents)
 		if err != nil {
 			return fail(err)
 		}
-		if begun {
+		if started {
 			return worker.Outcome{Park: true}, nil
 		}
 	}
 	return fail(core.Errorf(core.CodeConflict,
-		"%s was not deleted: what uses it is made again as fast as it is deleted. Stop what makes it, and repeat the request", t))
+		"%s was not deleted: its dependents are recreated as fast as they are deleted. Stop the client that creates them and retry", t))
 }
 
-// childrenFailed says which deletions of a cascade did not succeed.
-func (s *cascader) childrenFailed(ctx context.Context, parent string) error {
+// checkChildren returns an error that lists the child deletions that failed or were canceled, if any.
+func (s *cascader) checkChildren(ctx context.Context, parent string) error {
 	var failed store.Dependents
-	var faults []core.Error
-	q := store.OperationQuery{Parent: parent, Limit: scanPage}
+	var details []core.Error
+	q := store.OperationQuery{Parent: parent, Limit: scanPageSize}
 	for {
 		page, err := s.store.Operations(ctx, q)
 		if err != nil {
@@ -155,10 +155,10 @@ func (s *cascader) childrenFailed(ctx context.Context, parent string) error {
 			if op.State != core.StateFailed && op.State != core.StateCanceled {
 				continue
 			}
-			if failed.Count++; failed.Count <= shownUsers {
+			if failed.Count++; failed.Count <= maxListedDependents {
 				failed.IDs = append(failed.IDs, op.ResourceID)
 				if op.Error != nil {
-					faults = append(faults, *op.Error)
+					details = append(details, *op.Error)
 				}
 			}
 		}
@@ -170,11 +170,12 @@ func (s *cascader) childrenFailed(ctx context.Context, parent string) error {
 	if failed.Count == 0 {
 		return nil
 	}
-	return core.Errorf(core.CodeConflict, "these could not be deleted, and what they use was kept: %s", listed(failed)).WithDetails(faults...)
+	return core.Errorf(core.CodeConflict, "these resources could not be deleted, so their dependencies were retained: %s",
+		formatDependents(failed)).WithDetails(details...)
 }
 
-// users are what a target is used by.
-func (s *cascader) users(ctx context.Context, t target) ([]core.ID, error) {
+// dependents returns the resources that use the target.
+func (s *cascader) dependents(ctx context.Context, t deleteTarget) ([]core.ID, error) {
 	var uses []store.Use
 	switch {
 	case t.ID != "":
@@ -207,72 +208,70 @@ func (s *cascader) users(ctx context.Context, t target) ([]core.ID, error) {
 	return out, nil
 }
 
-// deleteUsers begins the deletion of those users that take an operation, and
-// says whether there were any. When there are none, the others (applications,
-// environments, recipe packs) are deleted, as far as nothing uses them: what
-// uses one must have gone before.
-func (s *cascader) deleteUsers(ctx context.Context, job *worker.Job, users []core.ID) (begun bool, err error) {
-	var whole []core.Resource
-	for _, id := range users {
+// deleteDependents starts deleting the dependents that need an operation and reports whether there were any.
+// Only if there were none does it delete the others (applications, environments and recipe packs), which cannot
+// be deleted while they are in use.
+func (s *cascader) deleteDependents(ctx context.Context, job *worker.Job, dependents []core.ID) (started bool, err error) {
+	var synchronous []core.Resource
+	for _, id := range dependents {
 		r, live, err := s.store.Get(ctx, id)
 		if core.IsCode(err, core.CodeNotFound) {
 			continue
 		}
 		if err != nil {
-			return begun, err
+			return started, err
 		}
 		if live != nil {
 			if live.Parent == job.Operation.ID {
-				begun = true
+				started = true
 				continue
 			}
-			return begun, core.Errorf(core.CodeConflict, "%s is in progress (%s) and cannot be deleted now: "+
-				"repeat the request when operation %s has ended", id, r.State, live.ID).WithTarget(id.String())
+			return started, core.Errorf(core.CodeConflict, "%s is in progress (%s) and cannot be deleted now: "+
+				"retry when operation %s has finished", id, r.State, live.ID).WithTarget(id.String())
 		}
 		if tv, err := s.types.Lookup(id.Type(), r.APIVersion); err == nil && tv.Synchronous() {
-			whole = append(whole, r)
+			synchronous = append(synchronous, r)
 			continue
 		}
 		job.Say("deleting " + id.String())
 		a, err := s.provider.Delete(ctx, resource.Request{ID: id, APIVersion: r.APIVersion, Parent: job.Operation.ID}, "")
 		if err != nil {
-			return begun, err
+			return started, err
 		}
-		begun = begun || a.Operation != ""
+		started = started || a.Operation != ""
 	}
-	if begun {
+	if started {
 		return true, nil
 	}
-	return false, s.deleteSynchronous(ctx, job, whole)
+	return false, s.deleteSynchronous(ctx, job, synchronous)
 }
 
 // deleteSynchronous deletes resources that need no operation. They may use each other, so it makes several passes.
-func (s *cascader) deleteSynchronous(ctx context.Context, job *worker.Job, whole []core.Resource) error {
-	for len(whole) > 0 {
-		var kept []core.Resource
-		var held error
-		for _, r := range whole {
+func (s *cascader) deleteSynchronous(ctx context.Context, job *worker.Job, synchronous []core.Resource) error {
+	for len(synchronous) > 0 {
+		var inUse []core.Resource
+		var conflict error
+		for _, r := range synchronous {
 			_, err := s.provider.Delete(ctx, resource.Request{ID: r.ID, APIVersion: r.APIVersion}, "")
 			switch {
 			case core.IsCode(err, core.CodeConflict):
-				kept, held = append(kept, r), err
+				inUse, conflict = append(inUse, r), err
 			case err != nil:
 				return err
 			default:
 				job.Say("deleted " + r.ID.String())
 			}
 		}
-		if len(kept) == len(whole) {
-			return held
+		if len(inUse) == len(synchronous) {
+			return conflict
 		}
-		whole = kept
+		synchronous = inUse
 	}
 	return nil
 }
 
-// deleteTarget deletes what nothing uses any more. Conflict when something does
-// after all.
-func (s *cascader) deleteTarget(ctx context.Context, t target) error {
+// deleteUnused deletes the target. It returns Conflict if the target is still in use.
+func (s *cascader) deleteUnused(ctx context.Context, t deleteTarget) error {
 	if t.ID == "" {
 		_, err := s.catalog.remove(ctx, t, false)
 		return err
@@ -283,7 +282,7 @@ func (s *cascader) deleteTarget(ctx context.Context, t target) error {
 	}
 	_, err = s.store.AcceptDelete(ctx, store.Delete{ID: id, Expect: "*", Unused: true, Now: s.now()})
 	if core.IsCode(err, core.CodeNotFound) {
-		return nil // it was made implicitly and went with its last member
+		return nil // An implicitly created parent is deleted with its last member.
 	}
 	return err
 }

@@ -18,19 +18,18 @@ import (
 	"github.com/radial-project/radial/internal/store"
 )
 
-// catalog keeps the type registry of this process equal to the manifests in the store, and edits those.
+// catalog edits the stored manifests and keeps this process's type registry in sync with them.
 type catalog struct {
 	deps
 	mu sync.Mutex
-	// stored are the loaded manifests as the store has them, by namespace in lower case.
+	// stored holds the raw JSON of each loaded manifest, keyed by lower-case namespace.
 	stored map[string]string
-	// seq is the last change that has been loaded.
+	// seq is the sequence number of the last loaded change.
 	seq int64
 }
 
-// followTypes keeps the registered types as the store has them, whichever
-// process changes them, until ctx ends.
-func (s *catalog) followTypes(ctx context.Context) {
+// watchTypes reloads the registered types whenever any process changes them, until ctx is done.
+func (s *catalog) watchTypes(ctx context.Context) {
 	changed, stop := s.feed.Alert(store.ChangeManifests, "")
 	defer stop()
 	var retry <-chan time.Time
@@ -43,62 +42,60 @@ func (s *catalog) followTypes(ctx context.Context) {
 		}
 		retry = nil
 		if err := s.syncTypes(ctx, s.feed.Seq()); err != nil && ctx.Err() == nil {
-			s.log.Warn("the registered types could not be loaded again", "error", err.Error())
+			s.log.Warn("failed to reload the registered types", "error", err.Error())
 			retry = time.After(time.Second)
 		}
 	}
 }
 
-// syncTypes loads the registered types unless they are at least as new as the
-// change numbered seq.
+// syncTypes reloads the registered types unless the change with sequence number seq is already loaded.
 func (s *catalog) syncTypes(ctx context.Context, seq int64) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.seq >= seq {
 		return nil
 	}
-	now := s.feed.Seq()
+	latest := s.feed.Seq()
 	if err := s.loadTypes(ctx); err != nil {
 		return err
 	}
-	s.seq = max(now, seq)
+	s.seq = max(latest, seq)
 	return nil
 }
 
-// loadTypes registers what the store keeps, and only that. A manifest that this
-// release cannot read leaves its types as they were and the rest untouched: the
-// log says which. The caller holds mu.
+// loadTypes makes the registry match the stored manifests. A manifest that cannot be parsed is logged and
+// skipped, which leaves its types unchanged. The caller must hold mu.
 func (s *catalog) loadTypes(ctx context.Context) error {
 	stored, err := s.store.Manifests(ctx)
 	if err != nil {
 		return err
 	}
-	gone := maps.Clone(s.stored)
+	removed := maps.Clone(s.stored)
 	for _, namespace := range slices.Sorted(maps.Keys(stored)) {
 		key, raw := strings.ToLower(namespace), string(stored[namespace])
-		delete(gone, key)
+		delete(removed, key)
 		if have, ok := s.stored[key]; ok && have == raw {
 			continue
 		}
 		s.stored[key] = raw
 		m, err := manifest.Parse(stored[namespace])
 		if err != nil {
-			s.log.Error("a stored manifest cannot be read; its types are unknown until it is registered again", "namespace",
+			s.log.Error("cannot parse a stored manifest; its types are unknown until it is registered again", "namespace",
 				namespace, "error", err.Error())
 			continue
 		}
 		s.types.Set(m)
 	}
-	for key := range gone {
+	for key := range removed {
 		delete(s.stored, key)
 		s.types.Remove(key)
 	}
 	return nil
 }
 
-// registered returns the stored manifest of a namespace in any case, as a copy
-// that may be edited, and as it is stored; nil when there is none.
-func (s *catalog) registered(ctx context.Context, namespace string) (*manifest.Manifest, json.RawMessage, error) {
+// storedManifest returns an editable copy and the raw JSON of a namespace's stored manifest, or nil if there is
+// none. The namespace is case-insensitive.
+func (s *catalog) storedManifest(ctx context.Context, namespace string) (*manifest.Manifest, json.RawMessage, error) {
 	stored, err := s.store.Manifests(ctx)
 	if err != nil {
 		return nil, nil, err
@@ -112,18 +109,17 @@ func (s *catalog) registered(ctx context.Context, namespace string) (*manifest.M
 	return nil, nil, nil
 }
 
-// maxEdits bounds how often an edit is made again that another server's came
-// before. Of several at once one always gets through.
-const maxEdits = 100
+// maxEditAttempts limits the attempts of an edit that conflicts with other replicas. One of several concurrent
+// edits always succeeds.
+const maxEditAttempts = 100
 
-// edit changes the manifest of a namespace as one atomic write: it is checked
-// whole, and whatever is refused changes nothing. change gets a copy, nil
-// where there is none, and returns what shall be, nil to remove it. It is called
-// again when another server has changed the manifest meanwhile, so that the edits
-// of both are there.
+// edit atomically changes the manifest of a namespace. The whole result is validated, and a rejected edit
+// changes nothing. change receives a copy of the manifest, or nil if there is none, and returns the new
+// manifest, or nil to delete it. It is called again if another replica changed the manifest concurrently, so
+// that neither edit is lost.
 //
-// What stored resources have cannot be taken away, and a schema that one of
-// them does not fit is refused unless forced.
+// Types and API versions that stored resources use cannot be removed. A schema that a stored resource violates
+// is rejected unless force is set.
 func (s *catalog) edit(
 	ctx context.Context, namespace string, force bool, change func(*manifest.Manifest) (*manifest.Manifest, error),
 ) error {
@@ -134,9 +130,9 @@ func (s *catalog) edit(
 		if !core.IsCode(err, store.Changed) {
 			return err
 		}
-		if n == maxEdits || ctx.Err() != nil {
+		if n == maxEditAttempts || ctx.Err() != nil {
 			return core.Errorf(core.CodeConflict,
-				"the resource provider %s is being changed by others all the time: repeat the request", namespace).WithTarget(namespace)
+				"too many concurrent changes to the resource provider %s: retry the request", namespace).WithTarget(namespace)
 		}
 	}
 }
@@ -144,7 +140,7 @@ func (s *catalog) edit(
 func (s *catalog) editOnce(
 	ctx context.Context, namespace string, force bool, change func(*manifest.Manifest) (*manifest.Manifest, error),
 ) error {
-	old, stored, err := s.registered(ctx, namespace)
+	old, stored, err := s.storedManifest(ctx, namespace)
 	if err != nil {
 		return err
 	}
@@ -167,7 +163,7 @@ func (s *catalog) editOnce(
 		if err := next.CheckEnums(old); err != nil {
 			return err
 		}
-		if err := checkOwn(next); err != nil {
+		if err := checkReservedTypes(next); err != nil {
 			return err
 		}
 	}
@@ -175,31 +171,31 @@ func (s *catalog) editOnce(
 		return err
 	}
 	if !force {
-		if err := s.checkEvolved(ctx, old, next); err != nil {
+		if err := s.checkSchemaChanges(ctx, old, next); err != nil {
 			return err
 		}
 	}
-	now, err := s.replaceManifest(ctx, namespace, next, stored)
+	written, err := s.replaceManifest(ctx, namespace, next, stored)
 	if err != nil {
 		return err
 	}
-	// A resource that was made between the check and now keeps its type, unless
-	// another server has changed the manifest once more: then that one checks.
+	// Roll back if a resource of a removed type was created after the first check. If another replica has
+	// changed the manifest again, the check is left to that replica.
 	if err := s.checkRemoved(ctx, old, next); err != nil {
-		_, undone := s.replaceManifest(ctx, namespace, old, now)
-		if core.IsCode(undone, store.Changed) {
+		_, rollbackErr := s.replaceManifest(ctx, namespace, old, written)
+		if core.IsCode(rollbackErr, store.Changed) {
 			return err
 		}
-		return errors.Join(err, undone)
+		return errors.Join(err, rollbackErr)
 	}
 	return nil
 }
 
-// remove takes a provider, a type or an API version out of the stored manifests, and reports whether it was there.
-func (s *catalog) remove(ctx context.Context, t target, force bool) (found bool, err error) {
+// remove deletes a provider, a type or an API version from the stored manifests and reports whether it existed.
+func (s *catalog) remove(ctx context.Context, t deleteTarget, force bool) (found bool, err error) {
 	err = s.edit(ctx, t.Namespace, force, func(m *manifest.Manifest) (*manifest.Manifest, error) {
-		var stored target
-		switch stored, found = t.in(m); {
+		var stored deleteTarget
+		switch stored, found = t.findIn(m); {
 		case !found:
 		case t.Type == "":
 			return nil, nil
@@ -217,8 +213,8 @@ func (s *catalog) remove(ctx context.Context, t target, force bool) (found bool,
 	return found, err
 }
 
-// replaceManifest stores and registers next in the place of what is stored; nil
-// removes that. It returns what is stored then.
+// replaceManifest replaces the stored manifest with next, or deletes it if next is nil, and updates the
+// registry. It returns the newly stored JSON.
 func (s *catalog) replaceManifest(
 	ctx context.Context, namespace string, next *manifest.Manifest, stored json.RawMessage,
 ) (json.RawMessage, error) {
@@ -244,7 +240,7 @@ func (s *catalog) replaceManifest(
 	return nil, nil
 }
 
-// copyManifest checks a manifest whole and returns a copy.
+// copyManifest validates a manifest and returns a deep copy.
 func copyManifest(m *manifest.Manifest) (*manifest.Manifest, error) {
 	raw, err := json.Marshal(m)
 	if err != nil {
@@ -253,17 +249,16 @@ func copyManifest(m *manifest.Manifest) (*manifest.Manifest, error) {
 	return manifest.Parse(raw)
 }
 
-// own are the types that mean something to the control plane itself. A manifest
-// that could replace one could take its meaning away.
-var own = []string{
+// reservedTypes are the types that the control plane itself depends on. Manifests must not replace them.
+var reservedTypes = []string{
 	application.TypeApplication, application.TypeApplicationNext, application.TypeEnvironment, application.TypeEnvironmentNext,
 	container.Type, "Radius.Core/recipePacks", auth.TypeRoleAssignment,
 }
 
-func checkOwn(m *manifest.Manifest) error {
+func checkReservedTypes(m *manifest.Manifest) error {
 	for name := range m.Types {
 		full := m.Namespace + "/" + name
-		if slices.ContainsFunc(own, func(t string) bool { return strings.EqualFold(t, full) }) {
+		if slices.ContainsFunc(reservedTypes, func(t string) bool { return strings.EqualFold(t, full) }) {
 			return core.Errorf(core.CodeConflict, "type %s is built in and cannot be replaced: choose another name", full).WithTarget(full)
 		}
 	}

@@ -13,26 +13,26 @@ import (
 	"github.com/radial-project/radial/internal/store"
 )
 
-// shownUsers is how many resources a refusal lists.
-const shownUsers = 10
+// maxListedDependents is the maximum number of resources named in an error.
+const maxListedDependents = 10
 
-// scanPage is how many resources are read at a time where all of a type are.
-const scanPage = 500
+// scanPageSize is the page size for scans of all matching resources or operations.
+const scanPageSize = 500
 
-// checkUnused refuses to remove something that resources use, and names them.
+// checkUnused returns a Conflict that lists the resources matching use, if there are any.
 func (s *catalog) checkUnused(ctx context.Context, use store.Use, what, remedy string) error {
-	use.Limit = shownUsers
+	use.Limit = maxListedDependents
 	d, err := s.store.Dependents(ctx, use)
 	if err != nil || d.Count == 0 {
 		return err
 	}
-	e := core.Errorf(core.CodeConflict, "%s is used by %s: %s", what, listed(d), remedy).WithTarget(what)
+	e := core.Errorf(core.CodeConflict, "%s is used by %s: %s", what, formatDependents(d), remedy).WithTarget(what)
 	e.Info = []core.ErrorInfo{{Type: "dependents", Info: d}}
 	return e
 }
 
-// listed names the first of some resources and how many more there are.
-func listed(d store.Dependents) string {
+// formatDependents joins the IDs in d and adds the number of omitted ones.
+func formatDependents(d store.Dependents) string {
 	names := make([]string, len(d.IDs))
 	for i, id := range d.IDs {
 		names[i] = id.String()
@@ -44,33 +44,33 @@ func listed(d store.Dependents) string {
 	return text
 }
 
-// checkRemoved refuses to take away types and API versions that stored resources
-// have. old is nil where nothing was registered, next where nothing shall be.
+// checkRemoved rejects the removal of types and API versions that stored resources use. old is nil for a new
+// manifest, and next is nil for a deleted one.
 func (s *catalog) checkRemoved(ctx context.Context, old, next *manifest.Manifest) error {
 	if old == nil {
 		return nil
 	}
 	for _, name := range slices.Sorted(maps.Keys(old.Types)) {
 		full := old.Namespace + "/" + name
-		var kept *manifest.Type
+		var nextType *manifest.Type
 		if next != nil {
-			kept = next.Types[name]
+			nextType = next.Types[name]
 		}
-		if kept == nil {
+		if nextType == nil {
 			if s.types.Builtin(full) {
-				continue // what is built in comes back into its own
+				continue // The built-in definition applies again.
 			}
-			const remedy = "delete them first, or repeat the deletion with cascade=true"
+			const remedy = "delete them first, or retry with cascade=true"
 			if err := s.checkUnused(ctx, store.Use{Type: full}, "type "+full, remedy); err != nil {
 				return err
 			}
 			continue
 		}
 		for _, v := range slices.Sorted(maps.Keys(old.Types[name].APIVersions)) {
-			if kept.APIVersions[v] != nil {
+			if nextType.APIVersions[v] != nil {
 				continue
 			}
-			const remedy = "write them with another version first, delete them, or repeat the deletion with cascade=true"
+			const remedy = "update them to another API version first, delete them, or retry with cascade=true"
 			if err := s.checkUnused(ctx, store.Use{Type: full, APIVersion: v}, "API version "+v+" of type "+full, remedy); err != nil {
 				return err
 			}
@@ -79,9 +79,9 @@ func (s *catalog) checkRemoved(ctx context.Context, old, next *manifest.Manifest
 	return nil
 }
 
-// checkEvolved refuses schemas that stored resources do not fit. They are
-// read page by page, their sealed values opened, and nothing is changed.
-func (s *catalog) checkEvolved(ctx context.Context, old, next *manifest.Manifest) error {
+// checkSchemaChanges rejects changed schemas that stored resources violate. It reads the resources page by page
+// and opens their sealed values, but does not modify them.
+func (s *catalog) checkSchemaChanges(ctx context.Context, old, next *manifest.Manifest) error {
 	if next == nil {
 		return nil
 	}
@@ -91,7 +91,7 @@ func (s *catalog) checkEvolved(ctx context.Context, old, next *manifest.Manifest
 		for _, v := range slices.Sorted(maps.Keys(next.Types[name].APIVersions)) {
 			current, err := s.types.Lookup(full, v)
 			if err != nil || sameSchema(old, next, name, v) {
-				continue // it is new, or as it was
+				continue // The version is new or unchanged.
 			}
 			if wanted == nil {
 				wanted = manifest.NewRegistry(next)
@@ -100,7 +100,7 @@ func (s *catalog) checkEvolved(ctx context.Context, old, next *manifest.Manifest
 			if err != nil {
 				return err
 			}
-			if err := s.checkFits(ctx, current, tv); err != nil {
+			if err := s.validateStoredResources(ctx, current, tv); err != nil {
 				return err
 			}
 		}
@@ -115,10 +115,10 @@ func sameSchema(old, next *manifest.Manifest, name, version string) bool {
 	return bytes.Equal(old.Types[name].APIVersions[version].Schema, next.Types[name].APIVersions[version].Schema)
 }
 
-func (s *catalog) checkFits(ctx context.Context, current, next *manifest.TypeVersion) error {
-	var misfits store.Dependents
-	var faults []core.Error
-	q := store.Query{Scope: localPlane, Type: next.Type, Limit: scanPage}
+func (s *catalog) validateStoredResources(ctx context.Context, current, next *manifest.TypeVersion) error {
+	var invalid store.Dependents
+	var details []core.Error
+	q := store.Query{Scope: localPlane, Type: next.Type, Limit: scanPageSize}
 	for {
 		page, err := s.store.List(ctx, q)
 		if err != nil {
@@ -132,23 +132,23 @@ func (s *catalog) checkFits(ctx context.Context, current, next *manifest.TypeVer
 			if err == nil {
 				continue
 			}
-			if misfits.Count++; misfits.Count > shownUsers {
+			if invalid.Count++; invalid.Count > maxListedDependents {
 				continue
 			}
-			misfits.IDs = append(misfits.IDs, r.ID)
-			faults = append(faults, *core.AsError(err).WithTarget(r.ID.String()))
+			invalid.IDs = append(invalid.IDs, r.ID)
+			details = append(details, *core.AsError(err).WithTarget(r.ID.String()))
 		}
 		if page.Next == "" {
 			break
 		}
 		q.After = page.Next
 	}
-	if misfits.Count == 0 {
+	if invalid.Count == 0 {
 		return nil
 	}
-	e := core.Errorf(core.CodeConflict, "the new schema of %s@%s does not fit what is stored, and nothing was changed: %s. "+
-		"Change those resources first, register another API version, or repeat the request with force=true",
-		next.Type, next.APIVersion, listed(misfits)).WithTarget(next.Type).WithDetails(faults...)
-	e.Info = []core.ErrorInfo{{Type: "dependents", Info: misfits}}
+	e := core.Errorf(core.CodeConflict, "the new schema of %s@%s was not applied because stored resources do not match it: %s. "+
+		"Update those resources first, register another API version, or retry with force=true",
+		next.Type, next.APIVersion, formatDependents(invalid)).WithTarget(next.Type).WithDetails(details...)
+	e.Info = []core.ErrorInfo{{Type: "dependents", Info: invalid}}
 	return e
 }

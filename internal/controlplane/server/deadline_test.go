@@ -15,35 +15,37 @@ import (
 // shortDeadline replaces the server's deadlines in these tests.
 const shortDeadline = time.Second
 
-// hurried shortens every deadline that a handler sets on a real connection.
-type hurried struct{ http.ResponseWriter }
+// shortDeadlineWriter shortens every deadline that a handler sets on a real connection.
+type shortDeadlineWriter struct{ http.ResponseWriter }
 
-func (h hurried) Unwrap() http.ResponseWriter { return h.ResponseWriter }
+func (h shortDeadlineWriter) Unwrap() http.ResponseWriter { return h.ResponseWriter }
 
-func (h hurried) SetReadDeadline(at time.Time) error {
-	return http.NewResponseController(h.ResponseWriter).SetReadDeadline(shortened(at))
+func (h shortDeadlineWriter) SetReadDeadline(at time.Time) error {
+	return http.NewResponseController(h.ResponseWriter).SetReadDeadline(shorten(at))
 }
 
-func (h hurried) SetWriteDeadline(at time.Time) error {
-	return http.NewResponseController(h.ResponseWriter).SetWriteDeadline(shortened(at))
+func (h shortDeadlineWriter) SetWriteDeadline(at time.Time) error {
+	return http.NewResponseController(h.ResponseWriter).SetWriteDeadline(shorten(at))
 }
 
-func shortened(at time.Time) time.Time {
+func shorten(at time.Time) time.Time {
 	if at.IsZero() {
 		return at
 	}
 	return time.Now().Add(shortDeadline)
 }
 
-func (a *api) hurriedServer() *httptest.Server {
-	web := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { a.Server.ServeHTTP(hurried{w}, r) }))
+func (a *api) shortDeadlineServer() *httptest.Server {
+	web := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		a.Server.ServeHTTP(shortDeadlineWriter{w}, r)
+	}))
 	a.t.Cleanup(web.Close)
 	return web
 }
 
 func TestUnfinishedBodyIsCutOff(t *testing.T) {
 	t.Parallel()
-	web := start(t, Options{}).hurriedServer()
+	web := start(t, Options{}).shortDeadlineServer()
 	web.Start()
 	conn, err := net.Dial("tcp", web.Listener.Addr().String())
 	if err != nil {
@@ -56,7 +58,7 @@ func TestUnfinishedBodyIsCutOff(t *testing.T) {
 		defer close(closed)
 		_, _ = bufio.NewReader(conn).ReadString(0)
 	}()
-	within(t, "the end of the connection", time.Minute, closed)
+	waitFor(t, "the end of the connection", time.Minute, closed)
 }
 
 func TestIdleChangeStreamOutlivesDeadlinesOverTLS(t *testing.T) {
@@ -65,7 +67,7 @@ func TestIdleChangeStreamOutlivesDeadlinesOverTLS(t *testing.T) {
 		t.Run(fmt.Sprint("HTTP ", major), func(t *testing.T) {
 			t.Parallel()
 			a := start(t, Options{})
-			web := a.hurriedServer()
+			web := a.shortDeadlineServer()
 			web.EnableHTTP2, web.Config.ReadTimeout = major == 2, 2*shortDeadline
 			web.StartTLS()
 			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
@@ -73,10 +75,10 @@ func TestIdleChangeStreamOutlivesDeadlinesOverTLS(t *testing.T) {
 			request, _ := http.NewRequestWithContext(ctx, "GET", web.URL+"/watch/changes", nil)
 			stream, err := web.Client().Do(request)
 			if err != nil || stream.ProtoMajor != major {
-				t.Fatalf("got %v, %v", stream, err)
+				t.Fatalf("got %v, %v; want a stream with the requested HTTP version", stream, err)
 			}
 			defer stream.Body.Close()
-			time.Sleep(5 * shortDeadline / 2) // Being idle is what is tested.
+			time.Sleep(5 * shortDeadline / 2) // The stream must stay idle past the deadlines.
 			a.want(a.send("PUT", inert("late"), `{}`), 201)
 			lines := bufio.NewScanner(stream.Body)
 			for !strings.Contains(lines.Text(), "inert/late") {

@@ -13,36 +13,35 @@ import (
 	"github.com/radial-project/radial/internal/store/changefeed"
 )
 
-// Clients such as rad delete everything in a group at once, and cancel all their
-// requests at the first refusal. The deletion of something in use therefore waits
-// deleteGrace for the deletions of its users to arrive, and up to deleteWait for
-// them to end.
+// Clients such as rad delete everything in a group concurrently and cancel all requests at the first error.
+// Deleting a resource that is in use therefore waits deleteGrace for the deletions of its dependents to arrive,
+// and up to deleteWait for them to finish.
 const (
 	deleteGrace = 500 * time.Millisecond
 	deleteWait  = 20 * time.Second
-	// useDepth is the longest chain of users: of a pack, an environment, an application.
-	useDepth = 3
+	// maxDependentDepth is the length of the longest dependency chain: recipe pack, environment, application.
+	maxDependentDepth = 3
 )
 
-// deleteAfterUsers deletes a resource, waiting for users that are being deleted too.
-func (s *resourceAPI) deleteAfterUsers(r *armhttp.Request, req resource.Request) (resource.Answer, error) {
+// deleteAfterDependents deletes a resource, waiting for any dependents that are also being deleted.
+func (s *resourceAPI) deleteAfterDependents(r *armhttp.Request, req resource.Request) (resource.Answer, error) {
 	owner := r.Header.Get(wire.HeaderOwnerUID)
 	if !s.provider.RefusesDeleteInUse(req.ID.Type()) {
-		return s.provider.Delete(short(r), req, owner)
+		return s.provider.Delete(withoutCancel(r), req, owner)
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), deleteWait)
 	defer cancel()
 	changes := s.feed.Subscribe(s.feed.Seq())
 	var until time.Time
 	for {
-		a, err := s.provider.Delete(short(r), req, owner)
+		a, err := s.provider.Delete(withoutCancel(r), req, owner)
 		if !core.IsCode(err, core.CodeConflict) {
 			return a, err
 		}
 		if until.IsZero() {
 			until = time.Now().Add(deleteGrace)
 		}
-		if s.losingUsers(ctx, req.ID, useDepth) {
+		if s.hasDeletingDependents(ctx, req.ID, maxDependentDepth) {
 			until = time.Now().Add(2 * deleteGrace)
 		}
 		left := time.Until(until)
@@ -60,14 +59,14 @@ func (s *resourceAPI) deleteAfterUsers(r *armhttp.Request, req resource.Request)
 	}
 }
 
-// losingUsers reports whether one of the first users of id, or of their users, is
-// being deleted.
-func (s *resourceAPI) losingUsers(ctx context.Context, id core.ID, depth int) bool {
-	users, err := s.store.Dependents(ctx, store.Use{Of: id, Limit: shownUsers})
-	return err == nil && slices.ContainsFunc(users.IDs, func(user core.ID) bool {
-		_, live, err := s.store.Get(ctx, user)
+// hasDeletingDependents reports whether a direct or indirect dependent of id is being deleted. It checks only
+// the first few at each level.
+func (s *resourceAPI) hasDeletingDependents(ctx context.Context, id core.ID, depth int) bool {
+	dependents, err := s.store.Dependents(ctx, store.Use{Of: id, Limit: maxListedDependents})
+	return err == nil && slices.ContainsFunc(dependents.IDs, func(dependent core.ID) bool {
+		_, live, err := s.store.Get(ctx, dependent)
 		return core.IsCode(err, core.CodeNotFound) || live != nil && live.Verb == core.VerbDelete ||
-			depth > 1 && s.provider.RefusesDeleteInUse(user.Type()) && s.losingUsers(ctx, user, depth-1)
+			depth > 1 && s.provider.RefusesDeleteInUse(dependent.Type()) && s.hasDeletingDependents(ctx, dependent, depth-1)
 	})
 }
 

@@ -8,31 +8,31 @@ import (
 	"github.com/radial-project/radial/internal/store"
 )
 
-// onRefusal calls a function after each refused deletion.
-type onRefusal struct {
+// conflictHookStore calls onConflict after each deletion that fails with Conflict.
+type conflictHookStore struct {
 	store.Store
-	refused func(core.ID)
+	onConflict func(core.ID)
 }
 
-func (s onRefusal) AcceptDelete(ctx context.Context, d store.Delete) (core.Resource, error) {
+func (s conflictHookStore) AcceptDelete(ctx context.Context, d store.Delete) (core.Resource, error) {
 	r, err := s.Store.AcceptDelete(ctx, d)
 	if core.IsCode(err, core.CodeConflict) {
-		s.refused(d.ID)
+		s.onConflict(d.ID)
 	}
 	return r, err
 }
 
-func TestDeletionsMayArriveBeforeThoseOfTheirUsers(t *testing.T) {
+func TestDeleteWaitsForDependentsBeingDeleted(t *testing.T) {
 	t.Parallel()
 	const environment = group + "/providers/Radius.Core/environments/next"
 	pack := version(group+"/providers/Radius.Core/recipePacks/pack", "2025-08-01-preview")
-	userOf := map[string]string{"pack": version(environment, "2025-08-01-preview"), "next": inert("member")}
+	dependentOf := map[string]string{"pack": version(environment, "2025-08-01-preview"), "next": inert("member")}
 	var a *api
 	a = start(t, Options{Wrap: func(s store.Store) store.Store {
-		return onRefusal{s, func(id core.ID) { _, _ = a.try("DELETE", userOf[id.Name()], nil) }}
+		return conflictHookStore{s, func(id core.ID) { _, _ = a.try("DELETE", dependentOf[id.Name()], nil) }}
 	}})
 	a.want(a.send("PUT", pack, `{"properties":{"recipes":{}}}`), 200)
-	a.want(a.send("PUT", userOf["pack"], `{"properties":{"recipePacks":["pack"]}}`), 200)
+	a.want(a.send("PUT", dependentOf["pack"], `{"properties":{"recipePacks":["pack"]}}`), 200)
 	a.succeed(a.send("PUT", inert("member"), props(map[string]any{"environment": environment})))
 	a.want(a.send("DELETE", pack, nil), 200)
 }

@@ -15,8 +15,8 @@ import (
 	"github.com/radial-project/radial/internal/store"
 )
 
-// tenFaults is a manifest with ten faults, each at another place.
-const tenFaults = `
+// manifestWithTenErrors has ten errors, each at a different path.
+const manifestWithTenErrors = `
 namespace: bad
 colour: blue
 types:
@@ -38,9 +38,9 @@ types:
           required: [d]
 `
 
-// TestBadInput is every 4xx that a client can get by what it sends: status,
-// code, what the message has to say, and what it must not.
-func TestBadInput(t *testing.T) {
+// Each case checks the status, code and message of a 4xx response, and that it does not echo the submitted
+// values.
+func TestInvalidRequestsGetSpecificErrors(t *testing.T) {
 	t.Parallel()
 	running, release := make(chan struct{}, 1), make(chan struct{})
 	d := &driver{execute: func(ctx context.Context, run recipe.Run) (recipe.Result, error) {
@@ -55,7 +55,7 @@ func TestBadInput(t *testing.T) {
 	a.succeed(a.want(a.send("PUT", inert("there"), props(map[string]any{"size": "S", "password": "stored-needle"})), 201))
 	stale := a.want(a.send("GET", inert("there"), nil), 200).header.Get("ETag")
 	a.succeed(a.want(a.send("PUT", inert("there"), props(map[string]any{"size": "L", "password": "stored-needle"})), 201))
-	busy := a.want(a.send("PUT", made("busy"), withEnv(map[string]any{})), 201)
+	busy := a.want(a.send("PUT", provisioned("busy"), withEnv(map[string]any{})), 201)
 	<-running
 	defer func() { close(release); a.await(busy) }()
 
@@ -79,76 +79,114 @@ func TestBadInput(t *testing.T) {
 		header       []string
 		status       int
 		code         string
-		says         []string
+		wantText     []string
 	}{
-		"malformed JSON":                  {"PUT", inert("x"), `{"properties":{"size":"needle`, nil, 400, "InvalidRequestContent", []string{"not valid JSON"}},
-		"no JSON object":                  {"PUT", inert("x"), `["needle"]`, nil, 400, "InvalidRequestContent", []string{"JSON object"}},
-		"two JSON values":                 {"PUT", inert("x"), `{} {}`, nil, 400, "InvalidRequestContent", []string{"more than one"}},
-		"no body":                         {"PUT", inert("x"), ``, nil, 400, "InvalidRequestContent", []string{"no body"}},
-		"properties of another kind":      {"PUT", inert("x"), `{"properties":"needle"}`, nil, 400, "InvalidRequestContent", []string{"properties"}},
-		"wrong media type of PUT":         {"PUT", inert("x"), `{}`, []string{"Content-Type", "text/plain"}, 415, "UnsupportedMediaType", []string{"text/plain", "application/json"}},
-		"wrong media type of PATCH":       {"PATCH", inert("there"), `{}`, []string{"Content-Type", "application/json-patch+json"}, 415, "UnsupportedMediaType", []string{"application/merge-patch+json"}},
-		"wrong charset":                   {"PUT", inert("x"), `{}`, []string{"Content-Type", "application/json; charset=latin1"}, 415, "UnsupportedMediaType", []string{"UTF-8"}},
-		"wrong media type of a manifest":  {"PUT", version(evolving+"/manifest", ucp), `a: 1`, []string{"Content-Type", "application/toml"}, 415, "UnsupportedMediaType", nil},
-		"oversized body":                  {"PUT", inert("x"), `{"properties":{"color":"` + strings.Repeat("needle", 200_000) + `"}}`, nil, 413, "RequestEntityTooLarge", []string{"1048576"}},
-		"unknown API version":             {"PUT", version(list+"/x", "1999-01-01"), `{}`, nil, 400, "InvalidApiVersionParameter", []string{"1999-01-01", testVersion}},
-		"no API version":                  {"PUT", list + "/x", `{}`, nil, 400, "InvalidApiVersionParameter", []string{testVersion}},
-		"unknown type":                    {"PUT", version(group+"/providers/Test.Things/innert/x", testVersion), `{}`, nil, 400, "InvalidResourceType", []string{"Test.Things/innert", "did you mean", inertType}},
-		"bad id: an empty segment":        {"GET", version(group+"/providers//inert/x", testVersion), nil, nil, 400, "BadRequest", []string{"empty segment"}},
-		"bad id: a control character":     {"GET", version(list+"/a%00b", testVersion), nil, nil, 400, "BadRequest", nil},
-		"bad id: a slash in a name":       {"GET", version(list+"/a%2Fb", testVersion), nil, nil, 400, "BadRequest", nil},
-		"bad id: a name too long":         {"GET", version(list+"/"+strings.Repeat("n", 300), testVersion), nil, nil, 400, "BadRequest", []string{"300"}},
-		"bad plane type":                  {"PUT", version("/planes/gcp/local", ucp), `{}`, nil, 400, "InvalidPlaneType", []string{"gcp"}},
-		"a collection is written":         {"PUT", version(list, testVersion), `{}`, nil, 405, "MethodNotAllowed", nil},
-		"unknown property":                {"PUT", inert("x"), props(map[string]any{"colr": "needle"}), nil, 400, "InvalidRequestContent", []string{"colr", "color"}},
-		"unknown property deeper":         {"PUT", inert("x"), props(map[string]any{"deep": map[string]any{"needle": "v"}}), nil, 400, "InvalidRequestContent", []string{"deep"}},
-		"constraint on a sensitive field": {"PUT", inert("x"), props(map[string]any{"password": "needle"}), nil, 400, "InvalidRequestContent", []string{"password", "minLength"}},
-		"wrong kind of a sensitive field": {"PUT", inert("x"), props(map[string]any{"keys": map[string]any{"needle-key": 7}}), nil, 400, "InvalidRequestContent", []string{"keys"}},
-		"no value of an enum":             {"PUT", inert("x"), props(map[string]any{"size": "needle"}), nil, 400, "InvalidRequestContent", []string{"size", "enum"}},
-		"stale ETag":                      {"PUT", inert("there"), props(map[string]any{}), []string{"If-Match", stale}, 412, "PreconditionFailed", []string{"read it again"}},
-		"stale ETag of PATCH":             {"PATCH", inert("there"), props(map[string]any{}), []string{"If-Match", stale}, 412, "PreconditionFailed", nil},
-		"stale ETag of DELETE":            {"DELETE", inert("there"), nil, []string{"If-Match", stale}, 412, "PreconditionFailed", nil},
-		"If-None-Match of what is there":  {"PUT", inert("there"), props(map[string]any{}), []string{"If-None-Match", "*"}, 412, "PreconditionFailed", []string{"exists already"}},
-		"If-Match of what is not":         {"PUT", inert("x"), props(map[string]any{}), []string{"If-Match", "*"}, 412, "PreconditionFailed", []string{"does not exist"}},
-		"a write during an operation":     {"PUT", made("busy"), withEnv(map[string]any{}), nil, 409, "Conflict", []string{"The target resource is in progress state: Updating."}},
-		"a patch during an operation":     {"PATCH", made("busy"), props(map[string]any{}), nil, 409, "Conflict", []string{"Updating"}},
-		"a deletion during an operation":  {"DELETE", made("busy"), nil, nil, 409, "Conflict", []string{"Updating"}},
-		"paging token tampered":           {"GET", version(paged(list, base64.RawURLEncoding.EncodeToString(raw)), testVersion), nil, nil, 400, "BadRequest", []string{"skipToken"}},
-		"paging token cut":                {"GET", version(paged(list, token[:len(token)-2]), testVersion), nil, nil, 400, "BadRequest", []string{"skipToken"}},
-		"paging token made up":            {"GET", version(paged(list, "needle"), testVersion), nil, nil, 400, "BadRequest", []string{"skipToken"}},
-		"paging token of another list":    {"GET", version(paged(group+"/resources", token), ucp), nil, nil, 400, "BadRequest", []string{"skipToken"}},
-		"paging token for operations":     {"GET", version(paged(statuses, token), ucp), nil, nil, 400, "BadRequest", []string{"skipToken"}},
-		"a page of no size":               {"GET", version(list+"?top=0", testVersion), nil, nil, 400, "BadRequest", []string{"top"}},
-		"a manifest with ten faults":      {"PUT", version(evolving+"/manifest", ucp), tenFaults, []string{"Content-Type", "application/yaml"}, 400, "InvalidRequestContent", nil},
-		"a manifest of another namespace": {"PUT", version(evolving+"/manifest", ucp), manifestIn("Other.Things"), nil, 400, "InvalidRequestContent", []string{"Other.Things"}},
-		"no such resource":                {"GET", inert("nobody"), nil, nil, 404, "NotFound", []string{"nobody"}},
-		"no such group":                   {"PUT", version("/planes/radius/local/resourceGroups/none/providers/"+inertType+"/x", testVersion), props(map[string]any{}), nil, 404, "NotFound", []string{"resource group"}},
-		"no such environment":             {"PUT", made("x"), props(map[string]any{"environment": group + "/providers/Applications.Core/environments/none"}), nil, 404, "NotFound", []string{"environments/none", "radial env create"}},
-		"an environment that is none":     {"PUT", made("x"), props(map[string]any{"environment": "default"}), nil, 400, "InvalidRequestContent", []string{"properties.environment"}},
-		"no environment for a recipe":     {"PUT", version(group+"/providers/Applications.Datastores/redisCaches/x", ucp), props(map[string]any{}), nil, 400, "InvalidRequestContent", []string{"environment"}},
-		"a connection to nothing":         {"PUT", inert("x"), props(map[string]any{"connections": map[string]any{"db": map[string]any{"source": "nonsense"}}}), nil, 400, "InvalidRequestContent", []string{"connections"}},
-		"no such operation":               {"GET", version(statuses+"/none", ucp), nil, nil, 404, "NotFound", []string{"none"}},
-		"no such action":                  {"POST", version(group+"/providers/"+inertType+"/there/explode", testVersion), `{}`, nil, 404, "NotFound", []string{"explode"}},
-		"no such route":                   {"GET", "/nothing", nil, nil, 404, "NotFound", nil},
-		"another method":                  {"PATCH", version(group, ucp), `{}`, nil, 405, "MethodNotAllowed", []string{"PATCH"}},
-		"a group that is not empty":       {"DELETE", version(group, ucp), nil, nil, 409, "Conflict", []string{"still contains"}},
-		"a page of another site":          {"GET", inert("there"), nil, []string{"Origin", "https://evil.example"}, 403, "AuthorizationFailed", nil},
+		"malformed JSON": {"PUT", inert("x"), `{"properties":{"size":"needle`, nil, 400,
+			"InvalidRequestContent", []string{"not valid JSON"}},
+		"not a JSON object": {"PUT", inert("x"), `["needle"]`, nil, 400, "InvalidRequestContent", []string{"JSON object"}},
+		"two JSON values":   {"PUT", inert("x"), `{} {}`, nil, 400, "InvalidRequestContent", []string{"more than one"}},
+		"no body":           {"PUT", inert("x"), ``, nil, 400, "InvalidRequestContent", []string{"no body"}},
+		"properties of the wrong type": {"PUT", inert("x"), `{"properties":"needle"}`, nil, 400, "InvalidRequestContent",
+			[]string{"properties"}},
+		"wrong media type of PUT": {"PUT", inert("x"), `{}`, []string{"Content-Type", "text/plain"}, 415,
+			"UnsupportedMediaType", []string{"text/plain", "application/json"}},
+		"wrong media type of PATCH": {"PATCH", inert("there"), `{}`, []string{"Content-Type", "application/json-patch+json"},
+			415, "UnsupportedMediaType", []string{"application/merge-patch+json"}},
+		"wrong charset": {"PUT", inert("x"), `{}`, []string{"Content-Type", "application/json; charset=latin1"},
+			415, "UnsupportedMediaType", []string{"UTF-8"}},
+		"wrong media type of a manifest": {"PUT", version(evolvingProvider+"/manifest", ucp), `a: 1`,
+			[]string{"Content-Type", "application/toml"}, 415, "UnsupportedMediaType", nil},
+		"oversized body": {"PUT", inert("x"), `{"properties":{"color":"` + strings.Repeat("needle", 200_000) + `"}}`,
+			nil, 413, "RequestEntityTooLarge", []string{"1048576"}},
+		"unknown API version": {"PUT", version(list+"/x", "1999-01-01"), `{}`, nil, 400,
+			"InvalidApiVersionParameter", []string{"1999-01-01", testVersion}},
+		"no API version": {"PUT", list + "/x", `{}`, nil, 400, "InvalidApiVersionParameter", []string{testVersion}},
+		"unknown type": {"PUT", version(group+"/providers/Test.Things/innert/x", testVersion),
+			`{}`, nil, 400, "InvalidResourceType", []string{"Test.Things/innert", "did you mean", inertType}},
+		"bad id: an empty segment": {"GET", version(group+"/providers//inert/x", testVersion), nil, nil,
+			400, "BadRequest", []string{"empty segment"}},
+		"bad id: a control character": {"GET", version(list+"/a%00b", testVersion), nil, nil, 400, "BadRequest", nil},
+		"bad id: a slash in a name":   {"GET", version(list+"/a%2Fb", testVersion), nil, nil, 400, "BadRequest", nil},
+		"bad id: a name too long": {"GET", version(list+"/"+strings.Repeat("n", 300), testVersion), nil,
+			nil, 400, "BadRequest", []string{"300"}},
+		"bad plane type":      {"PUT", version("/planes/gcp/local", ucp), `{}`, nil, 400, "InvalidPlaneType", []string{"gcp"}},
+		"PUT on a collection": {"PUT", version(list, testVersion), `{}`, nil, 405, "MethodNotAllowed", nil},
+		"unknown property": {"PUT", inert("x"), props(map[string]any{"colr": "needle"}), nil, 400,
+			"InvalidRequestContent", []string{"colr", "color"}},
+		"unknown nested property": {"PUT", inert("x"), props(map[string]any{"deep": map[string]any{"needle": "v"}}),
+			nil, 400, "InvalidRequestContent", []string{"deep"}},
+		"constraint on a sensitive field": {"PUT", inert("x"), props(map[string]any{"password": "needle"}), nil,
+			400, "InvalidRequestContent", []string{"password", "minLength"}},
+		"wrong type of a sensitive field": {"PUT", inert("x"), props(map[string]any{"keys": map[string]any{"needle-key": 7}}),
+			nil, 400, "InvalidRequestContent", []string{"keys"}},
+		"value not in enum": {"PUT", inert("x"), props(map[string]any{"size": "needle"}), nil, 400,
+			"InvalidRequestContent", []string{"size", "enum"}},
+		"stale ETag": {"PUT", inert("there"), props(map[string]any{}), []string{"If-Match", stale},
+			412, "PreconditionFailed", []string{"read it again"}},
+		"stale ETag of PATCH": {"PATCH", inert("there"), props(map[string]any{}), []string{"If-Match", stale},
+			412, "PreconditionFailed", nil},
+		"stale ETag of DELETE": {"DELETE", inert("there"), nil, []string{"If-Match", stale}, 412, "PreconditionFailed", nil},
+		"If-None-Match on an existing resource": {"PUT", inert("there"), props(map[string]any{}), []string{"If-None-Match", "*"},
+			412, "PreconditionFailed", []string{"already exists"}},
+		"If-Match on a missing resource": {"PUT", inert("x"), props(map[string]any{}), []string{"If-Match", "*"},
+			412, "PreconditionFailed", []string{"does not exist"}},
+		"a write during an operation": {"PUT", provisioned("busy"), withEnv(map[string]any{}), nil, 409,
+			"Conflict", []string{"The target resource is in progress state: Updating."}},
+		"a patch during an operation": {"PATCH", provisioned("busy"), props(map[string]any{}), nil, 409,
+			"Conflict", []string{"Updating"}},
+		"a deletion during an operation": {"DELETE", provisioned("busy"), nil, nil, 409, "Conflict", []string{"Updating"}},
+		"paging token tampered": {"GET", version(paged(list, base64.RawURLEncoding.EncodeToString(raw)), testVersion),
+			nil, nil, 400, "BadRequest", []string{"skipToken"}},
+		"paging token truncated": {"GET", version(paged(list, token[:len(token)-2]), testVersion), nil,
+			nil, 400, "BadRequest", []string{"skipToken"}},
+		"paging token forged": {"GET", version(paged(list, "needle"), testVersion), nil, nil, 400,
+			"BadRequest", []string{"skipToken"}},
+		"paging token of another list": {"GET", version(paged(group+"/resources", token), ucp), nil, nil, 400,
+			"BadRequest", []string{"skipToken"}},
+		"paging token for operations": {"GET", version(paged(statuses, token), ucp), nil, nil, 400, "BadRequest",
+			[]string{"skipToken"}},
+		"page size zero": {"GET", version(list+"?top=0", testVersion), nil, nil, 400, "BadRequest", []string{"top"}},
+		"a manifest with ten errors": {"PUT", version(evolvingProvider+"/manifest", ucp), manifestWithTenErrors,
+			[]string{"Content-Type", "application/yaml"}, 400, "InvalidRequestContent", nil},
+		"a manifest of another namespace": {"PUT", version(evolvingProvider+"/manifest", ucp), manifestIn("Other.Things"),
+			nil, 400, "InvalidRequestContent", []string{"Other.Things"}},
+		"no such resource": {"GET", inert("missing"), nil, nil, 404, "NotFound", []string{"missing"}},
+		"no such group": {"PUT", version("/planes/radius/local/resourceGroups/none/providers/"+inertType+"/x",
+			testVersion), props(map[string]any{}), nil, 404, "NotFound", []string{"resource group"}},
+		"no such environment": {"PUT", provisioned("x"),
+			props(map[string]any{"environment": group + "/providers/Applications.Core/environments/none"}), nil, 404,
+			"NotFound", []string{"environments/none", "radial env create"}},
+		"invalid environment ID": {"PUT", provisioned("x"), props(map[string]any{"environment": "default"}),
+			nil, 400, "InvalidRequestContent", []string{"properties.environment"}},
+		"no environment for a recipe": {"PUT", version(group+"/providers/Applications.Datastores/redisCaches/x", ucp),
+			props(map[string]any{}), nil, 400, "InvalidRequestContent", []string{"environment"}},
+		"invalid connection source": {"PUT", inert("x"),
+			props(map[string]any{"connections": map[string]any{"db": map[string]any{"source": "nonsense"}}}), nil, 400,
+			"InvalidRequestContent", []string{"connections"}},
+		"no such operation": {"GET", version(statuses+"/none", ucp), nil, nil, 404, "NotFound", []string{"none"}},
+		"no such action": {"POST", version(group+"/providers/"+inertType+"/there/explode", testVersion),
+			`{}`, nil, 404, "NotFound", []string{"explode"}},
+		"no such route":             {"GET", "/nothing", nil, nil, 404, "NotFound", nil},
+		"unsupported method":        {"PATCH", version(group, ucp), `{}`, nil, 405, "MethodNotAllowed", []string{"PATCH"}},
+		"a group that is not empty": {"DELETE", version(group, ucp), nil, nil, 409, "Conflict", []string{"still contains"}},
+		"cross-origin request": {"GET", inert("there"), nil, []string{"Origin", "https://evil.example"},
+			403, "AuthorizationFailed", nil},
 	} {
-		t.Run("D-22 "+name, func(t *testing.T) {
+		t.Run(name, func(t *testing.T) {
 			a := &api{a.Instance, t}
 			got := a.send(c.method, c.path, c.body, c.header...)
 			if got.status != c.status || got.code() != c.code || got.message() == "" {
-				t.Fatalf("answered %d, want %d %s: %s", got.status, c.status, c.code, got.raw)
+				t.Fatalf("got %d, want %d %s: %s", got.status, c.status, c.code, got.raw)
 			}
-			for _, s := range c.says {
+			for _, s := range c.wantText {
 				if !strings.Contains(got.raw, s) {
-					t.Errorf("the answer does not say %q: %s", s, got.raw)
+					t.Errorf("response does not contain %q: %s", s, got.raw)
 				}
 			}
 			if strings.Contains(got.raw, "needle") {
-				t.Errorf("the answer shows what was sent: %s", got.raw)
+				t.Errorf("response echoes a submitted value: %s", got.raw)
 			}
-			if name == "a manifest with ten faults" {
+			if name == "a manifest with ten errors" {
 				details, _ := dig(got.body, "error", "details").([]any)
 				paths := map[string]bool{}
 				for _, d := range details {
@@ -156,17 +194,17 @@ func TestBadInput(t *testing.T) {
 					paths[path] = true
 				}
 				if len(details) < 10 || len(paths) < 10 {
-					t.Errorf("%d faults at %d paths are named: %s", len(details), len(paths), got.raw)
+					t.Errorf("got %d errors at %d paths, want at least 10 of each: %s", len(details), len(paths), got.raw)
 				}
 			}
 		})
 	}
-	// Nothing of all this left anything.
+	// The rejected requests must have had no effect.
 	if got := a.send("GET", inert("x"), nil); got.status != 404 {
-		t.Errorf("a refused write left %s", got.raw)
+		t.Errorf("a rejected write created %s", got.raw)
 	}
 	if got := a.want(a.send("GET", inert("there"), nil), 200); got.prop("size") != "L" {
-		t.Errorf("a refused write changed %s", got.raw)
+		t.Errorf("a rejected write changed %s", got.raw)
 	}
 }
 
@@ -174,57 +212,57 @@ func manifestIn(namespace string) string {
 	return `{"namespace":"` + namespace + `","types":{"one":{"apiVersions":{"2026-01-01":{}}}}}`
 }
 
-// away is a store that does not answer, for reads and writes alike.
-type away struct {
+// outageStore fails reads and writes while down is set.
+type outageStore struct {
 	store.Store
-	away atomic.Bool
+	down atomic.Bool
 }
 
-func (o *away) wrap(s store.Store) store.Store { o.Store = s; return o }
+func (o *outageStore) wrap(s store.Store) store.Store { o.Store = s; return o }
 
-func (o *away) err() error {
-	if o.away.Load() {
+func (o *outageStore) err() error {
+	if o.down.Load() {
 		return core.Errorf(core.CodeUnavailable, "the store cannot be reached")
 	}
 	return nil
 }
 
-func (o *away) Get(ctx context.Context, id core.ID) (core.Resource, *core.Operation, error) {
+func (o *outageStore) Get(ctx context.Context, id core.ID) (core.Resource, *core.Operation, error) {
 	if err := o.err(); err != nil {
 		return core.Resource{}, nil, err
 	}
 	return o.Store.Get(ctx, id)
 }
 
-func (o *away) List(ctx context.Context, q store.Query) (store.Page, error) {
+func (o *outageStore) List(ctx context.Context, q store.Query) (store.Page, error) {
 	if err := o.err(); err != nil {
 		return store.Page{}, err
 	}
 	return o.Store.List(ctx, q)
 }
 
-func (o *away) Operation(ctx context.Context, id string) (core.Operation, error) {
+func (o *outageStore) Operation(ctx context.Context, id string) (core.Operation, error) {
 	if err := o.err(); err != nil {
 		return core.Operation{}, err
 	}
 	return o.Store.Operation(ctx, id)
 }
 
-func (o *away) Lease(ctx context.Context, l store.Lease) ([]store.Leased, error) {
+func (o *outageStore) Lease(ctx context.Context, l store.Lease) ([]store.Leased, error) {
 	if err := o.err(); err != nil {
 		return nil, err
 	}
 	return o.Store.Lease(ctx, l)
 }
 
-func (o *away) End(ctx context.Context, e store.Ending) error {
+func (o *outageStore) End(ctx context.Context, e store.Ending) error {
 	if err := o.err(); err != nil {
 		return err
 	}
 	return o.Store.End(ctx, e)
 }
 
-func TestStoreDown(t *testing.T) {
+func TestServerReturns503DuringStoreOutageAndRecovers(t *testing.T) {
 	t.Parallel()
 	running, release := make(chan struct{}, 1), make(chan struct{})
 	d := &driver{execute: func(_ context.Context, run recipe.Run) (recipe.Result, error) {
@@ -232,37 +270,36 @@ func TestStoreDown(t *testing.T) {
 		<-release
 		return recipe.Result{Definition: run.Definition}, nil
 	}}
-	kept := &away{}
-	a := start(t, Options{Wrap: kept.wrap, Recipes: engine(d)})
+	db := &outageStore{}
+	a := start(t, Options{Wrap: db.wrap, Recipes: engine(d)})
 	a.succeed(a.want(a.send("PUT", inert("a"), props(map[string]any{})), 201))
-	under := a.want(a.send("PUT", made("b"), withEnv(map[string]any{})), 201)
+	pending := a.want(a.send("PUT", provisioned("b"), withEnv(map[string]any{})), 201)
 	<-running
 
-	kept.away.Store(true)
-	for name, got := range map[string]answer{
+	db.down.Store(true)
+	for name, got := range map[string]response{
 		"GET": a.send("GET", inert("a"), nil), "PUT": a.send("PUT", inert("a"), props(map[string]any{})),
 		"DELETE": a.send("DELETE", inert("a"), nil), "a list": a.send("GET", version(group+"/providers/"+inertType, testVersion), nil),
-		"an operation": a.send("GET", under.header.Get("Azure-AsyncOperation"), nil), "readiness": a.send("GET", "/readyz", nil),
+		"an operation": a.send("GET", pending.header.Get("Azure-AsyncOperation"), nil), "readiness": a.send("GET", "/readyz", nil),
 	} {
 		if got.status != 503 || got.code() != "ServiceUnavailable" || got.header.Get("Retry-After") == "" {
-			t.Errorf("with the store away %s answers %d %s", name, got.status, got.raw)
+			t.Errorf("%s during the outage: got %d %s, want 503 with Retry-After", name, got.status, got.raw)
 		}
 	}
-	a.want(a.send("GET", "/healthz", nil), 200) // the process is not at fault
-	close(release)                              // the recipe ends while its end cannot be stored
-	kept.away.Store(false)
+	a.want(a.send("GET", "/healthz", nil), 200) // The process itself is healthy.
+	close(release)                              // The recipe finishes while its result cannot be stored.
+	db.down.Store(false)
 	a.want(a.send("GET", "/readyz", nil), 200)
-	a.succeed(under)
+	a.succeed(pending)
 	a.succeed(a.want(a.send("PUT", inert("a"), props(map[string]any{"size": "L"})), 201))
 }
 
-// TestPagesUnderWrites pages while others create and delete: what was there
-// all the time comes once, and nothing comes twice.
-func TestPagesUnderWrites(t *testing.T) {
+// Resources that exist throughout must be listed exactly once, and no resource may be listed twice.
+func TestPaginationIsStableUnderConcurrentWrites(t *testing.T) {
 	t.Parallel()
 	a := start(t, Options{})
-	const still = 40
-	for i := range still {
+	const stable = 40
+	for i := range stable {
 		a.succeed(a.want(a.send("PUT", inert(fmt.Sprintf("m%03d-still", i)), props(map[string]any{})), 201))
 	}
 	stop := make(chan struct{})
@@ -276,11 +313,11 @@ func TestPagesUnderWrites(t *testing.T) {
 					return
 				default:
 				}
-				name := inert(fmt.Sprintf("m%03d-w%d", (i*7)%still, w))
+				name := inert(fmt.Sprintf("m%03d-w%d", (i*7)%stable, w))
 				for _, method := range []string{"PUT", "DELETE"} {
 					got, err := a.try(method, name, props(map[string]any{}))
 					if err != nil || got.status >= 500 {
-						t.Errorf("%s: %v %d %s", method, err, got.status, got.raw)
+						t.Errorf("%s failed: %v %d %s", method, err, got.status, got.raw)
 						return
 					}
 					if link := got.header.Get("Azure-AsyncOperation"); link != "" {
@@ -300,22 +337,22 @@ func TestPagesUnderWrites(t *testing.T) {
 			}
 			link, _ = got.body["nextLink"].(string)
 		}
-		kept := 0
+		found := 0
 		for name, n := range seen {
 			if n != 1 {
-				t.Errorf("round %d: %s came %d times", round, name, n)
+				t.Errorf("round %d: %s was listed %d times, want once", round, name, n)
 			}
 			if strings.HasSuffix(name, "still") {
-				kept++
+				found++
 			}
 		}
-		if kept != still {
-			t.Errorf("round %d: %d of %d came", round, kept, still)
+		if found != stable {
+			t.Errorf("round %d: got %d stable resources, want %d", round, found, stable)
 		}
 	}
 	close(stop)
 	writers.Wait()
 	if writes.Load() < 20 {
-		t.Errorf("only %d writes went on beside the pages", writes.Load())
+		t.Errorf("got %d concurrent writes, want at least 20", writes.Load())
 	}
 }

@@ -2,7 +2,7 @@ package server_test
 
 import "testing"
 
-func TestETagOfAWriteServesForTheNextWriteOnly(t *testing.T) {
+func TestETagIsValidUntilTheNextWrite(t *testing.T) {
 	t.Parallel()
 	a := start(t, Options{})
 	first := a.want(a.send("PUT", inert("a"), props(map[string]any{"size": "S"})), 201)

@@ -24,32 +24,31 @@ var flatErrorPaths = []string{"organizations", "projects", "services", "installa
 
 // ServeHTTP routes a request, admits it and calls its handler.
 func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	begun := s.o.Now()
+	start := s.o.Now()
 	id := uuid.NewString()
 	w.Header().Set("x-ms-request-id", id)
 	if c := r.Header.Get("x-ms-client-request-id"); c != "" && len(c) <= 128 {
 		w.Header().Set("x-ms-client-request-id", c)
 	}
 	defer func() {
-		// A handler that panics is a defect; the client gets an answer, and the
-		// value of the panic, which may hold anything, stays out of the log.
+		// Turn a panic into an error response. The panic value is not logged, because it may contain secrets.
 		if v := recover(); v != nil {
 			if v == http.ErrAbortHandler {
 				panic(v)
 			}
 			s.o.Log.Error("request panicked", "request", id, "method", r.Method, "path", r.URL.Path, "stack", string(debug.Stack()))
-			armhttp.WriteError(w, core.Errorf(core.CodeInternal, "the server met a defect; its log has the stack under request %s", id))
+			armhttp.WriteError(w, core.Errorf(core.CodeInternal, "internal error; see request %s in the server's log", id))
 		}
 	}()
 	req, endpoint := s.Route(r)
 	err := s.serve(w, req, endpoint, id)
 	switch {
 	case err != nil && len(req.Segments) > 0 && slices.Contains(flatErrorPaths, strings.ToLower(req.Segments[0])):
-		armhttp.WriteFlatError(w, s.shown(err, r, id))
+		armhttp.WriteFlatError(w, s.publicError(err, r, id))
 	case err != nil:
-		armhttp.WriteError(w, s.shown(err, r, id))
+		armhttp.WriteError(w, s.publicError(err, r, id))
 	}
-	s.o.Log.Debug("request", "method", r.Method, "path", r.URL.Path, "took", s.o.Now().Sub(begun), "code", string(core.CodeOf(err)))
+	s.o.Log.Debug("request", "method", r.Method, "path", r.URL.Path, "took", s.o.Now().Sub(start), "code", string(core.CodeOf(err)))
 }
 
 // Route parses a request and finds its endpoint. A request without a route gets an endpoint that returns the error,
@@ -93,9 +92,9 @@ func (s *Server) serve(w http.ResponseWriter, r *armhttp.Request, endpoint auth.
 	return s.requests.Serve(endpoint.Class, endpoint.Serve, w, r)
 }
 
-// shown is an error as the client sees it. One that is no core.Error is a
-// defect: its text goes to the log only.
-func (s *Server) shown(err error, r *http.Request, id string) error {
+// publicError logs server-side failures and returns the error to send to the client. An error other than a
+// core.Error is unexpected, and its message is only logged.
+func (s *Server) publicError(err error, r *http.Request, id string) error {
 	var e *core.Error
 	switch {
 	case errors.As(err, &e):
@@ -105,25 +104,24 @@ func (s *Server) shown(err error, r *http.Request, id string) error {
 		}
 		return err
 	case r.Context().Err() != nil:
-		return core.Errorf(core.CodeUnavailable, "the request ended before its answer")
+		return core.Errorf(core.CodeUnavailable, "the request was canceled before it completed")
 	case errors.Is(err, context.DeadlineExceeded):
 		s.o.Log.Error("request timed out", "request", id, "method", r.Method, "path", r.URL.Path, "error", err.Error())
-		return core.Errorf(core.CodeUnavailable, "the store did not answer in time: try again")
+		return core.Errorf(core.CodeUnavailable, "the store did not respond in time: try again")
 	}
 	s.o.Log.Error("request failed", "request", id, "method", r.Method, "path", r.URL.Path, "error", err.Error())
-	return core.Errorf(core.CodeInternal, "the server met an unexpected error; its log has it under request %s", id)
+	return core.Errorf(core.CodeInternal, "unexpected error; see request %s in the server's log", id)
 }
 
-// healthz answers 503 when the process should be replaced.
+// healthz returns 503 if the process should be restarted.
 func (s *Server) healthz(w http.ResponseWriter, r *armhttp.Request) error {
 	if err := s.o.Probes.Healthy(r.Context()); err != nil {
-		return core.Errorf(core.CodeUnavailable, "the server is not well: %w", err)
+		return core.Errorf(core.CodeUnavailable, "the server is unhealthy: %w", err)
 	}
 	return armhttp.WriteJSON(w, http.StatusOK, map[string]string{"status": "ok"})
 }
 
-// readyz answers 503 while requests would fail: the store cannot be read or
-// written.
+// readyz returns 503 while requests would fail because the store cannot be read or written.
 func (s *Server) readyz(w http.ResponseWriter, r *armhttp.Request) error {
 	if err := s.o.Probes.IsReady(r.Context()); err != nil {
 		return core.Errorf(core.CodeUnavailable, "the server is not ready: %w", err)
@@ -131,21 +129,20 @@ func (s *Server) readyz(w http.ResponseWriter, r *armhttp.Request) error {
 	return armhttp.WriteJSON(w, http.StatusOK, map[string]string{"status": "ready"})
 }
 
-// answers reports whether the store can be read.
-func (s *Server) answers(ctx context.Context) error {
+// checkStore returns an error if the store cannot be read.
+func (s *Server) checkStore(ctx context.Context) error {
 	if _, _, err := s.o.Store.Get(ctx, localPlane); err != nil {
-		return fmt.Errorf("the store does not answer: %w", err)
+		return fmt.Errorf("cannot read from the store: %w", err)
 	}
 	return nil
 }
 
 func (s *Server) version(w http.ResponseWriter, _ *armhttp.Request) error {
-	return armhttp.WriteJSON(w, http.StatusOK, map[string]string{"version": core.Version, "apiVersion": APIVersion})
+	return armhttp.WriteJSON(w, http.StatusOK, map[string]string{"version": core.Version, "apiVersion": systemAPIVersion})
 }
 
-// discovery answers the prefix itself as the Kubernetes aggregation layer
-// expects of an API behind it: no resources in the sense of Kubernetes. Clients
-// of the peer ask for it to see whether a control plane is there.
+// discovery serves the API resource list that the Kubernetes aggregation layer expects at the prefix. The list
+// is empty. Radius clients request it to detect a control plane.
 func (s *Server) discovery(w http.ResponseWriter, r *armhttp.Request) error {
 	if r.Base == "" {
 		return core.Errorf(core.CodeNotFound, "The request '%s %s' is invalid.", r.Method, r.URL.Path)

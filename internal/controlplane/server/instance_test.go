@@ -22,30 +22,29 @@ import (
 	"github.com/radial-project/radial/internal/testenv/pgtest"
 )
 
-// Options of an Instance; the zero value serves.
+// Options configures an Instance. The zero value is valid.
 type Options struct {
-	// Dir holds store and key; "" is a directory of the test. Starting another
-	// Instance on the same Dir after Stop resumes the same state.
+	// Dir holds the store and the key, and defaults to a temporary directory. An Instance started on the Dir of
+	// a stopped one resumes its state.
 	Dir string
-	// Recipes runs recipes; nil fails every test that runs one.
+	// Recipes runs recipes. It is required if the test runs one.
 	Recipes resource.Recipes
 	// NoWorkers leaves operations waiting.
 	NoWorkers bool
-	// Workers bounds the operations at a time.
+	// Workers limits the number of concurrent operations.
 	Workers int
-	// Lease of operations.
+	// Lease is the lease duration of operations.
 	Lease time.Duration
-	// Deadline of operations.
+	// Deadline is the time limit of an operation.
 	Deadline time.Duration
-	// RecipeDeadline of one run.
+	// RecipeDeadline is the time limit of one recipe run.
 	RecipeDeadline time.Duration
-	// Keys say how keysets are looked after.
+	// Keys configures keyset rotation.
 	Keys server.KeyOptions
 	Log  *slog.Logger
-	// Beside shares store and feed with another Instance, as a second process on
-	// one store does.
-	Beside *Instance
-	// Wrap, if set, stands between the server and its store.
+	// ReplicaOf is another Instance whose store this one shares.
+	ReplicaOf *Instance
+	// Wrap, if set, wraps the store that the server uses.
 	Wrap func(store.Store) store.Store
 }
 
@@ -62,11 +61,11 @@ type Instance struct {
 	stop func()
 }
 
-// onPostgres says on which store the tests run: on both, one after the other.
+// onPostgres selects the store for the current pass over the tests.
 var onPostgres bool
 
-// TestMain runs every test twice: on SQLite and on PostgreSQL. A plain go test is
-// content with the first: that the stores do the same is what storetest proves.
+// TestMain runs every test on SQLite and, in a full run, again on PostgreSQL. A plain go test relies on
+// storetest to prove that the stores behave the same.
 func TestMain(m *testing.M) {
 	code := m.Run()
 	if clustertest.Whole() {
@@ -77,8 +76,8 @@ func TestMain(m *testing.M) {
 	os.Exit(code)
 }
 
-// database is the database of a directory: made with its first instance.
-func database(tb testing.TB, dir string) string {
+// databaseFor returns the DSN of a directory's database, creating the database on first use.
+func databaseFor(tb testing.TB, dir string) string {
 	tb.Helper()
 	at := filepath.Join(dir, "database")
 	if dsn, err := os.ReadFile(at); err == nil {
@@ -95,8 +94,8 @@ func database(tb testing.TB, dir string) string {
 // on loopback, a real store, real workers) until the test ends or Stop is called.
 func startInstance(tb testing.TB, o Options) *Instance {
 	tb.Helper()
-	if o.Beside != nil {
-		o.Dir = o.Beside.Dir
+	if o.ReplicaOf != nil {
+		o.Dir = o.ReplicaOf.Dir
 	}
 	if o.Dir == "" {
 		o.Dir = tb.TempDir()
@@ -106,33 +105,32 @@ func startInstance(tb testing.TB, o Options) *Instance {
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	broker := changefeed.New()
-	var kept store.Store
+	var db store.Store
 	var err error
-	own := true
+	ownsStore := true
 	switch {
 	case onPostgres:
-		kept, err = postgres.Open(ctx, database(tb, o.Dir), postgres.Options{Listener: broker.Publish})
-	case o.Beside != nil:
-		// One SQLite file is one process's: the second one is played by a second
-		// server on the same open store.
-		broker, kept, own = o.Beside.Feed, o.Beside.Store, false
+		db, err = postgres.Open(ctx, databaseFor(tb, o.Dir), postgres.Options{Listener: broker.Publish})
+	case o.ReplicaOf != nil:
+		// Only one process can open a SQLite file, so the second replica shares the open store.
+		broker, db, ownsStore = o.ReplicaOf.Feed, o.ReplicaOf.Store, false
 	default:
-		kept, err = sqlite.Open(ctx, filepath.Join(o.Dir, "radial.db"), sqlite.Options{Listener: broker.Publish})
+		db, err = sqlite.Open(ctx, filepath.Join(o.Dir, "radial.db"), sqlite.Options{Listener: broker.Publish})
 	}
 	if err != nil {
 		tb.Fatalf("open the store: %v", err)
 	}
 	key, err := seal.LoadOrCreateKey(filepath.Join(o.Dir, "key"))
 	if err != nil {
-		tb.Fatalf("make the key: %v", err)
+		tb.Fatalf("create the key: %v", err)
 	}
-	sealer, err := seal.Open(ctx, kept, key)
+	sealer, err := seal.Open(ctx, db, key)
 	if err != nil {
 		tb.Fatalf("open the keyset: %v", err)
 	}
-	st := kept
+	st := db
 	if o.Wrap != nil {
-		st = o.Wrap(kept)
+		st = o.Wrap(db)
 	}
 	s, err := server.New(ctx, server.Options{
 		Store: st, Feed: broker, Sealer: sealer, Recipes: o.Recipes, Loopback: true,
@@ -151,19 +149,19 @@ func startInstance(tb testing.TB, o Options) *Instance {
 	if !o.NoWorkers {
 		running.Go(func() { s.Work(ctx) })
 	}
-	i := &Instance{URL: "http://" + listener.Addr().String(), Dir: o.Dir, Server: s, Store: kept, Feed: broker, Sealer: sealer}
+	i := &Instance{URL: "http://" + listener.Addr().String(), Dir: o.Dir, Server: s, Store: db, Feed: broker, Sealer: sealer}
 	i.stop = sync.OnceFunc(func() {
 		s.Stop()
 		_ = h.Close()
 		cancel()
 		running.Wait()
-		if own {
-			_ = kept.Close()
+		if ownsStore {
+			_ = db.Close()
 		}
 	})
 	tb.Cleanup(i.stop)
 	return i
 }
 
-// Stop ends the control plane as a shutdown does.
+// Stop shuts the control plane down.
 func (i *Instance) Stop() { i.stop() }

@@ -15,10 +15,9 @@ import (
 
 const keysetsPath = "/planes/radius/local/providers/System.Resources/keysets"
 
-// TestDefect12_RotationUnderLoad: keysets are rotated twice through the API
-// while clients write, patch and read secrets and recipes run: no request meets
-// a value that does not open, and the old keys are destroyed.
-func TestDefect12_RotationUnderLoad(t *testing.T) {
+// Keysets are rotated twice while clients write, patch and read secrets and recipes run. Every value must stay
+// readable, and the old keys must be destroyed.
+func TestSecretsStayReadableDuringKeyRotation(t *testing.T) {
 	t.Parallel()
 	d := &driver{execute: func(_ context.Context, run recipe.Run) (recipe.Result, error) {
 		given, _ := run.Context.Resource.Properties["password"].(string)
@@ -28,7 +27,7 @@ func TestDefect12_RotationUnderLoad(t *testing.T) {
 	for i := range 20 {
 		a.succeed(a.want(a.send("PUT", inert(fmt.Sprint("still", i)), props(map[string]any{"password": fmt.Sprint("needle-still-", i)})), 201))
 	}
-	a.succeed(a.want(a.send("PUT", made("still"), props(map[string]any{"environment": envID, "password": "needle-made"})), 201))
+	a.succeed(a.want(a.send("PUT", provisioned("still"), props(map[string]any{"environment": envID, "password": "needle-made"})), 201))
 	etag := a.want(a.send("GET", inert("still0"), nil), 200).header.Get("ETag")
 
 	ctx, stop := context.WithCancel(t.Context())
@@ -41,22 +40,22 @@ func TestDefect12_RotationUnderLoad(t *testing.T) {
 				at, uri := inert(name), false
 				body := map[string]any{"password": value}
 				if n%3 == 0 {
-					at, uri = made(name), true
+					at, uri = provisioned(name), true
 					body["environment"] = envID
 				}
 				put, err := a.try("PUT", at, props(body))
 				if err != nil || put.status != 201 {
-					t.Errorf("PUT answered %d %s, %v", put.status, put.raw, err)
+					t.Errorf("PUT: got %d %s, %v; want 201", put.status, put.raw, err)
 					return
 				}
 				if end := a.await(put); end.body["status"] != "Succeeded" {
-					t.Errorf("PUT ended as %s", end.raw)
+					t.Errorf("PUT operation = %s, want Succeeded", end.raw)
 					return
 				}
 				if n%4 == 0 && !uri {
 					patch, err := a.try("PATCH", at, props(map[string]any{"size": "L"}))
 					if err != nil || patch.status != 202 {
-						t.Errorf("PATCH answered %d %s, %v", patch.status, patch.raw, err)
+						t.Errorf("PATCH: got %d %s, %v; want 202", patch.status, patch.raw, err)
 						return
 					}
 					a.await(patch)
@@ -64,7 +63,7 @@ func TestDefect12_RotationUnderLoad(t *testing.T) {
 				path, query, _ := strings.Cut(at, "?")
 				got, err := a.try("POST", path+"/listSecrets?"+query, `{}`)
 				if err != nil || got.body["password"] != value || uri && got.body["uri"] != "uri of "+value {
-					t.Errorf("listSecrets answered %d %s, %v; want %s", got.status, got.raw, err, value)
+					t.Errorf("listSecrets: got %d %s, %v; want %s", got.status, got.raw, err, value)
 					return
 				}
 			}
@@ -83,12 +82,12 @@ func TestDefect12_RotationUnderLoad(t *testing.T) {
 	for n, want := range []string{"[Destroyed Primary]", "[Destroyed Destroyed Primary]"} {
 		began := a.want(a.send("POST", version(keysetsPath+"/rotate", ucp), map[string]any{}), 202)
 		if strings.Contains(began.raw, "wrapped") || len(began.body["versions"].([]any)) != n+2 {
-			t.Errorf("rotate answered %s", began.raw)
+			t.Errorf("rotate: got %s, want one more version and no key material", began.raw)
 		}
 		for now := fmt.Sprint(states()); now != want && !t.Failed(); now = fmt.Sprint(states()) {
 			select {
 			case <-changed:
-			case <-time.After(100 * time.Millisecond): // destruction tells nobody
+			case <-time.After(100 * time.Millisecond): // Destroying a keyset sends no notification.
 			case <-deadline:
 				t.Fatalf("the keysets are %s, want %s", now, want)
 			}
@@ -102,12 +101,12 @@ func TestDefect12_RotationUnderLoad(t *testing.T) {
 	for i := range 20 {
 		got := a.want(a.send("POST", version(group+"/providers/"+inertType+fmt.Sprint("/still", i)+"/listSecrets", testVersion), `{}`), 200)
 		if got.body["password"] != fmt.Sprint("needle-still-", i) {
-			t.Errorf("still%d answers %s", i, got.raw)
+			t.Errorf("still%d: secrets = %s, want the original password", i, got.raw)
 		}
 	}
-	got := a.want(a.send("POST", version(group+"/providers/"+madeType+"/still/listSecrets", testVersion), `{}`), 200)
+	got := a.want(a.send("POST", version(group+"/providers/"+provisionedType+"/still/listSecrets", testVersion), `{}`), 200)
 	if got.body["uri"] != "uri of needle-made" {
-		t.Errorf("the recipe's secret is %s", got.raw)
+		t.Errorf("secrets = %s, want the recipe's original uri", got.raw)
 	}
 	if now := a.want(a.send("GET", inert("still0"), nil), 200).header.Get("ETag"); now != etag {
 		t.Errorf("the ETag has changed from %s to %s", etag, now)

@@ -12,9 +12,9 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// Every type is served everywhere, whatever the place is called:
-// there is "global", or the one location that a manifest names. What a client
-// says of one is checked against the types and kept by its name.
+// locations returns the location that a manifest names, or "global". Locations do not affect routing: every
+// type is served everywhere. When a client registers a location, its types are validated, but only its name and
+// address are stored.
 
 func locations(m *manifest.Manifest) []string {
 	if len(m.Location) == 0 {
@@ -25,7 +25,7 @@ func locations(m *manifest.Manifest) []string {
 
 const globalLocation = "global"
 
-// findLocation returns the name of a location as it was first written.
+// findLocation looks up a location case-insensitively and returns its stored name.
 func findLocation(m *manifest.Manifest, name string) (string, bool) {
 	for _, known := range append(locations(m), globalLocation) {
 		if strings.EqualFold(known, name) {
@@ -70,7 +70,7 @@ func (s *registrationAPI) getLocation(w http.ResponseWriter, r *armhttp.Request)
 	}
 	name, ok := findLocation(m, r.Vars["location"])
 	if !ok {
-		return notRegistered("location", r.Vars["location"], ": there are "+strings.Join(locations(m), ", "))
+		return notRegistered("location", r.Vars["location"], "; available locations: "+strings.Join(locations(m), ", "))
 	}
 	return armhttp.WriteJSON(w, http.StatusOK, locationResource(m, name))
 }
@@ -117,14 +117,14 @@ func (s *registrationAPI) putLocation(w http.ResponseWriter, r *armhttp.Request)
 func (s *registrationAPI) deleteLocation(w http.ResponseWriter, r *armhttp.Request) error {
 	m, err := s.find(r.Vars["namespace"])
 	if err != nil {
-		return deleted(w, false, nil)
+		return writeDeleteResult(w, false, nil)
 	}
 	name, ok := findLocation(m, r.Vars["location"])
 	switch {
 	case !ok:
-		return deleted(w, false, nil)
+		return writeDeleteResult(w, false, nil)
 	case len(m.Location) == 0 || !slices.Contains(locations(m), name):
-		return core.Errorf(core.CodeConflict, "location %q is where all types are served and stays: delete the types themselves", name)
+		return core.Errorf(core.CodeConflict, "location %q serves all types and cannot be deleted: delete the types instead", name)
 	}
 	err = s.catalog.edit(r.Context(), m.Namespace, false, func(m *manifest.Manifest) (*manifest.Manifest, error) {
 		if m != nil {
@@ -132,5 +132,5 @@ func (s *registrationAPI) deleteLocation(w http.ResponseWriter, r *armhttp.Reque
 		}
 		return m, nil
 	})
-	return deleted(w, true, err)
+	return writeDeleteResult(w, true, err)
 }

@@ -21,7 +21,7 @@ func (s batchedLog) Messages(ctx context.Context, op string, after int64, limit 
 	return s.Store.Messages(ctx, op, after, limit)
 }
 
-func TestLongLogIsAnsweredWholeButReadInBatches(t *testing.T) {
+func TestLongLogIsReturnedInFullButReadInBatches(t *testing.T) {
 	t.Parallel()
 	const lines = 3 * deployment.LogBatch
 	d := &driver{execute: func(_ context.Context, run recipe.Run) (recipe.Result, error) {
@@ -31,13 +31,13 @@ func TestLongLogIsAnsweredWholeButReadInBatches(t *testing.T) {
 		return recipe.Result{Definition: run.Definition}, nil
 	}}
 	a := start(t, Options{Recipes: engine(d), Wrap: func(s store.Store) store.Store { return batchedLog{s} }})
-	started := a.send("PUT", made("a"), withEnv(map[string]any{}))
+	started := a.send("PUT", provisioned("a"), withEnv(map[string]any{}))
 	a.succeed(started)
 	for after, prefer := range []string{"", "wait=20"} {
 		path := fmt.Sprintf("%s/%s/messages?after=%d", statuses, started.operationID(), after)
 		log := a.want(a.send("GET", version(path, ucp), nil, "Prefer", prefer), 200).body["value"].([]any)
 		if len(log) != lines-after || dig(log[len(log)-1], "text") != strconv.Itoa(lines-1) {
-			t.Errorf("after %d: got %v", after, log)
+			t.Errorf("after=%d: got %v, want all remaining lines", after, log)
 		}
 	}
 }

@@ -14,13 +14,13 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// openAPIPath is where the document of the aggregated group lies.
+// openAPIPath is the path of the aggregated API group's OpenAPI document.
 const openAPIPath = "/openapi/v3" + armhttp.Prefix
 
-// openAPIIndex answers /openapi/v3: the document; to the Kubernetes API server,
-// which reads such an index of every API behind it, where that lies.
+// openAPIIndex serves /openapi/v3. The Kubernetes API server gets the index that it expects from every
+// aggregated API, and other clients get the OpenAPI document itself.
 func (s *registrationAPI) openAPIIndex(w http.ResponseWriter, r *armhttp.Request) error {
-	if !aggregator(r) {
+	if !isAggregator(r) {
 		return s.openAPIDocument(w, r)
 	}
 	_, sum, err := s.openAPI()
@@ -32,8 +32,8 @@ func (s *registrationAPI) openAPIIndex(w http.ResponseWriter, r *armhttp.Request
 	}})
 }
 
-// aggregator reports whether the Kubernetes API server asks on its own behalf.
-func aggregator(r *armhttp.Request) bool {
+// isAggregator reports whether the Kubernetes API server sent the request on its own behalf.
+func isAggregator(r *armhttp.Request) bool {
 	const name = "system:aggregator"
 	if caller := auth.From(r.Context()); caller != nil {
 		return caller.Name == name
@@ -54,13 +54,15 @@ func (s *registrationAPI) openAPIDocument(w http.ResponseWriter, r *armhttp.Requ
 	return armhttp.WriteJSON(w, http.StatusOK, doc)
 }
 
-// openAPI is the OpenAPI 3 document of every registered type, its sum beside it.
+// openAPI returns the OpenAPI 3 document for all registered types and its hash.
 func (s *registrationAPI) openAPI() (json.RawMessage, string, error) {
 	schemas := map[string]any{
-		"Error": object(map[string]any{"error": object(map[string]any{
-			"code": text(), "message": text(), "target": text(),
-			"details":        map[string]any{"type": "array", "items": map[string]any{"type": "object"}},
-			"additionalInfo": map[string]any{"type": "array", "items": object(map[string]any{"type": text(), "info": map[string]any{}})},
+		"Error": objectSchema(map[string]any{"error": objectSchema(map[string]any{
+			"code": stringSchema(), "message": stringSchema(), "target": stringSchema(),
+			"details": map[string]any{"type": "array", "items": map[string]any{"type": "object"}},
+			"additionalInfo": map[string]any{
+				"type": "array", "items": objectSchema(map[string]any{"type": stringSchema(), "info": map[string]any{}}),
+			},
 		})}),
 	}
 	paths := map[string]any{}
@@ -78,8 +80,8 @@ func (s *registrationAPI) openAPI() (json.RawMessage, string, error) {
 					"type": "object", "description": t.Description, "required": []string{"properties"},
 					"x-radial-type": m.Namespace + "/" + name, "x-radial-api-version": v,
 					"properties": map[string]any{
-						"id": readOnly(), "name": readOnly(), "type": readOnly(), "location": text(),
-						"tags":       map[string]any{"type": "object", "additionalProperties": text()},
+						"id": readOnlyString(), "name": readOnlyString(), "type": readOnlyString(), "location": stringSchema(),
+						"tags":       map[string]any{"type": "object", "additionalProperties": stringSchema()},
 						"systemData": map[string]any{"type": "object", "readOnly": true},
 						"properties": map[string]any{"$ref": at + ".properties"},
 					},
@@ -112,29 +114,29 @@ func oneOf(schemas []any) any {
 	return map[string]any{"oneOf": schemas}
 }
 
-func text() map[string]any     { return map[string]any{"type": "string"} }
-func readOnly() map[string]any { return map[string]any{"type": "string", "readOnly": true} }
+func stringSchema() map[string]any   { return map[string]any{"type": "string"} }
+func readOnlyString() map[string]any { return map[string]any{"type": "string", "readOnly": true} }
 
-func object(properties map[string]any) map[string]any {
+func objectSchema(properties map[string]any) map[string]any {
 	return map[string]any{"type": "object", "properties": properties}
 }
 
-// addPaths adds the collection and the resources of a type.
+// addPaths adds the collection path and the resource path of a type.
 func addPaths(paths map[string]any, resourceType string, versions []string, body any, description string) {
 	const scope = "/planes/radius/{plane}/resourceGroups/{group}/providers/"
 	parameter := func(name, in string, schema any) map[string]any {
 		return map[string]any{"name": name, "in": in, "required": true, "schema": schema}
 	}
 	shared := []any{
-		parameter("plane", "path", text()), parameter("group", "path", text()),
+		parameter("plane", "path", stringSchema()), parameter("group", "path", stringSchema()),
 		parameter("api-version", "query", map[string]any{"type": "string", "enum": versions}),
 	}
-	failed := response("The request was refused.", map[string]any{"$ref": "#/components/schemas/Error"})
-	call := func(verb string, answers map[string]any, media string) map[string]any {
-		answers["default"] = failed
+	failed := response("The request failed.", map[string]any{"$ref": "#/components/schemas/Error"})
+	call := func(verb string, responses map[string]any, media string) map[string]any {
+		responses["default"] = failed
 		c := map[string]any{
 			"operationId": verb + "_" + strings.NewReplacer("/", "_", ".", "_").Replace(resourceType),
-			"tags":        []string{resourceType}, "responses": answers,
+			"tags":        []string{resourceType}, "responses": responses,
 		}
 		if description != "" {
 			c["description"] = description
@@ -144,23 +146,23 @@ func addPaths(paths map[string]any, resourceType string, versions []string, body
 		}
 		return c
 	}
-	list := object(map[string]any{"value": map[string]any{"type": "array", "items": body}, "nextLink": text()})
+	list := objectSchema(map[string]any{"value": map[string]any{"type": "array", "items": body}, "nextLink": stringSchema()})
 	paths[scope+resourceType] = map[string]any{
 		"parameters": shared,
 		"get":        call("list", map[string]any{"200": response("A page of resources.", list)}, ""),
 	}
-	accepted := response("Accepted: Azure-AsyncOperation says where to follow it.", body)
+	accepted := response("Accepted. Poll the URL in Azure-AsyncOperation.", body)
 	put := call("put", map[string]any{"200": response("Written.", body), "201": accepted}, armhttp.MediaJSON)
 	patch := call("patch", map[string]any{"200": response("Written.", body), "202": accepted}, "")
 	patch["requestBody"] = map[string]any{"required": true, "content": content(armhttp.MediaMergePatch, map[string]any{"type": "object"})}
 	paths[scope+resourceType+"/{name}"] = map[string]any{
-		"parameters": append(slices.Clone(shared), parameter("name", "path", text())),
+		"parameters": append(slices.Clone(shared), parameter("name", "path", stringSchema())),
 		"get":        call("get", map[string]any{"200": response("The resource.", body)}, ""),
 		"put":        put,
 		"patch":      patch,
 		"delete": call("delete", map[string]any{
-			"200": response("Deleted.", nil), "202": response("Accepted: Azure-AsyncOperation says where to follow it.", nil),
-			"204": response("There was nothing to delete.", nil),
+			"200": response("Deleted.", nil), "202": response("Accepted. Poll the URL in Azure-AsyncOperation.", nil),
+			"204": response("The resource does not exist.", nil),
 		}, ""),
 	}
 }

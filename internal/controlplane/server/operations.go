@@ -15,11 +15,12 @@ import (
 	"github.com/radial-project/radial/internal/store"
 )
 
-// operationAPI serves the status, log and history of operations.
+// operationAPI serves the status, log and history of operations. An operation is found by its ID alone, under
+// any provider namespace. Radial's clients use System.Resources.
 type operationAPI struct{ deps }
 
-// operationStatus answers an operation. With `Prefer: wait=<seconds>` the
-// answer is held until the operation has ended or the time is over.
+// operationStatus returns an operation. With `Prefer: wait=<seconds>` it blocks until the operation finishes or
+// the wait times out.
 func (s *operationAPI) operationStatus(w http.ResponseWriter, r *armhttp.Request) error {
 	op, err := s.await(r)
 	if err != nil {
@@ -32,12 +33,12 @@ func (s *operationAPI) operationStatus(w http.ResponseWriter, r *armhttp.Request
 		w.Header().Set("Retry-After", "1")
 	}
 	w.Header().Set("Cache-Control", "no-store")
-	return armhttp.WriteJSON(w, http.StatusOK, operationWire(op))
+	return armhttp.WriteJSON(w, http.StatusOK, toWireOperation(op))
 }
 
-// operationResult answers 202 while the operation runs and 204 once it has
-// succeeded. A failure is 400 and a cancellation 409, whatever the error's code:
-// pollers take 404 for a finished deletion, and ask again after 429 and 5xx.
+// operationResult returns 202 while the operation runs and 204 once it has succeeded. A failure is 400 and a
+// cancellation 409 regardless of the error code, because pollers treat 404 as a finished deletion and retry
+// after 429 and 5xx.
 func (s *operationAPI) operationResult(w http.ResponseWriter, r *armhttp.Request) error {
 	op, err := s.await(r)
 	if err != nil {
@@ -60,20 +61,19 @@ func (s *operationAPI) operationResult(w http.ResponseWriter, r *armhttp.Request
 	return nil
 }
 
-// await reads an operation, and where the client is ready to wait, again when it
-// has ended.
+// await reads an operation. If the client requested a wait, it first waits for the operation to finish.
 func (s *operationAPI) await(r *armhttp.Request) (core.Operation, error) {
 	id := r.Vars["operation"]
 	wait := r.Wait()
 	if wait == 0 {
-		return s.store.Operation(short(r), id)
+		return s.store.Operation(withoutCancel(r), id)
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), wait)
 	defer cancel()
-	// Registered before the first look: an end between the two is not missed.
+	// Subscribe before the first read, so that the completion cannot be missed.
 	ended, stop := s.feed.Operation(id)
 	defer stop()
-	op, err := s.store.Operation(short(r), id)
+	op, err := s.store.Operation(withoutCancel(r), id)
 	if err != nil || op.State.Terminal() {
 		return op, err
 	}
@@ -85,19 +85,16 @@ func (s *operationAPI) await(r *armhttp.Request) (core.Operation, error) {
 			return op, err
 		}
 	}
-	return s.store.Operation(short(r), id)
+	return s.store.Operation(withoutCancel(r), id)
 }
 
-// The operations of all types are found below any namespace by their ids alone;
-// clients of ours list them below System.Resources.
-
-// operationWire is an operation on the wire.
-func operationWire(op core.Operation) wire.Operation {
+// toWireOperation converts an operation to its API representation.
+func toWireOperation(op core.Operation) wire.Operation {
 	out := wire.Operation{
 		OperationStatus: armhttp.OperationStatus(op),
 		ResourceID:      op.ResourceID.String(), Verb: string(op.Verb), APIVersion: op.APIVersion,
 		Parent: op.Parent, Parked: op.Parked && !op.State.Terminal(), Children: op.Children, Attempts: op.Attempts,
-		CancelRequested: moment(op.CancelRequested), Deadline: moment(op.Deadline),
+		CancelRequested: optionalTime(op.CancelRequested), Deadline: optionalTime(op.Deadline),
 	}
 	if !out.Parked {
 		out.Children = 0
@@ -105,7 +102,7 @@ func operationWire(op core.Operation) wire.Operation {
 	return out
 }
 
-func moment(t time.Time) *time.Time {
+func optionalTime(t time.Time) *time.Time {
 	if t.IsZero() {
 		return nil
 	}
@@ -113,8 +110,8 @@ func moment(t time.Time) *time.Time {
 	return &t
 }
 
-// listOperations answers operations, the one accepted last first. `resource`,
-// `group` (a name) and `live=true` narrow the list.
+// listOperations returns operations, most recently accepted first. The filters are `resource`, `group` (a name)
+// and `live=true`.
 func (s *operationAPI) listOperations(w http.ResponseWriter, r *armhttp.Request) error {
 	page, err := r.Page()
 	if err != nil {
@@ -132,11 +129,11 @@ func (s *operationAPI) listOperations(w http.ResponseWriter, r *armhttp.Request)
 		q.Resource = id
 	}
 	if v := r.Query("group"); v != "" {
-		q.Group = core.GroupID(v).Key() // as operations are grouped for fairness
+		q.Group = core.GroupID(v).Key() // This is the key that fair scheduling groups operations by.
 	}
 	if v := r.Query("live"); v != "" {
 		if q.Live, err = strconv.ParseBool(v); err != nil {
-			return core.Errorf(core.CodeBadRequest, "live is %q: it must be true or false", v)
+			return core.Errorf(core.CodeBadRequest, "invalid value %q for live: must be true or false", v)
 		}
 	}
 	found, err := s.store.Operations(r.Context(), q)
@@ -147,22 +144,21 @@ func (s *operationAPI) listOperations(w http.ResponseWriter, r *armhttp.Request)
 	visible := auth.Viewer(r.Context())
 	for _, op := range found.Operations {
 		if visible(op.ResourceID) {
-			list.Value = append(list.Value, operationWire(op))
+			list.Value = append(list.Value, toWireOperation(op))
 		}
 	}
 	return armhttp.WriteJSON(w, http.StatusOK, list)
 }
 
-// operationMessages answers the log of an operation above `after`. With
-// `Prefer: wait=<seconds>` an empty answer is held until there is a message or
-// the operation has ended.
+// operationMessages returns an operation's log messages that follow the sequence number `after`. With `Prefer:
+// wait=<seconds>` it blocks until there is a message or the operation finishes.
 func (s *operationAPI) operationMessages(w http.ResponseWriter, r *armhttp.Request) error {
 	id := r.Vars["operation"]
 	var after int64
 	if v := r.Query("after"); v != "" {
 		var err error
 		if after, err = strconv.ParseInt(v, 10, 64); err != nil || after < 0 {
-			return core.Errorf(core.CodeBadRequest, "after is %q: it must be the seq of a message", v)
+			return core.Errorf(core.CodeBadRequest, "invalid value %q for after: must be the seq of a message", v)
 		}
 	}
 	found, err := s.awaitMessages(r, id, after)
@@ -184,7 +180,7 @@ func (s *operationAPI) operationMessages(w http.ResponseWriter, r *armhttp.Reque
 	})
 }
 
-// awaitMessages returns the first batch of the messages above after.
+// awaitMessages returns the first batch of messages with a sequence number greater than after.
 func (s *operationAPI) awaitMessages(r *armhttp.Request, id string, after int64) ([]store.Message, error) {
 	wait := r.Wait()
 	if wait == 0 {
@@ -192,7 +188,7 @@ func (s *operationAPI) awaitMessages(r *armhttp.Request, id string, after int64)
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), wait)
 	defer cancel()
-	// Both are registered before the first look: nothing between is missed.
+	// Subscribe before the first read, so that no event is missed.
 	more, stopMessages := s.feed.Alert(store.ChangeMessages, id)
 	defer stopMessages()
 	ended, stopEnd := s.feed.Operation(id)
@@ -206,7 +202,7 @@ func (s *operationAPI) awaitMessages(r *armhttp.Request, id string, after int64)
 		if err != nil {
 			return nil, err
 		}
-		if op.State.Terminal() { // its last lines came before its end
+		if op.State.Terminal() { // The last messages may have been written since the read above.
 			return s.store.Messages(r.Context(), id, after, deployment.LogBatch)
 		}
 		select {
@@ -220,8 +216,8 @@ func (s *operationAPI) awaitMessages(r *armhttp.Request, id string, after int64)
 	}
 }
 
-// cancelOperation asks for the end of an operation: 202 with the
-// operation as it is then, 409 once it has ended.
+// cancelOperation requests cancellation. It returns 202 with the operation's current state, or 409 if the
+// operation has finished.
 func (s *operationAPI) cancelOperation(w http.ResponseWriter, r *armhttp.Request) error {
 	op, err := s.store.Cancel(r.Context(), store.Cancel{
 		Operation: r.Vars["operation"], Error: core.Errorf(core.CodeCanceled, "the operation was canceled on request"), Now: s.now(),
@@ -230,12 +226,11 @@ func (s *operationAPI) cancelOperation(w http.ResponseWriter, r *armhttp.Request
 		return err
 	}
 	armhttp.SetAsync(w, r, op.ResourceID, op.ID)
-	return armhttp.WriteJSON(w, http.StatusAccepted, operationWire(op))
+	return armhttp.WriteJSON(w, http.StatusAccepted, toWireOperation(op))
 }
 
-// retryOperation does again what an operation did not bring to its end: 202 with
-// the new operation. It is a change of the resource that changes nothing, so
-// that sensitive values stay; or its deletion once more.
+// retryOperation reruns a failed or canceled operation and returns 202 with the new one. A write is retried as
+// an empty patch, which preserves sensitive values. A deletion is issued again.
 func (s *operationAPI) retryOperation(w http.ResponseWriter, r *armhttp.Request) error {
 	op, err := s.store.Operation(r.Context(), r.Vars["operation"])
 	if err != nil {
@@ -246,7 +241,8 @@ func (s *operationAPI) retryOperation(w http.ResponseWriter, r *armhttp.Request)
 	}
 	switch {
 	case deployment.IsDeployment(op.ResourceID), deployment.IsStack(op.ResourceID):
-		return core.Errorf(core.CodeConflict, "operation %s is of a deployment or a stack, whose inputs are not kept: send it again", op.ID).
+		return core.Errorf(core.CodeConflict,
+			"operation %s belongs to a deployment or a stack, whose inputs are not retained: submit it again", op.ID).
 			WithTarget(op.ID)
 	case !op.State.Terminal():
 		return refuse("is in progress (" + string(op.State) + ")")
@@ -267,17 +263,17 @@ func (s *operationAPI) retryOperation(w http.ResponseWriter, r *armhttp.Request)
 	req := resource.Request{ID: stored.ID, APIVersion: stored.APIVersion, Preconditions: armhttp.Preconditions{IfMatch: stored.ETag}}
 	var a resource.Answer
 	if op.Verb == core.VerbDelete {
-		a, err = s.provider.Delete(short(r), req, "")
+		a, err = s.provider.Delete(withoutCancel(r), req, "")
 	} else {
-		a, err = s.provider.Patch(short(r), req, map[string]any{})
+		a, err = s.provider.Patch(withoutCancel(r), req, map[string]any{})
 	}
 	if err != nil {
 		return err
 	}
-	again, err := s.store.Operation(r.Context(), a.Operation)
+	retried, err := s.store.Operation(r.Context(), a.Operation)
 	if err != nil {
 		return err
 	}
-	armhttp.SetAsync(w, r, again.ResourceID, again.ID)
-	return armhttp.WriteJSON(w, http.StatusAccepted, operationWire(again))
+	armhttp.SetAsync(w, r, retried.ResourceID, retried.ID)
+	return armhttp.WriteJSON(w, http.StatusAccepted, toWireOperation(retried))
 }

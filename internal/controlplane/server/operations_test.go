@@ -12,11 +12,11 @@ import (
 	"github.com/radial-project/radial/internal/engine/recipe"
 )
 
-// statuses is where all operations are found.
+// statuses is the collection path of all operations.
 const statuses = "/planes/radius/local/providers/System.Resources/locations/global/operationStatuses"
 
-// operationID is the id of the operation that an answer started.
-func (g answer) operationID() string {
+// operationID returns the ID of the operation that the request started.
+func (g response) operationID() string {
 	link, _, _ := strings.Cut(g.header.Get("Azure-AsyncOperation"), "?")
 	return link[strings.LastIndexByte(link, '/')+1:]
 }
@@ -26,7 +26,7 @@ func withEnv(v map[string]any) map[string]any {
 	return props(v)
 }
 
-func TestCancel(t *testing.T) {
+func TestCancelStopsQueuedAndRunningOperations(t *testing.T) {
 	t.Parallel()
 	running := make(chan struct{}, 10)
 	var hang atomic.Bool
@@ -44,45 +44,45 @@ func TestCancel(t *testing.T) {
 	}}
 	a := start(t, Options{Recipes: engine(d), Workers: 1})
 
-	first := a.want(a.send("PUT", made("a"), withEnv(map[string]any{})), 201)
+	first := a.want(a.send("PUT", provisioned("a"), withEnv(map[string]any{})), 201)
 	<-running
 	// The only worker is busy, so this one waits.
-	second := a.want(a.send("PUT", made("b"), withEnv(map[string]any{})), 201)
-	cancel := func(op string) answer { return a.send("POST", version(statuses+"/"+op+"/cancel", ucp), `{}`) }
+	second := a.want(a.send("PUT", provisioned("b"), withEnv(map[string]any{})), 201)
+	cancel := func(op string) response { return a.send("POST", version(statuses+"/"+op+"/cancel", ucp), `{}`) }
 
 	got := a.want(cancel(second.operationID()), 202)
 	if got.body["status"] != "Canceled" {
-		t.Errorf("one that no worker holds ends at once, but it is %s", got.raw)
+		t.Errorf("queued operation = %s, want Canceled immediately", got.raw)
 	}
 	got = a.want(cancel(first.operationID()), 202)
 	if got.header.Get("Azure-AsyncOperation") == "" || got.header.Get("Location") == "" {
-		t.Errorf("the answer says not how to follow it: %v", got.header)
+		t.Errorf("the response lacks polling headers: %v", got.header)
 	}
-	for _, started := range []answer{first, second} {
+	for _, started := range []response{first, second} {
 		end := a.await(started)
 		if end.body["status"] != "Canceled" || dig(end.body, "error", "code") != "OperationCanceled" || end.body["endTime"] == nil {
-			t.Errorf("after the cancellation: %s", end.raw)
+			t.Errorf("got %s, want Canceled with an error and an end time", end.raw)
 		}
 		if got := a.want(cancel(started.operationID()), 409); got.code() != "Conflict" || !strings.Contains(got.message(), "Canceled") {
-			t.Errorf("a second cancellation: %s", got.raw)
+			t.Errorf("second cancellation: got %s, want Conflict", got.raw)
 		}
 	}
 	a.want(cancel("11111111-1111-1111-1111-111111111111"), 404)
 
-	// What was made is known, and both resources can be written again.
+	// The created output stays recorded, and the resource can be written again.
 	for _, name := range []string{"a", "b"} {
-		if got := a.want(a.send("GET", made(name), nil), 200); got.prop("provisioningState") != "Canceled" {
-			t.Errorf("%s is %s", name, got.raw)
+		if got := a.want(a.send("GET", provisioned(name), nil), 200); got.prop("provisioningState") != "Canceled" {
+			t.Errorf("%s = %s, want Canceled", name, got.raw)
 		}
 	}
-	if got := a.want(a.send("GET", made("a"), nil), 200); fmt.Sprint(got.prop("status", "outputResources")) == "<nil>" {
-		t.Errorf("a canceled run forgot what it made: %s", got.raw)
+	if got := a.want(a.send("GET", provisioned("a"), nil), 200); fmt.Sprint(got.prop("status", "outputResources")) == "<nil>" {
+		t.Errorf("a canceled run lost its outputs: %s", got.raw)
 	}
 	hang.Store(false)
-	a.succeed(a.want(a.send("PUT", made("a"), withEnv(map[string]any{})), 201))
+	a.succeed(a.want(a.send("PUT", provisioned("a"), withEnv(map[string]any{})), 201))
 }
 
-func TestOperations(t *testing.T) {
+func TestFailedOperationIsLoggedListedAndRetryable(t *testing.T) {
 	t.Parallel()
 	var fail atomic.Bool
 	fail.Store(true)
@@ -98,51 +98,53 @@ func TestOperations(t *testing.T) {
 		return recipe.Result{Definition: run.Definition, Values: map[string]any{"host": "h"}}, nil
 	}
 	a := start(t, Options{Recipes: engine(d)})
-	started := a.want(a.send("PUT", made("a"), withEnv(map[string]any{"password": "needle-of-the-log"})), 201)
+	started := a.want(a.send("PUT", provisioned("a"), withEnv(map[string]any{"password": "needle-of-the-log"})), 201)
 	log := func(after int, header ...string) []any {
 		t.Helper()
-		got := a.want(a.send("GET", version(fmt.Sprintf("%s/%s/messages?after=%d", statuses, started.operationID(), after), ucp), nil, header...), 200)
+		got := a.want(a.send("GET", version(fmt.Sprintf("%s/%s/messages?after=%d", statuses, started.operationID(), after), ucp),
+			nil, header...), 200)
 		return got.body["value"].([]any)
 	}
 	first := log(0, "Prefer", "wait=20")
 	if len(first) != 1 || dig(first[0], "text") != "making the first thing" || dig(first[0], "seq") != 1.0 {
-		t.Fatalf("while it runs the log is %v", first)
+		t.Fatalf("log = %v, want only the first message", first)
 	}
 	if none := log(1); len(none) != 0 {
-		t.Errorf("after the first message comes %v", none)
+		t.Errorf("log after the first message = %v, want it empty", none)
 	}
 	time.AfterFunc(10*time.Millisecond, func() { close(proceed) })
 	if second := log(1, "Prefer", "wait=20"); len(second) == 0 || dig(second[0], "text") != "making the second thing" {
-		t.Errorf("the held answer is %v", second)
+		t.Errorf("long poll returned %v, want the second message", second)
 	}
 	if end := a.await(started); end.body["status"] != "Failed" {
-		t.Fatalf("it ended as %s", end.raw)
+		t.Fatalf("operation = %s, want Failed", end.raw)
 	}
 	if all := log(0); strings.Contains(mustJSON(all), "needle") || len(all) < 2 {
-		t.Errorf("the log is %v", all)
+		t.Errorf("log = %v, want both messages and no secret", all)
 	}
-	if none := log(99, "Prefer", "wait=20"); len(none) != 0 { // at once, as it has ended
-		t.Errorf("the log goes on with %v", none)
+	if none := log(99, "Prefer", "wait=20"); len(none) != 0 { // A finished operation does not block.
+		t.Errorf("log past the end = %v, want it empty", none)
 	}
 
-	// Listed: what it does, for whom, and how it ended.
+	// The list shows the operation's verb, resource and result.
 	list := func(query string) []any {
 		t.Helper()
 		return a.want(a.send("GET", version(statuses+query, ucp), nil), 200).body["value"].([]any)
 	}
-	id := group + "/providers/" + madeType + "/a"
+	id := group + "/providers/" + provisionedType + "/a"
 	found := list("?resource=" + id)
-	if len(found) != 1 || dig(found[0], "name") != started.operationID() || dig(found[0], "verb") != "PUT" || dig(found[0], "resourceId") != id ||
+	if len(found) != 1 || dig(found[0], "name") != started.operationID() || dig(found[0], "verb") != "PUT" ||
+		dig(found[0], "resourceId") != id ||
 		dig(found[0], "status") != "Failed" || dig(found[0], "error", "message") != "no quota left" {
-		t.Errorf("the list is %v", found)
+		t.Errorf("list = %v, want the failed PUT", found)
 	}
 	if live := list("?live=true&group=default"); len(live) != 0 {
-		t.Errorf("live operations are %v", live)
+		t.Errorf("live operations = %v, want none", live)
 	}
 	a.want(a.send("GET", version(statuses+"?live=perhaps", ucp), nil), 400)
 
-	// Retried: the same again, with the secret, and only once.
-	retry := func(op string) answer { return a.send("POST", version(statuses+"/"+op+"/retry", ucp), `{}`) }
+	// The operation can be retried only once, and the retry gets the secret.
+	retry := func(op string) response { return a.send("POST", version(statuses+"/"+op+"/retry", ucp), `{}`) }
 	fail.Store(false)
 	again := a.want(retry(started.operationID()), 202)
 	a.succeed(again)
@@ -150,17 +152,16 @@ func TestOperations(t *testing.T) {
 		t.Error("a retried operation does not have the secret")
 	}
 	if got := a.want(retry(started.operationID()), 409); !strings.Contains(got.message(), again.operationID()) {
-		t.Errorf("a retry of what was followed: %s", got.raw)
+		t.Errorf("retry of a superseded operation: got %s, want its successor named", got.raw)
 	}
 	if got := a.want(retry(again.operationID()), 409); !strings.Contains(got.message(), "succeeded") {
-		t.Errorf("a retry of what succeeded: %s", got.raw)
+		t.Errorf("retry of a successful operation: got %s, want it reported as succeeded", got.raw)
 	}
 	a.want(retry("11111111-1111-1111-1111-111111111111"), 404)
 }
 
-// A recipe has a deadline of its own: its operation ends as Failed, with what it
-// made recorded, long before the operation's would be over.
-func TestRecipeDeadline(t *testing.T) {
+// A recipe that exceeds its own deadline fails the operation early, and its outputs stay recorded.
+func TestRecipeFailsAfterItsDeadline(t *testing.T) {
 	t.Parallel()
 	d := &driver{execute: func(ctx context.Context, run recipe.Run) (recipe.Result, error) {
 		if run.Owner.Name() != "slow" {
@@ -173,19 +174,18 @@ func TestRecipeDeadline(t *testing.T) {
 		return recipe.Result{}, ctx.Err()
 	}}
 	a := start(t, Options{Recipes: engine(d), RecipeDeadline: 300 * time.Millisecond})
-	end := a.await(a.want(a.send("PUT", made("slow"), withEnv(map[string]any{})), 201))
+	end := a.await(a.want(a.send("PUT", provisioned("slow"), withEnv(map[string]any{})), 201))
 	if end.body["status"] != "Failed" || dig(end.body, "error", "code") != "RecipeDeploymentFailed" || !strings.Contains(end.raw, "300ms") {
-		t.Errorf("the operation ended as %s", end.raw)
+		t.Errorf("operation = %s, want Failed naming the deadline", end.raw)
 	}
-	if got := a.want(a.send("GET", made("slow"), nil), 200); !strings.Contains(got.raw, "half") || got.prop("recipe", "recipeStatus") != "executionError" {
-		t.Errorf("GET answers %s", got.raw)
+	got := a.want(a.send("GET", provisioned("slow"), nil), 200)
+	if !strings.Contains(got.raw, "half") || got.prop("recipe", "recipeStatus") != "executionError" {
+		t.Errorf("resource = %s, want executionError and the recorded output", got.raw)
 	}
-	a.succeed(a.want(a.send("PUT", made("quick"), withEnv(map[string]any{})), 201))
+	a.succeed(a.want(a.send("PUT", provisioned("quick"), withEnv(map[string]any{})), 201))
 }
 
-// The end of an operation that waits for others is theirs, too: a cascade that is
-// canceled stops deleting.
-func TestCancelCascade(t *testing.T) {
+func TestCancelingCascadeCancelsItsChildren(t *testing.T) {
 	t.Parallel()
 	removing := make(chan struct{}, 10)
 	d := &driver{
@@ -201,22 +201,22 @@ func TestCancelCascade(t *testing.T) {
 	}
 	a := start(t, Options{Recipes: engine(d), Workers: 1})
 	for _, name := range []string{"a", "b"} {
-		a.succeed(a.want(a.send("PUT", made(name), withEnv(map[string]any{})), 201))
+		a.succeed(a.want(a.send("PUT", provisioned(name), withEnv(map[string]any{})), 201))
 	}
 	cascade := a.want(a.send("DELETE", version(envID+"?cascade=true", ucp), nil), 202)
-	<-removing // by the only worker: the cascade is parked, and one of the two waits
+	<-removing // The only worker runs one deletion, so the cascade is parked and the other deletion is queued.
 	got := a.want(a.send("POST", version(statuses+"/"+cascade.operationID()+"/cancel", ucp), `{}`), 202)
 	if got.body["status"] != "Canceled" {
-		t.Errorf("the cascade is %s", got.raw)
+		t.Errorf("cascade = %s, want Canceled", got.raw)
 	}
 	for _, name := range []string{"a", "b"} {
-		list := a.want(a.send("GET", version(statuses+"?resource="+group+"/providers/"+madeType+"/"+name, ucp), nil), 200)
+		list := a.want(a.send("GET", version(statuses+"?resource="+group+"/providers/"+provisionedType+"/"+name, ucp), nil), 200)
 		child, _ := dig(list.body["value"].([]any)[0], "name").(string)
 		end := a.want(a.send("GET", version(statuses+"/"+child, ucp), nil, "Prefer", "wait=20"), 200)
 		if end.body["status"] != "Canceled" || dig(end.body, "error", "code") != "OperationCanceled" {
-			t.Errorf("the deletion of %s is %s", name, end.raw)
+			t.Errorf("deletion of %s = %s, want Canceled", name, end.raw)
 		}
-		a.want(a.send("GET", made(name), nil), 200)
+		a.want(a.send("GET", provisioned(name), nil), 200)
 	}
 	a.want(a.send("GET", version(envID, ucp), nil), 200)
 }

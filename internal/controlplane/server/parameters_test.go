@@ -22,13 +22,14 @@ import (
 const echoRecipe = `{"$schema":"https://schema.management.azure.com/schemas/2019-04-01/deploymentTemplate.json#",
  "languageVersion":"2.0","contentVersion":"1.0.0.0",
  "definitions":{"login":{"type":"object","properties":{"key":{"type":"securestring"}}}},
- "parameters":{"pw":{"type":"securestring","defaultValue":"needle-default"},"login":{"$ref":"#/definitions/login"},"size":{"type":"string"}},
+ "parameters":{"pw":{"type":"securestring","defaultValue":"needle-default"},"login":{"$ref":"#/definitions/login"},
+	"size":{"type":"string"}},
  "resources":{},
  "outputs":{"echo":{"type":"securestring","value":"[concat(parameters('pw'),' ',parameters('login').key,' ',parameters('size'))]"}}}`
 
 const (
 	echoParameters = `{"PW":"needle-pw","login":{"key":"needle-key"},"size":"L"}`
-	echoShown      = `{"PW":null,"login":null,"size":"L"}`
+	echoRedacted   = `{"PW":null,"login":null,"size":"L"}`
 	echoed         = "needle-pw needle-key L"
 	echoID         = group + "/providers/Applications.Core/extenders/echo"
 )
@@ -42,7 +43,7 @@ type echoPlane struct {
 
 func startEcho(t *testing.T) *echoPlane {
 	p := &echoPlane{file: filepath.Join(t.TempDir(), "echo.json"), log: &clustertest.Buffer{}}
-	driver := template.New(template.Options{Fetcher: oci.New(oci.Options{AllowFiles: true}), Resolver: nowhere{}, Now: time.Now})
+	driver := template.New(template.Options{Fetcher: oci.New(oci.Options{AllowFiles: true}), Resolver: noClusterResolver{}, Now: time.Now})
 	p.api = start(t, Options{
 		Log:  slog.New(slog.NewTextHandler(p.log, &slog.HandlerOptions{Level: slog.LevelDebug})),
 		Keys: server.KeyOptions{Beat: 50 * time.Millisecond, Grace: time.Millisecond},
@@ -64,8 +65,8 @@ func (p *echoPlane) publish(text string) {
 	}
 }
 
-// call sends properties, waits for the operation, and checks that the answer has no secret.
-func (p *echoPlane) call(method, id, properties string) answer {
+// call sends properties, waits for the operation, and checks that the response contains no secret.
+func (p *echoPlane) call(method, id, properties string) response {
 	p.t.Helper()
 	v := ucp
 	if strings.Contains(id, "Radius.Core") {
@@ -77,7 +78,7 @@ func (p *echoPlane) call(method, id, properties string) answer {
 	}
 	got := p.send(method, version(id, v), body)
 	if got.status >= 300 || strings.Contains(got.raw, "needle") || strings.Contains(got.raw, "$sealed") {
-		p.t.Fatalf("%s %s: %d %s", method, id, got.status, got.raw)
+		p.t.Fatalf("%s %s: got %d %s, want success without secrets", method, id, got.status, got.raw)
 	}
 	if got.header.Get("Azure-AsyncOperation") != "" {
 		p.succeed(got)
@@ -85,19 +86,19 @@ func (p *echoPlane) call(method, id, properties string) answer {
 	return got
 }
 
-func (p *echoPlane) register(parameters string) answer {
+func (p *echoPlane) register(parameters string) response {
 	return p.call("PUT", envID, fmt.Sprintf(`{"compute":{"kind":"kubernetes","namespace":"n"},"recipes":{"Applications.Core/extenders":
 		{"default":{"templateKind":"bicep","templatePath":%q,"parameters":%s}}}}`, "file://"+p.file, parameters))
 }
 
-func (p *echoPlane) wantShown(got answer, parameters string) {
+func (p *echoPlane) wantParameters(got response, parameters string) {
 	p.t.Helper()
 	if !strings.Contains(mustJSON(got.body), parameters) {
-		p.t.Errorf("the answer lacks %s: %s", parameters, got.raw)
+		p.t.Errorf("the response lacks %s: %s", parameters, got.raw)
 	}
 }
 
-// wantEcho runs the recipe again and compares what it was given.
+// wantEcho reruns the recipe and checks the parameters that it received.
 func (p *echoPlane) wantEcho(want string) {
 	p.t.Helper()
 	p.call("PATCH", echoID, `{}`)
@@ -111,7 +112,7 @@ func (p *echoPlane) rotate() {
 	p.want(p.send("POST", version(keysetsPath+"/rotate", ucp), `{}`), 202)
 	for deadline := time.Now().Add(time.Minute); !strings.Contains(p.call("GET", keysetsPath, "").raw, "Destroyed"); {
 		if time.Now().After(deadline) {
-			p.t.Fatal("the rotation does not end")
+			p.t.Fatal("timed out waiting for the rotation")
 		}
 		time.Sleep(20 * time.Millisecond) // Destruction sends no signal.
 	}
@@ -136,9 +137,9 @@ func TestSecureRecipeParametersAreSealedWhereverGiven(t *testing.T) {
 			p.call("PUT", echoID, fmt.Sprintf(`{"environment":%q,"recipe":{"parameters":%s}}`, c.environment, given[echoID]))
 			p.wantEcho(echoed)
 
-			p.wantShown(p.call("GET", filepath.Dir(c.holder), ""), echoShown)
-			p.wantShown(p.call("PUT", c.holder, mustJSON(p.call("GET", c.holder, "").prop())), echoShown)
-			p.wantShown(p.call("PATCH", c.holder, `{}`), echoShown)
+			p.wantParameters(p.call("GET", filepath.Dir(c.holder), ""), echoRedacted)
+			p.wantParameters(p.call("PUT", c.holder, mustJSON(p.call("GET", c.holder, "").prop())), echoRedacted)
+			p.wantParameters(p.call("PATCH", c.holder, `{}`), echoRedacted)
 			seen := p.want(p.send("POST", version(envID+"/getMetadata", ucp), `{"resourceType":"Applications.Core/extenders"}`), 200).raw
 			for _, id := range []string{c.holder, echoID} {
 				r, _, err := p.Store.Get(t.Context(), core.MustParseID(id))
@@ -148,7 +149,7 @@ func TestSecureRecipeParametersAreSealedWhereverGiven(t *testing.T) {
 				seen += string(r.Properties) + string(r.Status)
 			}
 			if seen += p.log.String(); strings.Contains(seen, "needle") {
-				t.Errorf("metadata, store or log hold a secret: %s", seen)
+				t.Errorf("the metadata, store or log contains a secret: %s", seen)
 			}
 			p.rotate()
 			p.wantEcho(echoed)
@@ -159,31 +160,32 @@ func TestSecureRecipeParametersAreSealedWhereverGiven(t *testing.T) {
 func TestRecipeParametersAreSealedUnlessKnownToBePublic(t *testing.T) {
 	t.Parallel()
 	p := startEcho(t)
-	p.wantShown(p.register(`{"misspelt":"needle","size":"L"}`), `{"misspelt":null,"size":"L"}`)
+	p.wantParameters(p.register(`{"misspelt":"needle","size":"L"}`), `{"misspelt":null,"size":"L"}`)
 	p.publish("unreadable")
-	p.wantShown(p.register(echoParameters), echoShown)
-	p.wantShown(p.register(`{"size":"XL"}`), `{"size":null}`)
+	p.wantParameters(p.register(echoParameters), echoRedacted)
+	p.wantParameters(p.register(`{"size":"XL"}`), `{"size":null}`)
 
 	// A value that is stored unsealed is used, and sealed by the next write.
 	public := strings.Replace(echoRecipe, `"pw":{"type":"securestring"`, `"pw":{"type":"string"`, 1)
 	p.publish(public)
-	p.wantShown(p.register(`{"PW":"old","login":{"key":"needle-key"},"size":"L"}`), `"PW":"old"`)
+	p.wantParameters(p.register(`{"PW":"old","login":{"key":"needle-key"},"size":"L"}`), `"PW":"old"`)
 	p.publish(echoRecipe)
 	p.call("PUT", echoID, `{"environment":"`+envID+`"}`)
 	p.wantEcho("old needle-key L")
-	p.wantShown(p.call("PATCH", envID, `{}`), echoShown)
+	p.wantParameters(p.call("PATCH", envID, `{}`), echoRedacted)
 
-	// A sealed value is not shown because its template changes.
+	// A sealed value stays redacted if the template later makes its parameter public.
 	p.publish(public)
-	p.wantShown(p.call("PATCH", envID, `{}`), echoShown)
-	p.wantShown(p.register(echoShown), echoShown)
+	p.wantParameters(p.call("PATCH", envID, `{}`), echoRedacted)
+	p.wantParameters(p.register(echoRedacted), echoRedacted)
 	p.wantEcho("old needle-key L")
 
-	p.call("PATCH", envID, `{"recipes":{"Applications.Core/extenders":{"default":{"parameters":{"PW":null,"login":{"key":"needle-new"}}}}}}`)
+	p.call("PATCH", envID, `{"recipes":{"Applications.Core/extenders":{"default":{"parameters":{"PW":null,
+		"login":{"key":"needle-new"}}}}}}`)
 	p.wantEcho("needle-default needle-new L")
 }
 
-func TestCaseTwinsOfSecretsAreNeverShown(t *testing.T) {
+func TestCaseVariantsOfSecretsAreNeverExposed(t *testing.T) {
 	t.Parallel()
 	p := startEcho(t)
 	p.publish(strings.Replace(echoRecipe, `"outputs":{`, `"outputs":{"result":{"type":"object","value":
@@ -194,7 +196,7 @@ func TestCaseTwinsOfSecretsAreNeverShown(t *testing.T) {
 	for _, method := range []string{"PUT", "PATCH"} {
 		got := p.want(p.send(method, version(echoID, ucp), `{"properties":{"environment":"`+envID+`","Secrets":{"a":"needle"}}}`), 400)
 		if !strings.Contains(got.message(), `spell it "secrets"`) {
-			t.Errorf("%s: %s", method, got.raw)
+			t.Errorf("%s: got %s, want the correct spelling suggested", method, got.raw)
 		}
 	}
 }

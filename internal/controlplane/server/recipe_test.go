@@ -19,7 +19,7 @@ import (
 	"github.com/radial-project/radial/internal/engine/recipe"
 )
 
-func TestSecrets(t *testing.T) {
+func TestSecretsAreRedactedExceptInListSecrets(t *testing.T) {
 	t.Parallel()
 	a := start(t, Options{})
 	shapes := map[string]any{
@@ -44,7 +44,7 @@ func TestSecrets(t *testing.T) {
 			t.Errorf("GET (-want +got):\n%s", diff)
 		}
 	})
-	t.Run("list, and the answers of writes, redact too", func(t *testing.T) {
+	t.Run("list and write responses are redacted", func(t *testing.T) {
 		a := &api{a.Instance, t}
 		list := a.want(a.send("GET", version(group+"/providers/"+inertType, testVersion), nil), 200)
 		put := a.want(a.send("PUT", inert("s"), props(shapes)), 201)
@@ -52,13 +52,13 @@ func TestSecrets(t *testing.T) {
 		patch := a.want(a.send("PATCH", inert("s"), props(map[string]any{"password": "needle-password"})), 202)
 		a.succeed(patch)
 		status := a.want(a.send("GET", put.header.Get("Azure-AsyncOperation"), nil), 200)
-		for name, got := range map[string]answer{"list": list, "PUT": put, "PATCH": patch, "operation": status} {
+		for name, got := range map[string]response{"list": list, "PUT": put, "PATCH": patch, "operation": status} {
 			if strings.Contains(got.raw, "needle") || strings.Contains(got.raw, "$sealed") {
 				t.Errorf("%s shows a secret: %s", name, got.raw)
 			}
 		}
 	})
-	t.Run("listSecrets answers them for every type", func(t *testing.T) {
+	t.Run("listSecrets returns the values for any type", func(t *testing.T) {
 		a := &api{a.Instance, t}
 		got := a.want(a.send("POST", version(group+"/providers/"+inertType+"/s/LISTSECRETS", testVersion), `{}`), 200)
 		want := map[string]any{
@@ -70,19 +70,17 @@ func TestSecrets(t *testing.T) {
 			t.Errorf("listSecrets (-want +got):\n%s", diff)
 		}
 		if got.header.Get("Cache-Control") != "no-store" {
-			t.Error("the answer may be cached")
+			t.Error("the response lacks Cache-Control: no-store")
 		}
 		empty := a.want(a.send("POST", version(envID+"/listSecrets", ucp), `{}`), 200)
 		if len(empty.body) != 0 {
-			t.Errorf("a type without secrets answered %s", empty.raw)
+			t.Errorf("type without secrets: got %s, want an empty object", empty.raw)
 		}
-		a.want(a.send("POST", version(group+"/providers/"+inertType+"/nobody/listSecrets", testVersion), `{}`), 404)
+		a.want(a.send("POST", version(group+"/providers/"+inertType+"/missing/listSecrets", testVersion), `{}`), 404)
 	})
 }
 
-// TestRecipeSecrets follows a recipe's secrets from the run to listSecrets,
-// over a restart.
-func TestRecipeSecrets(t *testing.T) {
+func TestRecipeSecretsAreSealedAndSurviveRestart(t *testing.T) {
 	t.Parallel()
 	d := &driver{execute: func(_ context.Context, run recipe.Run) (recipe.Result, error) {
 		return recipe.Result{
@@ -92,17 +90,17 @@ func TestRecipeSecrets(t *testing.T) {
 		}, nil
 	}}
 	a := start(t, Options{Recipes: engine(d)})
-	a.succeed(a.want(a.send("PUT", made("db"), props(map[string]any{"environment": envID, "password": "needle-given"})), 201))
+	a.succeed(a.want(a.send("PUT", provisioned("db"), props(map[string]any{"environment": envID, "password": "needle-given"})), 201))
 	check := func(a *api) {
 		a.t.Helper()
-		got := a.want(a.send("GET", made("db"), nil), 200)
+		got := a.want(a.send("GET", provisioned("db"), nil), 200)
 		if strings.Contains(got.raw, "needle") {
 			a.t.Errorf("GET shows a secret: %s", got.raw)
 		}
 		if got.prop("host") != "db.example" || got.prop("password") != nil || got.prop("status", "computedValues", "token") != nil {
-			a.t.Errorf("GET answered %s", got.raw)
+			a.t.Errorf("resource = %s, want the host and redacted secrets", got.raw)
 		}
-		secrets := a.want(a.send("POST", version(group+"/providers/"+madeType+"/db/listSecrets", testVersion), `{}`), 200)
+		secrets := a.want(a.send("POST", version(group+"/providers/"+provisionedType+"/db/listSecrets", testVersion), `{}`), 200)
 		want := map[string]any{"password": "needle-generated", "uri": "needle-uri", "token": "needle-token"}
 		if diff := cmp.Diff(want, secrets.body); diff != "" {
 			a.t.Errorf("listSecrets (-want +got):\n%s", diff)
@@ -110,46 +108,45 @@ func TestRecipeSecrets(t *testing.T) {
 	}
 	check(a)
 	if run := d.last(t); run.Context.Resource.Properties["password"] != "needle-given" {
-		t.Errorf("the recipe got the password %v", run.Context.Resource.Properties["password"])
+		t.Errorf("the recipe got password %v, want needle-given", run.Context.Resource.Properties["password"])
 	}
 	a.Stop()
 	for _, file := range []string{"radial.db", "radial.db-wal"} {
 		if raw, err := os.ReadFile(filepath.Join(a.Dir, file)); err == nil && strings.Contains(string(raw), "needle") {
-			t.Errorf("%s holds a secret in plaintext", file)
+			t.Errorf("%s contains a secret in plaintext", file)
 		}
 	}
 	check(&api{startInstance(t, Options{Dir: a.Dir, Recipes: engine(d)}), t})
 }
 
-// TestLateSecrets: what a schema comes to call sensitive is a secret from
-// then on, also where a recipe answered it before.
-func TestLateSecrets(t *testing.T) {
+// A property that a schema change marks as sensitive is redacted, even if a recipe returned it earlier.
+func TestNewlySensitivePropertyIsRedacted(t *testing.T) {
 	t.Parallel()
 	d := &driver{execute: func(_ context.Context, run recipe.Run) (recipe.Result, error) {
 		return recipe.Result{Definition: run.Definition, Values: map[string]any{"host": "needle-host", "port": 5432}}, nil
 	}}
 	a := start(t, Options{Recipes: engine(d)})
-	a.succeed(a.want(a.send("PUT", made("db"), props(map[string]any{"environment": envID})), 201))
-	if got := a.want(a.send("GET", made("db"), nil), 200); got.prop("host") != "needle-host" {
-		t.Fatalf("GET answered %s", got.raw)
+	a.succeed(a.want(a.send("PUT", provisioned("db"), props(map[string]any{"environment": envID})), 201))
+	if got := a.want(a.send("GET", provisioned("db"), nil), 200); got.prop("host") != "needle-host" {
+		t.Fatalf("resource = %s, want the host visible", got.raw)
 	}
 	const host = "host: {type: string, readOnly: true"
 	if strings.Count(testManifest, host) != 1 {
-		t.Fatal("the tests' manifest has another host")
+		t.Fatal("testManifest does not contain the expected host property")
 	}
 	a.want(a.send("PUT", version("/planes/radius/local/providers/System.Resources/resourceproviders/Test.Things/manifest", ucp),
 		strings.Replace(testManifest, host, host+", x-radius-sensitive: true", 1), "Content-Type", "application/yaml"), 200)
-	got := a.want(a.send("GET", made("db"), nil), 200)
+	got := a.want(a.send("GET", provisioned("db"), nil), 200)
 	if strings.Contains(got.raw, "needle") || got.prop("port") != 5432.0 {
-		t.Errorf("GET answered %s", got.raw)
+		t.Errorf("resource = %s, want only the host redacted", got.raw)
 	}
-	secrets := a.want(a.send("POST", version(group+"/providers/"+madeType+"/db/listSecrets", testVersion), `{}`), 200)
+	secrets := a.want(a.send("POST", version(group+"/providers/"+provisionedType+"/db/listSecrets", testVersion), `{}`), 200)
 	if diff := cmp.Diff(map[string]any{"host": "needle-host"}, secrets.body); diff != "" {
 		t.Errorf("listSecrets (-want +got):\n%s", diff)
 	}
 }
 
-func TestDefaultController(t *testing.T) {
+func TestRecipeRunsUnlessProvisioningIsManual(t *testing.T) {
 	t.Parallel()
 	d := &driver{}
 	a := start(t, Options{Recipes: engine(d)})
@@ -157,47 +154,48 @@ func TestDefaultController(t *testing.T) {
 		a := &api{a.Instance, t}
 		a.succeed(a.want(a.send("PUT", inert("i"), props(map[string]any{"environment": envID})), 201))
 		if n := d.count(); n != 0 {
-			t.Errorf("%d recipes ran", n)
+			t.Errorf("%d recipes ran, want 0", n)
 		}
 	})
-	t.Run("so is a resource that says manual", func(t *testing.T) {
+	t.Run("a manually provisioned resource is inert", func(t *testing.T) {
 		a := &api{a.Instance, t}
-		a.succeed(a.want(a.send("PUT", made("m"), props(map[string]any{"environment": envID, "resourceProvisioning": "manual"})), 201))
+		a.succeed(a.want(a.send("PUT", provisioned("m"), props(map[string]any{"environment": envID, "resourceProvisioning": "manual"})), 201))
 		if n := d.count(); n != 0 {
-			t.Errorf("%d recipes ran", n)
+			t.Errorf("%d recipes ran, want 0", n)
 		}
 	})
-	t.Run("any other runs its recipe", func(t *testing.T) {
+	t.Run("any other resource runs its recipe", func(t *testing.T) {
 		a := &api{a.Instance, t}
-		a.succeed(a.want(a.send("PUT", made("r"), props(map[string]any{"environment": envID})), 201))
+		a.succeed(a.want(a.send("PUT", provisioned("r"), props(map[string]any{"environment": envID})), 201))
 		if n := d.count(); n != 1 {
 			t.Errorf("%d recipes ran, want 1", n)
 		}
 	})
-	t.Run("one without an environment is refused at once", func(t *testing.T) {
+	t.Run("a resource without an environment is rejected", func(t *testing.T) {
 		a := &api{a.Instance, t}
-		a.want(a.send("PUT", made("none"), props(map[string]any{})), 400)
+		a.want(a.send("PUT", provisioned("none"), props(map[string]any{})), 400)
 	})
-	t.Run("without a registered recipe the operation fails and says what to do", func(t *testing.T) {
+	t.Run("the operation fails without a registered recipe", func(t *testing.T) {
 		a := &api{a.Instance, t}
 		path := version(group+"/providers/Applications.Datastores/mongoDatabases/m", ucp)
 		got := a.await(a.want(a.send("PUT", path, props(map[string]any{"environment": envID})), 201))
 		if got.body["status"] != "Failed" || dig(got.body, "error", "code") != "RecipeNotFoundFailure" {
-			t.Fatalf("it ended as %s", got.raw)
+			t.Fatalf("operation = %s, want Failed with RecipeNotFoundFailure", got.raw)
 		}
-		if m, _ := dig(got.body, "error", "message").(string); !strings.Contains(m, "default") || !strings.Contains(m, "Applications.Datastores/mongoDatabases") {
-			t.Errorf("the message is %q", m)
+		if m, _ := dig(got.body, "error", "message").(string); !strings.Contains(m, "default") ||
+			!strings.Contains(m, "Applications.Datastores/mongoDatabases") {
+			t.Errorf("message = %q, want the recipe name and the type", m)
 		}
 		res := a.want(a.send("GET", path, nil), 200)
 		if res.prop("provisioningState") != "Failed" || res.prop("recipe", "recipeStatus") != "setupError" {
-			t.Errorf("GET answered %s", res.raw)
+			t.Errorf("resource = %s, want Failed with setupError", res.raw)
 		}
 		a.succeed(a.want(a.send("DELETE", path, nil), 202))
 		a.want(a.send("GET", path, nil), 404)
 	})
 }
 
-func TestRecipe_D30(t *testing.T) {
+func TestRecipeReceivesContextAndPopulatesResource(t *testing.T) {
 	t.Parallel()
 	db, web := output("db"), output("web", output("db").ID)
 	outputs := []core.Output{db, web}
@@ -223,34 +221,36 @@ func TestRecipe_D30(t *testing.T) {
 	a := start(t, Options{Recipes: engine(d)})
 	app := group + "/providers/Applications.Core/applications/shop"
 	a.want(a.send("PUT", version(app, ucp), props(map[string]any{"environment": envID})), 200)
-	a.succeed(a.want(a.send("PUT", inert("other"), props(map[string]any{"application": app, "color": "blue", "password": "correct horse"})), 201))
+	a.succeed(a.want(a.send("PUT", inert("other"), props(map[string]any{"application": app, "color": "blue", "password": "correct horse"})),
+		201))
 	body := props(map[string]any{
 		"application": app, "environment": envID, "size": "L",
 		"recipe":      map[string]any{"parameters": map[string]any{"replicas": 2}},
 		"connections": map[string]any{"things": map[string]any{"source": strings.ToUpper(group) + "/providers/test.things/INERT/other"}},
 		"host":        "a user may not set this",
 	})
-	a.succeed(a.want(a.send("PUT", made("db"), body), 201))
+	a.succeed(a.want(a.send("PUT", provisioned("db"), body), 201))
 
 	t.Run("the recipe gets the context object", func(t *testing.T) {
 		run := d.last(t)
 		c := run.Context
-		if c.Resource.Name != "db" || c.Resource.Type != madeType || c.Resource.ID != group+"/providers/Test.Things/made/db" ||
+		if c.Resource.Name != "db" || c.Resource.Type != provisionedType || c.Resource.ID != group+"/providers/Test.Things/made/db" ||
 			c.Environment.ID != envID || c.Environment.Name != "default" || c.Application.ID != app || c.Application.Name != "shop" ||
 			c.Runtime.Kubernetes == nil || c.Runtime.Kubernetes.Namespace != "default" || c.Resource.Properties["size"] != "L" {
-			t.Errorf("context: %+v", c)
+			t.Errorf("unexpected recipe context: %+v", c)
 		}
 		other := c.Resource.Connections["things"]
-		if other.Name != "other" || other.Type != inertType || other.Properties["color"] != "blue" || other.Properties["password"] != "correct horse" {
-			t.Errorf("connection: %+v", other)
+		if other.Name != "other" || other.Type != inertType || other.Properties["color"] != "blue" ||
+			other.Properties["password"] != "correct horse" {
+			t.Errorf("connection = %+v, want the other resource with its secret", other)
 		}
 		if run.Parameters["replicas"] != int64(2) {
-			t.Errorf("parameters: %#v", run.Parameters)
+			t.Errorf("parameters = %#v, want 2 replicas", run.Parameters)
 		}
 	})
-	t.Run("values land in declared read-only properties and in computedValues, resources in outputResources", func(t *testing.T) {
+	t.Run("results populate read-only properties, computedValues and outputResources", func(t *testing.T) {
 		a := &api{a.Instance, t}
-		got := a.want(a.send("GET", made("db"), nil), 200)
+		got := a.want(a.send("GET", provisioned("db"), nil), 200)
 		want := map[string]any{
 			"computedValues": map[string]any{"host": "made.example", "port": 8443.0, "region": "north"},
 			"outputResources": []any{
@@ -264,64 +264,67 @@ func TestRecipe_D30(t *testing.T) {
 			t.Errorf("status (-want +got):\n%s", diff)
 		}
 		if got.prop("host") != "made.example" || got.prop("port") != 8443.0 || got.prop("region") != nil {
-			t.Errorf("properties: %s", got.raw)
+			t.Errorf("resource = %s, want host and port but not the undeclared region", got.raw)
 		}
-		if diff := cmp.Diff(map[string]any{"name": "default", "recipeStatus": "success", "parameters": map[string]any{"replicas": 2.0}}, got.prop("recipe")); diff != "" {
+		diff := cmp.Diff(map[string]any{"name": "default", "recipeStatus": "success", "parameters": map[string]any{"replicas": 2.0}},
+			got.prop("recipe"))
+		if diff != "" {
 			t.Errorf("recipe (-want +got):\n%s", diff)
 		}
 	})
-	t.Run("a failed run keeps what was answered and forgets no output", func(t *testing.T) {
+	t.Run("a failed run retains the previous values and all outputs", func(t *testing.T) {
 		a := &api{a.Instance, t}
 		fail = core.Errorf(core.CodeRecipeDeployment, "the template test/made:1 failed at resource web: quota exceeded").WithTarget("web")
-		got := a.await(a.want(a.send("PUT", made("db"), body), 201))
+		got := a.await(a.want(a.send("PUT", provisioned("db"), body), 201))
 		fail = nil
-		if got.body["status"] != "Failed" || dig(got.body, "error", "code") != "RecipeDeploymentFailed" || dig(got.body, "error", "target") != "web" {
-			t.Fatalf("it ended as %s", got.raw)
+		if got.body["status"] != "Failed" || dig(got.body, "error", "code") != "RecipeDeploymentFailed" ||
+			dig(got.body, "error", "target") != "web" {
+			t.Fatalf("operation = %s, want RecipeDeploymentFailed at web", got.raw)
 		}
-		res := a.want(a.send("GET", made("db"), nil), 200)
+		res := a.want(a.send("GET", provisioned("db"), nil), 200)
 		list, _ := res.prop("status", "outputResources").([]any)
-		if res.prop("provisioningState") != "Failed" || res.prop("recipe", "recipeStatus") != "executionError" || res.prop("status", "computedValues", "host") != "made.example" || len(list) != 3 {
-			t.Errorf("GET answered %s", res.raw)
+		if res.prop("provisioningState") != "Failed" || res.prop("recipe", "recipeStatus") != "executionError" ||
+			res.prop("status", "computedValues", "host") != "made.example" || len(list) != 3 {
+			t.Errorf("resource = %s, want Failed with the previous values and 3 outputs", res.raw)
 		}
 	})
-	t.Run("DELETE hands the engine all outputs and then the resource goes", func(t *testing.T) {
+	t.Run("DELETE removes the managed outputs and then the resource", func(t *testing.T) {
 		a := &api{a.Instance, t}
-		a.succeed(a.want(a.send("DELETE", made("db"), nil), 202))
-		a.want(a.send("GET", made("db"), nil), 404)
+		a.succeed(a.want(a.send("DELETE", provisioned("db"), nil), 202))
+		a.want(a.send("GET", provisioned("db"), nil), 404)
 		gone := map[string]bool{}
-		for _, id := range d.gone {
+		for _, id := range d.deleted {
 			gone[id.String()] = true
 		}
 		if len(gone) != 2 || !gone[db.ID.String()] || !gone[web.ID.String()] {
-			t.Errorf("deleted were %v", d.gone)
+			t.Errorf("deleted %v, want db and web", d.deleted)
 		}
 	})
 }
 
-// A resource that becomes manual gives up what its recipe made.
-func TestManualAfterRecipe(t *testing.T) {
+func TestSwitchToManualDeletesRecipeOutputs(t *testing.T) {
 	t.Parallel()
-	made1 := output("one")
+	created := output("one")
 	d := &driver{execute: func(_ context.Context, run recipe.Run) (recipe.Result, error) {
-		return recipe.Result{Definition: run.Definition, Outputs: []core.Output{made1}, Secrets: map[string]any{"uri": "x"}}, nil
+		return recipe.Result{Definition: run.Definition, Outputs: []core.Output{created}, Secrets: map[string]any{"uri": "x"}}, nil
 	}}
 	a := start(t, Options{Recipes: engine(d)})
-	a.succeed(a.want(a.send("PUT", made("a"), props(map[string]any{"environment": envID})), 201))
-	a.succeed(a.want(a.send("PUT", made("a"), props(map[string]any{"environment": envID, "resourceProvisioning": "manual"})), 201))
-	if len(d.gone) != 1 || !d.gone[0].Equal(made1.ID) {
-		t.Errorf("deleted were %v", d.gone)
+	a.succeed(a.want(a.send("PUT", provisioned("a"), props(map[string]any{"environment": envID})), 201))
+	a.succeed(a.want(a.send("PUT", provisioned("a"), props(map[string]any{"environment": envID, "resourceProvisioning": "manual"})), 201))
+	if len(d.deleted) != 1 || !d.deleted[0].Equal(created.ID) {
+		t.Errorf("deleted %v, want the recipe's output", d.deleted)
 	}
-	got := a.want(a.send("GET", made("a"), nil), 200)
+	got := a.want(a.send("GET", provisioned("a"), nil), 200)
 	if got.prop("status") != nil || got.prop("recipe") != nil {
-		t.Errorf("GET answered %s", got.raw)
+		t.Errorf("resource = %s, want no status and no recipe", got.raw)
 	}
-	if secrets := a.want(a.send("POST", version(group+"/providers/"+madeType+"/a/listSecrets", testVersion), `{}`), 200); len(secrets.body) != 0 {
-		t.Errorf("secrets of the recipe were left: %s", secrets.raw)
+	secrets := a.want(a.send("POST", version(group+"/providers/"+provisionedType+"/a/listSecrets", testVersion), `{}`), 200)
+	if len(secrets.body) != 0 {
+		t.Errorf("secrets = %s, want none", secrets.raw)
 	}
 }
 
-// A restart takes up what a shutdown interrupted, with its secrets.
-func TestRestart(t *testing.T) {
+func TestRestartResumesOperationWithItsSecrets(t *testing.T) {
 	t.Parallel()
 	running := make(chan struct{})
 	first := &driver{execute: func(ctx context.Context, run recipe.Run) (recipe.Result, error) {
@@ -330,8 +333,8 @@ func TestRestart(t *testing.T) {
 		return recipe.Result{}, ctx.Err()
 	}}
 	a := start(t, Options{Recipes: engine(first)})
-	started := a.want(a.send("PUT", made("a"), props(map[string]any{"environment": envID, "password": "correct horse"})), 201)
-	within(t, "the recipe", 10*time.Second, running)
+	started := a.want(a.send("PUT", provisioned("a"), props(map[string]any{"environment": envID, "password": "correct horse"})), 201)
+	waitFor(t, "the recipe", 10*time.Second, running)
 	a.Stop()
 
 	second := &driver{execute: func(_ context.Context, run recipe.Run) (recipe.Result, error) {
@@ -341,15 +344,15 @@ func TestRestart(t *testing.T) {
 	link := strings.Replace(started.header.Get("Azure-AsyncOperation"), a.URL, again.URL, 1)
 	got := again.want(again.send("GET", link, nil, "Prefer", "wait=20"), 200)
 	if got.body["status"] != "Succeeded" {
-		t.Fatalf("it ended as %s", got.raw)
+		t.Fatalf("operation = %s, want Succeeded", got.raw)
 	}
 	if p := second.last(t).Context.Resource.Properties["password"]; p != "correct horse" {
-		t.Errorf("the second run got the password %v", p)
+		t.Errorf("the second run got password %v, want the original", p)
 	}
 }
 
-// TestGeneric reads the code of package dynamic for names of types.
-func TestGeneric(t *testing.T) {
+// Package resource must stay generic, so its string literals must not name built-in types.
+func TestResourcePackageNamesNoBuiltinType(t *testing.T) {
 	t.Parallel()
 	names := map[string]bool{}
 	for _, m := range manifest.Builtin() {
@@ -359,13 +362,13 @@ func TestGeneric(t *testing.T) {
 			names[strings.ToLower(m.Namespace+"/"+name)] = true
 		}
 	}
-	// Words of every type's schema, or of routes, which are also names of types.
+	// Skip ordinary words that are also type names.
 	for _, word := range []string{"routes"} {
 		delete(names, word)
 	}
 	files, err := filepath.Glob("../resource/*.go")
 	if err != nil || len(files) == 0 {
-		t.Fatalf("no files: %v", err)
+		t.Fatalf("found no source files: %v", err)
 	}
 	for _, file := range files {
 		if strings.HasSuffix(file, "_test.go") {

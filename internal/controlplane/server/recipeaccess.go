@@ -19,11 +19,10 @@ type recipePolicy struct {
 	types *manifest.Registry
 }
 
-// recipeMay decides what the recipe of a resource may do in the control plane. The
-// Owner of any resource group can write a recipe, and anybody its parameters, so
-// the ids in the properties that it writes are checked as well.
-func (s *recipePolicy) recipeMay(ctx context.Context, of core.Resource, a resource.Access, id core.ID, properties map[string]any) error {
-	if err := s.recipeMayAccess(ctx, of, a, id); err != nil {
+// authorize checks an access by the recipe of a resource. The Owner of any resource group can write a recipe,
+// and any user can set its parameters, so the IDs in the properties that the recipe writes are checked too.
+func (s *recipePolicy) authorize(ctx context.Context, owner core.Resource, a resource.Access, id core.ID, properties map[string]any) error {
+	if err := s.checkAccess(ctx, owner, a, id); err != nil {
 		return err
 	}
 	for _, link := range auth.Links(properties) {
@@ -31,25 +30,25 @@ func (s *recipePolicy) recipeMay(ctx context.Context, of core.Resource, a resour
 		if link.Verb == auth.Read {
 			access = resource.AccessRead
 		}
-		refused := s.recipeMayAccess(ctx, of, access, link.ID)
-		if refused == nil || namesLink(of, link) {
+		denied := s.checkAccess(ctx, owner, access, link.ID)
+		if denied == nil || hasLink(owner, link) {
 			continue
 		}
-		environment, _, err := s.store.Get(ctx, of.Environment)
+		environment, _, err := s.store.Get(ctx, owner.Environment)
 		if err != nil {
 			return err
 		}
-		if !namesLink(environment, link) {
-			return core.Errorf(core.CodeOf(refused), "%s names an id that neither %s nor its environment passes to the recipe: %w",
-				id, of.ID, refused).WithTarget(link.ID.String())
+		if !hasLink(environment, link) {
+			return core.Errorf(core.CodeOf(denied), "%s references an ID that neither %s nor its environment passes to the recipe: %w",
+				id, owner.ID, denied).WithTarget(link.ID.String())
 		}
 	}
 	return nil
 }
 
-// namesLink reports whether a stored resource names an id in a place that takes the
-// same access or more. Whoever wrote the resource has then shown the right to it.
-func namesLink(r core.Resource, link auth.Link) bool {
+// hasLink reports whether a stored resource references the link's ID in a property that requires at least the
+// same access. If so, the resource's author was already authorized for that access.
+func hasLink(r core.Resource, link auth.Link) bool {
 	var properties map[string]any
 	if json.Unmarshal(r.Properties, &properties) != nil {
 		return false
@@ -59,33 +58,32 @@ func namesLink(r core.Resource, link auth.Link) bool {
 	})
 }
 
-// recipeMayAccess lets a recipe read the environment and the application of its
-// resource, and use the resource's own group. It may not write governed types, nor
-// use the resources that objects of other namespaces own.
-func (s *recipePolicy) recipeMayAccess(ctx context.Context, of core.Resource, a resource.Access, id core.ID) error {
+// checkAccess lets a recipe read its resource's environment and application, and use its resource's group. A
+// recipe must not write governed types or use resources owned by objects in other namespaces.
+func (s *recipePolicy) checkAccess(ctx context.Context, owner core.Resource, a resource.Access, id core.ID) error {
 	if name, ok := s.types.Canonical(id.Type()); ok {
 		id = id.WithType(name)
 	}
 	writes := a == resource.AccessWrite || a == resource.AccessDelete
 	switch {
-	case a == resource.AccessRead && (id.Equal(of.Environment) || id.Equal(of.Application) || id.Equal(of.ID.Scope())):
+	case a == resource.AccessRead && (id.Equal(owner.Environment) || id.Equal(owner.Application) || id.Equal(owner.ID.Scope())):
 		return nil
-	case !id.Scope().Equal(of.ID.Scope()):
-		return core.Errorf(core.CodeForbidden, "a recipe may use resources of its resource's own group %s, and %s is in another",
-			of.ID.Scope(), id).WithTarget(id.String())
+	case !id.Scope().Equal(owner.ID.Scope()):
+		return core.Errorf(core.CodeForbidden, "a recipe may only use resources in its resource's own group %s, but %s is in another group",
+			owner.ID.Scope(), id).WithTarget(id.String())
 	case writes && (auth.Governs(id.Type()) || deployment.IsDeployment(id) || deployment.IsStack(id)):
-		return core.Errorf(core.CodeForbidden, "a recipe may not write %s: resources of type %s decide over others, "+
-			"or have routes of their own", id, id.Type()).WithTarget(id.String())
-	case of.Owner.IsZero() || a == resource.AccessRead:
+		return core.Errorf(core.CodeForbidden, "a recipe may not write %s: resources of type %s govern other resources "+
+			"or have a dedicated API", id, id.Type()).WithTarget(id.String())
+	case owner.Owner.IsZero() || a == resource.AccessRead:
 		return nil
 	}
 	r, _, err := s.store.Get(ctx, id)
 	switch {
 	case core.IsCode(err, core.CodeNotFound):
 		return nil
-	case err != nil || r.Owner.IsZero() || r.Admits(of.Owner.In()):
+	case err != nil || r.Owner.IsZero() || r.Admits(owner.Owner.In()):
 		return err
 	}
-	return core.Errorf(core.CodeForbidden, "%s belongs to an object of namespace %s, and the recipe runs for one of namespace %s",
-		id, r.Owner.In(), of.Owner.In()).WithTarget(id.String())
+	return core.Errorf(core.CodeForbidden, "%s belongs to an object in namespace %s, but the recipe runs for an object in namespace %s",
+		id, r.Owner.In(), owner.Owner.In()).WithTarget(id.String())
 }

@@ -14,8 +14,8 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// registrationAPI serves resource providers, their types, API versions and locations. Writes return 200 with
-// provisioningState Succeeded, which the pollers of ARM clients take as done.
+// registrationAPI serves resource providers and their types, API versions and locations. Writes return 200 with
+// provisioningState Succeeded, which ARM pollers treat as complete.
 type registrationAPI struct {
 	types    *manifest.Registry
 	catalog  *catalog
@@ -35,7 +35,7 @@ func providerResource(m *manifest.Manifest) wire.Resource {
 		properties["description"] = m.Description
 	}
 	r := registeredResource("resourceProviders", providerID(m.Namespace), m.Namespace, properties)
-	r.Location, r.Tags = "global", orNone(nil)
+	r.Location, r.Tags = "global", tagsOrEmpty(nil)
 	return r
 }
 
@@ -83,7 +83,7 @@ func emptyManifest(namespace string) *manifest.Manifest {
 	return &manifest.Manifest{Namespace: namespace, Types: map[string]*manifest.Type{}}
 }
 
-func deleted(w http.ResponseWriter, found bool, err error) error {
+func writeDeleteResult(w http.ResponseWriter, found bool, err error) error {
 	switch {
 	case err != nil:
 		return err
@@ -95,11 +95,11 @@ func deleted(w http.ResponseWriter, found bool, err error) error {
 	return nil
 }
 
-// forced reads `force=true`: the schema is replaced although stored resources do
-// not fit it.
-func forced(r *armhttp.Request) bool { return strings.EqualFold(r.Query("force"), "true") }
+// wantsForce reports whether a request has force=true, which replaces a schema even if stored resources violate
+// it.
+func wantsForce(r *armhttp.Request) bool { return strings.EqualFold(r.Query("force"), "true") }
 
-// Manifests, whole: our own addition to the wire.
+// Whole manifests. These routes are Radial's addition to the Radius API.
 
 func (s *registrationAPI) getManifest(w http.ResponseWriter, r *armhttp.Request) error {
 	m, err := s.find(r.Vars["namespace"])
@@ -119,10 +119,11 @@ func (s *registrationAPI) putManifest(w http.ResponseWriter, r *armhttp.Request)
 		return err
 	}
 	if !strings.EqualFold(next.Namespace, r.Vars["namespace"]) {
-		return core.Errorf(core.CodeInvalidContent, "the manifest is of namespace %s, but was sent to %s", next.Namespace, r.Vars["namespace"]).
+		return core.Errorf(core.CodeInvalidContent, "the manifest declares namespace %s, but was sent to %s", next.Namespace,
+			r.Vars["namespace"]).
 			WithTarget("namespace")
 	}
-	err = s.catalog.edit(r.Context(), next.Namespace, forced(r), func(*manifest.Manifest) (*manifest.Manifest, error) { return next, nil })
+	err = s.catalog.edit(r.Context(), next.Namespace, wantsForce(r), func(*manifest.Manifest) (*manifest.Manifest, error) { return next, nil })
 	if err != nil {
 		return err
 	}
@@ -142,7 +143,7 @@ func typeResource(m *manifest.Manifest, name string, t *manifest.Type) wire.Reso
 	return registeredResource("resourceProviders/resourceTypes", providerID(m.Namespace, "resourceTypes", name), name, properties)
 }
 
-// findType is the type that a request names, with its namespace.
+// findType returns the type that a request names and the manifest that contains it.
 func (s *registrationAPI) findType(r *armhttp.Request) (m *manifest.Manifest, name string, t *manifest.Type, err error) {
 	if m, err = s.find(r.Vars["namespace"]); err != nil {
 		return nil, "", nil, err
@@ -173,9 +174,9 @@ func (s *registrationAPI) getType(w http.ResponseWriter, r *armhttp.Request) err
 
 // editManifest changes the manifest of the namespace that a request names.
 func (s *registrationAPI) editManifest(r *armhttp.Request, change func(m *manifest.Manifest) error) error {
-	return s.catalog.edit(r.Context(), r.Vars["namespace"], forced(r), func(m *manifest.Manifest) (*manifest.Manifest, error) {
+	return s.catalog.edit(r.Context(), r.Vars["namespace"], wantsForce(r), func(m *manifest.Manifest) (*manifest.Manifest, error) {
 		if m == nil {
-			// Of a built-in namespace nothing is registered until its first own type.
+			// A built-in namespace has no stored manifest until a custom type is added to it.
 			builtin, err := s.find(r.Vars["namespace"])
 			if err != nil {
 				return nil, notRegistered("resource provider", r.Vars["namespace"], ": register it before its types")
@@ -203,8 +204,7 @@ func (s *registrationAPI) putType(w http.ResponseWriter, r *armhttp.Request) err
 			m.Types[r.Vars["type"]] = t
 		}
 		t.Capabilities, t.DefaultAPIVersion, t.Description, t.Icon = p.Capabilities, p.DefaultAPIVersion, p.Description, p.Icon
-		// Clients register a type before its versions: the default one is there
-		// without a schema until it comes.
+		// Clients register a type before its versions, so the default version starts without a schema.
 		if d := p.DefaultAPIVersion; d != "" && t.APIVersions[d] == nil {
 			t.APIVersions[d] = &manifest.APIVersion{}
 		}
@@ -283,7 +283,7 @@ func (s *registrationAPI) putVersion(w http.ResponseWriter, r *armhttp.Request) 
 	return s.getVersion(w, r)
 }
 
-// providerID is the id of a registration or of what stands below it.
+// providerID returns the ID of a resource provider or of one of its children.
 func providerID(namespace string, below ...string) string {
 	return strings.Join(append([]string{localPlane.String(), "providers/System.Resources/resourceProviders", namespace}, below...), "/")
 }

@@ -10,17 +10,17 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// conditional checks the preconditions of a change to a registration.
-// Registrations have no entity tags, so only "*" can match.
-func (s *registrationAPI) conditional(h armhttp.Handler) armhttp.Handler {
+// withPreconditions checks the preconditions of a change to a registration before it calls h. Registrations
+// have no ETags, so only "*" can match.
+func (s *registrationAPI) withPreconditions(h armhttp.Handler) armhttp.Handler {
 	return func(w http.ResponseWriter, r *armhttp.Request) error {
 		switch p := r.Preconditions(); {
 		case p.IfMatch != "" && p.IfMatch != "*":
-			return core.Errorf(core.CodePrecondition, "registrations have no ETag that If-Match could match: leave the header out, or send *")
+			return core.Errorf(core.CodePrecondition, "registrations have no ETag for If-Match to match: omit the header or send *")
 		case p.IfMatch == "*" && r.Method != http.MethodDelete && !s.isRegistered(r):
-			return core.Errorf(core.CodePrecondition, "%s does not exist, and the request is only for an existing one (If-Match: *)", r.URL.Path)
+			return core.Errorf(core.CodePrecondition, "%s does not exist, but the request requires an existing resource (If-Match: *)", r.URL.Path)
 		case p.IfNoneMatch == "*" && s.isRegistered(r):
-			return core.Errorf(core.CodePrecondition, "%s exists already, and the request is only for a new one (If-None-Match: *)", r.URL.Path)
+			return core.Errorf(core.CodePrecondition, "%s already exists, but the request requires a new resource (If-None-Match: *)", r.URL.Path)
 		}
 		return h(w, r)
 	}
@@ -32,52 +32,52 @@ func (s *registrationAPI) isRegistered(r *armhttp.Request) bool {
 	if found && r.Vars["location"] != "" {
 		_, found = findLocation(m, r.Vars["location"])
 	} else if found {
-		_, found = targetOf(r).in(m)
+		_, found = targetOf(r).findIn(m)
 	}
 	return found
 }
 
 // targetOf returns the provider, type or API version that a request names.
-func targetOf(r *armhttp.Request) target {
-	return target{Namespace: r.Vars["namespace"], Type: r.Vars["type"], Version: r.Vars["version"]}
+func targetOf(r *armhttp.Request) deleteTarget {
+	return deleteTarget{Namespace: r.Vars["namespace"], Type: r.Vars["type"], Version: r.Vars["version"]}
 }
 
-// in returns t as the manifest of its namespace spells it, or false if the manifest is nil or lacks it.
-func (t target) in(m *manifest.Manifest) (target, bool) {
+// findIn returns t as the manifest spells it, or false if the manifest is nil or does not contain t.
+func (t deleteTarget) findIn(m *manifest.Manifest) (deleteTarget, bool) {
 	if m == nil {
 		return t, false
 	}
 	if t.Type == "" {
-		return target{Namespace: m.Namespace}, true
+		return deleteTarget{Namespace: m.Namespace}, true
 	}
 	name, typ, err := findType(m, t.Type)
 	if err == nil && t.Version != "" {
 		t.Version, _, err = findVersion(m, name, typ, t.Version)
 	}
-	return target{Namespace: m.Namespace, Type: name, Version: t.Version}, err == nil
+	return deleteTarget{Namespace: m.Namespace, Type: name, Version: t.Version}, err == nil
 }
 
-// unregister deletes a provider, a type or an API version; with cascade=true also its resources.
+// unregister deletes a provider, a type or an API version. With cascade=true it also deletes their resources.
 func (s *registrationAPI) unregister(w http.ResponseWriter, r *armhttp.Request) error {
 	t := targetOf(r)
-	if cascades(r) {
-		m, _, err := s.catalog.registered(r.Context(), t.Namespace)
+	if wantsCascade(r) {
+		m, _, err := s.catalog.storedManifest(r.Context(), t.Namespace)
 		if err != nil {
 			return err
 		}
-		if stored, ok := t.in(m); ok {
+		if stored, ok := t.findIn(m); ok {
 			return s.cascader.start(w, r, stored)
 		}
 	}
-	found, err := s.catalog.remove(r.Context(), t, forced(r))
+	found, err := s.catalog.remove(r.Context(), t, wantsForce(r))
 	if err == nil && !found && s.isBuiltin(t) {
 		return core.Errorf(core.CodeConflict, "%s is built in and cannot be deleted", t).WithTarget(t.Namespace)
 	}
-	return deleted(w, found, err)
+	return writeDeleteResult(w, found, err)
 }
 
-// isBuiltin reports whether t is, or holds, a built-in type under any of its names.
-func (s *registrationAPI) isBuiltin(t target) bool {
+// isBuiltin reports whether t is or contains a built-in type or an alias of one.
+func (s *registrationAPI) isBuiltin(t deleteTarget) bool {
 	if t.Type == "" {
 		return s.aliasSummary(t.Namespace) != nil || slices.ContainsFunc(s.types.Types(), func(name string) bool {
 			namespace, _, _ := strings.Cut(name, "/")

@@ -25,8 +25,8 @@ type resourceAPI struct {
 	recipes  resource.Recipes
 }
 
-// request is a request on one resource, with its preconditions.
-func request(r *armhttp.Request) (resource.Request, error) {
+// resourceRequest converts an HTTP request for a single resource, including its preconditions.
+func resourceRequest(r *armhttp.Request) (resource.Request, error) {
 	id, err := r.ID()
 	if err != nil {
 		return resource.Request{}, err
@@ -38,10 +38,10 @@ func request(r *armhttp.Request) (resource.Request, error) {
 	return resource.Request{ID: id, APIVersion: r.APIVersion, Preconditions: r.Preconditions(), SystemData: r.SystemData()}, nil
 }
 
-// short is the context of the few statements on one row that a request makes.
-// They end by themselves within moments, and a write that has begun is finished
-// also for a client that went away; watching for that costs more than they do.
-func short(r *armhttp.Request) context.Context { return context.WithoutCancel(r.Context()) }
+// withoutCancel returns the context for short single-row store calls. They finish quickly, so watching for
+// cancellation would cost more than it saves, and a write that has started should complete even if the client
+// disconnects.
+func withoutCancel(r *armhttp.Request) context.Context { return context.WithoutCancel(r.Context()) }
 
 func (s *resourceAPI) get(w http.ResponseWriter, r *armhttp.Request) error {
 	id, err := r.ID()
@@ -51,7 +51,7 @@ func (s *resourceAPI) get(w http.ResponseWriter, r *armhttp.Request) error {
 	if id.IsCollection() {
 		return s.list(w, r, id)
 	}
-	a, err := s.provider.Get(short(r), resource.Request{ID: id, APIVersion: r.APIVersion})
+	a, err := s.provider.Get(withoutCancel(r), resource.Request{ID: id, APIVersion: r.APIVersion})
 	if err != nil {
 		return err
 	}
@@ -80,7 +80,7 @@ func (s *resourceAPI) list(w http.ResponseWriter, r *armhttp.Request, collection
 }
 
 func (s *resourceAPI) put(w http.ResponseWriter, r *armhttp.Request) error {
-	req, err := request(r)
+	req, err := resourceRequest(r)
 	if err != nil {
 		return err
 	}
@@ -88,15 +88,15 @@ func (s *resourceAPI) put(w http.ResponseWriter, r *armhttp.Request) error {
 	if err != nil {
 		return err
 	}
-	a, err := s.provider.Put(short(r), req, body)
+	a, err := s.provider.Put(withoutCancel(r), req, body)
 	if err != nil {
 		return err
 	}
-	return s.written(w, r, req.ID, a, http.StatusCreated)
+	return s.writeResult(w, r, req.ID, a, http.StatusCreated)
 }
 
 func (s *resourceAPI) patch(w http.ResponseWriter, r *armhttp.Request) error {
-	req, err := request(r)
+	req, err := resourceRequest(r)
 	if err != nil {
 		return err
 	}
@@ -111,16 +111,16 @@ func (s *resourceAPI) patch(w http.ResponseWriter, r *armhttp.Request) error {
 	if err := checkIdentity(r, identity, s.types); err != nil {
 		return err
 	}
-	a, err := s.provider.Patch(short(r), req, change)
+	a, err := s.provider.Patch(withoutCancel(r), req, change)
 	if err != nil {
 		return err
 	}
-	return s.written(w, r, req.ID, a, http.StatusAccepted)
+	return s.writeResult(w, r, req.ID, a, http.StatusAccepted)
 }
 
-// written answers a write: status with the headers to follow where an operation
-// runs, 200 where the write is complete.
-func (s *resourceAPI) written(w http.ResponseWriter, r *armhttp.Request, id core.ID, a resource.Answer, status int) error {
+// writeResult responds to a write. It returns status with polling headers if an operation was started, and 200
+// otherwise.
+func (s *resourceAPI) writeResult(w http.ResponseWriter, r *armhttp.Request, id core.ID, a resource.Answer, status int) error {
 	if a.Operation == "" {
 		return armhttp.WriteResource(w, http.StatusOK, a.Resource, a.ETag)
 	}
@@ -129,23 +129,23 @@ func (s *resourceAPI) written(w http.ResponseWriter, r *armhttp.Request, id core
 }
 
 func (s *resourceAPI) delete(w http.ResponseWriter, r *armhttp.Request) error {
-	req, err := request(r)
+	req, err := resourceRequest(r)
 	if err != nil {
 		return err
 	}
-	if cascades(r) && s.provider.RefusesDeleteInUse(req.ID.Type()) {
-		current, err := s.provider.Get(short(r), resource.Request{ID: req.ID, APIVersion: req.APIVersion})
+	if wantsCascade(r) && s.provider.RefusesDeleteInUse(req.ID.Type()) {
+		current, err := s.provider.Get(withoutCancel(r), resource.Request{ID: req.ID, APIVersion: req.APIVersion})
 		if err == nil {
 			if err := req.Preconditions.Check(req.ID, current.ETag); err != nil {
 				return err
 			}
-			return s.cascader.start(w, r, target{ID: current.Resource.ID})
+			return s.cascader.start(w, r, deleteTarget{ID: current.Resource.ID})
 		}
 		if !core.IsCode(err, core.CodeNotFound) {
 			return err
 		}
 	}
-	a, err := s.deleteAfterUsers(r, req)
+	a, err := s.deleteAfterDependents(r, req)
 	switch {
 	case err != nil:
 		return err
@@ -160,7 +160,7 @@ func (s *resourceAPI) delete(w http.ResponseWriter, r *armhttp.Request) error {
 	return nil
 }
 
-// action answers POST {id}/{action}.
+// action serves POST {id}/{action}.
 func (s *resourceAPI) action(w http.ResponseWriter, r *armhttp.Request) error {
 	id, err := r.ParentID()
 	if err != nil {
@@ -190,29 +190,29 @@ func (s *resourceAPI) action(w http.ResponseWriter, r *armhttp.Request) error {
 	switch tv, err := s.types.Lookup(id.Type(), r.APIVersion); {
 	case err != nil:
 		return err
-	case getGraph && tv.Type == project.TypeProject: // Its resource group holds its services.
-		return s.graph(w, r, id.Scope())
+	case getGraph && tv.Type == project.TypeProject: // A project's services are in its resource group.
+		return s.getGraph(w, r, id.Scope())
 	case getGraph && (application.IsApplication(tv.Type) || application.IsEnvironment(tv.Type)):
-		return s.graph(w, r, id.WithType(tv.Type))
+		return s.getGraph(w, r, id.WithType(tv.Type))
 	case application.IsEnvironment(tv.Type):
-		return s.recipe(w, r, id.WithType(tv.Type), body)
+		return s.getRecipeMetadata(w, r, id.WithType(tv.Type), body)
 	}
 	return unknown
 }
 
-// describer tells what a registered recipe takes; [recipe.Engine] does.
-type describer interface {
+// recipeDescriber returns the parameters of a registered recipe. [recipe.Engine] implements it.
+type recipeDescriber interface {
 	Parameters(
 		ctx context.Context, environment core.Resource, resourceType, name string,
 	) (recipe.Definition, map[string]json.RawMessage, error)
 }
 
-// recipe answers getMetadata of an environment: one of its recipes, with the
-// parameters that the template declares, which is fetched for it.
-func (s *resourceAPI) recipe(w http.ResponseWriter, r *armhttp.Request, id core.ID, body map[string]any) error {
-	engine, ok := s.recipes.(describer)
+// getRecipeMetadata serves the getMetadata action of an environment. It fetches a recipe's template and returns
+// the recipe with the parameters that the template declares.
+func (s *resourceAPI) getRecipeMetadata(w http.ResponseWriter, r *armhttp.Request, id core.ID, body map[string]any) error {
+	engine, ok := s.recipes.(recipeDescriber)
 	if !ok {
-		return core.Errorf(core.CodeNotFound, "this server runs no recipes, so it cannot tell their parameters: ask one that has workers")
+		return core.Errorf(core.CodeNotFound, "this server does not run recipes and cannot read their parameters: use a server that runs workers")
 	}
 	resourceType, _ := body["resourceType"].(string)
 	name, _ := body["name"].(string)
@@ -237,7 +237,7 @@ func (s *resourceAPI) recipe(w http.ResponseWriter, r *armhttp.Request, id core.
 	})
 }
 
-func (s *resourceAPI) graph(w http.ResponseWriter, r *armhttp.Request, id core.ID) error {
+func (s *resourceAPI) getGraph(w http.ResponseWriter, r *armhttp.Request, id core.ID) error {
 	root, _, err := s.store.Get(r.Context(), id)
 	if err != nil {
 		return err
@@ -250,8 +250,8 @@ func (s *resourceAPI) graph(w http.ResponseWriter, r *armhttp.Request, id core.I
 		if auth.From(r.Context()) == nil {
 			return graph.Each(g, root.ID, func(node wire.GraphResource) error { return yield(node) })
 		}
-		// Members may stand in groups of others, which lists do not show either. To
-		// what a resource itself connects, it says in its properties.
+		// As in lists, hide resources in groups that the caller cannot read. Outbound connections to them
+		// remain, because the source's properties show them anyway.
 		visible := auth.Viewer(r.Context())
 		hidden := func(id string) bool {
 			parsed, err := core.ParseID(id)

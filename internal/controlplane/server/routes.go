@@ -26,8 +26,8 @@ const (
 
 var discover, govern = auth.AtScope(auth.Discover), auth.AtScope(auth.Govern)
 
-// addRoutes adds every route with the right that it takes. The first pattern that fits a request wins.
-func (s *Server) addRoutes(topics ...func(addRoute)) {
+// addRoutes registers every route with its required permission. The first matching pattern wins.
+func (s *Server) addRoutes(apis ...func(addRoute)) {
 	add := s.routes.Handle
 	add("healthz", methods{"GET": auth.Public.To(s.healthz)})
 	add("livez", methods{"GET": auth.Public.To(s.healthz)})
@@ -40,7 +40,7 @@ func (s *Server) addRoutes(topics ...func(addRoute)) {
 		return
 	}
 	add("", methods{"GET": auth.Authenticated.To(s.discovery)})
-	for _, routes := range topics {
+	for _, routes := range apis {
 		routes(add)
 	}
 }
@@ -65,7 +65,7 @@ func (s *scopeAPI) routes(add addRoute) {
 
 func (s *registrationAPI) routes(add addRoute) {
 	const registered = systemPattern + "/resourceproviders"
-	register := func(h armhttp.Handler) auth.Endpoint { return ucp(govern, s.conditional(h)) }
+	register := func(h armhttp.Handler) auth.Endpoint { return ucp(govern, s.withPreconditions(h)) }
 	add("openapi/v3", methods{"GET": auth.AnyRole.To(s.openAPIIndex)})
 	add(strings.TrimPrefix(openAPIPath, "/"), methods{"GET": auth.AnyRole.To(s.openAPIDocument)})
 	add(planePattern+"/providers/{namespace}", methods{"GET": ucp(discover, s.getSummary)})
@@ -104,9 +104,9 @@ func (s *operationAPI) routes(add addRoute) {
 }
 
 func (s *resourceAPI) routes(add addRoute) {
-	// Every registered type, at the scope of a plane or of a group.
+	// These routes serve every registered type, at plane or resource group scope.
 	generic := methods{
-		"GET":    auth.AtResource(auth.Read).To(s.get).As(quota.Lists.When(namesCollection)),
+		"GET":    auth.AtResource(auth.Read).To(s.get).As(quota.Lists.When(isCollection)),
 		"PUT":    auth.AtResource(auth.Write).To(s.put),
 		"PATCH":  auth.AtResource(auth.Write).To(s.patch),
 		"DELETE": auth.AtResource(auth.Delete).To(s.delete),
@@ -116,16 +116,16 @@ func (s *resourceAPI) routes(add addRoute) {
 	add(groupPattern+"/providers/{rest...}", generic)
 }
 
-// ucp returns an endpoint of the control plane's own types, which requires [APIVersion].
+// ucp returns an endpoint of the control plane's own types, which requires [systemAPIVersion].
 func ucp(right auth.Right, h armhttp.Handler) auth.Endpoint {
 	return right.To(func(w http.ResponseWriter, r *armhttp.Request) error {
-		if r.APIVersion != APIVersion {
+		if r.APIVersion != systemAPIVersion {
 			return core.Errorf(core.CodeInvalidAPIVersion,
-				"API version '%s' for type 'System.Resources' is not supported. The supported api-versions are '%s'.", r.APIVersion, APIVersion)
+				"API version '%s' for type 'System.Resources' is not supported. The supported api-versions are '%s'.", r.APIVersion, systemAPIVersion)
 		}
 		return h(w, r)
 	})
 }
 
-// namesCollection reports whether a path ends in a namespace and a type, without a name.
-func namesCollection(r *armhttp.Request) bool { return strings.Count(r.Vars["rest"], "/")%2 == 1 }
+// isCollection reports whether the path ends in a type without a resource name.
+func isCollection(r *armhttp.Request) bool { return strings.Count(r.Vars["rest"], "/")%2 == 1 }

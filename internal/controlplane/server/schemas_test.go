@@ -10,7 +10,7 @@ func manifestWithSchema(schema string) string {
 	return `{"namespace":"Test.Case","types":{"things":{"apiVersions":{"2025-01-01":{"schema":` + schema + `}}}}}`
 }
 
-func (a *api) registerSchema(schema string) answer {
+func (a *api) registerSchema(schema string) response {
 	return a.send("PUT", version(registrations+"Test.Case/manifest", ucp), manifestWithSchema(schema))
 }
 
@@ -45,15 +45,16 @@ func TestStoredManifestWithAWrongEnumStaysUsable(t *testing.T) {
 	a.want(a.send("GET", version(group+"/providers/Test.Case/things", "2025-01-01"), nil), 200)
 }
 
-func TestManyUnknownPropertiesGetAShortAnswer(t *testing.T) {
+func TestErrorForManyUnknownPropertiesIsTruncated(t *testing.T) {
 	t.Parallel()
 	a := start(t, Options{})
 	unknown := map[string]any{}
 	for i := range 2000 {
 		unknown[fmt.Sprint("p", i)] = 1
 	}
-	if got := a.want(a.send("PUT", inert("x"), props(unknown)), 400); len(got.raw) > 16<<10 || !strings.HasSuffix(got.message(), "and 1950 more") {
-		t.Errorf("the answer has %d bytes: %.200s", len(got.raw), got.raw)
+	got := a.want(a.send("PUT", inert("x"), props(unknown)), 400)
+	if len(got.raw) > 16<<10 || !strings.HasSuffix(got.message(), "and 1950 more") {
+		t.Errorf("got %d bytes, want a truncated error of at most 16 KiB: %.200s", len(got.raw), got.raw)
 	}
 }
 

@@ -23,8 +23,8 @@ type scopeAPI struct {
 // localPlane is the plane that every installation has.
 var localPlane = core.MustParseID("/planes/radius/local")
 
-// planeTypes are the types of planes that the wire knows. Clouds are reached by
-// other ways than planes of their own; lists of them are empty.
+// planeTypes are the plane types that the API accepts. Radial does not access clouds through planes, so the
+// lists of AWS and Azure planes are empty.
 var planeTypes = []string{"radius", "aws", "azure"}
 
 func (s *scopeAPI) ensurePlane(ctx context.Context) error {
@@ -33,17 +33,17 @@ func (s *scopeAPI) ensurePlane(ctx context.Context) error {
 		return err
 	}
 	_, err = s.store.Accept(ctx, s.scopeWrite(localPlane, core.Resource{}, nil))
-	if core.IsCode(err, store.Changed) { // another process did it
+	if core.IsCode(err, store.Changed) { // Another process created it first.
 		return nil
 	}
 	return err
 }
 
-// scopeWrite is the row of a plane or a group.
+// scopeWrite builds the store write for a plane or a resource group.
 func (s *scopeAPI) scopeWrite(id core.ID, stored core.Resource, tags map[string]string) store.Write {
 	now := s.now()
 	r := core.Resource{
-		ID: id, APIVersion: APIVersion, Location: "global", Tags: tags, Properties: []byte("{}"),
+		ID: id, APIVersion: systemAPIVersion, Location: "global", Tags: tags, Properties: []byte("{}"),
 		State: core.StateSucceeded, Implicit: stored.Implicit, SystemData: stored.SystemData,
 	}
 	r.SystemData.LastModifiedAt = now.UTC()
@@ -53,20 +53,20 @@ func (s *scopeAPI) scopeWrite(id core.ID, stored core.Resource, tags map[string]
 	return store.Write{Resource: r, Expect: stored.ETag, Now: now}
 }
 
-// planeType refuses a type of plane that the wire does not know.
-func planeType(r *armhttp.Request) error {
+// checkPlaneType rejects unknown plane types.
+func checkPlaneType(r *armhttp.Request) error {
 	for _, t := range planeTypes {
 		if strings.EqualFold(t, r.Vars["planeType"]) {
 			return nil
 		}
 	}
-	return core.Errorf(core.CodeInvalidPlaneType, "plane type %q is not known: it may be one of %s", r.Vars["planeType"],
+	return core.Errorf(core.CodeInvalidPlaneType, "unknown plane type %q: must be one of %s", r.Vars["planeType"],
 		strings.Join(planeTypes, ", "))
 }
 
 // scopeID returns the plane or the resource group that the path names.
 func scopeID(r *armhttp.Request) (core.ID, error) {
-	if err := planeType(r); err != nil {
+	if err := checkPlaneType(r); err != nil {
 		return core.ID{}, err
 	}
 	return r.ID()
@@ -74,7 +74,7 @@ func scopeID(r *armhttp.Request) (core.ID, error) {
 
 func (s *scopeAPI) listPlanes(w http.ResponseWriter, r *armhttp.Request) error {
 	if t, ok := r.Vars["planeType"]; ok {
-		if err := planeType(r); err != nil {
+		if err := checkPlaneType(r); err != nil {
 			return err
 		}
 		if !strings.EqualFold(t, localPlane.Plane.Type) {
@@ -93,7 +93,7 @@ func (s *scopeAPI) listGroups(w http.ResponseWriter, r *armhttp.Request) error {
 }
 
 // listRows writes one page of the rows that the caller may see. A query without a type leaves out scopes and cascades.
-func listRows[T any](w http.ResponseWriter, r *armhttp.Request, rows store.Reader, q store.Query, show func(core.Resource) T) error {
+func listRows[T any](w http.ResponseWriter, r *armhttp.Request, rows store.Reader, q store.Query, convert func(core.Resource) T) error {
 	page, err := r.Page()
 	if err != nil {
 		return err
@@ -110,7 +110,7 @@ func listRows[T any](w http.ResponseWriter, r *armhttp.Request, rows store.Reade
 			continue
 		}
 		if q.Type == store.TypePlane || visible(res.ID) { // Any role is enough to see the planes.
-			items = append(items, show(res))
+			items = append(items, convert(res))
 		}
 	}
 	return writePage(w, items, r.NextLink(found.Next))
@@ -118,7 +118,7 @@ func listRows[T any](w http.ResponseWriter, r *armhttp.Request, rows store.Reade
 
 func scopeResource(r core.Resource) wire.Resource {
 	out := wire.Resource{
-		ID: r.ID.String(), Name: r.ID.Name(), Type: store.TypeOf(r.ID), Location: "global", Tags: orNone(r.Tags),
+		ID: r.ID.String(), Name: r.ID.Name(), Type: store.TypeOf(r.ID), Location: "global", Tags: tagsOrEmpty(r.Tags),
 		Properties: map[string]any{"provisioningState": string(core.StateSucceeded)},
 	}
 	if out.Type == store.TypePlane {
@@ -128,9 +128,9 @@ func scopeResource(r core.Resource) wire.Resource {
 	return out
 }
 
-// orNone are tags as planes, groups and registrations show them: an empty
-// object where there are none, which some clients read without asking.
-func orNone(tags map[string]string) map[string]string {
+// tagsOrEmpty replaces nil tags with an empty map, because some clients read the tags of planes, groups and
+// registrations without checking for null.
+func tagsOrEmpty(tags map[string]string) map[string]string {
 	if tags == nil {
 		return map[string]string{}
 	}
@@ -156,9 +156,10 @@ func (s *scopeAPI) putScope(w http.ResponseWriter, r *armhttp.Request) error {
 	case err != nil:
 		return err
 	case id.Equal(localPlane):
-		id = localPlane // The plane keeps its spelling.
+		id = localPlane // Use the canonical spelling.
 	case len(id.Scopes) == 0:
-		return core.Errorf(core.CodeBadRequest, "%s cannot be made: the one plane of this server is %s", id, localPlane).WithTarget(id.String())
+		return core.Errorf(core.CodeBadRequest, "cannot create %s: this server supports only the plane %s", id, localPlane).
+			WithTarget(id.String())
 	}
 	body, err := readPut(w, r, s.types)
 	if err != nil {
@@ -189,12 +190,13 @@ func (s *scopeAPI) deleteScope(w http.ResponseWriter, r *armhttp.Request) error 
 		return err
 	}
 	if id.Equal(localPlane) {
-		return core.Errorf(core.CodeConflict, "%s is the server's own plane and stays", localPlane).WithTarget(localPlane.String())
+		return core.Errorf(core.CodeConflict, "%s is the server's built-in plane and cannot be deleted", localPlane).
+			WithTarget(localPlane.String())
 	}
 	return store.Retry(r.Context(), "", id, func() error {
 		stored, _, err := s.store.Get(r.Context(), id)
 		if core.IsCode(err, core.CodeNotFound) {
-			return deleted(w, false, nil)
+			return writeDeleteResult(w, false, nil)
 		}
 		if err != nil {
 			return err
@@ -202,25 +204,25 @@ func (s *scopeAPI) deleteScope(w http.ResponseWriter, r *armhttp.Request) error 
 		if err := r.Preconditions().Check(id, stored.ETag); err != nil {
 			return err
 		}
-		if cascades(r) {
-			return s.cascader.start(w, r, target{ID: stored.ID.String()})
+		if wantsCascade(r) {
+			return s.cascader.start(w, r, deleteTarget{ID: stored.ID.String()})
 		}
-		if err := s.forgetDeployments(r.Context(), stored.ID); err != nil {
+		if err := s.deleteDeploymentHistory(r.Context(), stored.ID); err != nil {
 			return err
 		}
 		_, err = s.store.AcceptDelete(r.Context(), store.Delete{ID: stored.ID, Expect: stored.ETag, Now: s.now()})
 		if core.IsCode(err, core.CodeNotFound) {
-			return deleted(w, false, nil)
+			return writeDeleteResult(w, false, nil)
 		}
-		return deleted(w, true, err)
+		return writeDeleteResult(w, true, err)
 	})
 }
 
-// forgetDeployments forgets those of a group that holds nothing else: their
-// history is nothing that a group could be in use for. A running one keeps it.
-func (s *scopeAPI) forgetDeployments(ctx context.Context, group core.ID) error {
-	const most = deployment.DefaultKeep + 200
-	used, err := s.store.Dependents(ctx, store.Use{Of: group, Limit: most})
+// deleteDeploymentHistory deletes the deployment records of a group that contains nothing else, so that history
+// alone does not block deleting the group. A running deployment still blocks it.
+func (s *scopeAPI) deleteDeploymentHistory(ctx context.Context, group core.ID) error {
+	const limit = deployment.DefaultKeep + 200
+	used, err := s.store.Dependents(ctx, store.Use{Of: group, Limit: limit})
 	if err != nil || used.Count != len(used.IDs) {
 		return err
 	}
@@ -237,8 +239,8 @@ func (s *scopeAPI) forgetDeployments(ctx context.Context, group core.ID) error {
 	return nil
 }
 
-// listResources answers id, name and type of everything in a group or in the
-// plane; `application` and `environment` narrow it to what belongs to one.
+// listResources returns the ID, name and type of every resource in a group or plane. The filters are
+// `application` and `environment`.
 func (s *scopeAPI) listResources(w http.ResponseWriter, r *armhttp.Request) error {
 	scope, err := r.ParentID()
 	if err != nil {

@@ -1,6 +1,5 @@
-// Package server is the HTTP surface of the control plane and puts its rooms
-// together: one [Server] is a whole control plane in one process, for the
-// program, for tests and for developer mode alike.
+// Package server implements the control plane's HTTP API and wires its packages together. A [Server] is a
+// complete control plane in one process, used in production, in developer mode and in tests.
 package server
 
 import (
@@ -34,72 +33,69 @@ import (
 	"github.com/radial-project/radial/internal/store/seal"
 )
 
-// APIVersion is the version of planes, resource groups and registrations.
-const APIVersion = "2023-10-01-preview"
+// systemAPIVersion is the API version of planes, resource groups and registrations.
+const systemAPIVersion = "2023-10-01-preview"
 
-// Options of a Server. Store, Feed, Sealer and Recipes are required; Feed must
-// be the store's listener.
+// Options configures a Server. Store, Feed, Sealer and Recipes are required, and Feed must be the store's
+// listener.
 type Options struct {
 	Store  store.Store
 	Feed   *changefeed.Broker
 	Sealer *seal.Sealer
 	// Recipes runs recipes. It is called by the workers only.
 	Recipes resource.Recipes
-	// Types are the registered types; nil is a registry of the built-in ones.
-	// The server adds those that the store keeps.
+	// Types is the type registry, to which the server adds the stored manifests. It defaults to the built-in
+	// types.
 	Types *manifest.Registry
-	// Auth admits requests and decides for deployments. If it is nil, as in developer mode, everything is allowed.
+	// Auth authorizes requests and the actions of deployments. If it is nil, as in developer mode, everything
+	// is allowed.
 	Auth *auth.Authorizer
-	// ExtraRoutes are further routes by pattern. The patterns must not overlap.
+	// ExtraRoutes are additional routes, keyed by pattern. The patterns must not overlap.
 	ExtraRoutes map[string]auth.Methods
-	// Loopback is developer mode: Host and Origin of every request are checked,
-	// since a page of some web site must not reach it through the browser,
-	// and templates of recipes may be files of this machine.
+	// Loopback enables developer mode. The Host and Origin headers of every request are checked, so that
+	// websites cannot reach the server through the browser, and recipe templates may be local files.
 	Loopback bool
-	// HealthOnly answers nothing but health and version: the process is there
-	// for its workers.
+	// HealthOnly limits the API to health, version and ExtraRoutes, for a process that only runs workers.
 	HealthOnly bool
-	// Workless says that Work is not run: other processes work on the operations
-	// that this one accepts.
+	// NoWorkers indicates that Work will not be called: other processes run the operations that this one
+	// accepts.
 	Workless bool
 	Log      *slog.Logger
-	// Metrics counts; nil counts nothing.
+	// Metrics records metrics. It may be nil.
 	Metrics *telemetry.Metrics
-	// Probes answer health and readiness; the server adds its own checks. nil
-	// are those alone.
+	// Probes holds the health and readiness checks, to which the server adds its own. It may be nil.
 	Probes *telemetry.Probes
 	Now    func() time.Time
-	// Workers bounds the operations that run at a time, Lease is how long a
-	// killed worker's operation waits; zero is the default of each.
+	// Workers limits the number of concurrent operations. Lease is how long the operation of a dead worker
+	// waits before another worker takes it over. Zero selects the default.
 	Workers int
 	Lease   time.Duration
-	// Deadline of operations; zero is 24 hours.
+	// Deadline is the time limit of an operation. It defaults to 24 hours.
 	Deadline time.Duration
-	// RecipeDeadline of one run of a recipe; zero is 12 hours.
+	// RecipeDeadline is the time limit of one recipe run. It defaults to 12 hours.
 	RecipeDeadline time.Duration
-	// KeepOperations and KeepAudit are how long operations that ended and records
-	// of the audit stay; zero is the default of each.
+	// OperationRetention and AuditRetention are how long finished operations and audit records are retained.
+	// Zero selects the default.
 	KeepOperations, KeepAudit time.Duration
-	// MaxRequestsPerCaller is the limit of [quota.NewRequests]; zero is no limit.
+	// MaxRequestsPerCaller is the limit passed to [quota.NewRequests]. Zero means no limit.
 	MaxRequestsPerCaller int
-	// Keys say how the data keysets are looked after.
+	// Keys configures the rotation of data keysets.
 	Keys KeyOptions
-	// Deployments say what deployments of templates are run with.
+	// Deployments configures template deployments.
 	Deployments DeploymentOptions
-	// Installation is what organizations, projects and services need; nil has
-	// none of them.
+	// Installation configures organizations, projects and services. If it is nil, they are disabled.
 	Installation *project.Installation
 }
 
-// DeploymentOptions are those of package deployment that the program has.
+// DeploymentOptions holds the options of package deployment that the caller supplies.
 type DeploymentOptions struct {
-	// Resolver finds the targets of extensions; nil refuses their resources.
+	// Resolver resolves the Targets of extensions. If it is nil, extension resources are rejected.
 	Resolver extension.Resolver
-	// Base is where resources go whose import names no scope.
+	// Base is the default scope for resources whose import specifies none.
 	Base extension.Scope
-	// Link fetches linked templates; nil refuses them.
+	// Link fetches linked templates. If it is nil, they are rejected.
 	Link func(ctx context.Context, l template.Link) ([]byte, error)
-	// Confine limits what callers do in clusters; nil is developer mode.
+	// Confine limits what callers may do in clusters. It is nil in developer mode.
 	Confine *confine.Policy
 }
 
@@ -108,19 +104,19 @@ type DeploymentOptions struct {
 type Server struct {
 	o        Options
 	provider *resource.Provider
-	// deployments answer for Microsoft.Resources/deployments.
+	// deployments serves Microsoft.Resources/deployments.
 	deployments *deployment.Service
-	// projects answer for organizations, projects and services.
+	// projects serves organizations, projects and services.
 	projects *project.Service
 	workers  *worker.Pool
 	routes   armhttp.Routes[auth.Endpoint]
 	requests *quota.Requests
-	// stopping is closed when answers that are held must be given.
+	// stopping is closed to make long polls and streams return.
 	stopping chan struct{}
 	stopOnce sync.Once
 }
 
-// deps are the dependencies that the handlers of most topics share.
+// deps holds the dependencies that most handlers share.
 type deps struct {
 	store    store.Store
 	feed     *changefeed.Broker
@@ -131,9 +127,8 @@ type deps struct {
 	stopping <-chan struct{}
 }
 
-// New puts a control plane together over a store: it makes the local plane
-// where it is missing and loads the registered types, which it follows until ctx
-// ends.
+// New creates a control plane on top of a store. It creates the local plane if necessary, loads the registered
+// types and keeps them up to date until ctx is done.
 func New(ctx context.Context, o Options) (*Server, error) {
 	o.Log, o.Probes = cmp.Or(o.Log, slog.New(slog.DiscardHandler)), cmp.Or(o.Probes, &telemetry.Probes{})
 	if o.Now == nil {
@@ -156,20 +151,20 @@ func New(ctx context.Context, o Options) (*Server, error) {
 	if err := scopes.ensurePlane(ctx); err != nil {
 		return nil, err
 	}
-	go types.followTypes(ctx)
-	keeper := s.keepKeysets(ctx)
+	go types.watchTypes(ctx)
+	rotator := s.startKeyRotator(ctx)
 	s.workers = s.newWorkers(cascades)
-	o.Probes.Ready("plane", s.answers)
+	o.Probes.Ready("plane", s.checkStore)
 	s.addRoutes(
 		(&changeAPI{d, types, o.Metrics}).routes,
 		scopes.routes,
 		(&registrationAPI{o.Types, types, cascades}).routes,
-		(&adminAPI{o.Store, keeper}).routes,
+		(&adminAPI{o.Store, rotator}).routes,
 		(&operationAPI{d}).routes,
 		s.projects.Routes,
 		s.deployments.Routes,
 		s.deployments.StackRoutes,
-		(&resourceAPI{d, cascades, o.Recipes}).routes, // Its patterns fit every type, so it comes last.
+		(&resourceAPI{d, cascades, o.Recipes}).routes, // Its patterns match every type, so it comes last.
 	)
 	return s, nil
 }
@@ -193,7 +188,7 @@ func (s *Server) createServices() (err error) {
 	s.provider = resource.New(resource.Options{
 		Store: o.Store, Types: o.Types, Sealer: o.Sealer, Members: rules, Kinds: kinds, Now: o.Now, Deadline: o.Deadline,
 		RecipeDeadline: o.RecipeDeadline,
-		Ended:          o.Feed.Operation, RecipeMay: (&recipePolicy{o.Store, o.Types}).recipeMay, Templates: templates, Authorship: authorship,
+		Ended:          o.Feed.Operation, RecipeMay: (&recipePolicy{o.Store, o.Types}).authorize, Templates: templates, Authorship: authorship,
 	})
 	s.projects, err = project.New(project.Options{
 		Store: o.Store, Feed: o.Feed, Provider: s.provider, Installation: o.Installation, Log: o.Log, Now: o.Now, Stopping: s.stopping,
@@ -229,32 +224,32 @@ func (s *Server) newWorkers(cascades *cascader) *worker.Pool {
 	})
 }
 
-// Types are the types that this control plane knows.
+// Types returns the type registry.
 func (s *Server) Types() *manifest.Registry { return s.o.Types }
 
-// Work runs the workers until ctx ends and every controller has returned.
+// Work runs the workers and background tasks until ctx is done and all of them have returned.
 func (s *Server) Work(ctx context.Context) {
-	var keeping sync.WaitGroup
-	keeping.Go(func() {
+	var background sync.WaitGroup
+	background.Go(func() {
 		worker.Keep(ctx, worker.KeepOptions{
 			Store: s.o.Store, Operations: s.o.KeepOperations, Audit: s.o.KeepAudit, Log: s.o.Log, Now: s.o.Now,
 		})
 	})
-	keeping.Go(func() { s.deployments.Keep(ctx, 0) })
-	keeping.Go(func() { s.projects.Follow(ctx) })
+	background.Go(func() { s.deployments.Keep(ctx, 0) })
+	background.Go(func() { s.projects.Follow(ctx) })
 	s.workers.Run(ctx)
-	keeping.Wait()
+	background.Wait()
 }
 
-// Working reports what is wrong with the workers; see [worker.Pool.Working].
+// CheckWorkers returns an error if the worker pool is unhealthy.
 func (s *Server) Working() error { return s.workers.Working() }
 
-// Stop makes held answers (long polls, change streams) end at once. Call it
-// when the HTTP server begins to shut down.
+// Stop makes long polls and change streams return immediately. Call it when the HTTP server starts to shut
+// down.
 func (s *Server) Stop() { s.stopOnce.Do(func() { close(s.stopping) }) }
 
-// KeyOptions say how the data keysets are looked after; zero is the default of
-// each field of [seal.KeeperOptions].
+// KeyOptions configures the rotation of data keysets. Package seal documents the fields; zero selects the
+// default.
 type KeyOptions struct {
 	Beat   time.Duration
 	MaxAge time.Duration
@@ -262,18 +257,17 @@ type KeyOptions struct {
 	Rate   int
 }
 
-// keepKeysets begins this process's part in the care of the data keysets, which
-// ends with ctx.
-func (s *Server) keepKeysets(ctx context.Context) *seal.Keeper {
+// startKeyRotator runs this process's key rotator until ctx is done.
+func (s *Server) startKeyRotator(ctx context.Context) *seal.Keeper {
 	changed, stop := s.o.Feed.Alert(store.ChangeKeysets, "")
 	k := s.o.Keys
-	keeper := seal.NewKeeper(seal.KeeperOptions{
+	rotator := seal.NewKeeper(seal.KeeperOptions{
 		Store: s.o.Store, Sealer: s.o.Sealer, Changed: changed, Name: uuid.NewString(),
 		Beat: k.Beat, MaxAge: k.MaxAge, Grace: k.Grace, Rate: k.Rate, Now: s.o.Now, Log: s.o.Log,
 	})
 	go func() {
 		defer stop()
-		keeper.Run(ctx)
+		rotator.Run(ctx)
 	}()
-	return keeper
+	return rotator
 }

@@ -24,21 +24,21 @@ const (
 	envID = group + "/providers/Applications.Core/environments/default"
 )
 
-// api speaks plain HTTP to a control plane, as a client that is not ours would.
+// api is a plain HTTP client for a control plane. It does not use Radial's client library.
 type api struct {
 	*Instance
 	t *testing.T
 }
 
-type answer struct {
+type response struct {
 	status int
 	header http.Header
 	raw    string
 	body   map[string]any
 }
 
-// send sends one request; body is a string as it is, or a value as JSON.
-func (a *api) send(method, path string, body any, header ...string) answer {
+// send sends a request. A string body is sent verbatim, and any other value as JSON.
+func (a *api) send(method, path string, body any, header ...string) response {
 	a.t.Helper()
 	got, err := a.try(method, path, body, header...)
 	if err != nil {
@@ -47,7 +47,7 @@ func (a *api) send(method, path string, body any, header ...string) answer {
 	return got
 }
 
-func (a *api) try(method, path string, body any, header ...string) (answer, error) {
+func (a *api) try(method, path string, body any, header ...string) (response, error) {
 	var content io.Reader
 	switch b := body.(type) {
 	case nil:
@@ -56,7 +56,7 @@ func (a *api) try(method, path string, body any, header ...string) (answer, erro
 	default:
 		raw, err := json.Marshal(b)
 		if err != nil {
-			return answer{}, err
+			return response{}, err
 		}
 		content = bytes.NewReader(raw)
 	}
@@ -66,7 +66,7 @@ func (a *api) try(method, path string, body any, header ...string) (answer, erro
 	}
 	r, err := http.NewRequest(method, target, content)
 	if err != nil {
-		return answer{}, err
+		return response{}, err
 	}
 	if body != nil {
 		r.Header.Set("Content-Type", "application/json")
@@ -80,22 +80,22 @@ func (a *api) try(method, path string, body any, header ...string) (answer, erro
 	}
 	resp, err := http.DefaultClient.Do(r)
 	if err != nil {
-		return answer{}, err
+		return response{}, err
 	}
 	defer resp.Body.Close()
 	raw, err := io.ReadAll(resp.Body)
 	if err != nil {
-		return answer{}, err
+		return response{}, err
 	}
-	out := answer{status: resp.StatusCode, header: resp.Header, raw: string(raw)}
+	out := response{status: resp.StatusCode, header: resp.Header, raw: string(raw)}
 	if len(raw) > 0 {
 		_ = json.Unmarshal(raw, &out.body)
 	}
 	return out, nil
 }
 
-// want fails the test unless the answer has the status.
-func (a *api) want(got answer, status int) answer {
+// want fails the test unless the response has the given status.
+func (a *api) want(got response, status int) response {
 	a.t.Helper()
 	if got.status != status {
 		a.t.Fatalf("status %d, want %d: %s", got.status, status, got.raw)
@@ -103,12 +103,12 @@ func (a *api) want(got answer, status int) answer {
 	return got
 }
 
-// code is the error code of an answer.
-func (g answer) code() string { s, _ := dig(g.body, "error", "code").(string); return s }
+// code returns the error code of the response.
+func (g response) code() string { s, _ := dig(g.body, "error", "code").(string); return s }
 
-func (g answer) message() string { s, _ := dig(g.body, "error", "message").(string); return s }
+func (g response) message() string { s, _ := dig(g.body, "error", "message").(string); return s }
 
-func (g answer) prop(path ...string) any {
+func (g response) prop(path ...string) any {
 	return dig(g.body, append([]string{"properties"}, path...)...)
 }
 
@@ -123,13 +123,12 @@ func dig(v any, path ...string) any {
 	return v
 }
 
-// await waits for the end of the operation that an answer started, by the
-// server's long poll, and returns its status.
-func (a *api) await(started answer) answer {
+// await long-polls the operation that a request started and returns its final status.
+func (a *api) await(started response) response {
 	a.t.Helper()
 	link := started.header.Get("Azure-AsyncOperation")
 	if link == "" {
-		a.t.Fatalf("no operation to follow: %d %s", started.status, started.raw)
+		a.t.Fatalf("the response started no operation: %d %s", started.status, started.raw)
 	}
 	for {
 		got := a.want(a.send("GET", link, nil, "Prefer", "wait=30"), 200)
@@ -139,15 +138,15 @@ func (a *api) await(started answer) answer {
 	}
 }
 
-// succeed waits for success.
-func (a *api) succeed(started answer) {
+// succeed waits for an operation and fails the test unless it succeeds.
+func (a *api) succeed(started response) {
 	a.t.Helper()
 	if got := a.await(started); got.body["status"] != "Succeeded" {
-		a.t.Fatalf("the operation ended as %s", got.raw)
+		a.t.Fatalf("operation = %s, want Succeeded", got.raw)
 	}
 }
 
-// version adds the api-version.
+// version appends the api-version parameter to a path.
 func version(path, v string) string {
 	if strings.Contains(path, "?") {
 		return path + "&api-version=" + url.QueryEscape(v)
@@ -155,11 +154,11 @@ func version(path, v string) string {
 	return path + "?api-version=" + url.QueryEscape(v)
 }
 
-// Types of the tests' own.
+// These types are defined by testManifest.
 const (
-	testVersion = "2025-01-01-preview"
-	inertType   = "Test.Things/inert"
-	madeType    = "Test.Things/made"
+	testVersion     = "2025-01-01-preview"
+	inertType       = "Test.Things/inert"
+	provisionedType = "Test.Things/made"
 )
 
 const testManifest = `
@@ -182,7 +181,11 @@ types:
                 pin: {type: string, x-radius-sensitive: true}
                 label: {type: string}
             keys: {type: object, additionalProperties: {type: string, x-radius-sensitive: true}}
-            list: {type: array, items: {type: array, items: {type: object, properties: {token: {type: string, x-radius-sensitive: true}, open: {type: string}}}}}
+            list:
+              type: array
+              items:
+                type: array
+                items: {type: object, properties: {token: {type: string, x-radius-sensitive: true}, open: {type: string}}}
             whole: {type: object, x-radius-sensitive: true, additionalProperties: {type: string}}
   made:
     apiVersions:
@@ -198,38 +201,42 @@ types:
           required: [environment]
 `
 
-// start runs a control plane with the group default, the environment default
-// (open to all namespaces, with a recipe for the made type) and the tests' types.
+// start runs a control plane with the test types, a default group and a default environment. The environment
+// allows all namespaces and has a recipe for provisionedType.
 func start(t *testing.T, o Options) *api {
 	t.Helper()
 	a := &api{Instance: startInstance(t, o), t: t}
 	a.want(a.send("PUT", version(group, ucp), `{"location":"global"}`), 200)
-	a.want(a.send("PUT", version("/planes/radius/local/providers/System.Resources/resourceproviders/Test.Things/manifest", ucp), testManifest, "Content-Type", "application/yaml"), 200)
+	a.want(a.send("PUT", version("/planes/radius/local/providers/System.Resources/resourceproviders/Test.Things/manifest", ucp),
+		testManifest, "Content-Type", "application/yaml"), 200)
 	a.want(a.send("PUT", version(envID, ucp), map[string]any{"properties": map[string]any{
 		"compute":           map[string]any{"kind": "kubernetes", "namespace": "default"},
 		"allowedNamespaces": []string{"*"},
 		"recipes": map[string]any{
-			madeType:                              map[string]any{"default": map[string]any{"templateKind": "bicep", "templatePath": "test/made:1"}},
-			"Applications.Datastores/redisCaches": map[string]any{"default": map[string]any{"templateKind": "bicep", "templatePath": "test/redis:1"}},
+			provisionedType: map[string]any{"default": map[string]any{"templateKind": "bicep", "templatePath": "test/made:1"}},
+			"Applications.Datastores/redisCaches": map[string]any{
+				"default": map[string]any{"templateKind": "bicep", "templatePath": "test/redis:1"},
+			},
 		},
 	}}), 200)
 	return a
 }
 
 func inert(name string) string { return version(group+"/providers/"+inertType+"/"+name, testVersion) }
-func made(name string) string  { return version(group+"/providers/"+madeType+"/"+name, testVersion) }
+func provisioned(name string) string {
+	return version(group+"/providers/"+provisionedType+"/"+name, testVersion)
+}
 
 func props(v map[string]any) map[string]any { return map[string]any{"properties": v} }
 
-// driver is what a recipe does to the outside, as the test says; everything in
-// front of it is real.
+// driver is a scriptable recipe driver that records its calls.
 type driver struct {
 	execute func(context.Context, recipe.Run) (recipe.Result, error)
 	remove  func(context.Context, []core.Output) error
 
-	mu   sync.Mutex
-	runs []recipe.Run
-	gone []core.ID
+	mu      sync.Mutex
+	runs    []recipe.Run
+	deleted []core.ID
 }
 
 func (d *driver) Execute(ctx context.Context, run recipe.Run) (recipe.Result, error) {
@@ -253,7 +260,7 @@ func (d *driver) Delete(ctx context.Context, q recipe.Deletion) error {
 		drop = append(drop, o.ID)
 	}
 	d.mu.Lock()
-	d.gone = append(d.gone, drop...)
+	d.deleted = append(d.deleted, drop...)
 	d.mu.Unlock()
 	return q.Record(ctx, nil, drop)
 }
@@ -278,13 +285,13 @@ func (d *driver) count() int {
 	return len(d.runs)
 }
 
-// engine is the real engine in front of a driver.
+// engine returns a real recipe engine that uses d.
 func engine(d *driver) *recipe.Engine {
 	types := manifest.NewRegistry(manifest.Builtin()...)
 	return recipe.NewEngine(recipe.Options{Drivers: map[string]recipe.Driver{"bicep": d}, Canonical: types.Canonical})
 }
 
-// output is an output that the scripted driver made.
+// output returns a created Deployment as a recipe output.
 func output(name string, dependsOn ...core.ID) core.Output {
 	return core.Output{
 		ID: core.KubernetesID("local", "default", "apps", "Deployment", name), LocalID: name, State: core.OutputMade,
@@ -292,7 +299,7 @@ func output(name string, dependsOn ...core.ID) core.Output {
 	}
 }
 
-func within(t *testing.T, what string, d time.Duration, done <-chan struct{}) {
+func waitFor(t *testing.T, what string, d time.Duration, done <-chan struct{}) {
 	t.Helper()
 	select {
 	case <-done:

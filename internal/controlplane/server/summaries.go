@@ -17,8 +17,8 @@ func (s *registrationAPI) listSummaries(w http.ResponseWriter, _ *armhttp.Reques
 	for _, m := range s.types.Manifests() {
 		out = append(out, summarise(m))
 	}
-	// Namespaces of nothing but other names are answered when asked for, but not
-	// listed: a client that lists the resources of every type would see each twice.
+	// Namespaces that contain only aliases can be fetched but are not listed. Otherwise a client that lists the
+	// resources of every type would see each one twice.
 	slices.SortFunc(out, func(a, b wire.Provider) int { return strings.Compare(strings.ToLower(a.Name), strings.ToLower(b.Name)) })
 	return writeList(w, out)
 }
@@ -52,8 +52,8 @@ func summarise(m *manifest.Manifest) wire.Provider {
 	return out
 }
 
-// aliasSummary is the summary of a namespace that holds only other names of
-// types: the clients of an older release ask by it. nil when there is none.
+// aliasSummary returns the summary of a namespace that contains only type aliases, or nil if there is none.
+// Older clients use these namespaces.
 func (s *registrationAPI) aliasSummary(namespace string) *wire.Provider {
 	var out *wire.Provider
 	for alias, canonical := range s.types.Aliases() {
@@ -61,20 +61,20 @@ func (s *registrationAPI) aliasSummary(namespace string) *wire.Provider {
 		if !strings.EqualFold(ns, namespace) {
 			continue
 		}
-		own, short, _ := strings.Cut(canonical, "/")
-		m, ok := s.types.Manifest(own)
-		if !ok || m.Types[short] == nil {
+		canonicalNamespace, canonicalName, _ := strings.Cut(canonical, "/")
+		m, ok := s.types.Manifest(canonicalNamespace)
+		if !ok || m.Types[canonicalName] == nil {
 			continue
 		}
 		if out == nil {
 			out = &wire.Provider{Name: ns, Locations: map[string]map[string]any{"global": {}}, ResourceTypes: map[string]wire.ResourceType{}}
 		}
-		out.ResourceTypes[name] = summarise(m).ResourceTypes[short]
+		out.ResourceTypes[name] = summarise(m).ResourceTypes[canonicalName]
 	}
 	return out
 }
 
-// iconHash names an icon by its content; "" for none.
+// iconHash returns the content hash of a type's icon, or "" if it has none.
 func iconHash(t *manifest.Type) string {
 	if t.Icon == "" {
 		return ""
@@ -83,10 +83,8 @@ func iconHash(t *manifest.Type) string {
 	return hex.EncodeToString(sum[:])
 }
 
-// getIcon answers a type's icon under the hash that the type names: what a
-// client has kept under a hash is right for ever. The document came from
-// whoever registered the type, so that a browser that is sent here runs none
-// of its scripts and loads nothing for it.
+// getIcon serves a type's icon by content hash, so clients can cache it indefinitely. The SVG is user-supplied,
+// so the headers stop browsers from running its scripts or loading anything it references.
 func (s *registrationAPI) getIcon(w http.ResponseWriter, r *armhttp.Request) error {
 	m, name, t, err := s.findType(r)
 	if err != nil {
@@ -102,6 +100,6 @@ func (s *registrationAPI) getIcon(w http.ResponseWriter, r *armhttp.Request) err
 	h.Set("X-Content-Type-Options", "nosniff")
 	h.Set("Cache-Control", "private, max-age=31536000, immutable")
 	h.Set("ETag", `"`+hash+`"`)
-	_, _ = w.Write([]byte(t.Icon)) // a client that went away is no fault of ours
+	_, _ = w.Write([]byte(t.Icon)) // A disconnected client is not a server error.
 	return nil
 }

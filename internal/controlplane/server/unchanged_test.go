@@ -42,8 +42,8 @@ func TestRecipeRunsAgainOnlyAfterAChange(t *testing.T) {
 	})})
 	write := func(method, path string, body any) { a.succeed(a.send(method, path, body)) }
 	body := withEnv(map[string]any{"connections": map[string]any{"c": map[string]any{"source": group + "/providers/" + inertType + "/c"}}})
-	put := func() { write("PUT", made("x"), body) }
-	patch := func(body string) func() { return func() { write("PATCH", made("x"), body) } }
+	put := func() { write("PUT", provisioned("x"), body) }
+	patch := func(body string) func() { return func() { write("PATCH", provisioned("x"), body) } }
 	write("PUT", inert("c"), `{}`)
 	put()
 	for _, step := range []struct {
@@ -52,7 +52,7 @@ func TestRecipeRunsAgainOnlyAfterAChange(t *testing.T) {
 		do   func()
 	}{
 		{"the same body", false, put},
-		{"the answer of GET", false, func() { write("PUT", made("x"), a.send("GET", made("x"), nil).raw) }},
+		{"the response of GET", false, func() { write("PUT", provisioned("x"), a.send("GET", provisioned("x"), nil).raw) }},
 		{"allowed namespaces", false, patch(`{"tags":{"` + core.TagAllowedNamespaces + `":"shop"}}`)},
 		{"the same environment", false, func() { a.want(a.send("PATCH", version(envID, ucp), `{}`), 200); put() }},
 		{"a changed environment", true, func() {
@@ -63,21 +63,21 @@ func TestRecipeRunsAgainOnlyAfterAChange(t *testing.T) {
 		{"a connected secret", true, func() { write("PATCH", inert("c"), `{"properties":{"password":"rotated-one"}}`); put() }},
 		{"a failure", true, func() {
 			source.missing.Store(true)
-			a.await(a.send("PUT", made("x"), body))
+			a.await(a.send("PUT", provisioned("x"), body))
 			source.missing.Store(false)
 			put()
 		}},
-		{"an unreadable secret", true, func() { a.damage("x", "token"); put() }},
-		{"an unreadable hash key", true, func() { a.damage("x", "$hash-key"); put() }},
+		{"an unreadable secret", true, func() { a.corruptSecrets("x", "token"); put() }},
+		{"an unreadable hash key", true, func() { a.corruptSecrets("x", "$hash-key"); put() }},
 		{"an empty patch", true, patch(`{}`)},
 		{"another tag", true, patch(`{"tags":{"run":"2"}}`)},
 		{"a sensitive property", true, patch(`{"properties":{"password":"first-one","size":"S"}}`)},
 		{"the same sensitive property", false, patch(`{"properties":{"password":"first-one"}}`)},
 		{"a removed property that equals a result", true, patch(`{"properties":{"size":null}}`)},
 	} {
-		before := a.send("GET", made("x"), nil).prop("host")
+		before := a.send("GET", provisioned("x"), nil).prop("host")
 		step.do()
-		if ran := a.send("GET", made("x"), nil).prop("host") != before; ran != step.runs {
+		if ran := a.send("GET", provisioned("x"), nil).prop("host") != before; ran != step.runs {
 			t.Errorf("after %s: ran = %t, want %t", step.name, ran, step.runs)
 		}
 	}

@@ -39,7 +39,11 @@ types:
         schema:
           type: object
           definitions:
-            size: {type: object, properties: {cpu: {type: integer, minimum: 1, maximum: 8, default: 2}, unit: {type: string, enum: [m, c], default: c}}}
+            size:
+              type: object
+              properties:
+                cpu: {type: integer, minimum: 1, maximum: 8, default: 2}
+                unit: {type: string, enum: [m, c], default: c}
           properties:
             nested:
               type: object
@@ -52,7 +56,10 @@ types:
             mail: {type: string, format: email}
             tags: {type: array, minItems: 1, maxItems: 3, uniqueItems: true, items: {type: string}}
             labels: {type: object, additionalProperties: {type: integer}}
-            one: {oneOf: [{type: object, required: [kind], properties: {kind: {type: string, enum: [a]}, x: {type: integer}}}, {type: object, required: [kind], properties: {kind: {type: string, enum: [b]}, y: {type: integer}}}]}
+            one:
+              oneOf:
+              - {type: object, required: [kind], properties: {kind: {type: string, enum: [a]}, x: {type: integer}}}
+              - {type: object, required: [kind], properties: {kind: {type: string, enum: [b]}, y: {type: integer}}}
             any: {anyOf: [{type: string}, {type: integer}]}
             all: {allOf: [{type: object, properties: {p: {type: string}}}, {type: object, properties: {q: {type: string}}}]}
             gone: {type: string, nullable: true}
@@ -66,7 +73,8 @@ types:
 func startLanguage(t *testing.T) *api {
 	t.Helper()
 	a := start(t, Options{})
-	a.want(a.send("PUT", version("/planes/radius/local/providers/System.Resources/resourceproviders/Test.Language/manifest", ucp), languageManifest, "Content-Type", "application/yaml"), 200)
+	a.want(a.send("PUT", version("/planes/radius/local/providers/System.Resources/resourceproviders/Test.Language/manifest", ucp),
+		languageManifest, "Content-Type", "application/yaml"), 200)
 	return a
 }
 
@@ -74,7 +82,7 @@ func language(name string) string {
 	return version(group+"/providers/Test.Language/language/"+name, testVersion)
 }
 
-func TestSensitiveNulls(t *testing.T) {
+func TestNullAndOmittedSecretsFollowPutAndPatchSemantics(t *testing.T) {
 	t.Parallel()
 	a := startLanguage(t)
 	path := group + "/providers/Test.Language/inert/a"
@@ -89,26 +97,27 @@ func TestSensitiveNulls(t *testing.T) {
 	for name, c := range map[string]struct {
 		method, body string
 		status       int
-		want         map[string]any // secrets afterwards
-		says         string
+		want         map[string]any // These are the secrets after the request.
+		wantText     string
 	}{
-		"PATCH without the fields keeps them": {"PATCH", `{"properties":{"plain":"q"}}`, 202,
+		"PATCH preserves omitted secrets": {"PATCH", `{"properties":{"plain":"q"}}`, 202,
 			map[string]any{"must": "secret-1", "may": "secret-2", "nullable": "secret-3"}, ""},
-		"PUT replaces: an optional one that is left out is gone": {"PUT", `{"properties":{"must":"new"}}`, 201,
+		"PUT removes omitted optional secrets": {"PUT", `{"properties":{"must":"new"}}`, 201,
 			map[string]any{"must": "new"}, ""},
-		"PUT without a required one fails": {"PUT", `{"properties":{"may":"new"}}`, 400,
+		"PUT without a required secret fails": {"PUT", `{"properties":{"may":"new"}}`, 400,
 			map[string]any{"must": "secret-1", "may": "secret-2", "nullable": "secret-3"}, "must: is required"},
-		"a null sent back for one that is not nullable fails": {"PUT", `{"properties":{"must":null}}`, 400,
+		"PUT with null for a required secret fails": {"PUT", `{"properties":{"must":null}}`, 400,
 			map[string]any{"must": "secret-1", "may": "secret-2", "nullable": "secret-3"}, "must"},
-		"and so for an optional one": {"PUT", `{"properties":{"must":"new","may":null}}`, 400,
+		"PUT with null for a non-nullable optional secret fails": {"PUT", `{"properties":{"must":"new","may":null}}`, 400,
 			map[string]any{"must": "secret-1", "may": "secret-2", "nullable": "secret-3"}, "may"},
-		"a null for a nullable one is null, not the old secret": {"PUT", `{"properties":{"must":"new","nullable":null}}`, 201,
+		"PUT with null clears a nullable secret": {"PUT", `{"properties":{"must":"new","nullable":null}}`, 201,
 			map[string]any{"must": "new"}, ""},
-		"PATCH with null takes an optional one away": {"PATCH", `{"properties":{"may":null}}`, 202,
+		"PATCH with null removes an optional secret": {"PATCH", `{"properties":{"may":null}}`, 202,
 			map[string]any{"must": "secret-1", "nullable": "secret-3"}, ""},
-		"PATCH with null of a required one fails": {"PATCH", `{"properties":{"must":null}}`, 400,
+		"PATCH with null for a required secret fails": {"PATCH", `{"properties":{"must":null}}`, 400,
 			map[string]any{"must": "secret-1", "may": "secret-2", "nullable": "secret-3"}, "must: is required"},
-		"what only the server writes is ignored": {"PATCH", `{"properties":{"host":"mine","provisioningState":"Failed","status":{"computedValues":{"a":1}}}}`, 202,
+		"read-only properties are ignored": {"PATCH",
+			`{"properties":{"host":"custom","provisioningState":"Failed","status":{"computedValues":{"a":1}}}}`, 202,
 			map[string]any{"must": "secret-1", "may": "secret-2", "nullable": "secret-3"}, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -117,8 +126,8 @@ func TestSensitiveNulls(t *testing.T) {
 			got := a.want(a.send(c.method, one, c.body), c.status)
 			if c.status < 400 {
 				a.succeed(got)
-			} else if !strings.Contains(got.message(), c.says) || strings.Contains(got.raw, "secret-") {
-				t.Errorf("refused with %s", got.raw)
+			} else if !strings.Contains(got.message(), c.wantText) || strings.Contains(got.raw, "secret-") {
+				t.Errorf("got %s, want an error naming the property but no value", got.raw)
 			}
 			have := secrets()
 			for k, v := range have {
@@ -127,25 +136,27 @@ func TestSensitiveNulls(t *testing.T) {
 				}
 			}
 			if diff := cmp.Diff(c.want, have); diff != "" {
-				t.Errorf("the secrets afterwards (-want +got):\n%s", diff)
+				t.Errorf("secrets after the request (-want +got):\n%s", diff)
 			}
 			now := a.want(a.send("GET", one, nil), 200)
-			if now.prop("host") != nil || now.prop("provisioningState") != "Succeeded" || now.prop("status") != nil || strings.Contains(now.raw, "secret-") {
-				t.Errorf("GET answers %s", now.raw)
+			if now.prop("host") != nil || now.prop("provisioningState") != "Succeeded" || now.prop("status") != nil ||
+				strings.Contains(now.raw, "secret-") {
+				t.Errorf("resource = %s, want Succeeded without host, status or secrets", now.raw)
 			}
 		})
 	}
-	t.Run("what GET answers, sent back as it is, is no request to keep", func(t *testing.T) {
+	t.Run("PUT of a redacted GET response fails", func(t *testing.T) {
 		a := &api{a.Instance, t}
 		reset()
 		seen := a.want(a.send("GET", one, nil), 200)
-		if got := a.send("PUT", one, map[string]any{"properties": seen.body["properties"]}); got.status != 400 || !strings.Contains(got.message(), "must") {
-			t.Errorf("answered %d %s", got.status, got.raw)
+		got := a.send("PUT", one, map[string]any{"properties": seen.body["properties"]})
+		if got.status != 400 || !strings.Contains(got.message(), "must") {
+			t.Errorf("got %d %s, want 400 naming the required secret", got.status, got.raw)
 		}
 	})
 }
 
-func TestFaults(t *testing.T) {
+func TestValidationReportsEveryError(t *testing.T) {
 	t.Parallel()
 	a := startLanguage(t)
 	got := a.want(a.send("PUT", language("x"), props(map[string]any{
@@ -162,15 +173,15 @@ func TestFaults(t *testing.T) {
 	}
 	for _, name := range []string{"name", "size", "labels", "anyArray", "unknownOne", "unknownTwo", "tags"} {
 		if !targets[name] {
-			t.Errorf("the fault of %s is not reported: %s", name, got.raw)
+			t.Errorf("no error is reported for %s: %s", name, got.raw)
 		}
 	}
 	if !strings.HasPrefix(got.message(), "Schema validation failed: ") || strings.Contains(strings.ToLower(got.raw), "needle") {
-		t.Errorf("the message is %s", got.raw)
+		t.Errorf("got %s, want a schema validation error without values", got.raw)
 	}
 }
 
-func TestDefaults(t *testing.T) {
+func TestDefaultsAndCommonPropertiesAreApplied(t *testing.T) {
 	t.Parallel()
 	a := startLanguage(t)
 	a.succeed(a.want(a.send("PUT", language("d"), props(map[string]any{"size": map[string]any{"unit": "m"}})), 201))
@@ -182,7 +193,7 @@ func TestDefaults(t *testing.T) {
 	if diff := cmp.Diff(want, got.body["properties"]); diff != "" {
 		t.Errorf("defaults fill nested objects (-want +got):\n%s", diff)
 	}
-	// Every type knows the common properties, and no others.
+	// Every type accepts the common properties and rejects unknown ones.
 	app := group + "/providers/Applications.Core/applications/app"
 	a.want(a.send("PUT", version(app, ucp), withEnv(map[string]any{})), 200)
 	a.succeed(a.want(a.send("PUT", language("c"), props(map[string]any{
@@ -190,12 +201,13 @@ func TestDefaults(t *testing.T) {
 		"resourceProvisioning": "manual", "connections": map[string]any{"u": map[string]any{"source": "https://example.org"}},
 		"resources": []any{map[string]any{"id": "/planes/kubernetes/local/namespaces/n/providers/core/Secret/s"}},
 	})), 201))
-	if got := a.want(a.send("PUT", language("c"), props(map[string]any{"environmnt": envID})), 400); !strings.Contains(got.message(), "environment") {
-		t.Errorf("an unknown property is refused with %s", got.raw)
+	if got := a.want(a.send("PUT", language("c"), props(map[string]any{"environmnt": envID})), 400); !strings.Contains(got.message(),
+		"environment") {
+		t.Errorf("unknown property: got %s, want a suggestion", got.raw)
 	}
 }
 
-func TestLanguage(t *testing.T) {
+func TestSchemaKeywordsAreEnforced(t *testing.T) {
 	t.Parallel()
 	a := startLanguage(t)
 	for name, c := range map[string]struct{ good, bad string }{
@@ -204,7 +216,7 @@ func TestLanguage(t *testing.T) {
 		"minLength": {`{"name":"ab"}`, `{"name":"a"}`},
 		"maxLength": {`{"name":"abcde"}`, `{"name":"abcdef"}`},
 		"date-time": {`{"when":"2026-01-02T03:04:05Z"}`, `{"when":"tomorrow"}`},
-		"email":     {`{"mail":"a@example.org"}`, `{"mail":"nobody"}`},
+		"email":     {`{"mail":"a@example.org"}`, `{"mail":"missing"}`},
 		"minItems":  {`{"tags":["a"]}`, `{"tags":[]}`},
 		"maxItems":  {`{"tags":["a","b","c"]}`, `{"tags":["a","b","c","d"]}`},
 		"unique":    {`{"tags":["a","b"]}`, `{"tags":["a","a"]}`},
@@ -216,28 +228,32 @@ func TestLanguage(t *testing.T) {
 		"type any":  {`{"platformOptions":{"x":[1,{"y":null}]}}`, `{"platformOptions":7}`},
 		"sensitive": {`{"anyString":"s","anyNumber":1.5,"anyArray":["s"],"anyObject":{"k":"s"}}`, `{"anyNumber":"s"}`},
 	} {
-		t.Run("D-16 "+name, func(t *testing.T) {
+		t.Run(name, func(t *testing.T) {
 			a := &api{a.Instance, t}
 			a.succeed(a.want(a.send("PUT", language("l"), `{"properties":`+c.good+`}`), 201))
 			a.want(a.send("PUT", language("l"), `{"properties":`+c.bad+`}`), 400)
 		})
 	}
-	got := a.want(a.send("POST", version(group+"/providers/Test.Language/language/s/listSecrets", testVersion), `{}`), 404)
-	_ = got
-	a.succeed(a.want(a.send("PUT", language("s"), `{"properties":{"anyString":"s","anyNumber":1.5,"anyArray":["s"],"anyObject":{"k":"s"}}}`), 201))
+	a.want(a.send("POST", version(group+"/providers/Test.Language/language/s/listSecrets", testVersion), `{}`), 404)
+	a.succeed(a.want(a.send("PUT", language("s"), `{"properties":{"anyString":"s","anyNumber":1.5,"anyArray":["s"],
+		"anyObject":{"k":"s"}}}`),
+		201))
 	secrets := a.want(a.send("POST", version(group+"/providers/Test.Language/language/s/listSecrets", testVersion), `{}`), 200)
-	if diff := cmp.Diff(map[string]any{"anyString": "s", "anyNumber": 1.5, "anyArray": []any{"s"}, "anyObject": map[string]any{"k": "s"}}, secrets.body); diff != "" {
-		t.Errorf("what sensitive values of every kind come back as (-want +got):\n%s", diff)
+	diff := cmp.Diff(map[string]any{"anyString": "s", "anyNumber": 1.5, "anyArray": []any{"s"}, "anyObject": map[string]any{"k": "s"}},
+		secrets.body)
+	if diff != "" {
+		t.Errorf("secrets (-want +got):\n%s", diff)
 	}
 	if got := a.want(a.send("PUT", version("/planes/radius/local/providers/System.Resources/resourceproviders/Test.Any/manifest", ucp),
-		`{"namespace":"Test.Any","types":{"one":{"apiVersions":{"2026-01-01":{"schema":{"type":"object","properties":{"x":{"type":"any"}}}}}}}}`), 400); !strings.Contains(got.message(), "any") {
-		t.Errorf("type any elsewhere is refused with %s", got.raw)
+		`{"namespace":"Test.Any","types":{"one":{"apiVersions":{"2026-01-01":{"schema":{"type":"object",
+			"properties":{"x":{"type":"any"}}}}}}}}`), 400); !strings.Contains(got.message(), "any") {
+		t.Errorf("type any outside platformOptions: got %s, want an error naming it", got.raw)
 	}
 }
 
-// invalidate changes a stored row behind the server's back, as a forced schema or
-// a restored backup may.
-func invalidate(t *testing.T, a *api, id core.ID, properties string) (operation string) {
+// storeInvalid writes invalid properties directly to the store, as a forced schema change or a restored backup
+// may leave them, and queues an operation.
+func storeInvalid(t *testing.T, a *api, id core.ID, properties string) (operation string) {
 	t.Helper()
 	r, _, err := a.Store.Get(t.Context(), id)
 	if err != nil {
@@ -247,32 +263,35 @@ func invalidate(t *testing.T, a *api, id core.ID, properties string) (operation 
 	op := &core.Operation{ID: "invalidates-" + id.Name(), ResourceID: id, Verb: core.VerbPut, APIVersion: testVersion,
 		State: core.StateAccepted, Group: id.Scope().Key(), Created: r.SystemData.LastModifiedAt}
 	r.State = core.StateAccepted
-	if _, err := a.Store.Accept(t.Context(), store.Write{Resource: r, Operation: op, Expect: "*", Now: r.SystemData.LastModifiedAt}); err != nil {
+	if _, err := a.Store.Accept(t.Context(),
+		store.Write{Resource: r, Operation: op, Expect: "*", Now: r.SystemData.LastModifiedAt}); err != nil {
 		t.Fatal(err)
 	}
 	return op.ID
 }
 
-func TestWorkerValidates(t *testing.T) {
+func TestWorkerRejectsInvalidStoredProperties(t *testing.T) {
 	t.Parallel()
 	d := &driver{}
 	a := start(t, Options{Recipes: engine(d)})
-	for name, c := range map[string]struct{ put, path, broken, says string }{
-		"a recipe does not run": {made("w"), group + "/providers/" + madeType + "/w", `{"environment":"` + envID + `","size":7,"password":"needle-clear"}`, "size"},
-		"an inert one neither":  {inert("v"), group + "/providers/" + inertType + "/v", `{"size":"needle-size"}`, "size"},
+	for name, c := range map[string]struct{ put, path, broken, wantText string }{
+		"resource with a recipe": {provisioned("w"), group + "/providers/" + provisionedType + "/w",
+			`{"environment":"` + envID + `","size":7,"password":"needle-clear"}`, "size"},
+		"inert resource": {inert("v"), group + "/providers/" + inertType + "/v", `{"size":"needle-size"}`, "size"},
 	} {
 		body := withEnv(map[string]any{"size": "S", "password": "correct horse"})
 		a.succeed(a.want(a.send("PUT", c.put, body), 201))
 		before := d.count()
 		id := core.MustParseID(c.path)
-		op := invalidate(t, a, id, c.broken)
+		op := storeInvalid(t, a, id, c.broken)
 		end := a.want(a.send("GET", version(statuses+"/"+op, ucp), nil, "Prefer", "wait=20"), 200)
 		message, _ := dig(end.body, "error", "message").(string)
-		if end.body["status"] != "Failed" || dig(end.body, "error", "code") != "InvalidRequestContent" || !strings.HasPrefix(message, "Schema validation failed: ") || !strings.Contains(message, c.says) {
-			t.Errorf("%s: %s", name, end.raw)
+		if end.body["status"] != "Failed" || dig(end.body, "error", "code") != "InvalidRequestContent" ||
+			!strings.HasPrefix(message, "Schema validation failed: ") || !strings.Contains(message, c.wantText) {
+			t.Errorf("%s: operation = %s, want a schema validation failure", name, end.raw)
 		}
 		if strings.Contains(end.raw, "needle") || d.count() != before {
-			t.Errorf("%s: %d runs more, %s", name, d.count()-before, end.raw)
+			t.Errorf("%s: got %d recipe runs and %s, want no run and no values", name, d.count()-before, end.raw)
 		}
 		r, _, err := a.Store.Get(t.Context(), id)
 		if err != nil || string(r.Properties) != c.broken || r.State != core.StateFailed {
@@ -281,7 +300,7 @@ func TestWorkerValidates(t *testing.T) {
 	}
 }
 
-func TestStates(t *testing.T) {
+func TestProvisioningStateTracksOperation(t *testing.T) {
 	t.Parallel()
 	step, seen := make(chan struct{}), make(chan struct{})
 	d := &driver{execute: func(_ context.Context, run recipe.Run) (recipe.Result, error) {
@@ -294,41 +313,40 @@ func TestStates(t *testing.T) {
 		return recipe.Result{Definition: run.Definition, Outputs: []core.Output{o}}, run.Record(context.Background(), []core.Output{o}, nil)
 	}, remove: func(context.Context, []core.Output) error { seen <- struct{}{}; <-step; return nil }}
 	a := start(t, Options{Recipes: engine(d)})
-	both := func(started answer, want string) {
+	both := func(started response, want string) {
 		t.Helper()
 		op := a.want(a.send("GET", started.header.Get("Azure-AsyncOperation"), nil), 200)
-		res := a.want(a.send("GET", made("a"), nil), 200)
+		res := a.want(a.send("GET", provisioned("a"), nil), 200)
 		if op.body["status"] != want || res.prop("provisioningState") != want {
 			t.Errorf("operation %v, resource %v, want %s", op.body["status"], res.prop("provisioningState"), want)
 		}
 	}
-	put := a.want(a.send("PUT", made("a"), withEnv(map[string]any{"size": "good"})), 201)
+	put := a.want(a.send("PUT", provisioned("a"), withEnv(map[string]any{"size": "good"})), 201)
 	if put.prop("provisioningState") != "Accepted" {
-		t.Errorf("accepted as %s", put.raw)
+		t.Errorf("PUT returned %s, want Accepted", put.raw)
 	}
 	<-seen
 	both(put, "Updating")
 	step <- struct{}{}
 	a.succeed(put)
 	both(put, "Succeeded")
-	failed := a.want(a.send("PATCH", made("a"), props(map[string]any{"size": "bad"})), 202)
+	failed := a.want(a.send("PATCH", provisioned("a"), props(map[string]any{"size": "bad"})), 202)
 	<-seen
 	step <- struct{}{}
 	a.await(failed)
 	both(failed, "Failed")
-	gone := a.want(a.send("DELETE", made("a"), nil), 202)
+	gone := a.want(a.send("DELETE", provisioned("a"), nil), 202)
 	<-seen
-	if got := a.want(a.send("GET", made("a"), nil), 200); got.prop("provisioningState") != "Deleting" {
-		t.Errorf("while it is deleted it is %s", got.raw)
+	if got := a.want(a.send("GET", provisioned("a"), nil), 200); got.prop("provisioningState") != "Deleting" {
+		t.Errorf("resource = %s, want Deleting", got.raw)
 	}
 	step <- struct{}{}
 	a.succeed(gone)
-	a.want(a.send("GET", made("a"), nil), 404)
+	a.want(a.send("GET", provisioned("a"), nil), 404)
 }
 
-// TestConnected: a recipe gets the secrets of what its resource connects to in
-// the clear, and nobody else does.
-func TestConnected(t *testing.T) {
+// Only the recipe gets the plaintext secrets of connected resources.
+func TestRecipeGetsSecretsOfConnectedResources(t *testing.T) {
 	t.Parallel()
 	d := &driver{}
 	a := start(t, Options{Recipes: engine(d)})
@@ -339,9 +357,10 @@ func TestConnected(t *testing.T) {
 		}
 		return r, nil
 	}
-	a.succeed(a.want(a.send("PUT", made("db"), withEnv(map[string]any{"password": "needle-password"})), 201))
-	db := group + "/providers/" + madeType + "/db"
-	a.succeed(a.want(a.send("PUT", made("user"), withEnv(map[string]any{"connections": map[string]any{"db": map[string]any{"source": db}}})), 201))
+	a.succeed(a.want(a.send("PUT", provisioned("db"), withEnv(map[string]any{"password": "needle-password"})), 201))
+	db := group + "/providers/" + provisionedType + "/db"
+	a.succeed(a.want(a.send("PUT", provisioned("user"),
+		withEnv(map[string]any{"connections": map[string]any{"db": map[string]any{"source": db}}})), 201))
 	got := d.last(t).Context.Resource.Connections["db"].Properties
 	for name, want := range map[string]any{"password": "needle-password", "token": "needle-token", "host": "h", "size": "computed"} {
 		if got[name] != want {
@@ -349,23 +368,24 @@ func TestConnected(t *testing.T) {
 		}
 	}
 	if strings.Contains(fmt.Sprint(got), "$sealed") {
-		t.Errorf("the recipe got something sealed: %v", got)
+		t.Errorf("the recipe got a sealed value: %v", got)
 	}
-	shown := a.want(a.send("GET", made("db"), nil), 200)
-	if shown.prop("size") != "computed" || shown.prop("host") != "h" || shown.prop("undeclared") != nil || strings.Contains(shown.raw, "needle") {
-		t.Errorf("computed values land in declared properties that the user left out: %s", shown.raw)
+	shown := a.want(a.send("GET", provisioned("db"), nil), 200)
+	if shown.prop("size") != "computed" || shown.prop("host") != "h" || shown.prop("undeclared") != nil ||
+		strings.Contains(shown.raw, "needle") {
+		t.Errorf("resource = %s, want computed values only in declared properties and no secret", shown.raw)
 	}
-	// A type that is gone meanwhile leaves nothing sealed behind either.
-	for _, path := range []string{made("user"), version(db, testVersion)} {
+	// GET exposes neither plaintext nor sealed values.
+	for _, path := range []string{provisioned("user"), version(db, testVersion)} {
 		if got := a.want(a.send("GET", path, nil), 200); strings.Contains(got.raw, "needle") || strings.Contains(got.raw, "$sealed") {
-			t.Errorf("D-25: %s", got.raw)
+			t.Errorf("GET exposes a secret: %s", got.raw)
 		}
 	}
 }
 
-// A first run that failed is remembered by its definition: what it made is
-// deleted by that.
-func TestFailedFirstRun(t *testing.T) {
+// A failed first run records its recipe definition, so its outputs can be deleted even after the recipe is
+// unregistered.
+func TestOutputsOfFailedFirstRunCanBeDeleted(t *testing.T) {
 	t.Parallel()
 	d := &driver{execute: func(ctx context.Context, run recipe.Run) (recipe.Result, error) {
 		if err := run.Record(ctx, []core.Output{output("half")}, nil); err != nil {
@@ -374,14 +394,15 @@ func TestFailedFirstRun(t *testing.T) {
 		return recipe.Result{}, core.Errorf(core.CodeRecipeDeployment, "no quota")
 	}}
 	a := start(t, Options{Recipes: engine(d)})
-	a.await(a.want(a.send("PUT", made("a"), withEnv(map[string]any{})), 201))
-	got := a.want(a.send("GET", made("a"), nil), 200)
+	a.await(a.want(a.send("PUT", provisioned("a"), withEnv(map[string]any{})), 201))
+	got := a.want(a.send("GET", provisioned("a"), nil), 200)
 	if got.prop("status", "recipe", "templatePath") != "test/made:1" || got.prop("recipe", "recipeStatus") != "executionError" {
-		t.Errorf("after a failed first run: %s", got.raw)
+		t.Errorf("resource = %s, want executionError and the template path", got.raw)
 	}
-	a.want(a.send("PUT", version(envID, ucp), props(map[string]any{"compute": map[string]any{"kind": "kubernetes", "namespace": "default"}})), 200)
-	a.succeed(a.want(a.send("DELETE", made("a"), nil), 202))
-	if len(d.gone) != 1 || d.gone[0].Name() != "half" {
-		t.Errorf("what a failed run made was not deleted: %v", d.gone)
+	a.want(a.send("PUT", version(envID, ucp),
+		props(map[string]any{"compute": map[string]any{"kind": "kubernetes", "namespace": "default"}})), 200)
+	a.succeed(a.want(a.send("DELETE", provisioned("a"), nil), 202))
+	if len(d.deleted) != 1 || d.deleted[0].Name() != "half" {
+		t.Errorf("deleted %v, want the failed run's output", d.deleted)
 	}
 }

@@ -15,9 +15,9 @@ import (
 	"github.com/radial-project/radial/internal/engine/recipe"
 )
 
-func TestLongPoll(t *testing.T) {
+func TestLongPollWaitsForOperation(t *testing.T) {
 	t.Parallel()
-	t.Run("the answer is held until the operation ends", func(t *testing.T) {
+	t.Run("returns when the operation finishes", func(t *testing.T) {
 		running, release := make(chan struct{}), make(chan struct{})
 		d := &driver{execute: func(ctx context.Context, run recipe.Run) (recipe.Result, error) {
 			close(running)
@@ -25,77 +25,77 @@ func TestLongPoll(t *testing.T) {
 			return recipe.Result{Definition: run.Definition}, nil
 		}}
 		a := start(t, Options{Recipes: engine(d)})
-		started := a.want(a.send("PUT", made("a"), props(map[string]any{"environment": envID})), 201)
-		within(t, "the recipe", 10*time.Second, running)
+		started := a.want(a.send("PUT", provisioned("a"), props(map[string]any{"environment": envID})), 201)
+		waitFor(t, "the recipe", 10*time.Second, running)
 		now := a.want(a.send("GET", started.header.Get("Azure-AsyncOperation"), nil), 200)
 		if now.body["status"] != "Updating" || now.header.Get("Retry-After") != "1" || now.body["endTime"] != nil {
-			t.Errorf("without Prefer it answered %s", now.raw)
+			t.Errorf("without Prefer: got %s, want Updating with Retry-After", now.raw)
 		}
-		held := make(chan answer, 1)
+		result := make(chan response, 1)
 		go func() {
 			got, err := a.try("GET", started.header.Get("Azure-AsyncOperation"), nil, "Prefer", "respond-async, wait=30")
 			if err != nil {
 				t.Error(err)
 			}
-			held <- got
+			result <- got
 		}()
 		select {
-		case got := <-held:
-			t.Fatalf("it was not held: %s", got.raw)
-		case <-time.After(100 * time.Millisecond): // it is being held
+		case got := <-result:
+			t.Fatalf("the long poll returned early: %s", got.raw)
+		case <-time.After(100 * time.Millisecond): // The request is blocked.
 		}
 		close(release)
 		select {
-		case got := <-held:
+		case got := <-result:
 			if got.body["status"] != "Succeeded" || got.header.Get("Preference-Applied") != "wait=30" || got.body["endTime"] == nil {
-				t.Errorf("it ended with %v %s", got.header, got.raw)
+				t.Errorf("got %v %s, want Succeeded with Preference-Applied", got.header, got.raw)
 			}
 		case <-time.After(5 * time.Second):
-			t.Fatal("it was held after the end")
+			t.Fatal("the long poll did not return after the operation finished")
 		}
-		if got := a.want(a.send("GET", made("a"), nil), 200); got.prop("provisioningState") != "Succeeded" {
-			t.Errorf("the waiter was told before the resource was: %s", got.raw)
+		if got := a.want(a.send("GET", provisioned("a"), nil), 200); got.prop("provisioningState") != "Succeeded" {
+			t.Errorf("the long poll returned before the resource was updated: %s", got.raw)
 		}
 	})
-	t.Run("the answer is given when the time is over", func(t *testing.T) {
+	t.Run("returns when the wait times out", func(t *testing.T) {
 		a := start(t, Options{NoWorkers: true})
 		started := a.want(a.send("PUT", inert("a"), props(map[string]any{})), 201)
 		begun := time.Now()
 		got := a.want(a.send("GET", started.header.Get("Azure-AsyncOperation"), nil, "Prefer", "wait=1"), 200)
 		if took := time.Since(begun); took < 900*time.Millisecond || got.body["status"] != "Accepted" {
-			t.Errorf("after %s it answered %s", took, got.raw)
+			t.Errorf("returned after %s with %s, want Accepted after 1s", took, got.raw)
 		}
 	})
-	t.Run("a shutdown gives the answer at once", func(t *testing.T) {
+	t.Run("returns on shutdown", func(t *testing.T) {
 		a := start(t, Options{NoWorkers: true})
 		started := a.want(a.send("PUT", inert("a"), props(map[string]any{})), 201)
-		held := make(chan answer, 1)
+		result := make(chan response, 1)
 		go func() {
 			got, _ := a.try("GET", started.header.Get("Azure-AsyncOperation"), nil, "Prefer", "wait=60")
-			held <- got
+			result <- got
 		}()
-		time.Sleep(50 * time.Millisecond) // whether it is held yet or not, the answer must come
+		time.Sleep(50 * time.Millisecond) // The request must return whether or not it has blocked yet.
 		a.Server.Stop()
 		select {
-		case got := <-held:
+		case got := <-result:
 			if got.status != 200 || got.body["status"] != "Accepted" {
-				t.Errorf("answered %d %s", got.status, got.raw)
+				t.Errorf("got %d %s, want 200 Accepted", got.status, got.raw)
 			}
 		case <-time.After(5 * time.Second):
-			t.Fatal("it was held through the shutdown")
+			t.Fatal("the long poll did not return on shutdown")
 		}
 	})
 	t.Run("an unknown operation is not found", func(t *testing.T) {
 		a := start(t, Options{})
 		path := "/planes/radius/local/providers/Test.Things/locations/global/operationStatuses/7b0d8bb2-0000-0000-0000-000000000000"
 		if got := a.want(a.send("GET", path, nil, "Prefer", "wait=5"), 404); got.code() != "NotFound" {
-			t.Errorf("answered %s", got.raw)
+			t.Errorf("got %s, want NotFound", got.raw)
 		}
 	})
 }
 
-// stream reads the change stream line by line.
-func stream(t *testing.T, url string) (<-chan wire.Change, context.CancelFunc) {
+// openStream reads the change stream line by line.
+func openStream(t *testing.T, url string) (<-chan wire.Change, context.CancelFunc) {
 	t.Helper()
 	ctx, cancel := context.WithCancel(context.Background())
 	t.Cleanup(cancel)
@@ -108,7 +108,7 @@ func stream(t *testing.T, url string) (<-chan wire.Change, context.CancelFunc) {
 		t.Fatal(err)
 	}
 	if resp.StatusCode != 200 || resp.Header.Get("Content-Type") != "application/x-ndjson" {
-		t.Fatalf("%d %v", resp.StatusCode, resp.Header)
+		t.Fatalf("got %d %v, want 200 with application/x-ndjson", resp.StatusCode, resp.Header)
 	}
 	lines := make(chan wire.Change, 100)
 	go func() {
@@ -125,7 +125,7 @@ func stream(t *testing.T, url string) (<-chan wire.Change, context.CancelFunc) {
 	return lines, cancel
 }
 
-func next(t *testing.T, lines <-chan wire.Change, what string, is func(wire.Change) bool) wire.Change {
+func nextChange(t *testing.T, lines <-chan wire.Change, what string, match func(wire.Change) bool) wire.Change {
 	t.Helper()
 	timeout := time.After(10 * time.Second)
 	for {
@@ -134,53 +134,55 @@ func next(t *testing.T, lines <-chan wire.Change, what string, is func(wire.Chan
 			if !ok {
 				t.Fatalf("the stream ended before %s", what)
 			}
-			if is(c) {
+			if match(c) {
 				return c
 			}
 		case <-timeout:
-			t.Fatalf("no %s within 10 s", what)
+			t.Fatalf("timed out waiting for %s", what)
 		}
 	}
 }
 
-func TestWatch(t *testing.T) {
+func TestWatchStreamsChangesAndResumes(t *testing.T) {
 	t.Parallel()
 	a := start(t, Options{})
-	lines, cancel := stream(t, a.URL+"/apis/api.ucp.dev/v1alpha3/watch/changes")
-	if first := next(t, lines, "the first line", func(wire.Change) bool { return true }); !first.Reset {
-		t.Fatalf("the stream begins with %+v", first)
+	lines, cancel := openStream(t, a.URL+"/apis/api.ucp.dev/v1alpha3/watch/changes")
+	if first := nextChange(t, lines, "the first line", func(wire.Change) bool { return true }); !first.Reset {
+		t.Fatalf("first change = %+v, want a reset", first)
 	}
 	a.succeed(a.want(a.send("PUT", inert("a"), props(map[string]any{"password": "needle-in-the-stream"})), 201))
 	id := group + "/providers/Test.Things/inert/a"
-	accepted := next(t, lines, "the change of the write", func(c wire.Change) bool { return c.ID == id })
+	accepted := nextChange(t, lines, "the change of the write", func(c wire.Change) bool { return c.ID == id })
 	if accepted.State != "Accepted" || accepted.Operation == "" {
-		t.Errorf("the write came as %+v", accepted)
+		t.Errorf("change = %+v, want Accepted with an operation", accepted)
 	}
-	ended := next(t, lines, "the end of the operation", func(c wire.Change) bool { return c.Operation == accepted.Operation && c.State == "Succeeded" })
+	ended := nextChange(t, lines, "the end of the operation", func(c wire.Change) bool {
+		return c.Operation == accepted.Operation && c.State == "Succeeded"
+	})
 	if ended.Seq <= accepted.Seq {
-		t.Errorf("seq went from %d to %d", accepted.Seq, ended.Seq)
+		t.Errorf("seq went from %d to %d, want it to increase", accepted.Seq, ended.Seq)
 	}
 	cancel()
 	a.succeed(a.want(a.send("DELETE", inert("a"), nil), 202))
 
-	// Taken up after the end of the write, it tells what came since and no more.
-	again, _ := stream(t, version(a.URL+"/watch/changes?since="+mustJSON(ended.Seq), ucp))
-	first := next(t, again, "the first line", func(wire.Change) bool { return true })
+	// A resumed stream reports only later changes.
+	resumed, _ := openStream(t, version(a.URL+"/watch/changes?since="+mustJSON(ended.Seq), ucp))
+	first := nextChange(t, resumed, "the first line", func(wire.Change) bool { return true })
 	if first.Reset || first.Seq != ended.Seq {
-		t.Errorf("it was taken up with %+v", first)
+		t.Errorf("resumed stream started with %+v, want the requested seq and no reset", first)
 	}
-	next(t, again, "the deletion", func(c wire.Change) bool {
+	nextChange(t, resumed, "the deletion", func(c wire.Change) bool {
 		if c.Operation == accepted.Operation {
-			t.Errorf("told again: %+v", c)
+			t.Errorf("change was sent twice: %+v", c)
 		}
 		return c.ID == id && c.Deleted
 	})
 	if got := a.want(a.send("GET", "/watch/changes?since=yesterday", nil), 400); got.code() != "BadRequest" {
-		t.Errorf("a bad since answered %s", got.raw)
+		t.Errorf("invalid since: got %s, want BadRequest", got.raw)
 	}
 }
 
-func TestLoopback(t *testing.T) {
+func TestDeveloperModeRejectsForeignHostsAndOrigins(t *testing.T) {
 	t.Parallel()
 	a := start(t, Options{})
 	host := strings.TrimPrefix(a.URL, "http://")
@@ -189,26 +191,26 @@ func TestLoopback(t *testing.T) {
 		header []string
 		status int
 	}{
-		"its own address":                {nil, 200},
-		"localhost":                      {[]string{"Host", "localhost:" + port}, 200},
-		"IPv6 loopback":                  {[]string{"Host", "[::1]:" + port}, 200},
-		"a name that resolves to it":     {[]string{"Host", "evil.example:" + port}, 403},
-		"a name that begins like it":     {[]string{"Host", "localhost.evil.example"}, 403},
-		"another address":                {[]string{"Host", "10.0.0.1"}, 403},
-		"its own page":                   {[]string{"Origin", a.URL}, 200},
-		"a page of another site":         {[]string{"Origin", "https://evil.example"}, 403},
-		"a page of another port":         {[]string{"Origin", "http://127.0.0.1:1"}, 403},
-		"a page of nowhere":              {[]string{"Origin", "null"}, 403},
-		"an image of another site":       {[]string{"Sec-Fetch-Site", "cross-site"}, 403},
-		"what the user typed themselves": {[]string{"Sec-Fetch-Site", "none"}, 200},
+		"listen address":               {nil, 200},
+		"localhost":                    {[]string{"Host", "localhost:" + port}, 200},
+		"IPv6 loopback":                {[]string{"Host", "[::1]:" + port}, 200},
+		"DNS rebinding":                {[]string{"Host", "evil.example:" + port}, 403},
+		"host with a localhost prefix": {[]string{"Host", "localhost.evil.example"}, 403},
+		"non-loopback host":            {[]string{"Host", "10.0.0.1"}, 403},
+		"same origin":                  {[]string{"Origin", a.URL}, 200},
+		"origin on another site":       {[]string{"Origin", "https://evil.example"}, 403},
+		"origin on another port":       {[]string{"Origin", "http://127.0.0.1:1"}, 403},
+		"null origin":                  {[]string{"Origin", "null"}, 403},
+		"cross-site fetch":             {[]string{"Sec-Fetch-Site", "cross-site"}, 403},
+		"user-initiated navigation":    {[]string{"Sec-Fetch-Site", "none"}, 200},
 	} {
-		t.Run("D-48 "+name, func(t *testing.T) {
+		t.Run(name, func(t *testing.T) {
 			a := &api{a.Instance, t}
 			got := a.want(a.send("GET", version(group, ucp), nil, c.header...), c.status)
 			if c.status == 403 && got.code() != "AuthorizationFailed" {
-				t.Errorf("answered %s", got.raw)
+				t.Errorf("got %s, want AuthorizationFailed", got.raw)
 			}
-			// A write is refused before anything happens.
+			// A rejected write has no effect.
 			if c.status == 403 {
 				a.want(a.send("PUT", inert("evil"), props(map[string]any{}), c.header...), 403)
 				a.want(a.send("GET", inert("evil"), nil), 404)
@@ -217,27 +219,27 @@ func TestLoopback(t *testing.T) {
 	}
 }
 
-func TestHealth(t *testing.T) {
+func TestClosedStoreFailsReadinessButNotLiveness(t *testing.T) {
 	t.Parallel()
 	a := start(t, Options{})
 	a.want(a.send("GET", "/healthz", nil), 200)
 	a.want(a.send("GET", "/readyz", nil), 200)
 	if got := a.want(a.send("GET", "/version", nil), 200); got.body["version"] != core.Version {
-		t.Errorf("answered %s", got.raw)
+		t.Errorf("got %s, want the server's version", got.raw)
 	}
 	if err := a.Store.Close(); err != nil {
 		t.Fatal(err)
 	}
 	a.want(a.send("GET", "/healthz", nil), 200)
 	if got := a.want(a.send("GET", "/readyz", nil), 503); got.code() != "ServiceUnavailable" {
-		t.Errorf("without its store it answered %s", got.raw)
+		t.Errorf("readyz with a closed store: got %s, want ServiceUnavailable", got.raw)
 	}
 	if got := a.want(a.send("GET", inert("a"), nil), 503); got.code() != "ServiceUnavailable" {
-		t.Errorf("a read without its store answered %s", got.raw)
+		t.Errorf("GET with a closed store: got %s, want ServiceUnavailable", got.raw)
 	}
 }
 
-func TestPages(t *testing.T) {
+func TestPaginationReturnsEveryResource(t *testing.T) {
 	t.Parallel()
 	a := start(t, Options{})
 	names := []string{"a", "A_b", "a%26b", "b", "c", "d-e", "zz"}
@@ -253,22 +255,20 @@ func TestPages(t *testing.T) {
 		link, _ = got.body["nextLink"].(string)
 	}
 	if len(seen) != len(names) || seen["a&b"] != 1 {
-		t.Errorf("the pages held %v", seen)
+		t.Errorf("listed %v, want every resource", seen)
 	}
 	for _, top := range []string{"0", "-1", "many", "100000"} {
 		a.want(a.send("GET", version(group+"/providers/"+inertType+"?top="+top, testVersion), nil), 400)
 	}
 	if got := a.want(a.send("GET", version(group+"/resources", ucp), nil), 200); len(got.body["value"].([]any)) != len(names)+1 {
-		t.Errorf("the group holds %s", got.raw)
+		t.Errorf("group contents = %s, want every resource and the environment", got.raw)
 	}
 	if got := a.want(a.send("DELETE", version(group, ucp), nil), 409); !strings.Contains(got.message(), "/inert/") {
-		t.Errorf("deleting a group that is not empty answered %s", got.raw)
+		t.Errorf("deleting a non-empty group: got %s, want its resources named", got.raw)
 	}
 }
 
-// A browser reads the same changes as server-sent events, and takes them up
-// where it was cut off.
-func TestEvents(t *testing.T) {
+func TestServerSentEventsResumeFromLastEventID(t *testing.T) {
 	t.Parallel()
 	a := start(t, Options{})
 	events := func(last string) *bufio.Scanner {
@@ -287,11 +287,11 @@ func TestEvents(t *testing.T) {
 		}
 		t.Cleanup(func() { resp.Body.Close() })
 		if resp.StatusCode != 200 || resp.Header.Get("Content-Type") != "text/event-stream" {
-			t.Fatalf("%d %v", resp.StatusCode, resp.Header)
+			t.Fatalf("got %d %v, want 200 with text/event-stream", resp.StatusCode, resp.Header)
 		}
 		return bufio.NewScanner(resp.Body)
 	}
-	// event reads one event whole.
+	// event reads one complete event.
 	event := func(sc *bufio.Scanner) (id string, c wire.Change) {
 		t.Helper()
 		for sc.Scan() {
@@ -306,7 +306,7 @@ func TestEvents(t *testing.T) {
 					t.Fatal(err)
 				}
 			default:
-				t.Fatalf("line %q is of no event", line)
+				t.Fatalf("unexpected line %q in the event stream", line)
 			}
 		}
 		t.Fatal("the stream ended")
@@ -315,23 +315,23 @@ func TestEvents(t *testing.T) {
 	first := events("")
 	id, c := event(first)
 	if !c.Reset {
-		t.Fatalf("the stream begins with %+v", c)
+		t.Fatalf("first change = %+v, want a reset", c)
 	}
 	a.succeed(a.want(a.send("PUT", inert("a"), props(map[string]any{})), 201))
 	for c.State != "Succeeded" || !strings.HasSuffix(c.ID, "/a") {
 		id, c = event(first)
 		if id != strconv.FormatInt(c.Seq, 10) {
-			t.Errorf("event %s holds the change %d", id, c.Seq)
+			t.Errorf("event ID = %s, want %d", id, c.Seq)
 		}
 	}
 	a.succeed(a.want(a.send("PUT", inert("b"), props(map[string]any{})), 201))
-	again := events(id)
+	resumed := events(id)
 	for range 2 {
-		if _, c = event(again); c.Reset {
-			t.Fatal("a stream that is taken up begins anew")
+		if _, c = event(resumed); c.Reset {
+			t.Fatal("the resumed stream was reset")
 		}
 	}
 	if !strings.HasSuffix(c.ID, "/b") {
-		t.Errorf("after the first stream comes %+v", c)
+		t.Errorf("resumed stream sent %+v, want the change to b", c)
 	}
 }

@@ -25,27 +25,26 @@ type changeAPI struct {
 	metrics *telemetry.Metrics
 }
 
-// heartbeat is how often a silent change stream says that it lives.
+// heartbeat is the interval between keep-alive messages on an idle change stream.
 const heartbeat = 15 * time.Second
 
 // mediaEvents is the media type of server-sent events.
 const mediaEvents = "text/event-stream"
 
-// watch streams changes as newline-delimited JSON, or as server-sent events to
-// who accepts them, until the client goes away or
-// the server stops. `since` takes it up where an earlier stream of the same
-// process ended.
+// watch streams changes until the client disconnects or the server stops. It sends server-sent events if the
+// client accepts them, and newline-delimited JSON otherwise. `since` resumes an earlier stream from the same
+// process.
 func (s *changeAPI) watch(w http.ResponseWriter, r *armhttp.Request) error {
 	events := strings.Contains(r.Header.Get("Accept"), mediaEvents)
 	var since int64
 	v := r.Query("since")
 	if last := r.Header.Get("Last-Event-ID"); v == "" && events {
-		v = last // how a browser takes a stream up again
+		v = last // Browsers resume a stream with this header.
 	}
 	if v != "" {
 		var err error
 		if since, err = strconv.ParseInt(v, 10, 64); err != nil || since < 0 {
-			return core.Errorf(core.CodeBadRequest, "since is %q: it must be the seq of a change", v)
+			return core.Errorf(core.CodeBadRequest, "invalid value %q for since: must be the seq of a change", v)
 		}
 	}
 	ctx, cancel := context.WithCancel(r.Context())
@@ -93,7 +92,7 @@ func (s *changeAPI) next(ctx context.Context, subscription *changefeed.Subscript
 	visible := auth.Watcher(ctx)
 	changes := make([]wire.Change, 0, len(batch.Changes))
 	for _, c := range batch.Changes {
-		if c.Kind == store.ChangeManifests { // The client will ask this replica for the new type next.
+		if c.Kind == store.ChangeManifests { // The client may request the new type from this replica next.
 			if err := s.catalog.syncTypes(ctx, c.Seq); err != nil {
 				return nil, err
 			}
@@ -105,11 +104,12 @@ func (s *changeAPI) next(ctx context.Context, subscription *changefeed.Subscript
 	return changes, nil
 }
 
-// sendChanges writes changes as JSON lines or as server-sent events. A client that does not read is cut off.
+// sendChanges writes changes as JSON lines or as server-sent events. A client that stops reading is
+// disconnected.
 func sendChanges(w http.ResponseWriter, events bool, changes ...wire.Change) error {
 	control := http.NewResponseController(w)
 	_ = control.SetWriteDeadline(time.Now().Add(heartbeat))
-	// In HTTP/2 a deadline that passes resets the stream, even an idle one.
+	// In HTTP/2 an expired deadline resets the stream, even an idle one.
 	defer func() { _ = control.SetWriteDeadline(time.Time{}) }()
 	for _, c := range changes {
 		line, _ := json.Marshal(c) // Strings, numbers and booleans always encode.
