@@ -10,17 +10,17 @@ import (
 	"github.com/radial-project/radial/internal/platform/httpclient"
 )
 
-// addressOptions say which addresses the server connects to when users name them.
+// addressOptions limits which user-supplied addresses the server connects to.
 type addressOptions struct {
 	allowed []string
 	// policy allows only public addresses until parse has run.
 	policy httpclient.Policy
 }
 
-func (a *addressOptions) add(f *pflag.FlagSet) {
+func (a *addressOptions) addFlags(f *pflag.FlagSet) {
 	f.StringSliceVar(&a.allowed, httpclient.AllowFlag, nil,
-		"private or loopback `destinations` that users' kubeconfigs, recipes and linked templates may lead to: "+
-			"HOST[:PORT], *.DOMAIN, IP[:PORT] or CIDR; * is all but link-local ones, as in developer mode")
+		"private or loopback `destinations` that users' kubeconfigs, recipes and linked templates may connect to: "+
+			"HOST[:PORT], *.DOMAIN, IP[:PORT] or CIDR; * allows all except link-local addresses, as in developer mode")
 }
 
 func (a *addressOptions) parse(developerMode bool) error {
@@ -36,8 +36,8 @@ func (a *addressOptions) parse(developerMode bool) error {
 	return nil
 }
 
-// templateAddresses is the policy for recipes and linked templates, which also
-// trusts the hosts that the operator named as sources of templates.
+// templateAddresses returns the address policy for recipes and linked templates, which also allows the hosts in
+// --template-hosts.
 func templateAddresses(c options) *httpclient.Policy {
 	return c.addresses.policy.WithHosts(c.templateHosts)
 }

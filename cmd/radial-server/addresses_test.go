@@ -40,7 +40,7 @@ func TestFlagsDecideWhichAddressesUsersReach(t *testing.T) {
 			if err := c.o.addresses.parse(c.o.developerMode); err != nil {
 				t.Fatal(err)
 			}
-			resolver, err := places(c.o, nil)
+			resolver, err := newTargetResolver(c.o, nil)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -50,7 +50,7 @@ func TestFlagsDecideWhichAddressesUsersReach(t *testing.T) {
 			fetcher := templateFetcher(c.o)
 			_, err = fetcher.Fetch(t.Context(), oci.Reference{Path: host + "/r:1"})
 			want(c.templates, err)
-			_, err = deployments(c.o, fetcher, resolver, nil).Link(t.Context(), template.Link{URI: server.URL})
+			_, err = deploymentOptions(c.o, fetcher, resolver, nil).Link(t.Context(), template.Link{URI: server.URL})
 			want(c.templates, err)
 		})
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/radial-project/radial/internal/testenv/pgtest"
 )
 
-func TestServerGoesByTheClockOfTheDatabase(t *testing.T) {
+func TestServerUsesDatabaseClock(t *testing.T) {
 	t.Parallel()
 	for _, hours := range []int{-48, 48} {
 		ctx, dsn := t.Context(), pgtest.Database(t)+" search_path=public,pg_catalog"

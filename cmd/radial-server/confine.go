@@ -10,14 +10,14 @@ import (
 	"github.com/radial-project/radial/internal/store"
 )
 
-// confinement returns the policy that limits what callers do in clusters with the
-// server's credentials. It is nil in developer mode, where everybody is root.
-func confinement(c options, resources store.Reader, authorizer *auth.Authorizer) *confine.Policy {
+// newConfinePolicy returns the policy that limits what callers do in clusters with the server's credentials. It
+// returns nil in developer mode, where every caller is root.
+func newConfinePolicy(c options, resources store.Reader, authorizer *auth.Authorizer) *confine.Policy {
 	if c.developerMode {
 		return nil
 	}
 	p := &confine.Policy{Store: resources, May: authorizer.May, Cluster: c.cluster, Namespace: os.Getenv("POD_NAMESPACE")}
-	for _, principal := range slices.Concat(c.front.Roots, c.front.Controllers) {
+	for _, principal := range slices.Concat(c.gateway.Roots, c.gateway.Controllers) {
 		if _, account, ok := strings.Cut(principal, string(auth.KindServiceAccount)+":"); ok {
 			p.Accounts = append(p.Accounts, account)
 		}

@@ -14,9 +14,9 @@ import (
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 )
 
-// TestKillDuringRendering kills the process while a container is rolled out:
-// the next one goes on with what was made, and takes all of it away.
-func TestKillDuringRendering(t *testing.T) {
+// The server is killed during a container rollout. The next process must reuse the existing objects and later
+// delete all of them.
+func TestContainerRolloutResumesAfterKill(t *testing.T) {
 	clustertest.Long(t)
 	cluster := clustertest.Start(t)
 	t.Parallel()
@@ -36,7 +36,7 @@ func TestKillDuringRendering(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer pods.Stop()
-	// The pod waits for a gate, and the process for the pod.
+	// A scheduling gate blocks the pod, which keeps the operation running.
 	web := group + "/providers/Applications.Core/containers/web"
 	started := p.must(201, "PUT", web+ucp, fmt.Sprintf(`{"properties":{"application":"%s","identity":{"kind":"systemAssigned"},
 		"container":{"image":"registry.example.com/web:1","ports":{"http":{"containerPort":80}}},
@@ -49,32 +49,33 @@ func TestKillDuringRendering(t *testing.T) {
 	p.kill()
 
 	p = launch(t, dir, "--kubeconfig", cluster.Kubeconfig)
-	if _, err := kube.CoreV1().Pods(ns).Patch(t.Context(), pod.Name, types.MergePatchType, []byte(`{"spec":{"schedulingGates":null}}`), metav1.PatchOptions{}); err != nil {
+	if _, err := kube.CoreV1().Pods(ns).Patch(t.Context(), pod.Name, types.MergePatchType, []byte(`{"spec":{"schedulingGates":null}}`),
+		metav1.PatchOptions{}); err != nil {
 		t.Fatal(err)
 	}
 	if got := p.must(200, "GET", link, "", "Prefer", "wait=50"); got.body["status"] != "Succeeded" {
-		t.Fatalf("after the kill the operation is %s", got.raw)
+		t.Fatalf("after the restart: operation = %s, want Succeeded", got.raw)
 	}
 	shown := p.must(200, "GET", web+ucp, "")
 	for _, id := range []string{"apps/Deployment/web", "core/Service/web", "core/ServiceAccount/web"} {
 		if n := strings.Count(shown.raw, id); n != 1 {
-			t.Errorf("%s is listed %d times: %s", id, n, shown.raw)
+			t.Errorf("%s is listed %d times, want once: %s", id, n, shown.raw)
 		}
 	}
 	sets, err := kube.AppsV1().ReplicaSets(ns).List(t.Context(), metav1.ListOptions{})
 	if err != nil || len(sets.Items) != 1 {
-		t.Errorf("%d ReplicaSets (%v)", len(sets.Items), err)
+		t.Errorf("got %d ReplicaSets (error %v), want 1", len(sets.Items), err)
 	}
-	gone := p.must(202, "DELETE", web+ucp, "")
-	if end := p.must(200, "GET", gone.header.Get("Azure-AsyncOperation"), "", "Prefer", "wait=50"); end.body["status"] != "Succeeded" {
-		t.Fatalf("the deletion ended as %s", end.raw)
+	deletion := p.must(202, "DELETE", web+ucp, "")
+	if end := p.must(200, "GET", deletion.header.Get("Azure-AsyncOperation"), "", "Prefer", "wait=50"); end.body["status"] != "Succeeded" {
+		t.Fatalf("deletion = %s, want Succeeded", end.raw)
 	}
 	_, noDeployment := kube.AppsV1().Deployments(ns).Get(t.Context(), "web", metav1.GetOptions{})
 	_, noService := kube.CoreV1().Services(ns).Get(t.Context(), "web", metav1.GetOptions{})
 	_, noAccount := kube.CoreV1().ServiceAccounts(ns).Get(t.Context(), "web", metav1.GetOptions{})
 	for _, err := range []error{noDeployment, noService, noAccount} {
 		if !apierrors.IsNotFound(err) {
-			t.Errorf("something is left: %v", err)
+			t.Errorf("after the deletion: got %v, want NotFound", err)
 		}
 	}
 }

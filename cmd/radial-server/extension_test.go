@@ -14,9 +14,9 @@ import (
 	"time"
 )
 
-// The server deploys resources of an extension that its configuration names,
-// keeps no secret of it, and leaves no process behind, however it ends.
-func TestExtension(t *testing.T) {
+// The server deploys through a configured extension without storing its secrets. The extension's process exits
+// with the server, after both SIGKILL and SIGTERM.
+func TestExtensionLeaksNoSecretOrProcess(t *testing.T) {
 	t.Parallel()
 	const passphrase = "passphrase-canary-4717"
 	dir := t.TempDir()
@@ -28,15 +28,18 @@ func TestExtension(t *testing.T) {
 		t.Fatal(err)
 	}
 	if out, err := exec.Command(files, "mark", site, "--passphrase-file", filepath.Join(dir, "passphrase")).CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
+		t.Fatalf("mark the directory: %v: %s", err, out)
 	}
 	config := filepath.Join(dir, "config.yaml")
-	if err := os.WriteFile(config, []byte(fmt.Sprintf("extensions:\n- {name: Files, version: 1.0.0, path: %q, env: {FILES_BASE: %q}}\n", files, filepath.Dir(site))), 0o600); err != nil {
+	if err := os.WriteFile(config,
+		[]byte(fmt.Sprintf("extensions:\n- {name: Files, version: 1.0.0, path: %q, env: {FILES_BASE: %q}}\n", files, filepath.Dir(site))),
+		0o600); err != nil {
 		t.Fatal(err)
 	}
 	template := `{"contentVersion": "1.0.0.0", "languageVersion": "2.0",
 	  "parameters": {"passphrase": {"type": "securestring"}, "text": {"type": "string"}},
-	  "imports": {"files": {"provider": "Files", "version": "1.0.0", "config": {"directory": "site", "passphrase": "[parameters('passphrase')]"}}},
+	  "imports": {"files": {"provider": "Files", "version": "1.0.0",
+		"config": {"directory": "site", "passphrase": "[parameters('passphrase')]"}}},
 	  "resources": {"page": {"import": "files", "type": "File", "properties": {"path": "index.html", "content": "[parameters('text')]"}}},
 	  "outputs": {"size": {"type": "int", "value": "[reference('page').size]"}}}`
 	deploy := func(p *process, text, passphrase string) string {
@@ -48,7 +51,7 @@ func TestExtension(t *testing.T) {
 		}
 		put, err := p.send("PUT", group+"/providers/Microsoft.Resources/deployments/site?api-version=2022-09-01", string(body))
 		if err != nil || put.status/100 != 2 {
-			t.Fatalf("%v, %d: %s", err, put.status, put.raw)
+			t.Fatalf("PUT deployment: got %v, %d %s; want 2xx", err, put.status, put.raw)
 		}
 		return p.must(200, "GET", put.header.Get("Azure-AsyncOperation"), "", "Prefer", "wait=30").raw
 	}
@@ -61,49 +64,49 @@ func TestExtension(t *testing.T) {
 		p.must(200, "PUT", group+ucp, `{}`)
 		text := fmt.Sprintf("version %d", i)
 		if got := deploy(p, text, passphrase); !strings.Contains(got, `"Succeeded"`) {
-			t.Fatalf("the deployment ended as %s", got)
+			t.Fatalf("deployment = %s, want Succeeded", got)
 		}
 		if raw, err := os.ReadFile(filepath.Join(site, "index.html")); err != nil || string(raw) != text {
-			t.Errorf("%q, %v", raw, err)
+			t.Errorf("index.html = %q (error %v), want the deployed text", raw, err)
 		}
 		if got := deploy(p, text, "wrong-canary-4718"); !strings.Contains(got, `"Failed"`) || !strings.Contains(got, "config.passphrase") {
-			t.Errorf("with a wrong passphrase it ended as %s", got)
+			t.Errorf("with a wrong passphrase: deployment = %s, want Failed naming the setting", got)
 		}
 		shown := p.must(200, "GET", group+"/providers/Microsoft.Resources/deployments/site?api-version=2022-09-01", "").raw
 		end(p)
 		m := pid.FindStringSubmatch(p.log.String())
 		if m == nil {
-			t.Fatalf("the log does not say that the extension was started:\n%s", p.log.String())
+			t.Fatalf("the log does not report the extension's start:\n%s", p.log.String())
 		}
 		child, err := strconv.Atoi(m[1])
 		if err != nil {
 			t.Fatal(err)
 		}
-		for deadline := time.Now().Add(10 * time.Second); syscall.Kill(child, 0) == nil && !ended(child); time.Sleep(5 * time.Millisecond) {
+		for deadline := time.Now().Add(10 * time.Second); syscall.Kill(child, 0) == nil && !isZombie(child); time.Sleep(5 * time.Millisecond) {
 			if time.Now().After(deadline) {
 				t.Fatalf("the extension's process %d outlived the server", child)
 			}
 		}
-		said := p.log.String() + shown
-		kept, err := filepath.Glob(filepath.Join(dir, "radial.db*"))
-		if err != nil || len(kept) == 0 {
-			t.Fatal(err, kept)
+		exposed := p.log.String() + shown
+		storeFiles, err := filepath.Glob(filepath.Join(dir, "radial.db*"))
+		if err != nil || len(storeFiles) == 0 {
+			t.Fatalf("found no store files: %v", err)
 		}
-		for _, file := range kept {
+		for _, file := range storeFiles {
 			raw, err := os.ReadFile(file)
 			if err != nil {
 				t.Fatal(err)
 			}
-			said += string(raw)
+			exposed += string(raw)
 		}
-		if strings.Contains(said, "canary-471") {
-			t.Error("a passphrase is in the store, the log or an answer")
+		if strings.Contains(exposed, "canary-471") {
+			t.Error("a passphrase leaked into the store, the log or a response")
 		}
 	}
 }
 
-// ended reports whether a process has ended and nobody asked how.
-func ended(pid int) bool {
+// isZombie reports whether a process has exited but has not been reaped.
+func isZombie(pid int) bool {
 	raw, err := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/stat")
 	return err == nil && strings.Contains(string(raw), ") Z ")
 }

@@ -18,32 +18,32 @@ import (
 	"github.com/radial-project/radial/internal/engine/scope"
 )
 
-// prepareFront returns the dependencies of the front that need no store.
-func prepareFront(ctx context.Context, c options, log *slog.Logger) (d gateway.Deps, err error) {
+// prepareGateway returns the gateway's dependencies that do not need the store.
+func prepareGateway(ctx context.Context, c options, log *slog.Logger) (d gateway.Deps, err error) {
 	d.Log = log
 	if c.developerMode {
-		d.Log.Warn("developer mode: the API is open to every program of this machine, without TLS and without authentication")
+		d.Log.Warn("developer mode: the API is open to every program on this machine, without TLS and without authentication")
 		return d, nil
 	}
-	klog.SetSlogLogger(d.Log) // the libraries that follow the cluster's trust log by it
+	klog.SetSlogLogger(d.Log) // The Kubernetes libraries that watch the cluster's CAs log through klog.
 	if c.hasCluster() {
-		// Without a kubeconfig, the cluster that the pod runs in.
+		// An empty path selects the in-cluster configuration.
 		config, err := scope.LoadKubeconfig(c.kubeconfig)
 		if err != nil {
-			return d, fmt.Errorf("the cluster to authenticate by cannot be used: %w", err)
+			return d, fmt.Errorf("cannot load the cluster configuration for authentication: %w", err)
 		}
 		config = rest.AddUserAgent(config, "radial-server/"+core.Version)
-		config.QPS = -1 // every call is bounded by caches, and a queue here would hold up requests
+		config.QPS = -1 // Caches limit these calls, and client-side throttling would delay requests.
 		d.Cluster = config
 	}
-	d.Certificates, err = c.front.OpenCertificates(ctx, d)
+	d.Certificates, err = c.gateway.OpenCertificates(ctx, d)
 	return d, err
 }
 
 // extraRoutes returns the routes that --aggregate and --pprof add.
 func extraRoutes(c options) map[string]auth.Methods {
 	routes := map[string]auth.Methods{}
-	if c.front.Aggregate != "" && !c.developerMode {
+	if c.gateway.Aggregate != "" && !c.developerMode {
 		routes = aggregation.Routes()
 	}
 	if c.pprof {

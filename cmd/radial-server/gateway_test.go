@@ -23,29 +23,32 @@ import (
 	"github.com/radial-project/radial/internal/store/sqlite"
 )
 
-// people is an authority that makes client certificates.
-type people struct {
+// clientCA issues client certificates.
+type clientCA struct {
 	cert *x509.Certificate
 	key  *ecdsa.PrivateKey
 }
 
-func newPeople(t *testing.T, file string) people {
+func newClientCA(t *testing.T, file string) clientCA {
 	t.Helper()
-	p := people{}
-	p.cert, p.key = p.sign(t, &x509.Certificate{Subject: pkix.Name{CommonName: "people"}, IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign})
+	p := clientCA{}
+	p.cert, p.key = p.sign(t, &x509.Certificate{
+		Subject: pkix.Name{CommonName: "client-ca"}, IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign,
+	})
 	if err := os.WriteFile(file, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: p.cert.Raw}), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	return p
 }
 
-func (p people) sign(t *testing.T, template *x509.Certificate) (*x509.Certificate, *ecdsa.PrivateKey) {
+func (p clientCA) sign(t *testing.T, template *x509.Certificate) (*x509.Certificate, *ecdsa.PrivateKey) {
 	t.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
 		t.Fatal(err)
 	}
-	template.SerialNumber, template.NotBefore, template.NotAfter = big.NewInt(time.Now().UnixNano()), time.Now().Add(-time.Minute), time.Now().Add(time.Hour)
+	template.SerialNumber, template.NotBefore, template.NotAfter = big.NewInt(time.Now().UnixNano()),
+		time.Now().Add(-time.Minute), time.Now().Add(time.Hour)
 	parent, by := p.cert, p.key
 	if parent == nil {
 		parent, by = template, key
@@ -61,8 +64,8 @@ func (p people) sign(t *testing.T, template *x509.Certificate) (*x509.Certificat
 	return cert, key
 }
 
-// client is a client of somebody; "" is nobody.
-func (p people) client(t *testing.T, roots []byte, name string, groups ...string) *http.Client {
+// client returns an HTTP client with a certificate for the named user, or an anonymous one if name is empty.
+func (p clientCA) client(t *testing.T, roots []byte, name string, groups ...string) *http.Client {
 	t.Helper()
 	pool := x509.NewCertPool()
 	pool.AppendCertsFromPEM(roots)
@@ -77,16 +80,18 @@ func (p people) client(t *testing.T, roots []byte, name string, groups ...string
 	return &http.Client{Transport: transport}
 }
 
-// TestFront runs the real program: certificates of its own making, callers
-// by client certificate, roles, and an audit log that is whole after a shutdown.
-func TestFront(t *testing.T) {
+// The real program runs with a self-signed CA, client certificates and roles. The audit log must be complete
+// after a shutdown.
+func TestGatewayAuthenticatesAuthorizesAndAudits(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	ca := newPeople(t, filepath.Join(dir, "people.crt"))
+	ca := newClientCA(t, filepath.Join(dir, "client-ca.crt"))
 	ready, db := filepath.Join(dir, "ready"), filepath.Join(dir, "radial.db")
 	p := &process{t: t, exited: make(chan struct{})}
-	p.cmd = program(context.Background(), nil, "--listen", "127.0.0.1:0", "--store", db, "--key-file", filepath.Join(dir, "key"), "--ready-file", ready,
-		"--metrics-listen", "0", "--tls-self-made", filepath.Join(dir, "tls"), "--client-ca-file", filepath.Join(dir, "people.crt"), "--roots", "user:ann", "--controllers", "east=user:east",
+	p.cmd = program(context.Background(), nil, "--listen", "127.0.0.1:0", "--store", db, "--key-file", filepath.Join(dir, "key"),
+		"--ready-file", ready,
+		"--metrics-listen", "0", "--tls-self-made", filepath.Join(dir, "tls"), "--client-ca-file", filepath.Join(dir, "client-ca.crt"),
+		"--roots", "user:ann", "--controllers", "east=user:east",
 		"--audit-file", filepath.Join(dir, "audit.log"))
 	p.cmd.Stderr = &p.log
 	if err := p.cmd.Start(); err != nil {
@@ -98,7 +103,7 @@ func TestFront(t *testing.T) {
 	for tick := time.NewTicker(5 * time.Millisecond); p.url == ""; {
 		select {
 		case <-p.exited:
-			t.Fatalf("radial-server ended: %v\n%s", p.err, p.log.String())
+			t.Fatalf("radial-server exited: %v\n%s", p.err, p.log.String())
 		case <-deadline:
 			t.Fatal("radial-server was not ready within 30 s")
 		case <-tick.C:
@@ -108,13 +113,13 @@ func TestFront(t *testing.T) {
 		}
 	}
 	if !strings.HasPrefix(p.url, "https://") {
-		t.Fatalf("the URL is %s", p.url)
+		t.Fatalf("URL = %s, want https", p.url)
 	}
 	roots, err := os.ReadFile(filepath.Join(dir, "tls", "ca.crt"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	do := func(c *http.Client, method, path, body string, status int, says string) {
+	do := func(c *http.Client, method, path, body string, status int, wantText string) {
 		t.Helper()
 		r, err := http.NewRequest(method, p.url+path, strings.NewReader(body))
 		if err != nil {
@@ -127,36 +132,39 @@ func TestFront(t *testing.T) {
 		}
 		defer resp.Body.Close()
 		raw, _ := io.ReadAll(resp.Body)
-		absent, not := strings.CutPrefix(says, "not ")
+		absent, not := strings.CutPrefix(wantText, "not ")
 		if resp.StatusCode != status || strings.Contains(string(raw), absent) == not {
 			t.Fatalf("%s %s: %d, want %d: %s", method, path, resp.StatusCode, status, raw)
 		}
 	}
-	nobody, ann, bob := ca.client(t, roots, ""), ca.client(t, roots, "ann"), ca.client(t, roots, "bob", "team")
-	do(nobody, "GET", "/healthz", "", 200, "ok")
-	do(nobody, "GET", group+ucp, "", 401, "radial login")
+	anonymous, ann, bob := ca.client(t, roots, ""), ca.client(t, roots, "ann"), ca.client(t, roots, "bob", "team")
+	do(anonymous, "GET", "/healthz", "", 200, "ok")
+	do(anonymous, "GET", group+ucp, "", 401, "radial login")
 	do(ca.client(t, roots, "eve", "system:masters"), "GET", group+ucp, "", 401, "only the cluster's own authority may")
 	do(bob, "PUT", group+ucp, `{}`, 403, "role Contributor")
 	do(ann, "PUT", group+ucp, `{}`, 200, "")
 	do(bob, "GET", "/planes/radius/local/resourcegroups"+ucp, "", 403, "role Reader")
 	assignment := "/providers/System.Authorization/roleAssignments/"
 	do(ann, "PUT", group+assignment+"team"+ucp, `{"properties":{"principal":{"kind":"group","name":"team"},"role":"Reader"}}`, 200, "")
-	do(ann, "PUT", group+assignment+"up"+ucp, `{"properties":{"principal":{"kind":"group","name":"team"},"role":"Owner","scope":"/planes/radius/local"}}`, 400, "there and below only")
+	do(ann, "PUT", group+assignment+"up"+ucp,
+		`{"properties":{"principal":{"kind":"group","name":"team"},"role":"Owner",
+			"scope":"/planes/radius/local"}}`, 400, "there and below only")
 	do(bob, "GET", group+ucp, "", 200, "")
 	do(ann, "PUT", "/planes/radius/local/resourceGroups/hidden"+ucp, `{}`, 200, "")
 	do(bob, "GET", "/planes/radius/local/resourcegroups"+ucp, "", 200, `"value":[{"id":"/planes/radius/local/resourceGroups/g"`)
 	do(bob, "GET", "/planes/radius/local/resourcegroups"+ucp, "", 200, "not hidden")
 	do(ann, "GET", "/planes/radius/local/resourcegroups"+ucp, "", 200, "hidden")
 	owned := func(cluster string) string {
-		return `{"owner":{"cluster":"` + cluster + `","namespace":"n","kind":"Recipe","name":"r","uid":"1"},"properties":{"type":"generic","data":{}}}`
+		return `{"owner":{"cluster":"` + cluster +
+			`","namespace":"n","kind":"Recipe","name":"r","uid":"1"},"properties":{"type":"generic","data":{}}}`
 	}
 	east := ca.client(t, roots, "east")
 	do(east, "PUT", group+"/providers/Applications.Core/secretStores/s"+ucp, owned("west"), 403, "role Controller writes only")
 	do(east, "GET", group+ucp, "", 403, "no object of cluster east")
-	if resp, err := nobody.Get("http" + strings.TrimPrefix(p.url, "https") + "/healthz"); err == nil {
+	if resp, err := anonymous.Get("http" + strings.TrimPrefix(p.url, "https") + "/healthz"); err == nil {
 		defer resp.Body.Close()
 		if resp.StatusCode == 200 {
-			t.Error("plain HTTP is answered")
+			t.Error("the server accepts plain HTTP")
 		}
 	}
 
@@ -165,7 +173,7 @@ func TestFront(t *testing.T) {
 	}
 	<-p.exited
 	if p.err != nil {
-		t.Fatalf("radial-server ended: %v\n%s", p.err, p.log.String())
+		t.Fatalf("radial-server exited: %v\n%s", p.err, p.log.String())
 	}
 	s, err := sqlite.Open(t.Context(), db, sqlite.Options{})
 	if err != nil {
@@ -177,31 +185,32 @@ func TestFront(t *testing.T) {
 		t.Fatal(err)
 	}
 	if len(page.Records) != 14 {
-		t.Errorf("%d decisions are recorded, want 14", len(page.Records))
+		t.Errorf("got %d audit records, want 14", len(page.Records))
 	}
 	for _, r := range page.Records {
 		if r.Request == "" || r.Source != "127.0.0.1" || r.Reason == "" || r.Time.IsZero() {
-			t.Errorf("a record is %+v", r)
+			t.Errorf("incomplete audit record: %+v", r)
 		}
 	}
 	raw, err := os.ReadFile(filepath.Join(dir, "audit.log"))
 	if lines := strings.Count(string(raw), "\n"); err != nil || lines != len(page.Records) {
-		t.Errorf("the audit file has %d lines: %v", lines, err)
+		t.Errorf("the audit file has %d lines (error %v), want one per record", lines, err)
 	}
 }
 
-// TestOperatorListener: metrics and probes that are reached from elsewhere
-// have TLS, by the certificate of the API; on loopback they are plain.
-func TestOperatorListener(t *testing.T) {
+// Outside loopback, metrics and probes use the API's certificate.
+func TestMetricsUseTLSExceptOnLoopback(t *testing.T) {
 	t.Parallel()
 	for listen, scheme := range map[string]string{"0.0.0.0:0": "https", "127.0.0.1:0": "http"} {
 		t.Run("on "+listen, func(t *testing.T) {
 			t.Parallel()
 			dir := t.TempDir()
-			ca := newPeople(t, filepath.Join(dir, "people.crt"))
+			ca := newClientCA(t, filepath.Join(dir, "client-ca.crt"))
 			p := &process{t: t, exited: make(chan struct{})}
-			p.cmd = program(context.Background(), nil, "--listen", "127.0.0.1:0", "--store", filepath.Join(dir, "radial.db"), "--ready-file", filepath.Join(dir, "ready"),
-				"--metrics-listen", listen, "--log-format", "json", "--tls-self-made", filepath.Join(dir, "tls"), "--client-ca-file", filepath.Join(dir, "people.crt"), "--roots", "user:ann")
+			p.cmd = program(context.Background(), nil, "--listen", "127.0.0.1:0", "--store", filepath.Join(dir, "radial.db"),
+				"--ready-file", filepath.Join(dir, "ready"),
+				"--metrics-listen", listen, "--log-format", "json", "--tls-self-made", filepath.Join(dir, "tls"), "--client-ca-file",
+				filepath.Join(dir, "client-ca.crt"), "--roots", "user:ann")
 			p.cmd.Stderr = &p.log
 			if err := p.cmd.Start(); err != nil {
 				t.Fatal(err)
@@ -213,7 +222,7 @@ func TestOperatorListener(t *testing.T) {
 			for tick := time.NewTicker(5 * time.Millisecond); port == ""; {
 				select {
 				case <-p.exited:
-					t.Fatalf("radial-server ended: %v\n%s", p.err, p.log.String())
+					t.Fatalf("radial-server exited: %v\n%s", p.err, p.log.String())
 				case <-deadline:
 					t.Fatal("metrics were not served within 30 s")
 				case <-tick.C:
@@ -233,8 +242,8 @@ func TestOperatorListener(t *testing.T) {
 				if err == nil {
 					defer resp.Body.Close()
 				}
-				if answered := err == nil && resp.StatusCode == http.StatusOK; answered != (s == scheme) {
-					t.Errorf("by %s /metrics is answered: %t (%v)", s, answered, err)
+				if served := err == nil && resp.StatusCode == http.StatusOK; served != (s == scheme) {
+					t.Errorf("/metrics over %s: served = %t (error %v), want the opposite", s, served, err)
 				}
 			}
 		})

@@ -9,9 +9,9 @@ import (
 
 func TestHelpNamesRealConfigurationKeys(t *testing.T) {
 	t.Parallel()
-	_, examples, _ := strings.Cut(command().Long, "sections: ")
+	_, examples, _ := strings.Cut(newCommand().Long, "sections: ")
 	examples, _, _ = strings.Cut(examples, ")")
-	// Without API and workers the start ends right after the file has been read.
+	// With the API and the workers disabled, startup fails right after the file is read.
 	text := "developerMode: true\napi: false\nworkers: false\n"
 	for key := range strings.SplitSeq(examples, ", ") {
 		text += strings.Replace(key, ".", ":\n  ", 1) + ": 1\n"

@@ -9,11 +9,9 @@ import (
 	"github.com/radial-project/radial/internal/engine/scope"
 )
 
-// installation is what the environment says of an installation with services
-// and, perhaps, a cloud. None of its variables set: there is none, as in
-// developer mode; anything wrong with one stops the start by its name (C-24 to
-// C-27).
-func installation(c options) (*project.Installation, error) {
+// loadInstallation reads the settings for services and the cloud provider from environment variables. It
+// returns nil if none is set, as in developer mode. Errors name the invalid variable.
+func loadInstallation(c options) (*project.Installation, error) {
 	if !cloud.Present(os.LookupEnv) {
 		return nil, nil
 	}
@@ -22,12 +20,12 @@ func installation(c options) (*project.Installation, error) {
 		return nil, err
 	}
 	if !c.hasCluster() {
-		return nil, fmt.Errorf("%s is set, and services need a cluster to run in: name it by --kubeconfig", cloud.EnvProvider)
+		return nil, fmt.Errorf("%s is set, but services need a cluster to run in: set --kubeconfig", cloud.EnvProvider)
 	}
 	config, err := scope.LoadKubeconfig(c.kubeconfig)
 	if err != nil {
-		return nil, fmt.Errorf("the cluster that services run in cannot be used: %w", err)
+		return nil, fmt.Errorf("cannot load the cluster configuration for services: %w", err)
 	}
-	tuned(config)
+	configureClient(config)
 	return &project.Installation{Settings: settings, Config: config, Cluster: c.cluster}, nil
 }

@@ -16,8 +16,7 @@ import (
 	"github.com/radial-project/radial/internal/store/seal/keysource"
 )
 
-// keyOptions say where the key lies that wraps the data keysets, and how those
-// are rotated.
+// keyOptions configures the key that wraps the data keysets, and their rotation.
 type keyOptions struct {
 	file   string
 	uri    string
@@ -27,43 +26,43 @@ type keyOptions struct {
 	rate   int
 }
 
-func (k *keyOptions) add(f *pflag.FlagSet) {
+func (k *keyOptions) addFlags(f *pflag.FlagSet) {
 	f.StringVar(&k.file, "key-file", "",
-		"`file` with the key that protects stored secrets (made where it is missing; default: beside the store, with .key)")
+		"`file` with the key that protects stored secrets (created if missing; default: the store's path plus .key)")
 	f.StringVar(&k.uri, "key", "",
-		"`URI` of that key, in place of --key-file: file:///path, secret://namespace/name/key or kms+unix:///path/of/plugin.sock")
-	f.StringSliceVar(&k.former, "former-key", nil, "`URI` of a key that --key takes the place of; what it wrapped is wrapped anew")
-	f.DurationVar(&k.maxAge, "keyset-max-age", seal.DefaultMaxAge, "how long secrets are sealed with one data keyset; -1s is for ever")
+		"`URI` of that key, instead of --key-file: file:///path, secret://namespace/name/key or kms+unix:///path/of/plugin.sock")
+	f.StringSliceVar(&k.former, "former-key", nil, "`URI` of a previous key that --key replaces; its keysets are rewrapped")
+	f.DurationVar(&k.maxAge, "keyset-max-age", seal.DefaultMaxAge, "age at which the data keyset is rotated; -1s disables automatic rotation")
 	f.DurationVar(&k.grace, "keyset-grace", seal.DefaultGrace,
-		"how long a data keyset that seals nothing any more is kept before it is destroyed")
-	f.IntVar(&k.rate, "keyset-rate", seal.DefaultRate, "how many resources a second are sealed again in a rotation")
+		"how long to retain an unused data keyset before destroying it")
+	f.IntVar(&k.rate, "keyset-rate", seal.DefaultRate, "number of resources to reseal per second during a rotation")
 }
 
-func (k *keyOptions) check(kept address.Address) error {
+func (k *keyOptions) validate(storeAddress address.Address) error {
 	switch {
 	case k.uri != "" && k.file != "":
-		return fmt.Errorf("--key and --key-file are both set: the key is in one place")
+		return fmt.Errorf("--key and --key-file are both set: use only one")
 	case k.uri == "" && len(k.former) > 0:
-		return fmt.Errorf("--former-key is set without --key: in a key file, further lines are its former keys")
+		return fmt.Errorf("--former-key requires --key: with a key file, add former keys as extra lines")
 	case k.maxAge == 0:
-		return fmt.Errorf("--keyset-max-age is 0: it must be more than nothing, or negative for never")
+		return fmt.Errorf("--keyset-max-age is 0: it must be positive, or negative to disable automatic rotation")
 	case k.grace < time.Minute:
-		return fmt.Errorf("--keyset-grace is %s: requests under way need at least 1m", k.grace)
+		return fmt.Errorf("--keyset-grace is %s: it must be at least 1m so that in-flight requests can finish", k.grace)
 	case k.rate < 1:
 		return fmt.Errorf("--keyset-rate is %d: it must be at least 1", k.rate)
 	}
 	if k.uri == "" && k.file == "" {
-		if kept.File == "" {
-			return fmt.Errorf("--key-file is missing: with a store that is not a file, " +
-				"say where the key that protects stored secrets lies (--key-file, or --key)")
+		if storeAddress.File == "" {
+			return fmt.Errorf("--key-file is missing: if the store is not a file, " +
+				"set --key-file or --key to the key that protects stored secrets")
 		}
-		k.file = kept.File + ".key"
+		k.file = storeAddress.File + ".key"
 	}
 	return nil
 }
 
-// open reads the key. kubeconfig names the cluster of secret://; "" is the one
-// that the server runs in.
+// open loads the key. kubeconfig selects the cluster for secret:// URIs; if it is empty, the in-cluster
+// configuration is used.
 func (k *keyOptions) open(ctx context.Context, kubeconfig string) (seal.KEK, error) {
 	if k.uri == "" {
 		return seal.LoadOrCreateKey(k.file)
@@ -80,6 +79,6 @@ func (k *keyOptions) open(ctx context.Context, kubeconfig string) (seal.KEK, err
 	}})
 }
 
-func (k *keyOptions) keep() server.KeyOptions {
+func (k *keyOptions) rotationOptions() server.KeyOptions {
 	return server.KeyOptions{MaxAge: k.maxAge, Grace: k.grace, Rate: k.rate}
 }

@@ -12,22 +12,22 @@ import (
 	"github.com/radial-project/radial/internal/store"
 )
 
-// limits are the flags that bound what one tenant or caller can take.
+// limits holds the flags that limit what one tenant or caller can consume.
 type limits struct {
 	storage  config.Size
 	requests uint32
 }
 
-func (l *limits) add(f *pflag.FlagSet) {
+func (l *limits) addFlags(f *pflag.FlagSet) {
 	l.storage = quota.DefaultStorage
 	f.Var(&l.storage, "tenant-storage-quota",
-		"`size` of what one namespace or caller may keep in the store; 0 is no limit, and developer mode has none")
+		"maximum `size` of the data that one namespace or caller may store; 0 is no limit; ignored in developer mode")
 	f.Uint32Var(&l.requests, "max-requests-per-caller", quota.DefaultRequests,
 		"`number` of requests that one caller may have in progress; the limits of long polls, streams and previews scale with it; 0 is no limit")
 }
 
-// store applies the storage quota to a store.
-func (l limits) store(ctx context.Context, s store.Store, developerMode bool, log *slog.Logger) *quota.Store {
+// wrapStore applies the storage quota to a store.
+func (l limits) wrapStore(ctx context.Context, s store.Store, developerMode bool, log *slog.Logger) *quota.Store {
 	if developerMode {
 		l.storage = 0
 	}

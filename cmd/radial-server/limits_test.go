@@ -23,9 +23,9 @@ type user struct {
 func launchForUsers(t *testing.T, args ...string) (ann, bob user) {
 	t.Helper()
 	dir := t.TempDir()
-	ca := newPeople(t, filepath.Join(dir, "people.crt"))
+	ca := newClientCA(t, filepath.Join(dir, "client-ca.crt"))
 	p := launch(t, dir, append(args, "--developer-mode=false", "--metrics-listen", "0", "--tls-self-made", dir,
-		"--client-ca-file", filepath.Join(dir, "people.crt"), "--roots", "user:ann,user:bob")...)
+		"--client-ca-file", filepath.Join(dir, "client-ca.crt"), "--roots", "user:ann,user:bob")...)
 	roots, err := os.ReadFile(filepath.Join(dir, "ca.crt"))
 	if err != nil {
 		t.Fatal(err)
@@ -43,8 +43,8 @@ func (u user) request(method, path string, body io.Reader) *http.Request {
 	return r
 }
 
-// expect sends a request, checks its answer, and waits for its operation to succeed.
-func (u user) expect(status int, says, method, path, body string) http.Header {
+// expect sends a request, checks the response, and waits for any operation to succeed.
+func (u user) expect(status int, wantText, method, path, body string) http.Header {
 	u.t.Helper()
 	resp, err := u.client.Do(u.request(method, path, strings.NewReader(body)))
 	if err != nil {
@@ -52,8 +52,8 @@ func (u user) expect(status int, says, method, path, body string) http.Header {
 	}
 	defer resp.Body.Close()
 	raw, err := io.ReadAll(resp.Body)
-	if err != nil || resp.StatusCode != status || !strings.Contains(string(raw), says) {
-		u.t.Fatalf("%s %s: %v, status %d, want %d with %q: %.500s", method, path, err, resp.StatusCode, status, says, raw)
+	if err != nil || resp.StatusCode != status || !strings.Contains(string(raw), wantText) {
+		u.t.Fatalf("%s %s: %v, status %d, want %d with %q: %.500s", method, path, err, resp.StatusCode, status, wantText, raw)
 	}
 	if operation := resp.Header.Get("Azure-AsyncOperation"); operation != "" {
 		u.expect(200, "Succeeded", "GET", operation, "")
@@ -64,17 +64,20 @@ func (u user) expect(status int, says, method, path, body string) http.Header {
 const (
 	templates       = group + "/providers/Microsoft.Resources/"
 	templateVersion = "?api-version=2025-04-01"
-	emptyTemplate   = `{"$schema":"https://schema.management.azure.com/schemas/2019-04-01/deploymentTemplate.json#","contentVersion":"1.0.0.0","resources":[]}`
+	emptyTemplate   = `{"$schema":"https://schema.management.azure.com/schemas/2019-04-01/deploymentTemplate.json#",
+		"contentVersion":"1.0.0.0","resources":[]}`
 	emptyDeployment = `{"properties":{"mode":"Incremental","template":` + emptyTemplate + `}}`
-	emptyStack      = `{"properties":{"actionOnUnmanage":{"resources":"delete"},"denySettings":{"mode":"none"},"template":` + emptyTemplate + `}}`
+	emptyStack      = `{"properties":{"actionOnUnmanage":{"resources":"delete"},"denySettings":{"mode":"none"},"template":` +
+		emptyTemplate + `}}`
 )
 
 func extender(name string) string {
 	return group + "/providers/Applications.Core/extenders/" + name + ucp
 }
 
-func extenderOf(bytes int) string {
-	return `{"properties":{"resourceProvisioning":"manual","environment":"` + group + `/providers/Applications.Core/environments/e","data":"` + strings.Repeat("x", bytes) + `"}}`
+func extenderBody(bytes int) string {
+	return `{"properties":{"resourceProvisioning":"manual","environment":"` + group +
+		`/providers/Applications.Core/environments/e","data":"` + strings.Repeat("x", bytes) + `"}}`
 }
 
 const (
@@ -98,23 +101,23 @@ func TestTenantOverItsStorageQuotaCanOnlyShrink(t *testing.T) {
 			ann.expect(200, "", "PUT", environmentPath, environmentBody)
 			ann.expect(201, "", "PUT", templates+"deploymentStacks/s"+templateVersion, emptyStack)
 			for i := range 4 {
-				ann.expect(201, "", "PUT", extender(fmt.Sprint("r", i)), extenderOf(500_000))
+				ann.expect(201, "", "PUT", extender(fmt.Sprint("r", i)), extenderBody(500_000))
 			}
 			ann.kill()
 
 			ann, bob := launchForUsers(t, "--store", where, "--key-file", key, "--tenant-storage-quota", "1Mi")
 			for path, body := range map[string]string{
-				extender("new"):   extenderOf(1),
-				extender("r0"):    extenderOf(500_001),
+				extender("new"):   extenderBody(1),
+				extender("r0"):    extenderBody(500_001),
 				group + "2" + ucp: `{}`,
 				templates + "deployments/d" + templateVersion:       emptyDeployment,
 				templates + "deploymentStacks/s2" + templateVersion: emptyStack,
 			} {
 				ann.expect(409, "--tenant-storage-quota", "PUT", path, body)
 			}
-			bob.expect(201, "", "PUT", extender("bob"), extenderOf(500_000))
-			ann.expect(201, "", "PUT", extender("r0"), extenderOf(500_000))
-			ann.expect(201, "", "PUT", extender("r0"), extenderOf(499_000))
+			bob.expect(201, "", "PUT", extender("bob"), extenderBody(500_000))
+			ann.expect(201, "", "PUT", extender("r0"), extenderBody(500_000))
+			ann.expect(201, "", "PUT", extender("r0"), extenderBody(499_000))
 			ann.expect(202, "", "DELETE", templates+"deploymentStacks/s"+templateVersion, "")
 			ann.expect(202, "", "DELETE", extender("r0"), "")
 			ann.expect(202, "", "DELETE", group+ucp+"&cascade=true", "")
@@ -129,12 +132,12 @@ func TestDeveloperModeHasNoStorageQuota(t *testing.T) {
 	p.must(200, "PUT", environmentPath, environmentBody)
 	const owner = `{"owner":{"cluster":"local","namespace":"e","kind":"Recipe","name":"r","uid":"1"},`
 	for i := range 3 {
-		p.must(201, "PUT", extender(fmt.Sprint("r", i)), owner+extenderOf(500_000)[1:])
+		p.must(201, "PUT", extender(fmt.Sprint("r", i)), owner+extenderBody(500_000)[1:])
 	}
 }
 
-// hold starts a request whose body never ends. It returns when the handler reads it.
-func (u user) hold(method, path string) {
+// startStalledRequest starts a request whose body never ends. It returns once the handler reads the body.
+func (u user) startStalledRequest(method, path string) {
 	body, writer := io.Pipe()
 	u.t.Cleanup(func() { writer.Close() })
 	r := u.request(method, path, body)
@@ -151,7 +154,7 @@ func (u user) hold(method, path string) {
 
 func TestCallerWithTooManyRequestsDoesNotStopOthers(t *testing.T) {
 	t.Parallel()
-	ann, bob := launchForUsers(t, "--max-requests-per-caller", "4") // One of each expensive kind.
+	ann, bob := launchForUsers(t, "--max-requests-per-caller", "4") // This allows one request of each expensive class.
 	ann.client.Transport.(*http.Transport).ExpectContinueTimeout = time.Hour
 	ann.expect(200, "", "PUT", group+ucp, `{}`)
 	stream, err := ann.client.Do(ann.request("GET", "/watch/changes", nil))
@@ -160,10 +163,10 @@ func TestCallerWithTooManyRequestsDoesNotStopOthers(t *testing.T) {
 	}
 	defer stream.Body.Close()
 	if header := ann.expect(429, "change streams", "GET", "/WATCH/changes", ""); header.Get("Retry-After") == "" {
-		t.Error("the refusal has no Retry-After")
+		t.Error("the 429 response has no Retry-After")
 	}
-	ann.hold("POST", templates+"deployments/d/whatIf"+templateVersion)
-	ann.hold("PUT", templates+"deployments/d"+templateVersion)
+	ann.startStalledRequest("POST", templates+"deployments/d/whatIf"+templateVersion)
+	ann.startStalledRequest("PUT", templates+"deployments/d"+templateVersion)
 	for _, kind := range []string{"deployments/x", "DEPLOYMENTSTACKS/x"} {
 		ann.expect(429, "submissions", "PUT", templates+kind+templateVersion, `{}`)
 		for _, action := range []string{"/validate", "/WHATIF"} {

@@ -14,51 +14,51 @@ import (
 	"github.com/radial-project/radial/internal/platform/telemetry"
 )
 
-// defaultOperator is where /metrics is served unless --metrics-listen says
-// otherwise. In developer mode, where several servers share a machine, it is a
-// free port, which the log names.
+// These are the defaults of --metrics-listen. In developer mode several servers may share a machine, so each
+// uses a free port and logs it.
 const (
-	defaultOperator          = "127.0.0.1:9090"
-	defaultOperatorDeveloper = "127.0.0.1:0"
+	defaultMetricsAddress   = "127.0.0.1:9090"
+	developerMetricsAddress = "127.0.0.1:0"
 )
 
-// operator is how those who operate the process see it: metrics, probes,
-// traces.
-type operator struct {
-	metrics *telemetry.Metrics
-	probes  *telemetry.Probes
-	traced  func(context.Context) error
-	// listener is nil where there is none.
+// monitoring holds the metrics, probes and trace exporter of the process.
+type monitoring struct {
+	metrics     *telemetry.Metrics
+	probes      *telemetry.Probes
+	flushTraces func(context.Context) error
+	// listener is nil if the metrics endpoint is disabled.
 	listener net.Listener
 	log      *slog.Logger
 }
 
-// newOperator listens, so that an address that is taken is said at the start.
-func newOperator(ctx context.Context, c options, log *slog.Logger) (*operator, error) {
-	o := &operator{metrics: telemetry.NewMetrics(), probes: &telemetry.Probes{}, log: log}
+// newMonitoring starts the trace exporter and binds the metrics address, so that a port in use is reported at
+// startup.
+func newMonitoring(ctx context.Context, c options, log *slog.Logger) (*monitoring, error) {
+	o := &monitoring{metrics: telemetry.NewMetrics(), probes: &telemetry.Probes{}, log: log}
 	address := c.metricsListen
 	switch {
 	case address == "" && c.developerMode:
-		address = defaultOperatorDeveloper
+		address = developerMetricsAddress
 	case address == "":
-		address = defaultOperator
+		address = defaultMetricsAddress
 	}
 	var err error
 	if address != "0" {
 		if o.listener, err = net.Listen("tcp", address); err != nil {
-			return nil, fmt.Errorf("cannot listen on %s for metrics (%w): choose another address with --metrics-listen, or 0 for none", address, err)
+			return nil, fmt.Errorf("cannot listen on %s for metrics (%w): choose another address with --metrics-listen, or 0 to disable it",
+				address, err)
 		}
 	}
-	if o.traced, err = telemetry.Exporting(ctx, "radial-server", log); err != nil {
+	if o.flushTraces, err = telemetry.Exporting(ctx, "radial-server", log); err != nil {
 		o.close()
 		return nil, err
 	}
 	return o, nil
 }
 
-// serve serves until stop is called: on loopback in plain HTTP, elsewhere with certs,
-// which are nil in developer mode.
-func (o *operator) serve(certs serving.Certificates) (stop func()) {
+// serve serves metrics and probes until stop is called. It uses plain HTTP on loopback and TLS elsewhere. certs
+// is nil in developer mode.
+func (o *monitoring) serve(certs serving.Certificates) (stop func()) {
 	if o.listener == nil {
 		return func() {}
 	}
@@ -68,14 +68,14 @@ func (o *operator) serve(certs serving.Certificates) (stop func()) {
 	}
 	o.log.Info("metrics and probes are served", "url", scheme+"://"+listener.Addr().String())
 	handler := telemetry.Operator(o.metrics, o.probes)
-	if certs == nil { // Developer mode has no authentication in front.
+	if certs == nil { // Developer mode has no authentication, so check Host and Origin.
 		handler = loopback.Guard(listener.Addr().String(), handler)
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup
 	running.Go(func() {
 		if err := telemetry.Serve(ctx, listener, handler, o.log); err != nil {
-			o.log.Error("metrics and probes are no longer served", "error", err.Error())
+			o.log.Error("the metrics and probes server failed", "error", err.Error())
 		}
 	})
 	return func() {
@@ -84,17 +84,17 @@ func (o *operator) serve(certs serving.Certificates) (stop func()) {
 	}
 }
 
-// close sends what is left of traces.
-func (o *operator) close() {
+// close closes the listener and flushes pending traces.
+func (o *monitoring) close() {
 	if o.listener != nil {
 		_ = o.listener.Close()
 	}
-	if o.traced == nil {
+	if o.flushTraces == nil {
 		return
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 	defer cancel()
-	if err := o.traced(ctx); err != nil {
-		o.log.Warn("the last traces could not be sent", "error", err.Error())
+	if err := o.flushTraces(ctx); err != nil {
+		o.log.Warn("failed to flush traces", "error", err.Error())
 	}
 }

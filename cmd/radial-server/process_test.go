@@ -22,8 +22,8 @@ import (
 	"github.com/radial-project/radial/internal/testenv/pgtest"
 )
 
-// runMain makes this test binary the program itself, so that tests can start
-// and kill real processes of it.
+// runMain is the environment variable that makes the test binary run main, so that tests can start and kill
+// real server processes.
 const runMain = "RADIAL_SERVER_TEST_RUN_MAIN"
 
 func TestMain(m *testing.M) {
@@ -40,7 +40,7 @@ func TestMain(m *testing.M) {
 	os.Exit(code)
 }
 
-// program is the command line of the program, with an environment of its own.
+// program returns a command that runs the server with a minimal environment.
 func program(ctx context.Context, environment []string, args ...string) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, os.Args[0], args...)
 	cmd.Env = append([]string{runMain + "=1", "PATH=" + os.Getenv("PATH"), "HOME=" + os.Getenv("HOME")}, environment...)
@@ -53,12 +53,12 @@ type process struct {
 	cmd *exec.Cmd
 	url string
 	log bytes.Buffer
-	// exited is closed when it has ended, err says how.
+	// exited is closed after the process has exited and err is set.
 	exited chan struct{}
 	err    error
 }
 
-// launch starts a radial-server on a directory and waits until it answers.
+// launch starts a radial-server with its data in dir and waits until it is ready.
 func launch(t *testing.T, dir string, args ...string) *process {
 	t.Helper()
 	ready := filepath.Join(dir, "ready")
@@ -78,7 +78,7 @@ func launch(t *testing.T, dir string, args ...string) *process {
 	for tick := time.NewTicker(5 * time.Millisecond); ; {
 		select {
 		case <-p.exited:
-			t.Fatalf("radial-server ended: %v\n%s", p.err, p.log.String())
+			t.Fatalf("radial-server exited: %v\n%s", p.err, p.log.String())
 		case <-deadline:
 			t.Fatal("radial-server was not ready within 30 s")
 		case <-tick.C:
@@ -91,7 +91,7 @@ func launch(t *testing.T, dir string, args ...string) *process {
 	}
 }
 
-// kill ends the process as a power cut does.
+// kill sends SIGKILL and waits for the process to exit.
 func (p *process) kill() {
 	_ = p.cmd.Process.Signal(syscall.SIGKILL)
 	<-p.exited
@@ -148,12 +148,13 @@ func (p *process) prepare() {
 	p.t.Helper()
 	p.must(200, "PUT", group+ucp, `{}`)
 	p.must(200, "PUT", "/planes/radius/local/providers/System.Resources/resourceproviders/Crash.Tests/manifest"+ucp,
-		`{"namespace":"Crash.Tests","types":{"inert":{"capabilities":["ManualResourceProvisioning"],"apiVersions":{"2026-01-01":{"schema":{"type":"object","properties":{"n":{"type":"integer"}}}}}}}}`)
+		`{"namespace":"Crash.Tests","types":{"inert":{"capabilities":["ManualResourceProvisioning"],
+			"apiVersions":{"2026-01-01":{"schema":{"type":"object","properties":{"n":{"type":"integer"}}}}}}}}`)
 }
 
-// TestKill kills the process while clients write, again and again, and
-// looks whether everything that was accepted ends and nothing is stuck.
-func TestKill(t *testing.T) {
+// The server is killed repeatedly while clients write. Every accepted operation must finish, and no resource
+// may be stuck.
+func TestAcceptedOperationsFinishAfterKill(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	p := launch(t, dir)
@@ -168,7 +169,7 @@ func TestKill(t *testing.T) {
 		for c := range clients {
 			wait.Go(func() {
 				for n := 0; ; n++ {
-					// Names are used again, so that creates, updates and deletes all are cut off.
+					// Reuse names, so that the kill interrupts creates, updates and deletes.
 					name := fmt.Sprintf("r%d-c%d-n%d", round, c, n%7)
 					method, body := "PUT", fmt.Sprintf(`{"properties":{"n":%d}}`, n)
 					if n%5 == 4 {
@@ -176,7 +177,7 @@ func TestKill(t *testing.T) {
 					}
 					got, err := p.send(method, inert+name+version, body)
 					if err != nil {
-						return // killed
+						return // The server was killed.
 					}
 					if link := got.header.Get("Azure-AsyncOperation"); link != "" {
 						operations[c] = append(operations[c], strings.TrimPrefix(link, p.url))
@@ -197,27 +198,27 @@ func TestKill(t *testing.T) {
 				total++
 				got := p.must(200, "GET", link, "", "Prefer", "wait=10")
 				if got.body["status"] != "Succeeded" {
-					t.Fatalf("round %d: an accepted operation is %s", round, got.raw)
+					t.Fatalf("round %d: accepted operation = %s, want Succeeded", round, got.raw)
 				}
 			}
 		}
-		// Nothing is stuck, the writes whose answers were lost included.
+		// Every resource must be writable, including those whose responses were lost.
 		for c := range clients {
 			for n := range 7 {
 				name := fmt.Sprintf("r%d-c%d-n%d", round, c, n)
 				got := p.must(201, "PUT", inert+name+version, `{"properties":{"n":-1}}`)
 				if end := p.must(200, "GET", got.header.Get("Azure-AsyncOperation"), "", "Prefer", "wait=10"); end.body["status"] != "Succeeded" {
-					t.Fatalf("round %d: %s afterwards: %s", round, name, end.raw)
+					t.Fatalf("round %d: update of %s = %s, want Succeeded", round, name, end.raw)
 				}
 			}
 		}
-		t.Logf("round %d: %d operations accepted before the kill, all ended", round, total)
+		t.Logf("round %d: all %d operations accepted before the kill finished", round, total)
 	}
 }
 
-// registry is an OCI registry that says when it is asked, and answers as the
-// test wants.
-func registry(t *testing.T, asked chan<- struct{}, answer func(http.ResponseWriter, *http.Request)) string {
+// startRegistry starts a fake OCI registry that signals each request and passes it to handler. It returns the
+// address.
+func startRegistry(t *testing.T, requested chan<- struct{}, handler func(http.ResponseWriter, *http.Request)) string {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -225,24 +226,24 @@ func registry(t *testing.T, asked chan<- struct{}, answer func(http.ResponseWrit
 	}
 	s := &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		select {
-		case asked <- struct{}{}:
+		case requested <- struct{}{}:
 		default:
 		}
-		answer(w, r)
+		handler(w, r)
 	})}
 	go func() { _ = s.Serve(l) }()
 	t.Cleanup(func() { _ = s.Close() })
 	return l.Addr().String()
 }
 
-// TestKillDuringRecipe kills the process while a recipe runs: the operation
-// is taken up at once by the next one and ends, and so does a deletion after it.
-func TestKillDuringRecipe(t *testing.T) {
+// The server is killed while a recipe runs. The next process resumes the operation immediately, and the
+// resource can then be deleted.
+func TestRecipeResumesAfterKill(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	asked, hang := make(chan struct{}, 1), &atomic.Bool{}
+	requested, hang := make(chan struct{}, 1), &atomic.Bool{}
 	hang.Store(true)
-	address := registry(t, asked, func(w http.ResponseWriter, r *http.Request) {
+	address := startRegistry(t, requested, func(w http.ResponseWriter, r *http.Request) {
 		if hang.Load() {
 			<-r.Context().Done()
 			return
@@ -253,17 +254,19 @@ func TestKillDuringRecipe(t *testing.T) {
 	p.prepare()
 	environment := group + "/providers/Applications.Core/environments/e"
 	p.must(200, "PUT", environment+ucp, fmt.Sprintf(`{"properties":{"compute":{"kind":"kubernetes","namespace":"d"},
-		"recipes":{"Applications.Datastores/redisCaches":{"default":{"templateKind":"bicep","templatePath":"%s/redis:1","plainHttp":true}}}}}`, address))
+		"recipes":{"Applications.Datastores/redisCaches":{"default":{"templateKind":"bicep","templatePath":"%s/redis:1",
+			"plainHttp":true}}}}}`,
+		address))
 	cache := group + "/providers/Applications.Datastores/redisCaches/c"
 	started := p.must(201, "PUT", cache+ucp, fmt.Sprintf(`{"properties":{"environment":"%s"}}`, environment))
 	select {
-	case <-asked:
+	case <-requested:
 	case <-time.After(20 * time.Second):
 		t.Fatal("the recipe did not run")
 	}
 	link := strings.TrimPrefix(started.header.Get("Azure-AsyncOperation"), p.url)
 	if got := p.must(200, "GET", link, ""); got.body["status"] != "Updating" {
-		t.Fatalf("while the recipe runs: %s", got.raw)
+		t.Fatalf("operation = %s, want Updating", got.raw)
 	}
 	p.kill()
 	hang.Store(false)
@@ -271,19 +274,19 @@ func TestKillDuringRecipe(t *testing.T) {
 	p = launch(t, dir)
 	got := p.must(200, "GET", link, "", "Prefer", "wait=20")
 	failure, _ := got.body["error"].(map[string]any)
-	if got.body["status"] != "Failed" || failure["code"] != "RecipeDownloadFailed" || !strings.Contains(fmt.Sprint(failure["message"]), address) {
-		t.Fatalf("after the kill the operation is %s", got.raw)
+	if got.body["status"] != "Failed" || failure["code"] != "RecipeDownloadFailed" ||
+		!strings.Contains(fmt.Sprint(failure["message"]), address) {
+		t.Fatalf("after the restart: operation = %s, want RecipeDownloadFailed naming the registry", got.raw)
 	}
-	gone := p.must(202, "DELETE", cache+ucp, "")
-	if end := p.must(200, "GET", gone.header.Get("Azure-AsyncOperation"), "", "Prefer", "wait=20"); end.body["status"] != "Succeeded" {
-		t.Fatalf("the deletion ended as %s", end.raw)
+	deletion := p.must(202, "DELETE", cache+ucp, "")
+	if end := p.must(200, "GET", deletion.header.Get("Azure-AsyncOperation"), "", "Prefer", "wait=20"); end.body["status"] != "Succeeded" {
+		t.Fatalf("deletion = %s, want Succeeded", end.raw)
 	}
 	p.must(404, "GET", cache+ucp, "")
 }
 
-// An orderly end gives held answers, ends with status 0 and takes the ready
-// file along.
-func TestShutdown(t *testing.T) {
+// A graceful shutdown closes streams, exits with status 0 and removes the ready file.
+func TestSIGTERMShutsDownGracefully(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	p := launch(t, dir)
@@ -304,21 +307,21 @@ func TestShutdown(t *testing.T) {
 	select {
 	case <-p.exited:
 	case <-time.After(20 * time.Second):
-		t.Fatal("it did not end")
+		t.Fatal("the server did not exit")
 	}
 	if p.err != nil {
-		t.Errorf("it ended with %v\n%s", p.err, p.log.String())
+		t.Errorf("the server exited with %v, want success\n%s", p.err, p.log.String())
 	}
-	// One that held the shutdown would be broken off at the end of its grace.
+	// A stream that blocked the shutdown would be aborted after the timeout.
 	if err := <-watching; err != nil {
-		t.Errorf("the stream broke off: %v", err)
+		t.Errorf("the stream was aborted: %v", err)
 	}
 	if _, err := os.Stat(filepath.Join(dir, "ready")); !os.IsNotExist(err) {
-		t.Errorf("the ready file is still there: %v", err)
+		t.Errorf("the ready file was not removed: %v", err)
 	}
 }
 
-func TestStart(t *testing.T) {
+func TestStartupErrorsNameTheCause(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	taken, err := net.Listen("tcp", "127.0.0.1:0")
@@ -338,40 +341,48 @@ func TestStart(t *testing.T) {
 	for name, c := range map[string]struct {
 		args, environment, want []string
 	}{
-		"without developer mode":             {[]string{"--listen", "127.0.0.1:0"}, nil, []string{"--developer-mode", "loopback"}},
-		"on every address":                   {append(fresh(), "--listen", "0.0.0.0:0"), nil, []string{"--listen", "0.0.0.0:0", "loopback"}},
-		"on no address":                      {append(fresh(), "--listen", ":8080"), nil, []string{"--listen", "loopback"}},
-		"on a name":                          {append(fresh(), "--listen", "example.org:80"), nil, []string{"--listen", "loopback"}},
-		"on an address by environment":       {[]string{"--developer-mode"}, []string{"RADIAL_LISTEN=10.0.0.1:80"}, []string{"10.0.0.1:80", "loopback"}},
-		"metrics on every address":           {append(fresh(), "--metrics-listen", "0.0.0.0:0"), nil, []string{"--metrics-listen", "loopback"}},
-		"metrics on an address that is none": {append(fresh(), "--metrics-listen", "9090"), nil, []string{"--metrics-listen", "host:port"}},
-		"an address that is none":            {append(fresh(), "--listen", "localhost"), nil, []string{"--listen", "host:port"}},
-		"a port that is taken":               {append(fresh(), "--listen", taken.Addr().String()), nil, []string{taken.Addr().String(), "in use", "--listen"}},
-		"a store that is locked":             {[]string{"--developer-mode", "--listen", "127.0.0.1:0", "--store", filepath.Join(locked, "radial.db")}, nil, []string{fmt.Sprint(holder.cmd.Process.Pid)}},
-		"no kubeconfig where one is named":   {append(fresh(), "--kubeconfig", filepath.Join(dir, "none")), nil, []string{"--kubeconfig", "none"}},
-		"a kubeconfig that is none":          {append(fresh(), "--kubeconfig", broken), nil, []string{"--kubeconfig", broken}},
-		"a bad value by environment":         {fresh(), []string{"RADIAL_LEASE=soon"}, []string{"RADIAL_LEASE", "soon"}},
-		"a bad level":                        {append(fresh(), "--log-level", "loud"), nil, []string{"--log-level", "loud"}},
-		"an unknown flag":                    {append(fresh(), "--listne", "x"), nil, []string{"--listne"}},
+		"without developer mode": {[]string{"--listen", "127.0.0.1:0"}, nil, []string{"--developer-mode", "loopback"}},
+		"listen on all interfaces": {append(fresh(), "--listen", "0.0.0.0:0"), nil,
+			[]string{"--listen", "0.0.0.0:0", "loopback"}},
+		"listen without a host": {append(fresh(), "--listen", ":8080"), nil, []string{"--listen", "loopback"}},
+		"listen on a host name": {append(fresh(), "--listen", "example.org:80"), nil, []string{"--listen", "loopback"}},
+		"non-loopback address from the environment": {[]string{"--developer-mode"}, []string{"RADIAL_LISTEN=10.0.0.1:80"},
+			[]string{"10.0.0.1:80", "loopback"}},
+		"metrics on all interfaces": {append(fresh(), "--metrics-listen", "0.0.0.0:0"), nil,
+			[]string{"--metrics-listen", "loopback"}},
+		"invalid metrics address": {append(fresh(), "--metrics-listen", "9090"), nil,
+			[]string{"--metrics-listen", "host:port"}},
+		"invalid listen address": {append(fresh(), "--listen", "localhost"), nil, []string{"--listen", "host:port"}},
+		"port in use": {append(fresh(), "--listen", taken.Addr().String()), nil,
+			[]string{taken.Addr().String(), "in use", "--listen"}},
+		"locked store": {[]string{
+			"--developer-mode", "--listen", "127.0.0.1:0", "--store", filepath.Join(locked, "radial.db"),
+		}, nil, []string{fmt.Sprint(holder.cmd.Process.Pid)}},
+		"missing kubeconfig": {append(fresh(), "--kubeconfig", filepath.Join(dir, "none")), nil,
+			[]string{"--kubeconfig", "none"}},
+		"invalid kubeconfig":                 {append(fresh(), "--kubeconfig", broken), nil, []string{"--kubeconfig", broken}},
+		"invalid value from the environment": {fresh(), []string{"RADIAL_LEASE=soon"}, []string{"RADIAL_LEASE", "soon"}},
+		"invalid log level":                  {append(fresh(), "--log-level", "loud"), nil, []string{"--log-level", "loud"}},
+		"unknown flag":                       {append(fresh(), "--listne", "x"), nil, []string{"--listne"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
 			defer cancel()
 			out, err := program(ctx, c.environment, c.args...).CombinedOutput()
 			if err == nil || ctx.Err() != nil {
-				t.Fatalf("it started: %v\n%s", err, out)
+				t.Fatalf("got %v, want startup to fail\n%s", err, out)
 			}
 			for _, want := range c.want {
 				if !strings.Contains(string(out), want) {
-					t.Errorf("the message does not say %q: %s", want, out)
+					t.Errorf("output does not contain %q: %s", want, out)
 				}
 			}
 		})
 	}
 }
 
-// Every flag may come from the environment, and help says what each is for.
-func TestEnvironment(t *testing.T) {
+// Flags can be set by environment variables, and the help documents this.
+func TestFlagsCanBeSetFromEnvironment(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	ready := filepath.Join(dir, "ready")
@@ -388,16 +399,16 @@ func TestEnvironment(t *testing.T) {
 			break
 		}
 		if ctx.Err() != nil {
-			t.Fatal("it was not ready in time")
+			t.Fatal("timed out waiting for the ready file")
 		}
 		time.Sleep(5 * time.Millisecond)
 	}
 	if _, err := os.Stat(filepath.Join(dir, "s.db.key")); err != nil {
-		t.Errorf("the key is not beside the store: %v", err)
+		t.Errorf("no key file next to the store: %v", err)
 	}
 	_ = cmd.Process.Signal(syscall.SIGTERM)
 	if err := cmd.Wait(); err != nil {
-		t.Errorf("it ended with %v", err)
+		t.Errorf("the server exited with %v, want success", err)
 	}
 	help, err := program(ctx, nil, "--help").CombinedOutput()
 	if err != nil {
@@ -405,7 +416,7 @@ func TestEnvironment(t *testing.T) {
 	}
 	for _, want := range []string{"--developer-mode", "--store", "RADIAL_LISTEN", "loopback", "radial dev start"} {
 		if !strings.Contains(string(help), want) {
-			t.Errorf("help does not say %q:\n%s", want, help)
+			t.Errorf("help does not contain %q:\n%s", want, help)
 		}
 	}
 }

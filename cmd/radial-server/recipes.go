@@ -21,11 +21,10 @@ import (
 	"github.com/radial-project/radial/internal/store"
 )
 
-// recipes puts the engine together with the drivers of this release: ARM
-// templates, which are also what Bicep compiles to, and the renderer of
-// containers.
-func recipes(
-	c options, kept store.Reader, types *manifest.Registry, fetcher *oci.Fetcher, resolver extension.Resolver,
+// newRecipeEngine creates the recipe engine with the driver for ARM templates, which includes compiled Bicep,
+// and the container renderer.
+func newRecipeEngine(
+	c options, resources store.Reader, types *manifest.Registry, fetcher *oci.Fetcher, resolver extension.Resolver,
 	policy *confine.Policy, m *telemetry.Metrics,
 ) *recipe.Engine {
 	driver := template.New(template.Options{
@@ -41,7 +40,7 @@ func recipes(
 		Canonical: types.Canonical,
 		Cluster:   c.cluster,
 		Load: func(ctx context.Context, id core.ID) (core.Resource, error) {
-			r, _, err := kept.Get(ctx, id)
+			r, _, err := resources.Get(ctx, id)
 			return r, err
 		},
 	}
@@ -51,8 +50,8 @@ func recipes(
 	return recipe.NewEngine(o)
 }
 
-// deployments say what templates that are deployed by themselves are run with.
-func deployments(c options, fetcher *oci.Fetcher, resolver extension.Resolver, policy *confine.Policy) server.DeploymentOptions {
+// deploymentOptions returns the options for templates that are deployed directly rather than as recipes.
+func deploymentOptions(c options, fetcher *oci.Fetcher, resolver extension.Resolver, policy *confine.Policy) server.DeploymentOptions {
 	return server.DeploymentOptions{
 		Confine:  policy,
 		Resolver: resolver,

@@ -17,7 +17,7 @@ import (
 // has them. Package test/released checks the other promises of the release.
 
 func TestReleasedConfigurationKeysStillExist(t *testing.T) {
-	wantReleased(t, "released-keys.txt", settings(command().Flags()).Keys())
+	wantReleased(t, "released-keys.txt", newSettings(newCommand().Flags()).Keys())
 }
 
 func TestReleasedRoutesStillExist(t *testing.T) {
@@ -49,7 +49,7 @@ func wantReleased(t *testing.T, file string, present []string) {
 	for line := range strings.Lines(string(released)) {
 		entry := strings.TrimSpace(line)
 		if !slices.ContainsFunc(present, func(p string) bool { return strings.TrimSpace(p) == entry }) {
-			t.Errorf("the release has %q, which is gone", entry)
+			t.Errorf("%q was released but no longer exists", entry)
 		}
 	}
 }

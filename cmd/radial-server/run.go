@@ -40,7 +40,7 @@ type components struct {
 	log          *slog.Logger
 	installation *project.Installation
 	listener     net.Listener
-	operator     *operator
+	monitoring   *monitoring
 	gatewayDeps  gateway.Deps
 	startup      startup
 	feed         *changefeed.Broker
@@ -53,15 +53,15 @@ type components struct {
 	authorizer *auth.Authorizer
 	server     *server.Server
 
-	// cleanups run in reverse order when the program ends, and add their errors to closeErrors.
+	// cleanups run in reverse order on exit and add their errors to closeErrors.
 	cleanups    []func()
 	closeErrors error
 }
 
-// run serves until ctx ends, and then until the work in progress has ended.
+// run serves until ctx is done and then waits for in-flight work to stop.
 func run(ctx context.Context, c options, log *slog.Logger) (err error) {
 	p := &components{c: c, log: log, feed: changefeed.New(), types: manifest.NewRegistry(manifest.Builtin()...)}
-	if p.installation, err = installation(c); err != nil {
+	if p.installation, err = loadInstallation(c); err != nil {
 		return err
 	}
 	ctrllog.SetLogger(logr.FromSlogHandler(log.Handler()))
@@ -85,23 +85,23 @@ func (p *components) listen(ctx context.Context) (err error) {
 		return fmt.Errorf("cannot listen on %s (%w): choose another address with --listen", p.c.listen, err)
 	}
 	p.onExit(func() { _ = p.listener.Close() })
-	if p.operator, err = newOperator(ctx, p.c, p.log); err != nil {
+	if p.monitoring, err = newMonitoring(ctx, p.c, p.log); err != nil {
 		return err
 	}
-	p.onExit(p.operator.close)
-	if p.gatewayDeps, err = prepareFront(ctx, p.c, p.log); err != nil {
+	p.onExit(p.monitoring.close)
+	if p.gatewayDeps, err = prepareGateway(ctx, p.c, p.log); err != nil {
 		return err
 	}
-	p.startup = newStartup(p.operator.probes, p.c.developerMode, p.log)
-	p.onExit(p.operator.serve(p.gatewayDeps.Certificates))
+	p.startup = newStartup(p.monitoring.probes, p.c.developerMode, p.log)
+	p.onExit(p.monitoring.serve(p.gatewayDeps.Certificates))
 	return nil
 }
 
 // openStore opens the store and its encryption keys.
 func (p *components) openStore(ctx context.Context) error {
-	metrics := p.operator.metrics
+	metrics := p.monitoring.metrics
 	opened, err := awaitStore(ctx, p.startup, func() (store.Store, error) {
-		return p.c.keptAt.Open(ctx, address.Options{Listener: p.feed.Publish, Hint: p.feed.Hint, Committed: metrics.Committed, Log: p.log})
+		return p.c.storeAddress.Open(ctx, address.Options{Listener: p.feed.Publish, Hint: p.feed.Hint, Committed: metrics.Committed, Log: p.log})
 	})
 	if err != nil {
 		return err
@@ -110,7 +110,7 @@ func (p *components) openStore(ctx context.Context) error {
 	p.store, p.now = observed, store.ClockOf(opened)
 	p.onExit(func() { p.closeErrors = errors.Join(p.closeErrors, observed.Close()) })
 	metrics.Register(observe.Collect(observed))
-	p.operator.probes.Ready("store", observed.Writable)
+	p.monitoring.probes.Ready("store", observed.Writable)
 	key, err := p.c.key.open(ctx, p.c.kubeconfig)
 	if err != nil {
 		return err
@@ -129,47 +129,48 @@ func (p *components) openGateway(ctx context.Context) (err error) {
 	}
 	deps := p.gatewayDeps
 	deps.Store, deps.Feed, deps.Canonical = p.store, p.feed, p.types.Canonical
-	if p.gateway, err = p.c.front.Open(ctx, deps); err != nil {
+	if p.gateway, err = p.c.gateway.Open(ctx, deps); err != nil {
 		return err
 	}
 	p.onExit(func() {
-		ctx, cancel := context.WithTimeout(context.Background(), p.c.shutdown)
+		ctx, cancel := context.WithTimeout(context.Background(), p.c.shutdownTimeout)
 		defer cancel()
 		p.closeErrors = errors.Join(p.closeErrors, p.gateway.Close(ctx))
 	})
-	p.operator.metrics.Register(p.gateway.Audit())
+	p.monitoring.metrics.Register(p.gateway.Audit())
 	p.authorizer = p.gateway.Authorizer()
 	return nil
 }
 
 // openServer sets up extensions, recipes and the control plane.
 func (p *components) openServer(ctx context.Context) error {
-	c, metrics := p.c, p.operator.metrics
-	clusters, err := places(c, p.store)
+	c, metrics := p.c, p.monitoring.metrics
+	clusters, err := newTargetResolver(c, p.store)
 	if err != nil {
 		return err
 	}
-	known, err := c.extensions.Open(extensions.Options{Base: clusters, Log: p.log})
+	registry, err := c.extensions.Open(extensions.Options{Base: clusters, Log: p.log})
 	if err != nil {
 		return err
 	}
-	p.onExit(func() { known.Close() })
-	limited := c.limits.store(ctx, p.store, c.developerMode, p.log)
+	p.onExit(func() { registry.Close() })
+	limited := c.limits.wrapStore(ctx, p.store, c.developerMode, p.log)
 	p.onExit(limited.Stop)
-	resolver, fetcher, policy := observe.Resolver(known, metrics), templateFetcher(c), confinement(c, p.store, p.authorizer)
+	resolver, fetcher, policy := observe.Resolver(registry, metrics), templateFetcher(c), newConfinePolicy(c, p.store, p.authorizer)
 	o := server.Options{
 		Store: limited, Feed: p.feed, Sealer: p.sealer, Types: p.types, Now: p.now,
 		Auth: p.authorizer, Loopback: c.developerMode, ExtraRoutes: extraRoutes(c), MaxRequestsPerCaller: int(c.limits.requests),
-		Recipes: recipes(c, p.store, p.types, fetcher, resolver, policy, metrics), Deployments: deployments(c, fetcher, resolver, policy),
-		HealthOnly: !c.api, Workless: !c.workers, Metrics: metrics, Probes: p.operator.probes,
-		Log: p.log, Workers: c.maxOperations, Lease: c.lease, Deadline: c.deadline, Keys: c.key.keep(),
-		Installation: p.installation, RecipeDeadline: c.recipe, KeepOperations: c.keptHistory, KeepAudit: c.keptAudit,
+		Recipes:     newRecipeEngine(c, p.store, p.types, fetcher, resolver, policy, metrics),
+		Deployments: deploymentOptions(c, fetcher, resolver, policy),
+		HealthOnly:  !c.api, Workless: !c.workers, Metrics: metrics, Probes: p.monitoring.probes,
+		Log: p.log, Workers: c.maxOperations, Lease: c.lease, Deadline: c.deadline, Keys: c.key.rotationOptions(),
+		Installation: p.installation, RecipeDeadline: c.recipeDeadline, KeepOperations: c.operationRetention, KeepAudit: c.auditRetention,
 	}
 	p.server, err = awaitStore(ctx, p.startup, func() (*server.Server, error) { return server.New(ctx, o) })
 	return err
 }
 
-// serve runs the API and the workers until ctx ends, and shuts them down in that order.
+// serve runs the API and the workers until ctx is done, and shuts them down in that order.
 func (p *components) serve(ctx context.Context) error {
 	var running sync.WaitGroup
 	defer running.Wait()
@@ -180,7 +181,7 @@ func (p *components) serve(ctx context.Context) error {
 
 	p.startup.report(nil)
 	if p.c.api {
-		p.operator.metrics.ServingAPI()
+		p.monitoring.metrics.ServingAPI()
 	}
 	url, served := "http://"+p.listener.Addr().String(), make(chan error, 1)
 	if p.gateway == nil {
@@ -191,7 +192,7 @@ func (p *components) serve(ctx context.Context) error {
 		running.Go(func() { p.gateway.Run(work) })
 	}
 	if p.c.workers {
-		p.operator.probes.Alive("workers", func(context.Context) error { return p.server.Working() })
+		p.monitoring.probes.Alive("workers", func(context.Context) error { return p.server.Working() })
 		running.Go(func() { p.server.Work(work) })
 	}
 	if p.c.readyFile != "" {
@@ -200,27 +201,27 @@ func (p *components) serve(ctx context.Context) error {
 		}
 		p.onExit(func() { _ = os.Remove(p.c.readyFile) })
 	}
-	p.log.Info("radial-server answers", "url", url, "version", core.Version, "store", p.c.keptAt.String(),
+	p.log.Info("radial-server is ready", "url", url, "version", core.Version, "store", p.c.storeAddress.String(),
 		"api", p.c.api, "workers", p.c.workers, "cluster", p.c.cluster)
 
 	select {
 	case err := <-served:
-		return fmt.Errorf("the HTTP server ended: %w", err)
+		return fmt.Errorf("the HTTP server failed: %w", err)
 	case <-ctx.Done():
 	}
-	p.log.Info("shutting down", "timeout", p.c.shutdown)
-	p.server.Stop() // Long polls and streams end, so that their clients ask the next process.
-	stopping, cancel := context.WithTimeout(context.Background(), p.c.shutdown)
+	p.log.Info("shutting down", "timeout", p.c.shutdownTimeout)
+	p.server.Stop() // Long polls and streams return, so that their clients reconnect to another process.
+	stopping, cancel := context.WithTimeout(context.Background(), p.c.shutdownTimeout)
 	defer cancel()
-	_ = web.Shutdown(stopping) // After the timeout, Close cuts the remaining connections.
+	_ = web.Shutdown(stopping) // After the timeout, Close drops the remaining connections.
 	return nil
 }
 
 func (p *components) httpServer() *http.Server {
 	return &http.Server{
-		Handler: telemetry.Handler(p.operator.metrics, p.server),
-		// ReadTimeout also covers bodies that no handler reads. Answers have deadlines
-		// of their own (package armhttp), since long polls and streams may last.
+		Handler: telemetry.Handler(p.monitoring.metrics, p.server),
+		// ReadTimeout also covers bodies that no handler reads. There is no WriteTimeout, because long polls
+		// and streams are long-lived; package armhttp sets a deadline per response.
 		ReadTimeout:       armhttp.BodyTimeout,
 		ReadHeaderTimeout: 10 * time.Second,
 		IdleTimeout:       2 * time.Minute,

@@ -17,11 +17,11 @@ const (
 	lockWait = 90 * time.Second
 	// developerLockWait is shorter, because a person is waiting for the error.
 	developerLockWait = 3 * time.Second
-	// startupLogEvery is how often the reason for waiting is repeated in the log.
-	startupLogEvery = 30 * time.Second
+	// startupLogInterval is how often the reason for waiting is logged.
+	startupLogInterval = 30 * time.Second
 )
 
-// startup keeps a starting server alive and unready.
+// startup reports a starting server as live but not ready.
 type startup struct {
 	probes   *telemetry.Probes
 	log      *slog.Logger
@@ -42,10 +42,10 @@ func (s startup) report(reason error) {
 	s.probes.Ready("startup", func(context.Context) error { return reason })
 }
 
-// awaitStore repeats a step of the start for as long as the store has a transient
-// outage, and for a limited time while another process has locked it.
+// awaitStore retries a startup step for as long as the store has a transient outage, and for a limited time
+// while another process has locked it.
 func awaitStore[T any](ctx context.Context, s startup, step func() (T, error)) (T, error) {
-	begun := time.Now()
+	start := time.Now()
 	var logged time.Time
 	backoff := core.Backoff{Initial: 20 * time.Millisecond, Max: 500 * time.Millisecond}
 	for retry := 0; ; retry++ {
@@ -53,12 +53,12 @@ func awaitStore[T any](ctx context.Context, s startup, step func() (T, error)) (
 		switch outage, ok := errors.AsType[*store.Outage](err); {
 		case ok && outage.Transient:
 			s.report(outage) // Probes are unauthenticated, so they get no addresses.
-		case errors.Is(err, store.ErrLocked) && time.Since(begun) < s.lockWait:
+		case errors.Is(err, store.ErrLocked) && time.Since(start) < s.lockWait:
 			s.report(errors.New("waiting for another process to release the store"))
 		default:
 			return result, err
 		}
-		if time.Since(logged) >= startupLogEvery {
+		if time.Since(logged) >= startupLogInterval {
 			logged = time.Now()
 			s.log.Warn("waiting for the store", "error", err.Error())
 		}

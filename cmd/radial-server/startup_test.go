@@ -44,7 +44,7 @@ func TestServerWaitsForItsDatabaseAndLogsOutages(t *testing.T) {
 	unready := probes.must(503, "GET", "/readyz", "")
 
 	database.Restart(t)
-	api := &process{t: t, url: logged(`radial-server answers","url":"(.*?)"`)}
+	api := &process{t: t, url: logged(`radial-server is ready","url":"(.*?)"`)}
 	pollUntil(t, "readiness", func() bool {
 		got, _ := probes.send("GET", "/readyz", "")
 		return got.status == 200
@@ -54,11 +54,11 @@ func TestServerWaitsForItsDatabaseAndLogsOutages(t *testing.T) {
 	failed := api.must(503, "GET", "/planes/radius/local?api-version=2023-10-01-preview", "")
 	logged(failed.header.Get("x-ms-request-id") + ".*PostgreSQL at")
 	if shown := unready.raw + failed.raw; strings.Contains(shown, "PostgreSQL at") || strings.Contains(shown, "user=") {
-		t.Errorf("clients learn where the database is: %s", shown)
+		t.Errorf("responses expose the database address: %s", shown)
 	}
 }
 
-func TestStartWaitsForTheLockOfTheStore(t *testing.T) {
+func TestStartupWaitsForStoreLock(t *testing.T) {
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), "radial.db")
 	old, err := sqlite.Open(t.Context(), path, sqlite.Options{})
@@ -67,7 +67,7 @@ func TestStartWaitsForTheLockOfTheStore(t *testing.T) {
 	}
 	start := newStartup(&telemetry.Probes{}, false, slog.New(slog.DiscardHandler))
 	next, err := awaitStore(t.Context(), start, func() (*sqlite.Store, error) {
-		defer old.Close() // The old server ends after the first attempt.
+		defer old.Close() // The old server exits after the first attempt.
 		return sqlite.Open(t.Context(), path, sqlite.Options{})
 	})
 	if err != nil {

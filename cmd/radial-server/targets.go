@@ -20,10 +20,9 @@ import (
 	"github.com/radial-project/radial/internal/store"
 )
 
-// places resolves where the resources of templates go: the clusters that the
-// server was told of, and those that it finds by the scopes of imports. Recipes
-// and deployments share it.
-func places(c options, kept store.Reader) (extension.Resolver, error) {
+// newTargetResolver returns the resolver that recipes and deployments share. It resolves the configured
+// clusters and those that the scopes of imports identify.
+func newTargetResolver(c options, resources store.Reader) (extension.Resolver, error) {
 	if c.kubeconfig != "" {
 		if err := checkKubeconfig("--kubeconfig", c.kubeconfig); err != nil {
 			return nil, err
@@ -31,8 +30,8 @@ func places(c options, kept store.Reader) (extension.Resolver, error) {
 	}
 	r := scope.NewResolver(nil)
 	if c.hasCluster() {
-		// Without a kubeconfig, the cluster that the pod runs in.
-		r.Member(c.cluster, scope.File(c.cluster, c.kubeconfig, kubernetes.Options{}, tuned))
+		// An empty path selects the in-cluster configuration.
+		r.Member(c.cluster, scope.File(c.cluster, c.kubeconfig, kubernetes.Options{}, configureClient))
 	}
 	for _, text := range c.members {
 		name, path, err := scope.ParseMember(text)
@@ -40,47 +39,46 @@ func places(c options, kept store.Reader) (extension.Resolver, error) {
 			return nil, fmt.Errorf("--member-cluster: %w", err)
 		}
 		if slices.Contains(r.Members(), strings.ToLower(name)) {
-			return nil, fmt.Errorf("--member-cluster: the name %q stands twice, or is that of --cluster", name)
+			return nil, fmt.Errorf("--member-cluster: the name %q is given twice or is already used by --cluster", name)
 		}
 		if err := checkKubeconfig("--member-cluster "+name, path); err != nil {
 			return nil, err
 		}
-		r.Member(name, scope.File(name, path, kubernetes.Options{}, tuned))
+		r.Member(name, scope.File(name, path, kubernetes.Options{}, configureClient))
 	}
-	namedByUsers := kubernetes.Options{Addresses: &c.addresses.policy}
-	r.Type(scope.TypeUserOwned, scope.UserOwned{Kubernetes: namedByUsers, Tune: tuned})
+	userSupplied := kubernetes.Options{Addresses: &c.addresses.policy}
+	r.Type(scope.TypeUserOwned, scope.UserOwned{Kubernetes: userSupplied, Tune: configureClient})
 	r.Type(scope.TypeRadial, scope.Radial{Load: func(ctx context.Context, id core.ID) (core.Resource, error) {
-		found, _, err := kept.Get(ctx, id)
+		found, _, err := resources.Get(ctx, id)
 		return found, err
 	}})
 	if len(c.azureScopes) > 0 {
-		o := azure.Options{Cloud: azure.Endpoint(c.azureEndpoint, ""), Kubernetes: namedByUsers, Tune: tuned}
+		o := azure.Options{Cloud: azure.Endpoint(c.azureEndpoint, ""), Kubernetes: userSupplied, Tune: configureClient}
 		if !slices.Contains(c.azureScopes, "*") {
 			o.Allow = c.azureScopes
 		}
 		if u, err := url.Parse(c.azureEndpoint); c.azureEndpoint != "" && (err != nil || u.Scheme != "https" || u.Host == "") {
-			return nil, fmt.Errorf("--azure-endpoint %q is no URL that begins with https://", c.azureEndpoint)
+			return nil, fmt.Errorf("--azure-endpoint %q is not an https:// URL", c.azureEndpoint)
 		}
 		r.Type(scope.TypeAzure, azure.New(o))
 	}
 	return r, nil
 }
 
-// checkKubeconfig reads a file once at the start, so that one that cannot be used
-// is said then; it is read again for the connection, which comes with the first
-// resource.
+// checkKubeconfig reports an unusable kubeconfig at startup. The file is read again when the first resource
+// needs a connection.
 func checkKubeconfig(flag, path string) error {
 	if _, err := os.Stat(path); err != nil {
 		return fmt.Errorf("%s cannot be read: %w", flag, err)
 	}
 	if _, err := clientcmd.LoadFromFile(path); err != nil {
-		return fmt.Errorf("%s %s cannot be used: %w", flag, path, err)
+		return fmt.Errorf("%s %s is not a valid kubeconfig: %w", flag, path, err)
 	}
 	return nil
 }
 
-// tuned gives a connection what all of this process have.
-func tuned(config *rest.Config) {
+// configureClient adds the server's tracing and user agent to a Kubernetes client configuration.
+func configureClient(config *rest.Config) {
 	config.Wrap(telemetry.Transport)
 	config.UserAgent = "radial-server/" + core.Version
 }
