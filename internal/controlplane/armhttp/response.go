@@ -109,8 +109,7 @@ func WriteResource(w http.ResponseWriter, status int, r wire.Resource, etag stri
 }
 
 // WriteError writes err in the ARM error envelope. Any error other than a [core.Error] is reported as an
-// internal error with its message,
-// so the caller must replace messages that clients should not see.
+// internal error with its message, so the caller must replace messages that clients should not see.
 func WriteError(w http.ResponseWriter, err error) {
 	e := core.AsError(err)
 	if e.Code == core.CodeUnavailable || e.Code == core.CodeTooManyRequests {
