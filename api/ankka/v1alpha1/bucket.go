@@ -10,22 +10,22 @@ import (
 const (
 	maxBucket = 63
 	digestLen = 8
-	// backupEnding is no end of a service's bucket, whose last eight characters
-	// are a digest: 'p' is not hexadecimal.
-	backupEnding = "-backup"
+	// backupSuffix cannot collide with a service's bucket name, which ends in a hexadecimal digest.
+	backupSuffix = "-backup"
 
-	// MaxNamePrefix leaves a character each to project and service:
-	// 50+1+1+1+1+1+8 = 63.
+	// MaxNamePrefix is the maximum length of a bucket name prefix. It leaves one character each for the project
+	// and service: 50+1+1+1+1+1+8 = 63.
 	MaxNamePrefix = 50
 )
 
-// ValidateNamePrefix says whether buckets' names can start so.
+// ValidateNamePrefix checks that prefix is a valid bucket name prefix.
 func ValidateNamePrefix(prefix string) error {
 	switch {
 	case prefix == "":
-		return errors.New("a name prefix is needed")
+		return errors.New("a name prefix is required")
 	case len(prefix) > MaxNamePrefix:
-		return fmt.Errorf("name prefix %s has %d characters; at most %d leave room for project, service and digest", printable(prefix), len(prefix), MaxNamePrefix)
+		return fmt.Errorf("name prefix %s has %d characters; at most %d fit with the project, service and digest",
+			printable(prefix), len(prefix), MaxNamePrefix)
 	case prefix[0] == '-':
 		return fmt.Errorf("name prefix %s starts with a hyphen", printable(prefix))
 	}
@@ -38,48 +38,45 @@ func ValidateNamePrefix(prefix string) error {
 	return nil
 }
 
-// Digest is the first eight hexadecimal characters of SHA-256 over text.
+// digest returns the first eight hexadecimal characters of the SHA-256 of text.
 func digest(text string) string {
 	sum := sha256.Sum256([]byte(text))
 	return hex.EncodeToString(sum[:])[:digestLen]
 }
 
-// BucketName is the name of a service's bucket,
-// <prefix>-<project>-<service>-<digest>, at most 63 characters: what is too
-// much is cut off the service from the right, then off the project, each
-// keeping at least one character. The digest is over <project>.<service> and
-// never cut: project and service cannot be told apart in the text before it.
+// BucketName returns the name of a service's bucket: <prefix>-<project>-<service>-<digest>. To fit 63
+// characters, first the service and then the project is truncated, to no less than one character each. The
+// digest of <project>.<service> is never truncated, because the rest of the name is ambiguous.
 //
-// Every provider names buckets so, whatever its cloud allows.
+// Every provider uses this rule, even if its cloud allows longer names.
 func BucketName(prefix, project, service string) (string, error) {
 	if err := errors.Join(ValidateNamePrefix(prefix), Subject{project, service}.Validate()); err != nil {
 		return "", err
 	}
 	if service == "" {
-		return "", errors.New("a service's bucket needs a service")
+		return "", errors.New("a service name is required for a service's bucket")
 	}
-	over := len(prefix) + len(project) + len(service) + digestLen + 3 - maxBucket
+	excess := len(prefix) + len(project) + len(service) + digestLen + 3 - maxBucket
 	whole := project + "." + service
-	service, over = cut(service, over)
-	project, _ = cut(project, over)
+	service, excess = truncate(service, excess)
+	project, _ = truncate(project, excess)
 	return prefix + "-" + project + "-" + service + "-" + digest(whole), nil
 }
 
-// BackupBucketName is the name of a project's bucket for backups,
-// <prefix>-<project>-<digest>-backup, at most 63 characters: what is too much
-// is cut off the project from the right, leaving at least one character, and
-// then off a prefix of more than 45. The digest is over <project>.
+// BackupBucketName returns the name of a project's backup bucket: <prefix>-<project>-<digest>-backup. To fit 63
+// characters, first the project is truncated, to no less than one character, and then a prefix longer than 45.
+// The digest is that of <project>.
 func BackupBucketName(prefix, project string) (string, error) {
 	if err := errors.Join(ValidateNamePrefix(prefix), ValidateProject(project)); err != nil {
 		return "", err
 	}
-	over := len(prefix) + len(project) + digestLen + len(backupEnding) + 2 - maxBucket
-	short, over := cut(project, over)
-	prefix, _ = cut(prefix, over)
-	return prefix + "-" + short + "-" + digest(project) + backupEnding, nil
+	excess := len(prefix) + len(project) + digestLen + len(backupSuffix) + 2 - maxBucket
+	short, excess := truncate(project, excess)
+	prefix, _ = truncate(prefix, excess)
+	return prefix + "-" + short + "-" + digest(project) + backupSuffix, nil
 }
 
-// BucketNameFor is the bucket's name for a subject and purpose.
+// BucketNameFor returns the bucket name for a subject and purpose.
 func BucketNameFor(prefix string, s Subject, purpose string) (string, error) {
 	switch {
 	case purpose == PurposeService && s.Service != "":
@@ -87,12 +84,12 @@ func BucketNameFor(prefix string, s Subject, purpose string) (string, error) {
 	case purpose == PurposeBackup && s.Service == "":
 		return BackupBucketName(prefix, s.Project)
 	}
-	return "", fmt.Errorf("a bucket for %s is not one of %s", printable(purpose), printable(s.String()))
+	return "", fmt.Errorf("bucket purpose %s is not valid for %s", printable(purpose), printable(s.String()))
 }
 
-// cut takes up to over characters off the right of s, leaving one, and answers
-// how many are still to be taken.
-func cut(s string, over int) (string, int) {
-	n := min(max(over, 0), len(s)-1)
-	return s[:len(s)-n], over - n
+// truncate removes up to excess characters from the end of s, leaving at least one. It also returns the
+// remaining excess.
+func truncate(s string, excess int) (string, int) {
+	n := min(max(excess, 0), len(s)-1)
+	return s[:len(s)-n], excess - n
 }

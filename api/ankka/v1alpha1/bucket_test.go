@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-func TestBucketName(t *testing.T) {
+func TestBucketNameIsTruncatedToFit(t *testing.T) {
 	x := strings.Repeat
 	for _, c := range []struct{ prefix, project, service, want string }{
 		{"acme", "shop", "reports", "acme-shop-reports-ae7cc739"},
@@ -24,16 +24,18 @@ func TestBucketName(t *testing.T) {
 		}
 	}
 	if got, _ := BucketName("ankka", x("p", 40), x("s", 40)); len(got) != 63 {
-		t.Errorf("%d characters", len(got))
+		t.Errorf("got %d characters, want 63", len(got))
 	}
-	for _, c := range [][3]string{{"", "shop", "reports"}, {"acme", "shop", ""}, {"acme", "", "reports"}, {"acme", "shop", "a.b"}, {x("n", 51), "shop", "reports"}} {
+	for _, c := range [][3]string{
+		{"", "shop", "reports"}, {"acme", "shop", ""}, {"acme", "", "reports"}, {"acme", "shop", "a.b"}, {x("n", 51), "shop", "reports"},
+	} {
 		if got, err := BucketName(c[0], c[1], c[2]); err == nil {
-			t.Errorf("%q makes %s", c, got)
+			t.Errorf("BucketName(%q) = %s, want an error", c, got)
 		}
 	}
 }
 
-func TestBackupBucketName(t *testing.T) {
+func TestBackupBucketNameIsTruncatedToFit(t *testing.T) {
 	x := strings.Repeat
 	for _, c := range []struct{ prefix, project, want string }{
 		{"acme", "shop", "acme-shop-" + digest("shop") + "-backup"},
@@ -51,10 +53,11 @@ func TestBackupBucketName(t *testing.T) {
 		ok      bool
 	}{
 		{Subject{"shop", "reports"}, PurposeService, true}, {Subject{Project: "shop"}, PurposeBackup, true},
-		{Subject{"shop", "reports"}, PurposeBackup, false}, {Subject{Project: "shop"}, PurposeService, false}, {Subject{"shop", "reports"}, "", false},
+		{Subject{"shop", "reports"}, PurposeBackup, false}, {Subject{Project: "shop"}, PurposeService, false},
+		{Subject{"shop", "reports"}, "", false},
 	} {
 		if name, err := BucketNameFor("acme", c.s, c.purpose); (err == nil) != c.ok {
-			t.Errorf("%s for %s: %s, %v", c.purpose, c.s, name, err)
+			t.Errorf("purpose %q for %s: unexpected result %q, %v", c.purpose, c.s, name, err)
 		}
 	}
 }
@@ -83,20 +86,21 @@ func checkBuckets(t *testing.T, prefix, project, service string) {
 	if !strings.HasSuffix(name, "-"+d) {
 		t.Errorf("%s lost its digest %s", name, d)
 	}
-	// Not equal to this one, and not of the form of any.
+	// A backup bucket's name must not have the form of any service's bucket name.
 	if serviceEnd.MatchString(backup) || !strings.HasSuffix(backup, "-"+digest(project)+"-backup") {
-		t.Errorf("backup bucket %s may be a service's", backup)
+		t.Errorf("backup bucket %s could collide with a service's bucket", backup)
 	}
 	p, s := len(project), len(service)
 	middle := strings.TrimSuffix(strings.TrimPrefix(name, prefix+"-"), "-"+d)
 	if full := len(prefix) + p + s + 11; full <= 63 && middle != project+"-"+service {
-		t.Errorf("%s is cut without need", name)
+		t.Errorf("%s was truncated although it fits", name)
 	} else if full > 63 && len(name) != 63 {
-		t.Errorf("%s is cut too far", name)
+		t.Errorf("%s was not truncated to exactly 63 characters", name)
 	}
-	// The service is one character before the project loses any.
-	if !strings.HasPrefix(middle, project+"-") && (middle[len(middle)-2:] != "-"+service[:1] || !strings.HasPrefix(project, middle[:len(middle)-2]) || len(middle) < 3) {
-		t.Errorf("%s of %s/%s", middle, project, service)
+	// The service is truncated to one character before the project is truncated.
+	if !strings.HasPrefix(middle, project+"-") &&
+		(middle[len(middle)-2:] != "-"+service[:1] || !strings.HasPrefix(project, middle[:len(middle)-2]) || len(middle) < 3) {
+		t.Errorf("got %s for %s/%s, want the service truncated first", middle, project, service)
 	}
 }
 
@@ -107,7 +111,7 @@ func FuzzBucketNames(f *testing.F) {
 	f.Fuzz(checkBuckets)
 }
 
-func TestBucketNames(t *testing.T) {
+func TestRandomBucketNamesAreValidAndUnique(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 83))
 	text := func(limit int) string {
 		b := make([]byte, 1+r.IntN(limit))
@@ -116,31 +120,31 @@ func TestBucketNames(t *testing.T) {
 		}
 		return string(b)
 	}
-	made := 0
+	valid := 0
 	seen := map[string]string{}
 	for range 30000 {
 		prefix, project, service := "p"+text(49), text(57), text(63)
 		checkBuckets(t, prefix, project, service)
 		if n, err := BucketName("acme", project, service); err == nil {
-			made++
+			valid++
 			if was, ok := seen[n]; ok && was != project+"."+service {
 				t.Errorf("%s is both %s and %s/%s", n, was, project, service)
 			}
 			seen[n] = project + "." + service
 		}
 	}
-	if made < 10000 {
-		t.Errorf("only %d names were made", made)
+	if valid < 10000 {
+		t.Errorf("got %d valid names, want at least 10000", valid)
 	}
 }
 
-func TestNamePrefix(t *testing.T) {
+func TestInvalidNamePrefixIsRejected(t *testing.T) {
 	for prefix, ok := range map[string]bool{
 		"acme": true, "a": true, "0-": true, strings.Repeat("n", 50): true,
 		strings.Repeat("n", 51): false, "-a": false, "A": false, "a_b": false, "a.b": false, "ä": false, "": false, "a ": false,
 	} {
 		if err := ValidateNamePrefix(prefix); (err == nil) != ok {
-			t.Errorf("%q: %v", prefix, err)
+			t.Errorf("ValidateNamePrefix(%q) = %v, want valid: %v", prefix, err, ok)
 		}
 	}
 }

@@ -4,10 +4,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// CloudResource is one request to the installation's cloud provider. Who asks
-// writes the spec and nothing else; the provider writes the status and nothing
-// else. It stands in the namespace of its subject's project, is owned by whom
-// it serves and goes with it; nothing in the cloud goes with it.
+// CloudResource is a request to the installation's cloud provider. The requester writes only the spec, and the
+// provider only the status. It is in the namespace of its subject's project, is owned by the subject and is
+// deleted with it. Deleting it deletes nothing in the cloud.
 //
 // +kubebuilder:object:root=true
 type CloudResource struct {
@@ -18,21 +17,19 @@ type CloudResource struct {
 	Status CloudResourceStatus `json:"status,omitempty"`
 }
 
-// CloudResourceSpec is what is asked.
+// CloudResourceSpec describes the requested resource.
 type CloudResourceSpec struct {
-	// Provider is the installation's ANKKA_CLOUD_PROVIDER. A provider serves
-	// requests of its own name and leaves all others alone.
+	// Provider is the installation's ANKKA_CLOUD_PROVIDER. A provider ignores requests for other providers.
 	Provider string `json:"provider"`
-	// Kind is one of [Kinds], or one that a later platform knows: a provider
-	// answers Failed to a kind that it does not implement. It never changes.
+	// Kind is one of [Kinds], or a kind from a later version. A provider reports Failed for kinds that it does
+	// not implement. The field is immutable.
 	Kind string `json:"kind"`
-	// Subject is whom the request serves. It never changes.
+	// Subject is the service or project that the resource is for. The field is immutable.
 	Subject Subject `json:"subject"`
-	// CredentialGeneration is for bucket-credential alone, from 1. Raising it
-	// asks for a new credential; it never falls.
+	// CredentialGeneration applies only to bucket-credential and starts at 1. Raising it requests a new
+	// credential. It cannot decrease.
 	CredentialGeneration int64 `json:"credentialGeneration,omitempty"`
-	// Parameters are all strings, and for each kind a closed set
-	// ([ParameterNames]).
+	// Parameters has a fixed set of keys for each kind; see [ParameterNames].
 	Parameters map[string]string `json:"parameters,omitempty"`
 }
 
@@ -42,90 +39,84 @@ type Subject struct {
 	Service string `json:"service,omitempty"`
 }
 
-// Phase is where the answer to a request, or a part of a service or project
-// that comes from the cloud, stands.
+// Phase is the progress of a request, or of a cloud resource that a service or project uses.
 type Phase string
 
-// The phases of a request, exactly these.
+// A request has one of these phases.
 const (
-	// PhaseWaiting: the provider is working; detail says on what.
+	// PhaseWaiting means that the provider is working on the step named in the detail.
 	PhaseWaiting Phase = "Waiting"
-	// PhaseReady: done; outputs is the answer.
+	// PhaseReady means that the request is fulfilled and its outputs are set.
 	PhaseReady Phase = "Ready"
-	// PhaseRecovered: done, and the thing was there already for this subject;
-	// recovered is true.
+	// PhaseRecovered is like PhaseReady, but the subject's resource already existed. The status has Recovered
+	// set.
 	PhaseRecovered Phase = "Recovered"
-	// PhaseFailed: it cannot; detail says why, for a member to read and with
-	// nothing secret in it.
+	// PhaseFailed means that the request cannot be fulfilled. The detail explains why to project members and
+	// contains no secrets.
 	PhaseFailed Phase = "Failed"
 )
 
-// Done says that the answer is in outputs.
+// Done reports whether the request is fulfilled and its outputs are set.
 func (p Phase) Done() bool { return p == PhaseReady || p == PhaseRecovered }
 
-// CloudResourceStatus is the answer. No answer whose ObservedGeneration is
-// behind metadata.generation is one to the present spec.
+// CloudResourceStatus is the provider's response. It applies to the current spec only if ObservedGeneration
+// equals metadata.generation.
 type CloudResourceStatus struct {
-	// ObservedGeneration is set before, or with, any phase. Absent: no
-	// provider has read the request.
+	// ObservedGeneration is set no later than the phase. It is zero until a provider has read the request.
 	ObservedGeneration int64 `json:"observedGeneration,omitempty"`
 	Phase              Phase `json:"phase,omitempty"`
-	// Detail is the provider's words for a member. Never a secret.
+	// Detail is the provider's message for project members. It never contains a secret.
 	Detail string `json:"detail,omitempty"`
-	// Recovered stays true for what was there before this request.
+	// Recovered is true, and stays true, if the resource existed before this request.
 	Recovered bool `json:"recovered,omitempty"`
-	// Account and Location are where the thing was made. A request is never
-	// moved: with other settings it is Failed ([DetailMoved]).
+	// Account and Location are where the resource was created. It is never moved: if the settings change, the
+	// request fails with [DetailMoved].
 	Account  string `json:"account,omitempty"`
 	Location string `json:"location,omitempty"`
-	// ProviderVersion is name and version, such as "scripted 0.1.0".
+	// ProviderVersion is the provider's name and version, such as "scripted 0.1.0".
 	ProviderVersion string `json:"providerVersion,omitempty"`
-	// CredentialGeneration is the generation whose credential is in the
-	// Secret, and CredentialReportedAt when that was reported: the grace of
-	// the credential before it counts from here ([ReportTime]).
+	// CredentialGeneration is the generation of the credential in the Secret. CredentialReportedAt is when it
+	// was reported, which starts the previous credential's grace period; see [ReportTime].
 	CredentialGeneration int64        `json:"credentialGeneration,omitempty"`
 	CredentialReportedAt *metav1.Time `json:"credentialReportedAt,omitempty"`
-	// Outputs are all strings, and for each kind a closed set ([OutputNames]).
+	// Outputs has a fixed set of keys for each kind; see [OutputNames].
 	Outputs map[string]string `json:"outputs,omitempty"`
 
-	// ReportedAt is when phase or detail last changed: the age of the
-	// provider's last words. Optional; [SaidAt] has what stands in.
+	// ReportedAt is when the phase or detail last changed. It is optional, and [SaidAt] provides a fallback.
 	ReportedAt *metav1.Time `json:"reportedAt,omitempty"`
-	// CheckedAt is when the provider last looked at what it answered.
-	// Optional.
+	// CheckedAt is when the provider last checked the resource. It is optional.
 	CheckedAt *metav1.Time `json:"checkedAt,omitempty"`
-	// Credentials is the provider's journal: ids of credentials, never
-	// the credentials. What a crash can leave behind is told from it.
+	// Credentials is the provider's journal, used to recover from crashes. It contains credential ids, never
+	// keys.
 	Credentials []CredentialEntry `json:"credentials,omitempty"`
 }
 
-// CredentialEntry is one credential that is not ended yet.
+// CredentialEntry records a credential that has not been revoked.
 type CredentialEntry struct {
-	// ID names the credential in the cloud. It is no secret: it opens nothing
-	// without the key that the cloud gave out once.
+	// ID identifies the credential in the cloud. It is not secret, because it grants no access without the key.
 	ID string `json:"id"`
-	// Generation is the request's credentialGeneration that it was made for.
+	// Generation is the credentialGeneration that the credential was issued for.
 	Generation int64 `json:"generation,omitempty"`
-	// State tells who may end it, and when.
+	// State determines whether and when the credential may be revoked.
 	State CredentialState `json:"state"`
-	// Since is when it came to State. For Retiring it is when the one that
-	// replaced it was reported in place; the grace counts from it.
+	// Since is when the credential entered State. For Retiring, that is when its successor was reported and the
+	// grace period began.
 	Since metav1.Time `json:"since"`
 }
 
-// CredentialState is what is known of a journalled credential.
+// CredentialState is the state of a journalled credential.
 type CredentialState string
 
 const (
-	// CredentialOffered: made, and perhaps in the Secret; written before the
-	// Secret is. Never to be ended before its fate is known.
+	// CredentialOffered means that the credential was issued and may be in the Secret. It is recorded before
+	// the Secret is written. The credential must not be revoked until the result of that write is known.
 	CredentialOffered CredentialState = "Offered"
-	// CredentialInPlace: in the Secret. Never to be ended.
+	// CredentialInPlace means that the credential is in the Secret and must not be revoked.
 	CredentialInPlace CredentialState = "InPlace"
-	// CredentialRetiring: it was in the Secret and another is now. To be ended
-	// once the rotation grace has passed since Since.
+	// CredentialRetiring means that the credential was replaced in the Secret. It is revoked after the rotation
+	// grace period.
 	CredentialRetiring CredentialState = "Retiring"
-	// CredentialUnused: it came into no Secret. To be ended at once.
+	// CredentialUnused means that the credential never reached a Secret. It is revoked immediately.
 	CredentialUnused CredentialState = "Unused"
 )
 

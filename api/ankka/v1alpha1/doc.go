@@ -1,11 +1,9 @@
-// Package v1alpha1 holds the kinds of group ankka.thinkmorestupidless.com and
-// the pure part of the contract between the operator, which asks, and a cloud
-// provider, which answers: names, the closed parameter sets of the six kinds,
-// how values are written as text, and the texts that are fixed.
+// Package v1alpha1 defines the API group ankka.thinkmorestupidless.com and the protocol between the operator,
+// which requests cloud resources, and a cloud provider, which creates them. It covers naming rules, the
+// parameters of the six request kinds, their string encoding and the standard status messages.
 //
-// It depends on apimachinery alone, so that a provider or an operator written
-// elsewhere can be built on it. Nothing here speaks a cloud's words.
-// docs/cloud/protocol.md is the reference in prose.
+// The package is cloud-neutral and depends only on apimachinery, so that third-party providers and operators
+// can use it. docs/cloud/protocol.md describes the protocol.
 //
 // +kubebuilder:object:generate=true
 // +groupName=ankka.thinkmorestupidless.com
@@ -19,13 +17,13 @@ import (
 
 //go:generate go run sigs.k8s.io/controller-tools/cmd/controller-gen@v0.23.0 object paths=.
 
-// Group of the kinds.
+// Group is the API group.
 const Group = "ankka.thinkmorestupidless.com"
 
 // GroupVersion is the group and its one version.
 var GroupVersion = schema.GroupVersion{Group: Group, Version: "v1alpha1"}
 
-// Kinds of owners of a request, besides Recipes and adopted Deployments.
+// These are the group's kinds. Services and projects own requests, as do Recipes and adopted Deployments.
 const (
 	CloudResourceKind = "CloudResource"
 	AnkkaServiceKind  = "AnkkaService"

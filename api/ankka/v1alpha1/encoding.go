@@ -9,12 +9,11 @@ import (
 	"strings"
 )
 
-// Every parameter and output is a string: a list is comma separated, a
-// boolean "true" or "false", a number its decimal text. The functions here are
-// the only reading and writing of them; what they write, they read back.
+// Every parameter and output is a string: lists are comma-separated, booleans are "true" or "false", and
+// numbers are decimal. Only the functions in this file encode and decode them, and each pair round-trips.
 
-// FormatList joins items by commas. No item may be empty or hold a comma: that
-// could not be read back.
+// FormatList joins items with commas. It rejects items that are empty or contain a comma, because they could
+// not be parsed back.
 func FormatList(items []string) (string, error) {
 	for _, item := range items {
 		if item == "" || strings.Contains(item, ",") {
@@ -24,7 +23,7 @@ func FormatList(items []string) (string, error) {
 	return strings.Join(items, ","), nil
 }
 
-// ParseList reads a list; empty text is the empty one.
+// ParseList parses a comma-separated list. The empty string is the empty list.
 func ParseList(text string) ([]string, error) {
 	if text == "" {
 		return nil, nil
@@ -36,8 +35,8 @@ func ParseList(text string) ([]string, error) {
 	return items, nil
 }
 
-// FormatPairs writes a map as the list of key=value, by key. A key may hold
-// neither "=" nor a comma, a value no comma.
+// FormatPairs encodes a map as a list of key=value, sorted by key. Keys must not contain "=" or commas, and
+// values must not contain commas.
 func FormatPairs(pairs map[string]string) (string, error) {
 	items := make([]string, 0, len(pairs))
 	for _, k := range slices.Sorted(maps.Keys(pairs)) {
@@ -49,7 +48,7 @@ func FormatPairs(pairs map[string]string) (string, error) {
 	return FormatList(items)
 }
 
-// ParsePairs reads what FormatPairs writes. A value may hold "=".
+// ParsePairs is the inverse of FormatPairs. A value may contain "=".
 func ParsePairs(text string) (map[string]string, error) {
 	items, err := ParseList(text)
 	if err != nil {
@@ -66,10 +65,10 @@ func ParsePairs(text string) (map[string]string, error) {
 	return pairs, nil
 }
 
-// FormatBool writes "true" or "false".
+// FormatBool returns "true" or "false".
 func FormatBool(b bool) string { return strconv.FormatBool(b) }
 
-// ParseBool reads those two and nothing else.
+// ParseBool accepts only "true" and "false".
 func ParseBool(text string) (bool, error) {
 	switch text {
 	case "true":
@@ -80,11 +79,10 @@ func ParseBool(text string) (bool, error) {
 	return false, errors.New(`must be "true" or "false"`)
 }
 
-// FormatNumber writes decimal text.
+// FormatNumber returns n in decimal.
 func FormatNumber(n int64) string { return strconv.FormatInt(n, 10) }
 
-// ParseNumber reads a number of zero or more as FormatNumber writes it: no
-// sign, no space, no leading zero.
+// ParseNumber parses a non-negative decimal number without a sign, spaces or leading zeros.
 func ParseNumber(text string) (int64, error) {
 	n, err := strconv.ParseInt(text, 10, 64)
 	if err != nil || n < 0 || FormatNumber(n) != text {

@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// The six kinds.
+// These are the request kinds.
 const (
 	KindIdentity         = "identity"
 	KindSecretAccess     = "secret-access"
@@ -17,7 +17,7 @@ const (
 	KindWrappingKey      = "wrapping-key"
 )
 
-// Parameters and outputs.
+// These are the keys of parameters and outputs.
 const (
 	ParamServiceAccount        = "serviceAccount"
 	ParamIdentity              = "identity"
@@ -47,7 +47,7 @@ const (
 	OutputKey                       = "key"
 )
 
-// Purposes of a bucket.
+// A bucket has one of these purposes.
 const (
 	PurposeService = "service"
 	PurposeBackup  = "backup"
@@ -58,40 +58,42 @@ var keySets = map[string]struct{ parameters, outputs []string }{
 	KindSecretAccess: {[]string{ParamIdentity, ParamOwn, ParamRead}, nil},
 	KindSecretSync:   {[]string{ParamSecretName, ParamEntries, ParamEntryGeneration}, []string{OutputEntryGeneration}},
 	KindBucket: {
-		[]string{ParamPurpose, ParamLocation, ParamVersioning, ParamSoftDeleteDays, ParamCORSOrigins, ParamKMSKey, ParamNamePrefix, ParamNoncurrentVersionDays},
+		[]string{
+			ParamPurpose, ParamLocation, ParamVersioning, ParamSoftDeleteDays, ParamCORSOrigins, ParamKMSKey, ParamNamePrefix,
+			ParamNoncurrentVersionDays,
+		},
 		[]string{OutputBucket, OutputEndpoint, OutputRegion},
 	},
 	KindBucketCredential: {[]string{ParamBucket, ParamIdentity, ParamSecretName}, []string{OutputSecretName}},
 	KindWrappingKey:      {[]string{ParamIdentity, ParamKey}, []string{OutputKey}},
 }
 
-// Kinds are the six, in the order in which the contract names them.
+// Kinds returns the request kinds in the protocol's order.
 func Kinds() []string {
 	return []string{KindIdentity, KindSecretAccess, KindSecretSync, KindBucket, KindBucketCredential, KindWrappingKey}
 }
 
-// KnownKind says whether kind is one of the six.
+// KnownKind reports whether kind is one of [Kinds].
 func KnownKind(kind string) bool { _, ok := keySets[kind]; return ok }
 
-// ParameterNames are exactly the parameters of a kind, in order; nil for
-// an unknown one.
+// ParameterNames returns a kind's parameters in order, or nil for an unknown kind.
 func ParameterNames(kind string) []string { return slices.Clone(keySets[kind].parameters) }
 
-// OutputNames are exactly the outputs of a kind, in order.
+// OutputNames returns a kind's outputs in order.
 func OutputNames(kind string) []string { return slices.Clone(keySets[kind].outputs) }
 
-// A FormError says in which ways a request or an answer is not of its kind's
-// form, in words a member can read. It repeats no value that was given.
+// A FormError lists the problems with a request's parameters or outputs. It is shown to project members and
+// never quotes a value.
 //
 // +kubebuilder:object:generate=false
 type FormError struct {
 	Kind string
-	// Answer tells that the outputs are meant, not the parameters.
+	// Answer is true if the error concerns outputs rather than parameters.
 	Answer   bool
 	Problems []string
 }
 
-// maxProblems bounds a message about hostile input.
+// maxProblems limits the number of problems in a message.
 const maxProblems = 8
 
 func (e *FormError) Error() string {
@@ -99,23 +101,23 @@ func (e *FormError) Error() string {
 	if len(p) > maxProblems {
 		p = append(slices.Clone(p[:maxProblems]), fmt.Sprintf("and %d more", len(p)-maxProblems))
 	}
-	what := "the request is not one of kind "
+	what := "invalid parameters for kind "
 	if e.Answer {
-		what = "the answer is not one to kind "
+		what = "invalid outputs for kind "
 	}
 	return what + e.Kind + ": " + strings.Join(p, "; ")
 }
 
-// reader takes values out of a closed set of keys and collects what is wrong.
+// reader reads values from a map with a fixed set of keys and collects the problems.
 type reader struct {
 	kind     string
-	answer   bool
+	isOutput bool
 	values   map[string]string
 	problems []string
 }
 
-func read(kind string, answer bool, values map[string]string) *reader {
-	r := &reader{kind: kind, answer: answer, values: values}
+func newReader(kind string, answer bool, values map[string]string) *reader {
+	r := &reader{kind: kind, isOutput: answer, values: values}
 	names := keySets[kind].parameters
 	noun := "parameter"
 	if answer {
@@ -128,13 +130,13 @@ func read(kind string, answer bool, values map[string]string) *reader {
 	}
 	for _, k := range slices.Sorted(maps.Keys(values)) {
 		if !slices.Contains(names, k) {
-			r.problems = append(r.problems, fmt.Sprintf("%s is no %s of it", printable(k), noun))
+			r.problems = append(r.problems, fmt.Sprintf("%s is not a known %s", printable(k), noun))
 		}
 	}
 	return r
 }
 
-func (r *reader) fault(name, problem string) {
+func (r *reader) addProblem(name, problem string) {
 	r.problems = append(r.problems, name+" "+problem)
 }
 
@@ -143,10 +145,10 @@ func (r *reader) text(name string) string {
 	v, ok := r.values[name]
 	switch {
 	case ok && v == "":
-		r.fault(name, "must not be empty")
-	case r.answer && Clean(v) != v:
-		// It stands in statuses and variables, and on terminals.
-		r.fault(name, fmt.Sprintf("must be text that can be printed, of at most %d bytes", MaxDetail))
+		r.addProblem(name, "must not be empty")
+	case r.isOutput && Clean(v) != v:
+		// Outputs appear in statuses, environment variables and terminals.
+		r.addProblem(name, fmt.Sprintf("must be printable text of at most %d bytes", MaxDetail))
 		return ""
 	}
 	return v
@@ -156,7 +158,7 @@ func (r *reader) text(name string) string {
 func (r *reader) name(name string) string {
 	v := r.text(name)
 	if v != "" && (len(v) > 253 || !subdomain.MatchString(v)) {
-		r.fault(name, "must be the name of a Kubernetes object")
+		r.addProblem(name, "must be the name of a Kubernetes object")
 	}
 	return v
 }
@@ -169,7 +171,7 @@ func parse[T any](r *reader, name string, f func(string) (T, error)) T {
 	}
 	v, err := f(text)
 	if err != nil {
-		r.fault(name, err.Error())
+		r.addProblem(name, err.Error())
 		return zero
 	}
 	return v
@@ -179,12 +181,11 @@ func (r *reader) err() error {
 	if len(r.problems) == 0 {
 		return nil
 	}
-	return &FormError{Kind: r.kind, Answer: r.answer, Problems: r.problems}
+	return &FormError{Kind: r.kind, Answer: r.isOutput, Problems: r.problems}
 }
 
-// CheckParameters says whether parameters are exactly those of kind, each of
-// its form. An unknown kind is an error of its own kind of words
-// ([DetailNotImplemented]) and is not checked here: it has no form.
+// CheckParameters checks that parameters has exactly the keys of kind, with valid values. An unknown kind is an
+// error, which providers report with [DetailNotImplemented] instead.
 func CheckParameters(kind string, parameters map[string]string) error {
 	var err error
 	switch kind {
@@ -201,20 +202,19 @@ func CheckParameters(kind string, parameters map[string]string) error {
 	case KindWrappingKey:
 		_, err = ParseWrappingKeyAsk(parameters)
 	default:
-		err = fmt.Errorf("kind %s is not known", printable(kind))
+		err = fmt.Errorf("unknown kind %s", printable(kind))
 	}
 	return err
 }
 
-// CheckOutputs says whether outputs are exactly those of kind, each of its
-// form.
+// CheckOutputs checks that outputs has exactly the keys of kind, with valid values.
 func CheckOutputs(kind string, outputs map[string]string) error {
 	var err error
 	switch kind {
 	case KindIdentity:
 		_, err = ParseIdentityAnswer(outputs)
 	case KindSecretAccess:
-		err = read(kind, true, outputs).err()
+		err = newReader(kind, true, outputs).err()
 	case KindSecretSync:
 		_, err = ParseSecretSyncAnswer(outputs)
 	case KindBucket:
@@ -224,7 +224,7 @@ func CheckOutputs(kind string, outputs map[string]string) error {
 	case KindWrappingKey:
 		_, err = ParseWrappingKeyAnswer(outputs)
 	default:
-		err = fmt.Errorf("kind %s is not known", printable(kind))
+		err = fmt.Errorf("unknown kind %s", printable(kind))
 	}
 	return err
 }

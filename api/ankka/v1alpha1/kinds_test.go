@@ -12,7 +12,7 @@ import (
 
 func days(n int64) *int64 { return &n }
 
-// One good request and answer a kind, as they are to be written, letter for letter.
+// samples has a valid request and result for each kind, with their exact encodings.
 var samples = map[string]struct {
 	ask, answer          func() (map[string]string, error)
 	parameters, outputs  map[string]string
@@ -44,13 +44,19 @@ var samples = map[string]struct {
 		SecretSyncAsk{"stripe-cloud-secret", map[string]string{"B": "p_shop_stripe__B", "A": "p_shop_stripe__A"}, 3}, SecretSyncAnswer{3},
 	},
 	KindBucket: {
-		BucketAsk{Purpose: PurposeService, Location: "Europe-West2", NamePrefix: "acme", CORSOrigins: []string{"https://a.test", "http://b.test:8080"}, NoncurrentVersionDays: days(30), Versioning: true, SoftDeleteDays: 7, KMSKey: "k/1"}.Parameters,
+		BucketAsk{
+			Purpose: PurposeService, Location: "Europe-West2", NamePrefix: "acme", CORSOrigins: []string{"https://a.test", "http://b.test:8080"},
+			NoncurrentVersionDays: days(30), Versioning: true, SoftDeleteDays: 7, KMSKey: "k/1",
+		}.Parameters,
 		BucketAnswer{"acme-shop-reports-ae7cc739", "https://storage.test", "europe-west2"}.Outputs,
 		map[string]string{"purpose": "service", "location": "Europe-West2", "versioning": "true", "softDeleteDays": "7",
 			"corsOrigins": "https://a.test,http://b.test:8080", "kmsKey": "k/1", "namePrefix": "acme", "noncurrentVersionDays": "30"},
 		map[string]string{"bucket": "acme-shop-reports-ae7cc739", "endpoint": "https://storage.test", "region": "europe-west2"},
 		wrap(ParseBucketAsk), wrap(ParseBucketAnswer),
-		BucketAsk{Purpose: PurposeService, Location: "Europe-West2", NamePrefix: "acme", CORSOrigins: []string{"https://a.test", "http://b.test:8080"}, NoncurrentVersionDays: days(30), Versioning: true, SoftDeleteDays: 7, KMSKey: "k/1"},
+		BucketAsk{
+			Purpose: PurposeService, Location: "Europe-West2", NamePrefix: "acme", CORSOrigins: []string{"https://a.test", "http://b.test:8080"},
+			NoncurrentVersionDays: days(30), Versioning: true, SoftDeleteDays: 7, KMSKey: "k/1",
+		},
 		BucketAnswer{"acme-shop-reports-ae7cc739", "https://storage.test", "europe-west2"},
 	},
 	KindBucketCredential: {
@@ -75,25 +81,25 @@ func wrap[T any](f func(map[string]string) (T, error)) func(map[string]string) (
 	return func(m map[string]string) (any, error) { return f(m) }
 }
 
-// The key sets are written out here once more: the contract is what the seed
-// says, not what the code says.
-func TestKeySets(t *testing.T) {
+// The keys are deliberately repeated here, so that a change to the code cannot silently change the protocol.
+func TestEachKindHasFixedKeys(t *testing.T) {
 	want := map[string][2]string{
-		"identity":          {"serviceAccount", "identity serviceAccountAnnotations"},
-		"secret-access":     {"identity own read", ""},
-		"secret-sync":       {"secretName entries entryGeneration", "entryGeneration"},
-		"bucket":            {"purpose location versioning softDeleteDays corsOrigins kmsKey namePrefix noncurrentVersionDays", "bucket endpoint region"},
+		"identity":      {"serviceAccount", "identity serviceAccountAnnotations"},
+		"secret-access": {"identity own read", ""},
+		"secret-sync":   {"secretName entries entryGeneration", "entryGeneration"},
+		"bucket": {"purpose location versioning softDeleteDays corsOrigins kmsKey namePrefix noncurrentVersionDays",
+			"bucket endpoint region"},
 		"bucket-credential": {"bucket identity secretName", "secretName"},
 		"wrapping-key":      {"identity key", "key"},
 	}
 	kinds := Kinds()
 	if len(kinds) != 6 || len(want) != 6 || len(samples) != 6 {
-		t.Fatalf("%d kinds", len(kinds))
+		t.Fatalf("got %d kinds, want 6", len(kinds))
 	}
 	for _, kind := range kinds {
 		got := [2]string{strings.Join(ParameterNames(kind), " "), strings.Join(OutputNames(kind), " ")}
 		if got != want[kind] || !KnownKind(kind) {
-			t.Errorf("%s asks and answers %q, want %q", kind, got, want[kind])
+			t.Errorf("%s has parameters and outputs %q, want %q", kind, got, want[kind])
 		}
 		s := samples[kind]
 		p, err := s.ask()
@@ -104,19 +110,19 @@ func TestKeySets(t *testing.T) {
 			t.Errorf("%s reads %v, %v; want %v", kind, a, err, s.wantAsk)
 		}
 		if !slices.Equal(slices.Sorted(maps.Keys(p)), slices.Sorted(slices.Values(ParameterNames(kind)))) {
-			t.Errorf("%s writes keys %v", kind, p)
+			t.Errorf("%s: the keys of %v differ from ParameterNames", kind, p)
 		}
 		if s.answer != nil {
 			o, err := s.answer()
 			if err != nil || !maps.Equal(o, s.outputs) {
-				t.Errorf("%s answers %v, %v; want %v", kind, o, err, s.outputs)
+				t.Errorf("%s: got outputs %v, %v; want %v", kind, o, err, s.outputs)
 			}
 			if a, err := s.parseReply(o); err != nil || !reflect.DeepEqual(a, s.wantReply) {
-				t.Errorf("%s reads the answer %v, %v; want %v", kind, a, err, s.wantReply)
+				t.Errorf("%s: parsed outputs as %v, %v; want %v", kind, a, err, s.wantReply)
 			}
 		}
 		if err := CheckOutputs(kind, s.outputs); err != nil {
-			t.Errorf("%s: %v", kind, err)
+			t.Errorf("%s: valid outputs were rejected: %v", kind, err)
 		}
 		for _, check := range []struct {
 			what   string
@@ -128,23 +134,23 @@ func TestKeySets(t *testing.T) {
 				delete(less, k)
 				var form *FormError
 				if err := check.f(kind, less); !errors.As(err, &form) || !strings.Contains(err.Error(), k+" is missing") {
-					t.Errorf("%s %s without %s: %v", kind, check.what, k, err)
+					t.Errorf("%s %s without %s: got %v, want a missing-key error", kind, check.what, k, err)
 				}
 			}
 			more := maps.Clone(check.values)
 			more["colour"] = "blue-value"
-			if err := check.f(kind, more); err == nil || !strings.Contains(err.Error(), `"colour" is no `) || strings.Contains(err.Error(), "blue") {
-				t.Errorf("%s %s with one more: %v", kind, check.what, err)
+			if err := check.f(kind, more); err == nil || !strings.Contains(err.Error(), `"colour" is not a known `) ||
+				strings.Contains(err.Error(), "blue") {
+				t.Errorf("%s %s with an extra key: got %v, want an error with the key but not its value", kind, check.what, err)
 			}
 		}
 	}
 	if KnownKind("queue") || CheckParameters("queue", nil) == nil || CheckOutputs("queue", nil) == nil || ParameterNames("queue") != nil {
-		t.Error("an unknown kind has a form")
+		t.Error("an unknown kind was accepted")
 	}
 }
 
-// The vocabulary is the platform's: no cloud's word in a kind, key or purpose.
-func TestWords(t *testing.T) {
+func TestKindsAndKeysAreCloudNeutral(t *testing.T) {
 	cloud := regexp.MustCompile(`(?i)google|gcs|gcp|aws|s3|azure|iam|arn|hmac`)
 	words := append(Kinds(), PurposeService, PurposeBackup)
 	for _, kind := range Kinds() {
@@ -152,15 +158,15 @@ func TestWords(t *testing.T) {
 	}
 	for _, w := range words {
 		if cloud.MatchString(w) {
-			t.Errorf("%s is a cloud's word", w)
+			t.Errorf("%s is specific to one cloud", w)
 		}
 	}
 	if p := samples[KindBucket].parameters[ParamLocation]; p != "Europe-West2" {
-		t.Errorf("location became %s", p)
+		t.Errorf("got location %s, want Europe-West2", p)
 	}
 }
 
-func TestMalformed(t *testing.T) {
+func TestMalformedValuesAreRejected(t *testing.T) {
 	for _, c := range []struct{ kind, key, value, want string }{
 		{KindBucket, ParamVersioning, "yes", `versioning must be "true" or "false"`},
 		{KindBucket, ParamVersioning, "", `versioning must be`},
@@ -192,40 +198,40 @@ func TestMalformed(t *testing.T) {
 			t.Errorf("%s %s=%q: %v; want %s", c.kind, c.key, c.value, err, c.want)
 		}
 	}
-	// An answer stands in statuses, in variables and on terminals.
+	// Outputs appear in statuses, environment variables and terminals.
 	for _, value := range []string{"a\x1b[2Jb", "a\nb", strings.Repeat("x", MaxDetail+1), "a\u202eb"} {
 		for kind, key := range map[string]string{KindBucket: OutputEndpoint, KindIdentity: OutputIdentity, KindWrappingKey: OutputKey} {
 			o := maps.Clone(samples[kind].outputs)
 			o[key] = value
-			if err := CheckOutputs(kind, o); err == nil || !strings.Contains(err.Error(), key+" must be text that can be printed") {
-				t.Errorf("%s %s=%.20q: %v", kind, key, value, err)
+			if err := CheckOutputs(kind, o); err == nil || !strings.Contains(err.Error(), key+" must be printable text") {
+				t.Errorf("%s %s=%.20q: got %v, want it rejected as unprintable", kind, key, value, err)
 			}
 		}
 	}
-	// Hostile keys are neither repeated at length nor without end.
+	// Errors limit both the length and the number of quoted keys.
 	p := map[string]string{}
 	for i := range 1000 {
 		p[strings.Repeat("k", 5000)+"\x1b"+FormatNumber(int64(i))] = "v"
 	}
 	if err := CheckParameters(KindBucket, p); err == nil || len(err.Error()) > 2000 || strings.Contains(err.Error(), "\x1b") {
-		t.Errorf("hostile keys: %d bytes", len(err.Error()))
+		t.Errorf("got an error of %d bytes, want at most 2000 and no control characters", len(err.Error()))
 	}
-	// Whoever asks finds out before a request is written.
+	// An invalid request is rejected when it is encoded.
 	if p, err := (BucketAsk{Purpose: PurposeService, Location: "x", NamePrefix: "-"}).Parameters(); err == nil {
-		t.Errorf("written: %v", p)
+		t.Errorf("got parameters %v, want an error", p)
 	}
 }
 
-func TestEncoding(t *testing.T) {
+func TestEncodingAcceptsOnlyCanonicalForms(t *testing.T) {
 	if s, err := FormatList([]string{"a", "b c", "d"}); s != "a,b c,d" || err != nil {
-		t.Errorf("%q, %v", s, err)
+		t.Errorf("FormatList = %q, %v; want a,b c,d", s, err)
 	}
 	if s, err := FormatList(nil); s != "" || err != nil {
-		t.Errorf("%q, %v", s, err)
+		t.Errorf("FormatList(nil) = %q, %v; want an empty string", s, err)
 	}
 	for _, bad := range [][]string{{""}, {"a,b"}, {"a", ""}} {
 		if s, err := FormatList(bad); err == nil {
-			t.Errorf("%q is written %q", bad, s)
+			t.Errorf("FormatList(%q) = %q, want an error", bad, s)
 		}
 	}
 	if FormatBool(true) != "true" || FormatBool(false) != "false" {
@@ -233,17 +239,17 @@ func TestEncoding(t *testing.T) {
 	}
 	for _, bad := range []string{"", "True", "1", "yes", " true"} {
 		if _, err := ParseBool(bad); err == nil {
-			t.Errorf("%q is read", bad)
+			t.Errorf("ParseBool(%q) succeeded, want an error", bad)
 		}
 	}
 	for n, text := range map[int64]string{0: "0", 7: "7", 1 << 62: "4611686018427387904"} {
 		if got, err := ParseNumber(text); got != n || err != nil || FormatNumber(n) != text {
-			t.Errorf("%s: %d, %v", text, got, err)
+			t.Errorf("%s does not round-trip: got %d, %v", text, got, err)
 		}
 	}
 	for _, bad := range []string{"", "+1", "-1", "01", "1.0", "0x1", " 1", "9223372036854775808"} {
 		if n, err := ParseNumber(bad); err == nil {
-			t.Errorf("%q is read as %d", bad, n)
+			t.Errorf("ParseNumber(%q) = %d, want an error", bad, n)
 		}
 	}
 }

@@ -6,28 +6,28 @@ import (
 	"strings"
 )
 
-// Names that the platform gives, one place for both sides.
+// These names are shared by the operator and providers.
 const (
-	// NamespacePrefix starts the namespace of a project.
+	// NamespacePrefix is the prefix of project namespaces.
 	NamespacePrefix = "ankka-"
-	// PlatformNamespace holds the platform, and ProviderNamespace a cloud
-	// provider; no project can be named so that it owns either.
+	// PlatformNamespace contains the platform, and ProviderNamespace the cloud provider. The matching project
+	// ids are reserved.
 	PlatformNamespace = "ankka-platform"
 	ProviderNamespace = "ankka-cloud-provider"
-	// ProviderAccount and OperatorAccount are the ServiceAccounts there.
+	// ProviderAccount and OperatorAccount are the ServiceAccounts of the provider and the operator.
 	ProviderAccount = "ankka-cloud-provider"
 	OperatorAccount = "ankka-operator"
-	// SettingsConfigMap holds the installation's settings in PlatformNamespace;
-	// ProviderConfigMap the six of the cloud in ProviderNamespace.
+	// SettingsConfigMap contains the installation's settings in PlatformNamespace. ProviderConfigMap contains
+	// the six cloud settings in ProviderNamespace.
 	SettingsConfigMap = "ankka-platform"
 	ProviderConfigMap = "ankka-cloud"
-	// FieldManagerOperator applies requests and what runs;
-	// FieldManagerControlPlane applies services and projects.
+	// FieldManagerOperator applies requests and workloads. FieldManagerControlPlane applies services and
+	// projects.
 	FieldManagerOperator     = "ankka-operator"
 	FieldManagerControlPlane = "ankka-control-plane"
 )
 
-// Labels that tell whose an object is.
+// These labels identify an object's owner.
 const (
 	LabelManagedBy = "app.kubernetes.io/managed-by"
 	LabelName      = "app.kubernetes.io/name"
@@ -37,18 +37,16 @@ const (
 	ManagedBy = "ankka"
 )
 
-// AnnotationCredentialGeneration stands on pod templates with the storage
-// credential generation in place, so that instances are replaced when another
-// credential is.
+// AnnotationCredentialGeneration records the current storage credential generation on pod templates, so that a
+// rotation replaces the instances.
 const AnnotationCredentialGeneration = Group + "/storage-credential-generation"
 
-// AnnotationCredentialID stands on a Secret with the id (never the value) of
-// the credential that it holds. A provider writes it with the credential and
-// can test it by a conditional patch, without reading anything.
+// AnnotationCredentialID records the id of the credential in a Secret. A provider writes it with the credential
+// and can test it with a conditional patch, without reading the Secret.
 const AnnotationCredentialID = Group + "/credential-id"
 
-// Entries of a Secret that holds a storage credential; the same names are the
-// variables of a service's instances, with the next three.
+// These are the storage environment variables of a service's instances. The first two are also the keys of the
+// credential's Secret.
 const (
 	EntryAccessKey   = "ANKKA_S3_ACCESS_KEY"
 	EntrySecretKey   = "ANKKA_S3_SECRET_KEY"
@@ -57,7 +55,7 @@ const (
 	VariableBucket   = "ANKKA_S3_BUCKET"
 )
 
-// Suffixes of requests.
+// These are the suffixes of request names.
 const (
 	SuffixIdentity          = "identity"
 	SuffixSecretAccess      = "secret-access"
@@ -70,31 +68,30 @@ const (
 	SuffixWrappingKey      = "wrapping-key"
 )
 
-// ServiceSuffixes are those of a service's requests. None ends in a hyphen and
-// another one, so that no two services have a request of one name.
+// ServiceSuffixes returns the suffixes of a service's requests. No suffix ends in a hyphen followed by another
+// suffix, so the request names of two services cannot collide.
 func ServiceSuffixes() []string {
 	return []string{SuffixIdentity, SuffixSecretAccess, SuffixBucket, SuffixStorageCredential}
 }
 
-// Namespace of a project.
+// Namespace returns a project's namespace.
 func Namespace(project string) string { return NamespacePrefix + project }
 
-// ServiceRequestName is <service>-<suffix>.
+// ServiceRequestName returns <service>-<suffix>.
 func ServiceRequestName(service, suffix string) string { return service + "-" + suffix }
 
-// ProjectRequestName is <project>.<suffix>. It can be no service's request's
-// name: a service's name has no dot.
+// ProjectRequestName returns <project>.<suffix>. It cannot collide with a service's request, because service
+// names have no dots.
 func ProjectRequestName(project, suffix string) string { return project + "." + suffix }
 
-// SecretSyncName is the name of the request that keeps a project's secret in
-// step.
+// SecretSyncName returns the name of the request that syncs a project secret.
 func SecretSyncName(project, secret string) string {
 	return ProjectRequestName(project, SuffixSecretSync+"."+secret)
 }
 
-// RequestName is the one name that a request of kind may have for a subject.
-// secret is the project secret's name, for secret-sync alone. A kind that the
-// subject cannot ask for, and an unknown one, is an error.
+// RequestName returns the required name of a subject's request of the given kind. secret is the project
+// secret's name and is used only for secret-sync. It returns an error if the kind is unknown or not available
+// to the subject.
 func RequestName(s Subject, kind, secret string) (string, error) {
 	if err := s.Validate(); err != nil {
 		return "", err
@@ -127,28 +124,25 @@ func RequestName(s Subject, kind, secret string) (string, error) {
 	return "", fmt.Errorf("a project has no request of kind %s", printable(kind))
 }
 
-// SyncedSecret is the project secret that a request of kind secret-sync is for,
-// by the request's name.
+// SyncedSecret extracts the project secret's name from the name of a secret-sync request.
 func SyncedSecret(project, requestName string) (secret string, ok bool) {
 	secret, ok = strings.CutPrefix(requestName, SecretSyncName(project, ""))
 	return secret, ok && ValidateName("secret", secret) == nil
 }
 
-// Endings of Secrets that providers write. The admission policy of
-// installation/ankka holds providers to them.
+// These are the name suffixes of Secrets that providers write. The admission policy in installation/ankka
+// enforces them.
 const (
-	// StorageSecretEnding ends the name of a Secret with a storage credential.
+	// StorageSecretEnding is the suffix of Secrets with a storage credential.
 	StorageSecretEnding = "-cloud-storage"
-	// SyncedSecretEnding ends the name of a Secret kept in step with the account.
+	// SyncedSecretEnding is the suffix of Secrets that are synced from the cloud account.
 	SyncedSecretEnding = "-cloud-secret"
-	// ReservedSecretEnding: a descriptor names no Secret that ends so,
-	// nor in SyncedSecretEnding.
+	// ReservedSecretEnding, like SyncedSecretEnding, is a suffix of Secrets that descriptors must not refer to.
 	ReservedSecretEnding = "-storage"
 )
 
-// StorageSecretName is the Secret of a subject's storage credential: a
-// service's is <service>-cloud-storage, a project's for its backups
-// <project>.backup-cloud-storage.
+// StorageSecretName returns the name of the Secret with a subject's storage credential:
+// <service>-cloud-storage, or <project>.backup-cloud-storage for a project's backups.
 func StorageSecretName(s Subject) string {
 	if s.Service == "" {
 		return s.Project + ".backup" + StorageSecretEnding
@@ -156,17 +150,17 @@ func StorageSecretName(s Subject) string {
 	return s.Service + StorageSecretEnding
 }
 
-// SyncedSecretName is the Secret that a project's secret is synced into.
+// SyncedSecretName returns the name of the Secret that a project secret is synced into.
 func SyncedSecretName(secret string) string { return secret + SyncedSecretEnding }
 
-// ReservedSecret says that a Secret's name is the platform's: no descriptor may
-// refer to it and no project secret may be named so.
+// ReservedSecret reports whether a Secret name is reserved for the platform. Descriptors and project secrets
+// must not use such a name.
 func ReservedSecret(name string) bool {
 	return strings.HasSuffix(name, ReservedSecretEnding) || strings.HasSuffix(name, SyncedSecretEnding)
 }
 
-// ServiceAccountName of a service is the service's name; of a project's
-// database it has a dot, so that it is no service's.
+// ServiceAccountName returns the service's name, or <project>.database for a project. The dot prevents
+// collisions with services.
 func ServiceAccountName(s Subject) string {
 	if s.Service == "" {
 		return s.Project + ".database"
@@ -181,40 +175,40 @@ var (
 
 const (
 	maxName = 63
-	// maxProject leaves room for NamespacePrefix in a namespace's name.
+	// maxProject allows for NamespacePrefix in the namespace's name.
 	maxProject = maxName - len(NamespacePrefix)
-	// maxSecret leaves room for SyncedSecretEnding, and in a request's name.
+	// maxSecret keeps the derived Secret and request names within their limits.
 	maxSecret = maxName
 )
 
-// ReservedProjects are ids that no project has: their namespaces are the
-// platform's.
+// ReservedProjects returns the project ids whose namespaces are reserved for the platform.
 func ReservedProjects() []string { return []string{"platform", "local", "cloud-provider"} }
 
-// ValidateProject says whether id can be a project's: a DNS label of at most 57
-// characters that is not reserved.
+// ValidateProject checks that id is a DNS label of at most 57 characters and is not reserved.
 func ValidateProject(id string) error {
 	if len(id) > maxProject || !label.MatchString(id) {
-		return fmt.Errorf("project %s: an id is at most %d characters of a-z, 0-9 and hyphens, with no hyphen at either end", printable(id), maxProject)
+		return fmt.Errorf("project %s: an id must be at most %d characters of a-z, 0-9 and hyphens, with no hyphen at either end",
+			printable(id), maxProject)
 	}
 	for _, r := range ReservedProjects() {
 		if id == r {
-			return fmt.Errorf("project %s: the id is the platform's; choose another", printable(id))
+			return fmt.Errorf("project %s: the id is reserved for the platform; choose another", printable(id))
 		}
 	}
 	return nil
 }
 
-// ValidateName says whether name can be that of a service, or of a project's
-// secret; what is the word for it in the error.
+// ValidateName checks the name of a service or project secret. The argument what is the noun to use in the
+// error.
 func ValidateName(what, name string) error {
 	if len(name) > maxSecret || !label.MatchString(name) {
-		return fmt.Errorf("%s %s: a name is at most %d characters of a-z, 0-9 and hyphens, with no hyphen at either end", what, printable(name), maxName)
+		return fmt.Errorf("%s %s: a name must be at most %d characters of a-z, 0-9 and hyphens, with no hyphen at either end",
+			what, printable(name), maxName)
 	}
 	return nil
 }
 
-// Validate says whether the subject's names are names.
+// Validate checks the subject's project id and service name.
 func (s Subject) Validate() error {
 	if err := ValidateProject(s.Project); err != nil {
 		return err
@@ -225,7 +219,7 @@ func (s Subject) Validate() error {
 	return ValidateName("service", s.Service)
 }
 
-// String is project/service, or the project alone.
+// String returns project/service, or only the project if there is no service.
 func (s Subject) String() string {
 	if s.Service == "" {
 		return s.Project
@@ -233,8 +227,7 @@ func (s Subject) String() string {
 	return s.Project + "/" + s.Service
 }
 
-// printable is a name as it may stand in a message: hostile input neither runs
-// on nor carries control characters.
+// printable truncates and quotes untrusted input for use in a message.
 func printable(s string) string {
 	const limit = 80
 	r := []rune(s)

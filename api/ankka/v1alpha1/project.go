@@ -4,8 +4,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// AnkkaProject is one project, named for it, in its own namespace. It names no
-// account and no location: there is one of each per installation.
+// AnkkaProject describes a project. It has the project's name and is in the project's namespace. The cloud
+// account and location are set per installation, not here.
 //
 // +kubebuilder:object:root=true
 type AnkkaProject struct {
@@ -16,28 +16,28 @@ type AnkkaProject struct {
 	Status AnkkaProjectStatus `json:"status,omitempty"`
 }
 
-// AnkkaProjectSpec is what the control plane says of the project.
+// AnkkaProjectSpec is the desired state of a project, written by the control plane.
 type AnkkaProjectSpec struct {
-	// ProjectID is metadata.name; the namespace is [Namespace] of it.
+	// ProjectID equals metadata.name. [Namespace] derives the namespace from it.
 	ProjectID string `json:"projectId"`
-	// Organization that the project belongs to.
+	// Organization is the organization that the project belongs to.
 	Organization string `json:"organization,omitempty"`
-	// DisplayName is for people.
+	// DisplayName is a human-readable name.
 	DisplayName string `json:"displayName,omitempty"`
-	// Secrets are the project's secrets by name; never a value.
+	// Secrets lists the project's secrets, without their values.
 	Secrets []ProjectSecret `json:"secrets,omitempty"`
-	// Backups says that the project has a database to back up. Where backups
-	// go is the installation's setting.
+	// Backups is true if the project has a database to back up. The installation's settings determine the
+	// destination.
 	Backups bool `json:"backups,omitempty"`
 	// BackupCredentialGeneration is raised to get a new credential for the
 	// backup bucket. Absent means 1; the control plane never owns it.
 	BackupCredentialGeneration *int64 `json:"backupCredentialGeneration,omitempty"`
-	// Keyring says that the project has a keyring. What its keys are wrapped
-	// with is the installation's setting.
+	// Keyring is true if the project has a keyring. The installation's settings determine how its keys are
+	// wrapped.
 	Keyring bool `json:"keyring,omitempty"`
 }
 
-// CredentialGeneration is the backup credential generation asked for.
+// CredentialGeneration returns the requested backup credential generation.
 func (s *AnkkaProjectSpec) CredentialGeneration() int64 {
 	if s.BackupCredentialGeneration == nil {
 		return 1
@@ -45,18 +45,17 @@ func (s *AnkkaProjectSpec) CredentialGeneration() int64 {
 	return *s.BackupCredentialGeneration
 }
 
-// ProjectSecret is a secret of a project, which its services may take entries
-// of.
+// ProjectSecret is a secret whose entries the project's services can use.
 type ProjectSecret struct {
 	Name string `json:"name"`
 	// Entries are the names of its entries.
 	Entries []string `json:"entries,omitempty"`
-	// EntryGeneration is raised whenever a value changes; a service that takes
-	// an entry is held until the synced Secret has come so far.
+	// EntryGeneration is raised whenever a value changes. The rollout of a service that uses an entry is held
+	// until the synced Secret reaches this generation.
 	EntryGeneration int64 `json:"entryGeneration,omitempty"`
 }
 
-// AnkkaProjectStatus is what is. The operator writes it.
+// AnkkaProjectStatus is the observed state of a project, written by the operator.
 type AnkkaProjectStatus struct {
 	ObservedGeneration int64 `json:"observedGeneration,omitempty"`
 	// Lifecycle is UpdateInProgress, Ready or Failed.
@@ -64,7 +63,7 @@ type AnkkaProjectStatus struct {
 	Detail             string       `json:"detail,omitempty"`
 	LastTransitionTime *metav1.Time `json:"lastTransitionTime,omitempty"`
 
-	// Identity is that of the project's database.
+	// Identity is the cloud identity of the project's database.
 	Identity *IdentityStatus       `json:"identity,omitempty"`
 	Secrets  []ProjectSecretStatus `json:"secrets,omitempty"`
 	Backups  *BackupStatus         `json:"backups,omitempty"`
@@ -73,18 +72,18 @@ type AnkkaProjectStatus struct {
 	Conditions []metav1.Condition `json:"conditions,omitempty"`
 }
 
-// ProjectSecretStatus is one synced secret.
+// ProjectSecretStatus is the status of a synced secret.
 type ProjectSecretStatus struct {
 	Name   string `json:"name"`
 	Phase  Phase  `json:"phase,omitempty"`
 	Detail string `json:"detail,omitempty"`
-	// SecretName is the Secret that it is kept in step with.
+	// SecretName is the Secret that it is synced into.
 	SecretName string `json:"secretName,omitempty"`
-	// EntryGeneration is the one that the Secret holds.
+	// EntryGeneration is the generation that is in the Secret.
 	EntryGeneration int64 `json:"entryGeneration,omitempty"`
 }
 
-// BackupStatus is where the project's backups go.
+// BackupStatus describes the project's backup bucket.
 type BackupStatus struct {
 	// Phase is Waiting, Provisioned, Recovered or Failed.
 	Phase      Phase  `json:"phase,omitempty"`
@@ -93,7 +92,7 @@ type BackupStatus struct {
 	Endpoint   string `json:"endpoint,omitempty"`
 	Region     string `json:"region,omitempty"`
 	SecretName string `json:"secretName,omitempty"`
-	// CredentialGeneration is the one in place.
+	// CredentialGeneration is the generation of the credential in the Secret.
 	CredentialGeneration int64 `json:"credentialGeneration,omitempty"`
 	Recovered            bool  `json:"recovered,omitempty"`
 }

@@ -4,9 +4,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// AnkkaService is a service of a project as the control plane describes it.
-// The operator makes it run. It stands in the project's namespace and is named
-// for the service.
+// AnkkaService describes a service for the operator to run. It is written by the control plane, has the
+// service's name and is in the project's namespace.
 //
 // +kubebuilder:object:root=true
 type AnkkaService struct {
@@ -17,56 +16,55 @@ type AnkkaService struct {
 	Status AnkkaServiceStatus `json:"status,omitempty"`
 }
 
-// AnkkaServiceSpec is what the service is to be. The control plane applies all
-// of it but StorageCredentialGeneration, which it never owns.
+// AnkkaServiceSpec is the desired state of a service. The control plane owns every field except
+// StorageCredentialGeneration.
 type AnkkaServiceSpec struct {
-	// ProjectID is the project; the namespace is [Namespace] of it.
+	// ProjectID is the service's project. [Namespace] derives the namespace from it.
 	ProjectID string `json:"projectId"`
 	// ServiceName is metadata.name, a DNS label without dots.
 	ServiceName string `json:"serviceName"`
-	// Generation is the control plane's own count of the descriptor. It is
-	// echoed in the status and stands on nothing that runs.
+	// Generation is the control plane's revision of the descriptor. It is echoed in the status and is not
+	// copied to workloads.
 	Generation int64 `json:"generation"`
 	// Image is the container image of the service's instances.
 	Image string `json:"image"`
 
-	// Paused keeps the service at no instances.
+	// Paused scales the service to zero instances.
 	Paused bool `json:"paused,omitempty"`
 	// Restarts is raised to replace the instances.
 	Restarts int64 `json:"restarts,omitempty"`
-	// Env are the container's variables, without the platform's own.
+	// Env lists the container's environment variables, excluding those that the platform sets.
 	Env []EnvVar `json:"env,omitempty"`
-	// Labels and Annotations go on the pods.
+	// Labels and Annotations are added to the pods.
 	Labels      map[string]string `json:"labels,omitempty"`
 	Annotations map[string]string `json:"annotations,omitempty"`
-	// HTTP says that instances serve HTTP on Port: a Service stands before
-	// them, and they are ready when the port answers.
+	// HTTP is true if instances serve HTTP on Port. They are then exposed by a Service and are ready when the
+	// port responds.
 	HTTP bool `json:"http,omitempty"`
-	// Port that instances listen on. Absent: 8080.
+	// Port is the port that instances listen on. It defaults to 8080.
 	Port *int32 `json:"port,omitempty"`
-	// Database is "none" (or absent), or how the service keeps its data.
+	// Database is how the service stores its data. Empty or "none" means that it has no database.
 	Database string `json:"database,omitempty"`
-	// ProvisionObjectStorage asks for a bucket of the service's own.
+	// ProvisionObjectStorage requests a dedicated bucket for the service.
 	ProvisionObjectStorage bool `json:"provisionObjectStorage,omitempty"`
-	// ExposeObjectStorage lets browsers of ObjectStorageOrigins reach it.
+	// ExposeObjectStorage allows browsers to access the bucket from ObjectStorageOrigins.
 	ExposeObjectStorage bool `json:"exposeObjectStorage,omitempty"`
 	// ObjectStorageOrigins are origins (https://host[:port]) or "*".
 	ObjectStorageOrigins []string `json:"objectStorageOrigins,omitempty"`
 	// ObjectStorageVersioning keeps replaced and removed objects as versions.
 	ObjectStorageVersioning bool `json:"objectStorageVersioning,omitempty"`
-	// ObjectStorageSoftDeleteDays keeps removed objects for days. 0: not.
+	// ObjectStorageSoftDeleteDays is how long deleted objects are retained. Zero disables soft delete.
 	ObjectStorageSoftDeleteDays int64 `json:"objectStorageSoftDeleteDays,omitempty"`
-	// ObjectStorageVersionAgeDays is how long versions are kept. Absent: for
-	// good.
+	// ObjectStorageVersionAgeDays is how long versions are retained. Nil means forever.
 	ObjectStorageVersionAgeDays *int64 `json:"objectStorageVersionAgeDays,omitempty"`
 	// StorageCredentialGeneration is raised to get a new storage credential.
 	// Absent means 1. There is no command for it.
 	StorageCredentialGeneration *int64 `json:"storageCredentialGeneration,omitempty"`
-	// Resources of an instance, and how many there are.
+	// Resources sets the size and number of instances.
 	Resources *ServiceResources `json:"resources,omitempty"`
 }
 
-// CredentialGeneration is the storage credential generation asked for.
+// CredentialGeneration returns the requested storage credential generation.
 func (s *AnkkaServiceSpec) CredentialGeneration() int64 {
 	if s.StorageCredentialGeneration == nil {
 		return 1
@@ -78,31 +76,31 @@ func (s *AnkkaServiceSpec) CredentialGeneration() int64 {
 type EnvVar struct {
 	Name  string `json:"name"`
 	Value string `json:"value,omitempty"`
-	// SecretName and SecretKey are set together, and then Value is not.
+	// SecretName and SecretKey must be set as a pair, and exclude Value.
 	SecretName string `json:"secretName,omitempty"`
 	SecretKey  string `json:"secretKey,omitempty"`
 }
 
-// ServiceResources are what an instance gets and how many there are.
+// ServiceResources sets the size and number of a service's instances.
 type ServiceResources struct {
-	// CPU and Memory are quantities in Kubernetes' words. Absent: no request.
+	// CPU and Memory are resource requests as Kubernetes quantities. Empty means no request.
 	CPU         string       `json:"cpu,omitempty"`
 	Memory      string       `json:"memory,omitempty"`
 	Autoscaling *Autoscaling `json:"autoscaling,omitempty"`
 }
 
-// Autoscaling bounds the number of instances.
+// Autoscaling limits the number of instances.
 type Autoscaling struct {
-	// MinInstances is how many run at least. Absent: 1.
+	// MinInstances is the minimum number of instances. It defaults to 1.
 	MinInstances *int32 `json:"minInstances,omitempty"`
-	// MaxInstances is how many run at most. Absent: MinInstances.
+	// MaxInstances is the maximum number of instances. It defaults to MinInstances.
 	MaxInstances *int32 `json:"maxInstances,omitempty"`
 }
 
-// Lifecycle is where a service, or a project, stands as a whole.
+// Lifecycle is the overall state of a service or project.
 type Lifecycle string
 
-// The lifecycle of a service.
+// These are the lifecycle states of a service.
 const (
 	LifecycleNotDeployed      Lifecycle = "NotDeployed"
 	LifecycleUpdateInProgress Lifecycle = "UpdateInProgress"
@@ -113,21 +111,21 @@ const (
 	LifecycleFailed           Lifecycle = "Failed"
 )
 
-// AnkkaServiceStatus is what is. The operator writes it.
+// AnkkaServiceStatus is the observed state of a service, written by the operator.
 type AnkkaServiceStatus struct {
-	// Generation echoes spec.generation, and ObservedGeneration
-	// metadata.generation, as they were when the status was made.
+	// Generation and ObservedGeneration are the spec.generation and metadata.generation that this status
+	// describes.
 	Generation         int64     `json:"generation,omitempty"`
 	ObservedGeneration int64     `json:"observedGeneration,omitempty"`
 	Lifecycle          Lifecycle `json:"lifecycle,omitempty"`
-	// Detail says why, in words for a member: a provider's words come after
-	// the part they are for, and no request is named.
+	// Detail explains the state to project members. A provider's message is prefixed with the part that it
+	// concerns. Request names do not appear.
 	Detail             string       `json:"detail,omitempty"`
 	LastTransitionTime *metav1.Time `json:"lastTransitionTime,omitempty"`
 	ReadyInstances     int32        `json:"readyInstances,omitempty"`
 	DesiredInstances   int32        `json:"desiredInstances,omitempty"`
 
-	// The parts that come from the cloud, each absent where not asked for.
+	// These fields describe the service's cloud resources. Each is nil unless requested.
 	Identity          *IdentityStatus          `json:"identity,omitempty"`
 	ObjectStorage     *ObjectStorageStatus     `json:"objectStorage,omitempty"`
 	StorageCredential *StorageCredentialStatus `json:"storageCredential,omitempty"`
@@ -135,40 +133,38 @@ type AnkkaServiceStatus struct {
 	// ProjectSecrets are the synced secrets that the instances wait for.
 	ProjectSecrets *PartStatus `json:"projectSecrets,omitempty"`
 
-	// Conditions are Ready, and while true Progressing and Stalled.
+	// Conditions always contains Ready, and contains Progressing and Stalled while they are true.
 	Conditions []metav1.Condition `json:"conditions,omitempty"`
 }
 
-// PartStatus is a part that comes from the cloud.
+// PartStatus is the status of one of a service's cloud resources.
 type PartStatus struct {
 	Phase Phase `json:"phase,omitempty"`
-	// Detail is the provider's words, bounded and without control characters.
+	// Detail is the provider's message, truncated and without control characters.
 	Detail string `json:"detail,omitempty"`
 }
 
-// IdentityStatus is the identity that the cloud knows the service, or the
-// project's database, by.
+// IdentityStatus describes the cloud identity of a service or a project's database.
 type IdentityStatus struct {
 	Phase    Phase  `json:"phase,omitempty"`
 	Detail   string `json:"detail,omitempty"`
 	Identity string `json:"identity,omitempty"`
 }
 
-// Phases of object storage beside Waiting, Recovered and Failed.
+// Object storage has these phases in addition to Waiting, Recovered and Failed.
 const (
-	// PhaseProvisioned: the service has its bucket.
+	// PhaseProvisioned means that the service's bucket is ready.
 	PhaseProvisioned Phase = "Provisioned"
-	// PhaseSupplied: the descriptor names a store of its own.
+	// PhaseSupplied means that the descriptor configures its own object store.
 	PhaseSupplied Phase = "Supplied"
 )
 
-// ObjectStorageStatus is a service's object storage: the answers to identity,
-// bucket and credential folded into one.
+// ObjectStorageStatus combines the statuses of a service's identity, bucket and credential requests.
 type ObjectStorageStatus struct {
 	// Phase is Waiting, Provisioned, Recovered, Supplied or Failed.
 	Phase  Phase  `json:"phase,omitempty"`
 	Detail string `json:"detail,omitempty"`
-	// Bucket is as reported; empty until it is known.
+	// Bucket is the bucket's name. It is empty until the provider reports it.
 	Bucket    string `json:"bucket,omitempty"`
 	Endpoint  string `json:"endpoint,omitempty"`
 	Region    string `json:"region,omitempty"`
@@ -176,13 +172,13 @@ type ObjectStorageStatus struct {
 	Recovered bool   `json:"recovered,omitempty"`
 }
 
-// StorageCredentialStatus is the credential that instances reach the bucket by.
+// StorageCredentialStatus describes the credential that instances use to access the bucket.
 type StorageCredentialStatus struct {
 	Phase      Phase  `json:"phase,omitempty"`
 	Detail     string `json:"detail,omitempty"`
 	SecretName string `json:"secretName,omitempty"`
-	// Generation is the one in place, which pods carry
-	// ([AnnotationCredentialGeneration]); never the one asked for.
+	// Generation is the generation in the Secret, which may lag the requested one. Pods carry it in
+	// [AnnotationCredentialGeneration].
 	Generation int64        `json:"generation,omitempty"`
 	ReportedAt *metav1.Time `json:"reportedAt,omitempty"`
 }

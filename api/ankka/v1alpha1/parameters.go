@@ -7,30 +7,29 @@ import (
 	"strings"
 )
 
-// What each kind asks and answers, typed. Parameters and Outputs write the
-// strings that stand in a CloudResource, Parse… read them; the operator and
-// every provider use the two sides of the same pair, and so agree.
+// This file defines a typed request (Ask) and result (Answer) for each kind. The Parameters and Outputs methods
+// encode them as the strings of a CloudResource, and the Parse functions decode them. The operator and
+// providers share this code, so they agree on the format.
 
-// IdentityAsk is for an identity in the cloud for a Kubernetes ServiceAccount
-// of the subject's namespace.
+// IdentityAsk requests a cloud identity for a Kubernetes ServiceAccount in the subject's namespace.
 //
 // +kubebuilder:object:generate=false
 type IdentityAsk struct{ ServiceAccount string }
 
-// Parameters of the request.
+// Parameters validates the request and encodes it as spec.parameters.
 func (a IdentityAsk) Parameters() (map[string]string, error) {
-	return checked(KindIdentity, map[string]string{ParamServiceAccount: a.ServiceAccount})
+	return validParameters(KindIdentity, map[string]string{ParamServiceAccount: a.ServiceAccount})
 }
 
-// ParseIdentityAsk reads parameters of kind identity.
+// ParseIdentityAsk parses the parameters of kind identity.
 func ParseIdentityAsk(p map[string]string) (IdentityAsk, error) {
-	r := read(KindIdentity, false, p)
+	r := newReader(KindIdentity, false, p)
 	a := IdentityAsk{ServiceAccount: r.name(ParamServiceAccount)}
 	return a, r.err()
 }
 
-// IdentityAnswer is the identity and the annotations that bind the
-// ServiceAccount to it, which the operator copies as they are.
+// IdentityAnswer contains the identity and the annotations that bind the ServiceAccount to it. The operator
+// copies the annotations verbatim.
 //
 // +kubebuilder:object:generate=false
 type IdentityAnswer struct {
@@ -38,18 +37,18 @@ type IdentityAnswer struct {
 	ServiceAccountAnnotations map[string]string
 }
 
-// Outputs of the answer.
+// Outputs validates the result and encodes it as status.outputs.
 func (a IdentityAnswer) Outputs() (map[string]string, error) {
 	pairs, err := FormatPairs(a.ServiceAccountAnnotations)
 	if err != nil {
 		return nil, err
 	}
-	return answered(KindIdentity, map[string]string{OutputIdentity: a.Identity, OutputServiceAccountAnnotations: pairs})
+	return validOutputs(KindIdentity, map[string]string{OutputIdentity: a.Identity, OutputServiceAccountAnnotations: pairs})
 }
 
-// ParseIdentityAnswer reads outputs of kind identity.
+// ParseIdentityAnswer parses the outputs of kind identity.
 func ParseIdentityAnswer(o map[string]string) (IdentityAnswer, error) {
-	r := read(KindIdentity, true, o)
+	r := newReader(KindIdentity, true, o)
 	a := IdentityAnswer{
 		Identity:                  r.text(OutputIdentity),
 		ServiceAccountAnnotations: parse(r, OutputServiceAccountAnnotations, ParsePairs),
@@ -57,9 +56,9 @@ func ParseIdentityAnswer(o map[string]string) (IdentityAnswer, error) {
 	return a, r.err()
 }
 
-// SecretAccessAsk says which secrets of the account the identity may keep
-// (write, read and remove) and which it may only read. The entries are prefixes
-// of secret ids, since a service names its secrets when it runs.
+// SecretAccessAsk requests access to secrets in the cloud account. The identity may read, write and delete
+// those in Own, and only read those in Read. Both list id prefixes, because a service names its secrets at run
+// time.
 //
 // +kubebuilder:object:generate=false
 type SecretAccessAsk struct {
@@ -67,47 +66,47 @@ type SecretAccessAsk struct {
 	Own, Read []string
 }
 
-// Parameters of the request.
+// Parameters validates the request and encodes it as spec.parameters.
 func (a SecretAccessAsk) Parameters() (map[string]string, error) {
 	own, err := FormatList(a.Own)
 	read, err2 := FormatList(a.Read)
 	if err := errors.Join(err, err2); err != nil {
 		return nil, err
 	}
-	return checked(KindSecretAccess, map[string]string{ParamIdentity: a.Identity, ParamOwn: own, ParamRead: read})
+	return validParameters(KindSecretAccess, map[string]string{ParamIdentity: a.Identity, ParamOwn: own, ParamRead: read})
 }
 
-// ParseSecretAccessAsk reads parameters of kind secret-access.
+// ParseSecretAccessAsk parses the parameters of kind secret-access.
 func ParseSecretAccessAsk(p map[string]string) (SecretAccessAsk, error) {
-	r := read(KindSecretAccess, false, p)
+	r := newReader(KindSecretAccess, false, p)
 	a := SecretAccessAsk{Identity: r.text(ParamIdentity), Own: parse(r, ParamOwn, parseIDs), Read: parse(r, ParamRead, parseIDs)}
 	return a, r.err()
 }
 
-// SecretSyncAsk is for a Secret of the subject's namespace kept in step with
-// secrets of the account: its entries by name, each with the id of its secret.
+// SecretSyncAsk requests a Secret in the subject's namespace that is synced from the cloud account. Entries
+// maps each key of the Secret to a secret id.
 //
 // +kubebuilder:object:generate=false
 type SecretSyncAsk struct {
 	SecretName string
 	Entries    map[string]string
-	// EntryGeneration is answered once the Secret holds what it stands for.
+	// EntryGeneration is reported back once the Secret contains that generation's values.
 	EntryGeneration int64
 }
 
-// Parameters of the request; entries are sorted by name.
+// Parameters validates the request and encodes it as spec.parameters, with entries sorted by name.
 func (a SecretSyncAsk) Parameters() (map[string]string, error) {
 	entries, err := FormatPairs(a.Entries)
 	if err != nil {
 		return nil, err
 	}
-	return checked(KindSecretSync, map[string]string{
+	return validParameters(KindSecretSync, map[string]string{
 		ParamSecretName: a.SecretName, ParamEntries: entries, ParamEntryGeneration: FormatNumber(a.EntryGeneration)})
 }
 
-// ParseSecretSyncAsk reads parameters of kind secret-sync.
+// ParseSecretSyncAsk parses the parameters of kind secret-sync.
 func ParseSecretSyncAsk(p map[string]string) (SecretSyncAsk, error) {
-	r := read(KindSecretSync, false, p)
+	r := newReader(KindSecretSync, false, p)
 	a := SecretSyncAsk{
 		SecretName:      r.name(ParamSecretName),
 		Entries:         parse(r, ParamEntries, parseEntries),
@@ -116,44 +115,44 @@ func ParseSecretSyncAsk(p map[string]string) (SecretSyncAsk, error) {
 	return a, r.err()
 }
 
-// SecretSyncAnswer is the entry generation that the Secret holds.
+// SecretSyncAnswer reports the entry generation that is in the Secret.
 //
 // +kubebuilder:object:generate=false
 type SecretSyncAnswer struct{ EntryGeneration int64 }
 
-// Outputs of the answer.
+// Outputs validates the result and encodes it as status.outputs.
 func (a SecretSyncAnswer) Outputs() (map[string]string, error) {
-	return answered(KindSecretSync, map[string]string{OutputEntryGeneration: FormatNumber(a.EntryGeneration)})
+	return validOutputs(KindSecretSync, map[string]string{OutputEntryGeneration: FormatNumber(a.EntryGeneration)})
 }
 
-// ParseSecretSyncAnswer reads outputs of kind secret-sync.
+// ParseSecretSyncAnswer parses the outputs of kind secret-sync.
 func ParseSecretSyncAnswer(o map[string]string) (SecretSyncAnswer, error) {
-	r := read(KindSecretSync, true, o)
+	r := newReader(KindSecretSync, true, o)
 	a := SecretSyncAnswer{EntryGeneration: parse(r, OutputEntryGeneration, ParseNumber)}
 	return a, r.err()
 }
 
-// BucketAsk is for a bucket.
+// BucketAsk requests a bucket.
 //
 // +kubebuilder:object:generate=false
 type BucketAsk struct {
 	// Purpose is PurposeService or PurposeBackup.
 	Purpose string
-	// Location is the installation's, word for word.
+	// Location must equal the installation's location exactly.
 	Location   string
 	Versioning bool
-	// SoftDeleteDays keeps removed objects so long; 0 is not at all.
+	// SoftDeleteDays is how long deleted objects are retained. Zero disables soft delete.
 	SoftDeleteDays int64
-	// CORSOrigins are "*" or origins (https://host[:port]); none is none.
+	// CORSOrigins lists the allowed origins as "*" or https://host[:port]. An empty list allows none.
 	CORSOrigins []string
 	// KMSKey is the installation's key, or empty.
 	KMSKey     string
 	NamePrefix string
-	// NoncurrentVersionDays is when replaced versions go; nil is never.
+	// NoncurrentVersionDays is how long replaced versions are retained. Nil means forever.
 	NoncurrentVersionDays *int64
 }
 
-// Parameters of the request.
+// Parameters validates the request and encodes it as spec.parameters.
 func (a BucketAsk) Parameters() (map[string]string, error) {
 	origins, err := FormatList(a.CORSOrigins)
 	if err != nil {
@@ -163,7 +162,7 @@ func (a BucketAsk) Parameters() (map[string]string, error) {
 	if a.NoncurrentVersionDays != nil {
 		days = FormatNumber(*a.NoncurrentVersionDays)
 	}
-	return checked(KindBucket, map[string]string{
+	return validParameters(KindBucket, map[string]string{
 		ParamPurpose: a.Purpose, ParamLocation: a.Location,
 		ParamVersioning: FormatBool(a.Versioning), ParamSoftDeleteDays: FormatNumber(a.SoftDeleteDays),
 		ParamCORSOrigins: origins, ParamKMSKey: a.KMSKey,
@@ -171,9 +170,9 @@ func (a BucketAsk) Parameters() (map[string]string, error) {
 	})
 }
 
-// ParseBucketAsk reads parameters of kind bucket.
+// ParseBucketAsk parses the parameters of kind bucket.
 func ParseBucketAsk(p map[string]string) (BucketAsk, error) {
-	r := read(KindBucket, false, p)
+	r := newReader(KindBucket, false, p)
 	a := BucketAsk{
 		Purpose: parse(r, ParamPurpose, func(s string) (string, error) {
 			if s != PurposeService && s != PurposeBackup {
@@ -188,7 +187,7 @@ func ParseBucketAsk(p map[string]string) (BucketAsk, error) {
 		KMSKey:         p[ParamKMSKey],
 		NamePrefix: parse(r, ParamNamePrefix, func(s string) (string, error) {
 			if ValidateNamePrefix(s) != nil {
-				return "", errors.New("must be 1 to 50 characters of a-z, 0-9 and hyphens, the first no hyphen")
+				return "", errors.New("must be 1 to 50 characters of a-z, 0-9 and hyphens, not starting with a hyphen")
 			}
 			return s, nil
 		}),
@@ -198,7 +197,7 @@ func ParseBucketAsk(p map[string]string) (BucketAsk, error) {
 			}
 			n, err := ParseNumber(s)
 			if err != nil || n == 0 {
-				return nil, errors.New("must be empty or a whole number of days from 1")
+				return nil, errors.New("must be empty or a positive whole number of days")
 			}
 			return &n, nil
 		}),
@@ -206,102 +205,103 @@ func ParseBucketAsk(p map[string]string) (BucketAsk, error) {
 	return a, r.err()
 }
 
-// BucketAnswer is a bucket and how it is reached.
+// BucketAnswer contains a bucket's name and address.
 //
 // +kubebuilder:object:generate=false
 type BucketAnswer struct{ Bucket, Endpoint, Region string }
 
-// Outputs of the answer.
+// Outputs validates the result and encodes it as status.outputs.
 func (a BucketAnswer) Outputs() (map[string]string, error) {
-	return answered(KindBucket, map[string]string{OutputBucket: a.Bucket, OutputEndpoint: a.Endpoint, OutputRegion: a.Region})
+	return validOutputs(KindBucket, map[string]string{OutputBucket: a.Bucket, OutputEndpoint: a.Endpoint, OutputRegion: a.Region})
 }
 
-// ParseBucketAnswer reads outputs of kind bucket.
+// ParseBucketAnswer parses the outputs of kind bucket.
 func ParseBucketAnswer(o map[string]string) (BucketAnswer, error) {
-	r := read(KindBucket, true, o)
+	r := newReader(KindBucket, true, o)
 	a := BucketAnswer{Bucket: r.text(OutputBucket), Endpoint: r.text(OutputEndpoint), Region: r.text(OutputRegion)}
 	return a, r.err()
 }
 
-// CredentialAsk is for a credential by which identity reaches bucket, in the
-// named Secret. Its generation is spec.credentialGeneration.
+// CredentialAsk requests a credential that lets Identity access Bucket, stored in the named Secret. Its
+// generation is spec.credentialGeneration.
 //
 // +kubebuilder:object:generate=false
 type CredentialAsk struct{ Bucket, Identity, SecretName string }
 
-// Parameters of the request.
+// Parameters validates the request and encodes it as spec.parameters.
 func (a CredentialAsk) Parameters() (map[string]string, error) {
-	return checked(KindBucketCredential, map[string]string{ParamBucket: a.Bucket, ParamIdentity: a.Identity, ParamSecretName: a.SecretName})
+	return validParameters(KindBucketCredential,
+		map[string]string{ParamBucket: a.Bucket, ParamIdentity: a.Identity, ParamSecretName: a.SecretName})
 }
 
-// ParseCredentialAsk reads parameters of kind bucket-credential.
+// ParseCredentialAsk parses the parameters of kind bucket-credential.
 func ParseCredentialAsk(p map[string]string) (CredentialAsk, error) {
-	r := read(KindBucketCredential, false, p)
+	r := newReader(KindBucketCredential, false, p)
 	a := CredentialAsk{Bucket: r.text(ParamBucket), Identity: r.text(ParamIdentity), SecretName: r.name(ParamSecretName)}
 	return a, r.err()
 }
 
-// CredentialAnswer names the Secret; the credential is nowhere else.
+// CredentialAnswer names the Secret that contains the only copy of the credential.
 //
 // +kubebuilder:object:generate=false
 type CredentialAnswer struct{ SecretName string }
 
-// Outputs of the answer.
+// Outputs validates the result and encodes it as status.outputs.
 func (a CredentialAnswer) Outputs() (map[string]string, error) {
-	return answered(KindBucketCredential, map[string]string{OutputSecretName: a.SecretName})
+	return validOutputs(KindBucketCredential, map[string]string{OutputSecretName: a.SecretName})
 }
 
-// ParseCredentialAnswer reads outputs of kind bucket-credential.
+// ParseCredentialAnswer parses the outputs of kind bucket-credential.
 func ParseCredentialAnswer(o map[string]string) (CredentialAnswer, error) {
-	r := read(KindBucketCredential, true, o)
+	r := newReader(KindBucketCredential, true, o)
 	a := CredentialAnswer{SecretName: r.name(OutputSecretName)}
 	return a, r.err()
 }
 
-// WrappingKeyAsk is that identity may wrap with the installation's key.
+// WrappingKeyAsk requests permission for Identity to wrap keys with the installation's key.
 //
 // +kubebuilder:object:generate=false
 type WrappingKeyAsk struct{ Identity, Key string }
 
-// Parameters of the request.
+// Parameters validates the request and encodes it as spec.parameters.
 func (a WrappingKeyAsk) Parameters() (map[string]string, error) {
-	return checked(KindWrappingKey, map[string]string{ParamIdentity: a.Identity, ParamKey: a.Key})
+	return validParameters(KindWrappingKey, map[string]string{ParamIdentity: a.Identity, ParamKey: a.Key})
 }
 
-// ParseWrappingKeyAsk reads parameters of kind wrapping-key.
+// ParseWrappingKeyAsk parses the parameters of kind wrapping-key.
 func ParseWrappingKeyAsk(p map[string]string) (WrappingKeyAsk, error) {
-	r := read(KindWrappingKey, false, p)
+	r := newReader(KindWrappingKey, false, p)
 	a := WrappingKeyAsk{Identity: r.text(ParamIdentity), Key: r.text(ParamKey)}
 	return a, r.err()
 }
 
-// WrappingKeyAnswer is the key.
+// WrappingKeyAnswer names the key that the identity may use.
 //
 // +kubebuilder:object:generate=false
 type WrappingKeyAnswer struct{ Key string }
 
-// Outputs of the answer.
+// Outputs validates the result and encodes it as status.outputs.
 func (a WrappingKeyAnswer) Outputs() (map[string]string, error) {
-	return answered(KindWrappingKey, map[string]string{OutputKey: a.Key})
+	return validOutputs(KindWrappingKey, map[string]string{OutputKey: a.Key})
 }
 
-// ParseWrappingKeyAnswer reads outputs of kind wrapping-key.
+// ParseWrappingKeyAnswer parses the outputs of kind wrapping-key.
 func ParseWrappingKeyAnswer(o map[string]string) (WrappingKeyAnswer, error) {
-	r := read(KindWrappingKey, true, o)
+	r := newReader(KindWrappingKey, true, o)
 	a := WrappingKeyAnswer{Key: r.text(OutputKey)}
 	return a, r.err()
 }
 
-// checked refuses to write what could not be read: a request that every
-// provider would answer Failed is an error of whoever asks.
-func checked(kind string, p map[string]string) (map[string]string, error) {
+// validParameters returns p if it can be parsed, so that the caller learns of an invalid request before a
+// provider rejects it.
+func validParameters(kind string, p map[string]string) (map[string]string, error) {
 	if err := CheckParameters(kind, p); err != nil {
 		return nil, err
 	}
 	return p, nil
 }
 
-func answered(kind string, o map[string]string) (map[string]string, error) {
+func validOutputs(kind string, o map[string]string) (map[string]string, error) {
 	if err := CheckOutputs(kind, o); err != nil {
 		return nil, err
 	}
@@ -340,7 +340,7 @@ func parseEntries(text string) (map[string]string, error) {
 	return entries, nil
 }
 
-// ValidateOrigin says whether text is an origin as browsers send it, or "*".
+// ValidateOrigin checks that text is "*" or an origin as browsers send it.
 func ValidateOrigin(text string) error {
 	if text == "*" {
 		return nil

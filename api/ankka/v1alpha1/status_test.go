@@ -10,7 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-func TestTexts(t *testing.T) {
+func TestProtocolMessagesAreStable(t *testing.T) {
 	for got, want := range map[string]string{
 		DetailUnanswered("gcp"):                         "no provider for gcp has answered",
 		DetailNotImplemented("queue", "scripted 0.1.0"): "kind queue is not implemented by scripted 0.1.0",
@@ -18,7 +18,7 @@ func TestTexts(t *testing.T) {
 		DetailBackupIdentity: "a backup bucket is granted only to its project's database",
 	} {
 		if got != want {
-			t.Errorf("%q, want %q", got, want)
+			t.Errorf("got %q, want %q", got, want)
 		}
 	}
 }
@@ -31,19 +31,22 @@ func checkClean(t *testing.T, text string) {
 	}
 	for _, r := range got {
 		if r != ' ' && !unicode.IsPrint(r) {
-			t.Errorf("%U is left", r)
+			t.Errorf("the result contains the unprintable %U", r)
 		}
 	}
 }
 
 func FuzzClean(f *testing.F) {
-	for _, s := range []string{"plain words", "a\x00b\x1b[2Jc", "\u202eevil", "a\n\n b", "\xff\xfe", strings.Repeat("é", 3000), strings.Repeat("x", 1023) + "é", strings.Repeat(" \u200b", 2000)} {
+	for _, s := range []string{
+		"plain words", "a\x00b\x1b[2Jc", "\u202eevil", "a\n\n b", "\xff\xfe", strings.Repeat("é", 3000),
+		strings.Repeat("x", 1023) + "é", strings.Repeat(" \u200b", 2000),
+	} {
 		f.Add(s)
 	}
 	f.Fuzz(checkClean)
 }
 
-func TestClean(t *testing.T) {
+func TestCleanSanitizesAndTruncates(t *testing.T) {
 	checkClean(t, strings.Repeat("words \x07", 1<<17))
 	for in, want := range map[string]string{
 		"the account is closed": "the account is closed",
@@ -52,29 +55,29 @@ func TestClean(t *testing.T) {
 		"\x00\x01":              "",
 	} {
 		if got := Clean(in); got != want {
-			t.Errorf("%q became %q", in, got)
+			t.Errorf("Clean(%q) = %q, want %q", in, got, want)
 		}
 	}
 	if got := Clean(strings.Repeat("x", 1<<20)); len(got) < MaxDetail-8 || !strings.HasSuffix(got, "…") {
-		t.Errorf("a cut is not shown: %d bytes", len(got))
+		t.Errorf("got %d bytes, want about MaxDetail ending in an ellipsis", len(got))
 	}
 }
 
-func TestReportTime(t *testing.T) {
+func TestReportTimeRoundsUp(t *testing.T) {
 	at := time.Date(2026, 1, 2, 3, 4, 5, 1, time.FixedZone("", 3600))
 	got := ReportTime(at)
 	if got.Before(&metav1.Time{Time: at}) || got.Sub(at) >= time.Second || got.Nanosecond() != 0 {
-		t.Errorf("%v became %v", at, got)
+		t.Errorf("ReportTime(%v) = %v, want the next whole second", at, got)
 	}
 	if whole := at.Truncate(time.Second); !ReportTime(whole).Time.Equal(whole) {
 		t.Errorf("a whole second became %v", ReportTime(whole))
 	}
 	if b, err := got.MarshalJSON(); err != nil || string(b) != `"2026-01-02T02:04:06Z"` {
-		t.Errorf("%s, %v", b, err)
+		t.Errorf("MarshalJSON = %s, %v; want 2026-01-02T02:04:06Z", b, err)
 	}
 }
 
-func TestAskedAt(t *testing.T) {
+func TestTimestampsComeFromManagedFields(t *testing.T) {
 	at := func(m int) *metav1.Time { return &metav1.Time{Time: time.Date(2026, 1, 1, 0, m, 0, 0, time.UTC)} }
 	fields := func(s string) *metav1.FieldsV1 {
 		f := &metav1.FieldsV1{}
@@ -85,7 +88,7 @@ func TestAskedAt(t *testing.T) {
 	}
 	r := &CloudResource{ObjectMeta: metav1.ObjectMeta{CreationTimestamp: *at(0)}}
 	if got := AskedAt(r); !got.Equal(at(0).Time) {
-		t.Errorf("at creation %v", got)
+		t.Errorf("AskedAt = %v, want the creation time", got)
 	}
 	r.ManagedFields = []metav1.ManagedFieldsEntry{
 		{Manager: FieldManagerOperator, Time: at(5), FieldsV1: fields(`{"f:metadata":{},"f:spec":{"f:kind":{}}}`)},
@@ -94,38 +97,38 @@ func TestAskedAt(t *testing.T) {
 		{Manager: "odd"},
 	}
 	if got := AskedAt(r); !got.Equal(at(5).Time) {
-		t.Errorf("asked at %v, want that of the spec", got)
+		t.Errorf("AskedAt = %v, want the time of the spec write", got)
 	}
 	if got := SaidAt(r); !got.IsZero() {
-		t.Errorf("nothing was said, and at %v", got)
+		t.Errorf("SaidAt = %v, want zero without a status", got)
 	}
 	r.Status.ObservedGeneration = 1
 	if got := SaidAt(r); !got.Equal(at(7).Time) {
-		t.Errorf("said at %v", got)
+		t.Errorf("SaidAt = %v, want the time of the status write", got)
 	}
 	r.Status.ReportedAt = at(6)
 	if got := SaidAt(r); !got.Equal(at(6).Time) {
-		t.Errorf("said at %v", got)
+		t.Errorf("SaidAt = %v, want reportedAt", got)
 	}
-	// By a clock that is a day ahead: no word would ever have an age.
+	// The provider's clock is a day ahead.
 	r.Status.ReportedAt = at(24 * 60)
 	if got := SaidAt(r); !got.Equal(at(7).Time) {
-		t.Errorf("said at %v, after it was written", got)
+		t.Errorf("SaidAt = %v, want the time of the status write", got)
 	}
 	next := metav1.NewTime(at(7).Add(time.Second))
 	if r.Status.ReportedAt = &next; !SaidAt(r).Equal(next.Time) {
-		t.Errorf("said at %v, not the next whole second", SaidAt(r))
+		t.Errorf("SaidAt = %v, want the next whole second", SaidAt(r))
 	}
 }
 
-func TestCredentialGeneration(t *testing.T) {
+func TestCredentialGenerationDefaultsToOne(t *testing.T) {
 	var s AnkkaServiceSpec
 	if s.CredentialGeneration() != 1 {
-		t.Error("absent is not 1")
+		t.Error("the default generation is not 1")
 	}
 	two := int64(2)
 	s.StorageCredentialGeneration = &two
 	if s.CredentialGeneration() != 2 {
-		t.Error("2")
+		t.Errorf("got generation %d, want 2", s.CredentialGeneration())
 	}
 }

@@ -10,43 +10,40 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// Texts that are part of the contract.
+// These status messages are part of the protocol.
 const (
-	// DetailMoved is said of a request whose thing was made under other
-	// settings.
+	// DetailMoved reports that the resource was created under different settings.
 	DetailMoved = "made in another account or location"
-	// DetailBackupIdentity is said of a backup bucket's credential asked for
-	// another identity.
+	// DetailBackupIdentity rejects a backup bucket credential for any identity but the project's database.
 	DetailBackupIdentity = "a backup bucket is granted only to its project's database"
-	// DetailNoReason stands in for a Failed without words.
+	// DetailNoReason replaces the empty detail of a Failed request.
 	DetailNoReason = "the provider gave no reason"
 )
 
-// DetailNotImplemented is said of a kind that a provider does not know.
+// DetailNotImplemented returns the message for a kind that the provider does not support.
 func DetailNotImplemented(kind, providerVersion string) string {
 	return fmt.Sprintf("kind %s is not implemented by %s", Clean(kind), providerVersion)
 }
 
-// DetailUnanswered is said of a request that nobody has acknowledged for the
-// bound.
+// DetailUnanswered returns the message for a request that no provider acknowledged in time.
 func DetailUnanswered(provider string) string {
 	return "no provider for " + provider + " has answered"
 }
 
-// DetailBehind is said of a request whose present generation is not answered.
+// DetailBehind returns the message for a request whose current generation has no status yet.
 func DetailBehind(generation int64) string {
 	return fmt.Sprintf("waiting on the provider for generation %d", generation)
 }
 
-// MaxDetail bounds a detail, in bytes.
+// MaxDetail is the maximum length of a detail in bytes.
 const MaxDetail = 1024
 
-// Clean makes any text fit for a status: control and formatting characters,
-// invalid UTF-8 and line ends become single spaces, and what is over MaxDetail
-// bytes is cut off with an ellipsis. Clean of what it answers is the same.
+// Clean sanitizes text for use in a status. Runs of whitespace, control and formatting characters and invalid
+// UTF-8 become single spaces, and text longer than MaxDetail bytes is truncated with an ellipsis. Clean is
+// idempotent.
 func Clean(text string) string {
 	const mark = "…"
-	// Looking at more than can stay is work that hostile text would choose.
+	// Truncate first to limit the work on very long input.
 	if len(text) > 4*MaxDetail {
 		text = text[:4*MaxDetail] + mark
 	}
@@ -77,9 +74,8 @@ func Clean(text string) string {
 	return strings.TrimRight(s[:end], " ") + mark
 }
 
-// ReportTime is t as credentialReportedAt and the journal hold it: RFC 3339 has
-// whole seconds here, and one cut off would end a credential before its grace
-// is over. It is the next whole second.
+// ReportTime rounds t up to a whole second, for credentialReportedAt and the journal. These store whole
+// seconds, and rounding down would revoke a credential before its grace period expires.
 func ReportTime(t time.Time) metav1.Time {
 	s := t.Truncate(time.Second)
 	if s.Before(t) {
@@ -88,22 +84,20 @@ func ReportTime(t time.Time) metav1.Time {
 	return metav1.NewTime(s.UTC())
 }
 
-// AskedAt is when the present spec was written: the last write by a manager
-// that owns spec fields, else the creation. The acknowledgement bound counts
-// from it for every generation.
+// AskedAt returns when the current spec was written: the last write by a manager of spec fields, or else the
+// creation time. Each generation's acknowledgement timeout starts then.
 func AskedAt(r *CloudResource) time.Time {
 	t, _ := lastWrite(r, "", "f:spec")
 	return t
 }
 
-// skew is by how much reportedAt may be after the write that it came with: it
-// is the next whole second, and the API server notes the one before.
+// skew is how far reportedAt may be ahead of its own write. It is rounded up, whereas the API server rounds
+// down.
 const skew = 2 * time.Second
 
-// SaidAt is when the provider last changed phase or detail: reportedAt, or for
-// a provider that does not write it the last write of the status. It is never
-// after that write, whatever the provider's clock says: words from the future
-// would have no age for as long. Zero if there is no status.
+// SaidAt returns when the provider last changed the phase or detail, or zero if there is no status. It uses
+// reportedAt, and falls back to the time of the last status write if reportedAt is missing or later than that
+// write. A provider with a fast clock therefore cannot make a status look fresh.
 func SaidAt(r *CloudResource) time.Time {
 	wrote, known := lastWrite(r, "status", "f:status")
 	switch at := r.Status.ReportedAt; {
