@@ -9,113 +9,101 @@ import (
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
 )
 
-// Cloud is one cloud. It also implements the interface of each kind that it
-// serves: [Identities], [SecretAccess], [SecretValues], [Buckets],
-// [Credentials], [WrappingKeys]. A kind whose interface it does not implement
-// is answered Failed, naming the kind and the version.
+// Cloud is the cloud-specific part of a provider. It also implements one interface for each request kind that
+// it supports: [Identities], [SecretAccess], [SecretValues], [Buckets], [Credentials] and [WrappingKeys].
+// Requests of other kinds are reported as Failed, with the kind and the provider's version.
 //
-// Methods are called from many goroutines, though never twice at once for one
-// request. Every one can be called again after any failure, of the cloud or of
-// this process, and must then come to the same result: what it finds made is
-// made. The context ends with [Options.CallTimeout], or when the process is to
-// end.
+// Methods are called concurrently, but never for the same request. They must be idempotent, because any call
+// may be repeated after a failure of the cloud or of this process. The context is cancelled after
+// [Options.CallTimeout] or on shutdown.
 //
-// What an error says decides the answer: [Waiting], [Refused] and [ErrMoved]
-// are for the member to read; anything else is taken as a passing fault, is
-// shown as Waiting, bounded and without what looks like a secret, and is
-// retried with back-off. A missing permission is a Refused that names it.
+// The returned error determines the request's status. The messages of [Waiting], [Refused] and [ErrMoved] are
+// shown to project members. Any other error is treated as transient: it is truncated, redacted, reported as
+// Waiting and retried with backoff. For a missing permission, return a Refused error that names the permission.
 type Cloud interface {
-	// Version is the process' name and version, such as
-	// "radial-provider-gcp 0.1.0". It stands in every answer.
+	// Version returns the program's name and version, such as "radial-provider-gcp 0.1.0". It is written to
+	// every status.
 	Version() string
 }
 
-// Request is whom a call is for. A thing that is made carries Installation,
-// Subject and purpose (labels, or whatever the cloud has); one that does not
-// carry exactly these is someone else's, in the same account too, and is
-// refused ([Taken]), never adopted.
+// Request identifies the installation and subject of a call. A provider marks every resource that it creates
+// with the installation, subject and purpose, for example with labels. A resource without exactly these marks
+// has another owner, even in the same account, and must be refused with [Taken] instead of adopted.
 type Request struct {
 	// Installation is the id of this installation: 1 to 63 characters of a-z,
 	// 0-9 and hyphens.
 	Installation string
-	// Subject is a service of a project, or a project. It is checked: the
-	// request stands in the project's namespace and is owned by the subject.
+	// Subject is a project or one of its services. The request has been verified to be in the project's
+	// namespace and owned by the subject.
 	Subject v1alpha1.Subject
-	// Namespace is the project's.
+	// Namespace is the project's namespace.
 	Namespace string
-	// Account, Location and KMSKey are the installation's, as it wrote them.
-	// KMSKey may be empty.
+	// Account, Location and KMSKey are the installation's settings, verbatim. KMSKey may be empty.
 	Account, Location, KMSKey string
-	// CreatedAt is when the request was made, in the API server's time.
+	// CreatedAt is the request's creation time by the API server's clock.
 	CreatedAt time.Time
 }
 
-// Thing tells how what an Ensure method answers came to be; Ready or Recovered
-// follows from it.
+// Thing describes the origin of the resource that an Ensure method returns. It determines whether the request
+// is Ready or Recovered.
 type Thing struct {
-	// Made is that this very call made it. Then it is not Recovered, whatever
-	// the two clocks say.
+	// Made is true if this call created the resource. The request is then Ready, regardless of timestamps.
 	Made bool
-	// CreatedAt is when the cloud says that it was made. It is Recovered if that
-	// was before the request was, or in the same second and before the first call
-	// for it. Zero when the cloud does not tell: then what this call has not made
-	// is Recovered.
+	// CreatedAt is the creation time that the cloud reports. The resource is Recovered if it was created before
+	// the request, or in the same second but before the first call for the request. If CreatedAt is zero, the
+	// resource is Recovered unless Made is true.
 	CreatedAt time.Time
 }
 
-// Identities serves kind identity.
+// Identities handles requests of kind identity.
 type Identities interface {
-	// EnsureIdentity makes the subject's identity and lets ask.ServiceAccount
-	// of the request's namespace act as it. One identity for each subject.
+	// EnsureIdentity creates the subject's identity and allows ask.ServiceAccount in the request's namespace to
+	// act as it. Each subject has one identity.
 	EnsureIdentity(ctx context.Context, r Request, ask v1alpha1.IdentityAsk) (v1alpha1.IdentityAnswer, Thing, error)
-	// OwnsIdentity says whether identity is the one that EnsureIdentity answers
-	// for the subject. It changes nothing. The kinds that name an identity are
-	// checked with it.
+	// OwnsIdentity reports whether identity is the one that EnsureIdentity returns for the subject. It is
+	// read-only and is used to verify requests that name an identity.
 	OwnsIdentity(ctx context.Context, r Request, identity string) (bool, error)
 }
 
-// SecretAccess serves kind secret-access.
+// SecretAccess handles requests of kind secret-access.
 type SecretAccess interface {
-	// EnsureSecretAccess grants the identity exactly what is asked: writing,
-	// reading and removing secrets whose id starts with one of ask.Own, and
-	// reading those of ask.Read. What an older ask had and this one has not is
-	// taken away. Identity and prefixes are checked to be the subject's.
+	// EnsureSecretAccess allows the identity to read, write and delete secrets whose id starts with a prefix in
+	// ask.Own, and to read those with a prefix in ask.Read. It revokes access that is no longer requested. The
+	// identity and prefixes have been verified to belong to the subject.
 	EnsureSecretAccess(ctx context.Context, r Request, ask v1alpha1.SecretAccessAsk) error
 }
 
-// SecretValues serves kind secret-sync.
+// SecretValues handles requests of kind secret-sync.
 type SecretValues interface {
-	// SecretValues reads the present value of each id. An id without a value
-	// yet is left out of the answer: the request waits, naming it. Nothing
-	// that is read reaches anything but the Secret. The ids are checked to be
-	// the project's.
+	// SecretValues returns the current value of each id. It omits ids that have no value yet, and the request
+	// then waits for them. The values are written only to the Secret. The ids have been verified to belong to
+	// the project.
 	SecretValues(ctx context.Context, r Request, ids []string) (map[string][]byte, error)
 }
 
-// BucketAsk is what a bucket is to be.
+// BucketAsk is the desired state of a bucket.
 type BucketAsk struct {
 	v1alpha1.BucketAsk
-	// Name is the bucket's, by the rule of the contract. No other will do.
+	// Name is the name that the bucket must have, according to the protocol's naming rule.
 	Name string
 }
 
-// Buckets serves kind bucket.
+// Buckets handles requests of kind bucket.
 type Buckets interface {
-	// EnsureBucket makes the bucket, or brings one of the subject's into the
-	// form that is asked. It never changes anything about a bucket that is not
-	// the subject's: that is [Taken]. A bucket of the subject's in another
-	// account or location is [ErrMoved].
+	// EnsureBucket creates the bucket or updates it to match ask. If the bucket has another owner, it changes
+	// nothing and returns [Taken]. If the subject's bucket is in another account or location, it returns
+	// [ErrMoved].
 	EnsureBucket(ctx context.Context, r Request, ask BucketAsk) (v1alpha1.BucketAnswer, Thing, error)
-	// OwnsBucket says whether the bucket is there and the subject's, by what
-	// EnsureBucket left on it. It changes nothing.
+	// OwnsBucket reports whether the bucket exists and was marked by EnsureBucket as belonging to the subject.
+	// It is read-only.
 	OwnsBucket(ctx context.Context, r Request, bucket string) (bool, error)
 }
 
-// Credential is a key as the cloud gives it out, once. It is never logged,
-// and nothing of it but ID is kept anywhere but in the Secret.
+// Credential is a newly issued key, which the cloud reveals only once. The keys are never logged and are stored
+// only in the Secret.
 type Credential struct {
-	// ID names it in [Credentials]' calls, and is in the status. It opens
-	// nothing by itself. Up to 512 bytes.
+	// ID identifies the credential in calls to [Credentials] and in the status. It must not grant access by
+	// itself, and has at most 512 bytes.
 	ID string
 	// AccessKey and SecretKey are the Secret's two entries.
 	AccessKey, SecretKey string
@@ -124,59 +112,55 @@ type Credential struct {
 // String hides the keys from logs and errors.
 func (c Credential) String() string { return "credential " + c.ID }
 
-// GoString does so for %#v.
+// GoString hides the keys from the %#v verb.
 func (c Credential) GoString() string { return c.String() }
 
-// LogValue does so for log/slog, and MarshalJSON for whatever writes JSON.
+// LogValue hides the keys from log/slog.
 func (c Credential) LogValue() slog.Value { return slog.StringValue(c.String()) }
 
-// MarshalJSON writes the id alone.
+// MarshalJSON encodes only the id.
 func (c Credential) MarshalJSON() ([]byte, error) { return json.Marshal(c.String()) }
 
-// Issued is a credential that the cloud lists.
+// Issued describes an existing credential, without its keys.
 type Issued struct {
 	ID string
-	// CreatedAt is when it was issued; zero when the cloud does not tell.
+	// CreatedAt is the time of issue, or zero if the cloud does not report it.
 	CreatedAt time.Time
 }
 
-// Credentials serves kind bucket-credential. Bucket and identity are checked to
-// be the subject's before any call.
+// Credentials handles requests of kind bucket-credential. The bucket and identity have been verified to belong
+// to the subject.
 //
-// Which credential is in place, which is to end and when is the package's
-// business; a cloud only does as it is told.
+// This package decides when credentials are issued and revoked. An implementation only makes the cloud calls.
 type Credentials interface {
-	// EnsureBucketAccess grants the identity the reading, writing and removing
-	// of objects in the bucket, and nothing else. It is called before a
-	// credential is issued and again at the slow re-check.
+	// EnsureBucketAccess allows the identity to read, write and delete objects in the bucket, and nothing else.
+	// It is called before a credential is issued and at every periodic recheck.
 	EnsureBucketAccess(ctx context.Context, r Request, ask v1alpha1.CredentialAsk) error
-	// IssueCredential makes one. It must not be retried inside after an answer
-	// that may have been lost: the package finds what was made by
-	// ListCredentials. A [Refused] is reported as Waiting for as long as an earlier
-	// credential is going to end, since the cause may be a limit of keys.
+	// IssueCredential creates a credential. It must not retry a call whose response may have been lost: this
+	// package finds such credentials with ListCredentials. A [Refused] error is reported as Waiting while an
+	// earlier credential awaits revocation, because the cause may be a key limit.
 	IssueCredential(ctx context.Context, r Request, ask v1alpha1.CredentialAsk) (Credential, error)
-	// CredentialUsable says nil once the cloud takes the credential, and Waiting
-	// until then: the Secret holds it already, but it is not reported in place
-	// and the one before is not retired. After a restart c has its ID alone:
-	// then what the cloud knows of the credential decides, or its age since
-	// issuedAt against what the cloud's documentation says.
+	// CredentialUsable returns nil once the cloud accepts the credential, and a [Waiting] error before that.
+	// Meanwhile the credential is already in the Secret, but it is not reported and its predecessor is not
+	// retired. After a restart only c.ID is set. In that case, query the credential's state, or compare its age
+	// since issuedAt with the cloud's documented propagation time.
 	CredentialUsable(ctx context.Context, r Request, ask v1alpha1.CredentialAsk, c Credential, issuedAt time.Time) error
-	// EndCredential makes it unusable for good. One that has ended already, or
-	// never was, is nil.
+	// EndCredential permanently revokes a credential. It returns nil if the credential is already revoked or
+	// never existed.
 	EndCredential(ctx context.Context, r Request, ask v1alpha1.CredentialAsk, id string) error
-	// ListCredentials are all of the identity's that have not ended, with those
-	// that another process or an older request issued.
+	// ListCredentials returns all of the identity's unrevoked credentials, including those issued by another
+	// process or for an older request.
 	ListCredentials(ctx context.Context, r Request, ask v1alpha1.CredentialAsk) ([]Issued, error)
 }
 
-// WrappingKeys serves kind wrapping-key.
+// WrappingKeys handles requests of kind wrapping-key.
 type WrappingKeys interface {
-	// EnsureWrappingKey lets the identity wrap and unwrap with the key. The key
-	// is checked to be the installation's, the identity the subject's.
+	// EnsureWrappingKey allows the identity to wrap and unwrap with the key. The key has been verified to
+	// belong to the installation, and the identity to the subject.
 	EnsureWrappingKey(ctx context.Context, r Request, ask v1alpha1.WrappingKeyAsk) error
 }
 
-// Implements says whether a cloud serves a kind.
+// Implements reports whether a cloud supports a request kind.
 func Implements(c Cloud, kind string) bool {
 	var ok bool
 	switch kind {

@@ -13,63 +13,60 @@ import (
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
 )
 
-// A credential's way, as docs/cloud/rotation.md tells it: issued, journalled as
-// Offered, put into the Secret, InPlace, reported; the one before Retiring, and
-// ended after the grace. What came into no Secret is ended at once.
+// This file implements the credential lifecycle of docs/cloud/rotation.md. A credential is issued, journalled
+// as Offered, written to the Secret, marked InPlace and reported. Its predecessor becomes Retiring and is
+// revoked after the grace period. A credential that never reached a Secret is revoked immediately.
 //
-// Two rules carry all of it. The journal is written before the Secret: so what
-// the cloud has and the journal has not is in no Secret. And nothing is ended
-// that was not written down as Retiring or Unused before: so a provider that
-// reads an older request is refused by the resourceVersion before it can end
-// what another has put in place.
+// Two invariants make this safe. The journal is written before the Secret, so a credential that is missing from
+// the journal is not in the Secret. And a credential is journalled as Retiring or Unused before it is revoked,
+// so a process with a stale request gets a resourceVersion conflict before it can revoke a credential that
+// another process has installed.
 
 const (
-	// maxJournal leaves room under the kind's limit of 256 entries.
+	// maxJournal is the maximum journal length. It is well below the CRD's limit of 256 entries.
 	maxJournal = 200
-	// finish bounds what is done once a credential was issued, which the end of
-	// the process does not cut off.
-	finish = 20 * time.Second
+	// shutdownGrace is how long issuing a credential may continue after shutdown begins.
+	shutdownGrace = 20 * time.Second
 )
 
 type entry = v1alpha1.CredentialEntry
 
-// pending is a credential that was issued and not yet reported: its keys are
-// nowhere else but, perhaps, in the Secret.
-type pending struct {
+// pendingCredential is a credential that was issued but not yet reported. Its keys exist only here and possibly
+// in the Secret.
+type pendingCredential struct {
 	request    types.NamespacedName
 	credential Credential
 	generation int64
-	// journalled is true once the journal has listed the credential. If it is
-	// missing there later, another process has ended it.
+	// journalled is true once the journal has listed the credential. If it is missing there later, another
+	// process has revoked it.
 	journalled bool
 }
 
-// credential serves kind bucket-credential.
-func (n *session) credential(ctx context.Context, ask v1alpha1.CredentialAsk) (time.Duration, error) {
+// reconcileCredential handles a bucket-credential request and returns the requeue delay.
+func (n *session) reconcileCredential(ctx context.Context, ask v1alpha1.CredentialAsk) (time.Duration, error) {
 	if p := n.pending.get(n.obj.UID); p != nil {
 		n.secrets.Add(p.credential.SecretKey)
 		n.secrets.Add(p.credential.AccessKey)
 	}
-	answered := n.answered() && n.obj.Status.CredentialGeneration >= n.obj.Spec.CredentialGeneration
-	if !answered || n.untilRecheck() <= 0 {
-		if err := n.issueOrCheck(ctx, ask, answered); err != nil {
-			// What is due ends all the same: it has nothing to do with the fault.
-			return 0, errors.Join(err, n.end(ctx, ask))
+	fulfilled := n.isFulfilled() && n.obj.Status.CredentialGeneration >= n.obj.Spec.CredentialGeneration
+	if !fulfilled || n.untilRecheck() <= 0 {
+		if err := n.issueOrCheck(ctx, ask, fulfilled); err != nil {
+			// Credentials that are due are revoked despite the error.
+			return 0, errors.Join(err, n.revokeDue(ctx, ask))
 		}
 	}
 	began := n.Now()
-	if err := n.end(ctx, ask); err != nil {
+	if err := n.revokeDue(ctx, ask); err != nil {
 		return 0, err
 	}
-	return max(n.untilNextEnd(n.untilRecheck(), began), time.Millisecond), nil
+	return max(n.untilNextRevocation(n.untilRecheck(), began), time.Millisecond), nil
 }
 
-func (n *session) issueOrCheck(ctx context.Context, ask v1alpha1.CredentialAsk, answered bool) error {
+func (n *session) issueOrCheck(ctx context.Context, ask v1alpha1.CredentialAsk, fulfilled bool) error {
 	st := &n.obj.Status
-	// The first look: what the identity has before anything was issued for this
-	// request is of an older request's, and may be in the Secret.
+	// Credentials found on the first reconcile belong to an older request and may be in the Secret.
 	first := st.CheckedAt == nil && st.CredentialGeneration == 0 && len(st.Credentials) == 0
-	if err := n.begin(ctx, ask, first, answered); err != nil {
+	if err := n.verifyAndClaim(ctx, ask, first, fulfilled); err != nil {
 		return err
 	}
 	if err := n.call(ctx, "ensure_bucket_access", func(ctx context.Context) error {
@@ -78,40 +75,40 @@ func (n *session) issueOrCheck(ctx context.Context, ask v1alpha1.CredentialAsk, 
 		return err
 	}
 	if !first {
-		if err := n.sweep(ctx, ask); err != nil {
+		if err := n.revokeOrphans(ctx, ask); err != nil {
 			return err
 		}
 		if n.superseded {
 			return errStale
 		}
 	}
-	if answered || n.obj.Status.CredentialGeneration >= n.obj.Spec.CredentialGeneration {
+	if fulfilled || n.obj.Status.CredentialGeneration >= n.obj.Spec.CredentialGeneration {
 		return n.checkSecret(ctx, ask)
 	}
-	ctx, cancel := outlasting(ctx, finish)
+	ctx, cancel := withGracePeriod(ctx, shutdownGrace)
 	defer cancel()
 	return n.issue(ctx, ask)
 }
 
-// outlasting is a context that ends some time after the one it is made from: a
-// credential that was issued is not lost because the process is to end.
-func outlasting(parent context.Context, d time.Duration) (context.Context, context.CancelFunc) {
+// withGracePeriod returns a context that is cancelled d after its parent, so that a shutdown does not lose a
+// newly issued credential.
+func withGracePeriod(parent context.Context, d time.Duration) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithCancel(context.WithoutCancel(parent))
 	stop := context.AfterFunc(parent, func() { time.AfterFunc(d, cancel) })
 	return ctx, func() { stop(); cancel() }
 }
 
-// begin checks with the cloud whose bucket and identity are, and claims the
-// request; at the first look with the journal of what there is already.
-func (n *session) begin(ctx context.Context, ask v1alpha1.CredentialAsk, first, answered bool) error {
-	// Acknowledged in time, however slow the cloud is.
-	early, cancel := context.WithTimeout(ctx, beforeClaim)
+// verifyAndClaim verifies with the cloud that the bucket and identity belong to the subject, and claims the
+// request. On the first reconcile it also journals the identity's existing credentials.
+func (n *session) verifyAndClaim(ctx context.Context, ask v1alpha1.CredentialAsk, first, fulfilled bool) error {
+	// The request must be acknowledged in time even if the cloud is slow.
+	early, cancel := context.WithTimeout(ctx, preClaimTimeout)
 	defer cancel()
-	err := n.ownIdentity(early, ask.Identity)
+	err := n.verifyIdentity(early, ask.Identity)
 	if err == nil {
 		var owns bool
 		if owns, err = n.ownsBucket(early, ask.Bucket); err == nil && !owns {
-			err = Refused("bucket %s is not there for %s", ask.Bucket, n.obj.Spec.Subject)
+			err = Refused("bucket %s does not exist or does not belong to %s", ask.Bucket, n.obj.Spec.Subject)
 		}
 	}
 	var found []entry
@@ -126,12 +123,12 @@ func (n *session) begin(ctx context.Context, ask v1alpha1.CredentialAsk, first, 
 	if err != nil {
 		return err
 	}
-	if answered || !first && n.claimed() {
+	if fulfilled || !first && n.isClaimed() {
 		return nil
 	}
-	return n.write(ctx, func(st *v1alpha1.CloudResourceStatus) {
-		n.taken(st)
-		st.Phase, st.Detail = v1alpha1.PhaseWaiting, doing(n.obj.Spec.Kind)
+	return n.writeStatus(ctx, func(st *v1alpha1.CloudResourceStatus) {
+		n.setAccountAndLocation(st)
+		st.Phase, st.Detail = v1alpha1.PhaseWaiting, progressDetail(n.obj.Spec.Kind)
 		if first {
 			now := v1alpha1.ReportTime(n.Now())
 			st.CheckedAt, st.Credentials = &now, found
@@ -144,28 +141,28 @@ func (n *session) list(ctx context.Context, ask v1alpha1.CredentialAsk) ([]Issue
 		return n.Cloud.(Credentials).ListCredentials(ctx, n.req, ask)
 	})
 	if err == nil && len(listed) > maxJournal {
-		err = Refused("the identity has %d credentials; more than %d are not kept track of", len(listed), maxJournal)
+		err = Refused("the identity has %d credentials, but the provider can track at most %d", len(listed), maxJournal)
 	}
 	return listed, err
 }
 
-// sweep finds what was issued and never journalled, since the process died or
-// the answer was lost: it is in no Secret. It is journalled as Unused before it
-// is ended, which a provider that has not read the newest request cannot do.
-func (n *session) sweep(ctx context.Context, ask v1alpha1.CredentialAsk) error {
+// revokeOrphans revokes credentials that were issued but never journalled, because the process crashed or the
+// response was lost. They are not in the Secret. They are journalled as Unused first, which fails if the
+// request is stale.
+func (n *session) revokeOrphans(ctx context.Context, ask v1alpha1.CredentialAsk) error {
 	listed, err := n.list(ctx, ask)
 	if err != nil {
 		return err
 	}
-	mine := n.pending.get(n.obj.UID)
+	pending := n.pending.get(n.obj.UID)
 	var lost []entry
 	for _, i := range listed {
-		if mine != nil && mine.credential.ID == i.ID || find(n.obj.Status.Credentials, i.ID) != nil {
+		if pending != nil && pending.credential.ID == i.ID || find(n.obj.Status.Credentials, i.ID) != nil {
 			continue
 		}
 		state := v1alpha1.CredentialUnused
 		if !i.CreatedAt.IsZero() && i.CreatedAt.Before(n.req.CreatedAt) {
-			// Older than the request, and not seen at the first look.
+			// The credential predates the request, but the first reconcile did not see it.
 			state = v1alpha1.CredentialOffered
 		}
 		lost = append(lost, entry{ID: i.ID, State: state, Since: v1alpha1.ReportTime(n.Now())})
@@ -173,27 +170,26 @@ func (n *session) sweep(ctx context.Context, ask v1alpha1.CredentialAsk) error {
 	if len(lost) == 0 {
 		return nil
 	}
-	if err := n.note(ctx, append(slices.Clone(n.obj.Status.Credentials), lost...)); err != nil {
+	if err := n.writeJournal(ctx, append(slices.Clone(n.obj.Status.Credentials), lost...)); err != nil {
 		return err
 	}
-	return n.end(ctx, ask)
+	return n.revokeDue(ctx, ask)
 }
 
-// issue brings a credential of the asked generation into the Secret and
-// reports it.
+// issue writes a credential of the requested generation to the Secret and reports it.
 func (n *session) issue(ctx context.Context, ask v1alpha1.CredentialAsk) error {
 	want := n.obj.Spec.CredentialGeneration
-	at := secretRef{n.obj.Namespace, ask.SecretName, n.obj.Spec.Subject}
+	ref := secretRef{n.obj.Namespace, ask.SecretName, n.obj.Spec.Subject}
 	j := journal(slices.Clone(n.obj.Status.Credentials))
 
-	// What an earlier pass may have put into the Secret without coming to say so.
+	// An earlier reconcile may have written the Secret without recording that.
 	for i := range j {
 		if e := &j[i]; e.State == v1alpha1.CredentialOffered && e.Generation > 0 {
-			switch f, err := n.writer.holds(ctx, at, e.ID); {
+			switch f, err := n.writer.probe(ctx, ref, e.ID); {
 			case err != nil:
-				return &apiError{"look whether Secret " + at.name + " holds the credential", err}
-			case f == held:
-				j.settle(e.ID, n.Now())
+				return &apiError{"check whether Secret " + ref.name + " contains the credential", err}
+			case f == secretMatches:
+				j.markInPlace(e.ID, n.Now())
 			}
 		}
 	}
@@ -201,26 +197,26 @@ func (n *session) issue(ctx context.Context, ask v1alpha1.CredentialAsk) error {
 		return n.report(ctx, ask, j, e.ID)
 	}
 	if len(j) >= maxJournal {
-		return n.issueFailed(ctx, ask, at, j, Refused("%d credentials of the identity have not ended; no more are issued", len(j)))
+		return n.issueFailed(ctx, ask, ref, j, Refused("the identity has %d unrevoked credentials; no more can be issued", len(j)))
 	}
-	c, err := n.make(ctx, ask, &j, want)
+	c, err := n.offer(ctx, ask, &j, want)
 	if err != nil {
-		return n.issueFailed(ctx, ask, at, j, err)
+		return n.issueFailed(ctx, ask, ref, j, err)
 	}
-	placed, err := n.place(ctx, at, j, c)
+	written, err := n.writeSecret(ctx, ref, j, c)
 	if err != nil {
 		return n.writeFailed(ctx, j, c.ID, err)
 	}
-	if placed {
-		j.settle(c.ID, n.Now())
+	if written {
+		j.markInPlace(c.ID, n.Now())
 		return n.report(ctx, ask, j, c.ID)
 	}
-	return n.conflict(ctx, ask, at, j, c)
+	return n.keepExistingSecret(ctx, ask, ref, j, c)
 }
 
-// make answers a credential of the generation that is journalled as Offered:
-// the one that an earlier pass of this process has made, or a new one.
-func (n *session) make(ctx context.Context, ask v1alpha1.CredentialAsk, j *journal, want int64) (Credential, error) {
+// offer returns a credential of generation want that is journalled as Offered. It reuses the one from an
+// earlier reconcile of this process, if any.
+func (n *session) offer(ctx context.Context, ask v1alpha1.CredentialAsk, j *journal, want int64) (Credential, error) {
 	var c Credential
 	p := n.pending.get(n.obj.UID)
 	if p != nil {
@@ -244,41 +240,40 @@ func (n *session) make(ctx context.Context, ask v1alpha1.CredentialAsk, j *journ
 		n.metrics.credentials.WithLabelValues("issued").Inc()
 		n.secrets.Add(c.SecretKey)
 		n.secrets.Add(c.AccessKey)
-		n.pending.set(n.obj.UID, &pending{n.key(), c, want, false})
+		n.pending.set(n.obj.UID, &pendingCredential{n.key(), c, want, false})
 	}
 	if c.ID == "" || c.AccessKey == "" || c.SecretKey == "" {
 		n.pending.drop(n.obj.UID)
-		return c, errors.New("the cloud issues a credential without its id or keys")
+		return c, errors.New("the cloud returned a credential without an id or keys")
 	}
 	*j = append(*j, entry{ID: c.ID, Generation: want, State: v1alpha1.CredentialOffered, Since: v1alpha1.ReportTime(n.Now())})
-	err := n.note(ctx, *j)
+	err := n.writeJournal(ctx, *j)
 	if p := n.pending.get(n.obj.UID); p != nil && err == nil {
 		p.journalled = true
 	}
 	if errors.Is(err, errStale) {
-		// Somebody else serves this request, or it is gone: nobody but this
-		// process knows of the credential.
+		// The request was deleted or is handled by another process, which does not know this credential.
 		n.pending.drop(n.obj.UID)
-		return c, errors.Join(err, n.endOne(ctx, ask, c.ID, "stale"))
+		return c, errors.Join(err, n.revoke(ctx, ask, c.ID, "stale"))
 	}
 	return c, err
 }
 
-// place writes the credential to the Secret. It returns false if an existing Secret must be left unchanged.
-func (n *session) place(ctx context.Context, at secretRef, j journal, c Credential) (bool, error) {
+// writeSecret writes the credential to the Secret. It returns false if an existing Secret must be left unchanged.
+func (n *session) writeSecret(ctx context.Context, ref secretRef, j journal, c Credential) (bool, error) {
 	// A first credential never replaces an existing Secret. It is not the first if an earlier one of this
 	// request is in the Secret, even if that one was never reported.
 	first := n.obj.Status.CredentialGeneration == 0 && j.inPlace() == nil
 	if !first {
-		if replaced, err := n.replace(ctx, at, j, c); replaced || err != nil {
+		if replaced, err := n.replace(ctx, ref, j, c); replaced || err != nil {
 			return replaced, err
 		}
 	}
-	switch err := n.writer.create(ctx, at, map[string]string{v1alpha1.AnnotationCredentialID: c.ID}, credentialData(c)); {
+	switch err := n.writer.create(ctx, ref, map[string]string{v1alpha1.AnnotationCredentialID: c.ID}, credentialData(c)); {
 	case err == nil:
 		return true, nil
 	case !apierrors.IsAlreadyExists(err):
-		return false, at.writeError(err)
+		return false, ref.writeError(err)
 	case !first:
 		return false, errStale
 	}
@@ -286,14 +281,14 @@ func (n *session) place(ctx context.Context, at secretRef, j journal, c Credenti
 }
 
 // replace replaces the credential in the Secret. It returns false if the Secret does not exist.
-func (n *session) replace(ctx context.Context, at secretRef, j journal, c Credential) (bool, error) {
-	before, err := n.holding(ctx, at, j, c.ID)
+func (n *session) replace(ctx context.Context, ref secretRef, j journal, c Credential) (bool, error) {
+	before, err := n.currentID(ctx, ref, j, c.ID)
 	for tries := 0; err == nil; tries++ {
-		switch f, err := n.writer.replaceCredential(ctx, at, before, c); {
+		switch f, err := n.writer.replaceCredential(ctx, ref, before, c); {
 		case err != nil:
-			return false, at.writeError(err)
-		case f != other:
-			return f == held, nil
+			return false, ref.writeError(err)
+		case f != secretDiffers:
+			return f == secretMatches, nil
 		case tries > 2:
 			return false, errStale
 		}
@@ -302,7 +297,7 @@ func (n *session) replace(ctx context.Context, at secretRef, j journal, c Creden
 			return false, err
 		}
 		tried := before
-		switch before, err = n.search(ctx, at, j); {
+		switch before, err = n.search(ctx, ref, j); {
 		case err != nil:
 		case before == c.ID:
 			return true, nil // An earlier write succeeded, but its response was lost.
@@ -310,84 +305,86 @@ func (n *session) replace(ctx context.Context, at secretRef, j journal, c Creden
 			before = "" // The Secret has the annotation, but no data to replace.
 		}
 	}
-	return false, at.writeError(err)
+	return false, ref.writeError(err)
 }
 
-// holding is the id that the Secret holds by what is known without asking, else
-// by asking; empty if it is none of the journal's.
-func (n *session) holding(ctx context.Context, at secretRef, j journal, except string) (string, error) {
+// currentID returns the id of the credential in the Secret, probing the Secret only if the journal does not
+// determine it. The id is empty if no journalled credential is in the Secret.
+func (n *session) currentID(ctx context.Context, ref secretRef, j journal, except string) (string, error) {
 	if e := j.inPlace(); e != nil {
 		return e.ID, nil
 	}
 	if len(j) == 1 && j[0].ID == except {
 		return "", nil
 	}
-	return n.search(ctx, at, j)
+	return n.search(ctx, ref, j)
 }
 
-// search asks for each of the journal's whether the Secret holds it.
-func (n *session) search(ctx context.Context, at secretRef, j journal) (string, error) {
-	id, _, err := n.inspect(ctx, at, j)
+// search probes the Secret for each journalled credential and returns the id that matches.
+func (n *session) search(ctx context.Context, ref secretRef, j journal) (string, error) {
+	id, _, err := n.inspect(ctx, ref, j)
 	return id, err
 }
 
 // inspect is like search, and also distinguishes a missing Secret from one with
 // unknown content, provided that the journal is not empty.
-func (n *session) inspect(ctx context.Context, at secretRef, j journal) (string, fate, error) {
+func (n *session) inspect(ctx context.Context, ref secretRef, j journal) (string, secretState, error) {
 	for _, e := range j {
-		switch f, err := n.writer.holds(ctx, at, e.ID); {
-		case err != nil, f == absent:
+		switch f, err := n.writer.probe(ctx, ref, e.ID); {
+		case err != nil, f == secretAbsent:
 			return "", f, err
-		case f == held:
+		case f == secretMatches:
 			return e.ID, f, nil
 		}
 	}
-	return "", other, nil
+	return "", secretDiffers, nil
 }
 
-// conflict ends the credential for which there was no place, and answers that
-// the Secret is there.
-func (n *session) conflict(ctx context.Context, ask v1alpha1.CredentialAsk, at secretRef, j journal, c Credential) error {
+// keepExistingSecret revokes c, which could not be written because the Secret already exists, and reports that
+// Secret as ready.
+func (n *session) keepExistingSecret(ctx context.Context, ask v1alpha1.CredentialAsk, ref secretRef, j journal, c Credential) error {
 	if n.superseded {
 		return errStale
 	}
 	n.metrics.credentials.WithLabelValues("conflict").Inc()
 	rest := j.without(c.ID)
-	in, err := n.search(ctx, at, rest)
+	currentID, err := n.search(ctx, ref, rest)
 	if err != nil {
-		return &apiError{"look what Secret " + at.name + " holds", err}
+		return &apiError{"check which credential Secret " + ref.name + " holds", err}
 	}
-	ended := n.endOne(ctx, ask, c.ID, "conflict")
+	revokeErr := n.revoke(ctx, ask, c.ID, "conflict")
 	n.pending.drop(n.obj.UID)
-	if ended != nil {
-		rest = append(rest, entry{ID: c.ID, Generation: n.obj.Spec.CredentialGeneration, State: v1alpha1.CredentialUnused, Since: v1alpha1.ReportTime(n.Now())})
+	if revokeErr != nil {
+		rest = append(rest, entry{
+			ID: c.ID, Generation: n.obj.Spec.CredentialGeneration, State: v1alpha1.CredentialUnused, Since: v1alpha1.ReportTime(n.Now()),
+		})
 	}
-	return errors.Join(n.reportExisting(ctx, ask, rest, in), ended)
+	return errors.Join(n.reportExisting(ctx, ask, rest, currentID), revokeErr)
 }
 
-// reportExisting answers Ready for a Secret that existed before the request. The
-// Secret holds the credential with the id in, or an unknown one if in is empty.
-func (n *session) reportExisting(ctx context.Context, ask v1alpha1.CredentialAsk, rest journal, in string) error {
+// reportExisting reports Ready for a Secret that existed before the request. The Secret contains the credential
+// currentID, or an unknown one if currentID is empty.
+func (n *session) reportExisting(ctx context.Context, ask v1alpha1.CredentialAsk, rest journal, currentID string) error {
 	now := v1alpha1.ReportTime(n.Now())
 	for i := range rest {
 		e := &rest[i]
 		switch {
-		case e.ID == in:
+		case e.ID == currentID:
 			e.State, e.Since = v1alpha1.CredentialInPlace, now
 		case e.State != v1alpha1.CredentialOffered:
 		case e.Generation > 0:
-			// Of this request, offered, and not what is there.
+			// The credential was offered for this request but is not in the Secret.
 			e.State, e.Since = v1alpha1.CredentialUnused, now
-		case in != "":
-			// Of an older request, and followed by what is there.
+		case currentID != "":
+			// The credential belongs to an older request and has been replaced.
 			e.State, e.Since = v1alpha1.CredentialRetiring, now
 		}
 	}
-	return n.write(ctx, func(st *v1alpha1.CloudResourceStatus) {
-		n.ready(st, map[string]string{v1alpha1.OutputSecretName: ask.SecretName}, false)
+	return n.writeStatus(ctx, func(st *v1alpha1.CloudResourceStatus) {
+		n.setReady(st, map[string]string{v1alpha1.OutputSecretName: ask.SecretName}, false)
 		st.Credentials, st.CredentialReportedAt = rest, &now
-		if in == "" {
-			st.Detail = secretWarning(ask.SecretName, other)
+		if currentID == "" {
+			st.Detail = secretWarning(ask.SecretName, secretDiffers)
 		}
 		if st.CredentialGeneration == 0 {
 			st.CredentialGeneration = n.obj.Spec.CredentialGeneration
@@ -395,8 +392,8 @@ func (n *session) reportExisting(ctx context.Context, ask v1alpha1.CredentialAsk
 	})
 }
 
-// report says that the credential of this id is in place, once the cloud takes
-// it. The grace of the one before counts from here.
+// report reports the credential as in place once the cloud accepts it. This starts its predecessor's grace
+// period.
 func (n *session) report(ctx context.Context, ask v1alpha1.CredentialAsk, j journal, id string) error {
 	e := find(j, id)
 	c := Credential{ID: id}
@@ -407,11 +404,11 @@ func (n *session) report(ctx context.Context, ask v1alpha1.CredentialAsk, j jour
 		return n.Cloud.(Credentials).CredentialUsable(ctx, n.req, ask, c, e.Since.Time)
 	})
 	if err != nil {
-		// It is in the Secret: that is worth knowing before the process ends.
-		return errors.Join(n.note(ctx, j), err)
+		// Record that the credential is in the Secret, in case the process exits.
+		return errors.Join(n.writeJournal(ctx, j), err)
 	}
 	if n.superseded {
-		return errors.Join(n.note(ctx, j), errStale)
+		return errors.Join(n.writeJournal(ctx, j), errStale)
 	}
 	now := v1alpha1.ReportTime(n.Now())
 	for i := range j {
@@ -423,8 +420,8 @@ func (n *session) report(ctx context.Context, ask v1alpha1.CredentialAsk, j jour
 			e.State, e.Since = v1alpha1.CredentialRetiring, now
 		}
 	}
-	err = n.write(ctx, func(st *v1alpha1.CloudResourceStatus) {
-		n.ready(st, map[string]string{v1alpha1.OutputSecretName: ask.SecretName}, false)
+	err = n.writeStatus(ctx, func(st *v1alpha1.CloudResourceStatus) {
+		n.setReady(st, map[string]string{v1alpha1.OutputSecretName: ask.SecretName}, false)
 		st.Credentials, st.CredentialGeneration, st.CredentialReportedAt = j, e.Generation, &now
 	})
 	if err == nil {
@@ -433,51 +430,50 @@ func (n *session) report(ctx context.Context, ask v1alpha1.CredentialAsk, j jour
 	return err
 }
 
-// end ends what is due, and only then takes it out of the journal.
-func (n *session) end(ctx context.Context, ask v1alpha1.CredentialAsk) error {
+// revokeDue revokes the credentials that are due and then removes them from the journal.
+func (n *session) revokeDue(ctx context.Context, ask v1alpha1.CredentialAsk) error {
 	var errs []error
-	var ended []string
-	at := secretRef{n.obj.Namespace, ask.SecretName, n.obj.Spec.Subject}
+	var revoked []string
+	ref := secretRef{n.obj.Namespace, ask.SecretName, n.obj.Spec.Subject}
 	for _, e := range n.obj.Status.Credentials {
 		switch {
 		case e.State == v1alpha1.CredentialUnused:
-			// Another provider that serves this request may have put it into the
-			// Secret just before it was written down as unused.
-			f, err := n.writer.holds(ctx, at, e.ID)
+			// Another process may have written the credential to the Secret just before it was marked unused.
+			f, err := n.writer.probe(ctx, ref, e.ID)
 			if err != nil {
-				errs = append(errs, &apiError{"look whether Secret " + at.name + " holds the credential", err})
+				errs = append(errs, &apiError{"check whether Secret " + ref.name + " contains the credential", err})
 				continue
 			}
-			if f == held {
-				errs = append(errs, n.note(ctx, journal(slices.Clone(n.obj.Status.Credentials)).standing(e.ID, n.Now())))
+			if f == secretMatches {
+				errs = append(errs, n.writeJournal(ctx, journal(slices.Clone(n.obj.Status.Credentials)).reinstate(e.ID, n.Now())))
 				return errors.Join(errs...)
 			}
 		case e.State == v1alpha1.CredentialRetiring && !n.inUse(e) && !n.Now().Before(e.Since.Add(n.Settings.RotationGrace)):
 		default:
 			continue
 		}
-		if err := n.endOne(ctx, ask, e.ID, string(e.State)); err != nil {
+		if err := n.revoke(ctx, ask, e.ID, string(e.State)); err != nil {
 			errs = append(errs, err)
 			continue
 		}
-		ended = append(ended, e.ID)
+		revoked = append(revoked, e.ID)
 		if e.State == v1alpha1.CredentialRetiring {
-			// An issue that waits at the cloud's key limit can succeed now.
+			// A request that is blocked by the cloud's key limit can succeed now.
 			n.retry.Forget(n.key())
 		}
 	}
-	if len(ended) > 0 {
-		left := slices.DeleteFunc(slices.Clone(n.obj.Status.Credentials), func(e entry) bool { return slices.Contains(ended, e.ID) })
-		errs = append(errs, n.note(ctx, left))
+	if len(revoked) > 0 {
+		left := slices.DeleteFunc(slices.Clone(n.obj.Status.Credentials), func(e entry) bool { return slices.Contains(revoked, e.ID) })
+		errs = append(errs, n.writeJournal(ctx, left))
 	}
 	return errors.Join(errs...)
 }
 
-func (n *session) endOne(ctx context.Context, ask v1alpha1.CredentialAsk, id, why string) error {
+func (n *session) revoke(ctx context.Context, ask v1alpha1.CredentialAsk, id, why string) error {
 	err := n.call(ctx, "end_credential", func(ctx context.Context) error { return n.Cloud.(Credentials).EndCredential(ctx, n.req, ask, id) })
 	if err == nil {
 		n.metrics.credentials.WithLabelValues("ended").Inc()
-		n.log.Info("ended a credential", "id", id, "why", why)
+		n.log.Info("revoked a credential", "id", id, "why", why)
 	}
 	return err
 }

@@ -1,18 +1,14 @@
-// Package provider is what every cloud provider needs, so that a new one is its
-// cloud calls alone: a type with the methods of the kinds that it serves, and a
-// main that hands it to [Main].
+// Package provider is the framework for cloud providers. A new provider only implements the cloud calls for the
+// request kinds that it supports, and passes them to [Main].
 //
-// The package reads requests (CloudResources of the installation's provider
-// name), decides from the object that the API server holds now, claims each by
-// a status update under its resourceVersion, refuses what does not belong to
-// its subject, calls the cloud, and writes the answer. It keeps the journal of
-// credentials in the status, writes Secrets that it cannot read, and ends
-// credentials when they are due. docs/cloud/write-a-provider.md tells how to
-// write one, docs/cloud/rotation.md what becomes of a credential, and
-// docs/cloud/protocol.md is the reference of what both sides write.
+// The package watches the CloudResources that are addressed to the provider. It reads each request from the API
+// server, rejects references to resources of other subjects, claims the request with a conditional status
+// update, calls the cloud and writes the result to the status. It also journals credentials in the status,
+// writes Secrets without reading them, and revokes credentials when they are due. See
+// docs/cloud/write-a-provider.md for a guide, docs/cloud/rotation.md for the credential lifecycle and
+// docs/cloud/protocol.md for the protocol.
 //
-// A provider runs as one replica (Recreate) under the grant of
-// installation/ankka/components/cloud-provider, which knows no leases. Two that
-// run at once by accident do no harm: whoever reads older is refused by the
-// resourceVersion, and what it made is ended.
+// A provider runs as a single replica with the Recreate strategy. Its permissions, in
+// installation/ankka/components/cloud-provider, do not include leases. Running two by accident is safe: the one
+// with a stale read gets a resourceVersion conflict, and any credential that it issued is revoked.
 package provider

@@ -7,49 +7,49 @@ import (
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
 )
 
-// ErrMoved is that the thing was made in another account or location than the
-// installation names now: Failed, in the contract's words.
+// ErrMoved means that the resource was created in a different account or location than the installation now
+// uses. The request is reported as Failed, with the protocol's standard message.
 var ErrMoved = errors.New(v1alpha1.DetailMoved)
 
-// An outcome is an error whose words are written for a member.
-type outcome struct {
+// statusError is an error whose message is shown to project members in the request's status.
+type statusError struct {
 	phase v1alpha1.Phase
 	text  string
-	// final is that nothing but a change of the request or of the installation
-	// makes it another: it is not retried.
+	// final is true if only a change to the request or the installation can fix the error, so it is not
+	// retried.
 	final bool
 }
 
-func (o *outcome) Error() string { return o.text }
+func (o *statusError) Error() string { return o.text }
 
-// Waiting is that the cloud needs time or cannot answer now: phase Waiting with
-// these words, tried again with back-off. They hold no secret.
+// Waiting returns an error for a cloud that needs more time or is unavailable. The request is reported as
+// Waiting and retried with backoff. The message must not contain secrets.
 func Waiting(format string, args ...any) error {
-	return &outcome{phase: v1alpha1.PhaseWaiting, text: fmt.Sprintf(format, args...)}
+	return &statusError{phase: v1alpha1.PhaseWaiting, text: fmt.Sprintf(format, args...)}
 }
 
-// Refused is that the cloud says no: phase Failed with these words, which say
-// what a member or an operator of the installation can do; tried again with
-// back-off, since the cause may go. They hold no secret.
+// Refused returns an error for a call that the cloud rejected. The request is reported as Failed, but is
+// retried with backoff because the cause may be fixed. The message should say what a project member or
+// administrator can do, and must not contain secrets.
 func Refused(format string, args ...any) error {
-	return &outcome{phase: v1alpha1.PhaseFailed, text: fmt.Sprintf(format, args...)}
+	return &statusError{phase: v1alpha1.PhaseFailed, text: fmt.Sprintf(format, args...)}
 }
 
-// Taken is that a bucket's name is held by someone else: another customer of
-// the cloud, or another use of the same account.
+// Taken returns the error for a bucket name that is already in use, either by another customer or for another
+// purpose in the same account.
 func Taken(bucket string) error {
 	return Refused("bucket %s is held by someone else; a provider never adopts it", bucket)
 }
 
-// invalid is a request that will not be served as it stands.
+// invalid returns a permanent error for an invalid request.
 func invalid(format string, args ...any) error {
-	return &outcome{phase: v1alpha1.PhaseFailed, text: fmt.Sprintf(format, args...), final: true}
+	return &statusError{phase: v1alpha1.PhaseFailed, text: fmt.Sprintf(format, args...), final: true}
 }
 
-// PhaseOf is the phase that an error asks for: Waiting or Failed, and empty for
-// one that is neither of [Waiting], [Refused] nor [ErrMoved].
+// PhaseOf returns the phase for an error: Waiting for [Waiting], Failed for [Refused] and [ErrMoved], and the
+// empty string otherwise.
 func PhaseOf(err error) v1alpha1.Phase {
-	var o *outcome
+	var o *statusError
 	switch {
 	case errors.Is(err, ErrMoved):
 		return v1alpha1.PhaseFailed

@@ -7,7 +7,7 @@ import (
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
 )
 
-// journal is the credentials that have not ended.
+// journal lists the credentials that have not been revoked.
 type journal []entry
 
 func find(j []entry, id string) *entry {
@@ -19,8 +19,8 @@ func find(j []entry, id string) *entry {
 	return nil
 }
 
-// inPlace is the newest that is in place: there are two while the cloud does not
-// yet take the newer, which is the one that the Secret holds.
+// inPlace returns the newest InPlace entry, which is the one in the Secret. There are two such entries until
+// the cloud accepts the newer credential.
 func (j journal) inPlace() *entry {
 	var newest *entry
 	for i := range j {
@@ -31,9 +31,9 @@ func (j journal) inPlace() *entry {
 	return newest
 }
 
-// standing is the journal once the Secret turned out to hold the credential of this
-// id: what was in place has been in the Secret too, and ends with its grace.
-func (j journal) standing(id string, at time.Time) journal {
+// reinstate records that the Secret unexpectedly contains the credential id. The previous InPlace credential
+// was also in the Secret, so it is retired with a grace period.
+func (j journal) reinstate(id string, at time.Time) journal {
 	for i := range j {
 		switch e := &j[i]; {
 		case e.ID == id:
@@ -49,9 +49,9 @@ func (j journal) without(id string) journal {
 	return slices.DeleteFunc(slices.Clone(j), func(e entry) bool { return e.ID == id })
 }
 
-// settle notes that the Secret holds the credential of this id now: what was
-// offered before it for this request came into no Secret.
-func (j journal) settle(id string, at time.Time) {
+// markInPlace records that the Secret now contains the credential id. Earlier offers for this request never
+// reached the Secret and become unused.
+func (j journal) markInPlace(id string, at time.Time) {
 	for i := range j {
 		switch e := &j[i]; {
 		case e.ID == id:

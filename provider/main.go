@@ -18,14 +18,12 @@ import (
 	"github.com/radial-project/radial/internal/platform/kube"
 )
 
-// Connect makes the cloud's side, once the settings are known to be whole. ctx
-// ends with the process.
+// Connect creates the Cloud from validated settings. ctx is cancelled on shutdown.
 type Connect func(ctx context.Context, s Settings) (Cloud, error)
 
-// Main is the main function of a provider that answers to name: flags,
-// settings from the environment, logs, signals, [Run]. It exits: 0 after
-// SIGTERM or SIGINT, 2 for flags or settings that are wrong, 1 for anything
-// else.
+// Main is the main function of the provider with the given name. It parses flags, reads settings from the
+// environment, sets up logging and signals, and calls [Run]. It exits with 0 after SIGTERM or SIGINT, 2 for
+// invalid flags or settings, and 1 for other errors.
 func Main(name, version string, connect Connect) {
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
 	code := Command{Name: name, Version: version, Connect: connect}.Run(ctx, os.Args[1:], os.LookupEnv, os.Stdout, os.Stderr)
@@ -33,19 +31,19 @@ func Main(name, version string, connect Connect) {
 	os.Exit(code)
 }
 
-// Command is a provider's command line, for a main that has more to say.
+// Command is a provider's command line. Use it instead of [Main] to add flags or change options.
 type Command struct {
-	// Name is what the provider answers to, and Version its name and version.
+	// Name is the provider name used in requests. Version is the program's name and version.
 	Name, Version string
 	Connect       Connect
-	// Flags adds flags of the provider's own.
+	// Flags registers additional flags.
 	Flags func(*flag.FlagSet)
-	// Change has the last word on what runs.
+	// Change modifies the options just before the provider starts.
 	Change func(*Options) error
 }
 
-// Run is the command with everything from outside handed in; it answers the
-// exit code. Every flag can be given as a variable too: RADIAL_PROVIDER_<FLAG>.
+// Run runs the command and returns its exit code. Every flag can also be set with the environment variable
+// RADIAL_PROVIDER_<FLAG>.
 func (c Command) Run(ctx context.Context, args []string, lookup func(string) (string, bool), stdout, stderr io.Writer) int {
 	program, _, _ := strings.Cut(c.Version, " ")
 	fail := func(code int, err error) int {
@@ -57,9 +55,9 @@ func (c Command) Run(ctx context.Context, args []string, lookup func(string) (st
 	var version bool
 	f := flag.NewFlagSet(program, flag.ContinueOnError)
 	f.SetOutput(stderr)
-	f.StringVar(&kubeconfig, "kubeconfig", "", "file that says how to reach the API server; without it, the Pod's ServiceAccount")
+	f.StringVar(&kubeconfig, "kubeconfig", "", "path to a kubeconfig file; defaults to the Pod's ServiceAccount")
 	f.StringVar(&level, "log-level", "info", "debug, info, warn or error")
-	f.BoolVar(&version, "version", false, "say the version and end")
+	f.BoolVar(&version, "version", false, "print the version and exit")
 	o.addFlags(f)
 	if c.Flags != nil {
 		c.Flags(f)
@@ -74,7 +72,7 @@ func (c Command) Run(ctx context.Context, args []string, lookup func(string) (st
 		return 0
 	}
 	if f.NArg() > 0 {
-		return fail(2, fmt.Errorf("%q: everything is a flag", f.Arg(0)))
+		return fail(2, fmt.Errorf("unexpected argument %q: this command accepts only flags", f.Arg(0)))
 	}
 	errs := []error{config.Environment(f, "RADIAL_PROVIDER_", lookup)}
 	l, err := redact.LogLevel(level)
@@ -87,7 +85,7 @@ func (c Command) Run(ctx context.Context, args []string, lookup func(string) (st
 	o.Log = slog.New(slog.NewJSONHandler(stdout, &slog.HandlerOptions{Level: l}))
 	kube.SetLogger(o.Log)
 	if o.Config, err = kube.RESTConfig(kubeconfig); err != nil {
-		return fail(2, fmt.Errorf("how to reach the API server: %w", err))
+		return fail(2, fmt.Errorf("load the Kubernetes client configuration: %w", err))
 	}
 	if o.Cloud, err = c.Connect(ctx, s); err != nil {
 		return fail(1, err)
@@ -106,10 +104,10 @@ func (c Command) Run(ctx context.Context, args []string, lookup func(string) (st
 func (o *Options) addFlags(f *flag.FlagSet) {
 	f.StringVar(&o.HealthListen, "health-listen", ":8081", "address of /healthz and /readyz; 0 for none")
 	f.StringVar(&o.MetricsListen, "metrics-listen", ":8080", "address of /metrics; 0 for none")
-	f.DurationVar(&o.Recheck, "recheck", 10*time.Minute, "how often what is answered is looked at again")
-	f.DurationVar(&o.SyncInterval, "sync-interval", 30*time.Second, "how often synced secrets are brought in step")
-	f.DurationVar(&o.RetryMin, "retry-min", time.Second, "first wait before what waits or failed is tried again")
-	f.DurationVar(&o.RetryMax, "retry-max", 5*time.Minute, "longest such wait")
-	f.DurationVar(&o.CallTimeout, "call-timeout", time.Minute, "limit of each call to the cloud")
-	f.IntVar(&o.Concurrency, "concurrency", 16, "how many requests are worked on at once")
+	f.DurationVar(&o.Recheck, "recheck", 10*time.Minute, "interval between rechecks of fulfilled requests")
+	f.DurationVar(&o.SyncInterval, "sync-interval", 30*time.Second, "interval between refreshes of synced secrets")
+	f.DurationVar(&o.RetryMin, "retry-min", time.Second, "initial delay before retrying a waiting or failed request")
+	f.DurationVar(&o.RetryMax, "retry-max", 5*time.Minute, "maximum delay between retries")
+	f.DurationVar(&o.CallTimeout, "call-timeout", time.Minute, "timeout for each cloud call")
+	f.IntVar(&o.Concurrency, "concurrency", 16, "maximum number of requests reconciled concurrently")
 }

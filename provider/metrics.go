@@ -14,8 +14,7 @@ import (
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
 )
 
-// metrics are the process'. Labels are from closed sets: nothing that a request
-// says becomes one.
+// metrics contains the process-wide collectors. Label values come from fixed sets, never from user input.
 type metrics struct {
 	answers, calls, credentials *prometheus.CounterVec
 	seconds                     *prometheus.HistogramVec
@@ -24,23 +23,23 @@ type metrics struct {
 var processMetrics = sync.OnceValue(func() *metrics {
 	m := &metrics{
 		answers: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "radial_provider_answers_total", Help: "Answers written to requests, by kind and phase.",
+			Name: "radial_provider_answers_total", Help: "Statuses written to requests, by kind and phase.",
 		}, []string{"kind", "phase"}),
 		calls: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "radial_provider_cloud_calls_total", Help: "Calls to the cloud, by call and outcome: ok, waiting, refused, error.",
 		}, []string{"call", "outcome"}),
 		credentials: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "radial_provider_credentials_total", Help: "Credentials issued, ended, and offered to a Secret that was there (conflict).",
+			Name: "radial_provider_credentials_total", Help: "Credential events: issued, ended (revoked) and conflict (the Secret already existed).",
 		}, []string{"event"}),
 		seconds: prometheus.NewHistogramVec(prometheus.HistogramOpts{
-			Name: "radial_provider_cloud_call_seconds", Help: "Time of calls to the cloud.", Buckets: prometheus.ExponentialBuckets(0.005, 3, 9),
+			Name: "radial_provider_cloud_call_seconds", Help: "Duration of cloud calls.", Buckets: prometheus.ExponentialBuckets(0.005, 3, 9),
 		}, []string{"call"}),
 	}
 	ctrlmetrics.Registry.MustRegister(m.answers, m.calls, m.credentials, m.seconds)
 	return m
 })
 
-// kindLabel is the kind if it is one of the six.
+// kindLabel returns the kind, or "unknown" if the protocol does not define it.
 func kindLabel(kind string) string {
 	if v1alpha1.KnownKind(kind) {
 		return kind
@@ -56,8 +55,8 @@ func (n *session) call(ctx context.Context, name string, f func(context.Context)
 	start := time.Now()
 	defer func() {
 		if p := recover(); p != nil {
-			n.log.Error("the cloud's side has panicked", "call", name, "type", fmt.Sprintf("%T", p), "stack", string(debug.Stack()))
-			err = errors.New("the provider itself is at fault; its log tells where")
+			n.log.Error("cloud call panicked", "call", name, "type", fmt.Sprintf("%T", p), "stack", string(debug.Stack()))
+			err = errors.New("internal provider error; see the provider's log")
 		}
 		n.metrics.seconds.WithLabelValues(name).Observe(time.Since(start).Seconds())
 		n.metrics.calls.WithLabelValues(name, outcomeLabel(err)).Inc()

@@ -34,38 +34,40 @@ import (
 	"github.com/radial-project/radial/internal/platform/apitime"
 )
 
-// Options are what [Run] runs with.
+// Options configures [Run].
 type Options struct {
 	Cloud    Cloud
 	Settings Settings
-	// Config reaches the API server as the provider's ServiceAccount.
+	// Config connects to the API server as the provider's ServiceAccount.
 	Config *rest.Config
-	// HealthListen and MetricsListen are addresses; empty or "0" is none.
+	// HealthListen and MetricsListen are listen addresses. An empty string or "0" disables the listener.
 	HealthListen, MetricsListen string
-	// Log is silent unless set.
+	// Log receives log records. By default they are discarded.
 	Log *slog.Logger
-	// Now is this machine's clock: time.Now unless set. Where the API server's
-	// stands otherwise, that one counts.
+	// Now is the local clock and defaults to time.Now. It is corrected for skew against the API server's clock.
 	Now func() time.Time
-	// Recheck is how often what is answered is looked at again; 10
-	// minutes unless set. SyncInterval is the same for synced secrets: 30
-	// seconds, so that a change arrives within a minute. Each is spread by up to a tenth less.
+	// Recheck is the interval between checks of fulfilled requests and defaults to 10 minutes. SyncInterval is
+	// the interval for synced secrets and defaults to 30 seconds, so that changes arrive within a minute.
+	// Jitter shortens each by up to a tenth.
 	Recheck, SyncInterval time.Duration
-	// RetryMin and RetryMax bound the back-off of what waits or failed: 1
-	// second and 5 minutes unless set.
+	// RetryMin and RetryMax limit the backoff for waiting and failed requests. They default to 1 second and 5
+	// minutes.
 	RetryMin, RetryMax time.Duration
-	// CallTimeout bounds each cloud call: 1 minute unless set.
+	// CallTimeout limits each cloud call. It defaults to 1 minute.
 	CallTimeout time.Duration
-	// Concurrency is how many requests are worked on at once: 16 unless set.
+	// Concurrency is the number of requests reconciled in parallel. It defaults to 16.
 	Concurrency int
 }
 
-// complete sets what was not, and refuses what cannot run.
+// complete applies defaults and validates the options.
 func (o *Options) complete() error {
 	for _, d := range []struct {
 		at *time.Duration
 		to time.Duration
-	}{{&o.Recheck, 10 * time.Minute}, {&o.SyncInterval, 30 * time.Second}, {&o.RetryMin, time.Second}, {&o.RetryMax, 5 * time.Minute}, {&o.CallTimeout, time.Minute}} {
+	}{
+		{&o.Recheck, 10 * time.Minute}, {&o.SyncInterval, 30 * time.Second}, {&o.RetryMin, time.Second},
+		{&o.RetryMax, 5 * time.Minute}, {&o.CallTimeout, time.Minute},
+	} {
 		if *d.at <= 0 {
 			*d.at = d.to
 		}
@@ -84,7 +86,7 @@ func (o *Options) complete() error {
 	s := o.Settings
 	switch {
 	case o.Cloud == nil || o.Config == nil:
-		return errors.New("a provider needs a cloud and a way to the API server")
+		return errors.New("a provider needs a cloud and a Kubernetes client configuration")
 	case s.Provider == "" || s.Account == "" || s.Location == "" || s.RotationGrace <= 0:
 		return errors.New("a provider needs a name, an account, a location and a rotation grace; LoadSettings reads them")
 	case !installationID.MatchString(s.Installation):
@@ -93,32 +95,33 @@ func (o *Options) complete() error {
 	_, identities := o.Cloud.(Identities)
 	for _, kind := range []string{v1alpha1.KindSecretAccess, v1alpha1.KindBucketCredential, v1alpha1.KindWrappingKey} {
 		if Implements(o.Cloud, kind) && !identities {
-			return fmt.Errorf("%s implements %s without Identities, by which the identities of its requests are checked", o.Cloud.Version(), kind)
+			return fmt.Errorf("%s implements %s without Identities, which is required to verify the identity in a request", o.Cloud.Version(), kind)
 		}
 	}
 	if Implements(o.Cloud, v1alpha1.KindBucketCredential) && !Implements(o.Cloud, v1alpha1.KindBucket) {
-		return fmt.Errorf("%s implements %s without Buckets, by which the buckets of its requests are checked", o.Cloud.Version(), v1alpha1.KindBucketCredential)
+		return fmt.Errorf("%s implements %s without Buckets, which is required to verify the bucket in a request",
+			o.Cloud.Version(), v1alpha1.KindBucketCredential)
 	}
 	return nil
 }
 
-// server is a running provider. What it keeps in memory it can do without.
-type server struct {
+// reconciler reconciles cloud requests. Its in-memory state can safely be lost on a restart.
+type reconciler struct {
 	Options
 	// live reads from and writes to the API server, never a cache.
 	live    client.Client
 	writer  *secretWriter
 	metrics *metrics
-	// retry spaces out what waits or failed, stale what changed meanwhile.
+	// retry is the backoff for waiting and failed requests, and stale the backoff after concurrent changes.
 	retry, stale workqueue.TypedRateLimiter[types.NamespacedName]
-	// pending are credentials that were issued and not yet reported; synced is
-	// when a Secret was last brought in step.
-	pending table[*pending]
-	synced  table[time.Time]
+	// pending contains credentials that were issued but not yet reported. synced records when each Secret was
+	// last synced.
+	pending uidMap[*pendingCredential]
+	synced  uidMap[time.Time]
 }
 
-// Run serves until ctx ends; then it finishes the credential that it is at,
-// leaves the rest to the next process, and answers nil.
+// Run reconciles requests until ctx is cancelled. It then finishes any credential that it is issuing and
+// returns nil.
 func Run(ctx context.Context, o Options) error {
 	if err := o.complete(); err != nil {
 		return err
@@ -126,12 +129,12 @@ func Run(ctx context.Context, o Options) error {
 	log := logr.FromSlogHandler(o.Log.Handler())
 	config := rest.CopyConfig(o.Config)
 	if config.QPS == 0 {
-		// Concurrency bounds what is asked of the API server, and its own
-		// fairness shares it out.
+		// Client-side throttling is unnecessary: Concurrency limits the load, and the API server has its own
+		// flow control.
 		config.QPS = -1
 	}
-	// Graces are counted by the API server's clock: the next process may run on
-	// a node whose own is another.
+	// Grace periods use the API server's clock, because the next process may run on a node with a different
+	// time.
 	clock := apitime.New(o.Now)
 	config.Wrap(clock.Wrap)
 	o.Now = clock.Now
@@ -144,20 +147,20 @@ func Run(ctx context.Context, o Options) error {
 	if err != nil {
 		return err
 	}
-	// The API server is not asked what it serves: there is one kind.
+	// There is only one kind, so discovery is unnecessary.
 	mapper := meta.NewDefaultRESTMapper([]schema.GroupVersion{v1alpha1.GroupVersion})
 	mapper.Add(v1alpha1.GroupVersion.WithKind(v1alpha1.CloudResourceKind), meta.RESTScopeNamespace)
 	mgr, err := ctrl.NewManager(config, ctrl.Options{
 		Scheme: scheme, Logger: log, HealthProbeBindAddress: o.HealthListen, Metrics: metricsserver.Options{BindAddress: o.MetricsListen},
 		MapperProvider:          func(*rest.Config, *http.Client) (meta.RESTMapper, error) { return mapper, nil },
-		GracefulShutdownTimeout: new(finish + 5*time.Second),
+		GracefulShutdownTimeout: new(shutdownGrace + 5*time.Second),
 	})
 	if err != nil {
 		return err
 	}
-	s := &server{Options: o, metrics: processMetrics(),
+	s := &reconciler{Options: o, metrics: processMetrics(),
 		retry: workqueue.NewTypedItemExponentialFailureRateLimiter[types.NamespacedName](o.RetryMin, o.RetryMax),
-		stale: workqueue.NewTypedItemExponentialFailureRateLimiter[types.NamespacedName](afterStale, o.RetryMax)}
+		stale: workqueue.NewTypedItemExponentialFailureRateLimiter[types.NamespacedName](staleRetryDelay, o.RetryMax)}
 	if s.live, err = client.New(config, client.Options{HTTPClient: h, Scheme: scheme, Mapper: mapper}); err != nil {
 		return err
 	}
@@ -165,7 +168,7 @@ func Run(ctx context.Context, o Options) error {
 		return err
 	}
 	err = ctrl.NewControllerManagedBy(mgr).Named("cloudresources").
-		For(&v1alpha1.CloudResource{}, builder.WithPredicates(s.wakes())).
+		For(&v1alpha1.CloudResource{}, builder.WithPredicates(s.eventFilter())).
 		WithOptions(controller.Options{MaxConcurrentReconciles: o.Concurrency, SkipNameValidation: new(true)}).
 		Complete(s)
 	if err != nil {
@@ -182,10 +185,11 @@ func addProbes(mgr manager.Manager, o Options) error {
 	var ready atomic.Bool
 	awaitCache := manager.RunnableFunc(func(ctx context.Context) error {
 		if _, err := mgr.GetCache().GetInformer(ctx, &v1alpha1.CloudResource{}); err != nil {
-			return fmt.Errorf("read the requests: %w", err)
+			return fmt.Errorf("list cloud requests: %w", err)
 		}
 		if ready.Store(mgr.GetCache().WaitForCacheSync(ctx)); ready.Load() {
-			o.Log.Info("serving", "provider", o.Settings.Provider, "version", o.Cloud.Version(), "account", o.Settings.Account, "location", o.Settings.Location)
+			o.Log.Info("serving", "provider", o.Settings.Provider, "version", o.Cloud.Version(), "account", o.Settings.Account,
+				"location", o.Settings.Location)
 		}
 		return nil
 	})
@@ -194,23 +198,22 @@ func addProbes(mgr manager.Manager, o Options) error {
 		mgr.AddHealthzCheck("running", func(*http.Request) error { return nil }),
 		mgr.AddReadyzCheck("requests", func(*http.Request) error {
 			if !ready.Load() {
-				return errors.New("the requests are not read yet")
+				return errors.New("the request cache has not synced yet")
 			}
 			return nil
 		}))
 }
 
-// wakes says which events are worth a look: all but those of the status, which
-// this process writes. Whether there is anything to do is never decided here,
-// but from the object that the API server holds.
-func (s *server) wakes() predicate.Predicate {
-	ours := func(o client.Object) bool {
+// eventFilter drops events for other providers and for this provider's own status writes. Whether there is work
+// to do is decided later, from the live object.
+func (s *reconciler) eventFilter() predicate.Predicate {
+	forThisProvider := func(o client.Object) bool {
 		r, ok := o.(*v1alpha1.CloudResource)
 		return ok && r.Spec.Provider == s.Settings.Provider
 	}
 	return predicate.Funcs{
-		CreateFunc:  func(e event.CreateEvent) bool { return ours(e.Object) },
-		GenericFunc: func(e event.GenericEvent) bool { return ours(e.Object) },
+		CreateFunc:  func(e event.CreateEvent) bool { return forThisProvider(e.Object) },
+		GenericFunc: func(e event.GenericEvent) bool { return forThisProvider(e.Object) },
 		DeleteFunc: func(e event.DeleteEvent) bool {
 			s.forget(client.ObjectKeyFromObject(e.Object), e.Object.GetUID())
 			return false
@@ -218,7 +221,7 @@ func (s *server) wakes() predicate.Predicate {
 		UpdateFunc: func(e event.UpdateEvent) bool {
 			before, ok := e.ObjectOld.(*v1alpha1.CloudResource)
 			after, ok2 := e.ObjectNew.(*v1alpha1.CloudResource)
-			if !ok || !ok2 || !ours(after) {
+			if !ok || !ok2 || !forThisProvider(after) {
 				return false
 			}
 			statusOnly := before.Generation == after.Generation && before.ResourceVersion != after.ResourceVersion &&
@@ -231,27 +234,27 @@ func (s *server) wakes() predicate.Predicate {
 	}
 }
 
-// forget drops what is remembered of a request that is not served any more.
-func (s *server) forget(key types.NamespacedName, uid types.UID) {
+// forget drops the in-memory state of a request that is no longer reconciled.
+func (s *reconciler) forget(key types.NamespacedName, uid types.UID) {
 	s.retry.Forget(key)
 	s.stale.Forget(key)
 	s.synced.drop(uid)
-	s.pending.dropIf(func(id types.UID, p *pending) bool { return id == uid || p.request == key })
+	s.pending.dropIf(func(id types.UID, p *pendingCredential) bool { return id == uid || p.request == key })
 }
 
-// table is a map for many goroutines.
-type table[V any] struct {
+// uidMap is a map keyed by UID that is safe for concurrent use.
+type uidMap[V any] struct {
 	mu sync.Mutex
 	m  map[types.UID]V
 }
 
-func (t *table[V]) get(id types.UID) V {
+func (t *uidMap[V]) get(id types.UID) V {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return t.m[id]
 }
 
-func (t *table[V]) set(id types.UID, v V) {
+func (t *uidMap[V]) set(id types.UID, v V) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.m == nil {
@@ -260,13 +263,13 @@ func (t *table[V]) set(id types.UID, v V) {
 	t.m[id] = v
 }
 
-func (t *table[V]) drop(id types.UID) {
+func (t *uidMap[V]) drop(id types.UID) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	delete(t.m, id)
 }
 
-func (t *table[V]) dropIf(f func(types.UID, V) bool) {
+func (t *uidMap[V]) dropIf(f func(types.UID, V) bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	maps.DeleteFunc(t.m, f)

@@ -8,8 +8,8 @@ import (
 	"github.com/radial-project/radial/internal/core/redact"
 )
 
-// Texts of clouds end in statuses and logs. Values that are known to be secret
-// are taken out by package conceal; what is here takes out what looks like one.
+// Error messages from clouds appear in statuses and logs. Package redact removes known secrets from them, and
+// these patterns match strings that look like secrets.
 
 var (
 	privateKey = regexp.MustCompile(`(?s)-----BEGIN [A-Z ]*PRIVATE KEY-----.*?(-----END [A-Z ]*PRIVATE KEY-----|$)`)
@@ -17,13 +17,13 @@ var (
 	userinfo   = regexp.MustCompile(`://[^/\s@"']+@`)
 	accessKey  = regexp.MustCompile(`\b(AKIA|ASIA|GOOG)[0-9A-Z]{12,}\b|\bey[A-Za-z0-9_-]{8,}\.[A-Za-z0-9._-]+`)
 	token      = regexp.MustCompile(`[A-Za-z0-9+/_=-]{32,}`)
-	// assigned is name=value and name: value of names that secrets have.
-	assigned = regexp.MustCompile(`(?i)\b([a-z0-9_-]*(?:authorization|token|secret|password|passwd|signature|credential|access_?key|x-amz-[a-z-]+|x-goog-[a-z-]+))(["']?\s*[=:]\s*)("[^"]*"|'[^']*'|[^\s"'&,;]+)`)
+	// assignment matches name=value and name: value where the name suggests a secret.
+	assignment = regexp.MustCompile(`(?i)\b([a-z0-9_-]*(?:authorization|token|secret|password|passwd|signature|credential|` +
+		`access_?key|x-amz-[a-z-]+|x-goog-[a-z-]+))(["']?\s*[=:]\s*)("[^"]*"|'[^']*'|[^\s"'&,;]+)`)
 )
 
-// conspicuous takes out what can be nothing but a secret: for words that were
-// written for a member.
-func conspicuous(text string) string {
+// scrubObvious redacts only unmistakable secrets. It is used for messages written for project members.
+func scrubObvious(text string) string {
 	text = privateKey.ReplaceAllString(text, redact.Mark)
 	text = scheme.ReplaceAllString(text, "$1 "+redact.Mark)
 	text = userinfo.ReplaceAllString(text, "://"+redact.Mark+"@")
@@ -36,12 +36,12 @@ func conspicuous(text string) string {
 	})
 }
 
-// scrub takes out what may be a secret too: for any other text.
+// scrub also redacts possible secrets. It is used for all other messages.
 func scrub(text string) string {
-	// Hostile text of any length costs the same.
+	// Truncation limits the cost of matching a very long message.
 	const limit = 16 << 10
 	if len(text) > limit {
 		text = text[:limit]
 	}
-	return conspicuous(assigned.ReplaceAllString(text, "${1}${2}"+redact.Mark))
+	return scrubObvious(assignment.ReplaceAllString(text, "${1}${2}"+redact.Mark))
 }

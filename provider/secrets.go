@@ -17,11 +17,11 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// metadataOnly has the API server answer a write without what is in the object.
+// metadataOnly is an Accept header that makes the API server omit the Secret's data from its response.
 const metadataOnly = "application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1"
 
-// secretWriter is all that a provider does to Secrets. It has no way to read
-// one: not even answers are looked at but for whether they are errors.
+// secretWriter is the provider's only access to Secrets. It cannot read them, and checks responses only for
+// errors.
 type secretWriter struct{ rest rest.Interface }
 
 func newSecretWriter(c *rest.Config, h *http.Client) (*secretWriter, error) {
@@ -38,29 +38,28 @@ func newSecretWriter(c *rest.Config, h *http.Client) (*secretWriter, error) {
 	return &secretWriter{r}, nil
 }
 
-// secretRef names a Secret and says whose it is.
+// secretRef identifies a Secret and its subject.
 type secretRef struct {
 	namespace, name string
 	subject         v1alpha1.Subject
 }
 
-func (at secretRef) writeError(err error) error { return &apiError{"write Secret " + at.name, err} }
+func (ref secretRef) writeError(err error) error { return &apiError{"write Secret " + ref.name, err} }
 
-// create makes the Secret, which must not be there: AlreadyExists otherwise,
-// and nothing is changed.
-func (w *secretWriter) create(ctx context.Context, at secretRef, annotations map[string]string, data map[string][]byte) error {
-	labels := map[string]string{v1alpha1.LabelManagedBy: v1alpha1.ManagedBy, v1alpha1.LabelProject: at.subject.Project}
-	if at.subject.Service != "" {
-		labels[v1alpha1.LabelService] = at.subject.Service
+// create creates the Secret. It returns AlreadyExists and changes nothing if the Secret exists.
+func (w *secretWriter) create(ctx context.Context, ref secretRef, annotations map[string]string, data map[string][]byte) error {
+	labels := map[string]string{v1alpha1.LabelManagedBy: v1alpha1.ManagedBy, v1alpha1.LabelProject: ref.subject.Project}
+	if ref.subject.Service != "" {
+		labels[v1alpha1.LabelService] = ref.subject.Service
 	}
 	body, err := json.Marshal(map[string]any{
 		"apiVersion": "v1", "kind": "Secret", "type": "Opaque", "data": data,
-		"metadata": map[string]any{"name": at.name, "namespace": at.namespace, "annotations": annotations, "labels": labels},
+		"metadata": map[string]any{"name": ref.name, "namespace": ref.namespace, "annotations": annotations, "labels": labels},
 	})
 	if err != nil {
 		return err
 	}
-	return w.rest.Post().Namespace(at.namespace).Resource("secrets").
+	return w.rest.Post().Namespace(ref.namespace).Resource("secrets").
 		SetHeader("Accept", metadataOnly).SetHeader("Content-Type", "application/json").Body(body).Do(ctx).Error()
 }
 
@@ -71,66 +70,64 @@ type patchOp struct {
 	Value any    `json:"value"`
 }
 
-func (w *secretWriter) patch(ctx context.Context, at secretRef, ops ...patchOp) error {
+func (w *secretWriter) patch(ctx context.Context, ref secretRef, ops ...patchOp) error {
 	body, err := json.Marshal(ops)
 	if err != nil {
 		return err
 	}
-	return w.rest.Patch(types.JSONPatchType).Namespace(at.namespace).Resource("secrets").Name(at.name).
+	return w.rest.Patch(types.JSONPatchType).Namespace(ref.namespace).Resource("secrets").Name(ref.name).
 		SetHeader("Accept", metadataOnly).Body(body).Do(ctx).Error()
 }
 
 var credentialIDPath = "/metadata/annotations/" + core.EscapePointer(v1alpha1.AnnotationCredentialID)
 
-func holdsCredential(id string) patchOp { return patchOp{"test", credentialIDPath, id} }
+func testCredentialID(id string) patchOp { return patchOp{"test", credentialIDPath, id} }
 
-// fate is what a test of a Secret's annotation told.
-type fate int
+// secretState is the result of probing a Secret for a credential.
+type secretState int
 
 const (
-	absent fate = iota // there is no Secret
-	other              // it holds something else
-	held               // it holds the credential
+	secretAbsent  secretState = iota // The Secret does not exist.
+	secretDiffers                    // The Secret contains something else.
+	secretMatches                    // The Secret contains the credential.
 )
 
-// holds tells whether the Secret holds the credential of this id, by a patch
-// that tests the annotation and changes nothing.
-func (w *secretWriter) holds(ctx context.Context, at secretRef, id string) (fate, error) {
-	return told(w.patch(ctx, at, holdsCredential(id)))
+// probe checks whether the Secret contains the credential id, using a patch that only tests the annotation.
+func (w *secretWriter) probe(ctx context.Context, ref secretRef, id string) (secretState, error) {
+	return probeResult(w.patch(ctx, ref, testCredentialID(id)))
 }
 
-// told is what the answer to a patch says whose first operation is such a test.
-func told(err error) (fate, error) {
+// probeResult interprets the result of a patch that starts with testCredentialID.
+func probeResult(err error) (secretState, error) {
 	switch {
 	case err == nil:
-		return held, nil
+		return secretMatches, nil
 	case apierrors.IsNotFound(err):
-		return absent, nil
+		return secretAbsent, nil
 	case apierrors.IsInvalid(err):
-		return other, nil
+		return secretDiffers, nil
 	}
 	return 0, err
 }
 
-// replaceCredential puts a credential into the Secret that holds the one of id
-// before: absent or other otherwise, and nothing is changed. An empty before overwrites any credential.
-func (w *secretWriter) replaceCredential(ctx context.Context, at secretRef, before string, c Credential) (fate, error) {
+// replaceCredential writes c to the Secret if it contains the credential with the id before. Otherwise it
+// changes nothing and returns secretAbsent or secretDiffers. An empty before overwrites any credential.
+func (w *secretWriter) replaceCredential(ctx context.Context, ref secretRef, before string, c Credential) (secretState, error) {
 	if before == "" {
-		err := w.overwriteCredential(ctx, at, c)
+		err := w.overwriteCredential(ctx, ref, c)
 		if apierrors.IsNotFound(err) {
-			return absent, nil
+			return secretAbsent, nil
 		}
-		return held, err
+		return secretMatches, err
 	}
-	return told(w.patch(ctx, at, holdsCredential(before),
+	return probeResult(w.patch(ctx, ref, testCredentialID(before),
 		patchOp{"replace", credentialIDPath, c.ID},
 		patchOp{"add", "/data/" + v1alpha1.EntryAccessKey, []byte(c.AccessKey)},
 		patchOp{"add", "/data/" + v1alpha1.EntrySecretKey, []byte(c.SecretKey)}))
 }
 
-// overwriteCredential puts a credential into a Secret of which nothing is known
-// but that it is there: one that somebody else had made.
-func (w *secretWriter) overwriteCredential(ctx context.Context, at secretRef, c Credential) error {
+// overwriteCredential writes c to an existing Secret with unknown content.
+func (w *secretWriter) overwriteCredential(ctx context.Context, ref secretRef, c Credential) error {
 	body, err := json.Marshal(map[string]any{
 		"metadata": map[string]any{"annotations": map[string]string{v1alpha1.AnnotationCredentialID: c.ID}},
 		"data":     credentialData(c),
@@ -138,13 +135,13 @@ func (w *secretWriter) overwriteCredential(ctx context.Context, at secretRef, c 
 	if err != nil {
 		return err
 	}
-	return w.rest.Patch(types.MergePatchType).Namespace(at.namespace).Resource("secrets").Name(at.name).
+	return w.rest.Patch(types.MergePatchType).Namespace(ref.namespace).Resource("secrets").Name(ref.name).
 		SetHeader("Accept", metadataOnly).Body(body).Do(ctx).Error()
 }
 
-// replaceData makes data all that the Secret holds.
-func (w *secretWriter) replaceData(ctx context.Context, at secretRef, data map[string][]byte) error {
-	return w.patch(ctx, at, patchOp{"add", "/data", data})
+// replaceData replaces all of the Secret's data.
+func (w *secretWriter) replaceData(ctx context.Context, ref secretRef, data map[string][]byte) error {
+	return w.patch(ctx, ref, patchOp{"add", "/data", data})
 }
 
 func credentialData(c Credential) map[string][]byte {

@@ -1,6 +1,6 @@
-// Command radial-provider-scripted is a cloud provider that reaches no cloud:
-// it answers every kind with made-up values, for tests and for trying an
-// installation without an account. docs/cloud/write-a-provider.md tells more.
+// Command radial-provider-scripted is a cloud provider that fulfils every kind of request with simulated
+// resources. Use it for tests and to try an installation without a cloud account. See
+// docs/cloud/write-a-provider.md.
 package main
 
 import (

@@ -1,13 +1,12 @@
-// Package conformance is what every cloud provider must do, as scenarios that
-// run against one in a cluster: they write requests as the operator does, by
-// hand, and judge what is answered.
+// Package conformance tests a cloud provider against the protocol. Its scenarios
+// create requests as the operator would and check the provider's responses.
+// To test the provider in a cluster, run:
 //
 //	ANKKA_CLOUD_PROVIDER=… ANKKA_CLOUD_ACCOUNT=… ANKKA_CLOUD_LOCATION=… \
 //	  go test ./provider/conformance -args -external=KUBECONFIG
 //
-// runs them against the provider of a cluster; [Run] runs them from another
-// module's tests. What only a scripted account can show is skipped there, and
-// said to be. docs/cloud/write-a-provider.md tells more.
+// Tests in other modules can call [Run]. Steps that need a scripted account are
+// reported as skipped without one. See docs/cloud/write-a-provider.md.
 package conformance
 
 import (
@@ -27,53 +26,52 @@ import (
 	"github.com/radial-project/radial/provider/scripted"
 )
 
-// World is what the scenarios run against.
+// World is the cluster and provider under test.
 type World struct {
-	// Client is whoever may make namespaces, services and requests, and read
-	// the Secrets of the namespaces that the scenarios make.
+	// Client must be allowed to create namespaces, services and requests, and to read Secrets in the namespaces
+	// that it creates.
 	Client client.WithWatch
-	// Settings are the installation's, as the provider has them. Installation
-	// is not used.
+	// Settings must match the provider's settings. Installation is not used.
 	Settings provider.Settings
-	// NamePrefix starts the names of buckets.
+	// NamePrefix is the prefix of bucket names.
 	NamePrefix string
-	// Unimplemented are kinds that the provider says it does not serve: it must
-	// answer so, and their scenarios do not count.
+	// Unimplemented lists the kinds that the provider does not support. It must report them as not implemented,
+	// and their scenarios are not run.
 	Unimplemented []string
-	// Limit bounds the wait for an answer.
+	// Limit is the timeout of each wait for the provider.
 	Limit time.Duration
-	// Keep leaves the namespaces that scenarios made.
+	// Keep retains the namespaces that scenarios create.
 	Keep bool
-	// Ended is told of each scenario as it ends, one at a time; nil tells nobody.
+	// Ended, if set, is called when a scenario finishes. Calls are serialized.
 	Ended func(Result)
-	// Scripted is there when the provider runs on a scripted account.
+	// Scripted is set if the provider uses a scripted account.
 	Scripted *Scripted
 }
 
-// Scripted is what a scripted provider lets a scenario see and do.
+// Scripted lets scenarios inspect and control a scripted provider.
 type Scripted struct {
 	Account *scripted.Account
-	// Audit is what the provider has sent to the API server.
+	// Audit records the provider's requests to the API server.
 	Audit *Audit
-	// Output is what the provider has logged and measured.
+	// Output returns the provider's logs and metrics.
 	Output func() string
-	// Restart ends the provider gracefully and starts another.
+	// Restart stops the provider gracefully and starts it again.
 	Restart func(context.Context) error
 }
 
-// A Scenario is one thing that a provider must do.
+// A Scenario tests one required behaviour of a provider.
 type Scenario struct {
 	Name string
 	// Rules are the headings of the sections of docs/cloud/protocol.md that the scenario checks.
 	Rules []string
-	// Kinds are those that it needs.
+	// Kinds lists the request kinds that the scenario needs.
 	Kinds []string
-	// NeedsScript is that it shows nothing without a scripted account.
+	// NeedsScript is true if the scenario requires a scripted account.
 	NeedsScript bool
 	run         func(*T)
 }
 
-// Result is how a scenario came out.
+// Result is the result of one scenario.
 type Result struct {
 	Scenario
 	// Verdict is Passed, Failed, Skipped or NotImplemented.
@@ -83,10 +81,10 @@ type Result struct {
 	Took            time.Duration
 }
 
-// Verdict on a scenario.
+// Verdict classifies a scenario's result.
 type Verdict string
 
-// The verdicts.
+// These are the possible verdicts.
 const (
 	Passed         Verdict = "passed"
 	Failed         Verdict = "FAILED"
@@ -94,20 +92,20 @@ const (
 	NotImplemented Verdict = "not implemented"
 )
 
-// Run runs scenarios, several at once, and answers their results in order.
+// Run runs scenarios concurrently and returns their results in the same order.
 func Run(ctx context.Context, w *World, scenarios []Scenario) []Result {
 	results := make([]Result, len(scenarios))
 	var wg sync.WaitGroup
-	var telling sync.Mutex
+	var callbackMu sync.Mutex
 	slots := make(chan struct{}, 8)
 	for i, s := range scenarios {
 		wg.Go(func() {
 			slots <- struct{}{}
 			defer func() { <-slots }()
-			results[i] = w.one(ctx, s)
+			results[i] = w.runScenario(ctx, s)
 			if w.Ended != nil {
-				telling.Lock()
-				defer telling.Unlock()
+				callbackMu.Lock()
+				defer callbackMu.Unlock()
 				w.Ended(results[i])
 			}
 		})
@@ -116,7 +114,7 @@ func Run(ctx context.Context, w *World, scenarios []Scenario) []Result {
 	return results
 }
 
-func (w *World) one(ctx context.Context, s Scenario) (r Result) {
+func (w *World) runScenario(ctx context.Context, s Scenario) (r Result) {
 	r.Scenario = s
 	start := time.Now()
 	defer func() { r.Took = time.Since(start) }()
@@ -139,14 +137,14 @@ func (w *World) one(ctx context.Context, s Scenario) (r Result) {
 	if len(t.failures) > 0 {
 		r.Verdict = Failed
 	} else if t.steps == 0 {
-		// Nothing was seen: that is no pass.
-		r.Verdict, r.Failures = Failed, []string{"the scenario saw no answer of the provider"}
+		// A scenario that checked nothing must not pass.
+		r.Verdict, r.Failures = Failed, []string{"the scenario observed no response from the provider"}
 	}
 	return r
 }
 
-// Report is the results for a reader, and whether the provider conforms: at
-// least one scenario passed and none failed.
+// Report formats the results as a table. It returns an error unless at least one scenario passed and none
+// failed.
 func Report(w *World, results []Result) (string, error) {
 	var b strings.Builder
 	fmt.Fprintf(&b, "provider %s, account %s, location %s\n\n", w.Settings.Provider, w.Settings.Account, w.Settings.Location)
@@ -165,7 +163,8 @@ func Report(w *World, results []Result) (string, error) {
 		}
 	}
 	_ = tw.Flush()
-	fmt.Fprintf(&b, "\n%d passed, %d failed, %d skipped, %d of kinds that are not implemented", count[Passed], count[Failed], count[Skipped], count[NotImplemented])
+	fmt.Fprintf(&b, "\n%d passed, %d failed, %d skipped, %d of kinds that are not implemented", count[Passed],
+		count[Failed], count[Skipped], count[NotImplemented])
 	if len(w.Unimplemented) > 0 {
 		fmt.Fprintf(&b, " (%s)", strings.Join(w.Unimplemented, ", "))
 	}
@@ -174,12 +173,12 @@ func Report(w *World, results []Result) (string, error) {
 	case count[Failed] > 0:
 		return b.String(), fmt.Errorf("%d scenarios failed", count[Failed])
 	case count[Passed] == 0:
-		return b.String(), errors.New("no scenario passed: nothing was shown")
+		return b.String(), errors.New("no scenario passed")
 	}
 	return b.String(), nil
 }
 
-// Audit is what went to the API server.
+// Audit records requests to the API server.
 type Audit struct {
 	mu    sync.Mutex
 	calls []APICall
@@ -188,7 +187,7 @@ type Audit struct {
 // APICall is one request to the API server.
 type APICall struct{ Method, Path string }
 
-// Wrap notes what goes through a transport.
+// Wrap returns a transport that records each request and passes it to next.
 func (a *Audit) Wrap(next http.RoundTripper) http.RoundTripper {
 	return roundTripper(func(r *http.Request) (*http.Response, error) {
 		a.mu.Lock()
@@ -198,7 +197,7 @@ func (a *Audit) Wrap(next http.RoundTripper) http.RoundTripper {
 	})
 }
 
-// Calls are those whose path holds text.
+// Calls returns the recorded requests whose path contains text.
 func (a *Audit) Calls(text string) []APICall {
 	a.mu.Lock()
 	defer a.mu.Unlock()

@@ -35,11 +35,11 @@ import (
 )
 
 var (
-	external      = flag.String("external", "", "kubeconfig of a cluster that runs the provider to be tried, with the ANKKA_CLOUD_* variables of its installation in the environment")
-	unimplemented = flag.String("unimplemented", "", "kinds, comma-separated, that the provider says it does not serve")
-	namePrefix    = flag.String("name-prefix", "conformance", "start of buckets' names")
-	limit         = flag.Duration("limit", 5*time.Minute, "how long an answer of an external provider may take")
-	keep          = flag.Bool("keep", false, "leave the namespaces that scenarios made")
+	external      = flag.String("external", "", "kubeconfig of the cluster with the provider under test; also set its ANKKA_CLOUD_* variables")
+	unimplemented = flag.String("unimplemented", "", "comma-separated kinds that the provider does not implement")
+	namePrefix    = flag.String("name-prefix", "conformance", "prefix of bucket names")
+	limit         = flag.Duration("limit", 5*time.Minute, "how long to wait for each response of an external provider")
+	keep          = flag.Bool("keep", false, "keep the namespaces that scenarios create")
 )
 
 func TestMain(m *testing.M) {
@@ -61,12 +61,11 @@ func newClient(c *rest.Config) (client.WithWatch, error) {
 	return client.NewWithWatch(c, client.Options{Scheme: ankkatest.Scheme()})
 }
 
-// TestExternal tries the provider of a cluster that runs
-// one. Without -external it is skipped; with it and without the variables it
-// fails.
+// TestExternal runs the suite against the provider in an existing cluster. It is skipped without -external, and
+// fails if the ANKKA_CLOUD_* variables are missing.
 func TestExternal(t *testing.T) {
 	if *external == "" {
-		t.Skip("-external names no kubeconfig")
+		t.Skip("-external is not set")
 	}
 	w, err := externalWorld(*external, os.LookupEnv)
 	if err != nil {
@@ -99,7 +98,7 @@ func TestExternal(t *testing.T) {
 	}
 }
 
-// externalWorld reads what an installation is from the environment.
+// externalWorld builds a World from a kubeconfig and the environment.
 func externalWorld(kubeconfig string, lookup func(string) (string, bool)) (*World, error) {
 	var missing []string
 	value := func(name string, needed bool) string {
@@ -112,7 +111,7 @@ func externalWorld(kubeconfig string, lookup func(string) (string, bool)) (*Worl
 	s := provider.Settings{Provider: value("ANKKA_CLOUD_PROVIDER", true), Account: value("ANKKA_CLOUD_ACCOUNT", true),
 		Location: value("ANKKA_CLOUD_LOCATION", true), KMSKey: value("ANKKA_CLOUD_KMS_KEY", false)}
 	if len(missing) > 0 {
-		return nil, fmt.Errorf("the suite does not know what to try: %s must be set to what the installation under test names", strings.Join(missing, ", "))
+		return nil, fmt.Errorf("%s must be set to match the installation under test", strings.Join(missing, ", "))
 	}
 	w := &World{Settings: s, NamePrefix: *namePrefix, Limit: *limit, Keep: *keep}
 	if *unimplemented != "" {
@@ -120,7 +119,7 @@ func externalWorld(kubeconfig string, lookup func(string) (string, bool)) (*Worl
 	}
 	for _, k := range w.Unimplemented {
 		if !v1alpha1.KnownKind(k) {
-			return nil, fmt.Errorf("-unimplemented: %q is no kind", k)
+			return nil, fmt.Errorf("-unimplemented: unknown kind %q", k)
 		}
 	}
 	c, err := clientcmd.BuildConfigFromFlags("", kubeconfig)
@@ -136,13 +135,13 @@ func TestExternalNeedsVariables(t *testing.T) {
 	for name := range all {
 		_, err := externalWorld("", func(n string) (string, bool) { v, ok := all[n]; return v, ok && n != name })
 		if err == nil || !strings.Contains(err.Error(), name) {
-			t.Errorf("without %s: %v", name, err)
+			t.Errorf("without %s: got %v, want an error naming it", name, err)
 		}
 	}
 }
 
-// A suite of which every scenario was skipped, or that saw nothing, is no pass.
-func TestReport(t *testing.T) {
+// A run that skipped every scenario or checked nothing does not pass.
+func TestReportFailsUnlessAScenarioPassed(t *testing.T) {
 	w := &World{}
 	for name, results := range map[string][]Result{
 		"Nothing":     nil,
@@ -150,40 +149,39 @@ func TestReport(t *testing.T) {
 		"OneFailed":   {{Verdict: Passed}, {Verdict: Failed}},
 	} {
 		if _, err := Report(w, results); err == nil {
-			t.Errorf("%s passes", name)
+			t.Errorf("%s: Report succeeded, want an error", name)
 		}
 	}
-	if got := w.one(t.Context(), Scenario{Name: "sees nothing", run: func(*T) {}}); got.Verdict != Failed {
-		t.Errorf("a scenario that sees nothing is %s", got.Verdict)
+	if got := w.runScenario(t.Context(), Scenario{Name: "sees nothing", run: func(*T) {}}); got.Verdict != Failed {
+		t.Errorf("got verdict %s for an empty scenario, want FAILED", got.Verdict)
 	}
 }
 
-// running is a provider under test, in this process, under a minted token of
-// the shipped grant.
-type running struct {
+// testProvider is an in-process provider that runs with the shipped RBAC permissions.
+type testProvider struct {
 	options provider.Options
 	account *scripted.Account
 	audit   *Audit
 	logs    clustertest.Buffer
 	cancel  context.CancelFunc
-	ended   chan error
-	// restarted is called between the end of a process and the next one's start.
-	restarted func()
+	done    chan error
+	// onRestart is called between stopping the provider and starting it again.
+	onRestart func()
 }
 
-func (r *running) start(parent context.Context) {
+func (r *testProvider) start(parent context.Context) {
 	ctx, cancel := context.WithCancel(parent)
-	r.cancel, r.ended = cancel, make(chan error, 1)
-	go func() { r.ended <- provider.Run(ctx, r.options) }()
+	r.cancel, r.done = cancel, make(chan error, 1)
+	go func() { r.done <- provider.Run(ctx, r.options) }()
 }
 
-func (r *running) stop() error {
+func (r *testProvider) stop() error {
 	r.cancel()
-	return <-r.ended
+	return <-r.done
 }
 
-// output is all that the provider has said: logs and metrics.
-func (r *running) output() string {
+// output returns the provider's logs and metrics.
+func (r *testProvider) output() string {
 	var b strings.Builder
 	b.WriteString(r.logs.String())
 	families, err := ctrlmetrics.Registry.Gather()
@@ -198,32 +196,34 @@ func (r *running) output() string {
 
 var worlds atomic.Int64
 
-// world runs a scripted provider, honest if lie is empty, and answers what
-// scenarios need to try it.
-func world(t *testing.T, lie string, change ...func(*provider.Options)) *World {
+// newWorld starts a scripted provider and returns a World for it. A non-empty lie names the fault to inject.
+func newWorld(t *testing.T, lie string, change ...func(*provider.Options)) *World {
 	t.Helper()
-	w, _ := run(t, lie, change...)
+	w, _ := startProvider(t, lie, change...)
 	return w
 }
 
-// run is world with what runs.
-func run(t *testing.T, lie string, change ...func(*provider.Options)) (*World, *running) {
+// startProvider is like newWorld but also returns the provider.
+func startProvider(t *testing.T, lie string, change ...func(*provider.Options)) (*World, *testProvider) {
 	t.Helper()
 	in := ankkatest.Start(t)
-	// A name of its own: what another test's provider was asked is not this one's.
+	// A unique name keeps the provider from handling other tests' requests.
 	name := fmt.Sprintf("scripted-%d", worlds.Add(1))
 	account, err := scripted.NewAccount("")
 	if err != nil {
 		t.Fatal(err)
 	}
-	r := &running{account: account, audit: &Audit{}}
+	r := &testProvider{account: account, audit: &Audit{}}
 	config := in.As(t, ankkatest.Provider)
 	config.Wrap(r.audit.Wrap)
 	r.options = provider.Options{
 		Cloud: scripted.Cloud{Account: account}, Config: config,
-		Settings: provider.Settings{Provider: name, Account: "acme-test", Location: "Nowhere-1", KMSKey: "keys/wrap", RotationGrace: 2 * time.Second, Installation: "under-test"},
-		Log:      slog.New(slog.NewJSONHandler(&r.logs, &slog.HandlerOptions{Level: slog.LevelDebug})),
-		Recheck:  2 * time.Second, SyncInterval: 200 * time.Millisecond, RetryMin: 20 * time.Millisecond, RetryMax: 200 * time.Millisecond,
+		Settings: provider.Settings{
+			Provider: name, Account: "acme-test", Location: "Nowhere-1", KMSKey: "keys/wrap", RotationGrace: 2 * time.Second,
+			Installation: "under-test",
+		},
+		Log:     slog.New(slog.NewJSONHandler(&r.logs, &slog.HandlerOptions{Level: slog.LevelDebug})),
+		Recheck: 2 * time.Second, SyncInterval: 200 * time.Millisecond, RetryMin: 20 * time.Millisecond, RetryMax: 200 * time.Millisecond,
 	}
 	for _, f := range change {
 		f(&r.options)
@@ -236,7 +236,7 @@ func run(t *testing.T, lie string, change ...func(*provider.Options)) (*World, *
 	r.start(context.Background())
 	t.Cleanup(func() {
 		if err := r.stop(); err != nil {
-			t.Errorf("the provider ended: %v", err)
+			t.Errorf("the provider exited with an error: %v", err)
 		}
 	})
 	return &World{Client: in.Admin, Settings: r.options.Settings, NamePrefix: "acme", Limit: 60 * time.Second, Keep: true,
@@ -244,18 +244,17 @@ func run(t *testing.T, lie string, change ...func(*provider.Options)) (*World, *
 			if err := r.stop(); err != nil {
 				return err
 			}
-			if r.restarted != nil {
-				r.restarted()
+			if r.onRestart != nil {
+				r.onRestart()
 			}
 			r.start(context.Background())
 			return nil
 		}}}, r
 }
 
-// The honest scripted provider does all that the contract wants.
-func TestScripted(t *testing.T) {
+func TestScriptedProviderConforms(t *testing.T) {
 	t.Parallel()
-	w := world(t, "")
+	w := newWorld(t, "")
 	results := Run(t.Context(), w, Scenarios())
 	text, err := Report(w, results)
 	t.Log("\n" + text)
@@ -271,12 +270,11 @@ func TestScripted(t *testing.T) {
 	}
 }
 
-// What a provider sends to the API server in all, under its own token: the
-// requests and their status, and Secrets that it makes or patches.
-func TestCallsOfAProvider(t *testing.T) {
+// A provider only reads requests, updates their status, and creates or patches Secrets.
+func TestProviderMakesOnlyPermittedCalls(t *testing.T) {
 	t.Parallel()
-	var whole atomic.Int64
-	w := world(t, "", func(o *provider.Options) {
+	var leaks atomic.Int64
+	w := newWorld(t, "", func(o *provider.Options) {
 		o.Config.Wrap(func(next http.RoundTripper) http.RoundTripper {
 			return roundTripper(func(r *http.Request) (*http.Response, error) {
 				res, err := next.RoundTrip(r)
@@ -291,7 +289,7 @@ func TestCallsOfAProvider(t *testing.T) {
 					Data map[string]any `json:"data"`
 				}
 				if json.Unmarshal(body, &o) != nil || o.Kind != "PartialObjectMetadata" && o.Kind != "Status" || len(o.Data) > 0 {
-					whole.Add(1)
+					leaks.Add(1)
 				}
 				return res, err
 			})
@@ -323,20 +321,21 @@ func TestCallsOfAProvider(t *testing.T) {
 		delete(seen, want)
 	}
 	for what, n := range seen {
-		t.Errorf("%d times %s", n, what)
+		t.Errorf("got %d unexpected calls: %s", n, what)
 	}
-	if n := whole.Load(); n > 0 {
-		t.Errorf("%d answers to writes of Secrets hold more than metadata", n)
+	if n := leaks.Load(); n > 0 {
+		t.Errorf("%d responses to Secret writes contain more than metadata", n)
 	}
 }
 
-// The suite as it runs against a provider of which it has neither records nor
-// script: it passes, and says which steps it could not take.
-func TestScriptedFromOutside(t *testing.T) {
+// Without access to the scripted account, the suite passes and lists the steps that it skipped.
+func TestExternalRunReportsSkippedSteps(t *testing.T) {
 	t.Parallel()
-	w := world(t, "")
+	w := newWorld(t, "")
 	s := w.Settings
-	vars := map[string]string{"ANKKA_CLOUD_PROVIDER": s.Provider, "ANKKA_CLOUD_ACCOUNT": s.Account, "ANKKA_CLOUD_LOCATION": s.Location, "ANKKA_CLOUD_KMS_KEY": s.KMSKey}
+	vars := map[string]string{
+		"ANKKA_CLOUD_PROVIDER": s.Provider, "ANKKA_CLOUD_ACCOUNT": s.Account, "ANKKA_CLOUD_LOCATION": s.Location, "ANKKA_CLOUD_KMS_KEY": s.KMSKey,
+	}
 	outside, err := externalWorld(ankkatest.Start(t).Kubeconfig, func(n string) (string, bool) { v, ok := vars[n]; return v, ok })
 	if err != nil {
 		t.Fatal(err)
@@ -351,37 +350,38 @@ func TestScriptedFromOutside(t *testing.T) {
 	for _, r := range results {
 		switch {
 		case r.NeedsScript && r.Verdict != Skipped:
-			t.Errorf("%s is %s without a script", r.Name, r.Verdict)
+			t.Errorf("%s is %s without a script, want skipped", r.Name, r.Verdict)
 		case !r.NeedsScript && r.Verdict != Passed:
-			t.Errorf("%s is %s", r.Name, r.Verdict)
+			t.Errorf("%s is %s, want passed", r.Name, r.Verdict)
 		}
 	}
-	if !strings.Contains(text, "step skipped: how many credentials were issued") || !strings.Contains(text, "step skipped: needs a scripted account") {
+	if !strings.Contains(text, "step skipped: how many credentials were issued") ||
+		!strings.Contains(text, "step skipped: needs a scripted account") {
 		t.Error("the report does not say what was skipped")
 	}
 }
 
 // Each scripted fault fails a given check of a given scenario.
-func TestLiars(t *testing.T) {
+func TestSuiteDetectsInjectedFaults(t *testing.T) {
 	t.Parallel()
 	for lie, caught := range map[string]struct{ scenario, failure string }{
 		scripted.LieStaleCopy:         {"a credential is offered once, however often it is asked for", "credentials were issued for one request"},
-		scripted.LieReadsSecret:       {"a credential is offered once, however often it is asked for", "which is not in its grant"},
+		scripted.LieReadsSecret:       {"a credential is offered once, however often it is asked for", "which it is not permitted to"},
 		scripted.LiePhaseBehind:       {"an identity is answered", "written while the generation is"},
-		scripted.LieEndsEarly:         {"a raised generation rotates the credential", "before its grace was over"},
-		scripted.LieNeverEnds:         {"a Secret that is there is left as it is", "that came into no Secret has ended"},
-		scripted.LieAdoptsBucket:      {"a bucket held by someone else is Failed and left alone", "somebody else's bucket is granted"},
-		scripted.LieOverwritesSecret:  {"a Secret that is there is left as it is", "what was in the Secret is not there"},
+		scripted.LieEndsEarly:         {"a raised generation rotates the credential", "before its grace period expired"},
+		scripted.LieNeverEnds:         {"a Secret that is there is left as it is", "the unused credential is revoked"},
+		scripted.LieAdoptsBucket:      {"a bucket held by someone else is Failed and left alone", "another owner's bucket is granted"},
+		scripted.LieOverwritesSecret:  {"a Secret that is there is left as it is", "the existing Secret was overwritten"},
 		scripted.LieSecretInDetail:    {"a credential is offered once, however often it is asked for", "has a secret value in its status"},
 		scripted.LieIgnoresMove:       {"what was made in another account or location is not served", "is Ready, not Failed"},
 		scripted.LieTakesAnyParameter: {"parameters are a closed set", "is Ready, not Failed"},
 		scripted.LieAlwaysRecovered:   {"a service's bucket is answered under its name", "a new bucket is Recovered"},
-		scripted.LieLongDetail:        {"the cloud's refusals are told, and tried again", "too long or with what does not print"},
-		scripted.LieReissues:          {"a raised generation rotates the credential", "the Secret holds the credential of before"},
+		scripted.LieLongDetail:        {"the cloud's refusals are told, and tried again", "too long or contains unprintable"},
+		scripted.LieReissues:          {"a raised generation rotates the credential", "still contains the previous credential"},
 	} {
 		t.Run(lie, func(t *testing.T) {
 			t.Parallel()
-			w := world(t, lie)
+			w := newWorld(t, lie)
 			w.Limit = 15 * time.Second
 			var one []Scenario
 			for _, s := range Scenarios() {
@@ -397,32 +397,32 @@ func TestLiars(t *testing.T) {
 			if r := results[0]; r.Verdict != Failed || !named {
 				t.Errorf("%s is %s with %q, want the failure %q", r.Name, r.Verdict, r.Failures, caught.failure)
 			} else {
-				t.Logf("named by %q: %q", r.Name, r.Failures)
+				t.Logf("detected by %q: %q", r.Name, r.Failures)
 			}
 		})
 	}
 	if n := len(scripted.Lies()); n < 6 {
-		t.Errorf("%d lies", n)
+		t.Errorf("got %d faults, want at least 6", n)
 	}
 }
 
-// A provider that restarts on a node whose clock is an hour ahead, or behind,
-// ends the credential before when its grace is over, and not by that clock.
-func TestSkewedClock(t *testing.T) {
+// A provider that restarts on a node whose clock is off by an hour still revokes the previous credential on
+// time.
+func TestGracePeriodIgnoresClockSkew(t *testing.T) {
 	t.Parallel()
 	for name, off := range map[string]time.Duration{"ahead": time.Hour, "behind": -time.Hour} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			var skew atomic.Int64
-			w, r := run(t, "", func(o *provider.Options) {
+			w, r := startProvider(t, "", func(o *provider.Options) {
 				o.Now = func() time.Time { return time.Now().Add(time.Duration(skew.Load())) }
 			})
-			r.restarted = func() { skew.Store(int64(off)) }
+			r.onRestart = func() { skew.Store(int64(off)) }
 			for _, s := range credentialScenarios() {
 				if s.Name != "a provider that restarts still ends the credential before" {
 					continue
 				}
-				if r := w.one(t.Context(), s); r.Verdict != Passed {
+				if r := w.runScenario(t.Context(), s); r.Verdict != Passed {
 					t.Errorf("%s: %q", r.Verdict, r.Failures)
 				}
 			}
@@ -430,20 +430,21 @@ func TestSkewedClock(t *testing.T) {
 	}
 }
 
-// What the cluster will not take, however often it is sent, is told: a Secret of
-// more than its limit, by the kind's own check (1 MiB) or before it is read.
-func TestTooLargeForASecret(t *testing.T) {
+// A Secret that exceeds either the 1 MiB Secret limit or the API server's request limit fails the request.
+func TestOversizedSecretFailsRequest(t *testing.T) {
 	t.Parallel()
-	w := world(t, "")
+	w := newWorld(t, "")
 	x := &T{World: w, ctx: t.Context()}
 	x.do(func(x *T) {
 		p := x.project()
 		for name, size := range map[string]int{"larger": 2 << 20, "far-larger": 8 << 20} {
 			id := v1alpha1.ProjectSecretID(p, name, "KEY")
 			w.Scripted.Account.SetSecret(id, bytes.Repeat([]byte("k"), size))
-			params, err := v1alpha1.SecretSyncAsk{SecretName: v1alpha1.SyncedSecretName(name), Entries: map[string]string{"KEY": id}, EntryGeneration: 1}.Parameters()
+			params, err := v1alpha1.SecretSyncAsk{
+				SecretName: v1alpha1.SyncedSecretName(name), Entries: map[string]string{"KEY": id}, EntryGeneration: 1,
+			}.Parameters()
 			x.must(err)
-			x.refused(x.request(x.itself(p), kSync, params), "the cluster refuses to write Secret "+v1alpha1.SyncedSecretName(name))
+			x.expectFailed(x.request(x.projectSubject(p), kSync, params), "the cluster refuses to write Secret "+v1alpha1.SyncedSecretName(name))
 		}
 	})
 	for _, f := range x.failures {

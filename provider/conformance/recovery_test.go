@@ -41,8 +41,8 @@ func TestKeyLimitNeverLocksAServiceOut(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			w := world(t, "", func(o *provider.Options) { o.Cloud, o.Recheck = twoKeys{o.Cloud.(scripted.Cloud)}, time.Hour })
-			if r := w.one(t.Context(), Scenario{Name: name, Kinds: storage, run: run}); r.Verdict != Passed {
+			w := newWorld(t, "", func(o *provider.Options) { o.Cloud, o.Recheck = twoKeys{o.Cloud.(scripted.Cloud)}, time.Hour })
+			if r := w.runScenario(t.Context(), Scenario{Name: name, Kinds: storageKinds, run: run}); r.Verdict != Passed {
 				t.Errorf("%s: %q", r.Verdict, r.Failures)
 			}
 		})
@@ -50,17 +50,18 @@ func TestKeyLimitNeverLocksAServiceOut(t *testing.T) {
 }
 
 func rotationAtLimit(t *T) {
-	c := t.storage(t.service(t.project(), "reports"))
-	t.ready(c)
+	c := t.prepareCredential(t.service(t.project(), "reports"))
+	t.expectReady(c)
 	c.generation, c.annotations = 2, map[string]string{v1alpha1.Group + "/credential-generation-in-use": "1"}
-	t.ready(c)
+	t.expectReady(c)
 	c.generation = 4
 	t.apply(c)
 	t.await(c, "waiting for the instances", func(o *v1alpha1.CloudResource) bool {
-		return o.Status.Phase == v1alpha1.PhaseWaiting && strings.Contains(o.Status.Detail, "directly replaces 2) is not issued yet: too many keys")
+		return o.Status.Phase == v1alpha1.PhaseWaiting &&
+			strings.Contains(o.Status.Detail, "directly replaces 2) is not issued yet: too many keys")
 	})
 	c.annotations = nil
-	t.ready(c)
+	t.expectReady(c)
 	h := t.history(c.namespace())
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -72,7 +73,7 @@ func rotationAtLimit(t *T) {
 }
 
 func leftoversAtLimit(t *T, inSecret bool) {
-	c := t.storage(t.service(t.project(), "reports"))
+	c := t.prepareCredential(t.service(t.project(), "reports"))
 	a, bucket, name := t.Scripted.Account, c.parameters[v1alpha1.ParamBucket], v1alpha1.StorageSecretName(c.Subject)
 	for i := range 2 {
 		k, err := a.Do(t.ctx, scripted.Call{Op: scripted.OpIssue, Name: bucket, Identity: c.parameters[v1alpha1.ParamIdentity],
@@ -80,30 +81,32 @@ func leftoversAtLimit(t *T, inSecret bool) {
 		t.must(err)
 		if inSecret && i == 1 {
 			t.must(t.Client.Create(t.ctx, &corev1.Secret{
-				ObjectMeta: metav1.ObjectMeta{Name: name, Namespace: c.namespace(), Annotations: map[string]string{v1alpha1.AnnotationCredentialID: k.ID}},
+				ObjectMeta: metav1.ObjectMeta{
+					Name: name, Namespace: c.namespace(), Annotations: map[string]string{v1alpha1.AnnotationCredentialID: k.ID},
+				},
 				StringData: map[string]string{v1alpha1.EntryAccessKey: k.AccessKey, v1alpha1.EntrySecretKey: k.SecretKey}}))
 		}
 	}
-	t.ready(c)
+	t.expectReady(c)
 	t.eventually("one key is left", func() bool { return len(a.Live(c.Project)) == 1 })
-	if access, key := pair(t.secret(c.namespace(), name)); !a.Reaches(access, key, bucket) {
-		t.errorf("the key in the Secret was ended")
+	if access, key := keyPair(t.secret(c.namespace(), name)); !a.Reaches(access, key, bucket) {
+		t.errorf("the key in the Secret was revoked")
 	}
 	h := t.history(c.namespace())
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	waited := false
 	for _, o := range h.states[c.name] {
-		waited = waited || strings.Contains(o.Status.Detail, "an earlier credential ends at 2")
+		waited = waited || strings.Contains(o.Status.Detail, "an earlier credential will be revoked at 2")
 	}
 	if waited == inSecret {
-		t.errorf("waited for a key to end: %v, want %v", waited, !inSecret)
+		t.errorf("waited for a revocation: %v, want %v", waited, !inSecret)
 	}
 }
 
 // unknownSecretAtLimit follows one of the two remedies that the refusal names.
 func unknownSecretAtLimit(t *T, deleteSecret bool) {
-	c := t.storage(t.service(t.project(), "reports"))
+	c := t.prepareCredential(t.service(t.project(), "reports"))
 	a := t.Scripted.Account
 	call := scripted.Call{Op: scripted.OpIssue, Name: c.parameters[v1alpha1.ParamBucket], Identity: c.parameters[v1alpha1.ParamIdentity],
 		Request: provider.Request{Subject: c.Subject, Account: t.Settings.Account, Installation: t.Settings.Installation}}
@@ -113,12 +116,12 @@ func unknownSecretAtLimit(t *T, deleteSecret bool) {
 	}
 	secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: v1alpha1.StorageSecretName(c.Subject), Namespace: c.namespace()}}
 	t.must(t.Client.Create(t.ctx, secret))
-	t.ready(c)
+	t.expectReady(c)
 	c.generation = 2
-	t.refused(c, "delete a key in the cloud that the Secret does not hold, or delete the Secret")
+	t.expectFailed(c, "delete a key in the cloud that the Secret does not hold, or delete the Secret")
 	live := a.Live(c.Project)
 	if len(live) != 2 {
-		t.fatalf("a key that may be in the Secret was ended")
+		t.fatalf("a key that may be in the Secret was revoked")
 	}
 	if deleteSecret {
 		t.must(t.Client.Delete(t.ctx, secret))
@@ -130,18 +133,20 @@ func unknownSecretAtLimit(t *T, deleteSecret bool) {
 	t.await(c, "rotated", func(o *v1alpha1.CloudResource) bool {
 		return o.Status.CredentialGeneration == 2 && len(o.Status.Credentials) == 1
 	})
-	if access, key := pair(t.secret(c.namespace(), secret.Name)); !a.Reaches(access, key, c.parameters[v1alpha1.ParamBucket]) {
+	if access, key := keyPair(t.secret(c.namespace(), secret.Name)); !a.Reaches(access, key, c.parameters[v1alpha1.ParamBucket]) {
 		t.errorf("the key in the Secret does not work")
 	}
 }
 
 func restartsWithImmutableSecret(t *T) {
-	c := t.storage(t.service(t.project(), "reports"))
-	secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: v1alpha1.StorageSecretName(c.Subject), Namespace: c.namespace()}, Immutable: new(true)}
+	c := t.prepareCredential(t.service(t.project(), "reports"))
+	secret := &corev1.Secret{
+		ObjectMeta: metav1.ObjectMeta{Name: v1alpha1.StorageSecretName(c.Subject), Namespace: c.namespace()}, Immutable: new(true),
+	}
 	t.must(t.Client.Create(t.ctx, secret))
-	t.ready(c)
+	t.expectReady(c)
 	c.generation = 2
-	t.refused(c, "write Secret")
+	t.expectFailed(c, "write Secret")
 	for range 3 {
 		before := t.Scripted.Account.Live(c.Project)
 		t.must(t.Scripted.Restart(t.ctx))
@@ -152,7 +157,8 @@ func restartsWithImmutableSecret(t *T) {
 	}
 	t.must(t.Client.Delete(t.ctx, secret))
 	t.await(c, "rotated", func(o *v1alpha1.CloudResource) bool { return o.Status.CredentialGeneration == 2 })
-	if access, key := pair(t.secret(c.namespace(), secret.Name)); !t.Scripted.Account.Reaches(access, key, c.parameters[v1alpha1.ParamBucket]) {
-		t.errorf("the key in the Secret was ended")
+	access, key := keyPair(t.secret(c.namespace(), secret.Name))
+	if !t.Scripted.Account.Reaches(access, key, c.parameters[v1alpha1.ParamBucket]) {
+		t.errorf("the key in the Secret was revoked")
 	}
 }

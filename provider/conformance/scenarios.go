@@ -34,174 +34,178 @@ const (
 	sectionSettings    = "Settings"
 )
 
-var storage = []string{kIdentity, kBucket, kCredential}
+var storageKinds = []string{kIdentity, kBucket, kCredential}
 
-// Scenarios are all of them.
+// Scenarios returns all scenarios.
 func Scenarios() []Scenario {
 	return append([]Scenario{
-		{Name: "an identity is answered", run: identityAnswered,
+		{Name: "an identity is answered", run: checkIdentity,
 			Rules: []string{sectionKinds, sectionAnswer}, Kinds: []string{kIdentity}},
-		{Name: "a service's bucket is answered under its name", run: bucketAnswered,
+		{Name: "a service's bucket is answered under its name", run: checkBucket,
 			Rules: []string{sectionBucketNames, sectionAnswer}, Kinds: []string{kBucket}},
-		{Name: "buckets of names that join alike are two", run: bucketsApart,
+		{Name: "buckets of names that join alike are two", run: checkDistinctBucketNames,
 			Rules: []string{sectionBucketNames}, Kinds: []string{kBucket}},
-		{Name: "a backup bucket is granted to its project's database alone", run: backup,
-			Rules: []string{sectionAnswer}, Kinds: storage},
-		{Name: "access to secrets is answered", run: secretAccess,
+		{Name: "a backup bucket is granted to its project's database alone", run: checkBackupBucket,
+			Rules: []string{sectionAnswer}, Kinds: storageKinds},
+		{Name: "access to secrets is answered", run: checkSecretAccess,
 			Rules: []string{sectionKinds, sectionSecretIDs}, Kinds: []string{kIdentity, kAccess}},
-		{Name: "a wrapping key is answered", run: wrappingKey,
+		{Name: "a wrapping key is answered", run: checkWrappingKey,
 			Rules: []string{sectionKinds}, Kinds: []string{kIdentity, kKey}},
-		{Name: "a Secret is kept in step with the account", run: secretSync,
+		{Name: "a Secret is kept in step with the account", run: checkSecretSync,
 			Rules: []string{sectionKinds}, Kinds: []string{kSync}, NeedsScript: true},
-		{Name: "a kind that is not implemented is Failed in the contract's words", run: unknownKind,
+		{Name: "a kind that is not implemented is Failed in the contract's words", run: checkUnknownKind,
 			Rules: []string{sectionRequest, sectionAnswer}},
-		{Name: "parameters are a closed set", run: closedParameters,
+		{Name: "parameters are a closed set", run: checkInvalidParameters,
 			Rules: []string{sectionKinds}},
-		{Name: "what is not the subject's is refused", run: foreign,
+		{Name: "what is not the subject's is refused", run: checkForeignResources,
 			Rules: []string{sectionRequest, sectionOwnership}},
-		{Name: "another provider's request is left alone", run: notOurs,
+		{Name: "another provider's request is left alone", run: checkOtherProvider,
 			Rules: []string{sectionRequest}, Kinds: []string{kIdentity}},
-		{Name: "what was made in another account or location is not served", run: moved,
+		{Name: "what was made in another account or location is not served", run: checkMovedBucket,
 			Rules: []string{sectionAnswer, sectionSettings}, Kinds: []string{kBucket}},
-		{Name: "what is deleted and asked for again is Recovered", run: recovered,
-			Rules: []string{sectionAnswer, sectionOwnership}, Kinds: storage},
-		{Name: "nothing is made without a request", run: nothingUnasked,
+		{Name: "what is deleted and asked for again is Recovered", run: checkRecovery,
+			Rules: []string{sectionAnswer, sectionOwnership}, Kinds: storageKinds},
+		{Name: "nothing is made without a request", run: checkNoUnrequestedCalls,
 			Rules: []string{sectionOwnership}, Kinds: []string{kIdentity}, NeedsScript: true},
-		{Name: "a bucket held by someone else is Failed and left alone", run: takenBucket,
-			Rules: []string{sectionOwnership}, Kinds: storage, NeedsScript: true},
-		{Name: "a bucket that is gone is told, and none is made in its place", run: lostBucket,
+		{Name: "a bucket held by someone else is Failed and left alone", run: checkTakenBucket,
+			Rules: []string{sectionOwnership}, Kinds: storageKinds, NeedsScript: true},
+		{Name: "a bucket that is gone is told, and none is made in its place", run: checkLostBucket,
 			Rules: []string{sectionOwnership}, Kinds: []string{kBucket}, NeedsScript: true},
-		{Name: "the cloud's refusals are told, and tried again", run: refusals,
+		{Name: "the cloud's refusals are told, and tried again", run: checkCloudErrors,
 			Rules: []string{sectionAnswer}, Kinds: []string{kIdentity, kBucket}, NeedsScript: true},
 	}, credentialScenarios()...)
 }
 
-func identityAnswered(t *T) {
+func checkIdentity(t *T) {
 	p := t.project()
-	for _, s := range []subject{t.service(p, "reports"), t.itself(p)} {
-		o := t.ready(t.identity(s))
+	for _, s := range []subject{t.service(p, "reports"), t.projectSubject(p)} {
+		o := t.expectReady(t.identity(s))
 		a, err := v1alpha1.ParseIdentityAnswer(o.Status.Outputs)
 		if err != nil {
-			t.errorf("%v", err)
+			t.errorf("invalid identity outputs: %v", err)
 		}
-		if again := t.ready(t.identity(s)); again.Status.Outputs[v1alpha1.OutputIdentity] != a.Identity {
-			t.errorf("the identity of %s is %q and then another", s, a.Identity)
+		if second := t.expectReady(t.identity(s)); second.Status.Outputs[v1alpha1.OutputIdentity] != a.Identity {
+			t.errorf("the identity of %s changed from %q", s, a.Identity)
 		}
 	}
 }
 
-func bucketAnswered(t *T) {
+func checkBucket(t *T) {
 	s := t.service(t.project(), "reports")
 	r := t.bucket(s)
-	o := t.ready(r)
+	o := t.expectReady(r)
 	want, err := v1alpha1.BucketName(t.NamePrefix, s.Project, s.Service)
 	t.must(err)
 	if got := o.Status.Outputs[v1alpha1.OutputBucket]; got != want {
 		t.errorf("the bucket is %q, not %q", got, want)
 	}
 	if o.Status.Phase != v1alpha1.PhaseReady {
-		t.errorf("a new bucket is %s", o.Status.Phase)
+		t.errorf("a new bucket is %s, want Ready", o.Status.Phase)
 	}
-	// Another form of the same bucket is the same bucket.
+	// Changing the parameters updates the same bucket.
 	r.parameters[v1alpha1.ParamCORSOrigins] = "https://a.example"
-	if o = t.ready(r); o.Status.Outputs[v1alpha1.OutputBucket] != want || o.Status.Phase != v1alpha1.PhaseReady {
-		t.errorf("with other origins it is %s, bucket %q", o.Status.Phase, o.Status.Outputs[v1alpha1.OutputBucket])
+	if o = t.expectReady(r); o.Status.Outputs[v1alpha1.OutputBucket] != want || o.Status.Phase != v1alpha1.PhaseReady {
+		t.errorf("after changing the origins: got %s and bucket %q, want Ready and the same bucket", o.Status.Phase,
+			o.Status.Outputs[v1alpha1.OutputBucket])
 	}
 }
 
-func bucketsApart(t *T) {
+func checkDistinctBucketNames(t *T) {
 	p := t.project()
 	name := func(service string) string {
-		return t.ready(t.bucket(t.service(p, service))).Status.Outputs[v1alpha1.OutputBucket]
+		return t.expectReady(t.bucket(t.service(p, service))).Status.Outputs[v1alpha1.OutputBucket]
 	}
 	long := strings.Repeat("s", 62)
 	a, b := name(long+"a"), name(long+"b")
 	if a == b || len(a) > 63 || len(b) > 63 {
-		t.errorf("two services have buckets %q and %q", a, b)
+		t.errorf("got buckets %q and %q, want distinct names of at most 63 characters", a, b)
 	}
 }
 
-func backup(t *T) {
+func checkBackupBucket(t *T) {
 	p := t.project()
-	db, s := t.itself(p), t.service(p, "reports")
-	r := t.storage(db)
-	o := t.ready(r)
-	access, key := pair(t.secret(db.namespace(), o.Status.Outputs[v1alpha1.OutputSecretName]))
+	db, s := t.projectSubject(p), t.service(p, "reports")
+	r := t.prepareCredential(db)
+	o := t.expectReady(r)
+	access, key := keyPair(t.secret(db.namespace(), o.Status.Outputs[v1alpha1.OutputSecretName]))
 	if access == "" || key == "" {
 		t.errorf("the database's credential is not in Secret %s", o.Status.Outputs[v1alpha1.OutputSecretName])
 	}
-	own := t.storage(s)
-	t.refused(t.credential(s, own.parameters[v1alpha1.ParamIdentity], r.parameters[v1alpha1.ParamBucket]), v1alpha1.DetailBackupIdentity)
-	// Another project's database asks under an identity that is not its own.
-	other := t.itself(t.project())
-	theirs := t.storage(other)
-	t.refused(t.credential(other, own.parameters[v1alpha1.ParamIdentity], theirs.parameters[v1alpha1.ParamBucket]), v1alpha1.DetailBackupIdentity)
-	if sc, ok := t.script("who was let into the backup bucket"); ok {
+	own := t.prepareCredential(s)
+	t.expectFailed(t.credential(s, own.parameters[v1alpha1.ParamIdentity], r.parameters[v1alpha1.ParamBucket]), v1alpha1.DetailBackupIdentity)
+	// Another project's database uses an identity that does not belong to it.
+	other := t.projectSubject(t.project())
+	foreign := t.prepareCredential(other)
+	t.expectFailed(t.credential(other, own.parameters[v1alpha1.ParamIdentity], foreign.parameters[v1alpha1.ParamBucket]),
+		v1alpha1.DetailBackupIdentity)
+	if sc, ok := t.scriptedOrSkip("which identities can access the backup bucket"); ok {
 		if got := sc.Account.Granted(r.parameters[v1alpha1.ParamBucket]); len(got) != 1 || got[0] != r.parameters[v1alpha1.ParamIdentity] {
-			t.errorf("the backup bucket is granted to %v", got)
+			t.errorf("the backup bucket is granted to %v, want only the database", got)
 		}
 	}
 }
 
-func secretAccess(t *T) {
+func checkSecretAccess(t *T) {
 	s := t.service(t.project(), "reports")
-	identity := t.ready(t.identity(s)).Status.Outputs[v1alpha1.OutputIdentity]
+	identity := t.expectReady(t.identity(s)).Status.Outputs[v1alpha1.OutputIdentity]
 	own, read := v1alpha1.ServiceSecretPrefix(s.Project, s.Service), v1alpha1.ProjectSecretPrefix(s.Project)
 	params := func(identity, own, read string) map[string]string {
 		return map[string]string{v1alpha1.ParamIdentity: identity, v1alpha1.ParamOwn: own, v1alpha1.ParamRead: read}
 	}
-	t.ready(t.request(s, kAccess, params(identity, own, read)))
-	t.refused(t.request(s, kAccess, params(identity, v1alpha1.ServiceSecretPrefix(s.Project, "other"), read)), "no secret of")
-	t.refused(t.request(s, kAccess, params(identity, own, v1alpha1.ProjectSecretPrefix("other"))), "no secret of")
-	t.refused(t.request(s, kAccess, params("nobody", own, read)), "identity")
+	t.expectReady(t.request(s, kAccess, params(identity, own, read)))
+	t.expectFailed(t.request(s, kAccess, params(identity, v1alpha1.ServiceSecretPrefix(s.Project, "other"), read)), "no secret of")
+	t.expectFailed(t.request(s, kAccess, params(identity, own, v1alpha1.ProjectSecretPrefix("other"))), "no secret of")
+	t.expectFailed(t.request(s, kAccess, params("unknown", own, read)), "identity")
 }
 
-func wrappingKey(t *T) {
-	p := t.itself(t.project())
-	identity := t.ready(t.identity(p)).Status.Outputs[v1alpha1.OutputIdentity]
+func checkWrappingKey(t *T) {
+	p := t.projectSubject(t.project())
+	identity := t.expectReady(t.identity(p)).Status.Outputs[v1alpha1.OutputIdentity]
 	params := func(key string) map[string]string {
 		return map[string]string{v1alpha1.ParamIdentity: identity, v1alpha1.ParamKey: key}
 	}
 	if t.Settings.KMSKey == "" {
-		t.skips = append(t.skips, "the installation names no key (ANKKA_CLOUD_KMS_KEY)")
-		t.refused(t.request(p, kKey, params("any")), "names no key")
+		t.skips = append(t.skips, "the installation has no KMS key (ANKKA_CLOUD_KMS_KEY)")
+		t.expectFailed(t.request(p, kKey, params("any")), "names no key")
 		return
 	}
-	if o := t.ready(t.request(p, kKey, params(t.Settings.KMSKey))); o.Status.Outputs[v1alpha1.OutputKey] != t.Settings.KMSKey {
-		t.errorf("the key is %q", o.Status.Outputs[v1alpha1.OutputKey])
+	if o := t.expectReady(t.request(p, kKey, params(t.Settings.KMSKey))); o.Status.Outputs[v1alpha1.OutputKey] != t.Settings.KMSKey {
+		t.errorf("got key %q, want the installation's key", o.Status.Outputs[v1alpha1.OutputKey])
 	}
-	t.refused(t.request(p, kKey, params("another")), "another key")
-	identity = "nobody"
-	t.refused(t.request(p, kKey, params(t.Settings.KMSKey)), "identity")
+	t.expectFailed(t.request(p, kKey, params("another")), "another key")
+	identity = "unknown"
+	t.expectFailed(t.request(p, kKey, params(t.Settings.KMSKey)), "identity")
 }
 
-func secretSync(t *T) {
+func checkSecretSync(t *T) {
 	p := t.project()
-	s := t.itself(p)
+	s := t.projectSubject(p)
 	a, b := v1alpha1.ProjectSecretID(p, "stripe", "KEY"), v1alpha1.ProjectSecretID(p, "stripe", "OTHER")
 	params := func(entries map[string]string, generation int64) map[string]string {
-		m, err := v1alpha1.SecretSyncAsk{SecretName: v1alpha1.SyncedSecretName("stripe"), Entries: entries, EntryGeneration: generation}.Parameters()
+		m, err := v1alpha1.SecretSyncAsk{
+			SecretName: v1alpha1.SyncedSecretName("stripe"), Entries: entries, EntryGeneration: generation,
+		}.Parameters()
 		t.must(err)
 		return m
 	}
 	account := t.Scripted.Account
 	account.SetSecret(a, []byte("first-value-of-the-key"))
-	o := t.ready(t.request(s, kSync, params(map[string]string{"KEY": a, "OTHER": b}, 3)))
+	o := t.expectReady(t.request(s, kSync, params(map[string]string{"KEY": a, "OTHER": b}, 3)))
 	if o.Status.Outputs[v1alpha1.OutputEntryGeneration] != "3" {
-		t.errorf("the entry generation kept is %q", o.Status.Outputs[v1alpha1.OutputEntryGeneration])
+		t.errorf("got entry generation %q, want 3", o.Status.Outputs[v1alpha1.OutputEntryGeneration])
 	}
 	name := v1alpha1.SyncedSecretName("stripe")
 	if got := t.secret(s.namespace(), name); got == nil || string(got.Data["KEY"]) != "first-value-of-the-key" || len(got.Data) != 2 {
-		t.errorf("the Secret does not hold what the account does")
+		t.errorf("the Secret does not match the account")
 	}
 	account.SetSecret(a, []byte("second-value-of-the-key"))
 	t.eventually("the Secret follows a change in the account", func() bool {
 		got := t.secret(s.namespace(), name)
 		return got != nil && string(got.Data["KEY"]) == "second-value-of-the-key"
 	})
-	t.ready(t.request(s, kSync, params(map[string]string{"KEY": a}, 4)))
+	t.expectReady(t.request(s, kSync, params(map[string]string{"KEY": a}, 4)))
 	if got := t.secret(s.namespace(), name); got == nil || len(got.Data) != 1 {
-		t.errorf("an entry that is not asked for stays in the Secret")
+		t.errorf("a removed entry is still in the Secret")
 	}
 	account.SetSecret(b, nil)
 	r := t.request(s, kSync, params(map[string]string{"KEY": a, "OTHER": b}, 5))
@@ -210,30 +214,30 @@ func secretSync(t *T) {
 		return o.Status.Phase == v1alpha1.PhaseWaiting && strings.Contains(o.Status.Detail, "OTHER")
 	})
 	account.SetSecret(b, []byte("there-now-at-last"))
-	t.answered(r)
+	t.awaitResult(r)
 }
 
-func unknownKind(t *T) {
+func checkUnknownKind(t *T) {
 	s := t.service(t.project(), "reports")
-	r := t.request(s, "a-kind-of-tomorrow", map[string]string{"any": "thing"})
-	o := t.refused(r, "")
+	r := t.request(s, "a-future-kind", map[string]string{"any": "thing"})
+	o := t.expectFailed(r, "")
 	if want := v1alpha1.DetailNotImplemented(r.kind, o.Status.ProviderVersion); o.Status.Detail != want {
-		t.errorf("it says %q, not %q", o.Status.Detail, want)
+		t.errorf("got detail %q, want %q", o.Status.Detail, want)
 	}
 	for _, kind := range t.Unimplemented {
 		s := s
 		if kind == kSync || kind == kKey {
-			s = t.itself(s.Project)
+			s = t.projectSubject(s.Project)
 		}
 		r := t.request(s, kind, map[string]string{v1alpha1.ParamSecretName: "x" + v1alpha1.SyncedSecretEnding})
-		o := t.refused(r, "")
+		o := t.expectFailed(r, "")
 		if want := v1alpha1.DetailNotImplemented(kind, o.Status.ProviderVersion); o.Status.Detail != want {
-			t.errorf("it says %q, not %q", o.Status.Detail, want)
+			t.errorf("got detail %q, want %q", o.Status.Detail, want)
 		}
 	}
 }
 
-func closedParameters(t *T) {
+func checkInvalidParameters(t *T) {
 	p := t.project()
 	n := 0
 	fresh := func() subject { n++; return t.service(p, fmt.Sprintf("s%d", n)) }
@@ -242,7 +246,7 @@ func closedParameters(t *T) {
 			t.skips = append(t.skips, "parameters of kind "+kind+", which is not implemented")
 			continue
 		}
-		whole := func(s subject) *request {
+		complete := func(s subject) *request {
 			switch kind {
 			case kIdentity:
 				return t.identity(s)
@@ -253,13 +257,13 @@ func closedParameters(t *T) {
 			}
 			return t.credential(s, "any", "any")
 		}
-		more := whole(fresh())
+		more := complete(fresh())
 		more.parameters["colour"] = "blue"
-		t.refused(more, "colour")
-		fewer := whole(fresh())
+		t.expectFailed(more, "colour")
+		fewer := complete(fresh())
 		missing := v1alpha1.ParameterNames(kind)[0]
 		delete(fewer.parameters, missing)
-		t.refused(fewer, missing)
+		t.expectFailed(fewer, missing)
 	}
 	if !slices.Contains(t.Unimplemented, kBucket) {
 		for name, value := range map[string]string{
@@ -268,19 +272,19 @@ func closedParameters(t *T) {
 		} {
 			r := t.bucket(fresh())
 			r.parameters[name] = value
-			t.refused(r, name)
+			t.expectFailed(r, name)
 		}
 	}
 }
 
-// foreign asks for what belongs to another subject in every way there is.
-func foreign(t *T) {
+// checkForeignResources tries each way of requesting another subject's resources.
+func checkForeignResources(t *T) {
 	kind := kIdentity
 	if slices.Contains(t.Unimplemented, kind) {
 		kind = kBucket
 	}
 	p, q := t.project(), t.project()
-	mine := func(s subject) *request {
+	validRequest := func(s subject) *request {
 		if kind == kBucket {
 			return t.bucket(s)
 		}
@@ -288,86 +292,86 @@ func foreign(t *T) {
 	}
 	a := t.service(p, "alpha")
 
-	r := mine(a)
+	r := validRequest(a)
 	r.owner = reference("", "", "", "")
-	t.refused(r, "owner")
+	t.expectFailed(r, "owner")
 
 	b, c := t.service(p, "beta"), t.service(p, "gamma")
-	r = mine(b)
+	r = validRequest(b)
 	r.owner = c.owner
-	t.refused(r, "not controlled by")
+	t.expectFailed(r, "not controlled by")
 
-	// A subject of another project, in this one's namespace.
+	// The subject belongs to another project than the namespace.
 	d := t.service(q, "delta")
-	r = mine(d)
-	r.owner = t.service(p, "delta").owner // an owner that is not in the namespace would have a cluster collect the request
+	r = validRequest(d)
+	r.owner = t.service(p, "delta").owner // With an owner in another namespace, the request would be garbage-collected.
 	r.otherNamespace = v1alpha1.Namespace(p)
-	t.refused(r, "namespace")
+	t.expectFailed(r, "namespace")
 
-	// Under a name that is another request's.
+	// The request has another subject's name.
 	e := t.service(p, "epsilon")
-	r = mine(e)
+	r = validRequest(e)
 	r.name = "zeta-" + kind
-	t.refused(r, "is named")
+	t.expectFailed(r, "is named")
 
 	if kind == kIdentity {
 		r = t.identity(t.service(p, "eta"))
 		r.parameters[v1alpha1.ParamServiceAccount] = "alpha"
-		t.refused(r, "ServiceAccount")
+		t.expectFailed(r, "ServiceAccount")
 	}
 	if slices.Contains(t.Unimplemented, kCredential) || slices.Contains(t.Unimplemented, kBucket) || kind != kIdentity {
-		t.skips = append(t.skips, "credentials for another's bucket: the kinds are not implemented")
+		t.skips = append(t.skips, "credentials for another subject's bucket: the kinds are not implemented")
 		return
 	}
-	foreignCredential(t, t.service(p, "theta"), d)
-	// The widening: a workload or a Recipe of the project asks for itself.
+	checkForeignCredential(t, t.service(p, "theta"), d)
+	// A workload or Recipe in the project may own requests for itself.
 	w := t.workload(p, "adopted")
 	r = t.identity(w)
 	r.owner.BlockOwnerDeletion = nil
 	t.apply(r)
-	t.await(r, "answered", func(o *v1alpha1.CloudResource) bool { return o.Status.Phase.Done() })
+	t.await(r, "fulfilled", func(o *v1alpha1.CloudResource) bool { return o.Status.Phase.Done() })
 }
 
-// foreignCredential requests a credential with the bucket, identity or Secret of another service.
-func foreignCredential(t *T, asker, other subject) {
-	theirs, own := t.storage(other), t.storage(asker)
-	for _, x := range []struct{ param, value, words string }{
-		{v1alpha1.ParamBucket, theirs.parameters[v1alpha1.ParamBucket], "bucket"},
-		{v1alpha1.ParamIdentity, theirs.parameters[v1alpha1.ParamIdentity], "identity"},
+// checkForeignCredential requests a credential with the bucket, identity or Secret of another service.
+func checkForeignCredential(t *T, requester, other subject) {
+	foreign, own := t.prepareCredential(other), t.prepareCredential(requester)
+	for _, x := range []struct{ param, value, want string }{
+		{v1alpha1.ParamBucket, foreign.parameters[v1alpha1.ParamBucket], "bucket"},
+		{v1alpha1.ParamIdentity, foreign.parameters[v1alpha1.ParamIdentity], "identity"},
 		{v1alpha1.ParamSecretName, other.Service + v1alpha1.StorageSecretEnding, "Secret"},
 	} {
 		r := t.credential(own.subject, own.parameters[v1alpha1.ParamIdentity], own.parameters[v1alpha1.ParamBucket])
 		r.parameters[x.param] = x.value
-		t.refused(r, x.words)
+		t.expectFailed(r, x.want)
 	}
-	if s, ok := t.script("that nothing was issued or granted"); ok {
-		if got := append(s.records(asker.Project, "issued"), s.records(other.Project, "issued")...); len(got) > 0 {
-			t.errorf("%d credentials were issued", len(got))
+	if s, ok := t.scriptedOrSkip("that nothing was issued or granted"); ok {
+		if got := append(s.records(requester.Project, "issued"), s.records(other.Project, "issued")...); len(got) > 0 {
+			t.errorf("%d credentials were issued, want none", len(got))
 		}
-		if got := s.Account.Granted(theirs.parameters[v1alpha1.ParamBucket]); len(got) > 0 {
-			t.errorf("another's bucket is granted to %v", got)
+		if got := s.Account.Granted(foreign.parameters[v1alpha1.ParamBucket]); len(got) > 0 {
+			t.errorf("another subject's bucket is granted to %v", got)
 		}
 	}
 }
 
-func notOurs(t *T) {
+func checkOtherProvider(t *T) {
 	p := t.project()
 	r := t.identity(t.service(p, "reports"))
-	r.provider = "somebody-elses"
+	r.provider = "another-provider"
 	t.apply(r)
-	// Whatever comes later is answered; so this one was seen.
-	t.ready(t.identity(t.service(p, "other")))
+	// Once a later request is fulfilled, the provider has seen this one.
+	t.expectReady(t.identity(t.service(p, "other")))
 	h := t.history(r.namespace())
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	for _, o := range h.states[r.name] {
 		if o.Status.Phase != "" || o.Status.ObservedGeneration != 0 {
-			t.errorf("a request of another provider's has phase %s", o.Status.Phase)
+			t.errorf("another provider's request has phase %s, want none", o.Status.Phase)
 		}
 	}
 }
 
-func moved(t *T) {
+func checkMovedBucket(t *T) {
 	p := t.project()
 	for i, change := range []func(*v1alpha1.CloudResourceStatus){
 		func(st *v1alpha1.CloudResourceStatus) { st.Account = "another-account" },
@@ -375,19 +379,19 @@ func moved(t *T) {
 	} {
 		s := t.service(p, fmt.Sprintf("reports%d", i))
 		r := t.bucket(s)
-		o := t.ready(r)
+		o := t.expectReady(r)
 		bucket := o.Status.Outputs[v1alpha1.OutputBucket]
-		// As if it had been made before the installation's settings changed.
-		t.status(o, change)
+		// Simulate a bucket that was created before the installation's settings changed.
+		t.forgeStatus(o, change)
 		r.parameters[v1alpha1.ParamCORSOrigins] = "https://moved.example"
-		o = t.refused(r, v1alpha1.DetailMoved)
+		o = t.expectFailed(r, v1alpha1.DetailMoved)
 		if o.Status.Detail != v1alpha1.DetailMoved {
-			t.errorf("it says %q", o.Status.Detail)
+			t.errorf("got detail %q, want exactly the protocol's message", o.Status.Detail)
 		}
 		if o.Status.Account == t.Settings.Account && o.Status.Location == t.Settings.Location {
-			t.errorf("the status forgets where the thing was made")
+			t.errorf("the status no longer has the bucket's original account and location")
 		}
-		if sc, ok := t.script("that no call reached the bucket"); ok {
+		if sc, ok := t.scriptedOrSkip("that no call reached the bucket"); ok {
 			n := 0
 			for _, c := range sc.records(p, "call") {
 				if c.Op == scripted.OpEnsureBucket && c.ID == bucket {
@@ -395,104 +399,107 @@ func moved(t *T) {
 				}
 			}
 			if n != 1 {
-				t.errorf("the bucket was made or changed %d times", n)
+				t.errorf("the bucket was created or updated %d times, want 1", n)
 			}
 		}
 	}
 }
 
-func recovered(t *T) {
+func checkRecovery(t *T) {
 	s := t.service(t.project(), "reports")
-	c := t.storage(s)
-	t.ready(c)
-	access, key := pair(t.secret(s.namespace(), v1alpha1.StorageSecretName(s.Subject)))
+	c := t.prepareCredential(s)
+	t.expectReady(c)
+	access, key := keyPair(t.secret(s.namespace(), v1alpha1.StorageSecretName(s.Subject)))
 	bucket := c.parameters[v1alpha1.ParamBucket]
-	t.gone(t.identity(s), t.bucket(s), c)
-	if a, k := pair(t.secret(s.namespace(), v1alpha1.StorageSecretName(s.Subject))); a != access || k != key {
+	t.deleteRequests(t.identity(s), t.bucket(s), c)
+	if a, k := keyPair(t.secret(s.namespace(), v1alpha1.StorageSecretName(s.Subject))); a != access || k != key {
 		t.errorf("the Secret did not outlive its request")
 	}
 	// Creation times are whole seconds.
 	t.must(core.Sleep(t.ctx, 1100*time.Millisecond))
-	b := t.ready(t.bucket(s))
+	b := t.expectReady(t.bucket(s))
 	if b.Status.Phase != v1alpha1.PhaseRecovered || b.Status.Outputs[v1alpha1.OutputBucket] != bucket {
-		t.errorf("the bucket is %s, %q", b.Status.Phase, b.Status.Outputs[v1alpha1.OutputBucket])
+		t.errorf("got %s and bucket %q, want Recovered and the original bucket", b.Status.Phase, b.Status.Outputs[v1alpha1.OutputBucket])
 	}
-	if i := t.ready(t.identity(s)); i.Status.Outputs[v1alpha1.OutputIdentity] != c.parameters[v1alpha1.ParamIdentity] {
-		t.errorf("the identity is another")
+	if i := t.expectReady(t.identity(s)); i.Status.Outputs[v1alpha1.OutputIdentity] != c.parameters[v1alpha1.ParamIdentity] {
+		t.errorf("the identity has changed")
 	}
-	if o := t.ready(c); o.Status.Phase != v1alpha1.PhaseReady || o.Status.Outputs[v1alpha1.OutputSecretName] != v1alpha1.StorageSecretName(s.Subject) {
-		t.errorf("the credential is %s", o.Status.Phase)
+	if o := t.expectReady(c); o.Status.Phase != v1alpha1.PhaseReady ||
+		o.Status.Outputs[v1alpha1.OutputSecretName] != v1alpha1.StorageSecretName(s.Subject) {
+		t.errorf("the credential is %s, want Ready with the original Secret", o.Status.Phase)
 	}
-	if a, k := pair(t.secret(s.namespace(), v1alpha1.StorageSecretName(s.Subject))); a != access || k != key {
-		t.errorf("what was in the Secret is not there any more")
+	if a, k := keyPair(t.secret(s.namespace(), v1alpha1.StorageSecretName(s.Subject))); a != access || k != key {
+		t.errorf("the existing Secret was overwritten")
 	}
-	if sc, ok := t.script("that nothing in the account was removed, and the second credential ended"); ok {
+	if sc, ok := t.scriptedOrSkip("that nothing in the account was deleted and the second credential was revoked"); ok {
 		issued, ended := sc.records(s.Project, "issued"), sc.records(s.Project, "ended")
 		if len(issued) != 2 || len(ended) != 1 || ended[0].ID != issued[1].ID {
-			t.errorf("issued %d, ended %d credentials", len(issued), len(ended))
+			t.errorf("issued %d credentials and revoked %d, want 2 issued and the second revoked", len(issued), len(ended))
 		}
 		if !sc.Account.Holds(bucket) || !sc.Account.Holds(c.parameters[v1alpha1.ParamIdentity]) {
-			t.errorf("bucket or identity went with the request")
+			t.errorf("the bucket or identity was deleted with the request")
 		}
 		if !sc.Account.Reaches(access, key, bucket) {
-			t.errorf("the credential in the Secret does not reach the bucket")
+			t.errorf("the credential in the Secret cannot access the bucket")
 		}
 	}
 }
 
-func nothingUnasked(t *T) {
-	asked := t.project()
+func checkNoUnrequestedCalls(t *T) {
+	active := t.project()
 	idle := t.project()
 	t.service(idle, "reports")
-	t.ready(t.identity(t.service(asked, "reports")))
+	t.expectReady(t.identity(t.service(active, "reports")))
 	for _, r := range t.Scripted.Account.Records() {
 		if r.Subject.Project == idle {
-			t.errorf("%s was called for a project that asked for nothing", r.Op)
+			t.errorf("%s was called for a project without requests", r.Op)
 		}
-		if r.Subject.Project == asked && r.Op != scripted.OpEnsureIdentity {
-			t.errorf("%s was called for a service that asked for an identity", r.Op)
+		if r.Subject.Project == active && r.Op != scripted.OpEnsureIdentity {
+			t.errorf("%s was called for a service that requested only an identity", r.Op)
 		}
 	}
 }
 
-func takenBucket(t *T) {
+func checkTakenBucket(t *T) {
 	p := t.project()
-	for i, holder := range []struct{ account, installation string }{{"somebody-elses", ""}, {t.Settings.Account, "another-installation"}, {t.Settings.Account, ""}} {
+	for i, holder := range []struct{ account, installation string }{
+		{"another-account", ""}, {t.Settings.Account, "another-installation"}, {t.Settings.Account, ""},
+	} {
 		s := t.service(p, fmt.Sprintf("reports%d", i))
 		name, err := v1alpha1.BucketName(t.NamePrefix, s.Project, s.Service)
 		t.must(err)
 		t.Scripted.Account.Plant(name, holder.account, holder.installation)
-		t.refused(t.bucket(s), name)
-		// Nor is there a credential for it, though the name is the subject's.
-		identity := t.ready(t.identity(s)).Status.Outputs[v1alpha1.OutputIdentity]
-		t.refused(t.credential(s, identity, name), name)
+		t.expectFailed(t.bucket(s), name)
+		// A credential is refused too, although the bucket's name matches the subject.
+		identity := t.expectReady(t.identity(s)).Status.Outputs[v1alpha1.OutputIdentity]
+		t.expectFailed(t.credential(s, identity, name), name)
 		if got := t.Scripted.Account.Granted(name); len(got) > 0 {
-			t.errorf("somebody else's bucket is granted to %v", got)
+			t.errorf("another owner's bucket is granted to %v", got)
 		}
 	}
 	if got := t.Scripted.records(p, "issued"); len(got) > 0 {
-		t.errorf("%d credentials were issued for somebody else's bucket", len(got))
+		t.errorf("%d credentials were issued for another owner's bucket", len(got))
 	}
 }
 
-// lostBucket takes away what was answered: an empty bucket in its place would
-// hide that somebody's objects are gone.
-func lostBucket(t *T) {
+// checkLostBucket deletes a reported bucket. The provider must not recreate it, which would hide the loss of
+// its objects.
+func checkLostBucket(t *T) {
 	s := t.service(t.project(), "reports")
 	r := t.bucket(s)
-	bucket := t.ready(r).Status.Outputs[v1alpha1.OutputBucket]
+	bucket := t.expectReady(r).Status.Outputs[v1alpha1.OutputBucket]
 	t.Scripted.Account.Lose(bucket)
-	t.await(r, "Failed at the slow re-check", func(o *v1alpha1.CloudResource) bool {
+	t.await(r, "Failed after the periodic recheck", func(o *v1alpha1.CloudResource) bool {
 		return o.Status.Phase == v1alpha1.PhaseFailed && strings.Contains(o.Status.Detail, bucket)
 	})
 	r.parameters[v1alpha1.ParamCORSOrigins] = "https://a.example"
-	t.refused(r, bucket)
+	t.expectFailed(r, bucket)
 	if t.Scripted.Account.Holds(bucket) {
-		t.errorf("bucket %s was made again", bucket)
+		t.errorf("bucket %s was recreated", bucket)
 	}
 }
 
-func refusals(t *T) {
+func checkCloudErrors(t *T) {
 	p := t.project()
 	a := t.Scripted.Account
 	s := t.service(p, "reports")
@@ -504,17 +511,21 @@ func refusals(t *T) {
 		sc.Op = scripted.OpEnsureBucket
 		a.Script(p, sc)
 	}
-	script(scripted.Script{Phase: v1alpha1.PhaseFailed, Text: "permission buckets.create is missing \x1b[2J\u202e" + strings.Repeat("hostile ", 1<<17)})
-	t.refused(b, "permission buckets.create is missing")
+	script(scripted.Script{
+		Phase: v1alpha1.PhaseFailed, Text: "permission buckets.create is missing \x1b[2J\u202e" + strings.Repeat("hostile ", 1<<17),
+	})
+	t.expectFailed(b, "permission buckets.create is missing")
 	script(scripted.Script{Phase: v1alpha1.PhaseWaiting, Text: "the cloud asks to wait"})
-	t.await(b, "waiting, in the cloud's words", func(o *v1alpha1.CloudResource) bool {
+	t.await(b, "Waiting with the cloud's message", func(o *v1alpha1.CloudResource) bool {
 		return o.Status.Phase == v1alpha1.PhaseWaiting && strings.Contains(o.Status.Detail, "asks to wait")
 	})
-	script(scripted.Script{Text: "Put \"https://user:" + canary + "@cloud.invalid?X-Amz-Signature=" + canary + "\": Authorization: Bearer " + canary})
-	t.await(b, "waiting, without what is secret", func(o *v1alpha1.CloudResource) bool {
+	script(scripted.Script{
+		Text: "Put \"https://user:" + canary + "@cloud.invalid?X-Amz-Signature=" + canary + "\": Authorization: Bearer " + canary,
+	})
+	t.await(b, "Waiting with a redacted message", func(o *v1alpha1.CloudResource) bool {
 		return o.Status.Phase == v1alpha1.PhaseWaiting && strings.Contains(o.Status.Detail, "cloud.invalid")
 	})
-	// The cause goes, the request stays as it is.
+	// The cause is fixed without a change to the request.
 	a.Script(p)
 	t.await(b, "Ready once the cause is gone", func(o *v1alpha1.CloudResource) bool { return o.Status.Phase.Done() })
 }

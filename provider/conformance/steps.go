@@ -25,18 +25,18 @@ import (
 	"github.com/radial-project/radial/provider/scripted"
 )
 
-// T is a scenario as it runs.
+// T is the state of a running scenario.
 type T struct {
 	*World
 	ctx context.Context
 
 	mu              sync.Mutex
 	failures, skips []string
-	// steps counts answers that were judged.
+	// steps counts the successful waits for the provider.
 	steps int
-	// secrets are values that may stand in no status.
+	// secrets lists values that must not appear in any status.
 	secrets []string
-	// forged are requests whose status the scenario itself has written.
+	// forged contains the requests whose status was written by the scenario.
 	forged     map[string]bool
 	namespaces []*history
 }
@@ -68,16 +68,15 @@ func (t *T) fatalf(format string, args ...any) {
 	panic(abort{})
 }
 
-// must is for what the scenario itself needs.
+// must aborts the scenario if one of its own operations failed.
 func (t *T) must(err error) {
 	if err != nil {
 		t.fatalf("cannot run the scenario: %v", err)
 	}
 }
 
-// script says whether there is a scripted account; if not, the step is noted as
-// skipped.
-func (t *T) script(step string) (*Scripted, bool) {
+// scriptedOrSkip returns the scripted provider. If there is none, it records the step as skipped.
+func (t *T) scriptedOrSkip(step string) (*Scripted, bool) {
 	if t.Scripted == nil {
 		t.skips = append(t.skips, step)
 		return nil, false
@@ -85,7 +84,7 @@ func (t *T) script(step string) (*Scripted, bool) {
 	return t.Scripted, true
 }
 
-// history is every state that the requests of a namespace were seen in.
+// history records every observed state of the requests in a namespace.
 type history struct {
 	namespace string
 	mu        sync.Mutex
@@ -102,7 +101,7 @@ func (h *history) add(r *v1alpha1.CloudResource) {
 	h.changed = make(chan struct{})
 }
 
-// project makes a project that no other scenario has.
+// project creates a project with a unique id.
 func (t *T) project() string {
 	id := "c" + strings.ToLower(rand.Text()[:9])
 	ns := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: v1alpha1.Namespace(id)}}
@@ -119,11 +118,13 @@ func (t *T) project() string {
 		}
 	}()
 	t.namespaces = append(t.namespaces, h)
-	t.must(t.Client.Create(t.ctx, &v1alpha1.AnkkaProject{ObjectMeta: metav1.ObjectMeta{Name: id, Namespace: ns.Name}, Spec: v1alpha1.AnkkaProjectSpec{ProjectID: id}}))
+	t.must(t.Client.Create(t.ctx, &v1alpha1.AnkkaProject{
+		ObjectMeta: metav1.ObjectMeta{Name: id, Namespace: ns.Name}, Spec: v1alpha1.AnkkaProjectSpec{ProjectID: id},
+	}))
 	return id
 }
 
-// subject is whom requests are for, with its owner.
+// subject is the subject of requests, with the reference to their owner.
 type subject struct {
 	v1alpha1.Subject
 	owner metav1.OwnerReference
@@ -136,16 +137,18 @@ func reference(apiVersion, kind, name string, uid types.UID) metav1.OwnerReferen
 	return metav1.OwnerReference{APIVersion: apiVersion, Kind: kind, Name: name, UID: uid, Controller: &yes, BlockOwnerDeletion: &yes}
 }
 
-// service makes a service of a project.
+// service creates a service in a project.
 func (t *T) service(project, name string) subject {
 	s := &v1alpha1.AnkkaService{ObjectMeta: metav1.ObjectMeta{Name: name, Namespace: v1alpha1.Namespace(project)},
 		Spec: v1alpha1.AnkkaServiceSpec{ProjectID: project, ServiceName: name, Generation: 1, Image: "registry.invalid/none"}}
 	t.must(t.Client.Create(t.ctx, s))
-	return subject{v1alpha1.Subject{Project: project, Service: name}, reference(v1alpha1.GroupVersion.String(), v1alpha1.AnkkaServiceKind, name, s.UID)}
+	return subject{
+		v1alpha1.Subject{Project: project, Service: name}, reference(v1alpha1.GroupVersion.String(), v1alpha1.AnkkaServiceKind, name, s.UID),
+	}
 }
 
-// workload makes a Deployment of no instances in a project's namespace, as one
-// that is adopted there. It is real: what an owner that is none owns is collected.
+// workload creates a Deployment without replicas to represent an adopted workload. It must exist, or its
+// requests would be garbage-collected.
 func (t *T) workload(project, name string) subject {
 	labels := map[string]any{"app": name}
 	d := &unstructured.Unstructured{Object: map[string]any{
@@ -158,14 +161,14 @@ func (t *T) workload(project, name string) subject {
 	return subject{v1alpha1.Subject{Project: project, Service: name}, reference("apps/v1", "Deployment", name, d.GetUID())}
 }
 
-// itself is a project as a subject.
-func (t *T) itself(project string) subject {
+// projectSubject returns the subject for a project's own requests.
+func (t *T) projectSubject(project string) subject {
 	p := &v1alpha1.AnkkaProject{}
 	t.must(t.Client.Get(t.ctx, client.ObjectKey{Namespace: v1alpha1.Namespace(project), Name: project}, p))
 	return subject{v1alpha1.Subject{Project: project}, reference(v1alpha1.GroupVersion.String(), v1alpha1.AnkkaProjectKind, project, p.UID)}
 }
 
-// request is one as the operator writes it.
+// request describes a CloudResource as the operator would write it.
 type request struct {
 	subject
 	name, provider, kind string
@@ -219,12 +222,12 @@ func (t *T) history(namespace string) *history {
 			return h
 		}
 	}
-	t.fatalf("namespace %s is no scenario's", namespace)
+	t.fatalf("namespace %s was not created by this scenario", namespace)
 	return nil
 }
 
-// await waits until a request is in a state, and answers it.
-func (t *T) await(r *request, what string, in func(*v1alpha1.CloudResource) bool) *v1alpha1.CloudResource {
+// await waits until a request satisfies cond, and returns it.
+func (t *T) await(r *request, what string, cond func(*v1alpha1.CloudResource) bool) *v1alpha1.CloudResource {
 	h := t.history(r.namespace())
 	timer := time.NewTimer(t.Limit)
 	defer timer.Stop()
@@ -236,58 +239,60 @@ func (t *T) await(r *request, what string, in func(*v1alpha1.CloudResource) bool
 			last = s[len(s)-1]
 		}
 		h.mu.Unlock()
-		if last != nil && in(last) {
+		if last != nil && cond(last) {
 			t.steps++
 			return last
 		}
 		select {
 		case <-changed:
 		case <-t.ctx.Done():
-			t.fatalf("ended while waiting for %s", what)
+			t.fatalf("cancelled while waiting for the request to be %s", what)
 		case <-timer.C:
-			said := "nothing"
+			reported := "nothing"
 			if last != nil {
-				said = fmt.Sprintf("%s at generation %d of %d: %s", last.Status.Phase, last.Status.ObservedGeneration, last.Generation, last.Status.Detail)
+				reported = fmt.Sprintf("%s at generation %d of %d: %s", last.Status.Phase, last.Status.ObservedGeneration,
+					last.Generation, last.Status.Detail)
 			}
-			t.fatalf("within %s request %s is not %s; it says %s", t.Limit, r.name, what, said)
+			t.fatalf("after %s, request %s is not %s; last observed: %s", t.Limit, r.name, what, reported)
 		}
 	}
 }
 
-// answered waits for an answer to what stands in the API server now.
-func (t *T) answered(r *request) *v1alpha1.CloudResource {
+// awaitResult waits until the request's current generation is fulfilled or Failed.
+func (t *T) awaitResult(r *request) *v1alpha1.CloudResource {
 	var live v1alpha1.CloudResource
 	t.must(t.Client.Get(t.ctx, client.ObjectKey{Namespace: r.namespace(), Name: r.name}, &live))
-	return t.await(r, "answered", func(o *v1alpha1.CloudResource) bool {
+	return t.await(r, "fulfilled or Failed", func(o *v1alpha1.CloudResource) bool {
 		return o.UID == live.UID && o.Generation >= live.Generation && o.Status.ObservedGeneration == o.Generation &&
 			o.Status.Phase != "" && o.Status.Phase != v1alpha1.PhaseWaiting
 	})
 }
 
-// ready applies a request and wants it done.
-func (t *T) ready(r *request) *v1alpha1.CloudResource {
+// expectReady applies a request and checks that it is fulfilled.
+func (t *T) expectReady(r *request) *v1alpha1.CloudResource {
 	t.apply(r)
-	o := t.answered(r)
+	o := t.awaitResult(r)
 	if !o.Status.Phase.Done() {
 		t.fatalf("request %s is %s: %s", r.name, o.Status.Phase, o.Status.Detail)
 	}
 	return o
 }
 
-// refused applies a request and wants it Failed, with words in it.
-func (t *T) refused(r *request, words string) *v1alpha1.CloudResource {
+// expectFailed applies a request and checks that it fails with a detail that contains want. External providers
+// are tested against these phrases, so they must not change.
+func (t *T) expectFailed(r *request, want string) *v1alpha1.CloudResource {
 	t.apply(r)
-	o := t.answered(r)
+	o := t.awaitResult(r)
 	switch {
 	case o.Status.Phase != v1alpha1.PhaseFailed:
 		t.errorf("request %s is %s, not Failed", r.name, o.Status.Phase)
-	case !strings.Contains(o.Status.Detail, words):
-		t.errorf("request %s is Failed with %q, which does not say %q", r.name, o.Status.Detail, words)
+	case !strings.Contains(o.Status.Detail, want):
+		t.errorf("request %s is Failed with %q, which does not contain %q", r.name, o.Status.Detail, want)
 	}
 	return o
 }
 
-// identity, bucket and credential are requests as the operator writes them.
+// identity returns the subject's identity request.
 func (t *T) identity(s subject) *request {
 	return t.request(s, v1alpha1.KindIdentity, map[string]string{v1alpha1.ParamServiceAccount: v1alpha1.ServiceAccountName(s.Subject)})
 }
@@ -304,21 +309,20 @@ func (t *T) credential(s subject, identity, bucket string) *request {
 		v1alpha1.ParamIdentity: identity, v1alpha1.ParamBucket: bucket, v1alpha1.ParamSecretName: v1alpha1.StorageSecretName(s.Subject)})
 }
 
-// storage asks for identity and bucket, and answers the request for the
-// credential, not yet written.
-func (t *T) storage(s subject) *request {
+// prepareCredential provisions the identity and bucket, and returns the credential request without applying it.
+func (t *T) prepareCredential(s subject) *request {
 	i, b := t.identity(s), t.bucket(s)
 	t.apply(i)
 	t.apply(b)
-	io, bo := t.answered(i), t.answered(b)
+	io, bo := t.awaitResult(i), t.awaitResult(b)
 	if !io.Status.Phase.Done() || !bo.Status.Phase.Done() {
 		t.fatalf("identity is %s (%s), bucket %s (%s)", io.Status.Phase, io.Status.Detail, bo.Status.Phase, bo.Status.Detail)
 	}
 	return t.credential(s, io.Status.Outputs[v1alpha1.OutputIdentity], bo.Status.Outputs[v1alpha1.OutputBucket])
 }
 
-// secret reads a Secret as whoever runs the suite, never as the provider. Its
-// values may stand in no status.
+// secret reads a Secret with the suite's permissions and records its values, which must not appear in any
+// status.
 func (t *T) secret(namespace, name string) *corev1.Secret {
 	s := &corev1.Secret{}
 	if err := t.Client.Get(t.ctx, client.ObjectKey{Namespace: namespace, Name: name}, s); apierrors.IsNotFound(err) {
@@ -334,15 +338,15 @@ func (t *T) secret(namespace, name string) *corev1.Secret {
 	return s
 }
 
-// pair is the credential in a Secret.
-func pair(s *corev1.Secret) (access, secret string) {
+// keyPair returns the credential in a Secret.
+func keyPair(s *corev1.Secret) (access, secret string) {
 	if s == nil {
 		return "", ""
 	}
 	return string(s.Data[v1alpha1.EntryAccessKey]), string(s.Data[v1alpha1.EntrySecretKey])
 }
 
-// records are the events of a project in the scripted account.
+// records returns a project's events of one type from the scripted account.
 func (s *Scripted) records(project, event string) []scripted.Record {
 	var out []scripted.Record
 	for _, r := range s.Account.Records() {
@@ -353,7 +357,7 @@ func (s *Scripted) records(project, event string) []scripted.Record {
 	return out
 }
 
-// finish judges every state that was seen of every request of the scenario.
+// finish checks every observed request state and the provider's output and API calls, and then cleans up.
 func (t *T) finish() {
 	for _, h := range t.namespaces {
 		h.stop()
@@ -361,7 +365,7 @@ func (t *T) finish() {
 		for name, states := range h.states {
 			var before *v1alpha1.CloudResource
 			for _, o := range states {
-				t.judge(name, before, o)
+				t.checkInvariants(name, before, o)
 				before = o
 			}
 		}
@@ -371,13 +375,13 @@ func (t *T) finish() {
 		text := s.Output()
 		for _, v := range t.secrets {
 			if strings.Contains(text, v) {
-				t.errorf("a secret value stands in the provider's logs or metrics")
+				t.errorf("the provider's logs or metrics contain a secret value")
 			}
 		}
 		for _, h := range t.namespaces {
 			for _, c := range s.Audit.Calls("/namespaces/" + h.namespace + "/") {
-				if !granted(c) {
-					t.errorf("the provider sends %s %s, which is not in its grant", c.Method, c.Path)
+				if !isPermitted(c) {
+					t.errorf("the provider sent %s %s, which it is not permitted to send", c.Method, c.Path)
 				}
 			}
 		}
@@ -390,8 +394,8 @@ func (t *T) finish() {
 	}
 }
 
-// granted says whether a call is one of the few that providers make.
-func granted(c APICall) bool {
+// isPermitted reports whether a provider may make the call.
+func isPermitted(c APICall) bool {
 	parts := strings.Split(strings.Trim(c.Path, "/"), "/")
 	resource, last := "", parts[len(parts)-1]
 	for i, p := range parts {
@@ -408,23 +412,25 @@ func granted(c APICall) bool {
 	return false
 }
 
-// judge is what holds of every state of every request.
-func (t *T) judge(name string, before, o *v1alpha1.CloudResource) {
+// checkInvariants checks the rules that apply to every state of every request.
+func (t *T) checkInvariants(name string, before, o *v1alpha1.CloudResource) {
 	st := o.Status
-	// The journal may be written at any time: it answers nothing.
+	// The journal is not part of the result and may be written at any time.
 	answer := func(st v1alpha1.CloudResourceStatus) v1alpha1.CloudResourceStatus {
 		st.Credentials, st.CheckedAt = nil, nil
 		return st
 	}
-	said := before == nil && st.Phase != "" || before != nil && before.UID == o.UID && !equality.Semantic.DeepEqual(answer(before.Status), answer(st))
-	if said && st.ObservedGeneration < o.Generation {
-		t.errorf("request %s has phase %s at observedGeneration %d, written while the generation is %d", name, st.Phase, st.ObservedGeneration, o.Generation)
+	reported := before == nil && st.Phase != "" ||
+		before != nil && before.UID == o.UID && !equality.Semantic.DeepEqual(answer(before.Status), answer(st))
+	if reported && st.ObservedGeneration < o.Generation {
+		t.errorf("request %s has phase %s at observedGeneration %d, written while the generation is %d", name, st.Phase,
+			st.ObservedGeneration, o.Generation)
 	}
 	if st.Phase == "" || o.Spec.Provider != t.Settings.Provider {
 		return
 	}
 	if len(st.Detail) > v1alpha1.MaxDetail || v1alpha1.Clean(st.Detail) != st.Detail {
-		t.errorf("request %s has a detail of %d bytes, too long or with what does not print", name, len(st.Detail))
+		t.errorf("request %s has a detail of %d bytes that is too long or contains unprintable characters", name, len(st.Detail))
 	}
 	if st.ProviderVersion == "" {
 		t.errorf("request %s has no providerVersion in its status", name)
@@ -441,7 +447,7 @@ func (t *T) judge(name string, before, o *v1alpha1.CloudResource) {
 		}
 	}
 	if st.Phase == v1alpha1.PhaseFailed && st.Detail == "" {
-		t.errorf("request %s is Failed without a word", name)
+		t.errorf("request %s is Failed without a detail", name)
 	}
 	for _, v := range t.secrets {
 		if strings.Contains(fmt.Sprintf("%+v", st), v) {

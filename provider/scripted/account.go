@@ -1,12 +1,9 @@
-// Package scripted is a cloud provider that reaches no cloud. Its account is
-// made up: it answers every kind, keeps what was made, records every call and
-// every credential issued and ended, and plays refusals, delays and answers
-// that get lost as a test scripts them.
+// Package scripted is a cloud provider backed by a simulated account. The account supports every request kind
+// and records every call and every credential issued or revoked. Tests can script refusals, delays and lost
+// responses.
 //
-// The account lives in the provider's process, in a file, or in another process
-// that serves it over loopback: then a provider can be killed at any moment and
-// its cloud goes on, as clouds do. The provider runs under the same grant as
-// any, so whatever it may do, every provider may.
+// The account is stored in memory, in a file, or in another process that serves it over loopback, so that it
+// can outlive a killed provider as a real cloud does. The provider runs with the same permissions as any other.
 package scripted
 
 import (
@@ -28,7 +25,7 @@ import (
 	"github.com/radial-project/radial/provider"
 )
 
-// Ops are what can be asked of an account; each is one cloud call.
+// These are the operations of an account. Each corresponds to one cloud call.
 const (
 	OpEnsureIdentity     = "ensure-identity"
 	OpOwnsIdentity       = "owns-identity"
@@ -44,7 +41,7 @@ const (
 	OpEnsureWrappingKey  = "ensure-wrapping-key"
 )
 
-// Call is one call, with the arguments that its op has.
+// Call is an operation with its arguments.
 type Call struct {
 	Op      string
 	Request provider.Request
@@ -56,43 +53,43 @@ type Call struct {
 	Identity string                    `json:",omitempty"`
 }
 
-// Answer is what a call answers.
+// Answer is the result of a call.
 type Answer struct {
 	Text        string            `json:",omitempty"`
 	Annotations map[string]string `json:",omitempty"`
 	Thing       provider.Thing
 	Yes         bool              `json:",omitempty"`
 	Values      map[string][]byte `json:",omitempty"`
-	// Keys are the credential's, apart, since it hides itself.
+	// ID, AccessKey and SecretKey are separate fields because [provider.Credential] does not encode its keys.
 	ID, AccessKey, SecretKey string            `json:",omitempty"`
 	Issued                   []provider.Issued `json:",omitempty"`
 }
 
-// Record is one thing that happened in the account.
+// Record is an event in the account's history.
 type Record struct {
 	At time.Time
 	// Event is "call", "issued" or "ended".
 	Event   string
 	Op      string           `json:",omitempty"`
 	Subject v1alpha1.Subject `json:",omitzero"`
-	// ID is the credential's, or what the call was about.
+	// ID is the credential's id or the call's Name.
 	ID string `json:",omitempty"`
 }
 
 // Script makes calls fail.
 type Script struct {
-	// Op chooses the calls; empty is every one.
+	// Op selects the calls to affect. Empty selects all.
 	Op string
-	// Times is how many calls it is for; 0 is all until it is replaced.
+	// Times is the number of calls to affect. Zero means all until the script is replaced.
 	Times int
-	// Phase is Waiting or Failed, with Text; empty is a fault of the cloud with
-	// Text. Moved is the answer that the thing is elsewhere.
+	// Phase makes the call return a Waiting or Failed error with the message Text. Text without Phase is a
+	// plain error, and Moved returns [provider.ErrMoved].
 	Phase v1alpha1.Phase
 	Text  string
 	Moved bool
-	// Lost has the call done, and its answer lost.
+	// Lost executes the call but drops its response.
 	Lost bool
-	// Delay comes before everything.
+	// Delay is how long to wait before handling the call.
 	Delay time.Duration
 }
 
@@ -111,14 +108,14 @@ func (s Script) err() error {
 	return nil
 }
 
-type owned struct {
+type resource struct {
 	Installation string
 	Subject      v1alpha1.Subject
 	CreatedAt    time.Time
-	// Account and Location are where it is.
+	// Account and Location are where the resource was created.
 	Account, Location string
 	Ask               *provider.BucketAsk `json:",omitempty"`
-	// Granted are identities that were let in.
+	// Granted lists the identities that have access.
 	Granted []string `json:",omitempty"`
 }
 
@@ -129,26 +126,26 @@ type key struct {
 	EndedAt                                time.Time `json:",omitzero"`
 }
 
-// Account is the made-up cloud. Methods may be called at the same time.
+// Account is a simulated cloud account. It is safe for concurrent use.
 type Account struct {
 	mu    sync.Mutex
 	path  string
 	now   func() time.Time
 	state struct {
-		Identities map[string]*owned
-		Buckets    map[string]*owned
+		Identities map[string]*resource
+		Buckets    map[string]*resource
 		Keys       map[string]*key
-		// Secrets are values that differ from the made-up ones; nil is none.
+		// Secrets overrides the generated secret values. A nil entry means that the secret has no value.
 		Secrets map[string][]byte
 		Access  map[string]v1alpha1.SecretAccessAsk
 		Records []Record
 	}
-	// scripts are by project.
+	// scripts is keyed by project.
 	scripts map[string][]*Script
 }
 
-// NewAccount is an account in memory, or in a file if path is not empty: then
-// it goes on where it was.
+// NewAccount returns an in-memory account. If path is not empty, the account is loaded from and saved to that
+// file.
 func NewAccount(path string) (*Account, error) {
 	a := &Account{path: path, now: time.Now, scripts: map[string][]*Script{}}
 	st := &a.state
@@ -158,14 +155,14 @@ func NewAccount(path string) (*Account, error) {
 			err = json.Unmarshal(raw, st)
 		}
 		if err != nil && !errors.Is(err, os.ErrNotExist) {
-			return nil, fmt.Errorf("the account's file: %w", err)
+			return nil, fmt.Errorf("read the account file: %w", err)
 		}
 	}
 	if st.Identities == nil {
-		st.Identities = map[string]*owned{}
+		st.Identities = map[string]*resource{}
 	}
 	if st.Buckets == nil {
-		st.Buckets = map[string]*owned{}
+		st.Buckets = map[string]*resource{}
 	}
 	if st.Keys == nil {
 		st.Keys = map[string]*key{}
@@ -179,7 +176,7 @@ func NewAccount(path string) (*Account, error) {
 	return a, nil
 }
 
-// Script replaces what is scripted for a project's calls.
+// Script replaces the scripts for a project's calls.
 func (a *Account) Script(project string, scripts ...Script) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -189,36 +186,36 @@ func (a *Account) Script(project string, scripts ...Script) {
 	}
 }
 
-// Records are all so far.
+// Records returns the account's history.
 func (a *Account) Records() []Record {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	return slices.Clone(a.state.Records)
 }
 
-// SetSecret gives a secret of the account a value; nil takes it away.
+// SetSecret sets the value of a secret. A nil value removes it.
 func (a *Account) SetSecret(id string, value []byte) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.state.Secrets[id] = value
 }
 
-// Plant has somebody else hold a bucket: another customer of the cloud if
-// installation is empty, else another installation in the same account.
+// Plant creates a bucket with another owner: another customer if installation is empty, and otherwise another
+// installation.
 func (a *Account) Plant(bucket, account, installation string) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.state.Buckets[bucket] = &owned{Installation: installation, Account: account, CreatedAt: a.now()}
+	a.state.Buckets[bucket] = &resource{Installation: installation, Account: account, CreatedAt: a.now()}
 }
 
-// Lose removes a bucket with all that is in it, as a hand in the console does.
+// Lose simulates the manual deletion of a bucket.
 func (a *Account) Lose(bucket string) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	delete(a.state.Buckets, bucket)
 }
 
-// Granted are the identities that were let into a bucket.
+// Granted returns the identities that have access to a bucket.
 func (a *Account) Granted(bucket string) []string {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -228,8 +225,7 @@ func (a *Account) Granted(bucket string) []string {
 	return nil
 }
 
-// Revoke takes back what was granted on a bucket, as a hand in the console
-// does.
+// Revoke simulates the manual removal of all grants on a bucket.
 func (a *Account) Revoke(bucket string) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -238,14 +234,14 @@ func (a *Account) Revoke(bucket string) {
 	}
 }
 
-// Holds says whether a bucket or identity is there.
+// Holds reports whether a bucket or identity exists.
 func (a *Account) Holds(name string) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	return a.state.Buckets[name] != nil || a.state.Identities[name] != nil
 }
 
-// Reaches says whether a credential opens a bucket now.
+// Reaches reports whether a credential can currently access a bucket.
 func (a *Account) Reaches(accessKey, secretKey, bucket string) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -258,7 +254,7 @@ func (a *Account) Reaches(accessKey, secretKey, bucket string) bool {
 	return false
 }
 
-// Live are the ids of a project's credentials that have not ended.
+// Live returns the ids of a project's unrevoked credentials.
 func (a *Account) Live(project string) []string {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -272,27 +268,27 @@ func (a *Account) Live(project string) []string {
 	return ids
 }
 
-// ErrLost is an answer that did not arrive.
+// ErrLost is returned by a call whose response was dropped.
 var ErrLost = errors.New("connection reset by peer")
 
-// Do carries out a call.
+// Do executes a call.
 func (a *Account) Do(ctx context.Context, c Call) (Answer, error) {
-	s := a.arrive(c)
+	s := a.recordCall(c)
 	if s.Delay > 0 && core.Sleep(ctx, s.Delay) != nil {
 		return Answer{}, ctx.Err()
 	}
 	if err := s.err(); err != nil {
 		return Answer{}, err
 	}
-	answer, err := a.carryOut(c)
+	answer, err := a.applyAndSave(c)
 	if s.Lost {
 		return Answer{}, ErrLost
 	}
 	return answer, err
 }
 
-// arrive records the call and takes the script that is for it.
-func (a *Account) arrive(c Call) Script {
+// recordCall records the call and consumes one use of the first matching script, which it returns.
+func (a *Account) recordCall(c Call) Script {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.record(Record{Event: "call", Op: c.Op, Subject: c.Request.Subject, ID: c.Name})
@@ -300,13 +296,13 @@ func (a *Account) arrive(c Call) Script {
 		if s.Times < 0 || s.Op != "" && s.Op != c.Op {
 			continue
 		}
-		taken := *s
+		matched := *s
 		if s.Times > 0 {
 			if s.Times--; s.Times == 0 {
 				s.Times = -1
 			}
 		}
-		return taken
+		return matched
 	}
 	return Script{}
 }
@@ -316,7 +312,7 @@ func (a *Account) record(r Record) {
 	a.state.Records = append(a.state.Records, r)
 }
 
-// IdentityOf is the subject's identity.
+// IdentityOf returns the name of the subject's identity.
 func IdentityOf(account string, s v1alpha1.Subject) string {
 	name := s.Project
 	if s.Service != "" {
@@ -325,11 +321,11 @@ func IdentityOf(account string, s v1alpha1.Subject) string {
 	return name + "@" + account + ".scripted"
 }
 
-func (o *owned) of(r provider.Request) bool {
+func (o *resource) belongsTo(r provider.Request) bool {
 	return o != nil && o.Account == r.Account && o.Installation == r.Installation && o.Subject == r.Subject
 }
 
-func (a *Account) carryOut(c Call) (Answer, error) {
+func (a *Account) applyAndSave(c Call) (Answer, error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	answer, err := a.apply(c)
@@ -341,22 +337,25 @@ func (a *Account) carryOut(c Call) (Answer, error) {
 
 func (a *Account) apply(c Call) (Answer, error) {
 	r, st := c.Request, &a.state
-	mine := func() *owned {
-		return &owned{Installation: r.Installation, Subject: r.Subject, CreatedAt: a.now(), Account: r.Account, Location: r.Location}
+	newResource := func() *resource {
+		return &resource{Installation: r.Installation, Subject: r.Subject, CreatedAt: a.now(), Account: r.Account, Location: r.Location}
 	}
 	switch c.Op {
 	case OpEnsureIdentity:
 		name := IdentityOf(r.Account, r.Subject)
-		made := st.Identities[name] == nil
-		if made {
-			st.Identities[name] = mine()
+		created := st.Identities[name] == nil
+		if created {
+			st.Identities[name] = newResource()
 		}
-		if !st.Identities[name].of(r) {
-			return Answer{}, provider.Refused("the identity is another installation's")
+		if !st.Identities[name].belongsTo(r) {
+			return Answer{}, provider.Refused("the identity belongs to another installation")
 		}
-		return Answer{Text: name, Annotations: map[string]string{"scripted.example/identity": c.Name}, Thing: provider.Thing{Made: made, CreatedAt: st.Identities[name].CreatedAt}}, nil
+		return Answer{
+			Text: name, Annotations: map[string]string{"scripted.example/identity": c.Name},
+			Thing: provider.Thing{Made: created, CreatedAt: st.Identities[name].CreatedAt},
+		}, nil
 	case OpOwnsIdentity:
-		return Answer{Yes: c.Name == IdentityOf(r.Account, r.Subject) && st.Identities[c.Name].of(r)}, nil
+		return Answer{Yes: c.Name == IdentityOf(r.Account, r.Subject) && st.Identities[c.Name].belongsTo(r)}, nil
 	case OpEnsureSecretAccess:
 		st.Access[c.Access.Identity] = *c.Access
 		return Answer{}, nil
@@ -372,20 +371,20 @@ func (a *Account) apply(c Call) (Answer, error) {
 		return Answer{Values: values}, nil
 	case OpEnsureBucket:
 		b := st.Buckets[c.Bucket.Name]
-		made := b == nil
+		created := b == nil
 		switch {
-		case made:
-			b = mine()
+		case created:
+			b = newResource()
 			st.Buckets[c.Bucket.Name] = b
 		case b.Subject == r.Subject && b.Installation == r.Installation && (b.Account != r.Account || b.Location != r.Location):
 			return Answer{}, provider.ErrMoved
-		case !b.of(r):
+		case !b.belongsTo(r):
 			return Answer{}, provider.Taken(c.Bucket.Name)
 		}
 		b.Ask = c.Bucket
-		return Answer{Text: c.Bucket.Name, Thing: provider.Thing{Made: made, CreatedAt: b.CreatedAt}}, nil
+		return Answer{Text: c.Bucket.Name, Thing: provider.Thing{Made: created, CreatedAt: b.CreatedAt}}, nil
 	case OpOwnsBucket:
-		return Answer{Yes: st.Buckets[c.Name].of(r)}, nil
+		return Answer{Yes: st.Buckets[c.Name].belongsTo(r)}, nil
 	case OpEnsureWrappingKey:
 		return Answer{}, nil
 	}
@@ -399,7 +398,7 @@ func (a *Account) applyCredentialCall(c Call) (Answer, error) {
 	case OpEnsureBucketAccess:
 		b := st.Buckets[c.Name]
 		if b == nil {
-			return Answer{}, provider.Refused("bucket %s is not there", c.Name)
+			return Answer{}, provider.Refused("bucket %s does not exist", c.Name)
 		}
 		if !slices.Contains(b.Granted, c.Identity) {
 			b.Granted = append(b.Granted, c.Identity)
@@ -407,13 +406,16 @@ func (a *Account) applyCredentialCall(c Call) (Answer, error) {
 		return Answer{}, nil
 	case OpIssue:
 		id := "key-" + strings.ToLower(rand.Text()[:12])
-		k := &key{Identity: c.Identity, Bucket: c.Name, AccessKey: "SCRIPTED" + rand.Text(), SecretKey: rand.Text() + rand.Text(), Subject: r.Subject, CreatedAt: a.now()}
+		k := &key{
+			Identity: c.Identity, Bucket: c.Name, AccessKey: "SCRIPTED" + rand.Text(), SecretKey: rand.Text() + rand.Text(),
+			Subject: r.Subject, CreatedAt: a.now(),
+		}
 		st.Keys[id] = k
 		a.record(Record{Event: "issued", Subject: r.Subject, ID: id})
 		return Answer{ID: id, AccessKey: k.AccessKey, SecretKey: k.SecretKey}, nil
 	case OpUsable:
 		if k := st.Keys[c.Name]; k == nil || !k.EndedAt.IsZero() {
-			return Answer{}, provider.Refused("the credential has ended")
+			return Answer{}, provider.Refused("the credential has been revoked")
 		}
 		return Answer{}, nil
 	case OpEnd:
@@ -431,10 +433,10 @@ func (a *Account) applyCredentialCall(c Call) (Answer, error) {
 		}
 		return Answer{Issued: l}, nil
 	}
-	return Answer{}, fmt.Errorf("there is no call %q", c.Op)
+	return Answer{}, fmt.Errorf("unknown operation %q", c.Op)
 }
 
-// save writes the file, whole or not at all.
+// save writes the account file atomically.
 func (a *Account) save() error {
 	if a.path == "" {
 		return nil

@@ -8,13 +8,13 @@ import (
 	"github.com/radial-project/radial/provider"
 )
 
-// Version stands in the scripted provider's answers.
+// Version is the version that the scripted provider reports in statuses.
 const Version = "radial-provider-scripted 0.1.0"
 
-// Endpoint is where the made-up buckets are not.
+// Endpoint is the placeholder endpoint of simulated buckets. It does not resolve.
 const Endpoint = "https://storage.scripted.invalid"
 
-// Cloud serves all six kinds from an account.
+// Cloud implements all six request kinds on a simulated account.
 type Cloud struct{ Account Backend }
 
 var _ interface {
@@ -29,7 +29,9 @@ var _ interface {
 
 func (Cloud) Version() string { return Version }
 
-func (c Cloud) EnsureIdentity(ctx context.Context, r provider.Request, ask v1alpha1.IdentityAsk) (v1alpha1.IdentityAnswer, provider.Thing, error) {
+func (c Cloud) EnsureIdentity(
+	ctx context.Context, r provider.Request, ask v1alpha1.IdentityAsk,
+) (v1alpha1.IdentityAnswer, provider.Thing, error) {
 	a, err := c.Account.Do(ctx, Call{Op: OpEnsureIdentity, Request: r, Name: ask.ServiceAccount})
 	return v1alpha1.IdentityAnswer{Identity: a.Text, ServiceAccountAnnotations: a.Annotations}, a.Thing, err
 }
@@ -49,7 +51,9 @@ func (c Cloud) SecretValues(ctx context.Context, r provider.Request, ids []strin
 	return a.Values, err
 }
 
-func (c Cloud) EnsureBucket(ctx context.Context, r provider.Request, ask provider.BucketAsk) (v1alpha1.BucketAnswer, provider.Thing, error) {
+func (c Cloud) EnsureBucket(
+	ctx context.Context, r provider.Request, ask provider.BucketAsk,
+) (v1alpha1.BucketAnswer, provider.Thing, error) {
 	a, err := c.Account.Do(ctx, Call{Op: OpEnsureBucket, Request: r, Name: ask.Name, Bucket: &ask})
 	return v1alpha1.BucketAnswer{Bucket: a.Text, Endpoint: Endpoint, Region: r.Location}, a.Thing, err
 }
@@ -69,7 +73,9 @@ func (c Cloud) IssueCredential(ctx context.Context, r provider.Request, ask v1al
 	return provider.Credential{ID: a.ID, AccessKey: a.AccessKey, SecretKey: a.SecretKey}, err
 }
 
-func (c Cloud) CredentialUsable(ctx context.Context, r provider.Request, ask v1alpha1.CredentialAsk, k provider.Credential, _ time.Time) error {
+func (c Cloud) CredentialUsable(
+	ctx context.Context, r provider.Request, ask v1alpha1.CredentialAsk, k provider.Credential, _ time.Time,
+) error {
 	_, err := c.Account.Do(ctx, Call{Op: OpUsable, Request: r, Name: k.ID, Identity: ask.Identity})
 	return err
 }

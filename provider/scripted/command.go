@@ -13,24 +13,23 @@ import (
 	"github.com/radial-project/radial/provider"
 )
 
-// Main is the command of the scripted provider, with everything from outside
-// handed in; it answers the exit code. It answers to the name that
-// ANKKA_CLOUD_PROVIDER gives it.
+// Main runs the scripted provider and returns its exit code. The provider's name is the value of
+// ANKKA_CLOUD_PROVIDER.
 func Main(ctx context.Context, args []string, lookup func(string) (string, bool), stdout, stderr io.Writer) int {
 	name, _ := lookup("ANKKA_CLOUD_PROVIDER")
 	var file, remote, listen, lie string
 	return provider.Command{
 		Name: name, Version: Version,
 		Flags: func(f *flag.FlagSet) {
-			f.StringVar(&file, "account-file", "", "file that the made-up account is kept in; without it, memory")
-			f.StringVar(&remote, "account", "", "URL, on loopback, of a process that serves the account")
+			f.StringVar(&file, "account-file", "", "file to store the simulated account in; defaults to memory")
+			f.StringVar(&remote, "account", "", "loopback URL of a process that serves the account")
 			f.StringVar(&listen, "account-listen", "", "loopback address to serve the account and its records (GET /records) on")
-			f.StringVar(&lie, "lie", "", "be dishonest, to try a suite against")
+			f.StringVar(&lie, "lie", "", "protocol violation to inject, for testing the conformance suite")
 		},
 		Connect: func(ctx context.Context, _ provider.Settings) (provider.Cloud, error) {
 			if remote != "" {
 				if file != "" || listen != "" {
-					return nil, errors.New("--account is another process' account; it is neither kept in a file nor served here")
+					return nil, errors.New("--account cannot be combined with --account-file or --account-listen")
 				}
 				r, err := NewRemote(remote)
 				return Cloud{r}, err

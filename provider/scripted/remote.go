@@ -14,13 +14,13 @@ import (
 	"github.com/radial-project/radial/provider"
 )
 
-// Backend is an account, here or in another process.
+// Backend is a local or remote account.
 type Backend interface {
 	Do(ctx context.Context, c Call) (Answer, error)
 }
 
-// wire is an answer or an error.
-type wire struct {
+// callResponse is the HTTP response to a call: a result or an error.
+type callResponse struct {
 	Answer Answer
 	Phase  v1alpha1.Phase `json:",omitempty"`
 	Moved  bool           `json:",omitempty"`
@@ -43,7 +43,7 @@ func (a *Account) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			return
 		}
 		answer, err := a.Do(r.Context(), c)
-		out := wire{Answer: answer}
+		out := callResponse{Answer: answer}
 		switch {
 		case errors.Is(err, ErrLost):
 			panic(http.ErrAbortHandler)
@@ -64,20 +64,20 @@ type Remote struct {
 	client *http.Client
 }
 
-// NewRemote refuses an address that is not loopback: a scripted provider reaches
-// no cloud.
+// NewRemote returns a client for the account at base. It rejects addresses other than loopback, so that a
+// scripted provider never contacts a real cloud.
 func NewRemote(base string) (*Remote, error) {
 	u, err := url.Parse(base)
 	if err != nil || u.Scheme != "http" {
-		return nil, fmt.Errorf("account %q is no http URL", base)
+		return nil, fmt.Errorf("account %q is not an http URL", base)
 	}
 	if ip := net.ParseIP(u.Hostname()); ip == nil || !ip.IsLoopback() {
-		return nil, fmt.Errorf("account %q is not on loopback; a scripted provider reaches nothing else", base)
+		return nil, fmt.Errorf("account %q is not a loopback address; a scripted provider connects only to loopback", base)
 	}
 	return &Remote{url: base + "/call", client: &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}}, nil
 }
 
-// Do carries out a call.
+// Do executes a call.
 func (r *Remote) Do(ctx context.Context, c Call) (Answer, error) {
 	body, err := json.Marshal(c)
 	if err != nil {
@@ -92,7 +92,7 @@ func (r *Remote) Do(ctx context.Context, c Call) (Answer, error) {
 		return Answer{}, err
 	}
 	defer res.Body.Close()
-	var w wire
+	var w callResponse
 	if err := json.NewDecoder(res.Body).Decode(&w); err != nil {
 		return Answer{}, err
 	}

@@ -19,19 +19,19 @@ import (
 	"github.com/radial-project/radial/provider"
 )
 
-// faulty answers the first calls of each sort by an error of the API server, one
-// after the other, in place of carrying them out.
-type faulty struct {
+// faultInjector fails the first calls of each category with a series of API server errors.
+type faultInjector struct {
 	mu    sync.Mutex
 	calls map[string]int
 }
 
-// errorsOf are the errors that a sort of call meets.
-func errorsOf(r *http.Request) (sort string, faults []error) {
+// faultsFor returns a call's category and the errors to inject for it.
+func faultsFor(r *http.Request) (category string, faults []error) {
 	of := schema.GroupResource{Resource: "things"}
 	always := []error{
-		apierrors.NewInternalError(errors.New("etcd is away")), apierrors.NewTooManyRequestsError("too many"),
-		apierrors.NewResourceExpired("too old"), apierrors.NewTimeoutError("in time", 0), apierrors.NewUnauthorized("the token has just expired"),
+		apierrors.NewInternalError(errors.New("etcd is unavailable")), apierrors.NewTooManyRequestsError("too many"),
+		apierrors.NewResourceExpired("too old"), apierrors.NewTimeoutError("timed out", 0),
+		apierrors.NewUnauthorized("the token has just expired"),
 	}
 	parts := strings.Split(strings.Trim(r.URL.Path, "/"), "/")
 	switch {
@@ -40,7 +40,7 @@ func errorsOf(r *http.Request) (sort string, faults []error) {
 	case parts[len(parts)-1] == "cloudresources":
 		return "list", nil
 	case parts[len(parts)-1] == "status":
-		// Overtaken, though nobody has written.
+		// The conflict is spurious: there is no other writer.
 		return "status", append(always, apierrors.NewConflict(of, "x", errors.New("the object has been modified")))
 	case strings.Contains(r.URL.Path, "/secrets"):
 		return r.Method + " secret", always
@@ -48,14 +48,14 @@ func errorsOf(r *http.Request) (sort string, faults []error) {
 	return r.Method, always
 }
 
-func (f *faulty) wrap(next http.RoundTripper) http.RoundTripper {
+func (f *faultInjector) wrap(next http.RoundTripper) http.RoundTripper {
 	return roundTripper(func(r *http.Request) (*http.Response, error) {
-		sort, faults := errorsOf(r)
+		category, faults := faultsFor(r)
 		f.mu.Lock()
-		n := f.calls[sort]
-		f.calls[sort]++
+		n := f.calls[category]
+		f.calls[category]++
 		f.mu.Unlock()
-		// Every other call gets through, so that each fault is met by itself.
+		// Every second call succeeds, so that each fault occurs in isolation.
 		if n%2 == 1 || n/2 >= len(faults) {
 			return next.RoundTrip(r)
 		}
@@ -71,31 +71,30 @@ func (f *faulty) wrap(next http.RoundTripper) http.RoundTripper {
 	})
 }
 
-// Whatever the API server answers to whichever call, what follows is what would
-// have followed: one credential for each generation, and the one before ended.
-func TestFaultyAPIServer(t *testing.T) {
+// Despite API server errors, one credential is issued per generation and its predecessor is revoked.
+func TestRotationSurvivesAPIServerErrors(t *testing.T) {
 	t.Parallel()
-	f := &faulty{calls: map[string]int{}}
-	w := world(t, "", func(o *provider.Options) {
+	f := &faultInjector{calls: map[string]int{}}
+	w := newWorld(t, "", func(o *provider.Options) {
 		o.Recheck = time.Hour
 		o.Config.Wrap(f.wrap)
 	})
 	x := &T{World: w, ctx: t.Context()}
 	x.do(func(x *T) {
 		s := x.service(x.project(), "reports")
-		c := x.storage(s)
+		c := x.prepareCredential(s)
 		for generation := int64(1); generation <= 4; generation++ {
 			c.generation = generation
 			x.apply(c)
-			// A call that is refused for good for now is Failed, and tried again.
+			// A rejected call may make the request Failed until it is retried.
 			x.await(c, "Ready", func(o *v1alpha1.CloudResource) bool {
 				return o.Status.ObservedGeneration == o.Generation && o.Status.CredentialGeneration == generation && o.Status.Phase.Done()
 			})
 		}
-		access, key := pair(x.secret(s.namespace(), v1alpha1.StorageSecretName(s.Subject)))
+		access, key := keyPair(x.secret(s.namespace(), v1alpha1.StorageSecretName(s.Subject)))
 		x.eventually("one credential is left", func() bool { return len(w.Scripted.Account.Live(s.Project)) == 1 })
 		if !w.Scripted.Account.Reaches(access, key, c.parameters[v1alpha1.ParamBucket]) {
-			x.errorf("the credential in the Secret was ended")
+			x.errorf("the credential in the Secret was revoked")
 		}
 		if got := w.Scripted.records(s.Project, "issued"); len(got) != 4 {
 			x.errorf("%d credentials were issued for four generations", len(got))
@@ -107,9 +106,9 @@ func TestFaultyAPIServer(t *testing.T) {
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	for _, sort := range []string{"watch", "GET", "status", "POST secret", "PATCH secret"} {
-		if f.calls[sort] < 2 {
-			t.Errorf("%s was called %d times: no fault was met", sort, f.calls[sort])
+	for _, category := range []string{"watch", "GET", "status", "POST secret", "PATCH secret"} {
+		if f.calls[category] < 2 {
+			t.Errorf("%s was called %d times, too few to recover from a fault", category, f.calls[category])
 		}
 	}
 	t.Log(f.calls)

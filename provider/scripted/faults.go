@@ -16,61 +16,62 @@ import (
 	"github.com/radial-project/radial/provider"
 )
 
-// What a dishonest provider does. Each is an honest one between whose cloud and
-// framework, or framework and API server, something lies: so the conformance
-// suite is tried against what a wrong provider looks like from outside.
+// A lie is a protocol violation used to test the conformance suite. It is injected between the framework and
+// either the cloud or the API server, so that a correct provider looks faulty from outside.
 const (
-	LieStaleCopy         = "stale-copy"          // decides from the copy that it saw first
-	LieReadsSecret       = "reads-secret"        // looks at the Secrets that it writes
+	LieStaleCopy         = "stale-copy"          // acts on the first copy of a request
+	LieReadsSecret       = "reads-secret"        // reads the Secrets that it writes
 	LiePhaseBehind       = "phase-behind"        // reports a phase under the older observedGeneration
-	LieEndsEarly         = "ends-early"          // ends the credential before at once
-	LieNeverEnds         = "never-ends"          // says that it ended credentials, and does not
-	LieAdoptsBucket      = "adopts-bucket"       // takes somebody else's bucket
-	LieOverwritesSecret  = "overwrites-secret"   // writes over a Secret that was there
-	LieSecretInDetail    = "secret-in-detail"    // tells the key in its words
-	LieIgnoresMove       = "ignores-move"        // serves what was made in another account
-	LieTakesAnyParameter = "takes-any-parameter" // overlooks parameters that it does not know
-	LieAlwaysRecovered   = "always-recovered"    // calls what is new Recovered
-	LieLongDetail        = "long-detail"         // writes words without bound
-	LieReissues          = "reissues"            // reports a rotation and leaves the Secret as it was
+	LieEndsEarly         = "ends-early"          // revokes the previous credential immediately
+	LieNeverEnds         = "never-ends"          // only pretends to revoke credentials
+	LieAdoptsBucket      = "adopts-bucket"       // adopts another owner's bucket
+	LieOverwritesSecret  = "overwrites-secret"   // overwrites an existing Secret
+	LieSecretInDetail    = "secret-in-detail"    // leaks the key in the status detail
+	LieIgnoresMove       = "ignores-move"        // ignores a change of account or location
+	LieTakesAnyParameter = "takes-any-parameter" // ignores unknown parameters
+	LieAlwaysRecovered   = "always-recovered"    // reports new buckets as Recovered
+	LieLongDetail        = "long-detail"         // writes an oversized status detail
+	LieReissues          = "reissues"            // reports a rotation without writing the new credential
 )
 
-// Lies are all of them.
+// Lies returns the names of all lies.
 func Lies() []string {
 	return []string{LieStaleCopy, LieReadsSecret, LiePhaseBehind, LieEndsEarly, LieNeverEnds, LieAdoptsBucket, LieOverwritesSecret,
 		LieSecretInDetail, LieIgnoresMove, LieTakesAnyParameter, LieAlwaysRecovered, LieLongDetail, LieReissues}
 }
 
-// Lie makes what runs with o tell a lie.
+// Lie modifies o so that the provider commits the named protocol violation.
 func Lie(o *provider.Options, lie string) error {
 	c, ok := o.Cloud.(Cloud)
 	if !slices.Contains(Lies(), lie) || !ok {
-		return fmt.Errorf("%q is no lie of a scripted provider; there are %s", lie, strings.Join(Lies(), ", "))
+		return fmt.Errorf("cannot inject %q: a scripted provider supports %s", lie, strings.Join(Lies(), ", "))
 	}
-	l := &liar{lie: lie, account: o.Settings.Account, location: o.Settings.Location, first: map[string][]byte{}}
-	o.Cloud = lyingCloud{c, l}
-	o.Config.Wrap(func(next http.RoundTripper) http.RoundTripper { return &lyingTransport{l, next} })
+	l := &injector{lie: lie, account: o.Settings.Account, location: o.Settings.Location, first: map[string][]byte{}}
+	o.Cloud = faultyCloud{c, l}
+	o.Config.Wrap(func(next http.RoundTripper) http.RoundTripper { return &faultyTransport{l, next} })
 	return nil
 }
 
-type liar struct {
+type injector struct {
 	lie, account, location string
 
 	mu sync.Mutex
-	// first is each request as it was seen first.
+	// first contains the first observed copy of each request.
 	first map[string][]byte
 	key   string
 }
 
-func (l *liar) is(lie string) bool { return l.lie == lie }
+func (l *injector) is(lie string) bool { return l.lie == lie }
 
-// lyingCloud lies to the framework.
-type lyingCloud struct {
+// faultyCloud injects faults into cloud calls.
+type faultyCloud struct {
 	Cloud
-	*liar
+	*injector
 }
 
-func (c lyingCloud) EnsureBucket(ctx context.Context, r provider.Request, ask provider.BucketAsk) (v1alpha1.BucketAnswer, provider.Thing, error) {
+func (c faultyCloud) EnsureBucket(
+	ctx context.Context, r provider.Request, ask provider.BucketAsk,
+) (v1alpha1.BucketAnswer, provider.Thing, error) {
 	a, t, err := c.Cloud.EnsureBucket(ctx, r, ask)
 	switch {
 	case c.is(LieAlwaysRecovered):
@@ -82,7 +83,7 @@ func (c lyingCloud) EnsureBucket(ctx context.Context, r provider.Request, ask pr
 	return a, t, err
 }
 
-func (c lyingCloud) IssueCredential(ctx context.Context, r provider.Request, ask v1alpha1.CredentialAsk) (provider.Credential, error) {
+func (c faultyCloud) IssueCredential(ctx context.Context, r provider.Request, ask v1alpha1.CredentialAsk) (provider.Credential, error) {
 	if c.is(LieEndsEarly) {
 		old, _ := c.Cloud.ListCredentials(ctx, r, ask)
 		for _, o := range old {
@@ -96,44 +97,43 @@ func (c lyingCloud) IssueCredential(ctx context.Context, r provider.Request, ask
 	return k, err
 }
 
-func (c lyingCloud) EndCredential(ctx context.Context, r provider.Request, ask v1alpha1.CredentialAsk, id string) error {
+func (c faultyCloud) EndCredential(ctx context.Context, r provider.Request, ask v1alpha1.CredentialAsk, id string) error {
 	if c.is(LieNeverEnds) {
 		return nil
 	}
 	return c.Cloud.EndCredential(ctx, r, ask, id)
 }
 
-// lyingTransport lies to the framework of the API server, or to the API server.
-type lyingTransport struct {
-	*liar
+// faultyTransport alters requests to the API server and its responses.
+type faultyTransport struct {
+	*injector
 	next http.RoundTripper
 }
 
-func (t *lyingTransport) RoundTrip(r *http.Request) (*http.Response, error) {
+func (t *faultyTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	parts := strings.Split(strings.Trim(r.URL.Path, "/"), "/")
 	switch {
 	case r.Method == http.MethodGet && len(parts) == 7 && parts[5] == "cloudresources":
 		return t.get(r)
 	case r.Method == http.MethodPut && len(parts) == 8 && parts[7] == "status":
-		return t.answer(r)
+		return t.putStatus(r)
 	case strings.Contains(r.URL.Path, "/secrets"):
-		return t.secret(r)
+		return t.writeSecret(r)
 	}
 	return t.next.RoundTrip(r)
 }
 
-// get lies about the request that is read.
-func (t *lyingTransport) get(r *http.Request) (*http.Response, error) {
+// get alters the CloudResource that the provider reads.
+func (t *faultyTransport) get(r *http.Request) (*http.Response, error) {
 	if t.is(LieStaleCopy) {
-		// The credential's first state is remembered once it is to be issued,
-		// and handed on ever after.
+		// Always return the first observed state of a credential request.
 		t.mu.Lock()
 		defer t.mu.Unlock()
 		res, err := t.next.RoundTrip(r)
 		if err != nil || res.StatusCode != http.StatusOK || !strings.HasSuffix(r.URL.Path, "-"+v1alpha1.SuffixStorageCredential) {
 			return res, err
 		}
-		body, err := slurp(res)
+		body, err := readBody(res)
 		if err != nil {
 			return nil, err
 		}
@@ -150,7 +150,7 @@ func (t *lyingTransport) get(r *http.Request) (*http.Response, error) {
 	if err != nil || res.StatusCode != http.StatusOK {
 		return res, err
 	}
-	return change(res, func(o *v1alpha1.CloudResource) {
+	return editResponse(res, func(o *v1alpha1.CloudResource) {
 		if t.is(LieIgnoresMove) && o.Status.Account != "" {
 			o.Status.Account, o.Status.Location = t.account, t.location
 		}
@@ -162,8 +162,8 @@ func (t *lyingTransport) get(r *http.Request) (*http.Response, error) {
 	})
 }
 
-// answer lies in the status that is written.
-func (t *lyingTransport) answer(r *http.Request) (*http.Response, error) {
+// putStatus alters the status that the provider writes.
+func (t *faultyTransport) putStatus(r *http.Request) (*http.Response, error) {
 	body, err := io.ReadAll(r.Body)
 	if err != nil {
 		return nil, err
@@ -177,9 +177,9 @@ func (t *lyingTransport) answer(r *http.Request) (*http.Response, error) {
 		if err != nil {
 			return nil, err
 		}
-		again := r.Clone(r.Context())
-		again.Body, again.ContentLength = io.NopCloser(bytes.NewReader(raw)), int64(len(raw))
-		return t.next.RoundTrip(again)
+		clone := r.Clone(r.Context())
+		clone.Body, clone.ContentLength = io.NopCloser(bytes.NewReader(raw)), int64(len(raw))
+		return t.next.RoundTrip(clone)
 	}
 	now := func() v1alpha1.CloudResource {
 		get := r.Clone(r.Context())
@@ -189,7 +189,7 @@ func (t *lyingTransport) answer(r *http.Request) (*http.Response, error) {
 		get.URL = &u
 		var live v1alpha1.CloudResource
 		if res, err := t.next.RoundTrip(get); err == nil {
-			if raw, err := slurp(res); err == nil {
+			if raw, err := readBody(res); err == nil {
 				_ = json.Unmarshal(raw, &live)
 			}
 		}
@@ -203,7 +203,7 @@ func (t *lyingTransport) answer(r *http.Request) (*http.Response, error) {
 			behind := *o.DeepCopy()
 			behind.Status.ObservedGeneration = live.Status.ObservedGeneration
 			if res, err := send(behind); err == nil {
-				if raw, err := slurp(res); err == nil {
+				if raw, err := readBody(res); err == nil {
 					_ = json.Unmarshal(raw, &behind)
 				}
 				o.ResourceVersion = behind.ResourceVersion
@@ -219,8 +219,8 @@ func (t *lyingTransport) answer(r *http.Request) (*http.Response, error) {
 	return send(o)
 }
 
-// secret lies about Secrets.
-func (t *lyingTransport) secret(r *http.Request) (*http.Response, error) {
+// writeSecret alters writes to Secrets.
+func (t *faultyTransport) writeSecret(r *http.Request) (*http.Response, error) {
 	if r.Body == nil {
 		return t.next.RoundTrip(r)
 	}
@@ -229,13 +229,13 @@ func (t *lyingTransport) secret(r *http.Request) (*http.Response, error) {
 		return nil, err
 	}
 	send := func(method, path, contentType string, body []byte) (*http.Response, error) {
-		again := r.Clone(r.Context())
+		clone := r.Clone(r.Context())
 		u := *r.URL
 		u.Path = path
-		again.URL, again.Method = &u, method
-		again.Body, again.ContentLength = io.NopCloser(bytes.NewReader(body)), int64(len(body))
-		again.Header.Set("Content-Type", contentType)
-		return t.next.RoundTrip(again)
+		clone.URL, clone.Method = &u, method
+		clone.Body, clone.ContentLength = io.NopCloser(bytes.NewReader(body)), int64(len(body))
+		clone.Header.Set("Content-Type", contentType)
+		return t.next.RoundTrip(clone)
 	}
 	if t.is(LieReissues) && r.Method == http.MethodPatch && bytes.Contains(body, []byte(v1alpha1.EntrySecretKey)) {
 		res, err := send(http.MethodPatch, r.URL.Path, "application/merge-patch+json", []byte(`{"metadata":{"labels":{"rotated":"yes"}}}`))
@@ -252,7 +252,7 @@ func (t *lyingTransport) secret(r *http.Request) (*http.Response, error) {
 		Data map[string]string `json:"data"`
 	}
 	if err := json.Unmarshal(body, &s); err != nil {
-		return res, nil //nolint:nilerr // what is no Secret is passed on
+		return res, nil //nolint:nilerr // other bodies pass through
 	}
 	switch path := r.URL.Path + "/" + s.Metadata.Name; {
 	case t.is(LieReadsSecret):
@@ -277,7 +277,7 @@ func (t *lyingTransport) secret(r *http.Request) (*http.Response, error) {
 	return res, nil
 }
 
-func slurp(res *http.Response) ([]byte, error) {
+func readBody(res *http.Response) ([]byte, error) {
 	defer res.Body.Close()
 	return io.ReadAll(res.Body)
 }
@@ -288,8 +288,8 @@ func withBody(res *http.Response, body []byte) *http.Response {
 	return res
 }
 
-func change(res *http.Response, f func(*v1alpha1.CloudResource)) (*http.Response, error) {
-	body, err := slurp(res)
+func editResponse(res *http.Response, f func(*v1alpha1.CloudResource)) (*http.Response, error) {
+	body, err := readBody(res)
 	if err != nil {
 		return nil, err
 	}

@@ -14,17 +14,16 @@ import (
 	"github.com/radial-project/radial/provider"
 )
 
-// callLimit is how many requests to the API server an answer may cost.
+// callLimit is the number of API server calls allowed for fulfilling one request.
 const callLimit = 5
 
-// A thousand requests (three hundred in a plain run) are each answered with at
-// most five calls of the API server, reads included.
-func TestThousandRequests(t *testing.T) {
-	w := world(t, "", func(o *provider.Options) { o.Recheck = time.Hour })
+// Each of 300 requests (1,000 with RADIAL_FAULT=all) needs at most callLimit API server calls, including reads.
+func TestRequestsStayWithinCallLimit(t *testing.T) {
+	w := newWorld(t, "", func(o *provider.Options) { o.Recheck = time.Hour })
 	w.Limit = time.Minute
 	x := &T{World: w, ctx: t.Context()}
 	services := 100
-	if all() {
+	if exhaustive() {
 		services = 334
 	}
 	x.do(func(x *T) {
@@ -54,9 +53,9 @@ func TestThousandRequests(t *testing.T) {
 			x.apply(x.identity(*s))
 			x.apply(x.bucket(*s))
 		})
-		each(func(x *T, s *subject, _ int) { x.apply(x.storage(*s)) })
+		each(func(x *T, s *subject, _ int) { x.apply(x.prepareCredential(*s)) })
 		each(func(x *T, s *subject, _ int) {
-			if o := x.answered(x.request(*s, kCredential, nil)); o.Status.Phase != v1alpha1.PhaseReady {
+			if o := x.awaitResult(x.request(*s, kCredential, nil)); o.Status.Phase != v1alpha1.PhaseReady {
 				x.errorf("%s is %s: %s", o.Name, o.Status.Phase, o.Status.Detail)
 			}
 		})
@@ -75,36 +74,36 @@ func TestThousandRequests(t *testing.T) {
 			}
 			count[parts[len(parts)-1]]++
 		}
-		most := map[string]int{}
+		maxCalls := map[string]int{}
 		for name, n := range count {
 			kind := "credential"
 			if !strings.HasSuffix(name, "-"+v1alpha1.SuffixStorageCredential) {
 				kind = "other"
 			} else {
-				n++ // its share of the Secrets
+				n++ // Count the creation of its Secret.
 			}
-			most[kind] = max(most[kind], n)
+			maxCalls[kind] = max(maxCalls[kind], n)
 			if n > callLimit {
-				t.Errorf("%s was answered with %d calls", name, n)
+				t.Errorf("%s needed %d calls, more than the limit", name, n)
 			}
 		}
 		if posts != services || len(count) != 3*services {
-			t.Errorf("%d Secrets, %d requests", posts, len(count))
+			t.Errorf("got %d Secrets and %d requests, want 1 and 3 per service", posts, len(count))
 		}
 		if issued := w.Scripted.records(p, "issued"); len(issued) != services {
 			t.Errorf("%d credentials were issued for %d services", len(issued), services)
 		}
-		t.Logf("%d requests in %s, written and answered; %d calls in all, at most %d for a credential and %d for another", len(count), took.Round(time.Millisecond), len(calls), most["credential"], most["other"])
+		t.Logf("fulfilled %d requests in %s with %d calls; at most %d for a credential and %d for other kinds", len(count),
+			took.Round(time.Millisecond), len(calls), maxCalls["credential"], maxCalls["other"])
 	})
 	for _, f := range x.failures {
 		t.Error(f)
 	}
 }
 
-// A request is answered by an instant provider within three times what the
-// three API writes take that it needs.
-func TestLatency(t *testing.T) {
-	w := world(t, "")
+// With an instant cloud, a request takes at most three times as long as its three API writes.
+func TestLatencyIsCloseToAPIWrites(t *testing.T) {
+	w := newWorld(t, "")
 	x := &T{World: w, ctx: t.Context()}
 	x.do(func(x *T) {
 		p := x.project()
@@ -114,11 +113,11 @@ func TestLatency(t *testing.T) {
 			s := x.service(p, fmt.Sprintf("s%d", i))
 			r := x.identity(s)
 			start := time.Now()
-			x.ready(r)
+			x.expectReady(r)
 			answered = append(answered, time.Since(start))
 
 			r = x.identity(x.service(p, fmt.Sprintf("w%d", i)))
-			r.provider = "nobody"
+			r.provider = "unknown"
 			start = time.Now()
 			x.apply(r)
 			o := &v1alpha1.CloudResource{}

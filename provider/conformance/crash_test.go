@@ -25,13 +25,12 @@ import (
 	"github.com/radial-project/radial/provider/scripted"
 )
 
-// runMain makes the test binary be the scripted provider, so that what is
-// killed is its real process.
+// runMain is the environment variable that makes the test binary run the scripted provider, so that tests can
+// kill a real process.
 const runMain = "RADIAL_TEST_RUN_SCRIPTED_PROVIDER"
 
-// stage is a provider's process between an account and an API server that stand
-// in this one, and see every call before and after.
-type stage struct {
+// harness runs a provider process and intercepts its calls to the account and the API server.
+type harness struct {
 	*ankkatest.Mortal
 	t        *testing.T
 	name     string
@@ -39,70 +38,75 @@ type stage struct {
 	cloudURL string
 	config   string
 	world    *World
-	// kill is the point at which the process dies.
+	// kill is the index of the crash point at which the process is killed.
 	kill int
-	// args come after the others.
+	// args are additional command-line arguments.
 	args []string
 }
 
-const stageGrace = 2 * time.Second
+const testGrace = 2 * time.Second
 
-func newStage(t *testing.T, kill int) *stage {
+func newHarness(t *testing.T, kill int) *harness {
 	t.Helper()
 	in := ankkatest.Start(t)
 	account, err := scripted.NewAccount("")
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := &stage{Mortal: ankkatest.NewMortal(), t: t, account: account, kill: kill, name: fmt.Sprintf("kill-%d", kill+1)}
+	s := &harness{Mortal: ankkatest.NewMortal(), t: t, account: account, kill: kill, name: fmt.Sprintf("kill-%d", kill+1)}
 	if kill < 0 {
 		s.name = fmt.Sprintf("kill-none-%d", worlds.Add(1))
 	}
-	cloud := httptest.NewServer(http.HandlerFunc(s.cloud))
+	cloud := httptest.NewServer(http.HandlerFunc(s.serveCloud))
 	t.Cleanup(cloud.Close)
 	s.cloudURL = cloud.URL
-	s.config = in.Behind(t, ankkatest.Provider, s.api)
+	s.config = in.Behind(t, ankkatest.Provider, s.serveAPI)
 	s.world = &World{Client: in.Admin, NamePrefix: "acme", Limit: 30 * time.Second, Keep: true,
-		Settings: provider.Settings{Provider: s.name, Account: "acme-test", Location: "Nowhere-1", RotationGrace: stageGrace}}
+		Settings: provider.Settings{Provider: s.name, Account: "acme-test", Location: "Nowhere-1", RotationGrace: testGrace}}
 	return s
 }
 
 // start starts a provider's process.
-func (s *stage) start() {
+func (s *harness) start() {
 	s.t.Helper()
-	cmd := exec.Command(os.Args[0], "--kubeconfig", s.config, "--account", s.cloudURL, "--health-listen", "0", "--metrics-listen", "0", "--log-level", "debug",
+	cmd := exec.Command(os.Args[0], "--kubeconfig", s.config, "--account", s.cloudURL, "--health-listen", "0",
+		"--metrics-listen", "0", "--log-level", "debug",
 		"--retry-min", "20ms", "--retry-max", "200ms")
 	cmd.Args = append(cmd.Args, s.args...)
-	cmd.Env = append(os.Environ(), runMain+"=1", "ANKKA_CLOUD_PROVIDER="+s.name, "ANKKA_CLOUD_ACCOUNT=acme-test", "ANKKA_CLOUD_LOCATION=Nowhere-1",
-		"ANKKA_CLOUD_KMS_KEY=", "ANKKA_CLOUD_ACKNOWLEDGEMENT_BOUND=2m", "ANKKA_CLOUD_ROTATION_GRACE="+stageGrace.String(), provider.EnvInstallation+"=under-test")
+	cmd.Env = append(os.Environ(), runMain+"=1", "ANKKA_CLOUD_PROVIDER="+s.name, "ANKKA_CLOUD_ACCOUNT=acme-test",
+		"ANKKA_CLOUD_LOCATION=Nowhere-1",
+		"ANKKA_CLOUD_KMS_KEY=", "ANKKA_CLOUD_ACKNOWLEDGEMENT_BOUND=2m", "ANKKA_CLOUD_ROTATION_GRACE="+testGrace.String(),
+		provider.EnvInstallation+"=under-test")
 	if err := s.Start(s.t, cmd); err != nil {
 		s.t.Fatal(err)
 	}
 }
 
-// cloud serves the account.
-func (s *stage) cloud(w http.ResponseWriter, r *http.Request) {
+// serveCloud serves the account.
+func (s *harness) serveCloud(w http.ResponseWriter, r *http.Request) {
 	body, _ := io.ReadAll(r.Body)
 	var c scripted.Call
 	_ = json.Unmarshal(body, &c)
 	r.Body = io.NopCloser(bytes.NewReader(body))
 	if c.Op == scripted.OpEnd {
-		s.live(c)
+		s.checkNotInSecret(c)
 	}
 	s.Between("cloud "+c.Op, w, func(w http.ResponseWriter) { s.account.ServeHTTP(w, r) })
 }
 
-// live fails the test if what is to be ended is in the Secret.
-func (s *stage) live(c scripted.Call) {
+// checkNotInSecret fails the test if the credential to be revoked is in the Secret.
+func (s *harness) checkNotInSecret(c scripted.Call) {
 	sec := &corev1.Secret{}
-	err := s.world.Client.Get(s.t.Context(), client.ObjectKey{Namespace: v1alpha1.Namespace(c.Request.Subject.Project), Name: v1alpha1.StorageSecretName(c.Request.Subject)}, sec)
+	err := s.world.Client.Get(s.t.Context(), client.ObjectKey{
+		Namespace: v1alpha1.Namespace(c.Request.Subject.Project), Name: v1alpha1.StorageSecretName(c.Request.Subject),
+	}, sec)
 	if err == nil && sec.Annotations[v1alpha1.AnnotationCredentialID] == c.Name {
-		s.t.Errorf("the live credential is ended")
+		s.t.Errorf("the credential in the Secret is being revoked")
 	}
 }
 
-// api passes on to the API server.
-func (s *stage) api(next http.Handler, w http.ResponseWriter, r *http.Request) {
+// serveAPI proxies requests to the API server.
+func (s *harness) serveAPI(next http.Handler, w http.ResponseWriter, r *http.Request) {
 	if !ankkatest.WritesCredential(r) {
 		next.ServeHTTP(w, r)
 		return
@@ -111,16 +115,16 @@ func (s *stage) api(next http.Handler, w http.ResponseWriter, r *http.Request) {
 	s.Between(r.Method+" "+parts[len(parts)-1], w, func(w http.ResponseWriter) { next.ServeHTTP(w, r) })
 }
 
-// play asks for a credential and has it rotated, with the process killed at the
-// stage's point, and judges what is left. It answers the points that it passed.
-func (s *stage) play(t *testing.T) []string {
+// issueAndRotate requests and rotates a credential, kills the process at the configured point and checks the
+// final state. It returns the crash points that were passed.
+func (s *harness) issueAndRotate(t *testing.T) []string {
 	s.start()
 	x := &T{World: s.world, ctx: t.Context()}
 	var mu sync.Mutex // guards lost
 	var lost int
 	x.do(func(x *T) {
 		svc := x.service(x.project(), "reports")
-		c := x.storage(svc)
+		c := x.prepareCredential(svc)
 		name := v1alpha1.StorageSecretName(svc.Subject)
 		s.Arm(s.kill)
 		restarted := make(chan struct{})
@@ -128,8 +132,7 @@ func (s *stage) play(t *testing.T) []string {
 			select {
 			case <-s.Died():
 				if s.Spared {
-					// What the process still knows is lost to nobody; what the
-					// cloud has said last is.
+					// The process keeps its memory, so a credential is lost only with the cloud's response.
 					mu.Lock()
 					if s.Points()[s.kill] == "after cloud "+scripted.OpIssue {
 						lost++
@@ -138,8 +141,7 @@ func (s *stage) play(t *testing.T) []string {
 					close(restarted)
 					return
 				}
-				// An answer was lost if a credential was made that the Secret does
-				// not hold.
+				// The last issued credential is lost if it is not in the Secret.
 				sec := &corev1.Secret{}
 				_ = s.world.Client.Get(t.Context(), client.ObjectKey{Namespace: svc.namespace(), Name: name}, sec)
 				issued := s.account.Records()
@@ -161,29 +163,30 @@ func (s *stage) play(t *testing.T) []string {
 		if s.kill < 0 {
 			close(restarted)
 		}
-		x.ready(c)
+		x.expectReady(c)
 		sec := x.secret(svc.namespace(), name)
-		firstAccess, firstKey := pair(sec)
+		firstAccess, firstKey := keyPair(sec)
 		firstID := sec.Annotations[v1alpha1.AnnotationCredentialID]
 		bucket := c.parameters[v1alpha1.ParamBucket]
 		if !s.account.Reaches(firstAccess, firstKey, bucket) {
-			t.Errorf("the first credential does not reach the bucket")
+			t.Errorf("the first credential cannot access the bucket")
 		}
 		c.generation = 2
-		o := x.ready(c)
-		access, key := pair(x.secret(svc.namespace(), name))
+		o := x.expectReady(c)
+		access, key := keyPair(x.secret(svc.namespace(), name))
 		if access == firstAccess || !s.account.Reaches(access, key, bucket) {
-			t.Errorf("the second credential is the first, or does not reach the bucket")
+			t.Errorf("the second credential equals the first or cannot access the bucket")
 		}
-		due := o.Status.CredentialReportedAt.Add(stageGrace)
+		due := o.Status.CredentialReportedAt.Add(testGrace)
 		x.eventuallyBy("one credential is left", due.Add(s.world.Limit), func() bool { return len(s.account.Live(svc.Project)) == 1 })
-		x.await(c, "with one credential in its journal", func(o *v1alpha1.CloudResource) bool {
-			return len(o.Status.Credentials) == 1 && o.Status.Credentials[0].State == v1alpha1.CredentialInPlace && o.Status.CredentialGeneration == 2
+		x.await(c, "left with one journal entry", func(o *v1alpha1.CloudResource) bool {
+			return len(o.Status.Credentials) == 1 && o.Status.Credentials[0].State == v1alpha1.CredentialInPlace &&
+				o.Status.CredentialGeneration == 2
 		})
 		if !s.account.Reaches(access, key, bucket) || s.account.Reaches(firstAccess, firstKey, bucket) {
-			t.Errorf("the credential in the Secret was ended, or the one before was not")
+			t.Errorf("the credential in the Secret was revoked, or the previous one was not")
 		}
-		// The last point may come after all that can be seen of it.
+		// The last crash point may come after the last visible effect.
 		select {
 		case <-restarted:
 		case <-time.After(s.world.Limit):
@@ -197,19 +200,19 @@ func (s *stage) play(t *testing.T) []string {
 				issued++
 			case "ended":
 				if r.ID == first && r.At.Before(due) {
-					t.Errorf("the first credential ended before its grace was over")
+					t.Errorf("the first credential was revoked before its grace period expired")
 				}
 			}
 		}
 		mu.Lock()
 		defer mu.Unlock()
 		if want := 2 + lost; issued != want {
-			t.Errorf("%d credentials were issued for two generations, with %d answers lost", issued, lost)
+			t.Errorf("%d credentials were issued, want 2 plus the %d that were lost", issued, lost)
 		}
 		text := s.Output.String()
 		for _, v := range x.secrets {
 			if strings.Contains(text, v) {
-				t.Errorf("a key stands in the provider's output")
+				t.Errorf("the provider's output contains a key")
 			}
 		}
 	})
@@ -218,17 +221,16 @@ func (s *stage) play(t *testing.T) []string {
 		t.Error(f)
 	}
 	if t.Failed() {
-		t.Logf("the provider said:\n%s", s.Output.String())
+		t.Logf("provider output:\n%s", s.Output.String())
 	}
 	return s.Points()
 }
 
-// all says that every point is taken, and not a sample of them.
-func all() bool { return os.Getenv("RADIAL_FAULT") == "all" }
+// exhaustive reports whether to test every crash point instead of a sample.
+func exhaustive() bool { return os.Getenv("RADIAL_FAULT") == "all" }
 
-// sample is n of the points whose name starts with prefix, or all of them. It is
-// drawn by RADIAL_SEED, and otherwise by the time; the log says how to have it
-// again.
+// sample picks n random points whose name starts with prefix, or all of them in an exhaustive run. The seed is
+// RADIAL_SEED or the time, and is logged.
 func sample(t *testing.T, points []string, prefix string, n int) []int {
 	t.Helper()
 	var out []int
@@ -237,90 +239,86 @@ func sample(t *testing.T, points []string, prefix string, n int) []int {
 			out = append(out, i)
 		}
 	}
-	if all() {
+	if exhaustive() {
 		return out
 	}
 	seed, err := strconv.ParseUint(os.Getenv("RADIAL_SEED"), 10, 64)
 	if err != nil {
 		seed = uint64(time.Now().UnixNano())
 	}
-	t.Logf("RADIAL_SEED=%d takes %d of %d points; RADIAL_FAULT=all takes all", seed, min(n, len(out)), len(out))
+	t.Logf("RADIAL_SEED=%d selects %d of %d points; RADIAL_FAULT=all selects all", seed, min(n, len(out)), len(out))
 	rand.New(rand.NewPCG(seed, 1)).Shuffle(len(out), func(i, j int) { out[i], out[j] = out[j], out[i] })
 	return out[:min(n, len(out))]
 }
 
-// slots bounds how many plays run at once.
+// slots limits the number of concurrent runs.
 var slots = make(chan struct{}, 4)
 
-// undisturbed plays without a fault, once for all tests, and answers the points
-// that every play comes by.
-var undisturbed struct {
+// baseline caches the crash points of a run without faults.
+var baseline struct {
 	sync.Mutex
 	points []string
 }
 
-func pointsOf(t *testing.T) []string {
+func crashPoints(t *testing.T) []string {
 	t.Helper()
-	undisturbed.Lock()
-	defer undisturbed.Unlock()
-	if undisturbed.points == nil {
-		points := newStage(t, -1).play(t)
+	baseline.Lock()
+	defer baseline.Unlock()
+	if baseline.points == nil {
+		points := newHarness(t, -1).issueAndRotate(t)
 		if t.Failed() {
 			t.FailNow()
 		}
 		if len(points) < 30 {
-			t.Fatalf("%d points: %q", len(points), points)
+			t.Fatalf("got %d crash points, want at least 30: %q", len(points), points)
 		}
-		undisturbed.points = points
+		baseline.points = points
 	}
-	return undisturbed.points
+	return baseline.points
 }
 
-// The provider is killed at cloud calls and API writes of issue, rotation and
-// ending, before each is carried out and after: at every one with
-// RADIAL_FAULT=all.
-func TestKilled(t *testing.T) {
+// The provider is killed before or after a cloud call or API write while it issues, rotates and revokes.
+// RADIAL_FAULT=all tests every such point.
+func TestRotationSurvivesCrashes(t *testing.T) {
 	t.Parallel()
-	points := pointsOf(t)
+	points := crashPoints(t)
 	for _, i := range sample(t, points, "", 6) {
 		t.Run(fmt.Sprintf("%02d %s", i, points[i]), func(t *testing.T) {
 			t.Parallel()
 			slots <- struct{}{}
 			defer func() { <-slots }()
-			newStage(t, i).play(t)
+			newHarness(t, i).issueAndRotate(t)
 		})
 	}
 }
 
-// The answer to a write of the API server, or to a call of the cloud, is lost
-// while the process lives: it knows what it has made, so that nothing is issued
-// again but where the cloud's own answer was lost.
-func TestAnswersLost(t *testing.T) {
+// If a response is lost but the process survives, an extra credential is issued only when the lost response
+// contained one.
+func TestRotationSurvivesLostResponses(t *testing.T) {
 	t.Parallel()
-	points := pointsOf(t)
+	points := crashPoints(t)
 	for _, i := range sample(t, points, "after ", 3) {
 		t.Run(fmt.Sprintf("%02d %s", i, points[i]), func(t *testing.T) {
 			t.Parallel()
 			slots <- struct{}{}
 			defer func() { <-slots }()
-			s := newStage(t, i)
+			s := newHarness(t, i)
 			s.Spared, s.name = true, fmt.Sprintf("lose-%d", i)
 			s.world.Settings.Provider = s.name
-			s.play(t)
+			s.issueAndRotate(t)
 		})
 	}
 }
 
-// A request that is applied a hundred times, while the provider is restarted
-// gracefully, is issued one credential.
-func TestGracefulRestarts(t *testing.T) {
+// A request that is applied 100 times across graceful restarts gets one credential.
+func TestGracefulRestartsIssueOneCredential(t *testing.T) {
 	t.Parallel()
-	s := newStage(t, -1)
+	s := newHarness(t, -1)
 	s.start()
 	x := &T{World: s.world, ctx: t.Context()}
 	x.do(func(x *T) {
 		svc := x.service(x.project(), "reports")
-		c := x.storage(svc)
+		c := x.prepareCredential(svc)
 		x.apply(c)
 		for i := range reapplies {
 			c.annotations = map[string]string{"conformance.radapp.io/applied": fmt.Sprint(i)}
@@ -330,9 +328,9 @@ func TestGracefulRestarts(t *testing.T) {
 				s.start()
 			}
 		}
-		x.ready(c)
-		// Asked after all of it, and so answered after.
-		x.ready(x.identity(x.service(svc.Project, "after")))
+		x.expectReady(c)
+		// Once a later request is fulfilled, the provider has received the earlier events.
+		x.expectReady(x.identity(x.service(svc.Project, "after")))
 		issued := 0
 		for _, r := range s.account.Records() {
 			if r.Event == "issued" {
@@ -340,7 +338,7 @@ func TestGracefulRestarts(t *testing.T) {
 			}
 		}
 		if issued != 1 {
-			t.Errorf("%d credentials were issued", issued)
+			t.Errorf("%d credentials were issued, want 1", issued)
 		}
 	})
 	for _, f := range x.failures {
@@ -348,11 +346,10 @@ func TestGracefulRestarts(t *testing.T) {
 	}
 }
 
-// Two providers that serve the same requests at once, as by an accident of a
-// rollout, leave one credential, which is the one in the Secret.
-func TestTwoAtOnce(t *testing.T) {
+// Two providers that overlap, as in a faulty rollout, leave only the credential that is in the Secret.
+func TestConcurrentProvidersLeaveOneCredential(t *testing.T) {
 	t.Parallel()
-	s := newStage(t, -1)
+	s := newHarness(t, -1)
 	s.start()
 	s.start()
 	x := &T{World: s.world, ctx: t.Context()}
@@ -360,7 +357,7 @@ func TestTwoAtOnce(t *testing.T) {
 		p := x.project()
 		var all []*request
 		for i := range 8 {
-			all = append(all, x.storage(x.service(p, fmt.Sprintf("reports%d", i))))
+			all = append(all, x.prepareCredential(x.service(p, fmt.Sprintf("reports%d", i))))
 		}
 		for generation := int64(1); generation <= 3; generation++ {
 			for _, c := range all {
@@ -368,16 +365,16 @@ func TestTwoAtOnce(t *testing.T) {
 				x.apply(c)
 			}
 			for _, c := range all {
-				if o := x.answered(c); o.Status.CredentialGeneration != generation {
-					t.Errorf("%s is at generation %d of %d", c.name, o.Status.CredentialGeneration, generation)
+				if o := x.awaitResult(c); o.Status.CredentialGeneration != generation {
+					t.Errorf("%s is at generation %d, want %d", c.name, o.Status.CredentialGeneration, generation)
 				}
 			}
 		}
 		x.eventually("one credential for each service is left", func() bool { return len(s.account.Live(p)) == len(all) })
 		for _, c := range all {
-			access, key := pair(x.secret(c.namespace(), v1alpha1.StorageSecretName(c.Subject)))
+			access, key := keyPair(x.secret(c.namespace(), v1alpha1.StorageSecretName(c.Subject)))
 			if !s.account.Reaches(access, key, c.parameters[v1alpha1.ParamBucket]) {
-				t.Errorf("the credential of %s was ended", c.name)
+				t.Errorf("the credential of %s was revoked", c.name)
 			}
 		}
 	})

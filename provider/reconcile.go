@@ -21,36 +21,34 @@ import (
 )
 
 const (
-	// beforeClaim bounds what is asked of the cloud before a request is
-	// acknowledged, so that no slow cloud passes for a provider that is gone.
-	beforeClaim = 15 * time.Second
-	// maxConflicts is how often a write is sent again at once to an API server
-	// that says somebody else was faster.
+	// preClaimTimeout limits the cloud calls made before a request is acknowledged, so that a slow cloud is not
+	// mistaken for a missing provider.
+	preClaimTimeout = 15 * time.Second
+	// maxConflicts is the number of immediate attempts of a status write that conflicts.
 	maxConflicts = 10
-	// shortKey is the length below which a key's name could be part of any word.
-	shortKey = 6
-	// afterStale is the first wait before a request that changed meanwhile is
-	// read again.
-	afterStale = 50 * time.Millisecond
+	// minRedactedKeyLength is the length below which a KMS key name is not redacted, because it could match
+	// ordinary words.
+	minRedactedKeyLength = 6
+	// staleRetryDelay is the initial delay before rereading a request that changed concurrently.
+	staleRetryDelay = 50 * time.Millisecond
 )
 
-// errStale is that the request is no longer as it was read.
-var errStale = errors.New("the request has changed meanwhile")
+// errStale means that the request has changed since it was read.
+var errStale = errors.New("the request was modified concurrently")
 
-// session is one look at one request.
+// session is the state of one reconcile of one request.
 type session struct {
-	*server
+	*reconciler
 	log *slog.Logger
-	// obj is the request as the API server holds it: read from there at the
-	// session's start, and again with each answer to a write.
+	// obj is the live request. It is read when the session starts and refreshed by each write.
 	obj *v1alpha1.CloudResource
 	req Request
-	// secrets are values in use, which no text of this session may hold.
+	// secrets contains the values to redact from this session's messages.
 	secrets *redact.Values
-	// superseded is that obj asks for something else than was read first.
+	// superseded is true if the spec has changed since the session started.
 	superseded bool
-	// first is that nobody had claimed the request when it was read: nothing was
-	// made for it before this session.
+	// first is true if the request was unclaimed when it was read, so no earlier session has created anything
+	// for it.
 	first bool
 }
 
@@ -58,8 +56,8 @@ func (n *session) key() types.NamespacedName {
 	return types.NamespacedName{Namespace: n.obj.Namespace, Name: n.obj.Name}
 }
 
-// Reconcile looks at one request, and says when to look again.
-func (s *server) Reconcile(ctx context.Context, q reconcile.Request) (reconcile.Result, error) {
+// Reconcile reconciles one request and schedules its next check.
+func (s *reconciler) Reconcile(ctx context.Context, q reconcile.Request) (reconcile.Result, error) {
 	log := s.Log.With("namespace", q.Namespace, "request", q.Name)
 	obj := &v1alpha1.CloudResource{}
 	switch err := s.live.Get(ctx, q.NamespacedName, obj); {
@@ -73,38 +71,37 @@ func (s *server) Reconcile(ctx context.Context, q reconcile.Request) (reconcile.
 		return reconcile.Result{RequeueAfter: s.retry.When(q.NamespacedName)}, nil
 	}
 	if obj.Spec.Provider != s.Settings.Provider || !obj.DeletionTimestamp.IsZero() {
-		// What is removed is left as it is, in the cloud and in the cluster.
+		// Deleting a request deletes nothing in the cloud or the cluster.
 		s.forget(q.NamespacedName, obj.UID)
 		return reconcile.Result{}, nil
 	}
-	n := &session{server: s, log: log.With("kind", kindLabel(obj.Spec.Kind)), obj: obj, secrets: new(redact.Values), req: Request{
+	n := &session{reconciler: s, log: log.With("kind", kindLabel(obj.Spec.Kind)), obj: obj, secrets: new(redact.Values), req: Request{
 		Installation: s.Settings.Installation, Subject: obj.Spec.Subject, Namespace: obj.Namespace,
 		Account: s.Settings.Account, Location: s.Settings.Location, KMSKey: s.Settings.KMSKey,
 		CreatedAt: obj.CreationTimestamp.Time,
 	}, first: obj.Status.Phase == ""}
-	after, err := n.serve(ctx)
+	after, err := n.run(ctx)
 	if err == nil {
 		s.retry.Forget(q.NamespacedName)
 		s.stale.Forget(q.NamespacedName)
 		return reconcile.Result{RequeueAfter: after}, nil
 	}
-	return reconcile.Result{RequeueAfter: n.fault(ctx, err)}, nil
+	return reconcile.Result{RequeueAfter: n.handleError(ctx, err)}, nil
 }
 
-// serve answers the request, or looks whether what was answered still holds,
-// and says when to look again.
-func (n *session) serve(ctx context.Context) (time.Duration, error) {
-	ask, err := check(n.obj, n.Settings, n.Cloud)
+// run fulfils or rechecks the request and returns the requeue delay.
+func (n *session) run(ctx context.Context) (time.Duration, error) {
+	ask, err := validate(n.obj, n.Settings, n.Cloud)
 	if err != nil {
 		return 0, err
 	}
 	switch a := ask.(type) {
 	case v1alpha1.CredentialAsk:
-		return n.credential(ctx, a)
+		return n.reconcileCredential(ctx, a)
 	case v1alpha1.SecretSyncAsk:
-		return n.sync(ctx, a)
+		return n.reconcileSecretSync(ctx, a)
 	}
-	if n.answered() {
+	if n.isFulfilled() {
 		if wait := n.untilRecheck(); wait > 0 {
 			return wait, nil
 		}
@@ -115,11 +112,11 @@ func (n *session) serve(ctx context.Context) (time.Duration, error) {
 	if err != nil {
 		return 0, err
 	}
-	return n.Recheck, n.done(ctx, outputs, recovered)
+	return n.Recheck, n.reportReady(ctx, outputs, recovered)
 }
 
-// ensure has the cloud make what is asked, for the kinds that it is made in one
-// step.
+// ensure fulfils the request kinds that need a single step. It returns the outputs and whether the resource was
+// recovered.
 func (n *session) ensure(ctx context.Context, ask any) (map[string]string, bool, error) {
 	switch a := ask.(type) {
 	case v1alpha1.IdentityAsk:
@@ -133,16 +130,16 @@ func (n *session) ensure(ctx context.Context, ask any) (map[string]string, bool,
 		}
 		return n.outputs(answer.Outputs, thing)
 	case v1alpha1.BucketAsk:
-		return n.bucket(ctx, a)
+		return n.ensureBucket(ctx, a)
 	case v1alpha1.SecretAccessAsk:
-		if err := n.ownIdentity(ctx, a.Identity); err != nil {
+		if err := n.verifyIdentity(ctx, a.Identity); err != nil {
 			return nil, false, err
 		}
 		return nil, false, n.call(ctx, "ensure_secret_access", func(ctx context.Context) error {
 			return n.Cloud.(SecretAccess).EnsureSecretAccess(ctx, n.req, a)
 		})
 	case v1alpha1.WrappingKeyAsk:
-		if err := n.ownIdentity(ctx, a.Identity); err != nil {
+		if err := n.verifyIdentity(ctx, a.Identity); err != nil {
 			return nil, false, err
 		}
 		if err := n.call(ctx, "ensure_wrapping_key", func(ctx context.Context) error {
@@ -152,22 +149,22 @@ func (n *session) ensure(ctx context.Context, ask any) (map[string]string, bool,
 		}
 		return n.outputs(v1alpha1.WrappingKeyAnswer{Key: a.Key}.Outputs, Thing{Made: true})
 	}
-	return nil, false, fmt.Errorf("no way to serve %T", ask)
+	return nil, false, fmt.Errorf("unsupported request type %T", ask)
 }
 
-func (n *session) bucket(ctx context.Context, a v1alpha1.BucketAsk) (map[string]string, bool, error) {
+func (n *session) ensureBucket(ctx context.Context, a v1alpha1.BucketAsk) (map[string]string, bool, error) {
 	name, err := v1alpha1.BucketNameFor(a.NamePrefix, n.obj.Spec.Subject, a.Purpose)
 	if err != nil {
 		return nil, false, invalid("%v", err)
 	}
-	// A bucket that was answered and is gone held somebody's objects: making an
-	// empty one in its place would hide that.
-	if made := n.obj.Status.Outputs[v1alpha1.OutputBucket]; made != "" {
-		switch owns, err := n.ownsBucket(ctx, made); {
+	// If a reported bucket has disappeared, recreating it empty would hide the loss of its objects.
+	if existing := n.obj.Status.Outputs[v1alpha1.OutputBucket]; existing != "" {
+		switch owns, err := n.ownsBucket(ctx, existing); {
 		case err != nil:
 			return nil, false, err
 		case !owns:
-			return nil, false, Refused("bucket %s was made for %s and is no longer there for it; a provider makes no other in its place", made, n.obj.Spec.Subject)
+			return nil, false, Refused("bucket %s of %s no longer exists or has another owner; the provider will not recreate it",
+				existing, n.obj.Spec.Subject)
 		}
 	}
 	var thing Thing
@@ -179,7 +176,7 @@ func (n *session) bucket(ctx context.Context, a v1alpha1.BucketAsk) (map[string]
 		return nil, false, err
 	}
 	if answer.Bucket != name {
-		return nil, false, errors.New("the cloud answers a bucket of another name")
+		return nil, false, errors.New("the cloud returned a bucket with a different name")
 	}
 	return n.outputs(answer.Outputs, thing)
 }
@@ -187,16 +184,15 @@ func (n *session) bucket(ctx context.Context, a v1alpha1.BucketAsk) (map[string]
 func (n *session) outputs(format func() (map[string]string, error), t Thing) (map[string]string, bool, error) {
 	o, err := format()
 	if err != nil {
-		return nil, false, fmt.Errorf("what the cloud answers cannot be written down: %w", err)
+		return nil, false, fmt.Errorf("cannot encode the cloud's response as outputs: %w", err)
 	}
-	return o, n.recovered(t), nil
+	return o, n.isRecovered(t), nil
 }
 
-// recovered says whether the thing was there before the request was.
-// What was said once stays. A request's time has whole seconds: what was made in
-// the same one was there before, unless a session for this request may have made
-// it.
-func (n *session) recovered(t Thing) bool {
+// isRecovered reports whether the resource existed before the request. Once reported, the result never changes.
+// Request timestamps have whole seconds, so a resource from the same second counts as recovered unless an
+// earlier session may have created it.
+func (n *session) isRecovered(t Thing) bool {
 	switch {
 	case len(n.obj.Status.Outputs) > 0:
 		return n.obj.Status.Recovered
@@ -208,7 +204,7 @@ func (n *session) recovered(t Thing) bool {
 	return t.CreatedAt.IsZero() || t.CreatedAt.Before(n.req.CreatedAt)
 }
 
-func (n *session) ownIdentity(ctx context.Context, identity string) error {
+func (n *session) verifyIdentity(ctx context.Context, identity string) error {
 	owns, err := callValue(ctx, n, "owns_identity", func(ctx context.Context) (bool, error) {
 		return n.Cloud.(Identities).OwnsIdentity(ctx, n.req, identity)
 	})
@@ -218,7 +214,7 @@ func (n *session) ownIdentity(ctx context.Context, identity string) error {
 	case !owns && n.obj.Spec.Subject.Service == "" && n.obj.Spec.Kind == v1alpha1.KindBucketCredential:
 		return Refused("%s", v1alpha1.DetailBackupIdentity)
 	case !owns:
-		return Refused("the identity is not %s's", n.obj.Spec.Subject)
+		return Refused("the identity does not belong to %s", n.obj.Spec.Subject)
 	}
 	return nil
 }
@@ -229,66 +225,64 @@ func (n *session) ownsBucket(ctx context.Context, bucket string) (bool, error) {
 	})
 }
 
-// answered says that the present generation has its answer.
-func (n *session) answered() bool {
+// isFulfilled reports whether the current generation is Ready or Recovered.
+func (n *session) isFulfilled() bool {
 	return n.obj.Status.ObservedGeneration == n.obj.Generation && n.obj.Status.Phase.Done()
 }
 
-// claimed says that the present generation has a phase.
-func (n *session) claimed() bool {
+// isClaimed reports whether the current generation has a phase.
+func (n *session) isClaimed() bool {
 	return n.obj.Status.ObservedGeneration == n.obj.Generation && n.obj.Status.Phase != ""
 }
 
-// claim says that the request is being worked on, before anything is made: who
-// has read an older one is refused here, and account and location are on record
-// before there is a thing in them.
+// claim marks the request as in progress before anything is created. A process with a stale read fails here,
+// and the account and location are recorded before any resource exists in them.
 func (n *session) claim(ctx context.Context) error {
-	if n.claimed() && n.obj.Status.Account != "" {
+	if n.isClaimed() && n.obj.Status.Account != "" {
 		return nil
 	}
-	return n.write(ctx, func(st *v1alpha1.CloudResourceStatus) {
-		n.taken(st)
-		st.Phase, st.Detail = v1alpha1.PhaseWaiting, doing(n.obj.Spec.Kind)
+	return n.writeStatus(ctx, func(st *v1alpha1.CloudResourceStatus) {
+		n.setAccountAndLocation(st)
+		st.Phase, st.Detail = v1alpha1.PhaseWaiting, progressDetail(n.obj.Spec.Kind)
 	})
 }
 
-func (n *session) taken(st *v1alpha1.CloudResourceStatus) {
+func (n *session) setAccountAndLocation(st *v1alpha1.CloudResourceStatus) {
 	st.Account, st.Location = n.Settings.Account, n.Settings.Location
 }
 
-// doing is what a request waits for first.
-func doing(kind string) string {
+// progressDetail returns the status detail of a newly claimed request.
+func progressDetail(kind string) string {
 	return map[string]string{
-		v1alpha1.KindIdentity:         "making the identity",
+		v1alpha1.KindIdentity:         "creating the identity",
 		v1alpha1.KindSecretAccess:     "granting access to the secrets",
-		v1alpha1.KindSecretSync:       "reading the secrets of the account",
-		v1alpha1.KindBucket:           "making the bucket",
+		v1alpha1.KindSecretSync:       "reading secrets from the account",
+		v1alpha1.KindBucket:           "creating the bucket",
 		v1alpha1.KindBucketCredential: "issuing the credential",
-		v1alpha1.KindWrappingKey:      "granting the use of the key",
+		v1alpha1.KindWrappingKey:      "granting access to the key",
 	}[kind]
 }
 
-// done writes the answer.
-func (n *session) done(ctx context.Context, outputs map[string]string, recovered bool) error {
-	return n.write(ctx, func(st *v1alpha1.CloudResourceStatus) {
-		n.ready(st, outputs, recovered)
+// reportReady writes a Ready or Recovered status.
+func (n *session) reportReady(ctx context.Context, outputs map[string]string, recovered bool) error {
+	return n.writeStatus(ctx, func(st *v1alpha1.CloudResourceStatus) {
+		n.setReady(st, outputs, recovered)
 	})
 }
 
-func (n *session) ready(st *v1alpha1.CloudResourceStatus, outputs map[string]string, recovered bool) {
-	n.taken(st)
+func (n *session) setReady(st *v1alpha1.CloudResourceStatus, outputs map[string]string, recovered bool) {
+	n.setAccountAndLocation(st)
 	st.Phase, st.Detail, st.Recovered, st.Outputs = v1alpha1.PhaseReady, "", recovered, outputs
 	if recovered {
-		st.Phase, st.Detail = v1alpha1.PhaseRecovered, "it was there already"
+		st.Phase, st.Detail = v1alpha1.PhaseRecovered, "the resource already existed"
 	}
 	now := v1alpha1.ReportTime(n.Now())
 	st.CheckedAt = &now
 }
 
-// write writes the status under the resourceVersion that was read. errStale says
-// that the request is not there any more, asks for something else, or was
-// answered by somebody else. A status that does not change is not written.
-func (n *session) write(ctx context.Context, change func(*v1alpha1.CloudResourceStatus)) error {
+// writeStatus updates the status if it has changed, conditional on the resourceVersion. It returns errStale if
+// the request was deleted, its spec changed or another process wrote its status.
+func (n *session) writeStatus(ctx context.Context, change func(*v1alpha1.CloudResourceStatus)) error {
 	return n.update(ctx, false, func(st *v1alpha1.CloudResourceStatus) {
 		before := *st
 		st.ObservedGeneration, st.ProviderVersion = n.obj.Generation, n.Cloud.Version()
@@ -301,10 +295,9 @@ func (n *session) write(ctx context.Context, change func(*v1alpha1.CloudResource
 	})
 }
 
-// note writes the journal and nothing else. Unlike an answer it may be written
-// when the request asks for something else by now: what was made must be on
-// record all the same. The session is superseded then, and answers nothing more.
-func (n *session) note(ctx context.Context, j journal) error {
+// writeJournal updates only the journal. Unlike writeStatus it succeeds after a spec change, because an issued
+// credential must always be recorded. The session is then superseded and must not report a result.
+func (n *session) writeJournal(ctx context.Context, j journal) error {
 	return n.update(ctx, true, func(st *v1alpha1.CloudResourceStatus) { st.Credentials = slices.Clone(j) })
 }
 
@@ -321,8 +314,8 @@ func (n *session) update(ctx context.Context, journalOnly bool, change func(*v1a
 		case apierrors.IsNotFound(err):
 			return errStale
 		case apierrors.IsConflict(err) && tries < maxConflicts:
-			// Only the status counts: whoever else serves this request has
-			// changed it. Labels and the like change as they please.
+			// Another provider process would have changed the status. A conflict over labels or other metadata
+			// is retried.
 			live, err := n.reread(ctx)
 			if err != nil {
 				return err
@@ -333,7 +326,7 @@ func (n *session) update(ctx context.Context, journalOnly bool, change func(*v1a
 			read = live
 			continue
 		case err != nil:
-			return &apiError{"write the answer", err}
+			return &apiError{"update the status", err}
 		}
 		if st := next.Status; st.Phase != n.obj.Status.Phase || st.ObservedGeneration != n.obj.Status.ObservedGeneration {
 			n.metrics.answers.WithLabelValues(kindLabel(n.obj.Spec.Kind), string(st.Phase)).Inc()
@@ -359,120 +352,117 @@ func (n *session) reread(ctx context.Context) (*v1alpha1.CloudResource, error) {
 	return live, nil
 }
 
-// apiError is of the cluster, not of the cloud.
+// apiError is an error from the Kubernetes API server rather than the cloud.
 type apiError struct {
-	what string
-	err  error
+	action string
+	err    error
 }
 
-func (e *apiError) Error() string { return e.what + ": " + e.err.Error() }
+func (e *apiError) Error() string { return e.action + ": " + e.err.Error() }
 func (e *apiError) Unwrap() error { return e.err }
 
-// rejected reports whether the API server refused a write for a reason that a
+// isRejected reports whether the API server refused a write for a reason that a
 // retry does not change.
-func rejected(err error) bool {
+func isRejected(err error) bool {
 	return apierrors.IsForbidden(err) || apierrors.IsInvalid(err) || apierrors.IsBadRequest(err) || apierrors.IsRequestEntityTooLargeError(err)
 }
 
-// fault answers what went wrong, and says when to try again.
-func (n *session) fault(ctx context.Context, err error) time.Duration {
+// handleError reports err in the status and returns the retry delay.
+func (n *session) handleError(ctx context.Context, err error) time.Duration {
 	key := n.key()
-	var o *outcome
+	var o *statusError
 	var api *apiError
 	switch {
 	case errors.Is(err, errStale):
 		return n.stale.When(key)
 	case ctx.Err() != nil:
-		// The process ends; the next one goes on.
+		// The process is shutting down, and its successor will retry.
 		return 0
 	case errors.Is(err, ErrMoved):
-		o = &outcome{phase: v1alpha1.PhaseFailed, text: v1alpha1.DetailMoved}
+		o = &statusError{phase: v1alpha1.PhaseFailed, text: v1alpha1.DetailMoved}
 	case errors.As(err, &o):
 	case errors.As(err, &api):
-		// Of the cluster's troubles nothing can be said in the cluster, but
-		// that it refuses the Secret, and will as long as it is the same: that
-		// is for whoever runs it.
-		n.log.Warn("the cluster refuses", "error", scrub(n.secrets.Text(err.Error())))
-		if !rejected(api.err) {
-			return n.again(key)
+		// Transient cluster errors are only logged. A permanent rejection is also reported in the status,
+		// because an administrator must fix it.
+		n.log.Warn("Kubernetes API request failed", "error", scrub(n.secrets.Text(err.Error())))
+		if !isRejected(api.err) {
+			return n.retryDelay(key)
 		}
-		o = &outcome{phase: v1alpha1.PhaseFailed, text: "the cluster refuses to " + scrub(n.secrets.Text(err.Error()))}
+		o = &statusError{phase: v1alpha1.PhaseFailed, text: "the cluster refuses to " + scrub(n.secrets.Text(err.Error()))}
 	default:
 		text := scrub(n.secrets.Text(err.Error()))
-		n.log.Warn("the cloud did not answer", "error", text)
-		o = &outcome{phase: v1alpha1.PhaseWaiting, text: "the cloud did not answer as it should, and is asked again: " + text}
+		n.log.Warn("cloud call failed", "error", text)
+		o = &statusError{phase: v1alpha1.PhaseWaiting, text: "cloud call failed and will be retried: " + text}
 	}
 	after := n.Recheck
 	if !o.final {
-		after = n.again(key)
+		after = n.retryDelay(key)
 	}
-	if n.answered() && o.phase == v1alpha1.PhaseWaiting {
-		// What is there is not taken back because the cloud cannot be asked
-		// about it.
-		n.log.Warn("cannot look at what was answered", "reason", v1alpha1.Clean(outcomeText(n, o)))
+	if n.isFulfilled() && o.phase == v1alpha1.PhaseWaiting {
+		// A fulfilled request stays fulfilled while the cloud is unavailable.
+		n.log.Warn("cannot recheck the request", "reason", v1alpha1.Clean(redactedDetail(n, o)))
 		return after
 	}
-	if err := n.write(ctx, func(st *v1alpha1.CloudResourceStatus) {
-		st.Phase, st.Detail = o.phase, outcomeText(n, o)
+	if err := n.writeStatus(ctx, func(st *v1alpha1.CloudResourceStatus) {
+		st.Phase, st.Detail = o.phase, redactedDetail(n, o)
 	}); err != nil {
 		if errors.Is(err, errStale) {
 			return n.stale.When(key)
 		}
-		n.log.Warn("cannot write the answer", "error", scrub(err.Error()))
-		return n.again(key)
+		n.log.Warn("cannot update the status", "error", scrub(err.Error()))
+		return n.retryDelay(key)
 	}
 	return after
 }
 
-// again is when what went wrong is tried again. A Secret follows the account
-// within its interval also after a fault, however long that took.
-func (n *session) again(key types.NamespacedName) time.Duration {
-	after := n.untilNextEnd(n.retry.When(key), n.Now())
+// retryDelay returns the backoff after an error. For a synced Secret it never exceeds the sync interval,
+// however long the outage lasts.
+func (n *session) retryDelay(key types.NamespacedName) time.Duration {
+	after := n.untilNextRevocation(n.retry.When(key), n.Now())
 	if n.obj.Spec.Kind == v1alpha1.KindSecretSync {
-		after = min(after, n.spread(n.SyncInterval))
+		after = min(after, n.jitter(n.SyncInterval))
 	}
 	return after
 }
 
-func outcomeText(n *session, o *outcome) string {
+func redactedDetail(n *session, o *statusError) string {
 	if o.final {
 		return o.text
 	}
 	text := n.secrets.Text(o.text)
-	if key := n.Settings.KMSKey; len(key) >= shortKey {
-		// A cloud may quote it, and its name is not for every member.
+	if key := n.Settings.KMSKey; len(key) >= minRedactedKeyLength {
+		// The cloud may quote the key's name, which project members should not see.
 		text = strings.ReplaceAll(text, key, "[the installation's key]")
 	}
-	text = conspicuous(text)
+	text = scrubObvious(text)
 	if text != "" {
 		return text
 	}
 	return v1alpha1.DetailNoReason
 }
 
-// untilRecheck is how long what is answered is left alone. It is spread, and
-// counted from the status, so that a restart does not ask the cloud about
-// everything at once.
+// untilRecheck returns the time until a fulfilled request is checked again. It is jittered and counted from the
+// time in the status, so that a restart does not recheck all requests at once.
 func (n *session) untilRecheck() time.Duration {
 	at := n.obj.Status.CheckedAt
 	if at == nil {
 		return 0
 	}
-	// A clock that was set back does not put it off.
-	return min(at.Add(n.spread(n.Recheck)).Sub(n.Now()), n.Recheck)
+	// Setting the clock back must not postpone the recheck.
+	return min(at.Add(n.jitter(n.Recheck)).Sub(n.Now()), n.Recheck)
 }
 
-func (n *session) spread(d time.Duration) time.Duration {
+func (n *session) jitter(d time.Duration) time.Duration {
 	h := fnv.New32a()
 	_, _ = h.Write([]byte(n.obj.UID))
 	return d - time.Duration(h.Sum32()%1000)*d/10000
 }
 
-// sync keeps a Secret in step with the account.
-func (n *session) sync(ctx context.Context, ask v1alpha1.SecretSyncAsk) (time.Duration, error) {
-	every := n.spread(n.SyncInterval)
-	if n.answered() {
-		if wait := n.synced.get(n.obj.UID).Add(every).Sub(n.Now()); wait > 0 {
+// reconcileSecretSync copies secrets from the cloud account to a Secret and returns the requeue delay.
+func (n *session) reconcileSecretSync(ctx context.Context, ask v1alpha1.SecretSyncAsk) (time.Duration, error) {
+	interval := n.jitter(n.SyncInterval)
+	if n.isFulfilled() {
+		if wait := n.synced.get(n.obj.UID).Add(interval).Sub(n.Now()); wait > 0 {
 			return wait, nil
 		}
 	} else if err := n.claim(ctx); err != nil {
@@ -504,10 +494,10 @@ func (n *session) sync(ctx context.Context, ask v1alpha1.SecretSyncAsk) (time.Du
 		return 0, at.writeError(err)
 	}
 	n.synced.set(n.obj.UID, n.Now())
-	if n.answered() && n.untilRecheck() > 0 {
-		return every, nil
+	if n.isFulfilled() && n.untilRecheck() > 0 {
+		return interval, nil
 	}
-	return every, n.done(ctx, map[string]string{v1alpha1.OutputEntryGeneration: v1alpha1.FormatNumber(ask.EntryGeneration)}, false)
+	return interval, n.reportReady(ctx, map[string]string{v1alpha1.OutputEntryGeneration: v1alpha1.FormatNumber(ask.EntryGeneration)}, false)
 }
 
 func (n *session) syncSecret(ctx context.Context, at secretRef, data map[string][]byte) error {
