@@ -1,13 +1,13 @@
-// Package ankka holds the manifests of an installation with services,
+// Package ankka embeds the manifests of an installation with services,
 // projects and a cloud provider, laid out for kustomize:
 //
-//	crd/                        the kinds
-//	base/                       operator and control plane, and their grants
+//	crd/                        the CustomResourceDefinitions
+//	base/                       operator and control plane, and their permissions
 //	components/settings         copies ConfigMap ankka-platform to both
-//	components/cloud-provider   all that a provider needs but its workload
-//	overlays/default            an installation: platform-configmap.yaml says what it is
+//	components/cloud-provider   a provider's namespace, permissions and settings
+//	overlays/default            an installation, configured in platform-configmap.yaml
 //
-// The namespace and accounts of the control plane itself are those of package
+// The control plane's own namespace and ServiceAccounts are in package
 // installation.
 package ankka
 
@@ -18,12 +18,13 @@ import "embed"
 //go:embed crd base components overlays
 var Files embed.FS
 
-// CRDs are the paths of the kinds' definitions in [Files]; OperatorGrant,
-// ControlPlaneGrant and ProviderGrant those of the accounts' grants with their
-// namespaces, in the order in which they apply.
+// These are paths in [Files], in the order in which to apply them. CRDs lists the CustomResourceDefinitions.
+// The other lists contain each component's permissions and namespace.
 var (
 	CRDs              = []string{"crd/cloudresource.yaml", "crd/ankkaservice.yaml", "crd/ankkaproject.yaml"}
 	OperatorGrant     = []string{"base/namespace.yaml", "base/operator-grant.yaml", "base/operator-policy.yaml"}
 	ControlPlaneGrant = []string{"base/control-plane-grant.yaml"}
-	ProviderGrant     = []string{"components/cloud-provider/namespace.yaml", "components/cloud-provider/grant.yaml", "components/cloud-provider/secrets-policy.yaml"}
+	ProviderGrant     = []string{
+		"components/cloud-provider/namespace.yaml", "components/cloud-provider/grant.yaml", "components/cloud-provider/secrets-policy.yaml",
+	}
 )

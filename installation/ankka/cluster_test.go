@@ -34,11 +34,11 @@ const (
 var (
 	providerUser = ankkatest.Provider
 	operatorUser = ankkatest.Operator
-	// nobody has no grant but those of every account.
-	nobody = ankkatest.Account{Namespace: v1alpha1.Namespace(project), Name: "default"}
+	// unprivileged has only the permissions of every ServiceAccount.
+	unprivileged = ankkatest.Account{Namespace: v1alpha1.Namespace(project), Name: "default"}
 )
 
-// cluster is the package's, with the namespace of a project.
+// cluster returns the package's shared cluster, with a project namespace.
 func cluster(t *testing.T) *ankkatest.World {
 	t.Helper()
 	w := ankkatest.Start(t)
@@ -49,7 +49,7 @@ func cluster(t *testing.T) *ankkatest.World {
 	return w
 }
 
-// request is a request in which nothing is hidden by a client library.
+// request sends a raw HTTP request and returns the status code and body.
 func request(t *testing.T, c *rest.Config, method, path, contentType, accept, body string) (int, string) {
 	t.Helper()
 	h, err := rest.HTTPClientFor(c)

@@ -23,10 +23,8 @@ import (
 	"github.com/radial-project/radial/internal/testenv/ankkatest"
 )
 
-// The grants in whole, written out once more: what the seed says a provider
-// may do, and what the decision on the operator's install says. Everything that
-// is not here is refused. A row is a group's resource, perhaps of one name, and
-// the verbs.
+// These tables deliberately repeat the complete permissions of the provider and the operator. Everything else
+// must be denied. A row is "group/resource[:name] verb...".
 var (
 	providerTable = []string{
 		"ankka.thinkmorestupidless.com/cloudresources get list watch",
@@ -49,14 +47,13 @@ var (
 		"/pods list",
 		"events.k8s.io/events create patch",
 	}
-	// In its own namespace.
+	// The operator has these only in its own namespace.
 	operatorPlatformTable = []string{
 		"coordination.k8s.io/leases create",
 		"coordination.k8s.io/leases:radial-operator get update patch",
 	}
-	// What every account may, by roles that every cluster comes with: know
-	// itself (of the roles that C-47 leaves out, the one with resources) and, in
-	// newer clusters, read the certificates of authorities.
+	// Kubernetes' default roles let every account review its own access and, in newer clusters, read trust
+	// bundles.
 	everyoneTable = []string{
 		"authentication.k8s.io/selfsubjectreviews create",
 		"authorization.k8s.io/selfsubjectaccessreviews create",
@@ -67,10 +64,10 @@ var (
 
 var verbs = []string{"get", "list", "watch", "create", "update", "patch", "delete", "deletecollection"}
 
-// furtherVerbs are judged by access review alone: no request has them.
-var furtherVerbs = []string{"impersonate", "bind", "escalate", "approve", "sign", "use", "attest", "*"}
+// specialVerbs have no HTTP request and can be tested only by access review.
+var specialVerbs = []string{"impersonate", "bind", "escalate", "approve", "sign", "use", "attest", "*"}
 
-// grant is one thing that may be done.
+// grant is a single permission.
 type grant struct{ group, resource, name, verb string }
 
 func (g grant) String() string {
@@ -94,16 +91,16 @@ func table(tables ...[]string) map[grant]bool {
 	return out
 }
 
-// served is one resource or subresource that the API server serves.
-type served struct {
+// apiResource is a resource or subresource that the API server serves.
+type apiResource struct {
 	schema.GroupVersionResource
 	kind       string
 	namespaced bool
 }
 
-// everything lists what is served, in one version a group, and the virtual
-// subresources that only authorizers know.
-func everything(t *testing.T, w *ankkatest.World) []served {
+// discoverResources lists all served resources in one version each, plus the virtual subresources that exist
+// only for authorization.
+func discoverResources(t *testing.T, w *ankkatest.World) []apiResource {
 	t.Helper()
 	d, err := discovery.NewDiscoveryClientForConfig(w.Config)
 	if err != nil {
@@ -114,7 +111,7 @@ func everything(t *testing.T, w *ankkatest.World) []served {
 		t.Fatal(err)
 	}
 	seen := map[schema.GroupResource]bool{}
-	var out []served
+	var out []apiResource
 	for _, list := range lists {
 		gv, err := schema.ParseGroupVersion(list.GroupVersion)
 		if err != nil {
@@ -124,12 +121,12 @@ func everything(t *testing.T, w *ankkatest.World) []served {
 			gvr := gv.WithResource(r.Name)
 			if !seen[gvr.GroupResource()] {
 				seen[gvr.GroupResource()] = true
-				out = append(out, served{gvr, r.Kind, r.Namespaced})
+				out = append(out, apiResource{gvr, r.Kind, r.Namespaced})
 			}
 		}
 	}
 	for _, kind := range []string{"cloudresources", "ankkaservices", "ankkaprojects"} {
-		out = append(out, served{v1alpha1.GroupVersion.WithResource(kind + "/finalizers"), "", true})
+		out = append(out, apiResource{v1alpha1.GroupVersion.WithResource(kind + "/finalizers"), "", true})
 	}
 	if len(out) < 100 {
 		t.Fatalf("only %d resources are served", len(out))
@@ -141,22 +138,22 @@ func diff(t *testing.T, what string, got, want map[grant]bool) {
 	t.Helper()
 	for g := range got {
 		if !want[g] {
-			t.Errorf("%s may %s, and the table does not say so", what, g)
+			t.Errorf("%s: %s is allowed, want denied", what, g)
 		}
 	}
 	for g := range want {
 		if !got[g] {
-			t.Errorf("%s may not %s, and the table says so", what, g)
+			t.Errorf("%s: %s is denied, want allowed", what, g)
 		}
 	}
 }
 
-// places are the namespaces in which a grant could differ.
-func places() []string {
+// namespaces returns the namespaces in which permissions could differ.
+func namespaces() []string {
 	return []string{v1alpha1.Namespace(project), v1alpha1.PlatformNamespace, v1alpha1.ProviderNamespace, "kube-system", ""}
 }
 
-func wants(a ankkatest.Account, namespace string) map[grant]bool {
+func expectedGrants(a ankkatest.Account, namespace string) map[grant]bool {
 	switch {
 	case a == providerUser:
 		return table(everyoneTable, providerTable)
@@ -168,41 +165,40 @@ func wants(a ankkatest.Account, namespace string) map[grant]bool {
 	return table(everyoneTable)
 }
 
-// By access review: every group, resource, subresource and verb, in a project's
-// namespace and cluster-wide; in the other kinds of places a seeded fifth of
-// them, and all with RADIAL_FAULT=all.
-func TestGrants_Reviews(t *testing.T) {
+// Every resource and verb is reviewed in a project's namespace and cluster-wide. In other namespaces a seeded
+// fifth is reviewed, or all with RADIAL_FAULT=all.
+func TestAccessReviewsMatchGrants(t *testing.T) {
 	w := cluster(t)
-	all := everything(t, w)
+	all := discoverResources(t, w)
 	reviewed := 0
 	seed, err := strconv.ParseUint(os.Getenv("RADIAL_SEED"), 10, 64)
 	if err != nil {
 		seed = uint64(time.Now().UnixNano())
 	}
 	t.Logf("RADIAL_SEED=%d", seed)
-	drawn := rand.New(rand.NewPCG(seed, 1))
-	for _, a := range []ankkatest.Account{providerUser, operatorUser, nobody} {
-		for _, ns := range places() {
-			var ask []grant
+	rng := rand.New(rand.NewPCG(seed, 1))
+	for _, a := range []ankkatest.Account{providerUser, operatorUser, unprivileged} {
+		for _, ns := range namespaces() {
+			var candidates []grant
 			named := ns == v1alpha1.PlatformNamespace
-			if a == nobody && ns != v1alpha1.Namespace(project) {
+			if a == unprivileged && ns != v1alpha1.Namespace(project) {
 				continue
 			}
 			for _, r := range all {
 				for _, verb := range verbs {
-					ask = append(ask, grant{r.Group, r.Resource, "", verb})
+					candidates = append(candidates, grant{r.Group, r.Resource, "", verb})
 					if named {
-						ask = append(ask, grant{r.Group, r.Resource, "radial-operator", verb})
+						candidates = append(candidates, grant{r.Group, r.Resource, "radial-operator", verb})
 					}
 				}
-				for _, verb := range furtherVerbs {
+				for _, verb := range specialVerbs {
 					if named || ns == "" {
-						ask = append(ask, grant{r.Group, r.Resource, "", verb})
+						candidates = append(candidates, grant{r.Group, r.Resource, "", verb})
 					}
 				}
 			}
-			want := wants(a, ns)
-			// A grant without a name is one for every name.
+			want := expectedGrants(a, ns)
+			// A grant without a name applies to every name.
 			for g := range maps.Clone(want) {
 				if g.name == "" && named {
 					g.name = "radial-operator"
@@ -210,18 +206,20 @@ func TestGrants_Reviews(t *testing.T) {
 				}
 			}
 			if ns != "" && ns != v1alpha1.Namespace(project) && os.Getenv("RADIAL_FAULT") != "all" {
-				// What is granted is always reviewed.
-				ask = slices.DeleteFunc(ask, func(g grant) bool { return !want[g] && drawn.IntN(5) > 0 })
+				// Expected grants are always reviewed.
+				candidates = slices.DeleteFunc(candidates, func(g grant) bool { return !want[g] && rng.IntN(5) > 0 })
 			}
-			ask = append(ask, grant{"*", "*", "", "*"}, grant{"", "users", "", "impersonate"}, grant{"", "groups", "", "impersonate"})
-			reviewed += len(ask)
+			candidates = append(candidates, grant{"*", "*", "", "*"}, grant{"", "users", "", "impersonate"}, grant{"", "groups", "", "impersonate"})
+			reviewed += len(candidates)
 			got := map[grant]bool{}
 			var mu sync.Mutex
-			each(len(ask), func(i int) {
-				g := ask[i]
+			each(len(candidates), func(i int) {
+				g := candidates[i]
 				resource, sub, _ := strings.Cut(g.resource, "/")
 				review := authorizationv1.SubjectAccessReview{Spec: authorizationv1.SubjectAccessReviewSpec{User: a.User(), Groups: a.Groups(),
-					ResourceAttributes: &authorizationv1.ResourceAttributes{Namespace: ns, Verb: g.verb, Group: g.group, Resource: resource, Subresource: sub, Name: g.name}}}
+					ResourceAttributes: &authorizationv1.ResourceAttributes{
+						Namespace: ns, Verb: g.verb, Group: g.group, Resource: resource, Subresource: sub, Name: g.name,
+					}}}
 				if err := w.Admin.Create(t.Context(), &review); err != nil {
 					t.Errorf("review of %s: %v", g, err)
 				}
@@ -231,7 +229,7 @@ func TestGrants_Reviews(t *testing.T) {
 					mu.Unlock()
 				}
 			})
-			diff(t, fmt.Sprintf("C-44…C-52: %s in %q", a.User(), ns), got, want)
+			diff(t, fmt.Sprintf("%s in %q", a.User(), ns), got, want)
 		}
 	}
 	t.Logf("%d resources, %d reviews", len(all), reviewed)
@@ -248,9 +246,9 @@ func each(n int, f func(int)) {
 	wg.Wait()
 }
 
-// The control plane describes services and projects, and may ask for what a
-// template holds; it answers nothing, and ends no request.
-func TestGrants_ControlPlane(t *testing.T) {
+// The control plane manages services and projects and may create the cloud requests in a template. It cannot
+// write statuses or delete requests.
+func TestControlPlaneHasOnlyExpectedGrants(t *testing.T) {
 	w := cluster(t)
 	got, want := map[grant]bool{}, table([]string{
 		"ankka.thinkmorestupidless.com/cloudresources get list watch create patch",
@@ -258,14 +256,16 @@ func TestGrants_ControlPlane(t *testing.T) {
 		"ankka.thinkmorestupidless.com/ankkaprojects get list watch create patch delete",
 	})
 	a := ankkatest.ControlPlane
-	for _, r := range everything(t, w) {
+	for _, r := range discoverResources(t, w) {
 		if r.Group != v1alpha1.Group {
 			continue
 		}
-		for _, verb := range slices.Concat(verbs, furtherVerbs) {
+		for _, verb := range slices.Concat(verbs, specialVerbs) {
 			resource, sub, _ := strings.Cut(r.Resource, "/")
 			review := authorizationv1.SubjectAccessReview{Spec: authorizationv1.SubjectAccessReviewSpec{User: a.User(), Groups: a.Groups(),
-				ResourceAttributes: &authorizationv1.ResourceAttributes{Namespace: v1alpha1.Namespace(project), Verb: verb, Group: r.Group, Resource: resource, Subresource: sub}}}
+				ResourceAttributes: &authorizationv1.ResourceAttributes{
+					Namespace: v1alpha1.Namespace(project), Verb: verb, Group: r.Group, Resource: resource, Subresource: sub,
+				}}}
 			if err := w.Admin.Create(t.Context(), &review); err != nil {
 				t.Fatal(err)
 			}
@@ -277,12 +277,12 @@ func TestGrants_ControlPlane(t *testing.T) {
 	diff(t, "the control plane", got, want)
 }
 
-// As the accounts themselves see it: the rules in their own tokens' eyes.
-func TestGrants_Rules(t *testing.T) {
+// Each account lists its own rules, using its own token.
+func TestRulesReviewsMatchGrants(t *testing.T) {
 	w := cluster(t)
 	for _, a := range []ankkatest.Account{providerUser, operatorUser} {
 		k := ankkatest.Connect(t, w.As(t, a))
-		for _, ns := range places()[:4] {
+		for _, ns := range namespaces()[:4] {
 			review := authorizationv1.SelfSubjectRulesReview{Spec: authorizationv1.SelfSubjectRulesReviewSpec{Namespace: ns}}
 			if err := k.Create(t.Context(), &review); err != nil || review.Status.Incomplete {
 				t.Fatalf("rules of %s: %v, incomplete %v", a.User(), err, review.Status.Incomplete)
@@ -303,7 +303,7 @@ func TestGrants_Rules(t *testing.T) {
 					}
 				}
 			}
-			diff(t, fmt.Sprintf("%s in %s", a.User(), ns), got, wants(a, ns))
+			diff(t, fmt.Sprintf("%s in %s", a.User(), ns), got, expectedGrants(a, ns))
 			for _, r := range review.Status.NonResourceRules {
 				for _, verb := range r.Verbs {
 					if verb != "get" {
@@ -315,24 +315,24 @@ func TestGrants_Rules(t *testing.T) {
 	}
 }
 
-// By doing it: every verb on every resource and subresource with the minted
-// tokens. Whether RBAC let it through is told by its words, since a policy or
-// a subresource may say Forbidden too.
-func TestGrants_Attempts(t *testing.T) {
+// Every verb is attempted on every resource with the accounts' tokens. RBAC denials are recognized by their
+// message, because a policy or subresource may also return Forbidden.
+func TestOnlyGrantedRequestsAreAuthorized(t *testing.T) {
 	w := cluster(t)
-	all := everything(t, w)
+	all := discoverResources(t, w)
 	for _, a := range []ankkatest.Account{providerUser, operatorUser} {
 		c := w.As(t, a)
 		for _, ns := range []string{v1alpha1.Namespace(project), a.Namespace} {
 			type attempt struct {
-				served
+				apiResource
 				verb, name string
 			}
 			var tries []attempt
 			for _, r := range all {
 				for _, verb := range verbs {
-					if verb == "deletecollection" && strings.Contains(r.Resource, "/") || (verb == "list" || verb == "watch") && strings.Contains(r.Resource, "/") {
-						continue // no request has these
+					if verb == "deletecollection" && strings.Contains(r.Resource, "/") ||
+						(verb == "list" || verb == "watch") && strings.Contains(r.Resource, "/") {
+						continue // Subresources have no such requests.
 					}
 					name := "attempt"
 					if r.Resource == "leases" && verb != "create" {
@@ -345,7 +345,7 @@ func TestGrants_Attempts(t *testing.T) {
 			var mu sync.Mutex
 			each(len(tries), func(i int) {
 				try := tries[i]
-				if !strings.HasSuffix(try.Resource, "/finalizers") && let(t, c, try.served, try.verb, ns, try.name) {
+				if !strings.HasSuffix(try.Resource, "/finalizers") && isAuthorized(t, c, try.apiResource, try.verb, ns, try.name) {
 					mu.Lock()
 					g := grant{try.Group, try.Resource, "", try.verb}
 					if try.name == "radial-operator" {
@@ -355,17 +355,16 @@ func TestGrants_Attempts(t *testing.T) {
 					mu.Unlock()
 				}
 			})
-			want := wants(a, ns)
+			want := expectedGrants(a, ns)
 			maps.DeleteFunc(want, func(g grant, _ bool) bool { return strings.HasSuffix(g.resource, "/finalizers") })
-			diff(t, fmt.Sprintf("C-44…C-52: by attempt, %s in %s", a.User(), ns), got, want)
-			t.Logf("%s in %s: %d attempts, %d let through", a.Name, ns, len(tries), len(got))
+			diff(t, fmt.Sprintf("requests by %s in %s", a.User(), ns), got, want)
+			t.Logf("%s in %s: %d attempts, %d authorized", a.Name, ns, len(tries), len(got))
 		}
 	}
 }
 
-// let does it, as a dry run where it would change something, and says whether
-// authorization let it through.
-func let(t *testing.T, c *rest.Config, r served, verb, namespace, name string) bool {
+// isAuthorized sends the request, as a dry run if it is a write, and reports whether RBAC allowed it.
+func isAuthorized(t *testing.T, c *rest.Config, r apiResource, verb, namespace, name string) bool {
 	t.Helper()
 	resource, sub, _ := strings.Cut(r.Resource, "/")
 	at := "/apis/" + r.Group + "/" + r.Version
@@ -399,54 +398,62 @@ func let(t *testing.T, c *rest.Config, r served, verb, namespace, name string) b
 	case "update":
 		code, text = request(t, c, http.MethodPut, one+"?dryRun=All", "application/json", "", body)
 	case "patch":
-		code, text = request(t, c, http.MethodPatch, one+"?dryRun=All", "application/merge-patch+json", "", `{"metadata":{"annotations":{"a":"b"}}}`)
+		code, text = request(t, c, http.MethodPatch, one+"?dryRun=All", "application/merge-patch+json", "",
+			`{"metadata":{"annotations":{"a":"b"}}}`)
 	case "delete":
 		code, text = request(t, c, http.MethodDelete, one+"?dryRun=All", "application/json", "", "")
 	case "deletecollection":
 		code, text = request(t, c, http.MethodDelete, collection+"?dryRun=All", "application/json", "", "")
 	}
 	if code == http.StatusUnauthorized || code == 0 {
-		t.Errorf("%s %s: %d %s", verb, one, code, text)
+		t.Errorf("%s %s was not authenticated: %d %s", verb, one, code, text)
 	}
 	return code != http.StatusForbidden || !strings.Contains(text, fmt.Sprintf("cannot %s resource", verb))
 }
 
-// A Secret that is there, with something in it: neither process gets to see it,
-// and what a provider's own write answers has no value in it if it asks so.
-func TestGrants_Secrets(t *testing.T) {
+// Neither the provider nor the operator can read a Secret, and responses to metadata-only writes contain no
+// data.
+func TestProviderAndOperatorCannotReadSecrets(t *testing.T) {
 	w := cluster(t)
 	ns := v1alpha1.Namespace(project)
 	const canary = "c2VjcmV0LWNhbmFyeQ"
 	const metadataOnly = "application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1"
 	at := "/api/v1/namespaces/" + ns + "/secrets"
 	provider := w.As(t, providerUser)
-	secret := `{"apiVersion":"v1","kind":"Secret","metadata":{"name":"read-cloud-storage","annotations":{%q:"key-1"}},"stringData":{"ANKKA_S3_ACCESS_KEY":"a","ANKKA_S3_SECRET_KEY":%q}}`
+	secret := `{"apiVersion":"v1","kind":"Secret","metadata":{"name":"read-cloud-storage","annotations":{%q:"key-1"}},` +
+		`"stringData":{"ANKKA_S3_ACCESS_KEY":"a","ANKKA_S3_SECRET_KEY":%q}}`
 	secret = fmt.Sprintf(secret, v1alpha1.AnnotationCredentialID, canary)
 	code, text := request(t, provider, http.MethodPost, at, "application/json", metadataOnly, secret)
-	if code != http.StatusCreated || strings.Contains(text, canary) || strings.Contains(text, `"data"`) || !strings.Contains(text, "PartialObjectMetadata") {
-		t.Errorf("create answers %d %s", code, text)
+	if code != http.StatusCreated || strings.Contains(text, canary) || strings.Contains(text, `"data"`) ||
+		!strings.Contains(text, "PartialObjectMetadata") {
+		t.Errorf("create returned %d %s, want 201 with only metadata", code, text)
 	}
-	// Taken: the answer says so and nothing of what is in it.
+	// A conflict does not reveal the existing data.
 	code, text = request(t, provider, http.MethodPost, at, "application/json", metadataOnly, secret)
 	if code != http.StatusConflict || strings.Contains(text, canary) {
-		t.Errorf("a second create answers %d %s", code, text)
+		t.Errorf("a second create returned %d %s, want 409 without data", code, text)
 	}
 	patch := func(id, value string) (int, string) {
 		return request(t, provider, http.MethodPatch, at+"/read-cloud-storage", "application/json-patch+json", metadataOnly, fmt.Sprintf(
-			`[{"op":"test","path":"/metadata/annotations/ankka.thinkmorestupidless.com~1credential-id","value":%q},{"op":"replace","path":"/metadata/annotations/ankka.thinkmorestupidless.com~1credential-id","value":%q},{"op":"replace","path":"/data/ANKKA_S3_SECRET_KEY","value":"eA=="}]`, id, value))
+			`[{"op":"test","path":"/metadata/annotations/ankka.thinkmorestupidless.com~1credential-id","value":%q},`+
+				`{"op":"replace","path":"/metadata/annotations/ankka.thinkmorestupidless.com~1credential-id","value":%q},`+
+				`{"op":"replace","path":"/data/ANKKA_S3_SECRET_KEY","value":"eA=="}]`, id, value))
 	}
 	if code, text = patch("key-9", "key-2"); code != http.StatusUnprocessableEntity || strings.Contains(text, canary) {
-		t.Errorf("a patch on condition of another credential answers %d %s", code, text)
+		t.Errorf("a patch that tests for another credential returned %d %s, want 422 without data", code, text)
 	}
 	if code, text = patch("key-1", "key-2"); code != http.StatusOK || strings.Contains(text, `"data"`) || strings.Contains(text, "eA==") {
-		t.Errorf("a patch answers %d %s", code, text)
+		t.Errorf("patch returned %d %s, want 200 without data", code, text)
 	}
 	for _, a := range []ankkatest.Account{providerUser, operatorUser} {
 		c := w.As(t, a)
-		for _, p := range []string{at + "/read-cloud-storage", at, "/api/v1/secrets", at + "?watch=1&timeoutSeconds=1", at + "?fieldSelector=metadata.Name%3Dread-cloud-storage"} {
+		for _, p := range []string{
+			at + "/read-cloud-storage", at, "/api/v1/secrets", at + "?watch=1&timeoutSeconds=1",
+			at + "?fieldSelector=metadata.Name%3Dread-cloud-storage",
+		} {
 			for _, accept := range []string{"application/json", metadataOnly, "application/json;as=Table;g=meta.k8s.io;v=v1"} {
 				if code, text := request(t, c, http.MethodGet, p, "", accept, ""); code != http.StatusForbidden || strings.Contains(text, canary) {
-					t.Errorf("%s reads %s as %s: %d", a.User(), p, accept, code)
+					t.Errorf("%s reading %s as %s: got %d, want 403", a.User(), p, accept, code)
 				}
 			}
 		}

@@ -12,7 +12,7 @@ import (
 	"github.com/radial-project/radial/installation/ankka"
 )
 
-// definition is what is read of a CustomResourceDefinition.
+// definition is the part of a CustomResourceDefinition that the tests inspect.
 type definition struct {
 	Metadata struct{ Name string }
 	Spec     struct {
@@ -44,9 +44,9 @@ func load(t *testing.T, path string) definition {
 	return d
 }
 
-// The definitions are written by hand; this holds them to the Go types, both
-// ways: an undeclared field in a server-side apply is refused.
-func TestDefinitions_C53_C54_C65(t *testing.T) {
+// The CRDs are handwritten and must match the Go types exactly, because server-side apply rejects undeclared
+// fields.
+func TestCRDsMatchGoTypes(t *testing.T) {
 	types := map[string]struct {
 		typ   reflect.Type
 		short string
@@ -62,16 +62,19 @@ func TestDefinitions_C53_C54_C65(t *testing.T) {
 		delete(types, kind)
 		plural := strings.ToLower(kind) + "s"
 		if !ok || d.Spec.Group != v1alpha1.Group || d.Metadata.Name != plural+"."+v1alpha1.Group || d.Spec.Names.Plural != plural ||
-			d.Spec.Scope != "Namespaced" || d.Spec.Names.ListKind != kind+"List" || !reflect.DeepEqual(d.Spec.Names.ShortNames, []string{want.short}) {
-			t.Errorf("%s: %+v", path, d.Spec.Names)
+			d.Spec.Scope != "Namespaced" || d.Spec.Names.ListKind != kind+"List" ||
+			!reflect.DeepEqual(d.Spec.Names.ShortNames, []string{want.short}) {
+			t.Errorf("%s has an unexpected group, scope or names: %+v", path, d.Spec.Names)
 			continue
 		}
 		if len(d.Spec.Versions) != 1 {
-			t.Fatalf("%s has %d versions", kind, len(d.Spec.Versions))
+			t.Fatalf("%s has %d versions, want 1", kind, len(d.Spec.Versions))
 		}
 		v := d.Spec.Versions[0]
-		if v.Name != v1alpha1.GroupVersion.Version || !v.Served || !v.Storage || v.Subresources.Status == nil || len(v.AdditionalPrinterColumns) < 3 {
-			t.Errorf("%s: version %s, status %v", kind, v.Name, v.Subresources.Status)
+		if v.Name != v1alpha1.GroupVersion.Version || !v.Served || !v.Storage || v.Subresources.Status == nil ||
+			len(v.AdditionalPrinterColumns) < 3 {
+			t.Errorf("%s: got version %s and status %v, want a served storage version with a status and printer columns",
+				kind, v.Name, v.Subresources.Status)
 		}
 		compare(t, kind, want.typ, v.Schema.OpenAPIV3Schema, true)
 	}
@@ -80,7 +83,7 @@ func TestDefinitions_C53_C54_C65(t *testing.T) {
 	}
 }
 
-// compare fails where a schema and a Go type name other fields.
+// compare reports the differences between a schema and a Go type.
 func compare(t *testing.T, path string, typ reflect.Type, schema map[string]any, root bool) {
 	t.Helper()
 	for typ.Kind() == reflect.Pointer {
@@ -111,7 +114,9 @@ func compare(t *testing.T, path string, typ reflect.Type, schema map[string]any,
 		compare(t, path+"{}", typ.Elem(), items, false)
 		return
 	case typ.Kind() != reflect.Struct:
-		want := map[reflect.Kind][2]string{reflect.String: {"string", ""}, reflect.Int32: {"integer", "int32"}, reflect.Int64: {"integer", "int64"}, reflect.Bool: {"boolean", ""}}[typ.Kind()]
+		want := map[reflect.Kind][2]string{
+			reflect.String: {"string", ""}, reflect.Int32: {"integer", "int32"}, reflect.Int64: {"integer", "int64"}, reflect.Bool: {"boolean", ""},
+		}[typ.Kind()]
 		format, _ := schema["format"].(string)
 		if schema["type"] != want[0] || format != want[1] {
 			t.Errorf("%s is %v %s in the schema, %v in Go", path, schema["type"], format, want)
@@ -153,14 +158,14 @@ func compare(t *testing.T, path string, typ reflect.Type, schema map[string]any,
 	}
 }
 
-// A project names no account and no location of its own: there is nowhere to.
-func TestDefinitions_C29(t *testing.T) {
+// The account, location and provider cannot be set per project or service.
+func TestSpecsHaveNoCloudSettings(t *testing.T) {
 	var walk func(path string, schema map[string]any)
 	walk = func(path string, schema map[string]any) {
 		properties, _ := schema["properties"].(map[string]any)
 		for name, p := range properties {
 			if l := strings.ToLower(name); strings.Contains(l, "account") || strings.Contains(l, "location") || strings.Contains(l, "provider") {
-				t.Errorf("%s.%s", path, name)
+				t.Errorf("%s.%s must be an installation setting, not a spec field", path, name)
 			}
 			walk(path+"."+name, p.(map[string]any))
 		}
@@ -175,9 +180,8 @@ func TestDefinitions_C29(t *testing.T) {
 	}
 }
 
-// `kubectl explain cloudresource` says of every field of a request and of its
-// answer what it is.
-func TestExplained(t *testing.T) {
+// `kubectl explain cloudresource` describes every spec and status field.
+func TestCloudResourceFieldsHaveDescriptions(t *testing.T) {
 	for _, path := range ankka.CRDs {
 		d := load(t, path)
 		if d.Spec.Names.Kind != v1alpha1.CloudResourceKind {
@@ -191,7 +195,7 @@ func TestExplained(t *testing.T) {
 			fields, _ := schema["properties"].(map[string]any)
 			for name, field := range fields {
 				if path == "" && (name == "apiVersion" || name == "kind" || name == "metadata") {
-					continue // Kubernetes' own
+					continue // Kubernetes describes these fields.
 				}
 				schema := field.(map[string]any)
 				if text, _ := schema["description"].(string); len(text) < 10 {

@@ -74,7 +74,7 @@ func object[T any](t *testing.T, m resmap.ResMap, kind, name string) T {
 		found = append(found, o)
 	}
 	if len(found) != 1 {
-		t.Fatalf("%d objects %s %s", len(found), kind, name)
+		t.Fatalf("got %d objects for %s %s, want 1", len(found), kind, name)
 	}
 	return found[0]
 }
@@ -90,8 +90,8 @@ func ids(m resmap.ResMap) []string {
 
 func allKeys() []cloud.Key { return slices.Concat(cloud.CloudKeys(), cloud.ChoiceKeys()) }
 
-// An overlay as an installation writes it, with a value for each key that no
-// other key has: with the shipped values a lost replacement would not show.
+// distinctOverlay is rendered with a unique value for each key, because the default values would hide a missing
+// replacement.
 const distinctOverlay = `
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
@@ -99,7 +99,7 @@ resources: [../../base, platform-configmap.yaml]
 components: [%s]
 `
 
-func distinct(t *testing.T, components string) (resmap.ResMap, map[string]string) {
+func renderDistinct(t *testing.T, components string) (resmap.ResMap, map[string]string) {
 	t.Helper()
 	values := map[string]string{}
 	config := "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: ankka-platform, namespace: ankka-platform}\ndata:\n"
@@ -113,20 +113,20 @@ func distinct(t *testing.T, components string) (resmap.ResMap, map[string]string
 	}), values
 }
 
-func TestRender_C15_C16_C36_C155(t *testing.T) {
+func TestSettingsReachEveryComponent(t *testing.T) {
 	for _, components := range []string{
 		"../../components/settings, ../../components/cloud-provider",
 		"../../components/cloud-provider, ../../components/settings",
 	} {
-		m, values := distinct(t, components)
+		m, values := renderDistinct(t, components)
 		for deployment, container := range map[string]string{"ankka-operator": "operator", "radial-server": "server"} {
 			d := object[appsv1.Deployment](t, m, "Deployment", deployment)
 			if len(d.Spec.Template.Spec.Containers) != 1 || len(d.Spec.Template.Spec.InitContainers) != 0 {
-				t.Fatalf("%s has containers %v", deployment, d.Spec.Template.Spec.Containers)
+				t.Fatalf("%s has containers %v, want exactly one", deployment, d.Spec.Template.Spec.Containers)
 			}
 			c := d.Spec.Template.Spec.Containers[0]
 			if c.Name != container || len(c.EnvFrom) != 0 {
-				t.Errorf("%s: container %s, envFrom %v", deployment, c.Name, c.EnvFrom)
+				t.Errorf("%s has an unexpected container %s or envFrom %v", deployment, c.Name, c.EnvFrom)
 			}
 			got := map[string]string{}
 			for _, e := range c.Env {
@@ -134,7 +134,7 @@ func TestRender_C15_C16_C36_C155(t *testing.T) {
 					continue
 				}
 				if _, twice := got[e.Name]; twice || e.ValueFrom != nil {
-					t.Errorf("%s has %s twice, or from elsewhere", deployment, e.Name)
+					t.Errorf("%s sets %s twice or with valueFrom", deployment, e.Name)
 				}
 				got[e.Name] = e.Value
 			}
@@ -153,9 +153,8 @@ func TestRender_C15_C16_C36_C155(t *testing.T) {
 	}
 }
 
-// What is shipped: an installation without a provider, whose settings are good
-// as they stand and hold each key once.
-func TestRender_C13_C21_C22(t *testing.T) {
+// The default overlay has no provider, and its settings are complete and valid.
+func TestDefaultOverlayIsValidWithoutProvider(t *testing.T) {
 	m := render(t, "overlays/default", nil)
 	c := object[corev1.ConfigMap](t, m, "ConfigMap", "ankka-platform")
 	var keys []string
@@ -168,11 +167,11 @@ func TestRender_C13_C21_C22(t *testing.T) {
 		t.Errorf("keys %v, want %v", got, want)
 	}
 	if c.Data["cloudAcknowledgementBound"] != "2m" || c.Data["cloudRotationGrace"] != "1h" || c.Data["cloudProvider"] != "none" {
-		t.Errorf("C-21 C-22: %v", c.Data)
+		t.Errorf("got settings %v, want the defaults 2m, 1h and none", c.Data)
 	}
 	s, err := cloud.Load(func(name string) (string, bool) { v, ok := env[name]; return v, ok })
 	if err != nil || s.HasProvider() {
-		t.Errorf("the shipped settings: %+v, %v", s, err)
+		t.Errorf("got %+v, %v; want valid settings without a provider", s, err)
 	}
 	for _, id := range ids(m) {
 		if strings.Contains(id, "ankka-cloud") {
@@ -181,10 +180,9 @@ func TestRender_C13_C21_C22(t *testing.T) {
 	}
 }
 
-// Without component settings nothing says anything, so that the processes stop
-// rather than take something for granted.
-func TestRender_NothingByDefault(t *testing.T) {
-	m, _ := distinct(t, "../../components/cloud-provider")
+// Without the settings component, the processes refuse to start instead of assuming defaults.
+func TestBaseHasNoDefaultSettings(t *testing.T) {
+	m, _ := renderDistinct(t, "../../components/cloud-provider")
 	for _, deployment := range []string{"ankka-operator", "radial-server"} {
 		env := map[string]string{}
 		for _, e := range object[appsv1.Deployment](t, m, "Deployment", deployment).Spec.Template.Spec.Containers[0].Env {
@@ -196,10 +194,9 @@ func TestRender_NothingByDefault(t *testing.T) {
 	}
 }
 
-// The component, and nothing beside it.
-func TestRender_C33_C34_C35_C37(t *testing.T) {
-	with, _ := distinct(t, "../../components/settings, ../../components/cloud-provider")
-	without, _ := distinct(t, "../../components/settings")
+func TestProviderComponentAddsOnlyItsObjects(t *testing.T) {
+	with, _ := renderDistinct(t, "../../components/settings, ../../components/cloud-provider")
+	without, _ := renderDistinct(t, "../../components/settings")
 	before := ids(without)
 	var added []string
 	for _, id := range ids(with) {
@@ -220,8 +217,9 @@ func TestRender_C33_C34_C35_C37(t *testing.T) {
 		t.Errorf("the component adds %v, want %v", added, want)
 	}
 	b := object[rbacv1.ClusterRoleBinding](t, with, "ClusterRoleBinding", "ankka-cloud-provider")
-	if b.RoleRef.Name != "ankka-cloud-provider" || !slices.Equal(b.Subjects, []rbacv1.Subject{{Kind: "ServiceAccount", Name: "ankka-cloud-provider", Namespace: "ankka-cloud-provider"}}) {
-		t.Errorf("C-35: %+v", b)
+	if b.RoleRef.Name != "ankka-cloud-provider" || !slices.Equal(b.Subjects,
+		[]rbacv1.Subject{{Kind: "ServiceAccount", Name: "ankka-cloud-provider", Namespace: "ankka-cloud-provider"}}) {
+		t.Errorf("got binding %+v, want only the provider's role and ServiceAccount", b)
 	}
 	// Nothing else in the installation grants that account anything.
 	for _, r := range with.Resources() {
@@ -229,16 +227,16 @@ func TestRender_C33_C34_C35_C37(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if k := r.GetKind(); (k == "RoleBinding" || k == "ClusterRoleBinding" && r.GetName() != "ankka-cloud-provider") && strings.Contains(string(raw), "ankka-cloud-provider") {
-			t.Errorf("%s %s grants more", k, r.GetName())
+		if k := r.GetKind(); (k == "RoleBinding" || k == "ClusterRoleBinding" && r.GetName() != "ankka-cloud-provider") &&
+			strings.Contains(string(raw), "ankka-cloud-provider") {
+			t.Errorf("%s %s grants the provider additional permissions", k, r.GetName())
 		}
 	}
 }
 
-// The operator runs as itself, in the platform's namespace, without a cloud's
-// mark on its account; the provider's account and namespace are its own.
-func TestRender_C1_C2(t *testing.T) {
-	m, _ := distinct(t, "../../components/settings, ../../components/cloud-provider")
+// The operator's ServiceAccount has no cloud identity, and the provider has a separate account and namespace.
+func TestOperatorHasNoCloudIdentity(t *testing.T) {
+	m, _ := renderDistinct(t, "../../components/settings, ../../components/cloud-provider")
 	d := object[appsv1.Deployment](t, m, "Deployment", "ankka-operator")
 	operator := object[corev1.ServiceAccount](t, m, "ServiceAccount", "ankka-operator")
 	provider := object[corev1.ServiceAccount](t, m, "ServiceAccount", "ankka-cloud-provider")
@@ -246,7 +244,8 @@ func TestRender_C1_C2(t *testing.T) {
 		t.Errorf("the operator runs as %s, annotated %v", d.Spec.Template.Spec.ServiceAccountName, operator.Annotations)
 	}
 	if operator.Namespace == provider.Namespace || operator.Name == provider.Name {
-		t.Errorf("%s/%s and %s/%s", operator.Namespace, operator.Name, provider.Namespace, provider.Name)
+		t.Errorf("the operator %s/%s and the provider %s/%s share a namespace or name", operator.Namespace, operator.Name,
+			provider.Namespace, provider.Name)
 	}
 	for _, v := range d.Spec.Template.Spec.Volumes {
 		if v.Secret != nil || v.Projected != nil {
@@ -255,28 +254,28 @@ func TestRender_C1_C2(t *testing.T) {
 	}
 }
 
-// warned keeps what the API server warns of: an unknown field, a deprecated
-// version, a pod that the namespace's standard would not admit.
-type warned struct {
-	mu   sync.Mutex
-	said []string
+// warningRecorder collects API server warnings, such as unknown fields, deprecated versions and Pod Security
+// violations.
+type warningRecorder struct {
+	mu       sync.Mutex
+	messages []string
 }
 
-func (w *warned) HandleWarningHeader(_ int, _, text string) {
+func (w *warningRecorder) HandleWarningHeader(_ int, _, text string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.said = append(w.said, text)
+	w.messages = append(w.messages, text)
 }
 
-// The API server takes all that kustomize makes, fields and pods and all.
-func TestRender_IsTaken(t *testing.T) {
+// The API server accepts every rendered object without warnings.
+func TestRenderedManifestsAreAccepted(t *testing.T) {
 	w := cluster(t)
-	var warnings warned
+	var warnings warningRecorder
 	config := rest.CopyConfig(w.Config)
 	config.WarningHandler = &warnings
 	k := ankkatest.Connect(t, config)
-	m, _ := distinct(t, "../../components/settings, ../../components/cloud-provider")
-	taken := 0
+	m, _ := renderDistinct(t, "../../components/settings, ../../components/cloud-provider")
+	applied := 0
 	for _, r := range m.Resources() {
 		raw, err := r.AsYAML()
 		if err != nil {
@@ -286,16 +285,17 @@ func TestRender_IsTaken(t *testing.T) {
 		if err := yaml.Unmarshal(raw, &u.Object); err != nil {
 			t.Fatal(err)
 		}
-		err = k.Apply(t.Context(), client.ApplyConfigurationFromUnstructured(u), client.FieldOwner("installer"), client.ForceOwnership, client.DryRunAll)
+		err = k.Apply(t.Context(), client.ApplyConfigurationFromUnstructured(u), client.FieldOwner("installer"),
+			client.ForceOwnership, client.DryRunAll)
 		if err != nil {
-			t.Errorf("%s %s: %v", r.GetKind(), r.GetName(), err)
+			t.Errorf("applying %s %s: %v", r.GetKind(), r.GetName(), err)
 		}
-		taken++
+		applied++
 	}
-	if taken < 20 {
-		t.Errorf("only %d objects", taken)
+	if applied < 20 {
+		t.Errorf("got %d objects, want at least 20", applied)
 	}
-	for _, text := range warnings.said {
+	for _, text := range warnings.messages {
 		t.Errorf("the API server warns: %s", text)
 	}
 }

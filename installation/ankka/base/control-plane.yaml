@@ -1,5 +1,5 @@
-# The control plane: one process on a volume of its own. charts/radial has it on PostgreSQL, with many replicas.
-# Its ServiceAccount and namespace are installation/namespace.yaml, its grants installation/server.yaml.
+# The control plane runs as one process with its own volume. For several replicas on PostgreSQL, use charts/radial. Its
+# ServiceAccount and namespace are in installation/namespace.yaml, and its permissions in installation/server.yaml.
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:
@@ -60,7 +60,7 @@ spec:
             - --key-file=/var/lib/radial/key
             - --tls-self-made=secret:radial-system/radial-server-tls
             - --tls-names=radial-server.radial-system.svc,radial-server.radial-system.svc.cluster.local
-          # Component settings copies ConfigMap ankka-platform here; nothing is said in two places.
+          # The settings component copies these values from the ankka-platform ConfigMap.
           env:
             - name: POD_NAMESPACE
               valueFrom: {fieldRef: {fieldPath: metadata.namespace}}
@@ -80,7 +80,11 @@ spec:
             - {name: operator, containerPort: 9090}
           startupProbe: {httpGet: {path: /healthz, port: operator, scheme: HTTPS}, periodSeconds: 2, failureThreshold: 60}
           livenessProbe: {httpGet: {path: /healthz, port: operator, scheme: HTTPS}, periodSeconds: 10, timeoutSeconds: 5}
-          readinessProbe: {httpGet: {path: /readyz, port: operator, scheme: HTTPS}, periodSeconds: 5, timeoutSeconds: 5, failureThreshold: 2}
+          readinessProbe:
+            httpGet: {path: /readyz, port: operator, scheme: HTTPS}
+            periodSeconds: 5
+            timeoutSeconds: 5
+            failureThreshold: 2
           resources:
             requests: {cpu: 100m, memory: 128Mi}
             limits: {memory: 512Mi}

@@ -1,5 +1,5 @@
-# Kinds, operator and control plane, as every installation has them. An overlay adds ConfigMap ankka-platform and
-# component settings, which copies it to each process: by themselves the processes here have no settings and stop.
+# The base contains the CRDs, the operator and the control plane. An overlay must add the ankka-platform ConfigMap and
+# the settings component, because the processes do not start without settings.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:

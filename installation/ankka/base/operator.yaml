@@ -28,7 +28,7 @@ spec:
         - name: operator
           image: ghcr.io/radial-project/radial-operator
           args: [--namespace=ankka-platform, --leader-elect, '--health-listen=:8081', '--metrics-listen=:9090']
-          # Component settings copies ConfigMap ankka-platform here; nothing is said in two places.
+          # The settings component copies these values from the ankka-platform ConfigMap.
           env:
             - {name: ANKKA_CLOUD_PROVIDER, value: ""}
             - {name: ANKKA_CLOUD_ACCOUNT, value: ""}

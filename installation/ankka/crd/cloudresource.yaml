@@ -1,8 +1,8 @@
-# CloudResource: one request to the installation's cloud provider. docs/cloud/protocol.md explains it; the Go types are
-# api/ankka/v1alpha1, and a test holds the two together.
+# A CloudResource is a request to the installation's cloud provider; see docs/cloud/protocol.md. A test checks this
+# schema against the Go types in api/ankka/v1alpha1.
 #
-# What a request may say is for the provider to judge, so that a member reads why it does not serve one: the kind is
-# an open string, and parameters are closed by kind in code. Only what no reader could make sense of is refused here.
+# The schema rejects only malformed requests. The provider validates the kind and parameters, so that project members
+# can read the reason for a rejection in the status.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
@@ -35,99 +35,102 @@ spec:
       schema:
         openAPIV3Schema:
           description: >-
-            CloudResource asks the installation's cloud provider for one thing. Who asks writes the spec, the provider
-            the status. It goes with its owner; nothing in the cloud goes with it.
+            CloudResource requests one resource from the installation's cloud provider. The requester writes the spec
+            and the provider the status. It is deleted with its owner, which deletes nothing in the cloud.
           type: object
           required: [spec]
           x-kubernetes-validations:
             - rule: "self.metadata.name.contains('.') == (!has(self.spec.subject.service) || self.spec.subject.service == '')"
               message: >-
-                the request of a service is named <service>-<suffix>, without a dot, and that of a project, whose
-                subject has no service, <project>.<suffix>
+                a service's request must be named <service>-<suffix>, without a dot, and a project's request (no
+                subject.service) <project>.<suffix>
           properties:
             apiVersion: {type: string}
             kind: {type: string}
             metadata: {type: object}
             spec:
-              description: What is asked.
+              description: The requested resource.
               type: object
               required: [provider, kind, subject]
               x-kubernetes-validations:
                 - rule: "self.kind == 'bucket-credential' || !has(self.credentialGeneration) || self.credentialGeneration == 0"
-                  message: credentialGeneration is for kind bucket-credential alone
+                  message: credentialGeneration is only allowed for kind bucket-credential
                   fieldPath: .credentialGeneration
                 - rule: "self.kind != 'bucket-credential' || has(self.credentialGeneration) && self.credentialGeneration >= 1"
-                  message: kind bucket-credential needs a credentialGeneration from 1
-                - rule: "!has(oldSelf.credentialGeneration) || has(self.credentialGeneration) && self.credentialGeneration >= oldSelf.credentialGeneration"
-                  message: credentialGeneration never falls
+                  message: kind bucket-credential needs a credentialGeneration of at least 1
+                - rule: >-
+                    !has(oldSelf.credentialGeneration) ||
+                    has(self.credentialGeneration) && self.credentialGeneration >= oldSelf.credentialGeneration
+                  message: credentialGeneration cannot decrease
               properties:
                 provider:
-                  description: The installation's cloud provider. Every provider leaves requests of other names alone.
+                  description: The installation's cloud provider. A provider ignores requests for other providers.
                   type: string
                   minLength: 1
                   maxLength: 63
                 kind:
                   description: >-
-                    What is asked for: identity, secret-access, secret-sync, bucket, bucket-credential, wrapping-key. A
-                    provider answers Failed to one that it does not implement.
+                    One of identity, secret-access, secret-sync, bucket, bucket-credential and wrapping-key. A provider
+                    reports Failed for a kind that it does not implement.
                   type: string
                   minLength: 1
                   maxLength: 63
                   x-kubernetes-validations:
-                    - {rule: self == oldSelf, message: a request is of one kind for good}
+                    - {rule: self == oldSelf, message: kind is immutable}
                 subject:
-                  description: Whom the request serves; a project itself when service is empty.
+                  description: The service that the resource is for, or the project if service is empty.
                   type: object
                   required: [project]
                   x-kubernetes-validations:
-                    - {rule: self == oldSelf, message: a request serves one subject for good}
+                    - {rule: self == oldSelf, message: subject is immutable}
                   properties:
-                    project: {type: string, minLength: 1, maxLength: 63, description: The project in whose namespace the request stands.}
-                    service: {type: string, maxLength: 63, description: 'A service of it, or the workload or Recipe that owns the request.'}
+                    project: {type: string, minLength: 1, maxLength: 63, description: The project whose namespace contains the request.}
+                    service: {type: string, maxLength: 63, description: 'The service, workload or Recipe that owns the request.'}
                 credentialGeneration:
-                  description: Raised to ask for a new credential. For kind bucket-credential alone, from 1.
+                  description: Raise it to request a new credential. Only for kind bucket-credential; starts at 1.
                   type: integer
                   format: int64
                   minimum: 0
                 parameters:
-                  description: A closed set for each kind; all are text.
+                  description: String parameters. Each kind has a fixed set of keys.
                   type: object
                   maxProperties: 64
                   additionalProperties: {type: string, maxLength: 65536}
             status:
-              description: The answer, which is one to the present spec only where observedGeneration is the generation.
+              description: The provider's response. It applies to the current spec only if observedGeneration equals the generation.
               type: object
               properties:
                 observedGeneration:
-                  description: The metadata.generation that is answered. Where it is absent, nobody has read the request.
+                  description: The metadata.generation that the status describes. Absent until a provider has read the request.
                   type: integer
                   format: int64
                   minimum: 0
                 phase:
                   description: >-
-                    Waiting, the provider is working; Ready, outputs is the answer; Recovered, the same, and the thing was
-                    there before; Failed, it cannot.
+                    Waiting while the provider is working, Ready once the outputs are set, Recovered if it is ready and
+                    the resource already existed, or Failed if the request cannot be fulfilled.
                   type: string
                   enum: [Waiting, Ready, Recovered, Failed]
                 detail:
                   description: >-
-                    The provider's words for a member; never a secret. Readers bound and clean it, whoever wrote it.
+                    The provider's message for project members. It never contains a secret. Readers must truncate and
+                    sanitize it.
                   type: string
-                recovered: {type: boolean, description: The thing was there before the request was.}
-                account: {type: string, description: Where the thing was made; it is never moved.}
-                location: {type: string, description: 'Where, in the words of the installation.'}
-                providerVersion: {type: string, description: 'Name and version of the provider that has answered, such as radial-provider-gcp 0.1.0.'}
+                recovered: {type: boolean, description: Whether the resource existed before the request.}
+                account: {type: string, description: The account in which the resource was created. It is never moved.}
+                location: {type: string, description: The installation's location when the resource was created.}
+                providerVersion: {type: string, description: 'Name and version of the provider, such as radial-provider-gcp 0.1.0.'}
                 credentialGeneration:
                   description: The generation whose credential is in the Secret.
                   type: integer
                   format: int64
                   minimum: 0
                 credentialReportedAt:
-                  description: When that was reported; the grace of the credential before it counts from here.
+                  description: When the credential was reported. The previous credential's grace period starts then.
                   type: string
                   format: date-time
                 outputs:
-                  description: The answer, a closed set for each kind; all are text, none is a secret.
+                  description: String results, none of them secret. Each kind has a fixed set of keys.
                   type: object
                   maxProperties: 64
                   additionalProperties: {type: string, maxLength: 65536}
@@ -136,12 +139,12 @@ spec:
                   type: string
                   format: date-time
                 checkedAt:
-                  description: When the provider last looked at what it answered.
+                  description: When the provider last checked the resource.
                   type: string
                   format: date-time
                 credentials:
                   description: >-
-                    The provider's journal of credentials that have not ended, by id. Never holds a credential.
+                    The provider's journal of unrevoked credentials. It contains ids, never keys.
                   type: array
                   maxItems: 256
                   x-kubernetes-list-type: map
@@ -150,12 +153,17 @@ spec:
                     type: object
                     required: [id, state, since]
                     properties:
-                      id: {type: string, minLength: 1, maxLength: 512, description: Names the credential in the cloud; it opens nothing.}
-                      generation: {type: integer, format: int64, minimum: 0, description: 'The credentialGeneration that it was issued for; 0 is an older request.'}
+                      id: {type: string, minLength: 1, maxLength: 512, description: The credential's id in the cloud. It grants no access.}
+                      generation:
+                        type: integer
+                        format: int64
+                        minimum: 0
+                        description: The credentialGeneration that it was issued for, or 0 if it belongs to an older request.
                       state:
                         description: >-
-                          Offered, perhaps in the Secret; InPlace, in it; Retiring, replaced there and to be ended after the
-                          grace; Unused, in no Secret and to be ended at once.
+                          Offered if it may be in the Secret, InPlace if it is, Retiring if it was replaced and will be
+                          revoked after the grace period, or Unused if it never reached a Secret and will be revoked
+                          immediately.
                         type: string
                         enum: [Offered, InPlace, Retiring, Unused]
-                      since: {type: string, format: date-time, description: When it came to that state; the grace counts from here.}
+                      since: {type: string, format: date-time, description: When it entered this state. The grace period starts then.}

@@ -1,4 +1,4 @@
-# What a provider's Deployment reads with envFrom. The values are ankka-platform's, copied by this component.
+# A provider's Deployment reads this ConfigMap with envFrom. The component copies the values from ankka-platform.
 apiVersion: v1
 kind: ConfigMap
 metadata:

@@ -1,5 +1,5 @@
-# The one grant that every provider runs under, in whole: it reads requests, answers them, and writes Secrets that it
-# cannot read. secrets-policy.yaml says which.
+# These are the complete permissions of every provider: it reads requests, writes their status, and writes Secrets that
+# it cannot read. secrets-policy.yaml restricts which Secrets.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:

@@ -1,5 +1,5 @@
-# All that a cloud provider needs of the platform but its workload, which is the provider's own install. Add it to an
-# overlay whose ankka-platform names a provider, before or after component settings.
+# This component contains everything that a cloud provider needs except its Deployment, which is installed separately.
+# Add it, before or after the settings component, to an overlay whose ankka-platform ConfigMap names a provider.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 resources:
@@ -7,7 +7,7 @@ resources:
   - grant.yaml
   - secrets-policy.yaml
   - configmap.yaml
-# The provider gets the six settings of the cloud, and no other.
+# The provider receives only the six cloud settings.
 replacements:
   - source: {kind: ConfigMap, name: ankka-platform, fieldPath: data.cloudProvider}
     targets: [{select: {kind: ConfigMap, name: ankka-cloud}, fieldPaths: [data.ANKKA_CLOUD_PROVIDER]}]

@@ -1,7 +1,6 @@
-# Which Secrets a provider may write. The grant cannot say it: RBAC knows no name forms, and a create has no
-# name to be granted. Without this, create and patch on Secrets would let a provider overwrite any Secret of the
-# cluster whose name it knows, or have a token made for any ServiceAccount. What is refused is a provider's write,
-# and no one else's; no message repeats a value.
+# This policy restricts the Secrets that a provider may write. RBAC cannot match name patterns or limit create by name,
+# so without it a provider could overwrite any Secret or obtain a token for any ServiceAccount. The policy applies only
+# to the provider, and its messages never quote a value.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -30,16 +29,16 @@ spec:
     - expression: >-
         request.namespace.startsWith('ankka-') &&
         !(request.namespace in ['ankka-platform', 'ankka-cloud-provider', 'ankka-local'])
-      message: a cloud provider writes Secrets in namespaces of projects alone
+      message: a cloud provider may write Secrets only in project namespaces
       reason: Forbidden
     - expression: variables.storage || object.metadata.name.endsWith('-cloud-secret')
-      message: a cloud provider writes Secrets named …-cloud-storage or …-cloud-secret alone
+      message: a cloud provider may write only Secrets named …-cloud-storage or …-cloud-secret
       reason: Forbidden
-    # Another type could have the cluster fill it in, such as with a ServiceAccount's token.
+    # Kubernetes populates some other types, for example with a ServiceAccount token.
     - expression: "!has(object.type) || object.type == 'Opaque'"
-      message: a cloud provider writes Secrets of type Opaque alone
+      message: a cloud provider may write only Secrets of type Opaque
       reason: Forbidden
-    # A Secret stays when its request goes, and one that cannot change could not be rotated.
+    # A Secret must outlive its request and stay mutable for rotation.
     - expression: >-
         (oldObject == null ? !has(object.metadata.ownerReferences) && !has(object.metadata.finalizers) :
         has(object.metadata.ownerReferences) == has(oldObject.metadata.ownerReferences) &&
@@ -47,15 +46,15 @@ spec:
         has(object.metadata.finalizers) == has(oldObject.metadata.finalizers) &&
         (!has(object.metadata.finalizers) || object.metadata.finalizers == oldObject.metadata.finalizers)) &&
         (!has(object.immutable) || !object.immutable)
-      message: a cloud provider sets no owner, no finalizer and not immutable on a Secret
+      message: a cloud provider may not set owners, finalizers or immutable on a Secret
       reason: Forbidden
-    # What else somebody keeps in it is not the provider's to change.
+    # The provider must not change other entries.
     - expression: >-
         !variables.storage ||
         variables.new.all(k, k in ['ANKKA_S3_ACCESS_KEY', 'ANKKA_S3_SECRET_KEY'] ||
         k in variables.old && variables.old[k] == variables.new[k]) &&
         variables.old.all(k, k in variables.new)
-      message: in a Secret named …-cloud-storage a cloud provider sets ANKKA_S3_ACCESS_KEY and ANKKA_S3_SECRET_KEY alone, and removes nothing
+      message: in a …-cloud-storage Secret, a cloud provider may only set ANKKA_S3_ACCESS_KEY and ANKKA_S3_SECRET_KEY, and remove nothing
       reason: Forbidden
 ---
 apiVersion: admissionregistration.k8s.io/v1

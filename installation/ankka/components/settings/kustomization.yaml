@@ -1,5 +1,5 @@
-# Copies ConfigMap ankka-platform to operator and control plane, key by key. An overlay needs nothing else to say what
-# its installation is.
+# This component copies each key of the ankka-platform ConfigMap to the operator and the control plane, so an overlay
+# only has to provide that ConfigMap.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 replacements:

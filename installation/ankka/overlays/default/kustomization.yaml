@@ -1,6 +1,6 @@
-# An installation. platform-configmap.yaml is the one place where it says what it is.
+# This overlay is a complete installation. All of its settings are in platform-configmap.yaml.
 #
-# With a cloud provider: name it there, add component cloud-provider here, and install the provider.
+# To use a cloud provider, name it there, enable the cloud-provider component below and install the provider.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
@@ -9,7 +9,7 @@ resources:
 components:
   - ../../components/settings
   # - ../../components/cloud-provider
-# The version of the platform that runs, pinned:
+# To pin the platform's version:
 # images:
 #   - {name: ghcr.io/radial-project/radial-operator, newTag: 0.12.0}
 #   - {name: ghcr.io/radial-project/radial-server, newTag: 0.12.0}

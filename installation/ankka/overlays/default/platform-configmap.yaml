@@ -6,21 +6,21 @@ metadata:
   labels:
     app.kubernetes.io/part-of: radial
 data:
-  # none, or the name of a provider that the platform knows: gcp, s3.
+  # The cloud provider: none, gcp or s3.
   cloudProvider: none
-  # The one account that everything is made in, and where, in the installation's own words. Needed with a provider.
+  # The account and location in which all cloud resources are created. Both are required with a provider.
   cloudAccount: ""
   cloudLocation: ""
-  # The one key that the installation wraps with, or empty.
+  # The KMS key that wraps the installation's keys, or empty.
   cloudKmsKey: ""
-  # How long a request may go unanswered before a service says so.
+  # How long a request may remain unacknowledged before the service's status reports it.
   cloudAcknowledgementBound: 2m
-  # How long a replaced credential goes on working.
+  # How long a replaced credential remains valid.
   cloudRotationGrace: 1h
-  # What is kept in the cloud account: cloud takes a provider.
+  # Where each kind of data is stored. The value cloud requires a provider.
   objectStorage: none # or cloud
   projectSecrets: cluster # or cloud
   backups: none # or cloud
-  keyring: local # or cloud, which takes cloudKmsKey
-  # Starts the names of buckets.
+  keyring: local # or cloud, which requires cloudKmsKey
+  # The prefix of bucket names.
   objectStorageNamePrefix: ankka

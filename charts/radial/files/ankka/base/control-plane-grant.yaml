@@ -1,6 +1,5 @@
-# What the control plane (radial-server) may do beside its own grant (installation/server.yaml): describe projects and
-# services to the operator, and read what became of them and of what they asked the cloud for. It answers no request
-# and deletes none.
+# In addition to installation/server.yaml, the control plane (radial-server) may manage projects and services and read
+# their status and cloud requests. It cannot fulfil or delete requests.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -14,15 +13,15 @@ rules:
   - apiGroups: [ankka.thinkmorestupidless.com]
     resources: [cloudresources]
     verbs: [get, list, watch]
-  # A template or recipe may hold a request, in a project's namespace, for the Recipe that it is deployed for.
+  # A template or recipe may contain a cloud request for its Recipe, in a project's namespace.
   - apiGroups: [ankka.thinkmorestupidless.com]
     resources: [cloudresources]
     verbs: [create, patch]
-  # A project's namespace.
+  # Each project has a namespace.
   - apiGroups: [""]
     resources: [namespaces]
     verbs: [get, create, patch]
-  # A project's secrets where they stay in the cluster; it reads none back.
+  # Project secrets that are stored in the cluster are written but never read.
   - apiGroups: [""]
     resources: [secrets]
     verbs: [create, patch]

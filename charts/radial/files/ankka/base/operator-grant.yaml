@@ -1,6 +1,6 @@
-# What radial-operator may do: run services, and ask the cloud. It holds no power over a cloud, answers no request,
-# deletes none, and touches no Secret at all. docs/cloud/protocol.md has the table; a test compares it with what the
-# API server allows, verb by verb.
+# radial-operator may run services and create cloud requests. It has no cloud permissions, cannot fulfil or delete
+# requests, and has no access to Secrets. docs/cloud/protocol.md lists the permissions, and a test verifies each verb
+# against the API server.
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -16,25 +16,25 @@ metadata:
   labels:
     app.kubernetes.io/part-of: radial
 rules:
-  # Its half of the protocol: it asks, and reads the answer.
+  # The operator writes requests and reads their status.
   - apiGroups: [ankka.thinkmorestupidless.com]
     resources: [cloudresources]
     verbs: [get, list, watch, create, patch]
   - apiGroups: [ankka.thinkmorestupidless.com]
     resources: [cloudresources/status]
     verbs: [get]
-  # Services and projects are the control plane's; their status is the operator's.
+  # The control plane owns services and projects. The operator writes their status.
   - apiGroups: [ankka.thinkmorestupidless.com]
     resources: [ankkaservices, ankkaprojects]
     verbs: [get, list, watch]
   - apiGroups: [ankka.thinkmorestupidless.com]
     resources: [ankkaservices/status, ankkaprojects/status]
     verbs: [get, update, patch]
-  # An owner reference that blocks its owner's deletion asks for this.
+  # Owner references with blockOwnerDeletion require this permission.
   - apiGroups: [ankka.thinkmorestupidless.com]
     resources: [ankkaservices/finalizers, ankkaprojects/finalizers]
     verbs: [update]
-  # What runs. It all goes with its owner; only a Service and an autoscaler can also stop being asked for.
+  # Workloads are garbage-collected with their owner. Only Services and autoscalers can become unnecessary earlier.
   - apiGroups: [apps]
     resources: [deployments]
     verbs: [get, list, watch, create, patch]
@@ -47,7 +47,7 @@ rules:
   - apiGroups: [autoscaling]
     resources: [horizontalpodautoscalers]
     verbs: [get, list, watch, create, patch, delete]
-  # A replaced credential is not ended while a pod that was created with it still runs.
+  # A replaced credential is not revoked while a pod that was created with it still runs.
   - apiGroups: [""]
     resources: [pods]
     verbs: [list]
@@ -70,7 +70,7 @@ subjects:
     name: ankka-operator
     namespace: ankka-platform
 ---
-# The lease by which replicas elect their leader.
+# Replicas use this lease for leader election.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:

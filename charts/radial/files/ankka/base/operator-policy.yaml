@@ -1,7 +1,7 @@
-# Where the operator may run anything: in namespaces of projects. Its grant is the whole cluster's, since projects come
-# and go, and without this a pod of its making in the provider's namespace, under the provider's account, would have
-# all power over the cloud that the operator is not given. Elsewhere it may say something on a Deployment, such
-# as why one gets no identity, and leaves what runs as it is.
+# This policy confines the operator to project namespaces. Its RBAC permissions are cluster-wide because projects are
+# created dynamically, so it could otherwise gain cloud access by running a pod under the provider's ServiceAccount. In
+# other namespaces it may annotate a Deployment, for example with the reason why it has no identity, but not change its
+# spec.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -40,7 +40,7 @@ spec:
         request.namespace.startsWith('ankka-') &&
         !(request.namespace in ['ankka-platform', 'ankka-cloud-provider', 'ankka-local']) ||
         request.resource.resource == 'deployments' && request.operation == 'UPDATE' && object.spec == oldObject.spec
-      message: the operator runs and asks for things in namespaces of projects alone
+      message: the operator may manage workloads and cloud requests only in project namespaces
       reason: Forbidden
 ---
 apiVersion: admissionregistration.k8s.io/v1

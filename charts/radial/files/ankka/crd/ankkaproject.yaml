@@ -1,5 +1,4 @@
-# AnkkaProject: a project, as the control plane describes it to the operator. It names no account: there is one per
-# installation.
+# An AnkkaProject describes a project to the operator. The cloud account is set per installation, not here.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
@@ -30,11 +29,11 @@ spec:
         - {name: Detail, type: string, priority: 1, jsonPath: .status.detail}
       schema:
         openAPIV3Schema:
-          description: AnkkaProject is a project. The control plane applies the spec, the operator asks for what it needs.
+          description: AnkkaProject is a project. The control plane applies the spec, and the operator requests its cloud resources.
           type: object
           required: [spec]
           x-kubernetes-validations:
-            - {rule: self.metadata.name == self.spec.projectId, message: the object is named for its project}
+            - {rule: self.metadata.name == self.spec.projectId, message: metadata.name must equal spec.projectId}
           properties:
             apiVersion: {type: string}
             kind: {type: string}
@@ -43,8 +42,10 @@ spec:
               type: object
               required: [projectId]
               x-kubernetes-validations:
-                - rule: "!has(oldSelf.backupCredentialGeneration) || has(self.backupCredentialGeneration) && self.backupCredentialGeneration >= oldSelf.backupCredentialGeneration"
-                  message: backupCredentialGeneration never falls; raise it to get a new credential
+                - rule: >-
+                    !has(oldSelf.backupCredentialGeneration) ||
+                    has(self.backupCredentialGeneration) && self.backupCredentialGeneration >= oldSelf.backupCredentialGeneration
+                  message: backupCredentialGeneration cannot decrease; raise it to get a new credential
               properties:
                 projectId:
                   type: string
@@ -52,11 +53,11 @@ spec:
                   pattern: '^[a-z0-9]([-a-z0-9]*[a-z0-9])?$'
                   x-kubernetes-validations:
                     - rule: "!(self in ['platform', 'local', 'cloud-provider'])"
-                      message: the id is the platform's; choose another
+                      message: the id is reserved for the platform; choose another
                 organization: {type: string, maxLength: 63}
                 displayName: {type: string, maxLength: 256}
                 secrets:
-                  description: The project's secrets by name; never a value.
+                  description: The project's secrets, without their values.
                   type: array
                   maxItems: 256
                   x-kubernetes-list-type: map
@@ -71,7 +72,7 @@ spec:
                         pattern: '^[a-z0-9]([-a-z0-9]*[a-z0-9])?$'
                         x-kubernetes-validations:
                           - rule: "!self.endsWith('-storage') && !self.endsWith('-cloud-secret')"
-                            message: names that end in -storage or -cloud-secret are the platform's
+                            message: names that end in -storage or -cloud-secret are reserved for the platform
                       entries:
                         type: array
                         maxItems: 256
@@ -86,7 +87,7 @@ spec:
                   minimum: 1
                 keyring: {type: boolean, description: The project has a keyring.}
             status:
-              description: What is. The operator writes it.
+              description: The observed state, written by the operator.
               type: object
               properties:
                 observedGeneration: {type: integer, format: int64}

@@ -1,4 +1,4 @@
-# AnkkaService: a service of a project, as the control plane describes it to the operator.
+# An AnkkaService describes a project's service to the operator.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
@@ -32,11 +32,11 @@ spec:
         - {name: Detail, type: string, priority: 1, jsonPath: .status.detail}
       schema:
         openAPIV3Schema:
-          description: AnkkaService is a service of a project. The control plane applies the spec, the operator makes it run.
+          description: AnkkaService is a service of a project. The control plane applies the spec, and the operator runs it.
           type: object
           required: [spec]
           x-kubernetes-validations:
-            - {rule: self.metadata.name == self.spec.serviceName, message: the object is named for its service}
+            - {rule: self.metadata.name == self.spec.serviceName, message: metadata.name must equal spec.serviceName}
           properties:
             apiVersion: {type: string}
             kind: {type: string}
@@ -45,9 +45,13 @@ spec:
               type: object
               required: [projectId, serviceName, generation, image]
               x-kubernetes-validations:
-                - rule: "!has(oldSelf.storageCredentialGeneration) || has(self.storageCredentialGeneration) && self.storageCredentialGeneration >= oldSelf.storageCredentialGeneration"
-                  message: storageCredentialGeneration never falls; raise it to get a new credential
-                - rule: "!has(self.exposeObjectStorage) || !self.exposeObjectStorage || has(self.provisionObjectStorage) && self.provisionObjectStorage"
+                - rule: >-
+                    !has(oldSelf.storageCredentialGeneration) ||
+                    has(self.storageCredentialGeneration) && self.storageCredentialGeneration >= oldSelf.storageCredentialGeneration
+                  message: storageCredentialGeneration cannot decrease; raise it to get a new credential
+                - rule: >-
+                    !has(self.exposeObjectStorage) || !self.exposeObjectStorage ||
+                    has(self.provisionObjectStorage) && self.provisionObjectStorage
                   message: exposeObjectStorage needs provisionObjectStorage
               properties:
                 projectId:
@@ -55,21 +59,21 @@ spec:
                   maxLength: 57
                   pattern: '^[a-z0-9]([-a-z0-9]*[a-z0-9])?$'
                   x-kubernetes-validations:
-                    - {rule: self == oldSelf, message: a service is of one project for good}
+                    - {rule: self == oldSelf, message: projectId is immutable}
                 serviceName:
                   type: string
                   maxLength: 63
                   pattern: '^[a-z0-9]([-a-z0-9]*[a-z0-9])?$'
                 generation:
-                  description: The control plane's own count of the descriptor.
+                  description: The control plane's revision of the descriptor.
                   type: integer
                   format: int64
                   minimum: 0
                 image: {type: string, minLength: 1, maxLength: 1024}
-                paused: {type: boolean, description: Keeps the service at no instances.}
+                paused: {type: boolean, description: Scales the service to zero instances.}
                 restarts: {type: integer, format: int64, minimum: 0, description: Raised to replace the instances.}
                 env:
-                  description: Variables of the container, without the platform's own.
+                  description: The container's environment variables, excluding those that the platform sets.
                   type: array
                   maxItems: 512
                   x-kubernetes-list-type: map
@@ -79,7 +83,7 @@ spec:
                     required: [name]
                     x-kubernetes-validations:
                       - rule: "has(self.secretName) == has(self.secretKey) && !(has(self.secretName) && has(self.value))"
-                        message: a variable has a value, or secretName and secretKey
+                        message: a variable must have either a value or both secretName and secretKey
                     properties:
                       name: {type: string, minLength: 1, maxLength: 256}
                       value: {type: string, maxLength: 65536}
@@ -95,9 +99,9 @@ spec:
                   additionalProperties: {type: string, maxLength: 65536}
                 http: {type: boolean, description: Instances serve HTTP on port.}
                 port: {type: integer, format: int32, minimum: 1, maximum: 65535}
-                database: {type: string, maxLength: 63, description: 'How the service keeps its data; "none" or absent: not at all.'}
-                provisionObjectStorage: {type: boolean, description: Asks for a bucket of the service's own.}
-                exposeObjectStorage: {type: boolean, description: Lets browsers of objectStorageOrigins reach it.}
+                database: {type: string, maxLength: 63, description: 'How the service stores its data; "none" or absent for no database.'}
+                provisionObjectStorage: {type: boolean, description: Requests a dedicated bucket for the service.}
+                exposeObjectStorage: {type: boolean, description: Allows browsers to access the bucket from objectStorageOrigins.}
                 objectStorageOrigins:
                   type: array
                   maxItems: 64
@@ -108,8 +112,8 @@ spec:
                 objectStorageVersionAgeDays: {type: integer, format: int64, minimum: 1, maximum: 36500}
                 storageCredentialGeneration:
                   description: >-
-                    Raised to get a new storage credential; absent means 1. It is never the control plane's, which
-                    leaves it as it is set here.
+                    Raise it to get a new storage credential; absent means 1. The control plane never changes this
+                    field.
                   type: integer
                   format: int64
                   minimum: 1
@@ -122,12 +126,12 @@ spec:
                       type: object
                       x-kubernetes-validations:
                         - rule: "!has(self.maxInstances) || self.maxInstances >= (has(self.minInstances) ? self.minInstances : 1)"
-                          message: maxInstances is at least minInstances
+                          message: maxInstances must be at least minInstances
                       properties:
                         minInstances: {type: integer, format: int32, minimum: 1, maximum: 10000}
                         maxInstances: {type: integer, format: int32, minimum: 1, maximum: 10000}
             status:
-              description: What is. The operator writes it.
+              description: The observed state, written by the operator.
               type: object
               properties:
                 generation: {type: integer, format: int64}
@@ -161,7 +165,7 @@ spec:
                     phase: {type: string, enum: [Waiting, Ready, Recovered, Failed]}
                     detail: {type: string, maxLength: 4096}
                     secretName: {type: string}
-                    generation: {type: integer, format: int64, description: The generation in place.}
+                    generation: {type: integer, format: int64, description: The generation of the credential in the Secret.}
                     reportedAt: {type: string, format: date-time}
                 secretAccess:
                   type: object

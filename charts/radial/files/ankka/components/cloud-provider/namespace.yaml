@@ -7,7 +7,7 @@ metadata:
     app.kubernetes.io/part-of: radial
     pod-security.kubernetes.io/enforce: restricted
 ---
-# A provider's install adds an annotation here where its cloud binds Kubernetes identities to its own.
+# A provider's installation annotates this account if its cloud needs that for workload identity.
 apiVersion: v1
 kind: ServiceAccount
 metadata:

@@ -27,9 +27,9 @@ func deployment(namespace, name, account string) *appsv1.Deployment {
 	}
 }
 
-// The operator cannot take the provider's power by running something as the
-// provider: it runs things in projects' namespaces alone.
-func TestOperatorPlaces(t *testing.T) {
+// The operator must not gain the provider's permissions by running a workload under the provider's
+// ServiceAccount.
+func TestOperatorIsConfinedToProjectNamespaces(t *testing.T) {
 	w := cluster(t)
 	operator := ankkatest.Connect(t, w.As(t, operatorUser))
 	at := func(ns string) map[string]client.Object {
@@ -41,23 +41,28 @@ func TestOperatorPlaces(t *testing.T) {
 			"autoscaler": &autoscalingv2.HorizontalPodAutoscaler{ObjectMeta: meta, Spec: autoscalingv2.HorizontalPodAutoscalerSpec{
 				MaxReplicas: 2, ScaleTargetRef: autoscalingv2.CrossVersionObjectReference{APIVersion: "apps/v1", Kind: "Deployment", Name: "placed"}}},
 			"request": &v1alpha1.CloudResource{ObjectMeta: metav1.ObjectMeta{Name: "placed-identity", Namespace: ns},
-				Spec: v1alpha1.CloudResourceSpec{Provider: "scripted", Kind: v1alpha1.KindIdentity, Subject: v1alpha1.Subject{Project: project, Service: "placed"}}},
+				Spec: v1alpha1.CloudResourceSpec{
+					Provider: "scripted", Kind: v1alpha1.KindIdentity, Subject: v1alpha1.Subject{Project: project, Service: "placed"},
+				}},
 		}
 	}
 	for ns, ok := range map[string]bool{
-		v1alpha1.Namespace(project): true, v1alpha1.ProviderNamespace: false, v1alpha1.PlatformNamespace: false, "kube-system": false, "default": false,
+		v1alpha1.Namespace(project): true, v1alpha1.ProviderNamespace: false, v1alpha1.PlatformNamespace: false,
+		"kube-system": false, "default": false,
 	} {
 		for kind, o := range at(ns) {
 			err := operator.Create(t.Context(), o, client.DryRunAll)
-			if ok && err != nil || !ok && (!apierrors.IsForbidden(err) || !strings.Contains(err.Error(), "namespaces of projects alone")) {
-				t.Errorf("a %s in %s: %v", kind, ns, err)
+			if ok && err != nil || !ok && (!apierrors.IsForbidden(err) || !strings.Contains(err.Error(), "only in project namespaces")) {
+				t.Errorf("creating a %s in %s: got %v, want allowed: %v", kind, ns, err, ok)
 			}
 		}
 	}
-	// Where something is already.
+	// Outside project namespaces, the operator may only annotate an existing Deployment.
 	for _, ns := range []string{v1alpha1.ProviderNamespace, "default"} {
 		d := deployment(ns, "there", "default")
-		s := &corev1.Service{ObjectMeta: metav1.ObjectMeta{Name: "there", Namespace: ns}, Spec: corev1.ServiceSpec{Ports: []corev1.ServicePort{{Port: 80}}}}
+		s := &corev1.Service{
+			ObjectMeta: metav1.ObjectMeta{Name: "there", Namespace: ns}, Spec: corev1.ServiceSpec{Ports: []corev1.ServicePort{{Port: 80}}},
+		}
 		for _, o := range []client.Object{d, s} {
 			if err := w.Admin.Create(t.Context(), o); err != nil {
 				t.Fatal(err)
@@ -67,16 +72,16 @@ func TestOperatorPlaces(t *testing.T) {
 			return operator.Patch(t.Context(), o.DeepCopyObject().(client.Object), client.RawPatch("application/merge-patch+json", []byte(text)))
 		}
 		if err := patch(d, `{"metadata":{"annotations":{"example.test/why-not":"no project"}}}`); err != nil {
-			t.Errorf("a word on a Deployment in %s: %v", ns, err)
+			t.Errorf("annotating a Deployment in %s: %v", ns, err)
 		}
 		for what, err := range map[string]error{
 			"another image":   patch(d, `{"spec":{"template":{"spec":{"containers":[{"name":"c","image":"registry.test/evil"}]}}}}`),
 			"another account": patch(d, `{"spec":{"template":{"spec":{"serviceAccountName":"ankka-cloud-provider"}}}}`),
 			"another port":    patch(s, `{"spec":{"ports":[{"port":81}]}}`),
-			"an end":          operator.Delete(t.Context(), s),
+			"deletion":        operator.Delete(t.Context(), s),
 		} {
 			if !apierrors.IsForbidden(err) {
-				t.Errorf("%s in %s: %v", what, ns, err)
+				t.Errorf("%s in %s: got %v, want Forbidden", what, ns, err)
 			}
 		}
 	}
