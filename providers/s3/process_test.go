@@ -65,7 +65,7 @@ func TestExternal(t *testing.T) {
 	s := newStage(t, "s3-external", -1)
 	s.start("--recheck", "2s")
 	suite := func(env ...string) (string, error) {
-		cmd := exec.CommandContext(t.Context(), "go", "test", "-v", "-count=1", "-run", "TestExternal_", "./provider/conformance", "-args",
+		cmd := exec.CommandContext(t.Context(), "go", "test", "-v", "-count=1", "-run", "^TestExternal$", "./provider/conformance", "-args",
 			"-external="+s.k.Kubeconfig, "-unimplemented="+strings.Join(unimplemented, ","), "-name-prefix="+testPrefix, "-limit=60s", "-keep")
 		cmd.Dir = filepath.Join("..", "..")
 		cmd.Env = append(os.Environ(), env...)

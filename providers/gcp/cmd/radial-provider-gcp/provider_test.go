@@ -270,7 +270,7 @@ func TestExternalCommand(t *testing.T) {
 	}
 	s := newStage(t, "gcp", unhurried())
 	s.start()
-	cmd := exec.CommandContext(t.Context(), "go", "test", "-count=1", "-v", "-run", "TestExternal_", "./provider/conformance", "-args",
+	cmd := exec.CommandContext(t.Context(), "go", "test", "-count=1", "-v", "-run", "^TestExternal$", "./provider/conformance", "-args",
 		"-external="+s.in.Kubeconfig, "-name-prefix=acme", "-keep")
 	cmd.Dir = "../../../.."
 	cmd.Env = append(os.Environ(), "ANKKA_CLOUD_PROVIDER=gcp", "ANKKA_CLOUD_ACCOUNT="+account, "ANKKA_CLOUD_LOCATION="+location, "ANKKA_CLOUD_KMS_KEY="+wrapKey)
