@@ -140,7 +140,7 @@ func TestPanicBecomesTransientError(t *testing.T) {
 	if err == nil || PhaseOf(err) != "" || strings.Contains(err.Error(), canary) {
 		t.Errorf("got %v, want a transient error without the panic value", err)
 	}
-	if strings.Contains(log.String(), canary) || !strings.Contains(log.String(), "TestPanic") {
+	if strings.Contains(log.String(), canary) || !strings.Contains(log.String(), t.Name()) {
 		t.Errorf("the log contains the panic value or lacks the stack:\n%s", &log)
 	}
 }

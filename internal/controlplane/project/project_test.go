@@ -179,7 +179,7 @@ func TestProjects(t *testing.T) {
 	t.Run("refused", func(t *testing.T) {
 		h := *h
 		h.t = t
-		for id, want := range map[string]string{"platform": "the platform's", "cloud-provider": "the platform's", "Big": "at most 57", strings.Repeat("x", 58): "at most 57"} {
+		for id, want := range map[string]string{"platform": "reserved", "cloud-provider": "reserved", "Big": "at most 57", strings.Repeat("x", 58): "at most 57"} {
 			h.want(400, "bob", "POST", "/projects/"+id, `{"organization":"`+org+`"}`, want)
 		}
 		h.want(400, "bob", "POST", "/projects/"+unique("x"), `{}`, "organization is required")
