@@ -1,7 +1,7 @@
-// Package radapp holds the kinds of group radapp.io.
+// Package radapp defines the Kubernetes API types of the group radapp.io.
 //
-// The CustomResourceDefinition (installation/crd.yaml) serves them as v1alpha3,
-// which is stored, and as v1, with one schema; Go programs use v1alpha3.
+// The CustomResourceDefinition (installation/crd.yaml) serves v1alpha3 and v1 with the same schema. v1alpha3 is
+// the storage version and the one that Go programs use.
 //
 // +kubebuilder:object:generate=true
 // +groupName=radapp.io
@@ -15,7 +15,7 @@ import (
 
 //go:generate go run sigs.k8s.io/controller-tools/cmd/controller-gen@v0.23.0 object paths=.
 
-// GroupVersion is the group and the stored version.
+// GroupVersion is the API group and its storage version.
 var GroupVersion = schema.GroupVersion{Group: "radapp.io", Version: "v1alpha3"}
 
 var builder = runtime.NewSchemeBuilder(func(s *runtime.Scheme) error {
@@ -24,5 +24,5 @@ var builder = runtime.NewSchemeBuilder(func(s *runtime.Scheme) error {
 	return nil
 })
 
-// AddToScheme registers the kinds.
+// AddToScheme adds the types of this package to a scheme.
 var AddToScheme = builder.AddToScheme

@@ -5,8 +5,8 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 )
 
-// Recipe asks for a resource of a type, provisioned by the recipe that the
-// environment registered for it.
+// Recipe requests a resource, which is provisioned by the recipe that the environment has registered for its
+// type.
 //
 // +kubebuilder:object:root=true
 type Recipe struct {
@@ -17,46 +17,44 @@ type Recipe struct {
 	Status RecipeStatus `json:"status,omitempty"`
 }
 
-// RecipeSpec is what is asked for.
+// RecipeSpec is the desired state of a Recipe.
 type RecipeSpec struct {
-	// Type of the resource as Namespace/type, such as
-	// Applications.Datastores/redisCaches.
+	// Type is the resource type in the form Namespace/type, such as Applications.Datastores/redisCaches.
 	Type string `json:"type"`
-	// SecretName is the Secret, in the Recipe's namespace, that gets values and
-	// secrets under their property names. Absent: none.
+	// SecretName names the Secret in the Recipe's namespace that receives the resource's values and secrets,
+	// keyed by property name. If it is empty, no Secret is written.
 	SecretName string `json:"secretName,omitempty"`
-	// Application is a name or a resource id. Absent: the namespace's name.
+	// Application is a name or a resource id. It defaults to the name of the namespace.
 	Application string `json:"application,omitempty"`
-	// Environment is a name, of an environment in group default, or a resource
-	// id. Absent: "default".
+	// Environment is the name of an environment in the group "default", or a resource id. It defaults to
+	// "default".
 	Environment string `json:"environment,omitempty"`
-	// Recipe is the name of the registered recipe. Absent: "default".
+	// Recipe is the name of the registered recipe. It defaults to "default".
 	Recipe string `json:"recipe,omitempty"`
-	// Parameters is a JSON object. A member that the type's schema declares
-	// becomes that property of the resource, any other a parameter of the
-	// recipe.
+	// Parameters is a JSON object. Fields that the type's schema declares become properties of the resource.
+	// All others become parameters of the recipe.
 	Parameters *runtime.RawExtension `json:"parameters,omitempty"`
-	// AllowedNamespaces may connect to this Recipe besides its own; "*" is all.
+	// AllowedNamespaces lists the other namespaces that may connect to this Recipe. "*" allows all.
 	AllowedNamespaces []string `json:"allowedNamespaces,omitempty"`
 }
 
-// RecipeStatus is what is. Losing it loses nothing: ids are deterministic.
+// RecipeStatus is the observed state of a Recipe. The controller can rebuild it, because ids are deterministic.
 type RecipeStatus struct {
-	// ObservedGeneration is the generation that the conditions speak of.
+	// ObservedGeneration is the generation that the conditions describe.
 	ObservedGeneration int64 `json:"observedGeneration,omitempty"`
-	// Conditions are Ready, and while they are true Reconciling and Stalled.
+	// Conditions always contains Ready. Reconciling and Stalled are present only while they are true.
 	Conditions []metav1.Condition `json:"conditions,omitempty"`
 
-	// Environment, Application and Scope (the resource group) as resolved ids.
+	// Environment, Application and Scope (the resource group) are resolved ids.
 	Environment string `json:"environment,omitempty"`
 	Application string `json:"application,omitempty"`
 	Scope       string `json:"scope,omitempty"`
-	// Resource is the id of the paired resource. It is set before the first
-	// PUT: only condition Ready says that the resource is there.
+	// Resource is the id of the paired resource. It is set before the resource is created, so check the Ready
+	// condition before using it.
 	Resource string `json:"resource,omitempty"`
 	// Operation is the asynchronous operation in flight.
 	Operation *Operation `json:"operation,omitempty"`
-	// Pairing is what the controller remembers of the resource.
+	// Pairing is the controller's internal record of the resource.
 	Pairing *Pairing `json:"pairing,omitempty"`
 	// Secret is the Secret that was written last.
 	Secret *SecretStatus `json:"secret,omitempty"`
@@ -72,9 +70,9 @@ type Operation struct {
 	Started       metav1.Time `json:"started,omitempty"`
 }
 
-// Pairing compares the wanted resource with the live one.
+// Pairing is the state that the controller needs to compare the desired resource with the live one.
 type Pairing struct {
-	// Requested is the id as asked for; Resource is the server's spelling.
+	// Requested is the requested id. RecipeStatus.Resource is its canonical form.
 	Requested   string   `json:"requested,omitempty"`
 	APIVersion  string   `json:"apiVersion,omitempty"`
 	Previous    []Former `json:"previous,omitempty"`
@@ -83,7 +81,7 @@ type Pairing struct {
 	Failure     *Failure `json:"failure,omitempty"`
 }
 
-// Former is a resource that a Recipe stood for before, still to be deleted.
+// Former is a resource that a Recipe was paired with before and that has yet to be deleted.
 type Former struct {
 	ID         string `json:"id"`
 	APIVersion string `json:"apiVersion,omitempty"`
@@ -99,20 +97,20 @@ type Failure struct {
 	RetryAt metav1.Time `json:"retryAt"`
 }
 
-// SecretStatus names what was written; never what it holds.
+// SecretStatus names the Secret and the keys that were written. It never contains their values.
 type SecretStatus struct {
 	Name string   `json:"name"`
 	Keys []string `json:"keys,omitempty"`
 }
 
-// Condition types. Reconciling and Stalled are there only while true.
+// Condition types. Reconciling and Stalled are present only while they are true.
 const (
 	ConditionReady       = "Ready"
 	ConditionReconciling = "Reconciling"
 	ConditionStalled     = "Stalled"
 )
 
-// Reasons of condition Ready.
+// Reasons of the Ready condition.
 const (
 	ReasonReady                = "Ready"
 	ReasonProvisioning         = "Provisioning"
@@ -131,8 +129,7 @@ const (
 	ReasonServerUnavailable    = "ServerUnavailable"
 )
 
-// RecipeFinalizer keeps a Recipe until the control plane has deleted its
-// resource.
+// RecipeFinalizer blocks the deletion of a Recipe until the control plane has deleted its resource.
 const RecipeFinalizer = "radapp.io/recipe-finalizer"
 
 // RecipeList is a list of Recipes.
