@@ -1,5 +1,5 @@
-# What radial-controller may do. Single Secrets by name, in any namespace, because a Recipe may stand in any;
-# it cannot list or watch them. Nothing here creates or deletes a workload.
+# The permissions of radial-controller. It can access Secrets by name in every namespace, because a Recipe can be in
+# any, but it cannot list or watch them. It cannot create or delete workloads.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -13,7 +13,7 @@ rules:
   - apiGroups: [radapp.io]
     resources: [recipes/status]
     verbs: [patch]
-  # Setting blockOwnerDeletion on a Secret that a Recipe owns asks for this.
+  # Required to set blockOwnerDeletion on a Secret that a Recipe owns.
   - apiGroups: [radapp.io]
     resources: [recipes/finalizers]
     verbs: [update]
@@ -23,11 +23,11 @@ rules:
   - apiGroups: [apps]
     resources: [deployments/finalizers]
     verbs: [update]
-  # Which old connection Secrets are still referred to.
+  # Required to find the old connection Secrets that are still in use.
   - apiGroups: [apps]
     resources: [replicasets]
     verbs: [list]
-  # Among them, in the controller's own namespace, the key by which connection data is hashed.
+  # This includes the hash key for connection data in the controller's own namespace.
   - apiGroups: [""]
     resources: [secrets]
     verbs: [get, create, patch, delete]
@@ -50,7 +50,7 @@ subjects:
     name: radial-controller
     namespace: radial-system
 ---
-# The lease by which replicas elect their leader, and the deletions that wait for the control plane.
+# Access to the leader election lease and to the ConfigMaps that record deferred deletions.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:

@@ -1,5 +1,5 @@
-# Recipe, served as v1alpha3 (stored) and as v1 with one and the same schema. docs/spec/recipe.md explains it;
-# the Go types are api/radapp, and a test of package installation holds the two together.
+# Recipe is served as v1alpha3 (the storage version) and as v1, with the same schema. docs/spec/recipe.md explains it.
+# A test in this folder checks that the schema matches the Go types in api/radapp.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
@@ -33,7 +33,8 @@ spec:
       schema: &schema
         openAPIV3Schema:
           description: >-
-            Recipe asks for a resource of a type, provisioned by the recipe that the environment registered for it.
+            Recipe requests a resource, which is provisioned by the recipe that the environment has registered for its
+            type.
           type: object
           required: [spec]
           properties:
@@ -41,7 +42,7 @@ spec:
             kind: {type: string}
             metadata: {type: object}
             spec:
-              description: What is asked for.
+              description: The desired state of the Recipe.
               type: object
               required: [type]
               properties:
@@ -52,38 +53,37 @@ spec:
                   pattern: '^[A-Za-z][A-Za-z0-9]*(\.[A-Za-z][A-Za-z0-9]*)+/[A-Za-z][A-Za-z0-9]*$'
                 secretName:
                   description: >-
-                    The Secret, in the Recipe's namespace, that gets values and secrets under their property names.
-                    It is made when it does not exist; in one that exists only these keys are touched.
+                    The Secret in the Recipe's namespace that receives the resource's values and secrets, keyed by
+                    property name. It is created if it does not exist. Other keys of an existing Secret are preserved.
                   type: string
                   maxLength: 253
                   pattern: '^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*)?$'
                 application:
-                  description: Application by name or resource id. Without it, the one named after the namespace.
+                  description: Name or resource id of the application. Defaults to the name of the namespace.
                   type: string
                   maxLength: 1024
                 environment:
-                  description: >-
-                    Environment by name, of group "default", or by resource id. Without it, the environment "default".
+                  description: Name of an environment in the group "default", or a resource id. Defaults to "default".
                   type: string
                   maxLength: 1024
                 recipe:
-                  description: Name of the recipe registered in the environment. Without it, "default".
+                  description: Name of the recipe registered in the environment. Defaults to "default".
                   type: string
                   maxLength: 256
                 parameters:
                   description: >-
-                    A member that the type's schema declares becomes that property of the resource; any other is a
-                    parameter of the recipe.
+                    Fields that the type's schema declares become properties of the resource. All others become
+                    parameters of the recipe.
                   type: object
                   x-kubernetes-preserve-unknown-fields: true
                 allowedNamespaces:
-                  description: Namespaces that may connect to this Recipe besides its own; "*" is all of them.
+                  description: Other namespaces that may connect to this Recipe. "*" allows all.
                   type: array
                   maxItems: 256
                   x-kubernetes-list-type: set
                   items: {type: string, maxLength: 63}
             status:
-              description: What is. It is the controller's; losing it loses nothing.
+              description: The observed state of the Recipe. The controller rebuilds it if it is lost.
               type: object
               properties:
                 observedGeneration: {type: integer, format: int64}
@@ -106,7 +106,8 @@ spec:
                 scope: {type: string, description: Resource id of the resource group.}
                 resource:
                   description: >-
-                    Resource id of the paired resource, set before it is there; condition Ready says that it is.
+                    Resource id of the paired resource. It is set before the resource is created, so check the Ready
+                    condition before using it.
                   type: string
                 operation:
                   description: The asynchronous operation in flight.
@@ -119,7 +120,7 @@ spec:
                     target: {type: string}
                     started: {type: string, format: date-time}
                 pairing:
-                  description: What the controller remembers of the resource.
+                  description: The controller's internal record of the resource.
                   type: object
                   properties:
                     requested: {type: string}
@@ -146,7 +147,7 @@ spec:
                         count: {type: integer}
                         retryAt: {type: string, format: date-time}
                 secret:
-                  description: The Secret that was written last, and under which keys.
+                  description: The name and keys of the Secret that was written last.
                   type: object
                   required: [name]
                   properties:

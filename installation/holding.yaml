@@ -1,9 +1,9 @@
-# Holding: what the API server itself does to Deployments with connections, without any process
-# of Radial running. docs/holding.md explains it; internal/kubernetes/deployment/admission.go is the same table in Go, and a test
-# runs both over the same cases. Change them together.
+# This policy holds the rollouts of Deployments with connections. It runs in the API server and needs no Radial
+# process. docs/holding.md explains it. internal/kubernetes/deployment/admission.go models it in Go, and a test runs
+# both over the same cases, so change them together.
 #
-# Everything here reads only the object and the old object. Nothing here reads a mark as a fact: a mark decides
-# whose a pause is, never whether the data is there. That is the controller's to find out before it releases.
+# The policy reads only the new and the old object. The annotation radapp.io/held (the mark) distinguishes a hold from
+# a user's pause. Whether the connection data is present is checked by the controller before it releases a hold.
 apiVersion: admissionregistration.k8s.io/v1
 kind: MutatingAdmissionPolicy
 metadata:
@@ -11,18 +11,16 @@ metadata:
   labels:
     app.kubernetes.io/part-of: radial
 spec:
-  # The policy is an expression in the API server: there is nothing that could be down. An error in it must not
-  # let a pod start without its variables.
+  # An evaluation error must not let a pod start without its variables. There is no webhook that could be down.
   failurePolicy: Fail
-  # Once a write: a second run would take the pause that the first one set for one that the write brought.
+  # A second run would mistake the pause set by the first run for part of the user's write.
   reinvocationPolicy: Never
   matchConstraints:
-    # What the API server adds by default is written out, here and below: whoever applies this file again, by
-    # whatever means, then agrees with the one before, and has no conflict.
+    # The defaults are written out, here and below, so that another tool can apply this file without a conflict.
     matchPolicy: Equivalent
     namespaceSelector: {}
     objectSelector: {}
-    # The main resource only: scaling, autoscaling and status go through subresources, and deletes are no writes.
+    # Deletion is not matched, nor are the subresources used for scaling, autoscaling and status.
     resourceRules:
       - apiGroups: [apps]
         apiVersions: [v1]
@@ -34,17 +32,17 @@ spec:
       expression: request.userInfo.username != 'system:serviceaccount:radial-system:radial-controller'
     - name: not-on-its-way-out
       expression: "!has(object.metadata.deletionTimestamp)"
-    # enabled: 'false' is the way out, with or without a controller.
+    # radapp.io/enabled: 'false' opts out, even when the controller is not running.
     - name: not-switched-off
       expression: >-
         !has(object.metadata.annotations) || !('radapp.io/enabled' in object.metadata.annotations) ||
         object.metadata.annotations['radapp.io/enabled'].lowerAscii() != 'false'
-    # What the control plane rendered of a container is its alone: it has the data before it is made.
+    # Deployments that the control plane renders for a container are created with their connection data.
     - name: not-rendered
       expression: >-
         !has(object.metadata.annotations) || !('radapp.io/resource-id' in object.metadata.annotations) ||
         !object.metadata.annotations['radapp.io/resource-id'].lowerAscii().contains('/providers/applications.core/containers/')
-    # The old object counts: with the last connection goes injected data, and that is one rollout, not two.
+    # The old object matters too, so that removing the last connection and its variables is a single rollout.
     - name: has-or-had-a-connection
       expression: >-
         [object, oldObject].exists(o, o != null && has(o.metadata.annotations) &&
@@ -73,8 +71,8 @@ spec:
         (!(k in variables.oldAnnotations) || variables.oldAnnotations[k] != variables.annotations[k])) ||
         variables.oldAnnotations.exists(k, (k.startsWith('radapp.io/connection-') || k in variables.settings) &&
         !(k in variables.annotations))
-    # A server-side apply that begins to declare the pause of a held object, and declares true: with false the
-    # object would not be paused here. Nothing else tells that apart from one that says nothing of it.
+    # True for a server-side apply that sets spec.paused to true for the first time. On a held object, only
+    # managedFields distinguishes this from a write that omits the field.
     - name: declaresPause
       expression: >-
         oldObject != null && variables.paused && has(object.metadata.managedFields) &&
@@ -83,8 +81,8 @@ spec:
         !(has(oldObject.metadata.managedFields) && oldObject.metadata.managedFields.exists(o,
         o.operation == 'Apply' && o.manager == m.manager && has(o.fieldsV1) &&
         'f:spec' in o.fieldsV1 && 'f:paused' in o.fieldsV1['f:spec'])))
-    # Row by row as in docs/holding.md. A pause without our mark is the user's and stays so; a pause with
-    # our mark stays ours whatever the write says of it.
+    # This follows the table in docs/holding.md. A pause without the mark belongs to the user and is preserved. A
+    # pause with the mark is a hold, which a user's write cannot resume.
     - name: verdict
       expression: >-
         oldObject == null ? (variables.paused && !variables.marked ? 'leave' : 'hold') :
@@ -95,7 +93,7 @@ spec:
         variables.changed ? 'hold' :
         variables.marked ? 'unmark' : 'leave'
   mutations:
-    # A patch of admission has no field manager: nobody's next apply finds paused in another's hands.
+    # Admission patches have no field manager, so a later apply does not conflict on spec.paused.
     - patchType: JSONPatch
       jsonPatch:
         expression: >-
@@ -118,9 +116,9 @@ metadata:
 spec:
   policyName: holding.radapp.io
 ---
-# Injected env entries outlive what their user changes around them. A container that is renamed, removed or moved
-# by server-side apply leaves a stub with only these entries, and a variable that its user sets keeps the injected
-# secretKeyRef beside the new value or source. This policy removes the injected part.
+# Injected variables can make a user's write invalid. A container that is renamed, removed or moved by server-side
+# apply leaves a stub with only these variables, and an overridden variable retains the injected secretKeyRef next to
+# its new value or source. This policy removes the injected part.
 apiVersion: admissionregistration.k8s.io/v1
 kind: MutatingAdmissionPolicy
 metadata:
@@ -143,7 +141,7 @@ spec:
   matchConditions:
     - name: not-by-the-controller
       expression: request.userInfo.username != 'system:serviceaccount:radial-system:radial-controller'
-    # A missing list of containers is null here. Kubernetes refuses that in its own words.
+    # A missing list of containers is null here. Skip it, so that Kubernetes reports its usual validation error.
     - name: has-containers
       expression: has(object.spec.template.spec.containers) && object.spec.template.spec.containers != null
     - name: refers-to-connection-data
@@ -152,14 +150,14 @@ spec:
         (has(object.spec.template.spec.initContainers) ? object.spec.template.spec.initContainers : [])).exists(c,
         has(c.env) && c.env.exists(e, e.?valueFrom.?secretKeyRef.?name.orValue('').contains('-connections-')))
   variables:
-    # An entry is injected if its Secret has such a name and its key is the variable's name.
+    # A variable is injected if its Secret's name matches this pattern and its key is the variable's name.
     - name: secretPattern
       expression: >-
         '^' + (object.metadata.name.size() > 200 ? object.metadata.name.substring(0, 200) : object.metadata.name)
         .replace('.', '[.]') + '-connections-[0-9a-f]{32}$'
     - name: lists
       expression: "has(object.spec.template.spec.initContainers) ? ['containers', 'initContainers'] : ['containers']"
-    # A container that never had an image is the user's mistake and is refused as ever.
+    # The containers that had an image. Any other container without an image is not a stub, and Kubernetes rejects it.
     - name: had
       expression: >-
         (oldObject.spec.template.spec.containers +

@@ -1,28 +1,28 @@
-// Package installation holds the manifests that make a cluster one of
-// Radial's: kinds, admission policy, namespace, ServiceAccounts and grants. One
-// file is one concern; none holds a workload, since where the processes run
-// differs (developer mode starts them beside the cluster).
+// Package installation embeds the manifests that prepare a cluster for Radial:
+// the CRD, admission policies, namespace, ServiceAccounts and RBAC rules. They
+// contain no workloads, because developer mode runs the processes outside the
+// cluster.
 //
-// The same files serve kubectl:
+// The files can also be applied with kubectl:
 //
 //	kubectl apply --server-side -f installation/
 package installation
 
 import "embed"
 
-// Files are the manifests, at the root.
+// Files contains the manifests in its root directory.
 //
 //go:embed *.yaml
 var Files embed.FS
 
-// DeveloperFiles are [Files] and what only developer mode installs.
+// DeveloperFiles contains [Files] and the manifests that only developer mode installs.
 //
 //go:embed *.yaml developer/*.yaml
 var DeveloperFiles embed.FS
 
-// What the manifests name.
+// Names used in the manifests.
 const (
-	// Namespace of Radial's own objects.
+	// Namespace is the namespace of Radial's own objects.
 	Namespace = "radial-system"
 	// ControllerAccount and ServerAccount are ServiceAccounts in Namespace.
 	ControllerAccount = "radial-controller"

@@ -13,8 +13,8 @@ import (
 	"github.com/radial-project/radial/api/radapp"
 )
 
-// The definition is written by hand; this holds it to the Go types.
-func TestCRD(t *testing.T) {
+// The CRD is written by hand, so it could drift from the Go types.
+func TestCRDMatchesGoTypes(t *testing.T) {
 	raw, err := fs.ReadFile(Files, "crd.yaml")
 	if err != nil {
 		t.Fatal(err)
@@ -33,27 +33,29 @@ func TestCRD(t *testing.T) {
 		t.Fatal(err)
 	}
 	if len(crd.Spec.Versions) != 2 {
-		t.Fatalf("%d versions", len(crd.Spec.Versions))
+		t.Fatalf("got %d versions, want 2", len(crd.Spec.Versions))
 	}
 	for _, v := range crd.Spec.Versions {
 		if want := v.Name == radapp.GroupVersion.Version; !v.Served || v.Storage != want || v.Subresources.Status == nil {
-			t.Errorf("version %s: served %v, stored %v", v.Name, v.Served, v.Storage)
+			t.Errorf("version %s: served %v, stored %v; want it served with a status subresource, and only v1alpha3 stored",
+				v.Name, v.Served, v.Storage)
 		}
 		if !reflect.DeepEqual(v.Schema, crd.Spec.Versions[0].Schema) {
-			t.Errorf("version %s has a schema of its own", v.Name)
+			t.Errorf("the schema of version %s differs from the first version's", v.Name)
 		}
 	}
 	compare(t, "", reflect.TypeFor[radapp.Recipe](), crd.Spec.Versions[0].Schema.OpenAPIV3Schema)
 }
 
-// compare fails where a schema and a Go type name other fields.
+// compare reports every difference between the fields of a schema and a Go type.
 func compare(t *testing.T, path string, typ reflect.Type, schema map[string]any) {
 	t.Helper()
 	for typ.Kind() == reflect.Pointer {
 		typ = typ.Elem()
 	}
 	switch {
-	case typ == reflect.TypeFor[metav1.ObjectMeta]() || typ == reflect.TypeFor[metav1.Time]() || typ == reflect.TypeFor[runtime.RawExtension]():
+	case typ == reflect.TypeFor[metav1.ObjectMeta]() || typ == reflect.TypeFor[metav1.Time]() ||
+		typ == reflect.TypeFor[runtime.RawExtension]():
 		return
 	case typ.Kind() == reflect.Slice:
 		items, _ := schema["items"].(map[string]any)
@@ -64,7 +66,9 @@ func compare(t *testing.T, path string, typ reflect.Type, schema map[string]any)
 		compare(t, path+"[]", typ.Elem(), items)
 		return
 	case typ.Kind() != reflect.Struct:
-		want := map[reflect.Kind]string{reflect.String: "string", reflect.Int: "integer", reflect.Int64: "integer", reflect.Bool: "boolean"}[typ.Kind()]
+		want := map[reflect.Kind]string{
+			reflect.String: "string", reflect.Int: "integer", reflect.Int64: "integer", reflect.Bool: "boolean",
+		}[typ.Kind()]
 		if schema["type"] != want {
 			t.Errorf("%s is %v in the schema, %s in Go", path, schema["type"], want)
 		}
@@ -97,12 +101,10 @@ func compare(t *testing.T, path string, typ reflect.Type, schema map[string]any)
 	}
 }
 
-// What the accounts may do with Secrets is the first thing that a reader of
-// the grants looks for.
-func TestGrants_SecretsAreNeverListed(t *testing.T) {
+func TestRolesCannotListSecrets(t *testing.T) {
 	names, err := fs.Glob(Files, "*.yaml")
 	if err != nil || len(names) < 4 {
-		t.Fatalf("manifests: %v, %v", names, err)
+		t.Fatalf("got manifests %v, %v; want at least 4", names, err)
 	}
 	rules := 0
 	for _, name := range names {
@@ -123,7 +125,7 @@ func TestGrants_SecretsAreNeverListed(t *testing.T) {
 				for _, list := range [][]string{r.APIGroups, r.Resources, r.Verbs} {
 					for _, v := range list {
 						if v == "*" {
-							t.Errorf("%s: a grant of %s is everything", name, role.Kind)
+							t.Errorf("%s: a %s has a wildcard rule", name, role.Kind)
 						}
 					}
 				}
@@ -138,6 +140,6 @@ func TestGrants_SecretsAreNeverListed(t *testing.T) {
 		}
 	}
 	if rules == 0 {
-		t.Error("no grant was looked at")
+		t.Error("found no RBAC rules")
 	}
 }

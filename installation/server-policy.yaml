@@ -1,6 +1,6 @@
-# Limits the account of radial-server, whose grant covers all namespaces because environments come and go. The server
-# checks each caller itself; this policy still holds when that check fails.
-# Kubernetes applies no admission policy to admission policies, so only the server's own check protects those.
+# This policy restricts the radial-server account, whose role covers all namespaces because environments are created
+# at run time. The server authorizes each caller itself, and this policy is a second line of defense. Kubernetes does
+# not apply admission policies to admission policies, so only the server's own check protects those.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -9,7 +9,7 @@ metadata:
     app.kubernetes.io/part-of: radial
 spec:
   failurePolicy: Fail
-  # The defaults are written out, so that another applier of this file does not conflict with the first.
+  # The defaults are written out, so that another tool can apply this file without a conflict.
   matchConstraints:
     matchPolicy: Equivalent
     namespaceSelector: {}
@@ -30,7 +30,7 @@ spec:
       expression: >-
         variables.target.startsWith('kube-') ||
         variables.target in ['radial-system', 'ankka-platform', 'ankka-cloud-provider', 'ankka-local']
-    # The server keeps its certificate and publishes its authority in its own namespace.
+    # The server stores its certificate and publishes its CA in its own namespace.
     - name: ownData
       expression: variables.target == 'radial-system' && request.resource.resource in ['secrets', 'configmaps']
     - name: token
@@ -44,7 +44,8 @@ spec:
     - expression: "!variables.token && (!variables.platform || variables.ownData) || variables.unconfined"
       message: >-
         radial-server may not write token Secrets or change the platform's namespaces; to let root do so through it, run
-        kubectl create clusterrolebinding radial-server-unconfined --clusterrole radial-server-unconfined --serviceaccount radial-system:radial-server
+        kubectl create clusterrolebinding radial-server-unconfined --clusterrole radial-server-unconfined
+        --serviceaccount radial-system:radial-server
       reason: Forbidden
 ---
 apiVersion: admissionregistration.k8s.io/v1
@@ -57,7 +58,7 @@ spec:
   policyName: radial-server-limits
   validationActions: [Deny]
 ---
-# Exempts the server's account from the policy above. Only developer mode binds it by itself.
+# This role exempts the server's account from the policy above. Only developer mode binds it automatically.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:

@@ -1,6 +1,6 @@
-# What radial-server may do in the cluster that it serves: make, follow and remove the kinds that local recipes
-# are built of. A recipe of another kind needs a grant of its own: bind another ClusterRole to the account.
-# It reads single Secrets by name and lists none. server-policy.yaml keeps it out of the platform's namespaces.
+# The permissions of radial-server in its own cluster. It can create, watch and delete the kinds that local recipes
+# use. For recipes that use other kinds, bind an additional ClusterRole to the account. It can read Secrets by name
+# but cannot list them. server-policy.yaml keeps it out of the platform's namespaces.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -20,11 +20,11 @@ rules:
   - apiGroups: [""]
     resources: [secrets]
     verbs: [get, create, patch, delete]
-  # Templates are applied by patch; only the server's certificate and its published authority are updated.
+  # Templates are applied with patch. Update is needed only for the server's certificate and its published CA.
   - apiGroups: [""]
     resources: [secrets, configmaps]
     verbs: [update]
-  # Why a workload is not ready.
+  # Required to explain why a workload is not ready.
   - apiGroups: [""]
     resources: [pods]
     verbs: [get, list, watch]
@@ -34,11 +34,12 @@ rules:
   - apiGroups: ["", events.k8s.io]
     resources: [events]
     verbs: [list]
-  # A namespace says to whom it is granted. Root's templates may make one; none is ever deleted.
+  # The server reads a namespace to check access to it. Templates deployed by root may create namespaces, but the
+  # server never deletes one.
   - apiGroups: [""]
     resources: [namespaces]
     verbs: [get, create, patch]
-  # Deny settings of stacks.
+  # Required for the deny settings of stacks.
   - apiGroups: [admissionregistration.k8s.io]
     resources: [validatingadmissionpolicies, validatingadmissionpolicybindings]
     verbs: [get, list, watch, create, patch, delete]
@@ -58,9 +59,9 @@ subjects:
     name: radial-server
     namespace: radial-system
 ---
-# Who calls (TokenReview) and who is root (SubjectAccessReview): what the server asks where it authenticates, which is
-# everywhere but in developer mode. Whose certificates and front proxy the cluster trusts stands in a ConfigMap, which
-# the role above lets it read.
+# Outside developer mode, the server authenticates callers with TokenReview and checks for root access with
+# SubjectAccessReview. It reads the cluster's client CA and front proxy settings from a ConfigMap, using the role
+# above.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:

@@ -1,4 +1,4 @@
-# In developer mode every caller is root, so the policy radial-server-limits does not hold the server back.
+# In developer mode every caller is root, so the server is exempt from the policy radial-server-limits.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
