@@ -13,7 +13,7 @@ import (
 	"github.com/radial-project/radial/internal/platform/kube"
 )
 
-// config is what the program is told, by flags or by the environment.
+// config holds the settings from flags and environment variables.
 type config struct {
 	kube.Program
 	server      string
@@ -26,39 +26,39 @@ type config struct {
 	removeDeny  bool
 }
 
-// parse reads flags; what none says, the variable RADIAL_<FLAG> says, with _
-// for -.
+// parse parses the flags. An unset flag falls back to the environment variable RADIAL_<FLAG>, with dashes
+// replaced by underscores.
 func parse(args []string, lookup func(string) (string, bool)) (config, error) {
 	var c config
 	f := flag.NewFlagSet("radial-controller", flag.ContinueOnError)
 	f.StringVar(&c.server, "server", "", "base URL of the Radial server (required)")
 	f.StringVar(&c.serverCA, "server-ca-file", "",
-		"file with authorities for the server's certificate, read again when it changes; empty are the system's")
+		"file with CA certificates for verifying the server, reloaded when it changes (default: the system's CAs)")
 	f.StringVar(&c.serverToken, "server-token-file", "",
-		"file with the token to prove who this is, read again when it changes; empty is none, as in developer mode")
-	f.StringVar(&c.cluster, "cluster", core.LocalCluster, "name of this cluster, as ids and environments have it")
+		"file with the bearer token for the server, reloaded when it changes (default: no token, as in developer mode)")
+	f.StringVar(&c.cluster, "cluster", core.LocalCluster, "name of this cluster in resource ids and environments")
 	f.StringVar(&c.namespace, "namespace", installation.Namespace, "namespace of the controller's own objects")
-	f.StringVar(&c.readyFile, "ready-file", "", "`file` to write once /readyz would first answer ok")
+	f.StringVar(&c.readyFile, "ready-file", "", "`file` to write when /readyz first succeeds")
 	f.BoolVar(&c.uninstall, "uninstall", false,
 		"stop the controller in --namespace, remove Radial's finalizers from all Deployments and Recipes, and exit")
 	f.BoolVar(&c.removeDeny, "remove-deny-policies", false,
-		"delete the deny policies that the server in --namespace made for its stacks, and exit")
+		"delete the deny policies that the server in --namespace created for its stacks, and exit")
 	err := c.Parse(f, args, lookup, c.check)
 	return c, err
 }
 
 func (c *config) check() error {
 	switch u, err := url.Parse(c.server); {
-	case c.uninstall, c.removeDeny: // They need no server.
+	case c.uninstall, c.removeDeny: // These modes do not contact the server.
 	case c.server == "":
-		return fmt.Errorf("--server is missing; give the base URL of the Radial server, such as https://radial.example.com")
+		return fmt.Errorf("--server is required; set it to the base URL of the Radial server, such as https://radial.example.com")
 	case err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https":
-		return fmt.Errorf("--server %q is not a URL with http or https and a host", c.server)
+		return fmt.Errorf("invalid --server %q: must be an http or https URL with a host", c.server)
 	case c.serverToken != "" && u.Scheme != "https":
-		return fmt.Errorf("--server-token-file is given and --server %q is plain HTTP, by which no token is sent: use https", c.server)
+		return fmt.Errorf("cannot send the token from --server-token-file over plain HTTP to --server %q; use https", c.server)
 	}
-	if faults := validation.IsDNS1123Label(c.cluster); len(faults) > 0 {
-		return fmt.Errorf("--cluster %q cannot name a cluster: %s", c.cluster, strings.Join(faults, ", "))
+	if problems := validation.IsDNS1123Label(c.cluster); len(problems) > 0 {
+		return fmt.Errorf("invalid --cluster %q: %s", c.cluster, strings.Join(problems, ", "))
 	}
 	return nil
 }

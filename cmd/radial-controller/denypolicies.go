@@ -18,9 +18,8 @@ import (
 	"github.com/radial-project/radial/installation"
 )
 
-// removeDenyPolicies deletes the admission policies that the server in a namespace
-// made for the deny settings of its stacks. It needs the server's grants, which the
-// controller does not have.
+// removeDenyPolicies deletes the admission policies that the server in a namespace created for the deny
+// settings of its stacks. It needs the server's permissions, which the controller does not have.
 func removeDenyPolicies(ctx context.Context, cfg *rest.Config, namespace string, log *slog.Logger) error {
 	c, err := kube.New(cfg, kube.Options{})
 	if err != nil {
@@ -50,9 +49,9 @@ func removeDenyPolicies(ctx context.Context, cfg *rest.Config, namespace string,
 	return failures
 }
 
-// isServersDenyPolicy recognises a deny policy by the user who made it, whom its
-// condition not-radial exempts. Stacks that run without a control plane never match,
-// even if they were applied with the server's account.
+// isServersDenyPolicy reports whether the server created a deny policy. The match condition not-radial exempts,
+// and so identifies, the policy's creator. Stacks that run without a control plane never match, even if they
+// were applied with the server's account.
 func isServersDenyPolicy(p *admissionv1.ValidatingAdmissionPolicy, namespace string) bool {
 	server := strconv.Quote("system:serviceaccount:" + namespace + ":" + installation.ServerAccount)
 	return strings.HasPrefix(p.Name, "radial-stack-") &&

@@ -1,7 +1,6 @@
-// Command radial-controller serves one cluster: it adopts annotated
-// Deployments, provisions Recipes and releases held rollouts. It connects
-// outwards to the control plane; nothing connects to it but probes and
-// scrapers. docs/controller.md describes it.
+// Command radial-controller runs the controllers of one cluster: it adopts annotated Deployments, provisions
+// Recipes and releases held rollouts. It connects to the control plane and accepts connections only for health
+// probes and metrics. See docs/controller.md.
 package main
 
 import "os"

@@ -33,8 +33,8 @@ import (
 	"github.com/radial-project/radial/internal/testenv/servertest"
 )
 
-// runMain makes the test binary be the program, so that the tests see its real
-// process: its streams, signals and exit.
+// runMain is the environment variable that makes the test binary run main, so that tests can observe the
+// output, signal handling and exit code of a real process.
 const runMain = "RADIAL_TEST_RUN_MAIN"
 
 func TestMain(m *testing.M) {
@@ -45,31 +45,32 @@ func TestMain(m *testing.M) {
 	clustertest.Main(m)
 }
 
-func TestParse(t *testing.T) {
+func TestParseValidatesFlagsAndEnvironment(t *testing.T) {
 	env := func(vars map[string]string) func(string) (string, bool) {
 		return func(k string) (string, bool) { v, ok := vars[k]; return v, ok }
 	}
-	c, err := parse([]string{"--server", "http://127.0.0.1:1"}, env(map[string]string{"RADIAL_SERVER": "http://other", "RADIAL_CLUSTER": "east", "RADIAL_LEADER_ELECT": "true"}))
+	c, err := parse([]string{"--server", "http://127.0.0.1:1"},
+		env(map[string]string{"RADIAL_SERVER": "http://other", "RADIAL_CLUSTER": "east", "RADIAL_LEADER_ELECT": "true"}))
 	if err != nil || c.server != "http://127.0.0.1:1" || c.cluster != "east" || !c.LeaderElect {
-		t.Errorf("parse = %+v, %v; a flag wins over its variable", c, err)
+		t.Errorf("parse = %+v, %v; want the server from the flag and the rest from the environment", c, err)
 	}
 	for name, tc := range map[string]struct {
-		args []string
-		vars map[string]string
-		says string
+		args    []string
+		vars    map[string]string
+		wantErr string
 	}{
-		"NoServer":   {nil, nil, "--server is missing"},
+		"NoServer":   {nil, nil, "--server is required"},
 		"BadServer":  {[]string{"--server", "radial.example.com"}, nil, "http or https"},
 		"PlainToken": {[]string{"--server", "http://x", "--server-token-file", "token"}, nil, "plain HTTP"},
-		"Cluster":    {[]string{"--server", "http://x", "--cluster", "East_1"}, nil, "cannot name a cluster"},
+		"Cluster":    {[]string{"--server", "http://x", "--cluster", "East_1"}, nil, "invalid --cluster"},
 		"Level":      {[]string{"--server", "http://x", "--log-level", "loud"}, nil, "debug, info, warn, error"},
 		"Format":     {[]string{"--server", "http://x"}, map[string]string{"RADIAL_LOG_FORMAT": "xml"}, "neither json nor text"},
 		"Variable":   {[]string{"--server", "http://x"}, map[string]string{"RADIAL_LEADER_ELECT": "perhaps"}, "RADIAL_LEADER_ELECT"},
 		"Argument":   {[]string{"http://x"}, nil, "everything is a flag"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if _, err := parse(tc.args, env(tc.vars)); err == nil || !strings.Contains(err.Error(), tc.says) {
-				t.Errorf("parse(%v) = %v, want an error that says %q", tc.args, err, tc.says)
+			if _, err := parse(tc.args, env(tc.vars)); err == nil || !strings.Contains(err.Error(), tc.wantErr) {
+				t.Errorf("parse(%v) = %v, want an error containing %q", tc.args, err, tc.wantErr)
 			}
 		})
 	}
@@ -89,7 +90,7 @@ type program struct {
 	health  string
 	metrics string
 	out     clustertest.Buffer
-	ended   chan error
+	exited  chan error
 }
 
 func freeAddress(t *testing.T) string {
@@ -102,7 +103,7 @@ func freeAddress(t *testing.T) string {
 	return l.Addr().String()
 }
 
-// start runs the program under its own ServiceAccount with the shipped grants.
+// start runs the program under its own ServiceAccount with the shipped RBAC rules.
 func start(t *testing.T, server string, args ...string) *program {
 	t.Helper()
 	c := clustertest.Start(t)
@@ -123,7 +124,7 @@ func start(t *testing.T, server string, args ...string) *program {
 	if install.err != nil {
 		t.Fatal(install.err)
 	}
-	p := &program{t: t, health: freeAddress(t), metrics: freeAddress(t), ended: make(chan error, 1)}
+	p := &program{t: t, health: freeAddress(t), metrics: freeAddress(t), exited: make(chan error, 1)}
 	kubeconfig := filepath.Join(t.TempDir(), "kubeconfig")
 	clustertest.WriteKubeconfig(t, kubeconfig, clustertest.WithToken(c.Config, install.token))
 	p.cmd = exec.Command(os.Args[0], append([]string{"--kubeconfig", kubeconfig, "--server", server,
@@ -134,27 +135,27 @@ func start(t *testing.T, server string, args ...string) *program {
 	if err := p.cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
-	go func() { p.ended <- p.cmd.Wait() }()
+	go func() { p.exited <- p.cmd.Wait() }()
 	t.Cleanup(func() { p.stop() })
 	return p
 }
 
 func (p *program) stop() error {
-	if p.ended == nil {
+	if p.exited == nil {
 		return nil
 	}
 	_ = p.cmd.Process.Signal(syscall.SIGTERM)
 	select {
-	case err := <-p.ended:
-		p.ended = nil
+	case err := <-p.exited:
+		p.exited = nil
 		return err
 	case <-time.After(20 * time.Second):
 		_ = p.cmd.Process.Kill()
-		return fmt.Errorf("it did not stop on SIGTERM: %w", <-p.ended)
+		return fmt.Errorf("the program did not stop on SIGTERM: %w", <-p.exited)
 	}
 }
 
-// get asks a path until it answers with the status, and returns the body.
+// get polls a URL until it returns the given status, and returns the body.
 func (p *program) get(url string, status int) string {
 	p.t.Helper()
 	deadline := time.Now().Add(30 * time.Second)
@@ -169,13 +170,13 @@ func (p *program) get(url string, status int) string {
 			err = fmt.Errorf("%s: %s", resp.Status, body)
 		}
 		if time.Now().After(deadline) {
-			p.t.Fatalf("GET %s did not answer %d: %v\n%s", url, status, err, p.out.String())
+			p.t.Fatalf("GET %s did not return %d: %v\n%s", url, status, err, p.out.String())
 		}
-		time.Sleep(20 * time.Millisecond) // a process that is about to listen signals nothing
+		time.Sleep(20 * time.Millisecond) // There is no signal for when the process starts to listen.
 	}
 }
 
-func TestProgram(t *testing.T) {
+func TestProgramServesProbesMetricsAndLogs(t *testing.T) {
 	// This test is not parallel, because the controllers of other tests would write to its Recipe.
 	plane := servertest.Start(t)
 	p := start(t, plane.URL)
@@ -183,7 +184,10 @@ func TestProgram(t *testing.T) {
 	p.get("http://"+p.health+"/healthz", 200)
 
 	ns := clustertest.Start(t).Namespace(t, "program")
-	recipe := &radapp.Recipe{ObjectMeta: metav1.ObjectMeta{Name: "db", Namespace: ns}, Spec: radapp.RecipeSpec{Type: "Applications.Link/redisCaches", SecretName: "redis"}}
+	recipe := &radapp.Recipe{
+		ObjectMeta: metav1.ObjectMeta{Name: "db", Namespace: ns},
+		Spec:       radapp.RecipeSpec{Type: "Applications.Link/redisCaches", SecretName: "redis"},
+	}
 	w, err := install.admin.Watch(t.Context(), &radapp.RecipeList{}, kube.InNamespace(ns))
 	if err != nil {
 		t.Fatal(err)
@@ -192,7 +196,7 @@ func TestProgram(t *testing.T) {
 	if err := install.admin.Create(t.Context(), recipe); err != nil {
 		t.Fatal(err)
 	}
-	begun := time.Now()
+	created := time.Now()
 	limit := time.NewTimer(30 * time.Second)
 	defer limit.Stop()
 	for ready := false; !ready; {
@@ -204,10 +208,12 @@ func TestProgram(t *testing.T) {
 			t.Fatalf("the Recipe did not become Ready:\n%s", p.out.String())
 		}
 	}
-	t.Logf("Recipe Ready %s after its creation", time.Since(begun).Round(time.Millisecond))
+	t.Logf("Recipe Ready %s after its creation", time.Since(created).Round(time.Millisecond))
 
 	metrics := p.get("http://"+p.metrics+"/metrics", 200)
-	for _, m := range []string{`controller_runtime_reconcile_total{controller="recipe",result="success"}`, `controller="deployment"`, "rest_client_requests_total"} {
+	for _, m := range []string{
+		`controller_runtime_reconcile_total{controller="recipe",result="success"}`, `controller="deployment"`, "rest_client_requests_total",
+	} {
 		if !strings.Contains(metrics, m) {
 			t.Errorf("/metrics has no %s", m)
 		}
@@ -231,27 +237,27 @@ func TestProgram(t *testing.T) {
 	}
 
 	plane.Stop()
-	if why := p.get("http://"+p.health+"/readyz?verbose", 500); !strings.Contains(why, "serving") {
-		t.Errorf("readyz while the control plane is away: %s", why)
+	if reason := p.get("http://"+p.health+"/readyz?verbose", 500); !strings.Contains(reason, "serving") {
+		t.Errorf("/readyz during an outage = %q, want it to name the serving check", reason)
 	}
-	p.get("http://"+p.health+"/healthz", 200) // restarting would mend nothing
+	p.get("http://"+p.health+"/healthz", 200) // A restart would not help.
 	plane.Start()
 	p.get("http://"+p.health+"/readyz", 200)
 
 	if err := p.stop(); err != nil {
-		t.Errorf("on SIGTERM it ended with %v", err)
+		t.Errorf("exit after SIGTERM = %v, want success", err)
 	}
 	entries := 0
 	for s := bufio.NewScanner(strings.NewReader(p.out.String())); s.Scan(); entries++ {
 		var e struct{ Level, Msg string }
 		if err := json.Unmarshal(s.Bytes(), &e); err != nil || e.Level == "" || e.Msg == "" {
-			t.Errorf("this line on stdout is no log entry: %s", s.Text())
+			t.Errorf("this line on stdout is not a log entry: %s", s.Text())
 		}
 		if strings.Contains(s.Text(), "hunter2") {
 			t.Errorf("a secret is in the log: %s", s.Text())
 		}
 		if e.Level == "ERROR" {
-			t.Errorf("an error in a run without one: %s", s.Text())
+			t.Errorf("unexpected error in the log: %s", s.Text())
 		}
 	}
 	if entries == 0 {
@@ -259,14 +265,15 @@ func TestProgram(t *testing.T) {
 	}
 }
 
-func TestProgram_ElectsALeader(t *testing.T) {
+func TestStandbyTakesOverWhenLeaderStops(t *testing.T) {
 	t.Parallel()
 	plane := servertest.Start(t)
 	first := start(t, plane.URL, "--leader-elect")
 	first.get("http://"+first.health+"/readyz", 200)
 	holder := func() string {
 		var l coordinationv1.Lease
-		if err := install.admin.Get(t.Context(), kube.ObjectKey{Namespace: installation.Namespace, Name: "radial-controller"}, &l); err != nil || l.Spec.HolderIdentity == nil {
+		err := install.admin.Get(t.Context(), kube.ObjectKey{Namespace: installation.Namespace, Name: "radial-controller"}, &l)
+		if err != nil || l.Spec.HolderIdentity == nil {
 			return ""
 		}
 		return *l.Spec.HolderIdentity
@@ -284,21 +291,21 @@ func TestProgram_ElectsALeader(t *testing.T) {
 			select {
 			case <-w.ResultChan():
 			case <-limit.C:
-				t.Fatalf("%s did not happen", what)
+				t.Fatalf("timed out waiting for %s", what)
 			}
 		}
 	}
 	await("an election", func() bool { return holder() != "" })
 	leader := holder()
 	second := start(t, plane.URL, "--leader-elect")
-	second.get("http://"+second.health+"/readyz", 200) // a standby is ready to lead
+	second.get("http://"+second.health+"/readyz", 200) // A standby replica is ready.
 	if holder() != leader {
-		t.Error("a second replica took the lead from a living first")
+		t.Error("the second replica became the leader while the first was running")
 	}
 	if err := first.stop(); err != nil {
 		t.Error(err)
 	}
-	await("a change of the lead", func() bool { h := holder(); return h != "" && h != leader })
+	await("a new leader", func() bool { h := holder(); return h != "" && h != leader })
 }
 
 func serviceAccount() *corev1.ServiceAccount {

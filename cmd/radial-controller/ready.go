@@ -13,29 +13,30 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/healthz"
 	"sigs.k8s.io/controller-runtime/pkg/manager"
 
+	"github.com/radial-project/radial/internal/platform/atomicfile"
 	"github.com/radial-project/radial/internal/platform/kube"
 )
 
-// readiness is what /readyz and --ready-file go by: the process has read the
-// cluster and, being the leader, works on what it read and follows the control
-// plane's changes. A standby is ready when it could lead.
+// readiness implements /readyz and --ready-file. The leader is ready when its caches have synced, its workers
+// are running and the change stream is connected. A standby replica is ready when its caches have synced.
 type readiness struct {
-	// synced is closed when the caches hold Recipes and Deployments.
+	// synced is closed when the Recipe and Deployment caches have synced.
 	synced <-chan struct{}
-	// elected is closed when the process leads; at once where none is elected.
+	// elected is closed when the process becomes the leader, or at startup without leader election.
 	elected <-chan struct{}
-	// standby says that the process may be ready without leading.
+	// standby allows the process to be ready without being the leader.
 	standby bool
-	// recipes and deployments are closed when the workers of the two run.
+	// recipes and deployments are closed when the workers of each controller have started.
 	recipes, deployments <-chan struct{}
-	// followed is closed once the change stream was up, connected tells whether
-	// it is, and if not why.
-	followed  <-chan struct{}
-	connected func() (bool, error)
+	// firstConnected is closed when the change stream first connects. connected returns its current state and
+	// last error.
+	firstConnected <-chan struct{}
+	connected      func() (bool, error)
 }
 
-// add registers the probes, and what writes the file unless path is "".
-func (r readiness) add(mgr manager.Manager, path string, log *slog.Logger) error {
+// register adds the probes to the manager. Unless path is empty, it also adds a runnable that writes the ready
+// file.
+func (r readiness) register(mgr manager.Manager, path string, log *slog.Logger) error {
 	if err := mgr.AddHealthzCheck("ping", healthz.Ping); err != nil {
 		return err
 	}
@@ -51,18 +52,18 @@ func (r readiness) add(mgr manager.Manager, path string, log *slog.Logger) error
 		return err
 	}
 	if path != "" {
-		if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) { // of a run before
+		if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) { // An earlier run may have left the file.
 			return fmt.Errorf("cannot use --ready-file: %w", err)
 		}
-		if err := mgr.Add(kube.EveryReplica(func(ctx context.Context) error { return r.announce(ctx, path) })); err != nil {
+		if err := mgr.Add(kube.EveryReplica(func(ctx context.Context) error { return r.writeReadyFile(ctx, path) })); err != nil {
 			return err
 		}
 	}
-	return mgr.AddReadyzCheck("serving", logged(r.check, log))
+	return mgr.AddReadyzCheck("serving", logFailures(r.check, log))
 }
 
-// logged logs why a check fails whenever the reason changes, because controller-runtime leaves the reason out.
-func logged(check func() error, log *slog.Logger) healthz.Checker {
+// logFailures logs why a check fails whenever the reason changes, because controller-runtime omits the reason.
+func logFailures(check func() error, log *slog.Logger) healthz.Checker {
 	var last atomic.Value
 	return func(*http.Request) error {
 		err := check()
@@ -82,29 +83,29 @@ func closed(c <-chan struct{}) bool {
 	}
 }
 
-// check is nil when the process is ready, and else says what is missing.
+// check returns the reason why the process is not ready, or nil if it is.
 func (r readiness) check() error {
 	switch {
 	case !closed(r.synced):
-		return errors.New("the cluster's Recipes and Deployments are not read yet")
+		return errors.New("the Recipe and Deployment caches have not synced yet")
 	case !closed(r.elected) && r.standby:
 		return nil
 	case !closed(r.recipes):
-		return errors.New("the workers for Recipes do not run yet")
+		return errors.New("the workers for Recipes have not started yet")
 	case !closed(r.deployments):
-		return errors.New("the workers for Deployments do not run yet")
+		return errors.New("the workers for Deployments have not started yet")
 	}
-	if up, why := r.connected(); !up {
-		return fmt.Errorf("the control plane's changes are not followed: %v", why)
+	if up, reason := r.connected(); !up {
+		return fmt.Errorf("cannot watch the control plane for changes: %v", reason)
 	}
 	return nil
 }
 
-// announce writes the file when the process is ready for the first time.
-func (r readiness) announce(ctx context.Context, path string) error {
+// writeReadyFile waits until the process is ready for the first time and then writes the file.
+func (r readiness) writeReadyFile(ctx context.Context, path string) error {
 	await := []<-chan struct{}{r.synced}
 	if !r.standby {
-		await = append(await, r.recipes, r.deployments, r.followed)
+		await = append(await, r.recipes, r.deployments, r.firstConnected)
 	}
 	for _, c := range await {
 		select {
@@ -113,12 +114,7 @@ func (r readiness) announce(ctx context.Context, path string) error {
 			return nil
 		}
 	}
-	temporary := path + ".new" // whoever reads sees all of it or no file
-	err := os.WriteFile(temporary, []byte("ready\n"), 0o644)
-	if err == nil {
-		err = os.Rename(temporary, path)
-	}
-	if err != nil {
+	if err := atomicfile.Write(path, []byte("ready\n"), 0o644); err != nil {
 		return fmt.Errorf("cannot write --ready-file: %w", err)
 	}
 	return nil

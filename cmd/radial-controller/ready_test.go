@@ -16,37 +16,36 @@ import (
 	"github.com/radial-project/radial/internal/testenv/servertest"
 )
 
-// Ready is who works, not who has only read the cluster.
-func TestReadiness(t *testing.T) {
+func TestReadinessRequiresWorkersAndChangeStream(t *testing.T) {
 	yes := make(chan struct{})
 	close(yes)
 	no := make(chan struct{})
 	up := func() (bool, error) { return true, nil }
 	down := func() (bool, error) { return false, errors.New("no route") }
 	for name, tc := range map[string]struct {
-		r    readiness
-		says string
+		r       readiness
+		wantErr string
 	}{
-		"All":           {readiness{yes, yes, false, yes, yes, yes, up}, ""},
-		"NotSynced":     {readiness{no, yes, false, yes, yes, yes, up}, "not read yet"},
-		"NoRecipes":     {readiness{yes, yes, false, no, yes, yes, up}, "workers for Recipes"},
-		"NoDeployments": {readiness{yes, yes, false, yes, no, yes, up}, "workers for Deployments"},
-		"NotFollowed":   {readiness{yes, yes, false, yes, yes, no, down}, "no route"},
-		"BrokeOff":      {readiness{yes, yes, false, yes, yes, yes, down}, "no route"},
-		"Starting":      {readiness{yes, no, false, no, no, no, down}, "workers for Recipes"},
-		"Standby":       {readiness{yes, no, true, no, no, no, down}, ""},
-		"NewLeader":     {readiness{yes, yes, true, no, no, yes, up}, "workers for Recipes"},
-		"LateStandby":   {readiness{no, no, true, no, no, no, down}, "not read yet"},
+		"All":            {readiness{yes, yes, false, yes, yes, yes, up}, ""},
+		"NotSynced":      {readiness{no, yes, false, yes, yes, yes, up}, "not synced yet"},
+		"NoRecipes":      {readiness{yes, yes, false, no, yes, yes, up}, "workers for Recipes"},
+		"NoDeployments":  {readiness{yes, yes, false, yes, no, yes, up}, "workers for Deployments"},
+		"NeverConnected": {readiness{yes, yes, false, yes, yes, no, down}, "no route"},
+		"Disconnected":   {readiness{yes, yes, false, yes, yes, yes, down}, "no route"},
+		"Starting":       {readiness{yes, no, false, no, no, no, down}, "workers for Recipes"},
+		"Standby":        {readiness{yes, no, true, no, no, no, down}, ""},
+		"NewLeader":      {readiness{yes, yes, true, no, no, yes, up}, "workers for Recipes"},
+		"LateStandby":    {readiness{no, no, true, no, no, no, down}, "not synced yet"},
 	} {
 		err := tc.r.check()
-		if (err == nil) != (tc.says == "") || err != nil && !strings.Contains(err.Error(), tc.says) {
-			t.Errorf("%s: %v, want %q", name, err, tc.says)
+		if (err == nil) != (tc.wantErr == "") || err != nil && !strings.Contains(err.Error(), tc.wantErr) {
+			t.Errorf("%s: check = %v, want %q", name, err, tc.wantErr)
 		}
 	}
 }
 
-// The file of --ready-file comes when /readyz is ok, not before, and one from before does not count.
-func TestProgram_ReadyFile(t *testing.T) {
+// A file left by an earlier run must be removed at startup.
+func TestReadyFileIsWrittenOnlyWhenReady(t *testing.T) {
 	t.Parallel()
 	plane := servertest.Start(t)
 	plane.Stop()
@@ -65,17 +64,17 @@ func TestProgram_ReadyFile(t *testing.T) {
 	p := start(t, plane.URL, "--ready-file", ready)
 	for limit := time.Now().Add(30 * time.Second); ; {
 		out := p.out.String()
-		if strings.Contains(out, "cannot be followed") && strings.Count(out, `"msg":"Starting workers"`) >= 3 {
-			break // it works, and cannot follow
+		if strings.Contains(out, "cannot watch the control plane") && strings.Count(out, `"msg":"Starting workers"`) >= 3 {
+			break // The workers run, but the change stream is down.
 		}
 		if time.Now().After(limit) {
-			t.Fatalf("it does not work without the control plane:\n%s", out)
+			t.Fatalf("the workers did not start without the control plane:\n%s", out)
 		}
-		time.Sleep(20 * time.Millisecond) // a log is no signal
+		time.Sleep(20 * time.Millisecond) // The log can only be polled.
 	}
 	p.get("http://"+p.health+"/readyz", 500)
 	if _, err := os.Stat(ready); !errors.Is(err, fs.ErrNotExist) {
-		t.Fatalf("the file is there before /readyz is ok: %v", err)
+		t.Fatalf("Stat before /readyz succeeds = %v, want ErrNotExist", err)
 	}
 	plane.Start()
 	for limit := time.After(30 * time.Second); ; {
@@ -94,15 +93,15 @@ func TestProgram_ReadyFile(t *testing.T) {
 	}
 	resp.Body.Close()
 	if resp.StatusCode != http.StatusOK {
-		t.Errorf("the file is there and /readyz answers %s", resp.Status)
+		t.Errorf("/readyz returned %s after the file was written, want 200", resp.Status)
 	}
 }
 
 func TestReasonForNotBeingReadyIsLoggedOnce(t *testing.T) {
 	var log strings.Builder
-	check := logged(func() error { return errors.New("no route") }, slog.New(slog.NewTextHandler(&log, nil)))
+	check := logFailures(func() error { return errors.New("no route") }, slog.New(slog.NewTextHandler(&log, nil)))
 	first, second := check(nil), check(nil)
 	if first == nil || second == nil || strings.Count(log.String(), "no route") != 1 {
-		t.Errorf("%v, %v, and the log is %q", first, second, log.String())
+		t.Errorf("got %v, %v and log %q; want two errors and one log entry", first, second, log.String())
 	}
 }

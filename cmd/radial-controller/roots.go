@@ -1,5 +1,5 @@
 package main
 
-// An image FROM scratch has no authorities of its own. Those of the system win
-// where there are any (SSL_CERT_FILE, SSL_CERT_DIR).
+// An image built FROM scratch has no CA certificates, so embed a fallback set. The system's certificates
+// (SSL_CERT_FILE, SSL_CERT_DIR) take precedence.
 import _ "golang.org/x/crypto/x509roots/fallback"

@@ -31,17 +31,17 @@ import (
 	"github.com/radial-project/radial/internal/platform/telemetry"
 )
 
-// run wires the controllers and runs them until ctx ends.
+// run sets up the controllers and runs them until ctx is canceled.
 func (c config) run(ctx context.Context, cfg *rest.Config, log *slog.Logger) error {
-	traced, err := telemetry.Exporting(ctx, "radial-controller", log)
+	flushTraces, err := telemetry.Exporting(ctx, "radial-controller", log)
 	if err != nil {
 		return err
 	}
 	defer func() {
-		last, cancel := context.WithTimeout(context.WithoutCancel(ctx), 5*time.Second)
+		flushCtx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 5*time.Second)
 		defer cancel()
-		if err := traced(last); err != nil {
-			log.Warn("the last traces could not be sent", "error", err.Error())
+		if err := flushTraces(flushCtx); err != nil {
+			log.Warn("cannot flush traces", "error", err.Error())
 		}
 	}()
 	if c.uninstall || c.removeDeny {
@@ -54,24 +54,25 @@ func (c config) run(ctx context.Context, cfg *rest.Config, log *slog.Logger) err
 	server := client.New(c.server, client.Options{
 		UserAgent: "radial-controller/" + core.Version, Transport: contexts.FileTransport(c.serverCA, c.serverToken),
 	})
-	waker, recipesWork, deploymentsWork := pairing.NewWaker(server, log), pairing.NewWorking(), pairing.NewWorking()
+	waker, recipeProbe, deploymentProbe := pairing.NewWaker(server, log), pairing.NewWorkerProbe(), pairing.NewWorkerProbe()
 	if err := mgr.Add(waker); err != nil {
 		return err
 	}
-	if err := recipe.Setup(mgr, recipe.Options{Cluster: c.cluster, Server: server, Waker: waker, Working: recipesWork, Log: log}); err != nil {
-		return fmt.Errorf("cannot set up the controller of Recipes: %w", err)
+	if err := recipe.Setup(mgr,
+		recipe.Options{Cluster: c.cluster, Server: server, Waker: waker, WorkerProbe: recipeProbe, Log: log}); err != nil {
+		return fmt.Errorf("cannot set up the Recipe controller: %w", err)
 	}
 	deployments := &deployment.Reconciler{
-		Client: mgr.GetClient(), Reader: mgr.GetAPIReader(), API: server, Waker: waker, Working: deploymentsWork,
-		Runner: &pairing.Runner{API: server, Gone: recipe.OwnerGone(mgr.GetAPIReader(), c.cluster)},
+		Client: mgr.GetClient(), Reader: mgr.GetAPIReader(), API: server, Waker: waker, WorkerProbe: deploymentProbe,
+		Runner: &pairing.Runner{API: server, OwnerGone: recipe.OwnerGone(mgr.GetAPIReader(), c.cluster)},
 		Events: mgr.GetEventRecorder(deployment.FieldManager), Log: log, Cluster: c.cluster, Namespace: c.namespace,
 	}
 	if err := deployments.Setup(ctx, mgr); err != nil {
-		return fmt.Errorf("cannot set up the controller of Deployments: %w", err)
+		return fmt.Errorf("cannot set up the Deployment controller: %w", err)
 	}
-	ready := readiness{elected: mgr.Elected(), standby: c.LeaderElect, recipes: recipesWork.Begun(), deployments: deploymentsWork.Begun(),
-		followed: waker.Followed(), connected: waker.Connected}
-	if err := ready.add(mgr, c.readyFile, log); err != nil {
+	ready := readiness{elected: mgr.Elected(), standby: c.LeaderElect, recipes: recipeProbe.Started(), deployments: deploymentProbe.Started(),
+		firstConnected: waker.FirstConnected(), connected: waker.Connected}
+	if err := ready.register(mgr, c.readyFile, log); err != nil {
 		return err
 	}
 	log.Info("starting", "version", core.Version, "cluster", c.cluster, "server", c.server)
@@ -90,8 +91,8 @@ func newManager(cfg *rest.Config, c config) (manager.Manager, error) {
 	}
 	return ctrl.NewManager(cfg, manager.Options{
 		Scheme: scheme,
-		// Two kinds are cached; anything else that is read is read singly from
-		// the API server, and a kind that would be cached by accident fails.
+		// Only Recipes and Deployments are meant to be cached. The client reads the other kinds directly from
+		// the API server.
 		Cache: cache.Options{
 			DefaultTransform: cache.TransformStripManagedFields(),
 			ByObject:         map[kube.Object]cache.ByObject{&radapp.Recipe{}: {}, &appsv1.Deployment{}: {Transform: deployment.Trim}},
@@ -106,7 +107,7 @@ func newManager(cfg *rest.Config, c config) (manager.Manager, error) {
 		LeaderElectionNamespace:       c.namespace,
 		LeaderElectionReleaseOnCancel: true,
 		GracefulShutdownTimeout:       ptr.To(10 * time.Second),
-		// Tests run several in one process.
+		// Tests run several managers in one process.
 		Controller: kubeconfig.Controller{SkipNameValidation: ptr.To(true)},
 	})
 }

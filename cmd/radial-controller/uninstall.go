@@ -24,11 +24,11 @@ import (
 	"github.com/radial-project/radial/internal/kubernetes/recipe"
 )
 
-// stopTimeout is longer than a pod's grace period. A pod that is still listed
-// after it is on a node that does not answer.
+// stopTimeout is longer than a pod's grace period. A pod that still exists afterwards is on an unresponsive
+// node.
 const stopTimeout = 45 * time.Second
 
-// cleanUp runs the steps of an uninstallation that the flags ask for.
+// cleanUp runs the uninstall steps that the flags select.
 func cleanUp(ctx context.Context, cfg *rest.Config, c config, log *slog.Logger) (err error) {
 	if c.uninstall {
 		err = uninstall(ctx, cfg, c.namespace, log)
@@ -39,9 +39,8 @@ func cleanUp(ctx context.Context, cfg *rest.Config, c config, log *slog.Logger) 
 	return err
 }
 
-// uninstall makes every Deployment and Recipe deletable without a controller. It
-// changes no pod template and deletes nothing, and needs only the controller's
-// own grants.
+// uninstall makes every Deployment and Recipe deletable without a controller. It changes no pod template,
+// deletes nothing and needs only the controller's own permissions.
 func uninstall(ctx context.Context, cfg *rest.Config, namespace string, log *slog.Logger) error {
 	c, err := kube.New(cfg, kube.Options{FieldOwner: deployment.FieldManager})
 	if err != nil {
@@ -55,8 +54,8 @@ func uninstall(ctx context.Context, cfg *rest.Config, namespace string, log *slo
 		removeFinalizers(ctx, c, radapp.GroupVersion.WithKind(recipe.Kind), radapp.RecipeFinalizer, log))
 }
 
-// stopController scales the controller to zero and waits for its pods to end,
-// because a running controller puts the finalizers back.
+// stopController scales the controller to zero and waits for its pods to terminate, because a running
+// controller would add the finalizers again.
 func stopController(ctx context.Context, c kube.Client, namespace string, log *slog.Logger) error {
 	d := &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "radial-controller"}}
 	if err := c.Patch(ctx, d, kube.RawPatch(types.MergePatchType, []byte(`{"spec":{"replicas":0}}`))); err != nil {
@@ -69,7 +68,7 @@ func stopController(ctx context.Context, c kube.Client, namespace string, log *s
 		return now.Status.ObservedGeneration >= d.Generation && pods == 0, err
 	})
 	if wait.Interrupted(err) && ctx.Err() == nil {
-		log.Warn("pods of the controller have not ended; removing the finalizers anyway", "waited", stopTimeout.String())
+		log.Warn("the controller's pods have not terminated; removing the finalizers anyway", "waited", stopTimeout.String())
 		return nil
 	}
 	return kube.IgnoreNotFound(err)

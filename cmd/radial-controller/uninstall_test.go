@@ -26,8 +26,8 @@ func must(t *testing.T, err error) {
 func runToEnd(t *testing.T, args ...string) error {
 	t.Helper()
 	p := start(t, "", args...)
-	err := <-p.ended
-	p.ended = nil
+	err := <-p.exited
+	p.exited = nil
 	return err
 }
 

@@ -15,61 +15,60 @@ import (
 // This file is the Go model of the admission policies in installation/holding.yaml. The controller does not call
 // it. A test runs the model and the policies over the same cases.
 
-// Verdict is what admission does to a write.
+// Verdict is the action that the admission policy takes on a write.
 type Verdict string
 
-// Verdicts.
+// Values of Verdict.
 const (
-	// Leave the object as it was written.
+	// Leave admits the object unchanged.
 	Leave Verdict = "leave"
-	// Hold: set paused and the mark, or keep them.
+	// Hold pauses the rollout and sets the held annotation.
 	Hold Verdict = "hold"
-	// Unmark: take a mark away that stands for no hold of ours.
+	// Unmark removes a held annotation that does not belong to a hold.
 	Unmark Verdict = "unmark"
 )
 
-// Admit decides on the write of a Deployment; old is nil for a create.
+// Admit models the policy holding.radapp.io and returns its verdict on a write. old is nil for a create.
 func Admit(byController bool, old, object *Snapshot) Verdict {
 	switch {
-	case byController, object.DeletionTimestamp != nil, switchedOff(object.Annotations), radapp.Rendered(object.Annotations):
+	case byController, object.DeletionTimestamp != nil, optedOut(object.Annotations), radapp.Rendered(object.Annotations):
 		return Leave
-	case !connects(object.Annotations) && (old == nil || !connects(old.Annotations)):
+	case !hasConnections(object.Annotations) && (old == nil || !hasConnections(old.Annotations)):
 		return Leave
 	}
 	paused, marked := object.pause != notPaused, object.marked
 	if old == nil {
 		if paused && !marked {
-			return Leave // created paused: the user's
+			return Leave // The user created it paused.
 		}
 		return Hold
 	}
 	switch old.pause {
 	case pausedByHold:
 		if paused && marked && declaresPause(old, object) {
-			return Unmark // the user's from now on
+			return Unmark // The user takes over the pause.
 		}
-		// Whatever this write says of pause and mark: a resume by hand, an
-		// apply that knows neither, a replace with an old file. What it changed
-		// is seen before it rolls.
+		// The hold survives a manual resume, an apply without these fields and a replace with an old manifest,
+		// so that the controller sees every change before it rolls out.
 		return Hold
 	case pausedByUser:
 		switch {
 		case paused && marked:
-			return Unmark // a copied mark does not make the user's pause ours
+			return Unmark // A copied annotation does not turn the user's pause into a hold.
 		case paused:
 			return Leave
 		default:
-			return Hold // resumed: what gathered during the pause rolls now
+			return Hold // Resuming rolls out the changes made during the pause.
 		}
 	}
 	switch {
 	case paused && !marked:
-		return Leave // paused in this very write
+		return Leave // The user pauses it in this write.
 	case paused && old.marked:
-		return Unmark // paused by the user under a stale mark
+		return Unmark // The user pauses it, and the annotation is stale.
 	case paused:
-		return Hold // a held object's copy brings both
-	case changed(old, object):
+		return Hold // It is a copy of a held object.
+	case affectsRollout(old, object):
 		return Hold
 	case marked:
 		return Unmark
@@ -77,56 +76,55 @@ func Admit(byController bool, old, object *Snapshot) Verdict {
 	return Leave
 }
 
-// declaresPause reports whether a write is a server-side apply that begins to
-// declare the pause. Only an apply says what its user wants of a field that is
-// as wanted already; that it declares true follows from the object being
-// paused. One that declared it before, such as a chart with paused: false,
-// cannot be told apart from one that repeats itself.
+// declaresPause reports whether a write is a server-side apply that sets spec.paused for the first time. Only
+// an apply shows that a user wants a value that the field already has, and that value must be true because the
+// object is paused. A manager that already set the field, such as a chart with paused: false, cannot be
+// distinguished from one that repeats its last apply.
 func declaresPause(old, object *Snapshot) bool {
 	before := old.appliers(pausePath.managed())
 	return slices.ContainsFunc(object.appliers(pausePath.managed()), func(m string) bool { return !slices.Contains(before, m) })
 }
 
-// connects is the policy's match condition: the annotations declare a connection and do not opt out.
-func connects(annotations map[string]string) bool {
-	return !switchedOff(annotations) && hasPrefix(annotations, radapp.AnnotationConnection)
+// hasConnections mirrors the policy's match condition: the annotations declare a connection and do not opt out.
+func hasConnections(annotations map[string]string) bool {
+	return !optedOut(annotations) && hasPrefix(annotations, radapp.AnnotationConnection)
 }
 
-// settings are the annotations beside the connections whose change is held.
-var settings = []string{radapp.AnnotationEnabled, annotationApplication, annotationEnvironment, annotationContainers}
+// rolloutAnnotations are the annotations, other than connections, whose change triggers a hold.
+var rolloutAnnotations = []string{radapp.AnnotationEnabled, annotationApplication, annotationEnvironment, annotationContainers}
 
-// changed reports whether a write touches what a rollout depends on.
-func changed(old, object *Snapshot) bool {
+// affectsRollout reports whether a write changes the pod template or an annotation that the injection depends
+// on.
+func affectsRollout(old, object *Snapshot) bool {
 	if !reflect.DeepEqual(old.template, object.template) {
 		return true
 	}
-	concerns := func(annotations map[string]string) map[string]string {
+	relevant := func(annotations map[string]string) map[string]string {
 		c := make(map[string]string)
 		for k, v := range annotations {
-			if strings.HasPrefix(k, radapp.AnnotationConnection) || slices.Contains(settings, k) {
+			if strings.HasPrefix(k, radapp.AnnotationConnection) || slices.Contains(rolloutAnnotations, k) {
 				c[k] = v
 			}
 		}
 		return c
 	}
-	return !maps.Equal(concerns(old.Annotations), concerns(object.Annotations))
+	return !maps.Equal(relevant(old.Annotations), relevant(object.Annotations))
 }
 
-// GiveWay repairs, as admission does, what our fields would spoil in a write by
-// another: stubs of containers that the write renamed or removed go, and a
-// value or another source set on an injected variable replaces the reference to
-// the connection Secret. It returns the template as admitted.
+// GiveWay models the policy giving-way.radapp.io and returns the admitted template. The policy removes injected
+// fields that would make a user's write invalid: the stubs of renamed or removed containers, and the Secret
+// reference of a variable for which the user has set a value or another source.
 func GiveWay(old, object *Snapshot) corev1.PodTemplateSpec {
 	template := *object.template.DeepCopy()
-	had := make(map[string]bool)
+	hadImage := make(map[string]bool)
 	for _, c := range old.containers {
 		if c.Image != "" {
-			had[c.Name] = true
+			hadImage[c.Name] = true
 		}
 	}
 	repair := func(list string, cs []corev1.Container) []corev1.Container {
 		cs = slices.DeleteFunc(cs, func(c corev1.Container) bool {
-			return c.Image == "" && had[c.Name] && len(c.Env) > 0 &&
+			return c.Image == "" && hadImage[c.Name] && len(c.Env) > 0 &&
 				!slices.ContainsFunc(c.Env, func(e corev1.EnvVar) bool { return !isInjected(object.Name, e) }) &&
 				c.Command == nil && c.Args == nil && c.Ports == nil && c.EnvFrom == nil && c.VolumeMounts == nil
 		})

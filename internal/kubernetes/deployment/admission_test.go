@@ -14,22 +14,20 @@ import (
 	"github.com/radial-project/radial/api/radapp"
 )
 
-// TestAdmission_K25 runs the table of TestAdmit against installation/holding.yaml
-// on a real API server, with no process of Radial there: the policy and Admit
-// must agree in every case.
-func TestAdmission_K25(t *testing.T) {
+// The policy in installation/holding.yaml runs on a real API server, without any Radial process, and must agree
+// with Admit in every case.
+func TestHoldingPolicyMatchesModel(t *testing.T) {
 	w := cluster(t)
 	ns := w.Namespace(t, "admission")
 	controller := w.asController(t)
-	// The policy lets this account make any starting point, which the grants of
-	// the controller do not.
-	anything := w.impersonating(t, controllerUser)
-	for i, a := range admissions {
+	// The policy exempts the controller's name, and admin permissions let it create any initial state.
+	exemptAdmin := w.adminNamed(t, controllerUser)
+	for i, a := range admissionCases {
 		t.Run(a.name, func(t *testing.T) {
 			t.Parallel()
 			old, object := a.objects()
 			want := admit(a.byController, old, object)
-			paused, marked := expected(want, object)
+			paused, marked := stateAfter(want, object)
 			written := object.Spec.Paused
 			name := "web-" + strconv.Itoa(i)
 			writer := w.user
@@ -39,18 +37,18 @@ func TestAdmission_K25(t *testing.T) {
 			object.Namespace, object.Name = ns, name
 			if old == nil {
 				if a.byController {
-					writer = anything
+					writer = exemptAdmin
 				}
 				if err := writer.Create(t.Context(), object); err != nil {
 					t.Fatal(err)
 				}
 			} else {
 				old.Namespace, old.Name = ns, name
-				if err := anything.Create(t.Context(), old); err != nil {
+				if err := exemptAdmin.Create(t.Context(), old); err != nil {
 					t.Fatal(err)
 				}
 				if a.byController {
-					writer = anything
+					writer = exemptAdmin
 				}
 				if err := writer.Update(t.Context(), object); err != nil {
 					t.Fatal(err)
@@ -58,11 +56,11 @@ func TestAdmission_K25(t *testing.T) {
 			}
 			_, gotMarked := object.Annotations[radapp.AnnotationHeld]
 			if object.Spec.Paused != paused || gotMarked != marked {
-				t.Errorf("after the write: paused %v, marked %v; Admit says %s, which is paused %v, marked %v\n%s",
+				t.Errorf("got paused %v, marked %v; want verdict %s (paused %v, marked %v): %s",
 					object.Spec.Paused, gotMarked, want, paused, marked, a.reason)
 			}
 			for _, m := range object.ManagedFields {
-				// In nobody's hands, or the next apply of a chart would conflict.
+				// No manager may own the field, or a chart's next apply would conflict.
 				if want == Hold && !written && strings.Contains(string(m.FieldsV1.GetRawBytes()), "f:paused") {
 					t.Errorf("field manager %s owns the pause that admission set", m.Manager)
 				}
@@ -71,20 +69,18 @@ func TestAdmission_K25(t *testing.T) {
 	}
 }
 
-// impersonating is an administrator under another name.
-func (w *world) impersonating(t *testing.T, user string) client.WithWatch {
+// adminNamed returns a client with admin permissions and the given user name.
+func (w *testCluster) adminNamed(t *testing.T, user string) client.WithWatch {
 	config := *w.Config
 	config.Impersonate.UserName = user
 	config.Impersonate.Groups = []string{"system:masters"}
 	return connectAs(t, &config)
 }
 
-// TestAdmission_K47: a dry run is admitted as the write would be, and changes
-// nothing.
-func TestAdmission_K47(t *testing.T) {
+func TestDryRunCreatesNoDeployment(t *testing.T) {
 	w := cluster(t)
 	ns := w.Namespace(t, "dryrun")
-	d := inNamespace(ns, deployment(free()...))
+	d := inNamespace(ns, deployment(unpaused()...))
 	if err := w.user.Create(t.Context(), d.DeepCopy(), client.DryRunAll); err != nil {
 		t.Fatal(err)
 	}
@@ -93,33 +89,33 @@ func TestAdmission_K47(t *testing.T) {
 	}
 }
 
-// TestAdmission_scaling: scale, status and delete do not meet the policy:
-// they succeed on a held Deployment and move neither pause nor mark.
-func TestAdmission_scaling(t *testing.T) {
+// Scaling, status updates and deletion bypass the policy, so they succeed on a held Deployment and do not
+// release it.
+func TestHeldDeploymentCanBeScaledAndDeleted(t *testing.T) {
 	w := cluster(t)
 	ns := w.Namespace(t, "scale")
-	d := inNamespace(ns, deployment(free()...))
+	d := inNamespace(ns, deployment(unpaused()...))
 	if err := w.user.Create(t.Context(), d); err != nil {
 		t.Fatal(err)
 	}
 	w.mustKubectl(t, "", "-n", ns, "scale", "deployment/web", "--replicas=3")
 	w.mustKubectl(t, "", "-n", ns, "autoscale", "deployment/web", "--min=1", "--max=4", "--cpu=80%")
 	d = w.awaitDeployment(t, d, "scaled", func(d *appsv1.Deployment) bool { return *d.Spec.Replicas == 3 })
-	if Observe(d).pause != pausedByHold {
-		t.Errorf("after scaling the pause is %s, want held", Observe(d).pause)
+	if observe(d).pause != pausedByHold {
+		t.Errorf("after scaling the pause is %s, want held", observe(d).pause)
 	}
 	if err := w.user.Delete(t.Context(), d); err != nil {
 		t.Fatal(err)
 	}
-	w.awaitGone(t, d, &appsv1.DeploymentList{}, limit)
+	w.awaitGone(t, d, &appsv1.DeploymentList{}, waitTimeout)
 }
 
-type givingWay struct {
+type giveWayCase struct {
 	name   string
 	reason string
 	old    []corev1.Container
 	object []corev1.Container
-	// init repeats the case with init containers.
+	// refused means that Kubernetes rejects the write.
 	refused bool
 }
 
@@ -127,7 +123,7 @@ func container(name, image string, env ...corev1.EnvVar) corev1.Container {
 	return corev1.Container{Name: name, Image: image, Env: env}
 }
 
-func both(name, secret, value string) corev1.EnvVar {
+func refWithValue(name, secret, value string) corev1.EnvVar {
 	v := ref(secret, name)
 	v.Value = value
 	return v
@@ -139,48 +135,47 @@ func withSource(name string, source corev1.EnvVarSource) corev1.EnvVar {
 	return corev1.EnvVar{Name: name, ValueFrom: &source}
 }
 
-var givingWays = []givingWay{
+var giveWayCases = []giveWayCase{
 	{name: "another source replaces the injected one", reason: "the user's variable wins",
 		old: []corev1.Container{container("web", "app:1")},
 		object: []corev1.Container{container("web", "app:1", ref(newSecret, "A"),
 			withSource("B", corev1.EnvVarSource{FieldRef: &corev1.ObjectFieldSelector{APIVersion: "v1", FieldPath: "status.podIP"}}),
 			withSource("C", corev1.EnvVarSource{ResourceFieldRef: &corev1.ResourceFieldSelector{Resource: "limits.cpu"}}))}},
-	{name: "a Secret with a similar name", reason: "it is the user's", refused: true,
+	{name: "a Secret with a similar name", reason: "the user owns that Secret", refused: true,
 		old:    []corev1.Container{container("web", "app:1")},
-		object: []corev1.Container{container("web", "app:1", both("A", "web-connections-prod", "mine"))}},
+		object: []corev1.Container{container("web", "app:1", refWithValue("A", "web-connections-prod", "custom"))}},
 	{name: "a reference without a Secret's name", reason: "it is invalid", refused: true,
 		old:    []corev1.Container{container("web", "app:1")},
-		object: []corev1.Container{container("web", "app:1", ref(newSecret, "A"), both("B", "", "mine"), corev1.EnvVar{}), {}}},
+		object: []corev1.Container{container("web", "app:1", ref(newSecret, "A"), refWithValue("B", "", "custom"), corev1.EnvVar{}), {}}},
 	{name: "a renamed container leaves a stub", reason: "server-side apply keeps what another manager owns",
 		old:    []corev1.Container{container("web", "app:1", ref(newSecret, "A"))},
 		object: []corev1.Container{container("web", "", ref(newSecret, "A"), ref(newSecret, "B")), container("site", "app:1")}},
-	{name: "two of three containers go", reason: "indexes stay true",
+	{name: "two of three containers are removed", reason: "indexes stay valid",
 		old:    []corev1.Container{container("a", "app:1"), container("b", "app:1"), container("c", "app:1")},
 		object: []corev1.Container{container("a", "", ref(newSecret, "A")), container("b", "app:2"), container("c", "", ref(newSecret, "A"))}},
-	{name: "a variable of the user's in place of ours", reason: "the user's wins",
+	{name: "a value replaces an injected variable", reason: "the user's variable wins",
 		old:    []corev1.Container{container("web", "app:1", ref(newSecret, "A"), ref(newSecret, "B"))},
-		object: []corev1.Container{container("web", "app:1", both("A", newSecret, "mine"), ref(newSecret, "B"))}},
-	{name: "both at once", reason: "the repairs do not disturb each other",
+		object: []corev1.Container{container("web", "app:1", refWithValue("A", newSecret, "custom"), ref(newSecret, "B"))}},
+	{name: "a stub and an override", reason: "the repairs do not disturb each other",
 		old:    []corev1.Container{container("a", "app:1"), container("b", "app:1")},
-		object: []corev1.Container{container("a", "", ref(newSecret, "A")), container("b", "app:1", both("A", newSecret, "mine"))}},
-	{name: "a container without an image by mistake", reason: "it was never there: the user's to correct", refused: true,
+		object: []corev1.Container{container("a", "", ref(newSecret, "A")), container("b", "app:1", refWithValue("A", newSecret, "custom"))}},
+	{name: "a container without an image by mistake", reason: "a new container is not a stub", refused: true,
 		old:    []corev1.Container{container("web", "app:1")},
 		object: []corev1.Container{container("web", "app:1"), container("new", "", ref(newSecret, "A"))}},
-	{name: "an image removed by mistake", reason: "it holds more than our entries", refused: true,
+	{name: "an image removed by mistake", reason: "it has variables that were not injected", refused: true,
 		old:    []corev1.Container{container("web", "app:1")},
 		object: []corev1.Container{container("web", "", ref(newSecret, "A"), corev1.EnvVar{Name: "OWN", Value: "1"})}},
-	{name: "a user's own contradiction", reason: "value and valueFrom of a Secret that is not ours", refused: true,
+	{name: "a value and a reference to the user's Secret", reason: "the reference was not injected", refused: true,
 		old:    []corev1.Container{container("web", "app:1")},
-		object: []corev1.Container{container("web", "app:1", both("A", "redis-secret", "mine"))}},
+		object: []corev1.Container{container("web", "app:1", refWithValue("A", "redis-secret", "custom"))}},
 }
 
-// TestGivingWay runs GiveWay and the policy giving-way.radapp.io over the
-// same cases, as containers and as init containers.
-func TestGivingWay(t *testing.T) {
+// Each case runs against GiveWay and the policy giving-way.radapp.io, with containers and with init containers.
+func TestGivingWayPolicyMatchesModel(t *testing.T) {
 	w := cluster(t)
 	ns := w.Namespace(t, "giveway")
 	for _, initial := range []bool{false, true} {
-		for _, c := range givingWays {
+		for _, c := range giveWayCases {
 			name := c.name
 			if initial {
 				name += ", as init containers"
@@ -197,7 +192,7 @@ func TestGivingWay(t *testing.T) {
 					return d
 				}
 				old, object := with(c.old), with(c.object)
-				want := GiveWay(Observe(old), Observe(object))
+				want := GiveWay(observe(old), observe(object))
 				t.Cleanup(func() { _ = w.user.Delete(t.Context(), old) })
 				if err := w.user.Create(t.Context(), old); err != nil {
 					t.Fatal(err)
@@ -210,14 +205,14 @@ func TestGivingWay(t *testing.T) {
 				err := w.user.Update(t.Context(), object)
 				if c.refused {
 					if err == nil {
-						t.Errorf("accepted, though: %s", c.reason)
+						t.Errorf("the write succeeded, want it rejected: %s", c.reason)
 					} else if strings.Contains(err.Error(), "radapp.io") {
 						t.Errorf("refused by a policy, not by Kubernetes: %v", err)
 					}
 					return
 				}
 				if err != nil {
-					t.Fatalf("refused: %v; %s", err, c.reason)
+					t.Fatalf("got %v, want the write accepted: %s", err, c.reason)
 				}
 				names := func(cs []corev1.Container) map[string][]corev1.EnvVar {
 					m := map[string][]corev1.EnvVar{}
@@ -237,31 +232,29 @@ func TestGivingWay(t *testing.T) {
 	}
 }
 
-// TestHold_K23_created: with no controller about, a Deployment with a
-// connection is accepted and held, and the real Deployment controller makes no
-// ReplicaSet for it.
-func TestHold_K23_created(t *testing.T) {
+// Radial's controller is not running here, but the Kubernetes Deployment controller is.
+func TestHeldDeploymentGetsNoReplicaSet(t *testing.T) {
 	w := cluster(t)
 	ns := w.Namespace(t, "held")
-	d := inNamespace(ns, deployment(free()...))
+	d := inNamespace(ns, deployment(unpaused()...))
 	if err := w.user.Create(t.Context(), d); err != nil {
 		t.Fatal(err)
 	}
-	// The Deployment controller has seen the object when it says so.
+	// Wait until the Kubernetes Deployment controller has seen the object.
 	d = w.awaitDeployment(t, d, "observed", func(d *appsv1.Deployment) bool { return d.Status.ObservedGeneration == d.Generation })
 	if n := len(w.replicaSets(t, d)); n != 0 {
-		t.Errorf("%d ReplicaSets of a held Deployment", n)
+		t.Errorf("got %d ReplicaSets for a held Deployment, want 0", n)
 	}
-	// What is written next is held, too: nothing but the controller ends it.
+	// Only Radial's controller can release the hold.
 	if err := w.user.Patch(t.Context(), d, client.RawPatch(types.MergePatchType, []byte(`{"spec":{"paused":null}}`))); err != nil {
 		t.Fatal(err)
 	}
-	if Observe(d).pause != pausedByHold {
-		t.Errorf("after a resume by hand the pause is %s, want held", Observe(d).pause)
+	if observe(d).pause != pausedByHold {
+		t.Errorf("pause after a manual resume = %s, want held", observe(d).pause)
 	}
 	d = w.awaitDeployment(t, d, "observed", func(d *appsv1.Deployment) bool { return d.Status.ObservedGeneration == d.Generation })
 	if n := len(w.replicaSets(t, d)); n != 0 {
-		t.Errorf("%d ReplicaSets after a resume by hand", n)
+		t.Errorf("got %d ReplicaSets after a manual resume, want 0", n)
 	}
 }
 
@@ -273,7 +266,7 @@ func TestMissingContainersAreRefusedByKubernetes(t *testing.T) {
 	}
 	err := w.user.Patch(t.Context(), d, client.RawPatch(types.MergePatchType, []byte(`{"spec":{"template":{"spec":{"containers":null}}}}`)))
 	if err == nil || !strings.Contains(err.Error(), "containers: Required value") {
-		t.Errorf("got %v", err)
+		t.Errorf("got %v, want the Kubernetes validation error", err)
 	}
 }
 

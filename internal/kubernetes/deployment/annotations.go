@@ -17,29 +17,29 @@ const (
 	annotationEnvironment = "radapp.io/environment"
 	annotationContainers  = "radapp.io/containers"
 
-	// Finalizer keeps a Deployment until the control plane has accepted the
-	// deletion of its container.
+	// Finalizer blocks the deletion of a Deployment until the control plane has accepted the deletion of its
+	// container resource.
 	Finalizer = "radapp.io/deployment-finalizer"
-	// FieldManager owns what the controller applies.
+	// FieldManager is the field manager of the controller's writes.
 	FieldManager = "radial-controller"
 )
 
-// reserved are names of the prefix that other parts of Radial read, or that
-// another controller of the same prefix writes: known here, and not read.
-var reserved = []string{
+// ignoredAnnotations are valid radapp.io annotations that belong to other parts of Radial or to another
+// controller that uses the prefix.
+var ignoredAnnotations = []string{
 	"radapp.io/identity", "radapp.io/protect", "radapp.io/configuration-hash", radapp.AnnotationOwner, radapp.AnnotationReadyTimeout,
 }
 
 // connectionRef is one declared connection.
 type connectionRef struct {
-	// Name as written after the prefix.
+	// Name is the part of the annotation after "radapp.io/connection-".
 	Name string
 	// Recipe is the name of a Recipe in the Deployment's namespace, or
 	// "<namespace>/<name>" of one that allows this namespace.
 	Recipe string
 }
 
-// recipeKey is the connection's Recipe, for a Deployment in a namespace.
+// recipeKey returns the key of the connection's Recipe for a Deployment in namespace from.
 func (c connectionRef) recipeKey(from string) types.NamespacedName {
 	if namespace, name, ok := strings.Cut(c.Recipe, "/"); ok {
 		return types.NamespacedName{Namespace: namespace, Name: name}
@@ -47,25 +47,25 @@ func (c connectionRef) recipeKey(from string) types.NamespacedName {
 	return types.NamespacedName{Namespace: from, Name: c.Recipe}
 }
 
-// intent is what the annotations of a Deployment ask for.
+// intent is the parsed form of a Deployment's annotations.
 type intent struct {
-	// Adopted: part of the catalogue. A connection is enough; 'false' wins.
+	// Adopted is true if the Deployment is enabled or has a connection, unless radapp.io/enabled is "false".
 	Adopted bool
-	// Application and Environment are names or full ids, "" for the defaults.
+	// Application and Environment are names or full ids. Empty selects the default.
 	Application string
 	Environment string
-	// Connections in the order of their names.
+	// Connections are sorted by name.
 	Connections []connectionRef
-	// Containers that get the data, nil for all.
+	// Containers names the containers that receive connection data. Nil means all.
 	Containers []string
-	// Faults are annotations of our prefix that say nothing, in order.
-	Faults []annotationFault
+	// Problems lists the unknown or invalid radapp.io annotations, sorted by name.
+	Problems []annotationProblem
 }
 
-// annotationFault is an annotation that cannot be understood.
-type annotationFault struct {
+// annotationProblem describes an unknown or invalid annotation.
+type annotationProblem struct {
 	Annotation string
-	// Message says what is wrong and what was probably meant.
+	// Message explains the problem and suggests a fix.
 	Message string
 }
 
@@ -79,13 +79,13 @@ func hasPrefix(annotations map[string]string, prefix string) bool {
 	return false
 }
 
-// switchedOff is 'false' in any case, as the admission policy reads it.
-func switchedOff(annotations map[string]string) bool {
+// optedOut reports whether radapp.io/enabled is "false". Like the admission policy, it ignores case.
+func optedOut(annotations map[string]string) bool {
 	return strings.ToLower(annotations[radapp.AnnotationEnabled]) == "false"
 }
 
-// parseIntent reads the annotations of a Deployment. It fails at nothing: what
-// it cannot read becomes a Fault, and the rest holds.
+// parseIntent parses the annotations of a Deployment. It never fails: invalid annotations are listed in
+// Problems and the others still apply.
 func parseIntent(annotations map[string]string) intent {
 	in := intent{
 		Application: strings.TrimSpace(annotations[annotationApplication]), Environment: strings.TrimSpace(annotations[annotationEnvironment]),
@@ -101,10 +101,10 @@ func parseIntent(annotations map[string]string) intent {
 				enabled = true
 			case "false":
 			default:
-				in.fault(k, "%s is %q; it must be 'true' or 'false'", k, v)
+				in.addProblem(k, "%s is %q; it must be 'true' or 'false'", k, v)
 			}
 		case k == annotationApplication, k == annotationEnvironment, k == radapp.AnnotationStatus, k == radapp.AnnotationHeld,
-			slices.Contains(reserved, k):
+			slices.Contains(ignoredAnnotations, k):
 		case k == annotationContainers:
 			for name := range strings.SplitSeq(v, ",") {
 				if name = strings.TrimSpace(name); name != "" && !slices.Contains(in.Containers, name) {
@@ -115,39 +115,39 @@ func parseIntent(annotations map[string]string) intent {
 			name := strings.TrimPrefix(k, radapp.AnnotationConnection)
 			recipe := strings.TrimSpace(v)
 			if recipe == "" || strings.Count(recipe, "/") > 1 || strings.HasPrefix(recipe, "/") || strings.HasSuffix(recipe, "/") {
-				in.fault(k, "%s is %q; it must be the name of a Recipe in the Deployment's namespace, or <namespace>/<recipe>", k, v)
+				in.addProblem(k, "%s is %q; it must be the name of a Recipe in the Deployment's namespace, or <namespace>/<recipe>", k, v)
 			}
 			in.Connections = append(in.Connections, connectionRef{Name: name, Recipe: recipe})
 		default:
-			in.fault(k, "%s is not an annotation that Radial knows; did you mean %s?", k, nearest(k))
+			in.addProblem(k, "unknown annotation %s; did you mean %s?", k, suggestAnnotation(k))
 		}
 	}
-	in.Adopted = (enabled || len(in.Connections) > 0) && !switchedOff(annotations)
+	in.Adopted = (enabled || len(in.Connections) > 0) && !optedOut(annotations)
 	if !in.Adopted {
 		in.Connections = nil
 	}
 	return in
 }
 
-func (in *intent) fault(annotation, format string, args ...any) {
-	in.Faults = append(in.Faults, annotationFault{Annotation: annotation, Message: fmt.Sprintf(format, args...)})
+func (in *intent) addProblem(annotation, format string, args ...any) {
+	in.Problems = append(in.Problems, annotationProblem{Annotation: annotation, Message: fmt.Sprintf(format, args...)})
 }
 
-// nearest is the annotation that was probably meant: the one with the smallest
-// edit distance. A connection is compared without its name, which it keeps.
-func nearest(key string) string {
-	given := strings.TrimPrefix(key, radapp.AnnotationPrefix)
-	if given == "connection" || given == "connection-" {
+// suggestAnnotation returns the known annotation with the smallest edit distance to key. The name of a
+// connection is left out of the comparison and preserved in the result.
+func suggestAnnotation(key string) string {
+	suffix := strings.TrimPrefix(key, radapp.AnnotationPrefix)
+	if suffix == "connection" || suffix == "connection-" {
 		return radapp.AnnotationConnection + "<name>"
 	}
 	distance := func(a, b string) int { return core.Distance(a, b, len(a)+len(b)) }
 	best, least := "", -1
 	for _, known := range []string{radapp.AnnotationEnabled, annotationApplication, annotationEnvironment, annotationContainers} {
-		if d := distance(given, strings.TrimPrefix(known, radapp.AnnotationPrefix)); least < 0 || d < least {
+		if d := distance(suffix, strings.TrimPrefix(known, radapp.AnnotationPrefix)); least < 0 || d < least {
 			best, least = known, d
 		}
 	}
-	if word, name, ok := strings.Cut(given, "-"); ok && name != "" {
+	if word, name, ok := strings.Cut(suffix, "-"); ok && name != "" {
 		if d := distance(word, "connection"); d < least {
 			best = radapp.AnnotationConnection + name
 		}

@@ -33,15 +33,14 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	ctrl.SetLogger(logr.Discard()) // what concerns a test goes to its own log
+	ctrl.SetLogger(logr.Discard()) // Each test sets up its own logger.
 	clustertest.Main(m)
 }
 
-// limit bounds the wait for something that happens in milliseconds on an idle
-// machine.
-const limit = 60 * time.Second
+// waitTimeout limits waits for events that take milliseconds on an idle machine.
+const waitTimeout = 60 * time.Second
 
-// controllerUser is the name that the admission policy knows the controller by.
+// controllerUser is the user name by which the admission policy recognizes the controller.
 const controllerUser = "system:serviceaccount:" + installation.Namespace + ":" + installation.ControllerAccount
 
 func testScheme() *runtime.Scheme {
@@ -54,28 +53,27 @@ func testScheme() *runtime.Scheme {
 	return s
 }
 
-// world is the package's cluster with Radial installed.
-type world struct {
+// testCluster is the package's cluster with Radial installed.
+type testCluster struct {
 	*clustertest.Cluster
-	// user writes as an administrator does.
+	// user is a client with admin permissions.
 	user client.WithWatch
 }
 
 var installed sync.Once
 
-// cluster returns the package's cluster. The first call applies the files of
-// installation/ and waits until their policies are in force: the API server
-// takes them up through a watch.
-func cluster(t *testing.T) *world {
+// cluster returns the package's cluster. The first call applies the manifests in installation/ and waits for
+// their policies, which the API server loads asynchronously.
+func cluster(t *testing.T) *testCluster {
 	t.Helper()
 	c := clustertest.Start(t)
-	w := &world{Cluster: c, user: connectAs(t, c.Config)}
+	w := &testCluster{Cluster: c, user: connectAs(t, c.Config)}
 	installed.Do(func() {
 		names, err := fs.Glob(installation.Files, "*.yaml")
 		if err != nil {
 			t.Fatal(err)
 		}
-		// The namespace comes first, since others are in it.
+		// The namespace must exist before the objects in it.
 		for _, first := range []bool{true, false} {
 			for _, name := range names {
 				if (name == "namespace.yaml") == first {
@@ -85,31 +83,31 @@ func cluster(t *testing.T) *world {
 		}
 		ns := c.Namespace(t, "policies")
 		for _, probe := range []func(int) bool{
-			func(i int) bool { // holding
-				d := inNamespace(ns, deployment(free()...))
+			func(i int) bool { // Probe holding.radapp.io.
+				d := inNamespace(ns, deployment(unpaused()...))
 				d.Name = fmt.Sprintf("held-%d", i)
 				if err := w.user.Create(t.Context(), d); err != nil {
 					t.Fatal(err)
 				}
 				return d.Spec.Paused
 			},
-			func(i int) bool { // giving way
+			func(i int) bool { // Probe giving-way.radapp.io.
 				d := inNamespace(ns, deployment())
 				d.Name = fmt.Sprintf("gave-way-%d", i)
 				if err := w.user.Create(t.Context(), d); err != nil {
 					t.Fatal(err)
 				}
 				v := ref(d.Name+"-connections-"+newHash, "A")
-				v.Value = "mine"
+				v.Value = "custom"
 				d.Spec.Template.Spec.Containers[0].Env = []corev1.EnvVar{v}
 				return w.user.Update(t.Context(), d) == nil
 			},
 		} {
 			for i := 0; !probe(i); i++ {
 				if i > 600 {
-					t.Fatal("the policies are not in force after a minute")
+					t.Fatal("the policies are not active after a minute")
 				}
-				time.Sleep(100 * time.Millisecond) // the API server tells nobody when a policy is in force
+				time.Sleep(100 * time.Millisecond) // The API server does not signal when a policy becomes active.
 			}
 		}
 	})
@@ -125,14 +123,14 @@ func connectAs(t *testing.T, config *rest.Config) client.WithWatch {
 	return c
 }
 
-// asController writes as the controller's ServiceAccount, with its grants.
-func (w *world) asController(t *testing.T) client.WithWatch {
+// asController returns a client with the identity and permissions of the controller's ServiceAccount.
+func (w *testCluster) asController(t *testing.T) client.WithWatch {
 	config := rest.CopyConfig(w.Config)
 	config.Impersonate = rest.ImpersonationConfig{UserName: controllerUser, Groups: []string{"system:serviceaccounts", "system:authenticated"}}
 	return connectAs(t, config)
 }
 
-func (w *world) applyFile(t *testing.T, name string) {
+func (w *testCluster) applyFile(t *testing.T, name string) {
 	t.Helper()
 	raw, err := installation.Files.ReadFile(name)
 	if err != nil {
@@ -147,8 +145,8 @@ func (w *world) applyFile(t *testing.T, name string) {
 		if len(u.Object) == 0 {
 			continue
 		}
-		// A kind that its own file defines is served a moment later.
-		deadline := time.Now().Add(limit)
+		// Retry, because a new CRD takes a moment to be served.
+		deadline := time.Now().Add(waitTimeout)
 		for {
 			err := w.user.Apply(t.Context(), client.ApplyConfigurationFromUnstructured(u.DeepCopy()), client.FieldOwner("install"),
 				client.ForceOwnership)
@@ -168,12 +166,12 @@ func inNamespace(ns string, d *appsv1.Deployment) *appsv1.Deployment {
 	return d
 }
 
-// await watches an object until it is as wanted, and returns it so.
+// await watches an object until it satisfies want, and returns that version.
 func await[T client.Object, L client.ObjectList](
 	t *testing.T, c client.WithWatch, list L, key client.ObjectKey, what string, want func(T) bool,
 ) T {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), limit)
+	ctx, cancel := context.WithTimeout(t.Context(), waitTimeout)
 	defer cancel()
 	var last any
 	for ctx.Err() == nil {
@@ -192,17 +190,19 @@ func await[T client.Object, L client.ObjectList](
 			}
 		}
 	}
-	t.Fatalf("%s: not within %s; last seen:\n%s", what, limit, show(last))
+	t.Fatalf("waiting for %s: timed out after %s; last seen:\n%s", what, waitTimeout, show(last))
 	panic("unreachable")
 }
 
-func (w *world) awaitDeployment(t *testing.T, d *appsv1.Deployment, what string, want func(*appsv1.Deployment) bool) *appsv1.Deployment {
+func (w *testCluster) awaitDeployment(
+	t *testing.T, d *appsv1.Deployment, what string, want func(*appsv1.Deployment) bool,
+) *appsv1.Deployment {
 	t.Helper()
 	return await(t, w.user, &appsv1.DeploymentList{}, client.ObjectKeyFromObject(d), what, want)
 }
 
-// awaitGone watches until there is no such object.
-func (w *world) awaitGone(t *testing.T, o client.Object, list client.ObjectList, within time.Duration) {
+// awaitGone waits until an object is deleted.
+func (w *testCluster) awaitGone(t *testing.T, o client.Object, list client.ObjectList, within time.Duration) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), within)
 	defer cancel()
@@ -220,7 +220,7 @@ func (w *world) awaitGone(t *testing.T, o client.Object, list client.ObjectList,
 		}
 	}
 	_ = w.user.Get(t.Context(), client.ObjectKeyFromObject(o), o)
-	t.Fatalf("%T %s is still there after %s:\n%s", o, o.GetName(), within, show(o))
+	t.Fatalf("%T %s still exists after %s:\n%s", o, o.GetName(), within, show(o))
 }
 
 func show(o any) string {
@@ -231,8 +231,8 @@ func show(o any) string {
 	return string(marshal(o))
 }
 
-// replicaSets are those of a Deployment.
-func (w *world) replicaSets(t *testing.T, d *appsv1.Deployment) []appsv1.ReplicaSet {
+// replicaSets returns the ReplicaSets of a Deployment.
+func (w *testCluster) replicaSets(t *testing.T, d *appsv1.Deployment) []appsv1.ReplicaSet {
 	t.Helper()
 	var list appsv1.ReplicaSetList
 	if err := w.user.List(t.Context(), &list, client.InNamespace(d.Namespace)); err != nil {
@@ -247,8 +247,8 @@ func (w *world) replicaSets(t *testing.T, d *appsv1.Deployment) []appsv1.Replica
 	return own
 }
 
-// kubectl runs the real one against the cluster, with stdin as its -f -.
-func (w *world) kubectl(t *testing.T, stdin string, args ...string) (string, error) {
+// kubectl runs kubectl against the cluster with the given standard input.
+func (w *testCluster) kubectl(t *testing.T, stdin string, args ...string) (string, error) {
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), clustertest.Program(t, "devcluster"), append([]string{"kubectl"}, args...)...)
 	cmd.Env = append(os.Environ(), "KUBECONFIG="+w.Kubeconfig, "HOME="+filepath.Join(w.Dir, "home"))
@@ -257,7 +257,7 @@ func (w *world) kubectl(t *testing.T, stdin string, args ...string) (string, err
 	return string(out), err
 }
 
-func (w *world) mustKubectl(t *testing.T, stdin string, args ...string) string {
+func (w *testCluster) mustKubectl(t *testing.T, stdin string, args ...string) string {
 	t.Helper()
 	out, err := w.kubectl(t, stdin, args...)
 	if err != nil {

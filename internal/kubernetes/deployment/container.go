@@ -31,21 +31,22 @@ func (p *pass) containerID() core.ID { return p.reference().ResourceID(container
 // track subscribes to the resources that the workload depends on. Call it before reading them, to miss no change.
 func (p *pass) track() {
 	s := p.session
-	ids := append(p.reference().Candidates(), s.mem.IDs(p.containerID())...)
+	ids := append(p.reference().Candidates(), s.record.IDs(p.containerID())...)
 	for _, v := range p.recipes {
 		ids = append(ids, v.id, v.reported)
 	}
-	p.r.Waker.Track(object(p.key), s.mem.Operation != nil || !s.unready.IsZero(), ids...)
+	p.r.Waker.Track(wakerKey(p.key), s.record.Operation != nil || !s.unreadySince.IsZero(), ids...)
 }
 
-// applyContainer creates or updates the container resource. A failure goes into the report and the pass continues.
+// applyContainer creates or updates the container resource. A failure is recorded in the report and the
+// reconcile continues.
 func (p *pass) applyContainer(ctx context.Context) error {
 	out, err := p.pair(ctx)
 	if err != nil {
-		p.serverFailed(err)
+		p.reportServerError(err)
 		return nil
 	}
-	p.report.sooner(out.RetryAfter)
+	p.report.requeueWithin(out.RetryAfter)
 	switch {
 	case out.State != pairing.Failed:
 		p.report.updating = out.State == pairing.InProgress
@@ -66,28 +67,27 @@ func (p *pass) pair(ctx context.Context) (pairing.Outcome, error) {
 		return pairing.Outcome{}, err
 	}
 	p.report.parents = parents
-	goal, ok := goalOf(p.current, p.r.Cluster, parents, p.recipes, s.mem.Resource != "")
+	desired, ok := desiredContainer(p.current, p.r.Cluster, parents, p.recipes, s.record.Resource != "")
 	if !ok {
 		return pairing.Outcome{State: pairing.InProgress}, nil
 	}
-	pairing.Intend(goal, &s.mem)
-	if !s.asked && s.mem.AppliedHash == "" {
-		// After a start: what is there already as wanted, or is on its way, is not
-		// PUT again.
-		live, _, err := p.r.API.Get(ctx, goal.ID, goal.APIVersion)
-		if err == nil && covers(goal, live) {
-			switch op := s.mem.Operation; {
+	pairing.RecordIntent(desired, &s.record)
+	if !s.liveChecked && s.record.AppliedHash == "" {
+		// After a restart, avoid another PUT if the resource already matches or its PUT is still running.
+		live, _, err := p.r.API.Get(ctx, desired.ID, desired.APIVersion)
+		if err == nil && matchesLive(desired, live) {
+			switch op := s.record.Operation; {
 			case op != nil && op.OperationKind == pairing.PUT && op.Hash == "":
-				op.Hash = goal.Hash()
+				op.Hash = desired.Hash()
 			case op == nil && client.State(live) == core.StateSucceeded:
-				s.mem.AppliedHash = goal.Hash()
+				s.record.AppliedHash = desired.Hash()
 			}
 		}
-		s.asked = err == nil || core.IsCode(err, core.CodeNotFound) || core.IsCode(err, core.CodeForbidden)
+		s.liveChecked = err == nil || core.IsCode(err, core.CodeNotFound) || core.IsCode(err, core.CodeForbidden)
 	}
-	out, err := p.r.Runner.Apply(ctx, goal, &s.mem)
-	if err == nil && out.State == pairing.Done && out.Cleaning {
-		out, err = p.r.Runner.Clean(ctx, string(p.current.UID), &s.mem)
+	out, err := p.r.Runner.Apply(ctx, desired, &s.record)
+	if err == nil && out.State == pairing.Done && out.NeedsCleanup {
+		out, err = p.r.Runner.Clean(ctx, string(p.current.UID), &s.record)
 	}
 	if err == nil {
 		s.attempts = 0
@@ -95,8 +95,8 @@ func (p *pass) pair(ctx context.Context) (pairing.Outcome, error) {
 	return out, err
 }
 
-// serverFailed reports an error of the control plane that is not the outcome of an operation.
-func (p *pass) serverFailed(err error) {
+// reportServerError reports a control plane error that is not the outcome of an operation.
+func (p *pass) reportServerError(err error) {
 	switch e := core.AsError(err); core.CodeOf(err) {
 	case core.CodeNotFound: // The change stream requeues the workload when the environment appears.
 		p.report.block(radapp.PhraseWaiting, radapp.ReasonEnvironmentNotFound, e.Message)
@@ -106,40 +106,39 @@ func (p *pass) serverFailed(err error) {
 		p.report.block(radapp.PhraseFailed, reasonInvalid, e.Message)
 	case core.CodeForbidden:
 		p.report.block(radapp.PhraseFailed, radapp.ReasonEnvironmentRefused, e.Message)
-		p.report.sooner(time.Minute)
+		p.report.requeueWithin(time.Minute)
 	default:
-		p.retryLater(radapp.ReasonServerUnavailable, unavailable(err))
+		p.retryLater(radapp.ReasonServerUnavailable, unavailableMessage(err))
 	}
 }
 
-// retryLater blocks the rollout for a temporary failure and requeues the workload with back-off.
+// retryLater blocks the rollout after a temporary failure and requeues the workload with backoff.
 func (p *pass) retryLater(reason, message string) {
 	p.report.block(radapp.PhraseWaiting, reason, message)
-	p.report.sooner(p.session.nextDelay())
+	p.report.requeueWithin(p.session.nextDelay())
 }
 
-// unavailable says the same of every way in which no answer comes, so that it
-// is one cause.
-func unavailable(err error) string {
+// unavailableMessage returns the same message for every kind of connection failure, so that an outage produces
+// one event.
+func unavailableMessage(err error) string {
 	where := ""
 	if target := core.AsError(err).Target; target != "" {
 		where = " at " + target
 	}
-	return "the Radial server" + where + " gives no answer; is it running? This is tried again by itself"
+	return "cannot reach the Radial server" + where + ": is it running? The controller keeps retrying"
 }
 
-// goalOf is the container resource as it should be. ok is false while it
-// cannot be told, because a Recipe's id is not known yet or, for a container
-// that exists, a Recipe is missing: its edge is not taken away for a moment's
-// absence.
-func goalOf(w *Snapshot, cluster string, p pairing.Parents, recipes []recipeView, exists bool) (pairing.Goal, bool) {
+// desiredContainer returns the desired state of the container resource. It returns false while a Recipe's id is
+// unknown. It also does so if the container exists and a Recipe is missing, so that a brief absence does not
+// remove the connection from the graph.
+func desiredContainer(w *Snapshot, cluster string, p pairing.Parents, recipes []recipeView, exists bool) (pairing.Desired, bool) {
 	connections := map[string]any{}
 	for _, v := range recipes {
 		switch {
 		case !v.id.IsZero():
 			connections[v.Name] = map[string]any{"source": v.id.String()}
 		case v.found || v.reason == radapp.ReasonRecipeNotFound && exists:
-			return pairing.Goal{}, false
+			return pairing.Desired{}, false
 		}
 	}
 	image := ""
@@ -156,7 +155,7 @@ func goalOf(w *Snapshot, cluster string, p pairing.Parents, recipes []recipeView
 	if len(connections) > 0 {
 		properties["connections"] = connections
 	}
-	return pairing.Goal{
+	return pairing.Desired{
 		ID: p.Group.Resource(containerType, w.Name), APIVersion: containerVersion, RetryOn: p.ETag,
 		Body: arm.Put{
 			Resource: arm.Resource{
@@ -168,13 +167,13 @@ func goalOf(w *Snapshot, cluster string, p pairing.Parents, recipes []recipeView
 	}, true
 }
 
-// covers reports whether a live resource is this object's and has every value
-// of the goal, so that a controller that has just started need not PUT it.
-func covers(g pairing.Goal, live *arm.Resource) bool {
-	if live == nil || live.Owner == nil || live.Owner.UID != g.Body.Owner.UID {
+// matchesLive reports whether a live resource belongs to the workload and has all desired values, in which case
+// a restarted controller can skip the PUT.
+func matchesLive(d pairing.Desired, live *arm.Resource) bool {
+	if live == nil || live.Owner == nil || live.Owner.UID != d.Body.Owner.UID {
 		return false
 	}
-	raw, err := json.Marshal(g.Body.Properties)
+	raw, err := json.Marshal(d.Body.Properties)
 	if err != nil {
 		return false
 	}
@@ -182,7 +181,7 @@ func covers(g pairing.Goal, live *arm.Resource) bool {
 	if document.Unmarshal(raw, &want) != nil {
 		return false
 	}
-	// A connection too many is an edge too many.
+	// Extra properties are fine, but an extra connection would be a wrong edge in the graph.
 	if (live.Properties["connections"] == nil) != (want["connections"] == nil) {
 		return false
 	}

@@ -1,12 +1,11 @@
-// Package deployment answers one question about each Deployment that people annotate:
-// is it part of the catalogue, and does its pod template hold the data of its
-// connections? It pairs the Deployment with an Applications.Core/containers
-// resource, injects connection data, and releases rollouts that admission
-// holds.
+// Package deployment implements the controller that adopts annotated Deployments. It pairs each Deployment with
+// an Applications.Core/containers resource, injects connection data into the pod template, and releases the
+// rollouts that the admission policy holds.
 //
-// A reconcile observes the workload once (snapshot.go), decides without effects (decide.go) and acts in a list of
-// named steps (reconcile.go). release.go releases a held rollout, and stop.go stops managing a workload. Everything
-// that is specific to the Deployment kind is in kind.go. docs/spec/deployment.md lists the fields that are written.
+// A reconcile takes a snapshot of the workload (snapshot.go), makes a decision without side effects (decide.go)
+// and carries it out in a list of named steps (reconcile.go). release.go releases a held rollout, and stop.go
+// stops managing a workload. Everything that is specific to the Deployment kind is in kind.go.
+// docs/spec/deployment.md lists the fields that are written.
 package deployment
 
 import (
@@ -38,26 +37,26 @@ import (
 	"github.com/radial-project/radial/internal/kubernetes/pairing"
 )
 
-// Reconciler adopts Deployments. Its exported fields are set before Setup.
+// Reconciler adopts Deployments. Set its exported fields before calling Setup.
 type Reconciler struct {
 	// Client writes to the cluster and reads Deployments and Recipes from the
 	// manager's cache.
 	Client client.Client
-	// Reader reads from the API server itself: Secrets and ReplicaSets, which
-	// are never cached, and Deployments right before a release.
+	// Reader reads directly from the API server. It is used for Secrets and ReplicaSets, which are never
+	// cached, and for Deployments right before a release.
 	Reader client.Reader
 	API    *server.Client
 	Runner *pairing.Runner
 	Waker  *pairing.Waker
-	// Working, if set, is told when the workers run.
-	Working *pairing.Working
-	Events  events.EventRecorder
-	Log     *slog.Logger
+	// WorkerProbe, if set, detects when the workers have started.
+	WorkerProbe *pairing.WorkerProbe
+	Events      events.EventRecorder
+	Log         *slog.Logger
 	// Cluster is the name of this controller's cluster.
 	Cluster string
-	// Namespace is the controller's own, where tombstones lie.
+	// Namespace is the controller's namespace, which contains the tombstones and the hash key.
 	Namespace string
-	// Now is the clock; nil is time.Now.
+	// Now returns the current time. It defaults to time.Now.
 	Now func() time.Time
 
 	secrets pairing.SecretMonitor
@@ -68,31 +67,31 @@ type Reconciler struct {
 	tombstones pairing.Queue
 }
 
-// session is what the controller remembers of a Deployment between reconciles.
-// All of it can be lost: a new one is made from the object and the control
-// plane.
+// session is the in-memory state of a Deployment between reconciles. After a restart it is rebuilt from the
+// object and the control plane.
 type session struct {
-	uid types.UID
-	mem pairing.Memory
-	// asked says that the live container was compared once after a start.
-	asked bool
-	// swept says that old connection Secrets were looked after.
-	swept bool
-	// unready is since when it has not been Ready for cause, zero while it is.
-	unready time.Time
-	cause   string
-	// attempts counts the calls to the control plane that failed in a row.
+	uid    types.UID
+	record pairing.Record
+	// liveChecked is true once the live container resource has been compared with the desired state after a
+	// restart.
+	liveChecked bool
+	// secretsRetired is true once the old connection Secrets have been cleaned up.
+	secretsRetired bool
+	// unreadySince is when the workload became unready for cause. It is zero while the workload is Ready.
+	unreadySince time.Time
+	cause        string
+	// attempts counts consecutive failed calls to the control plane.
 	attempts int
-	// written is the status annotation as last written here.
-	written string
-	// reported are the causes in the status, each of which has had its event;
-	// troubled says that Ready was false among them.
-	reported map[string]bool
-	troubled bool
+	// lastStatus is the status annotation that the controller wrote last.
+	lastStatus string
+	// reported contains the causes in the status for which an event was sent. reportedUnready is true if the
+	// last reported Ready condition was false.
+	reported        map[string]bool
+	reportedUnready bool
 }
 
 // paired reports whether the workload has, or may have, a container resource.
-func (s *session) paired() bool { return s.mem.Resource != "" || s.mem.Operation != nil }
+func (s *session) paired() bool { return s.record.Resource != "" || s.record.Operation != nil }
 
 // nextDelay counts a failed call to the control plane and returns the delay before the next one.
 func (s *session) nextDelay() time.Duration {
@@ -103,13 +102,13 @@ func (s *session) nextDelay() time.Duration {
 // unreadyFor records the report's cause and returns how long the workload has not been Ready for that cause.
 func (s *session) unreadyFor(rep *report, now time.Time) time.Duration {
 	if rep.ready() {
-		s.unready, s.cause = time.Time{}, ""
+		s.unreadySince, s.cause = time.Time{}, ""
 		return 0
 	}
-	if cause := rep.reason + "\x00" + rep.message; s.unready.IsZero() || s.cause != cause {
-		s.unready, s.cause = now, cause
+	if cause := rep.reason + "\x00" + rep.message; s.unreadySince.IsZero() || s.cause != cause {
+		s.unreadySince, s.cause = now, cause
 	}
-	return now.Sub(s.unready)
+	return now.Sub(s.unreadySince)
 }
 
 func (r *Reconciler) now() time.Time {
@@ -119,8 +118,8 @@ func (r *Reconciler) now() time.Time {
 	return time.Now()
 }
 
-// session returns the memory of a Deployment, made anew when it is not known
-// or another object has taken its name.
+// session returns the session of a Deployment. It creates one if none exists or if the Deployment was replaced
+// by another with the same name.
 func (r *Reconciler) session(o client.Object) *session {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -129,14 +128,14 @@ func (r *Reconciler) session(o client.Object) *session {
 		return s
 	}
 	status := parseStatus(o)
-	s := &session{uid: o.GetUID(), written: o.GetAnnotations()[radapp.AnnotationStatus], reported: map[string]bool{}}
-	s.mem = pairing.Memory{Resource: status.Container, APIVersion: containerVersion}
+	s := &session{uid: o.GetUID(), lastStatus: o.GetAnnotations()[radapp.AnnotationStatus], reported: map[string]bool{}}
+	s.record = pairing.Record{Resource: status.Container, APIVersion: containerVersion}
 	if op := status.Operation; op != nil {
-		s.mem.Operation = &pairing.Operation{ResumeToken: op.ResumeToken, OperationKind: op.OperationKind, Target: status.Container}
+		s.record.Operation = &pairing.Operation{ResumeToken: op.ResumeToken, OperationKind: op.OperationKind, Target: status.Container}
 	}
 	for _, c := range status.Conditions {
 		s.reported[c.Reason+"\x00"+c.Message] = true // The event was sent before a restart.
-		s.troubled = s.troubled || c.Type == radapp.ConditionReady && c.Status == metav1.ConditionFalse
+		s.reportedUnready = s.reportedUnready || c.Type == radapp.ConditionReady && c.Status == metav1.ConditionFalse
 	}
 	if r.sessions == nil {
 		r.sessions = map[types.NamespacedName]*session{}
@@ -149,20 +148,19 @@ func (r *Reconciler) forget(key types.NamespacedName) {
 	r.mu.Lock()
 	delete(r.sessions, key)
 	r.mu.Unlock()
-	r.Waker.Forget(object(key))
+	r.Waker.Forget(wakerKey(key))
 	r.secrets.Forget(key)
 }
 
-func object(key types.NamespacedName) pairing.Object {
+func wakerKey(key types.NamespacedName) pairing.Object {
 	return pairing.Object{Kind: Kind, Namespace: key.Namespace, Name: key.Name}
 }
 
-// indexRecipes finds the Deployments that connect to a Recipe, by its namespace and
-// name.
+// indexRecipes is the cache index of Deployments by the namespace and name of the Recipes that they connect to.
 const indexRecipes = "radapp.io/recipes"
 
-// Setup registers the controller, and the one that replays tombstones, with a
-// manager whose scheme knows apps/v1 and radapp.io.
+// Setup registers the Deployment and tombstone controllers with a manager. The manager's scheme must include
+// apps/v1 and radapp.io.
 func (r *Reconciler) Setup(ctx context.Context, mgr manager.Manager) error {
 	err := mgr.GetFieldIndexer().IndexField(ctx, newObject(), indexRecipes, func(o client.Object) []string {
 		var names []string
@@ -174,18 +172,18 @@ func (r *Reconciler) Setup(ctx context.Context, mgr manager.Manager) error {
 	if err != nil {
 		return err
 	}
-	working := cmp.Or(r.Working, pairing.NewWorking())
+	probe := cmp.Or(r.WorkerProbe, pairing.NewWorkerProbe())
 	err = builder.ControllerManagedBy(mgr).Named("deployment").
-		For(newObject(), builder.WithPredicates(r.concerns())).
-		Watches(&radapp.Recipe{}, handler.EnqueueRequestsFromMapFunc(r.connectedTo), builder.WithPredicates(recipeMoves())).
+		For(newObject(), builder.WithPredicates(r.workloadPredicate())).
+		Watches(&radapp.Recipe{}, handler.EnqueueRequestsFromMapFunc(r.connectedTo), builder.WithPredicates(recipePredicate())).
 		WatchesRawSource(r.Waker.Source(Kind)).
 		WatchesRawSource(r.secrets.Source(r.Reader)).
-		WatchesRawSource(working.Source()).
+		WatchesRawSource(probe.Source()).
 		WithOptions(controller.Options{
 			MaxConcurrentReconciles: 4, SkipNameValidation: ptr.To(true),
 			RateLimiter: workqueue.NewTypedItemExponentialFailureRateLimiter[reconcile.Request](firstRetry, pairing.RefusalRetry),
 		}).
-		Complete(working.Wrap(pairing.Traced(Kind, r)))
+		Complete(probe.Wrap(pairing.Traced(Kind, r)))
 	if err != nil {
 		return err
 	}
@@ -196,7 +194,8 @@ func (r *Reconciler) connectedTo(ctx context.Context, recipe client.Object) []re
 	list := newList()
 	err := r.Client.List(ctx, list, client.MatchingFields{indexRecipes: client.ObjectKeyFromObject(recipe).String()})
 	if err != nil {
-		r.Log.Error("list the Deployments of a Recipe", "namespace", recipe.GetNamespace(), "recipe", recipe.GetName(), "error", err)
+		r.Log.Error("cannot list the Deployments that connect to a Recipe", "namespace", recipe.GetNamespace(), "recipe",
+			recipe.GetName(), "error", err)
 		return nil
 	}
 	var requests []reconcile.Request
@@ -207,35 +206,34 @@ func (r *Reconciler) connectedTo(ctx context.Context, recipe client.Object) []re
 	return requests
 }
 
-// concerns lets through what can change a decision: objects that are ours, and
-// of their updates not those of status, scale or our own writes.
-func (r *Reconciler) concerns() predicate.Predicate {
+// workloadPredicate passes the events of relevant workloads that can change a decision. It drops status
+// updates, scaling and the controller's own status writes.
+func (r *Reconciler) workloadPredicate() predicate.Predicate {
 	filter := predicate.NewPredicateFuncs(isRelevant)
 	filter.UpdateFunc = func(e event.UpdateEvent) bool {
 		resync := e.ObjectOld.GetResourceVersion() == e.ObjectNew.GetResourceVersion()
 		if resync || !isRelevant(e.ObjectOld) && !isRelevant(e.ObjectNew) {
 			return false
 		}
-		before, now := Observe(e.ObjectOld), Observe(e.ObjectNew)
+		before, now := observe(e.ObjectOld), observe(e.ObjectNew)
 		return before.UID != now.UID || before.pause != now.pause || before.observedHash != now.observedHash ||
 			(before.DeletionTimestamp == nil) != (now.DeletionTimestamp == nil) || !slices.Equal(before.Finalizers, now.Finalizers) ||
 			before.Annotations[radapp.AnnotationHeld] != now.Annotations[radapp.AnnotationHeld] ||
-			before.Annotations[radapp.AnnotationStatus] != now.Annotations[radapp.AnnotationStatus] && !r.wrote(e.ObjectNew)
+			before.Annotations[radapp.AnnotationStatus] != now.Annotations[radapp.AnnotationStatus] && !r.wroteStatus(e.ObjectNew)
 	}
 	return filter
 }
 
-// wrote reports whether the status on an object is the one that was written
-// here: then there is nothing to look at.
-func (r *Reconciler) wrote(o client.Object) bool {
+// wroteStatus reports whether an object's status annotation is the one that the controller wrote last.
+func (r *Reconciler) wroteStatus(o client.Object) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	s := r.sessions[client.ObjectKeyFromObject(o)]
-	return s != nil && s.written == o.GetAnnotations()[radapp.AnnotationStatus]
+	return s != nil && s.lastStatus == o.GetAnnotations()[radapp.AnnotationStatus]
 }
 
-// recipeMoves lets through what a connected Deployment looks at.
-func recipeMoves() predicate.Predicate {
+// recipePredicate passes the Recipe updates that can affect a connected Deployment.
+func recipePredicate() predicate.Predicate {
 	return predicate.Funcs{UpdateFunc: func(e event.UpdateEvent) bool {
 		before, now := e.ObjectOld.(*radapp.Recipe), e.ObjectNew.(*radapp.Recipe)
 		return before.UID != now.UID || before.Generation != now.Generation || before.Status.Resource != now.Status.Resource ||

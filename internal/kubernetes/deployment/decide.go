@@ -10,56 +10,55 @@ import (
 	"github.com/radial-project/radial/internal/core/connection"
 )
 
-// The functions in this file have no effects: they use neither a cluster nor a clock.
+// The functions in this file are pure: they use neither a cluster nor a clock.
 
-// decision says what a pass does to a managed workload.
+// decision describes what a reconcile does to a managed workload.
 type decision struct {
-	// inject says to write the connection data, and then to release the rollout if it is held.
+	// inject means that the connection data is written and a held rollout is then released.
 	inject bool
-	// outdated says that the pod template differs from the injection.
+	// outdated means that the pod template differs from the injection.
 	outdated bool
-	// missedHold says that admission let a rollout start without connection data.
+	// missedHold means that admission let a rollout start without connection data.
 	missedHold bool
-	// grace is how much longer a status that is not Ready stays unwritten.
+	// grace is the remaining time before an unready status is written.
 	grace time.Duration
 }
 
 // decide chooses what to do with a workload that has not been Ready for the duration unready.
 func decide(w *Snapshot, in intent, inj injection, rep *report, unready time.Duration) decision {
 	d := decision{
-		outdated:   !inj.Holds(w.Name, w.template),
+		outdated:   !inj.appliedTo(w.Name, w.template),
 		missedHold: w.pause == notPaused && len(in.Connections) > 0 && !injectedBefore(w.Name, in, w.template),
 	}
 	if !rep.ready() {
 		d.grace = max(unreadyGrace-unready, 0)
 	}
-	// An operation on the container resource usually ends in milliseconds, and then one patch both releases the
-	// rollout and reports Ready. A slow operation does not delay the rollout.
+	// An operation on the container resource usually finishes in milliseconds, and then one patch both releases
+	// the rollout and reports Ready. A slow operation does not delay the rollout.
 	awaitOperation := rep.updating && d.grace > 0
 	d.inject = !rep.blocked && !awaitOperation
 	return d
 }
 
-// injection is what a pod template must hold: for each container by name, the
-// names of the variables it takes from the Secret. The zero value is nothing.
+// injection describes the variables that each container of a pod template must read from the connection Secret.
+// The zero value injects nothing.
 type injection struct {
-	// Secret is named by its content; Hash is that content's.
+	// Secret is the name of the connection Secret. It includes Hash, the hash of the Secret's content.
 	Secret string
 	Hash   string
-	// Variables are the sorted names for each container that gets any.
+	// Variables maps each container that receives variables to their sorted names.
 	Variables map[string][]string
 	// Overridden are variables that the user set, as "container: NAME".
 	Overridden []string
-	// Skipped has a message for each variable that no process could start with.
+	// Skipped has a message for each variable that would prevent a process from starting.
 	Skipped []string
-	// Unknown are names of radapp.io/containers that no container has.
+	// Unknown lists the names in radapp.io/containers that match no container.
 	Unknown []string
-	// Missed says that none of the named containers exists, so that nothing
-	// would get the data.
-	Missed bool
+	// NoTarget means that none of the named containers exists, so nothing would receive the data.
+	NoTarget bool
 }
 
-// planVariables decides what a template must hold of the given variables.
+// planVariables decides which of the given variables each container receives.
 func planVariables(deployment string, in intent, template *corev1.PodTemplateSpec, data map[string]string, hash string) injection {
 	if len(in.Connections) == 0 {
 		return injection{}
@@ -73,7 +72,7 @@ func planVariables(deployment string, in intent, template *corev1.PodTemplateSpe
 			inj.Unknown = append(inj.Unknown, want)
 		}
 	}
-	inj.Missed = len(in.Containers) > 0 && len(inj.Unknown) == len(in.Containers)
+	inj.NoTarget = len(in.Containers) > 0 && len(inj.Unknown) == len(in.Containers)
 	for _, c := range all {
 		if in.Containers != nil && !slices.Contains(in.Containers, c.Name) {
 			continue
@@ -84,20 +83,20 @@ func planVariables(deployment string, in intent, template *corev1.PodTemplateSpe
 				own[e.Name] = true
 			}
 		}
-		taken, overridden := connection.Share(names, func(name string) bool { return own[name] })
+		injected, overridden := connection.Share(names, func(name string) bool { return own[name] })
 		for _, name := range overridden {
 			inj.Overridden = append(inj.Overridden, c.Name+": "+name)
 		}
-		if len(taken) > 0 {
-			inj.Variables[c.Name] = taken
+		if len(injected) > 0 {
+			inj.Variables[c.Name] = injected
 		}
 	}
 	return inj
 }
 
-// Holds reports whether a template holds the injection: every entry of it, its
-// hash, and no other entry of ours. It is the fact that a release rests on.
-func (inj injection) Holds(deployment string, template *corev1.PodTemplateSpec) bool {
+// appliedTo reports whether a template has the injection's hash, all of its variables and no other injected
+// ones. A rollout is released only when this is true.
+func (inj injection) appliedTo(deployment string, template *corev1.PodTemplateSpec) bool {
 	if template.Annotations[connection.HashAnnotation] != inj.Hash {
 		return false
 	}
@@ -121,16 +120,15 @@ func (inj injection) Holds(deployment string, template *corev1.PodTemplateSpec) 
 	return true
 }
 
-// injectedBefore reports whether a template carries a complete injection of
-// some earlier time: pods of it run with data, if not the present. It tells a
-// rollout that admission missed from one whose data moves on.
+// injectedBefore reports whether a template has connection data from an earlier injection, even if it is
+// outdated. This distinguishes a rollout that admission missed from a workload whose data has changed.
 func injectedBefore(deployment string, in intent, template *corev1.PodTemplateSpec) bool {
 	hash := template.Annotations[connection.HashAnnotation]
 	switch hash {
 	case "":
 		return false
 	case connection.None:
-		return true // the connections carried nothing
+		return true // The connections had no data.
 	}
 	for _, c := range containersOf(template) {
 		if in.Containers != nil && !slices.Contains(in.Containers, c.Name) {
@@ -161,8 +159,7 @@ func (inj injection) refersAhead(c podContainer) bool {
 	return false
 }
 
-// misordered names the containers in which Kubernetes would not expand a
-// reference to an injected variable.
+// misordered returns the containers in which Kubernetes would not expand a reference to an injected variable.
 func (inj injection) misordered(w *Snapshot) []string {
 	var names []string
 	for _, c := range w.containers {

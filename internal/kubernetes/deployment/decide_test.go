@@ -16,12 +16,12 @@ func TestDecisionWaitsForDataButNotForSlowOperations(t *testing.T) {
 		"complete data is injected":         {held(), report{}, 0, decision{inject: true}},
 		"missing data is awaited":           {held(), blocked, 0, decision{grace: unreadyGrace}},
 		"a new operation is awaited":        {held(), report{updating: true}, unreadyGrace / 2, decision{grace: unreadyGrace / 2}},
-		"a slow operation is not":           {held(), report{updating: true}, unreadyGrace, decision{inject: true}},
+		"a slow operation is not awaited":   {held(), report{updating: true}, unreadyGrace, decision{inject: true}},
 		"a failed container does not block": {held(), report{reason: reasonContainerFailed}, time.Hour, decision{inject: true}},
-		"admission missed the rollout":      {free(), blocked, time.Hour, decision{missedHold: true}},
-		"the user's pause needs no hold":    {users(), blocked, time.Hour, decision{}},
+		"admission missed the rollout":      {unpaused(), blocked, time.Hour, decision{missedHold: true}},
+		"the user's pause needs no hold":    {userPaused(), blocked, time.Hour, decision{}},
 	} {
-		w := Observe(deployment(c.changes...))
+		w := observe(deployment(c.changes...))
 		if got := decide(w, parseIntent(w.Annotations), injection{}, &c.report, c.unready); got != c.want {
 			t.Errorf("%s: got %+v, want %+v", name, got, c.want)
 		}

@@ -18,9 +18,7 @@ import (
 	"github.com/radial-project/radial/internal/core/connection"
 )
 
-// TestAdopt_K1: enabling a running Deployment makes an application and a
-// container, and touches nothing of the workload.
-func TestAdopt_K1(t *testing.T) {
+func TestAdoptionCreatesContainerWithoutRollout(t *testing.T) {
 	s := start(t)
 	d := s.deployment()
 	s.create(t, d)
@@ -36,7 +34,7 @@ func TestAdopt_K1(t *testing.T) {
 	d = s.awaitRolledOut(t, d)
 	after := s.replicaSets(t, d)
 	if len(after) != 1 || after[0].UID != sets[0].UID || after[0].Generation != sets[0].Generation {
-		t.Errorf("ReplicaSets before %d, after %d, or another one", len(sets), len(after))
+		t.Errorf("got %d ReplicaSets before and %d after, want the same one unchanged", len(sets), len(after))
 	}
 	for _, w := range s.writes.matching("/deployments/web") {
 		if strings.Contains(w, `"spec"`) {
@@ -58,15 +56,14 @@ func TestAdopt_K1(t *testing.T) {
 		}
 	}
 	if c.Owner == nil || c.Owner.UID != string(d.UID) || c.Owner.Namespace != s.ns || c.Owner.Cluster != "local" {
-		t.Errorf("the container's owner is %+v", c.Owner)
+		t.Errorf("owner = %+v, want the Deployment", c.Owner)
 	}
 	if _, _, err := s.api.Get(t.Context(), s.group().Resource("Applications.Core/applications", s.ns), containerVersion); err != nil {
-		t.Errorf("the application: %v", err)
+		t.Errorf("the application was not created: %v", err)
 	}
 }
 
-// TestAdopt_K3_K4: annotations name another application and environment.
-func TestAdopt_K3_K4(t *testing.T) {
+func TestAnnotationsSelectApplicationAndEnvironment(t *testing.T) {
 	s := start(t)
 	s.environment(t, "prod", s.ns)
 	d := s.deployment(set(radapp.AnnotationEnabled, "true"), set(annotationApplication, "shop"), set(annotationEnvironment, "prod"))
@@ -76,68 +73,64 @@ func TestAdopt_K3_K4(t *testing.T) {
 	if got, want := parseStatus(d).Container, containerID(group, "web").String(); !strings.EqualFold(got, want) {
 		t.Errorf("container %s, want %s", got, want)
 	}
-	// Another application: the new one is made, the old one goes with its group.
+	// Changing the application creates a new container resource and deletes the old one.
 	s.update(t, d, set(annotationApplication, "mall"))
 	s.awaitReady(t, d)
 	s.awaitNoResource(t, containerID(group, "web"), containerVersion)
 }
 
-// TestAdopt_K4_missing: an environment that is not there is a condition and one
-// event, both saying what to do, and its appearance is enough.
-func TestAdopt_K4_missing(t *testing.T) {
+func TestAdoptionWaitsForMissingEnvironment(t *testing.T) {
 	s := start(t)
 	d := s.deployment(set(radapp.AnnotationEnabled, "true"), set(annotationEnvironment, "staging"))
 	s.create(t, d)
 	d = s.awaitReason(t, d, radapp.ReasonEnvironmentNotFound)
 	if c := parseStatus(d).ready(); !strings.Contains(c.Message, "staging") || !strings.Contains(c.Message, "radial env create staging") {
-		t.Errorf("the condition does not say what to do: %q", c.Message)
+		t.Errorf("message = %q, want the environment's name and the command to create it", c.Message)
 	}
 	calls := s.calls.total()
-	time.Sleep(1500 * time.Millisecond) // a retry on a timer would show here
-	if again := s.calls.total(); again != calls {
-		t.Errorf("%d calls to the control plane while waiting for an environment", again-calls)
+	time.Sleep(1500 * time.Millisecond) // A timed retry would happen during this sleep.
+	if later := s.calls.total(); later != calls {
+		t.Errorf("%d calls to the control plane while waiting for an environment", later-calls)
 	}
 	s.environment(t, "staging", "*")
 	s.awaitReady(t, d)
-	if n := withReason(s.events(t, "web"), radapp.ReasonEnvironmentNotFound); n != 1 {
+	if n := countReason(s.events(t, "web"), radapp.ReasonEnvironmentNotFound); n != 1 {
 		t.Errorf("%d events about the environment, want 1: %q", n, s.events(t, "web"))
 	}
 }
 
-// TestAdopt_K4_refused: an environment that does not list the namespace is
-// refused, whatever the annotation says.
-func TestAdopt_K4_refused(t *testing.T) {
+func TestAdoptionWaitsUntilEnvironmentAllowsNamespace(t *testing.T) {
 	s := start(t)
 	s.environment(t, "closed", "somewhere-else")
 	d := s.deployment(set(annotationEnvironment, "closed"), connect("redis", "db"))
 	s.create(t, s.recipe("db"), d)
 	d = s.awaitReason(t, d, radapp.ReasonEnvironmentRefused)
-	if Observe(d).pause != pausedByHold || len(Observe(d).injected) > 0 {
-		t.Errorf("refused, yet pause %s and entries %v", Observe(d).pause, Observe(d).injected)
+	if observe(d).pause != pausedByHold || len(observe(d).injected) > 0 {
+		t.Errorf("got pause %s and variables %v, want a hold and no variables", observe(d).pause, observe(d).injected)
 	}
 	s.environment(t, "closed", "somewhere-else", s.ns)
 	s.awaitReady(t, d)
 }
 
-// TestHold: Recipe and Deployment applied together give one ReplicaSet
-// ever, with all variables, and the controller needs few writes for it.
-func TestHold(t *testing.T) {
+// A Recipe and a Deployment that are applied together produce a single ReplicaSet with all variables, and few
+// writes.
+func TestConnectedDeploymentRollsOutOnce(t *testing.T) {
 	s := prepare(t)
-	// With the clock at rest nothing outlives a second, however slow the machine.
+	// A frozen clock keeps the grace period from expiring on a slow machine.
 	at := time.Now()
 	s.now = func() time.Time { return at }
-	s.control(t)
+	s.startControllers(t)
 	count := s.countReplicaSets(t)
 	d := s.deployment(connect("redis", "db"))
-	begun := time.Now()
+	started := time.Now()
 	s.create(t, d, s.recipe("db"))
 	d = s.awaitReady(t, d)
-	took := time.Since(begun)
+	took := time.Since(started)
 	d = s.awaitRolledOut(t, d)
-	t.Logf("applied to Ready %s, to rolled out %s", took.Round(time.Millisecond), time.Since(begun).Round(time.Millisecond))
+	t.Logf("applied to Ready %s, to rolled out %s", took.Round(time.Millisecond), time.Since(started).Round(time.Millisecond))
 
 	if n := count(); n != 1 {
-		t.Errorf("%d ReplicaSets ever, want 1", n)
+		t.Errorf("%d ReplicaSets were created, want 1", n)
 	}
 	var pods corev1.PodList
 	if err := s.user.List(t.Context(), &pods, kube.InNamespace(s.ns)); err != nil {
@@ -150,30 +143,30 @@ func TestHold(t *testing.T) {
 		t.Errorf("variables of the pod (-want +got)\n%s", diff)
 	}
 	if text := string(marshal(d)); strings.Contains(text, "first") {
-		t.Errorf("a secret value stands in the Deployment: %s", text)
+		t.Errorf("the Deployment contains a secret value: %s", text)
 	}
 
-	t.Run("the status is one line of the JSON that the rule names", func(t *testing.T) {
+	t.Run("the status is one line of JSON with the documented fields", func(t *testing.T) {
 		text := d.Annotations[radapp.AnnotationStatus]
 		var keys map[string]json.RawMessage
 		if err := json.Unmarshal([]byte(text), &keys); err != nil || strings.Contains(text, "\n") {
-			t.Fatalf("%v: %s", err, text)
+			t.Fatalf("the status is not one line of JSON (%v): %s", err, text)
 		}
 		got := sortedKeys(keys)
 		want := []string{"application", "conditions", "container", "environment", "observedHash", "phrase", "scope"}
 		if diff := cmp.Diff(want, got); diff != "" {
-			t.Errorf("members (-want +got)\n%s", diff)
+			t.Errorf("fields (-want +got)\n%s", diff)
 		}
 		if s := parseStatus(d); s.Phrase != radapp.PhraseReady || s.ready().Reason != radapp.ReasonReady {
-			t.Errorf("status %s", text)
+			t.Errorf("status = %s, want Ready", text)
 		}
 	})
-	t.Run("at most two annotation writes a rollout", func(t *testing.T) {
+	t.Run("a rollout writes the status at most twice", func(t *testing.T) {
 		if writes := s.writes.matching("/deployments/web", radapp.AnnotationStatus); len(writes) > 2 {
-			t.Errorf("%d writes of the status: %q", len(writes), writes)
+			t.Errorf("got %d status writes, want at most 2: %q", len(writes), writes)
 		}
 		if writes := s.writes.matching("/deployments/web"); len(writes) > 5 {
-			t.Errorf("%d writes of the Deployment: %q", len(writes), writes)
+			t.Errorf("got %d Deployment writes, want at most 5: %q", len(writes), writes)
 		}
 	})
 	t.Run("the connection is an edge of the container", func(t *testing.T) {
@@ -183,137 +176,132 @@ func TestHold(t *testing.T) {
 			t.Errorf("(-want +got)\n%s", diff)
 		}
 	})
-	t.Run("the Secret is immutable, named by its content and the Deployment's", func(t *testing.T) {
+	t.Run("the Secret is immutable, named by its hash and owned by the Deployment", func(t *testing.T) {
 		names := secretsOf("web", &d.Spec.Template)
 		var secret corev1.Secret
 		if err := s.user.Get(t.Context(), kube.ObjectKey{Namespace: s.ns, Name: names[0]}, &secret); err != nil {
 			t.Fatal(err)
 		}
 		if secret.Immutable == nil || !*secret.Immutable || len(secret.OwnerReferences) != 1 || secret.OwnerReferences[0].UID != d.UID {
-			t.Errorf("immutable %v, owners %v", secret.Immutable, secret.OwnerReferences)
+			t.Errorf("got immutable %v and owners %v, want true and only the Deployment", secret.Immutable, secret.OwnerReferences)
 		}
 		if names[0] != "web-connections-"+d.Spec.Template.Annotations[connection.HashAnnotation] {
-			t.Errorf("Secret %s, hash %s", names[0], d.Spec.Template.Annotations[connection.HashAnnotation])
+			t.Errorf("Secret name = %s, want it to end with hash %s", names[0], d.Spec.Template.Annotations[connection.HashAnnotation])
 		}
 	})
-	t.Run("zero writes when nothing changed, after a restart of the controller", func(t *testing.T) {
+	t.Run("a restart of the controller causes no writes", func(t *testing.T) {
 		s.writes.reset()
 		s.calls.reset()
-		s.control(t) // a restart reconciles everything anew
-		// Something that comes after: when it is Ready, so was the first looked at.
+		s.startControllers(t) // A restart reconciles every object.
+		// Once a later Deployment is Ready, the first has been reconciled too.
 		other := s.deployment(set(radapp.AnnotationEnabled, "true"))
 		other.Name = "zz"
 		s.create(t, other)
 		s.awaitReady(t, other)
 		if w := s.writes.matching("/deployments/web"); len(w) > 0 {
-			t.Errorf("writes to the cluster: %q", w)
+			t.Errorf("unexpected writes to the Deployment: %q", w)
 		}
 		if w := s.writes.matching("/secrets"); len(w) > 0 {
-			t.Errorf("writes of Secrets: %q", w)
+			t.Errorf("unexpected writes to Secrets: %q", w)
 		}
 		if w := s.calls.matching("PUT ", "/containers/web"); len(w) > 0 {
-			t.Errorf("writes to the control plane: %q", w)
+			t.Errorf("unexpected writes to the control plane: %q", w)
 		}
 	})
-	t.Run("nothing is asked on a timer", func(t *testing.T) {
+	t.Run("the control plane is not polled", func(t *testing.T) {
 		calls := s.calls.total()
 		time.Sleep(3 * time.Second)
 		if n := s.calls.total() - calls; n > 0 {
-			t.Errorf("%d calls in three idle seconds", n)
+			t.Errorf("got %d calls in three idle seconds, want 0", n)
 		}
 	})
 }
 
-// TestHold_K23_waits: the rollout waits as long as the recipe takes, says so,
-// and starts with its end.
-func TestHold_K23_waits(t *testing.T) {
+func TestHoldReleasesWhenRecipeIsReady(t *testing.T) {
 	s := start(t)
-	open := s.recipes.shut("db")
+	unblock := s.recipes.block("db")
 	count := s.countReplicaSets(t)
 	d := s.deployment(connect("redis", "db"))
 	s.create(t, d)
 	d = s.awaitReason(t, d, radapp.ReasonRecipeNotFound)
-	if c := parseStatus(d); c.Phrase != radapp.PhraseWaiting || !strings.Contains(c.ready().Message, "no Recipe db in namespace "+s.ns) {
-		t.Errorf("status %s", c.Text())
+	if c := parseStatus(d); c.Phrase != radapp.PhraseWaiting ||
+		!strings.Contains(c.ready().Message, "Recipe db not found in namespace "+s.ns) {
+		t.Errorf("status = %s, want Waiting for Recipe db", c.encode())
 	}
 	s.create(t, s.recipe("db"))
 	s.awaitReason(t, d, reasonRecipeNotReady)
 	if n := count(); n != 0 {
-		t.Errorf("%d ReplicaSets before the data is there", n)
+		t.Errorf("got %d ReplicaSets before the Recipe was Ready, want 0", n)
 	}
-	// A change meanwhile is held, too, and rolls with the rest.
+	// A change during the hold joins the same rollout.
 	s.update(t, d, image("2"))
-	begun := time.Now()
-	open()
+	started := time.Now()
+	unblock()
 	s.awaitRolledOut(t, d)
-	t.Logf("recipe done to rolled out: %s", time.Since(begun).Round(time.Millisecond))
+	t.Logf("recipe done to rolled out: %s", time.Since(started).Round(time.Millisecond))
 	d = s.awaitReady(t, d)
 	if n := count(); n != 1 {
-		t.Errorf("%d ReplicaSets ever, want 1", n)
+		t.Errorf("%d ReplicaSets were created, want 1", n)
 	}
 	if got := d.Spec.Template.Spec.Containers[0].Image; got != "app:2" {
-		t.Errorf("image %s", got)
+		t.Errorf("image = %s, want app:2", got)
 	}
 	events := s.events(t, "web")
-	if withReason(events, radapp.ReasonRecipeNotFound) != 1 {
-		t.Errorf("one event per cause: %q", events)
+	if countReason(events, radapp.ReasonRecipeNotFound) != 1 {
+		t.Errorf("events = %q, want one RecipeNotFound", events)
 	}
 }
 
-// TestPaused: a user's pause stays through adoption, injection and
-// re-apply; after the user ends it, one ReplicaSet has everything.
-func TestPaused(t *testing.T) {
+// After the user resumes the Deployment, a single ReplicaSet has all changes.
+func TestUserPauseSurvivesInjection(t *testing.T) {
 	s := start(t)
 	count := s.countReplicaSets(t)
 	d := s.deployment(connect("redis", "db"), pause)
 	s.create(t, s.recipe("db"), d)
 	d = s.awaitDeployment(t, d, "Ready while paused", func(d *appsv1.Deployment) bool {
-		return settled(d) && parseStatus(d).ready().Reason == reasonPaused
+		return statusIsCurrent(d) && parseStatus(d).ready().Reason == reasonPaused
 	})
 	s.update(t, d, image("2"))
 	d = s.awaitDeployment(t, d, "Ready while paused", func(d *appsv1.Deployment) bool {
-		return settled(d) && parseStatus(d).ready().Reason == reasonPaused
+		return statusIsCurrent(d) && parseStatus(d).ready().Reason == reasonPaused
 	})
-	if Observe(d).pause != pausedByUser || count() != 0 {
-		t.Errorf("pause %s with %d ReplicaSets, want the user's with none", Observe(d).pause, count())
+	if observe(d).pause != pausedByUser || count() != 0 {
+		t.Errorf("got pause %s with %d ReplicaSets, want the user's pause and none", observe(d).pause, count())
 	}
 	s.mustKubectl(t, "", "-n", s.ns, "rollout", "resume", "deployment/web")
 	d = s.awaitRolledOut(t, d)
 	if n := count(); n != 1 {
-		t.Errorf("%d ReplicaSets ever, want 1", n)
+		t.Errorf("%d ReplicaSets were created, want 1", n)
 	}
 	if diff := cmp.Diff(wantEnv("first"), s.env(t, d.Spec.Template.Spec.Containers[0])); diff != "" {
 		t.Errorf("variables (-want +got)\n%s", diff)
 	}
 }
 
-// TestPaused_K24_declared: a server-side apply of paused: true over a held
-// object is the user's word, though it changes nothing there.
-func TestPaused_K24_declared(t *testing.T) {
+// The apply sets paused: true, which the held object already has.
+func TestServerSideApplyTurnsHoldIntoUserPause(t *testing.T) {
 	s := start(t)
-	open := s.recipes.shut("db")
-	defer open()
+	unblock := s.recipes.block("db")
+	defer unblock()
 	d := s.deployment(connect("redis", "db"))
 	s.create(t, s.recipe("db"), d)
 	s.mustKubectl(t, manifest("web", "web", "app:1", "  paused: true\n"), "-n", s.ns, "apply", "--server-side",
 		"--force-conflicts", "--field-manager=chart", "-f", "-")
-	open()
+	unblock()
 	d = s.awaitDeployment(t, d, "Ready while paused", func(d *appsv1.Deployment) bool {
-		return settled(d) && parseStatus(d).ready().Reason == reasonPaused
+		return statusIsCurrent(d) && parseStatus(d).ready().Reason == reasonPaused
 	})
-	if Observe(d).pause != pausedByUser {
-		t.Errorf("pause %s, want the user's", Observe(d).pause)
+	if observe(d).pause != pausedByUser {
+		t.Errorf("pause = %s, want paused by the user", observe(d).pause)
 	}
 }
 
-// TestHandBack: without annotations everything of ours goes and the object
-// is as its user wrote it.
-func TestHandBack(t *testing.T) {
+func TestOptOutRemovesInjectedFields(t *testing.T) {
 	for name, off := range map[string][]change{
 		"annotations removed": {unset(radapp.AnnotationConnection + "redis")},
-		"switched off":        {set(radapp.AnnotationEnabled, "false")},
+		"opted out":           {set(radapp.AnnotationEnabled, "false")},
 	} {
-		t.Run("K-7 "+name, func(t *testing.T) {
+		t.Run(name, func(t *testing.T) {
 			s := start(t)
 			own := func(d *appsv1.Deployment) {
 				d.Spec.Template.Spec.Containers[0].Env = []corev1.EnvVar{{Name: "OWN", Value: "1"}}
@@ -327,7 +315,7 @@ func TestHandBack(t *testing.T) {
 			count := s.countReplicaSets(t)
 
 			s.update(t, d, off...)
-			d = s.awaitDeployment(t, d, "handed back", func(d *appsv1.Deployment) bool {
+			d = s.awaitDeployment(t, d, "detached", func(d *appsv1.Deployment) bool {
 				_, status := d.Annotations[radapp.AnnotationStatus]
 				return !status && len(d.Finalizers) == 0 && !d.Spec.Paused
 			})
@@ -349,10 +337,10 @@ func TestHandBack(t *testing.T) {
 					t.Errorf("the controller still owns %s", m.FieldsV1.GetRawBytes())
 				}
 			}
-			// The old ReplicaSet still finds what it ran with; with it the data goes.
+			// The old Secret exists until the ReplicaSet that uses it is deleted.
 			var secret corev1.Secret
 			if err := s.user.Get(t.Context(), kube.ObjectKey{Namespace: s.ns, Name: secrets[0]}, &secret); err != nil {
-				t.Fatalf("the data of an old revision: %v", err)
+				t.Fatalf("cannot read the Secret of the old revision: %v", err)
 			}
 			for _, rs := range s.replicaSets(t, d) {
 				if slices.Contains(secretsOf("web", &rs.Spec.Template), secrets[0]) {
@@ -366,12 +354,10 @@ func TestHandBack(t *testing.T) {
 	}
 }
 
-// TestHandBack_replaced: a replace with a file that knows nothing of Radial
-// takes finalizer and status off with the annotations; the container goes all
-// the same.
-func TestHandBack_replaced(t *testing.T) {
+// Replacing a Deployment with a plain manifest also removes the finalizer and the status.
+func TestReplaceWithPlainManifestDeletesContainer(t *testing.T) {
 	for name, how := range map[string]change{"enabled": set(radapp.AnnotationEnabled, "true"), "connected": connect("redis", "db")} {
-		t.Run("K-7 "+name, func(t *testing.T) {
+		t.Run(name, func(t *testing.T) {
 			s := start(t)
 			d := s.deployment(how)
 			s.create(t, s.recipe("db"), d)
@@ -381,8 +367,8 @@ func TestHandBack_replaced(t *testing.T) {
 				t.Fatal(err)
 			}
 			s.awaitNoResource(t, containerID(s.group(), "web"), containerVersion)
-			// The resource goes first, what stands on the object after it.
-			d = s.awaitDeployment(t, d, "handed back", func(d *appsv1.Deployment) bool { return !isRelevant(d) })
+			// The controller removes its fields after it deletes the resource.
+			d = s.awaitDeployment(t, d, "detached", func(d *appsv1.Deployment) bool { return !isRelevant(d) })
 			d = s.awaitRolledOut(t, d)
 			if isRelevant(d) {
 				t.Errorf("left behind: %s", show(d))
@@ -391,9 +377,7 @@ func TestHandBack_replaced(t *testing.T) {
 	}
 }
 
-// TestHandBack_released: a Deployment that loses its connection before its
-// data ever came is released as it is.
-func TestHandBack_released(t *testing.T) {
+func TestRemovingLastConnectionReleasesHold(t *testing.T) {
 	s := start(t)
 	d := s.deployment(connect("redis", "missing"))
 	s.create(t, d)
@@ -405,9 +389,8 @@ func TestHandBack_released(t *testing.T) {
 	}
 }
 
-// TestContainers: every container and init container gets the data unless
-// some are named; an unknown name is a condition.
-func TestContainers(t *testing.T) {
+// By default all containers and init containers receive the data. An unknown name is reported as a condition.
+func TestContainersAnnotationLimitsInjection(t *testing.T) {
 	s := start(t)
 	more := func(d *appsv1.Deployment) {
 		d.Spec.Template.Spec.InitContainers = []corev1.Container{{Name: "migrate", Image: "app:1"}}
@@ -416,7 +399,7 @@ func TestContainers(t *testing.T) {
 	d := s.deployment(connect("redis", "db"), more)
 	s.create(t, s.recipe("db"), d)
 	d = s.awaitReady(t, d)
-	with := func(d *appsv1.Deployment) []string { return sortedKeys(Observe(d).injected) }
+	with := func(d *appsv1.Deployment) []string { return sortedKeys(observe(d).injected) }
 	if diff := cmp.Diff([]string{"migrate", "proxy", "web"}, with(d)); diff != "" {
 		t.Errorf("containers with data (-want +got)\n%s", diff)
 	}

@@ -14,17 +14,16 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// The Secret, in the controller's own namespace, of the key by which connection
-// data is hashed. It is made when there is none; while it stays, so do the
-// hashes, over restarts and upgrades. Whoever removes it has every
-// connected workload roll once when the controller starts again.
+// The key for hashing connection data is stored in a Secret in the controller's namespace, so that hashes are
+// stable across restarts and upgrades. If the Secret is deleted, the controller creates a new key after its
+// next start and every connected workload rolls out once.
 const (
 	hashKeySecret = "radial-controller-hash-key"
 	hashKeyName   = "key"
 	hashKeySize   = 32
 )
 
-// hashKey returns the key, read or made once.
+// hashKey returns the key for hashing connection data. The first call reads or creates it.
 func (r *Reconciler) hashKey(ctx context.Context) ([]byte, error) {
 	r.mu.Lock()
 	key := r.key
@@ -33,27 +32,28 @@ func (r *Reconciler) hashKey(ctx context.Context) ([]byte, error) {
 		return key, nil
 	}
 	name := types.NamespacedName{Namespace: r.Namespace, Name: hashKeySecret}
-	kept := new(corev1.Secret)
-	err := r.Reader.Get(ctx, name, kept)
+	secret := new(corev1.Secret)
+	err := r.Reader.Get(ctx, name, secret)
 	if apierrors.IsNotFound(err) {
 		fresh := make([]byte, hashKeySize)
-		_, _ = rand.Read(fresh) // never fails
-		kept = &corev1.Secret{
+		_, _ = rand.Read(fresh) // It never fails.
+		secret = &corev1.Secret{
 			ObjectMeta: metav1.ObjectMeta{
 				Namespace: name.Namespace, Name: name.Name, Labels: map[string]string{"app.kubernetes.io/managed-by": FieldManager},
 			},
 			Type: corev1.SecretTypeOpaque, Immutable: ptr.To(true), Data: map[string][]byte{hashKeyName: fresh},
 		}
-		err = r.Client.Create(ctx, kept, client.FieldOwner(FieldManager))
-		if apierrors.IsAlreadyExists(err) { // by another replica
-			err = r.Reader.Get(ctx, name, kept)
+		err = r.Client.Create(ctx, secret, client.FieldOwner(FieldManager))
+		if apierrors.IsAlreadyExists(err) { // Another replica created it first.
+			err = r.Reader.Get(ctx, name, secret)
 		}
 	}
 	if err != nil {
-		return nil, core.Errorf(core.CodeUnavailable, "the key by which connection data is hashed cannot be read from Secret %s: %w", name, err)
+		return nil, core.Errorf(core.CodeUnavailable, "cannot read the hash key for connection data from Secret %s: %w", name, err)
 	}
-	if key = kept.Data[hashKeyName]; len(key) < hashKeySize {
-		return nil, core.Errorf(core.CodeInternal, "Secret %s holds no key of %d bytes under %q: delete it, and the controller makes its own",
+	if key = secret.Data[hashKeyName]; len(key) < hashKeySize {
+		return nil, core.Errorf(core.CodeInternal,
+			"Secret %s has no %d-byte key under %q; delete the Secret so that the controller creates a new one",
 			name, hashKeySize, hashKeyName)
 	}
 	r.mu.Lock()

@@ -16,10 +16,10 @@ import (
 )
 
 var errAltered = errors.New("a mutating admission policy or webhook changes or removes them; " +
-	"make it leave the CONNECTION_ variables and the annotation " + connection.HashAnnotation + " alone")
+	"configure it to leave the CONNECTION_ variables and the annotation " + connection.HashAnnotation + " unchanged")
 
-const writtenUnheld = "This Deployment was written while nothing held it (is the admission policy holding.radapp.io installed?): " +
-	"pods may have started without the variables of its connections."
+const missedHoldMessage = "This Deployment's rollout was not held (is the admission policy holding.radapp.io installed?), so " +
+	"pods may have started without their connection variables."
 
 // holdMissedRollout pauses a workload that admission should have paused, if its data cannot be injected yet.
 func (p *pass) holdMissedRollout(ctx context.Context) error {
@@ -29,7 +29,7 @@ func (p *pass) holdMissedRollout(ctx context.Context) error {
 	if err := p.hold(ctx); err != nil {
 		return p.reportFailure(ctx, "cannot hold the rollout", err)
 	}
-	p.event(corev1.EventTypeWarning, reasonHeldLate, writtenUnheld+" It is held now until they are there")
+	p.event(corev1.EventTypeWarning, reasonHeldLate, missedHoldMessage+" It is now held until they are injected")
 	return nil
 }
 
@@ -46,19 +46,19 @@ func (p *pass) applyTemplate(ctx context.Context) error {
 	var err error
 	switch {
 	case p.decision.outdated:
-		p.session.swept = false
+		p.session.secretsRetired = false
 		err = p.writeVariables(ctx)
 	case len(p.injection.Overridden) > 0:
 		err = p.dropFieldOwnership(ctx) // While the controller co-owns an overridden entry, its user cannot remove it.
 	}
-	if err == nil && p.current.pause == pausedByHold { // The order alone must never restart pods.
-		err = p.edit(ctx, p.injection.reorder(p.current))
+	if err == nil && p.current.pause == pausedByHold { // Reordering alone must never restart pods.
+		err = p.jsonPatch(ctx, p.injection.reorder(p.current))
 	}
 	if err != nil {
 		return p.reportFailure(ctx, "cannot set the connection variables", err)
 	}
 	if p.decision.missedHold && p.decision.outdated {
-		p.event(corev1.EventTypeWarning, reasonHeldLate, writtenUnheld+" They are there now")
+		p.event(corev1.EventTypeWarning, reasonHeldLate, missedHoldMessage+" They have now been injected")
 	}
 	if names := p.injection.misordered(p.current); len(names) > 0 {
 		p.report.warn(conditionOrder, "variables of container "+strings.Join(names, ", ")+
@@ -77,15 +77,15 @@ func (p *pass) writeVariables(ctx context.Context) error {
 			return err
 		}
 	}
-	// Copied entries are recognised by the hash that the apply replaces, so those
-	// that it does not overwrite go first. A copy without connections keeps them.
+	// Copied variables are recognised by the hash that the apply replaces, so first remove those that it does
+	// not overwrite. A copy without connections retains them.
 	copied := removeEnv(p.current, func(container string, e corev1.EnvVar) bool {
 		return inj.Hash != "" && isCopied(p.key.Name, p.current.template, e) && !slices.Contains(inj.Variables[container], e.Name)
 	})
-	if err := p.edit(ctx, copied); err != nil {
+	if err := p.jsonPatch(ctx, copied); err != nil {
 		return err
 	}
-	env := entries{}
+	env := containerEnv{}
 	for container, names := range inj.Variables {
 		for _, name := range names {
 			env.add(container, name, inj.Secret)
@@ -94,10 +94,10 @@ func (p *pass) writeVariables(ctx context.Context) error {
 	if err := p.apply(ctx, inj.Hash, env); err != nil {
 		return err
 	}
-	if err := p.edit(ctx, leftovers(p.current, inj)); err != nil {
+	if err := p.jsonPatch(ctx, removeLeftovers(p.current, inj)); err != nil {
 		return err
 	}
-	if !inj.Holds(p.key.Name, p.current.template) {
+	if !inj.appliedTo(p.key.Name, p.current.template) {
 		return errAltered
 	}
 	return nil
@@ -105,7 +105,7 @@ func (p *pass) writeVariables(ctx context.Context) error {
 
 // apply writes an [applySet]. It forces ownership, because other tools come to own injected variables by copying a
 // template. The set never contains the user's variables.
-func (p *pass) apply(ctx context.Context, hash string, env entries) error {
+func (p *pass) apply(ctx context.Context, hash string, env containerEnv) error {
 	if err := p.dropFieldOwnership(ctx); err != nil {
 		return err
 	}
@@ -135,5 +135,5 @@ func (p *pass) dropFieldOwnership(ctx context.Context) error {
 			ops = append(ops, op{Op: "replace", Path: metadataPath.pointer("managedFields", i, "fieldsV1"), Value: json.RawMessage(raw)})
 		}
 	}
-	return p.edit(ctx, ops)
+	return p.jsonPatch(ctx, ops)
 }

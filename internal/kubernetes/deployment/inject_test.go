@@ -35,7 +35,7 @@ func withEnv(env ...corev1.EnvVar) change {
 }
 
 // applyYAML applies an object server-side and without force, as Helm does.
-func (w *world) applyYAML(t *testing.T, ns, text string) *unstructured.Unstructured {
+func (w *testCluster) applyYAML(t *testing.T, ns, text string) *unstructured.Unstructured {
 	t.Helper()
 	u := new(unstructured.Unstructured)
 	must(t, yaml.Unmarshal([]byte(text), u))
@@ -67,7 +67,7 @@ func TestServerSideApplyOverridesAndRestoresAVariable(t *testing.T) {
 	injected := host(t, "")
 	for name, source := range map[string]string{
 		"an empty value": `value: ""`,
-		"a value":        `value: mine`,
+		"a value":        `value: custom`,
 		"a ConfigMap":    `valueFrom: {configMapKeyRef: {name: app, key: host}}`,
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -94,7 +94,7 @@ func TestContainerMovesToInitContainersAndBack(t *testing.T) {
 		pod := s.awaitReady(t, s.deployment()).Spec.Template.Spec
 		all := slices.Concat(pod.Containers, pod.InitContainers)
 		if len(all) != 2 || len(pod.InitContainers) != i%2 || !cmp.Equal(wantEnv("first"), s.env(t, all[1])) {
-			t.Fatalf("apply %d: %s", i, marshal(pod))
+			t.Fatalf("apply %d: got %s, want two containers and the variables in proxy", i, marshal(pod))
 		}
 	}
 }
@@ -109,7 +109,7 @@ func TestCopyOfADeploymentGetsItsOwnSecret(t *testing.T) {
 	s.create(t, d)
 	env := envOf(s.awaitReady(t, d))
 	if len(env) != len(wantEnv("")) || slices.ContainsFunc(env, func(e corev1.EnvVar) bool { return !isInjected("canary", e) }) {
-		t.Errorf("variables of the copy: %s", marshal(env))
+		t.Errorf("the copy has variables %s, want only those of its own Secret", marshal(env))
 	}
 }
 
@@ -126,7 +126,7 @@ func TestReferencedVariablesComeFirst(t *testing.T) {
 		}
 	}
 	last := len(wantEnv(""))
-	text := strings.Replace(manifest("web", "web", "app:1", ""), "mine", "redis://$("+hostVariable+")", 1)
+	text := strings.Replace(manifest("web", "web", "app:1", ""), "custom", "redis://$("+hostVariable+")", 1)
 	for range 2 {
 		s.applyYAML(t, s.ns, text)
 		check(t, last, 1)
@@ -134,14 +134,14 @@ func TestReferencedVariablesComeFirst(t *testing.T) {
 	threeWay(t, s, text, text)
 	check(t, last, 1)
 
-	t.Run("the order of an earlier release is reported and rolls nothing", func(t *testing.T) {
+	t.Run("a wrong order from an older version is reported without a rollout", func(t *testing.T) {
 		const env = "/spec/template/spec/containers/0/env/"
 		err := s.asController(t).Patch(t.Context(), d.DeepCopy(), kube.RawPatch(types.JSONPatchType,
 			marshal([]op{{Op: "move", From: env + strconv.Itoa(last), Path: env + "0"}})), kube.FieldOwner(FieldManager))
 		must(t, err)
 		check(t, 0, 2)
 		if !meta.IsStatusConditionTrue(parseStatus(d).Conditions, conditionOrder) {
-			t.Errorf("no condition: %s", show(d))
+			t.Errorf("the VariablesNotExpanded condition is missing: %s", show(d))
 		}
 	})
 	t.Run("a new value corrects it in one rollout", func(t *testing.T) {
@@ -157,10 +157,10 @@ func TestValuesThatNoProcessAcceptsAreSkipped(t *testing.T) {
 	inj := planVariables(d.Name, parseIntent(d.Annotations), &d.Spec.Template,
 		map[string]string{"A": longest, "B": longest + "x", "C": "a\x00b"}, newHash)
 	var rep report
-	rep.injection(inj)
+	rep.addInjectionProblems(inj)
 	if !slices.Equal(inj.Variables["web"], []string{"A"}) || len(inj.Skipped) != 2 ||
 		meta.FindStatusCondition(rep.warnings, conditionSkipped) == nil {
-		t.Errorf("variables %v, warnings %v", inj.Variables, rep.warnings)
+		t.Errorf("got variables %v and warnings %v, want only A and a warning", inj.Variables, rep.warnings)
 	}
 }
 
@@ -194,7 +194,7 @@ func TestChartConflictsWithARecipesKeysUntilItDropsThem(t *testing.T) {
 		err := s.user.Apply(t.Context(), secret, kube.FieldOwner("helm"))
 		return secret.Data, err
 	}
-	chart := map[string][]byte{"host": []byte("placeholder"), "mine": []byte("1")}
+	chart := map[string][]byte{"host": []byte("placeholder"), "custom": []byte("1")}
 	_, err := apply(chart)
 	must(t, err)
 	recipe := s.recipe("db")
@@ -205,9 +205,9 @@ func TestChartConflictsWithARecipesKeysUntilItDropsThem(t *testing.T) {
 	if _, err := apply(chart); err == nil || !strings.Contains(err.Error(), `conflict with "radial-controller": .data.host`) {
 		t.Fatalf("got %v, want the documented conflict", err)
 	}
-	data, err := apply(map[string][]byte{"mine": []byte("2")})
+	data, err := apply(map[string][]byte{"custom": []byte("2")})
 	must(t, err)
-	if !strings.HasSuffix(string(data["host"]), ".example.com") || string(data["mine"]) != "2" {
+	if !strings.HasSuffix(string(data["host"]), ".example.com") || string(data["custom"]) != "2" {
 		t.Errorf("the Secret has %q, want the Recipe's host and the chart's new value", data)
 	}
 }

@@ -30,8 +30,8 @@ var (
 func newObject() client.Object   { return new(appsv1.Deployment) }
 func newList() client.ObjectList { return new(appsv1.DeploymentList) }
 
-// Observe takes a snapshot of a workload.
-func Observe(o client.Object) *Snapshot {
+// observe takes a snapshot of a workload.
+func observe(o client.Object) *Snapshot {
 	d := o.(*appsv1.Deployment)
 	w := newSnapshot(d, &d.ObjectMeta, &d.Spec.Template, d.Spec.Paused)
 	w.revisionsComplete = d.Spec.Paused || d.Status.ObservedGeneration == d.Generation
@@ -42,13 +42,12 @@ func templateOf(o client.Object) *corev1.PodTemplateSpec {
 	return &o.(*appsv1.Deployment).Spec.Template
 }
 
-// Trim is the transform of the cache of Deployments: of those that nobody
-// annotated only the name is kept, since nothing else of them is ever read, and
-// of the others everything but managedFields. A cluster may have thousands.
+// Trim is the cache transform for Deployments, of which a cluster may have thousands. It drops managedFields,
+// and reduces Deployments that Radial does not manage to their basic metadata.
 func Trim(o any) (any, error) {
 	d, ok := o.(*appsv1.Deployment)
 	if !ok {
-		return o, nil // a tombstone of the cache
+		return o, nil // It is a cache.DeletedFinalStateUnknown.
 	}
 	d.ManagedFields = nil
 	if !isRelevant(d) {
@@ -58,7 +57,7 @@ func Trim(o any) (any, error) {
 	return d, nil
 }
 
-// revision is an object that keeps one version of a workload's pod template for rollbacks.
+// revision is an object that stores one version of a workload's pod template for rollbacks.
 type revision struct {
 	owner    *metav1ac.OwnerReferenceApplyConfiguration
 	template *corev1.PodTemplateSpec

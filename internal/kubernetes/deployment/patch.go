@@ -19,7 +19,7 @@ import (
 // fieldPath is the path to a field of a workload.
 type fieldPath []string
 
-// pointer returns the JSON pointer of the field, or of the given members and indexes below it.
+// pointer returns the JSON pointer of the field, or of the given keys and indexes below it.
 func (f fieldPath) pointer(below ...any) string {
 	pointer := "/" + strings.Join(f, "/")
 	for _, segment := range below {
@@ -79,16 +79,15 @@ type op struct {
 func marshal(v any) []byte {
 	raw, err := json.Marshal(v)
 	if err != nil {
-		panic("adopt: a patch that is no JSON: " + err.Error()) // strings and numbers
+		panic("deployment: cannot encode a patch as JSON: " + err.Error()) // Unreachable: patches contain only plain data.
 	}
 	return raw
 }
 
-// applySet is the whole of what the controller ever applies to a Deployment:
-// the finalizer, the template's hash, and env entries. What is not in it and
-// was before goes. The resourceVersion makes it a write to the object that was
-// decided on, and to no later one.
-func applySet(w *Snapshot, hash string, env entries) map[string]any {
+// applySet returns the body of the controller's server-side apply: the finalizer, the template's hash and the
+// variables. The apply removes previously applied fields that the body omits. The resourceVersion makes it fail
+// if the snapshot is outdated.
+func applySet(w *Snapshot, hash string, env containerEnv) map[string]any {
 	set, template, pod := map[string]any{}, map[string]any{}, map[string][]any{}
 	for _, c := range w.containers {
 		if len(env[c.Name]) > 0 {
@@ -109,8 +108,8 @@ func applySet(w *Snapshot, hash string, env entries) map[string]any {
 	return set
 }
 
-// pausePatch is the merge patch that sets the pause (true) or removes it (nil) together with annotations, on
-// condition that the snapshot is current.
+// pausePatch returns a merge patch that sets the pause (true) or removes it (nil) and updates annotations. It
+// fails if the snapshot is outdated.
 func pausePatch(w *Snapshot, paused any, annotations map[string]any) map[string]any {
 	patch := pausePath.with(paused)
 	patch["metadata"] = map[string]any{"uid": w.UID, "resourceVersion": w.ResourceVersion, "annotations": annotations}
@@ -136,9 +135,10 @@ func withoutUserVariables(w *Snapshot, fields *fieldpath.Set) *fieldpath.Set {
 	return fields
 }
 
-// leftovers returns the operations that remove the injected variables and the hash that are not part of inj. Unlike
-// an apply, they also reach fields that another tool owns since it copied the template (kubectl rollout undo).
-func leftovers(w *Snapshot, inj injection) []op {
+// removeLeftovers returns the operations that remove the injected variables and the hash that are not part of
+// inj. Unlike an apply, they also remove fields that another tool owns because it copied the template (kubectl
+// rollout undo).
+func removeLeftovers(w *Snapshot, inj injection) []op {
 	ops := removeEnv(w, func(container string, e corev1.EnvVar) bool {
 		return isInjected(w.Name, e) && (secretRef(e).Name != inj.Secret || !slices.Contains(inj.Variables[container], e.Name))
 	})
@@ -151,7 +151,7 @@ func leftovers(w *Snapshot, inj injection) []op {
 // removeEnv returns the operations that remove the matching env entries.
 func removeEnv(w *Snapshot, match func(container string, e corev1.EnvVar) bool) (ops []op) {
 	for _, c := range w.containers {
-		for i, e := range slices.Backward(c.Env) { // Later removals keep their indexes.
+		for i, e := range slices.Backward(c.Env) { // Going backwards keeps the indexes valid.
 			if match(c.Name, e) {
 				ops = append(ops, op{Op: "remove", Path: c.envPointer(i)})
 			}
@@ -179,10 +179,11 @@ func (inj injection) reorder(w *Snapshot) []op {
 	return ops
 }
 
-// removeAllFields returns the operations that remove everything that Radial wrote, whoever owns those fields now,
-// and its entries in managedFields. status is the status annotation to leave behind, or "" for none.
+// removeAllFields returns the operations that remove all fields that Radial wrote, regardless of their current
+// manager, and Radial's entries in managedFields. status is the status annotation to leave behind, or "" for
+// none.
 func removeAllFields(w *Snapshot, status string) []op {
-	ops := leftovers(w, injection{})
+	ops := removeLeftovers(w, injection{})
 	remove := func(pointer string) { ops = append(ops, op{Op: "remove", Path: pointer}) }
 	if i := slices.Index(w.Finalizers, Finalizer); i >= 0 {
 		remove(metadataPath.pointer("finalizers", i))

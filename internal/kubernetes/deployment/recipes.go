@@ -17,17 +17,15 @@ import (
 	"github.com/radial-project/radial/internal/kubernetes/pairing"
 )
 
-// recipeView is a connection with the Recipe behind it.
+// recipeView is a connection with the state of its Recipe.
 type recipeView struct {
 	connectionRef
 	found bool
-	// id is that of the Recipe's resource, zero until the resource was requested.
-	// reported is the id in the Recipe's status, which has the present name of the
-	// type; it is used only to wake the Deployment.
+	// id identifies the Recipe's resource and is zero until the resource has been requested. reported is the id
+	// in the Recipe's status, which has the canonical type name; it is used only to requeue the Deployment.
 	id, reported core.ID
 	version      string
-	// reason and cause say why the connection carries nothing yet, "" when the
-	// Recipe is Ready.
+	// reason and cause explain why the connection has no data yet. They are empty when the Recipe is Ready.
 	reason string
 	cause  string
 }
@@ -35,7 +33,7 @@ type recipeView struct {
 // findRecipes looks up the Recipes of all connections.
 func (p *pass) findRecipes(ctx context.Context) error {
 	for _, c := range p.intent.Connections {
-		v, err := p.r.recipe(ctx, p.key.Namespace, c)
+		v, err := p.r.findRecipe(ctx, p.key.Namespace, c)
 		if err != nil {
 			return err
 		}
@@ -53,8 +51,8 @@ func (p *pass) planInjection(ctx context.Context) error {
 	values := make(map[string]map[string]any, len(p.recipes))
 	for _, v := range p.recipes {
 		var err error
-		if values[v.Name], err = p.r.values(ctx, v); core.IsCode(err, core.CodeUnavailable) {
-			p.retryLater(radapp.ReasonServerUnavailable, unavailable(err))
+		if values[v.Name], err = p.r.connectionData(ctx, v); core.IsCode(err, core.CodeUnavailable) {
+			p.retryLater(radapp.ReasonServerUnavailable, unavailableMessage(err))
 			return nil
 		} else if err != nil {
 			p.retryLater(reasonConnectionFailed, fmt.Sprintf("connection %s: %s", v.Name, core.AsError(err).Message))
@@ -72,12 +70,12 @@ func (p *pass) planInjection(ctx context.Context) error {
 	}
 	p.variables = variables
 	p.injection = planVariables(p.key.Name, p.intent, p.current.template, variables, connection.Hash(key, p.key.String(), variables))
-	p.report.injection(p.injection)
+	p.report.addInjectionProblems(p.injection)
 	return nil
 }
 
-// values asks what a connection carries.
-func (r *Reconciler) values(ctx context.Context, v recipeView) (map[string]any, error) {
+// connectionData reads the data of a connection from the control plane.
+func (r *Reconciler) connectionData(ctx context.Context, v recipeView) (map[string]any, error) {
 	res, _, err := r.API.Get(ctx, v.id, v.version)
 	if err != nil {
 		return nil, err
@@ -88,8 +86,8 @@ func (r *Reconciler) values(ctx context.Context, v recipeView) (map[string]any, 
 	return pairing.Values(ctx, r.API, res, v.id, v.version)
 }
 
-// recipe looks up the Recipe of a connection from a namespace.
-func (r *Reconciler) recipe(ctx context.Context, from string, c connectionRef) (recipeView, error) {
+// findRecipe looks up the Recipe of a connection that is declared in namespace from.
+func (r *Reconciler) findRecipe(ctx context.Context, from string, c connectionRef) (recipeView, error) {
 	v := recipeView{connectionRef: c}
 	key := c.recipeKey(from)
 	if c.Recipe == "" || len(key.Name) > 253 || !plainName(key.Name) || !plainName(key.Namespace) {
@@ -103,14 +101,14 @@ func (r *Reconciler) recipe(ctx context.Context, from string, c connectionRef) (
 	if err != nil && !apierrors.IsNotFound(err) {
 		return v, err
 	}
-	// A Recipe that does not allow a namespace is for it as if it did not exist.
+	// A Recipe that does not allow the namespace is reported as missing, so that its existence is not revealed.
 	if missing := err != nil; missing || !allows(recipe, from) {
 		v.reason = radapp.ReasonRecipeNotFound
-		v.cause = fmt.Sprintf("connection %s: there is no Recipe %s in namespace %s; create it, or correct the annotation %s%s",
+		v.cause = fmt.Sprintf("connection %s: Recipe %s not found in namespace %s; create it, or correct the annotation %s%s",
 			c.Name, key.Name, key.Namespace, radapp.AnnotationConnection, c.Name)
 		if key.Namespace != from {
-			v.cause = fmt.Sprintf("connection %s: there is no Recipe %s in namespace %s that namespace %s may connect to; "+
-				"its owner can allow that by adding %s to the Recipe's spec.allowedNamespaces",
+			v.cause = fmt.Sprintf("connection %s: Recipe %s not found in namespace %s, or it does not allow connections from namespace %s; "+
+				"its owner can allow them by adding %s to the Recipe's spec.allowedNamespaces",
 				c.Name, key.Name, key.Namespace, from, from)
 		}
 		return v, nil
@@ -138,10 +136,9 @@ func allows(r *radapp.Recipe, from string) bool {
 	return r.Namespace == from || slices.Contains(r.Spec.AllowedNamespaces, "*") || slices.Contains(r.Spec.AllowedNamespaces, from)
 }
 
-// resourceOf is the id of a Recipe's resource, and the id as its status spells it.
-// The first comes from the spec alone: who may write the status could name anybody's
-// resource there. The status only says that the resource was asked for: until it
-// names the same one, the id is zero.
+// resourceOf returns the id of a Recipe's resource and the id reported in its status. The first is derived from
+// the spec alone, because a user who can write the status could name any resource there. It is zero until the
+// status names the same group and name, which shows that the resource has been requested.
 func (r *Reconciler) resourceOf(recipe *radapp.Recipe) (id, reported core.ID) {
 	reported, err := core.ParseID(recipe.Status.Resource)
 	if err != nil {
@@ -166,7 +163,7 @@ func recipeReady(r *radapp.Recipe) bool {
 	return r.DeletionTimestamp == nil && c != nil && c.Status == metav1.ConditionTrue && r.Status.ObservedGeneration == r.Generation
 }
 
-// recipeCause is why a Recipe is not Ready, in its own words.
+// recipeCause returns the Recipe's own explanation of why it is not Ready.
 func recipeCause(r *radapp.Recipe) string {
 	if r.DeletionTimestamp != nil {
 		return "it is being deleted"

@@ -16,7 +16,7 @@ func TestConnectionToAnotherNamespaceNeedsTheRecipesConsent(t *testing.T) {
 	s := prepare(t)
 	db := s.recipe("db")
 	db.Namespace = s.Namespace(t, "shared")
-	s.control(t, db.Namespace)
+	s.startControllers(t, db.Namespace)
 	d := s.deployment(connect("redis", db.Namespace+"/db"))
 	s.create(t, db, d)
 	s.awaitRecipe(t, db)

@@ -30,7 +30,7 @@ const (
 // serverBackoff spaces out calls to a failing control plane, unless the change stream requeues the workload sooner.
 var serverBackoff = core.Backoff{Initial: 500 * time.Millisecond, Max: time.Minute}
 
-// pass is one reconcile of one workload.
+// pass holds the state of one reconcile of a workload.
 type pass struct {
 	r       *Reconciler
 	key     types.NamespacedName
@@ -55,7 +55,7 @@ type step struct {
 
 // A pass runs one of these lists in order, until a step returns an error.
 var (
-	managing = []step{
+	manageSteps = []step{
 		{"recipes", (*pass).findRecipes},
 		{"finalizer", (*pass).addFinalizer},
 		{"container", (*pass).applyContainer},
@@ -67,7 +67,7 @@ var (
 		{"old secrets", (*pass).retireOldSecrets},
 		{"release", (*pass).releaseAndReport},
 	}
-	stopping = []step{
+	stopSteps = []step{
 		{"container", (*pass).removeContainer},
 		{"fields", (*pass).removeFields},
 		{"secrets", (*pass).removeSecrets},
@@ -75,13 +75,14 @@ var (
 )
 
 var (
-	// errWaiting ends a pass without a failure. A watch or the deadline in the report starts the next one.
+	// errWaiting stops a reconcile without a failure. A watch or the report's requeueAfter triggers the next
+	// one.
 	errWaiting = errors.New("waiting")
-	// errStale ends a pass that decided on an outdated snapshot.
+	// errStale stops a reconcile whose snapshot is outdated.
 	errStale = errors.New("the workload changed since it was read")
 )
 
-// Reconcile takes one workload as far as it goes without waiting.
+// Reconcile advances one workload as far as it can without blocking.
 func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reconcile.Result, error) {
 	ctx = server.For(ctx, core.Namespace{Cluster: r.Cluster, Name: req.Namespace})
 	o := newObject()
@@ -91,14 +92,14 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 	} else if err != nil {
 		return reconcile.Result{}, err
 	}
-	w := Observe(o)
+	w := observe(o)
 	p := &pass{r: r, key: req.NamespacedName, session: r.session(o), intent: parseIntent(w.Annotations), initial: w, current: w}
 	var err error
 	switch {
 	case w.DeletionTimestamp != nil:
 		err = p.stopManaging(ctx, stopDeleted)
 	case p.intent.Adopted:
-		err = p.run(ctx, managing)
+		err = p.run(ctx, manageSteps)
 	case isRelevant(o) || p.session.paired():
 		err = p.stopManaging(ctx, stopOptedOut)
 	default:
@@ -106,7 +107,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 	}
 	switch {
 	case err == nil, errors.Is(err, errWaiting):
-		return reconcile.Result{RequeueAfter: p.report.wait}, nil
+		return reconcile.Result{RequeueAfter: p.report.requeueAfter}, nil
 	case apierrors.IsConflict(err), errors.Is(err, errStale):
 		return reconcile.Result{RequeueAfter: conflictRetryDelay}, nil
 	}
@@ -116,7 +117,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 func (p *pass) run(ctx context.Context, steps []step) error {
 	for _, s := range steps {
 		if err := s.do(p, ctx); err != nil {
-			p.r.Log.Debug("step ended the pass", "deployment", p.key.String(), "step", s.name)
+			p.r.Log.Debug("step stopped the reconcile", "deployment", p.key.String(), "step", s.name)
 			return err
 		}
 	}
@@ -133,11 +134,11 @@ func (p *pass) addFinalizer(ctx context.Context) error {
 
 // decide turns what the earlier steps found into the decision that the later steps carry out.
 func (p *pass) decide(context.Context) error {
-	for _, f := range p.intent.Faults {
+	for _, f := range p.intent.Problems {
 		p.report.warn(conditionAnnotation, f.Message)
 	}
 	p.decision = decide(p.current, p.intent, p.injection, &p.report, p.session.unreadyFor(&p.report, p.r.now()))
-	p.track() // An operation may have started or ended.
+	p.track() // An operation may have started or finished.
 	return nil
 }
 
@@ -148,7 +149,7 @@ func (p *pass) refresh(ctx context.Context) error {
 	if err := p.r.Reader.Get(ctx, p.key, o); err != nil {
 		return err
 	}
-	live := Observe(o)
+	live := observe(o)
 	trimmed := !isRelevant(p.current.object) // The cache has no template to compare with.
 	if live.UID != p.current.UID || live.DeletionTimestamp != nil || !trimmed && live.observedHash != p.current.observedHash {
 		return errStale
@@ -164,13 +165,13 @@ func (p *pass) patch(ctx context.Context, kind types.PatchType, body any, option
 	o.SetName(p.key.Name)
 	err := p.r.Client.Patch(ctx, o, client.RawPatch(kind, marshal(body)), append(options, client.FieldOwner(FieldManager))...)
 	if err == nil {
-		p.current = Observe(o)
+		p.current = observe(o)
 	}
 	return err
 }
 
-// edit sends the operations, if there are any. It fails with a conflict if the snapshot is outdated.
-func (p *pass) edit(ctx context.Context, ops []op) error {
+// jsonPatch sends the operations, if there are any. It fails with a conflict if the snapshot is outdated.
+func (p *pass) jsonPatch(ctx context.Context, ops []op) error {
 	if len(ops) == 0 {
 		return nil
 	}

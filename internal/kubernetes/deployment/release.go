@@ -22,14 +22,14 @@ func (p *pass) releaseAndReport(ctx context.Context) error {
 		if err := p.refresh(ctx); err != nil {
 			return err
 		}
-		if p.current.pause != pausedByHold || !p.injection.Holds(p.key.Name, p.current.template) {
+		if p.current.pause != pausedByHold || !p.injection.appliedTo(p.key.Name, p.current.template) {
 			return errStale
 		}
 	case p.report.reason == radapp.ReasonServerUnavailable && w.pause != pausedByHold && w.reportedReady():
 		// The injected data is still valid, and a server's restart is no reason to write to every workload.
 		return nil
 	case p.decision.grace > 0:
-		p.report.sooner(p.decision.grace)
+		p.report.requeueWithin(p.decision.grace)
 		return nil
 	}
 	status, err := p.writeStatus(ctx, release)
@@ -40,7 +40,7 @@ func (p *pass) releaseAndReport(ctx context.Context) error {
 	return nil
 }
 
-// reportedReady reports whether the status annotation says Ready about this version of the workload.
+// reportedReady reports whether the status annotation is Ready for this version of the workload.
 func (w *Snapshot) reportedReady() bool {
 	status := parseStatus(w)
 	return status.ready().Status == metav1.ConditionTrue && status.ObservedHash == w.observedHash
@@ -48,36 +48,36 @@ func (w *Snapshot) reportedReady() bool {
 
 // reportFailure reports a failed write in the status and in an event, and returns the error, which may be nil.
 func (p *pass) reportFailure(ctx context.Context, what string, err error) error {
-	if err == nil || superseded(err) || ctx.Err() != nil {
+	if err == nil || isSuperseded(err) || ctx.Err() != nil {
 		return err
 	}
 	err = fmt.Errorf("%s: %w", what, err)
 	p.report.writeFailed(err)
-	// Whatever refused the write may refuse the status, too. The event is sent anyway.
+	// The status write may be rejected for the same reason. The event is sent anyway.
 	status, _ := p.writeStatus(ctx, false)
 	p.sendEvents(status)
 	return err
 }
 
-// superseded reports whether a write failed only because its object has changed or is gone.
-func superseded(err error) bool {
+// isSuperseded reports whether a write failed only because its object was changed or deleted.
+func isSuperseded(err error) bool {
 	return errors.Is(err, errStale) || apierrors.IsConflict(err) || apierrors.IsNotFound(err)
 }
 
-// writeStatus writes as much of the status as fits, if it changed, and ends the
-// hold if release is set. It returns the whole status, also with an error.
+// writeStatus writes as much of the status as fits, if it changed, and releases the hold if release is set. It
+// returns the complete status even on error.
 func (p *pass) writeStatus(ctx context.Context, release bool) (workloadStatus, error) {
 	w := p.current
-	status := p.report.status(w, p.session.mem, p.r.now())
-	text, whole := status.fit(w.Annotations)
-	if !whole {
+	status := p.report.status(w, p.session.record, p.r.now())
+	text, complete := status.fit(w.Annotations)
+	if !complete {
 		status.Conditions = append(status.Conditions, metav1.Condition{Type: reasonStatusTruncated, Reason: reasonStatusTruncated,
-			Message: radapp.AnnotationStatus + " is shortened or left out because the annotations are close to the limit of 256 KiB; " +
+			Message: radapp.AnnotationStatus + " was truncated or omitted because the annotations are close to the limit of 256 KiB; " +
 				"shorten other annotations"})
 	}
 	annotations := map[string]any{}
 	switch {
-	case text == w.Annotations[radapp.AnnotationStatus] && p.r.wrote(w.object): // The cache may be behind the last write.
+	case text == w.Annotations[radapp.AnnotationStatus] && p.r.wroteStatus(w.object): // The cache may be behind the last write.
 	case text == "":
 		annotations[radapp.AnnotationStatus] = nil
 	default:
@@ -101,15 +101,15 @@ func (p *pass) writeStatus(ctx context.Context, release bool) (workloadStatus, e
 func (p *pass) rememberStatus(text string) {
 	p.r.mu.Lock()
 	defer p.r.mu.Unlock()
-	p.session.written = text
+	p.session.lastStatus = text
 }
 
 func (p *pass) event(kind, reason, message string) {
 	p.r.Events.Eventf(p.initial.object, nil, kind, reason, reason, "%s", message)
 }
 
-// sendEvents sends one event for each distinct cause: a reason and message that the
-// status did not have yet. Ready is reported only after another cause was.
+// sendEvents sends one event for each reason and message that is new in the status. It sends a Ready event only
+// when the workload recovers from an unready state.
 func (p *pass) sendEvents(status workloadStatus) {
 	s := p.session
 	reported := make(map[string]bool)
@@ -118,13 +118,13 @@ func (p *pass) sendEvents(status workloadStatus) {
 		reported[cause] = true
 		kind := corev1.EventTypeWarning
 		if c.Type == radapp.ConditionReady {
-			fine := c.Status == metav1.ConditionTrue
-			if fine || status.Phrase != radapp.PhraseFailed && c.Reason != reasonWriteFailed {
+			ready := c.Status == metav1.ConditionTrue
+			if ready || status.Phrase != radapp.PhraseFailed && c.Reason != reasonWriteFailed {
 				kind = corev1.EventTypeNormal
 			}
-			was := s.troubled
-			s.troubled = !fine
-			if fine && !was {
+			wasUnready := s.reportedUnready
+			s.reportedUnready = !ready
+			if ready && !wasUnready {
 				continue
 			}
 		}

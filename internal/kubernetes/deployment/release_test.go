@@ -21,16 +21,16 @@ import (
 // eventually polls for a state of the cluster.
 func eventually(t *testing.T, what string, done func() bool) {
 	t.Helper()
-	err := wait.PollUntilContextTimeout(t.Context(), 50*time.Millisecond, limit, true,
+	err := wait.PollUntilContextTimeout(t.Context(), 50*time.Millisecond, waitTimeout, true,
 		func(context.Context) (bool, error) { return done(), nil })
 	if err != nil {
-		t.Fatalf("%s: %v", what, err)
+		t.Fatalf("waiting for %s: %v", what, err)
 	}
 }
 
-// policy installs an admission policy for the controller's writes of a resource in
-// the test's namespace, and waits until it is in force. kind is Validating or Mutating.
-func (s *system) policy(t *testing.T, kind, resource, rules string) (remove func()) {
+// installPolicy installs an admission policy for the controller's writes of a resource in the test's namespace,
+// and waits until it is active. kind is Validating or Mutating.
+func (s *system) installPolicy(t *testing.T, kind, resource, rules string) (remove func()) {
 	t.Helper()
 	head := fmt.Sprintf("apiVersion: admissionregistration.k8s.io/v1\nmetadata: {name: %s}\nkind: %sAdmissionPolicy", s.ns, kind)
 	policy := s.applyYAML(t, "", head+fmt.Sprintf(`
@@ -42,7 +42,7 @@ spec:
   %s`, s.ns, resource, controllerUser, rules))
 	actions := map[string]string{"Validating": ", validationActions: [Deny]"}[kind]
 	binding := s.applyYAML(t, "", head+"Binding\nspec: {policyName: "+s.ns+actions+"}")
-	eventually(t, "the policy fails on the probe", func() bool {
+	eventually(t, "the policy to reject the probe", func() bool {
 		return s.user.Create(t.Context(), &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: s.ns, Name: "probe"}}, kube.DryRunAll) != nil
 	})
 	return func() {
@@ -51,17 +51,17 @@ spec:
 	}
 }
 
-// mutation is the rule of a policy that patches Deployments once they have variables.
+// mutation returns a policy rule that patches Deployments once they have variables.
 func mutation(patch string) string {
 	return `reinvocationPolicy: Never
   mutations: [{patchType: JSONPatch, jsonPatch: {expression: "has(object.spec.template.spec.containers[0].env) ? [JSONPatch{` +
 		patch + `}] : []"}}]`
 }
 
-func TestHoldNamesAFailedWriteAndEndsWithIt(t *testing.T) {
+func TestFailedWriteIsReportedAndRetried(t *testing.T) {
 	for name, c := range map[string]struct {
-		kind, resource, rules, says string
-		inStatus                    bool
+		kind, resource, rules, wantErr string
+		inStatus                       bool
 	}{
 		"the Secret is refused": {"Validating", "secrets",
 			`validations: [{expression: "false", messageExpression: "'over quota: ' + string(object.data.CONNECTION_REDIS_URL)"}]`,
@@ -75,14 +75,14 @@ func TestHoldNamesAFailedWriteAndEndsWithIt(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			s := start(t)
-			remove := s.policy(t, c.kind, c.resource, c.rules)
+			remove := s.installPolicy(t, c.kind, c.resource, c.rules)
 			d := s.deployment(connect("redis", "db"))
 			s.create(t, s.recipe("db"), d)
-			eventually(t, "an event with the cause", func() bool { return strings.Contains(strings.Join(s.events(t, "web"), " "), c.says) })
+			eventually(t, "an event with the cause", func() bool { return strings.Contains(strings.Join(s.events(t, "web"), " "), c.wantErr) })
 			if c.inStatus {
 				d = s.awaitReason(t, d, reasonWriteFailed)
 				const encodedURL = "cmVkaXM6Ly86Zmlyc3RA" // redis://:first@
-				if m := parseStatus(d).ready().Message; Observe(d).pause != pausedByHold || !strings.Contains(m, c.says) ||
+				if m := parseStatus(d).ready().Message; observe(d).pause != pausedByHold || !strings.Contains(m, c.wantErr) ||
 					strings.Contains(m, encodedURL) {
 					t.Errorf("want a hold that names its cause and no secret: %s", show(d))
 				}
@@ -95,7 +95,7 @@ func TestHoldNamesAFailedWriteAndEndsWithIt(t *testing.T) {
 
 func TestMutatorMayCompleteSecretReferences(t *testing.T) {
 	s := start(t)
-	defer s.policy(t, "Mutating", "deployments",
+	defer s.installPolicy(t, "Mutating", "deployments",
 		mutation(`op: 'add', path: '/spec/template/spec/containers/0/env/0/valueFrom/secretKeyRef/optional', value: false`))()
 	d := s.deployment(connect("redis", "db"))
 	s.create(t, s.recipe("db"), d)
@@ -113,14 +113,14 @@ func TestRolloutStartsWhenTheStatusDoesNotFit(t *testing.T) {
 		s.create(t, d)
 		s.awaitRolledOut(t, d)
 		s.awaitDeployment(t, d, "the status that fits", func(d *appsv1.Deployment) bool { return parseStatus(d).Phrase == phrase })
-		eventually(t, "an event", func() bool { return withReason(s.events(t, d.Name), reasonStatusTruncated) > 0 })
+		eventually(t, "an event", func() bool { return countReason(s.events(t, d.Name), reasonStatusTruncated) > 0 })
 	}
 }
 
 func TestLongMessagesFitIntoAnEvent(t *testing.T) {
 	for _, letter := range []string{"x", "ü", "語"} {
 		if got := shorten(strings.Repeat(letter, 2000)); len(got) > 1024 || !utf8.ValidString(got) {
-			t.Errorf("%d bytes: %q", len(got), got)
+			t.Errorf("got %d bytes, want at most 1024 bytes of valid UTF-8: %q", len(got), got)
 		}
 	}
 }

@@ -25,9 +25,9 @@ import (
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 )
 
-// renders has the control plane render containers into the cluster; other types
-// stay the test's cloud's.
-func (s *system) renders() {
+// enableRendering makes the control plane render containers into the cluster. Other types still use the fake
+// cloud.
+func (s *system) enableRendering() {
 	engine := recipe.NewEngine(recipe.Options{
 		Rendered: renderer.Drivers(renderer.NewRenderer(renderer.RendererOptions{
 			Resolver: scope.NewResolver(map[string]scope.Connect{core.LocalCluster: func(context.Context) (*kubernetes.Cluster, error) {
@@ -49,7 +49,7 @@ func (s *system) renders() {
 	})
 }
 
-// deploy runs a template to its end.
+// deploy deploys a template and waits for it to succeed.
 func (s *system) deploy(t *testing.T, group core.ID, template string) {
 	t.Helper()
 	d, err := s.api.Deploy(t.Context(), group.Resource("Microsoft.Resources/deployments", "shop"),
@@ -59,34 +59,36 @@ func (s *system) deploy(t *testing.T, group core.ID, template string) {
 	}
 	op, err := s.api.AwaitOperation(t.Context(), d.Properties.Operation)
 	if err != nil || op.Status != string(core.StateSucceeded) {
-		t.Fatalf("the deployment ended as %+v (%v)", op, err)
+		t.Fatalf("operation = %+v, %v; want Succeeded", op, err)
 	}
 }
 
-// shop is a template of an application with a cache and a container that is
-// connected to it, in a namespace.
-func shop(application, environment, namespace string) string {
-	return fmt.Sprintf(`{"contentVersion":"1.0.0.0","languageVersion":"2.0","imports":{"Radius":{"provider":"Radius","version":"1.0"}},"resources":{
- "app":{"import":"Radius","type":"Applications.Core/applications@2023-10-01-preview","properties":{"name":%q,"properties":{"environment":%q,
+// shopTemplate returns a template with an application, a cache and a container that connects to the cache.
+func shopTemplate(application, environment, namespace string) string {
+	return fmt.Sprintf(`{"contentVersion":"1.0.0.0","languageVersion":"2.0",
+	"imports":{"Radius":{"provider":"Radius","version":"1.0"}},"resources":{
+ "app":{"import":"Radius","type":"Applications.Core/applications@2023-10-01-preview",
+		"properties":{"name":%q,"properties":{"environment":%q,
    "extensions":[{"kind":"kubernetesNamespace","namespace":%q}]}}},
- "db":{"import":"Radius","type":"Applications.Datastores/redisCaches@2023-10-01-preview","properties":{"name":"db","properties":{"environment":%[2]q,"application":"[reference('app').id]"}}},
- "web":{"import":"Radius","type":"Applications.Core/containers@2023-10-01-preview","properties":{"name":"web","properties":{"application":"[reference('app').id]",
+ "db":{"import":"Radius","type":"Applications.Datastores/redisCaches@2023-10-01-preview",
+		"properties":{"name":"db","properties":{"environment":%[2]q,"application":"[reference('app').id]"}}},
+ "web":{"import":"Radius","type":"Applications.Core/containers@2023-10-01-preview",
+		"properties":{"name":"web","properties":{"application":"[reference('app').id]",
    "container":{"image":"app:1","ports":{"web":{"containerPort":3000}}},"connections":{"redis":{"source":"[reference('db').id]"}}}}}}}`,
 		application, environment, namespace)
 }
 
-// node is what a graph and a catalogue tell of a resource, without the group that
-// it is in.
-type node struct {
+// graphNode is a resource in an application graph, without its resource group.
+type graphNode struct {
 	Type, Name, State string
-	// Connections are "direction name type/name", Stands whether the Deployment of
-	// its name is what it stands for.
-	Connections []string
-	Stands      bool
+	// Connections have the form "direction name type/name". HasDeployment is true if a Deployment with the
+	// resource's name is among its outputs.
+	Connections   []string
+	HasDeployment bool
 }
 
-// known is the catalogue of an application, and its graph.
-func (s *system) known(t *testing.T, application core.ID, ns string) (catalogue []string, graph []node) {
+// catalogueAndGraph returns the resources and the graph of an application.
+func (s *system) catalogueAndGraph(t *testing.T, application core.ID, ns string) (catalogue []string, graph []graphNode) {
 	t.Helper()
 	members, err := s.api.Members(t.Context(), application.Scope(), application, core.ID{})
 	if err != nil {
@@ -96,43 +98,42 @@ func (s *system) known(t *testing.T, application core.ID, ns string) (catalogue 
 		catalogue = append(catalogue, m.Type+"/"+m.Name)
 	}
 	slices.Sort(catalogue)
-	var answer struct {
+	var response struct {
 		Resources []struct {
 			ID, Name, Type, ProvisioningState string
 			Connections                       []struct{ ID, Name, Direction string }
 			OutputResources                   []struct{ ID string }
 		}
 	}
-	if err := s.api.Action(t.Context(), application, "getGraph", containerVersion, map[string]any{}, &answer); err != nil {
+	if err := s.api.Action(t.Context(), application, "getGraph", containerVersion, map[string]any{}, &response); err != nil {
 		t.Fatal(err)
 	}
-	for _, r := range answer.Resources {
-		n := node{Type: r.Type, Name: r.Name, State: r.ProvisioningState}
+	for _, r := range response.Resources {
+		n := graphNode{Type: r.Type, Name: r.Name, State: r.ProvisioningState}
 		for _, c := range r.Connections {
 			to := core.MustParseID(c.ID)
 			n.Connections = append(n.Connections, c.Direction+" "+c.Name+" "+to.Type()+"/"+to.Name())
 		}
 		slices.Sort(n.Connections)
 		for _, o := range r.OutputResources {
-			n.Stands = n.Stands || o.ID == core.KubernetesID(core.LocalCluster, ns, "apps", Kind, r.Name).String()
+			n.HasDeployment = n.HasDeployment || o.ID == core.KubernetesID(core.LocalCluster, ns, "apps", Kind, r.Name).String()
 		}
 		graph = append(graph, n)
 	}
-	slices.SortFunc(graph, func(a, b node) int { return cmp.Or(cmp.Compare(a.Type, b.Type), cmp.Compare(a.Name, b.Name)) })
+	slices.SortFunc(graph, func(a, b graphNode) int { return cmp.Or(cmp.Compare(a.Type, b.Type), cmp.Compare(a.Name, b.Name)) })
 	return catalogue, graph
 }
 
-// TestDeployAndInstall: a template and a chart of annotated objects end in
-// the same catalogue and the same graph, and their pods have the same variables.
-func TestDeployAndInstall(t *testing.T) {
+// Both must produce the same catalogue, the same graph and the same variables.
+func TestTemplateAndChartProduceSameApplication(t *testing.T) {
 	s := start(t)
-	s.renders()
+	s.enableRendering()
 	deployed := s.Namespace(t, "deployed")
 	s.environment(t, "default", "*", deployed)
 	environment := core.GroupID("default").Resource("Applications.Core/environments", "default").String()
 
 	group := core.GroupID("default")
-	s.deploy(t, group, shop(deployed, environment, deployed))
+	s.deploy(t, group, shopTemplate(deployed, environment, deployed))
 
 	chart := t.TempDir()
 	for name, text := range map[string]string{
@@ -156,8 +157,8 @@ func TestDeployAndInstall(t *testing.T) {
 	}
 	adopted := s.awaitRolledOut(t, s.awaitReady(t, s.deployment()))
 
-	wantCatalogue, wantGraph := s.known(t, s.group().Resource("Applications.Core/applications", s.ns), s.ns)
-	gotCatalogue, gotGraph := s.known(t, group.Resource("Applications.Core/applications", deployed), deployed)
+	wantCatalogue, wantGraph := s.catalogueAndGraph(t, s.group().Resource("Applications.Core/applications", s.ns), s.ns)
+	gotCatalogue, gotGraph := s.catalogueAndGraph(t, group.Resource("Applications.Core/applications", deployed), deployed)
 	if diff := gocmp.Diff(wantCatalogue, gotCatalogue); diff != "" || len(gotCatalogue) != 2 {
 		t.Errorf("the catalogue (-installed +deployed)\n%s", diff)
 	}
@@ -165,8 +166,8 @@ func TestDeployAndInstall(t *testing.T) {
 		t.Errorf("the graph (-installed +deployed)\n%s", diff)
 	}
 	for _, n := range gotGraph {
-		if n.Name == "web" && (!n.Stands || len(n.Connections) != 1) {
-			t.Errorf("the container is %+v", n)
+		if n.Name == "web" && (!n.HasDeployment || len(n.Connections) != 1) {
+			t.Errorf("container = %+v, want a Deployment and one connection", n)
 		}
 	}
 	rendered := new(appsv1.Deployment)
@@ -180,14 +181,13 @@ func TestDeployAndInstall(t *testing.T) {
 	}
 }
 
-// TestRenderedIsNotAdopted: what the control plane rendered is nobody's to
-// adopt, hold or hand back, whatever it is annotated with.
+// The controller and the policy ignore a rendered Deployment regardless of its annotations.
 func TestRenderedIsNotAdopted(t *testing.T) {
 	s := start(t)
-	s.renders()
+	s.enableRendering()
 	s.environment(t, "default", "*", s.ns)
 	s.deploy(t, core.GroupID("default"),
-		shop(s.ns, core.GroupID("default").Resource("Applications.Core/environments", "default").String(), s.ns))
+		shopTemplate(s.ns, core.GroupID("default").Resource("Applications.Core/environments", "default").String(), s.ns))
 	web := new(appsv1.Deployment)
 	if err := s.user.Get(t.Context(), kube.ObjectKey{Namespace: s.ns, Name: "web"}, web); err != nil {
 		t.Fatal(err)
@@ -195,7 +195,7 @@ func TestRenderedIsNotAdopted(t *testing.T) {
 	before := marshal(web.Spec)
 	s.create(t, s.recipe("other"))
 	web = s.update(t, web, set(radapp.AnnotationEnabled, "true"), connect("redis", "other"))
-	// What comes after it is adopted: the controller has seen the former.
+	// Once a later Deployment is Ready, the controller has seen the rendered one.
 	d := s.deployment(connect("redis", "other"))
 	d.Name = "after"
 	s.create(t, d)
@@ -204,11 +204,11 @@ func TestRenderedIsNotAdopted(t *testing.T) {
 		t.Fatal(err)
 	}
 	diff := gocmp.Diff(string(before), string(marshal(web.Spec)))
-	if diff != "" || len(web.Finalizers) > 0 || web.Annotations[radapp.AnnotationStatus] != "" || Observe(web).pause != notPaused {
-		t.Errorf("it was touched: finalizers %v, annotations %v\n%s", web.Finalizers, web.Annotations, diff)
+	if diff != "" || len(web.Finalizers) > 0 || web.Annotations[radapp.AnnotationStatus] != "" || observe(web).pause != notPaused {
+		t.Errorf("the rendered Deployment was modified: finalizers %v, annotations %v\n%s", web.Finalizers, web.Annotations, diff)
 	}
 	if _, _, err := s.api.Get(t.Context(), containerID(s.group(), "web"), containerVersion); !core.IsCode(err, core.CodeNotFound) {
-		t.Errorf("it is in the catalogue twice: %v", err)
+		t.Errorf("Get of a second container resource = %v, want NotFound", err)
 	}
 	if n := s.writes.matching("/deployments/web"); len(n) > 0 {
 		t.Errorf("the controller wrote %s", strings.Join(n, "\n"))

@@ -11,19 +11,19 @@ import (
 	"github.com/radial-project/radial/internal/kubernetes/pairing"
 )
 
-// report collects the findings of a pass.
+// report collects the results of a reconcile.
 type report struct {
 	parents pairing.Parents
-	// updating says that an operation on the container resource is running.
+	// updating means that an operation on the container resource is running.
 	updating bool
-	// blocked says that nothing may be injected or released.
+	// blocked means that nothing may be injected or released.
 	blocked bool
 	// phrase, reason and message describe the first cause of not being Ready, if there is one.
 	phrase          radapp.Phrase
 	reason, message string
 	warnings        []metav1.Condition
-	// wait is when to reconcile again if no watch triggers it sooner; 0 is never.
-	wait time.Duration
+	// requeueAfter is the delay before the next reconcile if no watch triggers it sooner. Zero means no timer.
+	requeueAfter time.Duration
 }
 
 // fail records a cause of not being Ready, unless there is one already.
@@ -56,14 +56,15 @@ func (rep *report) warn(kind, message string) {
 	rep.warnings = append(rep.warnings, metav1.Condition{Type: kind, Message: message})
 }
 
-// sooner keeps the earlier of two deadlines; 0 is none.
-func (rep *report) sooner(d time.Duration) {
-	if d > 0 && (rep.wait == 0 || d < rep.wait) {
-		rep.wait = d
+// requeueWithin schedules a reconcile after d unless an earlier one is scheduled. It ignores zero.
+func (rep *report) requeueWithin(d time.Duration) {
+	if d > 0 && (rep.requeueAfter == 0 || d < rep.requeueAfter) {
+		rep.requeueAfter = d
 	}
 }
 
-// recipesReady reports whether all Recipes are Ready. If not, it blocks the rollout and names each of the others.
+// recipesReady reports whether all Recipes are Ready. If not, it blocks the rollout and lists those that are
+// not.
 func (rep *report) recipesReady(recipes []recipeView) bool {
 	var reason string
 	var causes []string
@@ -83,39 +84,39 @@ func (rep *report) recipesReady(recipes []recipeView) bool {
 	return reason == ""
 }
 
-func (rep *report) injection(inj injection) {
+func (rep *report) addInjectionProblems(inj injection) {
 	if len(inj.Unknown) > 0 {
 		rep.warn(conditionUnknownContainer, annotationContainers+" names "+strings.Join(inj.Unknown, ", ")+
 			", which the pod template does not have")
 	}
-	if inj.Missed {
-		rep.block(radapp.PhraseFailed, reasonNoContainer, "no container that "+annotationContainers+
-			" names is in the pod template, so nothing would get the connection data; name one of its containers")
+	if inj.NoTarget {
+		rep.block(radapp.PhraseFailed, reasonNoContainer, "none of the containers in "+annotationContainers+
+			" exists in the pod template, so nothing would receive the connection data; list at least one that does")
 	}
 	for _, message := range inj.Skipped {
 		rep.warn(conditionSkipped, message)
 	}
 	if len(inj.Overridden) > 0 {
-		rep.warn(conditionOverridden, "set by the pod template itself, and left as it is: "+strings.Join(inj.Overridden, ", "))
+		rep.warn(conditionOverridden, "the pod template sets these variables, so they were not injected: "+strings.Join(inj.Overridden, ", "))
 	}
 }
 
 func (rep *report) ready() bool { return rep.reason == "" && !rep.updating }
 
 // status turns the report into the content of the status annotation.
-func (rep *report) status(w *Snapshot, mem pairing.Memory, now time.Time) workloadStatus {
+func (rep *report) status(w *Snapshot, record pairing.Record, now time.Time) workloadStatus {
 	before := parseStatus(w)
 	st := workloadStatus{
-		ObservedHash: w.observedHash, Container: mem.Resource, Phrase: radapp.PhraseReady,
+		ObservedHash: w.observedHash, Container: record.Resource, Phrase: radapp.PhraseReady,
 		Scope: before.Scope, Application: before.Application, Environment: before.Environment,
 	}
 	if p := rep.parents; !p.Group.IsZero() {
 		st.Scope, st.Application, st.Environment = p.Group.String(), p.Application.String(), p.Environment.String()
 	}
-	if len(mem.Previous) > 0 { // After a restart the controller must find the resource that it has yet to delete.
-		st.Container = mem.Previous[0].ID
+	if len(record.Previous) > 0 { // After a restart the controller must find the resource that it has yet to delete.
+		st.Container = record.Previous[0].ID
 	}
-	if op := mem.Operation; op != nil {
+	if op := record.Operation; op != nil {
 		st.Operation = &radapp.DeploymentOperation{ResumeToken: op.ResumeToken, OperationKind: op.OperationKind}
 	}
 	add := func(kind string, status metav1.ConditionStatus, reason, message string) {
@@ -131,10 +132,10 @@ func (rep *report) status(w *Snapshot, mem pairing.Memory, now time.Time) worklo
 		add(radapp.ConditionReady, metav1.ConditionFalse, rep.reason, rep.message)
 	case rep.updating:
 		st.Phrase = radapp.PhraseUpdating
-		add(radapp.ConditionReady, metav1.ConditionFalse, reasonUpdating, "the control plane is working on the container resource")
+		add(radapp.ConditionReady, metav1.ConditionFalse, reasonUpdating, "the control plane is updating the container resource")
 	case w.pause == pausedByUser:
 		add(radapp.ConditionReady, metav1.ConditionTrue, reasonPaused,
-			"the pod template is up to date; its user paused the Deployment, and `kubectl rollout resume` rolls it out")
+			"the pod template is up to date, but a user paused the Deployment; run `kubectl rollout resume` to roll it out")
 	default:
 		add(radapp.ConditionReady, metav1.ConditionTrue, radapp.ReasonReady, "the container resource and the connection data are up to date")
 	}

@@ -19,11 +19,10 @@ import (
 	"github.com/radial-project/radial/internal/core/redact"
 )
 
-// A connection Secret is immutable and named by its content, so that an old
-// ReplicaSet, and a rollback to it, finds what it ran with. Who owns it
-// decides how long it lives, and the garbage collector does the rest: the
-// Deployment while its template refers to it, afterwards the ReplicaSets that
-// still do. The controller therefore neither lists nor watches Secrets.
+// A connection Secret is immutable and named by a hash of its content, so that an old ReplicaSet, or a rollback
+// to it, still finds its data. The Deployment owns the Secret while its template refers to it. After that, the
+// ReplicaSets that still refer to it own it. The garbage collector deletes it with its owners, so the
+// controller never needs to list or watch Secrets.
 
 // ownerReference does not set blockOwnerDeletion, because nothing needs to wait for a Secret.
 func ownerReference(kind string, o client.Object) *metav1ac.OwnerReferenceApplyConfiguration {
@@ -48,7 +47,7 @@ func (p *pass) applySecret(ctx context.Context) error {
 	switch {
 	case err == nil:
 		p.r.secrets.Track(p.key, s.Name, s.ResourceVersion)
-	case !superseded(err): // A policy may quote the data that it refuses.
+	case !isSuperseded(err): // A policy may quote the data that it refuses.
 		var values redact.Values
 		values.Add(p.variables)
 		err = errors.New(values.Text(err.Error()))
@@ -69,7 +68,8 @@ func (p *pass) ensureSecret(ctx context.Context, s *corev1.Secret) error {
 		return err
 	case !maps.EqualFunc(s.Data, data, bytes.Equal):
 		return core.Errorf(core.CodeConflict,
-			"Secret %s/%s has the name of connection data and other content; delete it, and the controller makes its own", s.Namespace, s.Name)
+			"Secret %s/%s already exists with different content; delete it so that the controller can create the connection Secret",
+			s.Namespace, s.Name)
 	case s.DeletionTimestamp == nil && p.current.owns(s):
 		return nil
 	}
@@ -92,17 +92,17 @@ func (p *pass) writeSecret(ctx context.Context, s *corev1.Secret, owners ...*met
 
 // retireOldSecrets cleans up after each change of the template. A failure is no reason to hold the rollout.
 func (p *pass) retireOldSecrets(ctx context.Context) (err error) {
-	if !p.decision.inject || p.session.swept || len(p.initial.secrets) == 0 && p.injection.Hash == "" {
+	if !p.decision.inject || p.session.secretsRetired || len(p.initial.secrets) == 0 && p.injection.Hash == "" {
 		return nil
 	}
-	if p.session.swept, err = p.retireSecrets(ctx); superseded(err) {
+	if p.session.secretsRetired, err = p.retireSecrets(ctx); isSuperseded(err) {
 		return err
 	} else if err != nil { // Only the reason is logged, because a policy's message may quote the old data.
 		p.r.Log.Warn("cannot clean up old connection Secrets",
 			"namespace", p.key.Namespace, "deployment", p.key.Name, "reason", apierrors.ReasonForError(err))
 	}
-	if !p.session.swept {
-		p.report.sooner(revisionRetryDelay)
+	if !p.session.secretsRetired {
+		p.report.requeueWithin(revisionRetryDelay)
 	}
 	return nil
 }

@@ -13,19 +13,19 @@ import (
 	"github.com/radial-project/radial/internal/core/connection"
 )
 
-// pauseState says whether a rollout is paused, and by whom. The held annotation proves nothing beyond that, because
-// objects are copied, restored and rolled back with their annotations.
+// pauseState describes whether a rollout is paused, and by whom. The held annotation proves nothing about the
+// connection data, because objects are copied, restored and rolled back with their annotations.
 type pauseState string
 
 const (
 	notPaused    pauseState = "not paused"
 	pausedByHold pauseState = "held"
-	// pausedByUser is a pause without the held annotation. The controller never ends it.
+	// pausedByUser is a pause without the held annotation. The controller never resumes it.
 	pausedByUser pauseState = "paused by the user"
 )
 
-// Snapshot has the facts about one version of a workload, whatever its kind. It is never modified: a write yields a
-// new snapshot.
+// Snapshot describes one version of a workload, independent of its kind. It is immutable: a write yields a new
+// snapshot.
 type Snapshot struct {
 	*metav1.ObjectMeta
 	object     client.Object
@@ -33,9 +33,10 @@ type Snapshot struct {
 	containers []podContainer
 
 	pause pauseState
-	// marked says that the held annotation is set. Without a pause it is left over from an earlier hold.
+	// marked means that the held annotation is set. Without a pause it is left over from an earlier hold.
 	marked bool
-	// revisionsComplete says that Kubernetes will create no more revisions of this template or of earlier ones.
+	// revisionsComplete means that Kubernetes will create no more revisions of this template or of earlier
+	// ones.
 	revisionsComplete bool
 
 	// observedHash identifies the template and the user's annotations, see [radapp.ObservedHash].
@@ -43,7 +44,7 @@ type Snapshot struct {
 	// dataHash identifies the connection data that the template refers to.
 	dataHash string
 	// injected are the variables that the controller wrote, and secrets the connection Secrets in use.
-	injected entries
+	injected containerEnv
 	secrets  []string
 	// userVariables are the names of the other CONNECTION_ variables, by container.
 	userVariables map[string][]string
@@ -53,7 +54,7 @@ func newSnapshot(o client.Object, metadata *metav1.ObjectMeta, template *corev1.
 	w := &Snapshot{
 		ObjectMeta: metadata, object: o, template: template, containers: containersOf(template), pause: notPaused,
 		observedHash: radapp.ObservedHash(metadata.Annotations, template), dataHash: template.Annotations[connection.HashAnnotation],
-		injected: entries{}, secrets: secretsOf(metadata.Name, template), userVariables: map[string][]string{},
+		injected: containerEnv{}, secrets: secretsOf(metadata.Name, template), userVariables: map[string][]string{},
 	}
 	if _, w.marked = w.Annotations[radapp.AnnotationHeld]; paused && w.marked {
 		w.pause = pausedByHold
@@ -96,24 +97,23 @@ func containersOf(template *corev1.PodTemplateSpec) (all []podContainer) {
 	return all
 }
 
-// entries are injected variables by the name of their container.
-type entries map[string][]corev1.EnvVar
+// containerEnv maps container names to their injected variables.
+type containerEnv map[string][]corev1.EnvVar
 
-func (e entries) add(container, variable, secret string) {
+func (e containerEnv) add(container, variable, secret string) {
 	ref := &corev1.SecretKeySelector{LocalObjectReference: corev1.LocalObjectReference{Name: secret}, Key: variable}
 	e[container] = append(e[container], corev1.EnvVar{Name: variable, ValueFrom: &corev1.EnvVarSource{SecretKeyRef: ref}})
 }
 
-// isInjected recognises an env entry that the controller wrote, by what it refers
-// to: ownership of fields moves when others copy templates, the reference does
-// not.
+// isInjected reports whether the controller injected a variable. It checks the Secret reference rather than
+// field ownership, which changes when other tools copy the template.
 func isInjected(deployment string, e corev1.EnvVar) bool {
 	ref := secretRef(e)
 	return ref.Key == e.Name && connection.IsSecretName(deployment, ref.Name)
 }
 
-// isCopied recognises an env entry that was injected into another Deployment and
-// copied with its pod template: the template still has the hash of that Secret.
+// isCopied reports whether a variable was injected into another Deployment and copied with its pod template,
+// which then still has the hash of that Secret.
 func isCopied(deployment string, template *corev1.PodTemplateSpec, e corev1.EnvVar) bool {
 	ref := secretRef(e)
 	original, ok := strings.CutSuffix(ref.Name, connection.SecretName("", template.Annotations[connection.HashAnnotation]))

@@ -10,28 +10,27 @@ import (
 	"github.com/radial-project/radial/api/radapp"
 )
 
-// workloadStatus is what the controller says about a Deployment in its annotation;
-// the command line reads it too.
+// workloadStatus is the content of the status annotation, which the CLI also reads.
 type workloadStatus radapp.DeploymentStatus
 
-// Types of conditions besides Ready. They are there only while they are true, and
-// do not keep a Deployment from being Ready.
+// Condition types other than Ready. They are present only while they are true and do not prevent a Deployment
+// from being Ready.
 const (
-	// conditionOverridden: the user set variables of the same name.
+	// conditionOverridden means that the user set variables with the same names.
 	conditionOverridden = "VariablesOverridden"
-	// conditionCollision: two properties claim one variable.
+	// conditionCollision means that two properties map to the same variable.
 	conditionCollision = "VariableCollision"
-	// conditionSkipped: a value cannot be passed as a variable and is left out.
+	// conditionSkipped means that a value cannot be passed as a variable and was omitted.
 	conditionSkipped = "VariablesSkipped"
-	// conditionOrder: a variable refers to an injected one that is listed after it.
+	// conditionOrder means that a variable refers to an injected one that is listed after it.
 	conditionOrder = "VariablesNotExpanded"
-	// conditionUnknownContainer: radapp.io/containers names what is not there.
+	// conditionUnknownContainer means that radapp.io/containers names a container that does not exist.
 	conditionUnknownContainer = "UnknownContainer"
-	// conditionAnnotation: an annotation of ours cannot be understood.
+	// conditionAnnotation means that a radapp.io annotation is unknown or invalid.
 	conditionAnnotation = "UnknownAnnotation"
 )
 
-// Reasons of condition Ready, and of events, besides those in api/radapp.
+// Reasons of the Ready condition and of events, in addition to those in api/radapp.
 const (
 	reasonPaused           = "PausedByUser"
 	reasonUpdating         = "Updating"
@@ -40,51 +39,51 @@ const (
 	reasonContainerFailed  = "ContainerFailed"
 	reasonConnectionFailed = "ConnectionFailed"
 	reasonNoContainer      = "NoSuchContainer"
-	// reasonWriteFailed says that the cluster refused or undid a write of the controller.
+	// reasonWriteFailed means that the cluster rejected or reverted one of the controller's writes.
 	reasonWriteFailed = "WriteFailed"
-	// reasonStatusTruncated is an event only: the status does not fit into the annotations.
+	// reasonStatusTruncated is used only in events. The status does not fit into the annotations.
 	reasonStatusTruncated = "StatusTruncated"
-	// reasonHeldLate is an event only: a Deployment was written while nothing
-	// held it, and its pods may have started without their variables.
+	// reasonHeldLate is used only in events. Admission did not hold a rollout, so pods may have started without
+	// their variables.
 	reasonHeldLate = "HeldLate"
-	// reasonTombstone is an event only: a deletion waits for the server.
+	// reasonTombstone is used only in events. A deletion is deferred until the server accepts it.
 	reasonTombstone = "DeletionDeferred"
 )
 
-// parseStatus reads the annotation.
+// parseStatus parses the status annotation.
 func parseStatus(o metav1.Object) workloadStatus {
 	return workloadStatus(radapp.ParseDeploymentStatus(o.GetAnnotations()))
 }
 
-// Text is the annotation's value.
-func (s workloadStatus) Text() string { return string(marshal(s)) }
+// encode returns the value of the status annotation.
+func (s workloadStatus) encode() string { return string(marshal(s)) }
 
-// annotationReserve is the space left free for the hold's mark and for the
-// annotations that Kubernetes adds to a Deployment and to its ReplicaSets.
+// annotationReserve is the number of bytes reserved for the held annotation and for the annotations that
+// Kubernetes adds to a Deployment and its ReplicaSets.
 const annotationReserve = 256
 
-// fit returns the text of the status that fits beside the other annotations: all
-// of it, only whether and why the Deployment is Ready, or "".
-func (s workloadStatus) fit(annotations map[string]string) (text string, whole bool) {
+// fit returns the longest encoding of the status that fits with the other annotations: the complete status,
+// only its Ready condition, or "".
+func (s workloadStatus) fit(annotations map[string]string) (text string, complete bool) {
 	free := validation.TotalAnnotationSizeLimitB - annotationReserve - len(radapp.AnnotationStatus)
 	for k, v := range annotations {
 		if k != radapp.AnnotationStatus && k != radapp.AnnotationHeld {
 			free -= len(k) + len(v)
 		}
 	}
-	if text = s.Text(); len(text) <= free {
+	if text = s.encode(); len(text) <= free {
 		return text, true
 	}
 	ready := s.ready()
 	ready.Message = "see the events"
 	short := workloadStatus{ObservedHash: s.ObservedHash, Phrase: s.Phrase, Conditions: []metav1.Condition{ready}}
-	if text = short.Text(); len(text) <= free {
+	if text = short.encode(); len(text) <= free {
 		return text, false
 	}
 	return "", false
 }
 
-// ready returns the condition Ready, or a zero one.
+// ready returns the Ready condition, or the zero value.
 func (s workloadStatus) ready() metav1.Condition {
 	if c := meta.FindStatusCondition(s.Conditions, radapp.ConditionReady); c != nil {
 		return *c
@@ -92,9 +91,8 @@ func (s workloadStatus) ready() metav1.Condition {
 	return metav1.Condition{}
 }
 
-// maxMessage bounds the messages in the annotation, in bytes: all annotations
-// of an object share 256 KiB, and every ReplicaSet gets a copy. It is also the
-// most that Kubernetes accepts as the note of an event.
+// maxMessage is the maximum length of a status message in bytes. All annotations of an object share 256 KiB,
+// and every ReplicaSet gets a copy. It is also the Kubernetes limit for an event's note.
 const maxMessage = 1024
 
 func shorten(text string) string {

@@ -16,14 +16,15 @@ import (
 	"github.com/radial-project/radial/internal/kubernetes/pairing"
 )
 
-// stopReason says why the controller stops managing a workload.
+// stopReason is the reason why the controller stops managing a workload.
 type stopReason string
 
 const (
 	// stopDeleted means that the workload is being deleted. Only its finalizer is removed, and the garbage
 	// collector deletes its Secrets.
 	stopDeleted stopReason = "deleted"
-	// stopOptedOut means that the annotations no longer ask for adoption. The workload stays as its user wrote it.
+	// stopOptedOut means that the annotations no longer request adoption. The workload is restored to the
+	// user's version.
 	stopOptedOut stopReason = "opted out"
 )
 
@@ -37,10 +38,10 @@ func (p *pass) stopManaging(ctx context.Context, reason stopReason) error {
 		return nil
 	}
 	p.stopReason = reason
-	err := p.run(ctx, stopping)
+	err := p.run(ctx, stopSteps)
 	if apierrors.IsForbidden(err) || apierrors.IsInvalid(err) || apierrors.IsBadRequest(err) {
 		p.report.writeFailed(fmt.Errorf("cannot remove Radial's fields from the Deployment: %w", err))
-		p.sendEvents(p.report.status(p.current, pairing.Memory{}, p.r.now()))
+		p.sendEvents(p.report.status(p.current, pairing.Record{}, p.r.now()))
 	}
 	return err
 }
@@ -56,13 +57,13 @@ func (p *pass) removeContainer(ctx context.Context) error {
 	if !slices.Contains(w.Finalizers, Finalizer) && parseStatus(w).Container == "" && !s.paired() && !w.marked && w.dataHash == "" {
 		return nil
 	}
-	if s.unready.IsZero() {
-		s.unready = p.r.now()
+	if s.unreadySince.IsZero() {
+		s.unreadySince = p.r.now()
 	}
-	if err := p.requestDeletion(ctx, s.unready); err != nil {
+	if err := p.requestDeletion(ctx, s.unreadySince); err != nil {
 		return err
 	}
-	s.mem = pairing.Memory{}
+	s.record = pairing.Record{}
 	return nil
 }
 
@@ -70,32 +71,32 @@ func (p *pass) removeContainer(ctx context.Context) error {
 func (p *pass) requestDeletion(ctx context.Context, since time.Time) error {
 	s, id := p.session, p.containerID()
 	p.track()
-	out, err := p.r.Runner.Remove(ctx, id, containerVersion, string(p.current.UID), &s.mem)
+	out, err := p.r.Runner.Remove(ctx, id, containerVersion, string(p.current.UID), &s.record)
 	p.track()
 	var message string
-	switch op := s.mem.Operation; {
+	switch op := s.record.Operation; {
 	case err != nil:
 		out.RetryAfter = s.nextDelay()
-		message = "the Radial server cannot be reached; its container resource will be deleted when it is back"
+		message = "cannot reach the Radial server; the container resource will be deleted when the server is back"
 	case out.State == pairing.Done:
 		s.attempts = 0
 		return nil
 	case op != nil && op.OperationKind == pairing.DELETE: // One deletion is accepted. Tombstones take over the others.
 		s.attempts = 0
 		accepted, _ := core.ParseID(op.Target)
-		return p.writeTombstones(ctx, slices.DeleteFunc(s.mem.IDs(id), accepted.Equal))
+		return p.writeTombstones(ctx, slices.DeleteFunc(s.record.IDs(id), accepted.Equal))
 	case out.State == pairing.Failed:
 		p.sendEvents(p.failedStatus(reasonContainerFailed, out.Err.Message))
-		message = "the Radial server refuses to delete its container resource; that is tried again without it"
+		message = "the Radial server refused to delete the container resource; the deletion is retried in the background"
 	default:
-		p.report.sooner(out.RetryAfter)
+		p.report.requeueWithin(out.RetryAfter)
 		return errWaiting
 	}
 	if left := deletionTimeout - p.r.now().Sub(since); left > 0 {
-		p.report.sooner(min(out.RetryAfter, left))
+		p.report.requeueWithin(min(out.RetryAfter, left))
 		return errWaiting
 	}
-	if err := p.writeTombstones(ctx, s.mem.IDs(id)); err != nil {
+	if err := p.writeTombstones(ctx, s.record.IDs(id)); err != nil {
 		return err
 	}
 	p.event(corev1.EventTypeWarning, reasonTombstone, message)
@@ -104,10 +105,10 @@ func (p *pass) requestDeletion(ctx context.Context, since time.Time) error {
 
 func (p *pass) failedStatus(reason, message string) workloadStatus {
 	rep := report{phrase: radapp.PhraseFailed, reason: reason, message: message}
-	return rep.status(p.current, pairing.Memory{}, p.r.now())
+	return rep.status(p.current, pairing.Record{}, p.r.now())
 }
 
-// removeFields removes the finalizer and, from a workload that stays, the variables, the hold and the status.
+// removeFields removes the finalizer. After an opt-out it also removes the variables, the hold and the status.
 func (p *pass) removeFields(ctx context.Context) error {
 	if p.stopReason == stopDeleted {
 		path := metadataPath.pointer("finalizers", slices.Index(p.current.Finalizers, Finalizer))
@@ -126,35 +127,35 @@ func (p *pass) removeFields(ctx context.Context) error {
 	p.initial = p.current // The cached object may have had no template.
 	var status workloadStatus
 	var text string
-	if len(p.intent.Faults) > 0 { // A status stays to explain why a misspelt annotation has no effect.
+	if len(p.intent.Problems) > 0 { // A status stays to explain why a misspelt annotation has no effect.
 		var messages []string
-		for _, f := range p.intent.Faults {
+		for _, f := range p.intent.Problems {
 			messages = append(messages, f.Message)
 		}
 		status = p.failedStatus(conditionAnnotation, strings.Join(messages, "; "))
-		text = status.Text()
+		text = status.encode()
 	}
 	p.rememberStatus(text)
-	if err := p.edit(ctx, removeAllFields(p.current, text)); err != nil {
+	if err := p.jsonPatch(ctx, removeAllFields(p.current, text)); err != nil {
 		return err
 	}
-	p.session.unready = time.Time{}
+	p.session.unreadySince = time.Time{}
 	p.sendEvents(status)
 	return nil
 }
 
-// removeSecrets retires the connection Secrets of a workload that stays, and then drops its session.
+// removeSecrets retires the connection Secrets after an opt-out, and then drops the workload's session.
 func (p *pass) removeSecrets(ctx context.Context) error {
 	if p.stopReason == stopDeleted {
 		return nil
 	}
 	if len(p.initial.secrets) > 0 {
 		if done, err := p.retireSecrets(ctx); !done {
-			p.report.sooner(revisionRetryDelay)
+			p.report.requeueWithin(revisionRetryDelay)
 			return err
 		}
 	}
-	if len(p.intent.Faults) == 0 {
+	if len(p.intent.Problems) == 0 {
 		p.r.forget(p.key)
 	}
 	return nil

@@ -40,17 +40,15 @@ import (
 	"github.com/radial-project/radial/internal/testenv/servertest"
 )
 
-// system is a cluster with Radial installed, a whole control plane, and the
-// real controllers, which act under their own ServiceAccount's grants. Each
-// test has a control plane and a namespace of its own.
+// system is a cluster with Radial installed, a control plane, and the real controllers running with their
+// ServiceAccount's permissions. Each test has its own control plane and namespace.
 type system struct {
-	*world
+	*testCluster
 	ns      string
 	server  *servertest.Plane
 	api     *client.Client
-	recipes *cloud
-	// writes are the controller's to the API server, calls those to the
-	// control plane.
+	recipes *fakeCloud
+	// writes records the controller's writes to the API server, and calls its requests to the control plane.
 	writes recorder
 	calls  recorder
 	// now is the controller's clock.
@@ -58,16 +56,15 @@ type system struct {
 	stop func()
 }
 
-// cloud is what the recipes of a test reach: it answers values, and a gate
-// makes a recipe take as long as the test says.
-type cloud struct {
+// fakeCloud runs the recipes of a test. It returns fixed values and can block a recipe.
+type fakeCloud struct {
 	mu       sync.Mutex
 	password string
 	gates    map[string]chan struct{}
 }
 
-// shut makes the next runs for the resource wait until open is called.
-func (c *cloud) shut(name string) (open func()) {
+// block makes recipe runs for the resource wait until unblock is called.
+func (c *fakeCloud) block(name string) (unblock func()) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	gate := make(chan struct{})
@@ -75,13 +72,13 @@ func (c *cloud) shut(name string) (open func()) {
 	return sync.OnceFunc(func() { close(gate) })
 }
 
-func (c *cloud) rotate(password string) {
+func (c *fakeCloud) rotate(password string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.password = password
 }
 
-func (c *cloud) Execute(ctx context.Context, r recipe.Request) (recipe.Result, error) {
+func (c *fakeCloud) Execute(ctx context.Context, r recipe.Request) (recipe.Result, error) {
 	name := r.Resource.ID.Name()
 	c.mu.Lock()
 	gate := c.gates[name]
@@ -101,14 +98,14 @@ func (c *cloud) Execute(ctx context.Context, r recipe.Request) (recipe.Result, e
 	}, nil
 }
 
-// recorder keeps what a transport sent, reads left out.
+// recorder counts the requests of a transport and stores its writes.
 type recorder struct {
 	mu   sync.Mutex
 	all  int
 	sent []string
 }
 
-func (r *recorder) through(next http.RoundTripper, counts func(*http.Request) bool) http.RoundTripper {
+func (r *recorder) wrap(next http.RoundTripper, counts func(*http.Request) bool) http.RoundTripper {
 	return roundTripper(func(req *http.Request) (*http.Response, error) {
 		if counts(req) {
 			var body []byte
@@ -131,7 +128,7 @@ type roundTripper func(*http.Request) (*http.Response, error)
 
 func (f roundTripper) RoundTrip(r *http.Request) (*http.Response, error) { return f(r) }
 
-// matching returns the writes whose text holds all of the parts.
+// matching returns the writes that contain all the given strings.
 func (r *recorder) matching(parts ...string) []string {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -163,7 +160,7 @@ func (r *recorder) total() int {
 func start(t *testing.T) *system {
 	t.Helper()
 	s := prepare(t)
-	s.control(t)
+	s.startControllers(t)
 	return s
 }
 
@@ -172,7 +169,8 @@ func prepare(t *testing.T) *system {
 	t.Helper()
 	w := cluster(t)
 	s := &system{
-		world: w, ns: w.Namespace(t, "adopt"), server: servertest.Start(t), recipes: &cloud{password: "first", gates: map[string]chan struct{}{}},
+		testCluster: w, ns: w.Namespace(t, "adopt"), server: servertest.Start(t),
+		recipes: &fakeCloud{password: "first", gates: map[string]chan struct{}{}},
 	}
 	s.server.Recipes.OnExecute(s.recipes.Execute)
 	s.api = client.New(s.server.URL, client.Options{})
@@ -180,17 +178,16 @@ func prepare(t *testing.T) *system {
 	return s
 }
 
-// environment makes an environment in group default that some namespaces may
-// use.
+// environment creates an environment in the group "default" that allows the given namespaces.
 func (s *system) environment(t *testing.T, name string, namespaces ...string) {
 	t.Helper()
 	s.server.Put(servertest.EnvironmentID(name), servertest.APIVersion, fmt.Sprintf(
 		`{"location":"global","properties":{"compute":{"kind":"kubernetes","namespace":"default"},"allowedNamespaces":%s}}`, marshal(namespaces)))
 }
 
-// control starts both controllers, as cmd/radial-controller does, restricted to
-// the test's namespace and any others. A second call restarts them.
-func (s *system) control(t *testing.T, others ...string) {
+// startControllers starts both controllers as cmd/radial-controller does, restricted to the test's namespace
+// and others. A second call restarts them.
+func (s *system) startControllers(t *testing.T, others ...string) {
 	t.Helper()
 	if s.stop != nil {
 		s.stop()
@@ -199,7 +196,7 @@ func (s *system) control(t *testing.T, others ...string) {
 	config.Impersonate = rest.ImpersonationConfig{UserName: controllerUser, Groups: []string{
 		"system:serviceaccounts", "system:serviceaccounts:" + installation.Namespace, "system:authenticated"}}
 	config.Wrap(func(next http.RoundTripper) http.RoundTripper {
-		return s.writes.through(next, func(r *http.Request) bool {
+		return s.writes.wrap(next, func(r *http.Request) bool {
 			return r.Method != http.MethodGet && !strings.Contains(r.URL.Path, "/events")
 		})
 	})
@@ -220,7 +217,7 @@ func (s *system) control(t *testing.T, others ...string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	api := client.New(s.server.URL, client.Options{Transport: s.calls.through(http.DefaultTransport, func(r *http.Request) bool {
+	api := client.New(s.server.URL, client.Options{Transport: s.calls.wrap(http.DefaultTransport, func(r *http.Request) bool {
 		return !strings.Contains(r.URL.Path, "/watch/changes")
 	})})
 	waker := pairing.NewWaker(api, log)
@@ -233,7 +230,7 @@ func (s *system) control(t *testing.T, others ...string) {
 	}
 	deployments := &Reconciler{
 		Client: mgr.GetClient(), Reader: mgr.GetAPIReader(), API: api, Waker: waker,
-		Runner: &pairing.Runner{API: api, Gone: recipecontroller.OwnerGone(mgr.GetAPIReader(), core.LocalCluster)},
+		Runner: &pairing.Runner{API: api, OwnerGone: recipecontroller.OwnerGone(mgr.GetAPIReader(), core.LocalCluster)},
 		Events: mgr.GetEventRecorder(FieldManager), Log: log, Cluster: core.LocalCluster, Namespace: installation.Namespace,
 		Now: s.now,
 	}
@@ -245,14 +242,14 @@ func (s *system) control(t *testing.T, others ...string) {
 	go func() {
 		defer close(done)
 		if err := mgr.Start(ctx); err != nil {
-			t.Errorf("the controllers ended: %v", err)
+			t.Errorf("the manager failed: %v", err)
 		}
 	}()
 	s.stop = sync.OnceFunc(func() { cancel(); <-done })
 	t.Cleanup(s.stop)
 }
 
-// deployment is one in the test's namespace.
+// deployment returns a Deployment for the test's namespace.
 func (s *system) deployment(changes ...change) *appsv1.Deployment {
 	d := inNamespace(s.ns, deployment(changes...))
 	d.Spec.Replicas = ptr.To[int32](1)
@@ -268,15 +265,14 @@ func (s *system) create(t *testing.T, objects ...kube.Object) {
 	}
 }
 
-// recipe is a Redis.
+// recipe returns a Redis Recipe for the test's namespace.
 func (s *system) recipe(name string) *radapp.Recipe {
 	return &radapp.Recipe{
 		ObjectMeta: metav1.ObjectMeta{Namespace: s.ns, Name: name}, Spec: radapp.RecipeSpec{Type: "Applications.Datastores/redisCaches"},
 	}
 }
 
-// update changes an object as its user does, again where another write came
-// between.
+// update modifies a Deployment as a user and retries on conflicts.
 func (s *system) update(t *testing.T, d *appsv1.Deployment, changes ...change) *appsv1.Deployment {
 	t.Helper()
 	for {
@@ -296,29 +292,28 @@ func (s *system) update(t *testing.T, d *appsv1.Deployment, changes ...change) *
 	}
 }
 
-// settled is a Deployment whose status speaks of it as it is.
-func settled(d *appsv1.Deployment) bool {
-	return parseStatus(d).ObservedHash == Observe(d).observedHash
+// statusIsCurrent reports whether the status describes the current version of a Deployment.
+func statusIsCurrent(d *appsv1.Deployment) bool {
+	return parseStatus(d).ObservedHash == observe(d).observedHash
 }
 
-// awaitReady waits until the controller says Ready of the object as it is.
+// awaitReady waits until the current version of a Deployment is Ready and released.
 func (s *system) awaitReady(t *testing.T, d *appsv1.Deployment) *appsv1.Deployment {
 	t.Helper()
 	return s.awaitDeployment(t, d, "Ready", func(d *appsv1.Deployment) bool {
-		return settled(d) && parseStatus(d).ready().Status == metav1.ConditionTrue && Observe(d).pause != pausedByHold
+		return statusIsCurrent(d) && parseStatus(d).ready().Status == metav1.ConditionTrue && observe(d).pause != pausedByHold
 	})
 }
 
-// awaitReason waits until Ready is false for a reason.
+// awaitReason waits until the Ready condition has the given reason.
 func (s *system) awaitReason(t *testing.T, d *appsv1.Deployment, reason string) *appsv1.Deployment {
 	t.Helper()
 	return s.awaitDeployment(t, d, "reason "+reason, func(d *appsv1.Deployment) bool {
-		return settled(d) && parseStatus(d).ready().Reason == reason
+		return statusIsCurrent(d) && parseStatus(d).ready().Reason == reason
 	})
 }
 
-// awaitRolledOut waits until the Deployment controller has seen the object and
-// its pods are there.
+// awaitRolledOut waits until all pods of the current version are available.
 func (s *system) awaitRolledOut(t *testing.T, d *appsv1.Deployment) *appsv1.Deployment {
 	t.Helper()
 	return s.awaitDeployment(t, d, "rolled out", func(d *appsv1.Deployment) bool {
@@ -327,7 +322,7 @@ func (s *system) awaitRolledOut(t *testing.T, d *appsv1.Deployment) *appsv1.Depl
 	})
 }
 
-// groupOf is the resource group of the test's namespace.
+// group returns the resource group of the test's namespace.
 func (s *system) group() core.ID {
 	return core.GroupID(core.ImplicitGroup(core.LocalCluster, "default", s.ns))
 }
@@ -341,11 +336,10 @@ func (s *system) container(t *testing.T, name string) *arm.Resource {
 	return r
 }
 
-// awaitNoResource waits, along the change stream, until there is no such
-// resource.
+// awaitNoResource watches the change stream until a resource is deleted.
 func (s *system) awaitNoResource(t *testing.T, id core.ID, apiVersion string) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), limit)
+	ctx, cancel := context.WithTimeout(t.Context(), waitTimeout)
 	defer cancel()
 	gone := false
 	_ = s.api.Watch(ctx, func(ch arm.Change) {
@@ -355,12 +349,12 @@ func (s *system) awaitNoResource(t *testing.T, id core.ID, apiVersion string) {
 		}
 	}, client.WatchOptions{})
 	if !gone {
-		t.Fatalf("%s is still there after %s", id, limit)
+		t.Fatalf("%s still exists after %s", id, waitTimeout)
 	}
 }
 
-// countReplicaSets counts every ReplicaSet of the namespace that ever was, from
-// now until the returned function is called.
+// countReplicaSets returns a function that counts the ReplicaSets that have existed in the namespace since this
+// call.
 func (s *system) countReplicaSets(t *testing.T) (count func() int) {
 	t.Helper()
 	var list appsv1.ReplicaSetList
@@ -381,7 +375,7 @@ func (s *system) countReplicaSets(t *testing.T) (count func() int) {
 	}()
 	t.Cleanup(w.Stop)
 	return func() int {
-		// What a list shows, the watch has shown or is about to.
+		// List as well, because the watch may lag.
 		var now appsv1.ReplicaSetList
 		if err := s.user.List(t.Context(), &now, kube.InNamespace(s.ns)); err != nil {
 			t.Fatal(err)
@@ -395,8 +389,7 @@ func (s *system) countReplicaSets(t *testing.T) (count func() int) {
 	}
 }
 
-// env reads the variables of a container as a kubelet would: from the Secrets
-// that it refers to.
+// env resolves the variables of a container from their Secrets, as a kubelet would.
 func (s *system) env(t *testing.T, c corev1.Container) map[string]string {
 	t.Helper()
 	return s.envIn(t, s.ns, c)
@@ -424,7 +417,7 @@ func (s *system) envIn(t *testing.T, ns string, c corev1.Container) map[string]s
 	return out
 }
 
-// wantEnv is what connection redis to Recipe db carries.
+// wantEnv returns the variables of the connection "redis" to the Recipe "db".
 func wantEnv(password string) map[string]string {
 	return map[string]string{
 		"CONNECTION_REDIS_HOST": "db.example.com", "CONNECTION_REDIS_PORT": "6379", "CONNECTION_REDIS_TLS": "true",
@@ -432,7 +425,7 @@ func wantEnv(password string) map[string]string {
 	}
 }
 
-// events about a Deployment, as "reason: note".
+// events returns the events of a Deployment as "reason: note".
 func (s *system) events(t *testing.T, name string) []string {
 	t.Helper()
 	var list eventsv1.EventList
@@ -452,7 +445,7 @@ func (s *system) events(t *testing.T, name string) []string {
 	return out
 }
 
-func withReason(events []string, reason string) int {
+func countReason(events []string, reason string) int {
 	n := 0
 	for _, e := range events {
 		if strings.HasPrefix(e, reason+": ") {
@@ -462,7 +455,7 @@ func withReason(events []string, reason string) int {
 	return n
 }
 
-// rotate makes the Recipe's next run answer another password, and runs it.
+// rotate changes the password that the recipe returns and triggers another run.
 func (s *system) rotate(t *testing.T, r *radapp.Recipe, password string) {
 	t.Helper()
 	s.recipes.rotate(password)
@@ -474,7 +467,7 @@ func (s *system) rotate(t *testing.T, r *radapp.Recipe, password string) {
 
 type condition = metav1.Condition
 
-// awaitRecipe waits until a Recipe is Ready as it stands.
+// awaitRecipe waits until the current generation of a Recipe is Ready.
 func (s *system) awaitRecipe(t *testing.T, r *radapp.Recipe) {
 	t.Helper()
 	generation := r.Generation

@@ -25,42 +25,40 @@ import (
 	"github.com/radial-project/radial/internal/kubernetes/pairing"
 )
 
-// A tombstone is a ConfigMap in the controller's namespace that stands for a
-// deletion which the control plane has not accepted yet, so that neither a
-// namespace nor a `helm uninstall` waits for a server that is away.
+// A tombstone is a ConfigMap in the controller's namespace that records a deletion that the control plane has
+// not accepted yet. It lets the deletion of a namespace or a `helm uninstall` finish while the server is down.
 const (
-	// tombstoneLabel marks the ConfigMaps.
+	// tombstoneLabel marks a ConfigMap as a tombstone.
 	tombstoneLabel = "radapp.io/tombstone"
-	// tombstoneKind is what the Waker knows them as.
+	// tombstoneKind is the kind under which the Waker tracks tombstones.
 	tombstoneKind = "Tombstone"
 
 	keyID      = "id"
 	keyVersion = "apiVersion"
 	keyOwner   = "ownerUid"
-	keyObject  = "object" // for people: <namespace>/<name>
+	keyObject  = "object" // Its value is the Deployment's <namespace>/<name>.
 )
 
-// writeTombstones writes tombstones for deletions that a Deployment leaves behind, and
-// sees to them from now on. A second one for the same deletion is the same
-// object.
+// writeTombstones creates and queues a tombstone for each id. It is idempotent, because a tombstone's name is
+// derived from the id and the workload's UID.
 func (p *pass) writeTombstones(ctx context.Context, ids []core.ID) error {
 	r, uid := p.r, string(p.current.UID)
 	for _, id := range ids {
 		sum := sha256.Sum256([]byte(id.Key() + "\x00" + uid))
-		stone := &corev1.ConfigMap{
+		tombstone := &corev1.ConfigMap{
 			ObjectMeta: metav1.ObjectMeta{
 				Namespace: r.Namespace, Name: "tombstone-" + hex.EncodeToString(sum[:8]), Labels: map[string]string{tombstoneLabel: "true"},
 			},
 			Data: map[string]string{keyID: id.String(), keyVersion: containerVersion, keyOwner: uid, keyObject: p.key.String()},
 		}
-		if err := r.Client.Create(ctx, stone); err != nil && !apierrors.IsAlreadyExists(err) {
+		if err := r.Client.Create(ctx, tombstone); err != nil && !apierrors.IsAlreadyExists(err) {
 			return err
 		}
 		r.mu.Lock()
 		q := r.tombstones
 		r.mu.Unlock()
 		if q != nil {
-			q.AddRateLimited(reconcile.Request{NamespacedName: client.ObjectKeyFromObject(stone)})
+			q.AddRateLimited(reconcile.Request{NamespacedName: client.ObjectKeyFromObject(tombstone)})
 		}
 	}
 	return nil
@@ -77,7 +75,7 @@ func (r *Reconciler) queueTombstones(ctx context.Context, q pairing.Queue) {
 			}
 			return
 		}
-		r.Log.Warn("list the deletions that wait for the control plane", "namespace", r.Namespace, "error", err)
+		r.Log.Warn("cannot list deferred deletions", "namespace", r.Namespace, "error", err)
 		_ = core.Sleep(ctx, core.Backoff{Initial: time.Second, Max: time.Minute}.Delay(retry))
 	}
 }
@@ -97,35 +95,35 @@ func (r *Reconciler) setupTombstones(mgr manager.Manager) error {
 		WatchesRawSource(r.Waker.Source(tombstoneKind)).
 		WithOptions(controller.Options{
 			SkipNameValidation: ptr.To(true),
-			// The change stream's reconnect wakes them; this is for a server that
-			// answers and refuses.
+			// A reconnect of the change stream requeues tombstones. This backoff covers a server that is
+			// reachable but rejects the deletion.
 			RateLimiter: workqueue.NewTypedItemExponentialFailureRateLimiter[reconcile.Request](500*time.Millisecond, time.Minute),
 		}).
 		Complete(pairing.Traced("tombstone", reconcile.Func(r.reconcileTombstone)))
 }
 
-// reconcileTombstone asks for one deferred deletion, and drops the tombstone once the
-// control plane has accepted it or has nothing of it.
+// reconcileTombstone requests a deferred deletion. It deletes the tombstone once the control plane has accepted
+// the request or the resource no longer exists.
 func (r *Reconciler) reconcileTombstone(ctx context.Context, req reconcile.Request) (reconcile.Result, error) {
 	o := pairing.Object{Kind: tombstoneKind, Namespace: req.Namespace, Name: req.Name}
-	stone := new(corev1.ConfigMap)
-	if err := r.Reader.Get(ctx, req.NamespacedName, stone); err != nil {
+	tombstone := new(corev1.ConfigMap)
+	if err := r.Reader.Get(ctx, req.NamespacedName, tombstone); err != nil {
 		r.Waker.Forget(o)
 		return reconcile.Result{}, client.IgnoreNotFound(err)
 	}
-	id, err := core.ParseID(stone.Data[keyID])
+	id, err := core.ParseID(tombstone.Data[keyID])
 	if err == nil && id.IsResource() {
 		r.Waker.Track(o, true, id)
-		namespace, _, _ := strings.Cut(stone.Data[keyObject], "/")
-		_, err = r.API.Delete(server.For(ctx, core.Namespace{Cluster: r.Cluster, Name: namespace}), id, stone.Data[keyVersion],
-			stone.Data[keyOwner])
+		namespace, _, _ := strings.Cut(tombstone.Data[keyObject], "/")
+		_, err = r.API.Delete(server.For(ctx, core.Namespace{Cluster: r.Cluster, Name: namespace}), id, tombstone.Data[keyVersion],
+			tombstone.Data[keyOwner])
 		switch core.CodeOf(err) {
 		case "", core.CodeNotFound, core.CodeNameConflict, core.CodeInvalidResourceType:
-			// Accepted, gone, or another's by now.
+			// The deletion was accepted, or the resource is gone or has another owner.
 		default:
-			return reconcile.Result{}, errors.Join(errors.New("a deletion that waits for the control plane"), err)
+			return reconcile.Result{}, errors.Join(errors.New("deferred deletion failed"), err)
 		}
 	}
 	r.Waker.Forget(o)
-	return reconcile.Result{}, client.IgnoreNotFound(r.Client.Delete(ctx, stone, client.Preconditions{UID: &stone.UID}))
+	return reconcile.Result{}, client.IgnoreNotFound(r.Client.Delete(ctx, tombstone, client.Preconditions{UID: &tombstone.UID}))
 }

@@ -18,8 +18,7 @@ import (
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 )
 
-// manifest is a Deployment as a chart renders it, with one container. extra is
-// further YAML of the spec.
+// manifest returns the YAML of a Deployment with one container. extra is inserted into its spec.
 func manifest(name, container, image, extra string) string {
 	return fmt.Sprintf(`apiVersion: apps/v1
 kind: Deployment
@@ -41,15 +40,14 @@ spec:
           ports: [{containerPort: 3000}]
           env:
             - name: OWN
-              value: mine
+              value: custom
 `, name, extra, container, image)
 }
 
-// tool is a way in which teams apply what they render.
+// tool is a way to apply a manifest.
 type tool struct {
 	name string
-	// apply installs and upgrades. before is what was applied last, "" at
-	// first.
+	// apply installs or upgrades. before is the previous manifest, or "" for an install.
 	apply func(t *testing.T, s *system, before, now string)
 }
 
@@ -76,8 +74,8 @@ var tools = []tool{
 	}},
 }
 
-// threeWay is what Helm 3 does: the patch from the old manifest to the new one,
-// over what is live.
+// threeWay applies a three-way merge patch of the old manifest, the new manifest and the live object, as Helm 3
+// does.
 func threeWay(t *testing.T, s *system, before, now string) {
 	t.Helper()
 	asJSON := func(text string) []byte {
@@ -115,25 +113,23 @@ func threeWay(t *testing.T, s *system, before, now string) {
 	}
 }
 
-// TestReapply: what is injected survives every tool's re-apply, none meets a
-// conflict, each upgrade is one ReplicaSet, and a renamed container takes the
-// data along and leaves nothing behind.
-func TestReapply(t *testing.T) {
+// No tool hits a conflict, each upgrade creates one ReplicaSet, and the variables follow a renamed container.
+func TestInjectionSurvivesReapplyByEveryTool(t *testing.T) {
 	clustertest.Long(t)
 	s := start(t)
 	s.create(t, s.recipe("db"))
 	for _, tool := range tools {
-		t.Run("K-6 "+tool.name, func(t *testing.T) {
+		t.Run(tool.name, func(t *testing.T) {
 			d := s.deployment()
 			want := wantEnv("first")
-			want["OWN"] = "mine"
+			want["OWN"] = "custom"
 			check := func(step, container, image string) *appsv1.Deployment {
 				t.Helper()
 				d := s.awaitReady(t, d)
 				d = s.awaitRolledOut(t, d)
 				cs := d.Spec.Template.Spec.Containers
 				if len(cs) != 1 || cs[0].Name != container || cs[0].Image != image {
-					t.Fatalf("%s: containers %s", step, marshal(cs))
+					t.Fatalf("%s: unexpected containers %s", step, marshal(cs))
 				}
 				if diff := cmp.Diff(want, s.env(t, cs[0])); diff != "" {
 					t.Errorf("%s: variables (-want +got)\n%s", step, diff)
@@ -150,9 +146,9 @@ func TestReapply(t *testing.T) {
 			}
 
 			tool.apply(t, s, first, first)
-			check("the same again", "web", "app:1")
+			check("unchanged apply", "web", "app:1")
 			if n := sets(); n != 1 {
-				t.Errorf("the same again: %d ReplicaSets, want 1", n)
+				t.Errorf("unchanged apply: %d ReplicaSets, want 1", n)
 			}
 
 			second := manifest("web", "web", "app:2", "")
@@ -169,11 +165,12 @@ func TestReapply(t *testing.T) {
 				t.Errorf("container renamed: %d ReplicaSets, want 3", n)
 			}
 
-			own := strings.Replace(third, "- name: OWN\n              value: mine", "- name: CONNECTION_REDIS_HOST\n              value: mine", 1)
+			own := strings.Replace(third, "- name: OWN\n              value: custom",
+				"- name: CONNECTION_REDIS_HOST\n              value: custom", 1)
 			tool.apply(t, s, third, own)
 			delete(want, "OWN")
-			want["CONNECTION_REDIS_HOST"] = "mine"
-			check("a variable of the user's", "site", "app:2")
+			want["CONNECTION_REDIS_HOST"] = "custom"
+			check("variable overridden", "site", "app:2")
 			d = s.awaitDeployment(t, d, "condition about the variable", func(d *appsv1.Deployment) bool {
 				for _, c := range parseStatus(d).Conditions {
 					if c.Type == conditionOverridden && strings.Contains(c.Message, "site: CONNECTION_REDIS_HOST") {
@@ -185,20 +182,18 @@ func TestReapply(t *testing.T) {
 			if err := s.user.Delete(t.Context(), d); err != nil {
 				t.Fatal(err)
 			}
-			s.awaitGone(t, d, &appsv1.DeploymentList{}, limit)
+			s.awaitGone(t, d, &appsv1.DeploymentList{}, waitTimeout)
 		})
 	}
 }
 
-// TestReapply_K6_paused: a chart that says paused: false meets no conflict and
-// releases nothing.
-func TestReapply_K6_paused(t *testing.T) {
+func TestManifestWithPausedFalseDoesNotReleaseHold(t *testing.T) {
 	clustertest.Long(t)
 	s := start(t)
 	for _, tool := range tools[:5] {
-		t.Run("K-6 "+tool.name, func(t *testing.T) {
-			open := s.recipes.shut("db")
-			defer open()
+		t.Run(tool.name, func(t *testing.T) {
+			unblock := s.recipes.block("db")
+			defer unblock()
 			recipe := s.recipe("db")
 			s.create(t, recipe)
 			first, second := manifest("web", "web", "app:1", "  paused: false\n"), manifest("web", "web", "app:2", "  paused: false\n")
@@ -208,10 +203,10 @@ func TestReapply_K6_paused(t *testing.T) {
 			if err := s.user.Get(t.Context(), kube.ObjectKeyFromObject(d), d); err != nil {
 				t.Fatal(err)
 			}
-			if Observe(d).pause != pausedByHold {
-				t.Errorf("pause %s, want held", Observe(d).pause)
+			if observe(d).pause != pausedByHold {
+				t.Errorf("pause %s, want held", observe(d).pause)
 			}
-			open()
+			unblock()
 			d = s.awaitReady(t, d)
 			tool.apply(t, s, second, first)
 			d = s.awaitReady(t, d)
@@ -221,14 +216,13 @@ func TestReapply_K6_paused(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			s.awaitGone(t, d, &appsv1.DeploymentList{}, limit)
-			s.awaitGone(t, recipe, &radapp.RecipeList{}, limit)
+			s.awaitGone(t, d, &appsv1.DeploymentList{}, waitTimeout)
+			s.awaitGone(t, recipe, &radapp.RecipeList{}, waitTimeout)
 		})
 	}
 }
 
-// TestOperations: what people do to Deployments works on adopted ones.
-func TestOperations(t *testing.T) {
+func TestKubectlRolloutCommandsWorkAfterAdoption(t *testing.T) {
 	s := start(t)
 	recipe := s.recipe("db")
 	d := s.deployment(connect("redis", "db"))
@@ -267,17 +261,16 @@ func TestOperations(t *testing.T) {
 		t.Errorf("after pause, change and resume %d ReplicaSets, want 4", n)
 	}
 
-	// The data moves on, then the user rolls back to a revision with old data
-	// and old annotations: the old ReplicaSet still has its Secret, and the new
-	// pods get today's.
+	// The data changes, and then the user rolls back to a revision with old data and annotations. The old
+	// ReplicaSet still has its Secret, and the new pods get the current data.
 	s.rotate(t, recipe, "second")
 	d = s.awaitDeployment(t, d, "rotated", func(d *appsv1.Deployment) bool {
-		return settled(d) && Observe(d).pause == notPaused &&
+		return statusIsCurrent(d) && observe(d).pause == notPaused &&
 			s.env(t, d.Spec.Template.Spec.Containers[0])["CONNECTION_REDIS_PASSWORD"] == "second"
 	})
 	d = ready()
 	for _, rs := range s.replicaSets(t, d) {
-		s.env(t, rs.Spec.Template.Spec.Containers[0]) // fails where a Secret is missing
+		s.env(t, rs.Spec.Template.Spec.Containers[0]) // This fails if a Secret is missing.
 	}
 	kubectl("rollout", "undo", "deployment/web", "--to-revision=1")
 	d = ready()
@@ -288,13 +281,13 @@ func TestOperations(t *testing.T) {
 		t.Errorf("after the rollback, variables (-want +got)\n%s", diff)
 	}
 
-	// What a rollback copied is ours by what it refers to: handing back takes it.
+	// Opting out also removes the variables that the rollback copied.
 	s.update(t, d, unset(radapp.AnnotationConnection+"redis"))
-	d = s.awaitDeployment(t, d, "handed back", func(d *appsv1.Deployment) bool { return len(d.Finalizers) == 0 && !d.Spec.Paused })
+	d = s.awaitDeployment(t, d, "detached", func(d *appsv1.Deployment) bool { return len(d.Finalizers) == 0 && !d.Spec.Paused })
 	if env := d.Spec.Template.Spec.Containers[0].Env; len(env) > 0 || d.Spec.Template.Annotations[connection.HashAnnotation] != "" {
-		t.Errorf("after a rollback and handing back: %s", show(d))
+		t.Errorf("injected fields remain after a rollback and an opt-out: %s", show(d))
 	}
-	// And rolling back to a connected revision adopts again, by its annotations.
+	// Rolling back to a connected revision restores its annotations, so the Deployment is adopted again.
 	d = s.awaitRolledOut(t, d)
 	kubectl("rollout", "undo", "deployment/web")
 	d = ready()
@@ -302,8 +295,8 @@ func TestOperations(t *testing.T) {
 		t.Errorf("after rolling back to a connected revision, variables (-want +got)\n%s", diff)
 	}
 	s.update(t, d, unset(radapp.AnnotationConnection+"redis"))
-	d = s.awaitDeployment(t, d, "handed back", func(d *appsv1.Deployment) bool { return len(d.Finalizers) == 0 && !d.Spec.Paused })
+	d = s.awaitDeployment(t, d, "detached", func(d *appsv1.Deployment) bool { return len(d.Finalizers) == 0 && !d.Spec.Paused })
 	if env := d.Spec.Template.Spec.Containers[0].Env; len(env) > 0 {
-		t.Errorf("entries that kubectl owns since its rollback stay: %s", marshal(env))
+		t.Errorf("variables that kubectl owns after the rollback were not removed: %s", marshal(env))
 	}
 }

@@ -10,154 +10,155 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// Intend prepares m for a goal before anything is sent: the goal's id becomes
-// m.Resource, and what m was paired with before moves to m.Previous. It reports
-// whether m changed in a way that must be stored before Apply, so that a
-// process killed right after its PUT leaves an object that still knows the id.
-func Intend(goal Goal, m *Memory) bool {
-	want := goal.ID.String()
-	if strings.EqualFold(m.Resource, want) || m.Resource != "" && strings.EqualFold(m.Requested, want) {
+// RecordIntent sets rec.Resource to the desired id and moves the resource that rec was paired with before to
+// rec.Previous. It reports whether rec changed. If so, the caller must store rec before calling Apply, so that the id
+// is not lost when the process is killed right after the PUT.
+func RecordIntent(desired Desired, rec *Record) bool {
+	want := desired.ID.String()
+	if strings.EqualFold(rec.Resource, want) || rec.Resource != "" && strings.EqualFold(rec.Requested, want) {
 		return false
 	}
-	if m.Resource != "" {
-		m.Previous = append(without(m.Previous, m.Resource), Former{m.Resource, m.APIVersion})
+	if rec.Resource != "" {
+		rec.Previous = append(without(rec.Previous, rec.Resource), Former{rec.Resource, rec.APIVersion})
 	}
-	m.Previous = without(m.Previous, want)
-	m.Requested, m.Resource, m.APIVersion = want, want, goal.APIVersion
-	m.AppliedHash, m.LiveHash, m.Failure = "", "", nil
+	rec.Previous = without(rec.Previous, want)
+	rec.Requested, rec.Resource, rec.APIVersion = want, want, desired.APIVersion
+	rec.AppliedHash, rec.LiveHash, rec.Failure = "", "", nil
 	return true
 }
 
 func without(all []Former, id string) []Former {
-	var kept []Former
+	var remaining []Former
 	for _, i := range all {
 		if !strings.EqualFold(i.ID, id) {
-			kept = append(kept, i)
+			remaining = append(remaining, i)
 		}
 	}
-	return kept
+	return remaining
 }
 
-// action is what a snapshot asks for.
+// action is the next thing that Apply has to do.
 type action string
 
 const (
 	actPut      action = "put"
-	actWait     action = "wait"     // another operation holds the resource
-	actConflict action = "conflict" // another owner has it
-	actHold     action = "hold"     // failed, and the next try is not due
+	actWait     action = "wait"     // Another operation is running on the resource.
+	actConflict action = "conflict" // The resource belongs to another object.
+	actBackOff  action = "back off" // The last attempt failed and the retry is not due.
 	actDone     action = "done"
 )
 
-// snapshot is all that a decision looks at.
+// snapshot is the input of decide.
 type snapshot struct {
-	goal  Goal
-	hash  string
-	live  *arm.Resource // nil: there is none
-	mem   Memory
-	tries bool // a failed goal's pause is over
+	desired  Desired
+	hash     string
+	live     *arm.Resource // It is nil if the resource does not exist.
+	record   Record
+	retryDue bool // The delay after the last failure has passed.
 }
 
-// decide chooses the next action and gives the reason. It is called
-// with no operation of ours in flight.
+// decide returns the next action and the reason for it. It must not be called while the object's own PUT is in
+// flight.
 func decide(s snapshot) (action, string) {
-	failed := s.mem.Failure != nil && s.mem.Failure.Hash == s.hash && s.mem.Failure.RetryOn == s.goal.RetryOn
+	failed := s.record.Failure != nil && s.record.Failure.Hash == s.hash && s.record.Failure.RetryOn == s.desired.RetryOn
 	if s.live != nil {
-		if owned := s.live.Owner != nil && s.live.Owner.UID != ""; owned && s.live.Owner.UID != ownerUID(s.goal) {
-			return actConflict, "another object has the resource"
+		if owned := s.live.Owner != nil && s.live.Owner.UID != ""; owned && s.live.Owner.UID != ownerUID(s.desired) {
+			return actConflict, "another object owns the resource"
 		}
 		if !client.State(s.live).Terminal() {
 			return actWait, "an operation on the resource is running"
 		}
 	}
 	switch {
-	case failed && !s.tries:
-		return actHold, "the last attempt failed"
+	case failed && !s.retryDue:
+		return actBackOff, "the last attempt failed"
 	case failed:
-		return actPut, "another attempt after a failure"
+		return actPut, "the retry is due"
 	case s.live == nil:
-		return actPut, "the resource is not there"
-	case s.mem.AppliedHash != s.hash:
-		return actPut, "the goal differs from what was last applied"
+		return actPut, "the resource does not exist"
+	case s.record.AppliedHash != s.hash:
+		return actPut, "the desired state differs from the last applied state"
 	case !succeeded(s.live):
 		return actPut, "the resource did not succeed"
-	case s.mem.LiveHash != "" && s.mem.LiveHash != liveHash(s.goal.Body.Properties, s.live.Properties):
-		return actPut, "somebody else changed the resource"
+	case s.record.LiveHash != "" && s.record.LiveHash != liveHash(s.desired.Body.Properties, s.live.Properties):
+		return actPut, "another client changed the resource"
 	}
 	return actDone, "up to date"
 }
 
-// succeeded is true of synchronous types without a state, too.
+// succeeded reports whether a resource is provisioned. Resources of synchronous types may have no state and
+// count as provisioned.
 func succeeded(r *arm.Resource) bool {
 	s := client.State(r)
 	return s == core.StateSucceeded || s == ""
 }
 
-func ownerUID(g Goal) string {
-	if g.Body.Owner == nil {
+func ownerUID(d Desired) string {
+	if d.Body.Owner == nil {
 		return ""
 	}
-	return g.Body.Owner.UID
+	return d.Body.Owner.UID
 }
 
-// Apply takes one step towards the goal. The caller has called Intend and
-// stored the memory where it said so, and stores it again afterwards where it
-// changed. An error says that the control plane gave no answer; the memory is
-// then as true as before and the step is to be repeated.
-func (r *Runner) Apply(ctx context.Context, goal Goal, m *Memory) (Outcome, error) {
-	Intend(goal, m)
-	hash := goal.Hash()
-	running, err := r.poll(ctx, m, goal.RetryOn)
-	if err != nil || running && m.Operation.OperationKind == PUT {
+// Apply moves the resource one step towards the desired state. The caller must have called [RecordIntent] and
+// stored rec if it changed, and must store rec again if Apply changes it. An error means that the control plane did
+// not respond; rec is still valid and the call should be retried.
+func (r *Runner) Apply(ctx context.Context, desired Desired, rec *Record) (Outcome, error) {
+	RecordIntent(desired, rec)
+	hash := desired.Hash()
+	running, err := r.poll(ctx, rec, desired.RetryOn)
+	if err != nil || running && rec.Operation.OperationKind == PUT {
 		return Outcome{State: InProgress}, err
 	}
-	live, _, err := r.API.Get(ctx, goal.ID, goal.APIVersion)
-	// The server refuses to show a resource of another namespace. The answer to the
-	// PUT then says what to do.
+	live, _, err := r.API.Get(ctx, desired.ID, desired.APIVersion)
+	// The server forbids reading a resource of another namespace. In that case the response to the PUT
+	// determines the outcome.
 	if err != nil && !core.IsCode(err, core.CodeNotFound) && !core.IsCode(err, core.CodeForbidden) {
 		return Outcome{}, err
 	}
 	if err == nil && live.ID != "" {
-		m.Resource = live.ID
+		rec.Resource = live.ID
 	}
-	act, _ := decide(snapshot{goal: goal, hash: hash, live: live, mem: *m, tries: m.Failure == nil || !r.now().Before(m.Failure.RetryAt)})
-	goal.Body.Replaces = ""
+	act, _ := decide(snapshot{
+		desired: desired, hash: hash, live: live, record: *rec, retryDue: rec.Failure == nil || !r.now().Before(rec.Failure.RetryAt),
+	})
+	desired.Body.Replaces = ""
 	switch act {
-	case actHold:
-		return r.held(m, live), nil
+	case actBackOff:
+		return r.failedOutcome(rec, live), nil
 	case actDone:
-		return m.complete(goal, hash, live), nil
+		return rec.complete(desired, hash, live), nil
 	case actConflict:
-		if goal.Body.Replaces, err = r.successor(ctx, *live.Owner); err != nil {
+		if desired.Body.Replaces, err = r.replaceableUID(ctx, *live.Owner); err != nil {
 			return Outcome{}, err
 		}
-		if goal.Body.Replaces == "" {
-			return conflict(goal, *live.Owner), nil
+		if desired.Body.Replaces == "" {
+			return conflict(desired, *live.Owner), nil
 		}
 	}
 	if act == actWait || running { // Only one operation runs at a time, including the deletion of a former resource.
 		return Outcome{State: InProgress, Resource: live}, nil
 	}
-	return r.put(ctx, goal, hash, live, m)
+	return r.put(ctx, desired, hash, live, rec)
 }
 
-// complete records that the live resource matches the goal.
-func (m *Memory) complete(goal Goal, hash string, live *arm.Resource) Outcome {
-	m.APIVersion = goal.APIVersion
-	m.Previous = without(m.Previous, m.Resource)
-	if len(m.Previous) == 0 || m.Failure != nil && m.Failure.Hash == hash {
-		m.Failure = nil // The failed deletion of a former resource keeps its retry delay.
+// complete records that the live resource matches the desired state.
+func (rec *Record) complete(desired Desired, hash string, live *arm.Resource) Outcome {
+	rec.APIVersion = desired.APIVersion
+	rec.Previous = without(rec.Previous, rec.Resource)
+	if len(rec.Previous) == 0 || rec.Failure != nil && rec.Failure.Hash == hash {
+		rec.Failure = nil // The failed deletion of a former resource keeps its retry delay.
 	}
-	m.LiveHash = liveHash(goal.Body.Properties, live.Properties)
-	return Outcome{State: Done, Resource: live, Cleaning: len(m.Previous) > 0}
+	rec.LiveHash = liveHash(desired.Body.Properties, live.Properties)
+	return Outcome{State: Done, Resource: live, NeedsCleanup: len(rec.Previous) > 0}
 }
 
-// put sends the goal. If the resource belongs to an object that no longer exists, it takes the resource over.
-func (r *Runner) put(ctx context.Context, goal Goal, hash string, live *arm.Resource, m *Memory) (Outcome, error) {
-	a, err := r.API.Put(ctx, goal.ID, goal.APIVersion, goal.Body)
+// put sends the desired state. If the resource belongs to an object that no longer exists, put takes it over.
+func (r *Runner) put(ctx context.Context, desired Desired, hash string, live *arm.Resource, rec *Record) (Outcome, error) {
+	a, err := r.API.Put(ctx, desired.ID, desired.APIVersion, desired.Body)
 	switch core.CodeOf(err) {
 	case "":
-		return r.accepted(goal, hash, a, m), nil
+		return r.recordPut(desired, hash, a, rec), nil
 	case core.CodeUnavailable, core.CodeUnauthorized:
 		return Outcome{}, err
 	case core.CodeConflict:
@@ -165,49 +166,49 @@ func (r *Runner) put(ctx context.Context, goal Goal, hash string, live *arm.Reso
 		return Outcome{State: InProgress, Resource: live, RetryAfter: conflictRetry}, nil
 	case core.CodeNameConflict:
 		if owner, ok := client.Owner(err); ok {
-			next, err := r.successor(ctx, owner)
+			next, err := r.replaceableUID(ctx, owner)
 			if err != nil {
 				return Outcome{}, err
 			}
-			if next == "" || next == goal.Body.Replaces {
-				return conflict(goal, owner), nil
+			if next == "" || next == desired.Body.Replaces {
+				return conflict(desired, owner), nil
 			}
-			goal.Body.Replaces = next
-			return r.put(ctx, goal, hash, live, m)
+			desired.Body.Replaces = next
+			return r.put(ctx, desired, hash, live, rec)
 		}
 	}
 	if ctx.Err() != nil {
 		return Outcome{}, err
 	}
-	return r.fail(m, hash, goal.RetryOn, err), nil
+	return r.fail(rec, hash, desired.RetryOn, err), nil
 }
 
-// accepted records the answer to a successful PUT.
-func (r *Runner) accepted(goal Goal, hash string, a *client.Answer, m *Memory) Outcome {
+// recordPut records the response to a successful PUT.
+func (r *Runner) recordPut(desired Desired, hash string, a *client.Answer, rec *Record) Outcome {
 	live := a.Resource
 	if live != nil && live.ID != "" {
-		m.Resource = live.ID
+		rec.Resource = live.ID
 	}
-	m.APIVersion = goal.APIVersion
+	rec.APIVersion = desired.APIVersion
 	if a.Token != "" {
-		m.Operation = &Operation{ResumeToken: a.Token, OperationKind: PUT, Hash: hash, Started: r.now()}
+		rec.Operation = &Operation{ResumeToken: a.Token, OperationKind: PUT, Hash: hash, Started: r.now()}
 		return Outcome{State: InProgress, Resource: live}
 	}
-	m.AppliedHash, m.LiveHash, m.Failure = hash, "", nil
-	live.Owner = cmp.Or(live.Owner, goal.Body.Owner)
+	rec.AppliedHash, rec.LiveHash, rec.Failure = hash, "", nil
+	live.Owner = cmp.Or(live.Owner, desired.Body.Owner)
 	switch {
 	case !client.State(live).Terminal():
 		return Outcome{State: InProgress, Resource: live}
 	case !succeeded(live):
-		return r.fail(m, hash, goal.RetryOn, core.Errorf(core.CodeInternal, "%s ended as %s", live.ID, client.State(live)))
+		return r.fail(rec, hash, desired.RetryOn, core.Errorf(core.CodeInternal, "%s finished in state %s", live.ID, client.State(live)))
 	}
-	return m.complete(goal, hash, live)
+	return rec.complete(desired, hash, live)
 }
 
-// poll asks after the operation in flight. It reports whether one still runs;
-// when it has ended, the memory says so.
-func (r *Runner) poll(ctx context.Context, m *Memory, retryOn string) (running bool, err error) {
-	op := m.Operation
+// poll checks the operation in flight and reports whether it is still running. The result of a finished
+// operation is recorded in rec.
+func (r *Runner) poll(ctx context.Context, rec *Record, retryOn string) (running bool, err error) {
+	op := rec.Operation
 	if op == nil {
 		return false, nil
 	}
@@ -216,38 +217,38 @@ func (r *Runner) poll(ctx context.Context, m *Memory, retryOn string) (running b
 	case !done && err == nil:
 		return true, nil
 	case !done && core.IsCode(err, core.CodeNotFound):
-		// Vanished, so the resource is asked. Its PUT was accepted and operation
-		// and resource end together: if it lives as Succeeded, this is why.
-		if m.Operation = nil; op.OperationKind == PUT {
-			m.AppliedHash, m.LiveHash = op.Hash, ""
+		// The operation no longer exists, so the resource's state decides. The PUT was accepted, and an
+		// operation finishes atomically with its resource, so a resource in state Succeeded means that the PUT
+		// succeeded.
+		if rec.Operation = nil; op.OperationKind == PUT {
+			rec.AppliedHash, rec.LiveHash = op.Hash, ""
 		}
 		return false, nil
-	case !done && unusable(err):
-		m.Operation = nil // the token is none, or nobody's to use: the resource is asked
+	case !done && isPermanentPollError(err):
+		rec.Operation = nil // The token is unusable, so the resource's state decides.
 		return false, nil
 	case !done:
 		return false, err
 	}
-	m.Operation = nil
+	rec.Operation = nil
 	switch {
 	case err != nil:
-		// The resource now says Failed; what follows decides on a retry.
-		r.fail(m, op.Hash, retryOn, err)
+		// The resource is now Failed. The caller decides when to retry.
+		r.fail(rec, op.Hash, retryOn, err)
 	case op.OperationKind == DELETE:
-		m.Previous = without(m.Previous, op.Target)
-		if strings.EqualFold(m.Resource, op.Target) {
-			m.AppliedHash, m.LiveHash = "", ""
+		rec.Previous = without(rec.Previous, op.Target)
+		if strings.EqualFold(rec.Resource, op.Target) {
+			rec.AppliedHash, rec.LiveHash = "", ""
 		}
-		m.Failure = nil
+		rec.Failure = nil
 	default:
-		m.AppliedHash, m.LiveHash, m.Failure = op.Hash, "", nil
+		rec.AppliedHash, rec.LiveHash, rec.Failure = op.Hash, "", nil
 	}
 	return false, nil
 }
 
-// unusable reports whether the server refuses to speak of an operation, today
-// and at every later time.
-func unusable(err error) bool {
+// isPermanentPollError reports whether polling the operation again would fail in the same way.
+func isPermanentPollError(err error) bool {
 	switch core.CodeOf(err) {
 	case core.CodeBadRequest, core.CodeForbidden, core.CodeMethodNotAllowed, core.CodeInvalidAPIVersion, core.CodeInvalidResourceType:
 		return true
@@ -255,48 +256,48 @@ func unusable(err error) bool {
 	return false
 }
 
-// successor returns the uid to replace when the owner is verified gone.
-func (r *Runner) successor(ctx context.Context, o arm.Owner) (string, error) {
-	if r.Gone == nil {
+// replaceableUID returns the UID of an owner that is confirmed to be deleted, and "" for any other owner.
+func (r *Runner) replaceableUID(ctx context.Context, o arm.Owner) (string, error) {
+	if r.OwnerGone == nil {
 		return "", nil
 	}
-	gone, err := r.Gone(ctx, o)
+	gone, err := r.OwnerGone(ctx, o)
 	if err != nil || !gone {
 		return "", err
 	}
 	return o.UID, nil
 }
 
-// conflict is the outcome for the second of two objects with one id. It is not
-// retried by time: the change stream tells when the first goes.
-func conflict(goal Goal, first arm.Owner) Outcome {
+// conflict returns the outcome for an object whose resource id is already owned by another object. It sets no
+// retry delay, because the change stream reports when the resource is deleted.
+func conflict(desired Desired, first arm.Owner) Outcome {
 	err := core.Errorf(core.CodeNameConflict,
-		"%s %s/%s of cluster %s has the resource %s already; rename this object, or give it another application or environment. "+
-			"It takes over when the first is deleted",
-		first.Kind, first.Namespace, first.Name, first.Cluster, goal.ID)
+		"%s %s/%s in cluster %s already owns resource %s; rename this object, or use another application or environment. "+
+			"This object takes over when the owner is deleted",
+		first.Kind, first.Namespace, first.Name, first.Cluster, desired.ID)
 	return Outcome{State: Failed, Err: err, Conflict: &first}
 }
 
-// fail records a failed attempt and answers it.
-func (r *Runner) fail(m *Memory, hash, retryOn string, err error) Outcome {
+// fail records a failed attempt and returns its outcome.
+func (r *Runner) fail(rec *Record, hash, retryOn string, err error) Outcome {
 	e := core.AsError(err)
 	count := 1
-	if m.Failure != nil && m.Failure.Hash == hash {
-		count = m.Failure.Count + 1
+	if rec.Failure != nil && rec.Failure.Hash == hash {
+		count = rec.Failure.Count + 1
 	}
-	pause := core.Backoff{Initial: firstRetry, Max: maxRetry}.Delay(count - 1)
-	m.Failure = &Failure{Hash: hash, RetryOn: retryOn, Code: e.Code, Message: describe(e), Count: count, RetryAt: r.now().Add(pause)}
-	return r.held(m, nil)
+	delay := core.Backoff{Initial: firstRetry, Max: maxRetry}.Delay(count - 1)
+	rec.Failure = &Failure{Hash: hash, RetryOn: retryOn, Code: e.Code, Message: describe(e), Count: count, RetryAt: r.now().Add(delay)}
+	return r.failedOutcome(rec, nil)
 }
 
-// maxFailure is the length in bytes at which the message of a failure is cut.
-const maxFailure = 2048
+// maxFailureLength is the length in bytes at which a failure message is truncated.
+const maxFailureLength = 2048
 
-// describe is an error with its details on one line, for a status.
+// describe formats an error and its details as one line for a status.
 func describe(e *core.Error) string {
 	text := appendDetails(e.Message, e.Details)
-	if len(text) > maxFailure {
-		text = strings.ToValidUTF8(text[:maxFailure], "") + "…"
+	if len(text) > maxFailureLength {
+		text = strings.ToValidUTF8(text[:maxFailureLength], "") + "…"
 	}
 	return text
 }
@@ -304,7 +305,7 @@ func describe(e *core.Error) string {
 // appendDetails adds to text the details, at any depth, that it does not quote yet.
 func appendDetails(text string, details []core.Error) string {
 	for _, d := range details {
-		if len(text) > maxFailure {
+		if len(text) > maxFailureLength {
 			break
 		}
 		if !strings.Contains(text, d.Message) {
@@ -315,9 +316,9 @@ func appendDetails(text string, details []core.Error) string {
 	return text
 }
 
-// held answers a failure whose retry is not due.
-func (r *Runner) held(m *Memory, live *arm.Resource) Outcome {
-	f := m.Failure
+// failedOutcome returns the outcome for a recorded failure whose retry is not due.
+func (r *Runner) failedOutcome(rec *Record, live *arm.Resource) Outcome {
+	f := rec.Failure
 	return Outcome{State: Failed, Resource: live, Err: &core.Error{Code: f.Code, Message: f.Message},
 		RetryAfter: max(f.RetryAt.Sub(r.now()), 1)}
 }

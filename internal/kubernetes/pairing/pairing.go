@@ -1,25 +1,22 @@
-// Package pairing keeps a resource of the control plane in step with an object
-// of a cluster: the resource paired with it. It is a step function that a
-// controller may call as often as it likes:
-//
-//	poll the operation in flight → read the resource → PUT what differs →
-//	delete what the object was paired with before → done
+// Package pairing keeps a control plane resource in sync with the Kubernetes object that it is paired with. A
+// controller may call a [Runner] as often as it likes. Each call advances through these steps as far as it can
+// without blocking: poll the operation in flight, read the resource, PUT it if it differs, and delete the
+// resources that the object was paired with before.
 //
 // # Guarantees
 //
-//   - At most one operation an object is in flight. A step never waits: an
-//     asynchronous answer ends it, a synchronous one goes straight on.
-//   - "Up to date" compares with what was last applied successfully, resolved
-//     ids included, and with the live resource.
-//   - Nothing leaks: ids are deterministic, [Memory.Resource] is written
-//     before the first PUT of an id, and with all memory lost the resource
-//     itself is asked. A resource of another owner is neither changed nor
+//   - At most one operation per object is in flight. A call returns after an asynchronous response and
+//     continues after a synchronous one.
+//   - A resource is up to date only if the desired state, including resolved ids, matches both the last
+//     successful PUT and the live resource.
+//   - Resources do not leak. Ids are deterministic, [Record.Resource] is stored before the first PUT of an id,
+//     and a lost record is rebuilt from the resource. A resource with another owner is never changed or
 //     deleted.
-//   - A failed goal is tried again after a pause that doubles to a bound,
-//     and at once when the goal or what it depends on changes.
+//   - A failure is retried with capped exponential backoff, and immediately when the desired state or one of
+//     its dependencies changes.
 //
-// A step keeps no state of its own: the [Memory] is the caller's, to be stored
-// where its kind stores state (a Recipe's status, a Deployment's annotation).
+// A Runner is stateless. The caller stores the [Record], for example in a Recipe's status or a Deployment's
+// annotation.
 package pairing
 
 import (
@@ -35,7 +32,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// API is what a step asks of the control plane; *client.Client is one.
+// API is the part of the control plane's API that a Runner uses; *client.Client implements it.
 type API interface {
 	Get(ctx context.Context, id core.ID, apiVersion string) (*arm.Resource, string, error)
 	Put(ctx context.Context, id core.ID, apiVersion string, body any, p ...client.Precondition) (*client.Answer, error)
@@ -43,13 +40,13 @@ type API interface {
 	Poll(ctx context.Context, token string) (done bool, err error)
 }
 
-// Goal is what the paired resource should be.
-type Goal struct {
+// Desired is the desired state of a paired resource.
+type Desired struct {
 	ID         core.ID
 	APIVersion string
 	Body       arm.Put
-	// RetryOn stands for what a failure may depend on beyond the body, such as
-	// the environment's ETag: when it changes, a failed goal is tried at once.
+	// RetryOn identifies state outside the body that may have caused a failure, such as the environment's ETag.
+	// When it changes, the failure is retried immediately.
 	RetryOn string
 }
 
@@ -59,35 +56,34 @@ const (
 	DELETE = "DELETE"
 )
 
-// Memory is what a controller remembers of the pairing. Every part of it may
-// be lost, or be forged by who can edit the object: a step believes the
-// resource, not its memory, and touches only what the owner has.
-type Memory struct {
-	// Requested is the id asked for. Resource is another one when the type is an
-	// alias.
+// Record is the state of a pairing that a controller stores between reconciles. Any part of it may be lost, or
+// forged by a user who can edit the object. A Runner therefore trusts the live resource over the record and
+// changes only resources that the object owns.
+type Record struct {
+	// Requested is the requested id. It differs from Resource when the type is an alias.
 	Requested string `json:"requested,omitempty"`
-	// Resource is the id that was or is about to be PUT, as the server spells
-	// it once it answered.
+	// Resource is the id that was or is about to be PUT. Once the server has responded, it is the server's
+	// canonical form.
 	Resource string `json:"resource,omitempty"`
-	// APIVersion of Resource.
+	// APIVersion is the API version of Resource.
 	APIVersion string `json:"apiVersion,omitempty"`
-	// Previous is what the object was paired with before, to be deleted once
-	// Resource is there.
+	// Previous lists the resources that the object was paired with before. They are deleted once Resource is
+	// provisioned.
 	Previous []Former `json:"previous,omitempty"`
-	// AppliedHash is the hash of the goal last applied successfully.
+	// AppliedHash is the hash of the desired state that was last applied successfully.
 	AppliedHash string `json:"appliedHash,omitempty"`
-	// LiveHash is the hash of the live values of the goal's properties right
-	// after that; another one means that somebody else changed them.
+	// LiveHash is the hash of the live values of the desired properties right after they were applied. It
+	// detects changes by other clients.
 	LiveHash string `json:"liveHash,omitempty"`
-	// Operation is the one in flight.
+	// Operation is the operation in flight, if any.
 	Operation *Operation `json:"operation,omitempty"`
-	// Failure is the last failure of the present goal.
+	// Failure is the last failed attempt, if any.
 	Failure *Failure `json:"failure,omitempty"`
 }
 
 // IDs returns id and the resources that the object is or was paired with, without duplicates and invalid ids.
-func (m *Memory) IDs(id core.ID) (ids []core.ID) {
-	for _, f := range append([]Former{{ID: id.String()}, {ID: m.Resource}}, m.Previous...) {
+func (rec *Record) IDs(id core.ID) (ids []core.ID) {
+	for _, f := range append([]Former{{ID: id.String()}, {ID: rec.Resource}}, rec.Previous...) {
 		if p, err := core.ParseID(f.ID); err == nil && p.IsResource() && !slices.ContainsFunc(ids, p.Equal) {
 			ids = append(ids, p)
 		}
@@ -105,17 +101,17 @@ type Former struct {
 type Operation struct {
 	ResumeToken   string `json:"resumeToken"`
 	OperationKind string `json:"operationKind"`
-	// Hash is that of the goal of a PUT, Target the id of a DELETE.
+	// Hash identifies the request. Target is the id that a DELETE removes.
 	Hash   string `json:"hash,omitempty"`
 	Target string `json:"target,omitempty"`
-	// Started is when it was asked for: a controller that spares writes stores
-	// the token only of an operation that takes long.
+	// Started is the time of the request. A controller can save writes by storing the token only for
+	// long-running operations.
 	Started time.Time `json:"started"`
 }
 
-// Failure says why the last attempt failed and when the next one is due.
+// Failure describes why the last attempt failed and when the next one is due.
 type Failure struct {
-	// Hash and RetryOn are those of the goal that failed.
+	// Hash and RetryOn identify the desired state that failed.
 	Hash    string    `json:"hash,omitempty"`
 	RetryOn string    `json:"retryOn,omitempty"`
 	Code    core.Code `json:"code"`
@@ -124,52 +120,51 @@ type Failure struct {
 	RetryAt time.Time `json:"retryAt"`
 }
 
-// State is how far a step came.
+// State summarizes an Outcome.
 type State string
 
 // States of an Outcome.
 const (
-	// Done: the resource is there and as wanted; after Remove, gone.
+	// Done means that the resource is in the desired state or, after Remove, deleted.
 	Done State = "Done"
-	// InProgress: an operation runs, ours or another's. The change stream
-	// tells when it ends.
+	// InProgress means that an operation is running, possibly for another client. The change stream reports
+	// when it finishes.
 	InProgress State = "InProgress"
-	// Failed: see Err. RetryAfter is set when a retry makes sense.
+	// Failed means that Outcome.Err is set. RetryAfter is set if a retry may succeed.
 	Failed State = "Failed"
 )
 
 // Outcome is the result of a step.
 type Outcome struct {
 	State State
-	// Resource is the live resource, nil where there is none or it is not ours.
+	// Resource is the live resource. It is nil if the resource does not exist or has another owner.
 	Resource *arm.Resource
-	// Err is why it Failed.
+	// Err is the cause when State is Failed.
 	Err *core.Error
-	// Conflict is the first owner when Err is a NameConflict.
+	// Conflict is the resource's owner when Err is a NameConflict.
 	Conflict *arm.Owner
-	// RetryAfter is when to step again without a signal; 0 is never.
+	// RetryAfter is the delay after which to call again even if nothing changes. Zero means no timed retry.
 	RetryAfter time.Duration
-	// Cleaning says that the resource is Done and ids of Memory.Previous are
-	// still to be deleted: store the memory, tell who uses the resource, and
-	// step again with Clean set.
-	Cleaning bool
+	// NeedsCleanup means that the resource is Done but Record.Previous is not empty. The caller should store
+	// the record, publish the new resource to its consumers and then call [Runner.Clean].
+	NeedsCleanup bool
 }
 
-// Backoff of failed goals.
+// Retry delays.
 const (
 	firstRetry = 2 * time.Second
 	maxRetry   = 5 * time.Minute
-	// conflictRetry is for the refusals whose end nobody tells.
+	// conflictRetry applies to conflicts whose end the change stream may not report.
 	conflictRetry = 10 * time.Second
 )
 
-// Runner steps. Its fields are set once, before use.
+// Runner creates, updates and deletes paired resources. Its fields must not change after first use.
 type Runner struct {
 	API API
-	// Gone says whether the object behind an owner is verified gone; nil is
-	// never. An error leaves the conflict as it is.
-	Gone func(ctx context.Context, o arm.Owner) (bool, error)
-	// Now is the clock; nil is time.Now.
+	// OwnerGone reports whether an owner is confirmed to be deleted. If it is nil or returns an error, the
+	// owner's resource is not taken over.
+	OwnerGone func(ctx context.Context, o arm.Owner) (bool, error)
+	// Now returns the current time. It defaults to time.Now.
 	Now func() time.Time
 }
 
@@ -180,38 +175,38 @@ func (r *Runner) now() time.Time {
 	return time.Now()
 }
 
-// Hash returns the hash of a goal: id, version and body with the owner and
-// without what only the transaction needs.
-func (g Goal) Hash() string {
-	body := g.Body
+// Hash returns a hash of the id, the API version and the body. It includes the owner but not Body.Replaces,
+// which applies to a single request.
+func (d Desired) Hash() string {
+	body := d.Body
 	body.Replaces = ""
-	return hashJSON([]any{g.ID.Key(), g.APIVersion, body})
+	return hashJSON([]any{d.ID.Key(), d.APIVersion, body})
 }
 
-// hashJSON hashes the JSON of v, whose maps encode in the order of their keys.
+// hashJSON hashes the JSON encoding of v, which is deterministic because map keys are sorted.
 func hashJSON(v any) string {
 	raw, err := json.Marshal(v)
 	if err != nil {
-		panic("paired: a goal that is no JSON: " + err.Error()) // built from JSON
+		panic("pairing: cannot encode the desired state as JSON: " + err.Error()) // Unreachable: v was decoded from JSON.
 	}
 	sum := sha256.Sum256(raw)
 	return hex.EncodeToString(sum[:16])
 }
 
-// liveHash hashes the live values of the properties that the goal sets.
-func liveHash(goal, live map[string]any) string { return hashJSON(project(goal, live)) }
+// liveHash hashes the live values of the desired properties.
+func liveHash(desired, live map[string]any) string { return hashJSON(project(desired, live)) }
 
-// project reduces a live value to the members that the goal's value has, so
-// that what the server computes inside an object is not taken for drift.
-func project(goal, live any) any {
-	g, ok := goal.(map[string]any)
-	l, also := live.(map[string]any)
-	if !ok || !also {
+// project reduces a live value to the fields of the desired value, so that nested fields computed by the server
+// do not count as drift.
+func project(desired, live any) any {
+	d, ok := desired.(map[string]any)
+	l, liveOK := live.(map[string]any)
+	if !ok || !liveOK {
 		return live
 	}
-	seen := make(map[string]any, len(g))
-	for k := range g {
-		seen[k] = project(g[k], l[k])
+	seen := make(map[string]any, len(d))
+	for k := range d {
+		seen[k] = project(d[k], l[k])
 	}
 	return seen
 }

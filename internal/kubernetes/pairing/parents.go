@@ -8,42 +8,42 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// Names that hold where an object says nothing.
+// Defaults for objects that name no environment.
 const (
 	defaultEnvironment = "default"
 	defaultGroup       = "default"
 )
 
-// Kinds of environments, with the version they are asked for in.
+// environmentTypes lists the provider namespaces that have environments, with the API version used to read
+// them.
 var environmentTypes = []struct{ namespace, apiVersion string }{
 	{"Applications.Core", "2023-10-01-preview"},
 	{"Radius.Core", "2025-08-01-preview"},
 }
 
-// Reference is what an object says about where it belongs.
+// Reference is the environment and application that an object declares.
 type Reference struct {
-	// Cluster is the controller's own; "" is local.
+	// Cluster is the name of the controller's cluster. Empty means the local cluster.
 	Cluster   string
 	Namespace string
-	// Environment and Application are names or full resource ids, "" where the
-	// object says nothing.
+	// Environment and Application are names or full resource ids. Empty selects the default.
 	Environment string
 	Application string
 }
 
-// Parents are where an object's resource belongs.
+// Parents are the resolved environment, application and group of an object's resource.
 type Parents struct {
-	// Environment is zero when it was not asked for or cannot be told.
+	// Environment is zero until it has been resolved.
 	Environment core.ID
-	// ETag of the environment: a failure may depend on what is in it.
+	// ETag is the environment's ETag, for use as [Desired.RetryOn].
 	ETag        string
 	Application core.ID
 	// Group is the scope of the object's resource.
 	Group core.ID
 }
 
-// Scope tells the deterministic part, the group of an object's resources,
-// without asking anyone: what deletion needs when all else is lost.
+// Scope returns the resource group of an object's resources. It is deterministic and sends no request, so
+// deletion works even when the record is lost.
 func (r Reference) Scope() (core.ID, error) {
 	if strings.HasPrefix(r.Application, "/") {
 		app, err := r.applicationID()
@@ -78,7 +78,7 @@ func (r Reference) environmentID() (core.ID, error) {
 		return id, nil
 	}
 	return core.ID{}, core.Errorf(core.CodeBadRequest,
-		"environment %q is not the id of an environment; give its name, or an id such as %s", r.Environment,
+		"invalid environment id %q; use an environment name, or an id such as %s", r.Environment,
 		core.GroupID(defaultGroup).Resource("Applications.Core/environments", defaultEnvironment))
 }
 
@@ -88,13 +88,12 @@ func (r Reference) applicationID() (core.ID, error) {
 		return id, nil
 	}
 	return core.ID{}, core.Errorf(core.CodeBadRequest,
-		"application %q is not the id of an application; give its name, or an id such as %s", r.Application,
+		"invalid application id %q; use an application name, or an id such as %s", r.Application,
 		core.GroupID("mygroup").Resource("Applications.Core/applications", "myapp"))
 }
 
-// FindParents resolves a reference. The environment is the one of
-// that name in group default, of either kind; one that is missing is NotFound,
-// and a name that both kinds have is Conflict: both say what to do.
+// FindParents resolves a reference. An environment name is looked up in the group "default" under both
+// environment types. The error has code NotFound if neither exists and Conflict if both do.
 func FindParents(ctx context.Context, api API, r Reference) (Parents, error) {
 	group, err := r.Scope()
 	if err != nil {
@@ -116,13 +115,13 @@ func FindParents(ctx context.Context, api API, r Reference) (Parents, error) {
 			p.Environment, p.ETag = canonical(env.ID, id), etag
 		default:
 			return Parents{}, core.Errorf(core.CodeConflict,
-				"environment %q is ambiguous: there are %s and %s; give the full id of the one that is meant",
+				"environment %q is ambiguous: both %s and %s exist; use the full id of one of them",
 				r.Environment, p.Environment, canonical(env.ID, id))
 		}
 	}
 	switch {
 	case p.Environment.IsZero():
-		return Parents{}, missing(r, candidates)
+		return Parents{}, environmentNotFound(r, candidates)
 	case strings.HasPrefix(r.Application, "/"):
 		p.Application, err = r.applicationID()
 	default:
@@ -141,8 +140,7 @@ func environmentVersion(id core.ID) string {
 	return ""
 }
 
-// Candidates are the ids that the environment's name may mean, so that a
-// change of any of them can wake who waits for it.
+// Candidates returns the ids that the environment may resolve to, so that a controller can watch all of them.
 func (r Reference) Candidates() []core.ID {
 	if strings.HasPrefix(r.environment(), "/") {
 		id, err := r.environmentID()
@@ -158,21 +156,21 @@ func (r Reference) Candidates() []core.ID {
 	return ids
 }
 
-// canonical is the id as the server spells it.
-func canonical(answered string, asked core.ID) core.ID {
-	if id, err := core.ParseID(answered); err == nil {
+// canonical returns the id in the server's response, or the requested id if that is invalid.
+func canonical(returned string, requested core.ID) core.ID {
+	if id, err := core.ParseID(returned); err == nil {
 		return id
 	}
-	return asked
+	return requested
 }
 
-func missing(r Reference, asked []core.ID) error {
-	names := make([]string, len(asked))
-	for i, id := range asked {
+func environmentNotFound(r Reference, requested []core.ID) error {
+	names := make([]string, len(requested))
+	for i, id := range requested {
 		names[i] = id.String()
 	}
 	return core.Errorf(core.CodeNotFound,
-		"environment %q does not exist (looked for %s); create it with `radial env create %s`, or name another one. "+
-			"This is tried again as soon as it exists",
-		r.environment(), strings.Join(names, " and "), asked[0].Name()).WithTarget(asked[0].String())
+		"environment %q does not exist (looked for %s); create it with `radial env create %s`, or use another one. "+
+			"Radial retries as soon as it exists",
+		r.environment(), strings.Join(names, " and "), requested[0].Name()).WithTarget(requested[0].String())
 }

@@ -7,60 +7,57 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// Clean takes one step of deleting what the object was paired with before.
-// Call it after an Apply that answered Cleaning, once those who use the
-// resource know of the new one.
-func (r *Runner) Clean(ctx context.Context, ownerUID string, m *Memory) (Outcome, error) {
-	if running, err := r.poll(ctx, m, ""); running || err != nil {
+// Clean advances the deletion of the resources that the object was paired with before. Call it after Apply
+// returned NeedsCleanup and the new resource has been published to its consumers.
+func (r *Runner) Clean(ctx context.Context, ownerUID string, rec *Record) (Outcome, error) {
+	if running, err := r.poll(ctx, rec, ""); running || err != nil {
 		return Outcome{State: InProgress}, err
 	}
-	return r.drop(ctx, m.Previous, ownerUID, m)
+	return r.deleteAll(ctx, rec.Previous, ownerUID, rec)
 }
 
-// Remove takes one step of deleting the paired resource and everything the
-// object was paired with before; the outcome is Done when all is gone. id is
-// the deterministic id, asked even when the memory is empty, and zero where
-// none can be told. What another owner has is left alone.
+// Remove advances the deletion of the paired resource and of all previous ones. The outcome is Done when all
+// are deleted. id is the object's deterministic id, or zero if it has none; it is deleted even when the record
+// is empty. Resources with another owner are skipped.
 //
-// An outcome InProgress whose memory has a DELETE operation was accepted by
-// the control plane: it will happen whatever becomes of the object.
-func (r *Runner) Remove(ctx context.Context, id core.ID, apiVersion, ownerUID string, m *Memory) (Outcome, error) {
-	if running, err := r.poll(ctx, m, ""); running || err != nil {
+// If the outcome is InProgress and the record has a DELETE operation, the control plane has accepted the
+// deletion and runs it even if the object disappears.
+func (r *Runner) Remove(ctx context.Context, id core.ID, apiVersion, ownerUID string, rec *Record) (Outcome, error) {
+	if running, err := r.poll(ctx, rec, ""); running || err != nil {
 		return Outcome{State: InProgress}, err
 	}
-	if m.APIVersion == "" {
-		m.APIVersion = apiVersion
+	if rec.APIVersion == "" {
+		rec.APIVersion = apiVersion
 	}
-	targets := append([]Former(nil), m.Previous...)
-	if m.Resource != "" {
-		targets = append(without(targets, m.Resource), Former{m.Resource, m.APIVersion})
+	targets := append([]Former(nil), rec.Previous...)
+	if rec.Resource != "" {
+		targets = append(without(targets, rec.Resource), Former{rec.Resource, rec.APIVersion})
 	}
 	if !id.IsZero() {
 		targets = append(without(targets, id.String()), Former{id.String(), apiVersion})
 	}
-	return r.drop(ctx, targets, ownerUID, m)
+	return r.deleteAll(ctx, targets, ownerUID, rec)
 }
 
-// drop deletes targets in turn; an asynchronous one ends the step.
-func (r *Runner) drop(ctx context.Context, targets []Former, ownerUID string, m *Memory) (Outcome, error) {
+// deleteAll deletes the targets in order. It returns at the first asynchronous deletion.
+func (r *Runner) deleteAll(ctx context.Context, targets []Former, ownerUID string, rec *Record) (Outcome, error) {
 	for _, t := range targets {
 		target := t.ID
 		hash := hashJSON([]string{DELETE, target})
-		if f := m.Failure; f != nil && f.Hash == hash && r.now().Before(f.RetryAt) {
-			return r.held(m, nil), nil
+		if f := rec.Failure; f != nil && f.Hash == hash && r.now().Before(f.RetryAt) {
+			return r.failedOutcome(rec, nil), nil
 		}
 		id, err := core.ParseID(target)
 		if err != nil || !id.IsResource() {
-			m.forget(target) // a forged or broken memory names nothing
+			rec.forget(target) // The record is forged or corrupt.
 			continue
 		}
 		a, err := r.delete(ctx, id, t.APIVersion, ownerUID)
 		switch core.CodeOf(err) {
 		case "":
 		case core.CodeNotFound, core.CodeNameConflict, core.CodeInvalidResourceType:
-			// Gone with its group or its type, or another object's: nothing of
-			// ours is left there.
-			m.forget(target)
+			// The resource was deleted with its group or type, or it belongs to another object.
+			rec.forget(target)
 			continue
 		case core.CodeConflict:
 			return Outcome{State: InProgress, RetryAfter: conflictRetry}, nil
@@ -70,20 +67,20 @@ func (r *Runner) drop(ctx context.Context, targets []Former, ownerUID string, m 
 			if ctx.Err() != nil {
 				return Outcome{}, err
 			}
-			return r.fail(m, hash, "", err), nil
+			return r.fail(rec, hash, "", err), nil
 		}
 		if a.Token != "" {
-			m.Operation = &Operation{ResumeToken: a.Token, OperationKind: DELETE, Hash: hash, Target: target, Started: r.now()}
+			rec.Operation = &Operation{ResumeToken: a.Token, OperationKind: DELETE, Hash: hash, Target: target, Started: r.now()}
 			return Outcome{State: InProgress}, nil
 		}
-		m.forget(target)
+		rec.forget(target)
 	}
-	m.Failure = nil
+	rec.Failure = nil
 	return Outcome{State: Done}, nil
 }
 
-// delete asks for a deletion, in the version that the type has today where it
-// has lost the one that is remembered: the id names the resource in any.
+// delete requests a deletion. If the type no longer supports the recorded API version, delete retries with the
+// current one, since an id is valid in every version.
 func (r *Runner) delete(ctx context.Context, id core.ID, apiVersion, ownerUID string) (*client.Answer, error) {
 	a, err := r.API.Delete(ctx, id, apiVersion, ownerUID)
 	types, ok := r.API.(interface {
@@ -99,10 +96,10 @@ func (r *Runner) delete(ctx context.Context, id core.ID, apiVersion, ownerUID st
 	return r.API.Delete(ctx, id, now.APIVersion, ownerUID)
 }
 
-// forget drops an id that needs no deletion any more.
-func (m *Memory) forget(target string) {
-	m.Previous = without(m.Previous, target)
-	if m.Resource == target {
-		m.Resource = ""
+// forget removes an id that no longer needs to be deleted.
+func (rec *Record) forget(target string) {
+	rec.Previous = without(rec.Previous, target)
+	if rec.Resource == target {
+		rec.Resource = ""
 	}
 }

@@ -18,12 +18,12 @@ import (
 const (
 	// secretInterval is the shortest time between two checks of one Secret.
 	secretInterval = 3 * time.Second
-	// secretReadsPerSecond bounds the load of one monitor on the API server.
+	// secretReadsPerSecond limits the load of one monitor on the API server.
 	secretReadsPerSecond = 10
 )
 
-// RefusalRetry is the longest pause before a write that the cluster refused is
-// retried. No event announces that a quota was raised or a policy changed.
+// RefusalRetry is the longest delay before a write that the cluster refused is retried. No event announces that
+// a quota was raised or a policy changed.
 const RefusalRetry = 5 * time.Second
 
 // SecretMonitor requeues an object when the Secret that was written for it is
@@ -31,7 +31,7 @@ const RefusalRetry = 5 * time.Second
 // monitor reads the metadata of each by name, at a bounded rate. The zero value
 // is ready for use.
 type SecretMonitor struct {
-	tracked sync.Map // from the object's types.NamespacedName to a secretVersion
+	tracked sync.Map // It maps an object's types.NamespacedName to a secretVersion.
 }
 
 type secretVersion struct{ name, resourceVersion string }
@@ -65,8 +65,8 @@ func (m *SecretMonitor) Source(live kube.Reader) source.Source {
 	})
 }
 
-// outdated reports whether the Secret is gone or has another version. After a
-// failed read it reports false, and the next round asks again.
+// outdated reports whether the Secret was deleted or changed. If the read fails, it reports false and the next
+// round checks again.
 func (v secretVersion) outdated(ctx context.Context, live kube.Reader, namespace string) bool {
 	secret := new(metav1.PartialObjectMetadata)
 	secret.SetGroupVersionKind(corev1.SchemeGroupVersion.WithKind("Secret"))

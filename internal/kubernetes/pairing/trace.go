@@ -8,9 +8,8 @@ import (
 	"github.com/radial-project/radial/internal/platform/telemetry"
 )
 
-// Traced makes every pass over an object of a kind a trace: what it asks of the
-// control plane, and what the control plane's workers do because of that, are
-// steps of it.
+// Traced wraps r so that every reconcile starts a trace. Its requests to the control plane, and the work that
+// they cause there, become spans of that trace.
 func Traced(kind string, r reconcile.Reconciler) reconcile.Reconciler {
 	return reconcile.Func(func(ctx context.Context, req reconcile.Request) (reconcile.Result, error) {
 		ctx, span := telemetry.Start(ctx, "reconcile "+kind, telemetry.Kind(kind), telemetry.Object(req.Namespace, req.Name))

@@ -1,23 +1,18 @@
-// Package recipe is the controller of Recipes: a Recipe of a cluster
-// becomes a resource of its type in the control plane, and what that resource
-// answers becomes a Secret.
+// Package recipe implements the Recipe controller. For each Recipe it provisions a resource in the control
+// plane and writes the resource's connection data to a Secret.
 //
-// A reconcile is a short list of steps in order (steps.go), each of which
-// passes, or ends the pass with an error that says how it goes on: [stalled]
-// until something changes, [waiting] for something that is under way, or any
-// other error, retried with back-off. One deferred function writes the status,
-// and only when it changed.
+// A reconcile runs a short list of steps (steps.go). A step either succeeds or stops the reconcile with an
+// error: a [stalledError] if something must change first, a [waitingError] if work is in progress, or any other
+// error, which is retried with backoff. The status is written at the end if it changed.
 //
 // # Guarantees
 //
-//   - The status is written before the first PUT of an id and after every
-//     answer; with the status lost, ids are told from the spec.
-//   - Nothing is written, to the cluster or to the control plane, when nothing
-//     changed.
-//   - Secrets are read singly, by name and past the cache; only keys that the
-//     field manager owns are changed or removed. No value of one gets
-//     into a status, an event or a log.
-//   - Progress comes from the control plane's change stream.
+//   - The status is written before the first PUT of an id and after every response. If the status is lost, ids
+//     are derived from the spec.
+//   - Nothing is written to the cluster or the control plane when nothing changed.
+//   - Secrets are read by name and never cached. Only keys that the controller's field manager owns are changed
+//     or removed. Secret values never appear in a status, an event or a log.
+//   - Progress is driven by the control plane's change stream.
 package recipe
 
 import (
@@ -52,35 +47,34 @@ import (
 	"github.com/radial-project/radial/internal/kubernetes/pairing"
 )
 
-// Kind is the kind of object under which this controller is woken.
+// Kind is the Kubernetes kind that this controller reconciles.
 const Kind = "Recipe"
 
-// fieldManager owns what this controller writes.
+// fieldManager is the field manager of the controller's writes.
 const fieldManager = "radial-controller"
 
-// Server is what the controller asks of the control plane; *client.Client is
-// one.
+// Server is the part of the control plane's API that the controller uses; *client.Client implements it.
 type Server interface {
 	pairing.API
 	pairing.ActionAPI
 	Type(ctx context.Context, resourceType string) (client.Type, error)
 }
 
-// Options of the controller.
+// Options configures the controller.
 type Options struct {
 	// Cluster is the name of the controller's cluster.
 	Cluster string
 	Server  Server
-	// Waker is the process's one change stream.
+	// Waker requeues Recipes when their resources change.
 	Waker *pairing.Waker
-	// Working, if set, is told when the workers run.
-	Working *pairing.Working
-	// Log is where a pass tells what it did, nil for nowhere.
+	// WorkerProbe, if set, detects when the workers have started.
+	WorkerProbe *pairing.WorkerProbe
+	// Log receives the controller's logs. If it is nil, they are discarded.
 	Log *slog.Logger
-	// Now is the clock, nil for time.Now.
+	// Now returns the current time. It defaults to time.Now.
 	Now func() time.Time
-	// FirstRetry and MaxRetry bound the back-off of passes that got no answer;
-	// 0 is 0.5 s and 1 min.
+	// FirstRetry and MaxRetry are the initial and maximum delay after a failed reconcile. They default to 500
+	// ms and one minute.
 	FirstRetry, MaxRetry time.Duration
 }
 
@@ -89,7 +83,7 @@ func Setup(mgr manager.Manager, o Options) error {
 	o.Cluster = cmp.Or(o.Cluster, core.LocalCluster)
 	o.Log = cmp.Or(o.Log, slog.New(slog.DiscardHandler))
 	o.FirstRetry, o.MaxRetry = cmp.Or(o.FirstRetry, 500*time.Millisecond), cmp.Or(o.MaxRetry, time.Minute)
-	o.Working = cmp.Or(o.Working, pairing.NewWorking())
+	o.WorkerProbe = cmp.Or(o.WorkerProbe, pairing.NewWorkerProbe())
 	if o.Now == nil {
 		o.Now = time.Now
 	}
@@ -99,19 +93,19 @@ func Setup(mgr manager.Manager, o Options) error {
 		live:    mgr.GetAPIReader(),
 		events:  mgr.GetEventRecorder(fieldManager),
 	}
-	r.runner = pairing.Runner{API: o.Server, Gone: OwnerGone(r.live, o.Cluster), Now: o.Now}
+	r.runner = pairing.Runner{API: o.Server, OwnerGone: OwnerGone(r.live, o.Cluster), Now: o.Now}
 	return ctrl.NewControllerManagedBy(mgr).
 		Named("recipe").
-		For(&radapp.Recipe{}, builder.WithPredicates(predicate.Funcs{UpdateFunc: r.notOurs})).
-		Watches(&radapp.Recipe{}, r.siblings()).
+		For(&radapp.Recipe{}, builder.WithPredicates(predicate.Funcs{UpdateFunc: r.needsReconcile})).
+		Watches(&radapp.Recipe{}, r.secretConflictHandler()).
 		WatchesRawSource(o.Waker.Source(Kind)).
 		WatchesRawSource(r.secrets.Source(r.live)).
-		WatchesRawSource(o.Working.Source()).
+		WatchesRawSource(o.WorkerProbe.Source()).
 		WithOptions(controller.Options{
 			MaxConcurrentReconciles: 4,
 			RateLimiter:             workqueue.NewTypedItemExponentialFailureRateLimiter[reconcile.Request](o.FirstRetry, o.MaxRetry),
 		}).
-		Complete(o.Working.Wrap(pairing.Traced(Kind, r)))
+		Complete(o.WorkerProbe.Wrap(pairing.Traced(Kind, r)))
 }
 
 type reconciler struct {
@@ -121,46 +115,45 @@ type reconciler struct {
 	events  events.EventRecorder
 	runner  pairing.Runner
 	secrets pairing.SecretMonitor
-	// written is the resourceVersion of the last write by uid: a cached object
-	// older than that is read anew, so that a pass never decides on a status
-	// from before its own last answer.
+	// written maps a Recipe's UID to the resourceVersion of the controller's last write. An older cached object
+	// is read again from the API server, so that a reconcile never acts on a stale status.
 	written sync.Map
-	// unanswered counts passes in a row, by uid, that the control plane did not
-	// answer.
-	unanswered sync.Map
+	// outageRetries counts, by UID, consecutive reconciles that could not reach the control plane.
+	outageRetries sync.Map
 }
 
-// notOurs drops the events that are nothing but our own last write: what comes
-// of it, the change stream tells.
-func (r *reconciler) notOurs(e event.UpdateEvent) bool {
+// needsReconcile filters out update events caused by the controller's own last write. The change stream
+// triggers any follow-up.
+func (r *reconciler) needsReconcile(e event.UpdateEvent) bool {
 	before, ok := e.ObjectOld.(*radapp.Recipe)
-	after, also := e.ObjectNew.(*radapp.Recipe)
-	if !ok || !also || before.ResourceVersion == after.ResourceVersion {
-		return true // a resync looks at everything
+	after, newOK := e.ObjectNew.(*radapp.Recipe)
+	if !ok || !newOK || before.ResourceVersion == after.ResourceVersion {
+		return true // A resync reconciles every object.
 	}
 	last, written := r.written.Load(after.UID)
 	return !written || last != after.ResourceVersion || after.Status.ObservedGeneration != after.Generation ||
 		before.DeletionTimestamp.IsZero() != after.DeletionTimestamp.IsZero()
 }
 
-// pause is the time to wait after one more pass without an answer.
-func (r *reconciler) pause(uid types.UID) time.Duration {
-	n, _ := r.unanswered.LoadOrStore(uid, 0)
+// nextOutageDelay counts a reconcile that could not reach the control plane and returns the delay before the
+// next one.
+func (r *reconciler) nextOutageDelay(uid types.UID) time.Duration {
+	n, _ := r.outageRetries.LoadOrStore(uid, 0)
 	count := n.(int)
-	r.unanswered.Store(uid, count+1)
+	r.outageRetries.Store(uid, count+1)
 	return core.Backoff{Initial: r.FirstRetry, Max: r.MaxRetry}.Delay(count)
 }
 
-// drop forgets a Recipe that is gone.
-func (r *reconciler) drop(o pairing.Object, uid types.UID) {
+// forget discards the state of a deleted Recipe.
+func (r *reconciler) forget(o pairing.Object, uid types.UID) {
 	r.Waker.Forget(o)
 	r.written.Delete(uid)
-	r.unanswered.Delete(uid)
+	r.outageRetries.Delete(uid)
 }
 
-// siblings wakes the Recipes that wait for a Secret's name when the one that
-// has it gives it up.
-func (r *reconciler) siblings() handler.EventHandler {
+// secretConflictHandler requeues Recipes with a SecretConflict when another Recipe in their namespace stops
+// using its Secret.
+func (r *reconciler) secretConflictHandler() handler.EventHandler {
 	wake := func(ctx context.Context, gone kube.Object, q pairing.Queue) {
 		var list radapp.RecipeList
 		if err := r.cache.List(ctx, &list, kube.InNamespace(gone.GetNamespace())); err != nil {
@@ -175,8 +168,8 @@ func (r *reconciler) siblings() handler.EventHandler {
 	return handler.Funcs{
 		UpdateFunc: func(ctx context.Context, e event.UpdateEvent, q pairing.Queue) {
 			before, ok := e.ObjectOld.(*radapp.Recipe)
-			after, also := e.ObjectNew.(*radapp.Recipe)
-			if ok && also && (before.Spec.SecretName != after.Spec.SecretName || secretName(before) != secretName(after)) {
+			after, newOK := e.ObjectNew.(*radapp.Recipe)
+			if ok && newOK && (before.Spec.SecretName != after.Spec.SecretName || secretName(before) != secretName(after)) {
 				wake(ctx, after, q)
 			}
 		},
@@ -186,7 +179,8 @@ func (r *reconciler) siblings() handler.EventHandler {
 	}
 }
 
-// fetch reads a Recipe, from the cache unless that is behind our own writes.
+// fetch reads a Recipe from the cache, or from the API server if the cache is behind the controller's last
+// write.
 func (r *reconciler) fetch(ctx context.Context, key types.NamespacedName) (*radapp.Recipe, error) {
 	var recipe radapp.Recipe
 	if err := r.cache.Get(ctx, key, &recipe); err != nil {
@@ -204,9 +198,9 @@ func (r *reconciler) fetch(ctx context.Context, key types.NamespacedName) (*rada
 	return recipe.DeepCopy(), nil
 }
 
-func (r *reconciler) wrote(uid types.UID, version string) { r.written.Store(uid, version) }
+func (r *reconciler) recordWrite(uid types.UID, version string) { r.written.Store(uid, version) }
 
-// Reconcile takes one Recipe as far as it goes without waiting.
+// Reconcile advances one Recipe as far as it can without blocking.
 func (r *reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reconcile.Result, error) {
 	ctx = client.For(ctx, core.Namespace{Cluster: r.Cluster, Name: req.Namespace})
 	object := pairing.Object{Kind: Kind, Namespace: req.Namespace, Name: req.Name}
@@ -220,33 +214,32 @@ func (r *reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 		return reconcile.Result{}, err
 	}
 	p := newPass(r, recipe)
-	steps := provisioning
+	steps := provisionSteps
 	if !recipe.DeletionTimestamp.IsZero() {
 		if !hasFinalizer(recipe) {
-			r.drop(object, recipe.UID)
+			r.forget(object, recipe.UID)
 			return reconcile.Result{}, nil
 		}
-		steps = removal
+		steps = deleteSteps
 	}
-	r.Waker.Track(object, true, p.concerns()...)
+	r.Waker.Track(object, true, p.trackedIDs()...)
 	for _, s := range steps {
 		if err = s.do(p, ctx); err != nil {
-			p.log.Debug("step ended the pass", "step", s.name, "error", err)
+			p.log.Debug("step stopped the reconcile", "step", s.name, "error", err)
 			break
 		}
 	}
-	if p.gone {
-		r.drop(object, recipe.UID)
+	if p.finalized {
+		r.forget(object, recipe.UID)
 		return reconcile.Result{}, err
 	}
 	result, err := p.finish(ctx, err)
-	r.Waker.Track(object, !p.settled, p.concerns()...)
+	r.Waker.Track(object, !p.settled, p.trackedIDs()...)
 	return result, err
 }
 
-// OwnerGone returns the judge of owners: whether the object behind one is
-// verified gone. Owners of another cluster, and of kinds that this controller
-// cannot read, are never.
+// OwnerGone returns a function that reports whether an owner is confirmed to be deleted. It reports false for
+// owners in other clusters and for kinds that the controller cannot read.
 func OwnerGone(live kube.Reader, cluster string) func(context.Context, arm.Owner) (bool, error) {
 	return func(ctx context.Context, o arm.Owner) (bool, error) {
 		if o.Cluster != cluster {
@@ -266,7 +259,7 @@ func OwnerGone(live kube.Reader, cluster string) func(context.Context, arm.Owner
 			return true, nil
 		}
 		if err != nil {
-			return false, fmt.Errorf("cannot tell whether %s %s/%s is gone: %w", o.Kind, o.Namespace, o.Name, err)
+			return false, fmt.Errorf("cannot check whether %s %s/%s still exists: %w", o.Kind, o.Namespace, o.Name, err)
 		}
 		return string(m.UID) != o.UID, nil
 	}

@@ -24,14 +24,13 @@ import (
 	"github.com/radial-project/radial/internal/kubernetes/pairing"
 )
 
-// annotationRecipe on a Secret names the Recipe that answers it. It is a hint:
-// that Recipe is asked before it is believed.
+// annotationRecipe on a Secret names the Recipe that writes to it. It is only a hint and is verified against
+// that Recipe.
 const annotationRecipe = "radapp.io/recipe"
 
-// dataOf turns values into the keys of a Secret: property names, with _ for
-// what a key cannot hold. Two properties that meet in one key are an error
-// that names both.
-func dataOf(values map[string]any) (map[string][]byte, error) {
+// secretData converts values to Secret data. Keys are property names with invalid characters replaced by "_".
+// It returns an error if two properties map to the same key.
+func secretData(values map[string]any) (map[string][]byte, error) {
 	data := make(map[string][]byte, len(values))
 	from := make(map[string]string, len(values))
 	for _, name := range slices.Sorted(maps.Keys(values)) {
@@ -45,7 +44,7 @@ func dataOf(values map[string]any) (map[string][]byte, error) {
 			return '_'
 		}, name)
 		if other, taken := from[key]; taken {
-			return nil, fmt.Errorf("properties %q and %q would both be the key %q of the Secret; rename one of them in the resource type",
+			return nil, fmt.Errorf("properties %q and %q both map to Secret key %q; rename one of them in the resource type",
 				other, name, key)
 		}
 		from[key] = name
@@ -54,7 +53,7 @@ func dataOf(values map[string]any) (map[string][]byte, error) {
 	return data, nil
 }
 
-// ownedKeys are the keys of a Secret that the field manager owns.
+// ownedKeys returns the keys of a Secret that the controller's field manager owns.
 func ownedKeys(s *corev1.Secret) map[string]bool {
 	owned := map[string]bool{}
 	for _, m := range s.ManagedFields {
@@ -71,27 +70,25 @@ func ownedKeys(s *corev1.Secret) map[string]bool {
 	return owned
 }
 
-// madeBy reports whether the Secret was made for the Recipe: it then goes with
-// it.
-func madeBy(s *corev1.Secret, recipe *radapp.Recipe) bool {
+// isOwnedBy reports whether the Secret was created for the Recipe and is therefore deleted with it.
+func isOwnedBy(s *corev1.Secret, recipe *radapp.Recipe) bool {
 	return slices.ContainsFunc(s.OwnerReferences, func(o metav1.OwnerReference) bool { return o.UID == recipe.UID })
 }
 
-// work is what has to happen to a Secret.
-type work struct {
+// secretPlan lists the changes that a Secret needs.
+type secretPlan struct {
 	create bool
 	apply  bool
-	drop   []string // keys of ours that are not answered any more
+	drop   []string // These owned keys are no longer in the connection data.
 }
 
-// plan compares a Secret with what it should hold; s is nil when there is
-// none.
-func plan(s *corev1.Secret, recipe *radapp.Recipe, data map[string][]byte) work {
+// planSecret compares a Secret with the desired data. s is nil if the Secret does not exist.
+func planSecret(s *corev1.Secret, recipe *radapp.Recipe, data map[string][]byte) secretPlan {
 	if s == nil {
-		return work{create: true}
+		return secretPlan{create: true}
 	}
 	owned := ownedKeys(s)
-	w := work{apply: s.Annotations[annotationRecipe] != recipe.Name}
+	w := secretPlan{apply: s.Annotations[annotationRecipe] != recipe.Name}
 	for key, value := range data {
 		if !owned[key] || !bytes.Equal(s.Data[key], value) {
 			w.apply = true
@@ -106,20 +103,20 @@ func plan(s *corev1.Secret, recipe *radapp.Recipe, data map[string][]byte) work 
 	return w
 }
 
-// applySecret writes what the resource answers into the Secret, then
-// takes the Recipe's keys out of the one it wrote before.
+// applySecret writes the resource's connection data to the Secret. If the Secret's name changed, it then cleans
+// up the previous one.
 func (p *pass) applySecret(ctx context.Context) error {
 	name, old := p.recipe.Spec.SecretName, secretName(p.recipe)
 	var wrote *radapp.SecretStatus
 	p.r.secrets.Forget(kube.ObjectKeyFromObject(p.recipe))
 	if name != "" {
-		values, err := pairing.Values(ctx, p.r.Server, p.outcome.Resource, p.goal.ID, p.goal.APIVersion)
+		values, err := pairing.Values(ctx, p.r.Server, p.outcome.Resource, p.desired.ID, p.desired.APIVersion)
 		if err != nil {
 			return err
 		}
-		data, err := dataOf(values)
+		data, err := secretData(values)
 		if err != nil {
-			return &stalled{radapp.ReasonSecretFailed, err.Error()}
+			return &stalledError{radapp.ReasonSecretFailed, err.Error()}
 		}
 		if err := p.writeSecret(ctx, name, data); err != nil {
 			return err
@@ -127,45 +124,45 @@ func (p *pass) applySecret(ctx context.Context) error {
 		wrote = &radapp.SecretStatus{Name: name, Keys: slices.Sorted(maps.Keys(data))}
 	}
 	if old != "" && old != name {
-		if err := p.leaveSecret(ctx, old); err != nil {
+		if err := p.cleanUpSecret(ctx, old); err != nil {
 			return err
 		}
 	}
-	// Only now: as long as the old one is not left, the status has to know it.
+	// The status must name the old Secret until it has been cleaned up.
 	p.recipe.Status.Secret = wrote
 	return nil
 }
 
 func (p *pass) writeSecret(ctx context.Context, name string, data map[string][]byte) error {
-	s, err := p.secret(ctx, name)
+	s, err := p.getSecret(ctx, name)
 	if err != nil {
 		return err
 	}
 	var version string
 	if s != nil {
 		version = s.ResourceVersion
-		if err := p.contested(ctx, s); err != nil {
+		if err := p.checkSecretConflict(ctx, s); err != nil {
 			return err
 		}
 	}
-	w := plan(s, p.recipe, data)
+	w := planSecret(s, p.recipe, data)
 	switch {
 	case w.create:
 		s = p.newSecret(name, data)
 		err = p.r.cache.Create(ctx, s, kube.FieldOwner(fieldManager))
 		version = s.ResourceVersion
 		if apierrors.IsAlreadyExists(err) {
-			// Made since the look: what it is decides the next pass.
+			// The Secret was created after the read. The next reconcile handles it.
 			return apierrors.NewConflict(corev1.Resource("secrets"), name, err)
 		}
 	case len(w.drop) > 0 || w.apply:
 		if len(w.drop) > 0 {
-			if version, err = p.dropKeys(ctx, s, w.drop, false); err != nil {
+			if version, err = p.removeKeys(ctx, s, w.drop, false); err != nil {
 				break
 			}
 		}
-		// On condition of the version that was looked at, so that of two Recipes
-		// that want one Secret the second sees the first.
+		// The resourceVersion precondition ensures that when two Recipes race for a Secret, the second sees the
+		// first.
 		apply := corev1ac.Secret(name, p.recipe.Namespace).WithUID(s.UID).WithResourceVersion(version).
 			WithAnnotations(map[string]string{annotationRecipe: p.recipe.Name}).WithData(data)
 		err = p.r.cache.Apply(ctx, apply, kube.ForceOwnership, kube.FieldOwner(fieldManager))
@@ -174,7 +171,7 @@ func (p *pass) writeSecret(ctx context.Context, name string, data map[string][]b
 	if err == nil {
 		p.r.secrets.Track(kube.ObjectKeyFromObject(p.recipe), name, version)
 	}
-	return p.secretFault(name, err)
+	return p.secretError(name, err)
 }
 
 func (p *pass) newSecret(name string, data map[string][]byte) *corev1.Secret {
@@ -188,8 +185,8 @@ func (p *pass) newSecret(name string, data map[string][]byte) *corev1.Secret {
 	}
 }
 
-// contested refuses a Secret that another Recipe answers.
-func (p *pass) contested(ctx context.Context, s *corev1.Secret) error {
+// checkSecretConflict returns a stalledError if another Recipe writes to the Secret.
+func (p *pass) checkSecretConflict(ctx context.Context, s *corev1.Secret) error {
 	name := s.Annotations[annotationRecipe]
 	if name == "" || name == p.recipe.Name {
 		return nil
@@ -205,38 +202,38 @@ func (p *pass) contested(ctx context.Context, s *corev1.Secret) error {
 	if other.Spec.SecretName != s.Name && secretName(&other) != s.Name {
 		return nil
 	}
-	return &stalled{radapp.ReasonSecretConflict, fmt.Sprintf(
-		"Secret %s is answered by Recipe %s already; give spec.secretName another name. This Recipe takes it over when the other gives it up",
+	return &stalledError{radapp.ReasonSecretConflict, fmt.Sprintf(
+		"Secret %s is already used by Recipe %s; change spec.secretName, or this Recipe takes over when the other stops using it",
 		s.Name, name)}
 }
 
-// leaveSecret takes back what the Recipe gave a Secret: the whole of one that
-// was made for it, only its own keys of any other.
-func (p *pass) leaveSecret(ctx context.Context, name string) error {
-	s, err := p.secret(ctx, name)
+// cleanUpSecret deletes a Secret that was created for the Recipe. From any other Secret it removes only the
+// Recipe's keys.
+func (p *pass) cleanUpSecret(ctx context.Context, name string) error {
+	s, err := p.getSecret(ctx, name)
 	if err != nil || s == nil {
 		return err
 	}
-	if madeBy(s, p.recipe) {
+	if isOwnedBy(s, p.recipe) {
 		err := p.r.cache.Delete(ctx, s, kube.Preconditions{UID: &s.UID, ResourceVersion: &s.ResourceVersion})
-		return p.secretFault(name, kube.IgnoreNotFound(err))
+		return p.secretError(name, kube.IgnoreNotFound(err))
 	}
 	if s.Annotations[annotationRecipe] != p.recipe.Name {
-		return nil // another Recipe's by now, or taken back by its user
+		return nil // Another Recipe or the user has taken the Secret over.
 	}
-	_, err = p.dropKeys(ctx, s, slices.Sorted(maps.Keys(ownedKeys(s))), true)
-	return p.secretFault(name, kube.IgnoreNotFound(err))
+	_, err = p.removeKeys(ctx, s, slices.Sorted(maps.Keys(ownedKeys(s))), true)
+	return p.secretError(name, kube.IgnoreNotFound(err))
 }
 
-// dropKeys removes keys, and our mark with the last of them, and returns the
-// new version.
-func (p *pass) dropKeys(ctx context.Context, s *corev1.Secret, keys []string, mark bool) (string, error) {
+// removeKeys removes keys from a Secret, and optionally the Recipe annotation. It returns the new
+// resourceVersion.
+func (p *pass) removeKeys(ctx context.Context, s *corev1.Secret, keys []string, removeAnnotation bool) (string, error) {
 	data := map[string]any{}
 	for _, k := range keys {
 		data[k] = nil
 	}
 	metadata := map[string]any{"uid": string(s.UID), "resourceVersion": s.ResourceVersion}
-	if mark {
+	if removeAnnotation {
 		metadata["annotations"] = map[string]any{annotationRecipe: nil}
 	}
 	raw, err := json.Marshal(map[string]any{"metadata": metadata, "data": data})
@@ -248,34 +245,35 @@ func (p *pass) dropKeys(ctx context.Context, s *corev1.Secret, keys []string, ma
 	return patched.ResourceVersion, err
 }
 
-// secret reads one Secret past the cache; nil if there is none.
-func (p *pass) secret(ctx context.Context, name string) (*corev1.Secret, error) {
+// getSecret reads a Secret from the API server. It returns nil if the Secret does not exist.
+func (p *pass) getSecret(ctx context.Context, name string) (*corev1.Secret, error) {
 	var s corev1.Secret
 	err := p.r.live.Get(ctx, types.NamespacedName{Namespace: p.recipe.Namespace, Name: name}, &s)
 	if apierrors.IsNotFound(err) {
 		return nil, nil
 	}
 	if err != nil {
-		return nil, p.secretFault(name, err)
+		return nil, p.secretError(name, err)
 	}
 	return &s, nil
 }
 
-// secretFault words a refusal of the API server; conflicts pass as they are
-// and are looked at again.
-func (p *pass) secretFault(name string, err error) error {
+// secretError adds the Secret's name to an API server error. Conflicts are returned unchanged, so that they are
+// retried.
+func (p *pass) secretError(name string, err error) error {
 	if err == nil || apierrors.IsConflict(err) {
 		return err
 	}
-	why := core.Errorf(core.CodeInternal, "cannot write Secret %s/%s: %w", p.recipe.Namespace, name, err)
+	wrapped := core.Errorf(core.CodeInternal, "cannot write Secret %s/%s: %w", p.recipe.Namespace, name, err)
 	if apierrors.IsInvalid(err) || apierrors.IsForbidden(err) || apierrors.IsBadRequest(err) {
-		return &waiting{reason: radapp.ReasonSecretFailed, message: why.Message, after: min(p.r.MaxRetry, pairing.RefusalRetry), fault: true}
+		return &waitingError{
+			reason: radapp.ReasonSecretFailed, message: wrapped.Message, after: min(p.r.MaxRetry, pairing.RefusalRetry), failed: true,
+		}
 	}
-	return why
+	return wrapped
 }
 
-// removeSecrets takes the Recipe's data out of every Secret that it may have
-// written.
+// removeSecrets removes the Recipe's data from every Secret that it may have written.
 func (p *pass) removeSecrets(ctx context.Context) error {
 	names := []string{p.recipe.Spec.SecretName, secretName(p.recipe)}
 	slices.Sort(names)
@@ -283,7 +281,7 @@ func (p *pass) removeSecrets(ctx context.Context) error {
 		if name == "" {
 			continue
 		}
-		if err := p.leaveSecret(ctx, name); err != nil {
+		if err := p.cleanUpSecret(ctx, name); err != nil {
 			return err
 		}
 	}

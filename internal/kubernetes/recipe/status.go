@@ -22,26 +22,26 @@ import (
 	"github.com/radial-project/radial/internal/kubernetes/pairing"
 )
 
-// stalled ends a pass until the Recipe, or something that concerns it, is
-// changed: time alone does not help.
-type stalled struct{ reason, message string }
+// stalledError stops a reconcile until the Recipe or one of its dependencies changes. It is not retried on a
+// timer.
+type stalledError struct{ reason, message string }
 
-func (e *stalled) Error() string { return e.reason + ": " + e.message }
+func (e *stalledError) Error() string { return e.reason + ": " + e.message }
 
-// waiting ends a pass while something is under way. The change stream wakes;
-// after, when not 0, is a retry by time.
-type waiting struct {
+// waitingError stops a reconcile while work is in progress. The change stream triggers the next reconcile, and
+// so does a timer if after is not zero.
+type waitingError struct {
 	reason, message string
 	after           time.Duration
-	// fault says that it waits after a failure, not for an operation.
-	fault bool
+	// failed means that the Recipe waits for a retry rather than for an operation.
+	failed bool
 }
 
-func (e *waiting) Error() string { return e.reason + ": " + e.message }
+func (e *waitingError) Error() string { return e.reason + ": " + e.message }
 
-// conditions turns the end of a pass into the conditions of kstatus: Ready
-// always; Reconciling and Stalled only while true.
-func (p *pass) conditions(err error) {
+// setConditions sets the kstatus conditions from the result of a reconcile. Ready is always present;
+// Reconciling and Stalled are present only while they are true.
+func (p *pass) setConditions(err error) {
 	s := &p.recipe.Status
 	gen := p.recipe.Generation
 	set := func(kind string, on bool, reason, message string) {
@@ -55,20 +55,20 @@ func (p *pass) conditions(err error) {
 	unset := func(kind string) { meta.RemoveStatusCondition(&s.Conditions, kind) }
 	s.ObservedGeneration = gen
 
-	var block *stalled
-	var wait *waiting
+	var stalled *stalledError
+	var wait *waitingError
 	switch {
 	case err == nil:
 		set(radapp.ConditionReady, true, radapp.ReasonReady, p.summary())
 		unset(radapp.ConditionReconciling)
 		unset(radapp.ConditionStalled)
-	case errors.As(err, &block):
-		set(radapp.ConditionReady, false, block.reason, block.message)
-		set(radapp.ConditionStalled, true, block.reason, block.message)
+	case errors.As(err, &stalled):
+		set(radapp.ConditionReady, false, stalled.reason, stalled.message)
+		set(radapp.ConditionStalled, true, stalled.reason, stalled.message)
 		unset(radapp.ConditionReconciling)
 	case errors.As(err, &wait):
 		reason, progress := wait.reason, "Progressing"
-		if wait.fault {
+		if wait.failed {
 			progress = "ProgressingWithRetry"
 		}
 		set(radapp.ConditionReady, false, reason, wait.message)
@@ -84,49 +84,49 @@ func (p *pass) summary() string {
 	return fmt.Sprintf("%s is provisioned", p.recipe.Status.Resource)
 }
 
-// finish writes the status once and says when to come back.
+// finish writes the status and decides when to requeue the Recipe.
 func (p *pass) finish(ctx context.Context, err error) (reconcile.Result, error) {
-	p.forget() // memory into status
-	var block *stalled
-	var wait *waiting
+	p.copyRecordToStatus()
+	var stalled *stalledError
+	var wait *waitingError
 	var result reconcile.Result
 	var retry error
 	if !core.IsCode(err, core.CodeUnavailable) && !core.IsCode(err, core.CodeUnauthorized) {
-		p.r.unanswered.Delete(p.recipe.UID)
+		p.r.outageRetries.Delete(p.recipe.UID)
 	}
 	switch {
 	case err == nil:
-		result.RequeueAfter = p.again
-		p.settled = p.memory.Operation == nil && len(p.memory.Previous) == 0
-	case errors.As(err, &block):
+		result.RequeueAfter = p.requeueAfter
+		p.settled = p.record.Operation == nil && len(p.record.Previous) == 0
+	case errors.As(err, &stalled):
 	case errors.As(err, &wait):
 		result.RequeueAfter = wait.after
 	case ctx.Err() != nil:
-		return result, nil // stopping
+		return result, nil // The controller is shutting down.
 	case core.IsCode(err, core.CodeUnavailable), core.IsCode(err, core.CodeUnauthorized):
-		// The Waker logs an outage once, and wakes when it is over; the retry by
-		// time is for an outage that does not break the stream.
-		result.RequeueAfter = p.r.pause(p.recipe.UID)
-		if p.standing() {
-			// What was provisioned stands whoever answers: no condition says
-			// otherwise for as long as nothing else is asked for.
+		// The Waker logs an outage once and requeues when it is over. The timer covers outages that do not
+		// break the change stream.
+		result.RequeueAfter = p.r.nextOutageDelay(p.recipe.UID)
+		if p.wasReady() {
+			// An outage does not affect a provisioned resource, so the Recipe stays Ready until its spec
+			// changes.
 			return result, nil
 		}
-		err = &waiting{reason: radapp.ReasonServerUnavailable, message: core.AsError(err).Message, fault: true}
-		p.conditions(err)
-		return result, p.write(ctx)
+		err = &waitingError{reason: radapp.ReasonServerUnavailable, message: core.AsError(err).Message, failed: true}
+		p.setConditions(err)
+		return result, p.writeStatus(ctx)
 	default:
 		if apierrors.IsConflict(err) {
-			return result, err // a write met another: look again
+			return result, err // Retry with a fresh read.
 		}
 		retry = err
 		err = nil
-		if !p.standing() {
-			err = &waiting{reason: p.reason(), message: retry.Error(), fault: true}
+		if !p.wasReady() {
+			err = &waitingError{reason: p.failureReason(), message: retry.Error(), failed: true}
 		}
 	}
-	p.conditions(err)
-	if werr := p.write(ctx); werr != nil {
+	p.setConditions(err)
+	if werr := p.writeStatus(ctx); werr != nil {
 		return reconcile.Result{}, errors.Join(retry, werr)
 	}
 	if retry != nil {
@@ -135,23 +135,23 @@ func (p *pass) finish(ctx context.Context, err error) (reconcile.Result, error) 
 	return result, nil
 }
 
-func (p *pass) reason() string {
+func (p *pass) failureReason() string {
 	if !p.recipe.DeletionTimestamp.IsZero() {
 		return radapp.ReasonDeletionFailed
 	}
 	return radapp.ReasonProvisioningFailed
 }
 
-// standing reports whether the Recipe was Ready for this very spec.
-func (p *pass) standing() bool {
+// wasReady reports whether the Recipe was Ready for its current spec and is not being deleted.
+func (p *pass) wasReady() bool {
 	ready := condition(p.before, radapp.ConditionReady)
 	return ready != nil && ready.Status == metav1.ConditionTrue && p.before.Status.ObservedGeneration == p.before.Generation &&
 		p.recipe.DeletionTimestamp.IsZero()
 }
 
-// write applies the status when it differs from what is stored, and tells a
-// new cause by one event.
-func (p *pass) write(ctx context.Context) error {
+// writeStatus applies the status if it changed, and records one event when the Ready condition has a new reason
+// or message.
+func (p *pass) writeStatus(ctx context.Context) error {
 	if equality.Semantic.DeepEqual(p.before.Status, p.recipe.Status) {
 		return nil
 	}
@@ -159,8 +159,8 @@ func (p *pass) write(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	// Applied whole, by uid: what is not in it any more goes, whatever the
-	// cache knew, and an object made anew under the name is not touched.
+	// Applying the whole status removes obsolete fields even if the cache was stale. The UID protects a new
+	// object with the same name.
 	u := &unstructured.Unstructured{Object: map[string]any{
 		"metadata": map[string]any{"name": p.recipe.Name, "namespace": p.recipe.Namespace, "uid": string(p.recipe.UID)},
 		"status":   status,
@@ -171,35 +171,35 @@ func (p *pass) write(ctx context.Context) error {
 	if err != nil {
 		return kube.IgnoreNotFound(err)
 	}
-	p.r.wrote(p.recipe.UID, u.GetResourceVersion())
+	p.r.recordWrite(p.recipe.UID, u.GetResourceVersion())
 	p.recipe.ResourceVersion = u.GetResourceVersion()
-	was, is := condition(p.before, radapp.ConditionReady), condition(p.recipe, radapp.ConditionReady)
+	previous, current := condition(p.before, radapp.ConditionReady), condition(p.recipe, radapp.ConditionReady)
 	p.before = p.recipe.DeepCopy()
-	if is == nil || was != nil && was.Reason == is.Reason && was.Message == is.Message {
+	if current == nil || previous != nil && previous.Reason == current.Reason && previous.Message == current.Message {
 		return nil
 	}
-	switch is.Reason {
+	switch current.Reason {
 	case radapp.ReasonProvisioning, radapp.ReasonDeleting:
-		// A condition says what is; nothing has happened yet that one could act on.
+		// Normal progress needs no event.
 	case radapp.ReasonReady:
-		p.r.events.Eventf(p.recipe, nil, corev1.EventTypeNormal, is.Reason, "Provision", "%s", is.Message)
+		p.r.events.Eventf(p.recipe, nil, corev1.EventTypeNormal, current.Reason, "Provision", "%s", current.Message)
 	default:
-		p.r.events.Eventf(p.recipe, nil, corev1.EventTypeWarning, is.Reason, "Provision", "%s", truncated(is.Message))
+		p.r.events.Eventf(p.recipe, nil, corev1.EventTypeWarning, current.Reason, "Provision", "%s", truncateNote(current.Message))
 	}
 	return nil
 }
 
-// truncated fits a message into an event's note (1 kB).
-func truncated(s string) string {
+// truncateNote shortens a message to the 1 kB limit of an event's note.
+func truncateNote(s string) string {
 	if len(s) <= 1000 {
 		return s
 	}
 	return strings.ToValidUTF8(s[:1000], "") + "…"
 }
 
-// remember reads the pairing's memory from the status.
-func remember(s *radapp.RecipeStatus) pairing.Memory {
-	m := pairing.Memory{Resource: s.Resource}
+// recordFromStatus reads the pairing record from the status.
+func recordFromStatus(s *radapp.RecipeStatus) pairing.Record {
+	m := pairing.Record{Resource: s.Resource}
 	if o := s.Operation; o != nil {
 		m.Operation = &pairing.Operation{
 			ResumeToken: o.ResumeToken, OperationKind: o.OperationKind, Hash: o.Hash, Target: o.Target, Started: o.Started.Time,
@@ -219,14 +219,14 @@ func remember(s *radapp.RecipeStatus) pairing.Memory {
 	return m
 }
 
-// forget writes the pairing's memory to the status. Times are cut to the
-// seconds that the API stores, so that equal memories stay equal.
-func (p *pass) forget() {
-	s, m := &p.recipe.Status, p.memory
+// copyRecordToStatus stores the pairing record in the status. Times are truncated to seconds, as the API server
+// stores them, so that an unchanged record compares equal.
+func (p *pass) copyRecordToStatus() {
+	s, m := &p.recipe.Status, p.record
 	s.Resource, s.Operation, s.Pairing = m.Resource, nil, nil
 	if o := m.Operation; o != nil {
 		s.Operation = &radapp.Operation{
-			ResumeToken: o.ResumeToken, OperationKind: o.OperationKind, Hash: o.Hash, Target: o.Target, Started: stamp(o.Started),
+			ResumeToken: o.ResumeToken, OperationKind: o.OperationKind, Hash: o.Hash, Target: o.Target, Started: truncateToSeconds(o.Started),
 		}
 	}
 	pairing := radapp.Pairing{Requested: m.Requested, APIVersion: m.APIVersion, AppliedHash: m.AppliedHash, LiveHash: m.LiveHash}
@@ -235,7 +235,7 @@ func (p *pass) forget() {
 	}
 	if f := m.Failure; f != nil {
 		pairing.Failure = &radapp.Failure{
-			Hash: f.Hash, RetryOn: f.RetryOn, Code: string(f.Code), Message: f.Message, Count: f.Count, RetryAt: stamp(f.RetryAt),
+			Hash: f.Hash, RetryOn: f.RetryOn, Code: string(f.Code), Message: f.Message, Count: f.Count, RetryAt: truncateToSeconds(f.RetryAt),
 		}
 	}
 	if !equality.Semantic.DeepEqual(pairing, radapp.Pairing{}) {
@@ -243,7 +243,7 @@ func (p *pass) forget() {
 	}
 }
 
-func stamp(t time.Time) metav1.Time {
+func truncateToSeconds(t time.Time) metav1.Time {
 	if t.IsZero() {
 		return metav1.Time{}
 	}

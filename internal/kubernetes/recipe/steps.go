@@ -16,25 +16,25 @@ import (
 	"github.com/radial-project/radial/internal/kubernetes/pairing"
 )
 
-// pass is one reconcile of one Recipe.
+// pass holds the state of one reconcile of a Recipe.
 type pass struct {
 	r      *reconciler
 	log    *slog.Logger
-	before *radapp.Recipe // as last stored
-	recipe *radapp.Recipe // as this pass has it
-	memory pairing.Memory
+	before *radapp.Recipe // This is the last stored version.
+	recipe *radapp.Recipe // This is the working copy.
+	record pairing.Record
 
 	parents pairing.Parents
-	goal    pairing.Goal
+	desired pairing.Desired
 	outcome pairing.Outcome
 
-	again   time.Duration // when to pass again without a signal, after success
-	settled bool          // nothing in flight and nothing in fault
-	gone    bool          // the finalizer is off
+	requeueAfter time.Duration // It applies after a successful reconcile.
+	settled      bool          // Nothing is in progress or has failed.
+	finalized    bool          // The finalizer has been removed.
 }
 
 func newPass(r *reconciler, recipe *radapp.Recipe) *pass {
-	return &pass{r: r, before: recipe.DeepCopy(), recipe: recipe, memory: remember(&recipe.Status),
+	return &pass{r: r, before: recipe.DeepCopy(), recipe: recipe, record: recordFromStatus(&recipe.Status),
 		log: r.Log.With("recipe", recipe.Namespace+"/"+recipe.Name)}
 }
 
@@ -43,36 +43,36 @@ type step struct {
 	do   func(*pass, context.Context) error
 }
 
-// The two ways of a Recipe.
+// The steps for a live Recipe and for one that is being deleted.
 var (
-	provisioning = []step{
+	provisionSteps = []step{
 		{"finalizer", (*pass).addFinalizer},
 		{"parents", (*pass).resolveParents},
-		{"goal", (*pass).computeGoal},
+		{"desired state", (*pass).computeDesiredState},
 		{"intent", (*pass).recordIntent},
 		{"resource", (*pass).applyResource},
 		{"secret", (*pass).applySecret},
 		{"previous", (*pass).removePrevious},
 	}
-	removal = []step{
+	deleteSteps = []step{
 		{"resource", (*pass).removeResource},
 		{"secret", (*pass).removeSecrets},
 		{"finalizer", (*pass).removeFinalizer},
 	}
 )
 
-// concerns are the ids whose changes matter to the Recipe.
-func (p *pass) concerns() []core.ID {
+// trackedIDs returns the ids whose changes requeue the Recipe.
+func (p *pass) trackedIDs() []core.ID {
 	ref := reference(p.recipe, p.r.Cluster)
-	ids := append(ref.Candidates(), namespaceOf(p.recipe.Spec.Type))
-	return append(ids, p.memory.IDs(ref.ResourceID(p.recipe.Spec.Type, p.recipe.Name))...)
+	ids := append(ref.Candidates(), providerID(p.recipe.Spec.Type))
+	return append(ids, p.record.IDs(ref.ResourceID(p.recipe.Spec.Type, p.recipe.Name))...)
 }
 
 func hasFinalizer(r *radapp.Recipe) bool {
 	return slices.Contains(r.Finalizers, radapp.RecipeFinalizer)
 }
 
-// addFinalizer comes first: nothing is made that deletion would not find.
+// addFinalizer runs first, so that everything created later is cleaned up on deletion.
 func (p *pass) addFinalizer(ctx context.Context) error {
 	if hasFinalizer(p.recipe) {
 		return nil
@@ -81,14 +81,14 @@ func (p *pass) addFinalizer(ctx context.Context) error {
 }
 
 func (p *pass) removeFinalizer(ctx context.Context) error {
-	kept := slices.DeleteFunc(slices.Clone(p.recipe.Finalizers), func(f string) bool { return f == radapp.RecipeFinalizer })
-	err := p.patchFinalizers(ctx, kept)
-	p.gone = err == nil || apierrors.IsNotFound(err)
+	remaining := slices.DeleteFunc(slices.Clone(p.recipe.Finalizers), func(f string) bool { return f == radapp.RecipeFinalizer })
+	err := p.patchFinalizers(ctx, remaining)
+	p.finalized = err == nil || apierrors.IsNotFound(err)
 	return kube.IgnoreNotFound(err)
 }
 
-// patchFinalizers replaces the list, on condition that nobody else has written
-// meanwhile.
+// patchFinalizers replaces the finalizers. It fails with a conflict if the Recipe has changed since it was
+// read.
 func (p *pass) patchFinalizers(ctx context.Context, finalizers []string) error {
 	raw, err := json.Marshal(map[string]any{"metadata": map[string]any{
 		"resourceVersion": p.recipe.ResourceVersion, "finalizers": finalizers}})
@@ -99,24 +99,24 @@ func (p *pass) patchFinalizers(ctx context.Context, finalizers []string) error {
 	if err := p.r.cache.Patch(ctx, patched, kube.RawPatch("application/merge-patch+json", raw), kube.FieldOwner(fieldManager)); err != nil {
 		return err
 	}
-	p.r.wrote(patched.UID, patched.ResourceVersion)
+	p.r.recordWrite(patched.UID, patched.ResourceVersion)
 	p.recipe.ObjectMeta, p.before.ObjectMeta = patched.ObjectMeta, *patched.ObjectMeta.DeepCopy()
 	return nil
 }
 
-// resolveParents finds environment, application and group.
+// resolveParents resolves the environment, the application and the group.
 func (p *pass) resolveParents(ctx context.Context) error {
 	parents, err := pairing.FindParents(ctx, p.r.Server, reference(p.recipe, p.r.Cluster))
 	switch core.CodeOf(err) {
 	case "":
 	case core.CodeNotFound:
-		return &waiting{reason: radapp.ReasonEnvironmentNotFound, message: err.Error(), fault: true}
+		return &waitingError{reason: radapp.ReasonEnvironmentNotFound, message: err.Error(), failed: true}
 	case core.CodeConflict:
-		return &stalled{radapp.ReasonEnvironmentAmbiguous, err.Error()}
+		return &stalledError{radapp.ReasonEnvironmentAmbiguous, err.Error()}
 	case core.CodeBadRequest:
-		return &stalled{radapp.ReasonInvalidSpec, err.Error()}
+		return &stalledError{radapp.ReasonInvalidSpec, err.Error()}
 	case core.CodeForbidden:
-		return &waiting{reason: radapp.ReasonEnvironmentRefused, message: err.Error(), after: p.r.MaxRetry, fault: true}
+		return &waitingError{reason: radapp.ReasonEnvironmentRefused, message: err.Error(), after: p.r.MaxRetry, failed: true}
 	default:
 		return err
 	}
@@ -126,37 +126,35 @@ func (p *pass) resolveParents(ctx context.Context) error {
 	return nil
 }
 
-// computeGoal says which resource it should be.
-func (p *pass) computeGoal(ctx context.Context) error {
+// computeDesiredState builds the resource that the Recipe requests.
+func (p *pass) computeDesiredState(ctx context.Context) error {
 	t, err := p.r.Server.Type(ctx, p.recipe.Spec.Type)
 	if core.IsCode(err, core.CodeInvalidResourceType) || core.IsCode(err, core.CodeInvalidAPIVersion) {
-		// The registration of types is no event of its own everywhere: time
-		// helps out.
-		return &waiting{reason: radapp.ReasonTypeNotFound, message: err.Error(), after: p.r.MaxRetry, fault: true}
+		// Not every registration of a type appears in the change stream, so retry on a timer too.
+		return &waitingError{reason: radapp.ReasonTypeNotFound, message: err.Error(), after: p.r.MaxRetry, failed: true}
 	}
 	if err != nil {
 		return err
 	}
-	if p.goal, err = goalOf(p.recipe, p.r.Cluster, p.parents, t); err != nil {
-		return &stalled{radapp.ReasonInvalidSpec, err.Error()}
+	if p.desired, err = desiredState(p.recipe, p.r.Cluster, p.parents, t); err != nil {
+		return &stalledError{radapp.ReasonInvalidSpec, err.Error()}
 	}
 	return nil
 }
 
-// recordIntent stores the id before it is PUT for the first time: from then on
-// whoever finds the Recipe finds the resource.
+// recordIntent stores the resource's id in the status before its first PUT, so that the resource cannot leak.
 func (p *pass) recordIntent(ctx context.Context) error {
-	if !pairing.Intend(p.goal, &p.memory) {
+	if !pairing.RecordIntent(p.desired, &p.record) {
 		return nil
 	}
-	p.forget()
-	p.conditions(&waiting{reason: radapp.ReasonProvisioning, message: p.memory.Resource + " is being provisioned"})
-	return p.write(ctx)
+	p.copyRecordToStatus()
+	p.setConditions(&waitingError{reason: radapp.ReasonProvisioning, message: p.record.Resource + " is being provisioned"})
+	return p.writeStatus(ctx)
 }
 
-// applyResource steps the paired resource.
+// applyResource advances the paired resource towards the desired state.
 func (p *pass) applyResource(ctx context.Context) error {
-	out, err := p.r.runner.Apply(ctx, p.goal, &p.memory)
+	out, err := p.r.runner.Apply(ctx, p.desired, &p.record)
 	p.outcome = out
 	if err != nil {
 		return err
@@ -165,18 +163,18 @@ func (p *pass) applyResource(ctx context.Context) error {
 	case pairing.Done:
 		return nil
 	case pairing.InProgress:
-		if f := p.memory.Failure; f != nil { // a retry: the failure stands until it succeeds
-			return p.failed(&core.Error{Code: f.Code, Message: f.Message}, out)
+		if f := p.record.Failure; f != nil { // Keep reporting the failure until a retry succeeds.
+			return p.provisioningError(&core.Error{Code: f.Code, Message: f.Message}, out)
 		}
-		return &waiting{reason: radapp.ReasonProvisioning, message: p.memory.Resource + " is being provisioned", after: out.RetryAfter}
+		return &waitingError{reason: radapp.ReasonProvisioning, message: p.record.Resource + " is being provisioned", after: out.RetryAfter}
 	}
 	if out.Conflict != nil {
-		return &stalled{radapp.ReasonNameConflict, out.Err.Message}
+		return &stalledError{radapp.ReasonNameConflict, out.Err.Message}
 	}
-	return p.failed(out.Err, out)
+	return p.provisioningError(out.Err, out)
 }
 
-func (p *pass) failed(err *core.Error, out pairing.Outcome) error {
+func (p *pass) provisioningError(err *core.Error, out pairing.Outcome) error {
 	reason := radapp.ReasonProvisioningFailed
 	switch err.Code {
 	case core.CodeForbidden:
@@ -186,47 +184,46 @@ func (p *pass) failed(err *core.Error, out pairing.Outcome) error {
 	case core.CodeInvalidResourceType:
 		reason = radapp.ReasonTypeNotFound
 	}
-	return &waiting{reason: reason, message: fmt.Sprintf("%s: %s", err.Code, err.Message), after: out.RetryAfter, fault: true}
+	return &waitingError{reason: reason, message: fmt.Sprintf("%s: %s", err.Code, err.Message), after: out.RetryAfter, failed: true}
 }
 
-// removePrevious deletes what the Recipe stood for before, after the new
-// resource has been told as Ready.
+// removePrevious reports the new resource as Ready and then deletes the Recipe's previous resources.
 func (p *pass) removePrevious(ctx context.Context) error {
-	if !p.outcome.Cleaning {
+	if !p.outcome.NeedsCleanup {
 		return nil
 	}
-	p.forget()
-	p.conditions(nil)
-	if err := p.write(ctx); err != nil {
+	p.copyRecordToStatus()
+	p.setConditions(nil)
+	if err := p.writeStatus(ctx); err != nil {
 		return err
 	}
-	out, err := p.r.runner.Clean(ctx, string(p.recipe.UID), &p.memory)
+	out, err := p.r.runner.Clean(ctx, string(p.recipe.UID), &p.record)
 	if err != nil {
 		return err
 	}
 	if out.State != pairing.Done {
-		p.again = out.RetryAfter
+		p.requeueAfter = out.RetryAfter
 	}
 	return nil
 }
 
-// removeResource steps the deletion of everything that was ever paired.
+// removeResource advances the deletion of the Recipe's current and previous resources.
 func (p *pass) removeResource(ctx context.Context) error {
 	id := reference(p.recipe, p.r.Cluster).ResourceID(p.recipe.Spec.Type, p.recipe.Name)
-	version := p.memory.APIVersion
+	version := p.record.APIVersion
 	if version == "" {
 		t, err := p.r.Server.Type(ctx, p.recipe.Spec.Type)
 		switch {
 		case core.IsCode(err, core.CodeInvalidResourceType), core.IsCode(err, core.CodeInvalidAPIVersion):
-			if p.memory.Resource == "" && len(p.memory.Previous) == 0 {
-				return nil // no type, so no resource of it
+			if p.record.Resource == "" && len(p.record.Previous) == 0 {
+				return nil // An unknown type has no resources.
 			}
 		case err != nil:
 			return err
 		}
 		version = t.APIVersion
 	}
-	out, err := p.r.runner.Remove(ctx, id, version, string(p.recipe.UID), &p.memory)
+	out, err := p.r.runner.Remove(ctx, id, version, string(p.recipe.UID), &p.record)
 	if err != nil {
 		return err
 	}
@@ -234,9 +231,9 @@ func (p *pass) removeResource(ctx context.Context) error {
 	case pairing.Done:
 		return nil
 	case pairing.InProgress:
-		return &waiting{reason: radapp.ReasonDeleting, message: "the control plane deletes " + id.String(), after: out.RetryAfter}
+		return &waitingError{reason: radapp.ReasonDeleting, message: "the control plane is deleting " + id.String(), after: out.RetryAfter}
 	}
-	return &waiting{
-		reason: radapp.ReasonDeletionFailed, message: fmt.Sprintf("%s: %s", out.Err.Code, out.Err.Message), after: out.RetryAfter, fault: true,
+	return &waitingError{
+		reason: radapp.ReasonDeletionFailed, message: fmt.Sprintf("%s: %s", out.Err.Code, out.Err.Message), after: out.RetryAfter, failed: true,
 	}
 }

@@ -45,8 +45,8 @@ import (
 
 func TestMain(m *testing.M) { clustertest.Main(m) }
 
-// limit bounds every wait; none is expected to come near it.
-const limit = 30 * time.Second
+// waitTimeout limits every wait. No passing test comes close to it.
+const waitTimeout = 30 * time.Second
 
 var install struct {
 	once  sync.Once
@@ -61,22 +61,22 @@ func testScheme() *runtime.Scheme {
 	return s
 }
 
-// bundle is a namespace and a control plane of the test's own, and the
-// controller between them under its own ServiceAccount with the shipped grants.
-type bundle struct {
+// fixture is a namespace and a control plane for one test. The controller runs under its own ServiceAccount
+// with the shipped RBAC rules.
+type fixture struct {
 	t     *testing.T
 	ns    string
 	admin kube.WithWatch
-	cfg   *rest.Config // the controller's
+	cfg   *rest.Config // It has the controller's credentials.
 	plane *servertest.Plane
-	// writes counts what the controller asks of the API server beyond reading.
+	// writes counts the controller's write requests to the API server.
 	writes *atomic.Int64
-	// dead, while true, keeps the controller's writes from the API server, as if
-	// it had been killed before them.
-	dead func(*http.Request) bool
+	// dropWrite selects writes that must not reach the API server, to simulate a controller that was killed
+	// before them.
+	dropWrite func(*http.Request) bool
 }
 
-func setupCluster(t *testing.T) *bundle {
+func setupCluster(t *testing.T) *fixture {
 	t.Helper()
 	t.Parallel()
 	c := clustertest.Start(t)
@@ -103,57 +103,57 @@ func setupCluster(t *testing.T) *bundle {
 	if err != nil {
 		t.Fatal(err)
 	}
-	b := &bundle{t: t, ns: c.Namespace(t, "provision"), admin: admin, plane: servertest.Start(t), writes: &atomic.Int64{}}
+	fx := &fixture{t: t, ns: c.Namespace(t, "provision"), admin: admin, plane: servertest.Start(t), writes: &atomic.Int64{}}
 	cfg := rest.AnonymousClientConfig(c.Config)
 	cfg.BearerToken = install.token
 	cfg.QPS = -1
-	cfg.Wrap(func(rt http.RoundTripper) http.RoundTripper { return observed{rt, b} })
-	b.cfg = cfg
-	return b
+	cfg.Wrap(func(rt http.RoundTripper) http.RoundTripper { return writeInterceptor{rt, fx} })
+	fx.cfg = cfg
+	return fx
 }
 
-// observed counts requests that change something, or cuts them off.
-type observed struct {
+// writeInterceptor counts write requests and drops those that the fixture selects.
+type writeInterceptor struct {
 	http.RoundTripper
-	b *bundle
+	fx *fixture
 }
 
-func (o observed) RoundTrip(r *http.Request) (*http.Response, error) {
+func (o writeInterceptor) RoundTrip(r *http.Request) (*http.Response, error) {
 	if r.Method != http.MethodGet {
-		o.b.writes.Add(1)
-		if o.b.dead != nil && o.b.dead(r) {
+		o.fx.writes.Add(1)
+		if o.fx.dropWrite != nil && o.fx.dropWrite(r) {
 			return nil, errors.New("killed")
 		}
 	}
 	return o.RoundTripper.RoundTrip(r)
 }
 
-// start runs the controller until the returned function or the test ends it.
-func (b *bundle) start() (stop func()) {
-	b.t.Helper()
+// start runs the controller until stop is called or the test ends.
+func (fx *fixture) start() (stop func()) {
+	fx.t.Helper()
 	level := slog.LevelError + 1
 	if testing.Verbose() && os.Getenv("RADIAL_TEST_LOG") != "" {
 		level = slog.LevelDebug
 	}
-	log := slog.New(slog.NewTextHandler(b.t.Output(), &slog.HandlerOptions{Level: level}))
-	mgr, err := ctrl.NewManager(b.cfg, manager.Options{
+	log := slog.New(slog.NewTextHandler(fx.t.Output(), &slog.HandlerOptions{Level: level}))
+	mgr, err := ctrl.NewManager(fx.cfg, manager.Options{
 		Scheme:     testScheme(),
-		Cache:      cache.Options{DefaultNamespaces: map[string]cache.Config{b.ns: {}}},
+		Cache:      cache.Options{DefaultNamespaces: map[string]cache.Config{fx.ns: {}}},
 		Client:     kube.Options{Cache: &kube.CacheOptions{DisableFor: []kube.Object{&corev1.Secret{}}}},
 		Metrics:    metricsserver.Options{BindAddress: "0"},
 		Controller: config.Controller{SkipNameValidation: ptr.To(true)},
 	})
 	if err != nil {
-		b.t.Fatal(err)
+		fx.t.Fatal(err)
 	}
-	server := client.New(b.plane.URL, client.Options{})
+	server := client.New(fx.plane.URL, client.Options{})
 	waker := pairing.NewWaker(server, log)
 	if err := mgr.Add(waker); err != nil {
-		b.t.Fatal(err)
+		fx.t.Fatal(err)
 	}
 	if err := Setup(mgr,
 		Options{Server: server, Waker: waker, Log: log, FirstRetry: 20 * time.Millisecond, MaxRetry: time.Second}); err != nil {
-		b.t.Fatal(err)
+		fx.t.Fatal(err)
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan error, 1)
@@ -161,107 +161,106 @@ func (b *bundle) start() (stop func()) {
 	stop = sync.OnceFunc(func() {
 		cancel()
 		if err := <-ended; err != nil {
-			b.t.Errorf("the manager ended with %v", err)
+			fx.t.Errorf("the manager failed: %v", err)
 		}
 	})
-	b.t.Cleanup(stop)
+	fx.t.Cleanup(stop)
 	return stop
 }
 
-// direct is the controller without a manager: each Reconcile is called by the
-// test, and nothing is cached.
-func (b *bundle) direct(change ...func(*Options)) *reconciler {
-	b.t.Helper()
-	c, err := kube.New(b.cfg, kube.Options{Scheme: testScheme()})
+// newReconciler returns a reconciler without a manager or cache. The test calls Reconcile itself.
+func (fx *fixture) newReconciler(change ...func(*Options)) *reconciler {
+	fx.t.Helper()
+	c, err := kube.New(fx.cfg, kube.Options{Scheme: testScheme()})
 	if err != nil {
-		b.t.Fatal(err)
+		fx.t.Fatal(err)
 	}
-	server := client.New(b.plane.URL, client.Options{})
+	server := client.New(fx.plane.URL, client.Options{})
 	o := Options{Cluster: "local", Server: server, Waker: pairing.NewWaker(server, slog.New(slog.DiscardHandler)),
 		Log: slog.New(slog.DiscardHandler), Now: time.Now, FirstRetry: time.Second, MaxRetry: time.Minute}
 	for _, f := range change {
 		f(&o)
 	}
 	r := &reconciler{Options: o, cache: c, live: c, events: events.NewFakeRecorder(100)}
-	r.runner = pairing.Runner{API: o.Server, Gone: OwnerGone(c, o.Cluster), Now: o.Now}
+	r.runner = pairing.Runner{API: o.Server, OwnerGone: OwnerGone(c, o.Cluster), Now: o.Now}
 	return r
 }
 
-func (b *bundle) reconcile(r *reconciler, name string) (reconcile.Result, error) {
-	return r.Reconcile(b.t.Context(), reconcile.Request{NamespacedName: types.NamespacedName{Namespace: b.ns, Name: name}})
+func (fx *fixture) reconcile(r *reconciler, name string) (reconcile.Result, error) {
+	return r.Reconcile(fx.t.Context(), reconcile.Request{NamespacedName: types.NamespacedName{Namespace: fx.ns, Name: name}})
 }
 
-func (b *bundle) recipe(name string, spec radapp.RecipeSpec) *radapp.Recipe {
-	b.t.Helper()
+func (fx *fixture) createRecipe(name string, spec radapp.RecipeSpec) *radapp.Recipe {
+	fx.t.Helper()
 	if spec.Type == "" {
 		spec.Type = "Applications.Datastores/redisCaches"
 	}
-	r := &radapp.Recipe{ObjectMeta: metav1.ObjectMeta{Name: name, Namespace: b.ns}, Spec: spec}
-	if err := b.admin.Create(b.t.Context(), r); err != nil {
-		b.t.Fatalf("create Recipe %s: %v", name, err)
+	r := &radapp.Recipe{ObjectMeta: metav1.ObjectMeta{Name: name, Namespace: fx.ns}, Spec: spec}
+	if err := fx.admin.Create(fx.t.Context(), r); err != nil {
+		fx.t.Fatalf("create Recipe %s: %v", name, err)
 	}
 	return r
 }
 
-func (b *bundle) edit(name string, change func(*radapp.Recipe)) {
-	b.t.Helper()
+func (fx *fixture) edit(name string, change func(*radapp.Recipe)) {
+	fx.t.Helper()
 	for {
-		r := b.get(name)
+		r := fx.get(name)
 		change(r)
-		err := b.admin.Update(b.t.Context(), r)
+		err := fx.admin.Update(fx.t.Context(), r)
 		if apierrors.IsConflict(err) {
 			continue
 		}
 		if err != nil {
-			b.t.Fatal(err)
+			fx.t.Fatal(err)
 		}
 		return
 	}
 }
 
-func (b *bundle) get(name string) *radapp.Recipe {
-	b.t.Helper()
+func (fx *fixture) get(name string) *radapp.Recipe {
+	fx.t.Helper()
 	r := &radapp.Recipe{}
-	if err := b.admin.Get(b.t.Context(), types.NamespacedName{Namespace: b.ns, Name: name}, r); err != nil {
-		b.t.Fatal(err)
+	if err := fx.admin.Get(fx.t.Context(), types.NamespacedName{Namespace: fx.ns, Name: name}, r); err != nil {
+		fx.t.Fatal(err)
 	}
 	return r
 }
 
-func (b *bundle) delete(name string) {
-	b.t.Helper()
-	if err := b.admin.Delete(b.t.Context(), &radapp.Recipe{ObjectMeta: metav1.ObjectMeta{Name: name, Namespace: b.ns}}); err != nil {
-		b.t.Fatal(err)
+func (fx *fixture) delete(name string) {
+	fx.t.Helper()
+	if err := fx.admin.Delete(fx.t.Context(), &radapp.Recipe{ObjectMeta: metav1.ObjectMeta{Name: name, Namespace: fx.ns}}); err != nil {
+		fx.t.Fatal(err)
 	}
 }
 
-// await watches a Recipe until it is as asked.
-func (b *bundle) await(name, what string, as func(*radapp.Recipe) bool) *radapp.Recipe {
-	b.t.Helper()
+// await watches a Recipe until it satisfies cond.
+func (fx *fixture) await(name, what string, cond func(*radapp.Recipe) bool) *radapp.Recipe {
+	fx.t.Helper()
 	var last *radapp.Recipe
-	ok := b.watch(&radapp.RecipeList{}, name, func(e watch.Event) bool {
+	ok := fx.watch(&radapp.RecipeList{}, name, func(e watch.Event) bool {
 		r, isRecipe := e.Object.(*radapp.Recipe)
 		if !isRecipe || e.Type == watch.Deleted {
 			return false
 		}
 		last = r
-		return as(r)
+		return cond(r)
 	})
 	if !ok {
-		b.t.Fatalf("Recipe %s did not become %s; its status: %+v", name, what, last.Status)
+		fx.t.Fatalf("Recipe %s did not become %s; its status: %+v", name, what, last.Status)
 	}
 	return last
 }
 
-// watch follows one object of a list's kind until f is true or limit is over.
-func (b *bundle) watch(list kube.ObjectList, name string, f func(watch.Event) bool) bool {
-	b.t.Helper()
-	ctx, cancel := context.WithTimeout(b.t.Context(), limit)
+// watch watches one object of the list's kind and reports whether f returned true before the timeout.
+func (fx *fixture) watch(list kube.ObjectList, name string, f func(watch.Event) bool) bool {
+	fx.t.Helper()
+	ctx, cancel := context.WithTimeout(fx.t.Context(), waitTimeout)
 	defer cancel()
-	w, err := b.admin.Watch(ctx, list, kube.InNamespace(b.ns),
+	w, err := fx.admin.Watch(ctx, list, kube.InNamespace(fx.ns),
 		kube.MatchingFieldsSelector{Selector: fields.OneTermEqualSelector("metadata.name", name)})
 	if err != nil {
-		b.t.Fatal(err)
+		fx.t.Fatal(err)
 	}
 	defer w.Stop()
 	for e := range w.ResultChan() {
@@ -272,9 +271,9 @@ func (b *bundle) watch(list kube.ObjectList, name string, f func(watch.Event) bo
 	return false
 }
 
-func (b *bundle) awaitReady(name string) *radapp.Recipe {
-	b.t.Helper()
-	return b.await(name, "Ready", isReady)
+func (fx *fixture) awaitReady(name string) *radapp.Recipe {
+	fx.t.Helper()
+	return fx.await(name, "Ready", isReady)
 }
 
 func isReady(r *radapp.Recipe) bool {
@@ -282,25 +281,25 @@ func isReady(r *radapp.Recipe) bool {
 	return c != nil && c.Status == metav1.ConditionTrue && r.Status.ObservedGeneration == r.Generation
 }
 
-func (b *bundle) awaitReason(name, reason string) *radapp.Recipe {
-	b.t.Helper()
-	return b.await(name, reason, func(r *radapp.Recipe) bool {
+func (fx *fixture) awaitReason(name, reason string) *radapp.Recipe {
+	fx.t.Helper()
+	return fx.await(name, reason, func(r *radapp.Recipe) bool {
 		c := condition(r, radapp.ConditionReady)
 		return c != nil && c.Reason == reason && r.Status.ObservedGeneration == r.Generation
 	})
 }
 
-func (b *bundle) awaitGone(name string) {
-	b.t.Helper()
+func (fx *fixture) awaitGone(name string) {
+	fx.t.Helper()
 	r := &radapp.Recipe{}
 	gone := func() bool {
-		err := b.admin.Get(b.t.Context(), types.NamespacedName{Namespace: b.ns, Name: name}, r)
+		err := fx.admin.Get(fx.t.Context(), types.NamespacedName{Namespace: fx.ns, Name: name}, r)
 		return apierrors.IsNotFound(err)
 	}
-	// A watch that starts after the end would see nothing.
+	// Poll as well, because a watch that starts after the deletion sees no event.
 	done := make(chan bool, 1)
 	go func() {
-		done <- b.watch(&radapp.RecipeList{}, name, func(e watch.Event) bool { return e.Type == watch.Deleted })
+		done <- fx.watch(&radapp.RecipeList{}, name, func(e watch.Event) bool { return e.Type == watch.Deleted })
 	}()
 	tick := time.NewTicker(200 * time.Millisecond)
 	defer tick.Stop()
@@ -308,7 +307,7 @@ func (b *bundle) awaitGone(name string) {
 		select {
 		case ok := <-done:
 			if !ok && !gone() {
-				b.t.Fatalf("Recipe %s is not gone; its status: %+v, finalizers %v", name, r.Status, r.Finalizers)
+				fx.t.Fatalf("Recipe %s still exists with status %+v and finalizers %v", name, r.Status, r.Finalizers)
 			}
 			return
 		case <-tick.C:
@@ -319,31 +318,30 @@ func (b *bundle) awaitGone(name string) {
 	}
 }
 
-func (b *bundle) secret(name string) *corev1.Secret {
-	b.t.Helper()
+func (fx *fixture) secret(name string) *corev1.Secret {
+	fx.t.Helper()
 	s := &corev1.Secret{}
-	err := b.admin.Get(b.t.Context(), types.NamespacedName{Namespace: b.ns, Name: name}, s)
+	err := fx.admin.Get(fx.t.Context(), types.NamespacedName{Namespace: fx.ns, Name: name}, s)
 	if apierrors.IsNotFound(err) {
 		return nil
 	}
 	if err != nil {
-		b.t.Fatal(err)
+		fx.t.Fatal(err)
 	}
 	return s
 }
 
-// events returns the notes about a Recipe by reason, waiting until one with the
-// reason has come.
-func (b *bundle) events(name, reason string) []eventsv1.Event {
-	b.t.Helper()
+// events waits for an event with the given reason on a Recipe and returns all such events.
+func (fx *fixture) events(name, reason string) []eventsv1.Event {
+	fx.t.Helper()
 	about := func(e *eventsv1.Event) bool {
 		return e.Regarding.Name == name && e.Regarding.Kind == Kind && e.Reason == reason
 	}
-	ctx, cancel := context.WithTimeout(b.t.Context(), limit)
+	ctx, cancel := context.WithTimeout(fx.t.Context(), waitTimeout)
 	defer cancel()
-	w, err := b.admin.Watch(ctx, &eventsv1.EventList{}, kube.InNamespace(b.ns))
+	w, err := fx.admin.Watch(ctx, &eventsv1.EventList{}, kube.InNamespace(fx.ns))
 	if err != nil {
-		b.t.Fatal(err)
+		fx.t.Fatal(err)
 	}
 	defer w.Stop()
 	for e := range w.ResultChan() {
@@ -352,8 +350,8 @@ func (b *bundle) events(name, reason string) []eventsv1.Event {
 		}
 	}
 	var list eventsv1.EventList
-	if err := b.admin.List(b.t.Context(), &list, kube.InNamespace(b.ns)); err != nil {
-		b.t.Fatal(err)
+	if err := fx.admin.List(fx.t.Context(), &list, kube.InNamespace(fx.ns)); err != nil {
+		fx.t.Fatal(err)
 	}
 	var found []eventsv1.Event
 	for _, e := range list.Items {
@@ -364,13 +362,12 @@ func (b *bundle) events(name, reason string) []eventsv1.Event {
 	return found
 }
 
-// resources lists what the control plane holds in the implicit group of the
-// test's namespace.
-func (b *bundle) resources() []string {
-	b.t.Helper()
-	all, err := client.New(b.plane.URL, client.Options{}).List(b.t.Context(), "/planes/radius/local/resources", servertest.APIVersion)
+// resources lists the ids of the control plane's resources outside the group "default".
+func (fx *fixture) resources() []string {
+	fx.t.Helper()
+	all, err := client.New(fx.plane.URL, client.Options{}).List(fx.t.Context(), "/planes/radius/local/resources", servertest.APIVersion)
 	if err != nil {
-		b.t.Fatal(err)
+		fx.t.Fatal(err)
 	}
 	var ids []string
 	for _, r := range all {

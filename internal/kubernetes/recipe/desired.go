@@ -14,47 +14,43 @@ import (
 	"github.com/radial-project/radial/internal/kubernetes/pairing"
 )
 
-// This file is pure: from a Recipe and what was resolved to the resource that
-// it asks for.
-
-// ours are the properties that the spec's own fields set.
-var ours = map[string]string{
+// reservedProperties maps the properties that spec.parameters must not set to the spec fields that set them.
+var reservedProperties = map[string]string{
 	"application": "spec.application", "environment": "spec.environment", "recipe": "spec.recipe",
 }
 
-// goalOf returns the resource that a Recipe asks for. The error is a
-// fault of the spec.
-func goalOf(recipe *radapp.Recipe, cluster string, p pairing.Parents, t client.Type) (pairing.Goal, error) {
+// desiredState returns the resource that a Recipe requests. An error means that the spec is invalid.
+func desiredState(recipe *radapp.Recipe, cluster string, p pairing.Parents, t client.Type) (pairing.Desired, error) {
 	properties := map[string]any{
 		"application": p.Application.String(),
 		"environment": p.Environment.String(),
 	}
-	given, err := parameters(recipe)
+	params, err := parameters(recipe)
 	if err != nil {
-		return pairing.Goal{}, err
+		return pairing.Desired{}, err
 	}
 	extra := map[string]any{}
 	var undeclared []string
-	for _, name := range slices.Sorted(maps.Keys(given)) {
-		if field := ours[strings.ToLower(name)]; field != "" {
-			return pairing.Goal{}, fmt.Errorf("spec.parameters.%s cannot be set there; use %s", name, field)
+	for _, name := range slices.Sorted(maps.Keys(params)) {
+		if field := reservedProperties[strings.ToLower(name)]; field != "" {
+			return pairing.Desired{}, fmt.Errorf("spec.parameters.%s is not allowed; use %s", name, field)
 		}
 		switch {
 		case t.Declared[name], t.Inert && t.Declared == nil:
-			properties[name] = given[name]
+			properties[name] = params[name]
 		case t.Inert:
 			undeclared = append(undeclared, name)
 		default:
-			extra[name] = given[name]
+			extra[name] = params[name]
 		}
 	}
 	if len(undeclared) > 0 {
-		return pairing.Goal{}, fmt.Errorf("spec.parameters has %s, which resource type %s does not declare, "+
-			"and the type runs no recipe that could take it; it declares: %s",
+		return pairing.Desired{}, fmt.Errorf("spec.parameters has %s, which resource type %s does not declare, "+
+			"and the type runs no recipe that could accept it; declared properties: %s",
 			strings.Join(undeclared, ", "), t.Name, strings.Join(slices.Sorted(maps.Keys(t.Declared)), ", "))
 	}
 	if t.Inert && recipe.Spec.Recipe != "" {
-		return pairing.Goal{}, fmt.Errorf("spec.recipe is %q, but resource type %s is inert and runs no recipe; remove the field",
+		return pairing.Desired{}, fmt.Errorf("spec.recipe is %q, but resource type %s is inert and runs no recipe; remove the field",
 			recipe.Spec.Recipe, t.Name)
 	}
 	chosen := map[string]any{}
@@ -72,7 +68,7 @@ func goalOf(recipe *radapp.Recipe, cluster string, p pairing.Parents, t client.T
 	if allowed := recipe.Spec.AllowedNamespaces; len(allowed) > 0 {
 		tags = map[string]string{core.TagAllowedNamespaces: strings.Join(slices.Sorted(slices.Values(allowed)), ",")}
 	}
-	return pairing.Goal{
+	return pairing.Desired{
 		ID:         p.Group.Resource(recipe.Spec.Type, recipe.Name),
 		APIVersion: t.APIVersion,
 		RetryOn:    p.ETag,
@@ -87,11 +83,11 @@ func parameters(recipe *radapp.Recipe) (map[string]any, error) {
 	if recipe.Spec.Parameters == nil || len(recipe.Spec.Parameters.Raw) == 0 {
 		return nil, nil
 	}
-	var given map[string]any
-	if err := document.Unmarshal(recipe.Spec.Parameters.Raw, &given); err != nil {
+	var params map[string]any
+	if err := document.Unmarshal(recipe.Spec.Parameters.Raw, &params); err != nil {
 		return nil, fmt.Errorf("spec.parameters is not a JSON object")
 	}
-	return given, nil
+	return params, nil
 }
 
 func ownerOf(recipe *radapp.Recipe, cluster string) arm.Owner {
@@ -105,9 +101,8 @@ func reference(recipe *radapp.Recipe, cluster string) pairing.Reference {
 	}
 }
 
-// namespaceOf is the id under which the registration of a type's namespace
-// changes.
-func namespaceOf(resourceType string) core.ID {
+// providerID returns the id of the resource provider that changes when a type is registered.
+func providerID(resourceType string) core.ID {
 	ns, _, _ := strings.Cut(resourceType, "/")
 	id, err := core.ParseID("/planes/radius/local/providers/System.Resources/resourceProviders/" + ns)
 	if err != nil {

@@ -13,7 +13,7 @@ import (
 	"github.com/radial-project/radial/internal/kubernetes/pairing"
 )
 
-// script is a change stream that plays what a test says.
+// script is a change stream that replays a list of changes, errors and callbacks.
 type script []any
 
 func (s script) Watch(_ context.Context, f func(arm.Change), o client.WatchOptions) error {
@@ -30,7 +30,7 @@ func (s script) Watch(_ context.Context, f func(arm.Change), o client.WatchOptio
 	return context.Canceled
 }
 
-func TestWaker(t *testing.T) {
+func TestWakerRequeuesObjectsThatTrackChange(t *testing.T) {
 	t.Parallel()
 	a, b := pairing.Object{Kind: "Recipe", Namespace: "n", Name: "a"}, pairing.Object{Kind: "Recipe", Namespace: "n", Name: "b"}
 	d := pairing.Object{Kind: "Deployment", Namespace: "n", Name: "d"}
@@ -53,30 +53,30 @@ func TestWaker(t *testing.T) {
 		arm.Change{Reset: true},
 		check("a reset", "a", "b", "d"),
 		arm.Change{ID: "/PLANES/radius/local/resourcegroups/G/providers/a.b/C/a"},
-		check("the change of a resource, in any case", "a"),
+		check("a change with an id in another letter case", "a"),
 		arm.Change{ID: env.String()},
 		check("the change of an environment", "a", "d"),
 		arm.Change{ID: "/planes/radius/local/resourceGroups/g/providers/A.B/c/other"},
-		check("the change of what concerns nobody"),
+		check("a change of an untracked resource"),
 		arm.Change{ID: "no id"},
-		check("a line that is no id"),
+		check("a change with an invalid id"),
 		func() { w.Track(a, false, redis) },
 		arm.Change{ID: env.String()},
-		check("what concerned it before", "d"),
+		check("a change of a resource that is no longer tracked", "d"),
 		func() { w.Forget(d) },
 		arm.Change{ID: env.String()},
-		check("what concerned one that is gone"),
+		check("a change tracked by a forgotten object"),
 		out,
 		func() {
 			if up, why := w.Connected(); up || !errors.Is(why, out) {
-				t.Errorf("after the stream broke off Connected = %v, %v", up, why)
+				t.Errorf("Connected after a disconnect = %v, %v; want false and the stream's error", up, why)
 			}
 			w.Track(a, true, redis)
 		},
 		arm.Change{Reset: true},
 		func() {
 			if up, _ := w.Connected(); !up || len(woken) != 2 || woken[0] != "a" {
-				t.Errorf("a reconnect woke %v; what is in flight comes first", woken)
+				t.Errorf("a reconnect woke %v, want two objects with the pending one first", woken)
 			}
 		},
 	}, slog.New(slog.DiscardHandler))
@@ -84,8 +84,8 @@ func TestWaker(t *testing.T) {
 		w.Handle(kind, func(o pairing.Object) { woken = append(woken, o.Name) })
 	}
 	select {
-	case <-w.Followed():
-		t.Error("it followed before it started")
+	case <-w.FirstConnected():
+		t.Error("FirstConnected is closed before Start")
 	default:
 	}
 	w.Track(a, false, redis, env, core.ID{})
@@ -95,8 +95,8 @@ func TestWaker(t *testing.T) {
 		t.Error(err)
 	}
 	select {
-	case <-w.Followed():
+	case <-w.FirstConnected():
 	default:
-		t.Error("it does not tell that it followed")
+		t.Error("FirstConnected is still open after the stream connected")
 	}
 }

@@ -16,7 +16,7 @@ import (
 	"github.com/radial-project/radial/internal/kubernetes/pairing"
 )
 
-func TestGoal(t *testing.T) {
+func TestDesiredStateSplitsPropertiesAndParameters(t *testing.T) {
 	group := core.GroupID("default-demo")
 	parents := pairing.Parents{
 		Environment: core.GroupID("default").Resource("Applications.Core/environments", "default"), ETag: "e1",
@@ -28,36 +28,37 @@ func TestGoal(t *testing.T) {
 	hidden := inert
 	hidden.Declared = nil
 	for name, tc := range map[string]struct {
-		reason string
-		spec   radapp.RecipeSpec
-		given  string
-		kind   client.Type
-		want   map[string]any // beside application and environment
-		fault  string
+		reason  string
+		spec    radapp.RecipeSpec
+		params  string
+		kind    client.Type
+		want    map[string]any // It omits application and environment.
+		wantErr string
 	}{
-		"Plain": {reason: "nothing asked for is nothing said", kind: open, want: map[string]any{}},
+		"Plain": {reason: "an empty spec adds no properties", kind: open, want: map[string]any{}},
 		"RecipeName": {reason: "spec.recipe chooses the recipe", spec: radapp.RecipeSpec{Recipe: "big"}, kind: open,
 			want: map[string]any{"recipe": map[string]any{"name": "big"}}},
-		"Split": {reason: "declared members are properties, others parameters", given: `{"size":1,"zone":"a"}`,
+		"Split": {reason: "declared fields become properties, others parameters", params: `{"size":1,"zone":"a"}`,
 			kind: open, want: map[string]any{"size": json.Number("1"), "recipe": map[string]any{"parameters": map[string]any{"zone": "a"}}}},
-		"Inert": {reason: "an inert type takes what it declares", given: `{"size":9007199254740993}`, kind: inert,
+		"Inert": {reason: "an inert type accepts declared fields", params: `{"size":9007199254740993}`, kind: inert,
 			want: map[string]any{"size": json.Number("9007199254740993")}},
-		"Undeclared":   {reason: "on an inert type an undeclared member is named", given: `{"size":1,"zone":"a"}`, kind: inert, fault: "zone"},
-		"InertRecipe":  {reason: "an inert type runs no recipe", spec: radapp.RecipeSpec{Recipe: "big"}, kind: inert, fault: "spec.recipe"},
-		"InertUnknown": {reason: "without a schema the server judges", given: `{"zone":"a"}`, kind: hidden, want: map[string]any{"zone": "a"}},
-		"Ours": {reason: "what the spec has a field for is not a parameter", given: `{"Environment":"x"}`,
-			kind: open, fault: "spec.environment"},
+		"Undeclared":  {reason: "an inert type rejects undeclared fields", params: `{"size":1,"zone":"a"}`, kind: inert, wantErr: "zone"},
+		"InertRecipe": {reason: "an inert type runs no recipe", spec: radapp.RecipeSpec{Recipe: "big"}, kind: inert, wantErr: "spec.recipe"},
+		"InertUnknown": {reason: "without a schema the server validates", params: `{"zone":"a"}`, kind: hidden,
+			want: map[string]any{"zone": "a"}},
+		"Reserved": {reason: "a reserved property is rejected", params: `{"Environment":"x"}`,
+			kind: open, wantErr: "spec.environment"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := &radapp.Recipe{ObjectMeta: metav1.ObjectMeta{Name: "db", Namespace: "demo", UID: "u"}, Spec: tc.spec}
 			r.Spec.Type = "A.B/caches"
-			if tc.given != "" {
-				r.Spec.Parameters = &runtime.RawExtension{Raw: []byte(tc.given)}
+			if tc.params != "" {
+				r.Spec.Parameters = &runtime.RawExtension{Raw: []byte(tc.params)}
 			}
-			g, err := goalOf(r, "local", parents, tc.kind)
-			if tc.fault != "" {
-				if err == nil || !strings.Contains(err.Error(), tc.fault) {
-					t.Errorf("%s: error %v, want one that names %s", tc.reason, err, tc.fault)
+			g, err := desiredState(r, "local", parents, tc.kind)
+			if tc.wantErr != "" {
+				if err == nil || !strings.Contains(err.Error(), tc.wantErr) {
+					t.Errorf("%s: error %v, want one that names %s", tc.reason, err, tc.wantErr)
 				}
 				return
 			}
@@ -70,14 +71,14 @@ func TestGoal(t *testing.T) {
 			}
 			if g.ID.String() != group.Resource("A.B/caches", "db").String() || g.RetryOn != "e1" || !g.Body.ImplicitParents ||
 				g.Body.Owner.UID != "u" {
-				t.Errorf("%s: the goal is %+v", tc.reason, g)
+				t.Errorf("%s: wrong id, RetryOn, ImplicitParents or owner in %+v", tc.reason, g)
 			}
 		})
 	}
 }
 
-func TestData(t *testing.T) {
-	got, err := dataOf(map[string]any{"url": "a&b", "port": 6379, "tags": []any{"x"}, "none": nil, "with space": true})
+func TestSecretDataSanitizesKeys(t *testing.T) {
+	got, err := secretData(map[string]any{"url": "a&b", "port": 6379, "tags": []any{"x"}, "none": nil, "with space": true})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -85,18 +86,18 @@ func TestData(t *testing.T) {
 	if d := cmp.Diff(want, got); d != "" {
 		t.Errorf("keys (-want +got):\n%s", d)
 	}
-	if _, err := dataOf(map[string]any{"a b": 1, "a_b": 2}); err == nil || !strings.Contains(err.Error(), `"a b"`) ||
+	if _, err := secretData(map[string]any{"a b": 1, "a_b": 2}); err == nil || !strings.Contains(err.Error(), `"a b"`) ||
 		!strings.Contains(err.Error(), `"a_b"`) {
-		t.Errorf("two properties in one key: %v; both have to be named", err)
+		t.Errorf("got %v for colliding keys, want an error that names both properties", err)
 	}
 }
 
-func TestPlan(t *testing.T) {
+func TestPlanSecretChangesOnlyWhatDiffers(t *testing.T) {
 	recipe := &radapp.Recipe{ObjectMeta: metav1.ObjectMeta{Name: "db", UID: "u"}}
 	data := map[string][]byte{"url": []byte("new")}
-	secret := func(owned string, held map[string]string) *corev1.Secret {
+	secret := func(owned string, values map[string]string) *corev1.Secret {
 		s := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Annotations: map[string]string{annotationRecipe: "db"}}, Data: map[string][]byte{}}
-		for k, v := range held {
+		for k, v := range values {
 			s.Data[k] = []byte(v)
 		}
 		s.ManagedFields = []metav1.ManagedFieldsEntry{
@@ -108,19 +109,19 @@ func TestPlan(t *testing.T) {
 	for name, tc := range map[string]struct {
 		reason string
 		secret *corev1.Secret
-		want   work
+		want   secretPlan
 	}{
-		"Absent": {"an absent Secret is made", nil, work{create: true}},
-		"Same": {"what is as it should be is left alone",
-			secret(`{"f:data":{"f:url":{}}}`, map[string]string{"url": "new", "note": "x"}), work{}},
-		"Value": {"a value that differs is written", secret(`{"f:data":{"f:url":{}}}`, map[string]string{"url": "old"}), work{apply: true}},
-		"NotOurs": {"a key that somebody else has, even with our value, is taken over", secret(`{}`, map[string]string{"url": "new"}),
-			work{apply: true}},
-		"Stale": {"a key of ours that is not answered any more goes; others stay", secret(`{"f:data":{"f:url":{},"f:host":{}}}`,
-			map[string]string{"url": "new", "host": "h", "note": "x"}), work{drop: []string{"host"}}},
+		"Absent": {"a missing Secret is created", nil, secretPlan{create: true}},
+		"Same": {"an up-to-date Secret is left unchanged",
+			secret(`{"f:data":{"f:url":{}}}`, map[string]string{"url": "new", "note": "x"}), secretPlan{}},
+		"Value": {"a value that differs is written", secret(`{"f:data":{"f:url":{}}}`, map[string]string{"url": "old"}), secretPlan{apply: true}},
+		"OtherManager": {"another manager's key is taken over even if its value matches", secret(`{}`, map[string]string{"url": "new"}),
+			secretPlan{apply: true}},
+		"Stale": {"an obsolete key is removed and other managers' keys remain", secret(`{"f:data":{"f:url":{},"f:host":{}}}`,
+			map[string]string{"url": "new", "host": "h", "note": "x"}), secretPlan{drop: []string{"host"}}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if d := cmp.Diff(tc.want, plan(tc.secret, recipe, data), cmp.AllowUnexported(work{})); d != "" {
+			if d := cmp.Diff(tc.want, planSecret(tc.secret, recipe, data), cmp.AllowUnexported(secretPlan{})); d != "" {
 				t.Errorf("%s (-want +got):\n%s", tc.reason, d)
 			}
 		})

@@ -15,14 +15,14 @@ import (
 	"github.com/radial-project/radial/internal/kubernetes/pairing"
 )
 
-// gated is a source with one request more than its inner one, synced when its gate opens, as the watch of a kind
-// is when its cache is filled.
-type gated struct {
+// gatedSource wraps a source and queues one more request. It syncs when gate is closed, like a watch whose
+// cache has filled.
+type gatedSource struct {
 	inner         source.Source
 	started, gate chan struct{}
 }
 
-func (g gated) Start(ctx context.Context, q workqueue.TypedRateLimitingInterface[reconcile.Request]) error {
+func (g gatedSource) Start(ctx context.Context, q workqueue.TypedRateLimitingInterface[reconcile.Request]) error {
 	if err := g.inner.Start(ctx, q); err != nil {
 		return err
 	}
@@ -31,7 +31,7 @@ func (g gated) Start(ctx context.Context, q workqueue.TypedRateLimitingInterface
 	return nil
 }
 
-func (g gated) WaitForSync(ctx context.Context) error {
+func (g gatedSource) WaitForSync(ctx context.Context) error {
 	select {
 	case <-g.gate:
 		return nil
@@ -40,21 +40,20 @@ func (g gated) WaitForSync(ctx context.Context) error {
 	}
 }
 
-// A controller works when its workers run, not when its sources have started.
-func TestWorking(t *testing.T) {
+func TestWorkerProbeWaitsForWorkers(t *testing.T) {
 	t.Parallel()
-	w, asked := pairing.NewWorking(), make(chan reconcile.Request, 10)
+	w, requested := pairing.NewWorkerProbe(), make(chan reconcile.Request, 10)
 	c, err := controller.NewUnmanaged("working", controller.Options{
 		SkipNameValidation: ptr.To(true),
 		Reconciler: w.Wrap(reconcile.Func(func(_ context.Context, req reconcile.Request) (reconcile.Result, error) {
-			asked <- req
+			requested <- req
 			return reconcile.Result{}, nil
 		})),
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
-	g := gated{w.Source(), make(chan struct{}), make(chan struct{})}
+	g := gatedSource{w.Source(), make(chan struct{}), make(chan struct{})}
 	if err := c.Watch(g); err != nil {
 		t.Fatal(err)
 	}
@@ -63,9 +62,9 @@ func TestWorking(t *testing.T) {
 	go func() { ended <- c.Start(ctx) }()
 	<-g.started
 	select {
-	case <-w.Begun():
-		t.Error("it works before its sources are synced")
-	case req := <-asked:
+	case <-w.Started():
+		t.Error("Started was closed before the sources synced")
+	case req := <-requested:
 		t.Errorf("%v is reconciled before the sources are synced", req)
 	default:
 	}
@@ -73,14 +72,14 @@ func TestWorking(t *testing.T) {
 	limit := time.NewTimer(30 * time.Second)
 	defer limit.Stop()
 	select {
-	case <-w.Begun():
+	case <-w.Started():
 	case <-limit.C:
-		t.Fatal("it does not work once its sources are synced")
+		t.Fatal("Started was not closed after the sources synced")
 	}
 	select {
-	case req := <-asked:
+	case req := <-requested:
 		if req.Name != "a" {
-			t.Errorf("the reconciler was asked for %q", req)
+			t.Errorf("reconciled %q, want n/a", req)
 		}
 	case <-limit.C:
 		t.Fatal("the queued object was not reconciled")
@@ -89,7 +88,7 @@ func TestWorking(t *testing.T) {
 	if err := <-ended; err != nil {
 		t.Error(err)
 	}
-	if len(asked) > 0 {
-		t.Errorf("the reconciler saw %v, too", <-asked)
+	if len(requested) > 0 {
+		t.Errorf("the reconciler received the unexpected request %v", <-requested)
 	}
 }
