@@ -11,7 +11,7 @@ import (
 // Estimated memory of the parts of values and templates, in bytes.
 const (
 	elementBytes = 16
-	memberBytes  = 48
+	fieldBytes   = 48
 	objectBytes  = 192
 	nodeBytes    = 128
 )
@@ -39,7 +39,7 @@ func (b *budget) step(n int) error {
 func (b *budget) exceeded() error {
 	if b.outOfMemory.Load() {
 		return core.Errorf(core.CodeInvalidTemplate,
-			"the template makes more than %d bytes of values: use smaller values or loops, or split the deployment", b.limits.Bytes)
+			"the template produces more than %d bytes of values: use smaller values or loops, or split the deployment", b.limits.Bytes)
 	}
 	return core.Errorf(core.CodeInvalidTemplate,
 		"the template takes more than %d steps to evaluate: use smaller values or loops, or split the deployment", b.limits.Steps)
@@ -74,16 +74,16 @@ func (e *evaluator) charge(n int) error {
 	return e.p.budget.allocate(n)
 }
 
-// begin locks the plan for an evaluation that the engine may repeat. The result
+// beginEvaluation locks the plan for an evaluation that the engine may repeat. The result
 // replaces the previous one, so the memory recorded in account is refunded.
-func (p *Plan) begin(account *int) {
+func (p *Plan) beginEvaluation(account *int) {
 	p.mu.Lock()
 	p.budget.bytes.Add(-int64(*account))
 	p.charged = 0
 }
 
-// end records the memory of the evaluation in account and unlocks the plan.
-func (p *Plan) end(account *int) {
+// endEvaluation records the memory of the evaluation in account and unlocks the plan.
+func (p *Plan) endEvaluation(account *int) {
 	*account = p.charged
 	p.mu.Unlock()
 }
@@ -125,19 +125,19 @@ func (e *evaluator) chargeExpanded(start int, v any) (size, error) {
 	}
 	if limit := 2 * e.p.t.limits.TextBytes; err == nil && s.text > limit {
 		err = core.Errorf(core.CodeInvalidTemplate,
-			"the template makes more than %d bytes of values for one resource, parameter or output: make it smaller", limit)
+			"the template produces more than %d bytes of values for one resource, parameter or output: make it smaller", limit)
 	}
 	return s, err
 }
 
-// maxValueDepth bounds the nesting of values, which reduce() can deepen at will.
+// maxValueDepth limits the nesting of values, which reduce() can increase arbitrarily.
 const maxValueDepth = 500
 
 // size describes a value with its shared parts repeated.
 type size struct {
 	bytes   int  // estimated memory
 	text    int  // the part of bytes that is strings and keys, escaped for JSON
-	secret  bool // some object has a secret member
+	secret  bool // some object has a secret field
 	tooDeep bool
 }
 
@@ -155,7 +155,8 @@ func (e *evaluator) measure(v any) (size, error) {
 		return s, nil
 	}
 	if s.tooDeep && e.step(s.bytes/bytesPerStep) == nil {
-		return s, core.Errorf(core.CodeInvalidTemplate, "the template makes a value with more than %d levels: flatten it", maxValueDepth)
+		return s, core.Errorf(core.CodeInvalidTemplate, "the template produces a value nested more than %d levels deep: flatten it",
+			maxValueDepth)
 	}
 	return s, e.p.budget.require(s.bytes)
 }
@@ -167,19 +168,19 @@ func (s *size) add(v any, limit, depth int) {
 	}
 	switch v := v.(type) {
 	case string:
-		s.addText(v)
+		s.addString(v)
 	case json.Number:
-		s.addText(string(v))
+		s.addString(string(v))
 	case []any:
 		s.bytes += elementBytes * (1 + len(v))
 		for i := 0; i < len(v) && s.bytes <= limit; i++ {
 			s.add(v[i], limit, depth+1)
 		}
-	case *Object:
-		s.bytes += objectBytes + memberBytes*len(v.keys)
+	case *orderedMap:
+		s.bytes += objectBytes + fieldBytes*len(v.keys)
 		s.secret = s.secret || v.secret != nil
 		for i := 0; i < len(v.keys) && s.bytes <= limit; i++ {
-			s.addText(v.keys[i])
+			s.addString(v.keys[i])
 			s.add(v.values[v.keys[i]], limit, depth+1)
 		}
 	}
@@ -199,7 +200,7 @@ var escapeBytes = func() (extra [256]uint8) {
 	return extra
 }()
 
-func (s *size) addText(text string) {
+func (s *size) addString(text string) {
 	n := len(text)
 	for i := range len(text) {
 		n += int(escapeBytes[text[i]])
@@ -215,8 +216,8 @@ func shallowSize(v any) size {
 		return size{bytes: len(v), text: len(v)}
 	case []any:
 		return size{bytes: elementBytes * (1 + len(v))}
-	case *Object:
-		s := size{bytes: objectBytes + memberBytes*len(v.keys)}
+	case *orderedMap:
+		s := size{bytes: objectBytes + fieldBytes*len(v.keys)}
 		for _, k := range v.keys {
 			s.bytes += len(k)
 		}
@@ -231,7 +232,7 @@ func parsedBytes(text string) int {
 	for _, separator := range []string{",", "[", "{", "("} {
 		n += nodeBytes * strings.Count(text, separator)
 	}
-	return n + memberBytes*strings.Count(text, ".")
+	return n + fieldBytes*strings.Count(text, ".")
 }
 
 // deepCopy returns a value that shares no memory with v.
@@ -245,8 +246,8 @@ func deepCopy(v any) any {
 			list[i] = deepCopy(v[i])
 		}
 		return list
-	case *Object:
-		o := NewObject()
+	case *orderedMap:
+		o := newOrderedMap()
 		o.secret = v.secret
 		for _, k := range v.keys {
 			o.Set(strings.Clone(k), deepCopy(v.values[k]))

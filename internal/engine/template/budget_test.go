@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// allocated returns the bytes that the process has allocated so far.
-func allocated() int64 {
+// allocatedBytes returns the bytes that the process has allocated so far.
+func allocatedBytes() int64 {
 	sample := []metrics.Sample{{Name: "/gc/heap/allocs:bytes"}}
 	metrics.Read(sample)
 	return int64(sample[0].Value.Uint64())
@@ -18,14 +18,14 @@ func allocated() int64 {
 func largeInputs() map[string]any {
 	text := strings.Repeat("eHh4", 16<<10)
 	var numbers, texts []any
-	wide := NewObject()
+	wide := newOrderedMap()
 	for i := range 1000 {
 		numbers, texts = append(numbers, int64(i)), append(texts, text)
 		wide.Set(fmt.Sprint("k", i), int64(i))
 	}
-	doubled := NewObject()
+	doubled := newOrderedMap()
 	for range 60 {
-		next := NewObject()
+		next := newOrderedMap()
 		next.Set("a", doubled)
 		next.Set("b", doubled)
 		doubled = next
@@ -57,7 +57,8 @@ func TestEveryFunctionIsChargedForLargeInput(t *testing.T) {
 	}
 	limits := DefaultLimits()
 	limits.Bytes, limits.Steps = 640<<10, 50_000
-	parsed, err := ParseWith([]byte(symbolic(`"resources":{},"variables":{"e":1},"parameters":{`+strings.Join(declared, ",")+`}`)), limits)
+	parsed, err := parseWithLimits([]byte(symbolic(`"resources":{},"variables":{"e":1},"parameters":{`+strings.Join(declared, ",")+`}`)),
+		limits)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -85,9 +86,9 @@ func checkCharged(t *testing.T, p *Plan, text string) {
 	var used, allowed int64
 	for range 5 { // The runtime reports small allocations late, so one sample can be too high.
 		p.shared, p.charged = newShared(p.t.limits), 0
-		before := allocated()
-		v, err := (&evaluator{p: p, rt: live{}}).expr(x)
-		used, allowed = allocated()-before, 8*int64(p.t.limits.Bytes)
+		before := allocatedBytes()
+		v, err := (&evaluator{p: p, rt: fakeRuntime{}}).expr(x)
+		used, allowed = allocatedBytes()-before, 8*int64(p.t.limits.Bytes)
 		if err == nil {
 			allowed = min(allowed, 48<<10+16*bytesPerStep*p.budget.steps.Load())
 			if s, ok := v.(string); ok && len(s) > max(1024, p.charged) {
@@ -104,7 +105,7 @@ func checkCharged(t *testing.T, p *Plan, text string) {
 func TestCostsNameExistingFunctions(t *testing.T) {
 	for name := range costs {
 		if f := builtin(name); f == nil || f.name != name {
-			t.Errorf("there is no function %q", name)
+			t.Errorf("costs lists %q, which is not a built-in function", name)
 		}
 	}
 }
@@ -127,7 +128,7 @@ func evaluateAll(p *Plan, rt Runtime) error {
 	return err
 }
 
-func TestOneBudgetBoundsTheWholeRun(t *testing.T) {
+func TestOneBudgetLimitsTheWholeRun(t *testing.T) {
 	const doubled = `"[reduce(range(0,60),createArray(),lambda('a','b',createArray(lambdaVariables('a'),lambdaVariables('a'))))]"`
 	const big = `"variables":{"big":"[padLeft('',200000,'x')]"},`
 	output := func(v string) string { return `"resources":{},"outputs":{"o":{"type":"array","value":` + v + `}}` }
@@ -135,49 +136,51 @@ func TestOneBudgetBoundsTheWholeRun(t *testing.T) {
 	resources := func(v string) string {
 		return `"resources":{"r":{"copy":{"name":"r","count":800},"import":"k","type":"t@v1","properties":{"v":` + v + `}}}`
 	}
-	modules := func(parameters, members string) string {
+	modules := func(parameters, fields string) string {
 		return `"resources":{"m":{"copy":{"name":"m","count":800},"type":"Microsoft.Resources/deployments","name":"[string(copyIndex())]",
-		"properties":{"expressionEvaluationOptions":{"scope":"inner"},"parameters":{` + parameters + `},"template":` + symbolic(members) + `}}}`
+		"properties":{"expressionEvaluationOptions":{"scope":"inner"},"parameters":{` + parameters + `},"template":` + symbolic(fields) + `}}}`
 	}
 	limits := DefaultLimits()
 	limits.Bytes, limits.Steps = 4<<20, 500_000
-	for name, members := range map[string]string{
-		"copies of a text":          big + output(`"[map(range(0,5000),lambda('i',skip(variables('big'),1)))]"`),
-		"reads of a text":           big + output(`"[map(range(0,5000),lambda('i',length(variables('big'))))]"`),
+	for name, fields := range map[string]string{
+		"copies of a string":        big + output(`"[map(range(0,5000),lambda('i',skip(variables('big'),1)))]"`),
+		"reads of a string":         big + output(`"[map(range(0,5000),lambda('i',length(variables('big'))))]"`),
 		"a pattern":                 big + output(`["[like(variables('big'),concat('*',take(variables('big'),100000),'y'))]"]`),
 		"shared by resources":       big + resources(`"[variables('big')]"`),
 		"shared in an output":       output(doubled),
 		"shared in a resource":      resources(doubled),
-		"shared in an outer":        inOuter(1, output(doubled)),
+		"shared in an outer scope":  wrapInOuterScopes(1, output(doubled)),
 		"shared in a parameter":     modules(`"p":{"value":`+doubled+`}`, `"parameters":{"p":{}},"resources":{}`),
 		"shared in a secret":        `"resources":{},"parameters":{"p":{"type":"secureObject","defaultValue":{"a":` + doubled + `}}}`,
 		"shared in a configuration": `"resources":{},"extensions":{"x":{"name":"X","config":{"a":` + doubled + `}}}`,
-		"a recursive type":          `"resources":{},"definitions":{"t":{"items":{"$ref":"#/definitions/t"}}},"parameters":{"p":{"$ref":"#/definitions/t","defaultValue":` + doubled + `}}`,
+		"a recursive type": `"resources":{},"definitions":{"t":{"items":{"$ref":"#/definitions/t"}}},
+			"parameters":{"p":{"$ref":"#/definitions/t","defaultValue":` + doubled + `}}`,
 		"loops without calls":       output(`[` + loop(loop(loop(`{}`))) + `]`),
-		"loops in an outer":         inOuter(1, resources(`[`+strings.Repeat("1,", 5000)+`1]`)),
+		"loops in an outer scope":   wrapInOuterScopes(1, resources(`[`+strings.Repeat("1,", 5000)+`1]`)),
 		"variables of many modules": modules("", big+output(`["[empty(variables('big'))]"]`)),
-		"a value that is very deep": output(`"[reduce(range(0,1000),1,lambda('a','b',createArray(lambdaVariables('a'))))]"`),
+		"a deeply nested value":     output(`"[reduce(range(0,1000),1,lambda('a','b',createArray(lambdaVariables('a'))))]"`),
 	} {
-		parsed, err := ParseWith([]byte(symbolic(members)), limits)
+		parsed, err := parseWithLimits([]byte(symbolic(fields)), limits)
 		if err != nil {
-			t.Fatalf("%s: %v", name, err)
+			t.Fatalf("%s: unexpected error: %v", name, err)
 		}
-		before := allocated()
+		before := allocatedBytes()
 		p, err := parsed.Plan(Options{})
 		if err == nil {
-			err = evaluateAll(p, live{})
+			err = evaluateAll(p, fakeRuntime{})
 		}
-		if used := allocated() - before; err == nil || !strings.Contains(err.Error(), "more than") || used > 16*int64(limits.Bytes) {
+		if used := allocatedBytes() - before; err == nil || !strings.Contains(err.Error(), "more than") || used > 16*int64(limits.Bytes) {
 			t.Errorf("%s: got %v after allocating %d bytes, want an early refusal", name, err, used)
 		}
 	}
 }
 
 func TestIntermediateValuesAndRepeatedEvaluationsAreRefunded(t *testing.T) {
-	p := innermost(t, `"variables":{"v":"[padLeft('',20000)]"},"resources":{"a":{"import":"k","type":"t@v1"},
-	"r":{"copy":{"name":"r","count":799},"import":"k","type":"t@v1","properties":{"v":"[variables('v')]","host":"[reference('a').host]"}}}`, nil, nil)
+	p := innermostPlan(t, `"variables":{"v":"[padLeft('',20000)]"},"resources":{"a":{"import":"k","type":"t@v1"},
+	"r":{"copy":{"name":"r","count":799},"import":"k","type":"t@v1","properties":{"v":"[variables('v')]","host":"[reference('a').host]"}}}`,
+		nil, nil)
 	for range 3 {
-		if err := evaluateAll(p, live{"a": {"host": "h", "rest": strings.Repeat("x", 50_000)}}); err != nil {
+		if err := evaluateAll(p, fakeRuntime{"a": {"host": "h", "rest": strings.Repeat("x", 50_000)}}); err != nil {
 			t.Fatal(err)
 		}
 	}

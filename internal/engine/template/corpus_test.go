@@ -16,9 +16,9 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// checkout is the directory of a checkout of github.com/Azure/bicep, of which
-// the tests read compiled templates that others wrote.
-func checkout(t *testing.T) string {
+// bicepCheckout returns the directory of a checkout of github.com/Azure/bicep, whose compiled templates the
+// tests read. It skips the test if there is none.
+func bicepCheckout(t *testing.T) string {
 	t.Helper()
 	dir := os.Getenv("BICEP_CHECKOUT")
 	if dir == "" {
@@ -27,8 +27,8 @@ func checkout(t *testing.T) string {
 	return dir
 }
 
-// compiled are the JSON files of a corpus, relative to the checkout.
-func compiled(t *testing.T, root, under string, match *regexp.Regexp) []string {
+// corpusFiles returns the sorted paths of the matching files in a directory of the checkout.
+func corpusFiles(t *testing.T, root, under string, match *regexp.Regexp) []string {
 	t.Helper()
 	var files []string
 	err := filepath.WalkDir(filepath.Join(root, under), func(path string, d fs.DirEntry, err error) error {
@@ -46,8 +46,8 @@ func compiled(t *testing.T, root, under string, match *regexp.Regexp) []string {
 
 var errLive = errors.New("needs a live resource")
 
-// sample makes a value for a parameter that has no default.
-func sample(t *Template, def *node, name string, depth int) any {
+// sampleValue generates a value for a parameter that has no default.
+func sampleValue(t *Template, def *node, name string, depth int) any {
 	if def == nil || depth > 8 {
 		return map[string]any{}
 	}
@@ -104,13 +104,13 @@ func sample(t *Template, def *node, name string, depth int) any {
 		out := []any{}
 		if pre := full.get("prefixItems"); pre != nil {
 			for _, d := range pre.items {
-				out = append(out, sample(t, d, name, depth+1))
+				out = append(out, sampleValue(t, d, name, depth+1))
 			}
 			return out
 		}
 		for int64(len(out)) < least(0) {
 			if d := full.get("items"); d != nil && d.kind == kindObject {
-				out = append(out, sample(t, d, name, depth+1))
+				out = append(out, sampleValue(t, d, name, depth+1))
 			} else {
 				out = append(out, fmt.Sprintf("item%d", len(out)))
 			}
@@ -118,15 +118,15 @@ func sample(t *Template, def *node, name string, depth int) any {
 		return out
 	}
 	if d := full.get("discriminator"); d != nil {
-		first := d.get("mapping").members[0]
-		m, _ := sample(t, first, name, depth+1).(map[string]any)
+		first := d.get("mapping").fields[0]
+		m, _ := sampleValue(t, first, name, depth+1).(map[string]any)
 		m[d.get("propertyName").text] = first.key
 		return m
 	}
 	m := map[string]any{}
 	if ps := full.get("properties"); ps != nil {
-		for _, d := range ps.members {
-			if v := sample(t, d, d.key, depth+1); v != nil {
+		for _, d := range ps.fields {
+			if v := sampleValue(t, d, d.key, depth+1); v != nil {
 				m[d.key] = v
 			}
 		}
@@ -134,8 +134,8 @@ func sample(t *Template, def *node, name string, depth int) any {
 	return m
 }
 
-// expansion is what a template asks for: every resource by its id or symbol
-// with what is known of it, those of nested deployments under their own.
+// expansion maps the ID or symbol of each resource of a template to its known fields. Resources of nested
+// deployments are prefixed with the deployment's key.
 type expansion map[string]any
 
 func expand(t *Template, o Options, at string, out expansion) error {
@@ -183,7 +183,7 @@ func expandPlan(p *Plan, at string, out expansion) error {
 			body = nil
 		}
 		if _, twice := out[key]; twice {
-			return fmt.Errorf("%s stands twice", key)
+			return fmt.Errorf("%s appears twice", key)
 		}
 		sort.Strings(unknown)
 		out[key] = map[string]any{"type": strings.ToLower(r.Type), "version": r.APIVersion, "body": body, "unknown": len(unknown) > 0}
@@ -198,12 +198,12 @@ func corpusOptions(t *Template, file string) Options {
 	o := Options{
 		Parameters: map[string]any{}, Deployment: "main", Location: "westus", Namespace: "default",
 		Now: time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC), NewGUID: func() string { return "1c2c2e3c-0d1f-4f0c-9a51-6a8d2c0a7a11" },
-		Surroundings: map[string]map[string]any{
+		ContextOverrides: map[string]map[string]any{
 			"subscription": {"tenantId": "7d1f3b2e-0000-0000-0000-000000000001"},
 			"tenant":       {"tenantId": "7d1f3b2e-0000-0000-0000-000000000001"},
 			"deployer":     {"objectId": "o", "tenantId": "t", "userPrincipalName": "u@example.com"},
 		},
-		Ask: func(q Question) (any, error) {
+		QueryAzure: func(q Question) (any, error) {
 			return map[string]any{"apiVersions": []any{"2020-01-01"}, "locations": []any{"westus"}}, nil
 		},
 		Secret: func(SecretReference) (string, error) { return "from the vault", nil },
@@ -219,16 +219,19 @@ func corpusOptions(t *Template, file string) Options {
 		o.At = "/"
 	}
 	for _, x := range t.imports {
-		if strings.EqualFold(x.provider, "Kubernetes") && x.config == nil && strings.Contains(toJSON(t.root.raw()), "extensions('"+x.alias+"').config") {
-			o.ExtensionConfigs = map[string]map[string]any{x.alias: {"kubeConfig": map[string]any{"value": "k"}, "namespace": map[string]any{"value": "n"}}}
+		if strings.EqualFold(x.provider, "Kubernetes") && x.config == nil &&
+			strings.Contains(toJSON(t.root.raw()), "extensions('"+x.alias+"').config") {
+			o.ExtensionConfigs = map[string]map[string]any{
+				x.alias: {"kubeConfig": map[string]any{"value": "k"}, "namespace": map[string]any{"value": "n"}},
+			}
 		}
 	}
-	for name, v := range inputs[file] {
+	for name, v := range corpusParameters[file] {
 		o.Parameters[name] = v
 	}
 	for _, q := range t.parameters {
 		if _, given := o.Parameters[q.name]; !given && q.def.get("defaultValue") == nil && !q.optional() {
-			if v := sample(t, q.def, q.name, 0); v != nil {
+			if v := sampleValue(t, q.def, q.name, 0); v != nil {
 				o.Parameters[q.name] = v
 			}
 		}
@@ -236,52 +239,73 @@ func corpusOptions(t *Template, file string) Options {
 	return o
 }
 
-// inputs are parameters of corpus files for which a made-up text or an empty
-// list will not do: names of several segments, ids, lists that are indexed.
-var inputs = map[string]map[string]any{
-	"baselines/Loops_LF/main":                                                    {"accounts": corpusAccounts},
-	"baselines/LoopsIndexed_LF/main":                                             {"accounts": corpusAccounts},
-	"user_submitted/101/azure-spring-cloud/activedeployment":                     {"app1Name": "spring/app", "app2Name": "spring/app2", "app3Name": "spring/app3"},
-	"baselines/Parameters_CRLF/main":                                             {"myAny": map[string]any{"property": "p"}},
-	"baselines/TypeDeclarations_LF/main":                                         {"mightIncludeNull": []any{map[string]any{"key": "value"}}},
-	"user_submitted/201/wvd-create-hostpool/main":                                {"workSpaceName": "space"},
-	"user_submitted/301/sql-database-with-management/main":                       {"resourceGroup": map[string]any{"name": "g", "location": "westus", "sqlLogicalServers": []any{corpusServer}}},
-	"user_submitted/301/sql-database-with-management/modules/audit-settings":     corpusSQL,
-	"user_submitted/301/sql-database-with-management/modules/azure-defender":     corpusSQL,
-	"user_submitted/301/sql-database-with-management/modules/short-term-backup":  corpusSQL,
-	"user_submitted/301/sql-database-with-management/modules/sql-database":       corpusSQL,
-	"user_submitted/301/sql-database-with-management/modules/sql-firewall-rule":  {"sqlFirewallRule": map[string]any{"name": "r", "startIpAddress": "0.0.0.0", "endIpAddress": "0.0.0.0"}},
+// corpusParameters holds the parameters for which a generated string or an empty list does not work:
+// multi-segment names, IDs and lists that are indexed.
+var corpusParameters = map[string]map[string]any{
+	"baselines/Loops_LF/main":        {"accounts": corpusAccounts},
+	"baselines/LoopsIndexed_LF/main": {"accounts": corpusAccounts},
+	"user_submitted/101/azure-spring-cloud/activedeployment": {"app1Name": "spring/app",
+		"app2Name": "spring/app2", "app3Name": "spring/app3"},
+	"baselines/Parameters_CRLF/main":              {"myAny": map[string]any{"property": "p"}},
+	"baselines/TypeDeclarations_LF/main":          {"mightIncludeNull": []any{map[string]any{"key": "value"}}},
+	"user_submitted/201/wvd-create-hostpool/main": {"workSpaceName": "space"},
+	"user_submitted/301/sql-database-with-management/main": {"resourceGroup": map[string]any{
+		"name": "g", "location": "westus", "sqlLogicalServers": []any{corpusServer},
+	}},
+	"user_submitted/301/sql-database-with-management/modules/audit-settings":    corpusSQL,
+	"user_submitted/301/sql-database-with-management/modules/azure-defender":    corpusSQL,
+	"user_submitted/301/sql-database-with-management/modules/short-term-backup": corpusSQL,
+	"user_submitted/301/sql-database-with-management/modules/sql-database":      corpusSQL,
+	"user_submitted/301/sql-database-with-management/modules/sql-firewall-rule": {"sqlFirewallRule": map[string]any{
+		"name": "r", "startIpAddress": "0.0.0.0", "endIpAddress": "0.0.0.0",
+	}},
 	"user_submitted/301/sql-database-with-management/modules/sql-logical-server": {"sqlLogicalServer": corpusServer},
 	"user_submitted/101/deployment-script-with-storage/main":                     {"subId": "0b1f3b2e-0000-0000-0000-000000000001"},
 	"user_submitted/101/sqlmi-new-vnet/main":                                     {"subnetName": "net/sub"},
 	"user_submitted/201/web-app-asev2-create/main":                               {"subnetName": "net/sub"},
-	"user_submitted/301/deployment-script-dev-environment/containergroups":       {"storageId": "/subscriptions/s/resourceGroups/g/providers/Microsoft.Storage/storageAccounts/a"},
-	"user_submitted/201/wvd-create-hostpool/modules/unmanagedDisks-customvhdvm":  {"vmImageVhdUri": "https://account.blob.example.com/vhds/a.vhd"},
-	"user_submitted/201/key-vault-secret-create/main":                            {"secretsObject": map[string]any{"secrets": []any{map[string]any{"secretName": "a", "secretValue": "b"}}}},
+	"user_submitted/301/deployment-script-dev-environment/containergroups": {
+		"storageId": "/subscriptions/s/resourceGroups/g/providers/Microsoft.Storage/storageAccounts/a",
+	},
+	"user_submitted/201/wvd-create-hostpool/modules/unmanagedDisks-customvhdvm": {
+		"vmImageVhdUri": "https://account.blob.example.com/vhds/a.vhd",
+	},
+	"user_submitted/201/key-vault-secret-create/main": {"secretsObject": map[string]any{
+		"secrets": []any{map[string]any{"secretName": "a", "secretValue": "b"}},
+	}},
 }
 
 var corpusAccounts = []any{map[string]any{"name": "one", "location": "westus"}, map[string]any{"name": "two", "location": "eastus"}}
 
 var (
-	corpusAudit = map[string]any{"name": "logs", "auditLogs": true, "microsoftSupportOperationsAuditLogs": true, "subscriptionId": "s", "resourceGroupName": "g", "logs": []any{"a"}, "metrics": []any{"m"}}
-	corpusScans = map[string]any{"enabled": true, "disabledRules": []any{}, "emailAddresses": []any{}, "emailAccountAdmins": true, "vulnerabilityAssessments": map[string]any{
-		"recurringScans": true, "emails": []any{}, "emailSubscriptionAdmins": true, "storageAccount": map[string]any{"name": "a", "resourceGroupName": "g", "containerName": "c"}}}
-	corpusServer = map[string]any{"name": "server", "userName": "admin", "systemManagedIdentity": true, "publicNetworkAccess": "Enabled", "minimalTlsVersion": "1.2", "auditActionsAndGroups": []any{},
-		"diagnosticLogsAndMetrics": corpusAudit, "azureDefender": corpusScans, "firewallRules": []any{}, "databases": []any{}, "passwordFromKeyVault": map[string]any{"subscriptionId": "s", "resourceGroupName": "g", "name": "v", "secretName": "n"},
+	corpusAudit = map[string]any{
+		"name": "logs", "auditLogs": true, "microsoftSupportOperationsAuditLogs": true, "subscriptionId": "s",
+		"resourceGroupName": "g", "logs": []any{"a"}, "metrics": []any{"m"},
+	}
+	corpusScans = map[string]any{"enabled": true, "disabledRules": []any{}, "emailAddresses": []any{},
+		"emailAccountAdmins": true, "vulnerabilityAssessments": map[string]any{
+			"recurringScans": true, "emails": []any{}, "emailSubscriptionAdmins": true,
+			"storageAccount": map[string]any{"name": "a", "resourceGroupName": "g", "containerName": "c"}}}
+	corpusServer = map[string]any{"name": "server", "userName": "admin", "systemManagedIdentity": true,
+		"publicNetworkAccess": "Enabled", "minimalTlsVersion": "1.2", "auditActionsAndGroups": []any{},
+		"diagnosticLogsAndMetrics": corpusAudit, "azureDefender": corpusScans, "firewallRules": []any{}, "databases": []any{},
+		"passwordFromKeyVault":              map[string]any{"subscriptionId": "s", "resourceGroupName": "g", "name": "v", "secretName": "n"},
 		"azureActiveDirectoryAdministrator": map[string]any{"name": "n", "objectId": "o", "tenantId": "t"}, "tags": map[string]any{}}
-	corpusSQL = map[string]any{"sqlDatabase": map[string]any{"name": "db", "skuName": "GP", "tier": "g", "status": "Online", "tags": map[string]any{}, "collation": "c", "dataMaxSize": 1, "hybridBenefit": false, "readReplicas": 0,
-		"minimumCores": 1, "autoPauseDelay": 0, "zoneRedundant": false, "shortTermBackupRetention": 7, "longTermBackup": map[string]any{"enabled": false}, "dataEncryption": "Enabled", "azureDefender": corpusScans, "diagnosticLogsAndMetrics": corpusAudit, "auditActionsAndGroups": []any{}}}
+	corpusSQL = map[string]any{"sqlDatabase": map[string]any{"name": "db", "skuName": "GP", "tier": "g", "status": "Online",
+		"tags": map[string]any{}, "collation": "c", "dataMaxSize": 1, "hybridBenefit": false, "readReplicas": 0,
+		"minimumCores": 1, "autoPauseDelay": 0, "zoneRedundant": false, "shortTermBackupRetention": 7,
+		"longTermBackup": map[string]any{"enabled": false}, "dataEncryption": "Enabled", "azureDefender": corpusScans,
+		"diagnosticLogsAndMetrics": corpusAudit, "auditActionsAndGroups": []any{}}}
 )
 
-// differences are the files of the corpora that do not expand, each with a
-// text of the error; docs/compatibility.md says why.
-var differences = map[string]string{
-	"baselines/Loops_LF/main":                                     "stands twice in the template",
-	"baselines/LoopsIndexed_LF/main":                              "stands twice in the template",
-	"baselines/NestedResources_LF/main":                           "stands twice in the template",
-	"baselines/Resources_CRLF/main":                               "stands twice in the template",
+// knownFailures maps the corpus files that do not expand to a part of the expected error. docs/compatibility.md
+// explains each.
+var knownFailures = map[string]string{
+	"baselines/Loops_LF/main":                                     "appears twice in the template",
+	"baselines/LoopsIndexed_LF/main":                              "appears twice in the template",
+	"baselines/NestedResources_LF/main":                           "appears twice in the template",
+	"baselines/Resources_CRLF/main":                               "appears twice in the template",
 	"baselines/Modules_CRLF/main":                                 "the limit is 64",
-	"baselines/Outputs_CRLF/main":                                 "must be of type string, it is bool",
+	"baselines/Outputs_CRLF/main":                                 "must be of type string, got bool",
 	"user_submitted/201/api-management-create-all-resources/main": "needs a name of 4 segments",
 }
 
@@ -298,15 +322,14 @@ func expandFile(path, file string) (expansion, error) {
 	return out, expand(tpl, corpusOptions(tpl, file), "", out)
 }
 
-// TestCorpusExpands checks the compiled files of other projects: each
-// expands without error, and the classic and the symbolic form of one file to
-// the same resources.
+// TestCorpusExpands checks that Bicep's compiled samples expand without error, and that the classic and
+// symbolic forms of a file produce the same resources.
 func TestCorpusExpands(t *testing.T) {
-	root := checkout(t)
+	root := bicepCheckout(t)
 	base := "src/Bicep.Core.Samples/Files"
 	for name, files := range map[string][]string{
-		"baselines":      compiled(t, root, base+"/baselines", regexp.MustCompile(`/main(\.symbolicnames)?\.json$`)),
-		"user_submitted": compiled(t, root, base+"/user_submitted", regexp.MustCompile(`\.json$`)),
+		"baselines":      corpusFiles(t, root, base+"/baselines", regexp.MustCompile(`/main(\.symbolicnames)?\.json$`)),
+		"user_submitted": corpusFiles(t, root, base+"/user_submitted", regexp.MustCompile(`\.json$`)),
 	} {
 		expanded, pairs := 0, 0
 		forms := map[string]expansion{}
@@ -319,18 +342,18 @@ func TestCorpusExpands(t *testing.T) {
 			}
 			var doc map[string]json.RawMessage
 			if json.Unmarshal([]byte(strings.TrimPrefix(string(text), "\ufeff")), &doc) != nil || doc["resources"] == nil {
-				continue // data that a template loads
+				continue // This is a data file, not a template.
 			}
 			stem := strings.TrimSuffix(strings.TrimSuffix(rel, ".json"), ".symbolicnames")
 			got, err := expandFile(f, stem)
-			if why, differs := differences[stem]; differs {
-				if err == nil || !strings.Contains(err.Error(), why) {
-					t.Errorf("%s: got %v; the table of differences says %q", rel, err, why)
+			if reason, differs := knownFailures[stem]; differs {
+				if err == nil || !strings.Contains(err.Error(), reason) {
+					t.Errorf("%s: got %v, want the known failure %q", rel, err, reason)
 				}
 				continue
 			}
 			if err != nil {
-				t.Errorf("%s: %v", rel, err)
+				t.Errorf("%s: unexpected error: %v", rel, err)
 				continue
 			}
 			expanded++

@@ -5,20 +5,20 @@ import (
 	"strings"
 )
 
-// extent says how much of a value a function reads or allocates.
+// extent describes how much of a value a function reads or allocates.
 type extent uint8
 
 const (
-	deep     extent = iota // the value and all that it contains
-	shallow                // a string, or the top level of an array or object
-	textOnly               // a string; arrays and objects take constant time
-	nothing                // the value exists already and is passed on
+	deep       extent = iota // the value and all that it contains
+	shallow                  // a string, or the top level of an array or object
+	stringOnly               // a string; arrays and objects take constant time
+	nothing                  // the value exists already and is passed on
 )
 
-// cost says how a call is charged. The zero value charges for all arguments and
-// the whole result, so a function that has no entry in costs is still bounded.
+// cost describes how a call is charged. The zero value charges for all arguments and the whole result, so a
+// function that has no entry in costs is still limited.
 type cost struct {
-	reads, makes extent
+	reads, allocates extent
 	// estimate is set for functions whose memory or time can be out of
 	// proportion to their arguments. It ignores arguments of the wrong type.
 	estimate func(args []any) (bytes, steps int)
@@ -26,38 +26,38 @@ type cost struct {
 
 // costs lists the functions that are not charged by the default rule.
 var costs = map[string]cost{
-	"parameters":      {makes: nothing},
-	"variables":       {makes: nothing},
-	"lambdaVariables": {makes: nothing},
-	"deployment":      {makes: nothing},
-	"if":              {makes: nothing},
-	"coalesce":        {makes: nothing},
-	"reduce":          {makes: nothing},
+	"parameters":      {allocates: nothing},
+	"variables":       {allocates: nothing},
+	"lambdaVariables": {allocates: nothing},
+	"deployment":      {allocates: nothing},
+	"if":              {allocates: nothing},
+	"coalesce":        {allocates: nothing},
+	"reduce":          {allocates: nothing},
 	"empty":           {reads: nothing},
-	"length":          {reads: textOnly},
-	"tryGet":          {reads: nothing, makes: nothing},
-	"indexFromEnd":    {reads: nothing, makes: nothing},
-	"tryIndexFromEnd": {reads: nothing, makes: nothing},
-	"first":           {reads: textOnly, makes: textOnly},
-	"last":            {reads: textOnly, makes: textOnly},
-	"take":            {reads: textOnly, makes: textOnly},
-	"skip":            {reads: textOnly, makes: textOnly},
-	"array":           {reads: nothing, makes: shallow},
-	"createArray":     {reads: nothing, makes: shallow},
-	"createObject":    {reads: textOnly, makes: shallow},
-	"concat":          {reads: shallow, makes: shallow},
-	"objectKeys":      {reads: shallow, makes: shallow},
-	"map":             {makes: shallow},
-	"filter":          {makes: shallow},
-	"sort":            {makes: shallow},
-	"mapValues":       {makes: shallow},
-	"toObject":        {makes: shallow},
-	"groupBy":         {makes: shallow},
-	"flatten":         {makes: shallow},
-	"distinct":        {makes: shallow},
-	"union":           {makes: shallow},
-	"intersection":    {makes: shallow},
-	"shallowMerge":    {makes: shallow},
+	"length":          {reads: stringOnly},
+	"tryGet":          {reads: nothing, allocates: nothing},
+	"indexFromEnd":    {reads: nothing, allocates: nothing},
+	"tryIndexFromEnd": {reads: nothing, allocates: nothing},
+	"first":           {reads: stringOnly, allocates: stringOnly},
+	"last":            {reads: stringOnly, allocates: stringOnly},
+	"take":            {reads: stringOnly, allocates: stringOnly},
+	"skip":            {reads: stringOnly, allocates: stringOnly},
+	"array":           {reads: nothing, allocates: shallow},
+	"createArray":     {reads: nothing, allocates: shallow},
+	"createObject":    {reads: stringOnly, allocates: shallow},
+	"concat":          {reads: shallow, allocates: shallow},
+	"objectKeys":      {reads: shallow, allocates: shallow},
+	"map":             {allocates: shallow},
+	"filter":          {allocates: shallow},
+	"sort":            {allocates: shallow},
+	"mapValues":       {allocates: shallow},
+	"toObject":        {allocates: shallow},
+	"groupBy":         {allocates: shallow},
+	"flatten":         {allocates: shallow},
+	"distinct":        {allocates: shallow},
+	"union":           {allocates: shallow},
+	"intersection":    {allocates: shallow},
+	"shallowMerge":    {allocates: shallow},
 	"less":            {estimate: estimateOrdering},
 	"lessOrEquals":    {estimate: estimateOrdering},
 	"greater":         {estimate: estimateOrdering},
@@ -83,9 +83,9 @@ func (e *evaluator) callBuiltin(c *call) (v any, err error) {
 		v, err = c.fn.eval(e, args)
 	}
 	if err != nil {
-		return nil, placed(err, c)
+		return nil, wrapCallError(err, c)
 	}
-	s, err := e.sizeOf(v, c.fn.cost.makes)
+	s, err := e.sizeOf(v, c.fn.cost.allocates)
 	if err == nil && s.bytes > 0 {
 		err = e.charge(s.bytes)
 	}
@@ -107,27 +107,27 @@ func (e *evaluator) arguments(c *call) ([]any, error) {
 		if err != nil {
 			return nil, err
 		}
-		_, isObject := v.(*Object)
+		_, isObject := v.(*orderedMap)
 		e.p.noteSecret(s.secret && !(isObject && i == 0 && c.fn.name == "contains")) // contains reads only the keys.
 		if e.p.secretReads > reads && c.exposesArgument(i) {
-			if err := e.concealComputed(v); err != nil {
+			if err := e.registerComputedSecret(v); err != nil {
 				return nil, err
 			}
 		}
 		// Decoding a string into characters takes four times its length.
 		bytes += s.bytes + 3*s.text
-		if err := e.afford(bytes, s.bytes/bytesPerStep); err != nil {
+		if err := e.checkBudget(bytes, s.bytes/bytesPerStep); err != nil {
 			return nil, err
 		}
 	}
 	if c.fn.cost.estimate != nil {
-		return args, e.afford(c.fn.cost.estimate(args))
+		return args, e.checkBudget(c.fn.cost.estimate(args))
 	}
 	return args, nil
 }
 
-// checkRemaining evaluates the arguments after one that failed with err. If that one
-// is merely unknown, a mistake in a later one is returned: the deployment would meet it.
+// checkRemaining evaluates the arguments after one that failed with err. If that argument is merely not known
+// yet, an error in a later one is returned instead, because the deployment would fail on it.
 func (e *evaluator) checkRemaining(args []expression, err error) error {
 	for _, a := range args {
 		if !errors.Is(err, errRuntime) {
@@ -140,8 +140,8 @@ func (e *evaluator) checkRemaining(args []expression, err error) error {
 	return err
 }
 
-// afford checks that bytes are available and charges steps.
-func (e *evaluator) afford(bytes, steps int) error {
+// checkBudget checks that bytes are available and charges steps.
+func (e *evaluator) checkBudget(bytes, steps int) error {
 	if err := e.p.budget.require(bytes); err != nil || steps == 0 {
 		return err
 	}
@@ -149,19 +149,19 @@ func (e *evaluator) afford(bytes, steps int) error {
 }
 
 func (e *evaluator) sizeOf(v any, x extent) (size, error) {
-	_, isText := v.(string)
+	_, isString := v.(string)
 	switch {
-	case x == nothing, x == textOnly && !isText:
+	case x == nothing, x == stringOnly && !isString:
 		return size{}, nil
-	case x == shallow, isText:
+	case x == shallow, isString:
 		return shallowSize(v), nil
 	}
 	return e.measure(v)
 }
 
-// chargeLookup charges for finding a member. A name that does not match exactly
+// chargeLookup charges for finding a field. A name that does not match exactly
 // is compared with every key.
-func (b *budget) chargeLookup(o *Object, name string) error {
+func (b *budget) chargeLookup(o *orderedMap, name string) error {
 	steps := len(name) / bytesPerStep
 	if _, exact := o.values[name]; !exact {
 		steps += o.Len() * (8 + len(name)) / (4 * bytesPerStep)
@@ -170,8 +170,8 @@ func (b *budget) chargeLookup(o *Object, name string) error {
 }
 
 func estimateItems(args []any) (bytes, steps int) {
-	if o, ok := args[0].(*Object); ok {
-		return o.Len() * (objectBytes + 2*memberBytes), o.Len()
+	if o, ok := args[0].(*orderedMap); ok {
+		return o.Len() * (objectBytes + 2*fieldBytes), o.Len()
 	}
 	return 0, 0
 }
@@ -197,10 +197,10 @@ func estimateReplace(args []any) (bytes, steps int) {
 
 func estimateSplit(args []any) (bytes, steps int) {
 	text, _ := args[0].(string)
-	return 0, len(text) * (1 + weight(args[1])/elementBytes) / bytesPerStep
+	return 0, len(text) * (1 + argumentBytes(args[1])/elementBytes) / bytesPerStep
 }
 
-// estimateOrdering charges for collation, which is much slower than reading a text.
+// estimateOrdering charges for collation, which is much slower than reading a string.
 func estimateOrdering(args []any) (bytes, steps int) {
 	a, _ := args[0].(string)
 	b, _ := args[1].(string)

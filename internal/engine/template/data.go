@@ -1,8 +1,7 @@
 package template
 
-// ParseGenerated is [Parse] for a template that a program wrote. The named
-// top-level sections are data: no string or key in them is an expression and no
-// member is a loop, so values are put there as they are, without escaping.
+// ParseGenerated is like [Parse] for a generated template. The named top-level sections are treated as data:
+// they contain no expressions or loops, so values in them need no escaping.
 func ParseGenerated(text []byte, dataSections ...string) (*Template, error) {
 	return parseDocument(text, DefaultLimits(), dataSections)
 }
@@ -10,26 +9,26 @@ func ParseGenerated(text []byte, dataSections ...string) (*Template, error) {
 // markData marks a node and all that it contains as data.
 func (n *node) markData() {
 	n.data = true
-	for _, m := range n.contents() {
+	for _, m := range n.children() {
 		m.dataKey = true
 		m.markData()
 	}
 }
 
-// contents returns the items of an array or the members of an object. n may be nil.
-func (n *node) contents() []*node {
+// children returns the items of an array or the fields of an object. n may be nil.
+func (n *node) children() []*node {
 	if n == nil {
 		return nil
 	}
 	if n.kind == kindArray {
 		return n.items
 	}
-	return n.members
+	return n.fields
 }
 
-// writes reports whether n has a member whose name the template's author wrote.
-// Only such a member can be a keyword of a loop.
-func (n *node) writes(name string) bool {
+// hasAuthoredField reports whether n has a field whose name was written by the template's author rather than
+// computed. Only such a field can be a loop keyword.
+func (n *node) hasAuthoredField(name string) bool {
 	m := n.get(name)
 	return m != nil && !m.dataKey
 }
@@ -40,7 +39,7 @@ func (n *node) deferred() bool {
 	return n.unknown || is && !n.data
 }
 
-// literalKey returns the name of a member, without the bracket that escapes it.
+// literalKey returns the name of a field, without the bracket that escapes it.
 func (n *node) literalKey() string {
 	if key, is := isExpression(n.key); !is && !n.dataKey {
 		return key

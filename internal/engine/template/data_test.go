@@ -5,18 +5,19 @@ import (
 	"testing"
 )
 
-// inOuter wraps the members of a template in levels of outer deployments.
-func inOuter(levels int, members string) string {
+// wrapInOuterScopes wraps the fields of a template in levels of outer deployments.
+func wrapInOuterScopes(levels int, fields string) string {
 	for range levels {
-		members = `"resources":{"d":{"type":"Microsoft.Resources/deployments","apiVersion":"1","name":"d","properties":{"template":` + symbolic(members) + `}}}`
+		fields = `"resources":{"d":{"type":"Microsoft.Resources/deployments","apiVersion":"1","name":"d","properties":{"template":` +
+			symbolic(fields) + `}}}`
 	}
-	return members
+	return fields
 }
 
-// innermost plans a template and follows its first nested deployments.
-func innermost(t *testing.T, members string, parameters map[string]any, rt Runtime) *Plan {
+// innermostPlan plans a template and follows its first nested deployments.
+func innermostPlan(t *testing.T, fields string, parameters map[string]any, rt Runtime) *Plan {
 	t.Helper()
-	p, err := planOf(t, symbolic(members), Options{Parameters: parameters})
+	p, err := planOf(t, symbolic(fields), Options{Parameters: parameters})
 	for err == nil && len(p.Resources) > 0 && p.Resources[0].Deployment {
 		p, err = p.Nested(p.Resources[0], rt)
 	}
@@ -42,9 +43,10 @@ func TestValuesAreNeverEvaluated(t *testing.T) {
 		}
 		for position, want := range positions {
 			for levels := range 5 {
-				p := innermost(t, `"parameters":{"v":{}},`+inOuter(levels, `"resources":{},"outputs":{"o":{"type":"object","value":`+position+`}}`),
-					map[string]any{"v": json.RawMessage(value)}, live{})
-				outs, err := p.Outputs(live{})
+				p := innermostPlan(t,
+					`"parameters":{"v":{}},`+wrapInOuterScopes(levels, `"resources":{},"outputs":{"o":{"type":"object","value":`+position+`}}`),
+					map[string]any{"v": json.RawMessage(value)}, fakeRuntime{})
+				outs, err := p.Outputs(fakeRuntime{})
 				if err != nil {
 					t.Fatalf("%s in %s at level %d: %v", value, position, levels, err)
 				}
@@ -58,10 +60,10 @@ func TestValuesAreNeverEvaluated(t *testing.T) {
 
 func TestUnknownValuesAreNotCompiledByNestedTemplates(t *testing.T) {
 	for levels := range 4 {
-		p := innermost(t, `"variables":{"id":"/a"},`+
-			inOuter(levels, `"resources":{},"outputs":{"o":{"type":"string","value":"[reference(variables('id'),'1').x]"}}`), nil, nil)
+		p := innermostPlan(t, `"variables":{"id":"/a"},`+
+			wrapInOuterScopes(levels, `"resources":{},"outputs":{"o":{"type":"string","value":"[reference(variables('id'),'1').x]"}}`), nil, nil)
 		if _, unknown, err := p.KnownOutputs(); err != nil || len(unknown) != 1 {
-			t.Errorf("level %d: unknown %v, %v", levels, unknown, err)
+			t.Errorf("level %d: got unknown outputs %v, error %v; want one unknown output", levels, unknown, err)
 		}
 	}
 }

@@ -12,32 +12,31 @@ import (
 //	 "identity": {"configId": "…", "uid": "…"}, "dependsOn": ["k8s/planes/Kubernetes/…"]}
 //	{"id": "/planes/radius/local/resourceGroups/g/providers/…", "apiVersion": "…"}
 //
-// dependsOn names other entries by alias and id (without alias: of the same
-// import, else a resource of the control plane); an entry goes before those that
-// it depends on.
+// dependsOn refers to other entries by alias and ID. An ID without an alias is looked
+// up in the same import first and then among the control plane resources. An entry is
+// deleted before the entries that it depends on.
 type Deletion struct {
-	// Extension is nil for a resource of the control plane.
+	// Extension is nil for a control plane resource.
 	Extension *Extension
 	ID        ExtensionID
-	// Resource is the id of a resource of the control plane.
+	// Resource is the ID of a control plane resource.
 	Resource core.ID
-	// Type and Name are those of the id; Namespace is "" for what lives in
-	// none. APIVersion is "" when the template does not say it.
+	// Type, Name and Namespace come from the ID; Namespace is empty for a cluster-scoped resource. APIVersion
+	// is empty if the template omits it.
 	Type, APIVersion, Name, Namespace string
-	// Identity is what the caller knows of the very object to delete, such as
-	// the cluster's and the object's uid; nil makes the deletion unverified.
+	// Identity identifies the exact object to delete, for example by the UIDs of the cluster and the object. If
+	// it is nil, the deletion is unverified.
 	Identity map[string]any
-	// Identifiers are those of an extension that cannot read them from the id,
-	// nil where the entry has none.
+	// Identifiers are for extensions that cannot derive them from the ID. They are nil if the entry has none.
 	Identifiers map[string]any
-	// DependsOn are entries that go after this one.
+	// DependsOn lists the entries that are deleted after this one.
 	DependsOn []*Deletion
-	// Detach takes the mark of its owner off the object and leaves it alone.
+	// Detach removes the ownership marker from the object instead of deleting the object.
 	Detach bool
 	n      *node
 }
 
-// Text is the id as it was written.
+// Text returns the ID as written in the template.
 func (d *Deletion) Text() string {
 	if d.Extension == nil {
 		return d.Resource.String()
@@ -45,9 +44,9 @@ func (d *Deletion) Text() string {
 	return d.ID.String()
 }
 
-// Errorf makes an error at the entry's place in the template.
+// Errorf returns an error located at the entry.
 func (d *Deletion) Errorf(format string, args ...any) *core.Error {
-	return invalid(d.n.path(), d.n.line, d.n.col, format, args...)
+	return errorAt(d.n.path(), d.n.line, d.n.col, format, args...)
 }
 
 func (p *Plan) readDeleted(e *evaluator) error {
@@ -60,31 +59,31 @@ func (p *Plan) readDeleted(e *evaluator) error {
 		if d.Extension == nil {
 			for _, r := range p.Resources {
 				if r.Extension == nil && !r.Existing && r.ID.Equal(d.Resource) {
-					return n.errorf("%s is deployed too: a resource is deployed or deleted, not both", d.Resource)
+					return n.errorf("%s is also in resources: a resource can be deployed or deleted, not both", d.Resource)
 				}
 			}
 			if seen[d.Resource.Key()] != nil {
-				return n.errorf("%s stands twice in deletedResources", d.Resource)
+				return n.errorf("%s appears twice in deletedResources", d.Resource)
 			}
 			seen[d.Resource.Key()] = d
 		} else {
 			if other := seen[d.ID.Key()]; other != nil && sameScope(other.Extension, d.Extension, d.Extension.Config) {
-				return n.errorf("%s stands twice in deletedResources", d.ID)
+				return n.errorf("%s appears twice in deletedResources", d.ID)
 			}
 			seen[d.ID.Key()] = d
 		}
 		p.Deleted = append(p.Deleted, d)
 	}
-	return p.connectDeleted(e)
+	return p.resolveDeletionOrder(e)
 }
 
 func (p *Plan) readDeletion(e *evaluator, n *node) (*Deletion, error) {
 	d := &Deletion{n: n}
-	text, err := e.text(n.get("id"), "the id")
+	text, err := e.staticString(n.get("id"), "the id")
 	if err != nil {
 		return nil, err
 	}
-	if d.APIVersion, err = e.text(n.get("apiVersion"), "apiVersion"); err != nil {
+	if d.APIVersion, err = e.staticString(n.get("apiVersion"), "apiVersion"); err != nil {
 		return nil, err
 	}
 	if alias := n.alias(); alias != nil {
@@ -95,56 +94,56 @@ func (p *Plan) readDeletion(e *evaluator, n *node) (*Deletion, error) {
 		d.Type, d.Namespace, d.Name = d.ID.Get(KeyType), d.ID.Get(KeyNamespace), d.ID.Get(KeyName)
 	} else {
 		if d.Resource, err = core.ParseID(text); err != nil || !d.Resource.IsResource() {
-			return nil, n.get("id").errorf("%q is not the id of a resource of the control plane: an entry for another one names its import", text)
+			return nil, n.get("id").errorf("%q is not a control plane resource ID: set import for a resource of an extension", text)
 		}
 		d.Type, d.Name = d.Resource.Type(), d.Resource.Name()
 	}
 	if t, v, ok := strings.Cut(d.Type, "@"); ok {
 		d.Type, d.APIVersion = t, v
 	}
-	if d.Identity, err = e.exported(n.get("identity"), "the identity"); err != nil {
+	if d.Identity, err = e.staticMap(n.get("identity"), "the identity"); err != nil {
 		return nil, err
 	}
-	if d.Identifiers, err = e.exported(n.get("identifiers"), "identifiers"); err != nil {
+	if d.Identifiers, err = e.staticMap(n.get("identifiers"), "identifiers"); err != nil {
 		return nil, err
 	}
-	unmanage, err := e.text(n.get("unmanage"), "unmanage")
+	unmanage, err := e.staticString(n.get("unmanage"), "unmanage")
 	switch {
 	case err != nil:
 		return nil, err
 	case strings.EqualFold(unmanage, "detach"):
 		d.Detach = true
 	case unmanage != "" && !strings.EqualFold(unmanage, "delete"):
-		return nil, n.get("unmanage").errorf("unmanage is delete or detach")
+		return nil, n.get("unmanage").errorf("unmanage must be delete or detach")
 	}
 	return d, nil
 }
 
-// exported evaluates an object, nil where there is none.
-func (e *evaluator) exported(n *node, what string) (map[string]any, error) {
+// staticMap evaluates an object that must be known before the deployment starts. It returns nil if n is nil.
+func (e *evaluator) staticMap(n *node, what string) (map[string]any, error) {
 	if n == nil {
 		return nil, nil
 	}
-	v, err := e.start(n, what)
+	v, err := e.static(n, what)
 	if err != nil {
 		return nil, err
 	}
-	o, ok := v.(*Object)
+	o, ok := v.(*orderedMap)
 	if !ok {
 		return nil, n.errorf("%s must be an object", what)
 	}
 	return Export(o).(map[string]any), nil
 }
 
-// connectDeleted resolves dependsOn of the entries.
-func (p *Plan) connectDeleted(e *evaluator) error {
+// resolveDeletionOrder resolves the dependsOn lists in deletedResources.
+func (p *Plan) resolveDeletionOrder(e *evaluator) error {
 	index := map[string]*Deletion{}
 	for _, d := range p.Deleted {
 		index[d.key()] = d
 	}
 	for _, d := range p.Deleted {
-		for _, n := range d.n.get("dependsOn").contents() {
-			text, err := e.text(n, "an entry of dependsOn")
+		for _, n := range d.n.get("dependsOn").children() {
+			text, err := e.staticString(n, "an entry of dependsOn")
 			if err != nil {
 				return err
 			}
@@ -154,15 +153,15 @@ func (p *Plan) connectDeleted(e *evaluator) error {
 			} else if d.Extension != nil {
 				alias = d.Extension.Alias
 			}
-			needs := index[keyOfDeletion(alias, id)]
-			if needs == nil && len(id) == len(text) {
-				needs = index[keyOfDeletion("", id)]
+			dependency := index[deletionKey(alias, id)]
+			if dependency == nil && len(id) == len(text) {
+				dependency = index[deletionKey("", id)]
 			}
-			if needs == nil {
-				return n.errorf("%q is no entry of deletedResources", text)
+			if dependency == nil {
+				return n.errorf("%q is not in deletedResources", text)
 			}
-			if needs != d {
-				d.DependsOn = append(d.DependsOn, needs)
+			if dependency != d {
+				d.DependsOn = append(d.DependsOn, dependency)
 			}
 		}
 	}
@@ -176,7 +175,7 @@ func (d *Deletion) key() string {
 	return strings.ToLower(d.Extension.Alias) + "|" + d.ID.Key()
 }
 
-func keyOfDeletion(alias, id string) string {
+func deletionKey(alias, id string) string {
 	if alias != "" {
 		if x, err := ParseExtensionID(id); err == nil {
 			return strings.ToLower(alias) + "|" + x.Key()

@@ -1,35 +1,34 @@
-// Package template evaluates ARM JSON templates. It is pure: text and values
-// go in, a [Plan] of resources and, once they are made, the values of outputs
-// come out. It reads no file, no clock and no network, and starts nothing; the
-// time, new GUIDs and the live state of resources come in through [Options]
-// and [Runtime].
+// Package template evaluates ARM JSON templates. It turns a template and its
+// parameters into a [Plan] of resources and, once those are deployed, into output
+// values. The package has no side effects and does not use files, the clock or the
+// network: the time, new GUIDs and the live state of resources are provided through
+// [Options] and [Runtime].
 //
-// A template goes through three steps:
+// A template is parsed, planned and then evaluated:
 //
-//	t, err := template.Parse(text)       // syntax, names of functions, shape
-//	p, err := t.Plan(options)            // parameters, conditions, loops, graph
-//	props, err := p.Properties(r, rt)    // the body of one resource, when what
-//	                                     // it depends on has been made
-//	outs, err := p.Outputs(rt)           // after the last
+//	t, err := template.Parse(text)    // syntax, structure and function names
+//	p, err := t.Plan(options)         // parameters, conditions, loops and dependencies
+//	props, err := p.Properties(r, rt) // for each resource, after its dependencies are deployed
+//	outs, err := p.Outputs(rt)        // after all resources are deployed
 //
-// A nested deployment is a resource with Deployment set; [Plan.Nested] makes its
-// plan. A resource of an import has an id before it is made
-// ([Plan.ExtensionID]). A preview uses Known, KnownBody, KnownOutputs and
-// [Options].Partial.
+// A nested deployment is a resource with Deployment set; [Plan.Nested] returns its
+// plan. [Plan.ExtensionID] returns the ID of an extension resource before it is
+// deployed. Previews use [Plan.Known], [Plan.KnownBody], [Plan.KnownOutputs] and
+// [Options.Partial].
 //
 // # Guarantees
 //
-//   - Deterministic: the same text, options and runtime give the same plan.
-//   - Bounded: sizes, counts, nesting and work have limits ([Limits]); a
-//     template that passes one is refused with an error that names it.
-//   - Values are never code: what was computed is not parsed again.
-//   - An output that was computed from a secret is [Output].Secure.
-//   - Every error is a [core.Error] of code InvalidTemplate (or
-//     RecipeValidationFailed for a wrong parameter value) whose Target is the
-//     JSON path and whose text gives line and column.
-//   - No error holds what a secure parameter holds: where an expression uses
-//     one, its values are left out of the message, and every message is
-//     searched for the values of secure parameters before it leaves.
+//   - The same template, options and runtime state produce the same plan.
+//   - Sizes, counts, nesting and evaluation cost have [Limits]. A template that
+//     exceeds a limit is rejected with an error that states the limit.
+//   - Computed values are never evaluated as expressions.
+//   - An output computed from a secret is marked [Output.Secure].
+//   - Every error is a [core.Error] with the code InvalidTemplate, or
+//     RecipeValidationFailed for an invalid parameter value. Its Target is the JSON
+//     path, and its message includes the line and column.
+//   - Errors never contain the value of a secure parameter. If an expression uses
+//     one, its errors quote no values. In addition, the values of secure parameters
+//     are redacted from every message.
 //
-// docs/template-language.md lists what is understood.
+// docs/template-language.md describes the supported language.
 package template

@@ -7,9 +7,9 @@ import (
 	"testing"
 )
 
-// TestDocumented holds the tables of docs/template-language.md against the
-// functions that there are.
-func TestDocumented(t *testing.T) {
+// TestDocsListEveryFunction compares the function table in docs/template-language.md with the built-in
+// functions.
+func TestDocsListEveryFunction(t *testing.T) {
 	text, err := os.ReadFile("../../../docs/template-language.md")
 	if err != nil {
 		t.Fatal(err)
@@ -34,7 +34,7 @@ func TestDocumented(t *testing.T) {
 	}
 	for _, name := range listed {
 		if !slices.Contains(have, name) {
-			t.Errorf("%s is documented and does not exist", name)
+			t.Errorf("%s is documented but does not exist", name)
 		}
 	}
 }

@@ -8,17 +8,17 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// invalid makes the error of a fault at a place of the template.
-func invalid(path string, line, col int, format string, args ...any) *core.Error {
+// errorAt returns an InvalidTemplate error at the given position in the template.
+func errorAt(path string, line, col int, format string, args ...any) *core.Error {
 	return core.Errorf(core.CodeInvalidTemplate, "%s (line %d, column %d): %s",
 		path, line, col, messagef(format, args)).WithTarget(path)
 }
 
-// maxQuoted bounds one text in a message, in bytes.
+// maxQuoted limits the length of a string in a message, in bytes.
 const maxQuoted = 4096
 
-// clip shortens a text for a message.
-func clip(text string) string {
+// truncate shortens a string for use in a message.
+func truncate(text string) string {
 	if len(text) <= maxQuoted {
 		return text
 	}
@@ -30,67 +30,65 @@ func messagef(format string, args []any) string {
 	short := make([]any, len(args))
 	for i, a := range args {
 		if text, ok := a.(string); ok {
-			a = clip(text)
+			a = truncate(text)
 		}
 		short[i] = a
 	}
 	return fmt.Sprintf(format, short...)
 }
 
-// exprError is a fault inside an expression, before the node that holds the
-// expression gives it a place.
+// exprError is an error in an expression. node.locate adds its position in the template.
 type exprError struct {
 	off int // byte offset in the text of the expression
 	msg string
-	// safe is msg without the values that it quotes; "" when it quotes none.
-	safe string
+	// redacted is msg without the quoted values. It is empty if msg quotes none.
+	redacted string
 }
 
 func (e *exprError) Error() string { return e.msg }
 
 func exprErrorf(off int, format string, args ...any) error {
-	return &exprError{off, messagef(format, args), withheld(format, args)}
+	return &exprError{off, messagef(format, args), redactedMessage(format, args)}
 }
 
-// locate gives a fault of an expression the place of the node that holds it.
-// A fault that has a place already keeps it.
+// locate adds the position of n to an exprError. Other errors are returned unchanged.
 func (n *node) locate(err error) error {
 	var e *exprError
 	if !errors.As(err, &e) {
 		return err
 	}
-	// Column of the quote, the quote itself, and the offset in characters. In
-	// a string with escapes this is a few characters early.
+	// Add the opening quote and the offset in characters to the column of the string. If the string contains
+	// escapes, the result is a few characters too low.
 	col := n.col + 1 + len([]rune(n.text[:min(e.off, len(n.text))]))
-	return invalid(n.path(), n.line, col, "%s", e.msg)
+	return errorAt(n.path(), n.line, col, "%s", e.msg)
 }
 
-// errRuntime says that a value is known only while the deployment runs.
-var errRuntime = errors.New("needs the state of a resource that is not made yet")
+// errRuntime indicates that a value is known only while the deployment runs.
+var errRuntime = errors.New("needs the state of a resource that is not deployed yet")
 
-// runtimeError is errRuntime with the function that asked.
+// runtimeError is an errRuntime that names the function that needs runtime state.
 type runtimeError struct{ function string }
 
 func (e *runtimeError) Error() string        { return e.function + "() " + errRuntime.Error() }
 func (e *runtimeError) Is(target error) bool { return target == errRuntime }
 
-// unknownInput is errRuntime in the preview of a nested deployment, for a value that
+// unknownInputError is errRuntime in the preview of a nested deployment, for a value that
 // the parent will know by the time the nested deployment starts.
-type unknownInput struct{ what string }
+type unknownInputError struct{ what string }
 
-func (e *unknownInput) Error() string        { return e.what + " " + errRuntime.Error() }
-func (e *unknownInput) Is(target error) bool { return target == errRuntime }
+func (e *unknownInputError) Error() string        { return e.what + " " + errRuntime.Error() }
+func (e *unknownInputError) Is(target error) bool { return target == errRuntime }
 
 // awaitsParent reports whether err only says that a partial plan lacks an input.
 func (p *Plan) awaitsParent(err error) bool {
 	if err == nil || !p.options.Partial {
 		return false
 	}
-	var input *unknownInput
+	var input *unknownInputError
 	return errors.As(err, &input)
 }
 
-// maxSuggested bounds the names that get a suggestion, which takes quadratic time.
+// maxSuggested limits the length of names that get a suggestion, because the search takes quadratic time.
 const maxSuggested = 128
 
 // nearest returns the candidate closest to name, or "" when none is close.
@@ -110,7 +108,7 @@ func nearest(name string, candidates []string) string {
 	return best
 }
 
-// didYouMean is the end of a message about an unknown name.
+// didYouMean returns a suggestion to append to a message about an unknown name, or "" if no candidate is close.
 func didYouMean(name string, candidates []string) string {
 	if c := nearest(name, candidates); c != "" {
 		return fmt.Sprintf("; did you mean %q?", c)
@@ -126,12 +124,12 @@ func (e *evaluator) suggest(name string, candidates []string) string {
 	return didYouMean(name, candidates)
 }
 
-// needsRuntime is errRuntime with its place.
-type needsRuntime struct{ text string }
+// locatedRuntimeError is an errRuntime whose message includes the position in the template.
+type locatedRuntimeError struct{ text string }
 
-func (e *needsRuntime) Error() string        { return e.text }
-func (e *needsRuntime) Is(target error) bool { return target == errRuntime }
+func (e *locatedRuntimeError) Error() string        { return e.text }
+func (e *locatedRuntimeError) Is(target error) bool { return target == errRuntime }
 
-// NeedsRuntime reports whether an evaluation before the deployment (with a nil
-// [Runtime]) failed only for what a running deployment will know.
+// NeedsRuntime reports whether an evaluation with a nil [Runtime] failed only because it needs values from a
+// running deployment.
 func NeedsRuntime(err error) bool { return errors.Is(err, errRuntime) }

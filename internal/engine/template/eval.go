@@ -8,36 +8,34 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// evaluator evaluates nodes and expressions in one surrounding: the loops, the
-// lambda variables or the arguments of a user's function that are in force.
-// It is made for one evaluation and not shared.
+// evaluator evaluates nodes and expressions in one lexical scope: the enclosing loops, lambda variables and
+// function arguments. It is created for a single evaluation and is not shared.
 type evaluator struct {
 	p       *Plan
 	loops   []loop
 	lambdas []binding
 	// resource is the resource whose body is evaluated, for target().
 	resource *Resource
-	// args are the arguments of the user's function that is being called.
-	args *Object
-	// in says where the expression stands, for functions that only some places
-	// allow.
-	in place
-	// rt is the running deployment, nil before it.
+	// args are the arguments of the user-defined function being called.
+	args *orderedMap
+	// in is the section that contains the expression. Some functions are allowed only in certain sections.
+	in sectionKind
+	// rt is the running deployment. It is nil before the deployment starts.
 	rt Runtime
-	// unknown, when not nil, collects the JSON pointers of what cannot be known
-	// before the deployment, and evaluation goes on without it.
+	// unknown, if not nil, collects the JSON pointers of values that cannot be known before the deployment.
+	// Evaluation continues without those values.
 	unknown *[]string
 	depth   int
-	// caller is the call of the user's function, outer the evaluator that made
-	// it: what a function was given may be secret.
+	// caller is the call of the user-defined function, and outer is the evaluator of that call. They are needed
+	// to find out whether the arguments are secret.
 	caller *call
 	outer  *evaluator
 	// readsBefore is Plan.secretReads at the start of the current expression.
 	readsBefore int
 }
 
-// tainted reports whether a node uses secure values, its own or those that the
-// user's function around it was called with.
+// tainted reports whether a node uses secure values, either directly or through the arguments of the enclosing
+// user-defined function.
 func (e *evaluator) tainted(n *node) bool {
 	if e.p.secretReads > e.readsBefore || e.p.tainted(n) {
 		return true
@@ -50,20 +48,20 @@ func (e *evaluator) tainted(n *node) bool {
 	return false
 }
 
-type place uint8
+type sectionKind uint8
 
 const (
-	inTemplate place = iota
-	inDefault        // a parameter's default
+	inTemplate sectionKind = iota
+	inDefault              // a parameter's default
 	inVariable
-	inFunction // a user's function
+	inFunction // a user-defined function
 )
 
 type loop struct {
 	name     string
 	index    int
 	resource bool
-	unknown  bool // its index is not known: Options.Partial
+	unknown  bool // the index is not known yet; see Options.Partial
 }
 
 type binding struct {
@@ -71,32 +69,31 @@ type binding struct {
 	value any
 }
 
-// missing stands for a value that is not known yet, see evaluator.unknown.
-type missing struct{}
+// unresolved is the placeholder for a value that is not known yet; see evaluator.unknown.
+type unresolved struct{}
 
-func (e *evaluator) with(l loop) *evaluator {
+func (e *evaluator) withLoop(l loop) *evaluator {
 	c := *e
 	c.loops = append(e.loops[:len(e.loops):len(e.loops)], l)
 	return &c
 }
 
-// node evaluates a node of the document; pointer is the JSON pointer of the
-// value that it becomes.
+// node evaluates a node of the template. pointer is the JSON pointer of the resulting value.
 func (e *evaluator) node(n *node, pointer string) (any, error) {
 	if err := e.step(1 + (len(pointer)+len(n.key))/bytesPerStep); err != nil {
 		return nil, err
 	}
 	e.p.noteSecret(n.secret)
-	if n.own {
-		return n.raw(), e.charge(n.size) // a nested deployment's: its expressions are not ours
+	if n.innerScope {
+		return n.raw(), e.charge(n.size) // The nested deployment evaluates these expressions itself.
 	}
 	switch n.kind {
 	case kindString:
 		if n.unknown {
 			if e.unknown != nil {
-				return missing{}, e.addUnknown(pointer)
+				return unresolved{}, e.addUnknown(pointer)
 			}
-			return nil, &runtimeAt{n, &unknownInput{"a value of the parent deployment"}}
+			return nil, &nodeRuntimeError{n, &unknownInputError{"a value of the parent deployment"}}
 		}
 		if n.data {
 			return n.text, nil
@@ -104,15 +101,15 @@ func (e *evaluator) node(n *node, pointer string) (any, error) {
 		if n.expr == nil {
 			return n.literal, nil
 		}
-		v, err := e.whole(n.expr)
+		v, err := e.rootExpr(n.expr)
 		if err == nil {
 			return v, nil
 		}
 		if e.unknown != nil && errors.Is(err, errRuntime) {
-			return missing{}, e.addUnknown(pointer)
+			return unresolved{}, e.addUnknown(pointer)
 		}
 		if errors.Is(err, errRuntime) {
-			return nil, &runtimeAt{n, err}
+			return nil, &nodeRuntimeError{n, err}
 		}
 		return nil, e.locate(n, err)
 	case kindArray:
@@ -125,7 +122,7 @@ func (e *evaluator) node(n *node, pointer string) (any, error) {
 			if err != nil {
 				return nil, err
 			}
-			if _, gone := v.(missing); gone {
+			if _, isUnresolved := v.(unresolved); isUnresolved {
 				v = nil
 			}
 			a = append(a, v)
@@ -143,52 +140,52 @@ func (e *evaluator) addUnknown(pointer string) error {
 	return e.charge(elementBytes + len(pointer))
 }
 
-// whole evaluates the expression of a string or a key. A result that was computed
+// rootExpr evaluates the expression of a string or a key. A result that was computed
 // from a secret is registered for redaction before it can be used.
-func (e *evaluator) whole(x expression) (any, error) {
+func (e *evaluator) rootExpr(x expression) (any, error) {
 	if e.in != inFunction { // The body of a function is part of the calling expression.
 		e.readsBefore = e.p.secretReads
 	}
 	v, err := e.expr(x)
 	if err == nil && e.in == inTemplate && e.p.secretReads > e.readsBefore {
-		err = e.concealComputed(v)
+		err = e.registerComputedSecret(v)
 	}
 	return v, err
 }
 
-// key evaluates the name of a member.
+// key evaluates the name of a field.
 func (e *evaluator) key(m *node) (string, error) {
 	if m.keyExpr == nil {
 		return m.literalKey(), nil
 	}
 	reads := e.p.secretReads
-	v, err := e.whole(m.keyExpr)
+	v, err := e.rootExpr(m.keyExpr)
 	if err == nil && e.p.secretReads > reads {
-		err = e.concealComputed(v)
+		err = e.registerComputedSecret(v)
 	}
 	if errors.Is(err, errRuntime) {
-		return "", &runtimeAt{m, err}
+		return "", &nodeRuntimeError{m, err}
 	}
 	if err != nil {
 		return "", e.locate(m, err)
 	}
 	key, ok := v.(string)
 	if !ok {
-		return "", m.errorf("the name of a member must be a string, it is of type %s", typeName(v))
+		return "", m.errorf("a property name must be a string, got %s", typeName(v))
 	}
 	return key, e.charge(len(key))
 }
 
-// runtimeAt is errRuntime with the node that asked.
-type runtimeAt struct {
+// nodeRuntimeError is an errRuntime that records the node that needs runtime state.
+type nodeRuntimeError struct {
 	n   *node
 	err error
 }
 
-func (e *runtimeAt) Error() string {
-	return invalid(e.n.path(), e.n.line, e.n.col, "%s", e.err).Error()
+func (e *nodeRuntimeError) Error() string {
+	return errorAt(e.n.path(), e.n.line, e.n.col, "%s", e.err).Error()
 }
-func (e *runtimeAt) Unwrap() error { return e.err }
+func (e *nodeRuntimeError) Unwrap() error { return e.err }
 
 func (e *evaluator) join(pointer, key string) string {
 	if e.unknown == nil {
@@ -198,11 +195,11 @@ func (e *evaluator) join(pointer, key string) string {
 }
 
 func (e *evaluator) object(n *node, pointer string) (any, error) {
-	if err := e.charge(objectBytes + memberBytes*len(n.members)); err != nil {
+	if err := e.charge(objectBytes + fieldBytes*len(n.fields)); err != nil {
 		return nil, err
 	}
-	o := &Object{keys: make([]string, 0, len(n.members)), values: make(map[string]any, len(n.members))}
-	for _, m := range n.members {
+	o := &orderedMap{keys: make([]string, 0, len(n.fields)), values: make(map[string]any, len(n.fields))}
+	for _, m := range n.fields {
 		if isCopyList(m) {
 			for _, c := range m.items {
 				name := c.get("name").text
@@ -222,7 +219,7 @@ func (e *evaluator) object(n *node, pointer string) (any, error) {
 		}
 		key, err := e.key(m)
 		if e.unknown != nil && errors.Is(err, errRuntime) {
-			return missing{}, e.addUnknown(pointer)
+			return unresolved{}, e.addUnknown(pointer)
 		}
 		if err != nil {
 			return nil, err
@@ -231,7 +228,7 @@ func (e *evaluator) object(n *node, pointer string) (any, error) {
 		if err != nil {
 			return nil, err
 		}
-		if _, gone := v.(missing); gone {
+		if _, isUnresolved := v.(unresolved); isUnresolved {
 			continue
 		}
 		o.Set(key, v)
@@ -239,13 +236,13 @@ func (e *evaluator) object(n *node, pointer string) (any, error) {
 	return o, nil
 }
 
-// copyList evaluates {"name", "count", "input"}: an array of count values.
+// copyList evaluates a {"name", "count", "input"} loop to an array of count values.
 func (e *evaluator) copyList(c *node, pointer string) ([]any, error) {
 	count, err := e.count(c.get("count"))
 	if err != nil {
 		return nil, err
 	}
-	if err := e.charge(memberBytes + elementBytes*count); err != nil {
+	if err := e.charge(fieldBytes + elementBytes*count); err != nil {
 		return nil, err
 	}
 	return e.repeat(c.get("input"), loop{name: c.get("name").text}, count, pointer)
@@ -256,11 +253,11 @@ func (e *evaluator) repeat(input *node, l loop, count int, pointer string) ([]an
 	list := make([]any, 0, count)
 	for i := range count {
 		l.index = i
-		v, err := e.with(l).node(input, e.join(pointer, strconv.Itoa(i)))
+		v, err := e.withLoop(l).node(input, e.join(pointer, strconv.Itoa(i)))
 		if err != nil {
 			return nil, err
 		}
-		if _, gone := v.(missing); gone {
+		if _, isUnresolved := v.(unresolved); isUnresolved {
 			v = nil
 		}
 		list = append(list, v)
@@ -269,7 +266,7 @@ func (e *evaluator) repeat(input *node, l loop, count int, pointer string) ([]an
 }
 
 func (e *evaluator) count(n *node) (int, error) {
-	v, err := e.startRaw(n)
+	v, err := e.staticRaw(n)
 	if err != nil {
 		return 0, err
 	}
@@ -280,20 +277,20 @@ func (e *evaluator) count(n *node) (int, error) {
 	return int(i), nil
 }
 
-// start evaluates what must be known before the deployment starts.
-func (e *evaluator) start(n *node, what string) (any, error) {
-	v, err := e.startRaw(n)
+// static evaluates a value that must be known before the deployment starts.
+func (e *evaluator) static(n *node, what string) (any, error) {
+	v, err := e.staticRaw(n)
 	if errors.Is(err, errRuntime) && !e.p.awaitsParent(err) {
-		return nil, n.errorf("%s must be known before the deployment starts; it %v", what, errRuntime)
+		return nil, n.errorf("%s must be known before the deployment starts, but it %v", what, errRuntime)
 	}
 	return v, err
 }
 
-// maxNameBytes bounds the strings that a plan is made of: names, types and ids.
+// maxNameBytes limits the length of the names, types and IDs in a plan.
 const maxNameBytes = 8192
 
-// startRaw is start with errRuntime as it is.
-func (e *evaluator) startRaw(n *node) (any, error) {
+// staticRaw is like static but returns errRuntime unchanged.
+func (e *evaluator) staticRaw(n *node) (any, error) {
 	unknown := e.unknown
 	e.unknown = nil
 	v, err := e.result(n, "")
@@ -304,47 +301,45 @@ func (e *evaluator) startRaw(n *node) (any, error) {
 	return v, err
 }
 
-// startOr is start that answers missing in a partial plan.
-func (e *evaluator) startOr(n *node, what string) (any, error) {
-	v, err := e.start(n, what)
+// staticOrUnresolved is like static but returns unresolved if a partial plan lacks an input.
+func (e *evaluator) staticOrUnresolved(n *node, what string) (any, error) {
+	v, err := e.static(n, what)
 	if e.p.awaitsParent(err) {
-		return missing{}, nil
+		return unresolved{}, nil
 	}
 	return v, err
 }
 
-// settled gives errRuntime its place when nobody can go on without the value.
-func (e *evaluator) settled(err error) error {
-	var at *runtimeAt
+// requireStatic converts errRuntime to a template error, for values that planning cannot do without.
+func (e *evaluator) requireStatic(err error) error {
+	var at *nodeRuntimeError
 	if errors.As(err, &at) {
-		return at.n.errorf("it must be known before the deployment starts; it %v", errRuntime)
+		return at.n.errorf("this value must be known before the deployment starts, but it %v", errRuntime)
 	}
 	return err
 }
 
-// locate is node.locate that withholds values quoted in the message where the
-// expression uses secure parameters.
+// locate is like node.locate but redacts the values in the message if the expression uses secure parameters.
 func (e *evaluator) locate(n *node, err error) error {
 	var x *exprError
-	if errors.As(err, &x) && x.safe != "" && e.tainted(n) {
-		return n.locate(&exprError{off: x.off, msg: x.safe})
+	if errors.As(err, &x) && x.redacted != "" && e.tainted(n) {
+		return n.locate(&exprError{off: x.off, msg: x.redacted})
 	}
 	return n.locate(err)
 }
 
-// text evaluates a member that must be a string known at the start; "" if n is
-// nil.
-func (e *evaluator) text(n *node, what string) (string, error) {
+// staticString evaluates a string that must be known before the deployment starts. It returns "" if n is nil.
+func (e *evaluator) staticString(n *node, what string) (string, error) {
 	if n == nil {
 		return "", nil
 	}
-	v, err := e.start(n, what)
+	v, err := e.static(n, what)
 	if err != nil {
 		return "", err
 	}
 	s, ok := v.(string)
 	if !ok {
-		return "", n.errorf("%s must be a string, it is of type %s", what, typeName(v))
+		return "", n.errorf("%s must be a string, got %s", what, typeName(v))
 	}
 	return s, nil
 }
@@ -377,7 +372,7 @@ func (e *evaluator) operation(x expression) (any, error) {
 		if err != nil {
 			return nil, e.checkOutputName(x, err)
 		}
-		return e.member(base, x.name, x.off)
+		return e.property(base, x.name, x.off)
 	case *element:
 		base, err := e.expr(x.base)
 		if err != nil {
@@ -387,7 +382,7 @@ func (e *evaluator) operation(x expression) (any, error) {
 		if err != nil {
 			return nil, err
 		}
-		return e.at(base, index, x.off)
+		return e.index(base, index, x.off)
 	case *call:
 		if x.user != nil {
 			return e.callUser(x)
@@ -397,11 +392,11 @@ func (e *evaluator) operation(x expression) (any, error) {
 	panic("template: unknown kind of expression")
 }
 
-// maxNamesShown bounds the list of properties in the error of a missing one.
+// maxNamesShown limits how many properties the error for a missing property lists.
 const maxNamesShown = 20
 
-func (e *evaluator) member(base any, name string, off int) (any, error) {
-	o, ok := base.(*Object)
+func (e *evaluator) property(base any, name string, off int) (any, error) {
+	o, ok := base.(*orderedMap)
 	if !ok {
 		return nil, exprErrorf(off, "a value of type %s has no property %q", typeName(base), name)
 	}
@@ -418,35 +413,38 @@ func (e *evaluator) member(base any, name string, off int) (any, error) {
 		if o.Len() > maxNamesShown {
 			names = append(names, "…")
 		}
-		return nil, &exprError{off, fmt.Sprintf("the object has no property %q (it has: %s)", clip(name), listOr(names, "none")), "the object has no such property"}
+		return nil, &exprError{
+			off, fmt.Sprintf("the object has no property %q (available: %s)", truncate(name), listOr(names, "none")),
+			"the object has no such property",
+		}
 	}
 	return v, nil
 }
 
-func (e *evaluator) at(base, index any, off int) (any, error) {
+func (e *evaluator) index(base, index any, off int) (any, error) {
 	switch i := index.(type) {
 	case string:
-		return e.member(base, i, off)
+		return e.property(base, i, off)
 	case int64:
 		a, ok := base.([]any)
 		if !ok {
-			return nil, exprErrorf(off, "a value of type %s has no elements", typeName(base))
+			return nil, exprErrorf(off, "cannot index a value of type %s", typeName(base))
 		}
 		if i < 0 || i >= int64(len(a)) {
 			return nil, exprErrorf(off, "the index %d is out of range: the array has %d elements", i, len(a))
 		}
 		return a[i], nil
 	}
-	return nil, exprErrorf(off, "an index is an integer or a string, this one is of type %s", typeName(index))
+	return nil, exprErrorf(off, "an index must be an integer or a string, got %s", typeName(index))
 }
 
-// placed gives the error of a function's body the place of the call.
-func placed(err error, c *call) error {
+// wrapCallError adds the function name and the position of the call to a functionError.
+func wrapCallError(err error, c *call) error {
 	var f *functionError
 	if errors.As(err, &f) {
 		x := &exprError{off: c.off, msg: c.name + ": " + f.msg}
-		if f.safe != "" {
-			x.safe = c.name + ": " + f.safe
+		if f.redacted != "" {
+			x.redacted = c.name + ": " + f.redacted
 		}
 		return x
 	}
@@ -454,7 +452,7 @@ func placed(err error, c *call) error {
 }
 
 func (e *evaluator) callUser(c *call) (any, error) {
-	args := NewObject()
+	args := newOrderedMap()
 	for i, a := range c.args {
 		v, err := e.expr(a)
 		if err != nil {
@@ -462,8 +460,9 @@ func (e *evaluator) callUser(c *call) (any, error) {
 		}
 		p := c.user.parameters[i]
 		if p.def.get("type") != nil || p.def.get("$ref") != nil {
-			if bad := e.p.checkValue(p.def, v, "the argument "+strconv.Quote(p.name)+" of "+c.user.name, e.p.secretReads > e.readsBefore); bad != nil {
-				return nil, &exprError{off: c.off, msg: bad.Message}
+			typeErr := e.p.checkValue(p.def, v, "the argument "+strconv.Quote(p.name)+" of "+c.user.name, e.p.secretReads > e.readsBefore)
+			if typeErr != nil {
+				return nil, &exprError{off: c.off, msg: typeErr.Message}
 			}
 		}
 		args.Set(p.name, v)

@@ -10,34 +10,34 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// expand adds the resource of a node, once or as often as its loop says.
+// expand adds the resource that n declares to the plan, once per iteration if it has a loop.
 func (p *Plan) expand(e *evaluator, n *node) error {
 	loopNode := n.get("copy")
 	if loopNode == nil {
 		return p.add(e, n, "", nil)
 	}
-	if err := loopNode.want("the copy of a resource", kindObject); err != nil {
+	if err := loopNode.expectKind("the copy of a resource", kindObject); err != nil {
 		return err
 	}
 	name := loopNode.get("name")
 	if name == nil || name.kind != kindString || loopNode.get("count") == nil {
-		return loopNode.errorf("a loop has a name (a string) and a count")
+		return loopNode.errorf("a loop must have a name (a string) and a count")
 	}
 	first := len(p.all)
 	count, err := e.count(loopNode.get("count"))
 	if p.awaitsParent(err) {
-		p.unnamed = true
+		p.hasUnknownNames = true
 		l := loop{name: name.text, resource: true, unknown: true}
-		if err := p.add(e.with(l), n, "[?]", nil); err != nil {
+		if err := p.add(e.withLoop(l), n, "[?]", nil); err != nil {
 			return err
 		}
 		p.all[first].Uncertain = true
 	} else if err != nil {
-		return e.settled(err)
+		return e.requireStatic(err)
 	}
 	for i := range count {
 		l := loop{name: name.text, index: i, resource: true}
-		if err := p.add(e.with(l), n, "["+strconv.Itoa(i)+"]", nil); err != nil {
+		if err := p.add(e.withLoop(l), n, "["+strconv.Itoa(i)+"]", nil); err != nil {
 			return err
 		}
 	}
@@ -55,12 +55,12 @@ func (p *Plan) expand(e *evaluator, n *node) error {
 			p.register(n.key, members...)
 		}
 	}
-	return p.serialize(e, loopNode, members)
+	return p.chainBatches(e, loopNode, members)
 }
 
-// serialize makes each batch of a serial loop depend on the one before.
-func (p *Plan) serialize(e *evaluator, loopNode *node, members []*Resource) error {
-	mode, err := e.text(loopNode.get("mode"), "the mode of a loop")
+// chainBatches makes each batch of a serial loop depend on the one before.
+func (p *Plan) chainBatches(e *evaluator, loopNode *node, members []*Resource) error {
+	mode, err := e.staticString(loopNode.get("mode"), "the mode of a loop")
 	if err != nil {
 		return err
 	}
@@ -68,17 +68,17 @@ func (p *Plan) serialize(e *evaluator, loopNode *node, members []*Resource) erro
 	case mode == "" || strings.EqualFold(mode, "parallel"):
 		return nil
 	case !strings.EqualFold(mode, "serial"):
-		return loopNode.get("mode").errorf("the mode of a loop is parallel or serial")
+		return loopNode.get("mode").errorf("the mode of a loop must be parallel or serial")
 	}
 	batch := 1
 	if b := loopNode.get("batchSize"); b != nil {
-		v, err := e.start(b, "the batch size of a loop")
+		v, err := e.static(b, "the batch size of a loop")
 		if err != nil {
 			return err
 		}
 		i, ok := v.(int64)
 		if !ok || i < 1 {
-			return b.errorf("the batch size of a loop must be an integer of 1 or more")
+			return b.errorf("the batch size of a loop must be a positive integer")
 		}
 		batch = int(min(i, int64(p.t.limits.CopyCount)))
 	}
@@ -90,10 +90,10 @@ func (p *Plan) serialize(e *evaluator, loopNode *node, members []*Resource) erro
 	return nil
 }
 
-// add adds one resource, and those inside it.
+// add adds a resource and its child resources to the plan.
 func (p *Plan) add(e *evaluator, n *node, suffix string, outer *Resource) error {
 	if len(p.all) >= p.t.limits.Resources {
-		return n.errorf("the template has more than %d resources, its loops expanded", p.t.limits.Resources)
+		return n.errorf("the template has more than %d resources after expanding loops", p.t.limits.Resources)
 	}
 	r := &Resource{n: n, Line: n.line, loops: e.loops, order: len(p.all)}
 	p.all = append(p.all, r)
@@ -101,21 +101,21 @@ func (p *Plan) add(e *evaluator, n *node, suffix string, outer *Resource) error 
 		r.Uncertain = outer.Uncertain && outer.Name == ""
 	}
 	if c := n.get("condition"); c != nil {
-		v, err := e.startOr(c, "a condition")
+		v, err := e.staticOrUnresolved(c, "a condition")
 		if err != nil {
 			return err
 		}
 		switch b := v.(type) {
 		case bool:
 			r.Skipped = !b
-		case missing:
+		case unresolved:
 			r.Uncertain = true
 		default:
-			return c.errorf("a condition must be a bool, it is of type %s", typeName(v))
+			return c.errorf("a condition must be a bool, got %s", typeName(v))
 		}
 	}
 	if x := n.get("existing"); x != nil {
-		v, err := e.start(x, "existing")
+		v, err := e.static(x, "existing")
 		if err != nil {
 			return err
 		}
@@ -124,15 +124,15 @@ func (p *Plan) add(e *evaluator, n *node, suffix string, outer *Resource) error 
 	if m := n.get("method"); m != nil {
 		r.Patch = strings.EqualFold(m.text, "PATCH")
 	}
-	if err := p.name(e, r, outer); err != nil && !r.Skipped {
-		return err // of a skipped resource only what can be known counts
+	if err := p.resolveTypeAndName(e, r, outer); err != nil && !r.Skipped {
+		return err // Only a skipped resource may have a name that fails to evaluate.
 	}
 	// The names are copied into the symbol and the indexes.
 	if err := e.charge(nodeBytes + 4*(len(n.key)+len(r.ResourceID))); err != nil {
 		return err
 	}
 	p.registerNames(r, suffix, outer)
-	for _, c := range n.get("resources").contents() {
+	for _, c := range n.get("resources").children() {
 		if err := p.add(e, c, suffix, r); err != nil {
 			return err
 		}
@@ -140,14 +140,14 @@ func (p *Plan) add(e *evaluator, n *node, suffix string, outer *Resource) error 
 	return nil
 }
 
-// name reads what a resource is: its type, its name, its id.
-func (p *Plan) name(e *evaluator, r *Resource, outer *Resource) error {
+// resolveTypeAndName evaluates the type, name and ID of a resource.
+func (p *Plan) resolveTypeAndName(e *evaluator, r *Resource, outer *Resource) error {
 	n := r.n
 	var err error
-	if r.Type, err = e.text(n.get("type"), "the type"); err != nil {
+	if r.Type, err = e.staticString(n.get("type"), "the type"); err != nil {
 		return err
 	}
-	if r.APIVersion, err = e.text(n.get("apiVersion"), "apiVersion"); err != nil {
+	if r.APIVersion, err = e.staticString(n.get("apiVersion"), "apiVersion"); err != nil {
 		return err
 	}
 	if t, v, ok := strings.Cut(r.Type, "@"); ok {
@@ -156,22 +156,22 @@ func (p *Plan) name(e *evaluator, r *Resource, outer *Resource) error {
 	if r.Type == "" && (n.get("type") != nil || n.get("id") == nil) {
 		return n.errorf("the type is empty")
 	}
-	r.Deployment = r.nestedType()
+	r.Deployment = r.hasDeploymentType()
 	alias := n.alias()
 	if alias != nil && !p.t.importIndex[strings.ToLower(alias.text)].native() {
 		r.Extension = p.extensions[strings.ToLower(alias.text)]
-		return p.typeOfID(e, r)
+		return p.inferTypeFromID(e, r)
 	}
-	return p.identify(e, r, outer)
+	return p.resolveNativeName(e, r, outer)
 }
 
-// typeOfID takes the type from the id where the template writes only that.
-func (p *Plan) typeOfID(e *evaluator, r *Resource) error {
+// inferTypeFromID derives the type from the ID if the template omits the type.
+func (p *Plan) inferTypeFromID(e *evaluator, r *Resource) error {
 	if r.n.get("type") != nil {
 		return nil
 	}
 	n := r.n.get("id")
-	text, err := e.text(n, "the id")
+	text, err := e.staticString(n, "the id")
 	if err != nil {
 		return err
 	}
@@ -186,26 +186,26 @@ func (p *Plan) typeOfID(e *evaluator, r *Resource) error {
 	return nil
 }
 
-// identify reads the name of a resource of the control plane, or of ARM.
-func (p *Plan) identify(e *evaluator, r *Resource, outer *Resource) error {
+// resolveNativeName evaluates the name and ID of a control plane or ARM resource.
+func (p *Plan) resolveNativeName(e *evaluator, r *Resource, outer *Resource) error {
 	n := r.n.get("name")
-	if n == nil && r.Deployment { // LocalNested has it in properties
+	if n == nil && r.Deployment { // A LocalNested deployment has its name in properties.
 		if n = r.n.get("properties").get("name"); n == nil {
 			r.Name = r.n.key
 		}
 	}
 	if n != nil {
-		v, err := e.startOr(n, "the name")
+		v, err := e.staticOrUnresolved(n, "the name")
 		if err != nil {
 			return err
 		}
 		switch v := v.(type) {
 		case string:
 			r.Name = v
-		case missing:
-			r.Uncertain, p.unnamed = true, true
+		case unresolved:
+			r.Uncertain, p.hasUnknownNames = true, true
 		default:
-			return n.errorf("the name must be a string, it is of type %s", typeName(v))
+			return n.errorf("the name must be a string, got %s", typeName(v))
 		}
 	} else {
 		n = r.n
@@ -214,7 +214,7 @@ func (p *Plan) identify(e *evaluator, r *Resource, outer *Resource) error {
 		if outer.Uncertain && outer.Name == "" {
 			r.Name = "" // It starts with the parent's name, which is not known yet.
 		}
-		// Short type and name; a full type is accepted as it stands.
+		// Qualify a short type and name with the parent's. A full type is left unchanged.
 		if !strings.HasPrefix(strings.ToLower(r.Type), strings.ToLower(outer.Type)+"/") {
 			r.Type = outer.Type + "/" + r.Type
 		}
@@ -224,7 +224,7 @@ func (p *Plan) identify(e *evaluator, r *Resource, outer *Resource) error {
 		r.APIVersion = cmp.Or(r.APIVersion, outer.APIVersion)
 		r.Deployment = false
 	}
-	at, err := p.resourceAt(e, r)
+	at, err := p.resourceScope(e, r)
 	if err != nil {
 		return err
 	}
@@ -235,11 +235,11 @@ func (p *Plan) identify(e *evaluator, r *Resource, outer *Resource) error {
 	return p.assignID(r, n)
 }
 
-// assignID checks the name of a resource against its type and sets its id. Errors point at n.
+// assignID checks the name of a resource against its type and sets its ID. Errors point at n.
 func (p *Plan) assignID(r *Resource, n *node) (err error) {
 	types, names := strings.Split(r.Type, "/"), strings.Split(r.Name, "/")
 	if len(types) < 2 || len(names) != len(types)-1 {
-		return n.errorf("the type %s needs a name of %d segments, this one has %d", r.Type, len(types)-1, len(names))
+		return n.errorf("the type %s needs a name of %d segments, got %d", r.Type, len(types)-1, len(names))
 	}
 	if r.Deployment {
 		if c := utf8.RuneCountInString(r.Name); c > p.t.limits.DeploymentName {
@@ -249,13 +249,13 @@ func (p *Plan) assignID(r *Resource, n *node) (err error) {
 	if slices.Contains(names, "") {
 		return n.errorf("the name has an empty segment")
 	}
-	if p.at == "" && p.options.At == "" {
-		return nil // no scope: names are all that is known
+	if p.scope == "" && p.options.At == "" {
+		return nil // Without a scope, resources have names but no IDs.
 	}
 	r.ResourceID = r.At + "/providers/" + resourcePath(types, names)
 	if strings.HasPrefix(strings.ToLower(r.ResourceID), "/planes/") {
 		if r.ID, err = core.ParseID(r.ResourceID); err != nil {
-			return n.errorf("the name does not make a resource id")
+			return n.errorf("the name does not form a valid resource ID")
 		}
 	}
 	if r.Skipped || r.Existing {
@@ -263,7 +263,7 @@ func (p *Plan) assignID(r *Resource, n *node) (err error) {
 	}
 	key := strings.ToLower(r.ResourceID)
 	if p.ids[key] != nil {
-		return n.errorf("the resource %s stands twice in the template", r.ResourceID)
+		return n.errorf("the resource %s appears twice in the template", r.ResourceID)
 	}
 	p.ids[key] = r
 	return nil
@@ -299,15 +299,15 @@ func (p *Plan) registerNames(r *Resource, suffix string, outer *Resource) {
 	}
 }
 
-// registerAliases makes a resource known by its id without the scope, such as
-// Namespace/type/parent/childType/child, and a child by its short name.
+// registerAliases indexes a resource by its ID without the scope, such as
+// Namespace/type/parent/childType/child, and a child resource by its short name.
 func (p *Plan) registerAliases(r *Resource) {
 	if r.Name == "" || strings.Count(r.Name, "/") != strings.Count(r.Type, "/")-1 {
 		return
 	}
 	types, names := strings.Split(r.Type, "/"), strings.Split(r.Name, "/")
 	aliases := []string{resourcePath(types, names)}
-	if attached, ok := cutFold(r.ResourceID, string(p.at)+"/providers/"); ok && attached != aliases[0] {
+	if attached, ok := cutFold(r.ResourceID, string(p.scope)+"/providers/"); ok && attached != aliases[0] {
 		aliases = append(aliases, attached)
 	}
 	if len(names) > 1 && !p.t.symbolic {
@@ -319,8 +319,7 @@ func (p *Plan) registerAliases(r *Resource) {
 	}
 }
 
-// find returns the resources of a symbolic name, a name, a Type/name, an id or
-// a loop.
+// find returns the resources that match a symbolic name, a name, a Type/name, an ID or a loop name.
 func (p *Plan) find(name string) []*Resource {
 	key := strings.ToLower(name)
 	matches, ok := p.index[key]

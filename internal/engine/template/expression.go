@@ -15,7 +15,7 @@ import (
 // There are no operators and no literals but strings and integers: true,
 // false and null are functions.
 type expression interface {
-	// offset is the place of the expression in its text, in bytes.
+	// offset returns the byte offset of the expression in its source string.
 	offset() int
 }
 
@@ -28,15 +28,15 @@ type (
 		off   int
 		value int64
 	}
-	// call is a call of a built-in function, or of a user's when namespace is
-	// not "".
+	// call is a call of a built-in function or, if it has a namespace other than sys and az, of a user-defined
+	// function.
 	call struct {
 		off       int
 		namespace string
 		name      string // as written
 		args      []expression
-		fn        *function     // bound when the template is checked
-		user      *userFunction // likewise
+		fn        *function     // set by compile for a built-in function
+		user      *userFunction // set by compile for a user-defined function
 	}
 	property struct {
 		off  int
@@ -56,9 +56,8 @@ func (e *call) offset() int          { return e.off }
 func (e *property) offset() int      { return e.off }
 func (e *element) offset() int       { return e.off }
 
-// isExpression reports whether a text is one expression, and returns its
-// literal value when it is not: a text that starts with [[ and ends with ] is
-// a literal with one bracket taken off.
+// isExpression reports whether a string is an expression. If it is not, it also returns the literal value: a
+// string that starts with [[ and ends with ] is an escaped literal and loses its first bracket.
 func isExpression(text string) (literal string, is bool) {
 	if len(text) < 2 || text[0] != '[' || text[len(text)-1] != ']' {
 		return text, false
@@ -105,7 +104,7 @@ type exprParser struct {
 	limits Limits
 }
 
-// parseExpression parses a text that isExpression.
+// parseExpression parses a string for which isExpression is true.
 func parseExpression(text string, limits Limits) (expression, error) {
 	if n := utf8.RuneCountInString(text); n > limits.ExpressionLength {
 		return nil, exprErrorf(0, "the expression has %d characters; the limit is %d", n, limits.ExpressionLength)
@@ -119,7 +118,7 @@ func parseExpression(text string, limits Limits) (expression, error) {
 		return nil, err
 	}
 	if p.tok.kind != tokenEnd {
-		return nil, exprErrorf(p.tok.off, "%s where the expression should end", p.tok)
+		return nil, exprErrorf(p.tok.off, "expected the end of the expression, got %s", p.tok)
 	}
 	return e, nil
 }
@@ -135,7 +134,7 @@ func (p *exprParser) advance() error {
 	c := p.text[p.pos]
 	switch {
 	case c == '\'':
-		return p.str()
+		return p.scanString()
 	case isNameStart(c):
 		start := p.pos
 		for p.pos < len(p.text) && (isNameStart(p.text[p.pos]) || isDigit(p.text[p.pos])) {
@@ -151,7 +150,7 @@ func (p *exprParser) advance() error {
 		}
 		v, err := strconv.ParseInt(p.text[start:p.pos], 10, 64)
 		if err != nil {
-			return exprErrorf(start, "the integer is out of the range of 64 bits")
+			return exprErrorf(start, "the integer does not fit in 64 bits")
 		}
 		p.tok.kind, p.tok.text, p.tok.num = tokenInt, p.text[start:p.pos], v
 		return nil
@@ -161,12 +160,11 @@ func (p *exprParser) advance() error {
 		return nil
 	}
 	r, _ := utf8.DecodeRuneInString(p.text[p.pos:])
-	return exprErrorf(p.pos, "%q has no place in an expression", r)
+	return exprErrorf(p.pos, "unexpected character %q in expression", r)
 }
 
-// str reads a string: everything up to a single quote; two of them stand for
-// one. There are no other escapes.
-func (p *exprParser) str() error {
+// scanString reads a single-quoted string. The only escape is a doubled quote.
+func (p *exprParser) scanString() error {
 	start := p.pos
 	var b strings.Builder
 	for p.pos++; p.pos < len(p.text); {
@@ -188,7 +186,7 @@ func (p *exprParser) str() error {
 		b.WriteByte('\'')
 		p.pos++
 	}
-	return exprErrorf(start, "a string that starts here has no closing quote")
+	return exprErrorf(start, "unterminated string: the closing quote is missing")
 }
 
 func isNameStart(c byte) bool {
@@ -201,7 +199,7 @@ func (p *exprParser) punct(c string) bool { return p.tok.kind == tokenPunct && p
 
 func (p *exprParser) expect(c, where string) error {
 	if !p.punct(c) {
-		return exprErrorf(p.tok.off, "%q is expected %s, here is %s", c, where, p.tok)
+		return exprErrorf(p.tok.off, "expected %q %s, got %s", c, where, p.tok)
 	}
 	return p.advance()
 }
@@ -219,13 +217,13 @@ func (p *exprParser) expr() (expression, error) {
 		off := p.tok.off
 		switch {
 		case n > p.limits.Depth:
-			return nil, exprErrorf(off, "more than %d accesses follow each other", p.limits.Depth)
+			return nil, exprErrorf(off, "more than %d chained property or index accesses", p.limits.Depth)
 		case p.punct("."):
 			if err := p.advance(); err != nil {
 				return nil, err
 			}
 			if p.tok.kind != tokenName {
-				return nil, exprErrorf(p.tok.off, "the name of a property is expected after the dot, here is %s", p.tok)
+				return nil, exprErrorf(p.tok.off, "expected a property name after the dot, got %s", p.tok)
 			}
 			e = &property{off, e, p.tok.text}
 			if err := p.advance(); err != nil {
@@ -266,7 +264,7 @@ func (p *exprParser) primary() (expression, error) {
 				return nil, err
 			}
 			if p.tok.kind != tokenName {
-				return nil, exprErrorf(p.tok.off, "the name of a function is expected after %q", t.text+".")
+				return nil, exprErrorf(p.tok.off, "expected a function name after %q", t.text+".")
 			}
 			c.namespace, c.name = t.text, p.tok.text
 			if err := p.advance(); err != nil {
@@ -274,11 +272,12 @@ func (p *exprParser) primary() (expression, error) {
 			}
 		}
 		if !p.punct("(") {
-			return nil, exprErrorf(t.off, "%q must be followed by parentheses: a value is a call (parameters('x'), true()), or a string in single quotes", t.text)
+			return nil, exprErrorf(t.off,
+				"%q must be followed by parentheses: use a call such as parameters('x') or true(), or a string in single quotes", t.text)
 		}
 		return c, p.args(c)
 	}
-	return nil, exprErrorf(t.off, "a call, a string or an integer is expected, here is %s", t)
+	return nil, exprErrorf(t.off, "expected a call, a string or an integer, got %s", t)
 }
 
 func (p *exprParser) args(c *call) error {
@@ -307,7 +306,7 @@ func (p *exprParser) args(c *call) error {
 	}
 }
 
-// walk visits an expression and all inside it.
+// walk visits an expression and all its subexpressions.
 func walk(e expression, visit func(expression) error) error {
 	if err := visit(e); err != nil {
 		return err

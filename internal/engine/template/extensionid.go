@@ -9,46 +9,47 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// ExtensionID is the id of a resource of an import:
+// ExtensionID is the ID of an extension resource:
 //
 //	/planes/Kubernetes/import.namespace/default/type/apps%2FDeployment/properties.metadata.name/web
 //
-// Keys are dotted paths into what the extension is asked for; values are
-// percent-encoded. It is a pure function of the import's configuration and the
-// resource's body, so it is known before the call. The version of the type is
-// no part of it: moving an object from apps/v1beta1 to apps/v1 keeps it.
+// Keys are dotted paths into the request to the extension, and values are
+// percent-encoded. The ID depends only on the import's configuration and the resource's
+// body, so it is known before the extension is called. It excludes the API version, so
+// it does not change when an object moves from apps/v1beta1 to apps/v1.
 type ExtensionID struct {
 	Provider string
 	Parts    []IDPart
 }
 
-// IDPart is one key of an id with its value.
+// IDPart is one key of an ID with its value.
 type IDPart struct{ Key, Value string }
 
-// The keys of an id.
+// These are the well-known keys of an [ExtensionID].
 const (
 	KeyNamespace = "import.namespace"
 	KeyType      = "type"
 	KeyName      = "properties.metadata.name"
 )
 
-// ParseExtensionID parses what String wrote.
+// ParseExtensionID parses the output of [ExtensionID.String].
 func ParseExtensionID(text string) (ExtensionID, error) {
-	fault := func(why string) (ExtensionID, error) {
-		return ExtensionID{}, core.Errorf(core.CodeInvalidTemplate, "%q is not the id of an extension's resource: %s (/planes/<Provider>/<key>/<value>/…)", text, why)
+	invalid := func(reason string) (ExtensionID, error) {
+		return ExtensionID{}, core.Errorf(core.CodeInvalidTemplate,
+			"invalid extension resource ID %q: %s (expected /planes/<Provider>/<key>/<value>/…)", text, reason)
 	}
 	rest, ok := cutFold(text, "/planes/")
 	if !ok {
-		return fault("it must start with /planes/")
+		return invalid("it must start with /planes/")
 	}
 	segments := strings.Split(rest, "/")
 	if len(segments) < 3 || len(segments)%2 == 0 {
-		return fault("after the provider come pairs of key and value")
+		return invalid("the provider must be followed by key/value pairs")
 	}
 	for i, s := range segments {
 		plain, ok := unescapeURI(s)
 		if !ok || plain == "" {
-			return fault("it has a segment that is empty or not percent-encoded")
+			return invalid("it has a segment that is empty or not percent-encoded")
 		}
 		segments[i] = plain
 	}
@@ -57,25 +58,25 @@ func ParseExtensionID(text string) (ExtensionID, error) {
 	for i := 1; i < len(segments); i += 2 {
 		key := strings.ToLower(segments[i])
 		if seen[key] {
-			return fault("the key " + segments[i] + " stands twice")
+			return invalid("the key " + segments[i] + " appears twice")
 		}
 		seen[key] = true
 		id.Parts = append(id.Parts, IDPart{segments[i], segments[i+1]})
 	}
 	if id.Get(KeyType) == "" {
-		return fault("it has no type")
+		return invalid("it has no type")
 	}
 	return id, nil
 }
 
-// parseID parses the id of one of the import's resources. Errors point at n.
+// parseID parses the ID of one of the import's resources. Errors point at n.
 func (x *Extension) parseID(n *node, text string) (ExtensionID, error) {
 	id, err := ParseExtensionID(text)
 	if err != nil {
 		return id, n.errorf("%v", err)
 	}
 	if !strings.EqualFold(id.Provider, x.Provider) {
-		return id, n.errorf("the id is of the provider %s, the import %q of %s", id.Provider, x.Alias, x.Provider)
+		return id, n.errorf("the ID belongs to provider %s, but import %q uses provider %s", id.Provider, x.Alias, x.Provider)
 	}
 	return id, nil
 }
@@ -87,7 +88,7 @@ func cutFold(text, prefix string) (string, bool) {
 	return text[len(prefix):], true
 }
 
-// String writes the id in the case that it was made with.
+// String returns the ID in its original case.
 func (id ExtensionID) String() string {
 	var b strings.Builder
 	b.WriteString("/planes/" + escapeURI(id.Provider))
@@ -97,7 +98,7 @@ func (id ExtensionID) String() string {
 	return b.String()
 }
 
-// Get returns the value of a key, "" if it has none.
+// Get returns the value of a key, or "" if the ID has no such key.
 func (id ExtensionID) Get(key string) string {
 	for _, p := range id.Parts {
 		if strings.EqualFold(p.Key, key) {
@@ -107,8 +108,8 @@ func (id ExtensionID) Get(key string) string {
 	return ""
 }
 
-// Key is the form to compare and to index by: provider, keys and type compare
-// without case, names with case; the order of keys means nothing.
+// Key returns the normalized form for comparing and indexing IDs. The provider, keys and type are
+// case-insensitive, names are case-sensitive, and the order of keys is ignored.
 func (id ExtensionID) Key() string {
 	c := ExtensionID{Provider: strings.ToLower(id.Provider)}
 	for _, p := range id.Parts {
@@ -122,11 +123,11 @@ func (id ExtensionID) Key() string {
 	return c.String()
 }
 
-// ExtensionKey is the [ExtensionID.Key] of an id as text; ok is false when it is not
-// one. A stack compares thousands of ids many times, so those that are written as
-// String writes them (nearly all) are not taken apart and put together again.
+// ExtensionKey returns the [ExtensionID.Key] of an ID string; ok is false if the ID is invalid. A stack
+// compares thousands of IDs many times, so IDs in the canonical form of String (nearly all) take a fast path
+// that avoids parsing and re-encoding.
 func ExtensionKey(text string) (key string, ok bool) {
-	if key, ok = writtenKey(text); ok {
+	if key, ok = canonicalKey(text); ok {
 		return key, true
 	}
 	id, err := ParseExtensionID(text)
@@ -136,36 +137,36 @@ func ExtensionKey(text string) (key string, ok bool) {
 	return id.Key(), true
 }
 
-// writtenKey is the key of an id in the form that String writes, with keys of ASCII;
-// ok is false for any other text, ids among them.
-func writtenKey(text string) (key string, ok bool) {
+// canonicalKey returns the key of an ID that is in the canonical form of String and has ASCII keys. ok is false
+// for any other string, even a valid ID.
+func canonicalKey(text string) (key string, ok bool) {
 	rest, ok := cutFold(text, "/planes/")
 	if !ok {
 		return "", false
 	}
 	provider, rest, ok := strings.Cut(rest, "/")
-	if !ok || !isWritten(provider, false) {
+	if !ok || !isCanonicalSegment(provider, false) {
 		return "", false
 	}
 	type pair struct{ key, value string }
-	var few [8]pair
-	pairs := few[:0]
+	var buf [8]pair
+	pairs := buf[:0]
 	typed := false
 	for rest != "" {
 		var p pair
-		if p.key, rest, ok = strings.Cut(rest, "/"); !ok || !isWritten(p.key, false) || strings.IndexByte(p.key, '%') >= 0 {
+		if p.key, rest, ok = strings.Cut(rest, "/"); !ok || !isCanonicalSegment(p.key, false) || strings.IndexByte(p.key, '%') >= 0 {
 			return "", false
 		}
 		var more bool
 		if p.value, rest, more = strings.Cut(rest, "/"); more && rest == "" {
-			return "", false // it ends with a slash
+			return "", false // The ID has a trailing slash.
 		}
 		p.key = strings.ToLower(p.key)
-		if !isWritten(p.value, p.key != KeyType) {
+		if !isCanonicalSegment(p.value, p.key != KeyType) {
 			return "", false
 		}
 		if p.key == KeyType {
-			p.value, typed = lowerWritten(p.value), true
+			p.value, typed = lowerSegment(p.value), true
 		}
 		at := len(pairs)
 		for at > 0 && pairs[at-1].key >= p.key {
@@ -182,7 +183,7 @@ func writtenKey(text string) (key string, ok bool) {
 	var b strings.Builder
 	b.Grow(len(text))
 	b.WriteString("/planes/")
-	b.WriteString(lowerWritten(provider))
+	b.WriteString(lowerSegment(provider))
 	for _, p := range pairs {
 		b.WriteByte('/')
 		b.WriteString(p.key)
@@ -192,9 +193,9 @@ func writtenKey(text string) (key string, ok bool) {
 	return b.String(), true
 }
 
-// isWritten reports whether a segment is not empty and is as escapeURI writes it;
-// with any it may stand for what is not ASCII.
-func isWritten(s string, any bool) bool {
+// isCanonicalSegment reports whether s is not empty and is encoded as escapeURI would encode it. Escapes of
+// non-ASCII bytes are accepted only with allowNonASCII.
+func isCanonicalSegment(s string, allowNonASCII bool) bool {
 	for i := 0; i < len(s); i++ {
 		c := s[i]
 		if isUnreserved(c) {
@@ -204,7 +205,7 @@ func isWritten(s string, any bool) bool {
 			return false
 		}
 		high, low := strings.IndexByte(upperHex, s[i+1]), strings.IndexByte(upperHex, s[i+2])
-		if high < 0 || low < 0 || isUnreserved(byte(high<<4|low)) || high > 7 && !any {
+		if high < 0 || low < 0 || isUnreserved(byte(high<<4|low)) || high > 7 && !allowNonASCII {
 			return false
 		}
 		i += 2
@@ -212,9 +213,9 @@ func isWritten(s string, any bool) bool {
 	return s != ""
 }
 
-// lowerWritten is a segment of ASCII in lower case: its escapes, which stand for no
-// letters, stay.
-func lowerWritten(s string) string {
+// lowerSegment converts a canonical ASCII segment to lower case. Its escapes never encode letters and are left
+// unchanged.
+func lowerSegment(s string) string {
 	if strings.IndexByte(s, '%') < 0 {
 		return strings.ToLower(s)
 	}
@@ -230,20 +231,22 @@ func lowerWritten(s string) string {
 	return string(b)
 }
 
-// Equal reports whether two ids name the same resource of one target.
+// Equal reports whether two IDs name the same resource of one target.
 func (id ExtensionID) Equal(other ExtensionID) bool { return id.Key() == other.Key() }
 
-// clusterScoped are the kinds of Kubernetes' own groups that live in no
-// namespace. A custom kind of this sort gets the namespace of its import in its
-// id, which is harmless: it is the same every time, and the target drops it.
+// clusterScoped holds the built-in Kubernetes kinds that have no namespace. The ID of a cluster-scoped custom
+// kind includes the namespace of its import. That is harmless: the ID is stable, and the target ignores the
+// namespace.
 var clusterScoped = map[string]bool{}
 
 func init() {
 	for _, kind := range strings.Fields(`core/Namespace core/Node core/PersistentVolume core/ComponentStatus
 		rbac.authorization.k8s.io/ClusterRole rbac.authorization.k8s.io/ClusterRoleBinding
 		apiextensions.k8s.io/CustomResourceDefinition apiregistration.k8s.io/APIService
-		storage.k8s.io/StorageClass storage.k8s.io/CSIDriver storage.k8s.io/CSINode storage.k8s.io/VolumeAttachment storage.k8s.io/VolumeAttributesClass
-		scheduling.k8s.io/PriorityClass node.k8s.io/RuntimeClass networking.k8s.io/IngressClass networking.k8s.io/IPAddress networking.k8s.io/ServiceCIDR
+		storage.k8s.io/StorageClass storage.k8s.io/CSIDriver storage.k8s.io/CSINode
+		storage.k8s.io/VolumeAttachment storage.k8s.io/VolumeAttributesClass
+		scheduling.k8s.io/PriorityClass node.k8s.io/RuntimeClass networking.k8s.io/IngressClass
+		networking.k8s.io/IPAddress networking.k8s.io/ServiceCIDR
 		admissionregistration.k8s.io/ValidatingWebhookConfiguration admissionregistration.k8s.io/MutatingWebhookConfiguration
 		admissionregistration.k8s.io/ValidatingAdmissionPolicy admissionregistration.k8s.io/ValidatingAdmissionPolicyBinding
 		admissionregistration.k8s.io/MutatingAdmissionPolicy admissionregistration.k8s.io/MutatingAdmissionPolicyBinding
@@ -251,17 +254,18 @@ func init() {
 		certificates.k8s.io/CertificateSigningRequest certificates.k8s.io/ClusterTrustBundle
 		authentication.k8s.io/TokenReview authentication.k8s.io/SelfSubjectReview authorization.k8s.io/SubjectAccessReview
 		authorization.k8s.io/SelfSubjectAccessReview authorization.k8s.io/SelfSubjectRulesReview
-		resource.k8s.io/DeviceClass resource.k8s.io/ResourceSlice internal.apiserver.k8s.io/StorageVersion storagemigration.k8s.io/StorageVersionMigration`) {
+		resource.k8s.io/DeviceClass resource.k8s.io/ResourceSlice internal.apiserver.k8s.io/StorageVersion
+		storagemigration.k8s.io/StorageVersionMigration`) {
 		clusterScoped[strings.ToLower(kind)] = true
 	}
 }
 
-// builtinGroup reports whether a type is of a group of Kubernetes itself, of
-// which the table above knows every kind.
+// builtinGroup reports whether a type belongs to a built-in Kubernetes API group, for which clusterScoped is
+// complete.
 func builtinGroup(typ string) bool {
 	group, _, ok := strings.Cut(strings.ToLower(typ), "/")
 	if !ok {
-		return true // legacy kinds are written core/Kind or Kind
+		return true // Core kinds are written as core/Kind or Kind.
 	}
 	switch group {
 	case "core", "apps", "batch", "autoscaling", "policy", "extensions":
@@ -283,7 +287,7 @@ func clusterScopedGroup(group string) bool {
 	return false
 }
 
-// kubernetesType writes a type as the language does: core/Service.
+// kubernetesType qualifies a bare kind with the core group, as in core/Service.
 func kubernetesType(typ string) string {
 	if !strings.Contains(typ, "/") {
 		return "core/" + typ
@@ -291,19 +295,17 @@ func kubernetesType(typ string) string {
 	return typ
 }
 
-// MakeExtensionID makes the id of a resource from its import's configuration
-// and its body; namespace is the one to use when neither names one. It is an
-// error when an object of Kubernetes has no name, or no namespace and needs
-// one.
-func MakeExtensionID(provider, typ string, config, body map[string]any, namespace string) (ExtensionID, error) {
+// newExtensionID builds the ID of a resource from its import's configuration and its body. namespace is the
+// default if neither sets one. It returns an error if a Kubernetes object lacks a name or a required namespace.
+func newExtensionID(provider, typ string, config, body map[string]any, namespace string) (ExtensionID, error) {
 	if !strings.EqualFold(provider, "Kubernetes") {
-		return otherID(provider, typ, config, body), nil
+		return genericID(provider, typ, config, body), nil
 	}
 	typ = kubernetesType(typ)
 	meta, _ := lookup(body, "metadata").(map[string]any)
 	name, _ := lookup(meta, "name").(string)
 	if name == "" {
-		return ExtensionID{}, core.Errorf(core.CodeInvalidTemplate, "an object of Kubernetes has a name: metadata.name in its properties")
+		return ExtensionID{}, core.Errorf(core.CodeInvalidTemplate, "a Kubernetes object must have a name: set metadata.name in its properties")
 	}
 	id := ExtensionID{Provider: provider}
 	if !clusterScoped[strings.ToLower(typ)] {
@@ -313,7 +315,8 @@ func MakeExtensionID(provider, typ string, config, body map[string]any, namespac
 		}
 		ns = cmp.Or(ns, namespace)
 		if ns == "" && builtinGroup(typ) {
-			return ExtensionID{}, core.Errorf(core.CodeInvalidTemplate, "%s %q has no namespace: name it in metadata.namespace of its properties, or in the import's config.namespace", typ, name)
+			return ExtensionID{}, core.Errorf(core.CodeInvalidTemplate,
+				"%s %q has no namespace: set metadata.namespace in its properties, or config.namespace in the import", typ, name)
 		}
 		if ns != "" {
 			id.Parts = append(id.Parts, IDPart{KeyNamespace, ns})
@@ -323,9 +326,9 @@ func MakeExtensionID(provider, typ string, config, body map[string]any, namespac
 	return id, nil
 }
 
-// otherID is the id of a resource of another provider: its type and what of
-// the usual names its body has.
-func otherID(provider, typ string, config, body map[string]any) ExtensionID {
+// genericID builds the ID of a non-Kubernetes resource from its type and the common identifying fields in its
+// body.
+func genericID(provider, typ string, config, body map[string]any) ExtensionID {
 	id := ExtensionID{Provider: provider}
 	if ns, ok := lookup(config, "namespace").(string); ok && ns != "" {
 		id.Parts = append(id.Parts, IDPart{KeyNamespace, ns})
@@ -336,7 +339,8 @@ func otherID(provider, typ string, config, body map[string]any) ExtensionID {
 		key string
 		v   any
 	}{
-		{"properties.metadata.namespace", lookup(meta, "namespace")}, {KeyName, lookup(meta, "name")}, {"properties.namespace", lookup(body, "namespace")},
+		{"properties.metadata.namespace", lookup(meta, "namespace")}, {KeyName, lookup(meta, "name")},
+		{"properties.namespace", lookup(body, "namespace")},
 		{"properties.name", lookup(body, "name")}, {"properties.uniqueName", lookup(body, "uniqueName")}, {"properties.id", lookup(body, "id")},
 	} {
 		if text, ok := c.v.(string); ok && text != "" {
@@ -346,7 +350,7 @@ func otherID(provider, typ string, config, body map[string]any) ExtensionID {
 	return id
 }
 
-// lookup finds a member without case.
+// lookup returns the value of a key, ignoring case.
 func lookup(m map[string]any, name string) any {
 	if v, ok := m[name]; ok {
 		return v
@@ -359,23 +363,22 @@ func lookup(m map[string]any, name string) any {
 	return nil
 }
 
-// ExtensionID returns the id of a resource of an import. With rt nil it is made
-// of what is known before the deployment; known is false when that is not
-// enough. An id that the template writes must be the one that follows from the
-// body.
+// ExtensionID returns the ID of an extension resource. If rt is nil, it uses only the values known before the
+// deployment, and known is false if those are not enough. An explicit ID in the template must match the one
+// derived from the body.
 func (p *Plan) ExtensionID(r *Resource, rt Runtime) (id ExtensionID, known bool, err error) {
 	return p.ExtensionIDIn(r, rt, p.options.Namespace)
 }
 
-// ExtensionIDIn is ExtensionID with the namespace to use where neither body nor
-// import names one: that of the scope's target.
+// ExtensionIDIn is like [Plan.ExtensionID] with a default namespace, that of the scope's target, for when
+// neither the body nor the import sets one.
 func (p *Plan) ExtensionIDIn(r *Resource, rt Runtime, namespace string) (id ExtensionID, known bool, err error) {
 	if rt == nil {
 		id, known, _, _, err = p.KnownExtension(r, namespace)
 		return id, known, err
 	}
 	if r.Extension == nil {
-		return id, false, r.Errorf("%s is of no import", r.Symbol)
+		return id, false, r.Errorf("%s does not belong to an import", r.Symbol)
 	}
 	config, err := p.Configuration(r.Extension, rt)
 	if err != nil {
@@ -385,16 +388,17 @@ func (p *Plan) ExtensionIDIn(r *Resource, rt Runtime, namespace string) (id Exte
 	if err != nil {
 		return id, false, err
 	}
-	id, err = p.identity(r, config, props, namespace)
+	id, err = p.computeExtensionID(r, config, props, namespace)
 	return id, err == nil, p.secrets.Error(err)
 }
 
-// KnownExtension is what is known of a resource of an import before the
-// deployment: its id, if known says so, and its properties as [Plan.Known] has
-// them. It evaluates them once.
-func (p *Plan) KnownExtension(r *Resource, namespace string) (id ExtensionID, known bool, props map[string]any, unknown []string, err error) {
+// KnownExtension returns the ID and the properties of an extension resource before the deployment, evaluating
+// the properties only once. id is valid only if known is true; props and unknown are as for [Plan.Known].
+func (p *Plan) KnownExtension(
+	r *Resource, namespace string,
+) (id ExtensionID, known bool, props map[string]any, unknown []string, err error) {
 	if r.Extension == nil {
-		return id, false, nil, nil, r.Errorf("%s is of no import", r.Symbol)
+		return id, false, nil, nil, r.Errorf("%s does not belong to an import", r.Symbol)
 	}
 	if props, unknown, err = p.Known(r); err != nil {
 		return id, false, nil, nil, err
@@ -408,7 +412,7 @@ func (p *Plan) KnownExtension(r *Resource, namespace string) (id ExtensionID, kn
 	if r.Extension.isUnknown("/namespace") && lookup(asMap(lookup(props, "metadata")), "namespace") == nil {
 		return id, false, props, unknown, nil
 	}
-	id, err = p.identity(r, r.Extension.Config, props, namespace)
+	id, err = p.computeExtensionID(r, r.Extension.Config, props, namespace)
 	return id, err == nil, props, unknown, p.secrets.Error(err)
 }
 
@@ -417,44 +421,43 @@ func asMap(v any) map[string]any {
 	return m
 }
 
-func (p *Plan) identity(r *Resource, config, props map[string]any, namespace string) (ExtensionID, error) {
-	var written ExtensionID
+func (p *Plan) computeExtensionID(r *Resource, config, props map[string]any, namespace string) (ExtensionID, error) {
+	var explicit ExtensionID
 	if n := r.n.get("id"); n != nil {
 		p.mu.Lock()
-		text, err := (&evaluator{p: p, loops: r.loops}).text(n, "the id")
+		text, err := (&evaluator{p: p, loops: r.loops}).staticString(n, "the id")
 		p.mu.Unlock()
 		if err != nil {
-			return written, err
+			return explicit, err
 		}
-		if written, err = ParseExtensionID(text); err != nil {
-			return written, n.errorf("%v", err)
+		if explicit, err = ParseExtensionID(text); err != nil {
+			return explicit, n.errorf("%v", err)
 		}
-		// The id may be the only place that says where the resource lives.
-		if ns := written.Get(KeyNamespace); ns != "" && namespace == "" {
+		// The explicit ID may be the only source of the namespace.
+		if ns := explicit.Get(KeyNamespace); ns != "" && namespace == "" {
 			namespace = ns
 		}
 	}
-	id, err := MakeExtensionID(r.Extension.Provider, r.Type, config, props, namespace)
+	id, err := newExtensionID(r.Extension.Provider, r.Type, config, props, namespace)
 	if err != nil {
 		return id, r.Errorf("%s: %v", r.Symbol, err)
 	}
 	if !strings.EqualFold(id.Provider, "Kubernetes") && id.Parts[len(id.Parts)-1].Key == KeyType {
-		// Nothing in the body tells it from another of its type.
+		// Nothing in the body distinguishes the resource from others of its type.
 		id.Parts = append(id.Parts, IDPart{"symbol", r.Symbol})
 	}
-	if written.Provider != "" && !written.Equal(id) {
-		return id, r.n.get("id").errorf("the id does not fit the resource: by its import and properties it is %s", id)
+	if explicit.Provider != "" && !explicit.Equal(id) {
+		return id, r.n.get("id").errorf("the ID does not match the resource's import and properties: expected %s", id)
 	}
 	for _, d := range p.Deleted {
 		if d.Extension != nil && d.ID.Equal(id) && sameScope(d.Extension, r.Extension, config) {
-			return id, r.Errorf("%s is in deletedResources too: a resource is deployed or deleted, not both", id)
+			return id, r.Errorf("%s is also in deletedResources: a resource can be deployed or deleted, not both", id)
 		}
 	}
 	return id, nil
 }
 
-// sameScope reports whether two imports lead to the same target, as far as the
-// configuration says.
+// sameScope reports whether two imports are configured with the same target.
 func sameScope(a, b *Extension, bConfig map[string]any) bool {
 	if a == b {
 		return true

@@ -30,7 +30,7 @@ func TestParametersReadBackTheSameInEveryEncoding(t *testing.T) {
 				t.Fatal(err)
 			}
 			if got, _, err := f.Values(ParameterSources{}); err != nil || !reflect.DeepEqual(got["p"], any(want)) {
-				t.Fatalf("%s: got %v, %v", text, got, err)
+				t.Fatalf("%s: got %v, %v; want the original value", text, got, err)
 			}
 		}
 	}
@@ -39,8 +39,8 @@ func TestParametersReadBackTheSameInEveryEncoding(t *testing.T) {
 func TestFilesThatWouldBeMisreadAreRefused(t *testing.T) {
 	for _, c := range [][2]string{
 		{"{\"a\":\"caf\xe9\"}", "UTF-8"}, {`{"a":"\ud800"}`, "surrogate"}, {"\n", "empty"},
-		{`{"parameters":{},"Parameters":{}}`, "another case"},
-		{`{"resources":[{"name":"a","Name":"b"}]}`, "another case"},
+		{`{"parameters":{},"Parameters":{}}`, "differ only in case"},
+		{`{"resources":[{"name":"a","Name":"b"}]}`, "differ only in case"},
 	} {
 		_, asTemplate := Parse([]byte(c[0]))
 		_, asParameters := ParseParameters([]byte(c[0]))
@@ -51,7 +51,7 @@ func TestFilesThatWouldBeMisreadAreRefused(t *testing.T) {
 		}
 	}
 	if _, err := ParseParameters([]byte(`{"parameters":{"a":{"value":1},"A":{"value":2}}}`)); err == nil {
-		t.Error("one parameter in two cases is accepted")
+		t.Error("got no error for parameter names that differ only in case, want one")
 	}
 }
 

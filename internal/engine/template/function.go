@@ -8,12 +8,11 @@ import (
 	"sync"
 )
 
-// function is a built-in function. eval gets evaluated arguments; lazy
-// evaluates those it needs itself (branches, lambdas, what reads the
-// surroundings).
+// function is a built-in function. Either eval or lazy is set. eval receives evaluated arguments; lazy
+// evaluates its own, which branches, lambdas and context functions need.
 type function struct {
 	name     string
-	min, max int // number of arguments; max -1 is any
+	min, max int // number of arguments; a max of -1 means unlimited
 	eval     evalFunc
 	lazy     lazyFunc
 	cost     cost
@@ -24,48 +23,47 @@ type (
 	lazyFunc func(e *evaluator, c *call) (any, error)
 )
 
-// functionError is a fault of a function's arguments; the call gives it a name
-// and a place. safe is msg without the values that it quotes; "" when it quotes
-// none.
-type functionError struct{ msg, safe string }
+// functionError reports invalid arguments. wrapCallError adds the function name and position. redacted is msg
+// without the quoted values, or empty if msg quotes none.
+type functionError struct{ msg, redacted string }
 
 func (e *functionError) Error() string { return e.msg }
 
 func failf(format string, args ...any) error {
-	return &functionError{messagef(format, args), withheld(format, args)}
+	return &functionError{messagef(format, args), redactedMessage(format, args)}
 }
 
-// failQuoting is failf with words of its own for where values may be secret.
-func failQuoting(safe, format string, args ...any) error {
-	return &functionError{messagef(format, args), safe}
+// failWithRedacted is like failf with an explicit message to use when the values may be secret.
+func failWithRedacted(redacted, format string, args ...any) error {
+	return &functionError{messagef(format, args), redacted}
 }
 
-// withheld is a message without the texts that it quotes; "" when it quotes
-// none. Which of them came from a secure value is not tracked: in an expression
-// that uses one, all are left out.
-func withheld(format string, args []any) string {
+// redactedMessage formats a message with its string and int64 arguments redacted. It returns "" if there are
+// none. The origin of each argument is not tracked, so all are redacted in an expression that uses a secure
+// value.
+func redactedMessage(format string, args []any) string {
 	quotes := false
-	kept := make([]any, len(args))
+	redacted := make([]any, len(args))
 	for i, a := range args {
 		switch a.(type) {
 		case string:
 			quotes, a = true, "…"
 		case int64:
-			quotes, a = true, withheldNumber{}
+			quotes, a = true, redactedNumber{}
 		}
-		kept[i] = a
+		redacted[i] = a
 	}
 	if !quotes {
 		return ""
 	}
-	return fmt.Sprintf(format, kept...)
+	return fmt.Sprintf(format, redacted...)
 }
 
-// withheldNumber is printed in place of a number that may be secret.
-type withheldNumber struct{}
+// redactedNumber is printed in place of a number that may be secret.
+type redactedNumber struct{}
 
 // Format implements [fmt.Formatter].
-func (withheldNumber) Format(f fmt.State, _ rune) { fmt.Fprint(f, "…") }
+func (redactedNumber) Format(f fmt.State, _ rune) { fmt.Fprint(f, "…") }
 
 var builtins = sync.OnceValue(func() map[string]*function {
 	table := map[string]*function{}
@@ -81,8 +79,8 @@ var builtins = sync.OnceValue(func() map[string]*function {
 	return table
 })
 
-// builtin finds a function without case; nil if there is none. Every list…
-// name is the list function.
+// builtin returns the function with the given name, ignoring case, or nil. Every name that starts with "list"
+// resolves to listFunction.
 func builtin(name string) *function {
 	lower := strings.ToLower(name)
 	if f := builtins()[lower]; f != nil {
@@ -105,7 +103,7 @@ func builtinNames() []string {
 
 // argType lists the types that a function can require of an argument.
 type argType interface {
-	string | int64 | bool | []any | *Object
+	string | int64 | bool | []any | *orderedMap
 }
 
 // arg returns argument i as a T, or an error that names its position and type.
@@ -184,5 +182,5 @@ func byName(f func(*evaluator, string) (any, error)) lazyFunc {
 }
 
 func wrongType(args []any, i int, want string) error {
-	return &functionError{msg: fmt.Sprintf("argument %d must be %s, it is of type %s", i+1, want, typeName(args[i]))}
+	return &functionError{msg: fmt.Sprintf("argument %d must be %s, got %s", i+1, want, typeName(args[i]))}
 }

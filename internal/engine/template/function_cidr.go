@@ -19,7 +19,7 @@ func parseCIDR(_ *evaluator, args []any) (any, error) {
 		return nil, err
 	}
 	first, last := p.Masked().Addr(), lastAddr(p)
-	mask := addrAt(netip.PrefixFrom(zeroAddr(p.Addr()), 0), new(big.Int).Sub(span(p.Addr().BitLen()), span(p.Addr().BitLen()-p.Bits())))
+	mask := addrAt(netip.PrefixFrom(zeroAddr(p.Addr()), 0), new(big.Int).Sub(pow2(p.Addr().BitLen()), pow2(p.Addr().BitLen()-p.Bits())))
 	o := objectOf("network", first.String(), "netmask", mask.String())
 	from, to := first, last
 	if p.Addr().Is4() {
@@ -50,11 +50,11 @@ func cidrSubnet(_ *evaluator, args []any) (any, error) {
 	if bits < int64(p.Bits()) || bits > int64(p.Addr().BitLen()) {
 		return nil, failf("the new prefix must have from %d to %d bits", p.Bits(), p.Addr().BitLen())
 	}
-	count := span(int(bits) - p.Bits())
+	count := pow2(int(bits) - p.Bits())
 	if n < 0 || big.NewInt(n).Cmp(count) >= 0 {
 		return nil, failf("the network has %s subnets of that size: the index is out of range", count)
 	}
-	at := new(big.Int).Mul(big.NewInt(n), span(p.Addr().BitLen()-int(bits)))
+	at := new(big.Int).Mul(big.NewInt(n), pow2(p.Addr().BitLen()-int(bits)))
 	return netip.PrefixFrom(addrAt(p, at), int(bits)).String(), nil
 }
 
@@ -69,7 +69,7 @@ func cidrHost(_ *evaluator, args []any) (any, error) {
 	}
 	// Index 0 is the first usable address.
 	host := p.Addr().BitLen() - p.Bits()
-	at, usable := big.NewInt(n), span(host)
+	at, usable := big.NewInt(n), pow2(host)
 	if host > 1 {
 		at.Add(at, big.NewInt(1))
 		usable.Sub(usable, big.NewInt(1))
@@ -78,7 +78,7 @@ func cidrHost(_ *evaluator, args []any) (any, error) {
 		}
 	}
 	if n < 0 || at.Cmp(usable) >= 0 {
-		return nil, failf("the index is beyond the addresses of the network")
+		return nil, failf("the index exceeds the number of hosts in the network")
 	}
 	return addrAt(p, at).String(), nil
 }
@@ -95,8 +95,8 @@ func argPrefix(args []any) (netip.Prefix, error) {
 	return p, nil
 }
 
-// span is 2^bits.
-func span(bits int) *big.Int { return new(big.Int).Lsh(big.NewInt(1), uint(bits)) }
+// pow2 returns 2^bits.
+func pow2(bits int) *big.Int { return new(big.Int).Lsh(big.NewInt(1), uint(bits)) }
 
 func zeroAddr(a netip.Addr) netip.Addr {
 	if a.Is4() {
@@ -105,7 +105,7 @@ func zeroAddr(a netip.Addr) netip.Addr {
 	return netip.IPv6Unspecified()
 }
 
-// addrAt is the address n after the first of a network.
+// addrAt returns the address at offset n in a network.
 func addrAt(p netip.Prefix, n *big.Int) netip.Addr {
 	b := p.Masked().Addr().AsSlice()
 	sum := new(big.Int).Add(new(big.Int).SetBytes(b), n)
@@ -114,5 +114,5 @@ func addrAt(p netip.Prefix, n *big.Int) netip.Addr {
 }
 
 func lastAddr(p netip.Prefix) netip.Addr {
-	return addrAt(p, new(big.Int).Sub(span(p.Addr().BitLen()-p.Bits()), big.NewInt(1)))
+	return addrAt(p, new(big.Int).Sub(pow2(p.Addr().BitLen()-p.Bits()), big.NewInt(1)))
 }

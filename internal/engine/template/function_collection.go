@@ -8,7 +8,7 @@ import (
 	"unicode/utf8"
 )
 
-// maxRange is the largest array that range makes.
+// maxRange is the maximum length of the array that range() returns.
 const maxRange = 10_000
 
 func collectionFunctions() []function {
@@ -24,8 +24,8 @@ func collectionFunctions() []function {
 		{name: "length", min: 1, max: 1, eval: lengthOf},
 		{name: "empty", min: 1, max: 1, eval: isEmpty},
 		{name: "contains", min: 2, max: 2, eval: contains},
-		{name: "first", min: 1, max: 1, eval: end(func(n int) int { return 0 })},
-		{name: "last", min: 1, max: 1, eval: end(func(n int) int { return n - 1 })},
+		{name: "first", min: 1, max: 1, eval: firstOrLast(func(n int) int { return 0 })},
+		{name: "last", min: 1, max: 1, eval: firstOrLast(func(n int) int { return n - 1 })},
 		{name: "take", min: 2, max: 2, eval: slice(func(n, k int) (int, int) { return 0, k })},
 		{name: "skip", min: 2, max: 2, eval: slice(func(n, k int) (int, int) { return k, n })},
 		{name: "indexOf", min: 2, max: 2, eval: search(true)},
@@ -48,9 +48,9 @@ func collectionFunctions() []function {
 
 func createObject(_ *evaluator, args []any) (any, error) {
 	if len(args)%2 != 0 {
-		return nil, failf("names and values must come in pairs, here are %d arguments", len(args))
+		return nil, failf("expected pairs of names and values, got %d arguments", len(args))
 	}
-	o := NewObject()
+	o := newOrderedMap()
 	for i := 0; i < len(args); i += 2 {
 		k, err := arg[string](args, i)
 		if err != nil {
@@ -67,7 +67,7 @@ func lengthOf(_ *evaluator, args []any) (any, error) {
 		return int64(utf8.RuneCountInString(v)), nil
 	case []any:
 		return int64(len(v)), nil
-	case *Object:
+	case *orderedMap:
 		return int64(v.Len()), nil
 	}
 	return nil, wrongType(args, 0, "a string, an array or an object")
@@ -81,7 +81,7 @@ func isEmpty(_ *evaluator, args []any) (any, error) {
 		return v == "", nil
 	case []any:
 		return len(v) == 0, nil
-	case *Object:
+	case *orderedMap:
 		return v.Len() == 0, nil
 	}
 	return nil, wrongType(args, 0, "a string, an array or an object")
@@ -103,14 +103,14 @@ func flatten(_ *evaluator, lists []any) (any, error) {
 	for i := range lists {
 		a, ok := lists[i].([]any)
 		if !ok {
-			return nil, failf("item %d must be an array, it is of type %s", i, typeName(lists[i]))
+			return nil, failf("item %d must be an array, got %s", i, typeName(lists[i]))
 		}
 		all = append(all, a...)
 	}
 	return all, nil
 }
 
-func objectItems(_ *evaluator, o *Object) (any, error) {
+func objectItems(_ *evaluator, o *orderedMap) (any, error) {
 	list := []any{}
 	for _, k := range sortedKeys(o) {
 		item := objectOf("key", k, "value", o.values[k])
@@ -119,7 +119,7 @@ func objectItems(_ *evaluator, o *Object) (any, error) {
 	return list, nil
 }
 
-func objectKeys(_ *evaluator, o *Object) (any, error) {
+func objectKeys(_ *evaluator, o *orderedMap) (any, error) {
 	list := []any{}
 	for _, k := range sortedKeys(o) {
 		list = append(list, k)
@@ -128,9 +128,9 @@ func objectKeys(_ *evaluator, o *Object) (any, error) {
 }
 
 func shallowMerge(_ *evaluator, list []any) (any, error) {
-	merged := NewObject()
+	merged := newOrderedMap()
 	for i := range list {
-		o, err := arg[*Object](list, i)
+		o, err := arg[*orderedMap](list, i)
 		if err != nil {
 			return nil, err
 		}
@@ -147,22 +147,22 @@ func tryGet(e *evaluator, args []any) (any, error) {
 		if v == nil {
 			return nil, nil
 		}
-		next, err := e.at(v, key, 0)
+		next, err := e.index(v, key, 0)
 		if err != nil {
-			return nil, e.step(maxNamesShown) // The discarded error was work too.
+			return nil, e.step(maxNamesShown) // Charge for building the discarded error.
 		}
 		v = next
 	}
 	return v, nil
 }
 
-// weight is the size of an argument, or of a part of one, which the call has
-// already found to be within the budget.
-func weight(v any) int { return measure(v, math.MaxInt32).bytes }
+// argumentBytes returns the size of an argument, or of a part of one, that has already been checked against the
+// budget.
+func argumentBytes(v any) int { return measure(v, math.MaxInt32).bytes }
 
-// sortedKeys orders names without case, and lower case first where only the
-// case differs: 123, abc, ABC, def, DEF.
-func sortedKeys(o *Object) []string {
+// sortedKeys sorts keys case-insensitively, with lower case first where only the case differs: 123, abc, ABC,
+// def, DEF.
+func sortedKeys(o *orderedMap) []string {
 	keys := append([]string(nil), o.Keys()...)
 	sort.SliceStable(keys, func(i, j int) bool {
 		a, b := strings.ToLower(keys[i]), strings.ToLower(keys[j])
@@ -183,12 +183,12 @@ func contains(e *evaluator, args []any) (any, error) {
 	case string:
 		switch args[1].(type) {
 		case string, int64:
-			return strings.Contains(v, toText(args[1])), nil
+			return strings.Contains(v, toString(args[1])), nil
 		}
 		return nil, wrongType(args, 1, "a string")
 	case []any:
 		return containsValue(v, args[1]), nil
-	case *Object:
+	case *orderedMap:
 		k, err := arg[string](args, 1)
 		if err != nil {
 			return nil, err
@@ -199,7 +199,7 @@ func contains(e *evaluator, args []any) (any, error) {
 	return nil, wrongType(args, 0, "a string, an array or an object")
 }
 
-func end(pick func(n int) int) evalFunc {
+func firstOrLast(pick func(n int) int) evalFunc {
 	return func(_ *evaluator, args []any) (any, error) {
 		switch v := args[0].(type) {
 		case string:
@@ -238,7 +238,7 @@ func slice(bounds func(n, k int) (int, int)) evalFunc {
 	}
 }
 
-// search finds text in text without case, or an equal item in an array.
+// search implements indexOf and lastIndexOf. It finds a substring, ignoring case, or an equal item in an array.
 func search(fromStart bool) evalFunc {
 	return func(e *evaluator, args []any) (any, error) {
 		switch v := args[0].(type) {
@@ -272,7 +272,7 @@ func search(fromStart bool) evalFunc {
 	}
 }
 
-// fromEnd counts from the end: 1 is the last item.
+// fromEnd indexes an array from the end, where 1 is the last item.
 func fromEnd(outOfRange error) evalFunc {
 	return twoArgs(func(a []any, i int64) (any, error) {
 		if i < 1 || i > int64(len(a)) {
@@ -285,7 +285,7 @@ func fromEnd(outOfRange error) evalFunc {
 func distinct(e *evaluator, a []any) ([]any, error) {
 	out := []any{}
 	for _, v := range a {
-		if err := e.step(1 + len(out)*(1+weight(v)/bytesPerStep)); err != nil {
+		if err := e.step(1 + len(out)*(1+argumentBytes(v)/bytesPerStep)); err != nil {
 			return nil, err
 		}
 		if !containsValue(out, v) {
@@ -297,10 +297,10 @@ func distinct(e *evaluator, a []any) ([]any, error) {
 
 // union joins arrays without duplicates, or merges objects at every depth.
 func union(e *evaluator, args []any) (any, error) {
-	if _, ok := args[0].(*Object); ok {
-		merged := NewObject()
+	if _, ok := args[0].(*orderedMap); ok {
+		merged := newOrderedMap()
 		for i := range args {
-			o, err := arg[*Object](args, i)
+			o, err := arg[*orderedMap](args, i)
 			if err != nil {
 				return nil, err
 			}
@@ -319,18 +319,18 @@ func union(e *evaluator, args []any) (any, error) {
 
 // merge merges two objects at every depth and charges for the inner objects that
 // this creates.
-func (e *evaluator) merge(a, b *Object) (*Object, error) {
+func (e *evaluator) merge(a, b *orderedMap) (*orderedMap, error) {
 	if err := e.step(a.Len()); err != nil {
 		return nil, err
 	}
-	out := NewObject()
+	out := newOrderedMap()
 	for _, k := range a.Keys() {
 		out.Set(k, a.values[k])
 	}
 	for _, k := range b.Keys() {
 		v := b.values[k]
-		if x, ok := out.values[k].(*Object); ok {
-			if y, ok := v.(*Object); ok {
+		if x, ok := out.values[k].(*orderedMap); ok {
+			if y, ok := v.(*orderedMap); ok {
 				inner, err := e.merge(x, y)
 				if err == nil {
 					err = e.charge(shallowSize(inner).bytes)
@@ -347,14 +347,14 @@ func (e *evaluator) merge(a, b *Object) (*Object, error) {
 }
 
 func intersection(e *evaluator, args []any) (any, error) {
-	if o, ok := args[0].(*Object); ok {
+	if o, ok := args[0].(*orderedMap); ok {
 		out := o
 		for i := 1; i < len(args); i++ {
-			other, err := arg[*Object](args, i)
+			other, err := arg[*orderedMap](args, i)
 			if err != nil {
 				return nil, err
 			}
-			both := NewObject()
+			both := newOrderedMap()
 			for _, k := range out.Keys() {
 				if v, ok := other.values[k]; ok && equal(v, out.values[k]) {
 					both.Set(k, v)
@@ -375,7 +375,7 @@ func intersection(e *evaluator, args []any) (any, error) {
 		}
 		both := []any{}
 		for _, v := range out {
-			if err := e.step(1 + len(other)*(1+weight(v)/bytesPerStep)); err != nil {
+			if err := e.step(1 + len(other)*(1+argumentBytes(v)/bytesPerStep)); err != nil {
 				return nil, err
 			}
 			if containsValue(other, v) {

@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// contextFunctions read the plan: parameters, variables, loops, and where the
-// deployment stands.
+// contextFunctions returns the functions that read parameters, variables, loop indexes and the scope of the
+// deployment.
 func contextFunctions() []function {
 	return []function{
 		{name: "parameters", min: 1, max: 1, lazy: byName(parameterValue)},
@@ -27,24 +27,25 @@ func contextFunctions() []function {
 			if err != nil {
 				return nil, err
 			}
-			config, _ := v.(*Object).Get("config")
+			config, _ := v.(*orderedMap).Get("config")
 			return config, nil
 		}},
 		{name: "externalInputs", min: 1, max: 1, lazy: byName(externalInput)},
-		surrounding("resourceGroup"), surrounding("subscription"), surrounding("tenant"), surrounding("managementGroup"),
-		surrounding("environment"), surrounding("deployer"),
+		contextObjectFunction("resourceGroup"), contextObjectFunction("subscription"), contextObjectFunction("tenant"),
+		contextObjectFunction("managementGroup"),
+		contextObjectFunction("environment"), contextObjectFunction("deployer"),
 		{name: "resourceId", min: 2, max: -1, eval: resourceID},
-		{name: "subscriptionResourceId", min: 2, max: -1, eval: scopedResourceID("/subscriptions/", address.subscription,
-			"the deployment is in no subscription: pass its id as first argument")},
-		{name: "managementGroupResourceId", min: 2, max: -1, eval: scopedResourceID(managementGroups, address.managementGroup,
-			"the deployment is in no management group: pass its name as first argument")},
-		{name: "tenantResourceId", min: 2, max: -1, eval: func(_ *evaluator, args []any) (any, error) { return typeAndNames("", args) }},
+		{name: "subscriptionResourceId", min: 2, max: -1, eval: scopedResourceID("/subscriptions/", scopeID.subscription,
+			"the deployment is not in a subscription: pass a subscription ID as the first argument")},
+		{name: "managementGroupResourceId", min: 2, max: -1, eval: scopedResourceID(managementGroups, scopeID.managementGroup,
+			"the deployment is not in a management group: pass a management group name as the first argument")},
+		{name: "tenantResourceId", min: 2, max: -1, eval: func(_ *evaluator, args []any) (any, error) { return buildResourceID("", args) }},
 		{name: "extensionResourceId", min: 3, max: -1, eval: func(_ *evaluator, args []any) (any, error) {
 			base, err := arg[string](args, 0)
 			if err != nil {
 				return nil, err
 			}
-			return typeAndNames(strings.TrimRight(base, "/"), args[1:])
+			return buildResourceID(strings.TrimRight(base, "/"), args[1:])
 		}},
 	}
 }
@@ -62,10 +63,10 @@ func parameterValue(e *evaluator, name string) (any, error) {
 
 func newGUID(e *evaluator, _ *call) (any, error) {
 	if e.in != inDefault {
-		return nil, failf("it may be used only in the default of a parameter")
+		return nil, failf("allowed only in the default of a parameter")
 	}
 	if e.p.options.NewGUID == nil {
-		return nil, failf("no source of new GUIDs is given")
+		return nil, failf("no GUID generator is configured")
 	}
 	return e.p.options.NewGUID(), nil
 }
@@ -73,9 +74,9 @@ func newGUID(e *evaluator, _ *call) (any, error) {
 func externalInput(e *evaluator, name string) (any, error) {
 	v, ok := e.p.options.ExternalInputs[name]
 	if !ok {
-		return nil, failf("no external input %q is given", name)
+		return nil, failf("external input %q was not provided", name)
 	}
-	return Import(v)
+	return importValue(v)
 }
 
 func (e *evaluator) nameArgument(c *call) (string, error) {
@@ -83,20 +84,20 @@ func (e *evaluator) nameArgument(c *call) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return name, e.afford(0, len(name)/bytesPerStep)
+	return name, e.checkBudget(0, len(name)/bytesPerStep)
 }
 
-// deployment is the deployment itself: its name and what of its request a
-// template may see; secure parameters are left out.
+// deployment implements deployment(). It returns the deployment's name and the parts of its request that a
+// template may read. Secure parameters are omitted.
 func (e *evaluator) deployment() (any, error) {
 	p := e.p
-	if p.self != nil {
-		return p.self, nil
+	if p.deploymentObject != nil {
+		return p.deploymentObject, nil
 	}
-	bytes := (5 + len(p.t.parameters)) * (objectBytes + 2*memberBytes)
-	o, props, meta := NewObject(), NewObject(), NewObject()
+	bytes := (5 + len(p.t.parameters)) * (objectBytes + 2*fieldBytes)
+	o, props, meta := newOrderedMap(), newOrderedMap(), newOrderedMap()
 	o.Set("name", p.options.Deployment)
-	if p.at.level() != LevelGroup {
+	if p.scope.level() != LevelGroup {
 		o.Set("location", p.location())
 	}
 	meta.Set("contentVersion", p.t.version)
@@ -113,7 +114,7 @@ func (e *evaluator) deployment() (any, error) {
 		link := objectOf("uri", p.options.URI, "contentVersion", p.t.version)
 		props.Set("templateLink", link)
 	}
-	params := NewObject()
+	params := newOrderedMap()
 	for _, q := range p.t.parameters {
 		if cell := p.params[q]; cell != nil && cell.state == cellDone && !p.isSecure(q) {
 			v := objectOf("value", cell.value)
@@ -130,29 +131,29 @@ func (e *evaluator) deployment() (any, error) {
 	if e.in != inTemplate { // Defaults may still be missing.
 		return o, e.charge(bytes)
 	}
-	p.self = o
+	p.deploymentObject = o
 	return o, p.budget.allocate(bytes)
 }
 
 func (p *Plan) location() string { return cmp.Or(p.options.Location, "global") }
 
-// surrounding is a function without arguments that says where the deployment
-// stands: what the options say, over what follows from the scope.
-func surrounding(name string) function {
+// contextObjectFunction returns a function such as resourceGroup() that describes where the deployment runs.
+// Options.ContextOverrides is merged over the defaults derived from the scope.
+func contextObjectFunction(name string) function {
 	return function{name: name, lazy: func(e *evaluator, _ *call) (any, error) {
-		o := e.p.surroundings(name)
-		for given, values := range e.p.options.Surroundings {
-			if !strings.EqualFold(given, name) {
+		o := e.p.defaultContextObject(name)
+		for key, values := range e.p.options.ContextOverrides {
+			if !strings.EqualFold(key, name) {
 				continue
 			}
-			v, err := Import(values)
+			v, err := importValue(values)
 			if err != nil {
 				return nil, err
 			}
 			if o == nil {
 				return v, nil
 			}
-			return e.merge(o, v.(*Object))
+			return e.merge(o, v.(*orderedMap))
 		}
 		if o == nil {
 			return nil, failf("the deployment has no %s", strings.Replace(name, "Group", " group", 1))
@@ -161,27 +162,27 @@ func surrounding(name string) function {
 	}}
 }
 
-func (p *Plan) surroundings(name string) *Object {
+func (p *Plan) defaultContextObject(name string) *orderedMap {
 	switch name {
 	case "resourceGroup":
-		group := p.at.group()
+		group := p.scope.group()
 		if group == "" {
 			return nil
 		}
 		typ := "Microsoft.Resources/resourceGroups"
-		if p.at.subscription() == "" {
+		if p.scope.subscription() == "" {
 			typ = "System.Resources/resourceGroups"
 		}
-		return objectOf("id", string(p.at), "name", group, "type", typ, "location", p.location(), "tags", NewObject(),
+		return objectOf("id", string(p.scope), "name", group, "type", typ, "location", p.location(), "tags", newOrderedMap(),
 			"properties", objectOf("provisioningState", "Succeeded"))
 	case "subscription":
-		sub := p.at.subscription()
+		sub := p.scope.subscription()
 		if sub == "" {
 			return nil
 		}
 		return objectOf("id", "/subscriptions/"+sub, "subscriptionId", sub, "tenantId", "", "displayName", sub)
 	case "managementGroup":
-		mg := p.at.managementGroup()
+		mg := p.scope.managementGroup()
 		if mg == "" {
 			return nil
 		}
@@ -192,19 +193,23 @@ func (p *Plan) surroundings(name string) *Object {
 	case "environment":
 		return objectOf("name", "AzureCloud",
 			"gallery", "https://gallery.azure.com/", "graph", "https://graph.windows.net/", "portal", "https://portal.azure.com",
-			"graphAudience", "https://graph.windows.net/", "activeDirectoryDataLake", "https://datalake.azure.net/", "batch", "https://batch.core.windows.net/",
-			"media", "https://rest.media.azure.net", "sqlManagement", "https://management.core.windows.net:8443/", "vmImageAliasDoc", "https://raw.githubusercontent.com/Azure/azure-rest-api-specs/master/arm-compute/quickstart-templates/aliases.json",
+			"graphAudience", "https://graph.windows.net/", "activeDirectoryDataLake", "https://datalake.azure.net/", "batch",
+			"https://batch.core.windows.net/",
+			"media", "https://rest.media.azure.net", "sqlManagement", "https://management.core.windows.net:8443/", "vmImageAliasDoc",
+			"https://raw.githubusercontent.com/Azure/azure-rest-api-specs/master/arm-compute/quickstart-templates/aliases.json",
 			"resourceManager", "https://management.azure.com/",
 			"authentication", objectOf("loginEndpoint", "https://login.microsoftonline.com/",
-				"audiences", []any{"https://management.core.windows.net/", "https://management.azure.com/"}, "tenant", "common", "identityProvider", "AAD"),
+				"audiences", []any{"https://management.core.windows.net/", "https://management.azure.com/"}, "tenant", "common",
+				"identityProvider", "AAD"),
 			"suffixes", objectOf("acrLoginServer", ".azurecr.io", "azureDatalakeAnalyticsCatalogAndJob", "azuredatalakeanalytics.net",
-				"azureDatalakeStoreFileSystem", "azuredatalakestore.net", "azureFrontDoorEndpointSuffix", "azurefd.net", "keyvaultDns", ".vault.azure.net",
+				"azureDatalakeStoreFileSystem", "azuredatalakestore.net", "azureFrontDoorEndpointSuffix", "azurefd.net",
+				"keyvaultDns", ".vault.azure.net",
 				"sqlServerHostname", ".database.windows.net", "storage", "core.windows.net"))
 	}
 	return nil
 }
 
-// extensionConfig answers {alias, name, version, config: {entry: {value}}}.
+// extensionConfig implements extensions(). It returns {alias, name, version, config: {entry: {value}}}.
 func extensionConfig(e *evaluator, c *call) (any, error) {
 	alias, err := e.nameArgument(c)
 	if err != nil {
@@ -218,16 +223,16 @@ func extensionConfig(e *evaluator, c *call) (any, error) {
 	values := x.Config
 	if len(x.Unknown) > 0 {
 		if e.rt == nil {
-			return nil, &unknownInput{"the configuration of the extension"}
+			return nil, &unknownInputError{"the configuration of the extension"}
 		}
-		whole := *x
-		if values, err = e.p.configure(&evaluator{p: e.p, rt: e.rt, depth: e.depth}, &whole); err != nil {
+		resolved := *x
+		if values, err = e.p.configure(&evaluator{p: e.p, rt: e.rt, depth: e.depth}, &resolved); err != nil {
 			return nil, err
 		}
 	}
-	config := NewObject()
+	config := newOrderedMap()
 	for _, k := range sortedNames(values) {
-		v, err := Import(values[k])
+		v, err := importValue(values[k])
 		if err != nil {
 			return nil, err
 		}
@@ -240,8 +245,8 @@ func extensionConfig(e *evaluator, c *call) (any, error) {
 	return objectOf("alias", x.Alias, "name", x.Provider, "version", x.Version, "config", config), nil
 }
 
-// copyIndex([loop], [offset]): without a name the innermost loop of the
-// resource, else the innermost.
+// copyIndex implements copyIndex([loop], [offset]). Without a loop name it uses the innermost resource loop or,
+// if there is none, the innermost loop.
 func copyIndex(e *evaluator, c *call) (any, error) {
 	args, err := e.arguments(c)
 	if err != nil {
@@ -254,7 +259,7 @@ func copyIndex(e *evaluator, c *call) (any, error) {
 		}
 	}
 	if len(args) > 1 {
-		return nil, failf("it takes the name of a loop and an offset")
+		return nil, failf("expected a loop name followed by an offset")
 	}
 	if len(args) == 1 {
 		if offset, err = arg[int64](args, 0); err != nil {
@@ -270,24 +275,23 @@ func copyIndex(e *evaluator, c *call) (any, error) {
 	}
 	switch {
 	case found != nil && found.unknown:
-		return nil, &unknownInput{"the count of the loop"}
+		return nil, &unknownInputError{"the count of the loop"}
 	case found != nil:
 		return int64(found.index) + offset, nil
 	case name != "":
-		return nil, failf("no loop around it has the name %q", name)
+		return nil, failf("no enclosing loop is named %q", name)
 	}
-	return nil, failf("it stands in no loop")
+	return nil, failf("allowed only inside a loop")
 }
 
-// utcNow writes the time of the deployment in ISO 8601, basic form, or in the
-// form of its argument.
+// utcNow returns the time of the deployment in the given format, by default the ISO 8601 basic format.
 func utcNow(e *evaluator, c *call) (any, error) {
 	if e.in != inDefault {
-		return nil, failf("it may be used only in the default of a parameter")
+		return nil, failf("allowed only in the default of a parameter")
 	}
 	now := e.p.options.Now
 	if now.IsZero() {
-		return nil, failf("no time is given")
+		return nil, failf("the deployment time is not configured")
 	}
 	form := "yyyyMMddTHHmmssZ"
 	if len(c.args) == 1 {
@@ -299,10 +303,10 @@ func utcNow(e *evaluator, c *call) (any, error) {
 	return formatTime(now.In(time.UTC), form)
 }
 
-// resourceID builds the id of a resource in the deployment's scope, or in the
-// group (and subscription) that come before the type.
+// resourceID builds a resource ID in the deployment's scope, or in the subscription and resource group given
+// before the type.
 func resourceID(e *evaluator, args []any) (any, error) {
-	at := e.p.at
+	at := e.p.scope
 	var before []string
 	for len(args) > 0 {
 		s, err := arg[string](args, 0)
@@ -326,33 +330,33 @@ func resourceID(e *evaluator, args []any) (any, error) {
 	case 1:
 		at = at.withGroup(before[0])
 	case 2:
-		at = address("/subscriptions/" + before[0] + "/resourceGroups/" + before[1])
+		at = scopeID("/subscriptions/" + before[0] + "/resourceGroups/" + before[1])
 	default:
-		return nil, failf("before the type come a subscription and a resource group, here are %d texts", len(before))
+		return nil, failf("expected at most a subscription and a resource group before the type, got %d arguments", len(before))
 	}
-	return typeAndNames(string(at), args)
+	return buildResourceID(string(at), args)
 }
 
-// scopedResourceID returns a function that builds an id below prefix and the name of a scope. That name is
+// scopedResourceID returns a function that builds an ID below prefix and the name of a scope. That name is
 // the optional first argument, and defaults to that of the deployment's scope.
-func scopedResourceID(prefix string, current func(address) string, noScope string) evalFunc {
+func scopedResourceID(prefix string, current func(scopeID) string, noScope string) evalFunc {
 	return func(e *evaluator, args []any) (any, error) {
 		first, err := arg[string](args, 0)
 		if err != nil {
 			return nil, err
 		}
-		scope := current(e.p.at)
+		scope := current(e.p.scope)
 		if !strings.Contains(first, "/") {
 			scope, args = first, args[1:]
 		}
 		if scope == "" {
 			return nil, &functionError{msg: noScope}
 		}
-		return typeAndNames(prefix+scope, args)
+		return buildResourceID(prefix+scope, args)
 	}
 }
 
-func typeAndNames(base string, args []any) (any, error) {
+func buildResourceID(base string, args []any) (any, error) {
 	typ, err := arg[string](args, 0)
 	if err != nil {
 		return nil, err
@@ -362,18 +366,18 @@ func typeAndNames(base string, args []any) (any, error) {
 	}
 	types := strings.Split(strings.TrimSuffix(typ, "/"), "/")
 	if len(types) < 2 {
-		return nil, failf("the type has the form Namespace/type")
+		return nil, failf("the type must have the form Namespace/type")
 	}
 	texts, err := allArgs[string](args)
 	if err != nil {
 		return nil, err
 	}
-	names := texts[1:] // Names may come joined: 'a/b' for two segments.
+	names := texts[1:] // One argument may hold several segments, as in 'a/b'.
 	if len(types)-1 != len(names) {
 		names = strings.Split(strings.Join(names, "/"), "/")
 	}
 	if len(types)-1 != len(names) {
-		return nil, failf("the type has %d segments, here are %d names", len(types)-1, len(names))
+		return nil, failf("the type needs %d name segments, got %d", len(types)-1, len(names))
 	}
 	return base + "/providers/" + resourcePath(types, names), nil
 }

@@ -31,9 +31,9 @@ func dateFunctions() []function {
 			}
 			d, ok := parseDuration(text)
 			if !ok {
-				return nil, failf("argument 2 is not a duration of ISO 8601, such as P1DT2H or -PT30M")
+				return nil, failf("argument 2 is not an ISO 8601 duration, such as P1DT2H or -PT30M")
 			}
-			t = d.after(t)
+			t = d.addTo(t)
 			if y := t.Year(); y < 1 || y > 9999 {
 				return nil, failf("the result is outside of the years 1 to 9999")
 			}
@@ -47,8 +47,8 @@ func dateFunctions() []function {
 	}
 }
 
-// argTime reads a date and time: ISO 8601, extended or basic, or one of the
-// common spellings; without a zone it is UTC.
+// argTime parses argument i as a time in the extended or basic ISO 8601 format or another common format. The
+// zone defaults to UTC.
 func argTime(args []any, i int) (time.Time, error) {
 	s, err := arg[string](args, i)
 	if err != nil {
@@ -57,23 +57,24 @@ func argTime(args []any, i int) (time.Time, error) {
 	s = strings.TrimSpace(s)
 	for _, layout := range []string{
 		time.RFC3339Nano, "2006-01-02T15:04:05.999999999", "20060102T150405Z", "20060102T150405", "20060102T150405Z07:00",
-		"2006-01-02 15:04:05Z07:00", "2006-01-02 15:04:05 Z07:00", "2006-01-02 15:04:05", "2006-01-02T15:04Z07:00", "2006-01-02T15:04", "2006-01-02 15:04", "2006-01-02",
+		"2006-01-02 15:04:05Z07:00", "2006-01-02 15:04:05 Z07:00", "2006-01-02 15:04:05", "2006-01-02T15:04Z07:00",
+		"2006-01-02T15:04", "2006-01-02 15:04", "2006-01-02",
 		"01/02/2006 15:04:05", "1/2/2006 3:04:05 PM", "01/02/2006", "1/2/2006", time.RFC1123, time.RFC1123Z,
 	} {
 		if t, err := time.Parse(layout, s); err == nil {
 			return t.UTC(), nil
 		}
 	}
-	return time.Time{}, failf("argument %d is not a date and time of ISO 8601", i+1)
+	return time.Time{}, failf("argument %d is not a date and time in ISO 8601 format", i+1)
 }
 
-// duration is a duration of ISO 8601. As in ARM, a year has 365 days and a month 30.
+// duration is an ISO 8601 duration. As in ARM, a year has 365 days and a month 30.
 type duration struct {
 	days int
 	rest time.Duration
 }
 
-func (d duration) after(t time.Time) time.Time { return t.AddDate(0, 0, d.days).Add(d.rest) }
+func (d duration) addTo(t time.Time) time.Time { return t.AddDate(0, 0, d.days).Add(d.rest) }
 
 // parseDuration reads [-]P[nY][nM][nW][nD][T[nH][nM][n.nS]].
 func parseDuration(s string) (d duration, ok bool) {
@@ -110,7 +111,7 @@ func parseDuration(s string) (d duration, ok bool) {
 	ok = units(date, "YMWD", func(unit byte, n float64) {
 		d.days += int(n) * map[byte]int{'Y': 365, 'M': 30, 'W': 7, 'D': 1}[unit]
 	}) && units(clock, "HMS", func(unit byte, n float64) {
-		// Whole days are counted apart, since a time.Duration ends at 292 years.
+		// Whole days are counted separately, since a time.Duration overflows at 292 years.
 		length := map[byte]time.Duration{'H': time.Hour, 'M': time.Minute, 'S': time.Second}[unit]
 		perDay := int(24 * time.Hour / length)
 		days := int(n) / perDay
@@ -120,8 +121,8 @@ func parseDuration(s string) (d duration, ok bool) {
 	return d, ok && d.days < 4e6 && d.days > -4e6
 }
 
-// standardForms are the one-letter forms of .NET's date formats.
-var standardForms = map[string]string{
+// standardTimeFormats expands the one-letter date formats of .NET.
+var standardTimeFormats = map[string]string{
 	"d": "MM/dd/yyyy", "D": "dddd, dd MMMM yyyy", "f": "dddd, dd MMMM yyyy HH:mm", "F": "dddd, dd MMMM yyyy HH:mm:ss",
 	"g": "MM/dd/yyyy HH:mm", "G": "MM/dd/yyyy HH:mm:ss", "m": "MMMM dd", "M": "MMMM dd", "o": "yyyy-MM-ddTHH:mm:ss.fffffffK",
 	"O": "yyyy-MM-ddTHH:mm:ss.fffffffK", "r": "ddd, dd MMM yyyy HH:mm:ss 'GMT'", "R": "ddd, dd MMM yyyy HH:mm:ss 'GMT'",
@@ -129,18 +130,17 @@ var standardForms = map[string]string{
 	"y": "yyyy MMMM", "Y": "yyyy MMMM",
 }
 
-// formatTime writes a time, in UTC, in one of .NET's standard or custom forms
-// of the invariant culture.
+// formatTime formats a UTC time with a standard or custom .NET format, in the invariant culture.
 func formatTime(t time.Time, form string) (string, error) {
 	if len(form) == 1 {
-		full, ok := standardForms[form]
+		full, ok := standardTimeFormats[form]
 		if !ok {
-			return "", failf("the form of time %q is not known", form)
+			return "", failf("unknown time format %q", form)
 		}
 		form = full
 	}
 	if len(form) > 256 {
-		return "", failf("the form of time is longer than 256 characters")
+		return "", failf("the time format is longer than 256 characters")
 	}
 	var b strings.Builder
 	for i := 0; i < len(form); {
@@ -153,14 +153,14 @@ func formatTime(t time.Time, form string) (string, error) {
 		case '\'', '"':
 			end := strings.IndexByte(form[i+1:], c)
 			if end < 0 {
-				return "", failf("the form of time has a quote without end")
+				return "", failf("the time format has an unterminated quote")
 			}
 			b.WriteString(form[i+1 : i+1+end])
 			i += end + 2
 			continue
 		case '\\':
 			if i+1 >= len(form) {
-				return "", failf("the form of time ends in a backslash")
+				return "", failf("the time format ends in a backslash")
 			}
 			b.WriteByte(form[i+1])
 			i += 2

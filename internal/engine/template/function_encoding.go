@@ -15,22 +15,22 @@ import (
 func encodingFunctions() []function {
 	return []function{
 		{name: "base64", min: 1, max: 1, eval: onString(func(s string) string { return base64.StdEncoding.EncodeToString([]byte(s)) })},
-		{name: "base64ToString", min: 1, max: 1, eval: func(_ *evaluator, args []any) (any, error) { return unbase64(args) }},
+		{name: "base64ToString", min: 1, max: 1, eval: func(_ *evaluator, args []any) (any, error) { return decodeBase64(args) }},
 		{name: "base64ToJson", min: 1, max: 1, eval: func(e *evaluator, args []any) (any, error) {
-			s, err := unbase64(args)
+			s, err := decodeBase64(args)
 			if err != nil {
 				return nil, err
 			}
 			return fromJSON(e, s)
 		}},
 		{name: "json", min: 1, max: 1, eval: oneArg(fromJSON)},
-		{name: "uniqueString", min: 1, max: -1, eval: hashing(uniqueString)},
-		{name: "guid", min: 1, max: -1, eval: hashing(nameGUID)},
+		{name: "uniqueString", min: 1, max: -1, eval: hashFunction(uniqueString)},
+		{name: "guid", min: 1, max: -1, eval: hashFunction(nameGUID)},
 		{name: "uriComponent", min: 1, max: 1, eval: onString(escapeURI)},
 		{name: "uriComponentToString", min: 1, max: 1, eval: oneArg(func(_ *evaluator, s string) (any, error) {
 			v, err := url.PathUnescape(s)
 			if err != nil {
-				return nil, failf("the text is not percent-encoded")
+				return nil, failf("the string is not percent-encoded")
 			}
 			return v, nil
 		})},
@@ -38,7 +38,7 @@ func encodingFunctions() []function {
 		{name: "parseUri", min: 1, max: 1, eval: oneArg(parseURI)},
 		{name: "buildUri", min: 1, max: 1, eval: oneArg(buildURI)},
 		{name: "dataUri", min: 1, max: 1, eval: func(e *evaluator, args []any) (any, error) {
-			s := toText(args[0])
+			s := toString(args[0])
 			return "data:text/plain;charset=utf-8;base64," + base64.StdEncoding.EncodeToString([]byte(s)), nil
 		}},
 		{name: "dataUriToString", min: 1, max: 1, eval: oneArg(decodeDataURI)},
@@ -60,38 +60,38 @@ func resolveURI(base, relative string) (any, error) {
 
 func decodeDataURI(_ *evaluator, s string) (any, error) {
 	head, data, ok := strings.Cut(s, ",")
-	if !ok || !foldPrefix(head, "data:") {
-		return nil, failf("the text is not a data URI")
+	if !ok || !hasPrefixFold(head, "data:") {
+		return nil, failf("the string is not a data URI")
 	}
-	if foldSuffix(head, ";base64") {
-		return unbase64([]any{data})
+	if hasSuffixFold(head, ";base64") {
+		return decodeBase64([]any{data})
 	}
 	v, err := url.PathUnescape(data)
 	if err != nil {
-		return nil, failf("the text is not a data URI")
+		return nil, failf("the string is not a data URI")
 	}
 	return v, nil
 }
 
-func unbase64(args []any) (string, error) {
+func decodeBase64(args []any) (string, error) {
 	s, err := arg[string](args, 0)
 	if err != nil {
 		return "", err
 	}
 	b, err := base64.StdEncoding.DecodeString(s)
 	if err != nil {
-		return "", failf("the text is not base64")
+		return "", failf("the string is not base64")
 	}
 	return string(b), nil
 }
 
 func fromJSON(e *evaluator, s string) (any, error) {
-	if err := e.afford(parsedBytes(s), parsedBytes(s)/bytesPerStep); err != nil {
+	if err := e.checkBudget(parsedBytes(s), parsedBytes(s)/bytesPerStep); err != nil {
 		return nil, err
 	}
-	n, err := parseJSON(doubleQuoted(s), e.p.t.limits)
+	n, err := parseJSON(normalizeQuotes(s), e.p.t.limits)
 	if err != nil {
-		return nil, failf("the text is not JSON")
+		return nil, failf("the string is not JSON")
 	}
 	return n.raw(), nil
 }
@@ -112,7 +112,7 @@ func escapeURI(s string) string {
 
 const upperHex = "0123456789ABCDEF"
 
-// isUnreserved reports whether a byte stands for itself in a URI.
+// isUnreserved reports whether a byte needs no escaping in a URI.
 func isUnreserved(c byte) bool {
 	return c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' || c >= '0' && c <= '9' || c == '-' || c == '.' || c == '_' || c == '~'
 }
@@ -125,11 +125,11 @@ func unescapeURI(s string) (string, bool) {
 
 var defaultPorts = map[string]int64{"http": 80, "https": 443, "ftp": 21, "ws": 80, "wss": 443}
 
-// parseURI answers the parts of a URI.
+// parseURI returns the components of a URI.
 func parseURI(_ *evaluator, s string) (any, error) {
 	u, err := url.Parse(s)
 	if err != nil || !u.IsAbs() || u.Host == "" {
-		return nil, failf("the text is not an absolute URI")
+		return nil, failf("the string is not an absolute URI")
 	}
 	o := objectOf("scheme", strings.ToLower(u.Scheme), "host", strings.ToLower(u.Hostname()))
 	port := defaultPorts[strings.ToLower(u.Scheme)]
@@ -150,9 +150,8 @@ func parseURI(_ *evaluator, s string) (any, error) {
 	return o, nil
 }
 
-// buildURI joins what parseURI answers; a port that the scheme implies is left
-// out.
-func buildURI(_ *evaluator, o *Object) (any, error) {
+// buildURI is the inverse of parseURI. It omits the default port of the scheme.
+func buildURI(_ *evaluator, o *orderedMap) (any, error) {
 	text := map[string]string{}
 	for _, k := range []string{"scheme", "host", "path", "query"} {
 		v, ok := o.Get(k)
@@ -161,12 +160,12 @@ func buildURI(_ *evaluator, o *Object) (any, error) {
 		}
 		s, ok := v.(string)
 		if !ok {
-			return nil, failf("the part %q must be a string, it is of type %s", k, typeName(v))
+			return nil, failf("the part %q must be a string, got %s", k, typeName(v))
 		}
 		text[k] = s
 	}
 	if text["scheme"] == "" || text["host"] == "" {
-		return nil, failf("a URI has a scheme and a host")
+		return nil, failf("a URI must have a scheme and a host")
 	}
 	host := text["host"]
 	if strings.Contains(host, ":") && !strings.HasPrefix(host, "[") {
@@ -190,20 +189,20 @@ func buildURI(_ *evaluator, o *Object) (any, error) {
 	return strings.ToLower(text["scheme"]) + "://" + host + path + query, nil
 }
 
-// hashing returns a function that hashes its arguments, joined by hyphens.
-func hashing(hash func(string) string) evalFunc {
+// hashFunction returns a function that hashes its arguments, joined by hyphens.
+func hashFunction(hash func(string) string) evalFunc {
 	return func(_ *evaluator, args []any) (any, error) {
 		parts, err := allArgs[string](args)
 		return hash(strings.Join(parts, "-")), err
 	}
 }
 
-// guidNamespace is the namespace of the language's guid(), a UUID of version 5.
+// guidNamespace is the namespace of the version 5 UUIDs that guid() returns.
 var guidNamespace = uuid.MustParse("11fb06fb-712d-4ddd-98c7-e71bbd588830")
 
 func nameGUID(s string) string { return uuid.NewSHA1(guidNamespace, []byte(s)).String() }
 
-// uniqueString writes a 64-bit hash as thirteen characters of five bits.
+// uniqueString encodes a 64-bit hash of s as 13 base32 characters.
 func uniqueString(s string) string {
 	const alphabet = "abcdefghijklmnopqrstuvwxyz234567"
 	h := hash64([]byte(s))
@@ -239,13 +238,13 @@ func hash64(b []byte) uint64 {
 	h2 ^= n
 	h1 += h2
 	h2 += h1
-	h1, h2 = finish(h1), finish(h2)
+	h1, h2 = finalMix(h1), finalMix(h2)
 	h1 += h2
 	h2 += h1
 	return uint64(h2)<<32 | uint64(h1)
 }
 
-func finish(h uint32) uint32 {
+func finalMix(h uint32) uint32 {
 	h ^= h >> 16
 	h *= 0x85ebca6b
 	h ^= h >> 13

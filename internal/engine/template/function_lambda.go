@@ -5,12 +5,12 @@ import (
 	"strings"
 )
 
-// lambdaFunctions take lambda('x', body) as an argument and evaluate its body
-// once an element.
+// lambdaFunctions returns the functions that take lambda('x', body) as an argument and evaluate the body for
+// each element.
 func lambdaFunctions() []function {
 	return []function{
 		{name: "lambda", min: 1, max: -1, lazy: func(*evaluator, *call) (any, error) {
-			return nil, failf("a lambda stands only as an argument of map, filter, reduce, sort, toObject, groupBy or mapValues")
+			return nil, failf("allowed only as an argument of map, filter, reduce, sort, toObject, groupBy or mapValues")
 		}},
 		{name: "lambdaVariables", min: 1, max: 1, lazy: byName(lambdaVariable)},
 		{name: "map", min: 2, max: 2, lazy: overArray(1, 2, func(a []any, f lambdaCall) (any, error) {
@@ -24,7 +24,7 @@ func lambdaFunctions() []function {
 		{name: "filter", min: 2, max: 2, lazy: overArray(1, 2, func(a []any, f lambdaCall) (any, error) {
 			out := []any{}
 			err := f.each(a, func(v, r any) error {
-				keep, err := boolAnswer(r)
+				keep, err := predicateResult(r)
 				if keep {
 					out = append(out, v)
 				}
@@ -34,23 +34,23 @@ func lambdaFunctions() []function {
 		})},
 		{name: "sort", min: 2, max: 2, lazy: overArray(2, 2, func(a []any, f lambdaCall) (any, error) {
 			out := append([]any{}, a...)
-			var fault error
+			var err error
 			sort.SliceStable(out, func(i, j int) (less bool) {
-				if fault != nil {
+				if err != nil {
 					return false
 				}
 				var r any
-				if r, fault = f(out[i], out[j]); fault == nil {
-					less, fault = boolAnswer(r)
+				if r, err = f(out[i], out[j]); err == nil {
+					less, err = predicateResult(r)
 				}
 				return less
 			})
-			return out, fault
+			return out, err
 		})},
 		{name: "mapValues", min: 2, max: 2, lazy: mapValues},
 		{name: "reduce", min: 3, max: 3, lazy: reduce},
-		{name: "toObject", min: 2, max: 3, lazy: keyed(func(o *Object, k string, v any) { o.Set(k, v) })},
-		{name: "groupBy", min: 2, max: 3, lazy: keyed(func(o *Object, k string, v any) {
+		{name: "toObject", min: 2, max: 3, lazy: collectByKey(func(o *orderedMap, k string, v any) { o.Set(k, v) })},
+		{name: "groupBy", min: 2, max: 3, lazy: collectByKey(func(o *orderedMap, k string, v any) {
 			list, _ := o.values[k].([]any)
 			o.Set(k, append(list, v))
 		})},
@@ -63,11 +63,11 @@ func lambdaVariable(e *evaluator, name string) (any, error) {
 			return e.lambdas[i].value, nil
 		}
 	}
-	return nil, failf("no lambda around it has the variable %q", name)
+	return nil, failf("no enclosing lambda declares the variable %q", name)
 }
 
 func mapValues(e *evaluator, c *call) (any, error) {
-	o, err := firstArg[*Object](e, c)
+	o, err := firstArg[*orderedMap](e, c)
 	if err != nil {
 		return nil, err
 	}
@@ -75,11 +75,11 @@ func mapValues(e *evaluator, c *call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := e.charge(memberBytes * o.Len()); err != nil {
+	if err := e.charge(fieldBytes * o.Len()); err != nil {
 		return nil, err
 	}
 	e.p.noteSecret(o.secret != nil)
-	out := NewObject()
+	out := newOrderedMap()
 	for _, k := range o.Keys() {
 		r, err := f(o.values[k])
 		if err != nil {
@@ -115,47 +115,45 @@ func reduce(e *evaluator, c *call) (any, error) {
 	return sum, nil
 }
 
-// lambdaCall calls a lambda with its variables; those that it does not name
-// are dropped.
+// lambdaCall calls a lambda. Values beyond its declared variables are ignored.
 type lambdaCall func(values ...any) (any, error)
 
-// each calls a lambda with each element and its place, and hands on what it
-// answers beside the element.
-func (f lambdaCall) each(a []any, take func(v, r any) error) error {
+// each calls the lambda with each element and its index, and passes the element and the result to visit.
+func (f lambdaCall) each(a []any, visit func(v, r any) error) error {
 	for i, v := range a {
 		r, err := f(v, int64(i))
 		if err != nil {
 			return err
 		}
-		if err := take(v, r); err != nil {
+		if err := visit(v, r); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// boolAnswer is what a lambda that decides has answered.
-func boolAnswer(r any) (bool, error) {
+// predicateResult converts the result of a predicate lambda to a bool.
+func predicateResult(r any) (bool, error) {
 	b, ok := r.(bool)
 	if !ok {
-		return false, failf("the lambda must answer a bool, it answered a value of type %s", typeName(r))
+		return false, failf("the lambda must return a bool, got %s", typeName(r))
 	}
 	return b, nil
 }
 
-// lambda reads argument i of c as a lambda of least to most variables.
-func (e *evaluator) lambda(c *call, i, least, most int) (lambdaCall, error) {
+// lambda returns argument i of c as a lambda, which must declare between minVars and maxVars variables.
+func (e *evaluator) lambda(c *call, i, minVars, maxVars int) (lambdaCall, error) {
 	l, ok := c.args[i].(*call)
 	if !ok || l.fn == nil || l.fn.name != "lambda" {
 		return nil, failf("argument %d must be a lambda", i+1)
 	}
 	n := len(l.args) - 1
-	if n < least || n > most {
-		return nil, failf("the lambda of argument %d has %d variables, it takes %d to %d", i+1, n, least, most)
+	if n < minVars || n > maxVars {
+		return nil, failf("the lambda in argument %d has %d variables, expected %d to %d", i+1, n, minVars, maxVars)
 	}
 	names := make([]string, n)
 	for j := range names {
-		name, ok := constant(l, j)
+		name, ok := literalArg(l, j)
 		if !ok {
 			return nil, failf("variable %d of the lambda must be a string", j+1)
 		}
@@ -171,13 +169,13 @@ func (e *evaluator) lambda(c *call, i, least, most int) (lambdaCall, error) {
 	}, nil
 }
 
-func overArray(least, most int, op func([]any, lambdaCall) (any, error)) lazyFunc {
+func overArray(minVars, maxVars int, op func([]any, lambdaCall) (any, error)) lazyFunc {
 	return func(e *evaluator, c *call) (any, error) {
 		a, err := firstArg[[]any](e, c)
 		if err != nil {
 			return nil, err
 		}
-		f, err := e.lambda(c, 1, least, most)
+		f, err := e.lambda(c, 1, minVars, maxVars)
 		if err != nil {
 			return nil, err
 		}
@@ -189,9 +187,8 @@ func overArray(least, most int, op func([]any, lambdaCall) (any, error)) lazyFun
 	}
 }
 
-// keyed is toObject and groupBy: a lambda for the key, an optional one for the
-// value.
-func keyed(put func(o *Object, k string, v any)) lazyFunc {
+// collectByKey implements toObject and groupBy, which take a key lambda and an optional value lambda.
+func collectByKey(put func(o *orderedMap, k string, v any)) lazyFunc {
 	return func(e *evaluator, c *call) (any, error) {
 		a, err := firstArg[[]any](e, c)
 		if err != nil {
@@ -207,10 +204,10 @@ func keyed(put func(o *Object, k string, v any)) lazyFunc {
 				return nil, err
 			}
 		}
-		if err := e.charge(memberBytes * len(a)); err != nil {
+		if err := e.charge(fieldBytes * len(a)); err != nil {
 			return nil, err
 		}
-		out := NewObject()
+		out := newOrderedMap()
 		for _, v := range a {
 			k, err := key(v)
 			if err != nil {
@@ -218,7 +215,7 @@ func keyed(put func(o *Object, k string, v any)) lazyFunc {
 			}
 			name, ok := k.(string)
 			if !ok {
-				return nil, failf("the lambda must answer a string as key, it answered a value of type %s", typeName(k))
+				return nil, failf("the key lambda must return a string, got %s", typeName(k))
 			}
 			if err := e.step(len(name) / bytesPerStep); err != nil {
 				return nil, err

@@ -66,7 +66,7 @@ func toBool(_ *evaluator, args []any) (any, error) {
 		case "false", "0":
 			return false, nil
 		}
-		return nil, failf("the text is neither true nor false")
+		return nil, failf("the string is neither true nor false")
 	}
 	return nil, wrongType(args, 0, "a string or an int")
 }
@@ -80,7 +80,7 @@ func shortCircuit(stop bool) lazyFunc {
 			}
 			b, ok := v.(bool)
 			if !ok {
-				return nil, failf("argument %d must be a bool, it is of type %s", i+1, typeName(v))
+				return nil, failf("argument %d must be a bool, got %s", i+1, typeName(v))
 			}
 			if b == stop {
 				return stop, nil
@@ -117,7 +117,7 @@ func compare(args []any) (int, error) {
 	if !ok {
 		return 0, wrongType(args, 1, "a number")
 	}
-	if x, ok := args[0].(int64); ok { // exact beyond 2^53
+	if x, ok := args[0].(int64); ok { // Comparing as integers stays exact beyond 2^53.
 		if y, ok := args[1].(int64); ok {
 			return cmp.Compare(x, y), nil
 		}
@@ -151,8 +151,8 @@ func numberFunctions() []function {
 		})},
 		{name: "div", min: 2, max: 2, eval: division(func(a, b int64) int64 { return a / b })},
 		{name: "mod", min: 2, max: 2, eval: division(func(a, b int64) int64 { return a % b })},
-		{name: "min", min: 1, max: -1, eval: extreme(slices.Min)},
-		{name: "max", min: 1, max: -1, eval: extreme(slices.Max)},
+		{name: "min", min: 1, max: -1, eval: minOrMax(slices.Min)},
+		{name: "max", min: 1, max: -1, eval: minOrMax(slices.Max)},
 		{name: "int", min: 1, max: 1, eval: func(_ *evaluator, args []any) (any, error) {
 			switch v := args[0].(type) {
 			case int64:
@@ -162,7 +162,7 @@ func numberFunctions() []function {
 			case string:
 				n, err := strconv.ParseInt(strings.TrimSpace(v), 10, 64)
 				if err != nil {
-					return nil, failf("the text is not an integer")
+					return nil, failf("the string is not an integer")
 				}
 				return n, nil
 			}
@@ -177,7 +177,7 @@ func numberFunctions() []function {
 			case string:
 				f, err := strconv.ParseFloat(v, 64)
 				if err != nil || math.IsNaN(f) || math.IsInf(f, 0) {
-					return nil, failf("the text is not a number")
+					return nil, failf("the string is not a number")
 				}
 				return f, nil
 			}
@@ -190,7 +190,7 @@ func arithmetic(op func(a, b int64) (int64, bool)) evalFunc {
 	return twoArgs(func(a, b int64) (any, error) {
 		v, ok := op(a, b)
 		if !ok {
-			return nil, failf("the result is out of the range of 64 bits")
+			return nil, failf("the result does not fit in 64 bits")
 		}
 		return v, nil
 	})
@@ -202,14 +202,14 @@ func division(op func(a, b int64) int64) evalFunc {
 			return nil, failf("division by zero")
 		}
 		if a == math.MinInt64 && b == -1 {
-			return nil, failf("the result is out of the range of 64 bits")
+			return nil, failf("the result does not fit in 64 bits")
 		}
 		return op(a, b), nil
 	})
 }
 
-// extreme is min and max: of one array, or of all arguments.
-func extreme(pick func([]int64) int64) evalFunc {
+// minOrMax implements min and max, over a single array or over all arguments.
+func minOrMax(pick func([]int64) int64) evalFunc {
 	return func(_ *evaluator, args []any) (any, error) {
 		if a, ok := args[0].([]any); ok && len(args) == 1 {
 			args = a

@@ -9,15 +9,15 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// listFunction stands for every list… function: an action of a resource's
-// provider that answers what GET does not.
+// listFunction implements every list*() function. These call a provider action that returns data that GET
+// omits.
 var listFunction = &function{name: "list", min: 1, max: 3, lazy: func(e *evaluator, c *call) (any, error) {
 	q := Question{Function: c.name}
 	args, err := e.runtimeArguments(c)
 	if err != nil {
 		return nil, err
 	}
-	if q.Resource, q.ID, err = e.target(args); err != nil {
+	if q.Resource, q.ID, err = e.resolveTarget(args); err != nil {
 		return nil, err
 	}
 	if len(args) > 1 {
@@ -25,7 +25,7 @@ var listFunction = &function{name: "list", min: 1, max: 3, lazy: func(e *evaluat
 			return nil, err
 		}
 	} else if q.Resource == nil {
-		return nil, failf("the second argument, the version of the API, is missing")
+		return nil, failf("argument 2, the API version, is missing")
 	}
 	for _, a := range args[min(2, len(args)):] {
 		q.Args = append(q.Args, Export(a))
@@ -33,8 +33,8 @@ var listFunction = &function{name: "list", min: 1, max: 3, lazy: func(e *evaluat
 	return e.list(q)
 }}
 
-// invokeResourceMethod(symbol, method, [arguments]) is how Bicep writes a method of
-// an imported resource, such as db.listSecrets().
+// invokeResourceMethod implements invokeResourceMethod(symbol, method, [arguments]), which Bicep emits for a
+// method of an extension resource, such as db.listSecrets().
 func invokeResourceMethod(e *evaluator, c *call) (any, error) {
 	args, err := e.runtimeArguments(c)
 	if err != nil {
@@ -44,10 +44,10 @@ func invokeResourceMethod(e *evaluator, c *call) (any, error) {
 	if q.Function, err = arg[string](args, 1); err != nil {
 		return nil, err
 	}
-	if !foldPrefix(q.Function, "list") {
+	if !hasPrefixFold(q.Function, "list") {
 		return nil, failf("the method %q is not supported: only methods whose names start with list are", q.Function)
 	}
-	if q.Resource, q.ID, err = e.target(args); err != nil {
+	if q.Resource, q.ID, err = e.resolveTarget(args); err != nil {
 		return nil, err
 	}
 	if q.Resource != nil {
@@ -63,7 +63,7 @@ func invokeResourceMethod(e *evaluator, c *call) (any, error) {
 	return e.list(q)
 }
 
-// list calls an action of a resource and treats the answer as a secret.
+// list calls an action of a resource and treats the result as a secret.
 func (e *evaluator) list(q Question) (any, error) {
 	r := q.Resource
 	if r != nil && r.nullIfNotFound() && e.rt != nil {
@@ -71,22 +71,22 @@ func (e *evaluator) list(q Question) (any, error) {
 		if v == nil || err != nil {
 			return nil, err
 		}
-		if err := e.step(weight(v) / bytesPerStep); err != nil {
+		if err := e.step(argumentBytes(v) / bytesPerStep); err != nil {
 			return nil, err
 		}
 	}
 	// A nested deployment marks its secret outputs one by one.
 	nested := r != nil && r.Deployment && !r.Existing && strings.EqualFold(q.Function, "listOutputsWithSecureValues")
 	e.p.noteSecret(!nested)
-	return e.ask(q)
+	return e.query(q)
 }
 
-// currentState is target(['full']): the resource whose body is being evaluated, as
-// it is before the deployment writes it, or null if it does not exist.
+// currentState implements target(['full']). It returns the resource whose body is being evaluated, in its state
+// before the deployment writes it, or null if it does not exist.
 func currentState(e *evaluator, c *call) (any, error) {
 	r := e.resource
 	if r == nil || r.Existing {
-		return nil, failf("it may be used only in the body of a resource that the template deploys")
+		return nil, failf("allowed only in the body of a resource that the template deploys")
 	}
 	full := len(c.args) == 1
 	if full {
@@ -95,17 +95,17 @@ func currentState(e *evaluator, c *call) (any, error) {
 			return nil, err
 		}
 		if !strings.EqualFold(mode, "full") {
-			return nil, failf("the argument must be 'full' or left out")
+			return nil, failf("the argument must be 'full' or omitted")
 		}
 	}
-	v, err := e.ask(Question{Function: "target", Resource: r, Full: full})
+	v, err := e.query(Question{Function: "target", Resource: r, Full: full})
 	if err != nil || v == nil || !full || r.Extension == nil {
 		return v, err
 	}
 	return envelope(r, v), nil
 }
 
-// runtimeFunctions read the state of resources.
+// runtimeFunctions returns the functions that read the state of resources.
 func runtimeFunctions() []function {
 	return []function{
 		{name: "reference", min: 1, max: 3, lazy: reference},
@@ -113,7 +113,7 @@ func runtimeFunctions() []function {
 		{name: "target", max: 1, lazy: currentState},
 		{name: "references", min: 1, max: 2, lazy: references},
 		{name: "resourceInfo", min: 1, max: 1, lazy: byName(func(e *evaluator, name string) (any, error) {
-			r, err := e.named(name)
+			r, err := e.findResource(name)
 			if err != nil {
 				return nil, err
 			}
@@ -123,13 +123,13 @@ func runtimeFunctions() []function {
 			}
 			return o, nil
 		})},
-		{name: "providers", min: 1, max: 2, lazy: askAzure},
-		{name: "pickZones", min: 3, max: 5, lazy: askAzure},
-		{name: "toLogicalZone", min: 3, max: 3, lazy: askAzure},
-		{name: "toLogicalZones", min: 3, max: 3, lazy: askAzure},
-		{name: "toPhysicalZone", min: 3, max: 3, lazy: askAzure},
-		{name: "toPhysicalZones", min: 3, max: 3, lazy: askAzure},
-		{name: "roleDefinitions", min: 1, max: 1, lazy: askAzure},
+		{name: "providers", min: 1, max: 2, lazy: queryAzure},
+		{name: "pickZones", min: 3, max: 5, lazy: queryAzure},
+		{name: "toLogicalZone", min: 3, max: 3, lazy: queryAzure},
+		{name: "toLogicalZones", min: 3, max: 3, lazy: queryAzure},
+		{name: "toPhysicalZone", min: 3, max: 3, lazy: queryAzure},
+		{name: "toPhysicalZones", min: 3, max: 3, lazy: queryAzure},
+		{name: "roleDefinitions", min: 1, max: 1, lazy: queryAzure},
 	}
 }
 
@@ -143,7 +143,7 @@ func references(e *evaluator, c *call) (any, error) {
 		return nil, err
 	}
 	if !e.p.loopNames[strings.ToLower(name)] {
-		return nil, failQuoting("no resource loop has that name", "no resource loop has the name %q", name)
+		return nil, failWithRedacted("no resource loop has that name", "no resource loop has the name %q", name)
 	}
 	mode, err := optionalArg(args, 1, "")
 	if err != nil {
@@ -162,7 +162,7 @@ func references(e *evaluator, c *call) (any, error) {
 			return nil, err
 		}
 		bytes += measure(v, e.p.t.limits.Bytes).bytes
-		if err := e.afford(bytes, 0); err != nil {
+		if err := e.checkBudget(bytes, 0); err != nil {
 			return nil, err
 		}
 		out = append(out, v)
@@ -170,19 +170,19 @@ func references(e *evaluator, c *call) (any, error) {
 	return out, nil
 }
 
-// askAzure evaluates a function that describes Azure, through [Options.Ask].
-func askAzure(e *evaluator, c *call) (any, error) {
+// queryAzure evaluates a function that describes Azure, through [Options.QueryAzure].
+func queryAzure(e *evaluator, c *call) (any, error) {
 	args, err := e.arguments(c)
 	if err != nil {
 		return nil, err
 	}
-	if e.p.options.Ask == nil {
-		return nil, failf("only Azure knows the answer: pass the value as a parameter")
+	if e.p.options.QueryAzure == nil {
+		return nil, failf("this value is available only in Azure: pass the value as a parameter")
 	}
-	return e.answered(e.p.options.Ask(Question{Function: c.fn.name, Args: Export(args).([]any)}))
+	return e.importResponse(e.p.options.QueryAzure(Question{Function: c.fn.name, Args: Export(args).([]any)}))
 }
 
-// reference(name or id, [apiVersion], ['Full'])
+// reference implements reference(nameOrID, [apiVersion], ['Full']).
 func reference(e *evaluator, c *call) (any, error) {
 	args, err := e.runtimeArguments(c)
 	if err != nil {
@@ -192,7 +192,7 @@ func reference(e *evaluator, c *call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	mode, err := optionalArg(args, 2, version) // reference('symbol', 'full') is the short form of symbolic names.
+	mode, err := optionalArg(args, 2, version) // With symbolic names, reference('symbol', 'full') may omit the version.
 	if err != nil {
 		return nil, err
 	}
@@ -200,15 +200,16 @@ func reference(e *evaluator, c *call) (any, error) {
 	if full && len(args) == 2 {
 		version = ""
 	}
-	r, id, err := e.target(args)
+	r, id, err := e.resolveTarget(args)
 	if err != nil {
 		return nil, err
 	}
-	if r == nil && version == "" && !e.p.unnamed {
-		return nil, failQuoting("that resource is not in the template: name the version of its API", "the resource %q is not in the template: name the version of its API as second argument", id)
+	if r == nil && version == "" && !e.p.hasUnknownNames {
+		return nil, failWithRedacted("the resource is not in the template: pass its API version as the second argument",
+			"the resource %q is not in the template: pass its API version as the second argument", id)
 	}
 	if e.rt == nil && r != nil && !r.Skipped && e.p.t.nested[r.n] != nil {
-		return nil, &unknownOutputs{runtimeError{"reference"}, c, r}
+		return nil, &unknownOutputsError{runtimeError{"reference"}, c, r}
 	}
 	if e.rt == nil {
 		return nil, &runtimeError{"reference"}
@@ -217,21 +218,20 @@ func reference(e *evaluator, c *call) (any, error) {
 		version = cmp.Or(version, r.APIVersion)
 		return e.read(r, version, full)
 	}
-	return e.ask(Question{Function: "reference", ID: id, APIVersion: version, Full: full})
+	return e.query(Question{Function: "reference", ID: id, APIVersion: version, Full: full})
 }
 
-// unknownOutputs is errRuntime for a call of reference() that names a module whose
-// template is at hand.
-type unknownOutputs struct {
+// unknownOutputsError is the errRuntime of a reference() to a module whose template is already loaded.
+type unknownOutputsError struct {
 	runtimeError
 	call   *call
 	module *Resource
 }
 
-// checkOutputName refuses reference('module').outputs.name before the deployment if
+// checkOutputName rejects reference('module').outputs.name before the deployment if
 // the module declares no such output. Otherwise it returns err, the error of x's base.
 func (e *evaluator) checkOutputName(x *property, err error) error {
-	var unknown *unknownOutputs
+	var unknown *unknownOutputsError
 	outputs, ok := x.base.(*property)
 	if !ok || !errors.As(err, &unknown) || outputs.base != unknown.call || !strings.EqualFold(outputs.name, "outputs") {
 		return err
@@ -242,25 +242,25 @@ func (e *evaluator) checkOutputName(x *property, err error) error {
 	return exprErrorf(x.off, "the outputs of %s have no property %q", unknown.module.Symbol, x.name)
 }
 
-// runtimeArguments evaluates the arguments of a function that reads resources, or refuses the call where that is not allowed.
+// runtimeArguments evaluates the arguments of a function that reads resources, or rejects the call where that is not allowed.
 func (e *evaluator) runtimeArguments(c *call) ([]any, error) {
-	why := ""
+	reason := ""
 	switch e.in {
 	case inDefault:
-		why = "the default of a parameter may not use " + c.name
+		reason = "the default of a parameter may not use " + c.name
 	case inVariable:
-		why = "a variable may not use " + c.name + ": use it in a resource or an output"
+		reason = "a variable may not use " + c.name + ": use it in a resource or an output"
 	case inFunction:
-		why = "a function may not use " + c.name + ": pass the value as an argument"
+		reason = "a function may not use " + c.name + ": pass the value as an argument"
 	default:
 		return e.arguments(c)
 	}
-	return nil, &functionError{msg: why}
+	return nil, &functionError{msg: reason}
 }
 
-// target finds the resource that the first argument names: one of the plan, or
-// the id of another.
-func (e *evaluator) target(args []any) (*Resource, string, error) {
+// resolveTarget resolves the first argument to a resource of the plan and its ID, or to just the ID of an
+// external resource.
+func (e *evaluator) resolveTarget(args []any) (*Resource, string, error) {
 	name, err := arg[string](args, 0)
 	if err != nil {
 		return nil, "", err
@@ -268,37 +268,38 @@ func (e *evaluator) target(args []any) (*Resource, string, error) {
 	if strings.HasPrefix(name, "/") && len(e.p.find(name)) == 0 {
 		return nil, name, nil
 	}
-	r, err := e.named(name)
+	r, err := e.findResource(name)
 	if err != nil {
 		return nil, "", err
 	}
 	return r, r.ResourceID, nil
 }
 
-func (e *evaluator) named(name string) (*Resource, error) {
+func (e *evaluator) findResource(name string) (*Resource, error) {
 	matches := e.p.find(name)
-	if len(matches) > 1 { // two resources of one name, of which one is skipped
-		made := slices.DeleteFunc(slices.Clone(matches), func(r *Resource) bool { return r.Skipped })
-		if len(made) == 1 {
-			matches = made
+	if len(matches) > 1 { // Resources may share a name if all but one are skipped.
+		deployed := slices.DeleteFunc(slices.Clone(matches), func(r *Resource) bool { return r.Skipped })
+		if len(deployed) == 1 {
+			matches = deployed
 		}
 	}
 	switch {
 	case len(matches) == 1 && matches[0].Skipped && matches[0].Extension == nil && matches[0].ResourceID != "" && strings.HasPrefix(name, "/"):
-		return matches[0], nil // read by its id, as it is
+		return matches[0], nil // A skipped resource can still be read by its ID.
 	case len(matches) == 1 && matches[0].Skipped:
-		return nil, failQuoting("the resource is not deployed: its condition is false", "the resource %q is not deployed: its condition is false", name)
+		return nil, failWithRedacted("the resource is not deployed: its condition is false",
+			"the resource %q is not deployed: its condition is false", name)
 	case len(matches) == 1:
 		return matches[0], nil
 	case len(matches) > 1:
-		return nil, failQuoting("the name is that of several resources", "%q names %d resources: name one of them", name, len(matches))
-	case e.p.unnamed:
-		return nil, &unknownInput{"the name of the resource"}
+		return nil, failWithRedacted("the name matches several resources", "%q matches %d resources: specify one of them", name, len(matches))
+	case e.p.hasUnknownNames:
+		return nil, &unknownInputError{"the name of the resource"}
 	}
-	return nil, failQuoting("the template has no such resource", "the template has no resource %q%s", name, e.suggest(name, e.p.names()))
+	return nil, failWithRedacted("the template has no such resource", "the template has no resource %q%s", name, e.suggest(name, e.p.names()))
 }
 
-// read returns the live properties of a resource of the plan, or all of it.
+// read returns the live properties of a resource of the plan, or the whole resource if full is set.
 func (e *evaluator) read(r *Resource, version string, full bool) (any, error) {
 	v, err := e.readLive(r, version, full)
 	if err != nil && r.nullIfNotFound() && core.IsCode(err, core.CodeNotFound) {
@@ -309,12 +310,12 @@ func (e *evaluator) read(r *Resource, version string, full bool) (any, error) {
 
 func (e *evaluator) readLive(r *Resource, version string, full bool) (any, error) {
 	if r.Skipped {
-		return e.ask(Question{Function: "reference", ID: r.ResourceID, APIVersion: version, Full: full})
+		return e.query(Question{Function: "reference", ID: r.ResourceID, APIVersion: version, Full: full})
 	}
 	if a, ok := e.rt.(Asker); ok && full && r.Extension == nil {
-		return e.answered(a.Ask(Question{Function: "reference", Resource: r, ID: r.ResourceID, APIVersion: version, Full: true}))
+		return e.importResponse(a.Ask(Question{Function: "reference", Resource: r, ID: r.ResourceID, APIVersion: version, Full: true}))
 	}
-	v, err := e.answered(e.rt.Reference(r))
+	v, err := e.importResponse(e.rt.Reference(r))
 	if err != nil || !full {
 		return v, err
 	}
@@ -322,31 +323,31 @@ func (e *evaluator) readLive(r *Resource, version string, full bool) (any, error
 }
 
 // envelope returns the full form of a resource of which only the properties are known.
-func envelope(r *Resource, properties any) *Object {
+func envelope(r *Resource, properties any) *orderedMap {
 	return objectOf("type", r.Type, "apiVersion", r.APIVersion, "properties", properties)
 }
 
-// ask puts a question to the running deployment.
-func (e *evaluator) ask(q Question) (any, error) {
+// query sends a query to the running deployment.
+func (e *evaluator) query(q Question) (any, error) {
 	if check := e.p.options.CheckQuestion; check != nil {
 		if err := check(q); err != nil {
 			return nil, err
 		}
 	}
 	if a, ok := e.rt.(Asker); ok {
-		return e.answered(a.Ask(q))
+		return e.importResponse(a.Ask(q))
 	}
 	if e.rt == nil {
 		return nil, &runtimeError{q.Function}
 	}
-	return nil, failf("it is not supported here: only the properties of this template's own resources can be read, with reference()")
+	return nil, failf("not supported here: only the properties of this template's own resources can be read, with reference()")
 }
 
-func (e *evaluator) answered(v any, err error) (any, error) {
+func (e *evaluator) importResponse(v any, err error) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	v, err = Import(v)
+	v, err = importValue(v)
 	e.p.noteSecret(markKnownSecrets(v, e.p.secrets.Has))
 	return v, err
 }

@@ -12,7 +12,7 @@ import (
 func stringFunctions() []function {
 	return []function{
 		{name: "string", min: 1, max: 1, eval: func(e *evaluator, args []any) (any, error) {
-			return toText(args[0]), nil
+			return toString(args[0]), nil
 		}},
 		{name: "concat", min: 1, max: -1, eval: concat},
 		{name: "format", min: 1, max: -1, eval: format},
@@ -23,9 +23,9 @@ func stringFunctions() []function {
 		{name: "replace", min: 3, max: 3, eval: replace},
 		{name: "split", min: 2, max: 2, eval: split},
 		{name: "join", min: 2, max: 2, eval: twoArgs(join)},
-		{name: "startsWith", min: 2, max: 2, eval: affix(foldPrefix)},
-		{name: "endsWith", min: 2, max: 2, eval: affix(foldSuffix)},
-		{name: "like", min: 2, max: 2, eval: affix(like)},
+		{name: "startsWith", min: 2, max: 2, eval: stringPredicate(hasPrefixFold)},
+		{name: "endsWith", min: 2, max: 2, eval: stringPredicate(hasSuffixFold)},
+		{name: "like", min: 2, max: 2, eval: stringPredicate(like)},
 		{name: "padLeft", min: 2, max: 3, eval: padLeft},
 		{name: "fail", min: 1, max: 1, eval: oneArg(func(_ *evaluator, s string) (any, error) {
 			return nil, failf("%s", s)
@@ -37,7 +37,7 @@ func onString(op func(string) string) evalFunc {
 	return oneArg(func(_ *evaluator, s string) (any, error) { return op(s), nil })
 }
 
-// concat joins texts, or arrays when the first argument is one.
+// concat concatenates strings, or arrays if the first argument is an array.
 func concat(e *evaluator, args []any) (any, error) {
 	if _, ok := args[0].([]any); ok {
 		lists, err := allArgs[[]any](args)
@@ -46,15 +46,15 @@ func concat(e *evaluator, args []any) (any, error) {
 	var b strings.Builder
 	for i, a := range args {
 		switch a.(type) {
-		case []any, *Object:
+		case []any, *orderedMap:
 			return nil, wrongType(args, i, "a string")
 		}
-		b.WriteString(toText(a))
+		b.WriteString(toString(a))
 	}
 	return b.String(), nil
 }
 
-// format replaces {n}, {n,width} and {n:form}; {{ and }} stand for braces.
+// format replaces {n}, {n,width} and {n:format}. {{ and }} produce literal braces.
 func format(e *evaluator, args []any) (any, error) {
 	f, err := arg[string](args, 0)
 	if err != nil {
@@ -73,11 +73,11 @@ func format(e *evaluator, args []any) (any, error) {
 			continue
 		}
 		if c == '}' {
-			return nil, failf("the format has a } without {; write }} for a brace")
+			return nil, failf("unmatched } in the format: write }} for a literal brace")
 		}
 		end := strings.IndexByte(f[i:], '}')
 		if end < 0 {
-			return nil, failf("the format has a { without }; write {{ for a brace")
+			return nil, failf("unmatched { in the format: write {{ for a literal brace")
 		}
 		if err := formatItem(e, &b, f[i+1:i+end], args); err != nil {
 			return nil, err
@@ -92,10 +92,10 @@ func formatItem(e *evaluator, b *strings.Builder, item string, args []any) error
 	item, align, aligned := strings.Cut(item, ",")
 	n, err := strconv.Atoi(strings.TrimSpace(item))
 	if err != nil || n < 0 {
-		return failf("the format has {%s} where {0}, {1} … are expected", item)
+		return failf("invalid placeholder {%s} in the format: expected {0}, {1} and so on", item)
 	}
 	if n+1 >= len(args) {
-		return failf("the format names {%d}, but %d values are given", n, len(args)-1)
+		return failf("the format refers to {%d}, but the number of values is %d", n, len(args)-1)
 	}
 	text, err := formatValue(args[n+1], form)
 	if err != nil {
@@ -104,7 +104,7 @@ func formatItem(e *evaluator, b *strings.Builder, item string, args []any) error
 	if aligned {
 		w, err := strconv.Atoi(strings.TrimSpace(align))
 		if err != nil || w > 10_000 || w < -10_000 {
-			return failf("the format has a width that is not a number up to 10000")
+			return failf("the width in the format must be a number from -10000 to 10000")
 		}
 		pad := strings.Repeat(" ", max(0, max(w, -w)-utf8.RuneCountInString(text)))
 		if w < 0 {
@@ -113,7 +113,7 @@ func formatItem(e *evaluator, b *strings.Builder, item string, args []any) error
 			text = pad + text
 		}
 	}
-	if err := e.afford(2*(b.Len()+len(text)), len(form)+len(text)/elementBytes); err != nil {
+	if err := e.checkBudget(2*(b.Len()+len(text)), len(form)+len(text)/elementBytes); err != nil {
 		return err
 	}
 	b.WriteString(text)
@@ -122,7 +122,7 @@ func formatItem(e *evaluator, b *strings.Builder, item string, args []any) error
 
 func formatValue(v any, form string) (string, error) {
 	switch v := v.(type) {
-	case *Object, []any:
+	case *orderedMap, []any:
 		var b bytes.Buffer
 		err := writeJSON(&b, v, writeQuoted)
 		return b.String(), err
@@ -131,7 +131,7 @@ func formatValue(v any, form string) (string, error) {
 			return formatNumber(v, form)
 		}
 	}
-	return toText(v), nil
+	return toString(v), nil
 }
 
 var quoteEscape = strings.NewReplacer(`\`, `\\`, `'`, `\'`, "\n", `\n`, "\r", `\r`, "\t", `\t`)
@@ -156,14 +156,14 @@ func substring(_ *evaluator, args []any) (any, error) {
 		return nil, err
 	}
 	if start < 0 || start > int64(len(r)) {
-		return nil, failf("the start %d is outside the text of %d characters", start, len(r))
+		return nil, failf("start %d is out of range for a string of %d characters", start, len(r))
 	}
 	length, err := optionalArg(args, 2, int64(len(r))-start)
 	if err != nil {
 		return nil, err
 	}
 	if length < 0 || length > int64(len(r))-start {
-		return nil, failf("start %d and length %d reach beyond the text of %d characters", start, length, len(r))
+		return nil, failf("start %d and length %d are out of range for a string of %d characters", start, length, len(r))
 	}
 	return string(r[start : start+length]), nil
 }
@@ -174,12 +174,12 @@ func replace(e *evaluator, args []any) (any, error) {
 		return nil, err
 	}
 	if s[1] == "" {
-		return nil, failf("the text to replace is empty")
+		return nil, failf("the string to replace is empty")
 	}
 	return strings.ReplaceAll(s[0], s[1], s[2]), nil
 }
 
-// split cuts at a delimiter, or at any of an array of delimiters.
+// split splits a string at a delimiter, or at any of an array of delimiters.
 func split(e *evaluator, args []any) (any, error) {
 	s, err := arg[string](args, 0)
 	if err != nil {
@@ -204,7 +204,7 @@ func split(e *evaluator, args []any) (any, error) {
 			}
 		}
 		if longest > 0 {
-			if err := e.afford(4*elementBytes*len(parts), 1); err != nil {
+			if err := e.checkBudget(4*elementBytes*len(parts), 1); err != nil {
 				return nil, err
 			}
 			parts, start = append(parts, s[start:i]), i+longest
@@ -217,20 +217,24 @@ func split(e *evaluator, args []any) (any, error) {
 func join(a []any, sep string) (any, error) {
 	parts := make([]string, len(a))
 	for i, v := range a {
-		parts[i] = toText(v)
+		parts[i] = toString(v)
 	}
 	return strings.Join(parts, sep), nil
 }
 
-func affix(op func(s, a string) bool) evalFunc {
+func stringPredicate(op func(s, a string) bool) evalFunc {
 	return twoArgs(func(s, a string) (any, error) { return op(s, a), nil })
 }
 
-// foldPrefix and foldSuffix compare without case, as the language does.
-func foldPrefix(s, p string) bool { return strings.HasPrefix(strings.ToLower(s), strings.ToLower(p)) }
-func foldSuffix(s, p string) bool { return strings.HasSuffix(strings.ToLower(s), strings.ToLower(p)) }
+// hasPrefixFold and hasSuffixFold ignore case, as the template language does.
+func hasPrefixFold(s, p string) bool {
+	return strings.HasPrefix(strings.ToLower(s), strings.ToLower(p))
+}
+func hasSuffixFold(s, p string) bool {
+	return strings.HasSuffix(strings.ToLower(s), strings.ToLower(p))
+}
 
-// like matches without case; * stands for any text, ? for one character.
+// like matches a pattern, ignoring case. * matches any string and ? matches one character.
 func like(s, pattern string) bool {
 	text, pat := []rune(strings.ToLower(s)), []rune(strings.ToLower(pattern))
 	i, j, star, mark := 0, 0, -1, 0
@@ -261,7 +265,7 @@ func padLeft(e *evaluator, args []any) (any, error) {
 	default:
 		return nil, wrongType(args, 0, "a string or an int")
 	}
-	s := toText(args[0])
+	s := toString(args[0])
 	width, err := arg[int64](args, 1)
 	if err != nil {
 		return nil, err
@@ -274,7 +278,7 @@ func padLeft(e *evaluator, args []any) (any, error) {
 		return nil, failf("the padding must be one character")
 	}
 	if width > 1<<20 {
-		return nil, failf("the total length %d is more than a text may have (%d)", width, 1<<20)
+		return nil, failf("the total length %d exceeds the limit of %d", width, 1<<20)
 	}
 	n := int(max(width, 0)) - utf8.RuneCountInString(s)
 	if n <= 0 {

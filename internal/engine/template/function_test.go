@@ -9,7 +9,7 @@ import (
 	"unicode/utf8"
 )
 
-func TestFunctionsAnswerAsARMDocuments(t *testing.T) {
+func TestFunctionsMatchARMDocumentation(t *testing.T) {
 	for expr, want := range map[string]any{
 		`format('{0:N0}', 8175133)`:              "8,175,133",
 		`format('vm-{0,4:000}', 7)`:              "vm- 007",
@@ -35,7 +35,7 @@ func TestFunctionsAnswerAsARMDocuments(t *testing.T) {
 	}
 }
 
-func TestNumberFormats(t *testing.T) {
+func TestNumberFormatsMatchDotNet(t *testing.T) {
 	for value, forms := range map[any]map[string]string{
 		int64(0):             {"N": "0.00", "D": "0", "#": "", "0;(0);none": "none", "E1": "0.0E+000", "P0": "0 %"},
 		int64(5):             {"B4": "0101", "000": "005", "P0": "500 %", `'#'0\0`: "#50", "0‰": "5000‰", "0,000": "0,005", ".0": "5.0"},
@@ -61,14 +61,14 @@ func TestNumberFormats(t *testing.T) {
 func FuzzNumberFormatsKeepDigits(f *testing.F) {
 	random := rand.New(rand.NewPCG(1, 2))
 	for range 200 {
-		f.Add(int64(random.Uint64())>>random.IntN(64), drawText(random, `00##.,;%‰Ee+-'"\N`))
+		f.Add(int64(random.Uint64())>>random.IntN(64), randomString(random, `00##.,;%‰Ee+-'"\N`))
 	}
 	f.Fuzz(func(t *testing.T, n int64, form string) {
 		if got, _ := formatValue(n, form); utf8.ValidString(form) && !utf8.ValidString(got) {
-			t.Errorf("%d as %q = %q, which is not text", n, form, got)
+			t.Errorf("%d as %q = %q, want valid UTF-8", n, form, got)
 		}
-		if got, _ := formatNumber(n, "N0"); strings.ReplaceAll(got, ",", "") != toText(n) {
-			t.Errorf("%d as N0 = %s", n, got)
+		if got, _ := formatNumber(n, "N0"); strings.ReplaceAll(got, ",", "") != toString(n) {
+			t.Errorf("%d as N0 = %s, want the same digits", n, got)
 		}
 	})
 }
@@ -76,11 +76,11 @@ func FuzzNumberFormatsKeepDigits(f *testing.F) {
 func FuzzQuotedJSONReadsBack(f *testing.F) {
 	random := rand.New(rand.NewPCG(3, 4))
 	for range 200 {
-		f.Add(drawText(random, "'\"\\/*\n aä"))
+		f.Add(randomString(random, "'\"\\/*\n aä"))
 	}
 	f.Fuzz(func(t *testing.T, text string) {
-		if got := doubleQuoted(text); len(got) > 2*len(text) {
-			t.Errorf("%q grew to %q", text, got)
+		if got := normalizeQuotes(text); len(got) > 2*len(text) {
+			t.Errorf("%q grew to %q, want at most twice the length", text, got)
 		}
 		if !utf8.ValidString(text) {
 			return
@@ -89,15 +89,15 @@ func FuzzQuotedJSONReadsBack(f *testing.F) {
 		if err := writeQuoted(&single, text); err != nil {
 			t.Fatal(err)
 		}
-		n, err := parseJSON(doubleQuoted("["+single.String()+","+toJSON(text)+"]"), DefaultLimits())
+		n, err := parseJSON(normalizeQuotes("["+single.String()+","+toJSON(text)+"]"), DefaultLimits())
 		if err != nil || !equal(n.raw(), []any{text, text}) {
-			t.Errorf("%q does not read back: %v", text, err)
+			t.Errorf("%q does not round-trip: %v", text, err)
 		}
 	})
 }
 
-// drawText returns a short random text of the given characters.
-func drawText(random *rand.Rand, alphabet string) string {
+// randomString returns a short random string of the given characters.
+func randomString(random *rand.Rand, alphabet string) string {
 	choices, text := []rune(alphabet), make([]rune, random.IntN(12))
 	for i := range text {
 		text[i] = choices[random.IntN(len(choices))]

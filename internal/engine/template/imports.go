@@ -16,13 +16,13 @@ type importDecl struct {
 	version  string
 	config   *node
 	n        *node
-	// declared says that config declares each entry ({"type", "defaultValue"}),
-	// as extensions do; imports give plain values.
+	// declared is true if config declares each entry as {"type", "defaultValue"}, as extensions do. Imports
+	// have plain values.
 	declared bool
 }
 
-// native reports whether the import stands for the control plane's own
-// resources: the aliases that a compiler gives to ARM's types.
+// native reports whether the import is one that compilers emit for ARM's own types. The control plane handles
+// these resources itself.
 func (d *importDecl) native() bool {
 	return strings.EqualFold(d.provider, "AzureResourceManager") || strings.EqualFold(d.provider, "LocalNested")
 }
@@ -33,36 +33,36 @@ func (t *Template) readImports(root *node) error {
 		if list == nil {
 			continue
 		}
-		if err := list.want(section, kindObject); err != nil {
+		if err := list.expectKind(section, kindObject); err != nil {
 			return err
 		}
 		if !t.symbolic {
 			return list.errorf(`%s need "languageVersion": "2.0" or later`, section)
 		}
-		for _, m := range list.members {
-			if err := m.want("an import", kindObject); err != nil {
+		for _, m := range list.fields {
+			if err := m.expectKind("an import", kindObject); err != nil {
 				return err
 			}
 			provider := cmp.Or(m.get("provider"), m.get("name"), m.get("type"))
 			if provider == nil || provider.kind != kindString || provider.text == "" {
-				return m.errorf("the import %q names no provider", m.key)
+				return m.errorf("the import %q has no provider", m.key)
 			}
 			d := &importDecl{alias: m.key, provider: provider.text, config: m.get("config"), n: m}
 			if v := m.get("version"); v != nil {
-				if err := v.want("version", kindString); err != nil {
+				if err := v.expectKind("version", kindString); err != nil {
 					return err
 				}
 				d.version = v.text
 			}
 			if d.config != nil && d.config.kind == kindObject {
 				d.declared = section == "extensions"
-				for _, c := range d.config.members {
+				for _, c := range d.config.fields {
 					d.declared = d.declared && c.kind == kindObject
 				}
 			}
 			key := strings.ToLower(m.key)
 			if t.importIndex[key] != nil {
-				return m.errorf("the alias %q stands twice", m.key)
+				return m.errorf("the alias %q appears twice", m.key)
 			}
 			t.importIndex[key] = d
 			t.imports = append(t.imports, d)
@@ -75,9 +75,9 @@ func (t *Template) importAliases() []string {
 	return append(t.root.get("imports").keys(), t.root.get("extensions").keys()...)
 }
 
-// checkAlias refuses an alias that no import has.
+// checkAlias rejects an alias that the template does not import.
 func (t *Template) checkAlias(n *node) error {
-	if err := n.want("import", kindString); err != nil {
+	if err := n.expectKind("import", kindString); err != nil {
 		return err
 	}
 	if t.importIndex[strings.ToLower(n.text)] != nil {
@@ -90,62 +90,58 @@ func (t *Template) checkAlias(n *node) error {
 
 // Extension is an import of the template with its configuration.
 type Extension struct {
-	// Alias in the template, Provider such as Kubernetes, Version as written.
+	// Alias, Provider (such as Kubernetes) and Version are as written in the template.
 	Alias    string
 	Provider string
 	Version  string
-	// Config is the configuration as far as it is known before the deployment;
-	// [Plan.Configuration] gives it whole.
+	// Config is the part of the configuration that is known before the deployment. [Plan.Configuration] returns
+	// all of it.
 	Config map[string]any
-	// Unknown are the JSON pointers of what Config does not know yet.
+	// Unknown lists the JSON pointers of the values in Config that are not known yet.
 	Unknown []string
-	// Missing are declared entries that have no value.
+	// Missing lists the declared entries that have no value.
 	Missing []string
-	// Secure are the entries of Config that come from secure parameters.
+	// Secure lists the entries of Config that come from secure parameters.
 	Secure []string
 
 	d    *importDecl
 	deps []*Resource
 }
 
-// Errorf makes an error at the import's place in the template.
+// Errorf returns an error located at the import.
 func (x *Extension) Errorf(format string, args ...any) *core.Error {
-	return invalid(x.d.n.path(), x.d.n.line, x.d.n.col, format, args...)
+	return errorAt(x.d.n.path(), x.d.n.line, x.d.n.col, format, args...)
 }
 
-// The types of a scope.
+// These are the values of [Scope.Type].
 const (
 	ScopeAzure     = "AzureResourceManager"
 	ScopeUserOwned = "UserOwned"
 	ScopeRadial    = "Radial"
 )
 
-// Scope is the evaluated scope of an import's configuration: where its
-// resources live. Only its id may be stored.
+// Scope is the evaluated scope of an import, which determines where its resources are deployed. Only its ID may
+// be stored.
 type Scope struct {
 	Type string
-	// ID is the owner's: a cluster's or an environment's.
+	// ID is the resource ID of the owning cluster or environment.
 	ID string
-	// KubeConfig of a UserOwned scope: a secret.
+	// KubeConfig is the kubeconfig of a UserOwned scope. It is a secret.
 	KubeConfig string
-	// Secure says that KubeConfig comes from a secure parameter, not from text
-	// in the template.
+	// Secure is true if KubeConfig comes from a secure parameter rather than a literal in the template.
 	Secure bool
-	// Fingerprint of a UserOwned scope is the mark of its cluster, where the
-	// template has it in the place of the kubeConfig or beside it: as a stack
-	// remembers the scope.
+	// Fingerprint identifies the cluster of a UserOwned scope. A template may set it instead of or in addition
+	// to kubeConfig. Stacks record the scope in this form.
 	Fingerprint string
-	// CredentialType is Admin or User, "" when nothing is said.
+	// CredentialType is Admin, User, or empty if unspecified.
 	CredentialType string
 }
 
-// Scope reads the scope of a configuration, nil if it has none. config is
-// what [Plan.Configuration] answered, or Config for what is known before; a
-// scope whose id is not known yet has ID "".
+// Scope returns the scope in a configuration, or nil if there is none. config is the result of
+// [Plan.Configuration] or, before the deployment, x.Config. The scope's ID is empty if it is not known yet.
 //
-// The later spelling {clusterType: "Managed", managedClusterId} is the same
-// scope as {type: "AzureResourceManager", id}, and a kubeConfig (or kubeconfig)
-// with text in it the same as {type: "UserOwned", kubeConfig}.
+// The newer syntax {clusterType: "Managed", managedClusterId} is equivalent to {type: "AzureResourceManager",
+// id}, and a non-empty kubeConfig (or kubeconfig) to {type: "UserOwned", kubeConfig}.
 func (x *Extension) Scope(config map[string]any) (*Scope, error) {
 	s := &Scope{}
 	var err error
@@ -156,7 +152,7 @@ func (x *Extension) Scope(config map[string]any) (*Scope, error) {
 			}
 			text, ok := v.(string)
 			if !ok && err == nil {
-				err = x.configErrorf(name, "%s of the import %q must be a string, it is of type %s", where, x.Alias, typeName(v))
+				err = x.configErrorf(name, "%s of the import %q must be a string, got %s", where, x.Alias, typeName(v))
 			}
 			return text
 		}
@@ -166,15 +162,15 @@ func (x *Extension) Scope(config map[string]any) (*Scope, error) {
 	switch {
 	case s.CredentialType == "", strings.EqualFold(s.CredentialType, "Admin"), strings.EqualFold(s.CredentialType, "User"):
 	default:
-		return nil, x.configErrorf("credentialType", "credentialType of the import %q is Admin or User", x.Alias)
+		return nil, x.configErrorf("credentialType", "credentialType of the import %q must be Admin or User", x.Alias)
 	}
 	if given := lookup(config, "scope"); given != nil {
 		m, ok := given.(map[string]any)
 		if !ok {
-			return nil, x.configErrorf("scope", "the scope of the import %q must be an object with type, it is of type %s", x.Alias, typeName(given))
+			return nil, x.configErrorf("scope", "the scope of the import %q must be an object with type, got %s", x.Alias, typeName(given))
 		}
-		fault := x.readScope(s, m, read)
-		if err := cmp.Or(err, fault); err != nil {
+		scopeErr := x.readScope(s, m, read)
+		if err := cmp.Or(err, scopeErr); err != nil {
 			return nil, err
 		}
 		return s, nil
@@ -187,7 +183,7 @@ func (x *Extension) Scope(config map[string]any) (*Scope, error) {
 		}
 		return s, err
 	case kind != "" && !strings.EqualFold(kind, "Custom"):
-		return nil, x.configErrorf("clusterType", "clusterType of the import %q is Managed or Custom", x.Alias)
+		return nil, x.configErrorf("clusterType", "clusterType of the import %q must be Managed or Custom", x.Alias)
 	}
 	if s.KubeConfig = read(config, "kubeConfig", "kubeConfig"); s.KubeConfig != "" {
 		s.Type, s.Secure = ScopeUserOwned, x.isSecure("kubeconfig")
@@ -198,22 +194,24 @@ func (x *Extension) Scope(config map[string]any) (*Scope, error) {
 
 func (x *Extension) readScope(s *Scope, m map[string]any, read func(map[string]any, string, string) string) error {
 	kind := read(m, "type", "type of the scope")
-	members := map[string]string{ScopeAzure: "id", ScopeRadial: "id", ScopeUserOwned: "kubeConfig"}
-	for name := range members {
+	requiredField := map[string]string{ScopeAzure: "id", ScopeRadial: "id", ScopeUserOwned: "kubeConfig"}
+	for name := range requiredField {
 		if strings.EqualFold(name, kind) {
 			s.Type = name
 		}
 	}
 	if s.Type == "" {
 		if kind == "" && x.isUnknown("/scope/type") {
-			return x.configErrorf("scope", "the type of the scope of the import %q must be known before the deployment starts", x.Alias)
+			return x.configErrorf("scope", "the scope type of the import %q must be known before the deployment starts", x.Alias)
 		}
-		return x.configErrorf("scope", "the scope of the import %q has the type %q: it is one of %s, %s and %s", x.Alias, kind, ScopeAzure, ScopeUserOwned, ScopeRadial)
+		return x.configErrorf("scope", "the scope of the import %q has the invalid type %q: use %s, %s or %s", x.Alias,
+			kind, ScopeAzure, ScopeUserOwned, ScopeRadial)
 	}
-	want := members[s.Type]
+	want := requiredField[s.Type]
 	for _, k := range sortedNames(m) {
 		if !strings.EqualFold(k, "type") && !strings.EqualFold(k, want) && (s.Type != ScopeUserOwned || !strings.EqualFold(k, "fingerprint")) {
-			return x.configErrorf("scope", "the scope of the import %q has a property %q: a scope of type %s has type and %s", x.Alias, k, s.Type, want)
+			return x.configErrorf("scope", "the scope of the import %q has an unknown property %q: a scope of type %s accepts type and %s",
+				x.Alias, k, s.Type, want)
 		}
 	}
 	value := read(m, want, want+" of the scope")
@@ -229,7 +227,7 @@ func (x *Extension) readScope(s *Scope, m map[string]any, read func(map[string]a
 	}
 	s.ID = value
 	if s.Type == ScopeAzure && value != "" && !strings.HasPrefix(value, "/") {
-		return x.configErrorf("scope", "the id of the scope of the import %q is not a resource id: it must start with /", x.Alias)
+		return x.configErrorf("scope", "the scope id of the import %q is not a resource ID: it must start with /", x.Alias)
 	}
 	return nil
 }
@@ -245,31 +243,32 @@ func (x *Extension) isUnknown(pointer string) bool {
 
 func (x *Extension) isSecure(name string) bool { return containsFold(x.Secure, name) }
 
-// configErrorf places an error at an entry of the configuration.
+// configErrorf returns an error located at an entry of the configuration.
 func (x *Extension) configErrorf(name, format string, args ...any) *core.Error {
 	at := cmp.Or(x.d.config.get(name), x.d.n)
-	return invalid(at.path(), at.line, at.col, format, args...)
+	return errorAt(at.path(), at.line, at.col, format, args...)
 }
 
-// readExtensions evaluates the configurations as far as they are known.
+// readExtensions adds the imports to the plan and evaluates the known parts of their configurations.
 func (p *Plan) readExtensions() error {
-	for given := range p.options.ExtensionConfigs {
-		if p.t.importIndex[strings.ToLower(given)] == nil {
+	for alias := range p.options.ExtensionConfigs {
+		if p.t.importIndex[strings.ToLower(alias)] == nil {
 			names := p.t.importAliases()
-			return core.Errorf(core.CodeInvalidTemplate, "extensionConfigs names %q, which is no extension of the template%s (it has: %s)",
-				given, didYouMean(given, names), listOr(names, "none")).WithTarget("extensionConfigs." + given)
+			return core.Errorf(core.CodeInvalidTemplate,
+				"extensionConfigs refers to %q, which is not an extension of the template%s (available: %s)",
+				alias, didYouMean(alias, names), listOr(names, "none")).WithTarget("extensionConfigs." + alias)
 		}
 	}
 	for _, d := range p.t.imports {
 		x := &Extension{Alias: d.alias, Provider: d.provider, Version: d.version, d: d}
 		p.Extensions = append(p.Extensions, x)
 		p.extensions[strings.ToLower(d.alias)] = x
-		_ = p.readConfig(x) // one that names resources fails: they are read next
+		_ = p.readConfig(x) // This fails if the configuration refers to resources. build retries after expanding them.
 	}
 	return nil
 }
 
-// readConfig evaluates a configuration as far as it is known.
+// readConfig evaluates the parts of a configuration that are known before the deployment.
 func (p *Plan) readConfig(x *Extension) (err error) {
 	x.Unknown = []string{}
 	if x.Config, err = p.configure(&evaluator{p: p, unknown: &x.Unknown}, x); err != nil {
@@ -279,26 +278,24 @@ func (p *Plan) readConfig(x *Extension) (err error) {
 	return err
 }
 
-// Configuration evaluates an import's configuration when all that it refers to
-// has been made.
+// Configuration evaluates an import's configuration. The resources that it refers to must have been deployed.
 func (p *Plan) Configuration(x *Extension, rt Runtime) (map[string]any, error) {
 	if len(x.Unknown) == 0 {
-		config, err := Import(x.Config)
+		config, err := importValue(x.Config)
 		return asMap(Export(config)), err
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	whole := *x
-	whole.Unknown = nil
-	config, err := p.configure(&evaluator{p: p, rt: rt}, &whole)
+	resolved := *x
+	resolved.Unknown = nil
+	config, err := p.configure(&evaluator{p: p, rt: rt}, &resolved)
 	if err == nil {
-		_, err = whole.Scope(config)
+		_, err = resolved.Scope(config)
 	}
-	return config, p.fault(err)
+	return config, p.publicError(err)
 }
 
-// configure makes a configuration: the values that the deployment gives, else
-// those of the template.
+// configure evaluates a configuration. Values from the deployment override those in the template.
 func (p *Plan) configure(e *evaluator, x *Extension) (map[string]any, error) {
 	d := x.d
 	config := map[string]any{}
@@ -306,7 +303,7 @@ func (p *Plan) configure(e *evaluator, x *Extension) (map[string]any, error) {
 	switch {
 	case d.config == nil:
 	case d.config.kind == kindObject:
-		for _, c := range d.config.members {
+		for _, c := range d.config.fields {
 			value := c
 			if d.declared {
 				value = cmp.Or(c.get("value"), c.get("defaultValue"))
@@ -322,10 +319,10 @@ func (p *Plan) configure(e *evaluator, x *Extension) (map[string]any, error) {
 		if err != nil {
 			return nil, err
 		}
-		if _, gone := v.(missing); !gone {
-			o, ok := v.(*Object)
+		if _, isUnresolved := v.(unresolved); !isUnresolved {
+			o, ok := v.(*orderedMap)
 			if !ok {
-				return nil, d.config.errorf("the configuration of an import must be an object, it is of type %s", typeName(v))
+				return nil, d.config.errorf("the configuration of an import must be an object, got %s", typeName(v))
 			}
 			config = Export(o).(map[string]any)
 		}
@@ -347,25 +344,25 @@ func (p *Plan) configureEntry(e *evaluator, x *Extension, config map[string]any,
 	}
 	if p.secretReads > reads || p.tainted(n) {
 		x.Secure = append(x.Secure, name)
-		if err := e.concealComputed(v); err != nil {
+		if err := e.registerComputedSecret(v); err != nil {
 			return err
 		}
 	}
-	if _, gone := v.(missing); !gone {
+	if _, isUnresolved := v.(unresolved); !isUnresolved {
 		config[name] = Export(v)
 	}
 	return nil
 }
 
-// override puts the deployment's values in the place of the template's.
+// override applies Options.ExtensionConfigs to config.
 func (p *Plan) override(x *Extension, config map[string]any) error {
-	var given map[string]any
+	var overrides map[string]any
 	for alias, c := range p.options.ExtensionConfigs {
 		if strings.EqualFold(alias, x.Alias) {
-			given = c
+			overrides = c
 		}
 	}
-	for _, name := range sortedNames(given) {
+	for _, name := range sortedNames(overrides) {
 		key := name
 		for k := range config {
 			if strings.EqualFold(k, name) {
@@ -379,38 +376,39 @@ func (p *Plan) override(x *Extension, config map[string]any) error {
 				break
 			}
 		}
-		v, secure, err := p.given(given[name], "extensionConfigs."+x.Alias+"."+name)
+		v, secure, err := p.resolveConfigEntry(overrides[name], "extensionConfigs."+x.Alias+"."+name)
 		if err != nil {
 			return err
 		}
 		if secure {
 			x.Secure = append(x.Secure, key)
-			p.conceal(v)
+			p.registerSecret(v)
 		}
 		config[key] = v
 	}
 	return nil
 }
 
-// given reads {"value": v} or {"keyVaultReference": …}.
-func (p *Plan) given(entry any, target string) (v any, secure bool, err error) {
+// resolveConfigEntry returns the value of a {"value": v} or {"keyVaultReference": …} entry.
+func (p *Plan) resolveConfigEntry(entry any, target string) (v any, secure bool, err error) {
 	m, ok := entry.(map[string]any)
 	if !ok {
-		return nil, false, core.Errorf(core.CodeInvalidTemplate, "%s must be an object with value or keyVaultReference", target).WithTarget(target)
+		return nil, false, core.Errorf(core.CodeInvalidTemplate, "%s must be an object with value or keyVaultReference", target).
+			WithTarget(target)
 	}
 	if v, ok := m["value"]; ok {
 		return v, m["secure"] == true, nil
 	}
 	for _, name := range []string{"keyVaultReference", "reference"} {
 		if ref, ok := m[name]; ok {
-			v, err := p.secret(ref, target)
+			v, err := p.resolveSecret(ref, target)
 			return v, true, err
 		}
 	}
 	return nil, false, core.Errorf(core.CodeInvalidTemplate, "%s has neither value nor keyVaultReference", target).WithTarget(target)
 }
 
-// SecretReference names a secret of a key vault.
+// SecretReference identifies a secret in a key vault.
 type SecretReference struct {
 	Vault   string
 	Name    string
@@ -430,23 +428,25 @@ func readSecretReference(v any, target string) (SecretReference, error) {
 		err = json.Unmarshal(text, &wire)
 	}
 	if err != nil || wire.KeyVault.ID == "" || wire.SecretName == "" {
-		return SecretReference{}, core.Errorf(core.CodeRecipeInvalid, "%s: a reference has keyVault.id and secretName", target).WithTarget(target)
+		return SecretReference{}, core.Errorf(core.CodeRecipeInvalid, "%s: a reference must have keyVault.id and secretName", target).
+			WithTarget(target)
 	}
 	return SecretReference{wire.KeyVault.ID, wire.SecretName, wire.SecretVersion}, nil
 }
 
-// secret resolves a reference to a key vault.
-func (p *Plan) secret(v any, target string) (any, error) {
+// resolveSecret resolves a reference to a key vault.
+func (p *Plan) resolveSecret(v any, target string) (any, error) {
 	ref, err := readSecretReference(v, target)
 	if err != nil {
 		return nil, err
 	}
 	if p.options.Secret == nil {
-		return nil, core.Errorf(core.CodeRecipeInvalid, "%s refers to the secret %q of %s: no source of secrets is configured; pass the value itself", target, ref.Name, ref.Vault).WithTarget(target)
+		return nil, core.Errorf(core.CodeRecipeInvalid, "%s refers to the secret %q of %s: no source of secrets is configured; "+
+			"pass the value itself", target, ref.Name, ref.Vault).WithTarget(target)
 	}
 	value, err := p.options.Secret(ref)
 	if err == nil {
-		p.conceal(value)
+		p.registerSecret(value)
 		p.noteSecret(true)
 	}
 	return value, err

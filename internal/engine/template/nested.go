@@ -12,41 +12,40 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// Unknown as the value of a parameter says that it is not known yet: what
-// depends on it is unknown too. It is for previews.
+// Unknown is the value of a parameter that is not known yet, for use in previews. Values that depend on it are
+// unknown too.
 var Unknown any = unknownValue{}
 
 type unknownValue struct{}
 
-// Link is where a linked template, or the parameters of a deployment, are.
+// Link is the location of a linked template or parameters file.
 type Link struct {
 	// URI is absolute; relative paths are resolved against the parent's.
 	URI string
-	// ID is that of a stored template, instead of a URI.
+	// ID identifies a stored template and is an alternative to URI.
 	ID string
 	// QueryString is added to the URI.
 	QueryString string
 }
 
-// Nested plans a nested deployment when all that it depends on has been made.
-// Its template is evaluated with the parent's values (outer) or with its own
-// parameters only (inner, and every linked one). Errors keep their places in
-// the document that they stand in.
+// Nested plans a nested deployment once its dependencies have been deployed. With outer scope, the template is
+// evaluated with the parent's values. With inner scope, and for every linked template, it sees only its own
+// parameters. Error positions refer to the file that contains the error.
 //
-// With rt nil it plans what is known before: see Options.Partial.
+// If rt is nil, Nested returns a partial plan; see [Options.Partial].
 func (p *Plan) Nested(r *Resource, rt Runtime) (*Plan, error) {
-	p.begin(&r.charged.nested)
-	defer p.end(&r.charged.nested)
+	p.beginEvaluation(&r.charged.nested)
+	defer p.endEvaluation(&r.charged.nested)
 	n, err := p.nested(r, rt)
 	if err != nil {
-		return nil, p.fault(err)
+		return nil, p.publicError(err)
 	}
 	return n, nil
 }
 
 func (p *Plan) nested(r *Resource, rt Runtime) (*Plan, error) {
 	if !r.Deployment || r.Existing {
-		return nil, r.Errorf("%s is no nested deployment", r.Symbol)
+		return nil, r.Errorf("%s is not a nested deployment", r.Symbol)
 	}
 	if p.t.depth >= p.t.limits.Nested {
 		return nil, r.Errorf("deployments nest deeper than %d levels", p.t.limits.Nested)
@@ -62,7 +61,7 @@ func (p *Plan) nested(r *Resource, rt Runtime) (*Plan, error) {
 		}
 	}
 	if t == nil {
-		return nil, &runtimeAt{props, &runtimeError{"the template of " + r.Symbol}}
+		return nil, &nodeRuntimeError{props, &runtimeError{"the template of " + r.Symbol}}
 	}
 	secure := map[string]secrecy{}
 	// Only inner deployments, linked ones and those of an import have their own parameters.
@@ -70,8 +69,8 @@ func (p *Plan) nested(r *Resource, rt Runtime) (*Plan, error) {
 		if o.Parameters, err = p.nestedParameters(e, t, r, props, secure); err != nil {
 			return nil, err
 		}
-	} else if ps := props.get("parameters"); ps != nil && len(ps.members) > 0 {
-		return nil, ps.errorf("a deployment whose expressions are the parent's has no parameters: set expressionEvaluationOptions.scope to inner")
+	} else if ps := props.get("parameters"); ps != nil && len(ps.fields) > 0 {
+		return nil, ps.errorf("a deployment with outer scope cannot have parameters: set expressionEvaluationOptions.scope to inner")
 	}
 	if o.ExtensionConfigs, err = p.nestedConfigs(e, props.get("extensionConfigs")); err != nil {
 		return nil, err
@@ -92,12 +91,12 @@ func (p *Plan) nestedOptions(e *evaluator, r *Resource) Options {
 		o.At = cmp.Or(o.At, "/")
 	}
 	o.Partial = e.rt == nil
-	if s := p.options.Surroundings; s != nil && address(r.At).group() != p.at.group() {
-		o.Surroundings = maps.Clone(s)
-		maps.DeleteFunc(o.Surroundings, func(k string, _ map[string]any) bool { return strings.EqualFold(k, "resourceGroup") })
+	if s := p.options.ContextOverrides; s != nil && scopeID(r.At).group() != p.scope.group() {
+		o.ContextOverrides = maps.Clone(s)
+		maps.DeleteFunc(o.ContextOverrides, func(k string, _ map[string]any) bool { return strings.EqualFold(k, "resourceGroup") })
 	}
 	if l := r.n.get("location"); l != nil {
-		if v, err := e.startRaw(l); err == nil {
+		if v, err := e.staticRaw(l); err == nil {
 			if text, ok := v.(string); ok {
 				o.Location = text
 			}
@@ -106,8 +105,8 @@ func (p *Plan) nestedOptions(e *evaluator, r *Resource) Options {
 	return o
 }
 
-// nestedTemplate loads a linked template, or makes the one that the parent's
-// values give; nil when it is not known yet.
+// nestedTemplate loads a linked template, or instantiates an inline one with the parent's values. It returns
+// nil if the template is not known yet.
 func (p *Plan) nestedTemplate(e *evaluator, r *Resource, props *node) (*Template, string, error) {
 	if link := props.get("templateLink"); link != nil {
 		l, err := p.link(e, link)
@@ -125,22 +124,22 @@ func (p *Plan) nestedTemplate(e *evaluator, r *Resource, props *node) (*Template
 		if err != nil {
 			return nil, "", core.Errorf(core.CodeInvalidTemplate, "the linked template %s: %w", l.name(), err)
 		}
-		want, err := e.text(link.get("contentVersion"), "contentVersion")
+		want, err := e.staticString(link.get("contentVersion"), "contentVersion")
 		if err == nil && want != "" && want != t.version {
-			err = link.get("contentVersion").errorf("the linked template %s has another contentVersion than the link asks for", l.name())
+			err = link.get("contentVersion").errorf("the contentVersion of the linked template %s does not match the link", l.name())
 		}
 		return t, l.URI, err
 	}
 	body := props.get("template")
-	made, err := e.instantiate(body)
+	instance, err := e.instantiate(body)
 	if err != nil {
 		return nil, "", err
 	}
-	if made.unknown {
+	if instance.unknown {
 		return nil, "", nil
 	}
-	made.parent, made.key, made.at = props, body.key, body.at
-	t, err := load(made, p.t.limits, p.t.depth+1)
+	instance.parent, instance.key, instance.arrayIndex = props, body.key, body.arrayIndex
+	t, err := load(instance, p.t.limits, p.t.depth+1)
 	return t, p.options.URI, err
 }
 
@@ -215,17 +214,17 @@ func (p *Plan) link(e *evaluator, n *node) (Link, error) {
 		}
 		text, ok := v.(string)
 		if !ok {
-			return l, m.errorf("%s of a link must be a string, it is of type %s", name, typeName(v))
+			return l, m.errorf("%s of a link must be a string, got %s", name, typeName(v))
 		}
 		*to = text
 	}
 	switch {
 	case l.URI == "" && l.ID == "" && relative == "":
-		return l, n.errorf("a link has uri, id or relativePath")
+		return l, n.errorf("a link must have uri, id or relativePath")
 	case relative != "":
 		base, err := url.Parse(p.options.URI)
 		if err != nil || !base.IsAbs() {
-			return l, n.errorf("relativePath needs a parent that was fetched from a URI itself")
+			return l, n.errorf("relativePath requires a parent template that was fetched from a URI")
 		}
 		ref, err := url.Parse(relative)
 		if err != nil {
@@ -250,23 +249,24 @@ func (p *Plan) nestedParameters(e *evaluator, t *Template, r *Resource, props *n
 		return values, nil
 	}
 	if ps.deferred() {
-		return p.wholeParameters(e, t, ps, values, secure)
+		return p.parametersFromExpression(e, t, ps, values, secure)
 	}
-	if err := ps.want("the parameters of a deployment", kindObject); err != nil {
+	if err := ps.expectKind("the parameters of a deployment", kindObject); err != nil {
 		return nil, err
 	}
-	for _, m := range ps.members {
+	for _, m := range ps.fields {
 		if isCopyList(m) {
-			return nil, m.errorf("the parameters of a deployment have no copy")
+			return nil, m.errorf("copy is not allowed in the parameters of a deployment")
 		}
 		q := t.paramIndex[strings.ToLower(m.key)]
 		if q == nil {
 			names := t.parameterNames()
-			return nil, m.errorf("the template of %s has no parameter %q%s (it declares: %s)", r.Symbol, m.key, didYouMean(m.key, names), listOr(names, "none"))
+			return nil, m.errorf("the template of %s has no parameter %q%s (it declares: %s)", r.Symbol, m.key,
+				didYouMean(m.key, names), listOr(names, "none"))
 		}
 		reads := p.secretReads
 		p.noteSecret(m.secret)
-		v, err := p.passed(e, m)
+		v, err := p.nestedParameter(e, m)
 		switch {
 		case err != nil && e.rt == nil && errors.Is(err, errRuntime):
 			v = Unknown
@@ -279,9 +279,8 @@ func (p *Plan) nestedParameters(e *evaluator, t *Template, r *Resource, props *n
 	return values, nil
 }
 
-// passed evaluates one parameter: {"value"}, {"reference"}, or an expression
-// that answers one of them.
-func (p *Plan) passed(e *evaluator, m *node) (any, error) {
+// nestedParameter evaluates one parameter: {"value"}, {"reference"}, or an expression that returns one of them.
+func (p *Plan) nestedParameter(e *evaluator, m *node) (any, error) {
 	if m.kind == kindObject {
 		if v := m.get("value"); v != nil {
 			return e.result(v, "")
@@ -291,7 +290,7 @@ func (p *Plan) passed(e *evaluator, m *node) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	o, ok := v.(*Object)
+	o, ok := v.(*orderedMap)
 	if ok {
 		if inner, has := o.Get("value"); has {
 			p.noteSecret(o.isSecret("value"))
@@ -301,13 +300,15 @@ func (p *Plan) passed(e *evaluator, m *node) (any, error) {
 			if e.rt == nil && p.options.Secret == nil {
 				return Unknown, nil
 			}
-			return p.secret(ref, m.path())
+			return p.resolveSecret(ref, m.path())
 		}
 	}
-	return nil, m.errorf("a parameter of a deployment is an object with value or reference")
+	return nil, m.errorf("a deployment parameter must be an object with value or reference")
 }
 
-func (p *Plan) wholeParameters(e *evaluator, t *Template, ps *node, values map[string]any, secure map[string]secrecy) (map[string]any, error) {
+func (p *Plan) parametersFromExpression(
+	e *evaluator, t *Template, ps *node, values map[string]any, secure map[string]secrecy,
+) (map[string]any, error) {
 	reads := p.secretReads
 	v, err := e.result(ps, "")
 	if err != nil && e.rt == nil && errors.Is(err, errRuntime) {
@@ -319,20 +320,20 @@ func (p *Plan) wholeParameters(e *evaluator, t *Template, ps *node, values map[s
 	if err != nil {
 		return nil, err
 	}
-	o, ok := v.(*Object)
+	o, ok := v.(*orderedMap)
 	if !ok {
-		return nil, ps.errorf("the parameters of a deployment must be an object, they are of type %s", typeName(v))
+		return nil, ps.errorf("the parameters of a deployment must be an object, got %s", typeName(v))
 	}
 	all := p.secrecyOf(ps, reads)
 	for _, k := range o.Keys() {
 		secure[strings.ToLower(k)] = all
-		entry, _ := o.values[k].(*Object)
+		entry, _ := o.values[k].(*orderedMap)
 		if entry == nil {
-			return nil, ps.errorf("a parameter of a deployment is an object with value or reference")
+			return nil, ps.errorf("a deployment parameter must be an object with value or reference")
 		}
 		inner, has := entry.Get("value")
 		if ref, is := entry.Get("reference"); is && !has {
-			if inner, err = p.secret(ref, ps.path()+"."+k); err != nil {
+			if inner, err = p.resolveSecret(ref, ps.path()+"."+k); err != nil {
 				return nil, err
 			}
 			secure[strings.ToLower(k)] = isSecret
@@ -345,37 +346,36 @@ func (p *Plan) wholeParameters(e *evaluator, t *Template, ps *node, values map[s
 	return values, nil
 }
 
-// nestedConfigs evaluates extensionConfigs: an object by alias, each an
-// object of entries or an expression that answers one, such as
-// extensions('k8s').config.
+// nestedConfigs evaluates extensionConfigs, which maps each alias to an object of entries or to an expression
+// that returns one, such as extensions('k8s').config.
 func (p *Plan) nestedConfigs(e *evaluator, n *node) (map[string]map[string]any, error) {
 	if n == nil {
 		return nil, nil
 	}
-	if err := n.want("extensionConfigs", kindObject); err != nil {
+	if err := n.expectKind("extensionConfigs", kindObject); err != nil {
 		return nil, err
 	}
 	out := map[string]map[string]any{}
-	for _, m := range n.members {
+	for _, m := range n.fields {
 		v, err := e.result(m, "")
 		if e.rt == nil && errors.Is(err, errRuntime) {
-			continue // not known yet
+			continue // The configuration is not known yet.
 		}
 		if err != nil {
 			return nil, err
 		}
-		o, ok := v.(*Object)
+		o, ok := v.(*orderedMap)
 		if !ok {
-			return nil, m.errorf("the configuration of an extension must be an object, it is of type %s", typeName(v))
+			return nil, m.errorf("the configuration of an extension must be an object, got %s", typeName(v))
 		}
 		config := Export(o).(map[string]any)
 		for k, entry := range config {
-			given, ok := entry.(map[string]any)
+			fields, ok := entry.(map[string]any)
 			if !ok {
 				return nil, m.errorf("the entry %q must be an object with value or keyVaultReference", k)
 			}
 			if c := m.get(k); c != nil && p.tainted(c) || m.kind == kindString && p.tainted(m) {
-				given["secure"] = true
+				fields["secure"] = true
 			}
 		}
 		out[m.key] = config

@@ -23,57 +23,56 @@ func (k kind) String() string {
 	return [...]string{"null", "a boolean", "a number", "a string", "an array", "an object"}[k]
 }
 
-// node is one value of the document with the place where it stands.
+// node is a JSON value with its position in the source.
 type node struct {
-	line, col int // of the first character, 1-based; col counts characters
+	line, col int // 1-based position of the first character; col counts characters
 
-	parent *node
-	key    string // the member's name, in an object
-	at     int    // the index, in an array
+	parent     *node
+	key        string // the field's name, in an object
+	arrayIndex int    // the index, in an array
 
-	value   any    // bool, int64, float64 for the scalar kinds
-	text    string // of a string, unescaped
-	members []*node
-	index   map[string]*node // members by lower-case name
-	items   []*node
+	value  any    // bool, int64, float64 for the scalar kinds
+	text   string // the unescaped value of a string
+	fields []*node
+	index  map[string]*node // fields by lower-case name
+	items  []*node
 
-	// expr is the compiled text of a string that is an expression; literal is
-	// the value of one that is not.
+	// expr is the compiled expression of a string. If the string is not an expression, literal is its value.
 	expr    expression
 	literal string
-	// keyExpr is the compiled key of a member whose name is an expression.
+	// keyExpr is the compiled key of a field whose name is an expression.
 	keyExpr expression
 
-	// size is the length of the text that it was read from, in bytes.
+	// size is the length of the node's source, in bytes.
 	size int
-	// loopNames are the loops that a resource came from whose loop the parent
-	// of its template has expanded.
+	// loopNames holds the names of the loop that produced this resource, if the parent deployment expanded the
+	// loop.
 	loopNames []string
 
 	kind kind
-	// own marks the template of a nested deployment with a scope of its own:
-	// its expressions are not the parent's.
-	own bool
-	// resource marks a resource.
+	// innerScope marks the template of a nested deployment with inner scope. The parent does not evaluate its
+	// expressions.
+	innerScope bool
+	// resource marks a resource declaration.
 	resource bool
-	// unknown marks what the parent of a nested template does not know yet.
+	// unknown marks a value that the parent deployment does not know yet.
 	unknown bool
-	// data marks a value that was computed, not written by the template's author;
-	// dataKey says the same of the member's name. Data is never compiled.
+	// data marks a value that was computed rather than written by the template's author, and dataKey marks a
+	// computed key. Data is never compiled.
 	data, dataKey bool
 	// secret marks data that was computed from a secret.
 	secret bool
 }
 
-// path is the JSON path of the node: resources.redis.properties.spec.ports[0].
+// path returns the JSON path of the node, such as resources.redis.properties.spec.ports[0].
 func (n *node) path() string {
 	if n == nil || n.parent == nil {
 		return "$"
 	}
 	if n.parent.kind == kindArray {
-		return n.parent.path() + "[" + strconv.Itoa(n.at) + "]"
+		return n.parent.path() + "[" + strconv.Itoa(n.arrayIndex) + "]"
 	}
-	key := clip(n.key)
+	key := truncate(n.key)
 	if strings.ContainsAny(key, ".[]'\" ") {
 		key = "['" + key + "']"
 	} else if n.parent.parent != nil {
@@ -85,8 +84,7 @@ func (n *node) path() string {
 	return n.parent.path() + key
 }
 
-// get returns the member of that name, without case; nil if there is none or
-// n is no object.
+// get returns the named field, ignoring case. It returns nil if there is none or n is not an object.
 func (n *node) get(name string) *node {
 	if n == nil || n.kind != kindObject {
 		return nil
@@ -94,20 +92,20 @@ func (n *node) get(name string) *node {
 	return n.index[strings.ToLower(name)]
 }
 
-// keys returns the names of an object's members. n may be nil.
+// keys returns the names of an object's fields. n may be nil.
 func (n *node) keys() (names []string) {
 	if n == nil {
 		return nil
 	}
-	for _, m := range n.members {
+	for _, m := range n.fields {
 		names = append(names, m.key)
 	}
 	return names
 }
 
-// exact returns the member of exactly that name.
-func (n *node) exact(name string) *node {
-	for _, m := range n.members {
+// getExact is like get but case-sensitive.
+func (n *node) getExact(name string) *node {
+	for _, m := range n.fields {
 		if m.key == name {
 			return m
 		}
@@ -115,8 +113,8 @@ func (n *node) exact(name string) *node {
 	return nil
 }
 
-// jsonReader parses JSON as templates have it: with // and /* */ comments and
-// strings that span lines. Unlike package document, it keeps the order and the position of every value.
+// jsonReader parses the JSON dialect of templates, which allows // and /* */ comments and multi-line strings.
+// Unlike package document, it preserves the order and position of every value.
 type jsonReader struct {
 	text      string
 	pos       int
@@ -125,8 +123,8 @@ type jsonReader struct {
 	depth     int
 	nodes     int
 	limits    Limits
-	// counted is the place up to which column has counted, to keep a text of
-	// one line linear.
+	// counted and columns cache the last offset and count of column, so that parsing one long line takes linear
+	// time.
 	counted, columns int
 }
 
@@ -136,17 +134,17 @@ func parseJSON(text string, limits Limits) (*node, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := r.space(); err != nil {
+	if err := r.skipSpace(); err != nil {
 		return nil, err
 	}
 	if r.pos < len(r.text) {
-		return nil, r.errorf("text after the end of the template")
+		return nil, r.errorf("unexpected text after the end of the template")
 	}
 	return n, nil
 }
 
 func (r *jsonReader) errorf(format string, args ...any) error {
-	return invalid("$", r.line, r.column(), format, args...)
+	return errorAt("$", r.line, r.column(), format, args...)
 }
 
 func (r *jsonReader) column() int {
@@ -161,7 +159,7 @@ func (r *jsonReader) column() int {
 
 func (r *jsonReader) newline() { r.line++; r.lineStart = r.pos }
 
-func (r *jsonReader) space() error {
+func (r *jsonReader) skipSpace() error {
 	for r.pos < len(r.text) {
 		switch c := r.text[r.pos]; {
 		case c == '\n':
@@ -175,7 +173,7 @@ func (r *jsonReader) space() error {
 		case strings.HasPrefix(r.text[r.pos:], "/*"):
 			end := strings.Index(r.text[r.pos+2:], "*/")
 			if end < 0 {
-				return r.errorf("a comment that starts here has no end")
+				return r.errorf("unterminated comment")
 			}
 			for stop := r.pos + 2 + end + 2; r.pos < stop; {
 				r.pos++
@@ -200,11 +198,11 @@ func (r *jsonReader) accept(c byte) bool {
 }
 
 func (r *jsonReader) value() (*node, error) {
-	if err := r.space(); err != nil {
+	if err := r.skipSpace(); err != nil {
 		return nil, err
 	}
 	if r.pos >= len(r.text) {
-		return nil, r.errorf("the template ends where a value is expected")
+		return nil, r.errorf("unexpected end of the template: expected a value")
 	}
 	if r.nodes++; r.nodes > r.limits.Nodes {
 		return nil, r.errorf("the template has more than %d values", r.limits.Nodes)
@@ -227,7 +225,7 @@ func (r *jsonReader) value() (*node, error) {
 		return n, err
 	case c == '"':
 		n.kind = kindString
-		s, err := r.str()
+		s, err := r.scanString()
 		n.text = s
 		return n, err
 	case c == '-' || c >= '0' && c <= '9':
@@ -243,33 +241,33 @@ func (r *jsonReader) value() (*node, error) {
 		}
 	}
 	c, _ := utf8.DecodeRuneInString(r.text[r.pos:])
-	return nil, r.errorf("%q where a value is expected", c)
+	return nil, r.errorf("expected a value, got %q", c)
 }
 
 func (r *jsonReader) object(n *node) error {
 	n.kind, n.index = kindObject, map[string]*node{}
-	var twins map[string]bool // names that differ from an earlier one only by case
+	var caseVariants map[string]bool // names that differ from an earlier one only by case
 	r.pos++
 	for first := true; ; first = false {
-		if err := r.space(); err != nil {
+		if err := r.skipSpace(); err != nil {
 			return err
 		}
 		if first && r.accept('}') {
 			return nil
 		}
 		if r.pos >= len(r.text) || r.text[r.pos] != '"' {
-			return r.errorf("the name of a member, in double quotes, is expected")
+			return r.errorf("expected a field name in double quotes")
 		}
 		line, col := r.line, r.column()
-		key, err := r.str()
+		key, err := r.scanString()
 		if err != nil {
 			return err
 		}
-		if err := r.space(); err != nil {
+		if err := r.skipSpace(); err != nil {
 			return err
 		}
 		if !r.accept(':') {
-			return r.errorf("a colon is expected after %q", key)
+			return r.errorf("expected a colon after %q", key)
 		}
 		m, err := r.value()
 		if err != nil {
@@ -279,14 +277,14 @@ func (r *jsonReader) object(n *node) error {
 		lower := strings.ToLower(key)
 		if n.index[lower] == nil {
 			n.index[lower] = m
-		} else if n.index[lower].key == key || twins[key] {
-			return invalid(m.path(), line, col, "the member %q stands twice", key)
-		} else if twins == nil {
-			twins = map[string]bool{key: true}
+		} else if n.index[lower].key == key || caseVariants[key] {
+			return errorAt(m.path(), line, col, "the field %q appears twice", key)
+		} else if caseVariants == nil {
+			caseVariants = map[string]bool{key: true}
 		} else {
-			twins[key] = true
+			caseVariants[key] = true
 		}
-		n.members = append(n.members, m)
+		n.fields = append(n.fields, m)
 		if done, err := r.next('}'); done || err != nil {
 			return err
 		}
@@ -297,7 +295,7 @@ func (r *jsonReader) array(n *node) error {
 	n.kind = kindArray
 	r.pos++
 	for first := true; ; first = false {
-		if err := r.space(); err != nil {
+		if err := r.skipSpace(); err != nil {
 			return err
 		}
 		if first && r.accept(']') {
@@ -307,16 +305,16 @@ func (r *jsonReader) array(n *node) error {
 		if err != nil {
 			return err
 		}
-		n.adopt(m)
+		n.appendChild(m)
 		if done, err := r.next(']'); done || err != nil {
 			return err
 		}
 	}
 }
 
-// next reads a comma, or the closing character and then answers true.
+// next consumes a comma or the closing character, and reports whether it was the closing character.
 func (r *jsonReader) next(closing byte) (bool, error) {
-	if err := r.space(); err != nil {
+	if err := r.skipSpace(); err != nil {
 		return false, err
 	}
 	switch {
@@ -325,7 +323,7 @@ func (r *jsonReader) next(closing byte) (bool, error) {
 	case r.accept(closing):
 		return true, nil
 	}
-	return false, r.errorf("a comma or %q is expected", rune(closing))
+	return false, r.errorf("expected a comma or %q", rune(closing))
 }
 
 func (r *jsonReader) number(n *node) error {
@@ -335,7 +333,7 @@ func (r *jsonReader) number(n *node) error {
 	}
 	v, err := parseNumber(r.text[start:r.pos])
 	if err != nil {
-		return r.errorf("%q is not a number of JSON", r.text[start:r.pos])
+		return r.errorf("%q is not a valid JSON number", r.text[start:r.pos])
 	}
 	n.kind, n.value = kindNumber, v
 	return nil
@@ -360,8 +358,8 @@ func parseNumber(s string) (any, error) {
 	return f, nil
 }
 
-func (r *jsonReader) str() (string, error) {
-	line, col := r.line, r.column() // for a string without end
+func (r *jsonReader) scanString() (string, error) {
+	line, col := r.line, r.column() // An unterminated string is reported at its start.
 	r.pos++
 	from := r.pos
 	for r.pos < len(r.text) && r.text[r.pos] != '"' && r.text[r.pos] != '\\' && r.text[r.pos] != '\n' {
@@ -389,7 +387,7 @@ func (r *jsonReader) str() (string, error) {
 			}
 		}
 	}
-	return "", invalid("$", line, col, "a string that starts here has no end")
+	return "", errorAt("$", line, col, "unterminated string")
 }
 
 func (r *jsonReader) escape(b *strings.Builder) error {
@@ -403,7 +401,7 @@ func (r *jsonReader) escape(b *strings.Builder) error {
 		return nil
 	}
 	if c != 'u' {
-		return r.errorf("%q is not an escape of JSON", `\`+string(c))
+		return r.errorf("%q is not a valid JSON escape", `\`+string(c))
 	}
 	u, ok := r.hex(r.pos + 2)
 	if !ok {
@@ -417,7 +415,7 @@ func (r *jsonReader) escape(b *strings.Builder) error {
 		}
 	}
 	if utf16.IsSurrogate(u) {
-		return r.errorf("half of a surrogate pair is not a character")
+		return r.errorf("unpaired UTF-16 surrogate")
 	}
 	b.WriteRune(u)
 	return nil
@@ -432,29 +430,29 @@ func (r *jsonReader) hex(at int) (rune, bool) {
 }
 
 func (n *node) errorf(format string, args ...any) error {
-	return invalid(n.path(), n.line, n.col, format, args...)
+	return errorAt(n.path(), n.line, n.col, format, args...)
 }
 
-// want returns an error if the node exists and is of another kind.
-func (n *node) want(what string, k kind) error {
+// expectKind returns an error if the node exists and is of another kind.
+func (n *node) expectKind(what string, k kind) error {
 	if n == nil || n.kind == k {
 		return nil
 	}
-	return n.errorf("%s must be %s, it is %s", what, k, n.kind)
+	return n.errorf("%s must be %s, got %s", what, k, n.kind)
 }
 
-// section returns the contents of an optional member, which must be of the given kind.
+// section returns the contents of an optional field, which must be of the given kind.
 func (n *node) section(name string, k kind) ([]*node, error) {
 	m := n.get(name)
-	return m.contents(), m.want(name, k)
+	return m.children(), m.expectKind(name, k)
 }
 
-// raw writes the node as JSON, expressions as they stand.
+// raw returns the value of the node without evaluating its expressions.
 func (n *node) raw() any {
 	switch n.kind {
 	case kindObject:
-		o := NewObject()
-		for _, m := range n.members {
+		o := newOrderedMap()
+		for _, m := range n.fields {
 			o.Set(m.key, m.raw())
 		}
 		return o

@@ -22,7 +22,7 @@ type decimal struct {
 
 // decimalOf converts a number.
 func decimalOf(v any) decimal {
-	text, negative := strings.CutPrefix(toText(v), "-")
+	text, negative := strings.CutPrefix(toString(v), "-")
 	text, exponent, _ := strings.Cut(text, "e")
 	whole, fraction, _ := strings.Cut(text, ".")
 	power, _ := strconv.Atoi(exponent) // A missing exponent is zero.
@@ -59,7 +59,7 @@ func (d decimal) round(n int) decimal {
 	return decimal{d.negative, string(head), d.point}
 }
 
-// digit returns the digit that counts 10^power.
+// digit returns the digit with the place value 10^power.
 func (d decimal) digit(power int) byte {
 	if i := d.point - 1 - power; i >= 0 && i < len(d.digits) {
 		return d.digits[i]
@@ -82,7 +82,7 @@ func formatNumber(v any, form string) (string, error) {
 	case len(form) > 1:
 		var err error
 		if precision, err = strconv.Atoi(form[1:]); err != nil || precision > maxPrecision {
-			return "", failf("the number format %q asks for more than %d digits", form, maxPrecision)
+			return "", failf("the number format %q specifies more than %d digits", form, maxPrecision)
 		}
 	case letter == 'e':
 		precision = 6
@@ -92,11 +92,11 @@ func formatNumber(v any, form string) (string, error) {
 	return formatStandard(v, form[:1], precision)
 }
 
-// formatStandard writes a number in the format that one letter names.
+// formatStandard formats a number with a one-letter standard format.
 func formatStandard(v any, letter string, precision int) (string, error) {
 	integer, isInteger := v.(int64)
 	if !isInteger && strings.ContainsAny(letter, "bBdDxX") {
-		return "", failf("the number format %q needs an integer of 64 bits", letter)
+		return "", failf("the number format %q requires a 64-bit integer", letter)
 	}
 	d, zeros := decimalOf(v), strings.Repeat("0", precision)
 	switch letter {
@@ -121,7 +121,7 @@ func formatStandard(v any, letter string, precision int) (string, error) {
 	case "g", "G", "r", "R":
 		if precision == 0 || strings.EqualFold(letter, "r") {
 			if isInteger {
-				return toText(v), nil
+				return toString(v), nil
 			}
 			precision = max(15, len(d.digits))
 		}

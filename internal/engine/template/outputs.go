@@ -9,54 +9,54 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// Body evaluates all of a resource that goes to its provider, when all that it
-// depends on has been made: location, tags, sku, properties and the like. Of a
-// resource of an import it is properties alone. The map is the caller's.
+// Body evaluates the fields of a resource that are sent to its provider, such as location, tags, sku and
+// properties. An extension resource has only properties. The resource's dependencies must have been deployed.
+// The caller owns the returned map.
 func (p *Plan) Body(r *Resource, rt Runtime) (map[string]any, error) {
-	p.begin(&r.charged.body)
-	defer p.end(&r.charged.body)
+	p.beginEvaluation(&r.charged.body)
+	defer p.endEvaluation(&r.charged.body)
 	body, err := p.body(&evaluator{p: p, loops: r.loops, rt: rt}, r)
-	return body, p.fault(err)
+	return body, p.publicError(err)
 }
 
-// KnownBody is Body as far as it is known before the deployment. unknown are
-// the JSON pointers of what is not.
+// KnownBody returns the part of [Plan.Body] that is known before the deployment. unknown lists the JSON
+// pointers of the other values.
 func (p *Plan) KnownBody(r *Resource) (body map[string]any, unknown []string, err error) {
-	p.begin(&r.charged.body)
-	defer p.end(&r.charged.body)
+	p.beginEvaluation(&r.charged.body)
+	defer p.endEvaluation(&r.charged.body)
 	unknown = []string{}
 	body, err = p.body(&evaluator{p: p, loops: r.loops, unknown: &unknown}, r)
-	return body, unknown, p.fault(err)
+	return body, unknown, p.publicError(err)
 }
 
 func (p *Plan) body(e *evaluator, r *Resource) (map[string]any, error) {
 	e.resource = r
 	body := map[string]any{}
-	for _, m := range r.n.members {
-		if resourceMembers[strings.ToLower(m.key)] {
+	for _, m := range r.n.fields {
+		if resourceFields[strings.ToLower(m.key)] {
 			continue
 		}
 		v, err := e.result(m, e.join("", m.key))
 		if err != nil {
 			return nil, err
 		}
-		if _, gone := v.(missing); !gone {
+		if _, isUnresolved := v.(unresolved); !isUnresolved {
 			body[m.key] = Export(v)
 		}
 	}
 	return body, nil
 }
 
-// fault makes an error presentable: errRuntime, where nobody waits for it, gets
-// its place, and what secure parameters hold is taken out.
-func (p *Plan) fault(err error) error {
+// publicError prepares an error for callers of the package: it adds the position to an unhandled errRuntime and
+// redacts secrets.
+func (p *Plan) publicError(err error) error {
 	if err == nil {
 		return nil
 	}
-	var at *runtimeAt
+	var at *nodeRuntimeError
 	if errors.As(err, &at) {
 		e := core.AsError(at.n.errorf("%v", at.err))
-		err = core.Errorf(e.Code, "%w", &needsRuntime{e.Message}).WithTarget(e.Target)
+		err = core.Errorf(e.Code, "%w", &locatedRuntimeError{e.Message}).WithTarget(e.Target)
 	}
 	return p.secrets.Error(err)
 }
@@ -73,9 +73,9 @@ type Output struct {
 	Derived bool `json:"-"`
 }
 
-// OutputsValue is what reference() of a nested deployment answers as its
-// outputs: {name: {type, value}}, those of a secure type without value and
-// derived ones as a [Secret]. secure has the values of both: {name: value}.
+// OutputsValue converts outputs to the form that reference() returns for a nested deployment. public is {name:
+// {type, value}}, where outputs of a secure type have no value and derived values are wrapped in [Secret].
+// secure maps the names of both kinds to their values.
 func OutputsValue(outs []Output) (public, secure map[string]any) {
 	public, secure = map[string]any{}, map[string]any{}
 	for _, o := range outs {
@@ -93,28 +93,27 @@ func OutputsValue(outs []Output) (public, secure map[string]any) {
 	return public, secure
 }
 
-// Outputs evaluates the outputs, in the order of the template, those with a
-// false condition left out.
+// Outputs evaluates the outputs in template order, omitting those whose condition is false.
 func (p *Plan) Outputs(rt Runtime) ([]Output, error) {
-	p.begin(&p.chargedOutputs)
-	defer p.end(&p.chargedOutputs)
+	p.beginEvaluation(&p.chargedOutputs)
+	defer p.endEvaluation(&p.chargedOutputs)
 	outs, _, err := p.outputs(&evaluator{p: p, rt: rt})
-	return outs, p.fault(err)
+	return outs, p.publicError(err)
 }
 
-// KnownOutputs evaluates the outputs as far as they are known before the
-// deployment; unknown are the names of the others.
+// KnownOutputs evaluates the outputs that are known before the deployment. unknown lists the names of the
+// others.
 func (p *Plan) KnownOutputs() (outs []Output, unknown []string, err error) {
-	p.begin(&p.chargedOutputs)
-	defer p.end(&p.chargedOutputs)
+	p.beginEvaluation(&p.chargedOutputs)
+	defer p.endEvaluation(&p.chargedOutputs)
 	outs, unknown, err = p.outputs(&evaluator{p: p, unknown: &[]string{}})
-	return outs, unknown, p.fault(err)
+	return outs, unknown, p.publicError(err)
 }
 
 func (p *Plan) outputs(e *evaluator) (outs []Output, unknown []string, err error) {
 	for _, n := range p.t.outputs {
-		holds, err := p.holds(e, n.get("condition"))
-		if err == nil && !holds {
+		enabled, err := p.evalCondition(e, n.get("condition"))
+		if err == nil && !enabled {
 			continue
 		}
 		start, reads := p.charged, p.secretReads
@@ -142,20 +141,20 @@ func (p *Plan) outputs(e *evaluator) (outs []Output, unknown []string, err error
 		declared := p.t.secureOutputs[n]
 		secure := declared || s.secret || p.secretReads > reads
 		if declared {
-			if err := e.concealComputed(v); err != nil {
+			if err := e.registerComputedSecret(v); err != nil {
 				return nil, nil, err
 			}
 		}
-		if bad := p.checkValue(n, v, "output "+strconv.Quote(n.key), secure); bad != nil {
-			return nil, nil, n.errorf("%s", bad.Message)
+		if typeErr := p.checkValue(n, v, "output "+strconv.Quote(n.key), secure); typeErr != nil {
+			return nil, nil, n.errorf("%s", typeErr.Message)
 		}
 		outs = append(outs, Output{Name: n.key, Type: q.typeName(), Value: Export(v), Secure: secure, Derived: secure && !declared})
 	}
 	return outs, unknown, nil
 }
 
-// holds evaluates a condition; without one it is true.
-func (p *Plan) holds(e *evaluator, c *node) (bool, error) {
+// evalCondition evaluates a condition. A missing condition is true.
+func (p *Plan) evalCondition(e *evaluator, c *node) (bool, error) {
 	if c == nil {
 		return true, nil
 	}
@@ -163,12 +162,12 @@ func (p *Plan) holds(e *evaluator, c *node) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	if _, gone := v.(missing); gone {
+	if _, isUnresolved := v.(unresolved); isUnresolved {
 		return false, errRuntime
 	}
 	b, ok := v.(bool)
 	if !ok {
-		return false, c.errorf("a condition must be a bool, it is of type %s", typeName(v))
+		return false, c.errorf("a condition must be a bool, got %s", typeName(v))
 	}
 	return b, nil
 }
@@ -180,7 +179,7 @@ func (p *Plan) output(e *evaluator, n *node) (any, error) {
 	}
 	input := c.get("input")
 	if input == nil || c.get("count") == nil {
-		return nil, c.errorf("the copy of an output has count and input")
+		return nil, c.errorf("the copy of an output must have count and input")
 	}
 	count, err := e.count(c.get("count"))
 	if err != nil {
@@ -191,17 +190,17 @@ func (p *Plan) output(e *evaluator, n *node) (any, error) {
 
 // Assertion is one assert of the template or of a resource.
 type Assertion struct {
-	// Name of the assert, and the symbol of the resource that it is of, "" for
-	// the template.
+	// Name is the name of the assert. Resource is the symbol of its resource, or empty for a template-level
+	// assert.
 	Name, Resource string
 	Holds          bool
 }
 
-// Asserts evaluates the asserts of the template and its resources. With rt nil it
-// leaves out those that need a running deployment.
+// Asserts evaluates the asserts of the template and its resources. If rt is nil, it omits those that need a
+// running deployment.
 func (p *Plan) Asserts(rt Runtime) ([]Assertion, error) {
-	p.begin(&p.chargedAsserts)
-	defer p.end(&p.chargedAsserts)
+	p.beginEvaluation(&p.chargedAsserts)
+	defer p.endEvaluation(&p.chargedAsserts)
 	var out []Assertion
 	each := func(e *evaluator, list []*node, of string) error {
 		for _, n := range list {
@@ -210,11 +209,11 @@ func (p *Plan) Asserts(rt Runtime) ([]Assertion, error) {
 				continue
 			}
 			if err != nil {
-				return p.fault(err)
+				return p.publicError(err)
 			}
 			b, ok := v.(bool)
 			if !ok {
-				return n.errorf("an assert must be a bool, it is of type %s", typeName(v))
+				return n.errorf("an assert must be a bool, got %s", typeName(v))
 			}
 			out = append(out, Assertion{n.key, of, b})
 		}
@@ -225,7 +224,7 @@ func (p *Plan) Asserts(rt Runtime) ([]Assertion, error) {
 	}
 	for _, r := range p.Resources {
 		if a := r.n.get("asserts"); a != nil && !r.Uncertain {
-			if err := each(&evaluator{p: p, rt: rt, loops: r.loops}, a.members, r.Symbol); err != nil {
+			if err := each(&evaluator{p: p, rt: rt, loops: r.loops}, a.fields, r.Symbol); err != nil {
 				return nil, err
 			}
 		}
@@ -235,14 +234,13 @@ func (p *Plan) Asserts(rt Runtime) ([]Assertion, error) {
 
 // ResourceOptions are a resource's @options.
 type ResourceOptions struct {
-	// OnlyIfNotExists leaves a resource that exists as it is.
+	// OnlyIfNotExists leaves an existing resource unchanged.
 	OnlyIfNotExists bool
-	// RetryOn are the codes of errors after which the resource is tried again,
-	// RetryCount times at most.
+	// RetryOn lists the error codes on which the resource is retried, at most RetryCount times.
 	RetryOn    []string
 	RetryCount int
-	// WaitUntil says that the resource is done when [Plan.Ready] answers true,
-	// within MaxWait (0: the engine's own bound).
+	// WaitUntil is true if the deployment must wait until [Plan.Ready] returns true. MaxWait limits the wait;
+	// zero selects the engine's default.
 	WaitUntil bool
 	MaxWait   time.Duration
 
@@ -260,25 +258,25 @@ func (p *Plan) Options(r *Resource) (ResourceOptions, error) {
 	if list == nil {
 		return o, nil
 	}
-	if err := list.want("@options", kindObject); err != nil {
+	if err := list.expectKind("@options", kindObject); err != nil {
 		return o, err
 	}
 	e := &evaluator{p: p, loops: r.loops}
-	for _, m := range list.members {
+	for _, m := range list.fields {
 		if allowed := r.optionNames(); !containsFold(allowed, m.key) {
-			return o, p.fault(m.errorf("this resource has no option %q (it takes: %s)", m.key, listOr(allowed, "none")))
+			return o, p.publicError(m.errorf("this resource has no option %q (allowed: %s)", m.key, listOr(allowed, "none")))
 		}
 		var err error
 		switch strings.ToLower(m.key) {
 		case "onlyifnotexists":
 			o.OnlyIfNotExists = isEnabled(m)
 		case "retryon":
-			err = e.retryOption(&o, m, m.contents())
+			err = e.retryOption(&o, m, m.children())
 		case "waituntil":
-			err = e.waitOption(&o, m, m.contents())
+			err = e.waitOption(&o, m, m.children())
 		}
 		if err != nil {
-			return o, p.fault(err)
+			return o, p.publicError(err)
 		}
 	}
 	return o, nil
@@ -307,30 +305,30 @@ func isEnabled(option *node) bool {
 
 func (e *evaluator) retryOption(o *ResourceOptions, m *node, args []*node) error {
 	if len(args) == 0 {
-		return m.errorf("retryOn has a list of codes")
+		return m.errorf("retryOn requires a list of error codes")
 	}
 	o.RetryCount = 1
 	for _, a := range args {
-		v, err := e.start(a, "retryOn")
+		v, err := e.static(a, "retryOn")
 		if err != nil {
 			return err
 		}
 		switch v := v.(type) {
 		case int64:
 			if v < 0 || v > 100 {
-				return a.errorf("the count of retryOn is from 0 to 100")
+				return a.errorf("the count of retryOn must be from 0 to 100")
 			}
 			o.RetryCount = int(v)
 		case []any:
 			for _, c := range v {
 				code, ok := c.(string)
 				if !ok {
-					return a.errorf("the codes of retryOn are strings")
+					return a.errorf("the error codes of retryOn must be strings")
 				}
 				o.RetryOn = append(o.RetryOn, code)
 			}
 		default:
-			return a.errorf("retryOn has a list of codes and a count")
+			return a.errorf("retryOn accepts only a list of error codes and a count")
 		}
 	}
 	return nil
@@ -342,30 +340,30 @@ func (e *evaluator) waitOption(o *ResourceOptions, m *node, args []*node) error 
 			o.WaitUntil, o.until, o.n = true, c, a
 			continue
 		}
-		v, err := e.start(a, "waitUntil")
+		v, err := e.static(a, "waitUntil")
 		if err != nil {
 			return err
 		}
 		text, _ := v.(string)
 		d, ok := parseDuration(text)
 		if !ok {
-			return a.errorf("waitUntil has a lambda and a duration such as PT10M")
+			return a.errorf("waitUntil accepts only a lambda and a duration such as PT10M")
 		}
 		start := time.Date(2000, 1, 1, 0, 0, 0, 0, time.UTC)
-		o.MaxWait = d.after(start).Sub(start)
+		o.MaxWait = d.addTo(start).Sub(start)
 	}
 	if !o.WaitUntil {
-		return m.errorf("waitUntil has a lambda")
+		return m.errorf("waitUntil requires a lambda")
 	}
 	return nil
 }
 
 // Ready evaluates the lambda of waitUntil for the live resource.
 func (p *Plan) Ready(r *Resource, o ResourceOptions, live map[string]any, rt Runtime) (bool, error) {
-	p.begin(&r.charged.ready)
-	defer p.end(&r.charged.ready)
+	p.beginEvaluation(&r.charged.ready)
+	defer p.endEvaluation(&r.charged.ready)
 	e := &evaluator{p: p, loops: r.loops, rt: rt}
-	v, err := Import(live)
+	v, err := importValue(live)
 	if err != nil {
 		return false, err
 	}
@@ -374,11 +372,11 @@ func (p *Plan) Ready(r *Resource, o ResourceOptions, live map[string]any, rt Run
 		v, err = f(v)
 	}
 	if err != nil {
-		return false, p.fault(e.locate(o.n, placed(err, &call{off: o.until.offset(), name: "waitUntil"})))
+		return false, p.publicError(e.locate(o.n, wrapCallError(err, &call{off: o.until.offset(), name: "waitUntil"})))
 	}
 	b, ok := v.(bool)
 	if !ok {
-		return false, o.n.errorf("the lambda of waitUntil must answer a bool, it answered a value of type %s", typeName(v))
+		return false, o.n.errorf("the lambda of waitUntil must return a bool, got %s", typeName(v))
 	}
 	return b, nil
 }

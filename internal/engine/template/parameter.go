@@ -24,9 +24,9 @@ type Parameter struct {
 type parameter struct {
 	name string
 	def  *node
-	// nullable: by its declaration, or by the type that it refers to.
+	// nullable is true if the declaration or the type that it refers to is nullable.
 	nullable bool
-	// secure says that its type is, or holds, a secure type.
+	// secure is true if the type is or contains a secure type.
 	secure bool
 }
 
@@ -53,7 +53,7 @@ func (t *Template) readParameters(root *node) error {
 		return root.get("parameters").errorf("%d parameters; the limit is %d", len(ps), t.limits.Parameters)
 	}
 	for _, m := range ps {
-		if err := m.want("a parameter", kindObject); err != nil {
+		if err := m.expectKind("a parameter", kindObject); err != nil {
 			return err
 		}
 		p := &parameter{name: m.key, def: m, secure: t.secureType(m)}
@@ -63,14 +63,14 @@ func (t *Template) readParameters(root *node) error {
 		p.nullable = isTrue(m.get("nullable")) || isTrue(t.resolveType(m).get("nullable"))
 		t.parameters = append(t.parameters, p)
 		if other := t.paramIndex[strings.ToLower(m.key)]; other != nil {
-			return m.errorf("the parameters %q and %q differ by case only, and are the same: rename one", other.name, m.key)
+			return m.errorf("the parameters %q and %q differ only in case: rename one", other.name, m.key)
 		}
 		t.paramIndex[strings.ToLower(m.key)] = p
 	}
 	return nil
 }
 
-// resolveType follows $ref; nil when the definition is missing or loops.
+// resolveType follows $ref. It returns nil if the definition is missing or circular.
 func (t *Template) resolveType(def *node) *node {
 	for range 16 {
 		ref := def.get("$ref")
@@ -111,23 +111,23 @@ func (t *Template) resolveType(def *node) *node {
 // checkType checks the declaration of a type, not a value.
 func (t *Template) checkType(def *node, depth int) error {
 	if depth > 16 {
-		return nil // a recursive definition: checked already
+		return nil // A recursive definition has been checked by now.
 	}
-	if err := onlyMembers(def, "a parameter or type", typeMemberNames); err != nil {
+	if err := checkAllowedFields(def, "a parameter or type", typeFieldNames); err != nil {
 		return err
 	}
 	if ref := def.get("$ref"); ref != nil {
 		target := t.resolveType(def)
 		if target == nil {
-			return ref.errorf("%q refers to no definition of this template", ref.text)
+			return ref.errorf("%q is not defined in this template", ref.text)
 		}
 		return nil
 	}
 	typ := def.get("type")
 	if typ == nil {
-		return nil // anything
+		return nil // Any value is allowed.
 	}
-	if err := typ.want("a type", kindString); err != nil {
+	if err := typ.expectKind("a type", kindString); err != nil {
 		return err
 	}
 	switch strings.ToLower(typ.text) {
@@ -144,17 +144,17 @@ func (t *Template) checkType(def *node, depth int) error {
 	}
 	var inside []*node
 	if ps := def.get("properties"); ps != nil && ps.kind == kindObject {
-		inside = append(inside, ps.members...)
+		inside = append(inside, ps.fields...)
 	}
 	if ps := def.get("prefixItems"); ps != nil && ps.kind == kindArray {
 		inside = append(inside, ps.items...)
 	}
 	if m := def.get("discriminator").get("mapping"); m != nil {
-		inside = append(inside, m.members...)
+		inside = append(inside, m.fields...)
 	}
 	for _, d := range inside {
 		if d.kind != kindObject {
-			return d.errorf("a type must be an object, it is %s", d.kind)
+			return d.errorf("a type must be an object, got %s", d.kind)
 		}
 		if err := t.checkType(d, depth+1); err != nil {
 			return err
@@ -163,8 +163,8 @@ func (t *Template) checkType(def *node, depth int) error {
 	return nil
 }
 
-// mismatch is the error of a value that does not fit its declaration. It never
-// quotes the value.
+// mismatch returns the error for a value that does not match its declaration. The error never includes the
+// value.
 func mismatch(where, format string, args ...any) *core.Error {
 	return core.Errorf(core.CodeRecipeInvalid, "%s "+format, append([]any{where}, args...)...)
 }
@@ -178,26 +178,26 @@ type typeCheck struct {
 
 // checkValue checks a value against a declared type, within the budget.
 func (p *Plan) checkValue(def *node, v any, where string, secret bool) *core.Error {
-	bad := typeCheck{p, secret}.fit(def, v, where, 0)
+	typeErr := typeCheck{p, secret}.check(def, v, where, 0)
 	if err := p.budget.step(0); err != nil {
 		return core.AsError(err)
 	}
-	return bad
+	return typeErr
 }
 
-// shown returns a key of the value as errors may quote it.
-func (c typeCheck) shown(key string) string {
+// displayKey returns a key of the value in a form that is safe to include in errors.
+func (c typeCheck) displayKey(key string) string {
 	if c.secret {
 		return "…"
 	}
-	return clip(key)
+	return truncate(key)
 }
 
-// fit checks a value against the declaration of its type. where names the
-// value for errors: parameter "size", or parameter "size", property "cpu".
-func (c typeCheck) fit(def *node, v any, where string, depth int) *core.Error {
+// check validates a value against its declared type. where describes the value in errors, for example
+// `parameter "size", property "cpu",`.
+func (c typeCheck) check(def *node, v any, where string, depth int) *core.Error {
 	if depth > c.p.t.limits.Depth {
-		return mismatch(where, "nests too deep")
+		return mismatch(where, "is nested too deeply")
 	}
 	text, _ := v.(string)
 	if err := c.p.budget.step(2 + (len(where)+len(text))/bytesPerStep); err != nil {
@@ -214,22 +214,22 @@ func (c typeCheck) fit(def *node, v any, where string, depth int) *core.Error {
 		}
 		return mismatch(where, "is null")
 	}
-	if err := c.fitOne(full, v, where, depth); err != nil || full == def {
+	if err := c.checkConstraints(full, v, where, depth); err != nil || full == def {
 		return err
 	}
-	return c.fitOne(def, v, where, depth)
+	return c.checkConstraints(def, v, where, depth)
 }
 
-func (c typeCheck) fitOne(def *node, v any, where string, depth int) *core.Error {
+func (c typeCheck) checkConstraints(def *node, v any, where string, depth int) *core.Error {
 	if typ := def.get("type"); typ != nil {
 		want := strings.TrimPrefix(strings.ToLower(typ.text), "secure")
 		if want != typeName(v) {
-			return mismatch(where, "must be of type %s, it is %s", typ.text, typeName(v))
+			return mismatch(where, "must be of type %s, got %s", typ.text, typeName(v))
 		}
 	}
 	if allowed := def.get("allowedValues"); allowed != nil && !c.isAllowed(allowed, v) {
 		raw := allowed.raw()
-		return mismatch(where, "must be one of %s", clip(toJSON(raw)))
+		return mismatch(where, "must be one of %s", truncate(toJSON(raw)))
 	}
 	length := -1
 	switch v := v.(type) {
@@ -237,7 +237,7 @@ func (c typeCheck) fitOne(def *node, v any, where string, depth int) *core.Error
 		length = utf8.RuneCountInString(v)
 	case []any:
 		length = len(v)
-	case *Object:
+	case *orderedMap:
 		length = v.Len()
 	case int64:
 		if m := intOf(def.get("minValue")); m != nil && v < *m {
@@ -249,17 +249,17 @@ func (c typeCheck) fitOne(def *node, v any, where string, depth int) *core.Error
 	}
 	if length >= 0 {
 		if m := intOf(def.get("minLength")); m != nil && int64(length) < *m {
-			return mismatch(where, "must have a length of %d or more, it has %d", *m, length)
+			return mismatch(where, "must have a length of %d or more, got %d", *m, length)
 		}
 		if m := intOf(def.get("maxLength")); m != nil && int64(length) > *m {
-			return mismatch(where, "must have a length of %d or less, it has %d", *m, length)
+			return mismatch(where, "must have a length of %d or less, got %d", *m, length)
 		}
 	}
 	switch v := v.(type) {
 	case []any:
-		return c.fitArray(def, v, where, depth)
-	case *Object:
-		return c.fitObject(def, v, where, depth)
+		return c.checkArray(def, v, where, depth)
+	case *orderedMap:
+		return c.checkObject(def, v, where, depth)
 	}
 	return nil
 }
@@ -274,10 +274,10 @@ func intOf(n *node) *int64 {
 	return nil
 }
 
-// isAllowed: with array-valued members the whole value must match one; with
-// scalar members an array must be a subset.
+// isAllowed reports whether v is one of the allowed values. If none of them is an array, v may also be an array
+// of allowed values.
 func (c typeCheck) isAllowed(allowed *node, v any) bool {
-	member := func(v any) bool {
+	matches := func(v any) bool {
 		for _, a := range allowed.items {
 			if c.p.budget.step(1+a.size/elementBytes) != nil {
 				return false
@@ -289,17 +289,17 @@ func (c typeCheck) isAllowed(allowed *node, v any) bool {
 		}
 		return false
 	}
-	if member(v) {
+	if matches(v) {
 		return true
 	}
 	list, ok := v.([]any)
 	if !ok || slices.ContainsFunc(allowed.items, func(a *node) bool { return a.kind == kindArray }) {
 		return false
 	}
-	return !slices.ContainsFunc(list, func(item any) bool { return !member(item) })
+	return !slices.ContainsFunc(list, func(item any) bool { return !matches(item) })
 }
 
-func (c typeCheck) fitArray(def *node, v []any, where string, depth int) *core.Error {
+func (c typeCheck) checkArray(def *node, v []any, where string, depth int) *core.Error {
 	prefix, items := def.get("prefixItems"), def.get("items")
 	for i, e := range v {
 		d := items
@@ -312,7 +312,7 @@ func (c typeCheck) fitArray(def *node, v []any, where string, depth int) *core.E
 		case d.kind == kindBool && d.value == false:
 			return mismatch(where, "must have no more than %d items", i)
 		case d.kind == kindObject:
-			if err := c.fit(d, e, where+", an item,", depth+1); err != nil {
+			if err := c.check(d, e, where+", an item,", depth+1); err != nil {
 				return err
 			}
 		}
@@ -320,13 +320,13 @@ func (c typeCheck) fitArray(def *node, v []any, where string, depth int) *core.E
 	return nil
 }
 
-func (c typeCheck) fitObject(def *node, v *Object, where string, depth int) *core.Error {
+func (c typeCheck) checkObject(def *node, v *orderedMap, where string, depth int) *core.Error {
 	if d := def.get("discriminator"); d != nil {
-		return c.fitDiscriminated(d, v, where, depth)
+		return c.checkDiscriminated(d, v, where, depth)
 	}
 	props := def.get("properties")
 	if props != nil {
-		for _, p := range props.members {
+		for _, p := range props.fields {
 			if err := cmp.Or(c.p.budget.step(1), c.p.budget.chargeLookup(v, p.key)); err != nil {
 				return core.AsError(err)
 			}
@@ -338,7 +338,7 @@ func (c typeCheck) fitObject(def *node, v *Object, where string, depth int) *cor
 				}
 				return mismatch(where, "lacks the property %q", p.key)
 			}
-			if err := c.fit(p, value, where+", property \""+p.key+"\",", depth+1); err != nil {
+			if err := c.check(p, value, where+", property \""+p.key+"\",", depth+1); err != nil {
 				return err
 			}
 		}
@@ -353,11 +353,11 @@ func (c typeCheck) fitObject(def *node, v *Object, where string, depth int) *cor
 		}
 		if extra.kind == kindBool && extra.value == false {
 			names := props.keys()
-			return mismatch(where, "has the property %q, which its type does not declare%s", c.shown(k), didYouMean(k, names))
+			return mismatch(where, "has the property %q, which its type does not declare%s", c.displayKey(k), didYouMean(k, names))
 		}
 		if extra.kind == kindObject {
 			value, _ := v.Get(k)
-			if err := c.fit(extra, value, where+", property \""+c.shown(k)+"\",", depth+1); err != nil {
+			if err := c.check(extra, value, where+", property \""+c.displayKey(k)+"\",", depth+1); err != nil {
 				return err
 			}
 		}
@@ -365,22 +365,22 @@ func (c typeCheck) fitObject(def *node, v *Object, where string, depth int) *cor
 	return nil
 }
 
-func (c typeCheck) fitDiscriminated(d *node, v *Object, where string, depth int) *core.Error {
+func (c typeCheck) checkDiscriminated(d *node, v *orderedMap, where string, depth int) *core.Error {
 	name, mapping := d.get("propertyName"), d.get("mapping")
 	if name == nil || mapping == nil {
 		return mismatch(where, "has a type whose discriminator lacks propertyName or mapping")
 	}
 	value, _ := v.Get(name.text)
 	text, _ := value.(string)
-	def := mapping.exact(text)
+	def := mapping.getExact(text)
 	if def == nil {
 		names := mapping.keys()
-		return mismatch(where, "must have a property %q of %s", name.text, strings.Join(names, ", "))
+		return mismatch(where, "must have the property %q set to one of %s", name.text, strings.Join(names, ", "))
 	}
-	return c.fit(def, v, where, depth+1)
+	return c.check(def, v, where, depth+1)
 }
 
-// checkSupplied refuses values that the template does not declare.
+// checkSupplied rejects values that the template does not declare.
 func (t *Template) checkSupplied(values map[string]any) error {
 	for _, name := range sortedNames(values) {
 		if !t.Declares(name) {

@@ -8,7 +8,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// ParameterFile is a parsed parameters file: what a deployment is given.
+// ParameterFile is a parsed deployment parameters file.
 type ParameterFile struct {
 	// Definitions are the external inputs that the file needs, by name.
 	Definitions map[string]InputDefinition
@@ -17,21 +17,23 @@ type ParameterFile struct {
 	limits Limits
 }
 
-// InputDefinition says what an external input is: its kind, such as
-// sys.envVar, and what that kind is configured with.
+// InputDefinition describes an external input by its kind, such as sys.envVar, and the configuration for that
+// kind.
 type InputDefinition struct {
 	Kind   string
 	Config any
 }
 
-// ParameterSources answer what a parameters file refers to. A nil one refuses
-// it.
+// ParameterSources resolves the secrets and external inputs that a parameters file refers to. If a function is
+// nil, references of that kind are rejected.
 type ParameterSources struct {
 	Secret func(SecretReference) (string, error)
 	Input  func(name string, d InputDefinition) (any, error)
 }
 
-var parameterFileMembers = []string{"$schema", "contentVersion", "metadata", "parameters", "extensionConfigs", "externalInputs", "externalInputDefinitions", "usingConfig"}
+var parameterFileFields = []string{
+	"$schema", "contentVersion", "metadata", "parameters", "extensionConfigs", "externalInputs", "externalInputDefinitions", "usingConfig",
+}
 
 // ParseParameters reads a parameters file: {"parameters": {name: {"value"} or
 // {"reference"} or {"expression"}}}, or the bare object of parameters.
@@ -41,23 +43,23 @@ func ParseParameters(text []byte) (*ParameterFile, error) {
 	if err != nil {
 		return nil, core.Errorf(core.CodeRecipeInvalid, "the parameters file: %w", err)
 	}
-	if err := root.want("a parameters file", kindObject); err != nil {
+	if err := root.expectKind("a parameters file", kindObject); err != nil {
 		return nil, err
 	}
 	f := &ParameterFile{n: root, limits: limits, Definitions: map[string]InputDefinition{}}
 	if root.get("parameters") == nil && root.get("$schema") == nil && root.get("contentVersion") == nil {
-		outer := &node{kind: kindObject, line: 1, col: 1, index: map[string]*node{}} // the bare object
+		outer := &node{kind: kindObject, line: 1, col: 1, index: map[string]*node{}} // Wrap the bare object of parameters.
 		root.key = "parameters"
-		outer.adopt(root)
+		outer.appendChild(root)
 		f.n = outer
 	}
 	if err := f.checkSections(); err != nil {
 		return nil, err
 	}
-	for _, m := range f.n.get("externalInputDefinitions").contents() {
+	for _, m := range f.n.get("externalInputDefinitions").children() {
 		kind := m.get("kind")
 		if kind == nil || kind.kind != kindString {
-			return nil, m.errorf("an external input has a kind (a string)")
+			return nil, m.errorf("an external input must have a kind (a string)")
 		}
 		def := InputDefinition{Kind: kind.text}
 		if c := m.get("config"); c != nil {
@@ -69,27 +71,27 @@ func ParseParameters(text []byte) (*ParameterFile, error) {
 }
 
 func (f *ParameterFile) checkSections() error {
-	for _, m := range f.n.members {
-		if !containsFold(parameterFileMembers, m.key) {
-			return m.errorf("a parameters file has no member %q%s", m.key, didYouMean(m.key, parameterFileMembers))
+	for _, m := range f.n.fields {
+		if !containsFold(parameterFileFields, m.key) {
+			return m.errorf("a parameters file has no field %q%s", m.key, didYouMean(m.key, parameterFileFields))
 		}
 	}
 	if u := f.n.get("usingConfig"); u != nil && u.kind != kindNull {
-		return u.errorf("usingConfig is not supported: name the template and where it is deployed on the command line")
+		return u.errorf("usingConfig is not supported: specify the template and the deployment scope on the command line")
 	}
 	for _, name := range []string{"parameters", "extensionConfigs", "externalInputs", "externalInputDefinitions"} {
-		if err := f.n.get(name).want(name, kindObject); err != nil {
+		if err := f.n.get(name).expectKind(name, kindObject); err != nil {
 			return err
 		}
 	}
 	if ps := f.n.get("parameters"); ps != nil {
-		if len(ps.members) > f.limits.Parameters {
-			return ps.errorf("%d parameters; the limit is %d", len(ps.members), f.limits.Parameters)
+		if len(ps.fields) > f.limits.Parameters {
+			return ps.errorf("%d parameters; the limit is %d", len(ps.fields), f.limits.Parameters)
 		}
-		if err := ps.distinctMembers(); err != nil {
+		if err := ps.checkDistinctFields(); err != nil {
 			return err
 		}
-		for _, m := range ps.members {
+		for _, m := range ps.fields {
 			if err := checkParameterEntry(m); err != nil {
 				return err
 			}
@@ -99,28 +101,27 @@ func (f *ParameterFile) checkSections() error {
 }
 
 func checkParameterEntry(m *node) error {
-	if err := m.want("a parameter", kindObject); err != nil {
+	if err := m.expectKind("a parameter", kindObject); err != nil {
 		return err
 	}
 	n := 0
-	for _, x := range m.members {
+	for _, x := range m.fields {
 		switch strings.ToLower(x.key) {
 		case "value", "reference", "keyvaultreference", "expression":
 			n++
 		case "metadata":
 		default:
-			return x.errorf("a parameter's value has no member %q: it has value, reference or expression", x.key)
+			return x.errorf("a parameter has no field %q: use value, reference or expression", x.key)
 		}
 	}
 	if n != 1 {
-		return m.errorf("%q has one of value, reference and expression", m.key)
+		return m.errorf("%q must have exactly one of value, reference and expression", m.key)
 	}
 	return nil
 }
 
-// Values resolves the file: the values of parameters, and the configurations of
-// extensions for Options.ExtensionConfigs. A value that is text is text, even
-// when it looks like an expression; an error quotes none.
+// Values returns the parameter values, and the extension configurations for [Options.ExtensionConfigs]. String
+// values are never evaluated, even if they look like expressions. Errors never include values.
 func (f *ParameterFile) Values(s ParameterSources) (params map[string]any, extensions map[string]map[string]any, err error) {
 	return f.values(s, newShared(f.limits))
 }
@@ -137,24 +138,24 @@ func (f *ParameterFile) values(s ParameterSources, run *shared) (params map[stri
 	}
 	e := &evaluator{p: p}
 	params = map[string]any{}
-	for _, m := range f.n.get("parameters").contents() {
+	for _, m := range f.n.get("parameters").children() {
 		if params[m.key], err = f.value(e, m); err != nil {
-			return nil, nil, p.fault(err)
+			return nil, nil, p.publicError(err)
 		}
 	}
 	extensions = map[string]map[string]any{}
-	for _, x := range f.n.get("extensionConfigs").contents() {
-		if err := x.want("the configuration of an extension", kindObject); err != nil {
+	for _, x := range f.n.get("extensionConfigs").children() {
+		if err := x.expectKind("the configuration of an extension", kindObject); err != nil {
 			return nil, nil, err
 		}
 		config := map[string]any{}
-		for _, m := range x.members {
+		for _, m := range x.fields {
 			if err := checkParameterEntry(m); err != nil {
 				return nil, nil, err
 			}
 			v, err := f.value(e, m)
 			if err != nil {
-				return nil, nil, p.fault(err)
+				return nil, nil, p.publicError(err)
 			}
 			config[m.key] = map[string]any{"value": v, "secure": m.get("value") == nil && m.get("expression") == nil}
 		}
@@ -165,7 +166,7 @@ func (f *ParameterFile) values(s ParameterSources, run *shared) (params map[stri
 
 func (f *ParameterFile) inputs(s ParameterSources) (map[string]any, error) {
 	out := map[string]any{}
-	for _, m := range f.n.get("externalInputs").contents() {
+	for _, m := range f.n.get("externalInputs").children() {
 		if v := m.get("value"); v != nil {
 			out[m.key] = Export(v.raw())
 		}
@@ -175,7 +176,7 @@ func (f *ParameterFile) inputs(s ParameterSources) (map[string]any, error) {
 			continue
 		}
 		if s.Input == nil {
-			return nil, f.n.get("externalInputDefinitions").errorf("the external input %q (%s) has no value: pass it", name, d.Kind)
+			return nil, f.n.get("externalInputDefinitions").errorf("the external input %q (%s) has no value: provide one", name, d.Kind)
 		}
 		v, err := s.Input(name, d)
 		if err != nil {
@@ -191,10 +192,10 @@ func (f *ParameterFile) value(e *evaluator, m *node) (any, error) {
 		return Export(v.raw()), nil
 	}
 	if r := cmp.Or(m.get("reference"), m.get("keyVaultReference")); r != nil {
-		return e.p.secret(r.raw(), m.path())
+		return e.p.resolveSecret(r.raw(), m.path())
 	}
 	x := m.get("expression")
-	if err := x.want("an expression", kindString); err != nil {
+	if err := x.expectKind("an expression", kindString); err != nil {
 		return nil, err
 	}
 	c := &node{kind: kindString, line: x.line, col: x.col, key: x.key, parent: x.parent, text: x.text}

@@ -11,138 +11,131 @@ import (
 	"github.com/radial-project/radial/internal/core/redact"
 )
 
-// Options are what a plan is made from.
+// Options are the inputs of a plan.
 type Options struct {
-	// Parameters are the values of declared parameters, as encoding/json makes
-	// them. Text is text: it is never evaluated.
+	// Parameters are the values of declared parameters, as decoded by encoding/json. Strings are never
+	// evaluated as expressions.
 	Parameters map[string]any
-	// ExtensionConfigs are the deployment's configurations of extensions: by
-	// alias and entry, {"value": …} or {"keyVaultReference": …}.
+	// ExtensionConfigs overrides the configuration of extensions, by alias and entry name. Each entry is
+	// {"value": …} or {"keyVaultReference": …}.
 	ExtensionConfigs map[string]map[string]any
 	// ExternalInputs are the values of externalInputs(), by name.
 	ExternalInputs map[string]any
 	// Deployment is the deployment's name, for deployment().name.
 	Deployment string
-	// Scope is the resource group that the deployment stands in, for ids.
+	// Scope is the resource group of the deployment. It is used to build resource IDs.
 	Scope core.ID
-	// At is the scope as text where it is none of a plane: a resource group of
-	// a subscription, a subscription, a management group, or "/" for the tenant.
+	// At replaces Scope for scopes outside a plane. It is the ID of an Azure resource group, subscription or
+	// management group, or "/" for the tenant.
 	At string
-	// Location is that of the resource group, or of the deployment; "" is
-	// "global".
+	// Location is the location of the resource group or deployment. It defaults to "global".
 	Location string
-	// Namespace is where objects of Kubernetes go when neither their body nor
-	// their import names one; "" makes that an error.
+	// Namespace is the default for Kubernetes objects whose body and import set no namespace. If it is empty,
+	// such objects are an error.
 	Namespace string
-	// Surroundings replace what resourceGroup(), subscription(), tenant(),
-	// managementGroup(), environment() and deployer() answer, by the name of
-	// the function.
-	Surroundings map[string]map[string]any
-	// Now and NewGUID are the sources of utcNow() and newGuid(); without them
-	// a template that uses these is refused.
+	// ContextOverrides overrides the results of resourceGroup(), subscription(), tenant(), managementGroup(),
+	// environment() and deployer(), by function name.
+	ContextOverrides map[string]map[string]any
+	// Now and NewGUID provide the results of utcNow() and newGuid(). If they are unset, calling those functions
+	// is an error.
 	Now     time.Time
 	NewGUID func() string
-	// Nest, when not nil, may change the options of a nested deployment before it
-	// is planned: they are the parent's where the deployment says nothing else.
+	// ConfigureNested, if not nil, may change the options of a nested deployment before it is planned. Options
+	// that the deployment does not set are inherited from the parent.
 	Nest func(r *Resource, o *Options)
-	// Conceal, when not nil, is told the value of every secure parameter, given
-	// or made by its default, before anything is made of it, and every value
-	// that is computed from a secret.
+	// Redact, if not nil, is called with the supplied or default value of every secure parameter before it is
+	// used, and with every value computed from a secret.
 	Conceal func(v any)
 	// IsSecret, when not nil, recognizes secrets inside parameters that are not
 	// declared secure, such as the context of a recipe.
 	IsSecret func(text string) bool
-	// Secret answers a reference to a key vault; nil refuses them.
+	// Secret resolves a key vault reference. If it is nil, such references are rejected.
 	Secret func(SecretReference) (string, error)
-	// Link loads a linked template, or the parameters of one; nil refuses them.
+	// Link loads a linked template or parameters file. If it is nil, links are rejected.
 	Link func(Link) ([]byte, error)
 	// URI is where this template came from, for relative links.
 	URI string
-	// Ask answers the functions that describe Azure: providers(), roleDefinitions()
-	// and those about zones. nil refuses them.
-	Ask func(Question) (any, error)
-	// CheckQuestion, when not nil, refuses a question that the [Asker] can never
-	// answer. It is called in previews too.
+	// QueryAzure evaluates the functions that describe Azure: providers(), roleDefinitions() and the zone
+	// functions. If it is nil, they are rejected.
+	QueryAzure func(Question) (any, error)
+	// CheckQuery, if not nil, rejects a query that the [Querier] does not support. It is also called in
+	// previews.
 	CheckQuestion func(Question) error
-	// Partial is for previews of nested deployments: an [Unknown] parameter in a
-	// condition, a count or a name makes a [Resource.Uncertain] resource instead of
-	// an error.
+	// Partial is for previews of nested deployments. If it is set, an [Unknown] parameter in a condition, count
+	// or name marks the resource as [Resource.Uncertain] instead of causing an error.
 	Partial bool
 }
 
-// Runtime answers what only a running deployment knows.
+// Runtime provides the state of a running deployment.
 type Runtime interface {
-	// Reference returns the live properties of a resource of the plan. It
-	// answers from memory: the plan evaluates one thing at a time.
+	// Reference returns the live properties of a resource of the plan. For a nested deployment it returns
+	// {"outputs": …}; see [OutputsValue]. It is called with the plan locked, so it must not do I/O.
 	//
-	// An error reaches the caller of the evaluation unchanged, so that an engine
-	// may answer "not at hand", read outside of the plan's lock, and ask again.
-	// For a nested deployment it answers {"outputs": …}, see [OutputsValue].
+	// Errors reach the caller of the evaluation unchanged, so an engine can report a cache miss, fetch the
+	// resource outside the lock and evaluate again.
 	Reference(r *Resource) (map[string]any, error)
 }
 
-// Question is what a template asks beyond the properties of its own resources.
+// Query is a request for runtime data other than the properties of the template's own resources.
 type Question struct {
-	// Function is "reference" (of a resource outside the template, or of a whole
-	// one), "target", a name that starts with list, or a function of Options.Ask.
+	// Function is "reference" (for an external resource or with Full), "target", a name that starts with
+	// "list", or a function handled by Options.QueryAzure.
 	Function string
-	// Resource is the resource of the plan that is meant, nil if it is another.
+	// Resource is the queried resource of the plan, or nil for an external resource.
 	Resource *Resource
-	// ID and APIVersion name the resource.
+	// ID and APIVersion identify the resource.
 	ID, APIVersion string
-	// Full asks for the whole resource, not only its properties.
+	// Full requests the whole resource, not only its properties.
 	Full bool
-	// Args are further arguments.
+	// Args are the remaining arguments of the call.
 	Args []any
 }
 
-// Asker is a [Runtime] that answers questions. One that is none refuses
-// list… functions and resources outside of the template.
+// Querier is a [Runtime] that supports queries. With any other Runtime, list*() functions and references to
+// external resources fail.
 type Asker interface {
 	Runtime
 	Ask(Question) (any, error)
 }
 
-// Plan is a template with values: the resources it asks for and how they
-// depend on each other. Its methods are safe for concurrent use.
+// Plan is a template with its parameters applied: the resources to deploy and their dependencies. Its methods
+// are safe for concurrent use.
 type Plan struct {
-	// Resources come in the order of the template, loops expanded, those with
-	// a false condition left out.
+	// Resources lists the resources in template order, with loops expanded and without those whose condition is
+	// false.
 	Resources []*Resource
 	// Extensions are the imports in the order of the template.
 	Extensions []*Extension
-	// Deleted are what deletedResources names. They go after the resources are
-	// made.
+	// Deleted lists the entries of deletedResources. They are deleted after the resources are deployed.
 	Deleted []*Deletion
 
 	t          *Template
 	options    Options
-	at         address
+	scope      scopeID
 	extensions map[string]*Extension
 	*shared
-	// secure are parameters that are secrets though they are not declared so:
-	// the parent made them of its secure ones.
+	// secure records the parameters that the parent derived from secrets, even if they are not declared secure.
 	secure map[string]secrecy
 
-	mu     sync.Mutex // guards what follows, and evaluation
+	mu     sync.Mutex // guards the fields below and serializes evaluation
 	params map[*parameter]*lazyValue
 	vars   map[string]*lazyValue
-	// charged is the memory of the current evaluation. The other two are that of
-	// the last evaluation of the outputs and of the asserts.
+	// charged is the memory charged to the current evaluation. chargedOutputs and chargedAsserts hold the
+	// charges of the last evaluation of the outputs and asserts.
 	charged, chargedOutputs, chargedAsserts int
 	// secretReads counts how often an evaluation has read a secret.
 	secretReads int
-	// self caches the result of deployment().
-	self *Object
+	// deploymentObject caches the result of deployment().
+	deploymentObject *orderedMap
 
-	all   []*Resource // skipped ones too
+	all   []*Resource // includes skipped resources
 	index map[string][]*Resource
 	ids   map[string]*Resource
 	// aliases are the other names of resources, used when index has no match.
 	aliases map[string][]*Resource
-	// unnamed says that a partial plan has resources whose names are not known yet.
-	unnamed bool
-	// loopNames are names of loops, empty ones too.
+	// hasUnknownNames is true if a partial plan has resources whose names are not known yet.
+	hasUnknownNames bool
+	// loopNames holds the names of all loops, including empty ones.
 	loopNames map[string]bool
 }
 
@@ -157,52 +150,51 @@ func newShared(limits Limits) *shared { return &shared{budget: budget{limits: li
 
 // Resource is one resource of a plan.
 type Resource struct {
-	// Symbol names it in errors and as the local id of its output: its
-	// symbolic name, redis or workers[2], or Type/name in the classic form.
+	// Symbol identifies the resource in errors and is the local ID of its output resource. It is the symbolic
+	// name, such as redis or workers[2], or Type/name in a classic template.
 	Symbol string
-	// Extension is the import that it belongs to, nil for a resource of the
-	// control plane itself.
+	// Extension is the resource's import, or nil for a control plane resource.
 	Extension *Extension
-	// Type and APIVersion, such as apps/Deployment and v1.
+	// Type and APIVersion are, for example, apps/Deployment and v1.
 	Type       string
 	APIVersion string
-	// Name and ID of a resource of the control plane; "" and zero under an
-	// import.
+	// Name and ID identify a control plane resource. They are empty for an extension resource.
 	Name string
 	ID   core.ID
-	// ResourceID is the id as text, of any plane; At is the scope that it is in.
+	// ResourceID is the ID as a string, for any plane. At is the ID of the resource's scope.
 	ResourceID string
 	At         string
-	// Existing resources are read, not made.
+	// Existing is true if the resource is only read, not deployed.
 	Existing bool
-	// Skipped says that its condition is false.
+	// Skipped is true if the resource's condition is false.
 	Skipped bool
-	// Uncertain says that whether, how often or under which name it is made is
-	// not known before the deployment (Options.Partial).
+	// Uncertain is true if the resource's condition, count or name is not known before the deployment; see
+	// [Options.Partial].
 	Uncertain bool
-	// Deployment says that it is a nested deployment: see [Plan.Nested].
+	// Deployment is true for a nested deployment; see [Plan.Nested].
 	Deployment bool
-	// Patch says that the body is merged into the live resource.
+	// Patch is true if the body is merged into the live resource.
 	Patch bool
-	// DependsOn are the resources to be made before, in the plan's order, each
-	// once; by dependsOn, by reference(), and by serial loops.
+	// DependsOn lists the resources to deploy first, in plan order and without duplicates. They come from
+	// dependsOn, reference() and serial loops.
 	DependsOn []*Resource
-	// Line is where it stands in the template.
+	// Line is the line of the resource's declaration in the template.
 	Line int
 
 	n     *node
 	loops []loop
 	order int
-	// charged is the memory of the last evaluation of each kind, see Plan.begin.
+	// charged is the memory of the last evaluation of each kind, see Plan.beginEvaluation.
 	charged struct{ body, nested, ready int }
 }
 
-// Errorf makes an error at the resource's place in the template.
+// Errorf returns an error located at the resource.
 func (r *Resource) Errorf(format string, args ...any) *core.Error {
-	return invalid(r.n.path(), r.n.line, r.n.col, format, args...)
+	return errorAt(r.n.path(), r.n.line, r.n.col, format, args...)
 }
 
-// Plan evaluates all that is known before anything is made.
+// Plan evaluates the parameters, conditions, loops and dependencies, which must be known before the deployment
+// starts.
 func (t *Template) Plan(o Options) (*Plan, error) {
 	return t.plan(o, newShared(t.limits), nil)
 }
@@ -213,11 +205,11 @@ func (t *Template) plan(o Options, s *shared, secure map[string]secrecy) (*Plan,
 		ids: map[string]*Resource{}, loopNames: map[string]bool{}, extensions: map[string]*Extension{}}
 	switch {
 	case o.At != "":
-		p.at = address(strings.TrimRight(o.At, "/"))
+		p.scope = scopeID(strings.TrimRight(o.At, "/"))
 	case !o.Scope.IsZero():
-		p.at = address(o.Scope.String())
+		p.scope = scopeID(o.Scope.String())
 	}
-	return p, p.fault(p.build())
+	return p, p.publicError(p.build())
 }
 
 func (p *Plan) build() error {
@@ -251,11 +243,11 @@ func (p *Plan) build() error {
 	}
 	for _, x := range p.Extensions {
 		if len(x.Unknown) > 0 {
-			x.deps = p.readBy(e, x.d.config)
+			x.deps = p.referencedResources(e, x.d.config)
 		}
 	}
 	for _, r := range p.Resources {
-		if err := p.connect(r); err != nil {
+		if err := p.resolveDependencies(r); err != nil {
 			return err
 		}
 	}
@@ -269,8 +261,8 @@ func (p *Plan) build() error {
 	return p.checkDeleted()
 }
 
-// checkDeleted refuses a resource that is deployed and deleted, as far as the
-// ids are known; the rest is found when they are.
+// checkDeleted rejects a resource that is both deployed and deleted. Resources whose IDs are not known yet are
+// checked when their IDs are computed.
 func (p *Plan) checkDeleted() error {
 	if len(p.Deleted) == 0 {
 		return nil
@@ -280,7 +272,7 @@ func (p *Plan) checkDeleted() error {
 			continue
 		}
 		if s, err := r.Extension.Scope(r.Extension.Config); err == nil && s != nil && lookup(r.Extension.Config, "namespace") == nil {
-			continue // the scope's target may have the namespace
+			continue // The scope's target may provide the namespace.
 		}
 		if _, _, err := p.ExtensionID(r, nil); err != nil {
 			return err
@@ -305,14 +297,14 @@ func (p *Plan) readParameters(values map[string]any) error {
 		case given && raw == Unknown:
 			cell.state = cellUnknown
 		case given:
-			v, err := Import(raw)
+			v, err := importValue(raw)
 			if err != nil {
 				return core.Errorf(core.CodeRecipeInvalid, "parameter %q: %w", q.name, err)
 			}
 			if v == nil && q.def.get("defaultValue") != nil && !q.nullable {
-				break // null asks for the default
+				break // A null value selects the default.
 			}
-			cell.state, cell.value, cell.given = cellDone, v, true
+			cell.state, cell.value, cell.supplied = cellDone, v, true
 			if p.options.IsSecret != nil && !cell.secret {
 				cell.secret = markKnownSecrets(v, p.options.IsSecret)
 			}
@@ -320,7 +312,8 @@ func (p *Plan) readParameters(values map[string]any) error {
 		case q.nullable:
 			cell.state = cellDone
 		default:
-			return core.Errorf(core.CodeRecipeInvalid, "parameter %q (%s) has no value and the template has no default for it", q.name, q.typeName()).
+			return core.Errorf(core.CodeRecipeInvalid, "parameter %q (%s) has no value and the template has no default for it",
+				q.name, q.typeName()).
 				WithTarget("parameters." + q.name)
 		}
 	}
@@ -331,54 +324,54 @@ func (p *Plan) readParameters(values map[string]any) error {
 func (p *Plan) checkParameters() error {
 	e := &evaluator{p: p, in: inDefault}
 	for _, q := range p.t.parameters {
-		if p.isSecure(q) && p.params[q].given && p.t.depth == 0 {
-			p.conceal(p.params[q].value) // The size of the request bounds it.
+		if p.isSecure(q) && p.params[q].supplied && p.t.depth == 0 {
+			p.registerSecret(p.params[q].value) // The request size limit already covers this value.
 		}
 		v, err := e.parameter(q.name)
 		if p.awaitsParent(err) {
-			p.params[q].state = cellUnknown // its default needs an unknown one
+			p.params[q].state = cellUnknown // The default depends on an unknown parameter.
 			continue
 		}
 		if err != nil {
 			return e.locate(q.def, err)
 		}
 		if p.isSecure(q) {
-			if err := e.concealComputed(v); err != nil {
+			if err := e.registerComputedSecret(v); err != nil {
 				return err
 			}
 		}
-		if bad := p.checkValue(q.def, v, "parameter "+strconv.Quote(q.name), p.params[q].secret); bad != nil {
-			return bad.WithTarget("parameters." + q.name)
+		if typeErr := p.checkValue(q.def, v, "parameter "+strconv.Quote(q.name), p.params[q].secret); typeErr != nil {
+			return typeErr.WithTarget("parameters." + q.name)
 		}
-		if bad := fitsResource(q, v); bad != nil {
-			return bad.WithTarget("parameters." + q.name)
+		if typeErr := checkResourceParameter(q, v); typeErr != nil {
+			return typeErr.WithTarget("parameters." + q.name)
 		}
 	}
 	return nil
 }
 
-// Known evaluates the properties of a resource as far as they are known before
-// the deployment. unknown are the JSON pointers of what is not.
+// Known evaluates the properties of a resource that are known before the deployment. unknown lists the JSON
+// pointers of the others.
 func (p *Plan) Known(r *Resource) (props map[string]any, unknown []string, err error) {
-	p.begin(&r.charged.body)
-	defer p.end(&r.charged.body)
+	p.beginEvaluation(&r.charged.body)
+	defer p.endEvaluation(&r.charged.body)
 	unknown = []string{}
 	props, err = p.properties(&evaluator{p: p, loops: r.loops, unknown: &unknown}, r)
 	return props, unknown, err
 }
 
-// Properties evaluates the properties of a resource when all that it depends
-// on has been made. The map is the caller's.
+// Properties evaluates the properties of a resource whose dependencies have been deployed. The caller owns the
+// returned map.
 func (p *Plan) Properties(r *Resource, rt Runtime) (map[string]any, error) {
-	p.begin(&r.charged.body)
-	defer p.end(&r.charged.body)
+	p.beginEvaluation(&r.charged.body)
+	defer p.endEvaluation(&r.charged.body)
 	return p.properties(&evaluator{p: p, loops: r.loops, rt: rt}, r)
 }
 
 func (p *Plan) properties(e *evaluator, r *Resource) (map[string]any, error) {
 	e.resource = r
 	props, err := p.object(e, r.n.get("properties"))
-	return props, p.fault(err)
+	return props, p.publicError(err)
 }
 
 func (p *Plan) object(e *evaluator, n *node) (map[string]any, error) {
@@ -389,12 +382,12 @@ func (p *Plan) object(e *evaluator, n *node) (map[string]any, error) {
 	if err != nil {
 		return nil, err
 	}
-	if _, gone := v.(missing); gone {
+	if _, isUnresolved := v.(unresolved); isUnresolved {
 		return map[string]any{}, nil
 	}
-	o, ok := v.(*Object)
+	o, ok := v.(*orderedMap)
 	if !ok {
-		return nil, n.errorf("properties must be an object, they are of type %s", typeName(v))
+		return nil, n.errorf("properties must be an object, got %s", typeName(v))
 	}
 	return Export(o).(map[string]any), nil
 }

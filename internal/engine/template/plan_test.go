@@ -11,8 +11,8 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// parse wraps a body in what every template of language version 2.0 has.
-func parse(t *testing.T, body string) *Template {
+// mustParse parses a language version 2.0 template with the given top-level fields.
+func mustParse(t *testing.T, body string) *Template {
 	t.Helper()
 	tpl, err := Parse([]byte(symbolic(body)))
 	if err != nil {
@@ -26,14 +26,14 @@ func symbolic(body string) string {
 	 "config":{"namespace":"[concat('n','s')]"}}},` + body + `}`
 }
 
-// live answers references from a table by symbol.
-type live map[string]map[string]any
+// fakeRuntime is a Runtime that holds the properties of resources by symbol.
+type fakeRuntime map[string]map[string]any
 
-func (l live) Reference(r *Resource) (map[string]any, error) {
+func (l fakeRuntime) Reference(r *Resource) (map[string]any, error) {
 	if v, ok := l[r.Symbol]; ok {
 		return v, nil
 	}
-	return nil, fmt.Errorf("%s is not made", r.Symbol)
+	return nil, fmt.Errorf("%s is not deployed", r.Symbol)
 }
 
 func edges(p *Plan) map[string]string {
@@ -48,8 +48,8 @@ func edges(p *Plan) map[string]string {
 	return out
 }
 
-func TestPlanSymbolic(t *testing.T) {
-	tpl := parse(t, `"parameters":{"on":{"type":"bool"},"n":{"type":"int","defaultValue":2}},
+func TestPlanResolvesSymbolicLoopsAndDependencies(t *testing.T) {
+	tpl := mustParse(t, `"parameters":{"on":{"type":"bool"},"n":{"type":"int","defaultValue":2}},
 	 "resources":{
 	  "a":{"import":"k","type":"core/Secret@v1","properties":{"metadata":{"name":"a"}}},
 	  "off":{"condition":"[not(parameters('on'))]","import":"k","type":"core/Secret@v1","properties":{"x":"[fail('evaluated')]"}},
@@ -69,17 +69,18 @@ func TestPlanSymbolic(t *testing.T) {
 		t.Errorf("dependencies (-want +got):\n%s", diff)
 	}
 	r := p.Resources[2]
-	if r.Symbol != "each[1]" || r.Type != "core/ConfigMap" || r.APIVersion != "v1" || r.Extension.Provider != "Kubernetes" || r.Extension.Config["namespace"] != "ns" {
-		t.Errorf("resource: %+v %+v", r, r.Extension)
+	if r.Symbol != "each[1]" || r.Type != "core/ConfigMap" || r.APIVersion != "v1" || r.Extension.Provider != "Kubernetes" ||
+		r.Extension.Config["namespace"] != "ns" {
+		t.Errorf("got %+v with import %+v, want ConfigMap each[1] of Kubernetes in namespace ns", r, r.Extension)
 	}
 	props, unknown, err := p.Known(r)
 	if err != nil {
 		t.Fatal(err)
 	}
 	if diff := cmp.Diff(object{"metadata": object{"name": "m1"}}, props); diff != "" || len(unknown) != 1 || unknown[0] != "/v" {
-		t.Errorf("known before: unknown %v, %s", unknown, diff)
+		t.Errorf("got unknown pointers %v, want [/v]; known properties (-want +got):\n%s", unknown, diff)
 	}
-	props, err = p.Properties(r, live{"a": {"x": 3.0}})
+	props, err = p.Properties(r, fakeRuntime{"a": {"x": 3.0}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -88,11 +89,12 @@ func TestPlanSymbolic(t *testing.T) {
 	}
 }
 
-func TestPlanClassic(t *testing.T) {
+func TestPlanResolvesClassicNamesAndDependencies(t *testing.T) {
 	tpl, err := Parse([]byte(`{
 	 // comments are allowed
 	 "$schema":"https://schema.management.azure.com/schemas/2019-04-01/deploymentTemplate.json#","contentVersion":"1.0.0.0",
-	 "variables":{"copy":[{"name":"list","count":2,"input":"[copyIndex('list', 5)]"}],"o":{"copy":[{"name":"l","count":2,"input":{"i":"[copyIndex('l')]"}}]}},
+	 "variables":{"copy":[{"name":"list","count":2,"input":"[copyIndex('list', 5)]"}],
+	   "o":{"copy":[{"name":"l","count":2,"input":{"i":"[copyIndex('l')]"}}]}},
 	 "resources":[
 	  {"type":"A.B/c","apiVersion":"1","name":"x","properties":{"p":"[reference('y').q]","list":"[variables('list')]","o":"[variables('o')]"}},
 	  {"type":"A.B/c","apiVersion":"1","name":"y"},
@@ -108,9 +110,9 @@ func TestPlanClassic(t *testing.T) {
 		t.Errorf("dependencies (-want +got):\n%s", diff)
 	}
 	if got := p.Resources[2].ID.String(); got != "/planes/radius/local/resourceGroups/g/providers/A.B/c/y/d/z" {
-		t.Errorf("id %s", got)
+		t.Errorf("got ID %s, want A.B/c/y/d/z in group g", got)
 	}
-	props, err := p.Properties(p.Resources[0], live{"A.B/c/y": {"q": "Q"}})
+	props, err := p.Properties(p.Resources[0], fakeRuntime{"A.B/c/y": {"q": "Q"}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -120,8 +122,8 @@ func TestPlanClassic(t *testing.T) {
 	}
 }
 
-func TestUserFunctions(t *testing.T) {
-	tpl := parse(t, `"functions":[{"namespace":"my","members":{"twice":{"parameters":[{"name":"s","type":"string"}],
+func TestUserFunctionsAreCalledIgnoringCase(t *testing.T) {
+	tpl := mustParse(t, `"functions":[{"namespace":"my","members":{"twice":{"parameters":[{"name":"s","type":"string"}],
 	 "output":{"type":"string","value":"[concat(parameters('s'),parameters('s'))]"}}}}],
 	 "resources":{},"outputs":{"o":{"type":"string","value":"[my.TWICE('ab')]"}}`)
 	p, err := tpl.Plan(Options{})
@@ -130,13 +132,14 @@ func TestUserFunctions(t *testing.T) {
 	}
 	outs, err := p.Outputs(nil)
 	if err != nil || outs[0].Value != "abab" {
-		t.Errorf("got %v, %v", outs, err)
+		t.Errorf("Outputs = %v, %v; want abab", outs, err)
 	}
 }
 
-func TestOutputs(t *testing.T) {
-	tpl := parse(t, `"parameters":{"s":{"type":"securestring","defaultValue":"pw"}},
-	 "resources":{"a":{"import":"k","type":"core/Secret@v1","properties":{}},"e":{"existing":true,"import":"k","type":"core/Secret@v1","properties":{}}},
+func TestOutputsAreEvaluatedAndTypeChecked(t *testing.T) {
+	tpl := mustParse(t, `"parameters":{"s":{"type":"securestring","defaultValue":"pw"}},
+	 "resources":{"a":{"import":"k","type":"core/Secret@v1","properties":{}},"e":{"existing":true,"import":"k",
+	   "type":"core/Secret@v1","properties":{}}},
 	 "outputs":{"plain":{"type":"int","value":"[reference('a').n]"},"secret":{"type":"securestring","value":"[parameters('s')]"},
 	  "off":{"condition":false,"type":"string","value":"[fail('evaluated')]"},
 	  "many":{"type":"array","copy":{"count":2,"input":"[copyIndex()]"}},
@@ -146,32 +149,36 @@ func TestOutputs(t *testing.T) {
 		t.Fatal(err)
 	}
 	if !p.Resources[1].Existing {
-		t.Error("e is an existing resource")
+		t.Error("e.Existing = false, want true")
 	}
-	outs, err := p.Outputs(live{"a": {"n": int64(4)}})
+	outs, err := p.Outputs(fakeRuntime{"a": {"n": int64(4)}})
 	if err != nil {
 		t.Fatal(err)
 	}
 	want := []Output{{Name: "plain", Type: "int", Value: int64(4)}, {Name: "secret", Type: "securestring", Value: "pw", Secure: true},
-		{Name: "many", Type: "array", Value: list{int64(0), int64(1)}}, {Name: "full", Type: "object", Value: object{"type": "core/Secret", "apiVersion": "v1", "properties": object{"n": int64(4)}}}}
+		{Name: "many", Type: "array", Value: list{int64(0), int64(1)}},
+		{Name: "full", Type: "object", Value: object{"type": "core/Secret", "apiVersion": "v1", "properties": object{"n": int64(4)}}}}
 	if diff := cmp.Diff(want, outs); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
-	if _, err := p.Outputs(live{"a": {"n": "text"}}); err == nil || !strings.Contains(err.Error(), `output "plain" must be of type int, it is string`) {
-		t.Errorf("an output of the wrong type: %v", err)
+	if _, err := p.Outputs(fakeRuntime{"a": {"n": "text"}}); err == nil ||
+		!strings.Contains(err.Error(), `output "plain" must be of type int, got string`) {
+		t.Errorf("got %v, want a type error for output plain", err)
 	}
 	broken := errors.New("gone")
-	if _, err := p.Outputs(failing{broken}); !errors.Is(err, broken) {
-		t.Errorf("the runtime's error got lost: %v", err)
+	if _, err := p.Outputs(failingRuntime{broken}); !errors.Is(err, broken) {
+		t.Errorf("got %v, want the runtime's error", err)
 	}
 }
 
-type failing struct{ err error }
+type failingRuntime struct{ err error }
 
-func (f failing) Reference(*Resource) (map[string]any, error) { return nil, f.err }
+func (f failingRuntime) Reference(*Resource) (map[string]any, error) { return nil, f.err }
 
-func TestParameters(t *testing.T) {
-	tpl := parse(t, `"definitions":{"size":{"type":"object","properties":{"cpu":{"type":"int","minValue":1},"gpu":{"type":"bool","nullable":true}},"additionalProperties":false}},
+func TestParametersAreValidatedAgainstDeclarations(t *testing.T) {
+	tpl := mustParse(t,
+		`"definitions":{"size":{"type":"object","properties":{"cpu":{"type":"int","minValue":1},
+			"gpu":{"type":"bool","nullable":true}},"additionalProperties":false}},
 	 "parameters":{
 	  "name":{"type":"string","minLength":2,"maxLength":4},"kind":{"type":"string","allowedValues":["a","b"],"defaultValue":"a"},
 	  "secret":{"type":"secureString","minLength":3,"defaultValue":"xyz"},"n":{"type":"int","minValue":1,"maxValue":3,"defaultValue":1},
@@ -180,33 +187,36 @@ func TestParameters(t *testing.T) {
 	 "resources":{},"outputs":{"o":{"type":"array","value":"[createArray(parameters('none'), parameters('text'), parameters('TEXT'))]"}}`)
 	for name, c := range map[string]struct {
 		params map[string]any
-		want   string // of the error, "" for none
+		want   string // part of the error, or "" for success
 	}{
-		"good":                 {map[string]any{"name": "ab"}, ""},
-		"missing":              {map[string]any{}, `parameter "name" (string) has no value`},
-		"unknown name":         {map[string]any{"name": "ab", "knd": "a"}, `the template has no parameter "knd"; did you mean "kind"? (it declares: name, kind, secret`},
-		"too short":            {map[string]any{"name": "a"}, `parameter "name" must have a length of 2 or more, it has 1`},
-		"too long":             {map[string]any{"name": "abcde"}, `length of 4 or less`},
-		"wrong type":           {map[string]any{"name": 3}, `parameter "name" must be of type string, it is int`},
-		"not allowed":          {map[string]any{"name": "ab", "kind": "c"}, `must be one of ["a","b"]`},
-		"too large":            {map[string]any{"name": "ab", "n": 4}, `must be 3 or less`},
-		"subset":               {map[string]any{"name": "ab", "many": []any{"y", "x"}}, ""},
-		"no subset":            {map[string]any{"name": "ab", "many": []any{"z"}}, `must be one of`},
-		"defined type":         {map[string]any{"name": "ab", "size": map[string]any{"cpu": 2, "gpu": true}}, ""},
-		"inside defined type":  {map[string]any{"name": "ab", "size": map[string]any{"cpu": 0}}, `parameter "size", property "cpu", must be 1 or more`},
-		"lacks a property":     {map[string]any{"name": "ab", "size": map[string]any{}}, `lacks the property "cpu"`},
-		"undeclared property":  {map[string]any{"name": "ab", "size": map[string]any{"cpu": 1, "gpus": 1}}, `has the property "gpus", which its type does not declare; did you mean "gpu"?`},
+		"good":    {map[string]any{"name": "ab"}, ""},
+		"missing": {map[string]any{}, `parameter "name" (string) has no value`},
+		"unknown name": {map[string]any{"name": "ab", "knd": "a"},
+			`the template has no parameter "knd"; did you mean "kind"? (it declares: name, kind, secret`},
+		"too short":    {map[string]any{"name": "a"}, `parameter "name" must have a length of 2 or more, got 1`},
+		"too long":     {map[string]any{"name": "abcde"}, `length of 4 or less`},
+		"wrong type":   {map[string]any{"name": 3}, `parameter "name" must be of type string, got int`},
+		"not allowed":  {map[string]any{"name": "ab", "kind": "c"}, `must be one of ["a","b"]`},
+		"too large":    {map[string]any{"name": "ab", "n": 4}, `must be 3 or less`},
+		"subset":       {map[string]any{"name": "ab", "many": []any{"y", "x"}}, ""},
+		"not a subset": {map[string]any{"name": "ab", "many": []any{"z"}}, `must be one of`},
+		"defined type": {map[string]any{"name": "ab", "size": map[string]any{"cpu": 2, "gpu": true}}, ""},
+		"inside defined type": {map[string]any{"name": "ab", "size": map[string]any{"cpu": 0}},
+			`parameter "size", property "cpu", must be 1 or more`},
+		"lacks a property": {map[string]any{"name": "ab", "size": map[string]any{}}, `lacks the property "cpu"`},
+		"undeclared property": {map[string]any{"name": "ab", "size": map[string]any{"cpu": 1, "gpus": 1}},
+			`has the property "gpus", which its type does not declare; did you mean "gpu"?`},
 		"null":                 {map[string]any{"name": nil}, `parameter "name" is null`},
 		"text is never parsed": {map[string]any{"name": "[x]"}, ""},
 	} {
 		p, err := tpl.Plan(Options{Parameters: c.params})
 		switch {
 		case c.want == "" && err != nil:
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: unexpected error: %v", name, err)
 		case c.want != "" && (err == nil || !strings.Contains(err.Error(), c.want)):
 			t.Errorf("%s: got %v, want an error with %q", name, err, c.want)
 		case c.want != "" && core.CodeOf(err) != core.CodeRecipeInvalid:
-			t.Errorf("%s: code %s", name, core.CodeOf(err))
+			t.Errorf("%s: got code %s, want RecipeValidationFailed", name, core.CodeOf(err))
 		}
 		if name == "text is never parsed" && err == nil {
 			outs, err := p.Outputs(nil)
@@ -214,98 +224,111 @@ func TestParameters(t *testing.T) {
 				t.Fatal(err)
 			}
 			if diff := cmp.Diff(list{nil, "[x]", "[x]"}, outs[0].Value); diff != "" {
-				t.Errorf("%s: %s", name, diff)
+				t.Errorf("%s (-want +got):\n%s", name, diff)
 			}
 		}
 	}
 	_, err := tpl.Plan(Options{Parameters: map[string]any{"name": "ab", "secret": "s!"}})
 	if err == nil || strings.Contains(err.Error(), "s!") {
-		t.Errorf("the error of a secure value: %v", err)
+		t.Errorf("got %v, want an error that omits the secure value", err)
 	}
-	cycle := parse(t, `"parameters":{"a":{"type":"string","defaultValue":"[parameters('b')]"},"b":{"type":"string","defaultValue":"[parameters('a')]"}},"resources":{}`)
-	if _, err := cycle.Plan(Options{}); err == nil || !strings.Contains(err.Error(), `the default of parameter "a" leads back to itself`) {
-		t.Errorf("a cycle of defaults: %v", err)
+	cycle := mustParse(t,
+		`"parameters":{"a":{"type":"string","defaultValue":"[parameters('b')]"},
+			"b":{"type":"string","defaultValue":"[parameters('a')]"}},"resources":{}`)
+	if _, err := cycle.Plan(Options{}); err == nil || !strings.Contains(err.Error(), `the default value of parameter "a" depends on itself`) {
+		t.Errorf("got %v, want an error about circular defaults", err)
 	}
 }
 
-func TestFaultsOfTemplates(t *testing.T) {
+func TestInvalidTemplatesReportCauseAndPosition(t *testing.T) {
 	res := `"a":{"import":"k","type":"core/Secret@v1","properties":{}}`
 	for name, c := range map[string]struct{ text, want string }{
-		"not JSON":            {`{"a":`, "line 1, column 6"},
-		"comma":               {"{\"a\":1\n\"b\":2}", `(line 2, column 1): a comma or '}' is expected`},
-		"top member":          {`{"contentVersion":"1","resource":[]}`, `a template has no member "resource"; did you mean "resources"?`},
-		"no resources":        {`{"contentVersion":"1"}`, `the member "resources" is missing`},
-		"version":             {`{"contentVersion":"1","languageVersion":"9","resources":{}}`, `the language version "9" is not supported`},
-		"array in 2.0":        {`{"contentVersion":"1","languageVersion":"2.0","resources":[]}`, "must be an object"},
-		"object in classic":   {`{"contentVersion":"1","resources":{}}`, `need "languageVersion": "2.0"`},
-		"imports in classic":  {`{"contentVersion":"1","imports":{},"resources":[]}`, `imports need "languageVersion": "2.0"`},
-		"unknown import":      {symbolic(`"resources":{"a":{"import":"x","type":"t"}}`), `no import has the alias "x" (k)`},
-		"import and more":     {symbolic(`"resources":{"a":{"import":"k","extension":"k","type":"t"}}`), "import or extension, not both"},
-		"nested deployment":   {symbolic(`"resources":{"a":{"name":"n","type":"Microsoft.Resources/deployments"}}`), "a deployment has properties"},
-		"dangling dependency": {symbolic(`"resources":{` + res + `,"b":{"import":"k","type":"t@v1","dependsOn":["aa"]}}`), `resources.b.dependsOn[0] (line 2,`},
-		"dangling reference":  {symbolic(`"resources":{` + res + `},"outputs":{"o":{"type":"string","value":"[reference('b').x]"}}`), `the template has no resource "b"; did you mean "a"?`},
+		"not JSON":                {`{"a":`, "line 1, column 6"},
+		"comma":                   {"{\"a\":1\n\"b\":2}", `(line 2, column 1): expected a comma or '}'`},
+		"unknown top-level field": {`{"contentVersion":"1","resource":[]}`, `a template has no field "resource"; did you mean "resources"?`},
+		"no resources":            {`{"contentVersion":"1"}`, `the field "resources" is missing`},
+		"version":                 {`{"contentVersion":"1","languageVersion":"9","resources":{}}`, `the language version "9" is not supported`},
+		"array in 2.0":            {`{"contentVersion":"1","languageVersion":"2.0","resources":[]}`, "must be an object"},
+		"object in classic":       {`{"contentVersion":"1","resources":{}}`, `need "languageVersion": "2.0"`},
+		"imports in classic":      {`{"contentVersion":"1","imports":{},"resources":[]}`, `imports need "languageVersion": "2.0"`},
+		"unknown import":          {symbolic(`"resources":{"a":{"import":"x","type":"t"}}`), `no import has the alias "x" (k)`},
+		"import and extension":    {symbolic(`"resources":{"a":{"import":"k","extension":"k","type":"t"}}`), "import or extension, not both"},
+		"nested deployment": {symbolic(`"resources":{"a":{"name":"n","type":"Microsoft.Resources/deployments"}}`),
+			"a deployment must have properties"},
+		"dangling dependency": {symbolic(`"resources":{` + res + `,"b":{"import":"k","type":"t@v1","dependsOn":["aa"]}}`),
+			`resources.b.dependsOn[0] (line 2,`},
+		"dangling reference": {symbolic(`"resources":{` + res + `},"outputs":{"o":{"type":"string","value":"[reference('b').x]"}}`),
+			`the template has no resource "b"; did you mean "a"?`},
 		"cycle": {symbolic(`"resources":{"x":{"import":"k","type":"t@v1","dependsOn":["y"]},"y":{"import":"k","type":"t@v1","dependsOn":["z"]},
 		   "z":{"import":"k","type":"t@v1","properties":{"v":"[reference('x')]"}}}`), "resources depend on each other: x → y → z → x"},
-		"twice":                {symbolic(`"resources":{` + res + `,` + res + `}`), `the member "a" stands twice`},
-		"condition at runtime": {symbolic(`"resources":{` + res + `,"b":{"condition":"[reference('a').x]","import":"k","type":"t@v1"}}`), "a condition must be known before the deployment starts"},
-		"condition not bool":   {symbolic(`"resources":{"b":{"condition":"yes","import":"k","type":"t@v1"}}`), "a condition must be a bool, it is of type string"},
-		"skipped reference":    {symbolic(`"resources":{"b":{"condition":false,"import":"k","type":"t@v1"}},"outputs":{"o":{"type":"string","value":"[reference('b').x]"}}`), `"b" is not deployed: its condition is false`},
-		"type of a parameter":  {symbolic(`"parameters":{"p":{"type":"number"}},"resources":{}`), `"number" is not a type`},
-		"dangling $ref":        {symbolic(`"parameters":{"p":{"$ref":"#/definitions/x"}},"resources":{}`), "refers to no definition"},
-		"nested function":      {symbolic(`"functions":[{"namespace":"n","members":{"f":{"parameters":[],"output":{"type":"string","value":"[n.f()]"}}}}],"resources":{},"outputs":{"o":{"type":"string","value":"[n.f()]"}}`), "nest deeper"},
-		"name segments":        {`{"contentVersion":"1","resources":[{"type":"A.B/c/d","name":"x"}]}`, "needs a name of 2 segments, this one has 1"},
+		"twice": {symbolic(`"resources":{` + res + `,` + res + `}`), `the field "a" appears twice`},
+		"condition at runtime": {symbolic(`"resources":{` + res + `,"b":{"condition":"[reference('a').x]","import":"k","type":"t@v1"}}`),
+			"a condition must be known before the deployment starts"},
+		"condition not bool": {symbolic(`"resources":{"b":{"condition":"yes","import":"k","type":"t@v1"}}`),
+			"a condition must be a bool, got string"},
+		"skipped reference": {symbolic(`"resources":{"b":{"condition":false,"import":"k","type":"t@v1"}},
+			"outputs":{"o":{"type":"string","value":"[reference('b').x]"}}`), `"b" is not deployed: its condition is false`},
+		"type of a parameter": {symbolic(`"parameters":{"p":{"type":"number"}},"resources":{}`), `"number" is not a type`},
+		"dangling $ref":       {symbolic(`"parameters":{"p":{"$ref":"#/definitions/x"}},"resources":{}`), "is not defined in this template"},
+		"recursive function": {symbolic(`"functions":[{"namespace":"n",
+			"members":{"f":{"parameters":[],"output":{"type":"string","value":"[n.f()]"}}}}],"resources":{},
+			  "outputs":{"o":{"type":"string","value":"[n.f()]"}}`), "nest deeper"},
+		"name segments": {`{"contentVersion":"1","resources":[{"type":"A.B/c/d","name":"x"}]}`, "needs a name of 2 segments, got 1"},
 	} {
 		tpl, err := Parse([]byte(c.text))
 		if err == nil {
 			var p *Plan
 			if p, err = tpl.Plan(Options{}); err == nil {
-				_, err = p.Outputs(live{})
+				_, err = p.Outputs(fakeRuntime{})
 			}
 		}
 		if err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: got %v, want an error with %q", name, err, c.want)
 		} else if core.CodeOf(err) != core.CodeInvalidTemplate || !strings.Contains(err.Error(), "(line ") {
-			t.Errorf("%s: code %s, %v: the error must say where", name, core.CodeOf(err), err)
+			t.Errorf("%s: got code %s, %v; want InvalidTemplate with a position", name, core.CodeOf(err), err)
 		}
 	}
 }
 
-// TestLimits holds each bound at its edge.
-func TestLimits(t *testing.T) {
+func TestOversizedAndExpensiveTemplatesAreRejected(t *testing.T) {
 	many := func(n int) string {
-		return `{"contentVersion":"1","languageVersion":"2.0","imports":{"k":{"provider":"K"}},"resources":{"a":{"copy":{"name":"l","count":` + fmt.Sprint(n) + `},"import":"k","type":"t@v1"}}}`
+		return `{"contentVersion":"1","languageVersion":"2.0","imports":{"k":{"provider":"K"}},"resources":{"a":{"copy":{"name":"l","count":` +
+			fmt.Sprint(n) + `},"import":"k","type":"t@v1"}}}`
 	}
 	if err := plan(many(800)); err != nil {
-		t.Errorf("800 resources: %v", err)
+		t.Errorf("800 resources: unexpected error: %v", err)
 	}
 	if err := plan(many(801)); err == nil || !strings.Contains(err.Error(), "from 0 to 800") {
-		t.Errorf("801 resources: %v", err)
+		t.Errorf("801 resources: got %v, want a limit error", err)
 	}
 	expression := func(n int) string {
 		text := "['" + strings.Repeat("x", n-4) + "']"
 		return symbolic(`"resources":{},"outputs":{"o":{"type":"string","value":"` + text + `"}}`)
 	}
 	if err := plan(expression(24_576)); err != nil {
-		t.Errorf("an expression of 24,576 characters: %v", err)
+		t.Errorf("expression of 24,576 characters: unexpected error: %v", err)
 	}
 	if err := plan(expression(24_577)); err == nil || !strings.Contains(err.Error(), "the limit is 24576") {
-		t.Errorf("an expression of 24,577 characters: %v", err)
+		t.Errorf("expression of 24,577 characters: got %v, want a limit error", err)
 	}
-	if _, err := Parse([]byte(`"` + strings.Repeat("x", 4<<20-1) + `"`)); err == nil || !strings.Contains(err.Error(), "the limit is 4194304") {
-		t.Errorf("4 MiB and one byte: %v", err)
+	_, err := Parse([]byte(`"` + strings.Repeat("x", 4<<20-1) + `"`))
+	if err == nil || !strings.Contains(err.Error(), "the limit is 4194304") {
+		t.Errorf("4 MiB and one byte: got %v, want a limit error", err)
 	}
 	deep := strings.Repeat("[", 500) + strings.Repeat("]", 500)
 	if err := plan(symbolic(`"resources":{},"variables":{"v":` + deep + `}`)); err == nil || !strings.Contains(err.Error(), "nests deeper") {
-		t.Errorf("deep nesting: %v", err)
+		t.Errorf("deep nesting: got %v, want a limit error", err)
 	}
-	// Loops of loops, and text that doubles with every call.
+	// Nested loops and a string that doubles with every call must exhaust the budget.
 	bomb := `map(range(0,10000), lambda('i', map(range(0,10000), lambda('j', 1))))`
-	if err := plan(symbolic(`"resources":{},"outputs":{"o":{"type":"array","value":"[` + bomb + `]"}}`)); err == nil || !strings.Contains(err.Error(), "more than") {
-		t.Errorf("a hundred million steps: %v", err)
+	if err := plan(symbolic(`"resources":{},"outputs":{"o":{"type":"array","value":"[` + bomb + `]"}}`)); err == nil ||
+		!strings.Contains(err.Error(), "more than") {
+		t.Errorf("a hundred million steps: got %v, want a limit error", err)
 	}
 	doubling := `reduce(range(0,60), 'x', lambda('a','b', concat(lambdaVariables('a'),lambdaVariables('a'))))`
-	if err := plan(symbolic(`"resources":{},"outputs":{"o":{"type":"string","value":"[` + doubling + `]"}}`)); err == nil || !strings.Contains(err.Error(), "bytes of values") {
-		t.Errorf("2^60 characters: %v", err)
+	if err := plan(symbolic(`"resources":{},"outputs":{"o":{"type":"string","value":"[` + doubling + `]"}}`)); err == nil ||
+		!strings.Contains(err.Error(), "bytes of values") {
+		t.Errorf("2^60 characters: got %v, want a limit error", err)
 	}
 }
 
@@ -322,16 +345,19 @@ func plan(text string) error {
 	return err
 }
 
-// FuzzTemplate: whatever the text, evaluation ends, with a value or an error.
+// FuzzTemplate checks that evaluation of any input terminates with a value or an error.
 func FuzzTemplate(f *testing.F) {
 	f.Add(symbolic(`"resources":{"a":{"import":"k","type":"t@v1","properties":{"x":"[format('{0}', 1)]"}}}`))
 	f.Add(`{"contentVersion":"1","resources":[],"outputs":{"o":{"type":"string","value":"[concat('a', string(1))]"}}}`)
-	f.Add(nestedTemplate("inner", `,"parameters":{"name":{"value":"[parameters('name')]"}}`, `{"contentVersion":"1","parameters":{"name":{"type":"string"}},"resources":[],"outputs":{"x":{"type":"string","value":"y"}}}`))
-	f.Add(nestedTemplate("outer", "", `{"contentVersion":"1","resources":[{"copy":{"name":"l","count":2},"type":"A.B/c","apiVersion":"1","name":"[string(copyIndex())]"}]}`))
-	f.Add(fmt.Sprintf(deletion, "", "", `{"import":"k8s","id":"/planes/Kubernetes/type/x/properties.metadata.name/y"}`))
+	f.Add(nestedTemplate("inner", `,"parameters":{"name":{"value":"[parameters('name')]"}}`,
+		`{"contentVersion":"1","parameters":{"name":{"type":"string"}},"resources":[],"outputs":{"x":{"type":"string","value":"y"}}}`))
+	f.Add(nestedTemplate("outer", "",
+		`{"contentVersion":"1","resources":[{"copy":{"name":"l","count":2},"type":"A.B/c","apiVersion":"1","name":"[string(copyIndex())]"}]}`))
+	f.Add(fmt.Sprintf(deletionTemplate, "", "", `{"import":"k8s","id":"/planes/Kubernetes/type/x/properties.metadata.name/y"}`))
 	f.Fuzz(func(t *testing.T, text string) {
-		tpl, err := ParseWith([]byte(text), Limits{TextBytes: 1 << 16, Nodes: 5000, Depth: 50, ExpressionLength: 1000, Parameters: 20,
-			ResourceBytes: 1 << 15, Nested: 3, DeploymentName: 64, Variables: 20, Resources: 50, Outputs: 20, CopyCount: 50, Steps: 20_000, Bytes: 1 << 20})
+		tpl, err := parseWithLimits([]byte(text), Limits{TextBytes: 1 << 16, Nodes: 5000, Depth: 50, ExpressionLength: 1000, Parameters: 20,
+			ResourceBytes: 1 << 15, Nested: 3, DeploymentName: 64, Variables: 20, Resources: 50, Outputs: 20, CopyCount: 50,
+			Steps: 20_000, Bytes: 1 << 20})
 		if err != nil {
 			return
 		}
@@ -341,11 +367,11 @@ func FuzzTemplate(f *testing.F) {
 		}
 		for _, r := range p.Resources {
 			_, _, _ = p.Known(r)
-			_, _ = p.Properties(r, live{})
+			_, _ = p.Properties(r, fakeRuntime{})
 			if r.Extension != nil {
 				if id, known, err := p.ExtensionID(r, nil); known && err == nil {
 					if back, err := ParseExtensionID(id.String()); err != nil || !back.Equal(id) {
-						t.Fatalf("%s is read back as %s, %v", id, back, err)
+						t.Fatalf("ParseExtensionID(%s) = %s, %v; want the same ID", id, back, err)
 					}
 				}
 			}
@@ -357,12 +383,12 @@ func FuzzTemplate(f *testing.F) {
 				}
 			}
 		}
-		_, _ = p.Outputs(live{})
+		_, _ = p.Outputs(fakeRuntime{})
 	})
 }
 
-// FuzzExpression: whatever the text, parsing ends, with an expression or an
-// error that has a place inside it.
+// FuzzExpression checks that parsing any input returns an expression or an error with an offset inside the
+// input.
 func FuzzExpression(f *testing.F) {
 	for _, s := range []string{"[a('b', 1)[2].c]", "[x.y('it''s')]", "[-1]", "[a(]", "[['x']", "[a('\xff')]"} {
 		f.Add(s)
@@ -374,14 +400,15 @@ func FuzzExpression(f *testing.F) {
 		_, err := parseExpression(text, DefaultLimits())
 		var x *exprError
 		if err != nil && (!errors.As(err, &x) || x.off < 0 || x.off > len(text)) {
-			t.Fatalf("%q: %#v", text, err)
+			t.Fatalf("%q: got %#v, want an exprError with a valid offset", text, err)
 		}
 	})
 }
 
-// FuzzParameters: whatever the text, reading a parameters file ends.
+// FuzzParameters checks that reading any parameters file terminates.
 func FuzzParameters(f *testing.F) {
-	f.Add(`{"parameters":{"a":{"value":"[x]"},"b":{"expression":"[concat('a',externalInputs('i'))]"}},"externalInputDefinitions":{"i":{"kind":"k"}}}`)
+	f.Add(`{"parameters":{"a":{"value":"[x]"},"b":{"expression":"[concat('a',externalInputs('i'))]"}},
+		"externalInputDefinitions":{"i":{"kind":"k"}}}`)
 	f.Add(`{"a":{"reference":{"keyVault":{"id":"v"},"secretName":"s"}}}`)
 	f.Fuzz(func(t *testing.T, text string) {
 		file, err := ParseParameters([]byte(text))

@@ -2,9 +2,9 @@ package template
 
 import "strings"
 
-// doubleQuoted rewrites the single-quoted strings that json() accepts as strings of
-// JSON. All other text is copied, so the parser still finds its mistakes.
-func doubleQuoted(text string) string {
+// normalizeQuotes converts the single-quoted strings that json() accepts to JSON strings. Everything else is
+// copied unchanged, so the parser still reports syntax errors.
+func normalizeQuotes(text string) string {
 	if !strings.Contains(text, "'") {
 		return text
 	}

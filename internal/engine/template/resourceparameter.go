@@ -6,10 +6,9 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// fitsResource holds the value of a parameter that is declared by the type of a
-// resource (metadata.resourceType) to be the id of one: whoever passes another
-// resource is told before anything is done with it.
-func fitsResource(q *parameter, v any) *core.Error {
+// checkResourceParameter verifies that a parameter declared with metadata.resourceType holds the ID of a
+// resource of that type, so that a wrong ID is rejected before it is used.
+func checkResourceParameter(q *parameter, v any) *core.Error {
 	want := q.def.get("metadata").get("resourceType")
 	text, ok := v.(string)
 	if want == nil || want.kind != kindString || !ok {
@@ -19,15 +18,15 @@ func fitsResource(q *parameter, v any) *core.Error {
 	have, ok := typeOfResource(text)
 	switch {
 	case !ok:
-		return core.Errorf(core.CodeRecipeInvalid, "parameter %q must be the id of a resource of type %s (/…/providers/%s/<name>), and is no id of a resource", q.name, typ, typ)
+		return core.Errorf(core.CodeRecipeInvalid,
+			"parameter %q must be the id of a resource of type %s (/…/providers/%s/<name>), but is not a resource ID", q.name, typ, typ)
 	case !strings.EqualFold(have, typ):
-		return core.Errorf(core.CodeRecipeInvalid, "parameter %q must be the id of a resource of type %s, and is that of a %s", q.name, typ, have)
+		return core.Errorf(core.CodeRecipeInvalid, "parameter %q must be the id of a resource of type %s, got type %s", q.name, typ, have)
 	}
 	return nil
 }
 
-// typeOfResource is the type in the id of a resource of any plane: that after
-// the last /providers/.
+// typeOfResource returns the type that follows the last /providers/ in a resource ID of any plane.
 func typeOfResource(id string) (string, bool) {
 	const mark = "/providers/"
 	i := strings.LastIndex(strings.ToLower(id), mark)

@@ -11,17 +11,17 @@ import (
 // deploymentType is the type of nested deployments.
 const deploymentType = "Microsoft.Resources/deployments"
 
-// resourceMembers are the members of a resource that the engine reads itself;
+// resourceFields are the fields of a resource that the engine reads itself;
 // the others are its body.
-var resourceMembers = map[string]bool{
+var resourceFields = map[string]bool{
 	"condition": true, "type": true, "apiversion": true, "name": true, "dependson": true, "copy": true, "resources": true,
 	"comments": true, "existing": true, "import": true, "extension": true, "@options": true, "asserts": true, "scope": true,
 	"subscriptionid": true, "resourcegroup": true, "managementgroup": true, "id": true, "metadata": true, "method": true,
 	"apiprofile": true,
 }
 
-// bodyMembers are the other members that a resource may have.
-var bodyMembers = []string{
+// bodyFields are the other fields that a resource may have.
+var bodyFields = []string{
 	"location", "tags", "sku", "kind", "plan", "identity", "properties", "zones", "managedBy", "managedByExtended", "extendedLocation",
 	"eTag", "etag", "placement", "systemData",
 }
@@ -29,15 +29,15 @@ var bodyMembers = []string{
 func (t *Template) readResources(root *node) error {
 	list := root.get("resources")
 	if t.symbolic {
-		if err := list.want(`resources of language version 2.0`, kindObject); err != nil {
+		if err := list.expectKind(`resources of language version 2.0`, kindObject); err != nil {
 			return err
 		}
-		t.resources = list.members
+		t.resources = list.fields
 	} else {
 		if list.kind == kindObject {
 			return list.errorf(`resources as an object need "languageVersion": "2.0"`)
 		}
-		if err := list.want("resources", kindArray); err != nil {
+		if err := list.expectKind("resources", kindArray); err != nil {
 			return err
 		}
 		t.resources = list.items
@@ -54,7 +54,7 @@ func (t *Template) readResources(root *node) error {
 }
 
 func (t *Template) checkResource(r *node) error {
-	if err := r.want("a resource", kindObject); err != nil {
+	if err := r.expectKind("a resource", kindObject); err != nil {
 		return err
 	}
 	r.resource = true
@@ -66,14 +66,14 @@ func (t *Template) checkResource(r *node) error {
 	}
 	imp, ext := r.get("import"), r.get("extension")
 	if imp != nil && ext != nil {
-		return r.errorf("a resource has import or extension, not both")
+		return r.errorf("a resource can have import or extension, not both")
 	}
 	imp = cmp.Or(imp, ext)
 	typ := r.get("type")
 	if typ == nil && (imp == nil || r.get("id") == nil) || typ != nil && typ.kind != kindString {
-		return r.errorf("a resource has a type (a string)")
+		return r.errorf("a resource must have a type (a string)")
 	}
-	if err := t.checkMembers(r); err != nil {
+	if err := t.checkResourceFields(r); err != nil {
 		return err
 	}
 	native := true
@@ -88,11 +88,11 @@ func (t *Template) checkResource(r *node) error {
 			return err
 		}
 	} else if native && r.get("name") == nil {
-		return r.errorf("a resource without import has a name")
+		return r.errorf("a resource without an import must have a name")
 	} else if !native {
 		for _, name := range []string{"name", "location"} {
 			if m := r.get(name); m != nil {
-				return m.errorf("a resource of an import has no %s: its body is in properties", name)
+				return m.errorf("a resource with an import cannot have a top-level %s: put its body in properties", name)
 			}
 		}
 	}
@@ -110,8 +110,8 @@ func compactSize(n *node) int {
 	case n.kind != kindObject && n.kind != kindArray:
 		return n.size
 	}
-	bytes := 1 + max(1, len(n.contents())) // Brackets and commas.
-	for _, m := range n.contents() {
+	bytes := 1 + max(1, len(n.children())) // Brackets and commas.
+	for _, m := range n.children() {
 		bytes += compactSize(m)
 		if n.kind == kindObject {
 			bytes += len(m.key) + len(`"":`)
@@ -120,17 +120,17 @@ func compactSize(n *node) int {
 	return bytes
 }
 
-func (t *Template) checkMembers(r *node) error {
-	for _, m := range r.members {
+func (t *Template) checkResourceFields(r *node) error {
+	for _, m := range r.fields {
 		lower := strings.ToLower(m.key)
-		if resourceMembers[lower] || containsFold(bodyMembers, m.key) {
+		if resourceFields[lower] || containsFold(bodyFields, m.key) {
 			continue
 		}
-		// Providers may know members that we do not; a near miss of one that the
-		// engine reads is a slip of the pen.
-		for name := range resourceMembers {
+		// Providers may accept other fields, but a name that is one edit away from a field of the engine is
+		// treated as a typo.
+		for name := range resourceFields {
 			if core.Distance(lower, name, 1) <= 1 && len(lower) > 3 {
-				return m.errorf("a resource has no member %q; did you mean %q?", m.key, name)
+				return m.errorf("a resource has no field %q; did you mean %q?", m.key, name)
 			}
 		}
 	}
@@ -139,28 +139,28 @@ func (t *Template) checkMembers(r *node) error {
 	}
 	if m := r.get("method"); m != nil {
 		if !strings.EqualFold(m.text, "PATCH") && !strings.EqualFold(m.text, "PUT") {
-			return m.errorf("the method of a resource is PUT or PATCH")
+			return m.errorf("the method of a resource must be PUT or PATCH")
 		}
 	}
-	return onlyMembers(r.get("copy"), "a loop", loopMemberNames)
+	return checkAllowedFields(r.get("copy"), "a loop", loopFieldNames)
 }
 
-// checkChildren reads the resources inside a resource.
+// checkChildren validates the child resources of a resource.
 func (t *Template) checkChildren(r *node) error {
 	list := r.get("resources")
 	want := kindArray
 	if t.symbolic {
 		want = kindObject
 	}
-	if err := list.want("resources inside a resource", want); err != nil {
+	if err := list.expectKind("child resources", want); err != nil {
 		return err
 	}
-	for _, c := range list.contents() {
+	for _, c := range list.children() {
 		if err := t.checkResource(c); err != nil {
 			return err
 		}
 		if loop := c.get("copy"); loop != nil {
-			return loop.errorf("a resource inside a resource has no copy: put it beside it, with its full type and name")
+			return loop.errorf("a child resource cannot have copy: declare it at the top level with its full type and name")
 		}
 	}
 	return nil
@@ -174,45 +174,45 @@ func isDeployment(typ *node) bool {
 	return strings.EqualFold(name, deploymentType)
 }
 
-// checkDeployment checks a nested deployment and loads the template of one
-// that has a scope of its own.
+// checkDeployment validates a nested deployment, and loads its template if it has inner scope.
 func (t *Template) checkDeployment(r *node) error {
 	if x := r.get("existing"); isTrue(x) {
-		return nil // only its outputs are read
+		return nil // Only its outputs are read.
 	}
 	props := r.get("properties")
 	if props == nil {
-		return r.errorf("a deployment has properties")
+		return r.errorf("a deployment must have properties")
 	}
-	if err := props.want("the properties of a deployment", kindObject); err != nil {
+	if err := props.expectKind("the properties of a deployment", kindObject); err != nil {
 		return err
 	}
-	if err := cmp.Or(onlyMembers(props, "a nested deployment", deploymentMemberNames),
-		onlyMembers(props.get("expressionEvaluationOptions"), "expressionEvaluationOptions", []string{"scope"})); err != nil {
+	if err := cmp.Or(checkAllowedFields(props, "a nested deployment", deploymentFieldNames),
+		checkAllowedFields(props.get("expressionEvaluationOptions"), "expressionEvaluationOptions", []string{"scope"})); err != nil {
 		return err
 	}
 	if name := r.get("name"); name == nil && r.alias() == nil {
-		return r.errorf("a deployment has a name")
+		return r.errorf("a deployment must have a name")
 	} else if name != nil && name.kind == kindString {
 		if !name.deferred() && utf8.RuneCountInString(name.text) > t.limits.DeploymentName {
-			return name.errorf("the name of a deployment has %d characters; the limit is %d", utf8.RuneCountInString(name.text), t.limits.DeploymentName)
+			return name.errorf("the name of a deployment has %d characters; the limit is %d", utf8.RuneCountInString(name.text),
+				t.limits.DeploymentName)
 		}
 	}
 	body, link := props.get("template"), props.get("templateLink")
 	switch {
 	case body == nil && link == nil:
-		return props.errorf("a deployment has a template or a templateLink")
+		return props.errorf("a deployment must have a template or a templateLink")
 	case body != nil && link != nil:
-		return props.errorf("a deployment has a template or a templateLink, not both")
+		return props.errorf("a deployment can have a template or a templateLink, not both")
 	}
 	if link != nil {
-		return link.want("templateLink", kindObject)
+		return link.expectKind("templateLink", kindObject)
 	}
 	if m := props.get("mode"); m != nil && m.kind == kindString && !strings.EqualFold(m.text, "Incremental") {
 		if is := m.deferred(); !is && strings.EqualFold(m.text, "Complete") {
-			return m.errorf("the mode Complete is allowed at the root only: a nested deployment is Incremental")
+			return m.errorf("the mode Complete is allowed at the root only: a nested deployment must be Incremental")
 		} else if !is {
-			return m.errorf("the mode of a deployment is Incremental")
+			return m.errorf("the mode of a nested deployment must be Incremental")
 		}
 	}
 	return t.loadInline(r, body)
@@ -221,9 +221,9 @@ func (t *Template) checkDeployment(r *node) error {
 // loadInline loads the template inside a deployment, unless the parent has to evaluate it first.
 func (t *Template) loadInline(r, body *node) error {
 	if body.deferred() {
-		return nil // made by an expression: evaluated with the parent's values
+		return nil // The template is an expression, which is evaluated with the parent's values.
 	}
-	if err := body.want("the template of a deployment", kindObject); err != nil {
+	if err := body.expectKind("the template of a deployment", kindObject); err != nil {
 		return err
 	}
 	inner, err := t.isInner(r)
@@ -231,10 +231,10 @@ func (t *Template) loadInline(r, body *node) error {
 		return err
 	}
 	if !inner {
-		markOwn(body)
+		markInnerTemplates(body)
 		return nil
 	}
-	body.own = true
+	body.innerScope = true
 	nested, err := load(body, t.limits, t.depth+1)
 	if err != nil {
 		return err
@@ -243,8 +243,8 @@ func (t *Template) loadInline(r, body *node) error {
 	return nil
 }
 
-// isInner reports whether a nested deployment evaluates its template itself.
-// A LocalNested one carries it escaped, so the parent unescapes it first.
+// isInner reports whether a nested deployment evaluates its template itself. The template of a LocalNested
+// deployment is escaped, so the parent must unescape it first.
 func (t *Template) isInner(r *node) (bool, error) {
 	if a := r.alias(); a != nil && strings.EqualFold(t.importIndex[strings.ToLower(a.text)].provider, "LocalNested") {
 		return false, nil
@@ -259,25 +259,26 @@ func (t *Template) isInner(r *node) (bool, error) {
 	case "outer", "notspecified":
 		return false, nil
 	}
-	return false, scope.errorf("the scope of a deployment's expressions is inner or outer")
+	return false, scope.errorf("expressionEvaluationOptions.scope must be inner or outer")
 }
 
-// readDeleted reads deletedResources: what to delete, by import and id; without
-// an import it is a resource of the control plane.
+// readDeleted reads deletedResources. Each entry has an ID and, unless it is a control plane resource, an
+// import.
 func (t *Template) readDeleted(root *node) error {
 	list, err := root.section("deletedResources", kindArray)
 	if err != nil {
 		return err
 	}
 	for _, d := range list {
-		if err := d.want("an entry of deletedResources", kindObject); err != nil {
+		if err := d.expectKind("an entry of deletedResources", kindObject); err != nil {
 			return err
 		}
-		for _, m := range d.members {
+		for _, m := range d.fields {
 			switch strings.ToLower(m.key) {
 			case "import", "extension", "id", "identity", "type", "apiversion", "identifiers", "dependson", "unmanage":
 			default:
-				return m.errorf("an entry of deletedResources has no member %q: it has import, id, identity, identifiers, type, apiVersion, dependsOn and unmanage", m.key)
+				return m.errorf("an entry of deletedResources has no field %q (allowed: import, id, identity, identifiers, type, "+
+					"apiVersion, dependsOn, unmanage)", m.key)
 			}
 		}
 		if alias := d.alias(); alias != nil {
@@ -285,12 +286,12 @@ func (t *Template) readDeleted(root *node) error {
 				return err
 			}
 		}
-		if err := d.get("dependsOn").want("dependsOn", kindArray); err != nil {
+		if err := d.get("dependsOn").expectKind("dependsOn", kindArray); err != nil {
 			return err
 		}
 		if id := d.get("id"); id == nil {
-			return d.errorf("an entry of deletedResources has an id")
-		} else if err := id.want("id", kindString); err != nil {
+			return d.errorf("an entry of deletedResources must have an id")
+		} else if err := id.expectKind("id", kindString); err != nil {
 			return err
 		}
 	}
@@ -298,6 +299,5 @@ func (t *Template) readDeleted(root *node) error {
 	return nil
 }
 
-// alias is the import that a resource or an entry of deletedResources names, nil
-// if it names none.
+// alias returns the import alias of a resource or an entry of deletedResources, or nil if it has none.
 func (n *node) alias() *node { return cmp.Or(n.get("import"), n.get("extension")) }

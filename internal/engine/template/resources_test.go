@@ -10,11 +10,11 @@ func TestResourceSizeIgnoresWhiteSpaceAndComments(t *testing.T) {
 	text := []byte(symbolic(`"resources":{"r":` + strings.ReplaceAll(resource, ",", ", // comment\n\t") + `}`))
 	limits := DefaultLimits()
 	limits.ResourceBytes = len(resource)
-	if _, err := ParseWith(text, limits); err != nil {
-		t.Errorf("at the limit: %v", err)
+	if _, err := parseWithLimits(text, limits); err != nil {
+		t.Errorf("at the limit: unexpected error: %v", err)
 	}
 	limits.ResourceBytes--
-	if _, err := ParseWith(text, limits); err == nil || !strings.Contains(err.Error(), "the limit is") {
-		t.Errorf("one byte over the limit: %v", err)
+	if _, err := parseWithLimits(text, limits); err == nil || !strings.Contains(err.Error(), "the limit is") {
+		t.Errorf("one byte over the limit: got %v, want a limit error", err)
 	}
 }

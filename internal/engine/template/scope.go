@@ -2,22 +2,20 @@ package template
 
 import "strings"
 
-// An address is the id of a scope as text: a group of a plane
-// (/planes/radius/local/resourceGroups/g), of a subscription
-// (/subscriptions/s/resourceGroups/g), a subscription, a management group
+// scopeID is the ID of a deployment scope: a resource group in a plane (/planes/radius/local/resourceGroups/g)
+// or in a subscription (/subscriptions/s/resourceGroups/g), a subscription, a management group
 // (/providers/Microsoft.Management/managementGroups/m), or "" for the tenant.
-type address string
+type scopeID string
 
 const managementGroups = "/providers/Microsoft.Management/managementGroups/"
 
-// subscription is the id of the subscription in the address, "" if there is
-// none.
-func (a address) subscription() string { return a.segment("subscriptions") }
+// subscription returns the subscription ID, or "" if there is none.
+func (a scopeID) subscription() string { return a.segment("subscriptions") }
 
-// group is the name of the resource group in the address.
-func (a address) group() string { return a.segment("resourceGroups") }
+// group returns the resource group name, or "" if there is none.
+func (a scopeID) group() string { return a.segment("resourceGroups") }
 
-func (a address) managementGroup() string {
+func (a scopeID) managementGroup() string {
 	rest, ok := cutFold(string(a), managementGroups)
 	if !ok {
 		return ""
@@ -25,7 +23,7 @@ func (a address) managementGroup() string {
 	return rest
 }
 
-func (a address) segment(kind string) string {
+func (a scopeID) segment(kind string) string {
 	parts := strings.Split(string(a), "/")
 	for i := 0; i+1 < len(parts); i++ {
 		if strings.EqualFold(parts[i], "providers") {
@@ -38,8 +36,8 @@ func (a address) segment(kind string) string {
 	return ""
 }
 
-// level says what the address is of.
-func (a address) level() Level {
+// level returns the kind of scope.
+func (a scopeID) level() Level {
 	switch {
 	case a.group() != "":
 		return LevelGroup
@@ -51,27 +49,26 @@ func (a address) level() Level {
 	return LevelTenant
 }
 
-// withGroup is the group of that name beside the one of the address; in a
-// subscription, of it.
-func (a address) withGroup(name string) address {
+// withGroup returns the ID of the named resource group in the same subscription or plane.
+func (a scopeID) withGroup(name string) scopeID {
 	if s := a.subscription(); s != "" {
-		return address("/subscriptions/" + s + "/resourceGroups/" + name)
+		return scopeID("/subscriptions/" + s + "/resourceGroups/" + name)
 	}
 	parts := strings.Split(string(a), "/")
 	for i := 0; i+1 < len(parts); i++ {
 		if strings.EqualFold(parts[i], "resourceGroups") {
 			parts[i+1] = name
-			return address(strings.Join(parts[:i+2], "/"))
+			return scopeID(strings.Join(parts[:i+2], "/"))
 		}
 	}
-	return a + address("/resourceGroups/"+name)
+	return a + scopeID("/resourceGroups/"+name)
 }
 
-// resourceAt reads the members of a resource that move it to another scope:
-// subscriptionId, resourceGroup, managementGroup and scope.
-func (p *Plan) resourceAt(e *evaluator, r *Resource) (address, error) {
-	at := p.at
-	text := func(name string) (string, error) { return e.text(r.n.get(name), name) }
+// resourceScope returns the scope of a resource: the plan's, unless subscriptionId, resourceGroup,
+// managementGroup or scope overrides it.
+func (p *Plan) resourceScope(e *evaluator, r *Resource) (scopeID, error) {
+	at := p.scope
+	text := func(name string) (string, error) { return e.staticString(r.n.get(name), name) }
 	sub, err := text("subscriptionId")
 	if err != nil {
 		return at, err
@@ -84,17 +81,17 @@ func (p *Plan) resourceAt(e *evaluator, r *Resource) (address, error) {
 	if err != nil {
 		return at, err
 	}
-	if (sub != "" || group != "" || mg != "") && !r.Existing && !r.nestedType() {
-		return at, r.n.errorf("only deployments and existing resources have subscriptionId, resourceGroup or managementGroup")
+	if (sub != "" || group != "" || mg != "") && !r.Existing && !r.hasDeploymentType() {
+		return at, r.n.errorf("only deployments and existing resources can have subscriptionId, resourceGroup or managementGroup")
 	}
 	if sub != "" {
-		at = address("/subscriptions/" + sub)
+		at = scopeID("/subscriptions/" + sub)
 	}
 	if group != "" {
 		at = at.withGroup(group)
 	}
 	if mg != "" {
-		at = address(managementGroups + mg)
+		at = scopeID(managementGroups + mg)
 	}
 	scope, err := text("scope")
 	if err != nil || scope == "" {
@@ -104,17 +101,17 @@ func (p *Plan) resourceAt(e *evaluator, r *Resource) (address, error) {
 		return "", nil
 	}
 	if strings.HasPrefix(scope, "/") {
-		return address(strings.TrimRight(scope, "/")), nil
+		return scopeID(strings.TrimRight(scope, "/")), nil
 	}
-	// Namespace/type/name[/type/name…], in the same scope.
+	// A relative scope has the form Namespace/type/name[/type/name…].
 	parts := strings.Split(scope, "/")
 	if cutName, ok := cutFold(scope, "Microsoft.Management/managementGroups/"); ok {
-		return address(managementGroups + cutName), nil
+		return scopeID(managementGroups + cutName), nil
 	}
 	if len(parts) < 3 || len(parts)%2 == 0 {
 		return at, r.n.get("scope").errorf("the scope is neither an id (/…) nor of the form Namespace/type/name")
 	}
-	return at + address("/providers/"+scope), nil
+	return at + scopeID("/providers/"+scope), nil
 }
 
-func (r *Resource) nestedType() bool { return strings.EqualFold(r.Type, deploymentType) }
+func (r *Resource) hasDeploymentType() bool { return strings.EqualFold(r.Type, deploymentType) }

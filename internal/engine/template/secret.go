@@ -5,50 +5,49 @@ import (
 	"strings"
 )
 
-// An expression is secret if a secret was read while it was evaluated. The plan
-// counts such reads, so no function has to pass a mark on to its result. Objects
-// that come from outside mark single members instead, so that reading the host of
-// a database is not secret because its password is.
+// An expression is secret if a secret was read while it was evaluated. The plan counts such reads, so functions
+// do not have to propagate a flag to their results. External objects mark individual fields instead, so that a
+// database's secret password does not make its host secret too.
 
-// Secret marks the value of a map entry in the answer of a [Runtime] as secret.
+// Secret marks a map value returned by a [Runtime] as secret.
 type Secret struct{ Value any }
 
-// minRecognized is the length from which a string that equals a known secret is
-// taken for that secret. Shorter strings are too often equal by chance.
-const minRecognized = 8
+// minSecretMatchLength is the minimum length at which a string that equals a known secret is treated as that
+// secret. Shorter strings match by chance too often.
+const minSecretMatchLength = 8
 
-// noteSecret records that the current evaluation has read a secret, if it has.
+// noteSecret records a secret read in the current evaluation if read is true.
 func (p *Plan) noteSecret(read bool) {
 	if read {
 		p.secretReads++
 	}
 }
 
-func (o *Object) markSecret(key string) {
+func (o *orderedMap) markSecret(key string) {
 	if o.secret == nil {
 		o.secret = map[string]bool{}
 	}
 	o.secret[foldCase(key)] = true
 }
 
-func (o *Object) isSecret(key string) bool { return o.secret != nil && o.secret[foldCase(key)] }
+func (o *orderedMap) isSecret(key string) bool { return o.secret != nil && o.secret[foldCase(key)] }
 
-// foldCase maps all spellings that [Object.Get] treats as equal to one.
+// foldCase maps all spellings that orderedMap.Get treats as equal to one.
 func foldCase(key string) string { return strings.ToLower(strings.ToUpper(key)) }
 
-// markKnownSecrets marks the members of a newly imported value that hold a known
+// markKnownSecrets marks the fields of a newly imported value that hold a known
 // secret. It reports whether v holds one outside of any object.
 func markKnownSecrets(v any, known func(string) bool) (secret bool) {
 	switch v := v.(type) {
 	case string:
-		return len(v) >= minRecognized && known(v)
+		return len(v) >= minSecretMatchLength && known(v)
 	case []any:
 		for _, item := range v {
 			secret = markKnownSecrets(item, known) || secret
 		}
-	case *Object:
-		for key, member := range v.values {
-			if markKnownSecrets(member, known) {
+	case *orderedMap:
+		for key, field := range v.values {
+			if markKnownSecrets(field, known) {
 				v.markSecret(key)
 			}
 		}
@@ -63,8 +62,8 @@ func (e *call) exposesArgument(i int) bool {
 		e.fn.name == "invokeResourceMethod"
 }
 
-// conceal registers a value to be redacted from messages and previews.
-func (p *Plan) conceal(v any) {
+// registerSecret registers a value to be redacted from messages and previews.
+func (p *Plan) registerSecret(v any) {
 	v = Export(v)
 	p.secrets.Add(v)
 	if p.options.Conceal != nil {
@@ -72,9 +71,9 @@ func (p *Plan) conceal(v any) {
 	}
 }
 
-// concealComputed is conceal for a value that the template made. It charges for
-// the encodings of each new secret, which are held until the run ends.
-func (e *evaluator) concealComputed(v any) error {
+// registerComputedSecret is like registerSecret for a value that the template computed. It charges for the
+// encodings of each new secret, which stay in memory until the run ends.
+func (e *evaluator) registerComputedSecret(v any) error {
 	s, err := e.measure(v)
 	if err == nil {
 		err = e.step(s.bytes / bytesPerStep)
@@ -83,13 +82,13 @@ func (e *evaluator) concealComputed(v any) error {
 		return err
 	}
 	return eachScalar(v, func(v any) error {
-		text := toText(v)
-		if _, isText := v.(string); text == "" || !isText && len(text) < 4 || e.p.secrets.Has(text) {
+		text := toString(v)
+		if _, isString := v.(string); text == "" || !isString && len(text) < 4 || e.p.secrets.Has(text) {
 			return nil
 		}
 		err := e.p.budget.allocate(12*len(text) + 512*(1+strings.Count(text, "\n")))
 		if err == nil {
-			e.p.conceal(deepCopy(v))
+			e.p.registerSecret(deepCopy(v))
 		}
 		return err
 	})
@@ -106,9 +105,9 @@ func eachScalar(v any, visit func(any) error) error {
 				return err
 			}
 		}
-	case *Object:
-		for _, member := range v.values {
-			if err := eachScalar(member, visit); err != nil {
+	case *orderedMap:
+		for _, field := range v.values {
+			if err := eachScalar(field, visit); err != nil {
 				return err
 			}
 		}

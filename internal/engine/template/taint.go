@@ -2,8 +2,7 @@ package template
 
 import "strings"
 
-// secrecy says what a parent knows about a value that it passes to a nested
-// deployment.
+// secrecy classifies a value that a parent passes to a nested deployment.
 type secrecy uint8
 
 const (
@@ -11,7 +10,7 @@ const (
 	// maybeSecret values come from an expression that mentions a secret or
 	// newGuid(). They are redacted from messages.
 	maybeSecret
-	// isSecret values were computed from a secret. So is any output made of them.
+	// isSecret values were computed from a secret. Outputs derived from them are secret too.
 	isSecret
 )
 
@@ -26,13 +25,13 @@ func (p *Plan) secrecyOf(n *node, reads int) secrecy {
 	return notSecret
 }
 
-// isSecure reports whether a parameter's value is redacted from messages: by its
-// type, or because of what the parent made it from.
+// isSecure reports whether a parameter's value is redacted from messages, either because of its type or because
+// the parent derived it from a secret.
 func (p *Plan) isSecure(q *parameter) bool {
 	return q.secure || p.secure[strings.ToLower(q.name)] != notSecret
 }
 
-// secureType reports whether a declaration is, or holds, a secure type.
+// secureType reports whether a declaration is or contains a secure type.
 func (t *Template) secureType(def *node) bool {
 	seen := map[*node]bool{}
 	for queue := []*node{def}; len(queue) > 0; queue = queue[1:] {
@@ -41,20 +40,20 @@ func (t *Template) secureType(def *node) bool {
 			continue
 		}
 		seen[d] = true
-		if typ := d.get("type"); typ != nil && foldPrefix(typ.text, "secure") {
+		if typ := d.get("type"); typ != nil && hasPrefixFold(typ.text, "secure") {
 			return true
 		}
 		queue = append(queue, t.resolveType(d), d.get("items"), d.get("additionalProperties"))
 		for _, list := range []*node{d.get("properties"), d.get("prefixItems"), d.get("discriminator").get("mapping")} {
-			queue = append(queue, list.contents()...)
+			queue = append(queue, list.children()...)
 		}
 	}
 	return false
 }
 
-// tainted reports whether a node's expressions use secure parameters, directly
-// or by variables and defaults, or what list… functions answer. It inspects the
-// text, so it also answers for expressions that cannot be evaluated yet.
+// tainted reports whether a node's expressions use secure parameters or list*() results, directly or through
+// variables and defaults. The analysis is static, so it also works for expressions that cannot be evaluated
+// yet.
 func (p *Plan) tainted(n *node) bool { return p.taintedIn(n, map[any]bool{}) }
 
 func (p *Plan) taintedIn(n *node, seen map[any]bool) bool {
@@ -65,7 +64,7 @@ func (p *Plan) taintedIn(n *node, seen map[any]bool) bool {
 	if n.secret || p.budget.step(1+len(n.text)/bytesPerStep) != nil {
 		return true
 	}
-	for _, m := range n.contents() {
+	for _, m := range n.children() {
 		if p.taintedIn(m, seen) {
 			return true
 		}
@@ -90,20 +89,20 @@ func (p *Plan) taintedExpr(x expression, seen map[any]bool) bool {
 
 func (p *Plan) taintedCall(c *call, seen map[any]bool) bool {
 	if c.fn == nil {
-		return false // a user's function: its arguments are walked
+		return false // This is a user-defined function; the caller walks its arguments.
 	}
-	name, constantName := constant(c, 0)
+	name, constantName := literalArg(c, 0)
 	switch c.fn.name {
 	case "list", "invokeResourceMethod":
 		return true
 	case "newGuid":
-		return true // passwords are made of it
+		return true // Templates use it to generate passwords.
 	case "parameters":
 		for _, q := range p.t.parameters {
 			if constantName && !strings.EqualFold(q.name, name) {
 				continue
 			}
-			if p.isSecure(q) || p.taintedIn(q.def.get("defaultValue"), seen) && p.params[q] != nil && !p.params[q].given {
+			if p.isSecure(q) || p.taintedIn(q.def.get("defaultValue"), seen) && p.params[q] != nil && !p.params[q].supplied {
 				return true
 			}
 		}

@@ -6,26 +6,26 @@ import (
 	"strings"
 )
 
-// Limits bound what a template may cost. The counts of the document are those
-// of the ARM service; the rest keeps one evaluation within a few tens of MiB.
+// Limits restricts the size and evaluation cost of a template. The limits on the template's contents match
+// those of ARM; the others keep one evaluation within a few tens of MiB.
 type Limits struct {
-	TextBytes        int // of the template, and of a parameters file, without white space and comments
-	ResourceBytes    int // of one resource's definition
-	Nodes            int // JSON values in it
+	TextBytes        int // size of a template or parameters file, without white space and comments
+	ResourceBytes    int // size of one resource definition
+	Nodes            int // JSON values in a file
 	Depth            int // nesting of JSON, of expressions and of calls
 	ExpressionLength int // characters
 	Parameters       int
 	Variables        int
-	Resources        int // loops expanded
+	Resources        int // after expanding loops
 	Outputs          int
 	CopyCount        int
-	Nested           int // deployments inside each other
+	Nested           int // depth of nested deployments
 	DeploymentName   int // characters
 	Steps            int // calls, values and blocks of 64 bytes read or written in one run, with its nested deployments
 	Bytes            int // estimated memory of the values that one run holds
 }
 
-// DefaultLimits are the limits of [Parse].
+// DefaultLimits returns the limits that [Parse] applies.
 func DefaultLimits() Limits {
 	return Limits{
 		TextBytes: 4 << 20, ResourceBytes: 1 << 20, Nodes: 300_000, Depth: 120, ExpressionLength: 24_576,
@@ -34,10 +34,10 @@ func DefaultLimits() Limits {
 	}
 }
 
-// Level is what a template is deployed to, by its $schema.
+// Level is the kind of scope that a template is deployed to, as declared by its $schema.
 type Level string
 
-// The levels; a group is a resource group of any plane.
+// These are the deployment levels. LevelGroup is a resource group of any plane.
 const (
 	LevelGroup           Level = "resourceGroup"
 	LevelSubscription    Level = "subscription"
@@ -67,10 +67,10 @@ type Template struct {
 	secureOutputs map[*node]bool
 	// nested are the templates of inner deployments, by their resource.
 	nested map[*node]*Template
-	depth  int // of nesting
+	depth  int // number of enclosing deployments
 }
 
-// Level returns what the template is deployed to.
+// Level returns the kind of scope that the template is deployed to.
 func (t *Template) Level() Level { return t.level }
 
 // ContentVersion returns the template's own version.
@@ -83,14 +83,14 @@ type userFunction struct {
 	output     *node
 }
 
-// Versions of the language, and which form of resources they have.
+// languageVersions maps each supported language version to whether it uses symbolic resource names.
 var languageVersions = map[string]bool{
 	"": false, "1.0": false, "2.0": true,
 	"1.9-experimental": true, "1.10-experimental": true,
 	"2.1-experimental": true, "2.2-experimental": true,
 }
 
-// schemas leads from the end of a schema's address to the level.
+// schemas maps the file name in a $schema URL to the deployment level.
 var schemas = map[string]Level{
 	"deploymenttemplate.json":                LevelGroup,
 	"subscriptiondeploymenttemplate.json":    LevelSubscription,
@@ -98,19 +98,18 @@ var schemas = map[string]Level{
 	"tenantdeploymenttemplate.json":          LevelTenant,
 }
 
-var topMembers = []string{
+var topLevelFields = []string{
 	"$schema", "contentVersion", "languageVersion", "apiProfile", "metadata", "definitions", "parameters",
 	"functions", "variables", "imports", "extensions", "resources", "deletedResources", "outputs", "asserts",
 }
 
-// Parse reads a template and checks all that can be checked without values:
-// JSON, the shape of the document, the syntax of every expression, the names
-// and the number of arguments of functions, the names of parameters and
-// variables.
-func Parse(text []byte) (*Template, error) { return ParseWith(text, DefaultLimits()) }
+// Parse parses a template and validates everything that does not depend on values: the JSON syntax, the
+// structure, the syntax of every expression, function names and argument counts, and the names of parameters
+// and variables.
+func Parse(text []byte) (*Template, error) { return parseWithLimits(text, DefaultLimits()) }
 
-// ParseWith is Parse with other limits.
-func ParseWith(text []byte, limits Limits) (*Template, error) {
+// parseWithLimits is like [Parse] with custom limits.
+func parseWithLimits(text []byte, limits Limits) (*Template, error) {
 	return parseDocument(text, limits, nil)
 }
 
@@ -127,7 +126,7 @@ func parseDocument(text []byte, limits Limits, dataSections []string) (*Template
 	return load(root, limits, 0)
 }
 
-// load checks a document; depth counts the deployments around it.
+// load builds and validates a template from parsed JSON. depth is the number of enclosing deployments.
 func load(root *node, limits Limits, depth int) (*Template, error) {
 	if depth > limits.Nested {
 		return nil, root.errorf("deployments nest deeper than %d levels", limits.Nested)
@@ -146,45 +145,47 @@ func load(root *node, limits Limits, depth int) (*Template, error) {
 }
 
 func (t *Template) readTop(root *node) error {
-	if err := root.want("a template", kindObject); err != nil {
+	if err := root.expectKind("a template", kindObject); err != nil {
 		return err
 	}
-	for _, m := range root.members {
-		if !containsFold(topMembers, m.key) {
-			return m.errorf("a template has no member %q%s", m.key, didYouMean(m.key, topMembers))
+	for _, m := range root.fields {
+		if !containsFold(topLevelFields, m.key) {
+			return m.errorf("a template has no field %q%s", m.key, didYouMean(m.key, topLevelFields))
 		}
 	}
 	for _, name := range []string{"contentVersion", "resources"} {
 		if root.get(name) == nil {
-			return root.errorf("the member %q is missing", name)
+			return root.errorf("the field %q is missing", name)
 		}
 	}
-	if err := root.get("contentVersion").want("contentVersion", kindString); err != nil {
+	if err := root.get("contentVersion").expectKind("contentVersion", kindString); err != nil {
 		return err
 	}
 	t.version = root.get("contentVersion").text
 	t.level = LevelGroup
 	if s := root.get("$schema"); s != nil {
-		if err := s.want("$schema", kindString); err != nil {
+		if err := s.expectKind("$schema", kindString); err != nil {
 			return err
 		}
 		name := strings.ToLower(strings.TrimSuffix(s.text, "#"))
 		level, ok := schemas[name[strings.LastIndex(name, "/")+1:]]
 		if !ok {
-			return s.errorf("the schema %q is not that of a template (…/deploymentTemplate.json#, or that of a subscription, management group or tenant)", s.text)
+			return s.errorf("%q is not a template schema: use …/deploymentTemplate.json# or the subscription, management group or tenant schema",
+				s.text)
 		}
 		t.level = level
 	}
 	version := ""
 	if v := root.get("languageVersion"); v != nil {
-		if err := v.want("languageVersion", kindString); err != nil {
+		if err := v.expectKind("languageVersion", kindString); err != nil {
 			return err
 		}
 		version = v.text
 	}
 	symbolic, ok := languageVersions[version]
 	if !ok {
-		return root.get("languageVersion").errorf("the language version %q is not supported (1.0, 2.0, 2.1-experimental and 2.2-experimental are)", version)
+		return root.get("languageVersion").errorf("the language version %q is not supported: use 1.0, 2.0, "+
+			"2.1-experimental or 2.2-experimental", version)
 	}
 	t.symbolic = symbolic
 	return nil
@@ -192,10 +193,10 @@ func (t *Template) readTop(root *node) error {
 
 func (t *Template) readDefinitions(root *node) error {
 	t.definitions = root.get("definitions")
-	if err := t.definitions.want("definitions", kindObject); err != nil {
+	if err := t.definitions.expectKind("definitions", kindObject); err != nil {
 		return err
 	}
-	for _, m := range t.definitions.contents() {
+	for _, m := range t.definitions.children() {
 		if err := t.checkType(m, 0); err != nil {
 			return err
 		}
@@ -211,7 +212,7 @@ func (t *Template) readVariables(root *node) error {
 	add := func(name string, n *node) error {
 		key := strings.ToLower(name)
 		if t.variables[key] != nil {
-			return n.errorf("the variable %q stands twice: names of variables do not differ by case", name)
+			return n.errorf("the variable %q appears twice: variable names are case-insensitive", name)
 		}
 		t.variables[key] = n
 		return nil
@@ -235,14 +236,13 @@ func (t *Template) readVariables(root *node) error {
 	return nil
 }
 
-// isCopyList reports whether a member is the copy of properties or variables:
-// "copy": [{"name", "count", "input"}, …].
+// isCopyList reports whether a field is a property or variable loop: "copy": [{"name", "count", "input"}, …].
 func isCopyList(m *node) bool {
 	if m.kind != kindArray || m.dataKey || !strings.EqualFold(m.key, "copy") || len(m.items) == 0 {
 		return false
 	}
 	for _, c := range m.items {
-		if !c.writes("name") || c.get("name").kind != kindString || !c.writes("count") || !c.writes("input") {
+		if !c.hasAuthoredField("name") || c.get("name").kind != kindString || !c.hasAuthoredField("count") || !c.hasAuthoredField("input") {
 			return false
 		}
 	}
@@ -257,18 +257,18 @@ func (t *Template) readFunctions(root *node) error {
 	for _, ns := range fns {
 		name, members := ns.get("namespace"), ns.get("members")
 		if name == nil || name.kind != kindString || members == nil || members.kind != kindObject {
-			return ns.errorf("an entry of functions has a namespace (a string) and members (an object)")
+			return ns.errorf("an entry of functions must have a namespace (a string) and members (an object)")
 		}
-		for _, m := range members.members {
+		for _, m := range members.fields {
 			f := &userFunction{name: name.text + "." + m.key}
 			if ps := m.get("parameters"); ps != nil {
-				if err := ps.want("the parameters of a function", kindArray); err != nil {
+				if err := ps.expectKind("the parameters of a function", kindArray); err != nil {
 					return err
 				}
 				for _, p := range ps.items {
 					pn := p.get("name")
 					if pn == nil || pn.kind != kindString {
-						return p.errorf("a parameter of a function has a name")
+						return p.errorf("a function parameter must have a name")
 					}
 					f.parameters = append(f.parameters, &parameter{name: pn.text, def: p})
 				}
@@ -286,10 +286,10 @@ func (t *Template) readFunctions(root *node) error {
 	return nil
 }
 
-// listOr joins names, or answers none.
-func listOr(names []string, none string) string {
+// listOr joins names with commas, or returns fallback if there are none.
+func listOr(names []string, fallback string) string {
 	if len(names) == 0 {
-		return none
+		return fallback
 	}
 	return strings.Join(names, ", ")
 }
@@ -303,10 +303,10 @@ func (t *Template) readOutputs(root *node) error {
 		return root.get("outputs").errorf("%d outputs; the limit is %d", len(outs), t.limits.Outputs)
 	}
 	for _, o := range outs {
-		if err := o.want("an output", kindObject); err != nil {
+		if err := o.expectKind("an output", kindObject); err != nil {
 			return err
 		}
-		if err := onlyMembers(o, "an output", outputMemberNames); err != nil {
+		if err := checkAllowedFields(o, "an output", outputFieldNames); err != nil {
 			return err
 		}
 		if o.get("value") == nil && o.get("copy") == nil {
@@ -323,13 +323,13 @@ func (t *Template) readOutputs(root *node) error {
 	return nil
 }
 
-// readAsserts reads the experimental asserts: names and conditions.
+// readAsserts reads the experimental asserts section, which maps names to conditions.
 func (t *Template) readAsserts(root *node) (err error) {
 	t.asserts, err = root.section("asserts", kindObject)
 	return err
 }
 
-// bindAll compiles every text that may be an expression.
+// bindAll compiles every expression in the template.
 func (t *Template) bindAll(root *node) error {
 	for _, p := range t.parameters {
 		if err := t.bind(p.def.get("defaultValue")); err != nil {
@@ -350,7 +350,7 @@ func (t *Template) bindAll(root *node) error {
 }
 
 func (t *Template) bind(n *node) error {
-	if n == nil || n.own || n.data {
+	if n == nil || n.innerScope || n.data {
 		return nil
 	}
 	for _, m := range n.items {
@@ -358,7 +358,7 @@ func (t *Template) bind(n *node) error {
 			return err
 		}
 	}
-	for _, m := range n.members {
+	for _, m := range n.fields {
 		if _, is := isExpression(m.key); is && !m.dataKey {
 			e, err := t.compile(m.key)
 			if err != nil {
@@ -367,7 +367,7 @@ func (t *Template) bind(n *node) error {
 			m.keyExpr = e
 		}
 		if strings.EqualFold(m.key, "metadata") && m.parent.parent != nil && (m.parent.parent.key == "outputs" || m.parent.resource) {
-			continue // for people: nothing evaluates it
+			continue // Metadata is documentation and is never evaluated.
 		}
 		if err := t.bind(m); err != nil {
 			return err
@@ -389,8 +389,7 @@ func (t *Template) bind(n *node) error {
 	return nil
 }
 
-// compile parses a text and binds the functions, parameters and variables that
-// it names.
+// compile parses an expression, binds its functions and checks its variable names.
 func (t *Template) compile(text string) (expression, error) {
 	e, err := parseExpression(text, t.limits)
 	if err != nil {
@@ -407,12 +406,12 @@ func (t *Template) compile(text string) (expression, error) {
 		if err := bindBuiltin(c); err != nil {
 			return err
 		}
-		if arg, ok := constant(c, 0); ok && c.fn.name == "variables" && t.variables[strings.ToLower(arg)] == nil {
+		if arg, ok := literalArg(c, 0); ok && c.fn.name == "variables" && t.variables[strings.ToLower(arg)] == nil {
 			var names []string
 			for _, v := range t.variables {
 				names = append(names, v.key)
 			}
-			return exprErrorf(c.off, "there is no variable %q%s", arg, didYouMean(arg, names))
+			return exprErrorf(c.off, "unknown variable %q%s", arg, didYouMean(arg, names))
 		}
 		return nil
 	})
@@ -426,10 +425,10 @@ func (t *Template) bindUser(c *call) error {
 		for _, f := range t.functions {
 			names = append(names, f.name)
 		}
-		return exprErrorf(c.off, "there is no function %s%s", name, didYouMean(name, names))
+		return exprErrorf(c.off, "unknown function %s%s", name, didYouMean(name, names))
 	}
 	if len(c.args) != len(f.parameters) {
-		return exprErrorf(c.off, "%s takes %d arguments, here are %d", name, len(f.parameters), len(c.args))
+		return exprErrorf(c.off, "%s takes %d arguments, got %d", name, len(f.parameters), len(c.args))
 	}
 	c.user = f
 	return nil
@@ -438,7 +437,7 @@ func (t *Template) bindUser(c *call) error {
 func bindBuiltin(c *call) error {
 	f := builtin(c.name)
 	if f == nil {
-		return exprErrorf(c.off, "there is no function %s%s", c.name, didYouMean(c.name, builtinNames()))
+		return exprErrorf(c.off, "unknown function %s%s", c.name, didYouMean(c.name, builtinNames()))
 	}
 	if n := len(c.args); n < f.min || f.max >= 0 && n > f.max {
 		want := fmt.Sprintf("%d", f.min)
@@ -448,14 +447,14 @@ func bindBuiltin(c *call) error {
 		case f.max != f.min:
 			want = fmt.Sprintf("%d to %d", f.min, f.max)
 		}
-		return exprErrorf(c.off, "%s takes %s arguments, here are %d", f.name, want, n)
+		return exprErrorf(c.off, "%s takes %s arguments, got %d", f.name, want, n)
 	}
 	c.fn = f
 	return nil
 }
 
-// constant returns an argument that is a string literal.
-func constant(c *call, i int) (string, bool) {
+// literalArg returns argument i if it is a string literal.
+func literalArg(c *call, i int) (string, bool) {
 	if i >= len(c.args) {
 		return "", false
 	}
@@ -466,11 +465,11 @@ func constant(c *call, i int) (string, bool) {
 	return s.value, true
 }
 
-// Parameters describes the declared parameters in their order.
+// Parameters returns the parameters in declaration order.
 func (t *Template) Parameters() []Parameter {
 	ps := make([]Parameter, len(t.parameters))
 	for i, p := range t.parameters {
-		raw, _ := json.Marshal(p.def.raw()) // made of parsed JSON: it has one
+		raw, _ := json.Marshal(p.def.raw()) // Parsed JSON can always be marshaled.
 		ps[i] = Parameter{Name: p.name, Type: p.typeName(), Required: !p.optional(), Secure: p.secure, Definition: raw}
 	}
 	return ps

@@ -14,47 +14,47 @@ import (
 	"github.com/radial-project/radial/internal/core/document"
 )
 
-// Values are nil, bool, int64, float64, string, []any and *Object. They are
-// never changed once made, so they are shared freely. A whole number beyond 64
-// bits is a json.Number: it keeps its digits, but is not an int to calculate with.
+// Values are nil, bool, int64, float64, string, []any and *orderedMap. They are immutable once built, so they
+// can be shared. An integer that does not fit in 64 bits is a json.Number, which preserves its digits but does
+// not support arithmetic.
 
-// Object is a JSON object that keeps the order of its members and finds them
-// without case, as the template language asks.
-type Object struct {
+// orderedMap is a JSON object with ordered fields and case-insensitive lookup, as the template language
+// requires.
+type orderedMap struct {
 	keys   []string
 	values map[string]any
-	// secret holds the case-folded names of the members that are secrets.
+	// secret holds the case-folded names of the fields that are secrets.
 	secret map[string]bool
 }
 
-// NewObject returns an empty object.
-func NewObject() *Object { return &Object{values: map[string]any{}} }
+// newOrderedMap returns an empty object.
+func newOrderedMap() *orderedMap { return &orderedMap{values: map[string]any{}} }
 
 // objectOf returns an object of alternating names and values.
-func objectOf(pairs ...any) *Object {
-	o := NewObject()
+func objectOf(pairs ...any) *orderedMap {
+	o := newOrderedMap()
 	for i := 0; i < len(pairs); i += 2 {
 		o.Set(pairs[i].(string), pairs[i+1])
 	}
 	return o
 }
 
-// Len is the number of members.
-func (o *Object) Len() int { return len(o.keys) }
+// Len returns the number of fields.
+func (o *orderedMap) Len() int { return len(o.keys) }
 
-// Keys returns the names of the members in their order.
-func (o *Object) Keys() []string { return o.keys }
+// Keys returns the field names in insertion order.
+func (o *orderedMap) Keys() []string { return o.keys }
 
-// Set adds a member, or replaces the one of exactly that name in its place.
-func (o *Object) Set(key string, v any) {
+// Set appends a field, or replaces the value of the field with exactly that name.
+func (o *orderedMap) Set(key string, v any) {
 	if _, ok := o.values[key]; !ok {
 		o.keys = append(o.keys, key)
 	}
 	o.values[key] = v
 }
 
-// Get finds a member: the one of exactly that name, else one without case.
-func (o *Object) Get(key string) (any, bool) {
+// Get returns the value of a field. It prefers an exact match to a case-insensitive one.
+func (o *orderedMap) Get(key string) (any, bool) {
 	if v, ok := o.values[key]; ok {
 		return v, true
 	}
@@ -66,8 +66,8 @@ func (o *Object) Get(key string) (any, bool) {
 	return nil, false
 }
 
-// MarshalJSON writes the members in their order.
-func (o *Object) MarshalJSON() ([]byte, error) {
+// MarshalJSON encodes the fields in insertion order.
+func (o *orderedMap) MarshalJSON() ([]byte, error) {
 	var b bytes.Buffer
 	if err := writeJSON(&b, o, writeScalar); err != nil {
 		return nil, err
@@ -78,7 +78,7 @@ func (o *Object) MarshalJSON() ([]byte, error) {
 // writeJSON writes arrays and objects as compact JSON, and calls scalar for keys and all other values.
 func writeJSON(b *bytes.Buffer, v any, scalar func(*bytes.Buffer, any) error) error {
 	switch v := v.(type) {
-	case *Object:
+	case *orderedMap:
 		b.WriteByte('{')
 		for i, k := range v.keys {
 			if i > 0 {
@@ -121,23 +121,23 @@ func writeScalar(b *bytes.Buffer, v any) error {
 	if err := enc.Encode(v); err != nil {
 		return err
 	}
-	b.Truncate(b.Len() - 1) // the newline of Encode
+	b.Truncate(b.Len() - 1) // Remove the newline that Encode appends.
 	return nil
 }
 
 func toJSON(v any) string {
 	var b bytes.Buffer
 	if err := writeJSON(&b, v, writeScalar); err != nil {
-		return "" // only infinities fail, and none can be made
+		return "" // Only infinities fail to encode, and templates cannot produce them.
 	}
 	return b.String()
 }
 
-// Import turns a value of encoding/json (or of Kubernetes' unstructured) into
-// one of this package. Members of maps come in the order of their names.
-func Import(v any) (any, error) {
+// importValue converts a value decoded by encoding/json, or unstructured Kubernetes content, to a template
+// value. Map keys are sorted.
+func importValue(v any) (any, error) {
 	switch v := v.(type) {
-	case nil, bool, int64, string, *Object:
+	case nil, bool, int64, string, *orderedMap:
 		return v, nil
 	case float64:
 		if v == math.Trunc(v) && math.Abs(v) < 1<<53 {
@@ -153,13 +153,13 @@ func Import(v any) (any, error) {
 	case json.Number:
 		n, err := parseNumber(v.String())
 		if f, ok := n.(float64); ok {
-			return Import(f) // Clients write 3.0 for the int 3.
+			return importValue(f) // Clients write 3.0 for the int 3.
 		}
 		return n, err
 	case []any:
 		a := make([]any, len(v))
 		for i, e := range v {
-			x, err := Import(e)
+			x, err := importValue(e)
 			if err != nil {
 				return nil, err
 			}
@@ -169,27 +169,27 @@ func Import(v any) (any, error) {
 	case map[string]any:
 		return importMap(v)
 	}
-	// Anything else (structs, typed maps and slices) by way of its JSON.
+	// Other types, such as structs and typed maps and slices, are converted through JSON.
 	text, err := json.Marshal(v)
 	if err != nil {
-		return nil, fmt.Errorf("a value of type %T has no JSON: %w", v, err)
+		return nil, fmt.Errorf("cannot encode a value of type %T as JSON: %w", v, err)
 	}
 	var plain any
 	if err := document.Unmarshal(text, &plain); err != nil {
 		return nil, err
 	}
-	return Import(plain)
+	return importValue(plain)
 }
 
 func importMap(v map[string]any) (any, error) {
-	o := NewObject()
+	o := newOrderedMap()
 	for _, k := range sortedNames(v) {
-		member := v[k]
-		if s, ok := member.(Secret); ok {
-			member = s.Value
+		field := v[k]
+		if s, ok := field.(Secret); ok {
+			field = s.Value
 			o.markSecret(k)
 		}
-		x, err := Import(member)
+		x, err := importValue(field)
 		if err != nil {
 			return nil, err
 		}
@@ -198,7 +198,7 @@ func importMap(v map[string]any) (any, error) {
 	return o, nil
 }
 
-// sortedNames are the keys of a map in order.
+// sortedNames returns the sorted keys of a map.
 func sortedNames(m map[string]any) []string {
 	names := make([]string, 0, len(m))
 	for k := range m {
@@ -208,11 +208,11 @@ func sortedNames(m map[string]any) []string {
 	return names
 }
 
-// Export turns a value of this package into maps and slices as encoding/json
-// makes them, whole numbers as int64. The copy is deep: it may be changed.
+// Export converts a template value to the maps and slices that encoding/json uses, with integers as int64. The
+// result is a deep copy that the caller may modify.
 func Export(v any) any {
 	switch v := v.(type) {
-	case *Object:
+	case *orderedMap:
 		m := make(map[string]any, len(v.keys))
 		for _, k := range v.keys {
 			m[k] = Export(v.values[k])
@@ -228,7 +228,7 @@ func Export(v any) any {
 	return v
 }
 
-// typeName names the type of a value as the language does.
+// typeName returns the template language's name for the type of v.
 func typeName(v any) string {
 	switch v.(type) {
 	case nil:
@@ -250,11 +250,11 @@ func typeName(v any) string {
 	}
 }
 
-// equal compares two values; strings with case.
+// equal reports whether two values are deeply equal. Strings are case-sensitive.
 func equal(a, b any) bool {
 	switch a := a.(type) {
-	case *Object:
-		o, ok := b.(*Object)
+	case *orderedMap:
+		o, ok := b.(*orderedMap)
 		return ok && maps.EqualFunc(a.values, o.values, equal)
 	case []any:
 		s, ok := b.([]any)
@@ -271,8 +271,8 @@ func equal(a, b any) bool {
 	return a == b
 }
 
-// toText is a value inside text: what string(), concat() and format() write.
-func toText(v any) string {
+// toString converts a value to a string as string(), concat() and format() do.
+func toString(v any) string {
 	switch v := v.(type) {
 	case nil:
 		return ""

@@ -15,9 +15,9 @@ func TestClassicDependsOnFindsChildren(t *testing.T) {
 		  {"type":"subnets","name":"a"},{"type":"subnets","name":"b","dependsOn":["`+name+`"]}]}]}`,
 			Options{At: "/subscriptions/s/resourceGroups/g"})
 		if err != nil {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: unexpected error: %v", name, err)
 		} else if got := edges(p)["A.B/nets/subnets/v1/b"]; got != want {
-			t.Errorf("%s names %q, want %q", name, got, want)
+			t.Errorf("%s resolves to %q, want %q", name, got, want)
 		}
 	}
 }

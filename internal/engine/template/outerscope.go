@@ -6,12 +6,11 @@ import (
 	"strings"
 )
 
-// instantiate evaluates the template of an outer deployment with the parent's
-// values. Each result becomes a node that is marked as data and has the position
-// of its expression, so errors keep their lines. Loops are expanded here, since
-// their index and the parent's values meet in the same expressions.
+// instantiate evaluates the template of an outer-scope deployment with the parent's values. Each result becomes
+// a data node with the position of its expression, so errors report the original line. Loops are expanded here,
+// because one expression can use both a loop index and the parent's values.
 func (e *evaluator) instantiate(n *node) (*node, error) {
-	if n.own || n.data {
+	if n.innerScope || n.data {
 		return e.clone(n)
 	}
 	c, err := e.copyNode(n)
@@ -20,8 +19,8 @@ func (e *evaluator) instantiate(n *node) (*node, error) {
 	}
 	c.key = n.literalKey()
 	if n.kind != kindString {
-		for _, m := range n.contents() {
-			if err := e.instance(c, m); err != nil {
+		for _, m := range n.children() {
+			if err := e.instantiateChild(c, m); err != nil {
 				return nil, err
 			}
 		}
@@ -51,63 +50,64 @@ func (e *evaluator) compute(n *node, evaluate func() (any, error)) error {
 	return e.setData(n, v, n.secret || e.p.secretReads > reads)
 }
 
-// instance adds the nodes that m evaluates to, to c.
-func (e *evaluator) instance(c, m *node) error {
+// instantiateChild evaluates m and appends the resulting nodes to c.
+func (e *evaluator) instantiateChild(c, m *node) error {
 	if isCopyList(m) {
 		for _, l := range m.items {
-			made := &node{line: l.line, col: l.col, key: l.get("name").text, dataKey: true}
-			if err := e.compute(made, func() (any, error) { return e.copyList(l, "") }); err != nil {
+			child := &node{line: l.line, col: l.col, key: l.get("name").text, dataKey: true}
+			if err := e.compute(child, func() (any, error) { return e.copyList(l, "") }); err != nil {
 				return err
 			}
-			c.adopt(made)
+			c.appendChild(child)
 		}
 		return nil
 	}
-	if l := m.get("copy"); m.writes("type") && m.writes("copy") && l.writes("name") && l.writes("count") {
-		return e.instances(c, m, l)
+	if l := m.get("copy"); m.hasAuthoredField("type") && m.hasAuthoredField("copy") && l.hasAuthoredField("name") &&
+		l.hasAuthoredField("count") {
+		return e.instantiateLoop(c, m, l)
 	}
-	made, err := e.instantiate(m)
+	child, err := e.instantiate(m)
 	if err != nil {
 		return err
 	}
 	if m.keyExpr != nil {
 		reads := e.p.secretReads
-		if made.key, err = e.key(m); err != nil {
+		if child.key, err = e.key(m); err != nil {
 			return err
 		}
-		made.dataKey, made.secret = true, made.secret || e.p.secretReads > reads
+		child.dataKey, child.secret = true, child.secret || e.p.secretReads > reads
 	}
-	c.adopt(made)
+	c.appendChild(child)
 	return nil
 }
 
-// instances adds one copy of the resource m to c for each turn of its loop.
-func (e *evaluator) instances(c, m, loopNode *node) error {
+// instantiateLoop appends one copy of the resource m to c for each iteration of its loop.
+func (e *evaluator) instantiateLoop(c, m, loopNode *node) error {
 	count, err := e.count(loopNode.get("count"))
 	if err != nil {
 		return err
 	}
 	name := loopNode.get("name").text
 	for i := range count {
-		inner := e.with(loop{name: name, index: i, resource: true})
-		made, err := e.copyNode(m)
+		inner := e.withLoop(loop{name: name, index: i, resource: true})
+		child, err := e.copyNode(m)
 		if err != nil {
 			return err
 		}
-		made.loopNames = []string{name}
-		for _, member := range m.members {
-			if member == loopNode {
+		child.loopNames = []string{name}
+		for _, field := range m.fields {
+			if field == loopNode {
 				continue
 			}
-			if err := inner.instance(made, member); err != nil {
+			if err := inner.instantiateChild(child, field); err != nil {
 				return err
 			}
 		}
 		if c.kind == kindObject {
-			made.loopNames = append(made.loopNames, m.key)
-			made.key, made.dataKey = m.key+"["+strconv.Itoa(i)+"]", true
+			child.loopNames = append(child.loopNames, m.key)
+			child.key, child.dataKey = m.key+"["+strconv.Itoa(i)+"]", true
 		}
-		c.adopt(made)
+		c.appendChild(child)
 	}
 	return nil
 }
@@ -120,11 +120,11 @@ func (e *evaluator) setData(n *node, v any, secret bool) error {
 			return err
 		}
 		m := &node{line: n.line, col: n.col, key: key, dataKey: true}
-		n.adopt(m)
+		n.appendChild(m)
 		return e.setData(m, v, secret)
 	}
 	switch v := v.(type) {
-	case *Object:
+	case *orderedMap:
 		n.kind, n.index = kindObject, map[string]*node{}
 		for _, k := range v.keys {
 			if err := add(k, v.values[k], secret || v.isSecret(k)); err != nil {
@@ -150,9 +150,9 @@ func (e *evaluator) setData(n *node, v any, secret bool) error {
 	return nil
 }
 
-// copyNode copies a node and its marks, without its contents.
+// copyNode copies a node and its flags, without its children.
 func (e *evaluator) copyNode(n *node) (*node, error) {
-	c := &node{kind: n.kind, line: n.line, col: n.col, key: n.key, at: n.at, value: n.value, text: n.text, size: n.size,
+	c := &node{kind: n.kind, line: n.line, col: n.col, key: n.key, arrayIndex: n.arrayIndex, value: n.value, text: n.text, size: n.size,
 		loopNames: n.loopNames, data: n.data, dataKey: n.dataKey, secret: n.secret, unknown: n.unknown}
 	if n.kind == kindObject {
 		c.index = map[string]*node{}
@@ -160,7 +160,7 @@ func (e *evaluator) copyNode(n *node) (*node, error) {
 	return c, e.charge(nodeBytes + parsedBytes(n.key))
 }
 
-// clone copies a node and its contents without evaluating them.
+// clone copies a node and its children without evaluating them.
 func (e *evaluator) clone(n *node) (*node, error) {
 	c, err := e.copyNode(n)
 	if err == nil && !n.data {
@@ -169,17 +169,17 @@ func (e *evaluator) clone(n *node) (*node, error) {
 	if err != nil {
 		return nil, err
 	}
-	for _, m := range n.contents() {
+	for _, m := range n.children() {
 		copied, err := e.clone(m)
 		if err != nil {
 			return nil, err
 		}
-		c.adopt(copied)
+		c.appendChild(copied)
 	}
 	return c, nil
 }
 
-// chargeParsing charges for a text that the nested template will compile.
+// chargeParsing charges for a string that the nested template will compile.
 func (e *evaluator) chargeParsing(text string) error {
 	if _, is := isExpression(text); is {
 		return e.charge(parsedBytes(text))
@@ -187,23 +187,23 @@ func (e *evaluator) chargeParsing(text string) error {
 	return nil
 }
 
-func (n *node) adopt(m *node) {
+func (n *node) appendChild(m *node) {
 	m.parent = n
 	if n.kind == kindArray {
-		m.at = len(n.items)
+		m.arrayIndex = len(n.items)
 		n.items = append(n.items, m)
 		return
 	}
 	if lower := strings.ToLower(m.key); n.index[lower] == nil {
 		n.index[lower] = m
 	}
-	n.members = append(n.members, m)
+	n.fields = append(n.fields, m)
 }
 
-// markOwn marks, inside the template of an outer deployment, those of inner
-// ones: the parent's values do not reach them.
-func markOwn(body *node) {
-	for _, r := range body.get("resources").contents() {
+// markInnerTemplates marks the inner-scope templates within an outer-scope template, so that they are not
+// evaluated with the parent's values.
+func markInnerTemplates(body *node) {
+	for _, r := range body.get("resources").children() {
 		if !isDeployment(r.get("type")) {
 			continue
 		}
@@ -214,9 +214,9 @@ func markOwn(body *node) {
 			continue
 		}
 		if scope != nil && strings.EqualFold(scope.text, "inner") {
-			inner.own = true
+			inner.innerScope = true
 		} else {
-			markOwn(inner)
+			markInnerTemplates(inner)
 		}
 	}
 }

@@ -2,22 +2,21 @@ package template
 
 import "strings"
 
-// parameter returns the value of a parameter, evaluating its default when it
-// is asked for the first time.
+// parameter returns the value of a parameter. Its default is evaluated on first use.
 func (e *evaluator) parameter(name string) (any, error) {
 	p := e.p.t.paramIndex[strings.ToLower(name)]
 	if p == nil {
 		names := e.p.t.parameterNames()
-		return nil, failf("there is no parameter %q%s", name, e.suggest(name, names))
+		return nil, failf("unknown parameter %q%s", name, e.suggest(name, names))
 	}
 	cell := e.p.params[p]
 	switch cell.state {
 	case cellDone:
 		return e.p.readCell(cell), nil
 	case cellBusy:
-		return nil, failf("the default of parameter %q leads back to itself", p.name)
+		return nil, failf("the default value of parameter %q depends on itself", p.name)
 	case cellUnknown:
-		return nil, &unknownInput{"the parameter"}
+		return nil, &unknownInputError{"the parameter"}
 	}
 	inner := &evaluator{p: e.p, in: inDefault, depth: e.depth}
 	return e.p.fillCell(cell, func() (any, error) { return inner.node(p.def.get("defaultValue"), "") })
@@ -27,7 +26,7 @@ func (e *evaluator) variable(name string) (any, error) {
 	key := strings.ToLower(name)
 	n := e.p.t.variables[key]
 	if n == nil {
-		return nil, failf("there is no variable %q", name)
+		return nil, failf("unknown variable %q", name)
 	}
 	cell := e.p.vars[key]
 	if cell == nil {
@@ -38,7 +37,7 @@ func (e *evaluator) variable(name string) (any, error) {
 	case cellDone:
 		return e.p.readCell(cell), nil
 	case cellBusy:
-		return nil, failf("the variable %q leads back to itself", name)
+		return nil, failf("variable %q depends on itself", name)
 	}
 	inner := &evaluator{p: e.p, in: inVariable, depth: e.depth}
 	return e.p.fillCell(cell, func() (any, error) {
@@ -63,18 +62,18 @@ func (p *Plan) fillCell(cell *lazyValue, evaluate func() (any, error)) (any, err
 	return p.readCell(cell), nil
 }
 
-// readCell returns a cached value. An optional secret that is unset is no secret.
+// readCell returns a cached value. An optional secret that is unset does not count as a secret.
 func (p *Plan) readCell(cell *lazyValue) any {
 	p.noteSecret(cell.secret && cell.value != nil && cell.value != "")
 	return cell.value
 }
 
-// lazyValue is evaluated when it is first asked for.
+// lazyValue is a parameter or variable that is evaluated on first use.
 type lazyValue struct {
-	state  cellState
-	value  any
-	given  bool // by the deployment, not by a default
-	secret bool // declared secure, or computed from a secret
+	state    cellState
+	value    any
+	supplied bool // set by the deployment, not by a default
+	secret   bool // declared secure, or computed from a secret
 }
 
 type cellState uint8

@@ -5,15 +5,15 @@ import (
 	"strings"
 )
 
-// connect finds what a resource depends on.
-func (p *Plan) connect(r *Resource) error {
+// resolveDependencies sets r.DependsOn to the explicit and implicit dependencies of r.
+func (p *Plan) resolveDependencies(r *Resource) error {
 	e := &evaluator{p: p, loops: r.loops}
 	list, err := r.n.section("dependsOn", kindArray)
 	if err != nil {
 		return err
 	}
 	for _, n := range list {
-		name, err := e.text(n, "an entry of dependsOn")
+		name, err := e.staticString(n, "an entry of dependsOn")
 		if p.awaitsParent(err) {
 			continue
 		}
@@ -24,19 +24,19 @@ func (p *Plan) connect(r *Resource) error {
 		if err := e.step(2 * len(targets)); err != nil {
 			return err
 		}
-		if len(targets) == 0 && name != "" && !p.unnamed && !p.loopNames[strings.ToLower(name)] {
+		if len(targets) == 0 && name != "" && !p.hasUnknownNames && !p.loopNames[strings.ToLower(name)] {
 			if p.tainted(n) {
-				return n.errorf("dependsOn names what is no resource of this template")
+				return n.errorf("dependsOn refers to a resource that is not in this template")
 			}
-			return n.errorf("dependsOn names %q, which is no resource of this template%s", name, didYouMean(name, p.names()))
+			return n.errorf("dependsOn refers to %q, which is not a resource of this template%s", name, didYouMean(name, p.names()))
 		}
 		r.DependsOn = append(r.DependsOn, targets...)
 	}
-	for _, m := range r.n.members {
+	for _, m := range r.n.fields {
 		switch strings.ToLower(m.key) {
 		case "dependson", "copy", "resources", "metadata":
 		default:
-			r.DependsOn = append(r.DependsOn, p.readBy(e, m)...)
+			r.DependsOn = append(r.DependsOn, p.referencedResources(e, m)...)
 		}
 	}
 	if r.Extension != nil {
@@ -48,8 +48,8 @@ func (p *Plan) connect(r *Resource) error {
 	return nil
 }
 
-// findDependency returns the resources that an entry of r's dependsOn names. A
-// short name that several children have means those nearest to r, if any.
+// findDependency returns the resources that an entry of r's dependsOn refers to. If several children share a
+// short name, those closest to r are preferred.
 func (p *Plan) findDependency(r *Resource, name string) []*Resource {
 	name = strings.TrimRight(name, "/")
 	found := p.find(name)
@@ -74,16 +74,16 @@ func (p *Plan) findDependency(r *Resource, name string) []*Resource {
 	return found
 }
 
-// readBy returns the resources that reference(), references() and list… inside
-// n name by symbol or by name. A resource named by its id is none of them, as
-// long as the call says of which version: it is read as it is at the time.
-func (p *Plan) readBy(e *evaluator, n *node) []*Resource {
-	if n == nil || n.own || n.data || e.step(1+len(n.text)/bytesPerStep) != nil {
+// referencedResources returns the resources that reference(), references() and list*() calls in n refer to by
+// symbol or name. A call with a resource ID and an API version creates no dependency: it reads the current
+// state of the resource.
+func (p *Plan) referencedResources(e *evaluator, n *node) []*Resource {
+	if n == nil || n.innerScope || n.data || e.step(1+len(n.text)/bytesPerStep) != nil {
 		return nil
 	}
 	var found []*Resource
-	for _, m := range n.contents() {
-		found = append(found, p.readBy(e, m)...)
+	for _, m := range n.children() {
+		found = append(found, p.referencedResources(e, m)...)
 	}
 	for _, x := range []expression{n.expr, n.keyExpr} {
 		if x == nil {
@@ -101,8 +101,8 @@ func (p *Plan) readBy(e *evaluator, n *node) []*Resource {
 			}
 			v, err := e.expr(c.args[0])
 			if err != nil {
-				// The name itself needs a running deployment, a lambda or a
-				// property loop: dependsOn has to say it.
+				// The name depends on runtime state, a lambda or a property loop, so the dependency must be
+				// declared in dependsOn.
 				return nil
 			}
 			name, _ := v.(string)
@@ -117,7 +117,7 @@ func (p *Plan) readBy(e *evaluator, n *node) []*Resource {
 	return found
 }
 
-// checkCycles refuses resources that wait for each other, naming the chain.
+// checkCycles rejects circular dependencies with an error that lists the cycle.
 func (p *Plan) checkCycles() error {
 	state := map[*Resource]cellState{}
 	var chain []*Resource
