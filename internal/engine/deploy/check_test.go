@@ -38,7 +38,7 @@ func TestValidateAndWhatIfRefuseWhatCannotDeploy(t *testing.T) {
 		"late dependsOn":        {nested(`"dependsOn":[`+late+`]`, "1"), early},
 		"late existing name":    {own(`"existing":true,"name":` + late), early},
 		"false assert":          {doc(`"resources":{},"asserts":{"never":false}`), "does not hold: never"},
-		"Azure's roles":         {nested("", "roleDefinitions('Reader')"), "only Azure knows"},
+		"Azure's roles":         {nested("", "roleDefinitions('Reader')"), "available only in Azure"},
 		"action of an object":   {nested("", "listKeys('a','v1')"), "answer no listKeys()"},
 		"other method":          {nested("", "invokeResourceMethod('a','reference')"), "is not supported"},
 		"target in an output":   {nested("", "target()"), "only in the body"},

@@ -113,7 +113,7 @@ func TestDeletedResources(t *testing.T) {
 			t.Errorf("created first, then deleted: %s", log)
 		}
 		s.base.Run = "run-3"
-		s.refused(doc(`"resources":{`+cm("b", `{}`, "")+`},"deletedResources":[`+gone("b", known("b"))+`]`), "a resource is deployed or deleted, not both")
+		s.refused(doc(`"resources":{`+cm("b", `{}`, "")+`},"deletedResources":[`+gone("b", known("b"))+`]`), "deployed or deleted, not both")
 		if len(s.w.take()) > 0 {
 			t.Error("something was done before it was refused")
 		}

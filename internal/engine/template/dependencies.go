@@ -26,9 +26,9 @@ func (p *Plan) resolveDependencies(r *Resource) error {
 		}
 		if len(targets) == 0 && name != "" && !p.hasUnknownNames && !p.loopNames[strings.ToLower(name)] {
 			if p.tainted(n) {
-				return n.errorf("dependsOn refers to a resource that is not in this template")
+				return n.errorf("no resource of this template matches this entry of dependsOn")
 			}
-			return n.errorf("dependsOn refers to %q, which is not a resource of this template%s", name, didYouMean(name, p.names()))
+			return n.errorf("dependsOn refers to %q, but no resource of this template has that name%s", name, didYouMean(name, p.names()))
 		}
 		r.DependsOn = append(r.DependsOn, targets...)
 	}

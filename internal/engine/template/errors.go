@@ -79,7 +79,7 @@ type unknownInputError struct{ what string }
 func (e *unknownInputError) Error() string        { return e.what + " " + errRuntime.Error() }
 func (e *unknownInputError) Is(target error) bool { return target == errRuntime }
 
-// awaitsParent reports whether err only says that a partial plan lacks an input.
+// awaitsParent reports whether err only means that a partial plan lacks an input.
 func (p *Plan) awaitsParent(err error) bool {
 	if err == nil || !p.options.Partial {
 		return false
