@@ -7,7 +7,7 @@ func (e *evaluator) parameter(name string) (any, error) {
 	p := e.p.t.paramIndex[strings.ToLower(name)]
 	if p == nil {
 		names := e.p.t.parameterNames()
-		return nil, failf("unknown parameter %q%s", name, e.suggest(name, names))
+		return nil, failf("there is no parameter %q%s", name, e.suggest(name, names))
 	}
 	cell := e.p.params[p]
 	switch cell.state {
@@ -26,7 +26,7 @@ func (e *evaluator) variable(name string) (any, error) {
 	key := strings.ToLower(name)
 	n := e.p.t.variables[key]
 	if n == nil {
-		return nil, failf("unknown variable %q", name)
+		return nil, failf("there is no variable %q", name)
 	}
 	cell := e.p.vars[key]
 	if cell == nil {

@@ -110,9 +110,9 @@ func TestNestedErrorsReportCauseAndPosition(t *testing.T) {
 	}
 	for name, c := range map[string]struct{ text, want string }{
 		"inner syntax": {nestedTemplate("inner", "", body("[nothing()]")),
-			"resources.dep.properties.template.outputs.x.value (line 8, column 44): unknown function nothing"},
+			"resources.dep.properties.template.outputs.x.value (line 8, column 44): there is no function nothing"},
 		"parent's parameter in inner scope": {nestedTemplate("inner", "", body("[parameters('name')]")),
-			`resources.dep.properties.template.outputs.x.value (line 8, column 44): parameters: unknown parameter "name"`},
+			`resources.dep.properties.template.outputs.x.value (line 8, column 44): parameters: there is no parameter "name"`},
 		"outer parameters": {nestedTemplate("outer", `,"parameters":{"a":{"value":1}}`, body("x")),
 			"set expressionEvaluationOptions.scope to inner"},
 		"unknown parameter": {nestedTemplate("inner", `,"parameters":{"nam":{"value":1}}`, body("x")),

@@ -411,7 +411,7 @@ func (t *Template) compile(text string) (expression, error) {
 			for _, v := range t.variables {
 				names = append(names, v.key)
 			}
-			return exprErrorf(c.off, "unknown variable %q%s", arg, didYouMean(arg, names))
+			return exprErrorf(c.off, "there is no variable %q%s", arg, didYouMean(arg, names))
 		}
 		return nil
 	})
@@ -425,7 +425,7 @@ func (t *Template) bindUser(c *call) error {
 		for _, f := range t.functions {
 			names = append(names, f.name)
 		}
-		return exprErrorf(c.off, "unknown function %s%s", name, didYouMean(name, names))
+		return exprErrorf(c.off, "there is no function %s%s", name, didYouMean(name, names))
 	}
 	if len(c.args) != len(f.parameters) {
 		return exprErrorf(c.off, "%s takes %d arguments, got %d", name, len(f.parameters), len(c.args))
@@ -437,7 +437,7 @@ func (t *Template) bindUser(c *call) error {
 func bindBuiltin(c *call) error {
 	f := builtin(c.name)
 	if f == nil {
-		return exprErrorf(c.off, "unknown function %s%s", c.name, didYouMean(c.name, builtinNames()))
+		return exprErrorf(c.off, "there is no function %s%s", c.name, didYouMean(c.name, builtinNames()))
 	}
 	if n := len(c.args); n < f.min || f.max >= 0 && n > f.max {
 		want := fmt.Sprintf("%d", f.min)

@@ -184,8 +184,8 @@ func TestFunctionsMatchPublishedVectors(t *testing.T) {
 
 func TestInvalidExpressionsReportCauseAndTarget(t *testing.T) {
 	for expr, want := range map[string]string{
-		`[toLowr('x')]`:                      `variables.x (line 2, column 22): unknown function toLowr; did you mean "toLower"?`,
-		`[concat('x', toLowr('x'))]`:         `column 34): unknown function toLowr`,
+		`[toLowr('x')]`:                      `variables.x (line 2, column 22): there is no function toLowr; did you mean "toLower"?`,
+		`[concat('x', toLowr('x'))]`:         `column 34): there is no function toLowr`,
 		`[substring('x')]`:                   `substring takes 2 to 3 arguments, got 1`,
 		`[toLower(1)]`:                       `toLower: argument 1 must be a string, got int`,
 		`[concat('a'`:                        ``,
@@ -195,9 +195,9 @@ func TestInvalidExpressionsReportCauseAndTarget(t *testing.T) {
 		`[createObject('a',1,'b',2).c]`:      `the object has no property "c" (available: a, b)`,
 		`[createArray(1)[3]]`:                `the index 3 is out of range: the array has 1 elements`,
 		`[null().x]`:                         `a value of type null has no property "x"`,
-		`[variables('y')]`:                   `unknown variable "y"`,
+		`[variables('y')]`:                   `there is no variable "y"`,
 		`[variables('x')]`:                   `variable "x" depends on itself`,
-		`[parameters('p')]`:                  `unknown parameter "p"`,
+		`[parameters('p')]`:                  `there is no parameter "p"`,
 		`[reference('x')]`:                   `a variable may not use reference`,
 		`[listKeys('x')]`:                    `a variable may not use listKeys`,
 		`[newGuid()]`:                        `only in the default of a parameter`,
@@ -214,7 +214,7 @@ func TestInvalidExpressionsReportCauseAndTarget(t *testing.T) {
 		`[div(1,0)]`:                         `division by zero`,
 		`[add(9223372036854775807,1)]`:       `does not fit in 64 bits`,
 		`[1 2]`:                              `expected the end of the expression`,
-		`[a.b('x')]`:                         `unknown function a.b`,
+		`[a.b('x')]`:                         `there is no function a.b`,
 		`[range(0,1000000)]`:                 `the count must be from 0 to 10000`,
 		`[format('{1}','a')]`:                `the format refers to {1}, but the number of values is 1`,
 	} {
