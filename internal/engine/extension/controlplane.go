@@ -10,10 +10,11 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// ControlPlane makes resources of the control plane in Group, for templates that name
-// them by the import Radius: {"import": "Radius", "type": …, "properties": {"name", "properties", "tags"}}.
-// Its writes are operations; whoever can wait for these without holding a
-// worker's place writes by Address and API instead of Apply, which waits here.
+// ControlPlane is the [Target] of the import Radius. It creates control plane resources in Group from
+// declarations of the form {"import": "Radius", "type": …, "properties": {"name", "properties", "tags"}}.
+//
+// Writes start operations, and Apply blocks until they finish. Callers that can wait without occupying a worker
+// use Address and API instead.
 type ControlPlane struct {
 	API   ResourceAPI
 	Group core.ID
@@ -21,31 +22,30 @@ type ControlPlane struct {
 
 var _ Target = ControlPlane{}
 
-// imports of the control plane: Radius, and what its tools name the types of one
-// namespace, such as radiusmycompanydata for MyCompany.Data.
-var imports = regexp.MustCompile(`^(?i:radius[a-z0-9]*)$`)
+// controlPlaneImport matches Radius and the names that its tools generate for the types of one namespace, such
+// as radiusmycompanydata for MyCompany.Data.
+var controlPlaneImport = regexp.MustCompile(`^(?i:radius[a-z0-9]*)$`)
 
-// ImportsControlPlane reports whether a provider of imports is Radius, or one that
-// its tools make for the types of a namespace.
-func ImportsControlPlane(provider string) bool { return imports.MatchString(provider) }
+// ImportsControlPlane reports whether an import's provider is Radius, or a provider that the Radius tools
+// generate for the types of a namespace.
+func ImportsControlPlane(provider string) bool { return controlPlaneImport.MatchString(provider) }
 
-// IsControlPlane reports whether a scope is that of such an import.
+// IsControlPlane reports whether a scope refers to the control plane.
 func IsControlPlane(s Scope) bool { return s.Type == "" && ImportsControlPlane(s.Extension) }
 
-// Flat is a resource as templates that are compiled for Radius may read it: what
-// is in its properties stands beside them, too, where nothing else has the name.
-func Flat(whole map[string]any) map[string]any {
-	properties, _ := whole["properties"].(map[string]any)
+// Flat returns a resource with its properties also copied to the top level, where templates compiled for Radius
+// may read them. Existing top-level fields take precedence.
+func Flat(resource map[string]any) map[string]any {
+	properties, _ := resource["properties"].(map[string]any)
 	flat := maps.Clone(properties)
 	if flat == nil {
-		return whole
+		return resource
 	}
-	maps.Copy(flat, whole)
+	maps.Copy(flat, resource)
 	return flat
 }
 
-// WithControlPlane resolves the import Radius to a control plane, and all else by
-// the given resolver.
+// WithControlPlane returns a resolver that resolves the import Radius to c and delegates all other scopes to r.
 func WithControlPlane(r Resolver, c ControlPlane) Resolver { return withControlPlane{r, c} }
 
 type withControlPlane struct {
@@ -66,18 +66,17 @@ func (t ControlPlane) id(kind, name string) (core.ID, error) {
 		return core.ID{}, core.Errorf(core.CodeInvalidTemplate, "a %s of the import Radius needs properties.name", kind)
 	}
 	if strings.HasPrefix(name, "/") || !strings.Contains(kind, "/") {
-		return core.ID{}, core.Errorf(core.CodeInvalidTemplate, "%q is no name of a %s", name, kind)
+		return core.ID{}, core.Errorf(core.CodeInvalidTemplate, "%q is not a valid name for a %s", name, kind)
 	}
 	return t.Group.Resource(kind, name), nil
 }
 
 func (t ControlPlane) ref(r Resource, id core.ID) Ref {
-	identifiers, _ := json.Marshal(map[string]string{"name": id.Name()}) // of text
+	identifiers, _ := json.Marshal(map[string]string{"name": id.Name()}) // Strings always marshal.
 	return Ref{ID: id, Type: r.Type, APIVersion: r.APIVersion, Identifiers: identifiers, Owner: r.Owner}
 }
 
-// Address is where a resource stands, and its body as the control plane's PUT
-// takes it.
+// Address returns the ID of a resource and the body of its PUT request.
 func (t ControlPlane) Address(r Resource) (core.ID, map[string]any, error) {
 	name, _ := r.Properties["name"].(string)
 	id, err := t.id(r.Type, name)
@@ -86,8 +85,8 @@ func (t ControlPlane) Address(r Resource) (core.ID, map[string]any, error) {
 	return id, body, err
 }
 
-// Made is the reference of a resource that is there: an id of the control plane
-// is the resource itself.
+// CreatedRef returns the reference to a resource that exists. In the control plane, the ID also serves as the
+// UID.
 func (t ControlPlane) Made(r Resource, id core.ID) Ref {
 	ref := t.ref(r, id)
 	ref.UID = id.Key()
@@ -100,8 +99,8 @@ func (t ControlPlane) Preview(ctx context.Context, r Resource) (State, error) {
 	if err != nil || len(r.Unevaluated) > 0 {
 		return State{Ref: t.ref(r, id)}, err
 	}
-	would, err := t.API.Preview(ctx, id, r.APIVersion, body)
-	return State{Ref: t.ref(r, id), Properties: would, About: &About{ReadOnly: []string{
+	preview, err := t.API.Preview(ctx, id, r.APIVersion, body)
+	return State{Ref: t.ref(r, id), Properties: preview, About: &About{ReadOnly: []string{
 		"/systemData", "/properties/provisioningState", "/properties/status", "/properties/recipe",
 	}}}, err
 }
@@ -135,8 +134,7 @@ func (t ControlPlane) await(ctx context.Context, operation string) error {
 	return op.Failure("its operation")
 }
 
-// find is the resource of a reference: by its id, or by the name that it is
-// identified by.
+// find returns the ID of a reference, or derives it from the name in its identifiers.
 func (t ControlPlane) find(ref Ref) (core.ID, error) {
 	if !ref.ID.IsZero() {
 		return ref.ID, nil
@@ -145,7 +143,7 @@ func (t ControlPlane) find(ref Ref) (core.ID, error) {
 		Name string `json:"name"`
 	}
 	if err := json.Unmarshal(ref.Identifiers, &named); err != nil {
-		return core.ID{}, core.Errorf(core.CodeInvalidTemplate, "the identifiers of a %s cannot be read", ref.Type)
+		return core.ID{}, core.Errorf(core.CodeInvalidTemplate, "cannot parse the identifiers of a %s", ref.Type)
 	}
 	return t.id(ref.Type, named.Name)
 }
@@ -156,8 +154,8 @@ func (t ControlPlane) Get(ctx context.Context, ref Ref) (State, error) {
 	if err != nil {
 		return State{}, err
 	}
-	whole, err := t.API.Get(ctx, id, ref.APIVersion)
-	s := State{Ref: ref, Properties: whole}
+	resource, err := t.API.Get(ctx, id, ref.APIVersion)
+	s := State{Ref: ref, Properties: resource}
 	s.Ref.ID, s.Ref.UID = id, id.Key()
 	return s, err
 }
@@ -178,5 +176,5 @@ func (t ControlPlane) Delete(ctx context.Context, ref Ref) error {
 	return t.await(ctx, operation)
 }
 
-// ConfigID implements [Target]: the group.
+// ConfigID implements [Target]. It returns the key of the resource group.
 func (t ControlPlane) ConfigID(context.Context) (string, error) { return t.Group.Key(), nil }

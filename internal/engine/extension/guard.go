@@ -26,18 +26,18 @@ type Access struct {
 	Write bool
 	// Object is the desired or the live object, nil when only its name is known.
 	Object map[string]any
-	// Foreign says that Object is a live object which Radial did not create.
+	// Foreign is true if Object is a live object that Radial did not create.
 	Foreign bool
 	// Lookup reads the metadata of an object of the core API group in the same
 	// cluster. It returns nil if there is none, or if the server may not read it.
 	Lookup func(ctx context.Context, resource, namespace, name string) (*Metadata, error)
 }
 
-// Metadata is the part of an object's metadata that a [Guard] decides by.
+// Metadata is the part of an object's metadata that a [Guard] needs.
 type Metadata struct{ Labels, Annotations map[string]string }
 
-// WithGuard returns a resolver whose Kubernetes targets ask g. A nil guard
-// allows everything.
+// WithGuard returns a resolver whose Kubernetes targets check every access with g. A nil guard allows
+// everything.
 func WithGuard(r Resolver, g Guard) Resolver {
 	if g == nil {
 		return r

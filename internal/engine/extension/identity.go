@@ -12,48 +12,45 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// Plane is the type of the plane of other extensions' resources in the graph.
+// Plane is the plane type in the IDs of resources of extensions other than Kubernetes.
 const Plane = "extensions"
 
-// ResourceID is the id in the graph of a resource of an extension that is not
-// Kubernetes:
+// ResourceID returns the ID of a resource of an extension other than Kubernetes:
 //
-//	/planes/extensions/<Extension>/places/<place>/providers/<namespace>/<type>/<name>-<hash>
+//	/planes/extensions/<Extension>/places/<target>/providers/<namespace>/<type>/<name>-<hash>
 //
-// place is "default" where there is no configID, else the first 16 hex digits of
-// its SHA-256. A type without a namespace ("File") gets the extension's name for
-// one; further slashes of a type are percent-encoded. name is the last short
-// text among the identifiers, for people; hash, the first 20 hex digits of
-// SHA-256 over extension, configID, type and identifiers, is what tells two
-// resources apart, with case where identifiers have it. The version of
-// extension and type is no part of it: an upgrade keeps the id.
+// The target is 16 hex digits of the config ID's hash, or "default" without a config ID.
+// A type without a namespace, such as "File", uses the extension's name as its namespace.
+// Further slashes in a type are percent-encoded. The name is only for readability; the
+// first 20 digits of [ResourceHash] make the ID unique. Extension and API versions are
+// not included, so an upgrade preserves the ID.
 func ResourceID(extension, configID, typ string, identifiers json.RawMessage) core.ID {
-	place := "default"
+	target := "default"
 	if configID != "" {
-		place = digest(configID)[:16]
+		target = digest(configID)[:16]
 	}
 	namespace, rest, ok := strings.Cut(typ, "/")
 	if !ok {
 		namespace, rest = extension, typ
 	}
 	id := core.ID{
-		Plane:    core.Segment{Type: Plane, Name: segment(extension)},
-		Scopes:   []core.Segment{{Type: "places", Name: place}},
-		Provider: segment(namespace),
+		Plane:    core.Segment{Type: Plane, Name: escapeSegment(extension)},
+		Scopes:   []core.Segment{{Type: "places", Name: target}},
+		Provider: escapeSegment(namespace),
 	}
-	hash := Mark(extension, configID, typ, identifiers)[:20]
-	id.Types = []core.Segment{{Type: segment(rest), Name: label(identifiers) + "-" + hash}}
+	hash := ResourceHash(extension, configID, typ, identifiers)[:20]
+	id.Types = []core.Segment{{Type: escapeSegment(rest), Name: displayName(identifiers) + "-" + hash}}
 	return id
 }
 
-// Mark is 64 hex digits that tell a resource from every other of all extensions:
-// names of extensions and types compare without case, the rest with it.
-func Mark(extension, configID, typ string, identifiers json.RawMessage) string {
+// ResourceHash returns 64 hex digits that identify a resource across all extensions. Only the extension and
+// type names are case-insensitive.
+func ResourceHash(extension, configID, typ string, identifiers json.RawMessage) string {
 	return digest(strings.ToLower(extension), configID, strings.ToLower(typ), string(Canonical(identifiers)))
 }
 
-// Canonical is a JSON value with sorted keys and no spaces, so that equal values
-// are equal texts; what is no JSON stays as it is.
+// Canonical encodes a JSON value with sorted keys and no whitespace, so that equal values have equal encodings.
+// Invalid JSON is returned unchanged.
 func Canonical(raw json.RawMessage) json.RawMessage {
 	d := json.NewDecoder(bytes.NewReader(raw))
 	d.UseNumber()
@@ -70,18 +67,18 @@ func Canonical(raw json.RawMessage) json.RawMessage {
 	return bytes.TrimSpace(b.Bytes())
 }
 
-// digest is the SHA-256 of texts, none of which can pass for part of another.
+// digest returns the SHA-256 hash of an unambiguous encoding of parts.
 func digest(parts ...string) string {
 	raw, err := json.Marshal(parts)
 	if err != nil {
-		panic(err) // strings always marshal
+		panic(err) // Strings always marshal.
 	}
 	sum := sha256.Sum256(raw)
 	return hex.EncodeToString(sum[:])
 }
 
-// segment is text as one segment of an id.
-func segment(text string) string {
+// escapeSegment percent-encodes a string for use as one segment of an ID.
+func escapeSegment(text string) string {
 	var b strings.Builder
 	for i := range len(text) {
 		switch c := text[i]; {
@@ -97,9 +94,8 @@ func segment(text string) string {
 	return b.String()
 }
 
-// label is what people know a resource by: the last text among its identifiers,
-// in the order of their names.
-func label(identifiers json.RawMessage) string {
+// displayName derives a readable name from the last string among the identifiers, in key order.
+func displayName(identifiers json.RawMessage) string {
 	var v any
 	if json.Unmarshal(identifiers, &v) != nil {
 		return "resource"

@@ -8,92 +8,93 @@ import (
 	"github.com/radial-project/radial/internal/engine/extension"
 )
 
-// Delete implements extension.Target.
+// Delete implements [extension.Target].
 //
-// The place is judged twice: here, by a get before the deletion unless
-// the place is known already, and by the extension, which is told the mark of
-// the place that is meant. A reference without UID was planned by a run that did
-// not live to record whether it was made. Extensions keep no stamp of who made
-// what, so a resource of that name is left alone and named in an error; that
-// there is none is the end that was asked for.
+// The config ID is verified twice: here, using a Get if it is not known yet, and by the extension, which
+// receives the expected value.
+//
+// A reference without a UID comes from a run that was interrupted before it recorded the result. Extensions do
+// not record owners, so Delete returns an error if such a resource exists, and succeeds if it does not.
 func (t *Target) Delete(ctx context.Context, ref extension.Ref) error {
-	defer t.guard(ctx)()
-	about := call{does: "delete", typ: ref.Type, identifiers: ref.Identifiers}
-	if unnamed(ref) && ref.UID == "" && !ref.Unverified {
-		return nil // planned, and refused or never asked for: nothing was told
+	defer t.redactLogs(ctx)()
+	req := call{verb: "delete", typ: ref.Type, identifiers: ref.Identifiers}
+	if lacksIdentifiers(ref) && ref.UID == "" && !ref.Unverified {
+		return nil // The resource was planned, but the extension never identified it.
 	}
 	r, err := t.reference(ref)
 	if err != nil {
 		return err
 	}
-	made := ref.UID != "" || ref.Unverified
-	if place, _ := t.ConfigID(ctx); place == "" || !made {
-		found, err := t.carrier.Get(ctx, r)
+	created := ref.UID != "" || ref.Unverified
+	if configID, _ := t.ConfigID(ctx); configID == "" || !created {
+		found, err := t.transport.Get(ctx, r)
 		switch {
-		case notFound(err):
-			if !made {
+		case isNotFound(err):
+			if !created {
 				return nil
 			}
-			// Gone, or in another place: the extension judges, by the mark.
+			// The resource is deleted or in another target. The extension decides by the config ID.
 		case err != nil:
-			return t.fault(ctx, err, about)
+			return t.callError(ctx, err, req)
 		default:
 			if _, err := t.state(ctx, found, ref.Type, ref.APIVersion); err != nil {
 				return err
 			}
 		}
 	}
-	place, _ := t.ConfigID(ctx)
-	if ref.ConfigID != "" && place != "" && ref.ConfigID != place {
-		return core.Errorf(extension.CodeWrongTarget, "%s is in the place %q, and the configuration of %s leads to %q now: "+
-			"nothing was deleted; deploy with the configuration of then, or forget the resource", t.name(about), ref.ConfigID, t, place).WithTarget(ref.ID.String())
+	configID, _ := t.ConfigID(ctx)
+	if ref.ConfigID != "" && configID != "" && ref.ConfigID != configID {
+		return core.Errorf(extension.CodeWrongTarget, "%s was created in target %q, but the configuration of %s now points to %q: "+
+			"nothing was deleted; deploy with the original configuration, or detach the resource", t.name(req), ref.ConfigID, t, configID).
+			WithTarget(ref.ID.String())
 	}
-	if !made {
-		return core.Errorf(core.CodeConflict, "%s exists, and whether it was made by a deployment that was interrupted is not known: %s keeps no owner. "+
-			"Nothing was deleted: deploy it again and then delete it, or delete it by hand", t.name(about), t).WithTarget(ref.ID.String())
+	if !created {
+		return core.Errorf(core.CodeConflict,
+			"%s exists, but may not have been created by the interrupted deployment: %s does not record owners. "+
+				"Nothing was deleted: deploy it again and then delete it, or delete it manually", t.name(req), t).WithTarget(ref.ID.String())
 	}
 	if r.ConfigID = ref.ConfigID; r.ConfigID == "" {
-		r.ConfigID = place // the contract wants one where there is a configuration
+		r.ConfigID = configID // The contract requires a config ID whenever there is a configuration.
 	}
-	answer, err := t.carrier.Delete(ctx, r)
+	resp, err := t.transport.Delete(ctx, r)
 	switch {
-	case notFound(err):
+	case isNotFound(err):
 		return nil
 	case err != nil:
-		return t.fault(ctx, err, about)
-	case answer.Operation != nil:
-		_, err := t.operation(ctx, *answer.Operation, about)
+		return t.callError(ctx, err, req)
+	case resp.Operation != nil:
+		_, err := t.waitOperation(ctx, *resp.Operation, req)
 		return err
-	case answer.Resource == nil:
+	case resp.Resource == nil:
 		return nil
 	}
-	return t.gone(ctx, *answer.Resource, ref, about)
+	return t.waitDeleted(ctx, *resp.Resource, ref, req)
 }
 
-// gone waits for the end of a resource that is being deleted: an answer that it
-// is not there.
-func (t *Target) gone(ctx context.Context, r sdk.Resource, ref extension.Ref, about call) error {
-	var l looks
-	for !terminal(r.Status) {
-		if err := t.o.Sleep(ctx, l.pause(r.RetryAfterSeconds, 0)); err != nil {
-			return t.fault(ctx, err, about)
+// waitDeleted polls a resource that is being deleted until the extension reports it as not found.
+func (t *Target) waitDeleted(ctx context.Context, r sdk.Resource, ref extension.Ref, req call) error {
+	var p poller
+	for !isTerminal(r.Status) {
+		if err := t.o.Sleep(ctx, p.nextDelay(r.RetryAfterSeconds, 0)); err != nil {
+			return t.callError(ctx, err, req)
 		}
-		next, err := t.look(ctx, ref)
+		next, err := t.poll(ctx, ref)
 		switch {
-		case notFound(err):
+		case isNotFound(err):
 			return nil
-		case err != nil && l.failed(ctx):
+		case err != nil && p.retryAfterFailure(ctx):
 			continue
 		case err != nil:
-			return t.fault(ctx, err, about)
+			return t.callError(ctx, err, req)
 		}
-		l.lost, r = 0, next
+		p.failures, r = 0, next
 		if r.Status == "" || r.Status == sdk.Succeeded {
-			return core.Errorf(extension.CodeRefused, "%s stands again after %s began to delete it: someone made it anew, or the deletion was given up", t.name(about), t).WithTarget(ref.ID.String())
+			return core.Errorf(extension.CodeRefused, "%s still exists after %s started deleting it: it was recreated, "+
+				"or the deletion was abandoned", t.name(req), t).WithTarget(ref.ID.String())
 		}
 	}
 	if r.Status == sdk.Failed || r.Status == sdk.Canceled {
-		return t.ended(ctx, r.Status, r.Error, ref, about)
+		return t.failureError(ctx, r.Status, r.Error, ref, req)
 	}
 	return nil
 }

@@ -6,32 +6,32 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// placeholder stands where a value is not known yet: the contract wants an
-// expression there, and says by a pointer that it is one.
+// placeholder replaces a value that is not known yet. The contract requires an expression there, and a pointer
+// to it in the metadata.
 const placeholder = "[unevaluated()]"
 
-// place puts a placeholder at a path of JSON pointer segments, creates the objects on the
-// way, and returns the changed value. Lists never grow: one of unknown length is itself unknown.
-func place(at any, path []string) any {
+// setPlaceholder sets a placeholder at a path of JSON pointer segments, creating missing objects, and returns
+// the changed value. Lists never grow, because a list of unknown length is unknown as a whole.
+func setPlaceholder(at any, path []string) any {
 	if len(path) == 0 {
 		return placeholder
 	}
 	name := core.UnescapePointer(path[0])
 	switch v := at.(type) {
 	case nil:
-		return place(map[string]any{}, path)
+		return setPlaceholder(map[string]any{}, path)
 	case map[string]any:
-		v[name] = place(v[name], path[1:])
+		v[name] = setPlaceholder(v[name], path[1:])
 	case []any:
 		if n, err := strconv.Atoi(name); err == nil && n >= 0 && n < len(v) {
-			v[n] = place(v[n], path[1:])
+			v[n] = setPlaceholder(v[n], path[1:])
 		}
 	}
 	return at
 }
 
-// withoutPlaceholders takes the echoed ones out again.
-func withoutPlaceholders(v any) {
+// removePlaceholders removes the placeholders that an extension echoed.
+func removePlaceholders(v any) {
 	switch v := v.(type) {
 	case map[string]any:
 		for k, e := range v {
@@ -39,7 +39,7 @@ func withoutPlaceholders(v any) {
 				delete(v, k)
 				continue
 			}
-			withoutPlaceholders(e)
+			removePlaceholders(e)
 		}
 	case []any:
 		for i, e := range v {
@@ -47,7 +47,7 @@ func withoutPlaceholders(v any) {
 				v[i] = nil
 				continue
 			}
-			withoutPlaceholders(e)
+			removePlaceholders(e)
 		}
 	}
 }

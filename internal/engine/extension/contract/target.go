@@ -1,11 +1,6 @@
-// Package contract drives extensions that are programs of their own: it
-// is the [extension.Target] over whatever carries the calls to them. The
-// carriers are [remote] (HTTP) and [local] (gRPC to a process); the rules of the
-// contract, which are the same for both, stand here once: identity, waiting for
-// what takes long, refusals, and keeping secrets out of texts.
-//
-// [remote]: github.com/radial-project/radial/internal/engine/extension/remote
-// [local]: github.com/radial-project/radial/internal/engine/extension/local
+// Package contract implements [extension.Target] for extensions that run as separate programs. It handles
+// resource identity, long-running operations, errors and redaction on top of a [Transport]. Package remote
+// provides the HTTP transport, and package local the gRPC transport.
 package contract
 
 import (
@@ -23,44 +18,40 @@ import (
 	"github.com/radial-project/radial/internal/engine/extension"
 )
 
-// Carrier takes the calls to an extension. Errors are [*sdk.Error] where the
-// extension said no, and core.Error where it could not be asked. Every call
-// may be made again.
-type Carrier interface {
+// Transport sends calls to an extension. It returns an [*sdk.Error] if the extension rejects a call, and a
+// core.Error if it cannot be reached. Every call is safe to retry.
+type Transport interface {
 	sdk.Extension
 	sdk.Follower
 }
 
-// Options say what a target is of.
+// Options configures a [Target].
 type Options struct {
-	// Extension is the name that templates import, Place where it is reached: a
-	// URL or a path, for texts.
+	// Extension is the name that templates import. Location is its URL or path, for messages.
 	Extension string
-	Place     string
-	// Config is the configuration without its secrets, which are Secrets.
+	Location  string
+	// Config and Secrets are the plain and secret parts of the configuration.
 	Config  map[string]any
 	Secrets extension.Secrets
-	// Own are secrets of the carrier, which texts must not quote either; nil for
-	// none.
-	Own *redact.Values
-	// Partial says that the carrier can say which values are not known yet.
-	Partial bool
-	// Echo says that answers echo the configuration, so that what is missing
-	// there is a secret.
-	Echo bool
-	// Guard is handed what must not appear in logs while a call runs, and
-	// returns what ends that; nil does nothing.
-	Guard func(...*redact.Values) (done func())
-	// Sleep waits; nil is the clock's.
+	// TransportSecrets, if set, are also redacted from errors.
+	TransportSecrets *redact.Values
+	// PartialPreview is true if the transport can mark values as unevaluated.
+	PartialPreview bool
+	// EchoesConfig is true if responses echo the configuration. Entries missing from the echo are treated as
+	// secrets.
+	EchoesConfig bool
+	// RedactLogs, if set, redacts values from the extension's log until done is called.
+	RedactLogs func(...*redact.Values) (done func())
+	// Sleep waits between polls. It defaults to a real timer.
 	Sleep func(context.Context, time.Duration) error
 }
 
 // Target is an extension with a configuration.
 type Target struct {
-	carrier Carrier
-	o       Options
-	config  map[string]any // whole, nil for none
-	values  redact.Values
+	transport Transport
+	o         Options
+	config    map[string]any // It includes the secrets, and is nil if empty.
+	secrets   redact.Values
 
 	mu       sync.Mutex
 	configID string
@@ -68,20 +59,20 @@ type Target struct {
 
 var _ extension.Target = (*Target)(nil)
 
-// NewTarget makes the target of an extension's configuration.
-func NewTarget(c Carrier, o Options) *Target {
+// NewTarget returns the target for one configuration of an extension.
+func NewTarget(c Transport, o Options) *Target {
 	if o.Sleep == nil {
 		o.Sleep = core.Pause
 	}
-	t := &Target{carrier: c, o: o}
+	t := &Target{transport: c, o: o}
 	if len(o.Config)+len(o.Secrets) > 0 {
 		t.config = merge(o.Config, o.Secrets)
 	}
-	t.values.Add(map[string]any(o.Secrets))
+	t.secrets.Add(map[string]any(o.Secrets))
 	return t
 }
 
-// merge puts secrets into a configuration, at any depth.
+// merge recursively merges secrets into a copy of config.
 func merge(config, secrets map[string]any) map[string]any {
 	out := maps.Clone(config)
 	if out == nil {
@@ -98,87 +89,87 @@ func merge(config, secrets map[string]any) map[string]any {
 	return out
 }
 
-// ConfigID implements extension.Target. The contract tells the mark of a place
-// only in answers about resources, so it is "" before the first.
+// ConfigID implements [extension.Target]. The contract reports the config ID only with a resource, so it is
+// empty until the first response.
 func (t *Target) ConfigID(context.Context) (string, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return t.configID, nil
 }
 
-// guard keeps secrets out of logs while a call runs.
-func (t *Target) guard(ctx context.Context) func() {
-	if t.o.Guard == nil {
+// redactLogs keeps secrets out of the log until the returned function is called.
+func (t *Target) redactLogs(ctx context.Context) func() {
+	if t.o.RedactLogs == nil {
 		return func() {}
 	}
-	return t.o.Guard(&t.values, redact.From(ctx))
+	return t.o.RedactLogs(&t.secrets, redact.From(ctx))
 }
 
 // Preview implements extension.Target.
 func (t *Target) Preview(ctx context.Context, r extension.Resource) (extension.State, error) {
 	if r.Existing {
-		return t.found(r)
+		return t.previewExisting(r)
 	}
-	defer t.guard(ctx)()
+	defer t.redactLogs(ctx)()
 	s := t.specification(r)
-	// "/" asks for the name alone: all that there is to look at is there.
+	// The pointer "/" requests only the name; it does not mean that a property is missing.
 	unevaluated := slices.DeleteFunc(slices.Clone(r.Unevaluated), func(p string) bool { return p == "/" })
 	if len(unevaluated) > 0 {
-		if !t.o.Partial {
+		if !t.o.PartialPreview {
 			return extension.State{}, core.Errorf(extension.CodePreviewNotSupported,
-				"%s has no preview of a %s of which something is not known yet: %s", t, r.Type, strings.Join(unevaluated, ", "))
+				"%s cannot preview a %s with properties that are not known yet: %s", t, r.Type, strings.Join(unevaluated, ", "))
 		}
 		s.Properties = deepCopy(s.Properties).(map[string]any)
 		s.Metadata = &sdk.SpecificationMetadata{}
 		for _, pointer := range unevaluated {
-			place(s.Properties, strings.Split(pointer, "/")[1:])
+			setPlaceholder(s.Properties, strings.Split(pointer, "/")[1:])
 			s.Metadata.Unevaluated = append(s.Metadata.Unevaluated, "/properties"+pointer)
 		}
 	}
-	answer, err := t.carrier.Preview(ctx, s)
+	resp, err := t.transport.Preview(ctx, s)
 	if err != nil {
-		return extension.State{}, t.fault(ctx, err, call{does: "preview", typ: r.Type})
+		return extension.State{}, t.callError(ctx, err, call{verb: "preview", typ: r.Type})
 	}
-	state, err := t.state(ctx, answer, r.Type, r.APIVersion)
+	state, err := t.state(ctx, resp, r.Type, r.APIVersion)
 	if err != nil {
 		return extension.State{}, err
 	}
-	state.Ref.Owner, state.Ref.UID = r.Owner, "" // it is not made
-	if m := answer.Metadata; m != nil {
-		if open := slices.Concat(m.Unknown, m.Unevaluated); slices.ContainsFunc(open, namesIdentity) {
+	state.Ref.Owner, state.Ref.UID = r.Owner, "" // A previewed resource has no UID.
+	if m := resp.Metadata; m != nil {
+		if unknown := slices.Concat(m.Unknown, m.Unevaluated); slices.ContainsFunc(unknown, isIdentifierPointer) {
 			state.Ref.ID, state.Ref.Identifiers = core.ID{}, nil
 		}
 		state.About = &extension.About{
-			ReadOnly: inProperties(m.ReadOnly), Immutable: inProperties(m.Immutable), Unknown: inProperties(m.Unknown),
-			Calculated: inProperties(m.Calculated), Unevaluated: inProperties(m.Unevaluated),
+			ReadOnly: propertyPointers(m.ReadOnly), Immutable: propertyPointers(m.Immutable), Unknown: propertyPointers(m.Unknown),
+			Calculated: propertyPointers(m.Calculated), Unevaluated: propertyPointers(m.Unevaluated),
 		}
 	}
-	withoutPlaceholders(state.Properties)
+	removePlaceholders(state.Properties)
 	return state, nil
 }
 
-// found names a resource that is only read: what is said of it are its
-// identifiers.
-func (t *Target) found(r extension.Resource) (extension.State, error) {
+// previewExisting identifies a resource that is only read. Its declared properties are its identifiers.
+func (t *Target) previewExisting(r extension.Resource) (extension.State, error) {
 	raw, err := json.Marshal(r.Properties)
 	if err != nil {
-		return extension.State{}, core.Errorf(core.CodeInvalidTemplate, "the properties of a %s cannot be written as JSON: %w", r.Type, err)
+		return extension.State{}, core.Errorf(core.CodeInvalidTemplate, "cannot encode the properties of a %s as JSON: %w", r.Type, err)
 	}
 	t.mu.Lock()
-	place := t.configID
+	configID := t.configID
 	t.mu.Unlock()
 	raw = extension.Canonical(raw)
 	return extension.State{Properties: r.Properties, Ref: extension.Ref{
-		ID: extension.ResourceID(t.o.Extension, place, r.Type, raw), Type: r.Type, APIVersion: r.APIVersion, Identifiers: raw, ConfigID: place,
+		ID: extension.ResourceID(t.o.Extension, configID, r.Type, raw), Type: r.Type, APIVersion: r.APIVersion,
+		Identifiers: raw, ConfigID: configID,
 	}}, nil
 }
 
-// namesIdentity reports whether a pointer says that an identifier is not known.
-func namesIdentity(pointer string) bool {
+// isIdentifierPointer reports whether a JSON pointer refers to the identifiers.
+func isIdentifierPointer(pointer string) bool {
 	return pointer == "/identifiers" || strings.HasPrefix(pointer, "/identifiers/")
 }
 
-func inProperties(pointers []string) (out []string) {
+func propertyPointers(pointers []string) (out []string) {
 	for _, p := range pointers {
 		if rest, ok := strings.CutPrefix(p, "/properties"); ok {
 			out = append(out, rest)
@@ -189,65 +180,65 @@ func inProperties(pointers []string) (out []string) {
 
 // Apply implements extension.Target.
 func (t *Target) Apply(ctx context.Context, r extension.Resource) (extension.State, error) {
-	defer t.guard(ctx)()
+	defer t.redactLogs(ctx)()
 	s := t.specification(r)
-	about := call{does: "create or update", typ: r.Type}
-	answer, err := t.carrier.CreateOrUpdate(ctx, s)
+	req := call{verb: "create or update", typ: r.Type}
+	resp, err := t.transport.CreateOrUpdate(ctx, s)
 	if err != nil {
-		return extension.State{}, t.fault(ctx, err, about)
+		return extension.State{}, t.callError(ctx, err, req)
 	}
-	made := answer.Resource
-	if answer.Operation != nil {
-		if made, err = t.followed(ctx, s, *answer.Operation, about); err != nil {
+	created := resp.Resource
+	if resp.Operation != nil {
+		if created, err = t.waitCreated(ctx, s, *resp.Operation, req); err != nil {
 			return extension.State{}, err
 		}
 	}
-	if made == nil {
-		return extension.State{}, t.broken("answered createOrUpdate of a %s with neither a resource nor an operation", r.Type)
+	if created == nil {
+		return extension.State{}, t.contractError("responded to createOrUpdate of a %s with neither a resource nor an operation", r.Type)
 	}
-	state, err := t.state(ctx, *made, r.Type, r.APIVersion)
+	state, err := t.state(ctx, *created, r.Type, r.APIVersion)
 	if err != nil {
 		return extension.State{}, err
 	}
 	state.Ref.Owner = r.Owner
-	about.identifiers = state.Ref.Identifiers
-	last, err := t.settled(ctx, *made, state.Ref, about)
+	req.identifiers = state.Ref.Identifiers
+	last, err := t.waitReady(ctx, *created, state.Ref, req)
 	if err != nil {
-		// Made, though not ready: the caller records what it is.
+		// The resource exists but is not ready. The caller still has to record it.
 		return extension.State{Ref: state.Ref, Secret: state.Secret}, err
 	}
-	ended, err := t.state(ctx, last, r.Type, r.APIVersion)
+	final, err := t.state(ctx, last, r.Type, r.APIVersion)
 	if err != nil {
 		return extension.State{Ref: state.Ref, Secret: state.Secret}, err
 	}
-	ended.Ref.Owner = r.Owner
-	return ended, nil
+	final.Ref.Owner = r.Owner
+	return final, nil
 }
 
 // Get implements extension.Target.
 func (t *Target) Get(ctx context.Context, ref extension.Ref) (extension.State, error) {
-	defer t.guard(ctx)()
+	defer t.redactLogs(ctx)()
 	r, err := t.reference(ref)
 	if err != nil {
 		return extension.State{}, err
 	}
-	answer, err := t.carrier.Get(ctx, r)
+	resp, err := t.transport.Get(ctx, r)
 	if err != nil {
-		return extension.State{}, t.fault(ctx, err, call{does: "get", typ: ref.Type, identifiers: ref.Identifiers})
+		return extension.State{}, t.callError(ctx, err, call{verb: "get", typ: ref.Type, identifiers: ref.Identifiers})
 	}
-	state, err := t.state(ctx, answer, ref.Type, ref.APIVersion)
+	state, err := t.state(ctx, resp, ref.Type, ref.APIVersion)
 	state.Ref.Owner = ref.Owner
 	return state, err
 }
 
-// state is an extension's answer as we keep it.
+// state converts a resource in a response, and records the config ID and secrets that it reveals.
 func (t *Target) state(ctx context.Context, r sdk.Resource, typ, apiVersion string) (extension.State, error) {
 	if r.Identifiers == nil {
-		return extension.State{}, t.broken("answered a %s without identifiers", typ)
+		return extension.State{}, t.contractError("returned a %s without identifiers", typ)
 	}
 	raw, err := json.Marshal(r.Identifiers)
 	if err != nil {
-		return extension.State{}, t.broken("answered identifiers of a %s that are no JSON", typ)
+		return extension.State{}, t.contractError("returned a %s whose identifiers are not valid JSON", typ)
 	}
 	raw = extension.Canonical(raw)
 	if r.ConfigID != "" {
@@ -258,15 +249,15 @@ func (t *Target) state(ctx context.Context, r sdk.Resource, typ, apiVersion stri
 	s := extension.State{Properties: r.Properties, Ref: extension.Ref{
 		ID:   extension.ResourceID(t.o.Extension, r.ConfigID, typ, raw),
 		Type: typ, APIVersion: apiVersion, Identifiers: raw, ConfigID: r.ConfigID,
-		UID: extension.Mark(t.o.Extension, r.ConfigID, typ, raw),
+		UID: extension.ResourceHash(t.o.Extension, r.ConfigID, typ, raw),
 	}}
 	if s.Properties == nil {
 		s.Properties = map[string]any{}
 	}
-	if t.o.Echo {
-		notEchoed(t.o.Config, r.Config, "", func(pointer string, v any) {
+	if t.o.EchoesConfig {
+		walkOmitted(t.o.Config, r.Config, "", func(pointer string, v any) {
 			s.Secret = append(s.Secret, pointer)
-			t.values.Add(v)
+			t.secrets.Add(v)
 			redact.Add(ctx, v)
 		})
 		slices.Sort(s.Secret)
@@ -274,8 +265,8 @@ func (t *Target) state(ctx context.Context, r sdk.Resource, typ, apiVersion stri
 	return s, nil
 }
 
-// notEchoed walks what of a configuration an answer left out.
-func notEchoed(config, echo map[string]any, at string, found func(pointer string, v any)) {
+// walkOmitted calls found for each entry of config that is missing from echo.
+func walkOmitted(config, echo map[string]any, at string, found func(pointer string, v any)) {
 	for k, v := range config {
 		pointer := at + "/" + core.EscapePointer(k)
 		e, ok := echo[k]
@@ -286,7 +277,7 @@ func notEchoed(config, echo map[string]any, at string, found func(pointer string
 		inner, okV := v.(map[string]any)
 		innerEcho, okE := e.(map[string]any)
 		if okV && okE {
-			notEchoed(inner, innerEcho, pointer, found)
+			walkOmitted(inner, innerEcho, pointer, found)
 		}
 	}
 }
@@ -301,18 +292,18 @@ func (t *Target) specification(r extension.Resource) sdk.Specification {
 
 func (t *Target) reference(ref extension.Ref) (sdk.Reference, error) {
 	r := sdk.Reference{Type: ref.Type, APIVersion: ref.APIVersion, Config: t.config}
-	if unnamed(ref) {
-		return r, core.Errorf(core.CodeTarget, "nothing is recorded by which %s could find this %s: it told no identifiers before it was made; "+
-			"deploy it again, or look after it by hand", t, ref.Type).WithTarget(ref.ID.String())
+	if lacksIdentifiers(ref) {
+		return r, core.Errorf(core.CodeTarget, "%s cannot find this %s: no identifiers were recorded before it was created; "+
+			"deploy it again, or manage it manually", t, ref.Type).WithTarget(ref.ID.String())
 	}
 	if err := sdk.Unmarshal(ref.Identifiers, &r.Identifiers); err != nil {
-		return r, core.Errorf(core.CodeInternal, "the recorded identifiers of a %s are no JSON object: %w", ref.Type, err)
+		return r, core.Errorf(core.CodeInternal, "the recorded identifiers of a %s are not a JSON object: %w", ref.Type, err)
 	}
 	return r, nil
 }
 
-// unnamed reports whether a reference does not say what it refers to.
-func unnamed(ref extension.Ref) bool {
+// lacksIdentifiers reports whether a reference has no identifiers.
+func lacksIdentifiers(ref extension.Ref) bool {
 	return len(ref.Identifiers) == 0 || string(ref.Identifiers) == "{}"
 }
 

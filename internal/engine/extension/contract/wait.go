@@ -12,104 +12,105 @@ import (
 )
 
 const (
-	// firstLook and longestLook are how long after one look at a resource on its
-	// way the next one is, growing by half, where the extension does not say.
-	firstLook   = time.Second
-	longestLook = 15 * time.Second
-	// operationLook is the contract's, for operations.
-	operationLook = 60 * time.Second
-	// longestWait is what an extension's own wish is cut to.
-	longestWait = 10 * time.Minute
-	// lostLooks is how many looks in a row may fail: that one cannot be made
-	// says nothing about the resource.
-	lostLooks = 5
+	// initialPollInterval and maxPollInterval limit the delay between polls of a resource. It grows by half
+	// each time, unless the extension requests a delay.
+	initialPollInterval = time.Second
+	maxPollInterval     = 15 * time.Second
+	// operationPollInterval is the contract's default delay between polls of an operation.
+	operationPollInterval = 60 * time.Second
+	// maxRetryAfter caps the delay that an extension can request.
+	maxRetryAfter = 10 * time.Minute
+	// maxPollFailures is the number of consecutive failed polls that ends a wait. A failed poll does not mean
+	// that the resource failed.
+	maxPollFailures = 5
 )
 
-// call is what is being asked, for texts.
+// call describes a request for error messages.
 type call struct {
-	does, typ   string
+	verb, typ   string
 	identifiers []byte
 }
 
-// looks are the pauses between looks at something.
-type looks struct {
-	next time.Duration
-	lost int
+// poller tracks the backoff and the consecutive failures of a polling loop.
+type poller struct {
+	next     time.Duration
+	failures int
 }
 
-func (l *looks) pause(said *int, otherwise time.Duration) time.Duration {
-	if said != nil {
-		return min(max(time.Duration(*said)*time.Second, 0), longestWait)
+func (p *poller) nextDelay(retryAfter *int, fallback time.Duration) time.Duration {
+	if retryAfter != nil {
+		return min(max(time.Duration(*retryAfter)*time.Second, 0), maxRetryAfter)
 	}
-	if otherwise > 0 {
-		return otherwise
+	if fallback > 0 {
+		return fallback
 	}
-	l.next = cmp.Or(l.next, firstLook)
-	d := l.next
-	l.next = min(l.next*3/2, longestLook)
+	p.next = cmp.Or(p.next, initialPollInterval)
+	d := p.next
+	p.next = min(p.next*3/2, maxPollInterval)
 	return d
 }
 
-// failed reports whether one more failed look is to be borne. Refusals by the
-// extension are borne as faults of the way to it are.
-func (l *looks) failed(ctx context.Context) bool {
-	l.lost++
-	return ctx.Err() == nil && l.lost < lostLooks
+// retryAfterFailure counts a failed poll and reports whether to continue. Extension errors and transport errors
+// count alike.
+func (p *poller) retryAfterFailure(ctx context.Context) bool {
+	p.failures++
+	return ctx.Err() == nil && p.failures < maxPollFailures
 }
 
-// terminal reports whether a status is one after which nothing happens.
-func terminal(status string) bool {
+// isTerminal reports whether a status is final.
+func isTerminal(status string) bool {
 	return status == "" || status == sdk.Succeeded || status == sdk.Failed || status == sdk.Canceled
 }
 
-// settled waits until a resource that is on its way has arrived.
-func (t *Target) settled(ctx context.Context, r sdk.Resource, ref extension.Ref, about call) (sdk.Resource, error) {
-	var l looks
-	for !terminal(r.Status) {
-		if err := t.o.Sleep(ctx, l.pause(r.RetryAfterSeconds, 0)); err != nil {
-			return r, t.fault(ctx, err, about)
+// waitReady polls a resource until its status is final.
+func (t *Target) waitReady(ctx context.Context, r sdk.Resource, ref extension.Ref, req call) (sdk.Resource, error) {
+	var p poller
+	for !isTerminal(r.Status) {
+		if err := t.o.Sleep(ctx, p.nextDelay(r.RetryAfterSeconds, 0)); err != nil {
+			return r, t.callError(ctx, err, req)
 		}
-		next, err := t.look(ctx, ref)
+		next, err := t.poll(ctx, ref)
 		switch {
-		case notFound(err):
-			return r, core.Errorf(extension.CodeNotReady, "%s is gone again, it was %q when it was last seen", t.name(about), r.Status).WithTarget(ref.ID.String())
-		case err != nil && l.failed(ctx):
+		case isNotFound(err):
+			return r, core.Errorf(extension.CodeNotReady, "%s disappeared before it became ready; its last status was %q", t.name(req), r.Status).
+				WithTarget(ref.ID.String())
+		case err != nil && p.retryAfterFailure(ctx):
 			continue
 		case err != nil:
-			return r, unready(t.fault(ctx, err, about))
+			return r, asNotReady(t.callError(ctx, err, req))
 		}
-		l.lost, r = 0, next
+		p.failures, r = 0, next
 	}
 	if r.Status == sdk.Failed || r.Status == sdk.Canceled {
-		return r, t.ended(ctx, r.Status, r.Error, ref, about)
+		return r, t.failureError(ctx, r.Status, r.Error, ref, req)
 	}
 	return r, nil
 }
 
-func (t *Target) look(ctx context.Context, ref extension.Ref) (sdk.Resource, error) {
+func (t *Target) poll(ctx context.Context, ref extension.Ref) (sdk.Resource, error) {
 	r, err := t.reference(ref)
 	if err != nil {
 		return sdk.Resource{}, err
 	}
 	r.ConfigID = ref.ConfigID
-	return t.carrier.Get(ctx, r)
+	return t.transport.Get(ctx, r)
 }
 
-// ended is the error of a resource or an operation that ended badly.
-func (t *Target) ended(ctx context.Context, status string, why *sdk.Error, ref extension.Ref, about call) error {
-	if why == nil {
-		why = sdk.Errorf(status, "the extension gave no reason")
+// failureError returns the error for a resource or operation that failed or was canceled.
+func (t *Target) failureError(ctx context.Context, status string, cause *sdk.Error, ref extension.Ref, req call) error {
+	if cause == nil {
+		cause = sdk.Errorf(status, "the extension gave no reason")
 	}
-	e := core.AsError(unready(t.fault(ctx, why, about)))
+	e := core.AsError(asNotReady(t.callError(ctx, cause, req)))
 	if !ref.ID.IsZero() {
 		return e.WithTarget(ref.ID.String())
 	}
 	return e
 }
 
-// unready is a refusal of what was made: it is not ready. Over gRPC, where a
-// resource has no member for why it failed, the extension says so by refusing.
-func unready(err error) error {
+// asNotReady converts a rejection for an already created resource to CodeNotReady. A gRPC resource has no error
+// field, so extensions report its failure by rejecting the call.
+func asNotReady(err error) error {
 	e := core.AsError(err)
 	if e.Code != extension.CodeRefused {
 		return err
@@ -119,24 +120,24 @@ func unready(err error) error {
 	return &c
 }
 
-// operation follows an operation to its end, and returns its last state.
-func (t *Target) operation(ctx context.Context, o sdk.Operation, about call) (sdk.Operation, error) {
-	var l looks
-	for !terminal(o.Status) {
+// waitOperation polls an operation until it finishes and returns its final state.
+func (t *Target) waitOperation(ctx context.Context, o sdk.Operation, req call) (sdk.Operation, error) {
+	var p poller
+	for !isTerminal(o.Status) {
 		if o.Handle == nil {
-			return o, t.broken("answered an operation in state %q without a handle to follow it by", o.Status)
+			return o, t.contractError("returned an operation in state %q without a handle to poll", o.Status)
 		}
-		if err := t.o.Sleep(ctx, l.pause(o.RetryAfterSeconds, operationLook)); err != nil {
-			return o, t.fault(ctx, err, about)
+		if err := t.o.Sleep(ctx, p.nextDelay(o.RetryAfterSeconds, operationPollInterval)); err != nil {
+			return o, t.callError(ctx, err, req)
 		}
-		next, err := t.carrier.Follow(ctx, o.Handle)
+		next, err := t.transport.Follow(ctx, o.Handle)
 		switch {
-		case err != nil && l.failed(ctx):
+		case err != nil && p.retryAfterFailure(ctx):
 			continue
 		case err != nil:
-			return o, t.fault(ctx, err, about)
+			return o, t.callError(ctx, err, req)
 		}
-		l.lost = 0
+		p.failures = 0
 		if next.Handle == nil {
 			next.Handle = o.Handle
 		}
@@ -146,36 +147,35 @@ func (t *Target) operation(ctx context.Context, o sdk.Operation, about call) (sd
 		o = next
 	}
 	if o.Status == sdk.Failed || o.Status == sdk.Canceled {
-		return o, t.ended(ctx, o.Status, o.Error, extension.Ref{}, about)
+		return o, t.failureError(ctx, o.Status, o.Error, extension.Ref{}, req)
 	}
 	return o, nil
 }
 
-// followed waits for an operation that makes a resource, and reads what it
-// made.
-func (t *Target) followed(ctx context.Context, s sdk.Specification, o sdk.Operation, about call) (*sdk.Resource, error) {
-	o, err := t.operation(ctx, o, about)
+// waitCreated waits for a createOrUpdate operation and returns the resulting resource.
+func (t *Target) waitCreated(ctx context.Context, s sdk.Specification, o sdk.Operation, req call) (*sdk.Resource, error) {
+	o, err := t.waitOperation(ctx, o, req)
 	if err != nil {
 		return nil, err
 	}
 	identifiers := o.Identifiers
 	if identifiers == nil {
-		// The contract does not say how what was made is found: a preview of the
-		// same names it.
-		preview, err := t.carrier.Preview(ctx, s)
+		// The contract does not define how to find the created resource, so get its identifiers from a preview.
+		preview, err := t.transport.Preview(ctx, s)
 		var refused *sdk.Error
 		switch {
 		case errors.As(err, &refused):
-			return nil, t.concealed(ctx, core.Errorf(core.CodeTarget, "%s was made, and cannot be found: neither its operation nor a preview told its identifiers (%s)",
-				t.name(about), refused.Message))
+			return nil, t.redactError(ctx, core.Errorf(core.CodeTarget,
+				"%s was created but cannot be found: neither its operation nor a preview returned its identifiers (%s)",
+				t.name(req), refused.Message))
 		case err != nil:
-			return nil, t.fault(ctx, err, about)
+			return nil, t.callError(ctx, err, req)
 		}
 		identifiers = preview.Identifiers
 	}
-	r, err := t.carrier.Get(ctx, sdk.Reference{Type: s.Type, APIVersion: s.APIVersion, Identifiers: identifiers, Config: s.Config})
+	r, err := t.transport.Get(ctx, sdk.Reference{Type: s.Type, APIVersion: s.APIVersion, Identifiers: identifiers, Config: s.Config})
 	if err != nil {
-		return nil, t.fault(ctx, err, about)
+		return nil, t.callError(ctx, err, req)
 	}
 	return &r, nil
 }

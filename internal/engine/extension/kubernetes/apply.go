@@ -13,202 +13,202 @@ import (
 	"github.com/radial-project/radial/internal/engine/extension"
 )
 
-// maxTries bounds how often an object that is made and deleted by others while
-// it is written is tried again.
-const maxTries = 5
+// maxAttempts limits the attempts to write an object that other clients create and delete concurrently.
+const maxAttempts = 5
 
-// Apply implements extension.Target. An object that is not there is made by one
-// call, which fails when it is there after all; one that an earlier run of the same
-// owner recorded is changed by one call, or by none when it was read together with
-// others and stands as it is asked for. Anything else is read and judged first.
+// Apply implements [extension.Target]. Creating an object takes one request, which fails if the object exists.
+// Updating an object that an earlier run of the same owner recorded takes one request, or none if a prefetched
+// copy is up to date. In all other cases, Apply reads the object and checks its ownership first.
 func (t *Target) Apply(ctx context.Context, r extension.Resource) (extension.State, error) {
 	r.Existing, r.Unevaluated = false, nil // Only a preview may be checked by its name alone.
-	for try := 1; ; try++ {
-		a, err := t.address(ctx, r, true)
+	for attempt := 1; ; attempt++ {
+		a, err := t.handleForResource(ctx, r, true)
 		if err != nil {
 			return extension.State{}, err
 		}
-		t.expect(a.object)
+		t.markPending(a.object)
 		state, err := t.write(ctx, a, r)
 		// The kind was cached, but its definition has been deleted since. The next lookup
 		// waits for a definition in the same run, or reports that there is none.
-		if errors.Is(err, errKindGone) && try < maxTries && core.Pause(ctx, retryBackoff.Delay(try-1)) == nil {
+		if errors.Is(err, errKindGone) && attempt < maxAttempts && core.Pause(ctx, retryBackoff.Delay(attempt-1)) == nil {
 			continue
 		}
 		if err != nil {
-			t.doNotExpect(a.object)
+			t.cancelPending(a.object)
 		}
 		return state, err
 	}
 }
 
-func (t *Target) write(ctx context.Context, a addressed, r extension.Resource) (extension.State, error) {
+func (t *Target) write(ctx context.Context, a objectHandle, r extension.Resource) (extension.State, error) {
 	timeout, err := t.readyTimeout(a)
 	if err != nil {
 		return extension.State{}, err
 	}
-	stamp(a.object, r.Owner)
-	made, err := t.put(ctx, a, r)
+	setOwner(a.object, r.Owner)
+	result, err := t.put(ctx, a, r)
 	if err != nil {
 		return extension.State{}, err
 	}
-	ready, err := t.ready(ctx, a, made, timeout)
+	ready, err := t.waitReady(ctx, a, result, timeout)
 	if err == nil {
-		err = t.served(ctx, a, ready)
+		err = t.waitServed(ctx, a, ready)
 	}
 	if err != nil {
-		// Made, though not ready: the caller records its uid.
-		return extension.State{Ref: t.c.ref(made, r.Owner)}, err
+		// The object exists but is not ready. The caller still has to record its UID.
+		return extension.State{Ref: t.c.ref(result, r.Owner)}, err
 	}
 	return extension.State{Ref: t.c.ref(ready, r.Owner), Properties: content(ready)}, nil
 }
 
-// errMoved says that the object was made, deleted or replaced by somebody
-// between two calls.
-var errMoved = errors.New("it was changed in between")
+// errStale means that another client created, deleted or replaced the object between two requests.
+var errStale = errors.New("the object was modified concurrently")
 
-// put writes the object: makes it, or changes the one that is the owner's.
-func (t *Target) put(ctx context.Context, a addressed, r extension.Resource) (*unstructured.Unstructured, error) {
-	known := types.UID(r.UID)
-	live := t.standing(ctx, a, known)
-	for range maxTries {
-		var made *unstructured.Unstructured
+// put creates the object, or updates it if the owner may do so.
+func (t *Target) put(ctx context.Context, a objectHandle, r extension.Resource) (*unstructured.Unstructured, error) {
+	uid := types.UID(r.UID)
+	live := t.prefetched(ctx, a, uid)
+	for range maxAttempts {
+		var result *unstructured.Unstructured
 		var err error
 		switch {
 		case live != nil:
-			made, err = t.change(ctx, a, live)
-		case known == "":
-			made, err = t.create(ctx, a)
-		case !r.Owner.IsZero() && !keepsValues(a.object):
-			made, err = t.update(ctx, a, nil, known) // its stamp says whose it is, and ours is on it
+			result, err = t.updateIfChanged(ctx, a, live)
+		case uid == "":
+			result, err = t.create(ctx, a)
+		case !r.Owner.IsZero() && !retainsValues(a.object):
+			result, err = t.update(ctx, a, nil, uid) // Another owner's annotation would cause a field conflict.
 		default:
-			err = errMoved // the live object has to be seen
+			err = errStale // Read the live object first.
 		}
-		if errors.Is(err, errMoved) {
-			if live, err = t.live(ctx, a); err == nil {
-				made, err = t.change(ctx, a, live)
+		if errors.Is(err, errStale) {
+			if live, err = t.getLive(ctx, a); err == nil {
+				result, err = t.updateIfChanged(ctx, a, live)
 			}
 		}
-		if known, live = "", nil; errors.Is(err, errMoved) {
+		if uid, live = "", nil; errors.Is(err, errStale) {
 			continue
 		}
-		return made, err
+		return result, err
 	}
-	return nil, core.Errorf(core.CodeConflict, "cannot apply %s in cluster %q: it is made and deleted over and over by somebody else: see who that is, then deploy again", a.what, t.c.name)
+	return nil, core.Errorf(core.CodeConflict, "cannot apply %s in cluster %q: another client keeps creating and deleting it: "+
+		"find that client, then deploy again", a.description, t.c.name)
 }
 
-// create makes the object, errMoved if there is one already.
-func (t *Target) create(ctx context.Context, a addressed) (*unstructured.Unstructured, error) {
+// create creates the object. It returns errStale if the object already exists.
+func (t *Target) create(ctx context.Context, a objectHandle) (*unstructured.Unstructured, error) {
 	o := a.object.DeepCopy()
 	if err := prepareSecret(o, nil); err != nil {
-		return nil, core.Errorf(core.CodeInvalidTemplate, "%s: %w", a.what, err)
+		return nil, core.Errorf(core.CodeInvalidTemplate, "%s: %w", a.description, err)
 	}
 	o.SetResourceVersion(onlyIfAbsent)
-	made, created, err := t.apply(ctx, a, o)
+	result, created, err := t.apply(ctx, a, o)
 	switch {
 	case apierrors.IsConflict(err):
-		return nil, errMoved
+		return nil, errStale
 	case err != nil:
-		return nil, t.applyFault(ctx, err, "apply", a)
+		return nil, t.applyError(ctx, err, "apply", a)
 	case created:
-		return made, nil
+		return result, nil
 	}
-	return t.merged(ctx, a, made)
+	return t.undoMerge(ctx, a, result)
 }
 
-// merged judges an apply that was to make an object, and changed one that was
-// there: an API server that does not compare versions did that. What was not the
-// owner's to write is given back.
-func (t *Target) merged(ctx context.Context, a addressed, made *unstructured.Unstructured) (*unstructured.Unstructured, error) {
+// undoMerge handles a create that was merged into an existing object because the API server ignored the
+// resource version. Unless the deployment has no owner, it removes the applied fields and returns a conflict.
+func (t *Target) undoMerge(ctx context.Context, a objectHandle, result *unstructured.Unstructured) (*unstructured.Unstructured, error) {
 	if a.owner.IsZero() {
-		return made, nil // a plain deployment may change what exists
+		return result, nil // A deployment without an owner may modify existing objects.
 	}
-	back := &unstructured.Unstructured{Object: map[string]any{}}
-	back.SetGroupVersionKind(a.gvk)
-	back.SetName(made.GetName())
-	back.SetNamespace(made.GetNamespace())
-	back.SetUID(made.GetUID())
-	if _, _, err := t.c.apply(ctx, a, back, false); err != nil {
-		return nil, t.c.fault(ctx, err, "undo the change to", a.what)
+	empty := &unstructured.Unstructured{Object: map[string]any{}}
+	empty.SetGroupVersionKind(a.gvk)
+	empty.SetName(result.GetName())
+	empty.SetNamespace(result.GetNamespace())
+	empty.SetUID(result.GetUID())
+	if _, _, err := t.c.apply(ctx, a, empty, false); err != nil {
+		return nil, t.c.apiError(ctx, err, "undo the change to", a.description)
 	}
-	return nil, core.Errorf(core.CodeConflict, "%s in cluster %q was made by somebody else at the same time, it is not taken over: rename or delete it", a.what, t.c.name)
+	return nil, core.Errorf(core.CodeConflict, "%s in cluster %q was created by another client at the same time and is not "+
+		"taken over: rename or delete it", a.description, t.c.name)
 }
 
-// change judges the object as it was read and changes it, unless it stands as it
-// is asked for; errMoved if it is not there any more.
-func (t *Target) change(ctx context.Context, a addressed, live *unstructured.Unstructured) (*unstructured.Unstructured, error) {
+// updateIfChanged checks the ownership of the live object and updates it unless it is up to date. It returns
+// errStale if the object no longer exists.
+func (t *Target) updateIfChanged(ctx context.Context, a objectHandle, live *unstructured.Unstructured) (*unstructured.Unstructured, error) {
 	switch {
 	case live == nil:
-		return nil, errMoved
+		return nil, errStale
 	case live.GetDeletionTimestamp() != nil:
-		return nil, t.outlive(ctx, a, live.GetUID())
+		return nil, t.retryAfterDeletion(ctx, a, live.GetUID())
 	}
-	if err := t.judge(ctx, a, live, a.owner); err != nil {
+	if err := t.checkOwnership(ctx, a, live, a.owner); err != nil {
 		return nil, err
 	}
 	a.guest = isGuest(live, a.owner)
-	if stands(a.object, live, a.manager()) {
+	if isNoop(a.object, live, a.manager()) {
 		return live, nil
 	}
 	return t.update(ctx, a, live, live.GetUID())
 }
 
-// update changes the object with that uid; live is it, as far as it was read.
-func (t *Target) update(ctx context.Context, a addressed, live *unstructured.Unstructured, uid types.UID) (*unstructured.Unstructured, error) {
+// update updates the object with the given UID. The live object is nil if it was not read.
+func (t *Target) update(
+	ctx context.Context, a objectHandle, live *unstructured.Unstructured, uid types.UID,
+) (*unstructured.Unstructured, error) {
 	o := a.object.DeepCopy()
 	if err := prepareSecret(o, live); err != nil {
-		return nil, core.Errorf(core.CodeInvalidTemplate, "%s: %w", a.what, err)
+		return nil, core.Errorf(core.CodeInvalidTemplate, "%s: %w", a.description, err)
 	}
-	o.SetUID(uid) // the very object whose owner was judged
-	made, _, err := t.apply(ctx, a, o)
+	o.SetUID(uid) // Update only the instance whose ownership was checked.
+	result, _, err := t.apply(ctx, a, o)
 	switch {
-	case err != nil && isOtherUID(err):
-		return nil, errMoved
+	case err != nil && isUIDMismatch(err):
+		return nil, errStale
 	case apierrors.IsConflict(err) && !isFieldConflict(err):
-		return nil, errMoved
+		return nil, errStale
 	case err != nil:
-		return nil, t.applyFault(ctx, err, "apply", a)
-	case made.GetDeletionTimestamp() != nil:
-		return nil, t.outlive(ctx, a, uid)
+		return nil, t.applyError(ctx, err, "apply", a)
+	case result.GetDeletionTimestamp() != nil:
+		return nil, t.retryAfterDeletion(ctx, a, uid)
 	}
-	return made, nil
+	return result, nil
 }
 
-// outlive waits for the end of an object that is being deleted, by an earlier
-// run or by someone else: what is applied to it would go with it.
-func (t *Target) outlive(ctx context.Context, a addressed, uid types.UID) error {
-	if err := t.gone(ctx, a, nil, uid); err != nil {
+// retryAfterDeletion waits until a terminating object is gone and then returns errStale. Changes applied before
+// that would be lost.
+func (t *Target) retryAfterDeletion(ctx context.Context, a objectHandle, uid types.UID) error {
+	if err := t.waitDeleted(ctx, a, nil, uid); err != nil {
 		return err
 	}
-	return errMoved
+	return errStale
 }
 
-// apply is the cluster's, and waits for a namespace that the same run makes.
-func (t *Target) apply(ctx context.Context, a addressed, o *unstructured.Unstructured) (*unstructured.Unstructured, bool, error) {
-	for try := 1; ; try++ {
-		var made *unstructured.Unstructured
+// apply applies an object, waiting for its namespace if the same run creates it.
+func (t *Target) apply(ctx context.Context, a objectHandle, o *unstructured.Unstructured) (*unstructured.Unstructured, bool, error) {
+	for attempt := 1; ; attempt++ {
+		var result *unstructured.Unstructured
 		var created bool
-		err := pastOwnPolicy(ctx, a.owner, func() (err error) {
-			made, created, err = t.c.apply(ctx, a, o, false)
+		err := retryOnPolicyLag(ctx, a.owner, func() (err error) {
+			result, created, err = t.c.apply(ctx, a, o, false)
 			return err
 		})
-		if err == nil || try == maxTries {
-			return made, created, err
+		if err == nil || attempt == maxAttempts {
+			return result, created, err
 		}
 		ns := a.object.GetNamespace()
-		waits := missingNamespace(err) != "" || apierrors.HasStatusCause(err, corev1.NamespaceTerminatingCause)
-		var comes chan struct{}
-		if waits && a.kind.namespaced {
-			comes = t.expectsNamespace(ns)
+		needsNamespace := missingNamespace(err) != "" || apierrors.HasStatusCause(err, corev1.NamespaceTerminatingCause)
+		var failed chan struct{}
+		if needsNamespace && a.kind.namespaced {
+			failed = t.pendingNamespace(ns)
 		}
-		if comes == nil {
+		if failed == nil {
 			if isNotFound(err) {
-				t.c.forget(a.gvk.GroupVersion())
+				t.c.invalidate(a.gvk.GroupVersion())
 			}
 			return nil, false, err
 		}
-		if ok, fault := t.awaitNamespace(ctx, ns, comes, a.hooks); fault != nil {
-			return nil, false, fault
+		if ok, waitErr := t.awaitNamespace(ctx, ns, failed, a.hooks); waitErr != nil {
+			return nil, false, waitErr
 		} else if !ok {
 			return nil, false, err
 		}

@@ -11,17 +11,16 @@ import (
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
 )
 
-// isCloudResource reports whether an object is a request to the cloud provider.
-// It is ready once it is answered, which kstatus cannot tell: it has no
-// conditions. And it is not deleted: nobody is granted that, since it goes with
-// its owner.
+// isCloudResource reports whether a kind is a cloud request. Cloud requests have no conditions, so kstatus
+// cannot compute their readiness. They are garbage collected with their owner, and no account may delete them
+// directly.
 func isCloudResource(gk schema.GroupKind) bool {
 	return gk == schema.GroupKind{Group: v1alpha1.Group, Kind: v1alpha1.CloudResourceKind}
 }
 
-// answered judges a request by its answer. One to an older generation is none;
-// a refusal fails with the provider's words.
-func answered(o *unstructured.Unstructured) (*status.Result, error) {
+// cloudRequestStatus computes readiness from the provider's response, ignoring responses to older generations.
+// A failure includes the provider's message.
+func cloudRequestStatus(o *unstructured.Unstructured) (*status.Result, error) {
 	raw, err := json.Marshal(o.Object)
 	if err != nil {
 		return nil, err
@@ -30,15 +29,15 @@ func answered(o *unstructured.Unstructured) (*status.Result, error) {
 	if err := json.Unmarshal(raw, &r); err != nil {
 		return nil, err
 	}
-	waits := func(message string) (*status.Result, error) {
+	inProgress := func(message string) (*status.Result, error) {
 		return &status.Result{Status: status.InProgressStatus, Message: message}, nil
 	}
 	detail := v1alpha1.Clean(r.Status.Detail)
 	switch {
 	case r.Status.ObservedGeneration == 0:
-		return waits(v1alpha1.DetailUnanswered(r.Spec.Provider))
+		return inProgress(v1alpha1.DetailUnanswered(r.Spec.Provider))
 	case r.Status.ObservedGeneration != r.Generation:
-		return waits(v1alpha1.DetailBehind(r.Generation))
+		return inProgress(v1alpha1.DetailBehind(r.Generation))
 	case r.Status.Phase.Done():
 		return &status.Result{Status: status.CurrentStatus, Message: string(r.Status.Phase)}, nil
 	case r.Status.Phase == v1alpha1.PhaseFailed:
@@ -46,5 +45,5 @@ func answered(o *unstructured.Unstructured) (*status.Result, error) {
 		return &status.Result{Status: status.FailedStatus, Message: detail}, nil
 	}
 	detail = cmp.Or(detail, "the provider has read the request")
-	return waits(detail)
+	return inProgress(detail)
 }

@@ -1,17 +1,13 @@
-// Package kubernetes is the extension that makes objects of a Kubernetes API:
-// any kind that the cluster serves, custom resources included.
+// Package kubernetes is the built-in extension that manages Kubernetes objects of any kind, including custom
+// resources.
 //
-// Objects are written by server-side apply under the field manager
-// [FieldManager], never forced, and carry the id of the control plane's
-// resource that they are made for, if there is one. The first write of an object
-// is one that fails when there is such an object already, so that nothing of
-// others is ever written to by chance. Readiness is judged by kstatus on a
-// watch; deletion carries the object's uid and ends when the object, and for
-// workloads what it started, is gone.
+// Objects are written with server-side apply, without force, and are annotated with the ID of their owner if
+// they have one. The first write fails if the object already exists, so that other clients' objects are never
+// modified by accident. Readiness is computed with kstatus on a watch. Deletion uses the UID as a precondition
+// and waits until the object and, for workloads, its dependents are gone.
 //
-// The package keeps no informer and no copy of an object: a call reads what it
-// needs. What discovery answered is kept as a few words for each kind that was
-// asked for.
+// The package runs no informers and caches no objects between runs. It caches only the discovery data of the
+// API groups in use.
 package kubernetes
 
 import (
@@ -29,23 +25,23 @@ import (
 	"github.com/radial-project/radial/internal/platform/httpclient"
 )
 
-// FieldManager owns the fields that Radial's templates set.
-const FieldManager = "radial"
+// fieldManager owns the fields that Radial's templates set.
+const fieldManager = "radial"
 
-// GuestManager owns them in objects that others made, which a plain deployment may
-// change: so it can be told what Radial made and what it only touched (a stack takes
-// over the one and not the other, since it would delete it).
-const GuestManager = "radial-guest"
+// guestManager owns the fields that a deployment without an owner sets on objects that Radial did not create.
+// This distinguishes created objects from modified ones. A stack takes over only the former, because it may
+// later delete them.
+const guestManager = "radial-guest"
 
-// Options tune a Cluster.
+// Options configures a [Cluster].
 type Options struct {
-	// ReadyTimeout bounds the wait for one object; 0 is 10 minutes. An object's
-	// annotation [ReadyTimeoutKey] says otherwise.
+	// ReadyTimeout limits the wait for an object to become ready. It defaults to 10 minutes, and the object's
+	// ready-timeout annotation overrides it.
 	ReadyTimeout time.Duration
-	// DeleteTimeout bounds the wait for the end of one object; 0 is 10 minutes.
+	// DeleteTimeout limits the wait for an object to be deleted. It defaults to 10 minutes.
 	DeleteTimeout time.Duration
-	// Addresses restricts where a cluster that a user named may be. It is nil for
-	// a cluster that the operator configured.
+	// Addresses restricts the addresses of a user-supplied cluster. It is nil for a cluster that the operator
+	// configured.
 	Addresses *httpclient.Policy
 }
 
@@ -58,51 +54,50 @@ type Cluster struct {
 	o       Options
 
 	mu    sync.Mutex
-	kinds map[schema.GroupVersion]map[string]kind // discovery, by kind's name
-	// asking is held while reading what all share (discovery,
-	// identity), so that many resources at once ask once.
-	asking extension.Mutex
-	// id is the mark of the cluster, nil until it is read and "" if that is forbidden.
+	kinds map[schema.GroupVersion]map[string]kind // This is the discovery cache, keyed by kind name.
+	// fetchMu is held while fetching discovery data or the config ID, so that concurrent callers share one
+	// request.
+	fetchMu extension.Mutex
+	// id caches the config ID. It is nil until read, and empty if reading is forbidden.
 	id atomic.Pointer[string]
 }
 
-// New makes the connection of a cluster; it does not reach out. name is the
-// cluster's name in ids.
+// New returns a client for a cluster without contacting it. The name appears in resource IDs.
 func New(name string, config *rest.Config, o Options) (*Cluster, error) {
 	o.ReadyTimeout = cmp.Or(o.ReadyTimeout, 10*time.Minute)
 	o.DeleteTimeout = cmp.Or(o.DeleteTimeout, 10*time.Minute)
 	config = rest.CopyConfig(config)
-	config.QPS = -1 // the API server's own priority and fairness shares it out
+	config.QPS = -1 // Rely on the API server's priority and fairness instead.
 	if o.Addresses != nil {
 		config.WarningHandlerWithContext = rest.NoWarnings{} // A user's server must not write to the log.
 	}
 	client, err := httpclient.ForCluster(config, o.Addresses)
 	if err != nil {
-		return nil, unusable(name)
+		return nil, invalidConfigError(name)
 	}
 	c := &Cluster{name: name, host: config.Host, o: o, kinds: map[schema.GroupVersion]map[string]kind{}}
 	if c.dynamic, err = dynamic.NewForConfigAndClient(config, client); err != nil {
-		return nil, unusable(name)
+		return nil, invalidConfigError(name)
 	}
 	raw := dynamic.ConfigFor(config)
 	raw.GroupVersion = &schema.GroupVersion{}
 	raw.APIPath = "/"
 	if c.rest, err = rest.RESTClientForConfigAndClient(raw, client); err != nil {
-		return nil, unusable(name)
+		return nil, invalidConfigError(name)
 	}
 	return c, nil
 }
 
-// unusable names a configuration that no connection can be made of. The cause
-// may quote a key or a certificate, so its text is left out.
-func unusable(name string) error {
-	return core.Errorf(core.CodeTarget, "cluster %q: its configuration cannot be used: look at the address, the certificates and the keys of its kubeconfig", name)
+// invalidConfigError returns the error for an unusable client configuration. It omits the cause, which may
+// quote a key or a certificate.
+func invalidConfigError(name string) error {
+	return core.Errorf(core.CodeTarget, "cluster %q: invalid configuration: check the address, certificates and keys in its kubeconfig", name)
 }
 
-// Name is the cluster's name.
+// Name returns the cluster's name.
 func (c *Cluster) Name() string { return c.name }
 
-// Named is the same connection under another name in ids.
+// WithName returns a Cluster that shares the connection but uses another name in resource IDs.
 func (c *Cluster) Named(name string) *Cluster {
 	n := &Cluster{name: name, host: c.host, dynamic: c.dynamic, rest: c.rest, o: c.o,
 		kinds: map[schema.GroupVersion]map[string]kind{}}
@@ -110,6 +105,5 @@ func (c *Cluster) Named(name string) *Cluster {
 	return n
 }
 
-// Target returns the cluster as a target whose objects go, unless they say
-// otherwise, to a namespace.
+// Target returns a target for the cluster with the given default namespace.
 func (c *Cluster) Target(namespace string) *Target { return &Target{c: c, namespace: namespace} }

@@ -17,31 +17,31 @@ import (
 
 var _ extension.Releaser = (*Target)(nil)
 
-// Delete implements extension.Target. With a uid it is one call; without one,
-// the object is read to see whose it is.
+// Delete implements [extension.Target]. With a UID, it sends a single request. Otherwise it reads the object
+// first to check its owner.
 func (t *Target) Delete(ctx context.Context, ref extension.Ref) error {
-	a, err := t.find(ctx, ref, extension.Access{Write: true})
+	a, err := t.handleForRef(ctx, ref, extension.Access{Write: true})
 	if isNotServed(err) {
-		// The definition went, and all objects with it; in this cluster, that is.
-		return t.c.sameCluster(ctx, ref, "delete", ref.ID.String())
+		// Deleting a definition deletes all its objects, provided that this is the right cluster.
+		return t.c.checkSameCluster(ctx, ref, "delete", ref.ID.String())
 	}
 	if err != nil {
 		return err
 	}
-	if err := t.c.sameCluster(ctx, ref, "delete", a.what); err != nil {
+	if err := t.c.checkSameCluster(ctx, ref, "delete", a.description); err != nil {
 		return err
 	}
 	if isCloudResource(a.gvk.GroupKind()) {
-		return nil // it goes with its owner, and no account may delete one
+		return nil // A cloud request is garbage collected with its owner.
 	}
 	uid := types.UID(ref.UID)
 	if uid == "" {
-		live, err := t.live(ctx, a)
+		live, err := t.getLive(ctx, a)
 		if err != nil || live == nil {
 			return err
 		}
 		if !ref.Unverified && !isOwner(live, ref.Owner) {
-			return nil // planned, never made, and somebody else has the name
+			return nil // The planned object was never created; this one only shares its name.
 		}
 		if err := t.authorizeChange(ctx, a, live); err != nil {
 			return err
@@ -50,53 +50,54 @@ func (t *Target) Delete(ctx context.Context, ref extension.Ref) error {
 	}
 	if isDefinition(a.gvk) {
 		_, group, _ := strings.Cut(a.object.GetName(), ".")
-		defer t.c.forgetGroup(group)
+		defer t.c.invalidateGroup(group)
 	}
-	var left *unstructured.Unstructured
-	err = pastOwnPolicy(ctx, ref.Owner, func() (err error) {
-		left, err = t.c.remove(ctx, a, uid)
+	var remaining *unstructured.Unstructured
+	err = retryOnPolicyLag(ctx, ref.Owner, func() (err error) {
+		remaining, err = t.c.remove(ctx, a, uid)
 		return err
 	})
 	switch {
-	case isNotFound(err), apierrors.IsConflict(err) && isOtherUID(err):
-		return nil // gone, or another object of that name: not ours
+	case isNotFound(err), apierrors.IsConflict(err) && isUIDMismatch(err):
+		return nil // The object was already deleted or replaced.
 	case err != nil:
-		return t.c.fault(ctx, err, "delete", a.what)
-	case left == nil:
+		return t.c.apiError(ctx, err, "delete", a.description)
+	case remaining == nil:
 		return nil
 	}
-	return t.gone(ctx, a, left, uid)
+	return t.waitDeleted(ctx, a, remaining, uid)
 }
 
-// Release implements [extension.Releaser].
+// Detach implements [extension.Detacher].
 func (t *Target) Release(ctx context.Context, ref extension.Ref) error {
-	a, err := t.find(ctx, ref, extension.Access{Write: true})
+	a, err := t.handleForRef(ctx, ref, extension.Access{Write: true})
 	if isNotServed(err) {
 		return nil
 	}
 	if err != nil {
 		return err
 	}
-	if err := t.c.sameCluster(ctx, ref, "release", a.what); err != nil {
+	if err := t.c.checkSameCluster(ctx, ref, "detach", a.description); err != nil {
 		return err
 	}
-	live, err := t.live(ctx, a)
+	live, err := t.getLive(ctx, a)
 	if err != nil || live == nil || !isOwner(live, ref.Owner) || ref.UID != "" && string(live.GetUID()) != ref.UID {
 		return err
 	}
-	patch := []byte(`{"metadata":{"uid":"` + string(live.GetUID()) + `","annotations":{"` + OwnerKey + `":null},"labels":{"` + OwnerKey + `":null}}}`)
-	err = pastOwnPolicy(ctx, ref.Owner, func() error {
-		_, err := a.client.Patch(ctx, a.object.GetName(), types.MergePatchType, patch, metav1.PatchOptions{FieldManager: FieldManager})
+	patch := []byte(`{"metadata":{"uid":"` + string(live.GetUID()) + `","annotations":{"` + OwnerKey +
+		`":null},"labels":{"` + OwnerKey + `":null}}}`)
+	err = retryOnPolicyLag(ctx, ref.Owner, func() error {
+		_, err := a.client.Patch(ctx, a.object.GetName(), types.MergePatchType, patch, metav1.PatchOptions{FieldManager: fieldManager})
 		return err
 	})
-	if err != nil && !isNotFound(err) && !isOtherUID(err) {
-		return t.c.fault(ctx, err, "release", a.what)
+	if err != nil && !isNotFound(err) && !isUIDMismatch(err) {
+		return t.c.apiError(ctx, err, "detach", a.description)
 	}
 	return nil
 }
 
-// propagation is foreground for what starts other objects, so that its pods
-// are gone when it is; plain objects need not wait for the garbage collector.
+// propagation returns foreground deletion for kinds that may create other objects, so that their pods are
+// deleted first. Other kinds need not wait for the garbage collector.
 func propagation(gvk schema.GroupVersionKind) metav1.DeletionPropagation {
 	switch gvk.Group {
 	case "", "rbac.authorization.k8s.io", "networking.k8s.io", "policy", "storage.k8s.io":
@@ -107,12 +108,11 @@ func propagation(gvk schema.GroupVersionKind) metav1.DeletionPropagation {
 	return metav1.DeletePropagationForeground
 }
 
-// stackType is the type of owners that may take over what a plain deployment
-// made.
+// stackType is the only owner type that may take over objects created by a deployment without an owner.
 const stackType = "Microsoft.Resources/deploymentStacks"
 
 func isStack(owner core.ID) bool {
 	return !owner.IsZero() && strings.EqualFold(owner.Type(), stackType)
 }
 
-var errNotGoneInTime = errors.New("the time to be gone ran out")
+var errDeleteTimeout = errors.New("timed out waiting for deletion")

@@ -14,14 +14,13 @@ import (
 	"github.com/radial-project/radial/internal/engine/extension"
 )
 
-// kind is what has to be known of a kind to address its objects.
+// kind holds the discovery data needed to address the objects of a kind.
 type kind struct {
-	resource   string // plural
+	resource   string // This is the plural name.
 	namespaced bool
 }
 
-// groupVersionKind reads a type such as apps/Deployment, core/Secret or
-// Secret, and a version; a version is not needed to find what exists.
+// groupVersionKind parses a type, such as apps/Deployment, core/Secret or Secret, and an optional version.
 func groupVersionKind(typ, version string) (schema.GroupVersionKind, error) {
 	if t, v, ok := strings.Cut(typ, "@"); ok {
 		typ, version = t, v
@@ -37,23 +36,23 @@ func groupVersionKind(typ, version string) (schema.GroupVersionKind, error) {
 		group = ""
 	}
 	if name == "" || strings.Contains(group, "/") {
-		return schema.GroupVersionKind{}, core.Errorf(core.CodeInvalidTemplate, "%q is not the type of a Kubernetes object: write <group>/<Kind>, core/<Kind> for the legacy group", typ)
+		return schema.GroupVersionKind{}, core.Errorf(core.CodeInvalidTemplate,
+			"%q is not a valid Kubernetes type: use <group>/<Kind>, or core/<Kind> for the core group", typ)
 	}
 	return schema.GroupVersionKind{Group: strings.ToLower(group), Version: version, Kind: name}, nil
 }
 
-// lookup finds the kind by discovery of its group and version; a kind that is
-// not among what was seen before is looked up anew, since a custom resource
-// may have been added. The Kind comes back as the server spells it.
+// lookup resolves a kind through discovery and returns it in the server's spelling. A cache miss repeats
+// discovery, because a custom resource may have been added.
 func (c *Cluster) lookup(ctx context.Context, gvk schema.GroupVersionKind) (schema.GroupVersionKind, kind, error) {
-	if found, k, ok := c.remembered(gvk); ok {
+	if found, k, ok := c.cachedKind(gvk); ok {
 		return found, k, nil
 	}
-	if err := c.asking.Lock(ctx); err != nil {
+	if err := c.fetchMu.Lock(ctx); err != nil {
 		return gvk, kind{}, fmt.Errorf("cluster %q: %w", c.name, err)
 	}
-	defer c.asking.Unlock()
-	if found, k, ok := c.remembered(gvk); ok { // by who asked before us
+	defer c.fetchMu.Unlock()
+	if found, k, ok := c.cachedKind(gvk); ok { // A concurrent caller may have filled the cache.
 		return found, k, nil
 	}
 	gv := gvk.GroupVersion()
@@ -64,22 +63,20 @@ func (c *Cluster) lookup(ctx context.Context, gvk schema.GroupVersionKind) (sche
 	c.mu.Lock()
 	c.kinds[gv] = known
 	c.mu.Unlock()
-	if found, k, ok := find(known, gvk); ok {
+	if found, k, ok := findKind(known, gvk); ok {
 		return found, k, nil
 	}
 	return gvk, kind{}, c.notServed(gvk)
 }
 
-func (c *Cluster) remembered(gvk schema.GroupVersionKind) (schema.GroupVersionKind, kind, bool) {
+func (c *Cluster) cachedKind(gvk schema.GroupVersionKind) (schema.GroupVersionKind, kind, bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return find(c.kinds[gvk.GroupVersion()], gvk)
+	return findKind(c.kinds[gvk.GroupVersion()], gvk)
 }
 
-// lookupAny is lookup for what exists already: where the version is not said, or
-// is not served any more, another one of the group shows the same objects. It
-// answers an error of [extension.ErrNotServed] only when no version has the
-// kind.
+// lookupAny is like lookup, but falls back to the group's other versions if the version is empty or no longer
+// served. It returns [extension.ErrNotServed] only if no version has the kind.
 func (c *Cluster) lookupAny(ctx context.Context, gvk schema.GroupVersionKind) (schema.GroupVersionKind, kind, error) {
 	if gvk.Version != "" {
 		found, k, err := c.lookup(ctx, gvk)
@@ -102,59 +99,59 @@ func (c *Cluster) lookupAny(ctx context.Context, gvk schema.GroupVersionKind) (s
 	return gvk, kind{}, c.notServed(gvk)
 }
 
-// versions are those of a group that the cluster serves, the preferred first.
+// versions returns the served versions of a group, with the preferred version first.
 func (c *Cluster) versions(ctx context.Context, group string) ([]string, error) {
 	if group == "" {
 		return []string{"v1"}, nil
 	}
-	var answer metav1.APIGroup
-	if err := c.readDiscovery(ctx, "/apis/"+group, group, "a group", &answer); err != nil {
+	var resp metav1.APIGroup
+	if err := c.readDiscovery(ctx, "/apis/"+group, group, "a group", &resp); err != nil {
 		return nil, err
 	}
 	var versions []string
-	if v := answer.PreferredVersion.Version; v != "" {
+	if v := resp.PreferredVersion.Version; v != "" {
 		versions = append(versions, v)
 	}
-	for _, v := range answer.Versions {
-		if v.Version != answer.PreferredVersion.Version {
+	for _, v := range resp.Versions {
+		if v.Version != resp.PreferredVersion.Version {
 			versions = append(versions, v.Version)
 		}
 	}
 	return versions, nil
 }
 
-// notServed is the error of a kind that the cluster does not have.
+// notServedError returns the error for a kind that the cluster does not serve.
 func (c *Cluster) notServed(gvk schema.GroupVersionKind) error {
-	of := gvk.GroupVersion().String()
+	apiVersion := gvk.GroupVersion().String()
 	if gvk.Version == "" {
-		of = gvk.Group
+		apiVersion = gvk.Group
 	}
-	return core.Errorf(core.CodeInvalidTemplate, "%w", &notServed{fmt.Sprintf(
-		"cluster %q serves no kind %s of %s: install its definition in the cluster, deploy the definition in the same template, or correct the type", c.name, gvk.Kind, of)})
+	return core.Errorf(core.CodeInvalidTemplate, "%w", &notServedError{fmt.Sprintf(
+		"cluster %q does not serve kind %s of %s: install its definition in the cluster, "+
+			"deploy the definition in the same template, or correct the type", c.name, gvk.Kind, apiVersion)})
 }
 
-// notServed has a text of its own and is [extension.ErrNotServed].
-type notServed struct{ text string }
+// notServedError wraps [extension.ErrNotServed] with a different message.
+type notServedError struct{ text string }
 
-func (e *notServed) Error() string { return e.text }
-func (e *notServed) Unwrap() error { return extension.ErrNotServed }
+func (e *notServedError) Error() string { return e.text }
+func (e *notServedError) Unwrap() error { return extension.ErrNotServed }
 
-// forget drops what discovery said of a group and version, after the server
-// did not know a kind that it had listed.
-func (c *Cluster) forget(gv schema.GroupVersion) {
+// invalidate drops a group version from the discovery cache.
+func (c *Cluster) invalidate(gv schema.GroupVersion) {
 	c.mu.Lock()
 	delete(c.kinds, gv)
 	c.mu.Unlock()
 }
 
-// forgetGroup drops all versions of a group from the discovery cache.
-func (c *Cluster) forgetGroup(group string) {
+// invalidateGroup drops all versions of a group from the discovery cache.
+func (c *Cluster) invalidateGroup(group string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	maps.DeleteFunc(c.kinds, func(gv schema.GroupVersion, _ map[string]kind) bool { return gv.Group == group })
 }
 
-func find(known map[string]kind, gvk schema.GroupVersionKind) (schema.GroupVersionKind, kind, bool) {
+func findKind(known map[string]kind, gvk schema.GroupVersionKind) (schema.GroupVersionKind, kind, bool) {
 	if k, ok := known[gvk.Kind]; ok {
 		return gvk, k, true
 	}
@@ -178,7 +175,7 @@ func (c *Cluster) discover(ctx context.Context, gv schema.GroupVersion) (map[str
 	}
 	kinds := map[string]kind{}
 	for _, r := range list.APIResources {
-		if !strings.Contains(r.Name, "/") { // no subresources
+		if !strings.Contains(r.Name, "/") { // Skip subresources.
 			kinds[r.Kind] = kind{resource: r.Name, namespaced: r.Namespaced}
 		}
 	}
@@ -191,14 +188,14 @@ func (c *Cluster) readDiscovery(ctx context.Context, path, name, expected string
 	switch {
 	case isNotFound(err):
 	case err != nil:
-		return c.fault(ctx, err, "discover", name)
+		return c.apiError(ctx, err, "discover", name)
 	case json.Unmarshal(raw, into) != nil:
-		return core.Errorf(core.CodeTarget, "cluster %q answered discovery of %s with something that is not %s", c.name, name, expected)
+		return core.Errorf(core.CodeTarget, "cluster %q returned a discovery response for %s that is not %s", c.name, name, expected)
 	}
 	return nil
 }
 
-// describe names an object for people.
+// describe formats an object's kind and name for messages.
 func describe(gvk schema.GroupVersionKind, namespace, name string) string {
 	if namespace == "" {
 		return fmt.Sprintf("%s %s", gvk.Kind, name)

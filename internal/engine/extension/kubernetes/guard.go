@@ -12,34 +12,34 @@ import (
 	"github.com/radial-project/radial/internal/engine/extension"
 )
 
-// ForRun returns a copy of t that shares state with the other targets of a run and
-// asks g before each access. A nil guard allows everything.
+// ForRun returns a copy of t that shares state with the other targets of a run and checks each access with g. A
+// nil guard allows everything.
 func (t *Target) ForRun(cache *extension.RunCache, g extension.Guard) *Target {
 	return &Target{c: t.c, namespace: t.namespace, guard: g, cache: cache}
 }
 
-// authorize completes an access with the object's address and asks the guard.
-func (t *Target) authorize(ctx context.Context, a addressed, access extension.Access) error {
+// authorize adds the object's address to access and checks it with the guard.
+func (t *Target) authorize(ctx context.Context, a objectHandle, access extension.Access) error {
 	if t.guard == nil {
 		return nil
 	}
 	access.Cluster, access.Group, access.Kind = t.c.name, a.gvk.Group, a.gvk.Kind
 	access.Namespace, access.Name, access.Lookup = a.object.GetNamespace(), a.object.GetName(), t.c.metadata
 	if err := t.guard.Check(ctx, access); err != nil {
-		return core.Errorf(core.CodeOf(err), "cannot use %s in cluster %q: %w", a.what, t.c.name, err)
+		return core.Errorf(core.CodeOf(err), "cannot use %s in cluster %q: %w", a.description, t.c.name, err)
 	}
 	return nil
 }
 
-// authorizeChange asks the guard about a live object that is to be changed. An
-// apply is merged into the object and returns all of it, so what others have set
-// counts too. An object that Radial created is replaced by the apply, which may
-// be what makes it acceptable; only the type of a Secret can never change.
-func (t *Target) authorizeChange(ctx context.Context, a addressed, live *unstructured.Unstructured) error {
-	if t.guard == nil || isOurs(live) && !isSecret(live) {
+// authorizeChange checks a live object with the guard before it is changed. An apply merges into the object and
+// returns all of it, so fields set by other clients matter too. Objects that Radial created are exempt, because
+// the apply replaces their content and may make them acceptable. Secrets are always checked, because their type
+// is immutable.
+func (t *Target) authorizeChange(ctx context.Context, a objectHandle, live *unstructured.Unstructured) error {
+	if t.guard == nil || createdByRadial(live) && !isSecret(live) {
 		return nil
 	}
-	return t.authorize(ctx, a, extension.Access{Write: true, Object: live.Object, Foreign: !isOurs(live)})
+	return t.authorize(ctx, a, extension.Access{Write: true, Object: live.Object, Foreign: !createdByRadial(live)})
 }
 
 // metadata implements [extension.Access].Lookup.
@@ -50,7 +50,7 @@ func (c *Cluster) metadata(ctx context.Context, resource, namespace, name string
 	case apierrors.IsNotFound(err), apierrors.IsForbidden(err):
 		return nil, nil
 	case err != nil:
-		return nil, c.fault(ctx, err, "read", resource+"/"+name)
+		return nil, c.apiError(ctx, err, "read", resource+"/"+name)
 	}
 	return &extension.Metadata{Labels: o.GetLabels(), Annotations: o.GetAnnotations()}, nil
 }

@@ -14,22 +14,21 @@ import (
 
 var namespaces = schema.GroupVersionResource{Version: "v1", Resource: "namespaces"}
 
-// ConfigID implements extension.Target: the uid of the namespace kube-system,
-// which stays when address, authority and credentials change. It is
-// read once for a connection, "" where reading it is forbidden.
+// ConfigID implements [extension.Target].
 func (t *Target) ConfigID(ctx context.Context) (string, error) { return t.c.ConfigID(ctx) }
 
 var _ extension.Target = (*Target)(nil)
 
-// ConfigID is that of the cluster's targets.
+// ConfigID returns the UID of the kube-system namespace, which survives changes of address, CA and credentials.
+// It is read once per connection, and is empty if reading is forbidden.
 func (c *Cluster) ConfigID(ctx context.Context) (string, error) {
 	if id := c.id.Load(); id != nil {
 		return *id, nil
 	}
-	if err := c.asking.Lock(ctx); err != nil {
+	if err := c.fetchMu.Lock(ctx); err != nil {
 		return "", fmt.Errorf("cluster %q: %w", c.name, err)
 	}
-	defer c.asking.Unlock()
+	defer c.fetchMu.Unlock()
 	if id := c.id.Load(); id != nil {
 		return *id, nil
 	}
@@ -39,16 +38,15 @@ func (c *Cluster) ConfigID(ctx context.Context) (string, error) {
 	case err == nil:
 		uid = string(ns.GetUID())
 	case !apierrors.IsForbidden(err):
-		return "", c.fault(ctx, err, "read", "Namespace "+metav1.NamespaceSystem)
+		return "", c.apiError(ctx, err, "read", "Namespace "+metav1.NamespaceSystem)
 	}
 	c.id.Store(&uid)
 	return uid, nil
 }
 
-// sameCluster refuses a reference to an object of another cluster. Where the
-// cluster's mark may not be read nothing can be compared: the object's uid is
-// then all that vouches for it.
-func (c *Cluster) sameCluster(ctx context.Context, ref extension.Ref, verb, what string) error {
+// checkSameCluster rejects a reference to an object in another cluster. If the config ID cannot be read, the
+// check passes and only the object's UID protects it.
+func (c *Cluster) checkSameCluster(ctx context.Context, ref extension.Ref, verb, what string) error {
 	if ref.ConfigID == "" {
 		return nil
 	}
@@ -57,12 +55,12 @@ func (c *Cluster) sameCluster(ctx context.Context, ref extension.Ref, verb, what
 		return err
 	}
 	return core.Errorf(extension.CodeWrongTarget,
-		"cannot %s %s: cluster %q is not the one that it was made in (the uid of the namespace %s is %s, it was %s); nothing was changed: "+
-			"lead the scope to that cluster again, or detach the resource if that cluster is no more",
+		"cannot %s %s: it was created in a different cluster than %q (the UID of namespace %s is %s, expected %s); nothing was changed: "+
+			"point the scope to the original cluster, or detach the resource if that cluster no longer exists",
 		verb, what, c.name, metav1.NamespaceSystem, id, ref.ConfigID).WithTarget(ref.ID.String())
 }
 
-// KnownConfigID is ConfigID as far as it was read before, else "".
+// KnownConfigID returns the cached config ID, or "" if it has not been read.
 func (c *Cluster) KnownConfigID() string {
 	if id := c.id.Load(); id != nil {
 		return *id

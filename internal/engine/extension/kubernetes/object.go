@@ -19,85 +19,82 @@ import (
 	"github.com/radial-project/radial/internal/engine/extension"
 )
 
-// OwnerKey is the annotation with the id of the resource that an object is
-// made for, and the label with a hash of it (an id is too long for a label):
-// kubectl get all -l radapp.io/resource-id=<hash>.
+// OwnerKey is the key of both the annotation that holds the owner's ID and the label that holds its hash,
+// because an ID is too long for a label. To list an owner's objects, run kubectl get all -l
+// radapp.io/resource-id=<hash>.
 const OwnerKey = radapp.AnnotationOwner
 
-// KeepKey is an annotation of Secrets: the keys of its data, separated by
-// commas, that keep the value they have in the cluster. A template gives them
-// a generated value, which counts only when the Secret has none yet. It is how
-// a password made with newGuid() stays the same through every later run.
-const KeepKey = "radapp.io/keep"
+// keepKey is a Secret annotation with a comma-separated list of data keys that retain their live values. The
+// template's value is used only if the key does not exist yet, so a password generated with newGuid() is stable
+// across runs.
+const keepKey = "radapp.io/keep"
 
-// OwnerHash is the label's value for an id.
-func OwnerHash(id core.ID) string {
+// ownerHash returns the value of the owner label for an ID.
+func ownerHash(id core.ID) string {
 	sum := sha256.Sum256([]byte(id.Key()))
 	return hex.EncodeToString(sum[:16])
 }
 
-// ReadyTimeoutKey is an annotation that bounds the wait until an object is
-// ready: a duration such as 90s or 30m, at most [maxReadyTimeout], or 0 not to wait.
-const ReadyTimeoutKey = radapp.AnnotationReadyTimeout
+// readyTimeoutKey is the annotation that limits the wait for readiness. Its value is a duration such as 90s or
+// 30m, up to [maxReadyTimeout], or 0 to skip the wait.
+const readyTimeoutKey = radapp.AnnotationReadyTimeout
 
-// keepsValues reports whether a Secret gives values that count only when it has
-// none: what it has must be read first.
-func keepsValues(o *unstructured.Unstructured) bool { return o.GetAnnotations()[KeepKey] != "" }
+// retainsValues reports whether a Secret retains live values and must therefore be read before it is written.
+func retainsValues(o *unstructured.Unstructured) bool { return o.GetAnnotations()[keepKey] != "" }
 
-// isGuest reports whether a plain deployment changes what somebody else made.
+// isGuest reports whether a deployment without an owner is modifying an object that Radial did not create.
 func isGuest(live *unstructured.Unstructured, owner core.ID) bool {
-	return owner.IsZero() && !isOurs(live)
+	return owner.IsZero() && !createdByRadial(live)
 }
 
-// isOurs reports whether a template of ours made the object. What it only changes,
-// it changes under another name ([GuestManager]).
-func isOurs(o *unstructured.Unstructured) bool {
+// createdByRadial reports whether Radial created the object. Objects that it only modified have [guestManager]
+// instead.
+func createdByRadial(o *unstructured.Unstructured) bool {
 	for _, f := range o.GetManagedFields() {
-		if f.Manager == FieldManager && f.Operation == metav1.ManagedFieldsOperationApply {
+		if f.Manager == fieldManager && f.Operation == metav1.ManagedFieldsOperationApply {
 			return true
 		}
 	}
 	return false
 }
 
-// ownerOf reads the stamp; "" if there is none.
+// ownerOf returns the owner annotation, or "" if there is none.
 func ownerOf(o *unstructured.Unstructured) string { return o.GetAnnotations()[OwnerKey] }
 
 func isOwner(o *unstructured.Unstructured, id core.ID) bool {
 	return !id.IsZero() && strings.EqualFold(ownerOf(o), id.String())
 }
 
-// stamp marks an object for its owner.
-func stamp(o *unstructured.Unstructured, id core.ID) {
+// setOwner sets the owner annotation and label.
+func setOwner(o *unstructured.Unstructured, id core.ID) {
 	if id.IsZero() {
 		return
 	}
 	o.SetAnnotations(labels.Merge(o.GetAnnotations(), labels.Set{OwnerKey: id.String()}))
-	o.SetLabels(labels.Merge(o.GetLabels(), labels.Set{OwnerKey: OwnerHash(id)}))
+	o.SetLabels(labels.Merge(o.GetLabels(), labels.Set{OwnerKey: ownerHash(id)}))
 }
 
 func isSecret(o *unstructured.Unstructured) bool {
 	return o.GroupVersionKind().GroupKind() == schema.GroupKind{Kind: "Secret"}
 }
 
-// prepareSecret writes a Secret's stringData as data, as the server would: then
-// the same field is ours in every run. Keys that KeepKey names get the value
-// that live, the Secret as it stands, has for them.
+// prepareSecret converts a Secret's stringData to data, as the server would, so that Radial manages the same
+// fields in every run. Keys listed in [keepKey] get their values from live.
 func prepareSecret(o, live *unstructured.Unstructured) error {
 	if !isSecret(o) {
 		return nil
 	}
-	given, _, err := unstructured.NestedStringMap(o.Object, "stringData")
+	stringData, _, err := unstructured.NestedStringMap(o.Object, "stringData")
 	if err != nil {
 		return errors.New("stringData must be an object of strings")
 	}
 	unstructured.RemoveNestedField(o.Object, "stringData")
-	for key, text := range given {
+	for key, text := range stringData {
 		if err := unstructured.SetNestedField(o.Object, base64.StdEncoding.EncodeToString([]byte(text)), "data", key); err != nil {
 			return errors.New("data must be an object")
 		}
 	}
-	names, ok := o.GetAnnotations()[KeepKey]
+	names, ok := o.GetAnnotations()[keepKey]
 	if !ok || live == nil {
 		return nil
 	}
@@ -105,7 +102,7 @@ func prepareSecret(o, live *unstructured.Unstructured) error {
 		key = strings.TrimSpace(key)
 		value, found, err := unstructured.NestedString(live.Object, "data", key)
 		if err != nil || !found {
-			continue // made for the first time
+			continue // The key is new.
 		}
 		if err := unstructured.SetNestedField(o.Object, value, "data", key); err != nil {
 			return errors.New("data must be an object")
@@ -114,7 +111,7 @@ func prepareSecret(o, live *unstructured.Unstructured) error {
 	return nil
 }
 
-// ref makes the reference of an object.
+// ref returns the reference to an object.
 func (c *Cluster) ref(o *unstructured.Unstructured, owner core.ID) extension.Ref {
 	gvk := o.GroupVersionKind()
 	group := cmp.Or(gvk.Group, "core")
@@ -124,7 +121,7 @@ func (c *Cluster) ref(o *unstructured.Unstructured, owner core.ID) extension.Ref
 	}
 	ids, err := json.Marshal(map[string]any{"metadata": meta})
 	if err != nil {
-		panic(err) // two strings
+		panic(err) // Strings always marshal.
 	}
 	return extension.Ref{
 		ID:          core.KubernetesID(c.name, o.GetNamespace(), gvk.Group, gvk.Kind, o.GetName()),
@@ -137,7 +134,7 @@ func (c *Cluster) ref(o *unstructured.Unstructured, owner core.ID) extension.Ref
 	}
 }
 
-// identifiers reads what ref wrote.
+// identifiers returns the namespace and name stored in a reference.
 func identifiers(ref extension.Ref) (namespace, name string, err error) {
 	var ids struct {
 		Metadata struct {
@@ -146,13 +143,12 @@ func identifiers(ref extension.Ref) (namespace, name string, err error) {
 		} `json:"metadata"`
 	}
 	if err := json.Unmarshal(ref.Identifiers, &ids); err != nil || ids.Metadata.Name == "" {
-		return "", "", core.Errorf(core.CodeInternal, "the record of %s does not name its object", ref.ID).WithTarget(ref.ID.String())
+		return "", "", core.Errorf(core.CodeInternal, "the record of %s has no object name", ref.ID).WithTarget(ref.ID.String())
 	}
 	return ids.Metadata.Namespace, ids.Metadata.Name, nil
 }
 
-// content is an object as it is answered: without the bookkeeping of managers,
-// which is often the larger part of it.
+// content removes the managed fields, which are often most of an object, and returns the rest.
 func content(o *unstructured.Unstructured) map[string]any {
 	unstructured.RemoveNestedField(o.Object, "metadata", "managedFields")
 	return o.Object

@@ -21,9 +21,9 @@ import (
 )
 
 const (
-	// podWatchDelay spares workloads that are ready at once a second watch.
+	// podWatchDelay avoids a second watch for workloads that become ready immediately.
 	podWatchDelay = 250 * time.Millisecond
-	// maxPodProblems bounds the problems that one wait remembers and reports.
+	// maxPodProblems limits the problems that one wait tracks and reports.
 	maxPodProblems = 20
 	// maxPodMessage is the longest message that is quoted, in bytes. A longer one is
 	// left out, not cut, because a part of a secret would escape redaction.
@@ -32,16 +32,15 @@ const (
 
 var podResource = schema.GroupVersionResource{Version: "v1", Resource: "pods"}
 
-// podProblems collects why the pods of a workload do not run.
+// podProblems collects the reasons why a workload's pods are not running.
 type podProblems struct {
 	workload *unstructured.Unstructured
 	byPod    map[string]string
 	reported map[string]bool
 }
 
-// watchPods reports as progress why the pods of a workload do not run, which the
-// workload's own status never says. The returned function ends the watch and returns
-// a current problem, or "" if there is none or pods may not be read.
+// watchPods reports why a workload's pods are not running, which its own status does not show. The returned
+// function stops the watch and returns a current problem, or "" if there is none or reading pods is forbidden.
 func (t *Target) watchPods(ctx context.Context, workload *unstructured.Unstructured, report func(string)) (stop func() string) {
 	options, ok := podSelector(workload)
 	if !ok {
@@ -52,7 +51,7 @@ func (t *Target) watchPods(ctx context.Context, workload *unstructured.Unstructu
 	var wg sync.WaitGroup
 	wg.Go(func() {
 		backoff := core.Backoff{Initial: podWatchDelay, Max: 10 * time.Second}
-		for try := 0; core.Pause(ctx, backoff.Delay(try)) == nil; try++ {
+		for attempt := 0; core.Pause(ctx, backoff.Delay(attempt)) == nil; attempt++ {
 			w, err := t.c.dynamic.Resource(podResource).Namespace(workload.GetNamespace()).Watch(ctx, options)
 			if apierrors.IsForbidden(err) {
 				return
@@ -113,8 +112,8 @@ func podSelector(o *unstructured.Unstructured) (metav1.ListOptions, bool) {
 	return metav1.ListOptions{}, false
 }
 
-// belongsTo reports whether a pod is the workload's own. A selector can also match
-// the pods of others, whose messages must not be shown.
+// belongsTo reports whether the workload owns a pod. A selector can also match other workloads' pods, whose
+// messages must not be shown.
 func belongsTo(pod, workload *unstructured.Unstructured) bool {
 	owner := metav1.GetControllerOf(pod)
 	switch {
@@ -128,8 +127,8 @@ func belongsTo(pod, workload *unstructured.Unstructured) bool {
 	return owner.UID == workload.GetUID()
 }
 
-// podProblem says why a pod does not run, or "" if it starts normally. Termination
-// messages are never quoted, because they can hold a program's output.
+// podProblem returns why a pod is not running, or "" if it is starting normally. Termination messages are never
+// quoted, because they can contain program output.
 func podProblem(pod map[string]any) (reason, message string) {
 	for _, c := range append(objectsAt(pod, "status", "initContainerStatuses"), objectsAt(pod, "status", "containerStatuses")...) {
 		name := stringAt(c, "name")

@@ -9,17 +9,17 @@ import (
 
 // These waits can be long, so they are reported when they begin.
 const (
-	waitsForJob     = "waiting for the Job to complete"
-	waitsForAddress = "waiting for the cluster to give the load balancer an address " +
-		"(the annotation " + ReadyTimeoutKey + `: "0" skips this)`
+	waitingForJob     = "waiting for the Job to complete"
+	waitingForAddress = "waiting for the cluster to give the load balancer an address " +
+		"(the annotation " + readyTimeoutKey + `: "0" skips this)`
 )
 
-// compute judges whether an object's dependants can use it. It corrects kstatus,
-// which accepts a running Job, a failed Pod and a load balancer without an address.
-func compute(o *unstructured.Unstructured) (*status.Result, error) {
+// computeStatus determines whether an object is ready for its dependents. It is stricter than kstatus, which
+// accepts a running Job, a failed Pod and a load balancer without an address.
+func computeStatus(o *unstructured.Unstructured) (*status.Result, error) {
 	gk := o.GroupVersionKind().GroupKind()
 	if isCloudResource(gk) {
-		return answered(o)
+		return cloudRequestStatus(o)
 	}
 	switch gk.String() {
 	case "Job.batch":
@@ -30,7 +30,7 @@ func compute(o *unstructured.Unstructured) (*status.Result, error) {
 		}
 	case "Service":
 		if stringAt(o.Object, "spec", "type") == "LoadBalancer" && len(objectsAt(o.Object, "status", "loadBalancer", "ingress")) == 0 {
-			return &status.Result{Status: status.InProgressStatus, Message: waitsForAddress}, nil
+			return &status.Result{Status: status.InProgressStatus, Message: waitingForAddress}, nil
 		}
 	}
 	return status.Compute(o)
@@ -47,10 +47,12 @@ func jobStatus(o *unstructured.Unstructured) (*status.Result, error) {
 		case c.Type == "Complete":
 			return &status.Result{Status: status.CurrentStatus}, nil
 		case c.Type == "Failed":
-			return &status.Result{Status: status.FailedStatus, Message: fmt.Sprintf("%s: %s; delete the Job to run it again", c.Reason, c.Message)}, nil
+			return &status.Result{
+				Status: status.FailedStatus, Message: fmt.Sprintf("%s: %s; delete the Job to run it again", c.Reason, c.Message),
+			}, nil
 		}
 	}
-	return &status.Result{Status: status.InProgressStatus, Message: waitsForJob}, nil
+	return &status.Result{Status: status.InProgressStatus, Message: waitingForJob}, nil
 }
 
 // stringAt returns the string at a path, or "" if there is none.

@@ -11,12 +11,12 @@ import (
 	"github.com/radial-project/radial/internal/engine/extension"
 )
 
-func (b *bench) resource(typ, properties string) extension.Resource {
+func (b *fixture) resource(typ, properties string) extension.Resource {
 	return extension.Resource{Type: typ, APIVersion: "v1", Owner: ownerA, Properties: object(b.T, properties)}
 }
 
-// applyAndReact applies a resource and calls react when its progress contains a text.
-func (b *bench) applyAndReact(r extension.Resource, want string, react func() error) (extension.State, error) {
+// applyAndReact applies a resource and calls react when a progress message contains want.
+func (b *fixture) applyAndReact(r extension.Resource, want string, react func() error) (extension.State, error) {
 	react = sync.OnceValue(react)
 	r.Hooks.OnProgress = func(text string) {
 		if !strings.Contains(text, want) {
@@ -30,7 +30,7 @@ func (b *bench) applyAndReact(r extension.Resource, want string, react func() er
 }
 
 func TestJobIsReadyWhenItHasCompleted(t *testing.T) {
-	b := newBench(t, Options{})
+	b := newFixture(t, Options{})
 	job := func(fate string) extension.Resource {
 		return b.resource("batch/Job", `{"metadata":{"name":"`+fate+`"},"spec":{"backoffLimit":0,"template":{
 			"metadata":{"annotations":{"fakenode/fate":"`+fate+`"}},
@@ -44,21 +44,21 @@ func TestJobIsReadyWhenItHasCompleted(t *testing.T) {
 }
 
 func TestLoadBalancerIsReadyWhenItHasAnAddress(t *testing.T) {
-	b := newBench(t, Options{})
+	b := newFixture(t, Options{})
 	const spec = `"spec":{"type":"LoadBalancer","ports":[{"port":80}]}`
-	b.apply(b.resource("core/Service", `{"metadata":{"name":"no-wait","annotations":{"`+ReadyTimeoutKey+`":"0"}},`+spec+`}`))
+	b.apply(b.resource("core/Service", `{"metadata":{"name":"no-wait","annotations":{"`+readyTimeoutKey+`":"0"}},`+spec+`}`))
 	state, err := b.applyAndReact(b.resource("core/Service", `{"metadata":{"name":"web"},`+spec+`}`), "address", func() error {
 		_, err := b.client.CoreV1().Services(b.namespace).Patch(t.Context(), "web", types.MergePatchType,
 			[]byte(`{"status":{"loadBalancer":{"ingress":[{"ip":"192.0.2.1"}]}}}`), metav1.PatchOptions{}, "status")
 		return err
 	})
 	if err != nil || len(objectsAt(state.Properties, "status", "loadBalancer", "ingress")) != 1 {
-		t.Errorf("status %v, error %v", state.Properties["status"], err)
+		t.Errorf("got status %v and error %v, want one ingress address", state.Properties["status"], err)
 	}
 }
 
 func TestImagePullFailureIsReportedWhileWaitingAndInTheError(t *testing.T) {
-	b := newBench(t, Options{})
+	b := newFixture(t, Options{})
 	_, err := b.applyAndReact(deployment("web", map[string]any{"fakenode/fate": "image"}), "cannot pull its image", func() error {
 		_, err := b.client.AppsV1().Deployments(b.namespace).Patch(t.Context(), "web", types.MergePatchType,
 			[]byte(`{"spec":{"progressDeadlineSeconds":1}}`), metav1.PatchOptions{})
@@ -71,8 +71,9 @@ func TestPodProblemNamesTheCause(t *testing.T) {
 	for status, want := range map[string]string{
 		`{"containerStatuses":[{"name":"c","state":{"waiting":{"reason":"ContainerCreating"}}}]}`: "",
 		`{"containerStatuses":[{"name":"c","state":{"waiting":{"reason":"CrashLoopBackOff"}}}]}`:  "container c cannot start (CrashLoopBackOff)",
-		`{"initContainerStatuses":[{"name":"i","state":{"waiting":{"reason":"ErrImagePull"}}}]}`:  "container i cannot pull its image (ErrImagePull)",
-		`{"conditions":[{"type":"PodScheduled","status":"False"}]}`:                               "it is not scheduled",
+		`{"initContainerStatuses":[{"name":"i","state":{"waiting":{"reason":"ErrImagePull"}}}]}`: "container i cannot pull its " +
+			"image (ErrImagePull)",
+		`{"conditions":[{"type":"PodScheduled","status":"False"}]}`: "it is not scheduled",
 	} {
 		if got, _ := podProblem(object(t, `{"status":`+status+`}`)); got != want {
 			t.Errorf("%s: got %q, want %q", status, got, want)

@@ -13,21 +13,18 @@ import (
 	"k8s.io/client-go/rest"
 )
 
-// onlyIfAbsent is the resourceVersion of an object that is to be made, not
-// changed: server-side apply compares the version of an apply with that of the
-// object and refuses another one, and no object ever has this one (it is that of
-// an empty store). Without an object there is nothing to compare with.
+// onlyIfAbsent is a resourceVersion that turns a server-side apply into a create. It is the version of an empty
+// store, so it conflicts with every existing object, and it is ignored if the object does not exist.
 const onlyIfAbsent = "1"
 
-// request addresses an object for the calls of which the answer matters more
-// than the typed clients show: whether an apply made the object, and what a
-// deletion left.
-func (c *Cluster) request(r *rest.Request, a addressed) *rest.Request {
+// request points a raw request at an object. Unlike the dynamic client, raw requests reveal whether an apply
+// created the object and whether a deletion is still pending.
+func (c *Cluster) request(r *rest.Request, a objectHandle) *rest.Request {
 	return c.collection(r, a).Name(a.object.GetName())
 }
 
-// collection addresses all objects of the kind and namespace of one.
-func (c *Cluster) collection(r *rest.Request, a addressed) *rest.Request {
+// collection points a raw request at all objects with the same kind and namespace as a.
+func (c *Cluster) collection(r *rest.Request, a objectHandle) *rest.Request {
 	if a.gvk.Group == "" {
 		r = r.AbsPath("/api", a.gvk.Version)
 	} else {
@@ -39,9 +36,10 @@ func (c *Cluster) collection(r *rest.Request, a addressed) *rest.Request {
 	return r.Resource(a.kind.resource)
 }
 
-// apply writes o under our field manager, never forced. created tells that it
-// was not there before.
-func (c *Cluster) apply(ctx context.Context, a addressed, o *unstructured.Unstructured, dryRun bool) (made *unstructured.Unstructured, created bool, err error) {
+// apply sends a server-side apply without force, and reports whether it created the object.
+func (c *Cluster) apply(
+	ctx context.Context, a objectHandle, o *unstructured.Unstructured, dryRun bool,
+) (result *unstructured.Unstructured, created bool, err error) {
 	body, err := json.Marshal(o.Object)
 	if err != nil {
 		return nil, false, err
@@ -51,18 +49,18 @@ func (c *Cluster) apply(ctx context.Context, a addressed, o *unstructured.Unstru
 		r = r.Param("dryRun", metav1.DryRunAll)
 	}
 	var status int
-	answer := r.Body(body).Do(ctx).StatusCode(&status)
-	raw, err := answer.Raw()
+	resp := r.Body(body).Do(ctx).StatusCode(&status)
+	raw, err := resp.Raw()
 	if err != nil {
-		return nil, false, cmp.Or(answer.Error(), err)
+		return nil, false, cmp.Or(resp.Error(), err)
 	}
-	made, err = decode(raw)
-	return made, status == http.StatusCreated, err
+	result, err = decode(raw)
+	return result, status == http.StatusCreated, err
 }
 
-// remove deletes the object with that uid (any, if it is ""). left is the object
-// as the deletion left it, nil when it is gone.
-func (c *Cluster) remove(ctx context.Context, a addressed, uid types.UID) (left *unstructured.Unstructured, err error) {
+// remove deletes the object, with uid as a precondition if it is set. It returns the terminating object, or nil
+// if the object is already gone.
+func (c *Cluster) remove(ctx context.Context, a objectHandle, uid types.UID) (remaining *unstructured.Unstructured, err error) {
 	policy := propagation(a.gvk)
 	o := metav1.DeleteOptions{TypeMeta: metav1.TypeMeta{Kind: "DeleteOptions", APIVersion: "v1"}, PropagationPolicy: &policy}
 	if uid != "" {
@@ -72,14 +70,14 @@ func (c *Cluster) remove(ctx context.Context, a addressed, uid types.UID) (left 
 	if err != nil {
 		return nil, err
 	}
-	answer := c.request(c.rest.Delete(), a).SetHeader("Content-Type", runtime.ContentTypeJSON).Body(body).Do(ctx)
-	raw, err := answer.Raw()
+	resp := c.request(c.rest.Delete(), a).SetHeader("Content-Type", runtime.ContentTypeJSON).Body(body).Do(ctx)
+	raw, err := resp.Raw()
 	if err != nil {
-		return nil, cmp.Or(answer.Error(), err)
+		return nil, cmp.Or(resp.Error(), err)
 	}
 	o2, err := decode(raw)
 	if err != nil || o2.GetKind() == "Status" {
-		return nil, err // it was deleted at once
+		return nil, err // The object was deleted immediately.
 	}
 	return o2, nil
 }

@@ -8,18 +8,17 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 )
 
-// isReview reports whether objects of a kind are questions: nothing keeps one,
-// and making it answers it. A template that reads one as an existing resource
-// asks: SelfSubjectReview says as whom we are known in the cluster.
+// isReview reports whether a kind is a review, which the API server evaluates on creation and never stores. A
+// template reads a SelfSubjectReview as an existing resource to learn Radial's identity in the cluster.
 func isReview(k schema.GroupKind) bool {
 	return k == schema.GroupKind{Group: "authentication.k8s.io", Kind: "SelfSubjectReview"}
 }
 
-// review asks the question of a kind that isReview.
-func (a addressed) review(ctx context.Context, name string, _ metav1.GetOptions, _ ...string) (*unstructured.Unstructured, error) {
-	answer, err := a.client.Create(ctx, a.object, metav1.CreateOptions{})
+// review submits a review and returns the result. It has the signature of a client's Get.
+func (a objectHandle) review(ctx context.Context, name string, _ metav1.GetOptions, _ ...string) (*unstructured.Unstructured, error) {
+	resp, err := a.client.Create(ctx, a.object, metav1.CreateOptions{})
 	if err == nil {
-		answer.SetName(name) // the answer has none
+		resp.SetName(name) // The response has no name.
 	}
-	return answer, err
+	return resp, err
 }

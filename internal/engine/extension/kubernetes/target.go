@@ -27,63 +27,63 @@ type Target struct {
 // DefaultNamespace implements [extension.DefaultNamespace].
 func (t *Target) DefaultNamespace() string { return t.namespace }
 
-// addressed is an object with the way to it.
-type addressed struct {
-	gvk    schema.GroupVersionKind
-	kind   kind
-	client dynamic.ResourceInterface
-	object *unstructured.Unstructured
-	what   string
-	// owner is whom the object is written for.
+// objectHandle combines an object with the client and discovery data needed to access it.
+type objectHandle struct {
+	gvk         schema.GroupVersionKind
+	kind        kind
+	client      dynamic.ResourceInterface
+	object      *unstructured.Unstructured
+	description string
+	// owner is the resource that the object is written for.
 	owner core.ID
-	// guest says that somebody else made the object.
+	// guest is true if Radial did not create the object.
 	guest bool
 	hooks extension.WaitHooks
 }
 
-func (a addressed) manager() string {
+func (a objectHandle) manager() string {
 	if a.guest {
-		return GuestManager
+		return guestManager
 	}
-	return FieldManager
+	return fieldManager
 }
 
-// address builds the object that a resource asks for, without its stamp. A kind that the
-// same run defines is waited for if wait is set, and otherwise taken from its definition.
-func (t *Target) address(ctx context.Context, r extension.Resource, wait bool) (addressed, error) {
+// handleForResource builds the desired object, without owner metadata. If the same run defines its kind, it
+// waits for the kind if wait is set, and otherwise uses the pending definition.
+func (t *Target) handleForResource(ctx context.Context, r extension.Resource, wait bool) (objectHandle, error) {
 	gvk, err := groupVersionKind(r.Type, r.APIVersion)
 	if err == nil && gvk.Version == "" {
-		err = core.Errorf(core.CodeInvalidTemplate, "the type %q has no version: write %s@v1, or set apiVersion", r.Type, r.Type)
+		err = core.Errorf(core.CodeInvalidTemplate, "the type %q has no version: use %s@v1, or set apiVersion", r.Type, r.Type)
 	}
 	if err != nil {
-		return addressed{}, err
+		return objectHandle{}, err
 	}
 	gvk, k, err := t.c.lookup(ctx, gvk)
 	if isNotServed(err) {
-		if pending, ok := t.expectsKind(gvk); ok && wait {
+		if pending, ok := t.pendingKind(gvk); ok && wait {
 			gvk, k, err = t.awaitKind(ctx, gvk, r.Hooks)
 		} else if ok {
 			gvk.Kind, k, err = pending.name, kind{namespaced: pending.namespaced}, nil
 		}
 	}
 	if err != nil {
-		return addressed{}, err
+		return objectHandle{}, err
 	}
 	o, err := t.object(gvk, k, r.Properties)
 	if err != nil {
-		return addressed{}, err
+		return objectHandle{}, err
 	}
-	a := t.at(gvk, k, o)
+	a := t.newHandle(gvk, k, o)
 	a.owner, a.hooks = r.Owner, r.Hooks
 	access := extension.Access{Write: !r.Existing}
 	if len(r.Unevaluated) == 0 { // An incomplete object is only named, never sent.
 		access.Object = o.Object
 	}
 	if err := t.authorize(ctx, a, access); err != nil {
-		return addressed{}, err
+		return objectHandle{}, err
 	}
-	if _, err := t.c.ConfigID(ctx); err != nil { // references carry it
-		return addressed{}, fmt.Errorf("%s: %w", a.what, err)
+	if _, err := t.c.ConfigID(ctx); err != nil { // References need the cached config ID.
+		return objectHandle{}, fmt.Errorf("%s: %w", a.description, err)
 	}
 	return a, nil
 }
@@ -95,7 +95,7 @@ func (t *Target) object(gvk schema.GroupVersionKind, k kind, properties map[stri
 		o.Object = map[string]any{}
 	}
 	o.SetGroupVersionKind(gvk)
-	// The cluster's to write, not a template's.
+	// Only the cluster may set these fields.
 	unstructured.RemoveNestedField(o.Object, "status")
 	for _, field := range []string{"uid", "resourceVersion", "managedFields", "generation", "creationTimestamp"} {
 		unstructured.RemoveNestedField(o.Object, "metadata", field)
@@ -105,116 +105,119 @@ func (t *Target) object(gvk schema.GroupVersionKind, k kind, properties map[stri
 		return nil, core.Errorf(core.CodeInvalidTemplate, "a %s needs metadata.name", gvk.Kind)
 	}
 	for _, text := range []string{name, o.GetNamespace()} {
-		if faults := rest.IsValidPathSegmentName(text); len(faults) > 0 {
-			return nil, core.Errorf(core.CodeInvalidTemplate, "%s cannot be named %q: a name %s", gvk.Kind, text, strings.Join(faults, ", "))
+		if problems := rest.IsValidPathSegmentName(text); len(problems) > 0 {
+			return nil, core.Errorf(core.CodeInvalidTemplate, "%s cannot be named %q: a name %s", gvk.Kind, text, strings.Join(problems, ", "))
 		}
 	}
 	switch {
 	case !k.namespaced && o.GetNamespace() != "":
-		return nil, core.Errorf(core.CodeInvalidTemplate, "%s %s belongs to the cluster and can have no namespace: take metadata.namespace out", gvk.Kind, name)
+		return nil, core.Errorf(core.CodeInvalidTemplate, "%s %s is cluster-scoped and cannot have a namespace: remove metadata.namespace",
+			gvk.Kind, name)
 	case k.namespaced && o.GetNamespace() == "":
 		if t.namespace == "" {
-			return nil, core.Errorf(core.CodeInvalidTemplate, "%s %s has no namespace, and neither has the scope it is made in: set metadata.namespace or the import's namespace", gvk.Kind, name)
+			return nil, core.Errorf(core.CodeInvalidTemplate,
+				"%s %s has no namespace, and its scope has no default: set metadata.namespace or the import's namespace", gvk.Kind, name)
 		}
 		o.SetNamespace(t.namespace)
 	}
 	return o, nil
 }
 
-func (t *Target) at(gvk schema.GroupVersionKind, k kind, o *unstructured.Unstructured) addressed {
+func (t *Target) newHandle(gvk schema.GroupVersionKind, k kind, o *unstructured.Unstructured) objectHandle {
 	client := dynamic.ResourceInterface(t.c.dynamic.Resource(gvk.GroupVersion().WithResource(k.resource)))
 	if k.namespaced {
 		client = t.c.dynamic.Resource(gvk.GroupVersion().WithResource(k.resource)).Namespace(o.GetNamespace())
 	}
-	return addressed{gvk: gvk, kind: k, client: client, object: o, what: describe(gvk, o.GetNamespace(), o.GetName())}
+	return objectHandle{gvk: gvk, kind: k, client: client, object: o, description: describe(gvk, o.GetNamespace(), o.GetName())}
 }
 
-// live reads the object as it stands, nil if there is none.
-func (t *Target) live(ctx context.Context, a addressed) (*unstructured.Unstructured, error) {
+// getLive returns the live object, or nil if it does not exist.
+func (t *Target) getLive(ctx context.Context, a objectHandle) (*unstructured.Unstructured, error) {
 	live, err := a.client.Get(ctx, a.object.GetName(), metav1.GetOptions{})
 	if isNotFound(err) {
 		return nil, nil
 	}
 	if err != nil {
-		return nil, t.c.fault(ctx, err, "read", a.what)
+		return nil, t.c.apiError(ctx, err, "read", a.description)
 	}
 	return live, nil
 }
 
-// judge refuses an object that is not the owner's to write: what has another's
-// stamp is nobody else's; what has none is a plain deployment's to change (field
-// by field, as managers conflict), and a stack's only if a plain deployment of
-// ours made it.
-func (t *Target) judge(ctx context.Context, a addressed, live *unstructured.Unstructured, owner core.ID) error {
+// checkOwnership returns an error if owner may not write the live object. Only its owner may write an owned
+// object. An unowned object may be changed by a deployment without an owner, subject to field conflicts, and by
+// a stack if Radial created it.
+func (t *Target) checkOwnership(ctx context.Context, a objectHandle, live *unstructured.Unstructured, owner core.ID) error {
 	if err := t.authorizeChange(ctx, a, live); err != nil {
 		return err
 	}
 	other := ownerOf(live)
 	switch {
-	case isOwner(live, owner), other == "" && owner.IsZero(), other == "" && isStack(owner) && isOurs(live):
+	case isOwner(live, owner), other == "" && owner.IsZero(), other == "" && isStack(owner) && createdByRadial(live):
 		return nil
 	case other != "":
-		return core.Errorf(core.CodeConflict, "%s in cluster %q belongs to %s: give one of the two another name, or take it out of the other first", a.what, t.c.name, other).
+		return core.Errorf(core.CodeConflict, "%s in cluster %q belongs to %s: rename one of the two, "+
+			"or remove it from its current owner first", a.description, t.c.name, other).
 			WithTarget(t.c.ref(live, core.ID{}).ID.String())
 	}
-	return core.Errorf(core.CodeConflict, "%s in cluster %q exists and was not made by Radial: rename or delete it, it is not taken over", a.what, t.c.name).
+	return core.Errorf(core.CodeConflict,
+		"%s in cluster %q exists and was not created by Radial, so it is not taken over: rename or delete it", a.description, t.c.name).
 		WithTarget(t.c.ref(live, core.ID{}).ID.String())
 }
 
-// Preview implements extension.Target: a dry run on the server once all
-// properties are known, else only the name.
+// Preview implements [extension.Target]. It performs a server-side dry run if all properties are known, and
+// otherwise only identifies the object.
 func (t *Target) Preview(ctx context.Context, r extension.Resource) (extension.State, error) {
-	a, err := t.address(ctx, r, false)
+	a, err := t.handleForResource(ctx, r, false)
 	if err != nil {
 		return extension.State{}, err
 	}
 	if !r.Existing {
-		t.expect(a.object)
-		t.announce(ctx, a)
+		t.markPending(a.object)
+		t.countForPrefetch(ctx, a)
 	}
-	named := extension.State{Ref: t.c.ref(a.object, r.Owner), Properties: a.object.Object}
-	if r.Existing || len(r.Unevaluated) > 0 || a.kind.resource == "" { // or of a kind that is still to come
-		return named, nil
+	nameOnly := extension.State{Ref: t.c.ref(a.object, r.Owner), Properties: a.object.Object}
+	if r.Existing || len(r.Unevaluated) > 0 || a.kind.resource == "" { // A pending kind has no resource name yet.
+		return nameOnly, nil
 	}
-	live, err := t.live(ctx, a)
+	live, err := t.getLive(ctx, a)
 	if err != nil {
 		return extension.State{}, err
 	}
 	o := a.object.DeepCopy()
 	if live != nil {
-		if err := t.judge(ctx, a, live, r.Owner); err != nil {
+		if err := t.checkOwnership(ctx, a, live, r.Owner); err != nil {
 			return extension.State{}, err
 		}
 		a.guest = isGuest(live, r.Owner)
 	}
-	stamp(o, r.Owner)
+	setOwner(o, r.Owner)
 	if err := prepareSecret(o, live); err != nil {
-		return extension.State{}, core.Errorf(core.CodeInvalidTemplate, "%s: %w", a.what, err)
+		return extension.State{}, core.Errorf(core.CodeInvalidTemplate, "%s: %w", a.description, err)
 	}
-	var would *unstructured.Unstructured
-	err = pastOwnPolicy(ctx, r.Owner, func() (err error) {
-		would, _, err = t.c.apply(ctx, a, o, true)
+	var preview *unstructured.Unstructured
+	err = retryOnPolicyLag(ctx, r.Owner, func() (err error) {
+		preview, _, err = t.c.apply(ctx, a, o, true)
 		return err
 	})
-	if isNotFound(err) { // its namespace, which the same template may make
-		return named, nil
+	if isNotFound(err) { // The namespace is missing, but the same template may create it.
+		return nameOnly, nil
 	}
 	if err != nil {
-		return extension.State{}, t.applyFault(ctx, err, "preview", a)
+		return extension.State{}, t.applyError(ctx, err, "preview", a)
 	}
 	if live == nil {
-		would.SetUID("") // the server makes one up for a dry run
+		preview.SetUID("") // The server generates a UID even for a dry run.
 	}
-	return extension.State{Ref: t.c.ref(would, r.Owner), Properties: content(would)}, nil
+	return extension.State{Ref: t.c.ref(preview, r.Owner), Properties: content(preview)}, nil
 }
 
 // Get implements extension.Target.
 func (t *Target) Get(ctx context.Context, ref extension.Ref) (extension.State, error) {
-	a, err := t.find(ctx, ref, extension.Access{})
+	a, err := t.handleForRef(ctx, ref, extension.Access{})
 	if err != nil {
 		return extension.State{}, err
 	}
-	if err := t.c.sameCluster(ctx, ref, "read", a.what); err != nil {
+	if err := t.c.checkSameCluster(ctx, ref, "read", a.description); err != nil {
 		return extension.State{}, err
 	}
 	read := a.client.Get
@@ -223,41 +226,41 @@ func (t *Target) Get(ctx context.Context, ref extension.Ref) (extension.State, e
 	}
 	live, err := read(ctx, a.object.GetName(), metav1.GetOptions{})
 	if err != nil {
-		return extension.State{}, t.c.fault(ctx, err, "read", a.what)
+		return extension.State{}, t.c.apiError(ctx, err, "read", a.description)
 	}
-	if err := t.authorize(ctx, a, extension.Access{Object: live.Object, Foreign: !isOurs(live)}); err != nil {
+	if err := t.authorize(ctx, a, extension.Access{Object: live.Object, Foreign: !createdByRadial(live)}); err != nil {
 		return extension.State{}, err
 	}
 	return extension.State{Ref: t.c.ref(live, ref.Owner), Properties: content(live)}, nil
 }
 
-// find addresses the object of a reference. Its kind and group are read without
-// case, and its version is the cluster's choice when the reference's is not
-// served. The guard is asked for the given access to it.
-func (t *Target) find(ctx context.Context, ref extension.Ref, access extension.Access) (addressed, error) {
+// handleForRef resolves a reference and checks the access with the guard. Kind and group are case-insensitive.
+// If the referenced version is not served, another version is used.
+func (t *Target) handleForRef(ctx context.Context, ref extension.Ref, access extension.Access) (objectHandle, error) {
 	namespace, name, err := identifiers(ref)
 	if err != nil {
-		return addressed{}, err
+		return objectHandle{}, err
 	}
 	gvk, err := groupVersionKind(ref.Type, ref.APIVersion)
 	if err != nil {
-		return addressed{}, err
+		return objectHandle{}, err
 	}
 	gvk, k, err := t.c.lookupAny(ctx, gvk)
 	if err != nil {
-		return addressed{}, err
+		return objectHandle{}, err
 	}
 	if !k.namespaced {
-		namespace = "" // ids of custom kinds may carry the import's
+		namespace = "" // IDs of custom kinds may contain the import's namespace.
 	} else if namespace == "" {
 		if namespace = t.namespace; namespace == "" {
-			return addressed{}, core.Errorf(core.CodeInvalidTemplate, "the id of %s %s names no namespace, and neither does its import", gvk.Kind, name)
+			return objectHandle{}, core.Errorf(core.CodeInvalidTemplate, "neither the ID of %s %s nor its import specifies a namespace",
+				gvk.Kind, name)
 		}
 	}
 	o := &unstructured.Unstructured{Object: map[string]any{}}
 	o.SetGroupVersionKind(gvk)
 	o.SetName(name)
 	o.SetNamespace(namespace)
-	a := t.at(gvk, k, o)
+	a := t.newHandle(gvk, k, o)
 	return a, t.authorize(ctx, a, access)
 }

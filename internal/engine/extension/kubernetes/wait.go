@@ -20,50 +20,53 @@ import (
 	"github.com/radial-project/radial/internal/engine/extension"
 )
 
-// errNotReadyInTime is the cause of a wait's end.
-var errNotReadyInTime = errors.New("the time to become ready ran out")
+// errReadyTimeout is the context cause when a wait for readiness times out.
+var errReadyTimeout = errors.New("timed out waiting for readiness")
 
-// maxReadyTimeout is the longest wait that an annotation can ask for.
+// maxReadyTimeout is the longest timeout that an annotation can set.
 const maxReadyTimeout = 6 * time.Hour
 
-// readyTimeout is how long the object may take to become ready.
-func (t *Target) readyTimeout(a addressed) (time.Duration, error) {
-	text := a.object.GetAnnotations()[ReadyTimeoutKey]
+// readyTimeout returns how long the object may take to become ready.
+func (t *Target) readyTimeout(a objectHandle) (time.Duration, error) {
+	text := a.object.GetAnnotations()[readyTimeoutKey]
 	if text == "" {
 		return t.c.o.ReadyTimeout, nil
 	}
 	d, err := time.ParseDuration(text)
 	if err != nil || d < 0 || d > maxReadyTimeout {
-		return 0, core.Errorf(core.CodeInvalidTemplate, "%s: its annotation %s is a time such as 90s or 30m, at most %s, or 0 not to wait", a.what, ReadyTimeoutKey, maxReadyTimeout)
+		return 0, core.Errorf(core.CodeInvalidTemplate, "%s: annotation %s must be a duration such as 90s or 30m, at most %s, "+
+			"or 0 to skip waiting", a.description, readyTimeoutKey, maxReadyTimeout)
 	}
 	return d, nil
 }
 
-// ready waits until [compute] finds the object ready, and returns it in that state.
-// It fails as soon as the object has failed. A timeout of 0 skips the wait.
-func (t *Target) ready(ctx context.Context, a addressed, o *unstructured.Unstructured, timeout time.Duration) (*unstructured.Unstructured, error) {
+// waitReady waits until [computeStatus] reports the object as ready, and returns it in that state. It fails as
+// soon as the object has failed. A timeout of 0 skips the wait.
+func (t *Target) waitReady(
+	ctx context.Context, a objectHandle, o *unstructured.Unstructured, timeout time.Duration,
+) (*unstructured.Unstructured, error) {
 	if timeout == 0 {
 		return o, nil
 	}
-	ctx, cancel := context.WithTimeoutCause(ctx, timeout, errNotReadyInTime)
+	ctx, cancel := context.WithTimeoutCause(ctx, timeout, errReadyTimeout)
 	defer cancel()
 	uid := o.GetUID()
 	message, failed := "", false
 	stopPods := t.watchPods(ctx, o, a.hooks.Progress)
-	look := "see: kubectl describe " + a.gvk.Kind + " " + o.GetName()
+	hint := "see: kubectl describe " + a.gvk.Kind + " " + o.GetName()
 	if ns := o.GetNamespace(); ns != "" {
-		look = fmt.Sprintf("see: kubectl -n %s describe %s %s", ns, a.gvk.Kind, o.GetName())
+		hint = fmt.Sprintf("see: kubectl -n %s describe %s %s", ns, a.gvk.Kind, o.GetName())
 	}
-	err := t.follow(ctx, a, o, func(seen *unstructured.Unstructured) (bool, error) {
+	err := t.watchUntil(ctx, a, o, func(seen *unstructured.Unstructured) (bool, error) {
 		if seen == nil || seen.GetUID() != uid {
-			return false, core.Errorf(extension.CodeNotReady, "%s in cluster %q was deleted while it was waited for", a.what, t.c.name)
+			return false, core.Errorf(extension.CodeNotReady, "%s in cluster %q was deleted before it became ready", a.description, t.c.name)
 		}
-		res, err := compute(seen)
+		res, err := computeStatus(seen)
 		if err != nil {
-			return false, core.Errorf(extension.CodeNotReady, "%s in cluster %q: its status cannot be read: %w", a.what, t.c.name, err)
+			return false, core.Errorf(extension.CodeNotReady, "%s in cluster %q: its status cannot be read: %w", a.description, t.c.name, err)
 		}
-		if res.Message != message && (res.Message == waitsForJob || res.Message == waitsForAddress) {
-			a.hooks.Progress(a.what + ": " + res.Message)
+		if res.Message != message && (res.Message == waitingForJob || res.Message == waitingForAddress) {
+			a.hooks.Progress(a.description + ": " + res.Message)
 		}
 		o, message, failed = seen, res.Message, res.Status == status.FailedStatus
 		return failed || res.Status == status.CurrentStatus || t.waitsForConsumer(ctx, a, seen), nil
@@ -72,19 +75,20 @@ func (t *Target) ready(ctx context.Context, a addressed, o *unstructured.Unstruc
 		message += "; " + problem
 	}
 	if failed {
-		return nil, core.Errorf(extension.CodeNotReady, "%s in cluster %q failed: %s; %s", a.what, t.c.name, message, look)
+		return nil, core.Errorf(extension.CodeNotReady, "%s in cluster %q failed: %s; %s", a.description, t.c.name, message, hint)
 	}
-	if err != nil && context.Cause(ctx) == errNotReadyInTime {
-		return nil, core.Errorf(extension.CodeNotReady, "%s in cluster %q did not become ready within %s: %s; %s", a.what, t.c.name, timeout, message, look)
+	if err != nil && context.Cause(ctx) == errReadyTimeout {
+		return nil, core.Errorf(extension.CodeNotReady, "%s in cluster %q did not become ready within %s: %s; %s",
+			a.description, t.c.name, timeout, message, hint)
 	}
 	return o, err
 }
 
 var storageClasses = schema.GroupVersionResource{Group: "storage.k8s.io", Version: "v1", Resource: "storageclasses"}
 
-// waitsForConsumer reports whether a claim is bound only when a pod uses it:
-// waiting for that would keep the pod from being made.
-func (t *Target) waitsForConsumer(ctx context.Context, a addressed, o *unstructured.Unstructured) bool {
+// waitsForConsumer reports whether a claim is bound only when a pod uses it. Waiting for such a claim would
+// block the creation of that pod.
+func (t *Target) waitsForConsumer(ctx context.Context, a objectHandle, o *unstructured.Unstructured) bool {
 	if a.gvk.Group != "" || a.gvk.Kind != "PersistentVolumeClaim" {
 		return false
 	}
@@ -96,20 +100,20 @@ func (t *Target) waitsForConsumer(ctx context.Context, a addressed, o *unstructu
 	return err == nil && stringAt(class.Object, "volumeBindingMode") == "WaitForFirstConsumer"
 }
 
-// gone waits until the object with that uid does not exist; o is it as it was
-// last seen, nil to read it. What holds it is named when the time is up.
-func (t *Target) gone(ctx context.Context, a addressed, o *unstructured.Unstructured, uid types.UID) error {
-	ctx, cancel := context.WithTimeoutCause(ctx, t.c.o.DeleteTimeout, errNotGoneInTime)
+// waitDeleted waits until the object with the given UID no longer exists. o is its last known state, or nil. On
+// timeout, the error names what blocks the deletion.
+func (t *Target) waitDeleted(ctx context.Context, a objectHandle, o *unstructured.Unstructured, uid types.UID) error {
+	ctx, cancel := context.WithTimeoutCause(ctx, t.c.o.DeleteTimeout, errDeleteTimeout)
 	defer cancel()
 	if o == nil || o.GetDeletionTimestamp() == nil {
-		// Nothing to follow from: some kinds are answered as they were.
+		// Read the current state, because for some kinds a delete returns the previous one.
 		var err error
-		if o, err = t.live(ctx, a); err != nil || o == nil {
+		if o, err = t.getLive(ctx, a); err != nil || o == nil {
 			return err
 		}
 	}
 	last := o
-	err := t.follow(ctx, a, o, func(seen *unstructured.Unstructured) (bool, error) {
+	err := t.watchUntil(ctx, a, o, func(seen *unstructured.Unstructured) (bool, error) {
 		if seen != nil && seen.GetUID() == uid {
 			last = seen
 			return false, nil
@@ -119,15 +123,17 @@ func (t *Target) gone(ctx context.Context, a addressed, o *unstructured.Unstruct
 	if err == nil || ctx.Err() == nil {
 		return err
 	}
-	why := cmp.Or(holders(last), "nothing that its object tells")
-	if context.Cause(ctx) == errNotGoneInTime {
-		return core.Errorf(extension.CodeNotReady, "%s in cluster %q is being deleted, but not gone after %s; it is held by %s: let that end, or take it away by hand", a.what, t.c.name, t.c.o.DeleteTimeout, why)
+	blockers := cmp.Or(deletionBlockers(last), "an unknown cause")
+	if context.Cause(ctx) == errDeleteTimeout {
+		return core.Errorf(extension.CodeNotReady, "%s in cluster %q is being deleted but still exists after %s; "+
+			"it is blocked by %s: wait longer, or remove the cause manually", a.description, t.c.name, t.c.o.DeleteTimeout, blockers)
 	}
-	return fmt.Errorf("%s in cluster %q is being deleted and still held by %s: %w", a.what, t.c.name, why, context.Cause(ctx))
+	return fmt.Errorf("%s in cluster %q is being deleted but is still blocked by %s: %w", a.description, t.c.name,
+		blockers, context.Cause(ctx))
 }
 
-// holders says what keeps an object that is being deleted.
-func holders(o *unstructured.Unstructured) string {
+// deletionBlockers describes the finalizers and content that block an object's deletion.
+func deletionBlockers(o *unstructured.Unstructured) string {
 	var parts []string
 	if names := o.GetFinalizers(); len(names) > 0 {
 		parts = append(parts, "its finalizers "+strings.Join(names, ", "))
@@ -135,7 +141,7 @@ func holders(o *unstructured.Unstructured) string {
 	if names, _, _ := unstructured.NestedStringSlice(o.Object, "spec", "finalizers"); len(names) > 0 {
 		parts = append(parts, "its finalizers "+strings.Join(names, ", "))
 	}
-	for _, c := range objectsAt(o.Object, "status", "conditions") { // Those of a namespace say what is left in it.
+	for _, c := range objectsAt(o.Object, "status", "conditions") { // A namespace's conditions list its remaining content.
 		if text := stringAt(c, "message"); text != "" && c["status"] == "True" && isNamespace(o.GroupVersionKind()) {
 			parts = append(parts, text)
 		}
@@ -146,23 +152,24 @@ func holders(o *unstructured.Unstructured) string {
 // retryBackoff paces a watch or an apply that has to be repeated.
 var retryBackoff = core.Backoff{Initial: 100 * time.Millisecond, Max: 5 * time.Second}
 
-// follow calls judge with the object, then with every later state of it, nil
-// when it is gone, until judge is done or fails. It reads the states from a
-// watch; one that breaks is opened again from a fresh read, the second and
-// later times after a growing pause. The operation needs no worker meanwhile.
-func (t *Target) follow(ctx context.Context, a addressed, o *unstructured.Unstructured, judge func(*unstructured.Unstructured) (bool, error)) error {
-	for try := 0; ; try++ {
-		if done, err := judge(o); done || err != nil {
+// watchUntil calls condition with o and then with every later state of the object (nil once deleted), until it
+// returns true or an error. A broken watch restarts from a fresh read, with backoff. The operation does not
+// occupy a worker while watching.
+func (t *Target) watchUntil(
+	ctx context.Context, a objectHandle, o *unstructured.Unstructured, condition func(*unstructured.Unstructured) (bool, error),
+) error {
+	for attempt := 0; ; attempt++ {
+		if done, err := condition(o); done || err != nil {
 			return err
 		}
-		if try > 0 {
-			if err := core.Pause(ctx, retryBackoff.Delay(try-1)); err != nil {
-				return t.c.fault(ctx, err, "watch", a.what)
+		if attempt > 0 {
+			if err := core.Pause(ctx, retryBackoff.Delay(attempt-1)); err != nil {
+				return t.c.apiError(ctx, err, "watch", a.description)
 			}
 		}
 		var done bool
 		err := core.Wait(ctx, func(ctx context.Context) (err error) {
-			done, err = t.watch(ctx, a, o, judge)
+			done, err = t.watch(ctx, a, o, condition)
 			return err
 		})
 		if done || err != nil {
@@ -172,13 +179,15 @@ func (t *Target) follow(ctx context.Context, a addressed, o *unstructured.Unstru
 		if isNotFound(err) {
 			o = nil
 		} else if err != nil {
-			return t.c.fault(ctx, err, "watch", a.what)
+			return t.c.apiError(ctx, err, "watch", a.description)
 		}
 	}
 }
 
-// watch judges the states after o's, until done or until the watch ends.
-func (t *Target) watch(ctx context.Context, a addressed, o *unstructured.Unstructured, judge func(*unstructured.Unstructured) (bool, error)) (bool, error) {
+// watch calls condition for each state after o, until it is met or the watch closes.
+func (t *Target) watch(
+	ctx context.Context, a objectHandle, o *unstructured.Unstructured, condition func(*unstructured.Unstructured) (bool, error),
+) (bool, error) {
 	version := ""
 	if o != nil {
 		version = o.GetResourceVersion()
@@ -188,16 +197,16 @@ func (t *Target) watch(ctx context.Context, a addressed, o *unstructured.Unstruc
 		ResourceVersion: version,
 	})
 	if err != nil {
-		return false, t.c.fault(ctx, err, "watch", a.what)
+		return false, t.c.apiError(ctx, err, "watch", a.description)
 	}
 	defer w.Stop()
 	for {
 		select {
 		case <-ctx.Done():
-			return false, t.c.fault(ctx, ctx.Err(), "watch", a.what)
+			return false, t.c.apiError(ctx, ctx.Err(), "watch", a.description)
 		case event, ok := <-w.ResultChan():
 			if !ok || event.Type == watch.Error {
-				return false, nil // too old, or closed by the server: read anew
+				return false, nil // The watch expired or was closed, so the caller restarts it.
 			}
 			seen, _ := event.Object.(*unstructured.Unstructured)
 			if event.Type == watch.Deleted {
@@ -206,7 +215,7 @@ func (t *Target) watch(ctx context.Context, a addressed, o *unstructured.Unstruc
 			if event.Type == watch.Bookmark {
 				continue
 			}
-			if done, err := judge(seen); done || err != nil {
+			if done, err := condition(seen); done || err != nil {
 				return done, err
 			}
 		}

@@ -4,8 +4,7 @@ package local
 
 import "syscall"
 
-// The group is gone when the process and all that it started are; there is then
-// nothing to signal, which is no fault.
+// Errors are ignored, because the group no longer exists once all its processes have exited.
 
 func terminateGroup(pid int) { _ = syscall.Kill(-pid, syscall.SIGTERM) }
 func killGroup(pid int)      { _ = syscall.Kill(-pid, syscall.SIGKILL) }

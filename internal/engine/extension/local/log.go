@@ -12,36 +12,35 @@ import (
 )
 
 const (
-	// longestLine of an extension's output is what is logged of a line.
-	longestLine = 8 << 10
-	// tailLines are kept for the error that says why it ended.
+	// maxLineBytes is the length at which a logged line is truncated.
+	maxLineBytes = 8 << 10
+	// tailLines is the number of recent lines retained for error messages.
 	tailLines = 10
-	// grace is how long after a call its secrets are still looked for: what a
-	// program says comes late.
-	grace = 5 * time.Minute
+	// redactionGrace is how long a call's secrets are still redacted after it returns, because output can
+	// arrive late.
+	redactionGrace = 5 * time.Minute
 )
 
-// logged is the log of an extension's output. A line is concealed when it is
-// written, against the secrets of every call that is under way or was of late:
-// the process is shared, and a line does not say whose it is.
-type logged struct {
+// outputLog logs an extension's output. The process is shared and lines cannot be attributed to calls, so each
+// line is redacted with the secrets of all running and recent calls.
+type outputLog struct {
 	log *slog.Logger
 
 	mu    sync.Mutex
-	calls map[*redact.Values]*guarded
+	calls map[*redact.Values]*redaction
 	last  []string
 }
 
-type guarded struct {
+type redaction struct {
 	calls int
-	until time.Time // once calls is 0
+	until time.Time // The expiry applies once calls is 0.
 }
 
-func newLogged(log *slog.Logger) *logged {
-	return &logged{log: log, calls: map[*redact.Values]*guarded{}}
+func newOutputLog(log *slog.Logger) *outputLog {
+	return &outputLog{log: log, calls: map[*redact.Values]*redaction{}}
 }
 
-func (l *logged) guard(values []*redact.Values) (done func()) {
+func (l *outputLog) addSecrets(values []*redact.Values) (done func()) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	now := time.Now()
@@ -55,7 +54,7 @@ func (l *logged) guard(values []*redact.Values) (done func()) {
 			continue
 		}
 		if l.calls[v] == nil {
-			l.calls[v] = &guarded{}
+			l.calls[v] = &redaction{}
 		}
 		l.calls[v].calls++
 	}
@@ -65,13 +64,13 @@ func (l *logged) guard(values []*redact.Values) (done func()) {
 		for _, v := range values {
 			if g := l.calls[v]; v != nil && g != nil {
 				g.calls--
-				g.until = time.Now().Add(grace)
+				g.until = time.Now().Add(redactionGrace)
 			}
 		}
 	}
 }
 
-func (l *logged) line(text string) {
+func (l *outputLog) logLine(text string) {
 	text = strings.TrimRight(strings.ToValidUTF8(text, "\uFFFD"), "\r\n")
 	if strings.TrimSpace(text) == "" {
 		return
@@ -80,47 +79,46 @@ func (l *logged) line(text string) {
 	for v := range l.calls {
 		text = v.Text(text)
 	}
-	if len(text) > longestLine {
-		text = strings.ToValidUTF8(text[:longestLine], "") + "…"
+	if len(text) > maxLineBytes {
+		text = strings.ToValidUTF8(text[:maxLineBytes], "") + "…"
 	}
 	if l.last = append(l.last, text); len(l.last) > tailLines {
 		l.last = l.last[1:]
 	}
 	l.mu.Unlock()
-	l.log.Info("extension says", "line", text)
+	l.log.Info("extension output", "line", text)
 }
 
-// forget begins the tail anew.
-func (l *logged) forget() {
+// resetTail discards the retained lines.
+func (l *outputLog) resetTail() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.last = nil
 }
 
-// tail is the end of the output, as the end of an error's sentence.
-func (l *logged) tail() string {
+// tail formats the most recent lines as a suffix for an error message.
+func (l *outputLog) tail() string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if len(l.last) == 0 {
-		return "; it said nothing"
+		return "; it wrote no output"
 	}
-	return "; its last words: " + strings.Join(l.last, " | ")
+	return "; last output: " + strings.Join(l.last, " | ")
 }
 
-// writer cuts output into lines.
-func (l *logged) writer() io.Writer { return &lines{to: l} }
+// writer returns a writer that logs its input line by line.
+func (l *outputLog) writer() io.Writer { return &lineWriter{to: l} }
 
-type lines struct {
+type lineWriter struct {
 	mu   sync.Mutex
-	to   *logged
+	to   *outputLog
 	rest []byte
 }
 
-// most of a line is held back until its end, up to what a secret may be long:
-// only whole lines can be concealed.
-const heldLine = 1 << 20
+// maxBufferedBytes limits the buffer for an incomplete line. Only complete lines can be redacted reliably.
+const maxBufferedBytes = 1 << 20
 
-func (w *lines) Write(b []byte) (int, error) {
+func (w *lineWriter) Write(b []byte) (int, error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.rest = append(w.rest, b...)
@@ -129,11 +127,11 @@ func (w *lines) Write(b []byte) (int, error) {
 		if i < 0 {
 			break
 		}
-		w.to.line(string(w.rest[:i]))
+		w.to.logLine(string(w.rest[:i]))
 		w.rest = w.rest[i+1:]
 	}
-	if len(w.rest) > heldLine {
-		w.to.line("(a line of more than 1 MB is left out)")
+	if len(w.rest) > maxBufferedBytes {
+		w.to.logLine("(omitted a line longer than 1 MB)")
 		w.rest = nil
 	}
 	return len(b), nil

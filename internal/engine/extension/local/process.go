@@ -1,7 +1,6 @@
-// Package local runs extensions as processes of their own and carries calls to
-// them over gRPC: the form of Bicep's local deploy. A [Process] is one
-// executable; it is started by the first call, shared by all deployments, and
-// started anew by the next call after it ended.
+// Package local runs extensions as child processes and calls them over gRPC, using Bicep's local deploy
+// protocol. A [Process] starts on the first call, is shared by all deployments, and restarts on the next call
+// after it exits.
 package local
 
 import (
@@ -30,77 +29,73 @@ import (
 )
 
 const (
-	// StartTimeout is how long an extension may take to answer its first Ping.
-	StartTimeout = 30 * time.Second
-	// CallTimeout is how long one call may take. The contract of local extensions
-	// has no operations to follow, so it is long.
-	CallTimeout = 10 * time.Minute
-	// endTimeout is how long an extension may take to end when it is asked to,
-	// before it is killed.
-	endTimeout = 5 * time.Second
-	// An extension that ended early is not started again at once: the pause
-	// grows twofold with each early end.
-	early        = 10 * time.Second
-	firstPause   = 200 * time.Millisecond
-	longestPause = 30 * time.Second
-	// maxSocketPath is what fits into a Unix socket's address on every system.
+	// defaultStartTimeout limits the wait for the response to the first Ping.
+	defaultStartTimeout = 30 * time.Second
+	// defaultCallTimeout limits one call. It is long because the protocol has no asynchronous operations.
+	defaultCallTimeout = 10 * time.Minute
+	// stopTimeout is how long an extension has to exit before it is killed.
+	stopTimeout = 5 * time.Second
+	// An extension that repeatedly exits within minUptime is restarted with exponential backoff.
+	minUptime           = 10 * time.Second
+	initialRestartDelay = 200 * time.Millisecond
+	maxRestartDelay     = 30 * time.Second
+	// maxSocketPath is a Unix socket path length that every system supports.
 	maxSocketPath = 100
 )
 
-// Options say how an extension is run.
+// Options configures a [Process].
 type Options struct {
-	// Name is the extension's, for errors and the log.
+	// Name identifies the extension in errors and logs.
 	Name string
-	// Path is its executable, Args come before --socket.
+	// Path is the executable. Args are passed before --socket.
 	Path string
 	Args []string
-	// Env are further variables, NAME=VALUE. Of our own environment it gets only
-	// what programs need to find their way ([inherited]); ours may hold secrets.
+	// Env lists additional variables as NAME=VALUE. The parent's environment may contain secrets, so only
+	// [inheritedEnv] is passed on.
 	Env []string
-	// Log takes what it writes to standard output and error.
+	// Log receives the extension's standard output and standard error.
 	Log *slog.Logger
-	// Alone says that one user has the process to themselves: errors then tell its
-	// last words. Those of a shared one may be about what another user does.
+	// SingleUser includes recent output in call errors. It must be false for a shared process, whose output may
+	// concern other users.
 	Alone bool
-	// StartTimeout and CallTimeout are 0 for the usual ones.
+	// defaultStartTimeout and defaultCallTimeout default to 30 seconds and 10 minutes.
 	StartTimeout, CallTimeout time.Duration
-	// Sleep waits between starts; nil is the clock's.
+	// Sleep waits between restarts. It defaults to a real timer.
 	Sleep func(context.Context, time.Duration) error
 }
 
-// inherited are the variables that an extension gets from us.
-var inherited = []string{"PATH", "HOME", "USER", "TMPDIR", "LANG", "LC_ALL", "TZ", "SSL_CERT_FILE", "SSL_CERT_DIR",
+// inheritedEnv lists the environment variables that an extension inherits.
+var inheritedEnv = []string{"PATH", "HOME", "USER", "TMPDIR", "LANG", "LC_ALL", "TZ", "SSL_CERT_FILE", "SSL_CERT_DIR",
 	"HTTP_PROXY", "HTTPS_PROXY", "NO_PROXY", "http_proxy", "https_proxy", "no_proxy"}
 
-// Process is an extension's executable, running or not. It is safe for
-// concurrent use; Close ends it.
+// Process supervises an extension's executable. It is safe for concurrent use. Call Close to stop it.
 type Process struct {
 	o      Options
-	log    *logged
-	ctx    context.Context // ends with Close
+	log    *outputLog
+	ctx    context.Context // Close cancels it.
 	cancel context.CancelFunc
 
-	// starting is held by whoever starts the process.
-	starting chan struct{}
-	mu       sync.Mutex
-	running  *running
-	deaths   int // early ones in a row
-	started  int
+	// starting is a lock that is held while the process starts.
+	starting   chan struct{}
+	mu         sync.Mutex
+	running    *instance
+	earlyExits int // Only consecutive early exits count.
+	started    int
 }
 
-// running is one life of the process.
-type running struct {
-	client rpc.BicepExtensionClient
-	conn   *grpc.ClientConn
-	pid    int
-	dir    string
-	at     time.Time
-	ended  chan struct{}
-	// why it ended; set before ended is closed.
-	why error
+// instance is one execution of the program.
+type instance struct {
+	client    rpc.BicepExtensionClient
+	conn      *grpc.ClientConn
+	pid       int
+	dir       string
+	startedAt time.Time
+	exited    chan struct{}
+	// exitErr is set before exited is closed.
+	exitErr error
 }
 
-// New says what is to be run, and runs nothing yet.
+// New returns a Process without starting it.
 func New(o Options) (*Process, error) {
 	path, err := exec.LookPath(o.Path)
 	if err != nil {
@@ -112,30 +107,30 @@ func New(o Options) (*Process, error) {
 	if o.Log == nil {
 		o.Log = slog.Default()
 	}
-	o.StartTimeout = cmp.Or(o.StartTimeout, StartTimeout)
-	o.CallTimeout = cmp.Or(o.CallTimeout, CallTimeout)
+	o.StartTimeout = cmp.Or(o.StartTimeout, defaultStartTimeout)
+	o.CallTimeout = cmp.Or(o.CallTimeout, defaultCallTimeout)
 	if o.Sleep == nil {
 		o.Sleep = core.Pause
 	}
-	p := &Process{o: o, log: newLogged(o.Log.With("extension", o.Name)), starting: make(chan struct{}, 1)}
+	p := &Process{o: o, log: newOutputLog(o.Log.With("extension", o.Name)), starting: make(chan struct{}, 1)}
 	p.ctx, p.cancel = context.WithCancel(context.Background())
 	return p, nil
 }
 
-// Place is the executable, for texts.
-func (p *Process) Place() string { return p.o.Path }
+// Location returns the path of the executable, for messages.
+func (p *Process) Location() string { return p.o.Path }
 
-// Guard keeps values out of the log while a call runs, and for some time after.
-func (p *Process) Guard(values ...*redact.Values) (done func()) { return p.log.guard(values) }
+// RedactLogs redacts values from the log until a grace period after done is called.
+func (p *Process) RedactLogs(values ...*redact.Values) (done func()) { return p.log.addSecrets(values) }
 
-// Starts is how often it was started.
+// Starts returns how many times the process was started.
 func (p *Process) Starts() int {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.started
 }
 
-// Pid is the process's id, 0 while it does not run.
+// Pid returns the process ID, or 0 if the process is not running.
 func (p *Process) Pid() int {
 	if r := p.alive(); r != nil {
 		return r.pid
@@ -143,22 +138,22 @@ func (p *Process) Pid() int {
 	return 0
 }
 
-func (p *Process) alive() *running {
+func (p *Process) alive() *instance {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.running == nil {
 		return nil
 	}
 	select {
-	case <-p.running.ended:
+	case <-p.running.exited:
 		return nil
 	default:
 		return p.running
 	}
 }
 
-// get returns the running process, and starts one where there is none.
-func (p *Process) get(ctx context.Context) (*running, error) {
+// get returns the running instance, starting one if necessary.
+func (p *Process) get(ctx context.Context) (*instance, error) {
 	if r := p.alive(); r != nil {
 		return r, nil
 	}
@@ -168,14 +163,14 @@ func (p *Process) get(ctx context.Context) (*running, error) {
 		return nil, context.Cause(ctx)
 	}
 	type result struct {
-		r   *running
+		r   *instance
 		err error
 	}
 	done := make(chan result, 1)
-	// Others wait for the same start: it goes on when this call gives up.
+	// The start continues if this call is canceled, because other calls may be waiting for it.
 	go func() {
 		defer func() { <-p.starting }()
-		r, err := p.again()
+		r, err := p.ensureStarted()
 		done <- result{r, err}
 	}()
 	select {
@@ -186,17 +181,17 @@ func (p *Process) get(ctx context.Context) (*running, error) {
 	}
 }
 
-// again starts the process unless somebody else has.
-func (p *Process) again() (*running, error) {
+// ensureStarted starts the process unless it is running. The caller holds the starting lock.
+func (p *Process) ensureStarted() (*instance, error) {
 	if r := p.alive(); r != nil {
 		return r, nil
 	}
 	if p.ctx.Err() != nil {
-		return nil, p.fault("was ended with the server")
+		return nil, p.errorf("was stopped because the server is shutting down")
 	}
-	if pause := p.pause(); pause > 0 {
-		if err := p.o.Sleep(p.ctx, pause); err != nil {
-			return nil, p.fault("was ended with the server")
+	if delay := p.restartDelay(); delay > 0 {
+		if err := p.o.Sleep(p.ctx, delay); err != nil {
+			return nil, p.errorf("was stopped because the server is shutting down")
 		}
 	}
 	r, err := p.start()
@@ -212,41 +207,42 @@ func (p *Process) again() (*running, error) {
 	return r, nil
 }
 
-// pause is how long not to start it again.
-func (p *Process) pause() time.Duration {
+// restartDelay returns how long to wait before the next start.
+func (p *Process) restartDelay() time.Duration {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.deaths < 2 {
+	if p.earlyExits < 2 {
 		return 0
 	}
-	return core.Backoff{Initial: firstPause, Max: longestPause}.Delay(p.deaths - 2)
+	return core.Backoff{Initial: initialRestartDelay, Max: maxRestartDelay}.Delay(p.earlyExits - 2)
 }
 
-func (p *Process) died(r *running) {
+func (p *Process) recordExit(r *instance) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if time.Since(r.at) < early {
-		p.deaths++
+	if time.Since(r.startedAt) < minUptime {
+		p.earlyExits++
 	} else {
-		p.deaths = 0
+		p.earlyExits = 0
 	}
 }
 
-// start runs the executable and waits until it answers.
-func (p *Process) start() (*running, error) {
+// start runs the executable and waits until it responds.
+func (p *Process) start() (*instance, error) {
 	dir, err := os.MkdirTemp("", "radial-ext-")
 	if err != nil {
-		return nil, p.fault("cannot be started: no directory for its socket: %w", err)
+		return nil, p.errorf("cannot be started: cannot create its socket directory: %w", err)
 	}
-	r := &running{dir: dir, at: time.Now(), ended: make(chan struct{})}
-	p.log.forget() // an error of this start tells what this start said
+	r := &instance{dir: dir, startedAt: time.Now(), exited: make(chan struct{})}
+	p.log.resetTail() // Errors must not quote output of an earlier instance.
 	socket := filepath.Join(dir, "s")
 	if len(socket) > maxSocketPath {
 		_ = os.RemoveAll(dir)
-		return nil, p.fault("cannot be started: the path of its socket, %s, is longer than the %d bytes that a socket takes: set TMPDIR to a shorter one", socket, maxSocketPath)
+		return nil, p.errorf("cannot be started: its socket path %s exceeds the limit of %d bytes: set TMPDIR to a shorter path",
+			socket, maxSocketPath)
 	}
 	cmd := exec.Command(p.o.Path, append(p.o.Args[:len(p.o.Args):len(p.o.Args)], "--socket", socket)...)
-	for _, name := range inherited {
+	for _, name := range inheritedEnv {
 		if v, ok := os.LookupEnv(name); ok {
 			cmd.Env = append(cmd.Env, name+"="+v)
 		}
@@ -254,33 +250,36 @@ func (p *Process) start() (*running, error) {
 	cmd.Env = append(cmd.Env, p.o.Env...)
 	out := p.log.writer()
 	cmd.Stdout, cmd.Stderr = out, out
-	cmd.WaitDelay = endTimeout // a child of it may hold its standard error open
+	cmd.WaitDelay = stopTimeout // A child process may keep standard error open.
 	isolate(cmd)
 	if err := p.run(cmd, r); err != nil {
 		_ = os.RemoveAll(dir)
-		return nil, p.fault("cannot be started: %w", err)
+		return nil, p.errorf("cannot be started: %w", err)
 	}
 	r.conn, err = grpc.NewClient("unix:"+socket,
-		grpc.WithTransportCredentials(insecure.NewCredentials()), // a socket in a directory that only we can enter
+		grpc.WithTransportCredentials(insecure.NewCredentials()), // The socket is in a private directory.
 		grpc.WithNoProxy(),
 		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(sdk.MaxResponse), grpc.MaxCallSendMsgSize(sdk.MaxRequest)),
-		grpc.WithConnectParams(grpc.ConnectParams{Backoff: backoff.Config{BaseDelay: 10 * time.Millisecond, Multiplier: 1.6, MaxDelay: 250 * time.Millisecond}, MinConnectTimeout: time.Second}))
+		grpc.WithConnectParams(grpc.ConnectParams{
+			Backoff:           backoff.Config{BaseDelay: 10 * time.Millisecond, Multiplier: 1.6, MaxDelay: 250 * time.Millisecond},
+			MinConnectTimeout: time.Second,
+		}))
 	if err != nil {
-		p.end(r)
-		return nil, p.fault("cannot be reached: %w", err)
+		p.stop(r)
+		return nil, p.errorf("cannot be reached: %w", err)
 	}
 	r.client = rpc.NewBicepExtensionClient(r.conn)
-	if err := p.await(r); err != nil {
-		p.end(r)
+	if err := p.waitReady(r); err != nil {
+		p.stop(r)
 		return nil, err
 	}
 	p.log.log.Info("extension started", "path", p.o.Path, "pid", r.pid)
 	return r, nil
 }
 
-// run starts the program on a thread that waits for its end: on Linux the
-// program is told to die with the thread that started it.
-func (p *Process) run(cmd *exec.Cmd, r *running) error {
+// run starts the program and waits for it on a locked thread, because Linux sends the parent-death signal when
+// the starting thread exits.
+func (p *Process) run(cmd *exec.Cmd, r *instance) error {
 	started := make(chan error, 1)
 	go func() {
 		runtime.LockOSThread()
@@ -294,17 +293,17 @@ func (p *Process) run(cmd *exec.Cmd, r *running) error {
 			return
 		}
 		err = cmd.Wait()
-		killGroup(r.pid) // what it started itself goes with it
+		killGroup(r.pid) // Kill any remaining child processes.
 		if err == nil {
 			err = errors.New("exit status 0")
 		}
-		r.why = err
-		p.died(r)
+		r.exitErr = err
+		p.recordExit(r)
 		_ = os.RemoveAll(r.dir)
 		if p.ctx.Err() == nil {
-			p.log.log.Warn("extension ended", "pid", r.pid, "why", err)
+			p.log.log.Warn("extension exited", "pid", r.pid, "why", err)
 		}
-		close(r.ended)
+		close(r.exited)
 	}()
 	err := <-started
 	if err == nil {
@@ -315,65 +314,65 @@ func (p *Process) run(cmd *exec.Cmd, r *running) error {
 	return err
 }
 
-// await waits for the first Ping's answer.
-func (p *Process) await(r *running) error {
+// waitReady waits for the response to the first Ping.
+func (p *Process) waitReady(r *instance) error {
 	ping, cancel := context.WithTimeout(p.ctx, p.o.StartTimeout)
 	defer cancel()
-	answered := make(chan error, 1)
+	pinged := make(chan error, 1)
 	go func() {
 		_, err := r.client.Ping(ping, &rpc.Empty{}, grpc.WaitForReady(true))
-		answered <- err
+		pinged <- err
 	}()
 	select {
-	case err := <-answered:
+	case err := <-pinged:
 		switch {
 		case err == nil:
 			return nil
 		case p.ctx.Err() != nil:
-			return p.fault("was ended with the server")
+			return p.errorf("was stopped because the server is shutting down")
 		case status.Code(err) == codes.DeadlineExceeded:
-			return p.fault("did not answer Ping within %s of its start%s", p.o.StartTimeout, p.log.tail())
+			return p.errorf("did not respond to Ping within %s of starting%s", p.o.StartTimeout, p.log.tail())
 		}
 		select {
-		case <-r.ended:
-			return p.fault("ended at its start (%v)%s", r.why, p.log.tail())
-		case <-time.After(endTimeout):
+		case <-r.exited:
+			return p.errorf("exited during startup (%v)%s", r.exitErr, p.log.tail())
+		case <-time.After(stopTimeout):
 		}
-		return p.fault("does not answer Ping: %v%s", status.Convert(err).Message(), p.log.tail())
-	case <-r.ended:
-		return p.fault("ended at its start (%v)%s", r.why, p.log.tail())
+		return p.errorf("does not respond to Ping: %v%s", status.Convert(err).Message(), p.log.tail())
+	case <-r.exited:
+		return p.errorf("exited during startup (%v)%s", r.exitErr, p.log.tail())
 	}
 }
 
-// end stops one life of the process and waits for its end.
-func (p *Process) end(r *running) {
+// stop terminates an instance and waits for it to exit.
+func (p *Process) stop(r *instance) {
 	if r.conn != nil {
 		_ = r.conn.Close()
 	}
 	select {
-	case <-r.ended:
+	case <-r.exited:
 		return
 	default:
 	}
 	terminateGroup(r.pid)
 	select {
-	case <-r.ended:
-	case <-time.After(endTimeout):
+	case <-r.exited:
+	case <-time.After(stopTimeout):
 		killGroup(r.pid)
-		<-r.ended
+		<-r.exited
 	}
 }
 
-// Close ends the process, and what it started, and waits for that.
+// Close stops the process and its children, and waits for the process to exit.
 func (p *Process) Close() {
 	p.cancel()
-	p.starting <- struct{}{} // whoever starts it has noticed
+	p.starting <- struct{}{} // Wait for a start in progress to be canceled.
 	defer func() { <-p.starting }()
 	if r := p.alive(); r != nil {
-		p.end(r)
+		p.stop(r)
 	}
 }
 
-func (p *Process) fault(format string, args ...any) error {
+func (p *Process) errorf(format string, args ...any) error {
 	return core.Errorf(core.CodeTarget, "the extension %s (%s) %w", p.o.Name, p.o.Path, fmt.Errorf(format, args...))
 }

@@ -5,8 +5,7 @@ import (
 	"syscall"
 )
 
-// isolate gives the program a process group of its own, and has the kernel kill
-// it when we die without a chance to.
+// isolate runs the program in its own process group and has the kernel kill it if the parent dies.
 func isolate(cmd *exec.Cmd) {
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
 }

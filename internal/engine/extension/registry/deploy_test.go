@@ -15,8 +15,7 @@ import (
 	"github.com/radial-project/radial/internal/engine/extension"
 )
 
-// filesTemplate makes two files, one of what the other is, reads a third, and
-// packs them all.
+// filesTemplate reads an existing file, creates two dependent files and archives them.
 const filesTemplate = `{
   "$schema": "https://schema.management.azure.com/schemas/2019-04-01/deploymentTemplate.json#",
   "contentVersion": "1.0.0.0", "languageVersion": "2.0",
@@ -25,14 +24,17 @@ const filesTemplate = `{
     "config": {"directory": "[parameters('directory')]", "passphrase": "[parameters('passphrase')]"}}},
   "resources": {
     "seed": {"import": "files", "type": "File", "existing": true, "properties": {"path": "seed.txt"}},
-    "first": {"import": "files", "type": "File", "properties": {"path": "out/first.txt", "content": "[concat('seed is ', reference('seed').content)]"}},
-    "second": {"import": "files", "type": "File", "properties": {"path": "out/second.txt", "content": "[concat('first is ', string(reference('first').size))]"}},
+    "first": {"import": "files", "type": "File",
+      "properties": {"path": "out/first.txt", "content": "[concat('seed is ', reference('seed').content)]"}},
+    "second": {"import": "files", "type": "File",
+      "properties": {"path": "out/second.txt", "content": "[concat('first is ', string(reference('first').size))]"}},
     "all": {"import": "files", "type": "Archive", "dependsOn": ["second"], "properties": {"path": "all.tgz", "folder": "out"}}
   },
-  "outputs": {"sum": {"type": "string", "value": "[reference('first').sha256]"}, "size": {"type": "int", "value": "[reference('all').size]"}}
+  "outputs": {"sum": {"type": "string", "value": "[reference('first').sha256]"},
+    "size": {"type": "int", "value": "[reference('all').size]"}}
 }`
 
-// journal keeps what an engine records.
+// journal collects the outputs that the engine records.
 type journal struct {
 	mu   sync.Mutex
 	rows map[string]core.Output
@@ -68,12 +70,10 @@ func (j *journal) outputs() (list []core.Output) {
 	return list
 }
 
-// A template's files are made, read, packed and deleted through the engine, over
-// either carrier; the passphrase is in nothing that is kept or answered.
-func TestDeploy(t *testing.T) {
+func TestEngineManagesFilesWithoutLeakingPassphrase(t *testing.T) {
 	const passphrase = "passphrase-canary-4714"
-	for name, carrier := range map[string]carrierOf{"HTTP": overHTTP, "gRPC": overGRPC} {
-		t.Run("S-47 "+name, func(t *testing.T) {
+	for name, transport := range map[string]registrationFunc{"HTTP": overHTTP, "gRPC": overGRPC} {
+		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			ctx := t.Context()
 			base := t.TempDir()
@@ -83,8 +83,8 @@ func TestDeploy(t *testing.T) {
 				t.Fatal(err)
 			}
 			log := &output{}
-			var p pauses
-			x := newRegistry(t, Options{Log: logger(log), Sleep: p.sleep}, carrier(t, base))
+			var p sleepRecorder
+			x := newRegistry(t, Options{Log: logger(log), Sleep: p.sleep}, transport(t, base))
 			engine := deploy.New(deploy.EngineOptions{Resolver: x})
 			j := &journal{}
 			request := deploy.Request{
@@ -97,17 +97,17 @@ func TestDeploy(t *testing.T) {
 				t.Fatal(err)
 			}
 			if _, err := os.Stat(filepath.Join(dir, "out")); err == nil {
-				t.Error("to validate made something")
+				t.Error("Validate created files")
 			}
 			done, err := engine.Deploy(ctx, request)
 			if err != nil {
 				t.Fatal(err)
 			}
 			if raw, err := os.ReadFile(filepath.Join(dir, "out", "second.txt")); err != nil || string(raw) != "first is 13" {
-				t.Errorf("%q, %v", raw, err)
+				t.Errorf("second.txt = %q, %v; want the size of first.txt", raw, err)
 			}
 			if len(done.Resources) != 3 || len(done.Outputs) != 2 {
-				t.Fatalf("%+v", done)
+				t.Fatalf("got %+v, want 3 resources and 2 outputs", done)
 			}
 			var want, got []string
 			for _, a := range checked.Resources {
@@ -115,15 +115,16 @@ func TestDeploy(t *testing.T) {
 			}
 			for _, a := range done.Resources {
 				got = append(got, a.ID)
-				if a.Identity == nil || a.Identity.ConfigID == "" || a.Identity.UID == "" || !strings.HasPrefix(a.Output, "/planes/extensions/Files/places/") {
-					t.Errorf("%s has no identity: %s", a.ID, text(t, a))
+				if a.Identity == nil || a.Identity.ConfigID == "" || a.Identity.UID == "" ||
+					!strings.HasPrefix(a.Output, "/planes/extensions/Files/places/") {
+					t.Errorf("%s has no identity: %s", a.ID, toJSON(t, a))
 				}
 			}
 			if strings.Join(want, " ") != strings.Join(got, " ") {
-				t.Errorf("validate named %v, the deployment %v", want, got)
+				t.Errorf("Validate listed %v, but Deploy listed %v", want, got)
 			}
 
-			// The same again changes nothing.
+			// An identical deployment changes nothing.
 			before, err := os.Stat(filepath.Join(dir, "out", "first.txt"))
 			if err != nil {
 				t.Fatal(err)
@@ -136,24 +137,24 @@ func TestDeploy(t *testing.T) {
 				t.Errorf("an unchanged file was written again: %v", err)
 			}
 
-			// A wrong passphrase is the extension's to refuse; nothing is made.
+			// The extension rejects a wrong passphrase.
 			wrong := request
 			wrong.Parameters = map[string]any{"passphrase": "wrong-canary-4715", "directory": "site"}
 			_, err = engine.Deploy(ctx, wrong)
 			if err == nil || !strings.Contains(err.Error(), "config.passphrase") {
-				t.Errorf("%v", err)
+				t.Errorf("got %v, want an error about config.passphrase", err)
 			}
 
-			kept := j.all.String() + text(t, done) + text(t, checked) + text(t, core.AsError(err)) + log.String()
+			captured := j.all.String() + toJSON(t, done) + toJSON(t, checked) + toJSON(t, core.AsError(err)) + log.String()
 			for _, canary := range []string{passphrase, "canary-4715"} {
-				if strings.Contains(kept, canary) {
-					t.Errorf("%q is in what is kept, answered or logged", canary)
+				if strings.Contains(captured, canary) {
+					t.Errorf("%q was stored, returned or logged", canary)
 				}
 			}
 
-			// Deleted by what is recorded, with the passphrase supplied anew.
+			// Deleting the recorded outputs requires the passphrase again.
 			if _, err := engine.Delete(ctx, deploy.DeleteRequest{Outputs: j.outputs(), Record: j.record}); err == nil {
-				t.Error("deleted without the passphrase")
+				t.Error("Delete succeeded without the passphrase")
 			}
 			_, err = engine.Delete(ctx, deploy.DeleteRequest{Outputs: j.outputs(), Record: j.record,
 				Secrets: map[string]extension.Secrets{"files": {"passphrase": passphrase}}})
@@ -162,40 +163,39 @@ func TestDeploy(t *testing.T) {
 			}
 			for _, name := range []string{"out/first.txt", "out/second.txt", "all.tgz"} {
 				if _, err := os.Stat(filepath.Join(dir, name)); err == nil {
-					t.Errorf("%s still stands", name)
+					t.Errorf("%s still exists", name)
 				}
 			}
 			if _, err := os.Stat(filepath.Join(dir, "seed.txt")); err != nil {
-				t.Error("what was only read was deleted")
+				t.Error("Delete removed a file that the template only read")
 			}
 			if left := j.outputs(); len(left) != 0 {
-				t.Errorf("left in the journal: %v", left)
+				t.Errorf("got outputs %v after Delete, want none", left)
 			}
 		})
 	}
 }
 
-func TestUnknownExtension(t *testing.T) {
+func TestUnknownExtensionErrorListsAvailableOnes(t *testing.T) {
 	x := newRegistry(t, Options{}, Registration{Name: "Other", URL: "https://other.example.com"})
 	_, err := deploy.New(deploy.EngineOptions{Resolver: x}).Deploy(t.Context(), deploy.Request{Name: "site", Template: []byte(filesTemplate),
 		Parameters: map[string]any{"passphrase": "x", "directory": "site"}})
-	if err == nil || !strings.Contains(err.Error(), `import "files"`) || !strings.Contains(err.Error(), "known are Kubernetes, Other") {
-		t.Errorf("%v", err)
+	if err == nil || !strings.Contains(err.Error(), `import "files"`) || !strings.Contains(err.Error(), "available: Kubernetes, Other") {
+		t.Errorf("got %v, want an error that names the import and the available extensions", err)
 	}
 }
 
-// What-if reads what is there and tells what would become of it.
-func TestWhatIf(t *testing.T) {
+func TestWhatIfPredictsChanges(t *testing.T) {
 	const one = `{"contentVersion": "1.0.0.0", "languageVersion": "2.0", "parameters": {"text": {"type": "string"}},
 	  "imports": {"files": {"provider": "Files", "version": "1.0.0", "config": {"directory": "site"}}},
 	  "resources": {"file": {"import": "files", "type": "File", "properties": {"path": "a.txt", "content": "[parameters('text')]"}},
 	    "other": {"import": "files", "type": "File", "properties": {"path": "b.txt", "content": "[reference('file').sha256]"}}}}`
-	for name, carrier := range map[string]carrierOf{"HTTP": overHTTP, "gRPC": overGRPC} {
-		t.Run("S-46 "+name, func(t *testing.T) {
+	for name, transport := range map[string]registrationFunc{"HTTP": overHTTP, "gRPC": overGRPC} {
+		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			base := t.TempDir()
 			markDirectory(t, filepath.Join(base, "site"), "")
-			engine := deploy.New(deploy.EngineOptions{Resolver: newRegistry(t, Options{}, carrier(t, base))})
+			engine := deploy.New(deploy.EngineOptions{Resolver: newRegistry(t, Options{}, transport(t, base))})
 			request := func(text string) deploy.Request {
 				return deploy.Request{Name: "site", Template: []byte(one), Parameters: map[string]any{"text": text}}
 			}
@@ -212,22 +212,22 @@ func TestWhatIf(t *testing.T) {
 				slices.Sort(found)
 				return strings.Join(found, ", ")
 			}
-			// Over gRPC nothing can be said of what depends on another.
+			// Over gRPC, a resource with unevaluated properties cannot be previewed.
 			other := map[string]string{"HTTP": "Create", "gRPC": "Unsupported"}[name]
 			if got, want := kinds("x"), "file Create, other "+other; got != want {
 				t.Errorf("before: %s, want %s", got, want)
 			}
 			if _, err := os.Stat(filepath.Join(base, "site", "a.txt")); err == nil {
-				t.Fatal("a what-if made something")
+				t.Fatal("WhatIf created a file")
 			}
 			if _, err := engine.Deploy(t.Context(), request("x")); err != nil {
 				t.Fatal(err)
 			}
 			if got := kinds("x"); !strings.HasPrefix(got, "file NoChange") {
-				t.Errorf("the same again: %s", got)
+				t.Errorf("same content: got %s, want NoChange", got)
 			}
 			if got := kinds("y"); !strings.HasPrefix(got, "file Modify") {
-				t.Errorf("another text: %s", got)
+				t.Errorf("different content: got %s, want Modify", got)
 			}
 		})
 	}

@@ -8,9 +8,8 @@ import (
 	"github.com/radial-project/radial/internal/platform/config"
 )
 
-// Flags are the settings by which a program is told of extensions: --extension
-// for one, and extensions in a configuration file for lists with all that a
-// [Registration] has.
+// Flags holds the settings that register extensions. The --extension flag registers one, and the extensions
+// setting accepts a list with all fields of [Registration].
 type Flags struct {
 	named []string
 	list  []Registration
@@ -19,19 +18,21 @@ type Flags struct {
 // Add declares the flags.
 func (f *Flags) Add(flags *pflag.FlagSet) {
 	f.AddOne(flags)
-	flags.Var(config.JSON[[]Registration]{Value: &f.list}, "extensions", "further `extensions` as a list: name, version, and url, caFile, tokenFile or path, args, env")
+	flags.Var(config.JSON[[]Registration]{Value: &f.list}, "extensions",
+		"list of additional `extensions`, each with name, version, and either url, caFile, tokenFile or path, args, env")
 }
 
-// AddOne declares --extension only: for commands, which have no file.
+// AddOne declares only --extension, for commands without a configuration file.
 func (f *Flags) AddOne(flags *pflag.FlagSet) {
-	flags.StringArrayVar(&f.named, "extension", nil, "an extension that templates may import: `NAME[@VERSION]=URL` of one that serves HTTP, or NAME[@VERSION]=PATH of an executable; may stand more than once")
+	flags.StringArrayVar(&f.named, "extension", nil, "extension that templates may import: "+
+		"`NAME[@VERSION]=URL` for an HTTP service, or NAME[@VERSION]=PATH for an executable (repeatable)")
 }
 
-// Registrations are what the flags say.
+// Registrations returns the extensions that the flags specify.
 func (f *Flags) Registrations() ([]Registration, error) {
 	list := append([]Registration(nil), f.list...)
 	for _, text := range f.named {
-		r, err := Parse(text)
+		r, err := parseRegistration(text)
 		if err != nil {
 			return nil, fmt.Errorf("--extension: %w", err)
 		}
@@ -40,7 +41,7 @@ func (f *Flags) Registrations() ([]Registration, error) {
 	return list, nil
 }
 
-// Check refuses what cannot work whatever is on the machine.
+// Check validates the registrations without accessing files or the network.
 func (f *Flags) Check() error {
 	list, err := f.Registrations()
 	if err != nil {
@@ -54,7 +55,7 @@ func (f *Flags) Check() error {
 	return nil
 }
 
-// Open makes the registry of what the flags say.
+// Open returns a registry of the extensions that the flags specify.
 func (f *Flags) Open(o Options) (*Registry, error) {
 	list, err := f.Registrations()
 	if err != nil {

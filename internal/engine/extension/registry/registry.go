@@ -1,5 +1,5 @@
-// Package registry knows the extensions of a server, or of a command that works
-// without one, and resolves imports of them to targets.
+// Package registry holds the extensions registered with a server or a standalone command, and resolves their
+// imports to targets.
 package registry
 
 import (
@@ -22,97 +22,93 @@ import (
 	"github.com/radial-project/radial/internal/engine/extension/remote"
 )
 
-// Kubernetes is the extension that is built in. Its imports, and those that
-// name none, are the base resolver's.
-const Kubernetes = "Kubernetes"
+// builtinExtension is resolved by the base resolver, as are scopes that name no extension.
+const builtinExtension = "Kubernetes"
 
-// Registration says where one extension is: at a URL or in an executable.
+// Registration describes an extension that is served at a URL or by an executable.
 type Registration struct {
-	// Name is what templates import, compared without case.
+	// Name is the case-insensitive name that templates import.
 	Name string `json:"name"`
-	// Version is that of the extension, such as 1.2.0; "" takes any that an
-	// import names.
+	// Version is the extension's version, such as 1.2.0. If empty, it matches any imported version.
 	Version string `json:"version,omitempty"`
-	// URL is the address of an extension that serves HTTP, CAFile authorities
-	// beside the system's in PEM, TokenFile its bearer token.
+	// URL is the address of an HTTP extension. CAFile contains PEM certificates to trust in addition to the
+	// system's, and TokenFile contains a bearer token.
 	URL       string `json:"url,omitempty"`
 	CAFile    string `json:"caFile,omitempty"`
 	TokenFile string `json:"tokenFile,omitempty"`
-	// Path is the executable of an extension that serves gRPC, Args come before
-	// --socket, and Env are its variables.
+	// Path is the executable of a gRPC extension. Args are passed before --socket, and Env sets environment
+	// variables.
 	Path string            `json:"path,omitempty"`
 	Args []string          `json:"args,omitempty"`
 	Env  map[string]string `json:"env,omitempty"`
 }
 
-// Parse reads NAME[@VERSION]=URL or NAME[@VERSION]=PATH.
-func Parse(text string) (Registration, error) {
-	name, where, ok := strings.Cut(text, "=")
-	if !ok || where == "" {
+// parseRegistration parses NAME[@VERSION]=URL or NAME[@VERSION]=PATH.
+func parseRegistration(text string) (Registration, error) {
+	name, location, ok := strings.Cut(text, "=")
+	if !ok || location == "" {
 		return Registration{}, fmt.Errorf("%q is not NAME=URL or NAME=PATH", text)
 	}
 	r := Registration{}
 	r.Name, r.Version, _ = strings.Cut(name, "@")
-	if strings.Contains(where, "://") {
-		r.URL = where
+	if strings.Contains(location, "://") {
+		r.URL = location
 	} else {
-		r.Path = where
+		r.Path = location
 	}
 	return r, nil
 }
 
 var (
-	names    = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9._-]{0,63}$`)
-	versions = regexp.MustCompile(`^[0-9]+(\.[0-9]+){0,2}([-+][0-9A-Za-z.-]+)?$`)
+	namePattern    = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9._-]{0,63}$`)
+	versionPattern = regexp.MustCompile(`^[0-9]+(\.[0-9]+){0,2}([-+][0-9A-Za-z.-]+)?$`)
 )
 
-// Check refuses a registration that cannot work, by its name.
+// Check validates a registration. The error names the extension.
 func (r Registration) Check() error {
-	fault := func(format string, args ...any) error {
+	invalid := func(format string, args ...any) error {
 		return fmt.Errorf("extension %q: %w", r.Name, fmt.Errorf(format, args...))
 	}
 	switch {
-	case !names.MatchString(r.Name):
-		return fault("its name must begin with a letter and have letters, digits, dots, dashes and underscores only, at most 64")
-	case strings.EqualFold(r.Name, Kubernetes):
-		return fault("it is built in and cannot be registered")
-	case r.Version != "" && !versions.MatchString(r.Version):
-		return fault("its version %q is none such as 1.2.0", r.Version)
+	case !namePattern.MatchString(r.Name):
+		return invalid("its name must begin with a letter and contain at most 64 letters, digits, dots, dashes and underscores")
+	case strings.EqualFold(r.Name, builtinExtension):
+		return invalid("it is built in and cannot be registered")
+	case r.Version != "" && !versionPattern.MatchString(r.Version):
+		return invalid("invalid version %q: expected a version such as 1.2.0", r.Version)
 	case (r.URL == "") == (r.Path == ""):
-		return fault("it needs either a url or a path")
+		return invalid("it needs either a url or a path")
 	case r.Path != "" && (r.CAFile != "" || r.TokenFile != ""):
-		return fault("caFile and tokenFile are for extensions with a url: a process is asked over a socket of its own")
+		return invalid("caFile and tokenFile are for extensions with a url: an executable is called over a private socket")
 	case r.URL != "" && (len(r.Args) > 0 || len(r.Env) > 0):
-		return fault("args and env are for extensions with a path")
+		return invalid("args and env are for extensions with a path")
 	case r.URL != "":
 		if err := remote.CheckURL(r.URL); err != nil {
-			return fault("%w", err)
+			return invalid("%w", err)
 		}
 	}
 	return nil
 }
 
-// Options are settings of [New].
+// Options configures a [Registry].
 type Options struct {
-	// Base resolves what is not an extension of the registry: Kubernetes.
+	// Base resolves Kubernetes scopes.
 	Base extension.Resolver
-	// Alone says that one user has the processes to themselves, see
-	// [local.Options].
+	// SingleUser means that the processes are not shared between users. See [local.Options].
 	Alone bool
-	// Log takes what processes write.
+	// Log receives the output of extension processes.
 	Log *slog.Logger
-	// Sleep waits between looks and attempts; nil is the clock's.
+	// Sleep waits between polls and retries. It defaults to a real timer.
 	Sleep func(context.Context, time.Duration) error
-	// Timeout of one HTTP request and CallTimeout of one call to a process; 0 are
-	// the usual ones.
+	// Timeout limits one HTTP request and CallTimeout one gRPC call. Zero selects the default.
 	Timeout, CallTimeout time.Duration
 }
 
-// Registry is an [extension.Resolver] of registered extensions and its base. It
-// is safe for concurrent use. Close ends the processes.
+// Registry is an [extension.Resolver] for the registered extensions and a base resolver. It is safe for
+// concurrent use. Call Close to stop its processes.
 type Registry struct {
 	o       Options
-	entries []*entry // sorted by name and version
+	entries []*entry // They are sorted by name and version.
 }
 
 type entry struct {
@@ -123,8 +119,8 @@ type entry struct {
 
 var _ extension.Resolver = (*Registry)(nil)
 
-// New makes a registry. Files that registrations name must be there;
-// extensions need not be: they are reached when a template needs them.
+// New returns a registry. The files that registrations refer to must exist, but an extension is not contacted
+// until a template needs it.
 func New(registrations []Registration, o Options) (*Registry, error) {
 	x := &Registry{o: o}
 	for _, r := range registrations {
@@ -133,20 +129,24 @@ func New(registrations []Registration, o Options) (*Registry, error) {
 		}
 		for _, other := range x.entries {
 			if strings.EqualFold(other.Name, r.Name) && (other.Version == r.Version || other.Version == "" || r.Version == "") {
-				return nil, fmt.Errorf("extension %q is registered twice: give each a version of its own", r.Name)
+				return nil, fmt.Errorf("extension %q is registered twice: give each registration a different version", r.Name)
 			}
 		}
 		e := &entry{Registration: r}
 		var err error
 		if r.URL != "" {
-			e.client, err = remote.New(remote.Options{Name: r.Name, URL: r.URL, CAFile: r.CAFile, TokenFile: r.TokenFile, Timeout: o.Timeout, Sleep: o.Sleep})
+			e.client, err = remote.New(remote.Options{
+				Name: r.Name, URL: r.URL, CAFile: r.CAFile, TokenFile: r.TokenFile, Timeout: o.Timeout, Sleep: o.Sleep,
+			})
 		} else {
 			var env []string
 			for k, v := range r.Env {
 				env = append(env, k+"="+v)
 			}
 			slices.Sort(env)
-			e.process, err = local.New(local.Options{Name: r.Name, Path: r.Path, Args: r.Args, Env: env, Log: o.Log, Alone: o.Alone, CallTimeout: o.CallTimeout, Sleep: o.Sleep})
+			e.process, err = local.New(local.Options{
+				Name: r.Name, Path: r.Path, Args: r.Args, Env: env, Log: o.Log, Alone: o.Alone, CallTimeout: o.CallTimeout, Sleep: o.Sleep,
+			})
 		}
 		if err != nil {
 			return nil, fmt.Errorf("extension %q: %w", r.Name, err)
@@ -159,14 +159,14 @@ func New(registrations []Registration, o Options) (*Registry, error) {
 	return x, nil
 }
 
-// Over is the registry over another base; both share the processes.
+// WithBase returns a registry that shares the extensions of x but uses another base resolver.
 func (x *Registry) Over(base extension.Resolver) *Registry {
 	o := x.o
 	o.Base = base
 	return &Registry{o: o, entries: x.entries}
 }
 
-// Close ends the processes of extensions, and waits for that.
+// Close stops the extension processes and waits for them to exit.
 func (x *Registry) Close() {
 	for _, e := range x.entries {
 		if e.process != nil {
@@ -177,9 +177,9 @@ func (x *Registry) Close() {
 	}
 }
 
-// Known are the names of all extensions, with versions where they have some.
-func (x *Registry) Known() []string {
-	known := []string{Kubernetes}
+// Names returns all extensions in the form NAME[@VERSION].
+func (x *Registry) Names() []string {
+	known := []string{builtinExtension}
 	for _, e := range x.entries {
 		name := e.Name
 		if e.Version != "" {
@@ -190,7 +190,7 @@ func (x *Registry) Known() []string {
 	return known
 }
 
-// Process is the process of an extension that is one, nil for others.
+// Process returns the process of the named extension, or nil if it has none.
 func (x *Registry) Process(name string) *local.Process {
 	for _, e := range x.entries {
 		if e.process != nil && strings.EqualFold(e.Name, name) {
@@ -201,10 +201,13 @@ func (x *Registry) Process(name string) *local.Process {
 }
 
 // Resolve implements extension.Resolver.
-func (x *Registry) Resolve(ctx context.Context, cache *extension.RunCache, s extension.Scope, secrets extension.Secrets) (extension.Target, error) {
-	if s.Extension == "" || strings.EqualFold(s.Extension, Kubernetes) {
+func (x *Registry) Resolve(
+	ctx context.Context, cache *extension.RunCache, s extension.Scope, secrets extension.Secrets,
+) (extension.Target, error) {
+	if s.Extension == "" || strings.EqualFold(s.Extension, builtinExtension) {
 		if x.o.Base == nil {
-			return nil, core.Errorf(core.CodeTarget, "no cluster is known here: the extension %s cannot be used", Kubernetes).WithTarget(Kubernetes)
+			return nil, core.Errorf(core.CodeTarget, "no cluster is configured: the extension %s cannot be used", builtinExtension).
+				WithTarget(builtinExtension)
 		}
 		return x.o.Base.Resolve(ctx, cache, s, secrets)
 	}
@@ -213,8 +216,9 @@ func (x *Registry) Resolve(ctx context.Context, cache *extension.RunCache, s ext
 		return nil, err
 	}
 	if s.Type != "" {
-		return nil, core.Errorf(core.CodeInvalidTemplate, "the extension %s lives in no scope of type %s: scopes of import configurations are for %s, say where its resources are by its own configuration",
-			e.Name, s.Type, Kubernetes).WithTarget(e.Name)
+		return nil, core.Errorf(core.CodeInvalidTemplate, "the extension %s does not support a scope of type %s: "+
+			"scopes apply only to %s; use the extension's own configuration to locate its resources",
+			e.Name, s.Type, builtinExtension).WithTarget(e.Name)
 	}
 	config, err := configuration(s, e.Name)
 	if err != nil {
@@ -222,28 +226,28 @@ func (x *Registry) Resolve(ctx context.Context, cache *extension.RunCache, s ext
 	}
 	raw, err := json.Marshal(secrets)
 	if err != nil {
-		return nil, core.Errorf(core.CodeInvalidTemplate, "the configuration of the extension %s cannot be written as JSON", s.Extension)
+		return nil, core.Errorf(core.CodeInvalidTemplate, "cannot encode the configuration of the extension %s as JSON", s.Extension)
 	}
-	key := once{s, extension.Mark("", "", "", raw)}
+	key := targetKey{s, extension.ResourceHash("", "", "", raw)}
 	return extension.Once(ctx, cache, key, func() (extension.Target, error) { return x.target(e, version, config, secrets), nil })
 }
 
 func (x *Registry) target(e *entry, version string, config map[string]any, secrets extension.Secrets) extension.Target {
 	o := contract.Options{Extension: e.Name, Config: config, Secrets: secrets, Sleep: x.o.Sleep}
 	if e.process != nil {
-		o.Place, o.Guard = e.process.Place(), e.process.Guard
-		return contract.NewTarget(e.process.Carrier(), o)
+		o.Location, o.RedactLogs = e.process.Location(), e.process.RedactLogs
+		return contract.NewTarget(e.process.Transport(), o)
 	}
-	o.Place, o.Own, o.Partial, o.Echo = e.client.Place(), e.client.Secrets(), true, true
+	o.Location, o.TransportSecrets, o.PartialPreview, o.EchoesConfig = e.client.Location(), e.client.Secrets(), true, true
 	return contract.NewTarget(e.client.Version(version), o)
 }
 
-// configuration is what the extension is configured with, without secrets. The
-// namespace of a scope is an entry of it like any other.
+// configuration returns the extension's configuration without secrets. The scope's namespace becomes an
+// ordinary entry.
 func configuration(s extension.Scope, name string) (map[string]any, error) {
 	config := map[string]any{}
 	if s.Config != "" && document.Unmarshal([]byte(s.Config), &config) != nil {
-		return nil, core.Errorf(core.CodeInternal, "the recorded configuration of the extension %s is no JSON object", name)
+		return nil, core.Errorf(core.CodeInternal, "the recorded configuration of the extension %s is not a JSON object", name)
 	}
 	if _, ok := config["namespace"]; !ok && s.Namespace != "" {
 		config["namespace"] = s.Namespace
@@ -251,15 +255,14 @@ func configuration(s extension.Scope, name string) (map[string]any, error) {
 	return config, nil
 }
 
-// once is the key under which a run shares a target.
-type once struct {
+// targetKey is the key under which a run shares a target.
+type targetKey struct {
 	scope   extension.Scope
 	secrets string
 }
 
-// find picks the registration for a name and the version that an import asks
-// for: that very version, else the newest of the same major version that is not
-// older.
+// find returns the registration for an import and the version to call. It prefers an exact match, and otherwise
+// picks the newest compatible version.
 func (x *Registry) find(name, version string) (*entry, string, error) {
 	var best *entry
 	named := false
@@ -269,39 +272,41 @@ func (x *Registry) find(name, version string) (*entry, string, error) {
 		}
 		named = true
 		if e.Version == "" || version == "" || compatible(e.Version, version) {
-			best = e // the last is the newest
+			best = e // Later entries are newer.
 		}
 		if e.Version == version {
 			best = e
 			break
 		}
 	}
-	known := strings.Join(x.Known(), ", ")
+	known := strings.Join(x.Names(), ", ")
 	switch {
 	case !named:
-		return nil, "", core.Errorf(core.CodeTarget, "there is no extension %q here: known are %s; register it by --extension %s=URL or PATH", name, known, name).WithTarget(name)
+		return nil, "", core.Errorf(core.CodeTarget, "unknown extension %q (available: %s): register it with --extension %s=URL or PATH",
+			name, known, name).WithTarget(name)
 	case best == nil:
-		return nil, "", core.Errorf(core.CodeTarget, "there is no version of the extension %s that an import of %s can use: known are %s", name, version, known).WithTarget(name)
+		return nil, "", core.Errorf(core.CodeTarget, "no version of the extension %s is compatible with %s (available: %s)",
+			name, version, known).WithTarget(name)
 	case best.Version != "":
 		return best, best.Version, nil
 	case version == "" && best.client != nil:
-		return nil, "", core.Errorf(core.CodeTarget, "which version of the extension %s is meant? Name one in the import, or in its registration", name).WithTarget(name)
+		return nil, "", core.Errorf(core.CodeTarget, "the extension %s needs a version: specify one in the import or in its registration", name).
+			WithTarget(name)
 	}
 	return best, version, nil
 }
 
-// compatible reports whether a registered version serves an import of another:
-// the same major version, and not older.
+// compatible reports whether the registered version has the wanted major version and is not older.
 func compatible(registered, wanted string) bool {
-	return parts(registered)[0] == parts(wanted)[0] && compareVersions(registered, wanted) >= 0
+	return versionNumbers(registered)[0] == versionNumbers(wanted)[0] && compareVersions(registered, wanted) >= 0
 }
 
 func compareVersions(a, b string) int {
-	x, y := parts(a), parts(b)
+	x, y := versionNumbers(a), versionNumbers(b)
 	if c := slices.Compare(x[:], y[:]); c != 0 {
 		return c
 	}
-	// A version before its release is older than that.
+	// A prerelease sorts before its release.
 	preA, preB := strings.Contains(a, "-"), strings.Contains(b, "-")
 	switch {
 	case preA && !preB:
@@ -312,8 +317,8 @@ func compareVersions(a, b string) int {
 	return strings.Compare(a, b)
 }
 
-// parts are the three numbers of a version; what is missing is 0.
-func parts(version string) (out [3]int) {
+// versionNumbers returns the major, minor and patch numbers. Missing numbers are 0.
+func versionNumbers(version string) (out [3]int) {
 	if i := strings.IndexAny(version, "-+"); i >= 0 {
 		version = version[:i]
 	}

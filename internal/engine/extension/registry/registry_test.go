@@ -7,20 +7,20 @@ import (
 	"github.com/radial-project/radial/internal/engine/extension"
 )
 
-func TestParse(t *testing.T) {
+func TestRegistrationFlagAcceptsURLOrPath(t *testing.T) {
 	for text, want := range map[string]Registration{
 		"Files=/usr/bin/files":             {Name: "Files", Path: "/usr/bin/files"},
 		"Files@1.2.0=https://files.local/": {Name: "Files", Version: "1.2.0", URL: "https://files.local/"},
 		"Files=http://127.0.0.1:1/?a=b":    {Name: "Files", URL: "http://127.0.0.1:1/?a=b"},
 	} {
-		got, err := Parse(text)
+		got, err := parseRegistration(text)
 		if err != nil || got.Name != want.Name || got.Version != want.Version || got.URL != want.URL || got.Path != want.Path {
-			t.Errorf("%s: %+v, %v", text, got, err)
+			t.Errorf("%s: got %+v, %v; want %+v", text, got, err, want)
 		}
 	}
 	for _, text := range []string{"Files", "Files=", ""} {
-		if r, err := Parse(text); err == nil {
-			t.Errorf("%q: %+v", text, r)
+		if r, err := parseRegistration(text); err == nil {
+			t.Errorf("parsing %q returned %+v, want an error", text, r)
 		}
 	}
 }
@@ -30,9 +30,9 @@ func TestRegistrationsAreChecked(t *testing.T) {
 		"built in":        {{Name: "kubernetes", URL: "https://a"}},
 		"a url or a path": {{Name: "A"}},
 		"begin with a":    {{Name: "1A", URL: "https://a"}},
-		"is none such":    {{Name: "A", Version: "latest", URL: "https://a"}},
+		"invalid version": {{Name: "A", Version: "latest", URL: "https://a"}},
 		"clear text":      {{Name: "A", URL: "http://files.example.com"}},
-		"user or pass":    {{Name: "A", URL: "https://u:geheim@files.example.com"}},
+		"user or pass":    {{Name: "A", URL: "https://u:s3cr3t@files.example.com"}},
 		"query":           {{Name: "A", URL: "https://files.example.com?code=1"}},
 		"scheme":          {{Name: "A", URL: "ftp://files.example.com"}},
 		"cannot be run":   {{Name: "A", Path: "/nowhere/extension"}},
@@ -41,7 +41,7 @@ func TestRegistrationsAreChecked(t *testing.T) {
 		"are for ext":     {{Name: "A", URL: "https://a", Args: []string{"x"}}},
 	} {
 		_, err := New(list, Options{})
-		if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "geheim") {
+		if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "s3cr3t") {
 			t.Errorf("want %q in %v", want, err)
 		}
 	}
@@ -52,36 +52,38 @@ func TestRegistrationsAreChecked(t *testing.T) {
 	}
 }
 
-func TestVersions(t *testing.T) {
+func TestFindPicksExactOrNewestCompatibleVersion(t *testing.T) {
 	x := newRegistry(t, Options{},
 		Registration{Name: "Files", Version: "1.2.0", URL: "https://a"}, Registration{Name: "Files", Version: "1.10.0", URL: "https://b"},
 		Registration{Name: "Files", Version: "2.0.0-beta", URL: "https://c"}, Registration{Name: "Any", URL: "https://d"})
-	for _, c := range []struct{ name, version, url, sent, fault string }{
+	for _, c := range []struct{ name, version, url, sent, wantErr string }{
 		{name: "Files", version: "1.2.0", url: "https://a", sent: "1.2.0"},
 		{name: "files", version: "1.3.0", url: "https://b", sent: "1.10.0"},
 		{name: "Files", version: "1", url: "https://b", sent: "1.10.0"},
 		{name: "Files", version: "", url: "https://c", sent: "2.0.0-beta"},
-		{name: "Files", version: "1.11.0", fault: "known are Kubernetes, Any, Files@1.2.0, Files@1.10.0, Files@2.0.0-beta"},
-		{name: "Files", version: "2.0.0", fault: "no version of the extension Files that an import of 2.0.0"},
+		{name: "Files", version: "1.11.0", wantErr: "available: Kubernetes, Any, Files@1.2.0, Files@1.10.0, Files@2.0.0-beta"},
+		{name: "Files", version: "2.0.0", wantErr: "no version of the extension Files is compatible with 2.0.0"},
 		{name: "Any", version: "7.0.0", url: "https://d", sent: "7.0.0"},
-		{name: "Any", version: "", fault: "which version"},
-		{name: "File", version: "1.0.0", fault: `no extension "File" here: known are Kubernetes, Any, Files@1.2.0`},
+		{name: "Any", version: "", wantErr: "needs a version"},
+		{name: "File", version: "1.0.0", wantErr: `unknown extension "File" (available: Kubernetes, Any, Files@1.2.0`},
 	} {
 		e, sent, err := x.find(c.name, c.version)
-		if c.fault != "" {
-			if err == nil || !strings.Contains(err.Error(), c.fault) {
-				t.Errorf("%s %s: %v, want %q", c.name, c.version, err, c.fault)
+		if c.wantErr != "" {
+			if err == nil || !strings.Contains(err.Error(), c.wantErr) {
+				t.Errorf("%s %s: %v, want %q", c.name, c.version, err, c.wantErr)
 			}
 			continue
 		}
 		if err != nil || e.URL != c.url || sent != c.sent {
-			t.Errorf("%s %s: %+v, %s, %v", c.name, c.version, e, sent, err)
+			t.Errorf("%s %s: got %+v, %s, %v; want %s, %s", c.name, c.version, e, sent, err, c.url, c.sent)
 		}
 	}
-	if _, err := x.Resolve(t.Context(), nil, extension.Scope{Extension: "Files", Version: "1.2.0", Type: "AzureResourceManager", ID: "/x"}, nil); err == nil || !strings.Contains(err.Error(), "scope") {
-		t.Errorf("a scope of a cluster: %v", err)
+	if _, err := x.Resolve(t.Context(), nil, extension.Scope{Extension: "Files", Version: "1.2.0", Type: "AzureResourceManager", ID: "/x"},
+		nil); err == nil || !strings.Contains(err.Error(), "scope") {
+		t.Errorf("got %v, want an error about the unsupported scope", err)
 	}
-	if _, err := x.Resolve(t.Context(), nil, extension.Scope{Extension: "Kubernetes"}, nil); err == nil || !strings.Contains(err.Error(), "no cluster") {
-		t.Errorf("without a base: %v", err)
+	if _, err := x.Resolve(t.Context(), nil, extension.Scope{Extension: "Kubernetes"}, nil); err == nil ||
+		!strings.Contains(err.Error(), "no cluster") {
+		t.Errorf("without a base resolver: got %v, want an error about the missing cluster", err)
 	}
 }

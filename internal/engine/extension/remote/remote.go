@@ -1,6 +1,5 @@
-// Package remote carries calls to extensions that serve contract v2 of Bicep's
-// extensibility over HTTP. A [Client] is an extension at an address;
-// [Client.Version] is a [contract.Carrier] of one of its versions.
+// Package remote calls extensions over HTTP, using version 2 of Bicep's extensibility contract. A [Client]
+// connects to one extension, and [Client.Version] returns the [contract.Transport] for one of its versions.
 package remote
 
 import (
@@ -30,32 +29,29 @@ import (
 )
 
 const (
-	// Timeout is how long one request may take.
-	Timeout = 60 * time.Second
-	// attempts is how often a call is made that does not reach the extension, or
-	// that it is too busy for.
-	attempts = 5
-	// firstPause grows twofold with each attempt.
-	firstPause = 500 * time.Millisecond
-	// longestPause is what an extension may ask us to wait before it is asked
-	// again.
-	longestPause = 60 * time.Second
+	// defaultTimeout limits one request.
+	defaultTimeout = 60 * time.Second
+	// maxAttempts limits how often a call is sent to an unreachable or busy extension.
+	maxAttempts = 5
+	// initialRetryDelay doubles with each attempt.
+	initialRetryDelay = 500 * time.Millisecond
+	// maxRetryDelay is the longest Retry-After that the client honors.
+	maxRetryDelay = 60 * time.Second
 )
 
-// Options say where an extension is and how to talk to it.
+// Options configures a [Client].
 type Options struct {
-	// Name is the extension's, for errors.
+	// Name identifies the extension in errors.
 	Name string
-	// URL is its address, https but on loopback.
+	// URL is the base address. It must use HTTPS, except on loopback.
 	URL string
-	// CAFile holds authorities in PEM beside the system's; "" is none.
+	// CAFile optionally contains PEM certificates to trust in addition to the system's.
 	CAFile string
-	// TokenFile holds the bearer token, and is read for each call so that the
-	// token can be renewed; "" sends none.
+	// TokenFile optionally contains a bearer token. It is read for each request, so the token can be rotated.
 	TokenFile string
-	// Timeout of one request; 0 is the contract's.
+	// Timeout limits one request. It defaults to the contract's 60 seconds.
 	Timeout time.Duration
-	// Sleep waits between attempts; nil is the clock's.
+	// Sleep waits between attempts. It defaults to a real timer.
 	Sleep func(context.Context, time.Duration) error
 }
 
@@ -64,10 +60,10 @@ type Client struct {
 	o      Options
 	base   *url.URL
 	http   *http.Client
-	values redact.Values // tokens that were sent
+	tokens redact.Values // These are the tokens sent so far.
 }
 
-// New makes a client; it connects to nothing yet.
+// New returns a client without contacting the extension.
 func New(o Options) (*Client, error) {
 	base, err := checkURL(o.URL)
 	if err != nil {
@@ -76,7 +72,7 @@ func New(o Options) (*Client, error) {
 	var ca []byte
 	if o.CAFile != "" {
 		if ca, err = os.ReadFile(o.CAFile); err != nil {
-			return nil, fmt.Errorf("its authorities cannot be read: %w", err)
+			return nil, fmt.Errorf("its CA file cannot be read: %w", err)
 		}
 	}
 	roots, err := httpclient.Roots(ca)
@@ -88,23 +84,23 @@ func New(o Options) (*Client, error) {
 			return nil, fmt.Errorf("its token cannot be read: %w", err)
 		}
 	}
-	o.Timeout = cmp.Or(o.Timeout, Timeout)
+	o.Timeout = cmp.Or(o.Timeout, defaultTimeout)
 	if o.Sleep == nil {
 		o.Sleep = core.Pause
 	}
-	// Redirects stay refused: they would take the configuration and the token to an
-	// address that nobody registered.
+	// Redirects are not followed, because they would send the configuration and the token to an unregistered
+	// address.
 	client := httpclient.New(httpclient.Options{Roots: roots, Timeout: o.Timeout, MaxBytes: sdk.MaxResponse})
 	return &Client{o: o, base: base, http: client}, nil
 }
 
-// CheckURL refuses an address that a client would not take.
+// CheckURL returns an error if [New] would reject the URL.
 func CheckURL(text string) error {
 	_, err := checkURL(text)
 	return err
 }
 
-// checkURL refuses addresses at which secrets would be read by others.
+// checkURL parses a base URL and rejects one that could expose secrets.
 func checkURL(text string) (*url.URL, error) {
 	u, err := url.Parse(text)
 	if err != nil || u.Host == "" {
@@ -112,93 +108,91 @@ func checkURL(text string) (*url.URL, error) {
 	}
 	switch {
 	case u.User != nil:
-		return nil, errors.New("its URL holds a user or password: put a token into tokenFile")
+		return nil, errors.New("its URL contains a user or password: use tokenFile instead")
 	case u.RawQuery != "" || u.Fragment != "":
-		return nil, errors.New("its URL has a query or a fragment: it is the base of the contract's paths")
+		return nil, errors.New("its URL must be a base URL without a query or fragment")
 	case u.Scheme == "https":
-	case u.Scheme == "http" && loopback(u.Hostname()):
+	case u.Scheme == "http" && isLoopback(u.Hostname()):
 	case u.Scheme == "http":
-		return nil, fmt.Errorf("http://%s would send secrets in clear text: only loopback addresses go without TLS, use https", u.Host)
+		return nil, fmt.Errorf("http://%s would send secrets in clear text: use https; http is allowed only for loopback addresses", u.Host)
 	default:
-		return nil, fmt.Errorf("its URL has the scheme %q: it is https, or http on loopback", u.Scheme)
+		return nil, fmt.Errorf("unsupported URL scheme %q: use https, or http on loopback", u.Scheme)
 	}
 	u.Path = strings.TrimSuffix(u.Path, "/")
 	return u, nil
 }
 
-func loopback(host string) bool {
+func isLoopback(host string) bool {
 	return strings.EqualFold(host, "localhost") || net.ParseIP(host).IsLoopback()
 }
 
-// Place is where the extension is, for texts.
-func (c *Client) Place() string { return c.base.Redacted() }
+// Location returns the extension's URL, for messages.
+func (c *Client) Location() string { return c.base.Redacted() }
 
-// Secrets are the tokens with which the extension is asked, which no text may
-// quote.
-func (c *Client) Secrets() *redact.Values { return &c.values }
+// Secrets returns the tokens sent so far, which must be redacted from messages.
+func (c *Client) Secrets() *redact.Values { return &c.tokens }
 
-// Version returns the carrier to one version of the extension.
-func (c *Client) Version(version string) contract.Carrier { return carrier{c, version} }
+// Version returns the transport for one version of the extension.
+func (c *Client) Version(version string) contract.Transport { return transport{c, version} }
 
-// Close gives up idle connections.
+// Close closes idle connections.
 func (c *Client) Close() { c.http.CloseIdleConnections() }
 
-type carrier struct {
+type transport struct {
 	c       *Client
 	version string
 }
 
-func (c carrier) Preview(ctx context.Context, s sdk.Specification) (sdk.Resource, error) {
+func (c transport) Preview(ctx context.Context, s sdk.Specification) (sdk.Resource, error) {
 	var r sdk.Resource
-	a, err := c.post(ctx, "resource/preview", s)
+	resp, err := c.post(ctx, "resource/preview", s)
 	if err != nil {
 		return r, err
 	}
-	return r, c.decode(a, &r)
+	return r, c.decode(resp, &r)
 }
 
-func (c carrier) CreateOrUpdate(ctx context.Context, s sdk.Specification) (sdk.Answer, error) {
-	a, err := c.post(ctx, "resource/createOrUpdate", s)
+func (c transport) CreateOrUpdate(ctx context.Context, s sdk.Specification) (sdk.Answer, error) {
+	resp, err := c.post(ctx, "resource/createOrUpdate", s)
 	if err != nil {
 		return sdk.Answer{}, err
 	}
-	return c.answer(a)
+	return c.decodeResult(resp)
 }
 
-func (c carrier) Get(ctx context.Context, r sdk.Reference) (sdk.Resource, error) {
+func (c transport) Get(ctx context.Context, r sdk.Reference) (sdk.Resource, error) {
 	var out sdk.Resource
-	a, err := c.post(ctx, "resource/get", r)
+	resp, err := c.post(ctx, "resource/get", r)
 	if err != nil {
-		return out, absent(err)
+		return out, normalizeNotFound(err)
 	}
-	err = c.decode(a, &out)
-	out.RetryAfterSeconds = a.retryAfter
+	err = c.decode(resp, &out)
+	out.RetryAfterSeconds = resp.retryAfter
 	return out, err
 }
 
-func (c carrier) Delete(ctx context.Context, r sdk.Reference) (sdk.Answer, error) {
-	a, err := c.post(ctx, "resource/delete", r)
+func (c transport) Delete(ctx context.Context, r sdk.Reference) (sdk.Answer, error) {
+	resp, err := c.post(ctx, "resource/delete", r)
 	if err != nil {
-		return sdk.Answer{}, absent(err)
+		return sdk.Answer{}, normalizeNotFound(err)
 	}
-	if a.status == http.StatusNoContent || a.status == http.StatusOK && len(bytes.TrimSpace(a.body)) == 0 {
+	if resp.status == http.StatusNoContent || resp.status == http.StatusOK && len(bytes.TrimSpace(resp.body)) == 0 {
 		return sdk.Answer{}, nil
 	}
-	return c.answer(a)
+	return c.decodeResult(resp)
 }
 
-func (c carrier) Follow(ctx context.Context, handle map[string]any) (sdk.Operation, error) {
+func (c transport) Follow(ctx context.Context, handle map[string]any) (sdk.Operation, error) {
 	var o sdk.Operation
-	a, err := c.post(ctx, "longRunningOperation/get", handle)
+	resp, err := c.post(ctx, "longRunningOperation/get", handle)
 	if err != nil {
 		return o, err
 	}
-	return o, c.decode(a, &o)
+	return o, c.decode(resp, &o)
 }
 
-// absent gives refusals by status 404 the code that says so, whatever the
-// extension calls it.
-func absent(err error) error {
+// normalizeNotFound sets the code of an extension's 404 error to NotFound.
+func normalizeNotFound(err error) error {
 	var e *sdk.Error
 	if errors.As(err, &e) && e.HTTPStatus == http.StatusNotFound {
 		e.Code = sdk.CodeNotFound
@@ -206,63 +200,63 @@ func absent(err error) error {
 	return err
 }
 
-// answer is a resource (200, 201) or an operation (202).
-func (c carrier) answer(a *answer) (sdk.Answer, error) {
-	if a.status == http.StatusAccepted {
+// decodeResult decodes a resource (200, 201) or an operation (202).
+func (c transport) decodeResult(resp *rawResponse) (sdk.Answer, error) {
+	if resp.status == http.StatusAccepted {
 		var o sdk.Operation
-		err := c.decode(a, &o)
+		err := c.decode(resp, &o)
 		return sdk.Answer{Operation: &o}, err
 	}
 	var r sdk.Resource
-	err := c.decode(a, &r)
-	r.RetryAfterSeconds = a.retryAfter
+	err := c.decode(resp, &r)
+	r.RetryAfterSeconds = resp.retryAfter
 	return sdk.Answer{Resource: &r}, err
 }
 
-// answer is what came back of a request that was answered with success.
-type answer struct {
+// rawResponse is an HTTP response whose body has been read.
+type rawResponse struct {
 	status     int
 	body       []byte
 	retryAfter *int
 }
 
-func (c carrier) decode(a *answer, into any) error {
-	if err := sdk.Unmarshal(a.body, into); err != nil {
-		return c.c.fault("answered with status %d and a body that is not what the contract says: check its address and its log", a.status)
+func (c transport) decode(resp *rawResponse, into any) error {
+	if err := sdk.Unmarshal(resp.body, into); err != nil {
+		return c.c.errorf("returned status %d with an invalid response body: check its address and its log", resp.status)
 	}
 	return nil
 }
 
-func (c *Client) fault(format string, args ...any) error {
-	return core.Errorf(core.CodeTarget, "the extension %s at %s %w", c.o.Name, c.Place(), fmt.Errorf(format, args...))
+func (c *Client) errorf(format string, args ...any) error {
+	return core.Errorf(core.CodeTarget, "the extension %s at %s %w", c.o.Name, c.Location(), fmt.Errorf(format, args...))
 }
 
-// post asks until there is an answer, the extension refuses, or attempts are
-// used up. Every call of the contract may be made twice.
-func (c carrier) post(ctx context.Context, path string, body any) (*answer, error) {
+// post sends a request and retries transient failures. Every call of the contract is safe to retry.
+func (c transport) post(ctx context.Context, path string, body any) (*rawResponse, error) {
 	raw, err := json.Marshal(body)
 	if err != nil {
-		return nil, c.c.fault("cannot be asked: %w", err)
+		return nil, c.c.errorf("cannot be called: %w", err)
 	}
 	if len(raw) > sdk.MaxRequest {
-		return nil, core.Errorf(core.CodeTooLarge, "the extension %s takes requests of at most 4 MB, this one has %d bytes: make the resource smaller", c.c.o.Name, len(raw))
+		return nil, core.Errorf(core.CodeTooLarge,
+			"the extension %s accepts requests of at most 4 MB, but this one has %d bytes: make the resource smaller", c.c.o.Name, len(raw))
 	}
 	id := uuid.NewString()
-	backoff, retry := core.Backoff{Initial: firstPause, Max: longestPause}, 0
+	backoff, retry := core.Backoff{Initial: initialRetryDelay, Max: maxRetryDelay}, 0
 	for attempt := 1; ; attempt++ {
-		a, wait, err := c.once(ctx, path, id, raw)
+		resp, wait, err := c.postOnce(ctx, path, id, raw)
 		if err == nil || wait < 0 || ctx.Err() != nil {
-			return a, err
+			return resp, err
 		}
-		if attempt == attempts {
-			return nil, core.Errorf(core.CodeOf(err), "%w (asked %d times)", err, attempts)
+		if attempt == maxAttempts {
+			return nil, core.Errorf(core.CodeOf(err), "%w (after %d attempts)", err, maxAttempts)
 		}
 		if wait == 0 {
 			wait = backoff.Delay(retry)
 			retry++
 		}
-		if wait > longestPause {
-			return nil, core.Errorf(core.CodeOf(err), "%w; it wants to be asked again in %s, which is longer than a deployment waits", err, wait)
+		if wait > maxRetryDelay {
+			return nil, core.Errorf(core.CodeOf(err), "%w; it requested a retry in %s, which is longer than a deployment waits", err, wait)
 		}
 		if err := c.c.o.Sleep(ctx, wait); err != nil {
 			return nil, err
@@ -270,39 +264,39 @@ func (c carrier) post(ctx context.Context, path string, body any) (*answer, erro
 	}
 }
 
-// once asks one time. wait is -1 where asking again is of no use, 0 where the
-// extension did not say when.
-func (c carrier) once(ctx context.Context, path, id string, raw []byte) (a *answer, wait time.Duration, err error) {
+// postOnce sends a request once. On failure, wait is the requested retry delay, 0 for the default backoff, or
+// -1 if the request must not be retried.
+func (c transport) postOnce(ctx context.Context, path, id string, raw []byte) (resp *rawResponse, wait time.Duration, err error) {
 	r, err := http.NewRequestWithContext(ctx, http.MethodPost, c.c.base.JoinPath(c.version, path).String(), bytes.NewReader(raw))
 	if err != nil {
-		return nil, -1, c.c.fault("cannot be asked: %w", err)
+		return nil, -1, c.c.errorf("cannot be called: %w", err)
 	}
-	if err := c.headers(ctx, r, id); err != nil {
+	if err := c.setHeaders(ctx, r, id); err != nil {
 		return nil, -1, err
 	}
 	response, err := c.c.http.Do(r)
 	if err != nil {
-		return nil, c.again(err), c.unreached(ctx, err)
+		return nil, c.retryDelay(err), c.networkError(ctx, err)
 	}
 	defer response.Body.Close()
 	body, err := io.ReadAll(response.Body)
 	switch {
 	case errors.Is(err, httpclient.ErrRefused):
-		return nil, -1, c.c.fault("answered %s with more than 20 MB, which is dropped", path)
+		return nil, -1, c.c.errorf("responded to %s with more than 20 MB; the response was discarded", path)
 	case err != nil:
-		return nil, c.again(err), c.unreached(ctx, err)
+		return nil, c.retryDelay(err), c.networkError(ctx, err)
 	}
-	a = &answer{status: response.StatusCode, body: body, retryAfter: seconds(response.Header.Get("Retry-After"))}
-	if a.status >= 200 && a.status < 300 {
-		return a, 0, nil
+	resp = &rawResponse{status: response.StatusCode, body: body, retryAfter: parseRetryAfter(response.Header.Get("Retry-After"))}
+	if resp.status >= 200 && resp.status < 300 {
+		return resp, 0, nil
 	}
-	wait, err = c.refused(response, a)
+	wait, err = c.statusError(response, resp)
 	return nil, wait, err
 }
 
-// again is whether a request that got no answer is made once more: not one that
-// used up its time or that the client refused.
-func (c carrier) again(err error) time.Duration {
+// retryDelay returns -1 (no retry) for a request that timed out or that the client refused, and 0 for other
+// network errors.
+func (c transport) retryDelay(err error) time.Duration {
 	if timedOut(err) || errors.Is(err, httpclient.ErrRefused) {
 		return -1
 	}
@@ -314,24 +308,24 @@ func timedOut(err error) bool {
 	return errors.Is(err, context.DeadlineExceeded) && !errors.As(err, new(*net.OpError))
 }
 
-func (c carrier) unreached(ctx context.Context, err error) error {
+func (c transport) networkError(ctx context.Context, err error) error {
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
 	if timedOut(err) {
-		return c.c.fault("did not answer within %s: what takes longer must be answered with a status or an operation to follow", c.c.o.Timeout)
+		return c.c.errorf("did not respond within %s: longer work must return a status or an operation to poll", c.c.o.Timeout)
 	}
-	return c.c.fault("cannot be reached: %w", httpclient.Explain(err))
+	return c.c.errorf("cannot be reached: %w", httpclient.Explain(err))
 }
 
-// refused is the error of a status that is no success.
-func (c carrier) refused(response *http.Response, a *answer) (time.Duration, error) {
+// statusError returns the retry delay and the error for an unsuccessful status.
+func (c transport) statusError(response *http.Response, resp *rawResponse) (time.Duration, error) {
 	var wait time.Duration = -1
-	switch a.status {
+	switch resp.status {
 	case http.StatusTooManyRequests, http.StatusServiceUnavailable:
 		wait = 0
-		if a.retryAfter != nil {
-			wait = time.Duration(*a.retryAfter) * time.Second
+		if resp.retryAfter != nil {
+			wait = time.Duration(*resp.retryAfter) * time.Second
 		}
 	case http.StatusBadGateway, http.StatusGatewayTimeout:
 		wait = 0
@@ -339,27 +333,27 @@ func (c carrier) refused(response *http.Response, a *answer) (time.Duration, err
 	var envelope struct {
 		Error *sdk.Error `json:"error"`
 	}
-	if json.Unmarshal(a.body, &envelope) == nil && envelope.Error != nil && (envelope.Error.Code != "" || envelope.Error.Message != "") {
+	if json.Unmarshal(resp.body, &envelope) == nil && envelope.Error != nil && (envelope.Error.Code != "" || envelope.Error.Message != "") {
 		e := envelope.Error
-		e.HTTPStatus = a.status
+		e.HTTPStatus = resp.status
 		if wait >= 0 {
-			return wait, c.c.fault("is too busy (status %d, %s): %s", a.status, e.Code, e.Message)
+			return wait, c.c.errorf("is too busy (status %d, %s): %s", resp.status, e.Code, e.Message)
 		}
 		return wait, e
 	}
 	switch {
-	case a.status >= 300 && a.status < 400:
-		return -1, c.c.fault("answers with a redirect (%d): redirects are not followed, register the address it is at", a.status)
-	case a.status == http.StatusUnauthorized || a.status == http.StatusForbidden:
-		return -1, c.c.fault("refuses who asks (status %d): look at its tokenFile", a.status)
-	case a.status == http.StatusNotFound:
-		return -1, c.c.fault("does not serve version %s of the contract's paths (status 404 for %s)", c.version, response.Request.URL.Path)
+	case resp.status >= 300 && resp.status < 400:
+		return -1, c.c.errorf("returned a redirect (%d): redirects are not followed, register its final address", resp.status)
+	case resp.status == http.StatusUnauthorized || resp.status == http.StatusForbidden:
+		return -1, c.c.errorf("denied access (status %d): check its tokenFile", resp.status)
+	case resp.status == http.StatusNotFound:
+		return -1, c.c.errorf("does not serve version %s (status 404 for %s)", c.version, response.Request.URL.Path)
 	}
-	return wait, c.c.fault("answered with status %d and no error of the contract", a.status)
+	return wait, c.c.errorf("returned status %d without a valid error body", resp.status)
 }
 
-// headers are those that the contract wants.
-func (c carrier) headers(ctx context.Context, r *http.Request, id string) error {
+// setHeaders sets the headers that the contract requires.
+func (c transport) setHeaders(ctx context.Context, r *http.Request, id string) error {
 	h := r.Header
 	h.Set("Content-Type", "application/json")
 	h.Set("Accept", "application/json")
@@ -379,17 +373,18 @@ func (c carrier) headers(ctx context.Context, r *http.Request, id string) error 
 	if c.c.o.TokenFile != "" {
 		raw, err := os.ReadFile(c.c.o.TokenFile)
 		if err != nil {
-			return c.c.fault("cannot be asked: its token cannot be read: %w", err)
+			return c.c.errorf("cannot be called: its token cannot be read: %w", err)
 		}
 		token := strings.TrimSpace(string(raw))
-		c.c.values.Add(token)
+		c.c.tokens.Add(token)
 		h.Set("Authorization", "Bearer "+token)
 	}
 	return nil
 }
 
-// seconds reads Retry-After, as seconds or as a date; nil where it says neither.
-func seconds(text string) *int {
+// parseRetryAfter converts a Retry-After header, in seconds or as a date, to seconds. It returns nil for any
+// other value.
+func parseRetryAfter(text string) *int {
 	if n, err := strconv.Atoi(text); err == nil && n >= 0 {
 		return &n
 	}

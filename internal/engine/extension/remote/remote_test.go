@@ -24,16 +24,16 @@ import (
 	"github.com/radial-project/radial/internal/engine/extension/contract"
 )
 
-// bench is an extension that a test writes by hand, and a client of it.
-type bench struct {
+// fixture serves a test's handler as an extension and records the client's retry delays.
+type fixture struct {
 	*testing.T
 	server *httptest.Server
 	waits  []time.Duration
 	o      Options
 }
 
-func newBench(t *testing.T, h http.HandlerFunc) *bench {
-	b := &bench{T: t, server: httptest.NewServer(h)}
+func newFixture(t *testing.T, h http.HandlerFunc) *fixture {
+	b := &fixture{T: t, server: httptest.NewServer(h)}
 	t.Cleanup(b.server.Close)
 	b.o = Options{Name: "Hand", URL: b.server.URL + "/base", Sleep: func(_ context.Context, d time.Duration) error {
 		b.waits = append(b.waits, d)
@@ -42,7 +42,7 @@ func newBench(t *testing.T, h http.HandlerFunc) *bench {
 	return b
 }
 
-func (b *bench) carrier() contract.Carrier {
+func (b *fixture) transport() contract.Transport {
 	b.Helper()
 	c, err := New(b.o)
 	if err != nil {
@@ -60,15 +60,14 @@ func respond(w http.ResponseWriter, status int, body string) {
 	_, _ = w.Write([]byte(body))
 }
 
-// The requests are the contract's: paths, bodies, headers.
-func TestRequests(t *testing.T) {
+func TestRequestsFollowContract(t *testing.T) {
 	type request struct {
 		path, method string
 		header       http.Header
 		body         map[string]any
 	}
 	var got []request
-	b := newBench(t, func(w http.ResponseWriter, r *http.Request) {
+	b := newFixture(t, func(w http.ResponseWriter, r *http.Request) {
 		var body map[string]any
 		if err := json.NewDecoder(r.Body).Decode(&body); err != nil {
 			t.Error(err)
@@ -76,8 +75,9 @@ func TestRequests(t *testing.T) {
 		got = append(got, request{r.URL.Path, r.Method, r.Header, body})
 		respond(w, 200, `{"type":"File","identifiers":{"id":9007199254740993},"properties":{"n":1.5},"status":"Succeeded"}`)
 	})
-	c := b.carrier()
-	ctx := trace.ContextWithRemoteSpanContext(t.Context(), trace.NewSpanContext(trace.SpanContextConfig{TraceID: trace.TraceID{1}, SpanID: trace.SpanID{2}}))
+	c := b.transport()
+	ctx := trace.ContextWithRemoteSpanContext(t.Context(),
+		trace.NewSpanContext(trace.SpanContextConfig{TraceID: trace.TraceID{1}, SpanID: trace.SpanID{2}}))
 	spec := sdk.Specification{Type: "File", APIVersion: "v1", Properties: map[string]any{"path": "a"}, Config: map[string]any{"x": "y"}}
 	preview := spec
 	preview.Metadata = &sdk.SpecificationMetadata{Unevaluated: []string{"/properties/b"}}
@@ -105,7 +105,9 @@ func TestRequests(t *testing.T) {
 		`{"config":{"x":"y"},"configId":"here","identifiers":{"path":"a"},"type":"File"}`,
 		`{"op":"1"}`,
 	}
-	for i, path := range []string{"resource/preview", "resource/createOrUpdate", "resource/get", "resource/delete", "longRunningOperation/get"} {
+	for i, path := range []string{
+		"resource/preview", "resource/createOrUpdate", "resource/get", "resource/delete", "longRunningOperation/get",
+	} {
 		raw, err := json.Marshal(got[i].body)
 		if err != nil {
 			t.Fatal(err)
@@ -121,111 +123,118 @@ func TestRequests(t *testing.T) {
 	}
 }
 
-func TestAnswers(t *testing.T) {
+func TestResponsesMapToResultsOrErrors(t *testing.T) {
+	redirectTarget := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {
+		t.Error("the client followed a redirect")
+	}))
+	defer redirectTarget.Close()
 	for name, c := range map[string]struct {
 		status int
 		header map[string]string
 		body   string
-		// get, create and delete are what the error of each call must hold, ""
-		// for none.
+		// get, create and delete are substrings of each call's expected error. Empty means success.
 		get, create, delete string
 		code                core.Code
 	}{
-		"none there":         {status: 404, body: `{"error":{"code":"Whatever","message":"none"}}`, get: sdk.CodeNotFound, create: "Whatever", delete: sdk.CodeNotFound},
-		"a wrong path":       {status: 404, body: `<html>no such page</html>`, get: "does not serve version 1.2.3", create: "status 404", delete: "does not serve", code: core.CodeTarget},
-		"a redirect":         {status: 307, header: map[string]string{"Location": "http://elsewhere.example.com/"}, get: "redirects are not followed", create: "redirect", delete: "redirect", code: core.CodeTarget},
-		"who are you":        {status: 401, get: "tokenFile", create: "tokenFile", delete: "tokenFile", code: core.CodeTarget},
+		"not found": {status: 404, body: `{"error":{"code":"Whatever","message":"none"}}`, get: sdk.CodeNotFound,
+			create: "Whatever", delete: sdk.CodeNotFound},
+		"a wrong path": {status: 404, body: `<html>no such page</html>`, get: "does not serve version 1.2.3",
+			create: "status 404", delete: "does not serve", code: core.CodeTarget},
+		"a redirect": {status: 307, header: map[string]string{"Location": redirectTarget.URL},
+			get: "redirects are not followed", create: "redirect", delete: "redirect", code: core.CodeTarget},
+		"unauthorized":       {status: 401, get: "tokenFile", create: "tokenFile", delete: "tokenFile", code: core.CodeTarget},
 		"a broken extension": {status: 500, body: "oops", get: "status 500", create: "status 500", delete: "status 500", code: core.CodeTarget},
-		"no JSON":            {status: 200, body: "hello", get: "not what the contract says", create: "not what the contract says", delete: "not what the contract says", code: core.CodeTarget},
-		"two values":         {status: 200, body: `{} {}`, get: "not what the contract says", create: "not what", delete: "not what", code: core.CodeTarget},
-		"deleted":            {status: 204, get: "not what the contract says", create: "not what", delete: "", code: core.CodeTarget},
-		"deleted, with 200":  {status: 200, body: " ", get: "not what", create: "not what", delete: "", code: core.CodeTarget},
-		"made":               {status: 201, body: `{"type":"File","identifiers":{}}`},
-		"on its way":         {status: 202, body: `{"status":"Running","operationHandle":{"a":1}}`},
+		"invalid JSON": {status: 200, body: "hello", get: "invalid response body", create: "invalid response body",
+			delete: "invalid response body", code: core.CodeTarget},
+		"two values": {status: 200, body: `{} {}`, get: "invalid response body", create: "invalid response",
+			delete: "invalid response", code: core.CodeTarget},
+		"deleted":           {status: 204, get: "invalid response body", create: "invalid response", delete: "", code: core.CodeTarget},
+		"deleted, with 200": {status: 200, body: " ", get: "invalid response", create: "invalid response", delete: "", code: core.CodeTarget},
+		"created":           {status: 201, body: `{"type":"File","identifiers":{}}`},
+		"accepted":          {status: 202, body: `{"status":"Running","operationHandle":{"a":1}}`},
 	} {
 		t.Run(name, func(t *testing.T) {
-			b := newBench(t, func(w http.ResponseWriter, _ *http.Request) {
+			b := newFixture(t, func(w http.ResponseWriter, _ *http.Request) {
 				for k, v := range c.header {
 					w.Header().Set(k, v)
 				}
 				respond(w, c.status, c.body)
 			})
-			carrier := b.carrier()
-			_, get := carrier.Get(t.Context(), file)
-			_, create := carrier.CreateOrUpdate(t.Context(), sdk.Specification{Type: "File"})
-			_, remove := carrier.Delete(t.Context(), file)
+			transport := b.transport()
+			_, get := transport.Get(t.Context(), file)
+			_, create := transport.CreateOrUpdate(t.Context(), sdk.Specification{Type: "File"})
+			_, remove := transport.Delete(t.Context(), file)
 			for call, pair := range map[string]struct {
 				err  error
 				want string
 			}{"get": {get, c.get}, "create": {create, c.create}, "delete": {remove, c.delete}} {
-				said := ""
+				got := ""
 				var refused *sdk.Error
 				switch {
 				case errors.As(pair.err, &refused):
-					said = refused.Code
+					got = refused.Code
 				case pair.err != nil:
-					said = pair.err.Error()
-					if !core.IsCode(pair.err, c.code) || !strings.Contains(said, "the extension Hand at http://127.0.0.1") {
-						t.Errorf("%s: %s %v", call, core.CodeOf(pair.err), pair.err)
+					got = pair.err.Error()
+					if !core.IsCode(pair.err, c.code) || !strings.Contains(got, "the extension Hand at http://127.0.0.1") {
+						t.Errorf("%s: got %s %v, want a target error that names the extension", call, core.CodeOf(pair.err), pair.err)
 					}
 				}
-				if (pair.want == "") != (pair.err == nil) || !strings.Contains(said, pair.want) {
+				if (pair.want == "") != (pair.err == nil) || !strings.Contains(got, pair.want) {
 					t.Errorf("%s: %v, want %q", call, pair.err, pair.want)
 				}
 			}
 			if len(b.waits) > 0 {
-				t.Errorf("asked again after %v", b.waits)
+				t.Errorf("got retry delays %v, want none", b.waits)
 			}
 		})
 	}
 }
 
-// Who is too busy is asked again when it wants to be; who does not answer, with
-// growing pauses; both end.
-func TestAskedAgain(t *testing.T) {
+// Retries honor Retry-After, otherwise back off exponentially, and are limited in number.
+func TestTransientFailuresAreRetried(t *testing.T) {
 	ok := `{"type":"File","identifiers":{"path":"a"}}`
 	for name, c := range map[string]struct {
-		answers []func(w http.ResponseWriter)
-		waits   []time.Duration
-		fault   string
+		responses []func(w http.ResponseWriter)
+		waits     []time.Duration
+		wantErr   string
 	}{
 		"429 with Retry-After": {
-			answers: []func(http.ResponseWriter){busy(429, "3"), busy(429, "1")},
-			waits:   []time.Duration{3 * time.Second, time.Second},
+			responses: []func(http.ResponseWriter){busy(429, "3"), busy(429, "1")},
+			waits:     []time.Duration{3 * time.Second, time.Second},
 		},
-		"503 and 502 without": {
-			answers: []func(http.ResponseWriter){busy(503, ""), busy(502, "")},
-			waits:   []time.Duration{500 * time.Millisecond, time.Second},
+		"503 and 502 without Retry-After": {
+			responses: []func(http.ResponseWriter){busy(503, ""), busy(502, "")},
+			waits:     []time.Duration{500 * time.Millisecond, time.Second},
 		},
-		"a connection that breaks": {
-			answers: []func(http.ResponseWriter){breaks, breaks, breaks},
-			waits:   []time.Duration{500 * time.Millisecond, time.Second, 2 * time.Second},
+		"connection reset": {
+			responses: []func(http.ResponseWriter){resetConnection, resetConnection, resetConnection},
+			waits:     []time.Duration{500 * time.Millisecond, time.Second, 2 * time.Second},
 		},
-		"always": {
-			answers: []func(http.ResponseWriter){busy(503, "2"), busy(503, "2"), busy(503, "2"), busy(503, "2"), busy(503, "2")},
-			waits:   []time.Duration{2 * time.Second, 2 * time.Second, 2 * time.Second, 2 * time.Second},
-			fault:   "asked 5 times",
+		"always busy": {
+			responses: []func(http.ResponseWriter){busy(503, "2"), busy(503, "2"), busy(503, "2"), busy(503, "2"), busy(503, "2")},
+			waits:     []time.Duration{2 * time.Second, 2 * time.Second, 2 * time.Second, 2 * time.Second},
+			wantErr:   "after 5 attempts",
 		},
-		"for too long": {
-			answers: []func(http.ResponseWriter){busy(429, "3600")},
-			fault:   "asked again in 1h0m0s",
+		"Retry-After too long": {
+			responses: []func(http.ResponseWriter){busy(429, "3600")},
+			wantErr:   "retry in 1h0m0s",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			n := 0
-			b := newBench(t, func(w http.ResponseWriter, _ *http.Request) {
-				if n++; n <= len(c.answers) {
-					c.answers[n-1](w)
+			b := newFixture(t, func(w http.ResponseWriter, _ *http.Request) {
+				if n++; n <= len(c.responses) {
+					c.responses[n-1](w)
 					return
 				}
 				respond(w, 200, ok)
 			})
-			_, err := b.carrier().CreateOrUpdate(t.Context(), sdk.Specification{Type: "File"})
-			if (err == nil) != (c.fault == "") || err != nil && (!strings.Contains(err.Error(), c.fault) || !core.IsCode(err, core.CodeTarget)) {
-				t.Errorf("%v, want %q", err, c.fault)
+			_, err := b.transport().CreateOrUpdate(t.Context(), sdk.Specification{Type: "File"})
+			if (err == nil) != (c.wantErr == "") || err != nil && (!strings.Contains(err.Error(), c.wantErr) || !core.IsCode(err, core.CodeTarget)) {
+				t.Errorf("got %v, want %q", err, c.wantErr)
 			}
 			if !slices.Equal(b.waits, c.waits) {
-				t.Errorf("asked again after %v, want %v", b.waits, c.waits)
+				t.Errorf("got retry delays %v, want %v", b.waits, c.waits)
 			}
 		})
 	}
@@ -240,7 +249,7 @@ func busy(status int, after string) func(http.ResponseWriter) {
 	}
 }
 
-func breaks(w http.ResponseWriter) {
+func resetConnection(w http.ResponseWriter) {
 	c, _, err := w.(http.Hijacker).Hijack()
 	if err == nil {
 		_ = c.(*net.TCPConn).SetLinger(0)
@@ -248,12 +257,10 @@ func breaks(w http.ResponseWriter) {
 	}
 }
 
-// The token is read anew for each call, shown to nobody but the extension, and
-// the extension's certificate must be of the authority that was given.
-func TestTokenAndAuthority(t *testing.T) {
-	var shown []string
+func TestClientVerifiesCAAndReloadsAndRedactsToken(t *testing.T) {
+	var received []string
 	s := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		shown = append(shown, r.Header.Get("Authorization"))
+		received = append(received, r.Header.Get("Authorization"))
 		respond(w, 400, `{"error":{"code":"Refused","message":"what is `+strings.TrimPrefix(r.Header.Get("Authorization"), "Bearer ")+` to me"}}`)
 	}))
 	defer s.Close()
@@ -265,43 +272,46 @@ func TestTokenAndAuthority(t *testing.T) {
 		}
 		return path
 	}
-	o := Options{Name: "Hand", URL: s.URL, TokenFile: write("token", "token-canary-1\n"), Sleep: func(context.Context, time.Duration) error { return nil }}
+	o := Options{
+		Name: "Hand", URL: s.URL, TokenFile: write("token", "token-canary-1\n"), Sleep: func(context.Context, time.Duration) error { return nil },
+	}
 	untrusting, err := New(o)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := untrusting.Version("1").Get(t.Context(), file); !core.IsCode(err, core.CodeTarget) || !strings.Contains(err.Error(), "certificate") {
-		t.Errorf("an authority that is not known: %v", err)
+	if _, err := untrusting.Version("1").Get(t.Context(), file); !core.IsCode(err, core.CodeTarget) ||
+		!strings.Contains(err.Error(), "certificate") {
+		t.Errorf("unknown CA: got %v, want a certificate error", err)
 	}
 	o.CAFile = write("ca.crt", string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: s.Certificate().Raw})))
 	c, err := New(o)
 	if err != nil {
 		t.Fatal(err)
 	}
-	target := contract.NewTarget(c.Version("1"), contract.Options{Extension: "Hand", Place: c.Place(), Own: c.Secrets()})
+	target := contract.NewTarget(c.Version("1"), contract.Options{Extension: "Hand", Location: c.Location(), TransportSecrets: c.Secrets()})
 	ref := extension.Ref{Type: "File", Identifiers: json.RawMessage(`{"path":"a"}`)}
 	_, err = target.Get(t.Context(), ref)
 	write("token", "token-canary-2")
-	_, again := target.Get(t.Context(), ref)
-	if !slices.Equal(shown, []string{"Bearer token-canary-1", "Bearer token-canary-2"}) {
-		t.Errorf("shown: %v", shown)
+	_, secondErr := target.Get(t.Context(), ref)
+	if !slices.Equal(received, []string{"Bearer token-canary-1", "Bearer token-canary-2"}) {
+		t.Errorf("got Authorization headers %v, want the old and then the new token", received)
 	}
-	for _, err := range []error{err, again} {
+	for _, err := range []error{err, secondErr} {
 		if err == nil || strings.Contains(err.Error(), "canary") {
-			t.Errorf("%v", err)
+			t.Errorf("got %v, want an error without the token", err)
 		}
 	}
 }
 
 func TestUntracedRequestsCarryValidTraceHeaders(t *testing.T) {
-	b := newBench(t, func(w http.ResponseWriter, r *http.Request) {
+	b := newFixture(t, func(w http.ResponseWriter, r *http.Request) {
 		span := trace.SpanContextFromContext(propagation.TraceContext{}.Extract(r.Context(), propagation.HeaderCarrier(r.Header)))
 		if !span.IsValid() || span.IsSampled() || span.TraceState().Len() == 0 {
-			t.Errorf("headers: %v", r.Header)
+			t.Errorf("got headers %v, want a valid unsampled trace with a trace state", r.Header)
 		}
 		respond(w, 200, `{"type":"File","identifiers":{"path":"a"},"properties":{}}`)
 	})
-	if _, err := b.carrier().Get(t.Context(), file); err != nil {
+	if _, err := b.transport().Get(t.Context(), file); err != nil {
 		t.Fatal(err)
 	}
 }

@@ -10,19 +10,19 @@ import (
 )
 
 func TestDefinitionThatIsCreatedAgainIsWaitedFor(t *testing.T) {
-	b := newBench(t, Options{})
+	b := newFixture(t, Options{})
 	group := b.namespace + ".again.example.com"
 	definition := b.resource("apiextensions.k8s.io/CustomResourceDefinition", `{"metadata":{"name":"gadgets.`+group+`"},
 		"spec":{"group":"`+group+`","scope":"Namespaced","names":{"kind":"Gadget","plural":"gadgets"},
 		"versions":[{"name":"v1","served":true,"storage":true,"schema":{"openAPIV3Schema":{"type":"object"}}}]}}`)
 	// Another connection deletes the definition, so the target's cache is stale.
-	other, _ := b.wired(Options{})
+	other, _ := b.recordedTarget(Options{})
 	if err := other.Delete(t.Context(), b.apply(definition).Ref); err != nil {
 		t.Fatal(err)
 	}
 	gadget := b.resource(group+"/Gadget", `{"metadata":{"name":"g"}}`)
 	for {
-		fresh, _ := b.wired(Options{})
+		fresh, _ := b.recordedTarget(Options{})
 		if _, err := fresh.Preview(t.Context(), gadget); isNotServed(err) {
 			break // The API server has noticed the deletion.
 		}
@@ -42,14 +42,16 @@ func TestDefinitionThatIsCreatedAgainIsWaitedFor(t *testing.T) {
 }
 
 func TestAllocatedNodePortNamesOnlyTheOwnersService(t *testing.T) {
-	b := newBench(t, Options{})
+	b := newFixture(t, Options{})
 	service := func(name string, port any) extension.Resource {
-		return b.resource("core/Service", fmt.Sprintf(`{"metadata":{"name":%q},"spec":{"type":"NodePort","ports":[{"port":80,"nodePort":%v}]}}`, name, port))
+		return b.resource("core/Service",
+			fmt.Sprintf(`{"metadata":{"name":%q},"spec":{"type":"NodePort","ports":[{"port":80,"nodePort":%v}]}}`, name, port))
 	}
 	port := objectsAt(b.apply(service("former", 0)).Properties, "spec", "ports")[0]["nodePort"]
 	_, err := b.target.Apply(t.Context(), service("renamed", port))
 	wantError(t, err, core.CodeInvalidTemplate, "held by Service "+b.namespace+"/former")
-	if _, err = b.target.Apply(t.Context(), of(ownerB, service("renamed", port))); err == nil || strings.Contains(err.Error(), "former") {
-		t.Errorf("another owner got: %v", err)
+	_, err = b.target.Apply(t.Context(), withOwner(ownerB, service("renamed", port)))
+	if err == nil || strings.Contains(err.Error(), "former") {
+		t.Errorf("another owner got %v, want an error that does not name the Service", err)
 	}
 }

@@ -21,16 +21,15 @@ import (
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 )
 
-// program is the example extension, built.
+// program is the path of the compiled example extension.
 var program string
 
-// faulty is the variable that makes this test's program an extension that does
-// what extensions must not.
-const faulty = "RADIAL_TEST_EXTENSION"
+// faultyEnv is the environment variable that runs the test binary as [faultyExtension].
+const faultyEnv = "RADIAL_TEST_EXTENSION"
 
 func TestMain(m *testing.M) {
-	if os.Getenv(faulty) != "" {
-		os.Exit(sdk.Main(misbehaved{}))
+	if os.Getenv(faultyEnv) != "" {
+		os.Exit(sdk.Main(faultyExtension{}))
 	}
 	dir, err := os.MkdirTemp("", "radial-example-")
 	if err != nil {
@@ -50,11 +49,11 @@ func TestMain(m *testing.M) {
 	os.Exit(code)
 }
 
-// output is everything that a process wrote.
+// output collects the output of a process.
 type output struct {
 	mu   sync.Mutex
 	b    bytes.Buffer
-	more chan struct{} // closed by the next write
+	more chan struct{} // The next write closes it.
 }
 
 func (o *output) Write(p []byte) (int, error) {
@@ -70,7 +69,7 @@ func (o *output) Write(p []byte) (int, error) {
 // await waits until text was written.
 func (o *output) await(t *testing.T, text string) {
 	t.Helper()
-	late := time.After(20 * time.Second)
+	timeout := time.After(20 * time.Second)
 	for {
 		o.mu.Lock()
 		if o.more == nil {
@@ -83,7 +82,7 @@ func (o *output) await(t *testing.T, text string) {
 		}
 		select {
 		case <-more:
-		case <-late:
+		case <-timeout:
 			t.Fatalf("%q was not written:\n%s", text, all)
 		}
 	}
@@ -123,22 +122,21 @@ func serveHTTP(t *testing.T, path string, env ...string) string {
 		}
 		t.Log(lines.Text())
 	}
-	t.Fatal("the extension ended before it listened")
+	t.Fatal("the extension exited before listening")
 	return ""
 }
 
-// pauses are what a registry waited for, none of which takes time.
-type pauses struct {
+// sleepRecorder records requested delays instead of waiting for them.
+type sleepRecorder struct {
 	mu   sync.Mutex
 	list []time.Duration
 }
 
-func (p *pauses) sleep(ctx context.Context, d time.Duration) error {
+func (p *sleepRecorder) sleep(ctx context.Context, d time.Duration) error {
 	p.mu.Lock()
 	p.list = append(p.list, d)
 	p.mu.Unlock()
-	// Processes need a moment in which they run; a millisecond is none to wait
-	// for.
+	// Sleep briefly so that the extension process can make progress.
 	t := time.NewTimer(time.Millisecond)
 	defer t.Stop()
 	select {
@@ -169,7 +167,7 @@ func target(t *testing.T, x *Registry, s extension.Scope, secrets extension.Secr
 	return got
 }
 
-// markDirectory makes a directory the example's, as its README says.
+// markDirectory prepares a directory for the example extension, as its README describes.
 func markDirectory(t *testing.T, dir, passphrase string) {
 	t.Helper()
 	args := []string{"mark", dir}
@@ -181,11 +179,11 @@ func markDirectory(t *testing.T, dir, passphrase string) {
 		args = append(args, "--passphrase-file", file)
 	}
 	if out, err := exec.Command(program, args...).CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
+		t.Fatalf("mark the directory: %v: %s", err, out)
 	}
 }
 
-func text(t *testing.T, v any) string {
+func toJSON(t *testing.T, v any) string {
 	t.Helper()
 	raw, err := json.Marshal(v)
 	if err != nil {

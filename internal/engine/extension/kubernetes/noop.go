@@ -11,47 +11,46 @@ import (
 	"sigs.k8s.io/structured-merge-diff/v6/value"
 )
 
-// stands reports whether an apply of asked by that manager would change nothing:
-// the manager has exactly the fields that are asked for, and each has its value.
-// Where that cannot be told from the two (the server filled something in, or writes
-// a value in its own form) it answers false, and an apply tells.
-func stands(asked, live *unstructured.Unstructured, manager string) bool {
-	if asked.GroupVersionKind() != live.GroupVersionKind() || isSecret(asked) {
+// isNoop reports whether applying desired would change nothing: the manager owns exactly the desired fields,
+// and they have the desired values. It returns false when it cannot be sure, for example if the server
+// defaulted or normalized a value.
+func isNoop(desired, live *unstructured.Unstructured, manager string) bool {
+	if desired.GroupVersionKind() != live.GroupVersionKind() || isSecret(desired) {
 		return false
 	}
-	var mine []byte
+	var managed []byte
 	for _, f := range live.GetManagedFields() {
 		if f.Manager != manager || f.Operation != metav1.ManagedFieldsOperationApply || f.Subresource != "" {
 			continue
 		}
-		if mine != nil || f.FieldsV1 == nil || f.APIVersion != asked.GetAPIVersion() {
+		if managed != nil || f.FieldsV1 == nil || f.APIVersion != desired.GetAPIVersion() {
 			return false
 		}
-		mine = f.FieldsV1.GetRawBytes()
+		managed = f.FieldsV1.GetRawBytes()
 	}
 	fields := &fieldpath.Set{}
-	if len(mine) == 0 || fields.FromJSON(bytes.NewReader(mine)) != nil {
+	if len(managed) == 0 || fields.FromJSON(bytes.NewReader(managed)) != nil {
 		return false
 	}
-	body := maps.Clone(asked.Object)
+	body := maps.Clone(desired.Object)
 	delete(body, "apiVersion")
 	delete(body, "kind")
 	meta, _ := body["metadata"].(map[string]any)
 	meta = maps.Clone(meta)
 	body["metadata"] = meta
-	for _, name := range []string{"name", "namespace", "uid"} { // what no manager has
+	for _, name := range []string{"name", "namespace", "uid"} { // No manager owns these fields.
 		delete(meta, name)
 	}
 	if len(meta) == 0 {
 		delete(body, "metadata")
 	}
-	return has(fields, body, live.Object)
+	return fieldsMatch(fields, body, live.Object)
 }
 
-// has reports whether fields are exactly those of asked, and live has the same values in them.
-func has(fields *fieldpath.Set, asked, live any) bool {
+// fieldsMatch reports whether fields are exactly the fields of desired, and live has the same values for them.
+func fieldsMatch(fields *fieldpath.Set, desired, live any) bool {
 	if fields == nil || fields.Empty() { // The whole value is one field.
-		return equal(value.NewValueInterface(asked), live)
+		return equal(value.NewValueInterface(desired), live)
 	}
 	elements := slices.Collect(fields.Members.All())
 	fields.Children.Iterate(func(e fieldpath.PathElement) {
@@ -59,26 +58,26 @@ func has(fields *fieldpath.Set, asked, live any) bool {
 			elements = append(elements, e)
 		}
 	})
-	switch asked := asked.(type) {
+	switch desired := desired.(type) {
 	case map[string]any:
 		live, _ := live.(map[string]any)
-		for name, want := range asked {
+		for name, want := range desired {
 			e := fieldpath.PathElement{FieldName: &name}
-			below, owned := fields.Children.Get(e)
-			if got, ok := live[name]; !ok || !owned && !fields.Members.Has(e) || !has(below, want, got) {
+			children, owned := fields.Children.Get(e)
+			if got, ok := live[name]; !ok || !owned && !fields.Members.Has(e) || !fieldsMatch(children, want, got) {
 				return false
 			}
 		}
-		return len(elements) == len(asked)
+		return len(elements) == len(desired)
 	case []any:
 		live, _ := live.([]any)
-		if len(live) != len(asked) || len(elements) != len(asked) {
+		if len(live) != len(desired) || len(elements) != len(desired) {
 			return false
 		}
-		seen := make([]bool, len(asked))
+		seen := make([]bool, len(desired))
 		for _, e := range elements {
-			i := slices.IndexFunc(asked, func(item any) bool { return selects(e, item) })
-			if below, _ := fields.Children.Get(e); i < 0 || seen[i] || !has(below, asked[i], live[i]) {
+			i := slices.IndexFunc(desired, func(item any) bool { return selects(e, item) })
+			if children, _ := fields.Children.Get(e); i < 0 || seen[i] || !fieldsMatch(children, desired[i], live[i]) {
 				return false
 			}
 			seen[i] = true
