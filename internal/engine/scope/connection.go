@@ -9,9 +9,9 @@ import (
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 )
 
-// connection is a cluster whose credentials can be asked for again.
+// connection is a cluster connection whose credentials can be renewed.
 type connection struct {
-	mu      extension.Mutex // guards cluster
+	mu      extension.Mutex // mu guards cluster.
 	cluster *kubernetes.Cluster
 	connect Connect
 	fixed   bool
@@ -25,9 +25,8 @@ func (c *connection) current(ctx context.Context) (*kubernetes.Cluster, error) {
 	return c.cluster, nil
 }
 
-// renew asks for other credentials in place of those of refused, once for all
-// who were refused. They must lead to the same cluster: what was planned for one
-// is not made in another.
+// renew reconnects with new credentials. Callers that pass the same refused connection share one renewal. It
+// fails if the new credentials belong to a different cluster, so that a run never switches clusters.
 func (c *connection) renew(ctx context.Context, refused *kubernetes.Cluster) (*kubernetes.Cluster, error) {
 	if err := c.mu.Lock(ctx); err != nil {
 		return nil, err
@@ -46,15 +45,15 @@ func (c *connection) renew(ctx context.Context, refused *kubernetes.Cluster) (*k
 			return nil, err
 		}
 		if now != "" && now != before {
-			return nil, core.Errorf(extension.CodeWrongTarget, "cluster %q was replaced by another one meanwhile: nothing was done to the new one; deploy again", cluster.Name())
+			return nil, core.Errorf(extension.CodeWrongTarget,
+				"cluster %q was replaced by another cluster during the deployment: the new cluster was not changed; deploy again", cluster.Name())
 		}
 	}
 	c.cluster = cluster
 	return cluster, nil
 }
 
-// target is a cluster with a namespace; a call whose credentials are refused is
-// made once more with new ones.
+// target is a Kubernetes target that renews rejected credentials.
 type target struct {
 	conn      *connection
 	namespace string
@@ -68,7 +67,7 @@ var (
 	_ extension.DefaultNamespace = (*target)(nil)
 )
 
-// withRenewal makes a call, and once more with new credentials if the old ones are refused.
+// withRenewal runs call, and retries it once with new credentials if the current ones are rejected.
 func withRenewal[T any](ctx context.Context, t *target, call func(*kubernetes.Target) (T, error)) (result T, err error) {
 	cluster, err := t.conn.current(ctx)
 	if err != nil {
@@ -105,7 +104,7 @@ func (t *target) Delete(ctx context.Context, ref extension.Ref) error {
 	return err
 }
 
-// Release implements extension.Releaser.
+// Detach implements extension.Detacher.
 func (t *target) Release(ctx context.Context, ref extension.Ref) error {
 	_, err := withRenewal(ctx, t, func(k *kubernetes.Target) (any, error) { return nil, k.Release(ctx, ref) })
 	return err

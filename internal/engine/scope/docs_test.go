@@ -9,16 +9,17 @@ import (
 	"github.com/radial-project/radial/internal/engine/template"
 )
 
-// TestDocumentation plans the templates of docs/scopes.md.
-func TestDocumentation(t *testing.T) {
+func TestDocumentedTemplatesPlan(t *testing.T) {
 	text, err := os.ReadFile("../../../docs/scopes.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	blocks := regexp.MustCompile("(?s)```json\n(.*?)```").FindAllSubmatch(text, -1)
-	want := []struct{ parameter, value, scope string }{{"aks", armtest.ClusterID("c"), "AzureResourceManager"}, {"kubeConfig", "k", "UserOwned"}}
+	want := []struct{ parameter, value, scope string }{
+		{"aks", armtest.ClusterID("c"), "AzureResourceManager"}, {"kubeConfig", "k", "UserOwned"},
+	}
 	if len(blocks) != len(want) {
-		t.Fatalf("%d templates, want %d", len(blocks), len(want))
+		t.Fatalf("got %d templates, want %d", len(blocks), len(want))
 	}
 	for i, b := range blocks {
 		tpl, err := template.Parse(b[1])
@@ -31,7 +32,7 @@ func TestDocumentation(t *testing.T) {
 		}
 		x := p.Resources[0].Extension
 		if s, err := x.Scope(x.Config); err != nil || s.Type != want[i].scope {
-			t.Errorf("template %d: %+v, %v", i, s, err)
+			t.Errorf("template %d: got scope %+v, %v; want type %s", i, s, err, want[i].scope)
 		}
 	}
 }

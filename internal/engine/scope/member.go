@@ -18,29 +18,27 @@ import (
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 )
 
-// Member is a cluster that the server was told of.
+// Member is a cluster that is registered with the server.
 type Member struct {
 	Connect Connect
-	// Changed reports that what Connect reads is not what it read last; nil is
-	// never.
+	// Changed, if set, reports whether the configuration has changed since the last Connect.
 	Changed func() bool
 }
 
 type member struct {
 	Member
-	mu   extension.Mutex // guards conn
+	mu   extension.Mutex // mu guards conn.
 	conn *connection
 }
 
-// Member registers a cluster under a name, which is also that of its plane:
-// /planes/kubernetes/<name>.
+// Member registers a member cluster. Its plane is /planes/kubernetes/<name>.
 func (r *Resolver) Member(name string, m Member) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.members[strings.ToLower(name)] = &member{Member: m}
 }
 
-// Members are the names of the clusters that the server was told of, sorted.
+// Members returns the sorted names of the member clusters.
 func (r *Resolver) Members() []string {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -75,16 +73,15 @@ func (r *Resolver) member(ctx context.Context, name string) (*connection, error)
 	return m.conn, nil
 }
 
-// File is a member whose kubeconfig is a file of the server's own. The file is
-// looked at before each use: one that was rotated counts from then on. tune may
-// be nil; it adds to a configuration what the process has for all (a user agent,
-// traces). Path "" is the cluster that the pod runs in.
+// File returns a member that uses a trusted kubeconfig file, or the pod's credentials if path is empty. The
+// file is checked for changes before each use, so it can be rotated. If tune is not nil, it applies
+// process-wide settings such as the user agent and tracing.
 func File(name, path string, o kubernetes.Options, tune func(*rest.Config)) Member {
 	var mu sync.Mutex
-	var read stamp // by the last Connect
+	var loaded fileVersion // This is the version that Connect last loaded.
 	return Member{
 		Connect: func(context.Context) (*kubernetes.Cluster, error) {
-			now := stampOf(path)
+			now := statVersion(path)
 			config, err := LoadKubeconfig(path)
 			switch {
 			case err != nil && path == "":
@@ -98,7 +95,7 @@ func File(name, path string, o kubernetes.Options, tune func(*rest.Config)) Memb
 			c, err := kubernetes.New(name, config, o)
 			if err == nil {
 				mu.Lock()
-				read = now
+				loaded = now
 				mu.Unlock()
 			}
 			return c, err
@@ -106,30 +103,30 @@ func File(name, path string, o kubernetes.Options, tune func(*rest.Config)) Memb
 		Changed: func() bool {
 			mu.Lock()
 			defer mu.Unlock()
-			return stampOf(path) != read
+			return statVersion(path) != loaded
 		},
 	}
 }
 
-// stamp tells versions of a file apart.
-type stamp struct {
+// fileVersion distinguishes versions of a file.
+type fileVersion struct {
 	modified time.Time
 	size     int64
 }
 
-func stampOf(path string) stamp {
-	info, err := os.Stat(path) // a mounted Secret's is a link to the version of now
+func statVersion(path string) fileVersion {
+	info, err := os.Stat(path) // Stat follows the symbolic link of a mounted Secret.
 	if err != nil {
-		return stamp{}
+		return fileVersion{}
 	}
-	return stamp{info.ModTime(), info.Size()}
+	return fileVersion{info.ModTime(), info.Size()}
 }
 
-// ParseMember reads name=path, as flags of servers have it.
+// ParseMember parses a flag value of the form name=path.
 func ParseMember(text string) (name, path string, err error) {
 	name, path, ok := strings.Cut(text, "=")
 	if !ok || name == "" || path == "" || strings.ContainsAny(name, "/ \t") {
-		return "", "", fmt.Errorf("%q does not name a member cluster: write name=kubeconfig-file", text)
+		return "", "", fmt.Errorf("invalid member cluster %q: expected name=kubeconfig-file", text)
 	}
 	return name, path, nil
 }

@@ -10,11 +10,10 @@ import (
 	"github.com/radial-project/radial/internal/engine/extension"
 )
 
-// Radial finds clusters by ids of the control plane's own: an environment, whose
-// cluster and namespace are taken as they are now, or a member cluster
-// (/planes/kubernetes/<name>). Only the id is stored.
+// Radial finds a cluster by the ID of an environment or of a member cluster (/planes/kubernetes/<name>). Only
+// the ID is stored, so an environment always resolves to its current cluster and namespace.
 type Radial struct {
-	// Load reads an environment as who asked may; NotFound if there is none.
+	// Load reads an environment with the caller's permissions, or returns a NotFound error.
 	Load func(ctx context.Context, id core.ID) (core.Resource, error)
 }
 
@@ -22,7 +21,7 @@ type Radial struct {
 func (f Radial) Find(ctx context.Context, s extension.Scope, _ extension.Secrets) (Place, error) {
 	id, err := core.ParseID(s.ID)
 	if err != nil {
-		return Place{}, core.Errorf(core.CodeInvalidTemplate, "the id of the scope of type %s: %w", TypeRadial, err)
+		return Place{}, core.Errorf(core.CodeInvalidTemplate, "invalid ID for a scope of type %s: %w", TypeRadial, err)
 	}
 	if strings.EqualFold(id.Plane.Type, "kubernetes") && len(id.Scopes) == 0 && id.Provider == "" {
 		return Place{Member: id.Plane.Name}, nil
@@ -30,15 +29,17 @@ func (f Radial) Find(ctx context.Context, s extension.Scope, _ extension.Secrets
 	typ := strings.ToLower(id.Type())
 	if !id.IsResource() || typ != "applications.core/environments" && typ != "radius.core/environments" {
 		return Place{}, core.Errorf(core.CodeInvalidTemplate,
-			"%s is no scope of type %s: its id is an environment's (…/providers/Applications.Core/environments/<name>) or a cluster's (/planes/kubernetes/<name>)", s.ID, TypeRadial).WithTarget(s.ID)
+			"%s is not a valid scope of type %s: expected the ID of an environment "+
+				"(…/providers/Applications.Core/environments/<name>) or a cluster (/planes/kubernetes/<name>)", s.ID, TypeRadial).WithTarget(s.ID)
 	}
 	if f.Load == nil {
-		return Place{}, core.Errorf(core.CodeTarget, "the environment %s cannot be read: there is no control plane here", s.ID).WithTarget(s.ID)
+		return Place{}, core.Errorf(core.CodeTarget, "the environment %s cannot be read without a control plane", s.ID).WithTarget(s.ID)
 	}
 	r, err := f.Load(ctx, id)
 	if core.IsCode(err, core.CodeNotFound) {
 		return Place{}, core.Errorf(core.CodeTarget,
-			"the environment %s does not exist, so where its resources are is not known: make it again, or lead the scope to their cluster (/planes/kubernetes/<name>); nothing was changed", s.ID).WithTarget(s.ID)
+			"the environment %s does not exist, so its resources cannot be located: recreate it, "+
+				"or point the scope to their cluster (/planes/kubernetes/<name>); nothing was changed", s.ID).WithTarget(s.ID)
 	}
 	if err != nil {
 		return Place{}, core.Errorf(core.CodeTarget, "the environment %s cannot be read: %w", s.ID, err).WithTarget(s.ID)
@@ -52,10 +53,10 @@ func (f Radial) Find(ctx context.Context, s extension.Scope, _ extension.Secrets
 		} `json:"providers"`
 	}
 	if err := json.Unmarshal(r.Properties, &props); err != nil {
-		return Place{}, core.Errorf(core.CodeTarget, "the environment %s has properties that cannot be read", s.ID).WithTarget(s.ID)
+		return Place{}, core.Errorf(core.CodeTarget, "the environment %s has invalid properties", s.ID).WithTarget(s.ID)
 	}
 	if props.Simulated {
-		return Place{}, core.Errorf(core.CodeTarget, "the environment %s is simulated: nothing is made in it", s.ID).WithTarget(s.ID)
+		return Place{}, core.Errorf(core.CodeTarget, "the environment %s is simulated: resources cannot be created in it", s.ID).WithTarget(s.ID)
 	}
 	return Place{
 		Member:    cmp.Or(props.Providers.Kubernetes.Cluster, props.Compute.Cluster, core.LocalCluster),

@@ -1,11 +1,8 @@
-// Package scope resolves a reference to where resources live into the target
-// that makes them there. References are what the store keeps; targets, with
-// their connections and credentials, live only in the process, and credentials
-// that were asked for only as long as the run they were asked for.
+// Package scope resolves scopes to Kubernetes targets. Only scopes are stored. Connections and credentials stay
+// in memory, and credentials fetched for a run last only as long as that run.
 //
-// How the cluster of a scope is found is a [Finder]'s to say, registered by the
-// scope's type. The member clusters that the server was told of are the type "";
-// [UserOwned] and [Radial] are here, AzureResourceManager is the package azure.
+// Each scope type has a [Finder] that locates its cluster. This package provides [UserOwned] and [Radial], and
+// package azure provides AzureResourceManager. A scope without a type refers to a member cluster.
 package scope
 
 import (
@@ -24,37 +21,33 @@ import (
 // Kubernetes is the name of the extension for clusters.
 const Kubernetes = "Kubernetes"
 
-// The types of scopes, as import configurations write them. Cluster, or none,
-// is a member cluster by its name.
+// These are the scope types in import configurations. Cluster, the default, refers to a member cluster by name.
 const (
-	TypeCluster   = "Cluster"
+	typeCluster   = "Cluster"
 	TypeAzure     = "AzureResourceManager"
 	TypeRadial    = "Radial"
 	TypeUserOwned = "UserOwned"
 )
 
-// Finder finds the clusters of scopes of one type. It is the part to replace:
-// another way to credentials, or a test's double, is another Finder, and nothing
-// that deploys knows the difference.
+// Finder locates the clusters of one scope type. Implement it to add another source of credentials without
+// changing the deployment engine.
 type Finder interface {
-	// Find refuses a scope that can lead nowhere, before anything is asked of
-	// anybody, and answers how to reach the others.
+	// Find validates a scope and returns how to reach its cluster, without fetching credentials.
 	Find(ctx context.Context, s extension.Scope, secrets extension.Secrets) (Place, error)
 }
 
-// Place is where a scope leads to.
+// Location describes how to reach the cluster of a scope.
 type Place struct {
-	// Key is comparable and tells places apart: within a run, Connect is
-	// called once for a key.
+	// Key is a comparable value that identifies the location. A run shares one connection per key.
 	Key any
-	// Connect asks for credentials and makes the connection. It is called again
-	// when the API server refuses them: they may have been rotated.
+	// Connect fetches credentials and connects. It is called again if the API server rejects them, because they
+	// may have been rotated.
 	Connect Connect
-	// Fixed says that asking again answers the same, so that it is not done.
+	// Fixed disables renewal, for credentials that cannot change.
 	Fixed bool
-	// Namespace is the one of objects when neither they nor the scope say one.
+	// Namespace is used when neither the object nor the scope sets one.
 	Namespace string
-	// Member is the name of a member cluster instead of Connect.
+	// Member, if set, names a member cluster to use instead of Connect.
 	Member string
 }
 
@@ -70,9 +63,8 @@ type Resolver struct {
 
 var _ extension.Resolver = (*Resolver)(nil)
 
-// NewResolver makes a resolver of member clusters by their names, and of
-// clusters whose kubeconfig comes with the request. Connect is called once for a
-// member, as long as it succeeds and the cluster takes its credentials.
+// NewResolver returns a resolver for the given member clusters and for UserOwned scopes. A member's connection
+// is reused until the cluster rejects its credentials.
 func NewResolver(clusters map[string]Connect) *Resolver {
 	r := &Resolver{members: map[string]*member{}, finders: map[string]Finder{}}
 	for name, c := range clusters {
@@ -82,8 +74,7 @@ func NewResolver(clusters map[string]Connect) *Resolver {
 	return r
 }
 
-// Type registers how clusters of a type of scopes are found, in place of what
-// was registered.
+// Type registers the finder for a scope type, replacing any previous one.
 func (r *Resolver) Type(name string, f Finder) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -91,23 +82,25 @@ func (r *Resolver) Type(name string, f Finder) {
 }
 
 // Resolve implements extension.Resolver.
-func (r *Resolver) Resolve(ctx context.Context, cache *extension.RunCache, s extension.Scope, secrets extension.Secrets) (extension.Target, error) {
+func (r *Resolver) Resolve(
+	ctx context.Context, cache *extension.RunCache, s extension.Scope, secrets extension.Secrets,
+) (extension.Target, error) {
 	if !strings.EqualFold(s.Extension, Kubernetes) {
-		return nil, core.Errorf(core.CodeTarget, "there is no extension %q: templates can import %s", s.Extension, Kubernetes)
+		return nil, core.Errorf(core.CodeTarget, "unknown extension %q: templates can import %s", s.Extension, Kubernetes)
 	}
-	place, err := r.find(ctx, s, secrets)
+	location, err := r.find(ctx, s, secrets)
 	if err != nil {
 		return nil, err
 	}
-	conn, err := r.connection(ctx, cache, s, place)
+	conn, err := r.connection(ctx, cache, s, location)
 	if err != nil {
 		return nil, err
 	}
-	return &target{conn, cmp.Or(s.Namespace, place.Namespace), s.Guard, cache}, nil
+	return &target{conn, cmp.Or(s.Namespace, location.Namespace), s.Guard, cache}, nil
 }
 
 func (r *Resolver) find(ctx context.Context, s extension.Scope, secrets extension.Secrets) (Place, error) {
-	if s.Type == "" || strings.EqualFold(s.Type, TypeCluster) {
+	if s.Type == "" || strings.EqualFold(s.Type, typeCluster) {
 		return Place{Member: cmp.Or(s.Cluster, s.ID, core.LocalCluster)}, nil // Responses have the name in ID.
 	}
 	r.mu.Lock()
@@ -122,9 +115,10 @@ func (r *Resolver) find(ctx context.Context, s extension.Scope, secrets extensio
 	if f == nil {
 		hint := ""
 		if strings.EqualFold(s.Type, TypeAzure) {
-			hint = "; radial-server --azure-scopes turns this one on"
+			hint = "; enable it with radial-server --azure-scopes"
 		}
-		return Place{}, core.Errorf(core.CodeTarget, "scopes of the type %q cannot be used here: known are %s%s", s.Type, cmp.Or(strings.Join(known, ", "), "none"), hint).WithTarget(s.ID)
+		return Place{}, core.Errorf(core.CodeTarget, "scope type %q is not available (available: %s)%s", s.Type,
+			cmp.Or(strings.Join(known, ", "), "none"), hint).WithTarget(s.ID)
 	}
 	return f.Find(ctx, s, secrets)
 }
@@ -132,7 +126,7 @@ func (r *Resolver) find(ctx context.Context, s extension.Scope, secrets extensio
 // connectionKey identifies a connection within a run.
 type connectionKey struct {
 	scopeType string
-	place     any
+	location  any
 }
 
 func (r *Resolver) connection(ctx context.Context, cache *extension.RunCache, s extension.Scope, p Place) (*connection, error) {
@@ -148,9 +142,8 @@ func (r *Resolver) connection(ctx context.Context, cache *extension.RunCache, s 
 	})
 }
 
-// ClusterName is the name that a cluster found by an id has in the ids of its
-// objects (/planes/kubernetes/<name>/…): readable, and another one for another
-// id. It is a function of the id alone, so it is known before the cluster is.
+// ClusterName derives a readable, unique name from a cluster's resource ID, for use in
+// /planes/kubernetes/<name>. It depends only on the ID, so it is known before the cluster exists.
 func ClusterName(id string) string {
 	id = strings.TrimSuffix(id, "/")
 	sum := sha256.Sum256([]byte(strings.ToLower(id)))

@@ -16,16 +16,14 @@ import (
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 )
 
-// KubeConfigSecret is the entry of the secrets that holds a UserOwned scope's
-// kubeconfig.
-const KubeConfigSecret = "kubeConfig"
+// kubeConfigSecret is the name of the secret that holds a UserOwned scope's kubeconfig.
+const kubeConfigSecret = "kubeConfig"
 
-// UserOwned finds clusters by a kubeconfig that comes with the request.
-// Nothing of it is kept but its cluster's mark, the scope's fingerprint, which
-// the next kubeconfig must lead to.
+// UserOwned finds a cluster by a kubeconfig supplied with the request. Only the cluster's config ID is stored,
+// as the scope's fingerprint. Later kubeconfigs must point to the same cluster.
 type UserOwned struct {
 	Kubernetes kubernetes.Options
-	// Tune adds to a configuration what the process has for all; may be nil.
+	// Tune, if set, applies process-wide client settings.
 	Tune func(*rest.Config)
 }
 
@@ -36,30 +34,31 @@ type userKey struct {
 
 // Find implements [Finder].
 func (u UserOwned) Find(_ context.Context, s extension.Scope, secrets extension.Secrets) (Place, error) {
-	text, _ := entry(secrets, KubeConfigSecret).(string)
-	of := "a cluster of your own"
+	text, _ := lookupFold(secrets, kubeConfigSecret).(string)
+	description := "your cluster"
 	if s.Fingerprint != "" {
-		of = "your cluster " + s.Fingerprint
+		description = "your cluster " + s.Fingerprint
 	}
 	if text == "" {
 		return Place{}, core.Errorf(extension.CodeCredentialsNeeded,
-			"the scope of %s needs its kubeConfig: it is never stored, so it comes with each request, in a parameter of type securestring, from a key store or with the request's secrets; nothing was changed", of).WithTarget(s.Fingerprint)
+			"the scope of %s needs its kubeConfig, which is never stored: supply it with each request in a securestring parameter, "+
+				"from a key store or in the request's secrets; nothing was changed", description).WithTarget(s.Fingerprint)
 	}
-	var more struct {
+	var settings struct {
 		Context string `json:"context"`
 	}
 	if s.Config != "" {
-		_ = json.Unmarshal([]byte(s.Config), &more) // other entries are others' to judge
+		_ = json.Unmarshal([]byte(s.Config), &settings) // The configuration is validated elsewhere.
 	}
-	config, err := ReadKubeconfig([]byte(text), more.Context)
+	config, err := ReadKubeconfig([]byte(text), settings.Context)
 	if err != nil {
-		return Place{}, core.Errorf(core.CodeInvalidTemplate, "the kubeConfig of the scope of %s cannot be used: %w", of, err)
+		return Place{}, core.Errorf(core.CodeInvalidTemplate, "the kubeConfig of %s cannot be used: %w", description, err)
 	}
 	if u.Tune != nil {
 		u.Tune(config)
 	}
 	return Place{
-		Key:   userKey{sha256.Sum256([]byte(text)), more.Context, s.Fingerprint},
+		Key:   userKey{sha256.Sum256([]byte(text)), settings.Context, s.Fingerprint},
 		Fixed: true,
 		Connect: func(ctx context.Context) (*kubernetes.Cluster, error) {
 			redact.Add(ctx, append(credentialsOf(config), text))
@@ -68,32 +67,32 @@ func (u UserOwned) Find(_ context.Context, s extension.Scope, secrets extension.
 	}, nil
 }
 
-// connect makes the connection, and refuses a cluster that is not the one the
-// scope is of. The cluster's name in ids comes of its mark: what was made in it
-// keeps its ids whatever its address and credentials are.
+// connect connects to the cluster and verifies its fingerprint. The cluster's name is derived from its config
+// ID, so resource IDs survive changes of address and credentials.
 func (u UserOwned) connect(ctx context.Context, config *rest.Config, fingerprint string) (*kubernetes.Cluster, error) {
 	c, err := kubernetes.New("user", config, u.Kubernetes)
 	if err != nil {
 		return nil, err
 	}
-	mark, err := c.ConfigID(ctx)
+	configID, err := c.ConfigID(ctx)
 	if err != nil {
 		return nil, err
 	}
-	if fingerprint != "" && mark != "" && mark != fingerprint {
+	if fingerprint != "" && configID != "" && configID != fingerprint {
 		return nil, core.Errorf(extension.CodeWrongTarget,
-			"the kubeConfig leads to another cluster than the scope's: the uid of its namespace kube-system is %s, that of the scope's is %s; nothing was changed: supply the kubeConfig of that cluster", mark, fingerprint).WithTarget(fingerprint)
+			"the kubeConfig points to another cluster than the scope's (the UID of namespace kube-system is %s, expected %s); "+
+				"nothing was changed: supply the kubeConfig of the original cluster", configID, fingerprint).WithTarget(fingerprint)
 	}
-	mark = cmp.Or(mark, fingerprint)
-	if mark == "" { // reading it is forbidden
+	configID = cmp.Or(configID, fingerprint)
+	if configID == "" { // Reading the config ID is forbidden.
 		sum := sha256.Sum256([]byte(config.Host + "\x00" + string(config.CAData)))
-		mark = hex.EncodeToString(sum[:])
+		configID = hex.EncodeToString(sum[:])
 	}
-	return c.Named("user-" + mark[:min(8, len(mark))]), nil
+	return c.Named("user-" + configID[:min(8, len(configID))]), nil
 }
 
-// entry reads an entry without case.
-func entry(m map[string]any, name string) any {
+// lookupFold returns a map entry by its case-insensitive key.
+func lookupFold(m map[string]any, name string) any {
 	for k, v := range m {
 		if strings.EqualFold(k, name) {
 			return v

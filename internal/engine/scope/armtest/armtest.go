@@ -1,24 +1,21 @@
-// Package armtest is a fake of Azure Resource Manager for tests: an HTTPS
-// server that records every call, hands out kubeconfigs of real API servers and
-// can rotate them, so that what was handed out before is refused by the API
-// server itself.
+// Package armtest provides a fake Azure Resource Manager for tests. It is an HTTPS
+// server that records every call and returns kubeconfigs for real API servers. After a
+// rotation, the API server itself rejects the earlier credentials.
 //
 //	arm := armtest.Start(t)
 //	aks := arm.AddCluster(t, armtest.ClusterID("prod"), clustertest.Start(t).Config)
-//	resolver.Type(template.ScopeAzure, azure.New(azure.Options{
+//	resolver.Type(scope.TypeAzure, azure.New(azure.Options{
 //		Credentials: azure.Fixed(arm.Credential()), Cloud: arm.Cloud(), Transport: arm.Client()}))
 //
-// and then, as the test goes on:
+// A test can then change the cluster, inject faults and inspect the calls:
 //
-//	aks.Rotate(t)                               // a new token; the old one is revoked in the cluster (up to 10 s;
-//	                                            // at once for a cluster of AddFront)
-//	aks.Replace(t, clustertest.Second(t).Config) // recreated under the same id: another cluster
-//	aks.Remove()                                // gone: 404
+//	aks.Rotate(t)                                // Issue a new token and revoke the old one.
+//	aks.Replace(t, clustertest.Second(t).Config) // Recreate the cluster under the same ID.
+//	aks.Remove()                                 // Return 404 from now on.
 //	arm.Fail(armtest.Fault{Status: 429, RetryAfter: "1", Times: 1})
-//	arm.Calls(), arm.Secrets()                  // what was asked; what must be found nowhere
+//	calls, secrets := arm.Calls(), arm.Secrets()
 //
-// A process of its own is led to it by [Server.Env], and signs in at the fake of
-// Entra ID that is part of it.
+// A separate process uses [Server.Env] to sign in to the included fake of Entra ID.
 package armtest
 
 import (
@@ -43,54 +40,53 @@ import (
 	"k8s.io/client-go/rest"
 )
 
-// Subscription is the one that the ids of this package are in.
+// Subscription is the subscription of all IDs that this package generates.
 const Subscription = "11111111-2222-3333-4444-555555555555"
 
-// Tenant, Application and Password are what a process signs in with.
+// Tenant, Application and Password are the credentials that the fake Entra ID accepts.
 const (
 	Tenant      = "aaaaaaaa-bbbb-cccc-dddd-eeeeeeeeeeee"
 	Application = "99999999-8888-7777-6666-555555555555"
 	Password    = "password-of-the-application"
 )
 
-// ClusterID is the id of a managed cluster.
+// ClusterID returns the ID of a managed cluster.
 func ClusterID(name string) string {
 	return ResourceID("Microsoft.ContainerService/managedClusters", name)
 }
 
-// ResourceID is the id of a resource of a type.
+// ResourceID returns the ID of a resource of the given type.
 func ResourceID(resourceType, name string) string {
 	return "/subscriptions/" + Subscription + "/resourceGroups/group/providers/" + resourceType + "/" + name
 }
 
-// Call is one request that the server answered.
+// Call is a recorded request.
 type Call struct {
 	Method string
-	// Path is the request's, as it was sent: the id and the action.
+	// Path is the request path as sent, consisting of the ID and the action.
 	Path       string
 	APIVersion string
-	// Subject is whose token the request had: "server" for the application's
-	// own, "user:<assertion>" on behalf of a user.
+	// Subject identifies the caller: "server" for the application, or "user:<assertion>" on behalf of a user.
 	Subject string
 	Status  int
 }
 
-// Fault is an answer that the server gives instead of credentials.
+// Fault is an injected response that the server returns instead of credentials.
 type Fault struct {
-	// ID limits it to one resource, "" is any.
+	// ID, if set, limits the fault to one resource.
 	ID string
-	// Status is the HTTP status; 0 is 200 with Body.
+	// Status is the HTTP status. It defaults to 200.
 	Status int
-	// Code and Message are those of ARM's error; Body replaces the whole.
+	// Code and Message form an ARM error. Body, if set, is sent instead.
 	Code, Message string
 	Body          string
-	// RetryAfter is that header: seconds.
+	// RetryAfter is the Retry-After header, in seconds.
 	RetryAfter string
-	// Times is how often it is played, 0 for ever.
+	// Times is the number of requests that fail. Zero means all.
 	Times int
 }
 
-// The answers that a cluster's credentials can be wrong by.
+// These are invalid credential responses for use in [Fault].Body.
 const (
 	EmptyList = `{"kubeconfigs":[]}`
 	BadBase64 = `{"kubeconfigs":[{"name":"clusterAdmin","value":"!!! not base64 !!!"}]}`
@@ -103,16 +99,16 @@ type Server struct {
 
 	server *httptest.Server
 	mu     sync.Mutex
-	// clusters and resources by id in lower case; a resource is only there.
+	// clusters and resources are keyed by lowercase ID. Resources have no credentials.
 	clusters  map[string]*Cluster
 	resources map[string]bool
 	faults    []*Fault
 	calls     []Call
 	secrets   []string
-	tokens    map[string]string // by token, its subject
+	tokens    map[string]string // tokens maps a token to its subject.
 }
 
-// Start starts a server that ends with the test.
+// Start starts a server that stops when the test finishes.
 func Start(tb testing.TB) *Server {
 	tb.Helper()
 	s := &Server{clusters: map[string]*Cluster{}, resources: map[string]bool{}, tokens: map[string]string{}}
@@ -122,10 +118,10 @@ func Start(tb testing.TB) *Server {
 	return s
 }
 
-// Client trusts the server's certificate.
+// Client returns an HTTP client that trusts the server's certificate.
 func (s *Server) Client() *http.Client { return s.server.Client() }
 
-// Cloud leads the Azure SDK to the server, for ARM and for signing in.
+// Cloud returns a configuration that points the Azure SDK to the server, for both ARM and sign-in.
 func (s *Server) Cloud() cloud.Configuration {
 	return cloud.Configuration{
 		ActiveDirectoryAuthorityHost: s.URL + "/",
@@ -144,8 +140,8 @@ func (s *Server) CAFile(tb testing.TB) string {
 	return path
 }
 
-// Env is what a process needs in its environment to trust the server and to
-// sign in there. Its ARM endpoint is [Server.URL].
+// Env returns the environment variables that make a process trust the server and sign in to it. Use
+// [Server.URL] as its ARM endpoint.
 func (s *Server) Env(tb testing.TB) []string {
 	tb.Helper()
 	return []string{
@@ -154,7 +150,7 @@ func (s *Server) Env(tb testing.TB) []string {
 	}
 }
 
-// Credential is the application's own, without signing in.
+// Credential returns a credential for the application that needs no sign-in.
 func (s *Server) Credential() azcore.TokenCredential { return credential{s} }
 
 type credential struct{ s *Server }
@@ -163,10 +159,9 @@ func (c credential) GetToken(context.Context, policy.TokenRequestOptions) (azcor
 	return azcore.AccessToken{Token: c.s.issue("server"), ExpiresOn: time.Now().Add(time.Hour)}, nil
 }
 
-// AddCluster makes a managed cluster (or a resource of another type that has
-// credentials) whose credentials lead to the API server of config, which must be
-// an administrator's. The kubeconfigs hold a token of a ServiceAccount with all
-// rights.
+// AddCluster adds a managed cluster, or another resource with credentials, backed by the API server of config.
+// The config must have administrator permissions. The returned kubeconfigs contain the token of a cluster-admin
+// ServiceAccount.
 func (s *Server) AddCluster(tb testing.TB, id string, config *rest.Config) *Cluster {
 	tb.Helper()
 	c := &Cluster{s: s, id: id}
@@ -177,38 +172,36 @@ func (s *Server) AddCluster(tb testing.TB, id string, config *rest.Config) *Clus
 	return c
 }
 
-// AddResource makes a resource of a type that has no credentials: it is
-// answered to GET.
+// AddResource adds a resource that has no credentials and supports only GET.
 func (s *Server) AddResource(id string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.resources[strings.ToLower(id)] = true
 }
 
-// Fail plays a fault from now on.
+// Fail injects a fault into subsequent requests.
 func (s *Server) Fail(f Fault) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.faults = append(s.faults, &f)
 }
 
-// Heal ends all faults.
+// Heal removes all faults.
 func (s *Server) Heal() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.faults = nil
 }
 
-// Calls are the calls for resources so far; signing in is none.
+// Calls returns the requests so far, excluding sign-ins.
 func (s *Server) Calls() []Call {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return slices.Clone(s.calls)
 }
 
-// Secrets are all tokens and kubeconfigs, and what they hold, that were ever
-// handed out, plain and in base64: they must be found in no store, log, answer
-// or error.
+// Secrets returns all tokens and kubeconfigs ever issued, the cluster credentials also in base64. None may
+// appear in a store, log, response or error.
 func (s *Server) Secrets() []string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -229,7 +222,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	call := Call{Method: r.Method, Path: r.URL.Path, APIVersion: r.URL.Query().Get("api-version")}
-	status, header, body := s.answer(r, &call)
+	status, header, body := s.respond(r, &call)
 	call.Status = status
 	s.mu.Lock()
 	s.calls = append(s.calls, call)
@@ -242,8 +235,8 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	_, _ = w.Write([]byte(body))
 }
 
-func (s *Server) answer(r *http.Request, call *Call) (status int, header map[string]string, body string) {
-	fault := func(status int, code, message string) (int, map[string]string, string) {
+func (s *Server) respond(r *http.Request, call *Call) (status int, header map[string]string, body string) {
+	armError := func(status int, code, message string) (int, map[string]string, string) {
 		b, _ := json.Marshal(map[string]any{"error": map[string]any{"code": code, "message": message}})
 		return status, nil, string(b)
 	}
@@ -251,10 +244,11 @@ func (s *Server) answer(r *http.Request, call *Call) (status int, header map[str
 	defer s.mu.Unlock()
 	token, _ := strings.CutPrefix(r.Header.Get("Authorization"), "Bearer ")
 	if call.Subject = s.tokens[token]; call.Subject == "" {
-		return fault(http.StatusUnauthorized, "InvalidAuthenticationToken", "The access token is invalid.")
+		return armError(http.StatusUnauthorized, "InvalidAuthenticationToken", "The access token is invalid.")
 	}
 	if call.APIVersion == "" {
-		return fault(http.StatusBadRequest, "MissingApiVersionParameter", "The api-version query parameter (?api-version=) is required for all requests.")
+		return armError(http.StatusBadRequest, "MissingApiVersionParameter",
+			"The api-version query parameter (?api-version=) is required for all requests.")
 	}
 	id, action := strings.ToLower(r.URL.Path), ""
 	if r.Method == http.MethodPost {
@@ -270,7 +264,7 @@ func (s *Server) answer(r *http.Request, call *Call) (status int, header map[str
 		} else if f.Times > 1 {
 			f.Times--
 		}
-		status, header, body := fault(max(f.Status, http.StatusOK), f.Code, f.Message)
+		status, header, body := armError(max(f.Status, http.StatusOK), f.Code, f.Message)
 		if f.Body != "" {
 			body = f.Body
 		}
@@ -282,17 +276,19 @@ func (s *Server) answer(r *http.Request, call *Call) (status int, header map[str
 	c := s.clusters[id]
 	switch {
 	case c == nil && !s.resources[id]:
-		return fault(http.StatusNotFound, "ResourceNotFound", "The Resource '"+r.URL.Path+"' was not found.")
+		return armError(http.StatusNotFound, "ResourceNotFound", "The Resource '"+r.URL.Path+"' was not found.")
 	case r.Method == http.MethodGet:
 		return http.StatusOK, nil, `{"id":` + strconv.Quote(id) + `,"properties":{"provisioningState":"Succeeded"}}`
-	case c != nil && r.Method == http.MethodPost && (action == "listclusteradmincredential" || action == "listclusterusercredential" || action == "listcredentials"):
-		b, _ := json.Marshal(map[string]any{"kubeconfigs": []any{map[string]any{"name": action, "value": c.kubeconfig}}}) // []byte is base64
+	case c != nil && r.Method == http.MethodPost &&
+		(action == "listclusteradmincredential" || action == "listclusterusercredential" || action == "listcredentials"):
+		// JSON uses base64 for []byte.
+		b, _ := json.Marshal(map[string]any{"kubeconfigs": []any{map[string]any{"name": action, "value": c.kubeconfig}}})
 		return http.StatusOK, nil, string(b)
 	}
-	return fault(http.StatusBadRequest, "InvalidAction", "The action is not known for the resource.")
+	return armError(http.StatusBadRequest, "InvalidAction", "The action is not known for the resource.")
 }
 
-// signIn is as much of Entra ID as tokens for an application need.
+// signIn implements the part of Entra ID that issues tokens to an application.
 func (s *Server) signIn(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Content-Type", "application/json")
 	base := s.URL + "/" + Tenant
@@ -313,15 +309,17 @@ func (s *Server) signIn(w http.ResponseWriter, r *http.Request) {
 	}
 	if subject == "" {
 		w.WriteHeader(http.StatusUnauthorized)
-		_ = json.NewEncoder(w).Encode(map[string]string{"error": "invalid_client", "error_description": "AADSTS7000215: Invalid client secret provided."})
+		_ = json.NewEncoder(w).Encode(map[string]string{
+			"error": "invalid_client", "error_description": "AADSTS7000215: Invalid client secret provided.",
+		})
 		return
 	}
 	_ = json.NewEncoder(w).Encode(map[string]any{"token_type": "Bearer", "expires_in": 3600, "access_token": s.issue(subject)})
 }
 
-// issue makes a token for a subject.
+// issue creates a token for a subject.
 func (s *Server) issue(subject string) string {
-	token := randomText()
+	token := randomToken()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.tokens[token] = subject

@@ -15,10 +15,8 @@ import (
 
 func TestMain(m *testing.M) { clustertest.Main(m) }
 
-// TestRotate holds the fake to what tests rely on: what it hands out works, and
-// after a rotation only the new does.
-func TestRotate(t *testing.T) {
-	clustertest.Long(t) // the API server believes a token for ten seconds
+func TestRotateRevokesOldToken(t *testing.T) {
+	clustertest.Long(t) // The API server caches a valid token for ten seconds.
 	arm := Start(t)
 	aks := arm.AddCluster(t, ClusterID("c"), clustertest.Start(t).Config)
 	use := func(kubeconfig []byte) error {
@@ -29,8 +27,9 @@ func TestRotate(t *testing.T) {
 		_, err = clientOf(t, config).CoreV1().Namespaces().Get(t.Context(), metav1.NamespaceSystem, metav1.GetOptions{})
 		return err
 	}
-	ask := func(authorization string) (int, []byte) {
-		r, _ := http.NewRequestWithContext(t.Context(), http.MethodPost, arm.URL+aks.ID()+"/listClusterAdminCredential?api-version=1", http.NoBody)
+	fetch := func(authorization string) (int, []byte) {
+		r, _ := http.NewRequestWithContext(t.Context(), http.MethodPost,
+			arm.URL+aks.ID()+"/listClusterAdminCredential?api-version=1", http.NoBody)
 		r.Header.Set("Authorization", authorization)
 		res, err := arm.Client().Do(r)
 		if err != nil {
@@ -50,31 +49,31 @@ func TestRotate(t *testing.T) {
 		}
 		return res.StatusCode, kubeconfig
 	}
-	if status, _ := ask("Bearer forged"); status != http.StatusUnauthorized {
-		t.Errorf("a token of nobody: %d", status)
+	if status, _ := fetch("Bearer forged"); status != http.StatusUnauthorized {
+		t.Errorf("unknown token: got status %d, want 401", status)
 	}
-	_, first := ask("Bearer " + arm.issue("server"))
+	_, first := fetch("Bearer " + arm.issue("server"))
 	if err := use(first); err != nil {
 		t.Fatal(err)
 	}
 	aks.Rotate(t)
 	if err := use(first); err == nil {
-		t.Error("the old token is good after a rotation")
+		t.Error("the old token is still valid after rotation")
 	}
-	status, next := ask("Bearer " + arm.issue("server"))
+	status, next := fetch("Bearer " + arm.issue("server"))
 	if err := use(next); status != http.StatusOK || err != nil {
-		t.Errorf("after a rotation: %d, %v", status, err)
+		t.Errorf("after rotation: got status %d and error %v, want working credentials", status, err)
 	}
 	aks.Remove()
-	if status, _ := ask("Bearer " + arm.issue("server")); status != http.StatusNotFound {
-		t.Errorf("a removed cluster: %d", status)
+	if status, _ := fetch("Bearer " + arm.issue("server")); status != http.StatusNotFound {
+		t.Errorf("removed cluster: got status %d, want 404", status)
 	}
 	if calls := arm.Calls(); len(calls) != 4 || calls[1].Path != aks.ID()+"/listClusterAdminCredential" || calls[1].Subject != "server" {
-		t.Errorf("calls: %+v", calls)
+		t.Errorf("got calls %+v, want four, the second for admin credentials by the server", calls)
 	}
 }
 
-func TestFront(t *testing.T) {
+func TestGatewayRejectsRotatedToken(t *testing.T) {
 	arm := Start(t)
 	aks := arm.AddFront(t, ClusterID("f"), clustertest.Start(t).Config)
 	use := func(kubeconfig []byte) error {
@@ -91,9 +90,9 @@ func TestFront(t *testing.T) {
 	}
 	aks.Rotate(t)
 	if err := use(first); !apierrors.IsUnauthorized(err) {
-		t.Errorf("the old token: %v", err)
+		t.Errorf("old token: got %v, want Unauthorized", err)
 	}
 	if err := use(aks.Kubeconfig()); err != nil {
-		t.Errorf("the new token: %v", err)
+		t.Errorf("use the new token: %v", err)
 	}
 }

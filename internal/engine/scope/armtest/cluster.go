@@ -20,28 +20,25 @@ import (
 	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
 )
 
-// account is the ServiceAccount whose tokens are handed out.
+// account is the ServiceAccount whose tokens are issued.
 const account = "armtest"
 
-// Cluster is a managed cluster of the fake: an id, and the credentials that it
-// is answered with. The API server behind is real.
+// Cluster is a managed cluster in the fake ARM, backed by a real API server.
 type Cluster struct {
 	s      *Server
 	id     string
 	config *rest.Config
-	// kubeconfig is what is handed out now; secret is the object in the cluster
-	// that its token lives as long as.
+	// kubeconfig is the current credential, and secret names the Secret that its token is bound to.
 	kubeconfig []byte
 	secret     string
-	// front is nil where the API server itself judges tokens.
-	front *front
+	// gateway is nil if the API server validates tokens itself.
+	gateway *gateway
 }
 
-// ID is the cluster's id in ARM.
+// ID returns the cluster's ARM resource ID.
 func (c *Cluster) ID() string { return c.id }
 
-// Replace makes the id lead to another API server from now on: the cluster was
-// deleted and made anew.
+// Replace points the ID to another API server, as if the cluster had been recreated.
 func (c *Cluster) Replace(tb testing.TB, config *rest.Config) {
 	tb.Helper()
 	secret, kubeconfig, token := mint(tb, config)
@@ -51,14 +48,12 @@ func (c *Cluster) Replace(tb testing.TB, config *rest.Config) {
 	c.s.secrets = append(c.s.secrets, token, string(kubeconfig))
 }
 
-// Rotate hands out a new token from now on and revokes the old one: when it
-// returns, the API server answers it with 401. An API server remembers for ten
-// seconds that a token was good, so with one that was just used this takes as
-// long.
+// Rotate issues a new token, revokes the old one and waits until it is rejected with 401. This can take ten
+// seconds, because the API server caches valid tokens.
 func (c *Cluster) Rotate(tb testing.TB) {
 	tb.Helper()
-	if c.front != nil {
-		c.rotateFront(tb)
+	if c.gateway != nil {
+		c.rotateGatewayToken(tb)
 		return
 	}
 	c.s.mu.Lock()
@@ -73,7 +68,7 @@ func (c *Cluster) Rotate(tb testing.TB) {
 	if err != nil {
 		tb.Fatal(err)
 	}
-	// What ends is a cache inside of the API server, which tells nobody.
+	// Poll, because the expiry of the API server's token cache cannot be watched.
 	for former := clientOf(tb, old); ; {
 		_, err := former.CoreV1().Namespaces().Get(tb.Context(), metav1.NamespaceSystem, metav1.GetOptions{})
 		if apierrors.IsUnauthorized(err) {
@@ -87,58 +82,59 @@ func (c *Cluster) Rotate(tb testing.TB) {
 	}
 }
 
-// HandOut makes the credentials any text: a kubeconfig of the test's own.
+// SetKubeconfig makes ARM return arbitrary content as the cluster's kubeconfig.
 func (c *Cluster) HandOut(kubeconfig []byte) {
 	c.s.mu.Lock()
 	defer c.s.mu.Unlock()
 	c.kubeconfig = kubeconfig
 }
 
-// Kubeconfig is what is handed out now.
+// Kubeconfig returns the current kubeconfig.
 func (c *Cluster) Kubeconfig() []byte {
 	c.s.mu.Lock()
 	defer c.s.mu.Unlock()
 	return c.kubeconfig
 }
 
-// Remove deletes the cluster in ARM; its API server goes on.
+// Remove deletes the cluster from ARM. Its API server keeps running.
 func (c *Cluster) Remove() {
 	c.s.mu.Lock()
 	defer c.s.mu.Unlock()
 	delete(c.s.clusters, strings.ToLower(c.id))
 }
 
-// Kubeconfig makes a kubeconfig with a token of its own for the API server of
-// config: for scopes of the type UserOwned.
+// Kubeconfig returns a kubeconfig with a new token for the API server of config, for use in UserOwned scopes.
 func Kubeconfig(tb testing.TB, config *rest.Config) []byte {
 	tb.Helper()
 	_, kubeconfig, _ := mint(tb, config)
 	return kubeconfig
 }
 
-// mint makes a token that ends with a Secret, and a kubeconfig around it.
+// mint creates a token that is bound to a new Secret, and a kubeconfig that uses it.
 func mint(tb testing.TB, config *rest.Config) (secret string, kubeconfig []byte, token string) {
 	tb.Helper()
 	ctx, client := tb.Context(), clientOf(tb, config)
 	prepareAccount(ctx, tb, client)
-	s, err := client.CoreV1().Secrets(metav1.NamespaceSystem).Create(ctx, &corev1.Secret{ObjectMeta: metav1.ObjectMeta{GenerateName: account + "-"}}, metav1.CreateOptions{})
+	s, err := client.CoreV1().Secrets(metav1.NamespaceSystem).Create(ctx,
+		&corev1.Secret{ObjectMeta: metav1.ObjectMeta{GenerateName: account + "-"}}, metav1.CreateOptions{})
 	if err != nil {
-		tb.Fatalf("make the Secret of a token: %v", err)
+		tb.Fatalf("create the Secret for a token: %v", err)
 	}
-	r, err := client.CoreV1().ServiceAccounts(metav1.NamespaceSystem).CreateToken(ctx, account, &authenticationv1.TokenRequest{Spec: authenticationv1.TokenRequestSpec{
-		BoundObjectRef: &authenticationv1.BoundObjectReference{Kind: "Secret", APIVersion: "v1", Name: s.Name, UID: s.UID},
-	}}, metav1.CreateOptions{})
+	r, err := client.CoreV1().ServiceAccounts(metav1.NamespaceSystem).CreateToken(ctx, account,
+		&authenticationv1.TokenRequest{Spec: authenticationv1.TokenRequestSpec{
+			BoundObjectRef: &authenticationv1.BoundObjectReference{Kind: "Secret", APIVersion: "v1", Name: s.Name, UID: s.UID},
+		}}, metav1.CreateOptions{})
 	if err != nil {
-		tb.Fatalf("make a token: %v", err)
+		tb.Fatalf("create a token: %v", err)
 	}
-	return s.Name, kubeconfigOf(tb, config.Host, authority(tb, config), r.Status.Token), r.Status.Token
+	return s.Name, kubeconfigOf(tb, config.Host, caData(tb, config), r.Status.Token), r.Status.Token
 }
 
-// kubeconfigOf is a kubeconfig as AKS hands it out.
-func kubeconfigOf(tb testing.TB, server string, authority []byte, token string) []byte {
+// kubeconfigOf returns a kubeconfig in the form that AKS uses.
+func kubeconfigOf(tb testing.TB, server string, ca []byte, token string) []byte {
 	tb.Helper()
 	k := clientcmdapi.NewConfig()
-	k.Clusters["aks"] = &clientcmdapi.Cluster{Server: server, CertificateAuthorityData: authority}
+	k.Clusters["aks"] = &clientcmdapi.Cluster{Server: server, CertificateAuthorityData: ca}
 	k.AuthInfos["admin"] = &clientcmdapi.AuthInfo{Token: token}
 	k.Contexts["aks-admin"] = &clientcmdapi.Context{Cluster: "aks", AuthInfo: "admin"}
 	k.CurrentContext = "aks-admin"
@@ -151,7 +147,8 @@ func kubeconfigOf(tb testing.TB, server string, authority []byte, token string) 
 
 func prepareAccount(ctx context.Context, tb testing.TB, client kubernetes.Interface) {
 	tb.Helper()
-	_, err := client.CoreV1().ServiceAccounts(metav1.NamespaceSystem).Create(ctx, &corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Name: account}}, metav1.CreateOptions{})
+	_, err := client.CoreV1().ServiceAccounts(metav1.NamespaceSystem).Create(ctx,
+		&corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Name: account}}, metav1.CreateOptions{})
 	if err == nil || apierrors.IsAlreadyExists(err) {
 		_, err = client.RbacV1().ClusterRoleBindings().Create(ctx, &rbacv1.ClusterRoleBinding{
 			ObjectMeta: metav1.ObjectMeta{Name: account},
@@ -160,11 +157,11 @@ func prepareAccount(ctx context.Context, tb testing.TB, client kubernetes.Interf
 		}, metav1.CreateOptions{})
 	}
 	if err != nil && !apierrors.IsAlreadyExists(err) {
-		tb.Fatalf("make the ServiceAccount %s: %v", account, err)
+		tb.Fatalf("create ServiceAccount %s: %v", account, err)
 	}
 }
 
-func authority(tb testing.TB, config *rest.Config) []byte {
+func caData(tb testing.TB, config *rest.Config) []byte {
 	tb.Helper()
 	c := rest.CopyConfig(config)
 	if err := rest.LoadTLSFiles(c); err != nil {
@@ -182,6 +179,6 @@ func clientOf(tb testing.TB, config *rest.Config) kubernetes.Interface {
 	return client
 }
 
-func randomText() string { return fmt.Sprintf("token-%s", rand.Text()) }
+func randomToken() string { return fmt.Sprintf("token-%s", rand.Text()) }
 
 var _ http.Handler = (*Server)(nil)

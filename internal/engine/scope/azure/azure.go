@@ -1,10 +1,8 @@
-// Package azure finds the clusters of scopes of the type AzureResourceManager:
-// it asks Azure Resource Manager for the credentials of the cluster that the
-// scope's id names, each time a run needs them, and keeps none.
+// Package azure finds the clusters of AzureResourceManager scopes. It fetches a cluster's credentials from
+// Azure Resource Manager (ARM) for each run and never stores them.
 //
-// Two parts can be replaced: [Credentials], by which the server signs in to
-// Azure, and a [Source] for a type of ARM resources, which gets a kubeconfig out
-// of one.
+// There are two extension points: [Credentials] signs in to Azure, and a [RegisterSource] fetches the kubeconfig for
+// one ARM resource type.
 package azure
 
 import (
@@ -31,29 +29,27 @@ import (
 
 // Source gets the kubeconfig of ARM resources of one type.
 type Source interface {
-	// Kubeconfig asks for the credentials of a type, Admin or User, as who the
-	// calls of c are made by. Its errors name the id, the action and the status,
-	// and nothing of what was answered beside.
+	// Kubeconfig fetches Admin or User credentials with the identity of c. Errors name the ID, the action and
+	// the status, and must not quote the rest of the response.
 	Kubeconfig(ctx context.Context, c *Client, id *arm.ResourceID, credentialType string) ([]byte, error)
 }
 
-// Options say how Azure is asked.
+// Options configures a [Finder].
 type Options struct {
-	// Credentials sign in to Azure; nil is the server's own ([Server]).
+	// Credentials signs in to Azure. It defaults to [Server].
 	Credentials Credentials
-	// Cloud is which Azure; the zero value is the public one. [Endpoint] makes
-	// one of an address.
+	// Cloud selects the Azure cloud and defaults to the public one. See [Endpoint].
 	Cloud cloud.Configuration
-	// Transport sends the requests, nil is a client of package outgoing.
+	// Transport sends the requests. It defaults to a client from package httpclient.
 	Transport policy.Transporter
-	// Retry is how ARM is asked again after 429 and 5xx. The zero value asks
-	// three times more and waits up to a minute when ARM says how long.
+	// Retry configures retries after 429 and 5xx responses. The default is three retries, honoring a
+	// Retry-After of up to a minute.
 	Retry policy.RetryOptions
-	// Allow are prefixes of the ids that may be used (a subscription, a resource
-	// group); none is all that the server's identity may read.
+	// Allow lists the permitted ID prefixes, such as subscriptions or resource groups. If empty, every ID that
+	// the server's identity can read is permitted.
 	Allow      []string
 	Kubernetes kubernetes.Options
-	// Tune adds to a configuration what the process has for all; may be nil.
+	// Tune, if set, applies process-wide client settings.
 	Tune func(*rest.Config)
 }
 
@@ -61,17 +57,17 @@ type Options struct {
 type Finder struct {
 	o       Options
 	mu      sync.Mutex
-	sources map[string]named
+	sources map[string]namedSource
 }
 
-type named struct {
+type namedSource struct {
 	name string
 	Source
 }
 
 var _ scope.Finder = (*Finder)(nil)
 
-// New makes a finder of managed clusters (AKS) and of fleets' hubs.
+// New returns a finder for managed clusters (AKS) and fleet hubs.
 func New(o Options) *Finder {
 	o.Retry.MaxRetries = cmp.Or(o.Retry.MaxRetries, 3)
 	o.Retry.MaxRetryDelay = cmp.Or(o.Retry.MaxRetryDelay, time.Minute)
@@ -79,22 +75,22 @@ func New(o Options) *Finder {
 	if o.Credentials == nil {
 		o.Credentials = Server(o.Cloud, o.Transport)
 	}
-	f := &Finder{o: o, sources: map[string]named{}}
-	f.Source("Microsoft.ContainerService/managedClusters", Action{APIVersion: "2025-05-01", Admin: "listClusterAdminCredential", User: "listClusterUserCredential"})
-	f.Source("Microsoft.ContainerService/fleets", Action{APIVersion: "2025-03-01", User: "listCredentials"})
+	f := &Finder{o: o, sources: map[string]namedSource{}}
+	f.RegisterSource("Microsoft.ContainerService/managedClusters",
+		actionSource{APIVersion: "2025-05-01", Admin: "listClusterAdminCredential", User: "listClusterUserCredential"})
+	f.RegisterSource("Microsoft.ContainerService/fleets", actionSource{APIVersion: "2025-03-01", User: "listCredentials"})
 	return f
 }
 
-// Source registers how the clusters of a type of ARM resources are reached, in
-// place of what was registered.
-func (f *Finder) Source(resourceType string, s Source) {
+// RegisterSource registers the source for an ARM resource type, replacing any previous one.
+func (f *Finder) RegisterSource(resourceType string, s Source) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.sources[strings.ToLower(resourceType)] = named{resourceType, s}
+	f.sources[strings.ToLower(resourceType)] = namedSource{resourceType, s}
 }
 
-// place is what one request for credentials is for.
-type place struct{ id, credentialType, identity string }
+// credentialKey identifies a request for credentials within a run.
+type credentialKey struct{ id, credentialType, identity string }
 
 // Find implements [scope.Finder].
 func (f *Finder) Find(ctx context.Context, s extension.Scope, _ extension.Secrets) (scope.Place, error) {
@@ -111,23 +107,26 @@ func (f *Finder) Find(ctx context.Context, s extension.Scope, _ extension.Secret
 	f.mu.Unlock()
 	if !ok {
 		slices.Sort(known)
-		return scope.Place{}, core.Errorf(core.CodeInvalidTemplate, "the scope %s is of the type %s, which has no credentials for a cluster: supported are %s", s.ID, id.ResourceType, strings.Join(known, ", ")).WithTarget(s.ID)
+		return scope.Place{}, core.Errorf(core.CodeInvalidTemplate, "the scope %s has type %s, which provides no cluster "+
+			"credentials (supported: %s)", s.ID, id.ResourceType, strings.Join(known, ", ")).WithTarget(s.ID)
 	}
-	credentialType := cmp.Or(s.CredentialType, Admin)
-	as, err := f.o.Credentials.For(ctx)
+	credentialType := cmp.Or(s.CredentialType, credentialAdmin)
+	principal, err := f.o.Credentials.For(ctx)
 	if err != nil {
 		return scope.Place{}, core.Errorf(core.CodeTarget, "the scope %s cannot be used: %w", s.ID, err).WithTarget(s.ID)
 	}
 	return scope.Place{
-		Key: place{strings.ToLower(s.ID), strings.ToLower(credentialType), as.Identity},
+		Key: credentialKey{strings.ToLower(s.ID), strings.ToLower(credentialType), principal.Identity},
 		Connect: func(ctx context.Context) (*kubernetes.Cluster, error) {
-			return f.connect(ctx, source, as, id, s.ID, credentialType)
+			return f.connect(ctx, source, principal, id, s.ID, credentialType)
 		},
 	}, nil
 }
 
-func (f *Finder) connect(ctx context.Context, source Source, as As, id *arm.ResourceID, text, credentialType string) (*kubernetes.Cluster, error) {
-	client, err := newClient(as, f.o, text)
+func (f *Finder) connect(
+	ctx context.Context, source Source, principal Principal, id *arm.ResourceID, scopeID, credentialType string,
+) (*kubernetes.Cluster, error) {
+	client, err := newClient(principal, f.o, scopeID)
 	if err != nil {
 		return nil, err
 	}
@@ -135,40 +134,40 @@ func (f *Finder) connect(ctx context.Context, source Source, as As, id *arm.Reso
 	if err != nil {
 		return nil, err
 	}
-	if kubeconfig, err = signIn(ctx, as, kubeconfig, text); err != nil {
+	if kubeconfig, err = replaceKubelogin(ctx, principal, kubeconfig, scopeID); err != nil {
 		return nil, err
 	}
 	redact.Add(ctx, string(kubeconfig))
 	config, err := scope.ReadKubeconfig(kubeconfig, "")
 	if err != nil {
-		return nil, core.Errorf(core.CodeTarget, "the credentials of %s cannot be used: %w (credentialType %s)", text, err, credentialType).WithTarget(text)
+		return nil, core.Errorf(core.CodeTarget, "the credentials of %s cannot be used: %w (credentialType %s)", scopeID, err, credentialType).
+			WithTarget(scopeID)
 	}
 	redact.Add(ctx, []any{config.BearerToken, config.Password, string(config.KeyData)})
 	if f.o.Tune != nil {
 		f.o.Tune(config)
 	}
-	return kubernetes.New(scope.ClusterName(text), config, f.o.Kubernetes)
+	return kubernetes.New(scope.ClusterName(scopeID), config, f.o.Kubernetes)
 }
 
-// segment is what names in ids of ARM are made of. An id becomes the path of a
-// request, so nothing else gets through.
+// segment matches a valid segment of an ARM ID. It is strict because the ID becomes a request path.
 var segment = regexp.MustCompile(`^[\p{L}\p{Nd}_.()-]{1,260}$`)
 
-// parse reads an id and refuses one that is not that of a resource, or not
-// allowed here.
+// parse parses a resource ID and checks it against the allowed prefixes.
 func (f *Finder) parse(text string) (*arm.ResourceID, error) {
-	fault := func(why string) error {
-		return core.Errorf(core.CodeInvalidTemplate, "the scope %q %s: write /subscriptions/<id>/resourceGroups/<name>/providers/Microsoft.ContainerService/managedClusters/<name>", text, why).WithTarget(text)
+	invalid := func(why string) error {
+		return core.Errorf(core.CodeInvalidTemplate, "the scope %q %s: expected "+
+			"/subscriptions/<id>/resourceGroups/<name>/providers/Microsoft.ContainerService/managedClusters/<name>", text, why).WithTarget(text)
 	}
 	parts := strings.Split(strings.TrimPrefix(text, "/"), "/")
 	for _, p := range parts {
 		if !segment.MatchString(p) || strings.Trim(p, ".") == "" {
-			return nil, fault("is not the id of a resource of Azure")
+			return nil, invalid("is not an Azure resource ID")
 		}
 	}
 	id, err := arm.ParseResourceID(text)
 	if err != nil || id.SubscriptionID == "" || id.ResourceGroupName == "" || id.Name == "" {
-		return nil, fault("is not the id of a resource of Azure")
+		return nil, invalid("is not an Azure resource ID")
 	}
 	if len(f.o.Allow) == 0 {
 		return id, nil
@@ -179,7 +178,8 @@ func (f *Finder) parse(text string) (*arm.ResourceID, error) {
 			return id, nil
 		}
 	}
-	return nil, core.Errorf(core.CodeForbidden, "the scope %s may not be used: this server uses its rights in Azure only below %s", text, strings.Join(f.o.Allow, ", ")).WithTarget(text)
+	return nil, core.Errorf(core.CodeForbidden, "the scope %s may not be used: this server allows only Azure resources under %s",
+		text, strings.Join(f.o.Allow, ", ")).WithTarget(text)
 }
 
 // foldCase lowers the case of an id. It keeps letters such as the Kelvin sign, whose
@@ -193,9 +193,8 @@ func foldCase(id string) string {
 	}, id)
 }
 
-// Endpoint is the cloud whose ARM is at an address: a sovereign one's, or a
-// test's. authority is where to sign in, "" for the public one or what
-// AZURE_AUTHORITY_HOST says.
+// Endpoint returns the configuration of the cloud with the given ARM endpoint, such as a sovereign cloud. The
+// authority is the sign-in host of a private cloud, and defaults to AZURE_AUTHORITY_HOST or the public host.
 func Endpoint(endpoint, authority string) cloud.Configuration {
 	endpoint = strings.TrimSuffix(endpoint, "/")
 	for _, c := range []cloud.Configuration{cloud.AzurePublic, cloud.AzureGovernment, cloud.AzureChina} {
@@ -205,6 +204,8 @@ func Endpoint(endpoint, authority string) cloud.Configuration {
 	}
 	return cloud.Configuration{
 		ActiveDirectoryAuthorityHost: authority,
-		Services:                     map[cloud.ServiceName]cloud.ServiceConfiguration{cloud.ResourceManager: {Endpoint: endpoint, Audience: endpoint}},
+		Services: map[cloud.ServiceName]cloud.ServiceConfiguration{
+			cloud.ResourceManager: {Endpoint: endpoint, Audience: endpoint},
+		},
 	}
 }

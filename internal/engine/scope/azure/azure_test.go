@@ -29,22 +29,21 @@ func TestMain(m *testing.M) { clustertest.Main(m) }
 
 var owner = core.MustParseID("/planes/radius/local/resourceGroups/g/providers/Microsoft.Resources/deploymentStacks/s")
 
-// bench is a fake ARM with a resolver that asks it. Each newResolver is another
-// engine: nothing is left of the ones before.
-type bench struct {
+// fixture provides a fake ARM and resolvers that use it. The resolvers share no state.
+type fixture struct {
 	*testing.T
 	arm       *armtest.Server
 	namespace string
 }
 
-func newBench(t *testing.T) *bench {
+func newFixture(t *testing.T) *fixture {
 	t.Helper()
 	cluster := clustertest.Start(t)
 	t.Parallel()
-	return &bench{t, armtest.Start(t), cluster.Namespace(t, "azure")}
+	return &fixture{t, armtest.Start(t), cluster.Namespace(t, "azure")}
 }
 
-func (b *bench) newResolver(edit ...func(*azure.Options)) *scope.Resolver {
+func (b *fixture) newResolver(edit ...func(*azure.Options)) *scope.Resolver {
 	o := azure.Options{Credentials: azure.Fixed(b.arm.Credential()), Cloud: b.arm.Cloud(), Transport: b.arm.Client(),
 		Retry: policy.RetryOptions{RetryDelay: time.Millisecond, MaxRetryDelay: 2 * time.Second}}
 	for _, e := range edit {
@@ -55,11 +54,11 @@ func (b *bench) newResolver(edit ...func(*azure.Options)) *scope.Resolver {
 	return r
 }
 
-func (b *bench) scope(id string) extension.Scope {
+func (b *fixture) scope(id string) extension.Scope {
 	return extension.Scope{Extension: "Kubernetes", Type: "AzureResourceManager", ID: id, Namespace: b.namespace}
 }
 
-func (b *bench) resolve(cache *extension.RunCache, r extension.Resolver, s extension.Scope) extension.Target {
+func (b *fixture) resolve(cache *extension.RunCache, r extension.Resolver, s extension.Scope) extension.Target {
 	b.Helper()
 	target, err := r.Resolve(b.Context(), cache, s, nil)
 	if err != nil {
@@ -68,7 +67,7 @@ func (b *bench) resolve(cache *extension.RunCache, r extension.Resolver, s exten
 	return target
 }
 
-func (b *bench) posts() int {
+func (b *fixture) posts() int {
 	n := 0
 	for _, c := range b.arm.Calls() {
 		if c.Method == http.MethodPost {
@@ -101,33 +100,33 @@ func wantError(t *testing.T, err error, code core.Code, parts ...string) {
 	}
 	for _, p := range parts {
 		if !strings.Contains(err.Error(), p) {
-			t.Errorf("the error %q does not say %q", err, p)
+			t.Errorf("error %q does not contain %q", err, p)
 		}
 	}
 }
 
-// clean fails if a text holds a credential.
-func (b *bench) clean(what, text string) {
+// checkNoSecrets fails the test if text contains a credential.
+func (b *fixture) checkNoSecrets(what, text string) {
 	b.Helper()
 	for _, secret := range b.arm.Secrets() {
 		if strings.Contains(text, secret) {
-			b.Errorf("%s holds a credential", what)
+			b.Errorf("%s contains a credential", what)
 		}
 	}
 }
 
-func TestCredentials(t *testing.T) {
-	b := newBench(t)
+func TestCredentialsAreFetchedOncePerRun(t *testing.T) {
+	b := newFixture(t)
 	id := armtest.ClusterID("Prod")
-	add := b.arm.AddFront // knows at once of a rotation
+	add := b.arm.AddFront // Rotation takes effect immediately.
 	if clustertest.Whole() {
-		add = b.arm.AddCluster // the API server believes a token for ten seconds more
+		add = b.arm.AddCluster // The API server caches a valid token for ten seconds.
 	}
 	aks := add(t, id, clustertest.Start(t).Config)
 	run := &extension.RunCache{}
 	r := b.newResolver()
 	target := b.resolve(run, r, b.scope(id))
-	made, err := target.Apply(t.Context(), configMap("a", map[string]any{"k": "v"}))
+	created, err := target.Apply(t.Context(), configMap("a", map[string]any{"k": "v"}))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -141,37 +140,39 @@ func TestCredentials(t *testing.T) {
 	other := b.scope(id)
 	other.Namespace = "other"
 	b.resolve(run, r, other)
-	b.resolve(run, r, b.scope(strings.ToUpper(id[:20])+id[20:])) // the same id in another case
+	b.resolve(run, r, b.scope(strings.ToUpper(id[:20])+id[20:])) // IDs are case-insensitive.
 	calls := b.arm.Calls()
-	if len(calls) != 1 || calls[0].Method != http.MethodPost || calls[0].Path != id+"/listClusterAdminCredential" || calls[0].APIVersion == "" {
-		t.Errorf("ARM was asked %+v; want one POST for the id", calls)
+	if len(calls) != 1 || calls[0].Method != http.MethodPost || calls[0].Path != id+"/listClusterAdminCredential" ||
+		calls[0].APIVersion == "" {
+		t.Errorf("got ARM calls %+v, want one POST for the ID", calls)
 	}
 	user := b.scope(id)
 	user.CredentialType = "User"
 	b.resolve(run, r, user)
 	if calls := b.arm.Calls(); len(calls) != 2 || calls[1].Path != id+"/listClusterUserCredential" {
-		t.Errorf("credentialType User asked %+v", calls)
+		t.Errorf("got ARM calls %+v, want a second one for user credentials", calls)
 	}
-	if plane := made.Ref.ID.Plane; plane.Type != "kubernetes" || !strings.HasPrefix(plane.Name, "Prod-") || plane.Name != scope.ClusterName(strings.ToLower(id)[:len(id)-4]+"Prod") {
-		t.Errorf("the cluster's name in ids: %v", plane)
+	if plane := created.Ref.ID.Plane; plane.Type != "kubernetes" || !strings.HasPrefix(plane.Name, "Prod-") ||
+		plane.Name != scope.ClusterName(strings.ToLower(id)[:len(id)-4]+"Prod") {
+		t.Errorf("got plane %v, want a name derived from the cluster ID", plane)
 	}
 
-	// Long after: another engine, nothing kept but the reference, new credentials.
+	// After a rotation, both the current run and a new resolver fetch new credentials.
 	aks.Rotate(t)
-	if _, err := target.Get(t.Context(), made.Ref); err != nil {
-		t.Errorf("a run whose credentials were rotated under it does not ask anew: %v", err)
+	if _, err := target.Get(t.Context(), created.Ref); err != nil {
+		t.Errorf("the run did not renew its rotated credentials: %v", err)
 	}
 	later := b.resolve(nil, b.newResolver(), b.scope(id))
-	if err := later.Delete(t.Context(), made.Ref); err != nil {
-		t.Fatalf("S-21: %v", err)
+	if err := later.Delete(t.Context(), created.Ref); err != nil {
+		t.Fatalf("delete with a new resolver: %v", err)
 	}
 	if _, err := client.CoreV1().ConfigMaps(b.namespace).Get(t.Context(), "a", metav1.GetOptions{}); err == nil {
-		t.Error("the object is there after its deletion")
+		t.Error("the object still exists after Delete")
 	}
 }
 
-func TestRotationIsAskedOnce(t *testing.T) {
-	b := newBench(t)
+func TestConcurrentCallsShareOneRenewal(t *testing.T) {
+	b := newFixture(t)
 	aks := b.arm.AddFront(t, armtest.ClusterID("c"), clustertest.Start(t).Config)
 	run := &extension.RunCache{}
 	target := b.resolve(run, b.newResolver(), b.scope(aks.ID()))
@@ -192,23 +193,22 @@ func TestRotationIsAskedOnce(t *testing.T) {
 		}
 	}
 	if n := b.posts(); n != 2 {
-		t.Errorf("ARM was asked %d times for credentials that were rotated once, want 2", n)
+		t.Errorf("got %d credential requests after one rotation, want 2", n)
 	}
-	// Credentials that ARM hands out and the cluster does not take are an error,
-	// not a loop.
+	// If the cluster also rejects the renewed credentials, the call fails instead of looping.
 	aks.HandOut([]byte(strings.ReplaceAll(string(aks.Kubeconfig()), "token: ", "token: x")))
 	bad := b.resolve(nil, b.newResolver(), b.scope(aks.ID()))
 	_, err := bad.ConfigID(t.Context())
-	wantError(t, err, core.CodeTarget, "answered 401", "renew")
-	b.clean("the error", err.Error())
+	wantError(t, err, core.CodeTarget, "returned 401", "renew")
+	b.checkNoSecrets("the error", err.Error())
 	if n := b.posts(); n != 4 {
-		t.Errorf("asked %d times in all, want 4", n)
+		t.Errorf("got %d credential requests in total, want 4", n)
 	}
 }
 
-// TestClientCertificate is how AKS answers where tokens are turned off.
-func TestClientCertificate(t *testing.T) {
-	b := newBench(t)
+// AKS returns a client certificate if tokens are disabled.
+func TestClientCertificateIsAccepted(t *testing.T) {
+	b := newFixture(t)
 	aks := b.arm.AddCluster(t, armtest.ClusterID("c"), clustertest.Start(t).Config)
 	kubeconfig, err := os.ReadFile(clustertest.Start(t).Kubeconfig)
 	if err != nil {
@@ -216,13 +216,14 @@ func TestClientCertificate(t *testing.T) {
 	}
 	aks.HandOut(kubeconfig)
 	target := b.resolve(nil, b.newResolver(), b.scope(aks.ID()))
-	if _, err := target.Apply(t.Context(), configMap("by-certificate", nil)); err != nil || !exists(t, clustertest.Start(t).Config, b.namespace, "by-certificate") {
+	if _, err := target.Apply(t.Context(), configMap("by-certificate", nil)); err != nil ||
+		!exists(t, clustertest.Start(t).Config, b.namespace, "by-certificate") {
 		t.Error(err)
 	}
 }
 
-func TestFaults(t *testing.T) {
-	b := newBench(t)
+func TestARMErrorsAreDistinctAndRedacted(t *testing.T) {
+	b := newFixture(t)
 	id := armtest.ClusterID("c")
 	aks := b.arm.AddCluster(t, id, clustertest.Start(t).Config)
 	good := aks.Kubeconfig()
@@ -233,39 +234,51 @@ func TestFaults(t *testing.T) {
 		code  core.Code
 		parts []string
 	}{
-		"403":               {armtest.Fault{Status: 403, Code: "AuthorizationFailed", Message: "The client has no authorization to perform action."}, core.CodeForbidden, []string{"403", "AuthorizationFailed", "grant"}},
-		"404":               {armtest.Fault{Status: 404, Code: "ResourceNotFound", Message: "The Resource was not found."}, extension.CodeScopeGone, []string{"404", "does not exist"}},
-		"404 of the group":  {armtest.Fault{Status: 404, Code: "ResourceGroupNotFound", Message: "Resource group could not be found."}, extension.CodeScopeGone, []string{"404"}},
-		"unseen":            {armtest.Fault{Status: 404, Code: "SubscriptionNotFound", Message: "The subscription could not be found."}, core.CodeTarget, []string{"404", "access to the subscription"}},
-		"404 of a proxy":    {armtest.Fault{Status: 404, Body: "not here"}, core.CodeTarget, []string{"404", "without an explanation"}},
-		"429":               {armtest.Fault{Status: 429, Code: "TooManyRequests", Message: "Too many.", RetryAfter: "3600"}, core.CodeTarget, []string{"429", "in 3600 seconds"}},
-		"empty list":        {armtest.Fault{Body: armtest.EmptyList}, core.CodeTarget, []string{"200", "is empty"}},
-		"bad base64":        {armtest.Fault{Body: armtest.BadBase64}, core.CodeTarget, []string{"200", "base64"}},
-		"not a list":        {armtest.Fault{Body: `[]`}, core.CodeTarget, []string{"200", "not with a list"}},
-		"no local accounts": {armtest.Fault{Status: 400, Code: "BadRequest", Message: "Getting static credential is not allowed because this cluster is set to disable local accounts."}, core.CodeTarget, []string{"400", "local accounts"}},
-		"500":               {armtest.Fault{Status: 500, Code: "InternalServerError", Message: "Oops."}, core.CodeTarget, []string{"500", "later"}},
+		"403": {armtest.Fault{
+			Status: 403, Code: "AuthorizationFailed", Message: "The client has no authorization to perform action.",
+		}, core.CodeForbidden, []string{"403", "AuthorizationFailed", "grant"}},
+		"404": {armtest.Fault{Status: 404, Code: "ResourceNotFound", Message: "The Resource was not found."},
+			extension.CodeScopeGone, []string{"404", "does not exist"}},
+		"404 of the group": {armtest.Fault{Status: 404, Code: "ResourceGroupNotFound", Message: "Resource group could not be found."},
+			extension.CodeScopeGone, []string{"404"}},
+		"inaccessible subscription": {armtest.Fault{Status: 404, Code: "SubscriptionNotFound", Message: "The subscription could not be found."},
+			core.CodeTarget, []string{"404", "access to the subscription"}},
+		"404 of a proxy": {armtest.Fault{Status: 404, Body: "not here"}, core.CodeTarget, []string{"404", "without an explanation"}},
+		"429": {armtest.Fault{Status: 429, Code: "TooManyRequests", Message: "Too many.", RetryAfter: "3600"},
+			core.CodeTarget, []string{"429", "in 3600 seconds"}},
+		"empty list": {armtest.Fault{Body: armtest.EmptyList}, core.CodeTarget, []string{"200", "is empty"}},
+		"bad base64": {armtest.Fault{Body: armtest.BadBase64}, core.CodeTarget, []string{"200", "base64"}},
+		"not a list": {armtest.Fault{Body: `[]`}, core.CodeTarget, []string{"200", "not a list"}},
+		"no local accounts": {armtest.Fault{
+			Status: 400, Code: "BadRequest",
+			Message: "Getting static credential is not allowed because this cluster is set to disable local accounts.",
+		}, core.CodeTarget, []string{"400", "local accounts"}},
+		"500": {armtest.Fault{Status: 500, Code: "InternalServerError", Message: "Oops."},
+			core.CodeTarget, []string{"500", "later"}},
 	} {
 		b.arm.Fail(c.fault)
 		_, err := b.newResolver().Resolve(t.Context(), nil, b.scope(id), nil)
 		b.arm.Heal()
 		wantError(t, err, c.code, append(c.parts, id, action)...)
 		if err == nil {
-			t.Fatal(name)
+			t.Fatalf("%s: Resolve succeeded, want an error", name)
 		}
 		if other := seen[err.Error()]; other != "" {
-			t.Errorf("%s and %s are told by the same error", name, other)
+			t.Errorf("%s and %s produce the same error", name, other)
 		}
 		seen[err.Error()] = name
-		b.clean("the error of "+name, err.Error())
+		b.checkNoSecrets("the error of "+name, err.Error())
 	}
 	text := func(from, to string) []byte { return []byte(strings.ReplaceAll(string(good), from, to)) }
 	for name, c := range map[string]struct {
 		kubeconfig []byte
 		parts      []string
 	}{
-		"exec plug-in": {[]byte(`{"apiVersion":"v1","kind":"Config","current-context":"c","contexts":[{"name":"c","context":{"cluster":"k","user":"u"}}],
-			"clusters":[{"name":"k","cluster":{"server":"https://127.0.0.1:1"}}],
-			"users":[{"name":"u","user":{"exec":{"apiVersion":"client.authentication.k8s.io/v1","command":"kubelogin","interactiveMode":"Never"}}}]}`), []string{`exec plug-in "kubelogin"`}},
+		"exec plug-in": {[]byte(`{"apiVersion":"v1","kind":"Config","current-context":"c",
+			"contexts":[{"name":"c","context":{"cluster":"k","user":"u"}}],
+			"clusters":[{"name":"k","cluster":{"server":"` + clustertest.RejectingURL(t) + `"}}],
+			"users":[{"name":"u","user":{"exec":{"apiVersion":"client.authentication.k8s.io/v1","command":"kubelogin",
+				"interactiveMode":"Never"}}}]}`), []string{`exec plug-in "kubelogin"`}},
 		"no kubeconfig": {[]byte("{{{ not yaml"), []string{"is not a kubeconfig"}},
 		"plain http":    {text("https://", "http://"), []string{"https"}},
 	} {
@@ -273,45 +286,46 @@ func TestFaults(t *testing.T) {
 		_, err := b.newResolver().Resolve(t.Context(), nil, b.scope(id), nil)
 		wantError(t, err, core.CodeTarget, append(c.parts, id)...)
 		if err != nil {
-			b.clean("the error of "+name, err.Error())
+			b.checkNoSecrets("the error of "+name, err.Error())
 		}
 	}
 	aks.HandOut(good)
 
-	t.Run("429 is asked again when ARM says", func(t *testing.T) {
+	t.Run("429 is retried according to Retry-After", func(t *testing.T) {
 		b.arm.Fail(armtest.Fault{Status: 429, RetryAfter: "1", Times: 2, Code: "TooManyRequests"})
-		before, begun := b.posts(), time.Now()
+		before, start := b.posts(), time.Now()
 		if _, err := b.newResolver().Resolve(t.Context(), nil, b.scope(id), nil); err != nil {
 			t.Fatal(err)
 		}
 		if n := b.posts() - before; n != 3 {
-			t.Errorf("asked %d times, want 3", n)
+			t.Errorf("got %d requests, want 3", n)
 		}
-		if took := time.Since(begun); took < 2*time.Second {
-			t.Errorf("Retry-After of one second, twice, was waited for %s", took)
+		if took := time.Since(start); took < 2*time.Second {
+			t.Errorf("waited %s, want at least two Retry-After delays of one second", took)
 		}
 	})
-	t.Run("nobody answers", func(t *testing.T) {
-		dead := b.newResolver(func(o *azure.Options) { o.Cloud = azure.Endpoint("https://127.0.0.1:1", "") })
+	t.Run("ARM is unreachable", func(t *testing.T) {
+		dead := b.newResolver(func(o *azure.Options) { o.Cloud = azure.Endpoint(clustertest.RejectingURL(t), "") })
 		_, err := dead.Resolve(t.Context(), nil, b.scope(id), nil)
-		wantError(t, err, core.CodeTarget, id, action, "no answer")
+		wantError(t, err, core.CodeTarget, id, action, "no response")
 	})
-	t.Run("a context that ends", func(t *testing.T) {
+	t.Run("the context is canceled", func(t *testing.T) {
 		ctx, cancel := context.WithCancelCause(t.Context())
 		cancel(errors.New("it was canceled"))
 		if _, err := b.newResolver().Resolve(ctx, nil, b.scope(id), nil); err == nil || !strings.Contains(err.Error(), "it was canceled") {
-			t.Errorf("answered %v", err)
+			t.Errorf("got %v, want the cause of the cancellation", err)
 		}
 	})
 }
 
-func TestIDs(t *testing.T) {
+func TestInvalidIDsAreRejectedWithoutCallingARM(t *testing.T) {
 	arm := armtest.Start(t)
-	b := &bench{t, arm, "n"}
+	b := &fixture{t, arm, "n"}
 	storage := armtest.ResourceID("Microsoft.Storage/storageAccounts", "s")
 	arm.AddResource(storage)
 	_, err := b.newResolver().Resolve(t.Context(), nil, b.scope(storage), nil)
-	wantError(t, err, core.CodeInvalidTemplate, storage, "Microsoft.Storage/storageAccounts", "Microsoft.ContainerService/managedClusters", "Microsoft.ContainerService/fleets")
+	wantError(t, err, core.CodeInvalidTemplate, storage, "Microsoft.Storage/storageAccounts",
+		"Microsoft.ContainerService/managedClusters", "Microsoft.ContainerService/fleets")
 	for _, id := range []string{"", "/", "c1", "/subscriptions/s", "/subscriptions/s/resourceGroups/g",
 		armtest.ClusterID(".."), armtest.ClusterID("c?x=y"), armtest.ClusterID("c/../../d"), armtest.ClusterID("c#f"), armtest.ClusterID("c%2f"),
 		"/planes/radius/local/resourceGroups/g/providers/Applications.Core/environments/e"} {
@@ -324,27 +338,27 @@ func TestIDs(t *testing.T) {
 	_, err = allowed.Resolve(t.Context(), nil, b.scope(armtest.ClusterID("c")), nil)
 	wantError(t, err, core.CodeForbidden, "may not be used", "resourceGroups/gro")
 	if calls := arm.Calls(); len(calls) != 0 {
-		t.Errorf("ARM was asked for ids that can lead nowhere: %+v", calls)
+		t.Errorf("got ARM calls %+v for rejected IDs, want none", calls)
 	}
 }
 
-// double stands in for a type of ARM resources.
-type double struct{ kubeconfig []byte }
+// staticSource is a Source that returns a fixed kubeconfig.
+type staticSource struct{ kubeconfig []byte }
 
-func (d double) Kubeconfig(context.Context, *azure.Client, *arm.ResourceID, string) ([]byte, error) {
+func (d staticSource) Kubeconfig(context.Context, *azure.Client, *arm.ResourceID, string) ([]byte, error) {
 	return d.kubeconfig, nil
 }
 
-// finder stands in for a type of scopes.
+// finder resolves every scope to the same cluster.
 type finder struct{ scope.Finder }
 
 func (f finder) Find(ctx context.Context, s extension.Scope, secrets extension.Secrets) (scope.Place, error) {
-	s.ID = armtest.ClusterID("c") // whatever the template says
+	s.ID = armtest.ClusterID("c")
 	return f.Finder.Find(ctx, s, secrets)
 }
 
-func TestReplaceable(t *testing.T) {
-	b := newBench(t)
+func TestSourceFinderAndCredentialsAreReplaceable(t *testing.T) {
+	b := newFixture(t)
 	aks := b.arm.AddCluster(t, armtest.ClusterID("c"), clustertest.Start(t).Config)
 	options := azure.Options{Cloud: b.arm.Cloud(), Transport: b.arm.Client(), Credentials: azure.Fixed(b.arm.Credential())}
 	works := func(t *testing.T, f scope.Finder, cache *extension.RunCache, id string) {
@@ -362,17 +376,17 @@ func TestReplaceable(t *testing.T) {
 	t.Run("by ARM resource type", func(t *testing.T) {
 		f := azure.New(options)
 		before := len(b.arm.Calls())
-		f.Source("Microsoft.Test/clusters", double{armtest.Kubeconfig(t, clustertest.Start(t).Config)})
+		f.RegisterSource("Microsoft.Test/clusters", staticSource{armtest.Kubeconfig(t, clustertest.Start(t).Config)})
 		works(t, f, nil, armtest.ResourceID("Microsoft.Test/clusters", "t"))
 		if len(b.arm.Calls()) != before {
-			t.Error("ARM was asked past the double")
+			t.Error("ARM was called instead of the registered source")
 		}
 	})
-	t.Run("another type of its own", func(t *testing.T) {
+	t.Run("built-in fleet source", func(t *testing.T) {
 		fleet := b.arm.AddCluster(t, armtest.ResourceID("Microsoft.ContainerService/fleets", "f"), clustertest.Start(t).Config)
 		works(t, azure.New(options), nil, fleet.ID())
 		if calls := b.arm.Calls(); calls[len(calls)-1].Path != fleet.ID()+"/listCredentials" {
-			t.Errorf("a fleet was asked by %s", calls[len(calls)-1].Path)
+			t.Errorf("got path %s, want the fleet's listCredentials action", calls[len(calls)-1].Path)
 		}
 	})
 	t.Run("by scope type", func(t *testing.T) {
@@ -380,7 +394,9 @@ func TestReplaceable(t *testing.T) {
 	})
 	t.Run("on behalf of the user", func(t *testing.T) {
 		o := options
-		credentials := azure.OnBehalfOf{Tenant: armtest.Tenant, Client: armtest.Application, Secret: armtest.Password, Cloud: o.Cloud, Transport: o.Transport}
+		credentials := azure.OnBehalfOf{
+			Tenant: armtest.Tenant, Client: armtest.Application, Secret: armtest.Password, Cloud: o.Cloud, Transport: o.Transport,
+		}
 		o.Credentials = credentials
 		_, err := azure.New(o).Find(t.Context(), b.scope(aks.ID()), nil)
 		wantError(t, err, core.CodeTarget, "on behalf of users", aks.ID())
@@ -392,16 +408,15 @@ func TestReplaceable(t *testing.T) {
 			works(t, azure.New(o), run, aks.ID())
 		}
 		if subject() != "user:ben" || b.posts() != before+2 {
-			t.Errorf("asked %d times, last as %s; each user's credentials are their own", b.posts()-before, subject())
+			t.Errorf("got %d requests, the last as %s; want one per user, the last as user:ben", b.posts()-before, subject())
 		}
 	})
 }
 
-// TestServer signs in as a server does: by what is in its environment.
-func TestServer(t *testing.T) {
+func TestServerSignsInFromEnvironment(t *testing.T) {
 	cluster := clustertest.Start(t)
 	arm := armtest.Start(t)
-	b := &bench{t, arm, cluster.Namespace(t, "azure")}
+	b := &fixture{t, arm, cluster.Namespace(t, "azure")}
 	aks := arm.AddCluster(t, armtest.ClusterID("c"), cluster.Config)
 	asServer := func(o *azure.Options) { o.Credentials = nil }
 	t.Setenv("AZURE_TENANT_ID", armtest.Tenant)
@@ -423,18 +438,17 @@ func TestServer(t *testing.T) {
 		_, err := b.newResolver(asServer).Resolve(t.Context(), nil, b.scope(aks.ID()), nil)
 		wantError(t, err, core.CodeTarget, aks.ID(), "cannot sign in to Azure", "AZURE_TENANT_ID")
 		if err != nil && strings.Contains(err.Error(), "wrong-secret") {
-			t.Errorf("the error holds the secret: %v", err)
+			t.Errorf("the error contains the secret: %v", err)
 		}
 	})
 }
 
-// TestOtherCluster recreates a cluster under its id: what was made in the first
-// is not looked for in the second.
-func TestOtherCluster(t *testing.T) {
-	b := newBench(t)
+// A cluster that is recreated under the same ID must not be mistaken for the original.
+func TestRecreatedClusterIsDetected(t *testing.T) {
+	b := newFixture(t)
 	second := clustertest.Second(t)
 	aks := b.arm.AddCluster(t, armtest.ClusterID("c"), clustertest.Start(t).Config)
-	made, err := b.resolve(nil, b.newResolver(), b.scope(aks.ID())).Apply(t.Context(), configMap("a", nil))
+	created, err := b.resolve(nil, b.newResolver(), b.scope(aks.ID())).Apply(t.Context(), configMap("a", nil))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -449,29 +463,29 @@ func TestOtherCluster(t *testing.T) {
 	if _, err := target.Apply(t.Context(), ns); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := target.Apply(t.Context(), configMap("a", nil)); err != nil { // of the same name and owner
+	if _, err := target.Apply(t.Context(), configMap("a", nil)); err != nil { // It has the same name and owner.
 		t.Fatal(err)
 	}
-	for _, uid := range []string{made.Ref.UID, ""} {
-		ref := made.Ref
+	for _, uid := range []string{created.Ref.UID, ""} {
+		ref := created.Ref
 		ref.UID = uid
 		wantError(t, target.Delete(t.Context(), ref), extension.CodeWrongTarget, "ConfigMap "+b.namespace+"/a", "nothing was changed")
 	}
-	_, err = target.Get(t.Context(), made.Ref)
+	_, err = target.Get(t.Context(), created.Ref)
 	wantError(t, err, extension.CodeWrongTarget)
 	if _, err := client.CoreV1().ConfigMaps(b.namespace).Get(t.Context(), "a", metav1.GetOptions{}); err != nil {
-		t.Errorf("the other cluster's object: %v", err)
+		t.Errorf("get the object in the new cluster: %v", err)
 	}
 
-	// A cluster that is replaced while a run goes on gets nothing of that run.
+	// A run does not continue in a cluster that was replaced while it was in progress.
 	run := &extension.RunCache{}
-	front := b.arm.AddFront(t, armtest.ClusterID("d"), clustertest.Start(t).Config)
-	target = b.resolve(run, b.newResolver(), b.scope(front.ID()))
+	proxied := b.arm.AddFront(t, armtest.ClusterID("d"), clustertest.Start(t).Config)
+	target = b.resolve(run, b.newResolver(), b.scope(proxied.ID()))
 	if _, err := target.ConfigID(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	front.Rotate(t)
-	front.HandOut(armtest.Kubeconfig(t, second.Config))
+	proxied.Rotate(t)
+	proxied.HandOut(armtest.Kubeconfig(t, second.Config))
 	_, err = target.Apply(t.Context(), configMap("late", nil))
 	wantError(t, err, extension.CodeWrongTarget, "replaced by another")
 

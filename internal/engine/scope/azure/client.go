@@ -25,17 +25,17 @@ import (
 	"github.com/radial-project/radial/internal/platform/httpclient"
 )
 
-// The types of credentials.
+// These are the values of a scope's credentialType.
 const (
-	Admin = "Admin"
-	User  = "User"
+	credentialAdmin = "Admin"
+	credentialUser  = "User"
 )
 
-// Client makes calls of ARM for one scope.
+// Client calls ARM for one scope.
 type Client struct {
 	pipeline runtime.Pipeline
 	endpoint string
-	// scope is the id as the template wrote it, for errors.
+	// scope is the ID as written in the template, for errors.
 	scope string
 }
 
@@ -48,146 +48,147 @@ func orDefault(t policy.Transporter) policy.Transporter {
 	return httpclient.New(httpclient.Options{Timeout: time.Minute, MaxBytes: 4 << 20})
 }
 
-func newClient(as As, o Options, text string) (*Client, error) {
+func newClient(principal Principal, o Options, scopeID string) (*Client, error) {
 	options := policy.ClientOptions{
 		Cloud: o.Cloud, Transport: o.Transport, Retry: o.Retry, Telemetry: policy.TelemetryOptions{ApplicationID: "radial/" + core.Version},
 	}
 	if len(o.Cloud.Services) == 0 {
 		options.Cloud = cloud.AzurePublic
 	}
-	p, err := armruntime.NewPipeline("radial", core.Version, as.Credential, runtime.PipelineOptions{},
+	p, err := armruntime.NewPipeline("radial", core.Version, principal.Credential, runtime.PipelineOptions{},
 		&armpolicy.ClientOptions{ClientOptions: options, DisableRPRegistration: true})
 	if err != nil {
-		return nil, core.Errorf(core.CodeTarget, "the scope %s cannot be used: the server's settings for Azure are wrong: %w", text, err).
-			WithTarget(text)
+		return nil, core.Errorf(core.CodeTarget, "the scope %s cannot be used: the server's Azure settings are invalid: %w", scopeID, err).
+			WithTarget(scopeID)
 	}
-	return &Client{p, options.Cloud.Services[cloud.ResourceManager].Endpoint, text}, nil
+	return &Client{p, options.Cloud.Services[cloud.ResourceManager].Endpoint, scopeID}, nil
 }
 
-// Post asks an action of a resource and answers the body of its 200.
+// Post invokes an action on a resource and returns the response body. Any status other than 200 is an error.
 func (c *Client) Post(ctx context.Context, id *arm.ResourceID, action, apiVersion string) ([]byte, error) {
 	r, err := runtime.NewRequest(ctx, http.MethodPost, runtime.JoinPaths(c.endpoint, id.String(), action))
 	if err != nil {
-		return nil, core.Errorf(core.CodeTarget, "%s of %s cannot be asked: the endpoint of Azure Resource Manager is wrong", action, c.scope).
+		return nil, core.Errorf(core.CodeTarget, "cannot call %s of %s: the Azure Resource Manager endpoint is invalid", action, c.scope).
 			WithTarget(c.scope)
 	}
 	query := r.Raw().URL.Query()
 	query.Set("api-version", apiVersion)
 	r.Raw().URL.RawQuery = query.Encode()
 	r.Raw().Header.Set("Accept", "application/json")
-	answer, err := c.pipeline.Do(r)
+	resp, err := c.pipeline.Do(r)
 	if err != nil {
-		return nil, c.unanswered(ctx, action, err)
+		return nil, c.requestError(ctx, action, err)
 	}
-	body, err := runtime.Payload(answer)
+	body, err := runtime.Payload(resp)
 	if err != nil {
-		return nil, c.unanswered(ctx, action, err)
+		return nil, c.requestError(ctx, action, err)
 	}
-	if answer.StatusCode == http.StatusOK {
+	if resp.StatusCode == http.StatusOK {
 		return body, nil
 	}
-	return nil, c.refused(action, answer, body)
+	return nil, c.statusError(action, resp, body)
 }
 
-// unanswered names a request that came back with no answer: nobody was there, or
-// the server could not sign in.
-func (c *Client) unanswered(ctx context.Context, action string, err error) error {
+// requestError returns the error for a request that got no response, because ARM was unreachable or sign-in
+// failed.
+func (c *Client) requestError(ctx context.Context, action string, err error) error {
 	if ctx.Err() != nil {
 		return fmt.Errorf("%s of %s: %w", action, c.scope, context.Cause(ctx))
 	}
 	var signIn interface{ NonRetriable() }
 	cause := httpclient.Explain(err)
 	if errors.As(err, &signIn) && errors.Is(cause, httpclient.ErrNotUnderstood) {
-		return core.Errorf(core.CodeTarget, "%s of %s cannot be asked: the server cannot sign in to Azure: %s: "+
-			"see its workload identity, or AZURE_TENANT_ID, AZURE_CLIENT_ID and the rest of its environment", action, c.scope, signInFailure(err)).
+		return core.Errorf(core.CodeTarget, "cannot call %s of %s: the server cannot sign in to Azure: %s: "+
+			"check its workload identity, or AZURE_TENANT_ID, AZURE_CLIENT_ID and related variables", action, c.scope, signInFailure(err)).
 			WithTarget(c.scope)
 	}
-	return core.Errorf(core.CodeTarget, "%s of %s got no answer: %s", action, c.scope, cause).WithTarget(c.scope)
+	return core.Errorf(core.CodeTarget, "%s of %s got no response: %s", action, c.scope, cause).WithTarget(c.scope)
 }
 
-// refused says what ARM answered: the action, the status and ARM's own words.
-func (c *Client) refused(action string, answer *http.Response, body []byte) error {
-	var fault struct {
+// statusError returns an error with the action, the status, ARM's message and a remedy.
+func (c *Client) statusError(action string, resp *http.Response, body []byte) error {
+	var envelope struct {
 		Error struct {
 			Code    string `json:"code"`
 			Message string `json:"message"`
 		} `json:"error"`
 	}
-	_ = json.Unmarshal(body, &fault)
-	said := cut(strings.TrimSpace(fault.Error.Code + ": " + fault.Error.Message))
-	if fault.Error.Code == "" {
-		said = "without an explanation"
+	_ = json.Unmarshal(body, &envelope)
+	detail := truncate(strings.TrimSpace(envelope.Error.Code + ": " + envelope.Error.Message))
+	if envelope.Error.Code == "" {
+		detail = "without an explanation"
 	}
-	say := func(code core.Code, remedy string) error {
-		return core.Errorf(code, "%s of %s answered %d (%s): %s", action, c.scope, answer.StatusCode, said, remedy).WithTarget(c.scope)
+	newError := func(code core.Code, remedy string) error {
+		return core.Errorf(code, "%s of %s returned %d (%s): %s", action, c.scope, resp.StatusCode, detail, remedy).WithTarget(c.scope)
 	}
-	switch answer.StatusCode {
+	switch resp.StatusCode {
 	case http.StatusUnauthorized:
-		return say(core.CodeTarget, "the server's sign-in is not taken there: see its tenant and its identity")
+		return newError(core.CodeTarget, "the server's credentials were rejected: check its tenant and identity")
 	case http.StatusForbidden:
-		return say(core.CodeForbidden, "grant the server's identity the action, for AKS by the role Azure Kubernetes Service "+
+		return newError(core.CodeForbidden, "grant this action to the server's identity; for AKS, assign the Azure Kubernetes Service "+
 			"Cluster Admin Role (or User Role for credentialType User)")
 	case http.StatusNotFound:
-		switch strings.ToLower(fault.Error.Code) {
+		switch strings.ToLower(envelope.Error.Code) {
 		case "resourcenotfound", "resourcegroupnotfound", "notfound":
-			return say(extension.CodeScopeGone, "it does not exist, and nothing in it any more: make it first, or take it out of the template")
+			return newError(extension.CodeScopeGone,
+				"the cluster does not exist, and neither do its resources: create it first, or remove it from the template")
 		}
-		// A subscription that the identity cannot see is answered so too, and a
-		// proxy's 404 says nothing at all: neither is a cluster that is gone.
-		return say(core.CodeTarget, "it cannot be told whether it exists: see that the server's identity has access to the subscription")
+		// An inaccessible subscription or a proxy can also cause a 404. Neither means that the cluster was
+		// deleted.
+		return newError(core.CodeTarget,
+			"cannot determine whether the cluster exists: check that the server's identity has access to the subscription")
 	case http.StatusTooManyRequests:
-		wait := answer.Header.Get("Retry-After")
+		wait := resp.Header.Get("Retry-After")
 		if _, err := strconv.ParseUint(wait, 10, 32); err != nil {
 			wait = "some"
 		}
-		return say(core.CodeTarget, "ARM limits how often it is asked: try again in "+wait+" seconds")
+		return newError(core.CodeTarget, "ARM is throttling requests: try again in "+wait+" seconds")
 	case http.StatusBadRequest:
-		return say(core.CodeTarget, "if local accounts are turned off for the cluster, there are no credentials of the type Admin: "+
-			"write credentialType: \"User\" beside the scope, and grant the server's identity rights in the cluster; "+
-			"or use a kubeConfig of your own (scope type UserOwned)")
+		return newError(core.CodeTarget, "a cluster with local accounts disabled has no Admin credentials: "+
+			"set credentialType: \"User\" next to the scope, and grant the server's identity permissions in the cluster; "+
+			"or supply your own kubeConfig (scope type UserOwned)")
 	}
-	if answer.StatusCode >= 500 {
-		return say(core.CodeTarget, "try again later")
+	if resp.StatusCode >= 500 {
+		return newError(core.CodeTarget, "try again later")
 	}
-	return say(core.CodeTarget, "see what ARM says")
+	return newError(core.CodeTarget, "see ARM's message for details")
 }
 
-// Action is a [Source]: a POST on the resource that answers kubeconfigs.
-type Action struct {
+// actionSource is a [RegisterSource] that fetches kubeconfigs with a POST action on the resource.
+type actionSource struct {
 	APIVersion string
-	// Admin and User are the actions for these types of credentials; one that is
-	// "" is the other.
+	// Admin and User name the action for each credential type. If one is empty, the other is used.
 	Admin, User string
 }
 
-// Kubeconfig implements [Source].
-func (a Action) Kubeconfig(ctx context.Context, c *Client, id *arm.ResourceID, credentialType string) ([]byte, error) {
+// Kubeconfig implements [RegisterSource].
+func (a actionSource) Kubeconfig(ctx context.Context, c *Client, id *arm.ResourceID, credentialType string) ([]byte, error) {
 	action := cmp.Or(a.Admin, a.User)
-	if strings.EqualFold(credentialType, User) {
+	if strings.EqualFold(credentialType, credentialUser) {
 		action = cmp.Or(a.User, a.Admin)
 	}
 	body, err := c.Post(ctx, id, action, a.APIVersion)
 	if err != nil {
 		return nil, err
 	}
-	fault := func(why string) error {
-		return core.Errorf(core.CodeTarget, "%s of %s answered 200, but %s: see the state of the cluster in Azure", action, c.scope, why).
+	invalid := func(why string) error {
+		return core.Errorf(core.CodeTarget, "%s of %s returned 200, but %s: check the state of the cluster in Azure", action, c.scope, why).
 			WithTarget(c.scope)
 	}
-	var answer struct {
+	var resp struct {
 		Kubeconfigs []struct {
 			Value string `json:"value"`
 		} `json:"kubeconfigs"`
 	}
-	if json.Unmarshal(body, &answer) != nil {
-		return nil, fault("not with a list of kubeconfigs")
+	if json.Unmarshal(body, &resp) != nil {
+		return nil, invalid("the response is not a list of kubeconfigs")
 	}
-	if len(answer.Kubeconfigs) == 0 {
-		return nil, fault("its list of kubeconfigs is empty")
+	if len(resp.Kubeconfigs) == 0 {
+		return nil, invalid("its list of kubeconfigs is empty")
 	}
-	kubeconfig, err := base64.StdEncoding.DecodeString(answer.Kubeconfigs[0].Value)
+	kubeconfig, err := base64.StdEncoding.DecodeString(resp.Kubeconfigs[0].Value)
 	if err != nil || len(kubeconfig) == 0 {
-		return nil, fault("its kubeconfig is not in base64")
+		return nil, invalid("its kubeconfig is not valid base64")
 	}
 	return kubeconfig, nil
 }
@@ -201,21 +202,21 @@ var signInCauses = []*regexp.Regexp{
 		`certificate signed by unknown authority|no such file or directory|permission denied`),
 }
 
-// signInFailure says why no token was issued.
+// signInFailure returns the reason why no token was issued.
 func signInFailure(err error) string {
 	for _, cause := range signInCauses {
 		if text := cause.FindString(err.Error()); text != "" {
-			return cut(text)
+			return truncate(text)
 		}
 	}
 	return "the identity service gave no usable response"
 }
 
-// cut bounds what others say.
-func cut(text string) string {
-	const most = 400
-	if r := []rune(text); len(r) > most {
-		return string(r[:most]) + "…"
+// truncate limits the length of a message from Azure.
+func truncate(text string) string {
+	const limit = 400
+	if r := []rune(text); len(r) > limit {
+		return string(r[:limit]) + "…"
 	}
 	return text
 }

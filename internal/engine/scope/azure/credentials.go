@@ -17,47 +17,46 @@ import (
 	"github.com/radial-project/radial/internal/core/redact"
 )
 
-// Credentials sign in to Azure.
+// Credentials signs in to Azure.
 type Credentials interface {
-	// For returns who a run's calls are made by. It reaches out to nobody.
-	For(ctx context.Context) (As, error)
+	// For returns the principal for a run's calls. It sends no requests.
+	For(ctx context.Context) (Principal, error)
 }
 
-// As is who calls are made by.
-type As struct {
+// Principal is the identity that calls Azure.
+type Principal struct {
 	Credential azcore.TokenCredential
-	// Identity tells callers apart: what one was given is not used for another.
+	// Identity distinguishes principals, so that they never share cluster credentials.
 	Identity string
 }
 
-// Server signs in as the server itself: by AZURE_CLIENT_SECRET or a certificate
-// in its environment, by workload identity, or by managed identity, whichever is
-// there first. It runs no program: the command lines that a developer has signed
-// in with are not asked.
+// Server returns credentials for the server's own identity. It uses the first that is configured: a client
+// secret or certificate in the environment, workload identity, or managed identity. It never runs a program
+// such as the Azure CLI.
 func Server(c cloud.Configuration, transport policy.Transporter) Credentials {
 	return &server{cloud: c, transport: transport}
 }
 
 type server struct {
-	cloud     cloud.Configuration
-	transport policy.Transporter
-	mu        sync.Mutex
-	made      azcore.TokenCredential
+	cloud      cloud.Configuration
+	transport  policy.Transporter
+	mu         sync.Mutex
+	credential azcore.TokenCredential
 }
 
 // For implements [Credentials].
-func (s *server) For(context.Context) (As, error) {
+func (s *server) For(context.Context) (Principal, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.made != nil {
-		return As{Credential: s.made}, nil
+	if s.credential != nil {
+		return Principal{Credential: s.credential}, nil
 	}
 	o, private := clientOptions(s.cloud, s.transport)
 	var chain []azcore.TokenCredential
-	var faults []error
+	var errs []error
 	add := func(c azcore.TokenCredential, err error) {
 		if err != nil {
-			faults = append(faults, err)
+			errs = append(errs, err)
 			return
 		}
 		chain = append(chain, c)
@@ -70,7 +69,7 @@ func (s *server) For(context.Context) (As, error) {
 			ClientOptions: o, DisableInstanceDiscovery: private,
 		}))
 	}
-	if len(chain) == 0 && len(faults) == 0 {
+	if len(chain) == 0 && len(errs) == 0 {
 		options := &azidentity.ManagedIdentityCredentialOptions{ClientOptions: o}
 		if id := os.Getenv("AZURE_CLIENT_ID"); id != "" {
 			options.ID = azidentity.ClientID(id) // It selects a user-assigned identity.
@@ -78,19 +77,18 @@ func (s *server) For(context.Context) (As, error) {
 		add(azidentity.NewManagedIdentityCredential(options))
 	}
 	if len(chain) == 0 {
-		return As{}, errors.Join(faults...)
+		return Principal{}, errors.Join(errs...)
 	}
 	c, err := azidentity.NewChainedTokenCredential(chain, nil)
 	if err != nil {
-		return As{}, err
+		return Principal{}, err
 	}
-	s.made = c
-	return As{Credential: c}, nil
+	s.credential = c
+	return Principal{Credential: c}, nil
 }
 
-// OnBehalfOf signs in as the user of the request: their token is exchanged for
-// one of ARM's, so that a template reaches the clusters that its author may
-// reach. The server authenticates by a secret, or by a federated token's file.
+// OnBehalfOf signs in as the requesting user by exchanging their token for an ARM token, so that a template
+// reaches only that user's clusters. The server authenticates with a secret or a federated token.
 type OnBehalfOf struct {
 	// UserToken is the token that Entra ID issued to the user for this server's application.
 	UserToken      string
@@ -100,20 +98,20 @@ type OnBehalfOf struct {
 	Federated func(context.Context) (string, error)
 	Cloud     cloud.Configuration
 	Transport policy.Transporter
-	// Retry is how a failed sign-in is repeated; the zero value is the SDK's default.
+	// Retry configures sign-in retries. The zero value is the SDK's default.
 	Retry policy.RetryOptions
-	// Fallback is asked when a run has no user; nil refuses it.
+	// Fallback is used for runs without a user. If it is nil, such runs fail.
 	Fallback Credentials
 }
 
 // For implements [Credentials].
-func (b OnBehalfOf) For(ctx context.Context) (As, error) {
+func (b OnBehalfOf) For(ctx context.Context) (Principal, error) {
 	token := b.UserToken
 	if token == "" {
 		if b.Fallback != nil {
 			return b.Fallback.For(ctx)
 		}
-		return As{}, errors.New("this server reaches Azure on behalf of users, and the run has none: sign in to it with Entra ID")
+		return Principal{}, errors.New("this server calls Azure on behalf of users, but the request has no user token: sign in with Entra ID")
 	}
 	redact.Add(ctx, token)
 	o, private := clientOptions(b.Cloud, b.Transport)
@@ -127,22 +125,22 @@ func (b OnBehalfOf) For(ctx context.Context) (As, error) {
 		c, err = azidentity.NewOnBehalfOfCredentialWithClientAssertions(b.Tenant, b.Client, token, b.Federated, options)
 	}
 	if err != nil {
-		return As{}, err
+		return Principal{}, err
 	}
 	sum := sha256.Sum256([]byte(token))
-	return As{Credential: c, Identity: hex.EncodeToString(sum[:])}, nil
+	return Principal{Credential: c, Identity: hex.EncodeToString(sum[:])}, nil
 }
 
-// Fixed signs in with a credential that was made elsewhere.
+// Fixed returns credentials that always use c.
 func Fixed(c azcore.TokenCredential) Credentials { return fixed{c} }
 
 type fixed struct{ c azcore.TokenCredential }
 
 // For implements [Credentials].
-func (f fixed) For(context.Context) (As, error) { return As{Credential: f.c}, nil }
+func (f fixed) For(context.Context) (Principal, error) { return Principal{Credential: f.c}, nil }
 
-// clientOptions are those of signing in; private says that the place to sign in
-// is not one of Azure's own, so that nobody is asked whether it is known.
+// clientOptions returns the options for signing in. If the authority is not a known Azure cloud, private is
+// true and instance discovery must be disabled.
 func clientOptions(c cloud.Configuration, t policy.Transporter) (o policy.ClientOptions, private bool) {
 	o = policy.ClientOptions{Cloud: c, Transport: orDefault(t)}
 	host := c.ActiveDirectoryAuthorityHost

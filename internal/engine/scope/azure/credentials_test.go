@@ -15,7 +15,7 @@ import (
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 )
 
-// echoIdentity answers every request in memory with a token that names its client_id.
+// echoIdentity is an in-memory transport that returns a token containing the request's client_id.
 type echoIdentity struct{}
 
 func (echoIdentity) Do(r *http.Request) (*http.Response, error) {
@@ -27,7 +27,7 @@ func (echoIdentity) Do(r *http.Request) (*http.Response, error) {
 }
 
 // serverIdentity returns the server's identity in a private cloud on loopback.
-func serverIdentity(t *testing.T, secret string) (azure.As, error) {
+func serverIdentity(t *testing.T, secret string) (azure.Principal, error) {
 	local := httptest.NewServer(http.NotFoundHandler())
 	t.Cleanup(local.Close)
 	for name, value := range map[string]string{
@@ -41,13 +41,13 @@ func serverIdentity(t *testing.T, secret string) (azure.As, error) {
 }
 
 func TestClientIDSelectsTheManagedIdentity(t *testing.T) {
-	as, err := serverIdentity(t, "")
+	principal, err := serverIdentity(t, "")
 	if err != nil {
 		t.Fatal(err)
 	}
-	token, err := as.Credential.GetToken(t.Context(), policy.TokenRequestOptions{Scopes: []string{"api://test/.default"}})
+	token, err := principal.Credential.GetToken(t.Context(), policy.TokenRequestOptions{Scopes: []string{"api://test/.default"}})
 	if err != nil || token.Token != "for-chosen" {
-		t.Errorf("token %q, error %v", token.Token, err)
+		t.Errorf("got token %q and error %v, want for-chosen", token.Token, err)
 	}
 }
 
@@ -58,7 +58,7 @@ func TestPrivateCloudNeedsNoAuthorityHost(t *testing.T) {
 }
 
 func TestResourceGroupNamesMayHaveAnyLetters(t *testing.T) {
-	b := newBench(t)
+	b := newFixture(t)
 	in := func(group string) string {
 		parts := strings.Split(armtest.ClusterID("prod"), "/")
 		parts[4] = group
@@ -67,7 +67,7 @@ func TestResourceGroupNamesMayHaveAnyLetters(t *testing.T) {
 	b.arm.AddCluster(t, in("Küche"), clustertest.Start(t).Config)
 	r := b.newResolver(func(o *azure.Options) { o.Allow = []string{in("KÜCHE")} })
 	if id, err := b.resolve(nil, r, b.scope(in("Küche"))).ConfigID(t.Context()); err != nil || id == "" {
-		t.Errorf("fingerprint %q, error %v", id, err)
+		t.Errorf("got fingerprint %q and error %v, want a fingerprint", id, err)
 	}
 	_, err := r.Resolve(t.Context(), nil, b.scope(in("\u212aüche")), nil)
 	wantError(t, err, core.CodeForbidden)

@@ -13,15 +13,13 @@ import (
 	"github.com/radial-project/radial/internal/core/redact"
 )
 
-// kubelogin is the plug-in by which the kubeconfigs of clusters with Entra ID sign
-// in. It asks Entra ID for a token of the cluster's API servers, which are one
-// application there, named by --server-id.
+// kubelogin is the exec plug-in in the kubeconfigs of clusters that use Entra ID. It requests a token for the
+// API server's application, which --server-id identifies.
 const kubelogin = "kubelogin"
 
 var applicationID = regexp.MustCompile(`^[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}$`)
 
-// serverID is the application that a user signs in to by kubelogin, "" for one
-// that signs in by other means.
+// serverID returns the application ID that a user passes to kubelogin, or "" if there is none.
 func serverID(u *clientcmdapi.AuthInfo) string {
 	if u == nil || u.Exec == nil || u.Exec.Command != kubelogin {
 		return ""
@@ -38,28 +36,29 @@ func serverID(u *clientcmdapi.AuthInfo) string {
 	return ""
 }
 
-// signIn puts a token in the place of kubelogin, where a kubeconfig that ARM has
-// answered signs in by it: what that program would do, done without running it, as
-// who the calls of ARM are made by. Any other is returned as it is.
-func signIn(ctx context.Context, as As, kubeconfig []byte, text string) ([]byte, error) {
+// replaceKubelogin replaces the kubelogin plug-in in a kubeconfig with a token for the principal, without
+// running the plug-in. Other kubeconfigs are returned unchanged.
+func replaceKubelogin(ctx context.Context, principal Principal, kubeconfig []byte, scopeID string) ([]byte, error) {
 	k, err := clientcmd.Load(kubeconfig)
 	if err != nil || k.Contexts[k.CurrentContext] == nil {
-		return kubeconfig, nil // whoever reads it says what is wrong with it
+		return kubeconfig, nil // ReadKubeconfig reports the error later.
 	}
 	user := k.Contexts[k.CurrentContext].AuthInfo
 	id := serverID(k.AuthInfos[user])
 	if id == "" {
 		return kubeconfig, nil
 	}
-	token, err := as.Credential.GetToken(ctx, policy.TokenRequestOptions{Scopes: []string{id + "/.default"}})
+	token, err := principal.Credential.GetToken(ctx, policy.TokenRequestOptions{Scopes: []string{id + "/.default"}})
 	if err != nil {
-		return nil, core.Errorf(core.CodeTarget, "the cluster %s has its users sign in with Entra ID, and no token was issued for that: %s: see the server's identity and its tenant", text, signInFailure(err)).WithTarget(text)
+		return nil, core.Errorf(core.CodeTarget, "the cluster %s requires Entra ID sign-in, but no token was issued: %s: "+
+			"check the server's identity and tenant", scopeID, signInFailure(err)).WithTarget(scopeID)
 	}
 	redact.Add(ctx, token.Token)
 	k.AuthInfos = map[string]*clientcmdapi.AuthInfo{user: {Token: token.Token}}
 	out, err := clientcmd.Write(*k)
 	if err != nil {
-		return nil, core.Errorf(core.CodeTarget, "the credentials of %s cannot be used: their kubeconfig cannot be written", text).WithTarget(text)
+		return nil, core.Errorf(core.CodeTarget, "the credentials of %s cannot be used: cannot encode their kubeconfig", scopeID).
+			WithTarget(scopeID)
 	}
 	return out, nil
 }

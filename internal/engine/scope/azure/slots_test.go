@@ -13,23 +13,29 @@ import (
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 )
 
-// TestNamespaceBetween lists a namespace among more objects of it than there are
-// slots: those that wait for it do not keep it from being made.
-func TestNamespaceBetween(t *testing.T) {
-	b := newBench(t)
+// Objects that wait for their namespace must free their concurrency slots, or the namespace could never be
+// created.
+func TestWaitingForNamespaceDoesNotDeadlock(t *testing.T) {
+	b := newFixture(t)
 	aks := b.arm.AddFront(t, armtest.ClusterID("c"), clustertest.Start(t).Config)
 	ns := fmt.Sprintf(`"ns":{"import":"k8s","type":"core/Namespace@v1","properties":{"metadata":{"name":"%s-late"}}}`, b.namespace)
-	resources := []string{ns} // whichever end is begun at, it has objects before it
+	resources := []string{ns} // The reversal below moves it to the middle.
 	for i := range 20 {
-		resources = append(resources, fmt.Sprintf(`"c%d":{"import":"k8s","type":"core/ConfigMap@v1","properties":{"metadata":{"name":"c%d","namespace":"%s-late"}}}`, i, i, b.namespace))
+		resources = append(resources,
+			fmt.Sprintf(`"c%d":{"import":"k8s","type":"core/ConfigMap@v1",
+				"properties":{"metadata":{"name":"c%d","namespace":"%s-late"}}}`,
+				i, i, b.namespace))
 	}
 	slices.Reverse(resources[:10])
 	res, err := deploy.New(deploy.EngineOptions{Resolver: b.newResolver(), Parallel: 1}).Deploy(t.Context(), deploy.Request{
 		Name: "d", Run: "run", Owner: owner, Started: time.Unix(1, 0), Scope: core.MustParseID("/planes/radius/local/resourceGroups/g"),
-		Template: fmt.Appendf(nil, `{"languageVersion":"2.0","contentVersion":"1.0.0.0","imports":{"k8s":{"provider":"Kubernetes","config":{"scope":{"type":"AzureResourceManager","id":"%s"}}}},"resources":{%s}}`,
+		Template: fmt.Appendf(nil,
+			`{"languageVersion":"2.0","contentVersion":"1.0.0.0",
+				"imports":{"k8s":{"provider":"Kubernetes","config":{"scope":{"type":"AzureResourceManager","id":"%s"}}}},
+				"resources":{%s}}`,
 			aks.ID(), strings.Join(resources, ",")),
 	})
 	if err != nil || len(res.Resources) != 21 {
-		t.Fatalf("%v, %+v", err, res)
+		t.Fatalf("got error %v and result %+v, want 21 resources", err, res)
 	}
 }

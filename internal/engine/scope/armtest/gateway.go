@@ -15,17 +15,16 @@ import (
 	"k8s.io/client-go/rest"
 )
 
-// front stands before a real API server and knows its own tokens: one that is
-// revoked is refused at once, which the API server itself does after ten seconds
-// only. It is for tests that rotate often.
-type front struct {
+// gateway is an authenticating proxy for a real API server. It rejects a revoked token immediately, whereas the
+// API server takes ten seconds.
+type gateway struct {
 	server *httptest.Server
 	mu     sync.Mutex
-	token  string // that is good now
+	token  string // This is the only valid token.
 }
 
-// AddFront is [Server.AddCluster] with a front before the API server of config:
-// [Cluster.Rotate] then takes no time. [Cluster.Replace] is not for it.
+// AddProxiedCluster is like [Server.AddCluster], but puts a gateway in front of the API server so that
+// [Cluster.Rotate] is immediate. The cluster does not support [Cluster.Replace].
 func (s *Server) AddFront(tb testing.TB, id string, config *rest.Config) *Cluster {
 	tb.Helper()
 	transport, err := rest.TransportFor(config)
@@ -36,16 +35,16 @@ func (s *Server) AddFront(tb testing.TB, id string, config *rest.Config) *Cluste
 	if err != nil {
 		tb.Fatal(err)
 	}
-	f := &front{}
+	f := &gateway{}
 	proxy := &httputil.ReverseProxy{Transport: transport, FlushInterval: -1, Rewrite: func(r *httputil.ProxyRequest) {
 		r.SetURL(to)
 		r.Out.Header.Del("Authorization")
 	}}
 	f.server = httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		f.mu.Lock()
-		good := r.Header.Get("Authorization") == "Bearer "+f.token
+		valid := r.Header.Get("Authorization") == "Bearer "+f.token
 		f.mu.Unlock()
-		if !good {
+		if !valid {
 			status := apierrors.NewUnauthorized("Unauthorized").Status()
 			w.Header().Set("Content-Type", "application/json")
 			w.WriteHeader(int(status.Code))
@@ -60,23 +59,23 @@ func (s *Server) AddFront(tb testing.TB, id string, config *rest.Config) *Cluste
 		f.server.CloseClientConnections()
 		f.server.Close()
 	})
-	c := &Cluster{s: s, id: id, config: config, front: f}
-	c.rotateFront(tb)
+	c := &Cluster{s: s, id: id, config: config, gateway: f}
+	c.rotateGatewayToken(tb)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.clusters[strings.ToLower(id)] = c
 	return c
 }
 
-// rotateFront makes another token the good one.
-func (c *Cluster) rotateFront(tb testing.TB) {
+// rotateGatewayToken replaces the token that the gateway accepts.
+func (c *Cluster) rotateGatewayToken(tb testing.TB) {
 	tb.Helper()
-	token := randomText()
-	authority := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: c.front.server.Certificate().Raw})
-	kubeconfig := kubeconfigOf(tb, c.front.server.URL, authority, token)
-	c.front.mu.Lock()
-	c.front.token = token
-	c.front.mu.Unlock()
+	token := randomToken()
+	ca := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: c.gateway.server.Certificate().Raw})
+	kubeconfig := kubeconfigOf(tb, c.gateway.server.URL, ca, token)
+	c.gateway.mu.Lock()
+	c.gateway.token = token
+	c.gateway.mu.Unlock()
 	c.s.mu.Lock()
 	defer c.s.mu.Unlock()
 	c.kubeconfig = kubeconfig
