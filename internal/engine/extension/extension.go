@@ -132,7 +132,7 @@ const CodeNotReady core.Code = "ResourceNotReady"
 // They arrive with a request and are never stored, logged or returned.
 type Secrets map[string]any
 
-// Detacher is implemented by targets that record owners. Detach removes the owner from a resource without
+// Releaser is implemented by targets that record owners. Release removes the owner from a resource without
 // deleting it, so that another owner may take it over. It does nothing if the resource is missing, has a
 // different UID or has another owner.
 type Releaser interface {

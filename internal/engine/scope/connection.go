@@ -104,7 +104,7 @@ func (t *target) Delete(ctx context.Context, ref extension.Ref) error {
 	return err
 }
 
-// Detach implements extension.Detacher.
+// Release implements extension.Releaser.
 func (t *target) Release(ctx context.Context, ref extension.Ref) error {
 	_, err := withRenewal(ctx, t, func(k *kubernetes.Target) (any, error) { return nil, k.Release(ctx, ref) })
 	return err

@@ -260,14 +260,14 @@ func TestOnlyStacksTakeOverUnownedRadialObjects(t *testing.T) {
 	}
 	if m, _ := b.client.CoreV1().ConfigMaps(b.namespace).Get(t.Context(), "plain",
 		metav1.GetOptions{}); m.Annotations[OwnerKey] != stack.String() {
-		t.Error("Detach removed another owner's annotation")
+		t.Error("Release removed another owner's annotation")
 	}
 	if err := b.target.Release(t.Context(), taken.Ref); err != nil {
 		t.Fatal(err)
 	}
 	m, err = b.client.CoreV1().ConfigMaps(b.namespace).Get(t.Context(), "plain", metav1.GetOptions{})
 	if err != nil || m.Annotations[OwnerKey]+m.Labels[OwnerKey] != "" || m.Data["a"] != "2" {
-		t.Errorf("after Detach: got %+v, %v; want the same data and no owner", m, err)
+		t.Errorf("after Release: got %+v, %v; want the same data and no owner", m, err)
 	}
 	b.apply(withoutOwner(configMap("plain", map[string]any{"a": "4"})))
 	if err := b.target.Delete(t.Context(), taken.Ref); err != nil {

@@ -68,7 +68,7 @@ func (t *Target) Delete(ctx context.Context, ref extension.Ref) error {
 	return t.waitDeleted(ctx, a, remaining, uid)
 }
 
-// Detach implements [extension.Detacher].
+// Release implements [extension.Releaser].
 func (t *Target) Release(ctx context.Context, ref extension.Ref) error {
 	a, err := t.handleForRef(ctx, ref, extension.Access{Write: true})
 	if isNotServed(err) {
