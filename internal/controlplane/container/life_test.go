@@ -100,7 +100,7 @@ func TestTakesNothingOver(t *testing.T) {
 	}
 	web := s.id(containers, "web")
 	err := s.try(web, s.web(`{"container":{"image":"registry.example.com/web:1","ports":{"http":{"containerPort":80}}}}`))
-	if err == nil || !strings.Contains(err.Error(), "was not made by Radial") {
+	if err == nil || !strings.Contains(err.Error(), "was not created by Radial") {
 		t.Errorf("it ended with %v", err)
 	}
 	s.absent("Deployment", "web")

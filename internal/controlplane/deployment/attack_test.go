@@ -162,7 +162,7 @@ func TestStackTakesOnlyWhatWasMade(t *testing.T) {
 		t.Fatal(err)
 	}
 	got := p.apply("taker", stackBody(touch, ""), "failed")
-	if msg := text(at(got.body, "properties", "error", "message")); !strings.Contains(msg, "theirs") || !strings.Contains(msg, "not made by Radial") {
+	if msg := text(at(got.body, "properties", "error", "message")); !strings.Contains(msg, "theirs") || !strings.Contains(msg, "not created by Radial") {
 		t.Errorf("it says %s", got.raw)
 	}
 	if listed(got, "resources") != "mine" {
