@@ -11,8 +11,10 @@ import (
 )
 
 func applicationCommand(f *factory) *cobra.Command {
-	c := &cobra.Command{Use: "app", Aliases: []string{"application", "apps", "applications"}, Short: "Applications and their graphs"}
-	group := c.PersistentFlags().StringP("group", "g", "", "resource group (all groups unless set)")
+	c := &cobra.Command{
+		Use: "app", Aliases: []string{"application", "apps", "applications"}, Short: "Manage applications and show their graphs",
+	}
+	group := c.PersistentFlags().StringP("group", "g", "", "resource group (default: all groups)")
 	c.AddCommand(applicationList(f, group), applicationShow(f, group), applicationGraph(f, group), applicationDelete(f, group))
 	return c
 }
@@ -27,7 +29,7 @@ func applicationList(f *factory, group *string) *cobra.Command {
 			}
 			t := newTable("APPLICATION", "ENVIRONMENT", "GROUP", "STATE")
 			for _, r := range all {
-				t.add(r.Name, nameIn(text(r.Properties, "environment")), groupIn(r.ID), state(r))
+				t.add(r.Name, nameFromID(stringAt(r.Properties, "environment")), groupFromID(r.ID), state(r))
 			}
 			return showList(f.term, all, t, "There are no applications yet.")
 		}),
@@ -49,7 +51,7 @@ func applicationShow(f *factory, group *string) *cobra.Command {
 
 func applicationGraph(f *factory, group *string) *cobra.Command {
 	return &cobra.Command{
-		Use: "graph NAME", Short: "Show what an application consists of, and how it is connected", Args: cobra.ExactArgs(1),
+		Use: "graph NAME", Short: "Show an application's resources and their connections", Args: cobra.ExactArgs(1),
 		RunE: f.connected(func(ctx context.Context, cp *controlPlane, args []string) error {
 			r, err := cp.names.findKind(ctx, applicationKind, *group, args[0])
 			if err != nil {
@@ -69,10 +71,10 @@ func applicationDelete(f *factory, group *string) *cobra.Command {
 	var yes, cascade bool
 	c := &cobra.Command{
 		Use: "delete NAME", Aliases: []string{"rm"}, Short: "Delete an application and everything in it", Args: cobra.ExactArgs(1),
-		Long: `Deletes an application with every resource that belongs to it, and what their recipes made.
+		Long: `Delete an application, all of its resources, and everything that their recipes created.
 
-What was adopted from a cluster comes back as long as its object there asks for it: take the annotations
-or the objects away instead.`,
+A resource adopted from a cluster is created again as long as its Kubernetes object requests it.
+Remove the object or its annotations instead.`,
 		RunE: f.connected(func(ctx context.Context, cp *controlPlane, args []string) error {
 			r, err := cp.names.findKind(ctx, applicationKind, *group, args[0])
 			if err != nil {
@@ -80,11 +82,11 @@ or the objects away instead.`,
 			}
 			what := fmt.Sprintf("application %q", r.Name)
 			return cp.removeWith(ctx, removal{
-				id: r.id, version: r.version, what: what, cascade: cascade, yes: yes, users: countMembers(cp.names, plane, r.id, core.ID{}),
+				id: r.id, version: r.version, what: what, cascade: cascade, yes: yes, countDependents: countMembers(cp.names, plane, r.id, core.ID{}),
 			})
 		}),
 	}
 	confirmFlag(c, &yes)
-	c.Flags().BoolVar(&cascade, "cascade", true, "delete what belongs to it first; with =false an application that holds anything stays")
+	c.Flags().BoolVar(&cascade, "cascade", true, "delete the application's resources first; if false, only an empty application is deleted")
 	return c
 }

@@ -7,12 +7,13 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
 )
 
 func auditCommand(f *factory) *cobra.Command {
-	c := &cobra.Command{Use: "audit", Short: "The audit log: who was allowed and refused what"}
+	c := &cobra.Command{Use: "audit", Short: "Inspect the audit log"}
 	c.AddCommand(auditList(f))
 	return c
 }
@@ -21,12 +22,14 @@ func auditList(f *factory) *cobra.Command {
 	var q client.AuditQuery
 	var since, until string
 	c := &cobra.Command{
-		Use: "list", Aliases: []string{"ls"}, Short: "List decisions of the control plane, the latest first", Args: cobra.NoArgs,
-		Long: `Lists the decisions of the control plane about who may do what, the latest first. Owners of the plane may.
-A decision is here a moment after it was made. In developer mode nothing is decided, so nothing is listed.
-Repetitions of a refusal are counted and listed once a minute, with their number in the reason.
+		Use: "list", Aliases: []string{"ls"}, Short: "List authorization decisions, newest first", Args: cobra.NoArgs,
+		Long: `List the control plane's authorization decisions, newest first. This requires the Owner role on the
+plane.
 
-Times are written as 2026-01-31T12:00:00Z, or as how long ago: 90m, 24h.`,
+Decisions appear after a short delay. Repeated refusals are combined into one record per minute,
+with the count in the reason. Developer mode does not authorize requests, so its log is empty.
+
+A time is a timestamp (2026-01-31T12:00:00Z) or a duration before now (90m, 24h).`,
 		Example: `  radial audit list --since 24h --refused
   radial audit list --principal user:ann --id /planes/radius/local/resourceGroups/shop`,
 		RunE: func(c *cobra.Command, _ []string) error {
@@ -40,10 +43,10 @@ Times are written as 2026-01-31T12:00:00Z, or as how long ago: 90m, 24h.`,
 			}
 			now := time.Now()
 			var err error
-			if q.Since, err = moment("since", since, now); err != nil {
+			if q.Since, err = parseTimeFlag("since", since, now); err != nil {
 				return err
 			}
-			if q.Until, err = moment("until", until, now); err != nil {
+			if q.Until, err = parseTimeFlag("until", until, now); err != nil {
 				return err
 			}
 			cp, err := f.connect()
@@ -54,32 +57,37 @@ Times are written as 2026-01-31T12:00:00Z, or as how long ago: 90m, 24h.`,
 			if err != nil {
 				return err
 			}
-			t := newTable("TIME", "PRINCIPAL", "DECISION", "ACTION", "ID", "REASON")
-			for _, r := range all {
-				decision := "refused"
-				if r.Allowed {
-					decision = "allowed"
-				}
-				t.add(clock(r.Time), r.Principal, decision, r.Action, r.Target, strings.TrimSpace(r.Reason))
-			}
+			t := auditTable(all)
 			if q.Limit > 0 && len(all) == q.Limit {
-				t.footer = fmt.Sprintf("The latest %d; --limit 0 lists all.", q.Limit)
+				t.footer = fmt.Sprintf("Showing the latest %d. Use --limit 0 to list all.", q.Limit)
 			}
-			return showList(f.term, all, t, "There are no such decisions.")
+			return showList(f.term, all, t, "No audit records found.")
 		},
 	}
 	flags := c.Flags()
-	flags.StringVar(&q.Principal, "principal", "", "only those about `who`, such as user:ann or serviceAccount:namespace/name")
-	flags.StringVar(&q.ID, "id", "", "only what was asked at or below an `id`")
-	flags.StringVar(&since, "since", "", "only those made at a `time` or later")
-	flags.StringVar(&until, "until", "", "only those made before a `time`")
-	flags.BoolVar(&q.Refused, "refused", false, "only what was refused")
-	flags.IntVar(&q.Limit, "limit", 50, "list so many at most (0: all)")
+	flags.StringVar(&q.Principal, "principal", "", "filter by `principal`, such as user:ann or serviceAccount:namespace/name")
+	flags.StringVar(&q.ID, "id", "", "show only requests at or below this resource `id`")
+	flags.StringVar(&since, "since", "", "show only decisions made at or after this `time`")
+	flags.StringVar(&until, "until", "", "show only decisions made before this `time`")
+	flags.BoolVar(&q.Refused, "refused", false, "show only refused requests")
+	flags.IntVar(&q.Limit, "limit", 50, "maximum number of records to list (0 for all)")
 	return c
 }
 
-// moment reads a time, or how long before now it was.
-func moment(flag, v string, now time.Time) (time.Time, error) {
+func auditTable(all []arm.AuditRecord) table {
+	t := newTable("TIME", "PRINCIPAL", "DECISION", "ACTION", "ID", "REASON")
+	for _, r := range all {
+		decision := "refused"
+		if r.Allowed {
+			decision = "allowed"
+		}
+		t.add(formatTime(r.Time), r.Principal, decision, r.Action, r.Target, strings.TrimSpace(r.Reason))
+	}
+	return t
+}
+
+// parseTimeFlag parses an RFC 3339 timestamp, or a duration before now.
+func parseTimeFlag(flag, v string, now time.Time) (time.Time, error) {
 	if v == "" {
 		return time.Time{}, nil
 	}
@@ -89,5 +97,5 @@ func moment(flag, v string, now time.Time) (time.Time, error) {
 	if d, err := time.ParseDuration(v); err == nil && d >= 0 {
 		return now.Add(-d), nil
 	}
-	return time.Time{}, usagef("--%s %q is no time: write 2026-01-31T12:00:00Z, or how long ago, such as 24h", flag, v)
+	return time.Time{}, usagef("--%s %q is not a valid time: use a timestamp such as 2026-01-31T12:00:00Z or a duration such as 24h", flag, v)
 }

@@ -4,11 +4,11 @@
 //
 // # Exit codes
 //
-//	0  done
-//	1  it failed; standard error says what happened, to what, and what to do next
-//	2  the command line cannot be meant
+//	0  success
+//	1  failure; standard error describes the cause and the next step
+//	2  invalid usage
 //	3  the server cannot be reached
-//	4  what was named does not exist
+//	4  the named object does not exist
 //	130  interrupted
 package cli
 
@@ -37,8 +37,8 @@ const (
 	exitInterrupted = 130
 )
 
-// Run runs one command line and returns its exit code. The first of args is the program's name: if that is
-// kubectl-radial, help texts say `kubectl radial`.
+// Run runs one command line and returns its exit code. args[0] is the program name; if it is kubectl-radial,
+// help texts use `kubectl radial`.
 func Run(ctx context.Context, args []string, getenv func(string) string, streams IOStreams) int {
 	streams.Err = printableWriter{streams.Err}
 	f := newFactory(streams, getenv)
@@ -53,7 +53,7 @@ func Run(ctx context.Context, args []string, getenv func(string) string, streams
 	if err == nil {
 		return exitOK
 	}
-	explain(f, o.timeout, withLoginHint(command, err))
+	printError(f, o.timeout, withLoginHint(command, err))
 	return exitCode(err)
 }
 
@@ -63,7 +63,7 @@ type rootOptions struct {
 	timeout time.Duration
 }
 
-// usageError is a command line that cannot be meant.
+// usageError reports invalid arguments or flags.
 type usageError struct{ error }
 
 func usagef(format string, args ...any) error { return usageError{fmt.Errorf(format, args...)} }
@@ -76,13 +76,15 @@ func rootCommand(f *factory, o *rootOptions) *cobra.Command {
 	root := &cobra.Command{
 		Use:   "radial",
 		Short: "Adopt, provision and connect applications",
-		Long: `Radial keeps the catalogue of your applications: what runs, what it depends on, and how the two are
-connected. It provisions dependencies by recipes and connects workloads that stay in your Helm charts
-and manifests.
+		Long: `Radial tracks your applications: their workloads, their dependencies and the connections between
+them. It provisions dependencies with recipes and connects them to the workloads in your existing
+Helm charts and manifests.
 
-Commands speak to the control plane that --context, --server or --dir names, else to that of RADIAL_SERVER,
-RADIAL_CONTEXT or RADIAL_DIR, else to the current context (see radial login), else to the one that runs on
-~/.radial (see radial dev).`,
+Commands select a control plane in this order:
+  1. the --context, --server or --dir flag
+  2. the RADIAL_SERVER, RADIAL_CONTEXT or RADIAL_DIR environment variable
+  3. the current context (see radial login)
+  4. developer mode in ~/.radial (see radial dev)`,
 		SilenceErrors:     true,
 		SilenceUsage:      true,
 		Annotations:       map[string]string{cobra.CommandDisplayNameAnnotation: name},
@@ -91,14 +93,14 @@ RADIAL_CONTEXT or RADIAL_DIR, else to the current context (see radial login), el
 		Version:           core.Version,
 	}
 	flags := root.PersistentFlags()
-	flags.StringVarP(&f.term.output, "output", "o", "table", "how to show results: table, json or yaml")
-	flags.StringVar(&f.context, "context", "", "control plane to use, as radial login named it (RADIAL_CONTEXT, else the current one)")
-	flags.StringVar(&f.server, "server", "", "base URL of the control plane (RADIAL_SERVER)")
-	flags.StringVar(&f.dir, "dir", "", "state directory of developer mode (RADIAL_DIR, else ~/.radial)")
+	flags.StringVarP(&f.term.output, "output", "o", "table", "output format: table, json or yaml")
+	flags.StringVar(&f.context, "context", "", "context to use, as saved by radial login (default: $RADIAL_CONTEXT or the current context)")
+	flags.StringVar(&f.server, "server", "", "base URL of the control plane (default: $RADIAL_SERVER)")
+	flags.StringVar(&f.dir, "dir", "", "state directory for developer mode (default: $RADIAL_DIR or ~/.radial)")
 	flags.DurationVar(&o.timeout, "timeout", 0,
-		"give up waiting after this time, such as 5m (0: never, which is the default except for radial wait)")
+		"maximum time to wait, such as 5m (0 means no limit, the default except for radial wait)")
 	root.SetFlagErrorFunc(func(c *cobra.Command, err error) error {
-		return usagef("%w (%s --help lists the flags)", err, c.CommandPath())
+		return usagef("%w (see %s --help)", err, c.CommandPath())
 	})
 	root.AddCommand(devCommand(f), initCommand(f), deployCommand(f), stackCommand(f), environmentCommand(f),
 		groupCommand(f), applicationCommand(f),
@@ -110,17 +112,18 @@ RADIAL_CONTEXT or RADIAL_DIR, else to the current context (see radial login), el
 	})...)
 	root.SetVersionTemplate("radial {{.Version}}\n")
 	groupCommands(root)
-	strict(root)
+	enforceUsage(root)
 	return root
 }
 
-// strict makes a command that only groups others refuse a word it does not know, with the closest ones.
-func strict(c *cobra.Command) {
+// enforceUsage turns invalid arguments and unknown subcommands of c and its descendants into usage errors. For
+// an unknown subcommand it suggests similar ones.
+func enforceUsage(c *cobra.Command) {
 	if !c.HasSubCommands() {
 		if args := c.Args; args != nil {
 			c.Args = func(c *cobra.Command, words []string) error {
 				if err := args(c, words); err != nil {
-					return usagef("%s: %w; it is used as: %s", c.CommandPath(), err, c.UseLine())
+					return usagef("%s: %w; usage: %s", c.CommandPath(), err, c.UseLine())
 				}
 				return nil
 			}
@@ -134,13 +137,13 @@ func strict(c *cobra.Command) {
 			return c.Help()
 		}
 		hint := ""
-		if close := c.SuggestionsFor(words[0]); len(close) > 0 {
-			hint = "; did you mean " + strings.Join(close, " or ") + "?"
+		if similar := c.SuggestionsFor(words[0]); len(similar) > 0 {
+			hint = "; did you mean " + strings.Join(similar, " or ") + "?"
 		}
-		return usagef("%s has no command %q%s (%s --help lists them)", c.CommandPath(), words[0], hint, c.CommandPath())
+		return usagef("%s: unknown command %q%s (see %s --help)", c.CommandPath(), words[0], hint, c.CommandPath())
 	}
 	for _, sub := range c.Commands() {
-		strict(sub)
+		enforceUsage(sub)
 	}
 }
 
@@ -156,14 +159,14 @@ func (o *rootOptions) apply(f *factory, c *cobra.Command) error {
 		return usagef("--timeout %s is negative", o.timeout)
 	}
 	if o.timeout > 0 {
-		ctx, cancel := context.WithTimeoutCause(c.Context(), o.timeout, errGaveUp)
+		ctx, cancel := context.WithTimeoutCause(c.Context(), o.timeout, errTimeout)
 		c.SetContext(ctx)
 		f.onClose(cancel)
 	}
 	return nil
 }
 
-var errGaveUp = errors.New("the time of --timeout is over")
+var errTimeout = errors.New("--timeout exceeded")
 
 func exitCode(err error) int {
 	var usage usageError
@@ -181,12 +184,12 @@ func exitCode(err error) int {
 	}
 }
 
-// required refuses a command line without flags that the command cannot do without.
-func required(c *cobra.Command, flags ...string) {
+// requireFlags makes the command fail with a usage error unless all of the flags are set.
+func requireFlags(c *cobra.Command, flags ...string) {
 	c.PreRunE = func(c *cobra.Command, _ []string) error {
 		for _, f := range flags {
 			if !c.Flags().Changed(f) {
-				return usagef("%s needs --%s", c.CommandPath(), strings.Join(flags, " and --"))
+				return usagef("%s requires --%s", c.CommandPath(), strings.Join(flags, " and --"))
 			}
 		}
 		return nil

@@ -23,26 +23,26 @@ import (
 	"github.com/radial-project/radial/internal/testenv/ocitest"
 )
 
-// TestMain makes this test program the command line itself when a script calls it.
+// TestMain lets the scripts run the test binary as the CLI.
 func TestMain(m *testing.M) {
 	run := func() {
 		os.Exit(cli.Run(context.Background(), os.Args, os.Getenv, cli.IOStreams{
 			In: os.Stdin, Out: os.Stdout, Err: os.Stderr,
 		}))
 	}
-	// asking behaves as on a terminal: it asks, and shows progress.
-	asking := func() {
+	// interactive behaves as if attached to a terminal: it prompts and shows progress.
+	interactive := func() {
 		os.Exit(cli.Run(context.Background(), append([]string{"radial"}, os.Args[1:]...), os.Getenv, cli.IOStreams{
-			In: os.Stdin, Out: os.Stdout, Err: os.Stderr, Asks: true, Terminal: true,
+			In: os.Stdin, Out: os.Stdout, Err: os.Stderr, Interactive: true, Terminal: true,
 		}))
 	}
-	testscript.Main(clustered{m}, map[string]func(){"radial": run, "kubectl-radial": run, "radial-asking": asking})
+	testscript.Main(clusterCleanup{m}, map[string]func(){"radial": run, "kubectl-radial": run, "radial-interactive": interactive})
 }
 
-// clustered ends the cluster that tests started.
-type clustered struct{ m *testing.M }
+// clusterCleanup runs the tests and then stops the cluster that they started.
+type clusterCleanup struct{ m *testing.M }
 
-func (c clustered) Run() int {
+func (c clusterCleanup) Run() int {
 	code := c.m.Run()
 	if err := clustertest.Stop(); err != nil {
 		fmt.Fprintln(os.Stderr, "clustertest:", err)
@@ -51,10 +51,10 @@ func (c clustered) Run() int {
 	return code
 }
 
-// TestScripts runs every script against a real control plane of its own.
+// TestScripts runs each script against its own real control plane.
 func TestScripts(t *testing.T) {
 	program := clustertest.Program(t, "radial-server")
-	var planes sync.Map // what stops the plane of a script, by its folder
+	var planes sync.Map // Maps a script's directory to the function that stops its second server.
 	testscript.Run(t, testscript.Params{
 		Dir:           "testdata/script",
 		UpdateScripts: os.Getenv("UPDATE_SCRIPTS") != "",
@@ -71,8 +71,9 @@ func TestScripts(t *testing.T) {
 		},
 		Cmds: map[string]func(ts *testscript.TestScript, neg bool, args []string){
 			"exits": exits,
-			// plane DIR starts a second control plane on DIR, of which RADIAL_SERVER is the address; stopped stops it.
-			"plane": func(ts *testscript.TestScript, _ bool, args []string) {
+			// start-server DIR starts a second control plane in DIR and points RADIAL_SERVER at it. stop-server
+			// stops it.
+			"start-server": func(ts *testscript.TestScript, _ bool, args []string) {
 				url, stop, err := startServer(program, ts.MkAbs(args[0]))
 				ts.Check(err)
 				stop = sync.OnceFunc(stop)
@@ -80,12 +81,13 @@ func TestScripts(t *testing.T) {
 				ts.Defer(stop)
 				ts.Setenv("RADIAL_SERVER", url)
 			},
-			"stopped": func(ts *testscript.TestScript, _ bool, _ []string) {
+			"stop-server": func(ts *testscript.TestScript, _ bool, _ []string) {
 				stop, _ := planes.Load(ts.Getenv("WORK"))
 				stop.(func())()
 			},
-			// audited DIR makes a store with three decisions in its audit log: of two hours, a minute and half a minute ago.
-			"audited": func(ts *testscript.TestScript, _ bool, args []string) {
+			// seed-audit DIR creates a store with three audit records that are two hours, one minute and 30
+			// seconds old.
+			"seed-audit": func(ts *testscript.TestScript, _ bool, args []string) {
 				dir := ts.MkAbs(args[0])
 				ts.Check(os.MkdirAll(dir, 0o700))
 				s, err := sqlite.Open(context.Background(), filepath.Join(dir, "radial.db"), sqlite.Options{})
@@ -94,7 +96,8 @@ func TestScripts(t *testing.T) {
 				now := time.Now()
 				ts.Check(s.AppendAudit(context.Background(), []store.AuditRecord{
 					{Time: now.Add(-2 * time.Hour), Principal: "user:ann", Action: "write", Target: groups + "old", Allowed: true, Reason: "root"},
-					{Time: now.Add(-time.Minute), Principal: "user:bob", Action: "delete", Target: groups + "other", Reason: "role Contributor is missing"},
+					{Time: now.Add(-time.Minute), Principal: "user:bob", Action: "delete", Target: groups + "other",
+						Reason: "role Contributor is missing"},
 					{Time: now.Add(-time.Minute / 2), Principal: "user:ann", Action: "write Applications.Core/extenders", Allowed: true,
 						Target: groups + "g/providers/Applications.Core/extenders/x", Reason: "Contributor of user:ann"},
 				}))
@@ -110,17 +113,18 @@ func TestScripts(t *testing.T) {
 				ts.Setenv("REGISTRY", address)
 			},
 		},
-		// A script that needs a program asks for it by its name, and is skipped without.
+		// A condition reports whether the named program is available, so that a script can skip without it.
 		Condition: func(name string) (bool, error) {
 			if name != "registry" {
-				return false, fmt.Errorf("there is no condition %q", name)
+				return false, fmt.Errorf("unknown condition %q", name)
 			}
 			return clustertest.Has(name), nil
 		},
 	})
 }
 
-// exits CODE PROGRAM ARGS... runs a program and demands its exit code; stdout and stderr are for what follows.
+// exits implements the script command "exits CODE PROGRAM ARGS...". It runs the program and checks its exit
+// code. Later commands can match its stdout and stderr.
 func exits(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) < 2 {
 		ts.Fatalf("usage: exits CODE PROGRAM [ARGS...]")
@@ -136,11 +140,11 @@ func exits(ts *testscript.TestScript, neg bool, args []string) {
 		ts.Check(err)
 	}
 	if got != want {
-		ts.Fatalf("exit code %d, not %d", got, want)
+		ts.Fatalf("exit code = %d, want %d", got, want)
 	}
 }
 
-// startServer starts a control plane without a cluster and returns its URL once it answers.
+// startServer starts a control plane without a cluster and returns its URL once it is ready.
 func startServer(program, dir string) (url string, stop func(), err error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return "", nil, err
@@ -152,7 +156,8 @@ func startServer(program, dir string) (url string, stop func(), err error) {
 		return "", nil, err
 	}
 	defer log.Close()
-	cmd := exec.Command(program, "--developer-mode", "--listen", "127.0.0.1:0", "--store", filepath.Join(dir, "radial.db"), "--key-file", filepath.Join(dir, "key"), "--ready-file", ready)
+	cmd := exec.Command(program, "--developer-mode", "--listen", "127.0.0.1:0", "--store", filepath.Join(dir, "radial.db"),
+		"--key-file", filepath.Join(dir, "key"), "--ready-file", ready)
 	cmd.Stdout, cmd.Stderr = log, log
 	if err := cmd.Start(); err != nil {
 		return "", nil, err
@@ -179,7 +184,7 @@ func startServer(program, dir string) (url string, stop func(), err error) {
 		case <-tick.C:
 		case <-ended:
 			b, _ := os.ReadFile(log.Name())
-			return "", nil, errors.New("radial-server ended before it was ready: " + string(b))
+			return "", nil, errors.New("radial-server exited before it was ready: " + string(b))
 		case <-limit:
 			stop()
 			return "", nil, errors.New("radial-server was not ready within a minute")

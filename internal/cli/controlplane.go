@@ -12,14 +12,14 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// controlPlane is a connection to a control plane. Its methods change resources and show the progress of that.
+// controlPlane is a connection to a control plane. Its methods change resources and show their progress.
 type controlPlane struct {
 	api   *client.Client
 	names *resolver
 	term  *terminal
 }
 
-// write puts a resource, waits for its end, and returns it as it then is.
+// write creates or updates a resource, waits for the operation to finish, and returns the result.
 func (cp *controlPlane) write(ctx context.Context, id core.ID, version string, body any, what string) (*arm.Resource, error) {
 	a, err := cp.api.Put(ctx, id, version, body)
 	if err != nil {
@@ -33,38 +33,38 @@ func (cp *controlPlane) write(ctx context.Context, id core.ID, version string, b
 	}
 	if a.Resource != nil && a.Resource.ID != "" {
 		if own, err := core.ParseID(a.Resource.ID); err == nil {
-			id = own // as the server spells it
+			id = own // Use the server's spelling of the id.
 		}
 	}
 	r, _, err := cp.api.Get(ctx, id, version)
 	return r, err
 }
 
-// wait waits for the end of an operation; without a token there is nothing to wait for.
+// wait waits for an operation to finish. It returns immediately if token is empty.
 func (cp *controlPlane) wait(ctx context.Context, what, token string) error {
 	if token == "" {
 		return nil
 	}
-	cp.term.waitingFor = pending{client.OperationName(token), what}
-	defer cp.term.working(what)()
+	cp.term.waitingFor = pendingOperation{client.OperationName(token), what}
+	defer cp.term.startSpinner(what)()
 	return cp.api.Wait(ctx, token)
 }
 
-// awaitOperation waits for the end of an operation and returns it as it is then.
+// awaitOperation waits for an operation to finish and returns its final state.
 func (cp *controlPlane) awaitOperation(ctx context.Context, what, name string) (arm.Operation, error) {
-	cp.term.waitingFor = pending{name, what}
-	defer cp.term.working(what)()
+	cp.term.waitingFor = pendingOperation{name, what}
+	defer cp.term.startSpinner(what)()
 	return cp.api.AwaitOperation(ctx, name)
 }
 
-type deleted struct {
+type deleteResult struct {
 	ID      string `json:"id"`
 	Deleted bool   `json:"deleted"`
-	// With counts what a cascade took along.
+	// With is the number of dependent resources that a cascade deleted.
 	With int `json:"with,omitempty"`
 }
 
-// remove deletes a resource after asking, waits for its end, and says so.
+// remove asks for confirmation, deletes a resource, waits for the deletion, and prints the result.
 func (cp *controlPlane) remove(ctx context.Context, id core.ID, version, what string, yes bool) error {
 	if err := cp.term.confirm(yes, fmt.Sprintf("Delete %s?", what)); err != nil {
 		return err
@@ -74,36 +74,37 @@ func (cp *controlPlane) remove(ctx context.Context, id core.ID, version, what st
 		return err
 	}
 	if a.Missing {
-		return cp.term.done(deleted{ID: id.String()}, "%s was not there.", capital(what))
+		return cp.term.showResult(deleteResult{ID: id.String()}, "%s does not exist; nothing to delete.", capitalize(what))
 	}
 	if err := cp.wait(ctx, "deleting "+what, a.Token); err != nil {
 		return err
 	}
-	return cp.term.done(deleted{ID: id.String(), Deleted: true}, "%s deleted.", capital(what))
+	return cp.term.showResult(deleteResult{ID: id.String(), Deleted: true}, "%s deleted.", capitalize(what))
 }
 
-// removal is a deletion that may take with it what uses its target.
+// removal describes a deletion that may cascade to the resources that depend on its target.
 type removal struct {
 	id      core.ID
 	version string
-	// what names the target in a sentence.
+	// what describes the target in messages.
 	what    string
 	cascade bool
 	yes     bool
-	// users counts what uses the target, for the question; it is asked only where the cascade is.
-	users func(context.Context) (int, error)
+	// countDependents counts the resources that depend on the target, for the prompt. It is called only if
+	// cascade is set.
+	countDependents func(context.Context) (int, error)
 }
 
-// removeWith asks, deletes, waits for the end, and says so.
+// removeWith is like remove, but supports cascading deletion.
 func (cp *controlPlane) removeWith(ctx context.Context, r removal) error {
 	whole, n := r.what, 0
 	if r.cascade {
 		var err error
-		if n, err = r.users(ctx); err != nil {
+		if n, err = r.countDependents(ctx); err != nil {
 			return err
 		}
 		if n > 0 {
-			whole += " with " + count(n, "resource")
+			whole += " with " + pluralize(n, "resource")
 		}
 	}
 	if err := cp.term.confirm(r.yes, "Delete "+whole+"?"); err != nil {
@@ -115,17 +116,18 @@ func (cp *controlPlane) removeWith(ctx context.Context, r removal) error {
 	}
 	switch {
 	case core.IsCode(err, core.CodeConflict) && !r.cascade && !strings.Contains(err.Error(), "in progress state"):
-		return fmt.Errorf("%w (--cascade does it)", err)
-	case core.IsCode(err, core.CodeNotFound) && a != nil: // the operation took its own record along
+		return fmt.Errorf("%w (use --cascade to do this)", err)
+	case core.IsCode(err, core.CodeNotFound) && a != nil: // The deletion also removed its own operation record.
 	case err != nil:
 		return err
 	case a.Missing:
-		return cp.term.done(deleted{ID: r.id.String()}, "%s was not there.", capital(r.what))
+		return cp.term.showResult(deleteResult{ID: r.id.String()}, "%s does not exist; nothing to delete.", capitalize(r.what))
 	}
-	return cp.term.done(deleted{ID: r.id.String(), Deleted: true, With: n}, "%s deleted.", capital(whole))
+	return cp.term.showResult(deleteResult{ID: r.id.String(), Deleted: true, With: n}, "%s deleted.", capitalize(whole))
 }
 
-// countMembers counts what stands in a scope and belongs to an application or an environment.
+// countMembers returns a function that counts the resources in a scope that belong to an application or an
+// environment.
 func countMembers(res *resolver, scope, application, environment core.ID) func(context.Context) (int, error) {
 	return func(ctx context.Context) (int, error) {
 		all, err := res.api.Members(ctx, scope, application, environment)
@@ -140,7 +142,7 @@ func countMembers(res *resolver, scope, application, environment core.ID) func(c
 	}
 }
 
-// countOfTypes counts the resources of types.
+// countOfTypes returns a function that counts the resources of the given types.
 func countOfTypes(res *resolver, types ...resourceType) func(context.Context) (int, error) {
 	return func(ctx context.Context) (int, error) {
 		all, err := res.list(ctx, anyGroup, types...)
@@ -149,11 +151,11 @@ func countOfTypes(res *resolver, types ...resourceType) func(context.Context) (i
 }
 
 func confirmFlag(c *cobra.Command, yes *bool) {
-	c.Flags().BoolVarP(yes, "yes", "y", false, "delete without asking")
+	c.Flags().BoolVarP(yes, "yes", "y", false, "skip the confirmation prompt")
 }
 
-// cascadeFlag adds --cascade. The control plane refuses to delete a resource that is in use; a cascade is one
-// operation there that deletes its users first.
+// cascadeFlag adds --cascade. The control plane refuses to delete a resource that is in use; a cascade is a
+// single server-side operation that deletes the dependents first.
 func cascadeFlag(c *cobra.Command, cascade *bool, what string) {
 	c.Flags().BoolVar(cascade, "cascade", false, what)
 }

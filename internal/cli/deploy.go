@@ -24,17 +24,19 @@ type deployOptions struct {
 func deployCommand(f *factory) *cobra.Command {
 	var o deployOptions
 	c := &cobra.Command{
-		Use: "deploy FILE", Short: "Deploy a template, and show how it goes", Args: cobra.ExactArgs(1),
-		Long: `Deploys an ARM JSON template (what Bicep compiles to) to a resource group: resources of the control plane,
-objects of Kubernetes and those of other extensions, in the order of their dependencies. FILE is - for
-standard input.
+		Use: "deploy FILE", Short: "Deploy a template", Args: cobra.ExactArgs(1),
+		Long: `Deploy an ARM JSON template (the output of the Bicep compiler) to a resource group. Radial
+resources, Kubernetes objects and resources of other extensions are deployed in dependency order.
+Use - as FILE to read from standard input.
 
-Each step is shown as it ends. At the end the outputs stand on standard output; or the error, with the
-resource and the cause. What the template does not name is left as it is. Deploying again is safe: what is as
-it should be stays.
+Each step is printed when it finishes. On success, the template's outputs are written to standard
+output. On failure, the error names the resource and the cause. Resources that are not in the
+template, or are already up to date, are left unchanged, so it is safe to deploy again.
 
-A parameter is given by -p: -p name=value (text, or JSON where the template wants more than text),
--p name=@file for what a file holds, or -p @file for a file of parameters; the later one wins.`,
+Set parameters with -p. Later values override earlier ones.
+  -p name=value   a string, or JSON if the parameter has another type
+  -p name=@file   the contents of a file
+  -p @file        all values in a parameters file`,
 		Example: `  radial deploy app.json -g default -p replicas=3 -p password=@secret.txt
   radial deploy app.json -p @app.parameters.json --what-if
   bicep build app.bicep --stdout | radial deploy - --name app`,
@@ -42,19 +44,19 @@ A parameter is given by -p: -p name=value (text, or JSON where the template want
 	}
 	flags := c.Flags()
 	o.addFlags(c)
-	flags.StringVarP(&o.group, "group", "g", "", "resource group (default unless set)")
-	flags.StringVar(&o.name, "name", "", "name of the deployment (the file's unless set)")
-	flags.StringVarP(&o.environment, "environment", "e", "", "environment for the template's parameter of that name")
-	flags.StringVarP(&o.application, "application", "a", "", "application for the template's parameter of that name")
-	flags.BoolVar(&o.whatIf, "what-if", false, "show what would change, and change nothing")
-	flags.BoolVar(&o.validate, "validate-only", false, "only check whether it can be deployed")
-	flags.BoolVar(&o.noWait, "no-wait", false, "begin it, and do not wait for its end")
+	flags.StringVarP(&o.group, "group", "g", "", "resource group (default \"default\")")
+	flags.StringVar(&o.name, "name", "", "name of the deployment (default: the file name without its extension)")
+	flags.StringVarP(&o.environment, "environment", "e", "", "environment to pass as the template's \"environment\" parameter")
+	flags.StringVarP(&o.application, "application", "a", "", "application to pass as the template's \"application\" parameter")
+	flags.BoolVar(&o.whatIf, "what-if", false, "preview the changes without applying them")
+	flags.BoolVar(&o.validate, "validate-only", false, "validate the deployment without running it")
+	flags.BoolVar(&o.noWait, "no-wait", false, "start the deployment without waiting for it to finish")
 	return c
 }
 
 func runDeploy(ctx context.Context, f *factory, file string, o deployOptions) error {
 	if o.whatIf && o.validate {
-		return usagef("--what-if and --validate-only are two questions: ask one")
+		return usagef("--what-if and --validate-only cannot be used together")
 	}
 	text, p, err := readTemplate(ctx, f, file, o.parameterOptions)
 	if err != nil {
@@ -78,18 +80,18 @@ func runDeploy(ctx context.Context, f *factory, file string, o deployOptions) er
 	case o.whatIf:
 		return whatIfDeployment(ctx, cp, id, body)
 	}
-	begun, err := cp.api.Deploy(ctx, id, body)
+	started, err := cp.api.Deploy(ctx, id, body)
 	if core.IsCode(err, core.CodeNotFound) {
-		return fmt.Errorf("%w (radial group create %s)", err, id.Group())
+		return fmt.Errorf("%w (run radial group create %s)", err, id.Group())
 	}
 	if err != nil {
 		return err
 	}
 	if o.noWait {
-		return f.term.done(begun, "Deployment %s has begun: radial operation logs --follow %s shows how it goes.",
-			id.Name(), begun.Properties.Operation)
+		return f.term.showResult(started, "Deployment %s started. To follow it, run: radial operation logs --follow %s",
+			id.Name(), started.Properties.Operation)
 	}
-	if _, err := cp.followSteps(ctx, begun.Properties.Operation, "deploying "+id.Name(), id.Name()); err != nil {
+	if _, err := cp.followSteps(ctx, started.Properties.Operation, "deploying "+id.Name(), id.Name()); err != nil {
 		return err
 	}
 	d, err := cp.api.Deployment(ctx, id)
@@ -99,7 +101,7 @@ func runDeploy(ctx context.Context, f *factory, file string, o deployOptions) er
 	return showDeployment(f.term, d)
 }
 
-// deploymentName is a name for the deployment of a file.
+// deploymentName derives the default deployment name from a file name.
 func deploymentName(file string) string {
 	if file == "-" {
 		return "deployment"
@@ -115,7 +117,7 @@ func deploymentName(file string) string {
 	return cmp.Or(name[:min(len(name), 64)], "deployment")
 }
 
-// showDeployment shows what came of a deployment.
+// showDeployment prints the result of a deployment. It returns an error unless the deployment succeeded.
 func showDeployment(term *terminal, d *arm.Deployment) error {
 	p := d.Properties
 	for _, n := range p.Diagnostics {
@@ -129,14 +131,14 @@ func showDeployment(term *terminal, d *arm.Deployment) error {
 		}
 		e := core.ErrorFromWire(p.Error)
 		if e == nil {
-			e = core.Errorf(core.CodeInternal, "it ended as %s, without a reason", p.ProvisioningState)
+			e = core.Errorf(core.CodeInternal, "it finished as %s without an error message", p.ProvisioningState)
 		}
 		c := *e
 		c.Message = fmt.Sprintf("deployment %s is %s: %s", d.Name, p.ProvisioningState, e.Message)
 		return &c
 	}
 	if term.output == "table" {
-		fmt.Fprintf(term.Err, "Deployment %s succeeded: %s.\n", d.Name, count(len(p.OutputResources), "resource"))
+		fmt.Fprintf(term.Err, "Deployment %s succeeded: %s.\n", d.Name, pluralize(len(p.OutputResources), "resource"))
 	}
 	if len(p.Outputs) == 0 && term.output == "table" {
 		return nil
@@ -156,28 +158,28 @@ func showDeployment(term *terminal, d *arm.Deployment) error {
 }
 
 func validateDeployment(ctx context.Context, cp *controlPlane, id core.ID, body json.RawMessage) error {
-	stop := cp.term.working("checking " + id.Name())
+	stop := cp.term.startSpinner("checking " + id.Name())
 	d, err := cp.api.ValidateDeployment(ctx, id, body)
 	stop()
 	if err != nil {
 		return err
 	}
-	t := table{columns: []string{"RESOURCE", "SCOPE"}, empty: "It can be deployed, and makes nothing."}
+	t := table{columns: []string{"RESOURCE", "SCOPE"}, empty: "The deployment is valid and creates no resources."}
 	for _, r := range d.Properties.ValidatedResources {
 		t.add(r.ID, scopeText(r.Scope))
 	}
-	verdict := "It can be deployed."
+	verdict := "The deployment is valid."
 	for _, n := range d.Properties.Diagnostics {
 		t.footer += n.Message + "\n"
 		if n.Level == "Warning" {
-			verdict = "As it is, it would fail."
+			verdict = "This deployment would fail."
 		}
 	}
 	t.footer += verdict
 	return cp.term.show(view{data: d, table: t})
 }
 
-// scopeText names a scope, "" for the control plane and for an extension that is in no scope of its own.
+// scopeText describes a scope. It returns "" for the control plane and for an extension that has no scope.
 func scopeText(s *arm.Scope) string {
 	if s == nil || s.Type == "Cluster" && s.ID == "" && s.Fingerprint == "" {
 		return ""
@@ -190,7 +192,7 @@ var changeSigns = map[string]string{
 }
 
 func whatIfDeployment(ctx context.Context, cp *controlPlane, id core.ID, body json.RawMessage) error {
-	stop := cp.term.working("comparing")
+	stop := cp.term.startSpinner("comparing")
 	changes, err := cp.api.WhatIf(ctx, id, body)
 	stop()
 	if err != nil {
@@ -199,7 +201,7 @@ func whatIfDeployment(ctx context.Context, cp *controlPlane, id core.ID, body js
 	return cp.term.show(view{data: orEmpty(changes), text: changesText(changes)})
 }
 
-// changesText is a what-if for people.
+// changesText formats a what-if result for display.
 func changesText(changes []arm.WhatIfChange) string {
 	var b strings.Builder
 	counts := map[string]int{}
@@ -216,10 +218,11 @@ func changesText(changes []arm.WhatIfChange) string {
 		propertiesText(&b, c.Delta, "    ")
 	}
 	kinds := []string{"Create", "Modify", "Delete", "Deploy", "NoChange", "Ignore", "Unsupported"}
-	return withChangeCounts(b.String(), counts, kinds, "The template makes nothing.")
+	return withChangeCounts(b.String(), counts, kinds, "The template creates no resources.")
 }
 
-// withChangeCounts ends the text of a what-if with the number of changes of each kind. Without any, it returns empty.
+// withChangeCounts appends the number of changes of each kind to the text of a what-if. If there are none, it
+// returns the message in empty.
 func withChangeCounts(text string, counts map[string]int, kinds []string, empty string) string {
 	var sums []string
 	for _, kind := range kinds {
@@ -230,7 +233,7 @@ func withChangeCounts(text string, counts map[string]int, kinds []string, empty 
 	if len(sums) == 0 {
 		return empty
 	}
-	return text + "\nNothing was changed. It would be: " + strings.Join(sums, ", ") + "."
+	return text + "\nNothing was changed. Planned changes: " + strings.Join(sums, ", ") + "."
 }
 
 func propertiesText(b *strings.Builder, changes []arm.PropertyChange, indent string) {
@@ -257,7 +260,7 @@ func jsonText(v any) string {
 	return string(raw)
 }
 
-// compact returns a value as JSON, cut to about 200 characters.
+// compact returns a value as JSON, truncated to about 200 characters.
 func compact(v any) string {
 	text := jsonText(v)
 	if len(text) <= 200 {

@@ -21,17 +21,18 @@ import (
 	"github.com/radial-project/radial/internal/cli/dev"
 )
 
-// eventsFD is the descriptor on which a detached start tells what it does, as JSON lines; 0 for none.
+// eventsFD is the file descriptor on which a detached supervisor sends progress events to its parent, as JSON
+// lines.
 const eventsFD = 3
 
-// stopLimit is how long dev stop waits for the end.
-const stopLimit = 2 * time.Minute
+// stopTimeout is how long dev stop waits for the supervisor to exit.
+const stopTimeout = 2 * time.Minute
 
 func devCommand(f *factory) *cobra.Command {
 	c := &cobra.Command{
-		Use: "dev", Short: "Run Radial on this machine, with a Kubernetes API server of its own",
-		Long: `Developer mode runs a Kubernetes API server, the control plane and the controller on this machine, on
-loopback, with all of their state in one directory: --dir or RADIAL_DIR, else ~/.radial.`,
+		Use: "dev", Short: "Run Radial locally with its own Kubernetes API server",
+		Long: `Developer mode runs a Kubernetes API server, the control plane and the controller on this machine.
+They listen on loopback and store all state in one directory: --dir, RADIAL_DIR or ~/.radial.`,
 	}
 	c.AddCommand(devStart(f), devStop(f), devStatus(f))
 	return c
@@ -41,12 +42,14 @@ func devStart(f *factory) *cobra.Command {
 	var o dev.Options
 	var detach, detached bool
 	c := &cobra.Command{
-		Use: "start", Short: "Start everything, or go on where it was stopped", Args: cobra.NoArgs,
-		Long: `Starts everything and runs until Ctrl-C; with --detach it returns when everything is ready, and
-radial dev stop ends it. A start on a directory from before goes on with its state, on the same ports.`,
+		Use: "start", Short: "Start or resume developer mode", Args: cobra.NoArgs,
+		Long: `Start developer mode and run until Ctrl-C is pressed. With --detach, the command returns when
+everything is ready; use radial dev stop to stop it.
+
+If the state directory was used before, Radial resumes with the same data and ports.`,
 		RunE: func(c *cobra.Command, _ []string) (err error) {
 			if len(o.RegistryMirrors) > 0 && o.Node != dev.NodeReal {
-				return usagef("--registry-mirror needs --node real: the simulated node pulls no images")
+				return usagef("--registry-mirror requires --node real: the simulated node does not pull images")
 			}
 			if o.Node != dev.NodeFake && o.Node != dev.NodeReal {
 				return usagef("--node %q is not one of %s, %s", o.Node, dev.NodeFake, dev.NodeReal)
@@ -63,19 +66,20 @@ radial dev stop ends it. A start on a directory from before goes on with its sta
 			case detach:
 				return startDetached(c.Context(), f, o)
 			default:
-				err := dev.Run(c.Context(), o, narrator(f, false))
+				err := dev.Run(c.Context(), o, eventPrinter(f, false))
 				if err == nil {
-					fmt.Fprintf(f.term.Out, "\nStopped. The state stays in %[1]s: radial dev start --dir %[1]s goes on with it.\n", o.Dir)
+					fmt.Fprintf(f.term.Out, "\nStopped. The state is saved in %[1]s. To resume, run: radial dev start --dir %[1]s\n", o.Dir)
 				}
 				return err
 			}
 		},
 	}
-	c.Flags().BoolVarP(&detach, "detach", "d", false, "return when everything is ready")
-	c.Flags().IntVar(&o.Port, "port", 0, "port of the control plane (0: the one from before, or a free one)")
-	c.Flags().StringVar(&o.Node, "node", dev.NodeFake, "what runs the pods: fake (they become Ready, no process runs) or real (needs root)")
+	c.Flags().BoolVarP(&detach, "detach", "d", false, "run in the background and return when everything is ready")
+	c.Flags().IntVar(&o.Port, "port", 0, "port of the control plane (default: the previous port, or a free one)")
+	c.Flags().StringVar(&o.Node, "node", dev.NodeFake,
+		"node that runs the pods: fake (pods become Ready without running) or real (requires root)")
 	c.Flags().StringArrayVar(&o.RegistryMirrors, "registry-mirror", nil,
-		"`REGISTRY=URL` from which the real node pulls that registry's images (may be repeated)")
+		"mirror from which the real node pulls a registry's images, as `REGISTRY=URL` (may be repeated)")
 	c.Flags().BoolVar(&detached, "detached", false, "")
 	if err := c.Flags().MarkHidden("detached"); err != nil {
 		panic(err)
@@ -83,8 +87,8 @@ radial dev stop ends it. A start on a directory from before goes on with its sta
 	return c
 }
 
-// narrator tells a person what a start does.
-func narrator(f *factory, detach bool) func(dev.Event) {
+// eventPrinter returns a function that prints startup events.
+func eventPrinter(f *factory, detach bool) func(dev.Event) {
 	return func(e dev.Event) {
 		switch {
 		case e.Ready != nil:
@@ -102,24 +106,25 @@ func narrator(f *factory, detach bool) func(dev.Event) {
 
 func printReady(term *terminal, st dev.Status, detach bool) {
 	dir := filepath.Dir(st.Kubeconfig)
-	stop := "Ctrl-C stops it"
+	stop := "press Ctrl-C to stop"
 	if detach {
-		stop = "radial dev stop stops it"
+		stop = "stop it with radial dev stop"
 	}
 	bin, _ := dev.Bin()
 	fmt.Fprintf(term.Out, `
 Radial is ready. Its state is in %[1]s; %[2]s.
 
   export RADIAL_DIR=%[1]s KUBECONFIG=%[3]s
-  radial app list                  # what Radial knows
-  radial recipe list               # what it can provision
-  %[4]s kubectl get nodes     # the kubectl that goes with the cluster
+  radial app list                  # list applications
+  radial recipe list               # list available recipes
+  %[4]s kubectl get nodes     # run the bundled kubectl
 `, dir, stop, st.Kubeconfig, filepath.Join(bin, "devcluster"))
 }
 
-// startDetached runs the supervisor as a process of its own session and returns when it is ready or has failed.
+// startDetached runs the supervisor as a separate process in a new session. It returns when the supervisor is
+// ready or has failed.
 func startDetached(ctx context.Context, f *factory, o dev.Options) error {
-	dir, err := dev.Open(o.Dir) // what cannot work is said before anything starts
+	dir, err := dev.Open(o.Dir) // Report an unusable directory before starting anything.
 	if err != nil {
 		return err
 	}
@@ -152,33 +157,33 @@ func startDetached(ctx context.Context, f *factory, o dev.Options) error {
 	if err := errors.Join(err, w.Close(), log.Close()); err != nil {
 		return fmt.Errorf("cannot start the supervisor: %w", err)
 	}
-	// An interrupt while we wait stops what was begun.
+	// An interrupt during startup stops the supervisor.
 	stop := context.AfterFunc(ctx, func() { _ = cmd.Process.Signal(syscall.SIGTERM) })
 	defer stop()
-	tell := narrator(f, true)
+	printEvent := eventPrinter(f, true)
 	for lines := bufio.NewScanner(r); lines.Scan(); {
 		var e dev.Event
 		if err := json.Unmarshal(lines.Bytes(), &e); err != nil {
-			return fmt.Errorf("the supervisor says what is no event: %w", err)
+			return fmt.Errorf("cannot decode an event from the supervisor: %w", err)
 		}
-		tell(e)
+		printEvent(e)
 		switch {
 		case e.Ready != nil:
 			return cmd.Process.Release()
 		case e.Failed != "":
-			_ = cmd.Wait() // its exit status says the same
+			_ = cmd.Wait() // The exit status adds nothing to the event.
 			return errors.New(e.Failed)
 		}
 	}
 	err = cmd.Wait()
 	if ctx.Err() != nil {
-		return errors.New("interrupted: what had been started is stopped again")
+		return errors.New("interrupted: all started processes were stopped")
 	}
-	return fmt.Errorf("the supervisor ended before it was ready (%w): look into %s", cmp.Or(err, io.EOF), filepath.Join(dir.Logs(), "dev.log"))
+	return fmt.Errorf("the supervisor exited before it was ready (%w): see %s", cmp.Or(err, io.EOF), filepath.Join(dir.Logs(), "dev.log"))
 }
 
-// runDetached is the supervisor of a detached start. It tells its parent what happens until everything is
-// ready, and its log from then on.
+// runDetached is the supervisor of a detached start. It sends events to its parent until everything is ready,
+// and writes notes and failures to its log.
 func runDetached(ctx context.Context, f *factory, o dev.Options) error {
 	events := os.NewFile(eventsFD, "events")
 	listening := true
@@ -194,7 +199,7 @@ func runDetached(ctx context.Context, f *factory, o dev.Options) error {
 			_ = events.Close()
 		}
 	}
-	syscall.CloseOnExec(eventsFD) // a child that kept it open would keep our parent waiting
+	syscall.CloseOnExec(eventsFD) // A child that inherited the pipe would keep the parent waiting.
 	relay := make(chan dev.Event)
 	ended := make(chan error, 1)
 	go func() { ended <- dev.Run(ctx, o, func(e dev.Event) { relay <- e }) }()
@@ -213,41 +218,41 @@ func runDetached(ctx context.Context, f *factory, o dev.Options) error {
 
 func devStop(f *factory) *cobra.Command {
 	return &cobra.Command{
-		Use: "stop", Short: "Stop everything; its state stays", Args: cobra.NoArgs,
+		Use: "stop", Short: "Stop developer mode and keep its state", Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			dir, _, err := f.stateDir()
 			if err != nil {
 				return err
 			}
-			stop := f.term.working("stopping")
-			ran, err := dev.Stop(dev.Dir(dir), stopLimit)
+			stop := f.term.startSpinner("stopping")
+			ran, err := dev.Stop(dev.Dir(dir), stopTimeout)
 			stop()
 			if err != nil {
 				return err
 			}
 			if !ran {
-				return f.term.done(map[string]any{"dir": dir, "stopped": false}, "Radial is not running on %s.", dir)
+				return f.term.showResult(map[string]any{"dir": dir, "stopped": false}, "Radial is not running on %s.", dir)
 			}
-			return f.term.done(map[string]any{"dir": dir, "stopped": true},
-				"Stopped. The state stays in %[1]s: radial dev start --dir %[1]s goes on with it.", dir)
+			return f.term.showResult(map[string]any{"dir": dir, "stopped": true},
+				"Stopped. The state is saved in %[1]s. To resume, run: radial dev start --dir %[1]s", dir)
 		},
 	}
 }
 
-// devState is what dev status tells.
+// devState is the output of dev status.
 type devState struct {
 	Dir     string      `json:"dir"`
 	Running bool        `json:"running"`
 	Ready   bool        `json:"ready"`
 	PID     int         `json:"pid,omitempty"`
 	Status  *dev.Status `json:"status,omitempty"`
-	// Server is "answers", or why it does not.
+	// Server is "answers" if the server responds, and the error message otherwise.
 	Server string `json:"server,omitempty"`
 }
 
 func devStatus(f *factory) *cobra.Command {
 	return &cobra.Command{
-		Use: "status", Short: "Tell what runs on the state directory", Args: cobra.NoArgs,
+		Use: "status", Short: "Show the status of developer mode", Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			path, _, err := f.stateDir()
 			if err != nil {
@@ -259,12 +264,12 @@ func devStatus(f *factory) *cobra.Command {
 				return err
 			}
 			if st.PID == 0 {
-				return f.term.done(st, "Radial is not running on %[1]s: radial dev start --dir %[1]s starts it.", path)
+				return f.term.showResult(st, "Radial is not running on %[1]s. To start it, run: radial dev start --dir %[1]s", path)
 			}
 			st.Running = true
 			status, err := dir.Status()
 			if errors.Is(err, os.ErrNotExist) {
-				return f.term.done(st, "Radial is starting on %s (pid %d); logs are in %s.", path, st.PID, dir.Logs())
+				return f.term.showResult(st, "Radial is starting on %s (pid %d); logs are in %s.", path, st.PID, dir.Logs())
 			}
 			if err != nil {
 				return err
@@ -277,12 +282,13 @@ func devStatus(f *factory) *cobra.Command {
 			if err == nil {
 				_, err = cp.names.groups(ctx)
 			}
+			health := "reachable"
 			if err != nil {
-				st.Server = err.Error()
+				st.Server, health = err.Error(), err.Error()
 			}
 			return f.term.show(view{data: st, text: strings.Join([]string{
-				fmt.Sprintf("Radial runs on %s (pid %d) since %s.", path, st.PID, status.Ready.Local().Format(time.DateTime)),
-				fields("Control plane", status.ServerURL+" "+st.Server, "Kubeconfig", status.Kubeconfig, "Node", status.Node, "Logs", dir.Logs()),
+				fmt.Sprintf("Radial is running on %s (pid %d), ready since %s.", path, st.PID, status.Ready.Local().Format(time.DateTime)),
+				fields("Control plane", status.ServerURL+" ("+health+")", "Kubeconfig", status.Kubeconfig, "Node", status.Node, "Logs", dir.Logs()),
 			}, "\n")})
 		},
 	}

@@ -17,9 +17,9 @@ import (
 
 func environmentCommand(f *factory) *cobra.Command {
 	c := &cobra.Command{
-		Use: "env", Aliases: []string{"environment", "environments", "envs"}, Short: "Environments: where applications go, and who may use them",
+		Use: "env", Aliases: []string{"environment", "environments", "envs"}, Short: "Manage environments",
 	}
-	group := c.PersistentFlags().StringP("group", "g", "", "resource group (any for what exists, default for what is created)")
+	group := c.PersistentFlags().StringP("group", "g", "", "resource group (default: search all groups, create in \"default\")")
 	c.AddCommand(environmentList(f, group), environmentShow(f, group), environmentCreate(f, group), environmentUpdate(f, group),
 		environmentDelete(f, group), environmentSwitch(f, group))
 	return c
@@ -35,18 +35,18 @@ func environmentList(f *factory, group *string) *cobra.Command {
 			}
 			t := newTable("ENVIRONMENT", "GROUP", "NAMESPACE", "ALLOWED NAMESPACES", "STATE")
 			for _, r := range all {
-				t.add(r.Name, groupIn(r.ID), computeNamespace(r), strings.Join(allowed(r), ","), state(r))
+				t.add(r.Name, groupFromID(r.ID), computeNamespace(r), strings.Join(allowedNamespaces(r), ","), state(r))
 			}
-			return showList(f.term, all, t, "There are no environments: radial env create NAME makes one.")
+			return showList(f.term, all, t, "There are no environments. Create one with radial env create NAME.")
 		}),
 	}
 }
 
 func environmentShow(f *factory, group *string) *cobra.Command {
 	return &cobra.Command{
-		Use: "show [NAME]", Short: "Show an environment: the one that is named, or the one in use", Args: cobra.MaximumNArgs(1),
+		Use: "show [NAME]", Short: "Show an environment, by default the current one", Args: cobra.MaximumNArgs(1),
 		RunE: f.connected(func(ctx context.Context, cp *controlPlane, args []string) error {
-			name, err := cp.names.environmentInUse(cmp.Or(args...))
+			name, err := cp.names.environmentOrDefault(cmp.Or(args...))
 			if err != nil {
 				return err
 			}
@@ -64,13 +64,17 @@ func environmentCreate(f *factory, group *string) *cobra.Command {
 	var allow []string
 	c := &cobra.Command{
 		Use: "create NAME", Short: "Create an environment", Args: cobra.ExactArgs(1),
-		Long: `Creates an environment. What recipes make for resources without a namespace of their own goes into
---namespace. Objects of a cluster may use the environment only from the namespaces that --allow-namespace
-gives: a name means that namespace of cluster local, CLUSTER/NAME one of another cluster, * every one.`,
+		Long: `Create an environment. Recipes create their objects in --namespace, unless the resource has its own
+namespace.
+
+Kubernetes objects may use the environment only if --allow-namespace lists their namespace:
+  NAME           a namespace of the cluster "local"
+  CLUSTER/NAME   a namespace of another cluster
+  *              all namespaces`,
 		RunE: f.connected(func(ctx context.Context, cp *controlPlane, args []string) error {
 			id := groupOrDefault(*group).Resource(setup.EnvironmentType, args[0])
 			if _, _, err := cp.api.Get(ctx, id, setup.CoreVersion); err == nil {
-				return fmt.Errorf("environment %q exists already in group %q: change it with radial env update", args[0], id.Group())
+				return fmt.Errorf("environment %q already exists in group %q: change it with radial env update", args[0], id.Group())
 			} else if !core.IsCode(err, core.CodeNotFound) {
 				return err
 			}
@@ -82,11 +86,11 @@ gives: a name means that namespace of cluster local, CLUSTER/NAME one of another
 			if err != nil {
 				return err
 			}
-			return f.term.done(r, "Environment %q created in group %q. Register recipes with radial recipe register -e %s.",
+			return f.term.showResult(r, "Environment %q created in group %q. Register recipes with radial recipe register -e %s.",
 				args[0], id.Group(), args[0])
 		}),
 	}
-	c.Flags().StringVarP(&namespace, "namespace", "n", "", "namespace for what recipes make (the environment's name unless set)")
+	c.Flags().StringVarP(&namespace, "namespace", "n", "", "namespace in which recipes create objects (default: the environment's name)")
 	c.Flags().StringSliceVar(&allow, "allow-namespace", nil, "namespaces whose objects may use the environment (may be repeated)")
 	return c
 }
@@ -95,10 +99,10 @@ func environmentUpdate(f *factory, group *string) *cobra.Command {
 	var namespace string
 	var allow, disallow []string
 	c := &cobra.Command{
-		Use: "update NAME", Short: "Change an environment", Args: cobra.ExactArgs(1),
+		Use: "update NAME", Short: "Update an environment", Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			if namespace == "" && len(allow) == 0 && len(disallow) == 0 {
-				return usagef("nothing to change: give --allow-namespace, --disallow-namespace or --namespace")
+				return usagef("nothing to change: specify --allow-namespace, --disallow-namespace or --namespace")
 			}
 			ctx := c.Context()
 			cp, err := f.connect()
@@ -110,30 +114,31 @@ func environmentUpdate(f *factory, group *string) *cobra.Command {
 				return err
 			}
 			var after *arm.Resource
-			err = setup.Change(ctx, cp.api, r.id, r.version, func(env *arm.Resource) bool {
+			err = setup.UpdateEnvironment(ctx, cp.api, r.id, r.version, func(env *arm.Resource) bool {
 				after = env
 				return changeNamespaces(env, namespace, allow, disallow)
 			})
 			if err != nil {
 				return err
 			}
-			who := "no namespace"
-			if names := allowed(*after); len(names) > 0 {
-				who = strings.Join(names, ", ")
+			allowedText := "none"
+			if names := allowedNamespaces(*after); len(names) > 0 {
+				allowedText = strings.Join(names, ", ")
 			}
-			return f.term.done(after, "Environment %q: objects may use it from %s; recipes make theirs in namespace %s.",
-				args[0], who, computeNamespace(*after))
+			return f.term.showResult(after, "Environment %q: allowed namespaces: %s; recipes deploy to namespace %s.",
+				args[0], allowedText, computeNamespace(*after))
 		},
 	}
-	c.Flags().StringVarP(&namespace, "namespace", "n", "", "namespace for what recipes make")
-	c.Flags().StringSliceVar(&allow, "allow-namespace", nil, "let objects of these namespaces use it: NAME, CLUSTER/NAME, CLUSTER/* or *")
-	c.Flags().StringSliceVar(&disallow, "disallow-namespace", nil, "take namespaces off the list, as they stand there")
+	c.Flags().StringVarP(&namespace, "namespace", "n", "", "namespace in which recipes create objects")
+	c.Flags().StringSliceVar(&allow, "allow-namespace", nil,
+		"namespaces whose objects may use the environment: NAME, CLUSTER/NAME, CLUSTER/* or *")
+	c.Flags().StringSliceVar(&disallow, "disallow-namespace", nil, "entries to remove from the allowed namespaces, exactly as they are listed")
 	return c
 }
 
 // changeNamespaces applies the flags of radial env update, and reports whether the environment has changed.
 func changeNamespaces(env *arm.Resource, namespace string, allow, disallow []string) bool {
-	before := allowed(*env)
+	before := allowedNamespaces(*env)
 	now := slices.DeleteFunc(slices.Clone(before), func(n string) bool { return slices.Contains(disallow, n) })
 	for _, n := range allow {
 		if !slices.Contains(now, n) {
@@ -153,11 +158,11 @@ func environmentDelete(f *factory, group *string) *cobra.Command {
 	var yes, cascade bool
 	c := &cobra.Command{
 		Use: "delete NAME", Aliases: []string{"rm"}, Short: "Delete an environment", Args: cobra.ExactArgs(1),
-		Long: `Deletes an environment. One that applications or resources use is refused, with the list of them;
---cascade deletes those first, with everything in them.
+		Long: `Delete an environment. If applications or resources use it, the command fails and lists them. Use
+--cascade to delete them and their contents first.
 
-What was adopted from a cluster comes back as long as its object there asks for it, and then waits for the
-environment.`,
+A resource adopted from a cluster is created again as long as its Kubernetes object requests it, and
+then waits for the environment.`,
 		RunE: f.connected(func(ctx context.Context, cp *controlPlane, args []string) error {
 			r, err := cp.names.findKind(ctx, environmentKind, *group, args[0])
 			if err != nil {
@@ -165,17 +170,17 @@ environment.`,
 			}
 			return cp.removeWith(ctx, removal{
 				id: r.id, version: r.version, what: fmt.Sprintf("environment %q", r.id.Name()), cascade: cascade, yes: yes,
-				users: countMembers(cp.names, plane, core.ID{}, r.id),
+				countDependents: countMembers(cp.names, plane, core.ID{}, r.id),
 			})
 		}),
 	}
 	confirmFlag(c, &yes)
-	cascadeFlag(c, &cascade, "delete the applications and resources that use it first")
+	cascadeFlag(c, &cascade, "first delete the applications and resources that use the environment")
 	return c
 }
 
-// allowed are the namespaces whose objects may use an environment.
-func allowed(env arm.Resource) []string {
+// allowedNamespaces returns the namespaces whose objects may use an environment.
+func allowedNamespaces(env arm.Resource) []string {
 	var names []string
 	switch list := env.Properties["allowedNamespaces"].(type) {
 	case []any:
@@ -189,10 +194,10 @@ func allowed(env arm.Resource) []string {
 }
 
 func computeNamespace(env arm.Resource) string {
-	return cmp.Or(text(env.Properties, "compute", "namespace"), text(env.Properties, "providers", "kubernetes", "namespace"))
+	return cmp.Or(stringAt(env.Properties, "compute", "namespace"), stringAt(env.Properties, "providers", "kubernetes", "namespace"))
 }
 
-// setComputeNamespace writes the namespace to where the environment's type keeps it.
+// setComputeNamespace sets the namespace property, whose path depends on the environment's type.
 func setComputeNamespace(env *arm.Resource, namespace string) {
 	if strings.HasPrefix(env.Type, "Radius.Core/") {
 		setup.Object(setup.Object(env.Properties, "providers"), "kubernetes")["namespace"] = namespace
@@ -204,12 +209,13 @@ func setComputeNamespace(env *arm.Resource, namespace string) {
 func environmentSwitch(f *factory, group *string) *cobra.Command {
 	var unset bool
 	c := &cobra.Command{
-		Use: "switch NAME | --unset", Short: "Choose the environment that commands use unless told otherwise", Args: cobra.MaximumNArgs(1),
-		Long: `Chooses the environment of this control plane that recipe commands, env show and resource create use where
-none is named. It is kept in the file of contexts (RADIAL_CONTEXTS, else ~/.radial/contexts.yaml).`,
+		Use: "switch NAME | --unset", Short: "Set the current environment", Args: cobra.MaximumNArgs(1),
+		Long: `Set the current environment for this control plane. The deploy, recipe, env show and resource create
+commands use it when you do not specify one. It is stored in the contexts file (RADIAL_CONTEXTS or
+~/.radial/contexts.yaml).`,
 		RunE: func(c *cobra.Command, args []string) error {
 			if unset == (len(args) == 1) {
-				return usagef("name the environment to use, or give --unset")
+				return usagef("specify either an environment name or --unset")
 			}
 			path, err := contexts.Path(f.getenv)
 			if err != nil {
@@ -228,7 +234,7 @@ none is named. It is kept in the file of contexts (RADIAL_CONTEXTS, else ~/.radi
 				if err := file.Save(); err != nil {
 					return err
 				}
-				return f.term.done(map[string]any{"server": cp.api.URL()}, "No environment is chosen any more on %s.", cp.api.URL())
+				return f.term.showResult(map[string]any{"server": cp.api.URL()}, "Unset the current environment on %s.", cp.api.URL())
 			}
 			r, err := cp.names.findKind(c.Context(), environmentKind, *group, args[0])
 			if err != nil {
@@ -241,9 +247,10 @@ none is named. It is kept in the file of contexts (RADIAL_CONTEXTS, else ~/.radi
 			if err := file.Save(); err != nil {
 				return err
 			}
-			return f.term.done(map[string]any{"server": cp.api.URL(), "environment": r.ID}, "Environment %q is in use on %s.", r.Name, cp.api.URL())
+			return f.term.showResult(map[string]any{"server": cp.api.URL(), "environment": r.ID}, "Switched to environment %q on %s.",
+				r.Name, cp.api.URL())
 		},
 	}
-	c.Flags().BoolVar(&unset, "unset", false, "choose none")
+	c.Flags().BoolVar(&unset, "unset", false, "unset the current environment")
 	return c
 }

@@ -32,7 +32,7 @@ func newFactory(streams IOStreams, getenv func(string) string) *factory {
 	return &factory{term: &terminal{IOStreams: streams}, getenv: getenv}
 }
 
-// onClose registers a function to call when the command has ended.
+// onClose registers a function to call when the command has finished.
 func (f *factory) onClose(cleanup func()) { f.cleanups = append(f.cleanups, cleanup) }
 
 func (f *factory) close() {
@@ -41,7 +41,7 @@ func (f *factory) close() {
 	}
 }
 
-// connected makes the RunE of a command that needs the control plane from its first step on.
+// connected returns a RunE that connects to the control plane before it calls run.
 func (f *factory) connected(run func(context.Context, *controlPlane, []string) error) func(*cobra.Command, []string) error {
 	return func(c *cobra.Command, args []string) error {
 		cp, err := f.connect()
@@ -100,7 +100,7 @@ func (f *factory) selectContext(file *contexts.File) (c contexts.Context, found 
 	case name != "":
 		if c, found = file.Find(name); !found {
 			path, _ := contexts.Path(f.getenv) // The file was loaded from there.
-			err = core.Errorf(core.CodeNotFound, "there is no context %q in %s (radial context list shows what there is)", name, path)
+			err = core.Errorf(core.CodeNotFound, "context %q not found in %s (see radial context list)", name, path)
 		}
 	case server != "":
 		c, found = file.ForServer(server)
@@ -118,8 +118,8 @@ func (f *factory) namedServer() string {
 	return f.getenv("RADIAL_SERVER")
 }
 
-// serverURL finds the control plane: what is said here wins over what the environment says, a server over a
-// directory.
+// serverURL returns the URL of the control plane. Flags take precedence over environment variables, and a
+// server URL over a state directory.
 func (f *factory) serverURL() (string, error) {
 	if url := f.namedServer(); url != "" {
 		return url, nil
@@ -130,7 +130,7 @@ func (f *factory) serverURL() (string, error) {
 	}
 	url, err := dev.Dir(dir).URL()
 	if err != nil {
-		return "", fmt.Errorf("cannot tell which server to use: %w", err)
+		return "", fmt.Errorf("cannot determine which server to use: %w", err)
 	}
 	if url != "" {
 		return url, nil
@@ -140,11 +140,12 @@ func (f *factory) serverURL() (string, error) {
 			dir, f.overriddenContextHint())
 	}
 	return "", core.Errorf(core.CodeUnavailable,
-		"no server: set RADIAL_DIR or RADIAL_SERVER to one that runs, or start one here with radial dev start --detach; "+
-			"radial login signs in to an installed one")
+		"no server: set RADIAL_DIR or RADIAL_SERVER, start a local server with radial dev start --detach, "+
+			"or sign in to an existing one with radial login")
 }
 
-// overriddenContextHint ends an error about RADIAL_DIR with the way to the current context, if there is one.
+// overriddenContextHint returns a suffix for errors about RADIAL_DIR that explains how to use the current
+// context instead, if there is one.
 func (f *factory) overriddenContextHint() string {
 	file, err := loadContexts(f.getenv)
 	if err != nil || file == nil || f.dir != "" || file.CurrentContext == "" {
@@ -153,7 +154,7 @@ func (f *factory) overriddenContextHint() string {
 	return fmt.Sprintf("; to use context %s instead, run unset RADIAL_DIR", file.CurrentContext)
 }
 
-// stateDir is the state directory, and whether it was named at all.
+// stateDir returns the state directory and reports whether the user set it explicitly.
 func (f *factory) stateDir() (dir string, named bool, err error) {
 	for _, v := range []string{f.dir, f.getenv("RADIAL_DIR")} {
 		if v != "" {
@@ -168,7 +169,7 @@ func (f *factory) stateDir() (dir string, named bool, err error) {
 	return filepath.Join(home, ".radial"), false, nil
 }
 
-// loadContexts reads the file of contexts. It returns nil if there is no home directory that could hold one.
+// loadContexts reads the contexts file. It returns nil if there is no home directory to look in.
 func loadContexts(getenv func(string) string) (*contexts.File, error) {
 	path, err := contexts.Path(getenv)
 	if err != nil {

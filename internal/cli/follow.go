@@ -21,11 +21,11 @@ type operationLog struct {
 	waitOutOutages bool
 }
 
-// follow passes each batch of new messages to show, and returns the operation once it has ended.
+// follow passes each batch of new messages to show, and returns the operation once it has finished.
 func (l operationLog) follow(ctx context.Context, show func([]arm.OperationMessage) error) (arm.Operation, error) {
 	outage := func(err error) bool { return l.waitOutOutages && core.IsCode(err, core.CodeUnavailable) }
 	for last := int64(0); ; {
-		// Reading the operation before its messages ensures that none from before its end is missed.
+		// Reading the operation before its messages ensures that the last messages are not missed.
 		op, err := l.api.Operation(ctx, l.operation)
 		if err != nil && !outage(err) {
 			return op, err
@@ -45,25 +45,26 @@ func (l operationLog) follow(ctx context.Context, show func([]arm.OperationMessa
 	}
 }
 
-// followSteps shows the steps of the deployment or stack called name, and returns its operation once that has ended.
+// followSteps shows the steps of the named deployment or stack, and returns its operation once it has finished.
 func (cp *controlPlane) followSteps(ctx context.Context, operation, what, name string) (arm.Operation, error) {
-	cp.term.waitingFor = pending{operation, what}
+	cp.term.waitingFor = pendingOperation{operation, what}
 	steps := &stepPrinter{term: cp.term, name: name}
 	defer cp.term.spin(steps.label)()
 	log := operationLog{api: cp.api, operation: operation, waitOutOutages: true}
 	op, err := log.follow(ctx, func(messages []arm.OperationMessage) error {
 		for _, m := range messages {
-			steps.line(m)
+			steps.printMessage(m)
 		}
 		return nil
 	})
 	if err == nil {
-		cp.term.waitingFor = pending{}
+		cp.term.waitingFor = pendingOperation{}
 	}
 	return op, err
 }
 
-// stepPrinter prints a line for each step of a deployment that ends, and names the running steps for a spinner.
+// stepPrinter prints a line for each finished deployment step, and lists the running steps in a spinner's
+// label.
 type stepPrinter struct {
 	term    *terminal
 	name    string
@@ -84,8 +85,8 @@ func (l *stepPrinter) label() string {
 	return what
 }
 
-// line shows one line of the log.
-func (l *stepPrinter) line(m arm.OperationMessage) {
+// printMessage prints one log message and updates the list of running steps.
+func (l *stepPrinter) printMessage(m arm.OperationMessage) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	var e struct{ Deployment, Symbol, Operation, State, Text string }
@@ -96,7 +97,7 @@ func (l *stepPrinter) line(m arm.OperationMessage) {
 				l.running = append(l.running, name)
 			}
 			if l.term.Terminal && !strings.HasPrefix(e.Text, "not ready: ") && !strings.HasPrefix(e.Text, "warning: ") {
-				return // it stands below
+				return // The spinner already shows this step.
 			}
 		} else {
 			l.running = slices.DeleteFunc(l.running, func(r string) bool { return r == name })
@@ -108,22 +109,23 @@ func (l *stepPrinter) line(m arm.OperationMessage) {
 	l.term.printLine(m.Text)
 }
 
-// waitReporter shows the latest line of an operation's log as the reason of a wait. The log is an extra: the wait
-// goes on if it cannot be read. The terminal's progress may be used by others only after stop.
+// waitReporter shows the latest line of an operation's log as the reason for waiting. Reading the log is best
+// effort: errors do not interrupt the wait. Call stop before showing other progress on the terminal.
 type waitReporter struct {
 	factory          *factory
 	state, operation string
 	cancel           func()
 }
 
-// follow shows state, and then the log of the operation unless that is "". Repeating a call changes nothing.
+// follow shows state, followed by the operation's log if operation is not empty. Repeating a call has no
+// effect.
 func (f *waitReporter) follow(ctx context.Context, state, operation string) {
 	if state == f.state && operation == f.operation {
 		return
 	}
 	f.stop()
 	f.state, f.operation = state, operation
-	f.factory.term.waiting(state)
+	f.factory.term.reportWaiting(state)
 	if operation == "" {
 		return
 	}
@@ -133,7 +135,7 @@ func (f *waitReporter) follow(ctx context.Context, state, operation string) {
 	}
 	f.cancel = background(ctx, func(ctx context.Context) {
 		_, _ = operationLog{api: cp.api, operation: operation}.follow(ctx, func(messages []arm.OperationMessage) error {
-			cp.term.waiting(state + ": " + messages[len(messages)-1].Text)
+			cp.term.reportWaiting(state + ": " + messages[len(messages)-1].Text)
 			return nil
 		})
 	})

@@ -10,7 +10,8 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// graphText draws the graph of an application: containers first, then by type and name.
+// graphText formats the graph of an application. Containers come first, and resources are sorted by type and
+// name.
 func graphText(application string, g arm.Graph) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "Displaying application: %s\n\n", application)
@@ -25,11 +26,11 @@ func graphText(application string, g arm.Graph) string {
 		if i > 0 {
 			b.WriteString("\n")
 		}
-		fmt.Fprintf(&b, "Name: %s (%s)%s\n", r.Name, r.Type, unsettled(r.ProvisioningState))
+		fmt.Fprintf(&b, "Name: %s (%s)%s\n", r.Name, r.Type, stateSuffix(r.ProvisioningState))
 		b.WriteString(section("Connections", connectionLines(r)))
 		var outputs []string
 		for _, o := range r.OutputResources {
-			outputs = append(outputs, fmt.Sprintf("%s (%s)%s", o.Name, o.Type, elsewhereIn(o.ID)))
+			outputs = append(outputs, fmt.Sprintf("%s (%s)%s", o.Name, o.Type, clusterSuffix(o.ID)))
 		}
 		slices.Sort(outputs)
 		b.WriteString(section("Resources", outputs))
@@ -37,8 +38,9 @@ func graphText(application string, g arm.Graph) string {
 	return b.String()
 }
 
-// elsewhereIn names the cluster of a Kubernetes object that is not in cluster local.
-func elsewhereIn(id string) string {
+// clusterSuffix names the cluster of a Kubernetes object. It returns "" for the local cluster and for other
+// ids.
+func clusterSuffix(id string) string {
 	p, err := core.ParseID(id)
 	if err != nil || !strings.EqualFold(p.Plane.Type, "kubernetes") || strings.EqualFold(p.Plane.Name, core.LocalCluster) {
 		return ""
@@ -53,15 +55,15 @@ func graphRank(r arm.GraphResource) int {
 	return 1
 }
 
-// unsettled shows a state that is not the usual one.
-func unsettled(s string) string {
+// stateSuffix formats any provisioning state other than Succeeded.
+func stateSuffix(s string) string {
 	if s == "" || s == string(core.StateSucceeded) {
 		return ""
 	}
 	return " [" + s + "]"
 }
 
-// connectionLines are what a resource uses, then what uses it.
+// connectionLines lists a resource's outbound connections, followed by its inbound connections.
 func connectionLines(r arm.GraphResource) []string {
 	var uses, used []string
 	for _, c := range r.Connections {

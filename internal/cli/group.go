@@ -12,7 +12,7 @@ import (
 )
 
 func groupCommand(f *factory) *cobra.Command {
-	c := &cobra.Command{Use: "group", Aliases: []string{"groups"}, Short: "Resource groups"}
+	c := &cobra.Command{Use: "group", Aliases: []string{"groups"}, Short: "Manage resource groups"}
 	list := &cobra.Command{
 		Use: "list", Aliases: []string{"ls"}, Short: "List the resource groups", Args: cobra.NoArgs,
 		RunE: f.connected(func(ctx context.Context, cp *controlPlane, _ []string) error {
@@ -45,14 +45,14 @@ func groupCommand(f *factory) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return f.term.done(r, "Group %q is there.", args[0])
+			return f.term.showResult(r, "Group %q is ready.", args[0])
 		}),
 	}
 	var yes, cascade bool
 	remove := &cobra.Command{
 		Use: "delete NAME", Aliases: []string{"rm"}, Short: "Delete a resource group", Args: cobra.ExactArgs(1),
-		Long: `Deletes a resource group. One that holds anything is refused, with what it holds; --cascade deletes that
-first.`,
+		Long: `Delete a resource group. If the group is not empty, the command fails and lists its resources. Use
+--cascade to delete them first.`,
 		RunE: f.connected(func(ctx context.Context, cp *controlPlane, args []string) error {
 			r, err := cp.names.findGroup(ctx, args[0])
 			if err != nil {
@@ -61,12 +61,12 @@ first.`,
 			id := core.GroupID(r.Name)
 			return cp.removeWith(ctx, removal{
 				id: id, version: setup.GroupVersion, what: fmt.Sprintf("group %q", r.Name), cascade: cascade, yes: yes,
-				users: countMembers(cp.names, id, core.ID{}, core.ID{}),
+				countDependents: countMembers(cp.names, id, core.ID{}, core.ID{}),
 			})
 		}),
 	}
 	confirmFlag(remove, &yes)
-	cascadeFlag(remove, &cascade, "delete what it holds first")
+	cascadeFlag(remove, &cascade, "first delete the resources in the group")
 	c.AddCommand(list, show, create, remove)
 	return c
 }

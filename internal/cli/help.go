@@ -11,7 +11,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// commandGroups are the sections of radial --help. A command that none lists appears under "Additional Commands".
+// commandGroups are the sections of radial --help. Unlisted commands appear under "Additional Commands".
 var commandGroups = []struct {
 	title    string
 	commands []string
@@ -34,7 +34,8 @@ func groupCommands(root *cobra.Command) {
 	}
 }
 
-// warnOfOverride tells a user who has just chosen a context that a variable takes precedence over it.
+// warnOfOverride warns a user who has just selected a context that an environment variable takes precedence
+// over it.
 func warnOfOverride(f *factory, c *cobra.Command) {
 	if c.Name() != "login" && (c.Name() != "use" || c.Parent().Name() != "context") {
 		return
@@ -51,14 +52,14 @@ func withLoginHint(c *cobra.Command, err error) error {
 	if c.Name() != "login" || !errors.As(err, new(x509.UnknownAuthorityError)) {
 		return err
 	}
-	return fmt.Errorf("%w; give the server's certificate authority with --ca-file (the chart publishes it in ConfigMap "+
+	return fmt.Errorf("%w; specify the server's CA certificate with --ca-file (the chart publishes it in ConfigMap "+
 		"radial-server-tls-ca), "+
-		"or an issuer's with --oidc-ca-file", err)
+		"or the issuer's with --oidc-ca-file", err)
 }
 
 func versionCommand(f *factory) *cobra.Command {
 	return &cobra.Command{
-		Use: "version", Short: "Show the version of this program", Args: cobra.NoArgs,
+		Use: "version", Short: "Show the version of the CLI", Args: cobra.NoArgs,
 		RunE: func(*cobra.Command, []string) error {
 			return f.term.show(view{data: map[string]string{"version": core.Version}, text: "radial " + core.Version})
 		},

@@ -16,13 +16,13 @@ import (
 	"github.com/radial-project/radial/internal/engine/oci"
 )
 
-// initialised is what init did.
-type initialised struct {
+// initResult is the output of radial init.
+type initResult struct {
 	Cluster string          `json:"cluster"`
 	Server  string          `json:"server"`
 	Objects []setup.Applied `json:"objects"`
 	Chart   setup.Chart     `json:"chart"`
-	setup.Made
+	setup.Created
 
 	needsRegistry bool
 }
@@ -37,32 +37,35 @@ type initOptions struct {
 func initCommand(f *factory) *cobra.Command {
 	var o initOptions
 	c := &cobra.Command{
-		Use: "init", Short: "Prepare a cluster and a control plane for each other", Args: cobra.NoArgs,
-		Long: `Prepares a cluster (--kubeconfig and --kube-context): installs Radial's kinds, admission
-policy, ServiceAccounts and grants by server-side apply. Prepares the control plane: makes the default
-group and environment, and registers the local recipes there. What the Helm chart has installed is left as it is.
+		Use: "init", Short: "Set up a cluster and a control plane for Radial", Args: cobra.NoArgs,
+		Long: `Set up a cluster (selected by --kubeconfig and --kube-context) and a control plane for Radial.
 
-The recipes' templates are pushed to --recipe-registry, with the credentials that Docker keeps for you. A
-control plane in developer mode can also read them from a folder on its own machine (--recipes-dir).
+In the cluster, init installs Radial's CRDs, admission policy, ServiceAccounts and RBAC rules with
+server-side apply. Objects installed by the Helm chart are left unchanged. In the control plane, it
+creates the default group and environment and registers the local recipes.
 
-Running it again changes nothing that is as it should be, and no recipe that somebody registered.`,
+Recipe templates are pushed to --recipe-registry with your Docker credentials. In developer mode,
+the control plane can also read them from a directory on its own machine (--recipes-dir).
+
+It is safe to run init again: it does not change up-to-date objects or recipes that users
+registered.`,
 		RunE: func(c *cobra.Command, _ []string) error {
 			return runInit(c.Context(), f, o)
 		},
 	}
 	o.cluster.add(c)
 	c.Flags().StringVar(&o.recipesDir, "recipes-dir", "",
-		"folder for the local recipes' templates (recipes/ in the state directory unless set)")
+		"directory for the local recipes' templates (default: recipes/ in the state directory)")
 	c.Flags().StringVar(&o.registry, "recipe-registry", "",
-		"push the local recipes' templates below this HOST/REPOSITORY and register them from there")
-	c.Flags().BoolVar(&o.plainHTTP, "plain-http", false, "speak to that registry without TLS")
-	c.Flags().BoolVar(&o.skipRecipes, "skip-recipes", false, "register no recipes")
+		"HOST/REPOSITORY to push the local recipes' templates to and register them from")
+	c.Flags().BoolVar(&o.plainHTTP, "plain-http", false, "connect to the recipe registry without TLS")
+	c.Flags().BoolVar(&o.skipRecipes, "skip-recipes", false, "do not register recipes")
 	return c
 }
 
 func runInit(ctx context.Context, f *factory, o initOptions) error {
 	if o.registry != "" && (o.skipRecipes || o.recipesDir != "") {
-		return usagef("--recipe-registry says where the recipes go: leave out --recipes-dir and --skip-recipes")
+		return usagef("--recipe-registry cannot be used with --recipes-dir or --skip-recipes")
 	}
 	cp, err := f.connect()
 	if core.IsCode(err, core.CodeUnavailable) {
@@ -76,7 +79,7 @@ func runInit(ctx context.Context, f *factory, o initOptions) error {
 	if err != nil {
 		return err
 	}
-	done := initialised{Cluster: cfg.Host, Server: cp.api.URL()}
+	done := initResult{Cluster: cfg.Host, Server: cp.api.URL()}
 	if done.Chart, done.Objects, err = setup.Prepare(ctx, cfg); err != nil {
 		return err
 	}
@@ -84,7 +87,7 @@ func runInit(ctx context.Context, f *factory, o initOptions) error {
 	switch {
 	case o.skipRecipes:
 	case o.registry != "":
-		stop := f.term.working("publishing the local recipes")
+		stop := f.term.startSpinner("publishing the local recipes")
 		local, err = setup.PublishRecipes(ctx, oci.NewPublisher(nil), o.registry, o.plainHTTP)
 		stop()
 		if err != nil {
@@ -100,32 +103,32 @@ func runInit(ctx context.Context, f *factory, o initOptions) error {
 			return err
 		}
 	}
-	if done.Made, err = setup.Defaults(ctx, cp.api, local); err != nil {
+	if done.Created, err = setup.EnsureDefaults(ctx, cp.api, local); err != nil {
 		return err
 	}
 	return f.term.show(view{data: done, text: done.text()})
 }
 
-// makeRecipesDir is where init writes templates to.
-func makeRecipesDir(f *factory, asked string) (string, error) {
-	if asked == "" {
+// makeRecipesDir creates the directory for the recipe templates and returns its absolute path.
+func makeRecipesDir(f *factory, requested string) (string, error) {
+	if requested == "" {
 		dir, _, err := f.stateDir()
 		if err != nil {
 			return "", err
 		}
-		asked = filepath.Join(dir, "recipes")
+		requested = filepath.Join(dir, "recipes")
 	}
-	path, err := filepath.Abs(asked)
+	path, err := filepath.Abs(requested)
 	if err != nil {
 		return "", err
 	}
 	if err := os.MkdirAll(path, 0o755); err != nil {
-		return "", fmt.Errorf("cannot write recipes: %w: choose another folder with --recipes-dir", err)
+		return "", fmt.Errorf("cannot write recipes: %w: choose another directory with --recipes-dir", err)
 	}
 	return path, nil
 }
 
-func (d initialised) text() string {
+func (d initResult) text() string {
 	var b strings.Builder
 	counts := map[string]int{}
 	fmt.Fprintf(&b, "Cluster %s:\n", d.Cluster)
@@ -136,18 +139,18 @@ func (d initialised) text() string {
 		}
 	}
 	if n := counts["unchanged"]; n > 0 {
-		fmt.Fprintf(&b, "  %s unchanged\n", count(n, "object"))
+		fmt.Fprintf(&b, "  %s unchanged\n", pluralize(n, "object"))
 	}
-	fmt.Fprintf(&b, "Control plane %s:\n  group %s %s\n  environment %s %s\n", d.Server, setup.DefaultName, was(d.Group),
-		setup.DefaultName, was(d.Environment))
+	fmt.Fprintf(&b, "Control plane %s:\n  group %s %s\n  environment %s %s\n", d.Server, setup.DefaultName, createdOrUnchanged(d.Group),
+		setup.DefaultName, createdOrUnchanged(d.Environment))
 	for _, r := range d.Recipes {
 		fmt.Fprintf(&b, "  recipe %s for %s registered\n", r.Name, r.ResourceType)
 	}
 	if d.needsRegistry {
-		b.WriteString("  no recipes added, because this control plane reads no files: " +
+		b.WriteString("  no recipes added, because this control plane cannot read local files: " +
 			"add them with radial init --recipe-registry HOST/REPOSITORY\n")
 	} else if len(d.Recipes) == 0 {
-		b.WriteString("  recipes as before\n")
+		b.WriteString("  recipes unchanged\n")
 	}
 	if d.Chart.Controller {
 		fmt.Fprintf(&b, "\nHelm release %s in namespace %s runs the controller.\nNext: "+
@@ -155,17 +158,17 @@ func (d initialised) text() string {
 			d.Chart.Release, d.Chart.Namespace)
 		return b.String()
 	}
-	fmt.Fprintf(&b, "\nNext: run the controller against both, as ServiceAccount %s/%s (docs/getting-started.md):\n  "+
+	fmt.Fprintf(&b, "\nNext: run the controller as ServiceAccount %s/%s (docs/getting-started.md):\n  "+
 		"radial-controller --kubeconfig FILE --server %s\n",
 		d.Chart.Namespace, installation.ControllerAccount, cmp.Or(d.Server, "URL"))
-	fmt.Fprintf(&b, "Or let the chart run it, as release %s in that namespace, and then run radial init again (docs/operate.md).\n",
+	fmt.Fprintf(&b, "Or install the Helm chart as release %s in that namespace, and then run radial init again (docs/operate.md).\n",
 		d.Chart.Release)
 	return b.String()
 }
 
-func was(created bool) string {
+func createdOrUnchanged(created bool) string {
 	if created {
 		return "created"
 	}
-	return "as before"
+	return "unchanged"
 }

@@ -42,7 +42,7 @@ func invalidFile(file string, err error) error {
 	return usagef("cannot read %s: %w", file, err)
 }
 
-// readBody reads a resource from a file: bare properties, or a resource that has them.
+// readBody reads a resource from a file that contains either the whole resource or only its properties.
 func readBody(file string, in io.Reader) (*arm.Resource, error) {
 	body := &arm.Resource{Location: "global", Properties: map[string]any{}}
 	if file == "" {
@@ -65,13 +65,13 @@ func decodeResource(raw []byte, body *arm.Resource) error {
 	}
 	whole, ok := v.(map[string]any)
 	if !ok {
-		return fmt.Errorf("it must hold an object: a resource, or its properties")
+		return fmt.Errorf("it must contain an object: a resource or its properties")
 	}
 	if body.Properties, ok = fieldOf[map[string]any](whole, "properties"); !ok {
 		body.Properties = whole
 		return nil
 	}
-	// The file is a whole resource, so its tags and its location are text.
+	// The file is a whole resource, so its tags and location must be read as strings.
 	if v, err = document.Read(raw, document.Options{Shape: reflect.TypeFor[arm.Resource]()}); err != nil {
 		return err
 	}
@@ -96,7 +96,7 @@ func decodeResource(raw []byte, body *arm.Resource) error {
 	return nil
 }
 
-// fieldOf finds a field of type T by its name in any case, as the server does.
+// fieldOf looks up a field of type T case-insensitively, as the server does.
 func fieldOf[T any](object map[string]any, name string) (none T, found bool) {
 	for key, v := range object {
 		if value, ok := v.(T); ok && strings.EqualFold(key, name) {
@@ -136,9 +136,9 @@ func checkArguments(args []string) error {
 	return nil
 }
 
-// readLimited reads a text file, or standard input for "-", up to a bound.
+// readLimited reads a text file, or standard input for "-", and rejects more than 16 MiB.
 func readLimited(path string, in io.Reader) ([]byte, error) {
-	const most = 16 << 20
+	const limit = 16 << 20
 	if path != "-" {
 		f, err := os.Open(path)
 		if err != nil {
@@ -147,9 +147,9 @@ func readLimited(path string, in io.Reader) ([]byte, error) {
 		defer f.Close()
 		in = f
 	}
-	raw, err := io.ReadAll(io.LimitReader(in, most+1))
-	if err == nil && len(raw) > most {
-		err = fmt.Errorf("%s has more than %d bytes", path, most)
+	raw, err := io.ReadAll(io.LimitReader(in, limit+1))
+	if err == nil && len(raw) > limit {
+		err = fmt.Errorf("%s is larger than %d bytes", path, limit)
 	}
 	if err != nil {
 		return nil, err
@@ -157,8 +157,8 @@ func readLimited(path string, in io.Reader) ([]byte, error) {
 	return fileText(path, raw)
 }
 
-// assign sets properties from path=value, where a path is names joined by dots and a value that reads as JSON
-// is JSON. The flag is the one that they came by.
+// assign sets properties from path=value pairs. A path is a dot-separated list of names, and a value is parsed
+// as JSON if possible. Errors refer to the given flag name.
 func assign(flag string, properties map[string]any, set []string) error {
 	for _, one := range set {
 		path, value, ok := strings.Cut(one, "=")

@@ -18,14 +18,14 @@ func TestSecretFromFileIsTheSameInEveryEncoding(t *testing.T) {
 		}
 		got, err := parameterValue(template.Parameter{Name: "password", Type: "securestring"}, "@"+file)
 		if got != want || (err != nil) != (want == nil) {
-			t.Errorf("%q: got %q, %v", saved, got, err)
+			t.Errorf("%q: got %q, %v; want %q", saved, got, err, want)
 		}
 	}
 }
 
 func TestArgumentsMustBeUTF8(t *testing.T) {
 	if checkArguments([]string{"--set", "a=caf\xe9"}) == nil {
-		t.Error("a Latin-1 value is accepted")
+		t.Error("checkArguments accepted a Latin-1 value, want an error")
 	}
 	if err := checkArguments([]string{"caf\xe9.json", "a=café"}); err != nil {
 		t.Error(err)

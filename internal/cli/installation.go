@@ -15,7 +15,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// callProjectAPI asks a route of organizations, projects or services.
+// callProjectAPI sends a request to the API for organizations, projects and services.
 func callProjectAPI(ctx context.Context, f *factory, method, path string, query url.Values, body, out any) error {
 	cp, err := f.connect()
 	if err != nil {
@@ -28,22 +28,23 @@ func callProjectAPI(ctx context.Context, f *factory, method, path string, query 
 	return err
 }
 
-// withSuggestions says of an organization, project or service that does not exist which are close to it, and what lists them.
+// withSuggestions extends the error for a missing organization, project or service with similar names and the
+// command that lists them.
 func withSuggestions(ctx context.Context, res *resolver, method, path string, missing error) error {
-	type place struct{ list, name, command string }
-	var places []place
+	type lookup struct{ list, name, command string }
+	var lookups []lookup
 	switch parts := strings.Split(strings.Trim(path, "/"), "/"); {
 	case parts[0] == "services" && len(parts) > 1:
 		if len(parts) > 2 {
-			places = append(places, place{"/services/" + parts[1], parts[2], "radial services list -p " + parts[1]})
+			lookups = append(lookups, lookup{"/services/" + parts[1], parts[2], "radial services list -p " + parts[1]})
 		}
-		places = append(places, place{"/projects", parts[1], "radial projects list"})
-	case parts[0] == "projects" && len(parts) == 2 && method == http.MethodPost: // it is its organization that is missing
-		places = append(places, place{"/organizations", "", "radial organizations list"})
+		lookups = append(lookups, lookup{"/projects", parts[1], "radial projects list"})
+	case parts[0] == "projects" && len(parts) == 2 && method == http.MethodPost: // The project's organization is missing.
+		lookups = append(lookups, lookup{"/organizations", "", "radial organizations list"})
 	case (parts[0] == "projects" || parts[0] == "organizations") && len(parts) > 1:
-		places = append(places, place{"/" + parts[0], parts[1], "radial " + parts[0] + " list"})
+		lookups = append(lookups, lookup{"/" + parts[0], parts[1], "radial " + parts[0] + " list"})
 	}
-	for _, p := range places {
+	for _, p := range lookups {
 		var all arm.Page[struct{ ID, Name string }]
 		if res.api.Plain(ctx, http.MethodGet, p.list, nil, nil, &all) != nil {
 			continue
@@ -55,32 +56,32 @@ func withSuggestions(ctx context.Context, res *resolver, method, path string, mi
 		if slices.Contains(names, p.name) {
 			continue
 		}
-		if close := core.Nearest(p.name, names); p.name != "" && len(close) > 0 {
-			return fmt.Errorf("%w: did you mean %s? (%s shows what there is)", missing, strings.Join(close, " or "), p.command)
+		if similar := core.Nearest(p.name, names); p.name != "" && len(similar) > 0 {
+			return fmt.Errorf("%w: did you mean %s? (see %s)", missing, strings.Join(similar, " or "), p.command)
 		}
-		return fmt.Errorf("%w (%s shows what there is)", missing, p.command)
+		return fmt.Errorf("%w (see %s)", missing, p.command)
 	}
 	return missing
 }
 
-// onlyName refuses what would be another path.
-func onlyName(what, name string) error {
+// validateName rejects a name that is not a single URL path segment.
+func validateName(what, name string) error {
 	if name == "" || strings.ContainsAny(name, "/?#\\") || name == "." || name == ".." {
-		return usagef("%q is no name of a %s", name, what)
+		return usagef("%q is not a valid %s name", name, what)
 	}
 	return nil
 }
 
-// checkName makes a PreRunE that applies onlyName to the first argument.
+// checkName returns a PreRunE that applies validateName to the first argument.
 func checkName(what string) func(*cobra.Command, []string) error {
-	return func(_ *cobra.Command, args []string) error { return onlyName(what, args[0]) }
+	return func(_ *cobra.Command, args []string) error { return validateName(what, args[0]) }
 }
 
 func installationCommand(f *factory) *cobra.Command {
 	return &cobra.Command{
-		Use: "installation", Short: "What the installation names: its version and its cloud", Args: cobra.NoArgs,
-		Long: `Shows the platform's version and the cloud that the installation names: provider, account and location. Any
-member of an organization may see it; the name of the key is shown to owners of one.`,
+		Use: "installation", Short: "Show the installation's version and cloud settings", Args: cobra.NoArgs,
+		Long: `Show the platform version and the installation's cloud provider, account and location. Any member of
+an organization can view them. The KMS key name is shown only to organization owners.`,
 		RunE: func(c *cobra.Command, _ []string) error {
 			var i arm.Installation
 			if err := callProjectAPI(c.Context(), f, http.MethodGet, "/installation", nil, nil, &i); err != nil {

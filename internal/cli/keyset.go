@@ -14,9 +14,9 @@ import (
 )
 
 func keysetCommand(f *factory) *cobra.Command {
-	c := &cobra.Command{Use: "keyset", Aliases: []string{"keysets"}, Short: "Keysets: what the sensitive values are sealed with"}
+	c := &cobra.Command{Use: "keyset", Aliases: []string{"keysets"}, Short: "Manage the keysets that encrypt sensitive values"}
 	list := &cobra.Command{
-		Use: "list", Aliases: []string{"ls"}, Short: "List the versions of the data keyset, and how a rotation stands", Args: cobra.NoArgs,
+		Use: "list", Aliases: []string{"ls"}, Short: "List the versions of the data keyset and the rotation status", Args: cobra.NoArgs,
 		RunE: f.connected(func(ctx context.Context, cp *controlPlane, _ []string) error {
 			k, err := cp.api.Keysets(ctx)
 			if err != nil {
@@ -26,17 +26,17 @@ func keysetCommand(f *factory) *cobra.Command {
 		}),
 	}
 	rotate := &cobra.Command{
-		Use: "rotate", Short: "Begin to seal with a new keyset", Args: cobra.NoArgs,
-		Long: `Begins a rotation and returns: the control plane adds a keyset, seals with it when every replica has loaded
-it, seals again in the background what older ones have sealed, and disables those. radial keyset list shows
-how far it is.`,
+		Use: "rotate", Short: "Start a keyset rotation", Args: cobra.NoArgs,
+		Long: `Start a keyset rotation without waiting for it. The control plane adds a keyset and starts using it
+once every replica has loaded it. It then re-encrypts existing values in the background and disables
+the older keysets. Check the progress with radial keyset list.`,
 		RunE: f.connected(func(ctx context.Context, cp *controlPlane, _ []string) error {
 			k, err := cp.api.RotateKeysets(ctx)
 			if err != nil {
 				return err
 			}
 			t := keysetTable(k)
-			t.footer += "The rotation goes on by itself: radial keyset list shows how it stands."
+			t.footer += "The rotation continues in the background. Check its progress with radial keyset list."
 			return f.term.show(view{data: k, table: t})
 		}),
 	}
@@ -47,7 +47,7 @@ how far it is.`,
 func keysetTable(k arm.Keysets) table {
 	t := table{columns: []string{"VERSION", "STATE", "CREATED", "CHANGED"}, empty: "There are no keysets yet."}
 	for _, v := range k.Versions {
-		t.add(strconv.FormatInt(v.Version, 10), v.State, clock(v.Created), clock(v.Changed))
+		t.add(strconv.FormatInt(v.Version, 10), v.State, formatTime(v.Created), formatTime(v.Changed))
 	}
 	if len(k.Waiting) > 0 {
 		t.footer = fmt.Sprintf("Not yet loaded by %s.\n", strings.Join(k.Waiting, ", "))
@@ -57,10 +57,13 @@ func keysetTable(k arm.Keysets) table {
 
 func keysetKeyCommand(f *factory) *cobra.Command {
 	return &cobra.Command{
-		Use: "new-key", Short: "Print a new key to wrap the keysets with", Args: cobra.NoArgs,
-		Long: `Prints a line for a key file or for the Secret that the server's --key names. Alone it is the key of a new
-control plane. Above the lines that are there it takes their place, while the server runs: it wraps the
-keysets anew within a minute, and then the old lines may go. Nothing is stored or sent anywhere.`,
+		Use: "new-key", Short: "Generate a key for wrapping the keysets", Args: cobra.NoArgs,
+		Long: `Generate a key and print it as a line for a key file, or for the Secret named by the server's --key
+flag. The key is not stored or sent anywhere.
+
+For a new control plane, use it as the only line. To replace the key of a running server, add it
+above the existing lines. The server rewraps the keysets within a minute, after which you can remove
+the old lines.`,
 		RunE: func(c *cobra.Command, _ []string) error {
 			key, err := seal.NewKey(rand.Reader)
 			if err != nil {

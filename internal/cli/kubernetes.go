@@ -26,48 +26,50 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// kubernetesFlags name a cluster as kubectl does.
+// kubernetesFlags select a cluster in the same way as kubectl.
 type kubernetesFlags struct {
 	kubeconfig, context, namespace string
 }
 
 func (k *kubernetesFlags) add(c *cobra.Command) {
-	c.Flags().StringVar(&k.kubeconfig, "kubeconfig", "", "kubeconfig of the cluster (KUBECONFIG, else ~/.kube/config)")
-	c.Flags().StringVar(&k.context, "kube-context", "", "context in the kubeconfig (the current one unless set)")
+	c.Flags().StringVar(&k.kubeconfig, "kubeconfig", "", "path to the kubeconfig file (default: $KUBECONFIG or ~/.kube/config)")
+	c.Flags().StringVar(&k.context, "kube-context", "", "kubeconfig context to use (default: the current context)")
 }
 
-func (k *kubernetesFlags) loaded() clientcmd.ClientConfig {
+func (k *kubernetesFlags) clientConfig() clientcmd.ClientConfig {
 	rules := clientcmd.NewDefaultClientConfigLoadingRules()
 	rules.ExplicitPath = k.kubeconfig
 	return clientcmd.NewNonInteractiveDeferredLoadingClientConfig(rules, &clientcmd.ConfigOverrides{CurrentContext: k.context})
 }
 
-// config is how to reach the cluster; doing says what for, when there is none.
-func (k *kubernetesFlags) config(doing string) (*rest.Config, error) {
-	cfg, err := k.loaded().ClientConfig()
+// config returns the client configuration of the cluster. purpose completes the error message "no cluster to
+// ...".
+func (k *kubernetesFlags) config(purpose string) (*rest.Config, error) {
+	cfg, err := k.clientConfig().ClientConfig()
 	if err != nil {
-		return nil, fmt.Errorf("no cluster to %s: name one with --kubeconfig and --kube-context: %w", doing, err)
+		return nil, fmt.Errorf("no cluster to %s: select one with --kubeconfig and --kube-context: %w", purpose, err)
 	}
 	cfg.QPS = -1
 	return cfg, nil
 }
 
 var (
-	deployments = schema.GroupVersionResource{Group: "apps", Version: "v1", Resource: "deployments"}
-	recipeKinds = radapp.GroupVersion.WithResource("recipes")
+	deploymentsGVR = schema.GroupVersionResource{Group: "apps", Version: "v1", Resource: "deployments"}
+	recipesGVR     = radapp.GroupVersion.WithResource("recipes")
 )
 
-// waitObject follows an object of a cluster until check finds it ready or fails. Until then it reports each reason.
+// waitObject watches a Kubernetes object until check finds it ready or fails. In the meantime it reports each
+// reason for waiting.
 func waitObject[T any](ctx context.Context, k *kubernetesFlags, gvr schema.GroupVersionResource, kind, name string,
 	check func(*T) (done bool, reason string, err error), report func(object *T, reason string),
-) (w waited, err error) {
-	cfg, err := k.config("wait in")
+) (w waitResult, err error) {
+	cfg, err := k.config("watch")
 	if err != nil {
 		return w, err
 	}
 	namespace := k.namespace
 	if namespace == "" {
-		if namespace, _, err = k.loaded().Namespace(); err != nil {
+		if namespace, _, err = k.clientConfig().Namespace(); err != nil {
 			return w, err
 		}
 	}
@@ -78,19 +80,19 @@ func waitObject[T any](ctx context.Context, k *kubernetesFlags, gvr schema.Group
 	objects := dyn.Resource(gvr).Namespace(namespace)
 	if _, err := objects.Get(ctx, name, metav1.GetOptions{}); err != nil {
 		if apierrors.IsNotFound(err) {
-			return w, core.Errorf(core.CodeNotFound, "%s %s/%s does not exist in cluster %s (-n names another namespace)",
+			return w, core.Errorf(core.CodeNotFound, "%s %s/%s does not exist in cluster %s (use -n to select another namespace)",
 				kind, namespace, name, cfg.Host)
 		}
 		return w, fmt.Errorf("cannot read %s %s/%s: %w", kind, namespace, name, err)
 	}
-	w = waited{Name: fmt.Sprintf("%s %s/%s", kind, namespace, name), State: "Ready"}
+	w = waitResult{Name: fmt.Sprintf("%s %s/%s", kind, namespace, name), State: "Ready"}
 	err = setup.WatchObject(ctx, objects, name, func(event watch.EventType, u *unstructured.Unstructured) (bool, error) {
 		if event == watch.Deleted {
 			return false, core.Errorf(core.CodeNotFound, "%s %s/%s was deleted", kind, namespace, name)
 		}
 		object := new(T)
 		if err := runtime.DefaultUnstructuredConverter.FromUnstructured(u.Object, object); err != nil {
-			return false, fmt.Errorf("%s %s/%s cannot be read: %w", kind, namespace, name, err)
+			return false, fmt.Errorf("cannot decode %s %s/%s: %w", kind, namespace, name, err)
 		}
 		done, reason, err := check(object)
 		if err != nil {
@@ -103,15 +105,15 @@ func waitObject[T any](ctx context.Context, k *kubernetesFlags, gvr schema.Group
 		return done, nil
 	})
 	if ctx.Err() != nil && !errors.As(err, new(*core.Error)) {
-		return w, ctx.Err() // watchtools has an error of its own for it
+		return w, ctx.Err() // watchtools replaces the context's error with its own.
 	}
 	return w, err
 }
 
-func waitRecipe(ctx context.Context, f *factory, k *kubernetesFlags, name string) (waited, error) {
+func waitRecipe(ctx context.Context, f *factory, k *kubernetesFlags, name string) (waitResult, error) {
 	log := waitReporter{factory: f}
 	defer log.stop()
-	return waitObject(ctx, k, recipeKinds, "Recipe", name, recipeStands, func(r *radapp.Recipe, reason string) {
+	return waitObject(ctx, k, recipesGVR, "Recipe", name, recipeProgress, func(r *radapp.Recipe, reason string) {
 		operation := ""
 		if op := r.Status.Operation; op != nil {
 			operation = client.OperationName(op.ResumeToken)
@@ -120,8 +122,9 @@ func waitRecipe(ctx context.Context, f *factory, k *kubernetesFlags, name string
 	})
 }
 
-// recipeStands says how far a Recipe is. The error is of one that does not get there by itself.
-func recipeStands(r *radapp.Recipe) (done bool, stands string, err error) {
+// recipeProgress reports whether a Recipe is ready, and why. It returns an error if the Recipe cannot become
+// ready without intervention.
+func recipeProgress(r *radapp.Recipe) (done bool, reason string, err error) {
 	ready := meta.FindStatusCondition(r.Status.Conditions, radapp.ConditionReady)
 	switch {
 	case r.DeletionTimestamp != nil:
@@ -137,15 +140,15 @@ func recipeStands(r *radapp.Recipe) (done bool, stands string, err error) {
 	return false, ready.Reason + ": " + ready.Message, nil
 }
 
-func waitDeployment(ctx context.Context, f *factory, k *kubernetesFlags, name string) (waited, error) {
-	return waitObject(ctx, k, deployments, "Deployment", name, deploymentStands, func(_ *appsv1.Deployment, reason string) {
-		f.term.waiting(reason)
+func waitDeployment(ctx context.Context, f *factory, k *kubernetesFlags, name string) (waitResult, error) {
+	return waitObject(ctx, k, deploymentsGVR, "Deployment", name, deploymentProgress, func(_ *appsv1.Deployment, reason string) {
+		f.term.reportWaiting(reason)
 	})
 }
 
-// deploymentStands says how far an adopted Deployment is: first what the controller does for it, of which the
-// status speaks as long as its hash is that of the object, then its rollout.
-func deploymentStands(d *appsv1.Deployment) (done bool, stands string, err error) {
+// deploymentProgress reports whether an adopted Deployment is ready, and why. It first checks the controller's
+// status, which is current only if its hash matches the object, and then the rollout.
+func deploymentProgress(d *appsv1.Deployment) (done bool, reason string, err error) {
 	fail := func(format string, args ...any) (bool, string, error) {
 		return false, "", core.Errorf(core.CodeConflict, format, args...)
 	}
@@ -155,25 +158,26 @@ func deploymentStands(d *appsv1.Deployment) (done bool, stands string, err error
 	switch {
 	case d.DeletionTimestamp != nil:
 		return fail("it is being deleted")
-	case !adopted(d.Annotations) && ready != nil && ready.Status == metav1.ConditionFalse: // a misspelt annotation
+	case !requestsAdoption(d.Annotations) && ready != nil && ready.Status == metav1.ConditionFalse: // An annotation is misspelled.
 		return fail("%s: %s", ready.Reason, ready.Message)
-	case !adopted(d.Annotations):
+	case !requestsAdoption(d.Annotations):
 		return fail("it is not adopted: annotate it with %s: 'true' or with a connection, or use kubectl rollout status",
 			radapp.AnnotationEnabled)
 	case ready == nil || status.ObservedHash != radapp.ObservedHash(d.Annotations, d.Spec.Template):
-		return false, "the controller has not seen it as it is now; is a radial-controller running for this cluster?", nil
+		return false, "the controller has not seen its latest version; is a radial-controller running for this cluster?", nil
 	case ready.Status != metav1.ConditionTrue && status.Phrase == radapp.PhraseFailed:
 		return fail("%s: %s", ready.Reason, ready.Message)
 	case ready.Status != metav1.ConditionTrue:
 		return false, ready.Reason + ": " + ready.Message, nil
 	case d.Spec.Paused && !held:
-		return fail("%s: %s", ready.Reason, ready.Message) // its user's pause: no rollout will end
+		return fail("%s: %s", ready.Reason, ready.Message) // The user paused it, so the rollout will not finish.
 	case d.Spec.Paused:
-		return false, "the hold is about to end", nil
+		return false, "the rollout is about to be released", nil
 	}
 	for _, c := range d.Status.Conditions {
 		if c.Type == appsv1.DeploymentProgressing && c.Status == corev1.ConditionFalse && c.Reason == "ProgressDeadlineExceeded" {
-			return fail("its data is there, and its rollout does not get on: %s: kubectl -n %s describe pods says why", c.Message, d.Namespace)
+			return fail("its connection data is ready, but its rollout is not progressing: %s (see kubectl -n %s describe pods)",
+				c.Message, d.Namespace)
 		}
 	}
 	wanted := int32(1)
@@ -183,13 +187,14 @@ func deploymentStands(d *appsv1.Deployment) (done bool, stands string, err error
 	at := d.Status
 	if at.ObservedGeneration < d.Generation || at.UpdatedReplicas < wanted || at.Replicas > at.UpdatedReplicas ||
 		at.AvailableReplicas < at.UpdatedReplicas {
-		return false, fmt.Sprintf("rolling out: %d of %d pods are new, %d available", at.UpdatedReplicas, wanted, at.AvailableReplicas), nil
+		return false, fmt.Sprintf("rolling out: %d of %d pods updated, %d available", at.UpdatedReplicas, wanted, at.AvailableReplicas), nil
 	}
 	return true, ready.Message, nil
 }
 
-// adopted reports whether annotations ask for adoption: a connection is enough, and 'false' wins.
-func adopted(annotations map[string]string) bool {
+// requestsAdoption reports whether the annotations opt in to adoption. A connection annotation is enough,
+// unless the enabled annotation is 'false'.
+func requestsAdoption(annotations map[string]string) bool {
 	switch strings.ToLower(annotations[radapp.AnnotationEnabled]) {
 	case "true":
 		return true

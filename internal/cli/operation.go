@@ -16,7 +16,7 @@ import (
 )
 
 func operationCommand(f *factory) *cobra.Command {
-	c := &cobra.Command{Use: "operation", Aliases: []string{"operations", "op"}, Short: "Operations: what the control plane does and did"}
+	c := &cobra.Command{Use: "operation", Aliases: []string{"operations", "op"}, Short: "Inspect, cancel and retry operations"}
 	c.AddCommand(operationList(f), operationShow(f), operationLogs(f), operationCancel(f), operationRetry(f))
 	return c
 }
@@ -24,10 +24,10 @@ func operationCommand(f *factory) *cobra.Command {
 func operationList(f *factory) *cobra.Command {
 	var q client.OperationQuery
 	c := &cobra.Command{
-		Use: "list [TYPE NAME | ID]", Aliases: []string{"ls"}, Short: "List operations, of one resource or of all, the latest first",
+		Use: "list [TYPE NAME | ID]", Aliases: []string{"ls"}, Short: "List operations of one or all resources, newest first",
 		Args: cobra.MaximumNArgs(2),
-		Long: `Lists operations, the one accepted last first: those that run and those that ended not long ago (seven
-days unless the control plane is told otherwise).`,
+		Long: `List running and recently finished operations, newest first. By default, the control plane retains
+finished operations for seven days.`,
 		PreRunE: checkTarget,
 		RunE: func(c *cobra.Command, args []string) error {
 			ctx := c.Context()
@@ -39,7 +39,7 @@ days unless the control plane is told otherwise).`,
 				return err
 			}
 			if len(args) > 0 {
-				id, err := mayBeGone(ctx, cp.names, q.Group, args)
+				id, err := resolveOperationTarget(ctx, cp.names, q.Group, args)
 				if err != nil {
 					return err
 				}
@@ -51,35 +51,36 @@ days unless the control plane is told otherwise).`,
 			}
 			t := newTable("OPERATION", "VERB", "RESOURCE", "GROUP", "STATUS", "STARTED", "TOOK")
 			for _, op := range all {
-				t.add(op.Name, op.Verb, nameAndType(op.ResourceID), groupIn(op.ResourceID), standing(op), clock(op.StartTime), took(op))
+				t.add(op.Name, op.Verb, nameAndType(op.ResourceID), groupFromID(op.ResourceID), operationStatus(op),
+					formatTime(op.StartTime), durationText(op))
 			}
 			if q.Limit > 0 && len(all) == q.Limit {
-				t.footer = fmt.Sprintf("The latest %d; --limit 0 lists all.", q.Limit)
+				t.footer = fmt.Sprintf("Showing the latest %d. Use --limit 0 to list all.", q.Limit)
 			}
-			return showList(f.term, all, t, "There are no such operations.")
+			return showList(f.term, all, t, "No operations found.")
 		},
 	}
-	c.Flags().StringVarP(&q.Group, "group", "g", "", "resource group (all groups unless set)")
-	c.Flags().BoolVar(&q.Live, "live", false, "only those that have not ended")
-	c.Flags().IntVar(&q.Limit, "limit", 50, "list so many at most (0: all)")
+	c.Flags().StringVarP(&q.Group, "group", "g", "", "resource group (default: all groups)")
+	c.Flags().BoolVar(&q.Live, "live", false, "show only unfinished operations")
+	c.Flags().IntVar(&q.Limit, "limit", 50, "maximum number of operations to list (0 for all)")
 	return c
 }
 
-// mayBeGone is the id that TYPE NAME or an id means, also of a resource that is not there any more: with a
-// group it is not asked for.
-func mayBeGone(ctx context.Context, res *resolver, group string, args []string) (core.ID, error) {
+// resolveOperationTarget resolves TYPE NAME or an id to a resource id. With a group or an id it does not look
+// the resource up, so it also works for deleted resources.
+func resolveOperationTarget(ctx context.Context, res *resolver, group string, args []string) (core.ID, error) {
 	id, t, err := res.target(ctx, group, args)
 	if core.IsCode(err, core.CodeNotFound) && len(args) == 2 && t.Name != "" {
-		return id, fmt.Errorf("%w; what is gone is named with --group, or by its id", err)
+		return id, fmt.Errorf("%w; for a deleted resource, specify --group or use its id", err)
 	}
 	return id, err
 }
 
 func operationShow(f *factory) *cobra.Command {
 	return &cobra.Command{
-		Use: "show OPERATION", Aliases: []string{"get"}, Short: "Show an operation, and why it failed", Args: cobra.ExactArgs(1),
+		Use: "show OPERATION", Aliases: []string{"get"}, Short: "Show an operation's status and error", Args: cobra.ExactArgs(1),
 		RunE: f.connected(func(ctx context.Context, cp *controlPlane, args []string) error {
-			op, err := cp.names.oneOperation(ctx, args[0])
+			op, err := cp.names.findOperation(ctx, args[0])
 			if err != nil {
 				return err
 			}
@@ -93,13 +94,13 @@ func operationText(op arm.Operation) string {
 		"Operation", op.Name,
 		"Resource", op.ResourceID,
 		"Verb", op.Verb,
-		"Status", standing(op),
-		"Started", clock(op.StartTime),
-		"Ended", clockOf(op.EndTime),
-		"Took", took(op),
-		"Deadline", deadline(op),
-		"Attempts", attempts(op),
-		"Waited for by", op.Parent,
+		"Status", operationStatus(op),
+		"Started", formatTime(op.StartTime),
+		"Ended", formatOptionalTime(op.EndTime),
+		"Took", durationText(op),
+		"Deadline", deadlineText(op),
+		"Attempts", attemptsText(op),
+		"Parent", op.Parent,
 	)
 	if e := op.Error; e != nil {
 		out += "Error: " + errorText(e.Message, core.ErrorFromWire(e).Details)
@@ -107,27 +108,27 @@ func operationText(op arm.Operation) string {
 	return out
 }
 
-// standing is the status, with what it waits for.
-func standing(op arm.Operation) string {
+// operationStatus formats the status of an operation, including what it is waiting for.
+func operationStatus(op arm.Operation) string {
 	switch {
 	case op.CancelRequested != nil && op.EndTime == nil:
 		return op.Status + " (cancel requested)"
 	case op.Parked:
-		return fmt.Sprintf("%s (waits for %s)", op.Status, count(op.Children, "operation"))
+		return fmt.Sprintf("%s (waiting for %s)", op.Status, pluralize(op.Children, "operation"))
 	}
 	return op.Status
 }
 
-func clock(t time.Time) string { return t.Local().Format(time.DateTime) }
+func formatTime(t time.Time) string { return t.Local().Format(time.DateTime) }
 
-func clockOf(t *time.Time) string {
+func formatOptionalTime(t *time.Time) string {
 	if t == nil {
 		return ""
 	}
-	return clock(*t)
+	return formatTime(*t)
 }
 
-func took(op arm.Operation) string {
+func durationText(op arm.Operation) string {
 	if op.EndTime == nil {
 		return ""
 	}
@@ -141,16 +142,16 @@ func took(op arm.Operation) string {
 	return d.Round(time.Second).String()
 }
 
-// deadline matters while it has not passed.
-func deadline(op arm.Operation) string {
+// deadlineText formats the deadline of an operation, or returns "" if the operation has finished.
+func deadlineText(op arm.Operation) string {
 	if op.EndTime != nil {
 		return ""
 	}
-	return clockOf(op.Deadline)
+	return formatOptionalTime(op.Deadline)
 }
 
-// attempts matter when there were several.
-func attempts(op arm.Operation) string {
+// attemptsText formats the number of attempts, or returns "" if there was no retry.
+func attemptsText(op arm.Operation) string {
 	if op.Attempts < 2 {
 		return ""
 	}
@@ -160,19 +161,19 @@ func attempts(op arm.Operation) string {
 func operationLogs(f *factory) *cobra.Command {
 	var follow bool
 	c := &cobra.Command{
-		Use: "logs OPERATION", Aliases: []string{"log"}, Short: "Show what an operation said while it ran", Args: cobra.ExactArgs(1),
+		Use: "logs OPERATION", Aliases: []string{"log"}, Short: "Show the log of an operation", Args: cobra.ExactArgs(1),
 		RunE: f.connected(func(ctx context.Context, cp *controlPlane, args []string) error {
-			op, err := cp.names.oneOperation(ctx, args[0])
+			op, err := cp.names.findOperation(ctx, args[0])
 			if err != nil {
 				return err
 			}
 			if follow && f.term.output != "table" {
-				return usagef("--follow shows lines as they come: leave out --output")
+				return usagef("--follow cannot be used with --output")
 			}
 			return showLogs(ctx, cp, op, follow)
 		}),
 	}
-	c.Flags().BoolVarP(&follow, "follow", "f", false, "go on until the operation has ended")
+	c.Flags().BoolVarP(&follow, "follow", "f", false, "stream the log until the operation finishes")
 	return c
 }
 
@@ -182,7 +183,7 @@ func showLogs(ctx context.Context, cp *controlPlane, op arm.Operation, follow bo
 		if err != nil {
 			return err
 		}
-		return cp.term.show(view{data: orEmpty(all), text: cmp.Or(logText(all), "It has said nothing.")})
+		return cp.term.show(view{data: orEmpty(all), text: cmp.Or(logText(all), "The operation has no log messages.")})
 	}
 	op, err := operationLog{api: cp.api, operation: op.Name}.follow(ctx, func(messages []arm.OperationMessage) error {
 		_, err := fmt.Fprint(cp.term.Out, printable(logText(messages)))
@@ -191,18 +192,18 @@ func showLogs(ctx context.Context, cp *controlPlane, op arm.Operation, follow bo
 	if err != nil {
 		return err
 	}
-	return endedAs(op)
+	return operationError(op)
 }
 
-// endedAs is the error of an operation that did not succeed.
-func endedAs(op arm.Operation) error {
+// operationError returns the error of a finished operation, or nil if it succeeded.
+func operationError(op arm.Operation) error {
 	if core.State(op.Status) == core.StateSucceeded {
 		return nil
 	}
 	if op.Error != nil {
 		return core.ErrorFromWire(op.Error)
 	}
-	return core.Errorf(core.CodeInternal, "operation %s ended as %s, without a reason", op.Name, op.Status)
+	return core.Errorf(core.CodeInternal, "operation %s finished as %s without an error message", op.Name, op.Status)
 }
 
 func logText(messages []arm.OperationMessage) string {
@@ -215,12 +216,14 @@ func logText(messages []arm.OperationMessage) string {
 
 func operationCancel(f *factory) *cobra.Command {
 	return &cobra.Command{
-		Use: "cancel OPERATION", Short: "End an operation before its time, and wait for its end", Args: cobra.ExactArgs(1),
-		Long: `Asks for the end of an operation and waits for it. One that no worker has begun ends at once. One that a
-worker is at ends at the next point where it can: what its recipe has made is recorded, is kept, and goes
-when the resource is deleted or is taken up by the next write.`,
+		Use: "cancel OPERATION", Short: "Cancel an operation and wait for it to stop", Args: cobra.ExactArgs(1),
+		Long: `Cancel an operation and wait for it to stop. A queued operation stops immediately, and a running one
+at the next safe point.
+
+Anything that its recipe has already created is recorded and retained. It is reused by the next
+update of the resource, or deleted with the resource.`,
 		RunE: f.connected(func(ctx context.Context, cp *controlPlane, args []string) error {
-			op, err := cp.names.oneOperation(ctx, args[0])
+			op, err := cp.names.findOperation(ctx, args[0])
 			if err != nil {
 				return err
 			}
@@ -232,24 +235,25 @@ when the resource is deleted or is taken up by the next write.`,
 				return err
 			}
 			if core.State(op.Status) != core.StateCanceled {
-				return core.Errorf(core.CodeConflict, "operation %s ended as %s before it could be canceled", op.Name, op.Status)
+				return core.Errorf(core.CodeConflict, "operation %s finished as %s before it could be canceled", op.Name, op.Status)
 			}
-			return f.term.done(op, "Operation %s on %s is canceled.", op.Name, nameAndType(op.ResourceID))
+			return f.term.showResult(op, "Operation %s on %s canceled.", op.Name, nameAndType(op.ResourceID))
 		}),
 	}
 }
 
 func operationRetry(f *factory) *cobra.Command {
 	return &cobra.Command{
-		Use: "retry OPERATION", Short: "Do again what an operation failed at", Args: cobra.ExactArgs(1),
-		Long: `Repeats the failed or canceled operation that a resource ended with, as a new one, and waits for it: a write
-with the properties as they are stored, sensitive ones included; or the deletion.`,
+		Use: "retry OPERATION", Short: "Retry a failed or canceled operation", Args: cobra.ExactArgs(1),
+		Long: `Retry a resource's last operation if it failed or was canceled, and wait for the result. The retry
+is a new operation that repeats the deletion, or repeats the write with the stored properties,
+including sensitive ones.`,
 		RunE: f.connected(func(ctx context.Context, cp *controlPlane, args []string) error {
-			op, err := cp.names.oneOperation(ctx, args[0])
+			op, err := cp.names.findOperation(ctx, args[0])
 			if err != nil {
 				return err
 			}
-			again, err := cp.api.Retry(ctx, op.Name)
+			retried, err := cp.api.Retry(ctx, op.Name)
 			if err != nil {
 				return err
 			}
@@ -257,14 +261,14 @@ with the properties as they are stored, sensitive ones included; or the deletion
 			if core.Verb(op.Verb) == core.VerbDelete {
 				what = "deleting " + nameAndType(op.ResourceID)
 			}
-			again, err = cp.awaitOperation(ctx, what, again.Name)
+			retried, err = cp.awaitOperation(ctx, what, retried.Name)
 			if err == nil {
-				err = endedAs(again)
+				err = operationError(retried)
 			}
 			if err != nil {
 				return err
 			}
-			return f.term.done(again, "%s: done, by operation %s.", capital(what), again.Name)
+			return f.term.showResult(retried, "%s succeeded (operation %s).", capitalize(what), retried.Name)
 		}),
 	}
 }

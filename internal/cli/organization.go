@@ -22,9 +22,10 @@ func ownersOf(o arm.Organization) string {
 
 func organizationsCommand(f *factory) *cobra.Command {
 	c := &cobra.Command{
-		Use: "organizations", Aliases: []string{"organization", "org", "orgs"}, Short: "Organizations: who works together on projects",
-		Long: `An organization has members, at least one of them an owner. Members work with its projects; owners also say who is
-in it. To whoever is no member, it does not exist. An administrator of the platform acts as an owner everywhere.`,
+		Use: "organizations", Aliases: []string{"organization", "org", "orgs"}, Short: "Manage organizations and their members",
+		Long: `An organization has members, at least one of whom is an owner. Members can work with its projects,
+and owners can also manage its membership. An organization is invisible to non-members. Platform
+administrators act as owners of every organization.`,
 	}
 	c.AddCommand(organizationsCreate(f), organizationsList(f), organizationsGet(f), organizationsDelete(f), membersCommand(f))
 	return c
@@ -34,13 +35,13 @@ func organizationsCreate(f *factory) *cobra.Command {
 	var in arm.OrganizationRequest
 	c := &cobra.Command{
 		Use: "create ID", Short: "Create an organization", Args: cobra.ExactArgs(1),
-		Long: `Creates an organization, which takes an administrator of the platform: whoever is in one may run programs in the
-cluster. Its id is not given out again, also not after it was deleted.`,
+		Long: `Create an organization. Only platform administrators can do this, because members of an organization
+can run workloads in the cluster. The id cannot be reused, even after the organization is deleted.`,
 		Example: `  radial organizations create acme --name "Acme Inc." --owner user:ann@example.com`,
 		PreRunE: checkName("organization"),
 		RunE: func(c *cobra.Command, args []string) error {
 			if in.Owner != "" {
-				kind, name, err := principalOf(in.Owner)
+				kind, name, err := parsePrincipal(in.Owner)
 				if err != nil {
 					return err
 				}
@@ -50,17 +51,17 @@ cluster. Its id is not given out again, also not after it was deleted.`,
 			if err := callProjectAPI(c.Context(), f, http.MethodPost, "/organizations/"+args[0], nil, in, &o); err != nil {
 				return err
 			}
-			return f.term.done(o, "Organization %q is there, owned by %s.", o.ID, ownersOf(o))
+			return f.term.showResult(o, "Organization %q created, owned by %s.", o.ID, ownersOf(o))
 		},
 	}
-	c.Flags().StringVar(&in.DisplayName, "name", "", "name for people")
-	c.Flags().StringVar(&in.Owner, "owner", "", "its first owner: user:NAME, group:NAME or serviceaccount:NAMESPACE/NAME (you unless set)")
+	c.Flags().StringVar(&in.DisplayName, "name", "", "display name")
+	c.Flags().StringVar(&in.Owner, "owner", "", "first owner: user:NAME, group:NAME or serviceaccount:NAMESPACE/NAME (default: you)")
 	return c
 }
 
 func organizationsList(f *factory) *cobra.Command {
 	return &cobra.Command{
-		Use: "list", Aliases: []string{"ls"}, Short: "List the organizations that you are in", Args: cobra.NoArgs,
+		Use: "list", Aliases: []string{"ls"}, Short: "List your organizations", Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			var list arm.Page[arm.Organization]
 			if err := callProjectAPI(c.Context(), f, http.MethodGet, "/organizations", nil, nil, &list); err != nil {
@@ -71,7 +72,7 @@ func organizationsList(f *factory) *cobra.Command {
 				t.add(o.ID, o.DisplayName, o.Role, ownersOf(o))
 			}
 			return showList(f.term, list.Value, t,
-				"You are in no organization: an owner of one, or an administrator of the platform, can make you a member.")
+				"You are not a member of any organization. Ask an organization owner or a platform administrator to add you.")
 		},
 	}
 }
@@ -111,7 +112,7 @@ func organizationsDelete(f *factory) *cobra.Command {
 			if err := callProjectAPI(c.Context(), f, http.MethodDelete, "/organizations/"+args[0], nil, nil, nil); err != nil {
 				return err
 			}
-			return f.term.done(map[string]string{"deleted": args[0]}, "Organization %q is deleted; its id is not given out again.", args[0])
+			return f.term.showResult(map[string]string{"deleted": args[0]}, "Organization %q deleted. Its id cannot be reused.", args[0])
 		},
 	}
 	confirmFlag(c, &yes)
@@ -119,7 +120,7 @@ func organizationsDelete(f *factory) *cobra.Command {
 }
 
 func membersCommand(f *factory) *cobra.Command {
-	c := &cobra.Command{Use: "members", Aliases: []string{"member"}, Short: "Who is in an organization"}
+	c := &cobra.Command{Use: "members", Aliases: []string{"member"}, Short: "Manage the members of an organization"}
 	list := &cobra.Command{
 		Use: "list ORGANIZATION", Aliases: []string{"ls"}, Short: "List the members of an organization", Args: cobra.ExactArgs(1),
 		PreRunE: checkName("organization"),
@@ -131,9 +132,9 @@ func membersCommand(f *factory) *cobra.Command {
 			return f.term.show(view{data: orEmpty(all.Value), table: memberTable(all.Value)})
 		},
 	}
-	c.AddCommand(list, memberChange(f, "add ORGANIZATION PRINCIPAL", "Make somebody a member", http.MethodPost),
-		memberChange(f, "set ORGANIZATION PRINCIPAL", "Give a member another role", http.MethodPut),
-		memberChange(f, "remove ORGANIZATION PRINCIPAL", "Take somebody out of an organization", http.MethodDelete))
+	c.AddCommand(list, memberChange(f, "add ORGANIZATION PRINCIPAL", "Add a member to an organization", http.MethodPost),
+		memberChange(f, "set ORGANIZATION PRINCIPAL", "Change a member's role", http.MethodPut),
+		memberChange(f, "remove ORGANIZATION PRINCIPAL", "Remove a member from an organization", http.MethodDelete))
 	return c
 }
 
@@ -145,19 +146,19 @@ func memberChange(f *factory, use, short, method string) *cobra.Command {
 			"PRINCIPAL", "user:bob@example.com"),
 		PreRunE: checkName("organization"),
 		RunE: func(c *cobra.Command, args []string) error {
-			kind, name, err := principalOf(args[1])
+			kind, name, err := parsePrincipal(args[1])
 			if err != nil {
 				return err
 			}
 			principal := kind + ":" + name
-			path, said := "/organizations/"+args[0]+"/members", "%s is %s of organization %q."
+			path, format := "/organizations/"+args[0]+"/members", "%s has the %s role in organization %q."
 			var body any
 			switch method {
 			case http.MethodPost:
 				body = map[string]string{"principal": principal, "role": role}
 			case http.MethodPut:
 				if role == "" {
-					return usagef("--role is needed: owner or member")
+					return usagef("--role is required: owner or member")
 				}
 				body = map[string]string{"role": role}
 			}
@@ -169,18 +170,18 @@ func memberChange(f *factory, use, short, method string) *cobra.Command {
 				return err
 			}
 			if method == http.MethodDelete {
-				return f.term.done(o, "%s is no member of organization %q any more.", principal, args[0])
+				return f.term.showResult(o, "Removed %s from organization %q.", principal, args[0])
 			}
 			for _, m := range o.Members {
 				if m.Principal == principal {
 					role = m.Role
 				}
 			}
-			return f.term.done(o, said, principal, role, args[0])
+			return f.term.showResult(o, format, principal, role, args[0])
 		},
 	}
 	if method != http.MethodDelete {
-		c.Flags().StringVar(&role, "role", "", "owner or member (a new one is a member unless set)")
+		c.Flags().StringVar(&role, "role", "", "role to assign: owner or member (default for new members: member)")
 	}
 	return c
 }

@@ -29,48 +29,49 @@ type parameterOptions struct {
 }
 
 func (o *parameterOptions) addFlags(c *cobra.Command) {
-	c.Flags().StringArrayVarP(&o.parameters, "parameters", "p", nil, "name=value, name=@file or @file; may be repeated")
-	c.Flags().StringArrayVar(&o.files, "parameters-file", nil, "file of parameters, as -p @file; may be repeated")
+	c.Flags().StringArrayVarP(&o.parameters, "parameters", "p", nil,
+		"template parameter as name=value or name=@file, or a parameters file as @file (may be repeated)")
+	c.Flags().StringArrayVar(&o.files, "parameters-file", nil, "parameters file, equivalent to -p @file (may be repeated)")
 }
 
-// given are the inputs of a deployment.
-type given struct {
+// templateInputs are the parameter values and extension configurations of a deployment.
+type templateInputs struct {
 	parameters map[string]any
 	extensions map[string]map[string]any
 }
 
-// set gives a parameter a value in the place of an earlier one, however that was written.
-func (g *given) set(name string, v any) {
+// set sets a parameter, replacing any earlier value. Names are case-insensitive.
+func (g *templateInputs) set(name string, v any) {
 	maps.DeleteFunc(g.parameters, func(k string, _ any) bool { return strings.EqualFold(k, name) })
 	g.parameters[name] = v
 }
 
-func (g *given) has(name string) bool {
+func (g *templateInputs) has(name string) bool {
 	return slices.ContainsFunc(slices.Collect(maps.Keys(g.parameters)), func(k string) bool { return strings.EqualFold(k, name) })
 }
 
 // readTemplate reads a template from a file or from standard input, and gathers its inputs.
-func readTemplate(ctx context.Context, f *factory, file string, o parameterOptions) ([]byte, given, error) {
+func readTemplate(ctx context.Context, f *factory, file string, o parameterOptions) ([]byte, templateInputs, error) {
 	if strings.EqualFold(filepath.Ext(file), ".bicep") {
-		return nil, given{}, usagef("%s is a source of Bicep: compile it first (bicep build %s), and deploy the JSON", file, file)
+		return nil, templateInputs{}, usagef("%s is a Bicep source file: compile it first (bicep build %s) and deploy the JSON", file, file)
 	}
 	text, err := readLimited(file, f.term.In)
 	if err != nil {
-		return nil, given{}, fmt.Errorf("the template cannot be read: %w", err)
+		return nil, templateInputs{}, fmt.Errorf("cannot read the template: %w", err)
 	}
 	if file == "-" && len(bytes.TrimSpace(text)) == 0 {
-		return nil, given{}, usagef("standard input is empty: it must hold the template")
+		return nil, templateInputs{}, usagef("standard input is empty: expected a template")
 	}
 	t, err := template.Parse(text)
 	if err != nil {
-		return nil, given{}, fmt.Errorf("%s: %w", file, err)
+		return nil, templateInputs{}, fmt.Errorf("%s: %w", file, err)
 	}
 	g, err := deployParameters(ctx, f, t, o)
 	return text, g, err
 }
 
 // templateProperties returns the properties that the requests for deployments and for stacks share.
-func templateProperties(text []byte, g given) map[string]any {
+func templateProperties(text []byte, g templateInputs) map[string]any {
 	properties := map[string]any{"template": string(text)}
 	if json.Valid(text) {
 		properties["template"] = json.RawMessage(text)
@@ -86,9 +87,9 @@ func templateProperties(text []byte, g given) map[string]any {
 	return properties
 }
 
-// deployParameters gathers the values of parameters, the later over the earlier.
-func deployParameters(ctx context.Context, f *factory, t *template.Template, o parameterOptions) (given, error) {
-	g := given{parameters: map[string]any{}, extensions: map[string]map[string]any{}}
+// deployParameters collects the parameter values. Later values override earlier ones.
+func deployParameters(ctx context.Context, f *factory, t *template.Template, o parameterOptions) (templateInputs, error) {
+	g := templateInputs{parameters: map[string]any{}, extensions: map[string]map[string]any{}}
 	declared := map[string]template.Parameter{}
 	var names []string
 	for _, p := range t.Parameters() {
@@ -96,13 +97,13 @@ func deployParameters(ctx context.Context, f *factory, t *template.Template, o p
 		names = append(names, p.Name)
 	}
 	for _, file := range o.files {
-		if err := parametersFile(f, file, &g); err != nil {
+		if err := readParametersFile(f, file, &g); err != nil {
 			return g, err
 		}
 	}
 	for _, arg := range o.parameters {
 		if file, ok := strings.CutPrefix(arg, "@"); ok {
-			if err := parametersFile(f, file, &g); err != nil {
+			if err := readParametersFile(f, file, &g); err != nil {
 				return g, err
 			}
 			continue
@@ -113,7 +114,7 @@ func deployParameters(ctx context.Context, f *factory, t *template.Template, o p
 		}
 		p, ok := declared[strings.ToLower(name)]
 		if !ok {
-			return g, usagef("the template has no parameter %q%s", name, hasParameters(names))
+			return g, usagef("the template has no parameter %q%s", name, declaredParametersHint(names))
 		}
 		v, err := parameterValue(p, value)
 		if err != nil {
@@ -121,30 +122,30 @@ func deployParameters(ctx context.Context, f *factory, t *template.Template, o p
 		}
 		g.set(p.Name, v)
 	}
-	if err := placeParameters(ctx, f, declared, o, &g); err != nil {
+	if err := setMembershipParameters(ctx, f, declared, o, &g); err != nil {
 		return g, err
 	}
 	var missing []string
 	for _, p := range t.Parameters() {
 		if p.Required && !g.has(p.Name) {
-			missing = append(missing, fmt.Sprintf("%s (%s)", p.Name, cmp.Or(p.Type, "of a type of its own")))
+			missing = append(missing, fmt.Sprintf("%s (%s)", p.Name, cmp.Or(p.Type, "user-defined type")))
 		}
 	}
 	if len(missing) > 0 {
-		return g, usagef("the template has no default for %s: give each a value by -p NAME=VALUE or -p NAME=@FILE, or all of them by -p @FILE",
+		return g, usagef("the template has no default for %s: set values with -p NAME=VALUE, -p NAME=@FILE or -p @FILE",
 			strings.Join(missing, ", "))
 	}
 	return g, nil
 }
 
-func hasParameters(names []string) string {
+func declaredParametersHint(names []string) string {
 	if len(names) == 0 {
 		return ": it has none"
 	}
 	return ": it has " + strings.Join(names, ", ")
 }
 
-// parameterValue reads a value as the template's declaration wants it.
+// parameterValue parses a value according to the parameter's declared type.
 func parameterValue(p template.Parameter, value string) (any, error) {
 	from := "-p " + p.Name
 	if file, ok := strings.CutPrefix(value, "@"); ok {
@@ -166,7 +167,7 @@ func parameterValue(p template.Parameter, value string) (any, error) {
 	case "int":
 		n, err := strconv.ParseInt(strings.TrimSpace(value), 10, 64)
 		if err != nil {
-			return nil, usagef("%s: parameter %s must be a whole number", from, p.Name)
+			return nil, usagef("%s: parameter %s must be an integer", from, p.Name)
 		}
 		return n, nil
 	case "bool":
@@ -178,7 +179,7 @@ func parameterValue(p template.Parameter, value string) (any, error) {
 		}
 		return nil, usagef("%s: parameter %s must be true or false", from, p.Name)
 	}
-	if p.Type == "" { // A type that the template defines may be text.
+	if p.Type == "" { // A user-defined type may be a string.
 		v, err := jsonOrText(value)
 		if err != nil {
 			return nil, usagef("%s: %w", from, err)
@@ -192,11 +193,12 @@ func parameterValue(p template.Parameter, value string) (any, error) {
 	return v, nil
 }
 
-// parametersFile reads a file of parameters. What it refers to is read here: the server has no key vault.
-func parametersFile(f *factory, file string, g *given) error {
+// readParametersFile reads a parameters file. Its references are resolved locally, because the server has no
+// key vault.
+func readParametersFile(f *factory, file string, g *templateInputs) error {
 	raw, err := os.ReadFile(file)
 	if err != nil {
-		return fmt.Errorf("the file of parameters cannot be read: %w", err)
+		return fmt.Errorf("cannot read the parameters file: %w", err)
 	}
 	parsed, err := template.ParseParameters(raw)
 	if err != nil {
@@ -215,11 +217,11 @@ func parametersFile(f *factory, file string, g *given) error {
 	return nil
 }
 
-// externalInput answers what a compiled parameters file asks of where it is used.
+// externalInput resolves an external input of a compiled parameters file.
 func externalInput(getenv func(string) string, name string, d template.InputDefinition) (any, error) {
 	if !strings.EqualFold(d.Kind, "sys.envVar") {
 		return nil, core.Errorf(core.CodeInvalidTemplate,
-			"the external input %q is of kind %q: sys.envVar (a variable of the environment) is what can be read here", name, d.Kind)
+			"external input %q has unsupported kind %q: only sys.envVar (an environment variable) is supported", name, d.Kind)
 	}
 	variable, _ := d.Config.(string)
 	if o, ok := d.Config.(map[string]any); ok {
@@ -227,20 +229,22 @@ func externalInput(getenv func(string) string, name string, d template.InputDefi
 	}
 	v := getenv(variable)
 	if v == "" {
-		return nil, core.Errorf(core.CodeInvalidTemplate, "the external input %q is the environment variable %s, which is not set",
+		return nil, core.Errorf(core.CodeInvalidTemplate, "external input %q refers to environment variable %s, which is not set",
 			name, variable)
 	}
 	return v, nil
 }
 
-// placeParameters gives the parameters environment and application what --environment and --application say;
-// an environment that the template must have and nobody named is the one in use (radial env switch), else the one
-// called default. They may live in another group than what is deployed.
-func placeParameters(ctx context.Context, f *factory, declared map[string]template.Parameter, o parameterOptions, g *given) error {
-	place := func(kind coreKind, name string) error {
+// setMembershipParameters sets the environment and application parameters from --environment and --application.
+// A required environment defaults to the current one (radial env switch), and then to the one named default.
+// Both may be in a different group than the deployment.
+func setMembershipParameters(
+	ctx context.Context, f *factory, declared map[string]template.Parameter, o parameterOptions, g *templateInputs,
+) error {
+	setFromFlag := func(kind coreKind, name string) error {
 		p, ok := declared[kind.noun]
 		if !ok && name != "" {
-			return usagef("--%s is given, and the template has no parameter of that name", kind.noun)
+			return usagef("--%s is set, but the template has no parameter of that name", kind.noun)
 		}
 		if !ok || g.has(kind.noun) {
 			return nil
@@ -254,13 +258,13 @@ func placeParameters(ctx context.Context, f *factory, declared map[string]templa
 			return err
 		}
 		if implied {
-			if name, err = cp.names.environmentInUse(""); err != nil {
+			if name, err = cp.names.environmentOrDefault(""); err != nil {
 				return err
 			}
 		}
 		r, err := cp.names.findKind(ctx, kind, anyGroup, name)
 		if implied && core.IsCode(err, core.CodeNotFound) {
-			return nil // that the parameter has no value is said with all that have none
+			return nil // The caller reports all missing parameters at once.
 		}
 		if err != nil {
 			return err
@@ -271,8 +275,8 @@ func placeParameters(ctx context.Context, f *factory, declared map[string]templa
 		g.set(p.Name, r.id.String())
 		return nil
 	}
-	if err := place(environmentKind, o.environment); err != nil {
+	if err := setFromFlag(environmentKind, o.environment); err != nil {
 		return err
 	}
-	return place(applicationKind, o.application)
+	return setFromFlag(applicationKind, o.application)
 }

@@ -14,13 +14,13 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// projectShown is a project with its status decoded.
-type projectShown struct {
+// projectView is a project with its status decoded.
+type projectView struct {
 	arm.Project
 	Status *v1alpha1.AnkkaProjectStatus `json:"status,omitempty"`
 }
 
-func (p projectShown) status() string {
+func (p projectView) status() string {
 	switch {
 	case p.State == string(core.StateFailed) || p.State == string(core.StateCanceled):
 		return p.State
@@ -32,26 +32,26 @@ func (p projectShown) status() string {
 
 func projectsCommand(f *factory) *cobra.Command {
 	c := &cobra.Command{
-		Use: "projects", Aliases: []string{"project"}, Short: "Projects: where services stand, with secrets of their own",
+		Use: "projects", Aliases: []string{"project"}, Short: "Manage projects and their secrets",
 	}
-	secrets := &cobra.Command{Use: "secrets", Aliases: []string{"secret"}, Short: "The secrets of a project"}
+	secrets := &cobra.Command{Use: "secrets", Aliases: []string{"secret"}, Short: "Manage the secrets of a project"}
 	secrets.AddCommand(secretsSet(f), secretsList(f), secretsDelete(f))
 	c.AddCommand(projectsCreate(f), projectsList(f), projectsGet(f), projectsDelete(f), secrets)
 	return c
 }
 
-// projectFlag names the project of a command. Before the command runs, it checks the project and then the first
-// argument, if there is one, as the name of a noun.
+// projectFlag adds --project. Before the command runs, it validates the project name and the first argument, if
+// any. noun describes that argument in errors.
 func projectFlag(f *factory, c *cobra.Command, project *string, noun string) {
-	c.Flags().StringVarP(project, "project", "p", "", "`project` of the service (RADIAL_PROJECT)")
+	c.Flags().StringVarP(project, "project", "p", "", "`project` to use (default: $RADIAL_PROJECT)")
 	c.PreRunE = func(_ *cobra.Command, args []string) error {
 		if *project = cmp.Or(*project, f.getenv("RADIAL_PROJECT")); *project == "" {
-			return usagef("which project? say so with --project or RADIAL_PROJECT")
+			return usagef("a project is required: set --project or RADIAL_PROJECT")
 		}
-		if err := onlyName("project", *project); err != nil || len(args) == 0 {
+		if err := validateName("project", *project); err != nil || len(args) == 0 {
 			return err
 		}
-		return onlyName(noun, args[0])
+		return validateName(noun, args[0])
 	}
 }
 
@@ -59,32 +59,33 @@ func projectsCreate(f *factory) *cobra.Command {
 	var in arm.ProjectRequest
 	c := &cobra.Command{
 		Use: "create ID", Short: "Create a project", Args: cobra.ExactArgs(1),
-		Long: `Creates a project in an organization, with namespace ankka-<id> in the cluster. Its id is not given out again, also
-not after it was deleted: what it had in the cloud stays there. It names no account and no location; the
-installation has one of each.`,
+		Long: `Create a project in an organization, with the namespace ankka-<id> in the cluster. The project uses
+the installation's cloud account and location.
+
+The id cannot be reused, because a project's cloud resources remain after it is deleted.`,
 		Example: `  radial projects create shop -O acme --name "The shop"`,
 		RunE: func(c *cobra.Command, args []string) error {
 			if in.Organization == "" {
-				return usagef("which organization? say so with --organization")
+				return usagef("--organization is required")
 			}
-			if err := onlyName("project", args[0]); err != nil {
+			if err := validateName("project", args[0]); err != nil {
 				return err
 			}
-			var p projectShown
+			var p projectView
 			if err := callProjectAPI(c.Context(), f, http.MethodPost, "/projects/"+args[0], nil, in, &p); err != nil {
 				return err
 			}
 			if p.State != string(core.StateSucceeded) {
-				return f.term.done(p, "Project %q is kept; the cluster has not taken it yet.", p.ID)
+				return f.term.showResult(p, "Project %q saved, but not yet applied to the cluster.", p.ID)
 			}
-			return f.term.done(p, "Project %q is there, in namespace %s.", p.ID, p.Namespace)
+			return f.term.showResult(p, "Project %q created in namespace %s.", p.ID, p.Namespace)
 		},
 	}
 	flags := c.Flags()
-	flags.StringVarP(&in.Organization, "organization", "O", "", "`organization` that it belongs to")
-	flags.StringVar(&in.DisplayName, "name", "", "name for people")
-	flags.BoolVar(&in.Backups, "backups", false, "it has a database to back up")
-	flags.BoolVar(&in.Keyring, "keyring", false, "it has a keyring")
+	flags.StringVarP(&in.Organization, "organization", "O", "", "`organization` that owns the project")
+	flags.StringVar(&in.DisplayName, "name", "", "display name")
+	flags.BoolVar(&in.Backups, "backups", false, "enable database backups for the project")
+	flags.BoolVar(&in.Keyring, "keyring", false, "enable a keyring for the project")
 	return c
 }
 
@@ -97,7 +98,7 @@ func projectsList(f *factory) *cobra.Command {
 			if organization != "" {
 				query.Set("organization", organization)
 			}
-			var list arm.Page[projectShown]
+			var list arm.Page[projectView]
 			if err := callProjectAPI(c.Context(), f, http.MethodGet, "/projects", query, nil, &list); err != nil {
 				return err
 			}
@@ -105,10 +106,10 @@ func projectsList(f *factory) *cobra.Command {
 			for _, p := range list.Value {
 				t.add(p.ID, p.DisplayName, p.Organization, p.status())
 			}
-			return showList(f.term, list.Value, t, "There are no projects: radial projects create makes one.")
+			return showList(f.term, list.Value, t, "There are no projects. Create one with radial projects create.")
 		},
 	}
-	c.Flags().StringVarP(&organization, "organization", "O", "", "only those of an `organization`")
+	c.Flags().StringVarP(&organization, "organization", "O", "", "filter by `organization`")
 	return c
 }
 
@@ -117,7 +118,7 @@ func projectsGet(f *factory) *cobra.Command {
 		Use: "get ID", Aliases: []string{"show"}, Short: "Show a project", Args: cobra.ExactArgs(1),
 		PreRunE: checkName("project"),
 		RunE: func(c *cobra.Command, args []string) error {
-			var p projectShown
+			var p projectView
 			if err := callProjectAPI(c.Context(), f, http.MethodGet, "/projects/"+args[0], nil, nil, &p); err != nil {
 				return err
 			}
@@ -142,21 +143,21 @@ func projectsDelete(f *factory) *cobra.Command {
 	var yes bool
 	c := &cobra.Command{
 		Use: "delete ID", Aliases: []string{"rm"}, Short: "Delete a project that has no services", Args: cobra.ExactArgs(1),
-		Long: `Deletes a project, which takes an owner of its organization. Its namespace stays with the Secrets in it, and so does
-all that it had in the cloud: nothing of the platform may delete them.`,
+		Long: `Delete a project. You must be an owner of its organization. The project's namespace, the Secrets in
+it and its cloud resources are retained: the platform is not permitted to delete them.`,
 		PreRunE: checkName("project"),
 		RunE: func(c *cobra.Command, args []string) error {
 			if err := f.term.confirm(yes, "Delete project "+args[0]+"?"); err != nil {
 				return err
 			}
-			var going arm.PendingDeletion
-			if err := callProjectAPI(c.Context(), f, http.MethodDelete, "/projects/"+args[0], nil, nil, &going); err != nil {
+			var deletion arm.PendingDeletion
+			if err := callProjectAPI(c.Context(), f, http.MethodDelete, "/projects/"+args[0], nil, nil, &deletion); err != nil {
 				return err
 			}
-			if going.Operation != "" {
-				return f.term.done(going, "Project %q is being deleted.", args[0])
+			if deletion.Operation != "" {
+				return f.term.showResult(deletion, "Project %q is being deleted.", args[0])
 			}
-			return f.term.done(map[string]string{"deleted": args[0]}, "Project %q is deleted; its id is not given out again.", args[0])
+			return f.term.showResult(map[string]string{"deleted": args[0]}, "Project %q deleted. Its id cannot be reused.", args[0])
 		},
 	}
 	confirmFlag(c, &yes)
@@ -168,12 +169,14 @@ func secretsSet(f *factory) *cobra.Command {
 	var o secretOptions
 	c := &cobra.Command{
 		Use: "set NAME [ENTRY=VALUE ...]", Short: "Set entries of a project secret", Args: cobra.MinimumNArgs(1),
-		Long: `Sets entries of a project secret; others stay as they are. Services take them by secretKeyRef. A value can be written
-and replaced, and nobody can read it back here. A value on the command line is seen by others of this machine and
-kept by shells: --from-file reads it from a file, or with - from standard input.
+		Long: `Set entries of a project secret. Other entries are left unchanged. Services refer to entries with
+secretKeyRef. Values can be set and replaced, but not read back.
 
-Where the installation keeps project secrets in its cloud account, entries are only declared here (--declare), and
-their values are set there.`,
+A value on the command line is visible to other users of this machine and is saved in the shell
+history. Use --from-file to read it from a file, or from standard input with -.
+
+If the installation stores project secrets in its cloud account, declare the entries with --declare
+and set their values in that account.`,
 		Example: `  radial projects secrets set stripe -p shop --from-file API_KEY=key.txt
   radial projects secrets set stripe -p shop --remove OLD_KEY`,
 		RunE: func(c *cobra.Command, args []string) error {
@@ -181,35 +184,36 @@ their values are set there.`,
 			if err != nil {
 				return err
 			}
-			var shown projectShown
+			var p projectView
 			if err := callProjectAPI(c.Context(), f, http.MethodPut, "/projects/"+project+"/secrets/"+args[0], nil,
-				map[string]any{"entries": entries}, &shown); err != nil {
+				map[string]any{"entries": entries}, &p); err != nil {
 				return err
 			}
-			for _, sec := range shown.Secrets {
+			for _, sec := range p.Secrets {
 				if sec.Name == args[0] && len(sec.Entries) > 0 {
-					return f.term.done(sec, "Secret %q of project %q has the entries %s.", sec.Name, project, strings.Join(sec.Entries, ", "))
+					return f.term.showResult(sec, "Secret %q of project %q has the entries %s.", sec.Name, project, strings.Join(sec.Entries, ", "))
 				}
 			}
-			return f.term.done(map[string]any{"name": args[0]}, "Secret %q of project %q has no entries.", args[0], project)
+			return f.term.showResult(map[string]any{"name": args[0]}, "Secret %q of project %q has no entries.", args[0], project)
 		},
 	}
 	projectFlag(f, c, &project, "secret")
-	c.Flags().StringArrayVar(&o.files, "from-file", nil, "`ENTRY=FILE`: take a value from a file, - is standard input; may be repeated")
-	c.Flags().StringArrayVar(&o.remove, "remove", nil, "`ENTRY` to remove; may be repeated")
-	c.Flags().StringArrayVar(&o.declare, "declare", nil, "`ENTRY` whose value is kept in the cloud account; may be repeated")
+	c.Flags().StringArrayVar(&o.files, "from-file", nil,
+		"read a value from a file, as `ENTRY=FILE`; use - for standard input (may be repeated)")
+	c.Flags().StringArrayVar(&o.remove, "remove", nil, "`ENTRY` to remove (may be repeated)")
+	c.Flags().StringArrayVar(&o.declare, "declare", nil, "`ENTRY` whose value is stored in the cloud account (may be repeated)")
 	return c
 }
 
 // secretOptions are the flags that change entries of a secret.
 type secretOptions struct{ files, remove, declare []string }
 
-// entries returns the changes that the flags and the ENTRY=VALUE arguments ask for.
+// entries returns the changes requested by the flags and the ENTRY=VALUE arguments.
 func (o secretOptions) entries(args []string, in io.Reader) (map[string]any, error) {
 	entries := map[string]any{}
 	put := func(name string, v any) error {
-		if _, twice := entries[name]; twice {
-			return usagef("entry %s stands twice", name)
+		if _, duplicate := entries[name]; duplicate {
+			return usagef("entry %s is given twice", name)
 		}
 		entries[name] = v
 		return nil
@@ -217,7 +221,7 @@ func (o secretOptions) entries(args []string, in io.Reader) (map[string]any, err
 	for _, arg := range args {
 		name, value, ok := strings.Cut(arg, "=")
 		if !ok || name == "" {
-			return nil, usagef("an entry is written as ENTRY=VALUE") // it may be a value: not repeated
+			return nil, usagef("entries must have the form ENTRY=VALUE") // The argument may be a secret, so it is not quoted.
 		}
 		if err := put(name, value); err != nil {
 			return nil, err
@@ -226,7 +230,7 @@ func (o secretOptions) entries(args []string, in io.Reader) (map[string]any, err
 	for _, f := range o.files {
 		name, path, ok := strings.Cut(f, "=")
 		if !ok || name == "" || path == "" {
-			return nil, usagef("--from-file %q is not ENTRY=FILE", f)
+			return nil, usagef("--from-file %q is not of the form ENTRY=FILE", f)
 		}
 		raw, err := readLimited(path, in)
 		if err != nil {
@@ -247,7 +251,7 @@ func (o secretOptions) entries(args []string, in io.Reader) (map[string]any, err
 		}
 	}
 	if len(entries) == 0 {
-		return nil, usagef("nothing to set: write ENTRY=VALUE, --from-file ENTRY=FILE, --declare ENTRY or --remove ENTRY")
+		return nil, usagef("nothing to set: specify ENTRY=VALUE, --from-file ENTRY=FILE, --declare ENTRY or --remove ENTRY")
 	}
 	return entries, nil
 }
@@ -257,15 +261,15 @@ func secretsList(f *factory) *cobra.Command {
 	c := &cobra.Command{
 		Use: "list", Aliases: []string{"ls"}, Short: "List the secrets of a project, without values", Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
-			var shown projectShown
-			if err := callProjectAPI(c.Context(), f, http.MethodGet, "/projects/"+project, nil, nil, &shown); err != nil {
+			var p projectView
+			if err := callProjectAPI(c.Context(), f, http.MethodGet, "/projects/"+project, nil, nil, &p); err != nil {
 				return err
 			}
 			t := newTable("SECRET", "ENTRIES")
-			for _, sec := range shown.Secrets {
+			for _, sec := range p.Secrets {
 				t.add(sec.Name, strings.Join(sec.Entries, ", "))
 			}
-			return showList(f.term, shown.Secrets, t, "The project has no secrets.")
+			return showList(f.term, p.Secrets, t, "The project has no secrets.")
 		},
 	}
 	projectFlag(f, c, &project, "secret")
@@ -276,7 +280,7 @@ func secretsDelete(f *factory) *cobra.Command {
 	var project string
 	var yes bool
 	c := &cobra.Command{
-		Use: "delete NAME", Aliases: []string{"rm"}, Short: "Take a secret and its entries from a project", Args: cobra.ExactArgs(1),
+		Use: "delete NAME", Aliases: []string{"rm"}, Short: "Delete a project secret and its entries", Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			if err := f.term.confirm(yes, "Delete secret "+args[0]+" of project "+project+"?"); err != nil {
 				return err
@@ -284,7 +288,7 @@ func secretsDelete(f *factory) *cobra.Command {
 			if err := callProjectAPI(c.Context(), f, http.MethodDelete, "/projects/"+project+"/secrets/"+args[0], nil, nil, nil); err != nil {
 				return err
 			}
-			return f.term.done(map[string]string{"deleted": args[0]}, "Secret %q of project %q is deleted.", args[0], project)
+			return f.term.showResult(map[string]string{"deleted": args[0]}, "Secret %q of project %q deleted.", args[0], project)
 		},
 	}
 	projectFlag(f, c, &project, "secret")

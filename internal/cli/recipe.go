@@ -21,48 +21,49 @@ type recipeOptions struct{ environment, group string }
 func recipeCommand(f *factory) *cobra.Command {
 	o := &recipeOptions{}
 	c := &cobra.Command{
-		Use: "recipe", Aliases: []string{"recipes"}, Short: "Recipes: what provisions the resources of a type in an environment",
+		Use: "recipe", Aliases: []string{"recipes"}, Short: "Manage the recipes that provision resources in an environment",
 	}
 	c.PersistentFlags().StringVarP(&o.environment, "environment", "e", "",
-		"environment, by name or id (the one in use, see radial env switch; else default)")
-	c.PersistentFlags().StringVarP(&o.group, "group", "g", "", "resource group of the environment (any unless set)")
+		"environment name or id (default: the one set by radial env switch, or \"default\")")
+	c.PersistentFlags().StringVarP(&o.group, "group", "g", "", "resource group of the environment (default: search all groups)")
 	c.AddCommand(recipeList(f, o), recipeShow(f, o), recipeRegister(f, o), recipeUnregister(f, o), recipePublish(f))
 	return c
 }
 
-// registered is one recipe of an environment.
-type registered struct {
+// registeredRecipe is one recipe of an environment.
+type registeredRecipe struct {
 	Name         string `json:"name"`
 	ResourceType string `json:"resourceType"`
 	setup.Template
 }
 
-// registrations reads the recipes of an environment, in the order of type and name.
-func registrations(env *arm.Resource) []registered {
-	all := []registered{}
+// registrations returns the recipes of an environment, sorted by type and name.
+func registrations(env *arm.Resource) []registeredRecipe {
+	all := []registeredRecipe{}
 	types, _ := env.Properties["recipes"].(map[string]any)
 	for resourceType, v := range types {
 		byName, _ := v.(map[string]any)
 		for name, v := range byName {
 			entry, _ := v.(map[string]any)
-			all = append(all, registered{Name: name, ResourceType: resourceType, Template: setup.TemplateOf(entry)})
+			all = append(all, registeredRecipe{Name: name, ResourceType: resourceType, Template: setup.TemplateOf(entry)})
 		}
 	}
-	slices.SortFunc(all, func(a, b registered) int {
+	slices.SortFunc(all, func(a, b registeredRecipe) int {
 		return cmp.Or(cmp.Compare(a.ResourceType, b.ResourceType), cmp.Compare(a.Name, b.Name))
 	})
 	return all
 }
 
-// environmentForRecipes finds the environment of -e, which must be of the kind that holds recipes itself.
-func environmentForRecipes(ctx context.Context, res *resolver, o *recipeOptions) (resolved, error) {
-	name, err := res.environmentInUse(o.environment)
+// environmentForRecipes finds the environment selected by -e. It rejects environment types that use recipe
+// packs.
+func environmentForRecipes(ctx context.Context, res *resolver, o *recipeOptions) (resolvedResource, error) {
+	name, err := res.environmentOrDefault(o.environment)
 	if err != nil {
-		return resolved{}, err
+		return resolvedResource{}, err
 	}
 	env, err := res.findKind(ctx, environmentKind, o.group, name)
 	if err == nil && !strings.EqualFold(env.id.Type(), setup.EnvironmentType) {
-		return env, usagef("environment %q is a %s: its recipes are in the recipe packs that it names, not in itself (radial resource show %s)",
+		return env, usagef("environment %q has type %s, which gets its recipes from recipe packs (see radial resource show %s)",
 			env.Name, env.id.Type(), env.id)
 	}
 	return env, err
@@ -81,13 +82,14 @@ func recipeList(f *factory, o *recipeOptions) *cobra.Command {
 			for _, r := range all {
 				t.add(r.Name, r.ResourceType, r.Kind, r.Path)
 			}
-			return showList(f.term, all, t, fmt.Sprintf("No recipes are registered in environment %q: radial recipe register adds one.", env.Name))
+			return showList(f.term, all, t,
+				fmt.Sprintf("No recipes are registered in environment %q. Add one with radial recipe register.", env.Name))
 		}),
 	}
 }
 
 func recipeShow(f *factory, o *recipeOptions) *cobra.Command {
-	var of string
+	var typeName string
 	c := &cobra.Command{
 		Use: "show NAME --resource-type TYPE", Short: "Show a recipe", Args: cobra.ExactArgs(1),
 		RunE: f.connected(func(ctx context.Context, cp *controlPlane, args []string) error {
@@ -95,7 +97,7 @@ func recipeShow(f *factory, o *recipeOptions) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			r, err := oneRecipe(ctx, cp.names, env.Resource, of, args[0])
+			r, err := findRecipe(ctx, cp.names, env.Resource, typeName, args[0])
 			if err != nil {
 				return err
 			}
@@ -115,64 +117,66 @@ func recipeShow(f *factory, o *recipeOptions) *cobra.Command {
 			return f.term.show(view{data: r, text: fields(pairs...)})
 		}),
 	}
-	typeFlag(c, &of)
+	typeFlag(c, &typeName)
 	return c
 }
 
-// oneRecipe finds a recipe by name, and by type where the name is not the only one.
-func oneRecipe(ctx context.Context, res *resolver, env *arm.Resource, of, name string) (registered, error) {
-	if of != "" {
-		t, err := res.typeNamed(ctx, of)
+// findRecipe finds a recipe by name. typeName may be empty if the name is unique.
+func findRecipe(ctx context.Context, res *resolver, env *arm.Resource, typeName, name string) (registeredRecipe, error) {
+	if typeName != "" {
+		t, err := res.findType(ctx, typeName)
 		if err != nil {
-			return registered{}, err
+			return registeredRecipe{}, err
 		}
-		of = t.Name
+		typeName = t.Name
 	}
-	var found []registered
+	var found []registeredRecipe
 	var names []string
 	for _, r := range registrations(env) {
 		names = append(names, r.Name)
-		if strings.EqualFold(r.Name, name) && (of == "" || strings.EqualFold(r.ResourceType, of)) {
+		if strings.EqualFold(r.Name, name) && (typeName == "" || strings.EqualFold(r.ResourceType, typeName)) {
 			found = append(found, r)
 		}
 	}
 	switch {
 	case len(found) == 1:
 		return found[0], nil
-	case len(found) == 0 && of != "":
-		return registered{}, core.Errorf(core.CodeNotFound,
-			"environment %q has no recipe %q for %s (radial recipe list -e %s shows what there is)", env.Name, name, of, env.Name)
+	case len(found) == 0 && typeName != "":
+		return registeredRecipe{}, core.Errorf(core.CodeNotFound,
+			"environment %q has no recipe %q for %s (see radial recipe list -e %s)", env.Name, name, typeName, env.Name)
 	case len(found) == 0:
-		return registered{}, notFound("recipe", name, names, "radial recipe list -e "+env.Name)
+		return registeredRecipe{}, notFound("recipe", name, names, "radial recipe list -e "+env.Name)
 	}
 	var types []string
 	for _, r := range found {
 		types = append(types, r.ResourceType)
 	}
-	return registered{}, usagef("recipe %q is registered for more than one type: say which with --resource-type, of %s",
+	return registeredRecipe{}, usagef("recipe %q is registered for more than one type: set --resource-type to one of %s",
 		name, strings.Join(types, ", "))
 }
 
 func recipeRegister(f *factory, o *recipeOptions) *cobra.Command {
-	var of string
+	var typeName string
 	var t setup.Template
 	var parameters []string
 	c := &cobra.Command{
 		Use:   "register NAME --resource-type TYPE --template-path PATH",
-		Short: "Register a recipe, or change the one that has the name",
-		Long: `Registers a recipe in an environment. Resources of the type use the recipe named default unless they name
-another. The path is an OCI reference, host/repository:tag or host/repository@sha256:..., or in developer
-mode a file:// URL.`,
+		Short: "Register or update a recipe",
+		Long: `Register a recipe in an environment. Resources of the type use the recipe named "default" unless
+they specify another.
+
+The template path is an OCI reference (host/repository:tag or host/repository@sha256:...). In
+developer mode it can also be a file:// URL.`,
 		Example: `  radial recipe register default --resource-type Applications.Datastores/redisCaches \
     --template-path registry.example.com/recipes/redis:1.0 -p memory=256Mi`,
 		Args: cobra.ExactArgs(1),
 		RunE: f.connected(func(ctx context.Context, cp *controlPlane, args []string) error {
-			known, err := cp.names.typeNamed(ctx, of)
+			known, err := cp.names.findType(ctx, typeName)
 			if err != nil {
 				return err
 			}
 			t.Parameters = map[string]any{}
-			if err := assign("parameters", t.Parameters, parameters); err != nil {
+			if err := assign("parameter", t.Parameters, parameters); err != nil {
 				return err
 			}
 			env, err := environmentForRecipes(ctx, cp.names, o)
@@ -180,56 +184,58 @@ mode a file:// URL.`,
 				return err
 			}
 			r := setup.Registration{ResourceType: known.Name, Name: args[0], Template: t}
-			err = setup.Change(ctx, cp.api, env.id, setup.CoreVersion, func(env *arm.Resource) bool { return setup.Register(env, r, true) })
+			err = setup.UpdateEnvironment(ctx, cp.api, env.id, setup.CoreVersion,
+				func(env *arm.Resource) bool { return setup.Register(env, r, true) })
 			if err != nil {
 				return err
 			}
-			return f.term.done(r, "Recipe %q registered for %s in environment %q.", args[0], known.Name, env.id.Name())
+			return f.term.showResult(r, "Recipe %q registered for %s in environment %q.", args[0], known.Name, env.id.Name())
 		}),
 	}
-	typeFlag(c, &of)
-	c.Flags().StringVar(&t.Kind, "template-kind", "template", "kind of template: template (ARM JSON) or bicep, which is compiled to it")
-	c.Flags().StringVar(&t.Path, "template-path", "", "where the template lies")
+	typeFlag(c, &typeName)
+	c.Flags().StringVar(&t.Kind, "template-kind", "template", "kind of template: template (ARM JSON) or bicep (compiled to ARM JSON)")
+	c.Flags().StringVar(&t.Path, "template-path", "", "location of the template: an OCI reference, or a file:// URL in developer mode")
 	c.Flags().StringVar(&t.Version, "template-version", "", "version of the template, for kinds that have one")
-	c.Flags().BoolVar(&t.PlainHTTP, "plain-http", false, "speak to the registry without TLS")
-	c.Flags().StringArrayVarP(&parameters, "parameter", "p", nil, "one parameter, as name=value; the value may be JSON (may be repeated)")
-	required(c, "resource-type", "template-path")
+	c.Flags().BoolVar(&t.PlainHTTP, "plain-http", false, "connect to the registry without TLS")
+	c.Flags().StringArrayVarP(&parameters, "parameter", "p", nil, "recipe parameter as name=value; the value may be JSON (may be repeated)")
+	requireFlags(c, "resource-type", "template-path")
 	return c
 }
 
 func recipeUnregister(f *factory, o *recipeOptions) *cobra.Command {
-	var of string
+	var typeName string
 	c := &cobra.Command{
-		Use: "unregister NAME --resource-type TYPE", Short: "Take a recipe out of an environment", Args: cobra.ExactArgs(1),
-		Long: `Takes a recipe out of an environment. What it has provisioned stays, and is still deleted with its resource.`,
+		Use: "unregister NAME --resource-type TYPE", Short: "Remove a recipe from an environment", Args: cobra.ExactArgs(1),
+		Long: `Remove a recipe from an environment. Anything that it has provisioned remains until the resource
+that owns it is deleted.`,
 		RunE: f.connected(func(ctx context.Context, cp *controlPlane, args []string) error {
 			env, err := environmentForRecipes(ctx, cp.names, o)
 			if err != nil {
 				return err
 			}
-			r, err := oneRecipe(ctx, cp.names, env.Resource, of, args[0])
+			r, err := findRecipe(ctx, cp.names, env.Resource, typeName, args[0])
 			if err != nil {
 				return err
 			}
-			err = setup.Change(ctx, cp.api, env.id, setup.CoreVersion, func(env *arm.Resource) bool {
+			err = setup.UpdateEnvironment(ctx, cp.api, env.id, setup.CoreVersion, func(env *arm.Resource) bool {
 				return setup.Unregister(env, r.ResourceType, r.Name)
 			})
 			if err != nil {
 				return err
 			}
-			return f.term.done(r, "Recipe %q for %s is no longer registered in environment %q.", r.Name, r.ResourceType, env.Name)
+			return f.term.showResult(r, "Recipe %q for %s is no longer registered in environment %q.", r.Name, r.ResourceType, env.Name)
 		}),
 	}
-	typeFlag(c, &of)
+	typeFlag(c, &typeName)
 	return c
 }
 
-func typeFlag(c *cobra.Command, of *string) {
-	c.Flags().StringVar(of, "resource-type", "", "type of the resources that the recipe provisions")
+func typeFlag(c *cobra.Command, typeName *string) {
+	c.Flags().StringVar(typeName, "resource-type", "", "type of the resources that the recipe provisions")
 }
 
-// published is what recipe publish answers.
-type published struct {
+// publishResult is the output of recipe publish.
+type publishResult struct {
 	Target string `json:"target"`
 	Digest string `json:"digest"`
 }
@@ -239,10 +245,10 @@ func recipePublish(f *factory) *cobra.Command {
 	var ref oci.Reference
 	var force bool
 	c := &cobra.Command{
-		Use: "publish --file FILE --target HOST/REPOSITORY:TAG", Short: "Push a template to a registry, for recipes to use", Args: cobra.NoArgs,
-		Long: `Pushes a template (ARM JSON, or what bicep build makes of a Bicep module) to an OCI registry, in the form of a
-Bicep module. Credentials are those that Docker keeps for you (docker login, or the file that DOCKER_CONFIG
-names). The control plane is not asked: it reads the template when a recipe runs.`,
+		Use: "publish --file FILE --target HOST/REPOSITORY:TAG", Short: "Push a recipe template to a registry", Args: cobra.NoArgs,
+		Long: `Push an ARM JSON template, such as the output of bicep build, to an OCI registry as a Bicep module.
+The command uses your Docker credentials (see docker login and DOCKER_CONFIG). It does not contact
+the control plane, which pulls the template when a recipe runs.`,
 		Example: "  radial recipe publish --file redis.json --target registry.example.com/recipes/redis:1.0",
 		RunE: func(c *cobra.Command, _ []string) error {
 			template, err := readFile(file, f.term.In)
@@ -253,13 +259,13 @@ names). The control plane is not asked: it reads the template when a recipe runs
 			if err != nil {
 				return err
 			}
-			return f.term.done(published{ref.Path, digest}, "Published to %s, digest %s.", ref.Path, digest)
+			return f.term.showResult(publishResult{ref.Path, digest}, "Published to %s, digest %s.", ref.Path, digest)
 		},
 	}
-	c.Flags().StringVarP(&file, "file", "f", "", "the template, - for standard input")
-	c.Flags().StringVar(&ref.Path, "target", "", "where to push it: HOST/REPOSITORY:TAG")
-	c.Flags().BoolVar(&ref.PlainHTTP, "plain-http", false, "speak to the registry without TLS")
-	c.Flags().BoolVar(&force, "force", false, "move a tag that stands for another template")
-	required(c, "file", "target")
+	c.Flags().StringVarP(&file, "file", "f", "", "template file, or - for standard input")
+	c.Flags().StringVar(&ref.Path, "target", "", "destination, as HOST/REPOSITORY:TAG")
+	c.Flags().BoolVar(&ref.PlainHTTP, "plain-http", false, "connect to the registry without TLS")
+	c.Flags().BoolVar(&force, "force", false, "overwrite a tag that points to a different template")
+	requireFlags(c, "file", "target")
 	return c
 }

@@ -18,15 +18,15 @@ const packType = "Radius.Core/recipePacks"
 
 func recipePackCommand(f *factory) *cobra.Command {
 	c := &cobra.Command{
-		Use: "recipe-pack", Aliases: []string{"recipe-packs"}, Short: "Recipe packs: recipes that environments of Radius.Core share",
+		Use: "recipe-pack", Aliases: []string{"recipe-packs"}, Short: "Manage the recipe packs that Radius.Core environments share",
 	}
-	group := c.PersistentFlags().StringP("group", "g", "", "resource group (any for what exists, default for what is created)")
+	group := c.PersistentFlags().StringP("group", "g", "", "resource group (default: search all groups, create in \"default\")")
 	c.AddCommand(packList(f, group), packShow(f, group), packCreate(f, group), packDelete(f, group))
 	return c
 }
 
 func listPacks(ctx context.Context, res *resolver, group string) ([]arm.Resource, error) {
-	t, err := res.typeNamed(ctx, packType)
+	t, err := res.findType(ctx, packType)
 	if err != nil {
 		return nil, err
 	}
@@ -44,9 +44,9 @@ func packList(f *factory, group *string) *cobra.Command {
 			t := newTable("RECIPE PACK", "GROUP", "TYPES", "STATE")
 			for _, r := range all {
 				recipes, _ := r.Properties["recipes"].(map[string]any)
-				t.add(r.Name, groupIn(r.ID), strings.Join(sortedKeys(recipes), ","), state(r))
+				t.add(r.Name, groupFromID(r.ID), strings.Join(sortedKeys(recipes), ","), state(r))
 			}
-			return showList(f.term, all, t, "There are no recipe packs: radial recipe-pack create NAME makes one.")
+			return showList(f.term, all, t, "There are no recipe packs. Create one with radial recipe-pack create NAME.")
 		}),
 	}
 }
@@ -62,18 +62,18 @@ func packShow(f *factory, group *string) *cobra.Command {
 			rows := table{columns: []string{"TYPE", "KIND", "TEMPLATE"}, empty: "(no recipes)"}
 			recipes, _ := r.Properties["recipes"].(map[string]any)
 			for _, t := range sortedKeys(recipes) {
-				rows.add(t, text(recipes, t, "kind"), text(recipes, t, "source"))
+				rows.add(t, stringAt(recipes, t, "kind"), stringAt(recipes, t, "source"))
 			}
-			out := fields("Name", r.Name, "Group", groupIn(r.ID), "State", state(*r.Resource), "Id", r.ID)
+			out := fields("Name", r.Name, "Group", groupFromID(r.ID), "State", state(*r.Resource), "Id", r.ID)
 			return f.term.show(view{data: r.Resource, text: out + "\n" + rows.String()})
 		}),
 	}
 }
 
-func findPack(ctx context.Context, res *resolver, group, name string) (resolved, error) {
+func findPack(ctx context.Context, res *resolver, group, name string) (resolvedResource, error) {
 	all, err := listPacks(ctx, res, group)
 	if err != nil {
-		return resolved{}, err
+		return resolvedResource{}, err
 	}
 	return res.pick(ctx, all, "recipe pack", name, "radial recipe-pack list", hasNameOrID)
 }
@@ -83,23 +83,23 @@ func packCreate(f *factory, group *string) *cobra.Command {
 	var recipes []string
 	var plain bool
 	c := &cobra.Command{
-		Use: "create NAME", Aliases: []string{"apply"}, Short: "Create a recipe pack, or replace the one that has the name",
+		Use: "create NAME", Aliases: []string{"apply"}, Short: "Create or replace a recipe pack",
 		Args: cobra.ExactArgs(1),
-		Long: `Creates a recipe pack from --recipe TYPE=TEMPLATE, or from the properties in a file (JSON or YAML), which can
-say more of each recipe: parameters, and the names of outputs. Both together add up.
+		Long: `Create a recipe pack from --recipe TYPE=TEMPLATE flags, from a JSON or YAML file of properties, or
+from both. A file can also set each recipe's parameters and output names.
 
-An environment of Radius.Core uses a pack when its recipePacks name it.`,
+To use the pack, add it to the recipePacks property of a Radius.Core environment.`,
 		Example: `  radial recipe-pack create base --recipe Applications.Datastores/redisCaches=registry.example.com/recipes/redis:1.0`,
 		RunE: func(c *cobra.Command, args []string) error {
 			ctx := c.Context()
 			if file == "" && len(recipes) == 0 {
-				return usagef("a recipe pack has recipes: give --recipe TYPE=TEMPLATE or --file")
+				return usagef("no recipes specified: use --recipe TYPE=TEMPLATE or --file")
 			}
 			cp, err := f.connect()
 			if err != nil {
 				return err
 			}
-			t, err := cp.names.typeNamed(ctx, packType)
+			t, err := cp.names.findType(ctx, packType)
 			if err != nil {
 				return err
 			}
@@ -116,24 +116,24 @@ An environment of Radius.Core uses a pack when its recipePacks name it.`,
 			if err != nil {
 				return err
 			}
-			return f.term.done(r, "Recipe pack %q is there, with %s. An environment uses it when its recipePacks name %s.",
-				args[0], count(len(all), "recipe"), r.ID)
+			return f.term.showResult(r, "Recipe pack %q saved with %s. To use it, add %s to an environment's recipePacks.",
+				args[0], pluralize(len(all), "recipe"), r.ID)
 		},
 	}
-	c.Flags().StringVarP(&file, "file", "f", "", "file with the properties, - for standard input")
-	c.Flags().StringArrayVar(&recipes, "recipe", nil, "one recipe, as TYPE=TEMPLATE (may be repeated)")
-	c.Flags().BoolVar(&plain, "plain-http", false, "speak to the registries of --recipe without TLS")
+	c.Flags().StringVarP(&file, "file", "f", "", "file with the properties, or - for standard input")
+	c.Flags().StringArrayVar(&recipes, "recipe", nil, "recipe as TYPE=TEMPLATE (may be repeated)")
+	c.Flags().BoolVar(&plain, "plain-http", false, "connect to the registries in --recipe without TLS")
 	return c
 }
 
 // addPackRecipes adds the TYPE=TEMPLATE values of --recipe to the recipes of a pack.
 func addPackRecipes(ctx context.Context, res *resolver, all map[string]any, recipes []string, plain bool) error {
 	for _, one := range recipes {
-		of, template, ok := strings.Cut(one, "=")
-		if !ok || of == "" || template == "" {
+		typeName, template, ok := strings.Cut(one, "=")
+		if !ok || typeName == "" || template == "" {
 			return usagef("--recipe %q is not of the form TYPE=TEMPLATE", one)
 		}
-		known, err := res.typeNamed(ctx, of)
+		known, err := res.findType(ctx, typeName)
 		if err != nil {
 			return err
 		}
@@ -150,8 +150,9 @@ func packDelete(f *factory, group *string) *cobra.Command {
 	var yes, cascade bool
 	c := &cobra.Command{
 		Use: "delete NAME", Aliases: []string{"rm"}, Short: "Delete a recipe pack", Args: cobra.ExactArgs(1),
-		Long: `Deletes a recipe pack. One that environments name is refused, with the list of them; --cascade takes it out
-of those first. What its recipes have made stays, and is still deleted with its resources.`,
+		Long: `Delete a recipe pack. If environments use it, the command fails and lists them. Use --cascade to
+remove it from them first. Anything that its recipes have provisioned remains until the resource
+that owns it is deleted.`,
 		RunE: f.connected(func(ctx context.Context, cp *controlPlane, args []string) error {
 			r, err := findPack(ctx, cp.names, *group, args[0])
 			if err != nil {
@@ -162,7 +163,7 @@ of those first. What its recipes have made stays, and is still deleted with its 
 				return err
 			}
 			if cascade {
-				if err := releasePack(ctx, cp, r.id); err != nil {
+				if err := detachPack(ctx, cp, r.id); err != nil {
 					return err
 				}
 			}
@@ -170,19 +171,19 @@ of those first. What its recipes have made stays, and is still deleted with its 
 		}),
 	}
 	confirmFlag(c, &yes)
-	cascadeFlag(c, &cascade, "take it out of the environments that name it first")
+	cascadeFlag(c, &cascade, "first remove the pack from the environments that use it")
 	return c
 }
 
-// releasePack takes a recipe pack out of every environment that names it.
-func releasePack(ctx context.Context, cp *controlPlane, pack core.ID) error {
+// detachPack removes a recipe pack from every environment that refers to it.
+func detachPack(ctx context.Context, cp *controlPlane, pack core.ID) error {
 	environments, err := cp.names.listKind(ctx, environmentKind, anyGroup)
 	if err != nil {
 		return err
 	}
-	names := func(env arm.Resource, ref any) bool {
+	refersToPack := func(env arm.Resource, ref any) bool {
 		id, err := core.ParseID(fmt.Sprint(ref))
-		if err != nil { // a bare name is one of the environment's own group
+		if err != nil { // A bare name refers to a pack in the environment's group.
 			own, _ := core.ParseID(env.ID)
 			id = own.Scope().Resource(packType, fmt.Sprint(ref))
 		}
@@ -190,25 +191,25 @@ func releasePack(ctx context.Context, cp *controlPlane, pack core.ID) error {
 	}
 	for _, env := range environments {
 		list, _ := env.Properties["recipePacks"].([]any)
-		if !slices.ContainsFunc(list, func(ref any) bool { return names(env, ref) }) {
+		if !slices.ContainsFunc(list, func(ref any) bool { return refersToPack(env, ref) }) {
 			continue
 		}
 		id, err := core.ParseID(env.ID)
 		if err != nil {
 			return err
 		}
-		t, err := cp.names.typeNamed(ctx, id.Type())
+		t, err := cp.names.findType(ctx, id.Type())
 		if err != nil {
 			return err
 		}
-		err = setup.Change(ctx, cp.api, id, t.version(), func(env *arm.Resource) bool {
+		err = setup.UpdateEnvironment(ctx, cp.api, id, t.version(), func(env *arm.Resource) bool {
 			list, _ := env.Properties["recipePacks"].([]any)
-			left := slices.DeleteFunc(slices.Clone(list), func(ref any) bool { return names(*env, ref) })
+			left := slices.DeleteFunc(slices.Clone(list), func(ref any) bool { return refersToPack(*env, ref) })
 			env.Properties["recipePacks"] = left
 			return len(left) < len(list)
 		})
 		if err != nil {
-			return fmt.Errorf("environment %q still names the recipe pack: %w", env.Name, err)
+			return fmt.Errorf("cannot remove the recipe pack from environment %q: %w", env.Name, err)
 		}
 	}
 	return nil

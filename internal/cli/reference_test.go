@@ -12,15 +12,15 @@ import (
 	"github.com/spf13/pflag"
 )
 
-var updateReference = flag.Bool("update", false, "write the reference in docs/cli.md anew")
+var updateReference = flag.Bool("update", false, "regenerate the reference in docs/cli.md")
 
 const (
 	referencePage  = "../../docs/cli.md"
 	referenceBegin = "<!-- The rest is made from the commands: go test ./internal/cli -run TestReference -update -->\n"
 )
 
-// TestReference: the page on the command line has every command and every flag, as they are.
-func TestReference(t *testing.T) {
+// TestReferenceMatchesCommands checks that docs/cli.md describes the current commands and flags.
+func TestReferenceMatchesCommands(t *testing.T) {
 	root := rootCommand(newFactory(IOStreams{}, func(string) string { return "" }), &rootOptions{args: []string{"radial"}})
 	want := reference(root)
 	raw, err := os.ReadFile(referencePage)
@@ -35,21 +35,21 @@ func TestReference(t *testing.T) {
 		return
 	}
 	if !ok || have != want {
-		t.Errorf("docs/cli.md is not as the commands are: go test ./internal/cli -run TestReference -update")
+		t.Errorf("docs/cli.md is out of date: run go test ./internal/cli -run TestReference -update")
 	}
-	// What people read first names every group of commands.
+	// The introduction must mention every top-level command.
 	for _, c := range root.Commands() {
 		if c.IsAvailableCommand() && !strings.Contains(head, "`"+c.Name()) {
-			t.Errorf("the table in docs/cli.md has no radial %s", c.Name())
+			t.Errorf("the table in docs/cli.md does not list radial %s", c.Name())
 		}
 	}
 }
 
-// reference describes every command that does something, and its flags.
+// reference generates the Markdown reference of all leaf commands and their flags.
 func reference(root *cobra.Command) string {
 	root.InitDefaultHelpCmd()
 	var b strings.Builder
-	b.WriteString("\n## Every command\n\nFlags of all of them:\n\n```text\n" + flags(root.PersistentFlags()) + "```\n")
+	b.WriteString("\n## Every command\n\nFlags of all of them:\n\n```text\n" + flagUsages(root.PersistentFlags()) + "```\n")
 	for _, group := range root.Commands() {
 		if !group.IsAvailableCommand() || group.Name() == "help" || group.Name() == "completion" {
 			continue
@@ -83,13 +83,13 @@ func describe(b *strings.Builder, c *cobra.Command) {
 		fmt.Fprintf(b, " — %s", c.Short)
 	}
 	b.WriteString("\n")
-	if text := flags(own); text != "" {
+	if text := flagUsages(own); text != "" {
 		b.WriteString("\n```text\n" + text + "```\n")
 	}
 }
 
-// flags are laid out as --help does.
-func flags(set *pflag.FlagSet) string {
+// flagUsages formats flags in the same way as --help.
+func flagUsages(set *pflag.FlagSet) string {
 	var b strings.Builder
 	for line := range strings.Lines(set.FlagUsages()) {
 		b.WriteString(strings.TrimRight(line, " \n") + "\n")
@@ -97,15 +97,14 @@ func flags(set *pflag.FlagSet) string {
 	return b.String()
 }
 
-// TestDocumentation: every page of the documentation can be found from its first one.
-func TestDocumentation(t *testing.T) {
+func TestDocsIndexLinksEveryPage(t *testing.T) {
 	index, err := os.ReadFile("../../docs/README.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	pages, err := filepath.Glob("../../docs/*.md")
 	if err != nil || len(pages) < 10 {
-		t.Fatalf("%d pages: %v", len(pages), err)
+		t.Fatalf("found %d pages (error: %v), want at least 10", len(pages), err)
 	}
 	more, err := filepath.Glob("../../docs/spec/*.md")
 	if err != nil {

@@ -45,7 +45,7 @@ func groupScope(group string) core.ID {
 // groupOrDefault is the resource group in which a resource is created.
 func groupOrDefault(group string) core.ID { return core.GroupID(cmp.Or(group, setup.DefaultName)) }
 
-// types returns every type that the control plane knows, by name.
+// types returns all resource types of the control plane, sorted by name.
 func (res *resolver) types(ctx context.Context) ([]resourceType, error) {
 	if res.known != nil {
 		return res.known, nil
@@ -61,9 +61,9 @@ func (res *resolver) types(ctx context.Context) ([]resourceType, error) {
 	return res.known, nil
 }
 
-// typeNamed finds a type by its full name in any case, or by its last part where that is unique. Other names of
-// types are listed beside them.
-func (res *resolver) typeNamed(ctx context.Context, name string) (resourceType, error) {
+// findType finds a type by its full name, or by its last segment if that is unique. Matching is
+// case-insensitive, and aliases count as types.
+func (res *resolver) findType(ctx context.Context, name string) (resourceType, error) {
 	all, err := res.types(ctx)
 	if err != nil {
 		return resourceType{}, err
@@ -73,7 +73,7 @@ func (res *resolver) typeNamed(ctx context.Context, name string) (resourceType, 
 		if strings.EqualFold(t.Name, name) {
 			return t, nil
 		}
-		// Applications.Link holds other names of types only: nobody means it by a last part.
+		// Applications.Link contains only aliases, so short names never refer to it.
 		if ns, short, _ := strings.Cut(t.Name, "/"); strings.EqualFold(short, name) && ns != "Applications.Link" {
 			found = append(found, t)
 		}
@@ -82,7 +82,7 @@ func (res *resolver) typeNamed(ctx context.Context, name string) (resourceType, 
 	case len(found) == 1:
 		return found[0], nil
 	case len(found) > 1:
-		return resourceType{}, usagef("more than one resource type is called %q: say which of %s", name, strings.Join(typeNames(found), ", "))
+		return resourceType{}, usagef("more than one resource type is named %q: specify one of %s", name, strings.Join(typeNames(found), ", "))
 	}
 	return resourceType{}, notFoundNear("resource type", name, manifest.NearestTypes(name, typeNames(all)), "radial resource-type list")
 }
@@ -95,7 +95,7 @@ func typeNames(types []resourceType) []string {
 	return names
 }
 
-func (res *resolver) providerNamed(ctx context.Context, name string) (arm.Provider, error) {
+func (res *resolver) findProvider(ctx context.Context, name string) (arm.Provider, error) {
 	all, err := res.api.Providers(ctx)
 	if err != nil {
 		return arm.Provider{}, err
@@ -136,12 +136,12 @@ func (res *resolver) listKind(ctx context.Context, kind coreKind, group string) 
 	return res.list(ctx, group, types...)
 }
 
-// findKind finds one application or environment by name or id. A name that lives in several groups has to be
-// told apart.
-func (res *resolver) findKind(ctx context.Context, kind coreKind, group, name string) (resolved, error) {
+// findKind finds one application or environment by name or id. It returns a usage error if the name is
+// ambiguous.
+func (res *resolver) findKind(ctx context.Context, kind coreKind, group, name string) (resolvedResource, error) {
 	all, err := res.listKind(ctx, kind, group)
 	if err != nil {
-		return resolved{}, err
+		return resolvedResource{}, err
 	}
 	listCommand := "radial " + kind.command + " list"
 	if group != anyGroup {
@@ -149,33 +149,33 @@ func (res *resolver) findKind(ctx context.Context, kind coreKind, group, name st
 	}
 	r, err := res.pick(ctx, all, kind.noun, name, listCommand, hasNameOrID)
 	if kind == environmentKind && core.IsCode(err, core.CodeNotFound) {
-		if switched, _ := res.switchedTo(); switched != "" && strings.EqualFold(switched, name) {
-			return resolved{}, core.Errorf(core.CodeNotFound, "environment %q of group %q, which radial env switch chose, "+
-				"does not exist any more: choose another one so, or none by radial env switch --unset",
-				nameIn(name), groupIn(name))
+		if current, _ := res.currentEnvironment(); current != "" && strings.EqualFold(current, name) {
+			return resolvedResource{}, core.Errorf(core.CodeNotFound, "the current environment %q in group %q no longer exists: "+
+				"run radial env switch NAME or radial env switch --unset",
+				nameFromID(name), groupFromID(name))
 		}
 	}
 	return r, err
 }
 
-// target is the resource that TYPE NAME, or an id alone, means.
+// target resolves the arguments TYPE NAME, or a single id, to a resource id and its type.
 func (res *resolver) target(ctx context.Context, group string, args []string) (core.ID, resourceType, error) {
 	if len(args) == 1 {
 		id, err := parseResourceID(args[0])
 		if err != nil {
 			return id, resourceType{}, err
 		}
-		t, err := res.typeNamed(ctx, id.Type())
+		t, err := res.findType(ctx, id.Type())
 		return id, t, err
 	}
-	t, err := res.typeNamed(ctx, args[0])
+	t, err := res.findType(ctx, args[0])
 	if err != nil {
 		return core.ID{}, resourceType{}, err
 	}
 	if group != "" {
 		return core.GroupID(group).Resource(t.Name, args[1]), t, nil
 	}
-	// Without a group: the only resource of that name, wherever it is.
+	// Without a group, the name must be unique across all groups.
 	all, err := res.api.Candidates(ctx, plane.Resource(t.Name, "").String(), t.version(), args[1])
 	if err != nil {
 		return core.ID{}, t, err
@@ -187,12 +187,13 @@ func (res *resolver) target(ctx context.Context, group string, args []string) (c
 func parseResourceID(arg string) (core.ID, error) {
 	id, err := core.ParseID(arg)
 	if err != nil || !id.IsResource() {
-		return core.ID{}, usagef("%q alone is not the id of a resource: name it as TYPE NAME, or by its whole id", arg)
+		return core.ID{}, usagef("%q is not a resource id: specify TYPE NAME or a full id", arg)
 	}
 	return id, nil
 }
 
-// checkTarget is the PreRunE of commands that take TYPE NAME or an id. It refuses a bad id without a control plane.
+// checkTarget is the PreRunE of commands that accept TYPE NAME or an id. It rejects an invalid id before
+// connecting.
 func checkTarget(_ *cobra.Command, args []string) (err error) {
 	if len(args) == 1 {
 		_, err = parseResourceID(args[0])
@@ -200,8 +201,8 @@ func checkTarget(_ *cobra.Command, args []string) (err error) {
 	return err
 }
 
-// resolved is a resource that was found by name, with the id and the API version to address it by.
-type resolved struct {
+// resolvedResource is a resource that was found by name, with the id and API version to use in requests.
+type resolvedResource struct {
 	*arm.Resource
 	id      core.ID
 	version string
@@ -210,7 +211,7 @@ type resolved struct {
 // pick returns the only resource that matches a name. The error for a missing one refers to listCommand.
 func (res *resolver) pick(ctx context.Context, all []arm.Resource, noun, name, listCommand string,
 	matches func(arm.Resource, string) bool,
-) (resolved, error) {
+) (resolvedResource, error) {
 	var found *arm.Resource
 	var ids []string
 	for _, r := range all {
@@ -220,16 +221,16 @@ func (res *resolver) pick(ctx context.Context, all []arm.Resource, noun, name, l
 	}
 	switch len(ids) {
 	case 0:
-		return resolved{}, notFound(noun, name, names(all), listCommand)
+		return resolvedResource{}, notFound(noun, name, names(all), listCommand)
 	case 1:
 		id, err := core.ParseID(found.ID)
 		if err != nil {
-			return resolved{}, err
+			return resolvedResource{}, err
 		}
-		t, err := res.typeNamed(ctx, id.Type())
-		return resolved{Resource: found, id: id, version: t.version()}, err
+		t, err := res.findType(ctx, id.Type())
+		return resolvedResource{Resource: found, id: id, version: t.version()}, err
 	}
-	return resolved{}, usagef("more than one %s is called %q: say which by --group, or by its id:\n  %s", noun, name,
+	return resolvedResource{}, usagef("more than one %s is named %q: specify --group or use one of these ids:\n  %s", noun, name,
 		strings.Join(ids, "\n  "))
 }
 
@@ -239,7 +240,7 @@ func hasNameOrID(r arm.Resource, name string) bool {
 	return hasName(r, name) || strings.EqualFold(r.ID, name)
 }
 
-// notFound says that a name does not exist, which are close to it, and what lists them.
+// notFound returns a NotFound error that suggests similar names and the command that lists all of them.
 func notFound(what, name string, known []string, list string) error {
 	return notFoundNear(what, name, core.Nearest(name, known), list)
 }
@@ -249,14 +250,14 @@ func notFoundNear(what, name string, near []string, list string) error {
 	if len(near) > 0 {
 		msg += ": did you mean " + strings.Join(near, " or ") + "?"
 	}
-	return core.Errorf(core.CodeNotFound, "%s (%s shows what there is)", msg, list)
+	return core.Errorf(core.CodeNotFound, "%s (see %s)", msg, list)
 }
 
 func (res *resolver) groups(ctx context.Context) ([]arm.Resource, error) {
 	return res.api.List(ctx, plane.String()+"/resourceGroups", setup.GroupVersion)
 }
 
-// findGroup asks for one group; one that is missing is said with its close names.
+// findGroup gets a resource group. If it does not exist, the error suggests similar names.
 func (res *resolver) findGroup(ctx context.Context, name string) (*arm.Resource, error) {
 	r, _, err := res.api.Get(ctx, core.GroupID(name), setup.GroupVersion)
 	if !core.IsCode(err, core.CodeNotFound) {
@@ -277,21 +278,21 @@ func names(all []arm.Resource) []string {
 	return names
 }
 
-// oneOperation finds an operation by its id, or by as many of its first letters as no other has.
-func (res *resolver) oneOperation(ctx context.Context, name string) (arm.Operation, error) {
+// findOperation finds an operation by its id or by a unique prefix of it.
+func (res *resolver) findOperation(ctx context.Context, name string) (arm.Operation, error) {
 	op, err := res.api.Operation(ctx, name)
 	if !core.IsCode(err, core.CodeNotFound) {
 		return op, err
 	}
 	err = core.Errorf(core.CodeNotFound,
-		"operation %q does not exist, or ended too long ago (radial operation list shows what there is)", name)
+		"operation %q does not exist or has expired (see radial operation list)", name)
 	const shortest, longest = 4, 36
 	if len(name) < shortest || len(name) >= longest {
 		return op, err
 	}
-	all, failed := res.api.Operations(ctx, client.OperationQuery{Limit: 1000})
-	if failed != nil {
-		return op, failed
+	all, listErr := res.api.Operations(ctx, client.OperationQuery{Limit: 1000})
+	if listErr != nil {
+		return op, listErr
 	}
 	var found []arm.Operation
 	for _, o := range all {
@@ -305,11 +306,12 @@ func (res *resolver) oneOperation(ctx context.Context, name string) (arm.Operati
 	case 1:
 		return found[0], nil
 	}
-	return op, usagef("%d operations begin with %q: say more of the id", len(found), name)
+	return op, usagef("%d operation ids start with %q: use a longer prefix", len(found), name)
 }
 
-// switchedTo is the id of the environment that was switched to on the control plane of this run, "" for none.
-func (res *resolver) switchedTo() (string, error) {
+// currentEnvironment returns the id that radial env switch stored for this control plane, or "" if there is
+// none.
+func (res *resolver) currentEnvironment() (string, error) {
 	file, err := loadContexts(res.getenv)
 	if err != nil || file == nil {
 		return "", err
@@ -317,13 +319,13 @@ func (res *resolver) switchedTo() (string, error) {
 	return file.Environments[res.api.URL()], nil
 }
 
-// environmentInUse is what an environment that was not named means: the one that was switched to, else default.
-func (res *resolver) environmentInUse(named string) (string, error) {
+// environmentOrDefault returns the named environment, falling back to the current one and then to "default".
+func (res *resolver) environmentOrDefault(named string) (string, error) {
 	if named != "" {
 		return named, nil
 	}
-	switched, err := res.switchedTo()
-	return cmp.Or(switched, setup.DefaultName), err
+	current, err := res.currentEnvironment()
+	return cmp.Or(current, setup.DefaultName), err
 }
 
 // plane is the id of the plane that resources live in.

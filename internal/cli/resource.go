@@ -15,7 +15,7 @@ import (
 )
 
 func resourceCommand(f *factory) *cobra.Command {
-	c := &cobra.Command{Use: "resource", Aliases: []string{"resources"}, Short: "Resources of any type"}
+	c := &cobra.Command{Use: "resource", Aliases: []string{"resources"}, Short: "Manage resources of any type"}
 	c.AddCommand(resourceList(f), resourceShow(f), resourceCreate(f), resourceDelete(f))
 	return c
 }
@@ -24,30 +24,30 @@ func resourceList(f *factory) *cobra.Command {
 	var group string
 	var application, environment string
 	c := &cobra.Command{
-		Use: "list [TYPE]", Aliases: []string{"ls"}, Short: "List resources, of one type or of all", Args: cobra.MaximumNArgs(1),
+		Use: "list [TYPE]", Aliases: []string{"ls"}, Short: "List resources of one or all types", Args: cobra.MaximumNArgs(1),
 		RunE: f.connected(func(ctx context.Context, cp *controlPlane, args []string) error {
 			all, err := listResources(ctx, cp.names, group, args)
 			if err != nil {
 				return err
 			}
 			all = slices.DeleteFunc(all, func(r arm.Resource) bool {
-				return application != "" && !strings.EqualFold(nameIn(text(r.Properties, "application")), application) ||
-					environment != "" && !strings.EqualFold(nameIn(text(r.Properties, "environment")), environment)
+				return application != "" && !strings.EqualFold(nameFromID(stringAt(r.Properties, "application")), application) ||
+					environment != "" && !strings.EqualFold(nameFromID(stringAt(r.Properties, "environment")), environment)
 			})
 			t := newTable("RESOURCE", "TYPE", "GROUP", "STATE")
 			for _, r := range all {
-				t.add(r.Name, r.Type, groupIn(r.ID), state(r))
+				t.add(r.Name, r.Type, groupFromID(r.ID), state(r))
 			}
-			return showList(f.term, all, t, "There are no such resources.")
+			return showList(f.term, all, t, "No resources found.")
 		}),
 	}
-	c.Flags().StringVarP(&group, "group", "g", "", "resource group (all groups unless set)")
-	c.Flags().StringVarP(&application, "application", "a", "", "only what belongs to this application")
-	c.Flags().StringVarP(&environment, "environment", "e", "", "only what belongs to this environment")
+	c.Flags().StringVarP(&group, "group", "g", "", "resource group (default: all groups)")
+	c.Flags().StringVarP(&application, "application", "a", "", "filter by application")
+	c.Flags().StringVarP(&environment, "environment", "e", "", "filter by environment")
 	return c
 }
 
-// listResources lists resources of one type, or of every type of which the scope has any.
+// listResources lists the resources of the given types, or of all types if none are given.
 func listResources(ctx context.Context, res *resolver, group string, types []string) ([]arm.Resource, error) {
 	if len(types) == 0 {
 		var err error
@@ -57,7 +57,7 @@ func listResources(ctx context.Context, res *resolver, group string, types []str
 	}
 	var all []arm.Resource
 	for _, name := range types {
-		t, err := res.typeNamed(ctx, name)
+		t, err := res.findType(ctx, name)
 		if err != nil {
 			return nil, err
 		}
@@ -73,7 +73,7 @@ func listResources(ctx context.Context, res *resolver, group string, types []str
 	return all, nil
 }
 
-// typesInUse are the types of the resources in the group of -g, or in any group.
+// typesInUse returns the types of the resources in a group, or in all groups if group is empty.
 func typesInUse(ctx context.Context, res *resolver, group string) ([]string, error) {
 	groups := []string{group}
 	if group == "" {
@@ -113,7 +113,7 @@ func resourceShow(f *factory) *cobra.Command {
 			return f.term.showResource(r)
 		}),
 	}
-	c.Flags().StringVarP(&group, "group", "g", "", "resource group (any unless set)")
+	c.Flags().StringVarP(&group, "group", "g", "", "resource group (default: search all groups)")
 	return c
 }
 
@@ -124,14 +124,15 @@ func resourceCreate(f *factory) *cobra.Command {
 	var application, environment string
 	c := &cobra.Command{
 		Use: "create TYPE NAME", Aliases: []string{"put", "apply"}, Short: "Create or update a resource", Args: cobra.ExactArgs(2),
-		Long: `Creates a resource, or updates the one that has the name, and waits until it is provisioned.
+		Long: `Create or update a resource and wait until it is provisioned.
 
-The properties come from a file in JSON or YAML (- is standard input), either bare or as the "properties"
-of a whole resource, and from --set, which wins. --environment and --application name what it belongs to.`,
+Properties are read from a JSON or YAML file (- for standard input) that contains either the
+properties alone or a whole resource. Values from --set override the file. Use --environment and
+--application to set the environment and application that the resource belongs to.`,
 		Example: `  radial resource create Applications.Datastores/redisCaches cache --environment default
   radial resource create Radius.Data/postgreSqlDatabases db -e default --set size=S`,
 		RunE: f.connected(func(ctx context.Context, cp *controlPlane, args []string) error {
-			t, err := cp.names.typeNamed(ctx, args[0])
+			t, err := cp.names.findType(ctx, args[0])
 			if err != nil {
 				return err
 			}
@@ -149,7 +150,7 @@ of a whole resource, and from --set, which wins. --environment and --application
 			r, err := cp.write(ctx, id, t.version(), body, fmt.Sprintf("provisioning %s (%s)", args[1], t.Name))
 			if core.IsCode(err, core.CodeInvalidContent) && body.Properties["environment"] == nil &&
 				strings.Contains(err.Error(), "environment: is required") {
-				return fmt.Errorf("%w (say which by --environment NAME, or by radial env switch NAME once for all commands)", err)
+				return fmt.Errorf("%w (use --environment NAME, or set a default with radial env switch NAME)", err)
 			}
 			if err != nil {
 				return err
@@ -157,20 +158,20 @@ of a whole resource, and from --set, which wins. --environment and --application
 			return f.term.showResource(r)
 		}),
 	}
-	c.Flags().StringVarP(&group, "group", "g", "", "resource group (default unless set)")
-	c.Flags().StringVarP(&file, "file", "f", "", "file with the properties, - for standard input")
-	c.Flags().StringArrayVar(&set, "set", nil, "one property, as path=value; the value may be JSON (may be repeated)")
+	c.Flags().StringVarP(&group, "group", "g", "", "resource group (default \"default\")")
+	c.Flags().StringVarP(&file, "file", "f", "", "file with the properties, or - for standard input")
+	c.Flags().StringArrayVar(&set, "set", nil, "set a property as path=value; the value may be JSON (may be repeated)")
 	c.Flags().StringVarP(&environment, "environment", "e", "",
-		"environment to belong to, by name or id (the one that radial env switch chose, where no application is named)")
-	c.Flags().StringVarP(&application, "application", "a", "", "application to belong to, by name or id")
+		"environment name or id (default without an application: the one set by radial env switch)")
+	c.Flags().StringVarP(&application, "application", "a", "", "application name or id")
 	return c
 }
 
-// setMembership sets the environment and the application of a resource. Both may be in another group than it.
+// setMembership sets the environment and the application of a resource. Both may be in a different group.
 func setMembership(ctx context.Context, res *resolver, body *arm.Resource, environment, application string) (err error) {
 	if environment == "" && application == "" && body.Properties["environment"] == nil && body.Properties["application"] == nil {
-		// Only what was switched to; default is nobody's choice.
-		if environment, err = res.switchedTo(); err != nil {
+		// Use only an environment that the user selected; do not fall back to "default".
+		if environment, err = res.currentEnvironment(); err != nil {
 			return err
 		}
 	}
@@ -195,7 +196,8 @@ func resourceDelete(f *factory) *cobra.Command {
 	var group string
 	var yes bool
 	c := &cobra.Command{
-		Use: "delete TYPE NAME | ID", Aliases: []string{"rm"}, Short: "Delete a resource and what its recipe made", Args: cobra.RangeArgs(1, 2),
+		Use: "delete TYPE NAME | ID", Aliases: []string{"rm"}, Short: "Delete a resource and everything that its recipe created",
+		Args:    cobra.RangeArgs(1, 2),
 		PreRunE: checkTarget,
 		RunE: f.connected(func(ctx context.Context, cp *controlPlane, args []string) error {
 			id, t, err := cp.names.target(ctx, group, args)
@@ -205,7 +207,7 @@ func resourceDelete(f *factory) *cobra.Command {
 			return cp.remove(ctx, id, t.version(), fmt.Sprintf("%s %q", t.Name, id.Name()), yes)
 		}),
 	}
-	c.Flags().StringVarP(&group, "group", "g", "", "resource group (any unless set)")
+	c.Flags().StringVarP(&group, "group", "g", "", "resource group (default: search all groups)")
 	confirmFlag(c, &yes)
 	return c
 }

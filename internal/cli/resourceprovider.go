@@ -13,7 +13,7 @@ import (
 
 func resourceProviderCommand(f *factory) *cobra.Command {
 	c := &cobra.Command{
-		Use: "resource-provider", Aliases: []string{"resource-providers"}, Short: "Resource providers: the namespaces of resource types",
+		Use: "resource-provider", Aliases: []string{"resource-providers"}, Short: "Manage resource providers (namespaces of resource types)",
 	}
 	c.AddCommand(providerList(f), providerShow(f), providerCreate(f), providerDelete(f))
 	return c
@@ -49,7 +49,7 @@ func providerShow(f *factory) *cobra.Command {
 	return &cobra.Command{
 		Use: "show NAMESPACE", Aliases: []string{"get"}, Short: "Show a resource provider and its types", Args: cobra.ExactArgs(1),
 		RunE: f.connected(func(ctx context.Context, cp *controlPlane, args []string) error {
-			p, err := cp.names.providerNamed(ctx, args[0])
+			p, err := cp.names.findProvider(ctx, args[0])
 			if err != nil {
 				return err
 			}
@@ -62,30 +62,30 @@ func providerCreate(f *factory) *cobra.Command {
 	return registerCommand(f, &cobra.Command{
 		Use: "create -f MANIFEST", Aliases: []string{"apply"}, Short: "Register a resource provider with all types of a manifest",
 		Args: cobra.NoArgs,
-		Long: `Registers the namespace of a manifest (YAML or JSON) with all of its types, like radial resource-type create.
-The whole manifest is checked before anything is sent.`,
+		Long: `Register the namespace and all types of a YAML or JSON manifest, like radial resource-type create.
+The whole manifest is validated before anything is sent.`,
 	})
 }
 
 func providerDelete(f *factory) *cobra.Command {
 	var yes, cascade bool
 	c := &cobra.Command{
-		Use: "delete NAMESPACE", Aliases: []string{"rm"}, Short: "Take a resource provider of your own out, with its types",
+		Use: "delete NAMESPACE", Aliases: []string{"rm"}, Short: "Delete a custom resource provider and its types",
 		Args: cobra.ExactArgs(1),
-		Long: `Takes a resource provider out, with all of its types. One whose types have resources is refused, with the
-list of them; --cascade deletes those first, with what their recipes made.`,
+		Long: `Delete a resource provider and all of its types. If resources of these types exist, the command
+fails and lists them. Use --cascade to first delete them and everything that their recipes created.`,
 		RunE: f.connected(func(ctx context.Context, cp *controlPlane, args []string) error {
-			p, err := cp.names.providerNamed(ctx, args[0])
+			p, err := cp.names.findProvider(ctx, args[0])
 			if err != nil {
 				return err
 			}
 			return cp.removeWith(ctx, removal{
-				id: plane.Resource(providers, p.Name), version: setup.GroupVersion, what: fmt.Sprintf("resource provider %q", p.Name),
-				cascade: cascade, yes: yes, users: countOfTypes(cp.names, typesOf(p)...),
+				id: plane.Resource(providerType, p.Name), version: setup.GroupVersion, what: fmt.Sprintf("resource provider %q", p.Name),
+				cascade: cascade, yes: yes, countDependents: countOfTypes(cp.names, typesOf(p)...),
 			})
 		}),
 	}
 	confirmFlag(c, &yes)
-	cascadeFlag(c, &cascade, "delete the resources of its types first")
+	cascadeFlag(c, &cascade, "first delete all resources of the provider's types")
 	return c
 }

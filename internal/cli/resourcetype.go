@@ -20,7 +20,7 @@ import (
 )
 
 func resourceTypeCommand(f *factory) *cobra.Command {
-	c := &cobra.Command{Use: "resource-type", Aliases: []string{"resource-types"}, Short: "Resource types: those built in, and your own"}
+	c := &cobra.Command{Use: "resource-type", Aliases: []string{"resource-types"}, Short: "Manage built-in and custom resource types"}
 	c.AddCommand(typeList(f), typeShow(f), typeCreate(f), typeDelete(f))
 	return c
 }
@@ -50,7 +50,7 @@ func typeShow(f *factory) *cobra.Command {
 	return &cobra.Command{
 		Use: "show TYPE", Short: "Show a resource type and its properties", Args: cobra.ExactArgs(1),
 		RunE: f.connected(func(ctx context.Context, cp *controlPlane, args []string) error {
-			t, err := cp.names.typeNamed(ctx, args[0])
+			t, err := cp.names.findType(ctx, args[0])
 			if err != nil {
 				return err
 			}
@@ -59,7 +59,7 @@ func typeShow(f *factory) *cobra.Command {
 	}
 }
 
-// property is what of a schema a person reads.
+// property is the part of a property's schema that resource-type show displays.
 type property struct {
 	Type        string `json:"type"`
 	Format      string `json:"format"`
@@ -86,14 +86,14 @@ func typeText(t resourceType) string {
 		rows := newTable("PROPERTY", "TYPE", "", "DESCRIPTION")
 		for _, name := range sortedKeys(schema.Properties) {
 			p := schema.Properties[name]
-			rows.add(name, cmp.Or(p.Type, "any"), p.marks(slices.Contains(schema.Required, name)), firstLine(p.Description))
+			rows.add(name, cmp.Or(p.Type, "any"), p.attributes(slices.Contains(schema.Required, name)), firstLine(p.Description))
 		}
 		out += "  " + strings.ReplaceAll(strings.TrimRight(rows.String(), "\n"), "\n", "\n  ") + "\n"
 	}
 	return out
 }
 
-func (p property) marks(required bool) string {
+func (p property) attributes(required bool) string {
 	var marks []string
 	if required {
 		marks = append(marks, "required")
@@ -120,22 +120,23 @@ func firstLine(s string) string {
 
 func sortedKeys[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }
 
-// providers is the collection under which types are registered.
-const providers = "System.Resources/resourceProviders"
+// providerType is the resource type under which types are registered.
+const providerType = "System.Resources/resourceProviders"
 
 func typeCreate(f *factory) *cobra.Command {
 	return registerCommand(f, &cobra.Command{
 		Use: "create -f MANIFEST [TYPE]", Aliases: []string{"apply"}, Short: "Register resource types from a manifest",
 		Args: cobra.MaximumNArgs(1),
-		Long: `Registers the types of a manifest (YAML or JSON): all of them, or the one that is named. A type that is
-registered already is replaced. The whole manifest is checked before anything is sent.
+		Long: `Register all types of a YAML or JSON manifest, or only TYPE. Existing types of the same name are
+replaced. The whole manifest is validated before anything is sent.
 
-A schema that resources which are stored do not fit is refused, with the list of them; --force replaces it
-all the same, and they have to fit when they are next written.`,
+If existing resources do not conform to a new schema, the command fails and lists them. Use --force
+to replace the schema anyway; the resources must then conform on their next update.`,
 	})
 }
 
-// registerCommand completes a command that registers the types of a manifest: all, or the one that its argument names.
+// registerCommand adds flags and a RunE to c that register all types of a manifest, or the one named by the
+// argument.
 func registerCommand(f *factory, c *cobra.Command) *cobra.Command {
 	var file string
 	var force bool
@@ -155,38 +156,38 @@ func registerCommand(f *factory, c *cobra.Command) *cobra.Command {
 		}
 		return register(ctx, cp, m, args, force)
 	}
-	c.Flags().StringVarP(&file, "file", "f", "", "manifest file, - for standard input")
-	c.Flags().BoolVar(&force, "force", false, "replace schemas that stored resources do not fit")
-	required(c, "file")
+	c.Flags().StringVarP(&file, "file", "f", "", "manifest file, or - for standard input")
+	c.Flags().BoolVar(&force, "force", false, "replace schemas even if existing resources do not conform to them")
+	requireFlags(c, "file")
 	return c
 }
 
 func typeDelete(f *factory) *cobra.Command {
 	var yes, cascade bool
 	c := &cobra.Command{
-		Use: "delete TYPE", Aliases: []string{"rm"}, Short: "Take a resource type of your own out", Args: cobra.ExactArgs(1),
-		Long: `Takes a resource type out. One that has resources is refused, with the list of them; --cascade deletes
-those first, with what their recipes made.`,
+		Use: "delete TYPE", Aliases: []string{"rm"}, Short: "Delete a custom resource type", Args: cobra.ExactArgs(1),
+		Long: `Delete a resource type. If resources of the type exist, the command fails and lists them. Use
+--cascade to first delete them and everything that their recipes created.`,
 		RunE: f.connected(func(ctx context.Context, cp *controlPlane, args []string) error {
-			t, err := cp.names.typeNamed(ctx, args[0])
+			t, err := cp.names.findType(ctx, args[0])
 			if err != nil {
 				return err
 			}
 			namespace, short, _ := strings.Cut(t.Name, "/")
-			id := below(plane.Resource(providers, namespace), "resourceTypes", short)
+			id := childID(plane.Resource(providerType, namespace), "resourceTypes", short)
 			return cp.removeWith(ctx, removal{
 				id: id, version: setup.GroupVersion, what: fmt.Sprintf("resource type %q", t.Name), cascade: cascade, yes: yes,
-				users: countOfTypes(cp.names, t),
+				countDependents: countOfTypes(cp.names, t),
 			})
 		}),
 	}
 	confirmFlag(c, &yes)
-	cascadeFlag(c, &cascade, "delete the resources of the type first")
+	cascadeFlag(c, &cascade, "first delete all resources of the type")
 	return c
 }
 
-// register sends the types of a manifest to the control plane: as one manifest where that is all that the
-// namespace has, so that either all of it counts or nothing; beside other types one after the other.
+// register sends the types of a manifest to the control plane. If they cover the whole namespace, it sends one
+// atomic request. Otherwise it registers them one by one, which preserves the other types.
 func register(ctx context.Context, cp *controlPlane, m *manifest.Manifest, only []string, force bool) error {
 	types := sortedKeys(m.Types)
 	if len(only) == 1 {
@@ -214,28 +215,28 @@ func register(ctx context.Context, cp *controlPlane, m *manifest.Manifest, only 
 			err = cp.api.PutManifest(ctx, m.Namespace, raw, force)
 		}
 		if err != nil {
-			return forcible(err)
+			return withForceHint(err)
 		}
 	} else if err := registerEach(ctx, cp, m, types, force); err != nil {
-		return forcible(err)
+		return withForceHint(err)
 	}
 	var names []string
 	for _, name := range types {
 		names = append(names, m.Namespace+"/"+name)
 	}
-	return cp.term.done(map[string]any{"registered": names}, "Registered: %s.", strings.Join(names, ", "))
+	return cp.term.showResult(map[string]any{"registered": names}, "Registered: %s.", strings.Join(names, ", "))
 }
 
-// forcible adds to a refusal of a schema that does not fit what is stored what would do it all the same.
-func forcible(err error) error {
+// withForceHint mentions --force in the error for a schema that conflicts with stored resources.
+func withForceHint(err error) error {
 	if core.IsCode(err, core.CodeConflict) && strings.Contains(err.Error(), "force=true") {
-		return fmt.Errorf("%w (that is --force here)", err)
+		return fmt.Errorf("%w (on the command line, use --force)", err)
 	}
 	return err
 }
 
-// registerEach sends types in the order in which each finds what it needs: namespace, types, versions, and the
-// location last, since it lists the others.
+// registerEach registers types in dependency order: the namespace, the types, their versions, and finally the
+// location, which lists the others.
 func registerEach(ctx context.Context, cp *controlPlane, m *manifest.Manifest, types []string, force bool) error {
 	send := func(id core.ID, properties map[string]any) error {
 		a, err := cp.api.Put(ctx, id, setup.GroupVersion, arm.Resource{Location: "global", Properties: properties},
@@ -245,14 +246,14 @@ func registerEach(ctx context.Context, cp *controlPlane, m *manifest.Manifest, t
 		}
 		return cp.wait(ctx, "registering "+id.Name(), a.Token)
 	}
-	namespace := plane.Resource(providers, m.Namespace)
+	namespace := plane.Resource(providerType, m.Namespace)
 	if err := send(namespace, map[string]any{"description": m.Description}); err != nil {
 		return err
 	}
 	location := map[string]any{}
 	for _, name := range types {
 		t := m.Types[name]
-		id := below(namespace, "resourceTypes", name)
+		id := childID(namespace, "resourceTypes", name)
 		err := send(id, map[string]any{"capabilities": orEmpty(t.Capabilities), "defaultApiVersion": t.Default(), "description": t.Description})
 		if err != nil {
 			return err
@@ -266,23 +267,23 @@ func registerEach(ctx context.Context, cp *controlPlane, m *manifest.Manifest, t
 			if own := t.APIVersions[v].Capabilities; len(own) > 0 {
 				properties["capabilities"] = own
 			}
-			if err := send(below(id, "apiVersions", v), properties); err != nil {
+			if err := send(childID(id, "apiVersions", v), properties); err != nil {
 				return err
 			}
 			versions[v] = map[string]any{}
 		}
 		location[name] = map[string]any{"apiVersions": versions}
 	}
-	return send(below(namespace, "locations", "global"), map[string]any{"resourceTypes": location})
+	return send(childID(namespace, "locations", "global"), map[string]any{"resourceTypes": location})
 }
 
-// below is the id of a resource under another.
-func below(id core.ID, kind, name string) core.ID {
+// childID returns the id of a child resource of id.
+func childID(id core.ID, kind, name string) core.ID {
 	id.Types = append(slices.Clone(id.Types), core.Segment{Type: kind, Name: name})
 	return id
 }
 
-// resourceType is one type that the control plane knows.
+// resourceType is a type that is registered in the control plane.
 type resourceType struct {
 	Name string `json:"name"`
 	arm.ResourceType
@@ -290,7 +291,7 @@ type resourceType struct {
 
 func (t resourceType) versions() []string { return sortedKeys(t.APIVersions) }
 
-// version is the api-version to speak: the default, else the newest.
+// version returns the API version to use in requests: the default version, or else the newest.
 func (t resourceType) version() string {
 	if t.DefaultAPIVersion != "" {
 		return t.DefaultAPIVersion

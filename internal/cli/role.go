@@ -18,27 +18,27 @@ import (
 // assignmentType is the type of role assignments.
 const assignmentType = "System.Authorization/roleAssignments"
 
-// principalKinds are how a principal is written, and how the wire calls its kind.
+// principalKinds maps the prefixes of principals on the command line to the API's kinds.
 var principalKinds = map[string]string{
 	"user": "user", "group": "group", "serviceaccount": "serviceAccount", "sa": "serviceAccount", "namespace": "namespace",
 }
 
 func roleCommand(f *factory) *cobra.Command {
 	c := &cobra.Command{
-		Use: "role", Aliases: []string{"roles"}, Short: "Roles: who may do what",
-		Long: `A role assignment gives a user, a group or a ServiceAccount a role at a scope and below it: the plane, a
-resource group (-g), or one resource.
+		Use: "role", Aliases: []string{"roles"}, Short: "Manage role assignments",
+		Long: `A role assignment grants a role to a user, group or ServiceAccount. It applies to a scope and
+everything below it: the plane, a resource group (-g) or a single resource.
 
-  Reader       sees resources, operations and graphs
-  Contributor  also writes, deletes and reads secrets
-  Owner        also decides over others: assignments, types, environments, recipe packs
-  Controller   is for the controller of a cluster, whose objects alone it may write for`,
+  Reader       can view resources, operations and graphs
+  Contributor  can also write and delete resources, and read secrets
+  Owner        can also manage role assignments, types, environments and recipe packs
+  Controller   can write only on behalf of one cluster's objects; for that cluster's controller`,
 	}
 	c.AddCommand(roleList(f), roleAssign(f), roleRevoke(f))
 	return c
 }
 
-// assignment is one as it is listed.
+// assignment is a role assignment as the CLI prints it.
 type assignment struct {
 	Name      string `json:"name"`
 	Principal string `json:"principal"`
@@ -50,8 +50,9 @@ type assignment struct {
 
 func assignmentOf(r arm.Resource) assignment {
 	a := assignment{
-		Name: r.Name, ID: r.ID, Role: text(r.Properties, "role"), Cluster: text(r.Properties, "cluster"), Scope: text(r.Properties, "scope"),
-		Principal: text(r.Properties, "principal", "kind") + ":" + text(r.Properties, "principal", "name"),
+		Name: r.Name, ID: r.ID, Role: stringAt(r.Properties, "role"), Cluster: stringAt(r.Properties, "cluster"),
+		Scope:     stringAt(r.Properties, "scope"),
+		Principal: stringAt(r.Properties, "principal", "kind") + ":" + stringAt(r.Properties, "principal", "name"),
 	}
 	if id, err := core.ParseID(r.ID); err == nil && a.Scope == "" {
 		a.Scope = id.Scope().String()
@@ -60,7 +61,7 @@ func assignmentOf(r arm.Resource) assignment {
 }
 
 func listAssignments(ctx context.Context, res *resolver, group string) ([]assignment, resourceType, error) {
-	t, err := res.typeNamed(ctx, assignmentType)
+	t, err := res.findType(ctx, assignmentType)
 	if err != nil {
 		return nil, t, err
 	}
@@ -92,33 +93,33 @@ func roleList(f *factory) *cobra.Command {
 			for _, a := range all {
 				t.add(a.Principal, a.Role, a.Scope, a.Cluster, a.Name)
 			}
-			return showList(f.term, all, t, "There are no role assignments: radial role assign makes one.")
+			return showList(f.term, all, t, "There are no role assignments. Create one with radial role assign.")
 		}),
 	}
-	c.Flags().StringVarP(&group, "group", "g", "", "only those in this resource group")
+	c.Flags().StringVarP(&group, "group", "g", "", "filter by resource group")
 	return c
 }
 
-// roleScope is where an assignment counts, and where it is kept: the scope's own plane or group.
-func roleScope(group, of string) (core.ID, error) {
-	if of == "" {
+// roleScope returns the scope selected by --scope or --group. The default is the plane.
+func roleScope(group, scope string) (core.ID, error) {
+	if scope == "" {
 		return groupScope(group), nil
 	}
 	if group != "" {
-		return core.ID{}, usagef("--scope and --group both say where the role counts: give one")
+		return core.ID{}, usagef("--scope and --group cannot be used together")
 	}
-	id, err := core.ParseID(of)
+	id, err := core.ParseID(scope)
 	if err != nil {
 		return id, usageError{err}
 	}
 	return id, nil
 }
 
-func principalOf(word string) (kind, name string, err error) {
+func parsePrincipal(word string) (kind, name string, err error) {
 	kind, name, ok := strings.Cut(word, ":")
 	known := principalKinds[strings.ToLower(kind)]
 	if !ok || known == "" || name == "" {
-		return "", "", usagef("%q is no principal: write user:NAME, group:NAME, serviceAccount:NAMESPACE/NAME or namespace:[CLUSTER/]NAME", word)
+		return "", "", usagef("%q is not a principal: use user:NAME, group:NAME, serviceAccount:NAMESPACE/NAME or namespace:[CLUSTER/]NAME", word)
 	}
 	return known, name, nil
 }
@@ -127,23 +128,24 @@ func roleAssign(f *factory) *cobra.Command {
 	var group string
 	var scope, name, cluster string
 	c := &cobra.Command{
-		Use: "assign PRINCIPAL ROLE", Aliases: []string{"grant"}, Short: "Give somebody a role", Args: cobra.ExactArgs(2),
-		Long: `Gives a principal a role: user:NAME, group:NAME or serviceAccount:NAMESPACE/NAME, as the cluster or the OIDC
-issuer names them. It counts for the whole plane unless --group or --scope says less. The same assignment
-again changes nothing.
+		Use: "assign PRINCIPAL ROLE", Aliases: []string{"grant"}, Short: "Assign a role to a principal", Args: cobra.ExactArgs(2),
+		Long: `Assign a role to user:NAME, group:NAME or serviceAccount:NAMESPACE/NAME, using the name that the
+cluster or the OIDC issuer reports. The role applies to the whole plane unless --group or --scope
+narrows it. Repeating an assignment has no effect.
 
-A role for namespace:NAME or namespace:CLUSTER/NAME is one for the Recipes and workloads of that namespace.`,
+A role assigned to namespace:NAME or namespace:CLUSTER/NAME applies to the Recipes and workloads in
+that namespace.`,
 		Example: `  radial role assign group:platform Owner
   radial role assign user:ann@example.com Contributor -g shop
   radial role assign namespace:checkout Contributor -g shop
   radial role assign serviceAccount:radial-system/radial-controller Controller --cluster edge`,
 		RunE: func(c *cobra.Command, args []string) error {
 			ctx := c.Context()
-			kind, who, err := principalOf(args[0])
+			kind, principal, err := parsePrincipal(args[0])
 			if err != nil {
 				return err
 			}
-			at, err := roleScope(group, scope)
+			scopeID, err := roleScope(group, scope)
 			if err != nil {
 				return err
 			}
@@ -152,49 +154,50 @@ A role for namespace:NAME or namespace:CLUSTER/NAME is one for the Recipes and w
 			if err != nil {
 				return err
 			}
-			t, err := cp.names.typeNamed(ctx, assignmentType)
+			t, err := cp.names.findType(ctx, assignmentType)
 			if err != nil {
 				return err
 			}
-			id, body := grant{kind: kind, who: who, role: role, cluster: cluster, at: at}.resource(name)
+			id, body := grant{kind: kind, principal: principal, role: role, cluster: cluster, scope: scopeID}.resource(name)
 			r, err := cp.write(ctx, id, t.version(), body, "assigning the role")
 			if err != nil {
 				return err
 			}
-			return f.term.done(assignmentOf(*r), "%s is %s at %s.", args[0], role, at)
+			return f.term.showResult(assignmentOf(*r), "%s is %s at %s.", args[0], role, scopeID)
 		},
 	}
-	c.Flags().StringVarP(&group, "group", "g", "", "resource group that the role is for")
-	c.Flags().StringVar(&scope, "scope", "", "plane, group or resource that the role is for, by id")
-	c.Flags().StringVar(&cluster, "cluster", "", "cluster that a Controller speaks for")
-	c.Flags().StringVar(&name, "name", "", "name of the assignment (made of what it says unless set)")
+	c.Flags().StringVarP(&group, "group", "g", "", "resource group that the role applies to")
+	c.Flags().StringVar(&scope, "scope", "", "id of the plane, group or resource that the role applies to")
+	c.Flags().StringVar(&cluster, "cluster", "", "cluster that a Controller acts for")
+	c.Flags().StringVar(&name, "name", "", "name of the assignment (default: derived from its contents)")
 	return c
 }
 
 // grant is a role for a principal at a scope.
 type grant struct {
-	kind, who, role, cluster string
-	at                       core.ID
+	kind, principal, role, cluster string
+	scope                          core.ID
 }
 
-// resource returns the role assignment of a grant. Without a name, equal grants get the same one.
+// resource returns the role assignment of a grant. If name is empty, it derives one, so that equal grants have
+// the same name.
 func (g grant) resource(name string) (core.ID, arm.Resource) {
-	properties := map[string]any{"principal": map[string]any{"kind": g.kind, "name": g.who}, "role": g.role}
-	home := g.at.Scope()
-	if g.role == "Controller" { // Only Owners of the plane may give this role.
-		home = core.ID{Plane: g.at.Plane}
+	properties := map[string]any{"principal": map[string]any{"kind": g.kind, "name": g.principal}, "role": g.role}
+	parent := g.scope.Scope()
+	if g.role == "Controller" { // Only Owners of the plane may assign this role.
+		parent = core.ID{Plane: g.scope.Plane}
 	}
-	if !g.at.Equal(home) {
-		properties["scope"] = g.at.String()
+	if !g.scope.Equal(parent) {
+		properties["scope"] = g.scope.String()
 	}
 	if g.cluster != "" {
 		properties["cluster"] = g.cluster
 	}
 	if name == "" {
-		sum := sha256.Sum256([]byte(strings.Join([]string{g.kind, g.who, g.role, g.at.Key(), g.cluster}, "\x00")))
+		sum := sha256.Sum256([]byte(strings.Join([]string{g.kind, g.principal, g.role, g.scope.Key(), g.cluster}, "\x00")))
 		name = strings.ToLower(g.role) + "-" + hex.EncodeToString(sum[:6])
 	}
-	return home.Resource(assignmentType, name), arm.Resource{Location: "global", Properties: properties}
+	return parent.Resource(assignmentType, name), arm.Resource{Location: "global", Properties: properties}
 }
 
 // canonicalRole corrects the case of a built-in role's name.
@@ -212,9 +215,9 @@ func roleRevoke(f *factory) *cobra.Command {
 	var scope string
 	var yes bool
 	c := &cobra.Command{
-		Use: "revoke PRINCIPAL ROLE | NAME", Aliases: []string{"delete", "rm"}, Short: "Take a role away", Args: cobra.RangeArgs(1, 2),
-		Long: `Takes assignments away: those that give a principal a role at a scope (the plane unless --group or --scope
-says another), or the one that has the name or id. It counts from the next request on.`,
+		Use: "revoke PRINCIPAL ROLE | NAME", Aliases: []string{"delete", "rm"}, Short: "Revoke a role assignment", Args: cobra.RangeArgs(1, 2),
+		Long: `Revoke a principal's role at a scope, or revoke an assignment by name or id. The scope is the plane
+unless --group or --scope is set. The change takes effect with the next request.`,
 		RunE: f.connected(func(ctx context.Context, cp *controlPlane, args []string) error {
 			all, t, err := listAssignments(ctx, cp.names, group)
 			if err != nil {
@@ -225,7 +228,7 @@ says another), or the one that has the name or id. It counts from the next reque
 				return err
 			}
 			what := fmt.Sprintf("the role %s of %s at %s", found[0].Role, found[0].Principal, found[0].Scope)
-			if err := f.term.confirm(yes, "Take away "+what+"?"); err != nil {
+			if err := f.term.confirm(yes, "Revoke "+what+"?"); err != nil {
 				return err
 			}
 			for _, a := range found {
@@ -233,24 +236,25 @@ says another), or the one that has the name or id. It counts from the next reque
 				if err != nil {
 					return err
 				}
-				answer, err := cp.api.Delete(ctx, id, t.version(), "")
+				response, err := cp.api.Delete(ctx, id, t.version(), "")
 				if err == nil {
-					err = cp.wait(ctx, "taking away "+what, answer.Token)
+					err = cp.wait(ctx, "revoking "+what, response.Token)
 				}
 				if err != nil {
 					return err
 				}
 			}
-			return f.term.done(found, "Taken away: %s.", what)
+			return f.term.showResult(found, "Revoked %s.", what)
 		}),
 	}
-	c.Flags().StringVarP(&group, "group", "g", "", "resource group that the role is for")
-	c.Flags().StringVar(&scope, "scope", "", "plane, group or resource that the role is for, by id")
+	c.Flags().StringVarP(&group, "group", "g", "", "resource group that the role applies to")
+	c.Flags().StringVar(&scope, "scope", "", "id of the plane, group or resource that the role applies to")
 	confirmFlag(c, &yes)
 	return c
 }
 
-// selectAssignments returns the assignments that NAME or PRINCIPAL ROLE means. It finds at least one, or fails.
+// selectAssignments returns the assignments that match NAME or PRINCIPAL ROLE. It returns an error if there are
+// none.
 func selectAssignments(all []assignment, args []string, group, scope string) ([]assignment, error) {
 	var found []assignment
 	if len(args) == 1 {
@@ -265,25 +269,25 @@ func selectAssignments(all []assignment, args []string, group, scope string) ([]
 			return nil, notFound("role assignment", args[0], names, "radial role list")
 		}
 		if len(found) > 1 {
-			return nil, usagef("more than one role assignment is called %q: say which by --group, or by its id", args[0])
+			return nil, usagef("more than one role assignment is named %q: specify --group or use its id", args[0])
 		}
 		return found, nil
 	}
-	kind, who, err := principalOf(args[0])
+	kind, principal, err := parsePrincipal(args[0])
 	if err != nil {
 		return nil, err
 	}
-	at, err := roleScope(group, scope)
+	scopeID, err := roleScope(group, scope)
 	if err != nil {
 		return nil, err
 	}
 	for _, a := range all {
-		if a.Principal == kind+":"+who && strings.EqualFold(a.Role, args[1]) && strings.EqualFold(a.Scope, at.String()) {
+		if a.Principal == kind+":"+principal && strings.EqualFold(a.Role, args[1]) && strings.EqualFold(a.Scope, scopeID.String()) {
 			found = append(found, a)
 		}
 	}
 	if len(found) == 0 {
-		return nil, core.Errorf(core.CodeNotFound, "%s is not %s at %s (radial role list shows who is what)", args[0], args[1], at)
+		return nil, core.Errorf(core.CodeNotFound, "%s does not have the role %s at %s (see radial role list)", args[0], args[1], scopeID)
 	}
 	return found, nil
 }

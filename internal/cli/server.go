@@ -22,8 +22,8 @@ import (
 func serverCommand(f *factory) *cobra.Command {
 	c := &cobra.Command{
 		Use: "server", Short: "Back up, restore and check the store of a control plane",
-		Long: `Works on the store itself, not through a control plane: a SQLite file (whose control plane must be stopped,
-since one process uses a file at a time) or a PostgreSQL database (whose control planes may run).`,
+		Long: `These commands access the store directly, not through a control plane. With SQLite, stop the control
+plane first, because only one process can use the file. With PostgreSQL, it can keep running.`,
 	}
 	c.AddCommand(serverBackup(f), serverRestore(f), serverCheck(f))
 	return c
@@ -31,19 +31,20 @@ since one process uses a file at a time) or a PostgreSQL database (whose control
 
 func storeFlag(c *cobra.Command, name *string) {
 	c.Flags().StringVar(name, "store", "",
-		"the store: sqlite:FILE or postgres://... (RADIAL_STORE, which keeps a password off the command line)")
+		"sqlite:FILE or postgres://... (default: $RADIAL_STORE, which keeps passwords off the command line)")
 }
 
-// storeAddress is the store of --store, else of RADIAL_STORE.
-func storeAddress(f *factory, named string) (address.Address, error) {
-	a, err := address.Parse(cmp.Or(named, f.getenv("RADIAL_STORE")))
+// storeAddress parses --store, or RADIAL_STORE if the flag is not set.
+func storeAddress(f *factory, storeName string) (address.Address, error) {
+	a, err := address.Parse(cmp.Or(storeName, f.getenv("RADIAL_STORE")))
 	if err != nil {
 		return a, usageError{err}
 	}
 	return a, nil
 }
 
-// openExisting opens a store that must be there: a mistyped name is not to become an empty store.
+// openExisting opens a store that must already exist, so that a mistyped file name does not create an empty
+// store.
 func openExisting(ctx context.Context, a address.Address) (store.Store, error) {
 	if a.File != "" {
 		if _, err := os.Stat(a.File); errors.Is(err, fs.ErrNotExist) {
@@ -54,18 +55,20 @@ func openExisting(ctx context.Context, a address.Address) (store.Store, error) {
 }
 
 func serverBackup(f *factory) *cobra.Command {
-	var named, to string
+	var storeName, to string
 	c := &cobra.Command{
-		Use: "backup --store STORE --to FILE", Short: "Write everything that a store holds to one file", Args: cobra.NoArgs,
-		Long: `Writes a snapshot of a store to one file (- is standard output), compressed and with a checksum. Sealed values
-stay sealed: what a backup holds can be used only with the key of the server, which is not in it. Keep that
-too, and elsewhere.
+		Use: "backup --store STORE --to FILE", Short: "Back up a store to a file", Args: cobra.NoArgs,
+		Long: `Write a compressed, checksummed snapshot of a store to a file (- for standard output).
 
-A store of an older release is brought forward by this: back it up with the release that last used it.`,
+Sensitive values stay encrypted, and the backup does not contain the server's key. You need both to
+restore, so back up the key too and store it separately.
+
+This command migrates a store from an older release. To avoid that, use the release that last used
+the store.`,
 		Example: `  radial server backup --store sqlite:/var/lib/radial/radial.db --to radial-2026-03-01.backup
   RADIAL_STORE=postgres://... radial server backup --to - | upload`,
 		RunE: func(c *cobra.Command, _ []string) error {
-			a, err := storeAddress(f, named)
+			a, err := storeAddress(f, storeName)
 			if err != nil {
 				return err
 			}
@@ -73,7 +76,7 @@ A store of an older release is brought forward by this: back it up with the rele
 			if err != nil {
 				return err
 			}
-			defer from.Close() // it has changed nothing
+			defer from.Close() // Nothing was written, so the error can be ignored.
 			var sum backup.Summary
 			write := func(w io.Writer) error {
 				p, stop := countRecords(f.term, "backing up")
@@ -84,30 +87,31 @@ A store of an older release is brought forward by this: back it up with the rele
 			if to == "-" {
 				return write(f.term.Out)
 			}
-			if err := newFile(to, write); err != nil {
+			if err := writeNewFile(to, write); err != nil {
 				return err
 			}
-			return f.term.done(stored{Store: a.String(), File: to, Summary: sum}, "Backed up %s to %s: %s, sha256 %s.", a,
-				to, contents(sum.Records), sum.SHA256)
+			return f.term.showResult(backupResult{Store: a.String(), File: to, Summary: sum}, "Backed up %s to %s: %s, sha256 %s.", a,
+				to, recordSummary(sum.Records), sum.SHA256)
 		},
 	}
-	storeFlag(c, &named)
-	c.Flags().StringVar(&to, "to", "", "file to write, which must not exist; - for standard output")
-	required(c, "to")
+	storeFlag(c, &storeName)
+	c.Flags().StringVar(&to, "to", "", "file to create, which must not exist, or - for standard output")
+	requireFlags(c, "to")
 	return c
 }
 
-// stored is what a backup or a restoration did.
-type stored struct {
+// backupResult is the output of the commands that write, restore or check a backup.
+type backupResult struct {
 	Store string `json:"store,omitempty"`
 	File  string `json:"file"`
 	backup.Summary
 }
 
-// newFile writes a file that must not exist, readable by its user alone. It is there whole, on disk, or not at all.
-func newFile(path string, write func(io.Writer) error) (err error) {
+// writeNewFile atomically creates a file that only its owner can read, and syncs it to disk. It fails if the
+// file exists.
+func writeNewFile(path string, write func(io.Writer) error) (err error) {
 	if _, err := os.Lstat(path); err == nil {
-		return core.Errorf(core.CodeConflict, "%s exists: choose another name, or remove it", path)
+		return core.Errorf(core.CodeConflict, "%s already exists: choose another name or remove it", path)
 	}
 	f, err := os.CreateTemp(filepath.Dir(path), "."+filepath.Base(path)+".*")
 	if err != nil {
@@ -125,7 +129,7 @@ func newFile(path string, write func(io.Writer) error) (err error) {
 	if err := errors.Join(f.Sync(), f.Close()); err != nil {
 		return fmt.Errorf("cannot write the backup: %w", err)
 	}
-	// Link, unlike rename, replaces nothing that came meanwhile.
+	// Unlike Rename, Link does not replace a file that was created in the meantime.
 	if err := os.Link(f.Name(), path); err != nil {
 		return fmt.Errorf("cannot write the backup: %w", err)
 	}
@@ -133,17 +137,17 @@ func newFile(path string, write func(io.Writer) error) (err error) {
 }
 
 func serverRestore(f *factory) *cobra.Command {
-	var named, from string
+	var storeName, from string
 	c := &cobra.Command{
-		Use: "restore --from FILE --store STORE", Short: "Fill an empty store from a backup", Args: cobra.NoArgs,
-		Long: `Fills an empty store from a backup, all of it or nothing: a SQLite file that does not exist yet, or an empty
-PostgreSQL database. The backup may be of the other kind of store. A damaged one changes nothing.
+		Use: "restore --from FILE --store STORE", Short: "Restore a backup into an empty store", Args: cobra.NoArgs,
+		Long: `Restore a backup into a new SQLite file or an empty PostgreSQL database. The backup can come from
+either kind of store. The restore is atomic: a damaged backup changes nothing.
 
-Stop the old control plane before a new one starts on the restored store: both would work on the same
-clusters. Operations that were under way when the backup was made are taken up again.`,
+Stop the old control plane before you start one on the restored store, or both will manage the same
+clusters. Operations that were in progress at the time of the backup are resumed.`,
 		Example: "  radial server restore --from radial-2026-03-01.backup --store sqlite:/var/lib/radial/radial.db",
 		RunE: func(c *cobra.Command, _ []string) (err error) {
-			a, err := storeAddress(f, named)
+			a, err := storeAddress(f, storeName)
 			if err != nil {
 				return err
 			}
@@ -153,9 +157,9 @@ clusters. Operations that were under way when the backup was made are taken up a
 			}
 			defer file.Close()
 			if a.File != "" {
-				if _, missing := os.Stat(a.File); errors.Is(missing, fs.ErrNotExist) {
+				if _, statErr := os.Stat(a.File); errors.Is(statErr, fs.ErrNotExist) {
 					defer func() {
-						if err != nil { // leave nothing that looks like a store
+						if err != nil { // Do not leave a partial store behind.
 							for _, suffix := range []string{"", "-wal", "-shm", ".lock"} {
 								_ = os.Remove(a.File + suffix)
 							}
@@ -173,39 +177,40 @@ clusters. Operations that were under way when the backup was made are taken up a
 			if err := errors.Join(err, to.Close()); err != nil {
 				return err
 			}
-			return f.term.done(stored{Store: a.String(), File: from, Summary: sum},
-				"Restored %s of %s into %s. A control plane that starts on it needs the key of the old one.", contents(sum.Records),
+			return f.term.showResult(backupResult{Store: a.String(), File: from, Summary: sum},
+				"Restored %s from the backup of %s into %s. Start the control plane with the original key.", recordSummary(sum.Records),
 				sum.Time.Local().Format(time.DateTime), a)
 		},
 	}
-	storeFlag(c, &named)
-	c.Flags().StringVar(&from, "from", "", "the backup, - for standard input")
-	required(c, "from")
+	storeFlag(c, &storeName)
+	c.Flags().StringVar(&from, "from", "", "backup file, or - for standard input")
+	requireFlags(c, "from")
 	return c
 }
 
-// checked is what a check found.
-type checked struct {
+// checkResult is the output of checking a store.
+type checkResult struct {
 	Store string `json:"store,omitempty"`
 	File  string `json:"file,omitempty"`
 	backup.Report
 }
 
 func serverCheck(f *factory) *cobra.Command {
-	var named, from string
+	var storeName, from string
 	c := &cobra.Command{
-		Use: "check --store STORE | --from FILE", Short: "Check a store, or a backup, from end to end", Args: cobra.NoArgs,
-		Long: `Asks the database whether its own structures are sound, reads every record, and looks whether they fit
-together. Of a backup it checks that it is whole and can be read. Nothing is changed; a store of an older
-release is brought forward.`,
+		Use: "check --store STORE | --from FILE", Short: "Check the integrity of a store or a backup", Args: cobra.NoArgs,
+		Long: `Run the database's integrity check, read every record, and verify that the records are consistent.
+With --from, verify that a backup is complete and readable instead.
+
+The check changes no data, but it migrates a store from an older release.`,
 		RunE: func(c *cobra.Command, _ []string) error {
-			if from != "" && named != "" {
-				return usagef("check one at a time: --store or --from")
+			if from != "" && storeName != "" {
+				return usagef("--store and --from cannot be used together")
 			}
 			if from != "" {
 				return checkBackup(c.Context(), f, from)
 			}
-			a, err := storeAddress(f, named)
+			a, err := storeAddress(f, storeName)
 			if err != nil {
 				return err
 			}
@@ -213,8 +218,8 @@ release is brought forward.`,
 			if err != nil {
 				return err
 			}
-			defer opened.Close() // it has changed nothing
-			out := checked{Store: a.String()}
+			defer opened.Close() // Nothing was written, so the error can be ignored.
+			out := checkResult{Store: a.String()}
 			p, stop := countRecords(f.term, "checking")
 			out.Report, err = backup.Check(c.Context(), opened, p)
 			stop()
@@ -227,17 +232,17 @@ release is brought forward.`,
 						return err
 					}
 				}
-				e := core.Errorf(core.CodeInternal, "%s is not sound; restore the last good backup, and report this", a)
+				e := core.Errorf(core.CodeInternal, "%s is corrupted; restore the last good backup and report this problem", a)
 				for _, f := range out.Faults {
 					e.Details = append(e.Details, core.Error{Message: f})
 				}
 				return e
 			}
-			return f.term.done(out, "%s is sound: %s.", a, contents(out.Records))
+			return f.term.showResult(out, "%s is consistent: %s.", a, recordSummary(out.Records))
 		},
 	}
-	storeFlag(c, &named)
-	c.Flags().StringVar(&from, "from", "", "a backup to check instead, - for standard input")
+	storeFlag(c, &storeName)
+	c.Flags().StringVar(&from, "from", "", "backup file to check instead of a store, or - for standard input")
 	return c
 }
 
@@ -253,24 +258,24 @@ func checkBackup(ctx context.Context, f *factory, from string) error {
 	if err != nil {
 		return err
 	}
-	return f.term.done(stored{File: from, Summary: sum}, "%s is whole: %s, of %s, by release %s, sha256 %s.",
-		from, contents(sum.Records), sum.Time.Local().Format(time.DateTime), sum.Release, sum.SHA256)
+	return f.term.showResult(backupResult{File: from, Summary: sum}, "%s is intact: %s, created %s by release %s, sha256 %s.",
+		from, recordSummary(sum.Records), sum.Time.Local().Format(time.DateTime), sum.Release, sum.SHA256)
 }
 
-// contents says what a store holds.
-func contents(records map[store.Kind]int) string {
-	return fmt.Sprintf("%s and %s", count(records[store.KindResource], "resource"), count(records[store.KindOperation], "operation"))
+// recordSummary formats the number of resources and operations in a store.
+func recordSummary(records map[store.Kind]int) string {
+	return fmt.Sprintf("%s and %s", pluralize(records[store.KindResource], "resource"), pluralize(records[store.KindOperation], "operation"))
 }
 
-// countRecords shows on a terminal how many records are done, until stop is called.
+// countRecords shows the number of processed records on a terminal until stop is called.
 func countRecords(term *terminal, what string) (progress backup.Progress, stop func()) {
 	if !term.Terminal {
 		return nil, func() {}
 	}
-	var shown time.Time
+	var lastUpdate time.Time
 	return func(done, total int) {
-		if now := time.Now(); now.Sub(shown) > 100*time.Millisecond || done == total {
-			shown = now
+		if now := time.Now(); now.Sub(lastUpdate) > 100*time.Millisecond || done == total {
+			lastUpdate = now
 			term.status(fmt.Sprintf("%s: %d of %d records (%d %%)", what, done, total, 100*done/max(total, 1)))
 		}
 	}, func() { term.status("") }

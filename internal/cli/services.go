@@ -18,14 +18,14 @@ import (
 	"github.com/radial-project/radial/internal/core/document"
 )
 
-// serviceShown is a service with its status decoded.
-type serviceShown struct {
+// serviceView is a service with its status decoded.
+type serviceView struct {
 	arm.Service
 	Status *v1alpha1.AnkkaServiceStatus `json:"status,omitempty"`
 }
 
-// storageText says how storage stands, in the provider's words; what of the platform
-// asked for it is nobody's concern here.
+// storageText formats the status of a bucket with the provider's detail. It never mentions the underlying cloud
+// request, which is internal to the platform.
 func storageText(o *v1alpha1.ObjectStorageStatus, what string) string {
 	if o == nil {
 		return ""
@@ -46,8 +46,8 @@ func storageText(o *v1alpha1.ObjectStorageStatus, what string) string {
 	return out
 }
 
-// status is how a service stands as a whole.
-func (v serviceShown) status() string {
+// status returns the overall status of the service.
+func (v serviceView) status() string {
 	switch {
 	case v.State == string(core.StateFailed), v.State == string(core.StateCanceled), v.State == string(core.StateDeleting):
 		return v.State
@@ -59,7 +59,7 @@ func (v serviceShown) status() string {
 	return string(v.Status.Lifecycle)
 }
 
-func (v serviceShown) detail() string {
+func (v serviceView) detail() string {
 	switch {
 	case v.Error != "":
 		return v.Error
@@ -69,7 +69,7 @@ func (v serviceShown) detail() string {
 	return v.Status.Detail
 }
 
-func (v serviceShown) instances() string {
+func (v serviceView) instances() string {
 	if v.Status == nil {
 		return "0/0"
 	}
@@ -78,18 +78,18 @@ func (v serviceShown) instances() string {
 
 func servicesCommand(f *factory) *cobra.Command {
 	c := &cobra.Command{
-		Use: "services", Aliases: []string{"service", "svc"}, Short: "Services: what a project runs, from a descriptor",
-		Long: `A service is described by a document in YAML or JSON and run by the operator in the namespace of its project.`,
+		Use: "services", Aliases: []string{"service", "svc"}, Short: "Manage the services of a project",
+		Long: `A service is defined by a YAML or JSON descriptor. The operator runs it in its project's namespace.`,
 	}
 	c.AddCommand(servicesApply(f), servicesGet(f), servicesList(f), servicesDelete(f),
-		servicesChange(f, "pause", "Keep a service at no instances", "paused"),
-		servicesChange(f, "resume", "Let a paused service run again", "resumed"),
+		servicesChange(f, "pause", "Scale a service to zero instances", "paused"),
+		servicesChange(f, "resume", "Resume a paused service", "resumed"),
 		servicesChange(f, "restart", "Replace the instances of a service", "being restarted"))
 	return c
 }
 
 func waitFlag(c *cobra.Command, wait *bool) {
-	c.Flags().BoolVar(wait, "wait", false, "wait until the service is ready, or has failed")
+	c.Flags().BoolVar(wait, "wait", false, "wait until the service is ready or has failed")
 }
 
 func servicePath(project, name string) string { return "/services/" + project + "/" + name }
@@ -98,10 +98,12 @@ func servicesApply(f *factory) *cobra.Command {
 	var project, file string
 	var wait bool
 	c := &cobra.Command{
-		Use: "apply -f FILE", Short: "Make services what their descriptors say", Args: cobra.NoArgs,
-		Long: `Creates or changes the services that descriptors describe, in YAML or JSON; a file may hold several, parted by ---.
-All that is wrong is said at once and before anything is sent. The platform sets its own variables (ANKKA_CLOUD_… and
-others): a descriptor that sets one is refused.`,
+		Use: "apply -f FILE", Short: "Create or update services from descriptors", Args: cobra.NoArgs,
+		Long: `Create or update services from YAML or JSON descriptors. A file can contain several, separated by
+---. All descriptors are validated before anything is sent, and the errors of an invalid one are
+reported together.
+
+A descriptor cannot set environment variables that the platform reserves, such as ANKKA_CLOUD_*.`,
 		Example: `  radial services apply -f reports.yaml -p shop --wait
   cat reports.json | radial services apply -f - -p shop`,
 		RunE: func(c *cobra.Command, _ []string) error {
@@ -109,31 +111,31 @@ others): a descriptor that sets one is refused.`,
 			if err != nil {
 				return err
 			}
-			shown := []serviceShown{}
+			applied := []serviceView{}
 			var text strings.Builder
 			for _, d := range all {
-				var v serviceShown
+				var v serviceView
 				if err := callProjectAPI(c.Context(), f, http.MethodPut, servicePath(project, d.Name), nil, d, &v); err != nil {
 					return err
 				}
-				said := fmt.Sprintf("Service %q of project %q is applied, at generation %d.\n", v.Name, project, v.Generation)
+				message := fmt.Sprintf("Service %q of project %q applied (generation %d).\n", v.Name, project, v.Generation)
 				if v.State != string(core.StateSucceeded) {
-					said = fmt.Sprintf("Service %q of project %q is kept; the cluster has not taken it yet.\n", v.Name, project)
+					message = fmt.Sprintf("Service %q of project %q saved, but not yet applied to the cluster.\n", v.Name, project)
 				}
 				if wait {
 					if v, err = waitService(c.Context(), f, project, d.Name); err != nil {
 						return err
 					}
-					said = fmt.Sprintf("Service %q of project %q is %s.\n", v.Name, project, strings.ToLower(v.status()))
+					message = fmt.Sprintf("Service %q of project %q is %s.\n", v.Name, project, strings.ToLower(v.status()))
 				}
-				text.WriteString(said)
-				shown = append(shown, v)
+				text.WriteString(message)
+				applied = append(applied, v)
 			}
-			return f.term.show(view{data: shown, text: text.String()})
+			return f.term.show(view{data: applied, text: text.String()})
 		},
 	}
 	projectFlag(f, c, &project, "service")
-	c.Flags().StringVarP(&file, "file", "f", "", "`file` with descriptors; - is standard input")
+	c.Flags().StringVarP(&file, "file", "f", "", "`file` with descriptors, or - for standard input")
 	waitFlag(c, &wait)
 	return c
 }
@@ -141,7 +143,7 @@ others): a descriptor that sets one is refused.`,
 // readDescriptors reads and checks all descriptors of a file.
 func readDescriptors(file string, in io.Reader) ([]arm.ServiceDescriptor, error) {
 	if file == "" {
-		return nil, usagef("which descriptor? say so with -f FILE, or -f - for standard input")
+		return nil, usagef("a descriptor is required: use -f FILE, or -f - for standard input")
 	}
 	raw, err := readLimited(file, in)
 	if err != nil {
@@ -165,17 +167,17 @@ func readDescriptors(file string, in io.Reader) ([]arm.ServiceDescriptor, error)
 	return all, nil
 }
 
-// waitService waits until what a service was last told is so, or has failed.
-func waitService(ctx context.Context, f *factory, project, name string) (v serviceShown, err error) {
+// waitService waits until a service has reached its desired state or has failed.
+func waitService(ctx context.Context, f *factory, project, name string) (v serviceView, err error) {
 	cp, err := f.connect()
 	if err != nil {
 		return v, err
 	}
-	defer f.term.working("waiting for service " + name)()
+	defer f.term.startSpinner("waiting for service " + name)()
 	err = cp.api.FollowService(ctx, project, name, func(raw json.RawMessage) (bool, error) {
-		v = serviceShown{}
+		v = serviceView{}
 		if err := document.Unmarshal(raw, &v); err != nil {
-			return false, core.Errorf(core.CodeInternal, "the service cannot be read: its JSON has another shape than expected")
+			return false, core.Errorf(core.CodeInternal, "cannot decode the service: unexpected JSON structure")
 		}
 		f.term.progress = fmt.Sprintf("service %q is %s", name, v.status())
 		if d := v.detail(); d != "" {
@@ -204,11 +206,11 @@ func servicesGet(f *factory) *cobra.Command {
 	var project string
 	var wait bool
 	c := &cobra.Command{
-		Use: "get NAME", Aliases: []string{"show"}, Short: "Show how a service stands", Args: cobra.ExactArgs(1),
-		Long: `Shows a service and how it stands. While it waits for something of the cloud, it says so in the words of the cloud
-provider.`,
+		Use: "get NAME", Aliases: []string{"show"}, Short: "Show the status of a service", Args: cobra.ExactArgs(1),
+		Long: `Show a service and its status. If it is waiting for a cloud resource, the status includes the cloud
+provider's message.`,
 		RunE: func(c *cobra.Command, args []string) error {
-			var v serviceShown
+			var v serviceView
 			var err error
 			if wait {
 				v, err = waitService(c.Context(), f, project, args[0])
@@ -236,7 +238,7 @@ func servicesList(f *factory) *cobra.Command {
 	c := &cobra.Command{
 		Use: "list", Aliases: []string{"ls"}, Short: "List the services of a project", Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
-			var list arm.Page[serviceShown]
+			var list arm.Page[serviceView]
 			if err := callProjectAPI(c.Context(), f, http.MethodGet, "/services/"+project, nil, nil, &list); err != nil {
 				return err
 			}
@@ -244,7 +246,7 @@ func servicesList(f *factory) *cobra.Command {
 			for _, v := range list.Value {
 				t.add(v.Name, v.status(), v.instances(), strconv.FormatInt(v.Generation, 10), v.Spec.Image, v.detail())
 			}
-			return showList(f.term, list.Value, t, "The project has no services: radial services apply makes one.")
+			return showList(f.term, list.Value, t, "The project has no services. Create one with radial services apply.")
 		},
 	}
 	projectFlag(f, c, &project, "service")
@@ -255,28 +257,28 @@ func servicesDelete(f *factory) *cobra.Command {
 	var project string
 	var yes, wait bool
 	c := &cobra.Command{
-		Use: "delete NAME", Aliases: []string{"rm"}, Short: "Delete a service; what it has in the cloud stays", Args: cobra.ExactArgs(1),
-		Long: `Deletes a service and what runs for it. Its bucket stays in the cloud account, with all that is in it, and so does the
-Secret with its credential: a service of the same name finds them again.`,
+		Use: "delete NAME", Aliases: []string{"rm"}, Short: "Delete a service and retain its cloud resources", Args: cobra.ExactArgs(1),
+		Long: `Delete a service and its workloads. Its bucket, the bucket's contents and the Secret with its
+credential are retained, and a new service with the same name reuses them.`,
 		RunE: func(c *cobra.Command, args []string) error {
 			if err := f.term.confirm(yes, "Delete service "+args[0]+" of project "+project+"?"); err != nil {
 				return err
 			}
-			var going arm.PendingDeletion
-			if err := callProjectAPI(c.Context(), f, http.MethodDelete, servicePath(project, args[0]), nil, nil, &going); err != nil {
+			var deletion arm.PendingDeletion
+			if err := callProjectAPI(c.Context(), f, http.MethodDelete, servicePath(project, args[0]), nil, nil, &deletion); err != nil {
 				return err
 			}
-			if going.Operation != "" && !wait {
-				return f.term.done(going, "Service %q of project %q is being deleted.", args[0], project)
+			if deletion.Operation != "" && !wait {
+				return f.term.showResult(deletion, "Service %q of project %q is being deleted.", args[0], project)
 			}
-			if going.Operation != "" {
+			if deletion.Operation != "" {
 				cp, err := f.connect()
 				if err != nil {
 					return err
 				}
-				stop := f.term.working("waiting for the end of service " + args[0])
+				stop := f.term.startSpinner("deleting service " + args[0])
 				err = cp.api.FollowService(c.Context(), project, args[0], func(raw json.RawMessage) (bool, error) {
-					var v serviceShown
+					var v serviceView
 					_ = json.Unmarshal(raw, &v)
 					if v.State == string(core.StateFailed) || v.State == string(core.StateCanceled) {
 						return true, fmt.Errorf("service %q could not be deleted: %s", args[0], v.Error)
@@ -288,22 +290,22 @@ Secret with its credential: a service of the same name finds them again.`,
 					return err
 				}
 			}
-			return f.term.done(map[string]string{"deleted": args[0]}, "Service %q of project %q is deleted.", args[0], project)
+			return f.term.showResult(map[string]string{"deleted": args[0]}, "Service %q of project %q deleted.", args[0], project)
 		},
 	}
 	projectFlag(f, c, &project, "service")
 	confirmFlag(c, &yes)
-	c.Flags().BoolVar(&wait, "wait", false, "wait until it is gone")
+	c.Flags().BoolVar(&wait, "wait", false, "wait until the service is deleted")
 	return c
 }
 
-func servicesChange(f *factory, verb, short, said string) *cobra.Command {
+func servicesChange(f *factory, verb, short, outcome string) *cobra.Command {
 	var project string
 	var wait bool
 	c := &cobra.Command{
 		Use: verb + " NAME", Short: short, Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
-			var v serviceShown
+			var v serviceView
 			if err := callProjectAPI(c.Context(), f, http.MethodPost, servicePath(project, args[0])+"/"+verb, nil, nil, &v); err != nil {
 				return err
 			}
@@ -312,9 +314,9 @@ func servicesChange(f *factory, verb, short, said string) *cobra.Command {
 				if err != nil {
 					return err
 				}
-				return f.term.done(v, "Service %q of project %q is %s.", v.Name, project, strings.ToLower(v.status()))
+				return f.term.showResult(v, "Service %q of project %q is %s.", v.Name, project, strings.ToLower(v.status()))
 			}
-			return f.term.done(v, "Service %q of project %q is %s.", v.Name, project, said)
+			return f.term.showResult(v, "Service %q of project %q is %s.", v.Name, project, outcome)
 		},
 	}
 	projectFlag(f, c, &project, "service")

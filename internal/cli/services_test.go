@@ -21,12 +21,13 @@ import (
 
 var projects atomic.Int64
 
-// TestServices runs the scripts of services, each against a control plane of its
-// own on a real API server with the shipped grants.
-func TestServices(t *testing.T) {
+// TestServiceScripts runs each services script against its own control plane, on a real API server with the
+// shipped RBAC rules.
+func TestServiceScripts(t *testing.T) {
 	w := ankkatest.Start(t)
 	operator := ankkatest.Connect(t, w.As(t, ankkatest.Operator))
-	settings := cloud.Settings{Provider: "gcp", Account: "acme-production", Location: "Europe-West2", KMSKey: "ring/key", AcknowledgementBound: time.Minute, RotationGrace: time.Hour,
+	settings := cloud.Settings{Provider: "gcp", Account: "acme-production", Location: "Europe-West2", KMSKey: "ring/key",
+		AcknowledgementBound: time.Minute, RotationGrace: time.Hour,
 		ObjectStorage: true, Backups: true, NamePrefix: "acme"}
 	testscript.Run(t, testscript.Params{
 		Dir: "testdata/services",
@@ -49,15 +50,16 @@ func TestServices(t *testing.T) {
 				a.Status.Generation, a.Status.ObservedGeneration = a.Spec.Generation, a.Generation
 				ts.Check(operator.Status().Update(t.Context(), &a))
 			},
-			// member has /installation answered as the control plane does to a member
-			// that owns nothing (package project proves that it does).
+			// member makes /installation return the response for a member who is not an owner. The tests of
+			// package project verify that response.
 			"member": func(ts *testscript.TestScript, _ bool, _ []string) {
 				ts.Value("plane").(*servertest.Plane).Refuse(func(rw http.ResponseWriter, r *http.Request) bool {
 					if !strings.HasSuffix(r.URL.Path, "/installation") {
 						return false
 					}
 					rw.Header().Set("Content-Type", "application/json")
-					_, err := rw.Write([]byte(`{"platformVersion":"0.12.0","cloud":{"provider":"gcp","account":"acme-production","location":"europe-west2"}}`))
+					_, err := rw.Write([]byte(`{"platformVersion":"0.12.0",` +
+						`"cloud":{"provider":"gcp","account":"acme-production","location":"europe-west2"}}`))
 					return err == nil
 				})
 			},

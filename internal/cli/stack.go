@@ -16,7 +16,7 @@ import (
 	"github.com/radial-project/radial/internal/engine/stack"
 )
 
-// stackOptions are what the commands about stacks are told.
+// stackOptions are the flags of the stack commands.
 type stackOptions struct {
 	file        string
 	group       string
@@ -34,21 +34,22 @@ type stackOptions struct {
 // stackInput is an update of a stack, read from the command line.
 type stackInput struct {
 	text        []byte
-	given       given
+	inputs      templateInputs
 	unmanage    stack.Action
 	deny        stack.DenySettings
 	description string
-	// credentials are by fingerprint, "" for any: never shown.
+	// credentials are keyed by cluster fingerprint ("" for any cluster) or by extension name. They are never
+	// printed.
 	credentials map[string]extension.Secrets
 }
 
-// stackBackend is where stacks are kept: by a control plane, or by this process.
+// stackBackend manages stacks, either through a control plane or in this process.
 type stackBackend interface {
 	id(name string) core.ID
 	apply(ctx context.Context, name string, in stackInput) (arm.Stack, error)
 	show(ctx context.Context, name string) (arm.Stack, error)
 	list(ctx context.Context) ([]arm.Stack, error)
-	// remove deletes a stack; found is false when there was none.
+	// remove deletes a stack and reports whether it existed.
 	remove(ctx context.Context, name string, in stackInput) (found bool, err error)
 	whatIf(ctx context.Context, name string, in stackInput) ([]arm.StackChange, error)
 	export(ctx context.Context, name string) (json.RawMessage, error)
@@ -56,52 +57,54 @@ type stackBackend interface {
 
 func stackCommand(f *factory) *cobra.Command {
 	c := &cobra.Command{
-		Use: "stack", Aliases: []string{"stacks"}, Short: "Stacks: what a template made, kept as one thing",
-		Long: `A stack is a template with the memory of what it made. Applying it again deletes what the template no longer
-names; deleting it takes all of it away. Credentials are kept nowhere: they are found, or supplied, anew.
+		Use: "stack", Aliases: []string{"stacks"}, Short: "Manage the resources of a template as one unit",
+		Long: `A stack tracks the resources that a template created. Applying it again deletes resources that are
+no longer in the template, and deleting the stack deletes all of them. A stack stores no
+credentials; they are resolved or supplied on each run.
 
-With --local no control plane is needed: the templates run in this process, against the cluster of a
-kubeconfig, and the records of stacks lie in that cluster (namespace radial-stacks) or in a file.`,
+With --local, no control plane is needed. The CLI deploys the template to the cluster in your
+kubeconfig, and stores stack records in that cluster (namespace radial-stacks) or in a file.`,
 	}
 	c.AddCommand(stackApply(f), stackShow(f), stackList(f), stackDelete(f), stackWhatIf(f), stackExport(f))
 	return c
 }
 
 func (o *stackOptions) addBackendFlags(c *cobra.Command) {
-	c.Flags().StringVarP(&o.group, "group", "g", "", "resource group (default unless set)")
+	c.Flags().StringVarP(&o.group, "group", "g", "", "resource group (default \"default\")")
 	o.local.add(c)
 }
 
-func (o *stackOptions) input(c *cobra.Command) {
+func (o *stackOptions) addInputFlags(c *cobra.Command) {
 	flags := c.Flags()
-	flags.StringVarP(&o.file, "file", "f", "", "the template, - for standard input")
+	flags.StringVarP(&o.file, "file", "f", "", "template file, or - for standard input")
 	o.deploy.addFlags(c)
 	o.unmanageFlag(c, "delete")
 	flags.StringVar(&o.deny, "deny-settings-mode", "none",
-		"what others may not do to managed objects of Kubernetes: none, denyDelete or denyWriteAndDelete")
-	flags.StringSliceVar(&o.principals, "deny-settings-excluded-principals", nil, "users and groups that may all the same")
+		"protect managed Kubernetes objects from other clients: none, denyDelete or denyWriteAndDelete")
+	flags.StringSliceVar(&o.principals, "deny-settings-excluded-principals", nil, "users and groups that are exempt from the deny settings")
 	flags.StringSliceVar(&o.actions, "deny-settings-excluded-actions", nil,
-		"what everybody may, as <group>/<Kind>/<write or delete>; each part may be *")
-	flags.StringVar(&o.description, "description", "", "what the stack is for")
+		"actions that are exempt from the deny settings, as <group>/<Kind>/<write or delete>; each part may be *")
+	flags.StringVar(&o.description, "description", "", "description of the stack")
 	o.credentialsFlag(c)
-	required(c, "file")
+	requireFlags(c, "file")
 }
 
 func (o *stackOptions) unmanageFlag(c *cobra.Command, value string) {
-	what := "what becomes of resources that are no longer managed: delete or detach"
+	what := "what to do with resources that are no longer managed: delete or detach"
 	if value == "" {
-		what += " (what the stack says itself)"
+		what += " (default: the stack's setting)"
 	}
 	c.Flags().StringVar(&o.unmanage, "action-on-unmanage", value, what)
 }
 
 func (o *stackOptions) credentialsFlag(c *cobra.Command) {
-	c.Flags().StringSliceVar(&o.credentials, "credentials-env", nil, "`variable` of the environment with the kubeConfig of a "+
-		"cluster (UserOwned) that the template does not name any more; as FINGERPRINT=VARIABLE where there are several; "+
-		"as EXTENSION.ENTRY=VARIABLE with a secret entry of an extension's configuration")
+	c.Flags().StringSliceVar(&o.credentials, "credentials-env", nil, "environment `variable` with the kubeConfig of a "+
+		"UserOwned cluster that is no longer in the template; use FINGERPRINT=VARIABLE for several clusters, "+
+		"or EXTENSION.ENTRY=VARIABLE for a secret in an extension's configuration")
 }
 
-// readCredentials reads what reaches clusters from the environment: on a command line it could be seen.
+// readCredentials reads credentials from environment variables, because other users can see command-line
+// arguments.
 func readCredentials(f *factory, o stackOptions) (map[string]extension.Secrets, error) {
 	out := map[string]extension.Secrets{}
 	for _, arg := range o.credentials {
@@ -113,8 +116,7 @@ func readCredentials(f *factory, o stackOptions) (map[string]extension.Secrets, 
 		if text == "" {
 			return nil, usagef("--credentials-env: the environment variable %s is not set", variable)
 		}
-		// No fingerprint has a dot: this is a secret entry of an extension's
-		// configuration.
+		// Fingerprints contain no dots, so this is a secret entry of an extension's configuration.
 		if i := strings.LastIndexByte(fingerprint, '.'); i > 0 {
 			name, entry := fingerprint[:i], fingerprint[i+1:]
 			if out[name] == nil {
@@ -149,7 +151,7 @@ func readStack(ctx context.Context, f *factory, o stackOptions) (in stackInput, 
 	}
 	in.description = o.description
 	o.deploy.local = o.local.local
-	in.text, in.given, err = readTemplate(ctx, f, o.file, o.deploy)
+	in.text, in.inputs, err = readTemplate(ctx, f, o.file, o.deploy)
 	return in, err
 }
 
@@ -158,55 +160,57 @@ func openStacks(f *factory, o stackOptions) (stackBackend, error) {
 	if o.local.local {
 		return o.local.open(f, o.group)
 	}
-	if err := o.local.unused(); err != nil {
+	if err := o.local.checkUnset(); err != nil {
 		return nil, err
 	}
 	cp, err := f.connect()
-	return planeStacks{cp: cp, group: o.group}, err
+	return remoteStacks{cp: cp, group: o.group}, err
 }
 
-// sayAction says on every run what becomes of what is not asked for any more.
-func sayAction(term *terminal, a stack.Action) {
+// printUnmanageAction prints what will happen to resources that are no longer in the template.
+func printUnmanageAction(term *terminal, a stack.Action) {
 	if a == stack.Detach {
-		fmt.Fprintln(term.Err, "Action on unmanage: detach. What the template no longer names is let go, and stays.")
+		fmt.Fprintln(term.Err, "Action on unmanage: detach. Resources no longer in the template are detached, not deleted.")
 		return
 	}
 	fmt.Fprintln(term.Err,
-		"Action on unmanage: delete. What the template no longer names is deleted (--action-on-unmanage detach lets it go).")
+		"Action on unmanage: delete. Resources no longer in the template are deleted (use --action-on-unmanage detach to keep them).")
 }
 
-// beginStack reads what a run is asked for and where, and says the action.
-func beginStack(ctx context.Context, f *factory, o stackOptions) (stackInput, stackBackend, error) {
+// prepareStack reads the input of an apply or a what-if, opens the backend, and prints the action on unmanage.
+func prepareStack(ctx context.Context, f *factory, o stackOptions) (stackInput, stackBackend, error) {
 	in, err := readStack(ctx, f, o)
 	if err != nil {
 		return in, nil, err
 	}
-	at, err := openStacks(f, o)
+	backend, err := openStacks(f, o)
 	if err != nil {
 		return in, nil, err
 	}
-	sayAction(f.term, in.unmanage)
-	return in, at, nil
+	printUnmanageAction(f.term, in.unmanage)
+	return in, backend, nil
 }
 
 func stackApply(f *factory) *cobra.Command {
 	var o stackOptions
 	c := &cobra.Command{
-		Use: "apply NAME -f TEMPLATE", Aliases: []string{"create", "update"}, Short: "Make a stack what a template says",
+		Use: "apply NAME -f TEMPLATE", Aliases: []string{"create", "update"}, Short: "Create or update a stack from a template",
 		Args: cobra.ExactArgs(1),
-		Long: `Deploys a template as a stack, and then deletes what the stack manages and the template no longer names:
-dependants first, with the identity that each object had when it was made. When the deployment fails nothing
-is deleted. What cannot be deleted stays managed, and the next run tries again.`,
+		Long: `Deploy a template as a stack, then delete the managed resources that are no longer in the template.
+Dependents are deleted first, and objects are matched by the identity recorded at their creation.
+
+If the deployment fails, nothing is deleted. A resource that cannot be deleted stays managed, and
+the next run tries again.`,
 		Example: `  radial stack apply shop -f shop.json -p replicas=3
   radial stack apply shop -f shop.json --deny-settings-mode denyDelete --action-on-unmanage detach
   radial stack apply shop -f shop.json --local --kube-context kind-dev`,
 		RunE: func(c *cobra.Command, args []string) error {
 			ctx := c.Context()
-			in, at, err := beginStack(ctx, f, o)
+			in, backend, err := prepareStack(ctx, f, o)
 			if err != nil {
 				return err
 			}
-			w, err := at.apply(ctx, args[0], in)
+			w, err := backend.apply(ctx, args[0], in)
 			if err != nil && w.ID == "" {
 				return err
 			}
@@ -216,15 +220,15 @@ is deleted. What cannot be deleted stays managed, and the next run tries again.`
 			return stackError(w, err)
 		},
 	}
-	o.input(c)
+	o.addInputFlags(c)
 	o.addBackendFlags(c)
 	return c
 }
 
-// stackError is why a stack did not become what was asked.
+// stackError returns the error of a stack update, or nil if it succeeded.
 func stackError(w arm.Stack, err error) error {
 	if err == nil && w.Properties.ProvisioningState != string(stack.StateSucceeded) {
-		err = core.Errorf(core.CodeInternal, "it ended as %s, without a reason", w.Properties.ProvisioningState)
+		err = core.Errorf(core.CodeInternal, "it finished as %s without an error message", w.Properties.ProvisioningState)
 		if w.Properties.Error != nil {
 			err = core.ErrorFromWire(w.Properties.Error)
 		}
@@ -232,14 +236,14 @@ func stackError(w arm.Stack, err error) error {
 	if err == nil {
 		return nil
 	}
-	e := *core.AsError(supplied(err))
+	e := *core.AsError(withCredentialsHint(err))
 	e.Message = fmt.Sprintf("stack %s %s: %s", w.Name,
-		endedAsState(cmp.Or(w.Properties.ProvisioningState, string(stack.StateFailed))), e.Message)
+		statePhrase(cmp.Or(w.Properties.ProvisioningState, string(stack.StateFailed))), e.Message)
 	return &e
 }
 
-// supplied says of an error that credentials are missing how a command line is given them.
-func supplied(err error) error {
+// withCredentialsHint mentions --credentials-env in an error that is caused by missing credentials.
+func withCredentialsHint(err error) error {
 	var needs func(e core.Error) bool
 	needs = func(e core.Error) bool {
 		return e.Code == core.CodeCredentialsNeeded || slices.ContainsFunc(e.Details, needs)
@@ -248,20 +252,20 @@ func supplied(err error) error {
 		return err
 	}
 	out := *core.AsError(err)
-	out.Message += ". --credentials-env VARIABLE supplies what a variable of the environment holds"
+	out.Message += ". Use --credentials-env VARIABLE to pass credentials from an environment variable"
 	return &out
 }
 
 func stackShow(f *factory) *cobra.Command {
 	var o stackOptions
 	c := &cobra.Command{
-		Use: "show NAME", Aliases: []string{"get"}, Short: "Show a stack and what it manages", Args: cobra.ExactArgs(1),
+		Use: "show NAME", Aliases: []string{"get"}, Short: "Show a stack and its resources", Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
-			at, err := openStacks(f, o)
+			backend, err := openStacks(f, o)
 			if err != nil {
 				return err
 			}
-			w, err := at.show(c.Context(), args[0])
+			w, err := backend.show(c.Context(), args[0])
 			if err != nil {
 				return err
 			}
@@ -277,20 +281,20 @@ func stackList(f *factory) *cobra.Command {
 	c := &cobra.Command{
 		Use: "list", Aliases: []string{"ls"}, Short: "List stacks", Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
-			at, err := openStacks(f, o)
+			backend, err := openStacks(f, o)
 			if err != nil {
 				return err
 			}
-			all, err := at.list(c.Context())
+			all, err := backend.list(c.Context())
 			if err != nil {
 				return err
 			}
 			t := newTable("STACK", "GROUP", "STATE", "RESOURCES", "ON UNMANAGE", "DENIED")
 			for _, w := range all {
 				p := w.Properties
-				t.add(w.Name, groupIn(w.ID), p.ProvisioningState, fmt.Sprint(len(p.Resources)), string(p.Unmanage.Resources), string(p.Deny.Mode))
+				t.add(w.Name, groupFromID(w.ID), p.ProvisioningState, fmt.Sprint(len(p.Resources)), string(p.Unmanage.Resources), string(p.Deny.Mode))
 			}
-			return showList(f.term, all, t, "There are no stacks: radial stack apply makes one.")
+			return showList(f.term, all, t, "There are no stacks. Create one with radial stack apply.")
 		},
 	}
 	o.addBackendFlags(c)
@@ -300,10 +304,12 @@ func stackList(f *factory) *cobra.Command {
 func stackDelete(f *factory) *cobra.Command {
 	var o stackOptions
 	c := &cobra.Command{
-		Use: "delete NAME", Aliases: []string{"rm"}, Short: "Delete a stack and what it manages", Args: cobra.ExactArgs(1),
-		Long: `Deletes what a stack manages, dependants first, and then the stack; with --action-on-unmanage detach only
-the stack. Objects whose cluster is gone count as deleted; those whose cluster is another one now are left
-alone, and so is the stack.`,
+		Use: "delete NAME", Aliases: []string{"rm"}, Short: "Delete a stack and its resources", Args: cobra.ExactArgs(1),
+		Long: `Delete a stack's resources, dependents first, and then the stack. With --action-on-unmanage detach,
+only the stack is deleted.
+
+Objects whose cluster no longer exists count as deleted. If their cluster has been replaced by a
+different one, neither they nor the stack are deleted.`,
 		RunE: func(c *cobra.Command, args []string) error {
 			return runStackDelete(c.Context(), f, args[0], o)
 		},
@@ -324,58 +330,58 @@ func runStackDelete(ctx context.Context, f *factory, name string, o stackOptions
 	if err != nil {
 		return err
 	}
-	at, err := openStacks(f, o)
+	backend, err := openStacks(f, o)
 	if err != nil {
 		return err
 	}
-	w, err := at.show(ctx, name)
+	w, err := backend.show(ctx, name)
 	if core.IsCode(err, core.CodeNotFound) {
-		return f.term.done(deleted{ID: at.id(name).String()}, "Stack %s was not there.", name)
+		return f.term.showResult(deleteResult{ID: backend.id(name).String()}, "Stack %s does not exist; nothing to delete.", name)
 	}
 	if err != nil {
 		return err
 	}
 	action = cmp.Or(action, w.Properties.Unmanage.Resources, stack.Delete)
 	if !o.yes {
-		fmt.Fprint(f.term.Err, whatGoes(w, action))
+		fmt.Fprint(f.term.Err, deletionSummary(w, action))
 	}
 	if err := f.term.confirm(o.yes, deletionQuestion(w)); err != nil {
 		return err
 	}
 	if action == stack.Detach {
-		fmt.Fprintln(f.term.Err, "Action on unmanage: detach. What the stack manages stays.")
+		fmt.Fprintln(f.term.Err, "Action on unmanage: detach. The stack's resources are retained.")
 	} else {
-		fmt.Fprintln(f.term.Err, "Action on unmanage: delete. What the stack manages is deleted.")
+		fmt.Fprintln(f.term.Err, "Action on unmanage: delete. The stack's resources are deleted.")
 	}
-	found, err := at.remove(ctx, name, stackInput{unmanage: action, credentials: credentials})
+	found, err := backend.remove(ctx, name, stackInput{unmanage: action, credentials: credentials})
 	if err != nil {
-		return supplied(err)
+		return withCredentialsHint(err)
 	}
-	n := len(w.Properties.Resources) // none is known of an update that did not come to its end
+	n := len(w.Properties.Resources) // This excludes the resources of an unfinished update.
 	if !found {
-		return f.term.done(deleted{ID: w.ID}, "Stack %s was not there.", w.Name)
+		return f.term.showResult(deleteResult{ID: w.ID}, "Stack %s does not exist; nothing to delete.", w.Name)
 	}
 	if n == 0 {
-		return f.term.done(deleted{ID: w.ID, Deleted: true}, "Stack %s deleted.", w.Name)
+		return f.term.showResult(deleteResult{ID: w.ID, Deleted: true}, "Stack %s deleted.", w.Name)
 	}
 	if action == stack.Detach {
-		return f.term.done(deleted{ID: w.ID, Deleted: true}, "Stack %s deleted; %s let go.", w.Name, count(n, "resource"))
+		return f.term.showResult(deleteResult{ID: w.ID, Deleted: true}, "Stack %s deleted; %s detached.", w.Name, pluralize(n, "resource"))
 	}
-	return f.term.done(deleted{ID: w.ID, Deleted: true, With: n}, "Stack %s deleted, with %s.", w.Name, count(n, "resource"))
+	return f.term.showResult(deleteResult{ID: w.ID, Deleted: true, With: n}, "Stack %s deleted, with %s.", w.Name, pluralize(n, "resource"))
 }
 
 func stackWhatIf(f *factory) *cobra.Command {
 	var o stackOptions
 	c := &cobra.Command{
-		Use: "what-if NAME -f TEMPLATE", Short: "Show what applying a template would do, and do nothing", Args: cobra.ExactArgs(1),
+		Use: "what-if NAME -f TEMPLATE", Short: "Preview the changes that applying a template would make", Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			ctx := c.Context()
-			in, at, err := beginStack(ctx, f, o)
+			in, backend, err := prepareStack(ctx, f, o)
 			if err != nil {
 				return err
 			}
-			stop := f.term.working("comparing")
-			changes, err := at.whatIf(ctx, args[0], in)
+			stop := f.term.startSpinner("comparing")
+			changes, err := backend.whatIf(ctx, args[0], in)
 			stop()
 			if err != nil {
 				return err
@@ -383,7 +389,7 @@ func stackWhatIf(f *factory) *cobra.Command {
 			return f.term.show(view{data: orEmpty(changes), text: stackChangesText(changes)})
 		},
 	}
-	o.input(c)
+	o.addInputFlags(c)
 	o.addBackendFlags(c)
 	return c
 }
@@ -393,11 +399,11 @@ func stackExport(f *factory) *cobra.Command {
 	c := &cobra.Command{
 		Use: "export NAME", Short: "Show the template that a stack was applied with", Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
-			at, err := openStacks(f, o)
+			backend, err := openStacks(f, o)
 			if err != nil {
 				return err
 			}
-			text, err := at.export(c.Context(), args[0])
+			text, err := backend.export(c.Context(), args[0])
 			if err != nil {
 				return err
 			}

@@ -24,37 +24,37 @@ import (
 	"github.com/radial-project/radial/internal/engine/templatelink"
 )
 
-// localFlags say how to work without a control plane.
+// localFlags are the flags for managing stacks without a control plane.
 type localFlags struct {
 	local   bool
 	cluster kubernetesFlags
 	record  string
-	// extensions are those besides Kubernetes that templates may import.
+	// extensions are the extensions, other than Kubernetes, that templates may import.
 	extensions registry.Flags
 }
 
 func (o *localFlags) add(c *cobra.Command) {
-	c.Flags().BoolVar(&o.local, "local", false, "without a control plane: run in this process, against the cluster of a kubeconfig")
+	c.Flags().BoolVar(&o.local, "local", false, "run without a control plane, directly against the cluster in the kubeconfig")
 	o.cluster.add(c)
 	o.extensions.AddOne(c.Flags())
 	c.Flags().StringVar(&o.record, "record", "",
-		"with --local, where records of stacks lie: file:PATH, or the `namespace` of the cluster ("+clusterrecords.DefaultNamespace+")")
+		"with --local, where to store stack records: file:PATH or a `namespace` (default: "+clusterrecords.DefaultNamespace+")")
 }
 
-// unused refuses flags that mean nothing without --local.
-func (o *localFlags) unused() error {
+// checkUnset rejects the flags that require --local.
+func (o *localFlags) checkUnset() error {
 	for name, v := range map[string]string{"kubeconfig": o.cluster.kubeconfig, "kube-context": o.cluster.context, "record": o.record} {
 		if v != "" {
-			return usagef("--%s is for --local: a control plane knows its clusters itself", name)
+			return usagef("--%s requires --local: a control plane has its own cluster configuration", name)
 		}
 	}
 	if list, err := o.extensions.Registrations(); err != nil || len(list) > 0 {
-		return usagef("--extension is for --local: a control plane has its own (radial-server --extension)")
+		return usagef("--extension requires --local: a control plane has its own extensions (radial-server --extension)")
 	}
 	return nil
 }
 
-// localStacks are the stacks that this process looks after.
+// localStacks is the stackBackend that runs in this process.
 type localStacks struct {
 	term   *terminal
 	group  string
@@ -62,18 +62,18 @@ type localStacks struct {
 }
 
 func (o *localFlags) open(f *factory, group string) (stackBackend, error) {
-	cfg, err := o.cluster.config("keep a stack in")
+	cfg, err := o.cluster.config("manage stacks in")
 	if err != nil {
 		return nil, err
 	}
-	namespace, _, err := o.cluster.loaded().Namespace()
+	namespace, _, err := o.cluster.clientConfig().Namespace()
 	if err != nil {
 		return nil, err
 	}
 	var records stack.Records
 	if path, ok := strings.CutPrefix(o.record, "file:"); ok {
 		if path == "" {
-			return nil, usagef("--record file: needs a path, as file:stacks.json")
+			return nil, usagef("--record file: requires a path, such as file:stacks.json")
 		}
 		records = filerecords.New(path)
 	} else {
@@ -105,23 +105,23 @@ func (l localStacks) id(name string) core.ID {
 // watch shows the steps of a run in this process.
 func (l localStacks) watch(name string, in *local.Input) (stop func()) {
 	steps := &stepPrinter{term: l.term, name: name}
-	// Nobody goes on where this process ends.
-	l.term.progress = fmt.Sprintf("what was made until then is of stack %[1]s: radial stack apply %[1]s --local goes on, "+
-		"radial stack delete %[1]s --local takes it away", name)
+	// No server continues the run if this process is interrupted.
+	l.term.progress = fmt.Sprintf("resources created so far belong to stack %[1]s: resume with radial stack apply %[1]s --local, "+
+		"or delete them with radial stack delete %[1]s --local", name)
 	in.Progress = func(e deploy.Event) {
 		raw, err := json.Marshal(e)
 		if err != nil {
 			raw = nil
 		}
-		steps.line(arm.OperationMessage{Time: e.Time, Text: deploy.EventText(e), Event: raw})
+		steps.printMessage(arm.OperationMessage{Time: e.Time, Text: deploy.EventText(e), Event: raw})
 	}
-	in.Phase = func(_ stack.State, text string) { steps.line(arm.OperationMessage{Text: text}) }
+	in.Phase = func(_ stack.State, text string) { steps.printMessage(arm.OperationMessage{Text: text}) }
 	return l.term.spin(steps.label)
 }
 
 func inputOf(in stackInput) local.Input {
 	return local.Input{
-		Template: in.text, Parameters: in.given.parameters, ExtensionConfigs: in.given.extensions, Unmanage: in.unmanage, Deny: in.deny,
+		Template: in.text, Parameters: in.inputs.parameters, ExtensionConfigs: in.inputs.extensions, Unmanage: in.unmanage, Deny: in.deny,
 		Description: in.description, Credentials: in.credentials,
 	}
 }
@@ -171,5 +171,5 @@ func (l localStacks) whatIf(ctx context.Context, name string, in stackInput) ([]
 }
 
 func (l localStacks) export(context.Context, string) (json.RawMessage, error) {
-	return nil, usagef("with --local no template is kept: it is in the file that the stack was applied with")
+	return nil, usagef("--local does not store templates: use the file that the stack was applied with")
 }

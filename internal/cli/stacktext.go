@@ -9,8 +9,8 @@ import (
 	"github.com/radial-project/radial/internal/engine/stack"
 )
 
-// endedAsState is a state as a verb.
-func endedAsState(state string) string {
+// statePhrase returns a verb phrase for a state, such as "was canceled".
+func statePhrase(state string) string {
 	switch stack.State(state) {
 	case stack.StateSucceeded, stack.StateFailed:
 		return state
@@ -20,18 +20,18 @@ func endedAsState(state string) string {
 	return "is " + state
 }
 
-// appliedText sums an update up.
+// appliedText summarizes a stack update.
 func appliedText(w arm.Stack) string {
 	var b strings.Builder
 	p := w.Properties
 	sum := func(what string, list []arm.StackResource) {
 		for _, r := range list {
-			fmt.Fprintf(&b, "%s %s%s\n", what, r.ID, inScope(r))
+			fmt.Fprintf(&b, "%s %s%s\n", what, r.ID, scopeSuffix(r))
 			if r.Note != "" {
 				fmt.Fprintf(&b, "    %s\n", r.Note)
 			}
 			if r.Unverified {
-				b.WriteString("    by its name alone: nothing told it from another of that name\n")
+				b.WriteString("    matched by name only: its identity could not be verified\n")
 			}
 			if r.Error != nil {
 				fmt.Fprintf(&b, "    %s\n", r.Error.Message)
@@ -41,8 +41,8 @@ func appliedText(w arm.Stack) string {
 	sum("- deleted ", p.Deleted)
 	sum("> detached", p.Detached)
 	sum("! failed  ", p.Failed)
-	fmt.Fprintf(&b, "Stack %s %s: %s managed, %d deleted, %d detached, %d failed.", w.Name, endedAsState(p.ProvisioningState),
-		count(len(p.Resources), "resource"), len(p.Deleted), len(p.Detached), len(p.Failed))
+	fmt.Fprintf(&b, "Stack %s %s: %s managed, %d deleted, %d detached, %d failed.", w.Name, statePhrase(p.ProvisioningState),
+		pluralize(len(p.Resources), "resource"), len(p.Deleted), len(p.Detached), len(p.Failed))
 	for _, name := range sortedKeys(p.Outputs) {
 		o := p.Outputs[name]
 		value := "(secure)"
@@ -54,7 +54,8 @@ func appliedText(w arm.Stack) string {
 	return b.String()
 }
 
-// scopeOf says where a resource is: its scope, the extension of one that lives in none, "" for the control plane's.
+// scopeOf returns the scope of a resource, or its extension if it has no scope. It returns "" for control plane
+// resources.
 func scopeOf(r arm.StackResource) string {
 	if r.Scope == nil {
 		return ""
@@ -66,8 +67,9 @@ func scopeOf(r arm.StackResource) string {
 	return at
 }
 
-// inScope is scopeOf beside an id, where it is not what everybody expects.
-func inScope(r arm.StackResource) string {
+// scopeSuffix formats a resource's scope for display after its id. It omits the control plane and the local
+// cluster.
+func scopeSuffix(r arm.StackResource) string {
 	at := scopeOf(r)
 	if at == "" || at == "Cluster "+core.LocalCluster {
 		return ""
@@ -79,42 +81,42 @@ func stackText(w arm.Stack) string {
 	p := w.Properties
 	deny := string(p.Deny.Mode)
 	if len(p.Deny.Principals) > 0 {
-		deny += ", but not to " + strings.Join(p.Deny.Principals, ", ")
+		deny += ", except for " + strings.Join(p.Deny.Principals, ", ")
 	}
 	reason := ""
 	if p.Error != nil {
 		reason = p.Error.Message
 	}
-	out := fields("Name", w.Name, "Group", groupIn(w.ID), "State", p.ProvisioningState, "Error", reason,
-		"Description", p.Description, "Action on unmanage", string(p.Unmanage.Resources), "Denied to others", deny,
-		"Deployment", nameIn(p.DeploymentID), "Duration", p.Duration)
-	t := table{columns: []string{"MANAGED RESOURCE", "SCOPE", "STATUS", "DENIED"}, empty: "It manages nothing."}
+	out := fields("Name", w.Name, "Group", groupFromID(w.ID), "State", p.ProvisioningState, "Error", reason,
+		"Description", p.Description, "Action on unmanage", string(p.Unmanage.Resources), "Deny settings", deny,
+		"Deployment", nameFromID(p.DeploymentID), "Duration", p.Duration)
+	t := table{columns: []string{"MANAGED RESOURCE", "SCOPE", "STATUS", "DENIED"}, empty: "The stack manages no resources."}
 	for _, r := range p.Resources {
 		t.add(r.ID, scopeOf(r), r.Status, r.DenyStatus)
 	}
 	return out + t.String()
 }
 
-// whatGoes lists what a deletion takes along, or lets go.
-func whatGoes(w arm.Stack, action stack.Action) string {
-	const most = 20
+// deletionSummary lists the resources that deleting a stack will delete or detach.
+func deletionSummary(w arm.Stack, action stack.Action) string {
+	const limit = 20
 	list := w.Properties.Resources
 	var b strings.Builder
 	for i, r := range list {
 		if i == 0 && action == stack.Detach {
-			b.WriteString("To be managed by nobody any more:\n")
+			b.WriteString("To be detached:\n")
 		} else if i == 0 {
 			b.WriteString("To be deleted:\n")
 		}
-		if i == most {
-			fmt.Fprintf(&b, "  and %d more (radial stack show %s)\n", len(list)-most, w.Name)
+		if i == limit {
+			fmt.Fprintf(&b, "  and %d more (radial stack show %s)\n", len(list)-limit, w.Name)
 			break
 		}
-		fmt.Fprintf(&b, "  %s%s\n", r.ID, inScope(r))
+		fmt.Fprintf(&b, "  %s%s\n", r.ID, scopeSuffix(r))
 	}
-	// The record of an update that nobody brought to its end is behind.
+	// After an unfinished update, the record may be incomplete.
 	if state := stack.State(w.Properties.ProvisioningState); state != stack.StateSucceeded && state != stack.StateFailed {
-		b.WriteString("Its last update did not come to its end; what that made is the stack's too.\n")
+		b.WriteString("The last update did not finish; any resources that it created also belong to the stack.\n")
 	}
 	return b.String()
 }
@@ -122,7 +124,7 @@ func whatGoes(w arm.Stack, action stack.Action) string {
 func deletionQuestion(w arm.Stack) string {
 	switch n := len(w.Properties.Resources); {
 	case n > 0:
-		return fmt.Sprintf("Delete stack %s with %s?", w.Name, count(n, "resource"))
+		return fmt.Sprintf("Delete stack %s with %s?", w.Name, pluralize(n, "resource"))
 	case w.Properties.ProvisioningState == string(stack.StateSucceeded):
 		return fmt.Sprintf("Delete stack %s, which manages nothing?", w.Name)
 	}
@@ -139,9 +141,9 @@ func stackChangesText(changes []arm.StackChange) string {
 	counts := map[string]int{}
 	for _, c := range changes {
 		counts[c.ChangeType]++
-		fmt.Fprintf(&b, "%s %s  %s%s", stackSigns[c.ChangeType], c.ChangeType, c.ID, inScope(c.StackResource))
+		fmt.Fprintf(&b, "%s %s  %s%s", stackSigns[c.ChangeType], c.ChangeType, c.ID, scopeSuffix(c.StackResource))
 		if c.Certainty == stack.Potential {
-			b.WriteString("  (perhaps: only the deployment knows)")
+			b.WriteString("  (potential: known only during deployment)")
 		}
 		b.WriteByte('\n')
 		if c.Reason != "" {
@@ -150,5 +152,5 @@ func stackChangesText(changes []arm.StackChange) string {
 		propertiesText(&b, c.Delta, "    ")
 	}
 	kinds := []string{stack.ChangeCreate, stack.ChangeModify, stack.ChangeDelete, stack.ChangeDetach, stack.ChangeNone, stack.ChangeOther}
-	return withChangeCounts(b.String(), counts, kinds, "The template makes nothing, and nothing would go.")
+	return withChangeCounts(b.String(), counts, kinds, "No resources would be created or removed.")
 }

@@ -16,17 +16,17 @@ import (
 type IOStreams struct {
 	In       io.Reader
 	Out, Err io.Writer
-	// Asks is set if a person can answer questions, and Terminal if Err can show progress.
-	Asks, Terminal bool
+	// Interactive is set if the user can respond to prompts. Terminal is set if Err can show progress.
+	Interactive, Terminal bool
 }
 
-// terminal prints results, shows progress and asks questions.
+// terminal prints results, shows progress and prompts the user.
 type terminal struct {
 	IOStreams
 	// output is the format of results: table, json or yaml.
 	output string
 	// waitingFor and progress describe the current wait. They are reported if the command is interrupted or times out.
-	waitingFor pending
+	waitingFor pendingOperation
 	progress   string
 	// mu keeps the spinner and printLine from writing at the same time.
 	mu sync.Mutex
@@ -35,7 +35,7 @@ type terminal struct {
 // eraseLine moves the cursor to the start of the line and clears the line.
 const eraseLine = "\r\033[K"
 
-// status replaces the line of progress on a terminal. An empty text removes it.
+// status replaces the progress line on a terminal. An empty string clears it.
 func (term *terminal) status(text string) {
 	if term.Terminal {
 		term.mu.Lock()
@@ -68,7 +68,7 @@ func (term *terminal) spin(label func() string) (stop func()) {
 	})
 }
 
-// background starts run in a goroutine. The returned function cancels it and waits for its end.
+// background starts run in a goroutine. The returned function cancels it and waits for it to return.
 func background(ctx context.Context, run func(context.Context)) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	var running sync.WaitGroup
@@ -79,13 +79,13 @@ func background(ctx context.Context, run func(context.Context)) (stop func()) {
 	}
 }
 
-// working shows a spinner with a fixed label until stop is called.
-func (term *terminal) working(what string) (stop func()) {
+// startSpinner shows a spinner with a fixed label until stop is called.
+func (term *terminal) startSpinner(what string) (stop func()) {
 	return term.spin(func() string { return what })
 }
 
-// waiting records why a wait is not over, and shows it on standard error whenever it changes.
-func (term *terminal) waiting(reason string) {
+// reportWaiting records the reason for waiting, and prints it to standard error whenever it changes.
+func (term *terminal) reportWaiting(reason string) {
 	if reason == term.progress {
 		return
 	}
@@ -93,35 +93,35 @@ func (term *terminal) waiting(reason string) {
 	term.printLine("Waiting: " + oneLine(reason))
 }
 
-// pending is an operation that this run waits for.
-type pending struct{ name, what string }
+// pendingOperation is an operation that the command is waiting for.
+type pendingOperation struct{ name, what string }
 
-// goesOn says how what the run waited for stands, and what becomes of it.
-func (term *terminal) goesOn() string {
+// interruptionHint describes the state of the work that an interrupted command was waiting for.
+func (term *terminal) interruptionHint() string {
 	if term.progress != "" {
 		if strings.HasSuffix(term.progress, "?") {
-			return capital(term.progress)
+			return capitalize(term.progress)
 		}
-		return capital(term.progress) + "."
+		return capitalize(term.progress) + "."
 	}
 	if p := term.waitingFor; p.name != "" {
-		return fmt.Sprintf("The server goes on %[1]s: radial operation show %[2]s tells how it stands, radial operation cancel %[2]s ends it.",
+		return fmt.Sprintf("The server is still %[1]s. Check it with radial operation show %[2]s, or stop it with radial operation cancel %[2]s.",
 			p.what, p.name)
 	}
-	return "What the server had accepted goes on there: radial operation list --live shows it."
+	return "Accepted operations continue on the server. List them with radial operation list --live."
 }
 
-// confirm asks before something is deleted. Where nobody can answer, it must have been said beforehand.
+// confirm prompts before a deletion, unless yes is set. It fails if the session is not interactive.
 func (term *terminal) confirm(yes bool, question string) error {
 	if yes {
 		return nil
 	}
-	if !term.Asks {
-		return usagef("%s: say so with --yes, since nobody can be asked here", strings.TrimSuffix(question, "?"))
+	if !term.Interactive {
+		return usagef("%s: --yes is required when not running interactively", strings.TrimSuffix(question, "?"))
 	}
 	fmt.Fprintf(term.Err, "%s [y/N] ", question)
 	line, err := bufio.NewReader(term.In).ReadString('\n')
-	if answer := strings.ToLower(strings.TrimSpace(line)); answer == "y" || answer == "yes" {
+	if response := strings.ToLower(strings.TrimSpace(line)); response == "y" || response == "yes" {
 		return nil
 	}
 	if err != nil {

@@ -15,21 +15,21 @@ import (
 	"github.com/radial-project/radial/internal/core/document"
 )
 
-// view is what a command has to show: data for programs, and a table or a text for people.
+// view is the output of a command, in both machine-readable and human-readable form.
 type view struct {
-	// data is what -o json and -o yaml show.
+	// data is printed for -o json and -o yaml.
 	data any
-	// table, or text when it is set, is what people see.
+	// table is the default output, unless text is set.
 	table table
 	text  string
 }
 
-// table has one header and its rows; empty is said instead when there are none.
+// table is a header with rows. If there are no rows, the message in empty is printed instead.
 type table struct {
 	columns []string
 	rows    [][]string
 	empty   string
-	// footer stands below the rows.
+	// footer is printed below the rows.
 	footer string
 }
 
@@ -37,13 +37,13 @@ func newTable(columns ...string) table { return table{columns: columns} }
 
 func (t *table) add(cells ...string) { t.rows = append(t.rows, cells) }
 
-// showList shows items to programs, and their table to people, or the sentence empty if there are none.
+// showList prints items, or their table in the default format. empty is the message for a table without rows.
 func showList[T any](term *terminal, items []T, t table, empty string) error {
 	t.empty = empty
 	return term.show(view{data: orEmpty(items), table: t})
 }
 
-// show writes a view to standard output in the form that was asked for.
+// show writes a view to standard output in the selected format.
 func (term *terminal) show(v view) error {
 	switch term.output {
 	case "json":
@@ -64,7 +64,7 @@ func (term *terminal) show(v view) error {
 	return err
 }
 
-// showJSON writes JSON for people who read it: indented, and with < and > as they are.
+// showJSON writes indented JSON without escaping HTML characters.
 func (term *terminal) showJSON(data any) error {
 	e := json.NewEncoder(term.Out)
 	e.SetEscapeHTML(false)
@@ -72,7 +72,7 @@ func (term *terminal) showJSON(data any) error {
 	return e.Encode(data)
 }
 
-// String lays the table out: columns as wide as their widest cell, two spaces apart, no trailing blanks.
+// String formats the table with aligned columns, two spaces apart, and without trailing spaces.
 func (t table) String() string {
 	if len(t.rows) == 0 {
 		return t.empty + "\n"
@@ -98,8 +98,8 @@ func (t table) String() string {
 	return b.String()
 }
 
-// done says that something was done: a sentence for people, the object for programs.
-func (term *terminal) done(data any, format string, args ...any) error {
+// showResult prints a formatted message, or data if the output format is JSON or YAML.
+func (term *terminal) showResult(data any, format string, args ...any) error {
 	return term.show(view{data: data, text: fmt.Sprintf(format, args...)})
 }
 
@@ -120,7 +120,7 @@ func fields(pairs ...string) string {
 	return b.String()
 }
 
-// showResource shows one resource: what it is and belongs to, then its properties.
+// showResource prints a summary of a resource, followed by its properties.
 func (term *terminal) showResource(r *arm.Resource) error {
 	rest := maps.Clone(r.Properties)
 	for _, k := range []string{"application", "environment", "provisioningState"} {
@@ -133,11 +133,11 @@ func (term *terminal) showResource(r *arm.Resource) error {
 	out := fields(
 		"Name", r.Name,
 		"Type", r.Type,
-		"Group", groupIn(r.ID),
+		"Group", groupFromID(r.ID),
 		"State", state(*r),
-		"Application", nameIn(text(r.Properties, "application")),
-		"Environment", nameIn(text(r.Properties, "environment")),
-		"Stands for", owner,
+		"Application", nameFromID(stringAt(r.Properties, "application")),
+		"Environment", nameFromID(stringAt(r.Properties, "environment")),
+		"Owner", owner,
 	)
 	if len(rest) > 0 {
 		b, err := document.MarshalYAML(rest)
@@ -149,14 +149,14 @@ func (term *terminal) showResource(r *arm.Resource) error {
 	return term.show(view{data: r, text: out})
 }
 
-func count(n int, what string) string {
+func pluralize(n int, what string) string {
 	if n == 1 {
 		return "1 " + what
 	}
 	return fmt.Sprintf("%d %ss", n, what)
 }
 
-// orEmpty makes an empty list show as [], not as null.
+// orEmpty replaces a nil slice with an empty one, so that it is encoded as [] instead of null.
 func orEmpty[T any](list []T) []T {
 	if list == nil {
 		return []T{}
@@ -164,15 +164,15 @@ func orEmpty[T any](list []T) []T {
 	return list
 }
 
-func capital(s string) string {
+func capitalize(s string) string {
 	if s == "" {
 		return s
 	}
 	return strings.ToUpper(s[:1]) + s[1:]
 }
 
-// text is the value at a path of properties, "" where there is none.
-func text(properties map[string]any, path ...string) string {
+// stringAt returns the property at path as a string, or "" if it does not exist.
+func stringAt(properties map[string]any, path ...string) string {
 	var v any = properties
 	for _, name := range path {
 		object, _ := v.(map[string]any)
@@ -183,15 +183,15 @@ func text(properties map[string]any, path ...string) string {
 	return fmt.Sprint(v)
 }
 
-// nameIn is the name of the resource that an id names, the text itself where it is none.
-func nameIn(id string) string {
+// nameFromID returns the name in a resource id. It returns an invalid id unchanged.
+func nameFromID(id string) string {
 	if p, err := core.ParseID(id); err == nil {
 		return p.Name()
 	}
 	return id
 }
 
-func groupIn(id string) string {
+func groupFromID(id string) string {
 	p, err := core.ParseID(id)
 	if err != nil {
 		return ""

@@ -15,12 +15,12 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// waitLimit is the default --timeout of radial wait. It exceeds the ten minutes after which a recipe or a rollout
-// fails, so that their own error is shown.
-const waitLimit = 15 * time.Minute
+// defaultWaitTimeout is the default --timeout of radial wait. It exceeds the ten minutes after which a recipe
+// or a rollout fails, so that their own error is shown.
+const defaultWaitTimeout = 15 * time.Minute
 
-// waited is one thing that a wait was for, as it then was.
-type waited struct {
+// waitResult is the final state of one target of radial wait.
+type waitResult struct {
 	Name string `json:"name"`
 	// State is Ready, or the provisioning state of a resource.
 	State   string `json:"state"`
@@ -32,23 +32,23 @@ func waitCommand(f *factory) *cobra.Command {
 	var k kubernetesFlags
 	c := &cobra.Command{
 		Use: "wait deployment/NAME | recipe/NAME | resource/ID | operation/ID ...", Args: cobra.MinimumNArgs(1),
-		Short: "Wait until what Radial does for an object is done",
-		Long: `Waits until each of what is named is done, in the order named, and ends at once when one fails, with the
-reason. Nothing is polled: the cluster and the control plane tell.
+		Short: "Wait for Deployments, Recipes, resources or operations",
+		Long: `Wait for each target in the order given. If a target fails, the command exits immediately with the
+reason. It watches the cluster and the control plane instead of polling them.
 
-  deployment/NAME  the container resource and the connection data are up to date with the Deployment as it
-                   is written now, no hold is left, and the rollout is complete
-  recipe/NAME      the Recipe is Ready at its present generation
-  resource/ID      the provisioning of a resource has ended; the id may be written as TYPE/NAME
-  operation/ID     an operation has ended
+  deployment/NAME  the container resource and connection data match the current Deployment,
+                   and the rollout is released and complete
+  recipe/NAME      the Recipe is Ready at its current generation
+  resource/ID      the resource is provisioned; ID can also be TYPE/NAME
+  operation/ID     the operation has finished
 
-Kubernetes objects are looked for in the cluster of --kubeconfig and --kube-context.
-While it waits, it shows the reason on standard error. It gives up after 15 minutes unless --timeout is set.`,
+Use --kubeconfig and --kube-context to select the cluster of Kubernetes objects. The reason for
+waiting is printed to standard error. The default --timeout is 15 minutes.`,
 		Example: `  radial wait deployment/web recipe/db -n shop --timeout 5m
   radial wait resource/Applications.Datastores/redisCaches/db`,
 		PersistentPreRunE: func(c *cobra.Command, args []string) error {
 			if !c.Flags().Changed("timeout") {
-				if err := c.Flags().Set("timeout", waitLimit.String()); err != nil {
+				if err := c.Flags().Set("timeout", defaultWaitTimeout.String()); err != nil {
 					return err
 				}
 			}
@@ -59,13 +59,14 @@ While it waits, it shows the reason on standard error. It gives up after 15 minu
 		},
 	}
 	k.add(c)
-	c.Flags().StringVarP(&k.namespace, "namespace", "n", "", "namespace of Deployments and Recipes (the context's unless set)")
-	c.Flags().StringVarP(&group, "group", "g", "", "resource group of resources named as TYPE/NAME (any unless set)")
+	c.Flags().StringVarP(&k.namespace, "namespace", "n", "",
+		"namespace of Deployments and Recipes (default: the kubeconfig context's namespace)")
+	c.Flags().StringVarP(&group, "group", "g", "", "resource group of resources given as TYPE/NAME (default: search all groups)")
 	return c
 }
 
 func runWait(ctx context.Context, f *factory, k *kubernetesFlags, group string, args []string) error {
-	var targets []func(context.Context) (waited, error)
+	var targets []func(context.Context) (waitResult, error)
 	for _, arg := range args {
 		t, err := waitTarget(f, k, group, arg)
 		if err != nil {
@@ -73,10 +74,10 @@ func runWait(ctx context.Context, f *factory, k *kubernetesFlags, group string, 
 		}
 		targets = append(targets, t)
 	}
-	all := []waited{}
+	all := []waitResult{}
 	text := ""
 	for i, target := range targets {
-		stop := f.term.working("waiting for " + args[i])
+		stop := f.term.startSpinner("waiting for " + args[i])
 		w, err := target(ctx)
 		stop()
 		if err != nil {
@@ -93,8 +94,9 @@ func runWait(ctx context.Context, f *factory, k *kubernetesFlags, group string, 
 	return f.term.show(view{data: all, text: text})
 }
 
-// waitTarget reads KIND/NAME. What cannot be meant is said before anything is waited for.
-func waitTarget(f *factory, k *kubernetesFlags, group, arg string) (func(context.Context) (waited, error), error) {
+// waitTarget parses KIND/NAME and returns a function that waits for it. This lets the caller reject invalid
+// arguments before it starts waiting.
+func waitTarget(f *factory, k *kubernetesFlags, group, arg string) (func(context.Context) (waitResult, error), error) {
 	kind, name, ok := strings.Cut(arg, "/")
 	bad := usagef("%q is not one of deployment/NAME, recipe/NAME, resource/ID, operation/ID", arg)
 	if !ok || name == "" {
@@ -102,11 +104,11 @@ func waitTarget(f *factory, k *kubernetesFlags, group, arg string) (func(context
 	}
 	switch strings.ToLower(kind) {
 	case "deployment", "deployments", "deploy", "deployments.apps", "deployment.apps":
-		return func(ctx context.Context) (waited, error) { return waitDeployment(ctx, f, k, name) }, nil
+		return func(ctx context.Context) (waitResult, error) { return waitDeployment(ctx, f, k, name) }, nil
 	case "recipe", "recipes", "recipes.radapp.io", "recipe.radapp.io":
-		return func(ctx context.Context) (waited, error) { return waitRecipe(ctx, f, k, name) }, nil
+		return func(ctx context.Context) (waitResult, error) { return waitRecipe(ctx, f, k, name) }, nil
 	case "operation", "operations", "op":
-		return func(ctx context.Context) (waited, error) { return waitOperation(ctx, f, name) }, nil
+		return func(ctx context.Context) (waitResult, error) { return waitOperation(ctx, f, name) }, nil
 	case "resource", "resources":
 		args := []string{"/" + strings.TrimPrefix(name, "/")}
 		if !strings.HasPrefix(strings.ToLower(args[0]), "/planes/") {
@@ -116,19 +118,19 @@ func waitTarget(f *factory, k *kubernetesFlags, group, arg string) (func(context
 			}
 			args = []string{name[:i], name[i+1:]}
 		}
-		return func(ctx context.Context) (waited, error) { return waitResource(ctx, f, group, args) }, nil
+		return func(ctx context.Context) (waitResult, error) { return waitResource(ctx, f, group, args) }, nil
 	}
 	return nil, bad
 }
 
-func waitOperation(ctx context.Context, f *factory, name string) (waited, error) {
+func waitOperation(ctx context.Context, f *factory, name string) (waitResult, error) {
 	cp, err := f.connect()
 	if err != nil {
-		return waited{}, err
+		return waitResult{}, err
 	}
-	op, err := cp.names.oneOperation(ctx, name)
+	op, err := cp.names.findOperation(ctx, name)
 	if err != nil {
-		return waited{}, err
+		return waitResult{}, err
 	}
 	if op.EndTime == nil {
 		log := waitReporter{factory: f}
@@ -136,28 +138,28 @@ func waitOperation(ctx context.Context, f *factory, name string) (waited, error)
 		log.follow(ctx, fmt.Sprintf("operation %s is %s", op.Name, op.Status), op.Name)
 	}
 	if op, err = cp.api.AwaitOperation(ctx, op.Name); err != nil {
-		return waited{}, err
+		return waitResult{}, err
 	}
-	return waited{Name: "Operation " + op.Name, State: op.Status}, endedAs(op)
+	return waitResult{Name: "Operation " + op.Name, State: op.Status}, operationError(op)
 }
 
-// errSettled ends a watch that has seen what it waited for.
+// errSettled stops a watch when the resource has reached a terminal state.
 var errSettled = errors.New("settled")
 
-// waitResource follows the change stream and looks whenever the resource has changed, or may have.
-func waitResource(ctx context.Context, f *factory, group string, args []string) (waited, error) {
+// waitResource watches the change stream until the resource reaches a terminal state.
+func waitResource(ctx context.Context, f *factory, group string, args []string) (waitResult, error) {
 	cp, err := f.connect()
 	if err != nil {
-		return waited{}, err
+		return waitResult{}, err
 	}
 	id, t, err := cp.names.target(ctx, group, args)
 	if err != nil {
-		return waited{}, err
+		return waitResult{}, err
 	}
 	log := waitReporter{factory: f}
 	defer log.stop()
 	var last *arm.Resource
-	look := func() error {
+	check := func() error {
 		r, _, err := cp.api.Get(ctx, id, t.version())
 		if err != nil {
 			return err
@@ -169,18 +171,18 @@ func waitResource(ctx context.Context, f *factory, group string, args []string) 
 		log.follow(ctx, fmt.Sprintf("%s is %s", nameAndType(id.String()), state(*r)), liveOperation(ctx, cp.api, id))
 		return nil
 	}
-	// Asked once before the stream: what does not exist, or a server that is not there, is said at once.
-	err = look()
+	// Check once before watching, so that a missing resource or an unreachable server is reported immediately.
+	err = check()
 	if err == nil {
-		err = watchResource(ctx, cp.api, id, look)
+		err = watchResource(ctx, cp.api, id, check)
 	}
 	switch {
 	case core.IsCode(err, core.CodeNotFound) && last != nil:
-		return waited{}, core.Errorf(core.CodeNotFound, "%s was deleted", nameAndType(id.String()))
+		return waitResult{}, core.Errorf(core.CodeNotFound, "%s was deleted", nameAndType(id.String()))
 	case !errors.Is(err, errSettled):
-		return waited{}, err
+		return waitResult{}, err
 	}
-	w := waited{Name: capital(nameAndType(id.String())), State: state(*last)}
+	w := waitResult{Name: capitalize(nameAndType(id.String())), State: state(*last)}
 	if st := client.State(last); st == core.StateFailed || st == core.StateCanceled {
 		return w, lastFailure(ctx, cp, id, st)
 	}
@@ -190,8 +192,8 @@ func waitResource(ctx context.Context, f *factory, group string, args []string) 
 	return w, nil
 }
 
-// watchResource calls look whenever a resource may have changed, until look returns an error.
-func watchResource(ctx context.Context, c *client.Client, id core.ID, look func() error) error {
+// watchResource calls check whenever a resource may have changed, until check returns an error.
+func watchResource(ctx context.Context, c *client.Client, id core.ID, check func() error) error {
 	watching, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
 	err := c.Watch(watching, func(ch arm.Change) {
@@ -199,8 +201,8 @@ func watchResource(ctx context.Context, c *client.Client, id core.ID, look func(
 		if !ch.Reset && !changed.Equal(id) {
 			return
 		}
-		// An outage is the stream's to wait out: it comes back with a Reset.
-		if err := look(); err != nil && !core.IsCode(err, core.CodeUnavailable) {
+		// Outages are ignored here: the stream reconnects and then sends a Reset.
+		if err := check(); err != nil && !core.IsCode(err, core.CodeUnavailable) {
 			stop(err)
 		}
 	}, client.WatchOptions{})
@@ -210,7 +212,7 @@ func watchResource(ctx context.Context, c *client.Client, id core.ID, look func(
 	return err
 }
 
-// liveOperation is the name of the operation that works on a resource, or "" if none can be found.
+// liveOperation returns the name of a resource's running operation, or "" if none can be found.
 func liveOperation(ctx context.Context, c *client.Client, id core.ID) string {
 	live, err := c.Operations(ctx, client.OperationQuery{Resource: id, Live: true, Limit: 1})
 	if err != nil || len(live) == 0 {
@@ -219,7 +221,7 @@ func liveOperation(ctx context.Context, c *client.Client, id core.ID) string {
 	return live[0].Name
 }
 
-// lastFailure is why a resource is in a state that nobody wants: what its latest operation ended with.
+// lastFailure returns the error of the latest operation that left a resource failed or canceled.
 func lastFailure(ctx context.Context, cp *controlPlane, id core.ID, st core.State) error {
 	all, err := cp.api.Operations(ctx, client.OperationQuery{Resource: id, Limit: 10})
 	if err != nil {
@@ -227,8 +229,8 @@ func lastFailure(ctx context.Context, cp *controlPlane, id core.ID, st core.Stat
 	}
 	ended := slices.IndexFunc(all, func(op arm.Operation) bool { return core.State(op.Status) == st })
 	if ended < 0 {
-		return core.Errorf(core.CodeInternal, "%s is %s; its operation is too long ago to say why: write it again, or delete it",
+		return core.Errorf(core.CodeInternal, "%s is %s, and the operation that recorded the cause has expired: update or delete the resource",
 			nameAndType(id.String()), st)
 	}
-	return fmt.Errorf("%s is %s: %w", nameAndType(id.String()), st, endedAs(all[ended]))
+	return fmt.Errorf("%s is %s: %w", nameAndType(id.String()), st, operationError(all[ended]))
 }

@@ -42,21 +42,21 @@ type status struct {
 
 func (i installation) status(t *testing.T) status {
 	t.Helper()
-	return decode[status](t, i.must(t, "dev", "status", "-o", "json"))
+	return decode[status](t, i.mustRun(t, "dev", "status", "-o", "json"))
 }
 
-// TestDeveloperMode goes through the life of one installation: what it promises to other programs, a second start,
-// processes that die, and the same state after a stop.
-func TestDeveloperMode(t *testing.T) {
+// TestDeveloperModeSurvivesCrashesAndRestarts uses one installation to check its documented files, a second
+// start, killed processes, and the state after a stop.
+func TestDeveloperModeSurvivesCrashesAndRestarts(t *testing.T) {
 	clustertest.Long(t)
 	i := newInstallation(t)
 	first := i.status(t)
 	if !first.Ready || first.Server != "answers" {
-		t.Fatalf("a start that returned is not ready: %+v", first)
+		t.Fatalf("status after start = %+v, want ready", first)
 	}
 
-	t.Run("the first Recipe is taken at once", func(t *testing.T) {
-		// By creation, as a client does: an API server holds that up for two seconds where the kind is new.
+	t.Run("the first Recipe is accepted without delay", func(t *testing.T) {
+		// Use a create request, which an API server delays by two seconds if the CRD is new.
 		dyn, err := dynamic.NewForConfig(i.cluster(t))
 		if err != nil {
 			t.Fatal(err)
@@ -67,109 +67,111 @@ func TestDeveloperMode(t *testing.T) {
 		}}
 		client := dyn.Resource(schema.GroupVersionResource{Group: "radapp.io", Version: "v1alpha3", Resource: "recipes"}).Namespace("default")
 		create := func() time.Duration {
-			begun := time.Now()
+			start := time.Now()
 			if _, err := client.Create(t.Context(), recipe.DeepCopy(), metav1.CreateOptions{DryRun: []string{metav1.DryRunAll}}); err != nil {
 				t.Fatal(err)
 			}
-			return time.Since(begun)
+			return time.Since(start)
 		}
-		const hold = 2 * time.Second
-		if first, second := create(), create(); first >= hold && second < hold {
-			t.Errorf("a start that returned is not ready: the first Recipe took %s, the second %s", first, second)
+		const newCRDDelay = 2 * time.Second
+		if first, second := create(), create(); first >= newCRDDelay && second < newCRDDelay {
+			t.Errorf("start returned too early: the first Recipe took %s, the second %s", first, second)
 		}
 	})
 
-	t.Run("the contract's files and defaults", func(t *testing.T) {
+	t.Run("the documented files and defaults exist", func(t *testing.T) {
 		url, err := os.ReadFile(filepath.Join(i.dir, "server.url"))
 		if err != nil || strings.TrimSpace(string(url)) != first.Status.ServerURL || !strings.HasPrefix(string(url), "http://127.0.0.1:") {
-			t.Errorf("server.url is %q (%v), not the loopback URL %q", url, err, first.Status.ServerURL)
+			t.Errorf("server.url = %q (%v), want the loopback URL %q", url, err, first.Status.ServerURL)
 		}
 		if out := i.kubectl(t, "", "get", "nodes", "-o", "name"); !strings.HasPrefix(out, "node/") {
 			t.Errorf("DIR/kubeconfig shows no node: %s", out)
 		}
-		if out := i.must(t, "env", "list"); !strings.Contains(out, "default") {
+		if out := i.mustRun(t, "env", "list"); !strings.Contains(out, "default") {
 			t.Errorf("there is no default environment:\n%s", out)
 		}
-		if out := i.must(t, "group", "list"); !strings.Contains(out, "default") {
+		if out := i.mustRun(t, "group", "list"); !strings.Contains(out, "default") {
 			t.Errorf("there is no default group:\n%s", out)
 		}
-		if out := i.must(t, "recipe", "list"); !strings.Contains(out, "Applications.Datastores/redisCaches") {
+		if out := i.mustRun(t, "recipe", "list"); !strings.Contains(out, "Applications.Datastores/redisCaches") {
 			t.Errorf("the local recipes are not registered:\n%s", out)
 		}
 	})
 
 	t.Run("the processes run under their own ServiceAccounts", func(t *testing.T) {
 		for _, account := range []string{"radial-controller", "radial-server"} {
-			out := i.kubectl(t, "", "--kubeconfig", filepath.Join(i.dir, "identities", account+".kubeconfig"), "auth", "whoami", "-o", "jsonpath={.status.userInfo.username}")
+			out := i.kubectl(t, "", "--kubeconfig", filepath.Join(i.dir, "identities", account+".kubeconfig"), "auth",
+				"whoami", "-o", "jsonpath={.status.userInfo.username}")
 			if want := "system:serviceaccount:radial-system:" + account; out != want {
-				t.Errorf("%s.kubeconfig is %s, not %s", account, out, want)
+				t.Errorf("%s.kubeconfig authenticates as %s, want %s", account, out, want)
 			}
 		}
 	})
 
-	t.Run("a second start says what runs and what to do", func(t *testing.T) {
-		says := []string{"already running on " + i.dir, fmt.Sprintf("pid %d", first.PID), "radial dev stop --dir " + i.dir}
-		i.refuses(t, []string{"dev", "start", "--detach"}, says...)
-		i.refuses(t, []string{"dev", "start"}, says...)
+	t.Run("a second start reports the running instance", func(t *testing.T) {
+		want := []string{"already running on " + i.dir, fmt.Sprintf("pid %d", first.PID), "radial dev stop --dir " + i.dir}
+		i.mustFail(t, []string{"dev", "start", "--detach"}, want...)
+		i.mustFail(t, []string{"dev", "start"}, want...)
 	})
 
-	t.Run("a killed server comes back, and the controller goes on", func(t *testing.T) {
-		i.apply(t, "interrupted", "before")
-		i.ready(t, "interrupted", "before")
-		server := i.child(t, "radial-server")
-		gone := processEnd(t, server)
+	t.Run("a killed server is restarted and the controller recovers", func(t *testing.T) {
+		i.applyRecipe(t, "interrupted", "before")
+		i.awaitReady(t, "interrupted", "before")
+		server := i.childPID(t, "radial-server")
+		gone := watchExit(t, server)
 		if err := syscall.Kill(server, syscall.SIGKILL); err != nil {
 			t.Fatal(err)
 		}
 		<-gone
-		// Asked for while the server is down or just back: it comes by itself when the cause has gone.
-		i.apply(t, "interrupted", "during")
-		i.ready(t, "interrupted", "during")
-		if again := i.child(t, "radial-server"); again == server {
-			t.Errorf("the server still has pid %d", again)
+		// A Recipe that is applied during the restart must become ready without intervention.
+		i.applyRecipe(t, "interrupted", "during")
+		i.awaitReady(t, "interrupted", "during")
+		if restarted := i.childPID(t, "radial-server"); restarted == server {
+			t.Errorf("the server still has pid %d", restarted)
 		}
 		if log := i.logs(); !strings.Contains(log, "radial-server started again") {
-			t.Errorf("dev.log does not tell of the restart: %s", log)
+			t.Errorf("dev.log does not mention the restart: %s", log)
 		}
-		out := i.must(t, "resource", "list", "-o", "json")
+		out := i.mustRun(t, "resource", "list", "-o", "json")
 		for _, name := range []string{`"name": "before"`, `"name": "during"`} {
 			if !strings.Contains(out, name) {
-				t.Errorf("the catalogue has no %s:\n%s", name, out)
+				t.Errorf("the resource list does not contain %s:\n%s", name, out)
 			}
 		}
 	})
 
-	i.must(t, "recipe", "unregister", "default", "--resource-type", "Radius.Data/redisCaches")
-	i.must(t, "group", "create", "kept")
+	i.mustRun(t, "recipe", "unregister", "default", "--resource-type", "Radius.Data/redisCaches")
+	i.mustRun(t, "group", "create", "kept")
 
-	t.Run("a start after a stop goes on with the same state and ports", func(t *testing.T) {
-		pids := []int{first.PID, i.child(t, "radial-server"), i.child(t, "radial-controller"), i.child(t, "devcluster")}
-		i.must(t, "dev", "stop")
+	t.Run("a restart preserves state and ports", func(t *testing.T) {
+		pids := []int{first.PID, i.childPID(t, "radial-server"), i.childPID(t, "radial-controller"), i.childPID(t, "devcluster")}
+		i.mustRun(t, "dev", "stop")
 		for _, pid := range pids {
-			if err := syscall.Kill(pid, 0); err == nil && !zombie(pid) {
-				t.Errorf("dev stop returned while pid %d still ran", pid)
+			if err := syscall.Kill(pid, 0); err == nil && !isZombie(pid) {
+				t.Errorf("dev stop returned while pid %d was still running", pid)
 			}
 		}
-		if out := i.must(t, "dev", "stop"); !strings.Contains(out, "not running") {
-			t.Errorf("a second stop says %q", out)
+		if out := i.mustRun(t, "dev", "stop"); !strings.Contains(out, "not running") {
+			t.Errorf("a second stop printed %q, want \"not running\"", out)
 		}
-		i.refuses(t, []string{"app", "list"}, "Radial is not running on "+i.dir, "radial dev start --dir "+i.dir)
-		i.must(t, "dev", "start", "--detach")
-		if again := i.status(t); again.Status.ServerURL != first.Status.ServerURL {
-			t.Errorf("the server moved from %s to %s", first.Status.ServerURL, again.Status.ServerURL)
+		i.mustFail(t, []string{"app", "list"}, "Radial is not running on "+i.dir, "radial dev start --dir "+i.dir)
+		i.mustRun(t, "dev", "start", "--detach")
+		if restarted := i.status(t); restarted.Status.ServerURL != first.Status.ServerURL {
+			t.Errorf("the server moved from %s to %s", first.Status.ServerURL, restarted.Status.ServerURL)
 		}
-		i.must(t, "group", "show", "kept")
-		if out := i.must(t, "recipe", "list"); strings.Contains(out, "Radius.Data/redisCaches") || !strings.Contains(out, "Applications.Datastores/redisCaches") {
-			t.Errorf("the recipes are not those from before the stop:\n%s", out)
+		i.mustRun(t, "group", "show", "kept")
+		if out := i.mustRun(t, "recipe", "list"); strings.Contains(out, "Radius.Data/redisCaches") ||
+			!strings.Contains(out, "Applications.Datastores/redisCaches") {
+			t.Errorf("the recipes changed across the restart:\n%s", out)
 		}
-		i.ready(t, "interrupted", "before")
+		i.awaitReady(t, "interrupted", "before")
 	})
 
-	t.Run("a killed supervisor takes everything with it, and the next start goes on", func(t *testing.T) {
+	t.Run("killing the supervisor stops its children and allows a restart", func(t *testing.T) {
 		supervisor := i.status(t).PID
 		var ends []<-chan struct{}
 		for _, name := range []string{"radial-server", "radial-controller", "devcluster"} {
-			ends = append(ends, processEnd(t, i.child(t, name)))
+			ends = append(ends, watchExit(t, i.childPID(t, name)))
 		}
 		if err := syscall.Kill(supervisor, syscall.SIGKILL); err != nil {
 			t.Fatal(err)
@@ -177,11 +179,11 @@ func TestDeveloperMode(t *testing.T) {
 		for _, end := range ends {
 			<-end
 		}
-		foreground := i.foreground(t)
-		i.must(t, "group", "show", "kept")
+		foreground := i.startForeground(t)
+		i.mustRun(t, "group", "show", "kept")
 		foreground.interrupt(t)
 		if i.status(t).Running {
-			t.Error("something runs after Ctrl-C")
+			t.Error("developer mode is still running after Ctrl-C")
 		}
 	})
 }
@@ -192,8 +194,8 @@ type foreground struct {
 	out *bufio.Scanner
 }
 
-// foreground starts Radial as in a terminal, and returns when it says that it is ready.
-func (i installation) foreground(t *testing.T) foreground {
+// startForeground starts Radial without --detach and returns when it reports that it is ready.
+func (i installation) startForeground(t *testing.T) foreground {
 	t.Helper()
 	f := foreground{cmd: exec.Command(filepath.Join(i.bin, "radial"), "dev", "start", "--dir", i.dir)}
 	pipe, err := f.cmd.StdoutPipe()
@@ -209,11 +211,11 @@ func (i installation) foreground(t *testing.T) foreground {
 			return f
 		}
 	}
-	t.Fatalf("radial dev start ended before it was ready: %v%s", f.cmd.Wait(), i.logs())
+	t.Fatalf("radial dev start exited before it was ready: %v%s", f.cmd.Wait(), i.logs())
 	return f
 }
 
-// interrupt is Ctrl-C; it returns when the command has ended, as it should.
+// interrupt simulates Ctrl-C and checks that the command exits cleanly.
 func (f foreground) interrupt(t *testing.T) {
 	t.Helper()
 	if err := f.cmd.Process.Signal(os.Interrupt); err != nil {
@@ -224,13 +226,12 @@ func (f foreground) interrupt(t *testing.T) {
 		last = f.out.Text()
 	}
 	if err := f.cmd.Wait(); err != nil || !strings.HasPrefix(last, "Stopped.") {
-		t.Errorf("after Ctrl-C radial dev start ended with %v, its last words %q", err, last)
+		t.Errorf("after Ctrl-C: error %v, last line %q; want no error and \"Stopped.\"", err, last)
 	}
 }
 
-// TestDeveloperMode_BadInput: what stands in the way of a start is said, with what to do about it.
-func TestDeveloperMode_BadInput(t *testing.T) {
-	bin := programs(t)
+func TestDeveloperModeExplainsStartupFailures(t *testing.T) {
+	bin := binDir(t)
 
 	t.Run("missing programs", func(t *testing.T) {
 		alone := t.TempDir()
@@ -244,7 +245,8 @@ func TestDeveloperMode_BadInput(t *testing.T) {
 			}
 		}
 		i := installation{bin: alone, dir: filepath.Join(t.TempDir(), "radial")}
-		i.refuses(t, []string{"dev", "start"}, "devcluster, radial-server and radial-controller are not beside radial in "+alone, "make build")
+		i.mustFail(t, []string{"dev", "start"},
+			"cannot find devcluster, radial-server and radial-controller next to radial in "+alone, "make build")
 	})
 
 	t.Run("a directory that cannot be written", func(t *testing.T) {
@@ -254,7 +256,7 @@ func TestDeveloperMode_BadInput(t *testing.T) {
 		}
 		i := installation{bin: bin, dir: filepath.Join(file, "radial")}
 		for _, args := range [][]string{{"dev", "start"}, {"dev", "start", "--detach"}} {
-			i.refuses(t, args, "cannot keep state in "+i.dir, "not a directory", "--dir DIR")
+			i.mustFail(t, args, "cannot store state in "+i.dir, "not a directory", "--dir DIR")
 		}
 	})
 
@@ -269,12 +271,12 @@ func TestDeveloperMode_BadInput(t *testing.T) {
 			t.Fatal(err)
 		}
 		holder := fmt.Sprintf("locked by another process (pid %d, ", os.Getpid())
-		i.refuses(t, []string{"dev", "start"}, i.dir+" is "+holder, "end it, or choose another --dir")
-		i.refuses(t, []string{"dev", "start", "--detach"}, holder)
-		i.refuses(t, []string{"dev", "stop"}, holder)
+		i.mustFail(t, []string{"dev", "start"}, i.dir+" is "+holder, "stop that process or choose another --dir")
+		i.mustFail(t, []string{"dev", "start", "--detach"}, holder)
+		i.mustFail(t, []string{"dev", "stop"}, holder)
 	})
 
-	t.Run("a port that is taken", func(t *testing.T) {
+	t.Run("a port that is in use", func(t *testing.T) {
 		l, err := net.Listen("tcp", "127.0.0.1:0")
 		if err != nil {
 			t.Fatal(err)
@@ -282,22 +284,22 @@ func TestDeveloperMode_BadInput(t *testing.T) {
 		defer l.Close()
 		port := strconv.Itoa(l.Addr().(*net.TCPAddr).Port)
 		i := installation{bin: bin, dir: t.TempDir()}
-		i.refuses(t, []string{"dev", "start", "--port", port}, "port "+port+" on 127.0.0.1 is taken by another program", "choose another --port")
-		i.refuses(t, []string{"dev", "start", "--detach", "--port", port}, "port "+port+" on 127.0.0.1 is taken")
+		i.mustFail(t, []string{"dev", "start", "--port", port}, "port "+port+" on 127.0.0.1 is taken by another program", "choose another --port")
+		i.mustFail(t, []string{"dev", "start", "--detach", "--port", port}, "port "+port+" on 127.0.0.1 is taken")
 		if err := os.WriteFile(filepath.Join(i.dir, "port"), []byte(port+"\n"), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		i.refuses(t, []string{"dev", "start"}, "port "+port, "move the control plane with --port N")
+		i.mustFail(t, []string{"dev", "start"}, "port "+port, "move the control plane with --port N")
 	})
 
-	t.Run("a node of no kind", func(t *testing.T) {
+	t.Run("an unknown kind of node", func(t *testing.T) {
 		i := installation{bin: bin, dir: t.TempDir()}
-		i.refuses(t, []string{"dev", "start", "--node", "paper"}, `--node "paper" is not one of fake, real`)
+		i.mustFail(t, []string{"dev", "start", "--node", "paper"}, `--node "paper" is not one of fake, real`)
 	})
 }
 
-// child finds a process of the installation by its program's name.
-func (i installation) child(t *testing.T, name string) int {
+// childPID returns the pid of the installation's process with the given program name.
+func (i installation) childPID(t *testing.T, name string) int {
 	t.Helper()
 	paths, err := filepath.Glob("/proc/[0-9]*/cmdline")
 	if err != nil {
@@ -306,14 +308,14 @@ func (i installation) child(t *testing.T, name string) int {
 	for _, p := range paths {
 		raw, err := os.ReadFile(p)
 		if err != nil {
-			continue // it has ended meanwhile
+			continue // The process has exited.
 		}
 		args := strings.Split(string(raw), "\x00")
 		if filepath.Base(args[0]) != name || !strings.Contains(string(raw), i.dir+"/") {
 			continue
 		}
 		if name == "devcluster" && args[1] != "up" {
-			continue // one of its components
+			continue // This is a component of the cluster.
 		}
 		pid, err := strconv.Atoi(filepath.Base(filepath.Dir(p)))
 		if err != nil {
@@ -321,28 +323,28 @@ func (i installation) child(t *testing.T, name string) int {
 		}
 		return pid
 	}
-	t.Fatalf("no %s runs on %s%s", name, i.dir, i.logs())
+	t.Fatalf("no %s process is running on %s%s", name, i.dir, i.logs())
 	return 0
 }
 
-// zombie tells whether a process has ended and only its parent has not noticed: as a container's first process
-// may never do.
-func zombie(pid int) bool {
+// isZombie reports whether a process has exited but has not been reaped. The init process of a container may
+// never reap it.
+func isZombie(pid int) bool {
 	b, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
 	_, rest, ok := strings.Cut(string(b), ") ")
 	return err == nil && ok && strings.HasPrefix(rest, "Z")
 }
 
-// processEnd returns a channel that is closed when the process has ended.
-func processEnd(t *testing.T, pid int) <-chan struct{} {
+// watchExit returns a channel that is closed when the process exits.
+func watchExit(t *testing.T, pid int) <-chan struct{} {
 	t.Helper()
 	fd, err := unix.PidfdOpen(pid, 0)
 	if err != nil {
-		t.Fatalf("pid %d: %v", pid, err)
+		t.Fatalf("watching pid %d: %v", pid, err)
 	}
-	ended := make(chan struct{})
+	exited := make(chan struct{})
 	go func() {
-		defer close(ended)
+		defer close(exited)
 		defer unix.Close(fd)
 		for {
 			n, err := unix.Poll([]unix.PollFd{{Fd: int32(fd), Events: unix.POLLIN}}, -1)
@@ -351,11 +353,11 @@ func processEnd(t *testing.T, pid int) <-chan struct{} {
 			}
 		}
 	}()
-	return ended
+	return exited
 }
 
-// apply asks for a Recipe in a namespace.
-func (i installation) apply(t *testing.T, namespace, name string) {
+// applyRecipe applies a Redis Recipe and its namespace.
+func (i installation) applyRecipe(t *testing.T, namespace, name string) {
 	t.Helper()
 	i.kubectl(t, fmt.Sprintf(`
 apiVersion: v1
@@ -371,31 +373,32 @@ spec: {type: Applications.Datastores/redisCaches}
 
 var recipes = schema.GroupVersionResource{Group: "radapp.io", Version: "v1alpha3", Resource: "recipes"}
 
-// ready waits until a Recipe is Ready.
-func (i installation) ready(t *testing.T, namespace, name string) {
+// awaitReady waits until a Recipe is Ready.
+func (i installation) awaitReady(t *testing.T, namespace, name string) {
 	t.Helper()
-	i.says(t, namespace, name, "True")
+	i.awaitCondition(t, namespace, name, "True")
 }
 
-// says waits until a Recipe's Ready has the status and a message with all of the texts.
-func (i installation) says(t *testing.T, namespace, name, status string, texts ...string) {
+// awaitCondition waits until a Recipe's Ready condition has the status and its message contains all of the
+// texts.
+func (i installation) awaitCondition(t *testing.T, namespace, name, status string, texts ...string) {
 	t.Helper()
 	dyn, err := dynamic.NewForConfig(i.cluster(t))
 	if err != nil {
 		t.Fatal(err)
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), limit)
+	ctx, cancel := context.WithTimeout(t.Context(), waitTimeout)
 	defer cancel()
 	client := dyn.Resource(recipes).Namespace(namespace)
-	only := fields.OneTermEqualSelector("metadata.name", name).String()
+	selector := fields.OneTermEqualSelector("metadata.name", name).String()
 	var last any
 	_, err = watchtools.UntilWithSync(ctx, &cache.ListWatch{
 		ListWithContextFunc: func(ctx context.Context, o metav1.ListOptions) (runtime.Object, error) {
-			o.FieldSelector = only
+			o.FieldSelector = selector
 			return client.List(ctx, o)
 		},
 		WatchFuncWithContext: func(ctx context.Context, o metav1.ListOptions) (watch.Interface, error) {
-			o.FieldSelector = only
+			o.FieldSelector = selector
 			return client.Watch(ctx, o)
 		},
 	}, &unstructured.Unstructured{}, nil, func(e watch.Event) (bool, error) {
@@ -408,13 +411,14 @@ func (i installation) says(t *testing.T, namespace, name, status string, texts .
 		for _, c := range conditions {
 			c, _ := c.(map[string]any)
 			message, _ := c["message"].(string)
-			if c["type"] == "Ready" && c["status"] == status && !slices.ContainsFunc(texts, func(s string) bool { return !strings.Contains(message, s) }) {
+			if c["type"] == "Ready" && c["status"] == status &&
+				!slices.ContainsFunc(texts, func(s string) bool { return !strings.Contains(message, s) }) {
 				return true, nil
 			}
 		}
 		return false, nil
 	})
 	if err != nil {
-		t.Fatalf("Recipe %s/%s does not say Ready %s %q: %v; its conditions are %v%s", namespace, name, status, texts, err, last, i.logs())
+		t.Fatalf("Recipe %s/%s did not reach Ready=%s with %q: %v; its conditions are %v%s", namespace, name, status, texts, err, last, i.logs())
 	}
 }

@@ -15,8 +15,8 @@ import (
 	"github.com/radial-project/radial/internal/testenv/ocitest"
 )
 
-// initialised is what the tests read of `radial init -o json`.
-type initialised struct {
+// initResult is the part of `radial init -o json` that the tests read.
+type initResult struct {
 	Objects []struct {
 		Kind   string `json:"kind"`
 		Name   string `json:"name"`
@@ -29,34 +29,33 @@ type initialised struct {
 	} `json:"recipesRegistered"`
 }
 
-// TestInit prepares a cluster that knows nothing of Radial, and a control plane that is empty, for each other.
-func TestInit(t *testing.T) {
-	bin := programs(t)
+func TestInitPreparesEmptyClusterAndControlPlane(t *testing.T) {
+	bin := binDir(t)
 	cluster := clustertest.Start(t)
 	i := installation{bin: bin, dir: t.TempDir()}
 	url := startServer(t, i, cluster.Kubeconfig)
 	server := []string{"RADIAL_SERVER=" + url, "RADIAL_DIR=" + i.dir}
-	kubectl := func(args ...string) answer {
+	kubectl := func(args ...string) commandResult {
 		t.Helper()
 		return execute(t, filepath.Join(bin, "devcluster"), nil, append([]string{"kubectl", "--kubeconfig", cluster.Kubeconfig}, args...)...)
 	}
 	if a := kubectl("get", "recipes.radapp.io"); a.code == 0 {
-		t.Fatalf("the cluster knows Recipes before init: %s", a.out)
+		t.Fatalf("the cluster serves Recipes before init: %s", a.out)
 	}
-	run := func() initialised {
+	run := func() initResult {
 		t.Helper()
 		a := execute(t, filepath.Join(bin, "radial"), server, "init", "--kubeconfig", cluster.Kubeconfig, "-o", "json")
 		if a.code != 0 {
 			t.Fatalf("radial init: %s%s", a.err, i.logs())
 		}
-		return decode[initialised](t, a.out)
+		return decode[initResult](t, a.out)
 	}
 
 	first := run()
-	t.Run("installs kinds, policy, accounts and grants", func(t *testing.T) {
+	t.Run("installs CRDs, the policy, ServiceAccounts and RBAC rules", func(t *testing.T) {
 		for _, o := range first.Objects {
 			if o.Result != "created" {
-				t.Errorf("%s %s was %s", o.Kind, o.Name, o.Result)
+				t.Errorf("%s %s was %s, want created", o.Kind, o.Name, o.Result)
 			}
 			if a := kubectl("get", strings.ToLower(o.Kind), o.Name, "-n", "radial-system"); a.code != 0 {
 				t.Errorf("%s %s is not in the cluster: %s", o.Kind, o.Name, a.err)
@@ -75,61 +74,67 @@ func TestInit(t *testing.T) {
 			return kubectl("auth", "can-i", verb, kind, "--as", "system:serviceaccount:radial-system:radial-controller", "-n", "default").code == 0
 		}
 		if !may("patch", "deployments.apps") || !may("list", "recipes.radapp.io") {
-			t.Error("the controller's account may not do its work")
+			t.Error("the controller's account cannot patch Deployments or list Recipes, want both allowed")
 		}
 		if may("list", "secrets") || may("create", "deployments.apps") {
-			t.Error("the controller's account may do more than its work")
+			t.Error("the controller's account can list Secrets or create Deployments, want both denied")
 		}
 	})
 	t.Run("creates the default environment and registers recipes that work", func(t *testing.T) {
 		if !first.Group || !first.Environment || len(first.Recipes) == 0 {
-			t.Fatalf("init did not make the defaults: %+v", first)
+			t.Fatalf("init did not create the defaults: %+v", first)
 		}
-		a := execute(t, filepath.Join(bin, "radial"), server, "resource", "create", "Applications.Datastores/redisCaches", "cache", "-e", "default", "-o", "json", "--timeout", limit.String())
+		a := execute(t, filepath.Join(bin, "radial"), server, "resource", "create", "Applications.Datastores/redisCaches",
+			"cache", "-e", "default", "-o", "json", "--timeout", waitTimeout.String())
 		if a.code != 0 || !strings.Contains(a.out, `"provisioningState": "Succeeded"`) {
 			t.Fatalf("the registered recipe does not provision: %s%s%s", a.out, a.err, i.logs())
 		}
 	})
 	t.Run("changes nothing the second time", func(t *testing.T) {
-		execute(t, filepath.Join(bin, "radial"), server, "recipe", "register", "default", "--resource-type", "Applications.Datastores/redisCaches", "--template-path", "registry.example.com/mine:1")
+		execute(t, filepath.Join(bin, "radial"), server, "recipe", "register", "default", "--resource-type",
+			"Applications.Datastores/redisCaches", "--template-path", "registry.example.com/custom:1")
 		second := run()
 		for _, o := range second.Objects {
 			if o.Result != "unchanged" {
-				t.Errorf("%s %s was %s", o.Kind, o.Name, o.Result)
+				t.Errorf("%s %s was %s, want unchanged", o.Kind, o.Name, o.Result)
 			}
 		}
 		if second.Group || second.Environment || len(second.Recipes) != 0 {
-			t.Errorf("the second init made %+v", second)
+			t.Errorf("the second init created %+v, want nothing", second)
 		}
-		a := execute(t, filepath.Join(bin, "radial"), server, "recipe", "show", "default", "--resource-type", "Applications.Datastores/redisCaches")
-		if !strings.Contains(a.out, "registry.example.com/mine:1") {
-			t.Errorf("init has replaced a recipe that somebody registered:\n%s", a.out)
+		a := execute(t, filepath.Join(bin, "radial"), server, "recipe", "show", "default", "--resource-type",
+			"Applications.Datastores/redisCaches")
+		if !strings.Contains(a.out, "registry.example.com/custom:1") {
+			t.Errorf("init replaced a recipe that the user registered:\n%s", a.out)
 		}
 	})
-	t.Run("pushes its recipes to a registry, from where they work", func(t *testing.T) {
+	t.Run("pushes working recipes to a registry", func(t *testing.T) {
 		registry := ocitest.Registry(t, "")
 		other := installation{bin: bin, dir: t.TempDir()}
 		env := []string{"RADIAL_SERVER=" + startServer(t, other, cluster.Kubeconfig), "RADIAL_DIR=" + other.dir, "DOCKER_CONFIG=" + t.TempDir()}
-		a := execute(t, filepath.Join(bin, "radial"), env, "init", "--kubeconfig", cluster.Kubeconfig, "--recipe-registry", registry+"/radial", "--plain-http", "-o", "json")
+		a := execute(t, filepath.Join(bin, "radial"), env, "init", "--kubeconfig", cluster.Kubeconfig, "--recipe-registry",
+			registry+"/radial", "--plain-http", "-o", "json")
 		if a.code != 0 {
 			t.Fatalf("radial init: %s%s", a.err, other.logs())
 		}
-		if made := decode[initialised](t, a.out); len(made.Recipes) == 0 {
+		if result := decode[initResult](t, a.out); len(result.Recipes) == 0 {
 			t.Errorf("no recipes were registered: %s", a.out)
 		}
-		if a := execute(t, filepath.Join(bin, "radial"), env, "recipe", "list"); !strings.Contains(a.out, registry+"/radial/redis:") || strings.Contains(a.out, "file:") {
-			t.Errorf("the recipes are not those of the registry:\n%s", a.out)
+		if a := execute(t, filepath.Join(bin, "radial"), env, "recipe", "list"); !strings.Contains(a.out, registry+"/radial/redis:") ||
+			strings.Contains(a.out, "file:") {
+			t.Errorf("want only recipes from the registry, got:\n%s", a.out)
 		}
-		a = execute(t, filepath.Join(bin, "radial"), env, "resource", "create", "Applications.Datastores/redisCaches", "pushed", "-e", "default", "--timeout", limit.String())
+		a = execute(t, filepath.Join(bin, "radial"), env, "resource", "create", "Applications.Datastores/redisCaches",
+			"pushed", "-e", "default", "--timeout", waitTimeout.String())
 		if a.code != 0 {
 			t.Fatalf("the pushed recipe does not provision: %s%s%s", a.out, a.err, other.logs())
 		}
 	})
-	t.Run("without a cluster it says which to name", func(t *testing.T) {
+	t.Run("reports a missing kubeconfig", func(t *testing.T) {
 		missing := filepath.Join(t.TempDir(), "kubeconfig")
 		a := execute(t, filepath.Join(bin, "radial"), server, "init", "--kubeconfig", missing)
 		if a.code == 0 || !strings.Contains(a.err, "no cluster to prepare") || !strings.Contains(a.err, missing) {
-			t.Errorf("exit code %d: %s", a.code, a.err)
+			t.Errorf("exit code %d, want a failure that names the kubeconfig: %s", a.code, a.err)
 		}
 	})
 }
@@ -161,23 +166,23 @@ func startServer(t *testing.T, i installation, kubeconfig string) string {
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
-	ended := make(chan struct{})
-	go func() { defer close(ended); _ = cmd.Wait() }()
+	exited := make(chan struct{})
+	go func() { defer close(exited); _ = cmd.Wait() }()
 	t.Cleanup(func() {
 		_ = cmd.Process.Signal(syscall.SIGTERM)
-		<-ended
+		<-exited
 	})
-	patience := time.After(limit)
+	timeout := time.After(waitTimeout)
 	for {
 		if url, err := os.ReadFile(ready); err == nil {
 			return strings.TrimSpace(string(url))
 		}
 		select {
 		case <-w.Events:
-		case <-ended:
-			t.Fatalf("radial-server ended before it was ready%s", i.logs())
-		case <-patience:
-			t.Fatalf("radial-server was not ready within %s%s", limit, i.logs())
+		case <-exited:
+			t.Fatalf("radial-server exited before it was ready%s", i.logs())
+		case <-timeout:
+			t.Fatalf("radial-server was not ready within %s%s", waitTimeout, i.logs())
 		}
 	}
 }

@@ -1,5 +1,5 @@
-// Package e2e tests Radial's programs as a user has them: the built executables, a real Kubernetes API server, the
-// real Helm. They need `make build tools`; without them they are skipped, unless RADIAL_REQUIRE_TOOLS=1.
+// Package e2e tests Radial's built executables against a real Kubernetes API server and Helm. The tests require
+// `make build tools`. If a program is missing they are skipped, or fail if RADIAL_REQUIRE_TOOLS=1.
 package e2e
 
 import (
@@ -22,11 +22,11 @@ import (
 
 func TestMain(m *testing.M) { clustertest.Main(m) }
 
-// limit bounds every wait of these tests, on a machine under load.
-const limit = 2 * time.Minute
+// waitTimeout limits every wait in these tests. It allows for a loaded machine.
+const waitTimeout = 2 * time.Minute
 
-// programs returns the folder of the built programs.
-func programs(t *testing.T) string {
+// binDir returns the directory of the built programs.
+func binDir(t *testing.T) string {
 	t.Helper()
 	if testing.Short() {
 		t.Skip("runs whole installations; -short is set")
@@ -38,24 +38,24 @@ func programs(t *testing.T) string {
 	return bin
 }
 
-// installation is a Radial in developer mode.
+// installation is an instance of Radial in developer mode.
 type installation struct {
 	bin, dir string
 }
 
-// answer is what a run of radial came to.
-type answer struct {
+// commandResult is the output and exit code of a command.
+type commandResult struct {
 	out, err string
 	code     int
 }
 
-// run runs radial with RADIAL_DIR set, and returns what it came to.
-func (i installation) run(t *testing.T, args ...string) answer {
+// run runs radial with RADIAL_DIR set.
+func (i installation) run(t *testing.T, args ...string) commandResult {
 	t.Helper()
 	return execute(t, filepath.Join(i.bin, "radial"), []string{"RADIAL_DIR=" + i.dir, "RADIAL_SERVER="}, args...)
 }
 
-func execute(t *testing.T, program string, env []string, args ...string) answer {
+func execute(t *testing.T, program string, env []string, args ...string) commandResult {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), 4*time.Minute)
 	defer cancel()
@@ -63,7 +63,7 @@ func execute(t *testing.T, program string, env []string, args ...string) answer 
 	cmd.Env = append(os.Environ(), env...)
 	var out, errs bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &out, &errs
-	a := answer{}
+	a := commandResult{}
 	err := cmd.Run()
 	var exit *exec.ExitError
 	switch {
@@ -76,8 +76,8 @@ func execute(t *testing.T, program string, env []string, args ...string) answer 
 	return a
 }
 
-// must runs radial and demands success.
-func (i installation) must(t *testing.T, args ...string) string {
+// mustRun runs radial, requires it to succeed, and returns its standard output.
+func (i installation) mustRun(t *testing.T, args ...string) string {
 	t.Helper()
 	a := i.run(t, args...)
 	if a.code != 0 {
@@ -86,21 +86,21 @@ func (i installation) must(t *testing.T, args ...string) string {
 	return a.out
 }
 
-// refuses runs radial and demands that it fails and says all of the texts.
-func (i installation) refuses(t *testing.T, args []string, says ...string) {
+// mustFail runs radial and requires it to fail with all of the wanted strings in its standard error.
+func (i installation) mustFail(t *testing.T, args []string, want ...string) {
 	t.Helper()
 	a := i.run(t, args...)
 	if a.code == 0 {
 		t.Fatalf("radial %s succeeded:\n%s", strings.Join(args, " "), a.out)
 	}
-	for _, s := range says {
+	for _, s := range want {
 		if !strings.Contains(a.err, s) {
-			t.Errorf("radial %s does not say %q:\n%s", strings.Join(args, " "), s, a.err)
+			t.Errorf("radial %s: stderr does not contain %q:\n%s", strings.Join(args, " "), s, a.err)
 		}
 	}
 }
 
-// logs is the end of every log, for a failure.
+// logs returns the tail of every log, for failure messages.
 func (i installation) logs() string {
 	var b strings.Builder
 	paths, _ := filepath.Glob(filepath.Join(i.dir, "logs", "*.log"))
@@ -114,16 +114,16 @@ func (i installation) logs() string {
 	return b.String()
 }
 
-// newInstallation starts developer mode on a folder of the test's own; the end of the test stops it.
+// newInstallation starts developer mode in a temporary directory and stops it when the test finishes.
 func newInstallation(t *testing.T) installation {
 	t.Helper()
-	i := installation{bin: programs(t), dir: filepath.Join(t.TempDir(), "radial")}
+	i := installation{bin: binDir(t), dir: filepath.Join(t.TempDir(), "radial")}
 	t.Cleanup(func() {
 		if a := i.run(t, "dev", "stop"); a.code != 0 {
 			t.Errorf("dev stop: %s", a.err)
 		}
 	})
-	i.must(t, "dev", "start", "--detach")
+	i.mustRun(t, "dev", "start", "--detach")
 	return i
 }
 
@@ -137,7 +137,7 @@ func (i installation) cluster(t *testing.T) *rest.Config {
 	return cfg
 }
 
-// kubectl runs the kubectl that goes with the cluster.
+// kubectl runs the kubectl that is built into devcluster.
 func (i installation) kubectl(t *testing.T, stdin string, args ...string) string {
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), filepath.Join(i.bin, "devcluster"), append([]string{"kubectl"}, args...)...)
@@ -154,7 +154,7 @@ func decode[T any](t *testing.T, text string) T {
 	t.Helper()
 	var v T
 	if err := json.Unmarshal([]byte(text), &v); err != nil {
-		t.Fatalf("%v in %s", err, text)
+		t.Fatalf("invalid JSON: %v in %s", err, text)
 	}
 	return v
 }

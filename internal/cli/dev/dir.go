@@ -1,8 +1,8 @@
 // Package dev runs Radial's developer mode: a Kubernetes API server, the control plane and the controller on
-// one machine, on loopback, with all of their state in one directory.
+// one machine. They listen on loopback and store all state in one directory.
 //
-// The supervisor is the process that holds the directory's lock. Its children inherit the lock and die with
-// it, so a directory is free exactly when nothing of the installation runs any more.
+// The supervisor is the process that holds the directory's lock. Its children inherit the lock and exit when
+// the supervisor does, so a directory is unlocked exactly when none of its processes is running.
 package dev
 
 import (
@@ -19,22 +19,22 @@ import (
 	"github.com/radial-project/radial/internal/platform/process"
 )
 
-// Dir is the path of a state directory. The shape:
+// Dir is the path of a state directory. It contains:
 //
 //	kubeconfig              for kubectl and Helm (cluster administrator)
 //	server.url              the control plane's base URL while it runs
 //	lock                    held by flock by the supervisor and its children; contains the supervisor's pid
-//	status.json             what runs, written when everything is ready (see Status)
-//	port                    the control plane's port, kept so that the URL stays good
+//	status.json             the running installation, written when everything is ready (see Status)
+//	port                    the control plane's port, saved so that the URL is stable
 //	radial.db  key          the control plane's store and the key that seals it
 //	recipes/                templates of the local recipes; rewritten at every start
-//	offered.json            recipes that were registered once; what was unregistered since stays so
+//	offered.json            local recipes that were registered before and are not registered again
 //	identities/             kubeconfig and token of the server's and the controller's ServiceAccount
 //	cluster/                the development cluster's own state
-//	logs/                   one file per process, and NAME.log.old from the run before
+//	logs/                   one file per process, and NAME.log.old from the previous run
 type Dir string
 
-// Open makes the directory if it is missing and returns it as an absolute path. It refuses a directory that
+// Open creates the directory if it is missing and returns its absolute path. It rejects a directory that
 // another user controls.
 func Open(path string) (Dir, error) {
 	abs, err := filepath.Abs(path)
@@ -42,52 +42,53 @@ func Open(path string) (Dir, error) {
 		return "", err
 	}
 	if err := os.MkdirAll(abs, 0o700); err != nil {
-		return "", unwritable(abs, err)
+		return "", unwritableError(abs, err)
 	}
 	if err := makePrivate(abs, trustedUsers()); err != nil {
-		return "", fmt.Errorf("cannot keep state in %s: %w: choose a directory of your own with --dir DIR (or RADIAL_DIR)", abs, err)
+		return "", fmt.Errorf("cannot store state in %s: %w: choose a directory that you own with --dir DIR (or RADIAL_DIR)", abs, err)
 	}
 	d := Dir(abs)
 	for _, p := range []string{d.Identity(""), d.Logs(), d.Recipes()} {
 		if err := os.MkdirAll(p, 0o700); err != nil {
-			return "", unwritable(abs, err)
+			return "", unwritableError(abs, err)
 		}
 	}
 	probe, err := os.CreateTemp(abs, ".probe-*")
 	if err != nil {
-		return "", unwritable(abs, err)
+		return "", unwritableError(abs, err)
 	}
 	return d, errors.Join(probe.Close(), os.Remove(probe.Name()))
 }
 
-func unwritable(dir string, err error) error {
+func unwritableError(dir string, err error) error {
 	var path *fs.PathError
 	if errors.As(err, &path) {
 		err = fmt.Errorf("%s: %w", path.Path, path.Err)
 	}
-	return fmt.Errorf("cannot keep state in %s: %w: choose a directory that you may write with --dir DIR (or RADIAL_DIR)", dir, err)
+	return fmt.Errorf("cannot store state in %s: %w: choose a writable directory with --dir DIR (or RADIAL_DIR)", dir, err)
 }
 
 func (d Dir) join(parts ...string) string {
 	return filepath.Join(append([]string{string(d)}, parts...)...)
 }
 
-// Kubeconfig is the path of the kubeconfig that is meant for people and their tools.
+// Kubeconfig returns the path of the administrator's kubeconfig.
 func (d Dir) Kubeconfig() string { return d.join("kubeconfig") }
 
-// URLFile is the path of the file that holds the control plane's base URL.
+// URLFile returns the path of the file that contains the control plane's base URL.
 func (d Dir) URLFile() string { return d.join("server.url") }
 
-// Recipes is the folder of the local recipes' templates.
+// Recipes returns the directory of the local recipes' templates.
 func (d Dir) Recipes() string { return d.join("recipes") }
 
-// Logs is the folder of the processes' logs.
+// Logs returns the directory of the process logs.
 func (d Dir) Logs() string { return d.join("logs") }
 
-// Identity is the path of a file that belongs to one of Radial's ServiceAccounts.
+// Identity returns the path of a file that belongs to one of Radial's ServiceAccounts.
 func (d Dir) Identity(file string) string { return d.join("identities", file) }
 
-// URL returns the base URL of the control plane that runs, or ran, on the directory; "" when none ever did.
+// URL returns the control plane's recorded base URL, or "" if there is none. It is stale if the supervisor was
+// killed.
 func (d Dir) URL() (string, error) {
 	b, err := os.ReadFile(d.URLFile())
 	if errors.Is(err, fs.ErrNotExist) {
@@ -96,9 +97,9 @@ func (d Dir) URL() (string, error) {
 	return strings.TrimSpace(string(b)), err
 }
 
-// Status is what runs on a directory: the content of status.json.
+// Status describes a running installation. It is stored in status.json.
 type Status struct {
-	// PID is the supervisor's.
+	// PID is the process id of the supervisor.
 	PID        int       `json:"pid"`
 	Version    string    `json:"version"`
 	Node       string    `json:"node"`
@@ -107,8 +108,8 @@ type Status struct {
 	Ready      time.Time `json:"ready"`
 }
 
-// Status reads status.json. It is there only between ready and stop, and after a supervisor was killed; the
-// lock decides what is true (see Running).
+// Status reads status.json, which exists from the end of startup until shutdown. A killed supervisor leaves it
+// behind, so use Running to find out whether it is current.
 func (d Dir) Status() (Status, error) {
 	var s Status
 	b, err := os.ReadFile(d.join("status.json"))
@@ -121,11 +122,11 @@ func (d Dir) Status() (Status, error) {
 func (d Dir) writeStatus(s Status) error { return writeJSON(d.join("status.json"), s) }
 
 func (d Dir) removeStatus() error {
-	return errors.Join(remove(d.join("status.json")), remove(d.URLFile()))
+	return errors.Join(removeIfExists(d.join("status.json")), removeIfExists(d.URLFile()))
 }
 
-// offered is the set of local recipes, by their file's name, that were registered once.
-func (d Dir) offered() (map[string]bool, error) {
+// readOffered returns the set of local recipes that have ever been registered, keyed by TYPE/NAME.
+func (d Dir) readOffered() (map[string]bool, error) {
 	set := map[string]bool{}
 	b, err := os.ReadFile(d.join("offered.json"))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -149,9 +150,9 @@ func (d Dir) port(requested int) (int, error) {
 		return port, err
 	}
 	if requested == 0 {
-		return 0, fmt.Errorf("%w: end it, or move the control plane with --port N", err)
+		return 0, fmt.Errorf("%w: stop that program or move the control plane with --port N", err)
 	}
-	return 0, fmt.Errorf("%w: end it, or choose another --port", err)
+	return 0, fmt.Errorf("%w: stop that program or choose another --port", err)
 }
 
 func writeJSON(path string, v any) error {
@@ -162,8 +163,8 @@ func writeJSON(path string, v any) error {
 	return atomicfile.Write(path, append(b, '\n'), 0o600)
 }
 
-// remove removes a file that may be gone already.
-func remove(path string) error {
+// removeIfExists removes a file. A missing file is not an error.
+func removeIfExists(path string) error {
 	if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}

@@ -17,15 +17,15 @@ import (
 	"github.com/radial-project/radial/internal/platform/process"
 )
 
-// RunningError says that a supervisor already works on the directory.
+// RunningError reports that a supervisor is already using the directory.
 type RunningError struct {
 	Dir Dir
 	PID int
 }
 
 func (e *RunningError) Error() string {
-	return fmt.Sprintf("Radial is already running on %[1]s (pid %[2]d): use it as it is (radial dev status --dir %[1]s), "+
-		"end it first (radial dev stop --dir %[1]s), or choose another --dir", e.Dir, e.PID)
+	return fmt.Sprintf("Radial is already running on %[1]s (pid %[2]d): keep using it (radial dev status --dir %[1]s), "+
+		"stop it first (radial dev stop --dir %[1]s), or choose another --dir", e.Dir, e.PID)
 }
 
 func (d Dir) lockPath() string { return d.join("lock") }
@@ -40,7 +40,7 @@ func (d Dir) lock() (*os.File, error) {
 		return nil, d.foreignLockError()
 	}
 	if err != nil {
-		return nil, unwritable(string(d), err)
+		return nil, unwritableError(string(d), err)
 	}
 	return f, nil
 }
@@ -54,10 +54,10 @@ func (d Dir) foreignLockError() error {
 	} else if pid > 0 {
 		holder += fmt.Sprintf(" (pid %d)", pid)
 	}
-	return fmt.Errorf("%s is locked by %s: end it, or choose another --dir", d, holder)
+	return fmt.Errorf("%s is locked by %s: stop that process or choose another --dir", d, holder)
 }
 
-// Running returns the pid of the supervisor that works on the directory, 0 when none does.
+// Running returns the pid of the directory's supervisor, or 0 if none is running.
 func (d Dir) Running() (int, error) {
 	err := process.CheckLock(d.lockPath())
 	switch locked, ok := errors.AsType[*process.LockedError](err); {
@@ -72,34 +72,35 @@ func (d Dir) Running() (int, error) {
 }
 
 // Stop stops the directory's supervisor and waits for all its processes to exit. It reports whether one was running.
-func Stop(d Dir, limit time.Duration) (ran bool, err error) {
+func Stop(d Dir, timeout time.Duration) (ran bool, err error) {
 	pid, err := d.Running()
 	if pid == 0 || err != nil {
 		return false, err
 	}
-	ended := watchEnd(pid)
-	err = process.StopOwner(d.lockPath(), pid, limit)
+	exited := watchExit(pid)
+	err = process.StopOwner(d.lockPath(), pid, timeout)
 	if _, ok := errors.AsType[*process.LockedError](err); ok {
-		return true, fmt.Errorf("pid %d was asked to stop %s ago and something of it still runs: "+
-			"look into %s, or kill it (kill -9 %d; its children end with it)", pid, limit, d.Logs(), pid)
+		return true, fmt.Errorf("pid %d or one of its children did not stop within %s: "+
+			"check the logs in %s, or run kill -9 %d, which also stops its children", pid, timeout, d.Logs(), pid)
 	}
 	if err != nil {
 		return false, err
 	}
-	<-ended // A process closes its files shortly before it exits.
+	<-exited // A process closes its files shortly before it exits.
 	return true, nil
 }
 
-// watchEnd returns a channel that is closed when the process has ended; at once where the system cannot tell.
-func watchEnd(pid int) <-chan struct{} {
-	ended := make(chan struct{})
+// watchExit returns a channel that is closed when the process exits, or immediately if the process cannot be
+// watched.
+func watchExit(pid int) <-chan struct{} {
+	exited := make(chan struct{})
 	fd, err := unix.PidfdOpen(pid, 0)
 	if err != nil {
-		close(ended)
-		return ended
+		close(exited)
+		return exited
 	}
 	go func() {
-		defer close(ended)
+		defer close(exited)
 		defer unix.Close(fd)
 		for {
 			n, err := unix.Poll([]unix.PollFd{{Fd: int32(fd), Events: unix.POLLIN}}, -1)
@@ -108,10 +109,10 @@ func watchEnd(pid int) <-chan struct{} {
 			}
 		}
 	}()
-	return ended
+	return exited
 }
 
-// lockHolder asks the kernel who holds a flock on the file; 0 when it does not tell.
+// lockHolder returns the pid that holds a flock on the file according to /proc/locks, or 0 if it is unknown.
 func lockHolder(path string) int {
 	info, err := os.Stat(path)
 	if err != nil {
@@ -140,8 +141,8 @@ func lockHolder(path string) int {
 	return 0
 }
 
-// isSupervisor tells a radial from a process that was given the pid of one that is gone. Where the system does
-// not say what a process is, the pid is believed.
+// isSupervisor reports whether pid is a supervisor, rather than another process that reuses the pid. It returns
+// true if the command line cannot be read.
 func isSupervisor(pid int) bool {
 	b, err := os.ReadFile(filepath.Join("/proc", strconv.Itoa(pid), "cmdline"))
 	if err != nil {

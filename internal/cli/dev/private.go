@@ -17,7 +17,8 @@ const (
 	worldWrite fs.FileMode = 0o002
 )
 
-// trustedUsers returns the ids of the users who may own state: this user, root, and whoever called sudo.
+// trustedUsers returns the ids of the users who may own state: the current user, root, and the user who invoked
+// sudo.
 func trustedUsers() []int {
 	users := []int{os.Geteuid(), 0}
 	if caller, err := strconv.Atoi(os.Getenv("SUDO_UID")); err == nil && os.Geteuid() == 0 {
@@ -26,8 +27,8 @@ func trustedUsers() []int {
 	return users
 }
 
-// makePrivate refuses a state directory in which another user could have placed, or could replace, keys and
-// kubeconfigs. The group's permission to write, which a umask of 002 gives, is removed instead.
+// makePrivate rejects a state directory in which another user could have planted, or could replace, keys and
+// kubeconfigs. Group write permission, which a umask of 002 grants, is removed instead of rejected.
 func makePrivate(dir string, trusted []int) error {
 	info, err := os.Stat(dir)
 	if err != nil {
@@ -37,7 +38,7 @@ func makePrivate(dir string, trusted []int) error {
 		return err
 	}
 	if info.Mode()&worldWrite != 0 {
-		return fmt.Errorf("every user may write to it (mode %04o; chmod go-w changes that)", info.Mode().Perm())
+		return fmt.Errorf("it is world-writable (mode %04o; fix it with chmod go-w)", info.Mode().Perm())
 	}
 	if info.Mode()&groupWrite != 0 {
 		if err := os.Chmod(dir, info.Mode()&^groupWrite); err != nil {
@@ -64,7 +65,7 @@ func makePrivate(dir string, trusted []int) error {
 	return nil
 }
 
-// inSharedDirectories returns those of path and its ancestors that any user could have made, as in /tmp.
+// inSharedDirectories returns path and each of its ancestors if any user could have created it, as in /tmp.
 func inSharedDirectories(path string) (paths []string) {
 	for ; path != filepath.Dir(path); path = filepath.Dir(path) {
 		if parent, err := os.Stat(filepath.Dir(path)); err == nil && parent.Mode()&worldWrite != 0 {

@@ -14,10 +14,10 @@ const (
 	NodeReal = "real"
 )
 
-// programs are the paths of what developer mode runs.
+// programs holds the paths of the executables that developer mode runs.
 type programs struct{ devcluster, server, controller string }
 
-// findPrograms looks for Radial's programs in one folder, which is the one that radial itself lies in.
+// findPrograms validates node and looks for Radial's programs in bin, the directory of the radial executable.
 func findPrograms(bin, node string) (programs, error) {
 	if node != NodeFake && node != NodeReal {
 		return programs{}, fmt.Errorf("--node %q is neither %q nor %q", node, NodeFake, NodeReal)
@@ -34,19 +34,20 @@ func findPrograms(bin, node string) (programs, error) {
 		}
 	}
 	if len(missing) > 0 {
-		return p, fmt.Errorf("%s not beside radial in %s: build everything with make build, which puts all programs into one folder", verb(missing), bin)
+		return p, fmt.Errorf("cannot find %s next to radial in %s: run make build, which puts all programs in one directory",
+			joinNames(missing), bin)
 	}
 	return p, nil
 }
 
-func verb(names []string) string {
+func joinNames(names []string) string {
 	if len(names) == 1 {
-		return names[0] + " is"
+		return names[0]
 	}
-	return strings.Join(names[:len(names)-1], ", ") + " and " + names[len(names)-1] + " are"
+	return strings.Join(names[:len(names)-1], ", ") + " and " + names[len(names)-1]
 }
 
-// Bin is the folder that this executable lies in, links resolved.
+// Bin returns the directory of this executable, with symbolic links resolved.
 func Bin() (string, error) {
 	exe, err := os.Executable()
 	if err != nil {

@@ -24,45 +24,46 @@ import (
 	"github.com/radial-project/radial/internal/platform/process"
 )
 
-// Limits of the steps of a start, on a machine under load. On an idle one a first start takes about five seconds.
+// The timeouts of the startup steps allow for a loaded machine. On an idle one, the first start takes about
+// five seconds.
 const (
-	clusterLimit = 3 * time.Minute
-	serverLimit  = time.Minute
+	clusterTimeout = 3 * time.Minute
+	serverTimeout  = time.Minute
 )
 
-// logRotateSize is the size from which a start begins a new log.
+// logRotateSize is the size at which a log is rotated on startup.
 const logRotateSize = 32 << 20
 
-// Options are what a start may be told.
+// Options configure developer mode.
 type Options struct {
 	// Dir is the state directory.
 	Dir string
-	// Bin is the folder of Radial's programs.
+	// Bin is the directory of Radial's programs.
 	Bin string
-	// Port of the control plane; 0 is the one from before, or a free one.
+	// Port is the control plane's port. Zero selects the previous port, or a free one.
 	Port int
 	// Node is "fake" (pods become Ready, no process runs in them) or "real".
 	Node string
-	// RegistryMirrors are the real node's, each as REGISTRY=URL.
+	// RegistryMirrors are the registry mirrors of the real node, each as REGISTRY=URL.
 	RegistryMirrors []string
 }
 
-// Event is something a person wants to see of a start.
+// Event reports startup progress to the user.
 type Event struct {
-	// Step began, when Done is not set.
+	// Step names a step that has started or, if Done is set, finished.
 	Step string `json:"step,omitempty"`
-	// Done tells what the step came to.
+	// Done describes the result of the step.
 	Done string `json:"done,omitempty"`
-	// Note is something that happened beside the steps.
+	// Note is a message that belongs to no step.
 	Note string `json:"note,omitempty"`
-	// Ready is the last event of a start that worked.
+	// Ready is set in the last event of a successful start.
 	Ready *Status `json:"ready,omitempty"`
-	// Failed is the last event of one that did not.
+	// Failed is the error message in the last event of a failed start.
 	Failed string `json:"failed,omitempty"`
 }
 
-// Run starts everything, reports Ready, keeps it running until ctx ends, and stops it. It returns nil when it
-// was asked to stop.
+// Run starts all processes, reports Ready, and supervises them until ctx is canceled. It then stops them.
+// Cancellation is not an error.
 func Run(ctx context.Context, o Options, report func(Event)) (err error) {
 	programs, err := findPrograms(o.Bin, o.Node)
 	if err != nil {
@@ -76,9 +77,9 @@ func Run(ctx context.Context, o Options, report func(Event)) (err error) {
 	if err != nil {
 		return err
 	}
-	// The lock is never given back by hand: it goes with the process, so that whoever waits for it (dev stop)
-	// finds nothing of this installation running.
-	if err := dir.removeStatus(); err != nil { // of a supervisor that was killed
+	// The lock is released only when the process exits, so that nothing is still running when dev stop acquires
+	// it.
+	if err := dir.removeStatus(); err != nil { // A killed supervisor leaves its status behind.
 		return err
 	}
 	port, err := dir.port(o.Port)
@@ -91,22 +92,22 @@ func Run(ctx context.Context, o Options, report func(Event)) (err error) {
 		Report: func(format string, args ...any) { note(fmt.Sprintf(format, args...)) },
 	})
 	s := &supervisor{Options: o, dir: dir, lock: lock, programs: programs, port: port, report: report, note: note, children: children}
-	// What serves the children (their tokens) ends after them.
-	inner, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	// Token renewal must continue until the children have stopped.
+	backgroundCtx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer func() {
 		children.Shutdown()
 		cancel()
 		err = errors.Join(err, dir.removeStatus())
 	}()
-	if err := s.run(running, inner); ctx.Err() == nil {
+	if err := s.run(running, backgroundCtx); ctx.Err() == nil {
 		return err
 	}
 	return nil // An interruption is not a failure.
 }
 
 // run starts everything, reports that it is ready, and returns the cause of ctx once that is canceled.
-func (s *supervisor) run(ctx, life context.Context) error {
-	if err := s.start(ctx, life); err != nil {
+func (s *supervisor) run(ctx, backgroundCtx context.Context) error {
+	if err := s.start(ctx, backgroundCtx); err != nil {
 		return err
 	}
 	s.children.Started()
@@ -131,7 +132,7 @@ type supervisor struct {
 	report   func(Event)
 	note     func(string)
 	admin    *rest.Config
-	// usable gets the outcome of the wait for the API server to treat the first objects as any.
+	// usable receives the result of setup.AwaitUse.
 	usable chan error
 }
 
@@ -139,24 +140,25 @@ func (s *supervisor) url() string { return "http://" + s.address() }
 
 func (s *supervisor) address() string { return net.JoinHostPort("127.0.0.1", strconv.Itoa(s.port)) }
 
-// start brings everything up in order. ctx interrupts it; life is the context of what runs on.
-func (s *supervisor) start(ctx, life context.Context) error {
+// start runs the startup steps in order. ctx interrupts them, and backgroundCtx governs work that continues
+// after startup.
+func (s *supervisor) start(ctx, backgroundCtx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
-	defer cancel() // nothing waits on for a start that failed
+	defer cancel() // Stop pending waits if a step fails.
 	for _, step := range []struct {
 		name string
-		do   func(ctx, life context.Context) (string, error)
+		do   func(ctx, backgroundCtx context.Context) (string, error)
 	}{
 		{"Kubernetes", s.startCluster},
 		{"installation", s.install},
 		{"control plane", s.startServer},
-		{"defaults", s.defaults},
+		{"defaults", s.ensureDefaults},
 		{"controller", s.startController},
-		{"in force", s.awaitUse},
+		{"admission", s.awaitUse},
 	} {
 		began := time.Now()
 		s.report(Event{Step: step.name})
-		done, err := step.do(ctx, life)
+		done, err := step.do(ctx, backgroundCtx)
 		if err != nil {
 			return fmt.Errorf("%s: %w", step.name, cmp.Or(context.Cause(ctx), err))
 		}
@@ -166,7 +168,7 @@ func (s *supervisor) start(ctx, life context.Context) error {
 }
 
 // startProgram starts one of Radial's programs and waits until it is ready.
-func (s *supervisor) startProgram(ctx context.Context, spec process.Spec, limit time.Duration) error {
+func (s *supervisor) startProgram(ctx context.Context, spec process.Spec, timeout time.Duration) error {
 	spec.Name, spec.Inherit = filepath.Base(spec.Path), s.lock
 	spec.Args = append(spec.Args, "--ready-file", spec.ReadyFile)
 	// The programs are configured by flags alone. These variables in the user's shell are meant for clients.
@@ -177,10 +179,10 @@ func (s *supervisor) startProgram(ctx context.Context, spec process.Spec, limit 
 	if err != nil {
 		return err
 	}
-	return program.WaitReady(ctx, limit)
+	return program.WaitReady(ctx, timeout)
 }
 
-// startCluster starts the development cluster and copies its kubeconfig to where people look for it.
+// startCluster starts the development cluster and copies its kubeconfig to the top of the state directory.
 func (s *supervisor) startCluster(ctx, _ context.Context) (string, error) {
 	args := []string{"up", "--state", s.dir.join("cluster")}
 	if s.Node == NodeReal {
@@ -190,7 +192,7 @@ func (s *supervisor) startCluster(ctx, _ context.Context) (string, error) {
 		args = append(args, "--registry-mirror", mirror)
 	}
 	spec := process.Spec{Path: s.programs.devcluster, Args: args, ReadyFile: s.dir.join("cluster.ready"), Grace: 40 * time.Second}
-	if err := s.startProgram(ctx, spec, clusterLimit); err != nil {
+	if err := s.startProgram(ctx, spec, clusterTimeout); err != nil {
 		return "", err
 	}
 	kubeconfig, err := os.ReadFile(s.dir.join("cluster", "admin.kubeconfig"))
@@ -203,7 +205,7 @@ func (s *supervisor) startCluster(ctx, _ context.Context) (string, error) {
 	if s.admin, err = clientcmd.RESTConfigFromKubeConfig(kubeconfig); err != nil {
 		return "", err
 	}
-	s.admin.QPS = -1 // one administrator, who asks a few dozen times in all
+	s.admin.QPS = -1 // This client sends only a few dozen requests, so it needs no rate limit.
 	node := "a simulated node: pods become Ready, no process runs in them"
 	if s.Node == NodeReal {
 		node = "a real node"
@@ -211,17 +213,17 @@ func (s *supervisor) startCluster(ctx, _ context.Context) (string, error) {
 	return fmt.Sprintf("API server at %s, with %s", s.admin.Host, node), nil
 }
 
-// install applies kinds, policies and grants, and gives Radial's processes their identities.
-func (s *supervisor) install(ctx, life context.Context) (string, error) {
+// install applies the CRDs, policies and RBAC rules, and creates credentials for the server and the controller.
+func (s *supervisor) install(ctx, backgroundCtx context.Context) (string, error) {
 	applied, err := setup.Install(ctx, s.admin, installation.DeveloperFiles)
 	if err != nil {
 		return "", err
 	}
-	// The API server needs two seconds to take the new kinds and policies in, in which the rest can start.
+	// The new CRDs and policies need two seconds to take effect. The remaining steps run in the meantime.
 	s.usable = make(chan error, 1)
 	go func() { s.usable <- setup.AwaitUse(ctx, s.admin) }()
 	for _, account := range []string{installation.ServerAccount, installation.ControllerAccount} {
-		if err := s.dir.identityOf(account, s.admin, s.note).start(life); err != nil {
+		if err := s.dir.identityOf(account, s.admin, s.note).start(backgroundCtx); err != nil {
 			return "", err
 		}
 	}
@@ -231,7 +233,7 @@ func (s *supervisor) install(ctx, life context.Context) (string, error) {
 			changed++
 		}
 	}
-	return fmt.Sprintf("%d objects (kinds, admission policy, grants), %d new or changed", len(applied), changed), nil
+	return fmt.Sprintf("%d objects (CRDs, admission policy, RBAC), %d new or changed", len(applied), changed), nil
 }
 
 func (s *supervisor) startServer(ctx, _ context.Context) (string, error) {
@@ -246,20 +248,20 @@ func (s *supervisor) startServer(ctx, _ context.Context) (string, error) {
 			"--cluster", core.LocalCluster,
 		},
 	}
-	if err := s.startProgram(ctx, spec, serverLimit); err != nil {
+	if err := s.startProgram(ctx, spec, serverTimeout); err != nil {
 		return "", err
 	}
 	return s.url(), atomicfile.Write(s.dir.URLFile(), []byte(s.url()+"\n"), 0o644)
 }
 
-// defaults makes the default group and environment and registers the local recipes: each once, so that what
-// was unregistered since stays so.
-func (s *supervisor) defaults(ctx, _ context.Context) (string, error) {
+// ensureDefaults creates the default group and environment and registers the local recipes. Each recipe is
+// registered only once, so that it does not come back after the user unregisters it.
+func (s *supervisor) ensureDefaults(ctx, _ context.Context) (string, error) {
 	local, err := setup.WriteRecipes(s.dir.Recipes())
 	if err != nil {
 		return "", err
 	}
-	offered, err := s.dir.offered()
+	offered, err := s.dir.readOffered()
 	if err != nil {
 		return "", err
 	}
@@ -269,7 +271,7 @@ func (s *supervisor) defaults(ctx, _ context.Context) (string, error) {
 			fresh = append(fresh, r)
 		}
 	}
-	made, err := setup.Defaults(ctx, client.New(s.url(), client.Options{}), fresh)
+	created, err := setup.EnsureDefaults(ctx, client.New(s.url(), client.Options{}), fresh)
 	if err != nil {
 		return "", err
 	}
@@ -279,14 +281,14 @@ func (s *supervisor) defaults(ctx, _ context.Context) (string, error) {
 	if err := s.dir.writeOffered(offered); err != nil {
 		return "", err
 	}
-	said := "environment and group default"
-	if !made.Environment {
-		said += " as before"
+	summary := "default environment and group"
+	if !created.Environment {
+		summary += " unchanged"
 	}
-	if len(made.Recipes) > 0 {
-		said += ", recipes: see radial recipe list"
+	if len(created.Recipes) > 0 {
+		summary += ", recipes: see radial recipe list"
 	}
-	return said, nil
+	return summary, nil
 }
 
 func (s *supervisor) startController(ctx, _ context.Context) (string, error) {
@@ -296,17 +298,17 @@ func (s *supervisor) startController(ctx, _ context.Context) (string, error) {
 			"--kubeconfig", s.dir.Identity(installation.ControllerAccount + ".kubeconfig"),
 			"--server", s.url(),
 			"--cluster", core.LocalCluster,
-			"--health-listen", "0", // nobody probes it: the supervisor sees its end
+			"--health-listen", "0", // No health probe is needed, because the supervisor notices an exit.
 			"--metrics-listen", "127.0.0.1:0",
 		},
 	}
-	if err := s.startProgram(ctx, spec, serverLimit); err != nil {
+	if err := s.startProgram(ctx, spec, serverTimeout); err != nil {
 		return "", err
 	}
-	return "watches Deployments and Recipes", nil
+	return "watching Deployments and Recipes", nil
 }
 
-// awaitUse waits for what install began, so that whoever is told of a start that is ready waits for nothing more.
+// awaitUse completes the wait that install started, so that the cluster is fully usable when Ready is reported.
 func (s *supervisor) awaitUse(context.Context, context.Context) (string, error) {
-	return "Recipes are taken, rollouts are held", <-s.usable // The wait ends with the context of the start.
+	return "Recipes are accepted and the rollout policy is active", <-s.usable // Canceling the startup context stops this wait.
 }

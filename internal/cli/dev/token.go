@@ -12,13 +12,14 @@ import (
 	"github.com/radial-project/radial/internal/platform/atomicfile"
 )
 
-// tokenLifetime is what is asked of the API server; a token is replaced after two thirds of what it granted.
+// tokenLifetime is the requested lifetime of a token. A token is renewed after two thirds of the granted
+// lifetime.
 const tokenLifetime = time.Hour
 
-// tokenRetry is the pause after a failed replacement; a third of the lifetime is left for many of them.
-const tokenRetry = 15 * time.Second
+// tokenRetryDelay is the delay after a failed renewal. The remaining third of the lifetime allows many retries.
+const tokenRetryDelay = 15 * time.Second
 
-// identity keeps a kubeconfig for one of Radial's ServiceAccounts good for as long as ctx lives.
+// identity maintains the kubeconfig and token of one of Radial's ServiceAccounts.
 type identity struct {
 	account    string
 	kubeconfig string
@@ -37,7 +38,7 @@ func (d Dir) identityOf(account string, admin *rest.Config, report func(string))
 	}
 }
 
-// start writes kubeconfig and token, and keeps the token fresh in the background.
+// start writes the kubeconfig and token, and renews the token in the background until ctx is canceled.
 func (i *identity) start(ctx context.Context) error {
 	expires, err := i.renew(ctx)
 	if err != nil {
@@ -46,19 +47,19 @@ func (i *identity) start(ctx context.Context) error {
 	if err := setup.WriteKubeconfig(i.kubeconfig, i.admin, i.account, i.tokenFile); err != nil {
 		return fmt.Errorf("cannot write %s: %w", i.kubeconfig, err)
 	}
-	go i.keep(ctx, expires)
+	go i.renewLoop(ctx, expires)
 	return nil
 }
 
-func (i *identity) keep(ctx context.Context, expires time.Time) {
+func (i *identity) renewLoop(ctx context.Context, expires time.Time) {
 	wait := time.Until(expires) * 2 / 3
 	for core.Sleep(ctx, wait) == nil {
 		next, err := i.renew(ctx)
 		if err != nil {
 			if ctx.Err() == nil {
-				i.report(fmt.Sprintf("%v; trying again in %s (the present token ends at %s)", err, tokenRetry, expires.Format(time.TimeOnly)))
+				i.report(fmt.Sprintf("%v; retrying in %s (the current token expires at %s)", err, tokenRetryDelay, expires.Format(time.TimeOnly)))
 			}
-			wait = tokenRetry
+			wait = tokenRetryDelay
 			continue
 		}
 		expires = next

@@ -1,5 +1,4 @@
-// Package login holds the commands by which a person says which control plane
-// they use and who they are there.
+// Package login implements the commands that select a control plane and the credentials for it.
 package login
 
 import (
@@ -20,11 +19,11 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// Show shows what a command has to say in the form that was asked for: data for
-// programs, a table of columns and rows or else a text for people.
+// Show prints a command's result in the selected format: data for JSON and YAML, and otherwise text or a table
+// of columns and rows.
 type Show func(data any, text string, columns []string, rows [][]string) error
 
-// Commands are `radial login`, `radial logout` and `radial context`.
+// Commands returns `radial login`, `radial logout` and `radial context`.
 func Commands(getenv func(string) string, show Show) []*cobra.Command {
 	open := func() (*contexts.File, error) {
 		path, err := contexts.Path(getenv)
@@ -38,16 +37,17 @@ func Commands(getenv func(string) string, show Show) []*cobra.Command {
 
 type opener func() (*contexts.File, error)
 
-// listed is a context as programs are shown it: who one is there without how that is proven.
-type listed struct {
+// contextView is a context as the CLI prints it. It names the authentication method but contains no
+// credentials.
+type contextView struct {
 	Name    string `json:"name"`
 	Server  string `json:"server"`
 	By      string `json:"by"`
 	Current bool   `json:"current"`
 }
 
-func listedOf(f *contexts.File, c contexts.Context) listed {
-	return listed{c.Name, c.Server, by(c), c.Name == f.CurrentContext}
+func newContextView(f *contexts.File, c contexts.Context) contextView {
+	return contextView{c.Name, c.Server, authMethod(c), c.Name == f.CurrentContext}
 }
 
 // options are the flags of radial login.
@@ -64,16 +64,16 @@ func loginCommand(open opener, show Show) *cobra.Command {
 	var o options
 	cmd := &cobra.Command{
 		Use:   "login SERVER",
-		Short: "Use a control plane, and say who you are there",
-		Long: `Login makes a context: a control plane and how you prove who you are to it. It asks the server once, so
-that what does not work is said now, and makes the context the current one.
+		Short: "Sign in to a control plane",
+		Long: `Sign in to a control plane and save its URL and your authentication method as a context. The command
+verifies the credentials with the server and makes the context the current one.
 
-  --account          tokens of a ServiceAccount that your kubeconfig may ask for, a few minutes each
-  --kubeconfig-user  the client certificate of your kubeconfig, or the token that its plugin gives
+  --account          use short-lived ServiceAccount tokens, requested with your kubeconfig
+  --kubeconfig-user  use your kubeconfig's client certificate, or the token from its plugin
   --oidc-issuer      sign in with a browser
-  --token-file       a token that something else keeps fresh
+  --token-file       use a token that another program refreshes
 
-No secret is kept in the file of contexts; a sign-in is kept beside it, readable by you alone.`,
+The contexts file contains no secrets. OIDC tokens are stored next to it, readable only by you.`,
 		Example: `  radial login https://radial.example.com --oidc-issuer https://sso.example.com --oidc-client-id radial-cli
   radial login https://localhost:8443 --ca-file ca.crt --account radial-system/ann`,
 		Args: cobra.ExactArgs(1),
@@ -87,18 +87,18 @@ No secret is kept in the file of contexts; a sign-in is kept beside it, readable
 	}
 	f := cmd.Flags()
 	f.StringVar(&o.base.Name, "name", "", "name of the context (default: the server's host)")
-	f.StringVar(&o.base.CAFile, "ca-file", "", "file with authorities for the server's certificate, read at every use")
-	f.StringVar(&o.base.TokenFile, "token-file", "", "file with a token, read at every use")
-	f.StringVar(&o.account, "account", "", "ServiceAccount to ask tokens of, as NAMESPACE/NAME")
-	f.StringVar(&o.audience, "audience", "", "audience of those tokens (default: radial)")
-	f.BoolVar(&o.kubeconfigUser, "kubeconfig-user", false, "prove yourself as the user of the kubeconfig")
-	f.StringVar(&o.kubeconfig, "kubeconfig", "", "the kubeconfig (default: KUBECONFIG, else ~/.kube/config)")
-	f.StringVar(&o.kubeContext, "kube-context", "", "its context (default: the current one)")
+	f.StringVar(&o.base.CAFile, "ca-file", "", "CA certificates for verifying the server, read on every use")
+	f.StringVar(&o.base.TokenFile, "token-file", "", "file with a bearer token, read on every use")
+	f.StringVar(&o.account, "account", "", "ServiceAccount to request tokens for, as NAMESPACE/NAME")
+	f.StringVar(&o.audience, "audience", "", "audience of the ServiceAccount tokens (default: radial)")
+	f.BoolVar(&o.kubeconfigUser, "kubeconfig-user", false, "authenticate as the kubeconfig's user")
+	f.StringVar(&o.kubeconfig, "kubeconfig", "", "path to the kubeconfig file (default: $KUBECONFIG or ~/.kube/config)")
+	f.StringVar(&o.kubeContext, "kube-context", "", "kubeconfig context to use (default: the current context)")
 	f.StringVar(&o.issuer, "oidc-issuer", "", "URL of the OIDC issuer to sign in with")
-	f.StringVar(&o.clientID, "oidc-client-id", "", "client id of Radial's command line there")
-	f.StringVar(&o.oidcCA, "oidc-ca-file", "", "file with authorities for the issuer's certificate")
+	f.StringVar(&o.clientID, "oidc-client-id", "", "OIDC client id of the Radial CLI")
+	f.StringVar(&o.oidcCA, "oidc-ca-file", "", "CA certificates for verifying the OIDC issuer")
 	f.StringSliceVar(&o.scopes, "oidc-scopes", nil,
-		"scopes to ask for (default: those of openid, profile, email, groups, offline_access that the issuer supports)")
+		"scopes to request (default: openid, profile, email, groups and offline_access, if the issuer supports them)")
 	return cmd
 }
 
@@ -149,18 +149,18 @@ func logIn(cmd *cobra.Command, c contexts.Context, open opener, show Show) error
 			return err
 		}
 	}
-	allowed, err := try(cmd.Context(), f, c)
+	denied, err := checkCredentials(cmd.Context(), f, c)
 	if err != nil {
 		return err
 	}
 	if err := f.Use(c.Name); err != nil {
 		return err
 	}
-	said := fmt.Sprintf("Context %s is the current one: %s\n", c.Name, c.Server)
-	if allowed != nil {
-		said += fmt.Sprintf("You are known there, and have no role yet: %s\n", allowed)
+	text := fmt.Sprintf("Switched to context %s: %s\n", c.Name, c.Server)
+	if denied != nil {
+		text += fmt.Sprintf("You are signed in, but have no role yet: %s\n", denied)
 	}
-	return show(listedOf(f, c), said, nil, nil)
+	return show(newContextView(f, c), text, nil, nil)
 }
 
 func nameOf(server string) string {
@@ -171,9 +171,9 @@ func nameOf(server string) string {
 	return u.Hostname()
 }
 
-// try asks the server who we are: no error when it knows us. denied is what it
-// says to somebody without a role.
-func try(ctx context.Context, f *contexts.File, c contexts.Context) (denied, err error) {
+// checkCredentials sends a request with the context's credentials. err is nil if the server authenticates it.
+// denied is the server's error if the user has no role.
+func checkCredentials(ctx context.Context, f *contexts.File, c contexts.Context) (denied, err error) {
 	t, err := f.Transport(c)
 	if err != nil {
 		return nil, err
@@ -185,30 +185,30 @@ func try(ctx context.Context, f *contexts.File, c contexts.Context) (denied, err
 		return nil, err
 	}
 	resp, err := (&http.Client{Transport: t}).Do(r)
-	var unproven *core.Error
-	if errors.As(err, &unproven) {
-		return nil, unproven
+	var credentialsErr *core.Error
+	if errors.As(err, &credentialsErr) {
+		return nil, credentialsErr
 	}
 	if err != nil {
 		return nil, core.Errorf(core.CodeUnavailable, "cannot reach the Radial server at %s: %w", c.Server, err)
 	}
 	defer resp.Body.Close()
-	said := message(resp.Body)
+	responseErr := decodeError(resp.Body)
 	switch {
 	case resp.StatusCode == http.StatusOK:
 		return nil, nil
 	case resp.StatusCode == http.StatusForbidden:
-		return said, nil
+		return responseErr, nil
 	}
-	return nil, core.Errorf(core.CodeUnauthorized, "the server at %s answered %s: %w", c.Server, resp.Status, said)
+	return nil, core.Errorf(core.CodeUnauthorized, "the server at %s returned %s: %w", c.Server, resp.Status, responseErr)
 }
 
-func message(body io.Reader) error {
+func decodeError(body io.Reader) error {
 	var e struct {
 		Error *core.Error `json:"error"`
 	}
 	if json.NewDecoder(io.LimitReader(body, 1<<20)).Decode(&e) != nil || e.Error == nil {
-		return fmt.Errorf("no explanation; is it a Radial server?")
+		return fmt.Errorf("the response has no error message; is this a Radial server?")
 	}
 	return e.Error
 }
@@ -216,7 +216,7 @@ func message(body io.Reader) error {
 func logoutCommand(open opener, show Show) *cobra.Command {
 	return &cobra.Command{
 		Use:   "logout [CONTEXT]",
-		Short: "Forget a context and its sign-in",
+		Short: "Remove a context and its saved credentials",
 		Args:  cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			f, err := open()
@@ -230,24 +230,24 @@ func logoutCommand(open opener, show Show) *cobra.Command {
 			if err := f.Remove(name); err != nil {
 				return err
 			}
-			return show(map[string]string{"forgotten": name}, fmt.Sprintf("Context %s is forgotten.", name), nil, nil)
+			return show(map[string]string{"forgotten": name}, fmt.Sprintf("Context %s removed.", name), nil, nil)
 		},
 	}
 }
 
 func contextCommand(open opener, show Show) *cobra.Command {
-	cmd := &cobra.Command{Use: "context", Short: "The control planes that you use"}
+	cmd := &cobra.Command{Use: "context", Short: "List and switch between control planes"}
 	cmd.AddCommand(&cobra.Command{
-		Use: "list", Short: "List them; the current one is marked", Args: cobra.NoArgs,
+		Use: "list", Short: "List contexts and mark the current one", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			f, err := open()
 			if err != nil {
 				return err
 			}
-			all := []listed{}
+			all := []contextView{}
 			var rows [][]string
 			for _, c := range f.Contexts {
-				l := listedOf(f, c)
+				l := newContextView(f, c)
 				mark := ""
 				if l.Current {
 					mark = "*"
@@ -255,12 +255,12 @@ func contextCommand(open opener, show Show) *cobra.Command {
 				all, rows = append(all, l), append(rows, []string{mark, l.Name, l.Server, l.By})
 			}
 			if len(all) == 0 {
-				return show(all, "There are no contexts: radial login makes one.", nil, nil)
+				return show(all, "There are no contexts. Create one with radial login.", nil, nil)
 			}
 			return show(all, "", []string{"CURRENT", "NAME", "SERVER", "BY"}, rows)
 		},
 	}, &cobra.Command{
-		Use: "use CONTEXT", Short: "Make one the current", Args: cobra.ExactArgs(1),
+		Use: "use CONTEXT", Short: "Set the current context", Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			f, err := open()
 			if err != nil {
@@ -270,13 +270,13 @@ func contextCommand(open opener, show Show) *cobra.Command {
 				return err
 			}
 			c, _ := f.Find(args[0])
-			return show(listedOf(f, c), fmt.Sprintf("Context %s is the current one.", args[0]), nil, nil)
+			return show(newContextView(f, c), fmt.Sprintf("Switched to context %s.", args[0]), nil, nil)
 		},
 	})
 	return cmd
 }
 
-func by(c contexts.Context) string {
+func authMethod(c contexts.Context) string {
 	switch {
 	case c.TokenFile != "":
 		return "token file " + c.TokenFile

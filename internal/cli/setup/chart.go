@@ -18,18 +18,19 @@ import (
 
 const releaseNameAnnotation = "meta.helm.sh/release-name"
 
-// Chart is the Helm release of a cluster. If neither Controller nor Server is set, there is none, and Release and
-// Namespace are those that the documentation uses.
+// Chart describes Radial's Helm release in a cluster. If neither Controller nor Server is set, there is no
+// release, and Release and Namespace are the documented defaults.
 type Chart struct {
 	Release   string `json:"release"`
 	Namespace string `json:"namespace"`
-	// Controller and Server say whose accounts and grants the release has installed.
+	// Controller and Server report whether the release installed that component's ServiceAccount and RBAC
+	// rules.
 	Controller bool `json:"controller"`
 	Server     bool `json:"server"`
 }
 
-// Prepare installs what the cluster's Helm release does not, in that release's namespace, and waits until it is in
-// force. What it installs is marked so that a later helm install or upgrade takes it over.
+// Prepare installs the objects that the cluster's Helm release does not manage, in the release's namespace, and
+// waits until they take effect. It marks them so that a later helm install or upgrade takes them over.
 func Prepare(ctx context.Context, cfg *rest.Config) (Chart, []Applied, error) {
 	chart, err := findChart(ctx, cfg)
 	if err != nil {
@@ -42,8 +43,8 @@ func Prepare(ctx context.Context, cfg *rest.Config) (Chart, []Applied, error) {
 	return chart, applied, err
 }
 
-// findChart follows the ClusterRoleBindings, which no tenant can write, to the accounts. It goes by the chart's
-// label, which is also there when a GitOps tool has applied the rendered chart.
+// findChart finds the release through the ServiceAccounts in Radial's ClusterRoleBindings, which tenants cannot
+// modify. It relies on the chart's label, which is also present if a GitOps tool applied the rendered chart.
 func findChart(ctx context.Context, cfg *rest.Config) (Chart, error) {
 	chart := Chart{Release: "radial", Namespace: installation.Namespace}
 	client, err := kubernetes.NewForConfig(cfg)
@@ -76,7 +77,7 @@ func ignoreNotFound(err error) error {
 	return err
 }
 
-// manages reports whether the release's values decide about an object of the installation.
+// manages reports whether the release is responsible for an object of the installation.
 func (c Chart) manages(o *unstructured.Unstructured) bool {
 	switch {
 	case o.GetKind() == "Namespace":
@@ -97,8 +98,8 @@ func (c Chart) apply(ctx context.Context, in installer, o *unstructured.Unstruct
 		return Applied{}, err
 	}
 	if c.manages(o) {
-		// The controller cannot run without its kind, so that is installed even if the release leaves it out.
-		if err := in.disown(ctx, o); !apierrors.IsNotFound(err) || o.GetKind() != "CustomResourceDefinition" {
+		// The controller cannot run without its CRD, so the CRD is installed even if the release omits it.
+		if err := in.removeFieldManager(ctx, o); !apierrors.IsNotFound(err) || o.GetKind() != "CustomResourceDefinition" {
 			return Applied{Kind: o.GetKind(), Name: o.GetName(), Result: "unchanged"}, ignoreNotFound(err)
 		}
 	}
@@ -106,12 +107,12 @@ func (c Chart) apply(ctx context.Context, in installer, o *unstructured.Unstruct
 	if err != nil || o.GetKind() == "Namespace" {
 		return done, err
 	}
-	return done, in.markFor(ctx, c, o)
+	return done, in.addHelmMetadata(ctx, c, o)
 }
 
-// disown removes FieldManager from an object's managers without changing a field. Fields that it shares with Helm
-// would be conflicts in the next helm upgrade that changes them.
-func (in installer) disown(ctx context.Context, o *unstructured.Unstructured) error {
+// removeFieldManager removes FieldManager from an object's managers without changing any field. Fields shared
+// with Helm would conflict in the next helm upgrade that changes them.
+func (in installer) removeFieldManager(ctx context.Context, o *unstructured.Unstructured) error {
 	client, live, err := in.get(ctx, o)
 	if err != nil {
 		return err
@@ -126,9 +127,9 @@ func (in installer) disown(ctx context.Context, o *unstructured.Unstructured) er
 	return err
 }
 
-// markFor adds the label and annotations by which Helm recognizes the objects of a release, unless the object has
+// addHelmMetadata adds the label and annotations by which Helm recognizes the objects of a release, unless the object has
 // them. They are applied as Helm's field manager, so that --take-ownership can change them without a conflict.
-func (in installer) markFor(ctx context.Context, c Chart, o *unstructured.Unstructured) error {
+func (in installer) addHelmMetadata(ctx context.Context, c Chart, o *unstructured.Unstructured) error {
 	client, live, err := in.get(ctx, o)
 	if err != nil || live.GetAnnotations()[releaseNameAnnotation] != "" {
 		return err

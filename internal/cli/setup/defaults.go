@@ -11,7 +11,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// What a new installation has: one group and one environment, which every namespace may use.
+// The name, type and API versions of the default group and environment, which every namespace may use.
 const (
 	DefaultName     = "default"
 	EnvironmentType = "Applications.Core/environments"
@@ -22,7 +22,7 @@ const (
 // defaultEnvironment is the environment that a workload uses unless it names another.
 var defaultEnvironment = core.GroupID(DefaultName).Resource(EnvironmentType, DefaultName)
 
-// Template is what an environment keeps of a recipe.
+// Template is a recipe's entry in an environment.
 type Template struct {
 	Kind       string         `json:"templateKind"`
 	Path       string         `json:"templatePath"`
@@ -42,7 +42,7 @@ func TemplateOf(entry map[string]any) Template {
 	return t
 }
 
-// entry is the template as an environment's properties have it.
+// entry converts the template to its form in an environment's properties.
 func (t Template) entry() map[string]any {
 	e := map[string]any{"templateKind": t.Kind, "templatePath": t.Path}
 	if t.Version != "" {
@@ -64,28 +64,28 @@ type Registration struct {
 	Template
 }
 
-// Made says what Defaults found and made.
-type Made struct {
+// Created lists the objects that EnsureDefaults created.
+type Created struct {
 	Group       bool           `json:"groupCreated"`
 	Environment bool           `json:"environmentCreated"`
 	Recipes     []Registration `json:"recipesRegistered"`
 }
 
-// Defaults makes the default group and environment where they are missing and registers the recipes there. A
-// recipe that has been registered under its type and name, by whomever, stays as it is.
-func Defaults(ctx context.Context, c *client.Client, recipes []Registration) (Made, error) {
-	var made Made
+// EnsureDefaults creates the default group and environment if they are missing, and registers the recipes in
+// that environment. It never replaces a recipe with the same type and name.
+func EnsureDefaults(ctx context.Context, c *client.Client, recipes []Registration) (Created, error) {
+	var result Created
 	created, err := ensureGroup(ctx, c, DefaultName)
 	if err != nil {
-		return made, err
+		return result, err
 	}
-	made.Group = created
+	result.Group = created
 	err = retry(ctx, func() error {
-		made.Recipes, made.Environment = nil, false
+		result.Recipes, result.Environment = nil, false
 		env, etag, err := c.Get(ctx, defaultEnvironment, CoreVersion)
 		condition := client.Precondition{IfMatch: etag}
 		if core.IsCode(err, core.CodeNotFound) {
-			made.Environment = true
+			result.Environment = true
 			condition = client.Precondition{IfNoneMatch: "*"}
 			env, err = &arm.Resource{Location: "global", Properties: map[string]any{
 				"compute":           map[string]any{"kind": "kubernetes", "namespace": "default"},
@@ -97,18 +97,18 @@ func Defaults(ctx context.Context, c *client.Client, recipes []Registration) (Ma
 		}
 		for _, r := range recipes {
 			if Register(env, r, false) {
-				made.Recipes = append(made.Recipes, r)
+				result.Recipes = append(result.Recipes, r)
 			}
 		}
-		if !made.Environment && len(made.Recipes) == 0 {
+		if !result.Environment && len(result.Recipes) == 0 {
 			return nil
 		}
 		return put(ctx, c, defaultEnvironment, CoreVersion, env, condition)
 	})
-	return made, err
+	return result, err
 }
 
-// ensureGroup makes a resource group if it is missing.
+// ensureGroup creates a resource group if it is missing.
 func ensureGroup(ctx context.Context, c *client.Client, name string) (created bool, err error) {
 	id := core.GroupID(name)
 	if _, _, err = c.Get(ctx, id, GroupVersion); !core.IsCode(err, core.CodeNotFound) {
@@ -118,7 +118,7 @@ func ensureGroup(ctx context.Context, c *client.Client, name string) (created bo
 	return err == nil, err
 }
 
-// put writes an environment as it was read, without what only the server may say.
+// put writes an environment without its read-only properties, and waits for the operation.
 func put(ctx context.Context, c *client.Client, id core.ID, version string, env *arm.Resource, p client.Precondition) error {
 	body := arm.Resource{Location: env.Location, Tags: env.Tags, Properties: map[string]any{}}
 	for k, v := range env.Properties {
@@ -133,9 +133,9 @@ func put(ctx context.Context, c *client.Client, id core.ID, version string, env 
 	return err
 }
 
-// Change reads an environment, lets f change it, and writes it back, again when another writer came between. f
-// says whether there is anything to write.
-func Change(ctx context.Context, c *client.Client, id core.ID, version string, f func(env *arm.Resource) bool) error {
+// UpdateEnvironment reads an environment, calls f to modify it, and writes it back if f returns true. It
+// retries after a concurrent write.
+func UpdateEnvironment(ctx context.Context, c *client.Client, id core.ID, version string, f func(env *arm.Resource) bool) error {
 	return retry(ctx, func() error {
 		env, etag, err := c.Get(ctx, id, version)
 		if err != nil {
@@ -148,7 +148,7 @@ func Change(ctx context.Context, c *client.Client, id core.ID, version string, f
 	})
 }
 
-// retry repeats what lost a race against another writer.
+// retry calls f until it no longer fails because of a concurrent write, at most ten times.
 func retry(ctx context.Context, f func() error) error {
 	for range 10 {
 		err := f()
@@ -159,33 +159,34 @@ func retry(ctx context.Context, f func() error) error {
 	return errors.New("other writers keep changing the environment: try again")
 }
 
-// Register puts a recipe into an environment's properties; false when nothing changes: the place is taken and
-// replace is not set, or what is there is the same.
+// Register adds a recipe to an environment's properties and reports whether they changed. It replaces an
+// existing recipe only if replace is set.
 func Register(env *arm.Resource, r Registration, replace bool) bool {
 	all := Object(env.Properties, "recipes")
 	ofType := Object(all, keyOf(all, r.ResourceType))
-	have, taken := ofType[r.Name].(map[string]any)
-	if taken && (!replace || reflect.DeepEqual(TemplateOf(have), TemplateOf(r.entry()))) {
+	have, exists := ofType[r.Name].(map[string]any)
+	if exists && (!replace || reflect.DeepEqual(TemplateOf(have), TemplateOf(r.entry()))) {
 		return false
 	}
 	ofType[r.Name] = r.entry()
 	return true
 }
 
-// Unregister takes a recipe out; false when it was not there.
+// Unregister removes a recipe from an environment's properties and reports whether it existed.
 func Unregister(env *arm.Resource, resourceType, name string) bool {
 	all := Object(env.Properties, "recipes")
 	key := keyOf(all, resourceType)
 	ofType := Object(all, key)
-	_, there := ofType[name]
+	_, found := ofType[name]
 	delete(ofType, name)
 	if len(ofType) == 0 {
 		delete(all, key)
 	}
-	return there
+	return found
 }
 
-// keyOf is the spelling under which a type has its recipes.
+// keyOf returns the key in recipes that matches resourceType case-insensitively, or resourceType if there is
+// none.
 func keyOf(recipes map[string]any, resourceType string) string {
 	for k := range recipes {
 		if strings.EqualFold(k, resourceType) {
@@ -195,7 +196,7 @@ func keyOf(recipes map[string]any, resourceType string) string {
 	return resourceType
 }
 
-// Object returns the object under key, which it makes when it is missing.
+// Object returns the object under key, creating it if it is missing.
 func Object(in map[string]any, key string) map[string]any {
 	if o, ok := in[key].(map[string]any); ok {
 		return o

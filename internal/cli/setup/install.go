@@ -1,5 +1,5 @@
-// Package setup makes a cluster and a control plane ready for use. Developer mode and `radial init` share it:
-// what they install and register is the same.
+// Package setup prepares a cluster and a control plane for use. It is shared by developer mode and `radial
+// init`.
 package setup
 
 import (
@@ -35,13 +35,13 @@ import (
 	"github.com/radial-project/radial/installation"
 )
 
-// FieldManager owns what an installation applies.
+// FieldManager is the server-side apply manager of the installed objects.
 const FieldManager = "radial-installation"
 
-// establishLimit bounds the wait for the API server to serve a new kind.
-const establishLimit = 30 * time.Second
+// establishTimeout limits the wait for the API server to serve a new CRD or enforce a new policy.
+const establishTimeout = 30 * time.Second
 
-// Applied is one object of an installation and what applying it did.
+// Applied is the result of applying one object.
 type Applied struct {
 	Kind string `json:"kind"`
 	Name string `json:"name"`
@@ -49,8 +49,8 @@ type Applied struct {
 	Result string `json:"result"`
 }
 
-// Install applies every manifest below root by server-side apply, kinds before the objects that need them, and
-// returns once the kinds are served. Applying again changes nothing.
+// Install applies every manifest below root with server-side apply, CRDs before the objects that need them, and
+// returns once the CRDs are established. It is idempotent.
 func Install(ctx context.Context, cfg *rest.Config, root fs.FS) ([]Applied, error) {
 	return install(ctx, cfg, root, func(ctx context.Context, in installer, o *unstructured.Unstructured) (Applied, error) {
 		return in.apply(ctx, o)
@@ -81,7 +81,7 @@ func install(ctx context.Context, cfg *rest.Config, root fs.FS, apply applyFunc)
 		}
 		all = append(all, done)
 		if o.GetKind() == "CustomResourceDefinition" {
-			if err := in.established(ctx, o.GetName()); err != nil {
+			if err := in.awaitEstablished(ctx, o.GetName()); err != nil {
 				return all, err
 			}
 			in.mapper.Reset()
@@ -95,7 +95,7 @@ type installer struct {
 	mapper  *restmapper.DeferredDiscoveryRESTMapper
 }
 
-// get reads the cluster's version of an object. It returns the client also when the object is not found.
+// get reads an object from the cluster. It returns the client even if the object is not found.
 func (in installer) get(ctx context.Context, o *unstructured.Unstructured) (dynamic.ResourceInterface, *unstructured.Unstructured, error) {
 	gvk := o.GroupVersionKind()
 	mapping, err := in.mapper.RESTMapping(gvk.GroupKind(), gvk.Version)
@@ -136,12 +136,12 @@ func (in installer) apply(ctx context.Context, o *unstructured.Unstructured) (Ap
 
 var crds = schema.GroupVersionResource{Group: "apiextensions.k8s.io", Version: "v1", Resource: "customresourcedefinitions"}
 
-// established waits until the API server serves the kind.
-func (in installer) established(ctx context.Context, name string) error {
-	ctx, cancel := context.WithTimeout(ctx, establishLimit)
+// awaitEstablished waits until the API server serves the CRD.
+func (in installer) awaitEstablished(ctx context.Context, name string) error {
+	ctx, cancel := context.WithTimeout(ctx, establishTimeout)
 	defer cancel()
 	err := WatchObject(ctx, in.dynamic.Resource(crds), name, func(_ watch.EventType, o *unstructured.Unstructured) (bool, error) {
-		// A kind that was just made has null for its conditions, which is no slice: not yet.
+		// A new CRD has null conditions, so an error here only means that it is not established yet.
 		conditions, _, _ := unstructured.NestedSlice(o.Object, "status", "conditions")
 		for _, c := range conditions {
 			c, _ := c.(map[string]any)
@@ -152,7 +152,7 @@ func (in installer) established(ctx context.Context, name string) error {
 		return false, nil
 	})
 	if err != nil {
-		return fmt.Errorf("the API server did not start to serve %s within %s: %w", name, establishLimit, err)
+		return fmt.Errorf("the API server did not start to serve %s within %s: %w", name, establishTimeout, err)
 	}
 	return nil
 }
@@ -161,14 +161,14 @@ func (in installer) established(ctx context.Context, name string) error {
 func WatchObject(ctx context.Context, client dynamic.ResourceInterface, name string,
 	done func(watch.EventType, *unstructured.Unstructured) (bool, error),
 ) error {
-	only := fields.OneTermEqualSelector("metadata.name", name).String()
+	selector := fields.OneTermEqualSelector("metadata.name", name).String()
 	lw := &cache.ListWatch{
 		ListWithContextFunc: func(ctx context.Context, o metav1.ListOptions) (runtime.Object, error) {
-			o.FieldSelector = only
+			o.FieldSelector = selector
 			return client.List(ctx, o)
 		},
 		WatchFuncWithContext: func(ctx context.Context, o metav1.ListOptions) (watch.Interface, error) {
-			o.FieldSelector = only
+			o.FieldSelector = selector
 			return client.Watch(ctx, o)
 		},
 	}
@@ -181,50 +181,50 @@ func WatchObject(ctx context.Context, client dynamic.ResourceInterface, name str
 	return err
 }
 
-// AwaitUse returns once the API server treats the first Recipe and the first workload after an installation as it
-// treats every later one. Both are seen by dry runs, since nothing else tells.
+// AwaitUse waits until the API server accepts Recipes without delay and enforces the admission policy. It
+// probes with dry runs, because no status reports either.
 func AwaitUse(ctx context.Context, cfg *rest.Config) error {
 	return awaitUseIn(ctx, cfg, installation.Namespace)
 }
 
 func awaitUseIn(ctx context.Context, cfg *rest.Config, namespace string) error {
-	// The probes are never stored, so warnings about them, such as those of Pod Security, concern nobody.
+	// The probes are never stored, so warnings about them, such as those from Pod Security, are irrelevant.
 	cfg = rest.CopyConfig(cfg)
 	cfg.WarningHandlerWithContext = rest.NoWarnings{}
 	dyn, err := dynamic.NewForConfig(cfg)
 	if err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(ctx, establishLimit)
+	ctx, cancel := context.WithTimeout(ctx, establishTimeout)
 	defer cancel()
 	both, ctx := errgroup.WithContext(ctx)
-	both.Go(func() error { return awaitTaking(ctx, dyn, namespace) })
-	both.Go(func() error { return awaitHolding(ctx, dyn, namespace) })
+	both.Go(func() error { return awaitRecipesAccepted(ctx, dyn, namespace) })
+	both.Go(func() error { return awaitRolloutsHeld(ctx, dyn, namespace) })
 	return both.Wait()
 }
 
-// awaitTaking returns once the API server takes Recipes. For two seconds after a kind is established it holds up
-// every request that would make the first of its objects, so that all API servers of a cluster get to know the
-// kind. The wait is for the answer to one such request, which is held in the place of a user's.
-func awaitTaking(ctx context.Context, dyn dynamic.Interface, namespace string) error {
+// awaitRecipesAccepted waits until the API server accepts Recipes. Shortly after a CRD is established, the API
+// server delays create requests by two seconds so that all of its replicas can observe the CRD. The probe
+// absorbs that delay in place of the user's first request.
+func awaitRecipesAccepted(ctx context.Context, dyn dynamic.Interface, namespace string) error {
 	probe := &unstructured.Unstructured{Object: map[string]any{
 		"apiVersion": radapp.GroupVersion.String(), "kind": "Recipe",
 		"metadata": map[string]any{"generateName": "radial-taking-probe-", "namespace": namespace},
 		"spec":     map[string]any{"type": "Radial.Probe/none"},
 	}}
 	client := dyn.Resource(radapp.GroupVersion.WithResource("recipes")).Namespace(namespace)
-	return until(ctx, func() (bool, error) {
+	return pollUntil(ctx, func() (bool, error) {
 		_, err := client.Create(ctx, probe.DeepCopy(), metav1.CreateOptions{DryRun: []string{metav1.DryRunAll}})
 		if apierrors.IsNotFound(err) {
-			return false, nil // an API server that does not know the kind yet
+			return false, nil // This API server has not observed the CRD yet.
 		}
 		return err == nil, err
-	}, "take Recipes", "the kind was established: is one of its replicas stuck?")
+	}, "accept Recipes", "the CRD was established: is one of its replicas stuck?")
 }
 
-// awaitHolding returns once the API server holds rollouts: a policy that was just installed is not in force
-// at once, and a workload applied before would start without its variables.
-func awaitHolding(ctx context.Context, dyn dynamic.Interface, namespace string) error {
+// awaitRolloutsHeld waits until the API server holds rollouts. A new policy does not take effect immediately,
+// and a workload applied before then would start without its environment variables.
+func awaitRolloutsHeld(ctx context.Context, dyn dynamic.Interface, namespace string) error {
 	probe := &unstructured.Unstructured{Object: map[string]any{
 		"apiVersion": "apps/v1", "kind": "Deployment",
 		"metadata": map[string]any{
@@ -240,47 +240,51 @@ func awaitHolding(ctx context.Context, dyn dynamic.Interface, namespace string) 
 		},
 	}}
 	client := dyn.Resource(schema.GroupVersionResource{Group: "apps", Version: "v1", Resource: "deployments"}).Namespace(namespace)
-	return until(ctx, func() (bool, error) {
+	return pollUntil(ctx, func() (bool, error) {
 		seen, err := client.Create(ctx, probe.DeepCopy(), metav1.CreateOptions{DryRun: []string{metav1.DryRunAll}})
 		if err != nil {
 			return false, err
 		}
 		held, _, _ := unstructured.NestedBool(seen.Object, "spec", "paused")
 		return held, nil
-	}, "hold rollouts", "the policy was applied: is MutatingAdmissionPolicy switched off?")
+	}, "hold rollouts", "the policy was applied: is MutatingAdmissionPolicy disabled?")
 }
 
-// until asks, since nothing tells, until the API server does something. The context's end is the limit.
-func until(ctx context.Context, ask func() (bool, error), what, since string) error {
+// pollUntil calls check until it returns true or an error, or ctx is done. what and since complete the error
+// messages.
+func pollUntil(ctx context.Context, check func() (bool, error), what, since string) error {
 	tick := time.NewTicker(20 * time.Millisecond)
 	defer tick.Stop()
 	for {
-		done, err := ask()
+		done, err := check()
 		if ctx.Err() == nil && err != nil {
-			return fmt.Errorf("cannot see the API server %s: %w", what, err)
+			return fmt.Errorf("cannot check whether the API server can %s: %w", what, err)
 		}
 		if done {
 			return nil
 		}
 		select {
 		case <-ctx.Done():
-			return fmt.Errorf("the API server does not %s %s after %s", what, establishLimit, since)
+			return fmt.Errorf("the API server still does not %s %s after %s", what, establishTimeout, since)
 		case <-tick.C:
 		}
 	}
 }
 
-// order of kinds in an installation; any other comes last.
-var order = []string{"Namespace", "CustomResourceDefinition", "ServiceAccount", "ClusterRole", "Role", "ClusterRoleBinding", "RoleBinding"}
-
-func rank(o *unstructured.Unstructured) int {
-	if i := slices.Index(order, o.GetKind()); i >= 0 {
-		return i
-	}
-	return len(order)
+// applyOrder is the order in which kinds are applied. Other kinds come last.
+var applyOrder = []string{
+	"Namespace", "CustomResourceDefinition", "ServiceAccount", "ClusterRole", "Role", "ClusterRoleBinding", "RoleBinding",
 }
 
-// readManifests reads every YAML file below root, except Kustomize's own, in the order to apply.
+func rank(o *unstructured.Unstructured) int {
+	if i := slices.Index(applyOrder, o.GetKind()); i >= 0 {
+		return i
+	}
+	return len(applyOrder)
+}
+
+// readManifests reads every YAML file below root except kustomization.yaml, and sorts the objects by
+// applyOrder.
 func readManifests(root fs.FS) ([]*unstructured.Unstructured, error) {
 	var objects []*unstructured.Unstructured
 	err := fs.WalkDir(root, ".", func(name string, e fs.DirEntry, err error) error {

@@ -21,13 +21,13 @@ import (
 
 func TestMain(m *testing.M) { clustertest.Main(m) }
 
-// hold is the time for which an API server holds up the first objects of a new kind. It sleeps for that long, so
-// a request that took less was not held.
-const hold = 2 * time.Second
+// newCRDDelay is how long an API server delays the first objects of a new CRD. A faster request was not
+// delayed.
+const newCRDDelay = 2 * time.Second
 
-// The first Recipe after an installation takes no longer than the next. The policies are from an installation
-// before, as after an upgrade, so that the wait for them covers nothing.
-func TestAwaitUse_TakesTheFirstRecipe(t *testing.T) {
+// The policies remain from an earlier installation, as after an upgrade, so that waiting for them cannot hide
+// the delay of the first Recipe.
+func TestFirstRecipeIsNotDelayedAfterAwaitUse(t *testing.T) {
 	cluster := clustertest.Start(t)
 	dyn, err := dynamic.NewForConfig(cluster.Config)
 	if err != nil {
@@ -43,7 +43,7 @@ func TestAwaitUse_TakesTheFirstRecipe(t *testing.T) {
 		}
 	}
 	install()
-	removeKind(t, dyn, "recipes.radapp.io")
+	deleteCRD(t, dyn, "recipes.radapp.io")
 	install()
 
 	ns := cluster.Namespace(t, "first")
@@ -53,24 +53,25 @@ func TestAwaitUse_TakesTheFirstRecipe(t *testing.T) {
 			"apiVersion": radapp.GroupVersion.String(), "kind": "Recipe", "metadata": map[string]any{"name": name},
 			"spec": map[string]any{"type": "Applications.Datastores/redisCaches"},
 		}}
-		begun := time.Now()
-		if _, err := dyn.Resource(radapp.GroupVersion.WithResource("recipes")).Namespace(ns).Create(t.Context(), recipe, metav1.CreateOptions{}); err != nil {
+		start := time.Now()
+		_, err := dyn.Resource(radapp.GroupVersion.WithResource("recipes")).Namespace(ns).Create(t.Context(), recipe, metav1.CreateOptions{})
+		if err != nil {
 			t.Fatal(err)
 		}
-		return time.Since(begun)
+		return time.Since(start)
 	}
 	first, second := create("first"), create("second")
 	switch {
-	case second >= hold:
-		t.Skipf("this machine is too busy to tell: the first Recipe took %s, the second %s", first, second)
-	case first >= hold:
-		t.Errorf("the API server held up the first Recipe: it took %s, the second %s", first, second)
+	case second >= newCRDDelay:
+		t.Skipf("the machine is too busy to detect the delay: the first Recipe took %s, the second %s", first, second)
+	case first >= newCRDDelay:
+		t.Errorf("the API server delayed the first Recipe: it took %s, the second %s", first, second)
 	}
 }
 
-// Whoever applies the same files by other means, as kubectl or Helm do, has no conflict with radial init: nothing
-// in them is left for the API server to fill in.
-func TestInstall_AgreesWithOtherAppliers(t *testing.T) {
+// Applying the same files with kubectl or Helm must not conflict with radial init, so the files must not rely
+// on the API server's defaults.
+func TestInstallDoesNotConflictWithOtherAppliers(t *testing.T) {
 	cluster := clustertest.Start(t)
 	if _, err := Install(t.Context(), cluster.Config, installation.Files); err != nil {
 		t.Fatal(err)
@@ -98,16 +99,17 @@ func TestInstall_AgreesWithOtherAppliers(t *testing.T) {
 		if o.GetNamespace() != "" {
 			client = dyn.Resource(mapping.Resource).Namespace(o.GetNamespace())
 		}
-		if _, err := client.Apply(t.Context(), o.GetName(), o, metav1.ApplyOptions{FieldManager: "kubectl", DryRun: []string{metav1.DryRunAll}}); err != nil {
-			t.Errorf("%s %s: %v", o.GetKind(), o.GetName(), err)
+		if _, err := client.Apply(t.Context(), o.GetName(), o,
+			metav1.ApplyOptions{FieldManager: "kubectl", DryRun: []string{metav1.DryRunAll}}); err != nil {
+			t.Errorf("applying %s %s as kubectl: %v", o.GetKind(), o.GetName(), err)
 		}
 	}
 }
 
-// removeKind deletes a kind and waits until it is gone.
-func removeKind(t *testing.T, dyn dynamic.Interface, name string) {
+// deleteCRD deletes a CRD and waits until it is gone.
+func deleteCRD(t *testing.T, dyn dynamic.Interface, name string) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), establishLimit)
+	ctx, cancel := context.WithTimeout(t.Context(), establishTimeout)
 	defer cancel()
 	client := dyn.Resource(crds)
 	w, err := client.Watch(ctx, metav1.ListOptions{FieldSelector: "metadata.name=" + name})

@@ -14,8 +14,8 @@ import (
 	"github.com/radial-project/radial/recipes"
 )
 
-// WriteRecipes writes the templates of the local recipes into a folder, over what an earlier release wrote, and
-// returns how to register them from there.
+// WriteRecipes writes the templates of the local recipes to dir, overwriting existing files, and returns their
+// registrations.
 func WriteRecipes(dir string) ([]Registration, error) {
 	var all []Registration
 	for _, r := range recipes.Local() {
@@ -29,9 +29,8 @@ func WriteRecipes(dir string) ([]Registration, error) {
 	return all, nil
 }
 
-// PublishRecipes pushes the templates of the local recipes below a repository of a registry, each under its own
-// name and tagged with this release, and returns how to register them from there: by digest, so that what is
-// registered stays what it is.
+// PublishRecipes pushes each local recipe's template to repository/NAME, tagged with this release. The returned
+// registrations refer to digests, so moving a tag does not affect them.
 func PublishRecipes(ctx context.Context, p *oci.Publisher, repository string, plainHTTP bool) ([]Registration, error) {
 	repository = strings.TrimSuffix(strings.TrimPrefix(repository, "oci://"), "/")
 	published := map[string]string{}
@@ -39,7 +38,7 @@ func PublishRecipes(ctx context.Context, p *oci.Publisher, repository string, pl
 	for _, r := range recipes.Local() {
 		path, ok := published[r.File]
 		if !ok {
-			path = repository + "/" + strings.TrimSuffix(r.File, ".json") + ":" + tag(core.Version)
+			path = repository + "/" + strings.TrimSuffix(r.File, ".json") + ":" + versionTag(core.Version)
 			digest, err := p.Publish(ctx, oci.Reference{Path: path, PlainHTTP: plainHTTP}, r.Content, true)
 			if err != nil {
 				return nil, fmt.Errorf("cannot publish the local recipes: %w", err)
@@ -54,11 +53,11 @@ func PublishRecipes(ctx context.Context, p *oci.Publisher, repository string, pl
 	return all, nil
 }
 
-var noTag = regexp.MustCompile(`[^A-Za-z0-9_.-]`)
+var invalidTagChars = regexp.MustCompile(`[^A-Za-z0-9_.-]`)
 
-// tag makes a tag of a version.
-func tag(version string) string {
-	t := strings.TrimLeft(noTag.ReplaceAllString(version, "-"), ".-")
+// versionTag converts a version to a valid OCI tag.
+func versionTag(version string) string {
+	t := strings.TrimLeft(invalidTagChars.ReplaceAllString(version, "-"), ".-")
 	if t == "" {
 		return "latest"
 	}

@@ -17,18 +17,21 @@ import (
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 )
 
-// dryWrites tries a write of each sort in a namespace, as dry runs.
-func dryWrites(ctx context.Context, c kubernetes.Interface, namespace string) map[string]error {
+// dryRunWrites attempts several kinds of writes in a namespace as dry runs, and returns their errors by name.
+func dryRunWrites(ctx context.Context, c kubernetes.Interface, namespace string) map[string]error {
 	dry := metav1.CreateOptions{DryRun: []string{metav1.DryRunAll}}
 	meta := metav1.ObjectMeta{Name: "x", Annotations: map[string]string{corev1.ServiceAccountNameKey: "default"}}
 	job := &batchv1.Job{ObjectMeta: meta}
-	job.Spec.Template.Spec = corev1.PodSpec{RestartPolicy: corev1.RestartPolicyNever, Containers: []corev1.Container{{Name: "c", Image: "none"}}}
+	job.Spec.Template.Spec = corev1.PodSpec{
+		RestartPolicy: corev1.RestartPolicyNever, Containers: []corev1.Container{{Name: "c", Image: "none"}},
+	}
 	got, api := map[string]error{}, c.CoreV1()
 	_, got["job"] = c.BatchV1().Jobs(namespace).Create(ctx, job, dry)
 	_, got["account"] = api.ServiceAccounts(namespace).Create(ctx, &corev1.ServiceAccount{ObjectMeta: meta}, dry)
 	_, got["secret"] = api.Secrets(namespace).Create(ctx, &corev1.Secret{ObjectMeta: meta}, dry)
 	_, got["token"] = api.Secrets(namespace).Create(ctx, &corev1.Secret{ObjectMeta: meta, Type: corev1.SecretTypeServiceAccountToken}, dry)
-	_, got["label"] = api.Namespaces().Patch(ctx, namespace, types.MergePatchType, []byte(`{"metadata":{"labels":{"a":"b"}}}`), metav1.PatchOptions{DryRun: dry.DryRun})
+	_, got["label"] = api.Namespaces().Patch(ctx, namespace, types.MergePatchType, []byte(`{"metadata":{"labels":{"a":"b"}}}`),
+		metav1.PatchOptions{DryRun: dry.DryRun})
 	return got
 }
 
@@ -42,8 +45,8 @@ func TestAdmissionPolicyLimitsTheServersAccount(t *testing.T) {
 	refused := func(err error) bool { return err != nil && strings.Contains(err.Error(), "radial-server-unconfined") }
 	await := func(want bool) {
 		t.Helper()
-		ask := func() (bool, error) { return refused(dryWrites(ctx, server, "kube-system")["token"]) == want, nil }
-		if err := until(ctx, ask, "follow the installation", "it was applied"); err != nil {
+		check := func() (bool, error) { return refused(dryRunWrites(ctx, server, "kube-system")["token"]) == want, nil }
+		if err := pollUntil(ctx, check, "enforce the policy", "it was applied"); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -51,8 +54,10 @@ func TestAdmissionPolicyLimitsTheServersAccount(t *testing.T) {
 		t.Fatal(err)
 	}
 	await(true)
-	for namespace, allowed := range map[string]string{"default": "job account secret label", installation.Namespace: "secret", "kube-system": ""} {
-		for write, err := range dryWrites(ctx, server, namespace) {
+	for namespace, allowed := range map[string]string{
+		"default": "job account secret label", installation.Namespace: "secret", "kube-system": "",
+	} {
+		for write, err := range dryRunWrites(ctx, server, namespace) {
 			if want := strings.Contains(allowed, write); want && err != nil || !want && !refused(err) {
 				t.Errorf("%s in %s: want allowed = %v, got %v", write, namespace, want, err)
 			}
@@ -63,7 +68,7 @@ func TestAdmissionPolicyLimitsTheServersAccount(t *testing.T) {
 		t.Fatal(err)
 	}
 	await(false)
-	for write, err := range dryWrites(ctx, server, "kube-system") {
+	for write, err := range dryRunWrites(ctx, server, "kube-system") {
 		if err != nil {
 			t.Errorf("%s in developer mode: %v", write, err)
 		}

@@ -15,8 +15,8 @@ import (
 	"github.com/radial-project/radial/installation"
 )
 
-// Token asks the API server for a token of one of Radial's ServiceAccounts. The lifetime is a wish: the server
-// may grant less, and says until when.
+// Token requests a token for one of Radial's ServiceAccounts. The API server may grant less than the requested
+// lifetime.
 func Token(
 	ctx context.Context, cfg *rest.Config, serviceAccount string, lifetime time.Duration,
 ) (token string, expires time.Time, err error) {
@@ -28,13 +28,13 @@ func Token(
 	t, err := client.CoreV1().ServiceAccounts(installation.Namespace).CreateToken(ctx, serviceAccount,
 		&authenticationv1.TokenRequest{Spec: authenticationv1.TokenRequestSpec{ExpirationSeconds: &seconds}}, metav1.CreateOptions{})
 	if err != nil {
-		return "", time.Time{}, fmt.Errorf("no token for ServiceAccount %s/%s: %w", installation.Namespace, serviceAccount, err)
+		return "", time.Time{}, fmt.Errorf("cannot create a token for ServiceAccount %s/%s: %w", installation.Namespace, serviceAccount, err)
 	}
 	return t.Status.Token, t.Status.ExpirationTimestamp.Time, nil
 }
 
-// WriteKubeconfig writes a kubeconfig for the cluster of cfg that takes its token from a file, which clients
-// read again as it changes.
+// WriteKubeconfig writes a kubeconfig for the cluster of cfg that reads its token from a file. Clients reload
+// the file when it changes.
 func WriteKubeconfig(path string, cfg *rest.Config, user, tokenFile string) error {
 	const name = "radial"
 	return clientcmd.WriteToFile(clientcmdapi.Config{

@@ -16,8 +16,8 @@ import (
 
 func TestMain(m *testing.M) { clustertest.Main(m) }
 
-// A token is replaced before it ends, in place, so that a client that reads the file stays who it is.
-func TestIdentity_RenewsItsToken(t *testing.T) {
+// The token file is replaced before the token expires, so clients that read it stay authenticated.
+func TestIdentityRenewsItsToken(t *testing.T) {
 	cluster := clustertest.Start(t)
 	if _, err := setup.Install(t.Context(), cluster.Config, installation.Files); err != nil {
 		t.Fatal(err)
@@ -42,8 +42,8 @@ func TestIdentity_RenewsItsToken(t *testing.T) {
 	if err := w.Add(filepath.Dir(i.tokenFile)); err != nil {
 		t.Fatal(err)
 	}
-	go i.keep(t.Context(), time.Now().Add(30*time.Millisecond))
-	limit := time.After(time.Minute)
+	go i.renewLoop(t.Context(), time.Now().Add(30*time.Millisecond))
+	timeout := time.After(time.Minute)
 	for {
 		now, err := os.ReadFile(i.tokenFile)
 		if err != nil {
@@ -54,7 +54,7 @@ func TestIdentity_RenewsItsToken(t *testing.T) {
 		}
 		select {
 		case <-w.Events:
-		case <-limit:
+		case <-timeout:
 			t.Fatal("the token was not replaced")
 		}
 	}
@@ -63,7 +63,7 @@ func TestIdentity_RenewsItsToken(t *testing.T) {
 		t.Fatal(err)
 	}
 	if cfg.BearerTokenFile != i.tokenFile || cfg.KeyData != nil || cfg.KeyFile != "" {
-		t.Errorf("the kubeconfig does not go by the token's file alone: %q", cfg.BearerTokenFile)
+		t.Errorf("kubeconfig token file = %q, want the identity's token file and no client key", cfg.BearerTokenFile)
 	}
 	for _, path := range []string{i.kubeconfig, i.tokenFile} {
 		info, err := os.Stat(path)
@@ -71,7 +71,7 @@ func TestIdentity_RenewsItsToken(t *testing.T) {
 			t.Fatal(err)
 		}
 		if info.Mode().Perm() != 0o600 {
-			t.Errorf("%s can be read by others: %s", path, info.Mode())
+			t.Errorf("%s has mode %s, want 0600", path, info.Mode())
 		}
 	}
 }

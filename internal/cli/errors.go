@@ -13,14 +13,14 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// explain writes an error for a person.
-func explain(f *factory, timeout time.Duration, err error) {
+// printError writes an error, its details and any hints to standard error.
+func printError(f *factory, timeout time.Duration, err error) {
 	switch {
 	case errors.Is(err, context.Canceled):
-		fmt.Fprintf(f.term.Err, "Interrupted. %s\n", f.term.goesOn())
+		fmt.Fprintf(f.term.Err, "Interrupted. %s\n", f.term.interruptionHint())
 		return
 	case errors.Is(err, context.DeadlineExceeded) && timeout > 0:
-		fmt.Fprintf(f.term.Err, "Error: not done within %s (--timeout). %s\n", timeout, f.term.goesOn())
+		fmt.Fprintf(f.term.Err, "Error: timed out after %s (--timeout). %s\n", timeout, f.term.interruptionHint())
 		return
 	}
 	var e *core.Error
@@ -32,59 +32,60 @@ func explain(f *factory, timeout time.Duration, err error) {
 	if e.Code == core.CodeUnavailable && f.server == "" {
 		if dir, _, err := f.stateDir(); err == nil {
 			if url, _ := dev.Dir(dir).URL(); url != "" && e.Target == url {
-				fmt.Fprintf(f.term.Err, "The address is from %s: radial dev status --dir %s tells what runs there.\n", dev.Dir(dir).URLFile(), dir)
+				fmt.Fprintf(f.term.Err, "This address was read from %s. To check the server, run: radial dev status --dir %s\n",
+					dev.Dir(dir).URLFile(), dir)
 			}
 		}
 	}
 }
 
-// errorText is an error with its details below it. A message that strings several of them together is cut where
-// they begin, so that each has a line.
-func errorText(said string, details []core.Error) string {
-	first, last := len(said), 0
+// errorText formats an error message with its details below it. If the message itself concatenates several
+// details, it is split so that each detail has its own line.
+func errorText(message string, details []core.Error) string {
+	first, last := len(message), 0
 	for _, d := range details {
-		i := strings.Index(said[last:], d.Message) // in their order: one's words may begin with another's
+		i := strings.Index(message[last:], d.Message) // Search in order, because one message may be a prefix of another.
 		if i < 0 || len(details) < 2 {
-			return said + "\n" + detailTree(said, details, "  ")
+			return message + "\n" + detailTree(message, details, "  ")
 		}
 		i += last
 		last = i + len(d.Message)
-		if before := d.Target + ": "; strings.HasSuffix(said[:i], before) {
+		if before := d.Target + ": "; strings.HasSuffix(message[:i], before) {
 			i -= len(before)
 		}
 		first = min(first, i)
 	}
 	if len(details) < 2 || first == 0 {
-		return said + "\n"
+		return message + "\n"
 	}
-	head := strings.TrimRight(said[:first], " :;,") + ":"
-	if rest := strings.TrimLeft(said[last:], " :;,."); rest != "" {
+	head := strings.TrimRight(message[:first], " :;,") + ":"
+	if rest := strings.TrimLeft(message[last:], " :;,."); rest != "" {
 		return head + "\n" + detailTree(head, details, "  ") + rest + "\n"
 	}
 	return head + "\n" + detailTree(head, details, "  ")
 }
 
-// detailTree writes the details of an error, a line for each: what it is about, and what to do. What has been
-// said above is not said again.
-func detailTree(said string, details []core.Error, indent string) string {
+// detailTree formats the details of an error as a nested list of targets and messages. It omits messages that
+// already appear in printed.
+func detailTree(printed string, details []core.Error, indent string) string {
 	var b strings.Builder
 	for _, d := range details {
 		below := indent
-		if !strings.Contains(said, d.Message) {
+		if !strings.Contains(printed, d.Message) {
 			line := oneLine(d.Message)
-			if d.Target != "" && !mentions(d.Message, d.Target) {
+			if d.Target != "" && !containsWord(d.Message, d.Target) {
 				line = oneLine(d.Target) + ": " + line
 			}
 			fmt.Fprintf(&b, "%s- %s\n", indent, line)
 			below += "  "
 		}
-		b.WriteString(detailTree(said+"\n"+d.Message, d.Details, below))
+		b.WriteString(detailTree(printed+"\n"+d.Message, d.Details, below))
 	}
 	return b.String()
 }
 
-// mentions says whether a text has a name as a word of its own.
-func mentions(text, name string) bool {
+// containsWord reports whether text contains name as a whole word.
+func containsWord(text, name string) bool {
 	part := func(r rune) bool { return r == '_' || r == '-' || unicode.IsLetter(r) || unicode.IsDigit(r) }
 	for from := 0; ; {
 		i := strings.Index(text[from:], name)

@@ -10,8 +10,8 @@ import (
 func TestTerminalShowsWarningsAndReasonsForWaiting(t *testing.T) {
 	var out strings.Builder
 	l := stepPrinter{term: &terminal{IOStreams: IOStreams{Err: &out, Terminal: true}}}
-	for _, text := range []string{"making web", "not ready: no image", "warning: left behind"} {
-		l.line(arm.OperationMessage{Text: text, Event: []byte(`{"state":"Running","text":"` + text + `"}`)})
+	for _, text := range []string{"creating web", "not ready: no image", "warning: left behind"} {
+		l.printMessage(arm.OperationMessage{Text: text, Event: []byte(`{"state":"Running","text":"` + text + `"}`)})
 	}
 	if want := eraseLine + "not ready: no image\n" + eraseLine + "warning: left behind\n"; out.String() != want {
 		t.Errorf("got %q, want %q", out.String(), want)

@@ -18,8 +18,8 @@ import (
 	"github.com/radial-project/radial/internal/engine/stack"
 )
 
-// planeStacks are the stacks of the control plane.
-type planeStacks struct {
+// remoteStacks is the stackBackend that uses a control plane.
+type remoteStacks struct {
 	cp    *controlPlane
 	group string
 }
@@ -36,12 +36,12 @@ func credentialsOf(credentials map[string]extension.Secrets) map[string]any {
 	return out
 }
 
-func (p planeStacks) id(name string) core.ID {
+func (p remoteStacks) id(name string) core.ID {
 	return groupOrDefault(p.group).Resource(stack.Type, name)
 }
 
-func (p planeStacks) body(in stackInput) (json.RawMessage, error) {
-	properties := templateProperties(in.text, in.given)
+func (p remoteStacks) body(in stackInput) (json.RawMessage, error) {
+	properties := templateProperties(in.text, in.inputs)
 	properties["actionOnUnmanage"] = map[string]any{"resources": in.unmanage}
 	properties["denySettings"], properties["description"] = in.deny, in.description
 	body := map[string]any{"properties": properties}
@@ -51,8 +51,8 @@ func (p planeStacks) body(in stackInput) (json.RawMessage, error) {
 	return json.Marshal(body)
 }
 
-// follow shows the steps of a stack's operation until its end, and returns its error.
-func (p planeStacks) follow(ctx context.Context, token, what, name string) error {
+// follow shows the steps of a stack's operation until it finishes, and returns its error.
+func (p remoteStacks) follow(ctx context.Context, token, what, name string) error {
 	op, err := p.cp.followSteps(ctx, client.OperationName(token), what, name)
 	if core.IsCode(err, core.CodeNotFound) {
 		return nil // The operation was deleted with its stack.
@@ -60,65 +60,65 @@ func (p planeStacks) follow(ctx context.Context, token, what, name string) error
 	if err != nil {
 		return err
 	}
-	return endedAs(op)
+	return operationError(op)
 }
 
-func (p planeStacks) apply(ctx context.Context, name string, in stackInput) (arm.Stack, error) {
+func (p remoteStacks) apply(ctx context.Context, name string, in stackInput) (arm.Stack, error) {
 	body, err := p.body(in)
 	if err != nil {
 		return arm.Stack{}, err
 	}
 	a, err := p.cp.api.Put(ctx, p.id(name), client.APIVersionStacks, body)
 	if core.IsCode(err, core.CodeNotFound) {
-		return arm.Stack{}, fmt.Errorf("%w (radial group create %s)", err, p.id(name).Group())
+		return arm.Stack{}, fmt.Errorf("%w (run radial group create %s)", err, p.id(name).Group())
 	}
 	if err != nil {
 		return arm.Stack{}, err
 	}
-	ended := p.follow(ctx, a.Token, "applying stack "+name, name)
+	opErr := p.follow(ctx, a.Token, "applying stack "+name, name)
 	if ctx.Err() != nil {
-		return arm.Stack{}, ended
+		return arm.Stack{}, opErr
 	}
 	w, err := p.show(ctx, name)
 	if err != nil {
-		return w, errors.Join(ended, err)
+		return w, errors.Join(opErr, err)
 	}
-	return w, ended
+	return w, opErr
 }
 
-func (p planeStacks) show(ctx context.Context, name string) (w arm.Stack, err error) {
+func (p remoteStacks) show(ctx context.Context, name string) (w arm.Stack, err error) {
 	raw, err := p.cp.api.Raw(ctx, http.MethodGet, p.id(name).String(), url.Values{"api-version": {client.APIVersionStacks}}, nil)
 	if err != nil {
-		return w, p.explain(ctx, name, err)
+		return w, p.withSuggestions(ctx, name, err)
 	}
 	return w, document.Unmarshal(raw, &w)
 }
 
-// explain says of a stack that does not exist which are close to it.
-func (p planeStacks) explain(ctx context.Context, name string, err error) error {
+// withSuggestions adds similar stack names to a NotFound error.
+func (p remoteStacks) withSuggestions(ctx context.Context, name string, err error) error {
 	if !core.IsCode(err, core.CodeNotFound) {
 		return err
 	}
-	all, failed := p.list(ctx)
-	if failed != nil {
+	all, listErr := p.list(ctx)
+	if listErr != nil {
 		return err
 	}
 	var names []string
 	for _, w := range all {
-		if strings.EqualFold(groupIn(w.ID), p.id(name).Group()) {
+		if strings.EqualFold(groupFromID(w.ID), p.id(name).Group()) {
 			names = append(names, w.Name)
 		}
 	}
 	return notFound("stack", name, names, "radial stack list")
 }
 
-func (p planeStacks) list(ctx context.Context) ([]arm.Stack, error) {
+func (p remoteStacks) list(ctx context.Context) ([]arm.Stack, error) {
 	all, err := client.Collect[arm.Stack](ctx, p.cp.api, groupScope(p.group).Resource(stack.Type, "").String(), client.APIVersionStacks)
 	sortStacks(all)
 	return all, err
 }
 
-func (p planeStacks) remove(ctx context.Context, name string, in stackInput) (bool, error) {
+func (p remoteStacks) remove(ctx context.Context, name string, in stackInput) (bool, error) {
 	var body json.RawMessage
 	if len(in.credentials) > 0 {
 		var err error
@@ -133,7 +133,7 @@ func (p planeStacks) remove(ctx context.Context, name string, in stackInput) (bo
 	return true, p.follow(ctx, a.Token, "deleting stack "+name, name)
 }
 
-func (p planeStacks) whatIf(ctx context.Context, name string, in stackInput) ([]arm.StackChange, error) {
+func (p remoteStacks) whatIf(ctx context.Context, name string, in stackInput) ([]arm.StackChange, error) {
 	body, err := p.body(in)
 	if err != nil {
 		return nil, err
@@ -143,10 +143,10 @@ func (p planeStacks) whatIf(ctx context.Context, name string, in stackInput) ([]
 	return out.Properties.Changes.ResourceChanges, err
 }
 
-func (p planeStacks) export(ctx context.Context, name string) (json.RawMessage, error) {
+func (p remoteStacks) export(ctx context.Context, name string) (json.RawMessage, error) {
 	var out arm.ExportedTemplate
 	if err := p.cp.api.Action(ctx, p.id(name), "exportTemplate", client.APIVersionStacks, nil, &out); err != nil {
-		return nil, p.explain(ctx, name, err)
+		return nil, p.withSuggestions(ctx, name, err)
 	}
 	return out.Template, nil
 }
