@@ -132,7 +132,7 @@ func (o options) context(server string) (contexts.Context, error) {
 	return c, nil
 }
 
-// logIn saves a context, signs in, and makes the context the current one if the server accepts it.
+// logIn signs in, and saves the context as the current one if the server accepts it.
 func logIn(cmd *cobra.Command, c contexts.Context, open opener, show Show) error {
 	f, err := open()
 	if err != nil {

@@ -55,15 +55,15 @@ func TestLogin(t *testing.T) {
 		t.Errorf("ann sees %s", out)
 	}
 	says(radial(1, "group", "create", "mine"), "role Contributor")
-	says(radial(0, "login", f.url, "--name", "admin", "--ca-file", ca, "--kubeconfig-user", "--kubeconfig", cluster.Kubeconfig), "Context admin is the current one")
+	says(radial(0, "login", f.url, "--name", "admin", "--ca-file", ca, "--kubeconfig-user", "--kubeconfig", cluster.Kubeconfig), "Switched to context admin")
 	says(radial(0, "group", "list"), "bank")
 	says(radial(0, "context", "list"), "kubeconfig")
 	if out = radial(0, "group", "list", "--context", "ann"); strings.Contains(out, "bank") {
 		t.Errorf("--context is not heeded: %s", out)
 	}
 	radial(0, "context", "use", "ann")
-	says(radial(0, "logout"), "ann is forgotten")
-	says(radial(4, "group", "list", "--context", "ann"), "no context")
+	says(radial(0, "logout"), "Context ann removed")
+	says(radial(4, "group", "list", "--context", "ann"), `context "ann" not found`)
 	raw, err := os.ReadFile(env["RADIAL_CONTEXTS"])
 	if err != nil || strings.Contains(string(raw), "PRIVATE") || strings.Contains(string(raw), "eyJ") {
 		t.Errorf("a secret lies in the file of contexts: %v", err)

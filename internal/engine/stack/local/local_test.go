@@ -164,7 +164,7 @@ func TestLocal(t *testing.T) {
 			if out = l.must("list"); !strings.Contains(out, "There are no stacks") {
 				t.Errorf("at the end: %s", out)
 			}
-			if out = l.must("delete", "shop", "--yes"); !strings.Contains(out, "was not there") {
+			if out = l.must("delete", "shop", "--yes"); !strings.Contains(out, "nothing to delete") {
 				t.Errorf("once more: %s", out)
 			}
 		})
