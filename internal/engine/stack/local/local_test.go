@@ -150,7 +150,7 @@ func TestLocal(t *testing.T) {
 			if out = l.must("list"); !strings.Contains(out, "shop") || !strings.Contains(out, "succeeded") {
 				t.Errorf("list: %s", out)
 			}
-			l.fails("say so with --yes", "delete", "shop")
+			l.fails("--yes is required", "delete", "shop")
 			l.fails("does not exist", "show", "none")
 			out = l.must("apply", "shop", "-f", l.template(l.namespace, "", "b"), "--action-on-unmanage", "detach")
 			if there(t, l.client, l.namespace) != "b c" || !strings.Contains(out, "> detached") || !strings.Contains(out, "Action on unmanage: detach") {
