@@ -17,44 +17,41 @@ import (
 	"github.com/tink-crypto/tink-go/v2/tink"
 )
 
-// KEK is the key that wraps the data keysets. It lies outside the store: what
-// it is made of never gets into it. Package keysource has those that are not
-// files. Implementations are safe for concurrent use.
+// KEK is the key encryption key, which wraps the data keysets. Its key material is never written to the store.
+// Package keysource provides the sources other than files. Implementations are safe for concurrent use.
 type KEK interface {
-	// Wrap encrypts plain, bound to binding.
+	// Wrap encrypts plain with binding as associated data.
 	Wrap(ctx context.Context, plain, binding []byte) ([]byte, error)
-	// Unwrap decrypts what Wrap made. current is false when it was wrapped with
-	// a key that is on its way out: it is to be wrapped anew. The error matches
-	// [ErrOtherKey] when none of the keys wrapped it; any other error says that
-	// it cannot be told now.
+	// Unwrap decrypts the result of Wrap. current is false if a former key wrapped it, so it should be
+	// rewrapped. The error matches [ErrWrongKey] if none of the keys wrapped it; any other error means that
+	// this cannot be determined right now.
 	Unwrap(ctx context.Context, wrapped, binding []byte) (plain []byte, current bool, err error)
-	// Refresh looks whether the key has changed since it was read.
+	// Refresh reloads the key from its source.
 	Refresh(ctx context.Context) error
-	// Source says in messages where the key lies.
+	// Source describes the key's location for messages.
 	Source() string
 }
 
-// ErrOtherKey says that something was wrapped with another key.
-var ErrOtherKey = errors.New("it was wrapped with another key, or one of the two is damaged")
+// ErrWrongKey means that the data was wrapped with a different key.
+var ErrOtherKey = errors.New("it was wrapped with another key, or the keyset or key is damaged")
 
 const (
 	keyPrefix = "radial-key-1:"
 	keySize   = 32
 )
 
-// text is a KEK whose keys are lines of text: the first wraps, all of them
-// unwrap. Replacing a key is to write a new line above it, and to remove the
-// old one when everything is wrapped with the new.
-type text struct {
+// textKEK is a KEK with one key per line of text. The first key wraps and all keys unwrap. To replace a key,
+// add a line above it, and remove the old line once everything is rewrapped.
+type textKEK struct {
 	source string
 	read   func(context.Context) (string, error)
 	keys   atomic.Pointer[[]tink.AEAD]
 }
 
-// NewTextKEK makes a KEK of what read returns: a line for each key, as NewKey
-// makes it. read is asked again by Refresh; source names the place in messages.
+// NewTextKEK returns a KEK whose keys come from read, one per line in the format of NewKey. Refresh calls read
+// again. source describes the location in messages.
 func NewTextKEK(ctx context.Context, source string, read func(context.Context) (string, error)) (KEK, error) {
-	t := &text{source: source, read: read}
+	t := &textKEK{source: source, read: read}
 	if err := t.Refresh(ctx); err != nil {
 		return nil, err
 	}
@@ -70,9 +67,9 @@ func NewKey(random io.Reader) (string, error) {
 	return keyPrefix + base64.StdEncoding.EncodeToString(key) + "\n", nil
 }
 
-func (t *text) Source() string { return t.source }
+func (t *textKEK) Source() string { return t.source }
 
-func (t *text) Refresh(ctx context.Context) error {
+func (t *textKEK) Refresh(ctx context.Context) error {
 	content, err := t.read(ctx)
 	if err != nil {
 		return err
@@ -84,11 +81,11 @@ func (t *text) Refresh(ctx context.Context) error {
 		}
 		encoded, ok := strings.CutPrefix(line, keyPrefix)
 		if !ok {
-			return fmt.Errorf("%s is not a key file: each line must start with %s; put back what belongs to this store", t.source, keyPrefix)
+			return fmt.Errorf("%s is not a key file: each line must start with %s; restore the key that belongs to this store", t.source, keyPrefix)
 		}
 		key, err := base64.StdEncoding.DecodeString(encoded)
 		if err != nil {
-			return fmt.Errorf("the key in %s is damaged: put back what belongs to this store", t.source)
+			return fmt.Errorf("the key in %s is damaged: restore the key that belongs to this store", t.source)
 		}
 		if len(key) != keySize {
 			return fmt.Errorf("the key in %s has %d bytes instead of %d", t.source, len(key), keySize)
@@ -100,17 +97,18 @@ func (t *text) Refresh(ctx context.Context) error {
 		keys = append(keys, a)
 	}
 	if len(keys) == 0 {
-		return fmt.Errorf("%s is not a key file: it must hold a line that starts with %s; put back what belongs to this store", t.source, keyPrefix)
+		return fmt.Errorf("%s is not a key file: it must contain a line that starts with %s; restore the key that belongs to this store",
+			t.source, keyPrefix)
 	}
 	t.keys.Store(&keys)
 	return nil
 }
 
-func (t *text) Wrap(_ context.Context, plain, binding []byte) ([]byte, error) {
+func (t *textKEK) Wrap(_ context.Context, plain, binding []byte) ([]byte, error) {
 	return (*t.keys.Load())[0].Encrypt(plain, binding)
 }
 
-func (t *text) Unwrap(_ context.Context, wrapped, binding []byte) ([]byte, bool, error) {
+func (t *textKEK) Unwrap(_ context.Context, wrapped, binding []byte) ([]byte, bool, error) {
 	for i, key := range *t.keys.Load() {
 		if plain, err := key.Decrypt(wrapped, binding); err == nil {
 			return plain, i == 0, nil
@@ -119,22 +117,22 @@ func (t *text) Unwrap(_ context.Context, wrapped, binding []byte) ([]byte, bool,
 	return nil, false, ErrOtherKey
 }
 
-// former is a KEK with others that it takes the place of.
-type former struct {
+// fallbackKEK is a KEK that also unwraps with the keys that it replaces.
+type fallbackKEK struct {
 	KEK
 	old []KEK
 }
 
-// WithFormer returns current with keys that wrapped the keysets before it, of
-// any kind: what they wrapped is opened, and wrapped anew with current.
+// WithFormer returns a KEK that wraps with current and also unwraps with the old keys, which may be of any
+// kind. Keysets that an old key wrapped are reported as needing a rewrap.
 func WithFormer(current KEK, old ...KEK) KEK {
 	if len(old) == 0 {
 		return current
 	}
-	return former{current, old}
+	return fallbackKEK{current, old}
 }
 
-func (f former) Unwrap(ctx context.Context, wrapped, binding []byte) ([]byte, bool, error) {
+func (f fallbackKEK) Unwrap(ctx context.Context, wrapped, binding []byte) ([]byte, bool, error) {
 	plain, current, err := f.KEK.Unwrap(ctx, wrapped, binding)
 	if err == nil {
 		return plain, current, nil
@@ -147,7 +145,7 @@ func (f former) Unwrap(ctx context.Context, wrapped, binding []byte) ([]byte, bo
 	return nil, false, err
 }
 
-func (f former) Refresh(ctx context.Context) error {
+func (f fallbackKEK) Refresh(ctx context.Context) error {
 	err := f.KEK.Refresh(ctx)
 	for _, k := range f.old {
 		err = errors.Join(err, k.Refresh(ctx))
@@ -155,10 +153,9 @@ func (f former) Refresh(ctx context.Context) error {
 	return err
 }
 
-// LoadOrCreateKey reads the key file at path, or makes one with mode 0600 when
-// there is none. The file appears whole or not at all, and is on disk before
-// the key is used; of several processes that start together all get the same
-// key. Without this file the secrets in the store are lost: keep a copy.
+// LoadOrCreateKey reads the key file at path, or creates it with mode 0600 if it does not exist. The file is
+// created atomically and synced before the key is used, and processes that start concurrently all get the same
+// key. Without this file the secrets in the store are lost, so it must be backed up.
 func LoadOrCreateKey(path string) (KEK, error) { return loadOrCreate(path, rand.Reader) }
 
 func loadOrCreate(path string, random io.Reader) (KEK, error) {
@@ -168,16 +165,16 @@ func loadOrCreate(path string, random io.Reader) (KEK, error) {
 	}
 	key, err := NewKey(random)
 	if err != nil {
-		return nil, fmt.Errorf("make a key for %s: %w", path, err)
+		return nil, fmt.Errorf("generate a key for %s: %w", path, err)
 	}
-	if err := create(path, key); err != nil && !errors.Is(err, fs.ErrExist) {
+	if err := createExclusive(path, key); err != nil && !errors.Is(err, fs.ErrExist) {
 		return nil, fmt.Errorf("write the key file %s: %w", path, err)
 	}
-	return LoadKey(path) // ours, or that of whoever was faster
+	return LoadKey(path) // Another process may have created the file first.
 }
 
-// LoadKey reads the key file at path. It refuses one that every user of the
-// machine may read; a group may, as mounted Secrets need it.
+// LoadKey reads the key file at path. It rejects a file that all users can access. Group access is allowed
+// because mounted Secrets need it.
 func LoadKey(path string) (KEK, error) {
 	return NewTextKEK(context.Background(), path, func(context.Context) (string, error) { return readKey(path) })
 }
@@ -193,7 +190,8 @@ func readKey(path string) (string, error) {
 		return "", fmt.Errorf("open the key file: %w", err)
 	}
 	if info.Mode().Perm()&0o007 != 0 {
-		return "", fmt.Errorf("the key file %s is open to every user of this machine (mode %04o): run chmod 600 %s", path, info.Mode().Perm(), path)
+		return "", fmt.Errorf("the key file %s is accessible to every user of this machine (mode %04o): run chmod 600 %s",
+			path, info.Mode().Perm(), path)
 	}
 	content, err := io.ReadAll(io.LimitReader(f, 64<<10))
 	if err != nil {
@@ -202,9 +200,9 @@ func readKey(path string) (string, error) {
 	return string(content), nil
 }
 
-// create makes a file that did not exist, whole and on disk. The name appears
-// by a link, which fails where one exists, after the content is synced.
-func create(path, content string) (err error) {
+// createExclusive creates a file atomically and durably. It syncs a temporary file and links it to path, which
+// fails if path exists.
+func createExclusive(path, content string) (err error) {
 	dir := filepath.Dir(path)
 	tmp, err := os.CreateTemp(dir, ".key-*") // mode 0600
 	if err != nil {

@@ -11,17 +11,16 @@ import (
 	"github.com/radial-project/radial/internal/store"
 )
 
-// SecretPath is the path by which a secret that a recipe returned is bound; no
-// property has such a name.
+// SecretPath returns the path to which a recipe's secret output is bound. It cannot collide with a property
+// path.
 func SecretPath(name string) string { return "\x00secrets." + name }
 
-// Stamp sets r.Keyset to the version of the oldest value that is sealed in r.
-// Every row that is written carries it: by it the store knows whether a version
-// is still needed.
+// Stamp sets r.Keyset to the oldest version that seals a value in r. Every written row carries this field, so
+// the store knows which versions are still needed.
 func (s *Sealer) Stamp(r *core.Resource) {
 	known := s.ring.Load()
 	r.Keyset = 0
-	see := func(raw []byte) {
+	scan := func(raw []byte) {
 		const mark = `"` + Envelope + `":"`
 		for {
 			_, rest, ok := bytes.Cut(raw, []byte(mark))
@@ -29,28 +28,28 @@ func (s *Sealer) Stamp(r *core.Resource) {
 				return
 			}
 			raw = rest
-			if len(rest) < 8 { // of base64: the byte of 1 and the number
+			if len(rest) < 8 { // Eight base64 characters cover the prefix byte and the key ID.
 				continue
 			}
 			var head [6]byte
 			if _, err := base64.StdEncoding.Decode(head[:], rest[:8]); err != nil {
 				continue
 			}
-			number, ok := keyID(head[:])
-			if v := known.byID[number]; ok && v != nil && (r.Keyset == 0 || v.Version < r.Keyset) {
+			kid, ok := keyID(head[:])
+			if v := known.byID[kid]; ok && v != nil && (r.Keyset == 0 || v.Version < r.Keyset) {
 				r.Keyset = v.Version
 			}
 		}
 	}
-	see(r.Properties)
+	scan(r.Properties)
 	for _, raw := range r.Secrets {
-		see(raw)
+		scan(raw)
 	}
 }
 
-// Renew is for a write that the store refused because its row is sealed with a
-// version that was disabled meanwhile: it seals the row again and returns true.
-// False says that the refusal had another reason.
+// Renew handles a write that the store rejected. If the row is sealed with a version that has since been
+// disabled, Renew reseals it and returns true. It returns false if the write was rejected for another reason or
+// the row cannot be resealed.
 func (s *Sealer) Renew(ctx context.Context, r *core.Resource) bool {
 	if r.Keyset == 0 {
 		return false
@@ -69,21 +68,20 @@ func (s *Sealer) Renew(ctx context.Context, r *core.Resource) bool {
 	return true
 }
 
-// reseal returns a row whose values are all sealed with the primary version,
-// and how many look sealed and do not open: whatever they are, nothing that is
-// lost by losing a key.
+// reseal returns r with all values sealed by the primary version, and the number of values that look sealed but
+// cannot be opened. Those are already unreadable, so destroying a key does not lose them.
 //
-// It needs no schema, so that it also reaches what a schema that has changed or
-// is gone once called sensitive. A value may be bound to any path that a schema
-// can give its place; there are as few as it has members above it.
+// It needs no schema, so it also covers values that a changed or deleted schema once marked as sensitive.
+// Instead it tries every path that a schema could give a value. Their number depends only on how deeply the
+// value is nested.
 func (s *Sealer) reseal(r core.Resource) (core.Resource, int, error) {
-	w := resealing{ring: s.ring.Load(), id: r.ID}
+	w := resealer{ring: s.ring.Load(), id: r.ID}
 	if len(r.Properties) > 0 {
 		var props map[string]any
 		dec := json.NewDecoder(bytes.NewReader(r.Properties))
 		dec.UseNumber()
 		if err := dec.Decode(&props); err != nil {
-			return r, 0, core.Errorf(core.CodeInternal, "the stored properties of %s cannot be read: %w", r.ID, err)
+			return r, 0, core.Errorf(core.CodeInternal, "cannot decode the stored properties of %s: %w", r.ID, err)
 		}
 		if _, err := w.walk([]string{""}, props, true); err != nil {
 			return r, 0, err
@@ -98,7 +96,7 @@ func (s *Sealer) reseal(r core.Resource) (core.Resource, int, error) {
 	}
 	secrets := make(map[string]json.RawMessage, len(r.Secrets))
 	for name, raw := range r.Secrets {
-		v, err := w.again([]string{SecretPath(name)}, raw)
+		v, err := w.resealValue([]string{SecretPath(name)}, raw)
 		if err != nil {
 			return r, 0, err
 		}
@@ -114,54 +112,53 @@ func (s *Sealer) reseal(r core.Resource) (core.Resource, int, error) {
 	if w.sealed > 0 {
 		r.Keyset = w.ring.primary.Version
 	}
-	return r, w.dead, nil
+	return r, w.unreadable, nil
 }
 
-// maxPaths bounds the paths that are tried for one value: twelve members deep.
+// maxPaths limits the candidate paths of one value. It covers twelve levels of nesting.
 const maxPaths = 1 << 12
 
-type resealing struct {
-	ring    *ring
-	id      core.ID
-	sealed  int
-	dead    int
-	changed bool
+type resealer struct {
+	ring       *keyring
+	id         core.ID
+	sealed     int
+	unreadable int
+	changed    bool
 }
 
-// walk replaces the sealed values at and below v. paths are all that a schema
-// can give its place.
-func (w *resealing) walk(paths []string, v any, root bool) (any, error) {
+// walk reseals the values at and below v. paths lists every schema path that v could have.
+func (w *resealer) walk(paths []string, v any, root bool) (any, error) {
 	if !root && IsSealed(v) {
-		return w.again(paths, v)
+		return w.resealValue(paths, v)
 	}
 	switch v := v.(type) {
 	case map[string]any:
 		for name, e := range v {
-			if !nests(e) {
+			if !isContainer(e) {
 				continue
 			}
-			below := make([]string, 0, 2*len(paths))
+			childPaths := make([]string, 0, 2*len(paths))
 			for _, p := range paths {
-				below = append(below, schema.Member(p, name))
+				childPaths = append(childPaths, schema.Member(p, name))
 			}
-			if len(below) <= maxPaths/2 {
+			if len(childPaths) <= maxPaths/2 {
 				for _, p := range paths {
-					below = append(below, p+schema.Items)
+					childPaths = append(childPaths, p+schema.Items)
 				}
 			}
-			next, err := w.walk(below, e, false)
+			next, err := w.walk(childPaths, e, false)
 			if err != nil {
 				return nil, err
 			}
 			v[name] = next
 		}
 	case []any:
-		below := make([]string, len(paths))
+		childPaths := make([]string, len(paths))
 		for i, p := range paths {
-			below[i] = p + schema.Items
+			childPaths[i] = p + schema.Items
 		}
 		for i, e := range v {
-			next, err := w.walk(below, e, false)
+			next, err := w.walk(childPaths, e, false)
 			if err != nil {
 				return nil, err
 			}
@@ -171,7 +168,7 @@ func (w *resealing) walk(paths []string, v any, root bool) (any, error) {
 	return v, nil
 }
 
-func nests(v any) bool {
+func isContainer(v any) bool {
 	switch v.(type) {
 	case map[string]any, []any:
 		return true
@@ -179,22 +176,22 @@ func nests(v any) bool {
 	return false
 }
 
-// again seals one value with the primary version.
-func (w *resealing) again(paths []string, v any) (any, error) {
-	text, _ := content(v)
+// resealValue seals one value with the primary version.
+func (w *resealer) resealValue(paths []string, v any) (any, error) {
+	text, _ := envelopeContent(v)
 	cipher, err := base64.StdEncoding.DecodeString(text)
 	if err != nil {
-		w.dead++
+		w.unreadable++
 		return v, nil
 	}
-	number, _ := keyID(cipher)
-	key := w.ring.byID[number]
+	kid, _ := keyID(cipher)
+	key := w.ring.byID[kid]
 	if key == nil {
-		w.dead++
+		w.unreadable++
 		return v, nil
 	}
 	for _, path := range paths {
-		plain, err := key.aead.Decrypt(cipher, binding(w.id, path))
+		plain, err := key.aead.Decrypt(cipher, associatedData(w.id, path))
 		if err != nil {
 			continue
 		}
@@ -205,6 +202,6 @@ func (w *resealing) again(paths []string, v any) (any, error) {
 		w.changed = true
 		return encrypt(w.ring.primary.aead, w.id, path, plain)
 	}
-	w.dead++
+	w.unreadable++
 	return v, nil
 }

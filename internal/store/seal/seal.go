@@ -1,12 +1,11 @@
 // Package seal encrypts sensitive values before they reach the store.
 //
-// Data keysets lie in the store, wrapped by a key that lies elsewhere: a [KEK],
-// from a file, a Secret or a key service. Each sealed value is bound to its
-// resource and to its place in the schema, so that one copied to another
-// resource or property does not open.
+// The store contains the data keysets, wrapped by an external key encryption key ([KEK]) from a file, a Secret
+// or a key management service. Each sealed value is bound to its resource and schema path, so it cannot be
+// opened if it is copied to another resource or property.
 //
-// A [Sealer] seals with the newest keyset that every replica has, and opens
-// with all that are not destroyed. A [Keeper] keeps it up to date and rotates.
+// A [Sealer] seals with the newest keyset that every replica has loaded, and opens with any keyset that is not
+// destroyed. A [KeyRotator] keeps the Sealer up to date and rotates the keysets.
 package seal
 
 import (
@@ -27,7 +26,7 @@ import (
 	"github.com/tink-crypto/tink-go/v2/tink"
 )
 
-// Envelope is the one member of a sealed value: {"$sealed": "<base64>"}.
+// Envelope is the only field of a sealed value: {"$sealed": "<base64>"}.
 const Envelope = "$sealed"
 
 // Keysets is the part of store.Store that a Sealer reads.
@@ -43,35 +42,33 @@ type Keysets interface {
 type Sealer struct {
 	store Keysets
 	kek   KEK
-	// ring is swapped whole when keysets change, so that a rotation needs no
-	// lock on the way of a write.
-	ring atomic.Pointer[ring]
+	// ring is replaced atomically when the keysets change, so that writes need no lock during a rotation.
+	ring atomic.Pointer[keyring]
 
 	loading sync.Mutex
-	// missed is when a value of an unknown key made the keysets be read anew, by
-	// the key's number.
-	missed map[uint32]time.Time
-	log    *slog.Logger
-	// counted is told of each value sealed or opened; see Count.
-	counted func(action string, err error)
+	// lastMiss records, by key ID, when an unknown key last triggered a reload.
+	lastMiss map[uint32]time.Time
+	log      *slog.Logger
+	// observer is called for each value that is sealed or opened; see SetObserver.
+	observer func(action string, err error)
 }
 
-// Count has f told of each value that is sealed ("seal") or opened ("open"), and
-// how that went. Call it before the sealer is used.
-func (s *Sealer) Count(f func(action string, err error)) { s.counted = f }
+// SetObserver registers f to be called with the result of each "seal" and "open" action. Call it before the
+// Sealer is used.
+func (s *Sealer) Count(f func(action string, err error)) { s.observer = f }
 
-func (s *Sealer) count(action string, err error) {
-	if s.counted != nil {
-		s.counted(action, err)
+func (s *Sealer) observe(action string, err error) {
+	if s.observer != nil {
+		s.observer(action, err)
 	}
 }
 
-// Open loads the data keysets from the store, making the first if there is
-// none. Of several processes that start together all get the same one.
-func Open(ctx context.Context, kept Keysets, kek KEK) (*Sealer, error) {
-	s := &Sealer{store: kept, kek: kek, log: slog.New(slog.DiscardHandler)}
-	s.ring.Store(&ring{})
-	versions, err := kept.Versions(ctx)
+// Open loads the data keysets from the store and creates the first one if none exists. Processes that start
+// concurrently all get the same keyset.
+func Open(ctx context.Context, keysets Keysets, kek KEK) (*Sealer, error) {
+	s := &Sealer{store: keysets, kek: kek, log: slog.New(slog.DiscardHandler)}
+	s.ring.Store(&keyring{})
+	versions, err := keysets.Versions(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("load the data keysets: %w", err)
 	}
@@ -80,7 +77,7 @@ func Open(ctx context.Context, kept Keysets, kek KEK) (*Sealer, error) {
 		if err != nil {
 			return nil, err
 		}
-		if _, err := kept.Keyset(ctx, wrapped); err != nil {
+		if _, err := keysets.Keyset(ctx, wrapped); err != nil {
 			return nil, fmt.Errorf("load the data keysets: %w", err)
 		}
 	}
@@ -90,9 +87,8 @@ func Open(ctx context.Context, kept Keysets, kek KEK) (*Sealer, error) {
 	return s, nil
 }
 
-// Load reads the keysets anew and says up to which version all that are not
-// disabled are loaded: what a replica acknowledges. After an error those that
-// were loaded before stay.
+// Load reloads the keysets and returns the version that the replica can acknowledge: all enabled versions up to
+// it are loaded. After an error, the previously loaded versions remain in use.
 func (s *Sealer) Load(ctx context.Context) (int64, error) {
 	s.loading.Lock()
 	defer s.loading.Unlock()
@@ -102,54 +98,54 @@ func (s *Sealer) Load(ctx context.Context) (int64, error) {
 func (s *Sealer) load(ctx context.Context) (int64, error) {
 	versions, err := s.store.Versions(ctx)
 	if err != nil {
-		return s.ring.Load().upTo, err
+		return s.ring.Load().loadedVersion, err
 	}
-	next, err := s.ring.Load().with(ctx, versions, s.kek)
+	next, err := s.ring.Load().withVersions(ctx, versions, s.kek)
 	if err != nil {
-		return s.ring.Load().upTo, err
+		return s.ring.Load().loadedVersion, err
 	}
 	s.ring.Store(next)
-	return next.upTo, nil
+	return next.loadedVersion, nil
 }
 
-// minMiss is how often at most values of one unknown key make the keysets be
-// read anew: those of a key that is lost must not do so each time.
-const minMiss = 500 * time.Millisecond
+// missReloadInterval is the minimum time between reloads for the same unknown key, so that values of a lost key
+// do not trigger a reload on every read.
+const missReloadInterval = 500 * time.Millisecond
 
-// key finds the key with a number. A replica that was away when a version was
-// promoted meets its values before it knows it: it looks again.
-func (s *Sealer) key(id uint32) *version {
+// findKey returns the version that contains the key ID, or nil. It reloads the keysets for an unknown ID,
+// because a replica that was disconnected during a promotion sees new values before it has loaded their
+// version.
+func (s *Sealer) findKey(id uint32) *version {
 	if v := s.ring.Load().byID[id]; v != nil {
 		return v
 	}
 	s.loading.Lock()
 	defer s.loading.Unlock()
-	if v := s.ring.Load().byID[id]; v != nil || time.Since(s.missed[id]) < minMiss {
+	if v := s.ring.Load().byID[id]; v != nil || time.Since(s.lastMiss[id]) < missReloadInterval {
 		return v
 	}
-	if s.missed == nil || len(s.missed) > 1000 { // nobody loses so many keys
-		s.missed = map[uint32]time.Time{}
+	if s.lastMiss == nil || len(s.lastMiss) > 1000 { // Limit the size of the map.
+		s.lastMiss = map[uint32]time.Time{}
 	}
-	s.missed[id] = time.Now()
+	s.lastMiss[id] = time.Now()
 	ctx, done := context.WithTimeout(context.Background(), 5*time.Second)
 	defer done()
 	if _, err := s.load(ctx); err != nil {
-		s.log.Warn("the data keysets cannot be read anew", "error", err.Error())
+		s.log.Warn("cannot reload the data keysets", "error", err.Error())
 	}
 	return s.ring.Load().byID[id]
 }
 
-// binding is what a sealed value is bound to. Ids compare without case, paths
-// with it.
-func binding(id core.ID, path string) []byte {
+// associatedData binds a sealed value to its resource and path. IDs are case-insensitive and paths are
+// case-sensitive.
+func associatedData(id core.ID, path string) []byte {
 	return []byte(id.Key() + "\x00" + path)
 }
 
-// Seal encrypts a JSON value for one place of one resource. path is the
-// schema's, as schema.WalkSensitive gives it. Whatever is given is sealed,
-// even what looks sealed: a client's value is never taken for our own.
+// Seal encrypts a JSON value for one path of one resource. path is the schema path from schema.WalkSensitive. A
+// value that already looks sealed is sealed too, so a client's value is never mistaken for a ciphertext.
 func (s *Sealer) Seal(id core.ID, path string, v any) (_ json.RawMessage, err error) {
-	defer func() { s.count("seal", err) }()
+	defer func() { s.observe("seal", err) }()
 	plain, err := json.Marshal(v)
 	if err != nil {
 		return nil, core.Errorf(core.CodeInternal, "the value of %s of %s is not JSON", path, id)
@@ -158,7 +154,7 @@ func (s *Sealer) Seal(id core.ID, path string, v any) (_ json.RawMessage, err er
 }
 
 func encrypt(key tink.AEAD, id core.ID, path string, plain []byte) (json.RawMessage, error) {
-	cipher, err := key.Encrypt(plain, binding(id, path))
+	cipher, err := key.Encrypt(plain, associatedData(id, path))
 	if err != nil {
 		return nil, core.Errorf(core.CodeInternal, "seal %s of %s: %w", path, id, err)
 	}
@@ -168,43 +164,43 @@ func encrypt(key tink.AEAD, id core.ID, path string, plain []byte) (json.RawMess
 	return append(out, `"}`...), nil
 }
 
-// Open decrypts what Seal made for the same place. Numbers come back as
-// json.Number, so that none loses digits. sealed is the value as json decodes
-// it, or its JSON.
+// Open decrypts a value that Seal encrypted for the same resource and path. sealed is either decoded or raw
+// JSON. Numbers are returned as json.Number to preserve their precision.
 func (s *Sealer) Open(id core.ID, path string, sealed any) (_ any, err error) {
-	defer func() { s.count("open", err) }()
-	text, ok := content(sealed)
+	defer func() { s.observe("open", err) }()
+	text, ok := envelopeContent(sealed)
 	if !ok {
-		return nil, core.Errorf(core.CodeInternal, "%s of %s is stored unsealed: the store was changed by hand or by another version; write the resource again", path, id)
+		return nil, core.Errorf(core.CodeInternal,
+			"%s of %s is stored unsealed: the store was modified manually or by another version; write the resource again", path, id)
 	}
 	cipher, err := base64.StdEncoding.DecodeString(text)
 	if err != nil {
-		return nil, core.Errorf(core.CodeInternal, "%s of %s is stored damaged; write the resource again", path, id)
+		return nil, core.Errorf(core.CodeInternal, "the stored value of %s of %s is damaged; write the resource again", path, id)
 	}
-	gone := core.Errorf(core.CodeInternal, "%s of %s does not open: it was sealed for another place or with a key that is gone; write the resource again", path, id)
-	number, ok := keyID(cipher)
+	errDecrypt := core.Errorf(core.CodeInternal, "cannot decrypt %s of %s: it was sealed for another resource or property, "+
+		"or its key no longer exists; write the resource again", path, id)
+	kid, ok := keyID(cipher)
 	if !ok {
-		return nil, gone
+		return nil, errDecrypt
 	}
-	key := s.key(number)
+	key := s.findKey(kid)
 	if key == nil {
-		return nil, gone
+		return nil, errDecrypt
 	}
-	plain, err := key.aead.Decrypt(cipher, binding(id, path))
+	plain, err := key.aead.Decrypt(cipher, associatedData(id, path))
 	if err != nil {
-		return nil, gone
+		return nil, errDecrypt
 	}
 	dec := json.NewDecoder(bytes.NewReader(plain))
 	dec.UseNumber()
 	var v any
 	if err := dec.Decode(&v); err != nil {
-		return nil, core.Errorf(core.CodeInternal, "%s of %s is stored damaged; write the resource again", path, id)
+		return nil, core.Errorf(core.CodeInternal, "the stored value of %s of %s is damaged; write the resource again", path, id)
 	}
 	return v, nil
 }
 
-// keyID is the number of the key that made a ciphertext: Tink writes it behind
-// a byte of 1.
+// keyID returns the ID of the key that produced a ciphertext. Tink writes it after the prefix byte 1.
 func keyID(cipher []byte) (uint32, bool) {
 	if len(cipher) < 5 || cipher[0] != 1 {
 		return 0, false
@@ -212,14 +208,13 @@ func keyID(cipher []byte) (uint32, bool) {
 	return binary.BigEndian.Uint32(cipher[1:5]), true
 }
 
-// IsSealed reports whether v has the shape of a sealed value. It says nothing
-// about who made it.
+// IsSealed reports whether v has the shape of a sealed value. It does not authenticate the value.
 func IsSealed(v any) bool {
-	_, ok := content(v)
+	_, ok := envelopeContent(v)
 	return ok
 }
 
-func content(v any) (string, bool) {
+func envelopeContent(v any) (string, bool) {
 	switch v := v.(type) {
 	case map[string]any:
 		s, ok := v[Envelope].(string)

@@ -20,20 +20,20 @@ import (
 	"github.com/radial-project/radial/internal/store/sqlite"
 )
 
-var _ KeeperStore = store.Store(nil)
+var _ RotationStore = store.Store(nil)
 
 var (
 	redis = core.MustParseID("/planes/radius/local/resourceGroups/g/providers/Applications.Datastores/redisCaches/db")
 	other = core.MustParseID("/planes/radius/local/resourceGroups/g/providers/Applications.Datastores/redisCaches/db2")
 )
 
-// memory keeps the first keyset as the store does.
-type memory struct {
+// memoryKeysets stores the first keyset, as the real store does.
+type memoryKeysets struct {
 	mu      sync.Mutex
 	wrapped []byte
 }
 
-func (m *memory) Versions(context.Context) ([]store.Keyset, error) {
+func (m *memoryKeysets) Versions(context.Context) ([]store.Keyset, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.wrapped == nil {
@@ -42,7 +42,7 @@ func (m *memory) Versions(context.Context) ([]store.Keyset, error) {
 	return []store.Keyset{{Version: 1, State: store.KeysetPrimary, Wrapped: bytes.Clone(m.wrapped)}}, nil
 }
 
-func (m *memory) Keyset(_ context.Context, initial []byte) ([]byte, error) {
+func (m *memoryKeysets) Keyset(_ context.Context, initial []byte) ([]byte, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.wrapped == nil {
@@ -62,7 +62,7 @@ func testKey(t testing.TB, fill byte) KEK {
 	return kek
 }
 
-func open(t testing.TB, m Keysets, kek KEK) *Sealer {
+func openSealer(t testing.TB, m Keysets, kek KEK) *Sealer {
 	t.Helper()
 	s, err := Open(t.Context(), m, kek)
 	if err != nil {
@@ -71,16 +71,17 @@ func open(t testing.TB, m Keysets, kek KEK) *Sealer {
 	return s
 }
 
-func TestSealAndOpen(t *testing.T) {
-	s := open(t, &memory{}, testKey(t, 1))
-	for _, v := range []any{"", "canary", true, nil, json.Number("12345678901234567890.25"), []any{"a", nil}, map[string]any{"k": []any{map[string]any{}}},
-		map[string]any{"$sealed": "looks like ours"}} {
+func TestSealedValuesRoundTrip(t *testing.T) {
+	s := openSealer(t, &memoryKeysets{}, testKey(t, 1))
+	for _, v := range []any{"", "canary", true, nil, json.Number("12345678901234567890.25"), []any{"a", nil},
+		map[string]any{"k": []any{map[string]any{}}},
+		map[string]any{"$sealed": "looks sealed"}} {
 		sealed, err := s.Seal(redis, "secrets.password", v)
 		if err != nil {
 			t.Fatal(err)
 		}
 		if bytes.Contains(sealed, []byte("canary")) {
-			t.Errorf("the value shows: %s", sealed)
+			t.Errorf("the sealed value contains the plaintext: %s", sealed)
 		}
 		var decoded any
 		if err := json.Unmarshal(sealed, &decoded); err != nil {
@@ -88,7 +89,7 @@ func TestSealAndOpen(t *testing.T) {
 		}
 		for _, form := range []any{sealed, decoded} {
 			if !IsSealed(form) {
-				t.Errorf("%T %v is not seen as sealed", form, form)
+				t.Errorf("IsSealed(%T %v) = false, want true", form, form)
 			}
 			got, err := s.Open(core.MustParseID(strings.ToUpper(redis.String())), "secrets.password", form)
 			if err != nil {
@@ -102,51 +103,53 @@ func TestSealAndOpen(t *testing.T) {
 	one, _ := s.Seal(redis, "p", "same")
 	two, _ := s.Seal(redis, "p", "same")
 	if bytes.Equal(one, two) {
-		t.Error("equal values seal to equal text: they could be compared from outside")
+		t.Error("equal values have equal ciphertexts, which reveals that they are equal")
 	}
-	for _, v := range []any{nil, "x", map[string]any{}, map[string]any{"$sealed": 1}, map[string]any{"$sealed": "x", "y": 1}, json.RawMessage(`"x"`), json.RawMessage(`{"a":"b"}`)} {
+	for _, v := range []any{
+		nil, "x", map[string]any{}, map[string]any{"$sealed": 1}, map[string]any{"$sealed": "x", "y": 1}, json.RawMessage(`"x"`),
+		json.RawMessage(`{"a":"b"}`),
+	} {
 		if IsSealed(v) {
-			t.Errorf("%v is seen as sealed", v)
+			t.Errorf("IsSealed(%v) = true, want false", v)
 		}
 	}
 }
 
-// TestBinding proves that a sealed value opens in its own place only, and
-// that no error tells what it holds.
-func TestBinding(t *testing.T) {
-	m := &memory{}
-	s := open(t, m, testKey(t, 1))
+// The errors must also not reveal the value.
+func TestSealedValueOpensOnlyForItsResourceAndPath(t *testing.T) {
+	m := &memoryKeysets{}
+	s := openSealer(t, m, testKey(t, 1))
 	sealed, err := s.Seal(redis, "data[*].value", "canary")
 	if err != nil {
 		t.Fatal(err)
 	}
-	stranger := open(t, &memory{}, testKey(t, 1))
+	otherSealer := openSealer(t, &memoryKeysets{}, testKey(t, 1))
 	damaged := bytes.Replace(sealed, sealed[20:21], []byte{sealed[20] ^ 1}, 1)
 	for name, try := range map[string]func() (any, error){
 		"another resource": func() (any, error) { return s.Open(other, "data[*].value", sealed) },
 		"another path":     func() (any, error) { return s.Open(redis, "data[*].Value", sealed) },
-		"another keyset":   func() (any, error) { return stranger.Open(redis, "data[*].value", sealed) },
+		"another keyset":   func() (any, error) { return otherSealer.Open(redis, "data[*].value", sealed) },
 		"damaged":          func() (any, error) { return s.Open(redis, "data[*].value", json.RawMessage(damaged)) },
 		"not base64":       func() (any, error) { return s.Open(redis, "data[*].value", map[string]any{"$sealed": "%"}) },
 		"plaintext":        func() (any, error) { return s.Open(redis, "data[*].value", "canary") },
 	} {
 		v, err := try()
 		if err == nil || v != nil {
-			t.Errorf("%s: opens to %v", name, v)
+			t.Errorf("%s: Open = %v, want an error", name, v)
 			continue
 		}
-		if core.CodeOf(err) != core.CodeInternal || strings.Contains(err.Error(), "canary") || !strings.Contains(err.Error(), "write the resource again") {
-			t.Errorf("%s: %v", name, err)
+		if core.CodeOf(err) != core.CodeInternal || strings.Contains(err.Error(), "canary") ||
+			!strings.Contains(err.Error(), "write the resource again") {
+			t.Errorf("%s: error = %v, want an internal error with a next step and without the value", name, err)
 		}
 	}
 	if v, err := s.Open(redis, "data[*].value", sealed); err != nil || v != "canary" {
-		t.Errorf("its own place: %v, %v", v, err)
+		t.Errorf("Open at the original path = %v, %v; want canary", v, err)
 	}
 }
 
-// TestKeysetInStore runs against the real store: the keyset survives a
-// restart, lies there wrapped, and opens with its key only.
-func TestKeysetInStore(t *testing.T) {
+// This test uses the real store.
+func TestStoredKeysetSurvivesRestartAndNeedsItsKey(t *testing.T) {
 	dir := t.TempDir()
 	kek, err := LoadOrCreateKey(filepath.Join(dir, "key"))
 	if err != nil {
@@ -157,7 +160,7 @@ func TestKeysetInStore(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := open(t, db, kek)
+	s := openSealer(t, db, kek)
 	sealed, err := s.Seal(redis, "p", "canary")
 	if err != nil {
 		t.Fatal(err)
@@ -169,23 +172,22 @@ func TestKeysetInStore(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer db.Close()
-	again, err := LoadOrCreateKey(filepath.Join(dir, "key"))
+	reloaded, err := LoadOrCreateKey(filepath.Join(dir, "key"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	if v, err := open(t, db, again).Open(redis, "p", sealed); err != nil || v != "canary" {
-		t.Errorf("after a restart: %v, %v", v, err)
+	if v, err := openSealer(t, db, reloaded).Open(redis, "p", sealed); err != nil || v != "canary" {
+		t.Errorf("Open after a restart = %v, %v; want canary", v, err)
 	}
 	_, err = Open(t.Context(), db, testKey(t, 9))
-	if err == nil || !strings.Contains(err.Error(), "does not open with the key in the test") || !strings.Contains(err.Error(), "put back the key") {
-		t.Errorf("with another key: %v", err)
+	if err == nil || !strings.Contains(err.Error(), "does not open with the key in the test") ||
+		!strings.Contains(err.Error(), "restore the key") {
+		t.Errorf("Open with another key = %v, want a wrong-key error with a next step", err)
 	}
 }
 
-// TestStartTogether proves that processes that start together seal for one
-// another.
-func TestStartTogether(t *testing.T) {
-	m, path := &memory{}, filepath.Join(t.TempDir(), "key")
+func TestConcurrentStartsShareOneKeyset(t *testing.T) {
+	m, path := &memoryKeysets{}, filepath.Join(t.TempDir(), "key")
 	sealers := make([]*Sealer, 8)
 	var wg sync.WaitGroup
 	for i := range sealers {
@@ -210,7 +212,7 @@ func TestStartTogether(t *testing.T) {
 	}
 	for _, s := range sealers {
 		if v, err := s.Open(redis, "p", sealed); err != nil || v != "x" {
-			t.Errorf("%v, %v", v, err)
+			t.Errorf("Open = %v, %v; want x", v, err)
 		}
 	}
 	if left, _ := filepath.Glob(filepath.Join(filepath.Dir(path), "*")); len(left) != 1 {
@@ -218,7 +220,7 @@ func TestStartTogether(t *testing.T) {
 	}
 }
 
-func TestKeyFile(t *testing.T) {
+func TestKeyFileIsCreatedOnceAndValidated(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "key")
 	kek, err := LoadOrCreateKey(path)
 	if err != nil {
@@ -226,13 +228,13 @@ func TestKeyFile(t *testing.T) {
 	}
 	info, err := os.Stat(path)
 	if err != nil || info.Mode().Perm() != 0o600 {
-		t.Errorf("mode %v, %v", info.Mode(), err)
+		t.Errorf("mode = %v (%v), want 0600", info.Mode(), err)
 	}
 	content, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)
 	}
-	again, err := LoadOrCreateKey(path)
+	reloaded, err := LoadOrCreateKey(path)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -240,20 +242,20 @@ func TestKeyFile(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if plain, current, err := again.Unwrap(t.Context(), cipher, nil); err != nil || !current || string(plain) != "x" {
-		t.Errorf("the second start has another key: %v", err)
+	if plain, current, err := reloaded.Unwrap(t.Context(), cipher, nil); err != nil || !current || string(plain) != "x" {
+		t.Errorf("the second start loaded a different key: %v", err)
 	}
 	for name, tc := range map[string]struct {
 		content string
 		mode    os.FileMode
 		want    string
 	}{
-		"empty":         {"", 0o600, "is not a key file"},
-		"something":     {"hunter2\n", 0o600, "is not a key file"},
-		"cut off":       {string(content[:20]), 0o600, "damaged"},
-		"short":         {keyPrefix + "aGk=\n", 0o600, "has 2 bytes instead of 32"},
-		"open to all":   {string(content), 0o644, "chmod 600"},
-		"group readers": {string(content), 0o640, ""},
+		"empty":          {"", 0o600, "is not a key file"},
+		"something":      {"hunter2\n", 0o600, "is not a key file"},
+		"truncated":      {string(content[:20]), 0o600, "damaged"},
+		"short":          {keyPrefix + "aGk=\n", 0o600, "has 2 bytes instead of 32"},
+		"world-readable": {string(content), 0o644, "chmod 600"},
+		"group-readable": {string(content), 0o640, ""},
 	} {
 		p := filepath.Join(t.TempDir(), "key")
 		if err := os.WriteFile(p, []byte(tc.content), tc.mode); err != nil {
@@ -262,9 +264,9 @@ func TestKeyFile(t *testing.T) {
 		_, err := LoadOrCreateKey(p)
 		switch {
 		case tc.want == "" && err != nil:
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: unexpected error: %v", name, err)
 		case tc.want != "" && (err == nil || !strings.Contains(err.Error(), tc.want) || !strings.Contains(err.Error(), p)):
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: error = %v, want it to name the file and the problem", name, err)
 		case tc.want != "" && strings.Contains(err.Error(), "hunter2"):
 			t.Errorf("%s: the error shows the content: %v", name, err)
 		}
@@ -273,33 +275,33 @@ func TestKeyFile(t *testing.T) {
 		}
 	}
 	if _, err := LoadOrCreateKey(filepath.Join(t.TempDir(), "no", "key")); err == nil {
-		t.Error("a key is made in a directory that does not exist")
+		t.Error("creating a key in a missing directory succeeded, want an error")
 	}
 }
 
-// TestKeyFileIsWhole proves that a start that fails while it makes the key
-// leaves no file that a later start would take for one.
-func TestKeyFileIsWhole(t *testing.T) {
+// A later start would mistake a partial file for the key.
+func TestFailedKeyCreationLeavesNoFile(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "key")
 	if _, err := loadOrCreate(path, bytes.NewReader(make([]byte, keySize-1))); err == nil {
-		t.Fatal("a key of too little randomness is made")
+		t.Fatal("creating a key from too few random bytes succeeded, want an error")
 	}
 	if _, err := os.Lstat(path); !os.IsNotExist(err) {
-		t.Errorf("a file is left: %v", err)
+		t.Errorf("Lstat = %v, want the file not to exist", err)
 	}
 	if _, err := LoadOrCreateKey(path); err != nil {
-		t.Errorf("the next start: %v", err)
+		t.Errorf("the next start failed: %v", err)
 	}
 }
 
-// TestSealBySchema seals by a schema's walk as a write does, moves an item
-// as a PATCH may, and opens again.
-func TestSealBySchema(t *testing.T) {
-	sch, err := schema.Compile(json.RawMessage(`{"type":"object","properties":{"l":{"type":"array","items":{"type":"object","properties":{"v":{"type":"string","x-radius-sensitive":true}}}},"host":{"type":"string"}}}`))
+// The test seals by schema as a write does, and then moves array items as a PATCH may.
+func TestSealedArrayItemsOpenAfterReordering(t *testing.T) {
+	sch, err := schema.Compile(json.RawMessage(`{"type":"object","properties":{
+		"l":{"type":"array","items":{"type":"object","properties":{"v":{"type":"string","x-radius-sensitive":true}}}},
+		"host":{"type":"string"}}}`))
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := open(t, &memory{}, testKey(t, 1))
+	s := openSealer(t, &memoryKeysets{}, testKey(t, 1))
 	rapid.Check(t, func(t *rapid.T) {
 		values := rapid.SliceOfN(rapid.StringMatching(`canary-[a-z]{8}`), 1, 4).Draw(t, "values")
 		var items []any
@@ -315,7 +317,7 @@ func TestSealBySchema(t *testing.T) {
 			t.Fatal(err)
 		}
 		if bytes.Contains(stored, []byte("canary")) {
-			t.Fatalf("stored in the clear: %s", stored)
+			t.Fatalf("stored in plaintext: %s", stored)
 		}
 		var read map[string]any
 		if err := json.Unmarshal(stored, &read); err != nil {
@@ -335,7 +337,7 @@ func TestSealBySchema(t *testing.T) {
 }
 
 func BenchmarkSeal(b *testing.B) {
-	s := open(b, &memory{}, testKey(b, 1))
+	s := openSealer(b, &memoryKeysets{}, testKey(b, 1))
 	b.ReportAllocs()
 	for b.Loop() {
 		sealed, err := s.Seal(redis, "secrets", "a password of some length")

@@ -23,14 +23,14 @@ import (
 	"github.com/radial-project/radial/internal/store/seal"
 )
 
-// Options are what some kinds of URIs need.
+// Options contains the dependencies of some URI schemes.
 type Options struct {
-	// Cluster is where Secrets lie; nil makes secret:// fail.
+	// Cluster returns the configuration of the cluster that has the Secrets. If it is nil, secret:// URIs fail.
 	Cluster func() (*rest.Config, error)
 }
 
-// Open returns the key at a URI. former are URIs of keys that it takes the
-// place of: what they wrapped is opened, and wrapped anew.
+// Open returns the key at uri. former lists the URIs of the keys that it replaces; keysets wrapped by those can
+// still be unwrapped and are then rewrapped.
 func Open(ctx context.Context, uri string, former []string, o Options) (seal.KEK, error) {
 	current, err := open(ctx, uri, o)
 	if err != nil {
@@ -40,7 +40,7 @@ func Open(ctx context.Context, uri string, former []string, o Options) (seal.KEK
 	for _, f := range former {
 		k, err := open(ctx, f, o)
 		if err != nil {
-			return nil, fmt.Errorf("a former key: %w", err)
+			return nil, fmt.Errorf("open former key: %w", err)
 		}
 		old = append(old, k)
 	}
@@ -50,41 +50,41 @@ func Open(ctx context.Context, uri string, former []string, o Options) (seal.KEK
 func open(ctx context.Context, uri string, o Options) (seal.KEK, error) {
 	u, err := url.Parse(uri)
 	if err != nil {
-		return nil, fmt.Errorf("the key's URI %q cannot be read: use file:///path, secret://namespace/name/key or kms+unix:///path", uri)
+		return nil, fmt.Errorf("cannot parse key URI %q: use file:///path, secret://namespace/name/key or kms+unix:///path", uri)
 	}
 	switch u.Scheme {
 	case "file":
 		if u.Host != "" || !path.IsAbs(u.Path) {
-			return nil, fmt.Errorf("the key's URI %q must name a file by its absolute path: file:///path", uri)
+			return nil, fmt.Errorf("key URI %q must contain an absolute path: file:///path", uri)
 		}
 		return seal.LoadKey(u.Path)
 	case "secret":
 		return openSecret(ctx, u, o)
 	case "kms+unix":
 		if u.Host != "" || !path.IsAbs(u.Path) {
-			return nil, fmt.Errorf("the key's URI %q must name the plugin's socket by its absolute path: kms+unix:///path", uri)
+			return nil, fmt.Errorf("key URI %q must contain the absolute path of the plugin's socket: kms+unix:///path", uri)
 		}
 		return openPlugin(ctx, u.Path)
 	}
-	return nil, fmt.Errorf("the key's URI %q is of no known kind: use file:///path, secret://namespace/name/key or kms+unix:///path", uri)
+	return nil, fmt.Errorf("key URI %q has an unknown scheme: use file:///path, secret://namespace/name/key or kms+unix:///path", uri)
 }
 
-// openSecret reads one Secret by name, now and when it is to be looked at again.
+// openSecret returns a key that reads one Secret by name, initially and on every refresh.
 func openSecret(ctx context.Context, u *url.URL, o Options) (seal.KEK, error) {
 	name, key, ok := strings.Cut(strings.TrimPrefix(u.Path, "/"), "/")
 	if u.Host == "" || name == "" || !ok || key == "" || strings.Contains(key, "/") {
-		return nil, fmt.Errorf("the key's URI %q must name a value of a Secret: secret://namespace/name/key", u)
+		return nil, fmt.Errorf("key URI %q must refer to a value of a Secret: secret://namespace/name/key", u)
 	}
 	if o.Cluster == nil {
-		return nil, fmt.Errorf("the key's URI %q names a Secret and no cluster is known: set --kubeconfig", u)
+		return nil, fmt.Errorf("key URI %q refers to a Secret, but no cluster is configured: set --kubeconfig", u)
 	}
 	config, err := o.Cluster()
 	if err != nil {
-		return nil, fmt.Errorf("the cluster with the key %s cannot be used: %w", u, err)
+		return nil, fmt.Errorf("cannot load the cluster configuration for key %s: %w", u, err)
 	}
 	client, err := v1.NewForConfig(config)
 	if err != nil {
-		return nil, fmt.Errorf("the cluster with the key %s cannot be used: %w", u, err)
+		return nil, fmt.Errorf("cannot create a Kubernetes client for key %s: %w", u, err)
 	}
 	return seal.NewTextKEK(ctx, "Secret "+u.Host+"/"+name+" (value "+key+")", func(ctx context.Context) (string, error) {
 		var s *corev1.Secret
@@ -94,7 +94,7 @@ func openSecret(ctx context.Context, u *url.URL, o Options) (seal.KEK, error) {
 		}
 		value, ok := s.Data[key]
 		if !ok {
-			return "", fmt.Errorf("the Secret %s/%s has no value %q: it must hold a key as `radial keyset new-key` prints it", u.Host, name, key)
+			return "", fmt.Errorf("the Secret %s/%s has no value %q: it must contain a key printed by `radial keyset new-key`", u.Host, name, key)
 		}
 		return string(value), nil
 	})

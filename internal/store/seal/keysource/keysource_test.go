@@ -29,15 +29,15 @@ import (
 
 func TestMain(m *testing.M) { clustertest.Main(m) }
 
-// vault is a key service behind a real plugin's socket: AES keys by number.
+// vault is a key service with AES keys by ID, served over a real plugin socket.
 type vault struct {
-	mu      sync.Mutex
-	keys    map[string]cipher.AEAD
-	current string
-	away    bool
+	mu          sync.Mutex
+	keys        map[string]cipher.AEAD
+	current     string
+	unavailable bool
 }
 
-func (v *vault) turn(t *testing.T, name string) {
+func (v *vault) rotate(t *testing.T, name string) {
 	t.Helper()
 	key := make([]byte, 32)
 	_, _ = rand.Read(key)
@@ -60,8 +60,8 @@ func (v *vault) turn(t *testing.T, name string) {
 func (v *vault) Status(context.Context) (*service.StatusResponse, error) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	if v.away {
-		return nil, errors.New("the key service is away")
+	if v.unavailable {
+		return nil, errors.New("the key service is unavailable")
 	}
 	return &service.StatusResponse{Version: "v2", Healthz: "ok", KeyID: v.current}, nil
 }
@@ -78,16 +78,16 @@ func (v *vault) Decrypt(_ context.Context, _ string, r *service.DecryptRequest) 
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	key := v.keys[r.KeyID]
-	if v.away || key == nil || string(r.Annotations["vault.example"]) != "1" {
-		return nil, fmt.Errorf("no key %q here", r.KeyID)
+	if v.unavailable || key == nil || string(r.Annotations["vault.example"]) != "1" {
+		return nil, fmt.Errorf("unknown key %q", r.KeyID)
 	}
 	return key.Open(nil, nil, r.Ciphertext, nil)
 }
 
-// plug serves a vault and returns its URI.
-func plug(t *testing.T, v *vault) string {
+// servePlugin serves a vault and returns its URI.
+func servePlugin(t *testing.T, v *vault) string {
 	t.Helper()
-	dir, err := os.MkdirTemp("", "kms") // a socket's path must be short
+	dir, err := os.MkdirTemp("", "kms") // Socket paths must be short.
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -96,7 +96,7 @@ func plug(t *testing.T, v *vault) string {
 	s := service.NewGRPCService(socket, 5*time.Second, v)
 	served := make(chan error, 1)
 	go func() { served <- s.ListenAndServe() }()
-	for deadline := time.Now().Add(30 * time.Second); ; time.Sleep(time.Millisecond) { // it does not say when it listens
+	for deadline := time.Now().Add(30 * time.Second); ; time.Sleep(time.Millisecond) { // The service has no readiness signal.
 		if c, err := net.Dial("unix", socket); err == nil {
 			_ = c.Close()
 			break
@@ -113,8 +113,8 @@ func plug(t *testing.T, v *vault) string {
 
 var id = core.MustParseID("/planes/radius/local/resourceGroups/g/providers/Applications.Core/extenders/x")
 
-// sealed opens db with a key, seals a value, and returns the keeper.
-func keeper(t *testing.T, db *sqlite.Store, kek seal.KEK) (*seal.Sealer, *seal.Keeper) {
+// newRotator returns a Sealer and a KeyRotator for db and kek.
+func newRotator(t *testing.T, db *sqlite.Store, kek seal.KEK) (*seal.Sealer, *seal.Keeper) {
 	t.Helper()
 	s, err := seal.Open(t.Context(), db, kek)
 	if err != nil {
@@ -133,7 +133,7 @@ func openStore(t *testing.T) *sqlite.Store {
 	return db
 }
 
-func open1(t *testing.T, uri string, former ...string) seal.KEK {
+func mustOpen(t *testing.T, uri string, former ...string) seal.KEK {
 	t.Helper()
 	k, err := Open(t.Context(), uri, former, Options{})
 	if err != nil {
@@ -142,90 +142,91 @@ func open1(t *testing.T, uri string, former ...string) seal.KEK {
 	return k
 }
 
-func wrapped(t *testing.T, db *sqlite.Store) string {
+func wrappedKeyset(t *testing.T, db *sqlite.Store) string {
 	t.Helper()
 	versions, err := db.Versions(t.Context())
 	if err != nil || len(versions) == 0 {
-		t.Fatalf("%v, %v", versions, err)
+		t.Fatalf("Versions = %v, %v; want at least one", versions, err)
 	}
 	return string(versions[0].Wrapped)
 }
 
-func TestPlugin(t *testing.T) {
+func TestKMSPluginSupportsRotationOutageAndMigration(t *testing.T) {
 	v := &vault{}
-	v.turn(t, "one")
-	uri := plug(t, v)
+	v.rotate(t, "one")
+	uri := servePlugin(t, v)
 	db := openStore(t)
-	s, k := keeper(t, db, open1(t, uri))
+	s, k := newRotator(t, db, mustOpen(t, uri))
 	value, err := s.Seal(id, "p", "canary")
 	if err != nil {
 		t.Fatal(err)
 	}
-	before := wrapped(t, db)
-	if err := k.Rewrap(t.Context()); err != nil || wrapped(t, db) != before {
-		t.Errorf("wrapped again for nothing: %v", err)
+	before := wrappedKeyset(t, db)
+	if err := k.Rewrap(t.Context()); err != nil || wrappedKeyset(t, db) != before {
+		t.Errorf("Rewrap with an unchanged key failed or changed the keyset: %v", err)
 	}
-	v.turn(t, "two")
-	if err := k.Rewrap(t.Context()); err != nil || wrapped(t, db) == before {
+	v.rotate(t, "two")
+	if err := k.Rewrap(t.Context()); err != nil || wrappedKeyset(t, db) == before {
 		t.Errorf("not wrapped with the service's new key: %v", err)
 	}
 	v.mu.Lock()
 	delete(v.keys, "one")
 	v.mu.Unlock()
-	again, _ := keeper(t, db, open1(t, uri))
-	if got, err := again.Open(id, "p", value); err != nil || got != "canary" {
-		t.Errorf("%v, %v", got, err)
+	reopened, _ := newRotator(t, db, mustOpen(t, uri))
+	if got, err := reopened.Open(id, "p", value); err != nil || got != "canary" {
+		t.Errorf("Open with only the new key = %v, %v; want canary", got, err)
 	}
 
 	v.mu.Lock()
-	v.away = true
+	v.unavailable = true
 	v.mu.Unlock()
 	if _, err := Open(t.Context(), uri, nil, Options{}); err == nil || !strings.Contains(err.Error(), "is it running") {
-		t.Errorf("while it is away: %v", err)
+		t.Errorf("Open during an outage = %v, want a hint to check the plugin", err)
 	}
 	if err := k.Rewrap(t.Context()); err == nil {
-		t.Error("it is away, and nobody says so")
+		t.Error("Rewrap during an outage succeeded, want an error")
 	}
 	if got, err := s.Open(id, "p", value); err != nil || got != "canary" {
-		t.Errorf("what is loaded needs no key service: %v, %v", got, err)
+		t.Errorf("Open with loaded keysets during an outage = %v, %v; want canary", got, err)
 	}
 	v.mu.Lock()
-	v.away = false
+	v.unavailable = false
 	v.mu.Unlock()
 
-	// Another vault's key, and a file's.
-	stranger := &vault{}
-	stranger.turn(t, "two")
-	if _, err := seal.Open(t.Context(), db, open1(t, plug(t, stranger))); err == nil || strings.Contains(err.Error(), "canary") {
-		t.Errorf("another service's key: %v", err)
+	// Neither another service's key nor a key file unwraps the keyset.
+	otherVault := &vault{}
+	otherVault.rotate(t, "two")
+	if _, err := seal.Open(t.Context(), db, mustOpen(t, servePlugin(t, otherVault))); err == nil || strings.Contains(err.Error(), "canary") {
+		t.Errorf("Open with another service's key = %v, want an error without the secret", err)
 	}
 	path := filepath.Join(t.TempDir(), "key")
 	if _, err := seal.LoadOrCreateKey(path); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := seal.Open(t.Context(), db, open1(t, "file://"+path)); !errors.Is(err, seal.ErrOtherKey) {
-		t.Errorf("a file's key: %v", err)
+	if _, err := seal.Open(t.Context(), db, mustOpen(t, "file://"+path)); !errors.Is(err, seal.ErrOtherKey) {
+		t.Errorf("Open with a key file = %v, want ErrWrongKey", err)
 	}
-	moved, k := keeper(t, db, open1(t, "file://"+path, uri))
+	moved, k := newRotator(t, db, mustOpen(t, "file://"+path, uri))
 	if err := k.Rewrap(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	if got, err := moved.Open(id, "p", value); err != nil || got != "canary" {
-		t.Errorf("from a service to a file: %v, %v", got, err)
+		t.Errorf("Open after migrating to a key file = %v, %v; want canary", got, err)
 	}
-	if _, err := seal.Open(t.Context(), db, open1(t, "file://"+path)); err != nil {
-		t.Errorf("with the file alone: %v", err)
+	if _, err := seal.Open(t.Context(), db, mustOpen(t, "file://"+path)); err != nil {
+		t.Errorf("Open with only the key file: %v", err)
 	}
 }
 
-func TestSecret(t *testing.T) {
+func TestKeyInSecretCanBeRotated(t *testing.T) {
 	cluster := clustertest.Start(t)
 	client, err := kubernetes.NewForConfig(cluster.Config)
 	if err != nil {
 		t.Fatal(err)
 	}
 	ctx := t.Context()
-	ns, err := client.CoreV1().Namespaces().Create(ctx, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{GenerateName: "keys-"}}, metav1.CreateOptions{})
+	ns, err := client.CoreV1().Namespaces().Create(ctx, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{GenerateName: "keys-"}},
+		metav1.CreateOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -249,17 +250,17 @@ func TestSecret(t *testing.T) {
 		t.Fatal(err)
 	}
 	db := openStore(t)
-	s, k := keeper(t, db, kek)
+	s, k := newRotator(t, db, kek)
 	value, err := s.Seal(id, "p", "canary")
 	if err != nil {
 		t.Fatal(err)
 	}
-	before := wrapped(t, db)
+	before := wrappedKeyset(t, db)
 	secret.StringData["key"] = two + one
 	if _, err := client.CoreV1().Secrets(ns.Name).Update(ctx, secret, metav1.UpdateOptions{}); err != nil {
 		t.Fatal(err)
 	}
-	if err := k.Rewrap(ctx); err != nil || wrapped(t, db) == before {
+	if err := k.Rewrap(ctx); err != nil || wrappedKeyset(t, db) == before {
 		t.Errorf("not wrapped with the Secret's new key: %v", err)
 	}
 	secret.StringData["key"] = two
@@ -269,24 +270,24 @@ func TestSecret(t *testing.T) {
 	if kek, err = Open(ctx, uri, nil, o); err != nil {
 		t.Fatal(err)
 	}
-	again, _ := keeper(t, db, kek)
-	if got, err := again.Open(id, "p", value); err != nil || got != "canary" {
-		t.Errorf("%v, %v", got, err)
+	reopened, _ := newRotator(t, db, kek)
+	if got, err := reopened.Open(id, "p", value); err != nil || got != "canary" {
+		t.Errorf("Open with only the new key = %v, %v; want canary", got, err)
 	}
 	for uri, want := range map[string]string{
 		"secret://" + ns.Name + "/radial-key/other": `has no value "other"`,
 		"secret://" + ns.Name + "/none/key":         "not found",
 	} {
 		if _, err := Open(ctx, uri, nil, o); err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), two[:30]) {
-			t.Errorf("%s: %v", uri, err)
+			t.Errorf("Open(%s) = %v, want an error that names the problem and omits the key", uri, err)
 		}
 	}
 }
 
-func TestURI(t *testing.T) {
+func TestOpenRejectsInvalidURIs(t *testing.T) {
 	for uri, want := range map[string]string{
-		"":                             "of no known kind",
-		"vault://x":                    "of no known kind",
+		"":                             "unknown scheme",
+		"vault://x":                    "unknown scheme",
 		"file://key":                   "absolute path",
 		"file:///does/not/exist":       "no such file",
 		"kms+unix://host/path":         "absolute path",
@@ -294,10 +295,10 @@ func TestURI(t *testing.T) {
 		"secret://ns/name":             "secret://namespace/name/key",
 		"secret://ns/name/key/further": "secret://namespace/name/key",
 		"secret://ns/name/key":         "--kubeconfig",
-		"%":                            "cannot be read",
+		"%":                            "cannot parse",
 	} {
 		if _, err := Open(t.Context(), uri, nil, Options{}); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%q: %v, want %q", uri, err, want)
+			t.Errorf("Open(%q) = %v, want %q", uri, err, want)
 		}
 	}
 }

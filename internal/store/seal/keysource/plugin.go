@@ -20,15 +20,13 @@ import (
 	"github.com/radial-project/radial/internal/store/seal"
 )
 
-// pluginTimeout bounds one call of a plugin.
+// pluginTimeout limits one call to a plugin.
 const pluginTimeout = 10 * time.Second
 
-// plugin is a key behind the Kubernetes KMS v2 protocol: every cloud's key
-// service has such a plugin, and it runs beside the server with its own
-// identity, so that none of their libraries are in ours.
+// plugin is a KEK that uses the Kubernetes KMS v2 protocol. Every cloud's key service has such a plugin. It
+// runs next to the server with its own identity, so Radial needs no cloud SDK.
 //
-// What is stored is the plugin's answer as it came: ciphertext, the number of
-// the key, annotations.
+// The stored form is the plugin's unmodified response: ciphertext, key ID and annotations.
 type plugin struct {
 	socket string
 	client kms.KeyManagementServiceClient
@@ -52,22 +50,22 @@ func openPlugin(ctx context.Context, socket string) (seal.KEK, error) {
 
 func (p *plugin) Source() string { return "the KMS plugin at " + p.socket }
 
-// Refresh asks the plugin how it is and which key it uses.
+// Refresh checks the plugin's health and reads its current key ID.
 func (p *plugin) Refresh(ctx context.Context) error {
-	ctx, done := context.WithTimeout(ctx, pluginTimeout)
-	defer done()
+	ctx, cancel := context.WithTimeout(ctx, pluginTimeout)
+	defer cancel()
 	s, err := p.client.Status(ctx, &kms.StatusRequest{})
 	if err != nil {
-		return p.fault("asked for its status", err)
+		return p.callError("report its status", err)
 	}
 	if s.GetVersion() != "v2" && s.GetVersion() != "v2beta1" {
-		return fmt.Errorf("the KMS plugin at %s speaks version %q: Radial needs v2", p.socket, s.GetVersion())
+		return fmt.Errorf("the KMS plugin at %s uses protocol version %q: Radial requires v2", p.socket, s.GetVersion())
 	}
 	if s.GetHealthz() != "ok" {
-		return fmt.Errorf("the KMS plugin at %s is not well: %s", p.socket, s.GetHealthz())
+		return fmt.Errorf("the KMS plugin at %s is unhealthy: %s", p.socket, s.GetHealthz())
 	}
 	if s.GetKeyId() == "" {
-		return fmt.Errorf("the KMS plugin at %s names no key", p.socket)
+		return fmt.Errorf("the KMS plugin at %s reported no key ID", p.socket)
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -75,45 +73,46 @@ func (p *plugin) Refresh(ctx context.Context) error {
 	return nil
 }
 
-func (p *plugin) fault(what string, err error) error {
+func (p *plugin) callError(what string, err error) error {
 	s := status.Convert(err)
-	return fmt.Errorf("the KMS plugin at %s cannot be %s (%s: %s): is it running, and may it use its key?", p.socket, what, s.Code(), s.Message())
+	return fmt.Errorf("the KMS plugin at %s failed to %s (%s: %s): is it running, and does it have permission to use its key?",
+		p.socket, what, s.Code(), s.Message())
 }
 
-// Wrap encrypts. The protocol binds nothing, so the binding goes inside.
+// Wrap encrypts plain. The protocol has no associated data, so binding is prepended to the plaintext.
 func (p *plugin) Wrap(ctx context.Context, plain, binding []byte) ([]byte, error) {
-	ctx, done := context.WithTimeout(ctx, pluginTimeout)
-	defer done()
-	bound := append(binary.BigEndian.AppendUint32(nil, uint32(len(binding))), binding...)
-	answer, err := p.client.Encrypt(ctx, &kms.EncryptRequest{Plaintext: append(bound, plain...), Uid: uuid.NewString()})
+	ctx, cancel := context.WithTimeout(ctx, pluginTimeout)
+	defer cancel()
+	prefix := append(binary.BigEndian.AppendUint32(nil, uint32(len(binding))), binding...)
+	resp, err := p.client.Encrypt(ctx, &kms.EncryptRequest{Plaintext: append(prefix, plain...), Uid: uuid.NewString()})
 	if err != nil {
-		return nil, p.fault("asked to encrypt", err)
+		return nil, p.callError("encrypt", err)
 	}
-	if len(answer.GetCiphertext()) == 0 || answer.GetKeyId() == "" {
-		return nil, fmt.Errorf("the KMS plugin at %s answered no ciphertext or no key", p.socket)
+	if len(resp.GetCiphertext()) == 0 || resp.GetKeyId() == "" {
+		return nil, fmt.Errorf("the KMS plugin at %s returned no ciphertext or no key ID", p.socket)
 	}
-	return proto.Marshal(answer)
+	return proto.Marshal(resp)
 }
 
 func (p *plugin) Unwrap(ctx context.Context, wrapped, binding []byte) ([]byte, bool, error) {
-	ctx, done := context.WithTimeout(ctx, pluginTimeout)
-	defer done()
+	ctx, cancel := context.WithTimeout(ctx, pluginTimeout)
+	defer cancel()
 	stored := new(kms.EncryptResponse)
 	if err := proto.Unmarshal(wrapped, stored); err != nil || len(stored.GetCiphertext()) == 0 || stored.GetKeyId() == "" {
-		return nil, false, seal.ErrOtherKey // no plugin's answer
+		return nil, false, seal.ErrOtherKey // The data is not a plugin response.
 	}
-	answer, err := p.client.Decrypt(ctx, &kms.DecryptRequest{
+	resp, err := p.client.Decrypt(ctx, &kms.DecryptRequest{
 		Ciphertext: stored.GetCiphertext(), KeyId: stored.GetKeyId(), Annotations: stored.GetAnnotations(), Uid: uuid.NewString(),
 	})
 	if err != nil {
 		switch status.Code(err) {
 		case codes.InvalidArgument, codes.NotFound, codes.FailedPrecondition:
-			return nil, false, fmt.Errorf("%w (%w)", seal.ErrOtherKey, p.fault("asked to decrypt", err))
+			return nil, false, fmt.Errorf("%w (%w)", seal.ErrOtherKey, p.callError("decrypt", err))
 		}
-		return nil, false, p.fault("asked to decrypt", err)
+		return nil, false, p.callError("decrypt", err)
 	}
-	bound := append(binary.BigEndian.AppendUint32(nil, uint32(len(binding))), binding...)
-	plain, ok := bytes.CutPrefix(answer.GetPlaintext(), bound)
+	prefix := append(binary.BigEndian.AppendUint32(nil, uint32(len(binding))), binding...)
+	plain, ok := bytes.CutPrefix(resp.GetPlaintext(), prefix)
 	if !ok {
 		return nil, false, seal.ErrOtherKey
 	}
