@@ -1,15 +1,14 @@
-// Package backup writes everything that a store holds to one file, and fills an
-// empty store from it, of the same kind or of the other.
+// Package backup writes the contents of a store to one file and restores the file into an empty SQLite or
+// PostgreSQL store.
 //
-// # The file
+// # File format
 //
-// It is gzip over lines of JSON: a header, a line for each record in the order
-// of [store.Kinds], and a trailer with the number of records and the SHA-256 of
-// all bytes before it. So it is streamed in both directions, and a file that was
-// cut off or changed is known as such before anything is committed.
+// A backup is gzip-compressed JSON Lines: a header, one line per record in the order of [store.Kinds], and a
+// trailer with the record count and the SHA-256 of all preceding bytes. It is streamed in both directions, and
+// a truncated or modified file is detected before anything is committed.
 //
-// Sealed values stay sealed and data keysets stay wrapped: without the key of
-// the server a backup tells no secret, and a restored one opens none.
+// Sealed values stay sealed and data keysets stay wrapped. Without the server's key, neither a backup nor a
+// restored store reveals any secret.
 package backup
 
 import (
@@ -29,27 +28,27 @@ import (
 	"github.com/radial-project/radial/internal/store"
 )
 
-// format and version of the file. A change that an older release would misread
-// raises the version; testdata holds a file of each that was ever written.
+// format and version identify the file format. Raise the version for any change that an older release would
+// misread. testdata contains a file of every version.
 const (
 	format  = "radial-backup"
 	version = 1
 )
 
-// maxLine bounds one record, in bytes: far above what a request may bring in.
+// maxLine limits the size of one record in bytes. It is far above the request size limit.
 const maxLine = 64 << 20
 
-// Header is the first line.
+// Header is the first line of a backup.
 type Header struct {
 	Format  string    `json:"format"`
 	Version int       `json:"version"`
 	Release string    `json:"release"`
 	Time    time.Time `json:"time"`
-	// Records are announced by kind, for progress.
+	// Records is the number of records of each kind, for progress reporting.
 	Records map[store.Kind]int `json:"records"`
 }
 
-// Total is how many records are announced.
+// Total returns the number of records of all kinds.
 func (h Header) Total() int {
 	n := 0
 	for _, k := range h.Records {
@@ -58,7 +57,7 @@ func (h Header) Total() int {
 	return n
 }
 
-// record is a line: the field of its kind is set.
+// record is one line after the header. Exactly one field is set.
 type record struct {
 	Keyset    *store.Keyset         `json:"keyset,omitempty"`
 	Manifest  *store.ManifestRecord `json:"manifest,omitempty"`
@@ -75,23 +74,23 @@ type trailer struct {
 	SHA256  string `json:"sha256"`
 }
 
-// Summary is what was written, read or filled in.
+// Summary describes a backup that was written, verified or restored.
 type Summary struct {
 	Header
-	// SHA256 is of the uncompressed content before the trailer, in hex.
+	// SHA256 is the hex digest of the uncompressed content before the trailer.
 	SHA256 string `json:"sha256"`
 }
 
-// Progress is told how many of the announced records are done; nil is nobody.
+// Progress is called with the number of records processed so far. It may be nil.
 type Progress func(done, total int)
 
-func (p Progress) tell(done, total int) {
+func (p Progress) report(done, total int) {
 	if p != nil {
 		p(done, total)
 	}
 }
 
-// Write writes a snapshot of the store. Writes go on meanwhile and are not in it.
+// Write writes a snapshot of the store. Concurrent writes are neither blocked nor included.
 func Write(ctx context.Context, from store.Portable, to io.Writer, now time.Time, p Progress) (Summary, error) {
 	out := gzip.NewWriter(to)
 	w := &writer{sum: sha256.New()}
@@ -101,17 +100,19 @@ func Write(ctx context.Context, from store.Portable, to io.Writer, now time.Time
 	err := from.Export(ctx, func(counts map[store.Kind]int) error {
 		s.Records = counts
 		total = s.Total()
-		return w.line(s.Header)
+		return w.writeLine(s.Header)
 	}, func(r store.Record) error {
 		done++
-		p.tell(done, total)
-		return w.line(record{Keyset: r.Keyset, Manifest: r.Manifest, Resource: r.Resource, Operation: r.Operation, Message: r.Message, Audit: r.Audit})
+		p.report(done, total)
+		return w.writeLine(record{
+			Keyset: r.Keyset, Manifest: r.Manifest, Resource: r.Resource, Operation: r.Operation, Message: r.Message, Audit: r.Audit,
+		})
 	})
 	if err != nil {
 		return s, err
 	}
 	s.SHA256 = hex.EncodeToString(w.sum.Sum(nil))
-	if err := w.line(record{End: &trailer{Records: done, SHA256: s.SHA256}}); err != nil {
+	if err := w.writeLine(record{End: &trailer{Records: done, SHA256: s.SHA256}}); err != nil {
 		return s, err
 	}
 	return s, out.Close()
@@ -123,8 +124,8 @@ type writer struct {
 	buf bytes.Buffer
 }
 
-// line writes one line; bodies keep their bytes as far as JSON lets them.
-func (w *writer) line(v any) error {
+// writeLine encodes v without HTML escaping, to preserve stored bytes as far as possible.
+func (w *writer) writeLine(v any) error {
 	w.buf.Reset()
 	e := json.NewEncoder(&w.buf)
 	e.SetEscapeHTML(false)
@@ -135,11 +136,10 @@ func (w *writer) line(v any) error {
 	return err
 }
 
-// Restore fills an empty store: all or nothing. Conflict when the store holds
-// anything, InvalidRequestContent when the file is none, is damaged, or of a
-// newer release.
+// Restore atomically loads a backup into an empty store. It returns Conflict if the store is not empty, and
+// InvalidRequestContent if the file is not a backup, is damaged, or has a newer format.
 func Restore(ctx context.Context, to store.Portable, from io.Reader, p Progress) (Summary, error) {
-	r, err := open(from)
+	r, err := newReader(from)
 	if err != nil {
 		return Summary{}, err
 	}
@@ -148,25 +148,25 @@ func Restore(ctx context.Context, to store.Portable, from io.Reader, p Progress)
 		if err := ctx.Err(); err != nil {
 			return store.Record{}, err
 		}
-		one, err := r.next()
+		rec, err := r.next()
 		if err == nil {
-			p.tell(r.done, total)
+			p.report(r.done, total)
 		}
-		return one, err
+		return rec, err
 	})
 	return Summary{Header: r.header, SHA256: r.digest}, err
 }
 
-// Verify reads a whole file as Restore would, and keeps nothing.
+// Verify reads and validates a whole file as Restore would, without storing anything.
 func Verify(ctx context.Context, from io.Reader, p Progress) (Summary, error) {
-	r, err := open(from)
+	r, err := newReader(from)
 	if err != nil {
 		return Summary{}, err
 	}
 	for err == nil {
 		if err = ctx.Err(); err == nil {
 			if _, err = r.next(); err == nil {
-				p.tell(r.done, r.header.Total())
+				p.report(r.done, r.header.Total())
 			}
 		}
 	}
@@ -184,37 +184,38 @@ type reader struct {
 	digest string
 }
 
-func damaged(why string, args ...any) *core.Error {
-	return core.Errorf(core.CodeInvalidContent, "the backup is damaged, and nothing was changed: "+why+"; take another copy of it", args...)
+func damagedError(reason string, args ...any) *core.Error {
+	return core.Errorf(core.CodeInvalidContent, "the backup is damaged, and nothing was changed: "+reason+"; use another copy of it", args...)
 }
 
-func open(from io.Reader) (*reader, error) {
+func newReader(from io.Reader) (*reader, error) {
 	in, err := gzip.NewReader(from)
 	if err != nil {
-		return nil, core.Errorf(core.CodeInvalidContent, "this is no backup of Radial: %w", err)
+		return nil, core.Errorf(core.CodeInvalidContent, "not a Radial backup: %w", err)
 	}
 	r := &reader{lines: bufio.NewReaderSize(in, 1<<20), sum: sha256.New()}
-	line, err := r.line()
+	line, err := r.readLine()
 	if err != nil {
 		return nil, err
 	}
 	if json.Unmarshal(line, &r.header) != nil || r.header.Format != format {
-		return nil, core.Errorf(core.CodeInvalidContent, "this is no backup of Radial: it does not begin like one")
+		return nil, core.Errorf(core.CodeInvalidContent, "not a Radial backup: invalid header")
 	}
 	if r.header.Version > version {
-		return nil, core.Errorf(core.CodeInvalidContent, "the backup was written by a newer release (%s, format %d; this release reads up to %d): restore it with that one", r.header.Release, r.header.Version, version)
+		return nil, core.Errorf(core.CodeInvalidContent, "the backup was written by a newer release (%s, format %d; "+
+			"this release reads up to %d): restore it with that release", r.header.Release, r.header.Version, version)
 	}
 	r.sum.Write(line)
 	return r, nil
 }
 
-// line reads one line, with its end.
-func (r *reader) line() ([]byte, error) {
+// readLine reads one line, including the newline.
+func (r *reader) readLine() ([]byte, error) {
 	var line []byte
 	for {
 		part, err := r.lines.ReadSlice('\n')
 		if len(line)+len(part) > maxLine {
-			return nil, damaged("record %d is longer than %d bytes", r.done+1, maxLine)
+			return nil, damagedError("record %d is longer than %d bytes", r.done+1, maxLine)
 		}
 		line = append(line, part...)
 		switch {
@@ -222,52 +223,54 @@ func (r *reader) line() ([]byte, error) {
 			return line, nil
 		case errors.Is(err, bufio.ErrBufferFull):
 		case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
-			return nil, damaged("it ends after record %d of %d", r.done, r.header.Total())
+			return nil, damagedError("it ends after record %d of %d", r.done, r.header.Total())
 		default:
-			return nil, damaged("it cannot be read after record %d of %d: %w", r.done, r.header.Total(), err)
+			return nil, damagedError("it cannot be read after record %d of %d: %w", r.done, r.header.Total(), err)
 		}
 	}
 }
 
-// next returns a record, and io.EOF after the trailer has vouched for all of them.
+// next returns the next record, or io.EOF once the trailer has been verified.
 func (r *reader) next() (store.Record, error) {
-	line, err := r.line()
+	line, err := r.readLine()
 	if err != nil {
 		return store.Record{}, err
 	}
-	var one record
+	var rec record
 	d := json.NewDecoder(bytes.NewReader(line))
 	d.DisallowUnknownFields()
-	if err := d.Decode(&one); err != nil {
-		return store.Record{}, damaged("record %d cannot be read", r.done+1)
+	if err := d.Decode(&rec); err != nil {
+		return store.Record{}, damagedError("record %d cannot be decoded", r.done+1)
 	}
-	if end := one.End; end != nil {
+	if end := rec.End; end != nil {
 		r.digest = hex.EncodeToString(r.sum.Sum(nil))
 		if end.Records != r.done || end.SHA256 != r.digest {
-			return store.Record{}, damaged("its checksum is not that of its %d records", r.done)
+			return store.Record{}, damagedError("its checksum does not match its %d records", r.done)
 		}
-		return store.Record{}, r.end()
+		return store.Record{}, r.expectEOF()
 	}
 	r.sum.Write(line)
 	r.done++
-	out := store.Record{Keyset: one.Keyset, Manifest: one.Manifest, Resource: one.Resource, Operation: one.Operation, Message: one.Message, Audit: one.Audit}
+	out := store.Record{
+		Keyset: rec.Keyset, Manifest: rec.Manifest, Resource: rec.Resource, Operation: rec.Operation, Message: rec.Message, Audit: rec.Audit,
+	}
 	if out.Kind() == "" {
-		return store.Record{}, damaged("record %d holds nothing that this release knows", r.done)
+		return store.Record{}, damagedError("record %d is of an unknown kind", r.done)
 	}
 	return out, nil
 }
 
-// end reads past the trailer, which verifies gzip's own checksum, and returns io.EOF
-// if the file ends there.
-func (r *reader) end() error {
+// expectEOF reads past the trailer, which verifies gzip's own checksum, and returns io.EOF if the file ends
+// there.
+func (r *reader) expectEOF() error {
 	switch _, err := r.lines.ReadByte(); {
 	case errors.Is(err, io.EOF):
 		return io.EOF
 	case errors.Is(err, io.ErrUnexpectedEOF):
-		return damaged("it is cut off after its last record")
+		return damagedError("it is cut off after its last record")
 	case err == nil, errors.Is(err, gzip.ErrHeader):
-		return damaged("something follows its end")
+		return damagedError("it has trailing data")
 	default:
-		return damaged("its end cannot be read: %w", err)
+		return damagedError("its end cannot be read: %w", err)
 	}
 }

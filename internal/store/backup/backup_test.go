@@ -24,23 +24,23 @@ import (
 
 func TestMain(m *testing.M) { pgtest.Main(m) }
 
-var update = flag.Bool("update", false, "write the file of this format's version into testdata anew")
+var update = flag.Bool("update", false, "regenerate the testdata file for the current format version")
 
 var now = time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 
-// kinds of stores, each opened empty.
-var kinds = map[string]func(t *testing.T) store.Store{
+// backends opens an empty store of each kind.
+var backends = map[string]func(t *testing.T) store.Store{
 	"SQLite": func(t *testing.T) store.Store {
 		s, err := sqlite.Open(t.Context(), filepath.Join(t.TempDir(), "radial.db"), sqlite.Options{})
-		return opened(t, s, err)
+		return closeOnCleanup(t, s, err)
 	},
 	"PostgreSQL": func(t *testing.T) store.Store {
 		s, err := postgres.Open(t.Context(), pgtest.Database(t), postgres.Options{})
-		return opened(t, s, err)
+		return closeOnCleanup(t, s, err)
 	},
 }
 
-func opened[S store.Store](t *testing.T, s S, err error) store.Store {
+func closeOnCleanup[S store.Store](t *testing.T, s S, err error) store.Store {
 	t.Helper()
 	if err != nil {
 		t.Fatal(err)
@@ -53,8 +53,9 @@ func opened[S store.Store](t *testing.T, s S, err error) store.Store {
 	return s
 }
 
-// filled plays the first steps of the play that touches every kind of write, and adds what it leaves out.
-func filled(t *testing.T, s store.Store, steps int) {
+// populate runs the first steps of the crash scenario, which covers every kind of write, and adds a keyset and
+// an audit record.
+func populate(t *testing.T, s store.Store, steps int) {
 	t.Helper()
 	for _, step := range storetest.CrashSteps()[:steps] {
 		if err := step.Do(t.Context(), s); err != nil {
@@ -64,12 +65,14 @@ func filled(t *testing.T, s store.Store, steps int) {
 	if _, err := s.Keyset(t.Context(), []byte("wrapped\x00\xff")); err != nil {
 		t.Fatal(err)
 	}
-	if err := s.AppendAudit(t.Context(), []store.AuditRecord{{Time: now, Principal: "user:a", Action: "write <x> & y", Target: "/planes/radius/local", Allowed: true}}); err != nil {
+	err := s.AppendAudit(t.Context(),
+		[]store.AuditRecord{{Time: now, Principal: "user:a", Action: "write <x> & y", Target: "/planes/radius/local", Allowed: true}})
+	if err != nil {
 		t.Fatal(err)
 	}
 }
 
-func written(t *testing.T, s store.Store) ([]byte, backup.Summary) {
+func writeBackup(t *testing.T, s store.Store) ([]byte, backup.Summary) {
 	t.Helper()
 	var file bytes.Buffer
 	sum, err := backup.Write(t.Context(), s, &file, now, nil)
@@ -88,7 +91,7 @@ func dump(t *testing.T, s store.Store) string {
 	return text
 }
 
-func soundness(t *testing.T, s store.Store) []string {
+func findProblems(t *testing.T, s store.Store) []string {
 	t.Helper()
 	r, err := backup.Check(t.Context(), s, nil)
 	if err != nil {
@@ -97,47 +100,47 @@ func soundness(t *testing.T, s store.Store) []string {
 	return r.Faults
 }
 
-// TestRestore: whatever state a store is in, what is restored from it, into a store of either kind, is the
-// same, sound, and goes on working.
-func TestRestore(t *testing.T) {
+// For any state and pair of backends, the restored store is identical, consistent and usable.
+func TestRestoreReproducesStoreAcrossBackends(t *testing.T) {
 	all := len(storetest.CrashSteps())
-	for from := range kinds {
-		for to := range kinds {
+	for from := range backends {
+		for to := range backends {
 			t.Run(from+" to "+to, func(t *testing.T) {
 				for _, steps := range []int{0, all / 2, all} {
-					source, target := kinds[from](t), kinds[to](t)
-					filled(t, source, steps)
-					file, sum := written(t, source)
-					told := 0
-					got, err := backup.Restore(t.Context(), target, bytes.NewReader(file), func(done, total int) { told = done })
+					source, target := backends[from](t), backends[to](t)
+					populate(t, source, steps)
+					file, sum := writeBackup(t, source)
+					reported := 0
+					got, err := backup.Restore(t.Context(), target, bytes.NewReader(file), func(done, total int) { reported = done })
 					if err != nil {
-						t.Fatalf("after %d steps: %v", steps, err)
+						t.Fatalf("Restore after %d steps: %v", steps, err)
 					}
-					if told != sum.Total() || got.SHA256 != sum.SHA256 {
-						t.Errorf("after %d steps: told of %d records of %d, checksum %s, want %s", steps, told, sum.Total(), got.SHA256, sum.SHA256)
+					if reported != sum.Total() || got.SHA256 != sum.SHA256 {
+						t.Errorf("after %d steps: progress reported %d of %d records, checksum %s, want %s", steps, reported,
+							sum.Total(), got.SHA256, sum.SHA256)
 					}
 					if a, b := dump(t, source), dump(t, target); a != b {
 						t.Errorf("after %d steps the restored store differs:\n%s\n%s", steps, a, b)
 					}
-					if f := soundness(t, target); len(f) > 0 {
-						t.Errorf("after %d steps: %q", steps, f)
+					if f := findProblems(t, target); len(f) > 0 {
+						t.Errorf("after %d steps: Check found %q, want no problems", steps, f)
 					}
 					page, err := target.AuditRecords(t.Context(), store.AuditQuery{})
 					if err != nil || len(page.Records) == 0 || page.Records[0].Action != "write <x> & y" {
-						t.Errorf("the audit: %v, %v", page.Records, err)
+						t.Errorf("audit records = %v, %v; want the original record", page.Records, err)
 					}
-					// A second generation is the first one to the byte: nothing is lost on the way, entity tags included.
-					_, again := written(t, target)
-					third := kinds[from](t)
-					file2, _ := written(t, target)
+					// Another round trip is byte-identical, so nothing is lost, including ETags.
+					_, second := writeBackup(t, target)
+					third := backends[from](t)
+					file2, _ := writeBackup(t, target)
 					if _, err := backup.Restore(t.Context(), third, bytes.NewReader(file2), nil); err != nil {
 						t.Fatal(err)
 					}
-					if _, last := written(t, third); last.SHA256 != again.SHA256 {
-						t.Errorf("after %d steps the third generation is not the second", steps)
+					if _, last := writeBackup(t, third); last.SHA256 != second.SHA256 {
+						t.Errorf("after %d steps: the checksum changed in the second round trip", steps)
 					}
 					if err := storetest.Drain(t.Context(), target, now.AddDate(10, 0, 0)); err != nil {
-						t.Errorf("after %d steps the restored store does not go on: %v", steps, err)
+						t.Errorf("after %d steps: cannot drain the restored store: %v", steps, err)
 					}
 				}
 			})
@@ -145,7 +148,7 @@ func TestRestore(t *testing.T) {
 	}
 }
 
-func inflated(file []byte) (string, error) {
+func decompress(file []byte) (string, error) {
 	r, err := gzip.NewReader(bytes.NewReader(file))
 	if err != nil {
 		return "", err
@@ -154,51 +157,51 @@ func inflated(file []byte) (string, error) {
 	return string(text), err
 }
 
-// TestRestore_refuses: a store that holds anything, and files that are damaged in any way, change nothing.
-func TestRestore_refuses(t *testing.T) {
-	source := kinds["SQLite"](t)
-	filled(t, source, len(storetest.CrashSteps())/2)
-	file, _ := written(t, source)
+// A rejected restore leaves the store unchanged.
+func TestRestoreRejectsDamagedFilesAndNonEmptyStores(t *testing.T) {
+	source := backends["SQLite"](t)
+	populate(t, source, len(storetest.CrashSteps())/2)
+	file, _ := writeBackup(t, source)
 
 	if _, err := backup.Restore(t.Context(), source, bytes.NewReader(file), nil); !core.IsCode(err, core.CodeConflict) {
-		t.Errorf("into a store that holds something: %v", err)
+		t.Errorf("Restore into a non-empty store = %v, want Conflict", err)
 	}
-	target := kinds["SQLite"](t)
+	target := backends["SQLite"](t)
 	empty := dump(t, target)
-	refused := func(name string, file []byte, say string) {
+	wantRejected := func(name string, file []byte, want string) {
 		t.Helper()
 		_, err := backup.Restore(t.Context(), target, bytes.NewReader(file), nil)
-		if !core.IsCode(err, core.CodeInvalidContent) || !strings.Contains(fmt.Sprint(err), say) {
-			t.Errorf("%s: %v, want %q", name, err, say)
+		if !core.IsCode(err, core.CodeInvalidContent) || !strings.Contains(fmt.Sprint(err), want) {
+			t.Errorf("%s: %v, want %q", name, err, want)
 		}
 		if _, verified := backup.Verify(t.Context(), bytes.NewReader(file), nil); fmt.Sprint(verified) != fmt.Sprint(err) {
-			t.Errorf("%s: Verify says %v, Restore %v", name, verified, err)
+			t.Errorf("%s: Verify = %v, want the error of Restore: %v", name, verified, err)
 		}
 		if dump(t, target) != empty {
-			t.Fatalf("%s has changed the store", name)
+			t.Fatalf("%s: the store was modified", name)
 		}
 	}
 	text := unzip(t, file)
 	lines := strings.SplitAfter(text, "\n")
-	refused("no gzip", []byte("hello"), "no backup of Radial")
-	refused("something else", zip(`{"format":"other"}`+"\n"), "does not begin like one")
-	refused("a newer format", zip(strings.Replace(text, `"version":1`, `"version":2`, 1)), "newer release")
-	refused("without its end", zip(strings.Join(lines[:len(lines)-2], "")), "it ends after record")
-	refused("a record missing", zip(lines[0]+strings.Join(lines[2:], "")), "checksum")
-	refused("records swapped", zip(strings.Join([]string{lines[0], lines[1], lines[3], lines[2]}, "")+strings.Join(lines[4:], "")), "")
-	refused("a value changed", zip(strings.Replace(text, "shop", "shap", 1)), "")
-	refused("more after its end", zip(text+lines[1]), "something follows")
+	wantRejected("not gzip", []byte("hello"), "not a Radial backup")
+	wantRejected("another format", zip(`{"format":"other"}`+"\n"), "invalid header")
+	wantRejected("a newer format", zip(strings.Replace(text, `"version":1`, `"version":2`, 1)), "newer release")
+	wantRejected("missing trailer", zip(strings.Join(lines[:len(lines)-2], "")), "it ends after record")
+	wantRejected("a record missing", zip(lines[0]+strings.Join(lines[2:], "")), "checksum")
+	wantRejected("records swapped", zip(strings.Join([]string{lines[0], lines[1], lines[3], lines[2]}, "")+strings.Join(lines[4:], "")), "")
+	wantRejected("a value changed", zip(strings.Replace(text, "shop", "shap", 1)), "")
+	wantRejected("data after the trailer", zip(text+lines[1]), "trailing data")
 	for missing := 1; missing <= 8; missing++ {
-		refused("without its last bytes", file[:len(file)-missing], "cut off")
+		wantRejected("without its last bytes", file[:len(file)-missing], "cut off")
 	}
 	for at := 20; at < len(file); at += len(file)/40 + 1 {
-		refused(fmt.Sprintf("cut off at %d", at), file[:at], "")
+		wantRejected(fmt.Sprintf("cut off at %d", at), file[:at], "")
 		flipped := bytes.Clone(file)
 		flipped[at] ^= 0x10
-		if same, err := inflated(flipped); err == nil && same == text {
-			continue // another way to say the same: it copies from an equal text
+		if same, err := decompress(flipped); err == nil && same == text {
+			continue // The flipped bit redirects a back-reference to identical bytes.
 		}
-		refused(fmt.Sprintf("a bit flipped at %d", at), flipped, "")
+		wantRejected(fmt.Sprintf("a bit flipped at %d", at), flipped, "")
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	if _, err := backup.Restore(ctx, target, bytes.NewReader(file), func(done, _ int) {
@@ -206,49 +209,49 @@ func TestRestore_refuses(t *testing.T) {
 			cancel()
 		}
 	}); err == nil || dump(t, target) != empty {
-		t.Errorf("interrupted: %v", err)
+		t.Errorf("interrupted Restore = %v, want an error and an empty store", err)
 	}
 	if _, err := backup.Restore(t.Context(), target, bytes.NewReader(file), nil); err != nil {
-		t.Errorf("and then a good one: %v", err)
+		t.Errorf("Restore of a valid file after the failures: %v", err)
 	}
 }
 
-// TestFormat: files of every format that was ever written can be restored.
-func TestFormat(t *testing.T) {
+func TestRestoreReadsEveryFormatVersion(t *testing.T) {
 	const name = "testdata/v1.backup"
 	if *update {
-		s := kinds["SQLite"](t)
-		filled(t, s, len(storetest.CrashSteps())/2)
-		file, _ := written(t, s)
+		s := backends["SQLite"](t)
+		populate(t, s, len(storetest.CrashSteps())/2)
+		file, _ := writeBackup(t, s)
 		if err := os.WriteFile(name, file, 0o644); err != nil {
 			t.Fatal(err)
 		}
 	}
 	files, err := filepath.Glob("testdata/*.backup")
 	if err != nil || len(files) == 0 {
-		t.Fatalf("no files: %v", err)
+		t.Fatalf("found no backups in testdata: %v", err)
 	}
 	for _, name := range files {
 		file, err := os.ReadFile(name)
 		if err != nil {
 			t.Fatal(err)
 		}
-		s := kinds["SQLite"](t)
+		s := backends["SQLite"](t)
 		if _, err := backup.Restore(t.Context(), s, bytes.NewReader(file), nil); err != nil {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("restore %s: %v", name, err)
 		}
-		if f := soundness(t, s); len(f) > 0 {
-			t.Errorf("%s: %q", name, f)
+		if f := findProblems(t, s); len(f) > 0 {
+			t.Errorf("%s: Check found %q, want no problems", name, f)
 		}
 	}
 }
 
-// TestCheck: what does not fit together is said.
-func TestCheck(t *testing.T) {
+func TestCheckReportsInconsistentRecords(t *testing.T) {
 	group := core.GroupID("g")
 	thing := group.Resource("My.Company/queues", "a")
 	row := func(id core.ID, state core.State, keyset int64) store.Record {
-		return store.Record{Resource: &store.ResourceRecord{Resource: core.Resource{ID: id, State: state, Keyset: keyset, Properties: []byte("{}")}}}
+		return store.Record{
+			Resource: &store.ResourceRecord{Resource: core.Resource{ID: id, State: state, Keyset: keyset, Properties: []byte("{}")}},
+		}
 	}
 	live := func(name string) store.Record {
 		return store.Record{Operation: &core.Operation{ID: name, ResourceID: thing, State: core.StateUpdating}}
@@ -260,33 +263,40 @@ func TestCheck(t *testing.T) {
 		records []store.Record
 		want    []string
 	}{
-		"all well": {[]store.Record{key(1, store.KeysetRetired), key(2, store.KeysetPrimary), row(group, core.StateSucceeded, 0), row(thing, core.StateUpdating, 1), live("op")}, nil},
-		"no scope": {[]store.Record{row(thing, core.StateSucceeded, 0)}, []string{"stands in a scope that is not there"}},
-		"stuck":    {[]store.Record{row(group, "", 0), row(thing, core.StateUpdating, 0)}, []string{"no operation works on it"}},
+		"consistent": {[]store.Record{
+			key(1, store.KeysetRetired), key(2, store.KeysetPrimary), row(group, core.StateSucceeded, 0),
+			row(thing, core.StateUpdating, 1), live("op"),
+		}, nil},
+		"missing scope": {[]store.Record{row(thing, core.StateSucceeded, 0)}, []string{"belongs to a scope that does not exist"}},
+		"stuck":         {[]store.Record{row(group, "", 0), row(thing, core.StateUpdating, 0)}, []string{"has no active operation"}},
 		"two operations": {[]store.Record{row(group, "", 0), row(thing, core.StateUpdating, 0), live("one"), live("two")},
-			[]string{"has two live operations, one and two"}},
-		"an operation alone": {[]store.Record{row(group, "", 0), row(thing, core.StateSucceeded, 0), live("one")}, []string{"operation one is live"}},
+			[]string{"has two active operations, one and two"}},
+		"active operation on an idle resource": {[]store.Record{row(group, "", 0), row(thing, core.StateSucceeded, 0), live("one")},
+			[]string{"operation one is active"}},
 		"keysets": {[]store.Record{key(1, store.KeysetDisabled), row(group, "", 1), row(thing, "", 7)},
-			[]string{"version 1 of the data keyset, which is disabled", "version 7 of the data keyset, which is not there", "0 versions of the data keyset are primary"}},
+			[]string{
+				"version 1 of the data keyset, which is disabled", "version 7 of the data keyset, which does not exist",
+				"0 versions of the data keyset are primary",
+			}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			r, err := backup.Check(t.Context(), played(c.records), nil)
+			r, err := backup.Check(t.Context(), fakeExport(c.records), nil)
 			if err != nil || len(r.Faults) != len(c.want) {
-				t.Fatalf("%v, %q; want %q", err, r.Faults, c.want)
+				t.Fatalf("Check = %v, %q; want %q", err, r.Faults, c.want)
 			}
 			for i, w := range c.want {
 				if !strings.Contains(r.Faults[i], w) {
-					t.Errorf("fault %q, want %q", r.Faults[i], w)
+					t.Errorf("problem = %q, want %q", r.Faults[i], w)
 				}
 			}
 		})
 	}
 }
 
-// played is a store with records that no store would take.
-type played []store.Record
+// fakeExport exports records that a real store would reject.
+type fakeExport []store.Record
 
-func (p played) Export(_ context.Context, begin func(map[store.Kind]int) error, each func(store.Record) error) error {
+func (p fakeExport) Export(_ context.Context, begin func(map[store.Kind]int) error, each func(store.Record) error) error {
 	err := begin(map[store.Kind]int{})
 	for _, r := range p {
 		if err == nil {
@@ -295,12 +305,12 @@ func (p played) Export(_ context.Context, begin func(map[store.Kind]int) error, 
 	}
 	return err
 }
-func (played) Import(context.Context, func() (store.Record, error)) error { return nil }
-func (played) Integrity(context.Context) ([]string, error)                { return nil, nil }
+func (fakeExport) Import(context.Context, func() (store.Record, error)) error { return nil }
+func (fakeExport) Integrity(context.Context) ([]string, error)                { return nil, nil }
 
 func unzip(t *testing.T, file []byte) string {
 	t.Helper()
-	text, err := inflated(file)
+	text, err := decompress(file)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -310,7 +320,7 @@ func unzip(t *testing.T, file []byte) string {
 func zip(text string) []byte {
 	var b bytes.Buffer
 	w := gzip.NewWriter(&b)
-	_, _ = io.WriteString(w, text) // to memory
+	_, _ = io.WriteString(w, text) // Writing to a buffer cannot fail.
 	_ = w.Close()
 	return b.Bytes()
 }

@@ -10,27 +10,29 @@ import (
 	"github.com/radial-project/radial/internal/store"
 )
 
-// Report is what Check found.
+// Report is the result of Check.
 type Report struct {
 	Records map[store.Kind]int `json:"records"`
-	// Faults are what is not as it must be; empty is well.
+	// Problems lists the inconsistencies. It is empty for a healthy store.
 	Faults []string `json:"faults"`
 }
 
-// maxFaults bounds the list of faults.
-const maxFaults = 100
+// maxProblems limits the length of Report.Problems.
+const maxProblems = 100
 
-// Check asks the database about its own structures, reads every record, and
-// looks whether they fit together: each resource has its scope, is sealed with
-// a keyset that is there and in use, and says that an operation is under way
-// only when one is.
+// Check runs the database's own integrity check and then verifies that the records are consistent: each
+// resource has an existing scope, is sealed with an existing and enabled keyset, and is in progress only if it
+// has an active operation.
 func Check(ctx context.Context, s store.Portable, p Progress) (Report, error) {
 	report := Report{Faults: []string{}}
 	structure, err := s.Integrity(ctx)
 	if err != nil {
 		return report, err
 	}
-	c := checker{Report: &report, keysets: map[int64]store.KeysetState{}, scopes: map[string]bool{}, busy: map[string]core.State{}, live: map[string]string{}}
+	c := checker{
+		Report: &report, keysets: map[int64]store.KeysetState{}, scopes: map[string]bool{}, inProgress: map[string]core.State{},
+		activeOps: map[string]string{},
+	}
 	c.Faults = append(c.Faults, structure...)
 	done, total := 0, 0
 	err = s.Export(ctx, func(counts map[store.Kind]int) error {
@@ -39,8 +41,8 @@ func Check(ctx context.Context, s store.Portable, p Progress) (Report, error) {
 		return nil
 	}, func(r store.Record) error {
 		done++
-		p.tell(done, total)
-		c.look(r)
+		p.report(done, total)
+		c.checkRecord(r)
 		return ctx.Err()
 	})
 	if err != nil {
@@ -54,88 +56,88 @@ type checker struct {
 	*Report
 	keysets map[int64]store.KeysetState
 	scopes  map[string]bool
-	// wanted are scopes by the first resource in them that was seen before.
-	wanted map[string]core.ID
-	// busy are resources whose state says that an operation is under way; live
-	// are operations that are, by resource.
-	busy map[string]core.State
-	live map[string]string
+	// requiredScopes maps each referenced scope to the first resource seen in it.
+	requiredScopes map[string]core.ID
+	// inProgress contains the resources with a non-terminal state, and activeOps the IDs of unfinished
+	// operations. Both are keyed by resource.
+	inProgress map[string]core.State
+	activeOps  map[string]string
 }
 
-func (c *checker) fault(format string, args ...any) {
-	if len(c.Faults) < maxFaults {
+func (c *checker) addProblem(format string, args ...any) {
+	if len(c.Faults) < maxProblems {
 		c.Faults = append(c.Faults, fmt.Sprintf(format, args...))
 	}
 }
 
-func (c *checker) look(r store.Record) {
+func (c *checker) checkRecord(r store.Record) {
 	switch r.Kind() {
 	case store.KindKeyset:
 		c.keysets[r.Keyset.Version] = r.Keyset.State
 	case store.KindManifest:
 		if !json.Valid(r.Manifest.Manifest) {
-			c.fault("the manifest of namespace %s is no JSON", r.Manifest.Namespace)
+			c.addProblem("the manifest of namespace %s is not valid JSON", r.Manifest.Namespace)
 		}
 	case store.KindResource:
-		c.resource(r.Resource)
+		c.checkResource(r.Resource)
 	case store.KindOperation:
 		o := r.Operation
 		if o.Ended.IsZero() {
-			if other := c.live[o.ResourceID.Key()]; other != "" {
-				c.fault("%s has two live operations, %s and %s", o.ResourceID, other, o.ID)
+			if other := c.activeOps[o.ResourceID.Key()]; other != "" {
+				c.addProblem("%s has two active operations, %s and %s", o.ResourceID, other, o.ID)
 			}
-			c.live[o.ResourceID.Key()] = o.ID
+			c.activeOps[o.ResourceID.Key()] = o.ID
 		} else if !o.State.Terminal() {
-			c.fault("operation %s has ended in the state %s", o.ID, o.State)
+			c.addProblem("operation %s finished in the non-terminal state %s", o.ID, o.State)
 		}
 	}
 }
 
-func (c *checker) resource(r *store.ResourceRecord) {
+func (c *checker) checkResource(r *store.ResourceRecord) {
 	id := r.Resource.ID
 	if id.IsScope() {
 		c.scopes[id.Key()] = true
 	} else {
-		if c.wanted == nil {
-			c.wanted = map[string]core.ID{}
+		if c.requiredScopes == nil {
+			c.requiredScopes = map[string]core.ID{}
 		}
-		if scope := id.Scope().Key(); c.wanted[scope].IsZero() {
-			c.wanted[scope] = id
+		if scope := id.Scope().Key(); c.requiredScopes[scope].IsZero() {
+			c.requiredScopes[scope] = id
 		}
 	}
 	for name, raw := range map[string]json.RawMessage{"properties": r.Resource.Properties, "status": r.Resource.Status} {
 		if len(raw) > 0 && !json.Valid(raw) {
-			c.fault("the %s of %s are no JSON", name, id)
+			c.addProblem("the %s field of %s is not valid JSON", name, id)
 		}
 	}
 	if v := r.Resource.Keyset; v != 0 {
 		switch state, ok := c.keysets[v]; {
 		case !ok:
-			c.fault("%s is sealed with version %d of the data keyset, which is not there", id, v)
+			c.addProblem("%s is sealed with version %d of the data keyset, which does not exist", id, v)
 		case state == store.KeysetDisabled:
-			c.fault("%s is sealed with version %d of the data keyset, which is disabled", id, v)
+			c.addProblem("%s is sealed with version %d of the data keyset, which is disabled", id, v)
 		}
 	}
 	if !r.Resource.State.Terminal() {
-		c.busy[id.Key()] = r.Resource.State
+		c.inProgress[id.Key()] = r.Resource.State
 	}
 }
 
-// finish compares what had to be gathered first.
+// finish runs the checks that need all records.
 func (c *checker) finish() {
-	for scope, id := range c.wanted {
+	for scope, id := range c.requiredScopes {
 		if !c.scopes[scope] {
-			c.fault("%s stands in a scope that is not there", id)
+			c.addProblem("%s belongs to a scope that does not exist", id)
 		}
 	}
-	for key, op := range c.live {
-		if _, ok := c.busy[key]; !ok {
-			c.fault("operation %s is live, and its resource %s does not say so", op, key)
+	for key, op := range c.activeOps {
+		if _, ok := c.inProgress[key]; !ok {
+			c.addProblem("operation %s is active, but its resource %s is not in progress", op, key)
 		}
 	}
-	for key, state := range c.busy {
-		if c.live[key] == "" {
-			c.fault("%s is in progress (%s), and no operation works on it", key, state)
+	for key, state := range c.inProgress {
+		if c.activeOps[key] == "" {
+			c.addProblem("%s is in progress (%s) but has no active operation", key, state)
 		}
 	}
 	primary := 0
@@ -145,7 +147,7 @@ func (c *checker) finish() {
 		}
 	}
 	if len(c.keysets) > 0 && primary != 1 {
-		c.fault("%d versions of the data keyset are primary; one must be", primary)
+		c.addProblem("%d versions of the data keyset are primary; expected exactly one", primary)
 	}
 	sort.Strings(c.Faults)
 }
