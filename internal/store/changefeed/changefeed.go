@@ -1,22 +1,18 @@
-// Package changefeed tells the rest of a process what the store has committed: the
-// change stream of the API, the long polls on operations, and the workers.
+// Package changefeed distributes the store's committed changes within a process: to the API's change stream, to
+// long polls on operations, and to the workers.
 //
-// The [Broker]'s Publish is the store's listener. It never blocks and never
-// waits for a reader: changes go into one ring that all subscriptions read at
-// their own pace, and a reader that fell out of the ring is told so (Reset)
-// instead of being lied to.
+// [Broker.Publish] is the store's listener. It never waits for a reader. Changes go into one ring buffer that
+// each subscription reads at its own pace, and a reader that falls too far behind gets a Reset.
 //
 // # Guarantees
 //
-//   - A subscription sees every change after its starting point once and in
-//     order, or a Reset in place of those it can no longer have.
-//   - A waiter that registers before it reads the store cannot miss the end of
-//     its operation: a change is published after its commit, so either the
-//     read sees the end or the waiter is told.
-//   - A signal of work is never lost; several may become one.
-//   - When the store says that changes may have been missed ([store.ChangeReset],
-//     of a store that several processes share), every reader gets a Reset, every
-//     waiter and watcher is woken to look for itself, and there may be work.
+//   - A subscription sees every change after its starting point once and in order, or a Reset instead of the
+//     changes that are no longer available.
+//   - A waiter that registers before it reads the store cannot miss the completion of its operation. A change
+//     is published after its commit, so either the read sees the completion or the waiter is notified.
+//   - Work signals may be coalesced but are never lost.
+//   - When a shared store reports that changes may have been missed ([store.ChangeReset]), every reader gets a
+//     Reset, every waiter and watcher is woken to read the store again, and work is signalled.
 package changefeed
 
 import (
@@ -28,61 +24,58 @@ import (
 	"github.com/radial-project/radial/internal/store"
 )
 
-// ringSize is how many changes a reader may be behind: a few seconds at the
-// highest write rate that one SQLite file takes.
+// ringSize is how many changes a reader may fall behind: a few seconds at SQLite's maximum write rate.
 const ringSize = 8192
 
-// Broker distributes the changes of one process. The zero value is not usable;
-// [New] makes one. All methods are safe for concurrent use.
+// Broker distributes changes within one process. Create one with [New]. All methods are safe for concurrent
+// use.
 type Broker struct {
 	work chan struct{}
 
 	mu sync.Mutex
-	// ring holds the changes with positions next-len … next-1; a position is
-	// the count of changes published before, so it has no gaps as Seq may.
+	// ring contains the changes at positions next-len(ring) to next-1. A position is the number of changes
+	// published earlier, so unlike Seq it has no gaps.
 	ring []store.Change
 	next int64
 	size int
-	// floor is the position below which a Reset of the store has put an end to
-	// the ring.
+	// floor is the position after the store's last Reset. Earlier positions cannot be read.
 	floor int64
-	// changed is closed by the next Publish; nil while nobody waits.
+	// changed is closed by the next Publish. It is nil while no reader is waiting.
 	changed chan struct{}
-	waits   map[string]map[chan struct{}]struct{}
-	// alerts are woken by the kinds of changes that only processes care for:
-	// by an operation's id, or "" for manifests and keysets.
-	alerts map[alert]map[chan struct{}]struct{}
-	// ended holds the operations whose end is still in the ring.
-	ended map[string]int64
-	// canceled are the operations whose end was asked for last.
-	canceled recent
+	waiters map[string]map[chan struct{}]struct{}
+	// alerts contains the watchers that were registered with Alert.
+	alerts map[alertKey]map[chan struct{}]struct{}
+	// completed maps each operation whose completion is still in the ring to that position.
+	completed map[string]int64
+	// canceled contains the operations with the most recent cancellation requests.
+	canceled recentNames
 }
 
-// recent remembers as many names as a ring holds.
-type recent struct {
+// recentNames is a ring buffer of the most recently added names.
+type recentNames struct {
 	names [256]string
 	next  int
 }
 
-func (r *recent) add(name string) {
+func (r *recentNames) add(name string) {
 	r.names[r.next%len(r.names)] = name
 	r.next++
 }
 
-func (r *recent) has(name string) bool { return slices.Contains(r.names[:], name) }
+func (r *recentNames) has(name string) bool { return slices.Contains(r.names[:], name) }
 
-// New returns a broker that has seen nothing.
+// New returns an empty Broker.
 func New() *Broker { return newBroker(ringSize) }
 
 func newBroker(size int) *Broker {
 	return &Broker{
 		work: make(chan struct{}, 1), size: size,
-		waits: map[string]map[chan struct{}]struct{}{}, ended: map[string]int64{},
-		alerts: map[alert]map[chan struct{}]struct{}{},
+		waiters: map[string]map[chan struct{}]struct{}{}, completed: map[string]int64{},
+		alerts: map[alertKey]map[chan struct{}]struct{}{},
 	}
 }
 
-// Publish takes the changes of a commit, in order. It is a [store.Listener].
+// Publish distributes the changes of a commit, in order. It is a [store.Listener].
 func (b *Broker) Publish(changes []store.Change) {
 	if len(changes) == 0 {
 		return
@@ -97,25 +90,25 @@ func (b *Broker) Publish(changes []store.Change) {
 			work = true
 			continue
 		case store.ChangeManifests:
-			b.alert(alert{kind: c.Kind})
+			b.notifyWatchers(alertKey{kind: c.Kind})
 			c.Operation = ""
 		case store.ChangeCancel:
 			b.canceled.add(c.Operation)
 			fallthrough
 		default:
-			b.alert(alert{c.Kind, c.Operation})
+			b.notifyWatchers(alertKey{c.Kind, c.Operation})
 			continue
 		}
 		b.append(c)
 		work = work || c.Work
-		if !ends(c) {
+		if !completesOperation(c) {
 			continue
 		}
-		b.ended[c.Operation] = b.next - 1
-		for ch := range b.waits[c.Operation] {
+		b.completed[c.Operation] = b.next - 1
+		for ch := range b.waiters[c.Operation] {
 			close(ch)
 		}
-		delete(b.waits, c.Operation)
+		delete(b.waiters, c.Operation)
 	}
 	if b.changed != nil {
 		close(b.changed)
@@ -127,31 +120,31 @@ func (b *Broker) Publish(changes []store.Change) {
 	}
 }
 
-// reset takes a place in the ring that no reader can pass, and wakes those who
-// wait to look for themselves.
+// reset invalidates the ring up to and including c, and wakes all waiters and watchers so that they read the
+// store again.
 func (b *Broker) reset(c store.Change) {
 	c.Operation = ""
 	b.append(c)
 	b.floor = b.next
-	clear(b.ended)
-	for _, set := range b.waits {
+	clear(b.completed)
+	for _, set := range b.waiters {
 		for ch := range set {
 			close(ch)
 		}
 	}
-	clear(b.waits)
+	clear(b.waiters)
 	for a := range b.alerts {
-		b.alert(a)
+		b.notifyWatchers(a)
 	}
 }
 
-// alert is what a watcher is woken by.
-type alert struct {
+// alertKey identifies the changes that a watcher wants. operation is empty for manifests and keysets.
+type alertKey struct {
 	kind      store.ChangeKind
 	operation string
 }
 
-func (b *Broker) alert(a alert) {
+func (b *Broker) notifyWatchers(a alertKey) {
 	for ch := range b.alerts[a] {
 		select {
 		case ch <- struct{}{}:
@@ -160,16 +153,14 @@ func (b *Broker) alert(a alert) {
 	}
 }
 
-// Alert registers for a kind of change other than of state: cancel and messages
-// of one operation, manifests or keysets of the store (operation is "" then).
-// The channel holds one signal however many changes there are; a Reset signals
-// too. Register first, then read the store, then wait; stop releases it. A
-// cancellation of moments ago signals at once: who leased an operation can only
-// register after it did.
+// Alert watches a kind of change other than a state change: the cancellation or messages of one operation, or,
+// with an empty operation, the store's manifests or keysets. Signals are coalesced, and a Reset also signals.
+// Register first, then read the store, then wait. Call stop to unregister.
 //
-// Changes of manifests are also told to subscriptions, in their place.
+// A recent cancellation signals immediately, because a worker can only register after it has leased the
+// operation. Manifest changes are also delivered to subscriptions, in order.
 func (b *Broker) Alert(kind store.ChangeKind, operation string) (more <-chan struct{}, stop func()) {
-	a, ch := alert{kind, operation}, make(chan struct{}, 1)
+	a, ch := alertKey{kind, operation}, make(chan struct{}, 1)
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if kind == store.ChangeCancel && b.canceled.has(operation) {
@@ -189,14 +180,14 @@ func (b *Broker) Alert(kind store.ChangeKind, operation string) (more <-chan str
 	}
 }
 
-// append puts one change into the ring, over the oldest when it is full.
+// append adds a change to the ring, overwriting the oldest one if the ring is full.
 func (b *Broker) append(c store.Change) {
 	if len(b.ring) < b.size {
 		b.ring = append(b.ring, c)
 	} else {
 		slot := &b.ring[b.next%int64(b.size)]
-		if pos, ok := b.ended[slot.Operation]; ok && pos == b.next-int64(b.size) {
-			delete(b.ended, slot.Operation)
+		if pos, ok := b.completed[slot.Operation]; ok && pos == b.next-int64(b.size) {
+			delete(b.completed, slot.Operation)
 		}
 		*slot = c
 	}
@@ -205,17 +196,16 @@ func (b *Broker) append(c store.Change) {
 
 func (b *Broker) at(pos int64) store.Change { return b.ring[pos%int64(b.size)] }
 
-// oldest is the lowest position that a reader can still have.
+// oldest returns the lowest position that can still be read.
 func (b *Broker) oldest() int64 { return max(b.next-int64(len(b.ring)), b.floor) }
 
-// ends reports whether a change is the end of an operation.
-func ends(c store.Change) bool {
+// completesOperation reports whether c moves an operation to a terminal state.
+func completesOperation(c store.Change) bool {
 	return c.Operation != "" && c.State != "" && c.State.Terminal()
 }
 
-// Hint wakes whoever waits for changes that are committed and will be published
-// in their turn: it has no place for readers of the feed, and spares a worker
-// and a waiting client the time until then.
+// Hint wakes workers and operation waiters early for changes that are committed but not yet published.
+// Subscriptions see these changes only when they are published.
 func (b *Broker) Hint(changes []store.Change) {
 	work := false
 	b.mu.Lock()
@@ -224,11 +214,11 @@ func (b *Broker) Hint(changes []store.Change) {
 			continue
 		}
 		work = work || c.Work
-		if ends(c) {
-			for ch := range b.waits[c.Operation] {
+		if completesOperation(c) {
+			for ch := range b.waiters[c.Operation] {
 				close(ch)
 			}
-			delete(b.waits, c.Operation)
+			delete(b.waiters, c.Operation)
 		}
 	}
 	b.mu.Unlock()
@@ -237,12 +227,12 @@ func (b *Broker) Hint(changes []store.Change) {
 	}
 }
 
-// Work is signalled when an operation may be leased. It holds one signal
-// however many operations there are: who takes it leases until nothing is
-// left, or hands it on with [Broker.Signal] when it took all that it asked for.
+// Work returns a channel that is signalled when an operation may be available to lease. Signals are coalesced,
+// so the receiver must either lease until the queue is empty or call [Broker.Signal] after it gets a full
+// batch.
 func (b *Broker) Work() <-chan struct{} { return b.work }
 
-// Signal says that there may be work, without a change behind it.
+// Signal signals the Work channel without publishing a change.
 func (b *Broker) Signal() {
 	select {
 	case b.work <- struct{}{}:
@@ -250,68 +240,65 @@ func (b *Broker) Signal() {
 	}
 }
 
-// Operation registers for the end of an operation: ended is closed once the
-// change that ends it is published, at once if that was a moment ago. Register
-// first, then read the operation from the store, then wait; stop releases it.
-func (b *Broker) Operation(id string) (ended <-chan struct{}, stop func()) {
+// Operation returns a channel that is closed when the operation's completion is published, or immediately if it
+// is still in the ring. Register first, then read the operation from the store, then wait. Call stop to
+// unregister.
+func (b *Broker) Operation(id string) (done <-chan struct{}, stop func()) {
 	ch := make(chan struct{})
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if _, ok := b.ended[id]; ok {
+	if _, ok := b.completed[id]; ok {
 		close(ch)
 		return ch, func() {}
 	}
-	set := b.waits[id]
+	set := b.waiters[id]
 	if set == nil {
 		set = map[chan struct{}]struct{}{}
-		b.waits[id] = set
+		b.waiters[id] = set
 	}
 	set[ch] = struct{}{}
 	return ch, func() {
 		b.mu.Lock()
 		defer b.mu.Unlock()
 		delete(set, ch)
-		if len(set) == 0 && len(b.waits[id]) == 0 {
-			delete(b.waits, id)
+		if len(set) == 0 && len(b.waiters[id]) == 0 {
+			delete(b.waiters, id)
 		}
 	}
 }
 
-// WaitOperation returns nil when the operation has ended, the error of ctx when
-// that ends first; the caller reads from the store what the end was. An end
-// that is older than the ring is not known here: who has not registered before
-// its read (see [Broker.Operation]) must have read a moment ago.
+// WaitOperation waits until the operation completes or ctx is done; the caller reads the outcome from the
+// store. It misses a completion that has left the ring, so the caller must have read the operation just before.
+// Otherwise use [Broker.Operation].
 func (b *Broker) WaitOperation(ctx context.Context, id string) error {
-	ended, stop := b.Operation(id)
+	done, stop := b.Operation(id)
 	defer stop()
 	select {
-	case <-ended:
+	case <-done:
 		return nil
 	case <-ctx.Done():
 		return ctx.Err()
 	}
 }
 
-// Seq is the number of the newest change that was published, 0 before the first.
+// Seq returns the sequence number of the newest published change, or 0 if there is none.
 func (b *Broker) Seq() int64 {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.newest()
 }
 
-// Batch is what a subscription has to tell.
+// Batch is the result of one read from a subscription.
 type Batch struct {
-	// Reset says that changes were lost, or that it is unknown whether any
-	// were: what was read before may be stale. Changes is empty then.
+	// Reset means that changes may have been lost, so data read earlier may be stale. Changes is then empty.
 	Reset bool
-	// Seq is where the reader stands after this batch: what to subscribe from
-	// next time.
+	// Seq is the sequence number to resume from after this batch.
 	Seq     int64
 	Changes []store.Change
 }
 
-// Subscription is one reader's place in the feed. It holds no buffer, so
-// nothing grows when it is not read; it is for one goroutine at a time.
+// Subscription is one reader's position in the feed. It has no buffer, so it uses no more memory when it is not
+// read. It is not safe for concurrent use.
 type Subscription struct {
 	b     *Broker
 	pos   int64
@@ -319,9 +306,8 @@ type Subscription struct {
 	reset bool
 }
 
-// Subscribe starts after the change numbered since, which may come from an
-// earlier connection. When the ring does not reach back to it (it is 0, too
-// old, or of another process), the first batch is a Reset.
+// Subscribe starts reading after the sequence number since, which may come from an earlier connection. If the
+// ring does not cover since (it is 0, too old, or from another process), the first batch is a Reset.
 func (b *Broker) Subscribe(since int64) *Subscription {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -335,7 +321,7 @@ func (b *Broker) Subscribe(since int64) *Subscription {
 	return s
 }
 
-// newest is the number of the last change, 0 before the first.
+// newest returns the sequence number of the last change, or 0 if there is none.
 func (b *Broker) newest() int64 {
 	if b.next == 0 {
 		return 0
@@ -343,11 +329,11 @@ func (b *Broker) newest() int64 {
 	return b.at(b.next - 1).Seq
 }
 
-// Next returns what happened since the call before, and waits while that is
-// nothing. The error is that of ctx.
+// Next returns the changes since the previous call, and blocks until there are any. It fails only when ctx is
+// done.
 func (s *Subscription) Next(ctx context.Context) (Batch, error) {
 	for {
-		batch, changed := s.take()
+		batch, changed := s.poll()
 		if changed == nil {
 			return batch, nil
 		}
@@ -359,12 +345,11 @@ func (s *Subscription) Next(ctx context.Context) (Batch, error) {
 	}
 }
 
-// Seq is where the subscription stands: the number of the last change that it
-// returned or that a Reset skipped.
+// Seq returns the sequence number of the last change that was returned or skipped by a Reset.
 func (s *Subscription) Seq() int64 { return s.seq }
 
-// take returns what is there, or a channel that closes when there is more.
-func (s *Subscription) take() (Batch, <-chan struct{}) {
+// poll returns the pending batch or, if there is none, a channel that is closed by the next Publish.
+func (s *Subscription) poll() (Batch, <-chan struct{}) {
 	b := s.b
 	b.mu.Lock()
 	defer b.mu.Unlock()

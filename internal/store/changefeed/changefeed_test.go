@@ -16,23 +16,23 @@ import (
 
 func change(seq int64) store.Change { return store.Change{Seq: seq} }
 
-func end(seq int64, op string) store.Change {
+func completion(seq int64, op string) store.Change {
 	return store.Change{Seq: seq, Operation: op, State: core.StateSucceeded}
 }
 
-// next reads one batch, which must be there already.
-func next(t *testing.T, s *Subscription) Batch {
+// nextBatch reads one batch, which must already be available.
+func nextBatch(t *testing.T, s *Subscription) Batch {
 	t.Helper()
-	batch, changed := s.take()
+	batch, changed := s.poll()
 	if changed != nil {
-		t.Fatal("nothing to read")
+		t.Fatal("read nothing, want a batch")
 	}
 	return batch
 }
 
-func quiet(t *testing.T, s *Subscription) {
+func wantNoBatch(t *testing.T, s *Subscription) {
 	t.Helper()
-	if batch, changed := s.take(); changed == nil {
+	if batch, changed := s.poll(); changed == nil {
 		t.Fatalf("read %+v, want nothing", batch)
 	}
 }
@@ -45,7 +45,7 @@ func seqs(b Batch) []int64 {
 	return out
 }
 
-func TestSubscribe(t *testing.T) {
+func TestSubscribeResumesOrResets(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		published []int64
@@ -53,14 +53,14 @@ func TestSubscribe(t *testing.T) {
 		reset     bool
 		want      []int64
 	}{
-		"nothing published":             {nil, 0, true, nil},
-		"a number of another process":   {nil, 7, true, nil},
-		"from the start":                {[]int64{10, 11}, 0, true, nil},
-		"before the first that is left": {[]int64{10, 11, 12, 13, 14, 15}, 11, true, nil},
-		"the first that is left":        {[]int64{10, 11, 12, 13, 14, 15}, 12, false, []int64{13, 14, 15}},
-		"between two numbers":           {[]int64{10, 20, 30}, 15, false, []int64{20, 30}},
-		"up to date":                    {[]int64{10, 20}, 20, false, nil},
-		"ahead of all":                  {[]int64{10, 20}, 21, true, nil},
+		"nothing published":                    {nil, 0, true, nil},
+		"sequence number from another process": {nil, 7, true, nil},
+		"from the start":                       {[]int64{10, 11}, 0, true, nil},
+		"before the oldest retained change":    {[]int64{10, 11, 12, 13, 14, 15}, 11, true, nil},
+		"at the oldest retained change":        {[]int64{10, 11, 12, 13, 14, 15}, 12, false, []int64{13, 14, 15}},
+		"between two numbers":                  {[]int64{10, 20, 30}, 15, false, []int64{20, 30}},
+		"up to date":                           {[]int64{10, 20}, 20, false, nil},
+		"ahead of the newest change":           {[]int64{10, 20}, 21, true, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -72,32 +72,32 @@ func TestSubscribe(t *testing.T) {
 			}
 			s := b.Subscribe(c.since)
 			if c.reset {
-				if got := next(t, s); !got.Reset || got.Seq != newest || len(got.Changes) != 0 {
+				if got := nextBatch(t, s); !got.Reset || got.Seq != newest || len(got.Changes) != 0 {
 					t.Fatalf("first batch is %+v, want a reset at %d", got, newest)
 				}
 			} else if len(c.want) > 0 {
-				if got := next(t, s); got.Reset || !slices.Equal(seqs(got), c.want) || got.Seq != newest {
+				if got := nextBatch(t, s); got.Reset || !slices.Equal(seqs(got), c.want) || got.Seq != newest {
 					t.Fatalf("first batch is %+v, want %v", got, c.want)
 				}
 			}
-			quiet(t, s)
+			wantNoBatch(t, s)
 			b.Publish([]store.Change{change(100), change(101)})
-			if got := next(t, s); !slices.Equal(seqs(got), []int64{100, 101}) {
-				t.Errorf("then came %+v", got)
+			if got := nextBatch(t, s); !slices.Equal(seqs(got), []int64{100, 101}) {
+				t.Errorf("next batch is %+v, want changes 100 and 101", got)
 			}
 		})
 	}
 }
 
-func TestSubscription_waits(t *testing.T) {
+func TestNextBlocksUntilPublish(t *testing.T) {
 	t.Parallel()
 	b := New()
 	s := b.Subscribe(0)
-	next(t, s)
+	nextBatch(t, s)
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	if _, err := s.Next(ctx); !errors.Is(err, context.Canceled) {
-		t.Errorf("Next with an ended context: %v", err)
+		t.Errorf("Next with a canceled context = %v, want context.Canceled", err)
 	}
 	got := make(chan Batch)
 	go func() {
@@ -106,30 +106,29 @@ func TestSubscription_waits(t *testing.T) {
 	}()
 	b.Publish([]store.Change{change(5)})
 	if batch := <-got; !slices.Equal(seqs(batch), []int64{5}) || batch.Seq != 5 {
-		t.Errorf("read %+v", batch)
+		t.Errorf("read %+v, want change 5", batch)
 	}
 }
 
-func TestSubscription_tooSlow(t *testing.T) {
+func TestSlowReaderGetsReset(t *testing.T) {
 	t.Parallel()
 	b := newBroker(4)
 	b.Publish([]store.Change{change(1)})
 	s := b.Subscribe(1)
-	for n := range int64(100) { // nobody reads, and Publish goes on
+	for n := range int64(100) { // Publish must not block without a reader.
 		b.Publish([]store.Change{change(n + 2)})
 	}
-	if got := next(t, s); !got.Reset || got.Seq != 101 {
-		t.Errorf("a reader that fell behind got %+v", got)
+	if got := nextBatch(t, s); !got.Reset || got.Seq != 101 {
+		t.Errorf("a reader that fell behind got %+v, want a reset at 101", got)
 	}
 	b.Publish([]store.Change{change(200)})
-	if got := next(t, s); !slices.Equal(seqs(got), []int64{200}) {
-		t.Errorf("after the reset came %+v", got)
+	if got := nextBatch(t, s); !slices.Equal(seqs(got), []int64{200}) {
+		t.Errorf("read %+v after the reset, want change 200", got)
 	}
 }
 
-// TestSubscription_model reads at random times and wants each change once and
-// in order, or a reset where the ring was passed.
-func TestSubscription_model(t *testing.T) {
+// A reader that reads at random times gets each change once and in order, or a reset if the ring overflowed.
+func TestSubscriptionMatchesModel(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		const size = 8
@@ -148,7 +147,7 @@ func TestSubscription_model(t *testing.T) {
 				b.Publish(cs)
 			},
 			"read": func(t *rapid.T) {
-				batch, changed := s.take()
+				batch, changed := s.poll()
 				switch {
 				case len(behind) == 0:
 					if changed == nil {
@@ -156,7 +155,7 @@ func TestSubscription_model(t *testing.T) {
 					}
 				case len(behind) > size:
 					if !batch.Reset || batch.Seq != seq {
-						t.Fatalf("read %+v after missing %v", batch, behind)
+						t.Fatalf("read %+v after missing %v, want a reset", batch, behind)
 					}
 				case batch.Reset || !slices.Equal(seqs(batch), behind):
 					t.Fatalf("read %+v, want %v", batch, behind)
@@ -170,32 +169,34 @@ func TestSubscription_model(t *testing.T) {
 	})
 }
 
-func TestOperation_registeredBeforeItsEnd(t *testing.T) {
+func TestOperationWaiterIsNotifiedOnlyOnCompletion(t *testing.T) {
 	t.Parallel()
 	b := New()
-	ended, stop := b.Operation("op")
+	done, stop := b.Operation("op")
 	defer stop()
-	b.Publish([]store.Change{{Seq: 1, Operation: "op", State: core.StateUpdating}, end(2, "other"), {Seq: 3, State: core.StateSucceeded}})
+	b.Publish([]store.Change{
+		{Seq: 1, Operation: "op", State: core.StateUpdating}, completion(2, "other"), {Seq: 3, State: core.StateSucceeded},
+	})
 	select {
-	case <-ended:
-		t.Fatal("told of an end that was not there")
+	case <-done:
+		t.Fatal("the waiter was notified before the operation completed")
 	default:
 	}
-	b.Publish([]store.Change{end(4, "op")})
-	<-ended
+	b.Publish([]store.Change{completion(4, "op")})
+	<-done
 }
 
-func TestWaitOperation(t *testing.T) {
+func TestWaitOperationReturnsAndUnregisters(t *testing.T) {
 	t.Parallel()
-	t.Run("an end of a moment ago", func(t *testing.T) {
+	t.Run("recently completed operation", func(t *testing.T) {
 		t.Parallel()
 		b := New()
-		b.Publish([]store.Change{end(1, "op")})
+		b.Publish([]store.Change{completion(1, "op")})
 		if err := b.WaitOperation(t.Context(), "op"); err != nil {
 			t.Error(err)
 		}
 	})
-	t.Run("the caller's time runs out", func(t *testing.T) {
+	t.Run("canceled context", func(t *testing.T) {
 		t.Parallel()
 		b := New()
 		ctx, cancel := context.WithCancel(t.Context())
@@ -203,37 +204,37 @@ func TestWaitOperation(t *testing.T) {
 		if err := b.WaitOperation(ctx, "op"); !errors.Is(err, context.Canceled) {
 			t.Error(err)
 		}
-		if len(b.waits) != 0 {
-			t.Errorf("%d waits are left", len(b.waits))
+		if len(b.waiters) != 0 {
+			t.Errorf("%d waiters remain, want none", len(b.waiters))
 		}
 	})
-	t.Run("many waiters, operations and ends at once", func(t *testing.T) {
+	t.Run("concurrent waiters and completions", func(t *testing.T) {
 		t.Parallel()
-		b := newBroker(16) // far fewer than there are ends
+		b := newBroker(16) // The ring is much smaller than the number of completions.
 		var wg sync.WaitGroup
 		for i := range 100 {
 			op := fmt.Sprint(i % 50)
-			ended, stop := b.Operation(op)
+			done, stop := b.Operation(op)
 			wg.Go(func() {
 				defer stop()
 				select {
-				case <-ended:
+				case <-done:
 				case <-t.Context().Done():
-					t.Errorf("the end of %s was missed", op)
+					t.Errorf("the completion of %s was missed", op)
 				}
 			})
 		}
 		for i := range 50 {
-			wg.Go(func() { b.Publish([]store.Change{end(int64(i), fmt.Sprint(i))}) })
+			wg.Go(func() { b.Publish([]store.Change{completion(int64(i), fmt.Sprint(i))}) })
 		}
 		wg.Wait()
-		if len(b.waits) != 0 || len(b.ended) > 16 {
-			t.Errorf("left behind: %d waits, %d ends", len(b.waits), len(b.ended))
+		if len(b.waiters) != 0 || len(b.completed) > 16 {
+			t.Errorf("%d waiters and %d completions remain, want 0 and at most 16", len(b.waiters), len(b.completed))
 		}
 	})
 }
 
-func TestWork(t *testing.T) {
+func TestWorkSignalsAreCoalesced(t *testing.T) {
 	t.Parallel()
 	b := New()
 	b.Publish([]store.Change{change(1)})
@@ -242,7 +243,7 @@ func TestWork(t *testing.T) {
 		t.Fatal("signalled without work")
 	default:
 	}
-	for n := range int64(10) { // several signals become one, and none blocks
+	for n := range int64(10) { // Signals are coalesced and never block.
 		b.Publish([]store.Change{{Seq: n + 2, Work: true}})
 	}
 	<-b.Work()
@@ -255,8 +256,7 @@ func TestWork(t *testing.T) {
 	<-b.Work()
 }
 
-// BenchmarkPublish measures what the store's writer pays, with readers that
-// wait and readers that never come.
+// BenchmarkPublish measures the cost to the store's writer, with both active and idle readers.
 func BenchmarkPublish(b *testing.B) {
 	br := New()
 	ctx, cancel := context.WithCancel(b.Context())
@@ -277,30 +277,30 @@ func BenchmarkPublish(b *testing.B) {
 	}
 }
 
-// TestHint wakes a waiting client and a worker ahead of the feed, and leaves
-// the feed as it is.
-func TestHint(t *testing.T) {
+func TestHintWakesWaitersWithoutChangingFeed(t *testing.T) {
 	b := New()
 	b.Publish([]store.Change{{Seq: 7}})
 	reader := b.Subscribe(7)
-	ended, stop := b.Operation("op")
+	done, stop := b.Operation("op")
 	defer stop()
-	b.Hint([]store.Change{{Operation: "op", State: core.StateUpdating}, {Kind: store.ChangeCancel, Operation: "op", State: core.StateCanceled}})
+	b.Hint([]store.Change{
+		{Operation: "op", State: core.StateUpdating}, {Kind: store.ChangeCancel, Operation: "op", State: core.StateCanceled},
+	})
 	select {
-	case <-ended:
-		t.Fatal("a change that ends nothing ended the wait")
+	case <-done:
+		t.Fatal("the waiter was notified before the operation completed")
 	case <-b.Work():
-		t.Fatal("a change without work signals it")
+		t.Fatal("signalled without work")
 	default:
 	}
 	change := store.Change{Operation: "op", State: core.StateSucceeded, Work: true}
 	b.Hint([]store.Change{change})
-	<-ended
+	<-done
 	<-b.Work()
 	change.Seq = 8
 	b.Publish([]store.Change{change})
 	got, err := reader.Next(t.Context())
 	if err != nil || got.Reset || len(got.Changes) != 1 || got.Changes[0].Seq != 8 {
-		t.Errorf("the reader got %+v (%v), want the published change alone", got, err)
+		t.Errorf("the reader got %+v (%v), want only the published change", got, err)
 	}
 }
