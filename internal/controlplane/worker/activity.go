@@ -8,19 +8,18 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// linger is how long an operation keeps its worker after its last goroutine began
-// to wait. It bridges the handover from one goroutine to the next, and delays no
-// wake-up.
-const linger = 5 * time.Millisecond
+// yieldDelay is how long an operation keeps its worker after its last goroutine began to wait. It covers the
+// handover from one goroutine to the next and does not delay wake-ups.
+const yieldDelay = 5 * time.Millisecond
 
-// An operation that lost suspectAfter workers is a suspect. Its blame is raised in
-// the store before it gets to work and lowered again when it stops, so the raise
-// stays only if the process dies in between. At maxBlame the operation fails.
+// An operation whose worker crashed suspectAfter times is a suspect. Its blame score is raised in the store
+// before it runs and lowered again when it stops, so the increase persists only if the process dies in between.
+// At maxBlame the operation fails.
 const (
-	suspectAfter = 2
-	blameAlone   = 3
-	blameShared  = 1
-	maxBlame     = 2 * blameAlone
+	suspectAfter  = 2
+	blameIsolated = 3
+	blameShared   = 1
+	maxBlame      = 2 * blameIsolated
 )
 
 // activity is the [core.Activity] of a leased operation: it holds a worker while
@@ -28,8 +27,7 @@ const (
 type activity struct {
 	pool *Pool
 	op   *core.Operation
-	// stopped is closed when the operation is to stop. It then cleans up without
-	// waiting for a worker.
+	// stopped is closed when the operation must stop. It then cleans up without waiting for a worker.
 	stopped <-chan struct{}
 
 	mu     sync.Mutex
@@ -70,8 +68,8 @@ func (a *activity) Begin() {
 	}
 	switch {
 	case !a.ticket.suspect || a.blamed:
-	case a.ticket.alone:
-		a.blame(blameAlone)
+	case a.ticket.isolated:
+		a.blame(blameIsolated)
 	default:
 		a.blame(blameShared)
 	}
@@ -84,9 +82,9 @@ func (a *activity) End() {
 	switch a.busy--; {
 	case a.busy > 0:
 	case a.idle == nil:
-		a.idle = time.AfterFunc(linger, a.yield)
+		a.idle = time.AfterFunc(yieldDelay, a.yield)
 	default:
-		a.idle.Reset(linger)
+		a.idle.Reset(yieldDelay)
 	}
 }
 
@@ -99,7 +97,7 @@ func (a *activity) yield() {
 	}
 }
 
-// close ends the operation's use of this process. It may be called again.
+// close frees the operation's worker and lease slot. It is idempotent.
 func (a *activity) close() {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -123,7 +121,7 @@ func (a *activity) releaseWorker() {
 // blame stores the blame that the operation was leased with, plus raise.
 func (a *activity) blame(raise int) {
 	a.blamed = raise > 0
-	o := &a.pool.o
+	o := &a.pool.opts
 	ctx, cancel := context.WithTimeout(context.Background(), o.Lease)
 	defer cancel()
 	if err := o.Queue.SetBlame(ctx, a.op.ID, a.op.Fence, a.op.Blame+raise); err != nil && !core.IsCode(err, core.CodeFenced) {

@@ -6,20 +6,18 @@ import (
 	"time"
 )
 
-// stuckAfter is how long the store may take to answer a worker before the
-// process counts as stuck: a store that is away answers with an error long
-// before.
+// stuckAfter is how long a Lease call may take before the process is considered stuck. An unavailable store
+// returns an error much sooner.
 const stuckAfter = 2 * time.Minute
 
-// Working reports whether the workers live: nil, or why a new process would do
-// better. A store that is away is no reason, since they ask it again; nor is it
-// that all of them are busy.
+// CheckHealth returns an error if the workers are stopped or stuck, so that a restart would help. It returns
+// nil when all workers are busy, and also when the store is unavailable, because the workers retry.
 func (p *Pool) Working() error {
 	switch since := p.leasingSince.Load(); {
 	case !p.working.Load():
-		return errors.New("the workers do not run")
-	case since != nil && p.o.Now().Sub(*since) > stuckAfter:
-		return fmt.Errorf("the store has not answered the workers since %s", since.UTC().Format(time.RFC3339))
+		return errors.New("the workers are not running")
+	case since != nil && p.opts.Now().Sub(*since) > stuckAfter:
+		return fmt.Errorf("the store has not responded to the workers since %s", since.UTC().Format(time.RFC3339))
 	}
 	return nil
 }

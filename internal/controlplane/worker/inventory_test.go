@@ -15,10 +15,10 @@ func TestInventoryWritesOnlyTheDifference(t *testing.T) {
 	want := []core.Output{out("same", core.OutputMade), out("made", core.OutputMade), out("new", core.OutputMade)}
 	put, drop := NewInventory(job).difference(want, nil)
 	if len(put) != 2 || put[0].ID.Name() != "made" || put[1].ID.Name() != "new" {
-		t.Errorf("put is %v", put)
+		t.Errorf("put = %v, want the changed and the new output", put)
 	}
 	if len(drop) != 1 || drop[0].Name() != "gone" {
-		t.Errorf("drop is %v", drop)
+		t.Errorf("drop = %v, want only the removed output", drop)
 	}
 	if _, drop := NewInventory(job).difference(want, func(o core.Output) bool { return o.Managed }); len(drop) > 0 {
 		t.Errorf("retained outputs were dropped: %v", drop)

@@ -16,18 +16,17 @@ import (
 	"github.com/radial-project/radial/internal/store"
 )
 
-// Causes with which a job's context ends.
+// These errors are the cancellation causes of a job's context.
 var (
 	errShutdown  = errors.New("the worker is shutting down")
-	errLeaseLost = errors.New("another worker holds the operation now")
+	errLeaseLost = errors.New("another worker has taken over the operation")
 	errDeadline  = errors.New("the operation passed its deadline")
-	errCanceled  = errors.New("the end of the operation was asked for")
+	errCanceled  = errors.New("cancellation of the operation was requested")
 )
 
-// Canceled reports whether the context of a job ended because the end of its
-// operation was asked for: it will not be run again, so that its controller
-// answers with what is to be remembered of it. When the context ended for
-// another reason, somebody goes on with the operation.
+// Canceled reports whether a job's context is done because of a cancellation request. The operation will not
+// run again, so the controller should return the state that needs to be stored. After a shutdown or a lost
+// lease, by contrast, the operation is resumed.
 func Canceled(ctx context.Context) bool { return errors.Is(context.Cause(ctx), errCanceled) }
 
 // Job is one leased operation. Its methods are fenced: they fail with
@@ -36,13 +35,12 @@ type Job struct {
 	store.Leased
 	pool     *Pool
 	activity *activity
-	log      messages
+	log      messageBuffer
 }
 
-// Progress says that work outside has begun: operation and resource show the
-// state from now on.
+// Progress sets the state of the operation and its resource, to show that external work has started.
 func (j *Job) Progress(ctx context.Context, s core.State) error {
-	return j.pool.o.Queue.Progress(ctx, j.Operation.ID, j.Operation.Fence, s)
+	return j.pool.opts.Queue.Progress(ctx, j.Operation.ID, j.Operation.Fence, s)
 }
 
 // SaveOutputs records outputs of the resource (put inserts or replaces, drop
@@ -51,80 +49,83 @@ func (j *Job) SaveOutputs(ctx context.Context, put []core.Output, drop []core.ID
 	if len(put) == 0 && len(drop) == 0 {
 		return nil
 	}
-	return j.pool.o.Queue.SaveOutputs(ctx, j.Operation.ID, j.Operation.Fence, put, drop)
+	return j.pool.opts.Queue.SaveOutputs(ctx, j.Operation.ID, j.Operation.Fence, put, drop)
 }
 
-// run works on one leased operation to its end.
+// run processes one leased operation.
 func (p *Pool) run(ctx context.Context, job *Job) {
 	defer job.activity.close()
 	job.log.job = job
 	op := &job.Operation
-	log := func() *slog.Logger { // made when there is something to say
-		return p.o.Log.With("operation", op.ID, "verb", string(op.Verb), "resource", op.ResourceID.String())
+	log := func() *slog.Logger { // The logger is created only when it is needed.
+		return p.opts.Log.With("operation", op.ID, "verb", string(op.Verb), "resource", op.ResourceID.String())
 	}
 
 	ctx, span := telemetry.Operation(tenant.WithOperation(ctx, *op), *op)
 	var failure error
 	defer func() { span.End(failure) }()
-	p.o.Metrics.Begun(*op, p.o.Now())
+	p.opts.Metrics.Begun(*op, p.opts.Now())
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	lease := p.hold(op, cancel)
+	lease := p.keepAlive(op, cancel)
 	defer lease.stop()
 
 	stopWatch := p.watchCancel(ctx, op, cancel)
 	defer stopWatch()
 
 	ending := store.Ending{Operation: op.ID, Fence: op.Fence, Parentless: op.Parent == ""}
-	if ending.State, ending.Error = p.refusal(op); ending.Error == nil {
+	if ending.State, ending.Error = p.precheck(op); ending.Error == nil {
 		if !op.Deadline.IsZero() {
-			timer := time.AfterFunc(op.Deadline.Sub(p.o.Now()), func() { cancel(errDeadline) })
+			timer := time.AfterFunc(op.Deadline.Sub(p.opts.Now()), func() { cancel(errDeadline) })
 			defer timer.Stop()
 		}
-		outcome, err := p.callThroughOutages(ctx, job)
+		outcome, err := p.runWithOutageRetry(ctx, job)
 		job.log.flush(ctx)
 		switch cause := context.Cause(ctx); {
 		case err == nil && outcome.Park:
 			p.park(ctx, op, log)
 			return
 		case err == nil, errors.Is(cause, errDeadline), errors.Is(cause, errCanceled):
-		// The operation ends, even during a shutdown.
+		// Finish the operation, even during a shutdown.
 		case errors.Is(cause, errShutdown):
 			job.activity.close()
-			p.release(op, log)
+			p.requeue(op, log)
 			return
 		case core.IsCode(err, core.CodeFenced), cause != nil:
 			failure = core.Errorf(core.CodeFenced, "the lease was lost")
-			p.o.Metrics.LeaseLost()
+			p.opts.Metrics.LeaseLost()
 			log().Warn("operation left to another worker", "reason", cmp.Or(cause, err).Error())
 			return
 		}
-		conclude(&ending, op, outcome, err, context.Cause(ctx))
+		setResult(&ending, op, outcome, err, context.Cause(ctx))
 	}
 	if ending.Error != nil {
 		failure = ending.Error
 	}
-	p.end(ctx, ending, op, log)
+	p.finish(ctx, ending, op, log)
 }
 
-// refusal returns the end of an operation that must not run, and a nil error for
-// one that may.
-func (p *Pool) refusal(op *core.Operation) (core.State, *core.Error) {
+// precheck returns the final state and error of an operation that must not run. The error is nil if it may run.
+func (p *Pool) precheck(op *core.Operation) (core.State, *core.Error) {
 	switch {
 	case !op.CancelRequested.IsZero():
 		return core.StateCanceled, canceledError()
 	case op.Blame >= maxBlame:
-		return core.StateFailed, core.Errorf(core.CodeInternal, "the server died repeatedly while running this operation, also in isolation, so it is not started again. It may need more memory than the server has: make the request smaller, or look for the cause in the server's log, then repeat it")
-	case op.Attempts > p.o.Attempts:
-		return core.StateFailed, core.Errorf(core.CodeInternal, "the operation was begun %d times and its worker ended each time before it did; the server's log says why. Repeat the request when that is mended", op.Attempts-1)
-	case !op.Deadline.IsZero() && !p.o.Now().Before(op.Deadline):
+		return core.StateFailed, core.Errorf(core.CodeInternal, "the server died repeatedly while running this operation, "+
+			"even in isolation, so it will not be restarted. It may need more memory than the server has: make the request smaller, "+
+			"or look for the cause in the server's log, then repeat the request")
+	case op.Attempts > p.opts.Attempts:
+		return core.StateFailed, core.Errorf(core.CodeInternal, "the operation was started %d times, "+
+			"and each time its worker stopped before it finished; see the server's log for the cause. Repeat the request once that is fixed",
+			op.Attempts-1)
+	case !op.Deadline.IsZero() && !p.opts.Now().Before(op.Deadline):
 		return core.StateCanceled, deadlineError(op)
 	}
 	return "", nil
 }
 
-// conclude fills in the end of an operation from its controller's result and the cause of its context.
-func conclude(e *store.Ending, op *core.Operation, outcome Outcome, err, cause error) {
+// setResult fills in e from the controller's result and the cancellation cause of its context.
+func setResult(e *store.Ending, op *core.Operation, outcome Outcome, err, cause error) {
 	if err == nil {
 		e.Resource, e.Removed = outcome.Resource, outcome.Removed
 	}
@@ -142,28 +143,31 @@ func conclude(e *store.Ending, op *core.Operation, outcome Outcome, err, cause e
 	}
 }
 
+// resumeHint tells the user how to proceed after an interrupted operation.
+const resumeHint = "Its progress is recorded: repeat the request to continue, or delete the resource"
+
 func canceledError() *core.Error {
-	return core.Errorf(core.CodeCanceled, "the operation was canceled on request. What it made so far is recorded: repeat the request to go on, or delete the resource")
+	return core.Errorf(core.CodeCanceled, "the operation was canceled on request. "+resumeHint)
 }
 
-// watchCancel ends the context when the end of the operation is asked for. A
-// signal may stand for something else, so the operation is read to be sure.
+// watchCancel cancels the context when cancellation of the operation is requested. Signals can be spurious, so
+// it reads the operation to confirm.
 func (p *Pool) watchCancel(ctx context.Context, op *core.Operation, cancel context.CancelCauseFunc) (stop func()) {
-	if p.o.Canceled == nil || p.o.Operation == nil {
+	if p.opts.Canceled == nil || p.opts.Operation == nil {
 		return func() {}
 	}
-	asked, stop := p.o.Canceled(op.ID)
+	requested, stop := p.opts.Canceled(op.ID)
 	go func() {
 		for {
 			select {
 			case <-ctx.Done():
 				return
-			case <-asked:
+			case <-requested:
 			}
 			for {
-				now, err := p.o.Operation(ctx, op.ID)
+				current, err := p.opts.Operation(ctx, op.ID)
 				if err == nil {
-					if !now.CancelRequested.IsZero() {
+					if !current.CancelRequested.IsZero() {
 						cancel(errCanceled)
 						return
 					}
@@ -178,75 +182,78 @@ func (p *Pool) watchCancel(ctx context.Context, op *core.Operation, cancel conte
 	return stop
 }
 
-// park waits for children without a slot. A store that is away leaves it to the
-// lease's end: then the controller runs once more and parks again.
+// park gives up the lease until the operation's children finish. If the store is unavailable, the lease
+// expires, and the controller runs and parks again.
 func (p *Pool) park(ctx context.Context, op *core.Operation, log func() *slog.Logger) {
-	err := p.o.Queue.Park(context.WithoutCancel(ctx), op.ID, op.Fence)
+	err := p.opts.Queue.Park(context.WithoutCancel(ctx), op.ID, op.Fence)
 	if err != nil && !core.IsCode(err, core.CodeFenced) {
-		log().Warn("the operation could not park; it is taken up again when its lease ends", "error", err.Error())
+		log().Warn("cannot park the operation; it will resume when its lease expires", "error", err.Error())
 	}
 }
 
 func deadlineError(op *core.Operation) *core.Error {
-	return core.Errorf(core.CodeCanceled, "the operation did not end within %s, its deadline. What it made so far is recorded: repeat the request to go on, or delete the resource", op.Deadline.Sub(op.Created).Round(time.Second))
+	return core.Errorf(core.CodeCanceled, "the operation did not finish within its deadline of %s. "+resumeHint,
+		op.Deadline.Sub(op.Created).Round(time.Second))
 }
 
-// call runs the controller once and turns a panic into an error. The value
-// of the panic may hold anything, so only the stack and its kind are logged.
-func (p *Pool) call(ctx context.Context, job *Job) (outcome Outcome, err error) {
+// runController runs the controller once and converts a panic to an error. The panic value may contain secrets,
+// so only its type and the stack are logged.
+func (p *Pool) runController(ctx context.Context, job *Job) (outcome Outcome, err error) {
 	defer func() {
 		r := recover()
 		if r == nil {
 			return
 		}
-		p.o.Log.Error("controller panicked", "operation", job.Operation.ID, "resource", job.Operation.ResourceID.String(),
+		p.opts.Log.Error("controller panicked", "operation", job.Operation.ID, "resource", job.Operation.ResourceID.String(),
 			"kind", fmt.Sprintf("%T", r), "stack", string(debug.Stack()))
-		err = core.Errorf(core.CodeInternal, "the controller of %s panicked, which is a defect of Radial; the server's log has its stack under operation %s", job.Operation.ResourceID.Type(), job.Operation.ID)
+		err = core.Errorf(core.CodeInternal, "the controller of %s panicked, which is a bug in Radial; "+
+			"see operation %s in the server's log for the stack trace", job.Operation.ResourceID.Type(), job.Operation.ID)
 	}()
-	return p.o.Controllers.Find(store.TypeOf(job.Operation.ResourceID), job.Operation.Verb).Run(ctx, job)
+	return p.opts.Controllers.Find(store.TypeOf(job.Operation.ResourceID), job.Operation.Verb).Run(ctx, job)
 }
 
-// end commits the end. A store that is away for a moment is asked again while
-// the lease lasts; after that the operation is another worker's.
-func (p *Pool) end(ctx context.Context, e store.Ending, op *core.Operation, log func() *slog.Logger) {
+// finish commits the result. While the store is unavailable, it retries until the lease is lost or the pool
+// shuts down.
+func (p *Pool) finish(ctx context.Context, e store.Ending, op *core.Operation, log func() *slog.Logger) {
 	if e.State != core.StateSucceeded {
-		log().Info("operation ended", "state", string(e.State), "code", string(e.Error.Code), "error", e.Error.Message)
+		log().Info("operation finished", "state", string(e.State), "code", string(e.Error.Code), "error", e.Error.Message)
 	}
 	backoff := core.Backoff{Initial: 5 * time.Millisecond, Max: time.Second}
 	for retry := 0; ; retry++ {
-		e.Now = p.o.Now()
-		// A shutdown does not take back what was done: the end is committed.
-		err := p.o.Queue.End(context.WithoutCancel(ctx), e)
-		if core.IsCode(err, store.Changed) && e.Resource != nil && p.o.Renew != nil && p.o.Renew(context.WithoutCancel(ctx), e.Resource) {
-			err = p.o.Queue.End(context.WithoutCancel(ctx), e)
+		e.Now = p.opts.Now()
+		// Completed work is committed even during a shutdown.
+		err := p.opts.Queue.End(context.WithoutCancel(ctx), e)
+		if core.IsCode(err, store.Changed) && e.Resource != nil && p.opts.Renew != nil && p.opts.Renew(context.WithoutCancel(ctx), e.Resource) {
+			err = p.opts.Queue.End(context.WithoutCancel(ctx), e)
 		}
 		switch {
 		case err == nil:
-			p.o.Metrics.Ended(*op, e.State, e.Now)
+			p.opts.Metrics.Ended(*op, e.State, e.Now)
 			return
 		case core.IsCode(err, core.CodeFenced):
-			p.o.Metrics.LeaseLost()
-			log().Warn("operation was taken over before it could end")
+			p.opts.Metrics.LeaseLost()
+			log().Warn("operation was taken over before it could finish")
 			return
 		case !core.IsCode(err, core.CodeUnavailable) && e.State == core.StateSucceeded:
-			log().Error("the end of an operation was not accepted", "error", err.Error())
+			log().Error("the store rejected the result of the operation", "error", err.Error())
 			e.State, e.Resource, e.Removed = core.StateFailed, nil, false
-			e.Error = core.Errorf(core.CodeInternal, "the work was done but its result could not be stored; the server's log has the reason under operation %s", op.ID)
+			e.Error = core.Errorf(core.CodeInternal,
+				"the operation completed but its result could not be stored; see operation %s in the server's log for the cause", op.ID)
 		case !core.IsCode(err, core.CodeUnavailable):
-			log().Error("the end of an operation was not accepted", "error", err.Error())
+			log().Error("the store rejected the result of the operation", "error", err.Error())
 			return
 		}
-		if errors.Is(context.Cause(ctx), errLeaseLost) || core.Sleep(p.running, backoff.Delay(retry)) != nil {
-			log().Warn("the end of an operation could not be stored; it is left to another worker", "error", err.Error())
+		if errors.Is(context.Cause(ctx), errLeaseLost) || core.Sleep(p.runCtx, backoff.Delay(retry)) != nil {
+			log().Warn("cannot store the result of the operation; leaving it to another worker", "error", err.Error())
 			return
 		}
 	}
 }
 
-// release gives the operation to whoever asks next.
-func (p *Pool) release(op *core.Operation, log func() *slog.Logger) {
-	if err := p.o.Queue.Release(context.Background(), op.ID, op.Fence); err != nil && !core.IsCode(err, core.CodeFenced) {
-		log().Warn("lease could not be given back; it ends by itself", "error", err.Error())
+// requeue returns the operation to the queue for any worker to lease.
+func (p *Pool) requeue(op *core.Operation, log func() *slog.Logger) {
+	if err := p.opts.Queue.Release(context.Background(), op.ID, op.Fence); err != nil && !core.IsCode(err, core.CodeFenced) {
+		log().Warn("cannot requeue the operation; it will resume when its lease expires", "error", err.Error())
 	}
 }
 
@@ -258,18 +265,18 @@ type lease struct {
 	expire  *time.Timer
 }
 
-// hold renews at a third of the lease, and ends the context when four fifths of
-// it have passed without a renewal.
-func (p *Pool) hold(op *core.Operation, cancel context.CancelCauseFunc) *lease {
+// keepAlive renews the lease after each third of its duration, and cancels the context when four fifths have
+// passed without a renewal.
+func (p *Pool) keepAlive(op *core.Operation, cancel context.CancelCauseFunc) *lease {
 	l := &lease{}
 	id, fence := op.ID, op.Fence
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.expire = time.AfterFunc(p.o.Lease*4/5, func() { cancel(errLeaseLost) })
-	l.renew = time.AfterFunc(p.o.Lease/3, func() {
-		begun := time.Now()
-		ctx, done := context.WithTimeout(context.Background(), p.o.Lease/3)
-		err := p.o.Queue.Renew(ctx, id, fence, p.o.Now().Add(p.o.Lease))
+	l.expire = time.AfterFunc(p.opts.Lease*4/5, func() { cancel(errLeaseLost) })
+	l.renew = time.AfterFunc(p.opts.Lease/3, func() {
+		started := time.Now()
+		ctx, done := context.WithTimeout(context.Background(), p.opts.Lease/3)
+		err := p.opts.Queue.Renew(ctx, id, fence, p.opts.Now().Add(p.opts.Lease))
 		done()
 		if core.IsCode(err, core.CodeFenced) || core.IsCode(err, core.CodeNotFound) {
 			cancel(errLeaseLost)
@@ -281,11 +288,11 @@ func (p *Pool) hold(op *core.Operation, cancel context.CancelCauseFunc) *lease {
 			return
 		}
 		if err != nil {
-			l.renew.Reset(p.o.Lease / 15)
+			l.renew.Reset(p.opts.Lease / 15)
 			return
 		}
-		l.expire.Reset(p.o.Lease*4/5 - time.Since(begun))
-		l.renew.Reset(p.o.Lease / 3)
+		l.expire.Reset(p.opts.Lease*4/5 - time.Since(started))
+		l.renew.Reset(p.opts.Lease / 3)
 	})
 	return l
 }

@@ -11,33 +11,31 @@ import (
 	"github.com/radial-project/radial/internal/store"
 )
 
-// Bounds of an operation's log: a controller that says the same for ever must
-// not fill the store.
+// These limits prevent a looping controller from filling the store with log messages.
 const (
-	maxMessages = 10000   // of one lease; a deployment says two of each resource
-	maxMessage  = 2 << 10 // bytes
-	gather      = 100 * time.Millisecond
+	maxMessages     = 10000   // per lease; a deployment logs two per resource
+	maxMessageBytes = 2 << 10 // bytes
+	flushDelay      = 100 * time.Millisecond
 )
 
-// messages gathers what a controller says, so that many lines are one write.
-type messages struct {
-	job  *Job
-	mu   sync.Mutex
-	said int
-	held []store.Message
-	next *time.Timer
+// messageBuffer batches a controller's log lines into few writes.
+type messageBuffer struct {
+	job     *Job
+	mu      sync.Mutex
+	count   int
+	pending []store.Message
+	timer   *time.Timer
 	// writing serialises writes, so that lines keep their order.
 	writing sync.Mutex
 }
 
-// Say adds a line to the operation's log, for people: what is being done. It must
-// hold no secret. It returns at once; the line is stored moments later, and
-// before the operation ends.
+// Log adds a human-readable progress message to the operation's log. The text must not contain secrets. Log
+// does not block; the message is stored shortly afterwards, and before the operation finishes.
 func (j *Job) Say(text string) {
 	l := &j.log
 	text = strings.ToValidUTF8(text, "�")
-	if len(text) > maxMessage {
-		cut := maxMessage
+	if len(text) > maxMessageBytes {
+		cut := maxMessageBytes
 		for cut > 0 && !utf8.RuneStart(text[cut]) {
 			cut--
 		}
@@ -45,16 +43,16 @@ func (j *Job) Say(text string) {
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.said++
+	l.count++
 	switch {
-	case l.said > maxMessages:
+	case l.count > maxMessages:
 		return
-	case l.said == maxMessages:
-		text = "(the log ends here: it is too long)"
+	case l.count == maxMessages:
+		text = "(log truncated: too many messages)"
 	}
-	l.held = append(l.held, store.Message{Time: j.pool.o.Now(), Text: text})
-	if l.next == nil {
-		l.next = time.AfterFunc(gather, func() {
+	l.pending = append(l.pending, store.Message{Time: j.pool.opts.Now(), Text: text})
+	if l.timer == nil {
+		l.timer = time.AfterFunc(flushDelay, func() {
 			ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
 			defer cancel()
 			l.flush(ctx)
@@ -62,29 +60,29 @@ func (j *Job) Say(text string) {
 	}
 }
 
-// flush stores what was said. Lines that the store does not take now are kept
-// for the next time; those of a worker that lost its lease are of no interest.
-func (l *messages) flush(ctx context.Context) {
+// flush stores the buffered lines. If that fails, it retains them for the next flush, unless the worker has
+// lost its lease.
+func (l *messageBuffer) flush(ctx context.Context) {
 	l.writing.Lock()
 	defer l.writing.Unlock()
 	l.mu.Lock()
-	held := l.held
-	l.held = nil
-	if l.next != nil {
-		l.next.Stop()
-		l.next = nil
+	pending := l.pending
+	l.pending = nil
+	if l.timer != nil {
+		l.timer.Stop()
+		l.timer = nil
 	}
 	l.mu.Unlock()
-	if len(held) == 0 {
+	if len(pending) == 0 {
 		return
 	}
 	op := l.job.Operation
-	err := l.job.pool.o.Queue.Append(context.WithoutCancel(ctx), op.ID, op.Fence, held)
+	err := l.job.pool.opts.Queue.Append(context.WithoutCancel(ctx), op.ID, op.Fence, pending)
 	if err == nil || core.IsCode(err, core.CodeFenced) {
 		return
 	}
-	l.job.pool.o.Log.Warn("the log of an operation could not be stored", "operation", op.ID, "error", err.Error())
+	l.job.pool.opts.Log.Warn("cannot store the operation's log", "operation", op.ID, "error", err.Error())
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.held = append(held, l.held...)
+	l.pending = append(pending, l.pending...)
 }

@@ -16,40 +16,41 @@ import (
 func TestOperationContinuesAfterDatabaseRestart(t *testing.T) {
 	t.Parallel()
 	database := pgtest.Start(t)
-	b := &bundle{t: t, feed: changefeed.New(), log: &lines{}}
-	s, err := postgres.Open(t.Context(), database.Database(t), postgres.Options{Listener: b.feed.Publish})
+	f := &fixture{t: t, feed: changefeed.New(), log: &syncBuffer{}}
+	s, err := postgres.Open(t.Context(), database.Database(t), postgres.Options{Listener: f.feed.Publish})
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = s.Close() })
-	b.s = s
+	f.s = s
 	for _, scope := range []core.ID{{Plane: testGroup.Plane}, testGroup} {
 		if _, err := s.Accept(t.Context(), store.Write{Resource: core.Resource{ID: scope}}); err != nil {
 			t.Fatal(err)
 		}
 	}
 	step := make(chan error)
-	b.pool(worker.Options{Reader: s, Lease: time.Hour}, worker.ControllerFunc(func(ctx context.Context, job *worker.Job) (worker.Outcome, error) {
-		if len(job.Outputs) == 1 { // The second run sees what the first recorded.
-			return worker.Outcome{}, nil
-		}
-		step <- job.SaveOutputs(ctx, []core.Output{{ID: testGroup.Resource("A.B/parts", "p"), State: core.OutputPlanned}}, nil)
-		<-step
-		_, _, err := s.Get(ctx, testGroup)
-		step <- err
-		return worker.Outcome{Failure: core.Errorf(core.CodeRecipeDeployment, "reworded: %v", err)}, nil
-	}))
-	id := b.put("A.B/things", "a", time.Hour)
+	f.startPool(worker.Options{Reader: s, Lease: time.Hour},
+		worker.ControllerFunc(func(ctx context.Context, job *worker.Job) (worker.Outcome, error) {
+			if len(job.Outputs) == 1 { // The second run sees what the first recorded.
+				return worker.Outcome{}, nil
+			}
+			step <- job.SaveOutputs(ctx, []core.Output{{ID: testGroup.Resource("A.B/parts", "p"), State: core.OutputPlanned}}, nil)
+			<-step
+			_, _, err := s.Get(ctx, testGroup)
+			step <- err
+			return worker.Outcome{Failure: core.Errorf(core.CodeRecipeDeployment, "reworded: %v", err)}, nil
+		}))
+	id := f.put("A.B/things", "a", time.Hour)
 	if err := <-step; err != nil {
 		t.Error(err)
 	}
 	database.Stop(t)
 	step <- nil
 	if <-step == nil {
-		t.Error("the stopped database answered")
+		t.Error("Get on the stopped database succeeded, want an error")
 	}
 	database.Restart(t)
-	if op := b.ended(id); op.State != core.StateSucceeded || op.Attempts != 1 {
+	if op := f.await(id); op.State != core.StateSucceeded || op.Attempts != 1 {
 		t.Errorf("the operation is %s after %d attempts (%v), want Succeeded after one", op.State, op.Attempts, op.Error)
 	}
 }

@@ -12,70 +12,68 @@ import (
 	"github.com/radial-project/radial/internal/store"
 )
 
-// Defaults of Options.
+// Defaults for Options.
 const (
 	DefaultConcurrency = 32
 	DefaultLease       = 15 * time.Second
-	DefaultAttempts    = 100
-	DefaultIsolation   = 10 * time.Second
+	defaultAttempts    = 100
+	defaultIsolation   = 10 * time.Second
 )
 
-// minPause is the first pause after the store gave an error.
-const minPause = 10 * time.Millisecond
+// initialRetryDelay is the first delay after a store error.
+const initialRetryDelay = 10 * time.Millisecond
 
-// Options of a Pool. Queue, Controllers and Work are required.
+// Options configures a Pool. Queue, Controllers and Work are required.
 type Options struct {
 	Queue       store.Queue
 	Controllers *Registry
 	// Reader reloads a job that an outage of the store interrupted. Without it such
 	// a job fails.
 	Reader store.Reader
-	// Work is signalled when an operation may be leased; one signal may stand
-	// for many.
+	// Work is signalled when an operation may be available to lease. Signals may be coalesced.
 	Work <-chan struct{}
-	// Canceled signals when the end of an operation was asked for, Operation reads
-	// it then. Without them only a cancellation from before the lease is seen.
-	Canceled  func(operation string) (asked <-chan struct{}, stop func())
+	// Canceled signals a cancellation request, and Operation reads the operation to confirm it. Without them,
+	// only cancellations requested before the lease take effect.
+	Canceled  func(operation string) (requested <-chan struct{}, stop func())
 	Operation func(ctx context.Context, id string) (core.Operation, error)
 	// Worker names this pool in leases.
 	Worker string
-	// Concurrency bounds the operations that run at a time. One that only waits
-	// ([core.Wait]) does not count.
+	// Concurrency limits the number of running operations. Operations that only wait ([core.Wait]) do not
+	// count.
 	Concurrency int
-	// Lease is how long an operation stays ours without a renewal. A killed
-	// worker's operations are taken over that much later.
+	// Lease is how long a lease lasts without renewal. The operations of a killed worker are taken over after
+	// this time.
 	Lease time.Duration
-	// Attempts bounds how often an operation is begun. It is the last resort
-	// against one that kills its process in a way that isolation does not detect.
+	// Attempts limits how often an operation is started. It is the last resort against an operation that kills
+	// its process in a way that isolation does not detect.
 	Attempts int
-	// Isolation bounds how long all other operations are held back so that one
-	// whose worker died twice can run alone.
+	// Isolation limits how long all other operations are delayed so that one whose worker died twice can run
+	// alone.
 	Isolation time.Duration
-	// Renew, when not nil, is given the resource of an end that the store
-	// refused because it had changed, and says by true that it seals it with
-	// keys that are in use now.
+	// Renew, if not nil, is called when the store rejects an operation's result with store.Changed. It reports
+	// whether it resealed the resource with the current keyset, in which case the write is retried.
 	Renew func(context.Context, *core.Resource) bool
 	Log   *slog.Logger
-	// Metrics counts; nil counts nothing.
+	// Metrics may be nil.
 	Metrics *telemetry.Metrics
 	Now     func() time.Time
 }
 
-// Pool is the workers of one process.
+// Pool runs the workers of one process.
 type Pool struct {
-	o         Options
+	opts      Options
 	scheduler *scheduler
 	jobs      sync.WaitGroup
-	// running is the context of Run.
-	running context.Context
-	// checked is when the store was last asked for leases of others.
-	checked time.Time
+	// runCtx is the context of Run.
+	runCtx context.Context
+	// lastLeaseCheck is when the store was last queried for expiring leases.
+	lastLeaseCheck time.Time
 	// working is true during Run. leasingSince is the start of the current call of Lease, or nil.
 	working      atomic.Bool
 	leasingSince atomic.Pointer[time.Time]
 }
 
-// New returns a pool that works once Run is called.
+// New returns a Pool. Call Run to start it.
 func New(o Options) *Pool {
 	if o.Concurrency <= 0 {
 		o.Concurrency = DefaultConcurrency
@@ -84,10 +82,10 @@ func New(o Options) *Pool {
 		o.Lease = DefaultLease
 	}
 	if o.Attempts <= 0 {
-		o.Attempts = DefaultAttempts
+		o.Attempts = defaultAttempts
 	}
 	if o.Isolation <= 0 {
-		o.Isolation = DefaultIsolation
+		o.Isolation = defaultIsolation
 	}
 	if o.Log == nil {
 		o.Log = slog.New(slog.DiscardHandler)
@@ -95,15 +93,14 @@ func New(o Options) *Pool {
 	if o.Now == nil {
 		o.Now = time.Now
 	}
-	return &Pool{o: o, scheduler: newScheduler(o)}
+	return &Pool{opts: o, scheduler: newScheduler(o)}
 }
 
-// Run leases and works until ctx ends. Then it takes nothing more, tells its
-// controllers to stop, gives back the leases of those that did not end, and
-// returns when all have returned. Call it once.
+// Run leases and processes operations until ctx is done. It then cancels the controllers, requeues unfinished
+// operations, and returns when all controllers have returned. Call it only once.
 func (p *Pool) Run(ctx context.Context) {
-	p.running = ctx
-	p.o.Metrics.Workers(p.o.Concurrency)
+	p.runCtx = ctx
+	p.opts.Metrics.Workers(p.opts.Concurrency)
 	p.working.Store(true)
 	defer p.working.Store(false)
 	jobs, cancel := context.WithCancelCause(context.WithoutCancel(ctx))
@@ -111,15 +108,15 @@ func (p *Pool) Run(ctx context.Context) {
 		cancel(errShutdown)
 		p.jobs.Wait()
 	}()
-	wake := time.NewTimer(0) // what an earlier process left
+	wake := time.NewTimer(0) // Start with the operations that an earlier process left.
 	defer wake.Stop()
-	backoff, failures := core.Backoff{Initial: minPause, Max: 5 * time.Second}, 0
+	backoff, failures := core.Backoff{Initial: initialRetryDelay, Max: 5 * time.Second}, 0
 	var changed <-chan struct{} // nil unless a quota may have left work in the store
 	for {
 		select {
 		case <-ctx.Done():
 			return
-		case <-p.o.Work:
+		case <-p.opts.Work:
 		case <-wake.C:
 		case <-changed:
 		}
@@ -127,21 +124,21 @@ func (p *Pool) Run(ctx context.Context) {
 		if changed = nil; limited {
 			changed = p.scheduler.changed
 		}
-		var again time.Duration
+		var nextCheck time.Duration
 		if err == nil {
-			again, err = p.lookAgain(ctx)
+			nextCheck, err = p.nextLeaseCheck(ctx)
 		}
 		switch {
 		case ctx.Err() != nil:
 			return
 		case err != nil:
-			pause := backoff.Delay(failures)
-			p.o.Log.Warn("the store gives no work", "error", store.Explain(err).Error(), "again", pause)
-			wake.Reset(pause)
+			delay := backoff.Delay(failures)
+			p.opts.Log.Warn("cannot lease operations from the store", "error", store.Explain(err).Error(), "again", delay)
+			wake.Reset(delay)
 			failures++
-		case again > 0:
+		case nextCheck > 0:
 			failures = 0
-			wake.Reset(again)
+			wake.Reset(nextCheck)
 		default:
 			failures = 0
 			wake.Stop()
@@ -149,31 +146,30 @@ func (p *Pool) Run(ctx context.Context) {
 	}
 }
 
-// lookAgain says after what time to look for operations whose worker died, 0
-// when there is nothing to wait for. It asks the store twice a lease at most:
-// a lease that began since ends later than that.
-func (p *Pool) lookAgain(ctx context.Context) (time.Duration, error) {
-	now := p.o.Now()
-	if due := p.checked.Add(p.o.Lease / 2); now.Before(due) {
+// nextLeaseCheck returns the delay until the next check for expired leases, or 0 if none is needed. It queries
+// the store at most twice per lease duration, because a lease acquired in between cannot expire sooner.
+func (p *Pool) nextLeaseCheck(ctx context.Context) (time.Duration, error) {
+	now := p.opts.Now()
+	if due := p.lastLeaseCheck.Add(p.opts.Lease / 2); now.Before(due) {
 		return due.Sub(now), nil
 	}
-	n, next, err := p.o.Queue.Pending(ctx)
+	n, next, err := p.opts.Queue.Pending(ctx)
 	if err != nil || n == 0 {
 		return 0, err
 	}
-	p.checked = now
+	p.lastLeaseCheck = now
 	if next.IsZero() {
-		return 0, nil // parked, or leased by us within this moment: a signal follows
+		return 0, nil // The operations are parked or about to be leased, so a signal will follow.
 	}
-	return max(next.Sub(now), p.o.Lease/20), nil
+	return max(next.Sub(now), p.opts.Lease/20), nil
 }
 
 // drain leases and starts operations until it gets no more. It reports whether a
 // tenant's quota may have been the reason.
 func (p *Pool) drain(ctx, jobs context.Context) (limited bool, err error) {
 	for {
-		ask := p.scheduler.demand()
-		if ask.Max == 0 {
+		req := p.scheduler.demand()
+		if req.Max == 0 {
 			select {
 			case <-p.scheduler.changed:
 				continue
@@ -181,10 +177,10 @@ func (p *Pool) drain(ctx, jobs context.Context) (limited bool, err error) {
 				return false, ctx.Err()
 			}
 		}
-		now := p.o.Now()
-		ask.Worker, ask.Now, ask.Until = p.o.Worker, now, now.Add(p.o.Lease)
+		now := p.opts.Now()
+		req.Worker, req.Now, req.Until = p.opts.Worker, now, now.Add(p.opts.Lease)
 		p.leasingSince.Store(&now)
-		leased, err := p.o.Queue.Lease(ctx, ask)
+		leased, err := p.opts.Queue.Lease(ctx, req)
 		p.leasingSince.Store(nil)
 		if err != nil {
 			return false, err
@@ -194,15 +190,15 @@ func (p *Pool) drain(ctx, jobs context.Context) (limited bool, err error) {
 			job.activity = p.admit(&job.Operation)
 			p.jobs.Go(func() { p.run(jobs, job) })
 		}
-		if len(leased) < ask.Max {
-			return reachedQuota(ask, leased), nil
+		if len(leased) < req.Max {
+			return reachedQuota(req, leased), nil
 		}
 	}
 }
 
 // reachedQuota reports whether any tenant got all that a lease allowed it.
-func reachedQuota(ask store.Lease, leased []store.Leased) bool {
-	for _, q := range ask.Quotas {
+func reachedQuota(req store.Lease, leased []store.Leased) bool {
+	for _, q := range req.Quotas {
 		if q.Max == 0 || q.ChildrenOnly {
 			return true
 		}
@@ -210,7 +206,7 @@ func reachedQuota(ask store.Lease, leased []store.Leased) bool {
 	taken := map[string]int{}
 	for i := range leased {
 		tenant := leased[i].Operation.Tenant
-		if taken[tenant]++; taken[tenant] >= ask.QuotaOf(tenant).Max {
+		if taken[tenant]++; taken[tenant] >= req.QuotaOf(tenant).Max {
 			return true
 		}
 	}

@@ -22,27 +22,27 @@ import (
 	"github.com/radial-project/radial/internal/store/sqlite"
 )
 
-// bundle is a store with what workers need, of one test.
-type bundle struct {
+// fixture contains the store and other dependencies of one test's workers.
+type fixture struct {
 	t    *testing.T
 	s    store.Store
 	feed *changefeed.Broker
-	log  *lines
+	log  *syncBuffer
 }
 
-// lines is a log that is read while it is written.
-type lines struct {
+// syncBuffer is a log buffer that is safe for concurrent use.
+type syncBuffer struct {
 	mu  sync.Mutex
 	buf bytes.Buffer
 }
 
-func (l *lines) Write(p []byte) (int, error) {
+func (l *syncBuffer) Write(p []byte) (int, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.buf.Write(p)
 }
 
-func (l *lines) String() string {
+func (l *syncBuffer) String() string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.buf.String()
@@ -50,58 +50,59 @@ func (l *lines) String() string {
 
 var testGroup = core.GroupID("g")
 
-func newBundle(t *testing.T) *bundle {
+func newFixture(t *testing.T) *fixture {
 	t.Helper()
-	b := &bundle{t: t, feed: changefeed.New(), log: &lines{}}
+	f := &fixture{t: t, feed: changefeed.New(), log: &syncBuffer{}}
 	var err error
-	if b.s, err = sqlite.Open(t.Context(), filepath.Join(t.TempDir(), "s.db"), sqlite.Options{Listener: b.feed.Publish}); err != nil {
+	if f.s, err = sqlite.Open(t.Context(), filepath.Join(t.TempDir(), "s.db"), sqlite.Options{Listener: f.feed.Publish}); err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { _ = b.s.Close() })
+	t.Cleanup(func() { _ = f.s.Close() })
 	for _, scope := range []core.ID{{Plane: testGroup.Plane}, testGroup} {
-		if _, err := b.s.Accept(t.Context(), store.Write{Resource: core.Resource{ID: scope, Properties: []byte("{}")}, Now: time.Now()}); err != nil {
+		_, err := f.s.Accept(t.Context(), store.Write{Resource: core.Resource{ID: scope, Properties: []byte("{}")}, Now: time.Now()})
+		if err != nil {
 			t.Fatal(err)
 		}
 	}
-	return b
+	return f
 }
 
 // put accepts the operation of a resource and returns its id.
-func (b *bundle) put(resourceType, name string, deadline time.Duration) string {
-	b.t.Helper()
+func (f *fixture) put(resourceType, name string, deadline time.Duration) string {
+	f.t.Helper()
 	id := testGroup.Resource(resourceType, name)
 	op := &core.Operation{
 		ID: uuid.NewString(), ResourceID: id, Verb: core.VerbPut, State: core.StateAccepted, Group: testGroup.Key(),
 		Created: time.Now(), Deadline: time.Now().Add(deadline),
 	}
-	_, err := b.s.Accept(b.t.Context(), store.Write{
+	_, err := f.s.Accept(f.t.Context(), store.Write{
 		Resource: core.Resource{ID: id, Properties: []byte("{}"), State: core.StateAccepted}, Operation: op, Now: time.Now(),
 	})
 	if err != nil {
-		b.t.Fatal(err)
+		f.t.Fatal(err)
 	}
 	return op.ID
 }
 
-// ended waits for the end of an operation.
-func (b *bundle) ended(id string) core.Operation {
-	b.t.Helper()
-	ctx, cancel := context.WithTimeout(b.t.Context(), 20*time.Second)
+// await waits for an operation to finish and returns it.
+func (f *fixture) await(id string) core.Operation {
+	f.t.Helper()
+	ctx, cancel := context.WithTimeout(f.t.Context(), 20*time.Second)
 	defer cancel()
-	if err := b.feed.WaitOperation(ctx, id); err != nil {
-		b.t.Fatalf("operation %s did not end: %v", id, err)
+	if err := f.feed.WaitOperation(ctx, id); err != nil {
+		f.t.Fatalf("operation %s did not finish: %v", id, err)
 	}
-	op, err := b.s.Operation(ctx, id)
+	op, err := f.s.Operation(ctx, id)
 	if err != nil {
-		b.t.Fatal(err)
+		f.t.Fatal(err)
 	}
 	return op
 }
 
-// pool runs workers until the returned function is called or the test ends.
-func (b *bundle) pool(o worker.Options, fallback worker.Controller) (stop func()) {
+// startPool runs workers until the returned function is called or the test ends.
+func (f *fixture) startPool(o worker.Options, fallback worker.Controller) (stop func()) {
 	if o.Queue == nil {
-		o.Queue = b.s
+		o.Queue = f.s
 	}
 	if o.Controllers == nil {
 		o.Controllers = worker.NewRegistry(fallback)
@@ -109,17 +110,17 @@ func (b *bundle) pool(o worker.Options, fallback worker.Controller) (stop func()
 	if o.Worker == "" {
 		o.Worker = "w"
 	}
-	o.Work = b.feed.Work()
-	o.Log = slog.New(slog.NewTextHandler(b.log, nil))
+	o.Work = f.feed.Work()
+	o.Log = slog.New(slog.NewTextHandler(f.log, nil))
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan struct{})
 	go func() { worker.New(o).Run(ctx); close(done) }()
 	stop = func() { cancel(); <-done }
-	b.t.Cleanup(stop)
+	f.t.Cleanup(stop)
 	return stop
 }
 
-func TestRegistry(t *testing.T) {
+func TestRegistryFindsControllerByTypeAndVerb(t *testing.T) {
 	t.Parallel()
 	named := func(name string) worker.Controller {
 		return worker.ControllerFunc(func(context.Context, *worker.Job) (worker.Outcome, error) {
@@ -144,16 +145,16 @@ func TestRegistry(t *testing.T) {
 	}
 }
 
-func TestEndings(t *testing.T) {
+func TestControllerResultDeterminesFinalState(t *testing.T) {
 	t.Parallel()
-	b := newBundle(t)
-	b.pool(worker.Options{}, worker.ControllerFunc(func(ctx context.Context, job *worker.Job) (worker.Outcome, error) {
+	f := newFixture(t)
+	f.startPool(worker.Options{}, worker.ControllerFunc(func(ctx context.Context, job *worker.Job) (worker.Outcome, error) {
 		switch job.Operation.ResourceID.Name() {
 		case "good":
 			return worker.Outcome{}, nil
 		case "error":
 			return worker.Outcome{}, core.Errorf(core.CodeRecipeDeployment, "no quota").WithTarget("db")
-		case "kept":
+		case "partial":
 			r := job.Resource
 			r.Status = []byte(`{"recipeStatus":"executionError"}`)
 			return worker.Outcome{Resource: &r, Failure: core.Errorf(core.CodeRecipeDeployment, "half way")}, nil
@@ -174,15 +175,15 @@ func TestEndings(t *testing.T) {
 	}{
 		{"good", time.Hour, core.StateSucceeded, "", ""},
 		{"error", time.Hour, core.StateFailed, core.CodeRecipeDeployment, "no quota"},
-		{"kept", time.Hour, core.StateFailed, core.CodeRecipeDeployment, "half way"},
-		{"panic", time.Hour, core.StateFailed, core.CodeInternal, "defect"},
+		{"partial", time.Hour, core.StateFailed, core.CodeRecipeDeployment, "half way"},
+		{"panic", time.Hour, core.StateFailed, core.CodeInternal, "a bug in Radial"},
 		{"slow", 50 * time.Millisecond, core.StateCanceled, core.CodeCanceled, "deadline"},
 		{"late", -time.Second, core.StateCanceled, core.CodeCanceled, "deadline"},
 	} {
-		op := b.ended(b.put("Test.Things/t", c.name, c.deadline))
-		r, live, err := b.s.Get(t.Context(), op.ResourceID)
+		op := f.await(f.put("Test.Things/t", c.name, c.deadline))
+		r, live, err := f.s.Get(t.Context(), op.ResourceID)
 		if err != nil || live != nil {
-			t.Fatalf("%s: %v, operation still live: %v", c.name, err, live)
+			t.Fatalf("%s: Get returned error %v and active operation %v, want neither", c.name, err, live)
 		}
 		if op.State != c.state || r.State != c.state {
 			t.Errorf("%s: operation %s, resource %s, want %s", c.name, op.State, r.State, c.state)
@@ -190,23 +191,24 @@ func TestEndings(t *testing.T) {
 		if c.code == "" {
 			continue
 		}
-		if op.Error == nil || op.Error.Code != c.code || !strings.Contains(op.Error.Message, c.message) || strings.Contains(op.Error.Message, "needle") {
-			t.Errorf("%s: the error is %+v", c.name, op.Error)
+		if op.Error == nil || op.Error.Code != c.code || !strings.Contains(op.Error.Message, c.message) ||
+			strings.Contains(op.Error.Message, "needle") {
+			t.Errorf("%s: error = %+v, want %s containing %q and no panic value", c.name, op.Error, c.code, c.message)
 		}
-		if c.name == "kept" && !strings.Contains(string(r.Status), "executionError") {
-			t.Errorf("what a failed run has to remember is %s", r.Status)
+		if c.name == "partial" && !strings.Contains(string(r.Status), "executionError") {
+			t.Errorf("status after a failed run = %s, want executionError", r.Status)
 		}
 	}
-	if log := b.log.String(); strings.Contains(log, "needle") || !strings.Contains(log, "pool_test.go") {
-		t.Errorf("the log must hold the panic's stack and not its value:\n%s", log)
+	if log := f.log.String(); strings.Contains(log, "needle") || !strings.Contains(log, "pool_test.go") {
+		t.Errorf("the log must contain the panic's stack and not its value:\n%s", log)
 	}
 }
 
-func TestConcurrency(t *testing.T) {
+func TestPoolRespectsConcurrencyLimit(t *testing.T) {
 	t.Parallel()
-	b := newBundle(t)
+	f := newFixture(t)
 	var now, peak atomic.Int64
-	b.pool(worker.Options{Concurrency: 3}, worker.ControllerFunc(func(context.Context, *worker.Job) (worker.Outcome, error) {
+	f.startPool(worker.Options{Concurrency: 3}, worker.ControllerFunc(func(context.Context, *worker.Job) (worker.Outcome, error) {
 		n := now.Add(1)
 		for {
 			p := peak.Load()
@@ -214,155 +216,158 @@ func TestConcurrency(t *testing.T) {
 				break
 			}
 		}
-		time.Sleep(time.Millisecond) // the work
+		time.Sleep(time.Millisecond) // Simulate work.
 		now.Add(-1)
 		return worker.Outcome{}, nil
 	}))
 	var ids []string
 	for i := range 60 {
-		ids = append(ids, b.put("Test.Things/t", fmt.Sprint(i), time.Hour))
+		ids = append(ids, f.put("Test.Things/t", fmt.Sprint(i), time.Hour))
 	}
 	for _, id := range ids {
-		if op := b.ended(id); op.State != core.StateSucceeded {
-			t.Errorf("ended as %s", op.State)
+		if op := f.await(id); op.State != core.StateSucceeded {
+			t.Errorf("state = %s, want Succeeded", op.State)
 		}
 	}
 	if p := peak.Load(); p > 3 || p < 2 {
-		t.Errorf("%d operations ran at a time, want 3 at most and some side by side", p)
+		t.Errorf("peak concurrency = %d, want 2 or 3", p)
 	}
 }
 
-func TestShutdown(t *testing.T) {
+func TestShutdownRequeuesRunningOperations(t *testing.T) {
 	t.Parallel()
-	b := newBundle(t)
+	f := newFixture(t)
 	running := make(chan struct{})
-	stop := b.pool(worker.Options{Worker: "first", Lease: time.Hour}, worker.ControllerFunc(func(ctx context.Context, _ *worker.Job) (worker.Outcome, error) {
-		close(running)
-		<-ctx.Done()
-		return worker.Outcome{}, ctx.Err()
-	}))
-	id := b.put("Test.Things/t", "a", time.Hour)
+	stop := f.startPool(worker.Options{Worker: "first", Lease: time.Hour},
+		worker.ControllerFunc(func(ctx context.Context, _ *worker.Job) (worker.Outcome, error) {
+			close(running)
+			<-ctx.Done()
+			return worker.Outcome{}, ctx.Err()
+		}))
+	id := f.put("Test.Things/t", "a", time.Hour)
 	<-running
 	stop()
-	if op, err := b.s.Operation(t.Context(), id); err != nil || op.State.Terminal() {
-		t.Fatalf("after the shutdown the operation is %s, %v", op.State, err)
+	if op, err := f.s.Operation(t.Context(), id); err != nil || op.State.Terminal() {
+		t.Fatalf("after the shutdown the operation is %s (%v), want it unfinished", op.State, err)
 	}
-	// Its lease of an hour was given back: the next worker has it at once.
-	b.pool(worker.Options{Worker: "second"}, worker.ControllerFunc(func(_ context.Context, job *worker.Job) (worker.Outcome, error) {
+	// The operation was requeued, so the next worker does not wait for the one-hour lease.
+	f.startPool(worker.Options{Worker: "second"}, worker.ControllerFunc(func(_ context.Context, job *worker.Job) (worker.Outcome, error) {
 		if job.Operation.Worker != "second" || job.Operation.Fence != 2 {
-			t.Errorf("leased by %s under fence %d", job.Operation.Worker, job.Operation.Fence)
+			t.Errorf("leased by %s with fence %d, want second and 2", job.Operation.Worker, job.Operation.Fence)
 		}
 		return worker.Outcome{}, nil
 	}))
-	if op := b.ended(id); op.State != core.StateSucceeded {
-		t.Errorf("ended as %s", op.State)
+	if op := f.await(id); op.State != core.StateSucceeded {
+		t.Errorf("state = %s, want Succeeded", op.State)
 	}
 }
 
-// cut is a queue whose leases can no longer be renewed, and whose end can be
-// refused for a while.
-type cut struct {
+// faultyQueue fails renewals unless allowRenew is set, and fails the first endFailures calls of End.
+type faultyQueue struct {
 	store.Queue
-	renew atomic.Bool
-	ends  atomic.Int64
+	allowRenew  atomic.Bool
+	endFailures atomic.Int64
 }
 
-func (c *cut) Renew(ctx context.Context, op string, fence int64, until time.Time) error {
-	if c.renew.Load() {
+func (c *faultyQueue) Renew(ctx context.Context, op string, fence int64, until time.Time) error {
+	if c.allowRenew.Load() {
 		return c.Queue.Renew(ctx, op, fence, until)
 	}
 	return core.Errorf(core.CodeUnavailable, "the store cannot be reached")
 }
 
-func (c *cut) End(ctx context.Context, e store.Ending) error {
-	if c.ends.Add(-1) >= 0 {
+func (c *faultyQueue) End(ctx context.Context, e store.Ending) error {
+	if c.endFailures.Add(-1) >= 0 {
 		return core.Errorf(core.CodeUnavailable, "the store cannot be reached")
 	}
 	return c.Queue.End(ctx, e)
 }
 
-func TestTakeover(t *testing.T) {
+func TestExpiredLeaseIsTakenOverAndFenced(t *testing.T) {
 	t.Parallel()
-	b := newBundle(t)
+	f := newFixture(t)
 	const lease = 600 * time.Millisecond
-	begun, over, late := make(chan time.Time, 1), make(chan time.Time, 1), make(chan error, 1)
+	started, canceled, late := make(chan time.Time, 1), make(chan time.Time, 1), make(chan error, 1)
 	release := make(chan struct{})
-	b.pool(worker.Options{Queue: &cut{Queue: b.s}, Worker: "cut off", Lease: lease, Concurrency: 1}, worker.ControllerFunc(func(ctx context.Context, job *worker.Job) (worker.Outcome, error) {
-		begun <- time.Now()
-		<-ctx.Done()
-		over <- time.Now()
-		<-release // it goes on all the same, as outside calls may
-		late <- job.SaveOutputs(context.WithoutCancel(ctx), []core.Output{{ID: core.KubernetesID("local", "n", "", "Secret", "late")}}, nil)
-		return worker.Outcome{}, nil
-	}))
-	id := b.put("Test.Things/t", "a", time.Hour)
-	start := <-begun
-	if held := (<-over).Sub(start); held >= lease || held < lease/2 {
-		t.Errorf("the context of a lease of %s ended after %s", lease, held)
+	f.startPool(worker.Options{Queue: &faultyQueue{Queue: f.s}, Worker: "disconnected", Lease: lease, Concurrency: 1},
+		worker.ControllerFunc(func(ctx context.Context, job *worker.Job) (worker.Outcome, error) {
+			started <- time.Now()
+			<-ctx.Done()
+			canceled <- time.Now()
+			<-release // Ignore the cancellation, as an external call may.
+			late <- job.SaveOutputs(context.WithoutCancel(ctx), []core.Output{{ID: core.KubernetesID("local", "n", "", "Secret", "late")}}, nil)
+			return worker.Outcome{}, nil
+		}))
+	id := f.put("Test.Things/t", "a", time.Hour)
+	start := <-started
+	if held := (<-canceled).Sub(start); held >= lease || held < lease/2 {
+		t.Errorf("with a lease of %s the context was canceled after %s, want it in the lease's second half", lease, held)
 	}
 	taken := make(chan int64, 1)
-	b.pool(worker.Options{Worker: "healthy", Lease: lease}, worker.ControllerFunc(func(_ context.Context, job *worker.Job) (worker.Outcome, error) {
-		taken <- job.Operation.Fence
-		close(release)
-		if err := <-late; !core.IsCode(err, core.CodeFenced) {
-			t.Errorf("the worker that lost its lease could record an output: %v", err)
-		}
-		return worker.Outcome{}, nil
-	}))
+	f.startPool(worker.Options{Worker: "healthy", Lease: lease},
+		worker.ControllerFunc(func(_ context.Context, job *worker.Job) (worker.Outcome, error) {
+			taken <- job.Operation.Fence
+			close(release)
+			if err := <-late; !core.IsCode(err, core.CodeFenced) {
+				t.Errorf("SaveOutputs with a lost lease = %v, want OperationFenced", err)
+			}
+			return worker.Outcome{}, nil
+		}))
 	select {
 	case fence := <-taken:
 		if fence != 2 {
-			t.Errorf("taken over under fence %d", fence)
+			t.Errorf("fence after the takeover = %d, want 2", fence)
 		}
 	case <-time.After(10 * time.Second):
-		t.Fatal("nobody took the operation over")
+		t.Fatal("no worker took over the operation")
 	}
-	op := b.ended(id)
+	op := f.await(id)
 	if op.State != core.StateSucceeded || op.Worker != "healthy" || op.Attempts != 2 {
-		t.Errorf("ended as %s by %s after %d attempts", op.State, op.Worker, op.Attempts)
+		t.Errorf("finished as %s by %s after %d attempts, want Succeeded by healthy after 2", op.State, op.Worker, op.Attempts)
 	}
 }
 
-func TestRenewal(t *testing.T) {
+func TestLongOperationRenewsLeaseAndRetriesCommit(t *testing.T) {
 	t.Parallel()
-	b := newBundle(t)
+	f := newFixture(t)
 	const lease = 300 * time.Millisecond
-	q := &cut{Queue: b.s}
-	q.renew.Store(true)
-	q.ends.Store(3)
-	b.pool(worker.Options{Queue: q, Lease: lease}, worker.ControllerFunc(func(ctx context.Context, _ *worker.Job) (worker.Outcome, error) {
-		select {
-		case <-ctx.Done():
-			return worker.Outcome{}, ctx.Err()
-		case <-time.After(3 * lease): // work that outlives its first lease
-			return worker.Outcome{}, nil
-		}
-	}))
-	op := b.ended(b.put("Test.Things/t", "long", time.Hour))
+	q := &faultyQueue{Queue: f.s}
+	q.allowRenew.Store(true)
+	q.endFailures.Store(3)
+	f.startPool(worker.Options{Queue: q, Lease: lease},
+		worker.ControllerFunc(func(ctx context.Context, _ *worker.Job) (worker.Outcome, error) {
+			select {
+			case <-ctx.Done():
+				return worker.Outcome{}, ctx.Err()
+			case <-time.After(3 * lease): // The work outlasts its first lease.
+				return worker.Outcome{}, nil
+			}
+		}))
+	op := f.await(f.put("Test.Things/t", "long", time.Hour))
 	if op.State != core.StateSucceeded || op.Attempts != 1 {
-		t.Errorf("ended as %s after %d attempts: %+v", op.State, op.Attempts, op.Error)
+		t.Errorf("finished as %s after %d attempts (%+v), want Succeeded after 1", op.State, op.Attempts, op.Error)
 	}
 }
 
-// An operation that takes its process along each time ends.
-func TestAttempts(t *testing.T) {
+// An operation that kills its process on every attempt eventually fails.
+func TestOperationFailsAfterTooManyAttempts(t *testing.T) {
 	t.Parallel()
-	b := newBundle(t)
-	id := b.put("Test.Things/t", "poison", time.Hour)
-	for i := range 2 { // two workers that died holding it
+	f := newFixture(t)
+	id := f.put("Test.Things/t", "poison", time.Hour)
+	for i := range 2 { // Two workers die with the lease.
 		past := time.Now().Add(-time.Minute)
-		leased, err := b.s.Lease(t.Context(), store.Lease{Worker: fmt.Sprint("dead ", i), Max: 1, Now: time.Now(), Until: past})
+		leased, err := f.s.Lease(t.Context(), store.Lease{Worker: fmt.Sprint("dead ", i), Max: 1, Now: time.Now(), Until: past})
 		if err != nil || len(leased) != 1 {
-			t.Fatalf("%v, %d leased", err, len(leased))
+			t.Fatalf("Lease returned error %v and %d operations, want one operation", err, len(leased))
 		}
 	}
 	ran := false
-	b.pool(worker.Options{Attempts: 2}, worker.ControllerFunc(func(context.Context, *worker.Job) (worker.Outcome, error) {
+	f.startPool(worker.Options{Attempts: 2}, worker.ControllerFunc(func(context.Context, *worker.Job) (worker.Outcome, error) {
 		ran = true
 		return worker.Outcome{}, nil
 	}))
-	op := b.ended(id)
+	op := f.await(id)
 	if ran || op.State != core.StateFailed || !strings.Contains(op.Error.Message, "2 times") {
-		t.Errorf("ran %v, ended as %s: %+v", ran, op.State, op.Error)
+		t.Errorf("ran = %v, state = %s (%+v); want Failed without running", ran, op.State, op.Error)
 	}
 }

@@ -11,18 +11,17 @@ import (
 )
 
 const (
-	// workerRatio is how many workers a tenant may hold for each that stays free.
+	// workerRatio is how many workers a tenant may use for each worker that stays free.
 	workerRatio = 3
-	// leasesPerWorker and minLeases size the bound on operations in memory, which
-	// includes those that wait without a worker.
+	// leasesPerWorker and minLeases determine the limit on operations in memory, including those that wait
+	// without a worker.
 	leasesPerWorker = 16
 	minLeases       = 128
-	// cooldownFactor is for how many periods of isolation the workers are not
-	// cleared again after a period ran out.
+	// cooldownFactor is the number of isolation periods for which isolation is suspended after one times out.
 	cooldownFactor = 6
 )
 
-// usage counts how much of something limited each tenant holds.
+// usage tracks each tenant's use of a limited capacity.
 type usage struct {
 	free     int
 	byTenant map[string]int
@@ -37,9 +36,9 @@ func (u *usage) add(tenant string, n int) {
 	}
 }
 
-// share returns how many more a tenant may take, so that it then holds at most
-// ratio times what is free. Unlike a fixed fraction, this leaves something over
-// when several tenants take all they can. A tenant that holds none may take one.
+// share returns how many more units a tenant may take so that it has at most ratio times the free capacity.
+// Unlike a fixed fraction, this leaves capacity free when several tenants take their maximum. A tenant with no
+// units may take one.
 func (u *usage) share(held, ratio int) int {
 	return max((ratio*u.free-held)/(ratio+1), 1-held, 0)
 }
@@ -48,10 +47,10 @@ func (u *usage) share(held, ratio int) int {
 type ticket struct {
 	tenant  string
 	suspect bool
-	// ready is closed when the worker is granted. The field alone then says that
-	// no other operation has one.
-	ready chan struct{}
-	alone bool
+	// ready is closed when the worker is granted. From then on, isolated reports whether the operation was the
+	// only one with a worker.
+	ready    chan struct{}
+	isolated bool
 }
 
 // scheduler divides the workers of a process among its leased operations.
@@ -59,18 +58,19 @@ type scheduler struct {
 	size      int
 	isolation time.Duration
 	metrics   *telemetry.Metrics
-	// changed signals that a lease may now be allowed to take more.
+	// changed signals that there may be capacity to lease more operations.
 	changed chan struct{}
 
 	mu      sync.Mutex
 	workers usage
-	// roots and children count leases apart, so that waiting parents cannot use up
-	// the leases which their children need.
+	// roots and children count leases separately, so that waiting parents cannot use up the leases that their
+	// children need.
 	roots, children usage
 	queue           []*ticket
-	// suspect is the one ticket of a suspect that has a worker or gets it next.
+	// suspect is the only suspect ticket that has a worker or is next to get one.
 	suspect *ticket
-	// exclusive is not nil while no other ticket is granted, and ends that period.
+	// exclusive is the timer that ends the isolation period. While it is not nil, only the suspect is granted a
+	// worker.
 	exclusive *time.Timer
 	cooldown  time.Time
 }
@@ -81,7 +81,7 @@ func newScheduler(o Options) *scheduler {
 		workers: newUsage(o.Concurrency), roots: newUsage(leases), children: newUsage(leases)}
 }
 
-// demand returns how much the next lease may take, in all and of each tenant.
+// demand returns the limits for the next Lease call, in total and per tenant.
 func (s *scheduler) demand() store.Lease {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -99,19 +99,19 @@ func (s *scheduler) demand() store.Lease {
 		PerTenant: min(s.workers.share(0, workerRatio), s.roots.share(0, 1), s.children.share(0, 1))}
 	for _, leases := range []usage{s.roots, s.children} {
 		for tenant := range leases.byTenant {
-			most := min(max(s.workersFor(tenant)-queued[tenant], 0), s.children.share(s.children.byTenant[tenant], 1))
+			limit := min(max(s.workersFor(tenant)-queued[tenant], 0), s.children.share(s.children.byTenant[tenant], 1))
 			roots := s.roots.share(s.roots.byTenant[tenant], 1)
 			if roots > 0 {
-				most = min(most, roots)
+				limit = min(limit, roots)
 			}
-			l.Quotas[tenant] = store.Quota{Max: most, ChildrenOnly: roots == 0}
+			l.Quotas[tenant] = store.Quota{Max: limit, ChildrenOnly: roots == 0}
 		}
 	}
 	return l
 }
 
-// workersFor returns how many more workers a tenant may have. Operations without
-// a tenant may be anybody's, so they are not held to one share.
+// workersFor returns how many more workers a tenant may have. Operations without a tenant may come from any
+// user, so they are not limited to one share.
 func (s *scheduler) workersFor(tenant string) int {
 	if tenant == "" {
 		return s.workers.free
@@ -159,8 +159,7 @@ func (s *scheduler) release(t *ticket) {
 	s.dispatch()
 }
 
-// dispatch grants all that can be granted. Other operations get workers between
-// any two suspects.
+// dispatch grants workers to all eligible tickets. Ordinary operations get a turn between any two suspects.
 func (s *scheduler) dispatch() {
 	s.queue = slices.DeleteFunc(s.queue, s.grant)
 	if s.suspect == nil {
@@ -181,13 +180,13 @@ func (s *scheduler) grant(t *ticket) bool {
 		return false
 	}
 	s.workers.add(t.tenant, 1)
-	t.alone = exclusive
+	t.isolated = exclusive
 	close(t.ready)
 	return true
 }
 
-// isolate clears the workers for a suspect. The period is limited, so that a slow
-// operation cannot stop everybody; after it only other suspects keep waiting.
+// isolate drains the workers so that a suspect can run alone. The period is limited so that a slow operation
+// cannot block all others; afterwards only other suspects keep waiting.
 func (s *scheduler) isolate(t *ticket) {
 	s.suspect = t
 	if time.Now().Before(s.cooldown) {

@@ -53,8 +53,8 @@ func TestSuspectRunsAloneForALimitedTime(t *testing.T) {
 		check("when the suspect takes long", true, false, true)
 		s.release(first)
 		check("during the cooldown", true, true, true)
-		if !first.alone || second.alone {
-			t.Errorf("alone: first %v, second %v; want only the first", first.alone, second.alone)
+		if !first.isolated || second.isolated {
+			t.Errorf("alone: first %v, second %v; want only the first", first.isolated, second.isolated)
 		}
 	})
 }

@@ -15,23 +15,25 @@ import (
 )
 
 // putFor accepts an operation of a tenant, with its name as its id and its group.
-func (b *bundle) putFor(tenant, name, parent string) string {
+func (f *fixture) putFor(tenant, name, parent string) string {
 	id := testGroup.Resource("Test.Things/t", name)
-	_, err := b.s.Accept(b.t.Context(), store.Write{
-		Resource:  core.Resource{ID: id, State: core.StateAccepted},
-		Operation: &core.Operation{ID: name, ResourceID: id, Verb: core.VerbPut, State: core.StateAccepted, Tenant: tenant, Group: name, Parent: parent},
+	_, err := f.s.Accept(f.t.Context(), store.Write{
+		Resource: core.Resource{ID: id, State: core.StateAccepted},
+		Operation: &core.Operation{
+			ID: name, ResourceID: id, Verb: core.VerbPut, State: core.StateAccepted, Tenant: tenant, Group: name, Parent: parent,
+		},
 	})
 	if err != nil {
-		b.t.Error(err)
+		f.t.Error(err)
 	}
 	return name
 }
 
-func (b *bundle) succeed(ids ...string) {
-	b.t.Helper()
+func (f *fixture) wantSucceeded(ids ...string) {
+	f.t.Helper()
 	for _, id := range ids {
-		if op := b.ended(id); op.State != core.StateSucceeded {
-			b.t.Fatalf("%s ended as %s: %v", id, op.State, op.Error)
+		if op := f.await(id); op.State != core.StateSucceeded {
+			f.t.Fatalf("%s is %s (%v), want Succeeded", id, op.State, op.Error)
 		}
 	}
 }
@@ -67,107 +69,106 @@ func receive(t *testing.T, c <-chan struct{}, n int) {
 
 func TestTenantCannotHoldAllWorkers(t *testing.T) {
 	t.Parallel()
-	b := newBundle(t)
+	f := newFixture(t)
 	var ids []string
 	for i := range 40 {
-		ids = append(ids, b.putFor("busy", fmt.Sprint("r", i), ""))
+		ids = append(ids, f.putFor("busy", fmt.Sprint("r", i), ""))
 	}
-	begun, finish := make(chan struct{}, len(ids)), make(chan struct{})
-	b.pool(worker.Options{Lease: time.Hour}, controller(func(ctx context.Context, op core.Operation) error {
+	started, finish := make(chan struct{}, len(ids)), make(chan struct{})
+	f.startPool(worker.Options{Lease: time.Hour}, controller(func(ctx context.Context, op core.Operation) error {
 		if op.Tenant != "busy" {
 			return nil
 		}
-		begun <- struct{}{}
+		started <- struct{}{}
 		return until(finish)(ctx)
 	}))
-	receive(t, begun, 24)
-	b.succeed(b.putFor("other", "other", ""))
-	if len(begun) > 0 {
-		t.Errorf("the tenant got %d workers beyond its share", len(begun))
+	receive(t, started, 24)
+	f.wantSucceeded(f.putFor("other", "other", ""))
+	if len(started) > 0 {
+		t.Errorf("the tenant got %d workers beyond its share", len(started))
 	}
 	close(finish)
-	b.succeed(ids...)
+	f.wantSucceeded(ids...)
 }
 
 func TestWaitingOperationsAreBoundedAndTheirChildrenStillRun(t *testing.T) {
 	t.Parallel()
-	b := newBundle(t)
+	f := newFixture(t)
 	var ids []string
 	for i := range 70 {
-		ids = append(ids, b.putFor("busy", fmt.Sprint("r", i), ""))
+		ids = append(ids, f.putFor("busy", fmt.Sprint("r", i), ""))
 	}
-	begun, ready := make(chan struct{}, len(ids)), make(chan struct{})
+	started, ready := make(chan struct{}, len(ids)), make(chan struct{})
 	var working atomic.Int32
-	b.pool(worker.Options{Concurrency: 1, Lease: time.Hour}, controller(func(ctx context.Context, op core.Operation) error {
+	f.startPool(worker.Options{Concurrency: 1, Lease: time.Hour}, controller(func(ctx context.Context, op core.Operation) error {
 		if op.Tenant != "busy" || op.Parent != "" {
 			return nil
 		}
-		begun <- struct{}{}
+		started <- struct{}{}
 		if err := core.Wait(ctx, until(ready)); err != nil {
 			return err
 		}
 		if n := working.Add(1); n > 1 {
 			t.Errorf("%d operations resumed on one worker", n)
 		}
-		child := b.putFor(tenant.Of(ctx, core.Namespace{}), op.ID+"-child", op.ID)
+		child := f.putFor(tenant.Of(ctx, core.Namespace{}), op.ID+"-child", op.ID)
 		working.Add(-1)
-		return core.Wait(ctx, func(ctx context.Context) error { return b.feed.WaitOperation(ctx, child) })
+		return core.Wait(ctx, func(ctx context.Context) error { return f.feed.WaitOperation(ctx, child) })
 	}))
-	receive(t, begun, 64)
-	b.succeed(b.putFor("other", "other", ""))
-	if len(begun) > 0 {
-		t.Errorf("%d operations wait beyond the tenant's share", len(begun))
+	receive(t, started, 64)
+	f.wantSucceeded(f.putFor("other", "other", ""))
+	if len(started) > 0 {
+		t.Errorf("%d operations wait beyond the tenant's share", len(started))
 	}
 	close(ready)
-	b.succeed(ids...)
-	if got := b.ended("r0-child").Tenant; got != "busy" {
-		t.Errorf("a child counts for %q", got)
+	f.wantSucceeded(ids...)
+	if got := f.await("r0-child").Tenant; got != "busy" {
+		t.Errorf("the child's tenant = %q, want busy", got)
 	}
 }
 
-// mortal is the queue of a process that can die: from then on it stores no end,
-// release or blame, and its leases have run out for the next process.
-type mortal struct {
+// crashingQueue simulates a process crash: once dead is set, End, Release and SetBlame have no effect.
+type crashingQueue struct {
 	store.Queue
 	dead atomic.Bool
 }
 
 // fence returns a fence that the store refuses once the process is dead.
-func (m *mortal) fence(fence int64) int64 {
+func (m *crashingQueue) fence(fence int64) int64 {
 	if m.dead.Load() {
 		return -1
 	}
 	return fence
 }
 
-func (m *mortal) End(ctx context.Context, e store.Ending) error {
+func (m *crashingQueue) End(ctx context.Context, e store.Ending) error {
 	e.Fence = m.fence(e.Fence)
 	return m.Queue.End(ctx, e)
 }
 
-func (m *mortal) Release(ctx context.Context, op string, fence int64) error {
+func (m *crashingQueue) Release(ctx context.Context, op string, fence int64) error {
 	return m.Queue.Release(ctx, op, m.fence(fence))
 }
 
-func (m *mortal) SetBlame(ctx context.Context, op string, fence int64, blame int) error {
+func (m *crashingQueue) SetBlame(ctx context.Context, op string, fence int64, blame int) error {
 	return m.Queue.SetBlame(ctx, op, m.fence(fence), blame)
 }
 
-// process returns the options of the nth process on a store, whose clock is past
-// the leases of those before it.
-func process(n int, q store.Queue) worker.Options {
+// processOptions returns the options of the nth process on a store. Its clock is past the leases of all earlier
+// processes.
+func processOptions(n int, q store.Queue) worker.Options {
 	return worker.Options{Queue: q, Worker: fmt.Sprint("process ", n), Lease: time.Hour, Isolation: time.Hour,
 		Now: func() time.Time { return time.Now().Add(time.Duration(2*n) * time.Hour) }}
 }
 
 func TestOperationThatKillsItsProcessFailsAndItsNeighborsDoNot(t *testing.T) {
 	t.Parallel()
-	b := newBundle(t)
-	innocent := []string{b.putFor("a", "one", ""), b.putFor("b", "two", ""), b.putFor("c", "three", "")}
-	poison := b.putFor("b", "poison", "")
+	f := newFixture(t)
+	innocent := []string{f.putFor("a", "one", ""), f.putFor("b", "two", ""), f.putFor("c", "three", "")}
+	poison := f.putFor("b", "poison", "")
 	for n := range 4 {
-		q, died := &mortal{Queue: b.s}, make(chan struct{})
-		stop := b.pool(process(n, q), controller(func(ctx context.Context, op core.Operation) error {
+		q, died := &crashingQueue{Queue: f.s}, make(chan struct{})
+		stop := f.startPool(processOptions(n, q), controller(func(ctx context.Context, op core.Operation) error {
 			if op.ID == poison {
 				q.dead.Store(true)
 				close(died)
@@ -177,28 +178,28 @@ func TestOperationThatKillsItsProcessFailsAndItsNeighborsDoNot(t *testing.T) {
 		receive(t, died, 1)
 		stop()
 	}
-	b.pool(process(4, b.s), controller(func(context.Context, core.Operation) error { return nil }))
-	if op := b.ended(poison); op.State != core.StateFailed || !strings.Contains(op.Error.Message, "in isolation") {
-		t.Errorf("the operation that killed four processes ended as %s: %v", op.State, op.Error)
+	f.startPool(processOptions(4, f.s), controller(func(context.Context, core.Operation) error { return nil }))
+	if op := f.await(poison); op.State != core.StateFailed || !strings.Contains(op.Error.Message, "in isolation") {
+		t.Errorf("the operation that killed four processes is %s (%v), want Failed in isolation", op.State, op.Error)
 	}
-	b.succeed(innocent...)
+	f.wantSucceeded(innocent...)
 }
 
 func TestOrderlyRestartsDoNotCountAgainstAnOperation(t *testing.T) {
 	t.Parallel()
-	b := newBundle(t)
-	id := b.putFor("a", "long", "")
+	f := newFixture(t)
+	id := f.putFor("a", "long", "")
 	for n := range 8 {
-		q, begun := &mortal{Queue: b.s}, make(chan struct{})
-		stop := b.pool(process(n, q), controller(func(ctx context.Context, _ core.Operation) error {
-			close(begun)
+		q, started := &crashingQueue{Queue: f.s}, make(chan struct{})
+		stop := f.startPool(processOptions(n, q), controller(func(ctx context.Context, _ core.Operation) error {
+			close(started)
 			return until(nil)(ctx)
 		}))
-		receive(t, begun, 1)
-		q.dead.Store(n < 2) // two crashes make it a suspect
+		receive(t, started, 1)
+		q.dead.Store(n < 2) // Two crashes make it a suspect.
 		stop()
 	}
-	if op, err := b.s.Operation(t.Context(), id); err != nil || op.Crashes != 2 || op.Blame != 0 {
+	if op, err := f.s.Operation(t.Context(), id); err != nil || op.Crashes != 2 || op.Blame != 0 {
 		t.Errorf("%d crashes and blame %d, want 2 and 0 (%v)", op.Crashes, op.Blame, err)
 	}
 }
