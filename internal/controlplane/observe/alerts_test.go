@@ -19,7 +19,7 @@ func wantScraped(t *testing.T, m *telemetry.Metrics, series string, want bool) {
 	}
 }
 
-func TestStoreThatTakesNoWritesIsNotUp(t *testing.T) {
+func TestReadOnlyStoreIsReportedDown(t *testing.T) {
 	t.Parallel()
 	m := telemetry.NewMetrics()
 	s := observe.NewStore(&readOnly{Store: open(t), full: true}, m, "a")

@@ -10,23 +10,25 @@ import (
 	"github.com/radial-project/radial/internal/store"
 )
 
-// queueTimeout bounds what a scrape may ask of the store, queueFresh how often.
+// scrapeTimeout limits the store queries of a scrape, and scrapeCacheTTL is how long their results are reused.
 const (
-	queueTimeout = 2 * time.Second
-	queueFresh   = time.Second
+	scrapeTimeout  = 2 * time.Second
+	scrapeCacheTTL = time.Second
 )
 
 var (
-	live = prometheus.NewDesc("radial_operations_live", "Operations that have not ended, by what they wait for: waiting for a worker, leased by one, parked until others end.", []string{"waiting_for"}, nil)
-	wait = prometheus.NewDesc("radial_operations_oldest_waiting_seconds", "Age of the operation that has waited longest for a worker, 0 when none waits.", nil, nil)
-	keys = prometheus.NewDesc("radial_keyset_versions", "Versions of the data keyset, by state.", []string{"state"}, nil)
-	age  = prometheus.NewDesc("radial_keyset_primary_created_seconds", "When the version of the data keyset that seals was made, in seconds since 1970.", nil, nil)
-	up   = prometheus.NewDesc("radial_store_up", "1 when the store can be read and written, else 0.", nil, nil)
+	liveOperationsDesc = prometheus.NewDesc("radial_operations_live",
+		"Unfinished operations, by what they wait for: worker (queued), end (leased) or others (parked).", []string{"waiting_for"}, nil)
+	oldestWaitingDesc = prometheus.NewDesc("radial_operations_oldest_waiting_seconds",
+		"Age of the oldest operation that is waiting for a worker, or 0 if there is none.", nil, nil)
+	keysetVersionsDesc = prometheus.NewDesc("radial_keyset_versions", "Versions of the data keyset, by state.", []string{"state"}, nil)
+	primaryCreatedDesc = prometheus.NewDesc("radial_keyset_primary_created_seconds",
+		"Creation time of the primary data keyset version, in seconds since the Unix epoch.", nil, nil)
+	storeUpDesc = prometheus.NewDesc("radial_store_up", "1 when the store can be read and written, else 0.", nil, nil)
 )
 
-// Collect returns a collector of what the store knows: the queue and the
-// keysets, read when they are asked for, once a second at most. A [Store] is also
-// checked for whether it can be written.
+// NewCollector returns a collector of the store's queue and keyset metrics. It queries the store on scrape, at
+// most once per second. If s is a [Store], it also checks that s is writable.
 func Collect(s store.Store) prometheus.Collector {
 	return &collector{s: s, now: store.ClockOf(s)}
 }
@@ -35,18 +37,18 @@ type collector struct {
 	s   store.Store
 	now func() time.Time
 
-	mu     sync.Mutex
-	asked  time.Time
-	counts store.Counts
-	keys   []store.Keyset
-	err    error
-	// readOnly is true if the store answers but takes no writes.
+	mu        sync.Mutex
+	lastQuery time.Time
+	counts    store.Counts
+	keys      []store.Keyset
+	err       error
+	// readOnly is true if the store serves reads but rejects writes.
 	readOnly bool
 }
 
 // Describe implements [prometheus.Collector].
 func (c *collector) Describe(ch chan<- *prometheus.Desc) {
-	for _, d := range []*prometheus.Desc{live, wait, keys, age, up} {
+	for _, d := range []*prometheus.Desc{liveOperationsDesc, oldestWaitingDesc, keysetVersionsDesc, primaryCreatedDesc, storeUpDesc} {
 		ch <- d
 	}
 }
@@ -56,8 +58,8 @@ func (c *collector) Collect(ch chan<- prometheus.Metric) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	now := c.now()
-	if now.Sub(c.asked).Abs() >= queueFresh {
-		ctx, cancel := context.WithTimeout(context.Background(), queueTimeout)
+	if now.Sub(c.lastQuery).Abs() >= scrapeCacheTTL {
+		ctx, cancel := context.WithTimeout(context.Background(), scrapeTimeout)
 		defer cancel()
 		if c.counts, c.err = c.s.Counts(ctx, now); c.err == nil {
 			c.keys, c.err = c.s.Versions(ctx)
@@ -65,36 +67,36 @@ func (c *collector) Collect(ch chan<- prometheus.Metric) {
 		if measured, ok := c.s.(*Store); ok && c.err == nil {
 			c.readOnly = measured.Writable(ctx) != nil
 		}
-		c.asked = now
+		c.lastQuery = now
 	}
 	gauge := func(d *prometheus.Desc, v float64, labels ...string) {
 		ch <- prometheus.MustNewConstMetric(d, prometheus.GaugeValue, v, labels...)
 	}
 	if c.err != nil {
-		gauge(up, 0)
+		gauge(storeUpDesc, 0)
 		return
 	}
 	if c.readOnly {
-		gauge(up, 0)
+		gauge(storeUpDesc, 0)
 	} else {
-		gauge(up, 1)
+		gauge(storeUpDesc, 1)
 	}
-	gauge(live, float64(c.counts.Waiting), "worker")
-	gauge(live, float64(c.counts.Leased), "end")
-	gauge(live, float64(c.counts.Parked), "others")
+	gauge(liveOperationsDesc, float64(c.counts.Waiting), "worker")
+	gauge(liveOperationsDesc, float64(c.counts.Leased), "end")
+	gauge(liveOperationsDesc, float64(c.counts.Parked), "others")
 	oldest := 0.0
 	if !c.counts.Oldest.IsZero() {
 		oldest = max(now.Sub(c.counts.Oldest), 0).Seconds()
 	}
-	gauge(wait, oldest)
+	gauge(oldestWaitingDesc, oldest)
 	states := map[store.KeysetState]int{store.KeysetAdded: 0, store.KeysetPrimary: 0, store.KeysetRetired: 0, store.KeysetDisabled: 0}
 	for _, k := range c.keys {
 		states[k.State]++
 		if k.State == store.KeysetPrimary && !k.Created.IsZero() {
-			gauge(age, float64(k.Created.Unix()))
+			gauge(primaryCreatedDesc, float64(k.Created.Unix()))
 		}
 	}
 	for s, n := range states {
-		gauge(keys, float64(n), string(s))
+		gauge(keysetVersionsDesc, float64(n), string(s))
 	}
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/radial-project/radial/internal/platform/telemetry"
 )
 
-// Driver measures the recipes that a driver of a kind runs.
+// Driver wraps a recipe driver of the given kind with metrics and tracing.
 func Driver(kind string, d recipe.Driver, m *telemetry.Metrics) recipe.Driver {
 	return &driver{kind, d, m}
 }
@@ -23,33 +23,33 @@ type driver struct {
 	m    *telemetry.Metrics
 }
 
-func (d *driver) step(ctx context.Context, action string, of core.ID) (context.Context, func(error)) {
-	begun := time.Now()
-	ctx, span := telemetry.Start(ctx, "recipe "+action, telemetry.Kind(telemetry.RecipeKind(d.kind)), telemetry.Resource(of))
+func (d *driver) startSpan(ctx context.Context, action string, owner core.ID) (context.Context, func(error)) {
+	start := time.Now()
+	ctx, span := telemetry.Start(ctx, "recipe "+action, telemetry.Kind(telemetry.RecipeKind(d.kind)), telemetry.Resource(owner))
 	return ctx, func(err error) {
 		span.End(err)
-		d.m.Recipe(d.kind, action, err, time.Since(begun))
+		d.m.Recipe(d.kind, action, err, time.Since(start))
 	}
 }
 
 // Execute implements [recipe.Driver].
 func (d *driver) Execute(ctx context.Context, run recipe.Run) (recipe.Result, error) {
-	ctx, done := d.step(ctx, "execute", run.Owner)
+	ctx, done := d.startSpan(ctx, "execute", run.Owner)
 	r, err := d.d.Execute(ctx, run)
-	done(failed(err))
+	done(ignoreWaiting(err))
 	return r, err
 }
 
 // Delete implements [recipe.Driver].
 func (d *driver) Delete(ctx context.Context, q recipe.Deletion) error {
-	ctx, done := d.step(ctx, "delete", core.ID{})
+	ctx, done := d.startSpan(ctx, "delete", core.ID{})
 	err := d.d.Delete(ctx, q)
-	done(failed(err))
+	done(ignoreWaiting(err))
 	return err
 }
 
-// failed is the error of a run that failed: one that waits did not.
-func failed(err error) error {
+// ignoreWaiting returns nil for recipe.ErrWaiting, which is not a failure.
+func ignoreWaiting(err error) error {
 	if errors.Is(err, recipe.ErrWaiting) {
 		return nil
 	}
@@ -72,7 +72,7 @@ func (d *driver) Digest(ctx context.Context, def recipe.Definition) (string, err
 	return "", nil
 }
 
-// Resolver measures the calls on the targets that a resolver answers.
+// Resolver wraps r so that the targets it returns have metrics and tracing.
 func Resolver(r extension.Resolver, m *telemetry.Metrics) extension.Resolver {
 	return &resolver{r, m}
 }
@@ -83,17 +83,19 @@ type resolver struct {
 }
 
 // Resolve implements [extension.Resolver].
-func (r *resolver) Resolve(ctx context.Context, cache *extension.RunCache, s extension.Scope, secrets extension.Secrets) (extension.Target, error) {
+func (r *resolver) Resolve(
+	ctx context.Context, cache *extension.RunCache, s extension.Scope, secrets extension.Secrets,
+) (extension.Target, error) {
 	t, err := r.r.Resolve(ctx, cache, s, secrets)
 	if err != nil {
 		return nil, err
 	}
-	return &target{t, extensionName(s.Extension), r.m}, nil
+	return &target{t, extensionLabel(s.Extension), r.m}, nil
 }
 
-// extensionName is the name of an extension as a label: a template may name
-// any.
-func extensionName(name string) string {
+// extensionLabel maps an extension name to a fixed set of label values, because templates can use arbitrary
+// names.
+func extensionLabel(name string) string {
 	switch name {
 	case "Kubernetes", "kubernetes", "":
 		return "kubernetes"
@@ -107,8 +109,8 @@ type target struct {
 	m         *telemetry.Metrics
 }
 
-func (t *target) step(ctx context.Context, call, kind string) (context.Context, func(error)) {
-	begun := time.Now()
+func (t *target) startSpan(ctx context.Context, call, kind string) (context.Context, func(error)) {
+	start := time.Now()
 	ctx, span := telemetry.Start(ctx, "target "+call, telemetry.Kind(kind))
 	return ctx, func(err error) {
 		if core.IsCode(err, core.CodeNotFound) {
@@ -116,13 +118,13 @@ func (t *target) step(ctx context.Context, call, kind string) (context.Context, 
 		} else {
 			span.End(err)
 		}
-		t.m.Target(t.extension, call, err, time.Since(begun))
+		t.m.Target(t.extension, call, err, time.Since(start))
 	}
 }
 
 // Preview implements [extension.Target].
 func (t *target) Preview(ctx context.Context, r extension.Resource) (extension.State, error) {
-	ctx, done := t.step(ctx, "preview", r.Type)
+	ctx, done := t.startSpan(ctx, "preview", r.Type)
 	s, err := t.t.Preview(ctx, r)
 	done(err)
 	return s, err
@@ -130,7 +132,7 @@ func (t *target) Preview(ctx context.Context, r extension.Resource) (extension.S
 
 // Apply implements [extension.Target].
 func (t *target) Apply(ctx context.Context, r extension.Resource) (extension.State, error) {
-	ctx, done := t.step(ctx, "apply", r.Type)
+	ctx, done := t.startSpan(ctx, "apply", r.Type)
 	s, err := t.t.Apply(ctx, r)
 	done(err)
 	return s, err
@@ -138,7 +140,7 @@ func (t *target) Apply(ctx context.Context, r extension.Resource) (extension.Sta
 
 // Get implements [extension.Target].
 func (t *target) Get(ctx context.Context, ref extension.Ref) (extension.State, error) {
-	ctx, done := t.step(ctx, "get", ref.Type)
+	ctx, done := t.startSpan(ctx, "get", ref.Type)
 	s, err := t.t.Get(ctx, ref)
 	done(err)
 	return s, err
@@ -146,7 +148,7 @@ func (t *target) Get(ctx context.Context, ref extension.Ref) (extension.State, e
 
 // Delete implements [extension.Target].
 func (t *target) Delete(ctx context.Context, ref extension.Ref) error {
-	ctx, done := t.step(ctx, "delete", ref.Type)
+	ctx, done := t.startSpan(ctx, "delete", ref.Type)
 	err := t.t.Delete(ctx, ref)
 	done(err)
 	return err
@@ -157,14 +159,13 @@ var (
 	_ extension.DefaultNamespace = (*target)(nil)
 )
 
-// Release implements [extension.Releaser]; a target that stamps nothing has
-// nothing to take off.
+// Release implements [extension.Releaser]. It does nothing if the wrapped target does not mark ownership.
 func (t *target) Release(ctx context.Context, ref extension.Ref) error {
 	r, ok := t.t.(extension.Releaser)
 	if !ok {
 		return nil
 	}
-	ctx, done := t.step(ctx, "release", ref.Type)
+	ctx, done := t.startSpan(ctx, "release", ref.Type)
 	err := r.Release(ctx, ref)
 	done(err)
 	return err
@@ -180,7 +181,7 @@ func (t *target) DefaultNamespace() string {
 
 // ConfigID implements [extension.Target].
 func (t *target) ConfigID(ctx context.Context) (string, error) {
-	ctx, done := t.step(ctx, "configId", "")
+	ctx, done := t.startSpan(ctx, "configId", "")
 	id, err := t.t.ConfigID(ctx)
 	done(err)
 	return id, err

@@ -1,7 +1,5 @@
-// Package observe puts itself between a room and a contract of another, and
-// measures and traces what passes: the store, the drivers of recipes, the
-// targets. It changes nothing of what passes, but for the trace that an
-// operation carries.
+// Package observe wraps the store, recipe drivers and targets with metrics and tracing. The wrappers pass calls
+// through unchanged, except that they attach the caller's trace context to new operations.
 package observe
 
 import (
@@ -15,71 +13,70 @@ import (
 	"github.com/radial-project/radial/internal/store"
 )
 
-// Store is a store whose calls are measured.
+// Store wraps a store with metrics and tracing.
 type Store struct {
 	store.Store
 	m   *telemetry.Metrics
 	now func() time.Time
-	// probe is the name under which Writable writes.
+	// probe is the replica name that Writable uses for its test write.
 	probe string
 
 	mu sync.Mutex
-	// written is when a write was last known to have reached the disk; failed
-	// says that the last one did not.
-	written time.Time
-	failed  bool
+	// lastWrite is the time of the last successful write. lastWriteFailed is true if the most recent write
+	// failed.
+	lastWrite       time.Time
+	lastWriteFailed bool
 }
 
-// NewStore measures a store. replica names this process among those of the
-// store.
+// NewStore instruments s. replica identifies this process among those that share the store.
 func NewStore(s store.Store, m *telemetry.Metrics, replica string) *Store {
 	return &Store{Store: s, m: m, now: time.Now, probe: "probe of " + replica}
 }
 
-// Now returns the time by the clock of the measured store; see [store.ClockOf].
+// Now returns the time of the wrapped store's clock; see [store.ClockOf].
 func (s *Store) Now() time.Time { return store.ClockOf(s.Store)() }
 
-// read and write measure one call, until the returned function is given its error, which it passes on.
-func (s *Store) read(ctx context.Context, call string) (context.Context, func(error) error) {
-	begun := s.now()
+// startRead starts measuring a call. The returned function finishes the measurement and returns its argument.
+func (s *Store) startRead(ctx context.Context, call string) (context.Context, func(error) error) {
+	start := s.now()
 	ctx, span := telemetry.Step(ctx, "store "+call)
 	return ctx, func(err error) error {
-		span.End(unexpected(err))
-		s.m.Store(call, err, s.now().Sub(begun))
+		span.End(ignoreExpected(err))
+		s.m.Store(call, err, s.now().Sub(start))
 		return err
 	}
 }
 
-func (s *Store) write(ctx context.Context, call string) (context.Context, func(error) error) {
-	ctx, done := s.read(ctx, call)
+func (s *Store) startWrite(ctx context.Context, call string) (context.Context, func(error) error) {
+	ctx, done := s.startRead(ctx, call)
 	return ctx, func(err error) error {
-		s.wrote(ctx, err)
+		s.recordWrite(ctx, err)
 		return done(err)
 	}
 }
 
-// wrote remembers whether the store could be written. A refusal says that it
-// could be asked, which is not the same; a caller that went away says nothing.
-func (s *Store) wrote(ctx context.Context, err error) {
+// recordWrite records whether the store is writable. It ignores rejected requests and canceled callers, because
+// neither shows whether a write can succeed.
+func (s *Store) recordWrite(ctx context.Context, err error) {
 	if err != nil && !core.IsCode(err, core.CodeUnavailable) || err != nil && ctx.Err() != nil {
 		return
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.failed = err != nil; !s.failed {
-		s.written = s.now()
+	if s.lastWriteFailed = err != nil; !s.lastWriteFailed {
+		s.lastWrite = s.now()
 	}
 }
 
-// wroteRows is wrote for a call that may find nothing to change, which proves nothing.
-func (s *Store) wroteRows(ctx context.Context, rows int, err error) {
+// recordRowsWritten is like recordWrite, but also ignores successful calls that changed no rows.
+func (s *Store) recordRowsWritten(ctx context.Context, rows int, err error) {
 	if rows > 0 || err != nil {
-		s.wrote(ctx, err)
+		s.recordWrite(ctx, err)
 	}
 }
 
-// unexpected leaves out the answers that are no fault of the store.
-func unexpected(err error) error {
+// ignoreExpected returns nil for errors that are normal responses rather than store failures.
+func ignoreExpected(err error) error {
 	for _, c := range []core.Code{core.CodeNotFound, core.CodeConflict, core.CodeNameConflict, store.Changed} {
 		if core.IsCode(err, c) {
 			return nil
@@ -88,11 +85,11 @@ func unexpected(err error) error {
 	return err
 }
 
-// fresh is for how long a write that succeeded proves that the next one will.
-const fresh = 5 * time.Second
+// writableTTL is how long the store is assumed to be writable after a successful write.
+const writableTTL = 5 * time.Second
 
-// Writable reports whether the store can be written now. It writes only when
-// no other write has shown that of late: a replica that is gone at once.
+// Writable returns an error if the store cannot be written. Unless a write succeeded recently, it probes by
+// adding and removing a replica row.
 func (s *Store) Writable(ctx context.Context) error {
 	if disk, ok := s.Store.(store.SpaceChecker); ok {
 		if err := disk.CheckSpace(ctx); err != nil {
@@ -100,12 +97,12 @@ func (s *Store) Writable(ctx context.Context) error {
 		}
 	}
 	s.mu.Lock()
-	known := !s.failed && s.now().Sub(s.written) < fresh
+	known := !s.lastWriteFailed && s.now().Sub(s.lastWrite) < writableTTL
 	s.mu.Unlock()
 	if known {
 		return nil
 	}
-	// No rotation waits for a replica that has acknowledged every version.
+	// The probe acknowledges every keyset version, so that it never blocks a rotation.
 	at := s.Now()
 	err := s.Heartbeat(ctx, store.Replica{Name: s.probe, Started: at, Seen: at, Keyset: math.MaxInt64})
 	if err == nil {
@@ -117,8 +114,8 @@ func (s *Store) Writable(ctx context.Context) error {
 // Accept implements [store.Writer]. The operation carries the caller's trace to
 // its worker.
 func (s *Store) Accept(ctx context.Context, w store.Write) (core.Resource, error) {
-	w.Operation = traced(ctx, w.Operation)
-	ctx, done := s.write(ctx, "Accept")
+	w.Operation = withTrace(ctx, w.Operation)
+	ctx, done := s.startWrite(ctx, "Accept")
 	r, err := s.Store.Accept(ctx, w)
 	if done(err) == nil && w.Operation != nil {
 		s.m.Accepted(*w.Operation)
@@ -128,8 +125,8 @@ func (s *Store) Accept(ctx context.Context, w store.Write) (core.Resource, error
 
 // AcceptDelete implements [store.Writer].
 func (s *Store) AcceptDelete(ctx context.Context, d store.Delete) (core.Resource, error) {
-	d.Operation = traced(ctx, d.Operation)
-	ctx, done := s.write(ctx, "AcceptDelete")
+	d.Operation = withTrace(ctx, d.Operation)
+	ctx, done := s.startWrite(ctx, "AcceptDelete")
 	r, err := s.Store.AcceptDelete(ctx, d)
 	if done(err) == nil && d.Operation != nil {
 		s.m.Accepted(*d.Operation)
@@ -137,7 +134,7 @@ func (s *Store) AcceptDelete(ctx context.Context, d store.Delete) (core.Resource
 	return r, err
 }
 
-func traced(ctx context.Context, op *core.Operation) *core.Operation {
+func withTrace(ctx context.Context, op *core.Operation) *core.Operation {
 	if op == nil || op.Trace != "" {
 		return op
 	}
@@ -145,96 +142,95 @@ func traced(ctx context.Context, op *core.Operation) *core.Operation {
 	if parent == "" {
 		return op
 	}
-	c := *op // the caller's own stays as it is
+	c := *op // Do not modify the caller's operation.
 	c.Trace = parent
 	return &c
 }
 
 // Get implements [store.Reader].
 func (s *Store) Get(ctx context.Context, id core.ID) (core.Resource, *core.Operation, error) {
-	ctx, done := s.read(ctx, "Get")
+	ctx, done := s.startRead(ctx, "Get")
 	r, op, err := s.Store.Get(ctx, id)
 	return r, op, done(err)
 }
 
 // List implements [store.Reader].
 func (s *Store) List(ctx context.Context, q store.Query) (store.Page, error) {
-	ctx, done := s.read(ctx, "List")
+	ctx, done := s.startRead(ctx, "List")
 	p, err := s.Store.List(ctx, q)
 	return p, done(err)
 }
 
 // Graph implements [store.Reader].
 func (s *Store) Graph(ctx context.Context, root core.ID) (store.Graph, error) {
-	ctx, done := s.read(ctx, "Graph")
+	ctx, done := s.startRead(ctx, "Graph")
 	g, err := s.Store.Graph(ctx, root)
 	return g, done(err)
 }
 
-// Lease implements [store.Queue]. It belongs to no trace: those of the
-// operations that it answers begin elsewhere.
+// Lease implements [store.Queue]. It creates no span, because each leased operation belongs to its own trace.
 func (s *Store) Lease(ctx context.Context, l store.Lease) ([]store.Leased, error) {
-	begun := s.now()
+	start := s.now()
 	leased, err := s.Store.Lease(ctx, l)
-	s.wroteRows(ctx, len(leased), err)
-	s.m.Store("Lease", err, s.now().Sub(begun))
+	s.recordRowsWritten(ctx, len(leased), err)
+	s.m.Store("Lease", err, s.now().Sub(start))
 	return leased, err
 }
 
 // Renew implements [store.Queue].
 func (s *Store) Renew(ctx context.Context, op string, fence int64, until time.Time) error {
-	begun := s.now()
+	start := s.now()
 	err := s.Store.Renew(ctx, op, fence, until)
-	s.wrote(ctx, err)
-	s.m.Store("Renew", err, s.now().Sub(begun))
+	s.recordWrite(ctx, err)
+	s.m.Store("Renew", err, s.now().Sub(start))
 	return err
 }
 
 // Progress implements [store.Queue].
 func (s *Store) Progress(ctx context.Context, op string, fence int64, state core.State) error {
-	ctx, done := s.write(ctx, "Progress")
+	ctx, done := s.startWrite(ctx, "Progress")
 	return done(s.Store.Progress(ctx, op, fence, state))
 }
 
 // Release implements [store.Queue].
 func (s *Store) Release(ctx context.Context, op string, fence int64) error {
-	ctx, done := s.write(ctx, "Release")
+	ctx, done := s.startWrite(ctx, "Release")
 	return done(s.Store.Release(ctx, op, fence))
 }
 
 // SetBlame implements [store.Queue].
 func (s *Store) SetBlame(ctx context.Context, op string, fence int64, blame int) error {
-	ctx, done := s.write(ctx, "SetBlame")
+	ctx, done := s.startWrite(ctx, "SetBlame")
 	return done(s.Store.SetBlame(ctx, op, fence, blame))
 }
 
 // Park implements [store.Queue].
 func (s *Store) Park(ctx context.Context, op string, fence int64) error {
-	ctx, done := s.write(ctx, "Park")
+	ctx, done := s.startWrite(ctx, "Park")
 	return done(s.Store.Park(ctx, op, fence))
 }
 
 // SaveOutputs implements [store.Queue].
 func (s *Store) SaveOutputs(ctx context.Context, op string, fence int64, put []core.Output, drop []core.ID) error {
-	ctx, done := s.write(ctx, "SaveOutputs")
+	ctx, done := s.startWrite(ctx, "SaveOutputs")
 	return done(s.Store.SaveOutputs(ctx, op, fence, put, drop))
 }
 
 // Append implements [store.Queue].
 func (s *Store) Append(ctx context.Context, op string, fence int64, messages []store.Message) error {
-	ctx, done := s.write(ctx, "Append")
+	ctx, done := s.startWrite(ctx, "Append")
 	return done(s.Store.Append(ctx, op, fence, messages))
 }
 
 // End implements [store.Queue].
 func (s *Store) End(ctx context.Context, e store.Ending) error {
-	ctx, done := s.write(ctx, "End")
+	ctx, done := s.startWrite(ctx, "End")
 	return done(s.Store.End(ctx, e))
 }
 
-// Cancel implements [store.Queue]. What no worker held has ended by it.
+// Cancel implements [store.Queue]. An unleased operation finishes immediately, so it is counted here.
 func (s *Store) Cancel(ctx context.Context, c store.Cancel) (core.Operation, error) {
-	ctx, done := s.write(ctx, "Cancel")
+	ctx, done := s.startWrite(ctx, "Cancel")
 	op, err := s.Store.Cancel(ctx, c)
 	if done(err) == nil && op.State.Terminal() {
 		s.m.Ended(op, op.State, s.Now())
@@ -244,10 +240,10 @@ func (s *Store) Cancel(ctx context.Context, c store.Cancel) (core.Operation, err
 
 // Expire implements [store.Queue].
 func (s *Store) Expire(ctx context.Context, e store.Expiry) ([]core.Operation, error) {
-	begun := s.now()
+	start := s.now()
 	ops, err := s.Store.Expire(ctx, e)
-	s.wroteRows(ctx, len(ops), err)
-	s.m.Store("Expire", err, s.now().Sub(begun))
+	s.recordRowsWritten(ctx, len(ops), err)
+	s.m.Store("Expire", err, s.now().Sub(start))
 	for _, op := range ops {
 		s.m.Ended(op, op.State, s.Now())
 	}
@@ -256,39 +252,39 @@ func (s *Store) Expire(ctx context.Context, e store.Expiry) ([]core.Operation, e
 
 // Sweep implements [store.History].
 func (s *Store) Sweep(ctx context.Context, w store.Sweep) (int, error) {
-	begun := s.now()
+	start := s.now()
 	n, err := s.Store.Sweep(ctx, w)
-	s.wroteRows(ctx, n, err)
-	s.m.Store("Sweep", err, s.now().Sub(begun))
+	s.recordRowsWritten(ctx, n, err)
+	s.m.Store("Sweep", err, s.now().Sub(start))
 	s.m.Swept(n)
 	return n, err
 }
 
 // Reseal implements [store.Keysets].
 func (s *Store) Reseal(ctx context.Context, r store.Resealing) error {
-	begun := s.now()
+	start := s.now()
 	err := s.Store.Reseal(ctx, r)
-	s.wrote(ctx, err)
-	s.m.Store("Reseal", err, s.now().Sub(begun))
+	s.recordWrite(ctx, err)
+	s.m.Store("Reseal", err, s.now().Sub(start))
 	s.m.Resealed(r.Unreadable, err)
 	return err
 }
 
 // Heartbeat implements [store.Keysets].
 func (s *Store) Heartbeat(ctx context.Context, r store.Replica) error {
-	begun := s.now()
+	start := s.now()
 	err := s.Store.Heartbeat(ctx, r)
-	s.wrote(ctx, err)
-	s.m.Store("Heartbeat", err, s.now().Sub(begun))
+	s.recordWrite(ctx, err)
+	s.m.Store("Heartbeat", err, s.now().Sub(start))
 	return err
 }
 
-// Purge implements [store.Purger] where the store does.
+// Purge implements [store.Purger]. It does nothing if the wrapped store cannot purge.
 func (s *Store) Purge(ctx context.Context) error {
 	p, ok := s.Store.(store.Purger)
 	if !ok {
 		return nil
 	}
-	ctx, done := s.read(ctx, "Purge")
+	ctx, done := s.startRead(ctx, "Purge")
 	return done(p.Purge(ctx))
 }

@@ -16,8 +16,7 @@ import (
 	"github.com/radial-project/radial/internal/store/storetest"
 )
 
-// readOnly is a store whose disk is full while full is set: it answers, and
-// takes nothing.
+// readOnly simulates a full disk while full is set: reads succeed and writes fail.
 type readOnly struct {
 	store.Store
 	full bool
@@ -47,59 +46,57 @@ func open(t *testing.T) store.Store {
 	return s
 }
 
-// Readiness means that the store can be written: a disk that fills up while
-// reads go on is seen with the first write that fails, and so is its end.
-func TestWritable(t *testing.T) {
+// A full disk is detected at the first failed write even though reads succeed, and recovery is detected too.
+func TestWritableDetectsFailureAndRecovery(t *testing.T) {
 	t.Parallel()
 	full := &readOnly{Store: open(t)}
 	s := observe.NewStore(full, telemetry.NewMetrics(), "a")
 	ctx := t.Context()
 	if err := s.Writable(ctx); err != nil {
-		t.Fatalf("a good store is not ready: %v", err)
+		t.Fatalf("Writable on a healthy store = %v, want nil", err)
 	}
 	if left, err := full.Replicas(ctx, time.Time{}); err != nil || len(left) > 0 {
-		t.Errorf("the probe leaves %v, %v", left, err)
+		t.Errorf("replicas after the probe = %v, %v; want none", left, err)
 	}
 	full.full = true
 	plane := core.MustParseID("/planes/radius/local")
-	if _, err := s.Accept(ctx, store.Write{Resource: core.Resource{ID: plane, State: core.StateSucceeded}, Now: time.Now()}); !core.IsCode(err, core.CodeUnavailable) {
-		t.Fatalf("%v", err)
+	_, err := s.Accept(ctx, store.Write{Resource: core.Resource{ID: plane, State: core.StateSucceeded}, Now: time.Now()})
+	if !core.IsCode(err, core.CodeUnavailable) {
+		t.Fatalf("Accept on a full disk = %v, want Unavailable", err)
 	}
 	if err := s.Writable(ctx); err == nil || !strings.Contains(err.Error(), "full") {
-		t.Errorf("ready though nothing can be written: %v", err)
+		t.Errorf("Writable on a full disk = %v, want the disk error", err)
 	}
 	full.full = false
 	if err := s.Writable(ctx); err != nil {
-		t.Errorf("it stays unready: %v", err)
+		t.Errorf("Writable after recovery = %v, want nil", err)
 	}
 	if err := full.Close(); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := s.Accept(ctx, store.Write{Resource: core.Resource{ID: plane}, Now: time.Now()}); err == nil {
-		t.Error("a closed store took a write")
+		t.Error("a closed store accepted a write")
 	}
 	if err := s.Writable(ctx); err == nil {
-		t.Error("ready though the store is closed")
+		t.Error("Writable on a closed store = nil, want an error")
 	}
 }
 
-// A caller that gives up says nothing about the store.
-func TestWritable_CallerGone(t *testing.T) {
+func TestWritableIgnoresCanceledWrites(t *testing.T) {
 	t.Parallel()
 	s := observe.NewStore(open(t), nil, "a")
 	if err := s.Writable(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	gone, cancel := context.WithCancel(t.Context())
+	canceled, cancel := context.WithCancel(t.Context())
 	cancel()
-	_, _ = s.Accept(gone, store.Write{Resource: core.Resource{ID: core.MustParseID("/planes/radius/local")}, Now: time.Now()})
+	_, _ = s.Accept(canceled, store.Write{Resource: core.Resource{ID: core.MustParseID("/planes/radius/local")}, Now: time.Now()})
 	if err := s.Writable(t.Context()); err != nil {
-		t.Errorf("a client that went away makes the store unready: %v", err)
+		t.Errorf("Writable after a canceled write = %v, want nil", err)
 	}
 }
 
-// The trace of the request lies with the operation, and the caller's own
-// operation is left as it was.
+// The request's trace is stored with the operation, without modifying the caller's copy.
 func TestTraceIsStored(t *testing.T) {
 	t.Parallel()
 	s := observe.NewStore(open(t), nil, "a")
@@ -111,54 +108,54 @@ func TestTraceIsStored(t *testing.T) {
 		t.Fatal(err)
 	}
 	op := &core.Operation{ID: "op", ResourceID: id, Verb: core.VerbPut, State: core.StateAccepted, Created: time.Now()}
-	if _, err := s.Accept(ctx, store.Write{Resource: core.Resource{ID: id, State: core.StateAccepted}, Operation: op, Now: time.Now()}); err != nil {
+	if _, err := s.Accept(ctx,
+		store.Write{Resource: core.Resource{ID: id, State: core.StateAccepted}, Operation: op, Now: time.Now()}); err != nil {
 		t.Fatal(err)
 	}
 	leased, err := s.Lease(t.Context(), store.Lease{Worker: "w", Max: 1, Now: time.Now(), Until: time.Now().Add(time.Minute)})
 	if err != nil || len(leased) != 1 {
-		t.Fatalf("%v, %v", leased, err)
+		t.Fatalf("Lease = %v, %v; want one operation", leased, err)
 	}
 	if got := leased[0].Operation.Trace; !strings.HasPrefix(got, parent[:36]) {
-		t.Errorf("the operation's trace is %q, want one of %q", got, parent)
+		t.Errorf("the operation's trace is %q, want the trace ID of %q", got, parent)
 	}
 	if op.Trace != "" {
 		t.Error("the caller's operation was changed")
 	}
 }
 
-// A store that is away leaves the scrape whole but for what only it knows.
-func TestCollect_StoreAway(t *testing.T) {
+// Only the metrics that come from the store are omitted.
+func TestScrapeSucceedsWhenStoreIsUnavailable(t *testing.T) {
 	t.Parallel()
 	db := open(t)
 	m := telemetry.NewMetrics()
 	m.Register(observe.Collect(db))
-	if n := value(t, m.Gatherer(), "radial_store_up"); n != 1 {
-		t.Fatalf("radial_store_up is %v", n)
+	if n := metricSum(t, m.Gatherer(), "radial_store_up"); n != 1 {
+		t.Fatalf("radial_store_up = %v, want 1", n)
 	}
-	away := telemetry.NewMetrics()
+	afterClose := telemetry.NewMetrics()
 	if err := db.Close(); err != nil {
 		t.Fatal(err)
 	}
-	away.Register(observe.Collect(db))
-	families, err := away.Gatherer().Gather()
+	afterClose.Register(observe.Collect(db))
+	families, err := afterClose.Gatherer().Gather()
 	if err != nil {
-		t.Fatalf("the scrape fails with the store: %v", err)
+		t.Fatalf("Gather with a closed store: %v", err)
 	}
 	for _, f := range families {
 		if f.GetName() == "radial_store_up" && f.GetMetric()[0].GetGauge().GetValue() != 0 {
-			t.Error("a closed store is up")
+			t.Error("radial_store_up is not 0 for a closed store")
 		}
 		if f.GetName() == "radial_operations_live" {
-			t.Error("a store that is away answers how many operations live")
+			t.Error("radial_operations_live is reported for a closed store")
 		}
 	}
 }
 
-// The measured store is a store: whatever it is wrapped around. It takes as long
-// as the store's own suite, so it runs with the other long tests.
-func TestConformance(t *testing.T) {
+// This test takes as long as the store's own suite, so it runs only with the other long tests.
+func TestInstrumentedStorePassesConformanceSuite(t *testing.T) {
 	if os.Getenv("RADIAL_FAULT") != "all" {
-		t.Skip("RADIAL_FAULT=all runs the conformance suite once more against the measured store")
+		t.Skip("set RADIAL_FAULT=all to run the conformance suite against the instrumented store")
 	}
 	storetest.Run(t, func(t *testing.T, options ...storetest.Option) store.Store {
 		t.Helper()
@@ -167,7 +164,8 @@ func TestConformance(t *testing.T) {
 			c.Dir = t.TempDir()
 		}
 		m := telemetry.NewMetrics()
-		s, err := sqlite.Open(t.Context(), filepath.Join(c.Dir, "radial.db"), sqlite.Options{Listener: c.Listener, Clock: c.Clock, Committed: m.Committed})
+		s, err := sqlite.Open(t.Context(), filepath.Join(c.Dir, "radial.db"),
+			sqlite.Options{Listener: c.Listener, Clock: c.Clock, Committed: m.Committed})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -176,14 +174,19 @@ func TestConformance(t *testing.T) {
 	})
 }
 
-// idle is a store that costs nothing, to see what measuring costs.
-type idle struct{ store.Store }
+// noopStore does no work, so that the benchmark measures only the instrumentation.
+type noopStore struct{ store.Store }
 
-func (idle) Accept(context.Context, store.Write) (core.Resource, error) { return core.Resource{}, nil }
+func (noopStore) Accept(context.Context, store.Write) (core.Resource, error) {
+	return core.Resource{}, nil
+}
 
 func BenchmarkAccept(b *testing.B) {
-	w := store.Write{Resource: core.Resource{ID: core.MustParseID("/planes/radius/local/providers/A.B/things/x")}, Operation: &core.Operation{Verb: core.VerbPut}}
-	for name, s := range map[string]store.Store{"bare": idle{}, "measured": observe.NewStore(idle{}, telemetry.NewMetrics(), "a")} {
+	w := store.Write{
+		Resource:  core.Resource{ID: core.MustParseID("/planes/radius/local/providers/A.B/things/x")},
+		Operation: &core.Operation{Verb: core.VerbPut},
+	}
+	for name, s := range map[string]store.Store{"bare": noopStore{}, "measured": observe.NewStore(noopStore{}, telemetry.NewMetrics(), "a")} {
 		b.Run(name, func(b *testing.B) {
 			b.ReportAllocs()
 			for b.Loop() {

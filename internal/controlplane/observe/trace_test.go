@@ -57,20 +57,22 @@ import (
 
 func TestMain(m *testing.M) { clustertest.Main(m) }
 
-// needle is a secret that must come out nowhere.
-const needle = "needle-in-no-trace-and-no-metric"
+// canary is a secret that must not appear in any trace or metric.
+const canary = "needle-in-no-trace-and-no-metric"
 
-// module is a recipe: a Secret, and what it answers.
+// module is a recipe that puts the canary in a Secret and in its outputs.
 const module = `{
-  "$schema": "https://schema.management.azure.com/schemas/2019-04-01/deploymentTemplate.json#", "languageVersion": "2.1-experimental", "contentVersion": "1.0.0.0",
+  "$schema": "https://schema.management.azure.com/schemas/2019-04-01/deploymentTemplate.json#",
+  "languageVersion": "2.1-experimental", "contentVersion": "1.0.0.0",
   "imports": {"kubernetes": {"provider": "Kubernetes", "version": "1.0.0", "config": {"kubeConfig": "", "namespace": "default"}}},
   "parameters": {"context": {"type": "object"}},
   "resources": {"made": {"import": "kubernetes", "type": "core/Secret@v1", "properties": {
-    "metadata": {"name": "made", "namespace": "[parameters('context').runtime.kubernetes.namespace]"}, "stringData": {"password": "` + needle + `"}}}},
-  "outputs": {"result": {"type": "object", "value": {"values": {"host": "redis", "port": 6379}, "secrets": {"password": "` + needle + `"}}}}
+    "metadata": {"name": "made", "namespace": "[parameters('context').runtime.kubernetes.namespace]"}, "stringData": {"password": "` +
+	canary + `"}}}},
+  "outputs": {"result": {"type": "object", "value": {"values": {"host": "redis", "port": 6379}, "secrets": {"password": "` + canary + `"}}}}
 }`
 
-// recorder keeps the spans that ended.
+// recorder collects finished spans.
 type recorder struct {
 	mu    sync.Mutex
 	spans []sdk.ReadOnlySpan
@@ -96,8 +98,8 @@ func (r *recorder) all() []sdk.ReadOnlySpan {
 	return slices.Clone(r.spans)
 }
 
-// plane is a whole control plane on the real cluster, in this process.
-func plane(t *testing.T, cluster *rest.Config, m *telemetry.Metrics) string {
+// startControlPlane starts an in-process control plane for the cluster and returns its URL.
+func startControlPlane(t *testing.T, cluster *rest.Config, m *telemetry.Metrics) string {
 	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())
 	dir := t.TempDir()
@@ -106,35 +108,37 @@ func plane(t *testing.T, cluster *rest.Config, m *telemetry.Metrics) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	kept := observe.NewStore(db, m, "test")
+	instrumented := observe.NewStore(db, m, "test")
 	m.Register(observe.Collect(db))
 	kek, err := seal.LoadOrCreateKey(filepath.Join(dir, "key"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	sealer, err := seal.Open(ctx, kept, kek)
+	sealer, err := seal.Open(ctx, instrumented, kek)
 	if err != nil {
 		t.Fatal(err)
 	}
 	sealer.Count(m.Sealed)
 	traced := rest.CopyConfig(cluster)
 	traced.Wrap(telemetry.Transport)
+	connect := func(context.Context) (*kubernetes.Cluster, error) {
+		return kubernetes.New(core.LocalCluster, traced, kubernetes.Options{})
+	}
 	driver := template.New(template.Options{
-		Fetcher: oci.New(oci.Options{AllowFiles: true}),
-		Resolver: observe.Resolver(scope.NewResolver(map[string]scope.Connect{core.LocalCluster: func(context.Context) (*kubernetes.Cluster, error) {
-			return kubernetes.New(core.LocalCluster, traced, kubernetes.Options{})
-		}}), m),
-		Now: time.Now, NewGUID: uuid.NewString,
+		Fetcher:  oci.New(oci.Options{AllowFiles: true}),
+		Resolver: observe.Resolver(scope.NewResolver(map[string]scope.Connect{core.LocalCluster: connect}), m),
+		Now:      time.Now, NewGUID: uuid.NewString,
 	})
 	types := manifest.NewRegistry(manifest.Builtin()...)
 	engine := recipe.NewEngine(recipe.Options{
 		Drivers: map[string]recipe.Driver{"bicep": observe.Driver("bicep", driver, m)}, Canonical: types.Canonical,
 		Load: func(ctx context.Context, id core.ID) (core.Resource, error) {
-			r, _, err := kept.Get(ctx, id)
+			r, _, err := instrumented.Get(ctx, id)
 			return r, err
 		},
 	})
-	s, err := server.New(ctx, server.Options{Store: kept, Feed: broker, Sealer: sealer, Recipes: engine, Types: types, Metrics: m, Loopback: true})
+	s, err := server.New(ctx,
+		server.Options{Store: instrumented, Feed: broker, Sealer: sealer, Recipes: engine, Types: types, Metrics: m, Loopback: true})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -152,11 +156,9 @@ func plane(t *testing.T, cluster *rest.Config, m *telemetry.Metrics) string {
 	return web.URL
 }
 
-// One trace leads from a pass of the controller over a Recipe through the
-// request, the store, the queue and the worker to the recipe and the object
-// that it makes in the cluster. Nothing of it, and no metric, holds the secret
-// that travels the same way.
-func TestTrace(t *testing.T) {
+// One trace covers the reconcile of a Recipe, the request, the store, the queue, the worker, the recipe and the
+// object that it creates in the cluster. No span or metric contains the secret that takes the same path.
+func TestTraceSpansReconcileToTargetWithoutSecrets(t *testing.T) {
 	c := clustertest.Start(t)
 	if _, err := setup.Install(t.Context(), c.Config, installation.Files); err != nil {
 		t.Fatal(err)
@@ -171,7 +173,7 @@ func TestTrace(t *testing.T) {
 	t.Cleanup(func() { otel.SetTracerProvider(before) })
 
 	metrics := telemetry.NewMetrics()
-	url := plane(t, c.Config, metrics)
+	url := startControlPlane(t, c.Config, metrics)
 	api := client.New(url, client.Options{})
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
@@ -186,8 +188,10 @@ func TestTrace(t *testing.T) {
 	if _, err := api.Put(ctx, group, version, rawJSON(`{}`)); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := api.Put(ctx, environment, version, rawJSON(fmt.Sprintf(`{"properties":{"compute":{"kind":"kubernetes","namespace":%q},"allowedNamespaces":["*"],
-		"recipes":{"Applications.Datastores/redisCaches":{"default":{"templateKind":"bicep","templatePath":%q}}}}}`, ns, "file://"+file))); err != nil {
+	if _, err := api.Put(ctx, environment, version,
+		rawJSON(fmt.Sprintf(`{"properties":{"compute":{"kind":"kubernetes","namespace":%q},"allowedNamespaces":["*"],
+		"recipes":{"Applications.Datastores/redisCaches":{"default":{"templateKind":"bicep","templatePath":%q}}}}}`, ns,
+			"file://"+file))); err != nil {
 		t.Fatal(err)
 	}
 
@@ -215,7 +219,7 @@ func TestTrace(t *testing.T) {
 	defer func() {
 		stop()
 		if err := <-ended; err != nil {
-			t.Errorf("the manager ended: %v", err)
+			t.Errorf("the manager failed: %v", err)
 		}
 	}()
 
@@ -229,9 +233,9 @@ func TestTrace(t *testing.T) {
 	}); err != nil {
 		t.Fatal(err)
 	}
-	ready(ctx, t, admin, ns)
+	waitForRecipeReady(ctx, t, admin, ns)
 
-	// All of one trace: from the controller's pass to the Kubernetes API.
+	// All spans from the reconcile to the Kubernetes API belong to one trace.
 	var operation sdk.ReadOnlySpan
 	for operation == nil {
 		for _, s := range spans.all() {
@@ -243,7 +247,7 @@ func TestTrace(t *testing.T) {
 			select {
 			case <-spans.more:
 			case <-ctx.Done():
-				t.Fatal("the worker's step was not traced")
+				t.Fatal("timed out waiting for the worker's span")
 			}
 		}
 	}
@@ -256,7 +260,7 @@ func TestTrace(t *testing.T) {
 			named[s.Name()] = s
 		}
 	}
-	// path is the way from a step up to the first, by name.
+	// path returns the span names from the root down to s.
 	path := func(s sdk.ReadOnlySpan) (out []string) {
 		for s != nil {
 			out = append(out, s.Name())
@@ -267,27 +271,28 @@ func TestTrace(t *testing.T) {
 	}
 	apply := named["target apply"]
 	if apply == nil {
-		t.Fatalf("no step on the target is in the operation's trace, only %v", names(named))
+		t.Fatalf("the operation's trace has no target apply span, only %v", spanNames(named))
 	}
-	way := strings.Join(path(apply), " → ")
-	want := "reconcile Recipe → PUT → PUT planes/{planeType}/{plane}/resourcegroups/{group}/providers/{rest...} → operation PUT → recipe execute → target apply"
-	if way != want {
-		t.Errorf("the way is\n%s\nwant\n%s", way, want)
+	got := strings.Join(path(apply), " → ")
+	want := "reconcile Recipe → PUT → PUT planes/{planeType}/{plane}/resourcegroups/{group}/providers/{rest...} → " +
+		"operation PUT → recipe execute → target apply"
+	if got != want {
+		t.Errorf("the span path is\n%s\nwant\n%s", got, want)
 	}
 	for _, name := range []string{"store Accept", "store SaveOutputs", "store End", "target preview", "PATCH"} {
 		if named[name] == nil {
-			t.Errorf("the trace has no step %q, only %v", name, names(named))
+			t.Errorf("the trace has no span %q, only %v", name, spanNames(named))
 		}
 	}
 
 	for _, s := range spans.all() {
 		text := fmt.Sprint(s.Name(), s.Attributes(), s.Events(), s.Status())
-		if strings.Contains(text, needle) {
-			t.Errorf("a step of a trace holds a secret: %s", text)
+		if strings.Contains(text, canary) {
+			t.Errorf("a span contains the secret: %s", text)
 		}
 		for _, a := range s.Attributes() {
 			if len(a.Value.String()) > 512 {
-				t.Errorf("%s: the attribute %s has no bound", s.Name(), a.Key)
+				t.Errorf("%s: attribute %s is longer than 512 bytes", s.Name(), a.Key)
 			}
 		}
 	}
@@ -298,8 +303,8 @@ func TestTrace(t *testing.T) {
 	seen := map[string]bool{}
 	for _, f := range families {
 		seen[f.GetName()] = true
-		if text := f.String(); strings.Contains(text, needle) || strings.Contains(text, ns) {
-			t.Errorf("a metric holds what only a resource may: %s", text)
+		if text := f.String(); strings.Contains(text, canary) || strings.Contains(text, ns) {
+			t.Errorf("a metric contains the secret or the namespace: %s", text)
 		}
 	}
 	for _, name := range []string{
@@ -308,18 +313,18 @@ func TestTrace(t *testing.T) {
 		"radial_store_commit_writes", "radial_sealed_values_total", "radial_operations_live",
 	} {
 		if !seen[name] {
-			t.Errorf("%s was not counted", name)
+			t.Errorf("metric %s is missing", name)
 		}
 	}
-	if n := value(t, metrics.Gatherer(), "radial_change_stream_clients"); n != 1 {
+	if n := metricSum(t, metrics.Gatherer(), "radial_change_stream_clients"); n != 1 {
 		t.Errorf("%v clients follow the change stream, want the one controller", n)
 	}
-	if n := value(t, metrics.Gatherer(), "radial_operations_ended_total"); n != 1 {
-		t.Errorf("%v operations ended, want 1", n)
+	if n := metricSum(t, metrics.Gatherer(), "radial_operations_ended_total"); n != 1 {
+		t.Errorf("%v operations finished, want 1", n)
 	}
 }
 
-func names(spans map[string]sdk.ReadOnlySpan) (out []string) {
+func spanNames(spans map[string]sdk.ReadOnlySpan) (out []string) {
 	for n := range spans {
 		out = append(out, n)
 	}
@@ -327,8 +332,8 @@ func names(spans map[string]sdk.ReadOnlySpan) (out []string) {
 	return out
 }
 
-// value is the sum of a family's counters or gauges.
-func value(t *testing.T, g prometheus.Gatherer, name string) (sum float64) {
+// metricSum returns the sum of a metric family's counters or gauges.
+func metricSum(t *testing.T, g prometheus.Gatherer, name string) (sum float64) {
 	t.Helper()
 	families, err := g.Gather()
 	if err != nil {
@@ -344,7 +349,7 @@ func value(t *testing.T, g prometheus.Gatherer, name string) (sum float64) {
 	return sum
 }
 
-func ready(ctx context.Context, t *testing.T, admin kube.WithWatch, ns string) {
+func waitForRecipeReady(ctx context.Context, t *testing.T, admin kube.WithWatch, ns string) {
 	t.Helper()
 	w, err := admin.Watch(ctx, &radapp.RecipeList{}, kube.InNamespace(ns))
 	if err != nil {
