@@ -14,15 +14,14 @@ import (
 	"github.com/radial-project/radial/internal/store"
 )
 
-// Bench measures a store: what an asynchronous PUT costs it (accept, lease and
-// end, each a commit on disk) at several clients at once, each its own worker,
-// and reads beside 100,000 rows. commits, when not nil, counts the commits so
-// far, for how many writes share one.
+// Bench benchmarks a store. It measures asynchronous PUTs (Accept, Lease and End, each a durable commit) from
+// concurrent clients that act as their own workers, and reads from 100,000 rows. commits, if not nil, returns
+// the number of commits so far, which is used to report calls per commit.
 func Bench(b *testing.B, open func(b *testing.B) store.Store, commits func() int64) {
 	for _, clients := range []int{1, 8, 16} {
 		b.Run(fmt.Sprintf("write/clients=%d", clients), func(b *testing.B) { benchWrite(b, open(b), clients, 0, commits) })
 	}
-	b.Run("write beside 100000/clients=1", func(b *testing.B) { benchWrite(b, open(b), 1, 100_000, commits) })
+	b.Run("write with 100000 rows/clients=1", func(b *testing.B) { benchWrite(b, open(b), 1, 100_000, commits) })
 	b.Run("lease of 10000", func(b *testing.B) { benchLease(b, open(b)) })
 	benchRead(b, open)
 }
@@ -42,14 +41,14 @@ func benchRead(b *testing.B, open func(b *testing.B) store.Store) {
 		{"page of 100", func() error {
 			p, err := s.List(ctx, store.Query{Scope: core.GroupID("bench"), Type: typeExt, Limit: 100, After: id.Key()})
 			if err == nil && len(p.Resources) != 100 {
-				err = fmt.Errorf("a page of %d", len(p.Resources))
+				err = fmt.Errorf("got a page of %d resources, want 100", len(p.Resources))
 			}
 			return err
 		}},
 		{"dependents", func() error {
 			d, err := s.Dependents(ctx, store.Use{Of: core.GroupID("bench"), Limit: 10})
 			if err == nil && d.Count != 100_000 {
-				err = fmt.Errorf("%d dependents", d.Count)
+				err = fmt.Errorf("got %d dependents, want 100000", d.Count)
 			}
 			return err
 		}},
@@ -70,26 +69,30 @@ func benchRead(b *testing.B, open func(b *testing.B) store.Store) {
 
 func benchScopes(b *testing.B, s store.Store) {
 	for _, id := range []core.ID{planeID, core.GroupID("bench")} {
-		if _, err := s.Accept(context.Background(), store.Write{Resource: plain(id, core.StateSucceeded), Expect: "*", Now: time.Now()}); err != nil {
+		_, err := s.Accept(context.Background(), store.Write{Resource: newResource(id, core.StateSucceeded), Expect: "*", Now: time.Now()})
+		if err != nil {
 			b.Fatal(err)
 		}
 	}
 }
 
-// benchResource is a resource of ordinary size.
+// benchResource returns a resource of typical size.
 func benchResource(name string) core.Resource {
-	r := plain(core.GroupID("bench").Resource(typeExt, name), core.StateAccepted)
-	r.Properties = []byte(`{"environment":"/planes/radius/local/resourceGroups/default/providers/Applications.Core/environments/default","host":"a"}`)
+	r := newResource(core.GroupID("bench").Resource(typeExt, name), core.StateAccepted)
+	r.Properties = []byte(`{"environment":"/planes/radius/local/resourceGroups/default` +
+		`/providers/Applications.Core/environments/default","host":"a"}`)
 	return r
 }
 
 func benchPut(name string) store.Write {
 	r, now := benchResource(name), time.Now()
 	return store.Write{Resource: r, Now: now,
-		Operation: &core.Operation{ID: uuid.NewString(), ResourceID: r.ID, Verb: core.VerbPut, State: core.StateAccepted, Group: "bench", Created: now}}
+		Operation: &core.Operation{
+			ID: uuid.NewString(), ResourceID: r.ID, Verb: core.VerbPut, State: core.StateAccepted, Group: "bench", Created: now,
+		}}
 }
 
-// fillBench writes rows from many clients at once, which share commits.
+// fillBench writes rows from many concurrent clients, so that they share commits.
 func fillBench(b *testing.B, s store.Store, rows int) {
 	benchScopes(b, s)
 	const clients = 64
@@ -103,7 +106,7 @@ func fillBench(b *testing.B, s store.Store, rows int) {
 	})
 }
 
-// inParallel runs f for each client and ends the benchmark on an error.
+// inParallel runs f for each client and fails the benchmark on an error.
 func inParallel(b *testing.B, clients int, f func(client int) error) {
 	errs := make(chan error, clients)
 	for c := range clients {
@@ -130,13 +133,14 @@ func benchWrite(b *testing.B, s store.Store, clients, rows int, commits func() i
 			return err
 		}
 		for _, l := range got {
-			if err := s.End(ctx, store.Ending{Operation: l.Operation.ID, Fence: l.Operation.Fence, State: core.StateSucceeded, Now: time.Now()}); err != nil {
+			err := s.End(ctx, store.Ending{Operation: l.Operation.ID, Fence: l.Operation.Fence, State: core.StateSucceeded, Now: time.Now()})
+			if err != nil {
 				return err
 			}
 		}
 		return nil
 	}
-	took := make([]time.Duration, b.N)
+	latencies := make([]time.Duration, b.N)
 	var next atomic.Int64
 	var before int64
 	if commits != nil {
@@ -150,20 +154,20 @@ func benchWrite(b *testing.B, s store.Store, clients, rows int, commits func() i
 			if err := write(); err != nil {
 				return err
 			}
-			took[i] = time.Since(began)
+			latencies[i] = time.Since(began)
 		}
 		return nil
 	})
 	b.ReportMetric(float64(b.N)/time.Since(start).Seconds(), "writes/s")
-	slices.Sort(took)
-	b.ReportMetric(float64(took[b.N/2].Microseconds()), "p50-µs")
-	b.ReportMetric(float64(took[b.N*99/100].Microseconds()), "p99-µs")
+	slices.Sort(latencies)
+	b.ReportMetric(float64(latencies[b.N/2].Microseconds()), "p50-µs")
+	b.ReportMetric(float64(latencies[b.N*99/100].Microseconds()), "p99-µs")
 	if commits != nil {
 		b.ReportMetric(float64(3*b.N)/float64(max(commits()-before, 1)), "calls/commit")
 	}
 }
 
-// benchLease leases one of many that wait, of many groups, and ends it.
+// benchLease measures leasing one operation from a long queue with many groups.
 func benchLease(b *testing.B, s store.Store) {
 	ctx := context.Background()
 	benchScopes(b, s)
@@ -180,13 +184,13 @@ func benchLease(b *testing.B, s store.Store) {
 	n := 0
 	for b.Loop() {
 		now := time.Now()
-		got, err := s.Lease(ctx, store.Lease{Worker: "bench", Max: 1, Now: now, Until: now.Add(-time.Minute)}) // and back to the queue
+		got, err := s.Lease(ctx, store.Lease{Worker: "bench", Max: 1, Now: now, Until: now.Add(-time.Minute)}) // The lease expires immediately.
 		if err != nil {
 			b.Fatal(err)
 		}
 		n += len(got)
 	}
 	if n < b.N {
-		b.Fatalf("leased %d of %d", n, b.N)
+		b.Fatalf("leased %d operations, want %d", n, b.N)
 	}
 }

@@ -18,36 +18,35 @@ import (
 	"github.com/radial-project/radial/internal/store"
 )
 
-// A child process of a store's tests is their own binary with a role in its
-// environment.
+// Store tests start child processes by running their own binary with these environment variables.
 const (
 	envRole     = "RADIAL_TEST_ROLE"
 	envLocation = "RADIAL_TEST_LOCATION"
 	envPoint    = "RADIAL_TEST_CRASH_AT"
 )
 
-// nowhere is the point of a child that plays to its end.
-const nowhere = -2
+// noCrash is the crash point of a child that runs to completion.
+const noCrash = -2
 
-// Main is a TestMain: it runs the tests, or in a child process its role, which
-// is given where the store is.
+// Main implements TestMain. It runs the tests or, in a child process, calls the function for the child's role
+// with the store's location.
 func Main(run func(), roles map[string]func(location string) error) {
 	role := os.Getenv(envRole)
 	if role == "" {
 		if os.Getenv("RADIAL_REQUIRE_TOOLS") != "1" {
-			// A plain run plays fewer sequences of calls against the model, which
-			// take half of a store's time; -rapid.checks on the command line counts.
+			// The model test takes half of the suite's time, so run fewer sequences by default. -rapid.checks
+			// on the command line overrides this.
 			if err := flag.Set("rapid.checks", "25"); err != nil {
-				panic("storetest: " + err.Error()) // rapid has the flag
+				panic("storetest: " + err.Error()) // Package rapid defines the flag.
 			}
 		}
 		run()
 		return
 	}
-	play, known := roles[role]
+	runRole, known := roles[role]
 	err := fmt.Errorf("unknown role %q", role)
 	if known {
-		err = play(os.Getenv(envLocation))
+		err = runRole(os.Getenv(envLocation))
 	}
 	if err != nil {
 		fmt.Fprintln(os.Stderr, err)
@@ -56,7 +55,7 @@ func Main(run func(), roles map[string]func(location string) error) {
 	os.Exit(0)
 }
 
-// Child is this binary in a role; it is not started.
+// Child returns an unstarted command that runs this binary in the given role.
 func Child(t *testing.T, role, location string) *exec.Cmd {
 	t.Helper()
 	exe, err := os.Executable()
@@ -69,7 +68,7 @@ func Child(t *testing.T, role, location string) *exec.Cmd {
 	return cmd
 }
 
-// Last returns the number in the last line that starts with word, 0 without one.
+// LastNumber returns the number in the last line that starts with word, or 0 if there is no such line.
 func Last(out []byte, word string) int {
 	n := 0
 	for line := range strings.Lines(string(out)) {
@@ -80,7 +79,7 @@ func Last(out []byte, word string) int {
 	return n
 }
 
-// DumpOf is [Dump], which must succeed.
+// MustDump calls [Dump] and fails the test on an error.
 func DumpOf(t *testing.T, s store.Store) string {
 	t.Helper()
 	d, err := Dump(t.Context(), s)
@@ -90,7 +89,7 @@ func DumpOf(t *testing.T, s store.Store) string {
 	return d
 }
 
-// Hold leases an operation for an hour, says its fence and waits to be killed.
+// LeaseAndBlock leases an operation for an hour, prints its fence and waits to be killed.
 func Hold(ctx context.Context, s store.Store, now time.Time) error {
 	ls, err := s.Lease(ctx, store.Lease{Worker: "doomed", Max: 1, Now: now, Until: now.Add(time.Hour)})
 	if err != nil || len(ls) != 1 {
@@ -101,12 +100,12 @@ func Hold(ctx context.Context, s store.Store, now time.Time) error {
 	return nil
 }
 
-// CrashPoint is where a child is to kill itself: 2n is before its effect n,
-// 2n+1 in the middle of it, negative is nowhere.
+// CrashPoint returns the point at which a child must kill itself: 2n is before I/O effect n, 2n+1 is in the
+// middle of it, and a negative value means never.
 func CrashPoint() (int64, error) { return strconv.ParseInt(os.Getenv(envPoint), 10, 64) }
 
-// Die kills this process when effect n, counted from 0, is that of the point;
-// half does the first half of the effect.
+// CrashIfReached kills this process if the crash point belongs to effect n, counted from 0. half performs the
+// first half of the effect.
 func Die(point, n int64, half func()) {
 	if point < 0 || n != point/2 {
 		return
@@ -118,7 +117,7 @@ func Die(point, n int64, half func()) {
 	select {}
 }
 
-// Play does the steps in a child and says how many returned.
+// RunSteps runs the steps in a child process and prints the number of each completed step.
 func Play(ctx context.Context, s store.Store, steps []CrashStep) error {
 	for i, step := range steps {
 		if err := step.Do(ctx, s); err != nil {
@@ -129,47 +128,47 @@ func Play(ctx context.Context, s store.Store, steps []CrashStep) error {
 	return nil
 }
 
-// Crash is a store's test of sudden ends. Its child has the role "crash", plays
-// [CrashSteps], dies at [CrashPoint] and says at its end how many effects there were.
+// Crash configures a store's crash recovery test. The child process has the role "crash", runs [CrashSteps] and
+// kills itself at [CrashPoint]. If it completes, it prints the number of I/O effects.
 type Crash struct {
-	// Prepare returns where a new store lies that holds nothing.
+	// Prepare returns the location of a new, empty store.
 	Prepare func(t *testing.T) string
-	// Open opens a store; after a child was killed, when nothing of it is left.
+	// Open opens a store. After a crash, it must wait until the child's locks and connections are gone.
 	Open func(t *testing.T, location string) store.Store
-	// Now is when no lease of the play holds any more.
+	// Now is a time at which all leases of the scenario have expired.
 	Now time.Time
-	// Sample is how many points are taken; all with RADIAL_FAULT=all.
+	// Sample is the number of crash points to test. RADIAL_FAULT=all tests all of them.
 	Sample int
-	// Effects are at least so many a step.
+	// Effects is the minimum average number of I/O effects per step.
 	Effects int
 }
 
-// Run kills processes before and in the middle of effects, opens what is left,
-// and wants to find the state before or after the call that was under way, and a
-// queue that runs empty. The seed of the sample is logged (RADIAL_SEED sets it).
+// Run kills child processes before and during I/O effects and reopens the store. It checks that the store has
+// the state from before or after the interrupted call, and that its queue can be drained. The sampling seed is
+// logged and can be set with RADIAL_SEED.
 func (c Crash) Run(t *testing.T) {
-	// The states that an undisturbed run passes through.
+	// Record the state after each step of a run without crashes.
 	steps := CrashSteps()
-	undisturbed := c.Open(t, c.Prepare(t))
-	states := []string{DumpOf(t, undisturbed)}
+	reference := c.Open(t, c.Prepare(t))
+	states := []string{DumpOf(t, reference)}
 	for _, step := range steps {
-		if err := step.Do(t.Context(), undisturbed); err != nil {
+		if err := step.Do(t.Context(), reference); err != nil {
 			t.Fatalf("%s: %v", step.Name, err)
 		}
-		states = append(states, DumpOf(t, undisturbed))
+		states = append(states, DumpOf(t, reference))
 	}
 	for i := 1; i < len(states); i++ {
 		if states[i] == states[i-1] && !slices.Contains([]string{"keyset", "renew", "heartbeat"}, steps[i-1].Name) {
-			t.Fatalf("step %q leaves no trace in the dump", steps[i-1].Name)
+			t.Fatalf("step %q does not change the dump", steps[i-1].Name)
 		}
 	}
-	out, err := c.child(t, c.Prepare(t), nowhere).Output()
+	out, err := c.child(t, c.Prepare(t), noCrash).Output()
 	if err != nil {
-		t.Fatalf("undisturbed child: %v", err)
+		t.Fatalf("child without a crash point: %v", err)
 	}
 	effects := Last(out, "effects")
 	if effects < c.Effects*len(steps) {
-		t.Fatalf("only %d effects were seen", effects)
+		t.Fatalf("saw %d effects, want at least %d", effects, c.Effects*len(steps))
 	}
 	points := make([]int, 2*effects)
 	for i := range points {
@@ -180,14 +179,14 @@ func (c Crash) Run(t *testing.T) {
 		if err != nil {
 			seed = uint64(time.Now().UnixNano())
 		}
-		t.Logf("a sample of %d points, RADIAL_SEED=%d", len(points), seed)
+		t.Logf("sampling from %d crash points, RADIAL_SEED=%d", len(points), seed)
 		rand.New(rand.NewPCG(seed, 0)).Shuffle(len(points), func(i, j int) { points[i], points[j] = points[j], points[i] })
 		points = points[:c.Sample]
 	}
 	for _, p := range points {
 		t.Run(fmt.Sprintf("point %d", p), func(t *testing.T) {
 			t.Parallel()
-			c.at(t, p, steps, states)
+			c.testCrashPoint(t, p, steps, states)
 		})
 	}
 }
@@ -198,7 +197,7 @@ func (c Crash) child(t *testing.T, location string, point int) *exec.Cmd {
 	return cmd
 }
 
-func (c Crash) at(t *testing.T, point int, steps []CrashStep, states []string) {
+func (c Crash) testCrashPoint(t *testing.T, point int, steps []CrashStep, states []string) {
 	location := c.Prepare(t)
 	out, err := c.child(t, location, point).Output()
 	var exit *exec.ExitError
@@ -213,10 +212,10 @@ func (c Crash) at(t *testing.T, point int, steps []CrashStep, states []string) {
 	s := c.Open(t, location)
 	got := DumpOf(t, s)
 	if allowed := states[done:min(done+2, len(states))]; !slices.Contains(allowed, got) {
-		t.Errorf("killed while %q ran, the store holds neither what was before nor what is after:\n%s\nbefore:\n%s\nafter:\n%s",
+		t.Errorf("after a crash during %q, the store has neither the previous nor the next state:\n%s\nbefore:\n%s\nafter:\n%s",
 			name, got, allowed[0], allowed[len(allowed)-1])
 	}
 	if err := Drain(t.Context(), s, c.Now); err != nil {
-		t.Errorf("killed while %q ran: %v", name, err)
+		t.Errorf("drain after a crash during %q: %v", name, err)
 	}
 }

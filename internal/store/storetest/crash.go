@@ -14,48 +14,49 @@ import (
 	"github.com/radial-project/radial/internal/store"
 )
 
-// CrashStep is one call of the store in a play that touches every kind of
-// write. The steps need each other's effects, in order.
+// CrashStep is one store call in a scenario that covers every kind of write. The steps depend on each other and
+// must run in order.
 type CrashStep struct {
 	Name string
 	Do   func(context.Context, store.Store) error
 }
 
-// CrashSteps returns the play: an adopted resource with implicit parents whose
-// operation plans outputs, deploys a child, parks, is woken and ends; then both
-// are deleted; then an operation is canceled and a keyset rotates. It is the same at every call, so that the state after step n of
-// an undisturbed run is what a run that died must be in: that of the last step
-// that returned, or that of the one under way. Time stands still.
+// CrashSteps returns the crash scenario. The operation of an adopted resource with implicit parents plans
+// outputs, deploys a child, parks, resumes and finishes. Then both resources are deleted, another operation is
+// canceled, and the keyset is rotated.
+//
+// The scenario is deterministic and uses a fixed time. After a crash, the store must therefore match an
+// uninterrupted run after either the last completed step or the interrupted one.
 func CrashSteps() []CrashStep {
 	return append(lifecycleSteps(), maintenanceSteps()...)
 }
 
 type action = func(context.Context, store.Store) error
 
-func playOperation(name string, id core.ID, verb core.Verb, parent string) *core.Operation {
+func scenarioOperation(name string, id core.ID, verb core.Verb, parent string) *core.Operation {
 	return &core.Operation{ID: name, ResourceID: id, Verb: verb, State: core.StateAccepted, Group: id.Group(), Parent: parent, Created: epoch}
 }
 
-func playAccept(id core.ID, name, parent string) action {
+func acceptStep(id core.ID, name, parent string) action {
 	return func(ctx context.Context, s store.Store) error {
-		w := store.Write{Resource: plain(id, core.StateAccepted), Operation: playOperation(name, id, core.VerbPut, parent), Now: epoch,
+		w := store.Write{Resource: newResource(id, core.StateAccepted), Operation: scenarioOperation(name, id, core.VerbPut, parent), Now: epoch,
 			Edges: []core.Edge{{From: id, To: ext("prod-shop", "b"), Kind: core.EdgeConnection, Name: "b"}}}
-		implicit("prod-shop", "shop")(&w)
+		withImplicitParents("prod-shop", "shop")(&w)
 		_, err := s.Accept(ctx, w)
 		return err
 	}
 }
 
-func playDelete(id core.ID, name string) action {
+func deleteStep(id core.ID, name string) action {
 	return func(ctx context.Context, s store.Store) error {
-		o := playOperation(name, id, core.VerbDelete, "")
+		o := scenarioOperation(name, id, core.VerbDelete, "")
 		_, err := s.AcceptDelete(ctx, store.Delete{ID: id, Operation: o, State: core.StateDeleting, Expect: "*", Now: epoch})
 		return err
 	}
 }
 
-func playLease(ctx context.Context, s store.Store) error {
-	ls, err := s.Lease(ctx, store.Lease{Worker: "w", Max: 1, Now: epoch, Until: epoch.Add(leaseFor)})
+func leaseStep(ctx context.Context, s store.Store) error {
+	ls, err := s.Lease(ctx, store.Lease{Worker: "w", Max: 1, Now: epoch, Until: epoch.Add(leaseDuration)})
 	if err == nil && len(ls) != 1 {
 		err = fmt.Errorf("leased %d operations, want 1", len(ls))
 	}
@@ -73,11 +74,11 @@ func asWorker(name string, do func(context.Context, store.Store, core.Operation)
 	}
 }
 
-func playPark(name string) action {
+func parkStep(name string) action {
 	return asWorker(name, func(ctx context.Context, s store.Store, o core.Operation) error { return s.Park(ctx, o.ID, o.Fence) })
 }
 
-func playEnd(name string, removed bool) action {
+func finishStep(name string, removed bool) action {
 	return asWorker(name, func(ctx context.Context, s store.Store, o core.Operation) error {
 		e := store.Ending{Operation: o.ID, Fence: o.Fence, State: core.StateSucceeded, Removed: removed, Now: epoch.Add(time.Second)}
 		if !removed {
@@ -87,12 +88,12 @@ func playEnd(name string, removed bool) action {
 	})
 }
 
-// lifecycleSteps create and delete a resource and its child.
+// lifecycleSteps returns steps that create and delete a resource and its child.
 func lifecycleSteps() []CrashStep {
 	a, b := ext("prod-shop", "a"), ext("prod-shop", "b")
 	return []CrashStep{
 		{"plane", func(ctx context.Context, s store.Store) error {
-			_, err := s.Accept(ctx, store.Write{Resource: plain(planeID, core.StateSucceeded), Now: epoch})
+			_, err := s.Accept(ctx, store.Write{Resource: newResource(planeID, core.StateSucceeded), Now: epoch})
 			return err
 		}},
 		{"manifest", func(ctx context.Context, s store.Store) error {
@@ -102,54 +103,58 @@ func lifecycleSteps() []CrashStep {
 			_, err := s.Keyset(ctx, []byte("keyset"))
 			return err
 		}},
-		{"accept", playAccept(a, "put-a", "")},
-		{"lease", playLease},
+		{"accept", acceptStep(a, "put-a", "")},
+		{"lease", leaseStep},
 		{"progress", asWorker("put-a", func(ctx context.Context, s store.Store, o core.Operation) error {
 			return s.Progress(ctx, o.ID, o.Fence, core.StateUpdating)
 		})},
 		{"plan outputs", asWorker("put-a", func(ctx context.Context, s store.Store, o core.Operation) error {
-			return s.SaveOutputs(ctx, o.ID, o.Fence, []core.Output{{ID: secret("one"), State: core.OutputPlanned, Managed: true}, {ID: secret("two"), State: core.OutputPlanned}}, nil)
+			return s.SaveOutputs(ctx, o.ID, o.Fence,
+				[]core.Output{{ID: secret("one"), State: core.OutputPlanned, Managed: true}, {ID: secret("two"), State: core.OutputPlanned}}, nil)
 		})},
 		{"log", asWorker("put-a", func(ctx context.Context, s store.Store, o core.Operation) error {
 			return s.Append(ctx, o.ID, o.Fence, []store.Message{{Time: epoch, Text: "one"}, {Time: epoch, Text: "two"}})
 		})},
-		{"accept a child", playAccept(b, "put-b", "put-a")},
-		{"park", playPark("put-a")},
-		{"lease the child", playLease},
+		{"accept a child", acceptStep(b, "put-b", "put-a")},
+		{"park", parkStep("put-a")},
+		{"lease the child", leaseStep},
 		{"renew", asWorker("put-b", func(ctx context.Context, s store.Store, o core.Operation) error {
-			return s.Renew(ctx, o.ID, o.Fence, epoch.Add(2*leaseFor))
+			return s.Renew(ctx, o.ID, o.Fence, epoch.Add(2*leaseDuration))
 		})},
-		{"end the child", playEnd("put-b", false)},
-		{"lease the woken", playLease},
-		{"make one output, drop the other", asWorker("put-a", func(ctx context.Context, s store.Store, o core.Operation) error {
-			return s.SaveOutputs(ctx, o.ID, o.Fence, []core.Output{{ID: secret("one"), State: core.OutputMade, Managed: true}}, []core.ID{secret("two")})
+		{"finish the child", finishStep("put-b", false)},
+		{"lease the resumed parent", leaseStep},
+		{"create one output, drop the other", asWorker("put-a", func(ctx context.Context, s store.Store, o core.Operation) error {
+			return s.SaveOutputs(ctx, o.ID, o.Fence, []core.Output{{ID: secret("one"), State: core.OutputMade, Managed: true}},
+				[]core.ID{secret("two")})
 		})},
-		{"end", playEnd("put-a", false)},
-		{"delete b", playDelete(b, "delete-b")},
-		{"lease the deletion of b", playLease},
-		{"end the deletion of b", playEnd("delete-b", true)},
-		{"delete a, the last member", playDelete(a, "delete-a")},
-		{"lease the deletion of a", playLease},
-		{"end the deletion of a", playEnd("delete-a", true)},
+		{"end", finishStep("put-a", false)},
+		{"delete b", deleteStep(b, "delete-b")},
+		{"lease the deletion of b", leaseStep},
+		{"finish the deletion of b", finishStep("delete-b", true)},
+		{"delete a, the last member", deleteStep(a, "delete-a")},
+		{"lease the deletion of a", leaseStep},
+		{"finish the deletion of a", finishStep("delete-a", true)},
 	}
 }
 
-// maintenanceSteps cancel an operation, rotate a keyset and sweep the history.
+// maintenanceSteps returns steps that cancel an operation, rotate the keyset and sweep the history.
 func maintenanceSteps() []CrashStep {
 	return []CrashStep{
-		{"write what is sealed", func(ctx context.Context, s store.Store) error {
-			w := store.Write{Resource: plain(core.GroupID("sealed"), core.StateSucceeded), Expect: "*", Now: epoch}
+		{"write a sealed resource", func(ctx context.Context, s store.Store) error {
+			w := store.Write{Resource: newResource(core.GroupID("sealed"), core.StateSucceeded), Expect: "*", Now: epoch}
 			sealedWith(1)(&w)
 			_, err := s.Accept(ctx, w)
 			return err
 		}},
-		{"accept what is canceled", func(ctx context.Context, s store.Store) error {
+		{"accept an operation to cancel", func(ctx context.Context, s store.Store) error {
 			id := ext("sealed", "c")
-			_, err := s.Accept(ctx, store.Write{Resource: plain(id, core.StateAccepted), Operation: playOperation("put-c", id, core.VerbPut, ""), Now: epoch})
+			_, err := s.Accept(ctx, store.Write{
+				Resource: newResource(id, core.StateAccepted), Operation: scenarioOperation("put-c", id, core.VerbPut, ""), Now: epoch,
+			})
 			return err
 		}},
-		{"cancel it", func(ctx context.Context, s store.Store) error {
-			_, err := s.Cancel(ctx, store.Cancel{Operation: "put-c", Error: byAlice, Now: epoch})
+		{"cancel the operation", func(ctx context.Context, s store.Store) error {
+			_, err := s.Cancel(ctx, store.Cancel{Operation: "put-c", Error: errCanceledByAlice, Now: epoch})
 			return err
 		}},
 		{"heartbeat", func(ctx context.Context, s store.Store) error {
@@ -159,11 +164,13 @@ func maintenanceSteps() []CrashStep {
 			_, err := s.AddKeyset(ctx, []byte("two"), epoch)
 			return err
 		}},
-		{"promote it", func(ctx context.Context, s store.Store) error { return s.PromoteKeyset(ctx, 2, epoch, epoch) }},
-		{"seal again", func(ctx context.Context, s store.Store) error {
-			return s.Reseal(ctx, store.Resealing{ID: core.GroupID("sealed"), Expect: "*", Properties: json.RawMessage(`{"password":{"$sealed":"BB=="}}`), Keyset: 2})
+		{"promote the keyset", func(ctx context.Context, s store.Store) error { return s.PromoteKeyset(ctx, 2, epoch, epoch) }},
+		{"reseal", func(ctx context.Context, s store.Store) error {
+			return s.Reseal(ctx, store.Resealing{
+				ID: core.GroupID("sealed"), Expect: "*", Properties: json.RawMessage(`{"password":{"$sealed":"BB=="}}`), Keyset: 2,
+			})
 		}},
-		{"disable the old", func(ctx context.Context, s store.Store) error { return s.DisableKeyset(ctx, 1, epoch) }},
+		{"disable the old keyset", func(ctx context.Context, s store.Store) error { return s.DisableKeyset(ctx, 1, epoch) }},
 		{"audit", func(ctx context.Context, s store.Store) error {
 			return s.AppendAudit(ctx, []store.AuditRecord{{Time: epoch, Principal: "a"}, {Time: epoch, Principal: "b"}})
 		}},
@@ -177,9 +184,8 @@ func maintenanceSteps() []CrashStep {
 	}
 }
 
-// Dump writes all that a store holds, in one order and without what differs
-// from run to run: entity tags, and what belongs to running processes: who holds
-// a lease until when (a restart may release leases), and heartbeats.
+// Dump returns the contents of a store in a deterministic form. It omits data that varies between runs: ETags,
+// heartbeats, and lease owners and expiry times, which a restart may clear.
 func Dump(ctx context.Context, s store.Store) (string, error) {
 	var b strings.Builder
 	operations := map[string]bool{}
@@ -190,7 +196,7 @@ func Dump(ctx context.Context, s store.Store) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	for i := range versions { // the first keyset is made at the store's own time
+	for i := range versions { // The first keyset's timestamps come from the store's clock.
 		if versions[i].Version == 1 {
 			versions[i].Created, versions[i].Changed = time.Time{}, time.Time{}
 		}
@@ -210,7 +216,7 @@ func Dump(ctx context.Context, s store.Store) (string, error) {
 	return b.String(), err
 }
 
-// dumpResources writes resources and graphs, and adds the ids of their live operations to operations.
+// dumpResources writes resources and graphs, and adds the IDs of their active operations to operations.
 func dumpResources(ctx context.Context, s store.Store, b *strings.Builder, operations map[string]bool) error {
 	for _, q := range []store.Query{{Type: store.TypePlane}, {Type: store.TypeGroup}, {}} {
 		page, err := s.List(ctx, q)
@@ -271,7 +277,7 @@ func dumpOperations(ctx context.Context, s store.Store, b *strings.Builder, oper
 			return err
 		}
 		o.Worker, o.LeaseUntil = "", time.Time{}
-		o.Crashes = 0 // Opening a store may count the leases that it ends.
+		o.Crashes = 0 // Opening a store may count abandoned leases as crashes.
 		if err := dumpLine(b, "operation", o, messages); err != nil {
 			return err
 		}
@@ -286,13 +292,12 @@ func dumpLine(b *strings.Builder, values ...any) error {
 	return err
 }
 
-// Drain plays a worker that starts after a crash, at the given time, until
-// nothing is live, and returns an error when something stays behind: an
-// operation that no worker is given, a resource that waits for no operation, or
-// an implicit parent without a member.
+// Drain simulates a worker that starts at the given time after a crash and finishes all operations. It returns
+// an error if an operation cannot be leased, a resource is in progress without an operation, or an implicit
+// parent has no members.
 func Drain(ctx context.Context, s store.Store, now time.Time) error {
 	for range 100 {
-		ls, err := s.Lease(ctx, store.Lease{Worker: "after", Max: 8, Now: now, Until: now.Add(leaseFor)})
+		ls, err := s.Lease(ctx, store.Lease{Worker: "after", Max: 8, Now: now, Until: now.Add(leaseDuration)})
 		if err != nil {
 			return err
 		}
@@ -300,7 +305,9 @@ func Drain(ctx context.Context, s store.Store, now time.Time) error {
 			break
 		}
 		for _, l := range ls {
-			e := store.Ending{Operation: l.Operation.ID, Fence: l.Operation.Fence, State: core.StateSucceeded, Removed: l.Operation.Verb == core.VerbDelete, Now: now}
+			e := store.Ending{
+				Operation: l.Operation.ID, Fence: l.Operation.Fence, State: core.StateSucceeded, Removed: l.Operation.Verb == core.VerbDelete, Now: now,
+			}
 			if err := s.End(ctx, e); err != nil {
 				return err
 			}
@@ -311,7 +318,7 @@ func Drain(ctx context.Context, s store.Store, now time.Time) error {
 		return err
 	}
 	if n != 0 {
-		return fmt.Errorf("%d operations never end", n)
+		return fmt.Errorf("%d operations never finish", n)
 	}
 	members, err := s.List(ctx, store.Query{})
 	if err != nil {
@@ -319,7 +326,7 @@ func Drain(ctx context.Context, s store.Store, now time.Time) error {
 	}
 	for _, r := range members.Resources {
 		if !r.State.Terminal() {
-			return fmt.Errorf("%s is %s and no operation ends that", r.ID, r.State)
+			return fmt.Errorf("%s is %s but has no active operation", r.ID, r.State)
 		}
 		if r.Implicit && !hasMember(members.Resources, r.ID) {
 			return fmt.Errorf("implicit %s has no member left", r.ID)
@@ -346,15 +353,14 @@ func hasMember(rs []core.Resource, parent core.ID) bool {
 	return false
 }
 
-// HeavySteps continue where [CrashSteps] end with the calls that take the most
-// statements: a first member that moves to another implicit application, an
-// adopted member whose deletion ends a parent's wait, a deletion of what must be
-// unused.
+// HeavySteps continues [CrashSteps] with the calls that need the most statements: moving a first member to
+// another implicit application, deleting an adopted member whose parent operation is parked, and a deletion
+// that checks for dependents.
 func HeavySteps() []CrashStep {
 	a, b := ext("moving", "a"), ext("moving", "b")
 	write := func(id core.ID, change ...func(*store.Write)) func(context.Context, store.Store) error {
 		return func(ctx context.Context, s store.Store) error {
-			w := store.Write{Resource: plain(id, core.StateSucceeded), Expect: "*", Now: epoch,
+			w := store.Write{Resource: newResource(id, core.StateSucceeded), Expect: "*", Now: epoch,
 				Edges: []core.Edge{{From: id, To: b, Kind: core.EdgeConnection, Name: "b"}}}
 			for _, c := range change {
 				c(&w)
@@ -364,18 +370,18 @@ func HeavySteps() []CrashStep {
 		}
 	}
 	op := func(name string, id core.ID, verb core.Verb, parent string) func(*store.Write) {
-		return func(w *store.Write) { w.Operation = playOperation(name, id, verb, parent) }
+		return func(w *store.Write) { w.Operation = scenarioOperation(name, id, verb, parent) }
 	}
 	return []CrashStep{
-		{"first member", write(a, implicit("moving", "one"))},
-		{"member that moves", write(a, implicit("moving", "two"), op("heavy-move", a, core.VerbPut, ""))},
-		{"lease the move", playLease},
-		{"accept a child whose parent waits", write(b, implicit("moving", "three"), op("heavy-b", b, core.VerbDelete, "heavy-move"))},
-		{"park", playPark("heavy-move")},
-		{"lease the child", playLease},
-		{"end a deletion that empties its application and wakes its parent", playEnd("heavy-b", true)},
-		{"cancel what was woken", func(ctx context.Context, s store.Store) error {
-			_, err := s.Cancel(ctx, store.Cancel{Operation: "heavy-move", Error: byAlice, Now: epoch})
+		{"first member", write(a, withImplicitParents("moving", "one"))},
+		{"move the member", write(a, withImplicitParents("moving", "two"), op("heavy-move", a, core.VerbPut, ""))},
+		{"lease the move", leaseStep},
+		{"accept a child whose parent waits", write(b, withImplicitParents("moving", "three"), op("heavy-b", b, core.VerbDelete, "heavy-move"))},
+		{"park", parkStep("heavy-move")},
+		{"lease the child", leaseStep},
+		{"finish a deletion that empties its application and wakes its parent", finishStep("heavy-b", true)},
+		{"cancel the resumed parent", func(ctx context.Context, s store.Store) error {
+			_, err := s.Cancel(ctx, store.Cancel{Operation: "heavy-move", Error: errCanceledByAlice, Now: epoch})
 			return err
 		}},
 		{"delete the last member, which must be unused", func(ctx context.Context, s store.Store) error {

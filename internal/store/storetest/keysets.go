@@ -11,12 +11,12 @@ import (
 
 var sealedValue = json.RawMessage(`{"password":{"$sealed":"AA=="}}`)
 
-// sealedWith makes a write hold values sealed with a version.
+// sealedWith gives a write values that are sealed with the given version.
 func sealedWith(version int64) func(*store.Write) {
 	return func(w *store.Write) { w.Resource.Properties, w.Resource.Keyset = sealedValue, version }
 }
 
-func (f *fixture) keyset(name string) int64 {
+func (f *fixture) addKeyset(name string) int64 {
 	f.Helper()
 	k, err := f.AddKeyset(f.ctx, []byte(name), f.now)
 	f.wantCode(err, "", "add keyset")
@@ -39,11 +39,11 @@ func (f *fixture) states() map[int64]store.KeysetState {
 }
 
 var keysetCases = map[string]func(*fixture){
-	"a version is added, acknowledged, promoted, and the one before disabled": func(f *fixture) {
+	"a version is added, acknowledged and promoted, and its predecessor is disabled": func(f *fixture) {
 		f.start([]string{"g"})
 		one, err := f.Keyset(f.ctx, []byte("one"))
 		f.wantCode(err, "", "keyset")
-		f.same([]byte("one"), one, "the first")
+		f.wantEqual([]byte("one"), one, "the first keyset")
 		beat := func(name string, version int64) {
 			f.Helper()
 			f.wantCode(f.Heartbeat(f.ctx, store.Replica{Name: name, Started: f.now, Seen: f.now, Keyset: version}), "", "heartbeat")
@@ -52,59 +52,60 @@ var keysetCases = map[string]func(*fixture){
 		f.now = f.now.Add(time.Hour)
 		beat("a", 1)
 		beat("b", 1)
-		two := f.keyset("two")
+		two := f.addKeyset("two")
 		_, err = f.AddKeyset(f.ctx, []byte("three"), f.now)
-		f.wantSays(f.wantCode(err, core.CodeConflict, "a third on top"), fmt.Sprint(two))
+		f.wantMessage(f.wantCode(err, core.CodeConflict, "add a version while another is pending"), fmt.Sprint(two))
 		beat("b", two)
-		f.wantSays(f.wantCode(f.promote(two), core.CodeConflict, "promote before all have it"), " a:")
+		f.wantMessage(f.wantCode(f.promote(two), core.CodeConflict, "promote before all replicas acknowledge"), " a:")
 		still, err := f.Keyset(f.ctx, nil)
 		f.wantCode(err, "", "keyset")
-		f.same(one, still, "primary before the promotion")
+		f.wantEqual(one, still, "primary before the promotion")
 		f.wantCode(f.DisableKeyset(f.ctx, 1, f.now), core.CodeConflict, "disable the primary")
 		beat("a", two)
 		f.wantCode(f.promote(two), "", "promote")
 		f.wantCode(f.promote(two), "", "promote again")
 		f.wantCode(f.promote(1), core.CodeConflict, "promote a retired one")
 		f.wantCode(f.promote(9), core.CodeNotFound, "promote an unknown one")
-		f.same(map[int64]store.KeysetState{1: store.KeysetRetired, two: store.KeysetPrimary}, f.states(), "states")
+		f.wantEqual(map[int64]store.KeysetState{1: store.KeysetRetired, two: store.KeysetPrimary}, f.states(), "states")
 		now, err := f.Keyset(f.ctx, []byte("other"))
 		f.wantCode(err, "", "keyset")
-		f.same([]byte("two"), now, "primary")
+		f.wantEqual([]byte("two"), now, "primary")
 		f.wantCode(f.DisableKeyset(f.ctx, 1, f.now), "", "disable")
 		f.wantCode(f.DisableKeyset(f.ctx, 1, f.now), "", "disable again")
-		three := f.keyset("three")
-		f.wantCode(f.DisableKeyset(f.ctx, three, f.now), "", "give up what was added")
-		f.wantCode(f.Rewrap(f.ctx, two, []byte("two, wrapped anew")), "", "rewrap")
+		three := f.addKeyset("three")
+		f.wantCode(f.DisableKeyset(f.ctx, three, f.now), "", "disable a pending version")
+		f.wantCode(f.Rewrap(f.ctx, two, []byte("two, rewrapped")), "", "rewrap")
 		f.wantCode(f.Rewrap(f.ctx, 9, nil), core.CodeNotFound, "rewrap an unknown one")
 		ks, err := f.Versions(f.ctx)
 		f.wantCode(err, "", "versions")
-		if len(ks) != 3 || string(ks[1].Wrapped) != "two, wrapped anew" || ks[0].State != store.KeysetDisabled || ks[2].State != store.KeysetDisabled || !ks[1].Changed.Equal(f.now) {
-			f.Errorf("versions are %+v", ks)
+		if len(ks) != 3 || string(ks[1].Wrapped) != "two, rewrapped" || ks[0].State != store.KeysetDisabled ||
+			ks[2].State != store.KeysetDisabled || !ks[1].Changed.Equal(f.now) {
+			f.Errorf("versions = %+v, want the second rewrapped and the other two disabled", ks)
 		}
 	},
-	"replicas come, are seen, and go": func(f *fixture) {
+	"replicas are added, updated and removed": func(f *fixture) {
 		f.start(nil)
 		a := store.Replica{Name: "a", Started: f.now, Seen: f.now, Keyset: 1}
 		f.wantCode(f.Heartbeat(f.ctx, a), "", "heartbeat")
 		f.now = f.now.Add(time.Minute)
 		b := store.Replica{Name: "b", Started: f.now, Seen: f.now}
 		f.wantCode(f.Heartbeat(f.ctx, b), "", "heartbeat")
-		f.same([]store.Replica{b}, must(f.Replicas(f.ctx, f.now)), "those seen just now")
+		f.wantEqual([]store.Replica{b}, must(f.Replicas(f.ctx, f.now)), "recently seen replicas")
 		a.Seen, a.Keyset = f.now, 2
 		f.wantCode(f.Heartbeat(f.ctx, store.Replica{Name: "a", Started: f.now, Seen: f.now, Keyset: 2}), "", "heartbeat")
-		f.same([]store.Replica{a, b}, must(f.Replicas(f.ctx, time.Time{})), "all")
+		f.wantEqual([]store.Replica{a, b}, must(f.Replicas(f.ctx, time.Time{})), "all")
 		f.wantCode(f.RemoveReplica(f.ctx, "a"), "", "remove")
 		f.wantCode(f.RemoveReplica(f.ctx, "a"), "", "remove again")
-		f.same([]store.Replica{b}, must(f.Replicas(f.ctx, time.Time{})), "what is left")
+		f.wantEqual([]store.Replica{b}, must(f.Replicas(f.ctx, time.Time{})), "remaining replicas")
 	},
-	"rows are sealed again without a trace, and only as they were read": func(f *fixture) {
+	"Reseal checks and preserves the ETag and publishes no change": func(f *fixture) {
 		var r recorder
 		f.start([]string{"g"}, Listener(r.listen))
 		_, err := f.Keyset(f.ctx, []byte("one"))
 		f.wantCode(err, "", "keyset")
 		f.write(ext("g", "plain"))
 		f.write(ext("g", "says"), sealedWith(1))
-		f.write(ext("g", "silent"), sealedWith(0)) // its writer does not know of versions
+		f.write(ext("g", "silent"), sealedWith(0)) // This writer does not record keyset versions.
 		f.write(ext("g", "secrets"), func(w *store.Write) {
 			w.Resource.Secrets = map[string]jsonRaw{"s": jsonRaw(`{"$sealed":"AQ=="}`)}
 		})
@@ -112,35 +113,41 @@ var keysetCases = map[string]func(*fixture){
 		l := f.leaseOne()
 		next := l.Resource
 		next.Properties, next.Keyset = sealedValue, 1
-		f.wantCode(f.End(f.ctx, store.Ending{Operation: l.Operation.ID, Fence: l.Operation.Fence, State: core.StateSucceeded, Resource: &next, Now: f.now}), "", "end")
-		two := f.keyset("two")
-		f.same([]string{}, f.list(store.Query{SealedBefore: 1}), "sealed before the first version")
+		f.wantCode(f.End(f.ctx, store.Ending{
+			Operation: l.Operation.ID, Fence: l.Operation.Fence, State: core.StateSucceeded, Resource: &next, Now: f.now,
+		}), "", "end")
+		two := f.addKeyset("two")
+		f.wantEqual([]string{}, f.list(store.Query{SealedBefore: 1}), "sealed before the first version")
 		f.wantCode(f.promote(two), "", "promote")
 		f.write(ext("g", "new"), sealedWith(two))
 		want := []string{"ended", "says", "secrets", "silent"}
 		for _, limit := range []int{0, 1, 3} {
-			f.same(want, f.list(store.Query{SealedBefore: two, Limit: limit}), "rows to seal again")
+			f.wantEqual(want, f.list(store.Query{SealedBefore: two, Limit: limit}), "rows to reseal")
 		}
-		f.same([]string{"says"}, f.list(store.Query{SealedBefore: two, Scope: ext("g", "x").Scope(), Type: typeExt, Limit: 9, After: ext("g", "ended").Key()})[:1], "from the middle")
-		f.wantSays(f.wantCode(f.DisableKeyset(f.ctx, 1, f.now), core.CodeConflict, "disable what is in use"), "4")
+		f.wantEqual([]string{"says"},
+			f.list(store.Query{SealedBefore: two, Scope: ext("g", "x").Scope(), Type: typeExt, Limit: 9, After: ext("g", "ended").Key()})[:1],
+			"from the middle")
+		f.wantMessage(f.wantCode(f.DisableKeyset(f.ctx, 1, f.now), core.CodeConflict, "disable a version in use"), "4")
 
 		before, _ := f.get(ext("g", "says"))
 		f.sync(&r)
-		heard := len(r.of(store.ChangeState))
-		again := store.Resealing{ID: ext("G", "says"), Expect: before.ETag, Properties: json.RawMessage(`{"password":{"$sealed":"BB=="}}`), Keyset: two}
-		stale := again
-		stale.Expect = "stale"
-		f.wantCode(f.Reseal(f.ctx, stale), store.Changed, "seal a row that changed")
-		f.wantCode(f.Reseal(f.ctx, again), "", "seal again")
-		f.wantCode(f.Reseal(f.ctx, again), store.Changed, "seal what is sealed")
-		after, _ := f.get(ext("g", "says"))
-		before.Properties, before.Keyset = again.Properties, two
-		f.same(before, after, "the row, its entity tag included")
-		f.sync(&r)
-		if n := len(r.of(store.ChangeState)); n != heard+1 { // sync's own
-			f.Errorf("%d changes were told of, want none", n-heard-1)
+		seen := len(r.ofKind(store.ChangeState))
+		req := store.Resealing{
+			ID: ext("G", "says"), Expect: before.ETag, Properties: json.RawMessage(`{"password":{"$sealed":"BB=="}}`), Keyset: two,
 		}
-		f.wantCode(f.Reseal(f.ctx, store.Resealing{ID: ext("g", "none"), Expect: "*", Keyset: two}), core.CodeNotFound, "seal what is not there")
+		stale := req
+		stale.Expect = "stale"
+		f.wantCode(f.Reseal(f.ctx, stale), store.Changed, "reseal a row that changed")
+		f.wantCode(f.Reseal(f.ctx, req), "", "reseal")
+		f.wantCode(f.Reseal(f.ctx, req), store.Changed, "reseal a row twice")
+		after, _ := f.get(ext("g", "says"))
+		before.Properties, before.Keyset = req.Properties, two
+		f.wantEqual(before, after, "the row, its entity tag included")
+		f.sync(&r)
+		if n := len(r.ofKind(store.ChangeState)); n != seen+1 { // sync itself publishes one change.
+			f.Errorf("%d changes were published, want none", n-seen-1)
+		}
+		f.wantCode(f.Reseal(f.ctx, store.Resealing{ID: ext("g", "none"), Expect: "*", Keyset: two}), core.CodeNotFound, "reseal a missing row")
 		for _, name := range want {
 			row, _ := f.get(ext("g", name))
 			if row.Keyset == two {
@@ -148,39 +155,41 @@ var keysetCases = map[string]func(*fixture){
 			}
 			k := two
 			if name == "silent" {
-				k = 0 // it held nothing sealed after all
+				k = 0 // The row turns out to have no sealed values.
 			}
-			f.wantCode(f.Reseal(f.ctx, store.Resealing{ID: row.ID, Expect: row.ETag, Properties: row.Properties, Secrets: row.Secrets, Keyset: k}), "", "seal "+name)
+			f.wantCode(f.Reseal(f.ctx, store.Resealing{ID: row.ID, Expect: row.ETag, Properties: row.Properties, Secrets: row.Secrets, Keyset: k}),
+				"", "seal "+name)
 		}
-		f.same([]string{}, f.list(store.Query{SealedBefore: two}), "rows left to seal again")
+		f.wantEqual([]string{}, f.list(store.Query{SealedBefore: two}), "rows left to reseal")
 		f.wantCode(f.DisableKeyset(f.ctx, 1, f.now), "", "disable")
 		_, err = f.Accept(f.ctx, store.Write{Resource: before, Expect: "*", Now: f.now})
-		f.wantCode(err, "", "write what is sealed with the primary")
-		late := store.Write{Resource: plain(ext("g", "late"), core.StateSucceeded), Expect: "", Now: f.now}
+		f.wantCode(err, "", "write a row sealed with the primary")
+		late := store.Write{Resource: newResource(ext("g", "late"), core.StateSucceeded), Expect: "", Now: f.now}
 		sealedWith(1)(&late)
 		_, err = f.Accept(f.ctx, late)
-		f.wantSays(f.wantCode(err, store.Changed, "a write sealed before the version was disabled"), "seal it again")
+		f.wantMessage(f.wantCode(err, store.Changed, "a write sealed before the version was disabled"), "seal it again")
 		f.mustNotExist(ext("g", "late"))
-		f.wantCode(f.Reseal(f.ctx, store.Resealing{ID: ext("g", "says"), Expect: "*", Properties: sealedValue, Keyset: 1}), store.Changed, "seal with what is disabled")
+		f.wantCode(f.Reseal(f.ctx, store.Resealing{ID: ext("g", "says"), Expect: "*", Properties: sealedValue, Keyset: 1}),
+			store.Changed, "reseal with a disabled version")
 		f.accept(ext("g", "ended"))
 		l = f.leaseOne()
 		next.Keyset = 1
 		e := store.Ending{Operation: l.Operation.ID, Fence: l.Operation.Fence, State: core.StateSucceeded, Resource: &next, Now: f.now}
-		f.wantCode(f.End(f.ctx, e), store.Changed, "an end sealed before the version was disabled")
+		f.wantCode(f.End(f.ctx, e), store.Changed, "a result sealed before the version was disabled")
 		next.Keyset = two
-		f.wantCode(f.End(f.ctx, e), "", "the end, sealed again")
+		f.wantCode(f.End(f.ctx, e), "", "the resealed result")
 	},
-	"while a version is disabled no write comes to name it": func(f *fixture) {
+	"concurrent writes never commit with a disabled version": func(f *fixture) {
 		f.start([]string{"g"})
 		_, err := f.Keyset(f.ctx, []byte("one"))
 		f.wantCode(err, "", "keyset")
-		two := f.keyset("two")
+		two := f.addKeyset("two")
 		f.wantCode(f.promote(two), "", "promote")
-		errs := atOnce(9, func(i int) error {
+		errs := runConcurrently(9, func(i int) error {
 			if i == 4 {
 				return f.DisableKeyset(f.ctx, 1, f.now)
 			}
-			w := store.Write{Resource: plain(ext("g", fmt.Sprintf("r%d", i)), core.StateSucceeded), Now: f.now}
+			w := store.Write{Resource: newResource(ext("g", fmt.Sprintf("r%d", i)), core.StateSucceeded), Now: f.now}
 			sealedWith(1)(&w)
 			_, err := f.Accept(f.ctx, w)
 			return err
@@ -193,24 +202,25 @@ var keysetCases = map[string]func(*fixture){
 			}
 		}
 		if (errs[4] == nil) != disabled || disabled && named > 0 {
-			f.Errorf("disabling answered %v, the version is disabled: %t, and %d rows name it", errs[4], disabled, named)
+			f.Errorf("DisableKeyset = %v, disabled = %t, rows using the version = %d; want it disabled only on success and if unused",
+				errs[4], disabled, named)
 		}
 	},
-	"replicas are told of keysets and manifests": func(f *fixture) {
+	"keyset and manifest changes are published": func(f *fixture) {
 		var r recorder
 		f.start([]string{"g"}, Listener(r.listen))
 		_, err := f.Keyset(f.ctx, []byte("one"))
 		f.wantCode(err, "", "keyset")
-		two := f.keyset("two")
+		two := f.addKeyset("two")
 		f.wantCode(f.promote(two), "", "promote")
 		f.wantCode(f.DisableKeyset(f.ctx, 1, f.now), "", "disable")
 		f.wantCode(f.PutManifest(f.ctx, "A", json.RawMessage(`{}`), nil), "", "manifest")
 		f.wantCode(f.DeleteManifest(f.ctx, "A", json.RawMessage(`{}`)), "", "manifest")
 		f.sync(&r)
-		f.same(4, len(r.of(store.ChangeKeysets)), "changes of keysets")
-		for _, c := range r.of(store.ChangeManifests) {
-			f.same(store.ProviderID("A").Key(), c.ID.Key(), "the provider of a change of a manifest")
+		f.wantEqual(4, len(r.ofKind(store.ChangeKeysets)), "keyset changes")
+		for _, c := range r.ofKind(store.ChangeManifests) {
+			f.wantEqual(store.ProviderID("A").Key(), c.ID.Key(), "provider ID of a manifest change")
 		}
-		f.same(2, len(r.of(store.ChangeManifests)), "changes of manifests")
+		f.wantEqual(2, len(r.ofKind(store.ChangeManifests)), "manifest changes")
 	},
 }

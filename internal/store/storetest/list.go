@@ -11,7 +11,7 @@ import (
 )
 
 var listCases = map[string]func(*fixture){
-	"each restriction, alone and together": func(f *fixture) {
+	"filters work individually and in combination": func(f *fixture) {
 		f.start([]string{"g", "h"})
 		env := core.GroupID("g").Resource(typeEnv, "prod")
 		belongs := func(a core.ID) func(*store.Write) {
@@ -33,23 +33,24 @@ var listCases = map[string]func(*fixture){
 			"a plane, without its groups": {store.Query{Scope: planeID}, []string{"shop", "prod", "A", "b", "d", "c", "e"}},
 			"everything":                  {store.Query{}, []string{"shop", "prod", "A", "b", "d", "c", "e"}},
 			"a type":                      {store.Query{Type: "applications.core/EXTENDERS"}, []string{"A", "b", "c", "e"}},
-			"a type of a group":           {store.Query{Scope: core.GroupID("h"), Type: typeExt}, []string{"c", "e"}},
+			"group and type":              {store.Query{Scope: core.GroupID("h"), Type: typeExt}, []string{"c", "e"}},
 			"an application":              {store.Query{Application: upper}, []string{"A", "b", "d", "c"}},
-			"an application's of a type":  {store.Query{Application: upper, Type: typeExt}, []string{"A", "b", "c"}},
-			"an application's of a group": {store.Query{Application: upper, Scope: core.GroupID("h")}, []string{"c"}},
+			"application and type":        {store.Query{Application: upper, Type: typeExt}, []string{"A", "b", "c"}},
+			"application and group":       {store.Query{Application: upper, Scope: core.GroupID("h")}, []string{"c"}},
 			"an environment":              {store.Query{Environment: env}, []string{"A", "b", "d", "c"}},
-			"all of them":                 {store.Query{Environment: env, Application: upper, Type: typeExt, Scope: core.GroupID("g")}, []string{"A", "b"}},
-			"groups":                      {store.Query{Scope: planeID, Type: store.TypeGroup}, []string{"g", "h"}},
-			"planes":                      {store.Query{Type: store.TypePlane}, []string{"local"}},
-			"nothing":                     {store.Query{Type: "No.Such/type"}, []string{}},
+			"all filters": {store.Query{Environment: env, Application: upper, Type: typeExt, Scope: core.GroupID("g")},
+				[]string{"A", "b"}},
+			"groups":  {store.Query{Scope: planeID, Type: store.TypeGroup}, []string{"g", "h"}},
+			"planes":  {store.Query{Type: store.TypePlane}, []string{"local"}},
+			"nothing": {store.Query{Type: "No.Such/type"}, []string{}},
 		} {
 			for _, limit := range []int{0, 1, 2, 100} {
 				c.q.Limit = limit
-				f.same(c.want, f.list(c.q), fmt.Sprintf("%s, %d a page", name, limit))
+				f.wantEqual(c.want, f.list(c.q), fmt.Sprintf("%s, page size %d", name, limit))
 			}
 		}
 	},
-	"names that patterns would match": func(f *fixture) {
+	"wildcard characters in names match literally": func(f *fixture) {
 		names := []string{"a_b", "axb", "a%b", "a%", "a-b", "a", "a.b", "A*b", "a[x]b"}
 		f.start(names)
 		for _, n := range names {
@@ -58,12 +59,12 @@ var listCases = map[string]func(*fixture){
 			f.write(core.GroupID("a").Resource("Applications.Core/gateways", n), func(w *store.Write) { w.Resource.Application = app(n, "app_"+n) })
 		}
 		for _, n := range names {
-			f.same([]string{"in-" + n}, f.list(store.Query{Scope: core.GroupID(n), Type: typeExt}), "extenders of group "+n)
-			f.same([]string{n}, f.list(store.Query{Application: app(n, "app_"+n)}), "members of application app_"+n)
+			f.wantEqual([]string{"in-" + n}, f.list(store.Query{Scope: core.GroupID(n), Type: typeExt}), "extenders of group "+n)
+			f.wantEqual([]string{n}, f.list(store.Query{Application: app(n, "app_"+n)}), "members of application app_"+n)
 			g, err := f.Graph(f.ctx, core.GroupID(n))
 			f.wantCode(err, "", "graph")
 			if want := map[bool]int{true: 2 + len(names), false: 2}[n == "a"]; len(g.Nodes) != want {
-				f.Errorf("graph of group %s has %v, want %d", n, nodesOf(g), want)
+				f.Errorf("graph of group %s has %v, want %d", n, nodeNames(g), want)
 			}
 		}
 	},
@@ -81,12 +82,12 @@ var listCases = map[string]func(*fixture){
 		for w := range 4 {
 			wg.Go(func() {
 				for i := 0; ctx.Err() == nil; i++ {
-					// Between the stable rows others come and go, and the
-					// stable ones change.
+					// Create and delete rows between the stable ones, and update the stable ones.
 					id := ext("g", fmt.Sprintf("r%03d-%d", (i*37)%stable, w))
 					now := time.Unix(0, int64(i+1))
-					_, _ = f.Accept(ctx, store.Write{Resource: plain(id, core.StateSucceeded), Expect: "*", Now: now})
-					_, _ = f.Accept(ctx, store.Write{Resource: plain(ext("g", fmt.Sprintf("r%03d", (i*53)%stable)), core.StateFailed), Expect: "*", Now: now})
+					_, _ = f.Accept(ctx, store.Write{Resource: newResource(id, core.StateSucceeded), Expect: "*", Now: now})
+					_, _ = f.Accept(ctx,
+						store.Write{Resource: newResource(ext("g", fmt.Sprintf("r%03d", (i*53)%stable)), core.StateFailed), Expect: "*", Now: now})
 					_, _ = f.AcceptDelete(ctx, store.Delete{ID: id, Expect: "*", Now: now})
 				}
 			})
@@ -96,14 +97,14 @@ var listCases = map[string]func(*fixture){
 			var got []string
 			for _, n := range f.list(store.Query{Scope: core.GroupID("g"), Limit: 7}) {
 				if seen[n] {
-					f.Errorf("%s came twice", n)
+					f.Errorf("%s was listed twice", n)
 				}
 				seen[n] = true
 				if len(n) == 4 {
 					got = append(got, n)
 				}
 			}
-			f.same(want, got, "rows that were there all the time")
+			f.wantEqual(want, got, "stable rows")
 		}
 		stop()
 		wg.Wait()
@@ -111,15 +112,15 @@ var listCases = map[string]func(*fixture){
 }
 
 var listenerCases = map[string]func(*fixture){
-	"changes are told after their commit, in order": func(f *fixture) {
+	"changes are published in order after their commit": func(f *fixture) {
 		var r recorder
 		f.start(nil, Listener(r.listen))
 		taken := 0
-		// take waits for n changes, for a store that tells of them on its own
-		// time, and for what comes without being wanted.
+		// take waits for n changes, because a store may publish asynchronously. It also returns any unexpected
+		// extra changes.
 		take := func(n int) []store.Change {
 			f.Helper()
-			f.eventually(func() bool { return r.count() >= taken+n }, "not all changes were told")
+			f.eventually(func() bool { return r.count() >= taken+n }, "not all changes were published")
 			out := r.since(taken)
 			taken += len(out)
 			for i := range out {
@@ -134,56 +135,57 @@ var listenerCases = map[string]func(*fixture){
 		}
 		want := func(what string, cs ...store.Change) {
 			f.Helper()
-			f.same(cs, take(len(cs)), what)
+			f.wantEqual(cs, take(len(cs)), what)
 		}
 		a, b, group, shop := ext("g", "a"), ext("g", "b"), core.GroupID("g"), app("g", "shop")
 		want("a synchronous write", store.Change{ID: planeID, State: core.StateSucceeded})
-		op := f.accept(a, implicit("g", "shop"))
+		op := f.accept(a, withImplicitParents("g", "shop"))
 		want("a first member", store.Change{ID: group, State: core.StateSucceeded}, store.Change{ID: shop, State: core.StateSucceeded},
 			store.Change{ID: a, Operation: op, State: core.StateAccepted, Work: true})
-		_, err := f.Accept(f.ctx, f.put(a))
+		_, err := f.Accept(f.ctx, f.newPut(a))
 		f.wantCode(err, core.CodeConflict, "refused write")
 		want("a refused write")
 		l := f.leaseOne()
 		f.wantCode(f.Progress(f.ctx, op, l.Operation.Fence, core.StateUpdating), "", "progress")
 		want("progress", store.Change{ID: a, Operation: op, State: core.StateUpdating})
-		kid := f.accept(b, child(op))
+		childOp := f.accept(b, childOf(op))
 		f.wantCode(f.Park(f.ctx, op, l.Operation.Fence), "", "park")
-		want("parked", store.Change{ID: b, Operation: kid, State: core.StateAccepted, Work: true}, store.Change{ID: a, Operation: op, State: core.StateUpdating})
-		f.end(f.leaseOne(), core.StateSucceeded)
-		want("the last child's end", store.Change{ID: b, Operation: kid, State: core.StateSucceeded},
+		want("parked", store.Change{ID: b, Operation: childOp, State: core.StateAccepted, Work: true},
+			store.Change{ID: a, Operation: op, State: core.StateUpdating})
+		f.finish(f.leaseOne(), core.StateSucceeded)
+		want("completion of the last child", store.Change{ID: b, Operation: childOp, State: core.StateSucceeded},
 			store.Change{ID: a, Operation: op, State: core.StateUpdating, Work: true})
-		f.end(f.leaseOne(), core.StateSucceeded)
-		want("the end", store.Change{ID: a, Operation: op, State: core.StateSucceeded})
-		f.gone(b)
+		f.finish(f.leaseOne(), core.StateSucceeded)
+		want("completion of the parent", store.Change{ID: a, Operation: op, State: core.StateSucceeded})
+		f.deleteAndFinish(b)
 		take(2)
 		op = f.remove(a)
 		want("a deletion", store.Change{ID: a, Operation: op, State: core.StateDeleting, Work: true})
-		f.end(f.leaseOne(), core.StateSucceeded)
-		want("the last member's end", store.Change{ID: a, Operation: op, State: core.StateSucceeded, Deleted: true},
+		f.finish(f.leaseOne(), core.StateSucceeded)
+		want("deletion of the last member", store.Change{ID: a, Operation: op, State: core.StateSucceeded, Deleted: true},
 			store.Change{ID: shop, Deleted: true}, store.Change{ID: group, Deleted: true})
 	},
-	"who is told can read it": func(f *fixture) {
-		told := make(chan store.Change, 1000)
+	"a published change is visible to reads": func(f *fixture) {
+		published := make(chan store.Change, 1000)
 		f.start([]string{"g"}, Listener(func(cs []store.Change) {
 			for _, c := range cs {
-				told <- c
+				published <- c
 			}
 		}))
 		const n = 50
 		errs := make(chan []error, 1)
 		go func() {
-			errs <- atOnce(n, func(i int) error {
-				_, err := f.Accept(f.ctx, store.Write{Resource: plain(ext("g", fmt.Sprintf("r%d", i)), core.StateSucceeded), Now: epoch})
+			errs <- runConcurrently(n, func(i int) error {
+				_, err := f.Accept(f.ctx, store.Write{Resource: newResource(ext("g", fmt.Sprintf("r%d", i)), core.StateSucceeded), Now: epoch})
 				return err
 			})
 		}()
-		for range n + 2 { // and plane and group
+		for range n + 2 { // The plane and the group add two changes.
 			select {
-			case c := <-told:
+			case c := <-published:
 				f.get(c.ID)
 			case <-f.ctx.Done():
-				f.Fatal("not all changes were told")
+				f.Fatal("not all changes were published")
 			}
 		}
 		for _, err := range <-errs {

@@ -14,11 +14,10 @@ import (
 )
 
 var modelCases = map[string]func(*fixture){
-	"any sequence of calls does what the model does": func(f *fixture) {
+	"random call sequences match the model": func(f *fixture) {
 		f.start(nil)
 		round := 0
-		// One store for all sequences, each with groups of its own: opening
-		// one costs more than playing in it.
+		// Opening a store costs more than a sequence, so all sequences share one store and use separate groups.
 		rapid.Check(f.T, func(t *rapid.T) {
 			round++
 			m := &model{T: t, f: f, prefix: fmt.Sprintf("m%d", round), now: f.now, rows: map[string]*modelRow{}, ops: map[string]*modelOp{}}
@@ -37,32 +36,32 @@ var modelCases = map[string]func(*fixture){
 				"progress": m.progress,
 				"park":     m.park,
 				"end":      m.end,
-				"time":     m.time,
+				"time":     m.advanceTime,
 				"":         m.compare,
 			})
 		})
 	},
 }
 
-// model says in plain maps what a store must do. It is called with what rapid
-// draws, calls the store with the same, and compares.
+// model is an in-memory reference implementation of the store. Each action applies a generated call to both the
+// model and the store and compares the results.
 type model struct {
 	*rapid.T
-	f      *fixture
-	prefix string
-	now    time.Time
-	rows   map[string]*modelRow
-	ops    map[string]*modelOp
-	made   int
+	f       *fixture
+	prefix  string
+	now     time.Time
+	rows    map[string]*modelRow
+	ops     map[string]*modelOp
+	opCount int
 }
 
 type modelRow struct {
 	id       core.ID
 	state    core.State
 	etag     string
-	touched  bool // the entity tag must have changed at the next comparison
+	touched  bool // The ETag must differ at the next comparison.
 	owner    string
-	app      string // key
+	app      string // the application's key
 	implicit bool
 	live     *modelOp
 }
@@ -93,8 +92,8 @@ func (m *model) expectation(row *modelRow) string {
 	return rapid.SampledFrom([]string{"*", stored, stored, "", "stale"}).Draw(m.T, "expect")
 }
 
-// refusal is what the checks that all writes share answer.
-func refusal(row *modelRow, expect string) core.Code {
+// preconditionCode returns the error code of the checks that all writes share, or "" if they pass.
+func preconditionCode(row *modelRow, expect string) core.Code {
 	switch {
 	case expect != "*" && (row == nil && expect != "" || row != nil && expect != row.etag):
 		return store.Changed
@@ -104,17 +103,19 @@ func refusal(row *modelRow, expect string) core.Code {
 	return ""
 }
 
-func (m *model) wantCode(err error, want core.Code, doing string) bool {
+func (m *model) wantCode(err error, want core.Code, desc string) bool {
 	m.Helper()
 	if got := core.CodeOf(err); got != want {
-		m.Fatalf("%s: %q (%v), the model says %q", doing, got, err, want)
+		m.Fatalf("%s: code %q (%v), want %q", desc, got, err, want)
 	}
 	return want == ""
 }
 
 func (m *model) newOp(id core.ID, verb core.Verb) *core.Operation {
-	m.made++
-	return &core.Operation{ID: fmt.Sprintf("%s-op%d", m.prefix, m.made), ResourceID: id, Verb: verb, State: core.StateAccepted, Group: id.Group(), Created: m.now}
+	m.opCount++
+	return &core.Operation{
+		ID: fmt.Sprintf("%s-op%d", m.prefix, m.opCount), ResourceID: id, Verb: verb, State: core.StateAccepted, Group: id.Group(), Created: m.now,
+	}
 }
 
 func (m *model) accept(t *rapid.T) {
@@ -122,7 +123,7 @@ func (m *model) accept(t *rapid.T) {
 	group, id, application := m.names()
 	row := m.rows[id.Key()]
 	owner := rapid.SampledFrom([]string{"", "u1", "u2"}).Draw(t, "owner")
-	w := store.Write{Resource: plain(id, core.StateSucceeded), Expect: m.expectation(row), Now: m.now,
+	w := store.Write{Resource: newResource(id, core.StateSucceeded), Expect: m.expectation(row), Now: m.now,
 		Replaces: rapid.SampledFrom([]string{"", "", "u1"}).Draw(t, "replaces")}
 	if owner != "" {
 		w.Resource.Owner = deployment("n", owner)
@@ -130,31 +131,40 @@ func (m *model) accept(t *rapid.T) {
 	parents := rapid.Bool().Draw(t, "parents")
 	w.Resource.Application = application
 	if parents {
-		implicit(group, application.Name())(&w)
+		withImplicitParents(group, application.Name())(&w)
 	}
 	var op *modelOp
 	if rapid.Bool().Draw(t, "asynchronous") {
 		w.Operation = m.newOp(id, core.VerbPut)
 		w.Resource.State = core.StateAccepted
-		if p := m.draw(t, "parent", func(o *modelOp) bool { return !o.ended }); p != nil && rapid.Bool().Draw(t, "child") {
+		if p := m.pickOperation(t, "parent", func(o *modelOp) bool { return !o.ended }); p != nil && rapid.Bool().Draw(t, "child") {
 			w.Operation.Parent = p.id
 		}
-		op = &modelOp{id: w.Operation.ID, key: id.Key(), parent: w.Operation.Parent, verb: core.VerbPut, state: core.StateAccepted, group: group, created: m.made}
+		op = &modelOp{
+			id: w.Operation.ID, key: id.Key(), parent: w.Operation.Parent, verb: core.VerbPut, state: core.StateAccepted,
+			group: group, created: m.opCount,
+		}
 	}
 	want := core.Code("")
 	if _, ok := m.rows[core.GroupID(group).Key()]; !ok && !parents {
 		want = core.CodeNotFound
 	}
 	if want == "" {
-		want = refusal(row, w.Expect)
+		want = preconditionCode(row, w.Expect)
 	}
 	if want == "" && row != nil && owner != "" && owner != row.owner && (w.Replaces == "" || w.Replaces != row.owner) {
 		want = core.CodeNameConflict
 	}
 	_, err := m.f.Accept(m.f.ctx, w)
-	if !m.wantCode(err, want, "accept "+id.String()) {
-		return
+	if m.wantCode(err, want, "accept "+id.String()) {
+		m.applyWrite(w, op)
 	}
+}
+
+// applyWrite updates the model after the store accepted w. op is nil for a synchronous write.
+func (m *model) applyWrite(w store.Write, op *modelOp) {
+	id, application, owner := w.Resource.ID, w.Resource.Application, w.Resource.Owner.UID
+	row := m.rows[id.Key()]
 	for _, p := range w.Parents {
 		if m.rows[p.ID.Key()] == nil {
 			m.rows[p.ID.Key()] = &modelRow{id: p.ID, state: core.StateSucceeded, implicit: true, touched: true}
@@ -177,8 +187,7 @@ func (m *model) accept(t *rapid.T) {
 	m.sweep(left, id)
 }
 
-// sweep removes implicit parents that a departure from an application left
-// empty.
+// sweep removes the implicit parents that are empty after a resource leaves an application.
 func (m *model) sweep(application string, id core.ID) {
 	holds := func(belongs func(*modelRow) bool) bool {
 		return slices.ContainsFunc(slices.Collect(maps.Values(m.rows)), belongs)
@@ -196,15 +205,18 @@ func (m *model) delete(t *rapid.T) {
 	m.T = t
 	_, id, _ := m.names()
 	row := m.rows[id.Key()]
-	d := store.Delete{ID: id, State: core.StateDeleting, Expect: m.expectation(row), OwnerUID: rapid.SampledFrom([]string{"", "", "u1"}).Draw(t, "uid"), Now: m.now}
+	d := store.Delete{
+		ID: id, State: core.StateDeleting, Expect: m.expectation(row), OwnerUID: rapid.SampledFrom([]string{"", "", "u1"}).Draw(t, "uid"),
+		Now: m.now,
+	}
 	var op *modelOp
 	if rapid.Bool().Draw(t, "asynchronous") {
 		d.Operation = m.newOp(id, core.VerbDelete)
-		op = &modelOp{id: d.Operation.ID, key: id.Key(), verb: core.VerbDelete, state: core.StateAccepted, group: id.Group(), created: m.made}
+		op = &modelOp{id: d.Operation.ID, key: id.Key(), verb: core.VerbDelete, state: core.StateAccepted, group: id.Group(), created: m.opCount}
 	}
 	want := core.CodeNotFound
 	if row != nil {
-		if want = refusal(row, d.Expect); want == "" && d.OwnerUID != "" && d.OwnerUID != row.owner {
+		if want = preconditionCode(row, d.Expect); want == "" && d.OwnerUID != "" && d.OwnerUID != row.owner {
 			want = core.CodeNameConflict
 		}
 	}
@@ -225,8 +237,8 @@ func (m *model) drop(row *modelRow) {
 	m.sweep(row.app, row.id)
 }
 
-// draw picks one of the operations that fit, nil when none does.
-func (m *model) draw(t *rapid.T, label string, fits func(*modelOp) bool) *modelOp {
+// pickOperation picks a matching operation, or returns nil if there is none.
+func (m *model) pickOperation(t *rapid.T, label string, fits func(*modelOp) bool) *modelOp {
 	var names []string
 	for id, o := range m.ops {
 		if fits(o) {
@@ -240,11 +252,11 @@ func (m *model) draw(t *rapid.T, label string, fits func(*modelOp) bool) *modelO
 	return m.ops[rapid.SampledFrom(names).Draw(t, label)]
 }
 
-// holder picks an operation that was leased once, and a fence: the newest or
-// an older one; ok says whether a call under it must pass.
-func (m *model) holder(t *rapid.T) (o *modelOp, fence int64, want core.Code) {
+// pickLease picks an operation that has been leased, and its current or a stale fence. want is the expected
+// error code of a call with that fence.
+func (m *model) pickLease(t *rapid.T) (o *modelOp, fence int64, want core.Code) {
 	m.T = t
-	o = m.draw(t, "operation", func(o *modelOp) bool { return o.fence > 0 })
+	o = m.pickOperation(t, "operation", func(o *modelOp) bool { return o.fence > 0 })
 	if o == nil {
 		t.Skip("nothing was leased")
 	}
@@ -267,16 +279,16 @@ func (m *model) lease(t *rapid.T) {
 			waiting[id] = true
 		}
 	}
-	until := m.now.Add(leaseFor)
+	until := m.now.Add(leaseDuration)
 	got, err := m.f.Lease(m.f.ctx, store.Lease{Worker: "w", Max: n, Now: m.now, Until: until})
 	m.wantCode(err, "", "lease")
 	if len(got) != min(n, len(waiting)) {
-		m.Fatalf("leased %v of %d that wait, asked for %d", operationIDs(got), len(waiting), n)
+		m.Fatalf("leased %v with %d waiting and a limit of %d, want as many as possible", operationIDs(got), len(waiting), n)
 	}
 	for _, l := range got {
 		o := m.ops[l.Operation.ID]
 		if o == nil || !waiting[o.id] {
-			m.Fatalf("leased %s, which does not wait", l.Operation.ID)
+			m.Fatalf("leased %s, which is not waiting", l.Operation.ID)
 		}
 		delete(waiting, o.id)
 		for id := range waiting {
@@ -285,29 +297,30 @@ func (m *model) lease(t *rapid.T) {
 			}
 		}
 		if l.Operation.Fence <= o.fence || l.Resource.State != m.rows[o.key].state {
-			m.Errorf("leased %+v after fence %d, resource %s", l.Operation, o.fence, l.Resource.State)
+			m.Errorf("leased %+v after fence %d with resource state %s, want a newer fence and the model's state", l.Operation,
+				o.fence, l.Resource.State)
 		}
 		o.fence, o.leased, o.until = l.Operation.Fence, true, until
 	}
 }
 
 func (m *model) renew(t *rapid.T) {
-	o, fence, want := m.holder(t)
-	until := m.now.Add(2 * leaseFor)
+	o, fence, want := m.pickLease(t)
+	until := m.now.Add(2 * leaseDuration)
 	if m.wantCode(m.f.Renew(m.f.ctx, o.id, fence, until), want, "renew "+o.id) {
 		o.until = until
 	}
 }
 
 func (m *model) progress(t *rapid.T) {
-	o, fence, want := m.holder(t)
+	o, fence, want := m.pickLease(t)
 	if m.wantCode(m.f.Progress(m.f.ctx, o.id, fence, core.StateUpdating), want, "progress "+o.id) {
 		o.state = core.StateUpdating
 		m.rows[o.key].state, m.rows[o.key].touched = core.StateUpdating, true
 	}
 }
 
-func (m *model) children(id string) bool {
+func (m *model) hasActiveChildren(id string) bool {
 	for _, o := range m.ops {
 		if o.parent == id && !o.ended {
 			return true
@@ -317,17 +330,17 @@ func (m *model) children(id string) bool {
 }
 
 func (m *model) park(t *rapid.T) {
-	o, fence, want := m.holder(t)
+	o, fence, want := m.pickLease(t)
 	if o.id == o.parent {
-		t.Skip("its own child")
+		t.Skip("the operation is its own parent")
 	}
 	if m.wantCode(m.f.Park(m.f.ctx, o.id, fence), want, "park "+o.id) {
-		o.leased, o.parked = false, m.children(o.id)
+		o.leased, o.parked = false, m.hasActiveChildren(o.id)
 	}
 }
 
 func (m *model) end(t *rapid.T) {
-	o, fence, want := m.holder(t)
+	o, fence, want := m.pickLease(t)
 	s := rapid.SampledFrom([]core.State{core.StateSucceeded, core.StateFailed}).Draw(t, "state")
 	removed := o.verb == core.VerbDelete && s == core.StateSucceeded
 	if !m.wantCode(m.f.End(m.f.ctx, store.Ending{Operation: o.id, Fence: fence, State: s, Removed: removed, Now: m.now}), want, "end "+o.id) {
@@ -340,16 +353,16 @@ func (m *model) end(t *rapid.T) {
 	} else {
 		row.state, row.touched = s, true
 	}
-	if p := m.ops[o.parent]; p != nil && p.parked && !m.children(p.id) {
+	if p := m.ops[o.parent]; p != nil && p.parked && !m.hasActiveChildren(p.id) {
 		p.parked = false
 	}
 }
 
-func (m *model) time(t *rapid.T) {
+func (m *model) advanceTime(t *rapid.T) {
 	m.now = m.now.Add(time.Duration(rapid.IntRange(1, 15).Draw(t, "seconds")) * time.Second)
 }
 
-// compare looks at everything after each call.
+// compare checks the whole store against the model after each call.
 func (m *model) compare(t *rapid.T) {
 	m.T = t
 	stored := map[string]core.Resource{}
@@ -364,16 +377,17 @@ func (m *model) compare(t *rapid.T) {
 	}
 	for key, r := range stored {
 		if m.rows[key] == nil {
-			t.Errorf("%s is there and should not be", r.ID)
+			t.Errorf("%s is in the store but not in the model", r.ID)
 		}
 	}
 	for key, row := range m.rows {
 		r, ok := stored[key]
 		if !ok {
-			t.Fatalf("%s is not there", row.id)
+			t.Fatalf("%s is in the model but not in the store", row.id)
 		}
 		if r.State != row.state || r.Implicit != row.implicit || r.Owner.UID != row.owner {
-			t.Errorf("%s is %s, implicit %t, of %q; the model says %s, %t, %q", row.id, r.State, r.Implicit, r.Owner.UID, row.state, row.implicit, row.owner)
+			t.Errorf("%s is %s, implicit %t, owned by %q; want %s, %t, %q", row.id, r.State, r.Implicit, r.Owner.UID,
+				row.state, row.implicit, row.owner)
 		}
 		if changed := r.ETag != row.etag; changed != row.touched {
 			t.Errorf("%s: entity tag changed: %t, want %t", row.id, changed, row.touched)
@@ -381,8 +395,9 @@ func (m *model) compare(t *rapid.T) {
 		row.etag, row.touched = r.ETag, false
 		_, live, err := m.f.Get(m.f.ctx, row.id)
 		m.wantCode(err, "", "get")
-		if (live == nil) != (row.live == nil) || live != nil && (live.ID != row.live.id || live.State != row.live.state || live.Parked != row.live.parked) {
-			t.Errorf("%s has live operation %+v, the model says %+v", row.id, live, row.live)
+		if (live == nil) != (row.live == nil) ||
+			live != nil && (live.ID != row.live.id || live.State != row.live.state || live.Parked != row.live.parked) {
+			t.Errorf("%s has active operation %+v, want %+v", row.id, live, row.live)
 		}
 	}
 	running := 0
@@ -392,6 +407,6 @@ func (m *model) compare(t *rapid.T) {
 		}
 	}
 	if n, _, err := m.f.Pending(m.f.ctx); err != nil || n != running {
-		t.Errorf("%d live operations (%v), the model says %d", n, err, running)
+		t.Errorf("%d active operations (%v), want %d", n, err, running)
 	}
 }

@@ -17,7 +17,7 @@ var queueCases = map[string]func(*fixture){
 		changed := func(by string, sameWrite bool) {
 			r, _ := f.get(id)
 			if r.ETag == last.ETag || store.SameWrite(r.ETag, last.ETag) != sameWrite {
-				f.Errorf("%s changed the tag from %s to %s", by, last.ETag, r.ETag)
+				f.Errorf("%s: ETag went from %s to %s, want a new ETag with SameWrite = %t", by, last.ETag, r.ETag, sameWrite)
 			}
 			last = r
 		}
@@ -29,7 +29,7 @@ var queueCases = map[string]func(*fixture){
 				f.wantCode(f.Progress(f.ctx, op, fence, core.StateUpdating), "", "progress")
 				changed("progress", true)
 				f.wantCode(f.End(f.ctx, store.Ending{Operation: op, Fence: fence, State: state, Resource: result}), "", "end")
-				changed("the end", true)
+				changed("completion", true)
 			}
 		}
 		op := f.remove(id)
@@ -38,21 +38,22 @@ var queueCases = map[string]func(*fixture){
 		f.wantCode(err, "", "cancel")
 		changed("a cancellation", true)
 		f.write(id, func(w *store.Write) { w.StatusOnly = true })
-		changed("a status", true)
+		changed("a status update", true)
 	},
-	"a lease brings operation, resource and inventory": func(f *fixture) {
+	"a lease returns the operation, resource and outputs": func(f *fixture) {
 		f.start([]string{"g"})
 		op := f.accept(ext("g", "a"), func(w *store.Write) { w.Resource.Location = "here" })
 		l := f.leaseOne()
 		want := f.status(op)
-		f.same(want, l.Operation, "operation")
-		if want.Fence < 1 || want.Worker != "w" || !want.LeaseUntil.Equal(f.now.Add(leaseFor)) || want.Attempts != 1 || !want.Started.Equal(f.now) ||
+		f.wantEqual(want, l.Operation, "operation")
+		if want.Fence < 1 || want.Worker != "w" || !want.LeaseUntil.Equal(f.now.Add(leaseDuration)) || want.Attempts != 1 ||
+			!want.Started.Equal(f.now) ||
 			want.Trace != fmt.Sprintf("00-%032x-%016x-01", f.ops, f.ops) {
-			f.Errorf("leased operation is %+v", want)
+			f.Errorf("leased operation = %+v, want a first attempt by worker w with its fence, times and trace", want)
 		}
 		r, _ := f.get(ext("g", "a"))
-		f.same(r, l.Resource, "resource")
-		f.same([]string{}, operationIDs(f.lease(9)), "leased a second time")
+		f.wantEqual(r, l.Resource, "resource")
+		f.wantEqual([]string{}, operationIDs(f.lease(9)), "leased a second time")
 	},
 	"operations are leased oldest first": func(f *fixture) {
 		f.start([]string{"g"})
@@ -60,10 +61,10 @@ var queueCases = map[string]func(*fixture){
 		for i := range 5 {
 			want = append(want, f.accept(ext("g", fmt.Sprintf("r%d", 9-i))))
 		}
-		f.same(want[:3], operationIDs(f.lease(3)), "first lease")
-		f.same(want[3:], operationIDs(f.lease(3)), "second lease")
+		f.wantEqual(want[:3], operationIDs(f.lease(3)), "first lease")
+		f.wantEqual(want[3:], operationIDs(f.lease(3)), "second lease")
 	},
-	"groups come in turn within one lease and over many": func(f *fixture) {
+	"groups take turns within one lease and across leases": func(f *fixture) {
 		f.start([]string{"big", "small"})
 		for i := range 20 {
 			f.accept(ext("big", fmt.Sprintf("r%02d", i)))
@@ -83,16 +84,16 @@ var queueCases = map[string]func(*fixture){
 		onPlane := f.accept(core.ID{Plane: core.Segment{Type: "aws", Name: "aws"}}, func(w *store.Write) { w.Operation.Group = "" })
 		got := operationIDs(f.lease(5))
 		slices.Sort(got)
-		f.same([]string{inGroup, onPlane}, got, "leased")
+		f.wantEqual([]string{inGroup, onPlane}, got, "leased")
 	},
-	"every operation goes to one worker": func(f *fixture) {
+	"each operation is leased to exactly one worker": func(f *fixture) {
 		f.start([]string{"g"})
 		for i := range 40 {
 			f.accept(ext("g", fmt.Sprintf("r%02d", i)))
 		}
 		got := make([][]store.Leased, 20)
-		for _, err := range atOnce(len(got), func(i int) (err error) {
-			got[i], err = f.Lease(f.ctx, store.Lease{Worker: fmt.Sprint(i), Max: 3, Now: f.now, Until: f.now.Add(leaseFor)})
+		for _, err := range runConcurrently(len(got), func(i int) (err error) {
+			got[i], err = f.Lease(f.ctx, store.Lease{Worker: fmt.Sprint(i), Max: 3, Now: f.now, Until: f.now.Add(leaseDuration)})
 			return err
 		}) {
 			f.wantCode(err, "", "lease")
@@ -110,67 +111,67 @@ var queueCases = map[string]func(*fixture){
 			f.Errorf("%d of 40 operations were leased", len(by))
 		}
 	},
-	"a lease that ran out is taken over under a newer fence": func(f *fixture) {
+	"an expired lease is taken over with a newer fence": func(f *fixture) {
 		f.start([]string{"g"})
 		op := f.accept(ext("g", "a"))
 		old := f.leaseOne()
-		f.now = f.now.Add(leaseFor - time.Nanosecond)
-		f.same([]string{}, operationIDs(f.lease(1)), "leased while the lease holds")
+		f.now = f.now.Add(leaseDuration - time.Nanosecond)
+		f.wantEqual([]string{}, operationIDs(f.lease(1)), "leased before the lease expired")
 		f.now = f.now.Add(time.Nanosecond)
 		taken := f.leaseOne()
 		if taken.Operation.ID != op || taken.Operation.Fence <= old.Operation.Fence || taken.Operation.Attempts != 2 {
-			f.Fatalf("took over %+v after %+v", taken.Operation, old.Operation)
+			f.Fatalf("took over %+v after %+v, want a second attempt with a newer fence", taken.Operation, old.Operation)
 		}
 		if !taken.Operation.Started.Equal(old.Operation.Started) {
-			f.Error("the start moved")
+			f.Error("the takeover changed the start time")
 		}
-		f.fencedOut(old)
-		f.end(taken, core.StateSucceeded)
-		f.fencedOut(taken)
-		f.same(core.StateSucceeded, f.status(op).State, "state after late calls")
+		f.wantFenced(old)
+		f.finish(taken, core.StateSucceeded)
+		f.wantFenced(taken)
+		f.wantEqual(core.StateSucceeded, f.status(op).State, "state after late calls")
 	},
 	"a renewed lease is not taken over": func(f *fixture) {
 		f.start([]string{"g"})
 		f.accept(ext("g", "a"))
 		l := f.leaseOne()
-		until := f.now.Add(3 * leaseFor)
+		until := f.now.Add(3 * leaseDuration)
 		f.wantCode(f.Renew(f.ctx, l.Operation.ID, l.Operation.Fence, until), "", "renew")
 		_, next, err := f.Pending(f.ctx)
 		f.wantCode(err, "", "pending")
 		if !next.Equal(until) {
-			f.Errorf("the next lease ends at %v, want %v", next, until)
+			f.Errorf("the next lease expires at %v, want %v", next, until)
 		}
 		f.now = until.Add(-time.Nanosecond)
-		f.same([]string{}, operationIDs(f.lease(1)), "leased")
+		f.wantEqual([]string{}, operationIDs(f.lease(1)), "leased")
 		f.now = until
 		f.leaseOne()
 	},
-	"a holder whose lease ran out may end while nobody took over": func(f *fixture) {
+	"a worker with an expired lease can finish until another takes over": func(f *fixture) {
 		f.start([]string{"g"})
 		f.accept(ext("g", "a"))
 		l := f.leaseOne()
 		f.now = f.now.Add(time.Hour)
-		f.end(l, core.StateSucceeded)
+		f.finish(l, core.StateSucceeded)
 	},
-	"of many that end one operation one does": func(f *fixture) {
+	"only one of many concurrent End calls succeeds": func(f *fixture) {
 		f.start([]string{"g"})
 		f.accept(ext("g", "a"))
 		l := f.leaseOne()
 		ended := 0
-		for _, err := range atOnce(20, func(int) error {
+		for _, err := range runConcurrently(20, func(int) error {
 			return f.End(f.ctx, store.Ending{Operation: l.Operation.ID, Fence: l.Operation.Fence, State: core.StateSucceeded, Now: f.now})
 		}) {
 			if err == nil {
 				ended++
 			} else {
-				f.wantCode(err, core.CodeFenced, "a late end")
+				f.wantCode(err, core.CodeFenced, "a losing End")
 			}
 		}
 		if ended != 1 {
-			f.Errorf("ended %d times", ended)
+			f.Errorf("End succeeded %d times, want 1", ended)
 		}
 	},
-	"resource and operation change together": func(f *fixture) {
+	"resource and operation are updated atomically": func(f *fixture) {
 		f.start([]string{"g"})
 		op := f.accept(ext("g", "a"), func(w *store.Write) {
 			w.Resource.Tags, w.Resource.Status = map[string]string{"keep": "me"}, []byte(`{"old":1}`)
@@ -178,33 +179,36 @@ var queueCases = map[string]func(*fixture){
 		l := f.leaseOne()
 		f.wantCode(f.Progress(f.ctx, op, l.Operation.Fence, core.StateUpdating), "", "progress")
 		r, live := f.get(ext("g", "a"))
-		f.same([]core.State{core.StateUpdating, core.StateUpdating}, []core.State{r.State, live.State}, "states under way")
+		f.wantEqual([]core.State{core.StateUpdating, core.StateUpdating}, []core.State{r.State, live.State}, "states while in progress")
 		fail := core.Errorf(core.CodeRecipeDeployment, "it broke").WithTarget("x").WithDetails(core.Error{Code: core.CodeTarget, Message: "why"})
 		next := r
 		next.Properties, next.Status, next.Secrets = []byte(`{"p":1}`), nil, map[string]jsonRaw{"s": jsonRaw(`{"$sealed":"AA=="}`)}
 		f.now = f.now.Add(time.Second)
-		f.wantCode(f.End(f.ctx, store.Ending{Operation: op, Fence: l.Operation.Fence, State: core.StateFailed, Error: fail, Resource: &next, Now: f.now}), "", "end")
+		f.wantCode(f.End(f.ctx, store.Ending{
+			Operation: op, Fence: l.Operation.Fence, State: core.StateFailed, Error: fail, Resource: &next, Now: f.now,
+		}), "", "end")
 		got, live := f.get(ext("g", "a"))
 		if live != nil {
-			f.Errorf("operation %s is still live", live.ID)
+			f.Errorf("operation %s is still active", live.ID)
 		}
 		next.State, next.ETag = core.StateFailed, got.ETag
-		f.same(next, got, "resource")
+		f.wantEqual(next, got, "resource")
 		o := f.status(op)
-		if o.State != core.StateFailed || !o.Ended.Equal(f.now) || o.Error == nil || o.Error.Code != fail.Code || o.Error.Message != fail.Message || len(o.Error.Details) != 1 {
-			f.Errorf("operation ended as %+v, error %+v", o, o.Error)
+		if o.State != core.StateFailed || !o.Ended.Equal(f.now) || o.Error == nil || o.Error.Code != fail.Code ||
+			o.Error.Message != fail.Message || len(o.Error.Details) != 1 {
+			f.Errorf("operation = %+v with error %+v, want Failed with the given error", o, o.Error)
 		}
 	},
-	"an end without a resource keeps what is there": func(f *fixture) {
+	"End without a resource preserves the stored properties": func(f *fixture) {
 		f.start([]string{"g"})
 		f.accept(ext("g", "a"), func(w *store.Write) { w.Resource.Properties = []byte(`{"p":1}`) })
 		before, _ := f.get(ext("g", "a"))
-		f.end(f.leaseOne(), core.StateCanceled)
+		f.finish(f.leaseOne(), core.StateCanceled)
 		after, _ := f.get(ext("g", "a"))
 		before.State, before.ETag = core.StateCanceled, after.ETag
-		f.same(before, after, "resource")
+		f.wantEqual(before, after, "resource")
 	},
-	"what only the operation may know goes with its end": func(f *fixture) {
+	"an operation's inputs are deleted when it finishes": func(f *fixture) {
 		f.start([]string{"g"})
 		sealed := func(w *store.Write) {
 			w.Resource.Secrets = map[string]jsonRaw{
@@ -218,48 +222,50 @@ var queueCases = map[string]func(*fixture){
 		check := func(id core.ID, want map[string]jsonRaw) {
 			f.Helper()
 			r, _ := f.get(id)
-			f.same(want, r.Secrets, "secrets of "+id.Name())
+			f.wantEqual(want, r.Secrets, "secrets of "+id.Name())
 		}
-		kept := map[string]jsonRaw{"!a": jsonRaw(`{"$sealed":"AA=="}`), "b": jsonRaw(`{"$sealed":"Ag=="}`)}
-		// By a worker, with and without a row to write.
+		retained := map[string]jsonRaw{"!a": jsonRaw(`{"$sealed":"AA=="}`), "b": jsonRaw(`{"$sealed":"Ag=="}`)}
+		// A worker finishes the operation, with and without a resource to write.
 		f.accept(ext("g", "a"), sealed)
-		check(ext("g", "a"), map[string]jsonRaw{"!a": kept["!a"], store.InputsSecret: jsonRaw(`{"$sealed":"AQ=="}`), "b": kept["b"]})
-		f.end(f.leaseOne(), core.StateFailed)
-		check(ext("g", "a"), kept)
+		check(ext("g", "a"), map[string]jsonRaw{"!a": retained["!a"], store.InputsSecret: jsonRaw(`{"$sealed":"AQ=="}`), "b": retained["b"]})
+		f.finish(f.leaseOne(), core.StateFailed)
+		check(ext("g", "a"), retained)
 		f.accept(ext("g", "b"), sealed)
 		l := f.leaseOne()
 		r, _ := f.get(ext("g", "b"))
-		f.wantCode(f.End(f.ctx, store.Ending{Operation: l.Operation.ID, Fence: l.Operation.Fence, State: core.StateSucceeded, Resource: &r, Now: f.now}), "", "end")
-		check(ext("g", "b"), kept)
+		f.wantCode(f.End(f.ctx, store.Ending{
+			Operation: l.Operation.ID, Fence: l.Operation.Fence, State: core.StateSucceeded, Resource: &r, Now: f.now,
+		}), "", "end")
+		check(ext("g", "b"), retained)
 		f.accept(ext("g", "c"), only)
-		f.end(f.leaseOne(), core.StateCanceled)
+		f.finish(f.leaseOne(), core.StateCanceled)
 		check(ext("g", "c"), nil)
 		f.accept(ext("g", "d"), last)
-		f.end(f.leaseOne(), core.StateFailed)
-		check(ext("g", "d"), map[string]jsonRaw{"!a": kept["!a"]})
-		// By nobody's: canceled and expired without a worker.
+		f.finish(f.leaseOne(), core.StateFailed)
+		check(ext("g", "d"), map[string]jsonRaw{"!a": retained["!a"]})
+		// The operation is canceled or expires without a worker.
 		op := f.accept(ext("g", "e"), sealed)
 		_, err := f.cancel(op)
 		f.wantCode(err, "", "cancel")
-		check(ext("g", "e"), kept)
+		check(ext("g", "e"), retained)
 		f.accept(ext("g", "f"), only)
 		f.now = f.now.Add(48 * time.Hour)
-		ended, err := f.Expire(f.ctx, store.Expiry{Error: byAlice, Now: f.now, Limit: 5})
+		ended, err := f.Expire(f.ctx, store.Expiry{Error: errCanceledByAlice, Now: f.now, Limit: 5})
 		f.wantCode(err, "", "expire")
-		f.same(1, len(ended), "expired")
+		f.wantEqual(1, len(ended), "expired")
 		check(ext("g", "f"), nil)
 	},
-	"a deletion that ends takes the row": func(f *fixture) {
+	"a completed deletion removes the row": func(f *fixture) {
 		f.start([]string{"g"})
 		f.write(ext("g", "a"))
 		op := f.remove(ext("g", "a"))
 		r, _ := f.get(ext("g", "a"))
-		f.same(core.StateDeleting, r.State, "state while the deletion runs")
-		f.end(f.leaseOne(), core.StateSucceeded)
+		f.wantEqual(core.StateDeleting, r.State, "state while the deletion runs")
+		f.finish(f.leaseOne(), core.StateSucceeded)
 		f.mustNotExist(ext("g", "a"))
-		f.same(core.StateSucceeded, f.status(op).State, "operation")
+		f.wantEqual(core.StateSucceeded, f.status(op).State, "operation")
 	},
-	"pending counts what lives": func(f *fixture) {
+	"Pending counts active operations": func(f *fixture) {
 		f.start([]string{"g"})
 		check := func(want int, next time.Time) {
 			f.Helper()
@@ -273,8 +279,8 @@ var queueCases = map[string]func(*fixture){
 		f.accept(ext("g", "b"))
 		check(2, time.Time{})
 		ls := f.lease(1)
-		check(2, f.now.Add(leaseFor))
-		f.end(ls[0], core.StateSucceeded)
+		check(2, f.now.Add(leaseDuration))
+		f.finish(ls[0], core.StateSucceeded)
 		check(1, time.Time{})
 	},
 	"an unknown operation is not found": func(f *fixture) {
@@ -285,8 +291,8 @@ var queueCases = map[string]func(*fixture){
 	},
 }
 
-// fencedOut checks that the holder of a lost lease can change nothing.
-func (f *fixture) fencedOut(l store.Leased) {
+// wantFenced checks that a worker with a lost lease can change nothing.
+func (f *fixture) wantFenced(l store.Leased) {
 	f.Helper()
 	before, err := Dump(f.ctx, f.Store)
 	f.wantCode(err, "", "dump")
@@ -295,8 +301,9 @@ func (f *fixture) fencedOut(l store.Leased) {
 	f.wantCode(f.Progress(f.ctx, op, fence, core.StateUpdating), core.CodeFenced, "progress")
 	f.wantCode(f.Park(f.ctx, op, fence), core.CodeFenced, "park")
 	f.wantCode(f.SaveOutputs(f.ctx, op, fence, []core.Output{{ID: ext("g", "x")}}, nil), core.CodeFenced, "save outputs")
-	f.wantCode(f.End(f.ctx, store.Ending{Operation: op, Fence: fence, State: core.StateFailed, Removed: true, Now: f.now}), core.CodeFenced, "end")
+	f.wantCode(f.End(f.ctx, store.Ending{Operation: op, Fence: fence, State: core.StateFailed, Removed: true, Now: f.now}),
+		core.CodeFenced, "end")
 	after, err := Dump(f.ctx, f.Store)
 	f.wantCode(err, "", "dump")
-	f.same(before, after, "after calls of a lost lease")
+	f.wantEqual(before, after, "after calls with a lost lease")
 }

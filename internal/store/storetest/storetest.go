@@ -1,14 +1,12 @@
-// Package storetest is the suite that every implementation of [store.Store]
-// passes. It knows the contract only: what is special to one implementation
-// (a file's lock, a full disk) is tested beside it.
+// Package storetest is the conformance suite for implementations of [store.Store]. It tests only the contract.
+// Backend-specific behaviour, such as file locks or a full disk, is tested in the backend's package.
 //
-// An implementation's test is one call:
+// An implementation runs the suite with one call:
 //
 //	func TestStore(t *testing.T) { storetest.Run(t, open) }
 //
-// and a second one, of its own making, that kills a process between any two
-// effects on its disk or network while it plays [CrashSteps], and looks with
-// [Dump] and [Drain] at what is left.
+// It should also run a [Crash] test, which kills a process between any two disk or network effects of
+// [CrashSteps] and checks the remaining state with [Dump] and [Drain].
 package storetest
 
 import (
@@ -25,22 +23,22 @@ import (
 	"github.com/radial-project/radial/internal/store"
 )
 
-// Config is how a test wants its store.
+// Config describes the store that a test needs.
 type Config struct {
-	// Dir, when not "", names the data: a store closed and opened with the same
-	// Dir holds the same. Empty data otherwise.
+	// Dir identifies the store's data: a store that is reopened with the same Dir has the same contents. If Dir
+	// is empty, the store starts empty.
 	Dir      string
 	Listener store.Listener
 	Clock    func() time.Time
 }
 
-// Option sets a part of Config.
+// Option modifies a Config.
 type Option func(*Config)
 
-// Dir keeps the data in a directory of the test's.
+// Dir stores the data in the given directory.
 func Dir(dir string) Option { return func(c *Config) { c.Dir = dir } }
 
-// Listener tells l of changes.
+// Listener registers l to receive changes.
 func Listener(l store.Listener) Option { return func(c *Config) { c.Listener = l } }
 
 // Configure applies options, for the open function of an implementation.
@@ -52,11 +50,11 @@ func Configure(options ...Option) Config {
 	return c
 }
 
-// Opener opens a store for one test and closes it with the test.
+// Opener opens a store for one test and closes it during cleanup.
 type Opener func(t *testing.T, o ...Option) store.Store
 
 // Run runs the whole suite.
-func Run(t *testing.T, open func(t *testing.T, o ...Option) store.Store) {
+func Run(t *testing.T, open Opener) {
 	for _, group := range []struct {
 		name  string
 		cases map[string]func(*fixture)
@@ -76,7 +74,7 @@ func Run(t *testing.T, open func(t *testing.T, o ...Option) store.Store) {
 		{"Outputs", outputCases},
 		{"List", listCases},
 		{"Graph", graphCases},
-		{"Together", togetherCases},
+		{"Batch", batchCases},
 		{"Dependents", dependentCases},
 		{"Keysets", keysetCases},
 		{"Audit", auditCases},
@@ -98,31 +96,31 @@ func Run(t *testing.T, open func(t *testing.T, o ...Option) store.Store) {
 	}
 }
 
-// epoch is when all tests begin; their time moves only when they say so.
+// epoch is the start time of every test's fake clock.
 var epoch = time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 
-// leaseFor is how long leases of the tests last.
-const leaseFor = 10 * time.Second
+// leaseDuration is how long leases last in the tests.
+const leaseDuration = 10 * time.Second
 
-// fixture is one test's own store, its clock and its words.
+// fixture provides one test's store, clock and helpers.
 type fixture struct {
 	*testing.T
 	store.Store
-	open func(t *testing.T, o ...Option) store.Store
+	open Opener
 	ctx  context.Context
 	now  time.Time
 	ops  int
 }
 
-// start opens the store and makes plane and groups in it.
+// start opens the store and creates the plane and the groups.
 func (f *fixture) start(groups []string, o ...Option) *fixture {
 	f.Helper()
 	f.Store = f.open(f.T, o...)
-	f.makeScopes(groups...)
+	f.createScopes(groups...)
 	return f
 }
 
-func (f *fixture) makeScopes(groups ...string) {
+func (f *fixture) createScopes(groups ...string) {
 	f.Helper()
 	f.write(planeID)
 	for _, g := range groups {
@@ -141,15 +139,15 @@ const (
 func ext(group, name string) core.ID { return core.GroupID(group).Resource(typeExt, name) }
 func app(group, name string) core.ID { return core.GroupID(group).Resource(typeApp, name) }
 
-// plain is a resource with nothing but its id and state.
-func plain(id core.ID, s core.State) core.Resource {
+// newResource returns a resource with only an ID, API version and state.
+func newResource(id core.ID, s core.State) core.Resource {
 	return core.Resource{ID: id, APIVersion: "2023-10-01-preview", State: s}
 }
 
-// write makes or replaces a resource synchronously.
+// write creates or replaces a resource synchronously.
 func (f *fixture) write(id core.ID, change ...func(*store.Write)) core.Resource {
 	f.Helper()
-	w := store.Write{Resource: plain(id, core.StateSucceeded), Expect: "*", Now: f.now}
+	w := store.Write{Resource: newResource(id, core.StateSucceeded), Expect: "*", Now: f.now}
 	for _, c := range change {
 		c(&w)
 	}
@@ -169,13 +167,14 @@ func (f *fixture) operation(id core.ID, verb core.Verb) *core.Operation {
 	}
 	return &core.Operation{
 		ID: fmt.Sprintf("op-%03d", f.ops), ResourceID: id, Verb: verb, APIVersion: "2023-10-01-preview", State: s,
-		Tenant: "user:test", Group: id.Group(), Trace: fmt.Sprintf("00-%032x-%016x-01", f.ops, f.ops), Created: f.now.Add(time.Duration(f.ops) * time.Microsecond), Deadline: f.now.Add(24 * time.Hour),
+		Tenant: "user:test", Group: id.Group(), Trace: fmt.Sprintf("00-%032x-%016x-01", f.ops, f.ops),
+		Created: f.now.Add(time.Duration(f.ops) * time.Microsecond), Deadline: f.now.Add(24 * time.Hour),
 	}
 }
 
-// put is the write of an asynchronous PUT.
-func (f *fixture) put(id core.ID, change ...func(*store.Write)) store.Write {
-	w := store.Write{Resource: plain(id, core.StateAccepted), Operation: f.operation(id, core.VerbPut), Expect: "*", Now: f.now}
+// newPut returns the write of an asynchronous PUT.
+func (f *fixture) newPut(id core.ID, change ...func(*store.Write)) store.Write {
+	w := store.Write{Resource: newResource(id, core.StateAccepted), Operation: f.operation(id, core.VerbPut), Expect: "*", Now: f.now}
 	for _, c := range change {
 		c(&w)
 	}
@@ -185,7 +184,7 @@ func (f *fixture) put(id core.ID, change ...func(*store.Write)) store.Write {
 // accept commits an asynchronous PUT and returns its operation's id.
 func (f *fixture) accept(id core.ID, change ...func(*store.Write)) string {
 	f.Helper()
-	w := f.put(id, change...)
+	w := f.newPut(id, change...)
 	if _, err := f.Accept(f.ctx, w); err != nil {
 		f.Fatalf("accept %s: %v", id, err)
 	}
@@ -202,17 +201,17 @@ func (f *fixture) remove(id core.ID) string {
 	return op.ID
 }
 
-// lease takes up to n operations.
+// lease leases up to n operations.
 func (f *fixture) lease(n int) []store.Leased {
 	f.Helper()
-	got, err := f.Lease(f.ctx, store.Lease{Worker: "w", Max: n, Now: f.now, Until: f.now.Add(leaseFor)})
+	got, err := f.Lease(f.ctx, store.Lease{Worker: "w", Max: n, Now: f.now, Until: f.now.Add(leaseDuration)})
 	if err != nil {
 		f.Fatalf("lease: %v", err)
 	}
 	return got
 }
 
-// leaseOne takes the one operation that waits.
+// leaseOne leases the only waiting operation.
 func (f *fixture) leaseOne() store.Leased {
 	f.Helper()
 	got := f.lease(2)
@@ -230,8 +229,8 @@ func operationIDs(ls []store.Leased) []string {
 	return out
 }
 
-// end ends a leased operation.
-func (f *fixture) end(l store.Leased, s core.State) {
+// finish completes a leased operation with the given state.
+func (f *fixture) finish(l store.Leased, s core.State) {
 	f.Helper()
 	e := store.Ending{Operation: l.Operation.ID, Fence: l.Operation.Fence, State: s, Now: f.now,
 		Removed: l.Operation.Verb == core.VerbDelete && s == core.StateSucceeded}
@@ -240,14 +239,14 @@ func (f *fixture) end(l store.Leased, s core.State) {
 	}
 }
 
-// gone ends a DELETE of the resource as a worker would.
-func (f *fixture) gone(id core.ID) {
+// deleteAndFinish accepts a DELETE of the resource and completes it as a worker would.
+func (f *fixture) deleteAndFinish(id core.ID) {
 	f.Helper()
 	f.remove(id)
-	f.end(f.leaseOne(), core.StateSucceeded)
+	f.finish(f.leaseOne(), core.StateSucceeded)
 }
 
-// get reads a resource that must be there.
+// get reads a resource that must exist.
 func (f *fixture) get(id core.ID) (core.Resource, *core.Operation) {
 	f.Helper()
 	r, o, err := f.Get(f.ctx, id)
@@ -273,10 +272,10 @@ func (f *fixture) status(op string) core.Operation {
 }
 
 // wantCode checks an error's code, "" for no error, and returns the error.
-func (f *fixture) wantCode(err error, want core.Code, doing string) *core.Error {
+func (f *fixture) wantCode(err error, want core.Code, desc string) *core.Error {
 	f.Helper()
 	if got := core.CodeOf(err); got != want {
-		f.Fatalf("%s: code %q (%v), want %q", doing, got, err, want)
+		f.Fatalf("%s: code %q (%v), want %q", desc, got, err, want)
 	}
 	if err == nil {
 		return nil
@@ -284,18 +283,18 @@ func (f *fixture) wantCode(err error, want core.Code, doing string) *core.Error 
 	return core.AsError(err)
 }
 
-// wantSays checks that an error names what it is about.
-func (f *fixture) wantSays(err error, parts ...string) {
+// wantMessage checks that the error message contains all parts.
+func (f *fixture) wantMessage(err error, parts ...string) {
 	f.Helper()
 	for _, p := range parts {
 		if err == nil || !strings.Contains(err.Error(), p) {
-			f.Errorf("error %v does not say %q", err, p)
+			f.Errorf("error %v does not contain %q", err, p)
 		}
 	}
 }
 
-// same compares, with nil and empty alike.
-func (f *fixture) same(want, got any, what string) {
+// wantEqual compares two values, treating nil and empty collections as equal.
+func (f *fixture) wantEqual(want, got any, what string) {
 	f.Helper()
 	if d := cmp.Diff(want, got, cmpopts.EquateEmpty(), cmpopts.IgnoreUnexported(core.Error{})); d != "" {
 		f.Errorf("%s (-want +got):\n%s", what, d)
@@ -312,7 +311,7 @@ func (f *fixture) list(q store.Query) []string {
 			f.Fatalf("list %+v: %v", q, err)
 		}
 		if q.Limit > 0 && len(p.Resources) > q.Limit {
-			f.Fatalf("a page of %d for limit %d", len(p.Resources), q.Limit)
+			f.Fatalf("got a page of %d resources, want at most %d", len(p.Resources), q.Limit)
 		}
 		for _, r := range p.Resources {
 			names = append(names, r.ID.Name())

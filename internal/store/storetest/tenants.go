@@ -18,7 +18,7 @@ func (f *fixture) acceptFor(tenant, group string, n int) {
 // leaseWith leases at the fixture's time.
 func (f *fixture) leaseWith(l store.Lease) []store.Leased {
 	f.Helper()
-	l.Now, l.Until = f.now, f.now.Add(leaseFor)
+	l.Now, l.Until = f.now, f.now.Add(leaseDuration)
 	got, err := f.Lease(f.ctx, l)
 	if err != nil {
 		f.Fatalf("lease: %v", err)
@@ -26,10 +26,10 @@ func (f *fixture) leaseWith(l store.Lease) []store.Leased {
 	return got
 }
 
-// takeOver lets all leases run out, and leases the only operation to a worker.
+// takeOver lets all leases expire, and leases the only operation to a worker.
 func (f *fixture) takeOver(worker string) core.Operation {
 	f.Helper()
-	f.now = f.now.Add(2 * leaseFor)
+	f.now = f.now.Add(2 * leaseDuration)
 	got := f.leaseWith(store.Lease{Worker: worker, Max: 2})
 	if len(got) != 1 {
 		f.Fatalf("leased %v, want one operation", operationIDs(got))
@@ -46,7 +46,7 @@ func countByTenant(leased []store.Leased) map[string]int {
 }
 
 var tenantCases = map[string]func(*fixture){
-	"more groups give a tenant no more turns": func(f *fixture) {
+	"a tenant does not get more turns by using more groups": func(f *fixture) {
 		f.start([]string{"a", "b", "c"})
 		for _, group := range []string{"a", "b", "c"} {
 			f.acceptFor("ann", group, 2)
@@ -58,7 +58,7 @@ var tenantCases = map[string]func(*fixture){
 				order = append(order, l.Operation.Tenant+" "+l.Operation.Group)
 			}
 		}
-		f.same([]string{"ann a", "bob a", "ann b", "bob a", "ann c", "bob a", "ann a"}, order, "order")
+		f.wantEqual([]string{"ann a", "bob a", "ann b", "bob a", "ann c", "bob a", "ann a"}, order, "order")
 	},
 	"a lease stays within each quota": func(f *fixture) {
 		f.start([]string{"a", "b"})
@@ -67,10 +67,10 @@ var tenantCases = map[string]func(*fixture){
 			f.acceptFor(tenant, "b", 5)
 		}
 		got := f.leaseWith(store.Lease{Worker: "w", Max: 20, PerTenant: 2, Quotas: map[string]store.Quota{"ann": {}, "bob": {Max: 5}}})
-		f.same(map[string]int{"": 2, "bob": 5, "cy": 2}, countByTenant(got), "first lease")
-		f.same(map[string]int{"": 4, "ann": 6, "bob": 1, "cy": 4}, countByTenant(f.lease(15)), "the rest")
+		f.wantEqual(map[string]int{"": 2, "bob": 5, "cy": 2}, countByTenant(got), "first lease")
+		f.wantEqual(map[string]int{"": 4, "ann": 6, "bob": 1, "cy": 4}, countByTenant(f.lease(15)), "the rest")
 	},
-	"tenants at their quota do not hide another": func(f *fixture) {
+	"tenants at their quota do not block other tenants": func(f *fixture) {
 		f.start([]string{"a"})
 		full := map[string]store.Quota{}
 		for i := range 20 {
@@ -78,7 +78,7 @@ var tenantCases = map[string]func(*fixture){
 			full[fmt.Sprint("full", i)] = store.Quota{}
 		}
 		f.acceptFor("zoe", "a", 1)
-		f.same(map[string]int{"zoe": 1}, countByTenant(f.leaseWith(store.Lease{Worker: "w", Max: 1, Quotas: full})), "leased")
+		f.wantEqual(map[string]int{"zoe": 1}, countByTenant(f.leaseWith(store.Lease{Worker: "w", Max: 1, Quotas: full})), "leased")
 	},
 	"a quota for children skips older operations": func(f *fixture) {
 		f.start([]string{"a"})
@@ -87,34 +87,34 @@ var tenantCases = map[string]func(*fixture){
 		f.acceptFor(parent.Tenant, "a", 2)
 		child := f.accept(ext("a", "child"), func(w *store.Write) { w.Operation.Parent = parent.ID })
 		got := f.leaseWith(store.Lease{Worker: "w", Max: 5, Quotas: map[string]store.Quota{parent.Tenant: {Max: 5, ChildrenOnly: true}}})
-		f.same([]string{child}, operationIDs(got), "leased")
+		f.wantEqual([]string{child}, operationIDs(got), "leased")
 	},
 }
 
 var lostWorkerCases = map[string]func(*fixture){
 	"only a takeover by another worker counts": func(f *fixture) {
 		f.start([]string{"a"}).accept(ext("a", "x"))
-		f.same(0, f.takeOver("one").Crashes, "after the first lease")
-		f.same(0, f.takeOver("one").Crashes, "after the same worker leased it again")
+		f.wantEqual(0, f.takeOver("one").Crashes, "after the first lease")
+		f.wantEqual(0, f.takeOver("one").Crashes, "after the same worker leased it again")
 		op := f.takeOver("two")
-		f.same(1, op.Crashes, "after a takeover")
+		f.wantEqual(1, op.Crashes, "after a takeover")
 		f.wantCode(f.Release(f.ctx, op.ID, op.Fence-1), core.CodeFenced, "release of an old lease")
-		f.same(nil, f.Release(f.ctx, op.ID, op.Fence), "release")
-		f.wantCode(f.Renew(f.ctx, op.ID, op.Fence, f.now.Add(leaseFor)), core.CodeFenced, "renewal after the release")
-		f.same(1, f.leaseOne().Operation.Crashes, "after a release")
+		f.wantEqual(nil, f.Release(f.ctx, op.ID, op.Fence), "release")
+		f.wantCode(f.Renew(f.ctx, op.ID, op.Fence, f.now.Add(leaseDuration)), core.CodeFenced, "renewal after the release")
+		f.wantEqual(1, f.leaseOne().Operation.Crashes, "after a release")
 	},
 	"crashes and blame outlive the process until the operation parks": func(f *fixture) {
 		dir := Dir(f.TempDir())
 		f.start([]string{"a"}, dir).accept(ext("a", "x"))
 		first := f.takeOver("one")
-		f.same(nil, f.SetBlame(f.ctx, first.ID, first.Fence, 3), "set blame")
-		f.same(nil, f.Close(), "close")
+		f.wantEqual(nil, f.SetBlame(f.ctx, first.ID, first.Fence, 3), "set blame")
+		f.wantEqual(nil, f.Close(), "close")
 		f.Store = f.open(f.T, dir)
 		op := f.takeOver("two")
-		f.same([]int{1, 3}, []int{op.Crashes, op.Blame}, "crashes and blame")
+		f.wantEqual([]int{1, 3}, []int{op.Crashes, op.Blame}, "crashes and blame")
 		f.wantCode(f.SetBlame(f.ctx, op.ID, first.Fence, 0), core.CodeFenced, "blame under an old lease")
-		f.same(nil, f.Park(f.ctx, op.ID, op.Fence), "park")
+		f.wantEqual(nil, f.Park(f.ctx, op.ID, op.Fence), "park")
 		op = f.takeOver("three")
-		f.same([]int{0, 0}, []int{op.Crashes, op.Blame}, "crashes and blame after parking")
+		f.wantEqual([]int{0, 0}, []int{op.Crashes, op.Blame}, "crashes and blame after parking")
 	},
 }
