@@ -46,12 +46,13 @@ func (a Address) String() string {
 	if a.URL == "" {
 		return a.File
 	}
-	scheme, rest, _ := strings.Cut(a.URL, "://")
-	if at := strings.LastIndexByte(rest, '@'); at >= 0 {
-		rest = rest[at+1:]
+	scheme, rest, _ := strings.Cut(a.URL, ":")
+	rest, query, _ := strings.Cut(strings.TrimPrefix(rest, "//"), "?")
+	if strings.Contains(query, "@") {
+		// Either the "?" or the "@" may be part of a password, so neither side of them is safe to print.
+		return scheme + "://…"
 	}
-	rest, _, _ = strings.Cut(rest, "?")
-	return scheme + "://" + rest
+	return scheme + "://" + rest[strings.LastIndexByte(rest, '@')+1:]
 }
 
 // Options configures a store. All fields are optional.

@@ -18,6 +18,9 @@ func TestParseValidatesAddressAndHidesPassword(t *testing.T) {
 		"postgresql://u@db/r":  {printed: "postgresql://db/r"},
 		"postgres://u:p@db:5/r?sslmode=verify-full&password=x": {printed: "postgres://db:5/r"},
 		"postgres://u:p%40@w@db/r":                             {printed: "postgres://db/r"},
+		"postgres://db/r?password=a@secret":                    {printed: "postgres://…"},
+		"postgres://u:sec?ret@db/r":                            {printed: "postgres://…"},
+		"postgres:u:secret@db/r":                               {printed: "postgres://db/r"},
 	} {
 		a, err := Parse(in)
 		switch {
