@@ -162,7 +162,11 @@ func (b *acceptBatch) put(a *acceptCall) error {
 	if err := b.addResource(&b.resources, r, a.put.Operation); err != nil || !c.LeavesApplication(r) {
 		return err
 	}
-	return b.t.removeEmptyParents(r.ID, c.Application, parentKeys(r.ID, c.Application), "")
+	checkGroupOf := c.Application
+	if len(parents) > 0 && strings.HasPrefix(c.Application, groupKey(r.Application)+"/") {
+		checkGroupOf = "" // The group would look empty, because the new application is not inserted yet.
+	}
+	return b.t.removeEmptyParents(r.ID, checkGroupOf, parentKeys(r.ID, c.Application), "")
 }
 
 func (b *acceptBatch) addResource(to *table, r core.Resource, o *core.Operation) error {

@@ -188,6 +188,14 @@ var parentCases = map[string]func(*fixture){
 		f.mustNotExist(app("g", "one"))
 		f.get(app("g", "two"))
 		f.get(core.GroupID("g"))
+
+		// The same holds if the applications are in another group than the resource.
+		f.write(ext("g", "a"), implicit("h", "one"))
+		f.write(ext("g", "a"), implicit("h", "two"))
+		f.mustNotExist(app("h", "one"))
+		f.get(app("h", "two"))
+		f.get(core.GroupID("h"))
+		f.get(core.GroupID("g"))
 	},
 	"a rejected write creates no parents": func(f *fixture) {
 		f.start(nil)
