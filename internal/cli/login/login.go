@@ -109,6 +109,15 @@ func (o options) context(server string) (contexts.Context, error) {
 	if c.Name == "" {
 		c.Name = nameOf(c.Server)
 	}
+	for _, path := range []*string{&c.CAFile, &c.TokenFile, &o.kubeconfig, &o.oidcCA} {
+		if *path != "" {
+			abs, err := filepath.Abs(*path)
+			if err != nil {
+				return c, err
+			}
+			*path = abs
+		}
+	}
 	user := contexts.Kubeconfig{Path: o.kubeconfig, Context: o.kubeContext}
 	if o.account != "" {
 		namespace, name, _ := strings.Cut(o.account, "/")
@@ -119,15 +128,6 @@ func (o options) context(server string) (contexts.Context, error) {
 	}
 	if o.issuer != "" {
 		c.OIDC = &contexts.OIDC{Issuer: o.issuer, ClientID: o.clientID, CAFile: o.oidcCA, Scopes: o.scopes}
-	}
-	for _, path := range []*string{&c.CAFile, &c.TokenFile} {
-		if *path != "" {
-			abs, err := filepath.Abs(*path)
-			if err != nil {
-				return c, err
-			}
-			*path = abs
-		}
 	}
 	return c, nil
 }
