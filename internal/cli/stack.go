@@ -298,6 +298,7 @@ func stackList(f *factory) *cobra.Command {
 		},
 	}
 	o.addBackendFlags(c)
+	c.Flag("group").Usage = "resource group (default: all groups)"
 	return c
 }
 

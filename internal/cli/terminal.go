@@ -127,5 +127,5 @@ func (term *terminal) confirm(yes bool, question string) error {
 	if err != nil {
 		fmt.Fprintln(term.Err)
 	}
-	return fmt.Errorf("nothing was deleted")
+	return fmt.Errorf("nothing was changed")
 }
