@@ -190,8 +190,8 @@ var parentCases = map[string]func(*fixture){
 		f.get(core.GroupID("g"))
 
 		// The same holds if the applications are in another group than the resource.
-		f.write(ext("g", "a"), implicit("h", "one"))
-		f.write(ext("g", "a"), implicit("h", "two"))
+		f.write(ext("g", "a"), withImplicitParents("h", "one"))
+		f.write(ext("g", "a"), withImplicitParents("h", "two"))
 		f.mustNotExist(app("h", "one"))
 		f.get(app("h", "two"))
 		f.get(core.GroupID("h"))
