@@ -20,22 +20,22 @@ func causedBy(e *core.Error, codes ...core.Code) bool {
 	return !slices.ContainsFunc(e.Details, func(d core.Error) bool { return !causedBy(&d, codes...) })
 }
 
-// unreachable reports whether an error says that a target does not answer, was
-// replaced, or lacks its credentials.
+// unreachable reports whether an error means that a target does not respond, was replaced, or lacks
+// credentials.
 func unreachable(e *core.Error) bool {
 	return causedBy(e, core.CodeTarget, extension.CodeWrongTarget, extension.CodeCredentialsNeeded, extension.CodeScopeGone)
 }
 
-// detachAdvice names the way out if some failed resources are unreachable.
+// detachAdvice suggests detaching if some failed resources are unreachable.
 func detachAdvice(failed []Managed) string {
 	if !slices.ContainsFunc(failed, func(m Managed) bool { return m.Scope != nil && unreachable(m.Error) }) {
 		return ""
 	}
-	return ". If their cluster is gone for good, repeat with --action-on-unmanage detach"
+	return ". If their cluster no longer exists, retry with --action-on-unmanage detach"
 }
 
-// abandon gives up, with a warning, the failed resources whose target is
-// unreachable. It returns them and the rest. Only a run that detaches gives up any.
+// abandon drops, with a warning, the failed resources whose target is unreachable. It returns them and the
+// remaining resources. It drops nothing unless the run detaches.
 func (r *run) abandon(failed []Managed) (abandoned []deploy.Affected, rest []Managed) {
 	if r.action != Detach {
 		return nil, failed
@@ -68,10 +68,12 @@ func (r *run) abandon(failed []Managed) (abandoned []deploy.Affected, rest []Man
 
 // pass tries once to delete or detach each resource. A template cannot name two
 // clusters by one scope, so each further cluster of a scope gets its own template.
-func (r *run) pass(ctx context.Context, engine Engine, left []Managed, action Action, n int) (done []deploy.Affected, still []Managed, waiting bool, err error) {
+func (r *run) pass(
+	ctx context.Context, engine Engine, pending []Managed, action Action, n int,
+) (done []deploy.Affected, remaining []Managed, waiting bool, err error) {
 	batches := [][]Managed{nil}
 	clusters := map[string][]string{}
-	for _, m := range left {
+	for _, m := range pending {
 		scope, id := scopeKey(m.Affected), clusterID(m.Affected)
 		if id != "" && !slices.Contains(clusters[scope], id) {
 			clusters[scope] = append(clusters[scope], id)
@@ -88,9 +90,9 @@ func (r *run) pass(ctx context.Context, engine Engine, left []Managed, action Ac
 		if err != nil || waiting {
 			return nil, nil, waiting, err
 		}
-		done, still = append(done, succeeded...), append(still, failed...)
+		done, remaining = append(done, succeeded...), append(remaining, failed...)
 	}
-	return done, still, false, nil
+	return done, remaining, false, nil
 }
 
 // mergeByScope joins clusters that have the same scope. The scope leads to only
@@ -110,10 +112,10 @@ func mergeByScope(clusters []cluster) []cluster {
 	return merged
 }
 
-// recordPolicies notes the identities of applied policies. It deletes those that
-// went to another cluster than planned, because the scope leads elsewhere now.
+// recordPolicies records the identities of applied policies. It deletes policies that were created in an
+// unplanned cluster because their scope now resolves to it.
 func (r *run) recordPolicies(ctx context.Context, applied []deploy.Affected) error {
-	have := setOf(r.next.Policies, ofManaged)
+	have := setOf(r.next.Policies, fromManaged)
 	var stray []Managed
 	for _, a := range applied {
 		if i, ok := have.find(a); !ok {

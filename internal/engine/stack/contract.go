@@ -7,40 +7,39 @@ import (
 	"github.com/radial-project/radial/internal/engine/deploy"
 )
 
-// Engine is the deployments engine: all that a stack makes, deletes or looks at
-// goes through it. *deploy.Engine is one.
+// Engine is the deployment engine through which a stack reads, creates and deletes resources. [deploy.Engine]
+// implements it.
 type Engine interface {
 	Deploy(ctx context.Context, q deploy.Request) (*deploy.Result, error)
 	WhatIf(ctx context.Context, q deploy.Request) ([]deploy.Change, error)
 }
 
-// Records keep the records of stacks.
+// Records stores the records of stacks.
 type Records interface {
-	// Read returns a record as it is. NotFound if there is none.
+	// Read returns the current record, or a NotFound error.
 	Read(ctx context.Context, id core.ID) (Record, error)
-	// List returns all records, by name.
+	// List returns all records, sorted by id.
 	List(ctx context.Context) ([]Record, error)
-	// Open locks a stack for one update: whoever else opens it meanwhile gets a
-	// Conflict that names the holder. A stack that has no record yet is
-	// opened with an empty one.
+	// Open locks a stack for one update. Until the session is closed, other calls fail with a Conflict that
+	// names the holder. A new stack is opened with an empty record.
 	Open(ctx context.Context, id core.ID) (Session, error)
 }
 
-// Session is a stack under its lock. Every write is fenced: it fails with
-// OperationFenced when the lock was lost to another holder.
+// Session gives access to a locked stack. Every write is fenced: it fails with OperationFenced if the lock was
+// lost to another holder.
 type Session interface {
-	// Context ends when the lock is lost.
+	// Context returns a context that is canceled when the lock is lost.
 	Context() context.Context
-	// Record is what was read under the lock.
+	// Record returns the record that was read under the lock.
 	Record() Record
-	// Journal is the engine's, as far as it has got.
+	// Journal returns the current entries of the engine's journal.
 	Journal() []core.Output
-	// Note keeps entries of the engine's journal, in one commit.
+	// Note atomically stores and removes journal entries.
 	Note(ctx context.Context, put []core.Output, drop []core.ID) error
 	// Save replaces the record.
 	Save(ctx context.Context, r Record) error
-	// Remove deletes record and journal.
+	// Remove deletes the record and the journal.
 	Remove(ctx context.Context) error
-	// Close gives the lock back.
+	// Close unlocks the stack.
 	Close() error
 }

@@ -18,34 +18,34 @@ import (
 	"github.com/radial-project/radial/internal/engine/template"
 )
 
-// Mode says what others may not do to managed resources.
+// Mode selects the operations on managed resources that are denied to other users.
 type Mode = arm.DenyMode
 
-// The modes; "" is none.
+// These are the deny modes. The empty mode is equivalent to DenyNone.
 const (
 	DenyNone           Mode = "none"
 	DenyDelete         Mode = "denyDelete"
 	DenyWriteAndDelete Mode = "denyWriteAndDelete"
 )
 
-// Bounds of deny settings.
+// These constants limit the exclusions in deny settings.
 const (
 	maxPrincipals = 5
 	maxActions    = 200
 )
 
-// DenySettings are what others may not do to managed resources.
+// DenySettings protects managed resources from changes by other users.
 type DenySettings arm.DenySettings
 
 // denies reports whether anything is denied.
 func (d DenySettings) denies() bool { return d.Mode != "" && d.Mode != DenyNone }
 
-// Check refuses settings that cannot be meant.
+// Check returns an error if the settings are invalid.
 func (d DenySettings) Check() error {
 	switch d.Mode {
 	case "", DenyNone, DenyDelete, DenyWriteAndDelete:
 	default:
-		return core.Errorf(core.CodeInvalidContent, "denySettings.mode is %q: it is one of %s, %s and %s", d.Mode,
+		return core.Errorf(core.CodeInvalidContent, "denySettings.mode is %q: it must be %s, %s or %s", d.Mode,
 			DenyNone, DenyDelete, DenyWriteAndDelete).WithTarget("denySettings.mode")
 	}
 	if len(d.Principals) > maxPrincipals {
@@ -64,24 +64,24 @@ func (d DenySettings) Check() error {
 	return nil
 }
 
-// excluded is one entry of excludedActions.
-type excluded struct{ group, kind, operation string }
+// excludedAction is one entry of excludedActions.
+type excludedAction struct{ group, kind, operation string }
 
-func parseAction(text string) (excluded, error) {
+func parseAction(text string) (excludedAction, error) {
 	parts := strings.Split(text, "/")
 	if len(parts) == 3 {
-		e := excluded{parts[0], parts[1], strings.ToLower(parts[2])}
+		e := excludedAction{parts[0], parts[1], strings.ToLower(parts[2])}
 		if e.group != "" && e.kind != "" && (e.operation == "*" || e.operation == "write" || e.operation == "delete") {
 			return e, nil
 		}
 	}
-	return excluded{}, core.Errorf(core.CodeInvalidContent, "denySettings.excludedActions has %q: "+
-		"an action is <group>/<Kind>/<write or delete>, such as apps/Deployment/write; each part may be *", text).
+	return excludedAction{}, core.Errorf(core.CodeInvalidContent, "denySettings.excludedActions has the invalid action %q: "+
+		"use <group>/<Kind>/<write or delete>, such as apps/Deployment/write; each part may be *", text).
 		WithTarget("denySettings.excludedActions")
 }
 
-// cel is the condition under which the action is allowed.
-func (e excluded) cel() string {
+// cel returns a CEL condition that matches the action.
+func (e excludedAction) cel() string {
 	conditions := []string{}
 	if e.group != "*" {
 		group := e.group
@@ -105,8 +105,8 @@ func (e excluded) cel() string {
 	return strings.Join(conditions, " && ")
 }
 
-// allowedCEL is the condition under which any excluded action applies, or "" if there
-// are none. It is one expression, because a policy has at most 64 match conditions.
+// allowedCEL returns a condition that matches any excluded action, or "" if there are none. It is one
+// expression, because a policy has at most 64 match conditions.
 func (d DenySettings) allowedCEL() (string, error) {
 	terms := make([]string, len(d.Actions))
 	for i, a := range d.Actions {
@@ -125,15 +125,13 @@ func quote[T string | []string](v T) string {
 	return string(b)
 }
 
-// What always may: the controllers of Kubernetes itself. Without them an object
-// that is being deleted could not come to its end (finalizers, the garbage
-// collector, namespaces), and a Deployment not be rolled out.
-const systemMay = `"system:serviceaccounts:kube-system" in request.userInfo.groups || "system:nodes" in request.userInfo.groups || ` +
+// isSystemUser matches the components of Kubernetes, which are always exempt. Otherwise deletions could not
+// complete (finalizers, garbage collection, namespaces) and Deployments could not roll out.
+const isSystemUser = `"system:serviceaccounts:kube-system" in request.userInfo.groups || "system:nodes" in request.userInfo.groups || ` +
 	`request.userInfo.username in ["system:apiserver", "system:kube-controller-manager", "system:kube-scheduler"]`
 
-// isController recognises Radial's controller in whatever namespace it is installed.
-// Anybody can give an account that name, so it must also hold the controller's
-// cluster-wide grant.
+// isController matches Radial's controller in any namespace. Anyone can create an account with that name, so
+// the account must also have the controller's cluster-wide permission.
 const isController = `request.userInfo.username.matches("^system:serviceaccount:[^:]+:radial-controller$") && ` +
 	`authorizer.group("radapp.io").resource("recipes").subresource("status").check("patch").allowed()`
 
@@ -141,47 +139,46 @@ const (
 	typePolicy  = "admissionregistration.k8s.io/ValidatingAdmissionPolicy"
 	typeBinding = "admissionregistration.k8s.io/ValidatingAdmissionPolicyBinding"
 	typeReview  = "authentication.k8s.io/SelfSubjectReview"
-	// ownerLabel is the label by which targets mark what is made for an owner.
+	// ownerLabel is the label that records the owner of an object.
 	ownerLabel = radapp.AnnotationOwner
 )
 
-// OwnerLabelValue is the value of the label on what is made for an owner; it is
-// the one that the Kubernetes extension stamps.
+// OwnerLabelValue returns the value of the owner label that the Kubernetes extension sets on the objects of an
+// owner.
 func OwnerLabelValue(id core.ID) string {
 	sum := sha256.Sum256([]byte(id.Key()))
 	return hex.EncodeToString(sum[:16])
 }
 
-// What follows a stack's policy's name in those of its further ones.
+// These suffixes are appended to [policyName] to name a stack's additional policies.
 const (
 	namespacesSuffix   = "-namespaces"
 	subresourcesSuffix = "-subresources"
 )
 
-// policyName is the name of a stack's policy in every cluster.
+// policyName returns the name of a stack's main policy, which is the same in every cluster.
 func policyName(id core.ID) string { return "radial-stack-" + OwnerLabelValue(id) }
 
-// policies makes the template of a stack's admission policies for clusters, each
-// given by one resource in it. Who Radial itself is there, the template asks the
-// cluster: the way in may be another one the next time.
-func policies(id core.ID, d DenySettings, clusters []cluster) ([]byte, error) {
+// policyTemplate generates the template of a stack's admission policies. The template reads Radial's user name
+// from each cluster, because the credentials may change between runs.
+func policyTemplate(id core.ID, d DenySettings, clusters []cluster) ([]byte, error) {
 	allowed, err := d.allowedCEL()
 	if err != nil {
 		return nil, err
 	}
-	doc := newDocument()
+	doc := newTemplate()
 	samples := make([]Managed, len(clusters))
 	for i, c := range clusters {
 		samples[i] = c.sample
 	}
-	aliases := doc.imports(samples)
+	aliases := doc.addImports(samples)
 	for i, c := range clusters {
 		alias, n := aliases[importKey(c.sample.Affected)], fmt.Sprint(i+1)
-		doc.Resources["me"+n] = item{
+		doc.Resources["me"+n] = templateResource{
 			Import: alias, Existing: true, Type: typeReview + "@v1", Body: map[string]any{"metadata": metadata{"radial"}},
 		}
 		for suffix, p := range c.policies(id, d, d.exemptions("me"+n), allowed) {
-			doc.policy(alias, n+suffix, p)
+			doc.addPolicy(alias, n+suffix, p)
 		}
 	}
 	return encode(doc)
@@ -194,7 +191,7 @@ func (d DenySettings) exemptions(self string) []condition {
 		// The template's string() of an array is JSON, and thus a CEL list.
 		{"not-radial", "[concat('!(request.userInfo.username in ', string(createArray(reference('" + self +
 			"').status.userInfo.username)), ')')]"},
-		{"not-the-cluster", "!(" + systemMay + ")"},
+		{"not-the-cluster", "!(" + isSystemUser + ")"},
 		{"not-the-controller", "!(" + isController + ")"},
 	}
 	if len(d.Principals) > 0 {
@@ -221,7 +218,7 @@ func (c cluster) policies(id core.ID, d DenySettings, exemptions []condition, al
 		conditions = append(conditions, condition{"not-allowed", "!(" + allowed + ")"})
 	}
 	message := fmt.Sprintf("this object is managed by the stack %s (%s), whose deny settings (%s) refuse %s by others: "+
-		"change it through the stack, or let its excludedPrincipals have you", id.Name(), id, d.Mode, what)
+		"change it through the stack, or add your user to the stack's excludedPrincipals", id.Name(), id, d.Mode, what)
 	objects := match{
 		Selector: &selector{map[string]string{ownerLabel: OwnerLabelValue(id)}},
 		// These two subresources carry the whole Pod with its label. Status is left to controllers.
@@ -229,7 +226,7 @@ func (c cluster) policies(id core.ID, d DenySettings, exemptions []condition, al
 	}
 	all := map[string]policy{"": denial("", message, objects, conditions...)}
 	if c.hasSubresources() {
-		all["s"] = denial(subresourcesSuffix, message, match{Rules: c.subresourceRules()}, condition{"of-managed", c.subresourceOf()})
+		all["s"] = denial(subresourcesSuffix, message, match{Rules: c.subresourceRules()}, condition{"of-managed", c.subresourceCEL()})
 	}
 	if len(c.namespaces) > 0 { // The objects of a deleted namespace are removed by controllers, which are exempt.
 		message := fmt.Sprintf("this namespace holds objects of the stack %s (%s), whose deny settings (%s) refuse deletions by others: "+
@@ -240,16 +237,16 @@ func (c cluster) policies(id core.ID, d DenySettings, exemptions []condition, al
 	return all
 }
 
-// cluster is one in which resources are managed: one of them, which leads there,
-// and the namespaces that they are in.
+// cluster describes a cluster with managed resources. It has a sample resource, whose scope resolves to the
+// cluster, and the namespaces of all resources.
 type cluster struct {
 	sample     Managed
 	namespaces []string
 	subresources
 }
 
-// clustersOf finds the clusters of resources, each once however many scopes lead
-// there, in the order of their marks, with what deny settings need of them.
+// clustersOf returns the clusters of the resources, sorted by fingerprint. A cluster appears once even if
+// several scopes resolve to it.
 func clustersOf(list []Managed, d DenySettings) []cluster {
 	found := map[string]*cluster{}
 	for _, m := range list {
@@ -283,9 +280,9 @@ func clustersOf(list []Managed, d DenySettings) []cluster {
 	return out
 }
 
-// planned are the policies of clusters as they will be recorded, known before
-// they are made: whoever deletes them later finds them by name and owner.
-func planned(id core.ID, clusters []cluster) []Managed {
+// plannedPolicies returns the record entries for the policies of clusters. They are recorded before the
+// policies are created, so that a later run can delete them by name and owner.
+func plannedPolicies(id core.ID, clusters []cluster) []Managed {
 	var out []Managed
 	for _, c := range clusters {
 		names := []string{policyName(id)}
@@ -320,32 +317,32 @@ func planned(id core.ID, clusters []cluster) []Managed {
 	return out
 }
 
-// deny makes the policies what the settings say, and deletes those of clusters in
-// which nothing is managed any more.
-func (r *run) deny(ctx context.Context, d DenySettings) (*core.Error, error) {
+// reconcilePolicies applies the deny settings and deletes the policies of clusters that no longer have managed
+// resources.
+func (r *run) reconcilePolicies(ctx context.Context, d DenySettings) (*core.Error, error) {
 	r.next.Deny = d
 	if !d.denies() {
-		fault, err := r.undeny(ctx)
-		r.denyStatus(nil)
-		return fault, err
+		failure, err := r.deleteAllPolicies(ctx)
+		r.setDenyStatus(nil)
+		return failure, err
 	}
 	clusters := clustersOf(r.next.Resources, d)
-	want := planned(r.next.ID, clusters)
-	gone := setOf(want, ofManaged).missing(r.next.Policies)
-	fault, err := r.applyPolicies(ctx, d, clusters, want, gone)
+	want := plannedPolicies(r.next.ID, clusters)
+	obsolete := setOf(want, fromManaged).missing(r.next.Policies)
+	failure, err := r.applyPolicies(ctx, d, clusters, want, obsolete)
 	if err != nil {
 		return nil, err
 	}
-	r.denyStatus(fault)
-	if len(gone) == 0 || fault != nil {
-		return fault, nil
+	r.setDenyStatus(failure)
+	if len(obsolete) == 0 || failure != nil {
+		return failure, nil
 	}
-	return r.deletePolicies(ctx, gone)
+	return r.deletePolicies(ctx, obsolete)
 }
 
-// applyPolicies records the policies and then makes them.
-func (r *run) applyPolicies(ctx context.Context, d DenySettings, clusters []cluster, want, besides []Managed) (*core.Error, error) {
-	r.next.Policies = append(slices.Clone(want), besides...)
+// applyPolicies records the policies and then applies them.
+func (r *run) applyPolicies(ctx context.Context, d DenySettings, clusters []cluster, want, retained []Managed) (*core.Error, error) {
+	r.next.Policies = append(slices.Clone(want), retained...)
 	sortManaged(r.next.Policies)
 	if err := r.save(ctx, StateDeny); err != nil {
 		return nil, err
@@ -354,7 +351,7 @@ func (r *run) applyPolicies(ctx context.Context, d DenySettings, clusters []clus
 		return nil, nil
 	}
 	r.phase(StateDeny, "applying the deny settings")
-	text, err := policies(r.next.ID, d, mergeByScope(clusters))
+	text, err := policyTemplate(r.next.ID, d, mergeByScope(clusters))
 	if err != nil {
 		return nil, err
 	}
@@ -364,7 +361,7 @@ func (r *run) applyPolicies(ctx context.Context, d DenySettings, clusters []clus
 	}
 	q.Run, q.Previous, q.Record = "", nil, nil
 	res, err := r.o.PolicyEngine.Deploy(ctx, q)
-	if stopped(ctx, err) {
+	if interrupted(ctx, err) {
 		return nil, err
 	}
 	if res != nil {
@@ -375,66 +372,67 @@ func (r *run) applyPolicies(ctx context.Context, d DenySettings, clusters []clus
 	if err != nil {
 		e := core.AsError(err)
 		if causedBy(e, core.CodeForbidden) {
-			// Nothing was made now; what no uid is known of never was.
+			// This attempt created nothing, so a policy without a uid never existed.
 			r.next.Policies = slices.DeleteFunc(r.next.Policies, func(m Managed) bool { return m.Identity == nil || m.Identity.UID == "" })
 		}
-		return core.Errorf(e.Code, "the deny settings could not be applied, so others may still change what the stack manages: %w", err).
+		return core.Errorf(e.Code, "the deny settings could not be applied, so the stack's resources may be unprotected: %w", err).
 			WithDetails(e.Details...), nil
 	}
 	return nil, nil
 }
 
-// renewPolicies makes policies of before let in who Radial is today, so that its
-// own rules do not refuse it.
+// renewPolicies updates existing policies to exempt Radial's current identity, so that they do not block the
+// run.
 func (r *run) renewPolicies(ctx context.Context) *core.Error {
 	if len(r.next.Policies) == 0 || !r.next.Deny.denies() {
 		return nil
 	}
 	clusters := clustersOf(r.next.Resources, r.next.Deny)
-	fault, err := r.applyPolicies(ctx, r.next.Deny, clusters, planned(r.next.ID, clusters), r.beyond(clusters))
+	failure, err := r.applyPolicies(ctx, r.next.Deny, clusters, plannedPolicies(r.next.ID, clusters), r.obsoletePolicies(clusters))
 	if err != nil {
 		return core.AsError(err)
 	}
-	return fault
+	return failure
 }
 
-// beyond are the recorded policies that clusters do not have.
-func (r *run) beyond(clusters []cluster) []Managed {
-	return setOf(planned(r.next.ID, clusters), ofManaged).missing(r.next.Policies)
+// obsoletePolicies returns the recorded policies that the given clusters do not need.
+func (r *run) obsoletePolicies(clusters []cluster) []Managed {
+	return setOf(plannedPolicies(r.next.ID, clusters), fromManaged).missing(r.next.Policies)
 }
 
-// undeny takes all policies away.
-func (r *run) undeny(ctx context.Context) (*core.Error, error) {
+// deleteAllPolicies deletes every policy of the stack.
+func (r *run) deleteAllPolicies(ctx context.Context) (*core.Error, error) {
 	if len(r.next.Policies) == 0 {
 		return nil, nil
 	}
-	r.phase(StateDeny, "taking the deny settings away")
+	r.phase(StateDeny, "removing the deny settings")
 	return r.deletePolicies(ctx, r.next.Policies)
 }
 
-// deletePolicies deletes policies; those that stay are kept, with the failure.
-func (r *run) deletePolicies(ctx context.Context, gone []Managed) (*core.Error, error) {
-	done, still, _, err := r.pass(ctx, r.o.PolicyEngine, gone, Delete, 0)
+// deletePolicies deletes policies. Those that cannot be deleted remain recorded and are reported as a failure.
+func (r *run) deletePolicies(ctx context.Context, obsolete []Managed) (*core.Error, error) {
+	done, remaining, _, err := r.pass(ctx, r.o.PolicyEngine, obsolete, Delete, 0)
 	// A short outage must not make a detaching run leave policies behind.
-	for n := 1; err == nil && r.action == Detach && n < r.o.Passes && hopeful(still); n++ {
-		if err = r.o.Pause(ctx, passBackoff.Delay(n-1)); err == nil {
-			done, still, _, err = r.pass(ctx, r.o.PolicyEngine, gone, Delete, 0)
+	for n := 1; err == nil && r.action == Detach && n < r.o.Passes && anyRetryable(remaining); n++ {
+		if err = r.o.Sleep(ctx, passBackoff.Delay(n-1)); err == nil {
+			done, remaining, _, err = r.pass(ctx, r.o.PolicyEngine, obsolete, Delete, 0)
 		}
 	}
 	if err != nil {
 		return nil, err
 	}
-	abandoned, still := r.abandon(still)
+	abandoned, remaining := r.abandon(remaining)
 	r.next.Policies = without(r.next.Policies, append(done, abandoned...))
-	if len(still) == 0 {
+	if len(remaining) == 0 {
 		return nil, nil
 	}
-	return core.Errorf(CodeUnmanage, "the deny settings could not be taken away: %s: %w%s", still[0].ID, still[0].Error, detachAdvice(still)).
-		WithTarget(still[0].ID), nil
+	return core.Errorf(CodeUnmanage, "the deny settings could not be removed: %s: %w%s", remaining[0].ID, remaining[0].Error,
+		detachAdvice(remaining)).
+		WithTarget(remaining[0].ID), nil
 }
 
-// denyStatus says of each resource what is denied.
-func (r *run) denyStatus(fault *core.Error) {
+// setDenyStatus sets the deny status of each managed resource.
+func (r *run) setDenyStatus(failure *core.Error) {
 	for i, m := range r.next.Resources {
 		status := string(r.next.Deny.Mode)
 		switch {
@@ -442,7 +440,7 @@ func (r *run) denyStatus(fault *core.Error) {
 			status = string(DenyNone)
 		case m.Scope == nil || !strings.EqualFold(m.Extension, kubernetes):
 			status = "notSupported"
-		case fault != nil:
+		case failure != nil:
 			status = string(DenyNone)
 		}
 		r.next.Resources[i].DenyStatus = status

@@ -1,27 +1,24 @@
-// Package stack keeps what one template made together, as one thing: it knows
-// what the last update made, deletes or lets go what the next one no longer
-// asks for, and takes all of it away at the end.
+// Package stack manages the resources of a template as a unit. It records the resources of each update, deletes
+// or detaches those that the next update omits, and removes them all when the stack is deleted.
 //
-// A stack asks two others and no third: the deployments [Engine], which alone
-// reaches clusters, and the [Records], which keep what is known of a stack. So
-// the same logic runs in the control plane (package stack/plane) and in a
-// command line without one (package stack/local).
+// A stack has only two dependencies: the deployment [Engine], which accesses clusters, and [Records], which
+// stores the stack's state. The same logic therefore runs in the control plane (package deployment) and in the
+// CLI (package stack/local).
 //
-// # An update
+// # Updates
 //
-//  1. The record is locked; what the engine's journal says is made and the record
-//     does not know, because a process was killed between the two, joins it.
-//  2. The template is deployed. When that fails nothing is deleted, and what it
-//     made joins the managed resources.
-//  3. What is managed and was not made again is gone: by the id of S-12 and the
-//     identity of its scope, so that neither the name of an import nor the nested
-//     deployment in which it stands counts.
-//  4. A template with gone as its deletedResources is made ([Reconstruct]) and
-//     given to the engine, in passes, until all are deleted or none gets further.
-//  5. Deny settings are applied, by a template too.
-//  6. The record is written. What could not be deleted stays managed, with the
-//     reason, and the next update tries again.
+// An update has these steps:
+//   - Lock the record, and add the resources that are only in the engine's journal because an earlier process
+//     was killed.
+//   - Deploy the template. If that fails, nothing is deleted, and the created resources become managed.
+//   - Find the obsolete resources, which are managed but were not deployed again. Resources are compared by id
+//     and scope, so renaming an import or moving a resource to another nested deployment has no effect.
+//   - Generate a template that lists the obsolete resources as deletedResources ([Reconstruct]), and deploy it
+//     in passes until all are deleted or there is no more progress.
+//   - Apply the deny settings, also with a generated template.
+//   - Write the record. Resources that could not be deleted remain managed, with their errors, and the next
+//     update retries them.
 //
-// Every step may be cut off and begun again: the engine's journal says what is
-// made, and what is deleted is not there to be deleted again.
+// Every step can be interrupted and repeated, because the journal tracks created resources and deletion is
+// idempotent.
 package stack

@@ -12,31 +12,31 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// format is the form of documents that this release writes.
-const format = 1
+// formatVersion is the version of the document format that this release writes.
+const formatVersion = 1
 
-// maxDocument bounds a document that is read, uncompressed, in bytes.
-const maxDocument = 256 << 20
+// maxDocumentBytes limits the decompressed size of a document.
+const maxDocumentBytes = 256 << 20
 
-// Document is what keeps a stack where there is no control plane: its record and
-// the engine's journal. It holds no secret.
+// Document is the stored form of a stack without a control plane: its record and the engine's journal. It
+// contains no secrets.
 type Document struct {
 	Format  int           `json:"format"`
 	Record  Record        `json:"record"`
 	Journal []core.Output `json:"journal,omitempty"`
 }
 
-// Encode writes a document as JSON.
+// Encode returns the document as JSON.
 func (d Document) Encode() ([]byte, error) {
-	d.Format = format
+	d.Format = formatVersion
 	raw, err := json.Marshal(d)
 	if err != nil {
-		return nil, core.Errorf(core.CodeInternal, "the record of stack %s cannot be written: %w", d.Record.ID, err)
+		return nil, core.Errorf(core.CodeInternal, "cannot encode the record of stack %s: %w", d.Record.ID, err)
 	}
 	return raw, nil
 }
 
-// Pack writes a document compressed: entries differ by little.
+// Pack returns the document as gzipped JSON. Its entries are similar and compress well.
 func (d Document) Pack() ([]byte, error) {
 	raw, err := d.Encode()
 	if err != nil {
@@ -53,25 +53,26 @@ func (d Document) Pack() ([]byte, error) {
 	return b.Bytes(), nil
 }
 
-// Decode reads what Encode or Pack wrote.
+// Decode parses the output of Encode or Pack.
 func Decode(raw []byte) (Document, error) {
 	var d Document
 	if len(raw) > 1 && raw[0] == 0x1f && raw[1] == 0x8b {
 		z, err := gzip.NewReader(bytes.NewReader(raw))
 		if err == nil {
-			raw, err = io.ReadAll(io.LimitReader(z, maxDocument))
+			raw, err = io.ReadAll(io.LimitReader(z, maxDocumentBytes))
 		}
 		if err != nil {
-			return d, core.Errorf(core.CodeInternal, "the record of a stack is damaged: %w", err)
+			return d, core.Errorf(core.CodeInternal, "the stack record is corrupt: %w", err)
 		}
 	}
 	decoder := json.NewDecoder(bytes.NewReader(raw))
 	decoder.UseNumber()
 	if err := decoder.Decode(&d); err != nil {
-		return d, core.Errorf(core.CodeInternal, "the record of a stack cannot be read: %w", err)
+		return d, core.Errorf(core.CodeInternal, "cannot decode the stack record: %w", err)
 	}
-	if d.Format > format {
-		return d, core.Errorf(CodeOutOfSync, "the record of stack %s was written by a later release (form %d; this one knows %d): use that release", d.Record.ID.Name(), d.Format, format)
+	if d.Format > formatVersion {
+		return d, core.Errorf(CodeOutOfSync, "the record of stack %s was written by a later release (format %d; "+
+			"this release supports %d): use that release", d.Record.ID.Name(), d.Format, formatVersion)
 	}
 	return d, nil
 }
@@ -95,8 +96,8 @@ type JournalChange struct {
 	Drop []core.ID     `json:"drop,omitempty"`
 }
 
-// Noted returns a copy of a journal with changes applied in order.
-func Noted(journal []core.Output, changes ...JournalChange) []core.Output {
+// ApplyChanges returns a copy of a journal with changes applied in order.
+func ApplyChanges(journal []core.Output, changes ...JournalChange) []core.Output {
 	at := make(map[string]int, len(journal))
 	entries := make([]core.Output, 0, len(journal))
 	for _, c := range append([]JournalChange{{Put: journal}}, changes...) {
@@ -139,7 +140,7 @@ func (w *WorkingCopy) Load(id core.ID, raw []byte) (err error) {
 // Merge applies the pending changes and returns the document.
 func (w *WorkingCopy) Merge() Document {
 	if len(w.Pending) > 0 {
-		w.Doc.Journal, w.Pending = Noted(w.Doc.Journal, w.Pending...), nil
+		w.Doc.Journal, w.Pending = ApplyChanges(w.Doc.Journal, w.Pending...), nil
 	}
 	return w.Doc
 }
@@ -158,18 +159,20 @@ func (w *WorkingCopy) Journal() []core.Output {
 	return slices.Clone(w.Merge().Journal)
 }
 
-// LockedError is the Conflict of a stack that another holds.
+// LockedError returns the Conflict error for a stack that another process has locked.
 func LockedError(id core.ID, holder string) *core.Error {
-	return core.Errorf(core.CodeConflict, "stack %s is being changed by %s: wait until that has ended, and repeat", id.Name(), holder).WithTarget(id.String())
+	return core.Errorf(core.CodeConflict, "stack %s is being changed by %s: wait for it to finish and try again", id.Name(), holder).
+		WithTarget(id.String())
 }
 
-// LostError is the OperationFenced of a session whose lock another took.
+// LostError returns the OperationFenced error for a session that lost its lock.
 func LostError(id core.ID) *core.Error {
-	return core.Errorf(core.CodeFenced, "the lock of stack %s was lost to another process, which goes on with it: this one stops", id.Name()).WithTarget(id.String())
+	return core.Errorf(core.CodeFenced, "the lock of stack %s was lost to another process, so this process is stopping", id.Name()).
+		WithTarget(id.String())
 }
 
-// NotFoundError says that a stack has no record; where is the place that was
-// looked at.
+// NotFoundError returns the error for a stack without a record. The where argument describes the location that
+// was searched.
 func NotFoundError(id core.ID, where string) *core.Error {
 	return core.Errorf(core.CodeNotFound, "stack %s does not exist (%s)", id.Name(), where).WithTarget(id.String())
 }

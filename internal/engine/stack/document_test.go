@@ -16,7 +16,7 @@ func TestJournalChangesApplyInOrder(t *testing.T) {
 	}
 	journal := entries("a1", "b1", "c1")
 	got := ""
-	for _, o := range Noted(journal,
+	for _, o := range ApplyChanges(journal,
 		JournalChange{Put: entries("b2", "d1")},
 		JournalChange{Drop: []core.ID{core.GroupID("a"), core.GroupID("d"), core.GroupID("x")}, Put: entries("a2")},
 	) {

@@ -1,8 +1,7 @@
 package stack
 
-// What follows are the parts of Kubernetes' ValidatingAdmissionPolicy that deny
-// settings need, written as a template has them: this package imports no client
-// of Kubernetes.
+// These types are the subset of ValidatingAdmissionPolicy that deny settings need, in template form. They are
+// declared here so that this package does not import a Kubernetes client.
 type policy struct {
 	Metadata metadata   `json:"metadata"`
 	Spec     policySpec `json:"spec"`
@@ -46,8 +45,8 @@ type validation struct {
 	Message    string `json:"message"`
 }
 
-// item is a resource of a template.
-type item struct {
+// templateResource is a resource in a generated template.
+type templateResource struct {
 	Import    string   `json:"import"`
 	Existing  bool     `json:"existing,omitempty"`
 	Type      string   `json:"type"`
@@ -55,11 +54,12 @@ type item struct {
 	Body      any      `json:"properties"`
 }
 
-// policy adds a policy and its binding.
-func (d *document) policy(alias, n string, p policy) {
-	d.Resources["policy"+n] = item{Import: alias, Type: typePolicy + "@v1", Body: p}
-	d.Resources["binding"+n] = item{Import: alias, Type: typeBinding + "@v1", DependsOn: []string{"policy" + n}, Body: map[string]any{
-		"metadata": p.Metadata,
-		"spec":     map[string]any{"policyName": p.Metadata.Name, "validationActions": []string{"Deny"}},
-	}}
+// addPolicy adds a policy and its binding.
+func (d *generatedTemplate) addPolicy(alias, n string, p policy) {
+	d.Resources["policy"+n] = templateResource{Import: alias, Type: typePolicy + "@v1", Body: p}
+	d.Resources["binding"+n] = templateResource{Import: alias, Type: typeBinding + "@v1", DependsOn: []string{"policy" + n},
+		Body: map[string]any{
+			"metadata": p.Metadata,
+			"spec":     map[string]any{"policyName": p.Metadata.Name, "validationActions": []string{"Deny"}},
+		}}
 }

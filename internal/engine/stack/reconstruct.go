@@ -15,14 +15,14 @@ import (
 
 const templateSchema = "https://schema.management.azure.com/schemas/2019-04-01/deploymentTemplate.json#"
 
-// document is a template as this package writes it.
-type document struct {
-	Schema          string                  `json:"$schema"`
-	ContentVersion  string                  `json:"contentVersion"`
-	LanguageVersion string                  `json:"languageVersion"`
-	Imports         map[string]importConfig `json:"imports,omitempty"`
-	Resources       map[string]item         `json:"resources"`
-	Deleted         []deletion              `json:"deletedResources,omitempty"`
+// generatedTemplate is a template that this package generates.
+type generatedTemplate struct {
+	Schema          string                      `json:"$schema"`
+	ContentVersion  string                      `json:"contentVersion"`
+	LanguageVersion string                      `json:"languageVersion"`
+	Imports         map[string]importConfig     `json:"imports,omitempty"`
+	Resources       map[string]templateResource `json:"resources"`
+	Deleted         []deletion                  `json:"deletedResources,omitempty"`
 }
 
 type importConfig struct {
@@ -41,47 +41,47 @@ type deletion struct {
 	Unmanage    Action          `json:"unmanage,omitempty"`
 }
 
-// identity is what vouches for a deletion: the cluster's mark with the object's
-// uid, or with the owner that the object was stamped with, where a killed run did
-// not learn the uid.
+// identity lets the engine verify an object before deleting it. It has the cluster's fingerprint and the
+// object's uid, or its owner if a killed run did not record the uid.
 type identity struct {
 	ConfigID string `json:"configId,omitempty"`
 	UID      string `json:"uid,omitempty"`
 	Owner    string `json:"owner,omitempty"`
 }
 
-// Reconstruct makes the template that asks the engine to delete resources, or to
-// let them go: an import for each distinct provider, scope and
-// configuration, no resources, and deletedResources. It is a function of the set:
-// their order means nothing, and it holds no secret. Read it with [ParseGenerated].
-func Reconstruct(owner core.ID, gone []Managed, action Action) ([]byte, error) {
-	return encode(reconstruct(owner, gone, action))
+// Reconstruct generates a template that deletes or detaches resources. The template has deletedResources, an
+// import for each distinct provider, scope and configuration, and no resources. It does not depend on the order
+// of the input and contains no secrets. Parse it with [ParseGenerated].
+func Reconstruct(owner core.ID, obsolete []Managed, action Action) ([]byte, error) {
+	return encode(reconstruct(owner, obsolete, action))
 }
 
-func encode(d document) ([]byte, error) {
+func encode(d generatedTemplate) ([]byte, error) {
 	text, err := json.MarshalIndent(d, "", "  ")
 	if err != nil {
-		return nil, core.Errorf(core.CodeInternal, "a template for the stack cannot be written: %w", err)
+		return nil, core.Errorf(core.CodeInternal, "cannot encode the stack's generated template: %w", err)
 	}
 	return text, nil
 }
 
-func reconstruct(owner core.ID, gone []Managed, action Action) document {
-	d := newDocument()
-	gone = slices.Clone(gone)
-	sortManaged(gone)
-	aliases := d.imports(gone)
-	names := make([]string, len(gone)) // as dependsOn has them
-	for i, m := range gone {
+func reconstruct(owner core.ID, obsolete []Managed, action Action) generatedTemplate {
+	d := newTemplate()
+	obsolete = slices.Clone(obsolete)
+	sortManaged(obsolete)
+	aliases := d.addImports(obsolete)
+	names := make([]string, len(obsolete)) // These are the names used in dependsOn.
+	for i, m := range obsolete {
 		names[i] = aliases[importKey(m.Affected)] + m.ID
 	}
-	needs := needsOf(gone)
-	for i, m := range gone {
-		e := deletion{Import: aliases[importKey(m.Affected)], ID: m.ID, APIVersion: m.APIVersion, Identity: identityOf(owner, m), Identifiers: m.Identifiers}
+	deps := dependenciesOf(obsolete)
+	for i, m := range obsolete {
+		e := deletion{
+			Import: aliases[importKey(m.Affected)], ID: m.ID, APIVersion: m.APIVersion, Identity: identityOf(owner, m), Identifiers: m.Identifiers,
+		}
 		if action == Detach {
 			e.Unmanage = Detach
 		}
-		for _, j := range needs[i] {
+		for _, j := range deps[i] {
 			e.DependsOn = append(e.DependsOn, names[j])
 		}
 		slices.Sort(e.DependsOn)
@@ -104,8 +104,10 @@ func identityOf(owner core.ID, m Managed) *identity {
 	return &i
 }
 
-func newDocument() document {
-	return document{Schema: templateSchema, ContentVersion: "1.0.0.0", LanguageVersion: "2.0", Resources: map[string]item{}}
+func newTemplate() generatedTemplate {
+	return generatedTemplate{
+		Schema: templateSchema, ContentVersion: "1.0.0.0", LanguageVersion: "2.0", Resources: map[string]templateResource{},
+	}
 }
 
 // ParseGenerated parses a template that this package wrote. Its imports and
@@ -114,22 +116,24 @@ func ParseGenerated(text []byte) (*template.Template, error) {
 	return template.ParseGenerated(text, "imports", "deletedResources")
 }
 
-// importKey tells imports apart; "" is a resource of the control plane.
+// importKey identifies the import of a resource. It returns "" for a control-plane resource.
 func importKey(a deploy.Affected) string {
 	if a.Scope == nil {
 		return ""
 	}
 	raw, _ := json.Marshal(a.Config)
-	return strings.Join([]string{strings.ToLower(a.Extension), a.Version, strings.ToLower(a.Scope.Type), strings.ToLower(a.Scope.ID), a.Scope.Fingerprint, string(raw)}, "\x00")
+	return strings.Join([]string{
+		strings.ToLower(a.Extension), a.Version, strings.ToLower(a.Scope.Type), strings.ToLower(a.Scope.ID), a.Scope.Fingerprint, string(raw),
+	}, "\x00")
 }
 
-// imports adds the imports that resources need, and returns their aliases by
-// [importKey]: the provider's name, numbered from the second on.
-func (d *document) imports(list []Managed) map[string]string {
+// addImports adds the imports that the resources need and returns their aliases by [importKey]. An alias is the
+// provider's name, with a number appended to duplicates.
+func (d *generatedTemplate) addImports(list []Managed) map[string]string {
 	first := map[string]deploy.Affected{}
 	for _, m := range list {
 		if k := importKey(m.Affected); k != "" {
-			if have, ok := first[k]; !ok || cmp.Less(m.Scope.ID, have.Scope.ID) { // the same in another case
+			if have, ok := first[k]; !ok || cmp.Less(m.Scope.ID, have.Scope.ID) { // Equal ids may differ in case.
 				first[k] = m.Affected
 			}
 		}
@@ -151,7 +155,7 @@ func (d *document) imports(list []Managed) map[string]string {
 	return aliases
 }
 
-// configOf is the configuration of an import that leads to where a resource is.
+// configOf returns the import configuration that selects the scope of a resource.
 func configOf(a deploy.Affected) map[string]any {
 	config := map[string]any{}
 	maps.Copy(config, a.Config)
@@ -177,10 +181,9 @@ func identifier(provider string) string {
 	return out
 }
 
-// needsOf are the places of what each resource needs, so that it must go before
-// them: what it depended on when it was made; the owner whose scope it is inside;
-// the namespace that it is in.
-func needsOf(list []Managed) [][]int {
+// dependenciesOf returns the indexes of each resource's dependencies, which must be deleted after it: its
+// recorded dependencies, the owner of its scope and its namespace.
+func dependenciesOf(list []Managed) [][]int {
 	byKey, byID := map[string]int{}, map[string][]int{}
 	owners, namespaces := map[string]int{}, map[string]int{}
 	for i, m := range list {
@@ -192,10 +195,10 @@ func needsOf(list []Managed) [][]int {
 			namespaces[scopeKey(m.Affected)+"|"+id.Get(template.KeyName)] = i
 		}
 	}
-	needs := make([][]int, len(list))
+	deps := make([][]int, len(list))
 	add := func(i, j int) {
-		if i != j && !slices.Contains(needs[i], j) {
-			needs[i] = append(needs[i], j)
+		if i != j && !slices.Contains(deps[i], j) {
+			deps[i] = append(deps[i], j)
 		}
 	}
 	for i, m := range list {
@@ -220,23 +223,23 @@ func needsOf(list []Managed) [][]int {
 			}
 		}
 	}
-	return acyclic(needs)
+	return breakCycles(deps)
 }
 
-// acyclic drops what would close a circle: records of several updates may
-// contradict each other, and a deletion has to end.
-func acyclic(needs [][]int) [][]int {
+// breakCycles drops the dependencies that would form a cycle. Entries from different updates may contradict
+// each other, and deletion must still terminate.
+func breakCycles(deps [][]int) [][]int {
 	const (
 		unseen = iota
 		open
 		done
 	)
-	state := make([]int, len(needs))
+	state := make([]int, len(deps))
 	var visit func(i int)
 	visit = func(i int) {
 		state[i] = open
-		kept := needs[i][:0]
-		for _, j := range needs[i] {
+		kept := deps[i][:0]
+		for _, j := range deps[i] {
 			if state[j] == unseen {
 				visit(j)
 			}
@@ -244,12 +247,12 @@ func acyclic(needs [][]int) [][]int {
 				kept = append(kept, j)
 			}
 		}
-		needs[i], state[i] = kept, done
+		deps[i], state[i] = kept, done
 	}
-	for i := range needs {
+	for i := range deps {
 		if state[i] == unseen {
 			visit(i)
 		}
 	}
-	return needs
+	return deps
 }

@@ -16,16 +16,17 @@ import (
 	"github.com/radial-project/radial/internal/engine/template"
 )
 
-var update = flag.Bool("update", false, "write the golden files anew")
+var update = flag.Bool("update", false, "update the golden files")
 
-// twelve are the resources of two providers in two scopes each.
-func twelve() []stack.Managed {
+// sampleResources returns twelve resources of two providers in two scopes, and one control-plane resource.
+func sampleResources() []stack.Managed {
 	var list []stack.Managed
 	for _, scope := range []string{"/subscriptions/1/c1", "/subscriptions/1/c2"} {
 		for _, name := range []string{"a", "b", "c"} {
 			list = append(list,
 				stack.Managed{Affected: deploy.Affected{
-					Scope: &deploy.Scope{Type: "AzureResourceManager", ID: scope}, Extension: "Kubernetes", Version: "1.0.0", Symbol: name, Type: "apps/Deployment", APIVersion: "v1",
+					Scope: &deploy.Scope{Type: "AzureResourceManager", ID: scope}, Extension: "Kubernetes", Version: "1.0.0",
+					Symbol: name, Type: "apps/Deployment", APIVersion: "v1",
 					ID:     "/planes/Kubernetes/import.namespace/default/type/apps%2FDeployment/properties.metadata.name/" + name,
 					Config: map[string]any{"namespace": "default"}, Identity: &deploy.Identity{ConfigID: "mark of " + scope, UID: "uid of " + name},
 				}},
@@ -36,16 +37,17 @@ func twelve() []stack.Managed {
 				}})
 		}
 	}
-	// b needs a, within its scope; a resource of the control plane needs c.
+	// Within the first scope, b depends on a. The control-plane resource depends on c.
 	key := list[0].Key()
 	list[2].DependsOn = []string{key}
 	return append(list, stack.Managed{Affected: deploy.Affected{
-		ID: "/planes/radius/local/resourceGroups/g/providers/Applications.Datastores/redisCaches/cache", APIVersion: "2023-10-01-preview", DependsOn: []string{list[4].Key()},
+		ID:         "/planes/radius/local/resourceGroups/g/providers/Applications.Datastores/redisCaches/cache",
+		APIVersion: "2023-10-01-preview", DependsOn: []string{list[4].Key()},
 	}})
 }
 
-func TestReconstruct(t *testing.T) {
-	list := twelve()
+func TestReconstructIsDeterministic(t *testing.T) {
+	list := sampleResources()
 	got, err := stack.Reconstruct(stackID, list, stack.Delete)
 	if err != nil {
 		t.Fatal(err)
@@ -68,10 +70,10 @@ func TestReconstruct(t *testing.T) {
 		random.Shuffle(len(list), func(i, j int) { list[i], list[j] = list[j], list[i] })
 		again, err := stack.Reconstruct(stackID, list, stack.Delete)
 		if err != nil || !bytes.Equal(again, got) {
-			t.Fatalf("in another order the template is another one: %v\n%s", err, again)
+			t.Fatalf("shuffled input produced a different template (error: %v):\n%s", err, again)
 		}
 	}
-	// The language reads it back as what it stands for.
+	// The generated template parses to the expected plan.
 	parsed, err := template.Parse(got)
 	if err != nil {
 		t.Fatal(err)
@@ -81,23 +83,25 @@ func TestReconstruct(t *testing.T) {
 		t.Fatal(err)
 	}
 	if len(plan.Extensions) != 4 || len(plan.Resources) != 0 || len(plan.Deleted) != 13 {
-		t.Fatalf("%d imports, %d resources, %d deletions", len(plan.Extensions), len(plan.Resources), len(plan.Deleted))
+		t.Fatalf("got %d imports, %d resources and %d deletions, want 4, 0 and 13", len(plan.Extensions), len(plan.Resources), len(plan.Deleted))
 	}
-	needs := 0
+	deps := 0
 	for _, d := range plan.Deleted {
-		needs += len(d.DependsOn)
+		deps += len(d.DependsOn)
 	}
-	if needs != 2 {
-		t.Errorf("%d dependencies, want 2", needs)
+	if deps != 2 {
+		t.Errorf("%d dependencies, want 2", deps)
 	}
 }
 
-func TestReconstruct_faults(t *testing.T) {
-	// A record may hold what looks like an expression, a circle, or an unknown
-	// resource to depend on: the template is good all the same.
+func TestReconstructToleratesInconsistentRecords(t *testing.T) {
+	// The template must be valid even if the record has expression-like strings, a cycle or an unknown
+	// dependency.
 	m := func(name, on string) stack.Managed {
-		return stack.Managed{Affected: deploy.Affected{Scope: &deploy.Scope{Type: "Radial", ID: "[x]"}, Extension: "Kubernetes", DependsOn: []string{on},
-			ID: "/planes/Kubernetes/import.namespace/default/type/core%2FConfigMap/properties.metadata.name/" + name, Config: map[string]any{"namespace": "[default]"}}}
+		return stack.Managed{Affected: deploy.Affected{Scope: &deploy.Scope{Type: "Radial", ID: "[x]"}, Extension: "Kubernetes",
+			DependsOn: []string{on},
+			ID:        "/planes/Kubernetes/import.namespace/default/type/core%2FConfigMap/properties.metadata.name/" + name,
+			Config:    map[string]any{"namespace": "[default]"}}}
 	}
 	a, b := m("a", ""), m("b", "")
 	a.DependsOn, b.DependsOn = []string{b.Key(), "nothing"}, []string{a.Key()}
@@ -107,17 +111,19 @@ func TestReconstruct_faults(t *testing.T) {
 	}
 	parsed, err := stack.ParseGenerated(text)
 	if err != nil {
-		t.Fatalf("%v in\n%s", err, text)
+		t.Fatalf("cannot parse the template: %v\n%s", err, text)
 	}
 	plan, err := parsed.Plan(template.Options{})
 	if err != nil {
-		t.Fatalf("%v in\n%s", err, text)
+		t.Fatalf("cannot plan the template: %v\n%s", err, text)
 	}
-	if scope, err := plan.Extensions[0].Scope(plan.Extensions[0].Config); err != nil || scope.ID != "[x]" || plan.Extensions[0].Config["namespace"] != "[default]" {
-		t.Errorf("%+v, %v", scope, err)
+	if scope, err := plan.Extensions[0].Scope(plan.Extensions[0].Config); err != nil || scope.ID != "[x]" ||
+		plan.Extensions[0].Config["namespace"] != "[default]" {
+		t.Errorf("scope = %+v, %v, want the id [x] and the namespace [default] unevaluated", scope, err)
 	}
-	if len(plan.Deleted[0].DependsOn)+len(plan.Deleted[1].DependsOn) != 1 || !plan.Deleted[0].Detach || plan.Deleted[0].Identity["owner"] != stackID.String() {
-		t.Errorf("%+v", plan.Deleted[0])
+	if len(plan.Deleted[0].DependsOn)+len(plan.Deleted[1].DependsOn) != 1 || !plan.Deleted[0].Detach ||
+		plan.Deleted[0].Identity["owner"] != stackID.String() {
+		t.Errorf("deletion = %+v, want a detach with the stack as owner and the cycle broken", plan.Deleted[0])
 	}
 }
 
@@ -148,10 +154,9 @@ func TestReconstructedTemplateKeepsRecordedValuesAsData(t *testing.T) {
 	}
 }
 
-// The record alone suffices to delete: to a fresh engine, with nothing beside.
-func TestRecord(t *testing.T) {
-	b := newBench(t)
-	b.must(under("k", scoped, "a", "b:a"))
+func TestRecordAloneSufficesToRemoveStack(t *testing.T) {
+	b := newFixture(t)
+	b.must(templateWithImport("k", scoped, "a", "b:a"))
 	raw, err := json.Marshal(b.s.record)
 	if err != nil {
 		t.Fatal(err)
@@ -162,23 +167,28 @@ func TestRecord(t *testing.T) {
 	}
 	for _, m := range copied.Resources {
 		if m.Scope.ID != "/c/1" || m.Identity.ConfigID != "cluster-1" || m.Identity.UID == "" {
-			t.Errorf("S-26: %+v", m)
+			t.Errorf("resource = %+v, want scope /c/1, cluster-1 and a uid", m)
 		}
 	}
-	fresh := newBench(t)
+	fresh := newFixture(t)
 	fresh.w, fresh.s = b.w, &session{record: copied}
 	fresh.m = stack.New(stack.Options{Engine: deploy.New(deploy.EngineOptions{Resolver: b.w})})
 	out, err := fresh.m.Remove(t.Context(), fresh.s, stack.Removal{Request: fresh.request(""), Unmanage: stack.Delete})
 	if err != nil || !out.Removed || fresh.objects() != "" || fresh.calls("delete") != "b a" {
-		t.Errorf("S-26: %+v, %v; there %q", out, err, fresh.objects())
+		t.Errorf("Remove = %+v, %v with objects %q, want b and then a deleted", out, err, fresh.objects())
 	}
 }
 
-// The owner of a scope goes after what is inside it.
-func TestOrder(t *testing.T) {
-	inside := stack.Managed{Affected: deploy.Affected{Scope: &deploy.Scope{Type: "Radial", ID: "/planes/radius/local/resourceGroups/g/providers/Applications.Core/environments/Dev"}, Extension: "Kubernetes",
+func TestScopeOwnerAndNamespaceAreDeletedLast(t *testing.T) {
+	inside := stack.Managed{Affected: deploy.Affected{Scope: &deploy.Scope{
+		Type: "Radial", ID: "/planes/radius/local/resourceGroups/g/providers/Applications.Core/environments/Dev",
+	}, Extension: "Kubernetes",
 		ID: "/planes/Kubernetes/import.namespace/z/type/core%2FConfigMap/properties.metadata.name/a"}}
-	owner := stack.Managed{Affected: deploy.Affected{ID: "/planes/radius/local/resourceGroups/g/providers/Applications.Core/environments/dev", APIVersion: "2023-10-01-preview"}}
+	owner := stack.Managed{
+		Affected: deploy.Affected{
+			ID: "/planes/radius/local/resourceGroups/g/providers/Applications.Core/environments/dev", APIVersion: "2023-10-01-preview",
+		},
+	}
 	space := inside
 	space.ID = "/planes/Kubernetes/type/core%2FNamespace/properties.metadata.name/z"
 	text, err := stack.Reconstruct(stackID, []stack.Managed{owner, inside, space}, stack.Delete)
@@ -202,57 +212,59 @@ func TestOrder(t *testing.T) {
 		before[d.Name] = strings.Join(on, " ")
 	}
 	if before["a"] != "dev z" && before["a"] != "z dev" || before["z"] != "dev" || before["dev"] != "" {
-		t.Errorf("S-18: %v", before)
+		t.Errorf("dependencies = %v, want a on dev and z, and z on dev", before)
 	}
 }
 
-// userOwned is a template in a cluster whose credentials are a parameter.
+// userOwned returns a template for a cluster whose credentials are a parameter.
 func userOwned(resources ...string) string {
-	t := under("k", `"namespace":"default","scope":{"type":"UserOwned","kubeConfig":"[parameters('config')]"}`, resources...)
+	t := templateWithImport("k", `"namespace":"default","scope":{"type":"UserOwned","kubeConfig":"[parameters('config')]"}`, resources...)
 	return strings.Replace(t, `"imports"`, `"parameters":{"config":{"type":"secureString"}},"imports"`, 1)
 }
 
-func with(config string) func(*stack.Update) {
+func withConfigParameter(config string) func(*stack.Update) {
 	return func(u *stack.Update) { u.Request.Parameters = map[string]any{"config": config} }
 }
 
-func supplied(config string) func(*stack.Update) {
+func withCredentials(config string) func(*stack.Update) {
 	return func(u *stack.Update) {
 		u.Request.Secrets = map[string]extension.Secrets{"": {"kubeConfig": config}}
 	}
 }
 
-func TestUserOwned(t *testing.T) {
-	b := newBench(t)
-	r := b.must(userOwned("a", "b"), with("config-of-mine"))
+func TestUserOwnedDeletionNeedsMatchingCredentials(t *testing.T) {
+	b := newFixture(t)
+	r := b.must(userOwned("a", "b"), withConfigParameter("config-of-home"))
 	if raw, _ := json.Marshal([]any{b.s.record, b.s.journal}); bytes.Contains(raw, []byte("config-of")) {
-		t.Fatalf("the kubeConfig is kept: %s", raw)
+		t.Fatalf("the kubeConfig was stored: %s", raw)
 	}
-	if raw, _ := json.Marshal(r); bytes.Contains(raw, []byte("config-of")) || !bytes.Contains(raw, []byte(`"fingerprint":"mine"`)) {
-		t.Fatalf("the record is %s", raw)
+	if raw, _ := json.Marshal(r); bytes.Contains(raw, []byte("config-of")) || !bytes.Contains(raw, []byte(`"fingerprint":"home"`)) {
+		t.Fatalf("record = %s, want the fingerprint but not the kubeConfig", raw)
 	}
-	// Dropped from a template that still has the cluster: the same parameter serves.
-	if b.must(userOwned("a"), with("config-of-mine")); b.objects() != "mine/a" {
-		t.Fatalf("there %q", b.objects())
+	// While the template names the cluster, its parameter also serves for deletions.
+	if b.must(userOwned("a"), withConfigParameter("config-of-home")); b.objects() != "home/a" {
+		t.Fatalf("objects = %q, want home/a", b.objects())
 	}
-	out := b.update(of())
-	if out.Failure == nil || !strings.Contains(out.Failure.Error(), "kubeConfig") || b.objects() != "mine/a" || managed(out.Record) != "a" || out.Record.Resources[0].Error.Code != extension.CodeCredentialsNeeded {
-		t.Fatalf("not supplied: %v, there %q", out.Failure, b.objects())
+	out := b.update(templateOf())
+	if out.Failure == nil || !strings.Contains(out.Failure.Error(), "kubeConfig") || b.objects() != "home/a" ||
+		managed(out.Record) != "a" || out.Record.Resources[0].Error.Code != extension.CodeCredentialsNeeded {
+		t.Fatalf("without credentials: got %v and objects %q, want CredentialsNeeded and home/a", out.Failure, b.objects())
 	}
-	b.w.objects["other/a"] = object{uid: "theirs"}
-	out = b.update(of(), supplied("config-of-other"))
-	if out.Failure == nil || out.Record.Resources[0].Error.Code != extension.CodeWrongTarget || b.objects() != "mine/a other/a" {
-		t.Fatalf("another cluster's: %v, there %q", out.Failure, b.objects())
+	b.w.objects["other/a"] = object{uid: "foreign"}
+	out = b.update(templateOf(), withCredentials("config-of-other"))
+	if out.Failure == nil || out.Record.Resources[0].Error.Code != extension.CodeWrongTarget || b.objects() != "home/a other/a" {
+		t.Fatalf("with another cluster's credentials: got %v and objects %q, want TargetMismatch and no deletion", out.Failure, b.objects())
 	}
-	if b.must(of(), supplied("config-of-mine")); b.objects() != "other/a" {
-		t.Errorf("there %q", b.objects())
+	if b.must(templateOf(), withCredentials("config-of-home")); b.objects() != "other/a" {
+		t.Errorf("objects = %q, want other/a", b.objects())
 	}
 }
 
-func TestUserOwned_literal(t *testing.T) {
-	b := newBench(t)
-	out := b.update(under("k", `"namespace":"default","scope":{"type":"UserOwned","kubeConfig":"config-of-mine"}`, "a"))
-	if out.Failure == nil || !strings.Contains(out.Failure.Error(), "securestring") || b.objects() != "" || strings.Contains(out.Failure.Error(), "config-of") {
-		t.Errorf("S-39: %v", out.Failure)
+func TestLiteralKubeConfigIsRejected(t *testing.T) {
+	b := newFixture(t)
+	out := b.update(templateWithImport("k", `"namespace":"default","scope":{"type":"UserOwned","kubeConfig":"config-of-home"}`, "a"))
+	if out.Failure == nil || !strings.Contains(out.Failure.Error(), "securestring") || b.objects() != "" ||
+		strings.Contains(out.Failure.Error(), "config-of") {
+		t.Errorf("failure = %v, want advice to use securestring, without the kubeConfig", out.Failure)
 	}
 }

@@ -19,7 +19,7 @@ const Type = "Microsoft.Resources/deploymentStacks"
 // Action is what happens to a resource that is no longer managed.
 type Action = arm.UnmanageAction
 
-// The actions.
+// These are the supported actions.
 const (
 	Delete Action = "delete"
 	Detach Action = "detach"
@@ -28,7 +28,7 @@ const (
 // State is the provisioning state of a stack.
 type State string
 
-// The states, those that last last. Live ones say what is being done.
+// These are the states of a stack. The last three are terminal, and the others name the current step.
 const (
 	StateCreating  State = "creating"
 	StateDeploying State = "deploying"
@@ -40,69 +40,68 @@ const (
 	StateCanceled  State = "canceled"
 )
 
-// Terminal reports whether nothing more happens by itself.
+// Terminal reports whether s is a final state.
 func (s State) Terminal() bool {
 	return s == StateSucceeded || s == StateFailed || s == StateCanceled
 }
 
-// Statuses of a managed resource.
+// These are the statuses of a managed resource.
 const (
 	StatusManaged      = "managed"
 	StatusDeleteFailed = "deleteFailed"
 )
 
-// Managed is one resource of a stack, with all that it takes to delete it: the
-// scope that it is in, its id and its identity. It holds no secret.
+// Managed is a resource of a stack, with the scope, id and identity needed to delete it. It contains no
+// secrets.
 type Managed struct {
 	deploy.Affected
 	Status     string `json:"status,omitempty"`
 	DenyStatus string `json:"denyStatus,omitempty"`
 }
 
-// Record is what is kept of a stack. It holds no secret.
+// Record is the stored state of a stack. It contains no secrets.
 type Record struct {
 	ID          core.ID      `json:"id"`
 	Description string       `json:"description,omitempty"`
 	Unmanage    Action       `json:"actionOnUnmanage,omitempty"`
 	Deny        DenySettings `json:"denySettings"`
-	// Resources are managed, sorted by id, then by scope.
+	// Resources lists the managed resources, sorted by id and then by scope.
 	Resources []Managed `json:"resources,omitempty"`
-	// Policies are what the deny settings made. They are the stack's own, not its
-	// template's.
+	// Policies lists the objects that enforce the deny settings. They are not part of the stack's template.
 	Policies []Managed `json:"policies,omitempty"`
-	// Detached, Deleted and Failed are of the last update only.
+	// Detached, Deleted and Failed describe only the last update.
 	Detached []deploy.Affected `json:"detachedResources,omitempty"`
 	Deleted  []deploy.Affected `json:"deletedResources,omitempty"`
 	Failed   []deploy.Affected `json:"failedResources,omitempty"`
 
 	State State       `json:"provisioningState,omitempty"`
 	Error *core.Error `json:"error,omitempty"`
-	// Deployment is the id of the last deployment, Run the run that wrote this.
+	// Deployment is the id of the last deployment, and Run is the run that wrote the record.
 	Deployment string            `json:"deploymentId,omitempty"`
 	Run        string            `json:"run,omitempty"`
-	Outputs    []template.Output `json:"outputs,omitempty"` // without secure ones
+	Outputs    []template.Output `json:"outputs,omitempty"` // Secure outputs have no value.
 	Started    time.Time         `json:"started,omitzero"`
 	Ended      time.Time         `json:"ended,omitzero"`
 }
 
-// scopeKey identifies where a resource is, by what its import says. Ids of
-// owners compare without case, and the alias is no part of it.
+// scopeKey identifies the scope of a resource's import. It ignores the import's alias and the case of the
+// scope's id.
 func scopeKey(a deploy.Affected) string {
 	if a.Scope == nil {
 		return ""
 	}
 	key := strings.ToLower(a.Extension) + "|" + strings.ToLower(a.Scope.Type) + "|" + strings.ToLower(a.Scope.ID) + "|" + a.Scope.Fingerprint
 	if !strings.EqualFold(a.Extension, kubernetes) && len(a.Config) > 0 {
-		raw, _ := json.Marshal(a.Config) // strings, numbers, lists of them
+		raw, _ := json.Marshal(a.Config) // Config has only strings, numbers and lists, so this cannot fail.
 		key += "|" + string(raw)
 	}
 	return key
 }
 
-// kubernetes is the extension whose ids name everything but the cluster.
+// kubernetes is the name of the Kubernetes extension, whose ids do not include the cluster.
 const kubernetes = "Kubernetes"
 
-// idKey is the form of an id to compare by.
+// idKey returns the normalized id of a resource, for comparison.
 func idKey(a deploy.Affected) string {
 	if key, ok := a.Carried(); ok {
 		return key
@@ -131,53 +130,53 @@ func clusterID(a deploy.Affected) string {
 	return a.Identity.ConfigID
 }
 
-// placeKey identifies a resource by the very place that it was found in, "" where
-// that is not known: the same cluster may be named by more than one scope.
-func placeKey(a deploy.Affected) string {
+// targetKey identifies a resource by its actual target, because several scopes may resolve to one cluster. It
+// returns "" if the target is unknown.
+func targetKey(a deploy.Affected) string {
 	if a.Scope == nil || a.Identity == nil || a.Identity.ConfigID == "" {
 		return ""
 	}
 	return strings.ToLower(a.Extension) + "|" + a.Identity.ConfigID + "||" + idKey(a)
 }
 
-// set finds resources by their cluster and id, or by their scope and id if the
-// cluster of either side is unknown.
-type set map[string]int
+// resourceSet finds resources by their cluster and id, or by their scope and id if the cluster of either side
+// is unknown.
+type resourceSet map[string]int
 
-func setOf[T any](list []T, affected func(T) deploy.Affected) set {
-	s := set{}
+func setOf[T any](list []T, affected func(T) deploy.Affected) resourceSet {
+	s := resourceSet{}
 	for i, e := range list {
 		s.add(affected(e), i)
 	}
 	return s
 }
 
-func (s set) add(a deploy.Affected, i int) {
+func (s resourceSet) add(a deploy.Affected, i int) {
 	s[keyOf(a)], s["?"+nameKey(a)] = i, i
-	if k := placeKey(a); k != "" {
+	if k := targetKey(a); k != "" {
 		s["@"+k] = i
 	}
 }
 
-func (s set) find(a deploy.Affected) (int, bool) {
+func (s resourceSet) find(a deploy.Affected) (int, bool) {
 	if i, ok := s[keyOf(a)]; ok {
 		return i, true
 	}
-	if k := placeKey(a); k != "" {
+	if k := targetKey(a); k != "" {
 		if i, ok := s["@"+k]; ok {
 			return i, true
 		}
 	}
-	key := nameKey(a) + "||" // An entry whose cluster is unknown.
+	key := nameKey(a) + "||" // Match an entry whose cluster is unknown.
 	if clusterID(a) == "" {
-		key = "?" + nameKey(a) // An entry in any cluster.
+		key = "?" + nameKey(a) // Match an entry in any cluster.
 	}
 	i, ok := s[key]
 	return i, ok
 }
 
 // missing returns the entries of list that the set does not find.
-func (s set) missing(list []Managed) []Managed {
+func (s resourceSet) missing(list []Managed) []Managed {
 	return slices.DeleteFunc(slices.Clone(list), func(m Managed) bool {
 		_, found := s.find(m.Affected)
 		return found
@@ -186,15 +185,15 @@ func (s set) missing(list []Managed) []Managed {
 
 // without returns list without the entries that have exactly the key of a removed resource.
 func without(list []Managed, removed []deploy.Affected) []Managed {
-	s := setOf(removed, itself)
+	s := setOf(removed, fromAffected)
 	return slices.DeleteFunc(slices.Clone(list), func(m Managed) bool {
 		_, found := s[keyOf(m.Affected)]
 		return found
 	})
 }
 
-func itself(a deploy.Affected) deploy.Affected { return a }
-func ofManaged(m Managed) deploy.Affected      { return m.Affected }
+func fromAffected(a deploy.Affected) deploy.Affected { return a }
+func fromManaged(m Managed) deploy.Affected          { return m.Affected }
 
 // sortManaged orders by id, then by scope.
 func sortManaged(list []Managed) {

@@ -19,20 +19,20 @@ import (
 // passBackoff is the delay after a pass that made no progress.
 var passBackoff = core.Backoff{Initial: 200 * time.Millisecond, Max: 5 * time.Second}
 
-// unmanage deletes resources, or lets them go, by the engine: dependants first, in
-// passes as long as one gets further, and a few more with longer and longer pauses.
-// What is left stays managed with its reason, which is the failure.
-func (r *run) unmanage(ctx context.Context, gone []Managed, action Action) (waiting bool, failure *core.Error, err error) {
+// unmanage deletes or detaches resources through the engine, dependants first. It runs passes while they make
+// progress, and then retries a few times with backoff. The remaining resources stay managed, and their errors
+// are returned as the failure.
+func (r *run) unmanage(ctx context.Context, obsolete []Managed, action Action) (waiting bool, failure *core.Error, err error) {
 	verb, past := "deleting", "deleted"
 	if action == Detach {
-		verb, past = "letting go of", "let go of"
+		verb, past = "detaching", "detached"
 	}
-	r.phase(StateUnmanage, fmt.Sprintf("%s %s", verb, count(len(gone))))
-	left := gone
-	// One that waited goes on in the pass in which it did.
-	first := r.passes(action)
-	for pass, idle := first, first-1; len(left) > 0; pass++ {
-		done, still, waiting, err := r.pass(ctx, r.o.Engine, left, action, pass)
+	r.phase(StateUnmanage, fmt.Sprintf("%s %s", verb, countResources(len(obsolete))))
+	pending := obsolete
+	// A resumed run continues with the pass in which it was parked.
+	first := r.startingPass(action)
+	for pass, idle := first, first-1; len(pending) > 0; pass++ {
+		done, remaining, waiting, err := r.pass(ctx, r.o.Engine, pending, action, pass)
 		if err != nil || waiting {
 			return waiting, nil, err
 		}
@@ -42,18 +42,18 @@ func (r *run) unmanage(ctx context.Context, gone []Managed, action Action) (wait
 			r.next.Deleted = merge(r.next.Deleted, done)
 		}
 		r.next.Resources = without(r.next.Resources, done)
-		left = still
-		if len(done) > 0 && len(left) > 0 {
+		pending = remaining
+		if len(done) > 0 && len(pending) > 0 {
 			if err := r.save(ctx, StateUnmanage); err != nil {
 				return false, nil, err
 			}
-			if pass == 1 || pass > first { // else they were gone before it waited
+			if pass == 1 || pass > first { // A resumed pass may report deletions from before it was parked, which are not progress.
 				idle = 0
 				continue
 			}
 		}
-		if idle++; len(left) == 0 || idle >= r.o.Passes || !hopeful(left) {
-			if done, left = r.abandon(left); len(done) == 0 {
+		if idle++; len(pending) == 0 || idle >= r.o.Passes || !anyRetryable(pending) {
+			if done, pending = r.abandon(pending); len(done) == 0 {
 				break
 			}
 			r.next.Detached = merge(r.next.Detached, done)
@@ -61,15 +61,15 @@ func (r *run) unmanage(ctx context.Context, gone []Managed, action Action) (wait
 			continue // Their dependencies have not been tried yet.
 		}
 		wait := passBackoff.Delay(idle - 1)
-		r.phase(StateUnmanage, fmt.Sprintf("%s cannot be %s yet: next try in %s", count(len(left)), past, wait))
-		if err := r.o.Pause(ctx, wait); err != nil {
+		r.phase(StateUnmanage, fmt.Sprintf("%s cannot be %s yet: retrying in %s", countResources(len(pending)), past, wait))
+		if err := r.o.Sleep(ctx, wait); err != nil {
 			return false, nil, err
 		}
 	}
-	return false, r.remaining(left, past), nil
+	return false, r.recordFailures(pending, past), nil
 }
 
-func count(n int) string {
+func countResources(n int) string {
 	if n == 1 {
 		return "1 resource"
 	}
@@ -77,8 +77,10 @@ func count(n int) string {
 }
 
 // unmanageBatch gives the engine one template that deletes or detaches resources.
-func (r *run) unmanageBatch(ctx context.Context, engine Engine, left []Managed, action Action, n int) (done []deploy.Affected, still []Managed, waiting bool, err error) {
-	text, err := Reconstruct(r.next.ID, left, action)
+func (r *run) unmanageBatch(
+	ctx context.Context, engine Engine, pending []Managed, action Action, n int,
+) (done []deploy.Affected, remaining []Managed, waiting bool, err error) {
+	text, err := Reconstruct(r.next.ID, pending, action)
 	if err != nil {
 		return nil, nil, false, err
 	}
@@ -87,9 +89,9 @@ func (r *run) unmanageBatch(ctx context.Context, engine Engine, left []Managed, 
 		return nil, nil, false, err
 	}
 	q.Run = r.passRun(action, n)
-	q.Previous, q.Record = r.s.Journal(), r.s.Note
+	q.Previous, q.Record = r.session.Journal(), r.session.Note
 	res, err := engine.Deploy(ctx, q)
-	if stopped(ctx, err) {
+	if interrupted(ctx, err) {
 		return nil, nil, false, err
 	}
 	if err == nil && res.Waiting {
@@ -98,11 +100,11 @@ func (r *run) unmanageBatch(ctx context.Context, engine Engine, left []Managed, 
 	if res == nil {
 		res = &deploy.Result{}
 	}
-	answers := setOf(res.Deleted, itself)
-	for _, m := range left {
-		i, ok := answers.find(m.Affected)
-		if !ok && m.Scope != nil { // where the scope could not even be read
-			i, ok = answers.find(deploy.Affected{ID: m.ID})
+	results := setOf(res.Deleted, fromAffected)
+	for _, m := range pending {
+		i, ok := results.find(m.Affected)
+		if !ok && m.Scope != nil { // The result has no scope if the engine could not evaluate it.
+			i, ok = results.find(deploy.Affected{ID: m.ID})
 		}
 		switch {
 		case ok && res.Deleted[i].Error == nil:
@@ -115,26 +117,26 @@ func (r *run) unmanageBatch(ctx context.Context, engine Engine, left []Managed, 
 		case err != nil:
 			m.Error = core.AsError(err)
 		default:
-			m.Error = core.Errorf(core.CodeInternal, "the engine did not say what became of it")
+			m.Error = core.Errorf(core.CodeInternal, "the engine reported no result for the resource")
 		}
-		still = append(still, m)
+		remaining = append(remaining, m)
 	}
-	return done, still, false, nil
+	return done, remaining, false, nil
 }
 
-// passRun names the run of one pass: what a pass has begun it does not begin again.
+// passRun returns the run id of a pass. A resumed pass has the same id and so does not repeat its work.
 func (r *run) passRun(action Action, n int) string {
-	return fmt.Sprintf("%s/%s/%d", r.q.Run, action, n)
+	return fmt.Sprintf("%s/%s/%d", r.base.Run, action, n)
 }
 
-// passes is the number of the pass to begin with: the last of which the journal
-// tells, since an attempt before waited in it.
-func (r *run) passes(action Action) int {
+// startingPass returns the latest pass of this run in the journal, in which an earlier attempt was parked, or 1
+// if there is none.
+func (r *run) startingPass(action Action) int {
 	last := 1
 	prefix := strings.TrimSuffix(r.passRun(action, 0), "0")
-	for _, o := range r.s.Journal() {
+	for _, o := range r.session.Journal() {
 		var h deploy.Handle
-		if !bytes.Contains(o.Handle, []byte(r.q.Run)) || json.Unmarshal(o.Handle, &h) != nil {
+		if !bytes.Contains(o.Handle, []byte(r.base.Run)) || json.Unmarshal(o.Handle, &h) != nil {
 			continue
 		}
 		if text, ok := strings.CutPrefix(h.Run, prefix); ok {
@@ -146,11 +148,12 @@ func (r *run) passes(action Action) int {
 	return last
 }
 
-// hopeful reports whether another try may help at least one.
-func hopeful(left []Managed) bool {
-	for _, m := range left {
+// anyRetryable reports whether a retry might succeed for at least one resource.
+func anyRetryable(pending []Managed) bool {
+	for _, m := range pending {
 		switch m.Error.Code {
-		case extension.CodeWrongTarget, extension.CodeCredentialsNeeded, core.CodeForbidden, core.CodeInvalidTemplate, core.CodeInvalidAPIVersion, core.CodeInvalidResourceType:
+		case extension.CodeWrongTarget, extension.CodeCredentialsNeeded, core.CodeForbidden, core.CodeInvalidTemplate,
+			core.CodeInvalidAPIVersion, core.CodeInvalidResourceType:
 		case deploy.CodeDeleteFailed: // It was skipped, unless a recipe failed to delete its outputs.
 			if m.Scope == nil {
 				return true
@@ -162,15 +165,16 @@ func hopeful(left []Managed) bool {
 	return false
 }
 
-// remaining marks what could not be unmanaged, and sums up why.
-func (r *run) remaining(left []Managed, past string) *core.Error {
-	if len(left) == 0 {
+// recordFailures marks the resources that could not be deleted or detached, and returns an error that
+// summarizes them.
+func (r *run) recordFailures(pending []Managed, past string) *core.Error {
+	if len(pending) == 0 {
 		return nil
 	}
 	r.next.Failed = nil
-	at := setOf(r.next.Resources, ofManaged)
-	details := make([]core.Error, 0, len(left))
-	for _, m := range left {
+	at := setOf(r.next.Resources, fromManaged)
+	details := make([]core.Error, 0, len(pending))
+	for _, m := range pending {
 		if i, ok := at[keyOf(m.Affected)]; ok {
 			r.next.Resources[i].Status, r.next.Resources[i].Error = StatusDeleteFailed, m.Error
 		}
@@ -180,30 +184,31 @@ func (r *run) remaining(left []Managed, past string) *core.Error {
 		details = append(details, e)
 	}
 	sortAffected(r.next.Failed)
-	// First the causes, then what was only left because of them.
+	// List the root causes before the resources that were skipped because of them.
 	slices.SortStableFunc(details, func(a, b core.Error) int {
-		return cmp.Or(leftOver(a)-leftOver(b), cmp.Compare(a.Target, b.Target))
+		return cmp.Or(errorRank(a)-errorRank(b), cmp.Compare(a.Target, b.Target))
 	})
 	message := details[0].Message
-	if !strings.HasPrefix(message, details[0].Target+" was not ") { // the engine's own words begin so
+	if !strings.HasPrefix(message, details[0].Target+" was not ") { // The engine's messages already have this prefix.
 		message = fmt.Sprintf("%s was not %s: %s", details[0].Target, past, message)
 	}
 	if len(details) > 1 {
-		message = fmt.Sprintf("%d resources were not %s; the first: %s", len(details), past, message)
+		message = fmt.Sprintf("%d resources were not %s; first error: %s", len(details), past, message)
 	}
-	return core.Errorf(CodeUnmanage, "%s. They stay managed, and the next update of the stack tries again%s", message, detachAdvice(left)).WithDetails(details...)
+	return core.Errorf(CodeUnmanage, "%s. They stay managed, and the next update of the stack tries again%s", message, detachAdvice(pending)).
+		WithDetails(details...)
 }
 
-func leftOver(e core.Error) int {
+func errorRank(e core.Error) int {
 	if e.Code == deploy.CodeDeleteFailed {
 		return 1
 	}
 	return 0
 }
 
-// merge adds to a list of the same run what is not in it.
+// merge adds the resources of more that are not yet in list, and sorts the result.
 func merge(list, more []deploy.Affected) []deploy.Affected {
-	have := setOf(list, itself)
+	have := setOf(list, fromAffected)
 	for _, a := range more {
 		if _, ok := have[keyOf(a)]; !ok {
 			list = append(list, a)
@@ -213,50 +218,49 @@ func merge(list, more []deploy.Affected) []deploy.Affected {
 	return list
 }
 
-// Removal is the end of a stack.
+// Removal describes the deletion of a stack.
 type Removal struct {
-	// Request has the surroundings: Scope, Base, Run, Started, Secrets, Progress
-	// and Park.
+	// Request supplies Scope, Base, Run, Started, Secrets, Progress and Park.
 	Request  deploy.Request
 	Unmanage Action
 	Phase    func(s State, text string)
 }
 
-// Remove deletes what a stack manages, or lets it go, and then the stack. When
-// something could not be deleted, the stack stays with it.
+// Remove deletes or detaches the managed resources and then deletes the stack. If a resource cannot be deleted,
+// the stack remains and still manages it.
 //
-// Deny settings end last when objects are deleted, so that nobody gets between;
-// and first when they are let go: whoever has them then may change them at once.
+// When deleting, Remove removes the deny settings last, so that objects are protected until the end. When
+// detaching, it removes them first, so that the objects can be changed immediately.
 func (m *Manager) Remove(ctx context.Context, s Session, u Removal) (Outcome, error) {
-	r := m.begin(s, u.Request, u.Phase)
+	r := m.newRun(s, u.Request, u.Phase)
 	r.action = u.Unmanage
 	if err := r.save(ctx, StateDeleting); err != nil {
 		return Outcome{}, err
 	}
 	if u.Unmanage == Detach {
-		if fault, err := r.undeny(ctx); err != nil || fault != nil {
-			return r.cut(ctx, fault, err)
+		if failure, err := r.deleteAllPolicies(ctx); err != nil || failure != nil {
+			return r.finishUnlessError(ctx, failure, err)
 		}
-	} else if err := r.renewPolicies(ctx); err != nil && stopped(ctx, err) {
+	} else if err := r.renewPolicies(ctx); err != nil && interrupted(ctx, err) {
 		return Outcome{}, err
-	} // what cannot be renewed may still let us in: the deletions say what it does not
+	} // Other renewal errors are ignored: if the old policies block Radial, the deletions report it.
 	if len(r.next.Resources) > 0 {
-		waiting, fault, err := r.unmanage(ctx, append([]Managed(nil), r.next.Resources...), u.Unmanage)
-		if fault != nil {
-			// The stack stays, but clusters that were emptied need their policies no longer.
-			if unused := r.beyond(clustersOf(r.next.Resources, r.next.Deny)); len(unused) > 0 {
+		waiting, failure, err := r.unmanage(ctx, append([]Managed(nil), r.next.Resources...), u.Unmanage)
+		if failure != nil {
+			// The stack remains, but emptied clusters no longer need their policies.
+			if unused := r.obsoletePolicies(clustersOf(r.next.Resources, r.next.Deny)); len(unused) > 0 {
 				_, err = r.deletePolicies(ctx, unused)
 			}
 		}
 		switch {
-		case err != nil || fault != nil:
-			return r.cut(ctx, fault, err)
+		case err != nil || failure != nil:
+			return r.finishUnlessError(ctx, failure, err)
 		case waiting:
 			return Outcome{Record: r.next, Waiting: true}, nil
 		}
 	}
-	if fault, err := r.undeny(ctx); err != nil || fault != nil {
-		return r.cut(ctx, fault, err)
+	if failure, err := r.deleteAllPolicies(ctx); err != nil || failure != nil {
+		return r.finishUnlessError(ctx, failure, err)
 	}
 	if err := s.Remove(ctx); err != nil {
 		return Outcome{}, err
@@ -264,9 +268,9 @@ func (m *Manager) Remove(ctx context.Context, s Session, u Removal) (Outcome, er
 	return Outcome{Record: r.next, Removed: true}, nil
 }
 
-func (r *run) cut(ctx context.Context, fault *core.Error, err error) (Outcome, error) {
+func (r *run) finishUnlessError(ctx context.Context, failure *core.Error, err error) (Outcome, error) {
 	if err != nil {
 		return Outcome{}, err
 	}
-	return r.end(ctx, fault)
+	return r.finish(ctx, failure)
 }

@@ -13,31 +13,31 @@ import (
 	"github.com/radial-project/radial/internal/engine/extension"
 )
 
-// Codes of a stack's errors.
+// These are the error codes specific to stacks.
 const (
-	// CodeUnmanage: some of what is no longer managed was not deleted or let go.
+	// CodeUnmanage means that some resources could not be deleted or detached.
 	CodeUnmanage core.Code = "DeploymentStackDeleteResourcesFailed"
-	// CodeOutOfSync: the record was written by a later release.
+	// CodeOutOfSync means that the record was written by a later release.
 	CodeOutOfSync core.Code = "DeploymentStackOutOfSync"
 )
 
-// Options make a Manager. Engine is required.
+// Options configures a Manager. Engine is required.
 type Options struct {
 	Engine Engine
-	// PolicyEngine applies and deletes the admission policies of deny settings, which
-	// a stack's own template may be forbidden to touch; nil is Engine.
+	// PolicyEngine applies and deletes the admission policies of deny settings, which a stack's own template
+	// may be forbidden to modify. It defaults to Engine.
 	PolicyEngine Engine
 	Now          func() time.Time
-	// Pause waits between passes, until ctx ends.
-	Pause func(ctx context.Context, d time.Duration) error
-	// Passes is how many passes without any progress end a deletion; 0 is 5.
+	// Sleep waits between passes. It returns early if ctx is done.
+	Sleep func(ctx context.Context, d time.Duration) error
+	// Passes is the number of passes without progress after which a deletion fails. The default is 5.
 	Passes int
 }
 
-// Manager is what stacks do. It is safe for concurrent use.
+// Manager updates, previews and removes stacks. It is safe for concurrent use.
 type Manager struct{ o Options }
 
-// New makes a manager.
+// New returns a Manager with defaults applied to o.
 func New(o Options) *Manager {
 	if o.PolicyEngine == nil {
 		o.PolicyEngine = o.Engine
@@ -45,50 +45,49 @@ func New(o Options) *Manager {
 	if o.Now == nil {
 		o.Now = time.Now
 	}
-	if o.Pause == nil {
-		o.Pause = core.Pause
+	if o.Sleep == nil {
+		o.Sleep = core.Pause
 	}
 	o.Passes = cmp.Or(o.Passes, 5)
 	return &Manager{o}
 }
 
-// Update is one update of a stack.
+// Update describes one update of a stack.
 type Update struct {
-	// Request is the deployment to run. Owner, Previous and Record are the
-	// stack's to set.
+	// Request is the deployment to run. The Manager sets its Owner, Previous and Record.
 	Request     deploy.Request
 	Unmanage    Action
 	Deny        DenySettings
 	Description string
-	// Phase is told what is being done; it may be nil.
+	// Phase receives progress messages. It may be nil.
 	Phase func(s State, text string)
 }
 
-// Outcome is how an update or a deletion stands.
+// Outcome is the result of Update or Remove.
 type Outcome struct {
 	Record Record
-	// Waiting says that operations of the control plane are to be waited for;
-	// then the same call is to be made again.
+	// Waiting indicates that operations of the control plane are pending. The caller must repeat the call when
+	// they finish.
 	Waiting bool
-	// Removed says that the stack is gone.
+	// Removed indicates that the stack was deleted.
 	Removed bool
-	// Failure is why it failed, nil if it did not. Record has what came of it.
+	// Failure is nil unless the run failed. Record then has the partial result.
 	Failure *core.Error
 }
 
-// run is one call of Update or Remove.
+// run is the state of one call of Update or Remove.
 type run struct {
 	*Manager
-	s     Session
-	q     deploy.Request
-	next  Record
-	phase func(State, string)
+	session Session
+	base    deploy.Request
+	next    Record
+	phase   func(State, string)
 	// action is what this run does with resources that are no longer managed.
 	action Action
 }
 
-func (m *Manager) begin(s Session, q deploy.Request, phase func(State, string)) *run {
-	r := &run{Manager: m, s: s, q: q, next: s.Record(), phase: phase}
+func (m *Manager) newRun(s Session, q deploy.Request, phase func(State, string)) *run {
+	r := &run{Manager: m, session: s, base: q, next: s.Record(), phase: phase}
 	if phase == nil {
 		r.phase = func(State, string) {}
 	}
@@ -96,27 +95,26 @@ func (m *Manager) begin(s Session, q deploy.Request, phase func(State, string)) 
 		r.next.Detached, r.next.Deleted, r.next.Failed, r.next.Started = nil, nil, nil, q.Started
 	}
 	r.next.Error, r.next.Run, r.next.Ended = nil, q.Run, time.Time{}
-	r.next.Resources = known(s.Record(), s.Journal())
-	r.q.Owner, r.q.Cache = r.next.ID, &extension.RunCache{}
+	r.next.Resources = knownResources(s.Record(), s.Journal())
+	r.base.Owner, r.base.Cache = r.next.ID, &extension.RunCache{}
 	return r
 }
 
-// request is a deployment of a template of ours in the same surroundings.
+// request returns a request that deploys a generated template with the settings of this run.
 func (r *run) request(name string, text []byte) (q deploy.Request, err error) {
-	q = r.q
+	q = r.base
 	q.Name, q.Template, q.Parameters, q.ExtensionConfigs, q.ExternalInputs = name, text, nil, nil, nil
 	q.ID = core.ID{}
 	q.Parsed, err = ParseGenerated(text)
 	return q, err
 }
 
-// known are all resources that may exist because of a stack: those of the record,
-// and what the engine's journal has beyond it. Where both know one, the journal is
-// newer: an object that was made anew has another uid there.
-func known(record Record, journal []core.Output) []Managed {
+// knownResources returns all resources that a stack may have created, from its record and the engine's journal.
+// If both have a resource, the journal's identity wins, because a recreated object has a new uid.
+func knownResources(record Record, journal []core.Output) []Managed {
 	list := append([]Managed(nil), record.Resources...)
-	have := setOf(list, ofManaged)
-	policies := setOf(record.Policies, ofManaged)
+	have := setOf(list, fromManaged)
+	policies := setOf(record.Policies, fromManaged)
 	absent := neverCreated(journal)
 	for n, a := range deploy.JournalAffected(journal) {
 		if a.ID == "" || absent[n] || !mayExist(journal[n], a) {
@@ -138,10 +136,9 @@ func known(record Record, journal []core.Output) []Managed {
 	return list
 }
 
-// mayExist reports whether what an entry is about may be there because of the
-// stack. An object that was planned and perhaps made carries the stack's mark when
-// it was, and is deleted by that alone. A resource of the control plane has no
-// mark: one that no write is known of may be anybody's.
+// mayExist reports whether the stack may have created the resource of a journal entry. A planned extension
+// object always counts, because it is deleted only if it has the stack's owner label. A control-plane resource
+// has no such label, so it counts only if a write was recorded.
 func mayExist(o core.Output, a deploy.Affected) bool {
 	if o.State == core.OutputMade || a.Scope != nil {
 		return true
@@ -150,41 +147,41 @@ func mayExist(o core.Output, a deploy.Affected) bool {
 	return json.Unmarshal(o.Handle, &h) == nil && h.Operation != ""
 }
 
-// made are the entries of a journal whose resources are known to be made.
-func made(journal []core.Output) []core.Output {
+// createdEntries returns the journal entries whose resources are known to have been created.
+func createdEntries(journal []core.Output) []core.Output {
 	return slices.DeleteFunc(slices.Clone(journal), func(o core.Output) bool { return o.State != core.OutputMade })
 }
 
-// Update makes a stack what a template says.
+// Update creates or updates a stack from a template.
 func (m *Manager) Update(ctx context.Context, s Session, u Update) (Outcome, error) {
-	r := m.begin(s, u.Request, u.Phase)
+	r := m.newRun(s, u.Request, u.Phase)
 	r.action, r.next.Unmanage, r.next.Description = u.Unmanage, u.Unmanage, u.Description
 	if err := u.Deny.Check(); err != nil {
-		return r.fail(ctx, core.AsError(err))
+		return r.saveResult(ctx, core.AsError(err))
 	}
 	// A cluster that cannot be reached is reported by the step that still needs it.
-	if err := r.renewPolicies(ctx); err != nil && (u.Deny.denies() && !unreachable(err) || stopped(ctx, err)) {
-		return r.fail(ctx, err)
+	if err := r.renewPolicies(ctx); err != nil && (u.Deny.denies() && !unreachable(err) || interrupted(ctx, err)) {
+		return r.saveResult(ctx, err)
 	}
 	r.phase(StateDeploying, "deploying the template")
-	q := r.q
+	q := r.base
 	q.Previous, q.Record = s.Journal(), s.Note
 	res, err := m.o.Engine.Deploy(ctx, q)
-	if stopped(ctx, err) {
+	if interrupted(ctx, err) {
 		return Outcome{}, err
 	}
-	r.supply(res)
+	r.addCredentials(res)
 	if err == nil && res.Waiting {
 		return Outcome{Record: r.next, Waiting: true}, nil
 	}
 	r.next.Deployment = q.ID.String()
 	if err != nil {
-		// What it made joins, and nothing is deleted.
+		// After a failure, the created resources become managed and nothing is deleted.
 		if res != nil {
-			r.join(res.Resources)
+			r.manage(res.Resources)
 		}
-		r.next.Resources = known(r.next, made(s.Journal()))
-		return r.fail(ctx, core.AsError(err))
+		r.next.Resources = knownResources(r.next, createdEntries(s.Journal()))
+		return r.saveResult(ctx, core.AsError(err))
 	}
 	return r.finishUpdate(ctx, u, res)
 }
@@ -198,46 +195,46 @@ func (r *run) finishUpdate(ctx context.Context, u Update, res *deploy.Result) (O
 		}
 		r.next.Outputs = append(r.next.Outputs, o)
 	}
-	gone := r.adopt(res.Resources)
+	obsolete := r.adopt(res.Resources)
 	if err := r.save(ctx, StateUnmanage); err != nil {
 		return Outcome{}, err
 	}
 	var failure *core.Error
-	if len(gone) > 0 {
-		waiting, fault, err := r.unmanage(ctx, gone, u.Unmanage)
+	if len(obsolete) > 0 {
+		waiting, stepFailure, err := r.unmanage(ctx, obsolete, u.Unmanage)
 		if err != nil {
 			return Outcome{}, err
 		}
 		if waiting {
 			return Outcome{Record: r.next, Waiting: true}, nil
 		}
-		failure = fault
+		failure = stepFailure
 	}
-	fault, err := r.deny(ctx, u.Deny)
-	return r.cut(ctx, cmp.Or(failure, fault), err)
+	stepFailure, err := r.reconcilePolicies(ctx, u.Deny)
+	return r.finishUnlessError(ctx, cmp.Or(failure, stepFailure), err)
 }
 
-// supply takes over the credentials that came with the template's parameters: what
-// the same update deletes is reached by them too.
-func (r *run) supply(res *deploy.Result) {
+// addCredentials retains the credentials from the template's parameters, so that the deletions of the same
+// update can use them.
+func (r *run) addCredentials(res *deploy.Result) {
 	if res == nil || len(res.Secrets) == 0 {
 		return
 	}
 	all := maps.Clone(res.Secrets)
-	maps.Copy(all, r.q.Secrets) // what was given for this very purpose wins
-	r.q.Secrets = all
+	maps.Copy(all, r.base.Secrets) // Explicit credentials take precedence.
+	r.base.Secrets = all
 }
 
-// stopped reports whether a run was cut off: by its context's end, or by the loss
-// of its lock. Then nothing more may be written.
-func stopped(ctx context.Context, err error) bool {
+// interrupted reports whether a run stopped because its context is done or its lock was lost. An interrupted
+// run must not write.
+func interrupted(ctx context.Context, err error) bool {
 	return err != nil && (ctx.Err() != nil || core.IsCode(err, core.CodeFenced))
 }
 
-// join adds what was made to the managed resources.
-func (r *run) join(made []deploy.Affected) {
-	have := setOf(r.next.Resources, ofManaged)
-	for _, a := range made {
+// manage adds deployed resources to the managed resources.
+func (r *run) manage(deployed []deploy.Affected) {
+	have := setOf(r.next.Resources, fromManaged)
+	for _, a := range deployed {
 		if i, ok := have.find(a); ok {
 			r.next.Resources[i] = Managed{Affected: a, Status: StatusManaged, DenyStatus: r.next.Resources[i].DenyStatus}
 			continue
@@ -248,43 +245,42 @@ func (r *run) join(made []deploy.Affected) {
 	sortManaged(r.next.Resources)
 }
 
-// adopt joins what a whole deployment made, and returns what was managed and is
-// not among it.
-func (r *run) adopt(made []deploy.Affected) []Managed {
-	gone := setOf(made, itself).missing(r.next.Resources)
-	r.next.Resources = slices.Clone(gone)
-	r.join(made)
-	return gone
+// adopt manages the resources of a successful deployment and returns the managed resources that are now
+// obsolete.
+func (r *run) adopt(deployed []deploy.Affected) []Managed {
+	obsolete := setOf(deployed, fromAffected).missing(r.next.Resources)
+	r.next.Resources = slices.Clone(obsolete)
+	r.manage(deployed)
+	return obsolete
 }
 
-// save keeps what is known so far, for who reads it and for whoever goes on.
+// save stores the current record, so that readers see progress and a later attempt can resume.
 func (r *run) save(ctx context.Context, s State) error {
 	r.next.State = s
-	return r.s.Save(ctx, r.next)
+	return r.session.Save(ctx, r.next)
 }
 
-// end writes the last word of a run: first the journal keeps only what is
-// managed, then the record.
-func (r *run) end(ctx context.Context, failure *core.Error) (Outcome, error) {
-	managed := setOf(r.next.Resources, ofManaged)
+// finish removes unmanaged resources from the journal and then writes the final record.
+func (r *run) finish(ctx context.Context, failure *core.Error) (Outcome, error) {
+	managed := setOf(r.next.Resources, fromManaged)
 	var drop []core.ID
-	journal := r.s.Journal()
+	journal := r.session.Journal()
 	for i, a := range deploy.JournalAffected(journal) {
 		if _, ok := managed.find(a); !ok {
 			drop = append(drop, journal[i].ID)
 		}
 	}
 	if len(drop) > 0 {
-		if err := r.s.Note(ctx, nil, drop); err != nil {
+		if err := r.session.Note(ctx, nil, drop); err != nil {
 			return Outcome{}, err
 		}
 	}
-	return r.fail(ctx, failure)
+	return r.saveResult(ctx, failure)
 }
 
-// fail writes the record with the failure, or without one.
-func (r *run) fail(ctx context.Context, failure *core.Error) (Outcome, error) {
-	if failure != nil && stopped(ctx, failure) {
+// saveResult writes the final record. The failure is nil if the run succeeded.
+func (r *run) saveResult(ctx context.Context, failure *core.Error) (Outcome, error) {
+	if failure != nil && interrupted(ctx, failure) {
 		return Outcome{}, failure
 	}
 	r.next.Ended, r.next.Error = r.o.Now().UTC(), failure

@@ -9,26 +9,25 @@ import (
 	"github.com/radial-project/radial/internal/engine/deploy"
 )
 
-// Certainties of a change.
+// These are the values of Change.Certainty.
 const (
 	Definite  = "definite"
 	Potential = "potential"
 )
 
-// Change is one resource of a what-if of a stack.
+// Change is the predicted change to one resource of a stack.
 type Change struct {
 	deploy.Change
-	// Certainty is definite, or potential where it depends on what only the
-	// deployment will know.
+	// Certainty is Potential if the change depends on values that are known only during deployment, and
+	// Definite otherwise.
 	Certainty string `json:"changeCertainty"`
-	// Management says how the stack's hold on it changes: managed, unmanaged, or
-	// "" for none.
+	// Management is the new management status, "managed" or "unmanaged", or "" if it is unchanged.
 	Management string `json:"managementStatusChange,omitempty"`
-	// Deny is the denyStatus that it will have, "" where it does not change.
+	// Deny is the new setDenyStatus, or "" if it is unchanged.
 	Deny string `json:"denyStatusChange,omitempty"`
 }
 
-// Kinds of changes that are the stack's own, beside those of deployments.
+// These are the change kinds of stacks, which differ from those of deployments.
 const (
 	ChangeCreate = "create"
 	ChangeModify = "modify"
@@ -38,8 +37,8 @@ const (
 	ChangeOther  = "unsupported"
 )
 
-// WhatIf answers what an update would do, and does nothing: the
-// changes of the deployment, and what of the managed resources would go.
+// WhatIf predicts an update without applying it. It returns the deployment's changes and the managed resources
+// that would be deleted or detached.
 func (m *Manager) WhatIf(ctx context.Context, record Record, journal []core.Output, u Update) ([]Change, error) {
 	if err := u.Deny.Check(); err != nil {
 		return nil, err
@@ -50,44 +49,45 @@ func (m *Manager) WhatIf(ctx context.Context, record Record, journal []core.Outp
 	if err != nil {
 		return nil, err
 	}
-	managed := known(record, journal)
-	have := setOf(managed, ofManaged)
+	managed := knownResources(record, journal)
+	have := setOf(managed, fromManaged)
 	deny := string(u.Deny.Mode)
 	if !u.Deny.denies() {
 		deny = string(DenyNone)
 	}
 	var out []Change
-	asked := set{}
+	declared := resourceSet{}
 	uncertain := false
 	for _, c := range found {
 		kind, certainty := kindOf(c.Kind), Definite
-		if c.Kind == "Ignore" || kind == ChangeDelete { // what stands beside, which a stack leaves alone
+		if c.Kind == "Ignore" || kind == ChangeDelete { // The template does not deploy this resource.
 			continue
 		}
 		if kind == ChangeOther {
 			certainty, uncertain = Potential, true
 		}
-		asked.add(c.Affected, 0)
+		declared.add(c.Affected, 0)
 		change := Change{Change: c, Certainty: certainty}
 		change.Kind = kind
-		i, was := have.find(c.Affected)
-		if !was {
+		i, wasManaged := have.find(c.Affected)
+		if !wasManaged {
 			change.Management = "managed"
 		}
-		if status := denyOf(c.Affected, deny); !was && u.Deny.denies() || was && managed[i].DenyStatus != "" && managed[i].DenyStatus != status {
+		if status := denyStatusOf(c.Affected, deny); !wasManaged && u.Deny.denies() ||
+			wasManaged && managed[i].DenyStatus != "" && managed[i].DenyStatus != status {
 			change.Deny = status
 		}
 		out = append(out, change)
 	}
 	for _, g := range managed {
-		if _, ok := asked.find(g.Affected); ok {
+		if _, ok := declared.find(g.Affected); ok {
 			continue
 		}
 		change := Change{Change: deploy.Change{Affected: g.Affected, Kind: ChangeDelete}, Certainty: Definite, Management: "unmanaged"}
 		if u.Unmanage == Detach {
 			change.Kind = ChangeDetach
 		}
-		if uncertain { // it may be what only the deployment will name
+		if uncertain { // A resource whose id is not known yet may be this one.
 			change.Certainty = Potential
 		}
 		change.Error = nil
@@ -97,7 +97,7 @@ func (m *Manager) WhatIf(ctx context.Context, record Record, journal []core.Outp
 	return out, nil
 }
 
-func denyOf(a deploy.Affected, mode string) string {
+func denyStatusOf(a deploy.Affected, mode string) string {
 	if mode != string(DenyNone) && (a.Scope == nil || !strings.EqualFold(a.Extension, kubernetes)) {
 		return "notSupported"
 	}

@@ -7,28 +7,28 @@ import (
 	"github.com/radial-project/radial/internal/engine/deploy"
 )
 
-// Wire is the record as the wire has it; what it does not know is the caller's to
-// add.
+// Wire converts the record to its API form. The caller sets the fields that a record does not have.
 func (r Record) Wire() arm.Stack {
 	w := arm.Stack{ID: r.ID.String(), Name: r.ID.Name(), Type: Type}
 	p := &w.Properties
 	p.ProvisioningState, p.Description, p.DeploymentID, p.Error = string(r.State), r.Description, r.Deployment, r.Error.Wire()
 	p.Unmanage, p.Deny = OnUnmanage(r.Unmanage), arm.DenySettings(r.Deny)
-	p.Resources, p.Detached, p.Deleted, p.Failed = []arm.StackResource{}, WireResources(r.Detached), WireResources(r.Deleted), WireResources(r.Failed)
+	p.Resources, p.Detached, p.Deleted, p.Failed = []arm.StackResource{}, WireResources(r.Detached), WireResources(r.Deleted),
+		WireResources(r.Failed)
 	if r.Ended.After(r.Started) { // A canceled update has no end time, or that of the update before.
 		p.Duration = deploy.ISODuration(r.Ended.Sub(r.Started))
 	}
 	seen := map[string]bool{}
 	for _, m := range r.Resources {
-		shown := wireResource(m.Affected)
-		shown.Status, shown.DenyStatus = m.Status, m.DenyStatus
-		p.Resources = append(p.Resources, shown)
-		if shown.Extension == nil {
+		resource := wireResource(m.Affected)
+		resource.Status, resource.DenyStatus = m.Status, m.DenyStatus
+		p.Resources = append(p.Resources, resource)
+		if resource.Extension == nil {
 			continue
 		}
-		if raw, err := json.Marshal(shown.Extension); err == nil && !seen[string(raw)] {
+		if raw, err := json.Marshal(resource.Extension); err == nil && !seen[string(raw)] {
 			seen[string(raw)] = true
-			p.Extensions = append(p.Extensions, *shown.Extension)
+			p.Extensions = append(p.Extensions, *resource.Extension)
 		}
 	}
 	if len(r.Outputs) > 0 {
@@ -53,7 +53,7 @@ func wireResource(a deploy.Affected) arm.StackResource {
 	return out
 }
 
-// WireResources is a list as the wire has it.
+// WireResources converts resources to their API form.
 func WireResources(list []deploy.Affected) []arm.StackResource {
 	out := make([]arm.StackResource, len(list))
 	for i, a := range list {
@@ -62,7 +62,7 @@ func WireResources(list []deploy.Affected) []arm.StackResource {
 	return out
 }
 
-// WireChanges are the changes of a what-if as the wire has them.
+// WireChanges converts what-if changes to their API form.
 func WireChanges(changes []Change) []arm.StackChange {
 	list := make([]arm.StackChange, len(changes))
 	for i, c := range changes {

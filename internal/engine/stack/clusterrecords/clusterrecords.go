@@ -1,12 +1,10 @@
-// Package clusterrecords keeps the records of stacks in a cluster: the form of
-// [stack.Records] for teams without a control plane. Each stack is one Secret, as
-// releases of Helm are, though it holds no secret: Secrets are what a cluster
-// guards best.
+// Package clusterrecords implements [stack.Records] in a cluster, for teams without a control plane. Like a
+// Helm release, each stack is stored in one Secret. A record has no secret values, but Secrets are the best
+// protected objects of a cluster.
 //
-// The lock is in the Secret too: its holder and until when it holds, renewed
-// while the process lives. Every write carries the resourceVersion of the one
-// before, so that who lost the lock can write nothing any more, whatever its clock
-// says.
+// The Secret also stores the lock: a holder and an expiry time, which the holder renews. Every write is
+// conditional on the previous resourceVersion, so a process that lost the lock cannot write, even if its clock
+// is wrong.
 package clusterrecords
 
 import (
@@ -31,7 +29,7 @@ import (
 	"github.com/radial-project/radial/internal/engine/stack"
 )
 
-// DefaultNamespace is where records lie unless another namespace is named.
+// DefaultNamespace is the default namespace of the records.
 const DefaultNamespace = "radial-stacks"
 
 const (
@@ -40,25 +38,25 @@ const (
 	holderKey   = "radapp.io/lock-holder"
 	untilKey    = "radapp.io/lock-until"
 	documentKey = "stack"
-	// maxPacked is what a Secret holds, in bytes, with room for its metadata.
+	// maxPacked is the size limit of a Secret in bytes, less an allowance for metadata.
 	maxPacked = 1000 << 10
 )
 
-// DefaultLease is how long a lock is held without a renewal.
-const DefaultLease = 60 * time.Second
+// defaultLease is how long a lock lasts without renewal.
+const defaultLease = 60 * time.Second
 
-// Options of Records. Client is required.
+// Options configures Records. Client is required.
 type Options struct {
 	Client    kubernetes.Interface
 	Namespace string
-	// Lease is how long a killed process's lock keeps others out.
+	// Lease is how long the lock of a killed process blocks other processes.
 	Lease time.Duration
-	// Holder names this process to others; nil is user, host and pid.
+	// Holder identifies this process to others. It defaults to the process id and host name.
 	Holder string
 	Now    func() time.Time
 }
 
-// Records are those of one namespace.
+// Records stores stack records in one namespace.
 type Records struct {
 	o       Options
 	secrets typedcorev1.SecretInterface
@@ -66,25 +64,25 @@ type Records struct {
 
 var _ stack.Records = (*Records)(nil)
 
-// New returns the records of a namespace, which is made with the first record.
+// New returns the Records of a namespace. The namespace is created with the first record.
 func New(o Options) *Records {
 	o.Namespace = cmp.Or(o.Namespace, DefaultNamespace)
-	o.Lease = cmp.Or(o.Lease, DefaultLease)
+	o.Lease = cmp.Or(o.Lease, defaultLease)
 	if o.Now == nil {
 		o.Now = time.Now
 	}
 	if o.Holder == "" {
 		host, err := os.Hostname()
 		if err != nil {
-			host = "a machine"
+			host = "an unknown host"
 		}
 		o.Holder = fmt.Sprintf("process %d on %s", os.Getpid(), host)
 	}
 	return &Records{o, o.Client.CoreV1().Secrets(o.Namespace)}
 }
 
-// name is the Secret's: readable, and unique for the id.
-func name(id core.ID) string {
+// secretName returns a readable Secret name that is unique to id.
+func secretName(id core.ID) string {
 	readable := strings.Map(func(c rune) rune {
 		if c >= 'a' && c <= 'z' || c >= '0' && c <= '9' || c == '-' {
 			return c
@@ -95,22 +93,22 @@ func name(id core.ID) string {
 	return "radial-stack-" + strings.Trim(readable, "-") + "-" + hex.EncodeToString(sum[:5])
 }
 
-func (r *Records) fault(err error, doing string) error {
+func (r *Records) apiError(err error, verb string) error {
 	code := core.CodeTarget
 	if apierrors.IsForbidden(err) {
 		code = core.CodeForbidden
 	}
-	return core.Errorf(code, "cannot %s the record of the stack in namespace %s of the cluster: %w", doing, r.o.Namespace, err)
+	return core.Errorf(code, "cannot %s the stack record in namespace %s: %w", verb, r.o.Namespace, err)
 }
 
 // Read implements [stack.Records].
 func (r *Records) Read(ctx context.Context, id core.ID) (stack.Record, error) {
-	s, err := r.secrets.Get(ctx, name(id), metav1.GetOptions{})
+	s, err := r.secrets.Get(ctx, secretName(id), metav1.GetOptions{})
 	if apierrors.IsNotFound(err) || err == nil && len(s.Data[documentKey]) == 0 {
 		return stack.Record{}, stack.NotFoundError(id, "in namespace "+r.o.Namespace)
 	}
 	if err != nil {
-		return stack.Record{}, r.fault(err, "read")
+		return stack.Record{}, r.apiError(err, "read")
 	}
 	d, err := stack.Decode(s.Data[documentKey])
 	return d.Record, err
@@ -120,7 +118,7 @@ func (r *Records) Read(ctx context.Context, id core.ID) (stack.Record, error) {
 func (r *Records) List(ctx context.Context) ([]stack.Record, error) {
 	found, err := r.secrets.List(ctx, metav1.ListOptions{LabelSelector: label})
 	if err != nil {
-		return nil, r.fault(err, "list")
+		return nil, r.apiError(err, "list")
 	}
 	var documents [][]byte
 	for _, s := range found.Items {
@@ -136,13 +134,13 @@ func (r *Records) Open(ctx context.Context, id core.ID) (stack.Session, error) {
 	api := r.secrets
 	holder := r.o.Holder + " (" + uuid.NewString()[:8] + ")"
 	for {
-		s, err := api.Get(ctx, name(id), metav1.GetOptions{})
+		s, err := api.Get(ctx, secretName(id), metav1.GetOptions{})
 		missing := apierrors.IsNotFound(err)
 		if err != nil && !missing {
-			return nil, r.fault(err, "read")
+			return nil, r.apiError(err, "read")
 		}
 		if missing {
-			s = &corev1.Secret{Type: secretType, ObjectMeta: metav1.ObjectMeta{Name: name(id), Labels: map[string]string{label: "true"}}}
+			s = &corev1.Secret{Type: secretType, ObjectMeta: metav1.ObjectMeta{Name: secretName(id), Labels: map[string]string{label: "true"}}}
 		}
 		if other := s.Annotations[holderKey]; other != "" {
 			until, err := time.Parse(time.RFC3339, s.Annotations[untilKey])
@@ -150,17 +148,17 @@ func (r *Records) Open(ctx context.Context, id core.ID) (stack.Session, error) {
 				return nil, stack.LockedError(id, fmt.Sprintf("%s, which holds its lock until %s", other, until.UTC().Format(time.RFC3339)))
 			}
 		}
-		r.stamp(s, holder)
+		r.setLock(s, holder)
 		if missing {
 			s, err = r.create(ctx, s)
 		} else {
 			s, err = api.Update(ctx, s, metav1.UpdateOptions{})
 		}
 		if apierrors.IsConflict(err) || apierrors.IsAlreadyExists(err) {
-			continue // somebody was faster: look who
+			continue // Another process wrote first, so read the lock again.
 		}
 		if err != nil {
-			return nil, r.fault(err, "lock")
+			return nil, r.apiError(err, "lock")
 		}
 		session := &session{r: r, id: id, holder: holder, secret: s, stop: make(chan struct{}), stopped: make(chan struct{})}
 		if err := session.Load(id, s.Data[documentKey]); err != nil {
@@ -172,7 +170,7 @@ func (r *Records) Open(ctx context.Context, id core.ID) (stack.Session, error) {
 	}
 }
 
-func (r *Records) stamp(s *corev1.Secret, holder string) {
+func (r *Records) setLock(s *corev1.Secret, holder string) {
 	if s.Annotations == nil {
 		s.Annotations = map[string]string{}
 	}
@@ -180,11 +178,11 @@ func (r *Records) stamp(s *corev1.Secret, holder string) {
 	s.Annotations[untilKey] = r.o.Now().Add(r.o.Lease).UTC().Format(time.RFC3339)
 }
 
-// create makes the Secret, and its namespace where that is missing.
+// create creates the Secret and, if necessary, its namespace.
 func (r *Records) create(ctx context.Context, s *corev1.Secret) (*corev1.Secret, error) {
-	made, err := r.secrets.Create(ctx, s, metav1.CreateOptions{})
+	created, err := r.secrets.Create(ctx, s, metav1.CreateOptions{})
 	if !apierrors.IsNotFound(err) {
-		return made, err
+		return created, err
 	}
 	_, err = r.o.Client.CoreV1().Namespaces().Create(ctx, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: r.o.Namespace}},
 		metav1.CreateOptions{})
@@ -204,16 +202,16 @@ type session struct {
 	stack.WorkingCopy // Its lock also guards the fields below.
 	secret            *corev1.Secret
 	removed           bool
-	// later writes what became of resources, nil when nothing waits.
-	later *time.Timer
+	// flushTimer writes the pending journal changes. It is nil if there are none.
+	flushTimer *time.Timer
 
 	stop, stopped chan struct{}
 }
 
 func (s *session) Context() context.Context { return s.ctx }
 
-// renew keeps the lock. When it could not be renewed for most of its time, the
-// session ends before another may begin.
+// renew periodically extends the lock. If renewal fails for most of the lease, it cancels the session before
+// another process can acquire the lock.
 func (s *session) renew() {
 	defer close(s.stopped)
 	tick := time.NewTicker(s.r.o.Lease / 4)
@@ -234,13 +232,13 @@ func (s *session) renew() {
 		case core.IsCode(err, core.CodeFenced):
 			return
 		case time.Since(last) > s.r.o.Lease*3/5:
-			s.cancel(core.Errorf(core.CodeFenced, "the lock of stack %s could not be renewed: %w", s.id.Name(), err))
+			s.cancel(core.Errorf(core.CodeFenced, "cannot renew the lock of stack %s: %w", s.id.Name(), err))
 			return
 		}
 	}
 }
 
-// write stores what change makes of the document, under the lock.
+// write applies change, which may be nil, to the document, stores it and extends the lock.
 func (s *session) write(ctx context.Context, change func(*stack.Document)) error {
 	s.Lock()
 	defer s.Unlock()
@@ -248,10 +246,10 @@ func (s *session) write(ctx context.Context, change func(*stack.Document)) error
 		return nil
 	}
 	next, secret := s.Merge(), s.secret.DeepCopy()
-	if change != nil || s.later != nil {
-		if s.later != nil {
-			s.later.Stop()
-			s.later = nil
+	if change != nil || s.flushTimer != nil {
+		if s.flushTimer != nil {
+			s.flushTimer.Stop()
+			s.flushTimer = nil
 		}
 		if change != nil {
 			change(&next)
@@ -261,15 +259,15 @@ func (s *session) write(ctx context.Context, change func(*stack.Document)) error
 			return err
 		}
 		if len(packed) > maxPacked {
-			return core.Errorf(core.CodeTooLarge, "the record of stack %s has %d KiB, more than a Secret holds: "+
-				"keep it in a file (--record file:PATH), or split the stack", s.id.Name(), len(packed)>>10)
+			return core.Errorf(core.CodeTooLarge, "the record of stack %s is %d KiB, which is too large for a Secret: "+
+				"store it in a file (--record file:PATH), or split the stack", s.id.Name(), len(packed)>>10)
 		}
 		if secret.Data == nil {
 			secret.Data = map[string][]byte{}
 		}
 		secret.Data[documentKey] = packed
 	}
-	s.r.stamp(secret, s.holder)
+	s.r.setLock(secret, s.holder)
 	written, err := s.update(ctx, secret)
 	if apierrors.IsConflict(err) || apierrors.IsNotFound(err) {
 		lost := stack.LostError(s.id)
@@ -277,15 +275,14 @@ func (s *session) write(ctx context.Context, change func(*stack.Document)) error
 		return lost
 	}
 	if err != nil {
-		return s.r.fault(err, "write")
+		return s.r.apiError(err, "write")
 	}
 	s.secret, s.Doc = written, next
 	return nil
 }
 
-// update writes the Secret. A conflict need not be another holder: the answer to
-// an own write may have been lost, or somebody put a label on it. Whoever takes the
-// lock writes its name.
+// update writes the Secret and retries conflicts while this session is still the holder. A conflict can also
+// come from a lost response to an earlier write or from an edit such as a new label.
 func (s *session) update(ctx context.Context, secret *corev1.Secret) (*corev1.Secret, error) {
 	api := s.r.secrets
 	for {
@@ -293,51 +290,53 @@ func (s *session) update(ctx context.Context, secret *corev1.Secret) (*corev1.Se
 		if !apierrors.IsConflict(err) {
 			return written, err
 		}
-		now, get := api.Get(ctx, secret.Name, metav1.GetOptions{})
+		current, getErr := api.Get(ctx, secret.Name, metav1.GetOptions{})
 		switch {
-		case get != nil:
-			return nil, get
-		case now.Annotations[holderKey] != s.holder:
+		case getErr != nil:
+			return nil, getErr
+		case current.Annotations[holderKey] != s.holder:
 			return nil, err
 		}
-		secret.ResourceVersion = now.ResourceVersion
+		secret.ResourceVersion = current.ResourceVersion
 	}
 }
 
-// Note keeps what is planned at once, and what became of it a moment later, with
-// what comes until then: a Secret is written whole. What a killed process did not
-// get to note was planned, so that it is found by the stack's mark on it.
+// Note writes new entries and removals immediately. It batches updates of existing entries, because each write
+// replaces the whole Secret. If the process is killed before a flush, the objects are still recorded as planned
+// and are recognized by the stack's owner label.
 func (s *session) Note(ctx context.Context, put []core.Output, drop []core.ID) error {
 	s.Lock()
 	known := map[string]bool{}
 	for _, o := range s.Doc.Journal {
 		known[o.ID.Key()] = true
 	}
-	late := len(drop) == 0
+	deferrable := len(drop) == 0
 	for _, o := range put {
-		late = late && known[o.ID.Key()]
+		deferrable = deferrable && known[o.ID.Key()]
 	}
-	if !late {
+	if !deferrable {
 		s.Unlock()
-		return s.write(ctx, func(d *stack.Document) { d.Journal = stack.Noted(d.Journal, stack.JournalChange{Put: put, Drop: drop}) })
+		return s.write(ctx, func(d *stack.Document) {
+			d.Journal = stack.ApplyChanges(d.Journal, stack.JournalChange{Put: put, Drop: drop})
+		})
 	}
 	defer s.Unlock()
 	if cause := context.Cause(s.ctx); cause != nil {
 		return cause
 	}
 	s.Pending = append(s.Pending, stack.JournalChange{Put: put})
-	if s.later == nil {
-		s.later = time.AfterFunc(gather, func() {
+	if s.flushTimer == nil {
+		s.flushTimer = time.AfterFunc(flushDelay, func() {
 			ctx, cancel := context.WithTimeout(context.WithoutCancel(s.ctx), s.r.o.Lease/4)
 			defer cancel()
-			_ = s.write(ctx, func(*stack.Document) {}) // a lost lock ends the session's context
+			_ = s.write(ctx, func(*stack.Document) {}) // Losing the lock cancels the session's context.
 		})
 	}
 	return nil
 }
 
-// gather is how long outcomes wait for each other.
-const gather = 500 * time.Millisecond
+// flushDelay is how long journal updates are batched.
+const flushDelay = 500 * time.Millisecond
 
 func (s *session) Save(ctx context.Context, r stack.Record) error {
 	return s.write(ctx, func(d *stack.Document) { d.Record = r })
@@ -353,20 +352,20 @@ func (s *session) Remove(ctx context.Context) error {
 		s.cancel(lost)
 		return lost
 	case err != nil && !apierrors.IsNotFound(err):
-		return s.r.fault(err, "delete")
+		return s.r.apiError(err, "delete")
 	}
 	s.removed = true
 	return nil
 }
 
-// Close gives the lock back. A stack of which nothing was recorded leaves nothing.
+// Close unlocks the stack. It deletes the Secret if nothing was recorded.
 func (s *session) Close() error {
 	close(s.stop)
 	<-s.stopped
 	s.Lock()
-	waits := s.later != nil
+	pending := s.flushTimer != nil
 	s.Unlock()
-	if waits && s.ctx.Err() == nil {
+	if pending && s.ctx.Err() == nil {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(s.ctx), s.r.o.Lease/4)
 		defer cancel()
 		if err := s.write(ctx, nil); err != nil && !core.IsCode(err, core.CodeFenced) {
@@ -385,13 +384,13 @@ func (s *session) Close() error {
 	if len(s.secret.Data[documentKey]) == 0 {
 		err = s.r.secrets.Delete(ctx, s.secret.Name, *metav1.NewRVDeletionPrecondition(s.secret.ResourceVersion))
 	} else {
-		free := s.secret.DeepCopy()
-		delete(free.Annotations, holderKey)
-		delete(free.Annotations, untilKey)
-		_, err = s.r.secrets.Update(ctx, free, metav1.UpdateOptions{})
+		unlocked := s.secret.DeepCopy()
+		delete(unlocked.Annotations, holderKey)
+		delete(unlocked.Annotations, untilKey)
+		_, err = s.r.secrets.Update(ctx, unlocked, metav1.UpdateOptions{})
 	}
 	if err != nil && !apierrors.IsConflict(err) && !apierrors.IsNotFound(err) {
-		return s.r.fault(err, "unlock")
+		return s.r.apiError(err, "unlock")
 	}
 	return nil
 }

@@ -26,7 +26,7 @@ func client(t *testing.T) (kubernetes.Interface, *clustertest.Cluster) {
 	return api, c
 }
 
-func TestRecords(t *testing.T) {
+func TestRecordsPassConformanceSuite(t *testing.T) {
 	api, c := client(t)
 	recordstest.Run(t, func(t *testing.T) (here, there stack.Records) {
 		ns := c.Namespace(t, "records")
@@ -34,7 +34,7 @@ func TestRecords(t *testing.T) {
 	})
 }
 
-func TestRecords_namespaceIsMade(t *testing.T) {
+func TestOpenCreatesNamespace(t *testing.T) {
 	api, _ := client(t)
 	r := New(Options{Client: api, Namespace: "records-made-first"})
 	id := core.GroupID("g").Resource(stack.Type, "s")
@@ -49,13 +49,12 @@ func TestRecords_namespaceIsMade(t *testing.T) {
 		t.Fatal(err)
 	}
 	if list, err := r.List(t.Context()); err != nil || len(list) != 1 {
-		t.Fatalf("%v, %v", list, err)
+		t.Fatalf("List = %v, %v, want one record", list, err)
 	}
 }
 
-// A process that was killed holds its lock until that runs out. One that was only
-// stopped, and comes back after another has taken over, can write nothing more.
-func TestRecords_lostLock(t *testing.T) {
+// A process that was suspended until another took over its expired lock must not be able to write.
+func TestSessionIsFencedAfterLosingLock(t *testing.T) {
 	api, c := client(t)
 	ns := c.Namespace(t, "records")
 	var mu sync.Mutex
@@ -70,44 +69,45 @@ func TestRecords_lostLock(t *testing.T) {
 	if err := first.Save(t.Context(), stack.Record{ID: id, Description: "first"}); err != nil {
 		t.Fatal(err)
 	}
-	// Somebody else's write that is no other holder's does no harm.
-	if _, err := api.CoreV1().Secrets(ns).Patch(t.Context(), name(id), "application/merge-patch+json", []byte(`{"metadata":{"labels":{"seen":"yes"}}}`), metav1.PatchOptions{}); err != nil {
+	// An unrelated edit of the Secret does not break the lock.
+	if _, err := api.CoreV1().Secrets(ns).Patch(t.Context(), secretName(id), "application/merge-patch+json",
+		[]byte(`{"metadata":{"labels":{"seen":"yes"}}}`), metav1.PatchOptions{}); err != nil {
 		t.Fatal(err)
 	}
 	if err := first.Save(t.Context(), stack.Record{ID: id, Description: "second"}); err != nil {
-		t.Fatalf("after a label: %v", err)
+		t.Fatalf("Save after adding a label: %v", err)
 	}
 	mu.Lock()
 	now = now.Add(2 * time.Hour)
 	mu.Unlock()
 	next, err := New(Options{Client: api, Namespace: ns, Now: clock}).Open(t.Context(), id)
 	if err != nil {
-		t.Fatalf("after the lock ran out: %v", err)
+		t.Fatalf("Open after the lock expired: %v", err)
 	}
 	if next.Record().Description != "second" {
-		t.Errorf("took over %+v", next.Record())
+		t.Errorf("record = %+v, want description second", next.Record())
 	}
 	if err := first.Save(t.Context(), stack.Record{ID: id, Description: "late"}); !core.IsCode(err, core.CodeFenced) {
-		t.Errorf("the old holder's write: %v", err)
+		t.Errorf("the old holder's Save = %v, want OperationFenced", err)
 	}
 	select {
 	case <-first.Context().Done():
 	default:
-		t.Error("the old holder's context goes on")
+		t.Error("the old holder's context was not canceled")
 	}
 	if err := first.Remove(t.Context()); !core.IsCode(err, core.CodeFenced) {
-		t.Errorf("the old holder's removal: %v", err)
+		t.Errorf("the old holder's Remove = %v, want OperationFenced", err)
 	}
 	if err := first.Close(); err != nil {
 		t.Error(err)
 	}
 	if _, err := old.Open(t.Context(), id); !core.IsCode(err, core.CodeConflict) || !strings.Contains(err.Error(), "holds its lock until") {
-		t.Errorf("its close took the lock away from the new holder: %v", err)
+		t.Errorf("Open after the old holder's Close = %v, want a Conflict with the new holder", err)
 	}
 	if err := next.Close(); err != nil {
 		t.Error(err)
 	}
 	if r, err := old.Read(t.Context(), id); err != nil || r.Description != "second" {
-		t.Errorf("%+v, %v", r, err)
+		t.Errorf("Read = %+v, %v, want description second", r, err)
 	}
 }

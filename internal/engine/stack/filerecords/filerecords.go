@@ -1,12 +1,9 @@
-// Package filerecords keeps the records of stacks in a file: the form of
-// [stack.Records] for one machine, or for a repository that the file is kept in.
+// Package filerecords implements [stack.Records] in a file, for use on one machine or in a repository.
 //
-// The file is JSON, one member for each stack. It is replaced whole, so that a
-// reader sees one state or the next; a lock file beside it, flocked, lets one
-// process change it at a time. The kernel frees that lock however the process
-// ends. While an update runs, what the engine notes is appended to a second file
-// beside it, which goes with the update; after a process was killed the next one
-// takes it up.
+// The file is JSON with one entry per stack, and it is replaced atomically. Writers flock a lock file next to
+// it, which the kernel unlocks however the process exits. During an update, journal changes are appended to a
+// log with the suffix ".notes", which is deleted afterwards. If the process is killed, the next process replays
+// the log.
 package filerecords
 
 import (
@@ -27,7 +24,7 @@ import (
 	"github.com/radial-project/radial/internal/engine/stack"
 )
 
-// Records are those of one file.
+// Records stores stack records in one file.
 type Records struct{ path string }
 
 var _ stack.Records = (*Records)(nil)
@@ -35,7 +32,7 @@ var _ stack.Records = (*Records)(nil)
 // New returns the records of a file, which need not exist yet.
 func New(path string) *Records { return &Records{path} }
 
-// file is the content: documents by the key of their stack's id.
+// file is the content of the records file. It maps the key of each stack's id to its document.
 type file struct {
 	Stacks map[string]json.RawMessage `json:"stacks"`
 }
@@ -47,13 +44,13 @@ func (r *Records) read() (file, error) {
 		return f, nil
 	}
 	if err != nil {
-		return f, core.Errorf(core.CodeUnavailable, "the records of stacks cannot be read: %w", err)
+		return f, core.Errorf(core.CodeUnavailable, "cannot read the stack records: %w", err)
 	}
 	if len(bytes.TrimSpace(raw)) == 0 {
 		return f, nil
 	}
 	if err := json.Unmarshal(raw, &f); err != nil {
-		return f, core.Errorf(core.CodeInternal, "%s does not hold records of stacks: %w", r.path, err)
+		return f, core.Errorf(core.CodeInternal, "%s is not a valid stack records file: %w", r.path, err)
 	}
 	if f.Stacks == nil {
 		f.Stacks = map[string]json.RawMessage{}
@@ -61,11 +58,11 @@ func (r *Records) read() (file, error) {
 	return f, nil
 }
 
-// write replaces the file: what is there before or after is whole, and on disk.
+// write replaces the file atomically and syncs it to disk.
 func (r *Records) write(f file) (err error) {
 	defer func() {
 		if err != nil {
-			err = core.Errorf(core.CodeUnavailable, "the records of stacks cannot be written: %w", err)
+			err = core.Errorf(core.CodeUnavailable, "cannot write the stack records: %w", err)
 		}
 	}()
 	raw, err := json.Marshal(f)
@@ -130,14 +127,14 @@ func (r *Records) Open(ctx context.Context, id core.ID) (stack.Session, error) {
 	return s, nil
 }
 
-// note is one line of the file of notes.
-type note struct {
+// logEntry is one line of the journal log.
+type logEntry struct {
 	Stack string `json:"stack"`
 	stack.JournalChange
 }
 
-// load reads the document, and over it the notes of a process that was killed. To
-// take one up twice does no harm: the last word on an entry stays the last.
+// load reads the document and replays the log that a killed process left. Replaying twice is harmless, because
+// the last change to an entry wins.
 func (s *session) load(id core.ID) (err error) {
 	if s.all, err = s.records.read(); err != nil {
 		return err
@@ -146,31 +143,31 @@ func (s *session) load(id core.ID) (err error) {
 		return err
 	}
 	path := s.records.path + ".notes"
-	if s.notes, err = os.OpenFile(path, os.O_RDWR|os.O_CREATE|os.O_APPEND, 0o600); err != nil {
-		return core.Errorf(core.CodeUnavailable, "the notes of an update cannot be kept: %w", err)
+	if s.log, err = os.OpenFile(path, os.O_RDWR|os.O_CREATE|os.O_APPEND, 0o600); err != nil {
+		return core.Errorf(core.CodeUnavailable, "cannot open the stack journal: %w", err)
 	}
 	raw, err := os.ReadFile(path)
 	if err != nil {
-		return core.Errorf(core.CodeUnavailable, "the notes of an update cannot be read: %w", err)
+		return core.Errorf(core.CodeUnavailable, "cannot read the stack journal: %w", err)
 	}
-	whole := raw[:bytes.LastIndexByte(raw, '\n')+1] // the last line may be half a one
-	for line := range bytes.Lines(whole) {
-		var n note
+	complete := raw[:bytes.LastIndexByte(raw, '\n')+1] // The last line may be incomplete.
+	for line := range bytes.Lines(complete) {
+		var n logEntry
 		if err := json.Unmarshal(line, &n); err != nil {
-			return core.Errorf(core.CodeInternal, "%s does not hold the notes of an update: %w", path, err)
+			return core.Errorf(core.CodeInternal, "%s is not a valid stack journal: %w", path, err)
 		}
-		if err := s.take(id, n); err != nil {
+		if err := s.replay(id, n); err != nil {
 			return err
 		}
 	}
 	if len(raw) == 0 {
 		return nil
 	}
-	return s.store() // those of other stacks too, whose updates were killed
+	return s.store() // This also stores the replayed changes of other stacks.
 }
 
-// take puts a note into the document that it is of.
-func (s *session) take(id core.ID, n note) error {
+// replay applies a log entry to the document of its stack.
+func (s *session) replay(id core.ID, n logEntry) error {
 	if n.Stack == id.Key() {
 		s.Pending = append(s.Pending, n.JournalChange)
 		return nil
@@ -184,13 +181,13 @@ func (s *session) take(id core.ID, n note) error {
 	} else if err := d.Record.ID.UnmarshalText([]byte(n.Stack)); err != nil {
 		return err
 	}
-	d.Journal = stack.Noted(d.Journal, n.JournalChange)
+	d.Journal = stack.ApplyChanges(d.Journal, n.JournalChange)
 	raw, err := d.Encode()
 	s.all.Stacks[n.Stack] = raw
 	return err
 }
 
-// store writes all documents, and then the notes are not needed any more.
+// store writes all documents and then truncates the log.
 func (s *session) store() error {
 	s.Merge()
 	if s.removed {
@@ -205,8 +202,8 @@ func (s *session) store() error {
 	if err := s.records.write(s.all); err != nil {
 		return err
 	}
-	if err := s.notes.Truncate(0); err != nil {
-		return core.Errorf(core.CodeUnavailable, "the notes of an update cannot be taken away: %w", err)
+	if err := s.log.Truncate(0); err != nil {
+		return core.Errorf(core.CodeUnavailable, "cannot truncate the stack journal: %w", err)
 	}
 	return nil
 }
@@ -215,12 +212,12 @@ func (r *Records) lock(id core.ID) (*os.File, error) {
 	name := r.path + ".lock"
 	f, err := os.OpenFile(name, os.O_RDWR|os.O_CREATE, 0o600)
 	if err != nil {
-		return nil, core.Errorf(core.CodeUnavailable, "%s cannot be locked: %w", r.path, err)
+		return nil, core.Errorf(core.CodeUnavailable, "cannot lock %s: %w", r.path, err)
 	}
 	if err := syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); err != nil {
 		defer f.Close()
 		if !errors.Is(err, syscall.EWOULDBLOCK) {
-			return nil, core.Errorf(core.CodeUnavailable, "%s cannot be locked: %w; put it on a file system that knows flock", r.path, err)
+			return nil, core.Errorf(core.CodeUnavailable, "cannot lock %s: %w; move it to a file system that supports flock", r.path, err)
 		}
 		holder := "another process"
 		if b, err := os.ReadFile(name); err == nil && len(bytes.TrimSpace(b)) > 0 {
@@ -232,7 +229,7 @@ func (r *Records) lock(id core.ID) (*os.File, error) {
 		_, err = f.WriteAt([]byte(strconv.Itoa(os.Getpid())+"\n"), 0)
 	}
 	if err != nil {
-		return nil, errors.Join(core.Errorf(core.CodeUnavailable, "%s cannot be locked: %w", r.path, err), unlock(f))
+		return nil, errors.Join(core.Errorf(core.CodeUnavailable, "cannot lock %s: %w", r.path, err), unlock(f))
 	}
 	return f, nil
 }
@@ -245,7 +242,7 @@ type session struct {
 	records *Records
 	ctx     context.Context
 	lock    *os.File
-	notes   *os.File
+	log     *os.File
 
 	stack.WorkingCopy // Its lock also guards the fields below.
 	all               file
@@ -254,20 +251,20 @@ type session struct {
 
 func (s *session) Context() context.Context { return s.ctx }
 
-// Note appends: an update of thousands of resources notes them many times.
+// Note appends to the log instead of rewriting the file, because a large update calls it many times.
 func (s *session) Note(_ context.Context, put []core.Output, drop []core.ID) error {
 	s.Lock()
 	defer s.Unlock()
-	n := note{s.Doc.Record.ID.Key(), stack.JournalChange{Put: put, Drop: drop}}
+	n := logEntry{s.Doc.Record.ID.Key(), stack.JournalChange{Put: put, Drop: drop}}
 	raw, err := json.Marshal(n)
 	if err == nil {
-		_, err = s.notes.Write(append(raw, '\n'))
+		_, err = s.log.Write(append(raw, '\n'))
 	}
 	if err == nil {
-		err = s.notes.Sync()
+		err = s.log.Sync()
 	}
 	if err != nil {
-		return core.Errorf(core.CodeUnavailable, "the notes of an update cannot be written: %w", err)
+		return core.Errorf(core.CodeUnavailable, "cannot write the stack journal: %w", err)
 	}
 	s.Pending = append(s.Pending, n.JournalChange)
 	return nil
@@ -287,19 +284,19 @@ func (s *session) Remove(context.Context) error {
 	return s.store()
 }
 
-// Close gives the lock back, with the notes in their document.
+// Close merges the log into the records file and unlocks it.
 func (s *session) Close() error {
 	s.Lock()
 	defer s.Unlock()
 	var err error
-	if s.notes != nil {
-		if at, seek := s.notes.Seek(0, io.SeekEnd); seek == nil && at > 0 {
+	if s.log != nil {
+		if at, seek := s.log.Seek(0, io.SeekEnd); seek == nil && at > 0 {
 			err = s.store()
 		}
 		if err == nil {
-			err = os.Remove(s.notes.Name())
+			err = os.Remove(s.log.Name())
 		}
-		err = errors.Join(err, s.notes.Close())
+		err = errors.Join(err, s.log.Close())
 	}
 	return errors.Join(err, unlock(s.lock))
 }

@@ -11,35 +11,34 @@ import (
 	"github.com/radial-project/radial/internal/engine/stack/recordstest"
 )
 
-func TestRecords(t *testing.T) {
+func TestRecordsPassConformanceSuite(t *testing.T) {
 	recordstest.Run(t, func(t *testing.T) (here, there stack.Records) {
 		path := filepath.Join(t.TempDir(), "stacks.json")
 		return New(path), New(path)
 	})
 }
 
-func TestRecords_damaged(t *testing.T) {
+func TestCorruptOrNewerFileIsRejected(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "stacks.json")
 	if err := os.WriteFile(path, []byte(`{"stacks":{"x":{"format":99}}}`), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := New(path).List(t.Context()); !core.IsCode(err, stack.CodeOutOfSync) {
-		t.Errorf("a later release's: %v", err)
+		t.Errorf("List with a newer format = %v, want DeploymentStackOutOfSync", err)
 	}
 	if err := os.WriteFile(path, []byte(`not JSON`), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := New(path).Open(t.Context(), core.GroupID("g").Resource(stack.Type, "s")); err == nil {
-		t.Error("a damaged file was taken for an empty one")
+		t.Error("Open of a corrupt file succeeded, want an error")
 	}
 	if b, err := os.ReadFile(path); err != nil || string(b) != "not JSON" {
-		t.Errorf("the damaged file was changed: %q, %v", b, err)
+		t.Errorf("the corrupt file was changed: %q, %v", b, err)
 	}
 }
 
-// A process that was killed leaves its notes; whoever opens any stack of the file
-// next takes them up, half a line left out.
-func TestRecords_killed(t *testing.T) {
+// Opening any stack in the file replays the log and ignores an incomplete last line.
+func TestOpenReplaysLogOfKilledProcess(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "stacks.json")
 	shop, other := core.GroupID("g").Resource(stack.Type, "Shop"), core.GroupID("g").Resource(stack.Type, "other")
 	row := func(name string, state core.OutputState) core.Output {
@@ -60,12 +59,12 @@ func TestRecords_killed(t *testing.T) {
 	if err := s.Note(t.Context(), nil, []core.ID{row("b", "").ID}); err != nil {
 		t.Fatal(err)
 	}
-	// Killed: nothing is closed but by the kernel, and the last line is cut off.
-	kept := s.(*session)
-	if _, err := kept.notes.WriteString(`{"stack":"`); err != nil {
+	// Simulate a kill: write a partial line, and close the files without closing the session.
+	killed := s.(*session)
+	if _, err := killed.log.WriteString(`{"stack":"`); err != nil {
 		t.Fatal(err)
 	}
-	if err := errors.Join(kept.notes.Close(), unlock(kept.lock)); err != nil {
+	if err := errors.Join(killed.log.Close(), unlock(killed.lock)); err != nil {
 		t.Fatal(err)
 	}
 	for _, id := range []core.ID{other, shop} {
@@ -80,12 +79,12 @@ func TestRecords_killed(t *testing.T) {
 		}
 	}
 	if j := s.Journal(); len(j) != 1 || j[0].LocalID != "a" || j[0].State != core.OutputMade || s.Record().State != stack.StateDeploying {
-		t.Errorf("journal %+v, record %+v", j, s.Record())
+		t.Errorf("got journal %+v and record %+v, want only a as created and state deploying", j, s.Record())
 	}
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := os.Stat(path + ".notes"); !os.IsNotExist(err) {
-		t.Errorf("the notes stay: %v", err)
+		t.Errorf("Stat of the log = %v, want it deleted", err)
 	}
 }

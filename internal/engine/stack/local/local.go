@@ -1,6 +1,6 @@
-// Package local runs stacks without a control plane: the deployments
-// engine in this process, against the cluster of a kubeconfig and those that
-// templates name by scope, and the records in that cluster or in a file.
+// Package local runs stacks without a control plane. The deployment engine runs in this process against the
+// cluster of a kubeconfig and the clusters that templates name by scope. Records are stored in that cluster or
+// in a file.
 package local
 
 import (
@@ -25,36 +25,34 @@ import (
 	"github.com/radial-project/radial/internal/engine/template"
 )
 
-// Options of Stacks. Config and Records are required.
+// Options configures Stacks. Config and Records are required.
 type Options struct {
-	// Config reaches the cluster where resources go whose import has no scope, and
-	// Namespace is where in it.
+	// Config and Namespace select the cluster and namespace for resources whose import has no scope.
 	Config    *rest.Config
 	Namespace string
 	Records   stack.Records
-	// Link loads linked templates; nil refuses them.
+	// Link fetches linked templates. If it is nil, links are rejected.
 	Link func(ctx context.Context, l template.Link) ([]byte, error)
-	// Resolver replaces the scopes that are known here.
+	// Resolver overrides the default scope resolver.
 	Resolver extension.Resolver
-	// Extensions are those besides Kubernetes that templates may import; nil for
-	// none.
+	// Extensions has the extensions that templates may import in addition to Kubernetes. It may be nil.
 	Extensions *registry.Registry
 }
 
-// Stacks are those of one place of records.
+// Stacks manages the stacks in one record store.
 type Stacks struct {
 	records stack.Records
 	manager *stack.Manager
 	base    extension.Scope
 }
 
-// New makes them.
+// New returns a Stacks that uses o.
 func New(o Options) *Stacks {
 	if o.Resolver == nil {
 		r := scope.NewResolver(map[string]scope.Connect{core.LocalCluster: func(context.Context) (*kubernetes.Cluster, error) {
 			return kubernetes.New(core.LocalCluster, o.Config, kubernetes.Options{})
 		}})
-		// As whoever is signed in on this machine, when a template asks for it.
+		// Azure scopes use the account that is signed in on this machine.
 		r.Type(template.ScopeAzure, azure.New(azure.Options{}))
 		o.Resolver = r
 	}
@@ -68,14 +66,13 @@ func New(o Options) *Stacks {
 	}
 }
 
-// ID is the id of a stack that no control plane keeps: what it makes is marked
-// with it.
+// ID returns the id of a local stack. It identifies the stack as the owner of its resources.
 func ID(group, name string) core.ID {
 	id := core.ID{Plane: core.Segment{Type: "radius", Name: "cli"}, Scopes: []core.Segment{{Type: "resourceGroups", Name: group}}}
 	return id.Resource(stack.Type, name)
 }
 
-// Input is an update of a stack.
+// Input describes an update or the removal of a stack.
 type Input struct {
 	Template         []byte
 	Parameters       map[string]any
@@ -83,8 +80,8 @@ type Input struct {
 	Unmanage         stack.Action
 	Deny             stack.DenySettings
 	Description      string
-	// Credentials are for the clusters of scopes that the template does not name,
-	// by fingerprint, "" for any.
+	// Credentials are for clusters whose scopes the template does not name. They are keyed by fingerprint, or
+	// by "" for any cluster.
 	Credentials map[string]extension.Secrets
 	Progress    func(deploy.Event)
 	Phase       func(stack.State, string)
@@ -94,46 +91,48 @@ func (l *Stacks) request(id core.ID, in Input) deploy.Request {
 	seed := make([]byte, 32)
 	rand.Read(seed)
 	return deploy.Request{
-		Name: id.Name(), Template: in.Template, Parameters: in.Parameters, ExtensionConfigs: in.ExtensionConfigs, Scope: id.Scope(), Location: "global",
+		Name: id.Name(), Template: in.Template, Parameters: in.Parameters, ExtensionConfigs: in.ExtensionConfigs,
+		Scope: id.Scope(), Location: "global",
 		Base: l.base, Run: uuid.NewString(), Started: time.Now().UTC(), Seed: seed, Secrets: in.Credentials, Progress: in.Progress,
 	}
 }
 
-// run does something under a stack's lock, until the lock is lost. What it says
-// of failures holds none of the secrets that were in use.
-func (l *Stacks) run(ctx context.Context, id core.ID, do func(ctx context.Context, s stack.Session) (stack.Outcome, error)) (o stack.Outcome, err error) {
+// withLock calls do with the stack locked, and cancels it if the lock is lost. It redacts secrets from the
+// outcome and the error.
+func (l *Stacks) withLock(
+	ctx context.Context, id core.ID, do func(ctx context.Context, s stack.Session) (stack.Outcome, error),
+) (o stack.Outcome, err error) {
 	ctx, secrets := redact.With(ctx)
 	s, err := l.records.Open(ctx, id)
 	if err != nil {
 		return o, err
 	}
 	defer func() { err = errors.Join(err, s.Close()) }()
-	under, cancel := context.WithCancelCause(ctx)
+	lockCtx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	defer context.AfterFunc(s.Context(), func() { cancel(context.Cause(s.Context())) })()
-	o, err = do(under, guarded{s, secrets})
+	o, err = do(lockCtx, redactingSession{s, secrets})
 	if err != nil {
 		return o, secrets.Error(err)
 	}
-	o.Record = concealed(secrets, o.Record)
+	o.Record = redactRecord(secrets, o.Record)
 	if o.Failure != nil {
 		o.Failure = core.AsError(secrets.Error(o.Failure))
 	}
 	return o, nil
 }
 
-// guarded keeps secrets out of records: reasons come from targets, which may
-// quote what they were given.
-type guarded struct {
+// redactingSession redacts records before saving them, because errors from targets may quote their input.
+type redactingSession struct {
 	stack.Session
 	secrets *redact.Values
 }
 
-func (g guarded) Save(ctx context.Context, r stack.Record) error {
-	return g.Session.Save(ctx, concealed(g.secrets, r))
+func (g redactingSession) Save(ctx context.Context, r stack.Record) error {
+	return g.Session.Save(ctx, redactRecord(g.secrets, r))
 }
 
-func concealed(secrets *redact.Values, r stack.Record) stack.Record {
+func redactRecord(secrets *redact.Values, r stack.Record) stack.Record {
 	clean := func(e *core.Error) *core.Error {
 		if e == nil {
 			return nil
@@ -154,37 +153,38 @@ func concealed(secrets *redact.Values, r stack.Record) stack.Record {
 	return r
 }
 
-// Apply makes a stack what the template says. A failed update is an error beside
-// the record that it left.
+// Apply creates or updates a stack from a template. A failed update returns both the resulting record and an
+// error.
 func (l *Stacks) Apply(ctx context.Context, id core.ID, in Input) (stack.Record, error) {
 	q := l.request(id, in)
-	o, err := l.run(ctx, id, func(ctx context.Context, s stack.Session) (stack.Outcome, error) {
-		return l.manager.Update(ctx, s, stack.Update{Request: q, Unmanage: in.Unmanage, Deny: in.Deny, Description: in.Description, Phase: in.Phase})
+	o, err := l.withLock(ctx, id, func(ctx context.Context, s stack.Session) (stack.Outcome, error) {
+		return l.manager.Update(ctx, s,
+			stack.Update{Request: q, Unmanage: in.Unmanage, Deny: in.Deny, Description: in.Description, Phase: in.Phase})
 	})
-	return o.Record, outcome(o, err)
+	return o.Record, outcomeError(o, err)
 }
 
-func outcome(o stack.Outcome, err error) error {
+func outcomeError(o stack.Outcome, err error) error {
 	if err == nil && o.Failure != nil {
 		return o.Failure
 	}
 	return err
 }
 
-// Remove deletes a stack. With action "" it does what the stack says itself.
+// Remove deletes a stack. If in.Unmanage is empty, it uses the stack's own setting.
 func (l *Stacks) Remove(ctx context.Context, id core.ID, in Input) (stack.Record, error) {
 	q := l.request(id, in)
-	o, err := l.run(ctx, id, func(ctx context.Context, s stack.Session) (stack.Outcome, error) {
+	o, err := l.withLock(ctx, id, func(ctx context.Context, s stack.Session) (stack.Outcome, error) {
 		if len(s.Journal()) == 0 && s.Record().State == "" {
-			return stack.Outcome{}, stack.NotFoundError(id, "nothing is recorded of it")
+			return stack.Outcome{}, stack.NotFoundError(id, "no record found")
 		}
 		action := cmp.Or(in.Unmanage, s.Record().Unmanage, stack.Delete)
 		return l.manager.Remove(ctx, s, stack.Removal{Request: q, Unmanage: action, Phase: in.Phase})
 	})
-	return o.Record, outcome(o, err)
+	return o.Record, outcomeError(o, err)
 }
 
-// WhatIf says what an update would do.
+// WhatIf returns the changes that an update would make.
 func (l *Stacks) WhatIf(ctx context.Context, id core.ID, in Input) (changes []stack.Change, err error) {
 	ctx, secrets := redact.With(ctx)
 	q := l.request(id, in)
@@ -199,7 +199,7 @@ func (l *Stacks) WhatIf(ctx context.Context, id core.ID, in Input) (changes []st
 	return changes, secrets.Error(err)
 }
 
-// Show returns a record.
+// Show returns the record of a stack.
 func (l *Stacks) Show(ctx context.Context, id core.ID) (stack.Record, error) {
 	return l.records.Read(ctx, id)
 }

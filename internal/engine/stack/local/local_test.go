@@ -26,7 +26,7 @@ import (
 
 func TestMain(m *testing.M) { clustertest.Main(m) }
 
-// laptop is a machine with nothing but the command line and a kubeconfig.
+// laptop simulates a machine that has only the CLI and a kubeconfig.
 type laptop struct {
 	*testing.T
 	cluster   *clustertest.Cluster
@@ -34,7 +34,7 @@ type laptop struct {
 	namespace string
 	record    []string
 	env       map[string]string
-	said      strings.Builder
+	output    strings.Builder
 }
 
 func newLaptop(t *testing.T) *laptop {
@@ -48,7 +48,7 @@ func newLaptop(t *testing.T) *laptop {
 	return &laptop{T: t, cluster: c, client: client, namespace: c.Namespace(t, "laptop"), env: map[string]string{"HOME": t.TempDir()}}
 }
 
-// radial runs `radial stack …` there, and returns what it says and its exit code.
+// radial runs `radial stack …` and returns its output and exit code.
 func (l *laptop) radial(args ...string) (out string, code int) {
 	l.Helper()
 	var stdout, stderr bytes.Buffer
@@ -57,7 +57,7 @@ func (l *laptop) radial(args ...string) (out string, code int) {
 	code = cli.Run(context.Background(), line, func(name string) string { return l.env[name] }, cli.IOStreams{
 		In: strings.NewReader(""), Out: &stdout, Err: &stderr,
 	})
-	l.said.WriteString(stdout.String() + stderr.String())
+	l.output.WriteString(stdout.String() + stderr.String())
 	return stdout.String() + stderr.String(), code
 }
 
@@ -70,7 +70,7 @@ func (l *laptop) must(args ...string) string {
 	return out
 }
 
-func (l *laptop) fails(want string, args ...string) {
+func (l *laptop) mustFail(want string, args ...string) {
 	l.Helper()
 	out, code := l.radial(args...)
 	if code == 0 || !strings.Contains(out, want) {
@@ -87,7 +87,7 @@ func (l *laptop) file(name, content string) string {
 	return path
 }
 
-// template is one of ConfigMaps in the laptop's namespace, with a scope or none.
+// template writes a template of ConfigMaps and returns its path. The scope is optional.
 func (l *laptop) template(namespace, scope string, names ...string) string {
 	config := `"namespace":"` + namespace + `"`
 	if scope != "" {
@@ -95,14 +95,18 @@ func (l *laptop) template(namespace, scope string, names ...string) string {
 	}
 	var resources []string
 	for _, n := range names {
-		resources = append(resources, fmt.Sprintf(`%q:{"import":"k","type":"core/ConfigMap@v1","properties":{"metadata":{"name":%q},"data":{"a":"b"}}}`, n, n))
+		resources = append(resources,
+			fmt.Sprintf(`%q:{"import":"k","type":"core/ConfigMap@v1","properties":{"metadata":{"name":%q},"data":{"a":"b"}}}`, n, n))
 	}
-	return l.file("t.json", `{"$schema":"https://schema.management.azure.com/schemas/2019-04-01/deploymentTemplate.json#","contentVersion":"1.0.0.0","languageVersion":"2.0",
-	 "parameters":{"config":{"type":"securestring","defaultValue":""}},"imports":{"k":{"provider":"Kubernetes","version":"1.0.0","config":{`+config+`}}},
+	return l.file("t.json",
+		`{"$schema":"https://schema.management.azure.com/schemas/2019-04-01/deploymentTemplate.json#","contentVersion":"1.0.0.0",
+			"languageVersion":"2.0",
+	 "parameters":{"config":{"type":"securestring","defaultValue":""}},"imports":{"k":{"provider":"Kubernetes","version":"1.0.0","config":{`+
+			config+`}}},
 	 "resources":{`+strings.Join(resources, ",")+`}}`)
 }
 
-func there(t *testing.T, client clientset.Interface, namespace string) string {
+func configMaps(t *testing.T, client clientset.Interface, namespace string) string {
 	t.Helper()
 	list, err := client.CoreV1().ConfigMaps(namespace).List(t.Context(), metav1.ListOptions{})
 	if err != nil {
@@ -118,9 +122,7 @@ func there(t *testing.T, client clientset.Interface, namespace string) string {
 	return strings.Join(names, " ")
 }
 
-// The whole life of a stack with no control plane, its record in the
-// cluster or in a file.
-func TestLocal(t *testing.T) {
+func TestLocalStackWorksWithoutControlPlane(t *testing.T) {
 	for name, record := range map[string]func(l *laptop) []string{
 		"record in the cluster": func(l *laptop) []string { return []string{"--record", l.namespace} },
 		"record in a file":      func(l *laptop) []string { return []string{"--record", "file:" + filepath.Join(l.TempDir(), "s.json")} },
@@ -129,58 +131,62 @@ func TestLocal(t *testing.T) {
 			l := newLaptop(t)
 			l.record = record(l)
 			if out := l.must("list"); !strings.Contains(out, "There are no stacks") {
-				t.Errorf("at first: %s", out)
+				t.Errorf("list = %s, want no stacks", out)
 			}
 			out := l.must("apply", "shop", "-f", l.template(l.namespace, "", "a", "b"))
-			if there(t, l.client, l.namespace) != "a b" || !strings.Contains(out, "Action on unmanage: delete") || !strings.Contains(out, "2 resources managed") {
-				t.Fatalf("there %q: %s", there(t, l.client, l.namespace), out)
+			if configMaps(t, l.client, l.namespace) != "a b" || !strings.Contains(out, "Action on unmanage: delete") ||
+				!strings.Contains(out, "2 resources managed") {
+				t.Fatalf("ConfigMaps = %q, want a b and a summary of 2 managed resources: %s", configMaps(t, l.client, l.namespace), out)
 			}
 			out = l.must("what-if", "shop", "-f", l.template(l.namespace, "", "b", "c"))
-			if !strings.Contains(out, "1 create") || !strings.Contains(out, "1 delete") || there(t, l.client, l.namespace) != "a b" {
-				t.Errorf("what-if: %s", out)
+			if !strings.Contains(out, "1 create") || !strings.Contains(out, "1 delete") || configMaps(t, l.client, l.namespace) != "a b" {
+				t.Errorf("what-if = %s, want 1 create, 1 delete and an unchanged cluster", out)
 			}
 			out = l.must("apply", "shop", "-f", l.template(l.namespace, "", "b", "c"), "--deny-settings-mode", "denyDelete")
-			if there(t, l.client, l.namespace) != "b c" || !strings.Contains(out, "- deleted") || !strings.Contains(out, "1 deleted") {
-				t.Errorf("there %q: %s", there(t, l.client, l.namespace), out)
+			if configMaps(t, l.client, l.namespace) != "b c" || !strings.Contains(out, "- deleted") || !strings.Contains(out, "1 deleted") {
+				t.Errorf("ConfigMaps = %q, want b c and 1 reported as deleted: %s", configMaps(t, l.client, l.namespace), out)
 			}
 			var w arm.Stack
-			if err := json.Unmarshal([]byte(strings.TrimSpace(l.must("show", "shop", "-o", "json"))), &w); err != nil || len(w.Properties.Resources) != 2 || w.Properties.Resources[0].DenyStatus != "denyDelete" {
-				t.Errorf("show: %+v, %v", w, err)
+			err := json.Unmarshal([]byte(strings.TrimSpace(l.must("show", "shop", "-o", "json"))), &w)
+			if err != nil || len(w.Properties.Resources) != 2 || w.Properties.Resources[0].DenyStatus != "denyDelete" {
+				t.Errorf("show = %+v, %v, want two resources with denyDelete", w, err)
 			}
 			if out = l.must("list"); !strings.Contains(out, "shop") || !strings.Contains(out, "succeeded") {
-				t.Errorf("list: %s", out)
+				t.Errorf("list = %s, want shop as succeeded", out)
 			}
-			l.fails("--yes is required", "delete", "shop")
-			l.fails("does not exist", "show", "none")
+			l.mustFail("--yes is required", "delete", "shop")
+			l.mustFail("does not exist", "show", "none")
 			out = l.must("apply", "shop", "-f", l.template(l.namespace, "", "b"), "--action-on-unmanage", "detach")
-			if there(t, l.client, l.namespace) != "b c" || !strings.Contains(out, "> detached") || !strings.Contains(out, "Action on unmanage: detach") {
-				t.Errorf("there %q: %s", there(t, l.client, l.namespace), out)
+			if configMaps(t, l.client, l.namespace) != "b c" || !strings.Contains(out, "> detached") ||
+				!strings.Contains(out, "Action on unmanage: detach") {
+				t.Errorf("ConfigMaps = %q, want b c with c reported as detached: %s", configMaps(t, l.client, l.namespace), out)
 			}
-			// The stack says itself what becomes of its resources.
+			// Without a flag, delete uses the stack's own action.
 			l.must("apply", "shop", "-f", l.template(l.namespace, "", "b"))
-			if out = l.must("delete", "shop", "--yes"); there(t, l.client, l.namespace) != "c" || !strings.Contains(out, "with 1 resource") {
-				t.Errorf("there %q: %s", there(t, l.client, l.namespace), out)
+			if out = l.must("delete", "shop", "--yes"); configMaps(t, l.client, l.namespace) != "c" || !strings.Contains(out, "with 1 resource") {
+				t.Errorf("ConfigMaps = %q, want c and 1 reported as deleted: %s", configMaps(t, l.client, l.namespace), out)
 			}
 			if out = l.must("list"); !strings.Contains(out, "There are no stacks") {
-				t.Errorf("at the end: %s", out)
+				t.Errorf("list after delete = %s, want no stacks", out)
 			}
 			if out = l.must("delete", "shop", "--yes"); !strings.Contains(out, "nothing to delete") {
-				t.Errorf("once more: %s", out)
+				t.Errorf("second delete = %s, want a note that the stack does not exist", out)
 			}
 		})
 	}
 }
 
-func TestLocal_locked(t *testing.T) {
+func TestApplyFailsWhileStackIsLocked(t *testing.T) {
 	l := newLaptop(t)
 	l.record = []string{"--record", l.namespace}
-	other, err := clusterrecords.New(clusterrecords.Options{Client: l.client, Namespace: l.namespace, Holder: "Ann's laptop"}).Open(t.Context(), local.ID("default", "shop"))
+	other, err := clusterrecords.New(clusterrecords.Options{Client: l.client, Namespace: l.namespace, Holder: "Ann's laptop"}).
+		Open(t.Context(), local.ID("default", "shop"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	l.fails("Ann's laptop", "apply", "shop", "-f", l.template(l.namespace, "", "a"))
-	if there(t, l.client, l.namespace) != "" {
-		t.Errorf("there is %q", there(t, l.client, l.namespace))
+	l.mustFail("Ann's laptop", "apply", "shop", "-f", l.template(l.namespace, "", "a"))
+	if configMaps(t, l.client, l.namespace) != "" {
+		t.Errorf("ConfigMaps = %q, want none", configMaps(t, l.client, l.namespace))
 	}
 	if err := other.Close(); err != nil {
 		t.Fatal(err)
@@ -188,40 +194,41 @@ func TestLocal_locked(t *testing.T) {
 	l.must("apply", "shop", "-f", l.template(l.namespace, "", "a"))
 }
 
-// A second cluster by its kubeConfig: a parameter while the template names it, a
-// variable of the environment when it does not any more. Neither is kept.
-func TestLocal_userOwned(t *testing.T) {
+// The kubeConfig comes from a parameter while the template names the cluster, and from an environment variable
+// afterwards.
+func TestLocalStackNeverStoresKubeConfig(t *testing.T) {
 	l := newLaptop(t)
 	l.record = []string{"--record", l.namespace}
-	far := clustertest.Second(t)
-	client, err := clientset.NewForConfig(far.Config)
+	remote := clustertest.Second(t)
+	client, err := clientset.NewForConfig(remote.Config)
 	if err != nil {
 		t.Fatal(err)
 	}
-	namespace := far.Namespace(t, "laptop")
-	config := string(armtest.Kubeconfig(t, far.Config))
+	namespace := remote.Namespace(t, "laptop")
+	config := string(armtest.Kubeconfig(t, remote.Config))
 	wrong := string(armtest.Kubeconfig(t, l.cluster.Config))
-	const mine = `{"type":"UserOwned","kubeConfig":"[parameters('config')]"}`
-	l.must("apply", "shop", "-f", l.template(namespace, mine, "a", "b"), "-p", "config=@"+l.file("kc", config))
-	if got := there(t, client, namespace); got != "a b" {
-		t.Fatalf("there %q", got)
+	const own = `{"type":"UserOwned","kubeConfig":"[parameters('config')]"}`
+	l.must("apply", "shop", "-f", l.template(namespace, own, "a", "b"), "-p", "config=@"+l.file("kc", config))
+	if got := configMaps(t, client, namespace); got != "a b" {
+		t.Fatalf("remote ConfigMaps = %q, want a b", got)
 	}
 	here := l.template(l.namespace, "", "here")
-	l.fails("kept nowhere", "apply", "shop", "-f", here)
+	l.mustFail("kept nowhere", "apply", "shop", "-f", here)
 	l.env["WRONG"], l.env["RIGHT"] = wrong, config
-	l.fails("another cluster", "apply", "shop", "-f", here, "--credentials-env", "WRONG")
-	l.fails("RIGHTLY is not set", "apply", "shop", "-f", here, "--credentials-env", "RIGHTLY")
-	if got := there(t, client, namespace); got != "a b" {
-		t.Fatalf("there %q", got)
+	l.mustFail("another cluster", "apply", "shop", "-f", here, "--credentials-env", "WRONG")
+	l.mustFail("RIGHTLY is not set", "apply", "shop", "-f", here, "--credentials-env", "RIGHTLY")
+	if got := configMaps(t, client, namespace); got != "a b" {
+		t.Fatalf("remote ConfigMaps = %q, want a b", got)
 	}
 	l.must("apply", "shop", "-f", here, "--credentials-env", "RIGHT")
-	if there(t, client, namespace) != "" || there(t, l.client, l.namespace) != "here" {
-		t.Errorf("there %q, here %q", there(t, client, namespace), there(t, l.client, l.namespace))
+	if configMaps(t, client, namespace) != "" || configMaps(t, l.client, l.namespace) != "here" {
+		t.Errorf("got remote ConfigMaps %q and local %q, want none and here", configMaps(t, client, namespace),
+			configMaps(t, l.client, l.namespace))
 	}
-	// The record, unpacked, and all that was said.
+	// Search the decompressed record and all output for tokens.
 	secrets, err := l.client.CoreV1().Secrets(l.namespace).List(t.Context(), metav1.ListOptions{LabelSelector: "radapp.io/stack-record"})
 	if err != nil || len(secrets.Items) != 1 {
-		t.Fatalf("%d records, %v", len(secrets.Items), err)
+		t.Fatalf("got %d records and error %v, want 1", len(secrets.Items), err)
 	}
 	z, err := gzip.NewReader(bytes.NewReader(secrets.Items[0].Data["stack"]))
 	if err != nil {
@@ -229,31 +236,29 @@ func TestLocal_userOwned(t *testing.T) {
 	}
 	record, err := io.ReadAll(z)
 	if err != nil || !bytes.Contains(record, []byte(`"here"`)) {
-		t.Fatalf("the record: %v", err)
+		t.Fatalf("the record lacks the resource named here (error: %v)", err)
 	}
 	for line := range strings.SplitSeq(config+"\n"+wrong, "\n") {
 		_, token, ok := strings.Cut(line, "token: ")
-		if token = strings.TrimSpace(token); ok && (bytes.Contains(record, []byte(token)) || strings.Contains(l.said.String(), token)) {
-			t.Error("a token is in the record, or was said")
+		if token = strings.TrimSpace(token); ok && (bytes.Contains(record, []byte(token)) || strings.Contains(l.output.String(), token)) {
+			t.Error("the record or the output contains a token")
 		}
 	}
 }
 
-// An update that fails names the resource and the cause, deletes nothing, and the
-// next one succeeds.
-func TestLocal_failed(t *testing.T) {
+func TestFailedApplyDeletesNothing(t *testing.T) {
 	l := newLaptop(t)
 	l.record = []string{"--record", l.namespace}
 	l.must("apply", "shop", "-f", l.template(l.namespace, "", "a"))
-	l.fails("Not-A-Name", "apply", "shop", "-f", l.template(l.namespace, "", "b", "Not-A-Name"))
-	if got := there(t, l.client, l.namespace); !strings.Contains(got, "a") {
-		t.Fatalf("there %q", got)
+	l.mustFail("Not-A-Name", "apply", "shop", "-f", l.template(l.namespace, "", "b", "Not-A-Name"))
+	if got := configMaps(t, l.client, l.namespace); !strings.Contains(got, "a") {
+		t.Fatalf("ConfigMaps = %q, want a to remain", got)
 	}
 	if out := l.must("list"); !strings.Contains(out, "failed") {
-		t.Errorf("S-54: %s", out)
+		t.Errorf("list = %s, want a failed stack", out)
 	}
 	l.must("apply", "shop", "-f", l.template(l.namespace, "", "b"))
-	if got := there(t, l.client, l.namespace); got != "b" {
-		t.Errorf("there %q", got)
+	if got := configMaps(t, l.client, l.namespace); got != "b" {
+		t.Errorf("ConfigMaps = %q, want b", got)
 	}
 }

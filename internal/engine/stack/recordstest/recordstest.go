@@ -1,4 +1,4 @@
-// Package recordstest is what every form of [stack.Records] has to do.
+// Package recordstest is the conformance suite for implementations of [stack.Records].
 package recordstest
 
 import (
@@ -12,17 +12,17 @@ import (
 	"github.com/radial-project/radial/internal/engine/stack"
 )
 
-// Run tests records; open makes another process's view of the same ones.
-func Run(t *testing.T, open func(t *testing.T) (here, there stack.Records)) {
-	for name, test := range map[string]func(t *testing.T, here, there stack.Records){
-		"what is kept is read, by this process and by others": testPersistence,
-		"one update at a time, and the holder is named":       testLock,
-		"a stack that is removed is gone":                     testRemoval,
-		"a stack that was only opened leaves nothing":         testUnusedSession,
+// Run runs the suite. The open function returns two views of the same empty store, as two processes would have.
+func Run(t *testing.T, open func(t *testing.T) (first, second stack.Records)) {
+	for name, test := range map[string]func(t *testing.T, first, second stack.Records){
+		"saved records are visible to other processes":                testPersistence,
+		"a locked stack rejects a second update and names the holder": testLock,
+		"a removed stack is not found or listed":                      testRemoval,
+		"an unused session leaves no record":                          testUnusedSession,
 	} {
 		t.Run(name, func(t *testing.T) {
-			here, there := open(t)
-			test(t, here, there)
+			first, second := open(t)
+			test(t, first, second)
 		})
 	}
 }
@@ -36,7 +36,7 @@ func row(name, text string) core.Output {
 	}
 }
 
-func begin(t *testing.T, r stack.Records, id core.ID) stack.Session {
+func mustOpen(t *testing.T, r stack.Records, id core.ID) stack.Session {
 	t.Helper()
 	s, err := r.Open(t.Context(), id)
 	if err != nil {
@@ -52,13 +52,13 @@ func must(t *testing.T, err error) {
 	}
 }
 
-func testPersistence(t *testing.T, here, there stack.Records) {
-	if _, err := here.Read(t.Context(), id); !core.IsCode(err, core.CodeNotFound) || !strings.Contains(err.Error(), "Shop.1") {
-		t.Fatalf("no record: %v", err)
+func testPersistence(t *testing.T, first, second stack.Records) {
+	if _, err := first.Read(t.Context(), id); !core.IsCode(err, core.CodeNotFound) || !strings.Contains(err.Error(), "Shop.1") {
+		t.Fatalf("Read of a missing stack = %v, want NotFound with its name", err)
 	}
-	s := begin(t, here, id)
+	s := mustOpen(t, first, id)
 	if got := s.Record(); !got.ID.Equal(id) || got.State != "" || len(s.Journal()) != 0 {
-		t.Fatalf("a new stack: %+v", got)
+		t.Fatalf("record of a new stack = %+v, want only an id and an empty journal", got)
 	}
 	must(t, s.Note(t.Context(), []core.Output{row("a", `{"run":"1"}`), row("b", `{"run":"1"}`)}, nil))
 	must(t, s.Note(t.Context(), []core.Output{row("b", `{"run":"2"}`), row("c", `{"run":"2"}`)}, []core.ID{row("a", "").ID}))
@@ -70,64 +70,64 @@ func testPersistence(t *testing.T, here, there stack.Records) {
 		Status: stack.StatusManaged,
 	}}}
 	must(t, s.Save(t.Context(), want))
-	got, err := there.Read(t.Context(), id)
+	got, err := second.Read(t.Context(), id)
 	must(t, err)
 	if !reflect.DeepEqual(got, want) {
 		t.Fatalf("got %+v, want %+v", got, want)
 	}
 	must(t, s.Close())
-	s = begin(t, there, id)
+	s = mustOpen(t, second, id)
 	journal := s.Journal()
 	if len(journal) != 2 || journal[0].LocalID != "b" || !strings.Contains(string(journal[0].Handle), "2") ||
 		journal[1].LocalID != "c" || !reflect.DeepEqual(s.Record(), want) {
-		t.Fatalf("journal %+v, record %+v", journal, s.Record())
+		t.Fatalf("got journal %+v and record %+v, want entries b and c of run 2 and the saved record", journal, s.Record())
 	}
 	must(t, s.Close())
 }
 
-func testLock(t *testing.T, here, there stack.Records) {
-	s := begin(t, here, id)
-	if _, err := there.Open(t.Context(), id); !core.IsCode(err, core.CodeConflict) || !strings.Contains(err.Error(), "process ") ||
+func testLock(t *testing.T, first, second stack.Records) {
+	s := mustOpen(t, first, id)
+	if _, err := second.Open(t.Context(), id); !core.IsCode(err, core.CodeConflict) || !strings.Contains(err.Error(), "process ") ||
 		!strings.Contains(err.Error(), "Shop.1") {
-		t.Fatalf("a second update: %v", err)
+		t.Fatalf("second Open = %v, want a Conflict that names the holder and the stack", err)
 	}
 	must(t, s.Save(t.Context(), stack.Record{ID: id, State: stack.StateDeploying}))
-	if _, err := there.Open(t.Context(), id); !core.IsCode(err, core.CodeConflict) {
-		t.Fatalf("a second update after a write: %v", err)
+	if _, err := second.Open(t.Context(), id); !core.IsCode(err, core.CodeConflict) {
+		t.Fatalf("second Open after Save = %v, want Conflict", err)
 	}
 	must(t, s.Close())
-	s = begin(t, there, id)
+	s = mustOpen(t, second, id)
 	if s.Record().State != stack.StateDeploying {
-		t.Fatalf("record: %+v", s.Record())
+		t.Fatalf("record = %+v, want state deploying", s.Record())
 	}
 	must(t, s.Close())
 }
 
-func testRemoval(t *testing.T, here, there stack.Records) {
+func testRemoval(t *testing.T, first, second stack.Records) {
 	for _, id := range []core.ID{id, other} {
-		s := begin(t, here, id)
+		s := mustOpen(t, first, id)
 		must(t, s.Save(t.Context(), stack.Record{ID: id, State: stack.StateSucceeded}))
 		must(t, s.Close())
 	}
-	list, err := there.List(t.Context())
+	list, err := second.List(t.Context())
 	must(t, err)
 	if len(list) != 2 || list[0].ID.Name() != "shop-1" || list[1].ID.Name() != "Shop.1" {
-		t.Fatalf("list: %+v", list)
+		t.Fatalf("List = %+v, want shop-1 and Shop.1", list)
 	}
-	s := begin(t, there, id)
+	s := mustOpen(t, second, id)
 	must(t, s.Remove(t.Context()))
 	must(t, s.Close())
-	if _, err := here.Read(t.Context(), id); !core.IsCode(err, core.CodeNotFound) {
-		t.Fatalf("after its removal: %v", err)
+	if _, err := first.Read(t.Context(), id); !core.IsCode(err, core.CodeNotFound) {
+		t.Fatalf("Read after Remove = %v, want NotFound", err)
 	}
-	if list, err = here.List(t.Context()); err != nil || len(list) != 1 || !list[0].ID.Equal(other) {
-		t.Fatalf("list: %+v, %v", list, err)
+	if list, err = first.List(t.Context()); err != nil || len(list) != 1 || !list[0].ID.Equal(other) {
+		t.Fatalf("List = %+v, %v, want only shop-1", list, err)
 	}
 }
 
-func testUnusedSession(t *testing.T, here, _ stack.Records) {
-	must(t, begin(t, here, id).Close())
-	if list, err := here.List(t.Context()); err != nil || len(list) != 0 {
-		t.Fatalf("list: %+v, %v", list, err)
+func testUnusedSession(t *testing.T, first, _ stack.Records) {
+	must(t, mustOpen(t, first, id).Close())
+	if list, err := first.List(t.Context()); err != nil || len(list) != 0 {
+		t.Fatalf("List = %+v, %v, want no records", list, err)
 	}
 }

@@ -7,17 +7,16 @@ import (
 	"github.com/radial-project/radial/internal/engine/template"
 )
 
-// subresources are what of the managed objects of a cluster others could change or
-// delete by a way of its own, which carries no label that a policy could select by.
+// subresources lists the managed objects that can be changed or deleted through a subresource. Such requests
+// have no label that a policy could select.
 type subresources struct {
-	// scaled are the uids of what may have a scale: a Scale has the uid of the
-	// object that it is of.
+	// scaled has the uids of objects that may have a scale subresource. A Scale has the uid of its parent.
 	scaled []string
-	// pods are those that could be evicted, as <namespace>/<name>.
+	// pods has the Pods that could be evicted, as <namespace>/<name>.
 	pods []string
 }
 
-// add notes what settings deny of an object's subresources.
+// add records an object if the settings deny access to one of its subresources.
 func (s *subresources) add(m Managed, d DenySettings) {
 	group, kind, _ := strings.Cut(m.Type, "/")
 	if d.Mode == DenyWriteAndDelete && mayScale(group, kind) && m.Identity != nil && m.Identity.UID != "" && !d.allows(group, kind, "write") {
@@ -48,24 +47,24 @@ func objectName(m Managed) (namespace, name string) {
 
 func isCore(group string) bool { return group == "" || strings.EqualFold(group, "core") }
 
-// mayScale reports whether a kind may have a scale. Of Kubernetes' own only some
-// have one; of others nothing is known.
+// mayScale reports whether a kind may have a scale subresource. Only some built-in kinds have one, but any
+// custom kind might.
 func mayScale(group, kind string) bool {
 	switch {
 	case isCore(group):
 		return strings.EqualFold(kind, "ReplicationController")
-	case !strings.Contains(group, "."): // apps; batch and policy have none
+	case !strings.Contains(group, "."): // Other built-in groups, such as batch and policy, have none.
 		return strings.EqualFold(group, "apps")
 	}
 	return !strings.HasSuffix(strings.ToLower(group), ".k8s.io")
 }
 
-// allows reports whether everybody may do something to objects of a kind.
+// allows reports whether excludedActions allows an operation on objects of a kind.
 func (d DenySettings) allows(group, kind, operation string) bool {
 	for _, a := range d.Actions {
 		e, err := parseAction(a)
 		if err != nil {
-			continue // refused before
+			continue // Check rejects invalid actions.
 		}
 		if (e.operation == "*" || e.operation == operation) && (e.kind == "*" || strings.EqualFold(e.kind, kind)) &&
 			(e.group == "*" || strings.EqualFold(e.group, group) || isCore(e.group) && isCore(group)) {
@@ -88,8 +87,8 @@ func (s subresources) subresourceRules() []rule {
 	return rules
 }
 
-// subresourceOf is the condition that a request is about one of a managed object.
-func (s subresources) subresourceOf() string {
+// subresourceCEL returns a condition that matches requests for a subresource of a managed object.
+func (s subresources) subresourceCEL() string {
 	return `request.subResource == "eviction" ? request.namespace + "/" + request.name in ` + quote(append([]string{}, s.pods...)) +
 		` : has(oldObject.metadata.uid) && oldObject.metadata.uid in ` + quote(append([]string{}, s.scaled...))
 }

@@ -13,7 +13,7 @@ import (
 // any other failure, such as a timeout, the object may exist.
 func neverCreated(journal []core.Output) map[int]bool {
 	absent := map[int]bool{}
-	if len(made(journal)) == len(journal) {
+	if len(createdEntries(journal)) == len(journal) {
 		return absent
 	}
 	handles := make([]deploy.Handle, len(journal))
