@@ -13,37 +13,39 @@ import (
 	"github.com/radial-project/radial/internal/engine/template"
 )
 
-// As is on whose behalf, and for which operation, something is read and made.
-type As struct {
-	// Caller is nil where nobody was asked who they are.
+// Actor describes on whose behalf, and for which operation, resources are read and written.
+type Actor struct {
+	// Caller is nil in developer mode.
 	Caller *auth.Identity
-	// Operation is the one that writes become children of, "" for a look only.
+	// Operation is the parent operation of all writes. It is empty in a dry run.
 	Operation string
-	// Group is where the deployment or stack stands.
+	// Group is the resource group of the deployment or stack.
 	Group core.ID
-	// Stack is the stack that works, zero for a deployment.
+	// Stack is the id of the running stack. It is zero for a deployment.
 	Stack core.ID
-	// Scope is the group of control-plane resources that are made by the import
-	// Radius; zero is Group.
+	// Scope is the group in which the Radius import creates resources. It defaults to Group.
 	Scope      core.ID
 	SystemData core.SystemData
 }
 
-// Resources are the control plane's own as the caller may read and write them.
-func (s *Service) Resources(as As) extension.ResourceAPI {
+// Resources returns an API for control-plane resources that enforces the caller's permissions.
+func (s *Service) Resources(actor Actor) extension.ResourceAPI {
 	verbs := map[resource.Access]auth.Verb{
-		resource.AccessRead: auth.Read, resource.AccessSecrets: auth.Secrets, resource.AccessWrite: auth.Write, resource.AccessDelete: auth.Delete,
+		resource.AccessRead: auth.Read, resource.AccessSecrets: auth.Secrets, resource.AccessWrite: auth.Write,
+		resource.AccessDelete: auth.Delete,
 	}
-	c := &claimed{s: s, stack: as.Stack}
+	c := &claimingAPI{s: s, stack: actor.Stack}
 	c.ResourceAPI = s.o.Provider.API(resource.APIOptions{
-		Operation: as.Operation, SystemData: as.SystemData, Ended: s.o.Feed.Operation, Special: s.special, Authorship: s.authorship(as),
+		Operation: actor.Operation, SystemData: actor.SystemData, Ended: s.o.Feed.Operation, Special: s.readDeployment,
+		Authorship: s.authorship(actor),
 		Allow: func(ctx context.Context, a resource.Access, id core.ID, properties map[string]any) error {
 			if (IsDeployment(id) || IsStack(id)) && (a == resource.AccessWrite || a == resource.AccessDelete) {
-				return core.Errorf(core.CodeBadRequest, "%s is a deployment or a stack: it is written and deleted by its own routes, and nested deployments run with the one that holds them", id).WithTarget(id.String())
+				return core.Errorf(core.CodeBadRequest, "%s is a deployment or a stack and cannot be written or deleted as an ordinary "+
+					"resource: use its own routes or a nested deployment", id).WithTarget(id.String())
 			}
-			err := s.allow(ctx, as, auth.Act{Verb: verbs[a], ID: id, Properties: properties, Operation: as.Operation})
+			err := s.allow(ctx, actor, auth.Act{Verb: verbs[a], ID: id, Properties: properties, Operation: actor.Operation})
 			if err == nil && a == resource.AccessWrite {
-				err = c.free(ctx, id)
+				err = c.checkOwner(ctx, id)
 			}
 			return err
 		},
@@ -52,47 +54,50 @@ func (s *Service) Resources(as As) extension.ResourceAPI {
 }
 
 // authorship records the writes of a deployment as its caller's.
-func (s *Service) authorship(as As) resource.AuthorshipFunc {
+func (s *Service) authorship(actor Actor) resource.AuthorshipFunc {
 	if s.o.Confine == nil {
 		return nil
 	}
 	return func(ctx context.Context, c resource.Change) (resource.Authorship, error) {
-		return s.o.Confine.RecordAs(ctx, as.Caller, c)
+		return s.o.Confine.RecordAs(ctx, actor.Caller, c)
 	}
 }
 
-// Resolver finds targets as the caller may use them: what is made with credentials
-// of the server, or with those that it finds, takes the right to govern where the
-// caller works, as registering a recipe does, or what the scope names. Whoever
-// brings their own credentials (UserOwned) needs no such right. In a cluster, the
-// caller is also confined to the namespaces that have been granted.
-func (s *Service) Resolver(as As) extension.Resolver { return guarded{s, as, s.o.Confine} }
+// Resolver returns a resolver that enforces the caller's permissions. Using credentials that the server has or
+// obtains requires permission to govern the caller's group, as registering a recipe does, or the resource that
+// the scope names. In a cluster, the caller is also confined to the granted namespaces. Callers who supply
+// their own credentials (UserOwned) need no such permission.
+func (s *Service) Resolver(actor Actor) extension.Resolver {
+	return authorizingResolver{s, actor, s.o.Confine}
+}
 
 // policyResolver is [Service.Resolver] without confinement. It is only for the
 // admission policies of deny settings, whose templates the server writes itself.
-func (s *Service) policyResolver(as As) extension.Resolver { return guarded{s, as, nil} }
+func (s *Service) policyResolver(actor Actor) extension.Resolver {
+	return authorizingResolver{s, actor, nil}
+}
 
-type guarded struct {
+type authorizingResolver struct {
 	s       *Service
-	as      As
+	actor   Actor
 	confine *confine.Policy
 }
 
 // Resolve implements [extension.Resolver].
-func (g guarded) Resolve(
+func (g authorizingResolver) Resolve(
 	ctx context.Context, cache *extension.RunCache, scope extension.Scope, secrets extension.Secrets,
 ) (extension.Target, error) {
 	if extension.IsControlPlane(scope) {
-		at := g.as.Scope
+		at := g.actor.Scope
 		if at.IsZero() {
-			at = g.as.Group
+			at = g.actor.Group
 		}
-		return extension.ControlPlane{API: g.s.Resources(g.as), Group: at}, nil
+		return extension.ControlPlane{API: g.s.Resources(g.actor), Group: at}, nil
 	}
 	if g.s.o.Resolver == nil {
-		return nil, core.Errorf(core.CodeTarget, "this server has no extensions: resources of %s cannot be made", scope.Extension)
+		return nil, core.Errorf(core.CodeTarget, "cannot deploy %s resources: this server has no extensions", scope.Extension)
 	}
-	at := g.as.Group
+	at := g.actor.Group
 	switch {
 	case strings.EqualFold(scope.Type, template.ScopeUserOwned):
 		return g.s.o.Resolver.Resolve(ctx, cache, scope, secrets)
@@ -103,31 +108,33 @@ func (g guarded) Resolve(
 		}
 		at = id
 	}
-	if err := g.s.allow(ctx, g.as, auth.Act{Verb: auth.Govern, ID: at, Operation: g.as.Operation}); err != nil {
-		return nil, core.Errorf(core.CodeOf(err), "resources of %s would be made with the server's own credentials: %w", scope.Extension, err).WithTarget(at.String())
+	if err := g.s.allow(ctx, g.actor, auth.Act{Verb: auth.Govern, ID: at, Operation: g.actor.Operation}); err != nil {
+		return nil, core.Errorf(core.CodeOf(err), "deploying %s resources would use the server's own credentials: %w", scope.Extension, err).
+			WithTarget(at.String())
 	}
 	if g.confine == nil {
 		return g.s.o.Resolver.Resolve(ctx, cache, scope, secrets)
 	}
-	guard, err := g.confine.ForCaller(ctx, *g.as.Caller, at)
+	guard, err := g.confine.ForCaller(ctx, *g.actor.Caller, at)
 	if err != nil {
 		return nil, err
 	}
 	return extension.WithGuard(g.s.o.Resolver, guard).Resolve(ctx, cache, scope, secrets)
 }
 
-func (s *Service) allow(ctx context.Context, as As, act auth.Act) error {
+func (s *Service) allow(ctx context.Context, actor Actor, act auth.Act) error {
 	if s.o.Authorize == nil {
 		return nil
 	}
-	if as.Caller == nil {
-		return core.Errorf(core.CodeForbidden, "the operation was begun in developer mode, by nobody: repeat the request").WithTarget(act.ID.String())
+	if actor.Caller == nil {
+		return core.Errorf(core.CodeForbidden, "the operation was started in developer mode and has no caller: repeat the request").
+			WithTarget(act.ID.String())
 	}
-	return s.o.Authorize(ctx, *as.Caller, act)
+	return s.o.Authorize(ctx, *actor.Caller, act)
 }
 
-// special answers for deployments that a template reads.
-func (s *Service) special(ctx context.Context, id core.ID, _, action string, _ map[string]any) (any, bool, error) {
+// readDeployment serves a template's reads of other deployments. It reports false for other resource types.
+func (s *Service) readDeployment(ctx context.Context, id core.ID, _, action string, _ map[string]any) (any, bool, error) {
 	if !IsDeployment(id) {
 		return nil, false, nil
 	}
@@ -137,7 +144,7 @@ func (s *Service) special(ctx context.Context, id core.ID, _, action string, _ m
 	}
 	switch {
 	case action == "":
-		out, err := s.show(ctx, r)
+		out, err := s.deploymentResponse(ctx, r)
 		if err != nil {
 			return nil, true, err
 		}
@@ -147,7 +154,8 @@ func (s *Service) special(ctx context.Context, id core.ID, _, action string, _ m
 		out, err := s.secureOutputs(r)
 		return out, true, err
 	}
-	return nil, true, core.Errorf(core.CodeNotFound, "%s has no action %q: it knows %s", id, action, actionSecureOutputs).WithTarget(id.String())
+	return nil, true, core.Errorf(core.CodeNotFound, "%s has no action %q: only %s is supported", id, action, actionSecureOutputs).
+		WithTarget(id.String())
 }
 
 func caller(ctx context.Context) *auth.Identity {
@@ -157,7 +165,10 @@ func caller(ctx context.Context) *auth.Identity {
 	return nil
 }
 
-// by is the system data of writes for whoever changed a deployment last.
-func by(d core.SystemData) core.SystemData {
-	return core.SystemData{CreatedBy: d.LastModifiedBy, CreatedByType: d.LastModifiedByType, LastModifiedBy: d.LastModifiedBy, LastModifiedByType: d.LastModifiedByType}
+// byLastModifier returns system data that attributes a write to the last modifier of a deployment.
+func byLastModifier(d core.SystemData) core.SystemData {
+	return core.SystemData{
+		CreatedBy: d.LastModifiedBy, CreatedByType: d.LastModifiedByType, LastModifiedBy: d.LastModifiedBy,
+		LastModifiedByType: d.LastModifiedByType,
+	}
 }

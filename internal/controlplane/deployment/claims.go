@@ -9,9 +9,9 @@ import (
 	"github.com/radial-project/radial/internal/engine/extension"
 )
 
-// mayBegin decides whether a nested deployment may begin: its history is written
-// into a group, which takes the right to deploy there, and over none that runs.
-func (s *Service) mayBegin(as As) func(ctx context.Context, id core.ID) error {
+// nestedStartCheck returns a function that checks whether a nested deployment may start. The caller must be
+// allowed to deploy to the group that stores its history, and no deployment of that name may be running.
+func (s *Service) nestedStartCheck(actor Actor) func(ctx context.Context, id core.ID) error {
 	return func(ctx context.Context, id core.ID) error {
 		if !IsDeployment(id) {
 			return nil
@@ -19,7 +19,7 @@ func (s *Service) mayBegin(as As) func(ctx context.Context, id core.ID) error {
 		if err := checkName(id); err != nil {
 			return err
 		}
-		if err := s.allow(ctx, as, auth.Act{Verb: auth.Write, ID: id, Operation: as.Operation}); err != nil {
+		if err := s.allow(ctx, actor, auth.Act{Verb: auth.Write, ID: id, Operation: actor.Operation}); err != nil {
 			return err
 		}
 		if _, _, err := s.o.Store.Get(ctx, id.Scope()); err != nil {
@@ -32,48 +32,50 @@ func (s *Service) mayBegin(as As) func(ctx context.Context, id core.ID) error {
 		case err != nil:
 			return err
 		case live != nil:
-			return active(id, live.ID)
+			return activeError(id, live.ID)
 		}
-		f, err := readFacts(stored)
-		if err != nil || f.Root == "" || f.Operation == as.Operation || stored.State.Terminal() {
+		f, err := readSpec(stored)
+		if err != nil || f.Root == "" || f.Operation == actor.Operation || stored.State.Terminal() {
 			return err
 		}
-		state, err := s.rootState(ctx, stored, f) // a nested one of another that runs
+		state, err := s.rootState(ctx, stored, f) // The row is nested in another deployment, which may still be running.
 		if err == nil && !state.Terminal() {
-			return active(id, f.Operation)
+			return activeError(id, f.Operation)
 		}
 		return err
 	}
 }
 
-// claimed are the control plane's resources, of which each is managed by one: what
-// a recipe made for another resource is nobody else's to write, and what one stack
-// manages no other takes over or deletes. A stack claims what it is about to make
-// with the row of its journal ([held.Note]), so that of two that come at the same
-// moment one has the claim.
-type claimed struct {
+// claimingAPI ensures that each control-plane resource has one manager. A deployment cannot write a resource
+// that a recipe created, and a stack cannot adopt or delete a resource of another stack. A stack claims a
+// resource in its journal before creating it ([stackSession.Note]), so only one of two concurrent stacks gets
+// the claim.
+type claimingAPI struct {
 	extension.ResourceAPI
 	s     *Service
 	stack core.ID
 }
 
-// Put implements [extension.ResourceAPI]. A stack writes what it has the claim to.
-func (c *claimed) Put(ctx context.Context, id core.ID, apiVersion string, body map[string]any, patch bool) (map[string]any, string, error) {
+// Put implements [extension.ResourceAPI]. A stack may write only the resources that it has claimed.
+func (c *claimingAPI) Put(
+	ctx context.Context, id core.ID, apiVersion string, body map[string]any, patch bool,
+) (map[string]any, string, error) {
 	if !c.stack.IsZero() {
 		claimant, err := c.s.o.Store.Claimant(ctx, id)
 		if err != nil {
 			return nil, "", err
 		}
 		if claimant.IsZero() {
-			return nil, "", core.Errorf(core.CodeConflict, "%s was another stack's when this one planned it, and is nobody's now: apply the stack again", id).WithTarget(id.String())
+			return nil, "", core.Errorf(core.CodeConflict, "%s belonged to another stack when this update was planned and is now "+
+				"unmanaged: apply the stack again", id).WithTarget(id.String())
 		}
 	}
-	return c.ResourceAPI.Put(ctx, id, apiVersion, body, patch) // which refuses what is another's
+	return c.ResourceAPI.Put(ctx, id, apiVersion, body, patch) // This calls checkOwner.
 }
 
-// Delete implements [extension.ResourceAPI]. What another stack manages by now
-// counts as deleted: it is the other's.
-func (c *claimed) Delete(ctx context.Context, id core.ID, apiVersion string) (string, error) {
+// Delete implements [extension.ResourceAPI]. A resource that another stack now manages is left alone and counts
+// as deleted.
+func (c *claimingAPI) Delete(ctx context.Context, id core.ID, apiVersion string) (string, error) {
 	if !c.stack.IsZero() {
 		claimant, err := c.s.o.Store.Claimant(ctx, id)
 		if err != nil || !claimant.IsZero() && !claimant.Equal(c.stack) {
@@ -83,24 +85,25 @@ func (c *claimed) Delete(ctx context.Context, id core.ID, apiVersion string) (st
 	return c.ResourceAPI.Delete(ctx, id, apiVersion)
 }
 
-// free refuses the write of what is another's.
-func (c *claimed) free(ctx context.Context, id core.ID) error {
+// checkOwner rejects a write to a resource that belongs to a recipe or to another stack.
+func (c *claimingAPI) checkOwner(ctx context.Context, id core.ID) error {
 	stored, _, err := c.s.o.Store.Get(ctx, id)
 	if err != nil && !core.IsCode(err, core.CodeNotFound) {
 		return err
 	}
-	mark := stored.Tags[resource.OwnerTag]
-	if mark == "" && !c.stack.IsZero() { // what a plain deployment changes stays the stack's
+	owner := stored.Tags[resource.OwnerTag]
+	if owner == "" && !c.stack.IsZero() { // A plain deployment may modify a stack's resource without taking it over.
 		claimant, err := c.s.o.Store.Claimant(ctx, id)
 		switch {
 		case err != nil:
 			return err
 		case !claimant.IsZero() && !claimant.Equal(c.stack):
-			mark = claimant.String()
+			owner = claimant.String()
 		}
 	}
-	if mark != "" {
-		return core.Errorf(core.CodeConflict, "%s belongs to %s: give one of the two another name, or take it out of the other first", id, mark).WithTarget(id.String())
+	if owner != "" {
+		return core.Errorf(core.CodeConflict, "%s belongs to %s: use another name, or remove the resource from its owner first", id, owner).
+			WithTarget(id.String())
 	}
 	return nil
 }

@@ -31,9 +31,8 @@ import (
 
 const environments = group + "/providers/Applications.Core/environments/"
 
-// tenants is a control plane with a caller in each role. It is the cluster's
-// administrator, so that nothing but its own checks refuses anything. Root has
-// written the environment "default", which names p.namespace.
+// tenants is a control plane with a caller in each role. It runs as cluster administrator, so only its own
+// checks can reject a request. Root has created the environment "default", which names p.namespace.
 type tenants struct {
 	*plane
 	tokens map[string]string
@@ -54,7 +53,7 @@ func newTenants(t *testing.T) *tenants {
 		}
 		p.namespace = w.platform
 		p.account("radial-controller")
-		p.namespace, p.token, p.door = cluster.Namespace(t, "own"), w.tokens["root"], w.roles
+		p.namespace, p.token, p.authOptions = cluster.Namespace(t, "own"), w.tokens["root"], w.roles
 		p.confine = &confine.Policy{Cluster: "local", Accounts: []string{p.namespace + "/admin"}}
 		load := func(ctx context.Context, id core.ID) (core.Resource, error) {
 			r, _, err := p.db.Get(ctx, id)
@@ -66,7 +65,9 @@ func newTenants(t *testing.T) *tenants {
 			return kubernetes.New("east", cluster.Config, kubernetes.Options{})
 		}})
 		p.engine = recipe.NewEngine(recipe.Options{
-			Drivers:  map[string]recipe.Driver{"template": template.New(template.Options{Fetcher: fixedRecipes{}, Resolver: clusters, Now: time.Now})},
+			Drivers: map[string]recipe.Driver{
+				"template": template.New(template.Options{Fetcher: fixedRecipes{}, Resolver: clusters, Now: time.Now}),
+			},
 			Rendered: container.Drivers(container.NewRenderer(container.RendererOptions{Resolver: clusters})),
 			Load:     load, Guard: p.confine.ForRecipe,
 		})
@@ -94,8 +95,8 @@ func (w *tenants) roles(db *sqlite.Store, broker *changefeed.Broker) auth.Option
 	}
 }
 
-// expect writes a new resource of a type as somebody. It must be refused with a
-// message that contains refusal, or succeed if that is "".
+// expect creates a resource as the given caller. The write must fail with a message that contains refusal, or
+// succeed if refusal is empty.
 func (w *tenants) expect(who, resourceType, body, refusal string) {
 	w.Helper()
 	w.serial++
@@ -124,32 +125,36 @@ func (w *tenants) setMetadata(namespace, field, key, value string) {
 func (w *tenants) environment(who, name, namespace string) {
 	w.Helper()
 	w.token = w.tokens[who]
-	w.must(200, "PUT", environments+name+ucp, `{"properties":{"compute":{"kind":"kubernetes","namespace":"`+namespace+`"},"allowedNamespaces":["*"],
+	w.must(200, "PUT", environments+name+ucp,
+		`{"properties":{"compute":{"kind":"kubernetes","namespace":"`+namespace+`"},"allowedNamespaces":["*"],
 	 "recipes":{"Applications.Datastores/redisCaches":{"default":{"templateKind":"template","templatePath":"recipes.invalid/map:1"},
 	  "outer":{"templateKind":"template","templatePath":"recipes.invalid/outer:1"}}}}}`)
 }
 
-// fixedRecipes serves a recipe that makes a ConfigMap in the namespace of its
-// parameter, and the recipe "outer", which makes a resource that runs the first.
+// fixedRecipes serves a recipe that creates a ConfigMap in the namespace of its parameter, and the recipe
+// "outer", which creates a resource that runs the first.
 type fixedRecipes struct{}
 
 func (fixedRecipes) Fetch(_ context.Context, r oci.Reference) (oci.Content, error) {
-	resource := `{"import":"k","type":"core/ConfigMap@v1","properties":{"metadata":{"name":"[parameters('context').resource.name]","namespace":"[parameters('namespace')]"}}}`
+	resource := `{"import":"k","type":"core/ConfigMap@v1","properties":{"metadata":{"name":"[parameters('context').resource.name]",
+		"namespace":"[parameters('namespace')]"}}}`
 	if strings.Contains(r.Path, "outer") {
-		resource = `{"type":"Applications.Datastores/redisCaches","apiVersion":"2023-10-01-preview","name":"[concat(parameters('context').resource.name, '-inner')]",
-		 "properties":{"environment":"[parameters('context').environment.id]","recipe":{"name":"default","parameters":{"namespace":"[parameters('namespace')]"}}}}`
+		resource = `{"type":"Applications.Datastores/redisCaches","apiVersion":"2023-10-01-preview",
+			"name":"[concat(parameters('context').resource.name, '-inner')]",
+		 "properties":{"environment":"[parameters('context').environment.id]",
+		 	"recipe":{"name":"default","parameters":{"namespace":"[parameters('namespace')]"}}}}`
 	}
 	return oci.Content{Data: []byte(`{` + head + `,"parameters":{"context":{"type":"object"},"namespace":{"type":"string","defaultValue":""}},
 	 "imports":{"k":{"provider":"Kubernetes","version":"1.0.0"}},"resources":{"r":` + resource + `}}`)}, nil
 }
 
-// objectIn is a template of one object named x, with more of its fields.
+// objectIn returns a template of one object named x with the given additional fields.
 func objectIn(namespace, kind, fields string) string {
 	return `{` + head + `,"imports":{"k":{"provider":"Kubernetes","version":"1.0.0","config":{"namespace":"` + namespace + `"}}},
 	 "resources":{"r":{"import":"k","type":"` + kind + `@v1","properties":{"metadata":{"name":"x"}` + fields + `}}}}`
 }
 
-func reading(template string) string {
+func asExisting(template string) string {
 	template = strings.Replace(template, `"import":"k"`, `"import":"k","existing":true`, 1)
 	return strings.Replace(template, `"resources"`, `"outputs":{"o":{"type":"object","value":"[reference('r')]"}},"resources"`, 1)
 }
@@ -163,18 +168,20 @@ func TestEveryKindOfClusterObjectIsConfinedForEveryRole(t *testing.T) {
 	}
 	service := deployment.New(deployment.Options{Resolver: w.resolver, Authorize: w.authz, Confine: w.confine})
 	for role := range w.tokens {
-		target, err := service.Resolver(deployment.As{Caller: w.identity(role), Group: core.GroupID("default")}).
+		target, err := service.Resolver(deployment.Actor{Caller: w.identity(role), Group: core.GroupID("default")}).
 			Resolve(t.Context(), nil, extension.Scope{Extension: "Kubernetes"}, nil)
 		if role != "root" && role != "plane-owner" && role != "owner" {
 			if !core.IsCode(err, core.CodeForbidden) {
-				t.Errorf("%s may use the server's credentials: %v", role, err)
+				t.Errorf("Resolve as %s = %v, want Forbidden", role, err)
 			}
 			continue
 		}
 		if err != nil {
 			t.Fatal(err)
 		}
-		granted := map[string]bool{w.namespace: true, w.foreign: role == "plane-owner", w.platform: false, "kube-system": false, "ankka-cloud-provider": false}
+		granted := map[string]bool{
+			w.namespace: true, w.foreign: role == "plane-owner", w.platform: false, "kube-system": false, "ankka-cloud-provider": false,
+		}
 		for _, list := range lists {
 			for _, r := range list.APIResources {
 				gvk := schema.FromAPIVersionAndKind(list.GroupVersion, r.Kind)
@@ -195,8 +202,12 @@ func TestEveryKindOfClusterObjectIsConfinedForEveryRole(t *testing.T) {
 func checkCalls(t *testing.T, role string, target extension.Target, gvk schema.GroupVersionKind, namespace string, allowed bool) {
 	t.Helper()
 	ctx, kind := t.Context(), gvk.Group+"/"+strings.ToLower(gvk.Kind)
-	r := extension.Resource{Type: kind, APIVersion: gvk.Version, Properties: map[string]any{"metadata": map[string]any{"name": "kube-none", "namespace": namespace}}}
-	ref := extension.Ref{Type: kind, APIVersion: gvk.Version, Identifiers: fmt.Appendf(nil, `{"metadata":{"name":"kube-none","namespace":%q}}`, namespace)}
+	r := extension.Resource{
+		Type: kind, APIVersion: gvk.Version, Properties: map[string]any{"metadata": map[string]any{"name": "kube-none", "namespace": namespace}},
+	}
+	ref := extension.Ref{
+		Type: kind, APIVersion: gvk.Version, Identifiers: fmt.Appendf(nil, `{"metadata":{"name":"kube-none","namespace":%q}}`, namespace),
+	}
 	calls := map[string]error{"delete": target.Delete(ctx, ref), "release": target.(extension.Releaser).Release(ctx, ref)}
 	_, calls["get"] = target.Get(ctx, ref)
 	_, calls["preview"] = target.Preview(ctx, r)
@@ -234,21 +245,22 @@ func TestOwnerReachesOnlyGrantedNamespaces(t *testing.T) {
 	w.environment("owner", "claim", w.foreign)
 	w.environment("owner", "claim", w.foreign)
 	w.environment("root", "claim", w.foreign)
-	deploy(one(`"e":{"type":"Applications.Core/environments","apiVersion":"2023-10-01-preview","name":"east","properties":{
+	deploy(templateWith(`"e":{"type":"Applications.Core/environments","apiVersion":"2023-10-01-preview","name":"east","properties":{
 	 "compute":{"kind":"kubernetes","cluster":"east","namespace":"`+w.namespace+`"},"allowedNamespaces":["`+w.foreign+`"]}}`), "")
 	deploy(foreign, grant)
-	deploy(reading(foreign), grant)
+	deploy(asExisting(foreign), grant)
 	deploy(scoped(foreign, environments+"claim"), grant)
 	deploy(scoped(own, environments+"east"), grant)
-	deploy(one(`"n":{"type":"Microsoft.Resources/deployments","apiVersion":"2025-04-01","name":"n","properties":{"mode":"Incremental",
+	deploy(templateWith(`"n":{"type":"Microsoft.Resources/deployments","apiVersion":"2025-04-01","name":"n",
+		"properties":{"mode":"Incremental",
 	 "expressionEvaluationOptions":{"scope":"inner"},"template":`+foreign+`}}`), grant)
-	for _, path := range []string{all + "/look/whatIf", all + "/look/validate", stacks + "/look/validate"} {
+	for _, path := range []string{deployments + "/look/whatIf", deployments + "/look/validate", stacks + "/look/validate"} {
 		request := body(foreign)
 		if strings.HasPrefix(path, stacks) {
 			request = stackBody(foreign, "")
 		}
 		if got := w.send("POST", path+version, request); !strings.Contains(got.raw, grant) {
-			t.Errorf("%s answers %s", path, got.raw)
+			t.Errorf("%s = %s, want an error that explains how to grant the namespace", path, got.raw)
 		}
 	}
 
@@ -278,7 +290,9 @@ func TestObjectsThatLeadOutOfTheirNamespaceAreRefused(t *testing.T) {
 	} {
 		deploy("owner", "core/Pod", ","+spec, refusal)
 		deploy("owner", "batch/CronJob", `,"spec":{"jobTemplate":{"spec":{"template":{`+spec+`}}}}`, refusal)
-		for _, kind := range []string{"apps/Deployment", "apps/StatefulSet", "apps/DaemonSet", "apps/ReplicaSet", "batch/Job", "core/ReplicationController"} {
+		for _, kind := range []string{
+			"apps/Deployment", "apps/StatefulSet", "apps/DaemonSet", "apps/ReplicaSet", "batch/Job", "core/ReplicationController",
+		} {
 			deploy("owner", kind, `,"spec":{"template":{`+spec+`}}`, refusal)
 		}
 	}
@@ -291,15 +305,18 @@ func TestObjectsThatLeadOutOfTheirNamespaceAreRefused(t *testing.T) {
 	w.setMetadata(w.namespace, "labels", label, "privileged")
 	deploy("owner", "core/PodTemplate", `,"template":{`+hostPath+`}`, "")
 
-	// A token is not made, read, or returned by an apply that leaves out the type.
+	// A token cannot be created, read, or returned by an apply that omits the type.
 	deploy("plane-owner", "core/Secret", `,"type":"kubernetes.io/service-account-token"`, "only root")
 	w.account("app")
-	token := &corev1.Secret{Type: corev1.SecretTypeServiceAccountToken, ObjectMeta: metav1.ObjectMeta{Name: "x", Annotations: map[string]string{corev1.ServiceAccountNameKey: "app"}}}
+	token := &corev1.Secret{
+		Type:       corev1.SecretTypeServiceAccountToken,
+		ObjectMeta: metav1.ObjectMeta{Name: "x", Annotations: map[string]string{corev1.ServiceAccountNameKey: "app"}},
+	}
 	if _, err := w.client.CoreV1().Secrets(w.namespace).Create(t.Context(), token, metav1.CreateOptions{}); err != nil {
 		t.Fatal(err)
 	}
 	deploy("owner", "core/Secret", "", "only root")
-	w.expect("owner", deployment.Type, body(reading(objectIn(w.namespace, "core/Secret", ""))), "only root")
+	w.expect("owner", deployment.Type, body(asExisting(objectIn(w.namespace, "core/Secret", ""))), "only root")
 }
 
 func TestRecipesStayInTheNamespacesOfTheirEnvironment(t *testing.T) {
@@ -307,10 +324,12 @@ func TestRecipesStayInTheNamespacesOfTheirEnvironment(t *testing.T) {
 	w := newTenants(t)
 	const caches = "Applications.Datastores/redisCaches"
 	cache := func(environment, recipe, namespace string) string {
-		return `{"properties":{"environment":"` + environments + environment + `","recipe":{"name":"` + recipe + `","parameters":{"namespace":"` + namespace + `"}}}}`
+		return `{"properties":{"environment":"` + environments + environment + `","recipe":{"name":"` + recipe +
+			`","parameters":{"namespace":"` + namespace + `"}}}}`
 	}
 	owned := func(body string) string {
-		return fmt.Sprintf(`{"owner":{"cluster":"local","namespace":%q,"kind":"Recipe","name":"r%[2]d","uid":"u%[2]d"},`, w.accounts, w.serial) + body[1:]
+		return fmt.Sprintf(`{"owner":{"cluster":"local","namespace":%q,"kind":"Recipe","name":"r%[2]d","uid":"u%[2]d"},`,
+			w.accounts, w.serial) + body[1:]
 	}
 	w.environment("root", "default", w.namespace)
 	w.environment("owner", "claim", w.foreign)
@@ -325,9 +344,11 @@ func TestRecipesStayInTheNamespacesOfTheirEnvironment(t *testing.T) {
 	}
 	application := group + "/providers/Applications.Core/applications/a"
 	w.token = w.tokens["contributor"]
-	w.must(200, "PUT", application+ucp, `{"properties":{"environment":"`+environments+`default","extensions":[{"kind":"kubernetesNamespace","namespace":"`+w.foreign+`"}]}}`)
+	w.must(200, "PUT", application+ucp, `{"properties":{"environment":"`+environments+
+		`default","extensions":[{"kind":"kubernetesNamespace","namespace":"`+w.foreign+`"}]}}`)
 	for _, who := range []string{"contributor", "root"} {
-		w.expect(who, caches, `{"properties":{"environment":"`+environments+`default","application":"`+application+`"}}`, "--allow-namespace "+w.foreign)
+		w.expect(who, caches, `{"properties":{"environment":"`+environments+`default","application":"`+application+`"}}`,
+			"--allow-namespace "+w.foreign)
 	}
 
 	// An environment that was stored without authorship keeps its namespace.
@@ -347,16 +368,18 @@ func TestOwnersStackHasDenySettingsButNoOtherClusterObjects(t *testing.T) {
 	w.apply("of-root", stackBody(objectIn(w.platform, "core/ConfigMap", ""), ""), "succeeded")
 	w.token = w.tokens["owner"]
 	if got := w.remove("of-root", "", ""); !strings.Contains(got.raw, "belongs to the platform") {
-		t.Errorf("an Owner's deletion of root's stack ended as %s", got.raw)
+		t.Errorf("an Owner's deletion of root's stack = %s, want a refusal", got.raw)
 	}
-	for _, template := range []string{objectIn(w.foreign, "core/ConfigMap", ""), objectIn(w.namespace, "admissionregistration.k8s.io/ValidatingAdmissionPolicy", "")} {
+	for _, template := range []string{
+		objectIn(w.foreign, "core/ConfigMap", ""), objectIn(w.namespace, "admissionregistration.k8s.io/ValidatingAdmissionPolicy", ""),
+	} {
 		if got := w.apply(name, stackBody(template, deny), "failed"); !strings.Contains(got.raw, "cannot use ") || w.policies() != 0 {
-			t.Errorf("the stack has %d policies and ended as %s", w.policies(), got.raw)
+			t.Errorf("got %d policies and stack %s, want none and a refusal", w.policies(), got.raw)
 		}
 	}
-	w.apply(name, stackBody(w.maps("", "a"), deny), "succeeded")
-	w.denied(as(t, "somebody"), "a", true)
+	w.apply(name, stackBody(w.configMapTemplate("", "a"), deny), "succeeded")
+	w.waitDeleteDenied(impersonate(t, "other-user"), "a", true)
 	if got := w.remove(name, "", ""); got.body["status"] != "Succeeded" || w.policies() != 0 {
-		t.Errorf("the deletion left %d policies and ended as %s", w.policies(), got.raw)
+		t.Errorf("got %d policies and deletion %s, want none and Succeeded", w.policies(), got.raw)
 	}
 }

@@ -16,17 +16,17 @@ import (
 	"github.com/radial-project/radial/internal/store"
 )
 
-// Run implements [worker.Controller] for deployments and stacks. It runs an operation to its end,
-// or until it waits for operations of the control plane.
+// Run implements [worker.Controller] for deployments and stacks. It runs an operation until it finishes or has
+// to wait for other operations of the control plane.
 func (s *Service) Run(ctx context.Context, job *worker.Job) (worker.Outcome, error) {
 	ctx, secrets := redact.With(ctx)
-	run := s.run
+	run := s.runDeployment
 	if IsStack(job.Resource.ID) {
-		run = s.stackRun
+		run = s.runStack
 	}
 	out, err := run(ctx, job)
 	if !out.Park && (err == nil || ctx.Err() == nil) {
-		s.forget(job.Operation.ID)
+		s.evictInputs(job.Operation.ID)
 	}
 	if out.Failure != nil {
 		out.Failure = core.AsError(secrets.Error(out.Failure))
@@ -34,25 +34,27 @@ func (s *Service) Run(ctx context.Context, job *worker.Job) (worker.Outcome, err
 	return out, secrets.Error(err)
 }
 
-func (s *Service) run(ctx context.Context, job *worker.Job) (worker.Outcome, error) {
+func (s *Service) runDeployment(ctx context.Context, job *worker.Job) (worker.Outcome, error) {
 	r := job.Resource
-	f, err := readFacts(r)
+	f, err := readSpec(r)
 	if err != nil {
 		return worker.Outcome{}, err
 	}
 	ctx, req, err := s.loadRequest(ctx, job, f, "deployment")
 	if err != nil {
-		return s.ended(ctx, job, f, nil, err)
+		return s.finish(ctx, job, f, nil, err)
 	}
 	if err := markRunning(ctx, job); err != nil {
 		return worker.Outcome{}, err
 	}
-	as := As{Caller: f.Caller, Operation: job.Operation.ID, Group: r.ID.Scope(), Scope: f.scope(r.ID), SystemData: by(r.SystemData)}
+	actor := Actor{
+		Caller: f.Caller, Operation: job.Operation.ID, Group: r.ID.Scope(), Scope: f.scope(r.ID), SystemData: byLastModifier(r.SystemData),
+	}
 	inventory := worker.NewInventory(job)
 	req.Previous, req.Record = job.Outputs, inventory.Record
-	req.Begin = s.mayBegin(as)
+	req.Begin = s.nestedStartCheck(actor)
 	req.Progress = s.progress(ctx, job, r, f)
-	result, err := s.engine(as).Deploy(ctx, req)
+	result, err := s.engine(actor).Deploy(ctx, req)
 	if ctx.Err() != nil && !worker.Canceled(ctx) || core.IsCode(err, core.CodeFenced) {
 		return worker.Outcome{}, cmp.Or(err, context.Cause(ctx))
 	}
@@ -64,31 +66,31 @@ func (s *Service) run(ctx context.Context, job *worker.Job) (worker.Outcome, err
 			return worker.Outcome{}, err
 		}
 	}
-	return s.ended(ctx, job, f, result, err)
+	return s.finish(ctx, job, f, result, err)
 }
 
 // loadRequest reads the template and the inputs of a job. The returned context redacts the secure inputs.
-func (s *Service) loadRequest(ctx context.Context, job *worker.Job, f facts, noun string) (context.Context, deploy.Request, error) {
-	text, err := s.template(job.Resource)
+func (s *Service) loadRequest(ctx context.Context, job *worker.Job, f spec, noun string) (context.Context, deploy.Request, error) {
+	text, err := s.openTemplate(job.Resource)
 	if err != nil {
 		return ctx, deploy.Request{}, err
 	}
-	in, inMemory := s.holds(job.Operation.ID)
+	in, inMemory := s.cachedInputs(job.Operation.ID)
 	if !inMemory {
-		found, err := s.open(job.Resource, store.InputsSecret, &in)
+		found, err := s.openSecret(job.Resource, store.InputsSecret, &in)
 		if !found {
-			err = core.Errorf(core.CodeInternal, "the inputs of %s %s are not there: send it again", noun, job.Resource.ID)
+			err = core.Errorf(core.CodeInternal, "the inputs of %s %s are missing: send it again", noun, job.Resource.ID)
 		} else if err == nil && f.Withheld {
-			err = s.lost(&job.Resource, f, in)
+			err = s.credentialsLost(&job.Resource, f, in)
 		}
 		if err != nil {
 			return ctx, deploy.Request{}, err
 		}
 	}
 	if t, err := template.Parse(text); err == nil {
-		ctx = concealInputs(ctx, t, in)
+		ctx = redactInputs(ctx, t, in)
 	}
-	req := s.request(job.Resource.ID, text, in, f)
+	req := s.engineRequest(job.Resource.ID, text, in, f)
 	req.Park = true
 	return ctx, req, nil
 }
@@ -100,23 +102,24 @@ func markRunning(ctx context.Context, job *worker.Job) error {
 	return job.Progress(ctx, core.StateUpdating)
 }
 
-// engine returns a deployment engine that acts with the caller's rights.
-func (s *Service) engine(as As) *deploy.Engine {
+// engine returns a deployment engine that acts with the caller's permissions.
+func (s *Service) engine(actor Actor) *deploy.Engine {
 	return deploy.New(deploy.EngineOptions{
-		Resolver: s.Resolver(as), Resources: s.Resources(as), Link: s.o.Link, Parallel: s.o.Parallel, Now: s.o.Now,
+		Resolver: s.Resolver(actor), Resources: s.Resources(actor), Link: s.o.Link, Parallel: s.o.Parallel, Now: s.o.Now,
 	})
 }
 
 // progress returns a callback that logs events and records the nested deployments of root.
-func (s *Service) progress(ctx context.Context, job *worker.Job, root core.Resource, f facts) func(deploy.Event) {
+func (s *Service) progress(ctx context.Context, job *worker.Job, root core.Resource, f spec) func(deploy.Event) {
 	return func(e deploy.Event) {
 		job.Say(eventLine(ctx, e))
-		s.begunNested(ctx, root, f, e)
+		s.recordNestedStart(ctx, root, f, e)
 	}
 }
 
-// lastingSecrets returns the secrets that a row keeps after a run: its template and, if credentials were lost, the data to resume.
-func lastingSecrets(r core.Resource, failure error) map[string]json.RawMessage {
+// retainedSecrets returns the secrets that a row retains after a run: its template and, if credentials were
+// lost, the resume state.
+func retainedSecrets(r core.Resource, failure error) map[string]json.RawMessage {
 	secrets := map[string]json.RawMessage{}
 	for name, sealed := range r.Secrets {
 		if name == secretTemplate || name == secretResume && core.IsCode(failure, extension.CodeCredentialsNeeded) {
@@ -126,36 +129,38 @@ func lastingSecrets(r core.Resource, failure error) map[string]json.RawMessage {
 	return secrets
 }
 
-// lost is the end of a deployment whose credentials went with the process that
-// had them. What the next PUT needs to go on stays.
-func (s *Service) lost(r *core.Resource, f facts, in inputs) error {
-	if err := s.put(r, secretResume, resume{f.Run, f.Started, in.Seed, in.Mark}); err != nil {
+// credentialsLost stores the state that the next PUT needs to resume the run, and returns a CredentialsNeeded
+// error.
+func (s *Service) credentialsLost(r *core.Resource, f spec, in inputs) error {
+	if err := s.sealSecret(r, secretResume, resumeState{f.Run, f.Started, in.Seed, in.Fingerprint}); err != nil {
 		return err
 	}
-	return core.Errorf(extension.CodeCredentialsNeeded, "the process that took the deployment ended, or another one was free for it first, and the kubeConfig that came with it is stored nowhere: send the deployment again with it, and it goes on where it was")
+	return core.Errorf(extension.CodeCredentialsNeeded, "the deployment's kubeConfig is never stored, "+
+		"and the process that received it has exited or another process picked up the deployment: "+
+		"send the deployment again with the kubeConfig to resume it")
 }
 
-// ended makes the outcome of a run: the row keeps what it came to.
-func (s *Service) ended(ctx context.Context, job *worker.Job, f facts, result *deploy.Result, failure error) (worker.Outcome, error) {
+// finish builds the outcome of a run and sets it as the status of the row.
+func (s *Service) finish(ctx context.Context, job *worker.Job, f spec, result *deploy.Result, failure error) (worker.Outcome, error) {
 	r := job.Resource
 	o := outcome{Operation: job.Operation.ID, Ended: s.o.Now().UTC()}
-	r.Secrets = lastingSecrets(r, failure)
+	r.Secrets = retainedSecrets(r, failure)
 	if result != nil {
 		o.Resources, o.Deleted = result.Resources, result.Deleted
 		for _, w := range result.Warnings {
 			o.Warnings = append(o.Warnings, redact.Text(ctx, w))
 		}
 		if failure == nil {
-			if hidden := o.keepOutputs(ctx, result.Outputs); len(hidden) > 0 {
-				if err := s.put(&r, secretOutputs, hidden); err != nil {
+			if secure := o.setOutputs(ctx, result.Outputs); len(secure) > 0 {
+				if err := s.sealSecret(&r, secretOutputs, secure); err != nil {
 					return worker.Outcome{}, err
 				}
 			}
 		}
-		s.endedNested(ctx, r, f, result)
+		s.recordNestedResults(ctx, r, f, result)
 	}
 	if failure != nil {
-		o.Error = concealError(ctx, core.AsError(failure))
+		o.Error = redactError(ctx, core.AsError(failure))
 	}
 	status, err := json.Marshal(o)
 	if err != nil {
@@ -166,37 +171,37 @@ func (s *Service) ended(ctx context.Context, job *worker.Job, f facts, result *d
 	return worker.Outcome{Resource: &r, Failure: o.Error}, nil
 }
 
-// keepOutputs puts outputs into the outcome, secure ones and those that pass a
-// secure parameter on without value; it returns those to seal. An output that is a
-// kubeConfig is not even that.
-func (o *outcome) keepOutputs(ctx context.Context, outputs []template.Output) map[string]any {
-	o.Outputs = []shownOutput{}
-	hidden := map[string]any{}
+// setOutputs adds outputs to the outcome. It omits the values of outputs that are secure or contain a secure
+// parameter, and returns them to be sealed. A value that contains a kubeConfig is discarded.
+func (o *outcome) setOutputs(ctx context.Context, outputs []template.Output) map[string]any {
+	o.Outputs = []storedOutput{}
+	secure := map[string]any{}
 	for _, out := range outputs {
-		v := shownOutput{Name: out.Name, Type: out.Type}
+		v := storedOutput{Name: out.Name, Type: out.Type}
 		switch value := template.Export(out.Value); {
 		case findKubeConfig("value", value) != "":
-		case out.Secure || holdsSecure(ctx, value):
-			hidden[out.Name] = map[string]any{"type": out.Type, "value": value}
+		case out.Secure || containsSecureInput(ctx, value):
+			secure[out.Name] = map[string]any{"type": out.Type, "value": value}
 		default:
 			v.Value = value
 		}
 		o.Outputs = append(o.Outputs, v)
 	}
-	return hidden
+	return secure
 }
 
-// nestedRow is the row of a nested deployment: it answers as one of its own.
-func (s *Service) nestedRow(root core.Resource, f facts, id core.ID, path string) (core.Resource, facts) {
-	own := facts{
-		Mode: "Incremental", Correlation: f.Correlation, Operation: f.Operation, Run: f.Run, Started: s.o.Now().UTC(), ProviderConfig: f.ProviderConfig,
-		Root: root.ID.String(), Path: path,
+// nestedRow builds the row of a nested deployment, which clients read like any other deployment.
+func (s *Service) nestedRow(root core.Resource, f spec, id core.ID, path string) (core.Resource, spec) {
+	rowSpec := spec{
+		Mode: "Incremental", Correlation: f.Correlation, Operation: f.Operation, Run: f.Run, Started: s.o.Now().UTC(),
+		ProviderConfig: f.ProviderConfig,
+		Root:           root.ID.String(), Path: path,
 	}
-	return core.Resource{ID: id, APIVersion: storedVersion, Location: root.Location, SystemData: by(root.SystemData)}, own
+	return core.Resource{ID: id, APIVersion: storedVersion, Location: root.Location, SystemData: byLastModifier(root.SystemData)}, rowSpec
 }
 
-// begunNested makes the row of a nested deployment when it starts.
-func (s *Service) begunNested(ctx context.Context, root core.Resource, f facts, e deploy.Event) {
+// recordNestedStart creates the row of a nested deployment when it starts.
+func (s *Service) recordNestedStart(ctx context.Context, root core.Resource, f spec, e deploy.Event) {
 	if e.State != "Running" || !strings.EqualFold(e.Type, Type) || e.Operation == "Read" {
 		return
 	}
@@ -205,43 +210,43 @@ func (s *Service) begunNested(ctx context.Context, root core.Resource, f facts, 
 		return
 	}
 	if stored, _, err := s.o.Store.Get(ctx, id); err == nil {
-		if have, err := readFacts(stored); err == nil && have.Operation == f.Operation {
-			return // of this run, before it was resumed
+		if have, err := readSpec(stored); err == nil && have.Operation == f.Operation {
+			return // An earlier attempt of this operation created the row.
 		}
 	}
-	r, own := s.nestedRow(root, f, id, path.Join(e.Deployment, e.Symbol))
+	r, rowSpec := s.nestedRow(root, f, id, path.Join(e.Deployment, e.Symbol))
 	r.State = core.StateUpdating
-	s.writeNested(ctx, r, own, outcome{})
+	s.writeNested(ctx, r, rowSpec, outcome{})
 }
 
-// endedNested writes what came of nested deployments.
-func (s *Service) endedNested(ctx context.Context, root core.Resource, f facts, result *deploy.Result) {
+// recordNestedResults stores the outcomes of nested deployments.
+func (s *Service) recordNestedResults(ctx context.Context, root core.Resource, f spec, result *deploy.Result) {
 	for _, n := range result.Deployments {
 		if n.ID.Equal(root.ID) || !IsDeployment(n.ID) {
 			continue
 		}
-		r, own := s.nestedRow(root, f, n.ID, n.Path)
-		r.State, own.Started = n.State, n.Started
-		o := outcome{Operation: f.Operation, Ended: n.Ended, Error: concealError(ctx, n.Error)}
+		r, rowSpec := s.nestedRow(root, f, n.ID, n.Path)
+		r.State, rowSpec.Started = n.State, n.Started
+		o := outcome{Operation: f.Operation, Ended: n.Ended, Error: redactError(ctx, n.Error)}
 		if n.State == core.StateSucceeded {
-			o.keepOutputs(ctx, n.Outputs)
+			o.setOutputs(ctx, n.Outputs)
 		}
 		for _, a := range result.Resources {
-			if within(a, n.Path) {
+			if createdUnder(a, n.Path) {
 				o.Resources = append(o.Resources, a)
 			}
 		}
-		s.writeNested(ctx, r, own, o)
+		s.writeNested(ctx, r, rowSpec, o)
 	}
 }
 
-// within reports whether a resource was made by the nested deployment of a path
-// or by one below it: symbols carry the path.
-func within(a deploy.Affected, path string) bool {
+// createdUnder reports whether a resource was created by the nested deployment at path or by one of its
+// descendants.
+func createdUnder(a deploy.Affected, path string) bool {
 	return path != "" && strings.HasPrefix(a.Symbol, path+"/")
 }
 
-func (s *Service) writeNested(ctx context.Context, r core.Resource, f facts, o outcome) {
+func (s *Service) writeNested(ctx context.Context, r core.Resource, f spec, o outcome) {
 	var err error
 	if r.Properties, err = json.Marshal(f); err == nil {
 		r.Status, err = json.Marshal(o)
@@ -252,12 +257,12 @@ func (s *Service) writeNested(ctx context.Context, r core.Resource, f facts, o o
 		_, err = s.o.Store.Accept(context.WithoutCancel(ctx), store.Write{Resource: r, Expect: "*", Now: now})
 	}
 	if err != nil {
-		s.o.Log.Warn("the history of a nested deployment could not be written", "deployment", r.ID.String(), "error", err.Error())
+		s.o.Log.Warn("cannot write the history of a nested deployment", "deployment", r.ID.String(), "error", err.Error())
 	}
 }
 
-// concealError is an error without what the run registered as secret.
-func concealError(ctx context.Context, e *core.Error) *core.Error {
+// redactError returns a copy of e without the secrets that the run registered.
+func redactError(ctx context.Context, e *core.Error) *core.Error {
 	if e == nil {
 		return nil
 	}
@@ -265,7 +270,7 @@ func concealError(ctx context.Context, e *core.Error) *core.Error {
 	c.Message, c.Target = redact.Text(ctx, e.Message), redact.Text(ctx, e.Target)
 	c.Details = nil
 	for _, detail := range e.Details {
-		c.Details = append(c.Details, *concealError(ctx, &detail))
+		c.Details = append(c.Details, *redactError(ctx, &detail))
 	}
 	return &c
 }

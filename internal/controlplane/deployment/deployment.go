@@ -1,25 +1,20 @@
-// Package deployment keeps deployments of templates as resources of the control
-// plane, type Microsoft.Resources/deployments in a resource group: it answers
-// their REST routes in the shapes of Azure Resource Manager, and is the
-// controller that runs package deploy's engine for them.
+// Package deployment implements template deployments (Microsoft.Resources/deployments) and deployment stacks as
+// resources of the control plane. It serves their REST routes in the format of Azure Resource Manager, and its
+// controller runs the engine of package deploy for them.
 //
-// A deployment's row holds what was asked, without secrets, and what came of it.
-// The template lies in it sealed. So do the values of parameters while the
-// operation lives ([store.InputsSecret]): they go with its end, in the same
-// transaction. A kubeConfig is in no store, not even for that time: a request
-// that brings one has its secure values in this process's memory only, and ends
-// as Failed (CredentialsNeeded) when the process does; the next PUT goes on.
+// A deployment's row stores the request, without secrets, and the outcome. The template is stored sealed.
+// Parameter values are sealed too ([store.InputsSecret]) and are deleted in the transaction that finishes the
+// operation. A kubeConfig is never stored: the secure values of a request that contains one exist only in this
+// process's memory. If the process exits, the deployment fails with CredentialsNeeded, and the next PUT resumes
+// it.
 //
 // # Guarantees
 //
-//   - A killed worker's deployment is taken up by the next one where it was
-//     : the same run, the same time and seed for utcNow() and newGuid(), and
-//     what was made is not made again.
-//   - What a deployment writes, it writes as whoever asked for it, by their roles
-//     at that moment. What it makes by credentials of the server takes the right
-//     to govern the group, as registering a recipe does.
-//   - No secure parameter, secure output or kubeConfig is answered, logged or
-//     stored in the clear.
+//   - If a worker is killed, the next worker resumes the same run, with the same time and seed for utcNow() and
+//     newGuid(). It does not create resources twice.
+//   - A deployment writes as its caller, with the caller's current roles. Using the server's credentials
+//     requires permission to govern the group, as registering a recipe does.
+//   - No secure parameter, secure output or kubeConfig is shown, logged or stored in plaintext.
 package deployment
 
 import (
@@ -46,65 +41,63 @@ import (
 	"github.com/radial-project/radial/internal/store/seal"
 )
 
-// Type is the type of deployments.
+// Type is the resource type of deployments.
 const Type = "Microsoft.Resources/deployments"
 
-// DefaultDeadline is how long a deployment may take.
-const DefaultDeadline = 24 * time.Hour
+// defaultDeadline is how long a deployment may run unless Options.Deadline is set.
+const defaultDeadline = 24 * time.Hour
 
-// Options of a Service. Store, Feed, Sealer and Provider are required.
+// Options configures a Service. Store, Feed, Sealer and Provider are required.
 type Options struct {
 	Store    store.Store
 	Feed     *changefeed.Broker
 	Sealer   *seal.Sealer
 	Provider *resource.Provider
-	// Resolver finds the targets of extensions; nil refuses their resources.
+	// Resolver finds the targets of extensions. If it is nil, extension resources are rejected.
 	Resolver extension.Resolver
-	// Base is where resources go whose import names no scope.
+	// Base is the scope of resources whose import does not specify one.
 	Base extension.Scope
-	// Link fetches what templateLink, parametersLink and linked nested templates
-	// name; nil refuses them.
+	// Link fetches linked templates and parameter files. If it is nil, links are rejected.
 	Link func(ctx context.Context, l template.Link) ([]byte, error)
-	// Authorize decides for whoever asked; nil is developer mode, where nobody is
-	// asked who they are.
+	// Authorize checks the caller's permissions. It is nil in developer mode, which has no authentication.
 	Authorize func(ctx context.Context, who auth.Identity, act auth.Act) error
 	// Confine limits what callers do in clusters; nil sets no limit. It requires
 	// Authorize.
 	Confine *confine.Policy
-	// Deadline of one deployment; 0 is DefaultDeadline.
+	// Deadline limits the duration of one deployment. The default is 24 hours.
 	Deadline time.Duration
 	Parallel int
-	// Workless says that other processes run what this one accepts: what comes with
-	// a kubeConfig it refuses, since that reaches none of them.
+	// Workless indicates that workers run in other processes. Requests with a kubeConfig are then rejected,
+	// because it could not reach a worker.
 	Workless bool
 	Log      *slog.Logger
 	Now      func() time.Time
 	NewID    func() string
 }
 
-// Service answers for deployments. It is safe for concurrent use.
+// Service serves and runs deployments and stacks. It is safe for concurrent use.
 type Service struct {
 	o Options
 
 	mu sync.Mutex
-	// held are inputs that no store may have, by operation.
-	held map[string]kept
+	// inputCache has the inputs that must not be stored, by operation id.
+	inputCache map[string]cacheEntry
 }
 
-// kept are inputs in memory, and since when.
-type kept struct {
+// cacheEntry is the inputs of one operation and the time when they were cached.
+type cacheEntry struct {
 	inputs
 	since time.Time
 }
 
-// heldBefore is how long inputs are held whatever the store says of their
-// operation: they are held before it is accepted.
-const heldBefore = time.Minute
+// inputGracePeriod is how long cached inputs are safe from eviction. They are cached before their operation
+// exists in the store.
+const inputGracePeriod = time.Minute
 
-// New makes a service.
+// New returns a Service with defaults applied to o.
 func New(o Options) *Service {
 	if o.Deadline == 0 {
-		o.Deadline = DefaultDeadline
+		o.Deadline = defaultDeadline
 	}
 	if o.Log == nil {
 		o.Log = slog.New(slog.DiscardHandler)
@@ -115,16 +108,16 @@ func New(o Options) *Service {
 	if o.NewID == nil {
 		o.NewID = uuid.NewString
 	}
-	return &Service{o: o, held: map[string]kept{}}
+	return &Service{o: o, inputCache: map[string]cacheEntry{}}
 }
 
-// facts are the properties of a deployment's row: what was asked.
-type facts struct {
+// spec describes the request. It is stored as the properties of a deployment's row.
+type spec struct {
 	Mode         string                    `json:"mode,omitempty"`
 	TemplateHash string                    `json:"templateHash,omitempty"`
 	TemplateLink *arm.ContentLink          `json:"templateLink,omitempty"`
 	Parameters   map[string]arm.TypedValue `json:"parameters,omitempty"`
-	// ParametersLink, ProviderConfig and Expressions are as they were sent.
+	// ParametersLink, ProviderConfig and Expressions are echoed back to clients.
 	ParametersLink *arm.ContentLink         `json:"parametersLink,omitempty"`
 	ProviderConfig json.RawMessage          `json:"providerConfig,omitempty"`
 	Expressions    json.RawMessage          `json:"expressionEvaluationOptions,omitempty"`
@@ -132,28 +125,28 @@ type facts struct {
 	Dependencies   []arm.Dependency         `json:"dependencies,omitempty"`
 	Extensions     []arm.TemplateExtension  `json:"extensions,omitempty"`
 	Correlation    string                   `json:"correlationId,omitempty"`
-	// Operation is the one that runs or ran last, Run the run that it is of.
+	// Operation is the current or most recent operation, and Run is the run that it belongs to.
 	Operation string    `json:"operation,omitempty"`
 	Run       string    `json:"run,omitempty"`
 	Started   time.Time `json:"started,omitzero"`
-	// Scope is the group that control-plane resources are made in, where that is
-	// not the deployment's own.
+	// Scope is the group in which control-plane resources are created, if it differs from the deployment's
+	// group.
 	Scope string `json:"scope,omitempty"`
-	// Caller is whoever asked, nil in developer mode.
+	// Caller is the identity that sent the request. It is nil in developer mode.
 	Caller *auth.Identity `json:"caller,omitempty"`
-	// Withheld says that the secure values of the request are in no store.
+	// Withheld indicates that the secure values of the request exist only in memory.
 	Withheld bool `json:"withheld,omitempty"`
-	// Root and Path are of a nested deployment: the deployment that ran it, and
-	// its path of names below that.
+	// Root and Path are set for a nested deployment. They are the id of the top-level deployment and the path
+	// of symbolic names below it.
 	Root string `json:"root,omitempty"`
 	Path string `json:"path,omitempty"`
 }
 
-// outcome is the status of a deployment's row: what came of it.
+// outcome is the result of a deployment. It is stored as the status of its row.
 type outcome struct {
-	// Operation is the one that it is of.
+	// Operation is the operation that produced the outcome.
 	Operation string            `json:"operation,omitempty"`
-	Outputs   []shownOutput     `json:"outputs,omitempty"`
+	Outputs   []storedOutput    `json:"outputs,omitempty"`
 	Resources []deploy.Affected `json:"resources,omitempty"`
 	Deleted   []deploy.Affected `json:"deleted,omitempty"`
 	Error     *core.Error       `json:"error,omitempty"`
@@ -161,44 +154,42 @@ type outcome struct {
 	Warnings  []string          `json:"warnings,omitempty"`
 }
 
-// Secrets of a deployment's row, beside [store.InputsSecret].
+// These are the names of a row's secrets, in addition to [store.InputsSecret].
 const (
 	secretTemplate = "template"
 	secretOutputs  = "outputs"
 	secretResume   = "resume"
 )
 
-// inputs are what a run needs and GET does not answer.
+// inputs are the values that a run needs and GET does not return.
 type inputs struct {
 	Parameters       map[string]any            `json:"parameters,omitempty"`
 	ExtensionConfigs map[string]map[string]any `json:"extensionConfigs,omitempty"`
 	ExternalInputs   map[string]any            `json:"externalInputs,omitempty"`
 	URI              string                    `json:"uri,omitempty"`
-	// Seed is what newGuid() is derived from.
+	// Seed determines the results of newGuid().
 	Seed []byte `json:"seed"`
-	// Mark tells whether a later request is the same, but for its kubeConfigs.
-	Mark string `json:"mark,omitempty"`
-	// Credentials came for the clusters of scopes that no template names: in no
-	// store at all.
+	// Fingerprint identifies the request, ignoring its kubeConfigs.
+	Fingerprint string `json:"mark,omitempty"`
+	// Credentials are for clusters whose scopes the template no longer names. They are never stored.
 	Credentials map[string]extension.Secrets `json:"-"`
 }
 
-// resume is what the next PUT of a deployment that lost its credentials needs to
-// go on with the same run.
-type resume struct {
-	Run     string    `json:"run"`
-	Started time.Time `json:"started"`
-	Seed    []byte    `json:"seed"`
-	Mark    string    `json:"mark"`
+// resumeState lets the next PUT continue a run that lost its credentials.
+type resumeState struct {
+	Run         string    `json:"run"`
+	Started     time.Time `json:"started"`
+	Seed        []byte    `json:"seed"`
+	Fingerprint string    `json:"mark"`
 }
 
-// IsDeployment reports whether an id is one of a deployment.
+// IsDeployment reports whether id identifies a deployment.
 func IsDeployment(id core.ID) bool { return strings.EqualFold(id.Type(), Type) }
 
-func readFacts(r core.Resource) (facts, error) {
-	var f facts
+func readSpec(r core.Resource) (spec, error) {
+	var f spec
 	if err := document.Unmarshal(r.Properties, &f); err != nil {
-		return f, core.Errorf(core.CodeInternal, "the stored deployment %s cannot be read", r.ID)
+		return f, core.Errorf(core.CodeInternal, "cannot decode the stored deployment %s", r.ID)
 	}
 	return f, nil
 }
@@ -209,26 +200,25 @@ func readOutcome(r core.Resource) (outcome, error) {
 		return o, nil
 	}
 	if err := document.Unmarshal(r.Status, &o); err != nil {
-		return o, core.Errorf(core.CodeInternal, "what came of the stored deployment %s cannot be read", r.ID)
+		return o, core.Errorf(core.CodeInternal, "cannot decode the stored status of deployment %s", r.ID)
 	}
 	return o, nil
 }
 
-func (s *Service) hold(operation string, in inputs) {
-	s.forgetEnded()
+func (s *Service) cacheInputs(operation string, in inputs) {
+	s.evictFinished()
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.held[operation] = kept{in, s.o.Now()}
+	s.inputCache[operation] = cacheEntry{in, s.o.Now()}
 }
 
-// forgetEnded forgets inputs of operations that ended and were not run to that end
-// here: canceled before a worker took them, or run by another process. A kubeConfig
-// has no business in memory after that.
-func (s *Service) forgetEnded() {
+// evictFinished evicts the inputs of operations that finished elsewhere, because they were canceled before a
+// worker leased them or ran in another process. This keeps a kubeConfig from lingering in memory.
+func (s *Service) evictFinished() {
 	s.mu.Lock()
 	var old []string
-	for operation, k := range s.held {
-		if s.o.Now().Sub(k.since) > heldBefore {
+	for operation, k := range s.inputCache {
+		if s.o.Now().Sub(k.since) > inputGracePeriod {
 			old = append(old, operation)
 		}
 	}
@@ -236,20 +226,20 @@ func (s *Service) forgetEnded() {
 	for _, operation := range old {
 		op, err := s.o.Store.Operation(context.Background(), operation)
 		if core.IsCode(err, core.CodeNotFound) || err == nil && op.State.Terminal() {
-			s.forget(operation)
+			s.evictInputs(operation)
 		}
 	}
 }
 
-func (s *Service) holds(operation string) (inputs, bool) {
+func (s *Service) cachedInputs(operation string) (inputs, bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	k, ok := s.held[operation]
+	k, ok := s.inputCache[operation]
 	return k.inputs, ok
 }
 
-func (s *Service) forget(operation string) {
+func (s *Service) evictInputs(operation string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	delete(s.held, operation)
+	delete(s.inputCache, operation)
 }

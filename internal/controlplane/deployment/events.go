@@ -18,52 +18,51 @@ import (
 	"github.com/radial-project/radial/internal/store"
 )
 
-// A deployment's events are lines of its operation's log: for people, and behind
-// a record separator as JSON for programs. So they are stored, watched and swept
-// as every operation's log is.
+// A deployment's events are lines in its operation's log, so they are stored, watched and pruned like any other
+// log. Each line has readable text followed by the event as JSON.
 
-// eventMark stands between the two.
-const eventMark = "\x1e"
+// eventSeparator separates the text of a line from its JSON.
+const eventSeparator = "\x1e"
 
-// maxEvent bounds the JSON of an event, in bytes, so that a line is never cut.
-const maxEvent = 1500
+// maxEventBytes limits the JSON of an event so that the log never truncates a line.
+const maxEventBytes = 1500
 
-// eventLine is an event as a line of the log.
+// eventLine formats an event as a log line.
 func eventLine(ctx context.Context, e deploy.Event) string {
-	e.Text = short(redact.Text(ctx, e.Text), 200)
+	e.Text = truncate(redact.Text(ctx, e.Text), 200)
 	if e.Error != nil {
-		e.Error = concealError(ctx, e.Error)
+		e.Error = redactError(ctx, e.Error)
 	}
 	raw, err := json.Marshal(e)
-	if err == nil && len(raw) > maxEvent && e.Error != nil {
-		e.Error = core.Errorf(e.Error.Code, "%s", short(e.Error.Message, 600)).WithTarget(short(e.Error.Target, 200))
+	if err == nil && len(raw) > maxEventBytes && e.Error != nil {
+		e.Error = core.Errorf(e.Error.Code, "%s", truncate(e.Error.Message, 600)).WithTarget(truncate(e.Error.Target, 200))
 		raw, err = json.Marshal(e)
 	}
-	text := short(deploy.EventText(e), 400)
-	if err != nil || len(raw) > maxEvent {
+	text := truncate(deploy.EventText(e), 400)
+	if err != nil || len(raw) > maxEventBytes {
 		return text
 	}
-	return text + eventMark + string(raw)
+	return text + eventSeparator + string(raw)
 }
 
-func short(s string, n int) string {
+func truncate(s string, n int) string {
 	if len(s) <= n {
 		return s
 	}
 	return strings.ToValidUTF8(s[:n], "") + "…"
 }
 
-// SplitLine parts a line of an operation's log into its text and the JSON of its
-// event, nil where it has none.
+// SplitLine splits a line of an operation's log into its text and the JSON of its event. The event is nil if
+// the line has none.
 func SplitLine(line string) (text string, event json.RawMessage) {
-	text, raw, ok := strings.Cut(line, eventMark)
+	text, raw, ok := strings.Cut(line, eventSeparator)
 	if !ok || !json.Valid([]byte(raw)) {
 		return text, nil
 	}
 	return text, json.RawMessage(raw)
 }
 
-// step is one operation of a deployment: the last that was said of it.
+// step is one operation of a deployment, described by its latest event.
 type step struct {
 	deploy.Event
 	began time.Time
@@ -74,9 +73,8 @@ func (s step) id() string {
 	return strings.ToUpper(hex.EncodeToString(sum[:8]))
 }
 
-// steps folds the log of an operation into the steps of the deployment at a path,
-// in the order in which they began.
-func steps(log iter.Seq2[store.Message, error], path string) ([]step, error) {
+// readSteps reduces an operation's log to the steps of the deployment at path, ordered by start time.
+func readSteps(log iter.Seq2[store.Message, error], path string) ([]step, error) {
 	at := map[string]int{}
 	var out []step
 	for m, err := range log {
@@ -115,7 +113,7 @@ func steps(log iter.Seq2[store.Message, error], path string) ([]step, error) {
 
 var statusCodes = map[string]string{"Succeeded": "OK", "Failed": "BadRequest", "Canceled": "Conflict", "Running": "Accepted"}
 
-func showStep(id core.ID, st step, operation string) arm.DeploymentOperation {
+func wireStep(id core.ID, st step, operation string) arm.DeploymentOperation {
 	out := arm.DeploymentOperation{ID: id.String() + "/operations/" + st.id(), OperationID: st.id()}
 	p := &out.Properties
 	p.ProvisioningOperation, p.ProvisioningState = st.Operation, st.State
@@ -137,10 +135,10 @@ func showStep(id core.ID, st step, operation string) arm.DeploymentOperation {
 	return out
 }
 
-// operations are the steps of a deployment, while it runs too. They are kept as
-// long as the log of its operation.
+// operations returns the steps of a running or finished deployment. They are available as long as its
+// operation's log is retained.
 func (s *Service) operations(ctx context.Context, r core.Resource) ([]arm.DeploymentOperation, error) {
-	f, err := readFacts(r)
+	f, err := readSpec(r)
 	if err != nil {
 		return nil, err
 	}
@@ -153,7 +151,7 @@ func (s *Service) operations(ctx context.Context, r core.Resource) ([]arm.Deploy
 		return nil, err
 	}
 	graph := map[string]string{}
-	if f.radius() { // whose clients read every id as one of a plane
+	if f.fromRadiusClient() { // Radius clients parse every id as a plane resource id.
 		root := r.ID
 		if f.Root != "" {
 			if root, err = core.ParseID(f.Root); err != nil {
@@ -171,7 +169,7 @@ func (s *Service) operations(ctx context.Context, r core.Resource) ([]arm.Deploy
 			}
 		}
 	}
-	all, err := steps(ReadLog(ctx, s.o.Store, f.Operation, first), f.Path)
+	all, err := readSteps(ReadLog(ctx, s.o.Store, f.Operation, first), f.Path)
 	if err != nil {
 		return nil, err
 	}
@@ -179,7 +177,7 @@ func (s *Service) operations(ctx context.Context, r core.Resource) ([]arm.Deploy
 		if id := graph[st.ID]; id != "" {
 			st.ID = id
 		}
-		list = append(list, showStep(r.ID, st, f.Operation))
+		list = append(list, wireStep(r.ID, st, f.Operation))
 	}
 	return list, nil
 }

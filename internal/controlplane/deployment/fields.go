@@ -10,13 +10,13 @@ import (
 	"github.com/radial-project/radial/internal/core/document"
 )
 
-// memberSet maps the members that an object may have to their own members, or to
-// nil where those are not checked here.
-type memberSet map[string]memberSet
+// fieldSet maps the allowed fields of an object to their nested fields, or to nil if those are not checked
+// here.
+type fieldSet map[string]fieldSet
 
-// members returns a set of the names, which spaces separate, and of all entries of more.
-func members(names string, more ...memberSet) memberSet {
-	set := memberSet{}
+// fields returns a set of the space-separated names and of all entries in more.
+func fields(names string, more ...fieldSet) fieldSet {
+	set := fieldSet{}
 	for name := range strings.FieldsSeq(names) {
 		set[name] = nil
 	}
@@ -26,35 +26,35 @@ func members(names string, more ...memberSet) memberSet {
 	return set
 }
 
-// A body may have the members that Azure Resource Manager defines, including those
-// without effect here, and those that GET answers, because clients send them back.
+// A body may have the fields that Azure Resource Manager defines, including those without effect here, and
+// those that GET returns, because clients send them back.
 var (
-	envelopeMembers = members("id name type location tags systemData identity etag apiVersion")
-	linkMembers     = members("uri id relativePath queryString contentVersion")
-	commonMembers   = members(`mode template parameters extensionConfigs externalInputs externalInputDefinitions
+	envelopeFields = fields("id name type location tags systemData identity etag apiVersion")
+	linkFields     = fields("uri id relativePath queryString contentVersion")
+	commonFields   = fields(`mode template parameters extensionConfigs externalInputs externalInputDefinitions
 		providerConfig onErrorDeployment debugSetting validationLevel
-		provisioningState correlationId duration outputs deletedResources validatedResources error operation`, memberSet{
-		"templateLink":                linkMembers,
-		"parametersLink":              linkMembers,
-		"expressionEvaluationOptions": members("scope"),
-		"whatIfSettings":              members("resultFormat"),
+		provisioningState correlationId duration outputs deletedResources validatedResources error operation`, fieldSet{
+		"templateLink":                linkFields,
+		"parametersLink":              linkFields,
+		"expressionEvaluationOptions": fields("scope"),
+		"whatIfSettings":              fields("resultFormat"),
 	})
-	deploymentMembers = members("", envelopeMembers, memberSet{
-		"properties": members("timestamp templateHash providers dependencies extensions outputResources diagnostics", commonMembers),
+	deploymentFields = fields("", envelopeFields, fieldSet{
+		"properties": fields("timestamp templateHash providers dependencies extensions outputResources diagnostics", commonFields),
 	})
-	stackDeletionMembers = members("credentials")
-	stackMembers         = members("credentials", envelopeMembers, memberSet{
-		"properties": members(`description deploymentScope bypassStackOutOfSyncError
-			deploymentId resources detachedResources failedResources deploymentExtensions`, commonMembers, memberSet{
-			"actionOnUnmanage": members("resources resourceGroups managementGroups resourcesWithoutDeleteSupport"),
-			"denySettings":     members("mode excludedPrincipals excludedActions applyToChildScopes"),
+	stackDeletionFields = fields("credentials")
+	stackFields         = fields("credentials", envelopeFields, fieldSet{
+		"properties": fields(`description deploymentScope bypassStackOutOfSyncError
+			deploymentId resources detachedResources failedResources deploymentExtensions`, commonFields, fieldSet{
+			"actionOnUnmanage": fields("resources resourceGroups managementGroups resourcesWithoutDeleteSupport"),
+			"denySettings":     fields("mode excludedPrincipals excludedActions applyToChildScopes"),
 		}),
 	})
 )
 
-// check refuses the first unknown member of an object, whose path is prefix. Names
-// match in any case. Other faults are left to the code that reads the value.
-func (set memberSet) check(raw []byte, prefix string) error {
+// check rejects the first unknown field of the object whose path is prefix. Names are case-insensitive. Other
+// errors are left to the code that reads the value.
+func (set fieldSet) check(raw []byte, prefix string) error {
 	var given map[string]json.RawMessage
 	if set == nil || document.DecodeJSON(raw, &given) != nil {
 		return nil
@@ -63,11 +63,11 @@ func (set memberSet) check(raw []byte, prefix string) error {
 	for _, name := range slices.Sorted(maps.Keys(given)) {
 		i := slices.IndexFunc(known, func(k string) bool { return strings.EqualFold(k, name) })
 		if i < 0 {
-			name, advice := short(name, 80), "remove it"
+			name, advice := truncate(name, 80), "remove it"
 			if near := core.Nearest(name, known); len(near) > 0 {
 				advice = "did you mean " + near[0] + "?"
 			}
-			return core.Errorf(core.CodeInvalidContent, "the request's body has the unknown member %q: %s", prefix+name, advice).WithTarget(prefix + name)
+			return core.Errorf(core.CodeInvalidContent, "unknown field %q in the request body: %s", prefix+name, advice).WithTarget(prefix + name)
 		}
 		if err := set[known[i]].check(given[name], prefix+known[i]+"."); err != nil {
 			return err

@@ -5,10 +5,10 @@ import (
 	"testing"
 )
 
-func TestMisspeltMembersAreRefusedAndThoseOfClientsAccepted(t *testing.T) {
+func TestUnknownFieldsAreRejectedAndClientFieldsAccepted(t *testing.T) {
 	t.Parallel()
 	p := newPlane(t)
-	deployment, stack := all+"/x", strings.TrimSuffix(all, "s")+"Stacks/x"
+	deployment, stack := deployments+"/x", strings.TrimSuffix(deployments, "s")+"Stacks/x"
 	with := func(members string) string {
 		return `{"properties":{"template":{` + head + `,"resources":{}},` + members + `}}`
 	}
@@ -22,7 +22,7 @@ func TestMisspeltMembersAreRefusedAndThoseOfClientsAccepted(t *testing.T) {
 		{stack, with(`"denySettings":{"mode":"none","excludeActions":[]}`), "did you mean excludedActions?"},
 	} {
 		for action, method := range map[string]string{"": "PUT", "/validate": "POST", "/whatIf": "POST"} {
-			if got := p.must(400, method, c.path+action+version, c.body); !strings.Contains(text(at(got.body, "error", "message")), c.want) {
+			if got := p.must(400, method, c.path+action+version, c.body); !strings.Contains(asString(at(got.body, "error", "message")), c.want) {
 				t.Errorf("%s%s: got %s, want %s", c.path, action, got.raw, c.want)
 			}
 		}
@@ -35,6 +35,7 @@ func TestMisspeltMembersAreRefusedAndThoseOfClientsAccepted(t *testing.T) {
 	p.apply("x", sent, "succeeded")
 	for _, path := range []string{deployment, stack} {
 		shown := p.must(200, "GET", path+version, "").raw
-		p.must(200, "POST", path+"/validate"+version, strings.Replace(shown, `"properties":{`, `"properties":{"template":{`+head+`,"resources":{}},`, 1))
+		p.must(200, "POST", path+"/validate"+version,
+			strings.Replace(shown, `"properties":{`, `"properties":{"template":{`+head+`,"resources":{}},`, 1))
 	}
 }

@@ -11,10 +11,9 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// graph answers getGraph of a deployment: itself with the objects that it made as
-// output resources, and the resources of the control plane that it made, with
-// theirs. In the graphs of applications these stand by themselves: a deployment
-// belongs to none, so that its history keeps none from being deleted.
+// graph serves getGraph. The graph has the deployment, with its extension objects as output resources, and the
+// control-plane resources that it created, with their outputs. Application graphs do not include the
+// deployment: it belongs to no application, so its history never blocks the deletion of one.
 func (s *Service) graph(w http.ResponseWriter, r *armhttp.Request, stored core.Resource) error {
 	ctx := r.Context()
 	outputs, err := s.o.Store.Outputs(ctx, stored.ID)
@@ -22,40 +21,41 @@ func (s *Service) graph(w http.ResponseWriter, r *armhttp.Request, stored core.R
 		return err
 	}
 	visible := auth.Viewer(ctx)
-	own := graphNode(stored)
-	own.ProvisioningState = stateOf(stored.State)
-	var made []core.ID
+	root := graphNode(stored)
+	root.ProvisioningState = deploymentState(stored.State)
+	var created []core.ID
 	for _, o := range outputs {
 		switch {
 		case o.State != core.OutputMade:
-		case !isOwn(o.ID):
-			own.OutputResources = append(own.OutputResources, graphOutput(o.ID))
+		case !isControlPlaneID(o.ID):
+			root.OutputResources = append(root.OutputResources, graphOutput(o.ID))
 		case visible(o.ID):
-			made = append(made, o.ID)
+			created = append(created, o.ID)
 		}
 	}
-	below, err := s.o.Store.OutputsOf(ctx, made)
+	childOutputs, err := s.o.Store.OutputsOf(ctx, created)
 	if err != nil {
 		return err
 	}
 	nodes := []arm.GraphResource{}
-	for _, id := range made {
+	for _, id := range created {
 		res, _, err := s.o.Store.Get(ctx, id)
 		if core.IsCode(err, core.CodeNotFound) {
-			continue // deleted since
+			continue // The resource has since been deleted.
 		}
 		if err != nil {
 			return err
 		}
 		node := graphNode(res)
-		node.Connections = append(node.Connections, arm.GraphConnection{ID: own.ID, Direction: graph.Inbound, Kind: string(core.EdgeDependency)})
-		for _, o := range below[id.Key()] {
+		node.Connections = append(node.Connections, arm.GraphConnection{ID: root.ID, Direction: graph.Inbound, Kind: string(core.EdgeDependency)})
+		for _, o := range childOutputs[id.Key()] {
 			node.OutputResources = append(node.OutputResources, graphOutput(o.ID))
 		}
-		own.Connections = append(own.Connections, arm.GraphConnection{ID: node.ID, Direction: graph.Outbound, Kind: string(core.EdgeDependency)})
+		root.Connections = append(root.Connections,
+			arm.GraphConnection{ID: node.ID, Direction: graph.Outbound, Kind: string(core.EdgeDependency)})
 		nodes = append(nodes, node)
 	}
-	return armhttp.WriteJSON(w, http.StatusOK, arm.Graph{Resources: append([]arm.GraphResource{own}, nodes...)})
+	return armhttp.WriteJSON(w, http.StatusOK, arm.Graph{Resources: append([]arm.GraphResource{root}, nodes...)})
 }
 
 func graphNode(r core.Resource) arm.GraphResource {

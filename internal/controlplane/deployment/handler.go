@@ -15,12 +15,12 @@ import (
 	"github.com/radial-project/radial/internal/store"
 )
 
-// maxBody bounds a request, in bytes: a template and its parameters of 4 MiB each.
-const maxBody = 9 << 20
+// maxBodyBytes limits a request. It allows 4 MiB each for the template and its parameters.
+const maxBodyBytes = 9 << 20
 
-// apiVersion is of the clients of Azure Resource Manager: any date is taken since
-// the shapes answered here.
-var apiVersion = regexp.MustCompile(`^(201[6-9]|20[2-9]\d)-\d\d-\d\d(-preview)?$`)
+// apiVersionPattern accepts any Azure Resource Manager API version since 2016, when the formats served here
+// were introduced.
+var apiVersionPattern = regexp.MustCompile(`^(201[6-9]|20[2-9]\d)-\d\d-\d\d(-preview)?$`)
 
 // handler serves the routes that deployments and stacks have in common. Its fields are their differences.
 type handler struct {
@@ -29,8 +29,9 @@ type handler struct {
 	// noun and versions are used in error messages.
 	noun, versions string
 	checkID        func(core.ID) error
-	readBody       func(ctx context.Context, id core.ID, raw []byte) (*asked, error)
-	// checkWrite refuses a write because of a running operation or a failed precondition. Both may be nil.
+	readBody       func(ctx context.Context, id core.ID, raw []byte) (*request, error)
+	// checkWrite rejects a write because of a running operation or a failed precondition. Both arguments may be
+	// nil.
 	checkWrite func(id core.ID, live *core.Operation, precondition error) error
 	response   func(context.Context, core.Resource) (any, error)
 	// filtersByState enables the $filter parameter of lists.
@@ -55,7 +56,7 @@ const (
 	groupPattern = planePattern + "/resourcegroups/{group}"
 )
 
-// addRoutes adds the lists, the actions, and GET and PUT with the given further methods.
+// addRoutes registers the list routes, the actions, GET, PUT and the given additional methods.
 func (h handler) addRoutes(add func(string, auth.Methods), methods auth.Methods, actions []action) {
 	collection := "/providers/" + h.resourceType
 	list := auth.AtScope(auth.Discover).To(h.versioned(h.list)).As(quota.Lists)
@@ -80,7 +81,7 @@ func (h handler) endpoint(verb auth.Verb, serve idHandler) auth.Endpoint {
 
 func (h handler) versioned(serve armhttp.Handler) armhttp.Handler {
 	return func(w http.ResponseWriter, r *armhttp.Request) error {
-		if !apiVersion.MatchString(r.APIVersion) {
+		if !apiVersionPattern.MatchString(r.APIVersion) {
 			return core.Errorf(core.CodeInvalidAPIVersion, "API version '%s' for type '%s' is not supported. The supported api-versions are %s.",
 				r.APIVersion, h.resourceType, h.versions).WithTarget(h.resourceType)
 		}
@@ -167,7 +168,7 @@ func (h handler) list(w http.ResponseWriter, r *armhttp.Request) error {
 	if filter := r.Query("$filter"); filter != "" && h.filtersByState {
 		m := stateFilter.FindStringSubmatch(filter)
 		if m == nil {
-			return core.Errorf(core.CodeBadRequest, "$filter is %q: deployments are filtered by provisioningState eq '<state>' only",
+			return core.Errorf(core.CodeBadRequest, "unsupported $filter %q: deployments can only be filtered by provisioningState eq '<state>'",
 				filter).WithTarget("$filter")
 		}
 		state = m[1]
@@ -186,7 +187,7 @@ func (h handler) list(w http.ResponseWriter, r *armhttp.Request) error {
 	visible := auth.Viewer(r.Context())
 	return armhttp.WritePage(w, r.NextLink(found.Next), func(yield func(any) error) error {
 		for _, stored := range found.Resources {
-			if !visible(stored.ID) || state != "" && !strings.EqualFold(stateOf(stored.State), state) {
+			if !visible(stored.ID) || state != "" && !strings.EqualFold(deploymentState(stored.State), state) {
 				continue
 			}
 			out, err := h.response(r.Context(), stored)
@@ -202,7 +203,7 @@ func (h handler) list(w http.ResponseWriter, r *armhttp.Request) error {
 }
 
 func (h handler) exportTemplate(w http.ResponseWriter, _ *armhttp.Request, stored core.Resource) error {
-	text, err := h.template(stored)
+	text, err := h.openTemplate(stored)
 	if err != nil {
 		return err
 	}

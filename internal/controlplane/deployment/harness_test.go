@@ -38,14 +38,13 @@ import (
 func TestMain(m *testing.M) { clustertest.Main(m) }
 
 const (
-	ucp     = "?api-version=2023-10-01-preview"
-	version = "?api-version=2025-04-01"
-	group   = "/planes/radius/local/resourceGroups/default"
-	all     = group + "/providers/Microsoft.Resources/deployments"
+	ucp         = "?api-version=2023-10-01-preview"
+	version     = "?api-version=2025-04-01"
+	group       = "/planes/radius/local/resourceGroups/default"
+	deployments = group + "/providers/Microsoft.Resources/deployments"
 )
 
-// plane is a control plane of one test on a cluster, with everything real but
-// what recipes make.
+// plane is the control plane of one test. It uses a real cluster, and only its recipes are fake.
 type plane struct {
 	*testing.T
 	url       string
@@ -54,36 +53,36 @@ type plane struct {
 	client    clientset.Interface
 	log       *clustertest.Buffer
 	db        *sqlite.Store
-	recipes   *scripted
-	// engine runs recipes in the place of the scripted ones when it is set.
+	recipes   *fakeRecipes
+	// engine, if set, replaces the fake recipes.
 	engine resource.Recipes
 	stop   func()
-	// before sees the targets' calls.
+	// resolver finds the targets of extensions.
 	resolver extension.Resolver
 	authz    func(ctx context.Context, who auth.Identity, act auth.Act) error
-	// door, when set, asks who calls; token is sent where a test names none.
-	// workers bounds the operations at a time; zero is the default.
+	// workers limits concurrent operations. Zero selects the default.
 	workers int
-	// workless says that other processes run operations.
+	// workless indicates that other processes run operations.
 	workless bool
-	// args and env are more of a server that is a process of its own.
-	args, env []string
-	door      func(db *sqlite.Store, broker *changefeed.Broker) auth.Options
-	token     string
-	// confine, when set with door, limits what callers do in the cluster.
+	// args and env are passed to a server started by launch. authOptions, if set, enables authentication, and
+	// token is sent with each request.
+	args, env   []string
+	authOptions func(db *sqlite.Store, broker *changefeed.Broker) auth.Options
+	token       string
+	// confine, if set together with authOptions, limits what callers do in the cluster.
 	confine *confine.Policy
 }
 
-// scripted are recipes that make nothing, or what a test says.
-type scripted struct {
+// fakeRecipes creates nothing and returns fixed values, unless a test sets execute.
+type fakeRecipes struct {
 	mu      sync.Mutex
 	ran     []string
 	execute func(ctx context.Context, r recipe.Request) (recipe.Result, error)
-	// undo, when set, is what a deletion answers.
-	undo func(r recipe.Request) error
+	// onDelete, if set, supplies the result of Delete.
+	onDelete func(r recipe.Request) error
 }
 
-func (s *scripted) Execute(ctx context.Context, r recipe.Request) (recipe.Result, error) {
+func (s *fakeRecipes) Execute(ctx context.Context, r recipe.Request) (recipe.Result, error) {
 	s.mu.Lock()
 	s.ran = append(s.ran, r.Resource.ID.Name())
 	do := s.execute
@@ -91,12 +90,15 @@ func (s *scripted) Execute(ctx context.Context, r recipe.Request) (recipe.Result
 	if do != nil {
 		return do(ctx, r)
 	}
-	return recipe.Result{Values: map[string]any{"host": r.Resource.ID.Name() + ".example"}, Secrets: map[string]any{"password": "made-for-" + r.Resource.ID.Name()}}, nil
+	return recipe.Result{
+		Values:  map[string]any{"host": r.Resource.ID.Name() + ".example"},
+		Secrets: map[string]any{"password": "made-for-" + r.Resource.ID.Name()},
+	}, nil
 }
 
-func (s *scripted) Delete(_ context.Context, r recipe.Request) error {
+func (s *fakeRecipes) Delete(_ context.Context, r recipe.Request) error {
 	s.mu.Lock()
-	undo := s.undo
+	undo := s.onDelete
 	s.mu.Unlock()
 	if undo != nil {
 		return undo(r)
@@ -104,7 +106,7 @@ func (s *scripted) Delete(_ context.Context, r recipe.Request) error {
 	return nil
 }
 
-// newPlane makes a plane with an environment, and waits for nothing.
+// newPlane starts a control plane with a default group and environment.
 func newPlane(t *testing.T, change ...func(*plane)) *plane {
 	t.Helper()
 	cluster := clustertest.Start(t)
@@ -112,7 +114,9 @@ func newPlane(t *testing.T, change ...func(*plane)) *plane {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p := &plane{T: t, dir: t.TempDir(), client: client, log: &clustertest.Buffer{}, recipes: &scripted{}, namespace: cluster.Namespace(t, "deploy")}
+	p := &plane{
+		T: t, dir: t.TempDir(), client: client, log: &clustertest.Buffer{}, recipes: &fakeRecipes{}, namespace: cluster.Namespace(t, "deploy"),
+	}
 	p.resolver = scope.NewResolver(map[string]scope.Connect{
 		"local": func(context.Context) (*kubernetes.Cluster, error) {
 			return kubernetes.New("local", cluster.Config, kubernetes.Options{})
@@ -152,8 +156,8 @@ func (p *plane) start() {
 	}
 	types := manifest.NewRegistry(manifest.Builtin()...)
 	var authorizer *auth.Authorizer
-	if p.door != nil {
-		o := p.door(db, broker)
+	if p.authOptions != nil {
+		o := p.authOptions(db, broker)
 		o.Canonical = types.Canonical
 		authorizer = auth.NewAuthorizer(o)
 		p.authz = authorizer.Allow
@@ -166,7 +170,8 @@ func (p *plane) start() {
 		recipes = p.engine
 	}
 	s, err := server.New(ctx, server.Options{
-		Store: db, Feed: broker, Sealer: sealer, Recipes: recipes, Workers: p.workers, Workless: p.workless, Loopback: p.door == nil, Log: slog.New(slog.NewTextHandler(p.log, &slog.HandlerOptions{Level: slog.LevelDebug})),
+		Store: db, Feed: broker, Sealer: sealer, Recipes: recipes, Workers: p.workers, Workless: p.workless,
+		Loopback: p.authOptions == nil, Log: slog.New(slog.NewTextHandler(p.log, &slog.HandlerOptions{Level: slog.LevelDebug})),
 		Types: types, Auth: authorizer,
 		Deployments: server.DeploymentOptions{
 			Resolver: p.resolver, Base: extension.Scope{Cluster: "local"}, Confine: p.confine,
@@ -192,14 +197,14 @@ func (p *plane) start() {
 	}
 }
 
-type answer struct {
+type response struct {
 	status int
 	header http.Header
 	raw    string
 	body   map[string]any
 }
 
-func (p *plane) send(method, path, body string, header ...string) answer {
+func (p *plane) send(method, path, body string, header ...string) response {
 	p.Helper()
 	target := path
 	if strings.HasPrefix(path, "/") {
@@ -225,12 +230,12 @@ func (p *plane) send(method, path, body string, header ...string) answer {
 	if err != nil {
 		p.Fatal(err)
 	}
-	a := answer{status: resp.StatusCode, header: resp.Header, raw: string(raw)}
+	a := response{status: resp.StatusCode, header: resp.Header, raw: string(raw)}
 	_ = json.Unmarshal(raw, &a.body)
 	return a
 }
 
-func (p *plane) must(status int, method, path, body string, header ...string) answer {
+func (p *plane) must(status int, method, path, body string, header ...string) response {
 	p.Helper()
 	a := p.send(method, path, body, header...)
 	if a.status != status {
@@ -239,10 +244,10 @@ func (p *plane) must(status int, method, path, body string, header ...string) an
 	return a
 }
 
-// begin sends a deployment, and returns the link to follow it by.
+// begin submits a deployment and returns the URL of its operation.
 func (p *plane) begin(name, body string) string {
 	p.Helper()
-	a := p.send("PUT", all+"/"+name+version, body)
+	a := p.send("PUT", deployments+"/"+name+version, body)
 	if a.status != 201 && a.status != 200 {
 		p.Fatalf("PUT %s: status %d: %s", name, a.status, a.raw)
 	}
@@ -254,30 +259,30 @@ func (p *plane) begin(name, body string) string {
 }
 
 // await waits for an operation and returns its last status.
-func (p *plane) await(link string) answer {
+func (p *plane) await(link string) response {
 	p.Helper()
 	for range 12 {
 		a := p.must(200, "GET", link, "", "Prefer", "wait=10")
-		if core.State(text(a.body["status"])).Terminal() {
+		if core.State(asString(a.body["status"])).Terminal() {
 			return a
 		}
 	}
-	p.Fatalf("the operation did not end: %s", link)
-	return answer{}
+	p.Fatalf("the operation did not finish: %s", link)
+	return response{}
 }
 
-// deploy runs a deployment to its end and answers its GET.
-func (p *plane) deploy(name, body string, want core.State) answer {
+// deploy runs a deployment, checks its final state and returns its GET response.
+func (p *plane) deploy(name, body string, want core.State) response {
 	p.Helper()
 	end := p.await(p.begin(name, body))
-	a := p.must(200, "GET", all+"/"+name+version, "")
+	a := p.must(200, "GET", deployments+"/"+name+version, "")
 	if got := at(a.body, "properties", "provisioningState"); got != string(want) {
 		p.Fatalf("deployment %s is %v, want %s: %s\noperation: %s", name, got, want, a.raw, end.raw)
 	}
 	return a
 }
 
-func text(v any) string { s, _ := v.(string); return s }
+func asString(v any) string { s, _ := v.(string); return s }
 
 // at walks a JSON value by names and indices.
 func at(v any, path ...any) any {
@@ -297,7 +302,7 @@ func at(v any, path ...any) any {
 	return v
 }
 
-// body is a PUT's body of a template and parameters.
+// body returns a deployment request for a template and pairs of parameter names and JSON values.
 func body(template string, parameters ...string) string {
 	ps := make([]string, 0, len(parameters)/2)
 	for i := 0; i+1 < len(parameters); i += 2 {
@@ -306,14 +311,15 @@ func body(template string, parameters ...string) string {
 	return `{"properties":{"mode":"Incremental","template":` + template + `,"parameters":{` + strings.Join(ps, ",") + `}}}`
 }
 
-const head = `"$schema":"https://schema.management.azure.com/schemas/2019-04-01/deploymentTemplate.json#","contentVersion":"1.0.0.0","languageVersion":"2.0"`
+const head = `"$schema":"https://schema.management.azure.com/schemas/2019-04-01/deploymentTemplate.json#",` +
+	`"contentVersion":"1.0.0.0","languageVersion":"2.0"`
 
-// k8s is an import of Kubernetes in the plane's namespace.
+// k8s returns a Kubernetes import for the plane's namespace.
 func (p *plane) k8s() string {
 	return `"imports":{"k8s":{"provider":"Kubernetes","version":"1.0.0","config":{"namespace":"` + p.namespace + `"}}}`
 }
 
-// file writes a file of the test.
+// file writes a temporary file and returns its path.
 func (p *plane) file(name, content string) string {
 	p.Helper()
 	path := filepath.Join(p.TempDir(), name)
@@ -323,13 +329,13 @@ func (p *plane) file(name, content string) string {
 	return path
 }
 
-// eventually waits for what a test has no signal for.
+// eventually polls a condition for which there is no signal.
 func (p *plane) eventually(what string, ok func() bool) {
 	p.Helper()
 	deadline := time.Now().Add(20 * time.Second)
 	for !ok() {
 		if time.Now().After(deadline) {
-			p.Fatal("it did not happen: " + what)
+			p.Fatal("timed out waiting until " + what)
 		}
 		time.Sleep(10 * time.Millisecond)
 	}

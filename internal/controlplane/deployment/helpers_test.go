@@ -15,20 +15,20 @@ import (
 	"github.com/radial-project/radial/internal/engine/recipe"
 )
 
-// wantNone looks for secrets in bytes, plain and in base64.
-func wantNone(t *testing.T, where string, data []byte, secrets ...string) {
+// wantNoSecrets fails the test if data contains a secret, plain or base64-encoded.
+func wantNoSecrets(t *testing.T, where string, data []byte, secrets ...string) {
 	t.Helper()
 	for _, s := range secrets {
 		for form, needle := range map[string]string{"plain": s, "in base64": base64.StdEncoding.EncodeToString([]byte(s))} {
 			if i := bytes.Index(data, []byte(needle)); i >= 0 {
-				t.Errorf("%s: a secret is there, %s: …%q…", where, form, data[max(0, i-80):min(len(data), i+len(needle)+20)])
+				t.Errorf("%s contains a secret (%s): …%q…", where, form, data[max(0, i-80):min(len(data), i+len(needle)+20)])
 			}
 		}
 	}
 }
 
-// scan looks for secrets in every file of a directory.
-func scan(t *testing.T, dir string, secrets ...string) {
+// wantNoSecretsInDir checks every file under dir for secrets.
+func wantNoSecretsInDir(t *testing.T, dir string, secrets ...string) {
 	t.Helper()
 	files := 0
 	err := filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
@@ -40,16 +40,16 @@ func scan(t *testing.T, dir string, secrets ...string) {
 			return err
 		}
 		files++
-		wantNone(t, filepath.Base(path), raw, secrets...)
+		wantNoSecrets(t, filepath.Base(path), raw, secrets...)
 		return nil
 	})
 	if err != nil || files == 0 {
-		t.Fatalf("%d files were scanned: %v", files, err)
+		t.Fatalf("scanned %d files with error %v, want at least one and no error", files, err)
 	}
 }
 
-// blocking is a recipe that runs until it is released or canceled.
-func blocking(began chan<- struct{}, release <-chan struct{}) func(ctx context.Context, r recipe.Request) (recipe.Result, error) {
+// blockingRecipe returns a recipe that runs until release is closed or it is canceled.
+func blockingRecipe(began chan<- struct{}, release <-chan struct{}) func(ctx context.Context, r recipe.Request) (recipe.Result, error) {
 	return func(ctx context.Context, r recipe.Request) (recipe.Result, error) {
 		select {
 		case began <- struct{}{}:

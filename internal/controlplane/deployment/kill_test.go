@@ -31,10 +31,9 @@ import (
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 )
 
-// gate stands before a cluster, counts its effective writes, and at one of them
-// calls kill: before the cluster sees it, or when it has been done and nobody was
-// told.
-type gate struct {
+// killProxy is a proxy for a cluster that counts writes other than dry runs. At a chosen write it calls kill,
+// either before forwarding the write or before returning its response.
+type killProxy struct {
 	url, ca string
 
 	mu     sync.Mutex
@@ -44,16 +43,16 @@ type gate struct {
 	kill   func()
 }
 
-func newGate(t *testing.T, config *rest.Config) *gate {
+func newKillProxy(t *testing.T, config *rest.Config) *killProxy {
 	t.Helper()
-	g := &gate{}
-	g.url, g.ca = g.front(t, config, nil)
+	g := &killProxy{}
+	g.url, g.ca = g.addCluster(t, config, nil)
 	return g
 }
 
-// front stands before one more cluster, whose writes are counted with the others.
-// good, when it is not nil, is the token that is let in at this moment.
-func (g *gate) front(t *testing.T, config *rest.Config, good func() string) (server, ca string) {
+// addCluster proxies another cluster, whose writes are counted with the others. If validToken is not nil, it
+// returns the only token that is currently accepted.
+func (g *killProxy) addCluster(t *testing.T, config *rest.Config, validToken func() string) (server, ca string) {
 	t.Helper()
 	transport, err := rest.TransportFor(config)
 	if err != nil {
@@ -66,10 +65,11 @@ func (g *gate) front(t *testing.T, config *rest.Config, good func() string) (ser
 	forward := httputil.NewSingleHostReverseProxy(target)
 	forward.Transport = transport
 	s := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if good != nil && r.Header.Get("Authorization") != "Bearer "+good() {
+		if validToken != nil && r.Header.Get("Authorization") != "Bearer "+validToken() {
 			w.Header().Set("Content-Type", "application/json")
 			w.WriteHeader(http.StatusUnauthorized)
-			_, _ = w.Write([]byte(`{"kind":"Status","apiVersion":"v1","status":"Failure","message":"Unauthorized","reason":"Unauthorized","code":401}`))
+			_, _ = w.Write([]byte(`{"kind":"Status","apiVersion":"v1","status":"Failure","message":"Unauthorized","reason":"Unauthorized",
+				"code":401}`))
 			return
 		}
 		r.Header.Del("Authorization")
@@ -79,17 +79,17 @@ func (g *gate) front(t *testing.T, config *rest.Config, good func() string) (ser
 		}
 		g.mu.Lock()
 		g.writes = append(g.writes, r.Method+" "+r.URL.Path)
-		mine := g.kill != nil && len(g.writes) == g.at
+		hit := g.kill != nil && len(g.writes) == g.at
 		kill, before := g.kill, g.before
-		if mine {
+		if hit {
 			g.kill = nil
 		}
 		g.mu.Unlock()
 		switch {
-		case mine && before:
+		case hit && before:
 			kill()
 			panic(http.ErrAbortHandler)
-		case mine:
+		case hit:
 			forward.ServeHTTP(httptest.NewRecorder(), r)
 			kill()
 			panic(http.ErrAbortHandler)
@@ -100,24 +100,26 @@ func (g *gate) front(t *testing.T, config *rest.Config, good func() string) (ser
 	return s.URL, base64.StdEncoding.EncodeToString(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: s.Certificate().Raw}))
 }
 
-// arm has kill called at the n-th write from now.
-func (g *gate) arm(n int, before bool, kill func()) {
+// arm schedules kill for the n-th write from now.
+func (g *killProxy) arm(n int, before bool, kill func()) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.writes, g.at, g.before, g.kill = nil, n, before, kill
 }
 
-func (g *gate) seen() []string {
+func (g *killProxy) recordedWrites() []string {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return append([]string(nil), g.writes...)
 }
 
-// kubeconfig is one that leads through the gate.
-func (g *gate) kubeconfig(token string) string { return kubeconfigOf(g.url, g.ca, token) }
+// kubeconfig returns a kubeconfig that points to the proxy.
+func (g *killProxy) kubeconfig(token string) string { return kubeconfigOf(g.url, g.ca, token) }
 
 func kubeconfigOf(url, ca, token string) string {
-	return fmt.Sprintf("apiVersion: v1\nkind: Config\nclusters:\n- name: c\n  cluster:\n    server: %s\n    certificate-authority-data: %s\nusers:\n- name: u\n  user:\n    token: %s\ncontexts:\n- name: x\n  context:\n    cluster: c\n    user: u\ncurrent-context: x\n", url, ca, token)
+	return fmt.Sprintf("apiVersion: v1\nkind: Config\nclusters:\n- name: c\n  cluster:\n    server: "+
+		"%s\n    certificate-authority-data: %s\nusers:\n- name: u\n  user:\n    token: %s\ncontexts:\n- name: "+
+		"x\n  context:\n    cluster: c\n    user: u\ncurrent-context: x\n", url, ca, token)
 }
 
 // process is a real radial-server.
@@ -143,7 +145,7 @@ func (p *plane) launch(kubeconfig string) *process {
 	}
 	go func() { _ = x.cmd.Wait(); close(x.exited) }()
 	p.Cleanup(x.kill)
-	p.eventually("radial-server answers", func() bool {
+	p.eventually("radial-server is ready", func() bool {
 		raw, err := os.ReadFile(ready)
 		p.url = strings.TrimSpace(string(raw))
 		return err == nil && p.url != ""
@@ -151,36 +153,35 @@ func (p *plane) launch(kubeconfig string) *process {
 	return x
 }
 
-// kill ends the process as a power cut does.
+// kill sends SIGKILL and waits for the process to exit.
 func (x *process) kill() {
 	_ = x.cmd.Process.Signal(syscall.SIGKILL)
 	<-x.exited
 }
 
-// gone waits until the gate has killed the process.
-func (x *process) gone(link string, g *gate) {
+// waitKilled waits until the proxy has killed the process.
+func (x *process) waitKilled(link string, g *killProxy) {
 	x.Helper()
 	select {
 	case <-x.exited:
 	case <-time.After(time.Minute):
-		x.Fatalf("the write to be killed at did not come: %v; %s", g.seen(), x.send("GET", link, "").raw)
+		x.Fatalf("the kill point was not reached; writes: %v; operation: %s", g.recordedWrites(), x.send("GET", link, "").raw)
 	}
 }
 
-// point is a write to be killed at, before the cluster sees it or after.
-type point struct {
+// killPoint selects a write, and whether the server is killed before or after the cluster applies it.
+type killPoint struct {
 	n      int
 	before bool
 }
 
-// points are those that a scenario of so many writes is killed at: some, drawn by
-// RADIAL_SEED or a seed of its own that the log names; with RADIAL_FAULT=all every
-// one, both ways.
-func points(t *testing.T, writes, sample int) []point {
+// killPoints returns a random sample of the kill points of a scenario, seeded by RADIAL_SEED or by a logged
+// seed. With RADIAL_FAULT=all it returns all of them.
+func killPoints(t *testing.T, writes, sample int) []killPoint {
 	t.Helper()
-	var all []point
+	var all []killPoint
 	for n := 1; n <= writes; n++ {
-		all = append(all, point{n, true}, point{n, false})
+		all = append(all, killPoint{n, true}, killPoint{n, false})
 	}
 	if os.Getenv("RADIAL_FAULT") == "all" {
 		return all
@@ -194,8 +195,9 @@ func points(t *testing.T, writes, sample int) []point {
 	return all[:min(sample, len(all))]
 }
 
-// killed makes a plane without a server of its own.
-func killed(t *testing.T) (*plane, *gate, string) {
+// newKillablePlane returns a plane whose server is not yet launched, a proxy and the path of the proxy's
+// kubeconfig.
+func newKillablePlane(t *testing.T) (*plane, *killProxy, string) {
 	t.Helper()
 	cluster := clustertest.Start(t)
 	client, err := clientset.NewForConfig(cluster.Config)
@@ -203,12 +205,12 @@ func killed(t *testing.T) (*plane, *gate, string) {
 		t.Fatal(err)
 	}
 	p := &plane{T: t, dir: t.TempDir(), client: client, log: &clustertest.Buffer{}, namespace: cluster.Namespace(t, "kill")}
-	g := newGate(t, cluster.Config)
+	g := newKillProxy(t, cluster.Config)
 	return p, g, p.file("kubeconfig", g.kubeconfig("unused"))
 }
 
-// wantWiped looks into the store: no operation's inputs are left.
-func (p *plane) wantWiped(names ...string) {
+// wantInputsDeleted checks that the store no longer has the inputs of the named deployments.
+func (p *plane) wantInputsDeleted(names ...string) {
 	p.Helper()
 	db, err := sqlite.Open(context.Background(), filepath.Join(p.dir, "radial.db"), sqlite.Options{Listener: changefeed.New().Publish})
 	if err != nil {
@@ -216,9 +218,9 @@ func (p *plane) wantWiped(names ...string) {
 	}
 	defer db.Close()
 	for _, name := range names {
-		r, live, err := db.Get(context.Background(), core.MustParseID(all+"/"+name))
+		r, live, err := db.Get(context.Background(), core.MustParseID(deployments+"/"+name))
 		if err != nil || live != nil {
-			p.Fatalf("deployment %s: %v, live %v", name, err, live)
+			p.Fatalf("deployment %s: got error %v and running operation %v, want neither", name, err, live)
 		}
 		if _, kept := r.Secrets["$operation"]; kept {
 			p.Errorf("the sealed inputs of %s are still in the store", name)
@@ -226,24 +228,31 @@ func (p *plane) wantWiped(names ...string) {
 	}
 }
 
-// The process is killed at every effective write of a deployment, before
-// and after the cluster has done it; the next process brings it to the same end:
-// nothing is lost, and nothing made twice with another outcome.
-func TestKill(t *testing.T) {
+// The server is killed before and after every cluster write. The next server must reach the same result as an
+// uninterrupted run.
+func TestKilledDeploymentResumes(t *testing.T) {
 	t.Parallel()
-	p, g, kubeconfig := killed(t)
+	p, g, kubeconfig := newKillablePlane(t)
 	server := p.launch(kubeconfig)
 	p.must(200, "PUT", group+ucp, `{}`)
-	p.must(200, "PUT", group+"/providers/Applications.Core/environments/default"+ucp, `{"properties":{"compute":{"kind":"kubernetes","namespace":"x"}}}`)
+	p.must(200, "PUT", group+"/providers/Applications.Core/environments/default"+ucp,
+		`{"properties":{"compute":{"kind":"kubernetes","namespace":"x"}}}`)
 	const secret = "killed-Horse-Battery"
 	template := func(name string) string {
-		return `{` + head + `,` + p.k8s() + `,"parameters":{"password":{"type":"securestring"},"made":{"type":"string","defaultValue":"[newGuid()]"}},"resources":{
-		 "app":{"type":"Applications.Core/applications","apiVersion":"2023-10-01-preview","name":"` + name + `","properties":{"environment":"[resourceId('Applications.Core/environments','default')]"}},
-		 "one":{"import":"k8s","type":"core/ConfigMap@v1","properties":{"metadata":{"name":"` + name + `-one"},"data":{"made":"[parameters('made')]"}}},
-		 "two":{"import":"k8s","type":"core/Secret@v1","dependsOn":["one"],"properties":{"metadata":{"name":"` + name + `-two"},"stringData":{"password":"[parameters('password')]","made":"[reference('one').data.made]"}}},
-		 "in":{"type":"Microsoft.Resources/deployments","apiVersion":"2025-04-01","name":"` + name + `-in","dependsOn":["two","app"],"properties":{"mode":"Incremental","expressionEvaluationOptions":{"scope":"inner"},
+		return `{` + head + `,` + p.k8s() +
+			`,"parameters":{"password":{"type":"securestring"},"made":{"type":"string","defaultValue":"[newGuid()]"}},"resources":{
+		 "app":{"type":"Applications.Core/applications","apiVersion":"2023-10-01-preview","name":"` + name +
+			`","properties":{"environment":"[resourceId('Applications.Core/environments','default')]"}},
+		 "one":{"import":"k8s","type":"core/ConfigMap@v1","properties":{"metadata":{"name":"` + name +
+			`-one"},"data":{"made":"[parameters('made')]"}}},
+		 "two":{"import":"k8s","type":"core/Secret@v1","dependsOn":["one"],"properties":{"metadata":{"name":"` + name +
+			`-two"},"stringData":{"password":"[parameters('password')]","made":"[reference('one').data.made]"}}},
+		 "in":{"type":"Microsoft.Resources/deployments","apiVersion":"2025-04-01","name":"` + name +
+			`-in","dependsOn":["two","app"],"properties":{"mode":"Incremental","expressionEvaluationOptions":{"scope":"inner"},
 		   "parameters":{"made":{"value":"[parameters('made')]"}},
-		   "template":{` + head + `,` + p.k8s() + `,"parameters":{"made":{"type":"string"}},"resources":{"three":{"import":"k8s","type":"core/ConfigMap@v1","properties":{"metadata":{"name":"` + name + `-three"},"data":{"made":"[parameters('made')]"}}}}}}}},
+		   "template":{` + head + `,` + p.k8s() +
+			`,"parameters":{"made":{"type":"string"}},"resources":{"three":{"import":"k8s","type":"core/ConfigMap@v1",
+				"properties":{"metadata":{"name":"` + name + `-three"},"data":{"made":"[parameters('made')]"}}}}}}}},
 		 "outputs":{"made":{"type":"string","value":"[parameters('made')]"}}}`
 	}
 	const writes = 3
@@ -254,56 +263,56 @@ func TestKill(t *testing.T) {
 			names = append(names, name)
 			g.arm(n, before, server.kill)
 			link := strings.TrimPrefix(p.begin(name, body(template(name), "password", `"`+secret+`"`)), p.url)
-			server.gone(link, g)
-			first := g.seen()
+			server.waitKilled(link, g)
+			first := g.recordedWrites()
 			g.arm(0, false, nil)
 			server = p.launch(kubeconfig)
 			if end := p.await(link); end.body["status"] != "Succeeded" {
-				t.Fatalf("killed at write %d (before: %t) it ended as %s", n, before, end.raw)
+				t.Fatalf("killed at write %d (before: %t): operation = %s, want Succeeded", n, before, end.raw)
 			}
-			got := p.must(200, "GET", all+"/"+name+version, "")
-			made := text(at(got.body, "properties", "outputs", "made", "value"))
+			got := p.must(200, "GET", deployments+"/"+name+version, "")
+			guid := asString(at(got.body, "properties", "outputs", "made", "value"))
 			one, err := p.client.CoreV1().ConfigMaps(p.namespace).Get(t.Context(), name+"-one", metav1.GetOptions{})
-			if err != nil || one.Data["made"] != made || made == "" {
-				t.Errorf("%s: one has %v, the output says %q (%v)", name, one.Data, made, err)
+			if err != nil || one.Data["made"] != guid || guid == "" {
+				t.Errorf("%s: ConfigMap one has %v, want the output %q (error: %v)", name, one.Data, guid, err)
 			}
 			two, err := p.client.CoreV1().Secrets(p.namespace).Get(t.Context(), name+"-two", metav1.GetOptions{})
-			if err != nil || string(two.Data["made"]) != made || string(two.Data["password"]) != secret {
-				t.Errorf("%s: two: %v", name, err)
+			if err != nil || string(two.Data["made"]) != guid || string(two.Data["password"]) != secret {
+				t.Errorf("%s: Secret two lacks the GUID or the password (error: %v)", name, err)
 			}
 			three, err := p.client.CoreV1().ConfigMaps(p.namespace).Get(t.Context(), name+"-three", metav1.GetOptions{})
-			if err != nil || three.Data["made"] != made {
-				t.Errorf("%s: three has %v (%v)", name, three.Data, err)
+			if err != nil || three.Data["made"] != guid {
+				t.Errorf("%s: ConfigMap three has %v, want the output's GUID (error: %v)", name, three.Data, err)
 			}
-			// What the journal knew as made was left alone by the next attempt.
-			again := map[string]int{}
-			for _, w := range append(first, g.seen()...) {
-				again[w]++
+			// The next attempt must not repeat writes that the journal recorded.
+			writeCounts := map[string]int{}
+			for _, w := range append(first, g.recordedWrites()...) {
+				writeCounts[w]++
 			}
 			killed := name + []string{"-one", "-two", "-three"}[n-1]
-			for w, times := range again {
-				if times > 1 && !strings.HasSuffix(w, killed) && !lastBefore(first, w) {
-					t.Errorf("%s: %s was written %d times: %v then %v", name, w, times, first, g.seen())
+			for w, times := range writeCounts {
+				if times > 1 && !strings.HasSuffix(w, killed) && !amongLastTwo(first, w) {
+					t.Errorf("%s: %s was written %d times, want once: %v then %v", name, w, times, first, g.recordedWrites())
 				}
 			}
 			if n := len(at(got.body, "properties", "outputResources").([]any)); n != 4 {
-				t.Errorf("%s: %d output resources", name, n)
+				t.Errorf("%s: got %d output resources, want 4", name, n)
 			}
-			nested := p.must(200, "GET", all+"/"+name+"-in"+version, "")
+			nested := p.must(200, "GET", deployments+"/"+name+"-in"+version, "")
 			if at(nested.body, "properties", "provisioningState") != "Succeeded" {
-				t.Errorf("%s: its nested deployment is %s", name, nested.raw)
+				t.Errorf("%s: nested deployment = %s, want Succeeded", name, nested.raw)
 			}
 		}
 	}
 	server.kill()
-	p.wantWiped(names...)
-	scan(t, p.dir, secret)
-	wantNone(t, "the log", []byte(p.log.String()), secret)
+	p.wantInputsDeleted(names...)
+	wantNoSecretsInDir(t, p.dir, secret)
+	wantNoSecrets(t, "the log", []byte(p.log.String()), secret)
 }
 
-// lastBefore reports whether a write was the last before the kill or the one just
-// before it, which the journal may not have had time to note.
-func lastBefore(writes []string, w string) bool {
+// amongLastTwo reports whether w is one of the last two writes before the kill, which the journal may not have
+// recorded.
+func amongLastTwo(writes []string, w string) bool {
 	for i := max(0, len(writes)-2); i < len(writes); i++ {
 		if writes[i] == w {
 			return true
@@ -312,59 +321,63 @@ func lastBefore(writes []string, w string) bool {
 	return false
 }
 
-// A kubeConfig is in no store. A deployment that had one and was killed
-// ends as Failed, CredentialsNeeded, and the next PUT goes on with its run.
-func TestKillUserOwned(t *testing.T) {
+// A kubeConfig is never stored, so a killed deployment fails with CredentialsNeeded. The next PUT resumes its
+// run.
+func TestKilledDeploymentNeedsKubeConfigAgain(t *testing.T) {
 	t.Parallel()
-	p, g, kubeconfig := killed(t)
+	p, g, kubeconfig := newKillablePlane(t)
 	server := p.launch(kubeconfig)
 	p.must(200, "PUT", group+ucp, `{}`)
 	const token, secret = "token-of-the-owner-0123456789", "owned-Horse-Battery"
-	template := `{` + head + `,"imports":{"k8s":{"provider":"Kubernetes","version":"1.0.0","config":{"namespace":"` + p.namespace + `","scope":{"type":"UserOwned","kubeConfig":"[parameters('kc')]"}}}},
-	 "parameters":{"kc":{"type":"securestring"},"password":{"type":"securestring"},"made":{"type":"string","defaultValue":"[newGuid()]"}},"resources":{
+	template := `{` + head + `,"imports":{"k8s":{"provider":"Kubernetes","version":"1.0.0","config":{"namespace":"` + p.namespace +
+		`","scope":{"type":"UserOwned","kubeConfig":"[parameters('kc')]"}}}},
+	 "parameters":{"kc":{"type":"securestring"},"password":{"type":"securestring"},
+	 	"made":{"type":"string","defaultValue":"[newGuid()]"}},"resources":{
 	 "one":{"import":"k8s","type":"core/ConfigMap@v1","properties":{"metadata":{"name":"own-one"},"data":{"made":"[parameters('made')]"}}},
-	 "two":{"import":"k8s","type":"core/Secret@v1","dependsOn":["one"],"properties":{"metadata":{"name":"own-two"},"stringData":{"password":"[parameters('password')]","made":"[parameters('made')]"}}}},
+	 "two":{"import":"k8s","type":"core/Secret@v1","dependsOn":["one"],
+	 	"properties":{"metadata":{"name":"own-two"},"stringData":{"password":"[parameters('password')]","made":"[parameters('made')]"}}}},
 	 "outputs":{"made":{"type":"string","value":"[parameters('made')]"}}}`
 	send := func(token string) string {
 		return body(template, "kc", fmt.Sprintf("%q", g.kubeconfig(token)), "password", `"`+secret+`"`)
 	}
 	g.arm(2, true, server.kill)
 	link := strings.TrimPrefix(p.begin("own", send(token)), p.url)
-	server.gone(link, g)
-	scan(t, p.dir, token, secret) // while it is to go on
+	server.waitKilled(link, g)
+	wantNoSecretsInDir(t, p.dir, token, secret) // The operation is still unfinished.
 	g.arm(0, false, nil)
 	server = p.launch(kubeconfig)
 	if end := p.await(link); at(end.body, "error", "code") != "CredentialsNeeded" {
-		t.Fatalf("it ended as %s", end.raw)
+		t.Fatalf("operation = %s, want CredentialsNeeded", end.raw)
 	}
-	got := p.must(200, "GET", all+"/own"+version, "")
+	got := p.must(200, "GET", deployments+"/own"+version, "")
 	if at(got.body, "properties", "error", "code") != "CredentialsNeeded" || !strings.Contains(got.raw, "send the deployment again") {
-		t.Errorf("it is %s", got.raw)
+		t.Errorf("deployment = %s, want CredentialsNeeded with advice to send it again", got.raw)
 	}
 	one, err := p.client.CoreV1().ConfigMaps(p.namespace).Get(t.Context(), "own-one", metav1.GetOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	// With a new token of the same cluster: the same run, so the same GUID.
+	// A new token for the same cluster resumes the run, so the GUID is the same.
 	p.deploy("own", send("another-token-of-the-owner-98765"), core.StateSucceeded)
-	got = p.must(200, "GET", all+"/own"+version, "")
+	got = p.must(200, "GET", deployments+"/own"+version, "")
 	made := at(got.body, "properties", "outputs", "made", "value")
 	after, err := p.client.CoreV1().ConfigMaps(p.namespace).Get(t.Context(), "own-one", metav1.GetOptions{})
 	if err != nil || after.ResourceVersion != one.ResourceVersion || after.Data["made"] != made {
-		t.Errorf("what was made was made again: %v, then %v; the output is %v", one.Data, after.Data, made)
+		t.Errorf("the ConfigMap was rewritten: %v, then %v; the output is %v", one.Data, after.Data, made)
 	}
-	if at(got.body, "properties", "outputResources", 0, "scope", "type") != "UserOwned" || at(got.body, "properties", "outputResources", 0, "scope", "fingerprint") == nil {
-		t.Errorf("the scope of UserOwned resources is shown as %s", got.raw)
+	if at(got.body, "properties", "outputResources", 0, "scope", "type") != "UserOwned" ||
+		at(got.body, "properties", "outputResources", 0, "scope", "fingerprint") == nil {
+		t.Errorf("deployment = %s, want a UserOwned scope with a fingerprint", got.raw)
 	}
-	wantNone(t, "GET", []byte(got.raw), token, "another-token-of-the-owner-98765")
-	// With another password it is another run.
+	wantNoSecrets(t, "GET", []byte(got.raw), token, "another-token-of-the-owner-98765")
+	// A different password starts a new run.
 	p.deploy("own", strings.Replace(send(token), secret, "changed-"+secret, 1), core.StateSucceeded)
 	two, err := p.client.CoreV1().Secrets(p.namespace).Get(t.Context(), "own-two", metav1.GetOptions{})
 	if err != nil || !bytes.Equal(two.Data["password"], []byte("changed-"+secret)) {
-		t.Errorf("the changed password did not arrive: %v", err)
+		t.Errorf("the Secret lacks the new password (error: %v)", err)
 	}
 	server.kill()
-	p.wantWiped("own")
-	scan(t, p.dir, token, "another-token-of-the-owner-98765", secret)
-	wantNone(t, "the log", []byte(p.log.String()), token, secret)
+	p.wantInputsDeleted("own")
+	wantNoSecretsInDir(t, p.dir, token, "another-token-of-the-owner-98765", secret)
+	wantNoSecrets(t, "the log", []byte(p.log.String()), token, secret)
 }

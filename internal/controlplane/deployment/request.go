@@ -22,8 +22,8 @@ import (
 	"github.com/radial-project/radial/internal/engine/templatelink"
 )
 
-// body is what PUT, validate and whatIf are sent.
-type body struct {
+// requestBody is the body of PUT, validate and whatIf.
+type requestBody struct {
 	armhttp.Identity
 	Location   string            `json:"location"`
 	Tags       map[string]string `json:"tags"`
@@ -33,7 +33,7 @@ type body struct {
 		TemplateLink   *arm.ContentLink `json:"templateLink"`
 		Parameters     json.RawMessage  `json:"parameters"`
 		ParametersLink *arm.ContentLink `json:"parametersLink"`
-		// ExtensionConfigs are {alias: {entry: {value}}}.
+		// ExtensionConfigs has the form {alias: {entry: {value}}}.
 		ExtensionConfigs map[string]map[string]any  `json:"extensionConfigs"`
 		ExternalInputs   map[string]json.RawMessage `json:"externalInputs"`
 		Expressions      json.RawMessage            `json:"expressionEvaluationOptions"`
@@ -45,49 +45,51 @@ type body struct {
 	} `json:"properties"`
 }
 
-// redactLink is the link without its query, which is often a password to what it leads
-// to: it is kept sealed, as long as linked templates may be relative to it.
+// redactLink returns a copy of a link without its query, which often contains an access token. The full URI is
+// stored sealed while relative links may need it.
 func redactLink(l *arm.ContentLink) *arm.ContentLink {
 	c := *l
 	c.URI, c.QueryString = templatelink.RedactURI(l.URI), ""
 	return &c
 }
 
-// asked is a request that has been read: all of it, and nothing begun.
-type asked struct {
+// request is a parsed and validated request that has not been started.
+type request struct {
 	id       core.ID
 	location string
 	tags     map[string]string
 	text     []byte
 	template *template.Template
 	in       inputs
-	facts    facts
+	spec     spec
 	started  time.Time
 	// format is the resultFormat of a what-if.
 	format string
 	// stack has the settings of a stack. It is nil for a deployment.
-	stack *stackFacts
+	stack *stackSpec
 }
 
 var namePattern = regexp.MustCompile(`^[-\w.()]{1,64}$`)
 
 func checkName(id core.ID) error {
 	if !id.IsResource() || len(id.Types) != 1 || len(id.Scopes) != 1 {
-		return core.Errorf(core.CodeBadRequest, "%s is no deployment: deployments stand in a resource group, as /planes/radius/local/resourceGroups/<group>/providers/%s/<name>", id, Type).WithTarget(id.String())
+		return core.Errorf(core.CodeBadRequest, "%s is not a valid deployment id: deployments belong to a resource group, "+
+			"as in /planes/radius/local/resourceGroups/<group>/providers/%s/<name>", id, Type).WithTarget(id.String())
 	}
 	if !namePattern.MatchString(id.Name()) {
-		return core.Errorf(core.CodeInvalidContent, "the deployment's name %q must have 1 to 64 letters, digits, dots, hyphens, underscores and parentheses", id.Name()).WithTarget("name")
+		return core.Errorf(core.CodeInvalidContent, "invalid deployment name %q: it must have 1 to 64 letters, digits, dots, "+
+			"hyphens, underscores and parentheses", id.Name()).WithTarget("name")
 	}
 	return nil
 }
 
-// badContent is about one member of the body.
+// badContent returns an error about the field at a path in the body.
 func badContent(at, format string, args ...any) *core.Error {
 	return core.Errorf(core.CodeInvalidContent, at+" "+format, args...).WithTarget(at)
 }
 
-// badTemplate gives every fault of a template or its parameters the code that
-// clients of deployments know.
+// badTemplate converts an error in a template or its parameters to InvalidTemplate, the code that deployment
+// clients expect.
 func badTemplate(err error) error {
 	if err == nil || !core.IsCode(err, core.CodeRecipeInvalid) {
 		return err
@@ -96,10 +98,10 @@ func badTemplate(err error) error {
 	return core.Errorf(core.CodeInvalidTemplate, "%w", err).WithTarget(e.Target).WithDetails(e.Details...)
 }
 
-// read reads a request's body: template and parameters are there, complete and
-// of the right types after it.
-func (s *Service) read(ctx context.Context, id core.ID, raw []byte, known memberSet) (*asked, error) {
-	var b body
+// readRequest parses a request body. On success, the template and all required parameters are present and have
+// valid types.
+func (s *Service) readRequest(ctx context.Context, id core.ID, raw []byte, known fieldSet) (*request, error) {
+	var b requestBody
 	if err := armhttp.Decode(raw, &b); err != nil {
 		return nil, err
 	}
@@ -108,7 +110,7 @@ func (s *Service) read(ctx context.Context, id core.ID, raw []byte, known member
 	}
 	p := b.Properties
 	if p == nil {
-		return nil, badContent("properties", "is required: it holds template, parameters and mode")
+		return nil, badContent("properties", "is required: it contains template, parameters and mode")
 	}
 	if err := b.Identity.Check(id, strings.EqualFold); err != nil {
 		return nil, err
@@ -116,7 +118,7 @@ func (s *Service) read(ctx context.Context, id core.ID, raw []byte, known member
 	if err := armhttp.CheckPrintable("location", b.Location); err != nil {
 		return nil, err
 	}
-	a := &asked{id: id, location: b.Location, tags: b.Tags, started: s.o.Now().UTC(), facts: facts{Mode: "Incremental"}}
+	a := &request{id: id, location: b.Location, tags: b.Tags, started: s.o.Now().UTC(), spec: spec{Mode: "Incremental"}}
 	if err := checkMode(p.Mode, p.OnError); err != nil {
 		return nil, err
 	}
@@ -127,63 +129,65 @@ func (s *Service) read(ctx context.Context, id core.ID, raw []byte, known member
 		return nil, err
 	}
 	a.in.ExtensionConfigs = p.ExtensionConfigs
-	if one, other, ok := twice(maps.Keys(p.ExtensionConfigs)); ok {
-		return nil, badContent("properties.extensionConfigs."+one, "differs from %q by case only, and both are the same import: send one of the two", other)
+	if one, other, ok := findCaseDuplicate(maps.Keys(p.ExtensionConfigs)); ok {
+		return nil, badContent("properties.extensionConfigs."+one,
+			"differs from %q by case only, so both name the same import: send only one", other)
 	}
 	if err := a.readInputs(p.ExternalInputs); err != nil {
 		return nil, err
 	}
-	a.facts.Expressions = p.Expressions
+	a.spec.Expressions = p.Expressions
 	if err := a.readProviders(p.ProviderConfig); err != nil {
 		return nil, err
 	}
 	if p.WhatIfSettings != nil {
 		a.format = p.WhatIfSettings.ResultFormat
 	}
-	a.facts.Withheld = a.bringsKubeConfig()
-	if err := a.refuseOpenSecrets(); err != nil {
+	a.spec.Withheld = a.hasKubeConfig()
+	if err := a.rejectPlaintextKubeConfig(); err != nil {
 		return nil, err
 	}
 	a.in.Seed = make([]byte, 32)
-	_, _ = rand.Read(a.in.Seed) // never fails
-	a.in.Mark = markOf(a.in.Seed, a.facts.TemplateHash, a.in)
-	a.facts.Parameters = showParameters(a.template, a.in.Parameters)
-	return a, s.draw(ctx, a)
+	_, _ = rand.Read(a.in.Seed) // Read never fails.
+	a.in.Fingerprint = requestFingerprint(a.in.Seed, a.spec.TemplateHash, a.in)
+	a.spec.Parameters = wireParameters(a.template, a.in.Parameters)
+	return a, s.plan(ctx, a)
 }
 
-// checkMode refuses the ways of deploying that are not supported.
+// checkMode rejects unsupported deployment modes and onErrorDeployment.
 func checkMode(mode string, onError json.RawMessage) error {
 	switch {
 	case mode == "", strings.EqualFold(mode, "Incremental"):
 	case strings.EqualFold(mode, "Complete"):
-		return badContent("properties.mode", "is Complete, which deletes what the template does not name, whoever made it: "+
-			"that is not offered. A deployment stack deletes what it made itself and no longer names; or use Incremental")
+		return badContent("properties.mode",
+			"is Complete, which is not supported because it deletes every resource that is not in the template: "+
+				"use Incremental, or a deployment stack, which deletes only the resources that it manages")
 	default:
 		return badContent("properties.mode", "is %q: it must be Incremental", mode)
 	}
 	if len(onError) > 0 && string(onError) != "null" {
-		return badContent("properties.onErrorDeployment", "is not offered: send the deployment that shall follow when this one has failed")
+		return badContent("properties.onErrorDeployment", "is not supported: send the fallback deployment yourself if this one fails")
 	}
 	return nil
 }
 
-func (s *Service) readTemplate(ctx context.Context, a *asked, raw json.RawMessage, link *arm.ContentLink) error {
+func (s *Service) readTemplate(ctx context.Context, a *request, raw json.RawMessage, link *arm.ContentLink) error {
 	given := len(raw) > 0 && string(raw) != "null"
 	switch {
 	case given && link != nil:
-		return badContent("properties.templateLink", "stands beside template: send one of the two")
+		return badContent("properties.templateLink", "cannot be combined with template: send only one")
 	case link != nil:
 		text, err := s.fetch(ctx, "properties.templateLink", *link)
 		if err != nil {
 			return err
 		}
-		a.text, a.in.URI, a.facts.TemplateLink = text, link.URI, redactLink(link)
+		a.text, a.in.URI, a.spec.TemplateLink = text, link.URI, redactLink(link)
 	case !given:
-		return badContent("properties.template", "is required: the template as a JSON object, or templateLink with its uri")
-	case raw[0] == '"': // a JSON string that holds the template
+		return badContent("properties.template", "is required: send the template as a JSON object, or a templateLink with a uri")
+	case raw[0] == '"': // The template is encoded in a JSON string.
 		var text string
 		if err := json.Unmarshal(raw, &text); err != nil {
-			return badContent("properties.template", "is no JSON string")
+			return badContent("properties.template", "is not a valid JSON string")
 		}
 		a.text = []byte(text)
 	default:
@@ -191,42 +195,46 @@ func (s *Service) readTemplate(ctx context.Context, a *asked, raw json.RawMessag
 	}
 	t, err := template.Parse(a.text)
 	if errors.Is(err, template.ErrTooLarge) {
-		return core.Errorf(core.CodeTooLarge, "the template cannot be deployed: %v; split it into linked templates", err).WithTarget("properties.template")
+		return core.Errorf(core.CodeTooLarge, "the template cannot be deployed: %v; split it into linked templates", err).
+			WithTarget("properties.template")
 	}
 	if err != nil {
 		return badTemplate(err)
 	}
 	if t.Level() != template.LevelGroup {
-		return core.Errorf(core.CodeInvalidTemplate, "the template's $schema is for a deployment to a %s, and this one is to a resource group", t.Level()).WithTarget("$schema")
+		return core.Errorf(core.CodeInvalidTemplate,
+			"the template's $schema targets a %s, but this deployment targets a resource group", t.Level()).WithTarget("$schema")
 	}
 	if link != nil && link.ContentVersion != "" && link.ContentVersion != t.ContentVersion() {
-		return core.Errorf(core.CodeInvalidLink, "the template at %s has contentVersion %q, and the link asks for %q", link.URI, t.ContentVersion(), link.ContentVersion).WithTarget("properties.templateLink.contentVersion")
+		return core.Errorf(core.CodeInvalidLink, "the template at %s has contentVersion %q, but the link requires %q",
+			link.URI, t.ContentVersion(), link.ContentVersion).WithTarget("properties.templateLink.contentVersion")
 	}
-	a.template, a.facts.TemplateHash = t, templateHash(a.text)
+	a.template, a.spec.TemplateHash = t, templateHash(a.text)
 	return nil
 }
 
-// fetch reads what a link names.
+// fetch downloads the content of a link.
 func (s *Service) fetch(ctx context.Context, at string, l arm.ContentLink) ([]byte, error) {
 	switch {
 	case l.RelativePath != "" && l.URI == "":
-		return nil, badContent(at+".relativePath", "needs the uri of the template that it is relative to: send uri")
+		return nil, badContent(at+".relativePath", "is only valid inside a linked template: send uri instead")
 	case l.ID != "":
-		return nil, badContent(at+".id", "names a template spec, which is not offered: send uri, or the template itself")
+		return nil, badContent(at+".id", "refers to a template spec, which is not supported: send uri or an inline template")
 	case l.URI == "":
 		return nil, badContent(at+".uri", "is required")
 	case s.o.Link == nil:
-		return nil, core.Errorf(core.CodeInvalidLink, "this server fetches no templates: send the template itself").WithTarget(at + ".uri")
+		return nil, core.Errorf(core.CodeInvalidLink, "this server does not fetch linked templates: send the template inline").
+			WithTarget(at + ".uri")
 	}
 	return s.o.Link(ctx, template.Link{URI: l.URI, QueryString: l.QueryString})
 }
 
-// readParameters reads {name: {value}}, or the file that a link names.
-func (s *Service) readParameters(ctx context.Context, a *asked, raw json.RawMessage, link *arm.ContentLink) error {
-	if len(raw) > 0 && raw[0] == '"' { // a JSON string that holds them
+// readParameters reads inline parameters of the form {name: {value}}, or a linked parameter file.
+func (s *Service) readParameters(ctx context.Context, a *request, raw json.RawMessage, link *arm.ContentLink) error {
+	if len(raw) > 0 && raw[0] == '"' { // The parameters are encoded in a JSON string.
 		var text string
 		if err := json.Unmarshal(raw, &text); err != nil {
-			return badContent("properties.parameters", "is no JSON string")
+			return badContent("properties.parameters", "is not a valid JSON string")
 		}
 		raw = json.RawMessage(text)
 	}
@@ -238,13 +246,13 @@ func (s *Service) readParameters(ctx context.Context, a *asked, raw json.RawMess
 	}
 	if link != nil {
 		if len(given) > 0 {
-			return badContent("properties.parametersLink", "stands beside parameters: send one of the two")
+			return badContent("properties.parametersLink", "cannot be combined with parameters: send only one")
 		}
 		return s.fetchParameters(ctx, a, link)
 	}
 	a.in.Parameters = make(map[string]any, len(given))
-	if one, other, ok := twice(maps.Keys(given)); ok {
-		return badContent("properties.parameters."+one, "differs from %q by case only, and both are the same parameter: send one of the two", other)
+	if one, other, ok := findCaseDuplicate(maps.Keys(given)); ok {
+		return badContent("properties.parameters."+one, "differs from %q by case only, so both name the same parameter: send only one", other)
 	}
 	for _, name := range slices.Sorted(maps.Keys(given)) {
 		at := "properties.parameters." + name
@@ -252,15 +260,17 @@ func (s *Service) readParameters(ctx context.Context, a *asked, raw json.RawMess
 		if !ok {
 			return badContent(at, `must be {"value": …}`)
 		}
-		for member := range entry {
-			switch member {
+		for field := range entry {
+			switch field {
 			case "value", "type", "metadata":
 			case "reference":
-				return badContent(at+".reference", "refers to a secret of a key vault, and this server has no access to one: read the secret where the deployment is sent from, and send its value to a secure parameter")
+				return badContent(at+".reference", "refers to a key vault secret, which this server cannot access: "+
+					"read the secret on the client and pass its value to a secure parameter")
 			case "expression":
-				return badContent(at+".expression", "is of a parameters file: what it stands for is evaluated where the file is, and its value is sent (radial deploy does so)")
+				return badContent(at+".expression",
+					"is only valid in a parameters file: evaluate it on the client and send the value, as radial deploy does")
 			default:
-				return badContent(at+"."+member, `is not known: a parameter is {"value": …}`)
+				return badContent(at+"."+field, `is not known: a parameter is {"value": …}`)
 			}
 		}
 		v, ok := entry["value"]
@@ -272,7 +282,7 @@ func (s *Service) readParameters(ctx context.Context, a *asked, raw json.RawMess
 	return nil
 }
 
-func (s *Service) fetchParameters(ctx context.Context, a *asked, link *arm.ContentLink) error {
+func (s *Service) fetchParameters(ctx context.Context, a *request, link *arm.ContentLink) error {
 	text, err := s.fetch(ctx, "properties.parametersLink", *link)
 	if err != nil {
 		return err
@@ -285,15 +295,15 @@ func (s *Service) fetchParameters(ctx context.Context, a *asked, link *arm.Conte
 	if err != nil {
 		return badTemplate(err)
 	}
-	a.in.Parameters, a.facts.ParametersLink = values, redactLink(link)
+	a.in.Parameters, a.spec.ParametersLink = values, redactLink(link)
 	if len(configs) > 0 {
 		a.in.ExtensionConfigs = configs
 	}
 	return nil
 }
 
-// twice finds two names that differ by case only.
-func twice(names iter.Seq[string]) (one, other string, ok bool) {
+// findCaseDuplicate returns two names that differ only in case.
+func findCaseDuplicate(names iter.Seq[string]) (one, other string, ok bool) {
 	seen := map[string]string{}
 	for _, name := range slices.Sorted(names) {
 		key := strings.ToLower(name)
@@ -305,7 +315,7 @@ func twice(names iter.Seq[string]) (one, other string, ok bool) {
 	return "", "", false
 }
 
-func (a *asked) readInputs(given map[string]json.RawMessage) error {
+func (a *request) readInputs(given map[string]json.RawMessage) error {
 	for name, raw := range given {
 		var entry struct {
 			Value any `json:"value"`
@@ -321,9 +331,9 @@ func (a *asked) readInputs(given map[string]json.RawMessage) error {
 	return nil
 }
 
-// readProviders reads the scopes that clients of Radius send. That of its own
-// resources may be another group; where deployments are is this one.
-func (a *asked) readProviders(raw json.RawMessage) error {
+// readProviders reads the scopes that Radius clients send. The radius scope may be another group, but the
+// deployments scope must be the deployment's group.
+func (a *request) readProviders(raw json.RawMessage) error {
 	if len(raw) == 0 || string(raw) == "null" {
 		return nil
 	}
@@ -339,29 +349,30 @@ func (a *asked) readProviders(raw json.RawMessage) error {
 	if json.Unmarshal(raw, &c) != nil {
 		return badContent("properties.providerConfig", `must be a JSON object of {"type", "value": {"scope"}} by provider`)
 	}
-	a.facts.ProviderConfig = raw
+	a.spec.ProviderConfig = raw
 	if c.Radius != nil && c.Radius.Value.Scope != "" {
 		scope, err := core.ParseID(c.Radius.Value.Scope)
 		if err != nil || !scope.IsScope() || len(scope.Scopes) != 1 {
 			return badContent("properties.providerConfig.radius.value.scope", "is %q: it must be the id of a resource group", c.Radius.Value.Scope)
 		}
 		if !scope.Equal(a.id.Scope()) {
-			a.facts.Scope = scope.String()
+			a.spec.Scope = scope.String()
 		}
 	}
 	if c.Deployments != nil && c.Deployments.Value.Scope != "" {
 		if scope, err := core.ParseID(c.Deployments.Value.Scope); err != nil || !scope.Equal(a.id.Scope()) {
-			return badContent("properties.providerConfig.deployments.value.scope", "is %q, and the deployment is in %s", c.Deployments.Value.Scope, a.id.Scope())
+			return badContent("properties.providerConfig.deployments.value.scope", "is %q, but the deployment is in %s",
+				c.Deployments.Value.Scope, a.id.Scope())
 		}
 	}
 	return nil
 }
 
-// bringsKubeConfig reports whether a secret of the request is, or may be, the
-// credentials of a cluster: they are stored nowhere.
-func (a *asked) bringsKubeConfig() bool {
+// hasKubeConfig reports whether the request contains, or may contain, cluster credentials, which must never be
+// stored.
+func (a *request) hasKubeConfig() bool {
 	var v any
-	if document.DecodeJSON(a.text, &v) == nil && asksKubeConfig(v) {
+	if document.DecodeJSON(a.text, &v) == nil && usesKubeConfig(v) {
 		return true
 	}
 	for _, value := range a.in.Parameters {
@@ -379,30 +390,32 @@ func (a *asked) bringsKubeConfig() bool {
 	return false
 }
 
-// refuseOpenSecrets refuses a kubeConfig where it would be shown and stored: in
-// the template, or as a parameter that is not secure.
-func (a *asked) refuseOpenSecrets() error {
+// rejectPlaintextKubeConfig rejects a kubeConfig in the template or in a parameter that is not secure, where it
+// would be stored and shown.
+func (a *request) rejectPlaintextKubeConfig() error {
 	var v any
 	if document.DecodeJSON(a.text, &v) == nil {
 		if at := findKubeConfig("template", v); at != "" {
-			return core.Errorf(core.CodeInvalidTemplate, "%s is a kubeConfig: a template is stored and shown. Declare a parameter of type securestring, and send the kubeConfig as its value", at).WithTarget("properties." + at)
+			return core.Errorf(core.CodeInvalidTemplate, "%s is a kubeConfig, but templates are stored and shown: "+
+				"declare a parameter of type securestring and send the kubeConfig as its value", at).WithTarget("properties." + at)
 		}
 	}
 	for _, p := range a.template.Parameters() {
 		for name, value := range a.in.Parameters {
 			if !p.Secure && strings.EqualFold(name, p.Name) && findKubeConfig("value", value) != "" {
-				return core.Errorf(core.CodeInvalidTemplate, "the value of parameter %q is a kubeConfig, and the parameter is not secure, so that it would be stored and shown: declare it with type securestring", p.Name).WithTarget("properties.parameters." + name)
+				return core.Errorf(core.CodeInvalidTemplate, "parameter %q contains a kubeConfig but is not secure, "+
+					"so its value would be stored and shown: declare it with type securestring", p.Name).WithTarget("properties.parameters." + name)
 			}
 		}
 	}
 	return nil
 }
 
-// sealable are the inputs as they may be stored: with a kubeConfig among the
-// secret ones, none of those.
-func (a *asked) sealable() inputs {
+// storableInputs returns the inputs that may be stored. If the request has a kubeConfig, it omits all secure
+// parameters and extension configs.
+func (a *request) storableInputs() inputs {
 	in := a.in
-	if !a.facts.Withheld {
+	if !a.spec.Withheld {
 		return in
 	}
 	in.Parameters = maps.Clone(in.Parameters)
@@ -415,8 +428,8 @@ func (a *asked) sealable() inputs {
 	return in
 }
 
-// scope is the group that the control plane's own resources are made in.
-func (f facts) scope(id core.ID) core.ID {
+// scope returns the group in which control-plane resources are created.
+func (f spec) scope(id core.ID) core.ID {
 	scope, err := core.ParseID(f.Scope)
 	if f.Scope == "" || err != nil {
 		return id.Scope()
@@ -424,25 +437,26 @@ func (f facts) scope(id core.ID) core.ID {
 	return scope
 }
 
-// request is what the engine is asked.
-func (s *Service) request(id core.ID, text []byte, in inputs, f facts) deploy.Request {
+// engineRequest builds the request for the deployment engine.
+func (s *Service) engineRequest(id core.ID, text []byte, in inputs, f spec) deploy.Request {
 	if IsStack(id) {
-		id = deploymentOf(id, f.Started)
+		id = stackDeploymentID(id, f.Started)
 	}
 	return deploy.Request{
-		ID: id, Name: id.Name(), Template: text, Parameters: in.Parameters, ExtensionConfigs: in.ExtensionConfigs, ExternalInputs: in.ExternalInputs,
-		Scope: f.scope(id), Location: "global", Base: s.o.Base, Run: f.Run, Started: f.Started, Seed: in.Seed, Parallel: s.o.Parallel,
+		ID: id, Name: id.Name(), Template: text, Parameters: in.Parameters, ExtensionConfigs: in.ExtensionConfigs,
+		ExternalInputs: in.ExternalInputs,
+		Scope:          f.scope(id), Location: "global", Base: s.o.Base, Run: f.Run, Started: f.Started, Seed: in.Seed, Parallel: s.o.Parallel,
 		Secrets: in.Credentials,
 	}
 }
 
-// draw plans what is known before, so that a fault is said at once, and keeps
-// what the plan is about: its providers, dependencies and extensions.
-func (s *Service) draw(ctx context.Context, a *asked) error {
+// plan evaluates the template as far as possible without deploying it, so that errors are reported immediately.
+// It records the plan's providers, dependencies and extensions.
+func (s *Service) plan(ctx context.Context, a *request) error {
 	n := 0
 	plan, err := a.template.Plan(template.Options{
 		Parameters: a.in.Parameters, ExtensionConfigs: a.in.ExtensionConfigs, ExternalInputs: a.in.ExternalInputs,
-		Deployment: a.id.Name(), Scope: a.facts.scope(a.id), Location: "global", Namespace: s.o.Base.Namespace, Now: a.started,
+		Deployment: a.id.Name(), Scope: a.spec.scope(a.id), Location: "global", Namespace: s.o.Base.Namespace, Now: a.started,
 		NewGUID: func() string { n++; return fmt.Sprintf("00000000-0000-4000-8000-%012d", n) },
 		URI:     a.in.URI,
 	})
@@ -452,6 +466,6 @@ func (s *Service) draw(ctx context.Context, a *asked) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-	a.facts.Providers, a.facts.Dependencies, a.facts.Extensions = drawn(plan)
+	a.spec.Providers, a.spec.Dependencies, a.spec.Extensions = summarizePlan(plan)
 	return nil
 }

@@ -14,15 +14,15 @@ import (
 	"github.com/radial-project/radial/internal/engine/template"
 )
 
-// shownOutput is an output as it is kept: a secure one without value.
-type shownOutput struct {
+// storedOutput is the stored form of an output. A secure output has no value.
+type storedOutput struct {
 	Name  string `json:"name"`
 	Type  string `json:"type"`
 	Value any    `json:"value,omitempty"`
 }
 
-func showParameters(t *template.Template, given map[string]any) map[string]arm.TypedValue {
-	shown := map[string]arm.TypedValue{}
+func wireParameters(t *template.Template, given map[string]any) map[string]arm.TypedValue {
+	parameters := map[string]arm.TypedValue{}
 	for _, p := range t.Parameters() {
 		for name, v := range given {
 			if !strings.EqualFold(name, p.Name) {
@@ -32,14 +32,16 @@ func showParameters(t *template.Template, given map[string]any) map[string]arm.T
 			if p.Secure {
 				out.Value = nil
 			}
-			shown[p.Name] = out
+			parameters[p.Name] = out
 		}
 	}
-	return shown
+	return parameters
 }
 
-// drawn is what a plan is about.
-func drawn(plan *template.Plan) (providers []arm.DeploymentProvider, dependencies []arm.Dependency, extensions []arm.TemplateExtension) {
+// summarizePlan returns the providers, dependencies and extensions of a plan.
+func summarizePlan(
+	plan *template.Plan,
+) (providers []arm.DeploymentProvider, dependencies []arm.Dependency, extensions []arm.TemplateExtension) {
 	types := map[string][]string{}
 	name := func(r *template.Resource) arm.ResourceReference {
 		d := arm.ResourceReference{ID: r.ResourceID, ResourceType: r.Type, ResourceName: r.Name}
@@ -54,7 +56,8 @@ func drawn(plan *template.Plan) (providers []arm.DeploymentProvider, dependencie
 	}
 	for _, r := range plan.Resources {
 		namespace, kind, ok := strings.Cut(r.Type, "/")
-		if r.Extension == nil && ok && !r.Existing && !slices.ContainsFunc(types[namespace], func(t string) bool { return strings.EqualFold(t, kind) }) {
+		if r.Extension == nil && ok && !r.Existing &&
+			!slices.ContainsFunc(types[namespace], func(t string) bool { return strings.EqualFold(t, kind) }) {
 			types[namespace] = append(types[namespace], kind)
 		}
 		if len(r.DependsOn) == 0 || r.Existing {
@@ -81,10 +84,9 @@ func drawn(plan *template.Plan) (providers []arm.DeploymentProvider, dependencie
 	return providers, dependencies, extensions
 }
 
-// showResource is a resource of a deployment on the wire. graph, for clients of
-// Radius, names a cluster's objects as graphs and statuses do: they read every id
-// as one of a plane.
-func showResource(a deploy.Affected, graph bool) arm.DeploymentResource {
+// wireResource converts a resource to its API form. If graph is true, cluster objects get the ids that graphs
+// and statuses use, because Radius clients parse every id as a plane resource id.
+func wireResource(a deploy.Affected, graph bool) arm.DeploymentResource {
 	out := arm.DeploymentResource{ID: a.ID, Unverified: a.Unverified, Note: a.Note, Error: a.Error.Wire()}
 	if a.Scope == nil {
 		return out
@@ -100,19 +102,19 @@ func showResource(a deploy.Affected, graph bool) arm.DeploymentResource {
 	return out
 }
 
-func showResources(list []deploy.Affected, graph bool) []arm.DeploymentResource {
+func wireResources(list []deploy.Affected, graph bool) []arm.DeploymentResource {
 	out := make([]arm.DeploymentResource, len(list))
 	for i, a := range list {
-		out[i] = showResource(a, graph)
+		out[i] = wireResource(a, graph)
 	}
 	return out
 }
 
-// radius reports whether a client of Radius sent the deployment.
-func (f facts) radius() bool { return len(f.ProviderConfig) > 0 }
+// fromRadiusClient reports whether a Radius client sent the deployment.
+func (f spec) fromRadiusClient() bool { return len(f.ProviderConfig) > 0 }
 
-// stateOf is the state in the words of deployments.
-func stateOf(s core.State) string {
+// deploymentState converts a resource state to the provisioning state of a deployment.
+func deploymentState(s core.State) string {
 	switch s {
 	case core.StateUpdating, core.StateDeleting:
 		return "Running"
@@ -122,9 +124,9 @@ func stateOf(s core.State) string {
 	return string(s)
 }
 
-// show is a deployment as GET answers it.
-func (s *Service) show(ctx context.Context, r core.Resource) (arm.Deployment, error) {
-	f, err := readFacts(r)
+// deploymentResponse builds the GET response for a deployment.
+func (s *Service) deploymentResponse(ctx context.Context, r core.Resource) (arm.Deployment, error) {
+	f, err := readSpec(r)
 	if err != nil {
 		return arm.Deployment{}, err
 	}
@@ -138,7 +140,7 @@ func (s *Service) show(ctx context.Context, r core.Resource) (arm.Deployment, er
 			return arm.Deployment{}, err
 		}
 	}
-	if o.Operation != f.Operation { // of an earlier run, or ended by nobody's hand
+	if o.Operation != f.Operation { // The outcome is stale: the operation is running, or it finished without its controller.
 		o = outcome{}
 		if state.Terminal() && state != core.StateSucceeded && f.Operation != "" {
 			if op, err := s.o.Store.Operation(ctx, f.Operation); err == nil {
@@ -168,37 +170,37 @@ func (s *Service) show(ctx context.Context, r core.Resource) (arm.Deployment, er
 		p.Duration = deploy.ISODuration(ended.Sub(f.Started))
 	}
 	if state.Terminal() {
-		o.addTo(p, f.radius())
+		o.addTo(p, f.fromRadiusClient())
 	}
 	return out, nil
 }
 
 // properties returns the properties that both GET and validate respond with.
-func (f facts) properties(state core.State) arm.DeploymentProperties {
+func (f spec) properties(state core.State) arm.DeploymentProperties {
 	return arm.DeploymentProperties{
-		ProvisioningState: stateOf(state), CorrelationID: f.Correlation, Mode: f.Mode, Operation: f.Operation,
+		ProvisioningState: deploymentState(state), CorrelationID: f.Correlation, Mode: f.Mode, Operation: f.Operation,
 		TemplateHash: f.TemplateHash, TemplateLink: f.TemplateLink, Parameters: f.Parameters,
 		Providers: f.Providers, Dependencies: f.Dependencies, Extensions: f.Extensions,
 	}
 }
 
-// addTo adds the results of a finished deployment to its properties. See [showResource] for graph.
+// addTo adds the results of a finished deployment to its properties. See [wireResource] for graph.
 func (o outcome) addTo(p *arm.DeploymentProperties, graph bool) {
 	p.Outputs = map[string]arm.TypedValue{}
 	for _, v := range o.Outputs {
 		p.Outputs[v.Name] = arm.TypedValue{Type: v.Type, Value: v.Value}
 	}
-	p.OutputResources = showResources(o.Resources, graph)
-	p.DeletedResources = showResources(o.Deleted, graph)
+	p.OutputResources = wireResources(o.Resources, graph)
+	p.DeletedResources = wireResources(o.Deleted, graph)
 	p.Error = o.Error.Wire()
 	for _, w := range o.Warnings {
 		p.Diagnostics = append(p.Diagnostics, arm.Diagnostic{Level: "Warning", Code: "DeploymentWarning", Message: w})
 	}
 }
 
-// rootState is the state of a nested deployment that its row does not know: its
-// root was stopped before it could be told.
-func (s *Service) rootState(ctx context.Context, r core.Resource, f facts) (core.State, error) {
+// rootState derives the state of a nested deployment from its root's operation, which may have stopped without
+// updating the nested row.
+func (s *Service) rootState(ctx context.Context, r core.Resource, f spec) (core.State, error) {
 	op, err := s.o.Store.Operation(ctx, f.Operation)
 	if core.IsCode(err, core.CodeNotFound) {
 		return core.StateCanceled, nil

@@ -15,15 +15,15 @@ import (
 	"github.com/radial-project/radial/internal/store"
 )
 
-// actionSecureOutputs answers outputs with the values of secure ones.
+// actionSecureOutputs is the action that returns outputs including their secure values.
 const actionSecureOutputs = "listOutputsWithSecureValues"
 
-// storedVersion is the version that rows are kept under: clients may ask by any, and
-// what deletes a row with its group asks by the row's.
+// storedVersion is the API version of all rows, whichever version the client used. Deleting a group deletes
+// each row with its stored version.
 const storedVersion = "2025-04-01"
 
-// Routes adds the routes of deployments. Call it before more general ones are
-// added: the first that fits wins.
+// Routes registers the deployment routes. Call it before registering more general routes, because the first
+// match wins.
 func (s *Service) Routes(add func(pattern string, methods auth.Methods)) {
 	h := s.deploymentHandler()
 	const operations = groupPattern + "/providers/" + Type + "/{name}/operations"
@@ -37,7 +37,7 @@ func (s *Service) Routes(add func(pattern string, methods auth.Methods)) {
 		{"getGraph", auth.Read, h.withRow(s.graph)},
 		{actionSecureOutputs, auth.Secrets, h.withRow(s.listSecureOutputs)},
 	})
-	misplaced := auth.AtScope(auth.Discover).To(h.versioned(s.misplaced))
+	misplaced := auth.AtScope(auth.Discover).To(h.versioned(s.rejectOutsideGroup))
 	add(planePattern+"/providers/"+Type+"/{rest...}",
 		auth.Methods{"GET": misplaced, "PUT": misplaced, "DELETE": misplaced, "POST": misplaced, "PATCH": misplaced})
 }
@@ -46,22 +46,22 @@ func (s *Service) deploymentHandler() handler {
 	return handler{
 		Service: s, resourceType: Type, noun: "deployment", checkID: checkName, checkWrite: checkDeploymentWrite, filtersByState: true,
 		versions: "those of Azure Resource Manager from '2016-02-01' on, such as '2025-04-01'",
-		readBody: func(ctx context.Context, id core.ID, raw []byte) (*asked, error) {
-			return s.read(ctx, id, raw, deploymentMembers)
+		readBody: func(ctx context.Context, id core.ID, raw []byte) (*request, error) {
+			return s.readRequest(ctx, id, raw, deploymentFields)
 		},
-		response: func(ctx context.Context, r core.Resource) (any, error) { return s.show(ctx, r) },
+		response: func(ctx context.Context, r core.Resource) (any, error) { return s.deploymentResponse(ctx, r) },
 	}
 }
 
 func checkDeploymentWrite(id core.ID, live *core.Operation, precondition error) error {
 	if precondition == nil && live != nil {
-		return active(id, live.ID)
+		return activeError(id, live.ID)
 	}
 	return precondition
 }
 
-// misplaced refuses deployments outside of a resource group.
-func (s *Service) misplaced(_ http.ResponseWriter, r *armhttp.Request) error {
+// rejectOutsideGroup rejects requests for deployments outside a resource group.
+func (s *Service) rejectOutsideGroup(_ http.ResponseWriter, r *armhttp.Request) error {
 	id, err := r.ID()
 	if err != nil {
 		return err
@@ -82,12 +82,13 @@ func (s *Service) head(w http.ResponseWriter, r *armhttp.Request, id core.ID) er
 	return nil
 }
 
-// active is the refusal of a second run of one name.
-func active(id core.ID, operation string) error {
-	return core.Errorf(core.CodeDeploymentActive, "deployment %s is running (operation: %s): wait for its end, cancel it, or choose another name", id, operation).WithTarget(id.String())
+// activeError returns the error for a deployment that is already running.
+func activeError(id core.ID, operation string) error {
+	return core.Errorf(core.CodeDeploymentActive, "deployment %s is running (operation: %s): wait for it to finish, cancel it, "+
+		"or choose another name", id, operation).WithTarget(id.String())
 }
 
-// delete forgets a deployment: what it made stays.
+// delete removes a deployment from the history. Its resources are not deleted.
 func (s *Service) delete(w http.ResponseWriter, r *armhttp.Request, id core.ID) error {
 	stored, live, err := s.o.Store.Get(r.Context(), id)
 	if core.IsCode(err, core.CodeNotFound) {
@@ -107,13 +108,13 @@ func (s *Service) delete(w http.ResponseWriter, r *armhttp.Request, id core.ID) 
 	return nil
 }
 
-// Forget forgets a deployment that has ended: what it made stays. One that runs
-// is refused, one that is gone is no error.
+// Forget removes a finished deployment from the history without deleting its resources. It fails for a running
+// deployment and succeeds for a missing one.
 func (s *Service) Forget(ctx context.Context, id core.ID) error {
 	_, err := s.o.Store.AcceptDelete(ctx, store.Delete{ID: id, Expect: "*", Now: s.o.Now()})
 	switch {
 	case core.IsCode(err, core.CodeConflict):
-		return active(id, "a moment ago")
+		return activeError(id, "just started")
 	case core.IsCode(err, core.CodeNotFound):
 		return nil
 	}
@@ -137,28 +138,29 @@ func (s *Service) getOperation(w http.ResponseWriter, r *armhttp.Request, stored
 	id, name := stored.ID, r.Vars["operation"]
 	i := slices.IndexFunc(list, func(o arm.DeploymentOperation) bool { return strings.EqualFold(o.OperationID, name) })
 	if i < 0 {
-		return core.Errorf(core.CodeNotFound, "deployment %s has no operation %q: GET %s/operations lists them, as long as the log of its last run is kept", id, name, id).WithTarget(name)
+		return core.Errorf(core.CodeNotFound, "deployment %s has no operation %q: GET %s/operations lists the operations while the "+
+			"log of the last run is retained", id, name, id).WithTarget(name)
 	}
 	return armhttp.WriteJSON(w, http.StatusOK, list[i])
 }
 
-// cancel asks for the end of a run.
+// cancel requests the cancellation of a running deployment.
 func (h handler) cancel(w http.ResponseWriter, r *armhttp.Request, id core.ID) error {
 	stored, live, err := h.load(r.Context(), id)
 	if err != nil {
 		return err
 	}
 	if live == nil {
-		return core.Errorf(core.CodeConflict, "deployment %s is not running: it is %s", id, stateOf(stored.State)).WithTarget(id.String())
+		return core.Errorf(core.CodeConflict, "deployment %s is not running: it is %s", id, deploymentState(stored.State)).WithTarget(id.String())
 	}
 	_, err = h.o.Store.Cancel(context.WithoutCancel(r.Context()), store.Cancel{
 		Operation: live.ID, Error: core.Errorf(core.CodeCanceled,
-			"the deployment was canceled on request. What it made stays: deploy again to go on"), Now: h.o.Now(),
+			"the deployment was canceled on request. Resources that it created were not deleted: deploy again to continue"), Now: h.o.Now(),
 	})
 	if err != nil {
 		return err
 	}
-	h.forget(live.ID)
+	h.evictInputs(live.ID)
 	w.WriteHeader(http.StatusNoContent)
 	return nil
 }
@@ -172,20 +174,20 @@ func (s *Service) listSecureOutputs(w http.ResponseWriter, _ *armhttp.Request, s
 	return armhttp.WriteJSON(w, http.StatusOK, out)
 }
 
-// secureOutputs are the outputs of a deployment, secure ones with their values.
+// secureOutputs returns the outputs of a deployment, including secure values.
 func (s *Service) secureOutputs(r core.Resource) (map[string]any, error) {
 	o, err := readOutcome(r)
 	if err != nil {
 		return nil, err
 	}
-	hidden := map[string]any{}
-	if _, err := s.open(r, secretOutputs, &hidden); err != nil {
+	secure := map[string]any{}
+	if _, err := s.openSecret(r, secretOutputs, &secure); err != nil {
 		return nil, err
 	}
 	outputs := map[string]any{}
 	for _, v := range o.Outputs {
 		outputs[v.Name] = arm.TypedValue{Type: v.Type, Value: v.Value}
-		if secret, ok := hidden[v.Name]; ok {
+		if secret, ok := secure[v.Name]; ok {
 			outputs[v.Name] = secret
 		}
 	}

@@ -22,8 +22,8 @@ import (
 	"github.com/radial-project/radial/internal/store/seal"
 )
 
-// put seals a value under a name among a row's secrets.
-func (s *Service) put(r *core.Resource, name string, v any) error {
+// sealSecret seals a value and adds it to the secrets of a row.
+func (s *Service) sealSecret(r *core.Resource, name string, v any) error {
 	sealed, err := s.o.Sealer.Seal(r.ID, seal.SecretPath(name), v)
 	if err != nil {
 		return err
@@ -35,8 +35,8 @@ func (s *Service) put(r *core.Resource, name string, v any) error {
 	return nil
 }
 
-// open reads what put sealed into v; false when there is none.
-func (s *Service) open(r core.Resource, name string, v any) (bool, error) {
+// openSecret decodes a secret written by sealSecret into v. It reports false if the secret does not exist.
+func (s *Service) openSecret(r core.Resource, name string, v any) (bool, error) {
 	raw, ok := r.Secrets[name]
 	if !ok {
 		return false, nil
@@ -50,13 +50,13 @@ func (s *Service) open(r core.Resource, name string, v any) (bool, error) {
 		err = document.Unmarshal(text, v)
 	}
 	if err != nil {
-		return true, core.Errorf(core.CodeInternal, "what deployment %s keeps sealed cannot be read", r.ID)
+		return true, core.Errorf(core.CodeInternal, "cannot decode the sealed data of deployment %s", r.ID)
 	}
 	return true, nil
 }
 
-// putTemplate seals a template, compressed: templates say much more than once.
-func (s *Service) putTemplate(r *core.Resource, text []byte) error {
+// sealTemplate compresses and seals a template. Templates are repetitive and compress well.
+func (s *Service) sealTemplate(r *core.Resource, text []byte) error {
 	var b bytes.Buffer
 	w := gzip.NewWriter(&b)
 	if _, err := w.Write(text); err != nil {
@@ -65,16 +65,16 @@ func (s *Service) putTemplate(r *core.Resource, text []byte) error {
 	if err := w.Close(); err != nil {
 		return err
 	}
-	return s.put(r, secretTemplate, base64.StdEncoding.EncodeToString(b.Bytes()))
+	return s.sealSecret(r, secretTemplate, base64.StdEncoding.EncodeToString(b.Bytes()))
 }
 
-func (s *Service) template(r core.Resource) ([]byte, error) {
+func (s *Service) openTemplate(r core.Resource) ([]byte, error) {
 	var packed string
-	found, err := s.open(r, secretTemplate, &packed)
+	found, err := s.openSecret(r, secretTemplate, &packed)
 	if err != nil {
 		return nil, err
 	}
-	lost := core.Errorf(core.CodeInternal, "the template of deployment %s is not kept any more", r.ID)
+	lost := core.Errorf(core.CodeInternal, "the template of deployment %s is no longer available", r.ID)
 	if !found {
 		return nil, lost
 	}
@@ -89,7 +89,7 @@ func (s *Service) template(r core.Resource) ([]byte, error) {
 	return text, nil
 }
 
-// templateHash names a template whatever the order of its members and its space.
+// templateHash returns a hash of a template that ignores property order and whitespace.
 func templateHash(text []byte) string {
 	var v any
 	d := json.NewDecoder(bytes.NewReader(text))
@@ -103,9 +103,8 @@ func templateHash(text []byte) string {
 	return strconv.FormatUint(binary.BigEndian.Uint64(sum[:8]), 10)
 }
 
-// isKubeConfig reports whether a text is, or holds in base64, the configuration
-// of a Kubernetes client. It is a guess for texts that nobody named so, and on the
-// safe side.
+// isKubeConfig reports whether a string looks like a plain or base64-encoded kubeconfig. It is a heuristic that
+// prefers false positives.
 func isKubeConfig(text string) bool {
 	if len(text) < 40 {
 		return false
@@ -114,11 +113,11 @@ func isKubeConfig(text string) bool {
 		return true
 	}
 	plain, err := base64.StdEncoding.DecodeString(strings.TrimSpace(text))
-	return err == nil && bytes.Contains(plain, []byte("clusters")) && bytes.Contains(plain, []byte("users")) && bytes.Contains(plain, []byte("contexts"))
+	return err == nil && bytes.Contains(plain, []byte("clusters")) && bytes.Contains(plain, []byte("users")) &&
+		bytes.Contains(plain, []byte("contexts"))
 }
 
-// isKubeConfigObject reports whether an object is such a configuration, read
-// already.
+// isKubeConfigObject reports whether an object looks like a parsed kubeconfig.
 func isKubeConfigObject(m map[string]any) bool {
 	found := 0
 	for name := range m {
@@ -130,7 +129,7 @@ func isKubeConfigObject(m map[string]any) bool {
 	return found == 3
 }
 
-// findKubeConfig returns the path of what is a kubeConfig, "" for none.
+// findKubeConfig returns the path of a kubeconfig in v, or "" if there is none.
 func findKubeConfig(path string, v any) string {
 	switch v := v.(type) {
 	case string:
@@ -156,9 +155,9 @@ func findKubeConfig(path string, v any) string {
 	return ""
 }
 
-// asksKubeConfig reports whether a template, or one nested in it, has a
-// configuration with a kubeConfig that is not empty, in any spelling.
-func asksKubeConfig(v any) bool {
+// usesKubeConfig reports whether a template or one of its nested templates has a non-empty kubeConfig property
+// or a UserOwned scope. It ignores case.
+func usesKubeConfig(v any) bool {
 	switch v := v.(type) {
 	case map[string]any:
 		for k, e := range v {
@@ -167,24 +166,24 @@ func asksKubeConfig(v any) bool {
 					return true
 				}
 			}
-			if asksKubeConfig(e) {
+			if usesKubeConfig(e) {
 				return true
 			}
 		}
 	case []any:
-		return slices.ContainsFunc(v, asksKubeConfig)
+		return slices.ContainsFunc(v, usesKubeConfig)
 	case string:
 		return strings.EqualFold(v, template.ScopeUserOwned)
 	}
 	return false
 }
 
-// markOf is equal for requests that are the same but for their kubeConfigs. It
-// tells nothing of what it is made of to who has not the seed.
-func markOf(seed []byte, hash string, in inputs) string {
+// requestFingerprint returns a value that is equal for requests that differ only in their kubeConfigs. Without
+// the seed, it reveals nothing about the inputs.
+func requestFingerprint(seed []byte, hash string, in inputs) string {
 	mac := hmac.New(sha256.New, seed)
 	write := func(v any) {
-		raw, err := json.Marshal(blank(v))
+		raw, err := json.Marshal(maskKubeConfigs(v))
 		if err != nil {
 			raw = []byte("?")
 		}
@@ -202,8 +201,8 @@ func markOf(seed []byte, hash string, in inputs) string {
 	return hex.EncodeToString(mac.Sum(nil))
 }
 
-// blank copies a value without its kubeConfigs.
-func blank(v any) any {
+// maskKubeConfigs returns a copy of v with each kubeConfig replaced by a placeholder.
+func maskKubeConfigs(v any) any {
 	switch v := v.(type) {
 	case string:
 		if isKubeConfig(v) {
@@ -215,25 +214,25 @@ func blank(v any) any {
 		}
 		out := make(map[string]any, len(v))
 		for k, e := range v {
-			out[k] = blank(e)
+			out[k] = maskKubeConfigs(e)
 		}
 		return out
 	case []any:
 		out := make([]any, len(v))
 		for i, e := range v {
-			out[i] = blank(e)
+			out[i] = maskKubeConfigs(e)
 		}
 		return out
 	}
 	return v
 }
 
-// secureKey is that of the secure inputs among the values of a context.
+// secureKey is the context key of the secure inputs.
 type secureKey struct{}
 
-// concealInputs registers the secret ones among inputs with the run of ctx. The
-// context that it returns knows the values of secure parameters by themselves.
-func concealInputs(ctx context.Context, t *template.Template, in inputs) context.Context {
+// redactInputs registers the secure inputs for redaction in ctx. The returned context also carries them
+// separately, for [containsSecureInput].
+func redactInputs(ctx context.Context, t *template.Template, in inputs) context.Context {
 	secure := new(redact.Values)
 	for _, p := range t.Parameters() {
 		if !p.Secure {
@@ -257,9 +256,9 @@ func concealInputs(ctx context.Context, t *template.Template, in inputs) context
 	return context.WithValue(ctx, secureKey{}, secure)
 }
 
-// holdsSecure reports whether the value of a secure parameter of the run stands in
-// a value: a template may pass it on to where nobody said that it is one.
-func holdsSecure(ctx context.Context, v any) bool {
+// containsSecureInput reports whether v contains a secure input of the run. A template may copy one to an
+// output that is not declared secure.
+func containsSecureInput(ctx context.Context, v any) bool {
 	secure, ok := ctx.Value(secureKey{}).(*redact.Values)
 	if !ok || v == nil {
 		return false

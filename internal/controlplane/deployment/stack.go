@@ -20,50 +20,49 @@ import (
 	"github.com/radial-project/radial/internal/store"
 )
 
-// Stacks are deployments that remember: package stack decides what becomes of what
-// they made. Their rows are those of deployments, with the stack's record as
-// status; the engine's journal is the row's inventory.
+// A stack is a deployment that tracks its resources; package stack implements their lifecycle. A stack's row is
+// like a deployment's, with the stack's record as its status and the engine's journal as its inventory.
 
-// stackFacts are the properties of a stack's row.
-type stackFacts struct {
-	facts
+// stackSpec is stored as the properties of a stack's row.
+type stackSpec struct {
+	spec
 	Description string             `json:"description,omitempty"`
 	Unmanage    stack.Action       `json:"actionOnUnmanage,omitempty"`
 	Deny        stack.DenySettings `json:"denySettings"`
 	// Deployment is the id of the deployment that the last update runs as.
 	Deployment string `json:"deployment,omitempty"`
-	// Removal is how the stack is to be deleted, nil while nobody asked.
+	// Removal describes the requested deletion of the stack, if any.
 	Removal *removal `json:"removal,omitempty"`
 }
 
-// removal is a deletion that was asked for.
+// removal is a request to delete a stack.
 type removal struct {
 	Unmanage stack.Action   `json:"actionOnUnmanage"`
 	Caller   *auth.Identity `json:"caller,omitempty"`
-	// Withheld says that credentials came with the request, which are in no store;
-	// Held is the key that this process has them by.
+	// Withheld indicates that the request had credentials, which are not stored. CacheKey is their key in the
+	// input cache.
 	Withheld bool   `json:"withheld,omitempty"`
-	Held     string `json:"held,omitempty"`
+	CacheKey string `json:"held,omitempty"`
 }
 
-// IsStack reports whether an id is one of a stack.
+// IsStack reports whether id identifies a stack.
 func IsStack(id core.ID) bool { return strings.EqualFold(id.Type(), stack.Type) }
 
-func readStack(r core.Resource) (stackFacts, stack.Record, error) {
-	var f stackFacts
+func readStack(r core.Resource) (stackSpec, stack.Record, error) {
+	var f stackSpec
 	if err := document.Unmarshal(r.Properties, &f); err != nil {
-		return f, stack.Record{}, core.Errorf(core.CodeInternal, "the stored stack %s cannot be read", r.ID)
+		return f, stack.Record{}, core.Errorf(core.CodeInternal, "cannot decode the stored stack %s", r.ID)
 	}
 	record := stack.Record{ID: r.ID}
 	if len(r.Status) > 0 {
 		if err := document.Unmarshal(r.Status, &record); err != nil {
-			return f, record, core.Errorf(core.CodeInternal, "the record of stack %s cannot be read", r.ID)
+			return f, record, core.Errorf(core.CodeInternal, "cannot decode the record of stack %s", r.ID)
 		}
 	}
 	return f, record, nil
 }
 
-// stackBody is what PUT, validate and whatIf are sent beside a deployment's body.
+// stackBody has the fields that a stack request adds to [requestBody].
 type stackBody struct {
 	Properties *struct {
 		Unmanage    *unmanageBody       `json:"actionOnUnmanage"`
@@ -75,8 +74,8 @@ type stackBody struct {
 	credentialsBody
 }
 
-// unmanageBody is actionOnUnmanage. Only resources are unmanaged: groups and what
-// is above them are nobody's to delete by a template.
+// unmanageBody is the actionOnUnmanage field. It applies only to resources, because a template must not delete
+// groups or higher scopes.
 type unmanageBody struct {
 	Resources        string `json:"resources"`
 	ResourceGroups   string `json:"resourceGroups"`
@@ -84,9 +83,9 @@ type unmanageBody struct {
 	Without          string `json:"resourcesWithoutDeleteSupport"`
 }
 
-// credentialsBody is our addition: what reaches the clusters of UserOwned scopes
-// that the template itself does not name any more, by fingerprint, "*" for any.
-// It stays in this process's memory.
+// credentialsBody is Radial's addition to the ARM format. It has credentials for UserOwned scopes that the
+// template no longer names, keyed by fingerprint or by "*" for any cluster. They exist only in this process's
+// memory.
 type credentialsBody struct {
 	Credentials map[string]map[string]any `json:"credentials"`
 }
@@ -98,7 +97,8 @@ func (b credentialsBody) read() (map[string]extension.Secrets, error) {
 		for entry, v := range entries {
 			if m, ok := v.(map[string]any); ok {
 				if _, ok := m["reference"]; ok {
-					return nil, badContent("credentials."+name+"."+entry, "refers to a secret of a key vault, and this server has no access to one: read it where the request is sent from, and send its value")
+					return nil, badContent("credentials."+name+"."+entry,
+						"refers to a key vault secret, which this server cannot access: read the secret on the client and send its value")
 				}
 				v = m["value"]
 			}
@@ -129,52 +129,56 @@ func readAction(at, text string, fallback stack.Action) (stack.Action, error) {
 }
 
 func (b unmanageBody) check() error {
-	for at, text := range map[string]string{"resourceGroups": b.ResourceGroups, "managementGroups": b.ManagementGroups, "resourcesWithoutDeleteSupport": b.Without} {
+	for at, text := range map[string]string{
+		"resourceGroups": b.ResourceGroups, "managementGroups": b.ManagementGroups, "resourcesWithoutDeleteSupport": b.Without,
+	} {
 		switch strings.ToLower(text) {
 		case "", "detach":
 		case "fail":
 			if at == "resourcesWithoutDeleteSupport" {
-				continue // every kind that is made here can be deleted
+				continue // Every supported resource type can be deleted.
 			}
 			fallthrough
 		default:
-			return badContent("properties.actionOnUnmanage."+at, "is %q, and only resources are unmanaged: leave it out, or say detach", text)
+			return badContent("properties.actionOnUnmanage."+at, "is %q, but a stack can only delete resources: omit it or use detach", text)
 		}
 	}
 	return nil
 }
 
-// stackVersion is the version that rows are kept under: clients may ask by any.
+// stackVersion is the API version of all stack rows, whichever version the client used.
 const stackVersion = "2025-07-01"
 
 var stackName = regexp.MustCompile(`^[-\w.()]{1,90}$`)
 
 func checkStack(id core.ID) error {
 	if !id.IsResource() || len(id.Types) != 1 || len(id.Scopes) != 1 {
-		return core.Errorf(core.CodeBadRequest, "%s is no deployment stack: stacks stand in a resource group, as /planes/radius/local/resourceGroups/<group>/providers/%s/<name>", id, stack.Type).WithTarget(id.String())
+		return core.Errorf(core.CodeBadRequest, "%s is not a valid deployment stack id: stacks belong to a resource group, "+
+			"as in /planes/radius/local/resourceGroups/<group>/providers/%s/<name>", id, stack.Type).WithTarget(id.String())
 	}
 	if !stackName.MatchString(id.Name()) {
-		return core.Errorf(core.CodeInvalidContent, "the stack's name %q must have 1 to 90 letters, digits, dots, hyphens, underscores and parentheses", id.Name()).WithTarget("name")
+		return core.Errorf(core.CodeInvalidContent, "invalid stack name %q: it must have 1 to 90 letters, digits, dots, hyphens, "+
+			"underscores and parentheses", id.Name()).WithTarget("name")
 	}
 	return nil
 }
 
-// maxDescription bounds a stack's description, in characters.
+// maxDescription limits a stack's description, in bytes.
 const maxDescription = 4096
 
-func (s *Service) readStackRequest(ctx context.Context, id core.ID, raw []byte) (*asked, error) {
+func (s *Service) readStackRequest(ctx context.Context, id core.ID, raw []byte) (*request, error) {
 	var b stackBody
 	if err := armhttp.Decode(raw, &b); err != nil {
 		return nil, err
 	}
-	a, err := s.read(ctx, id, raw, stackMembers)
+	a, err := s.readRequest(ctx, id, raw, stackFields)
 	if err != nil {
 		return nil, err
 	}
 	p := b.Properties
-	f := &stackFacts{Unmanage: stack.Delete, Description: p.Description}
+	f := &stackSpec{Unmanage: stack.Delete, Description: p.Description}
 	if len(f.Description) > maxDescription {
-		return nil, badContent("properties.description", "has %d characters: at most %d are kept", len(f.Description), maxDescription)
+		return nil, badContent("properties.description", "has %d characters: at most %d are allowed", len(f.Description), maxDescription)
 	}
 	if p.Unmanage != nil {
 		if err := p.Unmanage.check(); err != nil {
@@ -186,7 +190,7 @@ func (s *Service) readStackRequest(ctx context.Context, id core.ID, raw []byte) 
 	}
 	if p.Scope != "" {
 		if scope, err := core.ParseID(p.Scope); err != nil || !scope.Equal(id.Scope()) {
-			return nil, badContent("properties.deploymentScope", "is %q: a stack deploys to the group that it stands in, %s", p.Scope, id.Scope())
+			return nil, badContent("properties.deploymentScope", "is %q: a stack can only deploy to its own group, %s", p.Scope, id.Scope())
 		}
 	}
 	f.Deny = stack.DenySettings{Mode: stack.DenyNone}
@@ -200,20 +204,20 @@ func (s *Service) readStackRequest(ctx context.Context, id core.ID, raw []byte) 
 		return nil, err
 	}
 	if len(a.in.Credentials) > 0 {
-		a.facts.Withheld = true
+		a.spec.Withheld = true
 	}
 	a.stack = f
 	return a, nil
 }
 
-// StackRoutes adds the routes of stacks. Call it before more general ones are
-// added: the first that fits wins.
+// StackRoutes registers the stack routes. Call it before registering more general routes, because the first
+// match wins.
 func (s *Service) StackRoutes(add func(pattern string, methods auth.Methods)) {
 	h := handler{
 		Service: s, resourceType: stack.Type, noun: "deployment stack", checkID: checkStack, checkWrite: checkStackWrite,
 		versions: "those of Azure Resource Manager, such as '2025-07-01'",
 		readBody: s.readStackRequest,
-		response: func(ctx context.Context, r core.Resource) (any, error) { return s.showStack(ctx, r) },
+		response: func(ctx context.Context, r core.Resource) (any, error) { return s.stackResponse(ctx, r) },
 	}
 	h.addRoutes(add, auth.Methods{"DELETE": h.endpoint(auth.Delete, s.deleteStack)}, []action{
 		{"validate", auth.Write, h.dryRun(s.validateStack)},
@@ -224,15 +228,16 @@ func (s *Service) StackRoutes(add func(pattern string, methods auth.Methods)) {
 
 func checkStackWrite(id core.ID, live *core.Operation, precondition error) error {
 	if live != nil {
-		return core.Errorf(core.CodeConflict, "deployment stack %s is being changed (operation %s): wait for its end, or cancel it",
+		return core.Errorf(core.CodeConflict,
+			"deployment stack %s is being changed (operation %s): wait for the operation to finish, or cancel it",
 			id, live.ID).WithTarget(id.String())
 	}
 	return precondition
 }
 
-// deploymentOf is the id of the deployment that an update runs as: named after
-// the stack and the moment.
-func deploymentOf(id core.ID, at time.Time) core.ID {
+// stackDeploymentID returns the id of the deployment that runs a stack update. Its name is the stack's name and
+// a timestamp.
+func stackDeploymentID(id core.ID, at time.Time) core.ID {
 	name := id.Name()
 	if len(name) > 64-18 {
 		name = name[:64-18]
@@ -240,17 +245,18 @@ func deploymentOf(id core.ID, at time.Time) core.ID {
 	return id.Scope().Resource(Type, fmt.Sprintf("%s-%s%03d", name, at.UTC().Format("060102150405"), at.UTC().Nanosecond()/1e6))
 }
 
-// deleteStack begins the deletion of a stack and of what it manages, or only of
-// the stack: unmanageAction.Resources says so, else what the stack says itself.
+// deleteStack starts the deletion of a stack. The query parameter unmanageAction.Resources decides whether its
+// resources are deleted or detached, and defaults to the stack's own setting.
 func (s *Service) deleteStack(w http.ResponseWriter, r *armhttp.Request, id core.ID) error {
 	for _, at := range []string{"ResourceGroups", "ManagementGroups"} {
 		if v := r.Query("unmanageAction." + at); v != "" && !strings.EqualFold(v, string(stack.Detach)) {
-			return core.Errorf(core.CodeBadRequest, "unmanageAction.%s is %q, and only resources are unmanaged: leave it out, or say detach", at, v).WithTarget("unmanageAction." + at)
+			return core.Errorf(core.CodeBadRequest, "unmanageAction.%s is %q, but a stack can only delete resources: omit it or use detach", at, v).
+				WithTarget("unmanageAction." + at)
 		}
 	}
 	credentials, err := readDeletionBody(w, r)
 	if err == nil {
-		err = s.holdable(id, len(credentials) > 0)
+		err = s.checkLocalWorkers(id, len(credentials) > 0)
 	}
 	if err != nil {
 		return err
@@ -272,18 +278,18 @@ func (s *Service) deleteStack(w http.ResponseWriter, r *armhttp.Request, id core
 		return err
 	}
 	fallback := cmp.Or(f.Unmanage, stack.Delete)
-	gone := removal{Caller: caller(r.Context()), Withheld: len(credentials) > 0}
-	if gone.Unmanage, err = readAction("unmanageAction.Resources", r.Query("unmanageAction.Resources"), fallback); err != nil {
+	deletion := removal{Caller: caller(r.Context()), Withheld: len(credentials) > 0}
+	if deletion.Unmanage, err = readAction("unmanageAction.Resources", r.Query("unmanageAction.Resources"), fallback); err != nil {
 		return err
 	}
 	op := s.newOperation(r, core.VerbDelete, stored.ID, stored.Owner)
-	if gone.Withheld {
-		gone.Held = op.ID
-		s.hold(op.ID, inputs{Credentials: credentials})
+	if deletion.Withheld {
+		deletion.CacheKey = op.ID
+		s.cacheInputs(op.ID, inputs{Credentials: credentials})
 	}
-	f.Removal = &gone
+	f.Removal = &deletion
 	if err := s.acceptStackDeletion(ctx, stored, f, op); err != nil {
-		s.forget(op.ID)
+		s.evictInputs(op.ID)
 		return err
 	}
 	armhttp.SetAsync(w, r, stored.ID, op.ID)
@@ -296,11 +302,11 @@ func readDeletionBody(w http.ResponseWriter, r *armhttp.Request) (map[string]ext
 	if r.ContentLength == 0 {
 		return nil, nil
 	}
-	raw, err := armhttp.ReadLarge(w, r, maxBody, armhttp.MediaJSON)
+	raw, err := armhttp.ReadLarge(w, r, maxBodyBytes, armhttp.MediaJSON)
 	if err != nil || len(bytes.TrimSpace(raw)) == 0 {
 		return nil, err
 	}
-	if err := stackDeletionMembers.check(raw, ""); err != nil {
+	if err := stackDeletionFields.check(raw, ""); err != nil {
 		return nil, err
 	}
 	var given credentialsBody
@@ -312,7 +318,7 @@ func readDeletionBody(w http.ResponseWriter, r *armhttp.Request) (map[string]ext
 
 // acceptStackDeletion stores how the stack is to be deleted, and then the operation. It takes two steps because a deletion
 // cannot change its row's properties. The entity tag detects a write between them.
-func (s *Service) acceptStackDeletion(ctx context.Context, r core.Resource, f stackFacts, op *core.Operation) (err error) {
+func (s *Service) acceptStackDeletion(ctx context.Context, r core.Resource, f stackSpec, op *core.Operation) (err error) {
 	if r.Properties, err = json.Marshal(f); err != nil {
 		return err
 	}
@@ -322,7 +328,7 @@ func (s *Service) acceptStackDeletion(ctx context.Context, r core.Resource, f st
 		_, err = s.o.Store.AcceptDelete(ctx, deletion)
 	}
 	if core.IsCode(err, store.Changed) {
-		return core.Errorf(core.CodeConflict, "deployment stack %s was changed at this moment: repeat the deletion if it is still wanted",
+		return core.Errorf(core.CodeConflict, "deployment stack %s was modified concurrently: retry if you still want to delete it",
 			r.ID).WithTarget(r.ID.String())
 	}
 	return err

@@ -22,8 +22,8 @@ import (
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 )
 
-// cloudy gives a plane the scopes of Azure and of users, with a fake ARM.
-func cloudy(arm *armtest.Server, local *rest.Config) func(*plane) {
+// withRemoteScopes enables UserOwned scopes, and Azure scopes backed by a fake ARM server.
+func withRemoteScopes(arm *armtest.Server, local *rest.Config) func(*plane) {
 	return func(p *plane) {
 		r := scope.NewResolver(map[string]scope.Connect{
 			"local": func(context.Context) (*kubernetes.Cluster, error) {
@@ -31,33 +31,34 @@ func cloudy(arm *armtest.Server, local *rest.Config) func(*plane) {
 			},
 		})
 		r.Type(template.ScopeUserOwned, scope.UserOwned{})
-		r.Type(template.ScopeAzure, azure.New(azure.Options{Credentials: azure.Fixed(arm.Credential()), Cloud: arm.Cloud(), Transport: arm.Client()}))
+		r.Type(template.ScopeAzure,
+			azure.New(azure.Options{Credentials: azure.Fixed(arm.Credential()), Cloud: arm.Cloud(), Transport: arm.Client()}))
 		p.resolver = r
 	}
 }
 
-// elsewhere is a namespace of another cluster.
-type elsewhere struct {
+// remoteNamespace is a namespace in another cluster.
+type remoteNamespace struct {
 	*testing.T
 	client    clientset.Interface
 	namespace string
 }
 
-func second(t *testing.T) elsewhere {
+func secondClusterNamespace(t *testing.T) remoteNamespace {
 	t.Helper()
-	return in(t, clustertest.Second(t))
+	return newRemoteNamespace(t, clustertest.Second(t))
 }
 
-func in(t *testing.T, c *clustertest.Cluster) elsewhere {
+func newRemoteNamespace(t *testing.T, c *clustertest.Cluster) remoteNamespace {
 	t.Helper()
 	client, err := clientset.NewForConfig(c.Config)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return elsewhere{t, client, c.Namespace(t, "stack")}
+	return remoteNamespace{t, client, c.Namespace(t, "stack")}
 }
 
-func (e elsewhere) there() string {
+func (e remoteNamespace) configMaps() string {
 	e.Helper()
 	list, err := e.client.CoreV1().ConfigMaps(e.namespace).List(e.Context(), metav1.ListOptions{})
 	if err != nil {
@@ -73,137 +74,141 @@ func (e elsewhere) there() string {
 	return strings.Join(names, " ")
 }
 
-// scopedTo is a template of ConfigMaps in a scope.
-func scopedTo(scope, namespace string, names ...string) string {
+// scopedTemplate returns a template of ConfigMaps in a scope.
+func scopedTemplate(scope, namespace string, names ...string) string {
 	var resources []string
 	for _, n := range names {
-		resources = append(resources, fmt.Sprintf(`%q:{"import":"far","type":"core/ConfigMap@v1","properties":{"metadata":{"name":%q},"data":{"a":"b"}}}`, n, n))
+		resources = append(resources,
+			fmt.Sprintf(`%q:{"import":"far","type":"core/ConfigMap@v1","properties":{"metadata":{"name":%q},"data":{"a":"b"}}}`, n, n))
 	}
-	return `{` + head + `,"parameters":{"config":{"type":"securestring","defaultValue":""}},"imports":{"far":{"provider":"Kubernetes","version":"1.0.0","config":{"namespace":"` + namespace + `","scope":` + scope + `}}},
+	return `{` + head +
+		`,"parameters":{"config":{"type":"securestring","defaultValue":""}},
+			"imports":{"far":{"provider":"Kubernetes","version":"1.0.0","config":{"namespace":"` + namespace + `","scope":` + scope + `}}},
 	 "resources":{` + strings.Join(resources, ",") + `}}`
 }
 
-// The seed's own story on two clusters: a stack in a cluster of Azure, whose
-// credentials nobody keeps.
-func TestStack_azure(t *testing.T) {
+func TestStackResolvesAzureCredentialsOnEachRun(t *testing.T) {
 	t.Parallel()
 	cluster := clustertest.Start(t)
-	far := second(t)
+	remote := secondClusterNamespace(t)
 	arm := armtest.Start(t)
 	aks := arm.AddCluster(t, armtest.ClusterID("prod"), clustertest.Second(t).Config)
-	p := newPlane(t, cloudy(arm, cluster.Config))
+	p := newPlane(t, withRemoteScopes(arm, cluster.Config))
 	in := func(names ...string) string {
-		return stackBody(scopedTo(`{"type":"AzureResourceManager","id":"`+aks.ID()+`"}`, far.namespace, names...), "")
+		return stackBody(scopedTemplate(`{"type":"AzureResourceManager","id":"`+aks.ID()+`"}`, remote.namespace, names...), "")
 	}
 	got := p.apply("shop", in("a", "b"), "succeeded")
-	if far.there() != "a b" || p.there() != "" || at(got.body, "properties", "resources", 0, "scope", "id") != aks.ID() {
-		t.Fatalf("there %q, here %q: %s", far.there(), p.there(), got.raw)
+	if remote.configMaps() != "a b" || p.configMaps() != "" || at(got.body, "properties", "resources", 0, "scope", "id") != aks.ID() {
+		t.Fatalf("got remote ConfigMaps %q and local %q, want only remote a b with the Azure scope: %s", remote.configMaps(),
+			p.configMaps(), got.raw)
 	}
-	// Long after: another process, another credential, the old one revoked.
+	// Restart the server and rotate the cluster's credentials.
 	p.stop()
 	aks.Rotate(t)
 	p.start()
-	if got = p.apply("shop", in("b"), "succeeded"); far.there() != "b" || listed(got, "deletedResources") != "a" {
-		t.Fatalf("there %q: %s", far.there(), got.raw)
+	if got = p.apply("shop", in("b"), "succeeded"); remote.configMaps() != "b" || resourceNames(got, "deletedResources") != "a" {
+		t.Fatalf("remote ConfigMaps = %q, want b, with a deleted: %s", remote.configMaps(), got.raw)
 	}
-	// The same id, and another cluster behind it: its object survives.
-	home := elsewhere{t, p.client, far.namespace}
-	if _, err := home.client.CoreV1().Namespaces().Create(t.Context(), namespaced(far.namespace), metav1.CreateOptions{}); err != nil {
+	// If the id now refers to another cluster, an object of the same name in it must survive.
+	home := remoteNamespace{t, p.client, remote.namespace}
+	if _, err := home.client.CoreV1().Namespaces().Create(t.Context(), namespaceObject(remote.namespace), metav1.CreateOptions{}); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := home.client.CoreV1().ConfigMaps(far.namespace).Create(t.Context(), configMap("b"), metav1.CreateOptions{}); err != nil {
+	if _, err := home.client.CoreV1().ConfigMaps(remote.namespace).Create(t.Context(), configMap("b"), metav1.CreateOptions{}); err != nil {
 		t.Fatal(err)
 	}
 	aks.Replace(t, cluster.Config)
 	got = p.apply("shop", in(), "failed")
-	if home.there() != "b" || far.there() != "b" || listed(got, "failedResources") != "b" || at(got.body, "properties", "failedResources", 0, "error", "code") != "TargetMismatch" ||
+	if home.configMaps() != "b" || remote.configMaps() != "b" || resourceNames(got, "failedResources") != "b" ||
+		at(got.body, "properties", "failedResources", 0, "error", "code") != "TargetMismatch" ||
 		at(got.body, "properties", "resources", 0, "status") != "deleteFailed" {
-		t.Fatalf("in the new cluster %q, in the old one %q: %s", home.there(), far.there(), got.raw)
+		t.Fatalf("got %q in the new cluster and %q in the old one, want b in both and TargetMismatch: %s", home.configMaps(),
+			remote.configMaps(), got.raw)
 	}
-	// The cluster is gone: so is what was inside.
+	// The objects of a deleted cluster count as deleted.
 	aks.Remove()
 	end := p.remove("shop", "", "")
-	if end.body["status"] != "Succeeded" || home.there() != "b" {
-		t.Fatalf("the deletion ended as %s", end.raw)
+	if end.body["status"] != "Succeeded" || home.configMaps() != "b" {
+		t.Fatalf("deletion = %s, want Succeeded without deleting b", end.raw)
 	}
 	p.must(404, "GET", stacks+"/shop"+version, "")
 	p.stop()
-	wantNone(t, "the log", []byte(p.log.String()), arm.Secrets()...)
-	scan(t, p.dir, arm.Secrets()...)
+	wantNoSecrets(t, "the log", []byte(p.log.String()), arm.Secrets()...)
+	wantNoSecretsInDir(t, p.dir, arm.Secrets()...)
 }
 
-// What-if of a stack whose cluster is not there yet: the resources are created
-// inside of it.
-func TestStack_whatIfInside(t *testing.T) {
+func TestStackWhatIfPredictsCreateInMissingCluster(t *testing.T) {
 	t.Parallel()
 	cluster := clustertest.Start(t)
-	p := newPlane(t, cloudy(armtest.Start(t), cluster.Config))
+	p := newPlane(t, withRemoteScopes(armtest.Start(t), cluster.Config))
 	id := armtest.ClusterID("soon")
-	a := p.must(200, "POST", stacks+"/shop/whatIf"+version, stackBody(scopedTo(`{"type":"AzureResourceManager","id":"`+id+`"}`, "ns", "a"), ""))
+	a := p.must(200, "POST", stacks+"/shop/whatIf"+version,
+		stackBody(scopedTemplate(`{"type":"AzureResourceManager","id":"`+id+`"}`, "ns", "a"), ""))
 	change := at(a.body, "properties", "changes", "resourceChanges", 0)
 	if at(change, "changeType") != "create" || at(change, "scope", "id") != id || at(change, "managementStatusChange") != "managed" {
-		t.Errorf("S-19: %s", a.raw)
+		t.Errorf("what-if = %s, want a managed create in the cluster's scope", a.raw)
 	}
 }
 
-// A cluster of the user's own: its kubeConfig comes with every request, and only
-// the fingerprint stays.
-func TestStack_userOwned(t *testing.T) {
+// Only the cluster's fingerprint is stored.
+func TestUserOwnedStackNeedsKubeConfigOnEachRequest(t *testing.T) {
 	t.Parallel()
 	cluster := clustertest.Start(t)
-	far := second(t)
+	remote := secondClusterNamespace(t)
 	arm := armtest.Start(t)
-	p := newPlane(t, cloudy(arm, cluster.Config))
-	mine := string(armtest.Kubeconfig(t, clustertest.Second(t).Config))
+	p := newPlane(t, withRemoteScopes(arm, cluster.Config))
+	own := string(armtest.Kubeconfig(t, clustertest.Second(t).Config))
 	other := string(armtest.Kubeconfig(t, cluster.Config))
 	quoted := func(text string) string { raw, _ := json.Marshal(text); return string(raw) }
 	with := func(config string, names ...string) string {
-		return `{"properties":{"template":` + scopedTo(`{"type":"UserOwned","kubeConfig":"[parameters('config')]"}`, far.namespace, names...) + `,"parameters":{"config":{"value":` + quoted(config) + `}}}}`
+		return `{"properties":{"template":` + scopedTemplate(`{"type":"UserOwned","kubeConfig":"[parameters('config')]"}`,
+			remote.namespace, names...) + `,"parameters":{"config":{"value":` + quoted(config) + `}}}}`
 	}
-	var said strings.Builder
-	got := p.apply("shop", with(mine, "a", "b", "c"), "succeeded")
-	said.WriteString(got.raw)
-	if far.there() != "a b c" || text(at(got.body, "properties", "resources", 0, "scope", "fingerprint")) == "" {
-		t.Fatalf("there %q: %s", far.there(), got.raw)
+	var output strings.Builder
+	got := p.apply("shop", with(own, "a", "b", "c"), "succeeded")
+	output.WriteString(got.raw)
+	if remote.configMaps() != "a b c" || asString(at(got.body, "properties", "resources", 0, "scope", "fingerprint")) == "" {
+		t.Fatalf("remote ConfigMaps = %q, want a b c and a scope fingerprint: %s", remote.configMaps(), got.raw)
 	}
-	if got = p.apply("shop", with(mine, "a", "b"), "succeeded"); far.there() != "a b" {
-		t.Fatalf("there %q: %s", far.there(), got.raw)
+	if got = p.apply("shop", with(own, "a", "b"), "succeeded"); remote.configMaps() != "a b" {
+		t.Fatalf("remote ConfigMaps = %q, want a b: %s", remote.configMaps(), got.raw)
 	}
-	// Not supplied: refused, and nothing deleted.
-	none := p.maps("", "here")
+	// Without the kubeConfig, the update fails and deletes nothing.
+	none := p.configMapTemplate("", "here")
 	got = p.apply("shop", stackBody(none, ""), "failed")
-	said.WriteString(got.raw)
-	if far.there() != "a b" || at(got.body, "properties", "failedResources", 0, "error", "code") != "CredentialsNeeded" {
-		t.Fatalf("there %q: %s", far.there(), got.raw)
+	output.WriteString(got.raw)
+	if remote.configMaps() != "a b" || at(got.body, "properties", "failedResources", 0, "error", "code") != "CredentialsNeeded" {
+		t.Fatalf("remote ConfigMaps = %q, want a b and CredentialsNeeded: %s", remote.configMaps(), got.raw)
 	}
 	credentials := func(config string) string {
 		return `"credentials":{"*":{"kubeConfig":{"value":` + quoted(config) + `}}}`
 	}
 	got = p.apply("shop", `{`+credentials(other)+`,"properties":{"template":`+none+`}}`, "failed")
-	said.WriteString(got.raw)
-	if far.there() != "a b" || at(got.body, "properties", "failedResources", 0, "error", "code") != "TargetMismatch" {
-		t.Fatalf("there %q: %s", far.there(), got.raw)
+	output.WriteString(got.raw)
+	if remote.configMaps() != "a b" || at(got.body, "properties", "failedResources", 0, "error", "code") != "TargetMismatch" {
+		t.Fatalf("remote ConfigMaps = %q, want a b and TargetMismatch: %s", remote.configMaps(), got.raw)
 	}
-	// The deletion of the stack likewise: without it, and with it.
+	// Deleting the stack also needs the kubeConfig.
 	end := p.remove("shop", "", "")
-	said.WriteString(end.raw)
-	if end.body["status"] != "Failed" || far.there() != "a b" || p.there() != "" {
-		t.Fatalf("there %q, here %q: %s", far.there(), p.there(), end.raw)
+	output.WriteString(end.raw)
+	if end.body["status"] != "Failed" || remote.configMaps() != "a b" || p.configMaps() != "" {
+		t.Fatalf("got remote ConfigMaps %q and local %q, want only remote a b and a failed deletion: %s", remote.configMaps(),
+			p.configMaps(), end.raw)
 	}
-	if end = p.remove("shop", "", `{`+credentials(mine)+`}`); end.body["status"] != "Succeeded" || far.there() != "" {
-		t.Fatalf("there %q: %s", far.there(), end.raw)
+	if end = p.remove("shop", "", `{`+credentials(own)+`}`); end.body["status"] != "Succeeded" || remote.configMaps() != "" {
+		t.Fatalf("remote ConfigMaps = %q, want none after a successful deletion: %s", remote.configMaps(), end.raw)
 	}
 	p.stop()
-	said.WriteString(p.log.String())
-	for _, config := range []string{mine, other} {
-		secrets := append(secretsOf(t, config), config)
-		wantNone(t, "answers and logs", []byte(said.String()), secrets...)
-		scan(t, p.dir, secrets...)
+	output.WriteString(p.log.String())
+	for _, config := range []string{own, other} {
+		secrets := append(tokensOf(t, config), config)
+		wantNoSecrets(t, "responses and logs", []byte(output.String()), secrets...)
+		wantNoSecretsInDir(t, p.dir, secrets...)
 	}
 }
 
-// secretsOf are the tokens of a kubeconfig.
-func secretsOf(t *testing.T, config string) []string {
+// tokensOf returns the tokens in a kubeconfig.
+func tokensOf(t *testing.T, config string) []string {
 	t.Helper()
 	var found []string
 	for line := range strings.SplitSeq(config, "\n") {
@@ -217,7 +222,7 @@ func secretsOf(t *testing.T, config string) []string {
 	return found
 }
 
-func namespaced(name string) *corev1.Namespace {
+func namespaceObject(name string) *corev1.Namespace {
 	return &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name}}
 }
 
@@ -225,29 +230,31 @@ func configMap(name string) *corev1.ConfigMap {
 	return &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Name: name}}
 }
 
-// The seed's own template, repaired: only an import and an id. It deletes, and the
-// answer says that nothing vouched for it.
-func TestSeedDeletes(t *testing.T) {
+// An entry of deletedResources needs only an import and an id.
+func TestDeletionWithoutIdentityIsReportedUnverified(t *testing.T) {
 	t.Parallel()
 	cluster := clustertest.Start(t)
-	far := second(t)
+	remote := secondClusterNamespace(t)
 	arm := armtest.Start(t)
 	aks := arm.AddCluster(t, armtest.ClusterID("seed"), clustertest.Second(t).Config)
-	p := newPlane(t, cloudy(arm, cluster.Config))
+	p := newPlane(t, withRemoteScopes(arm, cluster.Config))
 	for _, name := range []string{"web", "other"} {
-		if _, err := far.client.CoreV1().ConfigMaps(far.namespace).Create(t.Context(), configMap(name), metav1.CreateOptions{}); err != nil {
+		_, err := remote.client.CoreV1().ConfigMaps(remote.namespace).Create(t.Context(), configMap(name), metav1.CreateOptions{})
+		if err != nil {
 			t.Fatal(err)
 		}
 	}
 	const seed = `{"languageVersion":"2.0","contentVersion":"1.0.0.0",
 	  "imports":{"k8s":{"type":"Kubernetes","version":"1.0.0","config":{"scope":{"type":"AzureResourceManager","id":"%s"}}}},
 	  "resources":{},
-	  "deletedResources":[{"import":"k8s","id":"/planes/Kubernetes/import.namespace/%s/type/core%%2FConfigMap/properties.metadata.name/web"}]}`
-	got := p.deploy("seed", body(fmt.Sprintf(seed, aks.ID(), far.namespace)), core.StateSucceeded)
+	  "deletedResources":[{"import":"k8s",
+	  	"id":"/planes/Kubernetes/import.namespace/%s/type/core%%2FConfigMap/properties.metadata.name/web"}]}`
+	got := p.deploy("seed", body(fmt.Sprintf(seed, aks.ID(), remote.namespace)), core.StateSucceeded)
 	one := at(got.body, "properties", "deletedResources", 0)
-	if far.there() != "other" || !strings.HasSuffix(text(at(one, "id")), "/web") || at(one, "scope", "id") != aks.ID() || at(one, "unverified") != true {
-		t.Errorf("there %q: %s", far.there(), got.raw)
+	if remote.configMaps() != "other" || !strings.HasSuffix(asString(at(one, "id")), "/web") || at(one, "scope", "id") != aks.ID() ||
+		at(one, "unverified") != true {
+		t.Errorf("remote ConfigMaps = %q, want other, with web deleted as unverified: %s", remote.configMaps(), got.raw)
 	}
-	// Once more: it is gone already, which is no failure.
-	p.deploy("seed", body(fmt.Sprintf(seed, aks.ID(), far.namespace)), core.StateSucceeded)
+	// Deleting a missing object succeeds.
+	p.deploy("seed", body(fmt.Sprintf(seed, aks.ID(), remote.namespace)), core.StateSucceeded)
 }

@@ -1,6 +1,7 @@
 package deployment_test
 
 import (
+	"context"
 	"strings"
 	"testing"
 
@@ -10,11 +11,13 @@ import (
 	clientset "k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/rest"
 
+	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
+	"github.com/radial-project/radial/internal/engine/scope"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 )
 
-// as is another user of the cluster, who may do anything there.
-func as(t *testing.T, user string, groups ...string) clientset.Interface {
+// impersonate returns a client for another user with full permissions in the cluster.
+func impersonate(t *testing.T, user string, groups ...string) clientset.Interface {
 	t.Helper()
 	config := rest.CopyConfig(clustertest.Start(t).Config)
 	config.Impersonate = rest.ImpersonationConfig{UserName: user, Groups: append(groups, "system:masters")}
@@ -25,14 +28,14 @@ func as(t *testing.T, user string, groups ...string) clientset.Interface {
 	return client
 }
 
-var tryDelete = metav1.DeleteOptions{DryRun: []string{metav1.DryRunAll}}
+var dryRunDelete = metav1.DeleteOptions{DryRun: []string{metav1.DryRunAll}}
 
-// denied waits until the deletion of an object by a user is refused: API servers
-// take up a policy moments after it is there.
-func (p *plane) denied(c clientset.Interface, name string, want bool) (message string) {
+// waitDeleteDenied waits until a user's deletion of a ConfigMap is denied, or allowed if want is false. The API
+// server enforces policy changes with a short delay.
+func (p *plane) waitDeleteDenied(c clientset.Interface, name string, want bool) (message string) {
 	p.Helper()
-	p.eventually("the policy is in force, or ended", func() bool {
-		err := c.CoreV1().ConfigMaps(p.namespace).Delete(p.Context(), name, tryDelete)
+	p.eventually("the policy change takes effect", func() bool {
+		err := c.CoreV1().ConfigMaps(p.namespace).Delete(p.Context(), name, dryRunDelete)
 		if err != nil {
 			message = err.Error()
 		}
@@ -46,7 +49,8 @@ func (p *plane) denied(c clientset.Interface, name string, want bool) (message s
 
 func patch(t *testing.T, c clientset.Interface, namespace, name string) error {
 	t.Helper()
-	_, err := c.CoreV1().ConfigMaps(namespace).Patch(t.Context(), name, types.MergePatchType, []byte(`{"data":{"x":"y"}}`), metav1.PatchOptions{DryRun: []string{metav1.DryRunAll}})
+	_, err := c.CoreV1().ConfigMaps(namespace).Patch(t.Context(), name, types.MergePatchType, []byte(`{"data":{"x":"y"}}`),
+		metav1.PatchOptions{DryRun: []string{metav1.DryRunAll}})
 	return err
 }
 
@@ -76,20 +80,20 @@ func (p *plane) policies() int {
 	return n
 }
 
-// S-56 on a real API server: others are denied, with a message that names the
-// stack; Radial, the cluster's own controllers and the excluded are not.
-func TestStack_deny(t *testing.T) {
+// Denials name the stack. Radial, the cluster's controllers and excluded principals are exempt.
+func TestDenySettingsBlockOtherUsers(t *testing.T) {
 	t.Parallel()
 	p := newPlane(t)
 	name := "guarded-" + p.namespace
 	settings := func(mode, more string) string { return `"denySettings":{"mode":"` + mode + `"` + more + `}` }
-	web := `,"web":{"import":"k8s","type":"apps/Deployment@v1","properties":{"metadata":{"name":"web"},"spec":{"replicas":1,"selector":{"matchLabels":{"app":"web"}},
+	web := `,"web":{"import":"k8s","type":"apps/Deployment@v1",
+		"properties":{"metadata":{"name":"web"},"spec":{"replicas":1,"selector":{"matchLabels":{"app":"web"}},
 	  "template":{"metadata":{"labels":{"app":"web"}},"spec":{"containers":[{"name":"c","image":"example.invalid/x:1"}]}}}}}`
 	of := func(web string, names ...string) string {
-		template := p.maps("", names...)
+		template := p.configMapTemplate("", names...)
 		return template[:strings.LastIndex(template, "}}")] + web + "}}"
 	}
-	mallory, friend := as(t, "mallory"), as(t, "friend", "friends")
+	mallory, friend := impersonate(t, "mallory"), impersonate(t, "friend", "friends")
 	unmanaged := configMap("loose")
 	if _, err := p.client.CoreV1().ConfigMaps(p.namespace).Create(t.Context(), unmanaged, metav1.CreateOptions{}); err != nil {
 		t.Fatal(err)
@@ -97,46 +101,51 @@ func TestStack_deny(t *testing.T) {
 
 	p.apply(name, stackBody(of("", "a", "b", "c"), settings("denyDelete", "")), "succeeded")
 	if n := p.policies(); n != 4 {
-		t.Errorf("%d policies and bindings", n)
+		t.Errorf("got %d policies and bindings, want 4", n)
 	}
-	message := p.denied(mallory, "a", true)
+	message := p.waitDeleteDenied(mallory, "a", true)
 	for _, want := range []string{stacks + "/" + name, "denyDelete", "excludedPrincipals"} {
 		if !strings.Contains(message, want) {
-			t.Errorf("the refusal does not say %q: %s", want, message)
+			t.Errorf("want %q in the denial, got %s", want, message)
 		}
 	}
 	if err := patch(t, mallory, p.namespace, "a"); err != nil {
-		t.Errorf("denyDelete denies a change: %v", err)
+		t.Errorf("denyDelete denied an update: %v", err)
 	}
 	if err := mallory.CoreV1().ConfigMaps(p.namespace).Delete(t.Context(), "loose", metav1.DeleteOptions{}); err != nil {
-		t.Errorf("what is not managed is denied: %v", err)
+		t.Errorf("cannot delete an unmanaged object: %v", err)
 	}
-	if err := mallory.CoreV1().Namespaces().Delete(t.Context(), p.namespace, tryDelete); !apierrors.IsForbidden(err) && !apierrors.IsInvalid(err) || !strings.Contains(err.Error(), name) {
-		t.Errorf("the namespace around: %v", err)
+	if err := mallory.CoreV1().Namespaces().Delete(t.Context(), p.namespace, dryRunDelete); !apierrors.IsForbidden(err) &&
+		!apierrors.IsInvalid(err) || !strings.Contains(err.Error(), name) {
+		t.Errorf("deleting the namespace = %v, want a denial that names the stack", err)
 	}
-	if err := p.client.CoreV1().ConfigMaps(p.namespace).Delete(t.Context(), "a", tryDelete); err != nil {
+	if err := p.client.CoreV1().ConfigMaps(p.namespace).Delete(t.Context(), "a", dryRunDelete); err != nil {
 		t.Errorf("Radial itself is denied: %v", err)
 	}
-	// Ours passes: b goes.
-	if got := p.apply(name, stackBody(of("", "a", "c"), settings("denyDelete", "")), "succeeded"); listed(got, "deletedResources") != "b" {
-		t.Errorf("S-56: %s", got.raw)
+	// The stack itself can delete b.
+	if got := p.apply(name, stackBody(of("", "a", "c"), settings("denyDelete", "")), "succeeded"); resourceNames(got,
+		"deletedResources") != "b" {
+		t.Errorf("stack = %s, want b deleted", got.raw)
 	}
 
-	// Changes too, but by the excluded; and a Deployment is rolled out under it.
-	got := p.apply(name, stackBody(of(web, "a", "c"), settings("denyWriteAndDelete", `,"excludedPrincipals":["friends"],"excludedActions":["core/Secret/*"]`)), "succeeded")
+	// With denyWriteAndDelete, only excluded principals can update objects, and a Deployment still rolls out.
+	got := p.apply(name, stackBody(of(web, "a", "c"),
+		settings("denyWriteAndDelete", `,"excludedPrincipals":["friends"],"excludedActions":["core/Secret/*"]`)), "succeeded")
 	if at(got.body, "properties", "resources", 0, "denyStatus") != "denyWriteAndDelete" {
-		t.Errorf("S-56: %s", got.raw)
+		t.Errorf("stack = %s, want denyStatus denyWriteAndDelete", got.raw)
 	}
 	p.eventually("changes are denied", func() bool { return patch(t, mallory, p.namespace, "a") != nil })
 	if err := patch(t, friend, p.namespace, "a"); err != nil {
-		t.Errorf("the excluded is denied: %v", err)
+		t.Errorf("an excluded principal was denied: %v", err)
 	}
-	if _, err := mallory.AppsV1().Deployments(p.namespace).Patch(t.Context(), "web", types.MergePatchType, []byte(`{"spec":{"replicas":2}}`), metav1.PatchOptions{}); err == nil {
-		t.Error("a Deployment was changed")
+	if _, err := mallory.AppsV1().Deployments(p.namespace).Patch(t.Context(), "web", types.MergePatchType,
+		[]byte(`{"spec":{"replicas":2}}`), metav1.PatchOptions{}); err == nil {
+		t.Error("another user updated a protected Deployment")
 	}
-	p.apply(name, stackBody(of(strings.Replace(web, "x:1", "x:2", 1), "a", "c"), settings("denyWriteAndDelete", `,"excludedPrincipals":["friends"]`)), "succeeded")
+	p.apply(name, stackBody(of(strings.Replace(web, "x:1", "x:2", 1), "a", "c"),
+		settings("denyWriteAndDelete", `,"excludedPrincipals":["friends"]`)), "succeeded")
 
-	// The garbage collector still collects: c belongs to an object that goes.
+	// The garbage collector can still delete c when its owner is deleted.
 	owner, err := p.client.CoreV1().ConfigMaps(p.namespace).Create(t.Context(), configMap("owner"), metav1.CreateOptions{})
 	if err != nil {
 		t.Fatal(err)
@@ -152,40 +161,74 @@ func TestStack_deny(t *testing.T) {
 	if err := mallory.CoreV1().ConfigMaps(p.namespace).Delete(t.Context(), "owner", metav1.DeleteOptions{}); err != nil {
 		t.Fatal(err)
 	}
-	p.eventually("the garbage collector takes c", func() bool {
+	p.eventually("the garbage collector deletes c", func() bool {
 		_, err := p.client.CoreV1().ConfigMaps(p.namespace).Get(t.Context(), "c", metav1.GetOptions{})
 		return apierrors.IsNotFound(err)
 	})
 
-	// Off again, and with the stack.
+	// Policies are removed when the settings are turned off or the stack is deleted.
 	p.apply(name, stackBody(of("", "a"), ""), "succeeded")
 	if n := p.policies(); n != 0 {
-		t.Errorf("%d policies and bindings are left", n)
+		t.Errorf("got %d policies and bindings, want none", n)
 	}
-	p.denied(mallory, "a", false)
+	p.waitDeleteDenied(mallory, "a", false)
 	p.apply(name, stackBody(of("", "a"), settings("denyDelete", "")), "succeeded")
-	p.denied(mallory, "a", true)
-	if end := p.remove(name, "", ""); end.body["status"] != "Succeeded" || p.policies() != 0 || p.there() != "" {
-		t.Errorf("its deletion ended as %s; %d policies, there %q", end.raw, p.policies(), p.there())
+	p.waitDeleteDenied(mallory, "a", true)
+	if end := p.remove(name, "", ""); end.body["status"] != "Succeeded" || p.policies() != 0 || p.configMaps() != "" {
+		t.Errorf("deletion = %s with %d policies and ConfigMaps %q, want Succeeded and nothing left", end.raw, p.policies(), p.configMaps())
 	}
 }
 
-// A namespace of managed objects that Radial's own user deletes comes to its end:
-// the controller that empties it is not denied.
-func TestStack_denyNamespace(t *testing.T) {
+// If Radial's own user deletes a namespace, the namespace controller must be able to empty it.
+func TestDenySettingsAllowNamespaceCleanup(t *testing.T) {
 	t.Parallel()
 	p := newPlane(t)
 	name := "guarded-" + p.namespace
-	p.apply(name, stackBody(p.maps("", "a"), `"denySettings":{"mode":"denyWriteAndDelete"}`), "succeeded")
-	p.denied(as(t, "mallory"), "a", true)
+	p.apply(name, stackBody(p.configMapTemplate("", "a"), `"denySettings":{"mode":"denyWriteAndDelete"}`), "succeeded")
+	p.waitDeleteDenied(impersonate(t, "mallory"), "a", true)
 	if err := p.client.CoreV1().Namespaces().Delete(t.Context(), p.namespace, metav1.DeleteOptions{}); err != nil {
 		t.Fatal(err)
 	}
-	p.eventually("the namespace ends", func() bool {
+	p.eventually("the namespace is deleted", func() bool {
 		_, err := p.client.CoreV1().Namespaces().Get(t.Context(), p.namespace, metav1.GetOptions{})
 		return apierrors.IsNotFound(err)
 	})
 	if end := p.remove(name, "", ""); end.body["status"] != "Succeeded" || p.policies() != 0 {
-		t.Errorf("its deletion ended as %s; %d policies", end.raw, p.policies())
+		t.Errorf("deletion = %s with %d policies, want Succeeded and none", end.raw, p.policies())
+	}
+}
+
+// Deny settings must not lock Radial out after its user name in the cluster changes.
+func TestDenySettingsSurviveChangeOfRadialUser(t *testing.T) {
+	t.Parallel()
+	user := "radial-one"
+	p := newPlane(t, func(p *plane) {
+		p.resolver = scope.NewResolver(map[string]scope.Connect{"local": func(context.Context) (*kubernetes.Cluster, error) {
+			config := rest.CopyConfig(clustertest.Start(t).Config)
+			config.Impersonate = rest.ImpersonationConfig{UserName: user, Groups: []string{"system:masters"}}
+			return kubernetes.New("local", config, kubernetes.Options{})
+		}})
+	})
+	name := "relocated-" + p.namespace
+	const deny = `"denySettings":{"mode":"denyWriteAndDelete"}`
+	p.apply(name, stackBody(p.configMapTemplate("", "a", "b"), deny), "succeeded")
+	p.waitDeleteDenied(impersonate(t, "mallory"), "a", true)
+	for _, step := range []string{"update", "delete"} {
+		p.stop()
+		user = "radial-" + step
+		resolver := scope.NewResolver(map[string]scope.Connect{"local": func(context.Context) (*kubernetes.Cluster, error) {
+			config := rest.CopyConfig(clustertest.Start(t).Config)
+			config.Impersonate = rest.ImpersonationConfig{UserName: user, Groups: []string{"system:masters"}}
+			return kubernetes.New("local", config, kubernetes.Options{})
+		}})
+		p.resolver = resolver
+		p.start()
+		if step == "update" {
+			p.apply(name, stackBody(strings.Replace(p.configMapTemplate("", "a"), `"a":"b"`, `"a":"c"`, 1), deny), "succeeded")
+			continue
+		}
+		if end := p.remove(name, "", ""); end.body["status"] != "Succeeded" || p.configMaps() != "" {
+			t.Errorf("deletion as another user = %s with ConfigMaps %q, want Succeeded and none", end.raw, p.configMaps())
+		}
 	}
 }

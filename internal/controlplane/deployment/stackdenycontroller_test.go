@@ -12,12 +12,13 @@ import (
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 )
 
-func TestDenySettingsKnowTheControllerByItsGrant(t *testing.T) {
+func TestDenySettingsIdentifyControllerByPermission(t *testing.T) {
 	t.Parallel()
 	p := newPlane(t)
 	account := func(namespace string, rules ...rbacv1.PolicyRule) clientset.Interface {
 		meta, rbac := metav1.ObjectMeta{Name: p.namespace + "-" + namespace}, p.client.RbacV1()
-		if _, err := rbac.ClusterRoles().Create(t.Context(), &rbacv1.ClusterRole{ObjectMeta: meta, Rules: rules}, metav1.CreateOptions{}); err != nil {
+		_, err := rbac.ClusterRoles().Create(t.Context(), &rbacv1.ClusterRole{ObjectMeta: meta, Rules: rules}, metav1.CreateOptions{})
+		if err != nil {
 			t.Fatal(err)
 		}
 		config := rest.CopyConfig(clustertest.Start(t).Config)
@@ -36,8 +37,10 @@ func TestDenySettingsKnowTheControllerByItsGrant(t *testing.T) {
 	namesake, controller := account("radial-system", deletes), account("elsewhere", deletes, reports)
 
 	name := "guarded-" + p.namespace
-	p.apply(name, stackBody(p.maps("", "a"), `"denySettings":{"mode":"denyDelete"}`), "succeeded")
-	p.eventually("the stack refuses the namesake", func() bool { return strings.Contains(p.denied(namesake, "a", true), "denyDelete") })
-	p.denied(controller, "a", false)
+	p.apply(name, stackBody(p.configMapTemplate("", "a"), `"denySettings":{"mode":"denyDelete"}`), "succeeded")
+	p.eventually("the stack refuses the namesake", func() bool {
+		return strings.Contains(p.waitDeleteDenied(namesake, "a", true), "denyDelete")
+	})
+	p.waitDeleteDenied(controller, "a", false)
 	p.remove(name, "", "")
 }

@@ -10,34 +10,40 @@ import (
 	clientset "k8s.io/client-go/kubernetes"
 )
 
-// A managed object is not changed by the way around, its scale, nor a managed
-// Pod deleted by an eviction; status stays everybody's who has the right, and the
-// cluster's autoscaler goes on.
-func TestStack_denySubresources(t *testing.T) {
+// Status updates and the cluster's autoscaler remain allowed.
+func TestDenySettingsBlockScaleAndEviction(t *testing.T) {
 	t.Parallel()
 	p := newPlane(t)
 	name := "guarded-" + p.namespace
 	group := p.namespace + ".example.com"
 	template := `{` + head + `,` + p.k8s() + `,"resources":{
-	 "web":{"import":"k8s","type":"apps/Deployment@v1","properties":{"metadata":{"name":"web"},"spec":{"replicas":1,"selector":{"matchLabels":{"app":"web"}},
+	 "web":{"import":"k8s","type":"apps/Deployment@v1","properties":{"metadata":{"name":"web"},
+	 	"spec":{"replicas":1,"selector":{"matchLabels":{"app":"web"}},
 	  "template":{"metadata":{"labels":{"app":"web"}},"spec":{"containers":[{"name":"c","image":"example.invalid/x:1"}]}}}}},
-	 "alone":{"import":"k8s","type":"core/Pod@v1","properties":{"metadata":{"name":"alone"},"spec":{"terminationGracePeriodSeconds":0,"containers":[{"name":"c","image":"example.invalid/x:1"}]}}},
-	 "kind":{"import":"k8s","type":"apiextensions.k8s.io/CustomResourceDefinition@v1","properties":{"metadata":{"name":"policies.` + group + `"},"spec":{"group":"` + group + `","scope":"Namespaced",
-	  "names":{"kind":"Policy","plural":"policies","singular":"policy","listKind":"PolicyList"},"versions":[{"name":"v1","served":true,"storage":true,
+	 "alone":{"import":"k8s","type":"core/Pod@v1","properties":{"metadata":{"name":"alone"},
+	 	"spec":{"terminationGracePeriodSeconds":0,"containers":[{"name":"c","image":"example.invalid/x:1"}]}}},
+	 "kind":{"import":"k8s","type":"apiextensions.k8s.io/CustomResourceDefinition@v1","properties":{"metadata":{"name":"policies.` + group +
+		`"},"spec":{"group":"` + group + `","scope":"Namespaced",
+	  "names":{"kind":"Policy","plural":"policies","singular":"policy","listKind":"PolicyList"},
+	  	"versions":[{"name":"v1","served":true,"storage":true,
 	   "subresources":{"status":{},"scale":{"specReplicasPath":".spec.replicas","statusReplicasPath":".status.replicas"}},
-	   "schema":{"openAPIV3Schema":{"type":"object","properties":{"spec":{"type":"object","properties":{"replicas":{"type":"integer"}}},"status":{"type":"object","properties":{"replicas":{"type":"integer"}}}}}}}]}}},
-	 "custom":{"import":"k8s","type":"` + group + `/Policy@v1","dependsOn":["kind"],"properties":{"metadata":{"name":"custom"},"spec":{"replicas":1}}}}}`
+	   "schema":{"openAPIV3Schema":{"type":"object","properties":{"spec":{"type":"object",
+	   	"properties":{"replicas":{"type":"integer"}}},"status":{"type":"object","properties":{"replicas":{"type":"integer"}}}}}}}]}}},
+	 "custom":{"import":"k8s","type":"` + group +
+		`/Policy@v1","dependsOn":["kind"],"properties":{"metadata":{"name":"custom"},"spec":{"replicas":1}}}}}`
 	settings := func(mode, more string) string { return `"denySettings":{"mode":"` + mode + `"` + more + `}` }
 	deployments := "/apis/apps/v1/namespaces/" + p.namespace + "/deployments/"
 	policies := "/apis/" + group + "/v1/namespaces/" + p.namespace + "/policies/"
 	change := func(c clientset.Interface, path string) error {
-		return c.AppsV1().RESTClient().Patch(types.MergePatchType).AbsPath(path).Param("dryRun", "All").Body([]byte(changeOf(path))).Do(t.Context()).Error()
+		return c.AppsV1().RESTClient().Patch(types.MergePatchType).AbsPath(path).Param("dryRun", "All").Body([]byte(patchFor(path))).
+			Do(t.Context()).Error()
 	}
 	evict := func(c clientset.Interface, pod string) error {
-		return c.PolicyV1().Evictions(p.namespace).Evict(t.Context(), &policyv1.Eviction{ObjectMeta: metav1.ObjectMeta{Name: pod, Namespace: p.namespace}, DeleteOptions: &tryDelete})
+		return c.PolicyV1().Evictions(p.namespace).Evict(t.Context(),
+			&policyv1.Eviction{ObjectMeta: metav1.ObjectMeta{Name: pod, Namespace: p.namespace}, DeleteOptions: &dryRunDelete})
 	}
-	mallory, friend := as(t, "mallory"), as(t, "friend", "friends")
-	autoscaler := as(t, "system:serviceaccount:kube-system:horizontal-pod-autoscaler", "system:serviceaccounts:kube-system")
+	mallory, friend := impersonate(t, "mallory"), impersonate(t, "friend", "friends")
+	autoscaler := impersonate(t, "system:serviceaccount:kube-system:horizontal-pod-autoscaler", "system:serviceaccounts:kube-system")
 
 	p.apply(name, stackBody(template, settings("denyWriteAndDelete", `,"excludedPrincipals":["friends"]`)), "succeeded")
 	for _, path := range []string{deployments + "web/scale", policies + "custom/scale"} {
@@ -46,7 +52,7 @@ func TestStack_denySubresources(t *testing.T) {
 		if !strings.Contains(refusal.Error(), stacks+"/"+name) {
 			t.Errorf("the refusal of %s does not name the stack: %v", path, refusal)
 		}
-		for who, c := range map[string]clientset.Interface{"an excluded one": friend, "the autoscaler": autoscaler} {
+		for who, c := range map[string]clientset.Interface{"an excluded principal": friend, "the autoscaler": autoscaler} {
 			if err := change(c, path); err != nil {
 				t.Errorf("%s may not scale %s: %v", who, path, err)
 			}
@@ -58,9 +64,9 @@ func TestStack_denySubresources(t *testing.T) {
 		}
 	}
 	if err := evict(mallory, "alone"); err == nil || !strings.Contains(err.Error(), name) {
-		t.Errorf("a managed Pod is evicted: %v", err)
+		t.Errorf("evicting a managed Pod = %v, want a denial that names the stack", err)
 	}
-	// What the Deployment's own controller made, and what nobody manages, is open.
+	// Unmanaged objects are not protected.
 	loose, err := p.client.AppsV1().Deployments(p.namespace).Get(t.Context(), "web", metav1.GetOptions{})
 	if err != nil {
 		t.Fatal(err)
@@ -70,29 +76,29 @@ func TestStack_denySubresources(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := change(mallory, deployments+"loose/scale"); err != nil {
-		t.Errorf("what is not managed cannot be scaled: %v", err)
+		t.Errorf("cannot scale an unmanaged Deployment: %v", err)
 	}
 
-	// An action that is allowed to everybody is so by its scale, too.
+	// An excluded write action also allows scaling.
 	p.apply(name, stackBody(template, settings("denyWriteAndDelete", `,"excludedActions":["apps/Deployment/write"]`)), "succeeded")
 	p.eventually("scaling is allowed", func() bool { return change(mallory, deployments+"web/scale") == nil })
 	if change(mallory, policies+"custom/scale") == nil {
-		t.Error("the other is scaled")
+		t.Error("a kind that is not excluded could be scaled")
 	}
-	// Where only deletions are denied, scaling is a change like others.
+	// The mode denyDelete allows scaling like any other update.
 	p.apply(name, stackBody(template, settings("denyDelete", "")), "succeeded")
 	p.eventually("scaling is allowed", func() bool { return change(mallory, policies+"custom/scale") == nil })
 	if evict(mallory, "alone") == nil {
-		t.Error("a managed Pod is evicted where deletions are denied")
+		t.Error("a managed Pod could be evicted under denyDelete")
 	}
-	// Let go, since a new kind's objects end when the garbage collector has learnt it.
+	// Detach, because deleting objects of a new kind would wait for the garbage collector to discover it.
 	if end := p.remove(name, "&unmanageAction.Resources=detach", ""); end.body["status"] != "Succeeded" || p.policies() != 0 {
-		t.Errorf("its deletion ended as %s; %d policies", end.raw, p.policies())
+		t.Errorf("deletion = %s with %d policies, want Succeeded and none", end.raw, p.policies())
 	}
 }
 
-// changeOf is a change of what a path leads to.
-func changeOf(path string) string {
+// patchFor returns a merge patch for the subresource at path.
+func patchFor(path string) string {
 	if strings.HasSuffix(path, "/status") {
 		return `{"metadata":{"annotations":{"said":"so"}},"status":{}}`
 	}

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestClusterAcceptsTheMostExcludedActions(t *testing.T) {
+func TestClusterAcceptsMaximumExcludedActions(t *testing.T) {
 	t.Parallel()
 	p := newPlane(t)
 	actions := `"core/ConfigMap/write"`
@@ -14,9 +14,9 @@ func TestClusterAcceptsTheMostExcludedActions(t *testing.T) {
 	}
 	settings := `"denySettings":{"mode":"denyWriteAndDelete","excludedActions":[` + actions + `]}`
 	name := "guarded-" + p.namespace
-	p.apply(name, stackBody(p.maps("", "a"), settings), "succeeded")
-	other := as(t, "other")
-	p.denied(other, "a", true)
+	p.apply(name, stackBody(p.configMapTemplate("", "a"), settings), "succeeded")
+	other := impersonate(t, "other")
+	p.waitDeleteDenied(other, "a", true)
 	if err := patch(t, other, p.namespace, "a"); err != nil {
 		t.Errorf("the last excluded action is denied: %v", err)
 	}
@@ -27,9 +27,9 @@ func TestDeleteWithoutOptionsFollowsTheStacksOwnAction(t *testing.T) {
 	t.Parallel()
 	p := newPlane(t)
 	for _, action := range []string{"detach", "delete"} {
-		p.apply("shop", stackBody(p.maps("", action), `"actionOnUnmanage":{"resources":"`+action+`"}`), "succeeded")
-		if end := p.remove("shop", "", ""); end.body["status"] != "Succeeded" || p.there() != "detach" {
-			t.Errorf("%s: left %q: %s", action, p.there(), end.raw)
+		p.apply("shop", stackBody(p.configMapTemplate("", action), `"actionOnUnmanage":{"resources":"`+action+`"}`), "succeeded")
+		if end := p.remove("shop", "", ""); end.body["status"] != "Succeeded" || p.configMaps() != "detach" {
+			t.Errorf("%s: ConfigMaps = %q, want detach after a successful deletion: %s", action, p.configMaps(), end.raw)
 		}
 	}
 }

@@ -1,286 +1,105 @@
 package deployment_test
 
 import (
-	"context"
 	"fmt"
-	"net/http"
 	"strings"
-	"sync"
 	"testing"
 
+	rbacv1 "k8s.io/api/rbac/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 	clientset "k8s.io/client-go/kubernetes"
-	"k8s.io/client-go/rest"
 
-	"github.com/radial-project/radial/internal/controlplane/audit"
-	"github.com/radial-project/radial/internal/controlplane/auth"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
-	"github.com/radial-project/radial/internal/engine/scope"
 	"github.com/radial-project/radial/internal/engine/scope/armtest"
-	"github.com/radial-project/radial/internal/store/changefeed"
-	"github.com/radial-project/radial/internal/store/sqlite"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 )
 
-// Deny settings do not lock Radial out when it is known by another user than when
-// they were made.
-func TestDenyAnotherUser(t *testing.T) {
-	t.Parallel()
-	user := "radial-one"
-	p := newPlane(t, func(p *plane) {
-		p.resolver = scope.NewResolver(map[string]scope.Connect{"local": func(context.Context) (*kubernetes.Cluster, error) {
-			config := rest.CopyConfig(clustertest.Start(t).Config)
-			config.Impersonate = rest.ImpersonationConfig{UserName: user, Groups: []string{"system:masters"}}
-			return kubernetes.New("local", config, kubernetes.Options{})
-		}})
-	})
-	name := "relocated-" + p.namespace
-	const deny = `"denySettings":{"mode":"denyWriteAndDelete"}`
-	p.apply(name, stackBody(p.maps("", "a", "b"), deny), "succeeded")
-	p.denied(as(t, "mallory"), "a", true)
-	for _, step := range []string{"update", "delete"} {
-		p.stop()
-		user = "radial-" + step
-		again := scope.NewResolver(map[string]scope.Connect{"local": func(context.Context) (*kubernetes.Cluster, error) {
-			config := rest.CopyConfig(clustertest.Start(t).Config)
-			config.Impersonate = rest.ImpersonationConfig{UserName: user, Groups: []string{"system:masters"}}
-			return kubernetes.New("local", config, kubernetes.Options{})
-		}})
-		p.resolver = again
-		p.start()
-		if step == "update" {
-			p.apply(name, stackBody(strings.Replace(p.maps("", "a"), `"a":"b"`, `"a":"c"`, 1), deny), "succeeded")
-			continue
-		}
-		if end := p.remove(name, "", ""); end.body["status"] != "Succeeded" || p.there() != "" {
-			t.Errorf("the deletion as another user ended as %s; there is %q", end.raw, p.there())
-		}
-	}
-}
-
-// Of requests that come together for one name one is accepted.
-func TestTogether(t *testing.T) {
-	t.Parallel()
-	p := newPlane(t)
-	for path, body := range map[string]string{all + "/one": body(p.maps("", "a")), stacks + "/one": stackBody(p.maps("", "b"), "")} {
-		var done sync.WaitGroup
-		statuses := make([]int, 12)
-		links := make([]string, len(statuses))
-		for i := range statuses {
-			done.Go(func() {
-				r, _ := http.NewRequestWithContext(t.Context(), "PUT", p.url+path+version, strings.NewReader(body))
-				r.Header.Set("Content-Type", "application/json")
-				if resp, err := http.DefaultClient.Do(r); err == nil {
-					statuses[i], links[i] = resp.StatusCode, resp.Header.Get("Azure-AsyncOperation")
-					_ = resp.Body.Close()
-				}
-			})
-		}
-		done.Wait()
-		ops := map[string]bool{}
-		for i, s := range statuses {
-			switch s {
-			case 200, 201:
-				ops[links[i]] = true
-			case 409:
-			default:
-				t.Errorf("%s: status %d", path, s)
-			}
-		}
-		for link := range ops {
-			if end := p.await(link); end.body["status"] != "Succeeded" {
-				t.Errorf("%s: %s", path, end.raw)
-			}
-		}
-	}
-}
-
-// A stack whose update is canceled while it waits manages what it had made, and the
-// next update goes on.
-func TestStackCanceled(t *testing.T) {
+func TestCanceledStackStillManagesCreatedResources(t *testing.T) {
 	t.Parallel()
 	p := newPlane(t)
 	release, began := make(chan struct{}), make(chan struct{}, 1)
 	p.recipes.mu.Lock()
-	p.recipes.execute = blocking(began, release)
+	p.recipes.execute = blockingRecipe(began, release)
 	p.recipes.mu.Unlock()
 	template := `{` + head + `,` + p.k8s() + `,"resources":{
 	 "m":{"import":"k8s","type":"core/ConfigMap@v1","properties":{"metadata":{"name":"before"}}},
-	 "cache":{"type":"Applications.Datastores/redisCaches","apiVersion":"2023-10-01-preview","name":"cut","dependsOn":["m"],"properties":{"environment":"[resourceId('Applications.Core/environments','default')]"}}}}`
+	 "cache":{"type":"Applications.Datastores/redisCaches","apiVersion":"2023-10-01-preview","name":"cut","dependsOn":["m"],
+	 	"properties":{"environment":"[resourceId('Applications.Core/environments','default')]"}}}}`
 	a := p.must(201, "PUT", stacks+"/cut"+version, stackBody(template, ""))
 	<-began
 	link := a.header.Get("Azure-AsyncOperation")
-	p.eventually("it parks", func() bool { return at(p.must(200, "GET", link, "").body, "parked") == true })
+	p.eventually("the operation is parked", func() bool { return at(p.must(200, "GET", link, "").body, "parked") == true })
 	base, query, _ := strings.Cut(link, "?")
 	p.must(202, "POST", base+"/cancel?"+query, "")
 	if end := p.await(link); end.body["status"] != "Canceled" {
-		t.Fatalf("it ended as %s", end.raw)
+		t.Fatalf("operation = %s, want Canceled", end.raw)
 	}
 	got := p.must(200, "GET", stacks+"/cut"+version, "")
 	if state := at(got.body, "properties", "provisioningState"); state != "canceled" {
-		t.Errorf("canceled it is %s", got.raw)
+		t.Errorf("stack = %s, want state canceled", got.raw)
 	}
 	close(release)
-	p.eventually("the resource is free", func() bool {
+	p.eventually("the resource's operation finishes", func() bool {
 		a := p.send("GET", group+"/providers/Applications.Datastores/redisCaches/cut"+ucp, "")
-		return a.status == 404 || core.State(text(at(a.body, "properties", "provisioningState"))).Terminal()
+		return a.status == 404 || core.State(asString(at(a.body, "properties", "provisioningState"))).Terminal()
 	})
-	if got := p.apply("cut", stackBody(p.maps("", "after"), ""), "succeeded"); p.there() != "after" || listed(got, "resources") != "after" {
-		t.Errorf("there is %q: %s", p.there(), got.raw)
+	if got := p.apply("cut", stackBody(p.configMapTemplate("", "after"), ""), "succeeded"); p.configMaps() != "after" ||
+		resourceNames(got, "resources") != "after" {
+		t.Errorf("ConfigMaps = %q, want only after to exist and be managed: %s", p.configMaps(), got.raw)
 	}
 	p.must(404, "GET", group+"/providers/Applications.Datastores/redisCaches/cut"+ucp, "")
-	if end := p.remove("cut", "", ""); end.body["status"] != "Succeeded" || p.there() != "" {
-		t.Errorf("there is %q: %s", p.there(), end.raw)
+	if end := p.remove("cut", "", ""); end.body["status"] != "Succeeded" || p.configMaps() != "" {
+		t.Errorf("ConfigMaps = %q, want none after a successful deletion: %s", p.configMaps(), end.raw)
 	}
 }
 
-// What a nested deployment made before it failed is managed, and goes when the next
-// update does not name it; ids of stacks and scopes count without case.
-func TestStackAfterPartialFailure(t *testing.T) {
+// The test also checks that the ids of stacks and scopes are case-insensitive.
+func TestStackManagesResourcesOfFailedNestedDeployment(t *testing.T) {
 	t.Parallel()
 	cluster := clustertest.Start(t)
-	far := second(t)
+	remote := secondClusterNamespace(t)
 	arm := armtest.Start(t)
 	aks := arm.AddCluster(t, armtest.ClusterID("prod"), clustertest.Second(t).Config)
-	p := newPlane(t, cloudy(arm, cluster.Config))
+	p := newPlane(t, withRemoteScopes(arm, cluster.Config))
 	nested := func(id string) string {
-		inner := scopedTo(`{"type":"AzureResourceManager","id":"`+id+`"}`, far.namespace, "a", "b")
-		bad := strings.Replace(inner, `"resources":{`, `"resources":{"bad":{"import":"far","dependsOn":["a","b"],"type":"core/ConfigMap@v1","properties":{"metadata":{"name":"bad"},"data":{"x":["no"]}}},`, 1)
-		return `{` + head + `,` + p.k8s() + `,"resources":{"here":{"import":"k8s","type":"core/ConfigMap@v1","properties":{"metadata":{"name":"here"}}},
-		 "n":{"type":"Microsoft.Resources/deployments","apiVersion":"2025-04-01","name":"n","properties":{"mode":"Incremental","expressionEvaluationOptions":{"scope":"inner"},"template":` + bad + `}}}}`
+		inner := scopedTemplate(`{"type":"AzureResourceManager","id":"`+id+`"}`, remote.namespace, "a", "b")
+		bad := strings.Replace(inner, `"resources":{`,
+			`"resources":{"bad":{"import":"far","dependsOn":["a","b"],"type":"core/ConfigMap@v1",
+				"properties":{"metadata":{"name":"bad"},"data":{"x":["no"]}}},`, 1)
+		return `{` + head + `,` + p.k8s() +
+			`,"resources":{"here":{"import":"k8s","type":"core/ConfigMap@v1","properties":{"metadata":{"name":"here"}}},
+		 "n":{"type":"Microsoft.Resources/deployments","apiVersion":"2025-04-01","name":"n",
+		 	"properties":{"mode":"Incremental","expressionEvaluationOptions":{"scope":"inner"},"template":` + bad + `}}}}`
 	}
 	got := p.apply("Shop", stackBody(nested(aks.ID()), ""), "failed")
-	if listed(got, "resources") != "here a b" && listed(got, "resources") != "a b here" {
-		t.Errorf("it manages %s", got.raw)
+	if resourceNames(got, "resources") != "here a b" && resourceNames(got, "resources") != "a b here" {
+		t.Errorf("stack = %s, want it to manage a, b and here", got.raw)
 	}
-	uid := far.uid("a")
+	uid := remote.uid("a")
 	upper := strings.ToUpper(aks.ID())
-	got = p.apply("SHOP", stackBody(scopedTo(`{"type":"AzureResourceManager","id":"`+upper+`"}`, far.namespace, "a"), ""), "succeeded")
-	if far.there() != "a" || p.there() != "" || far.uid("a") != uid || listed(got, "resources") != "a" {
-		t.Errorf("there is %q and %q (a was made anew: %t): %s", p.there(), far.there(), far.uid("a") != uid, got.raw)
+	got = p.apply("SHOP",
+		stackBody(scopedTemplate(`{"type":"AzureResourceManager","id":"`+upper+`"}`, remote.namespace, "a"), ""), "succeeded")
+	if remote.configMaps() != "a" || p.configMaps() != "" || remote.uid("a") != uid || resourceNames(got, "resources") != "a" {
+		t.Errorf("got local ConfigMaps %q and remote %q (a recreated: %t), want only the original remote a: %s",
+			p.configMaps(), remote.configMaps(), remote.uid("a") != uid, got.raw)
 	}
-	// A cluster whose credentials are refused: nothing goes there, and it is said.
+	// If Azure denies access to a cluster's credentials, its objects remain and the error is reported.
 	arm.Fail(armtest.Fault{ID: aks.ID(), Status: 403, Code: "AuthorizationFailed", Message: "no"})
-	got = p.apply("shop", stackBody(p.maps("", "here"), ""), "failed")
-	if far.there() != "a" || p.there() != "here" || at(got.body, "properties", "failedResources", 0, "error") == nil || !strings.Contains(got.raw, "listClusterAdminCredential") {
-		t.Errorf("forbidden: there is %q and %q: %s", p.there(), far.there(), got.raw)
+	got = p.apply("shop", stackBody(p.configMapTemplate("", "here"), ""), "failed")
+	if remote.configMaps() != "a" || p.configMaps() != "here" || at(got.body, "properties", "failedResources", 0, "error") == nil ||
+		!strings.Contains(got.raw, "listClusterAdminCredential") {
+		t.Errorf("got local ConfigMaps %q and remote %q, want here, a and a credentials error: %s", p.configMaps(), remote.configMaps(), got.raw)
 	}
 	arm.Heal()
-	if end := p.remove("sHOP", "", ""); end.body["status"] != "Succeeded" || far.there() != "" || p.there() != "" {
-		t.Errorf("there is %q and %q: %s", p.there(), far.there(), end.raw)
+	if end := p.remove("sHOP", "", ""); end.body["status"] != "Succeeded" || remote.configMaps() != "" || p.configMaps() != "" {
+		t.Errorf("got local ConfigMaps %q and remote %q, want none after a successful deletion: %s", p.configMaps(), remote.configMaps(), end.raw)
 	}
 }
 
-func (e elsewhere) uid(name string) string {
+func (e remoteNamespace) uid(name string) string {
 	e.Helper()
 	return uidOf(e.T, e.client, e.namespace, name)
-}
-
-// A role that is taken away while a deployment waits counts for what it writes
-// after that.
-func TestRoleTakenAway(t *testing.T) {
-	t.Parallel()
-	tokens := map[string]string{}
-	p := newPlane(t, func(p *plane) {
-		for _, name := range []string{"owner", "contributor"} {
-			tokens[name] = p.account(name)
-		}
-		p.token = tokens["owner"]
-		p.door = func(db *sqlite.Store, broker *changefeed.Broker) auth.Options {
-			authn, err := auth.NewAuthenticator(auth.AuthenticatorOptions{Cluster: p.client})
-			if err != nil {
-				t.Fatal(err)
-			}
-			return auth.Options{
-				Authenticator: authn, Store: db,
-				Assignments: auth.NewAssignments(db, broker, nil, auth.Assignment{Principal: auth.Principal{Kind: auth.KindServiceAccount, Name: p.namespace + "/owner"}, Role: auth.Owner, Scope: core.MustParseID("/planes/radius/local")}),
-				Root:        func(context.Context, auth.Identity) (bool, error) { return false, nil },
-				Audit:       func(audit.Record) {},
-			}
-		}
-	})
-	role := group + "/providers/System.Authorization/roleAssignments/c" + ucp
-	assigned := p.send("PUT", role, `{"properties":{"principal":{"kind":"serviceAccount","name":"`+p.namespace+`/contributor"},"role":"Contributor"}}`)
-	if assigned.status > 201 {
-		t.Fatalf("the assignment: %d %s", assigned.status, assigned.raw)
-	}
-	release, began := make(chan struct{}), make(chan struct{}, 1)
-	p.recipes.mu.Lock()
-	p.recipes.execute = blocking(began, release)
-	p.recipes.mu.Unlock()
-	template := `{` + head + `,"resources":{
-	 "cache":{"type":"Applications.Datastores/redisCaches","apiVersion":"2023-10-01-preview","name":"slow","properties":{"environment":"[resourceId('Applications.Core/environments','default')]"}},
-	 ` + strings.Replace(app, `"name":"a"`, `"name":"after","dependsOn":["cache"]`, 1) + `}}`
-	p.eventually("the role counts", func() bool {
-		p.token = tokens["contributor"]
-		defer func() { p.token = tokens["owner"] }()
-		return p.send("GET", all+version, "").status == 200
-	})
-	p.token = tokens["contributor"]
-	link := p.begin("role", body(template))
-	<-began
-	p.token = tokens["owner"]
-	if a := p.send("DELETE", role, ""); a.status > 204 {
-		t.Fatalf("the role stays: %d %s", a.status, a.raw)
-	}
-	p.eventually("the role is gone", func() bool {
-		p.token = tokens["contributor"]
-		defer func() { p.token = tokens["owner"] }()
-		return p.send("GET", all+"/role"+version, "").status == 403
-	})
-	close(release)
-	end := p.await(link)
-	if end.body["status"] != "Failed" || !strings.Contains(end.raw, "no role") {
-		t.Errorf("it ended as %s", end.raw)
-	}
-	p.must(404, "GET", group+"/providers/Applications.Core/applications/after"+ucp, "")
-}
-
-// What a template could make grow without bound is refused, in bounded time; what
-// just fits is taken.
-func TestLimits(t *testing.T) {
-	t.Parallel()
-	p := newPlane(t)
-	laughs := []string{`"v0":"aaaaaaaaaaaaaaaa"`}
-	for i := 1; i < 60; i++ {
-		laughs = append(laughs, fmt.Sprintf(`"v%d":"[concat(variables('v%d'),variables('v%d'))]"`, i, i-1, i-1))
-	}
-	deep := `{` + head + `,"metadata":` + strings.Repeat(`{"a":`, 200_000) + `1` + strings.Repeat(`}`, 200_000) + `,"resources":{}}`
-	for name, c := range map[string]struct {
-		template string
-		status   int
-	}{
-		"range":  {`{` + head + `,"resources":{},"outputs":{"a":{"type":"array","value":"[range(0,100000000)]"}}}`, 400},
-		"pad":    {`{` + head + `,"resources":{},"outputs":{"a":{"type":"string","value":"[padLeft('',2000000000)]"}}}`, 400},
-		"laughs": {`{` + head + `,"variables":{` + strings.Join(laughs, ",") + `},"resources":{},"outputs":{"a":{"type":"string","value":"[variables('v59')]"}}}`, 400},
-		"copies": {`{` + head + `,"resources":{},"outputs":{"a":{"type":"array","copy":{"count":100000000,"input":"x"}}}}`, 400},
-		"deep":   {deep, 400},
-		"nested": {`{` + head + `,"resources":{},"outputs":{"a":{"type":"string","value":"[` + strings.Repeat("concat(", 20_000) + "'a'" + strings.Repeat(")", 20_000) + `]"}}}`, 400},
-	} {
-		a := p.send("PUT", all+"/limit-"+name+version, body(c.template))
-		if a.status == 201 { // only the run evaluates it
-			if end := p.await(a.header.Get("Azure-AsyncOperation")); end.body["status"] == "Failed" {
-				a.status, a.raw = 400, end.raw
-			}
-		}
-		if a.status != c.status || len(a.raw) > 8<<10 {
-			t.Errorf("%s: status %d, want %d: %.300s", name, a.status, c.status, a.raw)
-		}
-	}
-	// As many resources as there may be; one more is refused, see TestRefused.
-	wide := make([]string, 800)
-	for i := range wide {
-		wide[i] = strings.Replace(app, `"a"`, fmt.Sprintf(`"a%d"`, i), 2)
-	}
-	p.must(200, "POST", all+"/limit/validate"+version, body(one(strings.Join(wide, ","))))
-	// A template of the greatest length, and one that is longer by a character.
-	fit := func(size int) string {
-		empty := `{` + head + `,"metadata":{"x":""},"resources":{}}`
-		return strings.Replace(empty, `"x":""`, `"x":"`+strings.Repeat("x", size-len(empty))+`"`, 1)
-	}
-	p.must(200, "POST", all+"/limit/validate"+version, body(fit(4<<20)))
-	p.must(413, "POST", all+"/limit/validate"+version, body(fit(4<<20+1)))
 }
 
 func uidOf(t *testing.T, c clientset.Interface, namespace, name string) string {
@@ -290,4 +109,98 @@ func uidOf(t *testing.T, c clientset.Interface, namespace, name string) string {
 		t.Fatal(err)
 	}
 	return string(m.UID)
+}
+
+// A stack must not adopt an object that a deployment only modified, because it would later delete another
+// user's object.
+func TestStackAdoptsOnlyObjectsCreatedByRadial(t *testing.T) {
+	t.Parallel()
+	p := newPlane(t)
+	foreign := configMapOf(p.namespace, "foreign", map[string]string{"a": "foreign"})
+	_, err := p.client.CoreV1().ConfigMaps(p.namespace).Create(t.Context(), foreign, metav1.CreateOptions{FieldManager: "other-user"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	touch := `{` + head + `,` + p.k8s() +
+		`,"resources":{"t":{"import":"k8s","type":"core/ConfigMap@v1","properties":{"metadata":{"name":"foreign","labels":{"seen":"yes"}}}},
+	 "m":{"import":"k8s","type":"core/ConfigMap@v1","properties":{"metadata":{"name":"own"},"data":{"a":"b"}}}}}`
+	p.deploy("touch", body(touch), core.StateSucceeded)
+	// An object that Radial created can be adopted even if others have modified it.
+	patch := []byte(`{"metadata":{"labels":{"later":"foreign"}}}`)
+	if _, err := p.client.CoreV1().ConfigMaps(p.namespace).Patch(t.Context(), "own", types.MergePatchType, patch,
+		metav1.PatchOptions{FieldManager: "other-user"}); err != nil {
+		t.Fatal(err)
+	}
+	got := p.apply("taker", stackBody(touch, ""), "failed")
+	if msg := asString(at(got.body, "properties", "error", "message")); !strings.Contains(msg, "foreign") ||
+		!strings.Contains(msg, "not created by Radial") {
+		t.Errorf("stack = %s, want an error about the foreign ConfigMap", got.raw)
+	}
+	if resourceNames(got, "resources") != "own" {
+		t.Errorf("managed resources = %q, want own", resourceNames(got, "resources"))
+	}
+	if end := p.remove("taker", "", ""); end.body["status"] != "Succeeded" || p.configMaps() != "foreign" {
+		t.Errorf("ConfigMaps = %q, want foreign after a successful deletion: %s", p.configMaps(), end.raw)
+	}
+}
+
+func TestStackCannotManageAnotherStacksResource(t *testing.T) {
+	t.Parallel()
+	p := newPlane(t)
+	env := group + "/providers/Applications.Core/environments/default"
+	p.must(200, "PUT", group+"/providers/Applications.Core/applications/old"+ucp, `{"properties":{"environment":"`+env+`"}}`)
+	named := func(name string) string {
+		return templateWith(strings.Replace(app, `"name":"a"`, `"name":"`+name+`"`, 1))
+	}
+	p.apply("first", stackBody(named("a"), ""), "succeeded")
+	got := p.apply("second", stackBody(named("a"), ""), "failed")
+	if msg := asString(at(got.body, "properties", "error", "message")); !strings.Contains(msg, "deploymentStacks/first") {
+		t.Errorf("second stack = %s, want an error that names the first", got.raw)
+	}
+	p.remove("second", "", "")
+	p.must(200, "GET", group+"/providers/Applications.Core/applications/a"+ucp, "")
+	p.apply("first", stackBody(named("a"), ""), "succeeded")
+	p.remove("first", "", "")
+	p.must(404, "GET", group+"/providers/Applications.Core/applications/a"+ucp, "")
+}
+
+// Role names are case-sensitive, but resource ids are not. A stack must not lose track of objects whose names
+// differ only in case.
+func TestStackTracksCaseSensitiveNames(t *testing.T) {
+	t.Parallel()
+	p := newPlane(t)
+	role := func(symbol, name string) string {
+		return fmt.Sprintf(`%q:{"import":"k8s","type":"rbac.authorization.k8s.io/Role@v1","properties":{"metadata":{"name":%q},"rules":[]}}`,
+			symbol, name)
+	}
+	with := func(roles ...string) string {
+		return `{` + head + `,` + p.k8s() + `,"resources":{` + strings.Join(roles, ",") + `}}`
+	}
+	roles := func() (names []string) {
+		var list *rbacv1.RoleList
+		list, err := p.client.RbacV1().Roles(p.namespace).List(t.Context(), metav1.ListOptions{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, r := range list.Items {
+			names = append(names, r.Name)
+		}
+		return names
+	}
+	got := p.apply("case", stackBody(with(role("a", "Viewer")), ""), "succeeded")
+	if resourceNames(got, "resources") != "Viewer" {
+		t.Errorf("stack = %s, want it to manage Viewer", got.raw)
+	}
+	p.apply("case", stackBody(with(role("a", "viewer")), ""), "succeeded")
+	if names := roles(); len(names) != 1 || names[0] != "viewer" {
+		t.Errorf("roles after the rename = %q, want viewer", names)
+	}
+	a := p.send("PUT", stacks+"/case"+version, stackBody(with(role("a", "viewer"), role("b", "Viewer")), ""))
+	if a.status == 200 {
+		p.await(a.header.Get("Azure-AsyncOperation"))
+	}
+	p.remove("case", "", "")
+	if names := roles(); len(names) != 0 {
+		t.Errorf("roles after the deletion = %q, want none", names)
+	}
 }

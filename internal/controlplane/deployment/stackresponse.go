@@ -10,7 +10,7 @@ import (
 	"github.com/radial-project/radial/internal/engine/stack"
 )
 
-// stackState is the state in the words of stacks.
+// stackState converts a resource state to the provisioning state of a stack.
 func stackState(r core.Resource) stack.State {
 	switch r.State {
 	case core.StateAccepted:
@@ -27,7 +27,7 @@ func stackState(r core.Resource) stack.State {
 	return stack.StateSucceeded
 }
 
-func (s *Service) showStack(ctx context.Context, r core.Resource) (arm.Stack, error) {
+func (s *Service) stackResponse(ctx context.Context, r core.Resource) (arm.Stack, error) {
 	f, record, err := readStack(r)
 	if err != nil {
 		return arm.Stack{}, err
@@ -38,13 +38,13 @@ func (s *Service) showStack(ctx context.Context, r core.Resource) (arm.Stack, er
 		return out, err
 	}
 	p := &out.Properties
-	s.showAsked(p, r.ID, f)
+	s.setStackSettings(p, r.ID, f)
 	p.ProvisioningState, p.DeploymentID, p.Operation = string(stackState(r)), f.Deployment, f.Operation
 	if !r.State.Terminal() && r.State != "" {
 		p.Duration, p.Outputs, p.Error = deploy.ISODuration(s.o.Now().Sub(f.Started)), nil, nil
 		return out, nil
 	}
-	if record.Run != f.Operation && r.State != core.StateSucceeded { // ended by nobody's hand
+	if record.Run != f.Operation && r.State != core.StateSucceeded { // The operation finished without its controller.
 		if op, err := s.o.Store.Operation(ctx, f.Operation); err == nil && op.Error != nil {
 			p.Error = op.Error.Wire()
 		}
@@ -52,8 +52,8 @@ func (s *Service) showStack(ctx context.Context, r core.Resource) (arm.Stack, er
 	return out, nil
 }
 
-// showAsked fills in what the last request said.
-func (s *Service) showAsked(p *arm.StackProperties, id core.ID, f stackFacts) {
+// setStackSettings copies the settings of the last request to p.
+func (s *Service) setStackSettings(p *arm.StackProperties, id core.ID, f stackSpec) {
 	p.Description, p.CorrelationID, p.DeploymentScope = f.Description, f.Correlation, id.Scope().String()
 	p.Unmanage, p.Deny = stack.OnUnmanage(f.Unmanage), arm.DenySettings(f.Deny)
 	p.Parameters, p.TemplateLink, p.ParametersLink = f.Parameters, f.TemplateLink, f.ParametersLink

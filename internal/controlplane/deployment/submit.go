@@ -13,12 +13,13 @@ import (
 	"github.com/radial-project/radial/internal/store"
 )
 
-// maxConflicts bounds the retries after a Conflict. The next attempt usually finds and names the operation that caused it.
+// maxConflicts limits the retries after a Conflict. The next attempt usually finds and names the operation that
+// caused it.
 const maxConflicts = 8
 
 // submit serves PUT: it stores the request with the operation that will run it.
 func (h handler) submit(w http.ResponseWriter, r *armhttp.Request, id core.ID) error {
-	raw, err := armhttp.ReadLarge(w, r, maxBody, armhttp.MediaJSON)
+	raw, err := armhttp.ReadLarge(w, r, maxBodyBytes, armhttp.MediaJSON)
 	if err != nil {
 		return err
 	}
@@ -27,7 +28,7 @@ func (h handler) submit(w http.ResponseWriter, r *armhttp.Request, id core.ID) e
 	if err != nil {
 		return err
 	}
-	if err := h.holdable(id, a.facts.Withheld); err != nil {
+	if err := h.checkLocalWorkers(id, a.spec.Withheld); err != nil {
 		return err
 	}
 	conflicts := 0
@@ -42,7 +43,7 @@ func (h handler) submit(w http.ResponseWriter, r *armhttp.Request, id core.ID) e
 		if err := h.checkWrite(id, live, r.Preconditions().Check(id, stored.ETag)); err != nil {
 			return err
 		}
-		write, err := h.write(r, a, stored)
+		write, err := h.buildWrite(r, a, stored)
 		if err != nil {
 			return err
 		}
@@ -60,16 +61,16 @@ func (h handler) submit(w http.ResponseWriter, r *armhttp.Request, id core.ID) e
 }
 
 // accept commits a write. Inputs that must not be stored are put in memory first, before a worker can lease the operation.
-func (s *Service) accept(ctx context.Context, a *asked, w store.Write) (core.Resource, error) {
-	if a.facts.Withheld {
-		s.hold(w.Operation.ID, a.in)
+func (s *Service) accept(ctx context.Context, a *request, w store.Write) (core.Resource, error) {
+	if a.spec.Withheld {
+		s.cacheInputs(w.Operation.ID, a.in)
 	}
 	r, err := s.o.Store.Accept(ctx, w)
 	if core.IsCode(err, store.Changed) && s.o.Sealer.Renew(ctx, &w.Resource) {
 		r, err = s.o.Store.Accept(ctx, w)
 	}
 	if err != nil {
-		s.forget(w.Operation.ID)
+		s.evictInputs(w.Operation.ID)
 	}
 	return r, err
 }
@@ -82,20 +83,23 @@ func (s *Service) newOperation(r *armhttp.Request, verb core.Verb, id core.ID, o
 	}
 }
 
-// holdable refuses a request with credentials that nobody could use: they stay in
-// the process that took it, and this one runs nothing.
-func (s *Service) holdable(id core.ID, withheld bool) error {
+// checkLocalWorkers rejects a request with credentials if this process has no workers, because credentials
+// never leave the process that received them.
+func (s *Service) checkLocalWorkers(id core.ID, withheld bool) error {
 	if !withheld || !s.o.Workless {
 		return nil
 	}
-	return core.Errorf(extension.CodeCredentialsNeeded, "%s comes with a kubeConfig, which is stored nowhere, and this server's workers are processes of their own, which it would never reach: use a scope whose credentials the server has (Radial with a member cluster, AzureResourceManager), a server that answers and works in one process, or radial stack apply --local", id).WithTarget(id.String())
+	return core.Errorf(extension.CodeCredentialsNeeded, "%s has a kubeConfig, which is never stored and so cannot reach this "+
+		"server's workers in their separate processes: use a scope whose credentials the server has (Radial with a member cluster, "+
+		"AzureResourceManager), a server that runs the API and the workers in one process, or radial stack apply --local", id).
+		WithTarget(id.String())
 }
 
-// write is the row and the operation of an accepted deployment or stack.
-func (s *Service) write(req *armhttp.Request, a *asked, stored core.Resource) (store.Write, error) {
+// buildWrite builds the row and the operation for an accepted deployment or stack.
+func (s *Service) buildWrite(req *armhttp.Request, a *request, stored core.Resource) (store.Write, error) {
 	op := s.newOperation(req, core.VerbPut, a.id, stored.Owner)
 	now, by := op.Created, req.SystemData()
-	f := a.facts
+	f := a.spec
 	f.Correlation, f.Operation, f.Run, f.Started, f.Caller = s.o.NewID(), op.ID, op.ID, a.started, caller(req.Context())
 	r := core.Resource{
 		ID: a.id, APIVersion: storedVersion, Location: cmp.Or(a.location, "global"), Tags: a.tags, State: core.StateAccepted,
@@ -104,27 +108,28 @@ func (s *Service) write(req *armhttp.Request, a *asked, stored core.Resource) (s
 	if r.SystemData.CreatedAt.IsZero() {
 		r.SystemData = core.SystemData{CreatedBy: by.CreatedBy, CreatedByType: by.CreatedByType, CreatedAt: now.UTC()}
 	}
-	r.SystemData.LastModifiedBy, r.SystemData.LastModifiedByType, r.SystemData.LastModifiedAt = by.LastModifiedBy, by.LastModifiedByType, now.UTC()
+	r.SystemData.LastModifiedBy, r.SystemData.LastModifiedByType, r.SystemData.LastModifiedAt = by.LastModifiedBy,
+		by.LastModifiedByType, now.UTC()
 
-	var before resume
-	if found, err := s.open(stored, secretResume, &before); found && err == nil {
-		if markOf(before.Seed, f.TemplateHash, a.in) == before.Mark {
-			f.Run, f.Started, a.in.Seed, a.in.Mark = before.Run, before.Started, before.Seed, before.Mark
+	var before resumeState
+	if found, err := s.openSecret(stored, secretResume, &before); found && err == nil {
+		if requestFingerprint(before.Seed, f.TemplateHash, a.in) == before.Fingerprint {
+			f.Run, f.Started, a.in.Seed, a.in.Fingerprint = before.Run, before.Started, before.Seed, before.Fingerprint
 		}
 	}
 	var properties any = f
-	if a.stack != nil { // The stack's record stays unchanged until the operation ends.
-		a.stack.facts, a.stack.Deployment = f, deploymentOf(a.id, f.Started).String()
+	if a.stack != nil { // The stack's record is unchanged until the operation finishes.
+		a.stack.spec, a.stack.Deployment = f, stackDeploymentID(a.id, f.Started).String()
 		properties, r.Status, r.APIVersion = a.stack, stored.Status, stackVersion
 	}
 	var err error
 	if r.Properties, err = json.Marshal(properties); err != nil {
 		return store.Write{}, err
 	}
-	if err := s.putTemplate(&r, a.text); err != nil {
+	if err := s.sealTemplate(&r, a.text); err != nil {
 		return store.Write{}, err
 	}
-	if err := s.put(&r, store.InputsSecret, a.sealable()); err != nil {
+	if err := s.sealSecret(&r, store.InputsSecret, a.storableInputs()); err != nil {
 		return store.Write{}, err
 	}
 	s.o.Sealer.Stamp(&r)

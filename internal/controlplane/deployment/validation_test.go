@@ -3,7 +3,6 @@ package deployment_test
 import (
 	"fmt"
 	"net/http"
-	"net/http/httptest"
 	"strings"
 	"testing"
 
@@ -12,13 +11,13 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-func one(resource string) string { return `{` + head + `,"resources":{` + resource + `}}` }
+func templateWith(resource string) string { return `{` + head + `,"resources":{` + resource + `}}` }
 
-const app = `"a":{"type":"Applications.Core/applications","apiVersion":"2023-10-01-preview","name":"a","properties":{"environment":"[resourceId('Applications.Core/environments','default')]"}}`
+const app = `"a":{"type":"Applications.Core/applications","apiVersion":"2023-10-01-preview","name":"a",
+	"properties":{"environment":"[resourceId('Applications.Core/environments','default')]"}}`
 
-// What cannot be deployed is refused when it is sent: by a code that clients know,
-// with the place and the remedy.
-func TestRefused(t *testing.T) {
+// Each error has a code that clients know, the location of the problem and a remedy.
+func TestInvalidRequestsAreRejected(t *testing.T) {
 	t.Parallel()
 	p := newPlane(t)
 	kubeconfig := `"apiVersion: v1\nkind: Config\nclusters: []\nusers: []\ncontexts: []\ncurrent-context: x\n"`
@@ -27,40 +26,66 @@ func TestRefused(t *testing.T) {
 		wide[i] = strings.Replace(app, `"a"`, fmt.Sprintf(`"a%d"`, i), 2)
 	}
 	for name, c := range map[string]struct {
-		body string
-		code string
-		says []string
+		body  string
+		code  string
+		wants []string
 	}{
-		"no body":                     {``, "InvalidRequestContent", []string{"no body"}},
-		"no JSON":                     {`{"properties":`, "InvalidRequestContent", []string{"JSON"}},
-		"no properties":               {`{}`, "InvalidRequestContent", []string{"properties", "template"}},
-		"no template":                 {`{"properties":{}}`, "InvalidRequestContent", []string{"properties.template", "templateLink"}},
-		"both":                        {`{"properties":{"template":{},"templateLink":{"uri":"https://x/y"}}}`, "InvalidRequestContent", []string{"templateLink", "one of the two"}},
-		"mode Complete":               {strings.Replace(body(one(app)), "Incremental", "Complete", 1), "InvalidRequestContent", []string{"Complete", "stack"}},
-		"a mode that is none":         {strings.Replace(body(one(app)), "Incremental", "Sometimes", 1), "InvalidRequestContent", []string{"Sometimes", "Incremental"}},
-		"onError":                     {strings.Replace(body(one(app)), `"mode"`, `"onErrorDeployment":{"type":"LastSuccessful"},"mode"`, 1), "InvalidRequestContent", []string{"onErrorDeployment"}},
-		"a reference":                 {`{"properties":{"template":` + one(app) + `,"parameters":{"p":{"reference":{"keyVault":{"id":"/x"},"secretName":"s"}}}}}`, "InvalidRequestContent", []string{"properties.parameters.p.reference", "key vault"}},
-		"an expression":               {`{"properties":{"template":` + one(app) + `,"parameters":{"p":{"expression":"[externalInputs('x')]"}}}}`, "InvalidRequestContent", []string{"properties.parameters.p.expression"}},
-		"a bare parameter":            {`{"properties":{"template":` + one(app) + `,"parameters":{"p":1}}}`, "InvalidRequestContent", []string{`{"value": …}`}},
-		"an unknown one":              {body(one(app), "nope", `1`), "InvalidTemplate", []string{"nope"}},
-		"a wrong type":                {body(`{`+head+`,"parameters":{"n":{"type":"int"}},"resources":{}}`, "n", `"three"`), "InvalidTemplate", []string{"n", "int"}},
-		"a missing one":               {body(`{` + head + `,"parameters":{"n":{"type":"int"}},"resources":{}}`), "InvalidTemplate", []string{"n", "no value"}},
-		"an unknown function":         {body(one(strings.Replace(app, `"name":"a"`, `"name":"[nofunction('x')]"`, 1))), "InvalidTemplate", []string{"nofunction", "line"}},
-		"a bad expression":            {body(one(strings.Replace(app, `"name":"a"`, `"name":"[concat('x']"`, 1))), "InvalidTemplate", []string{"concat"}},
-		"a cycle":                     {body(one(strings.Replace(app, `"name":"a"`, `"name":"a","dependsOn":["b"]`, 1) + `,` + strings.Replace(strings.Replace(app, `"a":`, `"b":`, 1), `"name":"a"`, `"name":"b","dependsOn":["a"]`, 1))), "InvalidTemplate", []string{"a", "b"}},
-		"a dangling name":             {body(one(strings.Replace(app, `"name":"a"`, `"name":"a","dependsOn":["nobody"]`, 1))), "InvalidTemplate", []string{"nobody"}},
-		"an alias that is none":       {body(one(`"c":{"import":"k9s","type":"core/ConfigMap@v1","properties":{"metadata":{"name":"c"}}}`)), "InvalidTemplate", []string{"k9s"}},
-		"too many resources":          {body(one(strings.Join(wide, ","))), "InvalidTemplate", []string{"800"}},
-		"a subscription's template":   {body(strings.Replace(one(app), "2019-04-01/deploymentTemplate", "2018-05-01/subscriptionDeploymentTemplate", 1)), "InvalidTemplate", []string{"subscription", "resource group"}},
-		"another language":            {body(strings.Replace(one(app), `"languageVersion":"2.0"`, `"languageVersion":"7.0"`, 1)), "InvalidTemplate", []string{"7.0"}},
-		"a kubeConfig as text":        {body(`{` + head + `,"imports":{"k8s":{"provider":"Kubernetes","version":"1","config":{"namespace":"x","scope":{"type":"UserOwned","kubeConfig":` + kubeconfig + `}}}},"resources":{}}`), "InvalidTemplate", []string{"kubeConfig", "securestring"}},
-		"as an open parameter":        {body(`{`+head+`,"parameters":{"kc":{"type":"string"}},"resources":{}}`, "kc", kubeconfig), "InvalidTemplate", []string{"kc", "securestring"}},
-		"a template spec":             {`{"properties":{"templateLink":{"id":"/subscriptions/x"}}}`, "InvalidRequestContent", []string{"template spec"}},
-		"a file that is none":         {`{"properties":{"templateLink":{"uri":"file:///nowhere/at/all.json"}}}`, "InvalidContentLink", []string{"file:///nowhere/at/all.json"}},
-		"another group's deployments": {strings.Replace(body(one(app)), `"mode"`, `"providerConfig":{"deployments":{"type":"Microsoft.Resources","value":{"scope":"/planes/radius/local/resourceGroups/other"}}},"mode"`, 1), "InvalidRequestContent", []string{"providerConfig.deployments"}},
+		"no body":       {``, "InvalidRequestContent", []string{"no body"}},
+		"invalid JSON":  {`{"properties":`, "InvalidRequestContent", []string{"JSON"}},
+		"no properties": {`{}`, "InvalidRequestContent", []string{"properties", "template"}},
+		"no template":   {`{"properties":{}}`, "InvalidRequestContent", []string{"properties.template", "templateLink"}},
+		"both": {`{"properties":{"template":{},"templateLink":{"uri":"https://x/y"}}}`,
+			"InvalidRequestContent", []string{"templateLink", "send only one"}},
+		"mode Complete": {strings.Replace(body(templateWith(app)), "Incremental", "Complete", 1),
+			"InvalidRequestContent", []string{"Complete", "stack"}},
+		"unknown mode": {strings.Replace(body(templateWith(app)), "Incremental", "Sometimes", 1),
+			"InvalidRequestContent", []string{"Sometimes", "Incremental"}},
+		"onError": {strings.Replace(body(templateWith(app)), `"mode"`,
+			`"onErrorDeployment":{"type":"LastSuccessful"},"mode"`, 1), "InvalidRequestContent", []string{"onErrorDeployment"}},
+		"key vault reference": {`{"properties":{"template":` + templateWith(app) +
+			`,"parameters":{"p":{"reference":{"keyVault":{"id":"/x"},"secretName":"s"}}}}}`, "InvalidRequestContent",
+			[]string{"properties.parameters.p.reference", "key vault"}},
+		"parameter expression": {`{"properties":{"template":` + templateWith(app) +
+			`,"parameters":{"p":{"expression":"[externalInputs('x')]"}}}}`, "InvalidRequestContent", []string{"properties.parameters.p.expression"}},
+		"bare parameter value": {`{"properties":{"template":` + templateWith(app) + `,"parameters":{"p":1}}}`,
+			"InvalidRequestContent", []string{`{"value": …}`}},
+		"unknown parameter": {body(templateWith(app), "nope", `1`), "InvalidTemplate", []string{"nope"}},
+		"wrong parameter type": {body(`{`+head+`,"parameters":{"n":{"type":"int"}},"resources":{}}`, "n", `"three"`),
+			"InvalidTemplate", []string{"n", "int"}},
+		"missing parameter": {body(`{` + head + `,"parameters":{"n":{"type":"int"}},"resources":{}}`),
+			"InvalidTemplate", []string{"n", "no value"}},
+		"unknown function": {body(templateWith(strings.Replace(app, `"name":"a"`, `"name":"[nofunction('x')]"`, 1))),
+			"InvalidTemplate", []string{"nofunction", "line"}},
+		"invalid expression": {body(templateWith(strings.Replace(app, `"name":"a"`, `"name":"[concat('x']"`, 1))),
+			"InvalidTemplate", []string{"concat"}},
+		"dependency cycle": {body(templateWith(strings.Replace(app, `"name":"a"`, `"name":"a","dependsOn":["b"]`, 1) + `,` +
+			strings.Replace(strings.Replace(app, `"a":`, `"b":`, 1), `"name":"a"`, `"name":"b","dependsOn":["a"]`, 1))),
+			"InvalidTemplate", []string{"a", "b"}},
+		"unknown dependency": {body(templateWith(strings.Replace(app, `"name":"a"`, `"name":"a","dependsOn":["undeclared"]`, 1))),
+			"InvalidTemplate", []string{"undeclared"}},
+		"unknown import alias": {body(templateWith(`"c":{"import":"k9s","type":"core/ConfigMap@v1","properties":{"metadata":{"name":"c"}}}`)),
+			"InvalidTemplate", []string{"k9s"}},
+		"too many resources": {body(templateWith(strings.Join(wide, ","))), "InvalidTemplate", []string{"800"}},
+		"subscription template": {body(strings.Replace(templateWith(app), "2019-04-01/deploymentTemplate",
+			"2018-05-01/subscriptionDeploymentTemplate", 1)), "InvalidTemplate", []string{"subscription", "resource group"}},
+		"unknown language version": {body(strings.Replace(templateWith(app), `"languageVersion":"2.0"`,
+			`"languageVersion":"7.0"`, 1)), "InvalidTemplate", []string{"7.0"}},
+		"literal kubeConfig": {body(`{` + head +
+			`,"imports":{"k8s":{"provider":"Kubernetes","version":"1","config":{"namespace":"x","scope":{"type":"UserOwned","kubeConfig":` +
+			kubeconfig + `}}}},"resources":{}}`), "InvalidTemplate", []string{"kubeConfig", "securestring"}},
+		"kubeConfig in a plain parameter": {body(`{`+head+`,"parameters":{"kc":{"type":"string"}},"resources":{}}`, "kc", kubeconfig),
+			"InvalidTemplate", []string{"kc", "securestring"}},
+		"template spec": {`{"properties":{"templateLink":{"id":"/subscriptions/x"}}}`,
+			"InvalidRequestContent", []string{"template spec"}},
+		"missing linked file": {`{"properties":{"templateLink":{"uri":"file:///nowhere/at/all.json"}}}`,
+			"InvalidContentLink", []string{"file:///nowhere/at/all.json"}},
+		"deployments scope in another group": {strings.Replace(body(templateWith(app)), `"mode"`,
+			`"providerConfig":{"deployments":{"type":"Microsoft.Resources",
+				"value":{"scope":"/planes/radius/local/resourceGroups/other"}}},"mode"`,
+			1), "InvalidRequestContent", []string{"providerConfig.deployments"}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			for _, path := range []string{all + "/x" + version, all + "/x/validate" + version, all + "/x/whatIf" + version} {
+			for _, path := range []string{deployments + "/x" + version, deployments + "/x/validate" + version, deployments + "/x/whatIf" + version} {
 				method := "POST"
 				if !strings.Contains(path, "/x/") {
 					method = "PUT"
@@ -69,48 +94,47 @@ func TestRefused(t *testing.T) {
 				if a.status != http.StatusBadRequest || at(a.body, "error", "code") != c.code {
 					t.Errorf("%s %s: status %d: %s; want code %s", method, path, a.status, a.raw, c.code)
 				}
-				for _, want := range c.says {
+				for _, want := range c.wants {
 					if !strings.Contains(strings.ReplaceAll(a.raw, `\"`, `"`), want) {
-						t.Errorf("%s %s does not say %q: %s", method, path, want, a.raw)
+						t.Errorf("%s %s: want %q in the response, got %s", method, path, want, a.raw)
 					}
 				}
 				if strings.Contains(a.raw, "current-context") {
-					t.Errorf("the refusal shows the kubeConfig: %s", a.raw)
+					t.Errorf("the error reveals the kubeConfig: %s", a.raw)
 				}
 			}
 		})
 	}
-	p.must(404, "GET", all+"/x"+version, "")
+	p.must(404, "GET", deployments+"/x"+version, "")
 	for path, status := range map[string]int{
-		all + "/x":                                    400, // no api-version
-		all + "/x?api-version=1999-01-01":             400,
-		all + "/" + strings.Repeat("n", 65) + version: 400,
-		strings.Replace(all, "/default/", "/nowhere/", 1) + "/x" + version:           404,
+		deployments + "/x":                                                           400, // The api-version is missing.
+		deployments + "/x?api-version=1999-01-01":                                    400,
+		deployments + "/" + strings.Repeat("n", 65) + version:                        400,
+		strings.Replace(deployments, "/default/", "/nowhere/", 1) + "/x" + version:   404,
 		"/planes/radius/local/providers/Microsoft.Resources/deployments/x" + version: 400,
-		all + "/x/operations" + version:                                              405,
+		deployments + "/x/operations" + version:                                      405,
 	} {
-		p.must(status, "PUT", path, body(one(app)))
+		p.must(status, "PUT", path, body(templateWith(app)))
 	}
-	p.must(405, "PATCH", all+"/x"+version, `{}`)
-	p.must(413, "PUT", all+"/x"+version, body(`{`+head+`,"metadata":{"x":"`+strings.Repeat("x", 4<<20)+`"},"resources":{}}`))
-	p.must(404, "POST", all+"/x/nonsense"+version, `{}`)
+	p.must(405, "PATCH", deployments+"/x"+version, `{}`)
+	p.must(413, "PUT", deployments+"/x"+version, body(`{`+head+`,"metadata":{"x":"`+strings.Repeat("x", 4<<20)+`"},"resources":{}}`))
+	p.must(404, "POST", deployments+"/x/nonsense"+version, `{}`)
 }
 
-// What fails while it runs names the resource, the cause and the remedy, and
-// leaves a state from which the next run succeeds.
-func TestFailures(t *testing.T) {
+// A failed deployment also leaves a state from which a corrected one succeeds.
+func TestFailedDeploymentNamesResourceAndCause(t *testing.T) {
 	t.Parallel()
 	p := newPlane(t)
-	fails := func(t *testing.T, name, template string, says ...string) {
+	fails := func(t *testing.T, name, template string, wants ...string) {
 		t.Helper()
 		got := p.deploy(name, body(template), core.StateFailed)
 		if code := at(got.body, "properties", "error", "code"); code != "DeploymentFailed" && code != "TargetUnavailable" {
-			t.Errorf("the error is %v", at(got.body, "properties", "error"))
+			t.Errorf("error = %v, want DeploymentFailed or TargetUnavailable", at(got.body, "properties", "error"))
 		}
-		message := text(at(got.body, "properties", "error", "message"))
-		for _, want := range says {
+		message := asString(at(got.body, "properties", "error", "message"))
+		for _, want := range wants {
 			if !strings.Contains(message, want) {
-				t.Errorf("the error does not say %q: %s", want, message)
+				t.Errorf("want %q in the error, got %s", want, message)
 			}
 		}
 	}
@@ -120,8 +144,9 @@ func TestFailures(t *testing.T) {
 	with := func(resources ...string) string {
 		return `{` + head + `,` + p.k8s() + `,"resources":{` + strings.Join(resources, ",") + `}}`
 	}
-	t.Run("a kind that is not there yet", func(t *testing.T) {
-		fails(t, "crd", with(config("good", `"data":{"a":"1"}`), `"w":{"import":"k8s","type":"example.com/Widget@v1","properties":{"metadata":{"name":"w"}}}`), "w (example.com/Widget", "Widget")
+	t.Run("an unknown kind", func(t *testing.T) {
+		fails(t, "crd", with(config("good", `"data":{"a":"1"}`),
+			`"w":{"import":"k8s","type":"example.com/Widget@v1","properties":{"metadata":{"name":"w"}}}`), "w (example.com/Widget", "Widget")
 	})
 	t.Run("an immutable field", func(t *testing.T) {
 		p.deploy("immutable", body(with(config("fixed", `"immutable":true,"data":{"a":"1"}`))), core.StateSucceeded)
@@ -129,39 +154,43 @@ func TestFailures(t *testing.T) {
 		p.deploy("immutable", body(with(config("fixed", `"immutable":true,"data":{"a":"1"}`))), core.StateSucceeded)
 	})
 	t.Run("another manager's field", func(t *testing.T) {
-		m := configMapOf(p.namespace, "theirs", map[string]string{"a": "theirs"})
+		m := configMapOf(p.namespace, "foreign", map[string]string{"a": "foreign"})
 		if _, err := p.client.CoreV1().ConfigMaps(p.namespace).Create(t.Context(), m, metav1.CreateOptions{FieldManager: "kubectl"}); err != nil {
 			t.Fatal(err)
 		}
-		fails(t, "conflict", with(config("theirs", `"data":{"a":"ours"}`)), "theirs (core/ConfigMap", "kubectl")
-		p.deploy("conflict", body(with(config("theirs", `"data":{"b":"ours"}`))), core.StateSucceeded)
+		fails(t, "conflict", with(config("foreign", `"data":{"a":"radial"}`)), "foreign (core/ConfigMap", "kubectl")
+		p.deploy("conflict", body(with(config("foreign", `"data":{"b":"radial"}`))), core.StateSucceeded)
 	})
-	t.Run("one fails and its dependants wait for the next run", func(t *testing.T) {
+	t.Run("dependants of a failed resource are skipped", func(t *testing.T) {
 		bad := strings.Replace(config("bad", `"data":{"a":["no","text"]}`), `"type"`, `"dependsOn":["first"],"type"`, 1)
 		last := strings.Replace(config("last", `"data":{"a":"1"}`), `"type"`, `"dependsOn":["bad"],"type"`, 1)
 		fails(t, "chain", with(config("first", `"data":{"a":"1"}`), bad, last), "bad (core/ConfigMap", "not made because of it: last")
-		ops := p.must(200, "GET", all+"/chain/operations"+version, "")
+		ops := p.must(200, "GET", deployments+"/chain/operations"+version, "")
 		states := map[string]string{}
 		for _, o := range ops.body["value"].([]any) {
-			states[text(at(o, "properties", "targetResource", "symbolicName"))] = text(at(o, "properties", "provisioningState"))
+			states[asString(at(o, "properties", "targetResource", "symbolicName"))] = asString(at(o, "properties", "provisioningState"))
 		}
 		if states["first"] != "Succeeded" || states["bad"] != "Failed" {
-			t.Errorf("the operations are %v", states)
+			t.Errorf("operation states = %v, want first Succeeded and bad Failed", states)
 		}
-		p.deploy("chain", body(with(config("first", `"data":{"a":"1"}`), strings.Replace(bad, `["no","text"]`, `"yes"`, 1), last)), core.StateSucceeded)
+		p.deploy("chain", body(with(config("first", `"data":{"a":"1"}`), strings.Replace(bad, `["no","text"]`, `"yes"`, 1), last)),
+			core.StateSucceeded)
 	})
-	t.Run("no cluster there", func(t *testing.T) {
-		fails(t, "azure", `{`+head+`,"imports":{"k8s":{"provider":"Kubernetes","version":"1","config":{"namespace":"x","scope":{"type":"Radial","id":"`+group+`/providers/Applications.Core/environments/none"}}}},"resources":{`+config("c", `"data":{}`)+`}}`, "k8s")
+	t.Run("a scope that cannot be resolved", func(t *testing.T) {
+		fails(t, "azure", `{`+head+
+			`,"imports":{"k8s":{"provider":"Kubernetes","version":"1","config":{"namespace":"x","scope":{"type":"Radial","id":"`+group+
+			`/providers/Applications.Core/environments/none"}}}},"resources":{`+config("c", `"data":{}`)+`}}`, "k8s")
 	})
 	t.Run("a resource that is being written", func(t *testing.T) {
 		release, began := make(chan struct{}), make(chan struct{}, 1)
 		p.recipes.mu.Lock()
-		p.recipes.execute = blocking(began, release)
+		p.recipes.execute = blockingRecipe(began, release)
 		p.recipes.mu.Unlock()
 		env := group + "/providers/Applications.Core/environments/default"
 		first := p.must(201, "PUT", group+"/providers/Applications.Datastores/redisCaches/busy"+ucp, `{"properties":{"environment":"`+env+`"}}`)
 		<-began
-		busy := one(`"busy":{"type":"Applications.Datastores/redisCaches","apiVersion":"2023-10-01-preview","name":"busy","properties":{"environment":"` + env + `"}}`)
+		busy := templateWith(`"busy":{"type":"Applications.Datastores/redisCaches","apiVersion":"2023-10-01-preview","name":"busy",
+			"properties":{"environment":"` + env + `"}}`)
 		fails(t, "busy", busy, "busy (Applications.Datastores/redisCaches", "in progress")
 		close(release)
 		p.await(first.header.Get("Azure-AsyncOperation"))
@@ -169,33 +198,79 @@ func TestFailures(t *testing.T) {
 	})
 }
 
-// Linked templates come from a web server or a file, are bounded, and are always
-// evaluated by themselves.
-func TestLinked(t *testing.T) {
+func TestNamesDifferingOnlyInCaseAreRejected(t *testing.T) {
 	t.Parallel()
 	p := newPlane(t)
-	linked := `{` + head + `,` + p.k8s() + `,"parameters":{"v":{"type":"string"}},"resources":{"c":{"import":"k8s","type":"core/ConfigMap@v1","properties":{"metadata":{"name":"linked"},"data":{"v":"[parameters('v')]"}}}},"outputs":{"v":{"type":"string","value":"[parameters('v')]"}}}`
-	web := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if r.URL.Path != "/linked.json" || r.URL.Query().Get("sig") != "token-of-the-link" {
-			http.NotFound(w, r)
-			return
+	template := `{` + head + `,"parameters":{"password":{"type":"securestring"}},"resources":{}}`
+	a := p.must(400, "PUT", deployments+"/x"+version, body(template, "password", `"first-Secret-0123"`, "PASSWORD", `"second-Secret-0123"`))
+	if msg := asString(at(a.body, "error", "message")); !strings.Contains(strings.ToLower(msg), "password") ||
+		strings.Contains(a.raw, "Secret-0123") {
+		t.Errorf("response = %s, want an error with the parameter's name but not its value", a.raw)
+	}
+	for name, c := range map[string]string{
+		"aliases": `{` + head +
+			`,"imports":{"k8s":{"provider":"Kubernetes","version":"1.0.0","config":{"namespace":"a"}},
+				"K8S":{"provider":"Kubernetes","version":"1.0.0","config":{"namespace":"b"}}},"resources":{}}`,
+		"names":     templateWith(app + `,` + strings.Replace(strings.Replace(app, `"a":`, `"b":`, 1), `"name":"a"`, `"name":"A"`, 1)),
+		"variables": `{` + head + `,"variables":{"n":"x","N":"y"},"resources":{}}`,
+		"parameters": `{` + head +
+			`,"parameters":{"n":{"type":"string","defaultValue":"x"},"N":{"type":"string","defaultValue":"y"}},"resources":{}}`,
+	} {
+		if a := p.send("PUT", deployments+"/case"+version, body(c)); a.status != 400 {
+			if a.status != 201 {
+				t.Errorf("%s: status %d, want 400 or 201: %s", name, a.status, a.raw)
+				continue
+			}
+			if end := p.await(a.header.Get("Azure-AsyncOperation")); end.body["status"] != "Failed" {
+				t.Errorf("%s that differ only in case: operation = %s, want Failed", name, end.raw)
+			}
 		}
-		_, _ = w.Write([]byte(linked))
-	}))
-	t.Cleanup(web.Close)
-	got := p.deploy("root", `{"properties":{"mode":"Incremental","templateLink":{"uri":"`+web.URL+`/linked.json","queryString":"sig=token-of-the-link"},"parameters":{"v":{"value":"from-the-web"}}}}`, core.StateSucceeded)
-	if at(got.body, "properties", "outputs", "v", "value") != "from-the-web" {
-		t.Errorf("it answered %s", got.raw)
 	}
-	path := p.file("linked.json", linked)
-	nested := `{` + head + `,"resources":{"n":{"type":"Microsoft.Resources/deployments","apiVersion":"2025-04-01","name":"n","properties":{"mode":"Incremental","templateLink":{"uri":"file://` + path + `"},"parameters":{"v":{"value":"from-a-file"}}}}},
-		"outputs":{"v":{"type":"string","value":"[reference('n').outputs.v.value]"}}}`
-	got = p.deploy("outer", body(nested), core.StateSucceeded)
-	if at(got.body, "properties", "outputs", "v", "value") != "from-a-file" {
-		t.Errorf("it answered %s", got.raw)
+}
+
+// Templates that could grow without limit are rejected, and those exactly at a limit are accepted.
+func TestTemplateLimitsAreEnforced(t *testing.T) {
+	t.Parallel()
+	p := newPlane(t)
+	laughs := []string{`"v0":"aaaaaaaaaaaaaaaa"`}
+	for i := 1; i < 60; i++ {
+		laughs = append(laughs, fmt.Sprintf(`"v%d":"[concat(variables('v%d'),variables('v%d'))]"`, i, i-1, i-1))
 	}
-	a := p.must(400, "PUT", all+"/gone"+version, `{"properties":{"mode":"Incremental","templateLink":{"uri":"`+web.URL+`/other.json?sig=token-of-the-link"}}}`)
-	if !strings.Contains(a.raw, "404") || strings.Contains(a.raw, "token-of-the-link") {
-		t.Errorf("the refusal is %s", a.raw)
+	deep := `{` + head + `,"metadata":` + strings.Repeat(`{"a":`, 200_000) + `1` + strings.Repeat(`}`, 200_000) + `,"resources":{}}`
+	for name, c := range map[string]struct {
+		template string
+		status   int
+	}{
+		"range": {`{` + head + `,"resources":{},"outputs":{"a":{"type":"array","value":"[range(0,100000000)]"}}}`, 400},
+		"pad":   {`{` + head + `,"resources":{},"outputs":{"a":{"type":"string","value":"[padLeft('',2000000000)]"}}}`, 400},
+		"laughs": {`{` + head + `,"variables":{` + strings.Join(laughs, ",") +
+			`},"resources":{},"outputs":{"a":{"type":"string","value":"[variables('v59')]"}}}`, 400},
+		"copies": {`{` + head + `,"resources":{},"outputs":{"a":{"type":"array","copy":{"count":100000000,"input":"x"}}}}`, 400},
+		"deep":   {deep, 400},
+		"nested": {`{` + head + `,"resources":{},"outputs":{"a":{"type":"string","value":"[` + strings.Repeat("concat(", 20_000) + "'a'" +
+			strings.Repeat(")", 20_000) + `]"}}}`, 400},
+	} {
+		a := p.send("PUT", deployments+"/limit-"+name+version, body(c.template))
+		if a.status == 201 { // This expression is evaluated only during the run.
+			if end := p.await(a.header.Get("Azure-AsyncOperation")); end.body["status"] == "Failed" {
+				a.status, a.raw = 400, end.raw
+			}
+		}
+		if a.status != c.status || len(a.raw) > 8<<10 {
+			t.Errorf("%s: status %d, want %d: %.300s", name, a.status, c.status, a.raw)
+		}
 	}
+	// This is the maximum number of resources. TestInvalidRequestsAreRejected tries one more.
+	wide := make([]string, 800)
+	for i := range wide {
+		wide[i] = strings.Replace(app, `"a"`, fmt.Sprintf(`"a%d"`, i), 2)
+	}
+	p.must(200, "POST", deployments+"/limit/validate"+version, body(templateWith(strings.Join(wide, ","))))
+	// A template of the maximum size is accepted, and one more byte is rejected.
+	fit := func(size int) string {
+		empty := `{` + head + `,"metadata":{"x":""},"resources":{}}`
+		return strings.Replace(empty, `"x":""`, `"x":"`+strings.Repeat("x", size-len(empty))+`"`, 1)
+	}
+	p.must(200, "POST", deployments+"/limit/validate"+version, body(fit(4<<20)))
+	p.must(413, "POST", deployments+"/limit/validate"+version, body(fit(4<<20+1)))
 }

@@ -13,14 +13,14 @@ import (
 	"github.com/radial-project/radial/internal/engine/template"
 )
 
-// changes are those of a what-if by the last part of the id.
-func (p *plane) whatIf(name, body string) (map[string]map[string]any, answer) {
+// whatIf returns the predicted changes, keyed by type and name, and the response.
+func (p *plane) whatIf(name, body string) (map[string]map[string]any, response) {
 	p.Helper()
-	a := p.must(200, "POST", all+"/"+name+"/whatIf"+version, body)
+	a := p.must(200, "POST", deployments+"/"+name+"/whatIf"+version, body)
 	out := map[string]map[string]any{}
 	list, _ := at(a.body, "properties", "changes").([]any)
 	for _, c := range list {
-		id := text(at(c, "resourceId"))
+		id := asString(at(c, "resourceId"))
 		kind := id[strings.LastIndex(id[:strings.LastIndex(id, "/")], "/")+1:]
 		if strings.HasPrefix(id, "/planes/Kubernetes/") {
 			x, err := template.ParseExtensionID(id)
@@ -37,7 +37,7 @@ func (p *plane) whatIf(name, body string) (map[string]map[string]any, answer) {
 func kinds(changes map[string]map[string]any) map[string]string {
 	out := map[string]string{}
 	for k, c := range changes {
-		out[k] = text(c["changeType"])
+		out[k] = asString(c["changeType"])
 	}
 	return out
 }
@@ -51,52 +51,58 @@ func wantKinds(t *testing.T, what string, got map[string]map[string]any, want ma
 	}
 }
 
-// What-if answers from the live state, across planes and into nested
-// deployments, and touches nothing.
-func TestWhatIf(t *testing.T) {
+// What-if compares with the live state, across planes and nested deployments.
+func TestWhatIfPredictsChangesWithoutWriting(t *testing.T) {
 	t.Parallel()
 	p := newPlane(t)
 	params := []string{"name", `"shop"`, "password", `"` + password + `"`}
 	first, raw := p.whatIf("shop", body(p.shop(), params...))
-	wantKinds(t, "before anything is there", first, map[string]string{
-		"applications/shop": "Create", "redisCaches/cache": "Create", "core/ConfigMap/shop": "Create", "core/ConfigMap/shop-deep": "Create", "core/Secret/shop": "Create",
+	wantKinds(t, "before the deployment", first, map[string]string{
+		"applications/shop": "Create", "redisCaches/cache": "Create", "core/ConfigMap/shop": "Create",
+		"core/ConfigMap/shop-deep": "Create", "core/Secret/shop": "Create",
 	})
-	wantNone(t, "what-if", []byte(raw.raw), password)
-	if list, err := p.client.CoreV1().ConfigMaps(p.namespace).List(t.Context(), metav1.ListOptions{}); err != nil || hasConfigMap(list.Items, "shop") {
-		t.Errorf("what-if made something: %v", err)
+	wantNoSecrets(t, "what-if", []byte(raw.raw), password)
+	list, err := p.client.CoreV1().ConfigMaps(p.namespace).List(t.Context(), metav1.ListOptions{})
+	if err != nil || hasConfigMap(list.Items, "shop") {
+		t.Errorf("what-if created a ConfigMap, or listing failed: %v", err)
 	}
 	p.must(404, "GET", group+"/providers/Applications.Core/applications/shop"+ucp, "")
-	p.must(404, "GET", all+"/shop"+version, "")
+	p.must(404, "GET", deployments+"/shop"+version, "")
 
 	p.deploy("shop", body(p.shop(), params...), core.StateSucceeded)
 	versions := p.versions()
 	same, _ := p.whatIf("shop", body(p.shop(), params...))
-	wantKinds(t, "after it was deployed", same, map[string]string{
-		// The host of the cache is read while it is deployed: that it is the same shows only then.
-		"applications/shop": "NoChange", "redisCaches/cache": "NoChange", "core/ConfigMap/shop": "Deploy", "core/ConfigMap/shop-deep": "NoChange", "core/Secret/shop": "NoChange",
+	wantKinds(t, "after the deployment", same, map[string]string{
+		// The cache's host is known only during deployment, so the ConfigMap cannot be predicted.
+		"applications/shop": "NoChange", "redisCaches/cache": "NoChange", "core/ConfigMap/shop": "Deploy",
+		"core/ConfigMap/shop-deep": "NoChange", "core/Secret/shop": "NoChange",
 	})
 	if got := p.versions(); got != versions {
-		t.Errorf("a what-if changed %s into %s", versions, got)
+		t.Errorf("what-if changed the resource versions from %s to %s", versions, got)
 	}
 
 	t.Run("Modify names the properties", func(t *testing.T) {
-		changed := strings.NewReplacer(`"data":{"a":"b"}`, `"data":{"a":"c","new":"x"}`, `"size":"[string(parameters('size'))]"`, `"size":"9"`).Replace(p.shop())
+		changed := strings.NewReplacer(`"data":{"a":"b"}`, `"data":{"a":"c","new":"x"}`, `"size":"[string(parameters('size'))]"`, `"size":"9"`).
+			Replace(p.shop())
 		got, _ := p.whatIf("shop", body(changed, "name", `"shop"`, "password", `"another"`))
 		wantKinds(t, "changed", got, map[string]string{
-			"applications/shop": "NoChange", "redisCaches/cache": "NoChange", "core/ConfigMap/shop": "Modify", "core/ConfigMap/shop-deep": "Modify", "core/Secret/shop": "Modify",
+			"applications/shop": "NoChange", "redisCaches/cache": "NoChange", "core/ConfigMap/shop": "Modify",
+			"core/ConfigMap/shop-deep": "Modify", "core/Secret/shop": "Modify",
 		})
 		delta, _ := json.Marshal(got["core/ConfigMap/shop-deep"]["delta"])
-		if string(delta) != `[{"after":"c","before":"b","path":"data.a","propertyChangeType":"Modify"},{"after":"x","path":"data.new","propertyChangeType":"Create"}]` {
-			t.Errorf("the delta is %s", delta)
+		if string(delta) != `[{"after":"c","before":"b","path":"data.a","propertyChangeType":"Modify"},`+
+			`{"after":"x","path":"data.new","propertyChangeType":"Create"}]` {
+			t.Errorf("delta = %s, want data.a modified and data.new created", delta)
 		}
 		secret, _ := json.Marshal(got["core/Secret/shop"]["delta"])
 		if !strings.Contains(string(secret), `"path":"data.password"`) || strings.Count(string(secret), "[secret]") != 2 {
-			t.Errorf("the delta of the Secret is %s", secret)
+			t.Errorf("the Secret's delta = %s, want data.password with both values redacted", secret)
 		}
 	})
 	t.Run("Ignore and Delete", func(t *testing.T) {
 		in := "/planes/Kubernetes/import.namespace/" + p.namespace + "/type/core%2FConfigMap/properties.metadata.name/"
-		smaller := `{` + head + `,` + p.k8s() + `,"resources":{"read":{"existing":true,"import":"k8s","type":"core/ConfigMap@v1","properties":{"metadata":{"name":"shop"}}}},
+		smaller := `{` + head + `,` + p.k8s() +
+			`,"resources":{"read":{"existing":true,"import":"k8s","type":"core/ConfigMap@v1","properties":{"metadata":{"name":"shop"}}}},
 			"deletedResources":[{"import":"k8s","id":"` + in + `shop-deep"},{"import":"k8s","id":"` + in + `never"}]}`
 		got, _ := p.whatIf("shop", body(smaller))
 		wantKinds(t, "a smaller template", got, map[string]string{
@@ -105,21 +111,22 @@ func TestWhatIf(t *testing.T) {
 		})
 	})
 	t.Run("resultFormat", func(t *testing.T) {
-		send := strings.Replace(body(p.shop(), params...), `"mode":"Incremental"`, `"mode":"Incremental","whatIfSettings":{"resultFormat":"ResourceIdOnly"}`, 1)
+		send := strings.Replace(body(p.shop(), params...), `"mode":"Incremental"`,
+			`"mode":"Incremental","whatIfSettings":{"resultFormat":"ResourceIdOnly"}`, 1)
 		got, _ := p.whatIf("shop", send)
 		for name, c := range got {
 			if c["after"] != nil || c["before"] != nil || c["delta"] != nil {
-				t.Errorf("%s has payloads", name)
+				t.Errorf("%s has payloads, want only its id", name)
 			}
 		}
-		p.must(400, "POST", all+"/shop/whatIf"+version, strings.Replace(send, "ResourceIdOnly", "Everything", 1))
+		p.must(400, "POST", deployments+"/shop/whatIf"+version, strings.Replace(send, "ResourceIdOnly", "Everything", 1))
 	})
 	if got := p.versions(); got != versions {
-		t.Errorf("the what-ifs changed %s into %s", versions, got)
+		t.Errorf("what-if changed the resource versions from %s to %s", versions, got)
 	}
 }
 
-// versions are the marks of all that a deployment of the shop makes.
+// versions returns the resource versions and entity tags of the shop template's resources.
 func (p *plane) versions() string {
 	p.Helper()
 	var out strings.Builder
@@ -145,93 +152,99 @@ func (p *plane) versions() string {
 	return out.String()
 }
 
-// absent is a resolver whose owners of Azure's do not exist.
-type absent struct{ extension.Resolver }
+// missingAzureClusters is a resolver that reports every Azure scope as not found.
+type missingAzureClusters struct{ extension.Resolver }
 
-func (a absent) Resolve(ctx context.Context, cache *extension.RunCache, s extension.Scope, secrets extension.Secrets) (extension.Target, error) {
+func (a missingAzureClusters) Resolve(
+	ctx context.Context, cache *extension.RunCache, s extension.Scope, secrets extension.Secrets,
+) (extension.Target, error) {
 	if s.Type == template.ScopeAzure {
 		return nil, core.Errorf(core.CodeNotFound, "%s does not exist", s.ID)
 	}
 	return a.Resolver.Resolve(ctx, cache, s, secrets)
 }
 
-// What is to be in a cluster that does not exist yet is a Create inside it.
-// What-if and validate name the ids that the deployment reports.
-func TestWhatIfBeforeTheOwner(t *testing.T) {
+func TestWhatIfPredictsCreateInMissingCluster(t *testing.T) {
 	t.Parallel()
-	p := newPlane(t, func(p *plane) { p.resolver = absent{p.resolver} })
+	p := newPlane(t, func(p *plane) { p.resolver = missingAzureClusters{p.resolver} })
 	const cluster = "/subscriptions/0000/resourceGroups/rg/providers/Microsoft.ContainerService/managedClusters/c1"
-	got, raw := p.whatIf("early", body(`{`+head+`,"imports":{"k8s":{"provider":"Kubernetes","version":"1.0.0","config":{"namespace":"shop","scope":{"type":"AzureResourceManager","id":"`+cluster+`"}}}},
+	got, raw := p.whatIf("early",
+		body(`{`+head+`,"imports":{"k8s":{"provider":"Kubernetes","version":"1.0.0",
+			"config":{"namespace":"shop","scope":{"type":"AzureResourceManager","id":"`+cluster+`"}}}},
 	 "resources":{"web":{"import":"k8s","type":"apps/Deployment@v1","properties":{"metadata":{"name":"web"},"spec":{"replicas":2}}}}}`))
-	wantKinds(t, "S-19", got, map[string]string{"apps/Deployment/web": "Create"})
+	wantKinds(t, "missing cluster", got, map[string]string{"apps/Deployment/web": "Create"})
 	web := got["apps/Deployment/web"]
 	if at(web, "scope", "type") != "AzureResourceManager" || at(web, "scope", "id") != cluster {
-		t.Errorf("it is a Create, but not inside its owner: %s", raw.raw)
+		t.Errorf("what-if = %s, want the cluster as the scope", raw.raw)
 	}
 
-	t.Run("S-13", func(t *testing.T) {
+	t.Run("what-if and validate report the same ids as the deployment", func(t *testing.T) {
 		send := body(p.shop(), "name", `"shop"`, "password", `"p"`)
-		_, foreseen := p.whatIf("shop", send)
-		validated := p.must(200, "POST", all+"/shop/validate"+version, send)
+		_, predicted := p.whatIf("shop", send)
+		validated := p.must(200, "POST", deployments+"/shop/validate"+version, send)
 		made := p.deploy("shop", send, core.StateSucceeded)
 		ids := func(list any, name string) string {
 			var out []string
 			entries, _ := list.([]any)
 			for _, e := range entries {
-				out = append(out, text(at(e, name)))
+				out = append(out, asString(at(e, name)))
 			}
 			return strings.Join(out, "\n")
 		}
 		want := ids(at(made.body, "properties", "outputResources"), "id")
-		if got := ids(at(foreseen.body, "properties", "changes"), "resourceId"); got != want {
-			t.Errorf("what-if names\n%s\nthe deployment\n%s", got, want)
+		if got := ids(at(predicted.body, "properties", "changes"), "resourceId"); got != want {
+			t.Errorf("what-if ids:\n%s\nwant:\n%s", got, want)
 		}
 		if got := ids(at(validated.body, "properties", "validatedResources"), "id"); got != want {
-			t.Errorf("validate names\n%s\nthe deployment\n%s", got, want)
+			t.Errorf("validate ids:\n%s\nwant:\n%s", got, want)
 		}
 	})
 }
 
-// A namespace that the template makes is no fault; one that nobody makes is
-// said with the resources that it would fail, as the deployment then says it.
-func TestWhatIfWithoutNamespace(t *testing.T) {
+func TestWhatIfWarnsAboutMissingNamespace(t *testing.T) {
 	t.Parallel()
 	p := newPlane(t)
 	objects := func(namespace, more string) string {
 		return `{` + head + `,"imports":{"k8s":{"provider":"Kubernetes","version":"1.0.0","config":{"namespace":"` + namespace + `"}}},
 		 "resources":{"a":{"import":"k8s","type":"core/ConfigMap@v1","properties":{"metadata":{"name":"a"}}},
 		  "b":{"import":"k8s","type":"core/ConfigMap@v1","properties":{"metadata":{"name":"b"},"data":{"uid":"[reference('a').metadata.uid]"}}},
-		  "there":{"import":"k8s","type":"core/ConfigMap@v1","properties":{"metadata":{"name":"there","namespace":"` + p.namespace + `"}}}` + more + `}}`
+		  "there":{"import":"k8s","type":"core/ConfigMap@v1","properties":{"metadata":{"name":"there","namespace":"` +
+			p.namespace + `"}}}` + more + `}}`
 	}
 	missing := p.namespace + "-none"
 	got, _ := p.whatIf("lost", body(objects(missing, "")))
-	wantKinds(t, "S-46", got, map[string]string{"core/ConfigMap/a": "Create", "core/ConfigMap/b": "Create", "core/ConfigMap/there": "Create"})
+	wantKinds(t, "missing namespace", got,
+		map[string]string{"core/ConfigMap/a": "Create", "core/ConfigMap/b": "Create", "core/ConfigMap/there": "Create"})
 	for name, want := range map[string]string{"a": missing, "b": missing, "there": ""} {
-		reason := text(got["core/ConfigMap/"+name]["unsupportedReason"])
+		reason := asString(got["core/ConfigMap/"+name]["unsupportedReason"])
 		if want == "" && reason != "" || want != "" && !strings.Contains(reason, `has no namespace "`+want+`"`) {
-			t.Errorf("of %s it says %q, want about namespace %q", name, reason, want)
+			t.Errorf("reason for %s = %q, want one about namespace %q", name, reason, want)
 		}
 	}
-	valid := p.must(200, "POST", all+"/lost/validate"+version, body(objects(missing, "")))
-	if d := at(valid.body, "properties", "diagnostics", 0); text(at(d, "level")) != "Warning" || !strings.Contains(text(at(d, "message")), missing) {
-		t.Errorf("validate says of it: %s", valid.raw)
+	valid := p.must(200, "POST", deployments+"/lost/validate"+version, body(objects(missing, "")))
+	d := at(valid.body, "properties", "diagnostics", 0)
+	if asString(at(d, "level")) != "Warning" || !strings.Contains(asString(at(d, "message")), missing) {
+		t.Errorf("validate = %s, want a warning about the namespace", valid.raw)
 	}
 	end := p.deploy("lost", body(objects(missing, "")), core.StateFailed)
-	if said := text(at(end.body, "properties", "error", "message")); !strings.Contains(said, missing) {
-		t.Errorf("the deployment fails by %q, which does not name the namespace", said)
+	if output := asString(at(end.body, "properties", "error", "message")); !strings.Contains(output, missing) {
+		t.Errorf("error = %q, want it to name the namespace", output)
 	}
 
-	// Made by the template, or perhaps by what is known only while it runs.
+	// There is no warning if the template creates, or might create, the namespace.
 	made := p.namespace + "-made"
 	for name, more := range map[string]string{
 		"beside": `,"ns":{"import":"k8s","type":"core/Namespace@v1","properties":{"metadata":{"name":"` + made + `"}}}`,
-		"nested": `,"n":{"type":"Microsoft.Resources/deployments","apiVersion":"2025-04-01","name":"n","properties":{"mode":"Incremental","expressionEvaluationOptions":{"scope":"inner"},"template":{` +
-			head + `,` + p.k8s() + `,"resources":{"ns":{"import":"k8s","type":"core/Namespace@v1","properties":{"metadata":{"name":"` + made + `"}}}}}}}`,
-		"unknown": `,"ns":{"import":"k8s","type":"core/Namespace@v1","properties":{"metadata":{"name":"[reference('there').metadata.labels.name]"}}}`,
+		"nested": `,"n":{"type":"Microsoft.Resources/deployments","apiVersion":"2025-04-01","name":"n",
+			"properties":{"mode":"Incremental","expressionEvaluationOptions":{"scope":"inner"},"template":{` +
+			head + `,` + p.k8s() +
+			`,"resources":{"ns":{"import":"k8s","type":"core/Namespace@v1","properties":{"metadata":{"name":"` + made + `"}}}}}}}`,
+		"unknown": `,"ns":{"import":"k8s","type":"core/Namespace@v1",
+			"properties":{"metadata":{"name":"[reference('there').metadata.labels.name]"}}}`,
 	} {
 		got, raw := p.whatIf("home", body(objects(made, more)))
-		if c := got["core/ConfigMap/a"]; text(c["changeType"]) != "Create" || c["unsupportedReason"] != nil {
-			t.Errorf("with a namespace made %s: %s", name, raw.raw)
+		if c := got["core/ConfigMap/a"]; asString(c["changeType"]) != "Create" || c["unsupportedReason"] != nil {
+			t.Errorf("%s: what-if = %s, want Create without a warning", name, raw.raw)
 		}
 	}
 }

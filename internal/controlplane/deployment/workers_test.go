@@ -17,14 +17,15 @@ import (
 	"github.com/radial-project/radial/internal/store"
 )
 
-// unboundClaims is a template of volume claims that never become ready.
+// unboundClaims returns a template of volume claims that never become ready.
 func (p *plane) unboundClaims(name string, n int) string {
-	return fmt.Sprintf(`{%s,%s,"resources":{"claims":{"import":"k8s","type":"core/PersistentVolumeClaim@v1","copy":{"name":"claims","count":%d},
+	return fmt.Sprintf(`{%s,%s,"resources":{"claims":{"import":"k8s","type":"core/PersistentVolumeClaim@v1",
+		"copy":{"name":"claims","count":%d},
 	 "properties":{"metadata":{"name":"[format('%s-{0}', copyIndex())]"},
 	  "spec":{"storageClassName":"","accessModes":["ReadWriteOnce"],"resources":{"requests":{"storage":"1Mi"}}}}}}}`, head, p.k8s(), n, name)
 }
 
-func TestWaitsForReadinessAndDeletionHoldNoWorker(t *testing.T) {
+func TestWaitingOperationsDoNotOccupyWorkers(t *testing.T) {
 	t.Parallel()
 	p := newPlane(t, func(p *plane) {
 		driver := template.New(template.Options{Fetcher: oci.New(oci.Options{AllowFiles: true}), Resolver: p.resolver, Now: time.Now})
@@ -39,21 +40,23 @@ func TestWaitsForReadinessAndDeletionHoldNoWorker(t *testing.T) {
 	})
 	env := group + "/providers/Applications.Core/environments/default"
 	p.must(200, "PUT", env+ucp, `{"properties":{"compute":{"kind":"kubernetes","namespace":"`+p.namespace+`"},"recipes":{
-	 "Applications.Core/extenders":{"default":{"templateKind":"template","templatePath":"file://`+p.file("r.json", p.unboundClaims("recipe", 1))+`"}}}}}`)
+	 "Applications.Core/extenders":{"default":{"templateKind":"template","templatePath":"file://`+
+		p.file("r.json", p.unboundClaims("recipe", 1))+`"}}}}}`)
 	setFinalizers := func(list string) {
 		patch := []byte(`{"metadata":{"finalizers":` + list + `}}`)
-		if _, err := p.client.CoreV1().ConfigMaps(p.namespace).Patch(t.Context(), "held", types.MergePatchType, patch, metav1.PatchOptions{}); err != nil {
+		_, err := p.client.CoreV1().ConfigMaps(p.namespace).Patch(t.Context(), "held", types.MergePatchType, patch, metav1.PatchOptions{})
+		if err != nil {
 			t.Fatal(err)
 		}
 	}
-	p.apply("deleted", stackBody(p.maps("", "held"), ""), "succeeded")
+	p.apply("deleted", stackBody(p.configMapTemplate("", "held"), ""), "succeeded")
 	setFinalizers(`["example.com/hold"]`)
 
 	deletion := p.must(202, "DELETE", stacks+"/deleted"+version, "")
 	p.must(201, "PUT", group+"/providers/Applications.Core/extenders/waits"+ucp, `{"properties":{"environment":"`+env+`"}}`)
 	p.must(201, "PUT", stacks+"/waits"+version, stackBody(p.unboundClaims("stack", 1), ""))
-	p.begin("waits", body(p.unboundClaims("deployment", 40))) // more than a run applies in parallel
-	p.deploy("last", body(p.maps("", "last")), core.StateSucceeded)
+	p.begin("waits", body(p.unboundClaims("deployment", 40))) // This is more than a run applies in parallel.
+	p.deploy("last", body(p.configMapTemplate("", "last")), core.StateSucceeded)
 
 	live, err := p.db.Operations(t.Context(), store.OperationQuery{Live: true})
 	if err != nil || len(live.Operations) != 4 {
@@ -61,11 +64,11 @@ func TestWaitsForReadinessAndDeletionHoldNoWorker(t *testing.T) {
 	}
 	for _, op := range live.Operations {
 		if op.Attempts != 1 || op.Tenant != tenant.Anonymous {
-			t.Errorf("%s was begun %d times for tenant %q", op.ResourceID, op.Attempts, op.Tenant)
+			t.Errorf("%s has %d attempts and tenant %q, want 1 and the anonymous tenant", op.ResourceID, op.Attempts, op.Tenant)
 		}
 	}
 	setFinalizers("null")
 	if end := p.await(deletion.header.Get("Azure-AsyncOperation")); end.body["status"] != "Succeeded" {
-		t.Errorf("the deletion ended as %s", end.raw)
+		t.Errorf("deletion = %s, want Succeeded", end.raw)
 	}
 }
