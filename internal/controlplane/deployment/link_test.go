@@ -74,3 +74,23 @@ func TestLinkedTemplatesLoadFromHTTPAndFiles(t *testing.T) {
 		t.Errorf("response = %s, want an error with 404 and without the token", a.raw)
 	}
 }
+
+func TestRequestOverridesExtensionConfigsOfLinkedParameters(t *testing.T) {
+	t.Parallel()
+	p := newPlane(t)
+	for _, c := range []struct{ name, fileNamespace, inline string }{
+		{"file-only", p.namespace, `null`},
+		{"merged", p.namespace, `{"K8S":{}}`},
+		{"overridden", "missing", `{"K8S":{"Namespace":{"value":"` + p.namespace + `"}}}`},
+	} {
+		file := p.file("parameters.json", `{"$schema":"https://schema.management.azure.com/schemas/2019-04-01/deploymentParameters.json#",
+			"contentVersion":"1.0.0.0","parameters":{},"extensionConfigs":{"k8s":{"namespace":{"value":"`+c.fileNamespace+`"}}}}`)
+		template := `{` + head + `,"extensions":{"k8s":{"name":"Kubernetes","version":"1.0.0","config":{"namespace":{"type":"string"}}}},
+			"resources":{"c":{"extension":"k8s","type":"core/ConfigMap@v1","properties":{"metadata":{"name":"` + c.name + `"}}}}}`
+		p.deploy(c.name, `{"properties":{"template":`+template+`,"parametersLink":{"uri":"file://`+file+`"},
+			"extensionConfigs":`+c.inline+`}}`, core.StateSucceeded)
+	}
+	if got, want := p.configMaps(), "file-only merged overridden"; got != want {
+		t.Errorf("ConfigMaps = %q, want %q", got, want)
+	}
+}

@@ -128,7 +128,7 @@ func (s *Service) readRequest(ctx context.Context, id core.ID, raw []byte, known
 	if err := s.readParameters(ctx, a, p.Parameters, p.ParametersLink); err != nil {
 		return nil, err
 	}
-	a.in.ExtensionConfigs = p.ExtensionConfigs
+	a.in.ExtensionConfigs = mergeExtensionConfigs(a.in.ExtensionConfigs, p.ExtensionConfigs)
 	if one, other, ok := findCaseDuplicate(maps.Keys(p.ExtensionConfigs)); ok {
 		return nil, badContent("properties.extensionConfigs."+one,
 			"differs from %q by case only, so both name the same import: send only one", other)
@@ -300,6 +300,28 @@ func (s *Service) fetchParameters(ctx context.Context, a *request, link *arm.Con
 		a.in.ExtensionConfigs = configs
 	}
 	return nil
+}
+
+// mergeExtensionConfigs overrides the entries of a linked parameter file with those of the request. Aliases and
+// entry names are case-insensitive. It modifies linked.
+func mergeExtensionConfigs(linked, inline map[string]map[string]any) map[string]map[string]any {
+	if len(linked) == 0 {
+		return inline
+	}
+	for alias, entries := range inline {
+		merged := map[string]any{}
+		for linkedAlias, linkedEntries := range linked {
+			if strings.EqualFold(linkedAlias, alias) {
+				alias, merged = linkedAlias, linkedEntries
+			}
+		}
+		for name := range entries {
+			maps.DeleteFunc(merged, func(key string, _ any) bool { return strings.EqualFold(key, name) })
+		}
+		maps.Copy(merged, entries)
+		linked[alias] = merged
+	}
+	return linked
 }
 
 // findCaseDuplicate returns two names that differ only in case.
