@@ -94,3 +94,30 @@ func TestRequestOverridesExtensionConfigsOfLinkedParameters(t *testing.T) {
 		t.Errorf("ConfigMaps = %q, want %q", got, want)
 	}
 }
+
+func TestRelativeLinksResolveAgainstLinkedTemplate(t *testing.T) {
+	t.Parallel()
+	p := newPlane(t)
+	files := map[string]string{
+		"/app/modules/child.json": p.configMapTemplate("", "child"),
+		"/app/main.json": `{` + head + `,"resources":{"n":{"type":"Microsoft.Resources/deployments","apiVersion":"2025-04-01","name":"n",
+			"properties":{"mode":"Incremental","templateLink":{"relativePath":"modules/child.json"}}}},
+			"outputs":{"uri":{"type":"string","value":"[deployment().properties.templateLink.uri]"}}}`,
+	}
+	web := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		_, _ = w.Write([]byte(files[r.URL.Path]))
+	}))
+	t.Cleanup(web.Close)
+	uri := web.URL + "/app/main.json"
+	request := `{"properties":{"templateLink":{"uri":"` + uri + `?sig=token-of-the-link"}}}`
+	changes, _ := p.whatIf("relative", request)
+	wantKinds(t, "what-if", changes, map[string]string{"core/ConfigMap/child": "Create"})
+	for _, got := range []response{p.deploy("relative", request, core.StateSucceeded), p.apply("relative", request, "succeeded")} {
+		if output := at(got.body, "properties", "outputs", "uri", "value"); output != uri {
+			t.Errorf("templateLink.uri = %v, want %s without the token", output, uri)
+		}
+	}
+	if got := p.configMaps(); got != "child" {
+		t.Errorf("ConfigMaps = %q, want child", got)
+	}
+}

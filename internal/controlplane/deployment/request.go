@@ -45,8 +45,7 @@ type requestBody struct {
 	} `json:"properties"`
 }
 
-// redactLink returns a copy of a link without its query, which often contains an access token. The full URI is
-// stored sealed while relative links may need it.
+// redactLink returns a copy of a link without its query, which often contains an access token.
 func redactLink(l *arm.ContentLink) *arm.ContentLink {
 	c := *l
 	c.URI, c.QueryString = templatelink.RedactURI(l.URI), ""
@@ -459,6 +458,10 @@ func (f spec) scope(id core.ID) core.ID {
 	return scope
 }
 
+// baseURI returns the URI against which relative links resolve. It omits credentials, because a template can
+// copy the URI to its outputs through deployment().
+func (in inputs) baseURI() string { return templatelink.RedactURI(in.URI) }
+
 // engineRequest builds the request for the deployment engine.
 func (s *Service) engineRequest(id core.ID, text []byte, in inputs, f spec) deploy.Request {
 	if IsStack(id) {
@@ -468,7 +471,7 @@ func (s *Service) engineRequest(id core.ID, text []byte, in inputs, f spec) depl
 		ID: id, Name: id.Name(), Template: text, Parameters: in.Parameters, ExtensionConfigs: in.ExtensionConfigs,
 		ExternalInputs: in.ExternalInputs,
 		Scope:          f.scope(id), Location: "global", Base: s.o.Base, Run: f.Run, Started: f.Started, Seed: in.Seed, Parallel: s.o.Parallel,
-		Secrets: in.Credentials,
+		Secrets: in.Credentials, URI: in.baseURI(),
 	}
 }
 
@@ -480,7 +483,7 @@ func (s *Service) plan(ctx context.Context, a *request) error {
 		Parameters: a.in.Parameters, ExtensionConfigs: a.in.ExtensionConfigs, ExternalInputs: a.in.ExternalInputs,
 		Deployment: a.id.Name(), Scope: a.spec.scope(a.id), Location: "global", Namespace: s.o.Base.Namespace, Now: a.started,
 		NewGUID: func() string { n++; return fmt.Sprintf("00000000-0000-4000-8000-%012d", n) },
-		URI:     a.in.URI,
+		URI:     a.in.baseURI(),
 	})
 	if err != nil {
 		return badTemplate(err)

@@ -24,6 +24,8 @@ type Request struct {
 	Name string
 	// Template is the text of the template.
 	Template []byte
+	// URI is the location of a linked template, against which its relative links resolve.
+	URI string
 	// Parsed is the template where the caller has parsed it already.
 	Parsed *template.Template
 	// Parameters are values by name, ExtensionConfigs and ExternalInputs as

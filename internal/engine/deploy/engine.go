@@ -133,7 +133,7 @@ func (e *Engine) plan(ctx context.Context, q Request) (*template.Plan, error) {
 	o := template.Options{
 		Parameters: q.Parameters, ExtensionConfigs: q.ExtensionConfigs, ExternalInputs: q.ExternalInputs,
 		Deployment: q.deploymentName(), Scope: q.Scope, At: q.At, Location: q.Location, Namespace: q.Base.Namespace,
-		Now: q.Started, Secret: q.Secret, CheckQuestion: checkQuestion,
+		Now: q.Started, URI: q.URI, Secret: q.Secret, CheckQuestion: checkQuestion,
 		Conceal: func(v any) { redact.Add(ctx, v) },
 	}
 	if q.Kind != "" { // The context of a recipe carries secrets in a plain parameter.
