@@ -178,7 +178,7 @@ func (s *Service) readStackRequest(ctx context.Context, id core.ID, raw []byte) 
 	p := b.Properties
 	f := &stackSpec{Unmanage: stack.Delete, Description: p.Description}
 	if len(f.Description) > maxDescription {
-		return nil, badContent("properties.description", "has %d characters: at most %d are allowed", len(f.Description), maxDescription)
+		return nil, badContent("properties.description", "has %d bytes: at most %d are allowed", len(f.Description), maxDescription)
 	}
 	if p.Unmanage != nil {
 		if err := p.Unmanage.check(); err != nil {
