@@ -19,9 +19,10 @@ func TestLinkTokensAreRedacted(t *testing.T) {
 		`{"$schema":"https://schema.management.azure.com/schemas/2019-04-01/deploymentParameters.json#","contentVersion":"1.0.0.0",
 			"parameters":{"a":{"value":"y"}}}`)
 	for name, link := range map[string]string{
-		"query":  `"templateLink":{"uri":"file://` + path + `","queryString":"` + token + `"}`,
-		"uri":    `"templateLink":{"uri":"file://` + path + `?` + token + `"}`,
-		"values": `"templateLink":{"uri":"file://` + path + `"},"parametersLink":{"uri":"file://` + values + `","queryString":"` + token + `"}`,
+		"query":         `"templateLink":{"uri":"file://` + path + `","queryString":"` + token + `"}`,
+		"uri":           `"templateLink":{"uri":"file://` + path + `?` + token + `"}`,
+		"wrong-version": `"templateLink":{"uri":"file://` + path + `?` + token + `","contentVersion":"9.0.0.0"}`,
+		"values":        `"templateLink":{"uri":"file://` + path + `"},"parametersLink":{"uri":"file://` + values + `","queryString":"` + token + `"}`,
 	} {
 		a := p.send("PUT", deployments+"/"+name+version, `{"properties":{"mode":"Incremental",`+link+`}}`)
 		if a.status == 201 {

@@ -206,7 +206,7 @@ func (s *Service) readTemplate(ctx context.Context, a *request, raw json.RawMess
 	}
 	if link != nil && link.ContentVersion != "" && link.ContentVersion != t.ContentVersion() {
 		return core.Errorf(core.CodeInvalidLink, "the template at %s has contentVersion %q, but the link requires %q",
-			link.URI, t.ContentVersion(), link.ContentVersion).WithTarget("properties.templateLink.contentVersion")
+			redactLink(link).URI, t.ContentVersion(), link.ContentVersion).WithTarget("properties.templateLink.contentVersion")
 	}
 	a.template, a.spec.TemplateHash = t, templateHash(a.text)
 	return nil

@@ -197,7 +197,17 @@ func (p *Plan) linkedParameters(e *evaluator, link *node, secure map[string]secr
 	return values, err
 }
 
-func (l Link) name() string { return cmp.Or(l.ID, l.URI) }
+func (l Link) name() string { return cmp.Or(l.ID, RedactURI(l.URI)) }
+
+// RedactURI removes the user and the query of a URI, which may contain credentials.
+func RedactURI(uri string) string {
+	uri, _, _ = strings.Cut(uri, "?")
+	if u, err := url.Parse(uri); err == nil && u.User != nil {
+		u.User = nil
+		return u.String()
+	}
+	return uri
+}
 
 // link evaluates a templateLink or parametersLink.
 func (p *Plan) link(e *evaluator, n *node) (Link, error) {
