@@ -164,7 +164,7 @@ func TestFailedDeploymentNamesResourceAndCause(t *testing.T) {
 	t.Run("dependants of a failed resource are skipped", func(t *testing.T) {
 		bad := strings.Replace(config("bad", `"data":{"a":["no","text"]}`), `"type"`, `"dependsOn":["first"],"type"`, 1)
 		last := strings.Replace(config("last", `"data":{"a":"1"}`), `"type"`, `"dependsOn":["bad"],"type"`, 1)
-		fails(t, "chain", with(config("first", `"data":{"a":"1"}`), bad, last), "bad (core/ConfigMap", "not made because of it: last")
+		fails(t, "chain", with(config("first", `"data":{"a":"1"}`), bad, last), "bad (core/ConfigMap", "skipped as a result: last")
 		ops := p.must(200, "GET", deployments+"/chain/operations"+version, "")
 		states := map[string]string{}
 		for _, o := range ops.body["value"].([]any) {

@@ -5,25 +5,26 @@ import (
 	"github.com/radial-project/radial/internal/core/document"
 )
 
-// JournalAffected reads what a journal's entries are about, as results have it:
-// for who kept a journal and lost the result. It has one element for each entry,
-// with ID "" for one that cannot be read.
+// JournalAffected converts journal entries to the resources that a [Result] would list, for callers that stored
+// the journal but lost the result. It returns one element per entry; an unreadable entry has an empty ID.
 func JournalAffected(journal []core.Output) []Affected {
 	list := make([]Affected, len(journal))
-	keys := map[string]string{} // of entries, by id
+	keys := map[string]string{} // resource keys by entry ID
 	for i, o := range journal {
 		h, err := readHandle(o)
 		if err != nil {
 			continue
 		}
-		a := Affected{ID: h.ID, Type: h.Ref.Type, APIVersion: h.Ref.APIVersion, Identifiers: h.Ref.Identifiers, Output: o.ID.String(), Symbol: o.LocalID}
+		a := Affected{
+			ID: h.ID, Type: h.Ref.Type, APIVersion: h.Ref.APIVersion, Identifiers: h.Ref.Identifiers, Output: o.ID.String(), Symbol: o.LocalID,
+		}
 		if !h.Ref.ID.IsZero() {
 			a.Output = h.Ref.ID.String()
 		}
-		if h.own() {
+		if h.isControlPlane() {
 			a.ID, a.Identifiers = h.Ref.ID.String(), nil
 		} else {
-			a.Scope, a.Extension, a.Version = answeredScope(h.Scope), h.Scope.Extension, h.Scope.Version
+			a.Scope, a.Extension, a.Version = toResultScope(h.Scope), h.Scope.Extension, h.Scope.Version
 			a.Config = configOf(h)
 			if h.Ref.UID != "" || h.Ref.ConfigID != "" {
 				a.Identity = &Identity{ConfigID: h.Ref.ConfigID, UID: h.Ref.UID}
@@ -45,12 +46,11 @@ func JournalAffected(journal []core.Output) []Affected {
 	return list
 }
 
-// configOf is the configuration of the import that an entry was made under, as
-// far as its scope tells it.
+// configOf recovers an import's configuration from the scope stored in a handle.
 func configOf(h Handle) map[string]any {
 	config := map[string]any{}
 	if h.Scope.Config != "" {
-		_ = document.Unmarshal([]byte(h.Scope.Config), &config) // written by this package
+		_ = document.Unmarshal([]byte(h.Scope.Config), &config) // This package wrote it, so it is valid.
 	}
 	if h.Scope.Namespace != "" {
 		config["namespace"] = h.Scope.Namespace

@@ -10,23 +10,23 @@ import (
 	"github.com/radial-project/radial/internal/engine/template"
 )
 
-// controlPlaneMembers are the members of a body that the control plane stores.
-var controlPlaneMembers = []string{"location", "tags", "properties"}
+// controlPlaneFields are the fields of a resource body that the control plane stores.
+var controlPlaneFields = []string{"location", "tags", "properties"}
 
-// check finds the mistakes in a resource's declaration. Deploy, Validate and WhatIf
-// all call it, before any resource of the same template is written.
+// check validates a resource's declaration. Deploy, Validate and WhatIf all call it before any resource of the
+// same template is written.
 func (n *node) check(ctx context.Context) error {
-	members := n.f.r.e.members
+	fields := n.f.r.e.bodyFields
 	if x := n.res.Extension; x != nil {
 		if n.res.Patch {
-			return n.res.Errorf("%s: PATCH is for resources of the control plane; one of the import %q is always merged by its fields",
+			return n.res.Errorf("%s: PATCH is only supported for control plane resources; resources of import %q are always merged field by field",
 				n.res.Symbol, x.Alias)
 		}
-		members = []string{"properties"}
+		fields = []string{"properties"}
 	}
-	if err := n.res.CheckBodyMembers(members); err != nil {
+	if err := n.res.CheckBodyMembers(fields); err != nil {
 		if unknownType := n.checkType(ctx); unknownType != nil {
-			return unknownType // The member may be right for a type of Azure.
+			return unknownType // The field may be valid for an Azure type.
 		}
 		return err
 	}
@@ -36,9 +36,9 @@ func (n *node) check(ctx context.Context) error {
 	return n.claimDeploymentName()
 }
 
-// checkImportedMembers refuses what the control plane would drop from the body of a
-// resource of the import Radius. unknown are the pointers of members not yet in it.
-func (n *node) checkImportedMembers(body map[string]any, unknown []string) error {
+// checkImportedFields rejects fields that the control plane would drop from a resource of the Radius import.
+// unknown lists the JSON pointers of fields that have not been evaluated yet.
+func (n *node) checkImportedFields(body map[string]any, unknown []string) error {
 	names := slices.Sorted(maps.Keys(body))
 	for _, pointer := range unknown {
 		if name, _, _ := strings.Cut(strings.TrimPrefix(pointer, "/"), "/"); name != "" {
@@ -46,28 +46,28 @@ func (n *node) checkImportedMembers(body map[string]any, unknown []string) error
 		}
 	}
 	for _, name := range names {
-		if lower := strings.ToLower(name); lower != "name" && !slices.Contains(controlPlaneMembers, lower) {
-			return n.res.Errorf("this resource has no member %q (it takes: name, %s)", name, strings.Join(controlPlaneMembers, ", "))
+		if lower := strings.ToLower(name); lower != "name" && !slices.Contains(controlPlaneFields, lower) {
+			return n.res.Errorf("this resource has no field %q (allowed: name, %s)", name, strings.Join(controlPlaneFields, ", "))
 		}
 	}
 	return nil
 }
 
-// checkType refuses a type or API version that the control plane does not serve. It
-// is for resources whose bodies cannot be previewed.
+// checkType rejects a type or API version that the control plane does not serve. It is used for resources whose
+// bodies cannot be previewed.
 func (n *node) checkType(ctx context.Context) error {
-	if n.res.Extension != nil || !n.makes() {
+	if n.res.Extension != nil || !n.writesResource() {
 		return nil
 	}
-	_, err := n.live(ctx)
+	_, err := n.getLive(ctx)
 	if core.IsCode(err, core.CodeInvalidResourceType) || core.IsCode(err, core.CodeInvalidAPIVersion) {
 		return err
 	}
 	return nil
 }
 
-// claimDeploymentName refuses a nested deployment that has the id of another
-// deployment of the run, the root included.
+// claimDeploymentName rejects a nested deployment that has the same ID as another deployment of the run,
+// including the root.
 func (n *node) claimDeploymentName() error {
 	r, id := n.f.r, n.res.ID
 	if !n.res.Deployment || n.res.Existing || id.IsZero() {
@@ -76,7 +76,7 @@ func (n *node) claimDeploymentName() error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if other := r.names[id.Key()]; other != "" && other != n.name() {
-		return n.res.Errorf("%s and %s are both the deployment %s: give one of them another name", other, n.name(), id)
+		return n.res.Errorf("%s and %s are both the deployment %s: rename one of them", other, n.name(), id)
 	}
 	r.names[id.Key()] = n.name()
 	return nil

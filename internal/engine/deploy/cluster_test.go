@@ -19,8 +19,8 @@ import (
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 )
 
-// real is an engine on real clusters.
-type real struct {
+// clusterFixture runs an engine against a real cluster.
+type clusterFixture struct {
 	*testing.T
 	e         *Engine
 	client    clientset.Interface
@@ -29,13 +29,13 @@ type real struct {
 	runs      int
 }
 
-func member(c *clustertest.Cluster, name string) scope.Connect {
+func connectTo(c *clustertest.Cluster, name string) scope.Connect {
 	return func(context.Context) (*kubernetes.Cluster, error) {
 		return kubernetes.New(name, c.Config, kubernetes.Options{})
 	}
 }
 
-func newReal(t *testing.T) *real {
+func newClusterFixture(t *testing.T) *clusterFixture {
 	t.Helper()
 	c := clustertest.Start(t)
 	t.Parallel()
@@ -43,17 +43,18 @@ func newReal(t *testing.T) *real {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return &real{T: t, client: client, namespace: c.Namespace(t, "engine"), j: &journal{w: newWorld()},
-		e: New(EngineOptions{Resolver: scope.NewResolver(map[string]scope.Connect{"local": member(c, "local")})})}
+	return &clusterFixture{T: t, client: client, namespace: c.Namespace(t, "engine"), j: &journal{w: newFakeBackend()},
+		e: New(EngineOptions{Resolver: scope.NewResolver(map[string]scope.Connect{"local": connectTo(c, "local")})})}
 }
 
-func (r *real) request(text string) Request {
+func (r *clusterFixture) request(text string) Request {
 	r.runs++
-	return Request{Name: "main", Template: []byte(text), Base: extension.Scope{Namespace: r.namespace}, Run: fmt.Sprint(r.runs), Seed: []byte("seed"),
+	return Request{Name: "main", Template: []byte(text), Base: extension.Scope{Namespace: r.namespace},
+		Run: fmt.Sprint(r.runs), Seed: []byte("seed"),
 		Previous: r.j.previous(), Record: r.j.record}
 }
 
-func (r *real) must(q Request) *Result {
+func (r *clusterFixture) mustDeploy(q Request) *Result {
 	r.Helper()
 	res, err := r.e.Deploy(r.Context(), q)
 	if err != nil {
@@ -62,7 +63,7 @@ func (r *real) must(q Request) *Result {
 	return res
 }
 
-func (r *real) configMap(name string) *corev1.ConfigMap {
+func (r *clusterFixture) configMap(name string) *corev1.ConfigMap {
 	m, err := r.client.CoreV1().ConfigMaps(r.namespace).Get(r.Context(), name, metav1.GetOptions{})
 	if err != nil {
 		return nil
@@ -70,26 +71,29 @@ func (r *real) configMap(name string) *corev1.ConfigMap {
 	return m
 }
 
-// TestIDs: validate names what deploy answers, and the ids of the two planes lead
-// to each other.
-func TestIDs(t *testing.T) {
-	r := newReal(t)
+func TestValidateAndDeployReportSameTranslatableIDs(t *testing.T) {
+	r := newClusterFixture(t)
 	role := "role-" + r.namespace
-	inner := doc(`"parameters":{"n":{"type":"string"}},"resources":{"in":{"import":"k","type":"core/ConfigMap@v1","properties":{"metadata":{"name":"[parameters('n')]"}}}}`)
-	text := doc(`"resources":{
-	 "loop":{"copy":{"name":"l","count":3},"import":"k","type":"core/ConfigMap@v1","properties":{"metadata":{"name":"[format('m.{0}', copyIndex())]"},"data":{"n":"[string(copyIndex())]"}}},
+	inner := templateJSON(`"parameters":{"n":{"type":"string"}},
+		"resources":{"in":{"import":"k","type":"core/ConfigMap@v1","properties":{"metadata":{"name":"[parameters('n')]"}}}}`)
+	text := templateJSON(`"resources":{
+	 "loop":{"copy":{"name":"l","count":3},"import":"k","type":"core/ConfigMap@v1",
+	 "properties":{"metadata":{"name":"[format('m.{0}', copyIndex())]"},"data":{"n":"[string(copyIndex())]"}}},
 	 "off":{"condition":false,"import":"k","type":"core/ConfigMap@v1","properties":{"metadata":{"name":"off"}}},
-	 "lower":{"import":"k","type":"core/service@v1","properties":{"metadata":{"name":"svc"},"spec":{"ports":[{"name":"web","port":80}],"selector":{"a":"b"}}}},
-	 "role":{"import":"k","type":"rbac.authorization.k8s.io/ClusterRole@v1","properties":{"metadata":{"name":"` + role + `"},"rules":[{"apiGroups":[""],"resources":["pods"],"verbs":["get"]}]}},` +
+	 "lower":{"import":"k","type":"core/service@v1","properties":{"metadata":{"name":"svc"},
+	 "spec":{"ports":[{"name":"web","port":80}],"selector":{"a":"b"}}}},
+	 "role":{"import":"k","type":"rbac.authorization.k8s.io/ClusterRole@v1","properties":{"metadata":{"name":"` + role +
+		`"},"rules":[{"apiGroups":[""],"resources":["pods"],"verbs":["get"]}]}},` +
 		module("m", `{"n":{"value":"nested"}}`, inner, "") + `}`)
 	v, err := r.e.Validate(t.Context(), r.request(text))
 	if err != nil || len(v.Unknown) > 0 {
-		t.Fatalf("%v, unknown %v", err, v.Unknown)
+		t.Fatalf("got error %v and unknown IDs %v, want neither", err, v.Unknown)
 	}
-	if got, _ := r.client.CoreV1().ConfigMaps(r.namespace).List(t.Context(), metav1.ListOptions{LabelSelector: "!kubernetes.io/x"}); slices.ContainsFunc(got.Items, func(m corev1.ConfigMap) bool { return strings.HasPrefix(m.Name, "m.") }) {
-		t.Error("validate made something")
+	got, _ := r.client.CoreV1().ConfigMaps(r.namespace).List(t.Context(), metav1.ListOptions{LabelSelector: "!kubernetes.io/x"})
+	if slices.ContainsFunc(got.Items, func(m corev1.ConfigMap) bool { return strings.HasPrefix(m.Name, "m.") }) {
+		t.Error("Validate created a ConfigMap")
 	}
-	res := r.must(r.request(text))
+	res := r.mustDeploy(r.request(text))
 	t.Cleanup(func() {
 		if _, err := r.e.Delete(context.Background(), DeleteRequest{Outputs: r.j.previous()}); err != nil {
 			t.Error(err)
@@ -102,67 +106,71 @@ func TestIDs(t *testing.T) {
 		return out
 	}
 	if diff := cmp.Diff(names(v.Resources), names(res.Resources)); diff != "" || len(res.Resources) != 6 {
-		t.Errorf("validate and deploy name %d resources otherwise: %s", len(res.Resources), diff)
+		t.Errorf("got %d resources, want the 6 that Validate listed (-validate +deploy):\n%s", len(res.Resources), diff)
 	}
 	for _, a := range res.Resources {
-		out, err := Translate(a.ID, core.LocalCluster)
+		out, err := translateID(a.ID, core.LocalCluster)
 		if err != nil || !strings.EqualFold(out, a.Output) {
-			t.Errorf("%s is %s in the graph, translated %s, %v", a.ID, a.Output, out, err)
+			t.Errorf("translating %s: want %s, got %s, %v", a.ID, a.Output, out, err)
 		}
-		back, err := Translate(a.Output, "")
+		back, err := translateID(a.Output, "")
 		if err != nil || !strings.EqualFold(back, a.ID) {
-			t.Errorf("%s translates back to %s, %v", a.Output, back, err)
+			t.Errorf("translating %s: got %s, %v; want the original ID", a.Output, back, err)
 		}
 		if a.Identity == nil || a.Identity.UID == "" || a.Identity.ConfigID == "" {
-			t.Errorf("%s has the identity %+v", a.ID, a.Identity)
+			t.Errorf("%s: got identity %+v, want a UID and a config ID", a.ID, a.Identity)
 		}
 	}
 	if got := string(mustJSON(res.Resources[0].Scope)); got != `{"type":"Cluster","id":"local"}` {
-		t.Errorf("scope %s", got)
+		t.Errorf("got scope %s, want the local cluster", got)
 	}
 	for _, id := range []string{"/planes/radius/local/resourceGroups/g/providers/A.B/c/d", "x", "/planes/File/type/File"} {
-		if out, err := Translate(id, "local"); err == nil {
-			t.Errorf("%s translated to %s", id, out)
+		if out, err := translateID(id, "local"); err == nil {
+			t.Errorf("translating %s: got %s, want an error", id, out)
 		}
 	}
 }
 
-// TestBody: what a template has in properties is what the API server gets.
-func TestBody(t *testing.T) {
-	r := newReal(t)
-	r.must(r.request(doc(`"resources":{"m":{"import":"k","type":"core/ConfigMap@v1","properties":{"metadata":{"name":"m","labels":{"a":"b"},"annotations":{"x/y":"z"}},"data":{"text":"[format('{0}', 'ü')]","json":"[[not an expression]"},"binaryData":{"b":"AAEC"},"immutable":true}}}`)))
+func TestPropertiesReachAPIServerUnchanged(t *testing.T) {
+	r := newClusterFixture(t)
+	r.mustDeploy(r.request(templateJSON(`"resources":{"m":{"import":"k","type":"core/ConfigMap@v1",
+		"properties":{"metadata":{"name":"m","labels":{"a":"b"},"annotations":{"x/y":"z"}},"data":{"text":"[format('{0}', 'ü')]",
+		"json":"[[not an expression]"},"binaryData":{"b":"AAEC"},"immutable":true}}}`)))
 	m := r.configMap("m")
 	if m == nil {
-		t.Fatal("it was not made")
+		t.Fatal("the ConfigMap was not created")
 	}
 	want := map[string]string{"text": "ü", "json": "[not an expression]"}
-	if cmp.Diff(want, m.Data) != "" || cmp.Diff(map[string]string{"a": "b"}, m.Labels) != "" || cmp.Diff(map[string]string{"x/y": "z"}, m.Annotations) != "" ||
+	if cmp.Diff(want, m.Data) != "" || cmp.Diff(map[string]string{"a": "b"}, m.Labels) != "" ||
+		cmp.Diff(map[string]string{"x/y": "z"}, m.Annotations) != "" ||
 		string(m.BinaryData["b"]) != "\x00\x01\x02" || m.Immutable == nil || !*m.Immutable {
-		t.Errorf("the object is %+v", m)
+		t.Errorf("got %+v, want the properties from the template", m)
 	}
 }
 
-// TestRuntimeNames: names and definitions that come with the deployment.
-func TestRuntimeNames(t *testing.T) {
-	r := newReal(t)
+func TestDeployResolvesNamesAndCRDsAtRuntime(t *testing.T) {
+	r := newClusterFixture(t)
 	group := r.namespace + ".example.com"
-	res := r.must(r.request(doc(`"resources":{
-	 "made":{"import":"k","type":"` + group + `/Thing@v1","dependsOn":["def"],"properties":{"metadata":{"name":"[format('t-{0}', reference('src').data.n)]"},"spec":{"size":3}}},
+	res := r.mustDeploy(r.request(templateJSON(`"resources":{
+	 "made":{"import":"k","type":"` + group +
+		`/Thing@v1","dependsOn":["def"],"properties":{"metadata":{"name":"[format('t-{0}', reference('src').data.n)]"},"spec":{"size":3}}},
 	 "src":{"import":"k","type":"core/ConfigMap@v1","properties":{"metadata":{"name":"src"},"data":{"n":"7"}}},
-	 "def":{"import":"k","type":"apiextensions.k8s.io/CustomResourceDefinition@v1","properties":{"metadata":{"name":"things.` + group + `"},"spec":{"group":"` + group + `","scope":"Namespaced",
-	  "names":{"plural":"things","singular":"thing","kind":"Thing","listKind":"ThingList"},"versions":[{"name":"v1","served":true,"storage":true,"schema":{"openAPIV3Schema":{"type":"object","x-kubernetes-preserve-unknown-fields":true}}}]}}}},
+	 "def":{"import":"k","type":"apiextensions.k8s.io/CustomResourceDefinition@v1","properties":{"metadata":{"name":"things.` + group +
+		`"},"spec":{"group":"` + group + `","scope":"Namespaced",
+	  "names":{"plural":"things","singular":"thing","kind":"Thing","listKind":"ThingList"},"versions":[{"name":"v1","served":true,
+	  "storage":true,"schema":{"openAPIV3Schema":{"type":"object","x-kubernetes-preserve-unknown-fields":true}}}]}}}},
 	 "outputs":{"size":{"type":"int","value":"[reference('made').spec.size]"}}`)))
 	if res.Outputs[0].Value != int64(3) {
-		t.Errorf("outputs %v", res.Outputs)
+		t.Errorf("got outputs %v, want size 3", res.Outputs)
 	}
-	if i := slices.IndexFunc(res.Resources, func(a Affected) bool { return a.Symbol == "made" }); i < 0 || !strings.HasSuffix(res.Resources[i].ID, "/properties.metadata.name/t-7") {
-		t.Errorf("S-17: %+v", res.Resources)
+	i := slices.IndexFunc(res.Resources, func(a Affected) bool { return a.Symbol == "made" })
+	if i < 0 || !strings.HasSuffix(res.Resources[i].ID, "/properties.metadata.name/t-7") {
+		t.Errorf("got resources %+v, want one named t-7", res.Resources)
 	}
 }
 
-// TestDeletedFromCluster runs the seed's template, as repaired, against a cluster.
-func TestDeletedFromCluster(t *testing.T) {
-	r := newReal(t)
+func TestDeletedResourcesAreRemovedFromCluster(t *testing.T) {
+	r := newClusterFixture(t)
 	maps := func(names ...string) string {
 		var parts []string
 		for _, n := range names {
@@ -173,106 +181,111 @@ func TestDeletedFromCluster(t *testing.T) {
 	entry := func(a Affected) string {
 		return fmt.Sprintf(`{"import":"k","id":%q,"identity":%s}`, a.ID, mustJSON(a.Identity))
 	}
-	res := r.must(r.request(doc(`"resources":{` + maps("a", "b") + `}`)))
+	res := r.mustDeploy(r.request(templateJSON(`"resources":{` + maps("a", "b") + `}`)))
 	b := r.configMap("b").UID
 	a := res.Resources[0]
-	res = r.must(r.request(doc(`"resources":{` + maps("b", "c") + `},"deletedResources":[` + entry(a) + `]`)))
+	res = r.mustDeploy(r.request(templateJSON(`"resources":{` + maps("b", "c") + `},"deletedResources":[` + entry(a) + `]`)))
 	if r.configMap("a") != nil || r.configMap("c") == nil || r.configMap("b").UID != b {
-		t.Error("a is deleted, b the same object, c there")
+		t.Error("want a deleted, b unchanged and c created")
 	}
 	if len(res.Deleted) != 1 || res.Deleted[0].ID != a.ID || res.Deleted[0].Unverified {
-		t.Errorf("answered %+v", res.Deleted)
+		t.Errorf("got deletions %+v, want a verified deletion of a", res.Deleted)
 	}
-	// Again.
-	if res = r.must(r.request(doc(`"resources":{},"deletedResources":[` + entry(a) + `]`))); res.Deleted[0].Error != nil {
-		t.Errorf("S-30: %+v", res.Deleted)
+	// Deleting it again succeeds.
+	if res = r.mustDeploy(r.request(templateJSON(`"resources":{},"deletedResources":[` + entry(a) + `]`))); res.Deleted[0].Error != nil {
+		t.Errorf("got deletions %+v, want no error for a missing object", res.Deleted)
 	}
-	// The bare form.
-	bare := fmt.Sprintf(`{"import":"k","id":"/planes/Kubernetes/import.namespace/%s/type/core%%2Fconfigmap/properties.metadata.name/c"}`, r.namespace)
-	if res = r.must(r.request(doc(`"resources":{},"deletedResources":[` + bare + `]`))); r.configMap("c") != nil || !res.Deleted[0].Unverified {
-		t.Errorf("S-28: %+v", res.Deleted)
+	// An entry without an identity is deleted by name.
+	bare := fmt.Sprintf(`{"import":"k","id":"/planes/Kubernetes/import.namespace/%s/type/core%%2Fconfigmap/properties.metadata.name/c"}`,
+		r.namespace)
+	res = r.mustDeploy(r.request(templateJSON(`"resources":{},"deletedResources":[` + bare + `]`)))
+	if r.configMap("c") != nil || !res.Deleted[0].Unverified {
+		t.Errorf("got deletions %+v, want an unverified deletion of c", res.Deleted)
 	}
 	if r.configMap("b") == nil {
-		t.Error("b was not asked for")
+		t.Error("b was deleted although it was not listed")
 	}
 }
 
-// TestAnotherCluster: the same name of a cluster leads to another one, which
-// has an object of the same name: it survives, whatever way deletion is asked.
-func TestAnotherCluster(t *testing.T) {
-	r := newReal(t)
+// The cluster name is pointed at a second cluster that has an object with the same name. Neither way of
+// deleting may touch that object.
+func TestDeleteRejectsDifferentCluster(t *testing.T) {
+	r := newClusterFixture(t)
 	second := clustertest.Second(t)
 	other, err := clientset.NewForConfig(second.Config)
 	if err != nil {
 		t.Fatal(err)
 	}
-	res := r.must(r.request(doc(`"resources":{` + cm("a", `{"v":"1"}`, "") + `}`)))
-	if _, err := other.CoreV1().Namespaces().Create(t.Context(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: r.namespace}}, metav1.CreateOptions{}); err != nil {
+	res := r.mustDeploy(r.request(templateJSON(`"resources":{` + cm("a", `{"v":"1"}`, "") + `}`)))
+	if _, err := other.CoreV1().Namespaces().Create(t.Context(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: r.namespace}},
+		metav1.CreateOptions{}); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := other.CoreV1().ConfigMaps(r.namespace).Create(t.Context(), &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Name: "a"}}, metav1.CreateOptions{}); err != nil {
+	if _, err := other.CoreV1().ConfigMaps(r.namespace).Create(t.Context(), &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Name: "a"}},
+		metav1.CreateOptions{}); err != nil {
 		t.Fatal(err)
 	}
-	moved := New(EngineOptions{Resolver: scope.NewResolver(map[string]scope.Connect{"local": member(second, "local")})})
-	q := r.request(doc(fmt.Sprintf(`"resources":{},"deletedResources":[{"import":"k","id":%q,"identity":%s}]`, res.Resources[0].ID, mustJSON(res.Resources[0].Identity))))
+	moved := New(EngineOptions{Resolver: scope.NewResolver(map[string]scope.Connect{"local": connectTo(second, "local")})})
+	q := r.request(templateJSON(fmt.Sprintf(`"resources":{},"deletedResources":[{"import":"k","id":%q,"identity":%s}]`,
+		res.Resources[0].ID, mustJSON(res.Resources[0].Identity))))
 	got, err := moved.Deploy(t.Context(), q)
 	if err == nil || !core.IsCode(got.Deleted[0].Error, extension.CodeWrongTarget) {
-		t.Errorf("by deletedResources: %v", err)
+		t.Errorf("deletedResources: got %v, want a wrong-target error", err)
 	}
-	if _, err := moved.Delete(t.Context(), DeleteRequest{Outputs: r.j.previous(), Record: r.j.record}); !core.IsCode(err, CodeDeleteFailed) || !core.IsCode(&core.AsError(err).Details[0], extension.CodeWrongTarget) {
-		t.Errorf("by the journal: %v", err)
+	if _, err := moved.Delete(t.Context(), DeleteRequest{Outputs: r.j.previous(), Record: r.j.record}); !core.IsCode(err,
+		CodeDeleteFailed) || !core.IsCode(&core.AsError(err).Details[0], extension.CodeWrongTarget) {
+		t.Errorf("Delete: got %v, want a wrong-target error", err)
 	}
 	if _, err := other.CoreV1().ConfigMaps(r.namespace).Get(t.Context(), "a", metav1.GetOptions{}); err != nil {
-		t.Errorf("the other cluster's object: %v", err)
+		t.Errorf("want the object in the second cluster to survive, got %v", err)
 	}
 	if r.configMap("a") == nil || len(r.j.previous()) != 1 {
-		t.Error("something was deleted or forgotten")
+		t.Error("the original object or its journal entry was removed")
 	}
 }
 
-// TestMoved: an object that moves into a nested deployment, and under another
-// alias, is the same object.
-func TestMoved(t *testing.T) {
-	r := newReal(t)
-	r.base(doc(`"resources":{` + module("one", `{}`, doc(`"resources":{`+cm("x", `{"v":"1"}`, "")+`}`), "") + `}`))
+func TestObjectSurvivesModuleAndAliasRename(t *testing.T) {
+	r := newClusterFixture(t)
+	r.deployAsStack(templateJSON(`"resources":{` + module("one", `{}`, templateJSON(`"resources":{`+cm("x", `{"v":"1"}`, "")+`}`), "") + `}`))
 	uid := r.configMap("x").UID
-	inner := strings.NewReplacer(`"k":{`, `"kube":{`, `"import":"k"`, `"import":"kube"`).Replace(doc(`"resources":{` + cm("x", `{"v":"2"}`, "") + `}`))
-	res := r.base(doc(`"resources":{` + module("two", `{}`, inner, "") + `}`))
+	inner := strings.NewReplacer(`"k":{`, `"kube":{`, `"import":"k"`, `"import":"kube"`).
+		Replace(templateJSON(`"resources":{` + cm("x", `{"v":"2"}`, "") + `}`))
+	res := r.deployAsStack(templateJSON(`"resources":{` + module("two", `{}`, inner, "") + `}`))
 	if m := r.configMap("x"); m == nil || m.UID != uid || m.Data["v"] != "2" {
-		t.Errorf("the object is %+v", m)
+		t.Errorf("got %+v, want the same object with v=2", m)
 	}
 	if len(res.Journal) != 1 || len(r.j.previous()) != 1 || r.j.previous()[0].LocalID != "two/x" {
-		t.Errorf("the journal: %+v", r.j.previous())
+		t.Errorf("got journal %+v, want only two/x", r.j.previous())
 	}
 }
 
-func (r *real) base(text string) *Result {
+func (r *clusterFixture) deployAsStack(text string) *Result {
 	r.Helper()
 	q := r.request(text)
 	q.Owner = core.GroupID("g").Resource("Microsoft.Resources/deploymentStacks", "s"+r.namespace)
-	return r.must(q)
+	return r.mustDeploy(q)
 }
 
-// TestValidateAsks: what a dry run finds is said by validate, for nested
-// deployments too, and nothing is made.
-func TestValidateAsks(t *testing.T) {
-	r := newReal(t)
+func TestValidateReportsNestedDryRunErrors(t *testing.T) {
+	r := newClusterFixture(t)
 	bad := `"svc":{"import":"k","type":"core/Service@v1","properties":{"metadata":{"name":"svc"},"spec":{"ports":[{"port":0}]}}}`
-	text := doc(`"resources":{` + cm("fine", `{"v":"1"}`, "") + `,` + module("m", `{}`, doc(`"resources":{`+bad+`}`), "") + `,
+	text := templateJSON(`"resources":{` + cm("fine", `{"v":"1"}`, "") + `,` + module("m", `{}`, templateJSON(`"resources":{`+bad+`}`), "") +
+		`,
 		"later":{"import":"k","type":"core/ConfigMap@v1","properties":{"metadata":{"name":"[reference('fine').metadata.uid]"}}}}`)
 	v, err := r.e.Validate(t.Context(), r.request(text))
-	if !core.IsCode(err, CodeFailed) || !strings.HasPrefix(err.Error(), "resource m/svc (core/Service): ") || !strings.Contains(err.Error(), "spec.ports[0].port") {
-		t.Errorf("got %v", err)
+	if !core.IsCode(err, CodeFailed) || !strings.HasPrefix(err.Error(), "resource m/svc (core/Service): ") ||
+		!strings.Contains(err.Error(), "spec.ports[0].port") {
+		t.Errorf("got %v, want an invalid port in m/svc", err)
 	}
-	if ids(v.Resources) != "fine m/svc" && ids(v.Resources) != "fine" || !slices.Equal(v.Unknown, []string{"later"}) {
-		t.Errorf("named %q, unknown %v", ids(v.Resources), v.Unknown)
+	if symbols(v.Resources) != "fine m/svc" && symbols(v.Resources) != "fine" || !slices.Equal(v.Unknown, []string{"later"}) {
+		t.Errorf("got resources %q and unknown %v, want fine listed and later unknown", symbols(v.Resources), v.Unknown)
 	}
 	if r.configMap("fine") != nil {
-		t.Error("validate made something")
+		t.Error("Validate created a ConfigMap")
 	}
-	// Deployed as it is, the fault is the same resource's, and the rest is made.
+	// Deploy fails for the same resource and creates the others.
 	_, err = r.e.Deploy(t.Context(), r.request(text))
 	if err == nil || !strings.Contains(err.Error(), "resource m/svc (core/Service): ") || r.configMap("fine") == nil {
-		t.Errorf("got %v", err)
+		t.Errorf("got %v, want m/svc to fail and fine to be created", err)
 	}
 }

@@ -1,28 +1,23 @@
-// Package deploy is the engine of deployments: it runs templates of stacks,
-// recipes and plain deployments, with all that they nest.
+// Package deploy is the deployment engine. It runs the templates of stacks, recipes and plain deployments,
+// including their nested deployments.
 //
-// A run is one graph (run.go, node.go): resources are made in parallel as soon
-// as what each depends on is done. Resources of imports go to targets
-// (targets.go), those of the control plane to its API (resource.go). What
-// expressions read is fetched outside of the plan's lock (runtime.go). The
-// journal (journal.go, recorder.go) is all that a run keeps: a later attempt of
-// the same run goes on from it.
+// A run is a dependency graph (run.go, node.go) in which resources are created in parallel as soon as their
+// dependencies are ready. Extension resources are sent to targets (targets.go), and control plane resources to
+// the control plane's API (resource.go). Live state that expressions read is fetched outside the plan's lock
+// (runtime.go). The journal (journal.go, recorder.go) is a run's only persistent state; a later attempt of the
+// same run resumes from it.
 //
 // # Guarantees
 //
-//   - Nothing is made before it is recorded as planned: all that can be
-//     named before the deployment in one commit, the rest right before its turn.
-//     So a process that is killed at any point leaves nothing behind that the
-//     inventory does not name.
-//   - An attempt that finds the journal of an earlier one ends as an undisturbed
-//     run would: what is on record as made is not made again, what is not is
-//     applied as it was.
-//   - A failure stops what depends on it; everything else runs to its end. The
-//     error names each resource that failed, once, why, and what was not made.
-//   - Answers are sorted, and the same for every order and number of workers.
-//   - Deletion takes dependants first, and never what is in another place than
-//     where it was made. An output leaves the inventory only after its resource
-//     is gone.
-//   - Credentials and secure values are in nothing that is recorded, answered or
-//     told.
+//   - Every resource is recorded as planned before it is created: in one commit if its ID is known in advance,
+//     otherwise just before its creation. A process that is killed at any point therefore leaves no resource
+//     that is missing from the inventory.
+//   - A resumed attempt has the same result as an uninterrupted run. Resources recorded as created are skipped,
+//     and the others are applied with the same body.
+//   - A failure stops only the dependents of the failed resource. The error reports each failed resource once
+//     with its cause, and lists the skipped resources.
+//   - Results are sorted and do not depend on scheduling or parallelism.
+//   - Dependents are deleted first, and a resource is only deleted from the target in which it was created. An
+//     output leaves the inventory only after its resource has been deleted.
+//   - Credentials and secure values never appear in the journal, resource lists, errors or events.
 package deploy

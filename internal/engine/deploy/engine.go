@@ -18,53 +18,50 @@ import (
 	"github.com/radial-project/radial/internal/engine/template"
 )
 
-// EngineOptions make an Engine.
+// EngineOptions configures an Engine.
 type EngineOptions struct {
-	// Resolver finds the targets of extensions' resources.
+	// Resolver resolves the targets of extension resources.
 	Resolver extension.Resolver
-	// Resources are the control plane's own, for requests that bring none of
-	// their own; nil refuses them.
+	// Resources is the default for [Request].Resources. If both are nil, control plane resources are rejected.
 	Resources ResourceAPI
-	// Link loads a linked template or the parameters of one; nil refuses them.
+	// Link loads a linked template or parameter file. If nil, links are rejected.
 	Link func(ctx context.Context, l template.Link) ([]byte, error)
-	// Parallel bounds the resources of one run in flight, 0 is 16.
+	// Parallel limits the number of resources in flight per run. The default is 16.
 	Parallel int
-	// NewGUID is the source of newGuid() for requests without a seed: it must be
-	// unguessable, since passwords are made of it. nil is a seed made for each.
+	// NewGUID implements newGuid() for requests without a seed. It must be unpredictable, because templates
+	// derive passwords from it. If nil, each such request gets a random seed.
 	NewGUID func() string
-	// Now is the clock of events and durations; nil is the system's.
+	// Now is the clock for events and durations. The default is [time.Now].
 	Now func() time.Time
-	// Pause waits between attempts (retryOn) and looks (waitUntil), until ctx
-	// ends; nil waits by a timer.
-	Pause func(ctx context.Context, d time.Duration) error
+	// Sleep waits between retries (retryOn) and polls (waitUntil), and returns early if ctx is done. The
+	// default uses a timer.
+	Sleep func(ctx context.Context, d time.Duration) error
 }
 
-// Engine runs deployments. It keeps nothing between calls and is safe for
-// concurrent use.
+// Engine runs deployments. It is stateless and safe for concurrent use.
 type Engine struct {
-	o EngineOptions
-	// keep bounds the live states that one run holds, in bytes; most its
-	// resources.
-	keep, most int
-	// members are those that the body of a control plane resource may have.
-	members []string
+	opts EngineOptions
+	// maxStateBytes limits the live state that one run caches, and maxResources the number of its resources.
+	maxStateBytes, maxResources int
+	// bodyFields are the fields allowed in the body of a control plane resource.
+	bodyFields []string
 }
 
-// New makes an engine.
+// New returns an Engine.
 func New(o EngineOptions) *Engine {
 	o.Parallel = cmp.Or(o.Parallel, defaultParallel)
 	if o.Now == nil {
 		o.Now = time.Now
 	}
-	if o.Pause == nil {
-		o.Pause = core.Pause
+	if o.Sleep == nil {
+		o.Sleep = core.Pause
 	}
-	return &Engine{o, keptBytes, mostResources, controlPlaneMembers}
+	return &Engine{o, maxCachedStateBytes, maxRunResources, controlPlaneFields}
 }
 
-// Deploy runs a deployment to its end, or until nothing but operations of the
-// control plane is left to wait for ([Request].Park). Result is not nil with an
-// error too, once the template has been planned: what was made so far.
+// Deploy runs a deployment to completion or, with [Request].Park, until only control plane operations are
+// pending. Once the template has been planned, the Result is non-nil even on error and lists the resources
+// deployed so far.
 func (e *Engine) Deploy(ctx context.Context, q Request) (*Result, error) {
 	ctx = withRedaction(ctx)
 	r, err := e.start(ctx, q)
@@ -81,11 +78,11 @@ func (e *Engine) Deploy(ctx context.Context, q Request) (*Result, error) {
 		err = r.remove(runCtx)
 	}
 	if err == nil {
-		r.forget()
+		r.dropStaleEntries()
 	}
-	lost := r.rec.close()
+	recordErr := r.rec.close()
 	res, err := r.result(runCtx, err)
-	return res, cmp.Or(lost, err)
+	return res, cmp.Or(recordErr, err)
 }
 
 // start plans a request's template and returns a run of it.
@@ -107,21 +104,20 @@ func withRedaction(ctx context.Context) context.Context {
 	return ctx
 }
 
-// forget drops from the journal of a deployment that owns nothing what it does
-// not make any more. What an owner's deployment no longer makes is the owner's
-// to delete.
-func (r *run) forget() {
-	if !r.q.Owner.IsZero() {
+// dropStaleEntries removes the journal entries of resources that are no longer in the template. If the
+// deployment has an owner, the entries remain so that the owner can delete those resources.
+func (r *run) dropStaleEntries() {
+	if !r.req.Owner.IsZero() {
 		return
 	}
-	for _, o := range r.q.Previous {
+	for _, o := range r.req.Previous {
 		if r.claimed[o.ID.Key()] == "" {
 			r.rec.drop(o.ID)
 		}
 	}
 }
 
-// plan makes the plan of a request's template.
+// plan parses and plans a request's template.
 func (e *Engine) plan(ctx context.Context, q Request) (*template.Plan, error) {
 	t := q.Parsed
 	if t == nil {
@@ -133,33 +129,32 @@ func (e *Engine) plan(ctx context.Context, q Request) (*template.Plan, error) {
 	o := template.Options{
 		Parameters: q.Parameters, ExtensionConfigs: q.ExtensionConfigs, ExternalInputs: q.ExternalInputs,
 		Deployment: q.deploymentName(), Scope: q.Scope, At: q.At, Location: q.Location, Namespace: q.Base.Namespace,
-		Now: q.Started, URI: q.URI, Secret: q.Secret, CheckQuestion: checkQuestion,
+		Now: q.Started, URI: q.URI, Secret: q.Secret, CheckQuestion: checkQuery,
 		Conceal: func(v any) { redact.Add(ctx, v) },
 	}
 	if q.Kind != "" { // The context of a recipe carries secrets in a plain parameter.
 		o.IsSecret = redact.From(ctx).Has
 	}
-	if e.o.Link != nil {
-		o.Link = func(l template.Link) ([]byte, error) { return e.o.Link(ctx, l) }
+	if e.opts.Link != nil {
+		o.Link = func(l template.Link) ([]byte, error) { return e.opts.Link(ctx, l) }
 	}
 	seed := q.Seed
-	if len(seed) == 0 && e.o.NewGUID != nil {
-		o.NewGUID = e.o.NewGUID
+	if len(seed) == 0 && e.opts.NewGUID != nil {
+		o.NewGUID = e.opts.NewGUID
 		return t.Plan(o)
 	}
 	if len(seed) == 0 {
 		seed = make([]byte, 32)
 		rand.Read(seed)
 	}
-	o.NewGUID = guids(seed, "")
-	o.Nest = nest(seed, "")
+	o.NewGUID = guidGenerator(seed, "")
+	o.Nest = nestedGUIDs(seed, "")
 	return t.Plan(o)
 }
 
-// deploymentName returns the value of deployment().name. A request without an id
-// is named after a resource or a stack, whose names may be longer than that of a
-// deployment. Such a name is cut and ends in a hash; the result is well below the
-// limit, because templates append to it to name their modules.
+// deploymentName returns the value of deployment().name. A request without an ID is named after a resource or a
+// stack, whose name may exceed the limit for deployments. Such a name is truncated and suffixed with a hash.
+// The result is well below the limit, because templates append to it to name their modules.
 func (q *Request) deploymentName() string {
 	if !q.ID.IsZero() || utf8.RuneCountInString(q.Name) <= template.DefaultLimits().DeploymentName {
 		return q.Name
@@ -168,18 +163,17 @@ func (q *Request) deploymentName() string {
 	return fmt.Sprintf("%.23s-%x", q.Name, sum[:8])
 }
 
-// nest gives each nested deployment GUIDs of its own.
-func nest(seed []byte, path string) func(*template.Resource, *template.Options) {
+// nestedGUIDs returns a hook that gives each nested deployment its own GUID sequence.
+func nestedGUIDs(seed []byte, path string) func(*template.Resource, *template.Options) {
 	return func(res *template.Resource, o *template.Options) {
 		path := path + "/" + res.Symbol
-		o.NewGUID, o.Nest = guids(seed, path), nest(seed, path)
+		o.NewGUID, o.Nest = guidGenerator(seed, path), nestedGUIDs(seed, path)
 	}
 }
 
-// guids are the GUIDs of one deployment of a run, by its path: the same in every
-// attempt, whatever else runs at the time, and not to be guessed without the
-// seed.
-func guids(seed []byte, path string) func() string {
+// guidGenerator returns the newGuid() function of the deployment at path. Its sequence is the same in every
+// attempt, regardless of scheduling, and cannot be predicted without the seed.
+func guidGenerator(seed []byte, path string) func() string {
 	n := 0
 	return func() string {
 		n++

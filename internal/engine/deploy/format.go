@@ -6,26 +6,26 @@ import (
 	"time"
 )
 
-// EventText is an event for people, as one line.
+// EventText formats an event as one human-readable line.
 func EventText(e Event) string {
-	what := e.Symbol
+	subject := e.Symbol
 	switch {
-	case what == "" && e.ID != "": // an entry of deletedResources has no symbol
-		what = e.ID[strings.LastIndexByte(e.ID, '/')+1:]
-	case what == "":
-		what = "outputs"
+	case subject == "" && e.ID != "": // A deletedResources entry has no symbol.
+		subject = e.ID[strings.LastIndexByte(e.ID, '/')+1:]
+	case subject == "":
+		subject = "outputs"
 	}
 	if e.Deployment != "" {
-		what = e.Deployment + "/" + what
+		subject = e.Deployment + "/" + subject
 	}
 	if e.Type != "" {
-		what += " (" + e.Type + ")"
+		subject += " (" + e.Type + ")"
 	}
 	if e.Operation == "Stack" {
 		return e.Text
 	}
-	verb := map[string]string{"Create": "", "Read": "read ", "Delete": "delete ", "Detach": "let go of ", "Action": "ask "}[e.Operation]
-	out := e.State + "  " + verb + what
+	verb := map[string]string{"Create": "", "Read": "read ", "Delete": "delete ", "Detach": "detach ", "Action": "invoke "}[e.Operation]
+	out := e.State + "  " + verb + subject
 	if e.Duration > 0 && e.State != "Running" {
 		out += "  " + e.Duration.Round(time.Millisecond).String()
 	}
@@ -38,7 +38,7 @@ func EventText(e Event) string {
 	return out
 }
 
-// ISODuration is a duration as ISO 8601 and the wire write it: PT1M2.5S, to the millisecond.
+// ISODuration formats a duration in ISO 8601 with millisecond precision, for example PT1M2.5S.
 func ISODuration(d time.Duration) string {
 	d = max(d, 0)
 	out := "PT"

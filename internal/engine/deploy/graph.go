@@ -7,17 +7,16 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// runGraph calls do for 0 … len(needs)-1, each after those that it needs,
-// at most parallel at a time. One that fails stops those that need it,
-// directly or not; the rest runs. When ctx ends, nothing more is started.
+// runGraph calls do for each index of needs after the indexes that it depends on, with at most parallel
+// concurrent calls. A failure skips all direct and indirect dependents; other nodes still run. No call starts
+// after ctx is done.
 //
-// errs[i] is what do returned; notRun lists those that were not called, in
-// order. needs must have no cycle.
+// errs[i] is the result of do for i, and notRun lists the skipped indexes in order. The graph must be acyclic.
 func runGraph(ctx context.Context, needs [][]int, parallel int, do func(ctx context.Context, i int) error) (errs []error, notRun []int) {
 	n := len(needs)
 	errs = make([]error, n)
-	waits := make([]int, n)      // unfinished needs of each
-	neededBy := make([][]int, n) // the reverse
+	waits := make([]int, n)      // number of unfinished dependencies
+	neededBy := make([][]int, n) // reverse edges
 	for i, list := range needs {
 		waits[i] = len(list)
 		for _, j := range list {
@@ -31,7 +30,7 @@ func runGraph(ctx context.Context, needs [][]int, parallel int, do func(ctx cont
 		}
 	}
 	called := make([]bool, n)
-	ended := make(chan int)
+	finished := make(chan int)
 	running := 0
 	for {
 		for len(ready) > 0 && running < parallel && ctx.Err() == nil {
@@ -41,20 +40,20 @@ func runGraph(ctx context.Context, needs [][]int, parallel int, do func(ctx cont
 			running++
 			core.Go(ctx, func() {
 				errs[i] = do(ctx, i)
-				ended <- i
+				finished <- i
 			})
 		}
 		if running == 0 {
 			break
 		}
 		var i int
-		_ = core.Wait(ctx, func(context.Context) error { // returns no error of its own
-			i = <-ended
+		_ = core.Wait(ctx, func(context.Context) error { // Wait only returns the callback's error.
+			i = <-finished
 			return nil
 		})
 		running--
 		if errs[i] != nil {
-			continue // what needs it keeps waiting, and so is never called
+			continue // Its dependents never become ready.
 		}
 		for _, j := range neededBy[i] {
 			if waits[j]--; waits[j] == 0 {

@@ -10,10 +10,9 @@ import (
 	"pgregory.net/rapid"
 )
 
-// TestGraph plays random graphs with random failures (part of S-43): each
-// node runs after what it needs, never more than the bound at a time, exactly
-// those that need a failed one, directly or not, do not run, and the rest does.
-func TestGraph(t *testing.T) {
+// For random graphs with random failures, each node runs after its dependencies, the parallelism limit is
+// respected, and exactly the direct and indirect dependents of failed nodes are skipped.
+func TestGraphRespectsDependenciesAndLimit(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		n := rapid.IntRange(0, 30).Draw(t, "n")
 		parallel := rapid.IntRange(1, 5).Draw(t, "parallel")
@@ -29,15 +28,15 @@ func TestGraph(t *testing.T) {
 		}
 		var mu sync.Mutex
 		done := make([]bool, n)
-		running, most := 0, 0
+		running, peak := 0, 0
 		bad := errors.New("bad")
 		errs, notRun := runGraph(context.Background(), needs, parallel, func(_ context.Context, i int) error {
 			mu.Lock()
 			running++
-			most = max(most, running)
+			peak = max(peak, running)
 			for _, j := range needs[i] {
 				if !done[j] {
-					t.Errorf("%d ran before %d, which it needs", i, j)
+					t.Errorf("node %d ran before its dependency %d", i, j)
 				}
 			}
 			mu.Unlock()
@@ -50,8 +49,8 @@ func TestGraph(t *testing.T) {
 			}
 			return nil
 		})
-		if most > parallel {
-			t.Errorf("%d ran at a time, the bound is %d", most, parallel)
+		if peak > parallel {
+			t.Errorf("got %d concurrent calls, want at most %d", peak, parallel)
 		}
 		blocked := make([]bool, n)
 		for i := range n {
@@ -59,17 +58,17 @@ func TestGraph(t *testing.T) {
 				blocked[i] = blocked[i] || blocked[j] || fails[j]
 			}
 			if slices.Contains(notRun, i) != blocked[i] {
-				t.Errorf("node %d: not run is %t, want %t", i, !blocked[i], blocked[i])
+				t.Errorf("node %d: skipped = %t, want %t", i, !blocked[i], blocked[i])
 			}
 			if (errs[i] != nil) != (fails[i] && !blocked[i]) {
-				t.Errorf("node %d: error %v", i, errs[i])
+				t.Errorf("node %d: got error %v, want one exactly if it ran and failed", i, errs[i])
 			}
 		}
 	})
 }
 
-// TestGraphUsesItsBound holds two nodes until both have started.
-func TestGraphUsesItsBound(t *testing.T) {
+// Both nodes block until the other has started, so running them serially deadlocks.
+func TestGraphRunsNodesConcurrently(t *testing.T) {
 	var both sync.WaitGroup
 	both.Add(2)
 	runGraph(t.Context(), make([][]int, 2), 2, func(context.Context, int) error {
@@ -79,13 +78,13 @@ func TestGraphUsesItsBound(t *testing.T) {
 	})
 }
 
-func TestGraphStopsWithItsContext(t *testing.T) {
+func TestGraphStopsWhenCanceled(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	errs, notRun := runGraph(ctx, make([][]int, 3), 1, func(context.Context, int) error {
 		cancel()
 		return nil
 	})
 	if len(notRun) != 2 || errs[0] != nil {
-		t.Errorf("after the context ended in the first: not run %v, errors %v", notRun, errs)
+		t.Errorf("got skipped nodes %v and errors %v, want two skipped and no error", notRun, errs)
 	}
 }

@@ -9,53 +9,53 @@ import (
 	"github.com/radial-project/radial/internal/engine/extension"
 )
 
-// Handle is what the inventory keeps of an output: how to find and delete it,
-// and how far the run that made it came. It holds no secret.
+// Handle is the engine's data in an inventory entry: how to find and delete the resource, and the progress of
+// the run that deployed it. It contains no secrets.
 type Handle struct {
-	// Kind is that of the recipe which made it, "" for a deployment's own.
+	// Kind is the kind of the recipe that created the resource, if any.
 	Kind string `json:"kind,omitempty"`
-	// Scope and Ref find the resource of an extension; of one of the control
-	// plane Ref has id, type and version, and Scope is zero.
+	// Scope and Ref locate the resource. For a control plane resource, Scope is zero and Ref holds the ID, type
+	// and API version.
 	Scope extension.Scope `json:"scope,omitzero"`
 	Ref   extension.Ref   `json:"ref"`
-	// ID is S-12's, of an extension's resource.
+	// ID is the [template.ExtensionID] of an extension resource.
 	ID string `json:"extensionId,omitempty"`
-	// Run is the run that wrote this, Done that it has brought the resource to
-	// its end, and Error how that failed.
+	// Run identifies the run that wrote the handle. Done reports that this run deployed the resource, and Error
+	// why it failed to.
 	Run   string      `json:"run,omitempty"`
 	Done  bool        `json:"done,omitempty"`
 	Error *core.Error `json:"error,omitempty"`
-	// Operation is the control plane's, begun by this run's write.
+	// Operation is the control plane operation that this run started.
 	Operation string `json:"operation,omitempty"`
 }
 
-// key is that of [Affected].
-func (h Handle) key() string { return Affected{ID: h.ID, Scope: answeredScope(h.Scope)}.Key() }
+// key returns the resource's [Affected.Key].
+func (h Handle) key() string { return Affected{ID: h.ID, Scope: toResultScope(h.Scope)}.Key() }
 
-// own reports whether the resource is one of the control plane itself.
-func (h Handle) own() bool { return h.Scope.Extension == "" }
+// isControlPlane reports whether the handle describes a control plane resource.
+func (h Handle) isControlPlane() bool { return h.Scope.Extension == "" }
 
 func readHandle(o core.Output) (Handle, error) {
 	var h Handle
 	if err := json.Unmarshal(o.Handle, &h); err != nil {
-		return h, core.Errorf(core.CodeInternal, "the record of %s cannot be read: %w", o.ID, err)
+		return h, core.Errorf(core.CodeInternal, "cannot read the inventory entry of %s: %w", o.ID, err)
 	}
 	return h, nil
 }
 
-// row is one entry of the journal as this run has it.
-type row struct {
+// journalEntry is the in-memory form of one entry of the journal.
+type journalEntry struct {
 	out    core.Output
 	handle Handle
 }
 
-// output is the row as it is kept.
-func (w *row) output() core.Output {
+// output returns the entry in its stored form.
+func (w *journalEntry) output() core.Output {
 	w.out.Handle = mustJSON(w.handle)
 	return w.out
 }
 
-// mustJSON writes what is made of strings and valid JSON.
+// mustJSON marshals a value that consists of strings and valid JSON. It panics on error.
 func mustJSON(v any) json.RawMessage {
 	b, err := json.Marshal(v)
 	if err != nil {
@@ -64,15 +64,17 @@ func mustJSON(v any) json.RawMessage {
 	return b
 }
 
-// planRow makes the row of a resource that is about to be made. What the journal
-// knows of it already stays: its uid, and of this very run how far it came.
-func (r *run) planRow(id core.ID, localID string, h Handle, needs []core.ID) *row {
-	h.Kind, h.Run = r.q.Kind, r.q.Run
-	w := &row{out: core.Output{ID: id, LocalID: localID, State: core.OutputPlanned, Managed: !r.q.Owner.IsZero(), DependsOn: needs}, handle: h}
+// planEntry builds the journal entry of a resource that is about to be deployed. It carries over the UID of a
+// previous entry, and also its progress if the same run wrote it.
+func (r *run) planEntry(id core.ID, localID string, h Handle, needs []core.ID) *journalEntry {
+	h.Kind, h.Run = r.req.Kind, r.req.Run
+	w := &journalEntry{
+		out: core.Output{ID: id, LocalID: localID, State: core.OutputPlanned, Managed: !r.req.Owner.IsZero(), DependsOn: needs}, handle: h,
+	}
 	before, ok := r.previous[id.Key()]
-	if !ok && !h.own() {
-		// What the target named only when it was made has another id in the plan.
-		if before, ok = r.recordedAs(h.key()); ok {
+	if !ok && !h.isControlPlane() {
+		// If the target only assigns the ID on creation, the planned ID differs from the recorded one.
+		if before, ok = r.findPrevious(h.key()); ok {
 			w.out.ID = before.ID
 		}
 	}
@@ -81,14 +83,15 @@ func (r *run) planRow(id core.ID, localID string, h Handle, needs []core.ID) *ro
 	}
 	old, err := readHandle(before)
 	if err != nil {
-		return w // made anew
+		return w // An unreadable entry is replaced.
 	}
-	if was, is := old.Ref.ConfigID, h.Ref.ConfigID; was != "" && is != "" && was != is && strings.EqualFold(h.Scope.Extension, providerKubernetes) {
+	if was, is := old.Ref.ConfigID, h.Ref.ConfigID; was != "" && is != "" && was != is &&
+		strings.EqualFold(h.Scope.Extension, providerKubernetes) {
 		return w // The entry is about an object of the same name in another cluster.
 	}
 	w.out.State = before.State
 	w.handle.Ref.UID = cmp.Or(w.handle.Ref.UID, old.Ref.UID)
-	if r.q.Run != "" && old.Run == r.q.Run {
+	if r.req.Run != "" && old.Run == r.req.Run {
 		w.handle.Done, w.handle.Error, w.handle.Operation = old.Done, old.Error, old.Operation
 		if old.Ref.ConfigID != "" {
 			w.handle.Ref, w.handle.Scope = old.Ref, old.Scope
@@ -97,23 +100,23 @@ func (r *run) planRow(id core.ID, localID string, h Handle, needs []core.ID) *ro
 	return w
 }
 
-// recordedAs finds what an extension made by its key. The run's lock is held.
-func (r *run) recordedAs(key string) (core.Output, bool) {
-	if r.recorded == nil {
-		r.recorded = map[string]core.Output{}
-		for _, o := range r.q.Previous {
-			if h, err := readHandle(o); err == nil && !h.own() {
-				r.recorded[h.key()] = o
+// findPrevious looks up the previous entry of an extension resource by key. The caller must hold r.mu.
+func (r *run) findPrevious(key string) (core.Output, bool) {
+	if r.previousByKey == nil {
+		r.previousByKey = map[string]core.Output{}
+		for _, o := range r.req.Previous {
+			if h, err := readHandle(o); err == nil && !h.isControlPlane() {
+				r.previousByKey[h.key()] = o
 			}
 		}
 	}
-	o, ok := r.recorded[key]
+	o, ok := r.previousByKey[key]
 	return o, ok
 }
 
-// taken reports whether this run has made the resource in an attempt before. A
-// run without a seed makes other GUIDs in each attempt, so only what the control
-// plane holds to (an operation, once begun) counts there.
-func (w *row) taken(r *run) bool {
-	return r.q.Run != "" && w.handle.Done && (len(r.q.Seed) > 0 || w.handle.own())
+// completedIn reports whether an earlier attempt of r has deployed the resource. A run without a seed generates
+// different GUIDs in each attempt and must reapply its extension resources, so only control plane resources
+// count as completed there.
+func (w *journalEntry) completedIn(r *run) bool {
+	return r.req.Run != "" && w.handle.Done && (len(r.req.Seed) > 0 || w.handle.isControlPlane())
 }

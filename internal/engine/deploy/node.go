@@ -17,45 +17,45 @@ import (
 	"github.com/radial-project/radial/internal/engine/template"
 )
 
-// node is one resource of a plan on its way.
+// node tracks the deployment of one resource of a plan.
 type node struct {
 	f     *frame
 	res   *template.Resource
-	at    int
-	needs []int // nodes of the frame
+	index int
+	needs []int // indexes of its dependencies in f.nodes
 
-	binding, reading sync.Mutex
-	// place, id and ref say what an extension's resource is, once that is known.
+	bindMu, readMu sync.Mutex
+	// bound reports whether dest, id and ref, which identify an extension resource, have been determined.
 	bound bool
-	place *place
+	dest  *destination
 	id    template.ExtensionID
 	ref   extension.Ref
-	// namedWithoutState says that target() answered null while the id was computed.
+	// namedWithoutState reports that target() returned null while the ID was computed.
 	namedWithoutState bool
-	// preview is what a target says that it would make, nil where none was asked,
-	// and about what it says of that; unsupported is why it cannot say.
+	// preview and previewMeta are the result of the target's dry run, or nil if there was none. unsupported is
+	// the error of a target that cannot preview.
 	preview     map[string]any
-	about       *extension.About
+	previewMeta *extension.About
 	unsupported error
-	// row is what the journal has of it, nil for what is only read.
-	row *row
+	// entry is the resource's journal entry. It is nil for resources that are only read.
+	entry *journalEntry
 	// child is the frame of a nested deployment.
 	child *frame
 
-	// These are guarded by the run.
-	done   bool
-	state  map[string]any
-	absent error
-	made   bool // by this run or an attempt before
+	// The following fields are guarded by run.mu.
+	done     bool
+	state    map[string]any
+	notFound error
+	created  bool // by this or an earlier attempt
 
 	err    error
 	notRun bool
 }
 
-// makes reports whether the node makes a resource of its own.
-func (n *node) makes() bool { return !n.res.Existing && !n.res.Deployment }
+// writesResource reports whether the node is neither an existing resource nor a nested deployment.
+func (n *node) writesResource() bool { return !n.res.Existing && !n.res.Deployment }
 
-// name is the node's symbol with the path of the nested deployment.
+// name returns the node's symbol, prefixed with the path of its nested deployment.
 func (n *node) name() string {
 	if n.f.path == "" {
 		return n.res.Symbol
@@ -63,7 +63,7 @@ func (n *node) name() string {
 	return n.f.path + "/" + n.res.Symbol
 }
 
-// title is the name with the type, for people.
+// title returns the name and type for use in messages.
 func (n *node) title() string { return fmt.Sprintf("%s (%s)", n.name(), n.res.Type) }
 
 func (n *node) event(operation, state, text string) Event {
@@ -77,46 +77,46 @@ func (n *node) event(operation, state, text string) Event {
 	return e
 }
 
-// do brings the node to its end.
-func (n *node) do(ctx context.Context) (err error) {
+// execute deploys the node and reports its progress.
+func (n *node) execute(ctx context.Context) (err error) {
 	r := n.f.r
 	if n.res.Existing {
-		return nil // read when something asks for it
+		return nil // Existing resources are read on demand.
 	}
-	begun := r.e.o.Now()
-	text := "making " + n.title()
-	work := n.makeResource
+	start := r.e.opts.Now()
+	text := "creating " + n.title()
+	work := n.deployResource
 	if n.res.Deployment {
-		text, work = "deploying "+n.title(), n.deploy
+		text, work = "deploying "+n.title(), n.deployNested
 	}
-	if n.res.Deployment && r.q.Begin != nil && !n.res.ID.IsZero() {
-		err = r.q.Begin(ctx, n.res.ID)
+	if n.res.Deployment && r.req.Begin != nil && !n.res.ID.IsZero() {
+		err = r.req.Begin(ctx, n.res.ID)
 	}
 	if err == nil {
-		if n.row == nil || !n.row.taken(r) { // Otherwise an earlier attempt has created it.
-			r.tell(n.event("Create", "Running", text))
+		if n.entry == nil || !n.entry.completedIn(r) { // Otherwise an earlier attempt has created it.
+			r.emit(n.event("Create", "Running", text))
 		}
 		err = work(ctx)
 	}
 	if err == errWaiting {
 		return err
 	}
-	if err != errBelow {
-		err = redact.From(ctx).Error(err) // a target may quote what it was given
+	if err != errChildFailed {
+		err = redact.From(ctx).Error(err) // A target's error may quote its input.
 	}
 	end := n.event("Create", "Succeeded", "")
-	end.Duration = r.e.o.Now().Sub(begun)
+	end.Duration = r.e.opts.Now().Sub(start)
 	switch {
 	case err != nil && ctx.Err() != nil:
 		end.State = "Canceled"
 	case err != nil:
 		end.State = "Failed"
 		end.Error = core.AsError(err)
-		if err == errBelow {
+		if err == errChildFailed {
 			end.Error = core.Errorf(CodeFailed, "a resource of %s failed", n.name())
 		}
 	}
-	r.tell(end)
+	r.emit(end)
 	if err == nil {
 		r.mu.Lock()
 		n.done = true
@@ -125,51 +125,51 @@ func (n *node) do(ctx context.Context) (err error) {
 	return err
 }
 
-// makeResource makes a resource, of the control plane or of an extension.
-func (n *node) makeResource(ctx context.Context) error {
+// deployResource creates or updates a control plane or extension resource.
+func (n *node) deployResource(ctx context.Context) error {
 	r := n.f.r
-	if err := r.enter(ctx); err != nil {
+	if err := r.acquireSlot(ctx); err != nil {
 		return err
 	}
-	leave := sync.OnceFunc(r.leave)
-	defer leave()
+	releaseSlot := sync.OnceFunc(r.releaseSlot)
+	defer releaseSlot()
 	if n.res.Extension != nil {
 		if err := n.bind(ctx); err != nil {
 			return err
 		}
 	}
-	if n.row == nil {
+	if n.entry == nil {
 		if err := n.planLate(); err != nil {
 			return err
 		}
 	}
 	r.mu.Lock()
-	n.row.out.DependsOn = outputsOf(n.requires())
-	before := n.row.handle
-	taken := n.row.taken(r)
-	n.made = n.made || taken && n.row.out.State == core.OutputMade
+	n.entry.out.DependsOn = outputIDs(n.dependencies())
+	before := n.entry.handle
+	completed := n.entry.completedIn(r)
+	n.created = n.created || completed && n.entry.out.State == core.OutputMade
 	r.mu.Unlock()
-	if before.Error != nil && before.Run == r.q.Run && r.q.Run != "" {
-		return before.Error // as an attempt before found; it is said once
+	if before.Error != nil && before.Run == r.req.Run && r.req.Run != "" {
+		return before.Error // An earlier attempt failed; report its error without retrying.
 	}
-	if taken {
+	if completed {
 		return nil
 	}
 	options, err := n.f.plan.Options(n.res)
 	if err != nil {
 		return err
 	}
-	err = n.writeWithRetries(ctx, options, leave)
+	err = n.writeWithRetries(ctx, options, releaseSlot)
 	if err == nil && options.WaitUntil {
 		n.record()
 		err = n.waitUntil(ctx, options)
 	}
 	if err != errWaiting && ctx.Err() == nil {
-		// Only now it is done, or has failed for good.
+		// The outcome is final.
 		r.mu.Lock()
-		n.row.handle.Done, n.row.handle.Error = err == nil, nil
+		n.entry.handle.Done, n.entry.handle.Error = err == nil, nil
 		if err != nil {
-			n.row.handle.Error = core.AsError(redact.From(ctx).Error(err))
+			n.entry.handle.Error = core.AsError(redact.From(ctx).Error(err))
 		}
 		r.mu.Unlock()
 	}
@@ -177,116 +177,116 @@ func (n *node) makeResource(ctx context.Context) error {
 	return err
 }
 
-// writeWithRetries writes the resource, and repeats that as its retryOn option asks.
-func (n *node) writeWithRetries(ctx context.Context, options template.ResourceOptions, leave func()) (err error) {
+// writeWithRetries writes the resource and retries according to its retryOn option.
+func (n *node) writeWithRetries(ctx context.Context, options template.ResourceOptions, releaseSlot func()) (err error) {
 	r := n.f.r
 	for attempt := 0; ; attempt++ {
 		if n.res.Extension == nil {
-			err = n.put(ctx, options, leave)
+			err = n.put(ctx, options, releaseSlot)
 		} else {
-			err = n.apply(ctx, options, leave)
+			err = n.apply(ctx, options, releaseSlot)
 		}
-		if err == nil || ctx.Err() != nil || err == errWaiting || attempt >= options.RetryCount || !isOneOf(err, options.RetryOn) {
+		if err == nil || ctx.Err() != nil || err == errWaiting || attempt >= options.RetryCount || !hasAnyCode(err, options.RetryOn) {
 			return err
 		}
-		r.tell(n.event("Create", "Running", fmt.Sprintf("trying %s again: %s", n.title(), core.CodeOf(err))))
+		r.emit(n.event("Create", "Running", fmt.Sprintf("retrying %s: %s", n.title(), core.CodeOf(err))))
 		r.mu.Lock()
-		n.row.handle.Operation = ""
+		n.entry.handle.Operation = ""
 		r.mu.Unlock()
-		if err := r.e.o.Pause(ctx, retryBackoff.Delay(attempt)); err != nil {
+		if err := r.e.opts.Sleep(ctx, retryBackoff.Delay(attempt)); err != nil {
 			return err
 		}
 	}
 }
 
-// record keeps how far the resource came.
+// record queues the node's journal entry for writing.
 func (n *node) record() {
 	n.f.r.mu.Lock()
-	out := n.row.output()
+	out := n.entry.output()
 	n.f.r.mu.Unlock()
 	n.f.r.rec.put(out)
 }
 
-// isOneOf reports whether an error, or what stands in its details, has one of
-// the codes.
-func isOneOf(err error, codes []string) bool {
+// hasAnyCode reports whether err or any of its details has one of the codes.
+func hasAnyCode(err error, codes []string) bool {
 	e := core.AsError(err)
-	return containsFold(codes, string(e.Code)) || slices.ContainsFunc(e.Details, func(d core.Error) bool { return isOneOf(&d, codes) })
+	return containsFold(codes, string(e.Code)) || slices.ContainsFunc(e.Details, func(d core.Error) bool { return hasAnyCode(&d, codes) })
 }
 
 func containsFold(list []string, text string) bool {
 	return slices.ContainsFunc(list, func(s string) bool { return strings.EqualFold(s, text) })
 }
 
-// planLate records a resource whose id needed a running deployment, before it
-// is made.
+// planLate records a resource as planned just before its creation, because its ID was not known in advance.
 func (n *node) planLate() error {
 	if err := n.plan(); err != nil {
 		return err
 	}
-	return n.f.r.rec.commit([]core.Output{n.row.output()})
+	return n.f.r.rec.commit([]core.Output{n.entry.output()})
 }
 
-// plan makes the node's row.
+// plan builds the node's journal entry and claims its ID.
 func (n *node) plan() error {
 	r := n.f.r
 	h := Handle{Ref: n.ref}
 	id := n.ref.ID
 	if n.res.Extension == nil {
 		if id = n.res.ID; id.IsZero() {
-			return n.foreign()
+			return n.unsupportedPlaneError()
 		}
-		h.Ref = extension.Ref{ID: id, Type: n.res.Type, APIVersion: n.res.APIVersion, Owner: r.q.Owner}
+		h.Ref = extension.Ref{ID: id, Type: n.res.Type, APIVersion: n.res.APIVersion, Owner: r.req.Owner}
 	} else {
-		h.Scope, _ = n.place.kept()
+		h.Scope, _ = n.dest.snapshot()
 		h.ID = n.id.String()
-		if id.IsZero() { // its target knows only when it is made
-			id = extension.ResourceID(h.Scope.Extension, answeredScope(h.Scope).Key(), n.res.Type, mustJSON(map[string]string{"id": h.ID, "at": n.name()}))
+		if id.IsZero() { // The target only assigns the ID on creation.
+			id = extension.ResourceID(h.Scope.Extension, toResultScope(h.Scope).Key(), n.res.Type,
+				mustJSON(map[string]string{"id": h.ID, "at": n.name()}))
 		}
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	n.row = r.planRow(id, n.name(), h, outputsOf(n.requires()))
+	n.entry = r.planEntry(id, n.name(), h, outputIDs(n.dependencies()))
 	if n.res.Extension == nil {
 		r.byID[strings.ToLower(n.res.ResourceID)] = n
 	}
-	return r.claim(n.row.out.ID, n)
+	return r.claim(n.entry.out.ID, n)
 }
 
-// foreign refuses what no plane of ours holds.
-func (n *node) foreign() error {
+// unsupportedPlaneError returns the error for a resource that is not in a Radial plane.
+func (n *node) unsupportedPlaneError() error {
 	at := n.res.ResourceID
 	if at == "" {
 		at = n.res.At + " " + n.res.Type
 	}
-	return n.res.Errorf("%s (%s): this control plane holds no such resource: deploy into a resource group of a plane of Radial, or use an import", n.res.Symbol, strings.TrimSpace(at))
+	return n.res.Errorf("%s (%s): this control plane does not manage such resources: "+
+		"deploy to a resource group in a Radial plane, or use an import", n.res.Symbol, strings.TrimSpace(at))
 }
 
-func outputsOf(nodes []*node) []core.ID {
+func outputIDs(nodes []*node) []core.ID {
 	var ids []core.ID
 	for _, n := range nodes {
-		if n.row != nil {
-			ids = append(ids, n.row.out.ID)
+		if n.entry != nil {
+			ids = append(ids, n.entry.out.ID)
 		}
 	}
 	return ids
 }
 
-// bind finds out what an extension's resource is: its target and its id. What
-// is known before the deployment is bound then, the rest when its turn comes.
+// bind determines the target and ID of an extension resource, unless that was already done before the
+// deployment started.
 func (n *node) bind(ctx context.Context) error {
-	n.binding.Lock()
-	defer n.binding.Unlock()
+	n.bindMu.Lock()
+	defer n.bindMu.Unlock()
 	if n.bound {
 		return nil
 	}
-	place, err := n.f.placeOf(ctx, n.res.Extension)
+	dest, err := n.f.destinationOf(ctx, n.res.Extension)
 	if err != nil {
 		return err
 	}
 	var id template.ExtensionID
 	props, err := evaluate(ctx, n.f, func(rt template.Runtime) (_ map[string]any, err error) {
-		if id, _, err = n.f.plan.ExtensionIDIn(n.res, rt, place.namespace); err != nil {
+		if id, _, err = n.f.plan.ExtensionIDIn(n.res, rt, dest.namespace); err != nil {
 			return nil, err
 		}
 		return n.f.plan.Properties(n.res, rt)
@@ -295,47 +295,48 @@ func (n *node) bind(ctx context.Context) error {
 		return err
 	}
 	if n.res.Existing && !strings.EqualFold(id.Provider, providerKubernetes) {
-		// What it would become means nothing: what the template says of a
-		// resource that is only read are its identifiers.
-		n.place, n.id, n.bound = place, id, true
+		// An existing resource needs no preview: the properties in the template are its identifiers.
+		n.dest, n.id, n.bound = dest, id, true
 		n.ref = extension.Ref{Type: n.res.Type, APIVersion: n.res.APIVersion, Identifiers: mustJSON(props)}
-		n.ref.ID = extension.ResourceID(id.Provider, place.configID, n.res.Type, n.ref.Identifiers)
-		if c, ok := place.target.(extension.ControlPlane); ok {
+		n.ref.ID = extension.ResourceID(id.Provider, dest.configID, n.res.Type, n.ref.Identifiers)
+		if c, ok := dest.target.(extension.ControlPlane); ok {
 			n.ref.ID, _, err = c.Address(extension.Resource{Type: n.res.Type, Properties: props})
 		}
 		return err
 	}
-	return n.bindTo(ctx, place, id, props, nil, false)
+	return n.bindTo(ctx, dest, id, props, nil, false)
 }
 
-// bindTo names the resource at its target, and with preview asks it what it
-// would make. unknown are what of its properties is not known.
-func (n *node) bindTo(ctx context.Context, p *place, id template.ExtensionID, props map[string]any, unknown []string, preview bool) error {
+// bindTo obtains the resource's reference from its target and, if preview is set, performs a dry run. unknown
+// lists the JSON pointers of properties that have not been evaluated yet.
+func (n *node) bindTo(
+	ctx context.Context, p *destination, id template.ExtensionID, props map[string]any, unknown []string, preview bool,
+) error {
 	if _, ok := p.target.(extension.ControlPlane); ok {
-		if err := n.checkImportedMembers(props, unknown); err != nil {
+		if err := n.checkImportedFields(props, unknown); err != nil {
 			return err
 		}
 	}
 	if !preview && len(unknown) == 0 && strings.EqualFold(p.scope.Extension, providerKubernetes) {
-		unknown = []string{"/"} // only its name counts, which needs no call
+		unknown = []string{"/"} // This skips the dry run; only the name is needed.
 	}
 	s, err := p.target.Preview(ctx, extension.Resource{
-		Type: n.res.Type, APIVersion: n.res.APIVersion, Properties: props, Unevaluated: unknown, Owner: n.f.r.q.Owner, Existing: n.res.Existing,
+		Type: n.res.Type, APIVersion: n.res.APIVersion, Properties: props, Unevaluated: unknown, Owner: n.f.r.req.Owner, Existing: n.res.Existing,
 	})
-	p.hide(s.Secret)
+	p.dropSecretConfig(s.Secret)
 	switch {
 	case core.IsCode(err, extension.CodePreviewNotSupported):
-		s = extension.State{Ref: extension.Ref{Type: n.res.Type, APIVersion: n.res.APIVersion, Owner: n.f.r.q.Owner}}
+		s = extension.State{Ref: extension.Ref{Type: n.res.Type, APIVersion: n.res.APIVersion, Owner: n.f.r.req.Owner}}
 		n.unsupported = err
 		if len(unknown) > 0 {
-			return nil // when its turn comes, all is known: it is asked again
+			return nil // It is bound later, when all properties are known.
 		}
 	case err != nil:
 		return err
 	case len(unknown) == 0:
-		n.preview, n.about = s.Properties, s.About
+		n.preview, n.previewMeta = s.Properties, s.About
 	}
-	n.place, n.id, n.ref, n.bound = p, id, s.Ref, true
+	n.dest, n.id, n.ref, n.bound = p, id, s.Ref, true
 	n.ref.ConfigID = cmp.Or(n.ref.ConfigID, p.configID)
 	if len(n.ref.Identifiers) == 0 {
 		n.ref.Identifiers = identifiersOf(id)
@@ -343,32 +344,32 @@ func (n *node) bindTo(ctx context.Context, p *place, id template.ExtensionID, pr
 	return nil
 }
 
-// placeOf is where an import's resources go. A target that could not be reached
-// before the start, because what it is in was not made, is resolved now.
-func (f *frame) placeOf(ctx context.Context, x *template.Extension) (*place, error) {
-	at := f.places[x]
-	at.mu.Lock()
-	defer at.mu.Unlock()
-	if at.p != nil && at.p.target != nil {
-		return at.p, nil
+// destinationOf returns the destination of an import. It resolves the target if that was not possible in
+// advance, for example because this run creates the scope.
+func (f *frame) destinationOf(ctx context.Context, x *template.Extension) (*destination, error) {
+	lazy := f.destinations[x]
+	lazy.mu.Lock()
+	defer lazy.mu.Unlock()
+	if lazy.dest != nil && lazy.dest.target != nil {
+		return lazy.dest, nil
 	}
 	config, err := evaluate(ctx, f, func(rt template.Runtime) (map[string]any, error) { return f.plan.Configuration(x, rt) })
 	if err != nil {
 		return nil, err
 	}
-	p, err := readPlace(&f.r.q, x, config)
+	p, err := readDestination(&f.r.req, x, config)
 	if err != nil {
 		return nil, err
 	}
 	if err := f.r.targets.resolve(ctx, p); err != nil {
-		return nil, ofImport(ctx, x, err)
+		return nil, wrapImportError(ctx, x, err)
 	}
-	at.p = p
+	lazy.dest = p
 	return p, nil
 }
 
-// ofImport says whose target could not be reached, and keeps what it was.
-func ofImport(ctx context.Context, x *template.Extension, err error) error {
+// wrapImportError adds the import's alias to err, preserving its code and details.
+func wrapImportError(ctx context.Context, x *template.Extension, err error) error {
 	if ctx.Err() != nil {
 		return err
 	}
@@ -376,17 +377,17 @@ func ofImport(ctx context.Context, x *template.Extension, err error) error {
 	return core.Errorf(e.Code, "import %q: %w", x.Alias, err).WithTarget(x.Alias).WithDetails(e.Details...)
 }
 
-// apply makes an extension's resource.
-func (n *node) apply(ctx context.Context, o template.ResourceOptions, leave func()) error {
+// apply creates or updates an extension resource.
+func (n *node) apply(ctx context.Context, o template.ResourceOptions, releaseSlot func()) error {
 	r := n.f.r
 	if o.OnlyIfNotExists {
-		s, err := n.place.target.Get(ctx, n.reference())
+		s, err := n.dest.target.Get(ctx, n.reference())
 		if err == nil {
-			n.keep(s.Properties, false)
-			if r.isOurs(n, s) {
-				n.settle(s.Ref)
+			n.cacheState(s.Properties, false)
+			if r.ownsObject(n, s) {
+				n.markCreated(s.Ref)
 			}
-			r.warn("%s exists and was left as it is", n.title())
+			r.warn("%s already exists and was left unchanged", n.title())
 			return nil
 		}
 		if !core.IsCode(err, core.CodeNotFound) {
@@ -402,21 +403,21 @@ func (n *node) apply(ctx context.Context, o template.ResourceOptions, leave func
 	if err != nil {
 		return err
 	}
-	concealSecret(ctx, n.res.Type, props)
-	res := extension.Resource{Type: n.res.Type, APIVersion: n.res.APIVersion, Properties: props, Owner: r.q.Owner, UID: n.reference().UID}
-	if c, ok := n.place.target.(extension.ControlPlane); ok {
-		return n.putImported(ctx, c, res, leave)
+	registerSecretData(ctx, n.res.Type, props)
+	res := extension.Resource{Type: n.res.Type, APIVersion: n.res.APIVersion, Properties: props, Owner: r.req.Owner, UID: n.reference().UID}
+	if c, ok := n.dest.target.(extension.ControlPlane); ok {
+		return n.putImported(ctx, c, res, releaseSlot)
 	}
 	res.Hooks = n.waitHooks(ctx)
-	s, err := n.place.target.Apply(ctx, res)
-	n.place.hide(s.Secret)
+	s, err := n.dest.target.Apply(ctx, res)
+	n.dest.dropSecretConfig(s.Secret)
 	if err == nil || s.Ref.UID != "" {
-		n.settle(s.Ref)
+		n.markCreated(s.Ref)
 	}
 	if err != nil {
 		return err
 	}
-	n.keep(s.Properties, false)
+	n.cacheState(s.Properties, false)
 	return nil
 }
 
@@ -425,52 +426,52 @@ func (n *node) waitHooks(ctx context.Context) extension.WaitHooks {
 	r := n.f.r
 	return extension.WaitHooks{
 		OnIdle: func() func() error {
-			r.leave()
-			// The slot is taken again even after ctx has ended, because the caller frees it.
-			return func() error { return r.enter(context.WithoutCancel(ctx)) }
+			r.releaseSlot()
+			// The slot is reacquired even if ctx is done, because the caller releases it.
+			return func() error { return r.acquireSlot(context.WithoutCancel(ctx)) }
 		},
-		OnProgress: func(text string) { r.tell(n.event("Create", "Running", "not ready: "+redact.Text(ctx, text))) },
+		OnProgress: func(text string) { r.emit(n.event("Create", "Running", "not ready: "+redact.Text(ctx, text))) },
 	}
 }
 
-// isOurs reports whether a resource that exists was made by this owner, or by
-// this run in an attempt before.
-func (r *run) isOurs(n *node, s extension.State) bool {
+// ownsObject reports whether a live object is the one recorded in the journal or is marked with the request's
+// owner.
+func (r *run) ownsObject(n *node, s extension.State) bool {
 	r.mu.Lock()
-	uid, state := n.row.handle.Ref.UID, n.row.out.State
+	uid, state := n.entry.handle.Ref.UID, n.entry.out.State
 	r.mu.Unlock()
 	if state == core.OutputMade && uid != "" && uid == s.Ref.UID {
 		return true
 	}
-	if r.q.Owner.IsZero() {
+	if r.req.Owner.IsZero() {
 		return false
 	}
 	meta, _ := s.Properties["metadata"].(map[string]any)
-	notes, _ := meta["annotations"].(map[string]any)
-	stamp, _ := notes[radapp.AnnotationOwner].(string)
-	return strings.EqualFold(stamp, r.q.Owner.String())
+	annotations, _ := meta["annotations"].(map[string]any)
+	ownerID, _ := annotations[radapp.AnnotationOwner].(string)
+	return strings.EqualFold(ownerID, r.req.Owner.String())
 }
 
-// settle notes the very object that was made.
-func (n *node) settle(ref extension.Ref) {
+// markCreated stores the reference of the created object in the node's journal entry.
+func (n *node) markCreated(ref extension.Ref) {
 	r := n.f.r
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	n.made = true
-	if n.place != nil {
-		ref.ConfigID = cmp.Or(ref.ConfigID, n.place.configID)
-		n.row.handle.Scope, _ = n.place.kept()
+	n.created = true
+	if n.dest != nil {
+		ref.ConfigID = cmp.Or(ref.ConfigID, n.dest.configID)
+		n.entry.handle.Scope, _ = n.dest.snapshot()
 	}
 	if ref.Owner.IsZero() {
-		ref.Owner = r.q.Owner
+		ref.Owner = r.req.Owner
 	}
-	n.row.handle.Ref = ref
-	n.row.out.State = core.OutputMade
+	n.entry.handle.Ref = ref
+	n.entry.out.State = core.OutputMade
 }
 
-// concealSecret registers what a Kubernetes Secret is about to hold: a template
-// may have made it up, so that nobody else knows that it is one.
-func concealSecret(ctx context.Context, kind string, props map[string]any) {
+// registerSecretData registers the values of a Kubernetes Secret for redaction. The template may have generated
+// them, in which case nothing else marks them as secret.
+func registerSecretData(ctx context.Context, kind string, props map[string]any) {
 	if !strings.EqualFold(kind, "core/Secret") {
 		return
 	}
@@ -486,16 +487,16 @@ func concealSecret(ctx context.Context, kind string, props map[string]any) {
 	}
 }
 
-// maxWait bounds waitUntil where the template does not.
+// maxWait is the default timeout of waitUntil.
 const maxWait = 30 * time.Minute
 
-// waitUntil looks at the live resource until the template's lambda is content.
+// waitUntil polls the live resource until the template's condition is true.
 func (n *node) waitUntil(ctx context.Context, o template.ResourceOptions) error {
 	r := n.f.r
 	o.MaxWait = cmp.Or(o.MaxWait, maxWait)
-	begun := r.e.o.Now()
+	start := r.e.opts.Now()
 	for attempt := 0; ; attempt++ {
-		live, err := n.live(ctx)
+		live, err := n.getLive(ctx)
 		if err != nil {
 			return err
 		}
@@ -504,13 +505,13 @@ func (n *node) waitUntil(ctx context.Context, o template.ResourceOptions) error 
 			return err
 		}
 		if ready {
-			n.keep(live, false)
+			n.cacheState(live, false)
 			return nil
 		}
-		if r.e.o.Now().Sub(begun) >= o.MaxWait {
-			return core.Errorf(extension.CodeNotReady, "what it waits for (waitUntil) did not come within %s", o.MaxWait)
+		if r.e.opts.Now().Sub(start) >= o.MaxWait {
+			return core.Errorf(extension.CodeNotReady, "the waitUntil condition was not met within %s", o.MaxWait)
 		}
-		if err := r.e.o.Pause(ctx, waitBackoff.Delay(attempt)); err != nil {
+		if err := r.e.opts.Sleep(ctx, waitBackoff.Delay(attempt)); err != nil {
 			return err
 		}
 	}

@@ -12,26 +12,26 @@ import (
 	"github.com/radial-project/radial/internal/engine/template"
 )
 
-// prepare reaches the targets that are known, names every resource that can be
-// named, and records all of them in one commit: nothing is made before.
+// prepare resolves the known targets, determines every resource ID that is known in advance, and records those
+// resources as planned in one commit. It creates nothing.
 func (f *frame) prepare(ctx context.Context) error {
 	for _, n := range f.nodes {
-		if err := n.possible(); err != nil {
+		if err := n.checkSupported(); err != nil {
 			return err
 		}
 	}
-	if err := f.reach(ctx); err != nil {
+	if err := f.resolveTargets(ctx); err != nil {
 		return err
 	}
-	if err := f.nameAll(ctx); err != nil {
+	if err := f.bindAll(ctx); err != nil {
 		return err
 	}
 	if slices.ContainsFunc(f.nodes, func(n *node) bool { return n.err != nil }) {
-		return errBelow
+		return errChildFailed
 	}
 	var planned []*node
 	for _, n := range f.nodes {
-		if !n.makes() || n.res.Extension != nil && !n.bound {
+		if !n.writesResource() || n.res.Extension != nil && !n.bound {
 			continue
 		}
 		if err := n.plan(); err != nil {
@@ -45,45 +45,45 @@ func (f *frame) prepare(ctx context.Context) error {
 	outs := make([]core.Output, len(planned))
 	f.r.mu.Lock()
 	for i, n := range planned {
-		// Again, now that the rows of those after it are known too.
-		n.row.out.DependsOn = outputsOf(n.requires())
-		outs[i] = n.row.output()
+		// Recompute the dependencies now that all entries exist.
+		n.entry.out.DependsOn = outputIDs(n.dependencies())
+		outs[i] = n.entry.output()
 	}
 	f.r.mu.Unlock()
 	return f.r.rec.commit(outs)
 }
 
-// nameAll checks the nodes and binds those that can be named. One of a type that its
-// target does not serve is asked for again after all others, which may bring it;
-// when it needs something that is made first, that may be what brings it.
-func (f *frame) nameAll(ctx context.Context) error {
+// bindAll checks the nodes and binds those whose IDs are known in advance. A node whose type the target does
+// not serve is retried after the others, one of which may define the type. If it still fails, the error is
+// ignored as long as a dependency could install the type.
+func (f *frame) bindAll(ctx context.Context) error {
 	for _, n := range f.nodes {
 		if n.err == nil && !n.res.Uncertain {
 			n.err = n.check(ctx)
 		}
 	}
-	name := func(of func(n *node) bool) error {
+	bindWhere := func(selected func(n *node) bool) error {
 		return f.r.forEach(ctx, len(f.nodes), func(i int) error {
 			n := f.nodes[i]
-			if !of(n) || n.res.Uncertain {
+			if !selected(n) || n.res.Uncertain {
 				return nil
 			}
-			if err := f.r.enter(ctx); err != nil {
+			if err := f.r.acquireSlot(ctx); err != nil {
 				return err
 			}
-			defer f.r.leave()
-			n.err = n.nameBefore(ctx)
+			defer f.r.releaseSlot()
+			n.err = n.bindEarly(ctx)
 			return nil
 		})
 	}
-	if err := name(func(n *node) bool { return n.err == nil }); err != nil {
+	if err := bindWhere(func(n *node) bool { return n.err == nil }); err != nil {
 		return err
 	}
-	if err := name(func(n *node) bool { return errors.Is(n.err, extension.ErrNotServed) }); err != nil {
+	if err := bindWhere(func(n *node) bool { return errors.Is(n.err, extension.ErrNotServed) }); err != nil {
 		return err
 	}
 	for _, n := range f.nodes {
-		if errors.Is(n.err, extension.ErrNotServed) && !n.onlyExisting() {
+		if errors.Is(n.err, extension.ErrNotServed) && !n.dependsOnlyOnExisting() {
 			n.err = nil
 		}
 		n.err = redact.From(ctx).Error(n.err)
@@ -91,52 +91,53 @@ func (f *frame) nameAll(ctx context.Context) error {
 	return nil
 }
 
-// possible refuses at once what this engine has nothing to make with.
-func (n *node) possible() error {
+// checkSupported rejects a resource that this engine has no means to deploy.
+func (n *node) checkSupported() error {
 	switch {
 	case n.res.Extension != nil || n.res.Deployment || n.res.Existing:
 		return nil
 	case n.f.r.api == nil:
-		return n.res.Errorf("%v", noResources(n.title()))
+		return n.res.Errorf("%v", noControlPlaneError(n.title()))
 	case n.res.ID.IsZero():
-		return n.foreign()
+		return n.unsupportedPlaneError()
 	}
 	return nil
 }
 
-// reach resolves the targets of the imports whose configuration is known, in
-// parallel. One that is in what this run makes comes when it is made.
-func (f *frame) reach(ctx context.Context) error {
+// resolveTargets resolves, in parallel, the targets of the imports whose configuration is known. A target whose
+// scope this run creates is resolved later.
+func (f *frame) resolveTargets(ctx context.Context) error {
 	users := map[*template.Extension][]*node{}
 	for _, n := range f.nodes {
 		if x := n.res.Extension; x != nil {
 			users[x] = append(users[x], n)
 		}
 	}
-	known, err := f.readPlaces(func(x *template.Extension) bool { return len(users[x]) > 0 })
+	known, err := f.readDestinations(func(x *template.Extension) bool { return len(users[x]) > 0 })
 	if err != nil {
 		return err
 	}
-	known = slices.DeleteFunc(known, func(x *template.Extension) bool { return f.owned(f.places[x].p.scope, users[x]) })
+	known = slices.DeleteFunc(known, func(x *template.Extension) bool { return f.dependOnScopeOwner(f.destinations[x].dest.scope, users[x]) })
 	return f.r.forEach(ctx, len(known), func(i int) error {
 		x := known[i]
-		p := f.places[x].p
+		p := f.destinations[x].dest
 		err := f.r.targets.resolve(ctx, p)
 		// A missing target is resolved again later if a dependency may create it.
-		if err == nil || p.mayCome(err) && !slices.ContainsFunc(users[x], (*node).onlyExisting) {
+		if err == nil || p.mayResolveLater(err) && !slices.ContainsFunc(users[x], (*node).dependsOnlyOnExisting) {
 			return nil
 		}
-		return ofImport(ctx, x, err)
+		return wrapImportError(ctx, x, err)
 	})
 }
 
-// readPlaces reads the places of the used imports whose configuration is known, and returns those imports.
-func (f *frame) readPlaces(used func(*template.Extension) bool) (known []*template.Extension, err error) {
+// readDestinations reads the destinations of the used imports whose configuration is known, and returns those
+// imports.
+func (f *frame) readDestinations(used func(*template.Extension) bool) (known []*template.Extension, err error) {
 	for _, x := range f.plan.Extensions {
 		if !used(x) || len(x.Unknown) > 0 {
 			continue
 		}
-		if f.places[x].p, err = readPlace(&f.r.q, x, x.Config); err != nil {
+		if f.destinations[x].dest, err = readDestination(&f.r.req, x, x.Config); err != nil {
 			return nil, err
 		}
 		known = append(known, x)
@@ -146,43 +147,43 @@ func (f *frame) readPlaces(used func(*template.Extension) bool) (known []*templa
 
 func (r *run) parallel() int { return cap(r.slots) }
 
-// onlyExisting reports whether nothing is made before the node.
-func (n *node) onlyExisting() bool {
+// dependsOnlyOnExisting reports whether all dependencies of the node are existing resources.
+func (n *node) dependsOnlyOnExisting() bool {
 	return !slices.ContainsFunc(n.needs, func(i int) bool { return !n.f.nodes[i].res.Existing })
 }
 
-// owned reports whether this run makes what a scope is in, and lets those that
-// go there wait for it.
-func (f *frame) owned(s extension.Scope, users []*node) bool {
+// dependOnScopeOwner reports whether this run creates the resource that a scope refers to. If that resource is
+// in f, it becomes a dependency of users.
+func (f *frame) dependOnScopeOwner(s extension.Scope, users []*node) bool {
 	if s.ID == "" {
 		return false
 	}
 	owned := false
 	for _, owner := range f.nodes {
-		if !owner.makes() || !strings.EqualFold(owner.res.ResourceID, s.ID) {
+		if !owner.writesResource() || !strings.EqualFold(owner.res.ResourceID, s.ID) {
 			continue
 		}
 		owned = true
 		for _, n := range users {
-			if n != owner && !slices.Contains(n.needs, owner.at) && !f.reaches(owner, n) {
-				n.needs = append(n.needs, owner.at)
+			if n != owner && !slices.Contains(n.needs, owner.index) && !f.hasPath(owner, n) {
+				n.needs = append(n.needs, owner.index)
 			}
 		}
 	}
-	for in := f.in; in != nil && !owned; in = in.f.in {
-		for _, owner := range in.f.nodes {
-			owned = owned || owner.makes() && strings.EqualFold(owner.res.ResourceID, s.ID)
+	for parent := f.parent; parent != nil && !owned; parent = parent.f.parent {
+		for _, owner := range parent.f.nodes {
+			owned = owned || owner.writesResource() && strings.EqualFold(owner.res.ResourceID, s.ID)
 		}
 	}
 	return owned
 }
 
-// reaches reports whether from needs to, directly or not.
-func (f *frame) reaches(from, to *node) bool {
+// hasPath reports whether from depends on to, directly or indirectly.
+func (f *frame) hasPath(from, to *node) bool {
 	seen := map[int]bool{}
 	var visit func(i int) bool
 	visit = func(i int) bool {
-		if i == to.at {
+		if i == to.index {
 			return true
 		}
 		if seen[i] {
@@ -191,11 +192,11 @@ func (f *frame) reaches(from, to *node) bool {
 		seen[i] = true
 		return slices.ContainsFunc(f.nodes[i].needs, visit)
 	}
-	return visit(from.at)
+	return visit(from.index)
 }
 
-// nameBefore binds what can be named before the deployment runs.
-func (n *node) nameBefore(ctx context.Context) error {
+// bindEarly binds and previews the node as far as possible before the deployment starts.
+func (n *node) bindEarly(ctx context.Context) error {
 	switch {
 	case n.res.Existing, n.res.Deployment:
 		return nil
@@ -205,7 +206,7 @@ func (n *node) nameBefore(ctx context.Context) error {
 			// for it. An error is reported when the resource is written.
 			_, _, _ = n.f.plan.KnownBody(n.res)
 		}
-		if !n.f.r.previews() {
+		if !n.f.r.needsPreview() {
 			return nil
 		}
 		body, unknown, err := n.f.plan.KnownBody(n.res)
@@ -219,14 +220,14 @@ func (n *node) nameBefore(ctx context.Context) error {
 		return err
 	}
 	x := n.res.Extension
-	p := n.f.places[x].p
-	n.place = p
+	p := n.f.destinations[x].dest
+	n.dest = p
 	if p == nil {
 		return nil
 	}
 	id, known, props, unknown, err := n.f.plan.KnownExtension(n.res, p.namespace)
 	if err != nil && p.target == nil {
-		return nil // its scope may know the namespace, once it is there
+		return nil // The scope may supply the namespace once it exists.
 	}
 	if err != nil || !known {
 		return err
@@ -236,11 +237,10 @@ func (n *node) nameBefore(ctx context.Context) error {
 		return nil
 	}
 	if len(unknown) == 0 {
-		concealSecret(ctx, n.res.Type, props)
+		registerSecretData(ctx, n.res.Type, props)
 	}
-	return n.bindTo(ctx, p, id, props, unknown, n.f.r.previews())
+	return n.bindTo(ctx, p, id, props, unknown, n.f.r.needsPreview())
 }
 
-// previews reports whether targets are asked by dry runs first. They were, when
-// an attempt of this run has recorded its plan.
-func (r *run) previews() bool { return r.q.Preview && !r.resumed }
+// needsPreview reports whether dry runs precede the deployment. A resumed run has already passed them.
+func (r *run) needsPreview() bool { return r.req.Preview && !r.resumed }

@@ -7,10 +7,11 @@ import (
 )
 
 func TestReasonForWaitingIsAnEventWithoutSecrets(t *testing.T) {
-	r := newReal(t)
+	r := newClusterFixture(t)
 	q := r.request(`{"languageVersion":"2.0","contentVersion":"1.0.0.0","parameters":{"image":{"type":"securestring"}},
 		"imports":{"k":{"provider":"Kubernetes","version":"1.0.0"}},"resources":{"p":{"import":"k","type":"core/Pod@v1","properties":{
-		"metadata":{"name":"p","annotations":{"fakenode/fate":"image"}},"spec":{"containers":[{"name":"c","image":"[parameters('image')]"}]}}}}}`)
+		"metadata":{"name":"p","annotations":{"fakenode/fate":"image"}},
+		"spec":{"containers":[{"name":"c","image":"[parameters('image')]"}]}}}}}`)
 	q.Parameters = map[string]any{"image": "example.invalid/confidential"}
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
@@ -22,6 +23,6 @@ func TestReasonForWaitingIsAnEventWithoutSecrets(t *testing.T) {
 		}
 	}
 	if _, err := r.e.Deploy(ctx, q); !strings.HasPrefix(reason, "not ready: pod p") || strings.Contains(reason, "confidential") {
-		t.Errorf("reason %q, error %v", reason, err)
+		t.Errorf("got reason %q and error %v, want a redacted not-ready event for pod p", reason, err)
 	}
 }

@@ -7,37 +7,36 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// Record keeps outputs in the store: put inserts or replaces, drop removes, in
-// one commit.
+// Record updates the inventory in one commit: it inserts or replaces put and removes drop.
 type Record func(ctx context.Context, put []core.Output, drop []core.ID) error
 
-// lastWrites bounds what is still written after a run was stopped: what was in
-// flight then is recorded all the same.
-const lastWrites = 5 * time.Second
+// flushTimeout limits each write after a run is canceled. Operations that were in flight must still be
+// recorded.
+const flushTimeout = 5 * time.Second
 
-// recorder writes outcomes in batches: while one commit is under way, what
-// comes meanwhile gathers for the next.
+// recorder writes journal changes in batches. Changes that arrive during a commit are collected for the next
+// one.
 type recorder struct {
-	in   chan change
+	in   chan journalChange
 	done chan struct{}
-	err  error // after done
+	err  error // valid once done is closed
 }
 
-type change struct {
+type journalChange struct {
 	put  []core.Output
 	drop []core.ID
-	// ack, when not nil, is told when the change is written, or could not be.
+	// ack, if set, receives the result of the write.
 	ack chan error
 }
 
-// startRecorder starts the recorder. failed is called once, when a commit
-// fails; after that nothing more is written. Without record nothing is kept.
+// startRecorder starts a recorder. If a commit fails, failed is called once and nothing more is written. A nil
+// record discards all changes.
 func startRecorder(ctx context.Context, record Record, failed func(error)) *recorder {
-	r := &recorder{in: make(chan change, 64), done: make(chan struct{})}
+	r := &recorder{in: make(chan journalChange, 64), done: make(chan struct{})}
 	go func() {
 		defer close(r.done)
 		for c := range r.in {
-			var all change
+			var all journalChange
 			var acks []chan error
 			for more := true; more; {
 				all.put = append(all.put, c.put...)
@@ -53,7 +52,7 @@ func startRecorder(ctx context.Context, record Record, failed func(error)) *reco
 				}
 			}
 			if r.err == nil && record != nil {
-				if r.err = write(ctx, record, all); r.err != nil {
+				if r.err = writeBatch(ctx, record, all); r.err != nil {
 					failed(r.err)
 				}
 			}
@@ -65,33 +64,33 @@ func startRecorder(ctx context.Context, record Record, failed func(error)) *reco
 	return r
 }
 
-// write records also after ctx has ended: the store itself refuses a run that
+// writeBatch records c even if ctx is done. This is safe because the store rejects writes from a run that has
 // lost its lease.
-func write(ctx context.Context, record Record, c change) error {
+func writeBatch(ctx context.Context, record Record, c journalChange) error {
 	if ctx.Err() != nil {
 		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(context.WithoutCancel(ctx), lastWrites)
+		ctx, cancel = context.WithTimeout(context.WithoutCancel(ctx), flushTimeout)
 		defer cancel()
 		return record(ctx, c.put, c.drop)
 	}
 	err := record(ctx, c.put, c.drop)
-	if err != nil && ctx.Err() != nil { // it ended under the write
-		return write(ctx, record, c)
+	if err != nil && ctx.Err() != nil { // ctx was canceled during the write.
+		return writeBatch(ctx, record, c)
 	}
 	return err
 }
 
-func (r *recorder) put(o core.Output) { r.in <- change{put: []core.Output{o}} }
-func (r *recorder) drop(id core.ID)   { r.in <- change{drop: []core.ID{id}} }
+func (r *recorder) put(o core.Output) { r.in <- journalChange{put: []core.Output{o}} }
+func (r *recorder) drop(id core.ID)   { r.in <- journalChange{drop: []core.ID{id}} }
 
-// commit returns when outs are written.
+// commit writes outs and waits for the result.
 func (r *recorder) commit(outs []core.Output) error {
 	ack := make(chan error, 1)
-	r.in <- change{put: outs, ack: ack}
+	r.in <- journalChange{put: outs, ack: ack}
 	return <-ack
 }
 
-// close writes what is left and returns the error of a commit that failed.
+// close flushes pending changes and returns the error of the failed commit, if any.
 func (r *recorder) close() error {
 	close(r.in)
 	<-r.done

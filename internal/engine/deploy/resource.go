@@ -9,24 +9,22 @@ import (
 	"github.com/radial-project/radial/internal/engine/template"
 )
 
-// put writes a resource of the control plane, and waits for the operation that
-// this begins: by leaving the run (Park), or here, without a place among those
-// that are worked on.
-func (n *node) put(ctx context.Context, o template.ResourceOptions, leave func()) error {
+// put writes a control plane resource and waits for the resulting operation.
+func (n *node) put(ctx context.Context, o template.ResourceOptions, releaseSlot func()) error {
 	r := n.f.r
 	if r.api == nil {
-		return noResources(n.title())
+		return noControlPlaneError(n.title())
 	}
 	id := n.res.ID
 	r.mu.Lock()
-	operation := n.row.handle.Operation
+	operation := n.entry.handle.Operation
 	r.mu.Unlock()
 	if operation == "" {
 		if o.OnlyIfNotExists {
-			whole, err := r.api.Get(ctx, id, n.res.APIVersion)
+			full, err := r.api.Get(ctx, id, n.res.APIVersion)
 			if err == nil {
-				n.keep(whole, false)
-				r.warn("%s exists and was left as it is", n.title())
+				n.cacheState(full, false)
+				r.warn("%s already exists and was left unchanged", n.title())
 				return nil
 			}
 			if !core.IsCode(err, core.CodeNotFound) {
@@ -37,99 +35,101 @@ func (n *node) put(ctx context.Context, o template.ResourceOptions, leave func()
 		if err != nil {
 			return err
 		}
-		if operation, err = n.write(ctx, id, body, n.reference()); err != nil || operation == "" {
+		if operation, err = n.startWrite(ctx, id, body, n.reference()); err != nil || operation == "" {
 			return err
 		}
 	}
-	return n.written(ctx, operation, leave)
+	return n.awaitWrite(ctx, operation, releaseSlot)
 }
 
-// write begins the write of a resource of the control plane, whose reference is
-// ref once it is there. No operation: it has ended.
-func (n *node) write(ctx context.Context, id core.ID, body map[string]any, ref extension.Ref) (operation string, err error) {
+// startWrite starts writing a control plane resource and stores ref in its journal entry. It returns an empty
+// operation if the write completed synchronously.
+func (n *node) startWrite(ctx context.Context, id core.ID, body map[string]any, ref extension.Ref) (operation string, err error) {
 	r := n.f.r
-	whole, operation, err := r.api.Put(ctx, id, n.res.APIVersion, body, n.res.Patch)
+	full, operation, err := r.api.Put(ctx, id, n.res.APIVersion, body, n.res.Patch)
 	if err != nil {
 		return "", err
 	}
 	r.mu.Lock()
-	n.row.handle.Operation = operation
+	n.entry.handle.Operation = operation
 	r.mu.Unlock()
-	n.settle(ref)
+	n.markCreated(ref)
 	if operation == "" {
-		n.keep(whole, false)
+		n.cacheState(full, false)
 	}
 	return operation, nil
 }
 
-// written waits for the operation of a write.
-func (n *node) written(ctx context.Context, operation string, leave func()) error {
+// awaitWrite releases the node's slot and waits for a write operation. With [Request].Park it returns
+// errWaiting instead of blocking.
+func (n *node) awaitWrite(ctx context.Context, operation string, releaseSlot func()) error {
 	r := n.f.r
 	op, err := r.api.Operation(ctx, operation)
 	if err == nil && !op.State.Terminal() {
-		if r.q.Park {
+		if r.req.Park {
 			return errWaiting
 		}
 		n.record()
-		leave()
+		releaseSlot()
 		op, err = r.api.Await(ctx, operation)
 	}
 	r.mu.Lock()
-	n.made = true
+	n.created = true
 	r.mu.Unlock()
 	switch {
 	case err != nil && !core.IsCode(err, core.CodeNotFound):
 		return err
-	case err != nil: // its record is gone: the resource says how it ended
-		return n.judge(ctx)
+	case err != nil: // The operation has expired, so read the outcome from the resource.
+		return n.checkProvisioningState(ctx)
 	}
 	return op.Failure("its operation")
 }
 
-// putImported is put of a resource that the template names by the import Radius.
-func (n *node) putImported(ctx context.Context, c extension.ControlPlane, res extension.Resource, leave func()) error {
+// putImported is like put for a resource declared through the Radius import.
+func (n *node) putImported(ctx context.Context, c extension.ControlPlane, res extension.Resource, releaseSlot func()) error {
 	r := n.f.r
 	if r.api == nil {
-		return noResources(n.title())
+		return noControlPlaneError(n.title())
 	}
 	r.mu.Lock()
-	operation := n.row.handle.Operation
+	operation := n.entry.handle.Operation
 	r.mu.Unlock()
 	if operation == "" {
 		id, body, err := c.Address(res)
 		if err != nil {
 			return err
 		}
-		if operation, err = n.write(ctx, id, body, c.Made(res, id)); err != nil || operation == "" {
+		if operation, err = n.startWrite(ctx, id, body, c.Made(res, id)); err != nil || operation == "" {
 			return err
 		}
 	}
-	return n.written(ctx, operation, leave)
+	return n.awaitWrite(ctx, operation, releaseSlot)
 }
 
-// judge reads how a write ended from the resource itself.
-func (n *node) judge(ctx context.Context) error {
-	whole, err := n.live(ctx)
+// checkProvisioningState derives the outcome of a write from the live resource.
+func (n *node) checkProvisioningState(ctx context.Context) error {
+	full, err := n.getLive(ctx)
 	if err != nil {
 		return err
 	}
-	props, _ := whole["properties"].(map[string]any)
+	props, _ := full["properties"].(map[string]any)
 	if state, _ := props["provisioningState"].(string); state != "" && core.State(state) != core.StateSucceeded {
-		return core.Errorf(core.CodeConflict, "it is in the state %s, and the operation that this deployment began is not on record any more: deploy again", state)
+		return core.Errorf(core.CodeConflict,
+			"the resource is in state %s, and the operation that this deployment started no longer exists: deploy again", state)
 	}
-	n.keep(whole, false)
+	n.cacheState(full, false)
 	return nil
 }
 
-// deploy runs a nested deployment.
-func (n *node) deploy(ctx context.Context) error {
+// deployNested runs a nested deployment.
+func (n *node) deployNested(ctx context.Context) error {
 	r := n.f.r
-	started := r.e.o.Now()
-	if err := r.enter(ctx); err != nil {
+	started := r.e.opts.Now()
+	if err := r.acquireSlot(ctx); err != nil {
 		return err
 	}
 	child, err := n.planNested(ctx)
-	r.leave()
+	r.releaseSlot()
 	if err != nil {
 		return err
 	}
@@ -143,13 +143,13 @@ func (n *node) deploy(ctx context.Context) error {
 	}
 	var o *outputsError
 	if errors.As(err, &o) {
-		err = o.error // to the run as a whole, a resource that failed
+		err = o.error // For the parent, this is an ordinary resource failure.
 	}
-	done := Nested{ID: n.res.ID, Path: child.path, State: core.StateSucceeded, Outputs: child.outputs, Started: started, Ended: r.e.o.Now()}
+	done := Nested{ID: n.res.ID, Path: child.path, State: core.StateSucceeded, Outputs: child.outputs, Started: started, Ended: r.e.opts.Now()}
 	if err != nil {
 		done.State, done.Outputs = core.StateFailed, nil
 		done.Error = core.AsError(err)
-		if errors.Is(err, errBelow) {
+		if errors.Is(err, errChildFailed) {
 			done.Error = core.AsError(child.failure())
 		}
 	}

@@ -14,41 +14,39 @@ import (
 	"github.com/radial-project/radial/internal/engine/template"
 )
 
-// Codes of failed deployments.
+// Error codes of failed deployments.
 const (
-	// CodeFailed is the code of a deployment of which a resource failed; Details
-	// has one error for each.
+	// CodeFailed means that resources failed to deploy. Details has one error for each.
 	CodeFailed core.Code = "DeploymentFailed"
-	// CodeDeleteFailed is the code of a deletion of which an output failed.
+	// CodeDeleteFailed means that an output could not be deleted.
 	CodeDeleteFailed core.Code = "DeletionFailed"
-	// CodeAssertion is that of an assert that does not hold.
-	CodeAssertion core.Code = "AssertionFailed"
+	// codeAssertion means that an assertion in the template is false.
+	codeAssertion core.Code = "AssertionFailed"
 )
 
-// defaultParallel bounds how many resources are made or deleted at a time.
+// defaultParallel is the default number of resources created or deleted concurrently.
 const defaultParallel = 16
 
-// outputsError says that all was made and the template's outputs, or what it
-// asserts, failed.
+// outputsError marks a failure in the template's outputs or assertions, after all resources were deployed.
 type outputsError struct{ error }
 
 func (e *outputsError) Unwrap() error { return e.error }
 
-// IsOutputs reports whether a deployment failed only after all its resources
-// were made: in its outputs.
+// IsOutputsError reports whether a deployment created all its resources but failed in its outputs or
+// assertions.
 func IsOutputs(err error) bool {
 	var o *outputsError
 	return errors.As(err, &o)
 }
 
-// joined has its own text and keeps the causes reachable.
-type joined struct {
+// summaryError wraps its causes without including them in its message.
+type summaryError struct {
 	text  string
 	cause error
 }
 
-func (j *joined) Error() string { return j.text }
-func (j *joined) Unwrap() error { return j.cause }
+func (j *summaryError) Error() string { return j.text }
+func (j *summaryError) Unwrap() error { return j.cause }
 
 // failures collects the errors of several resources.
 type failures struct {
@@ -67,21 +65,21 @@ func (f *failures) summary(code core.Code, total int, what, message string) erro
 	if len(f.details) > 1 {
 		message = fmt.Sprintf("%d of %d %s; the first: %s", len(f.details), total, what, message)
 	}
-	return core.Errorf(code, "%w", &joined{message, errors.Join(f.causes...)}).WithDetails(f.details...)
+	return core.Errorf(code, "%w", &summaryError{message, errors.Join(f.causes...)}).WithDetails(f.details...)
 }
 
-// failure sums up what went wrong, once for each resource, those of nested
-// deployments by their path; nil if nothing did.
+// failure returns an error that reports each failed resource once, or nil if none failed. Resources of nested
+// deployments are named by their path.
 func (f *frame) failure() error {
 	var failed failures
-	var notMade []string
+	var skipped []string
 	total := 0
 	f.walk(func(n *node) {
 		total++
 		switch {
 		case n.notRun:
-			notMade = append(notMade, n.name())
-		case n.err == nil, errors.Is(n.err, errBelow), errors.Is(n.err, errWaiting):
+			skipped = append(skipped, n.name())
+		case n.err == nil, errors.Is(n.err, errChildFailed), errors.Is(n.err, errWaiting):
 		case n.res.Deployment:
 			failed.add(n.name(), "deployment "+n.title()+": ", n.err)
 		default:
@@ -92,22 +90,22 @@ func (f *frame) failure() error {
 		return nil
 	}
 	message := failed.details[0].Message
-	if len(notMade) > 0 {
-		message += "; not made because of it: " + strings.Join(notMade, ", ")
+	if len(skipped) > 0 {
+		message += "; skipped as a result: " + strings.Join(skipped, ", ")
 	}
 	return failed.summary(CodeFailed, total, "resources failed", message)
 }
 
-// result gathers what came of a run.
+// result builds the run's result and final error.
 func (r *run) result(ctx context.Context, err error) (*Result, error) {
 	res := &Result{Outputs: r.root.outputs, Warnings: r.warnings, Deployments: r.nested, Deleted: r.deleted, Secrets: r.targets.used}
 	slices.Sort(res.Warnings)
 	slices.SortFunc(res.Deployments, func(a, b Nested) int { return cmp.Compare(a.Path, b.Path) })
 	r.root.walk(func(n *node) {
-		if n.row != nil {
-			res.Journal = append(res.Journal, n.row.output())
+		if n.entry != nil {
+			res.Journal = append(res.Journal, n.entry.output())
 		}
-		if n.made {
+		if n.created {
 			res.Resources = append(res.Resources, n.affected())
 		}
 	})
@@ -118,7 +116,7 @@ func (r *run) result(ctx context.Context, err error) (*Result, error) {
 		err = fmt.Errorf("the deployment was stopped: %w", context.Cause(ctx))
 	case errors.Is(err, errWaiting):
 		res.Waiting, err = true, nil
-	case errors.Is(err, errBelow):
+	case errors.Is(err, errChildFailed):
 		err = r.root.failure()
 	case IsOutputs(err):
 		err = &outputsError{redact.From(ctx).Error(err)}
@@ -131,7 +129,7 @@ func (r *run) result(ctx context.Context, err error) (*Result, error) {
 	return res, err
 }
 
-// sortAffected puts a list into its order: by id, then by scope.
+// sortAffected sorts list by ID and then by scope.
 func sortAffected(list []Affected) {
 	slices.SortFunc(list, func(a, b Affected) int {
 		return cmp.Or(cmp.Compare(a.ID, b.ID), cmp.Compare(a.scopeKey(), b.scopeKey()))
@@ -145,18 +143,18 @@ func (a Affected) scopeKey() string {
 	return a.Scope.Key()
 }
 
-// affected is the node as results have it.
+// affected describes a deployed node, including its identity and dependencies.
 func (n *node) affected() Affected {
-	a := n.known()
-	h := n.row.handle
+	a := n.describeRecorded()
+	h := n.entry.handle
 	a.Identifiers = h.Ref.Identifiers
 	if n.res.Extension != nil {
 		a.Identity = &Identity{ConfigID: h.Ref.ConfigID, UID: h.Ref.UID}
-		a.Scope = answeredScope(h.Scope)
+		a.Scope = toResultScope(h.Scope)
 	}
-	for _, m := range n.requires() {
-		if m.made {
-			a.DependsOn = append(a.DependsOn, m.known().Key())
+	for _, m := range n.dependencies() {
+		if m.created {
+			a.DependsOn = append(a.DependsOn, m.describeRecorded().Key())
 		}
 	}
 	slices.Sort(a.DependsOn)
@@ -164,27 +162,27 @@ func (n *node) affected() Affected {
 	return a
 }
 
-// known is planned with the id in the graph that the resource has by now, which
-// of some extensions is known only when it is made.
-func (n *node) known() Affected {
-	a := n.planned()
-	if n.row == nil {
+// describeRecorded is like describePlanned but uses the graph ID from the journal entry, which some extensions
+// only assign on creation.
+func (n *node) describeRecorded() Affected {
+	a := n.describePlanned()
+	if n.entry == nil {
 		return a
 	}
-	if a.Output = n.row.handle.Ref.ID.String(); a.Output == "" {
-		a.Output = n.row.out.ID.String()
+	if a.Output = n.entry.handle.Ref.ID.String(); a.Output == "" {
+		a.Output = n.entry.out.ID.String()
 	}
 	return a
 }
 
-// planned is what is known of a resource once it has a name.
-func (n *node) planned() Affected {
+// describePlanned describes the resource using only information from planning and binding.
+func (n *node) describePlanned() Affected {
 	a := Affected{ID: n.res.ResourceID, Type: n.res.Type, APIVersion: n.res.APIVersion, Symbol: n.name()}
 	if x := n.res.Extension; x != nil {
 		a.ID, a.Extension, a.Version = n.id.String(), x.Provider, x.Version
-		if n.place != nil {
-			scope, config := n.place.kept()
-			a.Scope = answeredScope(scope)
+		if n.dest != nil {
+			scope, config := n.dest.snapshot()
+			a.Scope = toResultScope(scope)
 			if len(config) > 0 {
 				a.Config = config
 			}
@@ -195,21 +193,21 @@ func (n *node) planned() Affected {
 	return a
 }
 
-// requires is needed, and what the scope is in where this run has made that
-// before: the inner goes before its owner. The run's lock is held, or the
-// run has ended.
-func (n *node) requires() []*node {
-	list := n.needed()
-	if n.place == nil || n.place.scope.ID == "" {
+// dependencies returns templateDependencies plus the resource that the node's scope refers to, if this run
+// created it, so that the contents of a scope are deleted before the scope. The caller must hold run.mu unless
+// the run has finished.
+func (n *node) dependencies() []*node {
+	list := n.templateDependencies()
+	if n.dest == nil || n.dest.scope.ID == "" {
 		return list
 	}
-	if owner := n.f.r.byID[strings.ToLower(n.place.scope.ID)]; owner != nil && owner != n && owner.made && !slices.Contains(list, owner) {
+	if owner := n.f.r.byID[strings.ToLower(n.dest.scope.ID)]; owner != nil && owner != n && owner.created && !slices.Contains(list, owner) {
 		list = append(list, owner)
 	}
 	return list
 }
 
-// identifiersOf are the identifiers that an id says.
+// identifiersOf extracts the identifying properties from an extension ID.
 func identifiersOf(id template.ExtensionID) json.RawMessage {
 	if strings.EqualFold(id.Provider, providerKubernetes) {
 		meta := map[string]string{"name": id.Get(template.KeyName)}
@@ -218,13 +216,13 @@ func identifiersOf(id template.ExtensionID) json.RawMessage {
 		}
 		return mustJSON(map[string]any{"metadata": meta})
 	}
-	whole := map[string]any{}
+	full := map[string]any{}
 	for _, p := range id.Parts {
 		path, ok := strings.CutPrefix(p.Key, "properties.")
 		if !ok {
 			continue
 		}
-		at := whole
+		at := full
 		names := strings.Split(path, ".")
 		for _, name := range names[:len(names)-1] {
 			next, ok := at[name].(map[string]any)
@@ -236,5 +234,5 @@ func identifiersOf(id template.ExtensionID) json.RawMessage {
 		}
 		at[names[len(names)-1]] = p.Value
 	}
-	return mustJSON(whole)
+	return mustJSON(full)
 }

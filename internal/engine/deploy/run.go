@@ -15,76 +15,73 @@ import (
 	"github.com/radial-project/radial/internal/engine/template"
 )
 
-// errWaiting is what a node answers that waits for an operation of the control
-// plane, errBelow a deployment of which a resource failed: both stop what needs
-// it, and are said elsewhere.
+// errWaiting is returned by a node that is waiting for a control plane operation, and errChildFailed by a
+// deployment in which a resource failed. Both block dependents and are translated before they reach the caller.
 var (
-	errWaiting = errors.New("it waits for an operation of the control plane")
-	errBelow   = errors.New("a resource of it failed")
+	errWaiting     = errors.New("waiting for a control plane operation")
+	errChildFailed = errors.New("a resource in the deployment failed")
 )
 
-// run is one call of Deploy: the root deployment and all nested ones.
+// run is the state of one engine call, covering the root deployment and all nested ones.
 type run struct {
 	e        *Engine
-	q        Request
+	req      Request
 	api      ResourceAPI
 	targets  *targets
-	previous map[string]core.Output // by id
+	previous map[string]core.Output // by ID key
 	rec      *recorder
-	// slots has a place for each resource that is worked on, over all
-	// deployments of the run.
+	// slots is a semaphore that limits the resources in flight across all deployments of the run.
 	slots chan struct{}
 	root  *frame
 
-	mu sync.Mutex // guards what follows, and states and rows of all frames
-	// claimed are the resources of the run by the key of their output.
+	mu sync.Mutex // guards the fields below, and the states and journal entries of all nodes
+	// claimed maps the key of each output ID to the name of its node.
 	claimed map[string]string
-	// names are the nested deployments by id.
-	names    map[string]string
-	count    int
-	kept     int // bytes of live states
-	warnings []string
-	nested   []Nested
-	deleted  []Affected
-	// byID are the resources of the control plane by id in lower case.
+	// names maps the key of each deployment ID to the name of its node.
+	names      map[string]string
+	count      int
+	stateBytes int // size of the cached live states
+	warnings   []string
+	nested     []Nested
+	deleted    []Affected
+	// byID indexes control plane resources by lower-case ID.
 	byID map[string]*node
-	// recorded are those of the request's Previous that an extension made, by their
-	// key there: made when one is not found by its id.
-	recorded map[string]core.Output
-	// resumed says that an attempt of this run has recorded its plan.
+	// previousByKey indexes the extension resources of [Request].Previous by [Affected.Key]. It is built when a
+	// lookup by ID first fails.
+	previousByKey map[string]core.Output
+	// resumed reports that an earlier attempt of this run has recorded its plan.
 	resumed bool
 
-	telling sync.Mutex
+	progressMu sync.Mutex
 }
 
-// frame is one deployment of a run: a plan on its way.
+// frame is the state of one deployment in a run, either the root or a nested one.
 type frame struct {
 	r *run
-	// in is the node of the deployment that this one is nested in, nil at the
-	// root; path is "" there, else names joined by slashes.
-	in   *node
-	path string
-	plan *template.Plan
+	// parent is the node that declares this nested deployment, and path is its slash-separated name. Both are
+	// zero for the root.
+	parent *node
+	path   string
+	plan   *template.Plan
 
-	nodes      []*node
-	byResource map[*template.Resource]*node
-	places     map[*template.Extension]*placing
-	outputs    []template.Output
+	nodes        []*node
+	byResource   map[*template.Resource]*node
+	destinations map[*template.Extension]*lazyDestination
+	outputs      []template.Output
 }
 
-// placing is the place of an import, once it is known.
-type placing struct {
-	mu sync.Mutex
-	p  *place
+// lazyDestination holds the destination of an import once it is known.
+type lazyDestination struct {
+	mu   sync.Mutex
+	dest *destination
 }
 
-// mostResources bounds one run: what ten of the largest templates make. The
-// language bounds each template.
-const mostResources = 8000
+// maxRunResources limits the resources of one run to ten times the limit for a single template.
+const maxRunResources = 8000
 
 func (e *Engine) newRun(q Request) *run {
-	parallel := cmp.Or(q.Parallel, e.o.Parallel)
-	r := &run{e: e, q: q, api: cmp.Or(q.Resources, e.o.Resources), targets: newTargets(e.o.Resolver, q.Cache),
+	parallel := cmp.Or(q.Parallel, e.opts.Parallel)
+	r := &run{e: e, req: q, api: cmp.Or(q.Resources, e.opts.Resources), targets: newTargets(e.opts.Resolver, q.Cache),
 		previous: map[string]core.Output{},
 		slots:    make(chan struct{}, parallel), claimed: map[string]string{}, names: map[string]string{}, byID: map[string]*node{}}
 	for _, o := range q.Previous {
@@ -95,41 +92,43 @@ func (e *Engine) newRun(q Request) *run {
 		}
 	}
 	if !q.ID.IsZero() {
-		r.names[q.ID.Key()] = "the deployment itself"
+		r.names[q.ID.Key()] = "the root deployment"
 	}
 	return r
 }
 
-func (r *run) newFrame(in *node, p *template.Plan) (*frame, error) {
-	f := &frame{r: r, in: in, plan: p, byResource: map[*template.Resource]*node{}, places: map[*template.Extension]*placing{}}
-	if in != nil {
-		f.path = in.name()
+func (r *run) newFrame(parent *node, p *template.Plan) (*frame, error) {
+	f := &frame{
+		r: r, parent: parent, plan: p, byResource: map[*template.Resource]*node{}, destinations: map[*template.Extension]*lazyDestination{},
+	}
+	if parent != nil {
+		f.path = parent.name()
 	}
 	for i, res := range p.Resources {
-		n := &node{f: f, res: res, at: i}
+		n := &node{f: f, res: res, index: i}
 		f.nodes = append(f.nodes, n)
 		f.byResource[res] = n
 	}
 	for _, n := range f.nodes {
 		for _, dep := range n.res.DependsOn {
-			n.needs = append(n.needs, f.byResource[dep].at)
+			n.needs = append(n.needs, f.byResource[dep].index)
 		}
 	}
 	for _, x := range p.Extensions {
-		f.places[x] = &placing{}
+		f.destinations[x] = &lazyDestination{}
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.count += len(f.nodes)
-	if r.count > r.e.most {
+	if r.count > r.e.maxResources {
 		return nil, core.Errorf(core.CodeInvalidTemplate,
-			"the deployment and its nested ones have more than %d resources: split it into several", r.e.most)
+			"the deployment and its nested deployments have more than %d resources: split it into several deployments", r.e.maxResources)
 	}
 	return f, nil
 }
 
-// enter waits for a free place among the resources that are worked on.
-func (r *run) enter(ctx context.Context) error {
+// acquireSlot blocks until another resource may be in flight.
+func (r *run) acquireSlot(ctx context.Context) error {
 	return core.Wait(ctx, func(ctx context.Context) error {
 		select {
 		case r.slots <- struct{}{}:
@@ -140,17 +139,17 @@ func (r *run) enter(ctx context.Context) error {
 	})
 }
 
-func (r *run) leave() { <-r.slots }
+func (r *run) releaseSlot() { <-r.slots }
 
-// tell reports a step.
-func (r *run) tell(e Event) {
-	if r.q.Progress == nil {
+// emit sends an event to [Request].Progress.
+func (r *run) emit(e Event) {
+	if r.req.Progress == nil {
 		return
 	}
-	r.telling.Lock()
-	defer r.telling.Unlock()
-	e.Time = r.e.o.Now()
-	r.q.Progress(e)
+	r.progressMu.Lock()
+	defer r.progressMu.Unlock()
+	e.Time = r.e.opts.Now()
+	r.req.Progress(e)
 }
 
 func (r *run) warn(format string, args ...any) {
@@ -161,20 +160,20 @@ func (r *run) warn(format string, args ...any) {
 	}
 }
 
-// claim refuses a second resource of the same identity in one run. The run's
-// lock is held.
+// claim reserves id for n and fails if another resource of the run has the same ID. Concurrent callers must
+// hold r.mu.
 func (r *run) claim(id core.ID, n *node) error {
-	if id.IsZero() { // not known before it is made
+	if id.IsZero() { // The ID is only assigned on creation.
 		return nil
 	}
 	if other := r.claimed[id.Key()]; other != "" && other != n.name() {
-		return n.res.Errorf("%s and %s are the same object, %s: give one of them another name", other, n.name(), id)
+		return n.res.Errorf("%s and %s are the same object, %s: rename one of them", other, n.name(), id)
 	}
 	r.claimed[id.Key()] = n.name()
 	return nil
 }
 
-// run makes the resources of a prepared frame, then its outputs.
+// run deploys the resources of a prepared frame and then evaluates its outputs.
 func (f *frame) run(ctx context.Context) error {
 	needs := make([][]int, len(f.nodes))
 	for i, n := range f.nodes {
@@ -182,7 +181,7 @@ func (f *frame) run(ctx context.Context) error {
 	}
 	errs, notRun := runGraph(ctx, needs, len(f.nodes), func(ctx context.Context, i int) error {
 		n := f.nodes[i]
-		err := n.do(ctx)
+		err := n.execute(ctx)
 		n.err = err
 		return err
 	})
@@ -194,23 +193,23 @@ func (f *frame) run(ctx context.Context) error {
 	}
 	switch {
 	case errors.Is(errors.Join(errs...), errWaiting):
-		return errWaiting // what failed is on record, and said with the end
+		return errWaiting // Failures are in the journal, and the final attempt reports them.
 	case cmp.Or(errs...) != nil:
 		for _, i := range notRun {
-			f.r.tell(f.nodes[i].event("Create", "NotRun", "not made, since what it needs failed"))
+			f.r.emit(f.nodes[i].event("Create", "NotRun", "skipped because a dependency failed"))
 		}
-		return errBelow
+		return errChildFailed
 	}
 	return f.finish(ctx)
 }
 
-// finish evaluates what is left when all is made: outputs and asserts.
+// finish evaluates the outputs and assertions after all resources have been deployed.
 func (f *frame) finish(ctx context.Context) error {
-	if err := f.r.enter(ctx); err != nil {
+	if err := f.r.acquireSlot(ctx); err != nil {
 		return err
 	}
-	defer f.r.leave()
-	begun := f.r.e.o.Now()
+	defer f.r.releaseSlot()
+	start := f.r.e.opts.Now()
 	var err error
 	if f.outputs, err = evaluate(ctx, f, f.plan.Outputs); err == nil {
 		err = f.assert(ctx)
@@ -218,12 +217,12 @@ func (f *frame) finish(ctx context.Context) error {
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
-	end := Event{Deployment: f.path, Operation: "EvaluateDeploymentOutput", State: "Succeeded", Duration: f.r.e.o.Now().Sub(begun)}
+	end := Event{Deployment: f.path, Operation: "EvaluateDeploymentOutput", State: "Succeeded", Duration: f.r.e.opts.Now().Sub(start)}
 	if err != nil {
 		end.State, end.Error = "Failed", core.AsError(err)
 		err = &outputsError{err}
 	}
-	f.r.tell(end)
+	f.r.emit(end)
 	return err
 }
 
@@ -236,29 +235,28 @@ func (f *frame) assert(ctx context.Context) error {
 	return assertionError(all)
 }
 
-// assertionError names the asserts that do not hold; it is nil if all do.
+// assertionError returns an error that lists the failed assertions, or nil if all passed.
 func assertionError(all []template.Assertion) error {
-	var broken []string
+	var failed []string
 	for _, a := range all {
 		if !a.Holds {
 			name := a.Name
 			if a.Resource != "" {
 				name = a.Resource + "." + name
 			}
-			broken = append(broken, name)
+			failed = append(failed, name)
 		}
 	}
-	if len(broken) > 0 {
-		return core.Errorf(CodeAssertion, "what the template asserts does not hold: %s", strings.Join(broken, ", "))
+	if len(failed) > 0 {
+		return core.Errorf(codeAssertion, "template assertions failed: %s", strings.Join(failed, ", "))
 	}
 	return nil
 }
 
-// needed are the resources of the run that deletion takes after the node's:
-// those that it depends on, through existing resources and nested deployments,
-// as far as they are planned by now. The first resources of a nested deployment
-// need what the deployment itself needs.
-func (n *node) needed() []*node {
+// templateDependencies returns the resources that must be deleted after the node. It follows dependencies
+// through existing resources and through the nested deployments planned so far. A resource without dependencies
+// inherits those of its nested deployment.
+func (n *node) templateDependencies() []*node {
 	var found []*node
 	seen := map[*node]bool{}
 	var add, needs func(m *node)
@@ -268,10 +266,10 @@ func (n *node) needed() []*node {
 		}
 		seen[m] = true
 		switch before := len(found); {
-		case m.makes():
+		case m.writesResource():
 			found = append(found, m)
 		case m.child != nil:
-			for _, last := range m.child.last() {
+			for _, last := range m.child.finalNodes() {
 				add(last)
 			}
 			if len(found) == before {
@@ -286,14 +284,14 @@ func (n *node) needed() []*node {
 			add(m.f.nodes[i])
 		}
 	}
-	for at := n; at != nil && len(found) == 0; at = at.f.in {
+	for at := n; at != nil && len(found) == 0; at = at.f.parent {
 		needs(at)
 	}
 	return found
 }
 
-// last are the nodes of a frame that no other of it needs.
-func (f *frame) last() []*node {
+// finalNodes returns the nodes on which no other node of the frame depends.
+func (f *frame) finalNodes() []*node {
 	needed := make([]bool, len(f.nodes))
 	for _, n := range f.nodes {
 		for _, i := range n.needs {
@@ -309,8 +307,8 @@ func (f *frame) last() []*node {
 	return last
 }
 
-// walk calls do for every node that makes a resource, in the order of the
-// templates, nested ones in the place of their deployment.
+// walk calls do for every node in template order. The nodes of a nested deployment come just before the
+// deployment's own node.
 func (f *frame) walk(do func(n *node)) {
 	if f == nil {
 		return

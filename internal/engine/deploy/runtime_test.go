@@ -7,26 +7,26 @@ import (
 	"github.com/radial-project/radial/internal/engine/extension"
 )
 
-// withOutput is a template with one output and the imports k and radius.
+// withOutput returns a template with one output and the imports k and radius.
 func withOutput(resources, expression string) string {
-	text := doc(`"resources":{` + resources + `},"outputs":{"o":{"type":"string","value":"[string(` + expression + `)]"}}`)
+	text := templateJSON(`"resources":{` + resources + `},"outputs":{"o":{"type":"string","value":"[string(` + expression + `)]"}}`)
 	return strings.Replace(text, `"imports":{`, `"imports":{"radius":{"provider":"Radius","version":"latest"},`, 1)
 }
 
-// newRadiusSeat is a seat that also resolves the import radius.
-func newRadiusSeat(t *testing.T) *seat {
-	s := newSeat(t)
-	s.e.o.Resolver = extension.WithControlPlane(s.w, extension.ControlPlane{API: plane{s.w}, Group: s.base.Scope})
+// newRadiusFixture returns a fixture that also resolves the Radius import.
+func newRadiusFixture(t *testing.T) *fixture {
+	s := newFixture(t)
+	s.e.opts.Resolver = extension.WithControlPlane(s.backend, extension.ControlPlane{API: fakeControlPlane{s.backend}, Group: s.base.Scope})
 	return s
 }
 
-func TestListFunctionsWaitForTheResourceAndAnswerSecrets(t *testing.T) {
+func TestListFunctionsWaitForResourceAndReturnSecrets(t *testing.T) {
 	for _, call := range []string{"invokeResourceMethod('db','listSecrets',createArray())", "list('db','1')"} {
-		s := newRadiusSeat(t)
-		res := s.must(withOutput(cm("c", `{"v":"[`+call+`.key]"}`, "")+
+		s := newRadiusFixture(t)
+		res := s.mustDeploy(withOutput(cm("c", `{"v":"[`+call+`.key]"}`, "")+
 			`,"db":{"import":"radius","type":"Test.X/things@1","properties":{"name":"db"}}`, "toUpper("+call+".key)"))
 		if o := res.Outputs[0]; o.Value != "SECRET OF DB" || !o.Secure {
-			t.Errorf("%s: the output is %+v", call, o)
+			t.Errorf("%s: got output %+v, want the secret marked as secure", call, o)
 		}
 		if c := res.Resources[0]; c.Symbol != "c" || len(c.DependsOn) != 1 {
 			t.Errorf("%s: the reader does not depend on the resource: %+v", call, c)
@@ -44,13 +44,13 @@ func TestTargetIsTheResourceBeforeItIsWritten(t *testing.T) {
 			`,"r":{"import":"k","type":"core/ConfigMap@v1","properties":{"metadata":{"name":"[reference('a').data.n]"},` + data + `}}`,
 	} {
 		t.Run(name, func(t *testing.T) {
-			s, text := newRadiusSeat(t), withOutput(resources, "reference('r').data.n")
+			s, text := newRadiusFixture(t), withOutput(resources, "reference('r').data.n")
 			for _, want := range []string{"new", "new+"} {
 				s.base.Run = want
 				if _, err := s.e.WhatIf(t.Context(), s.request(text)); err != nil {
 					t.Errorf("what-if: %v", err)
 				}
-				if got := s.must(text).Outputs[0].Value; got != want {
+				if got := s.mustDeploy(text).Outputs[0].Value; got != want {
 					t.Errorf("got %v, want %s", got, want)
 				}
 			}
@@ -59,11 +59,12 @@ func TestTargetIsTheResourceBeforeItIsWritten(t *testing.T) {
 }
 
 func TestTargetCannotRenameItsResource(t *testing.T) {
-	s := newSeat(t)
-	text := doc(`"resources":{"r":{"import":"k","type":"core/ConfigMap@v1","properties":{"metadata":{"name":"[if(empty(target()),'a','b')]"}}}}`)
-	s.must(text)
+	s := newFixture(t)
+	text := templateJSON(`"resources":{"r":{"import":"k","type":"core/ConfigMap@v1",
+		"properties":{"metadata":{"name":"[if(empty(target()),'a','b')]"}}}}`)
+	s.mustDeploy(text)
 	s.base.Run = "run-2"
-	s.refused(text, "may not depend on target()")
+	s.wantError(text, "may not depend on target()")
 }
 
 func TestNullIfNotFoundReadsAMissingResourceAsNull(t *testing.T) {
@@ -71,13 +72,15 @@ func TestNullIfNotFoundReadsAMissingResourceAsNull(t *testing.T) {
 	resources := func(more string) string {
 		return cm("c", `{}`, more) + `,"r":{` + more + `,"type":"Test.X/sync","apiVersion":"1","name":"r"}`
 	}
-	for _, read := range []string{"reference('c')", "reference('c','v1','full')", "reference('r')", "reference('r','1','full')", "listSecrets('r','1')"} {
-		s, text := newSeat(t), withOutput(resources(optional), "equals(null(),"+read+")")
-		if got := s.must(text).Outputs[0].Value; got != "True" || len(s.pauses) != 2 {
-			t.Errorf("%s of a missing resource: null is %v after %d retries", read, got, len(s.pauses))
+	for _, read := range []string{
+		"reference('c')", "reference('c','v1','full')", "reference('r')", "reference('r','1','full')", "listSecrets('r','1')",
+	} {
+		s, text := newFixture(t), withOutput(resources(optional), "equals(null(),"+read+")")
+		if got := s.mustDeploy(text).Outputs[0].Value; got != "True" || len(s.delays) != 2 {
+			t.Errorf("%s of a missing resource: got null=%v after %d retries, want True after 2", read, got, len(s.delays))
 		}
-		s.must(withOutput(resources(`"existing":false`), "1"))
-		if got := s.must(text).Outputs[0].Value; got != "False" {
+		s.mustDeploy(withOutput(resources(`"existing":false`), "1"))
+		if got := s.mustDeploy(text).Outputs[0].Value; got != "False" {
 			t.Errorf("%s of a resource that exists is null", read)
 		}
 	}

@@ -12,13 +12,16 @@ const secretParameters = `"parameters":{"pw":{"type":"securestring","defaultValu
 
 func TestOutputsComputedFromSecretsAreSecure(t *testing.T) {
 	outputs := func(parameter string) string {
-		return `"resources":{},"outputs":{"n":{"type":"int","value":"[length(parameters('` + parameter + `'))]"},"plain":{"type":"int","value":1}}`
+		return `"resources":{},"outputs":{"n":{"type":"int","value":"[length(parameters('` + parameter +
+			`'))]"},"plain":{"type":"int","value":1}}`
 	}
 	members := secretParameters + `"variables":{"v":"[split(parameters('pw'),'-')]"},"resources":{` +
 		cm("c", `{"v":"[toUpper(parameters('pw'))]","host":"h"}`, "") + `,` +
-		module("inner", `{"p":{"value":"[take(parameters('pw'),2)]"}}`, doc(`"parameters":{"p":{"type":"string"}},`+outputs("p")), "") + `,
+		module("inner", `{"p":{"value":"[take(parameters('pw'),2)]"}}`, templateJSON(`"parameters":{
+			"p":{"type":"string"}},`+outputs("p")), "") + `,
 		"own":{"type":"Test.X/sync","apiVersion":"1","name":"own"},
-		"outer":{"type":"Microsoft.Resources/deployments","apiVersion":"1","name":"outer","properties":{"template":` + doc(outputs("pw")) + `}}}`
+		"outer":{"type":"Microsoft.Resources/deployments","apiVersion":"1","name":"outer",
+		"properties":{"template":` + templateJSON(outputs("pw")) + `}}}`
 	for expression, secure := range map[string]bool{
 		"toUpper(parameters('pw'))":                                               true,
 		"equals(parameters('pw'),'x')":                                            true,
@@ -42,7 +45,7 @@ func TestOutputsComputedFromSecretsAreSecure(t *testing.T) {
 		"reference('outer').outputs.plain.value":         false,
 		"listOutputsWithSecureValues('inner','1').plain": false,
 	} {
-		res := newSeat(t).must(doc(members + `,"outputs":{"o":{"type":"array","value":["[` + expression + `]"]}}`))
+		res := newFixture(t).mustDeploy(templateJSON(members + `,"outputs":{"o":{"type":"array","value":["[` + expression + `]"]}}`))
 		if got := res.Outputs[0].Secure; got != secure {
 			t.Errorf("%s: secure is %v, want %v", expression, got, secure)
 		}
@@ -50,31 +53,32 @@ func TestOutputsComputedFromSecretsAreSecure(t *testing.T) {
 }
 
 func TestWhatIfRedactsValuesComputedFromSecrets(t *testing.T) {
-	s := newSeat(t)
-	text := doc(secretParameters + `"resources":{` + cm("c", `{"a":"[toUpper(parameters('pw'))]","b":"[take(parameters('pw'),3)]",
+	s := newFixture(t)
+	text := templateJSON(secretParameters + `"resources":{` + cm("c", `{"a":"[toUpper(parameters('pw'))]","b":"[take(parameters('pw'),3)]",
 		"[take(parameters('pw'),6)]":"x","plain":"visible","late":"[reference('/a','1').x]"}`, "") + `}`)
-	for _, kind := range []string{ChangeCreate, ChangeModify} {
+	for _, kind := range []string{changeCreate, changeModify} {
 		changes, err := s.e.WhatIf(t.Context(), s.request(text))
 		if err != nil {
 			t.Fatal(err)
 		}
 		got := strings.ToLower(string(mustJSON(changes)))
 		if changes[0].Kind != kind || strings.Contains(got, "can") || !strings.Contains(got, "visible") {
-			t.Errorf("%s: %s", kind, got)
+			t.Errorf("want a %s that shows only the plain value, got %s", kind, got)
 		}
-		s.must(doc(`"resources":{` + cm("c", `{"a":{"was":"an object"}}`, "") + `}`))
+		s.mustDeploy(templateJSON(`"resources":{` + cm("c", `{"a":{"was":"an object"}}`, "") + `}`))
 	}
 }
 
 func TestSecretsInARecipeContextAreTracked(t *testing.T) {
-	s := newSeat(t)
+	s := newFixture(t)
 	ctx, secrets := redact.With(t.Context())
 	secrets.Add("canary-password")
-	q := s.request(doc(`"parameters":{"context":{"type":"object"}},"resources":{},"outputs":{
-		"a":{"type":"string","value":"[toUpper(parameters('context').password)]"},"b":{"type":"string","value":"[parameters('context').host]"}}`))
+	q := s.request(templateJSON(`"parameters":{"context":{"type":"object"}},"resources":{},"outputs":{
+		"a":{"type":"string","value":"[toUpper(parameters('context').password)]"},
+		"b":{"type":"string","value":"[parameters('context').host]"}}`))
 	q.Kind, q.Parameters = "template", map[string]any{"context": map[string]any{"password": "canary-password", "host": "h"}}
 	res, err := s.e.Deploy(ctx, q)
 	if err != nil || !res.Outputs[0].Secure || res.Outputs[1].Secure || secrets.Text("CANARY-PASSWORD") != redact.Mark {
-		t.Errorf("got %+v, %v", res, err)
+		t.Errorf("got %+v, %v; want only output a secure and redacted", res, err)
 	}
 }

@@ -15,32 +15,31 @@ import (
 	"github.com/radial-project/radial/internal/engine/template"
 )
 
-// kubeConfigEntry is the entry of a configuration, and of secrets, that holds
-// credentials of a cluster.
+// kubeConfigEntry is the key of cluster credentials in an import's configuration and secrets.
 const kubeConfigEntry = "kubeConfig"
 
-// place is where the resources of an import go.
-type place struct {
-	mu      sync.Mutex // guards scope and config once it is resolved
+// destination describes where the resources of an import are deployed.
+type destination struct {
+	mu      sync.Mutex // guards scope and config after the target is resolved
 	scope   extension.Scope
 	secrets extension.Secrets
-	// config is the import's configuration beside the scope, without secrets.
+	// config is the import's configuration without its scope and secrets.
 	config map[string]any
-	// namespace is the one for objects that name none, beside the import's: the
-	// request's, or the target's own.
+	// namespace is used if neither the object nor the import specifies one. It comes from the request or the
+	// target.
 	namespace string
-	// target and configID are nil and "" until it is resolved.
+	// target and configID are set by targets.resolve.
 	target   extension.Target
 	configID string
 }
 
-// answered is the place's scope as results have it.
-func (p *place) answered() *Scope {
-	s, _ := p.kept()
-	return answeredScope(s)
+// resultScope returns the destination's scope in the form used in results.
+func (p *destination) resultScope() *Scope {
+	s, _ := p.snapshot()
+	return toResultScope(s)
 }
 
-func answeredScope(s extension.Scope) *Scope {
+func toResultScope(s extension.Scope) *Scope {
 	if s.Type == "" {
 		cluster := s.Cluster
 		if cluster == "" && strings.EqualFold(s.Extension, providerKubernetes) {
@@ -51,14 +50,14 @@ func answeredScope(s extension.Scope) *Scope {
 	return &Scope{Type: s.Type, ID: s.ID, Fingerprint: s.Fingerprint}
 }
 
-// readPlace reads where an import's resources go from its configuration.
-func readPlace(q *Request, x *template.Extension, config map[string]any) (*place, error) {
+// readDestination builds a destination from an import's configuration.
+func readDestination(q *Request, x *template.Extension, config map[string]any) (*destination, error) {
 	scope, err := x.Scope(config)
 	if err != nil {
 		return nil, err
 	}
 	kube := strings.EqualFold(x.Provider, providerKubernetes)
-	p := &place{config: map[string]any{}, secrets: extension.Secrets{}}
+	p := &destination{config: map[string]any{}, secrets: extension.Secrets{}}
 	if kube && scope == nil {
 		p.scope, p.namespace = q.Base, q.Base.Namespace
 	}
@@ -66,12 +65,12 @@ func readPlace(q *Request, x *template.Extension, config map[string]any) (*place
 	if scope != nil {
 		p.scope.Type, p.scope.ID, p.scope.Cluster, p.scope.Fingerprint = scope.Type, scope.ID, "", scope.Fingerprint
 		if scope.Type == template.ScopeUserOwned {
-			if err := mayCarry(q, x, scope); err != nil {
+			if err := checkKubeConfig(q, x, scope); err != nil {
 				return nil, err
 			}
 			if scope.KubeConfig != "" {
 				p.secrets[kubeConfigEntry] = scope.KubeConfig
-			} else if p.secrets, err = supplied(q.Secrets, scope.Fingerprint); err != nil {
+			} else if p.secrets, err = suppliedCredentials(q.Secrets, scope.Fingerprint); err != nil {
 				return nil, err
 			}
 		}
@@ -85,8 +84,8 @@ func readPlace(q *Request, x *template.Extension, config map[string]any) (*place
 	return p, nil
 }
 
-// configure sorts the entries of an import's configuration into the place's scope, configuration and secrets.
-func (p *place) configure(q *Request, x *template.Extension, config map[string]any, scoped bool) error {
+// configure splits an import's configuration into the destination's scope, config and secrets.
+func (p *destination) configure(q *Request, x *template.Extension, config map[string]any, scoped bool) error {
 	kube := strings.EqualFold(x.Provider, providerKubernetes)
 	rest := map[string]any{}
 	for name, v := range config {
@@ -102,12 +101,13 @@ func (p *place) configure(q *Request, x *template.Extension, config map[string]a
 			continue
 		case lower == "namespace" && kube:
 			if !isText {
-				return x.Errorf("the namespace of the import %q must be a string", x.Alias)
+				return x.Errorf("the namespace of import %q must be a string", x.Alias)
 			}
 			p.scope.Namespace = text
 		case lower == "credentialtype":
 		case lower == "context" && q.Kind != "":
-			return x.Errorf("the import %q carries a %s: where a recipe's resources go is the environment's to say; leave it empty", x.Alias, name)
+			return x.Errorf("import %q sets a %s: leave it empty, because the environment determines where a recipe's resources are deployed",
+				x.Alias, name)
 		default:
 			rest[name] = v
 		}
@@ -115,7 +115,7 @@ func (p *place) configure(q *Request, x *template.Extension, config map[string]a
 	}
 	if !kube {
 		for name, v := range q.secretsFor(x.Provider) {
-			if _, said := config[name]; !said {
+			if _, set := config[name]; !set {
 				p.secrets[name] = v
 			}
 		}
@@ -123,27 +123,27 @@ func (p *place) configure(q *Request, x *template.Extension, config map[string]a
 	if len(rest) > 0 {
 		b, err := json.Marshal(rest)
 		if err != nil {
-			return x.Errorf("the configuration of the import %q: %v", x.Alias, err)
+			return x.Errorf("invalid configuration of import %q: %v", x.Alias, err)
 		}
 		p.scope.Config = string(b)
 	}
 	return nil
 }
 
-// supplied finds the credentials of a UserOwned scope that is known by its
-// fingerprint alone: they come with each request, since nothing keeps them.
-func supplied(secrets map[string]extension.Secrets, fingerprint string) (extension.Secrets, error) {
+// suppliedCredentials finds the credentials of a UserOwned scope by its fingerprint. They are never stored, so
+// each request must supply them.
+func suppliedCredentials(secrets map[string]extension.Secrets, fingerprint string) (extension.Secrets, error) {
 	for _, name := range []string{fingerprint, ""} {
 		if given, ok := secrets[name]; ok {
 			return given, nil
 		}
 	}
-	return nil, core.Errorf(extension.CodeCredentialsNeeded, "the kubeConfig of the cluster with the fingerprint %s is kept "+
-		"nowhere, and was not supplied with this request: supply it and repeat; nothing was done there", fingerprint)
+	return nil, core.Errorf(extension.CodeCredentialsNeeded, "the kubeConfig of the cluster with fingerprint %s is not stored "+
+		"and was not supplied with this request: supply it and try again; the cluster was not changed", fingerprint)
 }
 
-// secretsFor are the secret entries of another extension's configuration that
-// came with the request. What is for any cluster is not for them.
+// secretsFor returns the secret configuration that the request supplies for the named extension. It never
+// returns the fallback kubeconfig under the empty key.
 func (q *Request) secretsFor(name string) extension.Secrets {
 	for k, v := range q.Secrets {
 		if k != "" && strings.EqualFold(k, name) {
@@ -153,9 +153,9 @@ func (q *Request) secretsFor(name string) extension.Secrets {
 	return nil
 }
 
-// hide takes out of what is stored the entries of the configuration that the
-// target keeps secret though the template does not.
-func (p *place) hide(pointers []string) {
+// dropSecretConfig removes from the stored configuration the entries that the target declares secret, even if
+// the template does not.
+func (p *destination) dropSecretConfig(pointers []string) {
 	if len(pointers) == 0 {
 		return
 	}
@@ -165,44 +165,44 @@ func (p *place) hide(pointers []string) {
 	if p.scope.Config == "" || document.Unmarshal([]byte(p.scope.Config), &rest) != nil {
 		return
 	}
-	rest = lacking(rest, pointers...)
-	p.config, p.scope.Config = lacking(p.config, pointers...), ""
+	rest = omitPaths(rest, pointers...)
+	p.config, p.scope.Config = omitPaths(p.config, pointers...), ""
 	if len(rest) > 0 {
 		p.scope.Config = string(mustJSON(rest))
 	}
 }
 
-// kept is the scope as it is stored, and the configuration as it is answered.
-func (p *place) kept() (extension.Scope, map[string]any) {
+// snapshot returns the scope to store and the configuration to report.
+func (p *destination) snapshot() (extension.Scope, map[string]any) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.scope, p.config
 }
 
-// mayCarry refuses credentials where they may not be: in the text of a template,
-// which is kept and answered, and in a recipe, whose environment says
-// where its resources go.
-func mayCarry(q *Request, x *template.Extension, s *template.Scope) error {
+// checkKubeConfig rejects a kubeConfig in a recipe, whose target the environment determines, and a plain-text
+// kubeConfig, because templates are stored and returned to clients.
+func checkKubeConfig(q *Request, x *template.Extension, s *template.Scope) error {
 	if q.Kind != "" {
-		return x.Errorf("the import %q carries a kubeConfig: where a recipe's resources go is the environment's to say; leave it empty", x.Alias)
+		return x.Errorf("import %q sets a kubeConfig: leave it empty, because the environment determines where a recipe's "+
+			"resources are deployed", x.Alias)
 	}
 	if !s.Secure && s.KubeConfig != "" && len(x.Unknown) == 0 {
-		return x.Errorf("the import %q has a kubeConfig as plain text: declare a parameter of type securestring and pass it "+
-			"through that, so that it is never kept", x.Alias)
+		return x.Errorf("import %q has a kubeConfig in plain text: declare a parameter of type securestring and pass the kubeConfig "+
+			"through it, so that it is never stored", x.Alias)
 	}
 	return nil
 }
 
-// targets resolves each scope once in a run: one request for credentials.
+// targets resolves each scope once per run, so that its credentials are requested only once.
 type targets struct {
 	resolver extension.Resolver
-	// shared is passed to the resolver. Targets are cached in own, because another
-	// deployment of the same run may have a resolver that allows more.
+	// shared is passed to the resolver. Targets are cached in local, because another deployment of the same run
+	// may have a more permissive resolver.
 	shared *extension.RunCache
-	own    extension.RunCache
+	local  extension.RunCache
 
 	mu sync.Mutex
-	// used are the credentials of UserOwned scopes, by fingerprint.
+	// used holds the credentials of the resolved UserOwned scopes, by fingerprint.
 	used map[string]extension.Secrets
 }
 
@@ -215,35 +215,34 @@ func newTargets(r extension.Resolver, shared *extension.RunCache) *targets {
 	return &targets{resolver: r, shared: cmp.Or(shared, &extension.RunCache{}), used: map[string]extension.Secrets{}}
 }
 
-// resolve fills in a place's target and the mark of what it leads to. A failure
-// is not remembered: what a scope names may be made a moment later.
-func (t *targets) resolve(ctx context.Context, p *place) error {
+// resolve sets a destination's target and configID. Failures are not cached, because the scope may be created
+// later in the run.
+func (t *targets) resolve(ctx context.Context, p *destination) error {
 	for _, v := range p.secrets {
 		redact.Add(ctx, v)
 	}
 	key := targetKey{scope: p.scope}
 	if len(p.secrets) > 0 {
-		b, err := json.Marshal(p.secrets) // sorted by name
+		b, err := json.Marshal(p.secrets) // Marshal sorts the keys.
 		if err != nil {
 			return err
 		}
 		key.secrets = sha256.Sum256(b)
 	}
-	target, err := extension.Once(ctx, &t.own, key, func() (extension.Target, error) {
+	target, err := extension.Once(ctx, &t.local, key, func() (extension.Target, error) {
 		return t.resolver.Resolve(ctx, t.shared, p.scope, p.secrets)
 	})
 	if err != nil {
 		return err
 	}
-	configID, err := extension.Once(ctx, &t.own, key, func() (string, error) { return target.ConfigID(ctx) })
+	configID, err := extension.Once(ctx, &t.local, key, func() (string, error) { return target.ConfigID(ctx) })
 	if err != nil {
 		return err
 	}
 	if want := p.scope.Fingerprint; want != "" && want != configID {
-		// Credentials for another cluster. They may be taken back by a
-		// request that has the right ones.
-		return core.Errorf(extension.CodeWrongTarget, "the kubeConfig that was supplied leads to another cluster (fingerprint %s) "+
-			"than the scope names (%s): supply that cluster's; nothing was done in either", configID, want)
+		// The credentials are for another cluster. A later request with the right ones can still succeed.
+		return core.Errorf(extension.CodeWrongTarget, "the supplied kubeConfig points to another cluster (fingerprint %s) "+
+			"than the scope (%s): supply the kubeConfig of the scope's cluster; neither cluster was changed", configID, want)
 	}
 	p.target, p.configID = target, configID
 	if d, ok := p.target.(extension.DefaultNamespace); ok && p.namespace == "" {

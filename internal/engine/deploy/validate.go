@@ -9,12 +9,11 @@ import (
 	"github.com/radial-project/radial/internal/engine/template"
 )
 
-// Validate plans a deployment and asks every target that can be asked before,
-// by dry runs, without making anything. It names each resource with the id that
-// the deployment will report, as far as that is known; a fault is an error
-// like that of a deployment.
+// Validate plans a deployment and dry-runs it against every target that can be resolved in advance, without
+// creating anything. It lists each resource under the ID that the deployment will report, if that is known.
+// Errors have the same form as those of Deploy.
 func (e *Engine) Validate(ctx context.Context, q Request) (*Validation, error) {
-	r, err := e.survey(ctx, q)
+	r, err := e.dryRun(ctx, q)
 	if err != nil {
 		return nil, err
 	}
@@ -29,57 +28,56 @@ func (e *Engine) Validate(ctx context.Context, q Request) (*Validation, error) {
 		case n.res.Extension == nil && n.res.ResourceID == "", n.res.Extension != nil && n.id.Provider == "", n.res.Uncertain:
 			v.Unknown = append(v.Unknown, n.name())
 		default:
-			v.Resources = append(v.Resources, n.planned())
+			v.Resources = append(v.Resources, n.describePlanned())
 		}
 	})
 	sortAffected(v.Resources)
 	slices.Sort(v.Unknown)
-	v.Credentials = r.credentials()
+	v.Credentials = r.credentialParameters()
 	if err := r.root.failure(); err != nil {
 		return v, err
 	}
 	if err := r.root.checkOutputs(); err != nil {
 		return v, err
 	}
-	homeless, err := r.homeless(ctx)
-	for n, reason := range homeless {
+	missing, err := r.missingNamespaces(ctx)
+	for n, reason := range missing {
 		v.Warnings = append(v.Warnings, n.title()+": "+reason)
 	}
 	slices.Sort(v.Warnings)
 	return v, err
 }
 
-// survey plans a deployment and all nested ones as far as they are known, and
-// previews what is known of each resource. The nodes have what came of it: id,
-// place and ref where they are known, preview where a target answered, err where
-// one refused.
-func (e *Engine) survey(ctx context.Context, q Request) (*run, error) {
+// dryRun plans and previews a deployment and its nested deployments as far as they are known. The results are
+// stored in the nodes: id, dest and ref if known, preview if the target accepted the resource, and err if it
+// did not.
+func (e *Engine) dryRun(ctx context.Context, q Request) (*run, error) {
 	ctx = withRedaction(ctx)
 	q.Preview, q.Previous = true, nil
 	r, err := e.start(ctx, q)
 	if err != nil {
 		return nil, err
 	}
-	return r, r.root.survey(ctx)
+	return r, r.root.dryRun(ctx)
 }
 
-func (f *frame) survey(ctx context.Context) error {
+func (f *frame) dryRun(ctx context.Context) error {
 	for _, n := range f.nodes {
-		if err := n.possible(); err != nil && !n.res.Uncertain {
+		if err := n.checkSupported(); err != nil && !n.res.Uncertain {
 			n.err = err
 		}
 	}
-	if err := f.reach(ctx); err != nil {
+	if err := f.resolveTargets(ctx); err != nil {
 		return err
 	}
-	if err := f.nameAll(ctx); err != nil {
+	if err := f.bindAll(ctx); err != nil {
 		return err
 	}
 	for _, n := range f.nodes {
 		switch {
 		case n.err != nil || n.res.Existing || n.res.Uncertain:
 		case n.res.Deployment:
-			if err := n.surveyNested(ctx); err != nil {
+			if err := n.dryRunNested(ctx); err != nil {
 				if ctx.Err() != nil {
 					return err
 				}
@@ -94,8 +92,8 @@ func (f *frame) survey(ctx context.Context) error {
 	return nil
 }
 
-// surveyNested surveys a nested deployment of which enough is known.
-func (n *node) surveyNested(ctx context.Context) error {
+// dryRunNested dry-runs a nested deployment, unless planning it requires runtime values.
+func (n *node) dryRunNested(ctx context.Context) error {
 	p, err := n.f.plan.Nested(n.res, nil)
 	if template.NeedsRuntime(err) {
 		return nil
@@ -108,26 +106,25 @@ func (n *node) surveyNested(ctx context.Context) error {
 		return err
 	}
 	n.child = child
-	if err := child.survey(ctx); err != nil {
+	if err := child.dryRun(ctx); err != nil {
 		return err
 	}
 	return child.checkOutputs()
 }
 
-// credentials are the parameters whose value is the kubeConfig of a scope: what
-// is not kept, not even sealed.
-func (r *run) credentials() []string {
-	carried := map[string]bool{}
+// credentialParameters returns the names of the parameters whose value is the kubeConfig of a scope.
+func (r *run) credentialParameters() []string {
+	kubeConfigs := map[string]bool{}
 	for _, f := range r.root.frames() {
 		for _, x := range f.plan.Extensions {
 			if s, err := x.Scope(x.Config); err == nil && s != nil && s.KubeConfig != "" {
-				carried[s.KubeConfig] = true
+				kubeConfigs[s.KubeConfig] = true
 			}
 		}
 	}
 	var names []string
-	for name, v := range r.q.Parameters {
-		if text, ok := v.(string); ok && carried[text] {
+	for name, v := range r.req.Parameters {
+		if text, ok := v.(string); ok && kubeConfigs[text] {
 			names = append(names, name)
 		}
 	}
@@ -135,14 +132,13 @@ func (r *run) credentials() []string {
 	return names
 }
 
-// missingOwner reports whether an error says that what a scope is in does not
-// exist.
-func missingOwner(err error) bool {
+// isScopeMissing reports whether err means that the resource a scope refers to does not exist.
+func isScopeMissing(err error) bool {
 	return core.IsCode(err, core.CodeNotFound) || core.IsCode(err, extension.CodeScopeGone)
 }
 
-// mayCome reports whether a place that cannot be reached may be made by what its
-// resources depend on.
-func (p *place) mayCome(err error) bool {
-	return missingOwner(err) || p.scope.Type == template.ScopeRadial && core.IsCode(err, core.CodeTarget)
+// mayResolveLater reports whether a destination that failed to resolve with err could still be created by a
+// dependency.
+func (p *destination) mayResolveLater(err error) bool {
+	return isScopeMissing(err) || p.scope.Type == template.ScopeRadial && core.IsCode(err, core.CodeTarget)
 }

@@ -14,29 +14,27 @@ import (
 
 // Kinds of a [Change].
 const (
-	ChangeCreate = "Create"
-	ChangeDelete = "Delete"
-	ChangeModify = "Modify"
-	ChangeNone   = "NoChange"
-	// ChangeIgnore is what the deployment reads or leaves as it is.
-	ChangeIgnore = "Ignore"
-	// ChangeDeploy is what will be written, and how is known only then.
-	ChangeDeploy      = "Deploy"
-	ChangeUnsupported = "Unsupported"
+	changeCreate = "Create"
+	changeDelete = "Delete"
+	changeModify = "Modify"
+	changeNone   = "NoChange"
+	// changeIgnore marks a resource that is only read or is left untouched.
+	changeIgnore = "Ignore"
+	// changeDeploy marks a resource that will be written with values that are only known during deployment.
+	changeDeploy      = "Deploy"
+	changeUnsupported = "Unsupported"
 )
 
-// WhatIf answers what a deployment would do, from the live state of every
-// target and of the control plane. It touches nothing: targets are asked by dry
-// runs. What is in an owner that does not exist yet is a Create inside that owner,
-// and no error. A fault that the deployment would find before it made
-// anything is an error like that of Validate; one that it would find on its way, a
-// namespace that nobody makes, is the reason of a Create.
+// WhatIf predicts the changes of a deployment from the live state of its targets and the control plane. It only
+// reads and performs dry runs. A resource in a scope that does not exist yet is reported as a Create. Problems
+// that Deploy would detect before creating anything are returned as errors, as in Validate. A missing
+// namespace, which it would only detect later, is reported as the Reason of a Create.
 //
-// [Request].Previous are what an earlier deployment of the name made: what the
-// template does not name any more stays, and is answered as Ignore.
+// [Request].Previous lists the resources of an earlier deployment with the same name. Those that are no longer
+// in the template are retained and reported as Ignore.
 //
-// Secrets are left out: of a Kubernetes Secret and of values that come from secure
-// parameters, the answer says that they change, not from and to what.
+// The data of Kubernetes Secrets and values derived from secure parameters are redacted: the result only shows
+// that they change.
 func (e *Engine) WhatIf(ctx context.Context, q Request) ([]Change, error) {
 	ctx = withRedaction(ctx)
 	previous := q.Previous
@@ -46,7 +44,7 @@ func (e *Engine) WhatIf(ctx context.Context, q Request) ([]Change, error) {
 		return nil, err
 	}
 	w := &whatIf{r: r, unsupported: map[*node]string{}}
-	if err := w.foresee(ctx, r.root); err != nil {
+	if err := w.dryRun(ctx, r.root); err != nil {
 		return nil, err
 	}
 	if err := r.root.failure(); err != nil {
@@ -55,7 +53,7 @@ func (e *Engine) WhatIf(ctx context.Context, q Request) ([]Change, error) {
 	if err := r.root.checkOutputs(); err != nil {
 		return nil, err
 	}
-	if w.homeless, err = r.homeless(ctx); err != nil {
+	if w.missingNamespaces, err = r.missingNamespaces(ctx); err != nil {
 		return nil, err
 	}
 	changes, err := w.changes(ctx)
@@ -68,43 +66,45 @@ func (e *Engine) WhatIf(ctx context.Context, q Request) ([]Change, error) {
 	}
 	for _, a := range JournalAffected(previous) {
 		if a.ID != "" && !planned[a.Key()] {
-			changes = append(changes, Change{Affected: a, Kind: ChangeIgnore, Reason: "an earlier deployment of this name made it; the template does not name it any more, and it stays"})
+			changes = append(changes, Change{
+				Affected: a, Kind: changeIgnore,
+				Reason: "created by an earlier deployment with this name; it is no longer in the template and will not be deleted",
+			})
 		}
 	}
 	slices.SortStableFunc(changes, func(a, b Change) int {
 		return cmp.Or(cmp.Compare(a.ID, b.ID), cmp.Compare(a.scopeKey(), b.scopeKey()), cmp.Compare(a.Symbol, b.Symbol))
 	})
 	for i := range changes {
-		changes[i].hide(ctx)
+		changes[i].redactSecrets(ctx)
 	}
 	return changes, nil
 }
 
-// whatIf is one call of WhatIf.
+// whatIf is the state of one WhatIf call.
 type whatIf struct {
 	r *run
-	// unsupported says of nodes why nothing can be foreseen of them.
+	// unsupported holds the reason for each node whose change cannot be predicted.
 	unsupported map[*node]string
-	// homeless says of nodes that their namespace is not there and does not come.
-	homeless map[*node]string
+	// missingNamespaces holds a warning for each node whose namespace neither exists nor will be created.
+	missingNamespaces map[*node]string
 }
 
-// foresee surveys a deployment as Validate does, and takes an owner that does not
-// exist for one that is still to come.
-func (w *whatIf) foresee(ctx context.Context, f *frame) error {
+// dryRun previews a deployment as Validate does, but assumes that missing scopes will be created.
+func (w *whatIf) dryRun(ctx context.Context, f *frame) error {
 	for _, n := range f.nodes {
 		switch {
 		case n.res.Uncertain:
-			w.unsupported[n] = "whether, how often or under which name it is made is known only while it is deployed"
-		case n.possible() != nil:
-			n.err = n.possible() // nameAll skips nodes that have an error.
+			w.unsupported[n] = "its condition, count or name is only known during deployment"
+		case n.checkSupported() != nil:
+			n.err = n.checkSupported() // bindAll skips nodes that have an error.
 			w.unsupported[n] = n.err.Error()
 		}
 	}
-	if err := w.reach(ctx, f); err != nil {
+	if err := w.resolveTargets(ctx, f); err != nil {
 		return err
 	}
-	if err := f.nameAll(ctx); err != nil {
+	if err := f.bindAll(ctx); err != nil {
 		return err
 	}
 	for _, n := range f.nodes {
@@ -115,7 +115,7 @@ func (w *whatIf) foresee(ctx context.Context, f *frame) error {
 			w.unsupported[n], n.err = n.err.Error(), nil
 		case n.err != nil || n.res.Existing:
 		case n.res.Deployment:
-			if err := w.nested(ctx, n); err != nil {
+			if err := w.dryRunNested(ctx, n); err != nil {
 				return err
 			}
 		case n.res.Extension == nil:
@@ -127,8 +127,8 @@ func (w *whatIf) foresee(ctx context.Context, f *frame) error {
 	return nil
 }
 
-// reach resolves the targets that are known.
-func (w *whatIf) reach(ctx context.Context, f *frame) error {
+// resolveTargets resolves the targets of the imports whose configuration is known.
+func (w *whatIf) resolveTargets(ctx context.Context, f *frame) error {
 	used := map[*template.Extension]bool{}
 	for _, n := range f.nodes {
 		used[n.res.Extension] = true
@@ -136,22 +136,22 @@ func (w *whatIf) reach(ctx context.Context, f *frame) error {
 	for _, d := range f.plan.Deleted {
 		used[d.Extension] = true
 	}
-	known, err := f.readPlaces(func(x *template.Extension) bool { return used[x] })
+	known, err := f.readDestinations(func(x *template.Extension) bool { return used[x] })
 	if err != nil {
 		return err
 	}
 	return f.r.forEach(ctx, len(known), func(i int) error {
-		if err := f.r.targets.resolve(ctx, f.places[known[i]].p); err != nil && !missingOwner(err) {
-			return ofImport(ctx, known[i], err)
+		if err := f.r.targets.resolve(ctx, f.destinations[known[i]].dest); err != nil && !isScopeMissing(err) {
+			return wrapImportError(ctx, known[i], err)
 		}
 		return nil
 	})
 }
 
-func (w *whatIf) nested(ctx context.Context, n *node) error {
+func (w *whatIf) dryRunNested(ctx context.Context, n *node) error {
 	p, err := n.f.plan.Nested(n.res, nil)
 	if template.NeedsRuntime(err) {
-		w.unsupported[n] = "what the nested deployment makes is known only while it is deployed"
+		w.unsupported[n] = "the resources of the nested deployment are only known during deployment"
 		return nil
 	}
 	if err != nil {
@@ -162,10 +162,10 @@ func (w *whatIf) nested(ctx context.Context, n *node) error {
 		return err
 	}
 	n.err = n.child.checkOutputs()
-	return w.foresee(ctx, n.child)
+	return w.dryRun(ctx, n.child)
 }
 
-// changes compares what was foreseen with what is there.
+// changes compares the previews with the live state.
 func (w *whatIf) changes(ctx context.Context) ([]Change, error) {
 	var jobs []func(ctx context.Context) (*Change, error)
 	w.r.root.walk(func(n *node) {
@@ -173,7 +173,7 @@ func (w *whatIf) changes(ctx context.Context) ([]Change, error) {
 	})
 	for _, f := range w.r.root.frames() {
 		for _, d := range f.plan.Deleted {
-			jobs = append(jobs, (&removal{f: f, d: d}).foresee)
+			jobs = append(jobs, (&removal{f: f, d: d}).predict)
 		}
 	}
 	found := make([]*Change, len(jobs))
@@ -193,33 +193,33 @@ func (w *whatIf) changes(ctx context.Context) ([]Change, error) {
 	return changes, nil
 }
 
-// change is what becomes of one resource; nil for a nested deployment whose
-// resources are answered themselves.
+// change predicts the change to one resource. It returns nil for a nested deployment whose resources are
+// reported individually.
 func (w *whatIf) change(ctx context.Context, n *node) (*Change, error) {
-	c := &Change{Affected: n.planned()}
+	c := &Change{Affected: n.describePlanned()}
 	if reason := w.unsupported[n]; reason != "" {
-		c.Kind, c.Reason = ChangeUnsupported, reason
+		c.Kind, c.Reason = changeUnsupported, reason
 		return c, nil
 	}
 	if n.res.Deployment {
 		return nil, nil
 	}
 	if n.res.Existing {
-		return w.existing(n, c), nil
+		return w.ignoreExisting(n, c), nil
 	}
 	if n.res.Extension == nil {
-		return c, w.own(ctx, n, c)
+		return c, w.compareControlPlane(ctx, n, c)
 	}
-	err := w.extension(ctx, n, c)
-	if c.Kind == ChangeCreate {
-		c.Reason = w.homeless[n]
+	err := w.compareExtension(ctx, n, c)
+	if c.Kind == changeCreate {
+		c.Reason = w.missingNamespaces[n]
 	}
 	return c, err
 }
 
-// existing is a resource that is only read; nil when it has no name yet.
-func (w *whatIf) existing(n *node, c *Change) *Change {
-	c.Kind, c.Reason = ChangeIgnore, "it is read, never written (existing)"
+// ignoreExisting reports an existing resource as ignored. It returns nil if the ID is not known yet.
+func (w *whatIf) ignoreExisting(n *node, c *Change) *Change {
+	c.Kind, c.Reason = changeIgnore, "it is declared as existing and is only read"
 	if n.res.Extension == nil {
 		if c.ID == "" {
 			return nil
@@ -230,17 +230,17 @@ func (w *whatIf) existing(n *node, c *Change) *Change {
 	if err != nil || !known {
 		return nil
 	}
-	n.id, n.place = id, n.f.places[n.res.Extension].p
-	c.Affected = n.planned()
+	n.id, n.dest = id, n.f.destinations[n.res.Extension].dest
+	c.Affected = n.describePlanned()
 	return c
 }
 
-// own compares a resource of the control plane.
-func (w *whatIf) own(ctx context.Context, n *node, c *Change) error {
+// compareControlPlane fills in the change to a control plane resource.
+func (w *whatIf) compareControlPlane(ctx context.Context, n *node, c *Change) error {
 	live, err := w.r.api.Get(ctx, n.res.ID, n.res.APIVersion)
 	missing := core.IsCode(err, core.CodeNotFound)
 	if err != nil && !missing {
-		return ofNode(n, err)
+		return wrapNodeError(n, err)
 	}
 	options, err := n.f.plan.Options(n.res)
 	if err != nil {
@@ -252,44 +252,44 @@ func (w *whatIf) own(ctx context.Context, n *node, c *Change) error {
 	}
 	switch {
 	case missing && n.res.Patch:
-		c.Kind, c.Reason = ChangeUnsupported, "it is merged into (PATCH) what does not exist"
+		c.Kind, c.Reason = changeUnsupported, "cannot PATCH a resource that does not exist"
 	case missing:
-		c.Kind, c.After = ChangeCreate, ownPart(body)
+		c.Kind, c.After = changeCreate, writableFields(body)
 		if n.preview != nil {
-			c.After = ownPart(n.preview)
+			c.After = writableFields(n.preview)
 		}
 	case options.OnlyIfNotExists:
-		c.Kind, c.Reason = ChangeIgnore, "it exists, and is only made when it does not"
+		c.Kind, c.Reason = changeIgnore, "it already exists and onlyIfNotExists is set"
 	case n.preview != nil:
-		c.compare(ownPart(live), ownPart(n.preview))
+		c.compare(writableFields(live), writableFields(n.preview))
 	default:
-		c.overlay(ownPart(live), ownPart(body), unknown)
+		c.comparePartial(writableFields(live), writableFields(body), unknown)
 	}
 	return nil
 }
 
-// extension compares a resource of an extension.
-func (w *whatIf) extension(ctx context.Context, n *node, c *Change) error {
+// compareExtension fills in the change to an extension resource.
+func (w *whatIf) compareExtension(ctx context.Context, n *node, c *Change) error {
 	if n.id.Provider == "" {
-		c.Kind, c.Reason = ChangeUnsupported, "its id is known only while it is deployed"
+		c.Kind, c.Reason = changeUnsupported, "its ID is only known during deployment"
 		return nil
 	}
 	if n.unsupported != nil {
-		c.Kind, c.Reason = ChangeUnsupported, n.unsupported.Error()
+		c.Kind, c.Reason = changeUnsupported, n.unsupported.Error()
 		return nil
 	}
 	props, unknown, err := n.f.plan.Known(n.res)
 	if err != nil {
 		return err
 	}
-	ref, at := n.ref, n.place
+	ref, dest := n.ref, n.dest
 	if !n.bound {
-		if at = n.f.places[n.res.Extension].p; at == nil {
-			c.Kind, c.Reason = ChangeUnsupported, "where it goes is known only while it is deployed"
+		if dest = n.f.destinations[n.res.Extension].dest; dest == nil {
+			c.Kind, c.Reason = changeUnsupported, "its target is only known during deployment"
 			return nil
 		}
-		if at.target == nil { // what it is in does not exist
-			c.Kind, c.After = ChangeCreate, props
+		if dest.target == nil { // The scope does not exist yet.
+			c.Kind, c.After = changeCreate, props
 			return nil
 		}
 		ref = extension.Ref{Type: n.res.Type, APIVersion: n.res.APIVersion, Identifiers: identifiersOf(n.id)}
@@ -298,58 +298,58 @@ func (w *whatIf) extension(ctx context.Context, n *node, c *Change) error {
 	if err != nil {
 		return err
 	}
-	// Previews of other extensions do not tell whether there is one already.
+	// Only Kubernetes previews reveal whether the resource already exists.
 	if n.preview != nil && n.ref.UID == "" && strings.EqualFold(n.id.Provider, providerKubernetes) {
-		c.Kind, c.After = ChangeCreate, clean(n.preview)
+		c.Kind, c.After = changeCreate, omitServerFields(n.preview)
 		return nil
 	}
-	s, err := at.target.Get(ctx, ref)
+	s, err := dest.target.Get(ctx, ref)
 	switch {
-	case core.IsCode(err, core.CodeNotFound), core.IsCode(err, core.CodeInvalidTemplate): // the latter: its kind is still to come
-		c.Kind, c.After = ChangeCreate, props
+	case core.IsCode(err, core.CodeNotFound), core.IsCode(err, core.CodeInvalidTemplate): // Its kind may not be installed yet.
+		c.Kind, c.After = changeCreate, props
 		if n.preview != nil {
-			c.After = clean(n.preview)
+			c.After = omitServerFields(n.preview)
 		}
 	case err != nil:
-		return ofNode(n, err)
+		return wrapNodeError(n, err)
 	case options.OnlyIfNotExists:
-		c.Kind, c.Reason = ChangeIgnore, "it exists, and is only made when it does not"
+		c.Kind, c.Reason = changeIgnore, "it already exists and onlyIfNotExists is set"
 	case n.preview != nil:
-		c.compare(n.predictable(s.Properties), n.predictable(n.preview))
+		c.compare(n.predictableFields(s.Properties), n.predictableFields(n.preview))
 	default:
-		c.overlay(clean(s.Properties), clean(props), unknown)
+		c.comparePartial(omitServerFields(s.Properties), omitServerFields(props), unknown)
 	}
 	if c.Identity == nil && s.Ref.UID != "" {
-		c.Identity = &Identity{ConfigID: at.configID, UID: s.Ref.UID}
+		c.Identity = &Identity{ConfigID: dest.configID, UID: s.Ref.UID}
 	}
 	return nil
 }
 
-// predictable returns an object without the values that the node's preview cannot predict.
-func (n *node) predictable(object map[string]any) map[string]any {
-	object = clean(object)
-	if a := n.about; a != nil {
-		object = lacking(object, slices.Concat(a.ReadOnly, a.Unknown, a.Calculated, a.Unevaluated)...)
+// predictableFields returns an object without the values that the node's preview cannot predict.
+func (n *node) predictableFields(object map[string]any) map[string]any {
+	object = omitServerFields(object)
+	if a := n.previewMeta; a != nil {
+		object = omitPaths(object, slices.Concat(a.ReadOnly, a.Unknown, a.Calculated, a.Unevaluated)...)
 	}
 	return object
 }
 
-func ofNode(n *node, err error) error {
+func wrapNodeError(n *node, err error) error {
 	e := core.AsError(err)
 	return core.Errorf(e.Code, "resource %s: %w", n.title(), err).WithTarget(n.name()).WithDetails(e.Details...)
 }
 
-// foresee is what becomes of an entry of deletedResources.
-func (m *removal) foresee(ctx context.Context) (*Change, error) {
+// predict returns the change for a deletedResources entry.
+func (m *removal) predict(ctx context.Context) (*Change, error) {
 	r := m.f.r
 	c := &Change{Affected: Affected{ID: m.d.Text(), Type: m.d.Type, APIVersion: m.d.APIVersion}}
 	gone := func() (*Change, error) {
-		c.Kind, c.Reason = ChangeNone, "it is gone already"
+		c.Kind, c.Reason = changeNone, "already deleted"
 		return c, nil
 	}
 	if m.d.Extension == nil {
 		if r.api == nil {
-			return nil, noResources(m.d.Text())
+			return nil, noControlPlaneError(m.d.Text())
 		}
 		live, err := r.api.Get(ctx, m.d.Resource, m.d.APIVersion)
 		if core.IsCode(err, core.CodeNotFound) {
@@ -358,23 +358,24 @@ func (m *removal) foresee(ctx context.Context) (*Change, error) {
 		if err != nil {
 			return nil, err
 		}
-		c.Before = ownPart(live)
+		c.Before = writableFields(live)
 	} else {
 		x := m.d.Extension
 		ref := m.ref()
 		c.Extension, c.Version, c.Identifiers, c.Unverified = x.Provider, x.Version, ref.Identifiers, ref.Unverified
-		p := m.f.places[x].p
+		p := m.f.destinations[x].dest
 		if p == nil {
-			c.Kind, c.Reason = ChangeUnsupported, "where it is, is known only while it is deployed"
+			c.Kind, c.Reason = changeUnsupported, "its target is only known during deployment"
 			return c, nil
 		}
-		c.Scope = p.answered()
+		c.Scope = p.resultScope()
 		if p.target == nil {
-			c.Kind, c.Reason = ChangeNone, "what it was in is gone, and it with that"
+			c.Kind, c.Reason = changeNone, "already gone: its cluster or scope no longer exists"
 			return c, nil
 		}
 		if p.configID != "" && ref.ConfigID != "" && p.configID != ref.ConfigID {
-			return nil, core.Errorf(extension.CodeWrongTarget, "%s: its scope leads to another place (%s) than where it was made (%s): nothing would be deleted", m.d.Text(), p.configID, ref.ConfigID)
+			return nil, core.Errorf(extension.CodeWrongTarget, "%s: its scope resolves to a different target (%s) than it was created "+
+				"in (%s), so nothing would be deleted", m.d.Text(), p.configID, ref.ConfigID)
 		}
 		s, err := p.target.Get(ctx, ref)
 		if core.IsCode(err, core.CodeNotFound) || core.IsCode(err, core.CodeInvalidTemplate) {
@@ -384,66 +385,66 @@ func (m *removal) foresee(ctx context.Context) (*Change, error) {
 			return nil, err
 		}
 		if ref.UID != "" && s.Ref.UID != ref.UID {
-			c.Kind, c.Reason = ChangeIgnore, "another object has its name now; the one that was made is gone"
+			c.Kind, c.Reason = changeIgnore, "the deployed object has been replaced by another object with the same name"
 			return c, nil
 		}
 		c.Identity = &Identity{ConfigID: p.configID, UID: s.Ref.UID}
-		c.Before = clean(s.Properties)
+		c.Before = omitServerFields(s.Properties)
 	}
-	if c.Kind = ChangeDelete; m.d.Detach {
-		c.Kind, c.Reason = ChangeIgnore, "it is let go of, and stays"
+	if c.Kind = changeDelete; m.d.Detach {
+		c.Kind, c.Reason = changeIgnore, "it will be detached, not deleted"
 	}
 	return c, nil
 }
 
-// compare sets the kind by what is there and what would be.
+// compare sets the kind and the property changes from the current and the predicted state.
 func (c *Change) compare(before, after map[string]any) {
 	c.Before, c.After = before, after
-	if c.Properties = difference("", before, after); len(c.Properties) > 0 {
-		c.Kind = ChangeModify
+	if c.Properties = diffObjects("", before, after); len(c.Properties) > 0 {
+		c.Kind = changeModify
 		return
 	}
-	c.Kind = ChangeNone
+	c.Kind = changeNone
 }
 
-// overlay compares only what is known of a resource: what the template says laid
-// over what is there.
-func (c *Change) overlay(live, known map[string]any, unknown []string) {
-	after, _ := laid(live, known).(map[string]any)
+// comparePartial is like compare for a partly known resource. It predicts the state by merging the known values
+// into the live state.
+func (c *Change) comparePartial(live, known map[string]any, unknown []string) {
+	after, _ := deepMerge(live, known).(map[string]any)
 	c.compare(live, after)
 	if len(unknown) == 0 {
 		return
 	}
-	c.Reason = "known only while it is deployed: " + strings.Join(unknown, ", ")
-	if c.Kind == ChangeNone {
-		c.Kind = ChangeDeploy
+	c.Reason = "only known during deployment: " + strings.Join(unknown, ", ")
+	if c.Kind == changeNone {
+		c.Kind = changeDeploy
 	}
 }
 
-// laid is over with what only under has.
-func laid(under, over any) any {
-	a, ok := under.(map[string]any)
-	b, both := over.(map[string]any)
+// deepMerge merges two values recursively. Values in override take precedence.
+func deepMerge(base, override any) any {
+	a, ok := base.(map[string]any)
+	b, both := override.(map[string]any)
 	if !ok || !both {
-		return over
+		return override
 	}
 	out := make(map[string]any, len(a))
 	maps.Copy(out, a)
 	for k, v := range b {
-		out[k] = laid(a[k], v)
+		out[k] = deepMerge(a[k], v)
 	}
 	return out
 }
 
-// ownPart is a resource of the control plane without what only the server writes.
-func ownPart(whole map[string]any) map[string]any {
+// writableFields returns a control plane resource without its server-managed fields and defaults.
+func writableFields(full map[string]any) map[string]any {
 	out := map[string]any{}
-	for _, name := range controlPlaneMembers {
-		if v, ok := whole[name]; ok && v != nil {
+	for _, name := range controlPlaneFields {
+		if v, ok := full[name]; ok && v != nil {
 			out[name] = v
 		}
 	}
-	if out["location"] == "global" { // what it is without one
+	if out["location"] == "global" { // the default
 		delete(out, "location")
 	}
 	if tags, ok := out["tags"].(map[string]any); ok && len(tags) == 0 {
@@ -453,29 +454,29 @@ func ownPart(whole map[string]any) map[string]any {
 	if !ok {
 		return out
 	}
-	kept := lacking(props, "/provisioningState", "/status", "/recipe/recipeStatus")
-	if recipe, ok := kept["recipe"].(map[string]any); ok {
+	writable := omitPaths(props, "/provisioningState", "/status", "/recipe/recipeStatus")
+	if recipe, ok := writable["recipe"].(map[string]any); ok {
 		if recipe["name"] == "default" {
-			delete(recipe, "name") // lacking has copied it.
+			delete(recipe, "name") // omitPaths has copied it.
 		}
 		if len(recipe) == 0 {
-			delete(kept, "recipe")
+			delete(writable, "recipe")
 		}
 	}
-	out["properties"] = kept
+	out["properties"] = writable
 	return out
 }
 
-// clean is an object of a cluster without what only the cluster writes; of other
-// extensions nothing of that kind is there.
-func clean(object map[string]any) map[string]any {
-	return lacking(object, "/status", "/metadata/uid", "/metadata/resourceVersion", "/metadata/generation",
+// omitServerFields returns a Kubernetes object without the fields that the cluster manages. Resources of other
+// extensions do not have these fields.
+func omitServerFields(object map[string]any) map[string]any {
+	return omitPaths(object, "/status", "/metadata/uid", "/metadata/resourceVersion", "/metadata/generation",
 		"/metadata/creationTimestamp", "/metadata/managedFields", "/metadata/selfLink")
 }
 
-// lacking returns a copy of an object without the values at some JSON pointers. The
-// objects on the way to each value are copied too.
-func lacking(object map[string]any, pointers ...string) map[string]any {
+// omitPaths returns a copy of an object without the values at the given JSON pointers. The objects along each
+// path are copied too.
+func omitPaths(object map[string]any, pointers ...string) map[string]any {
 	out := make(map[string]any, len(object))
 	maps.Copy(out, object)
 	for _, pointer := range pointers {
@@ -484,7 +485,7 @@ func lacking(object map[string]any, pointers ...string) map[string]any {
 		if !deeper {
 			delete(out, name)
 		} else if inner, ok := out[name].(map[string]any); ok {
-			out[name] = lacking(inner, "/"+rest)
+			out[name] = omitPaths(inner, "/"+rest)
 		}
 	}
 	return out

@@ -554,7 +554,7 @@ func TestDeletionRefusesReplacedCluster(t *testing.T) {
 	b.w.clusters["/c/1"] = "cluster-new"
 	b.w.objects["cluster-new/a"] = object{uid: "foreign"}
 	out := b.update(templateOf())
-	if out.Failure == nil || !strings.Contains(out.Failure.Error(), "another place") || b.calls("delete") != "" {
+	if out.Failure == nil || !strings.Contains(out.Failure.Error(), "different target") || b.calls("delete") != "" {
 		t.Fatalf("got failure %v and calls %v, want a target mismatch and no delete call", out.Failure, b.w.calls)
 	}
 	if _, ok := b.w.objects["cluster-new/a"]; !ok || managed(out.Record) != "a" || len(b.delays) != 0 {

@@ -213,7 +213,7 @@ func TestLocalStackNeverStoresKubeConfig(t *testing.T) {
 		t.Fatalf("remote ConfigMaps = %q, want a b", got)
 	}
 	here := l.template(l.namespace, "", "here")
-	l.mustFail("kept nowhere", "apply", "shop", "-f", here)
+	l.mustFail("is not stored", "apply", "shop", "-f", here)
 	l.env["WRONG"], l.env["RIGHT"] = wrong, config
 	l.mustFail("another cluster", "apply", "shop", "-f", here, "--credentials-env", "WRONG")
 	l.mustFail("RIGHTLY is not set", "apply", "shop", "-f", here, "--credentials-env", "RIGHTLY")

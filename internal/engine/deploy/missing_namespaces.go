@@ -10,17 +10,16 @@ import (
 	"github.com/radial-project/radial/internal/engine/extension"
 )
 
-// namespaceType is the type of what holds objects of a cluster.
+// namespaceType is the resource type of a Kubernetes namespace.
 const namespaceType = "core/Namespace"
 
-// homeless says of the resources that were surveyed which of them have no
-// namespace to be made in: their cluster has none of that name and the run makes
-// none. A deployment would fail at them, unless somebody else makes it first.
+// missingNamespaces returns a warning for each previewed resource whose namespace neither exists nor is created
+// by the run. Deploying such a resource fails unless the namespace is created first.
 //
-// Nothing is said where it cannot be known: a nested deployment or a namespace has
-// no name yet, or the cluster does not let namespaces be read.
-func (r *run) homeless(ctx context.Context) (map[*node]string, error) {
-	exists := map[string]bool{} // by the key of a namespace's id
+// It reports nothing if it cannot be certain: when a nested deployment or the name of a namespace is not known
+// yet, or when the cluster does not allow reading namespaces.
+func (r *run) missingNamespaces(ctx context.Context) (map[*node]string, error) {
+	exists := map[string]bool{} // by namespace ID key
 	var objects []*node
 	unknown := false
 	r.root.walk(func(n *node) {
@@ -32,7 +31,7 @@ func (r *run) homeless(ctx context.Context) (map[*node]string, error) {
 			unknown = true
 		case strings.EqualFold(n.res.Type, namespaceType):
 			exists[n.ref.ID.Key()] = true
-		case n.bound && n.place.target != nil:
+		case n.bound && n.dest.target != nil:
 			objects = append(objects, n)
 		}
 	})
@@ -41,29 +40,29 @@ func (r *run) homeless(ctx context.Context) (map[*node]string, error) {
 	}
 	out := map[*node]string{}
 	for _, n := range objects {
-		ref, namespaced := homeOf(n.ref)
+		ref, namespaced := namespaceRef(n.ref)
 		if !namespaced {
 			continue
 		}
 		key := ref.ID.Key()
 		if _, known := exists[key]; !known {
-			_, err := n.place.target.Get(ctx, ref)
+			_, err := n.dest.target.Get(ctx, ref)
 			if ctx.Err() != nil {
 				return nil, context.Cause(ctx)
 			}
 			exists[key] = !core.IsCode(err, core.CodeNotFound)
 		}
 		if !exists[key] {
-			out[n] = fmt.Sprintf("cluster %q has no namespace %q, and nothing in this template makes it: deployed as it is, this would fail. Make the namespace before (kubectl create namespace %s), or as a resource of the template",
+			out[n] = fmt.Sprintf("cluster %q has no namespace %q and the template does not create it, so this deployment would fail. "+
+				"Create the namespace first (kubectl create namespace %s) or add it to the template",
 				ref.ID.Plane.Name, ref.ID.Name(), ref.ID.Name())
 		}
 	}
 	return out, nil
 }
 
-// homeOf is the namespace that an object of a cluster is in, false for one of
-// the cluster itself.
-func homeOf(ref extension.Ref) (extension.Ref, bool) {
+// namespaceRef returns a reference to an object's namespace, or false if the object is cluster-scoped.
+func namespaceRef(ref extension.Ref) (extension.Ref, bool) {
 	var ids struct {
 		Metadata struct {
 			Namespace string `json:"namespace"`

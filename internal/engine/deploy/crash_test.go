@@ -17,16 +17,16 @@ import (
 	"github.com/radial-project/radial/internal/engine/extension"
 )
 
-// mortal ends the process, so to say, around the n-th call of a real target or of
-// the journal: nothing works after that.
-type mortal struct {
+// crasher simulates a crash just before or after a chosen call to the target or the journal. All later calls
+// fail.
+type crasher struct {
 	mu    sync.Mutex
 	at, n int
 	late  bool
 	dead  bool
 }
 
-func (m *mortal) around(call func() error) error {
+func (m *crasher) intercept(call func() error) error {
 	m.mu.Lock()
 	m.n++
 	now := m.n == m.at
@@ -45,13 +45,13 @@ func (m *mortal) around(call func() error) error {
 	return err
 }
 
-type mortalTarget struct {
+type crashingTarget struct {
 	extension.Target
-	m *mortal
+	m *crasher
 }
 
-func (t *mortalTarget) Apply(ctx context.Context, r extension.Resource) (s extension.State, err error) {
-	err = t.m.around(func() error {
+func (t *crashingTarget) Apply(ctx context.Context, r extension.Resource) (s extension.State, err error) {
+	err = t.m.intercept(func() error {
 		s, err = t.Target.Apply(ctx, r)
 		return err
 	})
@@ -61,48 +61,52 @@ func (t *mortalTarget) Apply(ctx context.Context, r extension.Resource) (s exten
 	return s, err
 }
 
-func (t *mortalTarget) Delete(ctx context.Context, ref extension.Ref) error {
-	return t.m.around(func() error { return t.Target.Delete(ctx, ref) })
+func (t *crashingTarget) Delete(ctx context.Context, ref extension.Ref) error {
+	return t.m.intercept(func() error { return t.Target.Delete(ctx, ref) })
 }
 
-// TestKilledOnCluster is TestKilledAnywhere against the real API server, for a
-// plain deployment and for one of an owner: the first has objects, when it is
-// killed right after an apply, whose uid nobody has learned.
-func TestKilledOnCluster(t *testing.T) {
+// This is TestDeployResumesAfterCrashAtAnyCall against a real API server, with and without an owner. Without
+// one, a crash right after an apply leaves an object with neither an owner mark nor a recorded UID.
+func TestDeployResumesAfterCrashOnRealCluster(t *testing.T) {
 	for _, owned := range []bool{false, true} {
 		t.Run(fmt.Sprintf("owned %t", owned), func(t *testing.T) {
-			r := newReal(t)
-			text := doc(`"parameters":{"g":{"type":"string","defaultValue":"[newGuid()]"}},"resources":{` + cm("a", `{"g":"[parameters('g')]"}`, "") + `,` +
-				module("m", `{}`, doc(`"parameters":{"g":{"type":"string","defaultValue":"[newGuid()]"}},"resources":{`+
-					`"s":{"import":"k","type":"core/Secret@v1","properties":{"metadata":{"name":"s","annotations":{"radapp.io/keep":"pw"}},"stringData":{"pw":"[parameters('g')]"}}}},
+			r := newClusterFixture(t)
+			text := templateJSON(`"parameters":{"g":{"type":"string","defaultValue":"[newGuid()]"}},"resources":{` +
+				cm("a", `{"g":"[parameters('g')]"}`, "") + `,` +
+				module("m", `{}`, templateJSON(`"parameters":{"g":{"type":"string","defaultValue":"[newGuid()]"}},"resources":{`+
+					`"s":{"import":"k","type":"core/Secret@v1",
+						"properties":{"metadata":{"name":"s","annotations":{"radapp.io/keep":"pw"}},
+						"stringData":{"pw":"[parameters('g')]"}}}},
 					"outputs":{"pw":{"type":"securestring","value":"[base64ToString(reference('s').data.pw)]"}}`), "") + `,` +
-				cm("b", `{"a":"[reference('a').data.g]","pw":"[listOutputsWithSecureValues('m','2025-04-01').pw]"}`, "") + `},"deletedResources":[%s]`)
-			// play runs in a namespace of its own, until an attempt survives.
-			play := func(at int, late bool) (state string, calls int) {
+				cm("b", `{"a":"[reference('a').data.g]",
+					"pw":"[listOutputsWithSecureValues('m','2025-04-01').pw]"}`, "") + `},"deletedResources":[%s]`)
+			// deployWithCrash deploys to a separate namespace and retries after the crash.
+			deployWithCrash := func(at int, late bool) (state string, calls int) {
 				ns := r.namespace
 				if at > 0 {
 					ns = fmt.Sprintf("%s-%d-%t", r.namespace, at, late)
 				}
 				if at > 0 {
-					if _, err := r.client.CoreV1().Namespaces().Create(t.Context(), namespaceOf(ns), metav1.CreateOptions{}); err != nil {
+					if _, err := r.client.CoreV1().Namespaces().Create(t.Context(), newNamespace(ns), metav1.CreateOptions{}); err != nil {
 						t.Fatal(err)
 					}
 				}
-				if _, err := r.client.CoreV1().ConfigMaps(ns).Create(t.Context(), configMapOf("old"), metav1.CreateOptions{}); err != nil {
+				if _, err := r.client.CoreV1().ConfigMaps(ns).Create(t.Context(), newConfigMap("old"), metav1.CreateOptions{}); err != nil {
 					t.Fatal(err)
 				}
-				m := &mortal{at: at, late: late}
-				j := &journal{w: newWorld()}
-				resolver := r.e.o.Resolver
-				e := New(EngineOptions{Resolver: resolving(func(s extension.Scope, secrets extension.Secrets) (extension.Target, error) {
+				m := &crasher{at: at, late: late}
+				j := &journal{w: newFakeBackend()}
+				resolver := r.e.opts.Resolver
+				e := New(EngineOptions{Resolver: resolverFunc(func(s extension.Scope, secrets extension.Secrets) (extension.Target, error) {
 					target, err := resolver.Resolve(t.Context(), nil, s, secrets)
-					return &mortalTarget{target, m}, err
+					return &crashingTarget{target, m}, err
 				})})
 				q := Request{Template: []byte(strings.Replace(text, "%s",
-					fmt.Sprintf(`{"import":"k","id":"/planes/Kubernetes/import.namespace/%s/type/core%%2FConfigMap/properties.metadata.name/old"}`, ns), 1)),
+					fmt.Sprintf(`{"import":"k","id":"/planes/Kubernetes/import.namespace/%s/type/core%%2FConfigMap/properties.metadata.name/old"}`, ns),
+					1)),
 					Base: extension.Scope{Namespace: ns}, Run: "run", Seed: []byte("seed"), Parallel: 1,
 					Record: func(ctx context.Context, put []core.Output, drop []core.ID) error {
-						return m.around(func() error { return j.record(ctx, put, drop) })
+						return m.intercept(func() error { return j.record(ctx, put, drop) })
 					}}
 				if owned {
 					q.Owner = owner
@@ -140,22 +144,22 @@ func TestKilledOnCluster(t *testing.T) {
 				for _, o := range j.previous() {
 					h, err := readHandle(o)
 					if err != nil || h.Ref.UID == "" || !h.Done {
-						t.Errorf("killed at call %d (late %t): the journal has %s as %s", at, late, o.ID, o.Handle)
+						t.Errorf("killed at call %d (late %t): %s has handle %s, want it done and with a UID", at, late, o.ID, o.Handle)
 					}
 					lines = append(lines, o.LocalID+" "+string(o.State))
 				}
 				slices.Sort(lines)
 				return strings.Join(lines, "\n"), m.n
 			}
-			want, calls := play(0, false)
+			want, calls := deployWithCrash(0, false)
 			if strings.Contains(want, "old") || !strings.Contains(want, "m/s Made") || calls < 8 {
-				t.Fatalf("undisturbed, by %d calls: %s", calls, want)
+				t.Fatalf("uninterrupted run: got %d calls and state %s, want at least 8 calls, m/s created and old deleted", calls, want)
 			}
 			for _, late := range []bool{false, true} {
 				for at := 1; at <= calls; at++ {
-					if got, n := play(at, late); n > 0 {
+					if got, n := deployWithCrash(at, late); n > 0 {
 						if diff := cmp.Diff(want, got); diff != "" {
-							t.Errorf("killed at call %d (late %t): %s", at, late, diff)
+							t.Errorf("killed at call %d (late %t): state (-want +got):\n%s", at, late, diff)
 						}
 					}
 				}
@@ -164,10 +168,10 @@ func TestKilledOnCluster(t *testing.T) {
 	}
 }
 
-func namespaceOf(name string) *corev1.Namespace {
+func newNamespace(name string) *corev1.Namespace {
 	return &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name}}
 }
 
-func configMapOf(name string) *corev1.ConfigMap {
+func newConfigMap(name string) *corev1.ConfigMap {
 	return &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Name: name}}
 }

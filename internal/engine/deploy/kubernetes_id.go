@@ -7,20 +7,19 @@ import (
 	"github.com/radial-project/radial/internal/engine/template"
 )
 
-// providerKubernetes is the extension whose objects have an id of a plane too.
+// providerKubernetes is the name of the Kubernetes extension.
 const providerKubernetes = "Kubernetes"
 
-// Translate leads from either id of an object of Kubernetes to the other: the
-// one that deployments and stacks answer, and the one that inventory and
-// graph have, which names the cluster:
+// translateID converts between the two IDs of a Kubernetes object. Deployments and stacks report the first
+// form. The inventory and the graph use the second, which includes the cluster name:
 //
 //	/planes/Kubernetes/import.namespace/demo/type/apps%2FDeployment/properties.metadata.name/web
 //	/planes/kubernetes/local/namespaces/demo/providers/apps/Deployment/web
 //
-// cluster is the name of the cluster, for the second form. It is an error when
-// id is neither.
-func Translate(id, cluster string) (string, error) {
-	if x, err := template.ParseExtensionID(id); err == nil && strings.EqualFold(x.Provider, providerKubernetes) && x.Get(template.KeyName) != "" {
+// cluster is only used to build the second form. An id in neither form is an error.
+func translateID(id, cluster string) (string, error) {
+	if x, err := template.ParseExtensionID(id); err == nil && strings.EqualFold(x.Provider, providerKubernetes) &&
+		x.Get(template.KeyName) != "" {
 		group, kind, _ := strings.Cut(x.Get(template.KeyType), "/")
 		if kind == "" {
 			group, kind = "core", group
@@ -32,7 +31,7 @@ func Translate(id, cluster string) (string, error) {
 	}
 	o, err := core.ParseID(id)
 	if err != nil || !strings.EqualFold(o.Plane.Type, "kubernetes") || len(o.Types) != 1 || !o.IsResource() || len(o.Scopes) > 1 {
-		return "", core.Errorf(core.CodeBadRequest, "%q is not the id of an object of Kubernetes", id)
+		return "", core.Errorf(core.CodeBadRequest, "%q is not the ID of a Kubernetes object", id)
 	}
 	x := template.ExtensionID{Provider: providerKubernetes}
 	if len(o.Scopes) == 1 {

@@ -17,26 +17,25 @@ import (
 	"github.com/radial-project/radial/internal/engine/extension"
 )
 
-// world stands for clusters and the control plane where a test must fail them at
-// a chosen call: the real parts are used everywhere else.
-type world struct {
-	mu       sync.Mutex
-	places   map[string]string // scope's id, or cluster: the mark of what it leads to
-	objects  map[string]*object
-	resolved []string
-	log      []string
-	// bodies are those that each object was applied with, in order.
+// fakeBackend simulates clusters and the control plane for tests that inject a failure at a chosen call.
+type fakeBackend struct {
+	mu        sync.Mutex
+	configIDs map[string]string // by scope ID, cluster name or kubeconfig
+	objects   map[string]*object
+	resolved  []string
+	log       []string
+	// bodies holds the bodies applied to each object, in order.
 	bodies map[string][]string
-	uids   map[string]int // objects made, by key
-	// before and after are called around every call; an error fails it. After a
-	// call that failed afterwards, what it did stays done.
+	uids   map[string]int // number of creations by object key
+	// before and after are called around every call and fail it by returning an error. If after fails, the call
+	// has still taken effect.
 	before, after func(call string) error
 
-	own  map[string]map[string]any
-	ops  map[string]*core.Operation
-	jobs []string // operations that have not ended
-	// refuse says why an operation fails, by the resource's name.
-	refuse map[string]*core.Error
+	resources map[string]map[string]any
+	ops       map[string]*core.Operation
+	pending   []string // unfinished operations
+	// operationErrors makes operations fail, by resource name.
+	operationErrors map[string]*core.Error
 }
 
 type object struct {
@@ -45,12 +44,13 @@ type object struct {
 	body  map[string]any
 }
 
-func newWorld() *world {
-	return &world{places: map[string]string{"": "main"}, objects: map[string]*object{}, bodies: map[string][]string{}, uids: map[string]int{},
-		own: map[string]map[string]any{}, ops: map[string]*core.Operation{}, refuse: map[string]*core.Error{}}
+func newFakeBackend() *fakeBackend {
+	return &fakeBackend{configIDs: map[string]string{"": "main"}, objects: map[string]*object{}, bodies: map[string][]string{},
+		uids:      map[string]int{},
+		resources: map[string]map[string]any{}, ops: map[string]*core.Operation{}, operationErrors: map[string]*core.Error{}}
 }
 
-func (w *world) call(format string, args ...any) (done func(error) error, err error) {
+func (w *fakeBackend) call(format string, args ...any) (done func(error) error, err error) {
 	text := fmt.Sprintf(format, args...)
 	w.mu.Lock()
 	w.log = append(w.log, text)
@@ -70,7 +70,7 @@ func (w *world) call(format string, args ...any) (done func(error) error, err er
 	}, nil
 }
 
-func (w *world) calls(prefix string) (found []string) {
+func (w *fakeBackend) calls(prefix string) (found []string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for _, c := range w.log {
@@ -81,7 +81,7 @@ func (w *world) calls(prefix string) (found []string) {
 	return found
 }
 
-func (w *world) take() []string {
+func (w *fakeBackend) drainLog() []string {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	log := w.log
@@ -89,15 +89,17 @@ func (w *world) take() []string {
 	return log
 }
 
-// names are the objects that exist.
-func (w *world) names() string {
+// names returns the sorted keys of all objects.
+func (w *fakeBackend) names() string {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return strings.Join(slices.Sorted(maps.Keys(w.objects)), " ")
 }
 
 // Resolve implements extension.Resolver.
-func (w *world) Resolve(ctx context.Context, cache *extension.RunCache, s extension.Scope, secrets extension.Secrets) (extension.Target, error) {
+func (w *fakeBackend) Resolve(
+	ctx context.Context, cache *extension.RunCache, s extension.Scope, secrets extension.Secrets,
+) (extension.Target, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
@@ -108,26 +110,26 @@ func (w *world) Resolve(ctx context.Context, cache *extension.RunCache, s extens
 	if k, ok := secrets[kubeConfigEntry].(string); ok {
 		at = k
 	} else if s.Type == "UserOwned" {
-		return nil, core.Errorf(extension.CodeCredentialsNeeded, "the kubeConfig of the cluster %s is not kept: supply it again", s.Fingerprint)
+		return nil, core.Errorf(extension.CodeCredentialsNeeded, "the kubeConfig of cluster %s is not stored: supply it again", s.Fingerprint)
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.resolved = append(w.resolved, at)
-	mark, ok := w.places[at]
+	mark, ok := w.configIDs[at]
 	if !ok {
 		return nil, core.Errorf(extension.CodeScopeGone, "%s does not exist", at).WithTarget(at)
 	}
-	return &place1{w, mark, s.Namespace}, nil
+	return &fakeTarget{w, mark, s.Namespace}, nil
 }
 
-// place1 is one place of the world.
-type place1 struct {
-	w         *world
-	mark      string
+// fakeTarget is one cluster of a fakeBackend.
+type fakeTarget struct {
+	w         *fakeBackend
+	configID  string
 	namespace string
 }
 
-func (t *place1) ref(r extension.Resource) (extension.Ref, string, error) {
+func (t *fakeTarget) ref(r extension.Resource) (extension.Ref, string, error) {
 	meta, _ := r.Properties["metadata"].(map[string]any)
 	name, _ := meta["name"].(string)
 	ns, _ := meta["namespace"].(string)
@@ -135,24 +137,24 @@ func (t *place1) ref(r extension.Resource) (extension.Ref, string, error) {
 		ns = t.namespace
 	}
 	if name == "" || ns == "" {
-		return extension.Ref{}, "", core.Errorf(core.CodeInvalidTemplate, "it needs name and namespace")
+		return extension.Ref{}, "", core.Errorf(core.CodeInvalidTemplate, "name and namespace are required")
 	}
 	group, kind, _ := strings.Cut(r.Type, "/")
-	return extension.Ref{ID: core.KubernetesID(t.mark, ns, group, kind, name), Type: r.Type, APIVersion: r.APIVersion, Owner: r.Owner,
-		Identifiers: mustJSON(map[string]any{"metadata": map[string]any{"name": name, "namespace": ns}})}, t.mark + "/" + ns + "/" + name, nil
+	return extension.Ref{ID: core.KubernetesID(t.configID, ns, group, kind, name), Type: r.Type, APIVersion: r.APIVersion, Owner: r.Owner,
+		Identifiers: mustJSON(map[string]any{"metadata": map[string]any{"name": name, "namespace": ns}})}, t.configID + "/" + ns + "/" + name, nil
 }
 
-func (t *place1) key(ref extension.Ref) string {
+func (t *fakeTarget) key(ref extension.Ref) string {
 	var ids struct {
 		Metadata struct{ Name, Namespace string }
 	}
 	if err := json.Unmarshal(ref.Identifiers, &ids); err != nil {
 		panic(err)
 	}
-	return t.mark + "/" + ids.Metadata.Namespace + "/" + ids.Metadata.Name
+	return t.configID + "/" + ids.Metadata.Namespace + "/" + ids.Metadata.Name
 }
 
-func (t *place1) Preview(ctx context.Context, r extension.Resource) (extension.State, error) {
+func (t *fakeTarget) Preview(ctx context.Context, r extension.Resource) (extension.State, error) {
 	ref, key, err := t.ref(r)
 	if err == nil && len(r.Unevaluated) == 0 {
 		var done func(error) error
@@ -163,7 +165,7 @@ func (t *place1) Preview(ctx context.Context, r extension.Resource) (extension.S
 	return extension.State{Ref: ref, Properties: r.Properties}, err
 }
 
-func (t *place1) Apply(ctx context.Context, r extension.Resource) (extension.State, error) {
+func (t *fakeTarget) Apply(ctx context.Context, r extension.Resource) (extension.State, error) {
 	ref, key, err := t.ref(r)
 	if err != nil {
 		return extension.State{}, err
@@ -203,7 +205,7 @@ func (o *object) live() map[string]any {
 	return live
 }
 
-func (t *place1) Get(ctx context.Context, ref extension.Ref) (extension.State, error) {
+func (t *fakeTarget) Get(ctx context.Context, ref extension.Ref) (extension.State, error) {
 	key := t.key(ref)
 	done, err := t.w.call("get %s", key)
 	if err != nil {
@@ -221,7 +223,7 @@ func (t *place1) Get(ctx context.Context, ref extension.Ref) (extension.State, e
 	return s, done(nil)
 }
 
-func (t *place1) Delete(ctx context.Context, ref extension.Ref) error {
+func (t *fakeTarget) Delete(ctx context.Context, ref extension.Ref) error {
 	key := t.key(ref)
 	done, err := t.w.call("delete %s", key)
 	if err != nil {
@@ -235,7 +237,7 @@ func (t *place1) Delete(ctx context.Context, ref extension.Ref) error {
 	return done(nil)
 }
 
-func (t *place1) Release(ctx context.Context, ref extension.Ref) error {
+func (t *fakeTarget) Release(ctx context.Context, ref extension.Ref) error {
 	t.w.mu.Lock()
 	defer t.w.mu.Unlock()
 	if o := t.w.objects[t.key(ref)]; o != nil && o.owner.Equal(ref.Owner) {
@@ -244,27 +246,29 @@ func (t *place1) Release(ctx context.Context, ref extension.Ref) error {
 	return nil
 }
 
-func (t *place1) ConfigID(context.Context) (string, error) { return t.mark, nil }
+func (t *fakeTarget) ConfigID(context.Context) (string, error) { return t.configID, nil }
 
-// plane is the world's control plane, as one operation of it sees it.
-type plane struct{ *world }
+// fakeControlPlane implements ResourceAPI on a fakeBackend.
+type fakeControlPlane struct{ *fakeBackend }
 
-func (p plane) Get(ctx context.Context, id core.ID, _ string) (map[string]any, error) {
+func (p fakeControlPlane) Get(ctx context.Context, id core.ID, _ string) (map[string]any, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	r := p.own[id.Key()]
+	r := p.resources[id.Key()]
 	if r == nil {
 		return nil, core.Errorf(core.CodeNotFound, "%s does not exist", id)
 	}
 	return maps.Clone(r), nil
 }
 
-func (p plane) Preview(ctx context.Context, id core.ID, _ string, body map[string]any) (map[string]any, error) {
+func (p fakeControlPlane) Preview(ctx context.Context, id core.ID, _ string, body map[string]any) (map[string]any, error) {
 	return body, nil
 }
 
-// Put begins an operation for every type but those named sync.
-func (p plane) Put(ctx context.Context, id core.ID, version string, body map[string]any, patch bool) (map[string]any, string, error) {
+// Put starts an operation, unless the type name ends in "sync".
+func (p fakeControlPlane) Put(
+	ctx context.Context, id core.ID, version string, body map[string]any, patch bool,
+) (map[string]any, string, error) {
 	done, err := p.call("put %s", id.Name())
 	if err != nil {
 		return nil, "", err
@@ -275,39 +279,39 @@ func (p plane) Put(ctx context.Context, id core.ID, version string, body map[str
 	p.bodies[key] = append(p.bodies[key], string(mustJSON(body)))
 	operation := "op-" + id.Name()
 	if op := p.ops[operation]; op != nil && !op.State.Terminal() {
-		return nil, operation, done(nil) // the one that it began before
+		return nil, operation, done(nil) // An earlier attempt started this operation.
 	}
 	props, _ := body["properties"].(map[string]any)
 	if props = maps.Clone(props); props == nil {
 		props = map[string]any{}
 	}
 	if patch {
-		old, _ := p.own[id.Key()]["properties"].(map[string]any)
+		old, _ := p.resources[id.Key()]["properties"].(map[string]any)
 		merged := maps.Clone(old)
 		maps.Copy(merged, props)
 		props = merged
 	}
-	p.own[id.Key()] = map[string]any{"id": id.String(), "name": id.Name(), "type": id.Type(), "properties": props}
+	p.resources[id.Key()] = map[string]any{"id": id.String(), "name": id.Name(), "type": id.Type(), "properties": props}
 	if strings.HasSuffix(id.Type(), "sync") {
-		return p.own[id.Key()], "", done(nil)
+		return p.resources[id.Key()], "", done(nil)
 	}
 	p.ops[operation] = &core.Operation{ID: operation, ResourceID: id, Verb: core.VerbPut, State: core.StateUpdating}
-	p.jobs = append(p.jobs, operation)
+	p.pending = append(p.pending, operation)
 	return nil, operation, done(nil)
 }
 
-func (p plane) Delete(ctx context.Context, id core.ID, _ string) (string, error) {
+func (p fakeControlPlane) Delete(ctx context.Context, id core.ID, _ string) (string, error) {
 	done, err := p.call("delete own/%s", id.Name())
 	if err != nil {
 		return "", err
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	delete(p.own, id.Key())
+	delete(p.resources, id.Key())
 	return "", done(nil)
 }
 
-func (p plane) Operation(ctx context.Context, operation string) (core.Operation, error) {
+func (p fakeControlPlane) Operation(ctx context.Context, operation string) (core.Operation, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if op := p.ops[operation]; op != nil {
@@ -316,28 +320,28 @@ func (p plane) Operation(ctx context.Context, operation string) (core.Operation,
 	return core.Operation{}, core.Errorf(core.CodeNotFound, "no operation %s", operation)
 }
 
-// work ends the operations that have begun.
-func (w *world) work() {
+// finishOperations completes all pending operations.
+func (w *fakeBackend) finishOperations() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	for _, name := range w.jobs {
+	for _, name := range w.pending {
 		op := w.ops[name]
 		op.State = core.StateSucceeded
-		if bad := w.refuse[op.ResourceID.Name()]; bad != nil {
+		if bad := w.operationErrors[op.ResourceID.Name()]; bad != nil {
 			op.State, op.Error = core.StateFailed, bad
-		} else if r := w.own[op.ResourceID.Key()]; r != nil {
+		} else if r := w.resources[op.ResourceID.Key()]; r != nil {
 			r["properties"].(map[string]any)["ready"] = true
 		}
 	}
-	w.jobs = nil
+	w.pending = nil
 }
 
-func (p plane) Await(ctx context.Context, operation string) (core.Operation, error) {
-	p.work()
+func (p fakeControlPlane) Await(ctx context.Context, operation string) (core.Operation, error) {
+	p.finishOperations()
 	return p.Operation(ctx, operation)
 }
 
-func (p plane) Ask(ctx context.Context, id core.ID, _, action string, args map[string]any) (any, error) {
+func (p fakeControlPlane) Ask(ctx context.Context, id core.ID, _, action string, args map[string]any) (any, error) {
 	done, err := p.call("ask %s %s", action, id.Name())
 	if err != nil {
 		return nil, err
@@ -345,12 +349,12 @@ func (p plane) Ask(ctx context.Context, id core.ID, _, action string, args map[s
 	return map[string]any{"key": "secret of " + id.Name(), "args": args}, done(nil)
 }
 
-// journal is an inventory in memory.
+// journal is an in-memory inventory.
 type journal struct {
-	w    *world
+	w    *fakeBackend
 	mu   sync.Mutex
 	rows []core.Output
-	// commits are what each write had.
+	// commits summarizes each write.
 	commits []string
 }
 
@@ -383,42 +387,44 @@ func (j *journal) previous() []core.Output {
 	return slices.Clone(j.rows)
 }
 
-// seat is a world with an engine, a journal and what a request needs.
-type seat struct {
+// fixture combines a fakeBackend, an engine, a journal and request defaults.
+type fixture struct {
 	*testing.T
-	w      *world
-	e      *Engine
-	j      *journal
-	events []Event
-	pauses []time.Duration
-	base   Request
+	backend *fakeBackend
+	e       *Engine
+	j       *journal
+	events  []Event
+	delays  []time.Duration
+	base    Request
 }
 
-func newSeat(t *testing.T) *seat {
-	s := &seat{T: t, w: newWorld()}
-	s.j = &journal{w: s.w}
-	s.e = New(EngineOptions{Resolver: s.w, Pause: func(_ context.Context, d time.Duration) error {
-		s.pauses = append(s.pauses, d)
+func newFixture(t *testing.T) *fixture {
+	s := &fixture{T: t, backend: newFakeBackend()}
+	s.j = &journal{w: s.backend}
+	s.e = New(EngineOptions{Resolver: s.backend, Sleep: func(_ context.Context, d time.Duration) error {
+		s.delays = append(s.delays, d)
 		return nil
 	}})
 	s.base = Request{
 		Name: "main", Scope: core.GroupID("g"), ID: core.GroupID("g").Resource("Microsoft.Resources/deployments", "main"),
 		Base: extension.Scope{Extension: "Kubernetes", Namespace: "ns"}, Run: "run-1", Seed: []byte("0123456789abcdef0123456789abcdef"),
-		Started: time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC), Resources: plane{s.w}, Record: s.j.record,
+		Started: time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC), Resources: fakeControlPlane{s.backend}, Record: s.j.record,
 		Progress: func(e Event) { s.events = append(s.events, e) },
 	}
 	return s
 }
 
-func (s *seat) request(text string) Request {
+func (s *fixture) request(text string) Request {
 	q := s.base
 	q.Template, q.Previous = []byte(text), s.j.previous()
 	return q
 }
 
-func (s *seat) deploy(text string) (*Result, error) { return s.e.Deploy(s.Context(), s.request(text)) }
+func (s *fixture) deploy(text string) (*Result, error) {
+	return s.e.Deploy(s.Context(), s.request(text))
+}
 
-func (s *seat) must(text string) *Result {
+func (s *fixture) mustDeploy(text string) *Result {
 	s.Helper()
 	res, err := s.deploy(text)
 	if err != nil {
@@ -427,8 +433,8 @@ func (s *seat) must(text string) *Result {
 	return res
 }
 
-// refused wants an error with a text.
-func (s *seat) refused(text, want string) error {
+// wantError deploys a template and expects an error that contains want.
+func (s *fixture) wantError(text, want string) error {
 	s.Helper()
 	_, err := s.deploy(text)
 	if err == nil || !strings.Contains(err.Error(), want) {
@@ -437,31 +443,33 @@ func (s *seat) refused(text, want string) error {
 	return err
 }
 
-// doc is a template of symbolic resources with the import k.
-func doc(body string) string {
+// templateJSON returns a template with symbolic resource names and the Kubernetes import k.
+func templateJSON(body string) string {
 	return `{"contentVersion":"1.0.0.0","languageVersion":"2.0","imports":{"k":{"provider":"Kubernetes","version":"1.0.0"}},` + body + `}`
 }
 
-// cm is a ConfigMap of the import k; more are further members of the resource.
+// cm declares a ConfigMap of the import k. more holds additional resource fields.
 func cm(symbol, data, more string) string {
 	if more != "" {
 		more += ","
 	}
-	return fmt.Sprintf(`%q:{"import":"k","type":"core/ConfigMap@v1",%s"properties":{"metadata":{"name":%q},"data":%s}}`, symbol, more, symbol, data)
+	return fmt.Sprintf(`%q:{"import":"k","type":"core/ConfigMap@v1",%s"properties":{"metadata":{"name":%q},"data":%s}}`,
+		symbol, more, symbol, data)
 }
 
-// module is a nested deployment of inner scope.
+// module declares a nested deployment with inner evaluation scope.
 func module(symbol, params, template, more string) string {
 	if more != "" {
 		more += ","
 	}
-	return fmt.Sprintf(`%q:{"type":"Microsoft.Resources/deployments","apiVersion":"2025-04-01","name":%q,%s"properties":{"expressionEvaluationOptions":{"scope":"inner"},"parameters":%s,"template":%s}}`,
+	return fmt.Sprintf(`%q:{"type":"Microsoft.Resources/deployments","apiVersion":"2025-04-01",
+		"name":%q,%s"properties":{"expressionEvaluationOptions":{"scope":"inner"},"parameters":%s,"template":%s}}`,
 		symbol, symbol, more, params, template)
 }
 
 var errKilled = errors.New("killed")
 
-func ids(list []Affected) string {
+func symbols(list []Affected) string {
 	var out []string
 	for _, a := range list {
 		out = append(out, a.Symbol)

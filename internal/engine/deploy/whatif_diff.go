@@ -12,17 +12,17 @@ import (
 	"github.com/radial-project/radial/internal/core/redact"
 )
 
-// lastApplied is the annotation in which clients keep an object as they last
-// applied it: that of a Secret holds its values.
+// lastApplied is the annotation in which kubectl stores the last applied object. For a Secret, it contains the
+// secret values.
 const lastApplied = "kubectl.kubernetes.io/last-applied-configuration"
 
-// redactChange takes secrets out of a change.
-func (c *Change) hide(ctx context.Context) {
+// redactSecrets redacts all secrets in the change.
+func (c *Change) redactSecrets(ctx context.Context) {
 	secret := func(path string) bool {
 		return strings.EqualFold(strings.TrimSuffix(c.Type, "@"+c.APIVersion), "core/Secret") &&
 			(strings.HasPrefix(path, "data.") || strings.HasPrefix(path, "stringData.") || path == "metadata.annotations."+lastApplied)
 	}
-	c.Before, c.After = hidden(ctx, "", c.Before, c.After, secret)
+	c.Before, c.After = redactObjects(ctx, "", c.Before, c.After, secret)
 	for i := range c.Properties {
 		redactChange(ctx, &c.Properties[i], "", secret)
 	}
@@ -30,16 +30,16 @@ func (c *Change) hide(ctx context.Context) {
 }
 
 func redactChange(ctx context.Context, p *PropertyChange, at string, secret func(string) bool) {
-	path := join(at, p.Path)
-	before, after := hiddenValues(ctx, path, p.Before, p.After, secret)
-	p.Path, p.Before, p.After = hiddenPath(ctx, p.Path), before, after
+	path := joinPath(at, p.Path)
+	before, after := redactValues(ctx, path, p.Before, p.After, secret)
+	p.Path, p.Before, p.After = redactPath(ctx, p.Path), before, after
 	for i := range p.Children {
 		redactChange(ctx, &p.Children[i], path, secret)
 	}
 }
 
-// hiddenPath redacts a key, or the end of a path, that is a secret.
-func hiddenPath(ctx context.Context, path string) string {
+// redactPath redacts a key, or the end of a path, that is a secret.
+func redactPath(ctx context.Context, path string) string {
 	for rest, more := path, true; more; _, rest, more = strings.Cut(rest, ".") {
 		if redact.From(ctx).Has(rest) {
 			return path[:len(path)-len(rest)] + redact.Text(ctx, rest)
@@ -48,8 +48,8 @@ func hiddenPath(ctx context.Context, path string) string {
 	return path
 }
 
-func hidden(ctx context.Context, path string, before, after map[string]any, secret func(string) bool) (b, a map[string]any) {
-	x, y := hiddenValues(ctx, path, any(before), any(after), secret)
+func redactObjects(ctx context.Context, path string, before, after map[string]any, secret func(string) bool) (b, a map[string]any) {
+	x, y := redactValues(ctx, path, any(before), any(after), secret)
 	if before != nil {
 		b, _ = x.(map[string]any)
 	}
@@ -59,12 +59,12 @@ func hidden(ctx context.Context, path string, before, after map[string]any, secr
 	return b, a
 }
 
-// hiddenValues copies two values that stand at one place, with a mark for what is
-// secret in either: the former value of a secret is one too.
-func hiddenValues(ctx context.Context, path string, before, after any, secret func(string) bool) (any, any) {
+// redactValues returns redacted copies of the old and new value at path. If either is secret, both are
+// redacted, because the previous value of a secret is also secret.
+func redactValues(ctx context.Context, path string, before, after any, secret func(string) bool) (any, any) {
 	if before != nil && after != nil && (isCollection(before) || isCollection(after)) && reflect.TypeOf(before) != reflect.TypeOf(after) {
-		before, _ = hiddenValues(ctx, path, before, nil, secret)
-		_, after = hiddenValues(ctx, path, nil, after, secret)
+		before, _ = redactValues(ctx, path, before, nil, secret)
+		_, after = redactValues(ctx, path, nil, after, secret)
 		return before, after
 	}
 	bm, bok := before.(map[string]any)
@@ -72,19 +72,19 @@ func hiddenValues(ctx context.Context, path string, before, after any, secret fu
 	if bok || aok {
 		b, a := map[string]any{}, map[string]any{}
 		for k := range bm {
-			b[hiddenPath(ctx, k)], _ = hiddenValues(ctx, join(path, k), bm[k], am[k], secret)
+			b[redactPath(ctx, k)], _ = redactValues(ctx, joinPath(path, k), bm[k], am[k], secret)
 		}
 		for k := range am {
-			_, a[hiddenPath(ctx, k)] = hiddenValues(ctx, join(path, k), bm[k], am[k], secret)
+			_, a[redactPath(ctx, k)] = redactValues(ctx, joinPath(path, k), bm[k], am[k], secret)
 		}
-		return either(bok, b, before), either(aok, a, after)
+		return ifElse(bok, b, before), ifElse(aok, a, after)
 	}
 	bl, bok := before.([]any)
 	al, aok := after.([]any)
 	if bok || aok {
 		b, a := make([]any, len(bl)), make([]any, len(al))
 		for i := range max(len(bl), len(al)) {
-			x, y := hiddenValues(ctx, join(path, "[]"), itemAt(bl, i), itemAt(al, i), secret)
+			x, y := redactValues(ctx, joinPath(path, "[]"), itemAt(bl, i), itemAt(al, i), secret)
 			if i < len(bl) {
 				b[i] = x
 			}
@@ -92,9 +92,9 @@ func hiddenValues(ctx context.Context, path string, before, after any, secret fu
 				a[i] = y
 			}
 		}
-		return either(bok, b, before), either(aok, a, after)
+		return ifElse(bok, b, before), ifElse(aok, a, after)
 	}
-	return hiddenScalars(ctx, before, after, secret(path))
+	return redactScalars(ctx, before, after, secret(path))
 }
 
 func itemAt(list []any, i int) any {
@@ -112,19 +112,19 @@ func isCollection(v any) bool {
 	return false
 }
 
-// hiddenScalars redacts both values if either is a secret.
-func hiddenScalars(ctx context.Context, before, after any, secret bool) (any, any) {
-	covered := func(v any) (string, bool) {
+// redactScalars redacts both values if either is a secret.
+func redactScalars(ctx context.Context, before, after any, secret bool) (any, any) {
+	redactOne := func(v any) (string, bool) {
 		text, ok := v.(string)
 		if !ok {
 			number, _ := json.Marshal(v)
 			return "", v != nil && redact.From(ctx).Has(string(number))
 		}
-		shown := redact.Text(ctx, text)
-		return shown, shown != text || redact.From(ctx).Has(text)
+		redacted := redact.Text(ctx, text)
+		return redacted, redacted != text || redact.From(ctx).Has(text)
 	}
-	b, bs := covered(before)
-	a, as := covered(after)
+	b, bs := redactOne(before)
+	a, as := redactOne(after)
 	if secret || bs || as {
 		mark := func(v any, text string) any {
 			if v == nil {
@@ -140,41 +140,41 @@ func hiddenScalars(ctx context.Context, before, after any, secret bool) (any, an
 	return before, after
 }
 
-func either(is bool, v, other any) any {
-	if is {
+func ifElse(condition bool, v, other any) any {
+	if condition {
 		return v
 	}
 	return other
 }
 
-func join(path, name string) string {
+func joinPath(path, name string) string {
 	if path == "" {
 		return name
 	}
 	return path + "." + name
 }
 
-// difference lists what changes between two objects, by the paths of properties;
-// a list is one change with its elements as children.
-func difference(path string, before, after map[string]any) []PropertyChange {
+// diffObjects lists the changes between two objects by property path. A changed array is one change, with the
+// changes to its elements as children.
+func diffObjects(path string, before, after map[string]any) []PropertyChange {
 	names := slices.AppendSeq(slices.Collect(maps.Keys(before)), maps.Keys(after))
 	slices.Sort(names)
 	var out []PropertyChange
 	for _, k := range slices.Compact(names) {
-		out = append(out, differenceAt(join(path, k), before[k], after[k])...)
+		out = append(out, diffValues(joinPath(path, k), before[k], after[k])...)
 	}
 	return out
 }
 
-func differenceAt(path string, before, after any) []PropertyChange {
+func diffValues(path string, before, after any) []PropertyChange {
 	if b, ok := before.(map[string]any); ok {
 		if a, ok := after.(map[string]any); ok {
-			return difference(path, b, a)
+			return diffObjects(path, b, a)
 		}
 	}
 	if b, ok := before.([]any); ok {
 		if a, ok := after.([]any); ok {
-			if children := elements(b, a); len(children) > 0 {
+			if children := diffArrays(b, a); len(children) > 0 {
 				return []PropertyChange{{Path: path, Kind: "Array", Before: before, After: after, Children: children}}
 			}
 			return nil
@@ -184,18 +184,19 @@ func differenceAt(path string, before, after any) []PropertyChange {
 	case isEmpty(before) && isEmpty(after), equalValues(before, after):
 		return nil
 	case before == nil:
-		return []PropertyChange{{Path: path, Kind: ChangeCreate, After: after}}
+		return []PropertyChange{{Path: path, Kind: changeCreate, After: after}}
 	case after == nil:
-		return []PropertyChange{{Path: path, Kind: ChangeDelete, Before: before}}
+		return []PropertyChange{{Path: path, Kind: changeDelete, Before: before}}
 	}
-	return []PropertyChange{{Path: path, Kind: ChangeModify, Before: before, After: after}}
+	return []PropertyChange{{Path: path, Kind: changeModify, Before: before, After: after}}
 }
 
-// elements compares two lists: those of named objects by name, others by place.
-func elements(before, after []any) []PropertyChange {
+// diffArrays compares two arrays. Elements are matched by name if all have a unique one, and otherwise by
+// index.
+func diffArrays(before, after []any) []PropertyChange {
 	var out []PropertyChange
 	add := func(index string, b, a any) {
-		for _, c := range differenceAt("", b, a) {
+		for _, c := range diffValues("", b, a) {
 			switch {
 			case c.Path == "":
 				c.Path = index
@@ -203,7 +204,7 @@ func elements(before, after []any) []PropertyChange {
 			case len(out) > 0 && out[len(out)-1].Path == index:
 				out[len(out)-1].Children = append(out[len(out)-1].Children, c)
 			default:
-				out = append(out, PropertyChange{Path: index, Kind: ChangeModify, Children: []PropertyChange{c}})
+				out = append(out, PropertyChange{Path: index, Kind: changeModify, Children: []PropertyChange{c}})
 			}
 		}
 	}
@@ -226,7 +227,7 @@ func elements(before, after []any) []PropertyChange {
 	return out
 }
 
-// namesOf are the names of a list of named objects.
+// namesOf returns the name of each element, or false unless all are objects with unique names.
 func namesOf(list []any) ([]string, bool) {
 	names := make([]string, len(list))
 	for i, e := range list {
@@ -252,7 +253,7 @@ func isEmpty(v any) bool {
 	return false
 }
 
-// equalValues compares leaves: numbers by their value, whatever type they have.
+// equalValues compares scalars. Numbers are compared by value, regardless of their Go type.
 func equalValues(a, b any) bool {
 	x, err1 := json.Marshal(a)
 	y, err2 := json.Marshal(b)

@@ -1,0 +1,239 @@
+package deploy
+
+import (
+	"context"
+	"encoding/json"
+	"strings"
+	"time"
+
+	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/engine/template"
+)
+
+// ResourceAPI reads and writes control plane resources. It is defined in package extension so that package
+// recipe can pass it through.
+type ResourceAPI = extension.ResourceAPI
+
+// Request describes a deployment to run, validate or preview.
+type Request struct {
+	// ID and Name identify the deployment. ID is zero if no control plane stores it.
+	ID   core.ID
+	Name string
+	// Template is the template source.
+	Template []byte
+	// URI is the location of a linked template, against which its relative links resolve.
+	URI string
+	// Parsed is used instead of Template if the caller has already parsed it.
+	Parsed *template.Template
+	// Parameters, ExtensionConfigs and ExternalInputs are as in [template.Options].
+	Parameters       map[string]any
+	ExtensionConfigs map[string]map[string]any
+	ExternalInputs   map[string]any
+	// Scope is the resource group in which control plane resources are created. At is the ID of a scope in
+	// another plane.
+	Scope    core.ID
+	At       string
+	Location string
+	// Base is the scope of imports that specify none: the cluster and namespace of the server or the
+	// environment.
+	Base extension.Scope
+	// Owner is the ID of the stack or recipe resource with which created resources are marked. It is zero for a
+	// plain deployment, which does not own its resources.
+	Owner core.ID
+	// Kind is the kind of recipe being deployed, and is stored in every [Handle]. It is empty if the template
+	// is not a recipe.
+	Kind string
+	// Resources writes control plane resources on behalf of this run. It defaults to [EngineOptions].Resources.
+	Resources ResourceAPI
+	// Preview dry-runs every fully known resource before the first one is created, so that an invalid resource
+	// does not leave a partial deployment. It costs one call per resource.
+	Preview bool
+	// Run identifies the run and is the same for all attempts of one operation. Resources that the journal
+	// records as created by this run are not applied again.
+	Run string
+	// Cache lets several deployments share credentials. If nil, the deployment uses its own cache.
+	Cache *extension.RunCache
+	// Started is the value of utcNow(). Seed is 32 secret random bytes from which newGuid() is derived. Both
+	// must be the same for all attempts.
+	Started time.Time
+	Seed    []byte
+	// Previous holds the journal entries from before this attempt.
+	Previous []core.Output
+	// Record stores journal entries: the planned ones in a single commit before the first resource is created,
+	// and outcomes in batches. If nil, nothing is stored.
+	Record Record
+	// Secret resolves references to key stores. If nil, they are rejected.
+	Secret func(template.SecretReference) (string, error)
+	// Secrets holds credentials supplied with the request instead of the template. Kubeconfigs, such as those
+	// for deleting in UserOwned scopes, are keyed by the scope's fingerprint; the empty key matches any scope.
+	// The secret configuration of other extensions is keyed by extension name.
+	Secrets map[string]extension.Secrets
+	// Begin, if set, is called with the ID of each nested deployment before it starts. An error fails that
+	// deployment before it creates anything.
+	Begin func(ctx context.Context, id core.ID) error
+	// Progress, if set, receives every event. It is never called concurrently.
+	Progress func(Event)
+	// Park makes Deploy return with [Result].Waiting set instead of blocking when only control plane operations
+	// are pending.
+	Park bool
+	// Parallel limits the number of resources in flight. It defaults to [EngineOptions].Parallel.
+	Parallel int
+}
+
+// Event reports one step of a deployment, for progress output and for the deployment's list of operations. It
+// contains no secrets.
+type Event struct {
+	Time time.Time `json:"time"`
+	// Deployment is the slash-separated path of the nested deployment. It is empty for the root.
+	Deployment string `json:"deployment,omitempty"`
+	// Symbol and Type are the resource's symbolic name and type in the template.
+	Symbol string `json:"symbol,omitempty"`
+	Type   string `json:"type,omitempty"`
+	ID     string `json:"id,omitempty"`
+	// Operation is Create, Read (for an existing resource), Delete, Detach (for a deletedResources entry that
+	// is retained) or EvaluateDeploymentOutput.
+	Operation string `json:"operation"`
+	// State is Running, Succeeded, Failed, Canceled or NotRun.
+	State    string        `json:"state"`
+	Duration time.Duration `json:"duration,omitempty"`
+	// Text is a short description of the step.
+	Text  string      `json:"text,omitempty"`
+	Error *core.Error `json:"error,omitempty"`
+}
+
+// Affected is a resource that a deployment created or deleted, in the form that deployments and stacks report
+// and store. It contains no secrets.
+type Affected struct {
+	// Scope is the scope of an extension resource. It is nil for control plane resources.
+	Scope *Scope `json:"scope,omitempty"`
+	// ID is the resource ID or, for an extension resource, its [template.ExtensionID].
+	ID string `json:"id"`
+	// Extension and Version come from the resource's import.
+	Extension string `json:"extension,omitempty"`
+	Version   string `json:"version,omitempty"`
+	// Config is the import's configuration without its scope and secrets.
+	Config      map[string]any  `json:"config,omitempty"`
+	Type        string          `json:"type,omitempty"`
+	APIVersion  string          `json:"apiVersion,omitempty"`
+	Identifiers json.RawMessage `json:"identifiers,omitempty"`
+	// Identity guards against deleting another resource of the same name. It is nil if unknown.
+	Identity *Identity `json:"identity,omitempty"`
+	// Output is the resource's ID in the graph (/planes/kubernetes/…).
+	Output string `json:"output,omitempty"`
+	Symbol string `json:"symbol,omitempty"`
+	// DependsOn holds the [Affected.Key] of each dependency. Dependents are deleted first.
+	DependsOn []string `json:"dependsOn,omitempty"`
+	// Unverified marks a deletion that was not checked against an identity. Note gives additional information,
+	// for example that the scope no longer exists.
+	Unverified bool        `json:"unverified,omitempty"`
+	Note       string      `json:"note,omitempty"`
+	Error      *core.Error `json:"error,omitempty"`
+}
+
+// Key uniquely identifies the resource: two values with the same key describe the same resource.
+func (a Affected) Key() string {
+	if a.Scope == nil {
+		return strings.ToLower(a.ID)
+	}
+	if id, ok := a.Carried(); ok {
+		return id
+	}
+	id, ok := template.ExtensionKey(a.ID)
+	if !ok {
+		id = a.ID
+	}
+	return a.Scope.Key() + id
+}
+
+// ExternalKey returns the lower-case graph ID of a resource managed by an out-of-process extension; ok is false
+// for other resources. Only the extension knows what identifies such a resource, so its template ID may contain
+// just the symbol. That is unsuitable as a key, because modules can share a symbol and symbols can be renamed.
+func (a Affected) Carried() (key string, ok bool) {
+	key = strings.ToLower(a.Output)
+	return key, strings.HasPrefix(key, "/planes/"+extension.Plane+"/")
+}
+
+// Scope is a resource's scope as stored and reported. Type is AzureResourceManager, Radial, UserOwned or
+// Cluster. Cluster means that the import has no scope: the resource is deployed to [Request].Base, and ID is
+// the name of that cluster.
+type Scope arm.Scope
+
+// Key returns the type and ID in lower case. A UserOwned scope uses its fingerprint as the ID.
+func (s Scope) Key() string {
+	id := s.ID
+	if s.Fingerprint != "" {
+		id = s.Fingerprint
+	}
+	return strings.ToLower(s.Type + ":" + id)
+}
+
+// Identity is the cluster's fingerprint and the object's UID, as in the identity field of a deletedResources
+// entry. Such an entry can also give the owner ID with which the object was marked, for objects whose UID was
+// never recorded.
+type Identity = arm.ResourceIdentity
+
+// Result is the outcome of a deployment, whether it succeeded or failed.
+type Result struct {
+	// Waiting reports that the deployment has not finished. See [Request].Park.
+	Waiting bool
+	// Outputs are the template's outputs in declaration order.
+	Outputs []template.Output
+	// Resources lists the deployed resources, including those of nested deployments, sorted by ID. After a
+	// failure it lists those deployed so far.
+	Resources []Affected
+	// Deleted holds the outcome of each deletedResources entry. Failed entries have Error set.
+	Deleted []Affected
+	// Journal holds this run's current inventory entries in template order. The owner must delete any other
+	// entries of [Request].Previous with [Engine.Delete]. A deployment without an owner drops those entries
+	// when it succeeds.
+	Journal []core.Output
+	// Deployments lists the nested deployments, sorted by path.
+	Deployments []Nested
+	Warnings    []string
+	// Secrets holds the credentials of the UserOwned scopes that the run used, by fingerprint, for later steps
+	// of the same request. They are never stored.
+	Secrets map[string]extension.Secrets `json:"-"`
+}
+
+// Nested describes a finished nested deployment.
+type Nested struct {
+	ID      core.ID
+	Path    string
+	State   core.State
+	Outputs []template.Output
+	Error   *core.Error
+	Started time.Time
+	Ended   time.Time
+}
+
+// Validation is the result of [Engine.Validate]. It lists every resource whose ID is known in advance, under
+// the ID that the deployment will report.
+type Validation struct {
+	Resources []Affected
+	// Unknown lists the symbols whose IDs are only known during deployment.
+	Unknown []string
+	// Warnings describe problems that will fail the deployment unless they are fixed first, such as a missing
+	// namespace.
+	Warnings []string
+	// Credentials names the parameters whose value is the kubeConfig of a UserOwned scope. These must not be
+	// stored, even sealed.
+	Credentials []string
+}
+
+// Change is the predicted effect of a deployment on one resource.
+type Change struct {
+	Affected
+	// Kind is Create, Delete, Modify, NoChange, Ignore, Deploy or Unsupported.
+	Kind string `json:"changeType"`
+	// Properties lists the changed properties if Kind is Modify.
+	Properties []PropertyChange `json:"delta,omitempty"`
+	Before     map[string]any   `json:"before,omitempty"`
+	After      map[string]any   `json:"after,omitempty"`
+	// Reason explains Kind. For a Create, it explains why the creation would fail.
+	Reason string `json:"unsupportedReason,omitempty"`
+}
+
+// PropertyChange is a change to one property. Its Kind is Create, Delete, Modify, Array or NoEffect.
+type PropertyChange = arm.PropertyChange
