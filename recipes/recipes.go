@@ -1,6 +1,5 @@
-// Package recipes holds the recipes that come with Radial: servers that run
-// inside the cluster, one small template each, for development and for trying
-// things out. docs/recipes.md describes their parameters and answers.
+// Package recipes embeds Radial's built-in recipes. Each is a small template that runs a server inside the
+// cluster, for development and evaluation. docs/recipes.md describes their parameters and outputs.
 package recipes
 
 import (
@@ -23,7 +22,7 @@ type Recipe struct {
 //go:embed *.json
 var files embed.FS
 
-// Local returns the recipes, in an order that stays.
+// Local returns the built-in recipes in a stable order.
 func Local() []Recipe {
 	list := []Recipe{
 		{Type: "Applications.Datastores/redisCaches", Name: "default", File: "redis.json"},
@@ -37,7 +36,7 @@ func Local() []Recipe {
 	for i, r := range list {
 		content, err := files.ReadFile(r.File)
 		if err != nil {
-			panic(fmt.Sprintf("recipes: %v", err)) // embedded by this very package
+			panic(fmt.Sprintf("recipes: %v", err)) // The files are embedded, so this is a programming error.
 		}
 		list[i].Content = content
 	}

@@ -8,19 +8,19 @@ import (
 	"github.com/radial-project/radial/internal/engine/template"
 )
 
-// TestLocal checks each recipe as far as that needs no cluster: it parses,
-// plans with the context alone, and every object's name is known beforehand.
-func TestLocal(t *testing.T) {
+// Each recipe must parse, plan with only the context parameter, and have object names that are known before
+// deployment.
+func TestLocalRecipesPlanWithDefaults(t *testing.T) {
 	seen := map[string]bool{}
 	for _, r := range Local() {
 		key := r.Type + "/" + r.Name
 		if seen[key] {
-			t.Errorf("%s stands twice", key)
+			t.Errorf("%s is listed twice", key)
 		}
 		seen[key] = true
 		tpl, err := template.Parse(r.Content)
 		if err != nil {
-			t.Errorf("%s: %v", r.File, err)
+			t.Errorf("cannot parse %s: %v", r.File, err)
 			continue
 		}
 		context := map[string]any{
@@ -39,7 +39,7 @@ func TestLocal(t *testing.T) {
 		}
 		plan, err := tpl.Plan(template.Options{Parameters: map[string]any{"context": context}, NewGUID: func() string { return "guid" }})
 		if err != nil {
-			t.Errorf("%s: %v", r.File, err)
+			t.Errorf("cannot plan %s: %v", r.File, err)
 			continue
 		}
 		for _, res := range plan.Resources {
@@ -49,7 +49,7 @@ func TestLocal(t *testing.T) {
 				continue
 			}
 			if name := props["metadata"].(map[string]any)["name"]; name != plan.Resources[0].Symbol && !strings.Contains(name.(string), "-") {
-				t.Errorf("%s: %s has the name %v", r.File, res.Symbol, name)
+				t.Errorf("%s: %s has the name %v, want a generated name", r.File, res.Symbol, name)
 			}
 		}
 	}
@@ -79,7 +79,7 @@ func TestPersistentVolumesKeepTheirFileModes(t *testing.T) {
 				objects += fmt.Sprint(plan.Known(res))
 			}
 			if strings.Contains(objects, "fsGroupChangePolicy:OnRootMismatch") != want {
-				t.Errorf("%s with storage %q: %s", r.File, storage, objects)
+				t.Errorf("%s with storage %q: got %s, want fsGroupChangePolicy set exactly if there is storage", r.File, storage, objects)
 			}
 		}
 	}

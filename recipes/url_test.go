@@ -9,7 +9,7 @@ import (
 	"github.com/radial-project/radial/internal/engine/template"
 )
 
-// storedPassword answers references with a Secret that holds the password.
+// storedPassword resolves every reference to a Secret that contains the password.
 type storedPassword string
 
 func (p storedPassword) Reference(*template.Resource) (map[string]any, error) {
@@ -57,7 +57,7 @@ func TestURLsEncodeUserPasswordAndDatabase(t *testing.T) {
 			// Some clients split at the first @ or read + as a space, unlike net/url.
 			ambiguous := strings.Count(text, "@") != 1 || strings.Contains(text, "+")
 			if got, _ := u.User.Password(); ambiguous || got != password || u.User.Username() != want.user || u.Path != want.path {
-				t.Errorf("%s: %s does not carry user, password and database: %s", r.File, name, text)
+				t.Errorf("%s: want %s to encode the user, password and database, got %s", r.File, name, text)
 			}
 		}
 	}

@@ -14,65 +14,63 @@ import (
 	"github.com/radial-project/radial/internal/engine/extension"
 )
 
-// Options make an Engine.
+// Options configures an Engine.
 type Options struct {
-	// Drivers by kind of template, in lower case.
+	// Drivers maps each lower-case template kind to its driver.
 	Drivers map[string]Driver
-	// Rendered are the drivers of types that Radial renders itself, by type in
-	// lower case: no environment registers a recipe for them.
+	// Rendered maps each lower-case resource type that Radial renders itself to its driver. These types need no
+	// registered recipe.
 	Rendered map[string]Driver
-	// Load reads a resource, for recipe packs.
+	// Load reads a recipe pack.
 	Load func(context.Context, core.ID) (core.Resource, error)
 	// Canonical resolves the alias of a resource type.
 	Canonical func(resourceType string) (string, bool)
-	// Cluster is the cluster of environments that name none; "" is local.
+	// Cluster is used for environments that specify none. The default is the local cluster.
 	Cluster string
-	// Guard makes the guard of a run; nil leaves all runs unguarded. Deletions need
-	// none: they remove only what an earlier run made.
+	// Guard returns the guard for a run. If nil, runs are unrestricted. Deletions need no guard, because they
+	// only remove resources that an earlier run created.
 	Guard func(context.Context, Request) (extension.Guard, error)
 }
 
 // Engine runs recipes. It is stateless and safe for concurrent use.
 type Engine struct{ o Options }
 
-// NewEngine makes an engine.
+// NewEngine returns an Engine.
 func NewEngine(o Options) *Engine {
 	return &Engine{o}
 }
 
-// Request asks for the recipe of one resource.
+// Request holds the inputs for running the recipe of one resource.
 type Request struct {
-	// Resource as stored; Properties its properties bag in plain text.
+	// Resource is the stored resource, and Properties are its properties in plain text.
 	Resource   core.Resource
 	Properties map[string]any
-	// Environment is the environment resource, Application the application's
-	// if it belongs to one.
+	// Environment and Application are those that the resource belongs to. Application may be nil.
 	Environment core.Resource
 	Application *core.Resource
-	// OpenParameters returns the environment or a recipe pack with its sealed
-	// recipe parameters opened; nil takes them as they are.
+	// OpenParameters returns the environment or a recipe pack with its sealed recipe parameters opened. If nil,
+	// the parameters are used as stored.
 	OpenParameters func(context.Context, core.Resource) (core.Resource, error)
-	// Connections are the resources that it connects to, by connection name.
+	// Connections holds the connected resources by connection name.
 	Connections map[string]core.Resource
-	// Carried is what each connection carries to a workload ([connection.Values]);
-	// one that may carry nothing is absent. Uses are the resources that it refers
-	// to beside its connections, by [core.ID.Key], opened as far as it may. HashKey is a
-	// secret of the resource, the same for its life. Only what Radial renders
-	// itself gets Carried and Uses.
+	// ConnectionValues holds the values that each connection provides to a workload ([connection.Values]);
+	// connections that may not provide any are omitted. Uses holds the other referenced resources by
+	// [core.ID.Key], with their secrets opened where permitted. Both are only set for types that Radial renders
+	// itself. HashKey is a secret that is constant for the lifetime of the resource.
 	Carried map[string]map[string]any
 	Uses    map[string]core.Resource
 	HashKey []byte
-	// Previous is the inventory.
+	// Previous is the inventory before the run.
 	Previous []core.Output
 	// Recorded is the definition that the last successful run used, nil if
 	// there was none.
 	Recorded *Definition
-	// Inputs, with the environment, gives the fingerprint of the result. Compared is
-	// Inputs without what merely repeats the last run's results: if it gives
-	// LastFingerprint and the template is the same, Execute returns [ErrUnchanged].
+	// Inputs and the environment determine [Result].Fingerprint. Compared is Inputs without the values that
+	// only repeat the last run's results. If its fingerprint equals LastFingerprint and the template is
+	// unchanged, Execute returns [ErrUnchanged].
 	Inputs, Compared any
 	LastFingerprint  string
-	// Record, Progress and what follows are as in Run.
+	// The remaining fields are as in [Run].
 	Record    func(ctx context.Context, put []core.Output, drop []core.ID) error
 	Progress  func(message string)
 	Resources extension.ResourceAPI
@@ -87,47 +85,46 @@ func (r *Request) progress(message string) {
 	}
 }
 
-// Execute runs the recipe. After it succeeded, outputs of Previous that it did
-// not return again are deleted, dependants first; when it fails, all
-// recorded outputs stay recorded, and the result still has the definition that
-// ran, once there was one.
+// Execute runs the recipe. On success, it deletes the previous outputs that the recipe no longer returns,
+// dependents first. On failure, all outputs remain in the inventory, and the result still contains the
+// definition if one was found.
 func (e *Engine) Execute(ctx context.Context, r Request) (Result, error) {
 	env, err := e.environment(ctx, r)
 	if err != nil {
 		return Result{}, err
 	}
-	asked := chosen(r.Properties)
-	def, err := e.definition(env, r.Resource.ID.Type(), asked.Name)
-	if env.Simulated { // nothing runs, so that nothing needs to be registered
+	selected := readSelection(r.Properties)
+	def, err := e.definition(env, r.Resource.ID.Type(), selected.Name)
+	if env.Simulated { // Nothing runs, so no recipe has to be registered.
 		return Result{Definition: def}, nil
 	}
 	if err != nil {
 		return Result{}, err
 	}
-	ran := Result{Definition: def}
-	driver, bad := e.driver(def.Kind, r.Resource.ID.Type())
-	if bad != nil {
-		return ran, bad.WithTarget(env.ID.String())
+	partial := Result{Definition: def}
+	driver, driverErr := e.driver(def.Kind, r.Resource.ID.Type())
+	if driverErr != nil {
+		return partial, driverErr.WithTarget(env.ID.String())
 	}
 	scope, err := e.scope(env, r)
 	if err != nil {
-		return ran, err
+		return partial, err
 	}
 	var guard extension.Guard
 	if e.o.Guard != nil {
 		if guard, err = e.o.Guard(ctx, r); err != nil {
-			return ran, err
+			return partial, err
 		}
 	}
 	fingerprint := r.fingerprint(r.Inputs, env, scope)
 	if r.unchanged(ctx, r.fingerprint(r.Compared, env, scope), driver, def) {
-		return ran, ErrUnchanged
+		return partial, ErrUnchanged
 	}
 	res, err := driver.Execute(ctx, Run{
 		Definition: def,
 		Context:    buildContext(env, scope, r),
-		Parameters: mergeParameters(def.Parameters, env.parametersFor(r.Resource.ID.Type(), e.o.Canonical), asked.Parameters),
-		Supplied:   slices.Collect(maps.Keys(asked.Parameters)),
+		Parameters: mergeParameters(def.Parameters, env.parametersFor(r.Resource.ID.Type(), e.o.Canonical), selected.Parameters),
+		Supplied:   slices.Collect(maps.Keys(selected.Parameters)),
 		Owner:      r.Resource.ID,
 		Scope:      scope,
 		Guard:      guard,
@@ -138,24 +135,26 @@ func (e *Engine) Execute(ctx context.Context, r Request) (Result, error) {
 		Request: &r,
 	})
 	if res.Definition.Path != "" {
-		ran.Definition = res.Definition
+		partial.Definition = res.Definition
 	}
 	if err != nil {
-		return ran, err
+		return partial, err
 	}
 	if err := e.prune(ctx, r, res.Outputs); err != nil {
-		return ran, err
+		return partial, err
 	}
 	res.Fingerprint = fingerprint
 	return res, nil
 }
 
-// Delete deletes all that the recipe made, dependants first. It needs neither
-// the environment nor the template: each output knows who made it.
+// Delete deletes all resources that the recipe created, dependents first. It needs neither the environment nor
+// the template, because each output records its driver.
 func (e *Engine) Delete(ctx context.Context, r Request) error { return e.delete(ctx, r.Previous, r) }
 
 // Parameters returns the parameters that a registered recipe declares.
-func (e *Engine) Parameters(ctx context.Context, environment core.Resource, resourceType, name string) (Definition, map[string]json.RawMessage, error) {
+func (e *Engine) Parameters(
+	ctx context.Context, environment core.Resource, resourceType, name string,
+) (Definition, map[string]json.RawMessage, error) {
 	env, err := ReadEnvironment(ctx, environment, e.o.Load)
 	if err != nil {
 		return Definition{}, nil, err
@@ -164,28 +163,26 @@ func (e *Engine) Parameters(ctx context.Context, environment core.Resource, reso
 	if err != nil {
 		return Definition{}, nil, err
 	}
-	driver, bad := e.driver(def.Kind, resourceType)
-	if bad != nil {
-		return def, nil, bad.WithTarget(env.ID.String())
+	driver, driverErr := e.driver(def.Kind, resourceType)
+	if driverErr != nil {
+		return def, nil, driverErr.WithTarget(env.ID.String())
 	}
 	params, err := driver.Parameters(ctx, def)
 	return def, params, err
 }
 
-// KindRendered is the kind of what Radial renders itself. It leads to the drivers
-// of [Options].Rendered alone, by the type of the resource: a recipe that is
-// registered with it finds none.
+// KindRendered is the recipe kind of the types that Radial renders itself. Its driver is looked up by resource
+// type in [Options].Rendered, so a recipe registered with this kind has no driver.
 const KindRendered = "rendered"
 
-// rendered is the driver of a type that Radial renders itself, nil for others.
-func (e *Engine) rendered(resourceType string) Driver {
+// renderer returns the driver of a type that Radial renders itself, or nil for other types.
+func (e *Engine) renderer(resourceType string) Driver {
 	return e.o.Rendered[strings.ToLower(resourceType)]
 }
 
-// definition is that of the recipe which a resource asks for, or of the
-// rendering of its type.
+// definition returns the named recipe of a type, or the built-in definition if Radial renders the type itself.
 func (e *Engine) definition(env Environment, resourceType, name string) (Definition, error) {
-	if e.rendered(resourceType) != nil {
+	if e.renderer(resourceType) != nil {
 		return Definition{Name: DefaultName, Kind: KindRendered}, nil
 	}
 	return env.Lookup(resourceType, name, e.o.Canonical)
@@ -193,7 +190,7 @@ func (e *Engine) definition(env Environment, resourceType, name string) (Definit
 
 func (e *Engine) driver(kind, resourceType string) (Driver, *core.Error) {
 	if strings.EqualFold(kind, KindRendered) {
-		if d := e.rendered(resourceType); d != nil {
+		if d := e.renderer(resourceType); d != nil {
 			return d, nil
 		}
 	}
@@ -201,30 +198,32 @@ func (e *Engine) driver(kind, resourceType string) (Driver, *core.Error) {
 		return d, nil
 	}
 	kinds := slices.Sorted(maps.Keys(e.o.Drivers))
-	return nil, core.Errorf(core.CodeRecipeInvalid, "no driver runs recipes of kind %q (known: %s): register the recipe again with one of them",
+	return nil, core.Errorf(core.CodeRecipeInvalid,
+		"unsupported recipe kind %q (supported: %s): register the recipe again with a supported kind",
 		kind, strings.Join(kinds, ", "))
 }
 
-// Handle is what every driver keeps in an output's handle.
-type Handle struct {
-	// Kind is the kind of the recipe that made the output: its driver deletes
-	// it, whatever the environment says by then.
+// handle holds the fields that every driver must store in an output's handle.
+type handle struct {
+	// Kind is the kind of the recipe that created the output. That kind's driver deletes the output, even if
+	// the environment has changed since.
 	Kind string `json:"kind"`
 }
 
-// delete groups outputs by the driver that made them.
+// delete deletes each output with the driver that created it.
 func (e *Engine) delete(ctx context.Context, outputs []core.Output, r Request) error {
 	groups := map[string][]core.Output{}
 	var drop []core.ID
 	for _, o := range outputs {
 		if !o.Managed {
-			drop = append(drop, o.ID) // never ours to delete
+			drop = append(drop, o.ID) // Unmanaged outputs are only dropped from the inventory.
 			continue
 		}
-		var h Handle
+		var h handle
 		if err := json.Unmarshal(o.Handle, &h); err != nil || h.Kind == "" {
 			if r.Recorded == nil {
-				return core.Errorf(core.CodeRecipeDeletion, "the record of output %s does not say what made it, so it cannot be deleted", o.ID).WithTarget(o.ID.String())
+				return core.Errorf(core.CodeRecipeDeletion,
+					"cannot delete output %s: its inventory entry does not record which driver created it", o.ID).WithTarget(o.ID.String())
 			}
 			h.Kind = r.Recorded.Kind
 		}
@@ -256,26 +255,26 @@ func (e *Engine) prune(ctx context.Context, r Request, current []core.Output) er
 	if len(stale) == 0 {
 		return nil
 	}
-	r.progress("deleting what is no longer made")
+	r.progress("deleting resources that are no longer needed")
 	return e.delete(ctx, stale, r)
 }
 
-// choice is what the developer says under properties.recipe.
-type choice struct {
+// selection is the recipe name and parameters in a resource's properties.recipe.
+type selection struct {
 	Name       string
 	Parameters map[string]any
 }
 
-func chosen(properties map[string]any) choice {
+func readSelection(properties map[string]any) selection {
 	m, _ := properties["recipe"].(map[string]any)
-	c := choice{}
+	c := selection{}
 	c.Name, _ = m["name"].(string)
 	c.Parameters, _ = m["parameters"].(map[string]any)
 	return c
 }
 
-// mergeParameters merges from weakest to strongest, shallow. Names
-// compare without case, as templates do.
+// mergeParameters merges layers shallowly, with later layers taking precedence. Names are case-insensitive, as
+// in templates.
 func mergeParameters(layers ...map[string]any) map[string]any {
 	merged := map[string]any{}
 	for _, layer := range layers {
@@ -291,20 +290,19 @@ func mergeParameters(layers ...map[string]any) map[string]any {
 	return merged
 }
 
-// scope says where what the recipe makes goes.
+// scope returns the cluster and namespace for the recipe's outputs.
 func (e *Engine) scope(env Environment, r Request) (extension.Scope, error) {
-	own := ""
-	if e.rendered(r.Resource.ID.Type()) != nil {
-		own = NamespaceOf(r.Properties)
+	namespace := ""
+	if e.renderer(r.Resource.ID.Type()) != nil {
+		namespace = NamespaceOf(r.Properties)
 	}
-	return env.Scope(r.Resource.Owner, r.Application, own, e.o.Cluster)
+	return env.Scope(r.Resource.Owner, r.Application, namespace, e.o.Cluster)
 }
 
-// Scope says where what is made for a resource goes: to the object that
-// it stands for, else to the namespace that it names itself (own), else to the
-// application's, else to the environment's. cluster is that of environments
-// which name none.
-func (e Environment) Scope(owner core.Owner, application *core.Resource, own, cluster string) (extension.Scope, error) {
+// Scope returns the cluster and namespace for a resource's outputs. The namespace is, in order of precedence,
+// that of the owning Kubernetes object, the resource's own namespace, the application's, or the environment's.
+// cluster is used if neither the owner nor the environment specifies one.
+func (e Environment) Scope(owner core.Owner, application *core.Resource, namespace, cluster string) (extension.Scope, error) {
 	s := extension.Scope{Extension: "Kubernetes", Cluster: e.Cluster, Namespace: e.Namespace}
 	if application != nil {
 		var props map[string]any
@@ -312,21 +310,22 @@ func (e Environment) Scope(owner core.Owner, application *core.Resource, own, cl
 			s.Namespace = cmp.Or(NamespaceOf(props), s.Namespace)
 		}
 	}
-	s.Namespace = cmp.Or(own, s.Namespace)
+	s.Namespace = cmp.Or(namespace, s.Namespace)
 	if owner.Namespace != "" {
 		s.Namespace = owner.Namespace
 		s.Cluster = cmp.Or(owner.Cluster, s.Cluster)
 	}
 	s.Cluster = cmp.Or(s.Cluster, cluster, core.LocalCluster)
 	if s.Namespace == "" {
-		return s, core.Errorf(core.CodeRecipeInvalid, "environment %q names no namespace for what its recipes make: set one with: radial env update %s --namespace <namespace>",
+		return s, core.Errorf(core.CodeRecipeInvalid,
+			"environment %q has no namespace for recipe resources; set one with: radial env update %s --namespace <namespace>",
 			e.Name, e.Name).WithTarget(e.ID.String())
 	}
 	return s, nil
 }
 
-// NamespaceOf reads the kubernetesNamespace extension among the properties of an
-// application or a container; "" for none.
+// NamespaceOf returns the namespace from the kubernetesNamespace extension in the properties of an application
+// or a container, or "" if there is none.
 func NamespaceOf(properties map[string]any) string {
 	list, _ := properties["extensions"].([]any)
 	for _, v := range list {
@@ -339,10 +338,10 @@ func NamespaceOf(properties map[string]any) string {
 	return ""
 }
 
-// ownerVersions are the kinds of objects that resources stand for.
+// ownerVersions maps each Kubernetes kind that can own a resource to its API version.
 var ownerVersions = map[string]string{"Recipe": "radapp.io/v1alpha3", "Deployment": "apps/v1"}
 
-// buildContext makes the object of D-30.
+// buildContext builds the recipe's context parameter.
 func buildContext(env Environment, scope extension.Scope, r Request) Context {
 	c := Context{
 		Resource: ContextResource{
@@ -366,7 +365,7 @@ func buildContext(env Environment, scope extension.Scope, r Request) Context {
 		}
 		var props map[string]any
 		if len(res.Properties) > 0 {
-			_ = document.Unmarshal(res.Properties, &props) // the store keeps only objects
+			_ = document.Unmarshal(res.Properties, &props) // Stored properties are always a JSON object.
 		}
 		c.Resource.Connections[name] = ContextConnection{ID: res.ID.String(), Name: res.ID.Name(), Type: res.ID.Type(), Properties: props}
 	}

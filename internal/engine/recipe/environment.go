@@ -10,29 +10,29 @@ import (
 	"github.com/radial-project/radial/internal/core/document"
 )
 
-// Environment is what recipes need to know of an environment resource, of
-// either kind (Applications.Core/environments or Radius.Core/environments).
+// Environment holds the recipe settings of an Applications.Core/environments or Radius.Core/environments
+// resource.
 type Environment struct {
 	ID   core.ID
 	Name string
-	// Cluster and Namespace are where what belongs to no application and to no
-	// object of a cluster goes; "" where the environment does not say.
+	// Cluster and Namespace are the default location of outputs, which an application or an owning Kubernetes
+	// object can override. Either may be empty.
 	Cluster   string
 	Namespace string
 	// Simulated environments run no recipe.
 	Simulated bool
-	// Recipes by resource type, as the operator spelled it, and name.
+	// Recipes holds the definitions by resource type, as the operator spelled it, and then by name.
 	Recipes map[string]map[string]Definition
-	// Parameters by resource type apply to every recipe of the type; they come
-	// between the definition's and the developer's.
+	// Parameters holds, by resource type, the parameters for every recipe of that type. They override the
+	// definition's and are overridden by the developer's.
 	Parameters map[string]map[string]any
 }
 
-// location is where an environment deploys, on the wire.
+// location is the wire format of an environment's cluster and namespace.
 type location struct{ Namespace, Cluster string }
 
-// registered is a recipe on the wire of Applications.Core.
-type registered struct {
+// environmentRecipe is the wire format of a recipe in an Applications.Core environment.
+type environmentRecipe struct {
 	Kind       string         `json:"templateKind"`
 	Path       string         `json:"templatePath"`
 	Version    string         `json:"templateVersion"`
@@ -40,9 +40,8 @@ type registered struct {
 	PlainHTTP  bool           `json:"plainHttp"`
 }
 
-// packed is a recipe on the wire of Radius.Core/recipePacks. Older packs say
-// recipeKind and recipeLocation.
-type packed struct {
+// packRecipe is the wire format of a recipe in a recipe pack. Older packs use recipeKind and recipeLocation.
+type packRecipe struct {
 	Kind           string         `json:"kind"`
 	Source         string         `json:"source"`
 	RecipeKind     string         `json:"recipeKind"`
@@ -54,15 +53,17 @@ type packed struct {
 
 // ReadEnvironment decodes an environment. load reads recipe packs; it is not
 // called for environments of Applications.Core and may be nil for them.
-func ReadEnvironment(ctx context.Context, r core.Resource, load func(context.Context, core.ID) (core.Resource, error)) (Environment, error) {
+func ReadEnvironment(
+	ctx context.Context, r core.Resource, load func(context.Context, core.ID) (core.Resource, error),
+) (Environment, error) {
 	e := Environment{ID: r.ID, Name: r.ID.Name(), Recipes: map[string]map[string]Definition{}}
 	if strings.EqualFold(r.ID.Provider, "Radius.Core") {
 		return e, e.readRadius(ctx, r, load)
 	}
 	var props struct {
-		Simulated bool                             `json:"simulated"`
-		Compute   location                         `json:"compute"`
-		Recipes   map[string]map[string]registered `json:"recipes"`
+		Simulated bool                                    `json:"simulated"`
+		Compute   location                                `json:"compute"`
+		Recipes   map[string]map[string]environmentRecipe `json:"recipes"`
 	}
 	if err := decode(r, &props); err != nil {
 		return e, err
@@ -100,10 +101,10 @@ func (e *Environment) readRadius(ctx context.Context, r core.Resource, load func
 	e.Namespace, e.Simulated = props.Providers.Kubernetes.Namespace, props.Simulated
 	e.Cluster = cmp.Or(props.Providers.Kubernetes.Cluster, props.Compute.Cluster)
 	e.Parameters = props.RecipeParameters
-	from := map[string]string{} // lower type → pack, to name both of a conflict
+	from := map[string]string{} // pack names by lower-case type, for reporting conflicts
 	for _, ref := range props.RecipePacks {
 		id, err := core.ParseID(ref)
-		if err != nil { // a bare name: a pack of the environment's group
+		if err != nil { // A bare name refers to a pack in the environment's resource group.
 			id = r.ID.Resource("Radius.Core/recipePacks", ref)
 		}
 		pack, err := load(ctx, id)
@@ -111,14 +112,14 @@ func (e *Environment) readRadius(ctx context.Context, r core.Resource, load func
 			return core.Errorf(core.CodeRecipeNotFound, "environment %q refers to the recipe pack %s: %w", e.Name, id, err).WithTarget(id.String())
 		}
 		var body struct {
-			Recipes map[string]packed `json:"recipes"`
+			Recipes map[string]packRecipe `json:"recipes"`
 		}
 		if err := decode(pack, &body); err != nil {
 			return err
 		}
 		for typ, d := range body.Recipes {
 			if other := from[strings.ToLower(typ)]; other != "" {
-				return core.Errorf(core.CodeConflict, "environment %q has two recipes for %s, from the packs %s and %s: take it out of one of them",
+				return core.Errorf(core.CodeConflict, "environment %q has two recipes for %s, from the packs %s and %s: remove one of them",
 					e.Name, typ, other, id.Name()).WithTarget(r.ID.String())
 			}
 			from[strings.ToLower(typ)] = id.Name()
@@ -135,17 +136,16 @@ func decode(r core.Resource, into any) error {
 		return nil
 	}
 	if err := document.Unmarshal(r.Properties, into); err != nil {
-		return core.Errorf(core.CodeInvalidContent, "the properties of %s do not have the shape of its type: %w", r.ID, err).WithTarget(r.ID.String())
+		return core.Errorf(core.CodeInvalidContent, "the properties of %s do not match its type: %w", r.ID, err).WithTarget(r.ID.String())
 	}
 	return nil
 }
 
-// DefaultName is the recipe that is run when the developer names none.
+// DefaultName is the name of the recipe that runs if the resource specifies none.
 const DefaultName = "default"
 
-// Lookup finds the recipe of a type by name. Types compare by their canonical
-// names, so that a recipe registered under an alias is found. The error
-// names the environment, the type, what is registered, and what to do.
+// Lookup finds the recipe of a type by name. Types are compared by canonical name, so a recipe registered under
+// an alias is found. The error lists the registered recipes and explains how to add one.
 func (e Environment) Lookup(resourceType, name string, canonical func(string) (string, bool)) (Definition, error) {
 	name = cmp.Or(name, DefaultName)
 	want := canonicalType(resourceType, canonical)
@@ -162,13 +162,14 @@ func (e Environment) Lookup(resourceType, name string, canonical func(string) (s
 		}
 	}
 	slices.Sort(names)
-	has := "it has no recipe for this type"
+	available := "none is registered for this type"
 	if len(names) > 0 {
-		has = "it has: " + strings.Join(names, ", ")
+		available = "available: " + strings.Join(names, ", ")
 	}
 	return Definition{}, core.Errorf(core.CodeRecipeNotFound,
-		"environment %q has no recipe %q for %s (%s); register one with: radial recipe register %s --environment %s --resource-type %s --template-kind template --template-path <registry>/<repository>:<tag>",
-		e.Name, name, resourceType, has, name, e.Name, resourceType).WithTarget(e.ID.String())
+		"environment %q has no recipe %q for %s (%s); register one with: "+
+			"radial recipe register %s --environment %s --resource-type %s --template-kind template --template-path <registry>/<repository>:<tag>",
+		e.Name, name, resourceType, available, name, e.Name, resourceType).WithTarget(e.ID.String())
 }
 
 // parametersFor returns the environment's parameters for a type.

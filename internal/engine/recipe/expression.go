@@ -10,18 +10,16 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// Fill resolves the expressions in the parameters of a direct module: one that
-// knows nothing of recipes, so that whoever registers it says by
-// {{context.resource.name}} what of the context goes where. A value that is one
-// expression keeps the type of what it names, one within a text becomes part of
-// it. {{context.a.b == "x" ? "s" : "m"}} chooses, and may be nested.
+// ExpandParameters evaluates the expressions in the parameters of a direct module, which is a module without a
+// context parameter. Its registration passes context values with expressions such as {{context.resource.name}}.
+// A value that is a single expression retains the type of its result; an expression within a string is
+// interpolated. Conditionals have the form {{context.a.b == "x" ? "s" : "m"}} and may be nested.
 //
-// A property that the resource does not have is null: the parameter is left out,
-// so that the module's default applies. Any other name that is not there is an
-// error of core.CodeRecipeInvalid. The parameters named by literal are passed on
-// unchanged.
+// A missing resource property evaluates to null, which omits the parameter so that the module's default
+// applies. Any other unknown name is a [core.CodeRecipeInvalid] error. The parameters named in literal are
+// passed through unchanged.
 func Fill(params map[string]any, c Context, literal ...string) (map[string]any, error) {
-	root := &expansion{values: map[string]any{"context": c.object()}}
+	root := &expansion{values: map[string]any{"context": c.toMap()}}
 	out := make(map[string]any, len(params))
 	for _, name := range literal {
 		out[name] = params[name]
@@ -30,7 +28,7 @@ func Fill(params map[string]any, c Context, literal ...string) (map[string]any, 
 		if _, done := out[name]; done {
 			continue
 		}
-		v, err := fill(params[name], root)
+		v, err := expandValue(params[name], root)
 		if err != nil {
 			return nil, core.Errorf(core.CodeRecipeInvalid, "the parameter %q: %w", name, err).WithTarget("parameters." + name)
 		}
@@ -41,22 +39,24 @@ func Fill(params map[string]any, c Context, literal ...string) (map[string]any, 
 	return out, nil
 }
 
-// maxExpansion bounds what the expressions of one recipe read from the context.
+// maxExpansion limits the bytes that the expressions of one recipe read from the context.
 const maxExpansion = 4 << 20
 
-// expansion is the state of one call of Fill.
+// expansion is the state of one ExpandParameters call.
 type expansion struct {
 	values map[string]any
 	read   int // bytes
 }
 
-// object is the context by the wire's names, with values as they are.
-func (c Context) object() map[string]any {
+// toMap returns the context keyed by its JSON field names, without converting the values.
+func (c Context) toMap() map[string]any {
 	ref := func(r ContextRef) map[string]any { return map[string]any{"id": r.ID, "name": r.Name} }
-	resource := map[string]any{"id": c.Resource.ID, "name": c.Resource.Name, "type": c.Resource.Type, "properties": open(c.Resource.Properties)}
+	resource := map[string]any{
+		"id": c.Resource.ID, "name": c.Resource.Name, "type": c.Resource.Type, "properties": optionalProperties(c.Resource.Properties),
+	}
 	connections := map[string]any{}
 	for name, r := range c.Resource.Connections {
-		connections[name] = map[string]any{"id": r.ID, "name": r.Name, "type": r.Type, "properties": open(r.Properties)}
+		connections[name] = map[string]any{"id": r.ID, "name": r.Name, "type": r.Type, "properties": optionalProperties(r.Properties)}
 	}
 	resource["connections"] = connections
 	runtime := map[string]any{}
@@ -66,16 +66,16 @@ func (c Context) object() map[string]any {
 	return map[string]any{"resource": resource, "application": ref(c.Application), "environment": ref(c.Environment), "runtime": runtime}
 }
 
-// open are properties, of which one that is absent is null.
-type open map[string]any
+// optionalProperties is an object whose missing properties evaluate to null.
+type optionalProperties map[string]any
 
-func fill(v any, root *expansion) (any, error) {
+func expandValue(v any, root *expansion) (any, error) {
 	switch v := v.(type) {
 	case map[string]any:
 		out := make(map[string]any, len(v))
 		for k, inner := range v {
 			var err error
-			if out[k], err = fill(inner, root); err != nil {
+			if out[k], err = expandValue(inner, root); err != nil {
 				return nil, err
 			}
 		}
@@ -84,78 +84,78 @@ func fill(v any, root *expansion) (any, error) {
 		out := make([]any, len(v))
 		for i, inner := range v {
 			var err error
-			if out[i], err = fill(inner, root); err != nil {
+			if out[i], err = expandValue(inner, root); err != nil {
 				return nil, err
 			}
 		}
 		return out, nil
 	case string:
-		return fillText(v, root)
+		return expandString(v, root)
 	}
 	return v, nil
 }
 
-func fillText(text string, root *expansion) (any, error) {
+func expandString(text string, root *expansion) (any, error) {
 	var out strings.Builder
 	for rest := text; ; {
 		before, after, opens := strings.Cut(rest, "{{")
-		inner, behind, closes := strings.Cut(after, "}}")
+		inner, suffix, closes := strings.Cut(after, "}}")
 		if !opens || !closes {
 			out.WriteString(rest)
 			return out.String(), nil
 		}
-		v, err := resolve(inner, root)
+		v, err := evaluate(inner, root)
 		if err != nil {
 			return nil, fmt.Errorf("{{%s}}: %w", inner, err)
 		}
-		if out.Len() == 0 && strings.TrimSpace(before) == "" && strings.TrimSpace(behind) == "" && rest == text {
+		if out.Len() == 0 && strings.TrimSpace(before) == "" && strings.TrimSpace(suffix) == "" && rest == text {
 			return v, nil
 		}
 		if v == nil {
-			return nil, fmt.Errorf("{{%s}}: it has no value, and stands within a text", inner)
+			return nil, fmt.Errorf("{{%s}}: cannot interpolate a null value into a string", inner)
 		}
 		out.WriteString(before)
-		out.WriteString(plain(v))
-		rest = behind
+		out.WriteString(stringify(v))
+		rest = suffix
 	}
 }
 
-// plain is a value as a text: itself, or its JSON.
-func plain(v any) string {
+// stringify returns a string unchanged and any other value as JSON.
+func stringify(v any) string {
 	if s, ok := v.(string); ok {
 		return s
 	}
-	raw, _ := json.Marshal(v) // it came as JSON
+	raw, _ := json.Marshal(v) // The value was decoded from JSON.
 	return string(raw)
 }
 
-// resolve evaluates what stands between the braces:
+// evaluate evaluates the expression between the braces:
 //
-//	choice := operand [ "==" operand "?" choice ":" choice ]
-func resolve(text string, root *expansion) (any, error) {
-	p := &placeholder{text: text, root: root}
-	v, err := p.choice()
+//	conditional := operand [ "==" operand "?" conditional ":" conditional ]
+func evaluate(text string, root *expansion) (any, error) {
+	p := &expressionParser{text: text, root: root}
+	v, err := p.conditional()
 	if err == nil && p.peek() != 0 {
-		err = fmt.Errorf("unexpected %q: write a path of the context, or <path> == \"text\" ? \"text\" : \"text\"", p.text)
+		err = fmt.Errorf("unexpected %q: expected a context path or <path> == \"text\" ? \"text\" : \"text\"", p.text)
 	}
 	return v, err
 }
 
-// placeholder reads one expression.
-type placeholder struct {
-	text string // what is left
+// expressionParser parses and evaluates one expression.
+type expressionParser struct {
+	text string // remaining input
 	root *expansion
 }
 
-// peek is the next byte that is no space, 0 at the end.
-func (p *placeholder) peek() byte {
+// peek skips whitespace and returns the next byte, or 0 at the end of the input.
+func (p *expressionParser) peek() byte {
 	if p.text = strings.TrimSpace(p.text); p.text == "" {
 		return 0
 	}
 	return p.text[0]
 }
 
-func (p *placeholder) take(token string) bool {
+func (p *expressionParser) accept(token string) bool {
 	p.peek()
 	rest, ok := strings.CutPrefix(p.text, token)
 	if ok {
@@ -164,41 +164,41 @@ func (p *placeholder) take(token string) bool {
 	return ok
 }
 
-func (p *placeholder) choice() (any, error) {
+func (p *expressionParser) conditional() (any, error) {
 	left, err := p.operand()
-	if err != nil || !p.take("==") {
+	if err != nil || !p.accept("==") {
 		return left, err
 	}
 	right, err := p.operand()
 	if err != nil {
 		return nil, err
 	}
-	if !p.take("?") {
-		return nil, fmt.Errorf("\"?\" is missing behind the comparison")
+	if !p.accept("?") {
+		return nil, fmt.Errorf("expected \"?\" after the comparison")
 	}
-	yes, err := p.choice()
+	yes, err := p.conditional()
 	if err != nil {
 		return nil, err
 	}
-	if !p.take(":") {
-		return nil, fmt.Errorf("\":\" is missing behind \"?\"")
+	if !p.accept(":") {
+		return nil, fmt.Errorf("expected \":\" after \"?\"")
 	}
-	no, err := p.choice()
+	no, err := p.conditional()
 	if err != nil {
 		return nil, err
 	}
-	if left != nil && right != nil && plain(left) == plain(right) {
+	if left != nil && right != nil && stringify(left) == stringify(right) {
 		return yes, nil
 	}
 	return no, nil
 }
 
-// operand is a text in quotes, or a path.
-func (p *placeholder) operand() (any, error) {
-	if p.take(`"`) {
+// operand evaluates a quoted string or a path.
+func (p *expressionParser) operand() (any, error) {
+	if p.accept(`"`) {
 		text, rest, ok := strings.Cut(p.text, `"`)
 		if !ok {
-			return nil, fmt.Errorf("the quotes are not closed")
+			return nil, fmt.Errorf("unterminated string")
 		}
 		p.text = rest
 		return text, nil
@@ -215,23 +215,23 @@ func (p *placeholder) operand() (any, error) {
 		switch at := v.(type) {
 		case nil:
 			return nil, nil
-		case open:
+		case optionalProperties:
 			v = at[step]
 		case map[string]any:
 			inner, ok := at[step]
 			if !ok {
-				return nil, fmt.Errorf("there is no %q in %q: known here are %s", step, path, strings.Join(slices.Sorted(maps.Keys(at)), ", "))
+				return nil, fmt.Errorf("unknown field %q in %q (available: %s)", step, path, strings.Join(slices.Sorted(maps.Keys(at)), ", "))
 			}
 			v = inner
 		default:
-			return nil, fmt.Errorf("%q in %q is below a value", step, path)
+			return nil, fmt.Errorf("cannot read %q in %q: its parent is not an object", step, path)
 		}
 	}
-	if o, ok := v.(open); ok {
+	if o, ok := v.(optionalProperties); ok {
 		v = map[string]any(o)
 	}
-	if p.root.read += len(plain(v)); p.root.read > maxExpansion {
-		return nil, fmt.Errorf("the parameters take more than %d bytes from the context: refer to smaller parts of it", maxExpansion)
+	if p.root.read += len(stringify(v)); p.root.read > maxExpansion {
+		return nil, fmt.Errorf("the parameters read more than %d bytes from the context: refer to smaller parts of it", maxExpansion)
 	}
 	return v, nil
 }

@@ -9,16 +9,14 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-const packedEnvironments = "radius.core/environments"
+const packEnvironmentType = "radius.core/environments"
 
-// UsesPacks reports whether a type is that of the environments which take their
-// recipes from recipe packs and give them recipeParameters.
-func UsesPacks(resourceType string) bool { return strings.EqualFold(resourceType, packedEnvironments) }
+// UsesPacks reports whether resourceType is the environment type that uses recipe packs and recipeParameters.
+func UsesPacks(resourceType string) bool { return strings.EqualFold(resourceType, packEnvironmentType) }
 
-// ParameterSet is an object among a resource's properties that gives values to
-// the parameters of one recipe.
+// ParameterSet is an object in a resource's properties that holds parameter values for one recipe.
 type ParameterSet struct {
-	// Path is the property names that lead to the object.
+	// Path lists the property names that lead to the object.
 	Path []string
 	// Values is the object itself: changing it changes the properties.
 	Values map[string]any
@@ -40,7 +38,7 @@ func ParameterSets(resourceType string, props map[string]any) []ParameterSet {
 		sets = find("recipes", "*", "*", "parameters")
 	case "radius.core/recipepacks":
 		sets = find("recipes", "*", "parameters")
-	case packedEnvironments:
+	case packEnvironmentType:
 		for _, set := range find("recipeParameters", "*") {
 			sets = append(sets, ParameterSet{Path: set.Path, Values: set.Values, resourceType: set.Path[1]})
 		}
@@ -48,7 +46,7 @@ func ParameterSets(resourceType string, props map[string]any) []ParameterSet {
 	for _, set := range find("recipe", "parameters") {
 		own := ParameterSet{Path: set.Path, Values: set.Values}
 		if slices.Equal(set.Path, []string{"recipe", "parameters"}) { // Another spelling selects no recipe.
-			own.resourceType, own.name = resourceType, chosen(props).Name
+			own.resourceType, own.name = resourceType, readSelection(props).Name
 		}
 		sets = append(sets, own)
 	}
@@ -74,9 +72,8 @@ func matchSets(path []string, parent map[string]any, pattern []string) (sets []P
 	return sets
 }
 
-// PublicParameters fetches the template that a set gives values to, and returns
-// the lower-case names of the parameters that it declares and that are not
-// secure. environment is where the recipe is looked up.
+// PublicParameters fetches the template that set applies to and returns the lower-case names of its non-secure
+// parameters. The recipe is looked up in environment.
 func (e *Engine) PublicParameters(ctx context.Context, environment core.Resource, set ParameterSet) (map[string]bool, error) {
 	declared, err := e.declarations(ctx, environment, set)
 	if err != nil {

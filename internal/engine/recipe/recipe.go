@@ -1,6 +1,6 @@
-// Package recipe runs recipes: it finds what an environment registered for a
-// type, builds the context, merges parameters, and hands both to the driver of
-// the recipe's kind. Drivers live in its subpackages.
+// Package recipe runs recipes. It looks up the recipe that an environment registers for a resource type, builds
+// the context, merges the parameters, and calls the driver for the recipe's kind. The drivers are in
+// subpackages.
 package recipe
 
 import (
@@ -20,22 +20,20 @@ type Definition struct {
 	// Kind selects the driver: "bicep" and "template" are ARM templates,
 	// "terraform" an OpenTofu module.
 	Kind string `json:"templateKind"`
-	// Path is where the template lies: an OCI reference by tag or digest, or in
-	// developer mode a file:// URL.
+	// Path locates the template. It is an OCI reference with a tag or digest or, in developer mode, a file://
+	// URL.
 	Path       string         `json:"templatePath"`
 	Version    string         `json:"templateVersion,omitempty"`
 	Parameters map[string]any `json:"parameters,omitempty"`
 	PlainHTTP  bool           `json:"plainHttp,omitempty"`
-	// Outputs maps what is answered to outputs of the template, for one that
-	// does not answer in the shape of recipes: property → output, and under
-	// "secrets" secret → output. Only recipe packs have it.
+	// Outputs maps resource properties to template outputs, for templates without a result output. The object
+	// under the key "secrets" maps secrets in the same way. Only recipe packs can set it.
 	Outputs map[string]any `json:"outputs,omitempty"`
 	// Digest is the content's digest, recorded when a run first read it.
 	Digest string `json:"digest,omitempty"`
 }
 
-// Context is the object that a recipe gets as its parameter "context"
-// (field names are the wire's).
+// Context is the value of a recipe's "context" parameter.
 type Context struct {
 	Resource    ContextResource `json:"resource"`
 	Application ContextRef      `json:"application"`
@@ -49,8 +47,8 @@ type ContextRef struct {
 	Name string `json:"name"`
 }
 
-// ContextResource is the resource that the recipe provisions. Properties hold
-// sensitive values in the clear: a Context never reaches a log.
+// ContextResource is the resource that the recipe provisions. Properties contains sensitive values in plain
+// text, so a Context must never be logged.
 type ContextResource struct {
 	ID          string                       `json:"id"`
 	Name        string                       `json:"name"`
@@ -67,22 +65,22 @@ type ContextConnection struct {
 	Properties map[string]any `json:"properties,omitempty"`
 }
 
-// ContextRuntime says where containers of the application run.
+// ContextRuntime describes where the application's containers run.
 type ContextRuntime struct {
 	Kubernetes *ContextKubernetes `json:"kubernetes,omitempty"`
 }
 
-// ContextKubernetes names namespaces.
+// ContextKubernetes describes the resource's Kubernetes namespaces and owner.
 type ContextKubernetes struct {
 	Namespace            string `json:"namespace"`
 	EnvironmentNamespace string `json:"environmentNamespace"`
-	// Owner is the object that the resource stands for, as an owner reference:
-	// what a recipe makes with it goes with that object, and a request to the
-	// cloud provider is served for it. Absent for a resource without one.
+	// Owner is an owner reference to the Kubernetes object that the resource represents, if any. Objects
+	// created with this reference are garbage collected with that object, and cloud requests are fulfilled on
+	// its behalf.
 	Owner *ContextOwner `json:"owner,omitempty"`
 }
 
-// ContextOwner is an owner reference of Kubernetes.
+// ContextOwner is a Kubernetes owner reference.
 type ContextOwner struct {
 	APIVersion string `json:"apiVersion"`
 	Kind       string `json:"kind"`
@@ -95,76 +93,74 @@ type ContextOwner struct {
 type Run struct {
 	Definition Definition
 	Context    Context
-	// Parameters are merged: definition < environment < developer.
+	// Parameters are merged from the definition, the environment and the resource, in increasing precedence.
 	Parameters map[string]any
-	// Supplied names the parameters that the developer gave. They are data: only
-	// registered parameters may refer to the context.
+	// Supplied names the parameters that the developer set. They are used literally: only registered parameters
+	// may refer to the context.
 	Supplied []string
-	// Owner is the resource's id, Scope where its outputs go.
+	// Owner is the resource's ID, and Scope is where its outputs are created.
 	Owner core.ID
 	Scope extension.Scope
 	// Guard limits what the run does in clusters; nil allows everything.
 	Guard extension.Guard
 	// Previous is the inventory before the run.
 	Previous []core.Output
-	// Record keeps outputs in the store; drivers call it with every planned
-	// output before the first is made, and with outcomes in batches.
+	// Record updates the inventory. Drivers call it with all planned outputs before creating the first one, and
+	// then with outcomes in batches.
 	Record func(ctx context.Context, put []core.Output, drop []core.ID) error
-	// Progress tells what is being done, for people; never a secret.
+	// Progress reports a human-readable message, which must not contain secrets.
 	Progress func(message string)
-	// Resources are the control plane's own, as the recipe may write them; nil
-	// refuses them. Attempt is the same for all attempts of one run, and Seed a
-	// secret of it, from which what is made up is derived.
+	// Resources gives the recipe access to control plane resources; if nil, they are rejected. Attempt
+	// identifies the run and is the same for all its attempts. Seed is the run's secret from which generated
+	// values are derived.
 	Resources extension.ResourceAPI
 	Attempt   string
 	Seed      []byte
-	// Started is the time of the run, the same for all its attempts; zero is now.
+	// Started is the start time of the run, the same for all attempts. It defaults to the current time.
 	Started time.Time
-	// Request is what was asked of the engine, with all that it was given: for
-	// drivers that render a type themselves. It holds secrets.
+	// Request is the original request, for drivers that render a type themselves. It contains secrets.
 	Request *Request
 }
 
-// ErrWaiting is what a run answers that waits for operations of the control plane,
-// which it has begun by its Resources: it is called again when they have ended.
-var ErrWaiting = errors.New("the recipe waits for operations of the control plane")
+// ErrWaiting is returned while control plane operations started through [Run].Resources are pending. The call
+// must be repeated when they have finished.
+var ErrWaiting = errors.New("the recipe is waiting for control plane operations")
 
-// Deletion asks for the end of what recipes made.
+// Deletion is a request to delete recipe outputs.
 type Deletion struct {
-	// Outputs go dependants first, and leave the inventory by Record.
+	// Outputs are deleted dependents first, and Record drops them from the inventory.
 	Outputs []core.Output
 	Record  func(ctx context.Context, put []core.Output, drop []core.ID) error
-	// Resources are as in [Run].
+	// Resources is as in [Run].
 	Resources extension.ResourceAPI
 }
 
-// Result is what a run answered.
+// Result is the outcome of a run.
 type Result struct {
 	Values  map[string]any
 	Secrets map[string]any
-	// Outputs is the new inventory; what Previous holds beyond it is deleted by
-	// the engine after success.
+	// Outputs is the new inventory. After a successful run, the engine deletes the previous outputs that are
+	// not in it.
 	Outputs []core.Output
-	// Resources are further ids that the recipe names in result.resources.
+	// Resources holds the additional IDs that the recipe lists in result.resources.
 	Resources []string
-	// Definition as run, with Digest set.
+	// Definition is the definition that ran, with Digest set.
 	Definition Definition
 	// Fingerprint identifies the inputs of the run. The engine sets it.
 	Fingerprint string
-	// Warnings for people.
+	// Warnings are shown to the user.
 	Warnings []string
 }
 
 // Driver runs recipes of one kind.
 type Driver interface {
-	// Execute runs the recipe to its end. Errors carry one of the Recipe codes
-	// and name the template and, inside it, the resource at fault. ErrWaiting
-	// when it has to be called again.
+	// Execute runs the recipe to completion, or returns [ErrWaiting] if it must be called again. Other errors
+	// have one of the recipe error codes and name the template and the failing resource.
 	Execute(ctx context.Context, run Run) (Result, error)
-	// Delete deletes outputs, dependants first, and drops each as it goes. It
-	// needs no template. ErrWaiting when it has to be called again.
+	// Delete deletes outputs, dependents first, and drops each from the inventory. It does not need the
+	// template. It returns [ErrWaiting] if it must be called again.
 	Delete(ctx context.Context, d Deletion) error
-	// Parameters returns the parameters that a template declares, by name. The
-	// declaration of one that may hold a secret has "secure": true and no values.
+	// Parameters returns a template's parameter declarations by name. The declaration of a parameter that may
+	// hold a secret has "secure": true and contains no values.
 	Parameters(ctx context.Context, d Definition) (map[string]json.RawMessage, error)
 }

@@ -29,34 +29,39 @@ import (
 	"github.com/radial-project/radial/provider/scripted"
 )
 
-// A recipe holds a request for a bucket, for the Recipe that it runs for. The
-// control plane writes it under its own grant, waits for the answer, and reads it.
-func TestCloudResourceInATemplate(t *testing.T) {
+// The recipe declares a cloud request for a bucket, owned by its Recipe object. The control plane creates the
+// request with its own permissions, waits for the provider, and reads the outputs.
+func TestRecipeWaitsForCloudResource(t *testing.T) {
 	w := ankkatest.Start(t)
 	t.Parallel()
 	ctrl.SetLogger(logr.Discard())
 	project := w.Project(t, "media")
 	ns := v1alpha1.Namespace(project)
-	stands := &unstructured.Unstructured{Object: map[string]any{"apiVersion": "radapp.io/v1alpha3", "kind": "Recipe",
+	owner := &unstructured.Unstructured{Object: map[string]any{"apiVersion": "radapp.io/v1alpha3", "kind": "Recipe",
 		"metadata": map[string]any{"name": "pictures", "namespace": ns}, "spec": map[string]any{"type": "Applications.Core/extenders"}}}
-	if err := w.Admin.Create(t.Context(), stands); err != nil {
+	if err := w.Admin.Create(t.Context(), owner); err != nil {
 		t.Fatal(err)
 	}
 	account, err := scripted.NewAccount("")
 	if err != nil {
 		t.Fatal(err)
 	}
-	settings := provider.Settings{Provider: "scripted-template", Account: "acme", Location: "Nowhere-1", RotationGrace: time.Minute, Installation: "under-test"}
+	settings := provider.Settings{
+		Provider: "scripted-template", Account: "acme", Location: "Nowhere-1", RotationGrace: time.Minute, Installation: "under-test",
+	}
 	serve := func() {
 		ctx, cancel := context.WithCancel(context.Background())
-		ended := make(chan error, 1)
+		stopped := make(chan error, 1)
 		go func() {
-			ended <- provider.Run(ctx, provider.Options{Cloud: scripted.Cloud{Account: account}, Settings: settings, Config: w.As(t, ankkatest.Provider), RetryMin: 20 * time.Millisecond, RetryMax: 200 * time.Millisecond})
+			stopped <- provider.Run(ctx, provider.Options{
+				Cloud: scripted.Cloud{Account: account}, Settings: settings, Config: w.As(t, ankkatest.Provider),
+				RetryMin: 20 * time.Millisecond, RetryMax: 200 * time.Millisecond,
+			})
 		}()
 		t.Cleanup(func() {
 			cancel()
-			if err := <-ended; err != nil {
-				t.Errorf("the provider ended: %v", err)
+			if err := <-stopped; err != nil {
+				t.Errorf("the provider failed: %v", err)
 			}
 		})
 	}
@@ -70,22 +75,28 @@ func TestCloudResourceInATemplate(t *testing.T) {
 		}}),
 		Now: time.Now, NewGUID: uuid.NewString,
 	})}})
-	use := func(location string) {
+	writeTemplate := func(location string) {
 		t.Helper()
-		content := `{"contentVersion":"1.0.0.0","languageVersion":"2.0","imports":{"k":{"provider":"Kubernetes","version":"1.0.0","config":{"kubeConfig":"","namespace":"[parameters('context').runtime.kubernetes.namespace]"}}},
+		content := `{"contentVersion":"1.0.0.0","languageVersion":"2.0","imports":{"k":{"provider":"Kubernetes","version":"1.0.0",
+			"config":{"kubeConfig":"","namespace":"[parameters('context').runtime.kubernetes.namespace]"}}},
  "parameters":{"context":{"type":"object"}},
  "resources":{"bucket":{"import":"k","type":"ankka.thinkmorestupidless.com/CloudResource@v1alpha1","properties":{
   "metadata":{"name":"pictures-bucket","ownerReferences":["[parameters('context').runtime.kubernetes.owner]"]},
-  "spec":{"provider":"scripted-template","kind":"bucket","subject":{"project":"` + project + `","service":"[parameters('context').runtime.kubernetes.owner.name]"},
-   "parameters":{"purpose":"service","location":"` + location + `","versioning":"false","softDeleteDays":"0","corsOrigins":"","kmsKey":"","namePrefix":"acme","noncurrentVersionDays":""}}}}},
- "outputs":{"result":{"type":"object","value":{"values":{"bucket":"[reference('bucket').status.outputs.bucket]","endpoint":"[reference('bucket').status.outputs.endpoint]"}}}}}`
+  "spec":{"provider":"scripted-template","kind":"bucket","subject":{"project":"` + project +
+			`","service":"[parameters('context').runtime.kubernetes.owner.name]"},
+   "parameters":{"purpose":"service","location":"` + location +
+			`","versioning":"false","softDeleteDays":"0","corsOrigins":"","kmsKey":"","namePrefix":"acme","noncurrentVersionDays":""}}}}},
+ "outputs":{"result":{"type":"object","value":{"values":{"bucket":"[reference('bucket').status.outputs.bucket]",
+ "endpoint":"[reference('bucket').status.outputs.endpoint]"}}}}}`
 		if err := os.WriteFile(file, []byte(content), 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
 	env, err := json.Marshal(map[string]any{
 		"compute": map[string]any{"kind": "kubernetes", "namespace": ns},
-		"recipes": map[string]any{"Test.X/things": map[string]any{"default": map[string]any{"templateKind": "template", "templatePath": "file://" + file}}},
+		"recipes": map[string]any{
+			"Test.X/things": map[string]any{"default": map[string]any{"templateKind": "template", "templatePath": "file://" + file}},
+		},
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -94,7 +105,7 @@ func TestCloudResourceInATemplate(t *testing.T) {
 	request := func() recipe.Request {
 		return recipe.Request{
 			Resource: core.Resource{ID: core.GroupID("g").Resource("Test.X/things", "pictures"),
-				Owner: core.Owner{Cluster: "local", Namespace: ns, Kind: "Recipe", Name: "pictures", UID: string(stands.GetUID())}},
+				Owner: core.Owner{Cluster: "local", Namespace: ns, Kind: "Recipe", Name: "pictures", UID: string(owner.GetUID())}},
 			Environment: core.Resource{ID: core.GroupID("g").Resource("Applications.Core/environments", "dev"), Properties: env},
 			Previous:    inventory,
 			Record: func(_ context.Context, put []core.Output, _ []core.ID) error {
@@ -104,8 +115,8 @@ func TestCloudResourceInATemplate(t *testing.T) {
 		}
 	}
 
-	// The deployment waits: it has not ended before there is a provider.
-	use("Nowhere-1")
+	// The deployment blocks until a provider runs.
+	writeTemplate("Nowhere-1")
 	type outcome struct {
 		result recipe.Result
 		err    error
@@ -115,7 +126,7 @@ func TestCloudResourceInATemplate(t *testing.T) {
 		result, err := engine.Execute(t.Context(), request())
 		done <- outcome{result, err}
 	}()
-	// The garbage collector looks for new kinds twice a minute.
+	// The garbage collector only discovers new kinds every 30 seconds.
 	ctx, cancel := context.WithTimeout(t.Context(), 2*ankkatest.Limit)
 	defer cancel()
 	watch, err := w.Admin.Watch(ctx, &v1alpha1.CloudResourceList{}, kube.InNamespace(ns))
@@ -125,7 +136,7 @@ func TestCloudResourceInATemplate(t *testing.T) {
 	defer watch.Stop()
 	select {
 	case o := <-done:
-		t.Fatalf("it ended before the request was answered: %+v, %v", o.result, o.err)
+		t.Fatalf("Execute returned before the request was fulfilled: %+v, %v", o.result, o.err)
 	case <-watch.ResultChan():
 	}
 	serve()
@@ -138,32 +149,32 @@ func TestCloudResourceInATemplate(t *testing.T) {
 		t.Fatal(err)
 	}
 	if o.result.Values["bucket"] != name || o.result.Values["endpoint"] != scripted.Endpoint {
-		t.Errorf("the outputs are %v", o.result.Values)
+		t.Errorf("got values %v, want the bucket's name and endpoint", o.result.Values)
 	}
 	r := &v1alpha1.CloudResource{}
 	if err := w.Admin.Get(t.Context(), kube.ObjectKey{Namespace: ns, Name: "pictures-bucket"}, r); err != nil {
 		t.Fatal(err)
 	}
-	if c := metav1.GetControllerOf(r); c == nil || c.Kind != "Recipe" || c.UID != stands.GetUID() {
-		t.Errorf("the request is %+v's", c)
+	if c := metav1.GetControllerOf(r); c == nil || c.Kind != "Recipe" || c.UID != owner.GetUID() {
+		t.Errorf("got controller %+v, want the Recipe", c)
 	}
 
-	// A later generation that is refused fails the run, with the provider's
-	// words, whatever was answered before.
-	use("Elsewhere-2")
+	// If the provider rejects a later generation, the run fails with the provider's message despite the earlier
+	// success.
+	writeTemplate("Elsewhere-2")
 	_, err = engine.Execute(t.Context(), request())
 	if err == nil || !strings.Contains(err.Error(), v1alpha1.DetailMoved) {
-		t.Errorf("S-50: %v", err)
+		t.Errorf("got %v, want the provider to reject the new location", err)
 	}
 
-	// Nobody deletes a request: it goes with its owner, which is not gone yet.
+	// Delete leaves the request in place. It is garbage collected with its owner.
 	if err := engine.Delete(t.Context(), request()); err != nil {
 		t.Errorf("delete: %v", err)
 	}
 	if err := w.Admin.Get(t.Context(), kube.ObjectKeyFromObject(r), r); err != nil || r.DeletionTimestamp != nil {
-		t.Errorf("the request is gone: %v", err)
+		t.Errorf("want the request to exist as long as its owner, but it was deleted: %v", err)
 	}
-	if err := w.Admin.Delete(t.Context(), stands); err != nil {
+	if err := w.Admin.Delete(t.Context(), owner); err != nil {
 		t.Fatal(err)
 	}
 	gone := false
@@ -175,6 +186,6 @@ func TestCloudResourceInATemplate(t *testing.T) {
 		gone = e.Type == apiwatch.Deleted
 	}
 	if !gone || !account.Holds(name) {
-		t.Errorf("the request is gone: %v, the bucket is held: %v", gone, account.Holds(name))
+		t.Errorf("request deleted = %v, bucket retained = %v; want both", gone, account.Holds(name))
 	}
 }

@@ -1,7 +1,6 @@
-// Package template is the driver of recipes that are ARM JSON templates: it
-// fetches the template, evaluates it with the recipe's parameters and context,
-// deploys it, and reads its answer. Kinds "template" and "bicep" are the same:
-// a Bicep module is published as the ARM JSON that it compiles to.
+// Package template is the recipe driver for ARM JSON templates. It fetches a template, deploys it with the
+// recipe's parameters and context, and reads its outputs. The kinds "template" and "bicep" are equivalent,
+// because Bicep modules are published as compiled ARM JSON.
 package template
 
 import (
@@ -20,26 +19,26 @@ import (
 	lang "github.com/radial-project/radial/internal/engine/template"
 )
 
-// contextParameter is the parameter by which a template asks for the context.
+// contextParameter is the parameter through which a template receives the recipe context.
 const contextParameter = "context"
 
-// resultOutput is the output that answers values, secrets and resources.
+// resultOutput is the output that contains a recipe's values, secrets and resources.
 const resultOutput = "result"
 
-// Fetcher fetches templates; *oci.Fetcher is one.
+// Fetcher fetches templates. It is implemented by [oci.Fetcher].
 type Fetcher interface {
 	Fetch(ctx context.Context, r oci.Reference) (oci.Content, error)
 }
 
-// Options make a Driver.
+// Options configures a Driver.
 type Options struct {
 	Fetcher  Fetcher
 	Resolver extension.Resolver
-	// Now is the clock of utcNow(), NewGUID the source of newGuid(): it must be
-	// unguessable, since passwords are made of it.
+	// Now implements utcNow() and NewGUID implements newGuid(). NewGUID must be unpredictable, because
+	// templates derive passwords from it.
 	Now     func() time.Time
 	NewGUID func() string
-	// Parallel bounds the resources of one recipe in flight; 0 is 16.
+	// Parallel limits the number of resources in flight per recipe. The default is 16.
 	Parallel int
 }
 
@@ -48,11 +47,11 @@ type Driver struct{ o Options }
 
 var _ recipe.Driver = (*Driver)(nil)
 
-// New makes the driver.
+// New returns a Driver.
 func New(o Options) *Driver { return &Driver{o} }
 
-// engine deploys. What the recipe makes of the control plane's own lies in the
-// group of the resource that it runs for.
+// engine returns a deployment engine that creates control plane resources in group, the resource group of the
+// recipe's resource.
 func (d *Driver) engine(resources extension.ResourceAPI, group core.ID, guard extension.Guard) *deploy.Engine {
 	resolver := extension.WithGuard(d.o.Resolver, guard)
 	if resources != nil {
@@ -67,18 +66,18 @@ func (d *Driver) load(ctx context.Context, def recipe.Definition) (*lang.Templat
 		return nil, "", err
 	}
 	t, err := lang.Parse(c.Data)
-	return t, c.Digest, within(err, core.CodeRecipeInvalid, def)
+	return t, c.Digest, wrapRecipeError(err, core.CodeRecipeInvalid, def)
 }
 
-// within says in whose template a fault is, and gives it the code of recipes.
-func within(err error, code core.Code, def recipe.Definition) error {
+// wrapRecipeError adds the recipe's name and path to a template or deployment error and sets its code.
+func wrapRecipeError(err error, code core.Code, def recipe.Definition) error {
 	if err == nil {
 		return nil
 	}
 	e := core.AsError(err)
 	if !core.IsCode(err, core.CodeInvalidTemplate) && !core.IsCode(err, core.CodeRecipeInvalid) &&
 		!core.IsCode(err, deploy.CodeFailed) && !core.IsCode(err, deploy.CodeDeleteFailed) {
-		return err // a lost lease, an unreachable target: as it is
+		return err // Other errors, such as a lost lease or an unreachable target, pass through.
 	}
 	return core.Errorf(code, "recipe %q (%s): %w", def.Name, def.Path, err).WithTarget(e.Target).WithDetails(e.Details...)
 }
@@ -93,13 +92,13 @@ func (d *Driver) Execute(ctx context.Context, run recipe.Run) (recipe.Result, er
 	}
 	params, err := parameters(t, run)
 	if err != nil {
-		return recipe.Result{}, within(err, core.CodeRecipeInvalid, def)
+		return recipe.Result{}, wrapRecipeError(err, core.CodeRecipeInvalid, def)
 	}
 	if run.Started.IsZero() {
 		run.Started = d.o.Now()
 	}
 	deployed, err := d.engine(run.Resources, run.Owner.Scope(), run.Guard).Deploy(ctx, deploy.Request{
-		// The same for every run of a resource, so that names made of it stay.
+		// The name is the same in every run, so that names derived from it are stable.
 		Name: "recipe-" + run.Owner.Name(), Parsed: t, Parameters: params, Scope: run.Owner.Scope(), Base: run.Scope,
 		Owner: run.Owner, Kind: def.Kind, Preview: true, Started: run.Started,
 		Resources: run.Resources, Run: run.Attempt, Seed: run.Seed, Park: run.Resources != nil,
@@ -111,16 +110,16 @@ func (d *Driver) Execute(ctx context.Context, run recipe.Run) (recipe.Result, er
 	})
 	switch {
 	case deploy.IsOutputs(err):
-		return recipe.Result{}, within(err, core.CodeRecipeOutputs, def)
-	case err != nil && deployed == nil: // it was not begun
-		return recipe.Result{}, within(err, core.CodeRecipeInvalid, def)
+		return recipe.Result{}, wrapRecipeError(err, core.CodeRecipeOutputs, def)
+	case err != nil && deployed == nil: // The template could not be planned.
+		return recipe.Result{}, wrapRecipeError(err, core.CodeRecipeInvalid, def)
 	case err != nil:
-		return recipe.Result{}, within(err, core.CodeRecipeDeployment, def)
+		return recipe.Result{}, wrapRecipeError(err, core.CodeRecipeDeployment, def)
 	}
 	if deployed.Waiting {
 		return recipe.Result{Definition: def}, recipe.ErrWaiting
 	}
-	res, err := answer(deployed.Outputs, def)
+	res, err := resultFromOutputs(deployed.Outputs, def)
 	if err != nil {
 		return recipe.Result{}, err
 	}
@@ -130,15 +129,15 @@ func (d *Driver) Execute(ctx context.Context, run recipe.Run) (recipe.Result, er
 	return res, nil
 }
 
-// parameters adds the context where the template declares it. A parameter of
-// that name cannot be supplied by anyone else. One that does not gets what
-// expressions in its parameters name.
+// parameters returns the template's parameter values. It adds the context if the template declares that
+// parameter, and otherwise expands context expressions in the values. Users cannot set the context parameter.
 func parameters(t *lang.Template, run recipe.Run) (map[string]any, error) {
 	params := make(map[string]any, len(run.Parameters)+1)
 	maps.Copy(params, run.Parameters)
 	for name := range run.Parameters {
 		if strings.EqualFold(name, contextParameter) {
-			return nil, core.Errorf(core.CodeRecipeInvalid, "the parameter %q is given by Radial: take it out of the recipe's parameters", name).WithTarget("parameters." + name)
+			return nil, core.Errorf(core.CodeRecipeInvalid, "the parameter %q is set by Radial: remove it from the recipe's parameters", name).
+				WithTarget("parameters." + name)
 		}
 	}
 	if t.Declares(contextParameter) {
@@ -148,9 +147,10 @@ func parameters(t *lang.Template, run recipe.Run) (map[string]any, error) {
 	return recipe.Fill(params, run.Context, run.Supplied...)
 }
 
-// Delete implements recipe.Driver. Each output knows its scope.
+// Delete implements recipe.Driver. Each output records its own scope.
 func (d *Driver) Delete(ctx context.Context, q recipe.Deletion) error {
-	waiting, err := d.engine(nil, core.ID{}, nil).Delete(ctx, deploy.DeleteRequest{Outputs: q.Outputs, Record: q.Record, Resources: q.Resources, Park: q.Resources != nil})
+	waiting, err := d.engine(nil, core.ID{}, nil).Delete(ctx,
+		deploy.DeleteRequest{Outputs: q.Outputs, Record: q.Record, Resources: q.Resources, Park: q.Resources != nil})
 	if err == nil && waiting {
 		return recipe.ErrWaiting
 	}
@@ -161,7 +161,7 @@ func (d *Driver) Delete(ctx context.Context, q recipe.Deletion) error {
 	return err
 }
 
-// Parameters implements recipe.Driver. The context is not among them.
+// Parameters implements recipe.Driver. It omits the context parameter.
 func (d *Driver) Parameters(ctx context.Context, def recipe.Definition) (map[string]json.RawMessage, error) {
 	t, _, err := d.load(ctx, def)
 	if err != nil {
@@ -179,23 +179,23 @@ func (d *Driver) Parameters(ctx context.Context, def recipe.Definition) (map[str
 	return params, nil
 }
 
-// declaration returns the declaration of a parameter. That of a secure one is
-// marked, and has null for its default and its allowed values.
+// declaration returns the declaration of a parameter. A secure parameter is marked as such, and its default and
+// allowed values are replaced with null.
 func declaration(p lang.Parameter) (json.RawMessage, error) {
 	if !p.Secure {
 		return p.Definition, nil
 	}
-	members := map[string]any{}
-	if err := document.Unmarshal(p.Definition, &members); err != nil {
+	fields := map[string]any{}
+	if err := document.Unmarshal(p.Definition, &fields); err != nil {
 		return nil, err
 	}
-	for name := range members {
+	for name := range fields {
 		if strings.EqualFold(name, "defaultValue") || strings.EqualFold(name, "allowedValues") {
-			members[name] = nil
+			fields[name] = nil
 		}
 	}
-	members["secure"] = true
-	return json.Marshal(members)
+	fields["secure"] = true
+	return json.Marshal(fields)
 }
 
 // Digest implements [recipe.Digester].

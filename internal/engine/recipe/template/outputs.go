@@ -11,10 +11,10 @@ import (
 	lang "github.com/radial-project/radial/internal/engine/template"
 )
 
-// answer reads what a template answers: by the mapping of its definition, if
-// that has one; else its output "result" with values, secrets and resources;
-// else all outputs: secure ones as secrets, the others as values.
-func answer(outputs []lang.Output, def recipe.Definition) (recipe.Result, error) {
+// resultFromOutputs converts a template's outputs to a recipe result. It uses the definition's output mapping
+// if there is one, and otherwise the "result" output. Without either, secure outputs become secrets and the
+// others become values.
+func resultFromOutputs(outputs []lang.Output, def recipe.Definition) (recipe.Result, error) {
 	res := recipe.Result{Values: map[string]any{}, Secrets: map[string]any{}}
 	if len(def.Outputs) > 0 {
 		err := mapOutputs(&res, outputs, def)
@@ -37,13 +37,13 @@ func answer(outputs []lang.Output, def recipe.Definition) (recipe.Result, error)
 }
 
 func readResult(res *recipe.Result, o lang.Output, def recipe.Definition) error {
-	fault := func(format string, args ...any) error {
+	invalid := func(format string, args ...any) error {
 		return core.Errorf(core.CodeRecipeOutputs, "recipe %q (%s): the output %q %s", def.Name, def.Path, o.Name, fmt.Sprintf(format, args...)).
 			WithTarget("outputs." + o.Name)
 	}
 	fields, ok := o.Value.(map[string]any)
 	if !ok {
-		return fault("must be an object with values, secrets and resources")
+		return invalid("must be an object with values, secrets and resources")
 	}
 	for _, name := range slices.Sorted(maps.Keys(fields)) {
 		v := fields[name]
@@ -54,7 +54,7 @@ func readResult(res *recipe.Result, o lang.Output, def recipe.Definition) error 
 		case "values", "secrets":
 			m, ok := v.(map[string]any)
 			if !ok {
-				return fault("has %s that are not an object", name)
+				return invalid("has %s that are not an object", name)
 			}
 			if name == "values" {
 				res.Values = m
@@ -64,34 +64,34 @@ func readResult(res *recipe.Result, o lang.Output, def recipe.Definition) error 
 		case "resources":
 			list, ok := v.([]any)
 			if !ok {
-				return fault("has resources that are not an array")
+				return invalid("has resources that are not an array")
 			}
 			for _, e := range list {
 				text, ok := e.(string)
 				if !ok {
-					return fault("has resources that are not all strings")
+					return invalid("has resources that are not all strings")
 				}
 				if _, err := core.ParseID(text); err != nil {
-					return fault("names a resource that is not a resource id")
+					return invalid("has an entry in resources that is not a resource ID")
 				}
 				res.Resources = append(res.Resources, text)
 			}
 		default:
-			return fault("has a member %q: it may have values, secrets and resources", name)
+			return invalid("has an unknown field %q (allowed: values, secrets, resources)", name)
 		}
 	}
 	for name := range res.Secrets {
-		if _, twice := res.Values[name]; twice {
-			return fault("has %q both as a value and as a secret", name)
+		if _, duplicate := res.Values[name]; duplicate {
+			return invalid("has %q both as a value and as a secret", name)
 		}
 	}
 	return nil
 }
 
-// mapOutputs answers the outputs that a definition names, under the names that
-// it gives them. A secure output stays a secret wherever it is mapped to.
+// mapOutputs copies outputs to res according to the definition's mapping. A secure output always becomes a
+// secret, even if it is mapped to a value.
 func mapOutputs(res *recipe.Result, outputs []lang.Output, def recipe.Definition) error {
-	take := func(name string, from any, secret bool) error {
+	copyOutput := func(name string, from any, secret bool) error {
 		text, ok := from.(string)
 		for _, o := range outputs {
 			if !ok || !strings.EqualFold(o.Name, text) {
@@ -110,13 +110,13 @@ func mapOutputs(res *recipe.Result, outputs []lang.Output, def recipe.Definition
 	for name, from := range def.Outputs {
 		secrets, nested := from.(map[string]any)
 		if !nested || name != "secrets" {
-			if err := take(name, from, false); err != nil {
+			if err := copyOutput(name, from, false); err != nil {
 				return err
 			}
 			continue
 		}
 		for name, from := range secrets {
-			if err := take(name, from, true); err != nil {
+			if err := copyOutput(name, from, true); err != nil {
 				return err
 			}
 		}
