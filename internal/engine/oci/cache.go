@@ -2,14 +2,12 @@ package oci
 
 import "sync"
 
-// cache keeps templates by digest up to a number of bytes; the one that was
-// used longest ago goes first.
+// cache is a least-recently-used cache of templates, keyed by digest and limited by size in bytes.
 type cache struct {
 	mu    sync.Mutex
 	limit int
 	size  int
-	// order has the newest at its end. There are few entries, so that a slice
-	// does.
+	// order lists the entries, most recently used last. There are few, so a slice is fast enough.
 	order []Content
 }
 

@@ -16,7 +16,7 @@ import (
 // would otherwise grow with every repository that a user names.
 const fetchesPerTokenCache = 128
 
-// clients hands out registry clients that share connections and anonymous tokens.
+// clients creates registry clients that share connections and anonymous tokens.
 type clients struct {
 	http *http.Client
 

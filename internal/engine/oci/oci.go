@@ -1,5 +1,5 @@
-// Package oci fetches the templates of recipes: from a registry by tag or
-// digest, or, where developer mode allows it, from a file.
+// Package oci fetches recipe templates from OCI registries and publishes them. In developer mode it also reads
+// templates from files.
 package oci
 
 import (
@@ -34,62 +34,61 @@ import (
 const LayerType = "application/vnd.ms.bicep.module.layer.v1+json"
 
 const (
-	maxTemplate = 8 << 20 // with white space, which package template does not count
+	maxTemplate = 8 << 20 // includes whitespace, unlike the limit in package template
 	maxManifest = 1 << 20
-	// cacheBytes bounds the templates that are kept by their digest.
+	// cacheBytes limits the total size of cached templates.
 	cacheBytes = 8 << 20
-	// timeout bounds one request of a registry.
+	// timeout applies to each registry request.
 	timeout = 30 * time.Second
 )
 
-// Reference says where a template lies.
+// Reference locates a template.
 type Reference struct {
 	// Path is <registry>/<repository>[:<tag>|@<digest>] or a file:// URL.
 	Path string
-	// Version is the tag when Path has none; "latest" when neither has.
+	// Version is the tag to use if Path has none. The default is "latest".
 	Version string
-	// PlainHTTP speaks HTTP to the registry.
+	// PlainHTTP connects to the registry without TLS.
 	PlainHTTP bool
 }
 
 // Content is a fetched template.
 type Content struct {
 	Data []byte
-	// Digest is that of the artifact's manifest, for a file that of its
-	// content: what names this very content later.
+	// Digest identifies this exact content. It is the digest of the artifact's manifest or, for a file, of its
+	// data.
 	Digest string
 }
 
-// Options make a Fetcher.
+// Options configures a Fetcher.
 type Options struct {
-	// AllowFiles lets file:// URLs in: only in developer mode, since they read
-	// the server's own files.
+	// AllowFiles permits file:// URLs. Set it only in developer mode, because they read the server's file
+	// system.
 	AllowFiles bool
 	// Addresses restricts the registries, their token services and the targets of
 	// their redirects; nil allows every address.
 	Addresses *httpclient.Policy
 }
 
-// Fetcher fetches templates and keeps a few by digest. It is safe for
-// concurrent use.
+// Fetcher fetches templates and caches them by digest. It is safe for concurrent use.
 type Fetcher struct {
 	o       Options
 	clients *clients
 	cache   cache
 }
 
-// New makes a Fetcher.
+// New returns a Fetcher.
 func New(o Options) *Fetcher {
 	return &Fetcher{o: o, clients: newClients(o.Addresses), cache: cache{limit: cacheBytes}}
 }
 
-// Fetch returns the template. Errors are of core.CodeRecipeDownload; they name
-// the reference, the registry, and what to do.
+// Fetch returns the referenced template. Unless ctx is done, errors have the code [core.CodeRecipeDownload],
+// name the reference and the registry, and suggest a fix.
 func (f *Fetcher) Fetch(ctx context.Context, r Reference) (Content, error) {
 	if strings.HasPrefix(strings.ToLower(r.Path), "file:") {
-		return f.file(r.Path)
+		return f.readFile(r.Path)
 	}
-	ref, err := parse(r)
+	ref, err := parseReference(r)
 	if err != nil {
 		return Content{}, err
 	}
@@ -101,54 +100,55 @@ func (f *Fetcher) Fetch(ctx context.Context, r Reference) (Content, error) {
 	repo := &remote.Repository{Client: f.clients.forFetch(), Reference: ref, PlainHTTP: r.PlainHTTP}
 	desc, err := repo.Resolve(ctx, ref.Reference)
 	if err != nil {
-		return Content{}, fault(ctx, err, ref, r.PlainHTTP)
+		return Content{}, explainError(ctx, err, ref, r.PlainHTTP)
 	}
 	if c, ok := f.cache.get(desc.Digest.String()); ok {
 		return c, nil
 	}
 	if desc.Size > maxManifest {
-		return Content{}, refuse(ref, "its manifest has %d bytes, more than %d", desc.Size, maxManifest)
+		return Content{}, notTemplateError(ref, "its manifest has %d bytes, more than %d", desc.Size, maxManifest)
 	}
 	raw, err := content.FetchAll(ctx, repo.Manifests(), desc)
 	if err != nil {
-		return Content{}, fault(ctx, err, ref, r.PlainHTTP)
+		return Content{}, explainError(ctx, err, ref, r.PlainHTTP)
 	}
-	layer, err := pick(raw, ref)
+	layer, err := templateLayer(raw, ref)
 	if err != nil {
 		return Content{}, err
 	}
 	data, err := content.FetchAll(ctx, repo.Blobs(), layer)
 	if err != nil {
-		return Content{}, fault(ctx, err, ref, r.PlainHTTP)
+		return Content{}, explainError(ctx, err, ref, r.PlainHTTP)
 	}
 	c := Content{Data: data, Digest: desc.Digest.String()}
 	f.cache.put(c)
 	return c, nil
 }
 
-func parse(r Reference) (registry.Reference, error) {
+func parseReference(r Reference) (registry.Reference, error) {
 	path := r.Path
 	for _, scheme := range []string{"oci://", "br:", "https://", "http://"} {
 		path = strings.TrimPrefix(path, scheme)
 	}
 	ref, err := registry.ParseReference(path)
 	if err != nil {
-		return ref, core.Errorf(core.CodeRecipeDownload, "the template path %q is not a reference: write <registry>/<repository>:<tag> or …@<digest>", r.Path).WithTarget(r.Path)
+		return ref, core.Errorf(core.CodeRecipeDownload,
+			"template path %q is not a valid reference: use <registry>/<repository>:<tag> or …@<digest>", r.Path).WithTarget(r.Path)
 	}
 	ref.Reference = cmp.Or(ref.Reference, r.Version)
 	ref.Reference = cmp.Or(ref.Reference, "latest")
 	if err := ref.ValidateReference(); err != nil {
-		return ref, core.Errorf(core.CodeRecipeDownload, "%q of the template path %q is neither a tag nor a digest", ref.Reference, r.Path).WithTarget(r.Path)
+		return ref, core.Errorf(core.CodeRecipeDownload, "%q in template path %q is neither a tag nor a digest", ref.Reference, r.Path).
+			WithTarget(r.Path)
 	}
 	return ref, nil
 }
 
-// pick chooses the layer with the template: the first of LayerType, else the
-// only one of JSON.
-func pick(raw []byte, ref registry.Reference) (ocispec.Descriptor, error) {
+// templateLayer returns the manifest's first layer of LayerType or, failing that, its only JSON layer.
+func templateLayer(raw []byte, ref registry.Reference) (ocispec.Descriptor, error) {
 	var m ocispec.Manifest
 	if err := json.Unmarshal(raw, &m); err != nil {
-		return ocispec.Descriptor{}, refuse(ref, "its manifest is not JSON")
+		return ocispec.Descriptor{}, notTemplateError(ref, "its manifest is not JSON")
 	}
 	var jsonLayers []ocispec.Descriptor
 	for _, l := range m.Layers {
@@ -161,64 +161,70 @@ func pick(raw []byte, ref registry.Reference) (ocispec.Descriptor, error) {
 		}
 	}
 	if len(jsonLayers) != 1 {
-		return ocispec.Descriptor{}, refuse(ref, "it has %d layers of JSON and none of type %s: publish the compiled template as one layer", len(jsonLayers), LayerType)
+		return ocispec.Descriptor{}, notTemplateError(ref,
+			"it has %d JSON layers and none of type %s: publish the compiled template as one layer",
+			len(jsonLayers), LayerType)
 	}
 	if l := jsonLayers[0]; l.Size > maxTemplate {
-		return ocispec.Descriptor{}, refuse(ref, "its template has %d bytes, more than %d", l.Size, maxTemplate)
+		return ocispec.Descriptor{}, notTemplateError(ref, "its template has %d bytes, more than %d", l.Size, maxTemplate)
 	}
 	return jsonLayers[0], nil
 }
 
-func refuse(ref registry.Reference, format string, args ...any) error {
+func notTemplateError(ref registry.Reference, format string, args ...any) error {
 	return core.Errorf(core.CodeRecipeDownload, "%s is not a template: %s", ref, fmt.Sprintf(format, args...)).WithTarget(ref.String())
 }
 
-// fault says what went wrong with a registry and what to do.
-func fault(ctx context.Context, err error, ref registry.Reference, plain bool) error {
+// explainError converts a registry error to one that describes the problem and suggests a fix.
+func explainError(ctx context.Context, err error, ref registry.Reference, plain bool) error {
 	if ctx.Err() != nil {
 		return fmt.Errorf("fetch %s: %w", ref, context.Cause(ctx))
 	}
-	var answer *errcode.ErrorResponse
+	var response *errcode.ErrorResponse
 	status := 0
-	if errors.As(err, &answer) {
-		status = answer.StatusCode
+	if errors.As(err, &response) {
+		status = response.StatusCode
 	}
-	say := func(format string, args ...any) error {
+	downloadError := func(format string, args ...any) error {
 		return core.Errorf(core.CodeRecipeDownload, format, args...).WithTarget(ref.String())
 	}
 	switch {
 	case errors.Is(err, httpclient.ErrRefused):
-		return say("cannot fetch %s: %w", ref, httpclient.Explain(err))
+		return downloadError("cannot fetch %s: %w", ref, httpclient.Explain(err))
 	case errors.Is(err, errdef.ErrNotFound) || status == http.StatusNotFound:
-		return say("the registry %s has no %s in the repository %s: publish it, or correct the recipe's template path", ref.Registry, ref.Reference, ref.Repository)
+		return downloadError("the registry %s has no tag or digest %s in repository %s: publish it, or correct the recipe's template path",
+			ref.Registry, ref.Reference, ref.Repository)
 	case status == http.StatusUnauthorized || status == http.StatusForbidden || errors.Is(err, auth.ErrBasicCredentialNotFound):
-		return say("the registry %s does not let us read %s: allow anonymous reads of the repository %s", ref.Registry, ref, ref.Repository)
+		return downloadError("the registry %s denied read access to %s: allow anonymous reads of the repository %s",
+			ref.Registry, ref, ref.Repository)
 	case status != 0:
-		return say("the registry %s answered %s for %s%s", ref.Registry, httpclient.Status(status), ref, registryError(answer))
+		return downloadError("the registry %s returned %s for %s%s", ref.Registry, httpclient.Status(status), ref, registryError(response))
 	case strings.Contains(err.Error(), "bearer realm"):
-		return say("the registry %s names a token service that is invalid, lacks TLS, or is on another host with a loopback or link-local address, "+
+		return downloadError("the registry %s names a token service that is invalid, lacks TLS, "+
+			"or is on another host with a loopback or link-local address, "+
 			"which --%s cannot allow: correct the registry's realm", ref.Registry, httpclient.AllowFlag)
 	case errors.Is(err, content.ErrMismatchedDigest):
-		return say("the registry %s sent content for %s that does not match its digest: publish it again", ref.Registry, ref)
+		return downloadError("the registry %s sent content for %s that does not match its digest: publish it again", ref.Registry, ref)
 	case strings.Contains(err.Error(), "server gave HTTP response to HTTPS client"):
-		return say("the registry %s speaks plain HTTP: register the recipe with plainHttp (--plain-http) to read %s", ref.Registry, ref)
-	case unreachable(err):
+		return downloadError("the registry %s uses plain HTTP: register the recipe with plainHttp (--plain-http) to read %s", ref.Registry, ref)
+	case isUnreachable(err):
 		hint := ""
 		if plain {
-			hint = " by plain HTTP"
+			hint = " over plain HTTP"
 		}
-		return say("the registry %s cannot be reached%s for %s: check its name and that it runs: %w", ref.Registry, hint, ref, httpclient.Explain(err))
+		return downloadError("the registry %s cannot be reached%s for %s: check that the address is correct and the registry is running: %w",
+			ref.Registry, hint, ref, httpclient.Explain(err))
 	}
-	return say("cannot fetch %s: %w", ref, httpclient.Explain(err))
+	return downloadError("cannot fetch %s: %w", ref, httpclient.Explain(err))
 }
 
 // registryCodes matches the error codes of the OCI distribution specification.
 var registryCodes = regexp.MustCompile(
 	`^((BLOB|BLOB_UPLOAD|DIGEST|MANIFEST|MANIFEST_BLOB|NAME|SIZE)_(UNKNOWN|INVALID)|DENIED|UNSUPPORTED|TOOMANYREQUESTS)$`)
 
-// registryError quotes the first error of a response that is in the format of a registry.
-func registryError(answer *errcode.ErrorResponse) string {
-	for _, e := range answer.Errors {
+// registryError formats the first error in a response that has a standard registry error code.
+func registryError(response *errcode.ErrorResponse) string {
+	for _, e := range response.Errors {
 		if registryCodes.MatchString(e.Code) {
 			return fmt.Sprintf(": %s %.200q", e.Code, e.Message)
 		}
@@ -226,33 +232,34 @@ func registryError(answer *errcode.ErrorResponse) string {
 	return ""
 }
 
-func unreachable(err error) bool {
+func isUnreachable(err error) bool {
 	return errors.As(err, new(*net.OpError)) || errors.As(err, new(*net.DNSError)) || errors.As(err, new(*url.Error))
 }
 
-// file reads a template from a file:// URL.
-func (f *Fetcher) file(path string) (Content, error) {
-	say := func(format string, args ...any) error {
+// readFile reads a template from a file:// URL.
+func (f *Fetcher) readFile(path string) (Content, error) {
+	downloadError := func(format string, args ...any) error {
 		return core.Errorf(core.CodeRecipeDownload, format, args...).WithTarget(path)
 	}
 	if !f.o.AllowFiles {
-		return Content{}, say("the template path %q is a file: files are read only in developer mode; publish the template to a registry", path)
+		return Content{}, downloadError("the template path %q is a file: files are read only in developer mode; "+
+			"publish the template to a registry", path)
 	}
 	u, err := url.Parse(path)
 	if err != nil || u.Host != "" && u.Host != "localhost" || u.Path == "" {
-		return Content{}, say("%q is not a file:// URL with an absolute path", path)
+		return Content{}, downloadError("%q is not a file:// URL with an absolute path", path)
 	}
 	file, err := os.Open(u.Path)
 	if err != nil {
-		return Content{}, say("the template %s cannot be read: %w", path, err)
+		return Content{}, downloadError("cannot read template %s: %w", path, err)
 	}
 	defer file.Close()
 	data, err := io.ReadAll(io.LimitReader(file, maxTemplate+1))
 	if err != nil {
-		return Content{}, say("the template %s cannot be read: %w", path, err)
+		return Content{}, downloadError("cannot read template %s: %w", path, err)
 	}
 	if len(data) > maxTemplate {
-		return Content{}, say("the template %s has more than %d bytes", path, maxTemplate)
+		return Content{}, downloadError("the template %s has more than %d bytes", path, maxTemplate)
 	}
 	return Content{Data: data, Digest: digest.FromBytes(data).String()}, nil
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"strings"
@@ -34,7 +35,8 @@ func push(t *testing.T, address, name, tag string, layers map[string][]byte) str
 		}
 		descs = append(descs, d)
 	}
-	m, err := oras.PackManifest(ctx, store, oras.PackManifestVersion1_1, "application/vnd.ms.bicep.module.artifact", oras.PackManifestOptions{Layers: descs})
+	m, err := oras.PackManifest(ctx, store, oras.PackManifestVersion1_1, "application/vnd.ms.bicep.module.artifact",
+		oras.PackManifestOptions{Layers: descs})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -52,18 +54,26 @@ func push(t *testing.T, address, name, tag string, layers map[string][]byte) str
 	return m.Digest.String()
 }
 
-// counting counts the requests that reach a registry.
-type counting struct{ n atomic.Int64 }
+// unreachableRegistry returns the address of a loopback server that closes every
+// connection without responding.
+func unreachableRegistry(t *testing.T) string {
+	s := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }))
+	t.Cleanup(s.Close)
+	return s.Listener.Addr().String()
+}
 
-func (c *counting) RoundTrip(r *http.Request) (*http.Response, error) {
+// countingTransport counts HTTP requests.
+type countingTransport struct{ n atomic.Int64 }
+
+func (c *countingTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	c.n.Add(1)
 	return http.DefaultTransport.RoundTrip(r)
 }
 
-func TestFetch(t *testing.T) {
+func TestFetchResolvesTagsAndCachesByDigest(t *testing.T) {
 	address := ocitest.Registry(t, "")
 	first := push(t, address, "recipes/redis", "1.0", map[string][]byte{LayerType: []byte(`{"v":1}`)})
-	count := &counting{}
+	count := &countingTransport{}
 	f := New(Options{})
 	f.clients.http.Transport = count
 
@@ -76,81 +86,85 @@ func TestFetch(t *testing.T) {
 		return c
 	}
 	if c := fetch(address+"/recipes/redis:1.0", ""); string(c.Data) != `{"v":1}` || c.Digest != first {
-		t.Errorf("by tag: %s %s, want digest %s", c.Data, c.Digest, first)
+		t.Errorf("by tag: got %s with digest %s, want version 1 with digest %s", c.Data, c.Digest, first)
 	}
 	before := count.n.Load()
 	fetch(address+"/recipes/redis", "1.0")
 	if n := count.n.Load() - before; n != 1 {
-		t.Errorf("a tag that has not moved took %d requests, want the one that asks where it points", n)
+		t.Errorf("got %d requests for an unchanged tag, want 1 to resolve it", n)
 	}
 	before = count.n.Load()
 	if c := fetch(address+"/recipes/redis@"+first, ""); string(c.Data) != `{"v":1}` {
-		t.Errorf("by digest: %s", c.Data)
+		t.Errorf("by digest: got %s, want version 1", c.Data)
 	}
 	if n := count.n.Load() - before; n != 0 {
-		t.Errorf("a known digest took %d requests", n)
+		t.Errorf("got %d requests for a cached digest, want 0", n)
 	}
 
-	// The tag moves; the digest does not.
+	// After the tag moves, the old digest still returns the old content.
 	second := push(t, address, "recipes/redis", "1.0", map[string][]byte{LayerType: []byte(`{"v":2}`)})
 	if c := fetch("oci://"+address+"/recipes/redis:1.0", ""); string(c.Data) != `{"v":2}` || c.Digest != second {
-		t.Errorf("after the tag moved: %s", c.Data)
+		t.Errorf("after the tag moved: got %s, want version 2", c.Data)
 	}
 	fresh := New(Options{})
 	c, err := fresh.Fetch(t.Context(), Reference{Path: address + "/recipes/redis@" + first, PlainHTTP: true})
 	if err != nil || string(c.Data) != `{"v":1}` {
-		t.Errorf("by digest, by a fetcher that knows nothing: %s, %v", c.Data, err)
+		t.Errorf("by digest with an empty cache: got %s, %v; want version 1", c.Data, err)
 	}
 	push(t, address, "recipes/plain", "latest", map[string][]byte{"application/json": []byte(`{"v":3}`), "text/plain": []byte("x")})
 	if c := fetch(address+"/recipes/plain", ""); string(c.Data) != `{"v":3}` {
-		t.Errorf("the only layer of JSON, tag latest: %s", c.Data)
+		t.Errorf("got %s, want the only JSON layer of the tag latest", c.Data)
 	}
 }
 
-func TestFaults(t *testing.T) {
+func TestFetchErrorsExplainTheCause(t *testing.T) {
 	address := ocitest.Registry(t, "")
 	push(t, address, "r/text", "1", map[string][]byte{"text/plain": []byte("x")})
 	push(t, address, "r/big", "1", map[string][]byte{LayerType: bytes.Repeat([]byte(" "), maxTemplate+1)})
-	// user:password; anonymous reads are not allowed.
+	// This registry requires the credentials user:password.
 	htpasswd := filepath.Join(t.TempDir(), "htpasswd")
 	if err := os.WriteFile(htpasswd, []byte("user:$2y$05$iyR3fEbkXDvC8rDmJOT.x.A6BvlJV3VMOBdOPYZDmBDTXgdqo5FHm\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	closed := ocitest.Registry(t, fmt.Sprintf("auth: {htpasswd: {realm: r, path: %s}}\n", htpasswd))
+	down := unreachableRegistry(t)
+	private := ocitest.Registry(t, fmt.Sprintf("auth: {htpasswd: {realm: r, path: %s}}\n", htpasswd))
 	for name, c := range map[string]struct {
 		ref   Reference
 		parts []string
 	}{
-		"no such tag":          {Reference{Path: address + "/r/text:9", PlainHTTP: true}, []string{address, "has no 9 in the repository r/text"}},
-		"no such repository":   {Reference{Path: address + "/none:1", PlainHTTP: true}, []string{"has no 1 in the repository none"}},
-		"no template in it":    {Reference{Path: address + "/r/text:1", PlainHTTP: true}, []string{"0 layers of JSON", LayerType}},
-		"too large":            {Reference{Path: address + "/r/big:1", PlainHTTP: true}, []string{"8388609 bytes, more than 8388608"}},
-		"plain HTTP not asked": {Reference{Path: address + "/r/text:1"}, []string{"speaks plain HTTP", "--plain-http"}},
-		"not allowed":          {Reference{Path: closed + "/r/text:1", PlainHTTP: true}, []string{closed, "does not let us read"}},
-		"unreachable":          {Reference{Path: "127.0.0.1:1/r/text:1", PlainHTTP: true}, []string{"the registry 127.0.0.1:1 cannot be reached by plain HTTP for 127.0.0.1:1/r/text:1"}},
-		"no reference":         {Reference{Path: "redis"}, []string{`"redis" is not a reference`, "<registry>/<repository>:<tag>"}},
-		"bad tag":              {Reference{Path: address + "/r/text", Version: "a b"}, []string{`"a b"`, "neither a tag nor a digest"}},
-		"a file":               {Reference{Path: "file:///etc/hostname"}, []string{"only in developer mode"}},
+		"no such tag": {Reference{Path: address + "/r/text:9", PlainHTTP: true},
+			[]string{address, "has no tag or digest 9 in repository r/text"}},
+		"no such repository": {Reference{Path: address + "/none:1", PlainHTTP: true}, []string{"has no tag or digest 1 in repository none"}},
+		"no template layer":  {Reference{Path: address + "/r/text:1", PlainHTTP: true}, []string{"0 JSON layers", LayerType}},
+		"too large":          {Reference{Path: address + "/r/big:1", PlainHTTP: true}, []string{"8388609 bytes, more than 8388608"}},
+		"PlainHTTP not set":  {Reference{Path: address + "/r/text:1"}, []string{"uses plain HTTP", "--plain-http"}},
+		"access denied":      {Reference{Path: private + "/r/text:1", PlainHTTP: true}, []string{private, "denied read access"}},
+		"unreachable": {Reference{Path: down + "/r/text:1", PlainHTTP: true},
+			[]string{"the registry " + down + " cannot be reached over plain HTTP for " + down + "/r/text:1"}},
+		"invalid reference": {Reference{Path: "redis"}, []string{`"redis" is not a valid reference`, "<registry>/<repository>:<tag>"}},
+		"bad tag":           {Reference{Path: address + "/r/text", Version: "a b"}, []string{`"a b"`, "neither a tag nor a digest"}},
+		"a file":            {Reference{Path: "file://" + htpasswd}, []string{"only in developer mode"}},
 	} {
 		_, err := New(Options{}).Fetch(t.Context(), c.ref)
 		if core.CodeOf(err) != core.CodeRecipeDownload {
-			t.Errorf("%s: got %v (code %s)", name, err, core.CodeOf(err))
+			t.Errorf("%s: got %v (code %s), want a download error", name, err, core.CodeOf(err))
 			continue
 		}
 		for _, p := range c.parts {
 			if !strings.Contains(err.Error(), p) {
-				t.Errorf("%s: the error %q does not say %q", name, err, p)
+				t.Errorf("%s: got error %q, want it to contain %q", name, err, p)
 			}
 		}
 	}
-	ended, cancel := context.WithCancel(t.Context())
+	canceled, cancel := context.WithCancel(t.Context())
 	cancel()
-	if _, err := New(Options{}).Fetch(ended, Reference{Path: address + "/r/text:1", PlainHTTP: true}); err == nil || core.CodeOf(err) == core.CodeRecipeDownload {
-		t.Errorf("a call that was cancelled is no fault of the registry: %v", err)
+	if _, err := New(Options{}).Fetch(canceled, Reference{Path: address + "/r/text:1", PlainHTTP: true}); err == nil ||
+		core.CodeOf(err) == core.CodeRecipeDownload {
+		t.Errorf("got %v, want a cancellation error instead of a download error", err)
 	}
 }
 
-func TestFiles(t *testing.T) {
+func TestFetchReadsFilesWhenAllowed(t *testing.T) {
 	f := New(Options{AllowFiles: true})
 	path := filepath.Join(t.TempDir(), "x.json")
 	if err := os.WriteFile(path, []byte(`{}`), 0o600); err != nil {
@@ -158,16 +172,16 @@ func TestFiles(t *testing.T) {
 	}
 	c, err := f.Fetch(t.Context(), Reference{Path: "file://" + path})
 	if err != nil || string(c.Data) != `{}` || c.Digest != digest.FromString(`{}`).String() {
-		t.Errorf("got %s %s, %v", c.Data, c.Digest, err)
+		t.Errorf("got %s %s, %v; want the file's content and digest", c.Data, c.Digest, err)
 	}
 	for _, bad := range []string{"file://" + path + ".none", "file://host" + path, "file:x"} {
 		if _, err := f.Fetch(t.Context(), Reference{Path: bad}); core.CodeOf(err) != core.CodeRecipeDownload {
-			t.Errorf("%s: %v", bad, err)
+			t.Errorf("%s: got %v, want a download error", bad, err)
 		}
 	}
 }
 
-func TestCacheStaysInItsBound(t *testing.T) {
+func TestCacheEvictsLeastRecentlyUsed(t *testing.T) {
 	c := cache{limit: 10}
 	c.put(Content{Data: make([]byte, 6), Digest: "a"})
 	c.put(Content{Data: make([]byte, 4), Digest: "b"})
@@ -175,12 +189,12 @@ func TestCacheStaysInItsBound(t *testing.T) {
 	c.put(Content{Data: make([]byte, 4), Digest: "c"})
 	for digest, want := range map[string]bool{"a": true, "b": false, "c": true} {
 		if _, ok := c.get(digest); ok != want {
-			t.Errorf("%s is kept: %t, want %t (what was used longest ago goes)", digest, ok, want)
+			t.Errorf("%s: cached = %t, want %t", digest, ok, want)
 		}
 	}
 }
 
-func TestPublish(t *testing.T) {
+func TestPublishIsIdempotentAndProtectsTags(t *testing.T) {
 	t.Setenv("DOCKER_CONFIG", t.TempDir())
 	address := ocitest.Registry(t, "")
 	p, f := NewPublisher(nil), New(Options{})
@@ -191,25 +205,25 @@ func TestPublish(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if again, err := p.Publish(t.Context(), ref, one, false); err != nil || again != first {
-		t.Errorf("the same once more: %s, %v; want %s", again, err, first)
+	if second, err := p.Publish(t.Context(), ref, one, false); err != nil || second != first {
+		t.Errorf("publishing again: got %s, %v; want %s", second, err, first)
 	}
-	// What was published is what a server fetches, by the tag and by the digest.
+	// The published template can be fetched by tag and by digest.
 	for _, path := range []string{ref.Path, address + "/recipes/redis@" + first, address + "/recipes/redis:1.0@" + first} {
 		c, err := f.Fetch(t.Context(), Reference{Path: path, PlainHTTP: true})
 		if err != nil || string(c.Data) != string(one) || c.Digest != first {
-			t.Errorf("fetch %s: %q, %s, %v", path, c.Data, c.Digest, err)
+			t.Errorf("fetch %s: got %q, %s, %v; want the published template and digest", path, c.Data, c.Digest, err)
 		}
 	}
 	if _, err := p.Publish(t.Context(), ref, other, false); !core.IsCode(err, core.CodeConflict) || !strings.Contains(err.Error(), "--force") {
-		t.Errorf("another template under the tag: %v", err)
+		t.Errorf("overwriting a tag: got %v, want a conflict that suggests --force", err)
 	}
 	moved, err := p.Publish(t.Context(), ref, other, true)
 	if err != nil || moved == first {
-		t.Errorf("moved by force: %s, %v", moved, err)
+		t.Errorf("overwriting with force: got %s, %v; want a new digest", moved, err)
 	}
 	if c, err := f.Fetch(t.Context(), ref); err != nil || string(c.Data) != string(other) {
-		t.Errorf("the tag after the move: %q, %v", c.Data, err)
+		t.Errorf("after overwriting: got %q, %v; want the new template", c.Data, err)
 	}
 
 	for name, c := range map[string]struct {
@@ -217,15 +231,15 @@ func TestPublish(t *testing.T) {
 		template string
 		want     string
 	}{
-		"a file":             {Reference{Path: "file:///tmp/x.json"}, `{}`, "is a file"},
-		"a digest":           {Reference{Path: address + "/recipes/redis@" + first, PlainHTTP: true}, `{}`, "publish to a tag"},
-		"no JSON":            {ref, `param x string`, "compile it first"},
-		"no plain HTTP":      {Reference{Path: ref.Path}, `{}`, "plain HTTP"},
-		"nobody answers":     {Reference{Path: "127.0.0.1:1/recipes/redis:1.0", PlainHTTP: true}, `{}`, "cannot be reached"},
-		"no such repository": {Reference{Path: "redis"}, `{}`, "is not a reference"},
+		"a file":            {Reference{Path: "file://" + filepath.Join(t.TempDir(), "x.json")}, `{}`, "is a file"},
+		"a digest":          {Reference{Path: address + "/recipes/redis@" + first, PlainHTTP: true}, `{}`, "publish to a tag"},
+		"not JSON":          {ref, `param x string`, "compile it first"},
+		"PlainHTTP not set": {Reference{Path: ref.Path}, `{}`, "plain HTTP"},
+		"unreachable":       {Reference{Path: unreachableRegistry(t) + "/recipes/redis:1.0", PlainHTTP: true}, `{}`, "cannot be reached"},
+		"invalid reference": {Reference{Path: "redis"}, `{}`, "is not a valid reference"},
 	} {
 		if _, err := p.Publish(t.Context(), c.ref, []byte(c.template), false); err == nil || !strings.Contains(err.Error(), c.want) {
-			t.Errorf("%s: %v, want %q", name, err, c.want)
+			t.Errorf("%s: got %v, want %q", name, err, c.want)
 		}
 	}
 }

@@ -22,16 +22,15 @@ import (
 	"github.com/radial-project/radial/internal/platform/httpclient"
 )
 
-// maxDownload bounds a linked file with its white space, in bytes.
+// maxDownload limits the size of a linked file in bytes, including whitespace.
 const maxDownload = 8 << 20
 
-// Options say from where linked templates are fetched.
+// Options configures where linked templates may be fetched from.
 type Options struct {
-	// Hosts are those of registries (oci://, br:) and web servers (https://) that
-	// may be asked: a template names them, and whoever may deploy one must not
-	// reach into the server's network by it. "*" is any.
+	// Hosts lists the allowed registries (oci://, br:) and web servers (https://); "*" allows all. The list
+	// prevents template authors from using links to reach the server's internal network.
 	Hosts []string
-	// Developer allows every host, http:// too, and file:// of this machine.
+	// Developer allows every host, as well as http:// and file:// links.
 	Developer bool
 	Fetcher   interface {
 		Fetch(ctx context.Context, r oci.Reference) (oci.Content, error)
@@ -44,128 +43,132 @@ type Options struct {
 	client *http.Client
 }
 
-// New returns a function that fetches what templates link to.
+// New returns a function that fetches a linked template or parameter file.
 func New(o Options) func(ctx context.Context, l template.Link) ([]byte, error) {
 	o.client = httpclient.New(httpclient.Options{
-		Addresses: o.Addresses, Roots: o.Roots, MaxBytes: maxDownload, Redirects: o.redirects,
+		Addresses: o.Addresses, Roots: o.Roots, MaxBytes: maxDownload, Redirects: o.checkRedirect,
 	})
 	return o.fetch
 }
 
-// redirects follows a link to another server only over TLS, and only if the link
-// could have named that server itself.
-func (o *Options) redirects(first, next *url.URL) error {
+// checkRedirect allows a redirect to another server only over TLS, and only if the link could have named that
+// server directly.
+func (o *Options) checkRedirect(first, next *url.URL) error {
 	if next.Scheme != "https" {
 		return httpclient.SameOrigin(first, next)
 	}
-	return o.allowed(next.Host)
+	return o.checkHost(next.Host)
 }
 
-func (o *Options) allowed(host string) error {
+func (o *Options) checkHost(host string) error {
 	name := host
 	if u, err := url.Parse("//" + host); err == nil {
 		name = u.Hostname()
 	}
-	if o.Developer || slices.ContainsFunc(o.Hosts, func(h string) bool { return h == "*" || strings.EqualFold(h, host) || strings.EqualFold(h, name) }) {
+	if o.Developer || slices.ContainsFunc(o.Hosts, func(h string) bool {
+		return h == "*" || strings.EqualFold(h, host) || strings.EqualFold(h, name)
+	}) {
 		return nil
 	}
-	return fmt.Errorf("host %.260q is not among those that this server fetches templates from (--template-hosts): send the template itself, or have the host added", host)
+	return fmt.Errorf("host %.260q is not an allowed template host (--template-hosts): send the template inline, "+
+		"or ask an operator to add the host", host)
 }
 
 func (o *Options) fetch(ctx context.Context, l template.Link) ([]byte, error) {
-	bad := func(err error) ([]byte, error) {
-		return nil, core.Errorf(core.CodeInvalidLink, "the template at %s cannot be fetched: %w", RedactURI(l.URI), err).WithTarget(RedactURI(l.URI))
+	fail := func(err error) ([]byte, error) {
+		return nil, core.Errorf(core.CodeInvalidLink, "cannot fetch the template at %s: %w", RedactURI(l.URI), err).WithTarget(RedactURI(l.URI))
 	}
 	if l.ID != "" {
-		return nil, core.Errorf(core.CodeInvalidLink, "the template link names the template spec %s, which is not offered: link a uri", l.ID).WithTarget(l.ID)
+		return nil, core.Errorf(core.CodeInvalidLink,
+			"cannot link to template spec %s: template specs are not supported; use uri instead", l.ID).WithTarget(l.ID)
 	}
 	scheme, rest, ok := strings.Cut(l.URI, ":")
 	if !ok {
-		return bad(errors.New("it is no absolute URI: write https://…, oci://… or br:…"))
+		return fail(errors.New("not an absolute URI: use https://…, oci://… or br:…"))
 	}
 	switch scheme = strings.ToLower(scheme); scheme {
 	case "oci", "br":
 		host, _, _ := strings.Cut(strings.TrimLeft(rest, "/"), "/")
-		if err := o.allowed(host); err != nil {
-			return bad(err)
+		if err := o.checkHost(host); err != nil {
+			return fail(err)
 		}
-		return o.artifact(ctx, l.URI, bad)
+		return o.fetchArtifact(ctx, l.URI, fail)
 	case "file":
 		if !o.Developer {
-			return bad(errors.New("files of the server are read in developer mode only"))
+			return fail(errors.New("file:// links are only allowed in developer mode"))
 		}
-		return o.artifact(ctx, l.URI, bad)
+		return o.fetchArtifact(ctx, l.URI, fail)
 	case "https", "http":
 		if scheme == "http" && !o.Developer {
-			return bad(errors.New("http:// is not safe from change on the way: use https://"))
+			return fail(errors.New("http:// is insecure: use https://"))
 		}
 	default:
-		return bad(fmt.Errorf("scheme %q is not one of https, oci, br, file", scheme))
+		return fail(fmt.Errorf("scheme %q is not one of https, oci, br, file", scheme))
 	}
 	u, err := url.Parse(l.URI)
 	if err != nil || u.Host == "" {
-		return bad(errors.New("it is no URL"))
+		return fail(errors.New("invalid URL"))
 	}
-	if err := o.allowed(u.Host); err != nil {
-		return bad(err)
+	if err := o.checkHost(u.Host); err != nil {
+		return fail(err)
 	}
 	if l.QueryString != "" {
 		u.RawQuery = strings.TrimPrefix(l.QueryString, "?")
 	}
-	return o.web(ctx, u, bad)
+	return o.fetchHTTP(ctx, u, fail)
 }
 
-func (o *Options) artifact(ctx context.Context, uri string, bad func(error) ([]byte, error)) ([]byte, error) {
+func (o *Options) fetchArtifact(ctx context.Context, uri string, fail func(error) ([]byte, error)) ([]byte, error) {
 	if o.Fetcher == nil {
-		return bad(errors.New("this server has no fetcher of artifacts"))
+		return fail(errors.New("this server is not configured to fetch artifacts"))
 	}
 	c, err := o.Fetcher.Fetch(ctx, oci.Reference{Path: uri, PlainHTTP: false})
 	if err != nil {
 		if ctx.Err() != nil {
 			return nil, err
 		}
-		return bad(err)
+		return fail(err)
 	}
 	return c.Data, nil
 }
 
-func (o *Options) web(ctx context.Context, u *url.URL, bad func(error) ([]byte, error)) ([]byte, error) {
+func (o *Options) fetchHTTP(ctx context.Context, u *url.URL, fail func(error) ([]byte, error)) ([]byte, error) {
 	r, err := http.NewRequestWithContext(ctx, http.MethodGet, u.String(), nil)
 	if err != nil {
-		return bad(errors.New("it is no URL"))
+		return fail(errors.New("invalid URL"))
 	}
 	resp, err := o.client.Do(r)
 	if err != nil {
-		return bad(httpclient.Explain(err))
+		return fail(httpclient.Explain(err))
 	}
 	defer resp.Body.Close()
 	if resp.StatusCode != http.StatusOK {
-		return bad(fmt.Errorf("the answer is %s", httpclient.Status(resp.StatusCode)))
+		return fail(fmt.Errorf("the server returned %s", httpclient.Status(resp.StatusCode)))
 	}
 	text, err := io.ReadAll(resp.Body)
 	if err != nil {
-		return bad(httpclient.Explain(err))
+		return fail(httpclient.Explain(err))
 	}
 	if decoded, err := document.Text(text); err == nil { // The template's parser reports the error.
 		text = decoded
 	}
-	if !templateOrParameters(text) {
-		return bad(errors.New("its response is neither a template nor a parameter file"))
+	if !isTemplateOrParameters(text) {
+		return fail(errors.New("the response is neither a template nor a parameter file"))
 	}
 	return text, nil
 }
 
-// templateOrParameters reports whether text is meant to be a template or a
-// parameter file. Other text must not reach their parsers, whose errors quote it.
-func templateOrParameters(text []byte) bool {
-	var members map[string]json.RawMessage
-	if json.Unmarshal(text, &members) != nil {
+// isTemplateOrParameters reports whether text looks like a template or a parameter file. Other content must not
+// reach the parsers, whose errors quote their input.
+func isTemplateOrParameters(text []byte) bool {
+	var fields map[string]json.RawMessage
+	if json.Unmarshal(text, &fields) != nil {
 		// Templates may have comments, and their authors need to see syntax errors.
-		return templateMember.Match(text) || bareParameter.Match(text)
+		return templateField.Match(text) || bareParameter.Match(text)
 	}
 	bareParameters := true
-	for name, raw := range members {
-		if templateMember.MatchString(strconv.Quote(name) + ":") {
+	for name, raw := range fields {
+		if templateField.MatchString(strconv.Quote(name) + ":") {
 			return true
 		}
 		var parameter struct{ Value, Reference json.RawMessage }
@@ -177,8 +180,8 @@ func templateOrParameters(text []byte) bool {
 }
 
 var (
-	templateMember = regexp.MustCompile(`(?i)"(contentVersion|resources|parameters)"\s*:`)
-	bareParameter  = regexp.MustCompile(`(?i):\s*\{\s*"(value|reference)"\s*:`)
+	templateField = regexp.MustCompile(`(?i)"(contentVersion|resources|parameters)"\s*:`)
+	bareParameter = regexp.MustCompile(`(?i):\s*\{\s*"(value|reference)"\s*:`)
 )
 
 // RedactURI removes the user and the query of a URI, which may contain credentials.

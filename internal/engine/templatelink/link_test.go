@@ -14,19 +14,18 @@ import (
 	"github.com/radial-project/radial/internal/engine/templatelink"
 )
 
-// fetched notes what is asked of a registry.
-type fetched struct{ paths []string }
+// fakeFetcher records the requested paths.
+type fakeFetcher struct{ paths []string }
 
-func (f *fetched) Fetch(_ context.Context, r oci.Reference) (oci.Content, error) {
+func (f *fakeFetcher) Fetch(_ context.Context, r oci.Reference) (oci.Content, error) {
 	f.paths = append(f.paths, r.Path)
 	return oci.Content{Data: []byte("{}")}, nil
 }
 
-// A template that is linked must not make the server reach into its network: only
-// the hosts that were named are asked, also after a redirect.
+// A link must not give access to the server's internal network, even through a redirect.
 func TestLinksReachNamedHostsOnly(t *testing.T) {
 	inner := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		t.Error("the inner server was asked")
+		t.Error("the disallowed server received a request")
 	}))
 	defer inner.Close()
 	big := strings.Repeat("x", 8<<20+1)
@@ -45,35 +44,37 @@ func TestLinksReachNamedHostsOnly(t *testing.T) {
 		}
 	}))
 	defer outer.Close()
-	registry := &fetched{}
+	registry := &fakeFetcher{}
 	roots := x509.NewCertPool()
 	roots.AddCert(outer.Certificate())
 	get := templatelink.New(templatelink.Options{Hosts: []string{"127.0.0.1", "registry.example:5000"}, Fetcher: registry, Roots: roots})
+	address := inner.Listener.Addr().String()
+	disallowed := strings.Replace(address, "127.0.0.1", "localhost", 1)
 	for uri, want := range map[string]string{
-		outer.URL + "/t.json":                                   "",
-		"oci://registry.example:5000/t:1":                       "",
-		"br:registry.example:5000/t:1":                          "",
-		"br:other.example/t:1":                                  "other.example",
-		"oci://169.254.169.254/t:1":                             "169.254.169.254",
-		strings.Replace(inner.URL, "127.0.0.1", "localhost", 1): "--template-hosts",
-		outer.URL + "/redirect":                                 "localhost",
-		outer.URL + "/down":                                     "another scheme",
-		outer.URL + "/big":                                      "more than",
-		"http://127.0.0.1/t.json":                               "https://",
-		"file:///etc/passwd":                                    "developer mode",
-		"ftp://127.0.0.1/t":                                     "ftp",
-		outer.URL + "/commented":                                "",
-		"t.json":                                                "absolute",
+		outer.URL + "/t.json":               "",
+		"oci://registry.example:5000/t:1":   "",
+		"br:registry.example:5000/t:1":      "",
+		"br:other.example/t:1":              "other.example",
+		"oci://" + disallowed + "/t:1":      disallowed,
+		"https://" + disallowed:             "--template-hosts",
+		outer.URL + "/redirect":             "localhost",
+		outer.URL + "/down":                 "another scheme",
+		outer.URL + "/big":                  "more than",
+		"http://" + address + "/t.json":     "https://",
+		"file://" + t.TempDir() + "/t.json": "developer mode",
+		"ftp://" + address + "/t":           "ftp",
+		outer.URL + "/commented":            "",
+		"t.json":                            "absolute",
 	} {
 		_, err := get(t.Context(), template.Link{URI: uri})
 		if want == "" && err != nil || want != "" && (!core.IsCode(err, core.CodeInvalidLink) || !strings.Contains(err.Error(), want)) {
-			t.Errorf("%s: %v, want %q", uri, err, want)
+			t.Errorf("%s: got %v, want %q", uri, err, want)
 		}
 	}
 	if len(registry.paths) != 2 {
-		t.Errorf("the registry was asked for %q", registry.paths)
+		t.Errorf("fetched %q, want only the two allowed references", registry.paths)
 	}
 	if _, err := get(t.Context(), template.Link{ID: "/subscriptions/x/templateSpecs/y"}); !core.IsCode(err, core.CodeInvalidLink) {
-		t.Errorf("a template spec: %v", err)
+		t.Errorf("template spec: got %v, want an invalid link error", err)
 	}
 }
