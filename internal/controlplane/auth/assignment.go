@@ -13,8 +13,8 @@ import (
 	"github.com/radial-project/radial/internal/store/changefeed"
 )
 
-// TypeRoleAssignment is the type of the resources that keep assignments. They
-// stand at a plane or in a group and cannot reach above where they stand.
+// TypeRoleAssignment is the resource type of role assignments. An assignment is created in a plane or a
+// resource group and cannot grant a role outside it.
 const TypeRoleAssignment = "System.Authorization/roleAssignments"
 
 type assignmentProperties struct {
@@ -24,117 +24,116 @@ type assignmentProperties struct {
 	Cluster   string    `json:"cluster"`
 }
 
-// ParseAssignment reads an assignment from its resource. The error says which
-// property is wrong.
-func ParseAssignment(id core.ID, properties json.RawMessage) (Assignment, error) {
+// parseAssignment parses and validates the properties of a role assignment. The error names the invalid
+// property.
+func parseAssignment(id core.ID, properties json.RawMessage) (Assignment, error) {
 	var p assignmentProperties
 	if err := json.Unmarshal(properties, &p); err != nil {
-		return Assignment{}, core.Errorf(core.CodeInvalidContent, "the properties of %s cannot be read as a role assignment", id)
+		return Assignment{}, core.Errorf(core.CodeInvalidContent, "the properties of %s are not a valid role assignment", id)
 	}
-	bad := func(target, format string, args ...any) (Assignment, error) {
+	invalid := func(target, format string, args ...any) (Assignment, error) {
 		return Assignment{}, core.Errorf(core.CodeInvalidContent, "properties."+target+" "+format, args...).WithTarget("properties." + target)
 	}
 	a := Assignment{ID: id, Principal: p.Principal, Role: p.Role, Scope: id.Scope(), Cluster: p.Cluster}
 	if _, ok := roleVerbs[p.Role]; !ok {
-		return bad("role", "is %q: it must be Reader, Contributor, Owner or Controller", p.Role)
+		return invalid("role", "is %q: it must be Reader, Contributor, Owner or Controller", p.Role)
 	}
 	switch p.Principal.Kind {
 	case KindUser, KindGroup:
 		if p.Principal.Name == "" || strings.TrimSpace(p.Principal.Name) != p.Principal.Name {
-			return bad("principal.name", "must be the name of a %s", p.Principal.Kind)
+			return invalid("principal.name", "must be the name of a %s", p.Principal.Kind)
 		}
 		if p.Principal.Name == "system:anonymous" || p.Principal.Name == "system:unauthenticated" {
-			return bad("principal.name", "is %q: callers who do not say who they are have no roles", p.Principal.Name)
+			return invalid("principal.name", "is %q: anonymous callers cannot have roles", p.Principal.Name)
 		}
 	case KindServiceAccount:
 		namespace, name, ok := strings.Cut(p.Principal.Name, "/")
 		if !ok || namespace == "" || name == "" || strings.ContainsAny(name, "/:") || strings.Contains(namespace, ":") {
-			return bad("principal.name", "is %q: a ServiceAccount is named as <namespace>/<name>", p.Principal.Name)
+			return invalid("principal.name", "is %q: a ServiceAccount must be written as <namespace>/<name>", p.Principal.Name)
 		}
 	case KindNamespace:
 		if _, err := core.ParseNamespace(p.Principal.Name); err != nil {
-			return bad("principal.name", "is %q: a namespace is named as <namespace>, or as <cluster>/<namespace> outside the local cluster",
+			return invalid("principal.name",
+				"is %q: a namespace must be written as <namespace>, or as <cluster>/<namespace> outside the local cluster",
 				p.Principal.Name)
 		}
 		if p.Role != Reader && p.Role != Contributor {
-			return bad("role", "is %q: a namespace can be Reader or Contributor", p.Role)
+			return invalid("role", "is %q: a namespace can only be Reader or Contributor", p.Role)
 		}
 	default:
-		return bad("principal.kind", "is %q: it must be user, group, serviceAccount or namespace", p.Principal.Kind)
+		return invalid("principal.kind", "is %q: it must be user, group, serviceAccount or namespace", p.Principal.Kind)
 	}
 	if p.Scope != "" {
 		scope, err := core.ParseID(p.Scope)
 		if err != nil {
-			return bad("scope", "is no id: %w", err)
+			return invalid("scope", "is not a valid id: %w", err)
 		}
 		if scope.IsCollection() || !covers(id.Scope(), scope) {
-			return bad("scope", "is %s: an assignment in %s gives roles there and below only", p.Scope, id.Scope())
+			return invalid("scope", "is %s: an assignment in %s can only grant roles at or below that scope", p.Scope, id.Scope())
 		}
 		a.Scope = scope
 	}
 	if (p.Role == Controller) != (p.Cluster != "") {
-		return bad("cluster", "must be the name of the controller's cluster for the role Controller, and is for no other role")
+		return invalid("cluster", "must be the name of the controller's cluster for the role Controller, and empty for other roles")
 	}
 	if p.Role == Controller && len(id.Scopes) > 0 {
-		return bad("role", "is Controller, which acts for every namespace of a cluster, so only an Owner of the plane can give it: "+
+		return invalid("role", "is Controller, which acts for every namespace of a cluster, so only an Owner of the plane can assign it: "+
 			"create the assignment at the plane, with properties.scope set to %s", a.Scope)
 	}
 	return a, nil
 }
 
-// Kinds are the checks of role assignments, for [resource.Options].
+// Kinds returns the validation of role assignments, for [resource.Options].
 func Kinds() map[string]resource.Kind {
 	return map[string]resource.Kind{strings.ToLower(TypeRoleAssignment): {Check: func(_ context.Context, s resource.Subject) error {
 		raw, err := json.Marshal(s.Properties)
 		if err != nil {
 			return err
 		}
-		_, err = ParseAssignment(s.ID, raw)
+		_, err = parseAssignment(s.ID, raw)
 		return err
 	}}}
 }
 
-// Lister is what is asked of the store.
+// Lister is the part of the store that [Assignments] needs.
 type Lister interface {
 	List(ctx context.Context, q store.Query) (store.Page, error)
 }
 
-// Assignments keeps the assignments of a store at hand. It looks at the feed at
-// every request and reads them again when one has changed, so that a decision
-// never rests on what the process already knows to be old.
+// Assignments caches the role assignments of a store. It checks the change feed on every request and reloads
+// them when one has changed, so that a decision never uses data that the process already knows to be stale.
 type Assignments struct {
-	store Lister
-	fixed []Assignment
-	odd   func(core.ID, error)
+	store     Lister
+	static    []Assignment
+	onInvalid func(core.ID, error)
 
 	mu     sync.Mutex
 	feed   *changefeed.Subscription
-	grants *Grants // nil: to be read
+	grants *Grants // nil until loaded, and after a change
 }
 
-// NewAssignments returns the assignments of a store whose listener is the
-// broker, with fixed ones beside them, which the server's configuration gives.
-// odd, when not nil, is told of assignments that cannot be read; they give
-// nothing.
-func NewAssignments(s Lister, b *changefeed.Broker, odd func(core.ID, error), fixed ...Assignment) *Assignments {
-	if odd == nil {
-		odd = func(core.ID, error) {}
+// NewAssignments returns a cache of the assignments in s, whose changes must be published to b. The static
+// assignments come from the server's configuration and always apply. A stored assignment that cannot be parsed
+// grants nothing and is reported to onInvalid, which may be nil.
+func NewAssignments(s Lister, b *changefeed.Broker, onInvalid func(core.ID, error), static ...Assignment) *Assignments {
+	if onInvalid == nil {
+		onInvalid = func(core.ID, error) {}
 	}
-	return &Assignments{store: s, feed: b.Subscribe(0), odd: odd, fixed: fixed}
+	return &Assignments{store: s, feed: b.Subscribe(0), onInvalid: onInvalid, static: static}
 }
 
-var over = func() context.Context {
+var canceledContext = func() context.Context {
 	ctx, cancel := context.WithCancel(context.Background())
 	cancel()
 	return ctx
 }()
 
-// Grants returns the assignments as they stand.
+// Grants returns a snapshot of the current assignments.
 func (a *Assignments) Grants(ctx context.Context) (*Grants, error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	for {
-		batch, err := a.feed.Next(over) // never waits
+		batch, err := a.feed.Next(canceledContext) // The canceled context keeps Next from blocking.
 		if err != nil {
 			break
 		}
@@ -145,16 +144,16 @@ func (a *Assignments) Grants(ctx context.Context) (*Grants, error) {
 	if a.grants != nil {
 		return a.grants, nil
 	}
-	all := slices.Clone(a.fixed)
+	all := slices.Clone(a.static)
 	for q := (store.Query{Type: TypeRoleAssignment, Limit: 500}); ; {
 		page, err := a.store.List(ctx, q)
 		if err != nil {
-			return nil, core.Errorf(core.CodeUnavailable, "the role assignments cannot be read, so nothing can be allowed: %w", err)
+			return nil, core.Errorf(core.CodeUnavailable, "cannot read the role assignments to authorize the request: %w", err)
 		}
 		for _, r := range page.Resources {
-			as, err := ParseAssignment(r.ID, r.Properties)
+			as, err := parseAssignment(r.ID, r.Properties)
 			if err != nil {
-				a.odd(r.ID, err)
+				a.onInvalid(r.ID, err)
 				continue
 			}
 			all = append(all, as)
@@ -164,7 +163,7 @@ func (a *Assignments) Grants(ctx context.Context) (*Grants, error) {
 		}
 		q.After = page.Next
 	}
-	a.grants = NewGrants(all)
+	a.grants = newGrants(all)
 	return a.grants, nil
 }
 

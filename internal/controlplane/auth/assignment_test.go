@@ -10,28 +10,26 @@ import (
 	"github.com/radial-project/radial/internal/store/changefeed"
 )
 
-// shelf is a store of assignments that counts how often it is read.
-type shelf struct {
+// countingLister returns a list of assignments and counts how often it is read.
+type countingLister struct {
 	list  []core.Resource
 	reads int
-	down  error
+	err   error
 }
 
-func (s *shelf) List(context.Context, store.Query) (store.Page, error) {
+func (s *countingLister) List(context.Context, store.Query) (store.Page, error) {
 	s.reads++
-	return store.Page{Resources: s.list}, s.down
+	return store.Page{Resources: s.list}, s.err
 }
 
-// TestAssignmentsFollow: a decision never rests on what the process knows to
-// be old, and nothing is read again without a reason.
-func TestAssignmentsFollow(t *testing.T) {
+func TestAssignmentsReloadOnlyAfterAChange(t *testing.T) {
 	t.Parallel()
-	keep := func(name, properties string) core.Resource {
+	assignment := func(name, properties string) core.Resource {
 		return core.Resource{ID: id(group + "/providers/System.Authorization/roleAssignments/" + name), Properties: []byte(properties)}
 	}
-	s, b := &shelf{}, changefeed.New()
-	odd := 0
-	a := NewAssignments(s, b, func(core.ID, error) { odd++ }, given("user:fixed", Reader, plane))
+	s, b := &countingLister{}, changefeed.New()
+	invalid := 0
+	a := NewAssignments(s, b, func(core.ID, error) { invalid++ }, newAssignment("user:fixed", Reader, plane))
 	may := func(name string) bool {
 		t.Helper()
 		g, err := a.Grants(t.Context())
@@ -41,27 +39,29 @@ func TestAssignmentsFollow(t *testing.T) {
 		return g.Decide(Identity{Name: name}, Access{Read, id(redis)}).Allowed
 	}
 	if may("alice") || !may("fixed") || s.reads != 1 {
-		t.Fatalf("at first, after %d reads", s.reads)
+		t.Fatalf("got %d reads at the start, want 1 with only the static assignment in effect", s.reads)
 	}
-	s.list = []core.Resource{keep("a", `{"principal":{"kind":"user","name":"alice"},"role":"Reader"}`), keep("broken", `{"role":"Reader"}`)}
+	s.list = []core.Resource{
+		assignment("a", `{"principal":{"kind":"user","name":"alice"},"role":"Reader"}`), assignment("broken", `{"role":"Reader"}`),
+	}
 	b.Publish([]store.Change{{Seq: 1, ID: id(redis)}})
 	if may("alice") || s.reads != 1 {
-		t.Errorf("another change made it read %d times", s.reads)
+		t.Errorf("got %d reads after an unrelated change, want 1 and alice still denied", s.reads)
 	}
 	b.Publish([]store.Change{{Seq: 2, ID: s.list[0].ID}})
-	if !may("alice") || s.reads != 2 || odd != 1 {
-		t.Errorf("after its change: %d reads, %d odd", s.reads, odd)
+	if !may("alice") || s.reads != 2 || invalid != 1 {
+		t.Errorf("got %d reads and %d invalid assignments after a change, want 2 and 1, and alice allowed", s.reads, invalid)
 	}
-	s.list, s.down = nil, errors.New("disk gone")
+	s.list, s.err = nil, errors.New("disk failure")
 	b.Publish([]store.Change{{Seq: 3, ID: id(assign), Deleted: true}})
 	if _, err := a.Grants(t.Context()); !core.IsCode(err, core.CodeUnavailable) {
-		t.Errorf("what cannot be read is %v, want ServiceUnavailable", err)
+		t.Errorf("got %v from a failing store, want ServiceUnavailable", err)
 	}
-	s.down = nil
+	s.err = nil
 	if may("alice") || !may("fixed") {
-		t.Error("a role that was taken away counts")
+		t.Error("after the deletion, want alice denied and the static assignment still in effect")
 	}
-	// Who fell out of the ring reads again.
+	// A subscriber that has missed changes reloads the assignments.
 	reads := s.reads
 	flood := make([]store.Change, 10000)
 	for n := range flood {
@@ -69,21 +69,21 @@ func TestAssignmentsFollow(t *testing.T) {
 	}
 	b.Publish(flood)
 	if may("alice"); s.reads != reads+1 {
-		t.Errorf("after a gap it read %d times", s.reads-reads)
+		t.Errorf("got %d reads after a gap in the feed, want 1", s.reads-reads)
 	}
 }
 
 func BenchmarkDecide(b *testing.B) {
 	var list []Assignment
 	for n := range 10000 {
-		list = append(list, given("user:u"+string(rune('a'+n%26))+string(rune('a'+n/26%26)), Reader, group))
+		list = append(list, newAssignment("user:u"+string(rune('a'+n%26))+string(rune('a'+n/26%26)), Reader, group))
 	}
-	list = append(list, given("group:team", Contributor, group))
-	g := NewGrants(list)
-	who := Identity{Name: "alice", Groups: []string{"a", "b", "c", "team"}}
+	list = append(list, newAssignment("group:team", Contributor, group))
+	g := newGrants(list)
+	identity := Identity{Name: "alice", Groups: []string{"a", "b", "c", "team"}}
 	a := Access{Write, id(redis)}
 	for b.Loop() {
-		if !g.Decide(who, a).Allowed {
+		if !g.Decide(identity, a).Allowed {
 			b.Fatal("denied")
 		}
 	}

@@ -26,63 +26,60 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// DefaultAudience is what tokens for the control plane are bound to.
+// DefaultAudience is the audience that tokens for the control plane must have by default.
 const DefaultAudience = "radial"
 
-// DefaultTokenTTL is how long the review of a token is believed: how long a
-// deleted ServiceAccount may still get in, and what spares the cluster a review
-// a request.
+// DefaultTokenTTL is how long the result of a token review is cached. The cache saves the cluster one review
+// per request, but the token of a deleted ServiceAccount may be accepted for this long.
 const DefaultTokenTTL = 10 * time.Second
 
-// reviewTimeout bounds one review by the cluster.
+// reviewTimeout limits one TokenReview or SubjectAccessReview.
 const reviewTimeout = 10 * time.Second
 
 // reviewBackoff repeats a failed review only once, because the caller is waiting.
 var reviewBackoff = wait.Backoff{Duration: 200 * time.Millisecond, Factor: 1.5, Jitter: 0.2, Steps: 2}
 
-// VerifyOptions returns the present authorities of client certificates; false
-// means that there are none.
+// VerifyOptions returns the current CAs for client certificates, or false if there are none.
 type VerifyOptions = x509request.VerifyOptionFunc
 
-// Proxy says whose headers are believed.
+// Proxy describes a front proxy whose identity headers are trusted.
 type Proxy struct {
 	Verify VerifyOptions
-	// Cluster says that it is the cluster's own front proxy.
+	// Cluster is true for the cluster's own front proxy.
 	Cluster bool
-	// AllowedNames are the common names that the proxy's certificate may have;
-	// empty allows every certificate of the authority.
+	// AllowedNames returns the common names that the proxy's certificate may have. An empty list allows every
+	// certificate that the CA signed.
 	AllowedNames func() []string
-	// UsernameHeaders and so on name the headers that carry the caller.
+	// These functions return the names of the headers that carry the caller's identity.
 	UsernameHeaders, UIDHeaders, GroupHeaders, ExtraPrefixes func() []string
 }
 
 // CertificateAuthority verifies client certificates.
 type CertificateAuthority struct {
 	Verify VerifyOptions
-	// Cluster says that it is the cluster's own authority, which alone may speak
-	// of users and groups of the system.
+	// Cluster is true for the cluster's own CA, the only one that may certify system: users and groups.
 	Cluster bool
 }
 
-// AuthenticatorOptions say whom to believe. At least one source is needed.
+// AuthenticatorOptions lists the trusted sources of identity. At least one is required.
 type AuthenticatorOptions struct {
-	// Cluster reviews bearer tokens; nil: none are.
+	// Cluster reviews bearer tokens. If it is nil, no tokens are reviewed.
 	Cluster kubernetes.Interface
-	// Audiences of which a reviewed token must have one; empty is DefaultAudience.
+	// Audiences lists the accepted audiences of reviewed tokens. The default is DefaultAudience.
 	Audiences []string
-	// TokenTTL is how long a review is believed; 0 is DefaultTokenTTL.
+	// TokenTTL is how long a review is cached. The default is DefaultTokenTTL.
 	TokenTTL time.Duration
-	// Issuers sign tokens that nobody needs to review.
+	// Issuers are the OIDC issuers whose tokens are verified locally.
 	Issuers []*Issuer
 	Proxies []Proxy
-	// Authorities of client certificates.
+	// Authorities are the CAs for client certificates.
 	Authorities []CertificateAuthority
 	Log         *slog.Logger
 }
 
-// Authenticator finds out who sent a request. It is safe for concurrent use.
+// Authenticator identifies the sender of a request. It is safe for concurrent use.
 type Authenticator struct {
-	o       AuthenticatorOptions
+	opts    AuthenticatorOptions
 	review  authenticator.Token
 	proxies []authenticator.Request
 	certs   []authenticator.Request
@@ -96,10 +93,10 @@ func NewAuthenticator(o AuthenticatorOptions) (*Authenticator, error) {
 	}
 	o.TokenTTL = cmp.Or(o.TokenTTL, DefaultTokenTTL)
 	if o.Cluster == nil && len(o.Issuers) == 0 && len(o.Proxies) == 0 && len(o.Authorities) == 0 {
-		return nil, errors.New("nobody could authenticate: give a cluster that reviews tokens (--kubeconfig), an OIDC issuer, " +
-			"or an authority of client certificates")
+		return nil, errors.New("no authentication method is configured: specify a cluster that reviews tokens (--kubeconfig), an OIDC issuer, " +
+			"or a CA for client certificates")
 	}
-	a := &Authenticator{o: o}
+	a := &Authenticator{opts: o}
 	if o.Cluster != nil {
 		webhook, err := webhooktoken.NewFromInterface(o.Cluster.AuthenticationV1(), nil, reviewBackoff, reviewTimeout,
 			webhooktoken.AuthenticatorMetrics{
@@ -109,11 +106,12 @@ func NewAuthenticator(o AuthenticatorOptions) (*Authenticator, error) {
 		if err != nil {
 			return nil, err
 		}
-		a.review = cache.New(refusals{webhook}, false, o.TokenTTL, o.TokenTTL)
+		a.review = cache.New(cacheableRejections{webhook}, false, o.TokenTTL, o.TokenTTL)
 	}
 	for _, p := range o.Proxies {
-		a.proxies = append(a.proxies, headerrequest.NewDynamicVerifyOptionsSecure(p.Verify, values(p.AllowedNames),
-			values(p.UsernameHeaders), values(p.UIDHeaders), values(p.GroupHeaders), values(p.ExtraPrefixes)))
+		a.proxies = append(a.proxies, headerrequest.NewDynamicVerifyOptionsSecure(p.Verify, stringSliceProvider(p.AllowedNames),
+			stringSliceProvider(p.UsernameHeaders), stringSliceProvider(p.UIDHeaders), stringSliceProvider(p.GroupHeaders),
+			stringSliceProvider(p.ExtraPrefixes)))
 	}
 	for _, c := range o.Authorities {
 		a.certs = append(a.certs, x509request.NewDynamic(c.Verify, x509request.CommonNameUserConversion))
@@ -121,105 +119,104 @@ func NewAuthenticator(o AuthenticatorOptions) (*Authenticator, error) {
 	return a, nil
 }
 
-func values(f func() []string) headerrequest.StringSliceProvider {
+func stringSliceProvider(f func() []string) headerrequest.StringSliceProvider {
 	if f == nil {
 		f = func() []string { return nil }
 	}
 	return headerrequest.StringSliceProviderFunc(f)
 }
 
-// refusals turns the errors by which the cluster refuses a token into plain
-// refusals, which are cached as such; errors of the way there stay errors.
-type refusals struct{ authenticator.Token }
+// cacheableRejections turns the error with which the cluster rejects a token into a negative result, so that it
+// is cached. A failure of the review request itself remains an error.
+type cacheableRejections struct{ authenticator.Token }
 
-func (t refusals) AuthenticateToken(ctx context.Context, token string) (*authenticator.Response, bool, error) {
+func (t cacheableRejections) AuthenticateToken(ctx context.Context, token string) (*authenticator.Response, bool, error) {
 	resp, ok, err := t.Token.AuthenticateToken(ctx, token)
-	if err != nil && !unreachable(err) {
+	if err != nil && !isRequestFailure(err) {
 		return nil, false, nil
 	}
 	return resp, ok, err
 }
 
-// unreachable tells an outage or a missing grant from what a review says of a
-// token: the latter is plain text.
-func unreachable(err error) bool {
+// isRequestFailure distinguishes an outage or a missing RBAC permission from the rejection of a token, which is
+// an untyped error.
+func isRequestFailure(err error) bool {
 	var status apierrors.APIStatus
 	var timeout interface{ Timeout() bool }
 	return errors.As(err, &status) || errors.As(err, &timeout) ||
 		errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded)
 }
 
-// Authenticate returns who sent the request: InvalidAuthenticationInfo when
-// nobody proved to have, with what to do; ServiceUnavailable when that cannot be
-// found out now.
+// Authenticate returns the identity of a request's sender. It returns InvalidAuthenticationInfo, with advice,
+// if the credentials are missing or invalid, and ServiceUnavailable if they cannot be verified now.
 func (a *Authenticator) Authenticate(r *http.Request) (Identity, error) {
-	presented := false // a certificate that nobody verified
+	certRejected := false
 	if r.TLS != nil && len(r.TLS.PeerCertificates) > 0 {
 		for i, p := range a.proxies {
 			if resp, ok, err := p.AuthenticateRequest(r); err == nil && ok {
-				return a.vouched(identityOf(resp.User, MethodFrontProxy), a.o.Proxies[i].Cluster)
+				return a.checkReservedNames(identityOf(resp.User, MethodFrontProxy), a.opts.Proxies[i].Cluster)
 			}
 		}
 		for i, c := range a.certs {
 			resp, ok, err := c.AuthenticateRequest(r)
 			if err != nil || !ok {
-				presented = true
+				certRejected = true
 				continue
 			}
-			return a.vouched(identityOf(resp.User, MethodCertificate), a.o.Authorities[i].Cluster)
+			return a.checkReservedNames(identityOf(resp.User, MethodCertificate), a.opts.Authorities[i].Cluster)
 		}
 	}
-	token, ok := bearer(r)
+	token, ok := bearerToken(r)
 	switch {
 	case ok:
-		return a.token(r.Context(), token)
-	case presented:
-		return Identity{}, refuse("the client certificate is not accepted: it is expired, not for clients, " +
-			"or not signed by an authority that this server knows")
+		return a.authenticateToken(r.Context(), token)
+	case certRejected:
+		return Identity{}, unauthorized("the client certificate is not accepted: it is expired, not valid for client authentication, " +
+			"or not signed by a CA that this server trusts")
 	default:
-		return Identity{}, refuse("the request says not who sends it: send a bearer token (radial login), or a client certificate")
+		return Identity{}, unauthorized("the request has no credentials: send a bearer token (radial login) or a client certificate")
 	}
 }
 
-func refuse(format string, args ...any) error {
+func unauthorized(format string, args ...any) error {
 	return core.Errorf(core.CodeUnauthorized, format, args...)
 }
 
-func bearer(r *http.Request) (string, bool) {
+func bearerToken(r *http.Request) (string, bool) {
 	scheme, token, _ := strings.Cut(strings.TrimSpace(r.Header.Get("Authorization")), " ")
 	token = strings.TrimSpace(token)
 	return token, strings.EqualFold(scheme, "Bearer") && token != ""
 }
 
-func (a *Authenticator) token(ctx context.Context, token string) (Identity, error) {
-	claims := peek(token)
-	for _, issuer := range a.o.Issuers {
-		if claims.Issuer == issuer.o.URL {
-			// Only its issuer is asked about it: a token is shown to nobody else.
+func (a *Authenticator) authenticateToken(ctx context.Context, token string) (Identity, error) {
+	claims := unverifiedClaims(token)
+	for _, issuer := range a.opts.Issuers {
+		if claims.Issuer == issuer.opts.URL {
+			// The token of a configured issuer is never disclosed to the cluster.
 			return issuer.verify(ctx, token)
 		}
 	}
 	if a.review == nil {
-		return Identity{}, refuse("the bearer token is of no issuer that this server knows: it knows %s", a.issuers())
+		return Identity{}, unauthorized("the bearer token is not from a trusted issuer; this server accepts %s", a.issuerList())
 	}
-	resp, ok, err := a.review.AuthenticateToken(authenticator.WithAudiences(ctx, authenticator.Audiences(a.o.Audiences)), token)
+	resp, ok, err := a.review.AuthenticateToken(authenticator.WithAudiences(ctx, authenticator.Audiences(a.opts.Audiences)), token)
 	switch {
 	case err != nil && ctx.Err() != nil:
-		return Identity{}, core.Errorf(core.CodeUnavailable, "the request ended before its token was reviewed")
+		return Identity{}, core.Errorf(core.CodeUnavailable, "the request was canceled before its token was reviewed")
 	case err != nil:
-		a.o.Log.Error("the cluster did not review a token", "error", err.Error())
+		a.opts.Log.Error("token review failed", "error", err.Error())
 		return Identity{}, core.Errorf(core.CodeUnavailable,
-			"the cluster that reviews tokens does not answer: try again; the server's log says more")
+			"cannot reach the cluster to review the token: try again; see the server's log for details")
 	case !ok:
-		return Identity{}, a.whyNot(claims)
+		return Identity{}, a.explainRejection(claims)
 	}
-	return a.vouched(identityOf(resp.User, MethodToken), true)
+	return a.checkReservedNames(identityOf(resp.User, MethodToken), true)
 }
 
-func (a *Authenticator) issuers() string {
+func (a *Authenticator) issuerList() string {
 	var names []string
-	for _, i := range a.o.Issuers {
-		names = append(names, i.o.URL)
+	for _, i := range a.opts.Issuers {
+		names = append(names, i.opts.URL)
 	}
 	if len(names) == 0 {
 		return "client certificates only"
@@ -227,28 +224,29 @@ func (a *Authenticator) issuers() string {
 	return strings.Join(names, ", ")
 }
 
-// whyNot says what is wrong with a refused token as far as the token itself
-// tells: it is the caller's own, so nothing is given away.
-func (a *Authenticator) whyNot(c claims) error {
+// explainRejection explains why a token was rejected. It uses only the claims of the caller's own token, so it
+// discloses nothing.
+func (a *Authenticator) explainRejection(c claims) error {
 	switch {
 	case c.Expires != 0 && !time.Now().Before(time.Unix(int64(c.Expires), 0)):
-		return refuse("the bearer token expired at %s: get a new one (radial login)", time.Unix(int64(c.Expires), 0).UTC().Format(time.RFC3339))
-	case len(c.Audience) > 0 && !slices.ContainsFunc(a.o.Audiences, func(want string) bool { return slices.Contains(c.Audience, want) }):
-		return refuse("the bearer token is for %q, this server asks for audience %s: get one for it, "+
-			"such as by kubectl create token <account> --audience %s",
-			[]string(c.Audience), strings.Join(a.o.Audiences, " or "), a.o.Audiences[0])
+		return unauthorized("the bearer token expired at %s: get a new one (radial login)",
+			time.Unix(int64(c.Expires), 0).UTC().Format(time.RFC3339))
+	case len(c.Audience) > 0 && !slices.ContainsFunc(a.opts.Audiences, func(want string) bool { return slices.Contains(c.Audience, want) }):
+		return unauthorized("the bearer token is for %q, but this server requires audience %s: request a new token, "+
+			"for example with kubectl create token <account> --audience %s",
+			[]string(c.Audience), strings.Join(a.opts.Audiences, " or "), a.opts.Audiences[0])
 	case c.Issuer == "kubernetes/serviceaccount":
-		return refuse("the bearer token is from a Secret of type service-account-token, which has no audience: "+
-			"get one by kubectl create token <account> --audience %s",
-			a.o.Audiences[0])
+		return unauthorized("the bearer token is from a Secret of type service-account-token, which has no audience: "+
+			"request a token with kubectl create token <account> --audience %s",
+			a.opts.Audiences[0])
 	default:
-		return refuse("the bearer token is not accepted: the cluster does not know its issuer, " +
-			"its signature or its account (which may be deleted); get a new one (radial login)")
+		return unauthorized("the bearer token is not accepted: the cluster does not recognize its issuer, " +
+			"its signature or its account (which may have been deleted); get a new one (radial login)")
 	}
 }
 
-// claims are what a token says of itself, unverified: good to choose who
-// verifies it and to explain a refusal, for nothing else.
+// claims are the unverified claims of a token. They may only be used to choose the verifier and to explain a
+// rejection.
 type claims struct {
 	Issuer   string   `json:"iss"`
 	Audience audience `json:"aud"`
@@ -266,7 +264,7 @@ func (a *audience) UnmarshalJSON(b []byte) error {
 	return json.Unmarshal(b, (*[]string)(a))
 }
 
-func peek(token string) (c claims) {
+func unverifiedClaims(token string) (c claims) {
 	parts := strings.Split(token, ".")
 	if len(parts) != 3 {
 		return c
@@ -278,11 +276,11 @@ func peek(token string) (c claims) {
 	return c
 }
 
-// StaticAuthorities returns the VerifyOptions of a PEM bundle.
-func StaticAuthorities(bundle []byte) (VerifyOptions, error) {
+// staticAuthorities returns the VerifyOptions for a PEM bundle.
+func staticAuthorities(bundle []byte) (VerifyOptions, error) {
 	pool := x509.NewCertPool()
 	if !pool.AppendCertsFromPEM(bundle) {
-		return nil, fmt.Errorf("the bundle of authorities holds no certificate in PEM")
+		return nil, fmt.Errorf("the CA bundle contains no PEM certificate")
 	}
 	return func() (x509.VerifyOptions, bool) {
 		o := x509request.DefaultVerifyOptions()
@@ -291,5 +289,5 @@ func StaticAuthorities(bundle []byte) (VerifyOptions, error) {
 	}, nil
 }
 
-// fixed is a list that does not change.
-func fixed(list ...string) func() []string { return func() []string { return list } }
+// staticList returns a function that always returns list.
+func staticList(list ...string) func() []string { return func() []string { return list } }

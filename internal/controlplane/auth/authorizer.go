@@ -11,58 +11,58 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// Store is what decisions ask of the store.
+// Store is the part of the store that an [Authorizer] needs.
 type Store interface {
 	Lister
 	Get(ctx context.Context, id core.ID) (core.Resource, *core.Operation, error)
 	Operation(ctx context.Context, id string) (core.Operation, error)
 }
 
-// Options of an Authorizer. All but Log are required.
+// Options configures an [Authorizer]. All fields but Log are required.
 type Options struct {
 	Authenticator *Authenticator
 	Assignments   *Assignments
-	// Root is asked when roles do not allow; see [ClusterReview].
+	// Root is consulted when the caller's roles do not allow an access. See [ClusterReview].
 	Root  Review
 	Store Store
-	// Audit takes every decision; it must not block.
+	// Audit receives every decision. It must not block.
 	Audit func(audit.Record)
-	// Canonical names a type by its present name; manifest.Registry has it.
+	// Canonical resolves an alias to the current name of its type, as manifest.Registry does.
 	Canonical func(resourceType string) (string, bool)
 	Log       *slog.Logger
 }
 
-// Authorizer admits requests, and decides for work that continues after its request, such as a deployment.
-// Such work runs as its caller, with the roles that the caller has at the time of each step.
-type Authorizer struct{ o Options }
+// Authorizer admits requests and authorizes work that continues after its request, such as a deployment. Such
+// work runs as its caller, with the roles that the caller has at the time of each step.
+type Authorizer struct{ opts Options }
 
 // NewAuthorizer returns an authorizer.
 func NewAuthorizer(o Options) *Authorizer {
 	o.Log = cmp.Or(o.Log, slog.New(slog.DiscardHandler))
-	return &Authorizer{o: o}
+	return &Authorizer{opts: o}
 }
 
-// decide asks the roles and then who is root. It puts the resource of an
-// operation in place of the operation.
-func (h *Authorizer) decide(ctx context.Context, who Identity, w *want) (Decision, error) {
-	grants, unread := h.o.Assignments.Grants(ctx)
+// decide checks the caller's roles and, if they do not allow the access, whether the caller is root. If it has
+// to look up the operation that w names, it sets w.ID to that operation's resource.
+func (h *Authorizer) decide(ctx context.Context, identity Identity, w *requirement) (Decision, error) {
+	grants, grantsErr := h.opts.Assignments.Grants(ctx)
 	var d Decision
-	if unread == nil {
-		d = grants.Decide(who, w.Access)
-		if w.operation != "" && !(d.Allowed && d.Clusters == nil) && grants.Decide(who, Access{Verb: Discover}).Allowed {
-			op, err := h.o.Store.Operation(ctx, w.operation)
+	if grantsErr == nil {
+		d = grants.Decide(identity, w.Access)
+		if w.operation != "" && !(d.Allowed && d.Clusters == nil) && grants.Decide(identity, Access{Verb: Discover}).Allowed {
+			op, err := h.opts.Store.Operation(ctx, w.operation)
 			switch {
 			case core.IsCode(err, core.CodeNotFound):
 			case err != nil:
 				return d, err
 			default:
 				w.ID = op.ResourceID
-				d = grants.Decide(who, w.Access)
+				d = grants.Decide(identity, w.Access)
 			}
 		}
 		if d.Allowed && d.Clusters != nil && (w.Verb == Read || w.Verb == Secrets) {
 			var err error
-			if d, err = h.ofNamespace(ctx, who, w.Access, d); err != nil {
+			if d, err = h.decideForNamespaces(ctx, identity, w.Access, d); err != nil {
 				return d, err
 			}
 		}
@@ -70,66 +70,66 @@ func (h *Authorizer) decide(ctx context.Context, who Identity, w *want) (Decisio
 			return d, nil
 		}
 	}
-	root, unknown := h.o.Root(ctx, who)
+	root, reviewErr := h.opts.Root(ctx, identity)
 	switch {
 	case root:
 		return Decision{Allowed: true, Role: Root, Reason: "root of the control plane"}, nil
-	case unread != nil:
-		return d, unread
-	case unknown != nil:
-		return d, unknown
+	case grantsErr != nil:
+		return d, grantsErr
+	case reviewErr != nil:
+		return d, reviewErr
 	}
 	return d, nil
 }
 
-// May reports whether who has an access, without auditing it. It is for finding
-// out how far an action that is already allowed may reach.
-func (h *Authorizer) May(ctx context.Context, who Identity, access Access) (bool, error) {
-	d, err := h.decide(ctx, who, &want{Access: access})
+// May reports whether a caller is allowed an access, without auditing it. It is for determining the extent of
+// an action that is already allowed.
+func (h *Authorizer) May(ctx context.Context, identity Identity, access Access) (bool, error) {
+	d, err := h.decide(ctx, identity, &requirement{Access: access})
 	return d.Allowed, err
 }
 
-// Act is one thing that is done for somebody.
+// Act is one action that an operation performs on behalf of its caller.
 type Act struct {
-	// Verb is asked at ID; to write or delete what decides over others takes
-	// Govern.
+	// Verb is required at ID. Writing or deleting a governed type requires Govern instead; see [Governs].
 	Verb Verb
 	ID   core.ID
-	// Properties are those that a write names other resources in.
+	// Properties are the properties of a write. Their references to other resources are authorized too.
 	Properties map[string]any
-	// Operation is on whose behalf, for the audit log.
+	// Operation identifies the operation in the audit log.
 	Operation string
 }
 
-// Allow returns nil when who may do it. The decision is audited.
-func (h *Authorizer) Allow(ctx context.Context, who Identity, act Act) error {
-	access := h.effective(Access{act.Verb, act.ID})
+// Allow returns nil if the caller may perform the action. The decision is audited.
+func (h *Authorizer) Allow(ctx context.Context, identity Identity, act Act) error {
+	access := h.effectiveAccess(Access{act.Verb, act.ID})
 	act.Verb, act.ID = access.Verb, access.ID
 	record := audit.Record{
-		At: time.Now().UTC(), Request: act.Operation, Method: method(act.Verb), Source: "operation", Verb: string(act.Verb), ID: shown(act.ID),
-		Principal: who.Principal().String(), Authentication: string(who.Method),
+		At: time.Now().UTC(), Request: act.Operation, Method: httpMethod(act.Verb), Source: "operation", Verb: string(act.Verb),
+		ID:        displayID(act.ID),
+		Principal: identity.Principal().String(), Authentication: string(identity.Method),
 	}
-	d, err := h.decide(ctx, who, &want{Access: access})
+	d, err := h.decide(ctx, identity, &requirement{Access: access})
 	switch {
 	case err != nil:
 	case !d.Allowed:
 		err = core.Errorf(core.CodeForbidden, "%s", d.Reason).WithTarget(act.ID.String())
 	case d.Clusters != nil:
 		err = core.Errorf(core.CodeForbidden,
-			"the role Controller writes only what stands for an object of its cluster, and %s does not", act.ID).WithTarget(act.ID.String())
+			"the role Controller can only write resources owned by objects of its cluster, and %s is not one", act.ID).WithTarget(act.ID.String())
 	default:
-		err = h.checkLinks(ctx, who, act.ID, act.Properties)
+		err = h.checkLinks(ctx, identity, act.ID, act.Properties)
 	}
 	if err != nil {
 		record.Reason = core.AsError(err).Message
 	} else {
 		record.Allowed, record.Reason = true, d.Reason
 	}
-	h.o.Audit(record)
+	h.opts.Audit(record)
 	return err
 }
 
-func method(v Verb) string {
+func httpMethod(v Verb) string {
 	switch v {
 	case Discover, Read:
 		return http.MethodGet

@@ -9,57 +9,57 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// bound checks what the path does not tell: whose owners a body may name, and
-// what other resources.
-func (h *Authorizer) bound(w http.ResponseWriter, r *armhttp.Request, who Identity, want want, d Decision) error {
+// checkBody runs the checks that the path alone cannot decide: the owner of the resource, and the other
+// resources that the body refers to.
+func (h *Authorizer) checkBody(w http.ResponseWriter, r *armhttp.Request, identity Identity, required requirement, d Decision) error {
 	ctx := r.Context()
 	var put wire.Put
-	if want.body {
+	if required.body {
 		var err error
 		if put, err = readBody(w, r); err != nil {
 			return err
 		}
 	}
 	if d.Clusters != nil {
-		switch want.Verb {
+		switch required.Verb {
 		case Write, Delete:
-			return h.checkController(ctx, r, who, want.ID, put, d)
+			return h.checkController(ctx, r, identity, required.ID, put, d)
 		case Secrets:
 			return d.notFound // Anybody could create the resource before the server reads it.
 		}
 		return nil
 	}
-	if !want.body {
+	if !required.body {
 		return nil
 	}
-	if err := h.checkLinks(ctx, who, want.ID, put.Properties); err != nil {
+	if err := h.checkLinks(ctx, identity, required.ID, put.Properties); err != nil {
 		return err
 	}
 	if put.ImplicitParents {
-		if err := h.checkParents(ctx, who, put.Properties); err != nil {
+		if err := h.checkParents(ctx, identity, put.Properties); err != nil {
 			return err
 		}
 	}
 	if put.Owner == nil {
 		return nil
 	}
-	return h.checkOwner(ctx, who, want.ID, put.Owner)
+	return h.checkOwner(ctx, identity, required.ID, put.Owner)
 }
 
-// checkOwner refuses an owner from a caller who is neither a controller nor governs
-// the plane: a resource has the rights of its owner's namespace.
-func (h *Authorizer) checkOwner(ctx context.Context, who Identity, id core.ID, owner *wire.Owner) error {
-	d, err := h.decide(ctx, who, &want{Access: Access{Govern, core.ID{Plane: id.Plane}}})
+// checkOwner rejects an owner in the body of a caller who is neither a controller nor an Owner of the plane,
+// because a resource gets the permissions of its owner's namespace.
+func (h *Authorizer) checkOwner(ctx context.Context, identity Identity, id core.ID, owner *wire.Owner) error {
+	d, err := h.decide(ctx, identity, &requirement{Access: Access{Govern, core.ID{Plane: id.Plane}}})
 	if err != nil || d.Allowed {
 		return err
 	}
-	return core.Errorf(core.CodeForbidden, "the body has an owner, and %s may not speak for a cluster's objects: "+
-		"that takes the role Controller for cluster %s, or Owner of the plane",
-		who.Principal(), owner.Cluster).WithTarget("owner")
+	return core.Errorf(core.CodeForbidden, "the body has an owner, but %s may not act for a cluster's objects: "+
+		"that requires the role Controller for cluster %s, or Owner of the plane",
+		identity.Principal(), owner.Cluster).WithTarget("owner")
 }
 
-// readBody returns the parts of a body that take rights. A body that cannot be decoded is empty here: the handler
-// gets the same error from the request, and refuses it after its own checks of the path.
+// readBody returns the parts of a body that need authorization. A body that cannot be decoded is empty here:
+// the handler gets the same error from the request, and rejects it after its own checks of the path.
 func readBody(w http.ResponseWriter, r *armhttp.Request) (put wire.Put, err error) {
 	if r.Method == http.MethodPut {
 		put, err = armhttp.ReadPut(w, r)
@@ -74,42 +74,41 @@ func readBody(w http.ResponseWriter, r *armhttp.Request) (put wire.Put, err erro
 	return put, err
 }
 
-// checkLinks refuses the properties of a resource if they name another one that the
-// caller may not use.
-func (h *Authorizer) checkLinks(ctx context.Context, who Identity, of core.ID, properties map[string]any) error {
+// checkLinks rejects properties that refer to a resource that the caller may not use.
+func (h *Authorizer) checkLinks(ctx context.Context, identity Identity, from core.ID, properties map[string]any) error {
 	for _, l := range Links(properties) {
-		d, err := h.decide(ctx, who, &want{Access: h.effective(l.Access)})
+		d, err := h.decide(ctx, identity, &requirement{Access: h.effectiveAccess(l.Access)})
 		if err != nil {
 			return err
 		}
 		if !d.Allowed {
-			return core.Errorf(core.CodeForbidden, "%s names %s: %s", l.at, l.ID, d.Reason).WithTarget(l.at)
+			return core.Errorf(core.CodeForbidden, "%s refers to %s: %s", l.property, l.ID, d.Reason).WithTarget(l.property)
 		}
 		// Outside the resource's own group, anybody could create the resource later.
-		if d.notFound != nil && !l.ID.Scope().Equal(of.Scope()) {
-			return core.Errorf(core.CodeNotFound, "%s names %s, which does not exist: create it first", l.at, l.ID).WithTarget(l.at)
+		if d.notFound != nil && !l.ID.Scope().Equal(from.Scope()) {
+			return core.Errorf(core.CodeNotFound, "%s refers to %s, which does not exist: create it first", l.property, l.ID).WithTarget(l.property)
 		}
 	}
 	return nil
 }
 
-// checkParents asks, for an application that the body brings into being, what
-// making it takes: naming one takes less.
-func (h *Authorizer) checkParents(ctx context.Context, who Identity, properties map[string]any) error {
-	id := idIn(properties, "application")
+// checkParents requires Write on an application that implicitParents would create. Referring to an existing
+// application requires only Read.
+func (h *Authorizer) checkParents(ctx context.Context, identity Identity, properties map[string]any) error {
+	id := idProperty(properties, "application")
 	if id.IsZero() {
-		return nil // refused behind
+		return nil // The handler validates the property.
 	}
-	if name, ok := h.o.Canonical(id.Type()); ok {
+	if name, ok := h.opts.Canonical(id.Type()); ok {
 		id = id.WithType(name)
 	}
-	d, err := h.decide(ctx, who, &want{Access: Access{Write, id}})
+	d, err := h.decide(ctx, identity, &requirement{Access: Access{Write, id}})
 	if err != nil || d.Allowed {
 		return err
 	}
-	_, _, err = h.o.Store.Get(ctx, id)
+	_, _, err = h.opts.Store.Get(ctx, id)
 	if core.IsCode(err, core.CodeNotFound) {
-		return core.Errorf(core.CodeForbidden, "properties.application names %s, which implicitParents would make: %s", id, d.Reason).
+		return core.Errorf(core.CodeForbidden, "properties.application refers to %s, which implicitParents would create: %s", id, d.Reason).
 			WithTarget("properties.application")
 	}
 	return err

@@ -12,31 +12,29 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// controllerWrite is a request that changes something, and that only the role
-// Controller allows.
+// controllerWrite is a write or deletion that only the role Controller allows.
 type controllerWrite struct {
 	*Authorizer
 	grants   *Grants
-	who      Identity
+	caller   Identity
 	decision Decision
 	id       core.ID
 	// stored is the resource before the request, nil if there is none.
 	stored *core.Resource
 }
 
-// checkController limits a write of a controller to what the namespace of its
-// object may do.
+// checkController limits a controller's write to the permissions of the owning object's namespace.
 func (h *Authorizer) checkController(
-	ctx context.Context, r *armhttp.Request, who Identity, id core.ID, put wire.Put, d Decision,
+	ctx context.Context, r *armhttp.Request, identity Identity, id core.ID, put wire.Put, d Decision,
 ) (err error) {
-	w := controllerWrite{Authorizer: h, who: who, decision: d, id: id}
+	w := controllerWrite{Authorizer: h, caller: identity, decision: d, id: id}
 	if !id.IsResource() {
-		return w.refuse("%s is no such resource", id)
+		return w.forbidden("%s is not a resource", id)
 	}
-	if w.grants, err = h.o.Assignments.Grants(ctx); err != nil {
+	if w.grants, err = h.opts.Assignments.Grants(ctx); err != nil {
 		return err
 	}
-	stored, _, err := h.o.Store.Get(ctx, id)
+	stored, _, err := h.opts.Store.Get(ctx, id)
 	if err == nil {
 		w.stored = &stored
 	} else if !core.IsCode(err, core.CodeNotFound) {
@@ -48,25 +46,26 @@ func (h *Authorizer) checkController(
 	case r.Method == http.MethodDelete:
 		return w.checkDelete(r.Header.Get(wire.HeaderOwnerUID))
 	case !w.actsFor(stored.Owner):
-		return w.refuse("%s belongs to none of them", id)
+		return w.forbidden("%s belongs to none of them", id)
 	}
 	return nil
 }
 
-func (w controllerWrite) refuse(format string, args ...any) error {
-	return core.Errorf(core.CodeForbidden, "the role Controller writes only resources of objects of %s, and %s",
+func (w controllerWrite) forbidden(format string, args ...any) error {
+	return core.Errorf(core.CodeForbidden, "the role Controller can only write resources owned by objects of %s, and %s",
 		clusterList(w.decision.Clusters), fmt.Sprintf(format, args...)).WithTarget(w.id.String())
 }
 
 // actsFor reports whether the request may act for an object.
 func (w controllerWrite) actsFor(o core.Owner) bool {
-	return o.Namespace != "" && slices.ContainsFunc(askers(w.who, w.decision), func(n core.Namespace) bool { return n.Contains(o.In()) })
+	return o.Namespace != "" && slices.ContainsFunc(actingNamespaces(w.caller, w.decision),
+		func(n core.Namespace) bool { return n.Contains(o.In()) })
 }
 
-// taken says that the resource has another owner, without saying which.
-func (w controllerWrite) taken() error {
+// ownerConflict returns the error for a resource that has another owner. It does not reveal that owner.
+func (w controllerWrite) ownerConflict() error {
 	err := core.Errorf(core.CodeNameConflict,
-		"%s belongs to no object of this namespace: rename the object, or have that resource deleted", w.id).WithTarget(w.id.String())
+		"%s is not owned by an object in this namespace: rename the object, or have that resource deleted", w.id).WithTarget(w.id.String())
 	if w.stored.Owner.IsZero() {
 		err.Info = []core.ErrorInfo{{Type: "owner", Info: core.Owner{}}}
 	}
@@ -76,68 +75,68 @@ func (w controllerWrite) taken() error {
 func (w controllerWrite) checkDelete(uid string) error {
 	switch {
 	case uid == "":
-		return w.refuse("the header %s does not name the owner's uid", wire.HeaderOwnerUID)
+		return w.forbidden("the header %s with the owner's uid is missing", wire.HeaderOwnerUID)
 	case w.stored == nil || w.actsFor(w.stored.Owner):
 		return nil // The store compares the uid in its transaction.
 	case w.stored.Owner.UID == uid:
-		return w.refuse("%s belongs to none of them", w.id)
+		return w.forbidden("%s belongs to none of them", w.id)
 	}
-	return w.taken() // The controller then knows that it has nothing to delete.
+	return w.ownerConflict() // The controller then knows that it has nothing to delete.
 }
 
 func (w controllerWrite) checkPut(ctx context.Context, put wire.Put) error {
 	if put.Owner == nil {
-		return w.refuse("the body names no owner")
+		return w.forbidden("the body has no owner")
 	}
 	owner := core.Owner(*put.Owner)
 	if !w.actsFor(owner) {
-		return w.refuse("the body's owner is of cluster %s and namespace %q, which the request is not for", owner.Cluster, owner.Namespace)
+		return w.forbidden("the body's owner is in cluster %s and namespace %q, which does not match the request", owner.Cluster, owner.Namespace)
 	}
-	w.who.For = owner.In()
+	w.caller.For = owner.In()
 	if w.stored == nil || !w.actsFor(w.stored.Owner) {
 		if err := w.checkGroup(ctx, put.Properties); err != nil {
 			return err
 		}
 		if w.stored != nil {
-			return w.taken()
+			return w.ownerConflict()
 		}
 	}
 	if err := w.checkType(put.Properties); err != nil {
 		return err
 	}
-	return w.checkLinks(ctx, w.who, w.id, put.Properties)
+	return w.checkLinks(ctx, w.caller, w.id, put.Properties)
 }
 
-// checkGroup refuses a new resource in a group that was not made for the namespace
-// of its object.
+// checkGroup rejects a new resource in a group that was not created for the namespace of its object.
 func (w controllerWrite) checkGroup(ctx context.Context, properties map[string]any) error {
-	n, write := w.who.For, Access{Write, w.id}
-	if w.grants.toNamespace(n, write) {
+	n, write := w.caller.For, Access{Write, w.id}
+	if w.grants.allowsNamespace(n, write) {
 		return nil
 	}
-	mine, err := w.madeFor(ctx, n, w.id.Scope(), idIn(properties, "environment"), idIn(properties, "application"), mayJoin)
-	if err != nil || mine {
+	belongs, err := w.isGroupOfNamespace(ctx, n, w.id.Scope(), idProperty(properties, "environment"),
+		idProperty(properties, "application"), mayJoin)
+	if err != nil || belongs {
 		return err
 	}
 	return core.Errorf(core.CodeForbidden,
-		"resource group %s was not made for namespace %s: name an application that no other namespace uses. %s",
+		"resource group %s was not created for namespace %s: choose an application that no other namespace uses. %s",
 		w.id.Group(), n, grantAdvice(n, write)).WithTarget(w.id.Scope().String())
 }
 
-// checkType refuses a type that the right to write Recipes does not cover.
+// checkType rejects a type that the permission to write Recipes does not cover.
 func (w controllerWrite) checkType(properties map[string]any) error {
 	write := Access{Write, w.id}
 	adopted := strings.EqualFold(w.id.Type(), "Applications.Core/containers") && properties["resourceProvisioning"] == "manual"
-	if adopted || RecipeMayAsk(w.id.Type()) || w.grants.toNamespace(w.who.For, write) {
+	if adopted || RecipeMayRequest(w.id.Type()) || w.grants.allowsNamespace(w.caller.For, write) {
 		return nil
 	}
 	return core.Errorf(core.CodeForbidden,
-		"a Recipe may ask for dependencies, such as databases, and for registered types, but not for type %s. %s",
-		w.id.Type(), grantAdvice(w.who.For, write)).WithTarget(w.id.String())
+		"a Recipe may request dependencies, such as databases, and registered types, but not type %s. %s",
+		w.id.Type(), grantAdvice(w.caller.For, write)).WithTarget(w.id.String())
 }
 
-// idIn reads the id in a property, zero where there is none.
-func idIn(properties map[string]any, name string) core.ID {
+// idProperty returns the resource id in a property, or the zero id if it has none.
+func idProperty(properties map[string]any, name string) core.ID {
 	text, _ := properties[name].(string)
 	if id, err := core.ParseID(text); err == nil && id.IsResource() {
 		return id

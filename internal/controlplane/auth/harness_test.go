@@ -44,18 +44,18 @@ const (
 	roles   = "/providers/System.Authorization/roleAssignments/"
 )
 
-// front is a whole control plane behind authentication: real store, real
-// server, a real TLS listener, and the cluster of the tests where it has one.
-type front struct {
+// testServer is a complete control plane with authentication: a real store, server and TLS listener, and
+// optionally the test cluster.
+type testServer struct {
 	t      *testing.T
 	url    string
 	port   int
-	own    *serving.Own
+	certs  *serving.Own
 	log    *clustertest.Buffer
 	audit  *records
 	store  *sqlite.Store
 	server *server.Server
-	// as returns the caller of a name, where an OIDC issuer names the callers.
+	// as returns the caller with the given name. It is set only by startWithIssuer.
 	as func(name string) *caller
 }
 
@@ -76,8 +76,8 @@ func (r *records) all() []audit.Record {
 	return append([]audit.Record(nil), r.list...)
 }
 
-// clusterOf returns the cluster of the tests and a client of its administrator.
-func clusterOf(t *testing.T) (*clustertest.Cluster, kubernetes.Interface) {
+// startCluster returns the test cluster and an administrator's client for it.
+func startCluster(t *testing.T) (*clustertest.Cluster, kubernetes.Interface) {
 	t.Helper()
 	c := clustertest.Start(t)
 	client, err := kubernetes.NewForConfig(c.Config)
@@ -87,17 +87,19 @@ func clusterOf(t *testing.T) (*clustertest.Cluster, kubernetes.Interface) {
 	return c, client
 }
 
-// start puts a control plane up. roots are root beside whom the cluster makes.
-func start(t *testing.T, cluster kubernetes.Interface, o auth.AuthenticatorOptions, roots ...auth.Principal) *front {
+// start starts a control plane. The given principals are root in addition to those that the cluster authorizes.
+func start(t *testing.T, cluster kubernetes.Interface, o auth.AuthenticatorOptions, roots ...auth.Principal) *testServer {
 	t.Helper()
-	return startAs(t, []string{"127.0.0.1", "localhost"}, cluster, o, roots...)
+	return startWithNames(t, []string{"127.0.0.1", "localhost"}, cluster, o, roots...)
 }
 
-// startAs is start under names of one's own.
-func startAs(t *testing.T, names []string, cluster kubernetes.Interface, o auth.AuthenticatorOptions, roots ...auth.Principal) *front {
+// startWithNames is like start, with the given names in the serving certificate.
+func startWithNames(
+	t *testing.T, names []string, cluster kubernetes.Interface, o auth.AuthenticatorOptions, roots ...auth.Principal,
+) *testServer {
 	t.Helper()
 	ctx := t.Context()
-	f := &front{t: t, log: &clustertest.Buffer{}, audit: &records{}}
+	f := &testServer{t: t, log: &clustertest.Buffer{}, audit: &records{}}
 	log := slog.New(slog.NewTextHandler(f.log, &slog.HandlerOptions{Level: slog.LevelDebug}))
 	must := func(err error) {
 		t.Helper()
@@ -121,9 +123,9 @@ func startAs(t *testing.T, names []string, cluster kubernetes.Interface, o auth.
 		o.Cluster = cluster
 		trust, err := auth.TrustOf(ctx, cluster, log)
 		must(err)
-		following, stop := context.WithCancel(context.Background())
+		watchCtx, stop := context.WithCancel(context.Background())
 		var running sync.WaitGroup
-		running.Go(func() { trust.Run(following) })
+		running.Go(func() { trust.Run(watchCtx) })
 		t.Cleanup(func() { stop(); running.Wait() })
 		o.Proxies, o.Authorities = append(o.Proxies, trust.Proxies...), append(o.Authorities, trust.Authorities...)
 		review, err := auth.ClusterReview(cluster, 50*time.Millisecond)
@@ -142,7 +144,7 @@ func startAs(t *testing.T, names []string, cluster kubernetes.Interface, o auth.
 	})
 	must(err)
 	f.server = s
-	f.own, err = serving.OpenOwn(ctx, serving.OwnOptions{Keep: serving.DirKeep{Dir: filepath.Join(dir, "tls")}, Names: names})
+	f.certs, err = serving.OpenOwn(ctx, serving.OwnOptions{Keep: serving.DirKeep{Dir: filepath.Join(dir, "tls")}, Names: names})
 	must(err)
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	must(err)
@@ -152,7 +154,7 @@ func startAs(t *testing.T, names []string, cluster kubernetes.Interface, o auth.
 	work, stop := context.WithCancel(context.Background())
 	var running sync.WaitGroup
 	running.Go(func() { s.Work(work) })
-	running.Go(func() { _ = web.Serve(tls.NewListener(listener, serving.Config(f.own))) })
+	running.Go(func() { _ = web.Serve(tls.NewListener(listener, serving.Config(f.certs))) })
 	t.Cleanup(func() {
 		s.Stop()
 		_ = web.Close()
@@ -162,38 +164,38 @@ func startAs(t *testing.T, names []string, cluster kubernetes.Interface, o auth.
 	return f
 }
 
-// caller is somebody with a client of their own.
+// caller is an HTTP client with one user's credentials.
 type caller struct {
-	f      *front
+	f      *testServer
 	client *http.Client
 	header http.Header
 }
 
-func (f *front) caller(certs ...tls.Certificate) *caller {
+func (f *testServer) caller(certs ...tls.Certificate) *caller {
 	pool := x509.NewCertPool()
-	pool.AppendCertsFromPEM(f.own.Bundle())
+	pool.AppendCertsFromPEM(f.certs.Bundle())
 	transport := &http.Transport{TLSClientConfig: &tls.Config{RootCAs: pool, Certificates: certs}}
 	f.t.Cleanup(transport.CloseIdleConnections)
 	return &caller{f: f, client: &http.Client{Transport: transport}, header: http.Header{}}
 }
 
-func (f *front) bearer(token string) *caller {
+func (f *testServer) bearer(token string) *caller {
 	c := f.caller()
 	c.header.Set("Authorization", "Bearer "+token)
 	return c
 }
 
-// admin is the cluster's administrator, by client certificate.
-func (f *front) admin(config *rest.Config) *caller {
+// admin returns the cluster's administrator, who authenticates with a client certificate.
+func (f *testServer) admin(config *rest.Config) *caller {
 	f.t.Helper()
 	cert, key := config.CertData, config.KeyData
 	if len(cert) == 0 {
-		cert, key = read(f.t, config.CertFile), read(f.t, config.KeyFile)
+		cert, key = readFile(f.t, config.CertFile), readFile(f.t, config.KeyFile)
 	}
-	return f.caller(pair(f.t, cert, key))
+	return f.caller(keyPair(f.t, cert, key))
 }
 
-func read(t *testing.T, path string) []byte {
+func readFile(t *testing.T, path string) []byte {
 	t.Helper()
 	raw, err := os.ReadFile(path)
 	if err != nil {
@@ -202,7 +204,7 @@ func read(t *testing.T, path string) []byte {
 	return raw
 }
 
-func pair(t *testing.T, cert, key []byte) tls.Certificate {
+func keyPair(t *testing.T, cert, key []byte) tls.Certificate {
 	t.Helper()
 	p, err := tls.X509KeyPair(cert, key)
 	if err != nil {
@@ -211,20 +213,20 @@ func pair(t *testing.T, cert, key []byte) tls.Certificate {
 	return p
 }
 
-type answer struct {
+type response struct {
 	status int
 	header http.Header
 	body   map[string]any
 	raw    string
 }
 
-func (a answer) message() string {
+func (a response) message() string {
 	e, _ := a.body["error"].(map[string]any)
 	m, _ := e["message"].(string)
 	return m
 }
 
-func (c *caller) send(method, path, body string, header ...string) answer {
+func (c *caller) send(method, path, body string, header ...string) response {
 	c.f.t.Helper()
 	if !strings.Contains(path, "?") {
 		path += version
@@ -249,36 +251,36 @@ func (c *caller) send(method, path, body string, header ...string) answer {
 	if err != nil {
 		c.f.t.Fatal(err)
 	}
-	a := answer{status: resp.StatusCode, header: resp.Header, raw: string(raw)}
+	a := response{status: resp.StatusCode, header: resp.Header, raw: string(raw)}
 	_ = json.Unmarshal(raw, &a.body)
 	return a
 }
 
-// want sends and checks the status, and that the message holds all parts.
-func (c *caller) want(status int, method, path, body string, parts ...string) answer {
+// want sends a request and checks the status, and that the error message contains all parts.
+func (c *caller) want(status int, method, path, body string, parts ...string) response {
 	c.f.t.Helper()
 	a := c.send(method, path, body)
 	c.f.check(a, status, method+" "+path, parts...)
 	return a
 }
 
-func (f *front) check(a answer, status int, what string, parts ...string) {
+func (f *testServer) check(a response, status int, what string, parts ...string) {
 	f.t.Helper()
 	if a.status != status {
-		f.t.Fatalf("%s: %d, want %d: %s", what, a.status, status, a.raw)
+		f.t.Fatalf("%s: got status %d, want %d: %s", what, a.status, status, a.raw)
 	}
 	for _, p := range parts {
 		if !strings.Contains(a.message(), p) {
-			f.t.Errorf("%s: the message does not say %q: %s", what, p, a.message())
+			f.t.Errorf("%s: the message does not contain %q: %s", what, p, a.message())
 		}
 	}
 }
 
-// give assigns a role by root.
-func (c *caller) give(scope, name, principal, role string, more ...string) {
+// assignRole creates a role assignment. more holds further properties as pairs of name and value.
+func (c *caller) assignRole(scope, name, principal, role string, more ...string) {
 	c.f.t.Helper()
-	kind, who, _ := strings.Cut(principal, ":")
-	p := map[string]any{"principal": map[string]string{"kind": kind, "name": who}, "role": role}
+	kind, identity, _ := strings.Cut(principal, ":")
+	p := map[string]any{"principal": map[string]string{"kind": kind, "name": identity}, "role": role}
 	for i := 0; i < len(more); i += 2 {
 		p[more[i]] = more[i+1]
 	}
@@ -289,16 +291,18 @@ func (c *caller) give(scope, name, principal, role string, more ...string) {
 	c.want(200, "PUT", scope+roles+name, string(body))
 }
 
-// account makes a ServiceAccount with a token for an audience.
-func account(t *testing.T, client kubernetes.Interface, namespace, name string, audiences ...string) string {
+// createAccount creates a ServiceAccount and returns a token for the audiences.
+func createAccount(t *testing.T, client kubernetes.Interface, namespace, name string, audiences ...string) string {
 	t.Helper()
-	if _, err := client.CoreV1().ServiceAccounts(namespace).Create(t.Context(), &corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Name: name}}, metav1.CreateOptions{}); err != nil {
+	_, err := client.CoreV1().ServiceAccounts(namespace).Create(t.Context(),
+		&corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Name: name}}, metav1.CreateOptions{})
+	if err != nil {
 		t.Fatal(err)
 	}
-	return token(t, client, namespace, name, audiences...)
+	return createToken(t, client, namespace, name, audiences...)
 }
 
-func token(t *testing.T, client kubernetes.Interface, namespace, name string, audiences ...string) string {
+func createToken(t *testing.T, client kubernetes.Interface, namespace, name string, audiences ...string) string {
 	t.Helper()
 	r, err := client.CoreV1().ServiceAccounts(namespace).CreateToken(t.Context(), name,
 		&authenticationv1.TokenRequest{Spec: authenticationv1.TokenRequestSpec{Audiences: audiences}}, metav1.CreateOptions{})

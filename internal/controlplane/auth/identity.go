@@ -10,32 +10,32 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// Method is how a caller proved who they are.
+// Method is the way in which a caller authenticated.
 type Method string
 
-// The methods.
+// The authentication methods.
 const (
 	MethodToken       Method = "token"       // reviewed by the cluster
 	MethodOIDC        Method = "oidc"        // signed by a configured issuer
 	MethodCertificate Method = "certificate" // a client certificate
-	MethodFrontProxy  Method = "front-proxy" // said by a proxy that proved itself
+	MethodFrontProxy  Method = "front-proxy" // headers of a verified front proxy
 )
 
-// Identity is a caller who proved who they are.
+// Identity is an authenticated caller.
 type Identity struct {
-	// Name is the user's name, as the cluster spells it; those of OIDC issuers
-	// carry the issuer's prefix.
+	// Name is the Kubernetes user name. The names of OIDC users begin with their issuer's prefix.
 	Name   string
 	UID    string
 	Groups []string
 	Method Method
-	// For is the namespace for whose object a controller asks; zero for everybody
-	// else, and for a controller that does not say.
+	// For is the namespace of the object on whose behalf a controller sends the request. It is zero if the
+	// request does not specify one.
 	For core.Namespace
-	// extra is what the cluster added, handed back to it with a review.
+	// extra holds the cluster's additional user attributes, which are passed back to it in a
+	// SubjectAccessReview.
 	extra map[string][]string
-	// external says that the caller is not a user of the cluster, even if the
-	// cluster has one of the same name.
+	// external is true if the caller is not a user of the cluster, even if the cluster has a user of the same
+	// name.
 	external bool
 }
 
@@ -52,7 +52,7 @@ func (i Identity) ServiceAccount() (namespace, name string, ok bool) {
 	return namespace, name, ok && namespace != "" && name != ""
 }
 
-// Principal names the caller as an assignment would: what to ask a role for.
+// Principal returns the principal by which a role assignment would name the caller.
 func (i Identity) Principal() Principal {
 	if namespace, name, ok := i.ServiceAccount(); ok {
 		return Principal{Kind: KindServiceAccount, Name: namespace + "/" + name}
@@ -60,10 +60,10 @@ func (i Identity) Principal() Principal {
 	return Principal{Kind: KindUser, Name: i.Name}
 }
 
-// Is reports whether the caller is a principal, or in it.
+// Is reports whether the caller is the given principal or a member of it.
 func (i Identity) Is(p Principal) bool { return slices.Contains(i.keys(), p.key()) }
 
-// CreatedByType is the kind of caller in the words of ARM's systemData.
+// CreatedByType returns the caller's type for ARM's systemData.
 func (i Identity) CreatedByType() string {
 	if _, _, ok := i.ServiceAccount(); ok {
 		return "Application"
@@ -75,13 +75,13 @@ func identityOf(u user.Info, m Method) Identity {
 	return Identity{Name: u.GetName(), UID: u.GetUID(), Groups: u.GetGroups(), Method: m, extra: u.GetExtra()}
 }
 
-// info is the identity in the words of k8s.io.
-func (i Identity) info() user.Info {
+// userInfo converts the identity to its Kubernetes form.
+func (i Identity) userInfo() user.Info {
 	return &user.DefaultInfo{Name: i.Name, UID: i.UID, Groups: i.Groups, Extra: i.extra}
 }
 
-// keptIdentity is an identity as an operation keeps it.
-type keptIdentity struct {
+// storedIdentity is the form in which an operation stores an identity.
+type storedIdentity struct {
 	Name     string              `json:"name"`
 	UID      string              `json:"uid,omitempty"`
 	Groups   []string            `json:"groups,omitempty"`
@@ -90,15 +90,14 @@ type keptIdentity struct {
 	External bool                `json:"external,omitempty"`
 }
 
-// MarshalJSON writes an identity for an operation that goes on as its caller. It
-// holds nothing by which the caller proved who they are.
+// MarshalJSON encodes an identity for an operation that runs as its caller. The result contains no credentials.
 func (i Identity) MarshalJSON() ([]byte, error) {
-	return json.Marshal(keptIdentity{i.Name, i.UID, i.Groups, i.Method, i.extra, i.external})
+	return json.Marshal(storedIdentity{i.Name, i.UID, i.Groups, i.Method, i.extra, i.external})
 }
 
-// UnmarshalJSON reads what MarshalJSON wrote.
+// UnmarshalJSON decodes the output of MarshalJSON.
 func (i *Identity) UnmarshalJSON(b []byte) error {
-	var k keptIdentity
+	var k storedIdentity
 	if err := json.Unmarshal(b, &k); err != nil {
 		return err
 	}

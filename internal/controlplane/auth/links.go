@@ -7,45 +7,44 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// Link is another resource that a body names, and what naming it takes.
+// Link is a reference from a request body to another resource, with the access that it requires.
 type Link struct {
-	at string
+	property string
 	Access
 }
 
-// readLinks are the properties whose ids only have to be readable: what a
-// resource belongs to or is made of. Any other id may bring the resource's
-// secrets with it, as a connection does.
-var readLinks = []string{"environment", "application", "recipepacks", "terraformsettings", "bicepsettings", "resources", "scope"}
+// readOnlyLinks are the properties whose ids only have to be readable, because they name a resource's parents
+// or components. Any other reference may expose the secrets of its target, as a connection does.
+var readOnlyLinks = []string{"environment", "application", "recipepacks", "terraformsettings", "bicepsettings", "resources", "scope"}
 
-// Links are the ids of other resources of ours in properties.
+// Links returns the references in properties to resources of a Radius plane, sorted by property and id.
 func Links(properties map[string]any) (out []Link) {
-	var walk func(at string, verb Verb, v any)
-	walk = func(at string, verb Verb, v any) {
+	var walk func(property string, verb Verb, v any)
+	walk = func(property string, verb Verb, v any) {
 		switch v := v.(type) {
 		case string:
 			if len(v) > len("/planes/") && strings.EqualFold(v[:len("/planes/")], "/planes/") {
 				if id, err := core.ParseID(v); err == nil && strings.EqualFold(id.Plane.Type, "radius") {
-					out = append(out, Link{at, Access{verb, id}})
+					out = append(out, Link{property, Access{verb, id}})
 				}
 			}
 		case []any:
 			for _, e := range v {
-				walk(at, verb, e)
+				walk(property, verb, e)
 			}
 		case map[string]any:
 			for _, e := range v {
-				walk(at, verb, e)
+				walk(property, verb, e)
 			}
 		}
 	}
 	for name, value := range properties {
 		verb := Secrets
-		if slices.Contains(readLinks, strings.ToLower(name)) {
+		if slices.Contains(readOnlyLinks, strings.ToLower(name)) {
 			verb = Read
 		}
 		walk("properties."+name, verb, value)
 	}
-	slices.SortFunc(out, func(a, b Link) int { return strings.Compare(a.at+" "+a.ID.Key(), b.at+" "+b.ID.Key()) })
+	slices.SortFunc(out, func(a, b Link) int { return strings.Compare(a.property+" "+a.ID.Key(), b.property+" "+b.ID.Key()) })
 	return out
 }

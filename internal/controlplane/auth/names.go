@@ -10,21 +10,21 @@ import (
 // systemPrefix begins the names that Kubernetes reserves for itself.
 const systemPrefix = "system:"
 
-// vouched checks an identity that no OIDC issuer has signed. byCluster says
-// that the cluster vouches for it, rather than an authority or a front proxy
-// from the server's flags. Each source may name its own users and groups only.
-func (a *Authenticator) vouched(who Identity, byCluster bool) (Identity, error) {
-	who.external = !byCluster
-	// Without a cluster, the configured front proxy may be an aggregation layer,
-	// and nothing else vouches for names of the system.
-	mayNameSystem := byCluster || who.Method == MethodFrontProxy && a.o.Cluster == nil
-	if name, ok := who.nameWith(systemPrefix); ok && !mayNameSystem {
-		return Identity{}, refuse("the %s names %q, a user or group of the cluster's system, and only the cluster's own authority may",
-			who.Method, name)
+// checkReservedNames rejects an identity whose user or group names are reserved for another source of identity.
+// It is for identities that do not come from an OIDC issuer. byCluster is true if the cluster authenticated the
+// caller, rather than a CA or a front proxy from the server's flags.
+func (a *Authenticator) checkReservedNames(identity Identity, byCluster bool) (Identity, error) {
+	identity.external = !byCluster
+	// Without a cluster, the configured front proxy may be an aggregation layer, and there is no other source
+	// of system: names.
+	mayNameSystem := byCluster || identity.Method == MethodFrontProxy && a.opts.Cluster == nil
+	if name, ok := identity.nameWithPrefix(systemPrefix); ok && !mayNameSystem {
+		return Identity{}, unauthorized("the %s names %q, but only the cluster itself can authenticate system users and groups",
+			identity.Method, name)
 	}
-	for _, issuer := range a.o.Issuers {
-		name, ok := who.nameWith(issuer.o.Prefix)
-		if !ok || byCluster && issuer.o.SharedWithCluster {
+	for _, issuer := range a.opts.Issuers {
+		name, ok := identity.nameWithPrefix(issuer.opts.Prefix)
+		if !ok || byCluster && issuer.opts.SharedWithCluster {
 			continue
 		}
 		advice := "sign in with a token of that issuer (radial login)"
@@ -32,15 +32,15 @@ func (a *Authenticator) vouched(who Identity, byCluster bool) (Identity, error) 
 			advice += ", or ask the operator to change the issuer's prefix or, if the cluster uses the same issuer, " +
 				"to set --oidc-shared-with-cluster (sharedWithCluster in --oidc-file)"
 		}
-		return Identity{}, refuse("the %s names %q, but names that begin with %q belong to the OIDC issuer %s: %s",
-			who.Method, name, issuer.o.Prefix, issuer.o.URL, advice)
+		return Identity{}, unauthorized("the %s names %q, but names that begin with %q belong to the OIDC issuer %s: %s",
+			identity.Method, name, issuer.opts.Prefix, issuer.opts.URL, advice)
 	}
-	return who, nil
+	return identity, nil
 }
 
-// nameWith returns the user name or the first group that begins with prefix.
-// The group of all authenticated callers does not count.
-func (i Identity) nameWith(prefix string) (string, bool) {
+// nameWithPrefix returns the user name or the first group that begins with prefix. It ignores the group of all
+// authenticated callers.
+func (i Identity) nameWithPrefix(prefix string) (string, bool) {
 	if strings.HasPrefix(i.Name, prefix) {
 		return i.Name, true
 	}

@@ -15,7 +15,7 @@ import (
 
 func TestSourcesOfIdentityCannotNameEachOthersUsers(t *testing.T) {
 	t.Parallel()
-	cluster, client := clusterOf(t)
+	cluster, client := startCluster(t)
 	must := func(err error) {
 		t.Helper()
 		if err != nil {
@@ -27,20 +27,23 @@ func TestSourcesOfIdentityCannotNameEachOthersUsers(t *testing.T) {
 		Subjects: []rbacv1.Subject{{Kind: "User", Name: "chief"}, {Kind: "User", Name: "own:chief"}, {Kind: "User", Name: "shared:chief"}}}
 	_, err := client.RbacV1().ClusterRoleBindings().Create(t.Context(), binding, metav1.CreateOptions{})
 	must(err)
-	// The cluster accepts no users from its proxies' authority, so that serves as the server's own.
+	// The cluster accepts no users from its front proxy CA, so that CA can serve as the server's own.
 	file := filepath.Join(cluster.Dir, "pki", "front-proxy-ca.crt")
 	authority, err := auth.AuthorityOfFile(file)
 	must(err)
 	proxy, err := auth.ProxyOfFile(file, []string{"own-proxy"})
 	must(err)
 	own, shared := newIssuer(t, ""), newIssuer(t, "")
-	options := auth.AuthenticatorOptions{Authorities: []auth.CertificateAuthority{authority}, Proxies: []auth.Proxy{proxy}, Issuers: []*auth.Issuer{
-		newAuthIssuer(t, auth.IssuerOptions{URL: own.url, Audience: "radial-cli", CA: own.ca(), Prefix: "own:"}),
-		newAuthIssuer(t, auth.IssuerOptions{URL: shared.url, Audience: "radial-cli", CA: shared.ca(), Prefix: "shared:", SharedWithCluster: true}),
-	}}
+	options := auth.AuthenticatorOptions{Authorities: []auth.CertificateAuthority{authority}, Proxies: []auth.Proxy{proxy},
+		Issuers: []*auth.Issuer{
+			newAuthIssuer(t, auth.IssuerOptions{URL: own.url, Audience: "radial-cli", CA: own.ca(), Prefix: "own:"}),
+			newAuthIssuer(t, auth.IssuerOptions{
+				URL: shared.url, Audience: "radial-cli", CA: shared.ca(), Prefix: "shared:", SharedWithCluster: true,
+			}),
+		}}
 	f := start(t, client, options)
 	certified := func(authority, name string, groups ...string) *caller {
-		return f.caller(signed(t, cluster, authority, name, time.Now().Add(-time.Hour), time.Now().Add(time.Hour), groups...))
+		return f.caller(clientCertificate(t, cluster, authority, name, time.Now().Add(-time.Hour), time.Now().Add(time.Hour), groups...))
 	}
 	for deadline := time.Now().Add(time.Minute); certified("ca", "chief").send("PUT", shop, `{}`).status != 200; {
 		if time.Now().After(deadline) {
@@ -70,20 +73,20 @@ func TestSourcesOfIdentityCannotNameEachOthersUsers(t *testing.T) {
 	f.bearer(shared.token(t, shared.key, chief)).want(200, "GET", shop, "")
 	f.bearer(own.token(t, own.key, chief)).want(403, "GET", shop, "")
 
-	// A deployment stores its caller and asks about them later.
+	// A deployment stores its caller's identity and authorizes it later.
 	authenticator, err := auth.NewAuthenticator(options)
 	must(err)
 	r := httptest.NewRequest("GET", "/", nil)
 	r.Header.Set("Authorization", "Bearer "+own.token(t, own.key, chief))
-	who, err := authenticator.Authenticate(r)
+	identity, err := authenticator.Authenticate(r)
 	must(err)
-	raw, err := json.Marshal(who)
+	raw, err := json.Marshal(identity)
 	must(err)
 	var stored auth.Identity
 	must(json.Unmarshal(raw, &stored))
 	review, err := auth.ClusterReview(client, 0)
 	must(err)
 	if root, err := review(t.Context(), stored); root || err != nil {
-		t.Errorf("the stored identity is root: %t, %v", root, err)
+		t.Errorf("root review of the stored identity = %t, %v, want false, nil", root, err)
 	}
 }

@@ -19,14 +19,14 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/auth"
 )
 
-// issuer is an OIDC issuer: discovery, keys, and whatever tokens a test wants.
+// issuer is a test OIDC issuer that serves discovery and keys, and signs arbitrary tokens.
 type issuer struct {
 	*httptest.Server
-	url  string
-	key  *rsa.PrivateKey
-	down atomic.Bool
-	asks atomic.Int64
-	// forbidden is a path that answers 403.
+	url         string
+	key         *rsa.PrivateKey
+	down        atomic.Bool
+	discoveries atomic.Int64
+	// forbidden is a path that returns 403.
 	forbidden atomic.Value
 }
 
@@ -39,12 +39,15 @@ func newIssuer(t *testing.T, url string) *issuer {
 	i := &issuer{key: key}
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /.well-known/openid-configuration", func(w http.ResponseWriter, _ *http.Request) {
-		i.asks.Add(1)
-		_ = json.NewEncoder(w).Encode(map[string]any{"issuer": i.url, "jwks_uri": i.url + "/keys", "authorization_endpoint": i.url + "/a", "token_endpoint": i.url + "/t",
+		i.discoveries.Add(1)
+		_ = json.NewEncoder(w).Encode(map[string]any{"issuer": i.url, "jwks_uri": i.url + "/keys", "authorization_endpoint": i.url + "/a",
+			"token_endpoint":                        i.url + "/t",
 			"id_token_signing_alg_values_supported": []string{"RS256"}})
 	})
 	mux.HandleFunc("GET /keys", func(w http.ResponseWriter, _ *http.Request) {
-		_ = json.NewEncoder(w).Encode(jose.JSONWebKeySet{Keys: []jose.JSONWebKey{{Key: key.Public(), KeyID: "k", Algorithm: "RS256", Use: "sig"}}})
+		_ = json.NewEncoder(w).Encode(jose.JSONWebKeySet{
+			Keys: []jose.JSONWebKey{{Key: key.Public(), KeyID: "k", Algorithm: "RS256", Use: "sig"}},
+		})
 	})
 	i.Server = httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if i.down.Load() {
@@ -70,7 +73,9 @@ func (i *issuer) ca() string {
 
 func (i *issuer) token(t *testing.T, key *rsa.PrivateKey, change map[string]any) string {
 	t.Helper()
-	claims := map[string]any{"iss": i.url, "aud": "radial-cli", "sub": "u-1", "exp": time.Now().Add(time.Hour).Unix(), "iat": time.Now().Unix()}
+	claims := map[string]any{
+		"iss": i.url, "aud": "radial-cli", "sub": "u-1", "exp": time.Now().Add(time.Hour).Unix(), "iat": time.Now().Unix(),
+	}
 	for k, v := range change {
 		if claims[k] = v; v == nil {
 			delete(claims, k)
@@ -104,56 +109,58 @@ func newAuthIssuer(t *testing.T, o auth.IssuerOptions) *auth.Issuer {
 	return i
 }
 
-// TestOIDC: tokens of a configured issuer, without any cluster; D-48: the
-// issuer's certificate is by an authority of its own.
-func TestOIDC(t *testing.T) {
+// The server has no cluster, and the issuer's certificate is signed by a private CA.
+func TestOIDCAcceptsOnlyValidTokens(t *testing.T) {
 	t.Parallel()
 	i := newIssuer(t, "")
-	f := start(t, nil, auth.AuthenticatorOptions{Issuers: []*auth.Issuer{newAuthIssuer(t, auth.IssuerOptions{URL: i.url, Audience: "radial-cli", CA: i.ca()})}},
+	f := start(t, nil, auth.AuthenticatorOptions{
+		Issuers: []*auth.Issuer{newAuthIssuer(t, auth.IssuerOptions{URL: i.url, Audience: "radial-cli", CA: i.ca()})},
+	},
 		auth.Principal{Kind: auth.KindGroup, Name: "oidc:admins"})
 	root := f.bearer(i.token(t, i.key, map[string]any{"groups": []string{"staff", "admins"}}))
 	root.want(200, "PUT", shop, `{}`)
-	root.give(shop, "u1", "user:oidc:u-2", "Reader")
-	root.give(shop, "staff", "group:oidc:staff", "Contributor")
+	root.assignRole(shop, "u1", "user:oidc:u-2", "Reader")
+	root.assignRole(shop, "staff", "group:oidc:staff", "Contributor")
 	other, err := rsa.GenerateKey(rand.Reader, 2048)
 	if err != nil {
 		t.Fatal(err)
 	}
 	tests := map[string]struct {
-		key    *rsa.PrivateKey
-		claims map[string]any
-		method string
-		status int
-		says   []string
+		key       *rsa.PrivateKey
+		claims    map[string]any
+		method    string
+		status    int
+		wantParts []string
 	}{
-		"reader":           {i.key, map[string]any{"sub": "u-2"}, "GET", 200, nil},
-		"reader writes":    {i.key, map[string]any{"sub": "u-2"}, "PUT", 403, []string{"user:oidc:u-2", "role Contributor"}},
-		"by group":         {i.key, map[string]any{"groups": "staff"}, "PUT", 200, nil},
-		"nobody":           {i.key, map[string]any{"sub": "u-3"}, "GET", 403, []string{"user:oidc:u-3"}},
-		"expired":          {i.key, map[string]any{"exp": time.Now().Add(-time.Minute).Unix()}, "GET", 401, []string{"expired at", "radial login"}},
-		"no expiry":        {i.key, map[string]any{"exp": nil}, "GET", 401, nil},
-		"other audience":   {i.key, map[string]any{"aud": []string{"billing"}}, "GET", 401, []string{`audience "radial-cli"`}},
-		"other key":        {other, nil, "GET", 401, []string{"not a valid one"}},
-		"no user":          {i.key, map[string]any{"sub": nil}, "GET", 401, []string{`claim "sub"`}},
-		"other issuer":     {i.key, map[string]any{"iss": "https://evil.example"}, "GET", 401, []string{"no issuer that this server knows"}},
-		"not of our world": {i.key, map[string]any{"sub": "system:admin", "groups": []string{"system:masters"}}, "GET", 403, []string{"user:oidc:system:admin"}},
+		"reader":         {i.key, map[string]any{"sub": "u-2"}, "GET", 200, nil},
+		"reader writes":  {i.key, map[string]any{"sub": "u-2"}, "PUT", 403, []string{"user:oidc:u-2", "role Contributor"}},
+		"by group":       {i.key, map[string]any{"groups": "staff"}, "PUT", 200, nil},
+		"nobody":         {i.key, map[string]any{"sub": "u-3"}, "GET", 403, []string{"user:oidc:u-3"}},
+		"expired":        {i.key, map[string]any{"exp": time.Now().Add(-time.Minute).Unix()}, "GET", 401, []string{"expired at", "radial login"}},
+		"no expiry":      {i.key, map[string]any{"exp": nil}, "GET", 401, nil},
+		"other audience": {i.key, map[string]any{"aud": []string{"billing"}}, "GET", 401, []string{`audience "radial-cli"`}},
+		"other key":      {other, nil, "GET", 401, []string{"not a valid token"}},
+		"no user":        {i.key, map[string]any{"sub": nil}, "GET", 401, []string{`claim "sub"`}},
+		"other issuer":   {i.key, map[string]any{"iss": "https://evil.example"}, "GET", 401, []string{"not from a trusted issuer"}},
+		"system names": {i.key, map[string]any{"sub": "system:admin", "groups": []string{"system:masters"}}, "GET",
+			403, []string{"user:oidc:system:admin"}},
 	}
 	for name, tc := range tests {
-		t.Run("D-46 "+name, func(t *testing.T) {
+		t.Run(name, func(t *testing.T) {
 			body := ""
 			if tc.method == "PUT" {
 				body = `{}`
 			}
 			raw := i.token(t, tc.key, tc.claims)
-			a := f.bearer(raw).want(tc.status, tc.method, shop, body, tc.says...)
+			a := f.bearer(raw).want(tc.status, tc.method, shop, body, tc.wantParts...)
 			if strings.Contains(a.raw, raw[:40]) {
-				t.Error("the answer quotes the token")
+				t.Error("the response quotes the token")
 			}
 		})
 	}
 }
 
-func TestOIDCEmail(t *testing.T) {
+func TestOIDCRequiresVerifiedEmail(t *testing.T) {
 	t.Parallel()
 	i := newIssuer(t, "")
 	f := start(t, nil, auth.AuthenticatorOptions{Issuers: []*auth.Issuer{newAuthIssuer(t, auth.IssuerOptions{
@@ -171,35 +178,36 @@ func TestIssuerThatRefusesAnonymousRequestsIsExplained(t *testing.T) {
 	for _, path := range []string{"/.well-known/openid-configuration", "/keys"} {
 		i := newIssuer(t, "")
 		i.forbidden.Store(path)
-		f := start(t, nil, auth.AuthenticatorOptions{Issuers: []*auth.Issuer{newAuthIssuer(t, auth.IssuerOptions{URL: i.url, Audience: "radial-cli", CA: i.ca()})}},
+		f := start(t, nil, auth.AuthenticatorOptions{
+			Issuers: []*auth.Issuer{newAuthIssuer(t, auth.IssuerOptions{URL: i.url, Audience: "radial-cli", CA: i.ca()})},
+		},
 			auth.Principal{Kind: auth.KindUser, Name: "oidc:u-1"})
 		f.bearer(i.token(t, i.key, nil)).want(503, "PUT", shop, `{}`, "refused (403)", "system:service-account-issuer-discovery")
 	}
 }
 
-// TestOIDCOutage: what cannot be verified is not a refusal.
-func TestOIDCOutage(t *testing.T) {
+func TestOIDCOutageReturnsServiceUnavailable(t *testing.T) {
 	t.Parallel()
 	i := newIssuer(t, "")
 	i.down.Store(true)
 	now := &atomic.Int64{}
 	clock := func() time.Time { return time.Now().Add(time.Duration(now.Load())) }
-	f := start(t, nil, auth.AuthenticatorOptions{Issuers: []*auth.Issuer{newAuthIssuer(t, auth.IssuerOptions{URL: i.url, Audience: "radial-cli", CA: i.ca(), Now: clock})}},
+	f := start(t, nil, auth.AuthenticatorOptions{
+		Issuers: []*auth.Issuer{newAuthIssuer(t, auth.IssuerOptions{URL: i.url, Audience: "radial-cli", CA: i.ca(), Now: clock})},
+	},
 		auth.Principal{Kind: auth.KindUser, Name: "oidc:u-1"})
 	c := f.bearer(i.token(t, i.key, nil))
 	c.want(503, "PUT", shop, `{}`, i.url, "try again")
 	i.down.Store(false)
-	c.want(503, "PUT", shop, `{}`) // a dead issuer is not asked by every request
-	if i.asks.Load() != 0 {
-		t.Errorf("the issuer was asked %d times in a moment", i.asks.Load())
+	c.want(503, "PUT", shop, `{}`) // The failure is cached.
+	if i.discoveries.Load() != 0 {
+		t.Errorf("got %d discovery requests within the retry delay, want 0", i.discoveries.Load())
 	}
 	now.Store(int64(6 * time.Second))
 	c.want(200, "PUT", shop, `{}`)
 }
 
-// TestOIDCThroughProxy: the way to the issuer leads through the proxy of the
-// environment when it says so.
-func TestOIDCThroughProxy(t *testing.T) {
+func TestOIDCUsesTheProxyFromTheEnvironment(t *testing.T) {
 	i := newIssuer(t, "https://issuer.example.com")
 	var tunnels atomic.Int64
 	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -233,7 +241,7 @@ func TestOIDCThroughProxy(t *testing.T) {
 	}
 }
 
-func TestIssuerOptions(t *testing.T) {
+func TestNewIssuerRejectsInvalidOptions(t *testing.T) {
 	t.Parallel()
 	for name, o := range map[string]auth.IssuerOptions{
 		"plain":    {URL: "http://issuer.example", Audience: "a"},
@@ -244,7 +252,7 @@ func TestIssuerOptions(t *testing.T) {
 		"ca":       {URL: "https://issuer.example", Audience: "a", CA: "no certificate"},
 	} {
 		if _, err := auth.NewIssuer(o); err == nil {
-			t.Errorf("%s: accepted", name)
+			t.Errorf("%s: NewIssuer succeeded, want an error", name)
 		}
 	}
 }

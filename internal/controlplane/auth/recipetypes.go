@@ -8,10 +8,9 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/manifest"
 )
 
-// recipeTypes are the types of the control plane itself that a Recipe may ask for:
-// those that the environment's recipes provision, and those that only keep data.
-// The others decide over other resources, run what their author writes, or have
-// routes of their own that ask for other rights.
+// recipeTypes are the built-in types that a Recipe may request: those that the environment's recipes provision,
+// and those that only store data. The other built-in types control other resources, run code of their author's
+// choice, or have their own routes with other permissions.
 var recipeTypes = []string{
 	"Applications.Core/extenders", "Applications.Core/gateways", "Applications.Core/secretStores", "Applications.Core/volumes",
 	"Applications.Dapr/configurationStores", "Applications.Dapr/pubSubBrokers", "Applications.Dapr/secretStores",
@@ -27,8 +26,8 @@ var recipeTypes = []string{
 	"Radius.Storage/objectStorage",
 }
 
-// ownTypes are all types that the control plane brings with it, in lower case.
-var ownTypes = sync.OnceValue(func() map[string]bool {
+// builtinTypes returns the set of all built-in types, in lower case.
+var builtinTypes = sync.OnceValue(func() map[string]bool {
 	types := map[string]bool{}
 	for _, m := range manifest.Builtin() {
 		for name := range m.Types {
@@ -38,10 +37,9 @@ var ownTypes = sync.OnceValue(func() map[string]bool {
 	return types
 })
 
-// RecipeMayAsk reports whether a Recipe may ask for a type by the right to write
-// Recipes alone. Whoever governs the plane registers further types, so that a
-// Recipe may ask for any of those.
-func RecipeMayAsk(resourceType string) bool {
-	return !ownTypes()[strings.ToLower(resourceType)] ||
+// RecipeMayRequest reports whether the permission to write Recipes is enough to request a type. Every
+// registered type is allowed, because only an Owner of the plane can register one.
+func RecipeMayRequest(resourceType string) bool {
+	return !builtinTypes()[strings.ToLower(resourceType)] ||
 		slices.ContainsFunc(recipeTypes, func(t string) bool { return strings.EqualFold(t, resourceType) })
 }

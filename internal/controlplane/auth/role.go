@@ -7,28 +7,26 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// Verb is what a request wants of an id.
+// Verb is a kind of access to an id.
 type Verb string
 
 // The verbs.
 const (
-	// Discover sees that planes, groups and types are there; lists are narrowed
-	// to what the caller may read.
+	// Discover allows seeing that planes, groups and types exist. Lists are filtered to the resources that the
+	// caller may read.
 	Discover Verb = "discover"
-	// Read sees resources, operations and graphs.
+	// Read allows reading resources, operations and graphs.
 	Read Verb = "read"
-	// Secrets sees the sensitive values of a resource, by listSecrets or by
-	// connecting to it.
+	// Secrets allows reading the sensitive values of a resource, through listSecrets or a connection.
 	Secrets Verb = "secrets"
-	// Write creates and changes, and steers operations.
+	// Write allows creating and updating resources, and canceling and retrying operations.
 	Write Verb = "write"
-	// Delete removes.
+	// Delete allows deleting resources.
 	Delete Verb = "delete"
-	// Govern changes what decides over others: role assignments, registered
-	// types, and the environments and recipe packs that say with whose rights
-	// recipes run. It reads the audit log, too.
+	// Govern allows changing role assignments, registered types, and the environments and recipe packs that
+	// define the permissions with which recipes run. It also allows reading the audit log.
 	Govern Verb = "govern"
-	// Administer looks inside the process (profiles, metrics). Root only.
+	// Administer allows inspecting the process (profiles, metrics). Only root has it.
 	Administer Verb = "administer"
 )
 
@@ -40,8 +38,8 @@ const (
 	Reader      Role = "Reader"
 	Contributor Role = "Contributor"
 	Owner       Role = "Owner"
-	// Controller is for the controller of one cluster: it reads, writes and
-	// deletes for the objects of that cluster, and what their namespaces may.
+	// Controller is for the controller of one cluster. It reads, writes and deletes on behalf of that cluster's
+	// objects, within the permissions of their namespaces.
 	Controller Role = "Controller"
 )
 
@@ -52,11 +50,11 @@ var roleVerbs = map[Role][]Verb{
 	Controller:  {Discover, Read, Secrets, Write, Delete},
 }
 
-// Allows reports whether the role holds the verb.
+// Allows reports whether the role includes the verb.
 func (r Role) Allows(v Verb) bool { return slices.Contains(roleVerbs[r], v) }
 
-// Least is the smallest role that holds the verb, "" for none.
-func Least(v Verb) Role {
+// minimumRole returns the least privileged role that includes the verb, or "" if there is none.
+func minimumRole(v Verb) Role {
 	for _, r := range []Role{Reader, Contributor, Owner} {
 		if r.Allows(v) {
 			return r
@@ -65,53 +63,52 @@ func Least(v Verb) Role {
 	return ""
 }
 
-// PrincipalKind says what a principal's name means.
+// PrincipalKind determines how a principal's name is interpreted.
 type PrincipalKind string
 
-// The kinds.
+// The kinds of principal.
 const (
 	KindUser           PrincipalKind = "user"
 	KindGroup          PrincipalKind = "group"
 	KindServiceAccount PrincipalKind = "serviceAccount"
-	// KindNamespace is a namespace of a cluster: what its objects may ask for,
-	// such as Recipes. Its controller asks in its name.
+	// KindNamespace is a namespace of a cluster. Its roles apply to the requests that the controller sends for
+	// its objects, such as Recipes.
 	KindNamespace PrincipalKind = "namespace"
 )
 
-// Principal is to whom a role is given. Name is a user's or a group's name,
-// "namespace/name" of a ServiceAccount, or "<namespace>" or "<cluster>/<namespace>"
-// of a namespace.
+// Principal is the subject of a role assignment. Name is the name of a user or a group, "<namespace>/<name>"
+// for a ServiceAccount, and "<namespace>" or "<cluster>/<namespace>" for a namespace.
 type Principal struct {
 	Kind PrincipalKind `json:"kind"`
 	Name string        `json:"name"`
 }
 
-// String is "kind:name".
+// String returns "kind:name".
 func (p Principal) String() string { return string(p.Kind) + ":" + p.Name }
 
-// Check says what is wrong with a principal, if anything is.
+// Check returns an error unless the principal is a valid user, group or ServiceAccount.
 func (p Principal) Check() error {
 	switch p.Kind {
 	case KindUser, KindGroup:
 		if p.Name == "" || strings.TrimSpace(p.Name) != p.Name {
-			return core.Errorf(core.CodeInvalidContent, "the name of a %s is empty or has white space around it", p.Kind)
+			return core.Errorf(core.CodeInvalidContent, "the name of a %s must not be empty or have surrounding white space", p.Kind)
 		}
 		if p.Name == "system:anonymous" || p.Name == "system:unauthenticated" {
-			return core.Errorf(core.CodeInvalidContent, "%q stands for callers who do not say who they are", p.Name)
+			return core.Errorf(core.CodeInvalidContent, "%q is not allowed because it represents anonymous callers", p.Name)
 		}
 	case KindServiceAccount:
 		namespace, name, ok := strings.Cut(p.Name, "/")
 		if !ok || namespace == "" || name == "" || strings.ContainsAny(name, "/:") || strings.Contains(namespace, ":") {
-			return core.Errorf(core.CodeInvalidContent, "a ServiceAccount is named as <namespace>/<name>, and %q is not", p.Name)
+			return core.Errorf(core.CodeInvalidContent, "invalid ServiceAccount %q: it must be written as <namespace>/<name>", p.Name)
 		}
 	default:
-		return core.Errorf(core.CodeInvalidContent, "a principal is a user, a group or a serviceAccount, and %q is none", p.Kind)
+		return core.Errorf(core.CodeInvalidContent, "invalid principal kind %q: it must be user, group or serviceAccount", p.Kind)
 	}
 	return nil
 }
 
-// key is the principal in the words of the cluster: a ServiceAccount is the
-// user that its tokens name.
+// key returns the principal's index key. A ServiceAccount has the key of the Kubernetes user that its tokens
+// name.
 func (p Principal) key() string {
 	if p.Kind == KindServiceAccount {
 		namespace, name, _ := strings.Cut(p.Name, "/")
@@ -120,7 +117,7 @@ func (p Principal) key() string {
 	return p.String()
 }
 
-// keys are those of all principals that the caller is.
+// keys returns the principal keys of the caller's user and groups.
 func (i Identity) keys() []string {
 	keys := make([]string, 0, 1+len(i.Groups))
 	keys = append(keys, string(KindUser)+":"+i.Name)
@@ -130,57 +127,56 @@ func (i Identity) keys() []string {
 	return keys
 }
 
-// Assignment gives a principal a role at and below a scope.
+// Assignment grants a principal a role at and below a scope.
 type Assignment struct {
-	// ID is the assignment's own.
+	// ID is the id of the assignment resource.
 	ID        core.ID
 	Principal Principal
 	Role      Role
 	// Scope is a plane, a group or a resource.
 	Scope core.ID
-	// Cluster is the one that a Controller speaks for.
+	// Cluster is the cluster that a Controller acts for.
 	Cluster string
 }
 
-// covers reports whether scope is id or stands above it.
-func covers(scope, id core.ID) bool { return above(scope.Key(), id.Key()) }
+// covers reports whether scope is id or one of its ancestors.
+func covers(scope, id core.ID) bool { return coversKey(scope.Key(), id.Key()) }
 
-func above(scope, id string) bool {
+func coversKey(scope, id string) bool {
 	return scope != "" && strings.HasPrefix(id, scope) && (len(id) == len(scope) || id[len(scope)] == '/')
 }
 
-// Access is one thing that a request wants.
+// Access is a verb applied to an id.
 type Access struct {
 	Verb Verb
-	// ID is a scope, a resource or a collection; zero for what stands above
-	// all planes.
+	// ID is a scope, a resource or a collection. It is zero for paths outside any plane.
 	ID core.ID
 }
 
-// Decision is the answer, and why.
+// Decision is the result of an authorization check, with its reason.
 type Decision struct {
 	Allowed bool
-	// Role and Scope are those that allowed it; Role is Root for root.
+	// Role and Scope are those of the assignment that allowed the access. Role is Root for root.
 	Role  Role
 	Scope core.ID
-	// Clusters are those whose objects the caller speaks for when only the role
-	// Controller allowed it: what their namespaces may then decides. nil where the
-	// caller's own roles allowed it.
+	// Clusters lists the clusters that the caller acts for if only the role Controller allowed the access. The
+	// permissions of their namespaces must then be checked too. It is nil if another role allowed the access.
 	Clusters []string
-	// Reason is for people: the assignment that allowed it, or what to ask for.
+	// Reason is a human-readable text that names the assignment that allowed the access, or the role to
+	// request.
 	Reason string
-	// notFound is the store's error where a controller was allowed an access only
-	// because the resource does not exist.
+	// notFound is the store's error if a controller was allowed an access only because the resource does not
+	// exist.
 	notFound error
 }
 
-// Root is the role that only the cluster's review gives.
+// Root is the role that a [Review] grants. It cannot be assigned.
 const Root Role = "Root"
 
-// Grants are assignments by principal, a snapshot that never changes.
+// Grants is an immutable snapshot of the assignments, indexed by principal.
 type Grants struct {
 	byKey map[string][]grant
-	// namespaces are the grants to namespaces, which are no callers.
+	// namespaces holds the grants to namespaces, which never match a caller directly.
 	namespaces []namespaceGrant
 }
 
@@ -195,8 +191,8 @@ type grant struct {
 	scope string
 }
 
-// NewGrants indexes assignments.
-func NewGrants(assignments []Assignment) *Grants {
+// newGrants indexes assignments.
+func newGrants(assignments []Assignment) *Grants {
 	g := &Grants{byKey: make(map[string][]grant, len(assignments))}
 	for _, a := range assignments {
 		k, as := a.Principal.key(), grant{a, a.Scope.Key()}
@@ -209,14 +205,14 @@ func NewGrants(assignments []Assignment) *Grants {
 	return g
 }
 
-// Decide says whether the caller's roles allow an access. It is a pure function
-// of its arguments: who is root is not asked here.
-func (g *Grants) Decide(who Identity, a Access) Decision {
-	var bound Decision
+// Decide reports whether the caller's roles allow an access. It is a pure function and does not check whether
+// the caller is root.
+func (g *Grants) Decide(identity Identity, a Access) Decision {
+	var restricted Decision
 	id := a.ID.Key()
-	for _, key := range who.keys() {
+	for _, key := range identity.keys() {
 		for _, as := range g.byKey[key] {
-			if !as.Role.Allows(a.Verb) || !reaches(as.scope, id, a.Verb) {
+			if !as.Role.Allows(a.Verb) || !appliesTo(as.scope, id, a.Verb) {
 				continue
 			}
 			d := Decision{Allowed: true, Role: as.Role, Scope: as.Scope,
@@ -224,49 +220,49 @@ func (g *Grants) Decide(who Identity, a Access) Decision {
 			if as.Role != Controller || a.Verb == Discover {
 				return d
 			}
-			// Another assignment may allow the same without being bound.
-			d.Clusters = append(bound.Clusters, as.Cluster)
-			bound = d
+			// Another assignment may allow the access without the restriction to a cluster.
+			d.Clusters = append(restricted.Clusters, as.Cluster)
+			restricted = d
 		}
 	}
-	if bound.Allowed {
-		return bound
+	if restricted.Allowed {
+		return restricted
 	}
-	return denied(who, a)
+	return deny(identity, a)
 }
 
-// reaches reports whether a role at scope counts for a verb at id. What is there
-// may be discovered from above and from below: who has a role in one group sees
-// that the plane exists.
-func reaches(scope, id string, v Verb) bool {
-	if v == Discover && (id == "" || above(id, scope)) {
+// appliesTo reports whether a role at scope applies to a verb at id. Discover also applies to the ancestors of
+// scope: a caller with a role in one group can see that the plane exists.
+func appliesTo(scope, id string, v Verb) bool {
+	if v == Discover && (id == "" || coversKey(id, scope)) {
 		return true
 	}
-	return above(scope, id)
+	return coversKey(scope, id)
 }
 
-func denied(who Identity, a Access) Decision {
-	role := Least(a.Verb)
-	at := askAt(a)
+func deny(identity Identity, a Access) Decision {
+	role := minimumRole(a.Verb)
+	scope := suggestedScope(a)
 	if role == "" {
 		return Decision{
-			Reason: who.Principal().String() + " is not root, and only root may " + string(a.Verb) +
-				". A path or an action that the API does not have is also for root alone: check the spelling",
+			Reason: identity.Principal().String() + " is not root, and only root may " + string(a.Verb) +
+				". Unknown paths and actions are also restricted to root: check the spelling",
 		}
 	}
-	return Decision{Scope: at, Reason: who.Principal().String() + " has no role that may " + string(a.Verb) + " at " + shown(a.ID) +
-		": ask an owner for the role " + string(role) + " at scope " + shown(at)}
+	return Decision{Scope: scope,
+		Reason: identity.Principal().String() + " has no role that may " + string(a.Verb) + " at " + displayID(a.ID) +
+			": ask an owner for the role " + string(role) + " at scope " + displayID(scope)}
 }
 
-// askAt is the scope at which to ask for a role: the group, or the plane.
-func askAt(a Access) core.ID {
+// suggestedScope returns the scope at which a denied caller should request a role: the group, or the plane.
+func suggestedScope(a Access) core.ID {
 	if a.ID.IsZero() {
 		return core.ID{Plane: core.Segment{Type: "radius", Name: "local"}}
 	}
 	return a.ID.Scope()
 }
 
-func shown(id core.ID) string {
+func displayID(id core.ID) string {
 	if id.IsZero() {
 		return "/planes"
 	}

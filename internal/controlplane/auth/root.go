@@ -13,20 +13,20 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// What the cluster is asked about who is root: may the caller `administer` the
-// resource `planes` of group api.ucp.dev. No other verb counts, since clients
-// behind the aggregation layer need the usual ones to get through it at all.
+// A caller is root if the cluster allows it the verb `administer` on the resource `planes` of group
+// api.ucp.dev. The standard verbs are not enough, because every client needs those to pass the aggregation
+// layer.
 const (
 	RootGroup    = "api.ucp.dev"
 	RootResource = "planes"
 	RootVerb     = "administer"
 )
 
-// Review answers whether a caller is root. An error means that it is not known.
-type Review func(ctx context.Context, who Identity) (bool, error)
+// Review reports whether a caller is root. An error means that this could not be determined.
+type Review func(ctx context.Context, identity Identity) (bool, error)
 
-// ClusterReview asks the cluster about its own users, and believes it for as
-// long as ttl. It makes no other caller root.
+// ClusterReview returns a review that sends a SubjectAccessReview for the cluster's own users and caches the
+// result for ttl. It never treats other callers as root.
 func ClusterReview(cluster kubernetes.Interface, ttl time.Duration) (Review, error) {
 	ttl = cmp.Or(ttl, DefaultTokenTTL)
 	a, err := authorizerfactory.DelegatingAuthorizerConfig{
@@ -38,41 +38,43 @@ func ClusterReview(cluster kubernetes.Interface, ttl time.Duration) (Review, err
 	if err != nil {
 		return nil, err
 	}
-	return func(ctx context.Context, who Identity) (bool, error) {
-		if who.external {
+	return func(ctx context.Context, identity Identity) (bool, error) {
+		if identity.external {
 			return false, nil
 		}
 		ctx, cancel := context.WithTimeout(ctx, reviewTimeout)
 		defer cancel()
 		decision, _, err := a.Authorize(ctx, authorizer.AttributesRecord{
-			User: who.info(), Verb: RootVerb, APIGroup: RootGroup, APIVersion: "*", Resource: RootResource, ResourceRequest: true,
+			User: identity.userInfo(), Verb: RootVerb, APIGroup: RootGroup, APIVersion: "*", Resource: RootResource, ResourceRequest: true,
 		})
 		if err != nil && decision != authorizer.DecisionAllow {
-			return false, core.Errorf(core.CodeUnavailable, "the cluster that says who is root does not answer: %w", err)
+			return false, core.Errorf(core.CodeUnavailable, "cannot reach the cluster to check for root access: %w", err)
 		}
 		return decision == authorizer.DecisionAllow, nil
 	}, nil
 }
 
-// NamedRoots makes root those named, for a server without a cluster of its own.
+// NamedRoots returns a review that treats the given principals as root, for a server without a cluster.
 func NamedRoots(roots []Principal) Review {
-	return func(_ context.Context, who Identity) (bool, error) { return slices.ContainsFunc(roots, who.Is), nil }
+	return func(_ context.Context, identity Identity) (bool, error) {
+		return slices.ContainsFunc(roots, identity.Is), nil
+	}
 }
 
-// AnyReview makes root whom one of the reviews does. What one does not know is
-// not known when no other says yes.
+// AnyReview returns a review that treats a caller as root if any of the given reviews does. Otherwise it
+// returns the last error of a review, if any.
 func AnyReview(reviews ...Review) Review {
-	return func(ctx context.Context, who Identity) (bool, error) {
-		var unknown error
+	return func(ctx context.Context, identity Identity) (bool, error) {
+		var reviewErr error
 		for _, review := range reviews {
-			ok, err := review(ctx, who)
+			ok, err := review(ctx, identity)
 			if ok {
 				return true, nil
 			}
 			if err != nil {
-				unknown = err
+				reviewErr = err
 			}
 		}
-		return false, unknown
+		return false, reviewErr
 	}
 }

@@ -11,9 +11,8 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
 )
 
-// Sets of callers, by their names in TestEveryRouteRoleAndSpelling. The callers
-// without "plane" in their name have their role in the group shop, and neighbour is
-// the Owner of another group.
+// These are sets of callers, by their names in TestEveryRouteAuthorizesEverySpellingAlike. The callers without
+// "plane" in their name have their role in the group shop, and neighbour is the Owner of another group.
 const (
 	onlyRoot      = "root"
 	planeOwners   = onlyRoot + " plane-owner"
@@ -30,8 +29,8 @@ const (
 
 type routeCase struct{ methods, path, callers string }
 
-// routeCases say who gets past authorization on each route. operation is the name
-// of an operation on a resource in the group shop.
+// routeCases returns the callers that pass authorization on each route. operation is the name of an operation
+// on a resource in the group shop.
 func routeCases(operation string) []routeCase {
 	const (
 		system      = plane + "/providers/System.Resources"
@@ -53,7 +52,9 @@ func routeCases(operation string) []routeCase {
 		plane+"/resourceGroups", plane+"/resources", plane+"/providers", plane+"/providers/My.Types", system+"/resourceProviders",
 		provider+"/manifest", provider+"/locations", provider+"/resourceTypes", provider+"/resourceTypes/t/apiVersions",
 		provider+"/resourceTypes/t/icons/h", statuses, plane+deployments, plane+stacks, plane+"/providers/Applications.Core/extenders")
-	for _, path := range []string{plane, provider, provider + "/locations/l", provider + "/resourceTypes/t", provider + "/resourceTypes/t/apiVersions/v"} {
+	for _, path := range []string{
+		plane, provider, provider + "/locations/l", provider + "/resourceTypes/t", provider + "/resourceTypes/t/apiVersions/v",
+	} {
 		add("GET", withAnyRole, path)
 		add("PUT DELETE", planeOwners, path)
 	}
@@ -67,13 +68,15 @@ func routeCases(operation string) []routeCase {
 	resource, deployment, stack := shop+extenders+"db", shop+deployments+"/d", shop+stacks+"/s"
 	alias := shop + "/providers/Applications.Link/redisCaches/c"
 	add("GET", shopListers, shop+"/resources", shop+deployments, shop+stacks, shop+"/providers/Applications.Core/extenders")
-	add("GET HEAD", shopReaders, shop, resource, alias, deployment, stack, shop+roles+"x", deployment+"/operations", deployment+"/operations/1")
+	add("GET HEAD", shopReaders, shop, resource, alias, deployment, stack, shop+roles+"x", deployment+"/operations",
+		deployment+"/operations/1")
 	add("PUT DELETE", shopWriters, shop, deployment, stack)
 	add("PUT PATCH DELETE", shopWriters, resource, alias)
 	add("PUT PATCH DELETE", shopOwners, shop+env+"e", shop+roles+"x", shop+"/providers/Radius.Core/recipePacks/p")
 	add("DELETE", planeWriters, shop+"?cascade=true", shop+apps+"a?Cascade=TRUE")
 	add("DELETE", planeOwners, shop+env+"e?cascade=true")
-	add("POST", shopReaders, resource+"/getGraph", resource+"/getMetadata", deployment+"/getGraph", deployment+"/exportTemplate", stack+"/exportTemplate")
+	add("POST", shopReaders, resource+"/getGraph", resource+"/getMetadata", deployment+"/getGraph", deployment+"/exportTemplate",
+		stack+"/exportTemplate")
 	add("POST", shopWriters, resource+"/listSecrets", deployment+"/listOutputsWithSecureValues", deployment+"/validate", deployment+"/whatIf",
 		deployment+"/cancel", stack+"/validate", stack+"/whatIf")
 	add("POST", onlyRoot, resource+"/unknown", deployment+"/unknown", stack+"/unknown")
@@ -81,11 +84,12 @@ func routeCases(operation string) []routeCase {
 	add("PUT PATCH DELETE", planeWriters, plane+extenders+"x")
 	add("POST", planeWriters, plane+extenders+"x/listSecrets")
 	add("PUT PATCH DELETE", planeOwners, plane+roles+"x")
-	// This route only answers that a deployment needs a resource group.
+	// This route only returns the error that a deployment needs a resource group.
 	add("GET PUT PATCH POST DELETE", withAnyRole, plane+deployments+"/d")
 
 	// The handlers of these routes decide by membership; package project tests that.
-	add("GET", authenticated, "/installation", "/auth/whoami", "/organizations", "/projects", "/projects/p/graph", "/services/p", "/services/p/s/history")
+	add("GET", authenticated, "/installation", "/auth/whoami", "/organizations", "/projects", "/projects/p/graph",
+		"/services/p", "/services/p/s/history")
 	add("GET POST DELETE", authenticated, "/organizations/o", "/projects/p")
 	add("GET POST", authenticated, "/organizations/o/members")
 	add("PUT DELETE", authenticated, "/organizations/o/members/m", "/projects/p/secrets/s")
@@ -94,7 +98,7 @@ func routeCases(operation string) []routeCase {
 	return cases
 }
 
-// spellings are the ways to write a path that lead to the same route.
+// spellings returns the forms of a path that match the same route.
 func spellings(path string) []string {
 	var escaped strings.Builder
 	for _, c := range []byte(path) {
@@ -107,23 +111,23 @@ func spellings(path string) []string {
 	return []string{path, strings.ToLower(path), strings.ToUpper(armhttp.Prefix + path), path + "/", escaped.String()}
 }
 
-func TestEveryRouteRoleAndSpelling(t *testing.T) {
+func TestEveryRouteAuthorizesEverySpellingAlike(t *testing.T) {
 	t.Parallel()
-	f, as := people(t)
+	f, as := startWithIssuer(t)
 	root := as("root")
 	root.want(200, "PUT", shop, `{}`)
 	root.want(200, "PUT", bank, `{}`)
-	root.want(200, "PUT", shop+env+"e", envOf)
+	root.want(200, "PUT", shop+env+"e", envBody)
 	put := root.want(201, "PUT", shop+extenders+"db", `{"properties":{"environment":"`+shop+env+`e",`+manual+`}}`)
-	root.settle(put)
+	root.awaitOperation(put)
 	status, _, _ := strings.Cut(put.header.Get("Azure-AsyncOperation"), "?")
 	operation := status[strings.LastIndex(status, "/")+1:]
 	for _, role := range []string{"Reader", "Contributor", "Owner"} {
-		root.give(shop, role, "user:u-"+strings.ToLower(role), role)
-		root.give(plane, role, "user:u-plane-"+strings.ToLower(role), role)
+		root.assignRole(shop, role, "user:u-"+strings.ToLower(role), role)
+		root.assignRole(plane, role, "user:u-plane-"+strings.ToLower(role), role)
 	}
-	root.give(bank, "neighbour", "user:u-neighbour", "Owner")
-	root.give(plane, "controller", "user:u-controller", "Controller", "cluster", "east")
+	root.assignRole(bank, "neighbour", "user:u-neighbour", "Owner")
+	root.assignRole(plane, "controller", "user:u-controller", "Controller", "cluster", "east")
 	callers := map[string]*caller{"anonymous": f.caller()}
 	for _, name := range strings.Fields(authenticated) {
 		callers[name] = as(name)
@@ -149,6 +153,6 @@ func TestEveryRouteRoleAndSpelling(t *testing.T) {
 		}
 	}
 	for _, route := range untested {
-		t.Errorf("routeCases does not say who may call %s", route)
+		t.Errorf("routeCases has no entry for %s", route)
 	}
 }

@@ -24,10 +24,10 @@ import (
 	"github.com/radial-project/radial/internal/store/changefeed"
 )
 
-// Deps are the dependencies of a Front. Only Cluster may be nil.
+// Deps holds the dependencies of a [Gateway]. Only Cluster may be nil.
 type Deps struct {
 	Store store.Store
-	// Feed is the store's listener.
+	// Feed receives the store's changes.
 	Feed      *changefeed.Broker
 	Canonical func(resourceType string) (string, bool)
 	Cluster   *rest.Config
@@ -36,7 +36,7 @@ type Deps struct {
 	Certificates serving.Certificates
 }
 
-// Front stands before the control plane.
+// Gateway holds the authentication, authorization and audit components of a server.
 type Front struct {
 	flags    *Flags
 	deps     Deps
@@ -48,8 +48,8 @@ type Front struct {
 	options  auth.Options
 }
 
-// Open puts it together; call Run, and Close at the end. Flags must have been
-// checked and not be those of developer mode.
+// Open builds the gateway. The caller must call Run, and Close on shutdown. The flags must have passed Check,
+// and must not be for developer mode.
 func (f *Flags) Open(ctx context.Context, d Deps) (_ *Front, err error) {
 	out := &Front{flags: f, deps: d, options: auth.Options{Store: d.Store, Canonical: d.Canonical, Log: d.Log}}
 	defer func() {
@@ -67,7 +67,7 @@ func (f *Flags) Open(ctx context.Context, d Deps) (_ *Front, err error) {
 	if err != nil {
 		return nil, err
 	}
-	out.options.Assignments = auth.NewAssignments(d.Store, d.Feed, oddOnce(d.Log), controllers...)
+	out.options.Assignments = auth.NewAssignments(d.Store, d.Feed, logInvalidOnce(d.Log), controllers...)
 	return out, nil
 }
 
@@ -91,16 +91,16 @@ func (f *Front) openAudit() (err error) {
 	return nil
 }
 
-// OpenCertificates loads or makes the serving certificates. It uses only Cluster and
-// Log of d, so that probes can be served before the store is open.
+// OpenCertificates loads or generates the serving certificates. It uses only Cluster and Log of d, so that
+// probes can be served before the store is open.
 func (f *Flags) OpenCertificates(ctx context.Context, d Deps) (serving.Certificates, error) {
 	if f.SelfMade == "" {
 		return serving.Files(f.CertFile, f.KeyFile)
 	}
 	o := serving.OwnOptions{Keep: serving.DirKeep{Dir: f.SelfMade}, Names: f.Names, Log: d.Log}
 	var publish []func(context.Context, []byte) error
-	if place, ok := strings.CutPrefix(f.SelfMade, "secret:"); ok {
-		namespace, name, err := objectName(place)
+	if secret, ok := strings.CutPrefix(f.SelfMade, "secret:"); ok {
+		namespace, name, err := parseObjectName(secret)
 		if err != nil {
 			return nil, err
 		}
@@ -114,7 +114,7 @@ func (f *Flags) OpenCertificates(ctx context.Context, d Deps) (serving.Certifica
 		})
 	}
 	if f.Aggregate != "" {
-		s, err := service(f.Aggregate)
+		s, err := parseService(f.Aggregate)
 		if err != nil {
 			return nil, err
 		}
@@ -126,19 +126,19 @@ func (f *Flags) OpenCertificates(ctx context.Context, d Deps) (serving.Certifica
 		publish = append(publish, func(ctx context.Context, bundle []byte) error { return aggregation.Register(ctx, client, s, bundle) })
 	}
 	o.Publish = func(ctx context.Context, bundle []byte) error {
-		var failed []error
+		var errs []error
 		for _, p := range publish {
-			failed = append(failed, p(ctx, bundle))
+			errs = append(errs, p(ctx, bundle))
 		}
-		return errors.Join(failed...)
+		return errors.Join(errs...)
 	}
 	return serving.OpenOwn(ctx, o)
 }
 
-// publishConfigMap lays the bundle where clients in the cluster can mount it.
+// publishConfigMap writes the CA bundle to a ConfigMap that clients in the cluster can mount.
 func publishConfigMap(ctx context.Context, client kubernetes.Interface, namespace, name string, bundle []byte) error {
 	maps := client.CoreV1().ConfigMaps(namespace)
-	there, err := maps.Get(ctx, name, metav1.GetOptions{})
+	existing, err := maps.Get(ctx, name, metav1.GetOptions{})
 	switch {
 	case apierrors.IsNotFound(err):
 		_, err = maps.Create(ctx, &corev1.ConfigMap{
@@ -146,9 +146,9 @@ func publishConfigMap(ctx context.Context, client kubernetes.Interface, namespac
 			Data:       map[string]string{"ca.crt": string(bundle)},
 		}, metav1.CreateOptions{})
 	case err != nil:
-	case there.Data["ca.crt"] != string(bundle):
-		there.Data = map[string]string{"ca.crt": string(bundle)}
-		_, err = maps.Update(ctx, there, metav1.UpdateOptions{})
+	case existing.Data["ca.crt"] != string(bundle):
+		existing.Data = map[string]string{"ca.crt": string(bundle)}
+		_, err = maps.Update(ctx, existing, metav1.UpdateOptions{})
 	}
 	return err
 }
@@ -178,9 +178,9 @@ func (f *Front) openAuthentication(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	for _, one := range issuers {
-		one.Log = f.deps.Log
-		issuer, err := auth.NewIssuer(one)
+	for _, options := range issuers {
+		options.Log = f.deps.Log
+		issuer, err := auth.NewIssuer(options)
 		if err != nil {
 			return err
 		}
@@ -205,18 +205,18 @@ func (f *Front) openAuthentication(ctx context.Context) error {
 	return err
 }
 
-// Authorizer admits requests and decides for the work that they start.
+// Authorizer returns the authorizer for requests and the operations that they start.
 func (f *Front) Authorizer() *auth.Authorizer { return auth.NewAuthorizer(f.options) }
 
-// Audit is the log of decisions, which is also a collector of its metrics.
+// Audit returns the audit log, which is also a Prometheus collector.
 func (f *Front) Audit() *audit.Log { return f.log }
 
-// Run keeps certificates and trust fresh, and records counted refusals, until ctx ends.
+// Run renews the certificates, watches the cluster's CAs and flushes the audit throttle until ctx is done.
 func (f *Front) Run(ctx context.Context) {
 	var running sync.WaitGroup
 	running.Go(func() {
 		if err := f.deps.Certificates.Run(ctx); err != nil {
-			f.deps.Log.Error("certificates are no longer looked after", "error", err.Error())
+			f.deps.Log.Error("certificate renewal has stopped", "error", err.Error())
 		}
 	})
 	if f.trust != nil {
@@ -226,29 +226,29 @@ func (f *Front) Run(ctx context.Context) {
 	running.Wait()
 }
 
-// Close writes what waits in the audit log, until ctx ends. Call it when no
-// more requests come and before the store closes.
+// Close flushes the audit log, giving up when ctx is done. Call it after the last request and before closing
+// the store.
 func (f *Front) Close(ctx context.Context) error {
-	var failed []error
+	var errs []error
 	if f.bounded != nil {
 		f.bounded.Close()
 	}
 	if f.log != nil {
 		f.throttle.Flush()
-		failed = append(failed, f.log.Close(ctx))
+		errs = append(errs, f.log.Close(ctx))
 	}
 	if f.file != nil {
-		failed = append(failed, f.file.Close())
+		errs = append(errs, f.file.Close())
 	}
-	return errors.Join(failed...)
+	return errors.Join(errs...)
 }
 
-// oddOnce logs an assignment that cannot be read, once.
-func oddOnce(log *slog.Logger) func(core.ID, error) {
+// logInvalidOnce returns a function that logs each invalid assignment once.
+func logInvalidOnce(log *slog.Logger) func(core.ID, error) {
 	var seen sync.Map
 	return func(id core.ID, err error) {
 		if _, known := seen.LoadOrStore(id.Key(), true); !known {
-			log.Error("a role assignment cannot be read and gives nothing", "id", id.String(), "error", err.Error())
+			log.Error("ignoring an invalid role assignment", "id", id.String(), "error", err.Error())
 		}
 	}
 }

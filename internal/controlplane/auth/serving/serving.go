@@ -1,6 +1,5 @@
-// Package serving gives the server its TLS certificates: from files that are
-// read again when they change, or self-made by an authority of its own that
-// renews itself while the process runs.
+// Package serving provides the server's TLS certificates. They come either from files that are reloaded when
+// they change, or from a self-signed CA that the server rotates while it runs.
 package serving
 
 import (
@@ -14,16 +13,15 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/certwatcher"
 )
 
-// Certificates are what a listener serves by.
+// Certificates provides the serving certificate of a TLS listener.
 type Certificates interface {
 	GetCertificate(*tls.ClientHelloInfo) (*tls.Certificate, error)
-	// Run keeps them fresh until ctx ends.
+	// Run keeps the certificate up to date until ctx is done.
 	Run(ctx context.Context) error
 }
 
-// Config is the TLS configuration of the server's listener. Client certificates
-// are asked for and not demanded: package auth verifies them, since whom to
-// trust may change while the listener lives.
+// Config returns the TLS configuration of the server's listener. Client certificates are requested but not
+// required. Package auth verifies them, because the trusted CAs may change while the listener runs.
 func Config(c Certificates) *tls.Config {
 	return &tls.Config{
 		GetCertificate: c.GetCertificate,
@@ -37,55 +35,52 @@ type files struct{ *certwatcher.CertWatcher }
 
 func (f files) Run(ctx context.Context) error { return f.Start(ctx) }
 
-// Files serves a certificate (with its chain) and its key from files. A change
-// of either is taken up within seconds; a pair that does not fit, as while the
-// two are being replaced, leaves the last good one in use.
+// Files serves a certificate chain and its key from files, and reloads them within seconds of a change. If they
+// do not match, for example while they are being replaced, the last valid pair stays in use.
 func Files(cert, key string) (Certificates, error) {
 	w, err := certwatcher.New(cert, key)
 	if err != nil {
-		return nil, fmt.Errorf("the certificate of %s and %s cannot be used: %w", cert, key, err)
+		return nil, fmt.Errorf("cannot load the certificate from %s and %s: %w", cert, key, err)
 	}
 	return files{w}, nil
 }
 
-// CheckPlain refuses a listener without TLS: who may listen so is developer
-// mode, on loopback, and nobody else. (Loopback of a machine that others share
-// is theirs too: developer mode is for one person's machine.)
+// CheckPlain rejects a listener without TLS, except in developer mode on a loopback address. Every user of a
+// machine can reach its loopback interface, so developer mode is meant for single-user machines.
 func CheckPlain(listen string, developerMode bool) error {
 	host, _, err := net.SplitHostPort(listen)
 	if err != nil {
-		return fmt.Errorf("--listen is %q: it must be host:port, such as 127.0.0.1:8080", listen)
+		return fmt.Errorf("invalid --listen %q: it must be host:port, such as 127.0.0.1:8080", listen)
 	}
 	if !developerMode {
-		return errors.New("a listener without TLS is for developer mode only: give --tls-cert-file and --tls-key-file, " +
-			"let the server make its own certificates with --tls-self-made, or add --developer-mode on loopback")
+		return errors.New("a listener without TLS is for developer mode only: specify --tls-cert-file and --tls-key-file, " +
+			"generate certificates with --tls-self-made, or add --developer-mode on loopback")
 	}
-	if !loopback(host) {
-		return fmt.Errorf("--listen is %q: with --developer-mode the server answers without TLS and without authentication, "+
+	if !isLoopback(host) {
+		return fmt.Errorf("invalid --listen %q: with --developer-mode the server runs without TLS and without authentication, "+
 			"so it listens on loopback only, such as 127.0.0.1:8080", listen)
 	}
 	return nil
 }
 
-// CheckOperator refuses a listener of metrics and probes that would be plain HTTP
-// and reached from elsewhere: away from loopback it has TLS, which developer mode
-// has not. listen is "" or "0" where there is none.
+// CheckMetricsListen validates the listen address for metrics and probes, where "" or "0" disables the
+// listener. An address other than loopback requires TLS, which developer mode does not have.
 func CheckOperator(listen string, developerMode bool) error {
 	if listen == "" || listen == "0" {
 		return nil
 	}
 	host, _, err := net.SplitHostPort(listen)
 	if err != nil {
-		return fmt.Errorf("--metrics-listen is %q: it must be host:port, such as 127.0.0.1:9090, or 0 for none", listen)
+		return fmt.Errorf("invalid --metrics-listen %q: it must be host:port, such as 127.0.0.1:9090, or 0 to disable it", listen)
 	}
-	if developerMode && !loopback(host) {
-		return fmt.Errorf("--metrics-listen is %q: with --developer-mode metrics and probes are plain HTTP, "+
-			"so they are on loopback only, such as 127.0.0.1:9090", listen)
+	if developerMode && !isLoopback(host) {
+		return fmt.Errorf("invalid --metrics-listen %q: with --developer-mode metrics and probes use plain HTTP, "+
+			"so they are served on loopback only, such as 127.0.0.1:9090", listen)
 	}
 	return nil
 }
 
-func loopback(host string) bool {
+func isLoopback(host string) bool {
 	ip := net.ParseIP(strings.Trim(host, "[]"))
 	return strings.EqualFold(host, "localhost") || ip != nil && ip.IsLoopback()
 }

@@ -14,27 +14,27 @@ import (
 	"github.com/radial-project/radial/internal/platform/atomicfile"
 )
 
-var begin = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
+var startTime = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 
-// memory is a Keep; conflicts makes as many saves fail.
-type memory struct {
+// memoryStore is an in-memory Store. conflicts is the number of saves that fail before one succeeds.
+type memoryStore struct {
 	data      map[string][]byte
 	version   string
 	conflicts int
 	saves     int
 }
 
-func (m *memory) Load(context.Context) (map[string][]byte, string, error) {
+func (m *memoryStore) Load(context.Context) (map[string][]byte, string, error) {
 	return m.data, m.version, nil
 }
 
-func (m *memory) Save(_ context.Context, data map[string][]byte, version string) error {
+func (m *memoryStore) Save(_ context.Context, data map[string][]byte, version string) error {
 	if m.conflicts > 0 {
 		m.conflicts--
-		return ErrConflict
+		return errConflict
 	}
 	if version != m.version {
-		return ErrConflict
+		return errConflict
 	}
 	m.saves++
 	m.data, m.version = data, version+"x"
@@ -50,14 +50,14 @@ func leaf(t *testing.T, w *Own) *x509.Certificate {
 	return c.Leaf
 }
 
-// TestRotation lives through two years, six hours at a time: a client that
-// reads the bundle again every 14 days is always served by a certificate that it
-// trusts, and nothing is older than 90 days.
-func TestRotation(t *testing.T) {
+// This test simulates two years in steps of six hours. A client that reloads the bundle every 14 days must
+// always trust the serving certificate, and no certificate may be valid for more than 90 days.
+func TestRotationKeepsTheCertificateTrusted(t *testing.T) {
 	t.Parallel()
-	now := begin
-	kept := &memory{}
-	w, err := OpenOwn(t.Context(), OwnOptions{Keep: kept, Names: []string{"radial-server.radial-system.svc", "127.0.0.1"}, Now: func() time.Time { return now }})
+	now := startTime
+	stored := &memoryStore{}
+	w, err := OpenOwn(t.Context(),
+		OwnOptions{Keep: stored, Names: []string{"radial-server.radial-system.svc", "127.0.0.1"}, Now: func() time.Time { return now }})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -65,24 +65,25 @@ func TestRotation(t *testing.T) {
 	roots.AppendCertsFromPEM(w.Bundle())
 	read := now
 	leaves := map[string]bool{}
-	for ; now.Before(begin.AddDate(2, 0, 0)); now = now.Add(6 * time.Hour) {
-		if err := w.Step(t.Context()); err != nil {
+	for ; now.Before(startTime.AddDate(2, 0, 0)); now = now.Add(6 * time.Hour) {
+		if err := w.Refresh(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 		c := leaf(t, w)
 		leaves[c.SerialNumber.String()] = true
 		for _, name := range []string{"radial-server.radial-system.svc", "127.0.0.1"} {
 			if _, err := c.Verify(x509.VerifyOptions{Roots: roots, DNSName: name, CurrentTime: now}); err != nil {
-				t.Fatalf("on day %d a client with the bundle of day %d: %v", int(now.Sub(begin)/day), int(read.Sub(begin)/day), err)
+				t.Fatalf("on day %d, a client with the bundle of day %d rejects the certificate: %v", int(now.Sub(startTime)/day),
+					int(read.Sub(startTime)/day), err)
 			}
 		}
-		for _, a := range readAuthorities(kept.data) {
+		for _, a := range readAuthorities(stored.data) {
 			if life := a.cert.NotAfter.Sub(a.cert.NotBefore); life > 90*day {
-				t.Fatalf("an authority lives %s", life)
+				t.Fatalf("a CA is valid for %s, want at most 90 days", life)
 			}
 		}
 		if life := c.NotAfter.Sub(c.NotBefore); life > 90*day || !now.Before(c.NotAfter) {
-			t.Fatalf("a certificate lives %s, until %s at %s", life, c.NotAfter, now)
+			t.Fatalf("a certificate is valid for %s, until %s; want at most 90 days and still valid at %s", life, c.NotAfter, now)
 		}
 		if now.Sub(read) >= 14*day {
 			roots, read = x509.NewCertPool(), now
@@ -90,10 +91,10 @@ func TestRotation(t *testing.T) {
 		}
 	}
 	if n := len(leaves); n < 24 || n > 50 {
-		t.Errorf("%d certificates in two years", n)
+		t.Errorf("got %d certificates in two years, want 24 to 50", n)
 	}
-	if kept.saves > 80 {
-		t.Errorf("%d saves in two years", kept.saves)
+	if stored.saves > 80 {
+		t.Errorf("got %d saves in two years, want at most 80", stored.saves)
 	}
 }
 
@@ -102,16 +103,16 @@ func TestRestartKeepsTheAuthority(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "tls")
 	open := func(names ...string) *Own {
 		t.Helper()
-		w, err := OpenOwn(t.Context(), OwnOptions{Keep: DirKeep{dir}, Names: names, Now: func() time.Time { return begin }})
+		w, err := OpenOwn(t.Context(), OwnOptions{Keep: DirKeep{dir}, Names: names, Now: func() time.Time { return startTime }})
 		if err != nil {
 			t.Fatal(err)
 		}
 		return w
 	}
 	first := open("localhost")
-	again := open("localhost")
-	if string(first.Bundle()) != string(again.Bundle()) || !leaf(t, first).Equal(leaf(t, again)) {
-		t.Error("a restart made new certificates")
+	restarted := open("localhost")
+	if string(first.Bundle()) != string(restarted.Bundle()) || !leaf(t, first).Equal(leaf(t, restarted)) {
+		t.Error("a restart generated new certificates")
 	}
 	renamed := open("localhost", "radial.example.com")
 	if string(first.Bundle()) != string(renamed.Bundle()) || leaf(t, renamed).VerifyHostname("radial.example.com") != nil {
@@ -119,17 +120,17 @@ func TestRestartKeepsTheAuthority(t *testing.T) {
 	}
 	published, err := os.ReadFile(filepath.Join(dir, "ca.crt"))
 	if err != nil || string(published) != string(first.Bundle()) || strings.Contains(string(published), "PRIVATE") {
-		t.Errorf("ca.crt: %v", err)
+		t.Errorf("ca.crt does not contain exactly the CA bundle (read error: %v)", err)
 	}
 	if info, _ := os.Stat(filepath.Join(dir, "certificates.json")); info.Mode().Perm() != 0o600 {
-		t.Errorf("keys are readable: %v", info.Mode())
+		t.Errorf("the key file has mode %v, want 0600", info.Mode())
 	}
 }
 
 func TestReplicasShareOneAuthority(t *testing.T) {
 	t.Parallel()
-	kept := &memory{conflicts: 2}
-	o := OwnOptions{Keep: kept, Names: []string{"localhost"}, Now: func() time.Time { return begin }}
+	stored := &memoryStore{conflicts: 2}
+	o := OwnOptions{Keep: stored, Names: []string{"localhost"}, Now: func() time.Time { return startTime }}
 	one, err := OpenOwn(t.Context(), o)
 	if err != nil {
 		t.Fatal(err)
@@ -138,46 +139,44 @@ func TestReplicasShareOneAuthority(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if string(one.Bundle()) != string(two.Bundle()) || kept.saves != 1 {
-		t.Errorf("two replicas made %d sets", kept.saves)
+	if string(one.Bundle()) != string(two.Bundle()) || stored.saves != 1 {
+		t.Errorf("got %d saves, want 1 and the same bundle in both replicas", stored.saves)
 	}
-	if _, err := OpenOwn(t.Context(), OwnOptions{Keep: &memory{conflicts: 100}, Names: []string{"x"}}); !errors.Is(err, ErrConflict) {
-		t.Errorf("an endless conflict is %v", err)
+	if _, err := OpenOwn(t.Context(), OwnOptions{Keep: &memoryStore{conflicts: 100}, Names: []string{"x"}}); !errors.Is(err, errConflict) {
+		t.Errorf("got %v after repeated conflicts, want errConflict", err)
 	}
 }
 
-func TestPublish(t *testing.T) {
+func TestBundleIsPublishedOncePerChange(t *testing.T) {
 	t.Parallel()
-	now, fail, told := begin, true, 0
-	w, err := OpenOwn(t.Context(), OwnOptions{Keep: &memory{}, Names: []string{"x"}, Now: func() time.Time { return now },
+	now, fail, published := startTime, true, 0
+	w, err := OpenOwn(t.Context(), OwnOptions{Keep: &memoryStore{}, Names: []string{"x"}, Now: func() time.Time { return now },
 		Publish: func(context.Context, []byte) error {
 			if fail {
 				return errors.New("no")
 			}
-			told++
+			published++
 			return nil
 		}})
 	if err != nil {
-		t.Fatal(err) // serving does not wait for it
+		t.Fatal(err) // A failure to publish must not prevent serving.
 	}
 	fail = false
 	for range 3 {
-		if err := w.Step(t.Context()); err != nil {
+		if err := w.Refresh(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if told != 1 {
-		t.Errorf("published %d times", told)
+	if published != 1 {
+		t.Errorf("published %d times, want 1", published)
 	}
-	now = now.Add(authorityRenew)
-	if err := w.Step(t.Context()); err != nil || told != 2 {
-		t.Errorf("after a new authority published %d times: %v", told, err)
+	now = now.Add(caRenewAfter)
+	if err := w.Refresh(t.Context()); err != nil || published != 2 {
+		t.Errorf("published %d times after a CA rotation (error: %v), want 2", published, err)
 	}
 }
 
-// TestFiles: a certificate that is replaced on disk is served without a
-// restart.
-func TestFiles(t *testing.T) {
+func TestFilesAreReloadedWithoutRestart(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	cert, key := filepath.Join(dir, "tls.crt"), filepath.Join(dir, "tls.key")
@@ -208,8 +207,8 @@ func TestFiles(t *testing.T) {
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
-	ended := make(chan error, 1)
-	go func() { ended <- f.Run(ctx) }()
+	done := make(chan error, 1)
+	go func() { done <- f.Run(ctx) }()
 	listener, err := tls.Listen("tcp", "127.0.0.1:0", Config(f))
 	if err != nil {
 		t.Fatal(err)
@@ -233,10 +232,10 @@ func TestFiles(t *testing.T) {
 		return c.ConnectionState().PeerCertificates[0]
 	}
 	if !served().Equal(first) {
-		t.Fatal("another certificate is served")
+		t.Fatal("the served certificate is not the one in the file")
 	}
 	second := write()
-	deadline := time.Now().Add(30 * time.Second) // the file system tells in moments, the sweep behind it in ten seconds
+	deadline := time.Now().Add(30 * time.Second) // If the file notification is missed, polling takes ten seconds.
 	for !served().Equal(second) {
 		if time.Now().After(deadline) {
 			t.Fatal("the new certificate is not served")
@@ -244,27 +243,28 @@ func TestFiles(t *testing.T) {
 		time.Sleep(10 * time.Millisecond)
 	}
 	cancel()
-	if err := <-ended; err != nil {
+	if err := <-done; err != nil {
 		t.Error(err)
 	}
 	if _, err := Files(cert, filepath.Join(dir, "missing")); err == nil {
-		t.Error("a missing key is taken")
+		t.Error("Files succeeded with a missing key, want an error")
 	}
 }
 
-func TestCheckPlain(t *testing.T) {
+func TestPlainHTTPRequiresDeveloperModeOnLoopback(t *testing.T) {
 	t.Parallel()
 	for listen, want := range map[string]struct {
 		developer bool
-		says      string
+		message   string
 	}{
 		"127.0.0.1:8080": {true, ""}, "[::1]:0": {true, ""}, "localhost:1": {true, ""},
-		"0.0.0.0:8080": {true, "loopback only"}, ":8080": {true, "loopback only"}, "10.0.0.1:1": {true, "loopback only"}, "radial:1": {true, "loopback only"},
+		"0.0.0.0:8080": {true, "loopback only"}, ":8080": {true, "loopback only"}, "10.0.0.1:1": {true, "loopback only"},
+		"radial:1":       {true, "loopback only"},
 		"127.0.0.2:8080": {false, "--tls-cert-file"}, "[::]:443": {false, "--tls-cert-file"}, "8080": {false, "host:port"},
 	} {
 		err := CheckPlain(listen, want.developer)
-		if (err == nil) != (want.says == "") || err != nil && !strings.Contains(err.Error(), want.says) {
-			t.Errorf("%s (developer mode %v): %v", listen, want.developer, err)
+		if (err == nil) != (want.message == "") || err != nil && !strings.Contains(err.Error(), want.message) {
+			t.Errorf("%s (developer mode %v): got error %v, want %q", listen, want.developer, err, want.message)
 		}
 	}
 }

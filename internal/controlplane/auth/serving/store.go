@@ -18,13 +18,13 @@ import (
 	"github.com/radial-project/radial/internal/platform/atomicfile"
 )
 
-// SecretKeep keeps certificates in a Secret, which all replicas share.
+// SecretStore stores certificates in a Secret that all replicas share.
 type SecretKeep struct {
 	Client          kubernetes.Interface
 	Namespace, Name string
 }
 
-// Load implements [Keep].
+// Load implements [Store].
 func (k SecretKeep) Load(ctx context.Context) (map[string][]byte, string, error) {
 	s, err := k.Client.CoreV1().Secrets(k.Namespace).Get(ctx, k.Name, metav1.GetOptions{})
 	if apierrors.IsNotFound(err) {
@@ -36,7 +36,7 @@ func (k SecretKeep) Load(ctx context.Context) (map[string][]byte, string, error)
 	return s.Data, s.ResourceVersion, nil
 }
 
-// Save implements [Keep].
+// Save implements [Store].
 func (k SecretKeep) Save(ctx context.Context, data map[string][]byte, version string) error {
 	s := &corev1.Secret{
 		ObjectMeta: metav1.ObjectMeta{Namespace: k.Namespace, Name: k.Name, ResourceVersion: version,
@@ -50,23 +50,23 @@ func (k SecretKeep) Save(ctx context.Context, data map[string][]byte, version st
 		_, err = k.Client.CoreV1().Secrets(k.Namespace).Update(ctx, s, metav1.UpdateOptions{})
 	}
 	if apierrors.IsAlreadyExists(err) || apierrors.IsConflict(err) || version != "" && apierrors.IsNotFound(err) {
-		return ErrConflict
+		return errConflict
 	}
 	return err
 }
 
-// DirKeep keeps certificates in a directory of one process: all in one file, so
-// that none is without its key, and the bundle beside it for clients.
+// DirStore stores certificates in a directory, for a single process. Certificates and keys share one file, so
+// that they are replaced atomically. The CA bundle is also written to a separate file for clients.
 type DirKeep struct{ Dir string }
 
 const (
-	keptFile   = "certificates.json"
+	dataFile   = "certificates.json"
 	bundleFile = "ca.crt"
 )
 
-// Load implements [Keep].
+// Load implements [Store].
 func (k DirKeep) Load(context.Context) (map[string][]byte, string, error) {
-	raw, err := os.ReadFile(filepath.Join(k.Dir, keptFile))
+	raw, err := os.ReadFile(filepath.Join(k.Dir, dataFile))
 	if errors.Is(err, os.ErrNotExist) {
 		return nil, "", nil
 	}
@@ -75,24 +75,24 @@ func (k DirKeep) Load(context.Context) (map[string][]byte, string, error) {
 	}
 	var data map[string][]byte
 	if err := json.Unmarshal(raw, &data); err != nil {
-		return nil, "", fmt.Errorf("%s cannot be read; move it away to have new certificates made", filepath.Join(k.Dir, keptFile))
+		return nil, "", fmt.Errorf("cannot parse %s: move it away to generate new certificates", filepath.Join(k.Dir, dataFile))
 	}
-	return data, version(raw), nil
+	return data, contentVersion(raw), nil
 }
 
-func version(raw []byte) string {
+func contentVersion(raw []byte) string {
 	sum := sha256.Sum256(raw)
 	return hex.EncodeToString(sum[:])
 }
 
-// Save implements [Keep].
+// Save implements [Store].
 func (k DirKeep) Save(ctx context.Context, data map[string][]byte, loaded string) error {
-	_, now, err := k.Load(ctx)
+	_, current, err := k.Load(ctx)
 	if err != nil {
 		return err
 	}
-	if now != loaded {
-		return ErrConflict
+	if current != loaded {
+		return errConflict
 	}
 	raw, err := json.Marshal(data)
 	if err != nil {
@@ -101,7 +101,7 @@ func (k DirKeep) Save(ctx context.Context, data map[string][]byte, loaded string
 	if err := os.MkdirAll(k.Dir, 0o700); err != nil {
 		return err
 	}
-	if err := atomicfile.Write(filepath.Join(k.Dir, keptFile), raw, 0o600); err != nil {
+	if err := atomicfile.Write(filepath.Join(k.Dir, dataFile), raw, 0o600); err != nil {
 		return err
 	}
 	return atomicfile.Write(filepath.Join(k.Dir, bundleFile), data[keyBundle], 0o644)
