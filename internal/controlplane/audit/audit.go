@@ -1,18 +1,17 @@
-// Package audit keeps the decisions about who may do what: one [Record] each,
-// with no bodies and no secrets.
+// Package audit records authorization decisions. Each decision is one [Record], which contains no bodies and no
+// secrets.
 //
 // # Guarantees
 //
 //   - [Log.Record] never blocks a request.
-//   - Nothing is lost silently: what finds the queue full is counted, logged as
-//     an error, and recorded itself, as a record that says how many are missing,
-//     as soon as there is room. A sink that fails is tried again with the same
-//     records until the log is closed.
-//   - Records reach the sink in the order in which they came.
-//   - Every text of a record is bounded, and no caller can fill the queue.
+//   - No record is lost silently. Records that do not fit into the queue are counted and logged as an error,
+//     and the next batch includes a record with their number. A failed batch is retried until the log is
+//     closed.
+//   - Records reach the sink in the order in which they arrived.
+//   - Every string in a record has a length limit, and no single caller can fill the queue.
 //
-// A [Throttle] before the log counts floods of refusals instead of recording
-// them, and a [BoundedStore] behind it bounds the size of what is stored.
+// A [Throttle] in front of the log counts floods of denials instead of recording them, and a [BoundedStore]
+// behind it limits the size of the stored log.
 package audit
 
 import (
@@ -32,62 +31,61 @@ import (
 // Record is one decision.
 type Record struct {
 	At time.Time `json:"at"`
-	// Request is the id that the answer carried (x-ms-request-id).
+	// Request is the x-ms-request-id of the response.
 	Request string `json:"request"`
-	// Principal is "user:name" or "serviceAccount:namespace/name", "" for a
-	// caller who did not prove who they are. Authentication is how they did.
+	// Principal is "user:name" or "serviceAccount:namespace/name", or empty for an unauthenticated caller.
+	// Authentication is the authentication method.
 	Principal      string `json:"principal,omitempty"`
 	Authentication string `json:"authentication,omitempty"`
 	// Source is the address that the request came from.
 	Source string `json:"source,omitempty"`
-	// Verb is what was wanted of ID.
+	// Verb is the access that was requested to ID.
 	Verb    string `json:"verb"`
 	ID      string `json:"id,omitempty"`
 	Method  string `json:"method,omitempty"`
 	Allowed bool   `json:"allowed"`
-	// Reason is the role that allowed it, or what was missing.
+	// Reason names the role that allowed the access, or explains the denial.
 	Reason string `json:"reason,omitempty"`
-	// Lost is set in the record that stands for others which were lost.
+	// Lost is the number of lost records, in a record that reports a loss.
 	Lost int64 `json:"lost,omitempty"`
 	// Count is set in a record that summarizes decisions which a [Throttle]
 	// counted. Its reason has the number too.
 	Count int64 `json:"count,omitempty"`
 }
 
-// VerbLost is the verb of a record that stands for lost ones.
-const VerbLost = "audit-lost"
+// verbLost is the verb of a record that reports lost records.
+const verbLost = "audit-lost"
 
-// Sink keeps records. Append keeps all of them or returns an error; after an
-// error it may be given the same ones again.
+// Sink stores records. Append stores all of them or returns an error, after which it may be called again with
+// the same records.
 type Sink interface {
 	Append(ctx context.Context, records []Record) error
 }
 
-// Options of a Log. Sink is required.
+// Options configures a [Log]. Sink is required.
 type Options struct {
 	Sink Sink
-	// Queue is how many records may wait; 0 is 16,384: about ten seconds at the
-	// highest rate of writes that one SQLite file takes.
+	// Queue is the capacity of the queue. The default of 16,384 lasts about ten seconds at the highest write
+	// rate of a SQLite store.
 	Queue int
-	// Batch is how many go to the sink at a time; 0 is 512.
+	// Batch is the maximum number of decisions in one call of the sink. The default is 512.
 	Batch int
-	// Linger is how long the first record of a batch waits for others; 0 is
-	// 50 ms.
+	// Linger is how long the first record of a batch waits for more. The default is 50 ms.
 	Linger time.Duration
 	Log    *slog.Logger
-	// Retry is the pause after the n-th failure of the sink in a row, from 1;
-	// nil doubles from 100 ms to 10 s.
+	// Retry returns the delay after the n-th consecutive failure of the sink, counting from 1. By default the
+	// delay doubles from 100 ms to 10 s.
 	Retry func(n int) time.Duration
 }
 
-// Log takes records and hands them to a sink in batches.
+// Log queues records and writes them to a sink in batches.
 type Log struct {
-	o       Options
+	opts    Options
 	queue   chan Record
 	closing chan struct{}
 	done    chan struct{}
 	once    sync.Once
-	// ctx ends when the time to close is over.
+	// ctx is canceled when the context of Close is done.
 	ctx    context.Context
 	cancel context.CancelFunc
 
@@ -95,15 +93,15 @@ type Log struct {
 	// last time.
 	mu     sync.Mutex
 	closed bool
-	// queued counts the records in the queue by [Caller].
+	// queued counts the records in the queue by callerKey.
 	queued map[string]int
 
 	dropped, written, failures atomic.Int64
-	// untold are those dropped that no record tells of yet.
-	untold atomic.Int64
+	// unreported counts the dropped records that no written record has reported yet.
+	unreported atomic.Int64
 }
 
-// New starts a log. Close it to have everything written.
+// New starts a log. Call Close to flush it.
 func New(o Options) *Log {
 	o.Queue, o.Batch, o.Linger = cmp.Or(o.Queue, 16384), cmp.Or(o.Batch, 512), cmp.Or(o.Linger, 50*time.Millisecond)
 	o.Log = cmp.Or(o.Log, slog.New(slog.DiscardHandler))
@@ -112,31 +110,31 @@ func New(o Options) *Log {
 			return core.Backoff{Initial: 100 * time.Millisecond, Max: 10 * time.Second}.Delay(n - 1)
 		}
 	}
-	l := &Log{o: o, queue: make(chan Record, o.Queue), closing: make(chan struct{}), done: make(chan struct{})}
+	l := &Log{opts: o, queue: make(chan Record, o.Queue), closing: make(chan struct{}), done: make(chan struct{})}
 	l.queued = map[string]int{}
 	l.ctx, l.cancel = context.WithCancel(context.Background())
 	go l.run()
 	return l
 }
 
-// Record takes one record. It never blocks.
+// Record queues one record. It never blocks.
 func (l *Log) Record(r Record) {
 	if r.At.IsZero() {
 		r.At = time.Now().UTC()
 	}
-	if l.enqueue(r.truncated()) {
+	if l.enqueue(r.sanitize()) {
 		return
 	}
 	l.dropped.Add(1)
-	if l.untold.Add(1) == 1 { // once until it has been recorded: a full queue must not flood the log
-		l.o.Log.Error("decisions are missing from the audit log: its queue is full because the sink does not keep up", "queue", l.o.Queue)
+	if l.unreported.Add(1) == 1 { // Only the first loss is logged, so that a full queue does not flood the log.
+		l.opts.Log.Error("decisions are missing from the audit log: its queue is full because the sink cannot keep up", "queue", l.opts.Queue)
 	}
 }
 
 // enqueue adds a record to the queue unless its caller holds three times as many
 // slots as are free. One caller thus gets at most three quarters of the queue.
 func (l *Log) enqueue(r Record) bool {
-	caller := Caller(r.Principal)
+	caller := callerKey(r.Principal)
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if free := cap(l.queue) - len(l.queue); l.closed || l.queued[caller] >= 3*free {
@@ -147,9 +145,9 @@ func (l *Log) enqueue(r Record) bool {
 	return true
 }
 
-// dequeued gives the slot of a record that left the queue back to its caller.
-func (l *Log) dequeued(r Record) Record {
-	caller := Caller(r.Principal)
+// releaseSlot stops counting a dequeued record against its caller, and returns the record.
+func (l *Log) releaseSlot(r Record) Record {
+	caller := callerKey(r.Principal)
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.queued[caller]--; l.queued[caller] == 0 {
@@ -158,14 +156,13 @@ func (l *Log) dequeued(r Record) Record {
 	return r
 }
 
-// Dropped counts records that were lost.
+// Dropped returns the number of lost records.
 func (l *Log) Dropped() int64 { return l.dropped.Load() }
 
-// Written counts records that the sink has.
+// Written returns the number of records that the sink has stored.
 func (l *Log) Written() int64 { return l.written.Load() }
 
-// Close writes what waits, until ctx ends. The error says how many records
-// could not be written.
+// Close flushes the queue, giving up when ctx is done. The error reports how many records could not be written.
 func (l *Log) Close(ctx context.Context) error {
 	l.once.Do(func() {
 		l.mu.Lock()
@@ -176,7 +173,7 @@ func (l *Log) Close(ctx context.Context) error {
 	stop := context.AfterFunc(ctx, l.cancel)
 	defer stop()
 	<-l.done
-	if n := l.untold.Load(); n > 0 {
+	if n := l.unreported.Load(); n > 0 {
 		return fmt.Errorf("%d decisions could not be written to the audit log", n)
 	}
 	return nil
@@ -188,7 +185,7 @@ func (l *Log) run() {
 	for {
 		select {
 		case r := <-l.queue:
-			l.write(l.gather([]Record{l.dequeued(r)}))
+			l.write(l.fillBatch([]Record{l.releaseSlot(r)}))
 		case <-l.closing:
 			l.drain()
 			return
@@ -196,16 +193,16 @@ func (l *Log) run() {
 	}
 }
 
-// drain writes what is left once nothing more can come in.
+// drain writes the remaining records after the log has been closed.
 func (l *Log) drain() {
 	for {
-		batch := l.take(nil)
-		if len(batch) == 0 && l.untold.Load() == 0 {
+		batch := l.appendQueued(nil)
+		if len(batch) == 0 && l.unreported.Load() == 0 {
 			return
 		}
 		if !l.write(batch) {
-			if left := l.take(nil); len(left) > 0 {
-				l.lose(len(left))
+			if left := l.appendQueued(nil); len(left) > 0 {
+				l.countLost(len(left))
 				continue
 			}
 			return
@@ -213,12 +210,12 @@ func (l *Log) drain() {
 	}
 }
 
-// take adds what waits to a batch, without waiting.
-func (l *Log) take(batch []Record) []Record {
-	for len(batch) < l.o.Batch {
+// appendQueued adds queued records to a batch without blocking.
+func (l *Log) appendQueued(batch []Record) []Record {
+	for len(batch) < l.opts.Batch {
 		select {
 		case r := <-l.queue:
-			batch = append(batch, l.dequeued(r))
+			batch = append(batch, l.releaseSlot(r))
 		default:
 			return batch
 		}
@@ -226,55 +223,55 @@ func (l *Log) take(batch []Record) []Record {
 	return batch
 }
 
-// gather fills a batch until it is full, the linger is over or the log closes.
-func (l *Log) gather(batch []Record) []Record {
-	timer := time.NewTimer(l.o.Linger)
+// fillBatch adds records to a batch until it is full, Linger has passed or the log is closed.
+func (l *Log) fillBatch(batch []Record) []Record {
+	timer := time.NewTimer(l.opts.Linger)
 	defer timer.Stop()
-	for len(batch) < l.o.Batch {
+	for len(batch) < l.opts.Batch {
 		select {
 		case r := <-l.queue:
-			batch = append(batch, l.dequeued(r))
+			batch = append(batch, l.releaseSlot(r))
 		case <-timer.C:
 			return batch
 		case <-l.closing:
-			return l.take(batch)
+			return l.appendQueued(batch)
 		}
 	}
 	return batch
 }
 
-// write gives a batch to the sink until it takes it or the log's time is over;
-// false says that it was lost.
+// write passes a batch to the sink, retrying until it succeeds or Close gives up. It returns false if the batch
+// was lost.
 func (l *Log) write(batch []Record) bool {
-	untold := l.untold.Load()
-	if untold > 0 {
-		batch = append(batch, Record{At: time.Now().UTC(), Verb: VerbLost, Lost: untold,
-			Reason: fmt.Sprintf("%d decisions were made and could not be recorded", untold)})
+	unreported := l.unreported.Load()
+	if unreported > 0 {
+		batch = append(batch, Record{At: time.Now().UTC(), Verb: verbLost, Lost: unreported,
+			Reason: fmt.Sprintf("%d decisions could not be recorded", unreported)})
 	}
 	for n := 1; ; n++ {
-		err := l.o.Sink.Append(l.ctx, batch)
+		err := l.opts.Sink.Append(l.ctx, batch)
 		if err == nil {
 			l.written.Add(int64(len(batch)))
-			l.untold.Add(-untold)
+			l.unreported.Add(-unreported)
 			return true
 		}
 		l.failures.Add(1)
 		if n == 1 {
-			l.o.Log.Error("the audit log cannot be written; it is tried again", "records", len(batch), "error", err.Error())
+			l.opts.Log.Error("cannot write the audit log; retrying", "records", len(batch), "error", err.Error())
 		}
-		if core.Sleep(l.ctx, l.o.Retry(n)) != nil {
-			if untold > 0 {
-				batch = batch[:len(batch)-1] // those it tells of are counted already
+		if core.Sleep(l.ctx, l.opts.Retry(n)) != nil {
+			if unreported > 0 {
+				batch = batch[:len(batch)-1] // The losses that the last record reports are already counted.
 			}
-			l.lose(len(batch))
+			l.countLost(len(batch))
 			return false
 		}
 	}
 }
 
-func (l *Log) lose(n int) {
+func (l *Log) countLost(n int) {
 	l.dropped.Add(int64(n))
-	l.untold.Add(int64(n))
+	l.unreported.Add(int64(n))
 }
 
 // Describe implements [prometheus.Collector].
@@ -284,7 +281,7 @@ var (
 	descWritten  = prometheus.NewDesc("radial_audit_records_total", "Decisions written to the audit log.", nil, nil)
 	descDropped  = prometheus.NewDesc("radial_audit_records_lost_total", "Decisions that could not be written to the audit log.", nil, nil)
 	descFailures = prometheus.NewDesc("radial_audit_write_failures_total", "Attempts to write to the audit log that failed.", nil, nil)
-	descWaiting  = prometheus.NewDesc("radial_audit_queue_records", "Decisions that wait to be written.", nil, nil)
+	descWaiting  = prometheus.NewDesc("radial_audit_queue_records", "Decisions waiting to be written.", nil, nil)
 )
 
 // Collect implements [prometheus.Collector].

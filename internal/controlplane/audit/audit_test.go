@@ -15,18 +15,17 @@ import (
 	"time"
 )
 
-// sink keeps records, fails while told to, and may hold an Append until it is
-// let go.
-type sink struct {
+// fakeSink stores records in memory. It can fail, or block in Append until its gate is closed.
+type fakeSink struct {
 	mu      sync.Mutex
 	records []Record
 	batches int
 	fail    error
 	entered chan struct{} // gets one value per Append
-	gate    chan struct{} // nil: open
+	gate    chan struct{} // If it is nil, Append does not block.
 }
 
-func (s *sink) Append(ctx context.Context, records []Record) error {
+func (s *fakeSink) Append(ctx context.Context, records []Record) error {
 	if s.entered != nil {
 		s.entered <- struct{}{}
 	}
@@ -47,9 +46,9 @@ func (s *sink) Append(ctx context.Context, records []Record) error {
 	return nil
 }
 
-func TestBatchesInOrder(t *testing.T) {
+func TestLogWritesBatchesInOrder(t *testing.T) {
 	t.Parallel()
-	s := &sink{}
+	s := &fakeSink{}
 	l := New(Options{Sink: s, Batch: 100})
 	const n = 1000
 	for i := range n {
@@ -59,30 +58,30 @@ func TestBatchesInOrder(t *testing.T) {
 		t.Fatal(err)
 	}
 	if len(s.records) != n || s.batches > n/100+2 {
-		t.Fatalf("%d records in %d batches, want %d in about %d", len(s.records), s.batches, n, n/100)
+		t.Fatalf("got %d records in %d batches, want %d in about %d", len(s.records), s.batches, n, n/100)
 	}
 	for i, r := range s.records {
 		if r.Lost != int64(i) || r.At.IsZero() {
-			t.Fatalf("record %d is %+v", i, r)
+			t.Fatalf("record %d is %+v, want it in order and with a time", i, r)
 		}
 	}
 	if l.Written() != n || l.Dropped() != 0 {
-		t.Errorf("written %d, dropped %d", l.Written(), l.Dropped())
+		t.Errorf("got %d written and %d dropped, want all written", l.Written(), l.Dropped())
 	}
 }
 
-func TestNeverBlocksNorLosesSilently(t *testing.T) {
+func TestFullQueueReportsLossesWithoutBlocking(t *testing.T) {
 	t.Parallel()
-	var said bytes.Buffer
-	s := &sink{entered: make(chan struct{}, 1), gate: make(chan struct{})}
-	l := New(Options{Sink: s, Queue: 13, Batch: 1, Log: slog.New(slog.NewTextHandler(&said, nil))})
+	var logged bytes.Buffer
+	s := &fakeSink{entered: make(chan struct{}, 1), gate: make(chan struct{})}
+	l := New(Options{Sink: s, Queue: 13, Batch: 1, Log: slog.New(slog.NewTextHandler(&logged, nil))})
 	l.Record(Record{Verb: "first"})
-	<-s.entered // the sink holds the first; the queue is empty
+	<-s.entered // The sink blocks on the first record, so the queue is empty.
 	s.entered = nil
 	for range 10 { // one caller's share of the queue
 		l.Record(Record{Verb: "waits"})
 	}
-	for range 7 { // returns although nothing moves: this test would hang if it did not
+	for range 7 { // The test would hang here if Record blocked.
 		l.Record(Record{Verb: "lost"})
 	}
 	if l.Dropped() != 7 {
@@ -92,26 +91,26 @@ func TestNeverBlocksNorLosesSilently(t *testing.T) {
 	if err := l.Close(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	var told int64
-	kept := 0
+	var reported int64
+	stored := 0
 	for _, r := range s.records {
-		if r.Verb == VerbLost {
-			told += r.Lost
+		if r.Verb == verbLost {
+			reported += r.Lost
 		} else {
-			kept++
+			stored++
 		}
 	}
-	if kept != 11 || told != 7 {
-		t.Errorf("%d records and %d told of as lost, want 11 and 7", kept, told)
+	if stored != 11 || reported != 7 {
+		t.Errorf("got %d records and %d reported as lost, want 11 and 7", stored, reported)
 	}
-	if n := strings.Count(said.String(), "missing from the audit log"); n != 1 {
-		t.Errorf("the log tells of it %d times: %s", n, said.String())
+	if n := strings.Count(logged.String(), "missing from the audit log"); n != 1 {
+		t.Errorf("the loss was logged %d times, want once: %s", n, logged.String())
 	}
 }
 
 func TestSinkFailureIsRetried(t *testing.T) {
 	t.Parallel()
-	s := &sink{fail: errors.New("disk full")}
+	s := &fakeSink{fail: errors.New("disk full")}
 	tries := make(chan int, 100)
 	l := New(Options{Sink: s, Retry: func(n int) time.Duration {
 		tries <- n
@@ -130,13 +129,13 @@ func TestSinkFailureIsRetried(t *testing.T) {
 		t.Fatal(err)
 	}
 	if len(s.records) != 1 || l.Dropped() != 0 {
-		t.Errorf("the sink has %v, dropped %d", s.records, l.Dropped())
+		t.Errorf("the sink has %v with %d dropped, want one record and none dropped", s.records, l.Dropped())
 	}
 }
 
-func TestCloseSaysWhatIsLost(t *testing.T) {
+func TestCloseReportsLostRecords(t *testing.T) {
 	t.Parallel()
-	l := New(Options{Sink: &sink{fail: errors.New("disk full")}, Batch: 2, Retry: func(int) time.Duration { return time.Hour }})
+	l := New(Options{Sink: &fakeSink{fail: errors.New("disk full")}, Batch: 2, Retry: func(int) time.Duration { return time.Hour }})
 	for range 5 {
 		l.Record(Record{Verb: "read"})
 	}
@@ -144,15 +143,15 @@ func TestCloseSaysWhatIsLost(t *testing.T) {
 	cancel()
 	err := l.Close(ctx)
 	if err == nil || !strings.Contains(err.Error(), "5 decisions") || l.Dropped() != 5 {
-		t.Errorf("closing says %v, dropped %d, want 5", err, l.Dropped())
+		t.Errorf("Close returned %v with %d dropped, want 5 in both", err, l.Dropped())
 	}
 	l.Record(Record{Verb: "late"})
 	if l.Dropped() != 6 {
-		t.Errorf("a record after the end is not counted: %d", l.Dropped())
+		t.Errorf("got %d dropped after recording to a closed log, want 6", l.Dropped())
 	}
 }
 
-func TestFile(t *testing.T) {
+func TestFileAppendsAndReopensAfterRotation(t *testing.T) {
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), "audit.log")
 	f, err := OpenFile(path)
@@ -163,25 +162,25 @@ func TestFile(t *testing.T) {
 	if err := f.Append(t.Context(), []Record{{Verb: "read", ID: "/planes/radius/local"}, {Verb: "write"}}); err != nil {
 		t.Fatal(err)
 	}
-	if lines := read(t, path); len(lines) != 2 || lines[0].ID != "/planes/radius/local" {
-		t.Fatalf("the file holds %+v", lines)
+	if lines := readRecords(t, path); len(lines) != 2 || lines[0].ID != "/planes/radius/local" {
+		t.Fatalf("the file contains %+v, want both records", lines)
 	}
 	if info, _ := os.Stat(path); info.Mode().Perm() != 0o600 {
-		t.Errorf("the file's mode is %v", info.Mode())
+		t.Errorf("the file's mode is %v, want 0600", info.Mode())
 	}
-	// A rotation moves it away.
+	// Log rotation renames the file.
 	if err := os.Rename(path, path+".1"); err != nil {
 		t.Fatal(err)
 	}
 	if err := f.Append(t.Context(), []Record{{Verb: "delete"}}); err != nil {
 		t.Fatal(err)
 	}
-	if lines := read(t, path); len(lines) != 1 || lines[0].Verb != "delete" {
-		t.Errorf("after a rotation the file holds %+v", lines)
+	if lines := readRecords(t, path); len(lines) != 1 || lines[0].Verb != "delete" {
+		t.Errorf("after a rotation the file contains %+v, want only the new record", lines)
 	}
 }
 
-func read(t *testing.T, path string) (out []Record) {
+func readRecords(t *testing.T, path string) (out []Record) {
 	t.Helper()
 	f, err := os.Open(path)
 	if err != nil {

@@ -17,9 +17,9 @@ const DefaultMaxBytes = 1 << 30
 const (
 	// trimPage is how many records one statement reads or deletes.
 	trimPage = 1000
-	// firstTrim is how long after its start a process trims for the first time,
-	// so that the size is bounded even if no process writes much in its life.
-	firstTrim = time.Minute
+	// firstTrimDelay is the time from startup to the first trim, which enforces the limit even if no process
+	// appends enough to trigger one.
+	firstTrimDelay = time.Minute
 	// rowOverhead estimates the bytes of a record's numbers and index entries.
 	rowOverhead = 100
 )
@@ -36,7 +36,7 @@ type BoundedStore struct {
 	stopped  chan struct{}
 }
 
-// Bound keeps the records of s within about limit bytes until Close is called.
+// NewBoundedStore limits the records in s to about limit bytes until Close is called.
 func Bound(s store.Audit, limit int64, log *slog.Logger) *BoundedStore {
 	ctx, stop := context.WithCancel(context.Background())
 	b := &BoundedStore{Audit: s, limit: limit, trim: make(chan struct{}), stop: stop, stopped: make(chan struct{})}
@@ -73,7 +73,7 @@ func (b *BoundedStore) Close() {
 
 func (b *BoundedStore) run(ctx context.Context, log *slog.Logger) {
 	defer close(b.stopped)
-	first := time.After(firstTrim)
+	first := time.After(firstTrimDelay)
 	for {
 		select {
 		case <-ctx.Done():
@@ -83,7 +83,7 @@ func (b *BoundedStore) run(ctx context.Context, log *slog.Logger) {
 		}
 		deleted, err := trim(ctx, b.Audit, b.limit-b.limit/10)
 		if deleted > 0 {
-			log.Warn("the audit log reached --audit-max-size: the oldest records of the callers with the most were deleted", "records", deleted)
+			log.Warn("the audit log reached --audit-max-size: deleted the oldest records of the busiest callers", "records", deleted)
 		}
 		if err != nil && ctx.Err() == nil {
 			log.Error("cannot trim the audit log to --audit-max-size", "error", err.Error())
@@ -91,9 +91,9 @@ func (b *BoundedStore) run(ctx context.Context, log *slog.Logger) {
 	}
 }
 
-// partition is a set of records that push out only each other. A caller's
-// refusals, reads and changes are separate, so that a flood of reads does not
-// erase what the caller changed. All unauthenticated requests are one partition.
+// partition is a set of records that evict only each other. A caller's denials, reads and changes are separate,
+// so that a flood of reads does not erase the record of its changes. All unauthenticated requests are one
+// partition.
 type partition struct {
 	caller           string
 	allowed, changes bool
@@ -101,10 +101,10 @@ type partition struct {
 
 func partitionOf(r store.AuditRecord) partition {
 	verb, _, _ := strings.Cut(r.Action, " ")
-	if verb == VerbLost {
-		return partition{caller: VerbLost}
+	if verb == verbLost {
+		return partition{caller: verbLost}
 	}
-	return partition{Caller(r.Principal), r.Allowed, r.Allowed && verb != verbRead && verb != verbDiscover && verb != VerbSuppressed}
+	return partition{callerKey(r.Principal), r.Allowed, r.Allowed && verb != verbRead && verb != verbDiscover && verb != verbSuppressed}
 }
 
 // storedBytes estimates the size of a record. The store holds its principal and
@@ -113,9 +113,9 @@ func storedBytes(r store.AuditRecord) int64 {
 	return int64(rowOverhead + 2*len(r.Principal) + 2*len(r.Target) + len(r.Action) + len(r.Reason) + len(r.Source) + len(r.Request))
 }
 
-// trim deletes the oldest records of the largest partitions until the rest fits
-// into limit bytes. It counts what stays rather than what goes, so replicas that
-// trim at the same time do not delete more than one would.
+// trim deletes the oldest records of the largest partitions until the rest fits into limit bytes. It counts the
+// retained bytes rather than the deleted ones, so replicas that trim at the same time do not delete more than
+// one would.
 func trim(ctx context.Context, s store.Audit, limit int64) (deleted int, err error) {
 	sizes := map[partition]int64{}
 	err = eachPage(ctx, s, func(records []store.AuditRecord) error {

@@ -11,16 +11,16 @@ import (
 	"sync"
 )
 
-// File is a sink that appends JSON lines to a file which a log shipper reads.
-// Each batch is one write and is on disk when it returns. Half a line that a
-// crash left is ended when the file is opened, so that it spoils no other.
+// File is a sink that appends JSON lines to a file, for a log shipper. Each batch is one write, which is synced
+// before Append returns. A partial line left by a crash is terminated when the file is opened, so that it does
+// not corrupt the next record.
 type File struct {
 	mu   sync.Mutex
 	path string
 	f    *os.File
 }
 
-// OpenFile opens or makes the file, readable by its owner only.
+// OpenFile opens the file, or creates it readable only by its owner.
 func OpenFile(path string) (*File, error) {
 	s := &File{path: path}
 	return s, s.open()
@@ -48,7 +48,7 @@ func (s *File) open() error {
 	return nil
 }
 
-// Append implements [Sink]. A file that a rotation moved away is made anew.
+// Append implements [Sink]. It creates the file again if log rotation has moved it.
 func (s *File) Append(_ context.Context, records []Record) error {
 	var b bytes.Buffer
 	enc := json.NewEncoder(&b)
@@ -60,7 +60,7 @@ func (s *File) Append(_ context.Context, records []Record) error {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if err := s.follow(); err != nil {
+	if err := s.reopenIfRotated(); err != nil {
 		return err
 	}
 	end, err := s.f.Seek(0, io.SeekEnd)
@@ -73,12 +73,12 @@ func (s *File) Append(_ context.Context, records []Record) error {
 	return s.f.Sync()
 }
 
-// follow opens the path again when it no longer is the file that is open.
-func (s *File) follow() error {
-	there, err := os.Stat(s.path)
+// reopenIfRotated opens the path again if it no longer refers to the open file.
+func (s *File) reopenIfRotated() error {
+	onDisk, err := os.Stat(s.path)
 	if err == nil {
-		have, err := s.f.Stat()
-		if err == nil && os.SameFile(there, have) {
+		opened, err := s.f.Stat()
+		if err == nil && os.SameFile(onDisk, opened) {
 			return nil
 		}
 	}

@@ -16,7 +16,7 @@ import (
 	"github.com/radial-project/radial/internal/store/sqlite"
 )
 
-func TestEveryTextOfARecordIsTruncated(t *testing.T) {
+func TestEveryStringOfARecordIsTruncated(t *testing.T) {
 	t.Parallel()
 	for _, unit := range []string{"a", "€", "😀", "\x00", "\xff", "\x1b[2J"} {
 		var r Record
@@ -26,7 +26,7 @@ func TestEveryTextOfARecordIsTruncated(t *testing.T) {
 				f.SetString(strings.Repeat(unit, 5000))
 			}
 		}
-		s := &sink{}
+		s := &fakeSink{}
 		l := New(Options{Sink: s})
 		l.Record(r)
 		if err := l.Close(t.Context()); err != nil {
@@ -35,8 +35,9 @@ func TestEveryTextOfARecordIsTruncated(t *testing.T) {
 		r = s.records[0]
 		for i := range fields.NumField() {
 			text, ok := fields.Field(i).Interface().(string)
-			if ok && (len(text) > maxID || !strings.HasSuffix(text, "…") || !utf8.ValidString(text) || strings.ContainsFunc(text, unicode.IsControl)) {
-				t.Errorf("%s made of %q was recorded as %q", fields.Type().Field(i).Name, unit, text)
+			if ok && (len(text) > maxID || !strings.HasSuffix(text, "…") || !utf8.ValidString(text) ||
+				strings.ContainsFunc(text, unicode.IsControl)) {
+				t.Errorf("%s filled with %q was recorded as %q, want it truncated and printable", fields.Type().Field(i).Name, unit, text)
 			}
 		}
 	}
@@ -50,18 +51,18 @@ func TestThrottleCountsFloodsAndRecordsOtherCallers(t *testing.T) {
 		want   int
 	}{
 		"equal refusals":     {func(n string) Record { return Record{Principal: "user:eve", Request: n} }, 2},
-		"different refusals": {func(n string) Record { return Record{Principal: "user:eve", ID: n} }, callerShare + 1},
-		"discovery":          {func(string) Record { return Record{Principal: "user:eve", Verb: verbDiscover, Allowed: true} }, callerShare + 1},
-		"many accounts":      {func(n string) Record { return Record{Principal: "serviceAccount:eve/" + n} }, callerShare + 1},
-		"one source":         {func(n string) Record { return Record{Source: "192.0.2.1", Reason: n} }, sourceShare + 1},
-		"one IPv6 network":   {func(n string) Record { return Record{Source: "2001:db8::" + n} }, sourceShare + 1},
-		"many sources":       {func(n string) Record { return Record{Source: "2001:db8:" + n + "::1"} }, maxSenders + sourceShare + 1},
+		"different refusals": {func(n string) Record { return Record{Principal: "user:eve", ID: n} }, callerBudget + 1},
+		"discovery":          {func(string) Record { return Record{Principal: "user:eve", Verb: verbDiscover, Allowed: true} }, callerBudget + 1},
+		"many accounts":      {func(n string) Record { return Record{Principal: "serviceAccount:eve/" + n} }, callerBudget + 1},
+		"one source":         {func(n string) Record { return Record{Source: "192.0.2.1", Reason: n} }, sourceBudget + 1},
+		"one IPv6 network":   {func(n string) Record { return Record{Source: "2001:db8::" + n} }, sourceBudget + 1},
+		"many sources":       {func(n string) Record { return Record{Source: "2001:db8:" + n + "::1"} }, maxSenders + sourceBudget + 1},
 		"allowed writes":     {func(string) Record { return Record{Principal: "user:eve", Verb: "write", Allowed: true} }, requests},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var got []Record
 			throttle := NewThrottle(func(r Record) { got = append(got, r) })
-			for range 2 { // Every window has the whole share.
+			for range 2 { // The budget is reset for every window.
 				got = nil
 				for i := range requests {
 					throttle.Record(c.record(fmt.Sprint(i)))
@@ -86,7 +87,7 @@ func TestThrottleCountsFloodsAndRecordsOtherCallers(t *testing.T) {
 
 func TestOneCallerCannotFillTheQueue(t *testing.T) {
 	t.Parallel()
-	s := &sink{gate: make(chan struct{})}
+	s := &fakeSink{gate: make(chan struct{})}
 	l := New(Options{Sink: s, Queue: 40, Batch: 1})
 	for range 100 {
 		l.Record(Record{Principal: "user:eve"})
@@ -101,7 +102,7 @@ func TestOneCallerCannotFillTheQueue(t *testing.T) {
 	}
 }
 
-func TestFloodPushesOutOnlyItsOwnRecords(t *testing.T) {
+func TestFloodEvictsOnlyItsOwnRecords(t *testing.T) {
 	t.Parallel()
 	db, err := sqlite.Open(t.Context(), filepath.Join(t.TempDir(), "radial.db"), sqlite.Options{})
 	if err != nil {
@@ -134,7 +135,8 @@ func TestFloodPushesOutOnlyItsOwnRecords(t *testing.T) {
 		size += storedBytes(r)
 		left[r.Principal+" "+r.Action]++
 	}
-	if size < limit*8/10 || size > limit*12/10 || left["user:ann read"] != 50 || left["user:eve delete"] != 3 || !page.Records[0].Time.Equal(now) {
-		t.Errorf("%d bytes are left with a limit of %d: %v", size, limit, left)
+	if size < limit*8/10 || size > limit*12/10 || left["user:ann read"] != 50 || left["user:eve delete"] != 3 ||
+		!page.Records[0].Time.Equal(now) {
+		t.Errorf("got %d bytes, want about %d with only eve's oldest reads deleted: %v", size, limit, left)
 	}
 }

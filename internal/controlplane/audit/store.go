@@ -9,7 +9,7 @@ import (
 	"github.com/radial-project/radial/internal/store"
 )
 
-// StoreSink keeps records in the control plane's store, which sweeps the old.
+// StoreSink writes records to the control plane's store, where old records expire.
 type StoreSink struct{ Store store.Audit }
 
 // Append implements [Sink].
@@ -22,7 +22,7 @@ func (s StoreSink) Append(ctx context.Context, records []Record) error {
 	return s.Store.AppendAudit(ctx, rows)
 }
 
-// action is the verb and the type that it was wanted of.
+// action returns the verb, followed by the resource type if the record's id has one.
 func (r Record) action() string {
 	id, err := core.ParseID(r.ID)
 	if err != nil || id.Type() == "" {
@@ -31,30 +31,30 @@ func (r Record) action() string {
 	return strings.TrimSpace(r.Verb + " " + id.Type())
 }
 
-// Sinks gives records to all of several sinks. A sink that took them is not
-// given them again while another fails.
-func Sinks(sinks ...Sink) Sink { return &several{sinks: sinks, has: make([]bool, len(sinks))} }
+// MultiSink returns a sink that writes to all given sinks. When a batch is retried, the sinks that have already
+// stored it are skipped.
+func Sinks(sinks ...Sink) Sink { return &multiSink{sinks: sinks, done: make([]bool, len(sinks))} }
 
-// several is used by one log, which appends one batch at a time.
-type several struct {
+// multiSink is not safe for concurrent use. It serves one log, which appends one batch at a time.
+type multiSink struct {
 	sinks []Sink
-	has   []bool
+	done  []bool
 }
 
 // Append implements [Sink].
-func (s *several) Append(ctx context.Context, records []Record) error {
-	var failed []error
+func (s *multiSink) Append(ctx context.Context, records []Record) error {
+	var errs []error
 	for i, sink := range s.sinks {
-		if s.has[i] {
+		if s.done[i] {
 			continue
 		}
 		err := sink.Append(ctx, records)
-		s.has[i] = err == nil
-		failed = append(failed, err)
+		s.done[i] = err == nil
+		errs = append(errs, err)
 	}
-	if err := errors.Join(failed...); err != nil {
+	if err := errors.Join(errs...); err != nil {
 		return err
 	}
-	clear(s.has)
+	clear(s.done)
 	return nil
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/radial-project/radial/internal/store/sqlite"
 )
 
-func TestStoreSink(t *testing.T) {
+func TestStoreSinkStoresRecordFields(t *testing.T) {
 	t.Parallel()
 	db, err := sqlite.Open(t.Context(), filepath.Join(t.TempDir(), "radial.db"), sqlite.Options{})
 	if err != nil {
@@ -26,21 +26,22 @@ func TestStoreSink(t *testing.T) {
 	}
 	page, err := db.AuditRecords(t.Context(), store.AuditQuery{})
 	if err != nil || len(page.Records) != 2 {
-		t.Fatalf("%+v, %v", page, err)
+		t.Fatalf("got %+v, %v, want two records", page, err)
 	}
 	got := page.Records[1]
-	if got.Principal != "user:a" || got.Action != "write Applications.Core/containers" || got.Target != id || !got.Allowed || got.Reason != "Contributor" ||
+	if got.Principal != "user:a" || got.Action != "write Applications.Core/containers" || got.Target != id || !got.Allowed ||
+		got.Reason != "Contributor" ||
 		got.Source != "10.0.0.1" || got.Request != "r1" || time.Since(got.Time) > time.Minute {
-		t.Errorf("the store has %+v", got)
+		t.Errorf("the store has %+v, want the fields of the first record", got)
 	}
 }
 
-func TestSinks(t *testing.T) {
+func TestMultiSinkRetriesOnlyFailedSinks(t *testing.T) {
 	t.Parallel()
-	good, bad := &sink{}, &sink{fail: errors.New("down")}
+	good, bad := &fakeSink{}, &fakeSink{fail: errors.New("down")}
 	all := Sinks(good, bad)
 	if err := all.Append(t.Context(), []Record{{Verb: "read"}}); err == nil {
-		t.Error("a failure is no failure")
+		t.Error("Append succeeded although a sink failed")
 	}
 	bad.fail = nil
 	if err := all.Append(t.Context(), []Record{{Verb: "read"}}); err != nil {
@@ -50,6 +51,6 @@ func TestSinks(t *testing.T) {
 		t.Error(err)
 	}
 	if len(good.records) != 2 || len(bad.records) != 2 {
-		t.Errorf("%v and %v", good.records, bad.records)
+		t.Errorf("the sinks have %v and %v, want two records each", good.records, bad.records)
 	}
 }

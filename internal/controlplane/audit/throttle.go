@@ -9,9 +9,8 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// VerbSuppressed is the verb of a record that counts the decisions which a
-// caller caused beyond its share.
-const VerbSuppressed = "audit-suppressed"
+// verbSuppressed is the verb of a record that counts the decisions that exceeded a caller's budget.
+const verbSuppressed = "audit-suppressed"
 
 // The verbs of package auth that neither change anything nor reveal a secret.
 const (
@@ -20,63 +19,61 @@ const (
 )
 
 const (
-	// window is the time for which a Throttle counts before it starts again.
+	// window is the interval at which a Throttle resets its counts.
 	window = time.Minute
-	// callerShare and sourceShare are how many records an authenticated caller
-	// and an unauthenticated source get in one window.
-	callerShare = 120
-	sourceShare = 20
-	// maxSenders bounds the callers, and separately the sources, that have a
-	// share of their own in one window. All further ones have one together.
+	// callerBudget and sourceBudget are the numbers of records per window for an authenticated caller and an
+	// unauthenticated source.
+	callerBudget = 120
+	sourceBudget = 20
+	// maxSenders limits the number of callers, and separately of sources, that get their own budget in one
+	// window. All further ones share a budget.
 	maxSenders = 256
 )
 
-// Throttle bounds the records that a caller can cause without holding a role:
-// refusals and discovery. It passes on the first of equal refusals at once and
-// counts the rest, and it counts whatever exceeds a caller's share. Every other
-// allowed request is passed on, so that no flood can hide a change.
+// Throttle limits the records that a caller can cause without having a role: denials and discovery. It forwards
+// the first of identical denials immediately and counts the rest, and it counts the records that exceed a
+// caller's budget. Every other allowed request is forwarded, so that no flood can hide a change.
 type Throttle struct {
 	record func(Record)
 
 	mu               sync.Mutex
-	callers, sources map[sender]*share
+	callers, sources map[sender]*budget
 }
 
-// sender identifies a share. Discovery has its own, so that it does not use up
-// the share of refusals.
+// sender identifies a budget. Discovery has its own, so that it does not use up the budget for denials.
 type sender struct {
 	name      string
 	discovery bool
 }
 
-// share is what one sender has caused in the current window.
-type share struct {
-	passed int
+// budget tracks the records of one sender in the current window.
+type budget struct {
+	forwarded int
 	// repeats maps a refusal without its time and request id to its latest
 	// repetition, whose Count is the number of repetitions.
 	repeats map[Record]Record
-	// suppressed is the latest record beyond the share, with their number.
+	// suppressed is the latest record over the budget, whose Count is the number of such records.
 	suppressed Record
 }
 
-// NewThrottle returns a Throttle that passes records to record, which must not
-// block. Call Run, and Flush at the end.
+// NewThrottle returns a Throttle that forwards records to record, which must not block. The caller must call
+// Run, and Flush on shutdown.
 func NewThrottle(record func(Record)) *Throttle {
-	return &Throttle{record: record, callers: map[sender]*share{}, sources: map[sender]*share{}}
+	return &Throttle{record: record, callers: map[sender]*budget{}, sources: map[sender]*budget{}}
 }
 
-// Record passes a record on or counts it.
+// Record forwards a record or counts it.
 func (t *Throttle) Record(r Record) {
-	if r.Allowed && r.Verb != verbDiscover || t.admit(r.truncated()) {
+	if r.Allowed && r.Verb != verbDiscover || t.admit(r.sanitize()) {
 		t.record(r)
 	}
 }
 
-// admit reports whether a record is passed on, and counts it otherwise.
+// admit reports whether a record should be forwarded, and counts it otherwise.
 func (t *Throttle) admit(r Record) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	s, limit := t.shareOf(r)
+	s, limit := t.budgetFor(r)
 	refusal := r
 	refusal.At, refusal.Request = time.Time{}, ""
 	if previous, seen := s.repeats[refusal]; seen {
@@ -84,48 +81,48 @@ func (t *Throttle) admit(r Record) bool {
 		s.repeats[refusal] = r
 		return false
 	}
-	if s.passed >= limit {
+	if s.forwarded >= limit {
 		r.Count = s.suppressed.Count + 1
 		s.suppressed = r
 		return false
 	}
-	s.passed++
+	s.forwarded++
 	if !r.Allowed {
 		s.repeats[refusal] = Record{}
 	}
 	return true
 }
 
-// shareOf returns the share that a record counts against, and its size.
-func (t *Throttle) shareOf(r Record) (*share, int) {
-	shares, from, limit := t.callers, sender{Caller(r.Principal), r.Allowed}, callerShare
+// budgetFor returns the budget that a record counts against, and its limit.
+func (t *Throttle) budgetFor(r Record) (*budget, int) {
+	budgets, from, limit := t.callers, sender{callerKey(r.Principal), r.Allowed}, callerBudget
 	if r.Principal == "" {
-		shares, from.name, limit = t.sources, network(r.Source), sourceShare
+		budgets, from.name, limit = t.sources, sourceNetwork(r.Source), sourceBudget
 	}
-	if shares[from] == nil && len(shares) >= maxSenders {
+	if budgets[from] == nil && len(budgets) >= maxSenders {
 		from.name = ""
 	}
-	if shares[from] == nil {
-		shares[from] = &share{repeats: map[Record]Record{}}
+	if budgets[from] == nil {
+		budgets[from] = &budget{repeats: map[Record]Record{}}
 	}
-	return shares[from], limit
+	return budgets[from], limit
 }
 
-// Flush records what was counted and starts a new window.
+// Flush records the counts and starts a new window.
 func (t *Throttle) Flush() {
 	t.mu.Lock()
-	counted := []map[sender]*share{t.callers, t.sources}
-	t.callers, t.sources = map[sender]*share{}, map[sender]*share{}
+	counted := []map[sender]*budget{t.callers, t.sources}
+	t.callers, t.sources = map[sender]*budget{}, map[sender]*budget{}
 	t.mu.Unlock()
-	for _, shares := range counted {
-		for from, s := range shares {
+	for _, budgets := range counted {
+		for from, s := range budgets {
 			t.summarize(from.name, s)
 		}
 	}
 }
 
-// summarize records the counts of one share.
-func (t *Throttle) summarize(name string, s *share) {
+// summarize records the counts of one budget.
+func (t *Throttle) summarize(name string, s *budget) {
 	for _, r := range s.repeats {
 		if r.Count > 0 {
 			r.Reason = fmt.Sprintf("(repeated %d×) %s", r.Count, r.Reason)
@@ -136,14 +133,14 @@ func (t *Throttle) summarize(name string, s *share) {
 		if name == "" {
 			name = "various callers"
 		}
-		r.Reason = fmt.Sprintf("%d more requests of %s within a minute were only counted; the last was to %s: %s",
+		r.Reason = fmt.Sprintf("%d more requests from %s within a minute were only counted; the last was to %s: %s",
 			r.Count, name, r.Verb, r.Reason)
-		r.Verb = VerbSuppressed
+		r.Verb = verbSuppressed
 		t.record(r)
 	}
 }
 
-// Run flushes at the end of every window until ctx ends.
+// Run flushes at the end of every window until ctx is done.
 func (t *Throttle) Run(ctx context.Context) {
 	for core.Sleep(ctx, window) == nil {
 		t.Flush()

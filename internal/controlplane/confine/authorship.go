@@ -12,8 +12,8 @@ import (
 	"github.com/radial-project/radial/internal/engine/recipe"
 )
 
-// Record implements [resource.Options].Authorship for writes by the caller of an
-// HTTP request. A write without a caller, such as a recipe's, counts as not root's.
+// Record implements [resource.Options].Authorship for writes by the caller of an HTTP request. A write without
+// a caller, such as a recipe's, is treated as a non-root write.
 func (p *Policy) Record(ctx context.Context, c resource.Change) (resource.Authorship, error) {
 	if caller := auth.From(ctx); caller != nil {
 		return p.RecordAs(ctx, &caller.Identity, c)
@@ -21,8 +21,8 @@ func (p *Policy) Record(ctx context.Context, c resource.Change) (resource.Author
 	return p.RecordAs(ctx, nil, c)
 }
 
-// RecordAs returns the authorship that a resource has after who has written it.
-func (p *Policy) RecordAs(ctx context.Context, who *auth.Identity, c resource.Change) (resource.Authorship, error) {
+// RecordAs returns the authorship of a resource after a write by the given identity, which may be nil.
+func (p *Policy) RecordAs(ctx context.Context, identity *auth.Identity, c resource.Change) (resource.Authorship, error) {
 	typ := c.Next.ID.Type()
 	if !c.RunsRecipe && !application.IsEnvironment(typ) && !application.IsApplication(typ) && !application.IsRecipePack(typ) {
 		return resource.Authorship{}, nil
@@ -32,8 +32,8 @@ func (p *Policy) RecordAs(ctx context.Context, who *auth.Identity, c resource.Ch
 		return resource.Authorship{}, err
 	}
 	next := resource.Authorship{Writers: resource.WritersOthers}
-	if who != nil && c.Next.Owner.IsZero() && status.Authorship.Writers != resource.WritersOthers {
-		root, err := p.May(ctx, *who, rootAccess)
+	if identity != nil && c.Next.Owner.IsZero() && status.Authorship.Writers != resource.WritersOthers {
+		root, err := p.May(ctx, *identity, rootAccess)
 		if err != nil {
 			return next, err
 		}
@@ -42,22 +42,22 @@ func (p *Policy) RecordAs(ctx context.Context, who *auth.Identity, c resource.Ch
 		}
 	}
 	if application.IsEnvironment(typ) {
-		next.Unapproved, err = p.unapproved(ctx, who, c)
+		next.Unapproved, err = p.unapprovedNamespaces(ctx, identity, c)
 	}
 	return next, err
 }
 
-// unapproved returns the namespaces of a changed environment that were added by
-// somebody who does not govern the plane. A later write by root does not approve
-// them, since root may only have meant to register a recipe.
-func (p *Policy) unapproved(ctx context.Context, who *auth.Identity, c resource.Change) ([]string, error) {
+// unapprovedNamespaces returns the namespaces of a changed environment that were added by a caller who does not
+// govern the plane. A later write by root does not approve them, since root may only have meant to register a
+// recipe.
+func (p *Policy) unapprovedNamespaces(ctx context.Context, identity *auth.Identity, c resource.Change) ([]string, error) {
 	named, approved, err := p.namespacesOf(ctx, c.Next)
 	if err != nil {
 		return nil, err
 	}
 	governsPlane := false
-	if who != nil {
-		if governsPlane, err = p.May(ctx, *who, planeAccess); err != nil {
+	if identity != nil {
+		if governsPlane, err = p.May(ctx, *identity, planeAccess); err != nil {
 			return nil, err
 		}
 	}

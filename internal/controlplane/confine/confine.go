@@ -1,9 +1,9 @@
-// Package confine limits what deployments, stacks, recipes and containers do in a
-// cluster with the server's credentials to what their caller has been granted.
+// Package confine restricts deployments, stacks, recipes and containers, which access a cluster with the
+// server's credentials, to the permissions of their caller.
 //
-// A [Policy] makes one [extension.Guard] for each run, which the Kubernetes target
-// asks about every object. Root has no guard, and developer mode has no policy.
-// docs/decisions/0024-cluster-access.md gives the reasons for the rules.
+// A [Policy] creates one [extension.Guard] for each run, which the Kubernetes target consults for every object.
+// Root has no guard, and developer mode has no policy. docs/decisions/0024-cluster-access.md gives the reasons
+// for the rules.
 package confine
 
 import (
@@ -18,12 +18,11 @@ import (
 	"github.com/radial-project/radial/internal/store"
 )
 
-// Policy makes guards. Store, May and Cluster are required. It is safe for
-// concurrent use.
+// Policy creates guards. Store, May and Cluster are required. It is safe for concurrent use.
 type Policy struct {
 	Store store.Reader
-	// May reports whether a caller has an access.
-	May func(ctx context.Context, who auth.Identity, a auth.Access) (bool, error)
+	// May reports whether a caller is allowed an access.
+	May func(ctx context.Context, identity auth.Identity, a auth.Access) (bool, error)
 	// Cluster is the name of the server's own cluster.
 	Cluster string
 	// Namespace is the namespace that the server runs in, "" outside a cluster.
@@ -41,11 +40,11 @@ var (
 // ForCaller returns the guard of a deployment or stack, nil for root. The caller
 // must be known to govern the given id: a resource group, or the environment or
 // the cluster that a scope of type Radial names.
-func (p *Policy) ForCaller(ctx context.Context, who auth.Identity, governed core.ID) (extension.Guard, error) {
-	if root, err := p.May(ctx, who, rootAccess); root || err != nil {
+func (p *Policy) ForCaller(ctx context.Context, identity auth.Identity, governed core.ID) (extension.Guard, error) {
+	if root, err := p.May(ctx, identity, rootAccess); root || err != nil {
 		return nil, err
 	}
-	governsPlane, err := p.May(ctx, who, planeAccess)
+	governsPlane, err := p.May(ctx, identity, planeAccess)
 	if err != nil {
 		return nil, err
 	}
@@ -64,7 +63,7 @@ func (p *Policy) ForCaller(ctx context.Context, who auth.Identity, governed core
 		}
 		return g, g.limitTo(ctx, environment)
 	default:
-		if namespace, _, ok := who.ServiceAccount(); ok {
+		if namespace, _, ok := identity.ServiceAccount(); ok {
 			g.callerNamespace = namespaceIn(p.Cluster, namespace)
 		}
 		g.approved, err = p.approvedIn(ctx, governed)

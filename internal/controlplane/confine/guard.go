@@ -37,11 +37,11 @@ type guard struct {
 	callerNamespace core.Namespace
 
 	mu         sync.Mutex
-	namespaces map[core.Namespace]namespace
+	namespaces map[core.Namespace]namespaceInfo
 }
 
-// namespace is what the cluster says about a namespace.
-type namespace struct {
+// namespaceInfo holds the metadata of a namespace, and whether it belongs to the platform.
+type namespaceInfo struct {
 	extension.Metadata
 	platform bool
 }
@@ -59,14 +59,14 @@ func (g *guard) limitTo(ctx context.Context, environment core.Resource) (err err
 
 // Check implements [extension.Guard].
 func (g *guard) Check(ctx context.Context, a extension.Access) error {
-	if is(a, "", "Namespace") && !a.Write {
+	if isKind(a, "", "Namespace") && !a.Write {
 		a.Namespace = a.Name // A caller may read the namespaces that it may use.
 	}
 	if a.Namespace == "" {
 		return forbidden("only root may use cluster-scoped objects with the server's credentials: " +
 			"have root deploy it, or use a kubeconfig of your own (scope UserOwned)")
 	}
-	ns, err := g.namespace(ctx, a)
+	ns, err := g.lookupNamespace(ctx, a)
 	if err != nil {
 		return err
 	}
@@ -80,29 +80,28 @@ func (g *guard) Check(ctx context.Context, a extension.Access) error {
 }
 
 // checkGrant refuses a namespace that has not been granted to the run.
-func (g *guard) checkGrant(a extension.Access, ns namespace) error {
+func (g *guard) checkGrant(a extension.Access, ns namespaceInfo) error {
 	name := namespaceIn(a.Cluster, a.Namespace)
 	if !g.environment.IsZero() && !slices.Contains(g.named, name) {
-		return forbidden("namespace %s is not open to this resource in environment %s: its Owner can allow it with "+
-			"`radial env update %s --allow-namespace %s` (a Recipe object reaches only its own namespace and the environment's)",
+		return forbidden("namespace %s is not allowed for this resource in environment %s: its Owner can allow it with "+
+			"`radial env update %s --allow-namespace %s` (a Recipe object can use only its own namespace and the environment's)",
 			a.Namespace, g.environment, g.environment.Name(), name)
 	}
 	if g.allNamespaces || slices.Contains(g.approved, name) || g.grantedToGroup(a, ns) {
 		return nil
 	}
-	// Other accounts may live beside the caller's, so nothing there that holds or
-	// obtains credentials is open without a grant.
-	if _, assigned := ns.Annotations[GroupsAnnotation]; name == g.callerNamespace && !assigned && is(a, "", "ConfigMap") && !a.Foreign {
+	// The caller's namespace may contain other accounts, so objects that hold or obtain credentials require a
+	// grant even there.
+	if _, assigned := ns.Annotations[GroupsAnnotation]; name == g.callerNamespace && !assigned && isKind(a, "", "ConfigMap") && !a.Foreign {
 		return nil
 	}
 	return forbidden("namespace %[1]s is not granted to resource group %[2]s: a cluster administrator can grant it with "+
 		"`kubectl annotate namespace %[1]s %[3]s=%[2]s` (several groups are separated by commas)", a.Namespace, g.group.Name(), GroupsAnnotation)
 }
 
-// grantedToGroup reports whether a namespace lists the guard's group. One of the
-// server's own cluster that lists none, and is not a project's, belongs to the
-// group of the same name.
-func (g *guard) grantedToGroup(a extension.Access, ns namespace) bool {
+// grantedToGroup reports whether a namespace lists the guard's group. A namespace of the server's own cluster
+// that has no such annotation, and is not a project's, belongs to the group of the same name.
+func (g *guard) grantedToGroup(a extension.Access, ns namespaceInfo) bool {
 	groups, assigned := ns.Annotations[GroupsAnnotation]
 	if !assigned && strings.EqualFold(a.Cluster, g.policy.Cluster) && !strings.HasPrefix(a.Namespace, v1alpha1.NamespacePrefix) {
 		groups = a.Namespace
@@ -112,10 +111,10 @@ func (g *guard) grantedToGroup(a extension.Access, ns namespace) bool {
 	})
 }
 
-// namespace reads the namespace of an access, once in a run.
-func (g *guard) namespace(ctx context.Context, a extension.Access) (namespace, error) {
-	if g.policy.reserved(a.Cluster, a.Namespace) {
-		return namespace{platform: true}, nil
+// lookupNamespace reads the namespace of an access, and caches it for the run.
+func (g *guard) lookupNamespace(ctx context.Context, a extension.Access) (namespaceInfo, error) {
+	if g.policy.isReserved(a.Cluster, a.Namespace) {
+		return namespaceInfo{platform: true}, nil
 	}
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -139,14 +138,14 @@ func (g *guard) namespace(ctx context.Context, a extension.Access) (namespace, e
 		ns.platform = ns.platform || account != nil
 	}
 	if g.namespaces == nil {
-		g.namespaces = map[core.Namespace]namespace{}
+		g.namespaces = map[core.Namespace]namespaceInfo{}
 	}
 	g.namespaces[key] = ns
 	return ns, nil
 }
 
-// reserved reports whether its name alone makes a namespace the platform's.
-func (p *Policy) reserved(cluster, name string) bool {
+// isReserved reports whether a namespace belongs to the platform because of its name.
+func (p *Policy) isReserved(cluster, name string) bool {
 	project, isProject := strings.CutPrefix(name, v1alpha1.NamespacePrefix)
 	return strings.HasPrefix(name, "kube-") || name == installation.Namespace ||
 		name == p.Namespace && strings.EqualFold(cluster, p.Cluster) ||

@@ -18,23 +18,23 @@ import (
 	"github.com/radial-project/radial/internal/engine/extension"
 )
 
-func is(a extension.Access, group, kind string) bool { return a.Group == group && a.Kind == kind }
+func isKind(a extension.Access, group, kind string) bool { return a.Group == group && a.Kind == kind }
 
-// checkObject refuses an object that would lead out of its namespace. privileged
-// says that the cluster's administrator has allowed pods there to do so.
+// checkObject rejects an object that could be used to escape its namespace. privileged is true if the cluster's
+// administrator has allowed privileged pods there.
 func (p *Policy) checkObject(a extension.Access, privileged bool) error {
 	switch {
-	case is(a, "", "Secret") && a.Object["type"] == string(corev1.SecretTypeServiceAccountToken):
+	case isKind(a, "", "Secret") && a.Object["type"] == string(corev1.SecretTypeServiceAccountToken):
 		return forbidden("only root may use Secrets of type %s: mount a projected token in the pod instead", corev1.SecretTypeServiceAccountToken)
 	case !a.Write:
 		return nil
-	case is(a, "", "ServiceAccount") && (slices.Contains(platformAccounts, a.Name) || p.isPlatformAccount(a, a.Name)):
+	case isKind(a, "", "ServiceAccount") && (slices.Contains(platformAccounts, a.Name) || p.isPlatformAccount(a, a.Name)):
 		return forbidden("only root may change the platform's ServiceAccounts: choose another name")
 	case a.Group == v1alpha1.Group && a.Kind != v1alpha1.CloudResourceKind:
 		return forbidden("only root may write the operator's objects directly: use the API of projects and services")
 	case a.Group == rbacv1.GroupName && a.Object != nil && !privileged:
-		return needsPrivilege(a, "roles and bindings can give a pod the right to start privileged pods")
-	case is(a, "", "Service") && !privileged:
+		return needsPrivilege(a, "roles and bindings can give a pod permission to start privileged pods")
+	case isKind(a, "", "Service") && !privileged:
 		value, _, _ := unstructured.NestedFieldNoCopy(a.Object, "spec", "externalIPs")
 		if addresses, _ := value.([]any); len(addresses) > 0 {
 			return needsPrivilege(a, "spec.externalIPs can capture the traffic of other namespaces")
@@ -65,11 +65,11 @@ var podSecurity = sync.OnceValues(func() (policy.Evaluator, error) {
 	return policy.NewEvaluator(policy.DefaultChecks(), nil)
 })
 
-// checkPod refuses the platform's accounts, and what the baseline Pod Security
-// Standard forbids.
+// checkPod rejects a pod that runs as one of the platform's accounts or violates the baseline Pod Security
+// Standard.
 func (p *Policy) checkPod(a extension.Access, pod corev1.PodTemplateSpec, privileged bool) error {
 	if account := cmp.Or(pod.Spec.ServiceAccountName, pod.Spec.DeprecatedServiceAccount, "default"); p.isPlatformAccount(a, account) {
-		return forbidden("only root may run pods as ServiceAccount %s, which is the platform's: choose another", account)
+		return forbidden("only root may run pods as ServiceAccount %s, which belongs to the platform: choose another", account)
 	}
 	if privileged {
 		return nil
@@ -85,14 +85,14 @@ func (p *Policy) checkPod(a extension.Access, pod corev1.PodTemplateSpec, privil
 	return nil
 }
 
-// podTemplatePaths are where Kubernetes' own kinds, and custom kinds that follow
-// them, have the template of a pod.
+// podTemplatePaths are the paths of the pod template in built-in kinds, and in custom kinds that follow their
+// conventions.
 var podTemplatePaths = [][]string{{"template"}, {"spec", "template"}, {"spec", "jobTemplate", "spec", "template"}}
 
 // podTemplates returns the pods that an object describes.
 func podTemplates(a extension.Access) ([]corev1.PodTemplateSpec, error) {
 	paths := podTemplatePaths
-	if is(a, "", "Pod") {
+	if isKind(a, "", "Pod") {
 		paths = [][]string{{}}
 	}
 	var pods []corev1.PodTemplateSpec
@@ -101,7 +101,7 @@ func podTemplates(a extension.Access) ([]corev1.PodTemplateSpec, error) {
 		if !found || a.Object == nil {
 			continue
 		}
-		// Like the API server's, this decoder matches field names by their case.
+		// Like the API server's, this decoder is case-sensitive.
 		var pod corev1.PodTemplateSpec
 		raw, err := json.Marshal(value)
 		if err == nil {

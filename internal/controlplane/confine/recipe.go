@@ -9,11 +9,11 @@ import (
 	"github.com/radial-project/radial/internal/engine/recipe"
 )
 
-// maxAncestors bounds the walk from a resource to those whose recipes wrote it.
+// maxAncestors limits the length of the chain that ancestry returns.
 const maxAncestors = 16
 
-// ForRecipe returns the guard of a recipe or a rendered container. It is nil when
-// nobody but root has had a say in the run.
+// ForRecipe returns the guard of a recipe or a rendered container. It returns nil if only root has written the
+// inputs of the run.
 func (p *Policy) ForRecipe(ctx context.Context, r recipe.Request) (extension.Guard, error) {
 	chain, err := p.ancestry(ctx, r.Resource)
 	if err != nil {
@@ -82,7 +82,8 @@ func (p *Policy) configuredByOthers(ctx context.Context, resources []core.Resour
 	return others, nil
 }
 
-// writers returns who has written a resource. An unreadable status counts as others.
+// writers returns whether root or other callers have written a resource. An unreadable status counts as other
+// callers.
 func writers(r core.Resource) resource.Writers {
 	status, err := resource.ReadStatus(r)
 	if err != nil {

@@ -17,7 +17,7 @@ const (
 	listWait       = 10 * time.Second
 )
 
-// listQueues bounds the lists in progress. The zero value is ready for use.
+// listQueues limits the list requests in progress. The zero value is ready for use.
 type listQueues struct {
 	mu      sync.Mutex
 	callers map[string]*listQueue
@@ -41,7 +41,7 @@ func (l *listQueues) limit(h armhttp.Handler) armhttp.Handler {
 		case <-r.Context().Done():
 			return r.Context().Err()
 		case <-time.After(listWait):
-			return core.Errorf(core.CodeTooManyRequests, "%s has %d lists in progress: read their answers, then try again", caller, listsPerCaller)
+			return core.Errorf(core.CodeTooManyRequests, "%s has %d lists in progress: read their responses, then try again", caller, listsPerCaller)
 		}
 	}
 }

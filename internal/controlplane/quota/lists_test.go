@@ -21,11 +21,11 @@ func TestListsBeyondTheLimitWaitAndAreThenRefused(t *testing.T) {
 		}
 		synctest.Wait()
 		if err := list(nil, r); !core.IsCode(err, core.CodeTooManyRequests) {
-			t.Errorf("beside unread lists: got %v", err)
+			t.Errorf("with all slots in use: got %v, want TooManyRequests", err)
 		}
 		close(read)
 		if err := list(nil, r); err != nil {
-			t.Errorf("after they were read: got %v", err)
+			t.Errorf("after the lists were read: got %v, want no error", err)
 		}
 	})
 }

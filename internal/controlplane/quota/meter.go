@@ -14,13 +14,13 @@ import (
 )
 
 const (
-	// unlimited is the limit that everything fits into.
+	// unlimited is the value that disables a limit.
 	unlimited = 0
-	// page is how many rows one statement measures.
-	page = 500
-	// restFactor times the duration of a measurement passes before the next, so
-	// that refused writes cannot keep the store busy.
-	restFactor = 9
+	// pageSize is the number of rows that one statement measures.
+	pageSize = 500
+	// cooldownFactor times the duration of a measurement is the minimum delay before the next, so that rejected
+	// writes cannot keep the store busy.
+	cooldownFactor = 9
 	// A write starts a measurement if the last is older than maxAge and than
 	// ageFactor times its duration.
 	maxAge    = time.Minute
@@ -28,8 +28,8 @@ const (
 	// maxRefreshWait is how long a write waits for a measurement before it is
 	// decided by the estimate.
 	maxRefreshWait = 3 * time.Second
-	// historyGrace is how long an ended operation is kept in any case, so that its
-	// client can read the result.
+	// historyGrace is the minimum time for which a finished operation is retained, so that its client can read
+	// the result.
 	historyGrace = time.Minute
 )
 
@@ -43,11 +43,11 @@ type meter struct {
 	now   func() time.Time
 	wake  chan struct{}
 	stop  func()
-	// maxWait bounds refresh.
+	// maxWait limits how long refresh waits.
 	maxWait time.Duration
 
 	mu sync.Mutex
-	// reserved are writes in progress. They move to written when they end.
+	// reserved counts the writes in progress, which move to written when they finish.
 	measured, written, reserved map[string]int64
 	expires                     time.Time
 	// next is closed at the end of the measurement that starts next.
@@ -76,8 +76,8 @@ func (m *meter) used(name string) int64 {
 	return m.measured[name] + m.written[name] + m.reserved[name]
 }
 
-// reserve counts a write that is about to start, unless the tenant would then
-// exceed limit. Call settle after a reserved write, also if it failed.
+// reserve counts a write that is about to start, unless the tenant would then exceed limit. Call commit after a
+// reserved write, even if it failed.
 func (m *meter) reserve(name string, size, limit int64) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -88,8 +88,8 @@ func (m *meter) reserve(name string, size, limit int64) bool {
 	return true
 }
 
-// settle ends a reservation.
-func (m *meter) settle(name string, size int64) {
+// commit turns a reservation into written bytes.
+func (m *meter) commit(name string, size int64) {
 	m.add(name, size)
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -98,7 +98,7 @@ func (m *meter) settle(name string, size int64) {
 	}
 }
 
-// add counts a write that has ended.
+// add counts a finished write.
 func (m *meter) add(name string, size int64) {
 	if m.limit == unlimited || size == 0 {
 		return
@@ -106,12 +106,12 @@ func (m *meter) add(name string, size int64) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.written[name] += size; m.written[name] > m.limit/8 || m.now().After(m.expires) {
-		m.request()
+		m.requestMeasurement()
 	}
 }
 
-// request asks for a measurement without waiting for it.
-func (m *meter) request() {
+// requestMeasurement triggers a measurement without waiting for it.
+func (m *meter) requestMeasurement() {
 	select {
 	case m.wake <- struct{}{}:
 	default:
@@ -124,7 +124,7 @@ func (m *meter) refresh(ctx context.Context) {
 	m.mu.Lock()
 	done := m.next
 	m.mu.Unlock()
-	m.request()
+	m.requestMeasurement()
 	select {
 	case <-done:
 	case <-ctx.Done():
@@ -141,17 +141,17 @@ func (m *meter) run(ctx context.Context) {
 		}
 		started := time.Now()
 		err := m.update(ctx)
-		rest := restFactor * time.Since(started)
+		cooldown := cooldownFactor * time.Since(started)
 		if err != nil && ctx.Err() == nil {
 			m.log.Warn("cannot measure the storage of tenants; quotas use the last measurement", "error", err.Error())
-			rest = maxRefreshWait
+			cooldown = maxRefreshWait
 		}
-		_ = core.Sleep(ctx, rest)
+		_ = core.Sleep(ctx, cooldown)
 	}
 }
 
-// update replaces the estimate by a measurement. Writes that end meanwhile stay
-// counted, because the measurement may have missed them.
+// update replaces the estimate with a measurement. Writes that finish in the meantime stay counted, because the
+// measurement may have missed them.
 func (m *meter) update(ctx context.Context) error {
 	started := m.now()
 	m.mu.Lock()
@@ -185,7 +185,7 @@ func (m *meter) trimHistory(ctx context.Context) (map[string]int64, error) {
 	sizes := map[string]int64{}
 	recent := m.now().Add(-historyGrace)
 	for before := int64(math.MaxInt64); ; {
-		operations, err := m.store.OperationSizes(ctx, before, page)
+		operations, err := m.store.OperationSizes(ctx, before, pageSize)
 		if err != nil {
 			return nil, err
 		}
@@ -202,7 +202,7 @@ func (m *meter) trimHistory(ctx context.Context) (map[string]int64, error) {
 				excess = append(excess, op.ID)
 			}
 		}
-		if err := m.store.DeleteOperations(ctx, excess); err != nil || len(operations) < page {
+		if err := m.store.DeleteOperations(ctx, excess); err != nil || len(operations) < pageSize {
 			return sizes, err
 		}
 	}
@@ -211,12 +211,12 @@ func (m *meter) trimHistory(ctx context.Context) (map[string]int64, error) {
 // addResources adds the bytes of all resources to the sizes of their tenants.
 func (m *meter) addResources(ctx context.Context, sizes map[string]int64) error {
 	for after := ""; ; {
-		resources, err := m.store.ResourceSizes(ctx, after, page)
+		resources, err := m.store.ResourceSizes(ctx, after, pageSize)
 		for _, r := range resources {
 			after = r.Key
 			sizes[r.Tenant] += r.Bytes
 		}
-		if err != nil || len(resources) < page {
+		if err != nil || len(resources) < pageSize {
 			return err
 		}
 	}

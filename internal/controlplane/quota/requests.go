@@ -11,8 +11,8 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// DefaultRequests is how many ordinary requests one caller may have in progress
-// in one process, unless it is configured.
+// DefaultRequests is the default number of ordinary requests that one caller may have in progress in one
+// process.
 const DefaultRequests = 256
 
 // Class is a kind of request with a limit of its own, so that a caller's long polls do not block its writes.
@@ -21,23 +21,23 @@ type Class struct {
 	name string
 	// limit applies with DefaultRequests, and scales with the configured number.
 	limit int
-	// list says that the request also waits for one of the caller's list slots.
+	// list is true if the request also waits for one of the caller's list slots.
 	list bool
 	// applies, if set, selects the requests of the class. The others are ordinary.
 	applies func(*armhttp.Request) bool
 }
 
-// The classes.
+// The request classes.
 var (
 	ordinary    = Class{name: "requests", limit: DefaultRequests}
 	Lists       = Class{name: ordinary.name, limit: ordinary.limit, list: true}
-	LongPolls   = Class{name: "long polls", limit: 2048, applies: waits}
+	LongPolls   = Class{name: "long polls", limit: 2048, applies: isLongPoll}
 	Streams     = Class{name: "change streams", limit: 64}
 	Submissions = Class{name: "submissions of deployments and stacks", limit: 32}
 	Evaluations = Class{name: "validations and what-if previews", limit: 8}
 )
 
-func waits(r *armhttp.Request) bool { return r.Method == http.MethodGet && r.Wait() > 0 }
+func isLongPoll(r *armhttp.Request) bool { return r.Method == http.MethodGet && r.Wait() > 0 }
 
 // When restricts the class to some of an endpoint's requests.
 func (c Class) When(applies func(*armhttp.Request) bool) Class {
@@ -52,7 +52,7 @@ func (c Class) ForActions(actions ...string) Class {
 	})
 }
 
-// Requests bounds the requests that each authenticated caller has in progress.
+// Requests limits the number of requests that each authenticated caller has in progress.
 type Requests struct {
 	limit int
 	lists listQueues
@@ -95,7 +95,7 @@ func (q *Requests) acquire(s slot, limit int) error {
 	defer q.mu.Unlock()
 	if q.active[s] >= limit {
 		return core.Errorf(core.CodeTooManyRequests, "%s has too many %s in progress (the limit is %d): "+
-			"try again when one has ended, or ask an administrator to raise --max-requests-per-caller", s.caller, s.class, limit)
+			"try again when one has finished, or ask an administrator to raise --max-requests-per-caller", s.caller, s.class, limit)
 	}
 	q.active[s]++
 	return nil

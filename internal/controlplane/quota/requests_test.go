@@ -18,12 +18,12 @@ func TestRequestsAreAdmittedUpToTheLimitOfTheirClass(t *testing.T) {
 		prefer string
 		want   int
 	}{
-		"a long poll":                     {LongPolls, "wait=5", 2048},
-		"a poll that does not wait":       {LongPolls, "", 256},
-		"a stream":                        {Streams, "", 64},
-		"a listed action":                 {Evaluations.ForActions("whatIf"), "", 8},
-		"another action":                  {Evaluations.ForActions("validate"), "", 256},
-		"waiting where nothing is polled": {Class{}, "wait=5", 256},
+		"a long poll":                    {LongPolls, "wait=5", 2048},
+		"a poll that does not wait":      {LongPolls, "", 256},
+		"a stream":                       {Streams, "", 64},
+		"a listed action":                {Evaluations.ForActions("whatIf"), "", 8},
+		"another action":                 {Evaluations.ForActions("validate"), "", 256},
+		"a wait on an ordinary endpoint": {Class{}, "wait=5", 256},
 	} {
 		r := &armhttp.Request{Request: httptest.NewRequestWithContext(tenant.WithCaller(t.Context(), "ann"), "GET", "/", nil)}
 		r.Segments = []string{"WHATIF"}

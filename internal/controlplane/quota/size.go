@@ -5,11 +5,11 @@ import (
 	"github.com/radial-project/radial/internal/store"
 )
 
-// contentBytes is the size of the parts of a resource that its writer decides. It
-// leaves out small inputs of an operation: a write has them and a resource at rest
-// does not, so they would make an unchanged resource look larger.
+// contentBytes returns the size of the parts of a resource that its writer controls. It omits small inputs of
+// an operation: a write has them and a resource at rest does not, so they would make an unchanged resource look
+// larger.
 func contentBytes(r core.Resource) int64 {
-	const punctuation = 6 // of one member of a JSON object
+	const punctuation = 6 // per field of a JSON object
 	n := len(r.Location) + len(r.Properties) + len(r.Status) + len(r.Owner.Kind) + len(r.Owner.Name) + len(r.Owner.UID)
 	for name, value := range r.Tags {
 		n += punctuation + len(name) + len(value)
@@ -22,8 +22,8 @@ func contentBytes(r core.Resource) int64 {
 	return int64(n)
 }
 
-// rowBytes estimates an empty resource or operation, whose id the store repeats
-// in columns and indexes.
+// rowBytes estimates the size of an empty resource or operation, whose id the store repeats in columns and
+// indexes.
 func rowBytes(id core.ID) int64 { return int64(store.RowOverhead + 4*len(id.String())) }
 
 func resourceBytes(r core.Resource) int64 { return rowBytes(r.ID) + contentBytes(r) }

@@ -1,6 +1,5 @@
-// Package quota bounds what one tenant can take from the others: the bytes that
-// it keeps in the store ([Store]), and the requests that a caller has in progress
-// ([Requests]). Package tenant defines what a tenant is.
+// Package quota limits each tenant's use of shared capacity: the bytes that it stores ([Store]), and the
+// requests that a caller has in progress ([Requests]). Package tenant defines tenants.
 package quota
 
 import (
@@ -36,11 +35,10 @@ func NewStore(ctx context.Context, s store.Store, limit int64, log *slog.Logger,
 	return &Store{Store: s, limit: limit, meter: startMeter(ctx, s, limit, log, now)}
 }
 
-// Stop ends the measuring in the background.
+// Stop stops the background measurements.
 func (s *Store) Stop() { s.meter.stop() }
 
-// Accept implements [store.Writer]. The resource then counts for the tenant of
-// the write.
+// Accept implements [store.Writer]. The resource is then charged to the tenant of the write.
 func (s *Store) Accept(ctx context.Context, w store.Write) (core.Resource, error) {
 	name := tenant.Of(ctx, w.Resource.Owner.In())
 	if name == tenant.Anonymous {
@@ -55,12 +53,12 @@ func (s *Store) Accept(ctx context.Context, w store.Write) (core.Resource, error
 	for i := range w.Parents {
 		w.Parents[i].Tenant = name
 	}
-	defer s.meter.settle(name, size)
+	defer s.meter.commit(name, size)
 	return s.Store.Accept(ctx, w)
 }
 
-// admit reserves size bytes for a write, or refuses it. It returns the tenant for
-// which the resource counts afterwards.
+// admit reserves size bytes for a write, or rejects it. It returns the tenant that the resource is charged to
+// afterwards.
 func (s *Store) admit(ctx context.Context, name string, w store.Write, size int64) (string, error) {
 	if s.meter.reserve(name, size, s.limit) {
 		return name, nil
@@ -83,12 +81,12 @@ func (s *Store) admit(ctx context.Context, name string, w store.Write, size int6
 	}
 	s.meter.refresh(ctx)
 	if !s.meter.reserve(name, size, s.limit+replaced) {
-		return "", s.exceeded(name, w.Resource.ID.String(), size-replaced).WithTarget(w.Resource.ID.String())
+		return "", s.exceededError(name, w.Resource.ID.String(), size-replaced).WithTarget(w.Resource.ID.String())
 	}
 	return name, nil
 }
 
-func (s *Store) exceeded(name, what string, needed int64) *core.Error {
+func (s *Store) exceededError(name, what string, needed int64) *core.Error {
 	const mebibyte = 1 << 20
 	return core.Errorf(core.CodeQuotaExceeded,
 		"cannot store %s: it needs %d more bytes, and %s uses %.1f MiB of its storage quota of %.1f MiB. "+
@@ -111,7 +109,7 @@ func (s *Store) End(ctx context.Context, e store.Ending) error {
 	size := contentBytes(*e.Resource)
 	switch err := s.admitResult(ctx, name, *e.Resource, size); {
 	case err == nil:
-		defer s.meter.settle(name, size)
+		defer s.meter.commit(name, size)
 	case !core.IsCode(err, core.CodeQuotaExceeded):
 		return err
 	case e.State == core.StateSucceeded:
@@ -139,13 +137,12 @@ func (s *Store) admitResult(ctx context.Context, name string, result core.Resour
 	}
 	s.meter.refresh(ctx)
 	if !s.meter.reserve(name, size, limit+replaced) {
-		return s.exceeded(name, "the result of the operation on "+result.ID.String(), size-replaced)
+		return s.exceededError(name, "the result of the operation on "+result.ID.String(), size-replaced)
 	}
 	return nil
 }
 
-// AcceptDelete implements [store.Writer]. It counts the operation and refuses
-// nothing.
+// AcceptDelete implements [store.Writer]. It counts the operation but never rejects it.
 func (s *Store) AcceptDelete(ctx context.Context, d store.Delete) (core.Resource, error) {
 	if d.Operation != nil {
 		defer s.meter.add(d.Operation.Tenant, rowBytes(d.ID))
@@ -153,8 +150,8 @@ func (s *Store) AcceptDelete(ctx context.Context, d store.Delete) (core.Resource
 	return s.Store.AcceptDelete(ctx, d)
 }
 
-// SaveOutputs implements [store.Queue]. It counts the outputs and refuses
-// nothing, because an output that is not recorded could never be deleted.
+// SaveOutputs implements [store.Queue]. It counts the outputs but never rejects them, because an output that is
+// not recorded could never be deleted.
 func (s *Store) SaveOutputs(ctx context.Context, op string, fence int64, put []core.Output, drop []core.ID) error {
 	var size int64
 	for _, o := range put {
@@ -164,8 +161,8 @@ func (s *Store) SaveOutputs(ctx context.Context, op string, fence int64, put []c
 	return s.Store.SaveOutputs(ctx, op, fence, put, drop)
 }
 
-// Append implements [store.Queue]. Messages that are written outside their
-// operation's context count for its tenant from the next measurement on.
+// Append implements [store.Queue]. Messages that are written outside their operation's context are charged to
+// its tenant by the next measurement.
 func (s *Store) Append(ctx context.Context, op string, fence int64, messages []store.Message) error {
 	var size int64
 	for _, m := range messages {

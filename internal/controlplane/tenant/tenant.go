@@ -1,7 +1,6 @@
-// Package tenant defines whom a write counts for wherever the server divides
-// something among its users: workers, the store, the audit log. A tenant is a
-// namespace or a caller. It is never a resource group, because groups are free
-// to create. The name of a tenant grants no rights.
+// Package tenant determines which tenant a write is charged to wherever the server shares capacity among its
+// users: workers, the store and the audit log. A tenant is a namespace or a caller. It is never a resource
+// group, because a user can create any number of those. The name of a tenant grants no permissions.
 package tenant
 
 import (
@@ -20,9 +19,9 @@ type (
 	operationKey struct{}
 )
 
-// Of returns the tenant of a write whose owner is in the given namespace. A write
-// made by an operation counts for that operation's tenant. Any other counts for
-// the owner's namespace or, if the owner is zero, for the caller.
+// Of returns the tenant of a write whose owner is in the given namespace. A write by an operation is charged to
+// that operation's tenant. Any other is charged to the owner's namespace or, if the owner is zero, to the
+// caller.
 func Of(ctx context.Context, owner core.Namespace) string {
 	if name, _ := ctx.Value(operationKey{}).(string); name != "" {
 		return name
@@ -31,14 +30,14 @@ func Of(ctx context.Context, owner core.Namespace) string {
 		return "namespace:" + owner.Cluster + "/" + owner.Name
 	}
 	if user, ok := ctx.Value(callerKey{}).(string); ok {
-		return OfCaller(user)
+		return ofCaller(user)
 	}
 	return Anonymous
 }
 
-// OfCaller returns the tenant of an authenticated user name. All ServiceAccounts
-// of a namespace are one tenant, because they are free to create as well.
-func OfCaller(user string) string {
+// ofCaller returns the tenant of an authenticated user name. All ServiceAccounts of a namespace are one tenant,
+// because a user can create any number of them.
+func ofCaller(user string) string {
 	if account, ok := strings.CutPrefix(user, "system:serviceaccount:"); ok {
 		namespace, _, _ := strings.Cut(account, ":")
 		return "serviceaccounts:" + namespace

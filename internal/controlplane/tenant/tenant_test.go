@@ -7,7 +7,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-func TestWriteCountsForOperationThenOwnerThenCaller(t *testing.T) {
+func TestWriteIsChargedToOperationThenOwnerThenCaller(t *testing.T) {
 	ann := WithCaller(t.Context(), "ann")
 	owner := core.Owner{Cluster: "east", Namespace: "shop", Kind: "Recipe", Name: "cache"}
 	for name, c := range map[string]struct {

@@ -7,19 +7,19 @@ import (
 	"unicode/utf8"
 )
 
-// The greatest lengths of a record's texts, in bytes.
+// These are the maximum lengths of a record's strings, in bytes.
 const (
 	maxID     = 1024
 	maxReason = 768
 	maxName   = 320 // a principal or an action
-	maxWord   = 64  // every other text
+	maxField  = 64  // every other string
 )
 
-// truncated returns the record with every text made safe to store.
-func (r Record) truncated() Record {
+// sanitize returns the record with every string truncated and safe to store.
+func (r Record) sanitize() Record {
 	r.ID, r.Reason, r.Principal = truncate(r.ID, maxID), truncate(r.Reason, maxReason), truncate(r.Principal, maxName)
 	for _, text := range []*string{&r.Request, &r.Authentication, &r.Source, &r.Verb, &r.Method} {
-		*text = truncate(*text, maxWord)
+		*text = truncate(*text, maxField)
 	}
 	return r
 }
@@ -41,19 +41,18 @@ func truncate(text string, limit int) string {
 	return strings.ToValidUTF8(text[:limit-len(ellipsis)], "") + ellipsis
 }
 
-// Caller names the party that a principal's requests count against. The
-// ServiceAccounts of one namespace are one caller, because whoever controls the
-// namespace can create any number of them.
-func Caller(principal string) string {
+// callerKey returns the caller that a principal's requests count against. The ServiceAccounts of one namespace
+// are one caller, because the namespace's administrators can create any number of them.
+func callerKey(principal string) string {
 	if namespace, _, ok := strings.Cut(principal, "/"); ok && strings.HasPrefix(principal, "serviceAccount:") {
 		return namespace + "/*"
 	}
 	return principal
 }
 
-// network returns an IPv4 address as it is, and the /64 of an IPv6 address, all
-// of which one machine may use.
-func network(source string) string {
+// sourceNetwork returns an IPv4 address unchanged. For an IPv6 address it returns the /64 prefix, because one
+// machine may use all of it.
+func sourceNetwork(source string) string {
 	address, err := netip.ParseAddr(source)
 	if err != nil || address.Unmap().Is4() {
 		return source
