@@ -1,7 +1,6 @@
-// Package apitime tells the time as the API server has it, from the Date of its
-// answers. What is counted across processes and nodes (an acknowledgement bound
-// since a request was written, a grace since a credential was reported) is
-// counted by one clock then, however wrong a node's own is.
+// Package apitime estimates the API server's time from the Date header of its responses. Durations that span
+// processes and nodes, such as the acknowledgement timeout of a request or the grace period of a credential,
+// are then measured by one clock, however skewed a node's own clock is.
 package apitime
 
 import (
@@ -10,16 +9,16 @@ import (
 	"time"
 )
 
-// Clock is a local clock, put right by what the API server says. Until it has
-// answered once, and while the two agree to the second in which a Date is
-// written, it is the local one. It is safe for concurrent use.
+// Clock is a local clock that is corrected by the API server's time. It equals the local clock until the first
+// response, and as long as the two agree within the one-second resolution of the Date header. It is safe for
+// concurrent use.
 type Clock struct {
-	local func() time.Time
-	mu    sync.Mutex
-	ahead time.Duration
+	local  func() time.Time
+	mu     sync.Mutex
+	offset time.Duration
 }
 
-// New is a clock over local, which may be nil for time.Now.
+// New returns a clock based on local, or on time.Now if local is nil.
 func New(local func() time.Time) *Clock {
 	if local == nil {
 		local = time.Now
@@ -27,16 +26,15 @@ func New(local func() time.Time) *Clock {
 	return &Clock{local: local}
 }
 
-// Now is the time by the API server's clock.
+// Now returns the estimated time of the API server.
 func (c *Clock) Now() time.Time {
 	c.mu.Lock()
-	ahead := c.ahead
+	offset := c.offset
 	c.mu.Unlock()
-	return c.local().Add(ahead)
+	return c.local().Add(offset)
 }
 
-// Wrap learns from the answers that go through a transport. It fits
-// rest.Config.Wrap.
+// Wrap returns a transport that corrects the clock from each response. It can be passed to rest.Config.Wrap.
 func (c *Clock) Wrap(next http.RoundTripper) http.RoundTripper { return transport{next, c} }
 
 type transport struct {
@@ -49,26 +47,25 @@ func (t transport) RoundTrip(r *http.Request) (*http.Response, error) {
 	res, err := t.next.RoundTrip(r)
 	if err == nil {
 		if date, perr := http.ParseTime(res.Header.Get("Date")); perr == nil {
-			t.clock.learn(sent, t.clock.local(), date)
+			t.clock.observe(sent, t.clock.local(), date)
 		}
 	}
 	return res, err
 }
 
-// WrappedRoundTripper lets client-go look through.
+// WrappedRoundTripper returns the underlying transport, for client-go.
 func (t transport) WrappedRoundTripper() http.RoundTripper { return t.next }
 
-// learn takes in that the API server wrote date between two local moments. A
-// Date has whole seconds: the server's clock stood somewhere in that second. So
-// each answer bounds how far it is ahead. What is out of the bounds becomes the
-// least of them: what is put right is never early.
-func (c *Clock) learn(sent, received, date time.Time) {
-	// Wall clocks are compared, not this process' own count of time.
-	least, most := date.Sub(received.Round(0)), date.Add(time.Second).Sub(sent.Round(0))
+// observe records that the API server wrote date between the local times sent and received. A Date header is
+// truncated to seconds, so each response gives a range for the offset. An offset outside that range is set to
+// its lower end, so that a corrected clock is never ahead of the server.
+func (c *Clock) observe(sent, received, date time.Time) {
+	// Round(0) strips the monotonic reading, so that wall clocks are compared.
+	minOffset, maxOffset := date.Sub(received.Round(0)), date.Add(time.Second).Sub(sent.Round(0))
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	// A clock that was set meanwhile bounds nothing.
-	if least <= most && (c.ahead < least || c.ahead > most) {
-		c.ahead = least
+	// The range is empty if the local clock was set back during the request.
+	if minOffset <= maxOffset && (c.offset < minOffset || c.offset > maxOffset) {
+		c.offset = minOffset
 	}
 }

@@ -8,8 +8,8 @@ import (
 	"path/filepath"
 )
 
-// Write replaces a file in one step: a reader sees the old content or the new, never half of it.
-// It does not sync, so the new content may not survive a power failure.
+// Write replaces a file atomically: a reader sees either the old content or the new. It does not sync, so the
+// new content may not survive a power failure.
 func Write(path string, content []byte, mode fs.FileMode) error {
 	f, err := os.CreateTemp(filepath.Dir(path), "."+filepath.Base(path)+".*")
 	if err != nil {

@@ -1,11 +1,9 @@
-// Package config sets a program's flags from three places: the command line,
-// environment variables and a configuration file, in this order of precedence.
-// A program declares its flags once; each is a key of the file and a variable
-// of the environment by that alone.
+// Package config sets a program's flags from three sources: the command line, environment variables and a
+// configuration file, in this order of precedence. A program declares each flag once, and the flag
+// automatically gets a key in the file and an environment variable.
 //
-// Whatever is not known, or has a value that its flag does not take, is refused
-// at the start under its own name, with the nearest known one: a setting that is
-// silently ignored is found on the worst day.
+// No setting is silently ignored. An unknown setting or an invalid value is rejected at startup with an error
+// that names it and, if it is unknown, suggests the closest known name.
 package config
 
 import (
@@ -26,31 +24,30 @@ import (
 	"github.com/radial-project/radial/internal/core/document"
 )
 
-// Settings are the flags of a program.
+// Settings loads the flags of a program from the environment and a file.
 type Settings struct {
 	flags  *pflag.FlagSet
 	prefix string
-	// keys by flag name, where they differ from what [Key] makes of it.
+	// keys maps flag names to keys of the file, if they differ from defaultKey.
 	keys map[string]string
 	// aliases maps other spellings to keys of the file.
 	aliases map[string]string
-	// never are flags that only the command line sets.
-	never map[string]bool
-	// ignored are variables under the prefix that are not ours.
+	// notInFile holds the flags that the file cannot set.
+	notInFile map[string]bool
+	// ignored reports whether a variable with the prefix belongs to another program.
 	ignored func(name string) bool
 }
 
-// New returns the settings behind flags. Environment variables begin with
-// prefix, such as "RADIAL_".
+// New returns the settings for flags. Environment variables begin with prefix, such as "RADIAL_".
 func New(flags *pflag.FlagSet, prefix string) *Settings {
 	return &Settings{
 		flags: flags, prefix: prefix, keys: map[string]string{},
-		never: map[string]bool{"help": true, "version": true}, ignored: func(string) bool { return false },
+		notInFile: map[string]bool{"help": true, "version": true}, ignored: func(string) bool { return false },
 	}
 }
 
-// Under puts flags below sections of the file: keys by flag name, such as
-// "max-operation-concurrency" → "workerServer.maxOperationConcurrency".
+// WithKeys overrides the file keys of flags, for example to put them into a section:
+// "max-operation-concurrency" → "workerServer.maxOperationConcurrency". It panics if a flag does not exist.
 func (s *Settings) Under(keys map[string]string) *Settings {
 	for flag, key := range keys {
 		if s.flags.Lookup(flag) == nil {
@@ -67,22 +64,22 @@ func (s *Settings) Aliases(keys map[string]string) *Settings {
 	return s
 }
 
-// NotInFile names flags that the file cannot set: the one that names the file.
+// NotInFile excludes flags from the file, such as the flag that names the file itself.
 func (s *Settings) NotInFile(flags ...string) *Settings {
 	for _, f := range flags {
-		s.never[f] = true
+		s.notInFile[f] = true
 	}
 	return s
 }
 
-// Ignore says which variables under the prefix belong to others.
+// Ignore sets a function that selects the variables with the prefix that belong to other programs.
 func (s *Settings) Ignore(f func(name string) bool) *Settings {
 	s.ignored = f
 	return s
 }
 
-// Key is a flag's name as a key of the file: log-level is logLevel.
-func Key(flag string) string {
+// defaultKey returns the file key for a flag name: log-level becomes logLevel.
+func defaultKey(flag string) string {
 	var b strings.Builder
 	for i, word := range strings.Split(flag, "-") {
 		if i > 0 && word != "" {
@@ -93,33 +90,32 @@ func Key(flag string) string {
 	return b.String()
 }
 
-// Variable is a flag's name as an environment variable.
+// Variable returns the name of the environment variable for a flag.
 func (s *Settings) Variable(flag string) string {
 	return s.prefix + strings.ToUpper(strings.ReplaceAll(flag, "-", "_"))
 }
 
-// byKey are the flags that the file can set.
-func (s *Settings) byKey() map[string]*pflag.Flag {
+// flagsByKey returns the flags that the file can set.
+func (s *Settings) flagsByKey() map[string]*pflag.Flag {
 	out := map[string]*pflag.Flag{}
 	s.flags.VisitAll(func(f *pflag.Flag) {
-		if s.never[f.Name] {
+		if s.notInFile[f.Name] {
 			return
 		}
 		key, ok := s.keys[f.Name]
 		if !ok {
-			key = Key(f.Name)
+			key = defaultKey(f.Name)
 		}
 		out[key] = f
 	})
 	return out
 }
 
-// Keys are the keys of the file, sorted.
-func (s *Settings) Keys() []string { return slices.Sorted(maps.Keys(s.byKey())) }
+// Keys returns the sorted keys of the file.
+func (s *Settings) Keys() []string { return slices.Sorted(maps.Keys(s.flagsByKey())) }
 
-// Load sets every flag that the command line did not from environment (as
-// os.Environ has it), and what is still unset from the file that the flag
-// fileFlag names ("" for no file). All problems are reported at once.
+// Load sets the flags that were not on the command line, first from environment (in the format of os.Environ)
+// and then from the file that the flag fileFlag names, if any. It reports all problems in one error.
 func (s *Settings) Load(environment []string, fileFlag string) error {
 	set := map[string]bool{}
 	s.flags.Visit(func(f *pflag.Flag) { set[f.Name] = true })
@@ -127,7 +123,7 @@ func (s *Settings) Load(environment []string, fileFlag string) error {
 	if f := s.flags.Lookup(fileFlag); f != nil && f.Value.String() != "" {
 		raw, err := os.ReadFile(f.Value.String())
 		if err != nil {
-			return errors.Join(append(problems, fmt.Errorf("the configuration file cannot be read: %w", err))...)
+			return errors.Join(append(problems, fmt.Errorf("cannot read the configuration file: %w", err))...)
 		}
 		problems = append(problems, s.fromFile(f.Value.String(), raw, set)...)
 	}
@@ -150,20 +146,20 @@ func (s *Settings) fromEnvironment(environment []string, set map[string]bool) (p
 		switch {
 		case f == nil && s.ignored(name):
 		case f == nil:
-			problems = append(problems, fmt.Errorf("environment variable %s is no setting%s", name, hint(name, slices.Sorted(maps.Keys(flags)))))
+			problems = append(problems,
+				fmt.Errorf("environment variable %s is no setting%s", name, hint(name, slices.Sorted(maps.Keys(flags)))))
 		case set[f.Name]:
 		default:
 			set[f.Name] = true
 			if err := s.flags.Set(f.Name, value); err != nil {
-				problems = append(problems, fmt.Errorf("environment variable %s: %w", name, reason(err)))
+				problems = append(problems, fmt.Errorf("environment variable %s: %w", name, valueError(err)))
 			}
 		}
 	}
 	return problems
 }
 
-// fromFile sets what the file says and nobody before it did. The file is YAML,
-// of which JSON is a part.
+// fromFile sets the flags that are still unset from a YAML or JSON file.
 func (s *Settings) fromFile(path string, raw []byte, set map[string]bool) (problems []error) {
 	root, err := document.Node(raw)
 	switch {
@@ -172,27 +168,27 @@ func (s *Settings) fromFile(path string, raw []byte, set map[string]bool) (probl
 	case err != nil:
 		return []error{fmt.Errorf("%s: %w", path, err)}
 	}
-	f := &file{path: path, flags: s.byKey(), set: set, settings: s}
-	f.mapping("", root)
+	f := &fileLoader{path: path, flags: s.flagsByKey(), set: set, settings: s}
+	f.loadMapping("", root)
 	return f.problems
 }
 
-// file walks one configuration file.
-type file struct {
+// fileLoader applies one configuration file.
+type fileLoader struct {
 	path     string
 	flags    map[string]*pflag.Flag
 	set      map[string]bool
 	settings *Settings
 	problems []error
-	// read are the keys that the file has set so far.
-	read []string
+	// seenKeys lists the keys that the file has set so far.
+	seenKeys []string
 }
 
-func (f *file) problem(n *yaml.Node, format string, args ...any) {
+func (f *fileLoader) addProblem(n *yaml.Node, format string, args ...any) {
 	f.problems = append(f.problems, fmt.Errorf("%s:%d: %w", f.path, n.Line, fmt.Errorf(format, args...)))
 }
 
-func (f *file) mapping(section string, n *yaml.Node) {
+func (f *fileLoader) loadMapping(section string, n *yaml.Node) {
 	if n.Kind == yaml.ScalarNode && n.Tag == "!!null" {
 		return
 	}
@@ -201,7 +197,7 @@ func (f *file) mapping(section string, n *yaml.Node) {
 		if section != "" {
 			what = strings.TrimSuffix(section, ".")
 		}
-		f.problem(n, "%s must be a mapping of settings", what)
+		f.addProblem(n, "%s must be a mapping of settings", what)
 		return
 	}
 	seen := map[string]bool{}
@@ -212,27 +208,28 @@ func (f *file) mapping(section string, n *yaml.Node) {
 			key = target
 		}
 		if seen[key] {
-			f.problem(name, "%s stands twice", key)
+			f.addProblem(name, "%s is given twice", key)
 			continue
 		}
 		seen[key] = true
 		if flag := f.flags[key]; flag != nil {
-			if slices.Contains(f.read, key) {
-				f.problem(name, "%s is set twice: keep one", key)
+			if slices.Contains(f.seenKeys, key) {
+				f.addProblem(name, "%s is set twice: keep one", key)
 			}
-			f.read = append(f.read, key)
-			f.value(key, flag, value)
+			f.seenKeys = append(f.seenKeys, key)
+			f.loadValue(key, flag, value)
 			continue
 		}
-		if below := key + "."; slices.ContainsFunc(slices.Collect(maps.Keys(f.flags)), func(k string) bool { return strings.HasPrefix(k, below) }) {
-			f.mapping(below, value)
+		if prefix := key + "."; slices.ContainsFunc(slices.Collect(maps.Keys(f.flags)),
+			func(k string) bool { return strings.HasPrefix(k, prefix) }) {
+			f.loadMapping(prefix, value)
 			continue
 		}
-		f.problem(name, "%s is no setting%s", key, hint(key, slices.Sorted(maps.Keys(f.flags))))
+		f.addProblem(name, "%s is no setting%s", key, hint(key, slices.Sorted(maps.Keys(f.flags))))
 	}
 }
 
-func (f *file) value(key string, flag *pflag.Flag, n *yaml.Node) {
+func (f *fileLoader) loadValue(key string, flag *pflag.Flag, n *yaml.Node) {
 	if f.set[flag.Name] {
 		return
 	}
@@ -241,13 +238,13 @@ func (f *file) value(key string, flag *pflag.Flag, n *yaml.Node) {
 	}
 	fail := func(err error) {
 		if err != nil {
-			f.problem(n, "%s: %w", key, reason(err))
+			f.addProblem(n, "%s: %w", key, valueError(err))
 		}
 	}
 	switch n.Kind {
 	case yaml.ScalarNode:
 		if n.Tag == "!!null" {
-			return // as if it did not stand there
+			return // A null value leaves the flag unset.
 		}
 		fail(f.settings.flags.Set(flag.Name, n.Value))
 	case yaml.SequenceNode:
@@ -255,7 +252,7 @@ func (f *file) value(key string, flag *pflag.Flag, n *yaml.Node) {
 			var values []string
 			for _, e := range n.Content {
 				if e.Kind != yaml.ScalarNode {
-					f.problem(e, "%s must be a list of single values", key)
+					f.addProblem(e, "%s must be a list of single values", key)
 					return
 				}
 				values = append(values, e.Value)
@@ -268,7 +265,7 @@ func (f *file) value(key string, flag *pflag.Flag, n *yaml.Node) {
 	default:
 		typed, ok := flag.Value.(interface{ shape() reflect.Type })
 		if !ok {
-			f.problem(n, "%s must be a single value", key)
+			f.addProblem(n, "%s must be a single value", key)
 			return
 		}
 		v, err := document.NodeValue(n, document.Options{Shape: typed.shape(), KnownFields: true})
@@ -285,24 +282,24 @@ func (f *file) value(key string, flag *pflag.Flag, n *yaml.Node) {
 	}
 }
 
-// hint names the nearest known name, or some of them all.
+// hint suggests the closest known name, or lists them all.
 func hint(name string, known []string) string {
 	if near := core.Nearest(name, known); len(near) > 0 {
 		return ": did you mean " + near[0] + "?"
 	}
-	// A key may stand in the wrong section.
+	// The key may be in the wrong section.
 	last := name[strings.LastIndex(name, ".")+1:]
 	for _, k := range known {
 		if strings.EqualFold(k[strings.LastIndex(k, ".")+1:], last) {
 			return ": did you mean " + k + "?"
 		}
 	}
-	return ": known are " + strings.Join(known, ", ")
+	return ": the known settings are " + strings.Join(known, ", ")
 }
 
-// reason is what pflag found wrong, without the flag's name in front, which the
-// reader did not write.
-func reason(err error) error {
+// valueError rewords an error of pflag to omit the flag's name, because the user wrote a key or a variable
+// instead.
+func valueError(err error) error {
 	var invalid *pflag.InvalidValueError
 	if errors.As(err, &invalid) {
 		cause := invalid.Unwrap()
@@ -310,13 +307,13 @@ func reason(err error) error {
 		if errors.As(cause, &number) {
 			cause = number.Err
 		}
-		return fmt.Errorf("%q is no %s: %w", invalid.GetValue(), invalid.GetFlag().Value.Type(), cause)
+		return fmt.Errorf("%q is not a valid %s: %w", invalid.GetValue(), invalid.GetFlag().Value.Type(), cause)
 	}
 	return err
 }
 
-// JSON is a flag whose value is a JSON document; in the file it is written as
-// YAML. What it holds is checked against T, unknown fields refused.
+// JSON is a flag whose value is a JSON document, or nested YAML in the file. The value is decoded into T, and
+// unknown fields are rejected.
 type JSON[T any] struct{ Value *T }
 
 // String implements [pflag.Value].

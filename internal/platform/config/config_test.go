@@ -61,7 +61,7 @@ func load(t *testing.T, file string, environment, args []string) (values, error)
 	return out, err
 }
 
-func TestLoad_D2(t *testing.T) {
+func TestLoadPrefersFlagsThenEnvironmentThenFile(t *testing.T) {
 	t.Parallel()
 	const file = `
 listen: 0.0.0.0:1
@@ -74,24 +74,29 @@ oidcIssuers:
 - url: https://issuer.example
   audiences: [radial]
 `
-	whole := values{Listen: "0.0.0.0:1", Max: 7, Lease: 3 * time.Second, Names: []string{"a", "b"}, Issuers: []issuer{{"https://issuer.example", []string{"radial"}}}}
+	fromFile := values{
+		Listen: "0.0.0.0:1", Max: 7, Lease: 3 * time.Second, Names: []string{"a", "b"},
+		Issuers: []issuer{{"https://issuer.example", []string{"radial"}}},
+	}
 	for name, c := range map[string]struct {
 		file              string
 		environment, args []string
 		want              func(*values)
 	}{
-		"the file sets everything":                  {file, nil, nil, func(*values) {}},
-		"the environment wins over the file":        {file, []string{"TEST_LISTEN=env:1", "TEST_MAX_OPERATION_CONCURRENCY=9"}, nil, func(v *values) { v.Listen, v.Max = "env:1", 9 }},
-		"the command line wins over both":           {file, []string{"TEST_LISTEN=env:1"}, []string{"--listen", "arg:1"}, func(v *values) { v.Listen = "arg:1" }},
-		"variables of others are left alone":        {file, []string{"TEST_OTHER=1", "PATH=/bin"}, nil, func(*values) {}},
-		"a list in the environment is comma-parted": {file, []string{"TEST_NAMES=x,y"}, nil, func(v *values) { v.Names = []string{"x", "y"} }},
-		"null is as if it did not stand there":      {file + "\n", nil, nil, func(*values) {}},
+		"the file sets everything": {file, nil, nil, func(*values) {}},
+		"the environment wins over the file": {file, []string{"TEST_LISTEN=env:1", "TEST_MAX_OPERATION_CONCURRENCY=9"},
+			nil, func(v *values) { v.Listen, v.Max = "env:1", 9 }},
+		"the command line wins over both": {file, []string{"TEST_LISTEN=env:1"}, []string{"--listen", "arg:1"},
+			func(v *values) { v.Listen = "arg:1" }},
+		"ignored variables have no effect":   {file, []string{"TEST_OTHER=1", "PATH=/bin"}, nil, func(*values) {}},
+		"a list variable is comma-separated": {file, []string{"TEST_NAMES=x,y"}, nil, func(v *values) { v.Names = []string{"x", "y"} }},
+		"a trailing blank line is ignored":   {file + "\n", nil, nil, func(*values) {}},
 	} {
-		want := whole
+		want := fromFile
 		c.want(&want)
 		got, err := load(t, c.file, c.environment, c.args)
 		if err != nil {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: unexpected error: %v", name, err)
 		}
 		if diff := cmp.Diff(want, got, cmp.AllowUnexported(values{}, issuer{})); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", name, diff)
@@ -99,40 +104,47 @@ oidcIssuers:
 	}
 }
 
-func TestRefused(t *testing.T) {
+func TestLoadRejectsUnknownAndInvalidSettings(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		file        string
 		environment []string
 		want        []string
 	}{
-		"unknown key":              {"listne: x", nil, []string{`config.yaml:1: listne is no setting: did you mean listen?`}},
-		"unknown key in a section": {"workerServer:\n  maxOperationsConcurrency: 1", nil, []string{`config.yaml:2: workerServer.maxOperationsConcurrency is no setting: did you mean workerServer.maxOperationConcurrency?`}},
-		"outside its section":      {"maxOperationConcurrency: 1", nil, []string{`did you mean workerServer.maxOperationConcurrency?`}},
-		"unknown section":          {"nothingLikeIt:\n  a: 1", nil, []string{`nothingLikeIt is no setting: known are api, listen, `}},
-		"bad number":               {"workerServer: {maxOperationConcurrency: many}", nil, []string{`workerServer.maxOperationConcurrency: "many" is no int`}},
-		"bad duration":             {"workerServer: {lease: soon}", nil, []string{`workerServer.lease: "soon" is no duration`}},
-		"bad boolean":              {"api: maybe", nil, []string{`api: "maybe" is no bool`}},
-		"a list for one value":     {"listen: [a]", nil, []string{`listen must be a single value`}},
-		"a value for a section":    {"workerServer: 3", nil, []string{`workerServer must be a mapping of settings`}},
-		"unknown field deep down":  {"oidcIssuers: [{uri: x}]", nil, []string{`oidcIssuers:`, `"uri"`}},
-		"twice":                    {"listen: a\nlisten: b", nil, []string{`listen`}},
-		"two documents":            {"listen: a\n---\nlisten: b", nil, []string{`more than one document`}},
-		"a key in two cases":       {"oidcIssuers: [{url: a, URL: b}]", nil, []string{`the key is repeated`}},
-		"no YAML":                  {"listen: [", nil, []string{`is not YAML`}},
-		"the file names a file":    {"config: other.yaml", nil, []string{`config is no setting`}},
-		"unknown variable":         {"", []string{"TEST_LISTNE=x"}, []string{`environment variable TEST_LISTNE is no setting: did you mean TEST_LISTEN?`}},
-		"bad variable":             {"", []string{"TEST_LEASE=soon"}, []string{`environment variable TEST_LEASE: "soon" is no duration`}},
-		"all problems at once":     {"listne: x\napi: maybe", []string{"TEST_LISTNE=x"}, []string{`listne is no setting`, `"maybe" is no bool`, `TEST_LISTNE`}},
+		"unknown key": {"listne: x", nil, []string{`config.yaml:1: listne is no setting: did you mean listen?`}},
+		"unknown key in a section": {"workerServer:\n  maxOperationsConcurrency: 1", nil, []string{
+			`config.yaml:2: workerServer.maxOperationsConcurrency is no setting: did you mean workerServer.maxOperationConcurrency?`,
+		}},
+		"outside its section": {"maxOperationConcurrency: 1", nil, []string{`did you mean workerServer.maxOperationConcurrency?`}},
+		"unknown section": {"nothingLikeIt:\n  a: 1", nil,
+			[]string{`nothingLikeIt is no setting: the known settings are api, listen, `}},
+		"bad number": {"workerServer: {maxOperationConcurrency: many}", nil,
+			[]string{`workerServer.maxOperationConcurrency: "many" is not a valid int`}},
+		"bad duration":          {"workerServer: {lease: soon}", nil, []string{`workerServer.lease: "soon" is not a valid duration`}},
+		"bad boolean":           {"api: maybe", nil, []string{`api: "maybe" is not a valid bool`}},
+		"a list for one value":  {"listen: [a]", nil, []string{`listen must be a single value`}},
+		"a value for a section": {"workerServer: 3", nil, []string{`workerServer must be a mapping of settings`}},
+		"unknown nested field":  {"oidcIssuers: [{uri: x}]", nil, []string{`oidcIssuers:`, `"uri"`}},
+		"twice":                 {"listen: a\nlisten: b", nil, []string{`listen`}},
+		"two documents":         {"listen: a\n---\nlisten: b", nil, []string{`more than one document`}},
+		"a key in two cases":    {"oidcIssuers: [{url: a, URL: b}]", nil, []string{`the key is repeated`}},
+		"invalid YAML":          {"listen: [", nil, []string{`is not YAML`}},
+		"the file names a file": {"config: other.yaml", nil, []string{`config is no setting`}},
+		"unknown variable": {"", []string{"TEST_LISTNE=x"},
+			[]string{`environment variable TEST_LISTNE is no setting: did you mean TEST_LISTEN?`}},
+		"bad variable": {"", []string{"TEST_LEASE=soon"},
+			[]string{`environment variable TEST_LEASE: "soon" is not a valid duration`}},
+		"all problems at once": {"listne: x\napi: maybe", []string{"TEST_LISTNE=x"},
+			[]string{`listne is no setting`, `"maybe" is not a valid bool`, `TEST_LISTNE`}},
 	} {
 		_, err := load(t, c.file, c.environment, nil)
 		if err == nil {
-			t.Errorf("%s: not refused", name)
+			t.Errorf("%s: Load succeeded, want an error", name)
 			continue
 		}
 		for _, want := range c.want {
 			if !strings.Contains(err.Error(), want) {
-				t.Errorf("%s: %q does not say %q", name, err, want)
+				t.Errorf("%s: got %q, want it to contain %q", name, err, want)
 			}
 		}
 	}
@@ -146,7 +158,7 @@ func TestJSONFileIsReadAsJSON(t *testing.T) {
 		"workerServer": {"maxOperationConcurrency": 7, "lease": null}}`, nil, nil)
 	want := values{Listen: text, Max: 7, Lease: time.Second, Names: []string{"null", ""}, Issuers: []issuer{{URL: text}}}
 	if diff := cmp.Diff(want, got, cmp.AllowUnexported(values{})); err != nil || diff != "" {
-		t.Errorf("%v\n%s", err, diff)
+		t.Errorf("got error %v, want none; values (-want +got):\n%s", err, diff)
 	}
 	for file, want := range map[string]string{`{"listen":"\ud83d"}`: "half of a surrogate pair", "{\n\n\"lisen\":1}": ":3: lisen"} {
 		if _, err := load(t, file, nil, nil); err == nil || !strings.Contains(err.Error(), want) {

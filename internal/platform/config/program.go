@@ -11,10 +11,9 @@ import (
 	"github.com/radial-project/radial/internal/core/redact"
 )
 
-// Environment sets the flags that the command line did not set from the variables
-// <prefix><FLAG>, with _ for -, as far as they are not empty: for programs whose
-// few flags need no file. The error names each variable that its flag does not
-// take.
+// Environment sets the flags that were not on the command line from the variables <prefix><FLAG>, with _ for -.
+// Empty variables are ignored. It is for programs that need no configuration file. The error names each
+// variable with an invalid value.
 func Environment(flags *flag.FlagSet, prefix string, lookup func(string) (string, bool)) error {
 	given := map[string]bool{}
 	flags.Visit(func(f *flag.Flag) { given[f.Name] = true })
@@ -30,8 +29,8 @@ func Environment(flags *flag.FlagSet, prefix string, lookup func(string) (string
 	return errors.Join(problems...)
 }
 
-// Logger writes to w, one line an entry: level is --log-level (debug, info, warn or
-// error), format --log-format (json or text).
+// Logger returns a logger that writes one line per entry to w. level is the value of --log-level (debug, info,
+// warn or error), and format that of --log-format (json or text).
 func Logger(level, format string, w io.Writer) (*slog.Logger, error) {
 	l, err := redact.LogLevel(level)
 	if err != nil {

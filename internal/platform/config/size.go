@@ -14,7 +14,7 @@ func (s *Size) Set(text string) error {
 	q, err := resource.ParseQuantity(text)
 	// The minimum catches a forgotten unit, and "512m", which is half a byte.
 	if err != nil || !q.IsZero() && q.Value() < 1<<20 {
-		return errors.New("write a size of at least 1Mi, such as 512Mi or 2Gi, or 0 for no limit")
+		return errors.New("specify a size of at least 1Mi, such as 512Mi or 2Gi, or 0 for no limit")
 	}
 	*s = Size(q.Value())
 	return nil

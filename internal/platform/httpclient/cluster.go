@@ -15,10 +15,11 @@ import (
 const (
 	// clusterTimeout is a little longer than an API server's own limit of a minute.
 	clusterTimeout = 75 * time.Second
-	// userClusterBytes holds the largest object, trustedClusterBytes a page of them.
+	// These limit the response size: userClusterBytes fits the largest object, and trustedClusterBytes a page
+	// of them.
 	userClusterBytes    = 8 << 20
 	trustedClusterBytes = 128 << 20
-	// maxRetryAfter limits, in seconds, each of client-go's pauses between attempts.
+	// maxRetryAfter limits client-go's delay between attempts, in seconds.
 	maxRetryAfter = 10
 )
 

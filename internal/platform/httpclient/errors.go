@@ -21,36 +21,36 @@ var (
 	ErrNotUnderstood = errors.New("its response is incomplete or not in the expected format")
 )
 
-// explained is an error whose text is safe to show.
-type explained struct {
+// safeError is an error whose message is safe to show.
+type safeError struct {
 	text  string
 	cause error
 }
 
-func (e *explained) Error() string { return e.text }
-func (e *explained) Unwrap() error { return e.cause }
+func (e *safeError) Error() string { return e.text }
+func (e *safeError) Unwrap() error { return e.cause }
 
 func refuse(format string, args ...any) error {
-	return &explained{fmt.Sprintf(format, args...), ErrRefused}
+	return &safeError{fmt.Sprintf(format, args...), ErrRefused}
 }
 
 // Explain turns the error of a request, or of decoding its response, into one
 // that quotes neither the response nor the URL. Only known causes are described.
 func Explain(err error) error {
-	if e, ok := errors.AsType[*explained](err); ok {
+	if e, ok := errors.AsType[*safeError](err); ok {
 		return e
 	}
-	text := cause(err)
+	text := describeCause(err)
 	if text == "" {
 		return ErrNotUnderstood
 	}
 	if op, ok := errors.AsType[*net.OpError](err); ok && op.Op == "proxyconnect" {
 		text = "the proxy cannot be reached: " + text
 	}
-	return &explained{text: text}
+	return &safeError{text: text}
 }
 
-func cause(err error) string {
+func describeCause(err error) string {
 	var (
 		network net.Error
 		op      *net.OpError
@@ -63,7 +63,7 @@ func cause(err error) string {
 	case errors.As(err, new(*net.DNSError)):
 		return "its host name cannot be resolved"
 	case errors.Is(err, context.DeadlineExceeded), errors.As(err, &network) && network.Timeout():
-		return "it did not answer in time"
+		return "it did not respond in time"
 	case errors.As(err, new(x509.UnknownAuthorityError)):
 		return "its certificate is signed by an unknown authority"
 	case errors.As(err, new(x509.HostnameError)):
@@ -79,12 +79,12 @@ func cause(err error) string {
 	case errors.As(err, &op) && op.Op == "remote error":
 		return "it refused the connection: " + op.Err.Error() // This is the name of a TLS alert.
 	case op != nil, errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
-		return "the connection ended before the response was complete"
+		return "the connection was closed before the response was complete"
 	}
 	return ""
 }
 
-// Status names an HTTP status by its standard text, not by the text that was sent.
+// Status formats an HTTP status with its standard text, not the text that the server sent.
 func Status(code int) string {
 	return strings.TrimSpace(fmt.Sprintf("%d %s", code, http.StatusText(code)))
 }

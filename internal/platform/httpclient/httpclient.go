@@ -39,9 +39,9 @@ type Options struct {
 	Redirects RedirectRule
 }
 
-// RedirectRule returns nil if a request for first may be redirected to next. Its
-// error is shown to users. Whatever the rule says, a redirect never leaves TLS,
-// and only GET and HEAD go to another origin, without their credentials.
+// RedirectRule returns nil if a request for first may be redirected to next. Its error is shown to users.
+// Regardless of the rule, a redirect never leaves TLS, and only GET and HEAD go to another origin, without
+// their credentials.
 type RedirectRule func(first, next *url.URL) error
 
 // New returns a client that honours the current proxy settings of the environment.
@@ -74,7 +74,7 @@ func Roots(ca []byte) (*x509.CertPool, error) {
 		pool = x509.NewCertPool()
 	}
 	if !pool.AppendCertsFromPEM(ca) {
-		return nil, errors.New("the bundle of authorities holds no certificate in PEM")
+		return nil, errors.New("the CA bundle contains no PEM certificate")
 	}
 	return pool, nil
 }
@@ -90,11 +90,11 @@ func SameOrigin(first, next *url.URL) error {
 func (rule RedirectRule) check(r *http.Request, via []*http.Request) error {
 	switch {
 	case rule == nil:
-		return refuse("it answers with a redirect, and redirects are not followed: use the final address")
+		return refuse("it responds with a redirect, and redirects are not followed: use the final address")
 	case len(via) > maxRedirects:
 		return refuse("it redirects more than %d times", maxRedirects)
 	case r.URL.Scheme != "https" && r.URL.Scheme != via[len(via)-1].URL.Scheme:
-		return refuse("it redirects to another scheme than https, which is not followed")
+		return refuse("it redirects to a scheme other than https, which is not followed")
 	}
 	first := via[0]
 	if err := rule(first.URL, r.URL); err != nil {

@@ -19,7 +19,7 @@ func (t sizeLimit) RoundTrip(r *http.Request) (*http.Response, error) {
 	if response.StatusCode == http.StatusSwitchingProtocols {
 		// The body would be the bare connection, which no deadline interrupts.
 		_ = response.Body.Close()
-		return nil, refuse("it switches to another protocol than HTTP")
+		return nil, refuse("it switches to a protocol other than HTTP")
 	}
 	response.Body = limitedBody{http.MaxBytesReader(nil, response.Body, t.maxBytes)}
 	return response, nil
@@ -32,7 +32,7 @@ func (t sizeLimit) CloseIdleConnections() {
 	}
 }
 
-// limitedBody replaces the error of [http.MaxBytesReader], which speaks of a request.
+// limitedBody replaces the error of [http.MaxBytesReader], whose message refers to a request.
 type limitedBody struct{ io.ReadCloser }
 
 func (b limitedBody) Read(p []byte) (int, error) {

@@ -10,7 +10,7 @@ import (
 	"strings"
 )
 
-// AllowFlag is the name of the server's flag whose entries make its [Policy].
+// AllowFlag is the name of the server flag that configures its [Policy].
 const AllowFlag = "allow-private-addresses"
 
 const allowHint = "--" + AllowFlag + " (chart value server.allowPrivateAddresses)"
@@ -35,7 +35,7 @@ func ParsePolicy(entries []string) (*Policy, error) {
 	for _, entry := range entries {
 		r, ok := parseRule(entry)
 		if !ok {
-			return nil, fmt.Errorf("invalid value %q: write a host, *.domain or an IP address, "+
+			return nil, fmt.Errorf("invalid value %q: specify a host, *.domain or an IP address, "+
 				"each with an optional port, or a range such as 10.1.0.0/16", entry)
 		}
 		p.rules = append(p.rules, r)
@@ -97,7 +97,7 @@ func (p *Policy) allowsName(host, port string) bool {
 // error leaves ip out, so that users cannot read the server's DNS through it.
 func (p *Policy) check(host, port string, ip netip.Addr) error {
 	ip = canonicalIP(ip)
-	metadata, isMetadata := containing(metadataRanges, ip)
+	metadata, isMetadata := findRange(metadataRanges, ip)
 	for _, r := range p.rules {
 		if r.allowsPort(port) && r.network.Contains(ip) && (!isMetadata || r.network.Bits() >= metadata.Bits()) {
 			return nil
@@ -129,7 +129,7 @@ var (
 )
 
 func isPublic(ip netip.Addr) bool {
-	_, reserved := containing(reservedRanges, ip)
+	_, reserved := findRange(reservedRanges, ip)
 	return ip.IsGlobalUnicast() && !ip.IsPrivate() && !reserved && (ip.Is4() || globalIPv6.Contains(ip))
 }
 
@@ -144,7 +144,7 @@ func canonicalIP(ip netip.Addr) netip.Addr {
 
 func canonicalHost(host string) string { return strings.ToLower(strings.TrimSuffix(host, ".")) }
 
-func containing(networks []netip.Prefix, ip netip.Addr) (netip.Prefix, bool) {
+func findRange(networks []netip.Prefix, ip netip.Addr) (netip.Prefix, bool) {
 	for _, network := range networks {
 		if network.Contains(ip) {
 			return network, true

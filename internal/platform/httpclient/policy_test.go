@@ -53,14 +53,14 @@ func TestPolicyAllowsOnlyPublicAndListedAddresses(t *testing.T) {
 func TestZoneOfAnAddressIsNotADomain(t *testing.T) {
 	const host = "::1%x.corp.test"
 	if policyOf(t, "*.corp.test").check(host, "443", netip.MustParseAddr(host)) == nil {
-		t.Errorf("%s is allowed", host)
+		t.Errorf("%s is allowed, want it refused", host)
 	}
 }
 
 func TestInvalidEntriesAreRefused(t *testing.T) {
 	for _, entry := range []string{"", "https://a", "a/b", "10.0.0.0/33", "a:0", "a:70000", "a*", "*a", ":80"} {
 		if _, err := ParsePolicy([]string{entry}); err == nil {
-			t.Errorf("%q is accepted", entry)
+			t.Errorf("%q is accepted, want an error", entry)
 		}
 	}
 }

@@ -56,7 +56,7 @@ func baseTransport(config *tls.Config) *http.Transport {
 				return refuse("the proxy forbids the connection: allow it there; "+
 					"a proxy that filters by name also needs hosts that users name in %s", allowHint)
 			}
-			return &explained{text: "the proxy answered " + Status(r.StatusCode)}
+			return &safeError{text: "the proxy responded with " + Status(r.StatusCode)}
 		},
 	}
 }
@@ -102,7 +102,7 @@ func (g *guard) RoundTrip(r *http.Request) (*http.Response, error) {
 		}
 		return nil, err
 	}
-	response, err := g.through(proxy, r.URL).RoundTrip(pinned)
+	response, err := g.proxyTransport(proxy, r.URL).RoundTrip(pinned)
 	if err == nil {
 		response.Request = r
 	}
@@ -142,9 +142,9 @@ func (g *guard) pin(r *http.Request) (*http.Request, error) {
 	return pinned, nil
 }
 
-// through returns the transport to one host behind the proxy. Each host has its
-// own, which verifies certificates for the name and not for the pinned address.
-func (g *guard) through(proxy, to *url.URL) *http.Transport {
+// proxyTransport returns the transport to one host behind the proxy. Each host has its own, which verifies
+// certificates for the name and not for the pinned address.
+func (g *guard) proxyTransport(proxy, to *url.URL) *http.Transport {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	key := to.Scheme + "://" + to.Host
@@ -160,7 +160,7 @@ func (g *guard) through(proxy, to *url.URL) *http.Transport {
 	t := baseTransport(g.tls)
 	t.Proxy = http.ProxyURL(proxy)
 	t.TLSClientConfig.ServerName = cmp.Or(g.tls.ServerName, to.Hostname())
-	// An https proxy is verified by the system's authorities, not by a user's settings.
+	// An https proxy is verified against the system's CAs, not a user's TLS settings.
 	t.DialTLSContext = (&tls.Dialer{NetDialer: &net.Dialer{Timeout: connectTimeout}}).DialContext
 	g.proxied[key] = t
 	return t

@@ -30,11 +30,11 @@ func get(c *http.Client, address string) string {
 	return "ok"
 }
 
-// startProxy starts a proxy that reports what it is asked for and always tunnels to target.
+// startProxy starts a proxy that reports each request URI and always tunnels to target.
 func startProxy(t *testing.T, target *httptest.Server) (*url.URL, chan string) {
-	asked := make(chan string, 8)
+	requested := make(chan string, 8)
 	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		asked <- r.RequestURI
+		requested <- r.RequestURI
 		if r.Method != http.MethodConnect {
 			return
 		}
@@ -49,19 +49,19 @@ func startProxy(t *testing.T, target *httptest.Server) (*url.URL, chan string) {
 		_, _ = io.Copy(from, to)
 	}))
 	t.Cleanup(proxy.Close)
-	return &url.URL{Scheme: "http", Host: proxy.Listener.Addr().String()}, asked
+	return &url.URL{Scheme: "http", Host: proxy.Listener.Addr().String()}, requested
 }
 
-func TestProxyIsAskedOnlyForCheckedAddresses(t *testing.T) {
+func TestProxyReceivesOnlyCheckedAddresses(t *testing.T) {
 	target := httptest.NewTLSServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		if r.Host != "example.com" || r.TLS.ServerName != "example.com" {
-			t.Errorf("the target was asked as %s and %s", r.Host, r.TLS.ServerName)
+			t.Errorf("got Host %s and server name %s, want example.com", r.Host, r.TLS.ServerName)
 		}
 	}))
 	defer target.Close()
 	roots := x509.NewCertPool()
 	roots.AddCert(target.Certificate())
-	for name, c := range map[string]struct{ allow, url, resolves, want, asked string }{
+	for name, c := range map[string]struct{ allow, url, resolves, want, requested string }{
 		"https is pinned":         {"127.0.0.1", "https://example.com", "127.0.0.1", "ok", "127.0.0.1:443"},
 		"http is pinned":          {"127.0.0.1", "http://example.com/a?b", "127.0.0.1", "ok", "http://127.0.0.1:80/a?b"},
 		"the name is verified":    {"127.0.0.1", "https://other.test", "127.0.0.1", "another host name", "127.0.0.1:443"},
@@ -72,7 +72,7 @@ func TestProxyIsAskedOnlyForCheckedAddresses(t *testing.T) {
 		"an unknown name":         {"", "https://example.com", "", AllowFlag, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
-			proxy, asked := startProxy(t, target)
+			proxy, requested := startProxy(t, target)
 			client := New(Options{Addresses: policyOf(t, c.allow), Roots: roots})
 			g := client.Transport.(sizeLimit).next.(*guard)
 			g.proxy = func(*url.URL) (*url.URL, error) { return proxy, nil }
@@ -85,9 +85,9 @@ func TestProxyIsAskedOnlyForCheckedAddresses(t *testing.T) {
 			if got := get(client, c.url); !strings.Contains(got, c.want) {
 				t.Errorf("got %q, want %q", got, c.want)
 			}
-			asked <- ""
-			if got := <-asked; got != c.asked {
-				t.Errorf("the proxy was asked for %q, want %q", got, c.asked)
+			requested <- ""
+			if got := <-requested; got != c.requested {
+				t.Errorf("the proxy received %q, want %q", got, c.requested)
 			}
 		})
 	}
@@ -109,8 +109,8 @@ func TestStalledResponsesTimeOut(t *testing.T) {
 		}
 		for _, client := range []*http.Client{cluster, New(Options{Addresses: p, Timeout: timeout})} {
 			for _, path := range []string{"/headers", "/body"} {
-				if got := get(client, server.URL+path); got != "it did not answer in time" {
-					t.Errorf("%s: %s", path, got)
+				if got := get(client, server.URL+path); got != "it did not respond in time" {
+					t.Errorf("%s: got %q, want a timeout", path, got)
 				}
 			}
 		}

@@ -39,9 +39,9 @@ type Program struct {
 // check validates the program's own settings.
 func (p *Program) Parse(f *flag.FlagSet, args []string, lookup func(string) (string, bool), check func() error) error {
 	p.name = f.Name()
-	f.StringVar(&p.Kubeconfig, "kubeconfig", "", "path of the cluster's kubeconfig; empty is the pod's own ServiceAccount")
-	f.StringVar(&p.HealthListen, "health-listen", ":8081", "address of /healthz and /readyz; 0 is none")
-	f.StringVar(&p.MetricsListen, "metrics-listen", ":9090", "address of /metrics; 0 is none")
+	f.StringVar(&p.Kubeconfig, "kubeconfig", "", "path of the cluster's kubeconfig; if empty, the pod's ServiceAccount is used")
+	f.StringVar(&p.HealthListen, "health-listen", ":8081", "listen address of /healthz and /readyz; 0 disables them")
+	f.StringVar(&p.MetricsListen, "metrics-listen", ":9090", "listen address of /metrics; 0 disables it")
 	f.BoolVar(&p.LeaderElect, "leader-elect", false, "elect one leader among replicas")
 	f.StringVar(&p.LogLevel, "log-level", "info", "debug, info, warn or error")
 	format := f.String("log-format", "json", "json or text")
@@ -50,7 +50,7 @@ func (p *Program) Parse(f *flag.FlagSet, args []string, lookup func(string) (str
 		return err
 	}
 	if f.NArg() > 0 {
-		return fmt.Errorf("unexpected argument %q; everything is a flag, see --help", f.Arg(0))
+		return fmt.Errorf("unexpected argument %q; only flags are accepted, see --help", f.Arg(0))
 	}
 	envErr := config.Environment(f, "RADIAL_", lookup)
 	if p.version {
@@ -61,8 +61,8 @@ func (p *Program) Parse(f *flag.FlagSet, args []string, lookup func(string) (str
 	return errors.Join(envErr, logErr, check())
 }
 
-// Main takes the result of Parse and calls run with a context that ends on SIGINT or SIGTERM. It exits with 2 for
-// invalid usage and with 1 for any other failure.
+// Main takes the result of Parse and calls run with a context that is canceled on SIGINT or SIGTERM. It exits
+// with 2 for invalid usage and with 1 for any other failure.
 func (p *Program) Main(parseErr error, run func(context.Context, *rest.Config, *slog.Logger) error) {
 	switch {
 	case errors.Is(parseErr, flag.ErrHelp):
@@ -78,7 +78,7 @@ func (p *Program) Main(parseErr error, run func(context.Context, *rest.Config, *
 	SetLogger(p.log)
 	cfg, err := RESTConfig(p.Kubeconfig)
 	if err != nil {
-		p.exit(1, fmt.Errorf("cannot find the cluster; give --kubeconfig outside a pod: %w", err))
+		p.exit(1, fmt.Errorf("cannot find the cluster; specify --kubeconfig outside a pod: %w", err))
 	}
 	cfg.QPS = -1 // The API server's priority and fairness limits the requests.
 	cfg.UserAgent = p.name + "/" + core.Version

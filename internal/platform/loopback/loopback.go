@@ -1,5 +1,5 @@
-// Package loopback protects the listeners of developer mode, which ask for no
-// credentials, from web pages in a browser on the same machine.
+// Package loopback protects the unauthenticated listeners of developer mode from web pages in a browser on the
+// same machine.
 package loopback
 
 import (
@@ -12,10 +12,10 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// Guard answers 403 to the requests that [Check] refuses, if the listener's
-// address is on loopback. Any other listener is meant to be reached by name.
+// Guard responds with 403 to the requests that [Check] rejects, if the listener's address is on loopback. Any
+// other listener is meant to be reached by name.
 func Guard(address string, next http.Handler) http.Handler {
-	if host, _, err := net.SplitHostPort(address); err != nil || !loopbackName(host) {
+	if host, _, err := net.SplitHostPort(address); err != nil || !isLoopbackHost(host) {
 		return next
 	}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -27,30 +27,32 @@ func Guard(address string, next http.Handler) http.Handler {
 	})
 }
 
-// Check refuses what a browser sends on behalf of another site:
-// a name that was made to resolve to loopback comes as Host, and a page of
-// another origin says so in Origin or Sec-Fetch-Site.
+// Check rejects a request that a browser sends on behalf of another site. It detects DNS rebinding by the Host
+// header, and cross-origin requests by the Origin and Sec-Fetch-Site headers.
 func Check(r *http.Request) error {
 	host := r.Host
 	if h, _, err := net.SplitHostPort(host); err == nil {
 		host = h
 	}
-	if !loopbackName(host) {
-		return core.Errorf(core.CodeForbidden, "the request is for host %q: in developer mode the server answers on loopback only, as localhost, 127.0.0.1 or [::1]", r.Host)
+	if !isLoopbackHost(host) {
+		return core.Errorf(core.CodeForbidden,
+			"the request is for host %q: in developer mode the server serves loopback only, as localhost, 127.0.0.1 or [::1]", r.Host)
 	}
 	if origin := r.Header.Get("Origin"); origin != "" {
 		u, err := url.Parse(origin)
 		if err != nil || u.Host != r.Host {
-			return core.Errorf(core.CodeForbidden, "the request comes from a page of %q: in developer mode the server answers its own pages only", origin)
+			return core.Errorf(core.CodeForbidden,
+				"the request comes from a page of %q: in developer mode the server rejects cross-origin requests", origin)
 		}
 	}
 	if site := r.Header.Get("Sec-Fetch-Site"); site != "" && !slices.Contains([]string{"same-origin", "none"}, site) {
-		return core.Errorf(core.CodeForbidden, "the request comes from a page of another site: in developer mode the server answers its own pages only")
+		return core.Errorf(core.CodeForbidden,
+			"the request comes from a page of another site: in developer mode the server rejects cross-origin requests")
 	}
 	return nil
 }
 
-func loopbackName(host string) bool {
+func isLoopbackHost(host string) bool {
 	host = strings.TrimSuffix(strings.TrimPrefix(host, "["), "]")
 	if strings.EqualFold(host, "localhost") {
 		return true

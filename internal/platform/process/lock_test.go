@@ -20,7 +20,7 @@ func TestTimedOutWaitDoesNotKeepTheLock(t *testing.T) {
 	}
 	for range 2 {
 		f.Close()
-		if f, err = WaitLock(path, limit); err != nil {
+		if f, err = WaitLock(path, testTimeout); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -15,7 +15,7 @@ const (
 func LogTail(path string) string {
 	text, err := tail(path)
 	if err != nil {
-		return "(its log cannot be read: " + err.Error() + ")"
+		return "(cannot read its log: " + err.Error() + ")"
 	}
 	return "the end of " + path + ":\n" + text
 }

@@ -16,7 +16,7 @@ var socketCount atomic.Int64
 const reportKey = "X_REPORT="
 
 // ReportToParent returns the Config.Report of a supervisor that is itself supervised (Spec.Notify). Each line
-// goes to log and to the outer supervisor. It takes NOTIFY_SOCKET out of the environment that children inherit.
+// goes to log and to the outer supervisor. It unsets NOTIFY_SOCKET, so that children do not inherit it.
 func ReportToParent(log io.Writer) func(format string, args ...any) {
 	socket := os.Getenv("NOTIFY_SOCKET")
 	_ = os.Unsetenv("NOTIFY_SOCKET")
@@ -30,8 +30,8 @@ func ReportToParent(log io.Writer) func(format string, args ...any) {
 	}
 }
 
-// listenNotify opens the socket on which the program reports that it serves. An abstract name needs no
-// file, and so no path that could be too long for a socket.
+// listenNotify opens the socket on which the program reports readiness. It uses an abstract name, because a
+// file path could be too long for a socket.
 func (p *Program) listenNotify() error {
 	name := fmt.Sprintf("@radial/%d/%d", os.Getpid(), socketCount.Add(1))
 	conn, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Name: name, Net: "unixgram"})
@@ -40,7 +40,7 @@ func (p *Program) listenNotify() error {
 	}
 	p.notify, p.notified = conn, make(chan struct{})
 	ready := sync.OnceFunc(func() { close(p.notified) })
-	go func() { // until closeNotify; it keeps reading so that a later run of the program never blocks
+	go func() { // It reads until closeNotify, so that later runs of the program never block.
 		buf := make([]byte, 4096)
 		for {
 			n, err := conn.Read(buf)

@@ -20,7 +20,7 @@ func TestReportsOfANestedSupervisorReachTheOuterOne(t *testing.T) {
 	select {
 	case line := <-lines:
 		if line != "kubelet started again" {
-			t.Errorf("got %q", line)
+			t.Errorf("got %q, want the reported line", line)
 		}
 	case <-time.After(time.Minute):
 		t.Fatal("nothing was reported")

@@ -51,7 +51,7 @@ func savedPort(path string) (int, error) {
 	}
 	port, err := strconv.Atoi(strings.TrimSpace(string(b)))
 	if err != nil || port < 1 || port > 65535 {
-		return 0, fmt.Errorf("%s does not hold a port: remove the file to let a new one be chosen", path)
+		return 0, fmt.Errorf("%s does not contain a port: remove the file to let a new one be chosen", path)
 	}
 	return port, nil
 }

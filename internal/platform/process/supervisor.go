@@ -168,7 +168,7 @@ func (p *Program) supervise(ctx context.Context, child *Child) {
 			err = fmt.Errorf("%s (pid %d) ended: %s", name, child.PID(), child.Wait())
 		}
 		if !p.sup.started.Load() && failures >= cmp.Or(cfg.StartAttempts, defaultStartAttempts) {
-			p.sup.fail(fmt.Errorf("%s does not start: %w; %s", name, err, LogTail(p.log)))
+			p.sup.fail(fmt.Errorf("%s failed to start: %w; %s", name, err, LogTail(p.log)))
 			return
 		}
 		delay := p.sup.backoff.Delay(retry)
@@ -193,6 +193,6 @@ func (p *Program) stop(child *Child) {
 		}
 	}()
 	if grace := cmp.Or(p.spec.Grace, defaultGrace); !child.Stop(syscall.SIGTERM, grace) {
-		p.sup.cfg.Report("%s (pid %d) did not stop within %s and is killed", p.spec.Name, child.PID(), grace)
+		p.sup.cfg.Report("%s (pid %d) did not stop within %s and was killed", p.spec.Name, child.PID(), grace)
 	}
 }

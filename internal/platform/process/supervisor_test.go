@@ -16,9 +16,9 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-const limit = time.Minute
+const testTimeout = time.Minute
 
-// reports collects what a supervisor says and wakes whoever waits for it.
+// reports collects a supervisor's reports and notifies waiters.
 type reports struct {
 	mu    sync.Mutex
 	lines []string
@@ -36,7 +36,7 @@ func (r *reports) add(format string, args ...any) {
 // wait returns once n lines contain the text.
 func (r *reports) wait(t *testing.T, text string, n int) {
 	t.Helper()
-	end := time.After(limit)
+	end := time.After(testTimeout)
 	for {
 		r.mu.Lock()
 		count, more, all := 0, r.more, strings.Join(r.lines, "\n")
@@ -52,12 +52,12 @@ func (r *reports) wait(t *testing.T, text string, n int) {
 		select {
 		case <-more:
 		case <-end:
-			t.Fatalf("not %d lines with %q:\n%s", n, text, all)
+			t.Fatalf("timed out waiting for %d lines with %q:\n%s", n, text, all)
 		}
 	}
 }
 
-func newTest(t *testing.T) (*Supervisor, *reports, context.Context) {
+func newTestSupervisor(t *testing.T) (*Supervisor, *reports, context.Context) {
 	t.Helper()
 	r := &reports{more: make(chan struct{})}
 	s, ctx := NewSupervisor(t.Context(), Config{Logs: t.TempDir(), Report: r.add})
@@ -70,9 +70,9 @@ func shell(script string) Spec {
 	return Spec{Name: "part", Path: "/bin/sh", Args: []string{"-c", script}}
 }
 
-func TestDeadComponentIsStartedAgain(t *testing.T) {
+func TestExitedProgramIsRestarted(t *testing.T) {
 	t.Parallel()
-	s, r, _ := newTest(t)
+	s, r, _ := newTestSupervisor(t)
 	s.Started()
 	if _, err := s.Start(shell("exit 3")); err != nil {
 		t.Fatal(err)
@@ -83,22 +83,22 @@ func TestDeadComponentIsStartedAgain(t *testing.T) {
 
 func TestFailedStartupReportsExitStatusAndLog(t *testing.T) {
 	t.Parallel()
-	s, _, ctx := newTest(t)
+	s, _, ctx := newTestSupervisor(t)
 	p, err := s.Start(shell("echo flag provided but not defined; exit 2"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	err = p.WaitReady(ctx, limit)
-	for _, want := range []string{"part does not start", "exit status 2", "flag provided but not defined"} {
+	err = p.WaitReady(ctx, testTimeout)
+	for _, want := range []string{"part failed to start", "exit status 2", "flag provided but not defined"} {
 		if err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("the error does not say %q: %v", want, err)
+			t.Errorf("the error does not contain %q: %v", want, err)
 		}
 	}
 }
 
 func TestStaleReadyFileIsIgnored(t *testing.T) {
 	t.Parallel()
-	s, _, ctx := newTest(t)
+	s, _, ctx := newTestSupervisor(t)
 	ready, gate := filepath.Join(t.TempDir(), "ready"), fifo(t)
 	if err := os.WriteFile(ready, nil, 0o600); err != nil {
 		t.Fatal(err)
@@ -115,21 +115,22 @@ func TestStaleReadyFileIsIgnored(t *testing.T) {
 	if err := os.WriteFile(gate, []byte("go\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if err := p.WaitReady(ctx, limit); err != nil {
+	if err := p.WaitReady(ctx, testTimeout); err != nil {
 		t.Fatal(err)
 	}
 }
 
-func TestMissingProgram(t *testing.T) {
+func TestStartFailsForMissingProgram(t *testing.T) {
 	t.Parallel()
-	s, _, _ := newTest(t)
+	s, _, _ := newTestSupervisor(t)
 	_, err := s.Start(Spec{Name: "part", Path: filepath.Join(t.TempDir(), "absent")})
 	if !errors.Is(err, os.ErrNotExist) || !strings.Contains(err.Error(), "part") {
-		t.Errorf("got %v", err)
+		t.Errorf("got %v, want ErrNotExist with the program's name", err)
 	}
 }
 
-// fifo is a pipe through which a component says how far it has come: a read returns when it has written.
+// fifo creates a named pipe through which a program signals its progress: a read blocks until the program has
+// written.
 func fifo(t *testing.T) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "fifo")
@@ -139,17 +140,17 @@ func fifo(t *testing.T) string {
 	return path
 }
 
-func TestStopOrderAndGrace(t *testing.T) {
+func TestShutdownStopsInReverseOrderAndKillsAfterGrace(t *testing.T) {
 	t.Parallel()
-	s, r, _ := newTest(t)
+	s, r, _ := newTestSupervisor(t)
 	trace, up := filepath.Join(t.TempDir(), "trace"), fifo(t)
-	polite := `trap 'kill $!; echo %[1]s >>` + trace + `; exit 0' TERM; sleep 1000 & echo up >` + up + `; wait`
+	graceful := `trap 'kill $!; echo %[1]s >>` + trace + `; exit 0' TERM; sleep 1000 & echo up >` + up + `; wait`
 	for _, c := range []struct {
 		name, script string
 		grace        time.Duration
 	}{
-		{"first", fmt.Sprintf(polite, "first"), 0},
-		{"second", fmt.Sprintf(polite, "second"), 0},
+		{"first", fmt.Sprintf(graceful, "first"), 0},
+		{"second", fmt.Sprintf(graceful, "second"), 0},
 		{"stubborn", `trap '' TERM; echo up >` + up + `; exec sleep 1000`, 50 * time.Millisecond},
 	} {
 		spec := shell(c.script)
@@ -172,18 +173,18 @@ func TestStopOrderAndGrace(t *testing.T) {
 	r.wait(t, "stubborn (pid", 1)
 }
 
-func TestKill(t *testing.T) {
+func TestClosingKillSkipsTheGracePeriod(t *testing.T) {
 	t.Parallel()
-	for name, beforehand := range map[string]bool{"before the end": true, "while it waits for the end": false} {
+	for name, beforehand := range map[string]bool{"before shutdown": true, "during shutdown": false} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			s, _, _ := newTest(t)
+			s, _, _ := newTestSupervisor(t)
 			kill := make(chan struct{})
 			s.cfg.Kill = kill
-			asked, up := fifo(t), fifo(t)
+			signaled, up := fifo(t), fifo(t)
 			scripts := []string{`trap '' TERM; echo up >` + up + `; exec sleep 1000`}
 			if !beforehand {
-				scripts = append(scripts, `trap 'kill $!; echo asked >`+asked+`; exit 0' TERM; sleep 1000 & echo up >`+up+`; wait`)
+				scripts = append(scripts, `trap 'kill $!; echo asked >`+signaled+`; exit 0' TERM; sleep 1000 & echo up >`+up+`; wait`)
 			}
 			for _, script := range scripts {
 				spec := shell(script)
@@ -195,44 +196,46 @@ func TestKill(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			ended := make(chan struct{})
+			done := make(chan struct{})
 			if beforehand {
 				close(kill)
 			}
-			go func() { s.Shutdown(); close(ended) }()
+			go func() { s.Shutdown(); close(done) }()
 			if !beforehand {
-				if _, err := os.ReadFile(asked); err != nil { // the other one is asked next, and does not end
+				if _, err := os.ReadFile(signaled); err != nil { // The other program gets SIGTERM next and ignores it.
 					t.Fatal(err)
 				}
 				close(kill)
 			}
 			select {
-			case <-ended:
-			case <-time.After(limit):
-				t.Error("a component that ignores SIGTERM was not killed")
+			case <-done:
+			case <-time.After(testTimeout):
+				t.Error("a program that ignores SIGTERM was not killed")
 			}
 		})
 	}
 }
 
-func TestNotify(t *testing.T) {
+func TestNotifySocketReportsReadiness(t *testing.T) {
 	t.Parallel()
-	s, _, _ := newTest(t)
-	p, err := s.Start(Spec{Name: "part", Path: os.Args[0], Args: []string{"-test.run", "^TestHelperNotify$"}, Notify: true, Env: []string{helperEnv + "=1"}})
+	s, _, _ := newTestSupervisor(t)
+	p, err := s.Start(Spec{
+		Name: "part", Path: os.Args[0], Args: []string{"-test.run", "^TestHelperNotify$"}, Notify: true, Env: []string{helperEnv + "=1"},
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := p.WaitReady(t.Context(), limit); err != nil {
+	if err := p.WaitReady(t.Context(), testTimeout); err != nil {
 		t.Fatal(err)
 	}
 }
 
 const helperEnv = "RADIAL_TEST_NOTIFY"
 
-// TestHelperNotify is the component of TestNotify.
+// TestHelperNotify is the child process of TestNotifySocketReportsReadiness.
 func TestHelperNotify(t *testing.T) {
 	if os.Getenv(helperEnv) == "" {
-		t.Skip("it runs as a child of TestNotify")
+		t.Skip("it runs as a child of TestNotifySocketReportsReadiness")
 	}
 	conn, err := net.Dial("unixgram", os.Getenv("NOTIFY_SOCKET"))
 	if err != nil {
@@ -244,9 +247,9 @@ func TestHelperNotify(t *testing.T) {
 	select {} // until the supervisor stops it
 }
 
-func TestLogsOfOneRun(t *testing.T) {
+func TestStartRotatesTheLog(t *testing.T) {
 	t.Parallel()
-	s, _, _ := newTest(t)
+	s, _, _ := newTestSupervisor(t)
 	up := fifo(t)
 	for i := range 2 {
 		_, err := s.Start(shell(fmt.Sprintf("echo run %d; echo up >%s; exec sleep 1000", i, up)))
@@ -268,6 +271,6 @@ func TestLogsOfOneRun(t *testing.T) {
 		t.Fatal(err)
 	}
 	if strings.Contains(string(now), "run 0") || strings.Contains(string(old), "run 1") {
-		t.Errorf("log %q, log of the run before %q", now, old)
+		t.Errorf("got log %q and old log %q, want one run in each", now, old)
 	}
 }

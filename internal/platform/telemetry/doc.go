@@ -1,15 +1,13 @@
-// Package telemetry is how Radial's processes are seen from outside: traces by
-// OpenTelemetry, metrics for Prometheus, health and readiness.
+// Package telemetry provides OpenTelemetry traces, Prometheus metrics, and liveness and readiness probes.
 //
 // # Guarantees
 //
-//   - No label of a metric and no name of a span comes from a request, a
-//     resource or a tenant: each has a set of values that the code bounds
-//     ([Class], [Method], [Outcome], routes by their pattern). The attributes of
-//     spans that name a resource or an operation are cut at [maxAttribute].
-//   - Nothing here is given a property, a parameter, a header or the text of an
-//     error; errors show as their [core.Code]. So no secret can come out.
-//   - Without an exporter nothing is recorded or sent. A client's traceparent is
-//     passed on all the same, so that its trace does not break here.
-//   - A nil *[Metrics] counts nothing: rooms need not ask whether there is one.
+//   - Metric labels and span names have bounded cardinality. Their values come from fixed sets in the code,
+//     such as route patterns, and never from a request, a resource or a tenant. Span attributes that name a
+//     resource or an operation are truncated to maxAttribute.
+//   - Properties, parameters, headers and error messages are never recorded, so no secret can leak. Errors
+//     appear only as their [core.Code].
+//   - Without an exporter, no spans are recorded or sent. A client's traceparent is still propagated, so that
+//     its trace stays intact.
+//   - A nil *[Metrics] records nothing, so callers need no nil checks.
 package telemetry

@@ -8,20 +8,20 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// namespaces are those of the types that come with Radial.
-var namespaces = []string{
+// builtinNamespaces are the namespaces of the built-in resource types.
+var builtinNamespaces = []string{
 	"Applications.Core", "Applications.Dapr", "Applications.Datastores", "Applications.Messaging",
 	"Radius.AI", "Radius.Compute", "Radius.Core", "Radius.Data", "Radius.Messaging", "Radius.Security", "Radius.Storage",
 	"Microsoft.Resources", "Radial.Services", "System.Authorization", "System.Resources",
 }
 
-// Class is the namespace of a resource, for those that come with Radial, and
-// "Custom" for all others: operators may register any number of them.
-func Class(id core.ID) string {
+// classLabel returns the namespace of a built-in resource type, "Scope" for a scope, and "Custom" for all other
+// types, because operators may register any number of them.
+func classLabel(id core.ID) string {
 	if id.Provider == "" {
 		return "Scope"
 	}
-	for _, n := range namespaces {
+	for _, n := range builtinNamespaces {
 		if strings.EqualFold(n, id.Provider) {
 			return n
 		}
@@ -29,8 +29,8 @@ func Class(id core.ID) string {
 	return "Custom"
 }
 
-// Verb is an operation's verb as a label.
-func Verb(v core.Verb) string {
+// verbLabel returns the label value for an operation's verb.
+func verbLabel(v core.Verb) string {
 	switch v {
 	case core.VerbPut, core.VerbPatch, core.VerbDelete:
 		return string(v)
@@ -38,8 +38,8 @@ func Verb(v core.Verb) string {
 	return "OTHER"
 }
 
-// Method is an HTTP method as a label.
-func Method(m string) string {
+// methodLabel returns the label value for an HTTP method.
+func methodLabel(m string) string {
 	switch m {
 	case http.MethodGet, http.MethodHead, http.MethodPut, http.MethodPatch, http.MethodPost, http.MethodDelete, http.MethodOptions:
 		return m
@@ -47,28 +47,28 @@ func Method(m string) string {
 	return "OTHER"
 }
 
-// labelled are the codes of errors that a label may have. Others (a recipe's, a
-// provider's) are "Other".
-var labelled = []core.Code{
+// labelCodes are the error codes that may be label values. Any other code, such as a recipe's or a provider's,
+// becomes "Other".
+var labelCodes = []core.Code{
 	core.CodeBadRequest, core.CodeInvalidContent, core.CodeInvalidAPIVersion, core.CodeInvalidResourceType, core.CodeUnauthorized,
 	core.CodeForbidden, core.CodeNotFound, core.CodeConflict, core.CodeNameConflict, core.CodePrecondition, core.CodeUnavailable,
 	core.CodeInternal, core.CodeCanceled, core.CodeFenced, core.CodeRecipeNotFound, core.CodeRecipeDownload, core.CodeRecipeInvalid,
 	core.CodeRecipeDeployment, core.CodeRecipeDeletion, core.CodeRecipeOutputs, core.CodeInvalidTemplate, core.CodeTarget, "Changed",
 }
 
-// Outcome is how a call ended, as a label: "Succeeded" or the code of its error.
-func Outcome(err error) string {
+// outcomeLabel returns the label value for the result of a call: "Succeeded" or the code of its error.
+func outcomeLabel(err error) string {
 	if err == nil {
 		return "Succeeded"
 	}
-	if code := core.CodeOf(err); slices.Contains(labelled, code) {
+	if code := core.CodeOf(err); slices.Contains(labelCodes, code) {
 		return string(code)
 	}
 	return "Other"
 }
 
-// state is a terminal state as a label.
-func state(s core.State) string {
+// stateLabel returns the label value for a terminal state.
+func stateLabel(s core.State) string {
 	switch s {
 	case core.StateSucceeded, core.StateFailed, core.StateCanceled:
 		return string(s)
@@ -76,7 +76,7 @@ func state(s core.State) string {
 	return "Other"
 }
 
-// RecipeKind is a kind of recipe as a label.
+// RecipeKind returns the label value for a kind of recipe.
 func RecipeKind(kind string) string {
 	switch k := strings.ToLower(kind); k {
 	case "bicep", "template", "terraform", "opentofu", "image":

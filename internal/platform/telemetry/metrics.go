@@ -12,7 +12,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// Metrics are the metrics of one process. A nil one counts nothing.
+// Metrics holds the metrics of one process. A nil *Metrics records nothing.
 type Metrics struct {
 	registry *prometheus.Registry
 
@@ -21,9 +21,9 @@ type Metrics struct {
 	inFlight  prometheus.Gauge
 	streams   prometheus.Gauge
 	accepted  *prometheus.CounterVec
-	ended     *prometheus.CounterVec
-	waited    *prometheus.HistogramVec
-	took      *prometheus.HistogramVec
+	completed *prometheus.CounterVec
+	queueWait *prometheus.HistogramVec
+	duration  *prometheus.HistogramVec
 	running   prometheus.Gauge
 	limit     prometheus.Gauge
 	lost      prometheus.Counter
@@ -38,11 +38,11 @@ type Metrics struct {
 	api       *prometheus.GaugeVec
 }
 
-// Buckets of durations in seconds: fast is for what takes milliseconds, slow
-// for recipes and operations, which may take an hour.
+// These are duration buckets in seconds. fastBuckets is for calls that take milliseconds, and slowBuckets for
+// recipes and operations, which may take an hour.
 var (
-	fast = []float64{.0005, .001, .0025, .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10}
-	slow = []float64{.005, .025, .1, .5, 1, 2.5, 5, 10, 30, 60, 180, 600, 1800, 3600}
+	fastBuckets = []float64{.0005, .001, .0025, .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10}
+	slowBuckets = []float64{.005, .025, .1, .5, 1, 2.5, 5, 10, 30, 60, 180, 600, 1800, 3600}
 )
 
 // NewMetrics returns the metrics of a server process, all of them at zero.
@@ -51,39 +51,40 @@ func NewMetrics() *Metrics {
 	f := factory{promauto.With(r)}
 	m := &Metrics{
 		registry: r,
-		requests: f.counter("http_requests_total", "Requests answered, by route, method and status code.", "route", "method", "code"),
-		latency: f.histogram("http_request_duration_seconds", "Time to answer a request, without held polls and streams.",
-			fast, "route", "method"),
-		inFlight: f.gauge("http_requests_in_flight", "Requests being answered, held polls and streams included.").WithLabelValues(),
-		streams:  f.gauge("change_stream_clients", "Clients that follow the change stream.").WithLabelValues(),
+		requests: f.counter("http_requests_total", "Requests served, by route, method and status code.", "route", "method", "code"),
+		latency: f.histogram("http_request_duration_seconds", "Request latency, excluding long polls and streams.",
+			fastBuckets, "route", "method"),
+		inFlight: f.gauge("http_requests_in_flight", "Requests in progress, including long polls and streams.").WithLabelValues(),
+		streams:  f.gauge("change_stream_clients", "Clients connected to the change stream.").WithLabelValues(),
 		accepted: f.counter("operations_accepted_total",
 			"Operations accepted, by the namespace of their type (Custom for registered ones) and verb.", "class", "verb"),
-		ended: f.counter("operations_ended_total", "Operations ended by this process, by the namespace of their type, verb and outcome.",
+		completed: f.counter("operations_ended_total", "Operations completed by this process, by type namespace, verb and outcome.",
 			"class", "verb", "outcome"),
-		waited:  f.histogram("operation_wait_seconds", "Time from the acceptance of an operation to its first worker.", slow, "class"),
-		took:    f.histogram("operation_duration_seconds", "Time from the acceptance of an operation to its end.", slow, "class", "verb"),
-		running: f.gauge("operations_running", "Operations that this process's workers run.").WithLabelValues(),
-		limit: f.gauge("operations_running_limit", "How many operations this process's workers run at most; 0 where they are switched off.").
+		queueWait: f.histogram("operation_wait_seconds", "Time from the acceptance of an operation to its first lease.", slowBuckets, "class"),
+		duration: f.histogram("operation_duration_seconds", "Time from the acceptance of an operation to its completion.",
+			slowBuckets, "class", "verb"),
+		running: f.gauge("operations_running", "Operations running in this process.").WithLabelValues(),
+		limit: f.gauge("operations_running_limit", "Maximum number of concurrent operations in this process; 0 if workers are disabled.").
 			WithLabelValues(),
-		lost: f.counter("lease_losses_total", "Leases that were lost to another worker or ran out while this process worked.").
+		lost: f.counter("lease_losses_total", "Leases that expired or were lost to another worker during an operation.").
 			WithLabelValues(),
-		recipes: f.histogram("recipe_duration_seconds", "Time that recipes ran, by kind, action (execute, delete) and outcome.",
-			slow, "kind", "action", "outcome"),
-		targets: f.histogram("target_call_duration_seconds", "Time of calls on the targets of recipes, by extension, call and outcome.",
-			slow, "extension", "call", "outcome"),
-		store: f.histogram("store_call_duration_seconds", "Time of the store's transactions as their callers see it, by call and outcome.",
-			fast, "call", "outcome"),
-		commits: f.histogram("store_commit_duration_seconds", "Time of the commits that writes share, the disk included (SQLite).", fast).
+		recipes: f.histogram("recipe_duration_seconds", "Duration of recipe runs, by kind, action (execute, delete) and outcome.",
+			slowBuckets, "kind", "action", "outcome"),
+		targets: f.histogram("target_call_duration_seconds", "Duration of calls to the targets of recipes, by extension, call and outcome.",
+			slowBuckets, "extension", "call", "outcome"),
+		store: f.histogram("store_call_duration_seconds", "Duration of store transactions as seen by the caller, by call and outcome.",
+			fastBuckets, "call", "outcome"),
+		commits: f.histogram("store_commit_duration_seconds", "Duration of batched commits, including disk I/O (SQLite).", fastBuckets).
 			WithLabelValues(),
-		coalesced: f.histogram("store_commit_writes", "Writes that shared a commit (SQLite).", []float64{1, 2, 4, 8, 16, 32, 64, 128, 256}).
+		coalesced: f.histogram("store_commit_writes", "Writes per commit (SQLite).", []float64{1, 2, 4, 8, 16, 32, 64, 128, 256}).
 			WithLabelValues(),
 		sealed:   f.counter("sealed_values_total", "Values sealed and opened, by action and outcome.", "action", "outcome"),
 		resealed: f.counter("resealed_rows_total", "Rows sealed again with a newer version of the data keyset, by outcome.", "outcome"),
-		swept: f.counter("store_swept_rows_total", "Rows removed because their time was over: ended operations, audit records.").
+		swept: f.counter("store_swept_rows_total", "Expired rows deleted: completed operations and audit records.").
 			WithLabelValues(),
-		api: f.gauge("api_serving", "1 in a process that serves the API; absent in workers and during the start."),
+		api: f.gauge("api_serving", "1 in a process that serves the API; absent in workers and during startup."),
 	}
-	build := f.gauge("build_info", "1, with the version of Radial and of Go.", "version", "goversion")
+	build := f.gauge("build_info", "Always 1, labeled with the versions of Radial and Go.", "version", "goversion")
 	build.WithLabelValues(core.Version, runtime.Version()).Set(1)
 	m.startAtZero()
 	r.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
@@ -111,10 +112,10 @@ const outcomeUnreadable = "Unreadable"
 // startAtZero creates the series that alerts apply increase() to. Prometheus does not
 // count the first value of a series as an increase.
 func (m *Metrics) startAtZero() {
-	for _, class := range append([]string{"Scope", "Custom"}, namespaces...) {
+	for _, class := range append([]string{"Scope", "Custom"}, builtinNamespaces...) {
 		for _, verb := range []core.Verb{core.VerbPut, core.VerbPatch, core.VerbDelete} {
-			m.ended.WithLabelValues(class, Verb(verb), state(core.StateSucceeded))
-			m.ended.WithLabelValues(class, Verb(verb), state(core.StateFailed))
+			m.completed.WithLabelValues(class, verbLabel(verb), stateLabel(core.StateSucceeded))
+			m.completed.WithLabelValues(class, verbLabel(verb), stateLabel(core.StateFailed))
 		}
 	}
 	for _, outcome := range []string{outcomeUnreadable, string(core.CodeUnavailable), string(core.CodeInternal)} {
@@ -122,36 +123,35 @@ func (m *Metrics) startAtZero() {
 	}
 }
 
-// ServingAPI records that this process serves the API.
+// SetServingAPI records that this process serves the API.
 func (m *Metrics) ServingAPI() {
 	if m != nil {
 		m.api.WithLabelValues().Set(1)
 	}
 }
 
-// Register adds a collector of what is read when it is asked for.
+// Register adds a collector that is queried on each scrape.
 func (m *Metrics) Register(c prometheus.Collector) {
 	if m != nil {
 		m.registry.MustRegister(c)
 	}
 }
 
-// Gatherer is what a test or a listener reads.
+// Gatherer returns the registry of the metrics.
 func (m *Metrics) Gatherer() prometheus.Gatherer { return m.registry }
 
-// request counts one answered request. Held ones do not count as slow.
-func (m *Metrics) request(route, method string, code int, took time.Duration, held bool) {
+// observeRequest counts a completed request. Long polls and streams are excluded from the latency.
+func (m *Metrics) observeRequest(route, method string, code int, elapsed time.Duration, longLived bool) {
 	if m == nil {
 		return
 	}
 	m.requests.WithLabelValues(route, method, strconv.Itoa(code)).Inc()
-	if !held {
-		m.latency.WithLabelValues(route, method).Observe(took.Seconds())
+	if !longLived {
+		m.latency.WithLabelValues(route, method).Observe(elapsed.Seconds())
 	}
 }
 
-// Streaming counts a client of the change stream until the returned function is
-// called.
+// TrackStream counts a client of the change stream until the returned function is called.
 func (m *Metrics) Streaming() func() {
 	if m == nil {
 		return func() {}
@@ -160,106 +160,104 @@ func (m *Metrics) Streaming() func() {
 	return m.streams.Dec
 }
 
-// Accepted counts an operation that was committed.
+// OperationAccepted counts an operation that was committed to the queue.
 func (m *Metrics) Accepted(op core.Operation) {
 	if m != nil {
-		m.accepted.WithLabelValues(Class(op.ResourceID), Verb(op.Verb)).Inc()
+		m.accepted.WithLabelValues(classLabel(op.ResourceID), verbLabel(op.Verb)).Inc()
 	}
 }
 
-// Begun records how long an operation waited for its first lease.
+// OperationStarted records how long an operation waited for its first lease.
 func (m *Metrics) Begun(op core.Operation, now time.Time) {
-	if m != nil && op.Fence <= 1 { // what parked comes back with a higher one
-		m.waited.WithLabelValues(Class(op.ResourceID)).Observe(positive(now.Sub(op.Created)))
+	if m != nil && op.Fence <= 1 { // A resumed operation has a higher fence.
+		m.queueWait.WithLabelValues(classLabel(op.ResourceID)).Observe(nonNegativeSeconds(now.Sub(op.Created)))
 	}
 }
 
-// Running records how many operations hold a worker.
+// SetRunning records the number of operations that occupy a worker.
 func (m *Metrics) Running(n int) {
 	if m != nil {
 		m.running.Set(float64(n))
 	}
 }
 
-// Ended counts an operation whose end was committed at now.
+// OperationCompleted counts an operation whose result was committed at now.
 func (m *Metrics) Ended(op core.Operation, s core.State, now time.Time) {
 	if m == nil {
 		return
 	}
-	class := Class(op.ResourceID)
-	m.ended.WithLabelValues(class, Verb(op.Verb), state(s)).Inc()
-	m.took.WithLabelValues(class, Verb(op.Verb)).Observe(positive(now.Sub(op.Created)))
+	class := classLabel(op.ResourceID)
+	m.completed.WithLabelValues(class, verbLabel(op.Verb), stateLabel(s)).Inc()
+	m.duration.WithLabelValues(class, verbLabel(op.Verb)).Observe(nonNegativeSeconds(now.Sub(op.Created)))
 }
 
-// LeaseLost counts a lease that did not hold to the operation's end.
+// LeaseLost counts a lease that was lost before its operation completed.
 func (m *Metrics) LeaseLost() {
 	if m != nil {
 		m.lost.Inc()
 	}
 }
 
-// Workers says how many operations run at most.
+// SetWorkerLimit records the maximum number of concurrent operations.
 func (m *Metrics) Workers(n int) {
 	if m != nil {
 		m.limit.Set(float64(n))
 	}
 }
 
-// Recipe counts a run of a recipe.
-func (m *Metrics) Recipe(kind, action string, err error, took time.Duration) {
+// ObserveRecipe records a run of a recipe.
+func (m *Metrics) Recipe(kind, action string, err error, elapsed time.Duration) {
 	if m != nil {
-		m.recipes.WithLabelValues(RecipeKind(kind), action, Outcome(err)).Observe(took.Seconds())
+		m.recipes.WithLabelValues(RecipeKind(kind), action, outcomeLabel(err)).Observe(elapsed.Seconds())
 	}
 }
 
-// Target counts a call on a target. extension and call are names that the code
-// knows.
-func (m *Metrics) Target(extension, call string, err error, took time.Duration) {
+// ObserveTargetCall records a call to a target. extension and call must come from fixed sets of names.
+func (m *Metrics) Target(extension, call string, err error, elapsed time.Duration) {
 	if m != nil {
-		m.targets.WithLabelValues(extension, call, Outcome(err)).Observe(took.Seconds())
+		m.targets.WithLabelValues(extension, call, outcomeLabel(err)).Observe(elapsed.Seconds())
 	}
 }
 
-// Store counts a transaction. call is a method's name.
-func (m *Metrics) Store(call string, err error, took time.Duration) {
+// ObserveStoreCall records a transaction. call is the name of the store's method.
+func (m *Metrics) Store(call string, err error, elapsed time.Duration) {
 	if m != nil {
-		m.store.WithLabelValues(call, Outcome(err)).Observe(took.Seconds())
+		m.store.WithLabelValues(call, outcomeLabel(err)).Observe(elapsed.Seconds())
 	}
 }
 
-// Committed counts a commit and the writes that shared it.
-func (m *Metrics) Committed(writes int, took time.Duration) {
+// ObserveCommit records a commit and the number of writes in it.
+func (m *Metrics) Committed(writes int, elapsed time.Duration) {
 	if m != nil {
-		m.commits.Observe(took.Seconds())
+		m.commits.Observe(elapsed.Seconds())
 		m.coalesced.Observe(float64(writes))
 	}
 }
 
-// Sealed counts a value sealed ("seal") or opened ("open").
+// CountSeal counts a value that was sealed ("seal") or opened ("open").
 func (m *Metrics) Sealed(action string, err error) {
 	if m != nil {
-		m.sealed.WithLabelValues(action, Outcome(err)).Inc()
+		m.sealed.WithLabelValues(action, outcomeLabel(err)).Inc()
 	}
 }
 
-// Resealed counts a row that was to be sealed again; unreadable is true if it has a
-// value that no key opens.
+// CountReseal counts an attempt to reseal a row. unreadable is true if the row has a value that no key opens.
 func (m *Metrics) Resealed(unreadable bool, err error) {
 	switch {
 	case m == nil:
 	case unreadable && err == nil:
 		m.resealed.WithLabelValues(outcomeUnreadable).Inc()
 	default:
-		m.resealed.WithLabelValues(Outcome(err)).Inc()
+		m.resealed.WithLabelValues(outcomeLabel(err)).Inc()
 	}
 }
 
-// Swept counts rows whose time was over.
+// CountSwept counts expired rows that were deleted.
 func (m *Metrics) Swept(rows int) {
 	if m != nil {
 		m.swept.Add(float64(rows))
 	}
 }
 
-// positive guards a histogram from clocks that disagree.
-func positive(d time.Duration) float64 { return max(d, 0).Seconds() }
+// nonNegativeSeconds converts d to seconds, clamping the negative durations that clock skew can cause.
+func nonNegativeSeconds(d time.Duration) float64 { return max(d, 0).Seconds() }

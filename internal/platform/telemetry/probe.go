@@ -16,26 +16,25 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 )
 
-// checkTimeout bounds one check, so that a probe gets its answer in time.
+// checkTimeout limits the checks of one probe, so that it responds in time.
 const checkTimeout = 3 * time.Second
 
-// Check answers nil, or what is wrong and what it is wrong with; it must hold
-// no secret. It returns when its context ends.
+// Check returns nil, or an error that describes the problem and contains no secret. It must return when its
+// context is done.
 type Check func(context.Context) error
 
-// Probes are the checks of one process. Alive says that it should be restarted
-// where one fails, Ready that it should be sent nothing meanwhile. The zero
-// value is alive and ready.
+// Probes holds the health checks of one process. A failed liveness check means that the process should be
+// restarted, and a failed readiness check that it should receive no traffic. The zero value is live and ready.
 type Probes struct {
 	mu    sync.Mutex
 	alive map[string]Check
 	ready map[string]Check
 }
 
-// Alive adds a check of health.
+// AddLiveness adds a liveness check.
 func (p *Probes) Alive(name string, c Check) { p.add(&p.alive, name, c) }
 
-// Ready adds a check of readiness. What is not alive is not ready either.
+// AddReadiness adds a readiness check.
 func (p *Probes) Ready(name string, c Check) { p.add(&p.ready, name, c) }
 
 func (p *Probes) add(to *map[string]Check, name string, c Check) {
@@ -47,10 +46,10 @@ func (p *Probes) add(to *map[string]Check, name string, c Check) {
 	(*to)[name] = c
 }
 
-// Healthy runs the checks of health; the error names those that failed.
+// CheckLiveness runs the liveness checks. The error names those that failed.
 func (p *Probes) Healthy(ctx context.Context) error { return p.run(ctx, &p.alive) }
 
-// IsReady runs all checks.
+// CheckReadiness runs both the liveness and the readiness checks.
 func (p *Probes) IsReady(ctx context.Context) error { return p.run(ctx, &p.alive, &p.ready) }
 
 func (p *Probes) run(ctx context.Context, sets ...*map[string]Check) error {
@@ -84,7 +83,7 @@ func (p *Probes) run(ctx context.Context, sets ...*map[string]Check) error {
 				failed = append(failed, r)
 			}
 		case <-ctx.Done():
-			return errors.New("a check did not answer in time")
+			return errors.New("a check timed out")
 		}
 	}
 	slices.SortFunc(failed, func(a, b named) int { return strings.Compare(a.name, b.name) })
@@ -95,26 +94,25 @@ func (p *Probes) run(ctx context.Context, sets ...*map[string]Check) error {
 	return errors.Join(errs...)
 }
 
-// Operator serves what is for those who operate the process, and for nobody
-// else: /metrics, /healthz and /readyz.
+// MonitoringHandler serves /metrics, /healthz and /readyz, which are meant for operators only.
 func Operator(m *Metrics, p *Probes) http.Handler {
 	mux := http.NewServeMux()
 	if m != nil {
 		mux.Handle("GET /metrics", promhttp.HandlerFor(m.registry, promhttp.HandlerOpts{
-			// One collector that fails (the store is away) hides no other.
+			// A collector that fails, for example because the store is down, must not hide the others.
 			ErrorHandling: promhttp.ContinueOnError, MaxRequestsInFlight: 4, Timeout: 10 * time.Second,
 		}))
 	}
 	probe := func(run func(context.Context) error) http.HandlerFunc {
 		return func(w http.ResponseWriter, r *http.Request) {
-			answer, code := map[string]string{"status": "ok"}, http.StatusOK
+			body, code := map[string]string{"status": "ok"}, http.StatusOK
 			if err := run(r.Context()); err != nil {
-				answer, code = map[string]string{"status": "failed", "reason": err.Error()}, http.StatusServiceUnavailable
+				body, code = map[string]string{"status": "failed", "reason": err.Error()}, http.StatusServiceUnavailable
 			}
 			w.Header().Set("Content-Type", "application/json")
 			w.Header().Set("Cache-Control", "no-store")
 			w.WriteHeader(code)
-			_ = json.NewEncoder(w).Encode(answer) // the probe went away
+			_ = json.NewEncoder(w).Encode(body) // An error means that the client has disconnected.
 		}
 	}
 	mux.HandleFunc("GET /healthz", probe(p.Healthy))
@@ -122,7 +120,7 @@ func Operator(m *Metrics, p *Probes) http.Handler {
 	return mux
 }
 
-// Serve serves the operator's listener until ctx ends.
+// Serve serves h on the monitoring listener until ctx is done.
 func Serve(ctx context.Context, l net.Listener, h http.Handler, log *slog.Logger) error {
 	s := &http.Server{
 		Handler: h, ReadHeaderTimeout: 5 * time.Second, ReadTimeout: 10 * time.Second, WriteTimeout: 20 * time.Second,

@@ -13,17 +13,17 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// scope names our instrumentation in traces.
-const scope = "github.com/radial-project/radial"
+// instrumentationScope identifies Radial's instrumentation in traces.
+const instrumentationScope = "github.com/radial-project/radial"
 
-// traceparent is the header, and the form in which a trace is stored.
+// traceparent is the name of the W3C header, whose format is also used to store a trace context.
 const traceparent = "traceparent"
 
-// Only the trace goes from process to process. Baggage would carry whatever a
-// client puts in it, and tracestate what vendors put in it.
+// propagator is used only for the traceparent header. Baggage and tracestate are not propagated, because they
+// carry arbitrary data from clients and vendors.
 var propagator = propagation.TraceContext{}
 
-// Keys of the attributes that our spans have beside the standard ones.
+// These are the keys of Radial's own span attributes.
 const (
 	keyCode      = attribute.Key("radial.error.code")
 	keyOperation = attribute.Key("radial.operation.id")
@@ -35,23 +35,24 @@ const (
 	keyKind      = attribute.Key("radial.kind")
 )
 
-// Span is one step of a trace. End it once.
+// Span is a span of a trace. Call End exactly once.
 type Span struct{ s trace.Span }
 
-// Start begins a step named for what is done, never for what it is done to.
+// Start starts a span. Its name must describe the action, never the object that it is applied to.
 func Start(ctx context.Context, name string, attributes ...attribute.KeyValue) (context.Context, Span) {
-	ctx, s := otel.Tracer(scope, trace.WithInstrumentationVersion(core.Version)).Start(ctx, name, trace.WithAttributes(attributes...))
+	ctx, s := otel.Tracer(instrumentationScope, trace.WithInstrumentationVersion(core.Version)).Start(ctx, name,
+		trace.WithAttributes(attributes...))
 	return ctx, Span{s}
 }
 
-func start(ctx context.Context, kind trace.SpanKind, name string, attributes ...attribute.KeyValue) (context.Context, Span) {
-	ctx, s := otel.Tracer(scope, trace.WithInstrumentationVersion(core.Version)).Start(ctx, name, trace.WithSpanKind(kind), trace.WithAttributes(attributes...))
+func startSpan(ctx context.Context, kind trace.SpanKind, name string, attributes ...attribute.KeyValue) (context.Context, Span) {
+	ctx, s := otel.Tracer(instrumentationScope, trace.WithInstrumentationVersion(core.Version)).Start(ctx, name,
+		trace.WithSpanKind(kind), trace.WithAttributes(attributes...))
 	return ctx, Span{s}
 }
 
-// Step begins a step like Start, but only as part of one that is recorded: for
-// what is of no interest alone, and so often done that the rest must cost
-// nothing.
+// StartIfRecording is like Start, but only starts a span if its parent is being recorded. It is for frequent
+// calls that are of no interest on their own and must cost nothing when they are not traced.
 func Step(ctx context.Context, name string) (context.Context, Span) {
 	if !trace.SpanFromContext(ctx).IsRecording() {
 		return ctx, Span{}
@@ -59,8 +60,7 @@ func Step(ctx context.Context, name string) (context.Context, Span) {
 	return Start(ctx, name)
 }
 
-// End ends the step. Of an error only its code is kept: its text may name what
-// a trace must not.
+// End ends the span. It records only the code of an error, because the message may contain sensitive data.
 func (s Span) End(err error) {
 	if s.s == nil {
 		return
@@ -71,33 +71,32 @@ func (s Span) End(err error) {
 	s.s.End()
 }
 
-// fail marks the step as failed.
+// fail marks the span as failed.
 func (s Span) fail(code string) {
 	s.s.SetAttributes(keyCode.String(code))
 	s.s.SetStatus(codes.Error, code)
 }
 
-// Resource says which resource a step is about.
+// Resource returns the span attribute for a resource id.
 func Resource(id core.ID) attribute.KeyValue { return keyResource.String(id.String()) }
 
-// Kind says what a step is about: a kind of Kubernetes object, of recipe.
+// Kind returns the span attribute for the kind of a Kubernetes object or a recipe.
 func Kind(kind string) attribute.KeyValue { return keyKind.String(kind) }
 
-// Object says which object of a cluster a step is about.
+// Object returns the span attribute for a Kubernetes object.
 func Object(namespace, name string) attribute.KeyValue {
 	return keyObject.String(namespace + "/" + name)
 }
 
-// Traceparent is the present step in the form in which it is stored or sent, ""
-// when nobody traces.
+// Traceparent returns the current span context in the traceparent format, or "" if there is no trace.
 func Traceparent(ctx context.Context) string {
 	carrier := propagation.MapCarrier{}
 	propagator.Inject(ctx, carrier)
 	return carrier[traceparent]
 }
 
-// Continue returns a context in the trace that Traceparent named; "", and what
-// is none, change nothing.
+// Continue returns a context that continues the trace of a traceparent value. An empty or invalid value is
+// ignored.
 func Continue(ctx context.Context, parent string) context.Context {
 	if parent == "" {
 		return ctx
@@ -105,16 +104,16 @@ func Continue(ctx context.Context, parent string) context.Context {
 	return propagator.Extract(ctx, propagation.MapCarrier{traceparent: parent})
 }
 
-// Operation begins the step of a worker on an operation, in the trace of the
-// request that asked for it.
+// StartOperation starts the span of a worker that runs an operation, in the trace of the request that created
+// the operation.
 func Operation(ctx context.Context, op core.Operation) (context.Context, Span) {
-	return start(Continue(ctx, op.Trace), trace.SpanKindConsumer, "operation "+Verb(op.Verb),
+	return startSpan(Continue(ctx, op.Trace), trace.SpanKindConsumer, "operation "+verbLabel(op.Verb),
 		keyOperation.String(op.ID), keyVerb.String(string(op.Verb)), keyAttempt.Int(op.Attempts),
 		Resource(op.ResourceID), keyType.String(op.ResourceID.Type()))
 }
 
-// Transport sends requests as steps of their context's trace and tells the
-// other side.
+// Transport returns a transport that starts a client span for each request and propagates it in the traceparent
+// header.
 func Transport(next http.RoundTripper) http.RoundTripper {
 	if next == nil {
 		next = http.DefaultTransport
@@ -125,10 +124,10 @@ func Transport(next http.RoundTripper) http.RoundTripper {
 type transport struct{ next http.RoundTripper }
 
 func (t transport) RoundTrip(r *http.Request) (*http.Response, error) {
-	ctx, span := start(r.Context(), trace.SpanKindClient, Method(r.Method),
-		attribute.String("http.request.method", Method(r.Method)), attribute.String("server.address", r.URL.Hostname()))
+	ctx, span := startSpan(r.Context(), trace.SpanKindClient, methodLabel(r.Method),
+		attribute.String("http.request.method", methodLabel(r.Method)), attribute.String("server.address", r.URL.Hostname()))
 	if parent := Traceparent(ctx); parent != "" {
-		r = r.Clone(ctx) // a RoundTripper changes no request of its caller
+		r = r.Clone(ctx) // A RoundTripper must not modify the caller's request.
 		r.Header.Set(traceparent, parent)
 	}
 	resp, err := t.next.RoundTrip(r)
@@ -145,5 +144,5 @@ func (t transport) RoundTrip(r *http.Request) (*http.Response, error) {
 	return resp, err
 }
 
-// WrappedRoundTripper lets client-go look through.
+// WrappedRoundTripper returns the underlying transport, for client-go.
 func (t transport) WrappedRoundTripper() http.RoundTripper { return t.next }

@@ -22,51 +22,53 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-func TestExporter(t *testing.T) {
+func TestExporterIsChosenFromTheEnvironment(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		environment map[string]string
 		want        string
 		problem     string
 	}{
-		"none by default":            {nil, "", ""},
-		"an endpoint is enough":      {map[string]string{"OTEL_EXPORTER_OTLP_ENDPOINT": "http://c:4318"}, "http/protobuf", ""},
-		"an endpoint for traces":     {map[string]string{"OTEL_EXPORTER_OTLP_TRACES_ENDPOINT": "http://c:4318"}, "http/protobuf", ""},
-		"asked for":                  {map[string]string{"OTEL_TRACES_EXPORTER": "otlp"}, "http/protobuf", ""},
-		"switched off":               {map[string]string{"OTEL_TRACES_EXPORTER": "none", "OTEL_EXPORTER_OTLP_ENDPOINT": "http://c:4318"}, "", ""},
-		"the SDK switched off":       {map[string]string{"OTEL_SDK_DISABLED": "true", "OTEL_EXPORTER_OTLP_ENDPOINT": "http://c:4318"}, "", ""},
-		"grpc":                       {map[string]string{"OTEL_TRACES_EXPORTER": "otlp", "OTEL_EXPORTER_OTLP_PROTOCOL": "grpc"}, "grpc", ""},
-		"the protocol of traces":     {map[string]string{"OTEL_TRACES_EXPORTER": "otlp", "OTEL_EXPORTER_OTLP_PROTOCOL": "grpc", "OTEL_EXPORTER_OTLP_TRACES_PROTOCOL": "http/protobuf"}, "http/protobuf", ""},
-		"an exporter we have not":    {map[string]string{"OTEL_TRACES_EXPORTER": "zipkin"}, "", `OTEL_TRACES_EXPORTER is "zipkin"`},
-		"a protocol we have not":     {map[string]string{"OTEL_TRACES_EXPORTER": "otlp", "OTEL_EXPORTER_OTLP_PROTOCOL": "http/json"}, "", `OTEL_EXPORTER_OTLP_PROTOCOL is "http/json"`},
-		"metrics alone ask for none": {map[string]string{"OTEL_EXPORTER_OTLP_METRICS_ENDPOINT": "http://c:4318"}, "", ""},
+		"none by default":        {nil, "", ""},
+		"an endpoint is enough":  {map[string]string{"OTEL_EXPORTER_OTLP_ENDPOINT": "http://c:4318"}, "http/protobuf", ""},
+		"an endpoint for traces": {map[string]string{"OTEL_EXPORTER_OTLP_TRACES_ENDPOINT": "http://c:4318"}, "http/protobuf", ""},
+		"enabled explicitly":     {map[string]string{"OTEL_TRACES_EXPORTER": "otlp"}, "http/protobuf", ""},
+		"disabled":               {map[string]string{"OTEL_TRACES_EXPORTER": "none", "OTEL_EXPORTER_OTLP_ENDPOINT": "http://c:4318"}, "", ""},
+		"SDK disabled":           {map[string]string{"OTEL_SDK_DISABLED": "true", "OTEL_EXPORTER_OTLP_ENDPOINT": "http://c:4318"}, "", ""},
+		"grpc":                   {map[string]string{"OTEL_TRACES_EXPORTER": "otlp", "OTEL_EXPORTER_OTLP_PROTOCOL": "grpc"}, "grpc", ""},
+		"the protocol of traces": {map[string]string{
+			"OTEL_TRACES_EXPORTER": "otlp", "OTEL_EXPORTER_OTLP_PROTOCOL": "grpc", "OTEL_EXPORTER_OTLP_TRACES_PROTOCOL": "http/protobuf",
+		}, "http/protobuf", ""},
+		"unsupported exporter": {map[string]string{"OTEL_TRACES_EXPORTER": "zipkin"}, "", `OTEL_TRACES_EXPORTER is "zipkin"`},
+		"unsupported protocol": {map[string]string{"OTEL_TRACES_EXPORTER": "otlp", "OTEL_EXPORTER_OTLP_PROTOCOL": "http/json"},
+			"", `OTEL_EXPORTER_OTLP_PROTOCOL is "http/json"`},
+		"only a metrics endpoint": {map[string]string{"OTEL_EXPORTER_OTLP_METRICS_ENDPOINT": "http://c:4318"}, "", ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			got, err := exporter(func(k string) string { return c.environment[k] })
+			got, err := exporterProtocol(func(k string) string { return c.environment[k] })
 			if got != c.want || (err == nil) != (c.problem == "") || err != nil && !strings.Contains(err.Error(), c.problem) {
-				t.Errorf("exporter = %q, %v; want %q, %q", got, err, c.want, c.problem)
+				t.Errorf("exporterProtocol = %q, %v; want %q, %q", got, err, c.want, c.problem)
 			}
 		})
 	}
 }
 
-// What is set up by the environment reaches a collector, as one trace from the
-// client's side to the server's, and holds no text of an error.
-func TestExporting(t *testing.T) {
+// The spans of client and server reach the collector as one trace, without error messages.
+func TestSpansReachTheCollectorAsOneTrace(t *testing.T) {
 	got := make(chan *collector.ExportTraceServiceRequest, 16)
 	sink := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		raw, _ := io.ReadAll(r.Body)
 		m := &collector.ExportTraceServiceRequest{}
 		if err := proto.Unmarshal(raw, m); err != nil || r.URL.Path != "/v1/traces" {
-			t.Errorf("%s: %v", r.URL.Path, err)
+			t.Errorf("got a request for %s (decoding error: %v), want a valid export to /v1/traces", r.URL.Path, err)
 		}
 		got <- m
 	}))
 	defer sink.Close()
 	t.Setenv("OTEL_EXPORTER_OTLP_ENDPOINT", sink.URL)
 	t.Setenv("OTEL_RESOURCE_ATTRIBUTES", "deployment.environment.name=test")
-	end, err := Exporting(t.Context(), "radial-test", slog.New(slog.DiscardHandler))
+	shutdown, err := Exporting(t.Context(), "radial-test", slog.New(slog.DiscardHandler))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -78,7 +80,8 @@ func TestExporting(t *testing.T) {
 		w.WriteHeader(http.StatusTeapot)
 	})))
 	defer web.Close()
-	ctx, outer := Start(t.Context(), "outer", Resource(core.MustParseID("/planes/radius/local/resourceGroups/"+strings.Repeat("g", 90)+"/providers/A.B/c/"+strings.Repeat("n", 600))))
+	ctx, outer := Start(t.Context(), "outer",
+		Resource(core.MustParseID("/planes/radius/local/resourceGroups/"+strings.Repeat("g", 90)+"/providers/A.B/c/"+strings.Repeat("n", 600))))
 	r, err := http.NewRequestWithContext(ctx, http.MethodGet, web.URL+"/things/1", nil)
 	if err != nil {
 		t.Fatal(err)
@@ -92,40 +95,40 @@ func TestExporting(t *testing.T) {
 		t.Error("the caller's own request was changed")
 	}
 	outer.End(nil)
-	if err := end(t.Context()); err != nil {
+	if err := shutdown(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	close(got)
-	var way []string
+	var spans []string
 	traces := map[string]bool{}
 	for m := range got {
 		if text := m.String(); strings.Contains(text, "needle") {
-			t.Errorf("a trace holds the text of an error: %s", text)
+			t.Errorf("a trace contains an error message: %s", text)
 		}
 		for _, rs := range m.ResourceSpans {
 			if text := rs.Resource.String(); !strings.Contains(text, "radial-test") || !strings.Contains(text, "deployment.environment.name") {
-				t.Errorf("the service is %s", text)
+				t.Errorf("got resource %s, want the service name and the attribute from the environment", text)
 			}
 			for _, ss := range rs.ScopeSpans {
 				for _, s := range ss.Spans {
-					way = append(way, s.Name)
+					spans = append(spans, s.Name)
 					traces[string(s.TraceId)] = true
 					for _, a := range s.Attributes {
 						if n := len(a.Value.GetStringValue()); n > maxAttribute {
-							t.Errorf("%s of %s has %d bytes", a.Key, s.Name, n)
+							t.Errorf("%s of %s has %d bytes, want at most maxAttribute", a.Key, s.Name, n)
 						}
 					}
 				}
 			}
 		}
 	}
-	slices.Sort(way)
-	if want := []string{"GET", "GET things/{thing}", "inner", "outer"}; !slices.Equal(way, want) || len(traces) != 1 {
-		t.Errorf("%d traces with the steps %q, want one of %q", len(traces), way, want)
+	slices.Sort(spans)
+	if want := []string{"GET", "GET things/{thing}", "inner", "outer"}; !slices.Equal(spans, want) || len(traces) != 1 {
+		t.Errorf("got %d traces with the spans %q, want one with %q", len(traces), spans, want)
 	}
 }
 
-// A client's trace goes on to the operation even where nobody here records.
+// A client's trace is propagated to the operation even if this process records nothing.
 func TestTraceparentPassesThrough(t *testing.T) {
 	t.Parallel()
 	const parent = "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-00"
@@ -133,14 +136,14 @@ func TestTraceparentPassesThrough(t *testing.T) {
 	if got := Traceparent(ctx); got != parent {
 		t.Errorf("Traceparent = %q, want %q", got, parent)
 	}
-	for _, odd := range []string{"", "no trace", "00-zz-zz-01", strings.Repeat("0", 1<<12)} {
-		if got := Traceparent(Continue(context.Background(), odd)); got != "" {
-			t.Errorf("%.40q is taken for a trace: %q", odd, got)
+	for _, invalid := range []string{"", "no trace", "00-zz-zz-01", strings.Repeat("0", 1<<12)} {
+		if got := Traceparent(Continue(context.Background(), invalid)); got != "" {
+			t.Errorf("the invalid value %.40q gave the traceparent %q, want none", invalid, got)
 		}
 	}
 }
 
-func TestHandler(t *testing.T) {
+func TestHandlerCountsRequestsByRoute(t *testing.T) {
 	t.Parallel()
 	m := NewMetrics()
 	stream := make(chan struct{})
@@ -171,13 +174,13 @@ func TestHandler(t *testing.T) {
 		resp.Body.Close()
 	}
 	if _, err := http.Post(web.URL+"/broken", "", nil); err == nil {
-		t.Error("a broken connection was answered")
+		t.Error("an aborted request succeeded, want an error")
 	}
 	r, _ := http.NewRequest("FROBNICATE", web.URL+"/ok", nil)
 	if resp, err := http.DefaultClient.Do(r); err == nil {
 		resp.Body.Close()
 	}
-	held, err := http.Get(web.URL + "/stream")
+	longLived, err := http.Get(web.URL + "/stream")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -185,8 +188,8 @@ func TestHandler(t *testing.T) {
 		t.Errorf("%v requests in flight, want the stream", n)
 	}
 	close(stream)
-	_, _ = io.ReadAll(held.Body)
-	held.Body.Close()
+	_, _ = io.ReadAll(longLived.Body)
+	longLived.Body.Close()
 	web.Close()
 	var got []string
 	families, err := m.registry.Gather()
@@ -204,7 +207,7 @@ func TestHandler(t *testing.T) {
 				got = append(got, fmt.Sprint(labels, x.GetCounter().GetValue()))
 			case "radial_http_request_duration_seconds":
 				if slices.Contains(labels, "watch/changes") {
-					t.Error("a stream counts as a slow answer")
+					t.Error("a stream is included in the request latency")
 				}
 			}
 		}
@@ -227,31 +230,30 @@ func gauge(t *testing.T, m *Metrics, name string) float64 {
 			return f.GetMetric()[0].GetGauge().GetValue()
 		}
 	}
-	t.Fatalf("there is no %s", name)
+	t.Fatalf("metric %s not found", name)
 	return 0
 }
 
-// Every namespace of types that comes with Radial is a class of its own.
-func TestClass(t *testing.T) {
+func TestEveryBuiltinNamespaceIsAClass(t *testing.T) {
 	t.Parallel()
 	for _, m := range manifest.Builtin() {
 		id := core.GroupID("g").Resource(strings.ToUpper(m.Namespace)+"/things", "x")
-		if got := Class(id); got != m.Namespace {
-			t.Errorf("the class of %s is %q", m.Namespace, got)
+		if got := classLabel(id); got != m.Namespace {
+			t.Errorf("got the wrong class for namespace %s: %q", m.Namespace, got)
 		}
 	}
-	if got := Class(core.GroupID("g").Resource("Contoso.Shops/carts", "x")); got != "Custom" {
-		t.Errorf("a registered type is of class %q", got)
+	if got := classLabel(core.GroupID("g").Resource("Contoso.Shops/carts", "x")); got != "Custom" {
+		t.Errorf("got class %q for a registered type, want Custom", got)
 	}
 }
 
-// Whatever comes in, the values of labels stay few.
 func TestLabelsAreBounded(t *testing.T) {
 	t.Parallel()
 	m := NewMetrics()
 	rapid.Check(t, func(t *rapid.T) {
 		word := rapid.StringMatching(`[A-Za-z.]{1,12}`)
-		op := core.Operation{ResourceID: core.GroupID(word.Draw(t, "group")).Resource(word.Draw(t, "ns")+".x/"+word.Draw(t, "type"), word.Draw(t, "name")),
+		op := core.Operation{ResourceID: core.GroupID(word.Draw(t, "group")).Resource(word.Draw(t, "ns")+".x/"+word.Draw(t, "type"),
+			word.Draw(t, "name")),
 			Verb: core.Verb(word.Draw(t, "verb")), State: core.State(word.Draw(t, "state"))}
 		m.Accepted(op)
 		m.Begun(op, time.Now())
@@ -259,7 +261,7 @@ func TestLabelsAreBounded(t *testing.T) {
 		err := core.Errorf(core.Code(word.Draw(t, "code")), "x")
 		m.Recipe(word.Draw(t, "kind"), "execute", err, time.Second)
 		m.Store("Accept", err, time.Second)
-		m.request("route", Method(word.Draw(t, "method")), 200, time.Second, false)
+		m.observeRequest("route", methodLabel(word.Draw(t, "method")), 200, time.Second, false)
 		m.Sealed("seal", err)
 	})
 	families, err := m.registry.Gather()
@@ -274,12 +276,12 @@ func TestLabelsAreBounded(t *testing.T) {
 			}
 		}
 		if strings.HasPrefix(f.GetName(), "radial_") && used > 6 {
-			t.Errorf("%s has %d series after random words", f.GetName(), used)
+			t.Errorf("%s has %d series after random input, want at most 6", f.GetName(), used)
 		}
 	}
 }
 
-func TestNilMetrics(t *testing.T) {
+func TestNilMetricsDoNotPanic(t *testing.T) {
 	t.Parallel()
 	var m *Metrics
 	m.Accepted(core.Operation{})
@@ -292,7 +294,7 @@ func TestNilMetrics(t *testing.T) {
 	m.Register(prometheus.NewGauge(prometheus.GaugeOpts{Name: "x"}))
 }
 
-func TestProbes(t *testing.T) {
+func TestProbesReportFailedChecks(t *testing.T) {
 	t.Parallel()
 	broken := errors.New("the disk is full")
 	var store, workers error
@@ -311,32 +313,31 @@ func TestProbes(t *testing.T) {
 		raw, _ := io.ReadAll(resp.Body)
 		return resp.StatusCode, string(raw)
 	}
-	expect := func(when string, healthy, ready int, says string) {
+	expect := func(when string, healthy, ready int, want string) {
 		t.Helper()
 		h, _ := probe("/healthz")
 		r, text := probe("/readyz")
-		if h != healthy || r != ready || !strings.Contains(text, says) {
-			t.Errorf("%s: healthz %d, readyz %d %s; want %d, %d, %q", when, h, r, text, healthy, ready, says)
+		if h != healthy || r != ready || !strings.Contains(text, want) {
+			t.Errorf("%s: healthz %d, readyz %d %s; want %d, %d, %q", when, h, r, text, healthy, ready, want)
 		}
 	}
-	expect("all is well", 200, 200, "ok")
+	expect("all checks pass", 200, 200, "ok")
 	store = broken
 	expect("the store cannot be written", 200, 503, "store: the disk is full")
 	store, workers = nil, errors.New("the workers do not run")
-	expect("the workers are gone", 503, 503, "workers: the workers do not run")
+	expect("the workers have stopped", 503, 503, "workers: the workers do not run")
 	if code, text := probe("/metrics"); code != 200 || !strings.Contains(text, "radial_build_info") {
-		t.Errorf("metrics answer %d: %.200s", code, text)
+		t.Errorf("/metrics returned %d, want 200 with radial_build_info: %.200s", code, text)
 	}
 }
 
-// A check that hangs does not hold up a probe for ever.
-func TestProbeHangs(t *testing.T) {
+func TestHangingCheckFailsTheProbe(t *testing.T) {
 	t.Parallel()
 	p := &Probes{}
 	p.Ready("store", func(ctx context.Context) error { <-ctx.Done(); select {} })
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	if err := p.IsReady(ctx); err == nil {
-		t.Error("it is ready though nothing answered")
+		t.Error("the probe succeeded although its check hangs")
 	}
 }

@@ -18,30 +18,27 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// maxAttribute bounds the length in bytes of an attribute's value.
+// maxAttribute limits the length of an attribute's value.
 const maxAttribute = 512
 
-// Exporting sets the process's tracer up as the standard OTEL_… variables say,
-// and returns what sends the rest and ends it. Unless they name an endpoint or
-// an exporter there is none, and nothing is recorded.
+// SetupTracing configures the global tracer from the standard OTEL_* variables, and returns a function that
+// flushes and stops it. Nothing is recorded unless the variables name an endpoint or an exporter.
 //
-//   - OTEL_TRACES_EXPORTER: "otlp" or "none"; unset is otlp where an endpoint
-//     is set, else none.
-//   - OTEL_EXPORTER_OTLP_PROTOCOL (or …_TRACES_PROTOCOL): "http/protobuf",
-//     which is the default, or "grpc".
-//   - All others (endpoint, headers, certificates, timeout, sampler, batches,
-//     OTEL_SERVICE_NAME, OTEL_RESOURCE_ATTRIBUTES, OTEL_SDK_DISABLED) as the
-//     OpenTelemetry specification has them.
-func Exporting(ctx context.Context, service string, log *slog.Logger) (end func(context.Context) error, err error) {
+//   - OTEL_TRACES_EXPORTER is "otlp" or "none". The default is "otlp" if an endpoint is set, and "none"
+//     otherwise.
+//   - OTEL_EXPORTER_OTLP_PROTOCOL or OTEL_EXPORTER_OTLP_TRACES_PROTOCOL is "http/protobuf" (the default) or
+//     "grpc".
+//   - All others (endpoint, headers, certificates, timeout, sampler, batches, OTEL_SERVICE_NAME,
+//     OTEL_RESOURCE_ATTRIBUTES, OTEL_SDK_DISABLED) follow the OpenTelemetry specification.
+func Exporting(ctx context.Context, service string, log *slog.Logger) (shutdown func(context.Context) error, err error) {
 	none := func(context.Context) error { return nil }
-	protocol, err := exporter(os.Getenv)
+	protocol, err := exporterProtocol(os.Getenv)
 	if err != nil || protocol == "" {
 		return none, err
 	}
-	// The SDK tells what goes wrong while it runs (a collector that is away) by
-	// this; it is no reason to stop.
+	// The SDK reports runtime errors, such as an unreachable collector, to this handler. They are not fatal.
 	otel.SetErrorHandler(otel.ErrorHandlerFunc(func(err error) {
-		log.Warn("traces could not be sent", "error", err.Error())
+		log.Warn("cannot export traces", "error", err.Error())
 	}))
 	var sender sdk.SpanExporter
 	if protocol == "grpc" {
@@ -50,19 +47,19 @@ func Exporting(ctx context.Context, service string, log *slog.Logger) (end func(
 		sender, err = otlptracehttp.New(ctx)
 	}
 	if err != nil {
-		return none, fmt.Errorf("traces cannot be sent as OTEL_EXPORTER_OTLP_… says: %w", err)
+		return none, fmt.Errorf("cannot create the trace exporter; check the OTEL_EXPORTER_OTLP_* variables: %w", err)
 	}
 	p, err := NewProvider(ctx, service, sdk.WithBatcher(sender))
 	if err != nil {
 		return none, errors.Join(err, sender.Shutdown(ctx))
 	}
 	otel.SetTracerProvider(p)
-	log.Info("traces are sent", "protocol", protocol)
+	log.Info("exporting traces", "protocol", protocol)
 	return p.Shutdown, nil
 }
 
-// exporter is the protocol to send by, "" for no sending.
-func exporter(getenv func(string) string) (protocol string, err error) {
+// exporterProtocol returns the protocol with which to export traces, or "" if exporting is disabled.
+func exporterProtocol(getenv func(string) string) (protocol string, err error) {
 	first := func(names ...string) (name, value string) {
 		for _, n := range names {
 			if v := strings.TrimSpace(getenv(n)); v != "" {
@@ -96,13 +93,12 @@ func exporter(getenv func(string) string) (protocol string, err error) {
 	return "", fmt.Errorf("%s is %q: it must be http/protobuf or grpc", name, protocol)
 }
 
-// NewProvider returns a tracer provider of a service, for Exporting and for
-// tests.
+// NewProvider returns a tracer provider for a service. It is exported for tests.
 func NewProvider(ctx context.Context, service string, options ...sdk.TracerProviderOption) (*sdk.TracerProvider, error) {
 	r, err := resource.New(ctx,
 		resource.WithTelemetrySDK(),
 		resource.WithAttributes(semconv.ServiceName(service), semconv.ServiceVersion(core.Version)),
-		resource.WithFromEnv(), // wins over what stands before it
+		resource.WithFromEnv(), // It overrides the attributes above.
 	)
 	if err != nil {
 		return nil, fmt.Errorf("OTEL_RESOURCE_ATTRIBUTES: %w", err)
