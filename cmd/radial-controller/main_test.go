@@ -66,7 +66,7 @@ func TestParseValidatesFlagsAndEnvironment(t *testing.T) {
 		"Level":      {[]string{"--server", "http://x", "--log-level", "loud"}, nil, "debug, info, warn, error"},
 		"Format":     {[]string{"--server", "http://x"}, map[string]string{"RADIAL_LOG_FORMAT": "xml"}, "neither json nor text"},
 		"Variable":   {[]string{"--server", "http://x"}, map[string]string{"RADIAL_LEADER_ELECT": "perhaps"}, "RADIAL_LEADER_ELECT"},
-		"Argument":   {[]string{"http://x"}, nil, "everything is a flag"},
+		"Argument":   {[]string{"http://x"}, nil, "only flags are accepted"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if _, err := parse(tc.args, env(tc.vars)); err == nil || !strings.Contains(err.Error(), tc.wantErr) {

@@ -122,7 +122,7 @@ func TestParse(t *testing.T) {
 		"Level":    {[]string{"--log-level", "loud"}, nil, "debug, info, warn, error"},
 		"Format":   {nil, map[string]string{"RADIAL_LOG_FORMAT": "xml"}, "neither json nor text"},
 		"Variable": {nil, map[string]string{"RADIAL_LEADER_ELECT": "perhaps"}, "RADIAL_LEADER_ELECT"},
-		"Argument": {[]string{"gcp"}, nil, "everything is a flag"},
+		"Argument": {[]string{"gcp"}, nil, "only flags are accepted"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			vars := whole()

@@ -140,7 +140,7 @@ func TestGatewayAuthenticatesAuthorizesAndAudits(t *testing.T) {
 	anonymous, ann, bob := ca.client(t, roots, ""), ca.client(t, roots, "ann"), ca.client(t, roots, "bob", "team")
 	do(anonymous, "GET", "/healthz", "", 200, "ok")
 	do(anonymous, "GET", group+ucp, "", 401, "radial login")
-	do(ca.client(t, roots, "eve", "system:masters"), "GET", group+ucp, "", 401, "only the cluster's own authority may")
+	do(ca.client(t, roots, "eve", "system:masters"), "GET", group+ucp, "", 401, "only the cluster itself")
 	do(bob, "PUT", group+ucp, `{}`, 403, "role Contributor")
 	do(ann, "PUT", group+ucp, `{}`, 200, "")
 	do(bob, "GET", "/planes/radius/local/resourcegroups"+ucp, "", 403, "role Reader")
@@ -148,7 +148,7 @@ func TestGatewayAuthenticatesAuthorizesAndAudits(t *testing.T) {
 	do(ann, "PUT", group+assignment+"team"+ucp, `{"properties":{"principal":{"kind":"group","name":"team"},"role":"Reader"}}`, 200, "")
 	do(ann, "PUT", group+assignment+"up"+ucp,
 		`{"properties":{"principal":{"kind":"group","name":"team"},"role":"Owner",
-			"scope":"/planes/radius/local"}}`, 400, "there and below only")
+			"scope":"/planes/radius/local"}}`, 400, "at or below that scope")
 	do(bob, "GET", group+ucp, "", 200, "")
 	do(ann, "PUT", "/planes/radius/local/resourceGroups/hidden"+ucp, `{}`, 200, "")
 	do(bob, "GET", "/planes/radius/local/resourcegroups"+ucp, "", 200, `"value":[{"id":"/planes/radius/local/resourceGroups/g"`)
@@ -159,7 +159,7 @@ func TestGatewayAuthenticatesAuthorizesAndAudits(t *testing.T) {
 			`","namespace":"n","kind":"Recipe","name":"r","uid":"1"},"properties":{"type":"generic","data":{}}}`
 	}
 	east := ca.client(t, roots, "east")
-	do(east, "PUT", group+"/providers/Applications.Core/secretStores/s"+ucp, owned("west"), 403, "role Controller writes only")
+	do(east, "PUT", group+"/providers/Applications.Core/secretStores/s"+ucp, owned("west"), 403, "role Controller can only write")
 	do(east, "GET", group+ucp, "", 403, "no object of cluster east")
 	if resp, err := anonymous.Get("http" + strings.TrimPrefix(p.url, "https") + "/healthz"); err == nil {
 		defer resp.Body.Close()

@@ -340,7 +340,7 @@ func TestRecipesStayInTheNamespacesOfTheirEnvironment(t *testing.T) {
 		w.expect("root", caches, cache("default", recipe, w.platform), "")
 		w.expect("root", caches, cache("claim", recipe, w.platform), "belongs to the platform")
 		w.expect("root", caches, owned(cache("default", recipe, w.accounts)), "")
-		w.expect("root", caches, owned(cache("default", recipe, w.foreign)), "is not open")
+		w.expect("root", caches, owned(cache("default", recipe, w.foreign)), "is not allowed for this resource")
 	}
 	application := group + "/providers/Applications.Core/applications/a"
 	w.token = w.tokens["contributor"]

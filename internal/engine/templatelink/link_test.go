@@ -58,7 +58,7 @@ func TestLinksReachNamedHostsOnly(t *testing.T) {
 		"oci://" + disallowed + "/t:1":      disallowed,
 		"https://" + disallowed:             "--template-hosts",
 		outer.URL + "/redirect":             "localhost",
-		outer.URL + "/down":                 "another scheme",
+		outer.URL + "/down":                 "scheme other than https",
 		outer.URL + "/big":                  "more than",
 		"http://" + address + "/t.json":     "https://",
 		"file://" + t.TempDir() + "/t.json": "developer mode",
