@@ -28,15 +28,15 @@ func TestInvalidConfigurationFailsStartup(t *testing.T) {
 		environment []string
 		want        string
 	}{
-		"an unknown key": {"developerMoed: true", nil, "developerMoed is no setting: did you mean developerMode?"},
+		"an unknown key": {"developerMoed: true", nil, "developerMoed is an unknown setting: did you mean developerMode?"},
 		"an unknown key of a section": {"workerServer: {maxOperationsConcurrency: 1}", nil,
-			"workerServer.maxOperationsConcurrency is no setting: did you mean workerServer.maxOperationConcurrency?"},
+			"workerServer.maxOperationsConcurrency is an unknown setting: did you mean workerServer.maxOperationConcurrency?"},
 		"a key in and outside its section": {"logLevel: info\nlog: {level: debug}", nil, "log.level is set twice"},
 		"a bad value":                      {"developerMode: true\nworkerServer: {lease: soon}", nil, `workerServer.lease: "soon"`},
 		"a value out of range": {"developerMode: true\nworkerServer: {maxOperationConcurrency: 0}", nil,
 			"--max-operation-concurrency is 0"},
 		"an unknown variable": {"developerMode: true", []string{"RADIAL_LISTNE=x"},
-			"RADIAL_LISTNE is no setting: did you mean RADIAL_LISTEN?"},
+			"RADIAL_LISTNE is an unknown setting: did you mean RADIAL_LISTEN?"},
 		"API and workers both disabled": {"developerMode: true\napi: false\nworkers: false", nil, "--api=false and --workers=false"},
 		"a store without a name": {"developerMode: true\nlisten: 127.0.0.1:0\nstore: \"sqlite:\"\nkeyFile: " +
 			filepath.Join(t.TempDir(), "k"), nil, `--store: store address "sqlite:" has no file name`},

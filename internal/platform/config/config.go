@@ -147,7 +147,7 @@ func (s *Settings) fromEnvironment(environment []string, set map[string]bool) (p
 		case f == nil && s.ignored(name):
 		case f == nil:
 			problems = append(problems,
-				fmt.Errorf("environment variable %s is no setting%s", name, hint(name, slices.Sorted(maps.Keys(flags)))))
+				fmt.Errorf("environment variable %s is an unknown setting%s", name, hint(name, slices.Sorted(maps.Keys(flags)))))
 		case set[f.Name]:
 		default:
 			set[f.Name] = true
@@ -225,7 +225,7 @@ func (f *fileLoader) loadMapping(section string, n *yaml.Node) {
 			f.loadMapping(prefix, value)
 			continue
 		}
-		f.addProblem(name, "%s is no setting%s", key, hint(key, slices.Sorted(maps.Keys(f.flags))))
+		f.addProblem(name, "%s is an unknown setting%s", key, hint(key, slices.Sorted(maps.Keys(f.flags))))
 	}
 }
 

@@ -111,13 +111,13 @@ func TestLoadRejectsUnknownAndInvalidSettings(t *testing.T) {
 		environment []string
 		want        []string
 	}{
-		"unknown key": {"listne: x", nil, []string{`config.yaml:1: listne is no setting: did you mean listen?`}},
+		"unknown key": {"listne: x", nil, []string{`config.yaml:1: listne is an unknown setting: did you mean listen?`}},
 		"unknown key in a section": {"workerServer:\n  maxOperationsConcurrency: 1", nil, []string{
-			`config.yaml:2: workerServer.maxOperationsConcurrency is no setting: did you mean workerServer.maxOperationConcurrency?`,
+			`config.yaml:2: workerServer.maxOperationsConcurrency is an unknown setting: did you mean workerServer.maxOperationConcurrency?`,
 		}},
 		"outside its section": {"maxOperationConcurrency: 1", nil, []string{`did you mean workerServer.maxOperationConcurrency?`}},
 		"unknown section": {"nothingLikeIt:\n  a: 1", nil,
-			[]string{`nothingLikeIt is no setting: the known settings are api, listen, `}},
+			[]string{`nothingLikeIt is an unknown setting: the known settings are api, listen, `}},
 		"bad number": {"workerServer: {maxOperationConcurrency: many}", nil,
 			[]string{`workerServer.maxOperationConcurrency: "many" is not a valid int`}},
 		"bad duration":          {"workerServer: {lease: soon}", nil, []string{`workerServer.lease: "soon" is not a valid duration`}},
@@ -129,13 +129,13 @@ func TestLoadRejectsUnknownAndInvalidSettings(t *testing.T) {
 		"two documents":         {"listen: a\n---\nlisten: b", nil, []string{`more than one document`}},
 		"a key in two cases":    {"oidcIssuers: [{url: a, URL: b}]", nil, []string{`the key is repeated`}},
 		"invalid YAML":          {"listen: [", nil, []string{`is not YAML`}},
-		"the file names a file": {"config: other.yaml", nil, []string{`config is no setting`}},
+		"the file names a file": {"config: other.yaml", nil, []string{`config is an unknown setting`}},
 		"unknown variable": {"", []string{"TEST_LISTNE=x"},
-			[]string{`environment variable TEST_LISTNE is no setting: did you mean TEST_LISTEN?`}},
+			[]string{`environment variable TEST_LISTNE is an unknown setting: did you mean TEST_LISTEN?`}},
 		"bad variable": {"", []string{"TEST_LEASE=soon"},
 			[]string{`environment variable TEST_LEASE: "soon" is not a valid duration`}},
 		"all problems at once": {"listne: x\napi: maybe", []string{"TEST_LISTNE=x"},
-			[]string{`listne is no setting`, `"maybe" is not a valid bool`, `TEST_LISTNE`}},
+			[]string{`listne is an unknown setting`, `"maybe" is not a valid bool`, `TEST_LISTNE`}},
 	} {
 		_, err := load(t, c.file, c.environment, nil)
 		if err == nil {
