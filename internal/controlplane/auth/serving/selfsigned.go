@@ -64,7 +64,7 @@ type OwnOptions struct {
 	// Names are the DNS names and addresses that clients use.
 	Names []string
 	// Publish, if set, distributes the CA bundle to clients at startup and whenever it changes. A failure is
-	// retried at the next refresh.
+	// retried with backoff.
 	Publish func(ctx context.Context, bundle []byte) error
 	Log     *slog.Logger
 	Now     func() time.Time
@@ -110,14 +110,22 @@ func (w *Own) Bundle() []byte {
 	return w.bundle
 }
 
-// Run implements [Certificates].
+// Run implements [Certificates]. It starts with a refresh, because the first publication may have failed.
 func (w *Own) Run(ctx context.Context) error {
-	for core.Sleep(ctx, refreshInterval) == nil {
-		if err := w.Refresh(ctx); err != nil {
+	retry := core.Backoff{Initial: time.Second, Max: time.Minute}
+	for failures := 0; ; {
+		delay := refreshInterval
+		if err := w.Refresh(ctx); err == nil {
+			failures = 0
+		} else if ctx.Err() == nil {
 			w.opts.Log.Error("cannot refresh the server's certificates; will retry", "error", err.Error())
+			delay = retry.Delay(failures)
+			failures++
+		}
+		if core.Sleep(ctx, delay) != nil {
+			return nil
 		}
 	}
-	return nil
 }
 
 // Refresh loads the stored certificates, renews those that are due, and publishes the CA bundle if it has

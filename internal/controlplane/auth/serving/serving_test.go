@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/radial-project/radial/internal/platform/atomicfile"
@@ -267,4 +268,24 @@ func TestPlainHTTPRequiresDeveloperModeOnLoopback(t *testing.T) {
 			t.Errorf("%s (developer mode %v): got error %v, want %q", listen, want.developer, err, want.message)
 		}
 	}
+}
+
+func TestFailedPublicationIsRetriedBeforeTheNextRefresh(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ctx, cancel := context.WithTimeout(t.Context(), refreshInterval/2)
+		defer cancel()
+		attempts := 0
+		w, err := OpenOwn(ctx, OwnOptions{Keep: &memoryStore{}, Names: []string{"x"}, Publish: func(context.Context, []byte) error {
+			if attempts++; attempts < 4 {
+				return errors.New("the API server is unavailable")
+			}
+			return nil
+		}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := w.Run(ctx); err != nil || attempts != 4 {
+			t.Errorf("Run made %d attempts to publish (error: %v), want three failures and one success", attempts, err)
+		}
+	})
 }
