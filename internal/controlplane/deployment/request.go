@@ -19,7 +19,6 @@ import (
 	"github.com/radial-project/radial/internal/core/document"
 	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/template"
-	"github.com/radial-project/radial/internal/engine/templatelink"
 )
 
 // requestBody is the body of PUT, validate and whatIf.
@@ -48,7 +47,7 @@ type requestBody struct {
 // redactLink returns a copy of a link without its query, which often contains an access token.
 func redactLink(l *arm.ContentLink) *arm.ContentLink {
 	c := *l
-	c.URI, c.QueryString = templatelink.RedactURI(l.URI), ""
+	c.URI, c.QueryString = template.RedactURI(l.URI), ""
 	return &c
 }
 
@@ -460,7 +459,7 @@ func (f spec) scope(id core.ID) core.ID {
 
 // baseURI returns the URI against which relative links resolve. It omits credentials, because a template can
 // copy the URI to its outputs through deployment().
-func (in inputs) baseURI() string { return templatelink.RedactURI(in.URI) }
+func (in inputs) baseURI() string { return template.RedactURI(in.URI) }
 
 // engineRequest builds the request for the deployment engine.
 func (s *Service) engineRequest(id core.ID, text []byte, in inputs, f spec) deploy.Request {

@@ -76,7 +76,8 @@ func (o *Options) checkHost(host string) error {
 
 func (o *Options) fetch(ctx context.Context, l template.Link) ([]byte, error) {
 	fail := func(err error) ([]byte, error) {
-		return nil, core.Errorf(core.CodeInvalidLink, "cannot fetch the template at %s: %w", RedactURI(l.URI), err).WithTarget(RedactURI(l.URI))
+		return nil, core.Errorf(core.CodeInvalidLink, "cannot fetch the template at %s: %w", template.RedactURI(l.URI), err).
+			WithTarget(template.RedactURI(l.URI))
 	}
 	if l.ID != "" {
 		return nil, core.Errorf(core.CodeInvalidLink,
@@ -183,15 +184,3 @@ var (
 	templateField = regexp.MustCompile(`(?i)"(contentVersion|resources|parameters)"\s*:`)
 	bareParameter = regexp.MustCompile(`(?i):\s*\{\s*"(value|reference)"\s*:`)
 )
-
-// RedactURI removes the user and the query of a URI, which may contain credentials.
-func RedactURI(uri string) string {
-	if i := strings.IndexByte(uri, '?'); i >= 0 {
-		uri = uri[:i]
-	}
-	if u, err := url.Parse(uri); err == nil && u.User != nil {
-		u.User = nil
-		return u.String()
-	}
-	return uri
-}
