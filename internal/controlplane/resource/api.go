@@ -17,10 +17,10 @@ import (
 	"github.com/radial-project/radial/internal/engine/extension"
 )
 
-// Access is what an operation wants of a resource.
+// Access is the kind of access that an operation needs to a resource.
 type Access string
 
-// The accesses.
+// The values of [Access].
 const (
 	AccessRead    Access = "read"
 	AccessSecrets Access = "listSecrets"
@@ -28,49 +28,47 @@ const (
 	AccessDelete  Access = "delete"
 )
 
-// APIOptions say for which operation, and as whom, an [API] reads and writes.
+// APIOptions identifies the operation and the caller on whose behalf an [API] reads and writes.
 type APIOptions struct {
-	// Authorship is that of each write's [Request].
+	// Authorship is passed on in the [Request] of each write.
 	Authorship AuthorshipFunc
-	// Operation is the running operation: what is written asynchronously becomes
-	// its child.
+	// Operation is the ID of the running operation. Asynchronous writes become its children.
 	Operation string
-	// SystemData is of whoever asked for the operation.
+	// SystemData identifies the caller that requested the operation.
 	SystemData core.SystemData
-	// Owner, when not zero, is the resource that writes are made for: they carry
-	// its mark (the tag [OwnerTag]), and what exists without it is not taken over
-	// and not deleted.
+	// Owner, if not zero, is the resource on whose behalf writes are made. Written resources carry its ID in
+	// [OwnerTag], and existing resources without that tag value are neither taken over nor deleted.
 	Owner core.ID
-	// Allow is asked before every access, with the properties of a write.
+	// Allow authorizes every access. For a write, it also receives the properties.
 	Allow func(ctx context.Context, a Access, id core.ID, properties map[string]any) error
-	// Ended signals the end of an operation ([feed.Broker.Operation]).
+	// Ended returns a channel that signals when an operation finishes.
 	Ended func(operation string) (ended <-chan struct{}, stop func())
-	// Special answers for types that have a room of their own; done is false for
-	// others. action is "" for a read.
-	Special func(ctx context.Context, id core.ID, apiVersion, action string, args map[string]any) (answer any, done bool, err error)
+	// Special handles types that another package implements, and returns done == false for all other types. The
+	// action is empty for a read.
+	Special func(ctx context.Context, id core.ID, apiVersion, action string, args map[string]any) (resp any, done bool, err error)
 }
 
-// OwnerTag is the tag that says what resource another was made for.
+// OwnerTag is the tag that holds the ID of the resource for which the tagged resource was created.
 const OwnerTag = radapp.AnnotationOwner
 
-// API is the control plane's resources for a running operation. Writes go the
-// way of the wire's: defaults, validation, sealing, one transaction.
+// API gives a running operation access to control plane resources. Its writes follow the same steps as HTTP
+// writes: defaulting, validation, sealing and a single transaction.
 type API struct {
-	p *Provider
-	o APIOptions
+	provider *Provider
+	opts     APIOptions
 }
 
 var _ extension.ResourceAPI = (*API)(nil)
 
-// API returns the resources as an operation reads and writes them.
+// API returns the resource API for one operation.
 func (p *Provider) API(o APIOptions) *API { return &API{p, o} }
 
-// version is the API version to ask by: the type's default where none is named.
-func (a *API) version(id core.ID, v string) (string, error) {
+// versionOrDefault returns v, or the type's default API version if v is empty.
+func (a *API) versionOrDefault(id core.ID, v string) (string, error) {
 	if v != "" {
 		return v, nil
 	}
-	tv, err := a.p.o.Types.Default(id.Type())
+	tv, err := a.provider.opts.Types.Default(id.Type())
 	if err != nil {
 		return "", err
 	}
@@ -79,56 +77,58 @@ func (a *API) version(id core.ID, v string) (string, error) {
 
 // Get implements [extension.ResourceAPI].
 func (a *API) Get(ctx context.Context, id core.ID, apiVersion string) (map[string]any, error) {
-	id = a.p.present(id)
-	if err := a.o.Allow(ctx, AccessRead, id, nil); err != nil {
+	id = a.provider.canonicalID(id)
+	if err := a.opts.Allow(ctx, AccessRead, id, nil); err != nil {
 		return nil, err
 	}
 	if id.IsScope() {
-		r, _, err := a.p.o.Store.Get(ctx, id)
+		r, _, err := a.provider.opts.Store.Get(ctx, id)
 		if err != nil {
 			return nil, err
 		}
-		return map[string]any{"id": r.ID.String(), "name": r.ID.Name(), "location": r.Location, "tags": r.Tags, "properties": map[string]any{}}, nil
+		return map[string]any{
+			"id": r.ID.String(), "name": r.ID.Name(), "location": r.Location, "tags": r.Tags, "properties": map[string]any{},
+		}, nil
 	}
-	if a.o.Special != nil {
-		if answer, done, err := a.o.Special(ctx, id, apiVersion, "", nil); done || err != nil {
-			object, _ := answer.(map[string]any)
+	if a.opts.Special != nil {
+		if resp, done, err := a.opts.Special(ctx, id, apiVersion, "", nil); done || err != nil {
+			object, _ := resp.(map[string]any)
 			return object, err
 		}
 	}
-	apiVersion, err := a.version(id, apiVersion)
+	apiVersion, err := a.versionOrDefault(id, apiVersion)
 	if err != nil {
 		return nil, err
 	}
-	answer, err := a.p.Get(ctx, Request{ID: id, APIVersion: apiVersion})
+	resp, err := a.provider.Get(ctx, Request{ID: id, APIVersion: apiVersion})
 	if err != nil {
 		return nil, err
 	}
-	return shownAs(answer.Resource)
+	return resourceToObject(resp.Resource)
 }
 
-// shownAs is a resource on the wire as a JSON object.
-func shownAs(r arm.Resource) (map[string]any, error) {
+// resourceToObject converts a wire resource to a generic JSON object.
+func resourceToObject(r arm.Resource) (map[string]any, error) {
 	object, err := document.ToObject(r)
-	return plain(object).(map[string]any), err
+	return normalizeNumbers(object).(map[string]any), err
 }
 
-// putOf is a body as the wire's PUT reads it. A body of an operation never speaks
-// for an object of a cluster.
-func putOf(id core.ID, body map[string]any) (arm.Put, error) {
+// decodePut decodes body as an HTTP PUT does. It drops the fields reserved for controllers, because an
+// operation never acts on behalf of a Kubernetes object.
+func decodePut(id core.ID, body map[string]any) (arm.Put, error) {
 	body = maps.Clone(body)
 	for _, name := range []string{"owner", "implicitParents", "replaces", "id", "name", "type", "systemData"} {
 		delete(body, name)
 	}
 	raw, err := json.Marshal(body)
 	if err != nil {
-		return arm.Put{}, core.Errorf(core.CodeInvalidContent, "the body of %s is not JSON: %w", id, err)
+		return arm.Put{}, core.Errorf(core.CodeInvalidContent, "cannot encode the body of %s as JSON: %w", id, err)
 	}
 	var put arm.Put
 	if err := armhttp.Decode(raw, &put); err != nil {
 		return put, err
 	}
-	// The decoder matches names without case, so that the list above is not enough.
+	// The decoder matches field names case-insensitively, so the deletions above are not enough.
 	put.Owner, put.ImplicitParents, put.Replaces = nil, false, ""
 	if put.Properties == nil {
 		put.Properties = map[string]any{}
@@ -136,81 +136,81 @@ func putOf(id core.ID, body map[string]any) (arm.Put, error) {
 	return put, nil
 }
 
-// Preview implements [extension.ResourceAPI]. What the resource belongs to need
-// not exist yet: the same template may make it.
+// Preview implements [extension.ResourceAPI]. The resource's application and environment need not exist yet,
+// because the same template may create them.
 func (a *API) Preview(ctx context.Context, id core.ID, apiVersion string, body map[string]any) (map[string]any, error) {
-	apiVersion, err := a.version(id, apiVersion)
+	apiVersion, err := a.versionOrDefault(id, apiVersion)
 	if err != nil {
 		return nil, err
 	}
-	id, tv, err := a.p.resolve(id, apiVersion)
+	id, tv, err := a.provider.resolve(id, apiVersion)
 	if err != nil {
 		return nil, err
 	}
-	put, err := putOf(id, body)
+	put, err := decodePut(id, body)
 	if err != nil {
 		return nil, err
 	}
-	if err := a.o.Allow(ctx, AccessWrite, id, put.Properties); err != nil {
+	if err := a.opts.Allow(ctx, AccessWrite, id, put.Properties); err != nil {
 		return nil, err
 	}
-	stored, _, err := a.p.o.Store.Get(ctx, id)
+	stored, _, err := a.provider.opts.Store.Get(ctx, id)
 	if err != nil && !core.IsCode(err, core.CodeNotFound) {
 		return nil, err
 	}
-	w, err := a.p.prepare(ctx, id, tv, Request{ID: id, APIVersion: apiVersion}, stored, put)
+	w, err := a.provider.prepare(ctx, id, tv, Request{ID: id, APIVersion: apiVersion}, stored, put)
 	if core.IsCode(err, core.CodeNotFound) {
-		w.Resource, err = a.previewAlone(ctx, id, tv, stored, put)
+		w.Resource, err = a.previewWithoutParents(ctx, id, tv, stored, put)
 	}
 	if err != nil {
 		return nil, err
 	}
-	r, err := a.p.showWith(w.Resource, tv, nil)
+	r, err := a.provider.toWireWithOutputs(w.Resource, tv, nil)
 	if err != nil {
 		return nil, err
 	}
-	return shownAs(r)
+	return resourceToObject(r)
 }
 
-// previewAlone is the preview of a resource that belongs to what is not there
-// yet: checked by its schema alone.
-func (a *API) previewAlone(
+// previewWithoutParents previews a resource whose application or environment does not exist yet. It checks only
+// the schema.
+func (a *API) previewWithoutParents(
 	ctx context.Context, id core.ID, tv *manifest.TypeVersion, stored core.Resource, put arm.Put,
 ) (core.Resource, error) {
 	props := clone(put.Properties)
-	if err := a.p.validate(tv, props, stored); err != nil {
+	if err := a.provider.validate(tv, props, stored); err != nil {
 		return core.Resource{}, err
 	}
-	raw, err := a.p.seal(ctx, Subject{ID: id, Type: tv, Properties: props}, stored)
+	raw, err := a.provider.seal(ctx, Subject{ID: id, Type: tv, Properties: props}, stored)
 	location := cmp.Or(put.Location, "global")
 	return core.Resource{ID: id, APIVersion: tv.APIVersion, Location: location, Tags: put.Tags, Properties: raw}, err
 }
 
 // Put implements [extension.ResourceAPI].
 func (a *API) Put(ctx context.Context, id core.ID, apiVersion string, body map[string]any, patch bool) (map[string]any, string, error) {
-	apiVersion, err := a.version(id, apiVersion)
+	apiVersion, err := a.versionOrDefault(id, apiVersion)
 	if err != nil {
 		return nil, "", err
 	}
-	put, err := putOf(id, body)
+	put, err := decodePut(id, body)
 	if err != nil {
 		return nil, "", err
 	}
-	if err := a.o.Allow(ctx, AccessWrite, a.p.present(id), put.Properties); err != nil {
+	if err := a.opts.Allow(ctx, AccessWrite, a.provider.canonicalID(id), put.Properties); err != nil {
 		return nil, "", err
 	}
-	if !a.o.Owner.IsZero() {
-		if mine, err := a.mine(ctx, id, true); err != nil || !mine {
+	if !a.opts.Owner.IsZero() {
+		if owned, err := a.owns(ctx, id, true); err != nil || !owned {
 			return nil, "", err
 		}
 		put.Tags = maps.Clone(put.Tags)
 		if put.Tags == nil {
 			put.Tags = map[string]string{}
 		}
-		put.Tags[OwnerTag] = a.o.Owner.String()
+		put.Tags[OwnerTag] = a.opts.Owner.String()
 	}
-	req := Request{ID: id, APIVersion: apiVersion, SystemData: a.o.SystemData, Parent: a.o.Operation, Authorship: a.o.Authorship}
-	var answer Answer
+	req := Request{ID: id, APIVersion: apiVersion, SystemData: a.opts.SystemData, Parent: a.opts.Operation, Authorship: a.opts.Authorship}
+	var resp Answer
 	if patch {
 		change := map[string]any{"properties": put.Properties}
 		if put.Tags != nil {
@@ -220,89 +220,90 @@ func (a *API) Put(ctx context.Context, id core.ID, apiVersion string, body map[s
 			}
 			change["tags"] = tags
 		}
-		answer, err = a.p.Patch(ctx, req, change)
+		resp, err = a.provider.Patch(ctx, req, change)
 	} else {
-		answer, err = a.p.Put(ctx, req, put)
+		resp, err = a.provider.Put(ctx, req, put)
 	}
 	if core.IsCode(err, core.CodeConflict) {
-		if operation, ours := a.ours(ctx, id, core.VerbPut, core.VerbPatch); ours {
+		if operation, found := a.findChildOperation(ctx, id, core.VerbPut, core.VerbPatch); found {
 			return nil, operation, nil
 		}
 	}
 	if err != nil {
 		return nil, "", err
 	}
-	object, err := shownAs(answer.Resource)
-	return object, answer.Operation, err
+	object, err := resourceToObject(resp.Resource)
+	return object, resp.Operation, err
 }
 
-// ours finds the write of a resource that an earlier attempt of this operation
-// began, and had no time to record.
-func (a *API) ours(ctx context.Context, id core.ID, verbs ...core.Verb) (operation string, ok bool) {
-	_, live, err := a.p.o.Store.Get(ctx, a.p.present(id))
-	if err != nil || live == nil || a.o.Operation == "" || live.Parent != a.o.Operation {
+// findChildOperation finds an operation on the resource that an earlier attempt of this operation started but
+// did not record.
+func (a *API) findChildOperation(ctx context.Context, id core.ID, verbs ...core.Verb) (operation string, ok bool) {
+	_, live, err := a.provider.opts.Store.Get(ctx, a.provider.canonicalID(id))
+	if err != nil || live == nil || a.opts.Operation == "" || live.Parent != a.opts.Operation {
 		return "", false
 	}
 	return live.ID, slices.Contains(verbs, live.Verb)
 }
 
-// mine reports whether a resource is this owner's to write or delete: one that
-// does not exist is. With must, another's is an error.
-func (a *API) mine(ctx context.Context, id core.ID, must bool) (bool, error) {
-	r, _, err := a.p.o.Store.Get(ctx, a.p.present(id))
+// owns reports whether the API's owner may write or delete a resource, which is always true if the resource
+// does not exist. If required is set, it returns an error for a resource that belongs to someone else.
+func (a *API) owns(ctx context.Context, id core.ID, required bool) (bool, error) {
+	r, _, err := a.provider.opts.Store.Get(ctx, a.provider.canonicalID(id))
 	if core.IsCode(err, core.CodeNotFound) {
 		return true, nil
 	}
 	if err != nil {
 		return false, err
 	}
-	mark := r.Tags[OwnerTag]
-	if lower(mark) == a.o.Owner.Key() {
+	owner := r.Tags[OwnerTag]
+	if lower(owner) == a.opts.Owner.Key() {
 		return true, nil
 	}
-	if !must {
+	if !required {
 		return false, nil
 	}
-	if mark != "" {
-		return false, core.Errorf(core.CodeConflict, "%s belongs to %s: give one of the two another name", r.ID, mark).WithTarget(r.ID.String())
+	if owner != "" {
+		return false, core.Errorf(core.CodeConflict, "%s belongs to %s: rename one of the two resources", r.ID, owner).WithTarget(r.ID.String())
 	}
-	return false, core.Errorf(core.CodeConflict, "%s exists and was not made for %s: rename or delete it, it is not taken over", r.ID, a.o.Owner).WithTarget(r.ID.String())
+	return false, core.Errorf(core.CodeConflict, "%s already exists and was not created for %s, so it is not taken over: "+
+		"rename or delete it", r.ID, a.opts.Owner).WithTarget(r.ID.String())
 }
 
 // Delete implements [extension.ResourceAPI].
 func (a *API) Delete(ctx context.Context, id core.ID, apiVersion string) (string, error) {
-	apiVersion, err := a.version(id, apiVersion)
+	apiVersion, err := a.versionOrDefault(id, apiVersion)
 	if err != nil {
 		return "", err
 	}
-	if err := a.o.Allow(ctx, AccessDelete, a.p.present(id), nil); err != nil {
+	if err := a.opts.Allow(ctx, AccessDelete, a.provider.canonicalID(id), nil); err != nil {
 		return "", err
 	}
-	if !a.o.Owner.IsZero() {
-		if mine, err := a.mine(ctx, id, false); err != nil || !mine {
-			return "", err // another's has its name now: ours is gone
+	if !a.opts.Owner.IsZero() {
+		if owned, err := a.owns(ctx, id, false); err != nil || !owned {
+			return "", err // The name now belongs to another resource, so the owned one is already deleted.
 		}
 	}
-	answer, err := a.p.Delete(ctx, Request{ID: id, APIVersion: apiVersion, SystemData: a.o.SystemData, Parent: a.o.Operation}, "")
+	resp, err := a.provider.Delete(ctx, Request{ID: id, APIVersion: apiVersion, SystemData: a.opts.SystemData, Parent: a.opts.Operation}, "")
 	if core.IsCode(err, core.CodeConflict) {
-		if operation, ours := a.ours(ctx, id, core.VerbDelete); ours {
+		if operation, found := a.findChildOperation(ctx, id, core.VerbDelete); found {
 			return operation, nil
 		}
 	}
-	return answer.Operation, err
+	return resp.Operation, err
 }
 
 // Operation implements [extension.ResourceAPI].
 func (a *API) Operation(ctx context.Context, operation string) (core.Operation, error) {
-	return a.p.o.Store.Operation(ctx, operation)
+	return a.provider.opts.Store.Operation(ctx, operation)
 }
 
 // Await implements [extension.ResourceAPI].
 func (a *API) Await(ctx context.Context, operation string) (core.Operation, error) {
 	for {
-		// Registered before each look: no end between the two is missed.
-		ended, stop := a.o.Ended(operation)
-		op, err := a.p.o.Store.Operation(ctx, operation)
+		// Subscribe before reading so that a completion in between is not missed.
+		ended, stop := a.opts.Ended(operation)
+		op, err := a.provider.opts.Store.Operation(ctx, operation)
 		if err != nil || op.State.Terminal() {
 			stop()
 			return op, err
@@ -324,28 +325,29 @@ func (a *API) Await(ctx context.Context, operation string) (core.Operation, erro
 
 // Ask implements [extension.ResourceAPI].
 func (a *API) Ask(ctx context.Context, id core.ID, apiVersion, action string, args map[string]any) (any, error) {
-	id = a.p.present(id)
-	if err := a.o.Allow(ctx, AccessSecrets, id, nil); err != nil {
+	id = a.provider.canonicalID(id)
+	if err := a.opts.Allow(ctx, AccessSecrets, id, nil); err != nil {
 		return nil, err
 	}
-	if a.o.Special != nil {
-		if answer, done, err := a.o.Special(ctx, id, apiVersion, action, args); done || err != nil {
-			redact.Add(ctx, answer)
-			return answer, err
+	if a.opts.Special != nil {
+		if resp, done, err := a.opts.Special(ctx, id, apiVersion, action, args); done || err != nil {
+			redact.Add(ctx, resp)
+			return resp, err
 		}
 	}
 	if lower(action) != "listsecrets" {
-		return nil, core.Errorf(core.CodeNotFound, "%s has no action %q: resources of the control plane know listSecrets", id, action).WithTarget(id.String())
+		return nil, core.Errorf(core.CodeNotFound, "%s has no action %q: control plane resources support only listSecrets", id, action).
+			WithTarget(id.String())
 	}
-	apiVersion, err := a.version(id, apiVersion)
+	apiVersion, err := a.versionOrDefault(id, apiVersion)
 	if err != nil {
 		return nil, err
 	}
-	secrets, err := a.p.Secrets(ctx, Request{ID: id, APIVersion: apiVersion})
+	secrets, err := a.provider.Secrets(ctx, Request{ID: id, APIVersion: apiVersion})
 	if err != nil {
 		return nil, err
 	}
-	secrets, _ = plain(secrets).(map[string]any)
+	secrets, _ = normalizeNumbers(secrets).(map[string]any)
 	redact.Add(ctx, secrets)
 	return secrets, nil
 }

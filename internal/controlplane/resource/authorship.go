@@ -6,24 +6,24 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// Writers says who has written a resource. It is "" where that was not recorded:
-// in developer mode, and by earlier releases.
+// Writers classifies the principals that have written a resource. It is empty if they were not recorded, as in
+// developer mode and in earlier releases.
 type Writers string
 
 // The values of [Writers].
 const (
-	// WritersRoot means that every recorded write was root's.
+	// WritersRoot means that root made every recorded write.
 	WritersRoot Writers = "root"
-	// WritersOthers means that at least one write was somebody else's.
+	// WritersOthers means that a principal other than root made at least one write.
 	WritersOthers Writers = "others"
 )
 
-// Authorship is what recipes, which run after a request has been answered, need to
-// know about the rights of a resource's writers. The API neither shows nor takes it.
+// Authorship records the permissions of a resource's writers. Recipes need it because they run after the
+// request has completed. The API neither returns nor accepts it.
 type Authorship struct {
 	Writers Writers `json:"writers,omitempty"`
-	// Unapproved are the namespaces, as cluster/namespace, that an environment names
-	// only on the word of somebody who does not govern the plane.
+	// Unapproved lists the namespaces, as cluster/namespace, that were added to an environment by a principal
+	// who does not administer the plane.
 	Unapproved []string `json:"unapproved,omitempty"`
 }
 
@@ -37,11 +37,11 @@ type Change struct {
 // AuthorshipFunc returns the authorship that a resource has after a change.
 type AuthorshipFunc func(ctx context.Context, c Change) (Authorship, error)
 
-// recordAuthorship puts the authorship after a write into the status of next.
+// recordAuthorship computes the authorship that results from a write and stores it in the status of next.
 func (p *Provider) recordAuthorship(ctx context.Context, req Request, stored core.Resource, next *core.Resource, runsRecipe bool) error {
 	record := req.Authorship
 	if record == nil {
-		record = p.o.Authorship
+		record = p.opts.Authorship
 	}
 	if record == nil {
 		return nil

@@ -11,8 +11,8 @@ import (
 	"github.com/radial-project/radial/internal/testenv/fuzztest"
 )
 
-// merged is RFC 7396 as its section 2 writes it, without changing anything.
-func merged(target, patch any) any {
+// referenceMergePatch implements the algorithm in section 2 of RFC 7396 without modifying its arguments.
+func referenceMergePatch(target, patch any) any {
 	change, ok := patch.(map[string]any)
 	if !ok {
 		return patch
@@ -27,14 +27,13 @@ func merged(target, patch any) any {
 		if v == nil {
 			delete(out, name)
 		} else {
-			out[name] = merged(out[name], v)
+			out[name] = referenceMergePatch(out[name], v)
 		}
 	}
 	return out
 }
 
-// FuzzPatch takes a stored object and a patch through what PATCH does with them
-// before anything is stored.
+// FuzzPatch runs a stored object and a patch through the steps that PATCH performs before storing the result.
 func FuzzPatch(f *testing.F) {
 	f.Add([]byte(`{"a":"b","c":{"d":"e","f":"g"}}`), []byte(`{"a":"z","c":{"f":null}}`))
 	f.Add([]byte(`{"a":[{"b":"c"}]}`), []byte(`{"a":{"0":null}}`))
@@ -43,7 +42,8 @@ func FuzzPatch(f *testing.F) {
 	f.Add([]byte(`{"$sealed":"x"}`), []byte(`{"tags":{"a":null},"$sealed":{"$sealed":1}}`))
 	types, err := schema.Compile(json.RawMessage(`{"type":"object","properties":{
 		"password":{"type":"string","minLength":2,"x-radius-sensitive":true},"text":{"type":"string","default":"d"},"n":{"type":"integer"},
-		"made":{"type":"string","readOnly":true},"list":{"type":"array","items":{"type":"object","properties":{"token":{"type":"string","x-radius-sensitive":true}}}}}}`))
+		"made":{"type":"string","readOnly":true},"list":{"type":"array",
+		"items":{"type":"object","properties":{"token":{"type":"string","x-radius-sensitive":true}}}}}}`))
 	if err != nil {
 		f.Fatal(err)
 	}
@@ -53,16 +53,16 @@ func FuzzPatch(f *testing.F) {
 			if armhttp.Decode(stored, &target) != nil || target == nil || armhttp.Decode(patch, &change) != nil || change == nil {
 				return
 			}
-			want := merged(clone(target), clone(change))
+			want := referenceMergePatch(clone(target), clone(change))
 			got := mergePatch(clone(target), clone(change))
 			if diff := cmp.Diff(want, got); diff != "" {
-				t.Fatalf("%s with %s (-want +got):\n%s", stored, patch, diff)
+				t.Fatalf("mergePatch(%s, %s) mismatch (-want +got):\n%s", stored, patch, diff)
 			}
 			if again := mergePatch(clone(got), clone(change)); !cmp.Equal(got, again) {
-				t.Fatalf("%s with %s twice is something else", stored, patch)
+				t.Fatalf("mergePatch(%s, %s) is not idempotent", stored, patch)
 			}
 			props := got.(map[string]any)
-			dropServers(props)
+			dropServerProperties(props)
 			types.DropReadOnly(props, target)
 			types.ApplyDefaults(props)
 			if err := types.Validate(props); err != nil {

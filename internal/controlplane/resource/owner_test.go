@@ -7,11 +7,11 @@ import (
 )
 
 func TestTemplateCannotSetAnOwnerInAnySpelling(t *testing.T) {
-	put, err := putOf(core.GroupID("shop"), map[string]any{
+	put, err := decodePut(core.GroupID("shop"), map[string]any{
 		"Owner": map[string]any{"namespace": "bank"}, "IMPLICITPARENTS": true, "Replaces": "1",
 	})
 	if err != nil || put.Owner != nil || put.ImplicitParents || put.Replaces != "" {
-		t.Errorf("the body is read as %+v, %v; want nothing that only a controller may send", put, err)
+		t.Errorf("decodePut() = %+v, %v; want no fields reserved for controllers", put, err)
 	}
 }
 
@@ -25,13 +25,13 @@ func TestConnectionCarriesSecretsOnlyToAllowedNamespaces(t *testing.T) {
 		source core.Resource
 		want   bool
 	}{
-		"the same namespace":          {owned("local", "team", ""), true},
-		"another namespace":           {owned("local", "bank", "ops"), false},
-		"one that allows it":          {owned("local", "bank", "ops,team"), true},
-		"the name in another cluster": {owned("east", "team", "*"), false},
+		"same namespace":               {owned("local", "team", ""), true},
+		"other namespace, not allowed": {owned("local", "bank", "ops"), false},
+		"other namespace, allowed":     {owned("local", "bank", "ops,team"), true},
+		"same name in another cluster": {owned("east", "team", "*"), false},
 	} {
-		if got := near(owned("local", "team", ""), c.source); got != c.want {
-			t.Errorf("%s: secrets are carried: %v, want %v", name, got, c.want)
+		if got := canReadSecrets(owned("local", "team", ""), c.source); got != c.want {
+			t.Errorf("%s: canReadSecrets() = %v, want %v", name, got, c.want)
 		}
 	}
 }

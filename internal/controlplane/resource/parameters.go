@@ -15,18 +15,16 @@ import (
 	"github.com/radial-project/radial/internal/store/seal"
 )
 
-// Whether a recipe parameter is a secret is said by the recipe's template, not
-// by a schema. A write therefore reads the template, and seals every value that
-// is not known to be public.
+// The recipe's template, not a schema, determines whether a recipe parameter is secret. A write therefore reads
+// the template and seals every value that is not known to be public.
 
-// Templates tells which parameters of a recipe are not secure; [recipe.Engine]
-// implements it.
+// Templates reports which parameters of a recipe are not secure. It is implemented by [recipe.Engine].
 type Templates interface {
 	PublicParameters(ctx context.Context, environment core.Resource, set recipe.ParameterSet) (map[string]bool, error)
 }
 
-// A write waits templateTimeout for all its templates together, and reads at
-// most maxTemplateReads at a time.
+// A write waits at most templateTimeout in total for its templates, and reads at most maxTemplateReads at a
+// time.
 const (
 	templateTimeout  = 3 * time.Second
 	maxTemplateReads = 4
@@ -49,10 +47,9 @@ func parameterValues(id core.ID, props map[string]any) map[string]any {
 	return values
 }
 
-// sealParameters seals the recipe parameters of a write in place. A null keeps
-// the sealed value that is stored, so that the answer of a GET can be sent back.
-// When a template cannot be read, only values that are already stored unsealed
-// remain so.
+// sealParameters seals the recipe parameters of a write in place. A null retains the stored sealed value, so
+// that a client can send a GET response back. If a template cannot be read, only values that are already stored
+// unsealed remain unsealed.
 func (p *Provider) sealParameters(ctx context.Context, s Subject, stored core.Resource) error {
 	sets := recipe.ParameterSets(s.ID.Type(), s.Properties)
 	if len(sets) == 0 {
@@ -73,7 +70,7 @@ func (p *Provider) sealParameters(ctx context.Context, s Subject, stored core.Re
 			_, sealedBySchema := v.(json.RawMessage)
 			switch {
 			case v == nil && seal.IsSealed(before[path]):
-				if v, err = p.o.Sealer.Open(s.ID, path, before[path]); err != nil {
+				if v, err = p.opts.Sealer.Open(s.ID, path, before[path]); err != nil {
 					return errUnreadable(s.ID, path)
 				}
 			case v == nil, sealedBySchema:
@@ -82,7 +79,7 @@ func (p *Provider) sealParameters(ctx context.Context, s Subject, stored core.Re
 			case public[i][lower(name)], public[i] == nil && reflect.DeepEqual(v, before[path]):
 				continue
 			}
-			if set.Values[name], err = p.o.Sealer.Seal(s.ID, path, v); err != nil {
+			if set.Values[name], err = p.opts.Sealer.Seal(s.ID, path, v); err != nil {
 				return err
 			}
 		}
@@ -90,12 +87,12 @@ func (p *Provider) sealParameters(ctx context.Context, s Subject, stored core.Re
 	return nil
 }
 
-// publicParameters returns the public parameters of each set, nil for a set
-// whose template cannot be read. That is no error here: a recipe may be
-// registered before it is published, and its run reports what is wrong.
+// publicParameters returns the public parameters of each set, or nil for a set whose template cannot be read.
+// An unreadable template is not an error here: a recipe may be registered before it is published, and its run
+// reports the problem.
 func (p *Provider) publicParameters(ctx context.Context, s Subject, sets []recipe.ParameterSet) ([]map[string]bool, error) {
 	public := make([]map[string]bool, len(sets))
-	if p.o.Templates == nil {
+	if p.opts.Templates == nil {
 		return public, nil
 	}
 	environment, err := p.recipeEnvironment(ctx, s)
@@ -107,10 +104,10 @@ func (p *Provider) publicParameters(ctx context.Context, s Subject, sets []recip
 	var readers sync.WaitGroup
 	for first := range min(len(sets), maxTemplateReads) {
 		readers.Go(func() {
-			// A template that makes its reader panic is unreadable; it must not end the server.
+			// Treat a template that causes a panic as unreadable instead of crashing the server.
 			defer func() { _ = recover() }()
 			for i := first; i < len(sets) && ctx.Err() == nil; i += maxTemplateReads {
-				public[i], _ = p.o.Templates.PublicParameters(ctx, environment, sets[i])
+				public[i], _ = p.opts.Templates.PublicParameters(ctx, environment, sets[i])
 			}
 		})
 	}
@@ -118,8 +115,8 @@ func (p *Provider) publicParameters(ctx context.Context, s Subject, sets []recip
 	return public, nil
 }
 
-// recipeEnvironment returns the environment in which the recipes of a write are
-// looked up: the written resource itself if it is one, the zero value for none.
+// recipeEnvironment returns the environment in which the recipes of a write are looked up, or the zero value if
+// there is none. For an environment that uses recipe packs, this is the written resource itself.
 func (p *Provider) recipeEnvironment(ctx context.Context, s Subject) (core.Resource, error) {
 	if recipe.UsesPacks(s.ID.Type()) {
 		raw, err := encode(s.Properties)
@@ -128,15 +125,15 @@ func (p *Provider) recipeEnvironment(ctx context.Context, s Subject) (core.Resou
 	if s.Place.Environment.IsZero() {
 		return core.Resource{}, nil
 	}
-	r, _, err := p.o.Store.Get(ctx, s.Place.Environment)
+	r, _, err := p.opts.Store.Get(ctx, s.Place.Environment)
 	if core.IsCode(err, core.CodeNotFound) {
 		return core.Resource{}, nil
 	}
 	return r, err
 }
 
-// openParameters opens the sealed recipe parameters in props, conceals them in
-// the run of ctx, and returns copies of them by their path.
+// openParameters opens the sealed recipe parameters in props, registers them for redaction in ctx, and returns
+// copies of them keyed by path.
 func openParameters(ctx context.Context, id core.ID, props map[string]any, open opener) (map[string]any, error) {
 	opened := map[string]any{}
 	for _, set := range recipe.ParameterSets(id.Type(), props) {
@@ -166,16 +163,16 @@ func (p *Provider) withOpenParameters(ctx context.Context, r core.Resource) (cor
 	if err != nil {
 		return r, err
 	}
-	if _, err := openParameters(ctx, r.ID, props, p.o.Sealer.Open); err != nil {
+	if _, err := openParameters(ctx, r.ID, props, p.opts.Sealer.Open); err != nil {
 		return r, err
 	}
 	r.Properties, err = encode(props)
 	return r, err
 }
 
-// keepSealed replaces by null the opened parameters that a patch has left
-// unchanged. They then stay sealed even if the patch names another template.
-func keepSealed(id core.ID, props, opened map[string]any) {
+// clearUnchangedParameters sets the opened parameters that a patch did not change to null. They then stay
+// sealed even if the patch selects another template.
+func clearUnchangedParameters(id core.ID, props, opened map[string]any) {
 	for _, set := range recipe.ParameterSets(id.Type(), props) {
 		for name, v := range set.Values {
 			if reflect.DeepEqual(v, opened[parameterPath(set, name)]) {

@@ -14,7 +14,7 @@ import (
 	"github.com/radial-project/radial/internal/store/seal"
 )
 
-// Properties that every type knows.
+// Properties common to all types.
 const (
 	propProvisioningState = "provisioningState"
 	propStatus            = "status"
@@ -35,8 +35,8 @@ const (
 
 func lower(s string) string { return strings.ToLower(s) }
 
-// dropServers takes out what only the server writes.
-func dropServers(props map[string]any) {
+// dropServerProperties removes the properties that only the server may write.
+func dropServerProperties(props map[string]any) {
 	delete(props, propProvisioningState)
 	delete(props, propStatus)
 	if recipe, ok := props[propRecipe].(map[string]any); ok {
@@ -53,7 +53,8 @@ func checkProvisioning(props map[string]any) error {
 	if ok && (mode == provisioningManual || mode == provisioningRecipe || mode == provisioningInternal) {
 		return nil
 	}
-	return core.Errorf(core.CodeInvalidContent, "properties.resourceProvisioning must be %q or %q", provisioningRecipe, provisioningManual).WithTarget("properties.resourceProvisioning")
+	return core.Errorf(core.CodeInvalidContent, "properties.resourceProvisioning must be %q or %q", provisioningRecipe, provisioningManual).
+		WithTarget("properties.resourceProvisioning")
 }
 
 // runsRecipe reports whether a resource is provisioned by a recipe.
@@ -61,13 +62,13 @@ func runsRecipe(tv *manifest.TypeVersion, props map[string]any) bool {
 	return !tv.Inert() && !tv.Synchronous() && props[propProvisioning] != provisioningManual
 }
 
-// edges are what a resource uses, as its properties say: connections, routes to
-// other resources, and the resources that it stands for.
+// edges returns the dependencies declared in a resource's properties: connections, routes to other resources,
+// and the references in properties.resources.
 func (p *Provider) edges(id core.ID, tv *manifest.TypeVersion, props map[string]any) ([]core.Edge, error) {
 	var edges []core.Edge
 	seen := map[string]bool{}
 	add := func(to core.ID, kind core.EdgeKind, name string) {
-		to = p.present(to)
+		to = p.canonicalID(to)
 		key := string(kind) + "\x00" + name + "\x00" + to.Key()
 		if !seen[key] {
 			seen[key] = true
@@ -76,17 +77,18 @@ func (p *Provider) edges(id core.ID, tv *manifest.TypeVersion, props map[string]
 	}
 	connections, ok := props[propConnections].(map[string]any)
 	if !ok && props[propConnections] != nil {
-		return nil, core.Errorf(core.CodeInvalidContent, "properties.connections must be a JSON object of connections by their name").WithTarget("properties.connections")
+		return nil, core.Errorf(core.CodeInvalidContent, "properties.connections must be a JSON object that maps names to connections").
+			WithTarget("properties.connections")
 	}
 	for name, v := range connections {
-		at := "properties.connections." + name + ".source"
-		source, ok := member(v, "source")
+		path := "properties.connections." + name + ".source"
+		source, ok := stringField(v, "source")
 		if !ok {
-			return nil, core.Errorf(core.CodeInvalidContent, "%s must be the id of a resource or a URL", at).WithTarget(at)
+			return nil, core.Errorf(core.CodeInvalidContent, "%s must be a resource ID or a URL", path).WithTarget(path)
 		}
 		to, err := parseSource(source)
 		if err != nil {
-			return nil, core.Errorf(core.CodeInvalidContent, "%s: %w", at, err).WithTarget(at)
+			return nil, core.Errorf(core.CodeInvalidContent, "%s: %w", path, err).WithTarget(path)
 		}
 		if !to.IsZero() {
 			add(to, core.EdgeConnection, name)
@@ -94,109 +96,108 @@ func (p *Provider) edges(id core.ID, tv *manifest.TypeVersion, props map[string]
 	}
 	routes, _ := props[propRoutes].([]any)
 	for _, r := range routes {
-		destination, _ := member(r, "destination")
+		destination, _ := stringField(r, "destination")
 		if to, err := parseSource(destination); err == nil && !to.IsZero() {
 			add(to, core.EdgeConnection, "")
 		}
 	}
-	stands, err := standsFor(props)
+	referenced, err := referencedResources(props)
 	if err != nil {
 		return nil, err
 	}
-	for _, to := range stands {
+	for _, to := range referenced {
 		add(to, core.EdgeReference, "")
 	}
 	slices.SortFunc(edges, func(a, b core.Edge) int {
 		return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Name, b.Name), cmp.Compare(a.To.Key(), b.To.Key()))
 	})
-	if more := p.kind(tv).Edges; more != nil {
-		edges = append(edges, more(id, props)...)
+	if kindEdges := p.kind(tv).Edges; kindEdges != nil {
+		edges = append(edges, kindEdges(id, props)...)
 	}
 	return edges, nil
 }
 
-// member is the string member of an object.
-func member(v any, name string) (string, bool) {
+// stringField returns the named field of the JSON object v and reports whether it is a string.
+func stringField(v any, name string) (string, bool) {
 	object, _ := v.(map[string]any)
 	s, ok := object[name].(string)
 	return s, ok
 }
 
-// ofAzure reports whether an id is one of Azure's resource manager, which has
-// no planes: it is taken as it is, and leads to nothing that the store has.
-func ofAzure(id string) bool {
+// isAzureID reports whether id is an Azure Resource Manager ID. Such IDs have no plane and never refer to a
+// stored resource, so they are accepted without parsing.
+func isAzureID(id string) bool {
 	const scope = "/subscriptions/"
 	return len(id) > len(scope) && strings.EqualFold(id[:len(scope)], scope)
 }
 
-// parseSource reads what a connection leads to: the id of a resource, or a URL
-// or an id of Azure, for which the id is zero.
+// parseSource parses the source of a connection. It returns a zero ID for a URL or an Azure ID.
 func parseSource(source string) (core.ID, error) {
-	if ofAzure(source) {
+	if isAzureID(source) {
 		return core.ID{}, nil
 	}
 	if strings.HasPrefix(source, "/") {
 		id, err := core.ParseID(source)
 		if err == nil && !id.IsResource() {
-			err = core.Errorf(core.CodeBadRequest, "%q names no resource, but a scope or a collection", source)
+			err = core.Errorf(core.CodeBadRequest, "%q identifies a scope or a collection, not a resource", source)
 		}
 		return id, err
 	}
 	if u, err := url.Parse(source); err == nil && u.Scheme != "" && (u.Host != "" || u.Opaque != "") {
 		return core.ID{}, nil
 	}
-	return core.ID{}, core.Errorf(core.CodeBadRequest, "%q is neither the id of a resource (/planes/…) nor a URL", source)
+	return core.ID{}, core.Errorf(core.CodeBadRequest, "%q is neither a resource ID (/planes/…) nor a URL", source)
 }
 
-// standsFor returns the ids in properties.resources: what a manual resource
-// stands for.
-func standsFor(props map[string]any) ([]core.ID, error) {
+// referencedResources returns the IDs in properties.resources, which lists the resources that a manual resource
+// represents.
+func referencedResources(props map[string]any) ([]core.ID, error) {
 	list, ok := props[propResources].([]any)
 	if !ok {
-		return nil, nil // what the schema lets through otherwise is no such list
+		return nil, nil // The property is absent, or the schema uses it for something else.
 	}
 	var ids []core.ID
 	for i, v := range list {
-		at := fmt.Sprintf("properties.resources[%d].id", i)
-		s, ok := member(v, "id")
+		path := fmt.Sprintf("properties.resources[%d].id", i)
+		s, ok := stringField(v, "id")
 		if !ok {
-			return nil, core.Errorf(core.CodeInvalidContent, "%s must be the id of a resource", at).WithTarget(at)
+			return nil, core.Errorf(core.CodeInvalidContent, "%s must be a resource ID", path).WithTarget(path)
 		}
-		if ofAzure(s) {
+		if isAzureID(s) {
 			continue
 		}
 		id, err := core.ParseID(s)
 		if err == nil && !id.IsResource() {
-			err = core.Errorf(core.CodeBadRequest, "%q names no resource", s)
+			err = core.Errorf(core.CodeBadRequest, "%q does not identify a resource", s)
 		}
 		if err != nil {
-			return nil, core.Errorf(core.CodeInvalidContent, "%s: %w", at, err).WithTarget(at)
+			return nil, core.Errorf(core.CodeInvalidContent, "%s: %w", path, err).WithTarget(path)
 		}
 		ids = append(ids, id)
 	}
 	return ids, nil
 }
 
-// present returns an id under the present name of its type, where that is one
-// of ours.
-func (p *Provider) present(id core.ID) core.ID {
+// canonicalID replaces a type alias in id with the canonical type name. IDs outside Radius planes are returned
+// unchanged.
+func (p *Provider) canonicalID(id core.ID) core.ID {
 	if !strings.EqualFold(id.Plane.Type, "radius") {
 		return id
 	}
-	if t, ok := p.o.Types.Canonical(id.Type()); ok {
+	if t, ok := p.opts.Types.Canonical(id.Type()); ok {
 		return id.WithType(t)
 	}
 	return id
 }
 
-// validate drops from props what a client may not write, applies the defaults,
-// and checks the result against the schema.
+// validate drops the properties that a client may not write, applies the defaults, and checks the result
+// against the schema.
 func (p *Provider) validate(tv *manifest.TypeVersion, props map[string]any, stored core.Resource) error {
-	dropServers(props)
+	dropServerProperties(props)
 	if tv.Schema == nil {
 		return nil
 	}
-	storedProps, err := p.readable(stored, tv)
+	storedProps, err := p.readableProperties(stored, tv)
 	if err != nil {
 		return err
 	}
@@ -208,9 +209,8 @@ func (p *Provider) validate(tv *manifest.TypeVersion, props map[string]any, stor
 	return tv.Schema.CheckTwins(props, tv.AllSchemas...)
 }
 
-// seal replaces the sensitive values and secure recipe parameters of a write by
-// sealed ones and encodes the result. A sensitive value is bound to its path in
-// the schema.
+// seal seals the sensitive values and secure recipe parameters of a write and encodes the result. A sensitive
+// value is bound to its path in the schema.
 func (p *Provider) seal(ctx context.Context, s Subject, stored core.Resource) (json.RawMessage, error) {
 	id, tv, props := s.ID, s.Type, s.Properties
 	if tv.Schema != nil {
@@ -218,7 +218,7 @@ func (p *Provider) seal(ctx context.Context, s Subject, stored core.Resource) (j
 			if v == nil {
 				return nil, nil
 			}
-			return p.o.Sealer.Seal(id, path, v)
+			return p.opts.Sealer.Seal(id, path, v)
 		})
 		if err != nil {
 			return nil, err
@@ -230,12 +230,10 @@ func (p *Provider) seal(ctx context.Context, s Subject, stored core.Resource) (j
 	return encode(props)
 }
 
-// plaintext decodes the stored properties of a resource and opens its sensitive
-// values; recipe parameters stay sealed.
-// The result never leaves the process unredacted, but to
-// recipes and by listSecrets.
+// plaintext decodes the stored properties of a resource and opens its sensitive values. Recipe parameters stay
+// sealed. Only recipes and listSecrets may receive the result unredacted.
 func (p *Provider) plaintext(r core.Resource, tv *manifest.TypeVersion) (map[string]any, error) {
-	return openProperties(r, tv, p.o.Sealer.Open)
+	return openProperties(r, tv, p.opts.Sealer.Open)
 }
 
 func openProperties(r core.Resource, tv *manifest.TypeVersion, open opener) (map[string]any, error) {
@@ -245,15 +243,15 @@ func openProperties(r core.Resource, tv *manifest.TypeVersion, open opener) (map
 	}
 	err = tv.Schema.WalkSensitive(props, func(path string, v any) (any, error) {
 		if !seal.IsSealed(v) {
-			return v, nil // written before the schema called it sensitive
+			return v, nil // The value was written before the schema marked it sensitive.
 		}
 		return open(r.ID, path, v)
 	})
 	return props, err
 }
 
-// redactProperties puts null in the place of every sensitive value, and of
-// whatever else is sealed: recipe parameters, and what a former schema called sensitive.
+// redactProperties replaces every sensitive or sealed value with null. This includes recipe parameters and
+// values that an earlier schema marked sensitive.
 func redactProperties(props map[string]any, tv *manifest.TypeVersion) {
 	if tv != nil && tv.Schema != nil {
 		tv.Schema.Redact(props)
@@ -261,7 +259,7 @@ func redactProperties(props map[string]any, tv *manifest.TypeVersion) {
 	redactSealed(props)
 }
 
-// redactSealed replaces sealed values by null, including those that only a former schema called sensitive.
+// redactSealed replaces sealed values with null, including those that only an earlier schema marked sensitive.
 func redactSealed(props map[string]any) {
 	for name, v := range props {
 		props[name] = withoutSealed(v)

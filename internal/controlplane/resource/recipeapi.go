@@ -14,23 +14,23 @@ import (
 	"github.com/radial-project/radial/internal/store/seal"
 )
 
-// A recipe may make resources of the control plane beside objects of clusters:
-// each is a child operation of the recipe's, carries the mark of the
-// resource that it was made for, and goes with that.
+// A recipe may create control plane resources as well as Kubernetes objects. Each one is written by a child of
+// the recipe's operation, is tagged with the resource that the recipe runs for, and is deleted with that
+// resource.
 
-// maxDepth bounds recipes whose recipes make resources whose recipes make
-// resources: beyond it they make each other without end.
-const maxDepth = 8
+// maxRecipeDepth limits the nesting of recipes that create resources with recipes. Deeper nesting is treated as
+// infinite recursion.
+const maxRecipeDepth = 8
 
-// sealSeed gives a write the secret from which its recipe's run derives what it
-// makes up, the same in every attempt. It goes with the operation.
+// sealSeed stores the secret from which a recipe derives generated values, so that they are the same in every
+// attempt. The seed is removed when the operation finishes.
 func (p *Provider) sealSeed(r *core.Resource) error { return p.sealRandom(r, store.InputsSecret) }
 
-// sealRandom puts a secret of 32 random bytes among those of a row.
+// sealRandom adds a secret of 32 random bytes to r.
 func (p *Provider) sealRandom(r *core.Resource, name string) error {
 	random := make([]byte, 32)
 	_, _ = rand.Read(random) // It never fails.
-	sealed, err := p.o.Sealer.Seal(r.ID, seal.SecretPath(name), base64.StdEncoding.EncodeToString(random))
+	sealed, err := p.opts.Sealer.Seal(r.ID, seal.SecretPath(name), base64.StdEncoding.EncodeToString(random))
 	if err != nil {
 		return err
 	}
@@ -41,7 +41,7 @@ func (p *Provider) sealRandom(r *core.Resource, name string) error {
 	return nil
 }
 
-// openRandom reads what sealRandom wrote, nil where there is none.
+// openRandom returns the secret that sealRandom stored, or nil if there is none.
 func (p *Provider) openRandom(r core.Resource, name string) ([]byte, error) {
 	sealed, ok := r.Secrets[name]
 	if !ok {
@@ -54,54 +54,57 @@ func (p *Provider) openRandom(r core.Resource, name string) ([]byte, error) {
 	text, _ := v.(string)
 	random, err := base64.StdEncoding.DecodeString(text)
 	if err != nil {
-		return nil, core.Errorf(core.CodeInternal, "the secret %s of %s cannot be read", name, r.ID)
+		return nil, core.Errorf(core.CodeInternal, "cannot read secret %s of %s", name, r.ID)
 	}
 	return random, nil
 }
 
-// resources are what the recipe of a job may do with the control plane, the name
-// of its run, and its seed.
-func (c *Controller) resources(job *worker.Job) (extension.ResourceAPI, string, []byte, error) {
-	if c.p.o.RecipeMay == nil {
+// recipeAPI returns the resource API for the job's recipe, the ID of the run, and its seed.
+func (c *Controller) recipeAPI(job *worker.Job) (extension.ResourceAPI, string, []byte, error) {
+	if c.provider.opts.RecipeMay == nil {
 		return nil, "", nil, nil
 	}
-	seed, err := c.p.openRandom(job.Resource, store.InputsSecret)
+	seed, err := c.provider.openRandom(job.Resource, store.InputsSecret)
 	if err != nil {
 		return nil, "", nil, err
 	}
-	of := job.Resource
-	api := c.p.API(APIOptions{
-		Operation: job.Operation.ID, Owner: of.ID, Ended: c.p.o.Ended,
-		SystemData: core.SystemData{CreatedBy: of.ID.String(), CreatedByType: "Application", LastModifiedBy: of.ID.String(), LastModifiedByType: "Application"},
+	owner := job.Resource
+	api := c.provider.API(APIOptions{
+		Operation: job.Operation.ID, Owner: owner.ID, Ended: c.provider.opts.Ended,
+		SystemData: core.SystemData{
+			CreatedBy: owner.ID.String(), CreatedByType: "Application", LastModifiedBy: owner.ID.String(), LastModifiedByType: "Application",
+		},
 		Allow: func(ctx context.Context, a Access, id core.ID, properties map[string]any) error {
-			if id.Equal(of.ID) && a != AccessRead {
-				return core.Errorf(core.CodeConflict, "%s is the resource that the recipe runs for: a recipe answers its values, and does not write it", id).WithTarget(id.String())
+			if id.Equal(owner.ID) && a != AccessRead {
+				return core.Errorf(core.CodeConflict,
+					"a recipe cannot write %s, the resource that it runs for: return the values as outputs instead", id).WithTarget(id.String())
 			}
 			if a == AccessWrite {
-				if err := c.shallow(ctx, job.Operation); err != nil {
+				if err := c.checkDepth(ctx, job.Operation); err != nil {
 					return err
 				}
 			}
-			return c.p.o.RecipeMay(ctx, of, a, id, properties)
+			return c.provider.opts.RecipeMay(ctx, owner, a, id, properties)
 		},
 	})
 	return api, job.Operation.ID, seed, nil
 }
 
-// shallow refuses recipes that make each other.
-func (c *Controller) shallow(ctx context.Context, op core.Operation) error {
-	for range maxDepth {
+// checkDepth returns an error if op is nested maxRecipeDepth or more levels deep.
+func (c *Controller) checkDepth(ctx context.Context, op core.Operation) error {
+	for range maxRecipeDepth {
 		if op.Parent == "" {
 			return nil
 		}
-		above, err := c.p.o.Store.Operation(ctx, op.Parent)
+		parent, err := c.provider.opts.Store.Operation(ctx, op.Parent)
 		if core.IsCode(err, core.CodeNotFound) {
 			return nil
 		}
 		if err != nil {
 			return err
 		}
-		op = above
+		op = parent
 	}
-	return core.Errorf(core.CodeConflict, "recipes make resources whose recipes make resources, %d deep: one of them makes its own kind without end", maxDepth)
+	return core.Errorf(core.CodeConflict,
+		"recipes are nested %d levels deep: check for a recipe that recursively creates a resource of its own type", maxRecipeDepth)
 }

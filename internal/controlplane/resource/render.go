@@ -8,17 +8,15 @@ import (
 	"github.com/radial-project/radial/internal/engine/recipe"
 )
 
-// What Radial renders itself ([Kind].Renders) is run where recipes are, by a
-// driver of its own, and is given more: what its connections carry to a
-// workload, what else it refers to, and the key by which data is hashed.
+// Resources that Radial renders itself ([Kind].Renders) run through the recipe engine with a dedicated driver.
+// Their requests also include the connection data, the other referenced resources, and a hash key.
 
-// hashKeySecret is the name among a row's secrets of the key by which the
-// resource's connection data and its recipe's inputs are hashed. It lives as long
-// as the resource, so that equal data has an equal hash in every run. The API
-// never shows it.
+// hashKeySecret names the secret that holds the key for hashing a resource's connection data and recipe inputs.
+// The key lives as long as the resource, so equal data has the same hash in every run. The API never returns
+// it.
 const hashKeySecret = "$hash-key"
 
-// sealHashKey gives a row its key when it has none that opens.
+// sealHashKey generates a hash key for r unless it already has one that can be opened.
 func (p *Provider) sealHashKey(r *core.Resource) error {
 	if key, _ := p.openRandom(*r, hashKeySecret); key != nil {
 		return nil
@@ -26,24 +24,24 @@ func (p *Provider) sealHashKey(r *core.Resource) error {
 	return p.sealRandom(r, hashKeySecret)
 }
 
-// rendering completes the request of what Radial renders.
-func (c *Controller) rendering(ctx context.Context, job *worker.Job, kind Kind, props map[string]any, req *recipe.Request) error {
+// addRenderInputs adds the hash key and the referenced resources to the request of a rendered resource.
+func (c *Controller) addRenderInputs(ctx context.Context, job *worker.Job, kind Kind, props map[string]any, req *recipe.Request) error {
 	var err error
-	if req.HashKey, err = c.p.openRandom(job.Resource, hashKeySecret); err != nil {
+	if req.HashKey, err = c.provider.openRandom(job.Resource, hashKeySecret); err != nil {
 		return err
 	}
 	if kind.Edges == nil {
 		return nil
 	}
 	for _, e := range kind.Edges(job.Resource.ID, props) {
-		used, err := c.connected(ctx, job.Resource, c.p.present(e.To))
+		used, err := c.loadConnected(ctx, job.Resource, c.provider.canonicalID(e.To))
 		if err != nil {
 			return core.Errorf(core.CodeOf(err), "%s is used by %s: %w", e.To, job.Resource.ID, err)
 		}
 		if req.Uses == nil {
 			req.Uses = map[string]core.Resource{}
 		}
-		used.Properties = used.opened
+		used.Properties = used.ownProperties
 		req.Uses[e.To.Key()] = used.Resource
 	}
 	return nil

@@ -1,15 +1,12 @@
-// Package resource is the provider of every resource type: one generic resource
-// whose behaviour comes from its type's manifest (schema, capabilities), never
-// from its name.
+// Package resource implements the generic provider for all resource types. A resource's behavior comes from its
+// type's manifest (schema and capabilities), never from the type's name.
 //
-// The front half, [Provider], answers the API: a write runs defaults, then
-// validation of the plaintext, then sealing, then one transaction that stores
-// resource, edges, implicit parents and operation. The back half,
-// [Controller], is the default controller of the workers: it stores inert
-// resources as they are and runs recipes for all others.
+// [Provider] serves the API. A write applies defaults, validates the plaintext, seals sensitive values, and
+// then stores the resource, its edges, its implicit parents and its operation in one transaction. [Controller]
+// is the workers' default controller. It stores inert resources unchanged and runs recipes for all others.
 //
-// What a type means beyond its manifest comes in from outside: [Membership]
-// (applications and environments) and [Kind] (checks of one type).
+// Behavior that a manifest cannot express is injected through [Membership] (applications and environments) and
+// [Kind] (per-type checks).
 package resource
 
 import (
@@ -32,80 +29,79 @@ import (
 // DefaultDeadline is how long an operation may take.
 const DefaultDeadline = 24 * time.Hour
 
-// DefaultRecipeDeadline is how long one run of a recipe, or the deletion of what
-// it made, may take: less than the operation, so that its end is told as
-// the recipe's failure and remembered.
+// DefaultRecipeDeadline limits one run of a recipe or the deletion of its outputs. It is shorter than
+// [DefaultDeadline] so that a timeout is reported and recorded as a recipe failure.
 const DefaultRecipeDeadline = 12 * time.Hour
 
-// Subject is a write as checks see it: valid by its schema, in plaintext.
+// Subject is the input to admission checks: a write that has passed schema validation and is not yet sealed.
 type Subject struct {
 	ID   core.ID
 	Type *manifest.TypeVersion
-	// Properties are in plaintext: never to be logged or quoted.
+	// Properties are in plaintext and must never be logged or quoted.
 	Properties map[string]any
-	// Owner is the object that the resource stands for, zero for none.
+	// Owner is the Kubernetes object that owns the resource, or zero if there is none.
 	Owner core.Owner
-	// ImplicitParents asks for group and application to be made.
+	// ImplicitParents requests that a missing group and application be created.
 	ImplicitParents bool
 	SystemData      core.SystemData
-	// Place is to what it belongs: for [Kind].Check only.
+	// Place is the result of [Membership]. It is set before [Kind].Check is called.
 	Place Place
 }
 
-// Place is to what a resource belongs.
+// Place identifies the application and the environment that a resource belongs to.
 type Place struct {
 	Application core.ID
 	Environment core.ID
-	// Parents are made with the resource where they do not exist.
+	// Parents are created with the resource if they do not exist.
 	Parents []core.Resource
 }
 
-// Membership decides to what a resource belongs, and whether it may.
+// Membership resolves the application and the environment of a resource and checks that it may use them.
 type Membership interface {
 	Place(ctx context.Context, s Subject) (Place, error)
 }
 
-// Kind is what a type means beyond its manifest. Nil members do nothing.
+// Kind holds the behavior of a type that its manifest cannot express. All fields are optional.
 type Kind struct {
-	// Check refuses a write.
+	// Check validates a write and rejects it by returning an error.
 	Check func(ctx context.Context, s Subject) error
-	// RefusesDeleteInUse refuses to delete what others use, in the transaction.
+	// RefusesDeleteInUse prevents deletion while other resources use this one. The check is part of the
+	// transaction.
 	RefusesDeleteInUse bool
-	// Edges are to what a resource of this type uses, beside its connections.
+	// Edges returns the dependencies of a resource other than its connections.
 	Edges func(id core.ID, props map[string]any) []core.Edge
-	// Renders says that Radial makes what a resource of this type stands for,
-	// unless it is manual, by no recipe of anyone's. Its run gets what each
-	// connection carries, what its Edges lead to, and a secret of its own.
+	// Renders is true if Radial provisions non-manual resources of this type itself instead of running a user's
+	// recipe. The run receives the connection data, the targets of Edges, and a per-resource hash key.
 	Renders bool
 }
 
-// Options of a Provider. Store, Types, Sealer and Members are required.
+// Options configures a [Provider]. Store, Types, Sealer and Members are required.
 type Options struct {
 	Store   store.Store
 	Types   *manifest.Registry
 	Sealer  *seal.Sealer
 	Members Membership
-	// Templates tells which recipe parameters may be shown; nil seals them all.
+	// Templates reports which recipe parameters are public. If it is nil, all parameters are sealed.
 	Templates Templates
-	// Authorship records who writes; nil records nothing.
+	// Authorship records the writers of a resource. If it is nil, nothing is recorded.
 	Authorship AuthorshipFunc
-	// Kinds by the type's name in lower case.
+	// Kinds is keyed by lowercase type name.
 	Kinds    map[string]Kind
 	Deadline time.Duration
-	// RecipeDeadline of one run of a recipe.
+	// RecipeDeadline limits one run of a recipe.
 	RecipeDeadline time.Duration
-	// Ended signals the end of an operation, for recipes that wait for those which
-	// they began ([feed.Broker.Operation]).
+	// Ended returns a channel that signals when an operation finishes. Recipes use it to wait for their child
+	// operations.
 	Ended func(operation string) (ended <-chan struct{}, stop func())
-	// RecipeMay decides what the recipe of a resource may do with resources of the
-	// control plane, given the properties of a write; nil allows nothing.
-	RecipeMay func(ctx context.Context, of core.Resource, a Access, id core.ID, properties map[string]any) error
+	// RecipeMay authorizes access to control plane resources by the recipe of owner. For a write, it also
+	// receives the properties. If it is nil, recipes have no access.
+	RecipeMay func(ctx context.Context, owner core.Resource, a Access, id core.ID, properties map[string]any) error
 	Now       func() time.Time
 	NewID     func() string
 }
 
-// Provider answers reads and writes of resources. It is safe for concurrent use.
-type Provider struct{ o Options }
+// Provider serves reads and writes of resources. It is safe for concurrent use.
+type Provider struct{ opts Options }
 
 // New returns a provider.
 func New(o Options) *Provider {
@@ -121,30 +117,28 @@ func New(o Options) *Provider {
 	if o.NewID == nil {
 		o.NewID = uuid.NewString
 	}
-	return &Provider{o: o}
+	return &Provider{opts: o}
 }
 
-// Answer is what a write answers.
+// Answer is the result of a request for one resource.
 type Answer struct {
 	Resource arm.Resource
 	ETag     string
-	// Operation is the id of the operation to follow, "" when the write is
-	// complete.
+	// Operation is the ID of the operation to wait for. It is empty if the write is already complete.
 	Operation string
-	// Missing says that there was nothing to delete.
+	// Missing is true if the resource to delete did not exist.
 	Missing bool
 }
 
-// Request is a request on one resource.
+// Request is a request for one resource.
 type Request struct {
 	ID            core.ID
 	APIVersion    string
 	Preconditions armhttp.Preconditions
 	SystemData    core.SystemData
-	// Parent is the operation that waits for the one which the request starts,
-	// "" for none.
+	// Parent is the ID of the operation that waits for this request's operation, if any.
 	Parent string
-	// Authorship, unless nil, replaces that of [Options].
+	// Authorship, if not nil, overrides [Options].Authorship.
 	Authorship AuthorshipFunc
 
 	// rerun runs the recipe even if its inputs are unchanged.
@@ -153,39 +147,38 @@ type Request struct {
 	tagsOnly bool
 }
 
-// resolve finds the type of an id and returns the id under the type's present
-// name (K-12: an alias is one resource with it).
+// resolve looks up the type of id and returns id with the canonical type name, so that an alias addresses the
+// same resource.
 func (p *Provider) resolve(id core.ID, apiVersion string) (core.ID, *manifest.TypeVersion, error) {
-	tv, err := p.o.Types.Lookup(id.Type(), apiVersion)
+	tv, err := p.opts.Types.Lookup(id.Type(), apiVersion)
 	if err != nil {
 		return id, nil, err
 	}
 	return id.WithType(tv.Type), tv, nil
 }
 
-// RefusesDeleteInUse reports whether a resource of a type is only deleted when nothing uses
-// it.
+// RefusesDeleteInUse reports whether resources of a type can be deleted only when they are unused.
 func (p *Provider) RefusesDeleteInUse(resourceType string) bool {
-	t, ok := p.o.Types.Canonical(resourceType)
-	return ok && p.o.Kinds[lower(t)].RefusesDeleteInUse
+	t, ok := p.opts.Types.Canonical(resourceType)
+	return ok && p.opts.Kinds[lower(t)].RefusesDeleteInUse
 }
 
-// Get answers one resource.
+// Get returns one resource.
 func (p *Provider) Get(ctx context.Context, req Request) (Answer, error) {
 	id, tv, err := p.resolve(req.ID, req.APIVersion)
 	if err != nil {
 		return Answer{}, err
 	}
-	r, _, err := p.o.Store.Get(ctx, id)
+	r, _, err := p.opts.Store.Get(ctx, id)
 	if err != nil {
 		return Answer{}, err
 	}
-	out, err := p.show(ctx, r, tv)
+	out, err := p.toWire(ctx, r, tv)
 	return Answer{Resource: out, ETag: r.ETag}, err
 }
 
-// List answers a page of the resources of a type at and below a scope.
-// A name that is not "" selects the resources of that name.
+// List returns a page of the resources of a type at and below a scope. If name is not empty, it returns only
+// resources with that name.
 func (p *Provider) List(
 	ctx context.Context, collection core.ID, apiVersion, name string, page armhttp.PageOf,
 ) ([]arm.Resource, string, error) {
@@ -193,25 +186,25 @@ func (p *Provider) List(
 	if err != nil {
 		return nil, "", err
 	}
-	if _, _, err := p.o.Store.Get(ctx, id.Scope()); err != nil {
+	if _, _, err := p.opts.Store.Get(ctx, id.Scope()); err != nil {
 		return nil, "", err
 	}
-	found, err := p.o.Store.List(ctx, store.Query{Scope: id.Scope(), Type: tv.Type, Name: name, Limit: page.Limit, After: page.After})
+	found, err := p.opts.Store.List(ctx, store.Query{Scope: id.Scope(), Type: tv.Type, Name: name, Limit: page.Limit, After: page.After})
 	if err != nil {
 		return nil, "", err
 	}
-	return p.showPage(ctx, found, tv)
+	return p.pageToWire(ctx, found, tv)
 }
 
-// Outputs are rows of their own, which the size of a store's page does not count.
-// They are read for outputBatch resources at a time, and a page ends at pageOutputs.
+// Outputs are separate rows that do not count toward the store's page size. They are read for outputBatch
+// resources at a time, and a page ends once it has pageOutputs outputs.
 const (
 	outputBatch = 200
 	pageOutputs = 10_000
 )
 
-// showPage shows the resources of a page, and returns where the next page begins.
-func (p *Provider) showPage(ctx context.Context, page store.Page, tv *manifest.TypeVersion) ([]arm.Resource, string, error) {
+// pageToWire converts a page of resources to their wire form and returns the cursor of the next page.
+func (p *Provider) pageToWire(ctx context.Context, page store.Page, tv *manifest.TypeVersion) ([]arm.Resource, string, error) {
 	out := make([]arm.Resource, 0, len(page.Resources))
 	count := 0
 	for batch := range slices.Chunk(page.Resources, outputBatch) {
@@ -219,17 +212,17 @@ func (p *Provider) showPage(ctx context.Context, page store.Page, tv *manifest.T
 		for i, r := range batch {
 			ids[i] = r.ID
 		}
-		outputs, err := p.o.Store.OutputsOf(ctx, ids)
+		outputs, err := p.opts.Store.OutputsOf(ctx, ids)
 		if err != nil {
 			return nil, "", err
 		}
 		for _, r := range batch {
 			key := r.ID.Key()
-			shown, err := p.showWith(r, p.versionOf(r, tv), outputs[key])
+			wire, err := p.toWireWithOutputs(r, p.storedVersion(r, tv), outputs[key])
 			if err != nil {
 				return nil, "", err
 			}
-			out = append(out, shown)
+			out = append(out, wire)
 			if count += len(outputs[key]); count >= pageOutputs && len(out) < len(page.Resources) {
 				return out, key, nil
 			}
@@ -238,7 +231,7 @@ func (p *Provider) showPage(ctx context.Context, page store.Page, tv *manifest.T
 	return out, page.Next, nil
 }
 
-// decode reads a JSON object; numbers keep their digits. nil reads as empty.
+// decode decodes a JSON object without losing numeric precision. Empty input and null yield an empty object.
 func decode(raw json.RawMessage) (map[string]any, error) {
 	object := map[string]any{}
 	if len(raw) == 0 {

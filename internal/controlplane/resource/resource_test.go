@@ -7,7 +7,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-func object(t *testing.T, text string) any {
+func parseJSON(t *testing.T, text string) any {
 	t.Helper()
 	var v any
 	if err := json.Unmarshal([]byte(text), &v); err != nil {
@@ -16,8 +16,8 @@ func object(t *testing.T, text string) any {
 	return v
 }
 
-// The examples of RFC 7396, appendix A, that have objects as patches.
-func TestMergePatch(t *testing.T) {
+// The cases are the examples in appendix A of RFC 7396 whose patch is an object.
+func TestMergePatchMatchesRFCExamples(t *testing.T) {
 	for _, c := range [][3]string{
 		{`{"a":"b"}`, `{"a":"c"}`, `{"a":"c"}`},
 		{`{"a":"b"}`, `{"b":"c"}`, `{"a":"b","b":"c"}`},
@@ -31,22 +31,24 @@ func TestMergePatch(t *testing.T) {
 		{`[1,2]`, `{"a":"b","c":null}`, `{"a":"b"}`},
 		{`{}`, `{"a":{"bb":{"ccc":null}}}`, `{"a":{"bb":{}}}`},
 	} {
-		got := mergePatch(object(t, c[0]), object(t, c[1]))
-		if diff := cmp.Diff(object(t, c[2]), got); diff != "" {
-			t.Errorf("%s with %s (-want +got):\n%s", c[0], c[1], diff)
+		got := mergePatch(parseJSON(t, c[0]), parseJSON(t, c[1]))
+		if diff := cmp.Diff(parseJSON(t, c[2]), got); diff != "" {
+			t.Errorf("mergePatch(%s, %s) mismatch (-want +got):\n%s", c[0], c[1], diff)
 		}
 	}
 }
 
-func TestPlain(t *testing.T) {
-	got := plain(map[string]any{"i": json.Number("9007199254740993"), "f": json.Number("1.5"), "l": []any{json.Number("1")}, "s": "7"})
+func TestNormalizeNumbersPreservesIntegerPrecision(t *testing.T) {
+	got := normalizeNumbers(map[string]any{
+		"i": json.Number("9007199254740993"), "f": json.Number("1.5"), "l": []any{json.Number("1")}, "s": "7",
+	})
 	want := map[string]any{"i": int64(9007199254740993), "f": 1.5, "l": []any{int64(1)}, "s": "7"}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
 }
 
-func TestParseSource(t *testing.T) {
+func TestParseSourceAcceptsResourceIDsAndURLs(t *testing.T) {
 	for source, want := range map[string]string{
 		"/planes/radius/local/resourceGroups/g/providers/A.B/c/d":             "/planes/radius/local/resourceGroups/g/providers/A.B/c/d",
 		"/subscriptions/s/resourceGroups/g/providers/Microsoft.Cache/redis/r": "",
@@ -59,7 +61,7 @@ func TestParseSource(t *testing.T) {
 	} {
 		id, err := parseSource(source)
 		if (err != nil) != (want == "error") || err == nil && id.String() != want {
-			t.Errorf("%q is %s, %v", source, id, err)
+			t.Errorf("parseSource(%q) = %q, %v; want %q", source, id, err, want)
 		}
 	}
 }

@@ -8,28 +8,27 @@ import (
 	"github.com/radial-project/radial/internal/engine/recipe"
 )
 
-// Status is what the row of a resource keeps under its status: what the server
-// found out, beside the properties that the user wrote. Output resources are
-// rows of their own.
+// Status is the stored state that the server maintains for a resource, as opposed to the properties that the
+// user writes. Output resources are stored in separate rows.
 type Status struct {
 	// Authorship is recorded with each write.
 	Authorship Authorship `json:"authorship,omitzero"`
-	// ComputedValues are the values that the recipe answered. Those that
-	// the schema calls sensitive are kept as secrets instead.
+	// ComputedValues holds the values that the recipe returned. Values that the schema marks sensitive are
+	// stored as secrets instead.
 	ComputedValues map[string]any `json:"computedValues,omitempty"`
-	// RecipeStatus is how the last run went: one of the RecipeStatus constants.
+	// RecipeStatus is the result of the last run: success, setupError or executionError.
 	RecipeStatus string `json:"recipeStatus,omitempty"`
-	// Recipe is the definition as it ran, with its digest: what DELETE uses.
+	// Recipe is the definition that ran, including its digest. DELETE uses it.
 	Recipe *recipe.Definition `json:"recipe,omitempty"`
 	// LastRun is nil when the next write must run the recipe.
 	LastRun *LastRun `json:"lastRun,omitempty"`
 }
 
-// How a recipe's run ended.
+// The values of [Status].RecipeStatus.
 const (
-	RecipeSuccess   = "success"
-	RecipeSetup     = "setupError"
-	RecipeExecution = "executionError"
+	recipeSuccess        = "success"
+	recipeSetupError     = "setupError"
+	recipeExecutionError = "executionError"
 )
 
 // ReadStatus reads the status of a resource.
@@ -39,13 +38,13 @@ func ReadStatus(r core.Resource) (Status, error) {
 		return s, nil
 	}
 	if err := document.Unmarshal(r.Status, &s); err != nil {
-		return s, core.Errorf(core.CodeInternal, "the stored status of %s cannot be read: %w", r.ID, err)
+		return s, core.Errorf(core.CodeInternal, "cannot read the stored status of %s: %w", r.ID, err)
 	}
 	return s, nil
 }
 
-// encodeStatus returns nil for an empty status. The recipe's parameters are
-// left out: they may be secrets, and a deletion does not need them.
+// encode returns the status as JSON, or nil if it is empty. It omits the recipe's parameters, because they may
+// be secret and a deletion does not need them.
 func (s Status) encode() (json.RawMessage, error) {
 	if s.Recipe != nil {
 		definition := *s.Recipe

@@ -18,14 +18,14 @@ import (
 // that changes none of them does not run it again.
 type LastRun struct {
 	Fingerprint string `json:"fingerprint"`
-	// Given names the properties that the run was given.
-	Given []string `json:"given,omitempty"`
+	// PropertyNames lists the properties that were passed to the run.
+	PropertyNames []string `json:"given,omitempty"`
 }
 
-// prepareRun gives a row that runs a recipe its seed and its hash key. With rerun
-// the recipe runs even if its inputs are unchanged.
+// prepareRun generates the seed and the hash key for a resource with a recipe. If rerun is set, the recipe runs
+// even if its inputs are unchanged.
 func (p *Provider) prepareRun(r *core.Resource, rerun bool) error {
-	if p.o.RecipeMay != nil {
+	if p.opts.RecipeMay != nil {
 		if err := p.sealSeed(r); err != nil {
 			return err
 		}
@@ -47,10 +47,11 @@ func (p *Provider) prepareRun(r *core.Resource, rerun bool) error {
 // controller makes this write after an upgrade, when the resource has no LastRun yet
 // and its recipe would otherwise run again.
 func (p *Provider) onlySharingChanges(ctx context.Context, stored, next core.Resource, tv *manifest.TypeVersion) bool {
-	if stored.Owner.IsZero() || stored.State != core.StateSucceeded || stored.Tags[core.TagAllowedNamespaces] == next.Tags[core.TagAllowedNamespaces] {
+	if stored.Owner.IsZero() || stored.State != core.StateSucceeded ||
+		stored.Tags[core.TagAllowedNamespaces] == next.Tags[core.TagAllowedNamespaces] {
 		return false
 	}
-	rest := func(r core.Resource) []any {
+	otherFields := func(r core.Resource) []any {
 		r, err := p.withOpenParameters(ctx, r)
 		if err != nil {
 			return nil
@@ -61,11 +62,11 @@ func (p *Provider) onlySharingChanges(ctx context.Context, stored, next core.Res
 		}
 		return []any{props, r.APIVersion, r.Location, tagsForRecipe(r), r.Owner}
 	}
-	before := rest(stored)
-	return before != nil && reflect.DeepEqual(before, rest(next))
+	before := otherFields(stored)
+	return before != nil && reflect.DeepEqual(before, otherFields(next))
 }
 
-// tagsForRecipe are the tags whose change runs a recipe again.
+// tagsForRecipe returns the tags that cause the recipe to run again when they change.
 func tagsForRecipe(r core.Resource) map[string]string {
 	tags := map[string]string{}
 	maps.Copy(tags, r.Tags)
@@ -73,10 +74,12 @@ func tagsForRecipe(r core.Resource) map[string]string {
 	return tags
 }
 
-// describeInputs adds to req what the engine needs to recognise an unchanged run.
-func (c *Controller) describeInputs(ctx context.Context, job *worker.Job, tv *manifest.TypeVersion, status Status, req *recipe.Request) error {
+// describeInputs adds to req the data that the engine needs to detect unchanged inputs.
+func (c *Controller) describeInputs(
+	ctx context.Context, job *worker.Job, tv *manifest.TypeVersion, status Status, req *recipe.Request,
+) error {
 	r := job.Resource
-	environment, err := c.p.withOpenParameters(ctx, req.Environment)
+	environment, err := c.provider.withOpenParameters(ctx, req.Environment)
 	if err != nil {
 		return err
 	}
@@ -87,19 +90,19 @@ func (c *Controller) describeInputs(ctx context.Context, job *worker.Job, tv *ma
 	inputs := func(props map[string]any) any {
 		return []any{withRecipeName(props), r.APIVersion, r.Location, tagsForRecipe(r), r.Owner, environment.Properties, connections}
 	}
-	req.HashKey, _ = c.p.openRandom(r, hashKeySecret) // Without a key the recipe runs.
+	req.HashKey, _ = c.provider.openRandom(r, hashKeySecret) // Without a key the recipe runs.
 	req.Inputs = inputs(req.Properties)
 	// An earlier lease of the operation may have left a run half done.
-	if status.LastRun != nil && job.Operation.Fence <= 1 && c.p.resultsIntact(r, tv, status) {
+	if status.LastRun != nil && job.Operation.Fence <= 1 && c.provider.resultsIntact(r, tv, status) {
 		req.LastFingerprint, req.Compared = status.LastRun.Fingerprint, inputs(withoutResults(req.Properties, r, status))
 	}
 	return nil
 }
 
-// resultsIntact reports whether the stored results of a recipe can stay: all its
-// secrets open, and no value in the clear has become sensitive.
+// resultsIntact reports whether the stored results of a recipe can be reused: all its secrets can be opened,
+// and no plaintext value has become sensitive.
 func (p *Provider) resultsIntact(r core.Resource, tv *manifest.TypeVersion, status Status) bool {
-	_, sensitive := split(status.ComputedValues, tv)
+	_, sensitive := splitSensitive(status.ComputedValues, tv)
 	_, err := p.secrets(r, tv)
 	return err == nil && len(sensitive) == 0
 }
@@ -110,12 +113,12 @@ func withoutResults(props map[string]any, r core.Resource, status Status) map[st
 	props = maps.Clone(props)
 	maps.DeleteFunc(props, func(name string, v any) bool {
 		result, computed := status.ComputedValues[name]
-		if !computed && r.Secrets[name] == nil || slices.Contains(status.LastRun.Given, name) {
+		if !computed && r.Secrets[name] == nil || slices.Contains(status.LastRun.PropertyNames, name) {
 			return false
 		}
 		sent, _ := encode(v)
-		shown, _ := encode(plain(result)) // A secret is shown as null.
-		return bytes.Equal(sent, shown)
+		wire, _ := encode(normalizeNumbers(result)) // A secret is shown as null.
+		return bytes.Equal(sent, wire)
 	})
 	return props
 }
@@ -123,8 +126,8 @@ func withoutResults(props map[string]any, r core.Resource, status Status) map[st
 // withRecipeName returns props with the recipe's name spelled out, as GET shows it.
 func withRecipeName(props map[string]any) map[string]any {
 	chosen := map[string]any{"name": recipe.DefaultName}
-	given, _ := props[propRecipe].(map[string]any)
-	maps.Copy(chosen, given)
+	specified, _ := props[propRecipe].(map[string]any)
+	maps.Copy(chosen, specified)
 	props = maps.Clone(props)
 	props[propRecipe] = chosen
 	return props

@@ -11,27 +11,27 @@ import (
 	"github.com/radial-project/radial/internal/store"
 )
 
-// A sealed value that no longer opens must not block the write that replaces it,
-// a change of tags, or the deletion of its resource.
+// A sealed value that can no longer be opened must not block a write that replaces it, a change of tags, or the
+// deletion of its resource.
 
 // opener opens a sealed value, as [seal.Sealer.Open] does.
 type opener func(id core.ID, path string, sealed any) (any, error)
 
-// unreadable takes the place of a value that does not open. It holds the value's path.
+// unreadable is a placeholder for a value that cannot be opened. It holds the value's path.
 type unreadable string
 
 // openOrMark is an opener that returns an [unreadable] instead of an error.
 func (p *Provider) openOrMark(id core.ID, path string, sealed any) (any, error) {
-	if v, err := p.o.Sealer.Open(id, path, sealed); err == nil {
+	if v, err := p.opts.Sealer.Open(id, path, sealed); err == nil {
 		return v, nil
 	}
 	return unreadable(path), nil
 }
 
-// readable is [Provider.plaintext] with null for the values that do not open.
-func (p *Provider) readable(r core.Resource, tv *manifest.TypeVersion) (map[string]any, error) {
+// readableProperties is like [Provider.plaintext], but substitutes null for values that cannot be opened.
+func (p *Provider) readableProperties(r core.Resource, tv *manifest.TypeVersion) (map[string]any, error) {
 	return openProperties(r, tv, func(id core.ID, path string, sealed any) (any, error) {
-		v, _ := p.o.Sealer.Open(id, path, sealed)
+		v, _ := p.opts.Sealer.Open(id, path, sealed)
 		return v, nil
 	})
 }
@@ -54,7 +54,8 @@ func checkReplaced(id core.ID, v any) error {
 }
 
 func errUnreadable(id core.ID, path string) error {
-	return core.Errorf(core.CodeInvalidContent, "the stored value %s of %s cannot be decrypted, so this request cannot keep it: send a new value for it",
+	return core.Errorf(core.CodeInvalidContent,
+		"the stored value %s of %s cannot be decrypted, so this request cannot keep it: send a new value for it",
 		path, id).WithTarget(id.String())
 }
 
@@ -73,8 +74,8 @@ func (p *Provider) retag(
 	if err != nil {
 		return store.Write{}, err
 	}
-	r, now := stored, p.o.Now()
-	r.Tags, r.SystemData = body.Tags, systemData(req.SystemData, stored.SystemData)
+	r, now := stored, p.opts.Now()
+	r.Tags, r.SystemData = body.Tags, mergeSystemData(req.SystemData, stored.SystemData)
 	r.SystemData.LastModifiedAt = now.UTC()
 	err = p.recordAuthorship(ctx, req, stored, &r, runsRecipe(tv, body.Properties))
 	return store.Write{Resource: r, Edges: edges, Expect: stored.ETag, Now: now}, err

@@ -31,7 +31,8 @@ func (p *Provider) Patch(ctx context.Context, req Request, patch map[string]any)
 	return p.write(ctx, req, core.VerbPatch, func(stored core.Resource, exists bool, tv *manifest.TypeVersion) (arm.Put, error) {
 		var body arm.Put
 		if !exists {
-			return body, core.Errorf(core.CodeNotFound, "%s does not exist, so there is nothing to change: create it by PUT", req.ID).WithTarget(req.ID.String())
+			return body, core.Errorf(core.CodeNotFound, "cannot patch %s because it does not exist: create it with PUT", req.ID).
+				WithTarget(req.ID.String())
 		}
 		props, err := openProperties(stored, tv, p.openOrMark)
 		if err != nil {
@@ -49,7 +50,7 @@ func (p *Provider) Patch(ctx context.Context, req Request, patch map[string]any)
 			props = merged
 		}
 		if err := checkReplaced(stored.ID, props); err == nil {
-			keepSealed(stored.ID, props, opened)
+			clearUnchangedParameters(stored.ID, props, opened)
 		} else if !req.tagsOnly {
 			return body, err
 		}
@@ -67,13 +68,13 @@ func (p *Provider) Patch(ctx context.Context, req Request, patch map[string]any)
 }
 
 func patchTags(tags map[string]string, change any) (map[string]string, error) {
-	bad := core.Errorf(core.CodeInvalidContent, "tags must be a JSON object of strings").WithTarget("tags")
+	errInvalid := core.Errorf(core.CodeInvalidContent, "tags must be a JSON object of strings").WithTarget("tags")
 	if change == nil {
 		return nil, nil
 	}
 	object, ok := change.(map[string]any)
 	if !ok {
-		return nil, bad
+		return nil, errInvalid
 	}
 	if tags == nil {
 		tags = map[string]string{}
@@ -85,37 +86,37 @@ func patchTags(tags map[string]string, change any) (map[string]string, error) {
 		case string:
 			tags[name] = v
 		default:
-			return nil, bad
+			return nil, errInvalid
 		}
 	}
 	return tags, nil
 }
 
-// compose makes the body of a write from the stored row.
-type compose func(stored core.Resource, exists bool, tv *manifest.TypeVersion) (arm.Put, error)
+// bodyFunc builds the body of a write from the stored resource.
+type bodyFunc func(stored core.Resource, exists bool, tv *manifest.TypeVersion) (arm.Put, error)
 
-// write computes a row from the stored one and commits it, again when the
-// stored one changed meanwhile: no update is lost and none is refused for a
-// race that the client cannot see. Two first writes are the exception: the
-// second must not run on what it has not seen, and is refused.
-func (p *Provider) write(ctx context.Context, req Request, verb core.Verb, compose compose) (Answer, error) {
+// write computes the new resource from the stored one and commits it. It retries if the stored resource changed
+// concurrently, so no update is lost and none fails because of a race that the client cannot see. Concurrent
+// creates are the exception: the second is rejected, because it must not overwrite a resource that it has not
+// seen.
+func (p *Provider) write(ctx context.Context, req Request, verb core.Verb, buildBody bodyFunc) (Answer, error) {
 	id, tv, err := p.resolve(req.ID, req.APIVersion)
 	if err != nil {
 		return Answer{}, err
 	}
-	var answer Answer
+	var resp Answer
 	err = store.Retry(ctx, "", id, func() error {
-		answer, err = p.writeOnce(ctx, id, tv, req, verb, compose)
+		resp, err = p.writeOnce(ctx, id, tv, req, verb, buildBody)
 		return err
 	})
-	return answer, err
+	return resp, err
 }
 
 // writeOnce is one attempt of [Provider.write].
 func (p *Provider) writeOnce(
-	ctx context.Context, id core.ID, tv *manifest.TypeVersion, req Request, verb core.Verb, compose compose,
+	ctx context.Context, id core.ID, tv *manifest.TypeVersion, req Request, verb core.Verb, buildBody bodyFunc,
 ) (Answer, error) {
-	stored, _, err := p.o.Store.Get(ctx, id)
+	stored, _, err := p.opts.Store.Get(ctx, id)
 	exists := err == nil
 	if err != nil && !core.IsCode(err, core.CodeNotFound) {
 		return Answer{}, err
@@ -123,26 +124,27 @@ func (p *Provider) writeOnce(
 	if err := req.Preconditions.Check(id, stored.ETag); err != nil {
 		return Answer{}, err
 	}
-	body, err := compose(stored, exists, tv)
+	body, err := buildBody(stored, exists, tv)
 	if err != nil {
 		return Answer{}, err
 	}
-	if err := ownedByAnother(stored, body.Owner); err != nil {
+	if err := checkOwnerPresent(stored, body.Owner); err != nil {
 		return Answer{}, err
 	}
 	w, err := p.planWrite(ctx, id, tv, req, verb, stored, body)
 	if err != nil {
 		return Answer{}, err
 	}
-	r, err := p.o.Store.Accept(ctx, w)
-	if core.IsCode(err, store.Changed) && p.o.Sealer.Renew(ctx, &w.Resource) {
-		r, err = p.o.Store.Accept(ctx, w)
+	r, err := p.opts.Store.Accept(ctx, w)
+	if core.IsCode(err, store.Changed) && p.opts.Sealer.Renew(ctx, &w.Resource) {
+		r, err = p.opts.Store.Accept(ctx, w)
 	}
 	if core.IsCode(err, store.Changed) && !exists && w.Operation != nil {
-		if err := req.Preconditions.Check(id, "created meanwhile"); err != nil {
+		if err := req.Preconditions.Check(id, "created concurrently"); err != nil {
 			return Answer{}, err
 		}
-		return Answer{}, core.Errorf(core.CodeConflict, "The target resource is in progress state: %s. Another request created %s at the same moment; repeat this one if it is still wanted.", core.StateAccepted, id).WithTarget(id.String())
+		return Answer{}, core.Errorf(core.CodeConflict, "The target resource is in progress state: %s. "+
+			"Another request created %s at the same time; retry if this request is still needed.", core.StateAccepted, id).WithTarget(id.String())
 	}
 	if err != nil {
 		return Answer{}, err
@@ -152,9 +154,9 @@ func (p *Provider) writeOnce(
 		a.Operation = w.Operation.ID
 	}
 	if exists {
-		a.Resource, err = p.show(ctx, r, tv)
+		a.Resource, err = p.toWire(ctx, r, tv)
 	} else {
-		a.Resource, err = p.showWith(r, tv, nil) // a new one has no outputs
+		a.Resource, err = p.toWireWithOutputs(r, tv, nil) // A new resource has no outputs.
 	}
 	return a, err
 }
@@ -172,41 +174,39 @@ func (p *Provider) planWrite(
 	}
 	if p.onlySharingChanges(ctx, stored, w.Resource, tv) {
 		w.Resource.Secrets = stored.Secrets // No operation will use or remove a seed.
-		p.o.Sealer.Stamp(&w.Resource)
+		p.opts.Sealer.Stamp(&w.Resource)
 	} else if !tv.Synchronous() {
-		w.Operation = p.operation(id, verb, req, tenant.Of(ctx, w.Resource.Owner.In()), w.Now)
+		w.Operation = p.newOperation(id, verb, req, tenant.Of(ctx, w.Resource.Owner.In()), w.Now)
 		w.Resource.State = core.StateAccepted
 	}
 	return w, nil
 }
 
-// ownedByAnother refuses a write without an owner to a resource that has one. The
-// values would reach the owner's namespace, secrets included, and the owner's
-// controller would undo the change.
-func ownedByAnother(stored core.Resource, owner *arm.Owner) error {
+// checkOwnerPresent rejects a write without an owner to a resource that has one. The values would reach the
+// owner's namespace, secrets included, and the owner's controller would undo the change.
+func checkOwnerPresent(stored core.Resource, owner *arm.Owner) error {
 	if stored.Owner.IsZero() || owner != nil && !core.Owner(*owner).IsZero() {
-		return nil // the store compares two owners
+		return nil // If both have an owner, the store compares them.
 	}
 	o := stored.Owner
-	err := core.Errorf(core.CodeNameConflict, "%s belongs to %s %s/%s of cluster %s, which decides what is in it: change that object, or delete it first",
+	err := core.Errorf(core.CodeNameConflict, "%s belongs to %s %s/%s of cluster %s, which manages it: change that object, or delete it first",
 		stored.ID, o.Kind, o.Namespace, o.Name, o.Cluster).WithTarget(stored.ID.String())
 	err.Info = []core.ErrorInfo{{Type: "owner", Info: o}}
 	return err
 }
 
-func (p *Provider) operation(id core.ID, verb core.Verb, req Request, tenantName string, now time.Time) *core.Operation {
+func (p *Provider) newOperation(id core.ID, verb core.Verb, req Request, tenantName string, now time.Time) *core.Operation {
 	return &core.Operation{
-		ID: p.o.NewID(), ResourceID: id, Verb: verb, APIVersion: req.APIVersion, State: core.StateAccepted,
-		Group: id.Scope().Key(), Parent: req.Parent, Tenant: tenantName, Created: now, Deadline: now.Add(p.o.Deadline),
+		ID: p.opts.NewID(), ResourceID: id, Verb: verb, APIVersion: req.APIVersion, State: core.StateAccepted,
+		Group: id.Scope().Key(), Parent: req.Parent, Tenant: tenantName, Created: now, Deadline: now.Add(p.opts.Deadline),
 	}
 }
 
-// prepare runs a body through defaults, validation, checks and sealing.
-// Nothing is stored before all have passed.
+// prepare applies defaults to a body, then validates, admits and seals it. It stores nothing.
 func (p *Provider) prepare(
 	ctx context.Context, id core.ID, tv *manifest.TypeVersion, req Request, stored core.Resource, body arm.Put,
 ) (store.Write, error) {
-	now := p.o.Now()
+	now := p.opts.Now()
 	props := body.Properties
 	if props == nil {
 		props = map[string]any{}
@@ -236,7 +236,7 @@ func (p *Provider) prepare(
 		ID: id, APIVersion: tv.APIVersion, Location: cmp.Or(body.Location, "global"), Tags: body.Tags, Properties: sealed,
 		Status: stored.Status, Secrets: stored.Secrets, State: core.StateSucceeded,
 		Application: subject.Place.Application, Environment: subject.Place.Environment, Owner: subject.Owner,
-		Implicit: stored.Implicit, SystemData: systemData(req.SystemData, stored.SystemData),
+		Implicit: stored.Implicit, SystemData: mergeSystemData(req.SystemData, stored.SystemData),
 	}
 	r.SystemData.LastModifiedAt = now.UTC()
 	if r.SystemData.CreatedAt.IsZero() {
@@ -250,18 +250,18 @@ func (p *Provider) prepare(
 	if err := p.recordAuthorship(ctx, req, stored, &r, runsRecipe(tv, props)); err != nil {
 		return store.Write{}, err
 	}
-	p.o.Sealer.Stamp(&r)
+	p.opts.Sealer.Stamp(&r)
 	return store.Write{Resource: r, Edges: edges, Parents: subject.Place.Parents, Expect: stored.ETag, Replaces: body.Replaces, Now: now}, nil
 }
 
 // admit sets the owner, application and environment of a subject, and runs the checks of its type.
 func (p *Provider) admit(ctx context.Context, s *Subject, owner *arm.Owner) (err error) {
 	if owner != nil {
-		if s.Owner, err = ownerOf(*owner); err != nil {
+		if s.Owner, err = parseOwner(*owner); err != nil {
 			return err
 		}
 	}
-	if s.Place, err = p.o.Members.Place(ctx, *s); err != nil {
+	if s.Place, err = p.opts.Members.Place(ctx, *s); err != nil {
 		return err
 	}
 	if runsRecipe(s.Type, s.Properties) && s.Place.Environment.IsZero() {
@@ -275,7 +275,7 @@ func (p *Provider) admit(ctx context.Context, s *Subject, owner *arm.Owner) (err
 	return nil
 }
 
-// checkEnvelope checks the name and the location of a write, where they are new.
+// checkEnvelope validates the name of a new resource, and the location if it changed.
 func checkEnvelope(id core.ID, stored core.Resource, body arm.Put) error {
 	if stored.ID.IsZero() {
 		if err := armhttp.CheckNewName(id.Name()); err != nil {
@@ -288,18 +288,18 @@ func checkEnvelope(id core.ID, stored core.Resource, body arm.Put) error {
 	return armhttp.CheckPrintable("location", body.Location)
 }
 
-func systemData(given, stored core.SystemData) core.SystemData {
+func mergeSystemData(specified, stored core.SystemData) core.SystemData {
 	out := stored
 	if stored.CreatedAt.IsZero() {
-		out = core.SystemData{CreatedBy: given.CreatedBy, CreatedByType: given.CreatedByType, CreatedAt: given.CreatedAt}
+		out = core.SystemData{CreatedBy: specified.CreatedBy, CreatedByType: specified.CreatedByType, CreatedAt: specified.CreatedAt}
 	}
-	out.LastModifiedBy, out.LastModifiedByType = given.LastModifiedBy, given.LastModifiedByType
+	out.LastModifiedBy, out.LastModifiedByType = specified.LastModifiedBy, specified.LastModifiedByType
 	return out
 }
 
-// ownerOf checks an owner that a controller sent: half an owner could never be
-// compared.
-func ownerOf(o arm.Owner) (core.Owner, error) {
+// parseOwner validates an owner that a controller sent. All fields are required, because incomplete owners
+// cannot be compared.
+func parseOwner(o arm.Owner) (core.Owner, error) {
 	owner := core.Owner(o)
 	if owner.IsZero() {
 		return owner, nil
@@ -309,21 +309,22 @@ func ownerOf(o arm.Owner) (core.Owner, error) {
 			return owner, err
 		}
 		if v == "" {
-			return owner, core.Errorf(core.CodeInvalidContent, "owner.%s is missing: an owner names cluster, namespace, kind, name and uid", name).WithTarget("owner." + name)
+			return owner, core.Errorf(core.CodeInvalidContent, "owner.%s is missing: cluster, namespace, kind, name and uid are required", name).
+				WithTarget("owner." + name)
 		}
 	}
 	return owner, nil
 }
 
-func (p *Provider) kind(tv *manifest.TypeVersion) Kind { return p.o.Kinds[lower(tv.Type)] }
+func (p *Provider) kind(tv *manifest.TypeVersion) Kind { return p.opts.Kinds[lower(tv.Type)] }
 
-// Delete deletes a resource. ownerUID, when not "", must be its owner's.
+// Delete deletes a resource. If ownerUID is not empty, it must match the UID of the resource's owner.
 func (p *Provider) Delete(ctx context.Context, req Request, ownerUID string) (Answer, error) {
 	id, tv, err := p.resolve(req.ID, req.APIVersion)
 	if err != nil {
 		return Answer{}, err
 	}
-	r, _, err := p.o.Store.Get(ctx, id)
+	r, _, err := p.opts.Store.Get(ctx, id)
 	if core.IsCode(err, core.CodeNotFound) {
 		return Answer{Missing: true}, nil
 	}
@@ -334,15 +335,15 @@ func (p *Provider) Delete(ctx context.Context, req Request, ownerUID string) (An
 		return Answer{}, err
 	}
 	d := store.Delete{
-		ID: id, State: core.StateDeleting, Expect: "*", Unused: p.kind(tv).RefusesDeleteInUse, OwnerUID: ownerUID, Now: p.o.Now(),
+		ID: id, State: core.StateDeleting, Expect: "*", Unused: p.kind(tv).RefusesDeleteInUse, OwnerUID: ownerUID, Now: p.opts.Now(),
 	}
 	if req.Preconditions.IfMatch != "" && req.Preconditions.IfMatch != "*" {
 		d.Expect = r.ETag
 	}
 	if !tv.Synchronous() {
-		d.Operation = p.operation(id, core.VerbDelete, req, tenant.Of(ctx, r.Owner.In()), d.Now)
+		d.Operation = p.newOperation(id, core.VerbDelete, req, tenant.Of(ctx, r.Owner.In()), d.Now)
 	}
-	r, err = p.o.Store.AcceptDelete(ctx, d)
+	r, err = p.opts.Store.AcceptDelete(ctx, d)
 	switch {
 	case core.IsCode(err, core.CodeNotFound):
 		return Answer{Missing: true}, nil
@@ -358,7 +359,7 @@ func (p *Provider) Delete(ctx context.Context, req Request, ownerUID string) (An
 	return a, nil
 }
 
-// clone copies a JSON value deeply.
+// clone returns a deep copy of a JSON value.
 func clone[T any](v T) T {
 	if out, ok := mapScalars(v, func(scalar any) any { return scalar }).(T); ok {
 		return out
@@ -366,7 +367,7 @@ func clone[T any](v T) T {
 	return v
 }
 
-// mapScalars copies a JSON value deeply, and passes everything but objects and arrays through convert.
+// mapScalars returns a deep copy of a JSON value with convert applied to every scalar.
 func mapScalars(v any, convert func(any) any) any {
 	switch v := v.(type) {
 	case map[string]any:

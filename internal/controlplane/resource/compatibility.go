@@ -8,27 +8,28 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// Fits says why a stored resource, written by a type version as it is, does not
-// fit that version as it shall be; nil when it does. Defaults count as
-// given, as the next write fills them in. Whether a stored value is sensitive
-// must not change: it would stay in the clear, or sealed where nothing opens it.
+// Fits returns an error if a resource stored under the current definition of a type version is incompatible
+// with the next definition. Defaults are applied first, because the next write fills them in. The sensitivity
+// of a stored value must not change: the value would remain in plaintext, or remain sealed with nothing to open
+// it.
 //
-// The error names places of the schema and no value.
+// The error contains schema paths but never values.
 func (p *Provider) Fits(r core.Resource, current, next *manifest.TypeVersion) error {
 	props, err := p.plaintext(r, current)
 	if err != nil {
 		return err
 	}
-	was, err := sensitivePaths(props, current)
+	before, err := sensitivePaths(props, current)
 	if err != nil {
 		return err
 	}
-	is, err := sensitivePaths(props, next)
+	after, err := sensitivePaths(props, next)
 	if err != nil {
 		return err
 	}
-	if moved := unshared(was, is); len(moved) > 0 {
-		return core.Errorf(core.CodeInvalidContent, "Schema validation failed: whether properties.%s is sensitive would change under a stored value", strings.Join(moved, ", properties."))
+	if changed := symmetricDifference(before, after); len(changed) > 0 {
+		return core.Errorf(core.CodeInvalidContent, "Schema validation failed: cannot change whether properties.%s is sensitive "+
+			"while a value is stored", strings.Join(changed, ", properties."))
 	}
 	if next.Schema == nil {
 		return nil
@@ -37,7 +38,7 @@ func (p *Provider) Fits(r core.Resource, current, next *manifest.TypeVersion) er
 	return next.Schema.Validate(props)
 }
 
-// sensitivePaths are the places of the schema that hold a sensitive value.
+// sensitivePaths returns the schema paths at which props has a sensitive value.
 func sensitivePaths(props map[string]any, tv *manifest.TypeVersion) (map[string]bool, error) {
 	paths := map[string]bool{}
 	if tv == nil || tv.Schema == nil {
@@ -52,8 +53,8 @@ func sensitivePaths(props map[string]any, tv *manifest.TypeVersion) (map[string]
 	return paths, err
 }
 
-// unshared are the members of exactly one of two sets, sorted.
-func unshared(a, b map[string]bool) []string {
+// symmetricDifference returns the sorted keys that are in exactly one of the two sets.
+func symmetricDifference(a, b map[string]bool) []string {
 	var out []string
 	for k := range a {
 		if !b[k] {

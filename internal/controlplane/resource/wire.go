@@ -13,24 +13,23 @@ import (
 	"github.com/radial-project/radial/internal/store/seal"
 )
 
-// show is a resource as GET answers it: the user's properties with sensitive
-// values as null, what the recipe computed in the properties that the schema
-// declares for it, provisioningState, recipe and status.
-func (p *Provider) show(ctx context.Context, r core.Resource, tv *manifest.TypeVersion) (arm.Resource, error) {
-	tv = p.versionOf(r, tv)
+// toWire returns a resource as it appears in a GET response: the user's properties with sensitive values set to
+// null, the computed values that the schema declares, and provisioningState, recipe and status.
+func (p *Provider) toWire(ctx context.Context, r core.Resource, tv *manifest.TypeVersion) (arm.Resource, error) {
+	tv = p.storedVersion(r, tv)
 	if tv != nil && tv.Synchronous() {
-		return p.showWith(r, tv, nil) // it has no operation that could make any
+		return p.toWireWithOutputs(r, tv, nil) // Synchronous types have no operations and therefore no outputs.
 	}
-	outputs, err := p.o.Store.Outputs(ctx, r.ID)
+	outputs, err := p.opts.Store.Outputs(ctx, r.ID)
 	if err != nil {
 		return arm.Resource{}, err
 	}
-	return p.showWith(r, tv, outputs)
+	return p.toWireWithOutputs(r, tv, outputs)
 }
 
-// showWith is show of a resource with its outputs and the type version that it
-// was written by.
-func (p *Provider) showWith(r core.Resource, tv *manifest.TypeVersion, outputs []core.Output) (arm.Resource, error) {
+// toWireWithOutputs is like toWire for a caller that already has the outputs and the type version that r was
+// written with.
+func (p *Provider) toWireWithOutputs(r core.Resource, tv *manifest.TypeVersion, outputs []core.Output) (arm.Resource, error) {
 	props, err := decode(r.Properties)
 	if err != nil {
 		return arm.Resource{}, err
@@ -41,23 +40,23 @@ func (p *Provider) showWith(r core.Resource, tv *manifest.TypeVersion, outputs [
 	}
 	redactProperties(props, tv)
 	manual := props[propProvisioning] == provisioningManual
-	computed, late := split(status.ComputedValues, tv)
-	overlay(props, computed, tv)
-	for name := range late {
+	computed, sensitive := splitSensitive(status.ComputedValues, tv)
+	mergeComputed(props, computed, tv)
+	for name := range sensitive {
 		if tv.Schema.Sensitive(name) {
 			props[name] = nil
 		}
 	}
-	for name := range r.Secrets { // a secret of a declared name is there, but not shown
+	for name := range r.Secrets { // A secret that the schema declares appears as null.
 		if tv != nil && tv.Schema != nil && tv.Schema.Declares(name) {
 			props[name] = nil
 		}
 	}
 	if status.RecipeStatus != "" && !manual {
-		props[propRecipe] = showRecipe(props[propRecipe], status)
+		props[propRecipe] = recipeToWire(props[propRecipe], status)
 	}
-	if shown := showStatus(status, computed, outputs); len(shown) > 0 {
-		props[propStatus] = shown
+	if wire := statusToWire(status, computed, outputs); len(wire) > 0 {
+		props[propStatus] = wire
 	}
 	props[propProvisioningState] = string(cmp.Or(r.State, core.StateSucceeded))
 
@@ -74,11 +73,11 @@ func (p *Provider) showWith(r core.Resource, tv *manifest.TypeVersion, outputs [
 	return out, nil
 }
 
-// showStatus returns properties.status.
-func showStatus(status Status, computed map[string]any, outputs []core.Output) map[string]any {
-	shown := map[string]any{}
+// statusToWire returns the value of properties.status.
+func statusToWire(status Status, computed map[string]any, outputs []core.Output) map[string]any {
+	wire := map[string]any{}
 	if len(computed) > 0 {
-		shown["computedValues"] = computed
+		wire["computedValues"] = computed
 	}
 	if d := status.Recipe; d != nil {
 		recipe := map[string]any{"templateKind": d.Kind, "templatePath": d.Path}
@@ -88,29 +87,29 @@ func showStatus(status Status, computed map[string]any, outputs []core.Output) m
 		if d.Digest != "" {
 			recipe["digest"] = d.Digest
 		}
-		shown["recipe"] = recipe
+		wire["recipe"] = recipe
 	}
 	if len(outputs) > 0 {
-		shown["outputResources"] = showOutputs(outputs)
+		wire["outputResources"] = outputsToWire(outputs)
 	}
-	return shown
+	return wire
 }
 
-// versionOf is the type version that a row was written by, tv where that is no
-// longer registered.
-func (p *Provider) versionOf(r core.Resource, tv *manifest.TypeVersion) *manifest.TypeVersion {
+// storedVersion returns the type version that r was written with, or tv if that version is no longer
+// registered.
+func (p *Provider) storedVersion(r core.Resource, tv *manifest.TypeVersion) *manifest.TypeVersion {
 	if tv != nil && tv.APIVersion == r.APIVersion {
 		return tv
 	}
-	if own, err := p.o.Types.Lookup(r.ID.Type(), r.APIVersion); err == nil {
+	if own, err := p.opts.Types.Lookup(r.ID.Type(), r.APIVersion); err == nil {
 		return own
 	}
 	return tv
 }
 
-// split parts the computed values that may be shown from those that the schema
-// has come to call sensitive since the recipe answered them.
-func split(computed map[string]any, tv *manifest.TypeVersion) (open, secret map[string]any) {
+// splitSensitive separates the public computed values from those that the schema marked sensitive after the
+// recipe returned them.
+func splitSensitive(computed map[string]any, tv *manifest.TypeVersion) (public, secret map[string]any) {
 	if tv == nil || tv.Schema == nil {
 		return computed, nil
 	}
@@ -119,35 +118,34 @@ func split(computed map[string]any, tv *manifest.TypeVersion) (open, secret map[
 			continue
 		}
 		if secret == nil {
-			open, secret = maps.Clone(computed), map[string]any{}
+			public, secret = maps.Clone(computed), map[string]any{}
 		}
-		delete(open, name)
+		delete(public, name)
 		secret[name] = v
 	}
 	if secret == nil {
 		return computed, nil
 	}
-	return open, secret
+	return public, secret
 }
 
-// overlay puts computed values into the properties that are declared for them:
-// the read-only ones, and those that the user left to the recipe. A type that
-// takes any property has all of them.
-func overlay(props map[string]any, values map[string]any, tv *manifest.TypeVersion) {
+// mergeComputed copies computed values into the declared properties that are read-only or that the user did not
+// set. If the schema allows additional properties, undeclared values are copied too.
+func mergeComputed(props map[string]any, values map[string]any, tv *manifest.TypeVersion) {
 	if tv == nil || tv.Schema == nil {
 		return
 	}
 	for name, v := range values {
-		_, given := props[name]
-		if (tv.Schema.Declares(name) || tv.Schema.Open()) && (!given || tv.Schema.ReadOnly(name)) {
+		_, specified := props[name]
+		if (tv.Schema.Declares(name) || tv.Schema.Open()) && (!specified || tv.Schema.ReadOnly(name)) {
 			props[name] = v
 		}
 	}
 }
 
-func showRecipe(given any, s Status) map[string]any {
+func recipeToWire(specified any, s Status) map[string]any {
 	out := map[string]any{}
-	if g, ok := given.(map[string]any); ok {
+	if g, ok := specified.(map[string]any); ok {
 		maps.Copy(out, g)
 	}
 	if _, ok := out["name"]; !ok {
@@ -160,7 +158,7 @@ func showRecipe(given any, s Status) map[string]any {
 	return out
 }
 
-func showOutputs(outputs []core.Output) []any {
+func outputsToWire(outputs []core.Output) []any {
 	list := make([]any, len(outputs))
 	for i, o := range outputs {
 		list[i] = map[string]any{"id": o.ID.String(), "localID": o.LocalID, "radiusManaged": o.Managed}
@@ -168,19 +166,18 @@ func showOutputs(outputs []core.Output) []any {
 	return list
 }
 
-// Secrets answers listSecrets: the sensitive properties of a resource and the
-// secrets that its recipe returned, in plaintext. A recipe's
-// secret wins over a property of its name.
+// Secrets implements listSecrets. It returns the sensitive properties of a resource and the secrets of its
+// recipe in plaintext. A recipe's secret takes precedence over a property with the same name.
 func (p *Provider) Secrets(ctx context.Context, req Request) (map[string]any, error) {
 	id, tv, err := p.resolve(req.ID, req.APIVersion)
 	if err != nil {
 		return nil, err
 	}
-	r, _, err := p.o.Store.Get(ctx, id)
+	r, _, err := p.opts.Store.Get(ctx, id)
 	if err != nil {
 		return nil, err
 	}
-	return p.secrets(r, p.versionOf(r, tv))
+	return p.secrets(r, p.storedVersion(r, tv))
 }
 
 func (p *Provider) secrets(r core.Resource, tv *manifest.TypeVersion) (map[string]any, error) {
@@ -196,11 +193,11 @@ func (p *Provider) secrets(r core.Resource, tv *manifest.TypeVersion) (map[strin
 	if err != nil {
 		return nil, err
 	}
-	_, late := split(status.ComputedValues, tv)
-	maps.Copy(out, late)
+	_, sensitive := splitSensitive(status.ComputedValues, tv)
+	maps.Copy(out, sensitive)
 	for name, sealed := range r.Secrets {
 		if name == store.InputsSecret || name == hashKeySecret {
-			continue // the operation's and the rendering's own
+			continue // These secrets are internal.
 		}
 		v, err := p.openSecret(r.ID, name, sealed)
 		if err != nil {
@@ -214,7 +211,7 @@ func (p *Provider) secrets(r core.Resource, tv *manifest.TypeVersion) (map[strin
 func (p *Provider) openSecret(id core.ID, name string, sealed json.RawMessage) (any, error) {
 	var v any
 	if err := json.Unmarshal(sealed, &v); err != nil {
-		return nil, core.Errorf(core.CodeInternal, "a stored secret of %s cannot be read", id)
+		return nil, core.Errorf(core.CodeInternal, "cannot read a stored secret of %s", id)
 	}
-	return p.o.Sealer.Open(id, seal.SecretPath(name), v)
+	return p.opts.Sealer.Open(id, seal.SecretPath(name), v)
 }
