@@ -1,6 +1,6 @@
-// Package application gives meaning to applications and environments: what
-// belongs to them, who may use an environment, and how an application comes
-// into being with its first member.
+// Package application implements the rules for applications and environments: which resources belong to them,
+// which namespaces may use an environment, and how an application is created implicitly with its first
+// resource.
 package application
 
 import (
@@ -16,7 +16,7 @@ import (
 	"github.com/radial-project/radial/internal/store"
 )
 
-// Types of applications and environments, each of two generations.
+// The resource types of applications and environments in both API generations.
 const (
 	TypeApplication     = "Applications.Core/applications"
 	TypeEnvironment     = "Applications.Core/environments"
@@ -24,118 +24,121 @@ const (
 	TypeEnvironmentNext = "Radius.Core/environments"
 )
 
-// IsApplication reports whether a type is one of an application.
+// IsApplication reports whether resourceType is an application type.
 func IsApplication(resourceType string) bool {
 	return strings.EqualFold(resourceType, TypeApplication) || strings.EqualFold(resourceType, TypeApplicationNext)
 }
 
-// IsEnvironment reports whether a type is one of an environment.
+// IsEnvironment reports whether resourceType is an environment type.
 func IsEnvironment(resourceType string) bool {
 	return strings.EqualFold(resourceType, TypeEnvironment) || strings.EqualFold(resourceType, TypeEnvironmentNext)
 }
 
-// Rules implements [resource.Membership] and the kinds of both types.
+// Rules implements [resource.Membership] and provides the [resource.Kind] of applications and environments.
 type Rules struct {
 	store store.Reader
 	types *manifest.Registry
 }
 
-// New returns the rules over a store.
+// New returns rules that read from s.
 func New(s store.Reader, types *manifest.Registry) *Rules { return &Rules{store: s, types: types} }
 
-// Place finds the application and the environment of a resource. Both must
-// exist, but for an application that is to be made implicitly; an object of a
-// cluster may only use an environment that lists its namespace.
+// Place resolves the application and the environment of a resource. Both must exist, unless the application is
+// created implicitly. A resource owned by a Kubernetes object may only use an environment that allows the
+// object's namespace.
 func (r *Rules) Place(ctx context.Context, s resource.Subject) (resource.Place, error) {
-	var place resource.Place
-	environment, err := r.reference(s, "environment", IsEnvironment)
+	var placement resource.Place
+	environment, err := r.parseReference(s, "environment", IsEnvironment)
 	if err != nil {
-		return place, err
+		return placement, err
 	}
-	application, err := r.reference(s, "application", IsApplication)
+	application, err := r.parseReference(s, "application", IsApplication)
 	if err != nil {
-		return place, err
+		return placement, err
 	}
-	place.Application, place.Environment = application, environment
+	placement.Application, placement.Environment = application, environment
 	if s.ImplicitParents {
-		if place.Parents, err = r.parents(s, application, environment); err != nil {
-			return place, err
+		if placement.Parents, err = r.implicitParents(s, application, environment); err != nil {
+			return placement, err
 		}
 	}
 	if !application.IsZero() {
 		stored, _, err := r.store.Get(ctx, application)
 		switch {
 		case err == nil:
-			place.Application = stored.ID
+			placement.Application = stored.ID
 			if environment.IsZero() {
 				environment = stored.Environment
 			}
 		case !core.IsCode(err, core.CodeNotFound):
-			return place, err
+			return placement, err
 		case !s.ImplicitParents:
-			return place, core.Errorf(core.CodeNotFound, "application %s of %s does not exist: create it first", application, s.ID).WithTarget(application.String())
+			return placement, core.Errorf(core.CodeNotFound, "application %s of %s does not exist: create it first", application, s.ID).
+				WithTarget(application.String())
 		}
 	}
 	if environment.IsZero() {
-		return place, nil
+		return placement, nil
 	}
 	stored, _, err := r.store.Get(ctx, environment)
 	if core.IsCode(err, core.CodeNotFound) {
-		return place, core.Errorf(core.CodeNotFound, "environment %s of %s does not exist: create it (`radial env create %s`), or name another in properties.environment", environment, s.ID, environment.Name()).WithTarget(environment.String())
+		return placement, core.Errorf(core.CodeNotFound, "environment %s of %s does not exist: create it (`radial env create %s`), "+
+			"or set properties.environment to an existing one", environment, s.ID, environment.Name()).WithTarget(environment.String())
 	}
 	if err != nil {
-		return place, err
+		return placement, err
 	}
-	place.Environment = stored.ID
-	if s.Owner.IsZero() { // The roles of the caller decide alone.
-		return place, nil
+	placement.Environment = stored.ID
+	if s.Owner.IsZero() { // Without an owner, only the caller's roles apply.
+		return placement, nil
 	}
-	return place, listed(stored, s.Owner.In(), "do not list it", true)
+	return placement, checkNamespace(stored, s.Owner.In(), "do not list it", true)
 }
 
-// reference reads an id among the properties, under the present name of its
-// type.
-func (r *Rules) reference(s resource.Subject, name string, is func(string) bool) (core.ID, error) {
+// parseReference parses the ID in the named property and returns it with the canonical type name.
+func (r *Rules) parseReference(s resource.Subject, name string, matchesType func(string) bool) (core.ID, error) {
 	v, ok := s.Properties[name]
 	if !ok || v == nil || v == "" {
 		return core.ID{}, nil
 	}
-	at := "properties." + name
+	target := "properties." + name
 	text, ok := v.(string)
 	if !ok {
-		return core.ID{}, core.Errorf(core.CodeInvalidContent, "%s must be the id of an %s", at, name).WithTarget(at)
+		return core.ID{}, core.Errorf(core.CodeInvalidContent, "%s must be the ID of an %s", target, name).WithTarget(target)
 	}
 	id, err := core.ParseID(text)
 	if err != nil {
-		return core.ID{}, core.Errorf(core.CodeInvalidContent, "%s: %w", at, err).WithTarget(at)
+		return core.ID{}, core.Errorf(core.CodeInvalidContent, "%s: %w", target, err).WithTarget(target)
 	}
 	if t, ok := r.types.Canonical(id.Type()); ok {
 		id = id.WithType(t)
 	}
-	if !id.IsResource() || !is(id.Type()) {
-		return core.ID{}, core.Errorf(core.CodeInvalidContent, "%s is %s, which is not the id of an %s", at, id, name).WithTarget(at)
+	if !id.IsResource() || !matchesType(id.Type()) {
+		return core.ID{}, core.Errorf(core.CodeInvalidContent, "%s is %s, which is not the ID of an %s", target, id, name).WithTarget(target)
 	}
 	return id, nil
 }
 
-// parents are the groups and the application that a resource brings along.
-func (r *Rules) parents(s resource.Subject, application, environment core.ID) ([]core.Resource, error) {
+// implicitParents returns the groups and the application to create with a resource.
+func (r *Rules) implicitParents(s resource.Subject, application, environment core.ID) ([]core.Resource, error) {
 	var parents []core.Resource
 	group := func(scope core.ID) {
 		if len(scope.Scopes) == 0 || slices.ContainsFunc(parents, func(p core.Resource) bool { return p.ID.Equal(scope) }) {
 			return
 		}
-		parents = append(parents, core.Resource{ID: scope, Location: "global", Properties: []byte("{}"), State: core.StateSucceeded, SystemData: s.SystemData})
+		parents = append(parents,
+			core.Resource{ID: scope, Location: "global", Properties: []byte("{}"), State: core.StateSucceeded, SystemData: s.SystemData})
 	}
 	group(s.ID.Scope())
 	if application.IsZero() {
 		return parents, nil
 	}
 	if environment.IsZero() {
-		return nil, core.Errorf(core.CodeInvalidContent, "implicitParents makes application %s, which needs properties.environment", application).WithTarget("properties.environment")
+		return nil, core.Errorf(core.CodeInvalidContent,
+			"implicitParents requires properties.environment to create application %s", application).WithTarget("properties.environment")
 	}
 	group(application.Scope())
-	version := versions[strings.ToLower(application.Type())]
+	version := implicitAPIVersions[strings.ToLower(application.Type())]
 	if _, err := r.types.Lookup(application.Type(), version); err != nil {
 		return nil, err
 	}
@@ -153,19 +156,19 @@ func (r *Rules) parents(s resource.Subject, application, environment core.ID) ([
 	}), nil
 }
 
-// versions of applications that are made implicitly.
-var versions = map[string]string{
+// implicitAPIVersions holds the API version of implicitly created applications, keyed by lowercase type name.
+var implicitAPIVersions = map[string]string{
 	strings.ToLower(TypeApplication):     "2023-10-01-preview",
 	strings.ToLower(TypeApplicationNext): "2025-08-01-preview",
 }
 
-// cluster and namespace of an entry of allowedNamespaces.
+// allowedEntry matches a valid entry of allowedNamespaces.
 var allowedEntry = regexp.MustCompile(`^(\*|([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?([a-z0-9]([-a-z0-9]*[a-z0-9])?|\*))$`)
 
-// Allowed reports whether an environment's allowedNamespaces let objects of a
-// namespace of a cluster use it: "*" is every namespace, "name" one of the
-// local cluster, "cluster/name" and "cluster/*" those of another.
-func Allowed(entries []string, namespace core.Namespace) bool {
+// namespaceAllowed reports whether the entries of allowedNamespaces match a namespace. "*" matches every
+// namespace, "name" matches one in the local cluster, and "cluster/name" and "cluster/*" match namespaces in
+// the named cluster.
+func namespaceAllowed(entries []string, namespace core.Namespace) bool {
 	return slices.ContainsFunc(entries, func(entry string) bool {
 		listed, err := core.ParseNamespace(entry)
 		if listed.Name == "*" {
@@ -175,10 +178,11 @@ func Allowed(entries []string, namespace core.Namespace) bool {
 	})
 }
 
-// MayUse refuses an environment that does not allow the namespace or, if only a cluster is named, any namespace of it.
+// MayUse returns an error unless the environment allows namespace n. If n names only a cluster, any allowed
+// namespace in that cluster is sufficient.
 func MayUse(environment core.Resource, n core.Namespace) error {
 	if n.Name == "" {
-		props, err := properties(environment)
+		props, err := decodeEnvironment(environment)
 		if err != nil || slices.ContainsFunc(props.AllowedNamespaces, func(entry string) bool {
 			allowed, err := core.ParseNamespace(entry)
 			return err == nil && n.Contains(allowed)
@@ -186,32 +190,32 @@ func MayUse(environment core.Resource, n core.Namespace) error {
 			return err
 		}
 	}
-	return listed(environment, n, "do not list it", true)
+	return checkNamespace(environment, n, "do not list it", true)
 }
 
-// MayRun refuses to run in a namespace that the environment does not list by its
-// name. Who writes an object into a namespace may write there, so every one can
-// be let use an environment; who writes through the API has shown nothing of the
-// kind.
+// MayRun returns an error unless the environment lists the namespace by name. Wildcards are safe for Kubernetes
+// objects, whose authors evidently have write access to their namespace. An API caller has not proven such
+// access.
 func MayRun(environment core.Resource, cluster, namespace string) error {
-	return listed(environment, core.Namespace{Cluster: cluster, Name: namespace},
-		"do not name it (* is for objects that stand in their namespace already)", false)
+	return checkNamespace(environment, core.Namespace{Cluster: cluster, Name: namespace},
+		"do not name it (* applies only to objects that already exist in their namespace)", false)
 }
 
-// listed holds a namespace to an environment's allowedNamespaces, those with * or
-// without.
-func listed(environment core.Resource, namespace core.Namespace, why string, all bool) error {
-	props, err := properties(environment)
+// checkNamespace returns an error unless the environment's allowedNamespaces match namespace. Entries with *
+// count only if wildcards is set.
+func checkNamespace(environment core.Resource, namespace core.Namespace, reason string, wildcards bool) error {
+	props, err := decodeEnvironment(environment)
 	if err != nil {
 		return err
 	}
 	entries := props.AllowedNamespaces
-	if !all {
+	if !wildcards {
 		entries = slices.DeleteFunc(slices.Clone(entries), func(e string) bool { return strings.HasSuffix(e, "*") })
 	}
-	if Allowed(entries, namespace) {
+	if namespaceAllowed(entries, namespace) {
 		return nil
 	}
-	return core.Errorf(core.CodeForbidden, "namespace %s may not use environment %s: its allowedNamespaces %s. Whoever is responsible for the environment can allow it with `radial env update %s --allow-namespace %s`",
-		namespace, environment.ID, why, environment.ID.Name(), namespace).WithTarget(environment.ID.String())
+	return core.Errorf(core.CodeForbidden, "namespace %s may not use environment %s: its allowedNamespaces %s. "+
+		"An administrator of the environment can allow it with `radial env update %s --allow-namespace %s`",
+		namespace, environment.ID, reason, environment.ID.Name(), namespace).WithTarget(environment.ID.String())
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-func TestAllowed(t *testing.T) {
+func TestNamespaceAllowedMatchesNamesAndWildcards(t *testing.T) {
 	for _, c := range []struct {
 		reason             string
 		entries            []string
@@ -19,51 +19,51 @@ func TestAllowed(t *testing.T) {
 	}{
 		{"none", nil, "local", "a", false},
 		{"any", []string{"*"}, "east", "a", true},
-		{"a name is of the local cluster", []string{"a"}, "local", "a", true},
-		{"no cluster is the local one", []string{"a"}, "", "a", true},
-		{"a name is of no other cluster", []string{"a"}, "east", "a", false},
-		{"the local cluster by its name", []string{"local/a"}, "", "a", true},
-		{"the local cluster whole", []string{"local/*"}, "local", "a", true},
-		{"clusters compare without case", []string{"East/a"}, "east", "a", true},
+		{"bare name matches the local cluster", []string{"a"}, "local", "a", true},
+		{"empty cluster means the local cluster", []string{"a"}, "", "a", true},
+		{"bare name does not match another cluster", []string{"a"}, "east", "a", false},
+		{"explicit local cluster", []string{"local/a"}, "", "a", true},
+		{"wildcard for the local cluster", []string{"local/*"}, "local", "a", true},
+		{"cluster names are case-insensitive", []string{"East/a"}, "east", "a", true},
 		{"one of several", []string{"b", "east/*", "a"}, "local", "a", true},
-		{"a prefix is no match", []string{"a"}, "local", "ab", false},
+		{"prefix does not match", []string{"a"}, "local", "ab", false},
 	} {
-		if got := Allowed(c.entries, core.Namespace{Cluster: c.cluster, Name: c.namespace}); got != c.want {
-			t.Errorf("%s: Allowed(%v, %q, %q) = %v", c.reason, c.entries, c.cluster, c.namespace, got)
+		if got := namespaceAllowed(c.entries, core.Namespace{Cluster: c.cluster, Name: c.namespace}); got != c.want {
+			t.Errorf("%s: namespaceAllowed(%v, %q, %q) = %v, want %v", c.reason, c.entries, c.cluster, c.namespace, got, c.want)
 		}
 	}
 }
 
-func TestCheckEnvironment(t *testing.T) {
+func TestCheckEnvironmentRejectsMalformedNamespaces(t *testing.T) {
 	for entry, ok := range map[string]bool{
 		"*": true, "shop": true, "east/shop": true, "east/*": true, "east.eu/shop": true,
 		"": false, "*/shop": false, "Shop": false, "shop/": false, "/shop": false, "a/b/c": false, "sh*p": false,
 	} {
 		err := checkEnvironment(context.Background(), resource.Subject{Properties: map[string]any{"allowedNamespaces": []any{entry}}})
 		if (err == nil) != ok || !ok && !core.IsCode(err, core.CodeInvalidContent) {
-			t.Errorf("entry %q: %v", entry, err)
+			t.Errorf("entry %q: error = %v, want valid = %t", entry, err, ok)
 		}
 	}
 }
 
-// TestParents: what an implicit application is made of is JSON, whatever
-// characters the names have.
-func TestParents(t *testing.T) {
+func TestImplicitApplicationEscapesSpecialCharacters(t *testing.T) {
 	r := New(nil, manifest.NewRegistry(manifest.Builtin()...))
 	group := core.GroupID("default-shop")
 	environment := core.GroupID("default").Resource(TypeEnvironment, "e\U000e0001")
-	parents, err := r.parents(resource.Subject{ID: group.Resource("Applications.Core/extenders", "x"), Owner: core.Owner{Namespace: "a\ab"}}, group.Resource(TypeApplication, "shop"), environment)
+	parents, err := r.implicitParents(resource.Subject{
+		ID: group.Resource("Applications.Core/extenders", "x"), Owner: core.Owner{Namespace: "a\ab"},
+	}, group.Resource(TypeApplication, "shop"), environment)
 	if err != nil || len(parents) != 2 {
-		t.Fatalf("%v, %v", parents, err)
+		t.Fatalf("implicitParents() = %v, %v; want a group and an application", parents, err)
 	}
 	var got struct {
 		Environment string
 		Extensions  []struct{ Kind, Namespace string }
 	}
 	if err := json.Unmarshal(parents[1].Properties, &got); err != nil {
-		t.Fatalf("%q: %v", parents[1].Properties, err)
+		t.Fatalf("properties %q are not valid JSON: %v", parents[1].Properties, err)
 	}
 	if got.Environment != environment.String() || len(got.Extensions) != 1 || got.Extensions[0].Namespace != "a\ab" {
-		t.Errorf("K-5: %+v", got)
+		t.Errorf("properties = %+v, want the environment and the namespace unchanged", got)
 	}
 }

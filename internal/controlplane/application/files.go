@@ -10,63 +10,64 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// RefuseFiles makes environments and recipe packs refuse recipes whose template
-// is a file: it would be one of the server's own, which are for developer mode
-// only. Without it the first to learn so would be whoever uses the recipe.
+// RefuseFiles makes environments and recipe packs reject recipes with file templates. Such a path refers to the
+// server's file system, which is readable only in developer mode. Without this check, the error would not
+// surface until someone used the recipe.
 func RefuseFiles(kinds map[string]resource.Kind) {
 	for _, t := range []string{TypeEnvironment, typePack} {
 		key := strings.ToLower(t)
 		kind := kinds[key]
-		before := kind.Check
+		originalCheck := kind.Check
 		kind.Check = func(ctx context.Context, s resource.Subject) error {
-			if err := checkFiles(s); err != nil || before == nil {
+			if err := checkFiles(s); err != nil || originalCheck == nil {
 				return err
 			}
-			return before(ctx, s)
+			return originalCheck(ctx, s)
 		}
 		kinds[key] = kind
 	}
 }
 
-// checkFiles finds all templates that are files: in an environment recipes are
-// kept by type and name, in a recipe pack by type.
+// checkFiles returns an error that lists all file templates. An environment keys its recipes by type and name,
+// and a recipe pack by type.
 func checkFiles(s resource.Subject) error {
-	var faults []core.Error
-	var walk func(at string, v map[string]any)
-	walk = func(at string, v map[string]any) {
+	var errs []core.Error
+	var walk func(target string, v map[string]any)
+	walk = func(target string, v map[string]any) {
 		for _, name := range slices.Sorted(maps.Keys(v)) {
 			entry, ok := v[name].(map[string]any)
 			if !ok {
 				continue
 			}
-			path, source := text(entry["templatePath"]), text(entry["source"])
+			path, source := asString(entry["templatePath"]), asString(entry["source"])
 			switch {
 			case isFile(path):
-				faults = append(faults, fileFault(at+"."+name+".templatePath", path))
+				errs = append(errs, fileTemplateError(target+"."+name+".templatePath", path))
 			case isFile(source):
-				faults = append(faults, fileFault(at+"."+name+".source", source))
+				errs = append(errs, fileTemplateError(target+"."+name+".source", source))
 			case path == "" && source == "":
-				walk(at+"."+name, entry)
+				walk(target+"."+name, entry)
 			}
 		}
 	}
 	if all, ok := s.Properties["recipes"].(map[string]any); ok {
 		walk("properties.recipes", all)
 	}
-	if len(faults) == 0 {
+	if len(errs) == 0 {
 		return nil
 	}
-	return core.Errorf(core.CodeInvalidContent, "%s: %s", faults[0].Target, faults[0].Message).WithTarget(faults[0].Target).WithDetails(faults...)
+	return core.Errorf(core.CodeInvalidContent, "%s: %s", errs[0].Target, errs[0].Message).WithTarget(errs[0].Target).WithDetails(errs...)
 }
 
-func text(v any) string {
+func asString(v any) string {
 	s, _ := v.(string)
 	return s
 }
 
 func isFile(path string) bool { return strings.HasPrefix(strings.ToLower(path), "file:") }
 
-func fileFault(at, path string) core.Error {
-	return *core.Errorf(core.CodeInvalidContent, "the template %s is a file, which this control plane reads in developer mode only: push it to a registry "+
-		"(radial recipe publish, or radial init --recipe-registry for the recipes that come with Radial) and name it there", path).WithTarget(at)
+func fileTemplateError(target, path string) core.Error {
+	return *core.Errorf(core.CodeInvalidContent,
+		"the template %s is a file, which this control plane reads in developer mode only: push it to a registry "+
+			"(radial recipe publish, or radial init --recipe-registry for the built-in recipes) and use the registry path", path).WithTarget(target)
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-func TestRefuseFiles(t *testing.T) {
+func TestRefuseFilesRejectsOnlyFileTemplates(t *testing.T) {
 	called := false
 	kinds := map[string]resource.Kind{
 		strings.ToLower(TypeEnvironment): {Check: func(context.Context, resource.Subject) error { called = true; return nil }},
@@ -20,27 +20,32 @@ func TestRefuseFiles(t *testing.T) {
 		return map[string]any{"templateKind": "template", "templatePath": path}
 	}
 	environment := func(paths ...string) resource.Subject {
-		of := map[string]any{}
+		recipes := map[string]any{}
 		for i, p := range paths {
-			of[string(rune('a'+i))] = recipe(p)
+			recipes[string(rune('a'+i))] = recipe(p)
 		}
-		return resource.Subject{Properties: map[string]any{"recipes": map[string]any{"My.Company/queues": of}}}
+		return resource.Subject{Properties: map[string]any{"recipes": map[string]any{"My.Company/queues": recipes}}}
 	}
 	check := func(kind string, s resource.Subject) error { return kinds[strings.ToLower(kind)].Check(t.Context(), s) }
 
 	if err := check(TypeEnvironment, environment("registry.example.com/r:1")); err != nil || !called {
-		t.Errorf("a registry: %v, the kind's own check ran: %t", err, called)
+		t.Errorf("registry template: error = %v, original check called = %t; want nil, true", err, called)
 	}
 	if err := check(TypeEnvironment, resource.Subject{Properties: map[string]any{}}); err != nil {
-		t.Errorf("no recipes: %v", err)
+		t.Errorf("no recipes: error = %v, want nil", err)
 	}
 	err := check(TypeEnvironment, environment("file:///a.json", "registry.example.com/r:1", "FILE:///c.json"))
 	e := core.AsError(err)
-	if !core.IsCode(err, core.CodeInvalidContent) || len(e.Details) != 2 || e.Target != "properties.recipes.My.Company/queues.a.templatePath" || !strings.Contains(e.Message, "--recipe-registry") {
-		t.Errorf("two files: %v, target %q, %d details", err, e.Target, len(e.Details))
+	if !core.IsCode(err, core.CodeInvalidContent) || len(e.Details) != 2 ||
+		e.Target != "properties.recipes.My.Company/queues.a.templatePath" || !strings.Contains(e.Message, "--recipe-registry") {
+		t.Errorf("two file templates: got %v, target %q, %d details; want the first as target and 2 details", err, e.Target, len(e.Details))
 	}
-	pack := resource.Subject{Properties: map[string]any{"recipes": map[string]any{"My.Company/queues": map[string]any{"kind": "template", "source": "file:///a.json"}}}}
+	pack := resource.Subject{
+		Properties: map[string]any{
+			"recipes": map[string]any{"My.Company/queues": map[string]any{"kind": "template", "source": "file:///a.json"}},
+		},
+	}
 	if err := check(typePack, pack); !core.IsCode(err, core.CodeInvalidContent) {
-		t.Errorf("a pack: %v", err)
+		t.Errorf("recipe pack: error = %v, want invalid content", err)
 	}
 }

@@ -11,18 +11,18 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// environmentProperties are those of an environment that mean something here.
+// environmentProperties holds the environment properties that this package reads.
 type environmentProperties struct {
 	AllowedNamespaces []string `json:"allowedNamespaces"`
 }
 
-func properties(environment core.Resource) (environmentProperties, error) {
+func decodeEnvironment(environment core.Resource) (environmentProperties, error) {
 	var p environmentProperties
 	if len(environment.Properties) == 0 {
 		return p, nil
 	}
 	if err := json.Unmarshal(environment.Properties, &p); err != nil {
-		return p, core.Errorf(core.CodeInternal, "the stored properties of environment %s cannot be read", environment.ID)
+		return p, core.Errorf(core.CodeInternal, "cannot read the stored properties of environment %s", environment.ID)
 	}
 	return p, nil
 }
@@ -30,7 +30,7 @@ func properties(environment core.Resource) (environmentProperties, error) {
 // ListedNamespaces returns the namespaces that an environment's allowedNamespaces
 // list by name, each as cluster/namespace.
 func ListedNamespaces(environment core.Resource) ([]string, error) {
-	props, err := properties(environment)
+	props, err := decodeEnvironment(environment)
 	var names []string
 	for _, entry := range props.AllowedNamespaces {
 		switch {
@@ -44,28 +44,27 @@ func ListedNamespaces(environment core.Resource) ([]string, error) {
 	return names, err
 }
 
-// IsRecipePack reports whether a type is that of recipe packs.
+// IsRecipePack reports whether resourceType is the recipe pack type.
 func IsRecipePack(resourceType string) bool { return strings.EqualFold(resourceType, typePack) }
 
 // typePack is the type of recipe packs, which environments refer to.
 const typePack = "Radius.Core/recipePacks"
 
-// Kinds are the checks of applications and environments, by type in lower case.
-// All of them, and the recipe packs that environments name, stay while anything
-// uses them.
+// Kinds returns the behavior of applications, environments and recipe packs, keyed by lowercase type name. None
+// of them can be deleted while in use.
 func (r *Rules) Kinds() map[string]resource.Kind {
 	return map[string]resource.Kind{
 		strings.ToLower(TypeEnvironment):     {Check: checkEnvironment, RefusesDeleteInUse: true},
-		strings.ToLower(TypeEnvironmentNext): {Check: checkEnvironment, RefusesDeleteInUse: true, Edges: packs},
+		strings.ToLower(TypeEnvironmentNext): {Check: checkEnvironment, RefusesDeleteInUse: true, Edges: recipePackEdges},
 		strings.ToLower(TypeApplication):     {RefusesDeleteInUse: true},
 		strings.ToLower(TypeApplicationNext): {RefusesDeleteInUse: true},
 		strings.ToLower(typePack):            {RefusesDeleteInUse: true},
 	}
 }
 
-// packs are the recipe packs that an environment names: by id, or by name in its
-// own group.
-func packs(id core.ID, props map[string]any) []core.Edge {
+// recipePackEdges returns the edges from an environment to its recipe packs, which it references by ID, or by
+// name within its own group.
+func recipePackEdges(id core.ID, props map[string]any) []core.Edge {
 	list, _ := props["recipePacks"].([]any)
 	var edges []core.Edge
 	for _, v := range list {
@@ -87,14 +86,15 @@ func checkEnvironment(_ context.Context, s resource.Subject) error {
 		return nil
 	}
 	list, ok := v.([]any)
-	at := "properties.allowedNamespaces"
+	target := "properties.allowedNamespaces"
 	if !ok {
-		return core.Errorf(core.CodeInvalidContent, "%s must be a list of namespaces", at).WithTarget(at)
+		return core.Errorf(core.CodeInvalidContent, "%s must be a list of namespaces", target).WithTarget(target)
 	}
 	for i, e := range list {
 		if entry, ok := e.(string); !ok || !allowedEntry.MatchString(entry) {
-			at := fmt.Sprintf("%s[%d]", at, i)
-			return core.Errorf(core.CodeInvalidContent, `%s is %v: it must be "*", "<namespace>", "<cluster>/<namespace>" or "<cluster>/*"`, at, e).WithTarget(at)
+			target := fmt.Sprintf("%s[%d]", target, i)
+			return core.Errorf(core.CodeInvalidContent,
+				`%s is %v: it must be "*", "<namespace>", "<cluster>/<namespace>" or "<cluster>/*"`, target, e).WithTarget(target)
 		}
 	}
 	return nil

@@ -1,6 +1,5 @@
-// Package graph draws the graph of an application or an environment: pure, from
-// one snapshot of the store. It shows ids, types and states, never a property,
-// so that no secret can be in it.
+// Package graph builds the graph of an application or an environment as a pure function of one store snapshot.
+// The graph contains IDs, types and states but no properties, so it cannot expose a secret.
 package graph
 
 import (
@@ -19,12 +18,12 @@ const (
 	Inbound  = "Inbound"
 )
 
-// Each draws g, a snapshot taken at root, one node at a time, so that a graph
-// of very many nodes is never in memory as it is answered. Nodes are ordered by
-// id, connections by direction, kind, name and id, outputs as they were planned:
-// the same snapshot is the same graph to the byte. Every edge stands at both of
-// its ends; one that leads to nothing stored stands at its beginning only. root
-// itself is no node. What a node holds is overwritten when yield has returned.
+// Each calls yield for every node of the snapshot g except root, so that a large response never has to be held
+// in memory. The slices of a node are reused after yield returns.
+//
+// The output is deterministic. Nodes are ordered by ID, connections by direction, kind, name and ID, and
+// outputs in plan order. Every edge appears at both of its ends, or only at its source if the target is not
+// stored.
 func Each(g store.Graph, root core.ID, yield func(arm.GraphResource) error) error {
 	self, rootKey := int32(-1), root.Key()
 	for i, n := range g.Nodes {
@@ -33,35 +32,35 @@ func Each(g store.Graph, root core.ID, yield func(arm.GraphResource) error) erro
 		}
 	}
 	edges := append(hostEdges(g), g.Edges...)
-	leaving, arriving := ends(edges, len(g.Nodes), true), ends(edges, len(g.Nodes), false)
-	connections, made := []arm.GraphConnection{}, []arm.GraphOutput{} // of one node after the other
+	outbound, inbound := indexEdges(edges, len(g.Nodes), true), indexEdges(edges, len(g.Nodes), false)
+	connections, outputBuf := []arm.GraphConnection{}, []arm.GraphOutput{} // These buffers are reused for every node.
 	for i, n := range g.Nodes {
 		if int32(i) == self {
 			continue
 		}
-		name, kind, err := named(n.ID)
+		name, kind, err := nameAndType(n.ID)
 		if err != nil {
 			return err
 		}
 		state := cmp.Or(n.State, core.StateSucceeded)
 		node := arm.GraphResource{ID: n.ID, Name: name, Type: kind, ProvisioningState: string(state), Connections: connections[:0]}
-		if made, err = outputs(made[:0], n.Outputs); err != nil {
+		if outputBuf, err = appendOutputs(outputBuf[:0], n.Outputs); err != nil {
 			return err
 		}
-		node.OutputResources = made
-		for _, at := range leaving.of(i) {
-			e := edges[at]
+		node.OutputResources = outputBuf
+		for _, pos := range outbound.edgesOf(i) {
+			e := edges[pos]
 			target := e.ToID
 			if e.To >= 0 {
-				target = g.Nodes[e.To].ID // in the case it was first written
+				target = g.Nodes[e.To].ID // Use the casing that the target was created with.
 			}
-			if e.Kind == core.EdgeReference && e.To < 0 && stands(n.Outputs, target) {
-				continue // shown among its output resources
+			if e.Kind == core.EdgeReference && e.To < 0 && containsID(n.Outputs, target) {
+				continue // The target is already listed as an output resource.
 			}
 			node.Connections = append(node.Connections, arm.GraphConnection{ID: target, Direction: Outbound, Kind: string(e.Kind), Name: e.Name})
 		}
-		for _, at := range arriving.of(i) {
-			if e := edges[at]; e.From != self {
+		for _, pos := range inbound.edgesOf(i) {
+			if e := edges[pos]; e.From != self {
 				node.Connections = append(node.Connections,
 					arm.GraphConnection{ID: g.Nodes[e.From].ID, Direction: Inbound, Kind: string(e.Kind), Name: e.Name})
 			}
@@ -77,47 +76,48 @@ func Each(g store.Graph, root core.ID, yield func(arm.GraphResource) error) erro
 	return nil
 }
 
-// incidence holds the edges of each node: those of node i are
-// list[first[i]:first[i+1]].
-type incidence struct{ first, list []int32 }
+// edgeIndex maps nodes to their edges. The edges of node i are list[first[i]:first[i+1]].
+type edgeIndex struct{ first, list []int32 }
 
-func (in incidence) of(node int) []int32 { return in.list[in.first[node]:in.first[node+1]] }
+func (index edgeIndex) edgesOf(node int) []int32 {
+	return index.list[index.first[node]:index.first[node+1]]
+}
 
-// ends sorts edges by the node they leave, or by the one they arrive at.
-func ends(edges []store.GraphEdge, nodes int, leaving bool) incidence {
+// indexEdges groups edges by their source node if outbound is set, and by their target node otherwise.
+func indexEdges(edges []store.GraphEdge, nodes int, outbound bool) edgeIndex {
 	node := func(e store.GraphEdge) int32 {
-		if leaving {
+		if outbound {
 			return e.From
 		}
 		return e.To
 	}
-	in := incidence{first: make([]int32, nodes+1), list: make([]int32, len(edges))}
+	index := edgeIndex{first: make([]int32, nodes+1), list: make([]int32, len(edges))}
 	for _, e := range edges {
 		if n := node(e); n >= 0 {
-			in.first[n+1]++
+			index.first[n+1]++
 		}
 	}
 	for i := range nodes {
-		in.first[i+1] += in.first[i]
+		index.first[i+1] += index.first[i]
 	}
-	next := slices.Clone(in.first)
+	next := slices.Clone(index.first)
 	for i, e := range edges {
 		if n := node(e); n >= 0 {
-			in.list[next[n]] = int32(i)
+			index.list[next[n]] = int32(i)
 			next[n]++
 		}
 	}
-	return in
+	return index
 }
 
-func stands(outputs []string, id string) bool {
+func containsID(outputs []string, id string) bool {
 	return slices.ContainsFunc(outputs, func(o string) bool { return strings.EqualFold(o, id) })
 }
 
-// outputs adds a node's outputs to out.
-func outputs(out []arm.GraphOutput, list []string) ([]arm.GraphOutput, error) {
+// appendOutputs appends the outputs with the given IDs to out.
+func appendOutputs(out []arm.GraphOutput, list []string) ([]arm.GraphOutput, error) {
 	for _, o := range list {
-		name, kind, err := named(o)
+		name, kind, err := nameAndType(o)
 		if err != nil {
 			return nil, err
 		}
@@ -126,13 +126,12 @@ func outputs(out []arm.GraphOutput, list []string) ([]arm.GraphOutput, error) {
 	return out, nil
 }
 
-// named is the name and the type of a stored id, as [core.ID] has them. Nearly
-// all end in /providers/<namespace>/<type>/<name>, where both are parts of the
-// text and nothing has to be made.
-func named(id string) (name, kind string, err error) {
+// nameAndType returns the same name and type for a stored ID as [core.ID]. It does not allocate in the common
+// case of an ID that ends in /providers/<namespace>/<type>/<name>.
+func nameAndType(id string) (name, kind string, err error) {
 	const providers = "/providers/"
-	// Names and types come in pairs after /planes, so that an odd number of
-	// segments before it says that it is no name of one.
+	// Types and names come in pairs after /planes, so "providers" is the keyword, and not a name, only if an
+	// odd number of segments precedes it.
 	if scope, rest, ok := strings.Cut(id, providers); ok && strings.Count(scope, "/") >= 3 && strings.Count(scope, "/")%2 == 1 {
 		if last := strings.LastIndexByte(rest, '/'); last > 0 && last < len(rest)-1 && strings.Count(rest, "/") == 2 {
 			return rest[last+1:], rest[:last], nil

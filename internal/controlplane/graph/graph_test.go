@@ -25,21 +25,20 @@ var (
 	other = core.KubernetesID("local", "shop", "apps", "Deployment", "other")
 )
 
-// drawn is what a store answers: nodes as (id, state, properties), edges
-// between them and outputs.
-func drawn(nodes []store.Node, edges []core.Edge, outputs map[string][]core.ID) store.Graph {
+// storeGraph builds the snapshot that a store would return for the given nodes, edges and outputs.
+func storeGraph(nodes []store.Node, edges []core.Edge, outputs map[string][]core.ID) store.Graph {
 	d := rules.NewDrawing()
-	places := map[string]int32{}
+	positions := map[string]int32{}
 	for _, n := range nodes {
 		key := strings.ToLower(n.ID)
-		at, _ := d.Node(key, n.ID, string(n.State), n.Properties)
-		places[key] = at
+		pos, _ := d.Node(key, n.ID, string(n.State), n.Properties)
+		positions[key] = pos
 		for _, o := range outputs[key] {
-			d.Output(at, o.String())
+			d.Output(pos, o.String())
 		}
 	}
 	for _, e := range edges {
-		d.Edge(places[e.From.Key()], e.To.String(), string(e.Kind), e.Name)
+		d.Edge(positions[e.From.Key()], e.To.String(), string(e.Kind), e.Name)
 	}
 	return d.Graph()
 }
@@ -62,7 +61,8 @@ func snapshot() (nodes []store.Node, edges []core.Edge, outputs map[string][]cor
 	lower := core.MustParseID(cache.Key())
 	return []store.Node{
 			{ID: app.String(), State: core.StateSucceeded},
-			{ID: web.String(), State: core.StateUpdating, Properties: json.RawMessage(`{"password":"needle","url":"http://user:needle@elsewhere"}`)},
+			{ID: web.String(), State: core.StateUpdating, Properties: json.RawMessage(`{"password":"needle",
+				"url":"http://user:needle@elsewhere"}`)},
 			{ID: cache.String()},
 		},
 		[]core.Edge{
@@ -75,8 +75,8 @@ func snapshot() (nodes []store.Node, edges []core.Edge, outputs map[string][]cor
 		map[string][]core.ID{web.Key(): {pod}}
 }
 
-func TestEach(t *testing.T) {
-	got := build(t, drawn(snapshot()), app)
+func TestEachListsEdgesAtBothEndsAndOmitsProperties(t *testing.T) {
+	got := build(t, storeGraph(snapshot()), app)
 	want := wire.Graph{Resources: []wire.GraphResource{
 		{
 			ID: web.String(), Name: "web", Type: "Applications.Core/containers", ProvisioningState: "Updating",
@@ -102,30 +102,27 @@ func TestEach(t *testing.T) {
 	}
 	raw, err := json.Marshal(got)
 	if err != nil || strings.Contains(string(raw), "needle") {
-		t.Errorf("the graph holds a property: %s, %v", raw, err)
+		t.Errorf("graph = %s, %v; want no property values", raw, err)
 	}
 	if raw, _ := json.Marshal(build(t, store.Graph{}, app)); string(raw) != `{"resources":[]}` {
-		t.Errorf("an empty graph is %s", raw)
+		t.Errorf("empty graph = %s, want an empty resources array", raw)
 	}
 }
 
-// The order of the snapshot does not show.
 func TestEachIsDeterministic(t *testing.T) {
-	want, _ := json.Marshal(build(t, drawn(snapshot()), app))
+	want, _ := json.Marshal(build(t, storeGraph(snapshot()), app))
 	random := rand.New(rand.NewPCG(1, 2))
 	for range 50 {
 		nodes, edges, outputs := snapshot()
 		random.Shuffle(len(nodes), func(i, j int) { nodes[i], nodes[j] = nodes[j], nodes[i] })
 		random.Shuffle(len(edges), func(i, j int) { edges[i], edges[j] = edges[j], edges[i] })
-		if got, _ := json.Marshal(build(t, drawn(nodes, edges, outputs), app)); !slices.Equal(want, got) {
-			t.Fatalf("another order gives\n%s\nand not\n%s", got, want)
+		if got, _ := json.Marshal(build(t, storeGraph(nodes, edges, outputs), app)); !slices.Equal(want, got) {
+			t.Fatalf("graph of the shuffled snapshot:\n%s\nwant:\n%s", got, want)
 		}
 	}
 }
 
-// TestNamed takes names and types from ids as core.ID does, whatever segments
-// are called.
-func TestNamed(t *testing.T) {
+func TestNameAndTypeAgreesWithParseID(t *testing.T) {
 	t.Parallel()
 	for _, id := range []string{
 		"/planes/radius/local/resourceGroups/g/providers/Applications.Core/containers/web",
@@ -141,10 +138,10 @@ func TestNamed(t *testing.T) {
 		"/planes/radius/local/resourceGroups/g",
 		"/planes/radius/local",
 	} {
-		name, kind, err := named(id)
+		name, kind, err := nameAndType(id)
 		want, wantErr := core.ParseID(id)
 		if name != want.Name() || kind != want.Type() || (err == nil) != (wantErr == nil) {
-			t.Errorf("%s: named %q of type %q (%v), want %q of type %q (%v)", id, name, kind, err, want.Name(), want.Type(), wantErr)
+			t.Errorf("nameAndType(%q) = %q, %q, %v; want %q, %q, %v", id, name, kind, err, want.Name(), want.Type(), wantErr)
 		}
 	}
 }

@@ -11,27 +11,25 @@ import (
 	"github.com/radial-project/radial/internal/store"
 )
 
-// containers are the types whose resources answer under their own name inside
-// the cluster: a URL that an application gives with such a host leads there.
-var containers = []string{"applications.core/containers", "radius.compute/containers"}
+// containerTypes lists the types whose resource name is also a host name inside the cluster.
+var containerTypes = []string{"applications.core/containers", "radius.compute/containers"}
 
-// hostEdges are the edges that URLs make: a connection or a route to
-// "http://backend:8080" leads to container backend of the graph. A URL to
-// anything else leads out of the graph and is no edge. Nothing of a URL is
-// shown; it only finds what is there.
+// hostEdges derives edges from URLs. For example, a connection or a route to "http://backend:8080" points to
+// the container named backend. URLs with other hosts produce no edge. A URL is only used for the lookup and
+// never appears in the graph.
 func hostEdges(g store.Graph) []store.GraphEdge {
 	if !slices.ContainsFunc(g.Nodes, hasURL) {
 		return nil
 	}
 	hosts := map[string]int32{}
 	for i, n := range g.Nodes {
-		name, kind, err := named(n.ID)
-		if err != nil || !slices.Contains(containers, strings.ToLower(kind)) {
+		name, kind, err := nameAndType(n.ID)
+		if err != nil || !slices.Contains(containerTypes, strings.ToLower(kind)) {
 			continue
 		}
 		name = strings.ToLower(name)
-		if _, twice := hosts[name]; twice {
-			hosts[name] = -1 // two of a name, in two groups: neither is meant for certain
+		if _, duplicate := hosts[name]; duplicate {
+			hosts[name] = -1 // The name is ambiguous because it exists in two groups.
 			continue
 		}
 		hosts[name] = int32(i)
@@ -42,7 +40,7 @@ func hostEdges(g store.Graph) []store.GraphEdge {
 	var edges []store.GraphEdge
 	for i, n := range g.Nodes {
 		if !hasURL(n) {
-			continue // most: their connections are ids, which are edges already
+			continue // Most nodes connect by ID, and those edges already exist.
 		}
 		var p struct {
 			Connections map[string]struct {
@@ -53,7 +51,7 @@ func hostEdges(g store.Graph) []store.GraphEdge {
 			} `json:"routes"`
 		}
 		if json.Unmarshal(n.Properties, &p) != nil {
-			continue // properties of another shape under these names
+			continue // The type uses these property names for something else.
 		}
 		type link struct {
 			name string
@@ -79,7 +77,7 @@ func hostEdges(g store.Graph) []store.GraphEdge {
 
 func hasURL(n store.Node) bool { return bytes.Contains(n.Properties, []byte("://")) }
 
-// host is the host of a URL in lower case, "" where there is none.
+// host returns the lowercase host of a URL, or "" if it has none.
 func host(target string) string {
 	if !strings.Contains(target, "://") {
 		return ""

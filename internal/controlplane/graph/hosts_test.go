@@ -11,17 +11,20 @@ import (
 	"github.com/radial-project/radial/internal/store"
 )
 
-// A URL whose host is a container of the graph leads there, any other nowhere.
-func TestURLsOfContainers(t *testing.T) {
+func TestURLBecomesEdgeOnlyIfHostIsContainer(t *testing.T) {
 	api := scope.Resource("Applications.Core/containers", "Api")
 	edge := scope.Resource("Applications.Core/gateways", "edge")
 	twin := core.GroupID("other").Resource("Applications.Core/containers", "twin")
 	properties := func(text string) json.RawMessage { return json.RawMessage(text) }
-	g := drawn([]store.Node{
+	g := storeGraph([]store.Node{
 		{ID: api.String()},
-		{ID: edge.String(), Properties: properties(`{"routes":[{"destination":"http://web"},{"destination":"http://api:8080"},{"destination":"https://example.com"}]}`)},
+		{ID: edge.String(),
+			Properties: properties(`{"routes":[{"destination":"http://web"},{"destination":"http://api:8080"},
+				{"destination":"https://example.com"}]}`)},
 		{ID: twin.String()}, {ID: scope.Resource("Applications.Core/containers", "twin").String()},
-		{ID: web.String(), Properties: properties(`{"connections":{"a":{"source":"http://api:8080/v1"},"b":{"source":"http://db.example:5432"},"t":{"source":"http://twin"},"w":{"source":"http://web"},
+		{ID: web.String(),
+			Properties: properties(`{"connections":{"a":{"source":"http://api:8080/v1"},
+				"b":{"source":"http://db.example:5432"},"t":{"source":"http://twin"},"w":{"source":"http://web"},
 			"s":{"source":"redis://user:needle@cache"},"bad":{"source":"://"}}}`)},
 		{ID: cache.String(), Properties: properties(`{"connections":["http://api"]}`)},
 	}, nil, nil)
