@@ -19,134 +19,137 @@ import (
 )
 
 const (
-	atBase = "runtimes.kubernetes.base"
-	atPod  = "runtimes.kubernetes.pod"
+	pathBase = "runtimes.kubernetes.base"
+	pathPod  = "runtimes.kubernetes.pod"
 )
 
-// base are the objects that the rendered ones are laid over. The Deployment is
-// there always, the next two may be nil.
-type base struct {
+// baseObjects holds the objects from runtimes.kubernetes.base, on top of which the container is rendered. The
+// deployment is never nil; service and account may be.
+type baseObjects struct {
 	deployment *appsv1.Deployment
 	service    *corev1.Service
 	account    *corev1.ServiceAccount
-	rest       []other
+	configs    []configObject
 }
 
-// other is a ConfigMap or a Secret.
-type other struct {
+// configObject is a ConfigMap or a Secret.
+type configObject struct {
 	kind     string
 	metadata metav1.Object
 	object   any
 }
 
-// readBase reads the manifests of the container.
-func (w *work) readBase() error {
-	w.base.deployment = &appsv1.Deployment{}
-	text := w.p.Runtimes.Kubernetes.Base
+// readBase parses and validates the container's base manifests.
+func (b *builder) readBase() error {
+	b.base.deployment = &appsv1.Deployment{}
+	text := b.props.Runtimes.Kubernetes.Base
 	if text == "" {
 		return nil
 	}
 	docs := yamlutil.NewYAMLReader(bufio.NewReader(strings.NewReader(text)))
-	had := map[string]bool{}
+	seen := map[string]bool{}
 	for {
 		doc, err := docs.Read()
 		if errors.Is(err, io.EOF) {
 			return nil
 		}
 		if err != nil {
-			return fault(atBase, "it is not YAML")
+			return invalidProperty(pathBase, "invalid YAML")
 		}
 		var head struct {
 			metav1.TypeMeta `json:",inline"`
 			Metadata        metav1.ObjectMeta `json:"metadata"`
 		}
 		if err := yaml.Unmarshal(doc, &head); err != nil {
-			return fault(atBase, "it holds what is no manifest of Kubernetes")
+			return invalidProperty(pathBase, "contains a document that is not a Kubernetes manifest")
 		}
 		if head.Kind == "" && len(bytes.TrimSpace(doc)) == 0 || head.TypeMeta == (metav1.TypeMeta{}) && head.Metadata.Name == "" {
-			continue // a comment, or nothing
+			continue // The document is empty or contains only comments.
 		}
-		o, err := w.take(head.APIVersion, head.Kind)
+		o, err := b.decodeTarget(head.APIVersion, head.Kind)
 		if err != nil {
 			return err
 		}
-		// Strict, so that a field which is misspelt is not lost.
+		// Decode strictly so that a misspelled field is not silently dropped.
 		if err := document.Decode(doc, o); err != nil {
-			return fault(atBase, "the %s %s does not have the fields of its kind: see that each is spelt and typed as Kubernetes has it", head.Kind, head.Metadata.Name)
+			return invalidProperty(pathBase, "the %s %s has unknown or invalid fields: check their names and types against the Kubernetes API",
+				head.Kind, head.Metadata.Name)
 		}
 		m := o.(metav1.ObjectMetaAccessor).GetObjectMeta()
-		if err := w.judgeBase(head.Kind, m, had); err != nil {
+		if err := b.validateBaseObject(head.Kind, m, seen); err != nil {
 			return err
 		}
 		if head.Kind == "ConfigMap" || head.Kind == symbolSecret {
-			w.base.rest = append(w.base.rest, other{head.Kind, m, o})
+			b.base.configs = append(b.base.configs, configObject{head.Kind, m, o})
 		}
-		keepOwn(m)
+		clearServerMetadata(m)
 	}
 }
 
-// take makes room for an object of a kind.
-func (w *work) take(apiVersion, kind string) (any, error) {
+// decodeTarget returns the object into which a manifest of the given kind is decoded.
+func (b *builder) decodeTarget(apiVersion, kind string) (any, error) {
 	switch apiVersion + "/" + kind {
 	case "apps/v1/Deployment":
-		return w.base.deployment, nil
+		return b.base.deployment, nil
 	case "v1/Service":
-		if w.base.service == nil {
-			w.base.service = &corev1.Service{}
+		if b.base.service == nil {
+			b.base.service = &corev1.Service{}
 		}
-		return w.base.service, nil
+		return b.base.service, nil
 	case "v1/ServiceAccount":
-		if w.base.account == nil {
-			w.base.account = &corev1.ServiceAccount{}
+		if b.base.account == nil {
+			b.base.account = &corev1.ServiceAccount{}
 		}
-		return w.base.account, nil
+		return b.base.account, nil
 	case "v1/ConfigMap":
 		return &corev1.ConfigMap{}, nil
 	case "v1/Secret":
 		return &corev1.Secret{}, nil
 	}
-	return nil, fault(atBase, "a %s of %s cannot be part of it: it may have a Deployment, a Service and a ServiceAccount named as the container, ConfigMaps and Secrets. Deploy it by a template of its own", kind, apiVersion)
+	return nil, invalidProperty(pathBase, "kind %s (%s) is not supported: the base may contain ConfigMaps, Secrets, "+
+		"and a Deployment, Service and ServiceAccount named after the container. Deploy other objects with a separate template", kind, apiVersion)
 }
 
-func (w *work) judgeBase(kind string, m metav1.Object, had map[string]bool) error {
+func (b *builder) validateBaseObject(kind string, m metav1.Object, seen map[string]bool) error {
 	key := kind + "/" + m.GetName()
 	switch {
 	case m.GetName() == "":
-		return fault(atBase, "a %s has no metadata.name: name it", kind)
+		return invalidProperty(pathBase, "a %s has no metadata.name: add one", kind)
 	case m.GetNamespace() != "":
-		return fault(atBase, "the %s %s names a namespace, which is the environment's to say: take it out", kind, m.GetName())
+		return invalidProperty(pathBase, "the %s %s sets a namespace, which the environment determines: remove it", kind, m.GetName())
 	case len(m.GetFinalizers()) > 0 || len(m.GetOwnerReferences()) > 0:
-		return fault(atBase, "the %s %s has finalizers or owners, which decide when it goes: take them out, it goes with the container", kind, m.GetName())
-	case had[key]:
-		return fault(atBase, "there are two of %s %s: take one out", kind, m.GetName())
-	case kind != "ConfigMap" && kind != symbolSecret && !strings.EqualFold(m.GetName(), w.name):
-		return fault(atBase, "the %s must be named %s, as the container is, not %s", kind, w.name, m.GetName())
+		return invalidProperty(pathBase, "the %s %s has finalizers or owner references, but it must be deleted with the container: remove them",
+			kind, m.GetName())
+	case seen[key]:
+		return invalidProperty(pathBase, "the %s %s is defined twice: remove one definition", kind, m.GetName())
+	case kind != "ConfigMap" && kind != symbolSecret && !strings.EqualFold(m.GetName(), b.name):
+		return invalidProperty(pathBase, "the %s must be named %s after the container, not %s", kind, b.name, m.GetName())
 	}
-	had[key] = true
-	said := []map[string]string{m.GetLabels(), m.GetAnnotations()}
+	seen[key] = true
+	metadata := []map[string]string{m.GetLabels(), m.GetAnnotations()}
 	if kind == symbolDeployment {
-		t := w.base.deployment.Spec.Template
-		said = append(said, t.Labels, t.Annotations)
+		t := b.base.deployment.Spec.Template
+		metadata = append(metadata, t.Labels, t.Annotations)
 	}
-	for _, s := range said {
-		if key := reserved(s); key != "" {
-			return fault(atBase, "%s on the %s is Radial's to write: take it out", key, kind)
+	for _, s := range metadata {
+		if key := reservedKey(s); key != "" {
+			return invalidProperty(pathBase, "%s on the %s is reserved for Radial: remove it", key, kind)
 		}
 	}
 	return nil
 }
 
-// keepOwn leaves of an object's metadata what a manifest may say.
-func keepOwn(m metav1.Object) {
+// clearServerMetadata removes the metadata that only the API server may set.
+func clearServerMetadata(m metav1.Object) {
 	m.SetUID("")
 	m.SetResourceVersion("")
 	m.SetManagedFields(nil)
 }
 
-// patchPod lays the container's strategic merge patch over its pod: the user's
-// last word, but for what binds an identity.
-func (w *work) patchPod(spec *corev1.PodSpec) error {
-	patch := w.p.Runtimes.Kubernetes.Pod
+// patchPod applies the container's strategic merge patch to its pod spec. The patch overrides all rendered
+// fields except the restart policy and a ServiceAccount that an identity is bound to.
+func (b *builder) patchPod(spec *corev1.PodSpec) error {
+	patch := b.props.Runtimes.Kubernetes.Pod
 	if len(patch) == 0 || string(patch) == "null" || string(patch) == "{}" {
 		return nil
 	}
@@ -156,17 +159,20 @@ func (w *work) patchPod(spec *corev1.PodSpec) error {
 	}
 	after, err := strategicpatch.StrategicMergePatch(before, patch, corev1.PodSpec{})
 	if err != nil {
-		return fault(atPod, "it is not a strategic merge patch of a pod's spec: see that lists that are merged by name have one, and that values have the types of Kubernetes")
+		return invalidProperty(pathPod, "invalid strategic merge patch for a pod spec: "+
+			"check that list items merged by name have a name and that values have the right types")
 	}
 	var out corev1.PodSpec
 	if err := yaml.UnmarshalStrict(after, &out); err != nil {
-		return fault(atPod, "what it makes of the pod's spec has fields that Kubernetes does not have: see that each is spelt and typed as there")
+		return invalidProperty(pathPod,
+			"the patched pod spec has unknown or invalid fields: check their names and types against the Kubernetes API")
 	}
 	switch {
-	case w.asksIdentity() && out.ServiceAccountName != w.name:
-		return fault(atPod+".serviceAccountName", "with properties.identity the container runs as a ServiceAccount of its own, to which the identity is bound: take it out")
+	case b.wantsIdentity() && out.ServiceAccountName != b.name:
+		return invalidProperty(pathPod+".serviceAccountName",
+			"cannot be set with properties.identity, which is bound to the container's own ServiceAccount: remove it")
 	case out.RestartPolicy != "" && out.RestartPolicy != corev1.RestartPolicyAlways:
-		return fault(atPod+".restartPolicy", "the pods of a Deployment are always started again: take it out")
+		return invalidProperty(pathPod+".restartPolicy", "a Deployment supports only the restart policy Always: remove it")
 	}
 	*spec = out
 	return nil

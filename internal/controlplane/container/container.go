@@ -1,14 +1,11 @@
-// Package container gives meaning to containers and their two modes: a
-// manual one stands for a workload that someone else made and renders nothing;
-// for an internal one, which is what an absent mode means, Radial renders
-// a Deployment and what belongs to it.
+// Package container implements the container resource type. A manual container represents a workload that is
+// managed elsewhere and renders nothing. For an internal container, the default, Radial renders a Deployment
+// and its supporting objects.
 //
-// [Render] is pure: from a container and what it is connected to, to objects of
-// Kubernetes. A write is rendered before it is accepted ([Rules]), so that what
-// cannot be rendered is refused by name and stored nowhere; a worker renders it
-// again with the values of its connections and has the engine of deployments
-// make the objects ([Renderer]), which records, re-applies and deletes them as it
-// does a recipe's.
+// Rendering is a pure function from a container and its connections to Kubernetes objects. [Rules] renders each
+// write before accepting it, so an invalid container is rejected with the offending property and never stored.
+// [Renderer] then renders it again in a worker, with the connection data, and passes the objects to the
+// deployment engine, which records, reapplies and deletes them like a recipe's outputs.
 package container
 
 import (
@@ -27,43 +24,43 @@ import (
 	"github.com/radial-project/radial/internal/store"
 )
 
-// Type is the type of containers.
+// Type is the resource type of containers.
 const Type = "Applications.Core/containers"
 
-// typeStores is the type of secrets that variables refer to by id.
-const typeStores = "Applications.Core/secretStores"
+// typeSecretStore is the type of the secret stores that variables reference by ID.
+const typeSecretStore = "Applications.Core/secretStores"
 
-// ModeManual is the resourceProvisioning of a container that Radial does not render.
-const ModeManual = "manual"
+// modeManual is the resourceProvisioning of a container that Radial does not render.
+const modeManual = "manual"
 
-// Rules decide which containers are accepted.
+// Rules validates containers before they are stored.
 type Rules struct {
 	store store.Reader
-	// cluster is that of environments which name none, "" for local.
+	// cluster is the default for environments that do not specify one. Empty means the local cluster.
 	cluster string
 }
 
-// New returns the rules over a store. cluster is that of environments that name
-// none, "" for local.
+// New returns rules that read from s. The cluster is the default for environments that do not specify one;
+// empty means the local cluster.
 func New(s store.Reader, cluster string) *Rules { return &Rules{s, cluster} }
 
-// Kinds are what containers mean beyond their manifest, by type in lower case.
+// Kinds returns the behavior of the container type, keyed by lowercase type name.
 func (r *Rules) Kinds() map[string]resource.Kind {
-	return map[string]resource.Kind{strings.ToLower(Type): {Check: r.check, Edges: stores, Renders: true}}
+	return map[string]resource.Kind{strings.ToLower(Type): {Check: r.check, Edges: secretStoreEdges, Renders: true}}
 }
 
-// manual reports whether a container stands for what somebody else made.
-func manual(properties map[string]any) bool {
-	return properties["resourceProvisioning"] == ModeManual
+// isManual reports whether a container represents a workload that is managed elsewhere.
+func isManual(properties map[string]any) bool {
+	return properties["resourceProvisioning"] == modeManual
 }
 
-// check renders a container without the values of its connections, which are not
-// known before it runs.
+// check validates a container by rendering it without connection data, which is not available until the
+// operation runs.
 func (r *Rules) check(ctx context.Context, s resource.Subject) error {
-	if manual(s.Properties) {
+	if isManual(s.Properties) {
 		return nil
 	}
-	in := Input{ID: s.ID, Properties: s.Properties, Draft: true}
+	in := renderInput{ID: s.ID, Properties: s.Properties, ValidateOnly: true}
 	environment, _, err := r.store.Get(ctx, s.Place.Environment)
 	if err != nil {
 		return err
@@ -93,16 +90,15 @@ func (r *Rules) check(ctx context.Context, s resource.Subject) error {
 		return err
 	}
 	in.Namespace = scope.Namespace
-	if _, err := Render(in); err != nil {
+	if _, err := render(in); err != nil {
 		return err
 	}
-	return mayUse(s.ID, environment, env, scope)
+	return checkNamespace(s.ID, environment, env, scope)
 }
 
-// mayUse refuses a namespace that the environment does not open: pods run with
-// what their namespace may, so where they run is the environment's owner's to say.
-// Its own namespace is open, and each that it lists by name.
-func mayUse(id core.ID, environment core.Resource, env recipe.Environment, scope extension.Scope) error {
+// checkNamespace returns an error unless the target namespace is the environment's own or one that it lists by
+// name. Pods have the permissions of their namespace, so the environment's owner must control where they run.
+func checkNamespace(id core.ID, environment core.Resource, env recipe.Environment, scope extension.Scope) error {
 	if scope.Namespace == env.Namespace && (env.Cluster == "" || strings.EqualFold(scope.Cluster, env.Cluster)) {
 		return nil
 	}
@@ -110,12 +106,13 @@ func mayUse(id core.ID, environment core.Resource, env recipe.Environment, scope
 	if err == nil {
 		return nil
 	}
-	return core.Errorf(core.CodeOf(err), "container %s would run in namespace %s: %w", id, scope.Namespace, err).WithTarget("properties.extensions")
+	return core.Errorf(core.CodeOf(err), "container %s would run in namespace %s: %w", id, scope.Namespace, err).
+		WithTarget("properties.extensions")
 }
 
-// stores are the secret stores that variables refer to.
-func stores(id core.ID, props map[string]any) []core.Edge {
-	if manual(props) {
+// secretStoreEdges returns the edges to the secret stores that the container's variables reference.
+func secretStoreEdges(id core.ID, props map[string]any) []core.Edge {
+	if isManual(props) {
 		return nil
 	}
 	c, _ := props["container"].(map[string]any)
@@ -135,25 +132,25 @@ func stores(id core.ID, props map[string]any) []core.Edge {
 	return edges
 }
 
-// fault names the property at fault, by its path below properties, and says what
-// to do. It quotes no value that may be a secret.
-func fault(path, format string, args ...any) error {
-	at := "properties." + path
-	return core.Errorf(core.CodeInvalidContent, "%s: %s", at, fmt.Sprintf(format, args...)).WithTarget(at)
+// invalidProperty returns an error for the property at path, which is relative to "properties". The message
+// should say what to do and must not quote a value that may be secret.
+func invalidProperty(path, format string, args ...any) error {
+	target := "properties." + path
+	return core.Errorf(core.CodeInvalidContent, "%s: %s", target, fmt.Sprintf(format, args...)).WithTarget(target)
 }
 
-// decode reads properties of the wire's shape into out.
+// decode converts generic JSON properties into out.
 func decode(properties map[string]any, out any) error {
 	raw, err := json.Marshal(properties)
 	if err != nil {
-		return core.Errorf(core.CodeInternal, "the properties of a container cannot be read: %w", err)
+		return core.Errorf(core.CodeInternal, "cannot encode the container's properties: %w", err)
 	}
 	if err := json.Unmarshal(raw, out); err != nil {
 		var t *json.UnmarshalTypeError
 		if errors.As(err, &t) {
-			return fault(t.Field, "it must not be a %s", t.Value)
+			return invalidProperty(t.Field, "must not be a %s", t.Value)
 		}
-		return core.Errorf(core.CodeInvalidContent, "the properties of the container do not have the shape of its type").WithTarget("properties")
+		return core.Errorf(core.CodeInvalidContent, "the container's properties do not match its type").WithTarget("properties")
 	}
 	return nil
 }

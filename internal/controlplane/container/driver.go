@@ -14,27 +14,27 @@ import (
 	lang "github.com/radial-project/radial/internal/engine/template"
 )
 
-// RendererOptions make a Renderer.
+// RendererOptions configures a [Renderer].
 type RendererOptions struct {
 	Resolver extension.Resolver
-	// Parallel bounds the objects of one container in flight; 0 is 16.
+	// Parallel limits how many objects of one container are applied concurrently. Zero means 16.
 	Parallel int
 }
 
-// Renderer is the driver of containers: it stands where recipes are run, and has
-// the same engine make, keep and delete the objects of a container.
-type Renderer struct{ o RendererOptions }
+// Renderer is the recipe driver for containers. It uses the deployment engine to create, update and delete
+// their objects.
+type Renderer struct{ opts RendererOptions }
 
 var _ recipe.Driver = (*Renderer)(nil)
 
-// NewRenderer makes the driver.
+// NewRenderer returns a Renderer.
 func NewRenderer(o RendererOptions) *Renderer { return &Renderer{o} }
 
 func (d *Renderer) engine(guard extension.Guard) *deploy.Engine {
-	return deploy.New(deploy.EngineOptions{Resolver: extension.WithGuard(d.o.Resolver, guard), Parallel: d.o.Parallel})
+	return deploy.New(deploy.EngineOptions{Resolver: extension.WithGuard(d.opts.Resolver, guard), Parallel: d.opts.Parallel})
 }
 
-// Drivers are those of what Radial renders itself, for [recipe.Options].
+// Drivers returns the value for [recipe.Options].Rendered that registers d for containers.
 func Drivers(d recipe.Driver) map[string]recipe.Driver {
 	return map[string]recipe.Driver{strings.ToLower(Type): d}
 }
@@ -42,23 +42,23 @@ func Drivers(d recipe.Driver) map[string]recipe.Driver {
 // Execute implements [recipe.Driver].
 func (d *Renderer) Execute(ctx context.Context, run recipe.Run) (recipe.Result, error) {
 	res := recipe.Result{Definition: run.Definition}
-	q := run.Request
-	env, err := recipe.ReadEnvironment(ctx, q.Environment, recipe.NoPacks)
+	req := run.Request
+	env, err := recipe.ReadEnvironment(ctx, req.Environment, recipe.NoPacks)
 	if err != nil {
 		return res, err
 	}
 	// The environment may have changed since the container was accepted.
-	if err := mayUse(run.Owner, q.Environment, env, run.Scope); err != nil {
+	if err := checkNamespace(run.Owner, req.Environment, env, run.Scope); err != nil {
 		return res, err
 	}
-	made, err := Render(Input{
-		ID: run.Owner, Properties: q.Properties, Application: q.Application, Environment: q.Environment,
-		Namespace: run.Scope.Namespace, Carried: q.Carried, Stores: q.Uses, HashKey: q.HashKey,
+	rendered, err := render(renderInput{
+		ID: run.Owner, Properties: req.Properties, Application: req.Application, Environment: req.Environment,
+		Namespace: run.Scope.Namespace, ConnectionData: req.Carried, Stores: req.Uses, HashKey: req.HashKey,
 	})
 	if err != nil {
 		return res, err
 	}
-	t, parameters, err := made.template()
+	t, parameters, err := rendered.template()
 	if err != nil {
 		return res, err
 	}
@@ -74,41 +74,41 @@ func (d *Renderer) Execute(ctx context.Context, run recipe.Run) (recipe.Result, 
 	if err != nil {
 		e := core.AsError(err)
 		if !core.IsCode(err, deploy.CodeFailed) && !core.IsCode(err, core.CodeInvalidTemplate) {
-			return res, err // a lost lease, an unreachable target: as it is
+			return res, err // Errors such as a lost lease or an unreachable target pass through unchanged.
 		}
 		return res, core.Errorf(e.Code, "container %s: %w", run.Owner.Name(), err).WithTarget(e.Target).WithDetails(e.Details...)
 	}
-	res.Outputs, res.Resources = deployed.Journal, made.References
-	res.Warnings = append(made.Warnings, deployed.Warnings...)
-	if why := refused(deployed.Outputs); why != "" {
-		res.Warnings = append(res.Warnings, "there is no identity: "+why)
+	res.Outputs, res.Resources = deployed.Journal, rendered.References
+	res.Warnings = append(rendered.Warnings, deployed.Warnings...)
+	if reason := identityRefusal(deployed.Outputs); reason != "" {
+		res.Warnings = append(res.Warnings, "the identity was refused: "+reason)
 	}
 	return res, nil
 }
 
 // Delete implements [recipe.Driver].
-func (d *Renderer) Delete(ctx context.Context, q recipe.Deletion) error {
-	_, err := d.engine(nil).Delete(ctx, deploy.DeleteRequest{Outputs: q.Outputs, Record: q.Record})
+func (d *Renderer) Delete(ctx context.Context, req recipe.Deletion) error {
+	_, err := d.engine(nil).Delete(ctx, deploy.DeleteRequest{Outputs: req.Outputs, Record: req.Record})
 	return err
 }
 
-// Parameters implements [recipe.Driver]: a rendering has none.
+// Parameters implements [recipe.Driver]. A rendered container has no parameters.
 func (d *Renderer) Parameters(context.Context, recipe.Definition) (map[string]json.RawMessage, error) {
 	return nil, nil
 }
 
-// Names in the template that a rendering is deployed by.
+// Names used in the generated template.
 const (
 	parameterObjects = "objects"
 	parameterSecrets = "secrets"
 	outputIdentity   = "identity"
-	alias            = "kubernetes"
+	importAlias      = "kubernetes"
 )
 
-// template is the rendering as the engine takes it. Its text names the objects;
-// what they are comes by a parameter, so that nothing in them is read as an
-// expression, and the data of Secrets by one that is secure.
-func (r Rendering) template() (*lang.Template, map[string]any, error) {
+// template converts the rendering to a template and parameters for the engine. The template only declares the
+// objects. Their content is passed as a parameter so that it is never evaluated as an expression, and Secret
+// data as a secure parameter.
+func (r rendering) template() (*lang.Template, map[string]any, error) {
 	objects, secrets, resources := map[string]any{}, map[string]any{}, map[string]any{}
 	outputs := map[string]any{}
 	for _, o := range r.Objects {
@@ -123,18 +123,18 @@ func (r Rendering) template() (*lang.Template, map[string]any, error) {
 			values[slot] = o.Body[key]
 			properties[key] = "[parameters('" + parameter + "')." + slot + "]"
 		}
-		resource := map[string]any{"import": alias, "type": o.Type, "properties": properties}
-		if len(o.Needs) > 0 {
-			resource["dependsOn"] = o.Needs
+		resource := map[string]any{"import": importAlias, "type": o.Type, "properties": properties}
+		if len(o.DependsOn) > 0 {
+			resource["dependsOn"] = o.DependsOn
 		}
 		resources[o.Symbol] = resource
-		if o.Symbol == symbolDeployment && asks(o.Body) {
+		if o.Symbol == symbolDeployment && hasIdentityRequest(o.Body) {
 			outputs[outputIdentity] = map[string]any{"type": "object", "value": "[reference('" + o.Symbol + "').metadata.annotations]"}
 		}
 	}
 	text, err := json.Marshal(map[string]any{
 		"contentVersion": "1.0.0.0", "languageVersion": "2.0",
-		"imports": map[string]any{alias: map[string]any{"provider": "Kubernetes", "version": "1.0.0"}},
+		"imports": map[string]any{importAlias: map[string]any{"provider": "Kubernetes", "version": "1.0.0"}},
 		"parameters": map[string]any{
 			parameterObjects: map[string]any{"type": "object"}, parameterSecrets: map[string]any{"type": "secureObject"},
 		},
@@ -147,18 +147,18 @@ func (r Rendering) template() (*lang.Template, map[string]any, error) {
 	return t, map[string]any{parameterObjects: objects, parameterSecrets: secrets}, err
 }
 
-// asks says whether a Deployment asks for an identity.
-func asks(deployment map[string]any) bool {
-	yes, _ := identity.Asks(annotationsOf(deployment))
-	return yes
+// hasIdentityRequest reports whether a Deployment's annotations request an identity.
+func hasIdentityRequest(deployment map[string]any) bool {
+	requested, _ := identity.Asks(annotationsOf(deployment))
+	return requested
 }
 
 func annotationsOf(object map[string]any) map[string]string {
 	meta, _ := object["metadata"].(map[string]any)
-	return texts(meta["annotations"])
+	return stringMap(meta["annotations"])
 }
 
-func texts(v any) map[string]string {
+func stringMap(v any) map[string]string {
 	m, _ := v.(map[string]any)
 	out := make(map[string]string, len(m))
 	for k, v := range m {
@@ -167,12 +167,12 @@ func texts(v any) map[string]string {
 	return out
 }
 
-// refused is what the operator has said against the identity by the time that
-// the Deployment is ready; nothing waits for its word.
-func refused(outputs []lang.Output) string {
+// identityRefusal returns the operator's reason for refusing the identity, if it reported one before the
+// Deployment became ready. The run does not wait for the report.
+func identityRefusal(outputs []lang.Output) string {
 	for _, o := range outputs {
 		if o.Name == outputIdentity {
-			return identity.ParseReport(texts(o.Value)).Refused()
+			return identity.ParseReport(stringMap(o.Value)).Refused()
 		}
 	}
 	return ""

@@ -11,8 +11,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// Labels of what is rendered. Clients that follow logs and forward ports find
-// the pods by the first two.
+// Labels of rendered objects. Clients use the first two to find pods for logs and port forwarding.
 const (
 	labelApplication = radapp.AnnotationPrefix + "application"
 	labelResource    = radapp.AnnotationPrefix + "resource"
@@ -20,30 +19,30 @@ const (
 	managedBy        = "radial"
 )
 
-// maxLabel is the longest value of a label.
-const maxLabel = 63
+// maxLabelLength is the maximum length of a label value.
+const maxLabelLength = 63
 
-// marks are the labels and annotations of everything that is rendered: those of
-// the environment, over them the application's, over them the container's.
-type marks struct {
+// commonMetadata holds the labels and annotations of the rendered objects. The container's values override the
+// application's, which override the environment's.
+type commonMetadata struct {
 	application         string
 	labels, annotations map[string]string
 }
 
-// mark puts the marks onto an object, over those of its base, and names it; ""
-// leaves the name.
-func (m marks) mark(o *metav1.ObjectMeta, name string) {
+// apply merges the labels and annotations into o, overriding those from the base, and sets its name. The name
+// is empty for a pod template.
+func (m commonMetadata) apply(o *metav1.ObjectMeta, name string) {
 	if name != "" {
 		o.Name = name
 	}
 	o.Labels = merge(o.Labels, m.labels)
 	o.Annotations = merge(o.Annotations, m.annotations)
-	if name == "" { // a pod's: what speaks of the object stays on it
+	if name == "" { // The ready timeout applies to the Deployment, not to its pods.
 		delete(o.Annotations, radapp.AnnotationReadyTimeout)
 	}
 }
 
-// merge lays maps over each other, nil for nothing.
+// merge combines maps, with later ones taking precedence. It returns nil if all are empty.
 func merge(layers ...map[string]string) map[string]string {
 	var out map[string]string
 	for _, l := range layers {
@@ -55,47 +54,54 @@ func merge(layers ...map[string]string) map[string]string {
 	return out
 }
 
-// readMarks reads the extensions, of which there is at most one of a kind.
-func (w *work) readMarks() error {
-	w.meta.application = label(w.in.ID.Name())
-	if w.in.Application != nil {
-		w.meta.application = label(w.in.Application.ID.Name())
+// readMetadata collects the labels and annotations from the extensions. A container may have at most one
+// extension of each kind.
+func (b *builder) readMetadata() error {
+	b.meta.application = labelValue(b.in.ID.Name())
+	if b.in.Application != nil {
+		b.meta.application = labelValue(b.in.Application.ID.Name())
 	}
 	layers := []struct {
-		of    string
-		lists []extensionOf
-	}{{"environment " + w.in.Environment.ID.Name(), extensionsOf(&w.in.Environment)}, {"", extensionsOf(w.in.Application)}, {"properties", w.p.Extensions}}
-	if w.in.Application != nil {
-		layers[1].of = "application " + w.in.Application.ID.Name()
+		source     string
+		extensions []extensionSpec
+	}{
+		{"environment " + b.in.Environment.ID.Name(), extensionsOf(&b.in.Environment)}, {"", extensionsOf(b.in.Application)},
+		{"properties", b.props.Extensions},
 	}
-	w.meta.labels = map[string]string{"app.kubernetes.io/name": w.name, "app.kubernetes.io/part-of": w.meta.application, labelManagedBy: managedBy}
+	if b.in.Application != nil {
+		layers[1].source = "application " + b.in.Application.ID.Name()
+	}
+	b.meta.labels = map[string]string{
+		"app.kubernetes.io/name": b.name, "app.kubernetes.io/part-of": b.meta.application, labelManagedBy: managedBy,
+	}
 	for _, l := range layers {
-		had := map[string]bool{}
-		for _, x := range l.lists {
-			if l.of == "properties" && had[x.Kind] {
-				return fault("extensions", "there are two of kind %s: make one of them", x.Kind)
+		seen := map[string]bool{}
+		for _, x := range l.extensions {
+			if l.source == "properties" && seen[x.Kind] {
+				return invalidProperty("extensions", "there are two extensions of kind %s: merge them", x.Kind)
 			}
-			had[x.Kind] = true
-			if x.Kind != metadata {
+			seen[x.Kind] = true
+			if x.Kind != extensionMetadata {
 				continue
 			}
-			for _, said := range []map[string]string{x.Labels, x.Annotations} {
-				if key := reserved(said); key != "" {
-					return fault("extensions", "%s of the extension %s (%s) is Radial's to write: take it out. A container needs no annotation to be adopted, and is asked after by its properties", key, metadata, l.of)
+			for _, entries := range []map[string]string{x.Labels, x.Annotations} {
+				if key := reservedKey(entries); key != "" {
+					return invalidProperty("extensions", "%s in the %s extension (%s) is reserved for Radial: remove it. "+
+						"A container is configured by its properties and needs no adoption annotations", key, extensionMetadata, l.source)
 				}
 			}
-			w.meta.labels = merge(w.meta.labels, x.Labels)
-			w.meta.annotations = merge(w.meta.annotations, x.Annotations)
+			b.meta.labels = merge(b.meta.labels, x.Labels)
+			b.meta.annotations = merge(b.meta.annotations, x.Annotations)
 		}
 	}
-	w.meta.labels = merge(w.meta.labels, map[string]string{labelApplication: w.meta.application, labelResource: w.name})
+	b.meta.labels = merge(b.meta.labels, map[string]string{labelApplication: b.meta.application, labelResource: b.name})
 	return nil
 }
 
-// reserved is a key of Radial's own among labels or annotations, "" for none.
-// How long an object may take to become ready is its user's to say.
-func reserved(said map[string]string) string {
-	for _, k := range sorted(said) {
+// reservedKey returns the first label or annotation key that is reserved for Radial, or "" if there is none.
+// Users may set the ready timeout.
+func reservedKey(entries map[string]string) string {
+	for _, k := range sortedKeys(entries) {
 		if strings.HasPrefix(k, radapp.AnnotationPrefix) && k != radapp.AnnotationReadyTimeout {
 			return k
 		}
@@ -104,9 +110,9 @@ func reserved(said map[string]string) string {
 }
 
 // extensionsOf reads the extensions of an application or an environment.
-func extensionsOf(r *core.Resource) []extensionOf {
+func extensionsOf(r *core.Resource) []extensionSpec {
 	var props struct {
-		Extensions []extensionOf `json:"extensions"`
+		Extensions []extensionSpec `json:"extensions"`
 	}
 	if r == nil || len(r.Properties) == 0 || json.Unmarshal(r.Properties, &props) != nil {
 		return nil
@@ -114,11 +120,11 @@ func extensionsOf(r *core.Resource) []extensionOf {
 	return props.Extensions
 }
 
-// label is a name as the value of a label.
-func label(name string) string {
+// labelValue converts a name to a label value.
+func labelValue(name string) string {
 	name = strings.ToLower(name)
-	if len(name) > maxLabel {
-		name = name[:maxLabel]
+	if len(name) > maxLabelLength {
+		name = name[:maxLabelLength]
 	}
 	return strings.Trim(name, "-._")
 }

@@ -15,31 +15,31 @@ import (
 	"github.com/radial-project/radial/internal/core/identity"
 )
 
-// defaultProbeTimeout is the API's; the rest is as Kubernetes has it.
+// defaultProbeTimeout is the Radius API's default, in seconds. The other probe settings use the Kubernetes
+// defaults.
 const defaultProbeTimeout = 5
 
-// pod fills in the pod of the container, over the one of its base.
-func (w *work) pod(spec *corev1.PodSpec) error {
-	// Variables of every Service of the namespace are no part of what a container
-	// is connected to.
+// buildPodSpec renders the container into spec, which initially holds the base's pod spec.
+func (b *builder) buildPodSpec(spec *corev1.PodSpec) error {
+	// A container should get variables for its connections only, not for every Service in the namespace.
 	if spec.EnableServiceLinks == nil {
 		links := false
 		spec.EnableServiceLinks = &links
 	}
-	spec.RestartPolicy = cmp.Or(corev1.RestartPolicy(w.p.RestartPolicy), spec.RestartPolicy)
+	spec.RestartPolicy = cmp.Or(corev1.RestartPolicy(b.props.RestartPolicy), spec.RestartPolicy)
 	switch {
-	case w.asksIdentity() || w.base.account != nil:
-		spec.ServiceAccountName = w.name
+	case b.wantsIdentity() || b.base.account != nil:
+		spec.ServiceAccountName = b.name
 	case spec.ServiceAccountName == "":
-		// Said, since the API server keeps the former one where none is.
+		// Set it explicitly, because the API server retains the previous account if the field is empty.
 		spec.ServiceAccountName = identity.DefaultAccount
 	}
-	at := slices.IndexFunc(spec.Containers, func(c corev1.Container) bool { return strings.EqualFold(c.Name, w.name) })
-	if at < 0 {
-		spec.Containers = append([]corev1.Container{{Name: w.name}}, spec.Containers...)
-		at = 0
+	i := slices.IndexFunc(spec.Containers, func(c corev1.Container) bool { return strings.EqualFold(c.Name, b.name) })
+	if i < 0 {
+		spec.Containers = append([]corev1.Container{{Name: b.name}}, spec.Containers...)
+		i = 0
 	}
-	c, p := &spec.Containers[at], w.p.Container
+	c, p := &spec.Containers[i], b.props.Container
 	c.Image = p.Image
 	c.ImagePullPolicy = cmp.Or(corev1.PullPolicy(p.ImagePullPolicy), c.ImagePullPolicy)
 	if len(p.Command) > 0 {
@@ -49,7 +49,7 @@ func (w *work) pod(spec *corev1.PodSpec) error {
 		c.Args = p.Args
 	}
 	c.WorkingDir = cmp.Or(p.WorkingDir, c.WorkingDir)
-	containerPorts(c, p.Ports)
+	addContainerPorts(c, p.Ports)
 	var err error
 	if p.ReadinessProbe != nil {
 		if c.ReadinessProbe, err = p.ReadinessProbe.render("container.readinessProbe"); err != nil {
@@ -61,85 +61,86 @@ func (w *work) pod(spec *corev1.PodSpec) error {
 			return err
 		}
 	}
-	if err := w.volumes(spec, c); err != nil {
+	if err := b.addVolumes(spec, c); err != nil {
 		return err
 	}
-	return w.variables(c)
+	return b.setVariables(c)
 }
 
-// variables are those of the connections, then the user's own, which may refer
-// to them by $(NAME).
-func (w *work) variables(c *corev1.Container) error {
-	users := map[string]bool{}
+// setVariables sets the environment variables. Connection variables come first so that the user's variables can
+// reference them as $(NAME).
+func (b *builder) setVariables(c *corev1.Container) error {
+	userDefined := map[string]bool{}
 	for _, e := range c.Env {
-		users[e.Name] = true
+		userDefined[e.Name] = true
 	}
-	for name := range w.p.Container.Env {
-		users[name] = true
+	for name := range b.props.Container.Env {
+		userDefined[name] = true
 	}
-	taken := w.connections(users)
-	own, stored, err := w.declaredVariables()
+	injectedNames := b.connectionVariables(userDefined)
+	declared, stored, err := b.declaredVariables()
 	if err != nil {
 		return err
 	}
-	maps.Copy(w.data, stored)
+	maps.Copy(b.data, stored)
 	var injected []corev1.EnvVar
-	if len(w.data) > 0 {
-		for _, name := range taken {
-			injected = append(injected, fromSecret(name, w.secretName(), name))
+	if len(b.data) > 0 {
+		for _, name := range injectedNames {
+			injected = append(injected, fromSecret(name, b.secretName(), name))
 		}
 		for name := range stored {
-			own = append(own, fromSecret(name, w.secretName(), name))
+			declared = append(declared, fromSecret(name, b.secretName(), name))
 		}
-		slices.SortFunc(own, func(a, b corev1.EnvVar) int { return strings.Compare(a.Name, b.Name) })
+		slices.SortFunc(declared, func(a, b corev1.EnvVar) int { return strings.Compare(a.Name, b.Name) })
 	}
-	// What the container sets takes the place of its base's variable.
-	c.Env = slices.DeleteFunc(c.Env, func(e corev1.EnvVar) bool { _, set := w.p.Container.Env[e.Name]; return set })
-	c.Env = slices.Concat(injected, c.Env, own)
+	// A variable in container.env replaces the base's variable with the same name.
+	c.Env = slices.DeleteFunc(c.Env, func(e corev1.EnvVar) bool { _, set := b.props.Container.Env[e.Name]; return set })
+	c.Env = slices.Concat(injected, c.Env, declared)
 	return nil
 }
 
 // declaredVariables reads container.env. It returns values from secret stores separately, because they go into the Secret.
-func (w *work) declaredVariables() ([]corev1.EnvVar, map[string]string, error) {
-	stored := map[string]string{} // variable → its value, for the Secret
-	var own []corev1.EnvVar
-	for _, name := range sorted(w.p.Container.Env) {
-		at := "container.env." + name
-		if faults := validation.IsEnvVarName(name); len(faults) > 0 {
-			return nil, nil, fault(at, "that is no name of a variable: %s", strings.Join(faults, "; "))
+func (b *builder) declaredVariables() ([]corev1.EnvVar, map[string]string, error) {
+	stored := map[string]string{} // The values for the Secret, keyed by variable name.
+	var declared []corev1.EnvVar
+	for _, name := range sortedKeys(b.props.Container.Env) {
+		target := "container.env." + name
+		if errs := validation.IsEnvVarName(name); len(errs) > 0 {
+			return nil, nil, invalidProperty(target, "invalid variable name: %s", strings.Join(errs, "; "))
 		}
-		v := w.p.Container.Env[name]
+		v := b.props.Container.Env[name]
 		switch {
 		case v.Value != nil && v.ValueFrom != nil:
-			return nil, nil, fault(at, "it has both value and valueFrom: take one of them out")
+			return nil, nil, invalidProperty(target, "value and valueFrom are mutually exclusive: remove one of them")
 		case v.Value != nil:
-			own = append(own, corev1.EnvVar{Name: name, Value: *v.Value})
+			declared = append(declared, corev1.EnvVar{Name: name, Value: *v.Value})
 		case v.ValueFrom == nil || v.ValueFrom.SecretRef == nil:
-			return nil, nil, fault(at, "it has neither value nor valueFrom.secretRef: give it one")
+			return nil, nil, invalidProperty(target, "either value or valueFrom.secretRef is required")
 		case strings.HasPrefix(v.ValueFrom.SecretRef.Source, "/"):
 			ref := v.ValueFrom.SecretRef
-			value, secret, err := w.storeValue(at+".valueFrom.secretRef", ref.Source, ref.Key)
+			value, secret, err := b.storeValue(target+".valueFrom.secretRef", ref.Source, ref.Key)
 			if err != nil {
 				return nil, nil, err
 			}
-			if faults := validation.IsConfigMapKey(name); len(faults) > 0 {
-				return nil, nil, fault(at, "a variable from a secret store is kept under its name in a Secret: %s", strings.Join(faults, "; "))
+			if errs := validation.IsConfigMapKey(name); len(errs) > 0 {
+				return nil, nil, invalidProperty(target, "the name of a variable from a secret store must be a valid Secret key: %s",
+					strings.Join(errs, "; "))
 			}
 			if secret != "" {
-				own = append(own, fromSecret(name, secret, ref.Key))
+				declared = append(declared, fromSecret(name, secret, ref.Key))
 				continue
 			}
 			stored[name] = value
 		default:
 			ref := v.ValueFrom.SecretRef
-			if faults := validation.IsDNS1123Subdomain(ref.Source); len(faults) > 0 {
-				return nil, nil, fault(at+".valueFrom.secretRef.source",
-					"it must be the name of a Secret in the container's namespace, or the id of a resource of type %s", typeStores)
+			if errs := validation.IsDNS1123Subdomain(ref.Source); len(errs) > 0 {
+				return nil, nil, invalidProperty(target+".valueFrom.secretRef.source",
+					"must be the name of a Secret in the container's namespace, or the ID of a resource of type %s", typeSecretStore)
 			}
-			own = append(own, fromSecret(name, ref.Source, ref.Key))
+			declared = append(declared, fromSecret(name, ref.Source, ref.Key))
 		}
 	}
-	return own, stored, nil
+	return declared, stored, nil
 }
 
 func fromSecret(name, secret, key string) corev1.EnvVar {
@@ -147,7 +148,7 @@ func fromSecret(name, secret, key string) corev1.EnvVar {
 		LocalObjectReference: corev1.LocalObjectReference{Name: secret}, Key: key}}}
 }
 
-func plainValue(v, encoding string) (string, error) {
+func decodeValue(v, encoding string) (string, error) {
 	if encoding != "base64" {
 		return v, nil
 	}
@@ -155,26 +156,28 @@ func plainValue(v, encoding string) (string, error) {
 	return string(raw), err
 }
 
-// volumes are what the container mounts: storage that goes with the pod.
-func (w *work) volumes(spec *corev1.PodSpec, c *corev1.Container) error {
-	for _, name := range sorted(w.p.Container.Volumes) {
-		v := w.p.Container.Volumes[name]
-		at := "container.volumes." + name
+// addVolumes adds the container's volumes and mounts. Only ephemeral volumes are supported.
+func (b *builder) addVolumes(spec *corev1.PodSpec, c *corev1.Container) error {
+	for _, name := range sortedKeys(b.props.Container.Volumes) {
+		v := b.props.Container.Volumes[name]
+		target := "container.volumes." + name
 		switch {
 		case v.Kind != "ephemeral":
-			return fault(at+".kind", "volumes of kind %s are of resources that Radial does not provision: make a PersistentVolumeClaim, and mount it by properties.runtimes.kubernetes.pod", v.Kind)
+			return invalidProperty(target+".kind", "Radial does not provision volumes of kind %s: "+
+				"create a PersistentVolumeClaim and mount it with properties.runtimes.kubernetes.pod", v.Kind)
 		case len(validation.IsDNS1123Label(name)) > 0:
-			return fault(at, "a volume's name is at most 63 of a-z, 0-9 and hyphens: rename it")
+			return invalidProperty(target, "a volume name must consist of at most 63 lowercase letters, digits and hyphens: rename it")
 		case !strings.HasPrefix(v.MountPath, "/"):
-			return fault(at+".mountPath", "it must be an absolute path: say where the volume is mounted")
+			return invalidProperty(target+".mountPath", "must be the absolute path where the volume is mounted")
 		case slices.ContainsFunc(spec.Volumes, func(o corev1.Volume) bool { return o.Name == name }):
-			return fault(at, "properties.runtimes.kubernetes.base has a volume of that name: rename one of them")
+			return invalidProperty(target, "properties.runtimes.kubernetes.base has a volume of that name: rename one of them")
 		}
 		medium := corev1.StorageMediumDefault
 		if v.ManagedStore == "memory" {
 			medium = corev1.StorageMediumMemory
 		}
-		spec.Volumes = append(spec.Volumes, corev1.Volume{Name: name, VolumeSource: corev1.VolumeSource{EmptyDir: &corev1.EmptyDirVolumeSource{Medium: medium}}})
+		spec.Volumes = append(spec.Volumes,
+			corev1.Volume{Name: name, VolumeSource: corev1.VolumeSource{EmptyDir: &corev1.EmptyDirVolumeSource{Medium: medium}}})
 		c.VolumeMounts = append(c.VolumeMounts, corev1.VolumeMount{Name: name, MountPath: v.MountPath})
 	}
 	return nil
@@ -184,8 +187,8 @@ func (p port) protocol() corev1.Protocol {
 	return cmp.Or(corev1.Protocol(p.Protocol), corev1.ProtocolTCP)
 }
 
-func containerPorts(c *corev1.Container, ports map[string]port) {
-	for _, name := range sorted(ports) {
+func addContainerPorts(c *corev1.Container, ports map[string]port) {
+	for _, name := range sortedKeys(ports) {
 		p := ports[name]
 		if !slices.ContainsFunc(c.Ports, func(o corev1.ContainerPort) bool {
 			return o.ContainerPort == p.ContainerPort && (o.Protocol == p.protocol() || o.Protocol == "" && p.protocol() == corev1.ProtocolTCP)
@@ -195,48 +198,49 @@ func containerPorts(c *corev1.Container, ports map[string]port) {
 	}
 }
 
-// servicePorts puts the ports onto a Service; one of the base gives way to that
-// of the container with its name or its number.
-func servicePorts(s *corev1.ServiceSpec, ports map[string]port) error {
+// addServicePorts adds the container's ports to a Service. They replace base ports with the same name or
+// number.
+func addServicePorts(s *corev1.ServiceSpec, ports map[string]port) error {
 	type number struct {
 		port     int32
 		protocol corev1.Protocol
 	}
-	for i, o := range s.Ports { // of the base, as the API server would default it
+	for i, o := range s.Ports { // Default the base's ports as the API server would.
 		if o.TargetPort == (intstr.IntOrString{}) {
 			s.Ports[i].TargetPort = intstr.FromInt32(o.Port)
 		}
 	}
-	taken := map[number]string{}
-	for _, key := range sorted(ports) {
+	usedBy := map[number]string{}
+	for _, key := range sortedKeys(ports) {
 		p, name := ports[key], strings.ToLower(key)
-		at := "container.ports." + key
+		target := "container.ports." + key
 		n := number{cmp.Or(p.Port, p.ContainerPort), p.protocol()}
 		switch {
 		case len(validation.IsDNS1123Label(name)) > 0:
-			return fault(at, "a port's name is at most 63 of a-z, 0-9 and hyphens: rename it")
-		case taken[n] != "":
-			return fault(at+".port", "it is %d/%s, as that of port %s is: give one of them another", n.port, n.protocol, taken[n])
+			return invalidProperty(target, "a port name must consist of at most 63 lowercase letters, digits and hyphens: rename it")
+		case usedBy[n] != "":
+			return invalidProperty(target+".port", "%d/%s is already used by port %s: choose another number", n.port, n.protocol, usedBy[n])
 		}
-		taken[n] = key
-		made := corev1.ServicePort{Name: name, Port: n.port, Protocol: n.protocol, TargetPort: intstr.FromInt32(p.ContainerPort)}
+		usedBy[n] = key
+		servicePort := corev1.ServicePort{Name: name, Port: n.port, Protocol: n.protocol, TargetPort: intstr.FromInt32(p.ContainerPort)}
 		if p.Scheme != "" {
 			if len(validation.IsQualifiedName(p.Scheme)) > 0 {
-				return fault(at+".scheme", "it must be the scheme of a URL, such as http")
+				return invalidProperty(target+".scheme", "must be a URL scheme, such as http")
 			}
 			scheme := strings.ToLower(p.Scheme)
-			made.AppProtocol = &scheme
+			servicePort.AppProtocol = &scheme
 		}
 		s.Ports = slices.DeleteFunc(s.Ports, func(o corev1.ServicePort) bool {
-			return strings.EqualFold(o.Name, name) || o.Port == n.port && (o.Protocol == n.protocol || o.Protocol == "" && n.protocol == corev1.ProtocolTCP)
+			return strings.EqualFold(o.Name, name) ||
+				o.Port == n.port && (o.Protocol == n.protocol || o.Protocol == "" && n.protocol == corev1.ProtocolTCP)
 		})
-		s.Ports = append(s.Ports, made)
+		s.Ports = append(s.Ports, servicePort)
 	}
 	return nil
 }
 
-// render is the probe as Kubernetes has it.
-func (p probe) render(at string) (*corev1.Probe, error) {
+// render converts the probe to a Kubernetes probe.
+func (p probe) render(target string) (*corev1.Probe, error) {
 	out := &corev1.Probe{TimeoutSeconds: defaultProbeTimeout}
 	for _, n := range []struct {
 		name string
@@ -250,14 +254,14 @@ func (p probe) render(at string) (*corev1.Probe, error) {
 			continue
 		}
 		if *n.from != math.Trunc(*n.from) || *n.from < 0 || *n.from > math.MaxInt32 {
-			return nil, fault(at+"."+n.name, "Kubernetes takes whole numbers only: round it")
+			return nil, invalidProperty(target+"."+n.name, "Kubernetes accepts only whole numbers: round it")
 		}
 		*n.to = int32(*n.from)
 	}
 	switch p.Kind {
 	case "httpGet":
 		get := &corev1.HTTPGetAction{Path: p.Path, Port: intstr.FromInt32(p.ContainerPort)}
-		for _, name := range sorted(p.Headers) {
+		for _, name := range sortedKeys(p.Headers) {
 			get.HTTPHeaders = append(get.HTTPHeaders, corev1.HTTPHeader{Name: name, Value: p.Headers[name]})
 		}
 		out.HTTPGet = get
@@ -266,11 +270,11 @@ func (p probe) render(at string) (*corev1.Probe, error) {
 	case "exec":
 		command := strings.Fields(p.Command)
 		if len(command) == 0 {
-			return nil, fault(at+".command", "it is empty: say what is run")
+			return nil, invalidProperty(target+".command", "must not be empty: specify the command to run")
 		}
 		out.Exec = &corev1.ExecAction{Command: command}
 	default:
-		return nil, fault(at+".kind", "it must be httpGet, tcp or exec")
+		return nil, invalidProperty(target+".kind", "must be httpGet, tcp or exec")
 	}
 	return out, nil
 }

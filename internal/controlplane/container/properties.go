@@ -6,19 +6,19 @@ import (
 	"slices"
 )
 
-// The shapes of the 2023-10-01-preview API, as far as they are rendered.
+// The types in this file cover the parts of the 2023-10-01-preview API that rendering uses.
 
 type properties struct {
-	Connections   map[string]connectionTo `json:"connections"`
-	Container     *container              `json:"container"`
-	Extensions    []extensionOf           `json:"extensions"`
-	Identity      *identityAsked          `json:"identity"`
-	Resources     []struct{ ID string }   `json:"resources"`
-	RestartPolicy string                  `json:"restartPolicy"`
-	Recipe        map[string]any          `json:"recipe"`
+	Connections   map[string]connectionSpec `json:"connections"`
+	Container     *container                `json:"container"`
+	Extensions    []extensionSpec           `json:"extensions"`
+	Identity      *identitySpec             `json:"identity"`
+	Resources     []struct{ ID string }     `json:"resources"`
+	RestartPolicy string                    `json:"restartPolicy"`
+	Recipe        map[string]any            `json:"recipe"`
 	Runtimes      struct {
 		Kubernetes struct {
-			// Base are manifests that the rendered ones are laid over, in YAML.
+			// Base holds the YAML manifests on top of which the container is rendered.
 			Base string `json:"base"`
 			// Pod is a strategic merge patch of the pod's spec.
 			Pod json.RawMessage `json:"pod"`
@@ -27,7 +27,7 @@ type properties struct {
 	} `json:"runtimes"`
 }
 
-type connectionTo struct {
+type connectionSpec struct {
 	Source                string         `json:"source"`
 	DisableDefaultEnvVars bool           `json:"disableDefaultEnvVars"`
 	IAM                   map[string]any `json:"iam"`
@@ -50,8 +50,7 @@ type variable struct {
 	Value     *string `json:"value"`
 	ValueFrom *struct {
 		SecretRef *struct {
-			// Source is the name of a Secret of the namespace, or the id of a secret
-			// store.
+			// Source is the name of a Secret in the namespace, or the ID of a secret store.
 			Source string `json:"source"`
 			Key    string `json:"key"`
 		} `json:"secretRef"`
@@ -71,7 +70,7 @@ type probe struct {
 	Path          string            `json:"path"`
 	Headers       map[string]string `json:"headers"`
 	Command       string            `json:"command"`
-	// Seconds and times, which the API lets be fractions and Kubernetes does not.
+	// The API allows fractions in these fields, but Kubernetes does not.
 	InitialDelaySeconds *float64 `json:"initialDelaySeconds"`
 	FailureThreshold    *float64 `json:"failureThreshold"`
 	PeriodSeconds       *float64 `json:"periodSeconds"`
@@ -86,12 +85,12 @@ type volume struct {
 
 // Kinds of extensions.
 const (
-	scaling  = "manualScaling"
-	sidecar  = "daprSidecar"
-	metadata = "kubernetesMetadata"
+	extensionScaling  = "manualScaling"
+	extensionDapr     = "daprSidecar"
+	extensionMetadata = "kubernetesMetadata"
 )
 
-type extensionOf struct {
+type extensionSpec struct {
 	Kind        string            `json:"kind"`
 	Replicas    *int32            `json:"replicas"`
 	AppID       string            `json:"appId"`
@@ -103,19 +102,18 @@ type extensionOf struct {
 	Namespace   string            `json:"namespace"`
 }
 
-// Kinds of identities, of those that the API knows.
+// The supported identity kinds.
 const (
-	identityNone = "undefined"
-	identityOwn  = "systemAssigned"
+	identityNone           = "undefined"
+	identitySystemAssigned = "systemAssigned"
 )
 
-type identityAsked struct {
+type identitySpec struct {
 	Kind            string   `json:"kind"`
 	OIDCIssuer      string   `json:"oidcIssuer"`
 	Resource        string   `json:"resource"`
 	ManagedIdentity []string `json:"managedIdentity"`
 }
 
-// sorted are the keys of a map in order, so that equal containers render equal
-// objects and the first fault is always the same.
-func sorted[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }
+// sortedKeys returns the keys of m in order, so that rendered objects and errors are deterministic.
+func sortedKeys[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }

@@ -19,48 +19,45 @@ import (
 	"github.com/radial-project/radial/internal/core/identity"
 )
 
-// Input is what a container is rendered from.
-type Input struct {
+// renderInput holds the data needed to render a container.
+type renderInput struct {
 	ID core.ID
-	// Properties in plaintext.
+	// Properties are in plaintext.
 	Properties  map[string]any
 	Application *core.Resource
 	Environment core.Resource
-	// Namespace is where the objects go.
+	// Namespace is the namespace of the rendered objects.
 	Namespace string
-	// Carried is what each connection carries; one that is absent carries nothing.
-	Carried map[string]map[string]any
-	// Stores are the secret stores that variables refer to, by [core.ID.Key], with
-	// their values.
+	// ConnectionData is keyed by connection name. A connection without an entry provides no data.
+	ConnectionData map[string]map[string]any
+	// Stores holds the referenced secret stores, including their values, keyed by [core.ID.Key].
 	Stores map[string]core.Resource
-	// HashKey is the key by which data is hashed.
+	// HashKey is the key for hashing the connection data.
 	HashKey []byte
-	// Draft says that neither values of connections nor stores are known yet: all
-	// that the container says itself is judged.
-	Draft bool
+	// ValidateOnly means that connection data and secret stores are not available yet, so only the container's
+	// own properties are checked.
+	ValidateOnly bool
 }
 
-// Object is one object to be made.
-type Object struct {
-	// Symbol tells it apart, and is its local id in the inventory.
+// renderedObject is a Kubernetes object to apply.
+type renderedObject struct {
+	// Symbol identifies the object within the rendering and is its local ID in the inventory.
 	Symbol string
-	// Type is that of the extension Kubernetes, such as apps/Deployment@v1.
+	// Type is the object's type in the Kubernetes extension, such as apps/Deployment@v1.
 	Type string
-	// Body is the object without apiVersion and kind. Secret says that it holds
-	// secrets.
+	// Body is the object without apiVersion and kind. Secret is true if it contains secrets.
 	Body   map[string]any
 	Secret bool
-	// Needs are the symbols of those that are made before it.
-	Needs []string
+	// DependsOn lists the symbols of the objects that must be applied first.
+	DependsOn []string
 }
 
-// Rendering is what becomes of a container.
-type Rendering struct {
-	Objects []Object
-	// References are ids that the container names as its own, and that are
-	// somebody else's.
+// rendering is the result of rendering a container.
+type rendering struct {
+	Objects []renderedObject
+	// References lists the IDs in properties.resources, which are managed elsewhere.
 	References []string
-	// Warnings are for people.
+	// Warnings are reported to the user.
 	Warnings []string
 }
 
@@ -72,152 +69,161 @@ const (
 	symbolSecret     = "Secret"
 )
 
-// objectName is what a Deployment and a Service may both be called.
+// objectName matches the names that are valid for both a Deployment and a Service.
 var objectName = regexp.MustCompile(`^[a-z]([-a-z0-9]{0,61}[a-z0-9])?$`)
 
-// work is one rendering on its way.
-type work struct {
-	in   Input
-	p    properties
-	name string
-	base base
-	meta marks
+// builder holds the state of one call to render.
+type builder struct {
+	in    renderInput
+	props properties
+	name  string
+	base  baseObjects
+	meta  commonMetadata
 
-	out Rendering
-	// data is what goes into the connection Secret, by key; needs is what the
-	// Deployment waits for.
-	data  map[string]string
-	needs []string
+	out rendering
+	// data is the content of the connection Secret. dependsOn lists the Deployment's dependencies.
+	data      map[string]string
+	dependsOn []string
 }
 
-// Render makes the objects of a container, or says which property cannot be
+// render returns the Kubernetes objects of a container, or an error that names the property that cannot be
 // rendered.
-func Render(in Input) (Rendering, error) {
-	w := &work{in: in, name: strings.ToLower(in.ID.Name()), data: map[string]string{}}
-	if err := decode(in.Properties, &w.p); err != nil {
-		return Rendering{}, err
+func render(in renderInput) (rendering, error) {
+	b := &builder{in: in, name: strings.ToLower(in.ID.Name()), data: map[string]string{}}
+	if err := decode(in.Properties, &b.props); err != nil {
+		return rendering{}, err
 	}
-	for _, step := range []func() error{w.judge, w.readBase, w.readMarks} {
+	for _, step := range []func() error{b.validate, b.readBase, b.readMetadata} {
 		if err := step(); err != nil {
-			return Rendering{}, err
+			return rendering{}, err
 		}
 	}
-	d, err := w.deployment()
+	d, err := b.buildDeployment()
 	if err != nil {
-		return Rendering{}, err
+		return rendering{}, err
 	}
-	for _, step := range []func() error{w.account, w.service, w.rest, w.secret} {
+	for _, step := range []func() error{b.addServiceAccount, b.addService, b.addConfigObjects, b.addSecret} {
 		if err := step(); err != nil {
-			return Rendering{}, err
+			return rendering{}, err
 		}
 	}
-	if err := w.add(symbolDeployment, "apps/Deployment@v1", d, false, w.needs...); err != nil {
-		return Rendering{}, err
+	if err := b.add(symbolDeployment, "apps/Deployment@v1", d, false, b.dependsOn...); err != nil {
+		return rendering{}, err
 	}
-	for _, r := range w.p.Resources {
-		w.out.References = append(w.out.References, r.ID)
+	for _, r := range b.props.Resources {
+		b.out.References = append(b.out.References, r.ID)
 	}
-	return w.out, nil
+	return b.out, nil
 }
 
-// judge refuses what is nobody's step below.
-func (w *work) judge() error {
+// validate rejects invalid or unsupported properties that no later step checks.
+func (b *builder) validate() error {
 	switch {
-	case !objectName.MatchString(w.name):
-		return core.Errorf(core.CodeInvalidContent, "container %s cannot be rendered under its name: a Deployment and a Service of that name need at most 63 of a-z, 0-9 and hyphens, beginning with a letter. Give it another name", w.in.ID).WithTarget("name")
-	case w.p.Container == nil:
-		return fault("container", "it is missing: give it an image, or set properties.resourceProvisioning to %q and name the workload in properties.resources", ModeManual)
-	case w.p.RestartPolicy != "" && w.p.RestartPolicy != string(corev1.RestartPolicyAlways):
-		return fault("restartPolicy", "the pods of a Deployment are always started again: take it out, or run a Job by your own tools")
-	case len(w.p.Runtimes.ACI) > 0:
-		return fault("runtimes.aci", "containers run on Kubernetes only: take it out")
-	case len(w.p.Recipe) > 0:
-		return fault("recipe", "a container runs no recipe: take it out, or use Radius.Compute/containers, which recipes render")
+	case !objectName.MatchString(b.name):
+		return core.Errorf(core.CodeInvalidContent, "the name of container %s is not valid for a Deployment and a Service: "+
+			"it must start with a letter and consist of at most 63 letters, digits and hyphens. Choose another name", b.in.ID).WithTarget("name")
+	case b.props.Container == nil:
+		return invalidProperty("container", "is missing: specify an image, or set properties.resourceProvisioning to %q and list "+
+			"the workload in properties.resources", modeManual)
+	case b.props.RestartPolicy != "" && b.props.RestartPolicy != string(corev1.RestartPolicyAlways):
+		return invalidProperty("restartPolicy",
+			"a Deployment supports only the restart policy Always: remove it, or run a Job with your own tools")
+	case len(b.props.Runtimes.ACI) > 0:
+		return invalidProperty("runtimes.aci", "containers run on Kubernetes only: remove it")
+	case len(b.props.Recipe) > 0:
+		return invalidProperty("recipe", "this container type does not use recipes: remove it, or use Radius.Compute/containers, which does")
 	}
-	for _, name := range sorted(w.p.Connections) {
-		c := w.p.Connections[name]
-		at := "connections." + name
+	for _, name := range sortedKeys(b.props.Connections) {
+		c := b.props.Connections[name]
+		target := "connections." + name
 		switch {
 		case len(c.IAM) > 0:
-			return fault(at+".iam", "Radial gives out no roles: take it out, and give the role to the container's identity by the cloud's own means")
+			return invalidProperty(target+".iam",
+				"Radial does not assign cloud roles: remove it, and grant the role to the container's identity with your cloud's tools")
 		case strings.HasPrefix(strings.ToLower(c.Source), "/subscriptions/"):
-			return fault(at+".source", "nothing is known here of resources of Azure: connect to a resource of this control plane that stands for it (resourceProvisioning: manual), or pass its values by container.env")
+			return invalidProperty(target+".source", "cannot connect directly to an Azure resource: "+
+				"connect to a control plane resource that represents it (resourceProvisioning: manual), or pass its values in container.env")
 		}
 	}
-	return w.judgeIdentity()
+	return b.validateIdentity()
 }
 
-func (w *work) judgeIdentity() error {
-	i := w.p.Identity
+func (b *builder) validateIdentity() error {
+	i := b.props.Identity
 	if i == nil {
 		return nil
 	}
-	for name, said := range map[string]bool{"oidcIssuer": i.OIDCIssuer != "", "resource": i.Resource != "", "managedIdentity": len(i.ManagedIdentity) > 0} {
-		if said {
-			return fault("identity."+name, "the installation's cloud provider decides that: take it out")
+	for name, isSet := range map[string]bool{
+		"oidcIssuer": i.OIDCIssuer != "", "resource": i.Resource != "", "managedIdentity": len(i.ManagedIdentity) > 0,
+	} {
+		if isSet {
+			return invalidProperty("identity."+name, "is determined by the installation's cloud provider: remove it")
 		}
 	}
-	if i.Kind != identityNone && i.Kind != identityOwn {
-		return fault("identity.kind", "it is %q; it can be %q, an identity of the container's own that the installation's cloud provider makes, or %q, none", i.Kind, identityOwn, identityNone)
+	if i.Kind != identityNone && i.Kind != identitySystemAssigned {
+		return invalidProperty("identity.kind", "unsupported value %q: use %q for a dedicated identity created by the "+
+			"installation's cloud provider, or %q for none", i.Kind, identitySystemAssigned, identityNone)
 	}
 	return nil
 }
 
-// asksIdentity says whether the container asks for an identity.
-func (w *work) asksIdentity() bool { return w.p.Identity != nil && w.p.Identity.Kind == identityOwn }
+// wantsIdentity reports whether the container requests an identity.
+func (b *builder) wantsIdentity() bool {
+	return b.props.Identity != nil && b.props.Identity.Kind == identitySystemAssigned
+}
 
-// deployment is the Deployment without its connections' last word.
-func (w *work) deployment() (*appsv1.Deployment, error) {
-	d := w.base.deployment
-	w.meta.mark(&d.ObjectMeta, w.name)
-	for _, x := range w.p.Extensions {
-		if x.Kind == scaling {
+// buildDeployment returns the Deployment and collects the data for the connection Secret.
+func (b *builder) buildDeployment() (*appsv1.Deployment, error) {
+	d := b.base.deployment
+	b.meta.apply(&d.ObjectMeta, b.name)
+	for _, x := range b.props.Extensions {
+		if x.Kind == extensionScaling {
 			d.Spec.Replicas = x.Replicas
 		}
 	}
-	// One label that never changes: a selector cannot.
+	// A selector is immutable, so it uses a label that never changes.
 	if d.Spec.Selector == nil {
 		d.Spec.Selector = &metav1.LabelSelector{}
 	}
-	d.Spec.Selector.MatchLabels = merge(d.Spec.Selector.MatchLabels, map[string]string{labelResource: w.name})
+	d.Spec.Selector.MatchLabels = merge(d.Spec.Selector.MatchLabels, map[string]string{labelResource: b.name})
 	t := &d.Spec.Template
-	own := t.Labels
-	w.meta.mark(&t.ObjectMeta, "")
-	t.Labels = merge(t.Labels, d.Spec.Selector.MatchLabels, map[string]string{labelApplication: w.meta.application})
+	baseLabels := t.Labels
+	b.meta.apply(&t.ObjectMeta, "")
+	t.Labels = merge(t.Labels, d.Spec.Selector.MatchLabels, map[string]string{labelApplication: b.meta.application})
 	for k, v := range d.Spec.Selector.MatchLabels {
-		if had, ok := own[k]; ok && had != v {
-			return nil, fault("runtimes.kubernetes.base", "the label %s of the Deployment's pods is its renderer's: take it out", k)
+		if value, ok := baseLabels[k]; ok && value != v {
+			return nil, invalidProperty("runtimes.kubernetes.base", "the pod label %s conflicts with the Deployment's selector: remove it", k)
 		}
 	}
-	w.dapr(t)
-	if err := w.pod(&t.Spec); err != nil {
+	b.annotateForDapr(t)
+	if err := b.buildPodSpec(&t.Spec); err != nil {
 		return nil, err
 	}
-	if w.asksIdentity() {
+	if b.wantsIdentity() {
 		if d.Annotations == nil {
 			d.Annotations = map[string]string{}
 		}
 		identity.Ask(d.Annotations)
 	}
-	if len(w.data) > 0 {
-		metav1.SetMetaDataAnnotation(&t.ObjectMeta, connection.HashAnnotation, w.hash())
+	if len(b.data) > 0 {
+		metav1.SetMetaDataAnnotation(&t.ObjectMeta, connection.HashAnnotation, b.hash())
 	}
-	if err := w.patchPod(&t.Spec); err != nil {
+	if err := b.patchPod(&t.Spec); err != nil {
 		return nil, err
 	}
 	return d, nil
 }
 
-func (w *work) hash() string {
-	return connection.Hash(w.in.HashKey, w.in.Namespace+"/"+w.name, w.data)
+func (b *builder) hash() string {
+	return connection.Hash(b.in.HashKey, b.in.Namespace+"/"+b.name, b.data)
 }
 
-func (w *work) secretName() string { return connection.SecretName(w.name, w.hash()) }
+func (b *builder) secretName() string { return connection.SecretName(b.name, b.hash()) }
 
-// dapr has the sidecar injected by Dapr's own admission webhook.
-func (w *work) dapr(t *corev1.PodTemplateSpec) {
-	for _, x := range w.p.Extensions {
-		if x.Kind != sidecar {
+// annotateForDapr adds the annotations that make Dapr's admission webhook inject its sidecar.
+func (b *builder) annotateForDapr(t *corev1.PodTemplateSpec) {
+	for _, x := range b.props.Extensions {
+		if x.Kind != extensionDapr {
 			continue
 		}
 		a := map[string]string{"dapr.io/enabled": "true", "dapr.io/app-id": x.AppID}
@@ -234,83 +240,85 @@ func (w *work) dapr(t *corev1.PodTemplateSpec) {
 	}
 }
 
-// account is a ServiceAccount of the container's own: what an identity is bound
-// to, and what a base brings.
-func (w *work) account() error {
-	sa := w.base.account
+// addServiceAccount adds a dedicated ServiceAccount if the container requests an identity or its base defines
+// one.
+func (b *builder) addServiceAccount() error {
+	sa := b.base.account
 	if sa == nil {
-		if !w.asksIdentity() {
+		if !b.wantsIdentity() {
 			return nil
 		}
 		sa = &corev1.ServiceAccount{}
 	}
-	w.meta.mark(&sa.ObjectMeta, w.name)
-	w.needs = append(w.needs, symbolAccount)
-	return w.add(symbolAccount, "core/ServiceAccount@v1", sa, false)
+	b.meta.apply(&sa.ObjectMeta, b.name)
+	b.dependsOn = append(b.dependsOn, symbolAccount)
+	return b.add(symbolAccount, "core/ServiceAccount@v1", sa, false)
 }
 
-// service is what others reach the container's ports by.
-func (w *work) service() error {
-	s := w.base.service
+// addService adds a Service if the container has ports or its base defines one.
+func (b *builder) addService() error {
+	s := b.base.service
 	if s == nil {
-		if len(w.p.Container.Ports) == 0 {
+		if len(b.props.Container.Ports) == 0 {
 			return nil
 		}
 		s = &corev1.Service{}
 	}
-	w.meta.mark(&s.ObjectMeta, w.name)
-	s.Spec.Selector = merge(s.Spec.Selector, map[string]string{labelResource: w.name})
-	if err := servicePorts(&s.Spec, w.p.Container.Ports); err != nil {
+	b.meta.apply(&s.ObjectMeta, b.name)
+	s.Spec.Selector = merge(s.Spec.Selector, map[string]string{labelResource: b.name})
+	if err := addServicePorts(&s.Spec, b.props.Container.Ports); err != nil {
 		return err
 	}
-	return w.add(symbolService, "core/Service@v1", s, false)
+	return b.add(symbolService, "core/Service@v1", s, false)
 }
 
-// rest are the other objects of the base.
-func (w *work) rest() error {
-	for _, o := range w.base.rest {
-		o.metadata.SetNamespace(w.in.Namespace)
+// addConfigObjects adds the ConfigMaps and Secrets of the base.
+func (b *builder) addConfigObjects() error {
+	for _, o := range b.base.configs {
+		o.metadata.SetNamespace(b.in.Namespace)
 		symbol := o.kind + "-" + o.metadata.GetName()
-		w.needs = append(w.needs, symbol)
-		if err := w.add(symbol, "core/"+o.kind+"@v1", o.object, o.kind == symbolSecret); err != nil {
+		b.dependsOn = append(b.dependsOn, symbol)
+		if err := b.add(symbol, "core/"+o.kind+"@v1", o.object, o.kind == symbolSecret); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// secret holds what the connections carry: immutable, and named by its content.
-func (w *work) secret() error {
-	if len(w.data) == 0 {
+// addSecret adds the Secret with the connection data. It is immutable and named after the hash of its content.
+func (b *builder) addSecret() error {
+	if len(b.data) == 0 {
 		return nil
 	}
 	immutable := true
 	s := &corev1.Secret{Type: corev1.SecretTypeOpaque, Immutable: &immutable, Data: map[string][]byte{}}
-	s.Name, s.Labels = w.secretName(), map[string]string{labelManagedBy: managedBy}
-	for k, v := range w.data {
+	s.Name, s.Labels = b.secretName(), map[string]string{labelManagedBy: managedBy}
+	for k, v := range b.data {
 		s.Data[k] = []byte(v)
 	}
-	w.needs = append(w.needs, symbolSecret)
-	return w.add(symbolSecret, "core/Secret@v1", s, true)
+	b.dependsOn = append(b.dependsOn, symbolSecret)
+	return b.add(symbolSecret, "core/Secret@v1", s, true)
 }
 
-// add takes an object into the rendering.
-func (w *work) add(symbol, kind string, o any, secret bool, needs ...string) error {
+// add appends an object to the rendering.
+func (b *builder) add(symbol, kind string, o any, secret bool, dependsOn ...string) error {
 	body, err := runtime.DefaultUnstructuredConverter.ToUnstructured(o)
 	if err != nil {
-		return core.Errorf(core.CodeInternal, "the %s of container %s cannot be written: %w", symbol, w.in.ID, err)
+		return core.Errorf(core.CodeInternal, "cannot encode the %s of container %s: %w", symbol, b.in.ID, err)
 	}
 	delete(body, "apiVersion")
 	delete(body, "kind")
 	delete(body, "status")
 	meta, _ := body["metadata"].(map[string]any)
-	meta["namespace"] = w.in.Namespace
-	w.out.Objects = append(w.out.Objects, Object{Symbol: symbol, Type: kind, Body: clean(body).(map[string]any), Secret: secret, Needs: slices.Clone(needs)})
+	meta["namespace"] = b.in.Namespace
+	b.out.Objects = append(b.out.Objects, renderedObject{
+		Symbol: symbol, Type: kind, Body: dropNulls(body).(map[string]any), Secret: secret, DependsOn: slices.Clone(dependsOn),
+	})
 	return nil
 }
 
-// clean takes nulls out, which would claim fields that nobody set.
-func clean(v any) any {
+// dropNulls removes null fields, because applying them would claim ownership of fields that were never set.
+func dropNulls(v any) any {
 	switch v := v.(type) {
 	case map[string]any:
 		for k, e := range v {
@@ -318,52 +326,52 @@ func clean(v any) any {
 				delete(v, k)
 				continue
 			}
-			v[k] = clean(e)
+			v[k] = dropNulls(e)
 		}
 	case []any:
 		for i, e := range v {
-			v[i] = clean(e)
+			v[i] = dropNulls(e)
 		}
 	}
 	return v
 }
 
-// connections are the variables of all connections, and the names of those that
-// the container takes.
-func (w *work) connections(users map[string]bool) []string {
-	carried := map[string]map[string]any{}
-	for _, name := range sorted(w.p.Connections) {
-		c := w.p.Connections[name]
+// connectionVariables adds the variables of all connections to the Secret data and returns the names of those
+// to inject into the container.
+func (b *builder) connectionVariables(userDefined map[string]bool) []string {
+	data := map[string]map[string]any{}
+	for _, name := range sortedKeys(b.props.Connections) {
+		c := b.props.Connections[name]
 		if c.DisableDefaultEnvVars {
 			continue
 		}
 		if !strings.HasPrefix(c.Source, "/") {
-			carried[name] = address(c.Source)
+			data[name] = urlValues(c.Source)
 			continue
 		}
-		values, near := w.in.Carried[name]
-		if !near && !w.in.Draft {
-			w.out.Warnings = append(w.out.Warnings, fmt.Sprintf("connection %s leads to %s, which is of another application and environment: it carries nothing", name, c.Source))
+		values, available := b.in.ConnectionData[name]
+		if !available && !b.in.ValidateOnly {
+			b.out.Warnings = append(b.out.Warnings,
+				fmt.Sprintf("connection %s refers to %s, which is in another application and environment, so it provides no data", name, c.Source))
 		}
-		carried[name] = values
+		data[name] = values
 	}
-	variables, collisions := connection.Merge(carried)
+	variables, collisions := connection.Merge(data)
 	for _, c := range collisions {
-		w.out.Warnings = append(w.out.Warnings, c.String())
+		b.out.Warnings = append(b.out.Warnings, c.String())
 	}
-	maps.Copy(w.data, variables)
+	maps.Copy(b.data, variables)
 	names, skipped := connection.Usable(variables)
-	w.out.Warnings = append(w.out.Warnings, skipped...)
-	taken, overridden := connection.Share(names, func(name string) bool { return users[name] })
+	b.out.Warnings = append(b.out.Warnings, skipped...)
+	injected, overridden := connection.Share(names, func(name string) bool { return userDefined[name] })
 	for _, name := range overridden {
-		w.out.Warnings = append(w.out.Warnings, fmt.Sprintf("%s is set by container.env, which wins over the connection's", name))
+		b.out.Warnings = append(b.out.Warnings, fmt.Sprintf("%s is set by container.env, which overrides the connection's value", name))
 	}
-	return taken
+	return injected
 }
 
-// address is what a connection to a URL carries. Credentials in it are nobody's
-// variable.
-func address(source string) map[string]any {
+// urlValues returns the connection data for a URL. Credentials in the URL are omitted.
+func urlValues(source string) map[string]any {
 	u, err := url.Parse(source)
 	if err != nil {
 		return nil
@@ -375,46 +383,50 @@ func address(source string) map[string]any {
 	return values
 }
 
-// storeValue reads a value of a secret store, which the control plane keeps.
-func (w *work) storeValue(at, source, key string) (string, string, error) {
+// storeValue looks up a key in a secret store. It returns either the value or, if the store refers to a
+// Kubernetes Secret, that Secret's name.
+func (b *builder) storeValue(target, source, key string) (string, string, error) {
 	id, err := core.ParseID(source)
-	if err != nil || !strings.EqualFold(id.Type(), typeStores) {
-		return "", "", fault(at+".source", "it must be the name of a Secret in the container's namespace, or the id of a resource of type %s", typeStores)
+	if err != nil || !strings.EqualFold(id.Type(), typeSecretStore) {
+		return "", "", invalidProperty(target+".source",
+			"must be the name of a Secret in the container's namespace, or the ID of a resource of type %s", typeSecretStore)
 	}
-	if w.in.Draft {
+	if b.in.ValidateOnly {
 		return "", "", nil
 	}
-	r, ok := w.in.Stores[id.Key()]
+	r, ok := b.in.Stores[id.Key()]
 	if !ok {
-		return "", "", fault(at+".source", "%s is not known", id)
+		return "", "", invalidProperty(target+".source", "%s was not found", id)
 	}
-	var kept struct {
+	var stored struct {
 		Resource string `json:"resource"`
 		Data     map[string]struct {
 			Value    *string `json:"value"`
 			Encoding string  `json:"encoding"`
 		} `json:"data"`
 	}
-	if err := json.Unmarshal(r.Properties, &kept); err != nil {
-		return "", "", core.Errorf(core.CodeInternal, "the properties of %s cannot be read", id)
+	if err := json.Unmarshal(r.Properties, &stored); err != nil {
+		return "", "", core.Errorf(core.CodeInternal, "cannot read the properties of %s", id)
 	}
-	entry, ok := kept.Data[key]
+	entry, ok := stored.Data[key]
 	if !ok {
-		return "", "", fault(at+".key", "%s has no %q", id, key)
+		return "", "", invalidProperty(target+".key", "%s has no key %q", id, key)
 	}
 	if entry.Value != nil {
-		v, err := plainValue(*entry.Value, entry.Encoding)
+		v, err := decodeValue(*entry.Value, entry.Encoding)
 		if err != nil {
-			return "", "", fault(at+".key", "the value %q of %s is not base64, as it says it is", key, id)
+			return "", "", invalidProperty(target+".key", "the value of key %q in %s is declared as base64 but cannot be decoded", key, id)
 		}
 		return v, "", nil
 	}
-	ns, name, ok := strings.Cut(kept.Resource, "/")
+	ns, name, ok := strings.Cut(stored.Resource, "/")
 	if !ok {
-		ns, name = w.in.Namespace, kept.Resource
+		ns, name = b.in.Namespace, stored.Resource
 	}
-	if name == "" || ns != w.in.Namespace {
-		return "", "", fault(at+".source", "%s gives no value of %q to containers in namespace %s: it names the Secret %q, or it is of another application and environment", id, key, w.in.Namespace, kept.Resource)
+	if name == "" || ns != b.in.Namespace {
+		return "", "", invalidProperty(target+".source", "%s provides no value for %q to containers in namespace %s: "+
+			"its Secret %q is in another namespace, or the store is in another application and environment", id, key,
+			b.in.Namespace, stored.Resource)
 	}
 	return "", name, nil
 }

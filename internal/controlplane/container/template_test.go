@@ -8,7 +8,9 @@ import (
 
 func TestObjectNamesAreNotEvaluated(t *testing.T) {
 	const text = "[fail('value')]"
-	r := Rendering{Objects: []Object{{Symbol: "ConfigMap-a'][fail('name')]['", Type: "core/ConfigMap@v1", Body: map[string]any{"data": text}}}}
+	r := rendering{
+		Objects: []renderedObject{{Symbol: "ConfigMap-a'][fail('name')]['", Type: "core/ConfigMap@v1", Body: map[string]any{"data": text}}},
+	}
 	parsed, parameters, err := r.template()
 	if err != nil {
 		t.Fatal(err)
@@ -18,6 +20,6 @@ func TestObjectNamesAreNotEvaluated(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got, err := plan.Properties(plan.Resources[0], nil); err != nil || got["data"] != text {
-		t.Errorf("got %v, %v", got, err)
+		t.Errorf("Properties() = %v, %v; want the data unevaluated", got, err)
 	}
 }

@@ -5,7 +5,7 @@ container:
 runtimes:
   kubernetes:
     base: |
-      # what the team had before
+      # The team's existing manifests.
       apiVersion: apps/v1
       kind: Deployment
       metadata:

@@ -97,5 +97,5 @@ needs:
 - Secret
 symbol: Deployment
 type: apps/Deployment@v1
-# warning: connection far leads to /planes/radius/local/resourceGroups/g/providers/Applications.Datastores/redisCaches/far, which is of another application and environment: it carries nothing
-# warning: CONNECTION_REDIS_PORT is set by container.env, which wins over the connection's
+# warning: connection far refers to /planes/radius/local/resourceGroups/g/providers/Applications.Datastores/redisCaches/far, which is in another application and environment, so it provides no data
+# warning: CONNECTION_REDIS_PORT is set by container.env, which overrides the connection's value

@@ -12,7 +12,8 @@ container:
     http: {containerPort: 8080, port: 80, scheme: http}
     Metrics: {containerPort: 9090}
     dns: {containerPort: 9090, protocol: UDP}
-  readinessProbe: {kind: httpGet, containerPort: 8080, path: /ready, headers: {X-B: two, X-A: one}, initialDelaySeconds: 3, failureThreshold: 2, periodSeconds: 7, timeoutSeconds: 1}
+  readinessProbe: {kind: httpGet, containerPort: 8080, path: /ready, headers: {X-B: two, X-A: one},
+    initialDelaySeconds: 3, failureThreshold: 2, periodSeconds: 7, timeoutSeconds: 1}
   livenessProbe: {kind: tcp, containerPort: 8080}
   volumes:
     scratch: {kind: ephemeral, managedStore: disk, mountPath: /tmp/scratch}
