@@ -9,14 +9,13 @@ import (
 //go:embed builtin/*.yaml
 var builtinFiles embed.FS
 
-// Builtin returns the manifests of the types that every installation knows.
-// They are parsed once.
+// Builtin returns the manifests of the built-in types. They are parsed only once.
 func Builtin() []*Manifest { return append([]*Manifest(nil), loadBuiltin()...) }
 
 var loadBuiltin = sync.OnceValue(func() []*Manifest {
 	entries, err := builtinFiles.ReadDir("builtin")
 	if err != nil {
-		panic(err) // embedded
+		panic(err) // The directory is embedded, so this cannot happen.
 	}
 	var out []*Manifest
 	for _, e := range entries {
@@ -26,7 +25,7 @@ var loadBuiltin = sync.OnceValue(func() []*Manifest {
 		}
 		m, err := parse(data, true)
 		if err != nil {
-			panic(fmt.Sprintf("built-in manifest %s: %v", e.Name(), err)) // the tests parse every one
+			panic(fmt.Sprintf("built-in manifest %s: %v", e.Name(), err)) // The tests parse every built-in manifest.
 		}
 		out = append(out, m)
 	}

@@ -10,33 +10,33 @@ import (
 	"github.com/radial-project/radial/internal/core/schema"
 )
 
-// maxSize limits a manifest, in bytes.
+// maxSize is the maximum size of a manifest in bytes.
 const maxSize = 4 << 20
 
 // decode reads one YAML or JSON document into JSON values.
 func decode(data []byte) (any, []core.Error) {
 	if len(data) > maxSize {
-		return nil, []core.Error{*core.Errorf(core.CodeTooLarge, "the manifest has %d bytes; at most %d are read", len(data), maxSize)}
+		return nil, []core.Error{*core.Errorf(core.CodeTooLarge, "the manifest has %d bytes; at most %d are allowed", len(data), maxSize)}
 	}
 	v, err := document.Read(data, document.Options{})
-	d := &decoder{}
+	d := &errorList{}
 	if e, ok := errors.AsType[*document.Error](err); ok {
-		d.fault(e.Path, "%s", e.Detail())
+		d.errorf(e.Path, "%s", e.Detail())
 	} else if err != nil {
-		d.fault("", "%v", err)
+		d.errorf("", "%v", err)
 	}
-	return v, d.faults
+	return v, d.errs
 }
 
-type decoder struct{ faults []core.Error }
+type errorList struct{ errs []core.Error }
 
-func (d *decoder) fault(path, format string, args ...any) {
-	if len(d.faults) < maxFaults {
-		d.faults = append(d.faults, *core.Errorf(core.CodeInvalidContent, format, args...).WithTarget(path))
+func (d *errorList) errorf(path, format string, args ...any) {
+	if len(d.errs) < maxErrors {
+		d.errs = append(d.errs, *core.Errorf(core.CodeInvalidContent, format, args...).WithTarget(path))
 	}
 }
 
-// join and index write the paths of faults.
+// join appends a field name to the path of an error.
 func join(path, name string) string {
 	p := schema.Path(name)
 	if path == "" || strings.HasPrefix(p, "[") {

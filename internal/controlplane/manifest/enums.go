@@ -9,13 +9,13 @@ import (
 // CheckEnums refuses enum values of the wrong type in the schemas that m adds to
 // old or changes. old may be nil.
 func (m *Manifest) CheckEnums(old *Manifest) error {
-	for _, name := range keys(m.Types) {
+	for _, name := range sortedKeys(m.Types) {
 		var before map[string]*APIVersion
 		if old != nil && old.Types[name] != nil {
 			before = old.Types[name].APIVersions
 		}
 		versions := m.Types[name].APIVersions
-		for _, v := range keys(versions) {
+		for _, v := range sortedKeys(versions) {
 			if before[v] != nil && bytes.Equal(before[v].Schema, versions[v].Schema) {
 				continue
 			}

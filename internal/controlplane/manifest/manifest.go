@@ -1,11 +1,9 @@
-// Package manifest reads what registers resource types: a manifest names a
-// namespace, its types, their API versions, and the schema of each. The
-// built-in types are manifests too, embedded in this package, so that nothing
-// else knows a type by name.
+// Package manifest parses the manifests that register resource types. A manifest declares a namespace, its
+// types, their API versions and their schemas. The built-in types are manifests too, embedded in this package,
+// so generic code does not need to know any type by name.
 //
-// [Parse] checks a manifest whole: it returns one that is usable in
-// every part, or every fault with its path. A [Registry] holds all manifests
-// of a process and answers lookups.
+// [Parse] validates the entire manifest and returns either a fully usable result or every error with its path.
+// A [Registry] holds all manifests of a process and serves lookups.
 package manifest
 
 import (
@@ -20,8 +18,8 @@ import (
 	"github.com/radial-project/radial/internal/core/schema"
 )
 
-// Manifest is a checked manifest: it comes from [Parse] and is not changed
-// afterwards. Its JSON is a manifest again.
+// Manifest is a validated manifest returned by [Parse]. It must not be modified. Its JSON encoding is itself a
+// valid manifest.
 type Manifest struct {
 	Namespace   string            `json:"namespace"`
 	Description string            `json:"description,omitempty"`
@@ -35,10 +33,9 @@ type Type struct {
 	Capabilities      []string               `json:"capabilities,omitempty"`
 	DefaultAPIVersion string                 `json:"defaultApiVersion,omitempty"`
 	APIVersions       map[string]*APIVersion `json:"apiVersions"`
-	// Icon is an SVG document that interfaces may show.
+	// Icon is an SVG document that user interfaces may display.
 	Icon string `json:"icon,omitempty"`
-	// Aliases are other names of the type, as "Namespace/type". Only built-in
-	// types have some: they keep what older releases called them.
+	// Aliases are former names of the type, as "Namespace/type". Only built-in types have aliases.
 	Aliases []string `json:"-"`
 }
 
@@ -46,25 +43,24 @@ type Type struct {
 type APIVersion struct {
 	// Schema is the schema as it was registered, without the common properties.
 	Schema json.RawMessage `json:"schema,omitempty"`
-	// Capabilities replace the type's where they are given: nil for not given,
-	// empty for none.
+	// Capabilities overrides the type's capabilities unless it is nil. An empty list means none.
 	Capabilities []string `json:"capabilities,omitzero"`
 
 	compiled *schema.Schema
 }
 
-// Default is the version that a request without one means: the one the
-// manifest names, or the newest, where a release is newer than its preview.
+// Default returns the API version for requests that specify none: the manifest's default, or else the newest
+// version. A release is newer than its preview.
 func (t *Type) Default() string {
 	if t.DefaultAPIVersion != "" || len(t.APIVersions) == 0 {
 		return t.DefaultAPIVersion
 	}
-	return slices.MaxFunc(keys(t.APIVersions), func(a, b string) int {
+	return slices.MaxFunc(sortedKeys(t.APIVersions), func(a, b string) int {
 		return cmp.Or(cmp.Compare(a[:min(10, len(a))], b[:min(10, len(b))]), cmp.Compare(len(b), len(a)))
 	})
 }
 
-const maxFaults = 100
+const maxErrors = 100
 
 var (
 	namespacePattern  = regexp.MustCompile(`^[A-Z][A-Za-z0-9]+\.[A-Z][A-Za-z0-9]+$`)
@@ -72,28 +68,28 @@ var (
 	apiVersionPattern = regexp.MustCompile(`^\d{4}-\d{2}-\d{2}(-preview)?$`)
 )
 
-// maxName bounds a namespace's and a type's name, in bytes.
+// maxName is the maximum length of a namespace or type name in bytes.
 const maxName = 63
 
-// Parse reads a manifest from YAML or JSON. The error is a core.Error with one
-// detail for each fault; its Target is the fault's path in the manifest.
+// Parse reads a manifest from YAML or JSON. The error is a [core.Error] with one detail per problem, whose
+// Target is the problem's path in the manifest.
 func Parse(data []byte) (*Manifest, error) { return parse(data, false) }
 
 func parse(data []byte, builtin bool) (*Manifest, error) {
-	doc, faults := decode(data)
-	p := &parser{builtin: builtin, decoder: decoder{faults: faults}}
-	if len(faults) > 0 && doc == nil {
+	doc, errs := decode(data)
+	p := &parser{builtin: builtin, errorList: errorList{errs: errs}}
+	if len(errs) > 0 && doc == nil {
 		return nil, p.err("")
 	}
 	m := p.manifest(doc)
-	if len(p.faults) > 0 {
+	if len(p.errs) > 0 {
 		return nil, p.err(m.Namespace)
 	}
 	return m, nil
 }
 
 type parser struct {
-	decoder
+	errorList
 	builtin bool
 }
 
@@ -102,14 +98,15 @@ func (p *parser) err(namespace string) error {
 	if namespace != "" {
 		name += " of " + namespace
 	}
-	texts := make([]string, len(p.faults))
-	for i, f := range p.faults {
-		texts[i] = f.Message
+	messages := make([]string, len(p.errs))
+	for i, f := range p.errs {
+		messages[i] = f.Message
 		if f.Target != "" {
-			texts[i] = f.Target + ": " + f.Message
+			messages[i] = f.Target + ": " + f.Message
 		}
 	}
-	return core.Errorf(p.faults[0].Code, "%s is not valid and nothing was changed: %s", name, strings.Join(texts, "; ")).WithDetails(p.faults...)
+	return core.Errorf(p.errs[0].Code, "%s is not valid and nothing was changed: %s", name, strings.Join(messages, "; ")).
+		WithDetails(p.errs...)
 }
 
 // object returns v as an object and refuses keys that are not among known.
@@ -117,34 +114,34 @@ func (p *parser) object(path string, v any, known ...string) map[string]any {
 	m, ok := v.(map[string]any)
 	if !ok {
 		if v == nil {
-			p.fault(path, "must be an object, but is empty")
+			p.errorf(path, "must be an object, but is empty")
 		} else {
-			p.fault(path, "must be an object")
+			p.errorf(path, "must be an object")
 		}
 		return nil
 	}
-	for _, k := range keys(m) {
+	for _, k := range sortedKeys(m) {
 		if slices.Contains(known, k) {
 			continue
 		}
-		if near := core.Nearest(k, known); len(near) > 0 {
-			p.fault(join(path, k), "unknown key: did you mean %s?", near[0])
+		if similar := core.Nearest(k, known); len(similar) > 0 {
+			p.errorf(join(path, k), "unknown key: did you mean %s?", similar[0])
 		} else {
-			p.fault(join(path, k), "unknown key: known here are %s", strings.Join(known, ", "))
+			p.errorf(join(path, k), "unknown key: valid keys are %s", strings.Join(known, ", "))
 		}
 	}
 	return m
 }
 
-// text returns the string at a key, "" where there is none.
-func (p *parser) text(path string, m map[string]any, key string) string {
+// stringField returns the string at key, or "" if there is none.
+func (p *parser) stringField(path string, m map[string]any, key string) string {
 	v, ok := m[key]
 	if !ok {
 		return ""
 	}
 	s, ok := v.(string)
 	if !ok {
-		p.fault(join(path, key), "must be a string")
+		p.errorf(join(path, key), "must be a string")
 	}
 	return s
 }
@@ -155,50 +152,51 @@ func (p *parser) manifest(doc any) *Manifest {
 	if o == nil {
 		return m
 	}
-	m.Namespace = p.text("", o, "namespace")
-	m.Description = p.text("", o, "description")
+	m.Namespace = p.stringField("", o, "namespace")
+	m.Description = p.stringField("", o, "description")
 	switch {
 	case o["namespace"] == nil:
-		p.fault("namespace", "is required, such as MyCompany.Data")
+		p.errorf("namespace", "is required, such as MyCompany.Data")
 	case m.Namespace != "" && (!namespacePattern.MatchString(m.Namespace) || len(m.Namespace) > maxName):
-		p.fault("namespace", "%q is not a namespace: it must be two words in upper camel case with a dot between, such as MyCompany.Data", m.Namespace)
+		p.errorf("namespace",
+			"%q is not a namespace: it must be two words in upper camel case separated by a dot, such as MyCompany.Data", m.Namespace)
 		m.Namespace = ""
 	case strings.EqualFold(m.Namespace, "System.Resources"):
-		p.fault("namespace", "%s is the service's own", m.Namespace)
+		p.errorf("namespace", "%s is reserved", m.Namespace)
 	}
 	if l, ok := o["location"]; ok && l != nil {
-		loc := p.object("location", l, keysOf(l)...)
+		loc := p.object("location", l, objectKeys(l)...)
 		if len(loc) > 1 {
-			p.fault("location", "at most one location can be named")
+			p.errorf("location", "at most one location is allowed")
 		}
 		for name := range loc {
 			if m.Location == nil {
 				m.Location = map[string]string{}
 			}
-			m.Location[name] = p.text("location", loc, name)
+			m.Location[name] = p.stringField("location", loc, name)
 		}
 	}
 	types, ok := o["types"]
 	if !ok {
-		p.fault("types", "is required")
+		p.errorf("types", "is required")
 		return m
 	}
 	seen := map[string]string{}
-	for _, name := range keys(p.object("types", types, keysOf(types)...)) {
+	for _, name := range sortedKeys(p.object("types", types, objectKeys(types)...)) {
 		path := join("types", name)
 		if !typePattern.MatchString(name) || len(name) > maxName {
-			p.fault(path, "%q is not the name of a type: it must be a word in lower camel case, such as redisCaches", name)
+			p.errorf(path, "%q is not a valid type name: it must be a word in lower camel case, such as redisCaches", name)
 		}
-		if other, twice := seen[strings.ToLower(name)]; twice {
-			p.fault(path, "differs from %q in case only, which does not count", other)
+		if other, duplicate := seen[strings.ToLower(name)]; duplicate {
+			p.errorf(path, "differs from %q in case only, but type names are case-insensitive", other)
 		}
 		seen[strings.ToLower(name)] = name
-		m.Types[name] = p.oneType(path, types.(map[string]any)[name])
+		m.Types[name] = p.resourceType(path, types.(map[string]any)[name])
 	}
 	return m
 }
 
-func (p *parser) oneType(path string, v any) *Type {
+func (p *parser) resourceType(path string, v any) *Type {
 	t := &Type{APIVersions: map[string]*APIVersion{}}
 	known := []string{"description", "capabilities", "defaultApiVersion", "apiVersions", "icon"}
 	if p.builtin {
@@ -208,9 +206,9 @@ func (p *parser) oneType(path string, v any) *Type {
 	if o == nil {
 		return t
 	}
-	t.Description = p.text(path, o, "description")
-	t.DefaultAPIVersion = p.text(path, o, "defaultApiVersion")
-	t.Icon = p.text(path, o, "icon")
+	t.Description = p.stringField(path, o, "description")
+	t.DefaultAPIVersion = p.stringField(path, o, "defaultApiVersion")
+	t.Icon = p.stringField(path, o, "icon")
 	t.Capabilities = p.capabilities(join(path, "capabilities"), o["capabilities"])
 	if aliases, ok := o["aliases"].([]any); ok && p.builtin {
 		for _, a := range aliases {
@@ -218,22 +216,23 @@ func (p *parser) oneType(path string, v any) *Type {
 		}
 	}
 	if len(t.Icon) > 32<<10 {
-		p.fault(join(path, "icon"), "has %d bytes; at most %d are kept", len(t.Icon), 32<<10)
+		p.errorf(join(path, "icon"), "has %d bytes; at most %d are allowed", len(t.Icon), 32<<10)
 	}
 	versions, ok := o["apiVersions"]
 	if !ok {
-		p.fault(join(path, "apiVersions"), "is required: name at least one version, such as 2025-01-01-preview")
+		p.errorf(join(path, "apiVersions"), "is required: specify at least one version, such as 2025-01-01-preview")
 		return t
 	}
 	path = join(path, "apiVersions")
-	for _, name := range keys(p.object(path, versions, keysOf(versions)...)) {
+	for _, name := range sortedKeys(p.object(path, versions, objectKeys(versions)...)) {
 		if !apiVersionPattern.MatchString(name) {
-			p.fault(join(path, name), "%q is not an API version: it must be a date, as in 2025-01-01 or 2025-01-01-preview", name)
+			p.errorf(join(path, name), "%q is not an API version: it must be a date, as in 2025-01-01 or 2025-01-01-preview", name)
 		}
 		t.APIVersions[name] = p.version(join(path, name), versions.(map[string]any)[name])
 	}
 	if d := t.DefaultAPIVersion; d != "" && t.APIVersions[d] == nil {
-		p.fault(strings.TrimSuffix(path, ".apiVersions")+".defaultApiVersion", "%q is not among the API versions of the type: %s", d, strings.Join(keys(t.APIVersions), ", "))
+		p.errorf(strings.TrimSuffix(path, ".apiVersions")+".defaultApiVersion", "%q is not among the API versions of the type: %s",
+			d, strings.Join(sortedKeys(t.APIVersions), ", "))
 	}
 	return t
 }
@@ -251,45 +250,46 @@ func (p *parser) version(path string, v any) *APIVersion {
 	path = join(path, "schema")
 	own, ok := o["schema"].(map[string]any)
 	if !ok && o["schema"] != nil {
-		p.fault(path, "must be an object")
+		p.errorf(path, "must be an object")
 		return a
 	}
 	if own != nil {
 		raw, err := json.Marshal(own)
 		if err != nil {
-			p.fault(path, "cannot be written as JSON")
+			p.errorf(path, "cannot be encoded as JSON")
 			return a
 		}
 		a.Schema = raw
 	}
-	merged, faults := withCommon(own, p.builtin)
-	for _, name := range keys(faults) {
-		p.fault(join(join(path, "properties"), name), "%s", faults[name])
+	merged, errs := withCommon(own, p.builtin)
+	for _, name := range sortedKeys(errs) {
+		p.errorf(join(join(path, "properties"), name), "%s", errs[name])
 	}
 	raw, err := json.Marshal(merged)
 	if err != nil {
-		p.fault(path, "cannot be written as JSON")
+		p.errorf(path, "cannot be encoded as JSON")
 		return a
 	}
 	a.compiled, err = schema.Compile(raw)
 	if err == nil {
-		for _, name := range keys(decoded(common)) {
-			if a.compiled.Sensitive(name) && faults[name] == "" {
-				p.fault(path, "property %s would be sensitive, by the additionalProperties of a branch or by its own declaration: every type has it, and Radial works with it", name)
+		for _, name := range sortedKeys(mustDecode(commonProperties)) {
+			if a.compiled.Sensitive(name) && errs[name] == "" {
+				p.errorf(path, "property %s would be sensitive through its own declaration or a branch's additionalProperties, "+
+					"but it is common to all types and Radial needs its value", name)
 			}
 		}
 		return a
 	}
 	e := core.AsError(err)
 	if len(e.Details) == 0 {
-		p.fault(path, "%s", e.Message)
+		p.errorf(path, "%s", e.Message)
 	}
 	for _, d := range e.Details {
-		at := path
+		target := path
 		if d.Target != "" {
-			at += "." + strings.TrimPrefix(d.Target, ".")
+			target += "." + strings.TrimPrefix(d.Target, ".")
 		}
-		p.fault(at, "%s", d.Message)
+		p.errorf(target, "%s", d.Message)
 	}
 	return a
 }
@@ -300,7 +300,7 @@ func (p *parser) capabilities(path string, v any) []string {
 	}
 	list, ok := v.([]any)
 	if !ok {
-		p.fault(path, "must be a list")
+		p.errorf(path, "must be a list")
 		return nil
 	}
 	out := []string{}
@@ -308,23 +308,23 @@ func (p *parser) capabilities(path string, v any) []string {
 		c, _ := e.(string)
 		switch {
 		case slices.Contains(out, c):
-			p.fault(index(path, i), "%q stands twice", c)
+			p.errorf(index(path, i), "%q is listed twice", c)
 		case slices.Contains(capabilities, c):
 			out = append(out, c)
 		default:
-			near := core.Nearest(c, capabilities)
-			if len(near) == 0 {
-				near = capabilities
+			similar := core.Nearest(c, capabilities)
+			if len(similar) == 0 {
+				similar = capabilities
 			}
-			p.fault(index(path, i), "unknown capability %q: did you mean %s?", c, strings.Join(near, " or "))
+			p.errorf(index(path, i), "unknown capability %q: did you mean %s?", c, strings.Join(similar, " or "))
 		}
 	}
 	return out
 }
 
-func keys[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }
+func sortedKeys[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }
 
-func keysOf(v any) []string {
+func objectKeys(v any) []string {
 	m, _ := v.(map[string]any)
-	return keys(m)
+	return sortedKeys(m)
 }

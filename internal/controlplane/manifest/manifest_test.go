@@ -14,18 +14,18 @@ import (
 	"github.com/radial-project/radial/internal/testenv/fuzztest"
 )
 
-// wrap puts the schema of one type into a manifest.
-func wrap(schema string) string {
+// withSchema returns a manifest with one type that has the given schema.
+func withSchema(schema string) string {
 	return `{"namespace":"My.Types","types":{"things":{"apiVersions":{"2025-01-01":{"schema":` + schema + `}}}}}`
 }
 
-const atSchema = "types.things.apiVersions.2025-01-01.schema"
+const schemaPath = "types.things.apiVersions.2025-01-01.schema"
 
 func details(t testing.TB, err error) []string {
 	t.Helper()
 	var e *core.Error
 	if !errors.As(err, &e) || len(e.Details) == 0 {
-		t.Fatalf("not a core.Error with details: %#v", err)
+		t.Fatalf("error = %#v, want a core.Error with details", err)
 	}
 	var out []string
 	for _, d := range e.Details {
@@ -34,14 +34,12 @@ func details(t testing.TB, err error) []string {
 	return out
 }
 
-// TestParse proves that a manifest is taken whole or refused with every
-// fault at its path.
-func TestParse(t *testing.T) {
+func TestParseReportsEveryErrorWithItsPath(t *testing.T) {
 	tests := map[string]struct {
 		in   string
-		want []string // "path: start of the message", in order; empty for none
+		want []string // The expected errors, as "path: message prefix".
 	}{
-		"the peers' format": {`
+		"Radius format": {`
 namespace: MyCompany.Data
 location: {global: 'http://localhost:8080'}
 types:
@@ -63,31 +61,84 @@ types:
         schema: {}
         capabilities: []
 `, nil},
-		"JSON":           {wrap(`{"type":"object","properties":{}}`), nil},
-		"no types yet":   {`{"namespace":"My.Types","types":{}}`, nil},
-		"empty":          {``, []string{`: it is empty`}},
-		"not YAML":       {"a: [", []string{`: it is not YAML or JSON`}},
-		"a list":         {`[]`, []string{`: must be an object`}},
-		"two documents":  {"namespace: My.Types\ntypes: {}\n---\nnamespace: My.Others\ntypes: {}\n", []string{`: line 3, column 1: it holds more than one document`}},
-		"unknown key":    {`{"namespace":"My.Types","type":{},"types":{}}`, []string{`type: unknown key: did you mean types?`}},
-		"unknown deeper": {`{"namespace":"My.Types","types":{"a1":{"capabilites":[],"apiVersions":{"2025-01-01":{"shema":{}}}}}}`, []string{`types.a1.capabilites: unknown key: did you mean capabilities?`, `types.a1.apiVersions.2025-01-01.shema: unknown key: did you mean schema?`}},
-		"aliases are the built-in types' own": {`{"namespace":"My.Types","types":{"a1":{"aliases":["X.Y/z"],"apiVersions":{}}}}`,
+		"JSON":         {withSchema(`{"type":"object","properties":{}}`), nil},
+		"no types yet": {`{"namespace":"My.Types","types":{}}`, nil},
+		"empty":        {``, []string{`: it is empty`}},
+		"not YAML":     {"a: [", []string{`: it is not YAML or JSON`}},
+		"a list":       {`[]`, []string{`: must be an object`}},
+		"two documents": {"namespace: My.Types\ntypes: {}\n---\nnamespace: My.Others\ntypes: {}\n",
+			[]string{`: line 3, column 1: it holds more than one document`}},
+		"unknown key": {`{"namespace":"My.Types","type":{},"types":{}}`, []string{`type: unknown key: did you mean types?`}},
+		"unknown nested key": {`{"namespace":"My.Types","types":{"a1":{"capabilites":[],"apiVersions":{"2025-01-01":{"shema":{}}}}}}`,
+			[]string{
+				`types.a1.capabilites: unknown key: did you mean capabilities?`,
+				`types.a1.apiVersions.2025-01-01.shema: unknown key: did you mean schema?`,
+			}},
+		"aliases on a user-defined type": {`{"namespace":"My.Types","types":{"a1":{"aliases":["X.Y/z"],"apiVersions":{}}}}`,
 			[]string{`types.a1.aliases: unknown key`}},
 		"names": {`{"namespace":"my.types","types":{"Things":{"apiVersions":{"v1":{}}},"ok":{"apiVersions":{"2025-1-1":{}}}}}`, []string{
-			`namespace: "my.types" is not a namespace`, `types.Things: "Things" is not the name of a type`,
+			`namespace: "my.types" is not a namespace`, `types.Things: "Things" is not a valid type name`,
 			`types.Things.apiVersions.v1: "v1" is not an API version`, `types.ok.apiVersions.2025-1-1: "2025-1-1" is not an API version`}},
-		"names that differ in case": {`{"namespace":"My.Types","types":{"things":{"apiVersions":{}},"tHings":{"apiVersions":{}}}}`, []string{`types.things: differs from "tHings" in case only`}},
-		"missing":                   {`{"types":{"a1":{}}}`, []string{`namespace: is required`, `types.a1.apiVersions: is required`}},
-		"the service's namespace":   {`{"namespace":"System.Resources","types":{}}`, []string{`namespace: System.Resources is the service's own`}},
-		"default version":           {`{"namespace":"My.Types","types":{"a1":{"defaultApiVersion":"2025-01-02","apiVersions":{"2025-01-01":{}}}}}`, []string{`types.a1.defaultApiVersion: "2025-01-02" is not among the API versions of the type: 2025-01-01`}},
-		"capability":                {`{"namespace":"My.Types","types":{"a1":{"capabilities":["ManualResourceProvisoning","manual"],"apiVersions":{}}}}`, []string{`types.a1.capabilities[0]: unknown capability "ManualResourceProvisoning": did you mean ManualResourceProvisioning?`, `types.a1.capabilities[1]: unknown capability "manual"`}},
-		"reserved":                  {wrap(`{"type":"object","properties":{"status":{"type":"object"},"provisioningState":{"type":"string"},"recipe":{"type":"object"},"environment":{"type":"integer"},"connections":{"type":"string"},"application":{"type":"string","x-radius-sensitive":true}}}`), []string{atSchema + `.properties.application: may be neither sensitive nor read-only`, atSchema + `.properties.connections: must be a map`, atSchema + `.properties.environment: must be of type string`, atSchema + `.properties.provisioningState: may not be declared`, atSchema + `.properties.recipe: may not be declared`, atSchema + `.properties.status: may not be declared`}},
-		"sensitive by a branch":     {wrap(`{"type":"object","allOf":[{"type":"object","additionalProperties":{"type":"string","x-radius-sensitive":true}}]}`), []string{atSchema + `: property application would be sensitive`, atSchema + `: property environment would be sensitive`}},
-		"every fault at once":       {`{"namespace":"My.Types","kind":"x","types":{"a1":{"apiVersions":{"2025-01-01":{"schema":{"type":"object","properties":{"p":{"type":"strin"},"q":{"type":"string","minLength":-1}}}},"2025-01-02":{"schema":{"type":"array"}}}},"a2":{"apiVersions":{"x":{"schema":7}}}}}`, []string{`kind: unknown key`, `types.a1.apiVersions.2025-01-01.schema.properties.p.type: unknown type "strin"`, `types.a1.apiVersions.2025-01-01.schema.properties.q.minLength: must be a whole number`, `types.a1.apiVersions.2025-01-02.schema.properties: properties need type object`, `types.a1.apiVersions.2025-01-02.schema.type: the root of a schema must be of type object`, `types.a2.apiVersions.x: "x" is not an API version`, `types.a2.apiVersions.x.schema: must be an object`}},
-		"duplicate keys in YAML":    {"namespace: My.Types\ntypes:\n  a1: {apiVersions: {}}\n  a1: {apiVersions: {}}\n", []string{`types.a1: line 4, column 3: the key is repeated`}},
-		"duplicate keys in JSON":    {`{"namespace":"My.Types","types":{"a1":{"apiVersions":{}},"a1":{"apiVersions":{}}}}`, []string{`types.a1: line 1, column 58: the key is repeated`}},
-		"infinity":                  {"namespace: My.Types\ntypes:\n  a1:\n    apiVersions:\n      2025-01-01:\n        schema: {type: object, properties: {n: {type: number, maximum: .inf}}}\n", []string{`types.a1.apiVersions.2025-01-01.schema.properties.n.maximum: line 6, column 72: the value has no counterpart in JSON`}},
-		"a dotted name":             {wrap(`{"type":"object","properties":{"a.b":{"type":"x"}}}`), []string{atSchema + `.properties["a.b"].type: unknown type "x"`}},
+		"names that differ in case": {`{"namespace":"My.Types","types":{"things":{"apiVersions":{}},"tHings":{"apiVersions":{}}}}`,
+			[]string{`types.things: differs from "tHings" in case only`}},
+		"missing":            {`{"types":{"a1":{}}}`, []string{`namespace: is required`, `types.a1.apiVersions: is required`}},
+		"reserved namespace": {`{"namespace":"System.Resources","types":{}}`, []string{`namespace: System.Resources is reserved`}},
+		"default version": {
+			`{"namespace":"My.Types","types":{"a1":{"defaultApiVersion":"2025-01-02","apiVersions":{"2025-01-01":{}}}}}`,
+			[]string{
+				`types.a1.defaultApiVersion: "2025-01-02" is not among the API versions of the type: 2025-01-01`,
+			},
+		},
+		"capability": {
+			`{"namespace":"My.Types","types":{"a1":{"capabilities":["ManualResourceProvisoning","manual"],"apiVersions":{}}}}`,
+			[]string{
+				`types.a1.capabilities[0]: unknown capability "ManualResourceProvisoning": did you mean ManualResourceProvisioning?`,
+				`types.a1.capabilities[1]: unknown capability "manual"`,
+			},
+		},
+		"reserved": {
+			withSchema(`{"type":"object","properties":{"status":{"type":"object"},"provisioningState":{"type":"string"},
+				"recipe":{"type":"object"},"environment":{"type":"integer"},"connections":{"type":"string"},
+				"application":{"type":"string","x-radius-sensitive":true}}}`),
+			[]string{
+				schemaPath + `.properties.application: may be neither sensitive nor read-only`,
+				schemaPath + `.properties.connections: must be a map`,
+				schemaPath + `.properties.environment: must be of type string`,
+				schemaPath + `.properties.provisioningState: may not be declared`,
+				schemaPath + `.properties.recipe: may not be declared`,
+				schemaPath + `.properties.status: may not be declared`,
+			},
+		},
+		"sensitive through allOf": {
+			withSchema(`{"type":"object","allOf":[{"type":"object","additionalProperties":{"type":"string","x-radius-sensitive":true}}]}`),
+			[]string{
+				schemaPath + `: property application would be sensitive`,
+				schemaPath + `: property environment would be sensitive`,
+			},
+		},
+		"several errors at once": {
+			`{"namespace":"My.Types","kind":"x","types":{"a1":{"apiVersions":{"2025-01-01":{"schema":{"type":"object",
+				"properties":{"p":{"type":"strin"},"q":{"type":"string","minLength":-1}}}},
+				"2025-01-02":{"schema":{"type":"array"}}}},"a2":{"apiVersions":{"x":{"schema":7}}}}}`,
+			[]string{
+				`kind: unknown key`,
+				`types.a1.apiVersions.2025-01-01.schema.properties.p.type: unknown type "strin"`,
+				`types.a1.apiVersions.2025-01-01.schema.properties.q.minLength: must be a whole number`,
+				`types.a1.apiVersions.2025-01-02.schema.properties: properties need type object`,
+				`types.a1.apiVersions.2025-01-02.schema.type: the root of a schema must be of type object`,
+				`types.a2.apiVersions.x: "x" is not an API version`,
+				`types.a2.apiVersions.x.schema: must be an object`,
+			},
+		},
+		"duplicate keys in YAML": {"namespace: My.Types\ntypes:\n  a1: {apiVersions: {}}\n  a1: {apiVersions: {}}\n",
+			[]string{`types.a1: line 4, column 3: the key is repeated`}},
+		"duplicate keys in JSON": {`{"namespace":"My.Types","types":{"a1":{"apiVersions":{}},"a1":{"apiVersions":{}}}}`,
+			[]string{`types.a1: line 1, column 58: the key is repeated`}},
+		"infinity": {"namespace: My.Types\ntypes:\n  a1:\n    apiVersions:\n      2025-01-01:\n        schema: " +
+			"{type: object, properties: {n: {type: number, maximum: .inf}}}\n",
+			[]string{`types.a1.apiVersions.2025-01-01.schema.properties.n.maximum: line 6, column 72: the value has no counterpart in JSON`}},
+		"a dotted name": {withSchema(`{"type":"object","properties":{"a.b":{"type":"x"}}}`),
+			[]string{schemaPath + `.properties["a.b"].type: unknown type "x"`}},
 	}
 	for name, tc := range tests {
 		t.Run(name, func(t *testing.T) {
@@ -99,7 +150,7 @@ types:
 				return
 			}
 			if m != nil {
-				t.Error("a manifest with faults is handed out")
+				t.Error("Parse() returned a manifest for invalid input, want nil")
 			}
 			got := details(t, err)
 			for _, w := range tc.want {
@@ -108,22 +159,22 @@ types:
 					found = found || strings.HasPrefix(g, w)
 				}
 				if !found {
-					t.Errorf("no fault %q", w)
+					t.Errorf("missing error %q", w)
 				}
 			}
 			if t.Failed() || len(got) < len(tc.want) {
-				t.Errorf("faults:\n%s", strings.Join(got, "\n"))
+				t.Errorf("errors:\n%s", strings.Join(got, "\n"))
 			}
 			for _, g := range got {
 				if !strings.Contains(err.Error(), strings.TrimPrefix(g, ": ")) {
-					t.Errorf("the message leaves out %q: %s", g, err)
+					t.Errorf("the message does not contain %q: %s", g, err)
 				}
 			}
 		})
 	}
 }
 
-func TestBombs(t *testing.T) {
+func TestParseRejectsOversizedAndRecursiveInput(t *testing.T) {
 	laughs := "namespace: My.Types\ntypes: {}\ndescription: &a0 [x,x,x,x,x,x,x,x,x,x]\n"
 	var b strings.Builder
 	b.WriteString(laughs)
@@ -135,19 +186,18 @@ func TestBombs(t *testing.T) {
 		"depth":   strings.Repeat(`{"a":`, 5000) + "1" + strings.Repeat("}", 5000),
 		"yaml":    strings.Repeat("[", 5000) + strings.Repeat("]", 5000),
 		"size":    strings.Repeat(" ", maxSize) + "{}",
-		"itself":  "namespace: My.Types\ntypes: &t {a1: *t}\n",
+		"cycle":   "namespace: My.Types\ntypes: &t {a1: *t}\n",
 	} {
 		if _, err := Parse([]byte(in)); err == nil {
-			t.Errorf("%s is read", name)
+			t.Errorf("%s: Parse() succeeded, want an error", name)
 		} else if len(err.Error()) > 1<<20 {
-			t.Errorf("%s: the message has %d bytes", name, len(err.Error()))
+			t.Errorf("%s: the message has %d bytes, want at most 1 MiB", name, len(err.Error()))
 		}
 	}
 }
 
-// TestRoundTrip proves that the JSON of a manifest is that manifest, which is
-// how the store keeps it.
-func TestRoundTrip(t *testing.T) {
+// The store relies on this, because it stores manifests as JSON.
+func TestManifestSurvivesJSONRoundTrip(t *testing.T) {
 	m, err := Parse([]byte(`
 namespace: MyCompany.Data
 types:
@@ -164,28 +214,26 @@ types:
 	if err != nil {
 		t.Fatal(err)
 	}
-	again, err := Parse(first)
+	reparsed, err := Parse(first)
 	if err != nil {
 		t.Fatalf("%v\n%s", err, first)
 	}
-	second, _ := json.Marshal(again)
+	second, _ := json.Marshal(reparsed)
 	if diff := cmp.Diff(string(first), string(second)); diff != "" {
 		t.Error(diff)
 	}
 	if !strings.Contains(string(first), "12345678901234567") {
 		t.Errorf("a number lost digits: %s", first)
 	}
-	if got := again.Types["vaults"].APIVersions["2024-01-01-preview"].Capabilities; got == nil {
-		t.Error("a version without capabilities has got those of its type")
+	if got := reparsed.Types["vaults"].APIVersions["2024-01-01-preview"].Capabilities; got == nil {
+		t.Error("an empty capabilities list became nil, so the version would inherit the type's")
 	}
 	if strings.Contains(string(first), "codeReference") {
 		t.Errorf("the common properties are in the registered schema: %s", first)
 	}
 }
 
-// TestCommonProperties proves that every type knows what every type knows,
-// and nothing else that it does not declare.
-func TestCommonProperties(t *testing.T) {
+func TestEveryTypeValidatesCommonProperties(t *testing.T) {
 	schemas := map[string]string{
 		"declares nothing": `{"type":"object"}`,
 		"composed":         `{"type":"object","allOf":[{"type":"object","properties":{"x":{"type":"string"}}}]}`,
@@ -193,26 +241,31 @@ func TestCommonProperties(t *testing.T) {
 	}
 	for name, s := range schemas {
 		t.Run(name, func(t *testing.T) {
-			v := lookup(t, wrap(s))
-			good := `{"environment":"/e","application":"/a","codeReference":"https://x","connections":{"c":{"source":"/r","disableDefaultEnvVars":true}},
-				"recipe":{"name":"default","parameters":{"any":[1]},"recipeStatus":"success"},"resourceProvisioning":"manual","resources":[{"id":"/x"}]}`
+			v := lookup(t, withSchema(s))
+			good := `{"environment":"/e","application":"/a","codeReference":"https://x",
+				"connections":{"c":{"source":"/r","disableDefaultEnvVars":true}},
+				"recipe":{"name":"default","parameters":{"any":[1]},"recipeStatus":"success"},"resourceProvisioning":"manual",
+				"resources":[{"id":"/x"}]}`
 			if err := v.Schema.Validate(object(t, good)); err != nil {
 				t.Error(err)
 			}
-			for _, bad := range []string{`{"unknown":"x"}`, `{"environment":1}`, `{"connections":{"c":{}}}`, `{"resourceProvisioning":"internal"}`, `{"resources":[{}]}`, `{"recipe":{"nam":"x"}}`} {
+			for _, bad := range []string{
+				`{"unknown":"x"}`, `{"environment":1}`, `{"connections":{"c":{}}}`, `{"resourceProvisioning":"internal"}`,
+				`{"resources":[{}]}`, `{"recipe":{"nam":"x"}}`,
+			} {
 				if v.Schema.Validate(object(t, bad)) == nil {
-					t.Errorf("%s is accepted", bad)
+					t.Errorf("invalid body was accepted: %s", bad)
 				}
 			}
 		})
 	}
-	t.Run("no schema takes anything", func(t *testing.T) {
+	t.Run("a type without a schema accepts any property", func(t *testing.T) {
 		v := lookup(t, `{"namespace":"My.Types","types":{"things":{"apiVersions":{"2025-01-01":{}}}}}`)
 		if err := v.Schema.Validate(object(t, `{"environment":"/e","x":{"y":[1,null,"z"]}}`)); err != nil {
 			t.Error(err)
 		}
 		if v.Schema.Validate(object(t, `{"environment":1}`)) == nil {
-			t.Error("a common property is not checked")
+			t.Error("a numeric environment was accepted, want an error")
 		}
 	})
 }
@@ -236,12 +289,12 @@ func object(t testing.TB, text string) map[string]any {
 	t.Helper()
 	var m map[string]any
 	if err := json.Unmarshal([]byte(text), &m); err != nil {
-		t.Fatalf("%v: %s", err, text)
+		t.Fatalf("invalid test JSON: %v: %s", err, text)
 	}
 	return m
 }
 
-func TestDefaultVersion(t *testing.T) {
+func TestDefaultVersionIsDeclaredOrNewest(t *testing.T) {
 	for _, tc := range []struct {
 		in   Type
 		want string
@@ -252,13 +305,13 @@ func TestDefaultVersion(t *testing.T) {
 		{Type{DefaultAPIVersion: "2024-01-01", APIVersions: map[string]*APIVersion{"2024-01-01": {}, "2025-01-01": {}}}, "2024-01-01"},
 	} {
 		if got := tc.in.Default(); got != tc.want {
-			t.Errorf("%v: %q, want %q", keys(tc.in.APIVersions), got, tc.want)
+			t.Errorf("default of %v = %q, want %q", sortedKeys(tc.in.APIVersions), got, tc.want)
 		}
 	}
 }
 
 func FuzzManifest(f *testing.F) {
-	f.Add([]byte(wrap(`{"type":"object","properties":{"a":{"type":"string"}}}`)))
+	f.Add([]byte(withSchema(`{"type":"object","properties":{"a":{"type":"string"}}}`)))
 	f.Add([]byte("namespace: My.Types\ntypes:\n  a1:\n    apiVersions: &v {2025-01-01: {schema: {type: object}}}\n  a2: {apiVersions: *v}\n"))
 	f.Add([]byte("a: &a [*a]\n"))
 	f.Add([]byte("? [x]\n: 1\n"))
@@ -291,16 +344,15 @@ func FuzzManifest(f *testing.F) {
 	})
 }
 
-// TestDocumentation holds docs/types.md to the code: its manifest is accepted,
-// and the message it quotes is what a bad write is told.
-func TestDocumentation(t *testing.T) {
+// The manifest in docs/types.md must be valid, and the errors that the page quotes must match the real ones.
+func TestDocumentationMatchesBehavior(t *testing.T) {
 	page, err := os.ReadFile("../../../docs/types.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	blocks := regexp.MustCompile("(?s)```(yaml|text)\n(.*?)```").FindAllStringSubmatch(string(page), -1)
 	if len(blocks) != 2 || blocks[0][1] != "yaml" || blocks[1][1] != "text" {
-		t.Fatalf("the page has other blocks than it had: %d", len(blocks))
+		t.Fatalf("the page has %d code blocks, want one yaml block followed by one text block", len(blocks))
 	}
 	m, err := Parse([]byte(blocks[0][2]))
 	if err != nil {
@@ -315,24 +367,24 @@ func TestDocumentation(t *testing.T) {
 	props := object(t, `{"environment":"/e"}`)
 	v.Schema.ApplyDefaults(props)
 	if got, _ := json.Marshal(props); string(got) != `{"environment":"/e","partitions":{"count":3},"retentionDays":7}` {
-		t.Errorf("defaults: %s", got)
+		t.Errorf("properties = %s, want the defaults of 3 partitions and 7 retention days", got)
 	}
 	err = v.Schema.Validate(object(t, `{"environment":"/e","retentionDays":100,"writerKey":"short"}`))
 	if err == nil || err.Error() != strings.TrimSpace(blocks[1][2]) {
-		t.Errorf("the page quotes another message than %v", err)
+		t.Errorf("the page does not quote the actual validation error: %v", err)
 	}
 	bad := strings.Replace(blocks[0][2], "minimum: 1", "minimum: one", 1)
 	if _, err := Parse([]byte(bad)); err == nil || !strings.Contains(string(page), "`"+details(t, err)[0]+"`") {
-		t.Errorf("the page quotes another fault than %v", err)
+		t.Errorf("the page does not quote the actual manifest error: %v", err)
 	}
-	for name := range decoded(common) {
+	for name := range mustDecode(commonProperties) {
 		if !strings.Contains(string(page), "`"+name+"`") {
-			t.Errorf("the page leaves out that every type has %s", name)
+			t.Errorf("the page does not mention the common property %s", name)
 		}
 	}
 	for _, c := range capabilities {
 		if !strings.Contains(string(page), "`"+c+"`") {
-			t.Errorf("the page leaves out the capability %s", c)
+			t.Errorf("the page does not mention the capability %s", c)
 		}
 	}
 }

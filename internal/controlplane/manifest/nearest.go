@@ -7,12 +7,12 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// NearestTypes returns the whole names of the types that a mistaken name may mean. If no whole name is close, as
-// when the namespace is wrong or missing, it compares the last parts.
+// NearestTypes returns the full names of the types that are similar to name. If no full name is close, for
+// example because the namespace is wrong or missing, it compares only the last segments.
 func NearestTypes(name string, types []string) []string {
-	near := core.Nearest(name, types)
-	if len(near) > 0 {
-		return near
+	similar := core.Nearest(name, types)
+	if len(similar) > 0 {
+		return similar
 	}
 	var parts []string
 	for _, t := range types {
@@ -21,9 +21,9 @@ func NearestTypes(name string, types []string) []string {
 	best := core.Nearest(path.Base(name), parts)
 	for i, t := range types {
 		// Applications.Link holds only aliases of other types.
-		if len(best) > 0 && parts[i] == best[0] && len(near) < 3 && !strings.HasPrefix(t, "Applications.Link/") {
-			near = append(near, t)
+		if len(best) > 0 && parts[i] == best[0] && len(similar) < 3 && !strings.HasPrefix(t, "Applications.Link/") {
+			similar = append(similar, t)
 		}
 	}
-	return near
+	return similar
 }

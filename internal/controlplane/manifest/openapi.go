@@ -8,10 +8,9 @@ import (
 	"strings"
 )
 
-// OpenAPI returns the schema of a type version as an OpenAPI 3.0 document holds it
-// at the pointer at, such as "#/components/schemas/Name". It includes the common
-// properties, and its references lead below at.
-func (a *APIVersion) OpenAPI(at string) map[string]any {
+// OpenAPI returns the schema of a type version, including the common properties, in OpenAPI 3.0 form. Its
+// references are rewritten for a schema located at path, a JSON pointer such as "#/components/schemas/Name".
+func (a *APIVersion) OpenAPI(path string) map[string]any {
 	var own map[string]any
 	d := json.NewDecoder(bytes.NewReader(a.Schema))
 	d.UseNumber()
@@ -20,7 +19,7 @@ func (a *APIVersion) OpenAPI(at string) map[string]any {
 	}
 	root, _ := withCommon(own, true)
 	root["type"] = "object"
-	toOpenAPI(root, at)
+	toOpenAPI(root, path)
 	return root
 }
 
@@ -33,13 +32,13 @@ var extensions = map[string]string{
 }
 
 // toOpenAPI rewrites a schema and its subschemas in place.
-func toOpenAPI(v any, at string) {
+func toOpenAPI(v any, path string) {
 	s, ok := v.(map[string]any)
 	if !ok {
 		return
 	}
 	for _, sub := range subschemas(s) {
-		toOpenAPI(sub, at)
+		toOpenAPI(sub, path)
 	}
 	for keyword, extension := range extensions {
 		if value, ok := s[keyword]; ok {
@@ -56,9 +55,9 @@ func toOpenAPI(v any, at string) {
 	if len(parts) > 1 && extensions[parts[1]] != "" { // Only the root has definitions.
 		parts[1] = extensions[parts[1]]
 	}
-	parts[0] = at
+	parts[0] = path
 	s["$ref"] = strings.Join(parts, "/")
-	if len(s) > 1 { // OpenAPI 3.0 allows nothing beside a reference.
+	if len(s) > 1 { // OpenAPI 3.0 does not allow siblings of $ref.
 		all, _ := s["allOf"].([]any)
 		s["allOf"] = append(all, map[string]any{"$ref": s["$ref"]})
 		delete(s, "$ref")
@@ -81,7 +80,7 @@ func subschemas(s map[string]any) []any {
 	return subs
 }
 
-// rewriteConstraints gives the constraints of one schema their OpenAPI 3.0 form.
+// rewriteConstraints converts the constraints of one schema to OpenAPI 3.0 form.
 func rewriteConstraints(s map[string]any) {
 	if s["type"] == "any" || s["type"] == "" {
 		delete(s, "type")
@@ -104,8 +103,8 @@ func rewriteConstraints(s map[string]any) {
 	rewriteBound(s, "maximum", "exclusiveMaximum", -1)
 }
 
-// rewriteBound writes an exclusive bound as a flag beside the bound. If there are
-// two bounds, the one that compares to the other as stricter remains.
+// rewriteBound converts a numeric exclusive bound to a bound with a boolean flag. If the schema has both an
+// inclusive and an exclusive bound, only the stricter one remains.
 func rewriteBound(s map[string]any, inclusive, exclusive string, stricter int) {
 	in, ex := exactNumber(s[inclusive]), exactNumber(s[exclusive])
 	switch {
@@ -116,7 +115,7 @@ func rewriteBound(s map[string]any, inclusive, exclusive string, stricter int) {
 	}
 }
 
-// exactNumber returns v with 64 bits of precision, or nil if it is no number.
+// exactNumber returns v with 64 bits of precision, or nil if it is not a number.
 func exactNumber(v any) *big.Float {
 	text, _ := v.(json.Number)
 	number, _ := new(big.Float).SetString(string(text))

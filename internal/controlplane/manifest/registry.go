@@ -15,12 +15,11 @@ import (
 
 // TypeVersion is one version of a registered type.
 type TypeVersion struct {
-	// Type is the canonical name, "Namespace/type", in the case it was
-	// registered in.
+	// Type is the canonical name, "Namespace/type", with the casing that it was registered with.
 	Type       string
 	APIVersion string
 	Schema     *schema.Schema
-	// Capabilities are the version's, or the type's where it has none.
+	// Capabilities lists the version's capabilities, or the type's if the version does not override them.
 	Capabilities []string
 	// AllSchemas are the schemas of all API versions of the type.
 	AllSchemas []*schema.Schema
@@ -30,35 +29,34 @@ type TypeVersion struct {
 func (v *TypeVersion) Has(capability string) bool { return slices.Contains(v.Capabilities, capability) }
 
 // Inert reports whether resources of the type are stored and run no recipe.
-func (v *TypeVersion) Inert() bool { return v.Has(CapabilityManual) || v.Synchronous() }
+func (v *TypeVersion) Inert() bool { return v.Has(capabilityManual) || v.Synchronous() }
 
-// Synchronous reports whether a write of the type is complete in itself.
-func (v *TypeVersion) Synchronous() bool { return v.Has(CapabilitySynchronous) }
+// Synchronous reports whether writes of the type complete without an operation.
+func (v *TypeVersion) Synchronous() bool { return v.Has(capabilitySynchronous) }
 
-// Registry holds the types that a process knows. Readers never wait: they see
-// an immutable snapshot, the newest at the time of the call.
+// Registry holds the resource types of a process. Readers never block: each call uses the latest immutable
+// snapshot.
 //
-// Built-in types stay under what is registered: a registered type of the same
-// name stands in their place until it is removed.
+// A registered type shadows the built-in type with the same name until it is removed.
 type Registry struct {
-	mu       sync.Mutex // of writers
+	mu       sync.Mutex // serializes writers
 	builtin  []*Manifest
-	added    map[string]*Manifest // by lower-case namespace
+	added    map[string]*Manifest // keyed by lowercase namespace
 	snapshot atomic.Pointer[snapshot]
 }
 
 type snapshot struct {
-	manifests []*Manifest            // merged, by namespace
-	types     map[string]*registered // by lower-case name
-	aliases   map[string]string      // lower-case alias → canonical name
-	names     []string               // canonical names, sorted
-	all       []string               // names and aliases, sorted
+	manifests []*Manifest                // merged and sorted by namespace
+	types     map[string]*registeredType // keyed by lowercase name
+	aliases   map[string]string          // lowercase alias to canonical name
+	names     []string                   // canonical names, sorted
+	all       []string                   // names and aliases, sorted
 }
 
-type registered struct {
+type registeredType struct {
 	name           string
-	versions       map[string]*TypeVersion // by lower-case version
-	list           []string
+	versions       map[string]*TypeVersion // keyed by lowercase version
+	versionNames   []string
 	defaultVersion string
 }
 
@@ -69,8 +67,7 @@ func NewRegistry(builtin ...*Manifest) *Registry {
 	return r
 }
 
-// Set registers a manifest from [Parse], in the place of an earlier one of its
-// namespace.
+// Set registers a manifest from [Parse], replacing any earlier one with the same namespace.
 func (r *Registry) Set(m *Manifest) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -78,8 +75,7 @@ func (r *Registry) Set(m *Manifest) {
 	r.publish()
 }
 
-// Remove takes a registered manifest away; built-in types of its namespace come
-// back into their own.
+// Remove unregisters a manifest, which restores any built-in types that it shadowed.
 func (r *Registry) Remove(namespace string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -87,21 +83,21 @@ func (r *Registry) Remove(namespace string) {
 	r.publish()
 }
 
-// publish makes a new snapshot of what is registered.
+// publish rebuilds the snapshot from the built-in and registered manifests.
 func (r *Registry) publish() {
 	merged := map[string]*Manifest{}
 	layer := func(m *Manifest) {
 		key := strings.ToLower(m.Namespace)
-		below := merged[key]
-		if below == nil {
+		base := merged[key]
+		if base == nil {
 			merged[key] = m
 			return
 		}
 		c := *m
-		c.Types = maps.Clone(below.Types)
+		c.Types = maps.Clone(base.Types)
 		for name, t := range m.Types {
 			maps.DeleteFunc(c.Types, func(n string, _ *Type) bool { return strings.EqualFold(n, name) })
-			if old := below.Types[name]; old != nil && len(t.Aliases) == 0 && len(old.Aliases) > 0 {
+			if old := base.Types[name]; old != nil && len(t.Aliases) == 0 && len(old.Aliases) > 0 {
 				t2 := *t
 				t2.Aliases = old.Aliases
 				t = &t2
@@ -113,19 +109,19 @@ func (r *Registry) publish() {
 	for _, m := range r.builtin {
 		layer(m)
 	}
-	for _, k := range keys(r.added) {
+	for _, k := range sortedKeys(r.added) {
 		layer(r.added[k])
 	}
-	s := &snapshot{types: map[string]*registered{}, aliases: map[string]string{}}
-	for _, k := range keys(merged) {
+	s := &snapshot{types: map[string]*registeredType{}, aliases: map[string]string{}}
+	for _, k := range sortedKeys(merged) {
 		m := merged[k]
 		s.manifests = append(s.manifests, m)
-		for _, name := range keys(m.Types) {
+		for _, name := range sortedKeys(m.Types) {
 			s.add(m.Namespace+"/"+name, m.Types[name])
 		}
 	}
 	for alias := range s.aliases {
-		if s.types[alias] != nil { // registered under that very name: no longer an alias
+		if s.types[alias] != nil { // A registered type takes precedence over an alias with the same name.
 			delete(s.aliases, alias)
 		}
 	}
@@ -135,7 +131,9 @@ func (r *Registry) publish() {
 }
 
 func (s *snapshot) add(name string, t *Type) {
-	reg := &registered{name: name, versions: map[string]*TypeVersion{}, list: keys(t.APIVersions), defaultVersion: t.Default()}
+	reg := &registeredType{
+		name: name, versions: map[string]*TypeVersion{}, versionNames: sortedKeys(t.APIVersions), defaultVersion: t.Default(),
+	}
 	var all []*schema.Schema
 	for _, a := range t.APIVersions {
 		all = append(all, a.compiled)
@@ -156,8 +154,8 @@ func (s *snapshot) add(name string, t *Type) {
 	}
 }
 
-// find resolves case and aliases.
-func (s *snapshot) find(resourceType string) *registered {
+// find looks up a type by name or alias, ignoring case.
+func (s *snapshot) find(resourceType string) *registeredType {
 	key := strings.ToLower(resourceType)
 	if canonical, ok := s.aliases[key]; ok {
 		key = strings.ToLower(canonical)
@@ -165,8 +163,8 @@ func (s *snapshot) find(resourceType string) *registered {
 	return s.types[key]
 }
 
-// Canonical returns the registered name of a type given in any case or by an
-// alias, false when there is no such type.
+// Canonical returns the registered name for a type name or alias, ignoring case. It reports whether the type
+// exists.
 func (r *Registry) Canonical(resourceType string) (string, bool) {
 	t := r.snapshot.Load().find(resourceType)
 	if t == nil {
@@ -175,26 +173,28 @@ func (r *Registry) Canonical(resourceType string) (string, bool) {
 	return t.name, true
 }
 
-// Lookup returns one version of a type. InvalidResourceType names the nearest
-// registered types, InvalidApiVersionParameter the supported versions.
+// Lookup returns one version of a type. An InvalidResourceType error suggests similar types, and an
+// InvalidApiVersionParameter error lists the supported versions.
 func (r *Registry) Lookup(resourceType, apiVersion string) (*TypeVersion, error) {
 	s := r.snapshot.Load()
 	t := s.find(resourceType)
 	if t == nil {
 		hint := "register it with radial resource-type create, or see radial resource-type list"
-		if near := NearestTypes(resourceType, s.all); len(near) > 0 {
-			hint = "did you mean " + strings.Join(near, " or ") + "?"
+		if similar := NearestTypes(resourceType, s.all); len(similar) > 0 {
+			hint = "did you mean " + strings.Join(similar, " or ") + "?"
 		}
-		return nil, core.Errorf(core.CodeInvalidResourceType, "resource type %q is not registered: %s", resourceType, hint).WithTarget(resourceType)
+		return nil, core.Errorf(core.CodeInvalidResourceType, "resource type %q is not registered: %s", resourceType, hint).
+			WithTarget(resourceType)
 	}
 	v := t.versions[strings.ToLower(apiVersion)]
 	if v == nil {
-		return nil, core.Errorf(core.CodeInvalidAPIVersion, "API version '%s' for type '%s' is not supported. The supported api-versions are '%s'.", apiVersion, t.name, strings.Join(t.list, ", ")).WithTarget(t.name)
+		return nil, core.Errorf(core.CodeInvalidAPIVersion, "API version '%s' for type '%s' is not supported. "+
+			"The supported api-versions are '%s'.", apiVersion, t.name, strings.Join(t.versionNames, ", ")).WithTarget(t.name)
 	}
 	return v, nil
 }
 
-// Default returns the version of a type that a request without one means.
+// Default returns the default version of a type.
 func (r *Registry) Default(resourceType string) (*TypeVersion, error) {
 	if t := r.snapshot.Load().find(resourceType); t != nil {
 		return r.Lookup(t.name, t.defaultVersion)
@@ -202,10 +202,10 @@ func (r *Registry) Default(resourceType string) (*TypeVersion, error) {
 	return r.Lookup(resourceType, "")
 }
 
-// Types returns the names of all registered types, sorted, aliases left out.
+// Types returns the sorted names of all registered types, excluding aliases.
 func (r *Registry) Types() []string { return slices.Clone(r.snapshot.Load().names) }
 
-// Aliases returns the other names of types, by alias in the case it is written.
+// Aliases maps each alias, with its original casing, to the canonical type name.
 func (r *Registry) Aliases() map[string]string {
 	out := map[string]string{}
 	for _, m := range r.snapshot.Load().manifests {
@@ -218,11 +218,11 @@ func (r *Registry) Aliases() map[string]string {
 	return out
 }
 
-// Manifests returns all manifests by namespace, registered types over built-in
-// ones. They are not to be changed.
+// Manifests returns all manifests sorted by namespace, with registered types shadowing built-in ones. The
+// caller must not modify them.
 func (r *Registry) Manifests() []*Manifest { return slices.Clone(r.snapshot.Load().manifests) }
 
-// Manifest returns the manifest of a namespace, in any case.
+// Manifest returns the manifest of a namespace, ignoring case.
 func (r *Registry) Manifest(namespace string) (*Manifest, bool) {
 	s := r.snapshot.Load()
 	i, ok := slices.BinarySearchFunc(s.manifests, strings.ToLower(namespace), func(m *Manifest, n string) int {
@@ -234,7 +234,7 @@ func (r *Registry) Manifest(namespace string) (*Manifest, bool) {
 	return s.manifests[i], true
 }
 
-// Builtin reports whether the process brings a type with it.
+// Builtin reports whether a type is built in.
 func (r *Registry) Builtin(resourceType string) bool {
 	for _, m := range r.builtin {
 		for name := range m.Types {

@@ -10,7 +10,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-func TestCanonical(t *testing.T) {
+func TestCanonicalResolvesAliasesAndCase(t *testing.T) {
 	r := NewRegistry(Builtin()...)
 	for in, want := range map[string]string{
 		"Applications.Link/redisCaches":             "Applications.Datastores/redisCaches",
@@ -28,40 +28,40 @@ func TestCanonical(t *testing.T) {
 		"Radius.Data/postgresqldatabases":           "Radius.Data/postgreSqlDatabases",
 	} {
 		if got, ok := r.Canonical(in); !ok || got != want {
-			t.Errorf("%s is %q, want %s", in, got, want)
+			t.Errorf("Canonical(%s) = %q, want %s", in, got, want)
 		}
 	}
 	if got, ok := r.Canonical("Applications.Link/nothing"); ok {
-		t.Errorf("an unknown type is %s", got)
+		t.Errorf("an unknown type resolved to %s, want no match", got)
 	}
 	v, err := r.Lookup("Applications.Link/redisCaches", "2023-10-01-PREVIEW")
 	if err != nil || v.Type != "Applications.Datastores/redisCaches" || v.APIVersion != "2023-10-01-preview" {
-		t.Errorf("lookup by another name: %+v, %v", v, err)
+		t.Errorf("Lookup(alias) = %+v, %v; want the canonical type and version", v, err)
 	}
 }
 
-func TestLookupFails(t *testing.T) {
+func TestLookupErrorSuggestsAlternatives(t *testing.T) {
 	r := NewRegistry(Builtin()...)
 	_, err := r.Lookup("Applications.Datastores/redisCache", "2023-10-01-preview")
 	if !core.IsCode(err, core.CodeInvalidResourceType) || !strings.Contains(err.Error(), "did you mean Applications.Datastores/redisCaches") {
-		t.Errorf("a misspelt type: %v", err)
+		t.Errorf("misspelled type: error = %v, want a suggestion", err)
 	}
 	_, err = r.Lookup("Quite.Different/thingummies", "2023-10-01-preview")
 	if !core.IsCode(err, core.CodeInvalidResourceType) || !strings.Contains(err.Error(), "radial resource-type") {
-		t.Errorf("a type far from any: %v", err)
+		t.Errorf("unknown type: error = %v, want a hint to register it", err)
 	}
 	_, err = r.Lookup("applications.datastores/rediscaches", "2020-01-01")
-	want := "API version '2020-01-01' for type 'Applications.Datastores/redisCaches' is not supported. The supported api-versions are '2023-10-01-preview'."
+	want := "API version '2020-01-01' for type 'Applications.Datastores/redisCaches' is not supported. " +
+		"The supported api-versions are '2023-10-01-preview'."
 	if !core.IsCode(err, core.CodeInvalidAPIVersion) || err.Error() != want {
-		t.Errorf("an unknown version: %v", err)
+		t.Errorf("unknown version: error = %v, want the list of supported versions", err)
 	}
 	if got := NearestTypes("applications.link/rediscache", r.snapshot.Load().all); len(got) == 0 || got[0] != "Applications.Link/redisCaches" {
-		t.Errorf("Nearest: %q", got)
+		t.Errorf("NearestTypes() = %q, want Applications.Link/redisCaches first", got)
 	}
 }
 
-// TestLayers registers, overrides and removes types while the process runs.
-func TestLayers(t *testing.T) {
+func TestRegisteredTypesShadowBuiltinsUntilRemoved(t *testing.T) {
 	r := NewRegistry(Builtin()...)
 	before := r.Types()
 	set := func(text string) {
@@ -72,25 +72,26 @@ func TestLayers(t *testing.T) {
 		}
 		r.Set(m)
 	}
-	set(`{"namespace":"My.Types","types":{"things":{"capabilities":["ManualResourceProvisioning"],"apiVersions":{"2025-01-01":{},"2025-02-01":{"capabilities":[]}}}}}`)
+	set(`{"namespace":"My.Types","types":{"things":{"capabilities":["ManualResourceProvisioning"],
+		"apiVersions":{"2025-01-01":{},"2025-02-01":{"capabilities":[]}}}}}`)
 	one, err := r.Lookup("my.types/THINGS", "2025-01-01")
 	if err != nil || one.Type != "My.Types/things" || !one.Inert() || one.Synchronous() {
-		t.Fatalf("%+v, %v", one, err)
+		t.Fatalf("Lookup() = %+v, %v; want the inert, asynchronous type My.Types/things", one, err)
 	}
 	two, err := r.Lookup("My.Types/things", "2025-02-01")
 	if err != nil || two.Inert() {
-		t.Fatalf("capabilities of a version do not replace the type's: %+v, %v", two, err)
+		t.Fatalf("Lookup() = %+v, %v; want the version's capabilities to override the type's", two, err)
 	}
 	if v, err := r.Default("My.Types/things"); err != nil || v.APIVersion != "2025-02-01" {
-		t.Errorf("Default: %+v, %v", v, err)
+		t.Errorf("Default() = %+v, %v; want version 2025-02-01", v, err)
 	}
-	// One type of a built-in namespace is registered anew: the others stay.
+	// Overriding one built-in type leaves the others in its namespace unchanged.
 	set(`{"namespace":"Applications.Datastores","types":{"redisCaches":{"apiVersions":{"2025-01-01":{}}}}}`)
 	if _, err := r.Lookup("Applications.Link/redisCaches", "2025-01-01"); err != nil {
-		t.Errorf("the registered type by its other name: %v", err)
+		t.Errorf("cannot look up the overriding type by its alias: %v", err)
 	}
 	if _, err := r.Lookup("Applications.Datastores/mongoDatabases", "2023-10-01-preview"); err != nil {
-		t.Errorf("its neighbour: %v", err)
+		t.Errorf("cannot look up another type in the namespace: %v", err)
 	}
 	r.Remove("applications.datastores")
 	r.Remove("My.Types")
@@ -98,14 +99,14 @@ func TestLayers(t *testing.T) {
 		t.Errorf("after removal (-before +after):\n%s", diff)
 	}
 	if _, err := r.Lookup("Applications.Link/redisCaches", "2023-10-01-preview"); err != nil {
-		t.Errorf("the built-in type is not back: %v", err)
+		t.Errorf("the built-in type was not restored: %v", err)
 	}
 	if !r.Builtin("applications.core/CONTAINERS") || r.Builtin("My.Types/things") {
-		t.Error("Builtin is wrong")
+		t.Error("Builtin() should be true for containers and false for My.Types/things")
 	}
 }
 
-func TestConcurrent(t *testing.T) {
+func TestLookupSucceedsDuringConcurrentUpdates(t *testing.T) {
 	r := NewRegistry(Builtin()...)
 	m, err := Parse([]byte(`{"namespace":"My.Types","types":{"things":{"apiVersions":{"2025-01-01":{}}}}}`))
 	if err != nil {
@@ -130,14 +131,16 @@ func TestConcurrent(t *testing.T) {
 	wg.Wait()
 }
 
-func TestBuiltinCapabilities(t *testing.T) {
+func TestBuiltinTypesHaveExpectedCapabilities(t *testing.T) {
 	r := NewRegistry(Builtin()...)
 	synchronous := []string{
 		"Applications.Core/applications", "Applications.Core/environments", "Microsoft.Resources/deployments",
 		"Radial.Services/buckets", "Radial.Services/credentials", "Radial.Services/retiredNames",
-		"Radius.Core/applications", "Radius.Core/bicepSettings", "Radius.Core/environments", "Radius.Core/recipePacks", "Radius.Core/terraformSettings", "System.Authorization/roleAssignments",
+		"Radius.Core/applications", "Radius.Core/bicepSettings", "Radius.Core/environments", "Radius.Core/recipePacks",
+		"Radius.Core/terraformSettings", "System.Authorization/roleAssignments",
 	}
-	inert := append([]string{"Microsoft.Resources/deploymentStacks", "Applications.Core/gateways", "Applications.Core/secretStores", "Applications.Core/volumes",
+	inert := append([]string{"Microsoft.Resources/deploymentStacks", "Applications.Core/gateways", "Applications.Core/secretStores",
+		"Applications.Core/volumes",
 		"Radial.Services/organizations", "Radial.Services/projects", "Radial.Services/services"}, synchronous...)
 	var gotSync, gotInert []string
 	for _, name := range r.Types() {

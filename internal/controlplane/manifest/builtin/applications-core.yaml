@@ -1,8 +1,8 @@
-# The types that applications are described with, as the clients of the 2023-10-01-preview API know them.
+# The core application types, compatible with clients of the 2023-10-01-preview API.
 namespace: Applications.Core
 types:
   environments:
-    description: Where applications run, what each type of dependency means there, and who may use it.
+    description: A deployment target for applications, with its recipes and the namespaces that may use it.
     capabilities: [SynchronousProvisioning]
     aliases: [Applications.Link/environments]
     apiVersions:
@@ -14,7 +14,7 @@ types:
               type: object
               properties:
                 kind: {type: string, enum: [kubernetes, aci]}
-                cluster: {type: string, description: The member cluster that workloads run on; local when absent.}
+                cluster: {type: string, description: The member cluster that workloads run on. Defaults to local.}
                 namespace: {type: string, minLength: 1, maxLength: 63}
                 resourceId: {type: string}
                 resourceGroup: {type: string}
@@ -24,9 +24,11 @@ types:
               type: array
               description: >-
                 The namespaces whose objects may use the environment: * for any, <namespace> on cluster local,
-                <cluster>/<namespace>, or <cluster>/*. Absent: none.
-                Containers run only in its own namespace and in those named here without *.
-              items: {type: string, pattern: '^(\*|[a-z0-9]([-a-z0-9]*[a-z0-9])?|[a-z0-9]([-a-z0-9.]*[a-z0-9])?/(\*|[a-z0-9]([-a-z0-9]*[a-z0-9])?))$'}
+                <cluster>/<namespace>, or <cluster>/*. By default, none are allowed.
+                Containers run only in the environment's own namespace and in those listed here without *.
+              items:
+                type: string
+                pattern: '^(\*|[a-z0-9]([-a-z0-9]*[a-z0-9])?|[a-z0-9]([-a-z0-9.]*[a-z0-9])?/(\*|[a-z0-9]([-a-z0-9]*[a-z0-9])?))$'
             recipes:
               type: object
               description: Recipes by resource type, then by name.
@@ -46,7 +48,7 @@ types:
               properties:
                 azure: {type: object, properties: {scope: {type: string}}, required: [scope]}
                 aws: {type: object, properties: {scope: {type: string}}, required: [scope]}
-            recipeConfig: {type: object, description: How recipe engines authenticate and what they see of the environment.}
+            recipeConfig: {type: object, description: Authentication settings and environment variables for recipe engines.}
             extensions: {$ref: '#/$defs/extensions'}
             simulated: {type: boolean}
           required: [compute]
@@ -82,7 +84,7 @@ types:
                   required: [kind]
 
   applications:
-    description: What belongs together, and is shown, deployed and removed together.
+    description: A set of resources that are displayed, deployed and deleted as a unit.
     capabilities: [SynchronousProvisioning]
     aliases: [Applications.Link/applications]
     apiVersions:
@@ -95,7 +97,7 @@ types:
           $defs: *defs
 
   containers:
-    description: A container workload, rendered by Radial or managed by somebody else.
+    description: A container workload, rendered by Radial or managed externally.
     apiVersions:
       2023-10-01-preview:
         schema:
@@ -206,7 +208,7 @@ types:
             resourceProvisioning:
               type: string
               enum: [internal, manual]
-              description: internal (the default) renders the workload; manual says that it is managed elsewhere.
+              description: internal (the default) renders the workload; manual means that it is managed elsewhere.
             restartPolicy: {type: string, enum: [Always, OnFailure, Never]}
             runtimes:
               type: object
@@ -214,7 +216,7 @@ types:
                 kubernetes:
                   type: object
                   properties:
-                    base: {type: string, description: Kubernetes manifests that the rendered ones are laid over.}
+                    base: {type: string, description: Base Kubernetes manifests that the container is rendered on top of.}
                     pod: {type: object, description: A patch of the pod template's spec.}
                 aci: {type: object}
           required: [application]
@@ -253,7 +255,7 @@ types:
                   required: [kind, command]
 
   extenders:
-    description: Whatever no other type describes, with properties of its own choice.
+    description: A generic resource with arbitrary properties, for cases that no other type covers.
     aliases: [Applications.Link/extenders]
     apiVersions:
       2023-10-01-preview:
@@ -263,7 +265,7 @@ types:
             secrets:
               type: object
               x-radius-sensitive: true
-              description: Values that connections carry and listSecrets answers, and that nothing else shows.
+              description: Secret values, available only through connections and listSecrets.
           additionalProperties: {$ref: '#/$defs/anyValue'}
           $defs:
             anyValue:
@@ -275,7 +277,7 @@ types:
                 - {type: array, items: {$ref: '#/$defs/anyValue'}}
 
   gateways:
-    description: Where requests from outside reach an application.
+    description: An entry point for external requests to an application.
     capabilities: [ManualResourceProvisioning]
     apiVersions:
       2023-10-01-preview:
@@ -311,7 +313,7 @@ types:
           required: [application, routes]
 
   secretStores:
-    description: Secrets that are given here, or lie in a Secret of a cluster.
+    description: Secrets that are specified inline or stored in a Kubernetes Secret.
     capabilities: [ManualResourceProvisioning]
     apiVersions:
       2023-10-01-preview:

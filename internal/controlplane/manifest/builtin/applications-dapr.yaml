@@ -1,4 +1,4 @@
-# Dapr components. A metadata entry holds its value, or says which secret of which store does.
+# Dapr components. A metadata entry holds either a value or a reference to a secret in a secret store.
 namespace: Applications.Dapr
 types:
   pubSubBrokers:

@@ -1,5 +1,5 @@
-# Databases and caches. Of each, a recipe computes the readable values and returns the secrets; with
-# resourceProvisioning manual, all are given. Secrets are answered by listSecrets under their own names.
+# Databases and caches. A recipe returns the public values and the secrets; with
+# resourceProvisioning manual, the user specifies them. listSecrets returns each secret under its own name.
 namespace: Applications.Datastores
 types:
   redisCaches:
@@ -13,7 +13,7 @@ types:
             host: {type: string, description: Host name of the server.}
             port: {type: integer, format: int32, minimum: 1, maximum: 65535}
             username: {type: string}
-            tls: {type: boolean, description: Whether the server speaks TLS.}
+            tls: {type: boolean, description: Whether the server uses TLS.}
             secrets:
               type: object
               x-radius-sensitive: true

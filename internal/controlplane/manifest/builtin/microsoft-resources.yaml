@@ -1,9 +1,9 @@
-# Deployments of ARM templates, as the clients of Azure Resource Manager know them. Their routes are the
-# control plane's own (package deployment): the schema says what a PUT holds, and checks nothing.
+# Deployments of ARM templates, compatible with Azure Resource Manager clients. Package deployment serves
+# their routes, so these schemas only document the PUT body and are not used for validation.
 namespace: Microsoft.Resources
 types:
   deployments:
-    description: Runs of templates, with what they made and answered.
+    description: A template deployment, with its resources and outputs.
     capabilities: [SynchronousProvisioning]
     defaultApiVersion: 2025-04-01
     apiVersions:
@@ -11,8 +11,8 @@ types:
         schema:
           type: object
           properties:
-            mode: {type: string, enum: [Incremental], description: What the template does not name stays as it is.}
-            template: {type: object, description: The template; or templateLink.}
+            mode: {type: string, enum: [Incremental], description: Resources that are not in the template are left unchanged.}
+            template: {type: object, description: The inline template. Use either this or templateLink.}
             templateLink: {type: object, description: 'Where the server fetches the template from: {uri, contentVersion}.'}
             parameters: {type: object, description: 'Values by name: {name: {value}}.'}
             extensionConfigs: {type: object, description: 'Configurations of extensions: {alias: {entry: {value}}}.'}
@@ -28,7 +28,7 @@ types:
       2025-04-01: *deployment
 
   deploymentStacks:
-    description: Templates that are kept, with what they made; what they no longer ask for is deleted or let go.
+    description: A stored template and the resources that it manages. Resources removed from the template are deleted or detached.
     capabilities: [ManualResourceProvisioning]
     defaultApiVersion: 2025-07-01
     apiVersions:
@@ -36,12 +36,12 @@ types:
         schema:
           type: object
           properties:
-            template: {type: object, description: The template; or templateLink.}
+            template: {type: object, description: The inline template. Use either this or templateLink.}
             templateLink: {type: object, description: 'Where the server fetches the template from: {uri, contentVersion}.'}
             parameters: {type: object, description: 'Values by name: {name: {value}}.'}
             extensionConfigs: {type: object, description: 'Configurations of extensions: {alias: {entry: {value}}}.'}
-            actionOnUnmanage: {type: object, description: 'What becomes of resources that are no longer managed: {resources: delete or detach}.'}
-            denySettings: {type: object, description: 'What others may not do: {mode, excludedPrincipals, excludedActions}.'}
+            actionOnUnmanage: {type: object, description: 'Action for resources that are no longer managed: {resources: delete or detach}.'}
+            denySettings: {type: object, description: 'Actions denied to other principals: {mode, excludedPrincipals, excludedActions}.'}
             description: {type: string, maxLength: 4096}
             bypassStackOutOfSyncError: {type: boolean}
       2024-03-01: *stack

@@ -1,9 +1,9 @@
-# Organizations, projects and services of an installation that runs them; see docs/cloud/control-plane.md.
-# An organization stands at the plane, a project and its services in resource group ankka-<project>.
+# Organizations, projects and services for installations that host services; see docs/cloud/control-plane.md.
+# An organization is scoped to the plane. A project and its services are in resource group ankka-<project>.
 namespace: Radial.Services
 types:
   organizations:
-    description: Who works together, as members or owners. Projects belong to one.
+    description: A team of members and owners. Every project belongs to an organization.
     capabilities: [ManualResourceProvisioning]
     apiVersions:
       2026-10-01-preview:
@@ -14,7 +14,7 @@ types:
             members:
               type: array
               maxItems: 1000
-              description: At least one is an owner.
+              description: The members of the organization. At least one must be an owner.
               items:
                 type: object
                 properties:
@@ -22,14 +22,18 @@ types:
                     type: object
                     properties:
                       kind: {type: string, enum: [user, group, serviceAccount]}
-                      name: {type: string, minLength: 1, maxLength: 512, description: 'The name of a user or a group, or namespace/name of a ServiceAccount.'}
+                      name:
+                        type: string
+                        minLength: 1
+                        maxLength: 512
+                        description: 'The name of a user or a group, or namespace/name of a ServiceAccount.'
                     required: [kind, name]
                   role: {type: string, enum: [owner, member]}
                 required: [principal, role]
           required: [members]
 
   projects:
-    description: What services stand in, with namespace and secrets of its own. It names no account and no location, of which the installation has one each.
+    description: A group of services with its own namespace and secrets. It uses the installation's cloud account and location.
     capabilities: [ManualResourceProvisioning]
     apiVersions:
       2026-10-01-preview:
@@ -41,18 +45,18 @@ types:
             secrets:
               type: array
               maxItems: 256
-              description: The project's secrets by name; never a value.
+              description: The project's secrets, keyed by name. Values are never included.
               items:
                 type: object
                 properties:
                   name: {type: string, minLength: 1, maxLength: 63}
                   entries: {type: array, maxItems: 256, items: {type: string, minLength: 1, maxLength: 253}}
-                  entryGeneration: {type: integer, minimum: 0, description: Raised whenever a value changes.}
+                  entryGeneration: {type: integer, minimum: 0, description: Incremented whenever a value changes.}
                 required: [name]
-            backups: {type: boolean, description: The project has a database to back up.}
-            keyring: {type: boolean, description: The project has a keyring.}
+            backups: {type: boolean, description: Whether the project has a database to back up.}
+            keyring: {type: boolean, description: Whether the project has a keyring.}
             namespace: {type: string, readOnly: true}
-            observed: {type: object, readOnly: true, description: What the operator reports.}
+            observed: {type: object, readOnly: true, description: The status that the operator reports.}
           required: [organization]
 
   services:
@@ -81,18 +85,18 @@ types:
                 required: [name]
             labels: {type: object, additionalProperties: {type: string, maxLength: 63}}
             annotations: {type: object, additionalProperties: {type: string, maxLength: 65536}}
-            http: {type: boolean, description: Instances serve HTTP on port.}
+            http: {type: boolean, description: Whether instances serve HTTP on the port.}
             port: {type: integer, minimum: 1, maximum: 65535}
             database: {type: string, maxLength: 63}
-            provisionObjectStorage: {type: boolean, description: Asks for a bucket of the service's own.}
-            exposeObjectStorage: {type: boolean, description: Lets browsers of objectStorageOrigins reach it.}
+            provisionObjectStorage: {type: boolean, description: Requests a dedicated bucket for the service.}
+            exposeObjectStorage: {type: boolean, description: Allows browser access to the bucket from objectStorageOrigins.}
             objectStorageOrigins: {type: array, maxItems: 64, items: {type: string, minLength: 1, maxLength: 512}}
             objectStorageVersioning: {type: boolean}
             objectStorageSoftDeleteDays: {type: integer, minimum: 0, maximum: 36500}
             objectStorageVersionAgeDays: {type: integer, minimum: 1, maximum: 36500}
             instances:
               type: object
-              description: What an instance gets, and how many there are.
+              description: The size and number of instances.
               properties:
                 cpu: {type: string, maxLength: 32}
                 memory: {type: string, maxLength: 32}
@@ -101,14 +105,14 @@ types:
                   properties:
                     minInstances: {type: integer, minimum: 1, maximum: 10000}
                     maxInstances: {type: integer, minimum: 1, maximum: 10000}
-            paused: {type: boolean, description: Keeps the service at no instances.}
-            restarts: {type: integer, minimum: 0, description: Raised to replace the instances.}
-            generation: {type: integer, readOnly: true, description: How often what the operator is to run has changed.}
-            observed: {type: object, readOnly: true, description: What the operator reports.}
+            paused: {type: boolean, description: Scales the service to zero instances.}
+            restarts: {type: integer, minimum: 0, description: Increment this to replace the instances.}
+            generation: {type: integer, readOnly: true, description: Incremented whenever the desired state changes.}
+            observed: {type: object, readOnly: true, description: The status that the operator reports.}
           required: [image]
 
   buckets:
-    description: A bucket that a service, or a project for its backups, was given. The control plane keeps it from what the operator reports.
+    description: The bucket of a service or of a project's backups. It is derived from the operator's status.
     capabilities: [SynchronousProvisioning, ManualResourceProvisioning]
     apiVersions:
       2026-10-01-preview:
@@ -123,10 +127,10 @@ types:
             region: {type: string}
             location: {type: string}
             recovered: {type: boolean}
-            credential: {type: string, description: The name of the credential that reaches it.}
+            credential: {type: string, description: The name of the credential for the bucket.}
 
   credentials:
-    description: What a service, or a project for its backups, reaches its bucket by; never the values. The control plane keeps it from what the operator reports.
+    description: The credential for a service or backup bucket, without its values. It is derived from the operator's status.
     capabilities: [SynchronousProvisioning, ManualResourceProvisioning]
     apiVersions:
       2026-10-01-preview:
@@ -140,7 +144,7 @@ types:
             reportedAt: {type: string}
 
   retiredNames:
-    description: Ids of organizations and projects that were, which no other gets.
+    description: The ID of a deleted organization or project, which cannot be reused.
     capabilities: [SynchronousProvisioning, ManualResourceProvisioning]
     apiVersions:
       2026-10-01-preview:

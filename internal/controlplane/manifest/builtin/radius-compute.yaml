@@ -32,7 +32,7 @@ types:
           required: [environment, sizeInGib]
 
   routes:
-    description: How requests from outside reach containers.
+    description: Rules that route external requests to containers.
     apiVersions:
       2025-08-01-preview:
         schema:
@@ -159,10 +159,14 @@ types:
                 daprSidecar:
                   type: object
                   properties: {appId: {type: string}, appPort: {type: integer}, config: {type: string}}
-            hosts: {type: object, readOnly: true, additionalProperties: {type: string}, description: Host names of the containers that take requests.}
+            hosts:
+              type: object
+              readOnly: true
+              additionalProperties: {type: string}
+              description: Host names of the containers that accept requests.
             platformOptions:
               type: object
-              description: What the recipe of one platform understands.
+              description: Platform-specific options for the recipe.
               additionalProperties: {type: any}
           required: [environment, application, containers]
           $defs:

@@ -1,8 +1,8 @@
-# The types of operators and applications, as the clients of the 2025-08-01-preview API know them.
+# The core platform and application types, compatible with clients of the 2025-08-01-preview API.
 namespace: Radius.Core
 types:
   environments:
-    description: Where applications run, which recipe packs provision their dependencies, and who may use it.
+    description: A deployment target for applications, with its recipe packs and the namespaces that may use it.
     capabilities: [SynchronousProvisioning]
     apiVersions:
       2025-08-01-preview:
@@ -12,7 +12,7 @@ types:
             recipePacks: {type: array, items: {type: string, minLength: 1}}
             recipeParameters:
               type: object
-              description: Parameters for the recipes of a type, by type.
+              description: Recipe parameters, keyed by resource type.
               additionalProperties: {type: object}
             providers:
               type: object
@@ -27,7 +27,7 @@ types:
                 kubernetes:
                   type: object
                   properties:
-                    cluster: {type: string, description: The member cluster that workloads run on; local when absent.}
+                    cluster: {type: string, description: The member cluster that workloads run on. Defaults to local.}
                     namespace: {type: string, minLength: 1, maxLength: 63}
                   required: [namespace]
                 aws:
@@ -37,20 +37,22 @@ types:
             compute:
               type: object
               properties:
-                cluster: {type: string, description: The member cluster that workloads run on; local when absent.}
+                cluster: {type: string, description: The member cluster that workloads run on. Defaults to local.}
             allowedNamespaces:
               type: array
               description: >-
                 The namespaces whose objects may use the environment: * for any, <namespace> on cluster local,
-                <cluster>/<namespace>, or <cluster>/*. Absent: none.
-                Containers run only in its own namespace and in those named here without *.
-              items: {type: string, pattern: '^(\*|[a-z0-9]([-a-z0-9]*[a-z0-9])?|[a-z0-9]([-a-z0-9.]*[a-z0-9])?/(\*|[a-z0-9]([-a-z0-9]*[a-z0-9])?))$'}
+                <cluster>/<namespace>, or <cluster>/*. By default, none are allowed.
+                Containers run only in the environment's own namespace and in those listed here without *.
+              items:
+                type: string
+                pattern: '^(\*|[a-z0-9]([-a-z0-9]*[a-z0-9])?|[a-z0-9]([-a-z0-9.]*[a-z0-9])?/(\*|[a-z0-9]([-a-z0-9]*[a-z0-9])?))$'
             terraformSettings: {type: string}
             bicepSettings: {type: string}
             simulated: {type: boolean}
 
   applications:
-    description: What belongs together, and is shown, deployed and removed together.
+    description: A set of resources that are displayed, deployed and deleted as a unit.
     capabilities: [SynchronousProvisioning]
     apiVersions:
       2025-08-01-preview:
@@ -60,7 +62,7 @@ types:
           required: [environment]
 
   recipePacks:
-    description: Recipes that environments share, by the type they provision.
+    description: Recipes that environments share, keyed by the type they provision.
     capabilities: [SynchronousProvisioning]
     apiVersions:
       2025-08-01-preview:
@@ -82,7 +84,7 @@ types:
           required: [recipes]
 
   terraformSettings:
-    description: How Terraform recipes find and authenticate to registries and providers.
+    description: Registry, provider and authentication settings for Terraform recipes.
     capabilities: [SynchronousProvisioning]
     apiVersions:
       2025-08-01-preview:
@@ -112,7 +114,7 @@ types:
             referencedBy: {type: array, readOnly: true, items: {type: string}}
 
   bicepSettings:
-    description: How recipes from OCI registries authenticate.
+    description: Authentication settings for the OCI registries that host recipes.
     capabilities: [SynchronousProvisioning]
     apiVersions:
       2025-08-01-preview:

@@ -2,13 +2,13 @@
 namespace: Radius.Data
 types:
   postgreSqlDatabases:
-    description: A PostgreSQL database with an administrator whose password is given here or chosen by the recipe.
+    description: A PostgreSQL database with an administrator whose password is specified here or chosen by the recipe.
     apiVersions:
       2025-08-01-preview:
         schema:
           type: object
           properties:
-            size: {type: string, enum: [S, M, L], default: S, description: How large a server the recipe makes.}
+            size: {type: string, enum: [S, M, L], default: S, description: Size of the server.}
             database: {type: string, default: postgres_db, description: Name of the database.}
             username: {type: string, description: Name of the administrator.}
             password: {type: string, x-radius-sensitive: true, description: Password of the administrator.}
@@ -18,14 +18,14 @@ types:
           required: [environment]
 
   mySqlDatabases:
-    description: A MySQL database with an administrator whose password is given here.
+    description: A MySQL database with an administrator whose password is specified here.
     apiVersions:
       2025-08-01-preview:
         schema:
           type: object
           properties:
             database: {type: string, default: mysql_db, description: Name of the database.}
-            version: {type: string, enum: ['5.7', '8.0', '8.4'], default: '8.4', description: Release of the server.}
+            version: {type: string, enum: ['5.7', '8.0', '8.4'], default: '8.4', description: Version of the server.}
             username: {type: string, description: Name of the administrator.}
             password: {type: string, x-radius-sensitive: true, description: Password of the administrator.}
             host: {type: string, readOnly: true, description: Host name of the server.}
@@ -33,7 +33,7 @@ types:
           required: [environment, username, password]
 
   sqlServerDatabases:
-    description: A SQL Server database with an administrator whose password is given here.
+    description: A SQL Server database with an administrator whose password is specified here.
     apiVersions:
       2025-08-01-preview:
         schema:
@@ -47,7 +47,7 @@ types:
           required: [environment, database, username, password]
 
   mongoDatabases:
-    description: A MongoDB database; its connection string is a secret of the recipe.
+    description: A MongoDB database. The recipe returns its connection string as a secret.
     apiVersions:
       2025-08-01-preview:
         schema:
@@ -62,13 +62,13 @@ types:
           required: [environment]
 
   redisCaches:
-    description: A Redis cache; its URL, which holds the access key, is a secret of the recipe.
+    description: A Redis cache. The recipe returns its URL, which contains the access key, as a secret.
     apiVersions:
       2025-08-01-preview:
         schema:
           type: object
           properties:
-            size: {type: string, enum: [S, M, L], default: S, description: How large a cache the recipe makes.}
+            size: {type: string, enum: [S, M, L], default: S, description: Size of the cache.}
             host: {type: string, readOnly: true, description: Host name of the server.}
             port: {type: integer, readOnly: true, description: Port of the server.}
             secrets:
@@ -78,7 +78,7 @@ types:
           required: [environment]
 
   neo4jDatabases:
-    description: A Neo4j database whose credentials lie in a named secret.
+    description: A Neo4j database whose credentials are stored in a named secret.
     apiVersions:
       2025-09-11-preview:
         schema:

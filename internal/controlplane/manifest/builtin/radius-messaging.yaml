@@ -9,7 +9,9 @@ types:
           properties:
             queue: {type: string, default: jobs, description: Name of the durable queue that the recipe declares.}
             username: {type: string, default: radius, description: Name that clients authenticate as.}
-            password: {type: string, description: 'Id of the Radius.Security/secrets resource whose entry password holds it; absent, the recipe makes one.'}
+            password:
+              type: string
+              description: 'ID of a Radius.Security/secrets resource with a password entry. If omitted, the recipe generates one.'
             host: {type: string, readOnly: true, description: Host name of the broker.}
             port: {type: integer, readOnly: true, description: AMQP port of the broker.}
             secrets:
@@ -19,7 +21,7 @@ types:
           required: [environment]
 
   kafka:
-    description: A topic of a Kafka cluster; its connection string is a secret of the recipe.
+    description: A topic of a Kafka cluster. The recipe returns its connection string as a secret.
     apiVersions:
       2025-08-01-preview:
         schema:

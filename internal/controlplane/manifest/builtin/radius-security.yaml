@@ -10,13 +10,13 @@ types:
             kind:
               type: string
               enum: [generic, certificate-pem, certificate-pkcs12, basicAuthentication, awsIRSA, azureWorkloadIdentity]
-              description: What the values are; generic when absent.
+              description: The kind of secret. Defaults to generic.
             data:
               type: object
               additionalProperties:
                 type: object
                 properties:
-                  encoding: {type: string, enum: [string, base64], description: How the value is written; string when absent.}
+                  encoding: {type: string, enum: [string, base64], description: Encoding of the value. Defaults to string.}
                   value: {type: string, x-radius-sensitive: true}
                 required: [value]
           required: [environment, data]

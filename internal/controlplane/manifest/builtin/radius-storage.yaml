@@ -1,7 +1,7 @@
 namespace: Radius.Storage
 types:
   objectStorage:
-    description: A container of objects; its keys are secrets of the recipe.
+    description: An object storage container. The recipe returns its keys as secrets.
     apiVersions:
       2025-08-01-preview:
         schema:

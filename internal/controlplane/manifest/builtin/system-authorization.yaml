@@ -1,8 +1,8 @@
-# Who may do what. An assignment gives a principal a role where it stands and below; see docs/authentication.md.
+# A role assignment grants a principal a role at and below its scope; see docs/authentication.md.
 namespace: System.Authorization
 types:
   roleAssignments:
-    description: Gives a user, a group, a ServiceAccount or a namespace a role at and below a scope.
+    description: Grants a user, a group, a ServiceAccount or a namespace a role at and below a scope.
     capabilities: [SynchronousProvisioning]
     apiVersions:
       2023-10-01-preview:
@@ -17,12 +17,14 @@ types:
                   type: string
                   minLength: 1
                   maxLength: 512
-                  description: The name of a user or a group, namespace/name of a ServiceAccount, or namespace or cluster/namespace of a namespace.
+                  description: A user or group name, namespace/name for a ServiceAccount, or [cluster/]name for a namespace.
               required: [kind, name]
             role: {type: string, enum: [Reader, Contributor, Owner, Controller]}
             scope:
               type: string
-              description: The plane, group or resource that the role is for; absent, the scope the assignment stands in. It may not lie outside that.
+              description: >-
+                The plane, group or resource that the role applies to. It defaults to the assignment's own scope and
+                must be within that scope.
             cluster:
               type: string
               minLength: 1
