@@ -8,22 +8,22 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// level is what somebody may do in an organization.
+// level is a caller's access level in an organization.
 type level int
 
 const (
-	nothing level = iota
-	member
-	owner
+	levelNone level = iota
+	levelMember
+	levelOwner
 )
 
-// caller is who a request is from. A nil auth.Caller is developer mode, where
-// everybody is the platform's administrator.
+// caller is the sender of a request. The auth.Caller is nil in developer mode, where every caller is a platform
+// administrator.
 type caller struct{ *auth.Caller }
 
 func callerOf(ctx context.Context) caller { return caller{auth.From(ctx)} }
 
-// principal is the caller as a member would be named.
+// principal returns the caller as it would appear in a member list.
 func (c caller) principal() auth.Principal {
 	if c.Caller == nil {
 		return auth.Principal{Kind: auth.KindUser, Name: "developer"}
@@ -31,9 +31,9 @@ func (c caller) principal() auth.Principal {
 	return c.Principal()
 }
 
-// administers says whether the caller is an administrator of the platform, who
-// acts as an owner everywhere: whoever may govern the plane.
-func (c caller) administers(ctx context.Context) (bool, error) {
+// isAdmin reports whether the caller is a platform administrator, which requires [auth.Govern] on the plane.
+// Administrators act as owners of every organization.
+func (c caller) isAdmin(ctx context.Context) (bool, error) {
 	if c.Caller == nil {
 		return true, nil
 	}
@@ -41,100 +41,105 @@ func (c caller) administers(ctx context.Context) (bool, error) {
 	return err == nil && d.Allowed, err
 }
 
-// in is the caller's level by membership alone.
-func (c caller) in(o organization) level {
-	at := nothing
+// levelIn returns the caller's level in o, based on membership only.
+func (c caller) levelIn(o organization) level {
+	access := levelNone
 	for _, m := range o.Members {
 		if c.Caller == nil || !c.Is(m.Principal) {
 			continue
 		}
-		if m.Role == RoleOwner {
-			return owner
+		if m.Role == roleOwner {
+			return levelOwner
 		}
-		at = member
+		access = levelMember
 	}
-	return at
+	return access
 }
 
-func (c caller) decided(verb auth.Verb, id core.ID, allowed bool, reason string) {
+func (c caller) audit(verb auth.Verb, id core.ID, allowed bool, reason string) {
 	if c.Caller != nil {
 		c.Decided(verb, id.String(), allowed, reason)
 	}
 }
 
-// may asks whether the caller may do what takes a level in an organization. To
-// whoever is no member the answer is that nothing is there: missing, which is
-// also the answer where the organization does not exist.
-func (s *Service) may(ctx context.Context, verb auth.Verb, id core.ID, name string, takes level, missing error) (organization, error) {
+// authorize checks that the caller has the required level in the named organization. It returns notFound both
+// to non-members and for an organization that does not exist, so that the two cases are indistinguishable.
+func (s *Service) authorize(
+	ctx context.Context, verb auth.Verb, id core.ID, name string, required level, notFound error,
+) (organization, error) {
 	c := callerOf(ctx)
-	stored, _, err := s.o.Store.Get(ctx, OrganizationID(name))
+	stored, _, err := s.opts.Store.Get(ctx, organizationID(name))
 	if err != nil && !core.IsCode(err, core.CodeNotFound) {
 		return organization{}, err
 	}
-	there := err == nil && stored.ID.Name() == name // ids compare without case, these names do not
+	exists := err == nil && stored.ID.Name() == name // IDs are case-insensitive, but these names are not.
 	var o organization
-	if there {
-		if o, err = read[organization](stored); err != nil {
+	if exists {
+		if o, err = decodeStored[organization](stored); err != nil {
 			return o, err
 		}
 	}
-	at, reason := c.in(o), "member of organization "+name
-	if at == owner {
+	access, reason := c.levelIn(o), "member of organization "+name
+	if access == levelOwner {
 		reason = "owner of organization " + name
 	}
-	if at < takes || at == nothing {
-		administers, err := c.administers(ctx)
+	if access < required || access == levelNone {
+		isAdmin, err := c.isAdmin(ctx)
 		if err != nil {
 			return o, err
 		}
-		if administers {
-			at, reason = owner, "administrator of the platform"
+		if isAdmin {
+			access, reason = levelOwner, "administrator of the platform"
 		}
 	}
 	switch {
-	case !there || at == nothing:
-		c.decided(verb, id, false, "no member of organization "+name)
-		return o, missing
-	case at < takes:
-		c.decided(verb, id, false, reason+", and this takes an owner")
-		return o, core.Errorf(core.CodeForbidden, "this takes an owner of organization %s, and you are a member: its owners are %s", name, owners(o)).WithTarget(id.String())
+	case !exists || access == levelNone:
+		c.audit(verb, id, false, "not a member of organization "+name)
+		return o, notFound
+	case access < required:
+		c.audit(verb, id, false, reason+", but the owner role is required")
+		return o, core.Errorf(core.CodeForbidden, "this action requires an owner of organization %s, but you are a member: its owners are %s",
+			name, owners(o)).WithTarget(id.String())
 	}
-	c.decided(verb, id, true, reason)
+	c.audit(verb, id, true, reason)
 	return o, nil
 }
 
 func owners(o organization) string {
 	var names []string
 	for _, m := range o.Members {
-		if m.Role == RoleOwner {
+		if m.Role == roleOwner {
 			names = append(names, m.Principal.String())
 		}
 	}
 	return strings.Join(names, ", ")
 }
 
-func noOrganization(name string) error {
-	return core.Errorf(core.CodeNotFound, "organization %q does not exist, or you are no member of it", name).WithTarget(name)
+func errOrganizationNotFound(name string) error {
+	return core.Errorf(core.CodeNotFound, "organization %q does not exist, or you are not a member of it", name).WithTarget(name)
 }
 
-func noProject(name string) error {
-	return core.Errorf(core.CodeNotFound, "project %q does not exist, or you are no member of its organization", name).WithTarget(name)
+func errProjectNotFound(name string) error {
+	return core.Errorf(core.CodeNotFound, "project %q does not exist, or you are not a member of its organization", name).WithTarget(name)
 }
 
-// mayInProject is may for what is in a project.
-func (s *Service) mayInProject(ctx context.Context, verb auth.Verb, id core.ID, name string, takes level) (core.Resource, project, error) {
-	stored, _, err := s.o.Store.Get(ctx, ProjectID(name))
+// authorizeProject loads the named project and checks that the caller has the required level in its
+// organization.
+func (s *Service) authorizeProject(
+	ctx context.Context, verb auth.Verb, id core.ID, name string, required level,
+) (core.Resource, project, error) {
+	stored, _, err := s.opts.Store.Get(ctx, projectID(name))
 	if core.IsCode(err, core.CodeNotFound) || err == nil && stored.ID.Name() != name {
-		callerOf(ctx).decided(verb, id, false, "there is no project "+name)
-		return stored, project{}, noProject(name)
+		callerOf(ctx).audit(verb, id, false, "there is no project "+name)
+		return stored, project{}, errProjectNotFound(name)
 	}
 	if err != nil {
 		return stored, project{}, err
 	}
-	p, err := read[project](stored)
+	p, err := decodeStored[project](stored)
 	if err != nil {
 		return stored, p, err
 	}
-	_, err = s.may(ctx, verb, id, p.Organization, takes, noProject(name))
+	_, err = s.authorize(ctx, verb, id, p.Organization, required, errProjectNotFound(name))
 	return stored, p, err
 }

@@ -19,8 +19,8 @@ import (
 	"github.com/radial-project/radial/internal/store"
 )
 
-// Computed values of a project's or service's row: what is declared read-only in
-// the manifest, and the hash by which a generation is told from the next.
+// Keys of the computed values of a project or service: the manifest's read-only properties, and the spec hash
+// that detects a new generation.
 const (
 	valueGeneration = "generation"
 	valueObserved   = "observed"
@@ -28,7 +28,7 @@ const (
 	valueHash       = "specHash"
 )
 
-// rendered is a project as the operator reads it.
+// renderProject returns the AnkkaProject for a project.
 func renderProject(name string, p project) *v1alpha1.AnkkaProject {
 	return &v1alpha1.AnkkaProject{
 		TypeMeta: metav1.TypeMeta{APIVersion: v1alpha1.GroupVersion.String(), Kind: "AnkkaProject"},
@@ -40,14 +40,16 @@ func renderProject(name string, p project) *v1alpha1.AnkkaProject {
 	}
 }
 
-// renderService is a service as the operator reads it. StorageCredentialGeneration
-// stays unset, and so is not the control plane's.
+// renderService returns the AnkkaService for a service. StorageCredentialGeneration is left unset so that the
+// control plane does not own it.
 func renderService(project, name string, d arm.ServiceSpec, paused bool, restarts int64) *v1alpha1.AnkkaService {
 	spec := v1alpha1.AnkkaServiceSpec{
 		ProjectID: project, ServiceName: name, Image: d.Image, Paused: paused, Restarts: restarts,
 		Labels: d.Labels, Annotations: d.Annotations, HTTP: d.HTTP, Port: d.Port, Database: d.Database,
-		ProvisionObjectStorage: d.ProvisionObjectStorage, ExposeObjectStorage: d.ExposeObjectStorage, ObjectStorageOrigins: d.ObjectStorageOrigins,
-		ObjectStorageVersioning: d.ObjectStorageVersioning, ObjectStorageSoftDeleteDays: d.ObjectStorageSoftDeleteDays, ObjectStorageVersionAgeDays: d.ObjectStorageVersionAgeDays,
+		ProvisionObjectStorage: d.ProvisionObjectStorage, ExposeObjectStorage: d.ExposeObjectStorage,
+		ObjectStorageOrigins:    d.ObjectStorageOrigins,
+		ObjectStorageVersioning: d.ObjectStorageVersioning, ObjectStorageSoftDeleteDays: d.ObjectStorageSoftDeleteDays,
+		ObjectStorageVersionAgeDays: d.ObjectStorageVersionAgeDays,
 	}
 	for _, e := range d.Env {
 		v := v1alpha1.EnvVar{Name: e.Name, Value: e.Value}
@@ -68,8 +70,8 @@ func renderService(project, name string, d arm.ServiceSpec, paused bool, restart
 	}
 }
 
-// values are the computed values of a row, which may be changed.
-func values(r core.Resource) (resource.Status, error) {
+// readStatus returns the status of r with a non-nil ComputedValues map that the caller may modify.
+func readStatus(r core.Resource) (resource.Status, error) {
 	st, err := resource.ReadStatus(r)
 	if st.ComputedValues == nil {
 		st.ComputedValues = map[string]any{}
@@ -77,13 +79,13 @@ func values(r core.Resource) (resource.Status, error) {
 	return st, err
 }
 
-func withValues(r core.Resource, st resource.Status) (core.Resource, error) {
+func withStatus(r core.Resource, st resource.Status) (core.Resource, error) {
 	raw, err := json.Marshal(st)
 	r.Status = raw
 	return r, err
 }
 
-func whole(v any) int64 {
+func toInt64(v any) int64 {
 	switch v := v.(type) {
 	case float64:
 		return int64(v)
@@ -97,7 +99,7 @@ func whole(v any) int64 {
 }
 
 func (s *Service) putOrganization(context.Context, *worker.Job) (worker.Outcome, error) {
-	return worker.Outcome{}, nil // all of it is in the store
+	return worker.Outcome{}, nil // An organization exists only in the store.
 }
 
 func (s *Service) removeOrganization(ctx context.Context, job *worker.Job) (worker.Outcome, error) {
@@ -107,10 +109,9 @@ func (s *Service) removeOrganization(ctx context.Context, job *worker.Job) (work
 	return worker.Outcome{Removed: true}, nil
 }
 
-// putProject has the cluster take a project: its namespace, and what the
-// operator reads.
+// putProject applies a project's namespace and AnkkaProject to the cluster.
 func (s *Service) putProject(ctx context.Context, job *worker.Job) (worker.Outcome, error) {
-	p, err := read[project](job.Resource)
+	p, err := decodeStored[project](job.Resource)
 	if err != nil {
 		return worker.Outcome{}, err
 	}
@@ -120,31 +121,31 @@ func (s *Service) putProject(ctx context.Context, job *worker.Job) (worker.Outco
 		return worker.Outcome{}, err
 	}
 	namespace := v1alpha1.Namespace(name)
-	err = s.outputs(ctx, job, core.KubernetesID(s.o.Installation.Cluster, "", "", "Namespace", namespace),
-		core.KubernetesID(s.o.Installation.Cluster, namespace, v1alpha1.Group, "AnkkaProject", name))
+	err = s.recordOutputs(ctx, job, core.KubernetesID(s.opts.Installation.Cluster, "", "", "Namespace", namespace),
+		core.KubernetesID(s.opts.Installation.Cluster, namespace, v1alpha1.Group, "AnkkaProject", name))
 	if err != nil {
 		return worker.Outcome{}, err
 	}
-	st, err := values(job.Resource)
+	st, err := readStatus(job.Resource)
 	if err != nil {
 		return worker.Outcome{}, err
 	}
 	st.ComputedValues[valueNamespace] = namespace
-	r, err := withValues(job.Resource, st)
+	r, err := withStatus(job.Resource, st)
 	return worker.Outcome{Resource: &r}, err
 }
 
 // applyObject applies an object without the named field of its spec, which others own. It creates the project's namespace
 // first, because the project's own operation may not have run yet.
 func (s *Service) applyObject(ctx context.Context, job *worker.Job, r schema.GroupVersionResource, o runtime.Object, omit string) error {
-	u, err := object(o, []string{"spec", omit})
+	u, err := toUnstructured(o, []string{"spec", omit})
 	if err != nil {
 		return err
 	}
 	if err := job.Progress(ctx, core.StateUpdating); err != nil {
 		return err
 	}
-	return persist(ctx, job.Say, func(ctx context.Context) error {
+	return retryTransient(ctx, job.Say, func(ctx context.Context) error {
 		if err := s.cluster.ensureNamespace(ctx, u.GetLabels()[v1alpha1.LabelProject]); err != nil {
 			return err
 		}
@@ -152,9 +153,9 @@ func (s *Service) applyObject(ctx context.Context, job *worker.Job, r schema.Gro
 	})
 }
 
-// outputs are the objects that stand for a resource: shown, and not deleted by
-// whoever deletes outputs.
-func (s *Service) outputs(ctx context.Context, job *worker.Job, ids ...core.ID) error {
+// recordOutputs records a resource's cluster objects as unmanaged outputs, which are displayed but not deleted
+// by generic output cleanup.
+func (s *Service) recordOutputs(ctx context.Context, job *worker.Job, ids ...core.ID) error {
 	if len(job.Outputs) == len(ids) {
 		return nil
 	}
@@ -165,11 +166,11 @@ func (s *Service) outputs(ctx context.Context, job *worker.Job, ids ...core.ID) 
 	return job.SaveOutputs(ctx, put, nil)
 }
 
-// removeProject takes the project from the operator. Its namespace stays, with
-// what is in it: nobody may delete namespaces. So does all in the cloud.
+// removeProject deletes the AnkkaProject. The namespace and its contents remain, because no component may
+// delete namespaces. Cloud resources remain too.
 func (s *Service) removeProject(ctx context.Context, job *worker.Job) (worker.Outcome, error) {
 	name := job.Resource.ID.Name()
-	err := persist(ctx, job.Say, func(ctx context.Context) error {
+	err := retryTransient(ctx, job.Say, func(ctx context.Context) error {
 		return s.cluster.remove(ctx, ankkaProjects, v1alpha1.Namespace(name), name)
 	})
 	if err != nil {
@@ -178,34 +179,33 @@ func (s *Service) removeProject(ctx context.Context, job *worker.Job) (worker.Ou
 	if err := s.retire(ctx, "project", name, job.Resource.SystemData); err != nil {
 		return worker.Outcome{}, err
 	}
-	if err := s.removeParts(ctx, v1alpha1.Subject{Project: name}); err != nil {
+	if err := s.deleteStorageResources(ctx, v1alpha1.Subject{Project: name}); err != nil {
 		return worker.Outcome{}, err
 	}
 	return worker.Outcome{Removed: true}, nil
 }
 
-// putService has the cluster take a service. Its generation rises when what the
-// operator is to run has changed; the same again is the same generation, also
-// after a crash on the way.
+// putService applies a service's AnkkaService to the cluster. The generation increases only when the spec
+// changes, so repeating the operation, even after a crash, yields the same generation.
 func (s *Service) putService(ctx context.Context, job *worker.Job) (worker.Outcome, error) {
-	in, _ := projectOf(job.Resource.ID)
+	projectName, _ := projectOf(job.Resource.ID)
 	name := job.Resource.ID.Name()
 	props, err := properties(job.Resource)
 	if err != nil {
 		return worker.Outcome{}, err
 	}
-	d, err := descriptor.FromProperties(props, beside...)
+	d, err := descriptor.FromProperties(props, nonDescriptorProperties...)
 	if err != nil {
 		return worker.Outcome{}, err
 	}
 	paused, _ := props["paused"].(bool)
-	st, err := values(job.Resource)
+	st, err := readStatus(job.Resource)
 	if err != nil {
 		return worker.Outcome{}, err
 	}
-	generation := whole(st.ComputedValues[valueGeneration])
-	service := renderService(in, name, d, paused, whole(props["restarts"]))
-	sum, err := hash(service)
+	generation := toInt64(st.ComputedValues[valueGeneration])
+	service := renderService(projectName, name, d, paused, toInt64(props["restarts"]))
+	sum, err := specHash(service)
 	if err != nil {
 		return worker.Outcome{}, err
 	}
@@ -216,42 +216,43 @@ func (s *Service) putService(ctx context.Context, job *worker.Job) (worker.Outco
 	if err := s.applyObject(ctx, job, ankkaServices, service, "storageCredentialGeneration"); err != nil {
 		return worker.Outcome{}, err
 	}
-	if err := s.outputs(ctx, job,
-		core.KubernetesID(s.o.Installation.Cluster, service.Namespace, v1alpha1.Group, "AnkkaService", name)); err != nil {
+	if err := s.recordOutputs(ctx, job,
+		core.KubernetesID(s.opts.Installation.Cluster, service.Namespace, v1alpha1.Group, "AnkkaService", name)); err != nil {
 		return worker.Outcome{}, err
 	}
 	st.ComputedValues[valueGeneration], st.ComputedValues[valueHash] = generation, sum
-	r, err := withValues(job.Resource, st)
+	r, err := withStatus(job.Resource, st)
 	return worker.Outcome{Resource: &r}, err
 }
 
-func hash(o *v1alpha1.AnkkaService) (string, error) {
+func specHash(o *v1alpha1.AnkkaService) (string, error) {
 	raw, err := json.Marshal(o.Spec)
 	sum := sha256.Sum256(raw)
 	return hex.EncodeToString(sum[:8]), err
 }
 
-// removeService takes a service from the operator and waits until all that ran
-// for it is gone. Its bucket stays in the account, and its Secret in the cluster.
+// removeService deletes the AnkkaService and waits until its dependents are gone. The bucket remains in the
+// cloud account, and its Secret in the cluster.
 func (s *Service) removeService(ctx context.Context, job *worker.Job) (worker.Outcome, error) {
-	in, _ := projectOf(job.Resource.ID)
+	projectName, _ := projectOf(job.Resource.ID)
 	name := job.Resource.ID.Name()
-	err := persist(ctx, job.Say, func(ctx context.Context) error {
-		return s.cluster.remove(ctx, ankkaServices, v1alpha1.Namespace(in), name)
+	err := retryTransient(ctx, job.Say, func(ctx context.Context) error {
+		return s.cluster.remove(ctx, ankkaServices, v1alpha1.Namespace(projectName), name)
 	})
 	if err != nil {
 		return worker.Outcome{}, err
 	}
-	if err := s.removeParts(ctx, v1alpha1.Subject{Project: in, Service: name}); err != nil {
+	if err := s.deleteStorageResources(ctx, v1alpha1.Subject{Project: projectName, Service: name}); err != nil {
 		return worker.Outcome{}, err
 	}
 	return worker.Outcome{Removed: true}, nil
 }
 
-// removeParts removes what the graph shows of a subject's storage.
-func (s *Service) removeParts(ctx context.Context, subject v1alpha1.Subject) error {
+// deleteStorageResources deletes the bucket and credential resources that represent a subject's storage in the
+// graph.
+func (s *Service) deleteStorageResources(ctx context.Context, subject v1alpha1.Subject) error {
 	for _, id := range []core.ID{bucketID(subject), credentialID(subject)} {
-		_, err := s.o.Store.AcceptDelete(ctx, store.Delete{ID: id, Expect: "*", Now: s.o.Now()})
+		_, err := s.opts.Store.AcceptDelete(ctx, store.Delete{ID: id, Expect: "*", Now: s.opts.Now()})
 		if err != nil && !core.IsCode(err, core.CodeNotFound) {
 			return err
 		}

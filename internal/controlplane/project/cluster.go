@@ -23,8 +23,8 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// cluster is the one that services run in, as the control plane may use it. It
-// reads no Secret: the answers to its patches are metadata only.
+// cluster is the control plane's client for the cluster that runs services. It never reads Secrets: the
+// responses to its patches contain only metadata.
 type cluster struct {
 	config   *rest.Config
 	dynamic  dynamic.Interface
@@ -40,7 +40,7 @@ var (
 
 func connect(config *rest.Config) (*cluster, error) {
 	if config == nil {
-		return nil, errors.New("services need a cluster to run in, and the server has none: name it by --kubeconfig")
+		return nil, errors.New("services require a cluster, but none is configured: set --kubeconfig")
 	}
 	config = rest.CopyConfig(config)
 	config.QPS = -1
@@ -52,25 +52,27 @@ func connect(config *rest.Config) (*cluster, error) {
 	return &cluster{config: config, dynamic: d, metadata: m}, err
 }
 
-// fieldManager is the control plane's in server-side applies.
+// fieldManager is the control plane's field manager for server-side apply.
 const fieldManager = v1alpha1.FieldManagerControlPlane
 
 func (c *cluster) apply(ctx context.Context, r schema.GroupVersionResource, u *unstructured.Unstructured) error {
-	_, err := c.dynamic.Resource(r).Namespace(u.GetNamespace()).Apply(ctx, u.GetName(), u, metav1.ApplyOptions{FieldManager: fieldManager, Force: true})
+	_, err := c.dynamic.Resource(r).Namespace(u.GetNamespace()).Apply(ctx, u.GetName(), u,
+		metav1.ApplyOptions{FieldManager: fieldManager, Force: true})
 	return err
 }
 
-// ensureNamespace makes the namespace of a project. One that stands there for
-// somebody else is not taken over.
+// ensureNamespace creates the namespace of a project. It does not take over an existing namespace that lacks
+// the project's label.
 func (c *cluster) ensureNamespace(ctx context.Context, project string) error {
 	name := v1alpha1.Namespace(project)
-	have, err := c.dynamic.Resource(namespaces).Get(ctx, name, metav1.GetOptions{})
+	existing, err := c.dynamic.Resource(namespaces).Get(ctx, name, metav1.GetOptions{})
 	switch {
 	case apierrors.IsNotFound(err):
 	case err != nil:
 		return err
-	case have.GetLabels()[v1alpha1.LabelProject] != project:
-		return core.Errorf(core.CodeConflict, "namespace %s exists in the cluster and is not the project's: choose another id, or have whoever is responsible for the namespace label it %s=%s", name, v1alpha1.LabelProject, project).WithTarget(name)
+	case existing.GetLabels()[v1alpha1.LabelProject] != project:
+		return core.Errorf(core.CodeConflict, "namespace %s already exists and does not belong to the project: choose another ID, "+
+			"or ask the namespace's owner to label it %s=%s", name, v1alpha1.LabelProject, project).WithTarget(name)
 	}
 	u := &unstructured.Unstructured{}
 	u.SetAPIVersion("v1")
@@ -80,9 +82,9 @@ func (c *cluster) ensureNamespace(ctx context.Context, project string) error {
 	return c.apply(ctx, namespaces, u)
 }
 
-// object is what is applied of a typed object: what its author says, and nothing
-// that others own.
-func object(o runtime.Object, drop ...[]string) (*unstructured.Unstructured, error) {
+// toUnstructured converts a typed object for applying. It removes the fields that others own: the status, the
+// creation timestamp and the paths in drop.
+func toUnstructured(o runtime.Object, drop ...[]string) (*unstructured.Unstructured, error) {
 	m, err := runtime.DefaultUnstructuredConverter.ToUnstructured(o)
 	if err != nil {
 		return nil, err
@@ -93,12 +95,12 @@ func object(o runtime.Object, drop ...[]string) (*unstructured.Unstructured, err
 	return &unstructured.Unstructured{Object: m}, nil
 }
 
-// remove deletes an object of a project's namespace and waits until it is gone,
-// with all that it owned: who makes one of its name afterwards meets nothing of it.
+// remove deletes a namespaced object and waits until it and its dependents are gone, so that a new object with
+// the same name finds no leftovers.
 func (c *cluster) remove(ctx context.Context, r schema.GroupVersionResource, namespace, name string) error {
-	at := c.dynamic.Resource(r).Namespace(namespace)
+	client := c.dynamic.Resource(r).Namespace(namespace)
 	foreground := metav1.DeletePropagationForeground
-	err := at.Delete(ctx, name, metav1.DeleteOptions{PropagationPolicy: &foreground})
+	err := client.Delete(ctx, name, metav1.DeleteOptions{PropagationPolicy: &foreground})
 	if apierrors.IsNotFound(err) {
 		return nil
 	}
@@ -106,17 +108,19 @@ func (c *cluster) remove(ctx context.Context, r schema.GroupVersionResource, nam
 		return err
 	}
 	for {
-		have, err := at.Get(ctx, name, metav1.GetOptions{})
+		existing, err := client.Get(ctx, name, metav1.GetOptions{})
 		if apierrors.IsNotFound(err) {
 			return nil
 		}
 		if err != nil {
 			return err
 		}
-		if have.GetDeletionTimestamp() == nil {
-			return nil // another one of its name
+		if existing.GetDeletionTimestamp() == nil {
+			return nil // This is a new object with the same name.
 		}
-		w, err := at.Watch(ctx, metav1.ListOptions{ResourceVersion: have.GetResourceVersion(), FieldSelector: fields.OneTermEqualSelector("metadata.name", name).String()})
+		w, err := client.Watch(ctx, metav1.ListOptions{
+			ResourceVersion: existing.GetResourceVersion(), FieldSelector: fields.OneTermEqualSelector("metadata.name", name).String(),
+		})
 		if err != nil {
 			return err
 		}
@@ -132,16 +136,17 @@ func (c *cluster) remove(ctx context.Context, r schema.GroupVersionResource, nam
 	}
 }
 
-// errForeignSecret is that a Secret of the name stands there and is not the
-// project's: of a chart, say, that is deployed beside its services.
+// errForeignSecret reports an existing Secret that does not belong to the project, such as one from a chart in
+// the same namespace.
 func errForeignSecret(project, name string) error {
-	return core.Errorf(core.CodeConflict, "a Secret named %s exists in namespace %s and is not the project's: choose another name", name, v1alpha1.Namespace(project)).WithTarget(name)
+	return core.Errorf(core.CodeConflict, "Secret %s already exists in namespace %s and does not belong to the project: choose another name",
+		name, v1alpha1.Namespace(project)).WithTarget(name)
 }
 
-// setSecret merges entries into a project secret; nil removes one. One that is
-// not the project's is left alone. What comes back holds no value.
+// setSecret merges entries into a project's Secret. A nil value removes the entry. A Secret that does not
+// belong to the project is left unchanged. Errors never contain a value.
 func (c *cluster) setSecret(ctx context.Context, project, name string, entries map[string]*string) error {
-	at := c.metadata.Resource(secrets).Namespace(v1alpha1.Namespace(project))
+	client := c.metadata.Resource(secrets).Namespace(v1alpha1.Namespace(project))
 	labels := map[string]string{v1alpha1.LabelManagedBy: v1alpha1.ManagedBy, v1alpha1.LabelProject: project}
 	data := map[string]any{}
 	text := map[string]string{}
@@ -157,28 +162,27 @@ func (c *cluster) setSecret(ctx context.Context, project, name string, entries m
 	if err != nil {
 		return err
 	}
-	// No Secret can be read. A patch that tests and changes nothing tells whose
-	// this one is.
-	mine, err := json.Marshal([]map[string]any{
+	// The control plane may not read Secrets, so it checks ownership with a test-only patch.
+	ownershipTest, err := json.Marshal([]map[string]any{
 		{"op": "test", "path": "/metadata/labels/" + core.EscapePointer(v1alpha1.LabelProject), "value": project},
 	})
 	if err != nil {
 		return err
 	}
 	for range 3 {
-		_, err = at.Patch(ctx, name, types.JSONPatchType, mine, metav1.PatchOptions{FieldManager: fieldManager})
+		_, err = client.Patch(ctx, name, types.JSONPatchType, ownershipTest, metav1.PatchOptions{FieldManager: fieldManager})
 		switch {
 		case apierrors.IsInvalid(err):
 			return errForeignSecret(project, name)
 		case err == nil:
-			_, err = at.Patch(ctx, name, types.MergePatchType, patch, metav1.PatchOptions{FieldManager: fieldManager})
+			_, err = client.Patch(ctx, name, types.MergePatchType, patch, metav1.PatchOptions{FieldManager: fieldManager})
 		}
 		if !apierrors.IsNotFound(err) {
-			return withoutValues(err)
+			return redactSecretError(err)
 		}
-		// The metadata client cannot create; the answer to a create repeats what was
-		// sent and nothing else.
-		made, err := object(&corev1.Secret{
+		// The metadata client cannot create objects. The full client is safe here, because the response only
+		// repeats the request.
+		secret, err := toUnstructured(&corev1.Secret{
 			TypeMeta:   metav1.TypeMeta{APIVersion: "v1", Kind: "Secret"},
 			ObjectMeta: metav1.ObjectMeta{Name: name, Namespace: v1alpha1.Namespace(project), Labels: labels},
 			StringData: text, Type: corev1.SecretTypeOpaque,
@@ -186,60 +190,61 @@ func (c *cluster) setSecret(ctx context.Context, project, name string, entries m
 		if err != nil {
 			return err
 		}
-		_, err = c.dynamic.Resource(secrets).Namespace(v1alpha1.Namespace(project)).Create(ctx, made, metav1.CreateOptions{FieldManager: fieldManager})
+		_, err = c.dynamic.Resource(secrets).Namespace(v1alpha1.Namespace(project)).Create(ctx, secret,
+			metav1.CreateOptions{FieldManager: fieldManager})
 		if !apierrors.IsAlreadyExists(err) {
-			return withoutValues(err)
+			return redactSecretError(err)
 		}
 	}
-	return core.Errorf(core.CodeUnavailable, "secret %s is made and removed by others at this moment: try again", name)
+	return core.Errorf(core.CodeUnavailable, "secret %s is being created and deleted concurrently: try again", name)
 }
 
-// withoutValues is an error of a write of a Secret, whose text could repeat what
-// was sent.
-func withoutValues(err error) error {
+// redactSecretError replaces the message of an API error from writing a Secret, because it could quote the
+// values.
+func redactSecretError(err error) error {
 	var status apierrors.APIStatus
 	if err == nil || !errors.As(err, &status) {
 		return err
 	}
 	return &apierrors.StatusError{ErrStatus: metav1.Status{
 		Status: metav1.StatusFailure, Code: status.Status().Code, Reason: status.Status().Reason, Details: nil,
-		Message: fmt.Sprintf("the cluster refused the write of the Secret (%s)", status.Status().Reason),
+		Message: fmt.Sprintf("the cluster refused to write the Secret (%s)", status.Status().Reason),
 	}}
 }
 
-// passing reports whether an error may be gone the next time.
-func passing(err error) bool {
+// isTransient reports whether a request that failed with err may succeed when retried.
+func isTransient(err error) bool {
 	if err == nil {
 		return false
 	}
 	var status apierrors.APIStatus
 	if !errors.As(err, &status) {
-		var own *core.Error
-		return !errors.As(err, &own) // no answer at all
+		var coreErr *core.Error
+		return !errors.As(err, &coreErr) // The cluster did not respond.
 	}
-	return apierrors.IsTooManyRequests(err) || apierrors.IsServerTimeout(err) || apierrors.IsTimeout(err) || apierrors.IsServiceUnavailable(err) ||
+	return apierrors.IsTooManyRequests(err) || apierrors.IsServerTimeout(err) || apierrors.IsTimeout(err) ||
+		apierrors.IsServiceUnavailable(err) ||
 		apierrors.IsInternalError(err) || apierrors.IsConflict(err) || apierrors.IsUnauthorized(err)
 }
 
 // clusterBackoff spaces the attempts while the cluster is unreachable.
 var clusterBackoff = core.Backoff{Initial: 200 * time.Millisecond, Max: 15 * time.Second}
 
-// persist does something in the cluster until it is done, or refused for good:
-// a cluster that is away for an hour is waited for. say is told of the first
-// failure, and of each that is another.
-func persist(ctx context.Context, say func(string), do func(context.Context) error) error {
+// retryTransient calls do until it succeeds, it fails permanently or ctx is done, so that it outlasts even a
+// long cluster outage. It reports the first transient error and every change of that error.
+func retryTransient(ctx context.Context, report func(string), do func(context.Context) error) error {
 	last := ""
 	for retry := 0; ; retry++ {
 		err := do(ctx)
-		if !passing(err) {
-			return refusal(err)
+		if !isTransient(err) {
+			return convertAPIError(err)
 		}
 		if ctx.Err() != nil {
 			return context.Cause(ctx)
 		}
 		if text := v1alpha1.Clean(err.Error()); text != last {
 			last = text
-			say("the cluster does not answer and is asked again: " + text)
+			report("cannot reach the cluster, retrying: " + text)
 		}
 		if err := core.Pause(ctx, clusterBackoff.Delay(retry)); err != nil {
 			return err
@@ -247,17 +252,17 @@ func persist(ctx context.Context, say func(string), do func(context.Context) err
 	}
 }
 
-// refusal is what the cluster refused, as an error of ours.
-func refusal(err error) error {
-	var own *core.Error
+// convertAPIError converts a Kubernetes API error to a [core.Error].
+func convertAPIError(err error) error {
+	var coreErr *core.Error
 	var status apierrors.APIStatus
 	switch {
-	case err == nil, errors.As(err, &own):
+	case err == nil, errors.As(err, &coreErr):
 		return err
 	case errors.As(err, &status) && apierrors.IsForbidden(err):
-		return core.Errorf(core.CodeForbidden, "the cluster does not let the control plane do this: %s", v1alpha1.Clean(err.Error()))
+		return core.Errorf(core.CodeForbidden, "the cluster denied the control plane's request: %s", v1alpha1.Clean(err.Error()))
 	case errors.As(err, &status):
-		return core.Errorf(core.CodeInvalidContent, "the cluster refused it: %s", v1alpha1.Clean(err.Error()))
+		return core.Errorf(core.CodeInvalidContent, "the cluster rejected the request: %s", v1alpha1.Clean(err.Error()))
 	}
 	return err
 }

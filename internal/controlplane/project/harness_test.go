@@ -44,52 +44,52 @@ func TestMain(m *testing.M) {
 	clustertest.Main(m)
 }
 
-// settings of an installation with everything in the cloud but project secrets.
+// settings returns the settings of an installation that uses the cloud for everything except project secrets.
 func settings() cloud.Settings {
-	return cloud.Settings{Provider: "gcp", Account: "acme-production", Location: "Europe-West2", KMSKey: "ring/key", AcknowledgementBound: time.Minute, RotationGrace: time.Hour,
+	return cloud.Settings{Provider: "gcp", Account: "acme-production", Location: "Europe-West2", KMSKey: "ring/key",
+		AcknowledgementBound: time.Minute, RotationGrace: time.Hour,
 		ObjectStorage: true, Backups: true, NamePrefix: "acme"}
 }
 
-// people have tokens that the cluster minted for ServiceAccounts of theirs.
-var people = []string{"root", "ann", "bob", "mallory"}
+// users lists the test users. Each has a ServiceAccount token issued by the cluster.
+var users = []string{"root", "ann", "bob", "mallory"}
 
-// house is a control plane behind authentication, with the tokens of the shipped
-// grants towards the cluster.
-type house struct {
+// harness is an authenticating control plane that accesses the cluster with the shipped RBAC permissions.
+type harness struct {
 	*ankkatest.World
 	t      *testing.T
 	url    string
 	tokens map[string]string
-	audit  *records
+	audit  *auditLog
 	store  *sqlite.Store
 	dir    string
 }
 
-type records struct {
+type auditLog struct {
 	mu   sync.Mutex
 	list []audit.Record
 }
 
-func (r *records) add(one audit.Record) {
+func (r *auditLog) add(item audit.Record) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.list = append(r.list, one)
+	r.list = append(r.list, item)
 }
 
-func (r *records) all() []audit.Record {
+func (r *auditLog) all() []audit.Record {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return append([]audit.Record(nil), r.list...)
 }
 
-// logged writes the server's log to the test's.
-type logged struct {
+// testLogWriter forwards the server's log to the test log.
+type testLogWriter struct {
 	mu    sync.Mutex
 	t     *testing.T
 	ended bool
 }
 
-func (l *logged) Write(p []byte) (int, error) {
+func (l *testLogWriter) Write(p []byte) (int, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if !l.ended {
@@ -98,32 +98,31 @@ func (l *logged) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-func (l *logged) end() {
+func (l *testLogWriter) end() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.ended = true
 }
 
-var numbers atomic.Int64
+var lastID atomic.Int64
 
-// unique is an id that no other test of the package has.
-func unique(prefix string) string { return fmt.Sprintf("%s-%d", prefix, numbers.Add(1)) }
+// unique returns an ID that is unique among the package's tests.
+func unique(prefix string) string { return fmt.Sprintf("%s-%d", prefix, lastID.Add(1)) }
 
-func start(t *testing.T, set cloud.Settings) *house {
+func start(t *testing.T, set cloud.Settings) *harness {
 	t.Helper()
-	return startBehind(t, set, nil)
+	return startWithProxy(t, set, nil)
 }
 
-// startBehind is start of a control plane that reaches its cluster through what
-// may be away.
-func startBehind(t *testing.T, set cloud.Settings, away *outage) *house {
+// startWithProxy is like start, but connects to the cluster through proxy if it is not nil.
+func startWithProxy(t *testing.T, set cloud.Settings, proxy *outageProxy) *harness {
 	t.Helper()
 	w := ankkatest.Start(t)
 	config := w.As(t, ankkatest.ControlPlane)
-	if away != nil {
-		config = away.through(t, config)
+	if proxy != nil {
+		config = proxy.start(t, config)
 	}
-	h := &house{World: w, t: t, tokens: map[string]string{}, audit: &records{}}
+	h := &harness{World: w, t: t, tokens: map[string]string{}, audit: &auditLog{}}
 	ctx := t.Context()
 	must := func(err error) {
 		t.Helper()
@@ -135,10 +134,11 @@ func startBehind(t *testing.T, set cloud.Settings, away *outage) *house {
 	must(err)
 	namespace := unique("people")
 	must(w.Admin.Create(ctx, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: namespace}}))
-	for _, name := range people {
+	for _, name := range users {
 		must(w.Admin.Create(ctx, &corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Name: name, Namespace: namespace}}))
 		r, err := cluster.CoreV1().ServiceAccounts(namespace).CreateToken(ctx, name,
-			&authenticationv1.TokenRequest{Spec: authenticationv1.TokenRequestSpec{Audiences: []string{auth.DefaultAudience}}}, metav1.CreateOptions{})
+			&authenticationv1.TokenRequest{Spec: authenticationv1.TokenRequestSpec{Audiences: []string{auth.DefaultAudience}}},
+			metav1.CreateOptions{})
 		must(err)
 		h.tokens[name] = r.Status.Token
 	}
@@ -155,8 +155,8 @@ func startBehind(t *testing.T, set cloud.Settings, away *outage) *house {
 	sealer, err := seal.Open(ctx, h.store, kek)
 	must(err)
 	types := manifest.NewRegistry(manifest.Builtin()...)
-	// The log ends with the test, before t does.
-	log := &logged{t: t}
+	// Stop logging before the test completes, after which t.Log would panic.
+	log := &testLogWriter{t: t}
 	t.Cleanup(log.end)
 	a, err := auth.NewAuthenticator(auth.AuthenticatorOptions{Cluster: cluster})
 	must(err)
@@ -165,7 +165,8 @@ func startBehind(t *testing.T, set cloud.Settings, away *outage) *house {
 		Authenticator: a, Assignments: auth.NewAssignments(h.store, broker, nil), Root: auth.NamedRoots([]auth.Principal{root}), Store: h.store,
 		Audit: h.audit.add, Canonical: types.Canonical,
 	})
-	s, err := server.New(ctx, server.Options{Log: slog.New(slog.NewTextHandler(log, &slog.HandlerOptions{Level: slog.LevelInfo})), Store: h.store, Feed: broker, Sealer: sealer, Types: types,
+	s, err := server.New(ctx, server.Options{Log: slog.New(slog.NewTextHandler(log, &slog.HandlerOptions{Level: slog.LevelInfo})),
+		Store: h.store, Feed: broker, Sealer: sealer, Types: types,
 		Auth: authorizer, Installation: &project.Installation{Settings: set, Config: config, Cluster: "local"}})
 	must(err)
 	web := httptest.NewServer(s)
@@ -182,27 +183,27 @@ func startBehind(t *testing.T, set cloud.Settings, away *outage) *house {
 	return h
 }
 
-// principal of one of the people.
-func (h *house) principal(who string) string {
-	return "serviceAccount:" + h.tokens["namespace"] + "/" + who
+// principal returns the principal of a test user.
+func (h *harness) principal(user string) string {
+	return "serviceAccount:" + h.tokens["namespace"] + "/" + user
 }
 
-type answer struct {
+type response struct {
 	status int
 	header http.Header
 	raw    string
 	body   map[string]any
 }
 
-// send sends as one of the people; "" sends no token.
-func (h *house) send(who, method, path, body string, header ...string) answer {
+// send sends a request as a test user, or without a token if user is empty.
+func (h *harness) send(user, method, path, body string, header ...string) response {
 	h.t.Helper()
 	r, err := http.NewRequestWithContext(h.t.Context(), method, h.url+path, strings.NewReader(body))
 	if err != nil {
 		h.t.Fatal(err)
 	}
-	if who != "" {
-		r.Header.Set("Authorization", "Bearer "+h.tokens[who])
+	if user != "" {
+		r.Header.Set("Authorization", "Bearer "+h.tokens[user])
 	}
 	if body != "" {
 		r.Header.Set("Content-Type", "application/json")
@@ -213,7 +214,7 @@ func (h *house) send(who, method, path, body string, header ...string) answer {
 	return h.do(r)
 }
 
-func (h *house) do(r *http.Request) answer {
+func (h *harness) do(r *http.Request) response {
 	h.t.Helper()
 	resp, err := http.DefaultClient.Do(r)
 	if err != nil {
@@ -224,32 +225,33 @@ func (h *house) do(r *http.Request) answer {
 	if err != nil {
 		h.t.Fatal(err)
 	}
-	a := answer{status: resp.StatusCode, header: resp.Header, raw: string(raw)}
+	a := response{status: resp.StatusCode, header: resp.Header, raw: string(raw)}
 	d := json.NewDecoder(bytes.NewReader(raw))
 	_ = d.Decode(&a.body)
 	return a
 }
 
-// want sends and checks the status, and that the answer holds all parts.
-func (h *house) want(status int, who, method, path, body string, parts ...string) answer {
+// want sends a request and checks that the response has the given status and contains all parts.
+func (h *harness) want(status int, user, method, path, body string, parts ...string) response {
 	h.t.Helper()
-	a := h.send(who, method, path, body)
+	a := h.send(user, method, path, body)
 	if a.status != status {
-		h.t.Fatalf("%s: %s %s: %d, want %d: %s", who, method, path, a.status, status, a.raw)
+		h.t.Fatalf("%s: %s %s: %d, want %d: %s", user, method, path, a.status, status, a.raw)
 	}
 	for _, p := range parts {
 		if !strings.Contains(a.raw, p) {
-			h.t.Errorf("%s %s: the answer does not say %q: %s", method, path, p, a.raw)
+			h.t.Errorf("%s %s: the response does not contain %q: %s", method, path, p, a.raw)
 		}
 	}
-	if status >= 400 && (a.body["status"] != float64(status) || a.body["error"] == "" || a.body["error"] == nil) && !strings.HasPrefix(path, "/planes") {
-		h.t.Errorf("%s %s: no flat error: %s", method, path, a.raw)
+	if status >= 400 && (a.body["status"] != float64(status) || a.body["error"] == "" || a.body["error"] == nil) &&
+		!strings.HasPrefix(path, "/planes") {
+		h.t.Errorf("%s %s: response = %s, want a flat error", method, path, a.raw)
 	}
 	return a
 }
 
-// organization makes one of ann's with bob as member, and a project in it.
-func (h *house) organization() (organization, project string) {
+// createProject creates an organization with ann as owner and bob as member, and a project in it.
+func (h *harness) createProject() (organization, project string) {
 	h.t.Helper()
 	organization, project = unique("acme"), unique("shop")
 	h.want(201, "root", "POST", "/organizations/"+organization, `{"displayName":"Acme","owner":"`+h.principal("ann")+`"}`)
@@ -258,8 +260,8 @@ func (h *house) organization() (organization, project string) {
 	return organization, project
 }
 
-// service is the AnkkaService of a project as the cluster holds it.
-func (h *house) service(project, name string) *v1alpha1.AnkkaService {
+// service reads an AnkkaService from the cluster.
+func (h *harness) service(project, name string) *v1alpha1.AnkkaService {
 	h.t.Helper()
 	var a v1alpha1.AnkkaService
 	if err := h.Admin.Get(h.t.Context(), client.ObjectKey{Namespace: v1alpha1.Namespace(project), Name: name}, &a); err != nil {
@@ -268,14 +270,14 @@ func (h *house) service(project, name string) *v1alpha1.AnkkaService {
 	return &a
 }
 
-// await asks for a service, held by the server, until it is as it is wanted.
-func (h *house) await(project, name string, ready func(body map[string]any) bool) map[string]any {
+// await long-polls a service until ready returns true.
+func (h *harness) await(project, name string, ready func(body map[string]any) bool) map[string]any {
 	h.t.Helper()
 	ctx, cancel := context.WithTimeout(h.t.Context(), ankkatest.Limit)
 	defer cancel()
 	etag, last := "", map[string]any(nil)
 	for {
-		a := func() answer {
+		a := func() response {
 			r, err := http.NewRequestWithContext(ctx, "GET", h.url+"/services/"+project+"/"+name, nil)
 			if err != nil {
 				h.t.Fatal(err)
@@ -295,16 +297,16 @@ func (h *house) await(project, name string, ready func(body map[string]any) bool
 			}
 		case 304:
 		default:
-			h.t.Fatalf("%d: %s", a.status, a.raw)
+			h.t.Fatalf("status = %d, want 200 or 304: %s", a.status, a.raw)
 		}
 		if ctx.Err() != nil {
-			h.t.Fatalf("the service did not become as wanted: %v", last)
+			h.t.Fatalf("timed out waiting for the service; last response: %v", last)
 		}
 	}
 }
 
-// report writes a status as the operator does, by its own token.
-func (h *house) report(a *v1alpha1.AnkkaService, st v1alpha1.AnkkaServiceStatus) {
+// report writes a status with the operator's credentials.
+func (h *harness) report(a *v1alpha1.AnkkaService, st v1alpha1.AnkkaServiceStatus) {
 	h.t.Helper()
 	operator := ankkatest.Connect(h.t, h.As(h.t, ankkatest.Operator))
 	st.Generation, st.ObservedGeneration = a.Spec.Generation, a.Generation
@@ -314,33 +316,33 @@ func (h *house) report(a *v1alpha1.AnkkaService, st v1alpha1.AnkkaServiceStatus)
 	}
 }
 
-// remove deletes a service and waits until it is gone. The cluster takes its time
-// for the first object of a kind that it has just learnt of.
-func (h *house) remove(project, name string) {
+// remove deletes a service and waits until it is gone. This can be slow for the first object of a newly
+// installed kind.
+func (h *harness) remove(project, name string) {
 	h.t.Helper()
-	at := "/services/" + project + "/" + name
-	a := h.send("bob", "DELETE", at, "")
+	route := "/services/" + project + "/" + name
+	a := h.send("bob", "DELETE", route, "")
 	if a.status == 204 {
 		return
 	}
 	if a.status != 202 {
-		h.t.Fatalf("DELETE %s: %d %s", at, a.status, a.raw)
+		h.t.Fatalf("DELETE %s: status = %d, want 202 or 204: %s", route, a.status, a.raw)
 	}
 	for deadline := time.Now().Add(ankkatest.Limit); ; {
-		a := h.send("bob", "GET", at, "")
+		a := h.send("bob", "GET", route, "")
 		if a.status == 200 {
-			a = h.send("bob", "GET", at, "", "If-None-Match", a.header.Get("ETag"), "Prefer", "wait=20")
+			a = h.send("bob", "GET", route, "", "If-None-Match", a.header.Get("ETag"), "Prefer", "wait=20")
 		}
 		if a.status == 404 {
 			return
 		}
 		if time.Now().After(deadline) {
-			h.t.Fatalf("%s is still there: %d %s", at, a.status, a.raw)
+			h.t.Fatalf("%s still exists: %d %s", route, a.status, a.raw)
 		}
 	}
 }
 
-func text(body map[string]any, path ...string) string {
+func stringAt(body map[string]any, path ...string) string {
 	var v any = body
 	for _, p := range path {
 		m, _ := v.(map[string]any)

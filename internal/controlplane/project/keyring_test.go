@@ -11,17 +11,20 @@ import (
 	"github.com/radial-project/radial/internal/testenv/ankkatest"
 )
 
-// The name of the installation's key is an owner's to see, by radial
-// installation: a project says how its keyring stands, and not by which key.
-func TestKeyringNamesNoKey(t *testing.T) {
+// Only owners may see the name of the installation's key, through radial installation. A project shows just the
+// keyring's phase.
+func TestProjectDoesNotExposeKeyName(t *testing.T) {
 	t.Parallel()
 	h := start(t, settings())
-	_, name := h.organization()
+	_, name := h.createProject()
 	var p v1alpha1.AnkkaProject
 	if err := h.Admin.Get(t.Context(), client.ObjectKey{Namespace: v1alpha1.Namespace(name), Name: name}, &p); err != nil {
 		t.Fatal(err)
 	}
-	p.Status = v1alpha1.AnkkaProjectStatus{ObservedGeneration: p.Generation, Lifecycle: v1alpha1.LifecycleReady, Keyring: &v1alpha1.KeyringStatus{Phase: v1alpha1.PhaseReady, Key: "ring/key"}}
+	p.Status = v1alpha1.AnkkaProjectStatus{
+		ObservedGeneration: p.Generation, Lifecycle: v1alpha1.LifecycleReady,
+		Keyring: &v1alpha1.KeyringStatus{Phase: v1alpha1.PhaseReady, Key: "ring/key"},
+	}
 	if err := ankkatest.Connect(t, h.As(t, ankkatest.Operator)).Status().Update(t.Context(), &p); err != nil {
 		t.Fatal(err)
 	}
@@ -30,16 +33,17 @@ func TestKeyringNamesNoKey(t *testing.T) {
 	for end := time.Now().Add(ankkatest.Limit); ; <-tick.C {
 		a := h.want(200, "bob", "GET", "/projects/"+name, "")
 		if strings.Contains(a.raw, "ring/key") {
-			t.Fatalf("a member is shown the key: %s", a.raw)
+			t.Fatalf("a member can see the key name: %s", a.raw)
 		}
 		if strings.Contains(a.raw, `"keyring":{"phase":"Ready"}`) {
 			break
 		}
 		if time.Now().After(end) {
-			t.Fatalf("the keyring's phase is not folded: %s", a.raw)
+			t.Fatalf("project = %s, want keyring phase Ready", a.raw)
 		}
 	}
-	if a := h.want(200, "root", "GET", "/planes/radius/local/resourceGroups/ankka-"+name+"/providers/Radial.Services/projects/"+name+version, ""); strings.Contains(a.raw, "ring/key") {
-		t.Errorf("the resource holds the key: %s", a.raw)
+	if a := h.want(200, "root", "GET", "/planes/radius/local/resourceGroups/ankka-"+name+"/providers/Radial.Services/projects/"+name+version,
+		""); strings.Contains(a.raw, "ring/key") {
+		t.Errorf("the resource contains the key name: %s", a.raw)
 	}
 }

@@ -1,26 +1,23 @@
-// Package project keeps organizations, projects and services, and projects them
-// to the operator.
+// Package project manages organizations, projects and services, and applies them to the cluster for the
+// operator.
 //
-// They are resources like any other, of namespace Radial.Services: organizations
-// at the plane, a project with its services in resource group ankka-<project>.
-// So they stand in catalogue, audit, operations and graph, and a template may
-// write them. Beside the ARM wire there are plain routes (/organizations,
-// /projects, /services, /installation) for the members of organizations.
+// They are ordinary resources in the Radial.Services namespace. Organizations are scoped to the plane, and a
+// project and its services are in the resource group ankka-<project>. They therefore appear in resource lists,
+// the audit log, operations and the graph, and templates can write them. In addition to the ARM API, members of
+// organizations have plain REST routes (/organizations, /projects, /services, /installation).
 //
-// A write of a project or service ends when the cluster has taken its
-// AnkkaProject or AnkkaService, by server-side apply; what the operator reports
-// of it is folded back into the resource by a watch, with the bucket and the
-// credential that a service was given as resources of their own.
+// A write of a project or service completes when server-side apply of its AnkkaProject or AnkkaService
+// succeeds. A watch copies the operator's status back into the resource and stores the service's bucket and
+// credential as separate resources.
 //
 // # Guarantees
 //
-//   - The control plane never owns storageCredentialGeneration or
-//     backupCredentialGeneration: applying leaves them as they are set.
-//   - An organization has an owner at any moment.
-//   - The id of an organization or project is not given out again.
-//   - No value of a project secret is stored, logged or answered; it goes into
-//     one Secret of the cluster, by a patch whose answer holds no value.
-//   - To whoever is no member, an organization and what is in it does not exist.
+//   - The control plane never owns or changes storageCredentialGeneration or backupCredentialGeneration.
+//   - An organization always has an owner.
+//   - The ID of an organization or project is never reused.
+//   - Project secret values are never stored, logged or returned. They are written to one Kubernetes Secret,
+//     with a patch whose response contains no values.
+//   - To non-members, an organization and its contents appear not to exist.
 package project
 
 import (
@@ -40,50 +37,48 @@ import (
 	"github.com/radial-project/radial/internal/store/changefeed"
 )
 
-// The types, and the one version of them.
+// The resource types of this package and their only API version.
 const (
-	Namespace        = "Radial.Services"
-	TypeOrganization = Namespace + "/organizations"
-	TypeProject      = Namespace + "/projects"
-	TypeService      = Namespace + "/services"
-	TypeBucket       = Namespace + "/buckets"
-	TypeCredential   = Namespace + "/credentials"
-	TypeRetired      = Namespace + "/retiredNames"
+	typeNamespace    = "Radial.Services"
+	typeOrganization = typeNamespace + "/organizations"
+	TypeProject      = typeNamespace + "/projects"
+	typeService      = typeNamespace + "/services"
+	typeBucket       = typeNamespace + "/buckets"
+	typeCredential   = typeNamespace + "/credentials"
+	typeRetired      = typeNamespace + "/retiredNames"
 	APIVersion       = "2026-10-01-preview"
 )
 
-// Installation is what there must be for organizations, projects and services:
-// without it, a control plane has none.
+// Installation holds the configuration that organizations, projects and services require. Without it, they are
+// disabled.
 type Installation struct {
 	Settings cloud.Settings
-	// Config reaches the cluster that services run in, and Cluster is its name in
-	// ids.
+	// Config connects to the cluster that runs services. Cluster is its name in resource IDs.
 	Config  *rest.Config
 	Cluster string
 }
 
-// Options of a Service. Store, Feed and Provider are required; Installation nil
-// refuses everything.
+// Options configures a [Service]. Store, Feed and Provider are required. If Installation is nil, all requests
+// are rejected.
 type Options struct {
 	Store store.Store
 	Feed  *changefeed.Broker
-	// Provider writes resources. It must have been given [Kinds].
+	// Provider writes resources. It must be configured with [Kinds].
 	Provider     *resource.Provider
 	Installation *Installation
 	Log          *slog.Logger
 	Now          func() time.Time
-	// Stopping ends answers that are held.
+	// Stopping is closed on shutdown, which makes waiting requests return.
 	Stopping <-chan struct{}
 }
 
-// Service answers for organizations, projects and services. It is safe for
-// concurrent use.
+// Service serves organizations, projects and services. It is safe for concurrent use.
 type Service struct {
-	o       Options
+	opts    Options
 	cluster *cluster
 }
 
-// New makes a service.
+// New returns a Service.
 func New(o Options) (*Service, error) {
 	if o.Log == nil {
 		o.Log = slog.New(slog.DiscardHandler)
@@ -91,7 +86,7 @@ func New(o Options) (*Service, error) {
 	if o.Now == nil {
 		o.Now = time.Now
 	}
-	s := &Service{o: o}
+	s := &Service{opts: o}
 	if o.Installation != nil {
 		var err error
 		if s.cluster, err = connect(o.Installation.Config); err != nil {
@@ -101,12 +96,12 @@ func New(o Options) (*Service, error) {
 	return s, nil
 }
 
-// Register makes the service the controller of its types.
+// Register registers the controllers for this package's types.
 func (s *Service) Register(r *worker.Registry) {
 	for t, c := range map[string]struct{ put, remove worker.ControllerFunc }{
-		TypeOrganization: {s.putOrganization, s.removeOrganization},
+		typeOrganization: {s.putOrganization, s.removeOrganization},
 		TypeProject:      {s.needsCluster(s.putProject), s.needsCluster(s.removeProject)},
-		TypeService:      {s.needsCluster(s.putService), s.needsCluster(s.removeService)},
+		typeService:      {s.needsCluster(s.putService), s.needsCluster(s.removeService)},
 	} {
 		r.Register(t, core.VerbPut, c.put)
 		r.Register(t, core.VerbPatch, c.put)
@@ -116,59 +111,60 @@ func (s *Service) Register(r *worker.Registry) {
 
 func (s *Service) needsCluster(run worker.ControllerFunc) worker.ControllerFunc {
 	if s.cluster == nil {
-		return func(context.Context, *worker.Job) (worker.Outcome, error) { return worker.Outcome{}, errOff() }
+		return func(context.Context, *worker.Job) (worker.Outcome, error) { return worker.Outcome{}, errDisabled() }
 	}
 	return run
 }
 
-// errOff is the answer where there is no installation.
-func errOff() error {
-	return core.Errorf(core.CodeNotFound, "this control plane keeps no organizations, projects and services: it was started without %s, as developer mode is", cloud.EnvProvider)
+// errDisabled returns the error for a control plane without an [Installation].
+func errDisabled() error {
+	return core.Errorf(core.CodeNotFound, "organizations, projects and services are disabled: "+
+		"this control plane was started without %s or in developer mode", cloud.EnvProvider)
 }
 
 func plane() core.ID { return core.ID{Plane: core.Segment{Type: "radius", Name: "local"}} }
 
-// OrganizationID, GroupID, ProjectID and ServiceID are where things are kept.
-func OrganizationID(name string) core.ID { return plane().Resource(TypeOrganization, name) }
+// organizationID returns the resource ID of an organization.
+func organizationID(name string) core.ID { return plane().Resource(typeOrganization, name) }
 
-// GroupID is the resource group of a project. It is called as its namespace is.
+// GroupID returns the ID of a project's resource group, which has the same name as its namespace.
 func GroupID(project string) core.ID { return core.GroupID(v1alpha1.Namespace(project)) }
 
-// ProjectID is the id of a project.
-func ProjectID(project string) core.ID { return GroupID(project).Resource(TypeProject, project) }
+// projectID returns the resource ID of a project.
+func projectID(project string) core.ID { return GroupID(project).Resource(TypeProject, project) }
 
-// ServiceID is the id of a service.
-func ServiceID(project, name string) core.ID { return GroupID(project).Resource(TypeService, name) }
+// ServiceID returns the resource ID of a service.
+func ServiceID(project, name string) core.ID { return GroupID(project).Resource(typeService, name) }
 
-// bucketID and credentialID are named as their subject: a service's by its name,
-// a project's by a name that is no service's.
+// bucketID returns the resource ID of a subject's bucket. A service's bucket is named after the service, and a
+// project's has a name that no service can have.
 func bucketID(s v1alpha1.Subject) core.ID {
-	return GroupID(s.Project).Resource(TypeBucket, partName(s))
+	return GroupID(s.Project).Resource(typeBucket, storageName(s))
 }
 
 func credentialID(s v1alpha1.Subject) core.ID {
-	return GroupID(s.Project).Resource(TypeCredential, partName(s))
+	return GroupID(s.Project).Resource(typeCredential, storageName(s))
 }
 
-func partName(s v1alpha1.Subject) string {
+func storageName(s v1alpha1.Subject) string {
 	if s.Service == "" {
 		return s.Project + ".backup"
 	}
 	return s.Service
 }
 
-// projectOf is the project that a group is of, by its name.
+// projectOf returns the project that id belongs to, based on the name of its resource group.
 func projectOf(id core.ID) (string, bool) {
 	project, ok := strings.CutPrefix(strings.ToLower(id.Group()), v1alpha1.NamespacePrefix)
 	return project, ok && project != "" && len(id.Scopes) == 1
 }
 
-func retiredID(kind, name string) core.ID { return plane().Resource(TypeRetired, kind+"."+name) }
+func retiredID(kind, name string) core.ID { return plane().Resource(typeRetired, kind+"."+name) }
 
-// retire keeps an id from being given out again.
+// retire prevents an ID from being reused.
 func (s *Service) retire(ctx context.Context, kind, name string, by core.SystemData) error {
-	now := s.o.Now().UTC()
-	_, err := s.o.Store.Accept(ctx, store.Write{Resource: core.Resource{
+	now := s.opts.Now().UTC()
+	_, err := s.opts.Store.Accept(ctx, store.Write{Resource: core.Resource{
 		ID: retiredID(kind, name), APIVersion: APIVersion, Location: "global", Properties: []byte("{}"), State: core.StateSucceeded,
 		SystemData: core.SystemData{CreatedBy: by.LastModifiedBy, CreatedByType: by.LastModifiedByType, CreatedAt: now, LastModifiedAt: now},
 	}, Expect: "*", ForDeletion: true, Now: now})

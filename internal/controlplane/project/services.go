@@ -18,110 +18,108 @@ func serviceOf(r core.Resource) (arm.ServiceSpec, error) {
 	if err != nil {
 		return arm.ServiceSpec{}, err
 	}
-	return descriptor.FromProperties(props, beside...)
+	return descriptor.FromProperties(props, nonDescriptorProperties...)
 }
 
-func (s *Service) showService(ctx context.Context, project string, r core.Resource) (arm.Service, error) {
+func (s *Service) serviceToWire(ctx context.Context, project string, r core.Resource) (arm.Service, error) {
 	out := arm.Service{Name: r.ID.Name(), Project: project, State: string(r.State)}
 	props, err := properties(r)
 	if err != nil {
 		return out, err
 	}
 	out.Paused, _ = props["paused"].(bool)
-	out.Restarts = whole(props["restarts"])
-	if out.Spec, err = descriptor.FromProperties(props, beside...); err != nil {
+	out.Restarts = toInt64(props["restarts"])
+	if out.Spec, err = descriptor.FromProperties(props, nonDescriptorProperties...); err != nil {
 		return out, err
 	}
-	st, err := values(r)
+	st, err := readStatus(r)
 	if err != nil {
 		return out, err
 	}
-	out.Generation, out.Status = whole(st.ComputedValues[valueGeneration]), st.ComputedValues[valueObserved]
-	out.Error, err = s.failure(ctx, r)
+	out.Generation, out.Status = toInt64(st.ComputedValues[valueGeneration]), st.ComputedValues[valueObserved]
+	out.Error, err = s.failureMessage(ctx, r)
 	return out, err
 }
 
-func noService(project, name string) error {
+func errServiceNotFound(project, name string) error {
 	return core.Errorf(core.CodeNotFound, "service %q does not exist in project %q", name, project).WithTarget(name)
 }
 
-// service is what a request on a service names, once its caller may.
-func (s *Service) service(r *armhttp.Request, verb auth.Verb) (project, name string, id core.ID, err error) {
+// authorizeService returns the service that a request addresses and checks the caller's access to its project.
+func (s *Service) authorizeService(r *armhttp.Request, verb auth.Verb) (project, name string, id core.ID, err error) {
 	project, name = r.Vars["project"], r.Vars["service"]
 	id = ServiceID(project, name)
-	_, _, err = s.mayInProject(r.Context(), verb, id, project, member)
+	_, _, err = s.authorizeProject(r.Context(), verb, id, project, levelMember)
 	return project, name, id, err
 }
 
-func (s *Service) load(ctx context.Context, project, name string) (core.Resource, error) {
-	stored, _, err := s.o.Store.Get(ctx, ServiceID(project, name))
+func (s *Service) loadService(ctx context.Context, project, name string) (core.Resource, error) {
+	stored, _, err := s.opts.Store.Get(ctx, ServiceID(project, name))
 	if core.IsCode(err, core.CodeNotFound) || err == nil && stored.ID.Name() != name {
-		return stored, noService(project, name)
+		return stored, errServiceNotFound(project, name)
 	}
 	return stored, err
 }
 
 func (s *Service) listServices(w http.ResponseWriter, r *armhttp.Request) error {
 	project := r.Vars["project"]
-	if _, _, err := s.mayInProject(r.Context(), auth.Read, ProjectID(project), project, member); err != nil {
+	if _, _, err := s.authorizeProject(r.Context(), auth.Read, projectID(project), project, levelMember); err != nil {
 		return err
 	}
 	return armhttp.WritePage(w, "", func(yield func(any) error) error {
-		return s.each(r.Context(), GroupID(project), TypeService, func(stored core.Resource) error {
-			one, err := s.showService(r.Context(), project, stored)
+		return s.each(r.Context(), GroupID(project), typeService, func(stored core.Resource) error {
+			item, err := s.serviceToWire(r.Context(), project, stored)
 			if err != nil {
 				return err
 			}
-			return yield(one)
+			return yield(item)
 		})
 	})
 }
 
-// getService answers a service. With If-None-Match and `Prefer: wait=<seconds>`
-// the answer is held until the service is another than the one that has the tag,
-// by the change feed; 304 when it stays the same.
+// getService serves a service. With If-None-Match and `Prefer: wait=<seconds>`, it waits on the change feed
+// until the ETag changes, and responds with 304 if it does not.
 func (s *Service) getService(w http.ResponseWriter, r *armhttp.Request) error {
-	project, name, id, err := s.service(r, auth.Read)
+	project, name, id, err := s.authorizeService(r, auth.Read)
 	if err != nil {
 		return err
 	}
 	known := r.Preconditions().IfNoneMatch
-	stored, err := s.changed(r, id, project, name, known)
+	stored, err := s.awaitChange(r, id, project, name, known)
 	if err != nil {
 		return err
 	}
-	etag(w, stored)
+	setETag(w, stored)
 	if known != "" && stored.ETag == known {
 		w.WriteHeader(http.StatusNotModified)
 		return nil
 	}
-	out, err := s.showService(r.Context(), project, stored)
+	out, err := s.serviceToWire(r.Context(), project, stored)
 	if err != nil {
 		return err
 	}
 	return armhttp.WriteJSON(w, http.StatusOK, out)
 }
 
-// changed reads a service, after it has become another than known for as long as
-// the request waits.
-func (s *Service) changed(r *armhttp.Request, id core.ID, project, name, known string) (core.Resource, error) {
+// awaitChange returns a service once its ETag differs from known or the request's wait time has elapsed.
+func (s *Service) awaitChange(r *armhttp.Request, id core.ID, project, name, known string) (core.Resource, error) {
 	wait := r.Wait()
 	if known == "" || wait == 0 {
-		return s.load(r.Context(), project, name)
+		return s.loadService(r.Context(), project, name)
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), wait)
 	defer cancel()
 	go func() {
 		select {
-		case <-s.o.Stopping:
+		case <-s.opts.Stopping:
 			cancel()
 		case <-ctx.Done():
 		}
 	}()
-	// Registered before the first look: nothing between is missed.
-	changes := s.o.Feed.Subscribe(s.o.Feed.Seq())
+	// Subscribe before the first read so that no change is missed.
+	changes := s.opts.Feed.Subscribe(s.opts.Feed.Seq())
 	for {
-		stored, err := s.load(context.WithoutCancel(ctx), project, name)
+		stored, err := s.loadService(context.WithoutCancel(ctx), project, name)
 		if err != nil || stored.ETag != known {
 			return stored, err
 		}
@@ -131,7 +129,7 @@ func (s *Service) changed(r *armhttp.Request, id core.ID, project, name, known s
 				if r.Context().Err() != nil {
 					return stored, r.Context().Err()
 				}
-				return stored, nil // as it was
+				return stored, nil // The wait ended without a change.
 			}
 			touched = batch.Reset
 			for _, c := range batch.Changes {
@@ -141,10 +139,10 @@ func (s *Service) changed(r *armhttp.Request, id core.ID, project, name, known s
 	}
 }
 
-// applyService makes a service what its descriptor says. What the descriptor does
-// not say (paused, restarts) stays.
+// applyService creates or updates a service from its descriptor. Properties outside the descriptor, such as
+// paused and restarts, are retained.
 func (s *Service) applyService(w http.ResponseWriter, r *armhttp.Request) error {
-	project, name, id, err := s.service(r, auth.Write)
+	project, name, id, err := s.authorizeService(r, auth.Write)
 	if err != nil {
 		return err
 	}
@@ -157,9 +155,10 @@ func (s *Service) applyService(w http.ResponseWriter, r *armhttp.Request) error 
 		return err
 	}
 	if d.Name != name {
-		return core.Errorf(core.CodeInvalidContent, "the descriptor is of service %q, and the request is for %q", d.Name, name).WithTarget("name")
+		return core.Errorf(core.CodeInvalidContent, "the descriptor is for service %q, but the request is for %q", d.Name, name).
+			WithTarget("name")
 	}
-	said, err := descriptor.Properties(d.Service)
+	declared, err := descriptor.Properties(d.Service)
 	if err != nil {
 		return err
 	}
@@ -169,8 +168,8 @@ func (s *Service) applyService(w http.ResponseWriter, r *armhttp.Request) error 
 		if err != nil {
 			return nil, err
 		}
-		next := maps.Clone(said)
-		for _, k := range beside {
+		next := maps.Clone(declared)
+		for _, k := range nonDescriptorProperties {
 			if v, ok := before[k]; ok {
 				next[k] = v
 			}
@@ -182,45 +181,45 @@ func (s *Service) applyService(w http.ResponseWriter, r *armhttp.Request) error 
 			return err
 		}
 		status = http.StatusCreated
-		op, err = s.create(r, id, said, "service %q was made by another request at the same moment: try again")
+		op, err = s.create(r, id, declared, "service %q was created concurrently by another request: try again")
 	}
 	if err != nil {
 		return err
 	}
-	return s.answerService(w, r, project, name, op, status)
+	return s.respondWithService(w, r, project, name, op, status)
 }
 
-func (s *Service) answerService(w http.ResponseWriter, r *armhttp.Request, project, name, operation string, status int) error {
-	done, err := s.settled(r.Context(), operation)
+func (s *Service) respondWithService(w http.ResponseWriter, r *armhttp.Request, project, name, operation string, status int) error {
+	done, err := s.awaitOperation(r.Context(), operation)
 	if err != nil {
 		return err
 	}
 	if !done {
 		status = http.StatusAccepted
 	}
-	stored, err := s.load(r.Context(), project, name)
+	stored, err := s.loadService(r.Context(), project, name)
 	if err != nil {
 		return err
 	}
-	out, err := s.showService(r.Context(), project, stored)
+	out, err := s.serviceToWire(r.Context(), project, stored)
 	if err != nil {
 		return err
 	}
-	etag(w, stored)
+	setETag(w, stored)
 	return armhttp.WriteJSON(w, status, out)
 }
 
 func (s *Service) deleteService(w http.ResponseWriter, r *armhttp.Request) error {
-	project, name, id, err := s.service(r, auth.Delete)
+	project, name, id, err := s.authorizeService(r, auth.Delete)
 	if err != nil {
 		return err
 	}
-	return s.remove(w, r, id, noService(project, name))
+	return s.remove(w, r, id, errServiceNotFound(project, name))
 }
 
 func (s *Service) pause(paused bool) armhttp.Handler {
 	return func(w http.ResponseWriter, r *armhttp.Request) error {
-		return s.change(w, r, func(props map[string]any) {
+		return s.updateService(w, r, func(props map[string]any) {
 			if props["paused"] = paused; !paused {
 				delete(props, "paused")
 			}
@@ -229,11 +228,11 @@ func (s *Service) pause(paused bool) armhttp.Handler {
 }
 
 func (s *Service) restart(w http.ResponseWriter, r *armhttp.Request) error {
-	return s.change(w, r, func(props map[string]any) { props["restarts"] = whole(props["restarts"]) + 1 })
+	return s.updateService(w, r, func(props map[string]any) { props["restarts"] = toInt64(props["restarts"]) + 1 })
 }
 
-func (s *Service) change(w http.ResponseWriter, r *armhttp.Request, change func(props map[string]any)) error {
-	project, name, id, err := s.service(r, auth.Write)
+func (s *Service) updateService(w http.ResponseWriter, r *armhttp.Request, change func(props map[string]any)) error {
+	project, name, id, err := s.authorizeService(r, auth.Write)
 	if err != nil {
 		return err
 	}
@@ -245,24 +244,24 @@ func (s *Service) change(w http.ResponseWriter, r *armhttp.Request, change func(
 		return props, err
 	})
 	if core.IsCode(err, core.CodeNotFound) {
-		return noService(project, name)
+		return errServiceNotFound(project, name)
 	}
 	if err != nil {
 		return err
 	}
-	return s.answerService(w, r, project, name, op, http.StatusOK)
+	return s.respondWithService(w, r, project, name, op, http.StatusOK)
 }
 
-// history lists what was done with a service, the latest first.
+// history lists the operations on a service, newest first.
 func (s *Service) history(w http.ResponseWriter, r *armhttp.Request) error {
-	project, name, id, err := s.service(r, auth.Read)
+	project, name, id, err := s.authorizeService(r, auth.Read)
 	if err != nil {
 		return err
 	}
-	if _, err := s.load(r.Context(), project, name); err != nil {
+	if _, err := s.loadService(r.Context(), project, name); err != nil {
 		return err
 	}
-	page, err := s.o.Store.Operations(r.Context(), store.OperationQuery{Resource: id, Limit: 50})
+	page, err := s.opts.Store.Operations(r.Context(), store.OperationQuery{Resource: id, Limit: 50})
 	if err != nil {
 		return err
 	}
@@ -278,5 +277,5 @@ func (s *Service) history(w http.ResponseWriter, r *armhttp.Request) error {
 		}
 		out = append(out, d)
 	}
-	return list(w, out)
+	return writeList(w, out)
 }
