@@ -1,5 +1,4 @@
-// Package arm holds the wire types of Radial's ARM-style API, as clients and
-// server exchange them.
+// Package arm defines the wire types that clients and the server of Radial's ARM-style API exchange.
 package arm
 
 import (
@@ -7,7 +6,7 @@ import (
 	"time"
 )
 
-// Resource is a resource on the wire.
+// Resource is the JSON representation of a resource.
 type Resource struct {
 	ID         string            `json:"id,omitempty"`
 	Name       string            `json:"name,omitempty"`
@@ -15,26 +14,26 @@ type Resource struct {
 	Location   string            `json:"location,omitempty"`
 	Tags       map[string]string `json:"tags,omitzero"`
 	SystemData json.RawMessage   `json:"systemData,omitempty"`
-	// Properties hold provisioningState and status beside the type's own.
+	// Properties contains the properties of the resource's type, plus provisioningState and status.
 	Properties map[string]any `json:"properties"`
-	// Owner is the cluster object that the resource stands for; written by
-	// controllers, answered to all.
+	// Owner is the cluster object that the resource represents. Controllers set it, and all clients can read
+	// it.
 	Owner *Owner `json:"owner,omitempty"`
 }
 
-// Put is the body of a PUT by a controller: a Resource and what goes with it in
-// the same transaction.
+// Put is the body of a controller's PUT request: a Resource plus options that are applied in the same
+// transaction.
 type Put struct {
 	Resource
-	// ImplicitParents makes the resource group and the application of the
-	// resource when they do not exist; they go with their last member.
+	// ImplicitParents creates the resource's group and application if they do not exist. Parents created this
+	// way are deleted with their last resource.
 	ImplicitParents bool `json:"implicitParents,omitempty"`
-	// Replaces is the uid of the stored owner when the writer knows that its
-	// object is gone.
+	// Replaces is the UID of the stored owner. A controller sets it when it knows that the owner no longer
+	// exists.
 	Replaces string `json:"replaces,omitempty"`
 }
 
-// Owner is an object of a cluster.
+// Owner identifies the Kubernetes object that owns a resource.
 type Owner struct {
 	Cluster   string `json:"cluster"`
 	Namespace string `json:"namespace"`
@@ -43,12 +42,11 @@ type Owner struct {
 	UID       string `json:"uid"`
 }
 
-// HeaderOwnerUID on a DELETE names the uid that the stored owner must have.
+// HeaderOwnerUID makes a DELETE conditional on the UID of the stored owner.
 const HeaderOwnerUID = "Radial-Owner-Uid"
 
-// HeaderOwnerNamespace names the namespace for whose object a controller sends
-// a request, as "<cluster>/<namespace>". The server then allows the controller
-// what that namespace may have, and nothing else.
+// HeaderOwnerNamespace names the namespace on whose behalf a controller sends a request, as
+// "<cluster>/<namespace>". The server limits the request to the permissions of that namespace.
 const HeaderOwnerNamespace = "Radial-Owner-Namespace"
 
 // List is a page of resources.
@@ -63,7 +61,7 @@ type Page[T any] struct {
 	NextLink string `json:"nextLink,omitempty"`
 }
 
-// OperationStatus is the answer of operationStatuses/{id}.
+// OperationStatus is the response of operationStatuses/{id}.
 type OperationStatus struct {
 	ID        string     `json:"id"`
 	Name      string     `json:"name"`
@@ -73,9 +71,8 @@ type OperationStatus struct {
 	Error     *Error     `json:"error,omitempty"`
 }
 
-// Operation is an operation with what it does: what operationStatuses answers
-// beyond the status that pollers read. Lists of operations are of these, the
-// one accepted last first.
+// Operation extends the status that pollers read with the other fields that operationStatuses returns. Lists of
+// operations are ordered by the time they were accepted, newest first.
 type Operation struct {
 	OperationStatus
 	ResourceID string `json:"resourceId"`
@@ -84,12 +81,14 @@ type Operation struct {
 	APIVersion string `json:"apiVersion,omitempty"`
 	// Parent is the operation that waits for this one.
 	Parent string `json:"parent,omitempty"`
-	// Parked: it waits for Children operations and holds no worker.
+	// Parked reports that the operation is waiting for child operations without occupying a worker. Children is
+	// their number.
 	Parked   bool `json:"parked,omitempty"`
 	Children int  `json:"children,omitempty"`
-	// Attempts counts how often a worker took it up.
+	// Attempts is the number of times a worker has claimed the operation.
 	Attempts int `json:"attempts,omitempty"`
-	// CancelRequested is when its end was asked for while a worker held it.
+	// CancelRequested is the time of a cancellation request that arrived while a worker was running the
+	// operation.
 	CancelRequested *time.Time `json:"cancelRequested,omitempty"`
 	Deadline        *time.Time `json:"deadline,omitempty"`
 }
@@ -97,20 +96,20 @@ type Operation struct {
 // OperationMessage is one line of an operation's log, at
 // operationStatuses/{id}/messages.
 type OperationMessage struct {
-	// Seq counts from 1; `after` asks for those above it.
+	// Seq starts at 1. The query parameter "after" selects the messages with a higher Seq.
 	Seq  int64     `json:"seq"`
 	Time time.Time `json:"time"`
 	Text string    `json:"text"`
-	// Event is what a deployment says of one of its resources, for programs.
+	// Event is a deployment's machine-readable progress report for one of its resources.
 	Event json.RawMessage `json:"event,omitempty"`
 }
 
-// ErrorEnvelope is the body of every answer of 400 and above.
+// ErrorEnvelope is the body of an ARM response with a status of 400 or above.
 type ErrorEnvelope struct {
 	Error Error `json:"error"`
 }
 
-// Error is the ARM error.
+// Error is an error in the ARM format.
 type Error struct {
 	Code           string      `json:"code"`
 	Message        string      `json:"message"`
@@ -125,12 +124,12 @@ type ErrorInfo struct {
 	Info json.RawMessage `json:"info"`
 }
 
-// Graph is the answer of getGraph.
+// Graph is the response of the getGraph action.
 type Graph struct {
 	Resources []GraphResource `json:"resources"`
 }
 
-// GraphResource is one node.
+// GraphResource is a node of a [Graph].
 type GraphResource struct {
 	ID                string            `json:"id"`
 	Name              string            `json:"name"`
@@ -140,8 +139,8 @@ type GraphResource struct {
 	OutputResources   []GraphOutput     `json:"outputResources"`
 }
 
-// GraphConnection is one end of an edge: Outbound at the one that uses,
-// Inbound at the one that is used.
+// GraphConnection is one end of an edge. Direction is Outbound on the consumer and Inbound on the resource that
+// it uses.
 type GraphConnection struct {
 	ID        string `json:"id"`
 	Direction string `json:"direction"`
@@ -156,9 +155,8 @@ type GraphOutput struct {
 	Name string `json:"name"`
 }
 
-// Change is one event of the change stream at /watch/changes: newline-delimited
-// JSON. The first line, and any line after a gap, has Reset: what was seen
-// before may be stale, ask again for what is in flight.
+// Change is one event of the newline-delimited JSON stream at /watch/changes. Reset is set on the first event
+// and after any gap. Earlier state may then be stale, so clients must poll their pending operations again.
 type Change struct {
 	Seq       int64  `json:"seq"`
 	ID        string `json:"id,omitempty"`

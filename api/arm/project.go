@@ -116,7 +116,7 @@ type ServiceResources struct {
 	Autoscaling *Autoscaling `json:"autoscaling,omitempty"`
 }
 
-// Autoscaling bounds the number of instances. MinInstances defaults to 1, and MaxInstances to MinInstances.
+// Autoscaling limits the number of instances. MinInstances defaults to 1, and MaxInstances to MinInstances.
 type Autoscaling struct {
 	MinInstances *int32 `json:"minInstances,omitempty"`
 	MaxInstances *int32 `json:"maxInstances,omitempty"`
