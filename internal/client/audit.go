@@ -8,26 +8,26 @@ import (
 	"github.com/radial-project/radial/api/arm"
 )
 
-// auditRecords is where the audit log is read.
-const auditRecords = "/planes/radius/local/providers/System.Resources/auditRecords"
+// auditRecordsPath is the path of the audit log.
+const auditRecordsPath = "/planes/radius/local/providers/System.Resources/auditRecords"
 
-// AuditQuery narrows the audit log. Zero fields do not restrict.
+// AuditQuery filters the audit log. Zero fields match everything.
 type AuditQuery struct {
-	// Principal as records have it, such as user:ann.
+	// Principal selects the records of one caller, such as user:ann.
 	Principal string
-	// ID is an id: what was asked at or below it.
+	// ID selects requests for this resource id or any id below it.
 	ID string
-	// Since is included, Until is not.
+	// Since is inclusive and Until is exclusive.
 	Since, Until time.Time
-	// Refused leaves out what was allowed.
+	// Refused selects only denied requests.
 	Refused bool
-	// Limit ends the list early; 0 is all of it.
+	// Limit is the maximum number of records. Zero means no limit.
 	Limit int
 }
 
-// AuditRecords lists decisions, the newest first.
+// AuditRecords lists authorization decisions, newest first.
 func (c *Client) AuditRecords(ctx context.Context, q AuditQuery) ([]arm.AuditRecord, error) {
-	query := version(apiVersionUCP)
+	query := versionQuery(apiVersionUCP)
 	for name, v := range map[string]string{"principal": q.Principal, "id": q.ID} {
 		if v != "" {
 			query.Set(name, v)
@@ -44,5 +44,5 @@ func (c *Client) AuditRecords(ctx context.Context, q AuditQuery) ([]arm.AuditRec
 	if q.Limit > 0 {
 		query.Set("top", strconv.Itoa(min(q.Limit, 1000)))
 	}
-	return collect[arm.AuditRecord](ctx, c, auditRecords, query, q.Limit)
+	return collect[arm.AuditRecord](ctx, c, auditRecordsPath, query, q.Limit)
 }

@@ -1,19 +1,16 @@
-// Package client is what any of Radial's own processes says to the control
-// plane: the ARM wire over HTTP with kept connections, asynchronous operations
-// by the ARM SDK's pollers and their resume tokens, and the change stream.
+// Package client is the HTTP client that Radial's programs use to call the control plane. It reuses
+// connections, tracks asynchronous operations with the ARM SDK's pollers and resume tokens, and reads the
+// change stream.
 //
 // # Guarantees
 //
-//   - Errors are [core.Error]s: the server's own, with code, details and
-//     additional information; [core.CodeUnavailable] when no answer came, with
-//     the server's URL and what to do; or the context's, unchanged in
-//     errors.Is.
-//   - Requests go to the base URL and nowhere else. A resume token holds
-//     absolute URLs and may lie where users can edit it; its host is replaced,
-//     so that an old token finds a moved server and a forged one sends nobody
-//     anywhere.
-//   - No call waits longer than its context, or than [Options.Timeout] when the
-//     context has no end.
+//   - An error response is returned as a [core.Error] with the server's code, details and additional
+//     information. If there is no response, the code is [core.CodeUnavailable] and the message names the
+//     server's URL and a next step. Context errors can be matched with errors.Is.
+//   - Requests are sent only to the base URL. A resume token contains absolute URLs and may be stored where
+//     users can edit it. The client replaces its host, so an old token works after the server moves and a
+//     forged token cannot redirect a request.
+//   - No call outlasts its context, or [Options.Timeout] if the context has no deadline.
 package client
 
 import (
@@ -41,25 +38,23 @@ import (
 	"github.com/radial-project/radial/internal/platform/telemetry"
 )
 
-// maxAnswer bounds what is read of one answer, in bytes.
-const maxAnswer = 64 << 20
+// maxResponseBytes limits the size of a response body.
+const maxResponseBytes = 64 << 20
 
-// Options are what a Client may be told; the zero value serves.
+// Options configure a Client. The zero value is valid.
 type Options struct {
-	// Transport sends the requests; nil is a transport of the client's own
-	// that keeps connections.
+	// Transport sends the requests. If it is nil, the client creates a transport with its own connection pool.
 	Transport http.RoundTripper
 	// UserAgent names the program, such as "radial-controller/1.0".
 	UserAgent string
-	// Timeout bounds a call whose context has no deadline; 0 is 30 s. Long
-	// polls and the change stream are not bounded by it.
+	// Timeout limits calls whose context has no deadline, except long polls and the change stream. It defaults
+	// to 30 seconds.
 	Timeout time.Duration
-	// Random scatters the change stream's reconnects, in [0,1); nil is
-	// math/rand.
+	// Random returns the jitter of retry delays, in [0,1). It defaults to math/rand.
 	Random func() float64
 }
 
-// Client speaks to one control plane. It is safe for concurrent use.
+// Client calls one control plane. It is safe for concurrent use.
 type Client struct {
 	base     *url.URL
 	http     *http.Client
@@ -69,9 +64,8 @@ type Client struct {
 	pipeline runtime.Pipeline
 }
 
-// New returns a client of the server at baseURL, with or without the prefix
-// /apis/api.ucp.dev/v1alpha3. A URL that cannot be one is reported by every
-// call, not here, so that wiring stays plain.
+// New returns a client for the server at baseURL, with or without the prefix /apis/api.ucp.dev/v1alpha3. To
+// keep setup simple, New returns no error: an invalid URL makes every call fail instead.
 func New(baseURL string, o Options) *Client {
 	base, err := url.Parse(strings.TrimRight(baseURL, "/"))
 	if err != nil || base.Host == "" {
@@ -93,54 +87,53 @@ func New(baseURL string, o Options) *Client {
 	}
 	o.Timeout = cmp.Or(o.Timeout, 30*time.Second)
 	o.UserAgent = cmp.Or(o.UserAgent, "radial/"+core.Version)
-	c := &Client{base: base, http: &http.Client{Transport: telemetry.Transport(o.Transport)}, agent: o.UserAgent, timeout: o.Timeout, random: o.Random}
-	// The SDK's pipeline only polls. It does not retry, since every caller here
-	// has a retry of its own, and it is given no credential: the SDK refuses to
-	// send one without TLS, and the server of developer mode has none.
+	c := &Client{
+		base: base, http: &http.Client{Transport: telemetry.Transport(o.Transport)}, agent: o.UserAgent, timeout: o.Timeout, random: o.Random,
+	}
+	// The SDK's pipeline is used only for polling. Retries are disabled because every caller has its own. It
+	// gets no credential because the SDK refuses to send one without TLS, which developer mode does not use.
 	c.pipeline = runtime.NewPipeline("radial", core.Version, runtime.PipelineOptions{}, &policy.ClientOptions{
 		Retry:     policy.RetryOptions{MaxRetries: -1},
 		Telemetry: policy.TelemetryOptions{Disabled: true},
-		Transport: transporter{c},
+		Transport: pollerTransport{c},
 	})
 	return c
 }
 
-// URL returns the base URL, for messages.
+// URL returns the base URL for use in messages.
 func (c *Client) URL() string { return c.base.String() }
 
-// transporter sends the SDK's requests through the client, whatever host they
-// name, and only to what is below a plane: a resume token lies where users may
-// edit it, and must not hold a caller to a stream.
-type transporter struct{ c *Client }
+// pollerTransport sends the SDK's requests to the client's server, regardless of the host in their URL. It
+// accepts only paths under /planes/, so that an edited resume token cannot block the caller on a stream.
+type pollerTransport struct{ c *Client }
 
-func (t transporter) Do(r *http.Request) (*http.Response, error) {
+func (t pollerTransport) Do(r *http.Request) (*http.Response, error) {
 	if !strings.Contains(strings.ToLower(r.URL.Path), "/planes/") {
-		return nil, core.Errorf(core.CodeBadRequest, "the resume token cannot be used: it names %s, which is no operation", r.URL.Path)
+		return nil, core.Errorf(core.CodeBadRequest, "invalid resume token: %s is not the path of an operation", r.URL.Path)
 	}
 	r.URL.Scheme, r.URL.Host, r.Host = t.c.base.Scheme, t.c.base.Host, ""
 	return t.c.send(r)
 }
 
-// target is the URL of a path below the base with a query.
-func (c *Client) target(path string, query url.Values) string {
+// requestURL joins the base URL with a path and a query.
+func (c *Client) requestURL(path string, query url.Values) string {
 	u := *c.base
 	u.Path, u.RawPath = c.base.Path+path, ""
 	u.RawQuery = query.Encode()
 	return u.String()
 }
 
-// namespaceKey is the context's key of [For].
+// namespaceKey is the context key used by [WithNamespace].
 type namespaceKey struct{}
 
-// For returns a context whose requests a controller sends for the objects of a
-// namespace: the server allows them what the namespace may have. The context
-// carries it, as it carries a trace, so that no request of a reconcile is sent
-// without, those of the SDK's pollers included.
+// For returns a context for the requests that a controller sends on behalf of a namespace. The server limits
+// them to that namespace's permissions. Like a trace, the namespace is carried in the context so that it
+// reaches every request of a reconcile, including those of the SDK's pollers.
 func For(ctx context.Context, n core.Namespace) context.Context {
 	return context.WithValue(ctx, namespaceKey{}, n)
 }
 
-// send sends one request and turns a missing answer into an error.
+// send adds the client's headers to a request, sends it and converts transport errors.
 func (c *Client) send(r *http.Request) (*http.Response, error) {
 	r.Header.Set("User-Agent", c.agent)
 	if n, ok := r.Context().Value(namespaceKey{}).(core.Namespace); ok && n.Name != "" {
@@ -148,48 +141,47 @@ func (c *Client) send(r *http.Request) (*http.Response, error) {
 	}
 	resp, err := c.http.Do(r)
 	if err != nil {
-		return nil, c.unreachable(r.Context(), err)
+		return nil, c.transportError(r.Context(), err)
 	}
 	return resp, nil
 }
 
-// unreachable says that no answer came.
-func (c *Client) unreachable(ctx context.Context, err error) error {
+// transportError converts the error of a request that received no complete response.
+func (c *Client) transportError(ctx context.Context, err error) error {
 	if ctx.Err() != nil && !errors.Is(context.Cause(ctx), errTimeout) {
 		return ctx.Err()
 	}
-	var unsent *core.Error
-	if errors.As(err, &unsent) {
-		return unsent // the transport had no token to send it with
+	var tokenErr *core.Error
+	if errors.As(err, &tokenErr) {
+		return tokenErr // The transport could not obtain a token.
 	}
 	var u *url.Error
 	if errors.As(err, &u) {
-		err = u.Err // its text repeats method and URL
+		err = u.Err // The wrapper only repeats the method and the URL.
 	}
 	return core.Errorf(core.CodeUnavailable,
-		"cannot reach the Radial server at %s: %w; is it running, and is the address right?", c.URL(), err).WithTarget(c.URL())
+		"cannot reach the Radial server at %s: %w; is it running, and is the address correct?", c.URL(), err).WithTarget(c.URL())
 }
 
-var errTimeout = errors.New("no answer in time")
+var errTimeout = errors.New("timed out waiting for a response")
 
-// bounded gives a context without an end the client's timeout.
-func (c *Client) bounded(ctx context.Context) (context.Context, context.CancelFunc) {
+// withDefaultTimeout applies the client's timeout to a context that has no deadline.
+func (c *Client) withDefaultTimeout(ctx context.Context) (context.Context, context.CancelFunc) {
 	if _, ok := ctx.Deadline(); ok {
 		return ctx, func() {}
 	}
 	return context.WithTimeoutCause(ctx, c.timeout, errTimeout)
 }
 
-// answer is a response with its body read.
-type answer struct {
+// response is an HTTP response whose body has been read.
+type response struct {
 	*http.Response
 	body []byte
 }
 
-// call sends one request and reads the whole answer. A status of 400 and above
-// is an error.
-func (c *Client) call(ctx context.Context, method, path string, query url.Values, header http.Header, body any) (*answer, error) {
-	ctx, cancel := c.bounded(ctx)
+// call sends a request and reads the whole response. It returns an error for a status of 400 or above.
+func (c *Client) call(ctx context.Context, method, path string, query url.Values, header http.Header, body any) (*response, error) {
+	ctx, cancel := c.withDefaultTimeout(ctx)
 	defer cancel()
 	var content io.Reader
 	if body != nil {
@@ -202,9 +194,9 @@ func (c *Client) call(ctx context.Context, method, path string, query url.Values
 		}
 		content = bytes.NewReader(raw)
 	}
-	r, err := http.NewRequestWithContext(ctx, method, c.target(path, query), content)
+	r, err := http.NewRequestWithContext(ctx, method, c.requestURL(path, query), content)
 	if err != nil {
-		return nil, core.Errorf(core.CodeBadRequest, "%s %s is not a request that can be sent: %w", method, path, err)
+		return nil, core.Errorf(core.CodeBadRequest, "invalid request %s %s: %w", method, path, err)
 	}
 	maps.Copy(r.Header, header)
 	r.Header.Set("Accept", "application/json")
@@ -216,49 +208,50 @@ func (c *Client) call(ctx context.Context, method, path string, query url.Values
 		return nil, err
 	}
 	defer resp.Body.Close()
-	read, err := io.ReadAll(io.LimitReader(resp.Body, maxAnswer+1))
+	data, err := io.ReadAll(io.LimitReader(resp.Body, maxResponseBytes+1))
 	switch {
 	case err != nil:
-		return nil, c.unreachable(ctx, fmt.Errorf("the answer broke off: %w", err))
-	case len(read) > maxAnswer:
-		return nil, core.Errorf(core.CodeTooLarge, "the answer to %s %s is larger than %d bytes; ask for less at a time", method, path, maxAnswer)
+		return nil, c.transportError(ctx, fmt.Errorf("incomplete response: %w", err))
+	case len(data) > maxResponseBytes:
+		return nil, core.Errorf(core.CodeTooLarge, "the response to %s %s is larger than %d bytes; request fewer items at a time",
+			method, path, maxResponseBytes)
 	case resp.StatusCode >= 400:
-		return nil, c.failure(resp, read)
+		return nil, c.responseError(resp, data)
 	}
-	// The SDK reads bodies of its own accord.
-	resp.Body = io.NopCloser(bytes.NewReader(read))
-	return &answer{Response: resp, body: read}, nil
+	// The SDK's poller reads the body again.
+	resp.Body = io.NopCloser(bytes.NewReader(data))
+	return &response{Response: resp, body: data}, nil
 }
 
 // decode reads the response's body into out. what names the body in the error.
-func (a *answer) decode(what string, out any) error {
+func (a *response) decode(what string, out any) error {
 	if document.Unmarshal(a.body, out) != nil {
-		return core.Errorf(core.CodeInternal, "%s cannot be read: its JSON has another shape than expected", what)
+		return core.Errorf(core.CodeInternal, "cannot decode %s: unexpected JSON structure", what)
 	}
 	return nil
 }
 
 // fetch sends a request and returns the decoded response. what names the response in errors.
 func fetch[T any](ctx context.Context, c *Client, what, method, path, apiVersion string, body any) (out T, err error) {
-	a, err := c.call(ctx, method, path, version(apiVersion), nil, body)
+	a, err := c.call(ctx, method, path, versionQuery(apiVersion), nil, body)
 	if err == nil {
 		err = a.decode(what, &out)
 	}
 	return out, err
 }
 
-// statusCodes give a code to error responses without a body that has one.
+// statusCodes maps HTTP statuses to error codes, for responses whose body has no code.
 var statusCodes = map[int]core.Code{
 	401: core.CodeUnauthorized, 403: core.CodeForbidden, 404: core.CodeNotFound, 405: core.CodeMethodNotAllowed,
 	409: core.CodeConflict, 412: core.CodePrecondition,
 	429: core.CodeUnavailable, 502: core.CodeUnavailable, 503: core.CodeUnavailable, 504: core.CodeUnavailable,
 }
 
-// failure turns an error answer into a core.Error.
-func (c *Client) failure(resp *http.Response, body []byte) error {
+// responseError converts an error response to a core.Error.
+func (c *Client) responseError(resp *http.Response, body []byte) error {
 	e := decodeError(body)
 	if e == nil {
-		e = decodeFlat(body)
+		e = decodeFlatError(body)
 	}
 	if e != nil {
 		if e.Code == core.CodeTooManyRequests {
@@ -267,12 +260,11 @@ func (c *Client) failure(resp *http.Response, body []byte) error {
 		return e
 	}
 	code := cmp.Or(statusCodes[resp.StatusCode], core.CodeInternal)
-	return core.Errorf(code, "%s %s: the server at %s answered %s without an explanation; is it a Radial server?",
+	return core.Errorf(code, "%s %s: the server at %s returned %s without an explanation; is it a Radial server?",
 		resp.Request.Method, resp.Request.URL.Path, c.URL(), resp.Status)
 }
 
-// decodeError reads the "error" member of an error envelope or of an operation
-// status; nil if there is none.
+// decodeError returns the "error" field of an error envelope or an operation status, or nil if there is none.
 func decodeError(body []byte) *core.Error {
 	var e struct {
 		Error *core.Error `json:"error"`
@@ -283,7 +275,7 @@ func decodeError(body []byte) *core.Error {
 	return e.Error
 }
 
-// Owner returns the owner that a NameConflict names.
+// Owner returns the current owner reported by a NameConflict error.
 func Owner(err error) (arm.Owner, bool) {
 	var e *core.Error
 	if !errors.As(err, &e) {

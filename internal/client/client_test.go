@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"regexp"
@@ -21,12 +22,12 @@ import (
 
 var redis = core.GroupID("default").Resource("Applications.Datastores/redisCaches", "db")
 
-func body() arm.Resource {
+func redisBody() arm.Resource {
 	return arm.Resource{Location: "global", Properties: map[string]any{"environment": servertest.EnvironmentID("default")}}
 }
 
-// gated makes recipes wait; the returned function lets them go.
-func gated(p *servertest.Plane) func() {
+// blockRecipes blocks recipes until the returned function is called.
+func blockRecipes(p *servertest.Plane) func() {
 	gate := make(chan struct{})
 	p.Recipes.OnExecute(func(ctx context.Context, _ recipe.Request) (recipe.Result, error) {
 		select {
@@ -38,82 +39,82 @@ func gated(p *servertest.Plane) func() {
 	return func() { close(gate) }
 }
 
-func TestOperation(t *testing.T) {
+func TestOperationCanBePolledAndResumed(t *testing.T) {
 	t.Parallel()
 	p := servertest.Start(t)
-	release := gated(p)
+	release := blockRecipes(p)
 	c := client.New(p.URL, client.Options{})
-	a, err := c.Put(t.Context(), redis, servertest.APIVersion, body())
+	a, err := c.Put(t.Context(), redis, servertest.APIVersion, redisBody())
 	if err != nil || a.Token == "" || client.State(a.Resource) != core.StateAccepted {
-		t.Fatalf("PUT = %+v, %v", a, err)
+		t.Fatalf("Put = %+v, %v; want an accepted resource and a resume token", a, err)
 	}
 	if done, err := c.Poll(t.Context(), a.Token); done || err != nil {
-		t.Fatalf("Poll of a running operation = %v, %v", done, err)
+		t.Fatalf("Poll of a running operation = %v, %v; want false, nil", done, err)
 	}
 
-	// Another process, which knows the server by another address, resumes it.
+	// A client with a different base URL can resume the operation.
 	other := client.New(p.URL+"/apis/api.ucp.dev/v1alpha3", client.Options{})
 	if done, err := other.Poll(t.Context(), a.Token); done || err != nil {
-		t.Errorf("a resumed Poll = %v, %v", done, err)
+		t.Errorf("Poll from another client = %v, %v; want false, nil", done, err)
 	}
-	ended := make(chan error, 1)
+	result := make(chan error, 1)
 	polls := p.Requests("GET", "operationstatuses")
-	go func() { ended <- other.Wait(context.Background(), a.Token) }()
+	go func() { result <- other.Wait(context.Background(), a.Token) }()
 	release()
-	if err := <-ended; err != nil {
-		t.Errorf("Wait = %v", err)
+	if err := <-result; err != nil {
+		t.Errorf("Wait = %v, want nil", err)
 	}
 	if n := p.Requests("GET", "operationstatuses") - polls; n > 2 {
-		t.Errorf("Wait asked %d times; the long poll should answer at the end", n)
+		t.Errorf("Wait sent %d requests, want at most 2 with long polling", n)
 	}
 	if done, err := c.Poll(t.Context(), a.Token); !done || err != nil {
-		t.Errorf("Poll after the end = %v, %v", done, err)
+		t.Errorf("Poll of a finished operation = %v, %v; want true, nil", done, err)
 	}
 
 	d, err := c.Delete(t.Context(), redis, servertest.APIVersion, "")
 	if err != nil || d.Token == "" || d.Missing {
-		t.Fatalf("DELETE = %+v, %v", d, err)
+		t.Fatalf("Delete = %+v, %v; want a resume token", d, err)
 	}
 	if err := c.Wait(t.Context(), d.Token); err != nil {
-		t.Errorf("Wait of a DELETE = %v", err)
+		t.Errorf("wait for the deletion: %v", err)
 	}
 	if d, err := c.Delete(t.Context(), redis, servertest.APIVersion, ""); err != nil || !d.Missing {
-		t.Errorf("a second DELETE = %+v, %v", d, err)
+		t.Errorf("second Delete = %+v, %v; want Missing", d, err)
 	}
 }
 
-func TestOperation_FailureIsTheOperations(t *testing.T) {
+func TestWaitAndPollReturnOperationError(t *testing.T) {
 	t.Parallel()
 	p := servertest.Start(t)
 	p.Recipes.OnExecute(func(context.Context, recipe.Request) (recipe.Result, error) {
-		return recipe.Result{}, core.Errorf(core.CodeRecipeDeployment, "quota is used up")
+		return recipe.Result{}, core.Errorf(core.CodeRecipeDeployment, "quota exceeded")
 	})
 	c := client.New(p.URL, client.Options{})
-	a, err := c.Put(t.Context(), redis, servertest.APIVersion, body())
+	a, err := c.Put(t.Context(), redis, servertest.APIVersion, redisBody())
 	if err != nil {
 		t.Fatal(err)
 	}
 	if err := c.Wait(t.Context(), a.Token); !core.IsCode(err, core.CodeRecipeDeployment) || !strings.Contains(err.Error(), "quota") {
-		t.Errorf("Wait = %v", err)
+		t.Errorf("Wait = %v, want the recipe's error", err)
 	}
 	done, err := c.Poll(t.Context(), a.Token)
 	if !done || !core.IsCode(err, core.CodeRecipeDeployment) {
-		t.Errorf("Poll = %v, %v; a failed operation is done, and has its error", done, err)
+		t.Errorf("Poll = %v, %v; want true and the recipe's error", done, err)
 	}
 }
 
-// A resume token lies in a status that users may edit: it must not send the
-// controller anywhere but to its server.
-func TestPoll_GoesNowhereElse(t *testing.T) {
+// Resume tokens are stored in a status that users may edit, so they must not be able to redirect the
+// controller.
+func TestResumeTokenCannotRedirectRequests(t *testing.T) {
 	t.Parallel()
 	var stray atomic.Int32
 	elsewhere := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { stray.Add(1) }))
 	defer elsewhere.Close()
 	p := servertest.Start(t)
-	release := gated(p)
+	release := blockRecipes(p)
 	defer release()
 	c := client.New(p.URL, client.Options{})
-	a, err := c.Put(t.Context(), redis, servertest.APIVersion, body())
+	a, err := c.Put(t.Context(), redis, servertest.APIVersion, redisBody())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -122,10 +123,10 @@ func TestPoll_GoesNowhereElse(t *testing.T) {
 		t.Fatalf("the token has no URL to forge: %s", a.Token)
 	}
 	if done, err := c.Poll(t.Context(), forged); done || err != nil {
-		t.Errorf("Poll of a token that names another host = %v, %v; want this server's answer", done, err)
+		t.Errorf("Poll of a token with another host = %v, %v; want false, nil", done, err)
 	}
 	if n := stray.Load(); n != 0 {
-		t.Errorf("%d requests went to a host that a token named", n)
+		t.Errorf("the host in the token received %d requests, want 0", n)
 	}
 	status := regexp.MustCompile(`/planes/[^"?]+/operation(Statuses|Results)/[^"?]+`)
 	stream := status.ReplaceAllString(a.Token, "/watch/changes")
@@ -139,62 +140,68 @@ func TestPoll_GoesNowhereElse(t *testing.T) {
 	}
 }
 
-func TestErrors(t *testing.T) {
+func TestErrorsHaveCodesAndHints(t *testing.T) {
 	t.Parallel()
 	p := servertest.Start(t)
 	c := client.New(p.URL, client.Options{})
 	if _, _, err := c.Get(t.Context(), redis, servertest.APIVersion); !core.IsCode(err, core.CodeNotFound) {
-		t.Errorf("Get of nothing = %v", err)
+		t.Errorf("Get of a missing resource = %v, want NotFound", err)
 	}
 	if _, _, err := c.Get(t.Context(), redis, "1999-01-01"); !core.IsCode(err, core.CodeInvalidAPIVersion) {
-		t.Errorf("Get in an unknown version = %v", err)
+		t.Errorf("Get with an unknown version = %v, want an invalid API version error", err)
 	}
-	_, err := c.Put(t.Context(), redis, servertest.APIVersion, arm.Resource{Properties: map[string]any{"environment": servertest.EnvironmentID("default"), "port": "x"}})
+	_, err := c.Put(t.Context(), redis, servertest.APIVersion,
+		arm.Resource{Properties: map[string]any{"environment": servertest.EnvironmentID("default"), "port": "x"}})
 	var e *core.Error
 	if !errors.As(err, &e) || e.Code.Status() != 400 {
-		t.Errorf("an invalid PUT = %v", err)
+		t.Errorf("invalid Put = %v, want status 400", err)
 	}
 
 	p.Stop()
 	_, _, err = c.Get(t.Context(), redis, servertest.APIVersion)
 	if !core.IsCode(err, core.CodeUnavailable) || !strings.Contains(err.Error(), p.URL) || !strings.Contains(err.Error(), "is it running") {
-		t.Errorf("a server that is down = %v; it must name the URL and what to do", err)
+		t.Errorf("Get from a stopped server = %v, want ServiceUnavailable with the URL and a next step", err)
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	if _, _, err := c.Get(ctx, redis, servertest.APIVersion); !errors.Is(err, context.Canceled) {
-		t.Errorf("a canceled call = %v", err)
+		t.Errorf("canceled Get = %v, want context.Canceled", err)
 	}
 
-	stranger := httptest.NewServer(http.NotFoundHandler())
-	defer stranger.Close()
-	_, _, err = client.New(stranger.URL, client.Options{}).Get(t.Context(), redis, "v")
+	otherServer := httptest.NewServer(http.NotFoundHandler())
+	defer otherServer.Close()
+	_, _, err = client.New(otherServer.URL, client.Options{}).Get(t.Context(), redis, "v")
 	if !core.IsCode(err, core.CodeNotFound) || !strings.Contains(err.Error(), "is it a Radial server") {
-		t.Errorf("an answer of somebody else = %v", err)
+		t.Errorf("Get from another kind of server = %v, want NotFound with a hint", err)
 	}
-	if _, _, err := client.New("::nonsense", client.Options{}).Get(t.Context(), redis, "v"); err == nil {
-		t.Error("a base URL that is none is accepted")
+	// The injected dialer keeps the placeholder host away from DNS and proxies.
+	offline := &http.Transport{DialContext: func(_ context.Context, _, address string) (net.Conn, error) {
+		return nil, errors.New("dial " + address)
+	}}
+	_, _, err = client.New("::nonsense", client.Options{Transport: offline}).Get(t.Context(), redis, "v")
+	if err == nil || !strings.Contains(err.Error(), "dial invalid.invalid:80") {
+		t.Errorf("Get with an invalid base URL = %v, want a failure to dial the reserved .invalid domain", err)
 	}
 }
 
-func TestTimeout(t *testing.T) {
+func TestTimeoutIsReportedAsUnavailable(t *testing.T) {
 	t.Parallel()
-	held := make(chan struct{})
-	slow := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { <-held }))
+	unblock := make(chan struct{})
+	slow := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { <-unblock }))
 	defer slow.Close()
-	defer close(held)
+	defer close(unblock)
 	c := client.New(slow.URL, client.Options{Timeout: 20 * time.Millisecond})
 	if _, _, err := c.Get(context.Background(), redis, "v"); !core.IsCode(err, core.CodeUnavailable) {
-		t.Errorf("a server that does not answer = %v, want ServiceUnavailable", err)
+		t.Errorf("Get from an unresponsive server = %v, want ServiceUnavailable", err)
 	}
 }
 
-func TestNameConflict(t *testing.T) {
+func TestNameConflictReportsCurrentOwner(t *testing.T) {
 	t.Parallel()
 	p := servertest.Start(t)
 	c := client.New(p.URL, client.Options{})
 	put := func(uid string) error {
-		b := arm.Put{Resource: body(), ImplicitParents: true}
+		b := arm.Put{Resource: redisBody(), ImplicitParents: true}
 		b.Owner = &arm.Owner{Cluster: "local", Namespace: "demo", Kind: "Recipe", Name: "db", UID: uid}
 		a, err := c.Put(t.Context(), redis, servertest.APIVersion, b)
 		if err != nil {
@@ -207,63 +214,63 @@ func TestNameConflict(t *testing.T) {
 	}
 	err := put("two")
 	if owner, ok := client.Owner(err); !core.IsCode(err, core.CodeNameConflict) || !ok || owner.UID != "one" || owner.Namespace != "demo" {
-		t.Errorf("a second owner's PUT = %v, owner %+v", err, owner)
+		t.Errorf("Put by a second owner = %v, owner %+v; want NameConflict with the first owner", err, owner)
 	}
 	if _, err := c.Delete(t.Context(), redis, servertest.APIVersion, "two"); !core.IsCode(err, core.CodeNameConflict) {
-		t.Errorf("a second owner's DELETE = %v", err)
+		t.Errorf("Delete by a second owner = %v, want NameConflict", err)
 	}
 	if _, ok := client.Owner(errors.New("x")); ok {
-		t.Error("an owner was found in any error")
+		t.Error("Owner found an owner in an unrelated error")
 	}
 }
 
-func TestWatch(t *testing.T) {
+func TestWatchDeliversChangesAndReconnects(t *testing.T) {
 	t.Parallel()
 	p := servertest.Start(t)
 	c := client.New(p.URL, client.Options{Random: func() float64 { return 1 }})
 	changes := make(chan arm.Change, 1000)
-	downs := make(chan error, 1000)
+	disconnects := make(chan error, 1000)
 	ctx, cancel := context.WithCancel(t.Context())
-	ended := make(chan error, 1)
+	result := make(chan error, 1)
 	go func() {
-		ended <- c.Watch(ctx, func(ch arm.Change) { changes <- ch }, client.WatchOptions{Down: func(err error) { downs <- err }})
+		result <- c.Watch(ctx, func(ch arm.Change) { changes <- ch }, client.WatchOptions{Down: func(err error) { disconnects <- err }})
 	}()
-	next := func(what string, is func(arm.Change) bool) {
+	next := func(what string, matches func(arm.Change) bool) {
 		t.Helper()
 		limit := time.NewTimer(20 * time.Second)
 		defer limit.Stop()
 		for {
 			select {
 			case ch := <-changes:
-				if is(ch) {
+				if matches(ch) {
 					return
 				}
 			case <-limit.C:
-				t.Fatalf("no %s came", what)
+				t.Fatalf("timed out waiting for the %s", what)
 			}
 		}
 	}
 	reset := func(ch arm.Change) bool { return ch.Reset }
-	next("reset at the start", reset)
-	if _, err := c.Put(t.Context(), redis, servertest.APIVersion, body()); err != nil {
+	next("initial reset", reset)
+	if _, err := c.Put(t.Context(), redis, servertest.APIVersion, redisBody()); err != nil {
 		t.Fatal(err)
 	}
-	next("end of the operation", func(ch arm.Change) bool {
+	next("operation to succeed", func(ch arm.Change) bool {
 		return strings.EqualFold(ch.ID, redis.String()) && ch.State == string(core.StateSucceeded)
 	})
 	p.Stop()
-	if err := <-downs; err == nil {
-		t.Error("the stream broke off without a reason")
+	if err := <-disconnects; err == nil {
+		t.Error("the disconnect was reported with a nil error")
 	}
 	p.Start()
 	next("reset after the outage", reset)
 	cancel()
-	if err := <-ended; !errors.Is(err, context.Canceled) {
-		t.Errorf("Watch ended with %v", err)
+	if err := <-result; !errors.Is(err, context.Canceled) {
+		t.Errorf("Watch = %v, want context.Canceled", err)
 	}
 }
 
-func TestList_FollowsPages(t *testing.T) {
+func TestListFollowsNextLinks(t *testing.T) {
 	t.Parallel()
 	const prefix = "/apis/api.ucp.dev/v1alpha3"
 	var srv *httptest.Server
@@ -274,34 +281,36 @@ func TestList_FollowsPages(t *testing.T) {
 			l.NextLink = srv.URL + prefix + "/planes/x?api-version=v&skipToken=2"
 		}
 		if !strings.HasPrefix(r.URL.Path, prefix+"/planes/x") {
-			t.Errorf("asked for %s", r.URL)
+			t.Errorf("got a request for %s, want the collection's path with one prefix", r.URL)
 		}
 		_ = json.NewEncoder(w).Encode(l)
 	}))
 	defer srv.Close()
 	got, err := client.New(srv.URL+prefix, client.Options{}).List(t.Context(), "/planes/x", "v")
 	if err != nil || len(got) != 2 || got[1].Name != "a2" {
-		t.Errorf("List = %v, %v", got, err)
+		t.Errorf("List = %v, %v; want a and a2", got, err)
 	}
 }
 
-func TestType(t *testing.T) {
+func TestTypeResolvesNamesAndExplainsUnknownOnes(t *testing.T) {
 	t.Parallel()
 	p := servertest.Start(t)
 	c := client.New(p.URL, client.Options{})
-	for _, name := range []string{"Applications.Datastores/redisCaches", "applications.datastores/REDISCACHES", "Applications.Link/redisCaches"} {
+	for _, name := range []string{
+		"Applications.Datastores/redisCaches", "applications.datastores/REDISCACHES", "Applications.Link/redisCaches",
+	} {
 		typ, err := c.Type(t.Context(), name)
 		if err != nil || typ.APIVersion != servertest.APIVersion || typ.Inert || !typ.Declared["host"] {
-			t.Errorf("Type(%s) = %+v, %v", name, typ, err)
+			t.Errorf("Type(%s) = %+v, %v; want the Redis type with its version and properties", name, typ, err)
 		}
 	}
-	for name, says := range map[string]string{
+	for name, want := range map[string]string{
 		"Applications.Datastores/reddisCaches": "Applications.Datastores/redisCaches",
-		"Nobody.Here/things":                   "radial resource-type list",
+		"Unknown.Test/things":                  "radial resource-type list",
 		"nonsense":                             "Namespace/type",
 	} {
-		if _, err := c.Type(t.Context(), name); !core.IsCode(err, core.CodeInvalidResourceType) || !strings.Contains(err.Error(), says) {
-			t.Errorf("Type(%s) = %v; it should say %q", name, err, says)
+		if _, err := c.Type(t.Context(), name); !core.IsCode(err, core.CodeInvalidResourceType) || !strings.Contains(err.Error(), want) {
+			t.Errorf("Type(%s) = %v, want InvalidResourceType containing %q", name, err, want)
 		}
 	}
 }

@@ -10,43 +10,42 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// APIVersionDeployments is the version by which deployments are asked for.
-const APIVersionDeployments = "2025-04-01"
+// apiVersionDeployments is the API version of deployment requests.
+const apiVersionDeployments = "2025-04-01"
 
-// lookTimeout bounds questions that the server answers by asking every target.
-const lookTimeout = 10 * time.Minute
+// previewTimeout limits validate and what-if requests, for which the server contacts every target.
+const previewTimeout = 10 * time.Minute
 
 func (c *Client) deployment(ctx context.Context, method string, id core.ID, suffix string, body any) (*arm.Deployment, error) {
-	d, err := fetch[arm.Deployment](ctx, c, "deployment "+id.String(), method, id.String()+suffix, APIVersionDeployments, body)
+	d, err := fetch[arm.Deployment](ctx, c, "deployment "+id.String(), method, id.String()+suffix, apiVersionDeployments, body)
 	if err != nil {
 		return nil, err
 	}
 	return &d, nil
 }
 
-// Deploy begins a deployment; its Operation is what to follow.
+// Deploy starts a deployment. Use the Operation property of the result to track it.
 func (c *Client) Deploy(ctx context.Context, id core.ID, body json.RawMessage) (*arm.Deployment, error) {
 	return c.deployment(ctx, http.MethodPut, id, "", body)
 }
 
-// Deployment reads a deployment. NotFound if there is none.
+// Deployment returns a deployment, or a NotFound error if it does not exist.
 func (c *Client) Deployment(ctx context.Context, id core.ID) (*arm.Deployment, error) {
 	return c.deployment(ctx, http.MethodGet, id, "", nil)
 }
 
-// ValidateDeployment asks whether a template can be deployed, and what it would
-// make.
+// ValidateDeployment checks that a template can be deployed and reports the resources that it would create.
 func (c *Client) ValidateDeployment(ctx context.Context, id core.ID, body json.RawMessage) (*arm.Deployment, error) {
-	ctx, cancel := context.WithTimeoutCause(ctx, lookTimeout, errTimeout)
+	ctx, cancel := context.WithTimeoutCause(ctx, previewTimeout, errTimeout)
 	defer cancel()
 	return c.deployment(ctx, http.MethodPost, id, "/validate", body)
 }
 
-// WhatIf asks what a deployment would change.
+// WhatIf returns the changes that a deployment would make.
 func (c *Client) WhatIf(ctx context.Context, id core.ID, body json.RawMessage) ([]arm.WhatIfChange, error) {
-	ctx, cancel := context.WithTimeoutCause(ctx, lookTimeout, errTimeout)
+	ctx, cancel := context.WithTimeoutCause(ctx, previewTimeout, errTimeout)
 	defer cancel()
-	what, path := "the what-if of "+id.String(), id.String()+"/whatIf"
-	out, err := fetch[arm.WhatIfResult](ctx, c, what, http.MethodPost, path, APIVersionDeployments, body)
+	what, path := "the what-if result of "+id.String(), id.String()+"/whatIf"
+	out, err := fetch[arm.WhatIfResult](ctx, c, what, http.MethodPost, path, apiVersionDeployments, body)
 	return out.Properties.Changes, err
 }

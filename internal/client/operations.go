@@ -13,31 +13,29 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// operationStatuses is where the operations of all types are listed, and where
-// each is found by its id alone.
-const operationStatuses = "/planes/radius/local/providers/System.Resources/locations/global/operationStatuses"
+// operationStatusesPath is the collection of the operations of all resource types.
+const operationStatusesPath = "/planes/radius/local/providers/System.Resources/locations/global/operationStatuses"
 
-// operationPath is where an operation is found by its name, or by the id of its
-// status, of which the last segment is the name.
+// operationPath returns the path of an operation, given its name or a status id that ends in the name.
 func operationPath(name string) string {
-	return operationStatuses + "/" + name[strings.LastIndexByte(name, '/')+1:]
+	return operationStatusesPath + "/" + name[strings.LastIndexByte(name, '/')+1:]
 }
 
-// OperationQuery narrows a list of operations. Zero fields do not restrict.
+// OperationQuery filters a list of operations. Zero fields match everything.
 type OperationQuery struct {
-	// Resource is the id that they work on.
+	// Resource selects the operations on one resource.
 	Resource core.ID
 	// Group is the name of a resource group.
 	Group string
-	// Live leaves out those that ended.
+	// Live excludes finished operations.
 	Live bool
-	// Limit ends the list early; 0 is all of them.
+	// Limit is the maximum number of operations. Zero means no limit.
 	Limit int
 }
 
-// Operations lists operations, the one accepted last first.
+// Operations lists operations, most recently accepted first.
 func (c *Client) Operations(ctx context.Context, q OperationQuery) ([]arm.Operation, error) {
-	query := version(apiVersionUCP)
+	query := versionQuery(apiVersionUCP)
 	if !q.Resource.IsZero() {
 		query.Set("resource", q.Resource.String())
 	}
@@ -50,20 +48,19 @@ func (c *Client) Operations(ctx context.Context, q OperationQuery) ([]arm.Operat
 	if q.Limit > 0 {
 		query.Set("top", strconv.Itoa(min(q.Limit, 1000)))
 	}
-	return collect[arm.Operation](ctx, c, operationStatuses, query, q.Limit)
+	return collect[arm.Operation](ctx, c, operationStatusesPath, query, q.Limit)
 }
 
-// Operation returns one operation. NotFound if the server does not know it, or
-// has forgotten it: ended ones are kept for a time.
+// Operation returns an operation, or a NotFound error if it does not exist. Finished operations are retained
+// for a limited time.
 func (c *Client) Operation(ctx context.Context, id string) (arm.Operation, error) {
 	return fetch[arm.Operation](ctx, c, "operation "+id, http.MethodGet, operationPath(id), apiVersionUCP, nil)
 }
 
-// Messages returns the log of an operation above after. With wait it is held
-// by the server while there is nothing new and the operation has not ended, at
-// most 25 s.
+// Messages returns the log messages of an operation whose sequence number is greater than after. If wait is
+// set, it blocks for up to 25 seconds until there is a new message or the operation finishes.
 func (c *Client) Messages(ctx context.Context, id string, after int64, wait bool) ([]arm.OperationMessage, error) {
-	query := version(apiVersionUCP)
+	query := versionQuery(apiVersionUCP)
 	if after > 0 {
 		query.Set("after", strconv.FormatInt(after, 10))
 	}
@@ -83,28 +80,27 @@ func (c *Client) Messages(ctx context.Context, id string, after int64, wait bool
 	return page.Value, err
 }
 
-// Cancel asks for the end of an operation. Nobody may wait for it to have
-// ended: a worker that is at it finishes what it cannot leave undone.
-// Conflict if it has ended.
+// Cancel requests the cancellation of an operation. The operation may still be running when Cancel returns,
+// because its worker first completes steps that cannot be interrupted. Cancel returns Conflict if it has
+// already finished.
 func (c *Client) Cancel(ctx context.Context, id string) error {
-	_, err := c.call(ctx, http.MethodPost, operationPath(id)+"/cancel", version(apiVersionUCP), nil, json.RawMessage("{}"))
+	_, err := c.call(ctx, http.MethodPost, operationPath(id)+"/cancel", versionQuery(apiVersionUCP), nil, json.RawMessage("{}"))
 	return err
 }
 
-// Retry does again what an operation did not bring to its end, with what is
-// stored, sensitive values included, and returns the new operation. Conflict
-// when it succeeded, still runs, or was followed by another one.
+// Retry reruns an unsuccessful operation with its stored inputs, including sensitive values, and returns the
+// new operation. It returns Conflict if the operation succeeded, is still running or was superseded.
 func (c *Client) Retry(ctx context.Context, id string) (op arm.Operation, err error) {
 	path := operationPath(id) + "/retry"
 	return fetch[arm.Operation](ctx, c, "the new operation", http.MethodPost, path, apiVersionUCP, json.RawMessage("{}"))
 }
 
-// AwaitOperation returns an operation once it has ended, by the server's long
-// poll; an outage of the server is waited out until the context ends.
+// AwaitOperation long-polls until an operation finishes and returns it. If the server is unavailable, it
+// retries until the context is done.
 func (c *Client) AwaitOperation(ctx context.Context, id string) (op arm.Operation, err error) {
 	for attempt := 0; ; attempt++ {
-		one, cancel := context.WithTimeoutCause(ctx, longPoll+c.timeout, errTimeout)
-		a, err := c.call(one, http.MethodGet, operationPath(id), version(apiVersionUCP), http.Header{"Prefer": {"wait=25"}}, nil)
+		pollCtx, cancel := context.WithTimeoutCause(ctx, longPoll+c.timeout, errTimeout)
+		a, err := c.call(pollCtx, http.MethodGet, operationPath(id), versionQuery(apiVersionUCP), http.Header{"Prefer": {"wait=25"}}, nil)
 		cancel()
 		switch {
 		case err == nil:
@@ -115,7 +111,7 @@ func (c *Client) AwaitOperation(ctx context.Context, id string) (op arm.Operatio
 				return op, nil
 			}
 			attempt = 0
-			// A server that does not hold its answers is not asked in a hurry.
+			// Avoid a busy loop if the server does not support long polling.
 			if a.Header.Get("Preference-Applied") == "" {
 				err = core.Sleep(ctx, max(retryAfter(a.Header), 200*time.Millisecond))
 			}

@@ -12,39 +12,37 @@ import (
 	"github.com/radial-project/radial/internal/core/document"
 )
 
-// Answer is what a write answered.
+// Answer is the result of a PUT or DELETE request.
 type Answer struct {
-	// Resource is the resource as written, nil after a DELETE. Its ID is
-	// spelled as the server keeps it, which is another one than asked for when
-	// the type is an alias.
+	// Resource is the written resource, or nil after a DELETE. It has the stored ID, which differs from the
+	// requested ID if the type is an alias.
 	Resource *arm.Resource
-	// Token resumes the operation; "" when the write was complete in itself.
+	// Token is the operation's resume token. It is empty if the write completed synchronously.
 	Token string
-	// ETag is the new entity tag, "" where the answer had none.
+	// ETag is the new entity tag, if the response had one.
 	ETag string
-	// Missing says that a DELETE found nothing.
+	// Missing reports that the resource to delete did not exist.
 	Missing bool
 }
 
-// Precondition is an If-Match or If-None-Match of a write; the zero value asks
-// nothing.
+// Precondition sets the If-Match and If-None-Match headers of a write. The zero value is unconditional.
 type Precondition struct {
 	IfMatch, IfNoneMatch string
-	// Force registers a schema that stored resources do not fit.
+	// Force registers a schema even if stored resources violate it.
 	Force bool
 }
 
-// version is the query that carries an api-version.
-func version(v string) url.Values {
+// versionQuery returns a query with the api-version parameter, unless v is empty.
+func versionQuery(v string) url.Values {
 	if v == "" {
 		return url.Values{}
 	}
 	return url.Values{"api-version": {v}}
 }
 
-// Get returns one resource, with its ETag. NotFound if there is none.
+// Get returns a resource and its ETag, or a NotFound error if it does not exist.
 func (c *Client) Get(ctx context.Context, id core.ID, apiVersion string) (*arm.Resource, string, error) {
-	a, err := c.call(ctx, http.MethodGet, id.String(), version(apiVersion), nil, nil)
+	a, err := c.call(ctx, http.MethodGet, id.String(), versionQuery(apiVersion), nil, nil)
 	if err != nil {
 		return nil, "", err
 	}
@@ -52,11 +50,11 @@ func (c *Client) Get(ctx context.Context, id core.ID, apiVersion string) (*arm.R
 	return r, a.Header.Get("ETag"), err
 }
 
-// Put creates or updates a resource. The body is an arm.Put, an arm.Resource,
-// or a json.RawMessage that is sent as it is.
+// Put creates or updates a resource. The body is an arm.Put, an arm.Resource, or a json.RawMessage, which is
+// sent unchanged.
 func (c *Client) Put(ctx context.Context, id core.ID, apiVersion string, body any, p ...Precondition) (*Answer, error) {
 	h := http.Header{}
-	query := version(apiVersion)
+	query := versionQuery(apiVersion)
 	for _, p := range p {
 		if p.Force {
 			query.Set("force", "true")
@@ -76,21 +74,21 @@ func (c *Client) Put(ctx context.Context, id core.ID, apiVersion string, body an
 	if err != nil {
 		return nil, err
 	}
-	token, err := c.token(a.Response)
+	token, err := c.resumeToken(a.Response)
 	return &Answer{Resource: r, Token: token, ETag: a.Header.Get("ETag")}, err
 }
 
-// Delete removes a resource. With an ownerUID it removes only what that owner
-// has (else NameConflict).
+// Delete deletes a resource. If ownerUID is set and does not match the stored owner, it returns NameConflict.
 func (c *Client) Delete(ctx context.Context, id core.ID, apiVersion, ownerUID string) (*Answer, error) {
 	return c.Remove(ctx, id, apiVersion, Removal{OwnerUID: ownerUID})
 }
 
-// Removal says how to delete.
+// Removal holds the options of [Client.Remove].
 type Removal struct {
-	// OwnerUID, when not "", must be the stored owner's (else NameConflict).
+	// OwnerUID, if set, must match the stored owner. Otherwise the request fails with NameConflict.
 	OwnerUID string
-	// Cascade deletes first what uses the target, which is refused otherwise.
+	// Cascade first deletes the resources that use the target. Without it, a target that is in use cannot be
+	// deleted.
 	Cascade bool
 }
 
@@ -100,7 +98,7 @@ func (c *Client) Remove(ctx context.Context, id core.ID, apiVersion string, r Re
 	if r.OwnerUID != "" {
 		h.Set(arm.HeaderOwnerUID, r.OwnerUID)
 	}
-	query := version(apiVersion)
+	query := versionQuery(apiVersion)
 	if r.Cascade {
 		query.Set("cascade", "true")
 	}
@@ -115,31 +113,31 @@ func (c *Client) delete(ctx context.Context, id core.ID, query url.Values, heade
 	if a.StatusCode == http.StatusNoContent {
 		return &Answer{Missing: true}, nil
 	}
-	token, err := c.token(a.Response)
+	token, err := c.resumeToken(a.Response)
 	return &Answer{Token: token}, err
 }
 
-// List returns every resource of a collection, all pages. The path is a
-// collection's id, such as .String() of an ID without a name.
+// List returns the resources on all pages of a collection. The path is the collection's id, which is a resource
+// id without the name.
 func (c *Client) List(ctx context.Context, path, apiVersion string) ([]arm.Resource, error) {
-	return collect[arm.Resource](ctx, c, path, version(apiVersion), 0)
+	return collect[arm.Resource](ctx, c, path, versionQuery(apiVersion), 0)
 }
 
-// Candidates returns the resources of a collection that have a name or, if there are
-// none, up to a thousand others for suggestions. An older server returns them all.
+// Candidates returns the resources of a collection that have the given name or, if there are none, up to a
+// thousand others for suggestions. An older server returns them all.
 func (c *Client) Candidates(ctx context.Context, path, apiVersion, name string) ([]arm.Resource, error) {
-	query := version(apiVersion)
+	query := versionQuery(apiVersion)
 	query.Set("name", name)
 	if named, err := collect[arm.Resource](ctx, c, path, query, 0); err != nil || len(named) > 0 {
 		return named, err
 	}
-	return collect[arm.Resource](ctx, c, path, version(apiVersion), 1000)
+	return collect[arm.Resource](ctx, c, path, versionQuery(apiVersion), 1000)
 }
 
-// Members lists id, name and type of what stands in a scope, narrowed to what
-// belongs to an application and to an environment where those are not zero.
+// Members lists the id, name and type of the resources in a scope. A non-zero application or environment
+// filters the list.
 func (c *Client) Members(ctx context.Context, scope, application, environment core.ID) ([]arm.Resource, error) {
-	query := version(apiVersionUCP)
+	query := versionQuery(apiVersionUCP)
 	for name, id := range map[string]core.ID{"application": application, "environment": environment} {
 		if !id.IsZero() {
 			query.Set(name, id.String())
@@ -148,8 +146,7 @@ func (c *Client) Members(ctx context.Context, scope, application, environment co
 	return collect[arm.Resource](ctx, c, scope.String()+"/resources", query, 0)
 }
 
-// collect reads the pages of a list of any items: all of them, or as many as
-// limit items take.
+// collect reads the pages of a list until it has limit items. A limit of zero reads all pages.
 func collect[T any](ctx context.Context, c *Client, path string, query url.Values, limit int) ([]T, error) {
 	var all []T
 	for {
@@ -159,7 +156,7 @@ func collect[T any](ctx context.Context, c *Client, path string, query url.Value
 		}
 		var page arm.Page[T]
 		if err := document.Unmarshal(a.body, &page); err != nil {
-			return nil, core.Errorf(core.CodeInternal, "the list at %s is not what a Radial server answers: %w", path, err)
+			return nil, core.Errorf(core.CodeInternal, "cannot decode the list at %s: %w; is it a Radial server?", path, err)
 		}
 		all = append(all, page.Value...)
 		if limit > 0 && len(all) >= limit {
@@ -170,27 +167,26 @@ func collect[T any](ctx context.Context, c *Client, path string, query url.Value
 		}
 		next, err := url.Parse(page.NextLink)
 		if err != nil {
-			return nil, core.Errorf(core.CodeInternal, "the list at %s names a next page that is no URL: %w", path, err)
+			return nil, core.Errorf(core.CodeInternal, "the list at %s has an invalid link to its next page: %w", path, err)
 		}
 		path, query = strings.TrimPrefix(next.Path, c.base.Path), next.Query()
 	}
 }
 
-// Action calls POST {id}/{action} and decodes the answer into out, which may
-// be nil.
+// Action calls POST {id}/{action} and decodes the response into out, which may be nil.
 func (c *Client) Action(ctx context.Context, id core.ID, action, apiVersion string, body, out any) error {
 	if body == nil {
 		body = json.RawMessage("{}")
 	}
-	a, err := c.call(ctx, http.MethodPost, id.String()+"/"+action, version(apiVersion), nil, body)
+	a, err := c.call(ctx, http.MethodPost, id.String()+"/"+action, versionQuery(apiVersion), nil, body)
 	if err != nil || out == nil {
 		return err
 	}
-	return a.decode("the answer of "+action+" on "+id.String(), out)
+	return a.decode("the result of "+action+" on "+id.String(), out)
 }
 
-// Raw sends a request to a path below the base URL and returns the answer's
-// body: for what has no method of its own here.
+// Raw sends a request to a path under the base URL and returns the response body. Use it for routes without a
+// dedicated method.
 func (c *Client) Raw(ctx context.Context, method, path string, query url.Values, body any) (json.RawMessage, error) {
 	a, err := c.call(ctx, method, path, query, nil, body)
 	if err != nil {
@@ -202,7 +198,7 @@ func (c *Client) Raw(ctx context.Context, method, path string, query url.Values,
 func decodeResource(body []byte) (*arm.Resource, error) {
 	var r arm.Resource
 	if err := document.Unmarshal(body, &r); err != nil {
-		return nil, core.Errorf(core.CodeInternal, "the answer is not a resource of a Radial server: %w", err)
+		return nil, core.Errorf(core.CodeInternal, "cannot decode the response as a Radial resource: %w", err)
 	}
 	return &r, nil
 }

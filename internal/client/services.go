@@ -14,38 +14,40 @@ import (
 	"github.com/radial-project/radial/internal/core/document"
 )
 
-// Plain asks one of the routes of organizations, projects and services, and reads
-// the answer into out, when neither is nil.
+// Plain calls one of the non-ARM routes for organizations, projects and services. It decodes the response into
+// out, unless out is nil or the response is empty.
 func (c *Client) Plain(ctx context.Context, method, path string, query url.Values, body, out any) error {
-	_, err := c.plain(ctx, method, path, query, nil, body, out)
+	_, err := c.callJSON(ctx, method, path, query, nil, body, out)
 	return err
 }
 
-func (c *Client) plain(ctx context.Context, method, path string, query url.Values, header http.Header, body, out any) (*answer, error) {
+func (c *Client) callJSON(
+	ctx context.Context, method, path string, query url.Values, header http.Header, body, out any,
+) (*response, error) {
 	a, err := c.call(ctx, method, path, query, header, body)
 	if err != nil || out == nil || len(a.body) == 0 {
 		return a, err
 	}
-	return a, a.decode("the answer to "+method+" "+path, out)
+	return a, a.decode("the response to "+method+" "+path, out)
 }
 
-// held is how long one held question lasts, below the timeout of a call.
-const held = 20 * time.Second
+// serviceLongPoll is the duration of one long poll for a service. It is shorter than the default timeout of a
+// call.
+const serviceLongPoll = 20 * time.Second
 
-// FollowService tells how a service stands, now and whenever it has changed,
-// until see returns true or an error. The server holds each question until there
-// is something new.
-func (c *Client) FollowService(ctx context.Context, project, name string, see func(json.RawMessage) (bool, error)) error {
+// FollowService calls onChange with the current state of a service and again after each change, until onChange
+// returns true or an error. It uses long polling.
+func (c *Client) FollowService(ctx context.Context, project, name string, onChange func(json.RawMessage) (bool, error)) error {
 	etag := ""
 	for {
 		header := http.Header{}
 		if etag != "" {
 			header.Set("If-None-Match", strconv.Quote(etag))
-			header.Set("Prefer", "wait="+strconv.Itoa(int(held/time.Second)))
+			header.Set("Prefer", "wait="+strconv.Itoa(int(serviceLongPoll/time.Second)))
 		}
-		var now json.RawMessage
-		bounded, cancel := context.WithTimeout(ctx, held+c.timeout)
-		a, err := c.plain(bounded, http.MethodGet, "/services/"+project+"/"+name, nil, header, nil, &now)
+		var service json.RawMessage
+		pollCtx, cancel := context.WithTimeout(ctx, serviceLongPoll+c.timeout)
+		a, err := c.callJSON(pollCtx, http.MethodGet, "/services/"+project+"/"+name, nil, header, nil, &service)
 		cancel()
 		if err != nil {
 			return err
@@ -54,17 +56,18 @@ func (c *Client) FollowService(ctx context.Context, project, name string, see fu
 			continue
 		}
 		etag = strings.Trim(a.Header.Get("ETag"), `"`)
-		if done, err := see(now); done || err != nil {
+		if done, err := onChange(service); done || err != nil {
 			return err
 		}
 		if etag == "" {
-			return core.Errorf(core.CodeInternal, "the answer of %s has no entity tag, so it cannot be followed; is a proxy between that drops it?", c.URL())
+			return core.Errorf(core.CodeInternal,
+				"cannot watch the service: the response from %s has no ETag header; is a proxy removing it?", c.URL())
 		}
 	}
 }
 
-// decodeFlat reads an error of the plain routes; nil if there is none.
-func decodeFlat(body []byte) *core.Error {
+// decodeFlatError returns the [arm.FlatError] in a response body, or nil if there is none.
+func decodeFlatError(body []byte) *core.Error {
 	var e arm.FlatError
 	if document.Unmarshal(body, &e) != nil || e.Message == "" || e.Code == "" {
 		return nil

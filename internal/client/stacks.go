@@ -7,24 +7,24 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// APIVersionStacks is the version of deployment stacks that this client speaks.
+// APIVersionStacks is the API version of deployment stack requests.
 const APIVersionStacks = "2025-07-01"
 
-// RemoveStack deletes a stack: action is delete or detach, "" what the stack says
-// itself. body holds credentials, nil for none.
+// RemoveStack deletes a stack. The action for its resources is "delete", "detach", or empty to use the stack's
+// own setting. The optional body contains credentials.
 func (c *Client) RemoveStack(ctx context.Context, id core.ID, action string, body json.RawMessage) (*Answer, error) {
-	query := version(APIVersionStacks)
+	query := versionQuery(APIVersionStacks)
 	if action != "" {
 		query.Set("unmanageAction.Resources", action)
 	}
-	var send any
+	var payload any
 	if body != nil {
-		send = body
+		payload = body
 	}
-	return c.delete(ctx, id, query, nil, send)
+	return c.delete(ctx, id, query, nil, payload)
 }
 
-// Collect reads all pages of a list of items of any shape.
+// Collect returns the items on all pages of a list.
 func Collect[T any](ctx context.Context, c *Client, path, apiVersion string) ([]T, error) {
-	return collect[T](ctx, c, path, version(apiVersion), 0)
+	return collect[T](ctx, c, path, versionQuery(apiVersion), 0)
 }

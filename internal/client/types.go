@@ -11,65 +11,67 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// apiVersionUCP is the version of planes, groups and providers.
+// apiVersionUCP is the API version of planes, groups and providers.
 const apiVersionUCP = "2023-10-01-preview"
 
-// Type is what a writer of resources needs to know about their type.
+// Type describes a resource type to clients that write resources.
 type Type struct {
 	// Name is "Namespace/type" as registered.
 	Name string
-	// APIVersion is the default one, or the newest that is no preview, or the
-	// newest.
+	// APIVersion is the default version. Without a default, it is the newest stable version, or else the newest
+	// preview.
 	APIVersion string
-	// Inert types are stored and run no recipe.
+	// Inert reports that resources of this type are only stored and run no recipe.
 	Inert bool
-	// Declared are the names of the properties that the schema declares; nil
-	// when the server shows no schema.
+	// Declared is the set of property names in the schema. It is nil if the server returns no schema.
 	Declared map[string]bool
 }
 
-// CapabilityInert is the capability of types that run no recipe.
-const CapabilityInert = "ManualResourceProvisioning"
+// capabilityInert is the capability of types that run no recipe.
+const capabilityInert = "ManualResourceProvisioning"
 
 // Providers lists all namespaces of resource types.
 func (c *Client) Providers(ctx context.Context) ([]arm.Provider, error) {
-	return collect[arm.Provider](ctx, c, "/planes/radius/local/providers", version(apiVersionUCP), 0)
+	return collect[arm.Provider](ctx, c, "/planes/radius/local/providers", versionQuery(apiVersionUCP), 0)
 }
 
-// Type looks up a resource type by its name, without case. NotFound of the
-// namespace and InvalidResourceType of the type both say which are known.
+// Type looks up a resource type by name, ignoring case. If the namespace or the type is unknown, it returns an
+// InvalidResourceType error that points to the registered types.
 func (c *Client) Type(ctx context.Context, resourceType string) (Type, error) {
 	ns, name, ok := strings.Cut(resourceType, "/")
 	if !ok || ns == "" || name == "" {
-		return Type{}, core.Errorf(core.CodeInvalidResourceType, "%q is not a resource type; write it as Namespace/type, such as Applications.Datastores/redisCaches", resourceType)
+		return Type{}, core.Errorf(core.CodeInvalidResourceType,
+			"%q is not a resource type; write it as Namespace/type, such as Applications.Datastores/redisCaches", resourceType)
 	}
-	a, err := c.call(ctx, http.MethodGet, "/planes/radius/local/providers/"+ns, version(apiVersionUCP), nil, nil)
+	a, err := c.call(ctx, http.MethodGet, "/planes/radius/local/providers/"+ns, versionQuery(apiVersionUCP), nil, nil)
 	if err != nil && core.IsCode(err, core.CodeNotFound) {
-		return Type{}, core.Errorf(core.CodeInvalidResourceType, "resource type %q is not registered: there is no namespace %s; `radial resource-type list` shows the registered types: %w", resourceType, ns, err)
+		return Type{}, core.Errorf(core.CodeInvalidResourceType, "resource type %q is not registered: there is no namespace %s; "+
+			"`radial resource-type list` shows the registered types: %w", resourceType, ns, err)
 	}
 	if err != nil {
 		return Type{}, err
 	}
 	var p arm.Provider
 	if err := json.Unmarshal(a.body, &p); err != nil {
-		return Type{}, core.Errorf(core.CodeInternal, "the summary of namespace %s cannot be read: %w", ns, err)
+		return Type{}, core.Errorf(core.CodeInternal, "cannot decode the summary of namespace %s: %w", ns, err)
 	}
 	known := make([]string, 0, len(p.ResourceTypes))
 	for n, t := range p.ResourceTypes {
 		if strings.EqualFold(n, name) {
-			return describe(t, ns+"/"+n)
+			return describeType(t, ns+"/"+n)
 		}
 		known = append(known, ns+"/"+n)
 	}
 	slices.Sort(known)
-	return Type{}, core.Errorf(core.CodeInvalidResourceType, "resource type %q is not registered; %s has: %s", resourceType, ns, strings.Join(known, ", "))
+	return Type{}, core.Errorf(core.CodeInvalidResourceType, "resource type %q is not registered; %s has: %s",
+		resourceType, ns, strings.Join(known, ", "))
 }
 
-func describe(t arm.ResourceType, name string) (Type, error) {
-	d := Type{Name: name, APIVersion: t.DefaultAPIVersion, Inert: slices.Contains(t.Capabilities, CapabilityInert)}
+func describeType(t arm.ResourceType, name string) (Type, error) {
+	d := Type{Name: name, APIVersion: t.DefaultAPIVersion, Inert: slices.Contains(t.Capabilities, capabilityInert)}
 	if d.APIVersion == "" {
 		for v := range t.APIVersions {
-			if d.APIVersion == "" || newer(v, d.APIVersion) {
+			if d.APIVersion == "" || isPreferredVersion(v, d.APIVersion) {
 				d.APIVersion = v
 			}
 		}
@@ -89,8 +91,8 @@ func describe(t arm.ResourceType, name string) (Type, error) {
 	return d, nil
 }
 
-// newer prefers released versions, then later dates.
-func newer(a, b string) bool {
+// isPreferredVersion reports whether a is preferred over b: stable versions come first, then later dates.
+func isPreferredVersion(a, b string) bool {
 	pa, pb := strings.HasSuffix(a, "-preview"), strings.HasSuffix(b, "-preview")
 	if pa != pb {
 		return pb
@@ -98,14 +100,14 @@ func newer(a, b string) bool {
 	return a > b
 }
 
-// PutManifest registers the manifest of a namespace whole: its types are those,
-// or nothing has changed. force replaces schemas that stored resources do not
-// fit.
+// PutManifest atomically replaces the types of a namespace with those in the manifest. If force is set, schemas
+// are replaced even if stored resources violate them.
 func (c *Client) PutManifest(ctx context.Context, namespace string, manifest json.RawMessage, force bool) error {
-	query := version(apiVersionUCP)
+	query := versionQuery(apiVersionUCP)
 	if force {
 		query.Set("force", "true")
 	}
-	_, err := c.call(ctx, http.MethodPut, "/planes/radius/local/providers/System.Resources/resourceProviders/"+namespace+"/manifest", query, nil, manifest)
+	_, err := c.call(ctx, http.MethodPut, "/planes/radius/local/providers/System.Resources/resourceProviders/"+namespace+"/manifest",
+		query, nil, manifest)
 	return err
 }

@@ -13,34 +13,33 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// silence is how long the change stream may say nothing before it is taken for
-// dead: three heartbeats.
-const silence = 45 * time.Second
+// watchIdleTimeout is the time without data after which the change stream is considered dead. It spans three
+// heartbeats.
+const watchIdleTimeout = 45 * time.Second
 
-// WatchOptions tune a Watch.
+// WatchOptions configure [Client.Watch].
 type WatchOptions struct {
-	// Down, if set, is told why the stream broke off, before each pause.
+	// Down, if set, is called with the cause of each disconnect or failed connection attempt, before the retry
+	// delay.
 	Down func(err error)
 }
 
-// Watch follows the change stream until the context ends, and returns the
-// context's error. It reconnects by itself after a pause that grows from a
-// fraction of a second while nothing answers.
+// Watch reads the change stream until the context is done, and returns the context's error. It reconnects
+// automatically with exponential backoff.
 //
-// Every connection begins with a Change that has Reset set (the server's first
-// line): what was seen before may be stale, so ask again for what is in flight.
-// Heartbeats are not passed on. f is called from one goroutine, in order, and
-// holds up the stream while it runs.
+// The first Change of every connection has Reset set: earlier state may be stale, so the caller must poll its
+// pending operations again. Heartbeats are filtered out. Watch calls f in order from one goroutine and does not
+// read the stream while f runs.
 func (c *Client) Watch(ctx context.Context, f func(arm.Change), o WatchOptions) error {
 	for attempt := 0; ; {
-		worked, err := c.watchOnce(ctx, f)
+		received, err := c.watchOnce(ctx, f)
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
 		if o.Down != nil {
 			o.Down(err)
 		}
-		if worked {
+		if received {
 			attempt = 0
 		}
 		if core.Sleep(ctx, c.backoff(attempt)) != nil {
@@ -50,14 +49,14 @@ func (c *Client) Watch(ctx context.Context, f func(arm.Change), o WatchOptions) 
 	}
 }
 
-// watchOnce follows one connection. worked says that at least one line came.
-func (c *Client) watchOnce(ctx context.Context, f func(arm.Change)) (worked bool, err error) {
+// watchOnce reads from one connection until it fails, and reports whether it received at least one line.
+func (c *Client) watchOnce(ctx context.Context, f func(arm.Change)) (received bool, err error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	alive := time.AfterFunc(silence, func() { cancel(errTimeout) })
-	defer alive.Stop()
+	idleTimer := time.AfterFunc(watchIdleTimeout, func() { cancel(errTimeout) })
+	defer idleTimer.Stop()
 
-	r, err := http.NewRequestWithContext(ctx, http.MethodGet, c.target("/watch/changes", nil), nil)
+	r, err := http.NewRequestWithContext(ctx, http.MethodGet, c.requestURL("/watch/changes", nil), nil)
 	if err != nil {
 		return false, err
 	}
@@ -68,20 +67,20 @@ func (c *Client) watchOnce(ctx context.Context, f func(arm.Change)) (worked bool
 	defer resp.Body.Close()
 	if resp.StatusCode != http.StatusOK {
 		body, _ := io.ReadAll(io.LimitReader(resp.Body, 1<<20))
-		return false, c.failure(resp, body)
+		return false, c.responseError(resp, body)
 	}
 	lines := bufio.NewScanner(resp.Body)
 	lines.Buffer(nil, 1<<20)
 	for lines.Scan() {
-		alive.Reset(silence)
+		idleTimer.Reset(watchIdleTimeout)
 		var ch arm.Change
 		if err := json.Unmarshal(lines.Bytes(), &ch); err != nil {
-			return worked, core.Errorf(core.CodeInternal, "the change stream of %s is not one of a Radial server: %w", c.URL(), err)
+			return received, core.Errorf(core.CodeInternal, "cannot decode the change stream of %s: %w; is it a Radial server?", c.URL(), err)
 		}
-		if !worked {
-			ch.Reset = true // whatever the server thinks: to us it is a new stream
+		if !received {
+			ch.Reset = true // A new connection may have missed changes, even if the server does not report it.
 		}
-		worked = true
+		received = true
 		if ch.Reset || ch.ID != "" {
 			f(ch)
 		}
@@ -90,5 +89,5 @@ func (c *Client) watchOnce(ctx context.Context, f func(arm.Change)) (worked bool
 	if err == nil {
 		err = io.EOF
 	}
-	return worked, c.unreachable(ctx, fmt.Errorf("the change stream ended: %w", err))
+	return received, c.transportError(ctx, fmt.Errorf("the change stream ended: %w", err))
 }

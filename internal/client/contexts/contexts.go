@@ -1,5 +1,5 @@
-// Package contexts keeps which control planes a person uses, and how they prove
-// who they are to each: a file like a kubeconfig, which holds no secret itself.
+// Package contexts records the control planes that a user works with and how to authenticate to each. Its file
+// resembles a kubeconfig but contains no secrets.
 package contexts
 
 import (
@@ -15,43 +15,42 @@ import (
 	"github.com/radial-project/radial/internal/core/document"
 )
 
-// File is the file of contexts.
+// File is the content of the contexts file.
 type File struct {
 	CurrentContext string    `json:"currentContext,omitempty"`
 	Contexts       []Context `json:"contexts"`
-	// Environments are the ids of those in use, by the server's base URL:
-	// there is one for a server that no context names, too.
+	// Environments maps a server's base URL to the id of its selected environment. The server does not need a
+	// context.
 	Environments map[string]string `json:"environments,omitempty"`
 
 	path string
 }
 
-// Context is one control plane and how to reach it.
+// Context describes how to connect to one control plane.
 type Context struct {
 	Name string `json:"name"`
 	// Server is the base URL.
 	Server string `json:"server"`
-	// CAFile is a PEM bundle of authorities for the server's certificate, read
-	// again at every use; empty are the system's.
+	// CAFile is the path of a PEM bundle that verifies the server's certificate. It is reloaded while in use.
+	// If it is empty, the system's roots are used.
 	CAFile string `json:"caFile,omitempty"`
-	// Exactly one of these, or none for developer mode.
+	// Exactly one of the following credential sources is set, or none in developer mode.
 	TokenFile  string      `json:"tokenFile,omitempty"`
 	Account    *Account    `json:"account,omitempty"`
 	Kubeconfig *Kubeconfig `json:"kubeconfig,omitempty"`
 	OIDC       *OIDC       `json:"oidc,omitempty"`
 }
 
-// Kubeconfig is a user of a kubeconfig, who proves themself as to the cluster:
-// by client certificate, or by what their exec plugin gives. A token goes to
-// Radial as it is, so it must be good for Radial's audience.
+// Kubeconfig authenticates with the credentials of a kubeconfig user, such as a client certificate or an exec
+// plugin. A token is sent unchanged, so it must be valid for Radial's audience.
 type Kubeconfig struct {
-	// Path is empty for KUBECONFIG and ~/.kube/config, Context for the current.
+	// Path defaults to KUBECONFIG or ~/.kube/config, and Context to the current context.
 	Path    string `json:"path,omitempty"`
 	Context string `json:"context,omitempty"`
 }
 
-// Account is a ServiceAccount of whose tokens the user of a kubeconfig may ask
-// for (TokenRequest), each for a few minutes and bound to Radial's audience.
+// Account authenticates as a ServiceAccount. The kubeconfig user obtains short-lived tokens for Radial's
+// audience through the TokenRequest API.
 type Account struct {
 	Kubeconfig `json:",inline"`
 	Namespace  string `json:"namespace"`
@@ -59,8 +58,8 @@ type Account struct {
 	Audience   string `json:"audience,omitempty"`
 }
 
-// OIDC is an issuer where the person signs in with a browser, on this machine
-// or another (device authorization).
+// OIDC authenticates with an issuer's device authorization flow. The user signs in with a browser on any
+// machine.
 type OIDC struct {
 	Issuer   string   `json:"issuer"`
 	ClientID string   `json:"clientId"`
@@ -68,19 +67,19 @@ type OIDC struct {
 	CAFile   string   `json:"caFile,omitempty"`
 }
 
-// Path is where the file lies: RADIAL_CONTEXTS, or contexts.yaml in ~/.radial.
+// Path returns the location of the contexts file: RADIAL_CONTEXTS, or else ~/.radial/contexts.yaml.
 func Path(getenv func(string) string) (string, error) {
 	if p := getenv("RADIAL_CONTEXTS"); p != "" {
 		return p, nil
 	}
 	home, err := os.UserHomeDir()
 	if err != nil {
-		return "", fmt.Errorf("no file of contexts: set RADIAL_CONTEXTS: %w", err)
+		return "", fmt.Errorf("cannot locate the contexts file; set RADIAL_CONTEXTS: %w", err)
 	}
 	return filepath.Join(home, ".radial", "contexts.yaml"), nil
 }
 
-// Load reads the file; one that is not there is empty.
+// Load reads the contexts file. A missing file is treated as empty.
 func Load(path string) (*File, error) {
 	f := &File{path: path}
 	raw, err := os.ReadFile(path)
@@ -91,7 +90,7 @@ func Load(path string) (*File, error) {
 		return nil, err
 	}
 	if err := document.Decode(raw, f); err != nil && !errors.Is(err, document.ErrEmpty) {
-		return nil, fmt.Errorf("%s is no file of contexts: %w; correct it, or move it away and use radial login again", path, err)
+		return nil, fmt.Errorf("invalid contexts file %s: %w; fix it, or move it away and use radial login again", path, err)
 	}
 	f.path = path
 	for _, c := range f.Contexts {
@@ -102,20 +101,20 @@ func Load(path string) (*File, error) {
 	return f, nil
 }
 
-// Save writes the file whole, readable by its owner only.
+// Save atomically replaces the file and makes it readable only by its owner.
 func (f *File) Save() error {
 	raw, err := document.MarshalYAML(f)
 	if err != nil {
 		return err
 	}
-	return write(f.path, raw)
+	return writePrivateFile(f.path, raw)
 }
 
-func write(path string, raw []byte) error {
+func writePrivateFile(path string, raw []byte) error {
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return err
 	}
-	temporary, err := os.CreateTemp(filepath.Dir(path), "."+filepath.Base(path)+"-*") // 0600
+	temporary, err := os.CreateTemp(filepath.Dir(path), "."+filepath.Base(path)+"-*") // CreateTemp uses mode 0600.
 	if err != nil {
 		return err
 	}
@@ -127,8 +126,7 @@ func write(path string, raw []byte) error {
 	return os.Rename(temporary.Name(), path)
 }
 
-// Find returns a context by name; "" is the current one. False when there is
-// none.
+// Find returns the named context and reports whether it exists. An empty name selects the current context.
 func (f *File) Find(name string) (Context, bool) {
 	if name == "" {
 		name = f.CurrentContext
@@ -141,7 +139,7 @@ func (f *File) Find(name string) (Context, bool) {
 	return Context{}, false
 }
 
-// ForServer returns a context of a server by its URL.
+// ForServer returns the first context with the given server URL.
 func (f *File) ForServer(server string) (Context, bool) {
 	for _, c := range f.Contexts {
 		if strings.TrimRight(c.Server, "/") == strings.TrimRight(server, "/") {
@@ -166,11 +164,11 @@ func (f *File) Put(c Context) error {
 	return nil
 }
 
-// Remove takes a context away, with what was kept of its sign-in.
+// Remove deletes a context and its stored tokens, and saves the file.
 func (f *File) Remove(name string) error {
 	n := slices.IndexFunc(f.Contexts, func(c Context) bool { return c.Name == name })
 	if n < 0 {
-		return core.Errorf(core.CodeNotFound, "there is no context %q: there are %s", name, f.names())
+		return core.Errorf(core.CodeNotFound, "context %q not found; available contexts: %s", name, f.names())
 	}
 	f.Contexts = slices.Delete(f.Contexts, n, n+1)
 	if f.CurrentContext == name {
@@ -182,10 +180,10 @@ func (f *File) Remove(name string) error {
 	return f.Save()
 }
 
-// Use makes a context the current one.
+// Use sets the current context and saves the file.
 func (f *File) Use(name string) error {
 	if _, ok := f.Find(name); !ok || name == "" {
-		return core.Errorf(core.CodeNotFound, "there is no context %q: there are %s", name, f.names())
+		return core.Errorf(core.CodeNotFound, "context %q not found; available contexts: %s", name, f.names())
 	}
 	f.CurrentContext = name
 	return f.Save()
@@ -197,35 +195,35 @@ func (f *File) names() string {
 		names = append(names, c.Name)
 	}
 	if len(names) == 0 {
-		return "none; radial login makes one"
+		return "none (create one with radial login)"
 	}
 	return strings.Join(names, ", ")
 }
 
-// Check refuses a context that cannot be used.
+// Check returns an error if the context is invalid.
 func (c Context) Check() error {
 	if c.Name == "" || strings.ContainsAny(c.Name, "/\\ \t\n") || strings.HasPrefix(c.Name, ".") {
-		return fmt.Errorf("%q cannot name a context", c.Name)
+		return fmt.Errorf("invalid context name %q", c.Name)
 	}
 	u, err := url.Parse(c.Server)
 	if err != nil || u.Host == "" || u.Scheme != "https" && u.Scheme != "http" {
-		return fmt.Errorf("context %s: server %q is no URL, such as https://radial.example.com", c.Name, c.Server)
+		return fmt.Errorf("context %s: server %q is not a URL such as https://radial.example.com", c.Name, c.Server)
 	}
 	sources := 0
-	for _, there := range []bool{c.TokenFile != "", c.Account != nil, c.Kubeconfig != nil, c.OIDC != nil} {
-		if there {
+	for _, set := range []bool{c.TokenFile != "", c.Account != nil, c.Kubeconfig != nil, c.OIDC != nil} {
+		if set {
 			sources++
 		}
 	}
 	switch {
 	case sources > 1:
-		return fmt.Errorf("context %s has several sources of tokens: keep one", c.Name)
+		return fmt.Errorf("context %s has more than one source of credentials; keep only one", c.Name)
 	case sources == 1 && u.Scheme != "https":
-		return fmt.Errorf("context %s: a token is not sent over plain HTTP: the server's URL must be https", c.Name)
+		return fmt.Errorf("context %s: refusing to send a token over plain HTTP; the server's URL must be https", c.Name)
 	case c.Account != nil && (c.Account.Namespace == "" || c.Account.Name == ""):
-		return fmt.Errorf("context %s: the account needs namespace and name", c.Name)
+		return fmt.Errorf("context %s: account requires namespace and name", c.Name)
 	case c.OIDC != nil && (c.OIDC.Issuer == "" || c.OIDC.ClientID == ""):
-		return fmt.Errorf("context %s: oidc needs issuer and clientId", c.Name)
+		return fmt.Errorf("context %s: oidc requires issuer and clientId", c.Name)
 	}
 	return nil
 }

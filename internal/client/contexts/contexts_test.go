@@ -18,7 +18,7 @@ import (
 	jose "github.com/go-jose/go-jose/v4"
 )
 
-func TestFile(t *testing.T) {
+func TestFileStoresAndValidatesContexts(t *testing.T) {
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), "deep", "contexts.yaml")
 	f, err := Load(path)
@@ -26,7 +26,9 @@ func TestFile(t *testing.T) {
 		t.Fatal(err)
 	}
 	one := Context{Name: "one", Server: "https://radial.example.com", OIDC: &OIDC{Issuer: "https://sso.example.com", ClientID: "cli"}}
-	two := Context{Name: "two", Server: "https://localhost:1", Account: &Account{Namespace: "n", Name: "a", Kubeconfig: Kubeconfig{Context: "k"}}}
+	two := Context{
+		Name: "two", Server: "https://localhost:1", Account: &Account{Namespace: "n", Name: "a", Kubeconfig: Kubeconfig{Context: "k"}},
+	}
 	for _, c := range []Context{one, two, two} {
 		if err := f.Put(c); err != nil {
 			t.Fatal(err)
@@ -36,23 +38,23 @@ func TestFile(t *testing.T) {
 		t.Fatal(err)
 	}
 	if info, _ := os.Stat(path); info.Mode().Perm() != 0o600 {
-		t.Errorf("the mode is %v", info.Mode())
+		t.Errorf("file mode = %v, want 0600", info.Mode())
 	}
 	f, err = Load(path)
 	if err != nil || len(f.Contexts) != 2 {
-		t.Fatalf("%+v, %v", f, err)
+		t.Fatalf("Load = %+v, %v; want 2 contexts", f, err)
 	}
 	if c, ok := f.Find(""); !ok || c.Name != "two" || c.Account.Context != "k" {
-		t.Errorf("the current context is %+v", c)
+		t.Errorf("current context = %+v, want context two", c)
 	}
 	if c, ok := f.ForServer("https://radial.example.com/"); !ok || c.Name != "one" {
-		t.Errorf("by server: %+v", c)
+		t.Errorf("ForServer = %+v, want context one", c)
 	}
 	if err := f.Use("three"); err == nil || !strings.Contains(err.Error(), "one, two") {
-		t.Errorf("an unknown context: %v", err)
+		t.Errorf("Use of an unknown context = %v, want an error that lists the contexts", err)
 	}
 	if err := f.Remove("two"); err != nil || f.CurrentContext != "" {
-		t.Errorf("%v, current %q", err, f.CurrentContext)
+		t.Errorf("Remove = %v, current context %q; want no error and no current context", err, f.CurrentContext)
 	}
 	for name, c := range map[string]Context{
 		"name":    {Name: "../x", Server: "https://a"},
@@ -63,22 +65,22 @@ func TestFile(t *testing.T) {
 		"oidc":    {Name: "x", Server: "https://a", OIDC: &OIDC{Issuer: "https://i"}},
 	} {
 		if f.Put(c) == nil {
-			t.Errorf("%s: accepted", name)
+			t.Errorf("%s: Put accepted an invalid context", name)
 		}
 	}
 	if err := os.WriteFile(path, []byte("contexts: [{name: a, sever: x}]"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := Load(path); err == nil || !strings.Contains(err.Error(), "radial login") {
-		t.Errorf("a broken file: %v", err)
+		t.Errorf("Load of an invalid file = %v, want a hint to log in", err)
 	}
 }
 
-// TestTokenIsNotSentInPlain: wherever a redirect or a mistake leads.
-func TestTokenIsNotSentInPlain(t *testing.T) {
+// The transport checks the scheme of each request, because a redirect or a mistake can lead to plain HTTP.
+func TestTokenIsNotSentOverPlainHTTP(t *testing.T) {
 	t.Parallel()
-	asked := false
-	plain := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { asked = true }))
+	received := false
+	plain := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { received = true }))
 	defer plain.Close()
 	token := filepath.Join(t.TempDir(), "token")
 	if err := os.WriteFile(token, []byte("secret"), 0o600); err != nil {
@@ -88,8 +90,8 @@ func TestTokenIsNotSentInPlain(t *testing.T) {
 	if err == nil {
 		_ = resp.Body.Close()
 	}
-	if err == nil || asked {
-		t.Errorf("the token went out in plain: %v", err)
+	if err == nil || received {
+		t.Errorf("got error %v, want the request to fail before it is sent", err)
 	}
 }
 
@@ -100,9 +102,9 @@ type issuer struct {
 
 	mu       sync.Mutex
 	approved bool
-	refresh  string // the refresh token that is good
-	life     time.Duration
-	given    int
+	refresh  string // the currently valid refresh token
+	lifetime time.Duration
+	issued   int
 }
 
 func newIssuer(t *testing.T) *issuer {
@@ -111,19 +113,22 @@ func newIssuer(t *testing.T) *issuer {
 	if err != nil {
 		t.Fatal(err)
 	}
-	i := &issuer{key: key, life: time.Hour}
+	i := &issuer{key: key, lifetime: time.Hour}
 	mux := http.NewServeMux()
-	answer := func(w http.ResponseWriter, status int, v any) {
+	respond := func(w http.ResponseWriter, status int, v any) {
 		w.Header().Set("Content-Type", "application/json")
 		w.WriteHeader(status)
 		_ = json.NewEncoder(w).Encode(v)
 	}
 	mux.HandleFunc("GET /.well-known/openid-configuration", func(w http.ResponseWriter, _ *http.Request) {
-		answer(w, 200, map[string]any{"issuer": i.URL, "jwks_uri": i.URL + "/keys", "token_endpoint": i.URL + "/token", "authorization_endpoint": i.URL + "/a",
+		respond(w, 200, map[string]any{"issuer": i.URL, "jwks_uri": i.URL + "/keys", "token_endpoint": i.URL + "/token",
+			"authorization_endpoint":        i.URL + "/a",
 			"device_authorization_endpoint": i.URL + "/device"})
 	})
 	mux.HandleFunc("POST /device", func(w http.ResponseWriter, _ *http.Request) {
-		answer(w, 200, map[string]any{"device_code": "d", "user_code": "WORD-1", "verification_uri": i.URL + "/open", "interval": 1, "expires_in": 60})
+		respond(w, 200, map[string]any{
+			"device_code": "d", "user_code": "WORD-1", "verification_uri": i.URL + "/open", "interval": 1, "expires_in": 60,
+		})
 	})
 	mux.HandleFunc("POST /token", func(w http.ResponseWriter, r *http.Request) {
 		i.mu.Lock()
@@ -132,17 +137,19 @@ func newIssuer(t *testing.T) *issuer {
 		ok := r.Form.Get("grant_type") == "refresh_token" && r.Form.Get("refresh_token") == i.refresh && i.refresh != ""
 		if r.Form.Get("device_code") == "d" {
 			if ok = i.approved; !ok {
-				answer(w, 400, map[string]string{"error": "authorization_pending"})
+				respond(w, 400, map[string]string{"error": "authorization_pending"})
 				return
 			}
 		}
 		if !ok {
-			answer(w, 400, map[string]string{"error": "invalid_grant"})
+			respond(w, 400, map[string]string{"error": "invalid_grant"})
 			return
 		}
-		i.given++
-		i.refresh = fmt.Sprintf("refresh-%d", i.given)
-		answer(w, 200, map[string]any{"access_token": "a", "token_type": "Bearer", "refresh_token": i.refresh, "id_token": i.token(t), "expires_in": 60})
+		i.issued++
+		i.refresh = fmt.Sprintf("refresh-%d", i.issued)
+		respond(w, 200, map[string]any{
+			"access_token": "a", "token_type": "Bearer", "refresh_token": i.refresh, "id_token": i.token(t), "expires_in": 60,
+		})
 	})
 	i.Server = httptest.NewTLSServer(mux)
 	t.Cleanup(i.Close)
@@ -155,7 +162,7 @@ func (i *issuer) token(t *testing.T) string {
 		t.Error(err)
 		return ""
 	}
-	raw, _ := json.Marshal(map[string]any{"sub": "u", "n": i.given, "exp": time.Now().Add(i.life).Unix()})
+	raw, _ := json.Marshal(map[string]any{"sub": "u", "n": i.issued, "exp": time.Now().Add(i.lifetime).Unix()})
 	signed, err := signer.Sign(raw)
 	if err != nil {
 		t.Error(err)
@@ -165,9 +172,9 @@ func (i *issuer) token(t *testing.T) string {
 	return out
 }
 
-// TestSignIn: a person signs in with a browser; the token is renewed without
-// them, and when it no longer can be they are told what to do.
-func TestSignIn(t *testing.T) {
+// After a sign-in, the token is renewed automatically. Once renewal fails, the error tells the user to log in
+// again.
+func TestSignInRenewsTokenUntilRejected(t *testing.T) {
 	t.Parallel()
 	i := newIssuer(t)
 	dir := t.TempDir()
@@ -176,7 +183,9 @@ func TestSignIn(t *testing.T) {
 		t.Fatal(err)
 	}
 	seen := make(chan string, 10)
-	server := httptest.NewUnstartedServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { seen <- r.Header.Get("Authorization") }))
+	server := httptest.NewUnstartedServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		seen <- r.Header.Get("Authorization")
+	}))
 	server.StartTLS()
 	defer server.Close()
 	f, err := Load(filepath.Join(dir, "contexts.yaml"))
@@ -184,10 +193,10 @@ func TestSignIn(t *testing.T) {
 		t.Fatal(err)
 	}
 	c := Context{Name: "c", Server: server.URL, CAFile: ca, OIDC: &OIDC{Issuer: i.URL, ClientID: "cli", CAFile: ca}}
-	i.life = 10 * time.Second // about to end at once
+	i.lifetime = 10 * time.Second // This is short enough to need renewal on first use.
 	err = f.SignIn(t.Context(), c, func(url, code string) {
 		if url != i.URL+"/open" || code != "WORD-1" {
-			t.Errorf("shown: %s %s", url, code)
+			t.Errorf("got URL %s and code %s, want the issuer's /open URL and WORD-1", url, code)
 		}
 		i.mu.Lock()
 		i.approved = true
@@ -197,10 +206,10 @@ func TestSignIn(t *testing.T) {
 		t.Fatal(err)
 	}
 	if info, _ := os.Stat(f.signInPath("c")); info.Mode().Perm() != 0o600 {
-		t.Errorf("the mode of the sign-in is %v", info.Mode())
+		t.Errorf("token file mode = %v, want 0600", info.Mode())
 	}
 	i.mu.Lock()
-	i.life = time.Hour
+	i.lifetime = time.Hour
 	i.mu.Unlock()
 	tr, err := f.Transport(c)
 	if err != nil {
@@ -219,30 +228,29 @@ func TestSignIn(t *testing.T) {
 		}
 	}
 	first, second := <-seen, <-seen
-	if first != second || !strings.HasPrefix(first, "Bearer ey") || i.given != 2 {
-		t.Errorf("%d tokens were given, sent %q", i.given, first)
+	if first != second || !strings.HasPrefix(first, "Bearer ey") || i.issued != 2 {
+		t.Errorf("%d tokens were issued and %q was sent; want 2 issued and the same JWT in both requests", i.issued, first)
 	}
-	// The next one is about to end, and the issuer no longer knows the sign-in.
+	// The stored token needs renewal, but the issuer rejects the refresh token.
 	i.mu.Lock()
-	i.life = time.Second
+	i.lifetime = time.Second
 	i.mu.Unlock()
 	s := f.signIn(c)
-	if err := write(s.path, []byte(`{"idToken":"x.y.z","refreshToken":"stolen"}`)); err != nil {
+	if err := writePrivateFile(s.path, []byte(`{"idToken":"x.y.z","refreshToken":"stolen"}`)); err != nil {
 		t.Fatal(err)
 	}
 	if err := get(); err == nil || !strings.Contains(err.Error(), "use radial login again") || strings.Contains(err.Error(), "stolen") {
-		t.Errorf("a sign-in that is over: %v", err)
+		t.Errorf("got %v, want a hint to log in again that omits the refresh token", err)
 	}
 }
 
-// TestAuthoritiesAreFollowed: a server whose authority was rotated is
-// reached by a process that lives on.
-func TestAuthoritiesAreFollowed(t *testing.T) {
+// A long-running process can still reach a server after its CA is rotated.
+func TestTransportReloadsRotatedCA(t *testing.T) {
 	t.Parallel()
 	server := httptest.NewTLSServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
 	defer server.Close()
 	ca := filepath.Join(t.TempDir(), "ca.crt")
-	other := newIssuerCA(t)
+	other := unrelatedCA(t)
 	if err := os.WriteFile(ca, other, 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -255,21 +263,21 @@ func TestAuthoritiesAreFollowed(t *testing.T) {
 		return err
 	}
 	if get() == nil {
-		t.Fatal("a server of another authority is trusted")
+		t.Fatal("the request succeeded although the server's CA is not trusted")
 	}
 	if err := os.WriteFile(ca, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw}), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	tr.mu.Lock()
-	tr.seen = tr.seen.Add(-reread) // the time in which a file is believed is over
+	tr.loadedAt = tr.loadedAt.Add(-reloadInterval) // Expire the cached bundle.
 	tr.mu.Unlock()
 	if err := get(); err != nil {
-		t.Errorf("D-46: %v", err)
+		t.Errorf("request after replacing the CA bundle: %v", err)
 	}
 }
 
-// newIssuerCA is a certificate of nobody here.
-func newIssuerCA(t *testing.T) []byte {
+// unrelatedCA returns a CA certificate that no test server uses.
+func unrelatedCA(t *testing.T) []byte {
 	t.Helper()
 	raw, err := os.ReadFile(filepath.Join("testdata", "other.crt"))
 	if err != nil {

@@ -21,16 +21,16 @@ import (
 	"github.com/radial-project/radial/internal/platform/httpclient"
 )
 
-// signIn is a sign-in with an OIDC issuer: its tokens are kept in a file of
-// their own, readable by their owner only.
+// signIn is a session with an OIDC issuer. Its tokens are stored in a separate file that only its owner can
+// read.
 type signIn struct {
-	o    OIDC
-	name string
-	path string
-	mu   sync.Mutex
+	options OIDC
+	name    string
+	path    string
+	mu      sync.Mutex
 }
 
-type kept struct {
+type storedTokens struct {
 	IDToken      string `json:"idToken"`
 	RefreshToken string `json:"refreshToken,omitempty"`
 }
@@ -40,11 +40,11 @@ func (f *File) signInPath(name string) string {
 }
 
 func (f *File) signIn(c Context) *signIn {
-	return &signIn{o: *c.OIDC, name: c.Name, path: f.signInPath(c.Name)}
+	return &signIn{options: *c.OIDC, name: c.Name, path: f.signInPath(c.Name)}
 }
 
-// SignIn asks the person to sign in: show is given the address to open and the
-// code to enter, and SignIn waits until that is done.
+// SignIn runs the device authorization flow. It calls show with the URL to open and the code to enter, and
+// waits until the user has signed in.
 func (f *File) SignIn(ctx context.Context, c Context, show func(url, code string)) error {
 	s := f.signIn(c)
 	ctx, config, err := s.config(ctx)
@@ -52,40 +52,41 @@ func (f *File) SignIn(ctx context.Context, c Context, show func(url, code string
 		return err
 	}
 	if config.Endpoint.DeviceAuthURL == "" {
-		return fmt.Errorf("the OIDC issuer %s offers no device authorization: let something else keep a token in a file, and use --token-file", s.o.Issuer)
+		return fmt.Errorf("the OIDC issuer %s does not support device authorization; obtain a token with another tool and use --token-file",
+			s.options.Issuer)
 	}
 	device, err := config.DeviceAuth(ctx)
 	if err != nil {
-		return fmt.Errorf("the OIDC issuer %s did not begin the sign-in: %w (the scopes were %s; --oidc-scopes sets others)",
-			s.o.Issuer, plain(err), strings.Join(config.Scopes, ","))
+		return fmt.Errorf("cannot start signing in with the OIDC issuer %s: %w (the scopes were %s; change them with --oidc-scopes)",
+			s.options.Issuer, redactOAuthError(err), strings.Join(config.Scopes, ","))
 	}
 	show(cmp.Or(device.VerificationURIComplete, device.VerificationURI), device.UserCode)
 	token, err := config.DeviceAccessToken(ctx, device)
 	if err != nil {
-		return fmt.Errorf("the sign-in with %s did not end well: %w", s.o.Issuer, plain(err))
+		return fmt.Errorf("signing in with %s failed: %w", s.options.Issuer, redactOAuthError(err))
 	}
-	return s.keep(token, "")
+	return s.save(token, "")
 }
 
-// plain keeps the code of an OAuth error and drops its body, which may hold
-// anything.
-func plain(err error) error {
+// redactOAuthError keeps the code and description of an OAuth error and drops the response body, which may
+// contain secrets.
+func redactOAuthError(err error) error {
 	var r *oauth2.RetrieveError
 	if errors.As(err, &r) && r.ErrorCode != "" {
 		return errors.New(strings.TrimSpace(r.ErrorCode + " " + r.ErrorDescription))
 	}
 	if errors.As(err, &r) {
-		return fmt.Errorf("the issuer answered %s", r.Response.Status)
+		return fmt.Errorf("the issuer returned %s", r.Response.Status)
 	}
 	return err
 }
 
 func (s *signIn) config(ctx context.Context) (context.Context, *oauth2.Config, error) {
 	var ca []byte
-	if s.o.CAFile != "" {
+	if s.options.CAFile != "" {
 		var err error
-		if ca, err = os.ReadFile(s.o.CAFile); err != nil {
-			return ctx, nil, fmt.Errorf("the authorities of the OIDC issuer cannot be read: %w", err)
+		if ca, err = os.ReadFile(s.options.CAFile); err != nil {
+			return ctx, nil, fmt.Errorf("cannot read the CA bundle of the OIDC issuer: %w", err)
 		}
 	}
 	client, err := httpclient.ForIssuer(ca)
@@ -93,15 +94,15 @@ func (s *signIn) config(ctx context.Context) (context.Context, *oauth2.Config, e
 		return ctx, nil, err
 	}
 	ctx = context.WithValue(oidc.ClientContext(ctx, client), oauth2.HTTPClient, client)
-	provider, err := oidc.NewProvider(ctx, s.o.Issuer)
+	provider, err := oidc.NewProvider(ctx, s.options.Issuer)
 	if err != nil {
-		return ctx, nil, fmt.Errorf("the OIDC issuer %s cannot be asked: %w", s.o.Issuer, err)
+		return ctx, nil, fmt.Errorf("discovery of the OIDC issuer %s failed: %w", s.options.Issuer, err)
 	}
-	scopes := s.o.Scopes
+	scopes := s.options.Scopes
 	if len(scopes) == 0 {
 		scopes = defaultScopes(provider)
 	}
-	return ctx, &oauth2.Config{ClientID: s.o.ClientID, Endpoint: provider.Endpoint(), Scopes: scopes}, nil
+	return ctx, &oauth2.Config{ClientID: s.options.ClientID, Endpoint: provider.Endpoint(), Scopes: scopes}, nil
 }
 
 // defaultScopes returns the useful scopes that an issuer advertises, or the standard
@@ -122,64 +123,64 @@ func defaultScopes(provider *oidc.Provider) []string {
 	return scopes
 }
 
-func (s *signIn) keep(token *oauth2.Token, refresh string) error {
+func (s *signIn) save(token *oauth2.Token, refresh string) error {
 	id, _ := token.Extra("id_token").(string)
 	if id == "" {
-		return fmt.Errorf("the OIDC issuer %s gave no id token: ask for the scope openid", s.o.Issuer)
+		return fmt.Errorf("the OIDC issuer %s returned no ID token; request the openid scope", s.options.Issuer)
 	}
-	raw, err := json.Marshal(kept{id, cmp.Or(token.RefreshToken, refresh)})
+	raw, err := json.Marshal(storedTokens{id, cmp.Or(token.RefreshToken, refresh)})
 	if err != nil {
 		return err
 	}
-	return write(s.path, raw)
+	return writePrivateFile(s.path, raw)
 }
 
-// token is the kept one, renewed when it is about to end.
+// token returns the stored ID token, renewing it first if it is about to expire.
 func (s *signIn) token(ctx context.Context) (string, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	again := fmt.Errorf("the sign-in of context %s is over: use radial login again", s.name)
-	k, err := s.load()
+	errExpired := fmt.Errorf("the session of context %s has expired; use radial login again", s.name)
+	stored, err := s.load()
 	if err != nil {
-		return "", again
+		return "", errExpired
 	}
-	if time.Until(expiry(k.IDToken)) > 30*time.Second {
-		return k.IDToken, nil
+	if time.Until(expiry(stored.IDToken)) > 30*time.Second {
+		return stored.IDToken, nil
 	}
-	if k.RefreshToken == "" {
-		return "", again
+	if stored.RefreshToken == "" {
+		return "", errExpired
 	}
 	ctx, config, err := s.config(ctx)
 	if err != nil {
 		return "", err
 	}
-	token, err := config.TokenSource(ctx, &oauth2.Token{RefreshToken: k.RefreshToken}).Token()
+	token, err := config.TokenSource(ctx, &oauth2.Token{RefreshToken: stored.RefreshToken}).Token()
 	var refused *oauth2.RetrieveError
 	switch {
 	case errors.As(err, &refused) && refused.Response.StatusCode < http.StatusInternalServerError:
-		return "", again
+		return "", errExpired
 	case err != nil:
-		return "", fmt.Errorf("the token of context %s cannot be renewed: %w", s.name, plain(err))
+		return "", fmt.Errorf("cannot renew the token of context %s: %w", s.name, redactOAuthError(err))
 	}
 	if id, _ := token.Extra("id_token").(string); id == "" {
-		return "", fmt.Errorf("the OIDC issuer %s does not renew id tokens, so %w", s.o.Issuer, again)
+		return "", fmt.Errorf("the OIDC issuer %s does not renew ID tokens, so %w", s.options.Issuer, errExpired)
 	}
-	if err := s.keep(token, k.RefreshToken); err != nil {
+	if err := s.save(token, stored.RefreshToken); err != nil {
 		return "", err
 	}
-	k, err = s.load()
-	return k.IDToken, err
+	stored, err = s.load()
+	return stored.IDToken, err
 }
 
-func (s *signIn) load() (k kept, err error) {
+func (s *signIn) load() (stored storedTokens, err error) {
 	raw, err := os.ReadFile(s.path)
 	if err != nil {
-		return k, err
+		return stored, err
 	}
-	return k, json.Unmarshal(raw, &k)
+	return stored, json.Unmarshal(raw, &stored)
 }
 
-// expiry is what the token says of itself; zero when it says nothing.
+// expiry returns the unverified exp claim of a JWT, or a time in the past if it has none.
 func expiry(token string) time.Time {
 	parts := strings.Split(token, ".")
 	if len(parts) != 3 {

@@ -14,15 +14,15 @@ import (
 func signInAt(t *testing.T, scopes string) *signIn {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		url := "http://" + r.Host
-		answer := map[string]any{"issuer": url, "token_endpoint": url + "/token", "scopes_supported": strings.Fields(scopes)}
+		response := map[string]any{"issuer": url, "token_endpoint": url + "/token", "scopes_supported": strings.Fields(scopes)}
 		if r.URL.Path == "/token" {
-			answer = map[string]any{"access_token": "a", "token_type": "Bearer"}
+			response = map[string]any{"access_token": "a", "token_type": "Bearer"}
 		}
 		w.Header().Set("Content-Type", "application/json")
-		_ = json.NewEncoder(w).Encode(answer)
+		_ = json.NewEncoder(w).Encode(response)
 	}))
 	t.Cleanup(server.Close)
-	return &signIn{o: OIDC{Issuer: server.URL, ClientID: "cli"}, name: "c", path: filepath.Join(t.TempDir(), "c.json")}
+	return &signIn{options: OIDC{Issuer: server.URL, ClientID: "cli"}, name: "c", path: filepath.Join(t.TempDir(), "c.json")}
 }
 
 func TestSignInAsksOnlyForSupportedScopes(t *testing.T) {
@@ -36,17 +36,17 @@ func TestSignInAsksOnlyForSupportedScopes(t *testing.T) {
 			t.Fatal(err)
 		}
 		if got := strings.Join(config.Scopes, " "); got != want {
-			t.Errorf("supported %q: asked for %q, want %q", supported, got, want)
+			t.Errorf("supported scopes %q: requested %q, want %q", supported, got, want)
 		}
 	}
 }
 
 func TestRenewalWithoutIDTokenAsksToLogInAgain(t *testing.T) {
 	s := signInAt(t, "")
-	if err := write(s.path, []byte(`{"idToken":"x.y.z","refreshToken":"r"}`)); err != nil {
+	if err := writePrivateFile(s.path, []byte(`{"idToken":"x.y.z","refreshToken":"r"}`)); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := s.token(t.Context()); err == nil || !strings.Contains(err.Error(), "use radial login again") {
-		t.Errorf("got %v", err)
+		t.Errorf("got %v, want a hint to log in again", err)
 	}
 }

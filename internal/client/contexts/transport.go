@@ -24,15 +24,14 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// tokenFunc gives a bearer token that is good now; "" for none.
+// tokenFunc returns a currently valid bearer token.
 type tokenFunc func(ctx context.Context) (string, error)
 
-// reread is how long what a file said is believed: rotated tokens and
-// authorities are taken up within it.
-const reread = 10 * time.Second
+// reloadInterval is how long token files and CA bundles are cached. A rotation takes effect within this time.
+const reloadInterval = 10 * time.Second
 
-// Transport sends requests as the context says. It is for one process's life:
-// files are read again, tokens renewed.
+// Transport returns a transport that authenticates as the context specifies. It reloads files and renews
+// tokens, so it can be used for the lifetime of the process.
 func (f *File) Transport(c Context) (http.RoundTripper, error) {
 	if err := c.Check(); err != nil {
 		return nil, err
@@ -59,8 +58,8 @@ func (f *File) Transport(c Context) (http.RoundTripper, error) {
 	return t, nil
 }
 
-// FileTransport is for processes: a token in a file that something else keeps
-// fresh, such as a projected one, and authorities in another; "" for none.
+// FileTransport returns a transport for unattended programs. It reads a CA bundle and a token, such as a
+// projected ServiceAccount token, from files that are rotated externally. Either path may be empty.
 func FileTransport(caFile, tokenFile string) http.RoundTripper {
 	t := &transport{caFile: caFile}
 	if tokenFile != "" {
@@ -69,16 +68,16 @@ func FileTransport(caFile, tokenFile string) http.RoundTripper {
 	return t
 }
 
-// transport adds the token and follows the file of authorities.
+// transport adds a bearer token to requests and reloads the CA bundle when it changes.
 type transport struct {
 	caFile string
 	certs  []tls.Certificate
 	token  tokenFunc
 
-	mu   sync.Mutex
-	base *http.Transport
-	sum  [sha256.Size]byte
-	seen time.Time
+	mu       sync.Mutex
+	base     *http.Transport
+	sum      [sha256.Size]byte
+	loadedAt time.Time
 }
 
 // RoundTrip implements [http.RoundTripper].
@@ -89,11 +88,11 @@ func (t *transport) RoundTrip(r *http.Request) (*http.Response, error) {
 	}
 	if t.token != nil {
 		if r.URL.Scheme != "https" {
-			return nil, fmt.Errorf("a token is not sent to %s over plain HTTP", r.URL.Host)
+			return nil, fmt.Errorf("refusing to send a token to %s over plain HTTP", r.URL.Host)
 		}
 		token, err := t.token(r.Context())
 		if err != nil {
-			// Not that the server could not be reached: nobody asked it.
+			// No request was sent, so the client must not report the server as unreachable.
 			return nil, core.Errorf(core.CodeUnauthorized, "%w", err)
 		}
 		r = r.Clone(r.Context())
@@ -105,7 +104,7 @@ func (t *transport) RoundTrip(r *http.Request) (*http.Response, error) {
 func (t *transport) current() (*http.Transport, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.base != nil && (t.caFile == "" || time.Since(t.seen) < reread) {
+	if t.base != nil && (t.caFile == "" || time.Since(t.loadedAt) < reloadInterval) {
 		return t.base, nil
 	}
 	config := &tls.Config{MinVersion: tls.VersionTLS12, Certificates: t.certs}
@@ -113,24 +112,24 @@ func (t *transport) current() (*http.Transport, error) {
 	if t.caFile != "" {
 		bundle, err := os.ReadFile(t.caFile)
 		if err != nil && t.base != nil {
-			return t.base, nil // while it is being replaced, as before
+			return t.base, nil // Keep the previous bundle while the file is being replaced.
 		}
 		if err != nil {
-			return nil, fmt.Errorf("the authorities of the server cannot be read: %w", err)
+			return nil, fmt.Errorf("cannot read the server's CA bundle: %w", err)
 		}
 		if sum = sha256.Sum256(bundle); t.base != nil && sum == t.sum {
-			t.seen = time.Now()
+			t.loadedAt = time.Now()
 			return t.base, nil
 		}
 		config.RootCAs = x509.NewCertPool()
 		if !config.RootCAs.AppendCertsFromPEM(bundle) {
-			return nil, fmt.Errorf("%s holds no certificate in PEM", t.caFile)
+			return nil, fmt.Errorf("%s contains no PEM certificate", t.caFile)
 		}
 	}
 	if t.base != nil {
 		t.base.CloseIdleConnections()
 	}
-	t.sum, t.seen = sum, time.Now()
+	t.sum, t.loadedAt = sum, time.Now()
 	t.base = &http.Transport{
 		Proxy:                 http.ProxyFromEnvironment,
 		DialContext:           (&net.Dialer{Timeout: 5 * time.Second, KeepAlive: 15 * time.Second}).DialContext,
@@ -147,40 +146,41 @@ func (t *transport) current() (*http.Transport, error) {
 func fileToken(path string) tokenFunc {
 	var mu sync.Mutex
 	var last string
-	var seen time.Time
+	var loadedAt time.Time
 	return func(context.Context) (string, error) {
 		mu.Lock()
 		defer mu.Unlock()
-		if last != "" && time.Since(seen) < reread {
+		if last != "" && time.Since(loadedAt) < reloadInterval {
 			return last, nil
 		}
 		raw, err := os.ReadFile(path)
 		if err != nil {
-			return "", fmt.Errorf("the token cannot be read: %w", err)
+			return "", fmt.Errorf("cannot read the token: %w", err)
 		}
 		token := strings.TrimSpace(string(raw))
 		if token == "" {
 			return "", fmt.Errorf("the token file %s is empty", path)
 		}
-		last, seen = token, time.Now()
+		last, loadedAt = token, time.Now()
 		return token, nil
 	}
 }
 
-func (k Kubeconfig) load() (*rest.Config, error) {
+func (stored Kubeconfig) load() (*rest.Config, error) {
 	rules := clientcmd.NewDefaultClientConfigLoadingRules()
-	if k.Path != "" {
-		rules.ExplicitPath = k.Path
+	if stored.Path != "" {
+		rules.ExplicitPath = stored.Path
 	}
-	config, err := clientcmd.NewNonInteractiveDeferredLoadingClientConfig(rules, &clientcmd.ConfigOverrides{CurrentContext: k.Context}).ClientConfig()
+	config, err := clientcmd.NewNonInteractiveDeferredLoadingClientConfig(rules, &clientcmd.ConfigOverrides{CurrentContext: stored.Context}).
+		ClientConfig()
 	if err != nil {
-		return nil, fmt.Errorf("the kubeconfig cannot be used: %w", err)
+		return nil, fmt.Errorf("cannot load the kubeconfig: %w", err)
 	}
 	return config, nil
 }
 
-// tokenLife is what is asked for; the API server gives no less than ten minutes.
-const tokenLife = 15 * time.Minute
+// tokenLifetime is the requested lifetime of ServiceAccount tokens. The API server's minimum is ten minutes.
+const tokenLifetime = 15 * time.Minute
 
 func accountToken(a Account) (tokenFunc, error) {
 	config, err := a.load()
@@ -204,10 +204,10 @@ func accountToken(a Account) (tokenFunc, error) {
 			return last, nil
 		}
 		r, err := client.CoreV1().ServiceAccounts(a.Namespace).CreateToken(ctx, a.Name, &authenticationv1.TokenRequest{
-			Spec: authenticationv1.TokenRequestSpec{Audiences: []string{a.Audience}, ExpirationSeconds: ptr.To(int64(tokenLife / time.Second))},
+			Spec: authenticationv1.TokenRequestSpec{Audiences: []string{a.Audience}, ExpirationSeconds: ptr.To(int64(tokenLifetime / time.Second))},
 		}, metav1.CreateOptions{})
 		if err != nil {
-			return "", fmt.Errorf("no token for ServiceAccount %s/%s: %w", a.Namespace, a.Name, err)
+			return "", fmt.Errorf("cannot create a token for ServiceAccount %s/%s: %w", a.Namespace, a.Name, err)
 		}
 		now := time.Now()
 		last, renew = r.Status.Token, now.Add(r.Status.ExpirationTimestamp.Sub(now)*4/5)
@@ -215,8 +215,8 @@ func accountToken(a Account) (tokenFunc, error) {
 	}, nil
 }
 
-// kubeconfigTransport proves the user of a kubeconfig to Radial: a client
-// certificate by the handshake, anything else by its header.
+// kubeconfigTransport authenticates as a kubeconfig user. It presents a client certificate in the TLS handshake
+// and sends any other credential in a header.
 func kubeconfigTransport(t *transport, config *rest.Config) (http.RoundTripper, error) {
 	if config.ExecProvider == nil && config.AuthProvider == nil {
 		if err := rest.LoadTLSFiles(config); err != nil {
@@ -225,15 +225,15 @@ func kubeconfigTransport(t *transport, config *rest.Config) (http.RoundTripper, 
 		if len(config.CertData) > 0 {
 			pair, err := tls.X509KeyPair(config.CertData, config.KeyData)
 			if err != nil {
-				return nil, fmt.Errorf("the client certificate of the kubeconfig cannot be used: %w", err)
+				return nil, fmt.Errorf("invalid client certificate in the kubeconfig: %w", err)
 			}
 			t.certs = []tls.Certificate{pair}
 			return t, nil
 		}
 	}
 	if config.ExecProvider == nil && config.BearerToken == "" && config.BearerTokenFile == "" {
-		return nil, errors.New("the user of the kubeconfig has neither a client certificate nor a token: use --account or --oidc-issuer")
+		return nil, errors.New("the kubeconfig user has neither a client certificate nor a token; use --account or --oidc-issuer")
 	}
-	// The exec plugin is run by client-go, which hands the token to the request.
+	// client-go runs the exec plugin and adds its token to each request.
 	return rest.HTTPWrappersForConfig(config, t)
 }
