@@ -1,9 +1,8 @@
-// Package ankkatest gives a test package one real API server with the shipped
-// kinds, grants and admission policy of services and cloud requests, and
-// accounts with tokens that the cluster minted: what a process does in a test it
-// may do in an installation.
+// Package ankkatest provides a real API server with the shipped CRDs, RBAC rules and admission policies for
+// services and cloud requests. Tests use real ServiceAccount tokens, so each component has the same permissions
+// as in an installation.
 //
-// A package that uses it has clustertest.Main as its TestMain.
+// A package that uses it must call clustertest.Main from its TestMain.
 package ankkatest
 
 import (
@@ -38,33 +37,31 @@ import (
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 )
 
-// Limit bounds the wait for something that happens in milliseconds on an idle
-// machine.
+// Limit is the longest wait for an event that takes milliseconds on an idle machine.
 const Limit = 60 * time.Second
 
 // Account is a ServiceAccount.
 type Account struct{ Namespace, Name string }
 
-// The accounts of the three processes.
+// The provider, the operator and the control plane run as these ServiceAccounts.
 var (
 	Provider     = Account{v1alpha1.ProviderNamespace, v1alpha1.ProviderAccount}
 	Operator     = Account{v1alpha1.PlatformNamespace, v1alpha1.OperatorAccount}
 	ControlPlane = Account{installation.Namespace, installation.ServerAccount}
 )
 
-// User is the name that the API server knows the account by, and Groups are
-// the groups that it is in.
+// User returns the account's Kubernetes user name.
 func (a Account) User() string { return "system:serviceaccount:" + a.Namespace + ":" + a.Name }
 
-// Groups of the account.
+// Groups returns the groups that the account belongs to.
 func (a Account) Groups() []string {
 	return []string{"system:serviceaccounts", "system:serviceaccounts:" + a.Namespace, "system:authenticated"}
 }
 
-// World is a cluster with the installation in it.
+// World is a test cluster with the manifests installed.
 type World struct {
 	*clustertest.Cluster
-	// Admin is an administrator, as a test's own hand.
+	// Admin is a client with administrator permissions for the test's own requests.
 	Admin client.WithWatch
 }
 
@@ -80,8 +77,8 @@ func Start(tb testing.TB) *World {
 	return Installed(tb)
 }
 
-// Installed returns the package's cluster. The first call installs, and waits
-// until kinds, grants and policy are in force.
+// Installed returns the package's cluster. The first call applies the manifests and waits until the CRDs, RBAC
+// rules and policies are in effect.
 func Installed(tb testing.TB) *World {
 	tb.Helper()
 	c := clustertest.Start(tb)
@@ -93,7 +90,7 @@ func Installed(tb testing.TB) *World {
 	return w
 }
 
-// Scheme has the kinds of Kubernetes and of this group.
+// Scheme returns a scheme with the built-in Kubernetes kinds and the Ankka kinds.
 func Scheme() *runtime.Scheme {
 	s := runtime.NewScheme()
 	if err := errors.Join(clientgoscheme.AddToScheme(s), v1alpha1.AddToScheme(s)); err != nil {
@@ -102,7 +99,7 @@ func Scheme() *runtime.Scheme {
 	return s
 }
 
-// Connect makes a client that caches nothing.
+// Connect returns an uncached client.
 func Connect(tb testing.TB, c *rest.Config) client.WithWatch {
 	tb.Helper()
 	k, err := client.NewWithWatch(c, client.Options{Scheme: Scheme()})
@@ -112,19 +109,19 @@ func Connect(tb testing.TB, c *rest.Config) client.WithWatch {
 	return k
 }
 
-// As is a configuration with a token that the cluster minted for an account:
-// nothing of the administrator is left in it.
+// As returns a client configuration with a new token for the account and none of the administrator's
+// credentials.
 func (w *World) As(tb testing.TB, a Account) *rest.Config {
 	tb.Helper()
 	r := &authenticationv1.TokenRequest{}
-	// A namespace's default account is made after the namespace.
+	// A namespace's default ServiceAccount is created asynchronously.
 	err := wait.PollUntilContextTimeout(tb.Context(), 20*time.Millisecond, Limit, true, func(ctx context.Context) (bool, error) {
 		err := w.Admin.SubResource("token").Create(ctx,
 			&corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Name: a.Name, Namespace: a.Namespace}}, r)
 		return err == nil, client.IgnoreNotFound(err)
 	})
 	if err != nil {
-		tb.Fatalf("a token for %s: %v", a.User(), err)
+		tb.Fatalf("create a token for %s: %v", a.User(), err)
 	}
 	c := clustertest.WithToken(w.Config, r.Status.Token)
 	c.QPS = -1
@@ -133,8 +130,7 @@ func (w *World) As(tb testing.TB, a Account) *rest.Config {
 
 var projects atomic.Int64
 
-// Project makes the namespace of a project that no other test has, and answers
-// the project's id.
+// Project creates the namespace for a project with a unique id, and returns the id.
 func (w *World) Project(tb testing.TB, prefix string) string {
 	tb.Helper()
 	id := fmt.Sprintf("%s-%d", prefix, projects.Add(1))
@@ -152,8 +148,8 @@ func (w *World) install(ctx context.Context) error {
 		slices.Concat(ankka.CRDs, ankka.OperatorGrant, ankka.ControlPlaneGrant, ankka.ProviderGrant)...); err != nil {
 		return err
 	}
-	// The API server takes kinds, grants and policies up through watches of its
-	// own, whose state nothing shows: asking is the only way to know.
+	// The API server loads CRDs, RBAC rules and policies asynchronously and does not report its progress, so
+	// probe until they apply.
 	const namespace = "ankka-in-force"
 	if err := w.Admin.Create(ctx, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: namespace}}); err != nil {
 		return err
@@ -196,7 +192,7 @@ func KindsServed(ctx context.Context, c client.Client) bool {
 	return !slices.ContainsFunc(lists, func(list client.ObjectList) bool { return c.List(ctx, list) != nil })
 }
 
-// Apply applies the documents of files as an installer does.
+// Apply applies the manifests at the given paths with server-side apply.
 func Apply(ctx context.Context, c client.Client, files embed.FS, paths ...string) error {
 	for _, path := range paths {
 		raw, err := files.ReadFile(path)

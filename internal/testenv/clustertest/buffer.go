@@ -5,7 +5,7 @@ import (
 	"sync"
 )
 
-// Buffer keeps what is written, and can be read meanwhile: what a process says.
+// Buffer collects the output of a process. It is safe for concurrent use.
 type Buffer struct {
 	mu sync.Mutex
 	b  bytes.Buffer
@@ -18,7 +18,7 @@ func (b *Buffer) Write(p []byte) (int, error) {
 	return b.b.Write(p)
 }
 
-// String is all that was written so far.
+// String returns everything written so far.
 func (b *Buffer) String() string {
 	b.mu.Lock()
 	defer b.mu.Unlock()

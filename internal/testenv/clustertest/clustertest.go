@@ -1,18 +1,11 @@
-// Package clustertest gives a test package one real Kubernetes API server: the
-// devcluster of this repository, started on first use and stopped when the
-// package's tests have ended.
+// Package clustertest provides one real Kubernetes API server per test package. It starts this repository's
+// devcluster on first use and stops it when the package's tests finish.
 //
-// A package that uses it says so once:
+// A package that uses it must call [Main] from its TestMain. Each test calls [Start] and creates its own
+// namespace. Namespaces are not deleted, because waiting for that would take longer than starting the cluster.
 //
-//	func TestMain(m *testing.M) { clustertest.Main(m) }
-//
-// and each test asks for the cluster and for a namespace of its own, which it
-// leaves behind: waiting for namespaces to end would cost more than the
-// cluster's whole start.
-//
-// The program is looked for in the directory that RADIAL_BIN names, else in
-// bin/ at the root of the repository. Without it tests are skipped, unless
-// RADIAL_REQUIRE_TOOLS=1 says that a missing program is a failure.
+// The devcluster binary must be in the directory RADIAL_BIN, which defaults to bin/ in the repository root. If
+// it is missing, tests are skipped, or fail if RADIAL_REQUIRE_TOOLS=1.
 package clustertest
 
 import (
@@ -37,17 +30,17 @@ import (
 )
 
 const (
-	upLog     = "up.log" // the output of devcluster up, in the state directory
-	stopLimit = 30 * time.Second
+	upLog       = "up.log" // the output of devcluster up, in the state directory
+	stopTimeout = 30 * time.Second
 )
 
-// Cluster is a running Kubernetes control plane with one simulated node: pods
-// are scheduled and become Ready, no process runs in them.
+// Cluster is a running Kubernetes control plane with one simulated node. Pods are scheduled and become Ready,
+// but run no processes.
 type Cluster struct {
 	// Kubeconfig is the path of an administrator's kubeconfig.
 	Kubeconfig string
-	// Config is the same for client-go, without client-side rate limits. Copy
-	// it before changing it.
+	// Config is the administrator's client-go configuration, without client-side rate limits. Copy it before
+	// changing it.
 	Config *rest.Config
 	// Dir is the cluster's state directory, with its logs.
 	Dir string
@@ -57,16 +50,16 @@ type Cluster struct {
 
 // sharedCluster is a cluster that all tests of a package use.
 type sharedCluster struct {
-	alone   bool // starts from nothing, with authorities of its own
-	once    sync.Once
-	cluster *Cluster
-	err     error
+	fromScratch bool // starts without the template, so it has its own CAs
+	once        sync.Once
+	cluster     *Cluster
+	err         error
 }
 
-var shared, second = sharedCluster{}, sharedCluster{alone: true}
+var shared, second = sharedCluster{}, sharedCluster{fromScratch: true}
 
-// errMissing says that the devcluster has not been built.
-var errMissing = errors.New("devcluster is not built: run `make devcluster`, or set RADIAL_BIN to a directory that holds it")
+// errNotBuilt reports that the devcluster binary is missing.
+var errNotBuilt = errors.New("devcluster is not built: run `make devcluster`, or set RADIAL_BIN to a directory that contains it")
 
 // Main runs the tests of a package, stops the cluster if one was started, and
 // exits.
@@ -79,8 +72,7 @@ func Main(m *testing.M) {
 	os.Exit(code)
 }
 
-// Stop ends the clusters that were started: for a TestMain that has more to do
-// than [Main].
+// Stop stops all started clusters. Call it from a TestMain that cannot use [Main].
 func Stop() error {
 	var errs []error
 	for _, s := range []*sharedCluster{&shared, &second} {
@@ -98,9 +90,8 @@ func Start(tb testing.TB) *Cluster {
 	return shared.get(tb)
 }
 
-// Second returns another cluster, for tests in which it matters that two are
-// not one. It has an address, authorities and objects of its own; like the
-// first it is started on the first call and ends with the package's tests.
+// Second returns a second cluster with its own address, CAs and objects. Like the first, it starts on the first
+// call and stops when the package's tests finish.
 func Second(tb testing.TB) *Cluster {
 	tb.Helper()
 	Long(tb)
@@ -112,9 +103,9 @@ func (s *sharedCluster) get(tb testing.TB) *Cluster {
 	if testing.Short() {
 		tb.Skip("needs a cluster; -short is set")
 	}
-	s.once.Do(func() { s.cluster, s.err = start(s.alone) })
+	s.once.Do(func() { s.cluster, s.err = start(s.fromScratch) })
 	switch {
-	case errors.Is(s.err, errMissing) && os.Getenv("RADIAL_REQUIRE_TOOLS") != "1":
+	case errors.Is(s.err, errNotBuilt) && os.Getenv("RADIAL_REQUIRE_TOOLS") != "1":
 		tb.Skip(s.err)
 	case s.err != nil:
 		tb.Fatalf("start devcluster: %v", s.err)
@@ -122,9 +113,8 @@ func (s *sharedCluster) get(tb testing.TB) *Cluster {
 	return s.cluster
 }
 
-// Namespace makes a namespace whose name starts with prefix and ends in what no
-// other test has, and waits until pods can be made in it (it has its default
-// ServiceAccount: a ReplicaSet that comes earlier pauses for seconds). It is not
+// Namespace creates a namespace with a unique name that starts with prefix. It waits for the default
+// ServiceAccount, because a ReplicaSet created before that backs off for seconds. The namespace is never
 // deleted.
 func (c *Cluster) Namespace(tb testing.TB, prefix string) string {
 	tb.Helper()
@@ -136,7 +126,7 @@ func (c *Cluster) Namespace(tb testing.TB, prefix string) string {
 		ObjectMeta: metav1.ObjectMeta{GenerateName: prefix + "-"},
 	}, metav1.CreateOptions{})
 	if err != nil {
-		tb.Fatalf("make a namespace: %v", err)
+		tb.Fatalf("create a namespace: %v", err)
 	}
 	w, err := client.CoreV1().ServiceAccounts(ns.Name).Watch(tb.Context(), metav1.ListOptions{FieldSelector: "metadata.name=default"})
 	if err != nil {
@@ -156,11 +146,11 @@ func (c *Cluster) Namespace(tb testing.TB, prefix string) string {
 // or fails the test as Start does when it is missing.
 func Program(tb testing.TB, name string) string {
 	tb.Helper()
-	path, err := find(name)
+	path, err := findProgram(name)
 	if err == nil {
 		return path
 	}
-	msg := fmt.Sprintf("%s is not built: run `make %s`, or set RADIAL_BIN to a directory that holds it", name, name)
+	msg := fmt.Sprintf("%s is not built: run `make %s`, or set RADIAL_BIN to a directory that contains it", name, name)
 	if os.Getenv("RADIAL_REQUIRE_TOOLS") == "1" {
 		tb.Fatal(msg)
 	}
@@ -168,14 +158,13 @@ func Program(tb testing.TB, name string) string {
 	return ""
 }
 
-// Has reports whether Program would find a program, or fail the test for want of
-// it: where it is false, it would skip.
+// Has reports whether a program is built or required. If it returns false, [Program] would skip the test.
 func Has(name string) bool {
-	_, err := find(name)
+	_, err := findProgram(name)
 	return err == nil || os.Getenv("RADIAL_REQUIRE_TOOLS") == "1"
 }
 
-func find(name string) (string, error) {
+func findProgram(name string) (string, error) {
 	dir := os.Getenv("RADIAL_BIN")
 	if dir == "" {
 		root, err := repositoryRoot()
@@ -191,8 +180,7 @@ func find(name string) (string, error) {
 	return path, nil
 }
 
-// repositoryRoot is the nearest directory above the working directory (which
-// for tests is the package's) that holds go.mod.
+// repositoryRoot returns the nearest directory at or above the working directory that contains go.mod.
 func repositoryRoot() (string, error) {
 	dir, err := os.Getwd()
 	if err != nil {
@@ -210,27 +198,26 @@ func repositoryRoot() (string, error) {
 	}
 }
 
-// start starts a cluster in a directory of its own, from the program's template
-// unless it is to be alone.
-func start(alone bool) (*Cluster, error) {
-	program, err := find("devcluster")
+// start starts a cluster in a new directory. It copies the template first, unless fromScratch is set.
+func start(fromScratch bool) (*Cluster, error) {
+	program, err := findProgram("devcluster")
 	if err != nil {
-		return nil, errMissing
+		return nil, errNotBuilt
 	}
 	dir, err := os.MkdirTemp("", "radial-clustertest-")
 	if err != nil {
 		return nil, err
 	}
-	if !alone {
-		if err := fromTemplate(program, dir); err != nil {
+	if !fromScratch {
+		if err := copyTemplate(program, dir); err != nil {
 			return nil, errors.Join(err, os.RemoveAll(dir))
 		}
 	}
 	return launch(program, dir)
 }
 
-// launch starts the program on a state directory, and returns when the cluster
-// can be used. It removes the directory when that fails.
+// launch runs devcluster on a state directory and waits until the cluster is ready. On failure it removes the
+// directory.
 func launch(program, dir string) (_ *Cluster, err error) {
 	c := &Cluster{Dir: dir}
 	defer func() {
@@ -259,7 +246,7 @@ func launch(program, dir string) (_ *Cluster, err error) {
 // remove stops the cluster without an orderly shutdown and deletes its directory.
 func (c *Cluster) remove() error {
 	if c.process != nil {
-		c.process.Stop(syscall.SIGQUIT, stopLimit)
+		c.process.Stop(syscall.SIGQUIT, stopTimeout)
 	}
 	return os.RemoveAll(c.Dir)
 }

@@ -9,10 +9,10 @@ import (
 
 func TestMain(m *testing.M) { Main(m) }
 
-func TestStart(t *testing.T) {
+func TestStartReturnsSharedUsableCluster(t *testing.T) {
 	c := Start(t)
 	if again := Start(t); again != c {
-		t.Error("a second Start in one package made another cluster")
+		t.Error("the second Start returned a new cluster, want the same one")
 	}
 	ns := c.Namespace(t, "start")
 	client, err := kubernetes.NewForConfig(c.Config)
@@ -20,6 +20,6 @@ func TestStart(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := client.CoreV1().Namespaces().Get(t.Context(), ns, metav1.GetOptions{}); err != nil {
-		t.Errorf("the namespace that Namespace returned: %v", err)
+		t.Errorf("get the created namespace: %v", err)
 	}
 }

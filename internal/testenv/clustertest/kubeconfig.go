@@ -9,8 +9,8 @@ import (
 	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
 )
 
-// Kubeconfig is a configuration as a file for a program of its own: the server,
-// its authority and the credentials, by token or by certificate.
+// Kubeconfig encodes the server, the CA and the token or client certificate of a configuration as a kubeconfig
+// file.
 func Kubeconfig(c *rest.Config) ([]byte, error) {
 	k := clientcmdapi.NewConfig()
 	k.Clusters["c"] = &clientcmdapi.Cluster{Server: c.Host, CertificateAuthorityData: c.CAData, CertificateAuthority: c.CAFile}
@@ -22,7 +22,7 @@ func Kubeconfig(c *rest.Config) ([]byte, error) {
 	return clientcmd.Write(*k)
 }
 
-// WriteKubeconfig writes it to a path.
+// WriteKubeconfig writes the result of [Kubeconfig] to path.
 func WriteKubeconfig(tb testing.TB, path string, c *rest.Config) {
 	tb.Helper()
 	raw, err := Kubeconfig(c)
@@ -34,8 +34,7 @@ func WriteKubeconfig(tb testing.TB, path string, c *rest.Config) {
 	}
 }
 
-// WithToken is a configuration of the same server with a token and nothing else
-// to prove who asks.
+// WithToken returns a copy of a configuration whose only credential is the token.
 func WithToken(c *rest.Config, token string) *rest.Config {
 	c = rest.AnonymousClientConfig(c)
 	c.BearerToken = token

@@ -6,23 +6,22 @@ import (
 	"testing"
 )
 
-// Long leaves a test out of a plain `go test ./...`, which is to stay a matter
-// of a few minutes: one of those that together wait for minutes, as the garbage
-// collector does that learns new kinds every half minute. `make test` runs all
-// (RADIAL_REQUIRE_TOOLS=1), and so does go test with a -run of one's own.
+// Long skips a slow test in a plain `go test ./...`, which should take only a few minutes. An example is a test
+// that waits for the garbage collector, which discovers new kinds every 30 seconds. The test still runs under
+// `make test` (RADIAL_REQUIRE_TOOLS=1) and whenever -run is set.
 func Long(tb testing.TB) {
 	tb.Helper()
 	if !Whole() {
-		tb.Skip("left out of a plain go test, as it takes long: make test runs it, and so does -run with its name (or RADIAL_REQUIRE_TOOLS=1)")
+		tb.Skip("skipping a long test; run it with make test, -run or RADIAL_REQUIRE_TOOLS=1")
 	}
 }
 
-// Whole reports whether the run is one that [Long] leaves nothing out of.
+// Whole reports whether this run includes the tests that call [Long].
 func Whole() bool {
 	if os.Getenv("RADIAL_REQUIRE_TOOLS") == "1" {
 		return true
 	}
-	if !flag.Parsed() { // a TestMain asks before the tests run
+	if !flag.Parsed() { // TestMain may call this before m.Run parses the flags.
 		flag.Parse()
 	}
 	run := flag.Lookup("test.run")

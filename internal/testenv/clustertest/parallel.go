@@ -5,19 +5,18 @@ import (
 	"strconv"
 )
 
-// Parallel lets n of a package's tests run at once, unless -parallel says how
-// many. It is for packages whose tests wait for the cluster, for graces and for
-// processes more than they compute; TestMain calls it before [Main].
+// Parallel sets the default of -parallel to n, for packages whose tests spend most of their time waiting for
+// the cluster, grace periods or processes. Call it from TestMain before [Main].
 func Parallel(n int) {
 	if !flag.Parsed() {
 		flag.Parse()
 	}
-	given := false
-	flag.Visit(func(f *flag.Flag) { given = given || f.Name == "test.parallel" })
-	if given {
+	isSet := false
+	flag.Visit(func(f *flag.Flag) { isSet = isSet || f.Name == "test.parallel" })
+	if isSet {
 		return
 	}
 	if err := flag.Set("test.parallel", strconv.Itoa(n)); err != nil {
-		panic("clustertest: " + err.Error()) // only a test binary has the flag
+		panic("clustertest: " + err.Error()) // Only test binaries have the flag.
 	}
 }

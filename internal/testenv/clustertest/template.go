@@ -15,18 +15,15 @@ import (
 	"github.com/radial-project/radial/internal/platform/process"
 )
 
-// A new cluster spends half its start on what is the same in all of them: the
-// roles, groups and priorities that Kubernetes brings, written one by one. So the
-// first start that a program is used for leaves a template, a state directory
-// that was stopped in order as soon as it could be used, and every package's
-// cluster goes on from a copy of it. Ports and certificates are made at each
-// start; authorities and the keys of tokens are those of the template, which is
-// why [Second] starts without one.
+// A new cluster spends half of its startup time writing Kubernetes' built-in roles, API groups and priorities.
+// To avoid that, the first use of a devcluster binary saves a template: the state directory of a cluster that
+// was shut down cleanly as soon as it was ready. Each package's cluster starts from a copy. Ports and
+// certificates are new on every start, but the CAs and token signing keys come from the template, which is why
+// [Second] does not use it.
 
-// fromTemplate fills dir with a copy of the program's template, making it
-// first where it is missing. Without a folder for caches,
-// it leaves dir empty: the cluster then starts from nothing.
-func fromTemplate(program, dir string) error {
+// copyTemplate copies the program's template to dir, creating the template if necessary. If there is no usable
+// cache directory, it leaves dir empty and the cluster starts from scratch.
+func copyTemplate(program, dir string) error {
 	caches, err := os.UserCacheDir()
 	if err != nil {
 		return nil
@@ -35,8 +32,7 @@ func fromTemplate(program, dir string) error {
 	if err != nil {
 		return err
 	}
-	// A folder for each program, so that the template of an older build goes
-	// when the one of a newer comes.
+	// Each program path has its own directory, in which a new build's template replaces the old one.
 	home := filepath.Join(caches, "radial-clustertest", name.program)
 	if err := os.MkdirAll(home, 0o700); err != nil {
 		return nil
@@ -48,8 +44,8 @@ func fromTemplate(program, dir string) error {
 	}
 	defer lock.Close()
 	if _, err := os.Stat(template); errors.Is(err, fs.ErrNotExist) {
-		if err := makeTemplate(program, home, template); err != nil {
-			return fmt.Errorf("make the cluster's template: %w", err)
+		if err := createTemplate(program, home, template); err != nil {
+			return fmt.Errorf("create the cluster's template: %w", err)
 		}
 	} else if err != nil {
 		return err
@@ -60,7 +56,7 @@ func fromTemplate(program, dir string) error {
 	return nil
 }
 
-// templateName tells programs, and builds of one program, apart.
+// templateName returns cache keys for the program's path and for its current build.
 func templateName(program string) (name struct{ program, build string }, err error) {
 	program, err = filepath.Abs(program)
 	if err != nil {
@@ -75,8 +71,8 @@ func templateName(program string) (name struct{ program, build string }, err err
 	return name, nil
 }
 
-// makeTemplate replaces what stands in home. The caller holds the lock.
-func makeTemplate(program, home, template string) error {
+// createTemplate replaces all templates in home with a new one. The caller must hold the lock.
+func createTemplate(program, home, template string) error {
 	old, err := os.ReadDir(home)
 	if err != nil {
 		return err
@@ -96,19 +92,19 @@ func makeTemplate(program, home, template string) error {
 	if err != nil {
 		return err
 	}
-	if !c.process.Stop(syscall.SIGTERM, stopLimit) {
-		return fmt.Errorf("devcluster up did not stop within %s and was killed", stopLimit)
+	if !c.process.Stop(syscall.SIGTERM, stopTimeout) {
+		return fmt.Errorf("devcluster up did not stop within %s and was killed", stopTimeout)
 	}
-	for _, left := range []string{"lock", "port", "logs", upLog} { // of that run alone
-		if err := os.RemoveAll(filepath.Join(c.Dir, left)); err != nil {
+	for _, name := range []string{"lock", "port", "logs", upLog} { // These files belong to a single run.
+		if err := os.RemoveAll(filepath.Join(c.Dir, name)); err != nil {
 			return err
 		}
 	}
 	return os.Rename(c.Dir, template)
 }
 
-// copyTree copies a directory of plain files into another one. Holes stay: a
-// log that etcd sets 64 MB aside for has a few hundred KiB in it.
+// copyTree copies a tree of regular files. The copies are sparse, because etcd preallocates 64 MB for a log of
+// a few hundred KiB.
 func copyTree(to, from string) error {
 	return filepath.WalkDir(from, func(path string, e fs.DirEntry, err error) error {
 		if err != nil {
@@ -124,7 +120,7 @@ func copyTree(to, from string) error {
 		case e.Type().IsRegular():
 			return copyFile(target, path)
 		}
-		return nil // sockets
+		return nil // Skip sockets.
 	})
 }
 
@@ -144,14 +140,14 @@ func copyFile(to, from string) (err error) {
 	}
 	defer func() { err = errors.Join(err, out.Close()) }()
 	block, empty := make([]byte, 64<<10), make([]byte, 64<<10)
-	for at := int64(0); ; {
+	for offset := int64(0); ; {
 		n, err := io.ReadFull(in, block)
 		if n > 0 && !bytes.Equal(block[:n], empty[:n]) {
-			if _, err := out.WriteAt(block[:n], at); err != nil {
+			if _, err := out.WriteAt(block[:n], offset); err != nil {
 				return err
 			}
 		}
-		at += int64(n)
+		offset += int64(n)
 		switch {
 		case errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF):
 			return out.Truncate(info.Size())

@@ -7,27 +7,25 @@ import (
 	"testing"
 )
 
-// The package's cluster goes on from the template, which has nothing of a run;
-// the second one has authorities of its own.
-func TestTemplate(t *testing.T) {
+func TestOnlyFirstClusterStartsFromTemplate(t *testing.T) {
 	c, other := Start(t), Second(t)
 	if c.Config.Host == other.Config.Host {
-		t.Errorf("both clusters answer at %s", c.Config.Host)
+		t.Errorf("both clusters listen at %s, want different addresses", c.Config.Host)
 	}
 	first, second := read(t, filepath.Join(c.Dir, "pki", "ca.crt")), read(t, filepath.Join(other.Dir, "pki", "ca.crt"))
 	if bytes.Equal(first, second) {
-		t.Error("the second cluster has the authority of the first")
+		t.Error("both clusters have the same CA, want different ones")
 	}
-	program, err := find("devcluster")
+	program, err := findProgram("devcluster")
 	if err != nil {
 		t.Fatal(err)
 	}
 	copied := t.TempDir()
-	if err := fromTemplate(program, copied); err != nil {
+	if err := copyTemplate(program, copied); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := os.Stat(filepath.Join(copied, "port")); !os.IsNotExist(err) {
-		t.Errorf("a template with a port makes its copies collide: %v", err)
+		t.Errorf("stat of the template's port file = %v, want it missing so that copies use different ports", err)
 	}
 	if authority := read(t, filepath.Join(copied, "pki", "ca.crt")); !bytes.Equal(authority, first) {
 		t.Error("the package's cluster did not start from the template")
@@ -49,7 +47,7 @@ func TestCopyKeepsContentAndSize(t *testing.T) {
 	}
 	for name, want := range map[string][]byte{"holes": content, "empty": {}, "short": []byte("short"), "zeros": make([]byte, 100)} {
 		if got := read(t, filepath.Join(to, name)); !bytes.Equal(got, want) {
-			t.Errorf("%s: %d bytes that differ from the %d copied", name, len(got), len(want))
+			t.Errorf("%s: the copy (%d bytes) differs from the original (%d bytes)", name, len(got), len(want))
 		}
 	}
 }

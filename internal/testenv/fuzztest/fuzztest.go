@@ -1,5 +1,4 @@
-// Package fuzztest says what every fuzz target of ours has to hold beside its
-// own rules.
+// Package fuzztest provides the checks that all fuzz targets share.
 package fuzztest
 
 import (
@@ -7,24 +6,22 @@ import (
 	"testing"
 )
 
-// What one call may allocate: a part that every call may have (tables that are
-// made once, caches) and one that grows with the input. A parser that a small
-// input can make allocate without bound is a way to stop the server.
+// A call may allocate a fixed amount, for caches and tables that are built once, plus an amount per input byte.
+// A parser that allocates without limit for a small input would allow a denial of service.
 const (
-	fixed   = 32 << 20
-	perByte = 16 << 10
+	baseAllowance    = 32 << 20
+	allowancePerByte = 16 << 10
 )
 
-// Bounded runs f, which handles an input of so many bytes, and fails the test
-// when it allocates more than in proportion. Targets run one input at a time in
-// a process, so what is allocated meanwhile is theirs.
+// Bounded runs f, which processes an input of the given size, and fails the test if it allocates too much for
+// that size. A fuzz worker runs one input at a time, so all allocations during the call are attributed to f.
 func Bounded(tb testing.TB, bytes int, f func()) {
 	tb.Helper()
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
 	f()
 	runtime.ReadMemStats(&after)
-	if took, limit := after.TotalAlloc-before.TotalAlloc, uint64(fixed+bytes*perByte); took > limit {
-		tb.Errorf("an input of %d bytes made it allocate %d bytes, more than %d", bytes, took, limit)
+	if allocated, limit := after.TotalAlloc-before.TotalAlloc, uint64(baseAllowance+bytes*allowancePerByte); allocated > limit {
+		tb.Errorf("an input of %d bytes allocated %d bytes, want at most %d", bytes, allocated, limit)
 	}
 }

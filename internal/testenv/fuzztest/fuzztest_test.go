@@ -11,15 +11,15 @@ type failures struct {
 func (f *failures) Helper()               {}
 func (f *failures) Errorf(string, ...any) { f.n++ }
 
-var kept []byte
+var sink []byte
 
-func TestBounded(t *testing.T) {
+func TestExcessiveAllocationFailsTheTest(t *testing.T) {
 	f := &failures{TB: t}
-	if Bounded(f, 10, func() { kept = make([]byte, 1<<20) }); f.n != 0 {
-		t.Error("a megabyte is refused")
+	if Bounded(f, 10, func() { sink = make([]byte, 1<<20) }); f.n != 0 {
+		t.Error("allocating 1 MiB failed the test, want it to pass")
 	}
-	if Bounded(f, 10, func() { kept = make([]byte, 2*fixed) }); f.n != 1 {
-		t.Error("twice the bound passes")
+	if Bounded(f, 10, func() { sink = make([]byte, 2*baseAllowance) }); f.n != 1 {
+		t.Error("allocating twice the limit passed, want a failure")
 	}
-	kept = nil
+	sink = nil
 }

@@ -1,4 +1,4 @@
-// Package ocitest runs the real registry of this repository's tools for tests.
+// Package ocitest runs the real OCI registry from tools/registry for tests.
 package ocitest
 
 import (
@@ -12,8 +12,8 @@ import (
 	"github.com/radial-project/radial/internal/testenv/proctest"
 )
 
-// Start runs a registry on a free port of loopback that keeps its data in dir,
-// with extra lines of configuration, and returns its address and what stops it.
+// Start runs a registry on a free loopback port, with its data in dir and extra appended to its configuration.
+// It returns the address and a function that stops the registry.
 func Start(program, dir, extra string) (address string, stop func(), err error) {
 	config := filepath.Join(dir, "config.yml")
 	text := fmt.Sprintf("version: 0.1\nlog: {level: info}\nstorage: {filesystem: {rootdirectory: %s}}\nhttp: {addr: '127.0.0.1:0'}\n%s",

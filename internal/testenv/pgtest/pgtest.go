@@ -1,13 +1,11 @@
-// Package pgtest runs a real PostgreSQL for tests: initdb into a folder of its
-// own, reached by a Unix socket in it and by a port of the loopback address. A
-// server of a test's own syncs as it does in earnest, and so does the shared one
-// for a benchmark; for tests the shared one leaves what it wrote to the kernel,
-// which keeps it when a process is killed: it is the machine that never fails.
+// Package pgtest runs real PostgreSQL servers for tests. Each has a temporary directory and listens on a Unix
+// socket there and on a loopback port. Dedicated servers run with fsync on, as does the shared server during
+// benchmarks. Otherwise the shared server runs with fsync off, which is safe when processes are killed as long
+// as the machine keeps running.
 //
-// The programs are those on the PATH, or Debian's (`make tools` installs the
-// package). A test skips and says so where there are none, and fails when
-// RADIAL_REQUIRE_TOOLS=1. As root the server runs as user postgres, or nobody:
-// PostgreSQL refuses to run as root.
+// The binaries come from the PATH or from Debian's package, which `make tools` installs. If they are missing,
+// tests are skipped, or fail if RADIAL_REQUIRE_TOOLS=1. PostgreSQL refuses to run as root, so under root it
+// runs as the user postgres or nobody.
 package pgtest
 
 import (
@@ -41,15 +39,14 @@ func Main(m *testing.M) {
 	os.Exit(code)
 }
 
-// Stop ends the shared server, if one was started: for a TestMain that has more
-// to do than [Main].
+// Stop stops the shared server, if it was started. Call it from a TestMain that cannot use [Main].
 func Stop() {
 	if shared.server != nil {
 		shared.server.close()
 	}
 }
 
-// shared is the one server of a test process.
+// shared is the server that all tests in this process share.
 var shared struct {
 	once   sync.Once
 	server *Server
@@ -59,20 +56,19 @@ var shared struct {
 // databases counts the databases of this process.
 var databases atomic.Int64
 
-// Database makes an empty database on the server that the package's tests
-// share, and returns how to connect to it. The package's TestMain must be
+// Database creates an empty database on the shared server and returns its DSN. The package's TestMain must call
 // [Main].
 func Database(tb testing.TB) (dsn string) {
 	tb.Helper()
-	shared.once.Do(func() { shared.server, shared.err = start(benchmarks()) })
+	shared.once.Do(func() { shared.server, shared.err = start(isBenchmarkRun()) })
 	if shared.err != nil {
-		missing(tb, shared.err)
+		skipOrFail(tb, shared.err)
 	}
 	return shared.server.Database(tb)
 }
 
-// Copy makes a database with the content of another one of the shared server, to
-// which nobody may be connected meanwhile.
+// Copy clones a database of the shared server and returns the clone's DSN. The source must have no open
+// connections.
 func Copy(tb testing.TB, dsn string) string {
 	tb.Helper()
 	c, err := pgx.ParseConfig(dsn)
@@ -84,8 +80,8 @@ func Copy(tb testing.TB, dsn string) string {
 	return shared.server.DSN(name)
 }
 
-// Alone returns once nobody is connected to a database: what a killed process
-// had under way is rolled back by then, or committed.
+// Alone waits until a database has no other connections. By then, the transactions of a killed process have
+// been committed or rolled back.
 func Alone(tb testing.TB, dsn string) {
 	tb.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
@@ -96,7 +92,7 @@ func Alone(tb testing.TB, dsn string) {
 	}
 	defer conn.Close(ctx)
 	for others := 1; others > 0; {
-		// The server says by no event that one of its processes has ended.
+		// Poll, because PostgreSQL sends no notification when a backend exits.
 		if err := conn.QueryRow(ctx, `SELECT count(*) FROM pg_stat_activity WHERE datname = current_database() AND pid <> pg_backend_pid()
 			AND pg_sleep(0.002) IS NOT NULL`).Scan(&others); err != nil {
 			tb.Fatal(err)
@@ -104,21 +100,21 @@ func Alone(tb testing.TB, dsn string) {
 	}
 }
 
-// Start runs a server of the test's own, for tests that stop it.
+// Start runs a dedicated server, for tests that need to stop it.
 func Start(tb testing.TB) *Server {
 	tb.Helper()
 	s, err := start(true)
 	if err != nil {
-		missing(tb, err)
+		skipOrFail(tb, err)
 	}
 	tb.Cleanup(s.close)
 	return s
 }
 
-// ErrMissing says that there is no PostgreSQL on this machine.
+// ErrMissing reports that PostgreSQL is not installed.
 var ErrMissing = errors.New("PostgreSQL is not installed: run make tools, or install Debian's package postgresql")
 
-func missing(tb testing.TB, err error) {
+func skipOrFail(tb testing.TB, err error) {
 	tb.Helper()
 	if errors.Is(err, ErrMissing) && os.Getenv("RADIAL_REQUIRE_TOOLS") != "1" {
 		tb.Skip(err)
@@ -126,13 +122,13 @@ func missing(tb testing.TB, err error) {
 	tb.Fatal(err)
 }
 
-// Server is one PostgreSQL.
+// Server is a PostgreSQL server.
 type Server struct {
-	bin, dir string
-	port     int
-	options  Options
-	as       *syscall.Credential // nil means the current user
-	process  atomic.Pointer[proctest.Process]
+	bin, dir   string
+	port       int
+	options    Options
+	credential *syscall.Credential // nil means the current user
+	process    atomic.Pointer[proctest.Process]
 }
 
 // Options configure a server from [New]. Anything else has PostgreSQL's default.
@@ -142,24 +138,25 @@ type Options struct {
 	Env      []string // additional environment variables
 }
 
-// benchmarks reports whether the run is one that measures.
-func benchmarks() bool {
+// isBenchmarkRun reports whether -bench is set.
+func isBenchmarkRun() bool {
 	f := flag.Lookup("test.bench")
 	return f != nil && f.Value.String() != ""
 }
 
-// find returns the folder of the newest PostgreSQL's programs.
-func find() (string, error) {
+// findBinDir returns the directory of the PostgreSQL binaries on the PATH, or else of Debian's newest installed
+// version.
+func findBinDir() (string, error) {
 	if p, err := exec.LookPath("initdb"); err == nil {
 		if p, err = filepath.EvalSymlinks(p); err == nil {
 			return filepath.Dir(p), nil
 		}
 	}
 	found, _ := filepath.Glob("/usr/lib/postgresql/*/bin/initdb")
-	newest, at := "", 0
+	newest, newestVersion := "", 0
 	for _, p := range found {
-		if v, err := strconv.Atoi(filepath.Base(filepath.Dir(filepath.Dir(p)))); err == nil && v > at {
-			newest, at = filepath.Dir(p), v
+		if v, err := strconv.Atoi(filepath.Base(filepath.Dir(filepath.Dir(p)))); err == nil && v > newestVersion {
+			newest, newestVersion = filepath.Dir(p), v
 		}
 	}
 	if newest == "" {
@@ -168,8 +165,8 @@ func find() (string, error) {
 	return newest, nil
 }
 
-// account is who the server runs as.
-func account() (*syscall.Credential, error) {
+// serverCredential returns the user that the server runs as, or nil for the current user.
+func serverCredential() (*syscall.Credential, error) {
 	if os.Getuid() != 0 {
 		return nil, nil
 	}
@@ -185,7 +182,7 @@ func account() (*syscall.Credential, error) {
 		}
 		return &syscall.Credential{Uid: uint32(uid), Gid: uint32(gid)}, nil
 	}
-	return nil, errors.New("run PostgreSQL: there is neither a user postgres nor nobody, and it refuses to run as root")
+	return nil, errors.New("PostgreSQL cannot run as root, and neither the user postgres nor the user nobody exists")
 }
 
 func start(fsync bool) (*Server, error) {
@@ -195,13 +192,13 @@ func start(fsync bool) (*Server, error) {
 // New starts a server outside a test. The caller stops it and removes its directory.
 func New(o Options) (_ *Server, err error) {
 	s := &Server{options: o}
-	if s.bin, err = find(); err != nil {
+	if s.bin, err = findBinDir(); err != nil {
 		return nil, err
 	}
-	if s.as, err = account(); err != nil {
+	if s.credential, err = serverCredential(); err != nil {
 		return nil, err
 	}
-	// Not below a test's own folder: a socket's path is at most 107 bytes long.
+	// Avoid t.TempDir, because a socket path is limited to 107 bytes.
 	if s.dir, err = os.MkdirTemp(o.Parent, "pg"); err != nil {
 		return nil, err
 	}
@@ -210,8 +207,8 @@ func New(o Options) (_ *Server, err error) {
 			_ = os.RemoveAll(s.dir)
 		}
 	}()
-	if s.as != nil {
-		if err := os.Chown(s.dir, int(s.as.Uid), int(s.as.Gid)); err != nil {
+	if s.credential != nil {
+		if err := os.Chown(s.dir, int(s.credential.Uid), int(s.credential.Gid)); err != nil {
 			return nil, err
 		}
 	}
@@ -230,12 +227,12 @@ func (s *Server) data() string { return filepath.Join(s.dir, "data") }
 func (s *Server) command(program string, args ...string) *exec.Cmd {
 	cmd := exec.Command(filepath.Join(s.bin, program), args...)
 	cmd.Dir, cmd.Env = s.dir, []string{"PATH=" + os.Getenv("PATH"), "LC_ALL=C", "HOME=" + s.dir}
-	// It ends with us, however we end.
-	cmd.SysProcAttr = &syscall.SysProcAttr{Credential: s.as, Pdeathsig: syscall.SIGQUIT, Setpgid: true}
+	// Pdeathsig stops the child even if this process is killed.
+	cmd.SysProcAttr = &syscall.SysProcAttr{Credential: s.credential, Pdeathsig: syscall.SIGQUIT, Setpgid: true}
 	return cmd
 }
 
-// run starts the server and returns when it answers.
+// run starts the server and waits until it accepts connections.
 func (s *Server) run() error {
 	cmd := s.command("postgres", "-D", s.data(), "-p", strconv.Itoa(s.port), "-k", s.dir, "-h", "127.0.0.1", "-c", "logging_collector=off")
 	for _, setting := range s.options.Settings {
@@ -254,7 +251,7 @@ func (s *Server) run() error {
 // Log returns the path of the server's log.
 func (s *Server) Log() string { return filepath.Join(s.dir, "postgres.log") }
 
-// DSN says how to reach a database over the socket.
+// DSN returns the connection string for a database over the Unix socket.
 func (s *Server) DSN(database string) string {
 	return fmt.Sprintf("host=%s port=%d user=postgres dbname=%s sslmode=disable", s.dir, s.port, database)
 }
@@ -264,7 +261,7 @@ func (s *Server) CreateDatabase(name string) (string, error) {
 	return fmt.Sprintf("postgres://postgres@127.0.0.1:%d/%s?sslmode=disable", s.port, name), s.exec("postgres", "CREATE DATABASE "+name)
 }
 
-// Database makes an empty database and returns how to connect to it.
+// Database creates an empty database and returns its DSN.
 func (s *Server) Database(tb testing.TB) (dsn string) {
 	tb.Helper()
 	name := fmt.Sprintf("test_%d", databases.Add(1))
@@ -292,15 +289,15 @@ func (s *Server) exec(database, statement string) error {
 	return err
 }
 
-// Stop ends the server in order, with all its connections, and returns when it
-// is gone. [Server.Restart] starts it again with the same data.
+// Stop closes all connections, shuts the server down cleanly and waits for it to exit. [Server.Restart] starts
+// it again with the same data.
 func (s *Server) Stop(testing.TB) { s.Shutdown() }
 
 // Shutdown is [Server.Stop] for callers outside a test.
 func (s *Server) Shutdown() { s.signal(syscall.SIGINT) }
 
-// Crash ends the server as a failure of the machine would: what was not synced
-// may be lost, and the next start recovers.
+// Crash stops the server immediately to simulate a machine failure. Unsynced data may be lost, and the next
+// start runs recovery.
 func (s *Server) Crash(testing.TB) { s.signal(syscall.SIGQUIT) }
 
 // Restart starts a stopped server.

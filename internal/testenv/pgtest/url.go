@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// URL writes a DSN of keywords and values as the URL that --store takes.
+// URL converts a keyword/value DSN to the URL form that --store accepts.
 func URL(dsn string) string {
 	q, database := url.Values{}, ""
 	for word := range strings.FieldsSeq(dsn) {

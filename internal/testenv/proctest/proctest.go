@@ -15,8 +15,8 @@ import (
 	"github.com/radial-project/radial/internal/platform/process"
 )
 
-// startLimit is generous because tests share their machine with builds.
-const startLimit = 3 * time.Minute
+// startTimeout is generous because tests share their machine with builds.
+const startTimeout = 3 * time.Minute
 
 // Process is a child process whose output goes to a file.
 type Process struct {
@@ -25,7 +25,7 @@ type Process struct {
 }
 
 // Start runs cmd with its output in a new file at log. If this process exits first, the child receives SIGQUIT,
-// which devcluster and PostgreSQL answer by stopping their own children at once.
+// which makes devcluster and PostgreSQL stop their own children immediately.
 func Start(cmd *exec.Cmd, log string) (*Process, error) {
 	f, err := os.OpenFile(log, os.O_CREATE|os.O_TRUNC|os.O_APPEND|os.O_WRONLY, 0o600)
 	if err != nil {
@@ -49,8 +49,8 @@ func (p *Process) WaitFor(path, pattern string) (string, error) {
 		select {
 		case <-p.Done():
 			cancel(errors.New(p.Wait().String()))
-		case <-time.After(startLimit):
-			cancel(fmt.Errorf("timed out after %s", startLimit))
+		case <-time.After(startTimeout):
+			cancel(fmt.Errorf("timed out after %s", startTimeout))
 		case <-ctx.Done():
 		}
 	}()

@@ -1,9 +1,7 @@
-// Package servertest gives a test a control plane of its own in the test's
-// process: the real server on a real SQLite file behind a real socket. Only
-// what a recipe makes is the test's: a [Recipe] says how one runs.
+// Package servertest runs an in-process control plane for a test: the real server with a SQLite file and a
+// loopback listener. Only recipes are faked; see [Recipes].
 //
-// A plane can be stopped and started again on the same address and file, which
-// is how tests play an outage.
+// To simulate an outage, a test can stop the server and restart it with the same address and database.
 package servertest
 
 import (
@@ -33,54 +31,49 @@ import (
 // Plane is a control plane. Its methods may be called from any goroutine of
 // the test.
 type Plane struct {
-	// URL is the base URL; it stays the same over Stop and Start.
+	// URL is the base URL. It does not change across restarts.
 	URL string
-	// Recipes counts and steers the runs of recipes.
+	// Recipes counts and controls recipe runs.
 	Recipes *Recipes
 
 	tb  testing.TB
 	dir string
-	// change, when set, has the last word on what the server is made of.
-	change func(*server.Options)
-	// tls, when set, is what the plane serves by, and client whom it trusts.
+	// configure, if set, modifies the server's options before each start.
+	configure func(*server.Options)
+	// tls, if set, is the server's TLS configuration, and client trusts its certificate.
 	tls    *tls.Config
 	client *http.Client
 
 	mu   sync.Mutex
 	addr string
 	stop func()
-	// requests are counted by "METHOD path".
+	// requests counts the requests by "METHOD path".
 	requests map[string]int
-	// refuse, when set, answers a request in the server's place by true.
-	refuse func(http.ResponseWriter, *http.Request) bool
-	// answered, when set, is called after the server has handled a request and
-	// before the answer is sent; true loses the answer.
-	lose func(*http.Request) bool
+	// intercept, if set, is called before the server and returns true if it handled the request.
+	intercept func(http.ResponseWriter, *http.Request) bool
+	// dropResponse, if set, selects requests that are handled but get no response.
+	dropResponse func(*http.Request) bool
 }
 
-// Start makes a plane with the environment "default" in group "default". It
-// ends with the test.
+// Start runs a control plane until the test finishes. It has the environment "default" in the group "default".
 func Start(tb testing.TB) *Plane {
 	tb.Helper()
 	return start(tb, &Plane{client: http.DefaultClient})
 }
 
-// StartServices is Start of a plane that keeps organizations, projects and
-// services.
+// StartServices is like [Start], but also serves organizations, projects and services.
 func StartServices(tb testing.TB, i project.Installation) *Plane {
 	tb.Helper()
 	return StartWith(tb, func(o *server.Options) { o.Installation = &i })
 }
 
-// StartWith is Start of a plane of which the test makes more than the recipes:
-// change has the last word on what its server is made of, at every start.
-func StartWith(tb testing.TB, change func(*server.Options)) *Plane {
+// StartWith is like [Start], but calls configure to modify the server's options before every start.
+func StartWith(tb testing.TB, configure func(*server.Options)) *Plane {
 	tb.Helper()
-	return start(tb, &Plane{client: http.DefaultClient, change: change})
+	return start(tb, &Plane{client: http.DefaultClient, configure: configure})
 }
 
-// StartTLS is Start of a plane that serves TLS, by a certificate that only its
-// Client knows.
+// StartTLS is like [Start], but serves TLS with a certificate that only [Plane.Client] trusts.
 func StartTLS(tb testing.TB) *Plane {
 	tb.Helper()
 	model := httptest.NewTLSServer(nil)
@@ -97,7 +90,7 @@ func start(tb testing.TB, p *Plane) *Plane {
 	return p
 }
 
-// Client reaches the plane.
+// Client returns an HTTP client for the plane.
 func (p *Plane) Client() *http.Client { return p.client }
 
 // Start starts a stopped plane.
@@ -134,8 +127,8 @@ func (p *Plane) start() (func(), error) {
 		return fail(err)
 	}
 	o := server.Options{Store: db, Feed: broker, Sealer: sealer, Recipes: p.Recipes}
-	if p.change != nil {
-		p.change(&o)
+	if p.configure != nil {
+		p.configure(&o)
 	}
 	l, err := net.Listen("tcp", cmp.Or(p.addr, "127.0.0.1:0"))
 	if err != nil {
@@ -146,7 +139,7 @@ func (p *Plane) start() (func(), error) {
 	if p.tls != nil {
 		l, p.URL = tls.NewListener(l, p.tls), "https://"+p.addr
 	}
-	stop, err := Serve(o, l, p.observe)
+	stop, err := Serve(o, l, p.middleware)
 	if err != nil {
 		return fail(err)
 	}
@@ -180,7 +173,7 @@ func Serve(o server.Options, l net.Listener, middleware func(http.Handler) http.
 	}, nil
 }
 
-// Stop cuts every connection and stops the plane. State stays.
+// Stop closes all connections and stops the plane. Its data is retained.
 func (p *Plane) Stop() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -190,41 +183,41 @@ func (p *Plane) Stop() {
 	}
 }
 
-// observe counts requests and plays faults.
-func (p *Plane) observe(h http.Handler) http.Handler {
+// middleware counts requests and injects faults.
+func (p *Plane) middleware(h http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		p.mu.Lock()
 		p.requests[r.Method+" "+r.URL.Path]++
-		refuse, lose := p.refuse, p.lose
+		intercept, dropResponse := p.intercept, p.dropResponse
 		p.mu.Unlock()
-		if refuse != nil && refuse(w, r) {
+		if intercept != nil && intercept(w, r) {
 			return
 		}
-		if lose != nil && lose(r) {
+		if dropResponse != nil && dropResponse(r) {
 			h.ServeHTTP(httptest.NewRecorder(), r)
-			panic(http.ErrAbortHandler) // the connection breaks, the work is done
+			panic(http.ErrAbortHandler) // Close the connection after the request took effect.
 		}
 		h.ServeHTTP(w, r)
 	})
 }
 
-// Refuse answers the requests for which f returns true in the server's place;
-// nil ends it.
+// Refuse passes each request to f first. If f returns true, it has handled the request and the server is
+// bypassed. A nil f removes the hook.
 func (p *Plane) Refuse(f func(http.ResponseWriter, *http.Request) bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.refuse = f
+	p.intercept = f
 }
 
-// Lose handles the requests for which f returns true and then breaks the
-// connection, so that their answer is lost; nil ends it.
+// Lose makes the server handle the requests for which f returns true and then close the connection without
+// responding. A nil f removes the hook.
 func (p *Plane) Lose(f func(*http.Request) bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.lose = f
+	p.dropResponse = f
 }
 
-// Requests counts the requests with a method whose path contains part.
+// Requests returns the number of requests with the given method whose path contains part, ignoring case.
 func (p *Plane) Requests(method, part string) int {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -238,18 +231,18 @@ func (p *Plane) Requests(method, part string) int {
 	return n
 }
 
-// Writes counts the requests that change something.
+// Writes returns the number of PUT, PATCH and DELETE requests.
 func (p *Plane) Writes() int {
 	return p.Requests("PUT", "") + p.Requests("PATCH", "") + p.Requests("DELETE", "")
 }
 
-// Put writes a resource as an administrator would and waits for its end.
+// Put writes a resource as an administrator. It does not wait for an asynchronous operation.
 func (p *Plane) Put(id string, apiVersion, body string) {
 	p.tb.Helper()
 	p.do(http.MethodPut, id, apiVersion, body)
 }
 
-// Delete deletes a resource as an administrator would.
+// Delete deletes a resource as an administrator.
 func (p *Plane) Delete(id, apiVersion string) {
 	p.tb.Helper()
 	p.do(http.MethodDelete, id, apiVersion, "")
@@ -276,15 +269,15 @@ func (p *Plane) do(method, id, apiVersion, body string) {
 	}
 }
 
-// APIVersion is that of the types of Applications.*.
+// APIVersion is the API version of the Applications.* types.
 const APIVersion = "2023-10-01-preview"
 
-// EnvironmentID is the id of an environment of group default.
+// EnvironmentID returns the id of an environment in the group "default".
 func EnvironmentID(name string) string {
 	return core.GroupID("default").Resource("Applications.Core/environments", name).String()
 }
 
-// Environment makes an environment, open to every namespace, in group default.
+// Environment creates an environment in the group "default" that every namespace may use.
 func (p *Plane) Environment(name string) {
 	p.tb.Helper()
 	p.Put(core.GroupID("default").String(), APIVersion, `{}`)
@@ -292,7 +285,7 @@ func (p *Plane) Environment(name string) {
 		"compute":{"kind":"kubernetes","namespace":"radial-test"},"allowedNamespaces":["*"]}}`)
 }
 
-// Recipes stands where the engine stands: it is called by the real workers.
+// Recipes is a fake recipe engine that the real workers call.
 type Recipes struct {
 	mu      sync.Mutex
 	execute func(context.Context, recipe.Request) (recipe.Result, error)
@@ -305,7 +298,7 @@ func newRecipes() *Recipes {
 	return &Recipes{runs: map[string]int{}, deletes: map[string]int{}}
 }
 
-// Result is what a run answers unless OnExecute says otherwise.
+// Result returns the default result of a recipe run.
 func Result() recipe.Result {
 	return recipe.Result{
 		Values:  map[string]any{"host": "redis.example", "port": 6379},
@@ -313,14 +306,14 @@ func Result() recipe.Result {
 	}
 }
 
-// OnExecute says how recipes run from now on; nil is the default.
+// OnExecute sets the function that runs recipes. A nil f restores the default.
 func (r *Recipes) OnExecute(f func(context.Context, recipe.Request) (recipe.Result, error)) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.execute = f
 }
 
-// OnDelete says how deletions run from now on; nil is the default.
+// OnDelete sets the function that handles deletions. A nil f restores the default.
 func (r *Recipes) OnDelete(f func(context.Context, recipe.Request) error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -341,7 +334,7 @@ func (r *Recipes) Deletes(id string) int {
 	return r.deletes[strings.ToLower(id)]
 }
 
-// Execute is called by a worker.
+// Execute counts the run and calls the OnExecute function, if any.
 func (r *Recipes) Execute(ctx context.Context, req recipe.Request) (recipe.Result, error) {
 	r.mu.Lock()
 	r.runs[req.Resource.ID.Key()]++
@@ -353,7 +346,7 @@ func (r *Recipes) Execute(ctx context.Context, req recipe.Request) (recipe.Resul
 	return Result(), nil
 }
 
-// Delete is called by a worker.
+// Delete counts the deletion and calls the OnDelete function, if any.
 func (r *Recipes) Delete(ctx context.Context, req recipe.Request) error {
 	r.mu.Lock()
 	r.deletes[req.Resource.ID.Key()]++
@@ -365,8 +358,7 @@ func (r *Recipes) Delete(ctx context.Context, req recipe.Request) error {
 	return nil
 }
 
-// PublicParameters is called by a write. These recipes take any parameter, and
-// none of them is secure.
+// PublicParameters accepts every parameter and reports none as secure.
 func (r *Recipes) PublicParameters(_ context.Context, _ core.Resource, set recipe.ParameterSet) (map[string]bool, error) {
 	public := map[string]bool{}
 	for name := range set.Values {

@@ -21,8 +21,8 @@ import (
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 )
 
-// Behind stands before the API server: each call of an account comes to serve,
-// which hands it on by next. It answers the path of the account's kubeconfig.
+// Behind starts a proxy for the API server and returns the path of a kubeconfig that connects to it as the
+// account. Each request is passed to serve, which can forward it by calling next.
 func (w *World) Behind(
 	tb testing.TB, a Account, serve func(next http.Handler, w http.ResponseWriter, r *http.Request),
 ) (kubeconfig string) {
@@ -36,7 +36,7 @@ func (w *World) Behind(
 		tb.Fatal(err)
 	}
 	proxy := &httputil.ReverseProxy{Transport: transport, FlushInterval: -1, Rewrite: func(r *httputil.ProxyRequest) { r.SetURL(target) }}
-	// Without TLS no token would be sent.
+	// client-go sends tokens only over TLS.
 	api := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { serve(proxy, w, r) }))
 	tb.Cleanup(api.CloseClientConnections)
 	c := w.As(tb, a)
@@ -47,29 +47,28 @@ func (w *World) Behind(
 	return kubeconfig
 }
 
-// Mortal is a provider's process that dies at one of its calls: those to its
-// cloud, and what it writes of a credential to the API server. Whoever stands in
-// their way names each by [Mortal.Point], before it is carried out and after.
+// Mortal runs a provider process and kills it at a chosen crash point. The test intercepts the provider's cloud
+// calls and credential writes, and calls [CrashInjector.Point] before and after each.
 type Mortal struct {
-	// Output is all that its processes have said.
+	// Output is the combined output of all started processes.
 	Output clustertest.Buffer
-	// Spared is that the process lives, and only the answer is lost. Set it
-	// before [Mortal.Arm].
+	// Spared drops the response at the crash point without killing the process. Set it before calling
+	// [CrashInjector.Arm].
 	Spared bool
 
 	mu      sync.Mutex
 	process *process.Child
-	// armed counts the points from then on; at point kill the process dies.
+	// Crash points are recorded once armed is set. The process is killed at index killAt.
 	armed  bool
-	kill   int
+	killAt int
 	points []string
 	died   chan struct{}
 }
 
-// NewMortal is one without a process.
+// NewMortal returns an injector that has not started a process yet.
 func NewMortal() *Mortal { return &Mortal{died: make(chan struct{})} }
 
-// Start starts a process; it is killed at the test's end.
+// Start starts a process, which is killed when the test finishes.
 func (m *Mortal) Start(tb testing.TB, cmd *exec.Cmd) error {
 	cmd.Stdout, cmd.Stderr = &m.Output, &m.Output
 	p, err := process.Start(cmd, syscall.SIGKILL)
@@ -83,7 +82,7 @@ func (m *Mortal) Start(tb testing.TB, cmd *exec.Cmd) error {
 	return nil
 }
 
-// Stop ends it gracefully.
+// Stop terminates the process gracefully and fails the test unless it exits with status 0.
 func (m *Mortal) Stop(tb testing.TB) {
 	tb.Helper()
 	m.mu.Lock()
@@ -91,29 +90,29 @@ func (m *Mortal) Stop(tb testing.TB) {
 	m.mu.Unlock()
 	p.Stop(syscall.SIGTERM, Limit)
 	if code := p.Wait().ExitCode(); code != 0 {
-		tb.Fatalf("the provider exits %d on SIGTERM:\n%s", code, m.Output.String())
+		tb.Fatalf("the provider exited with status %d on SIGTERM, want 0:\n%s", code, m.Output.String())
 	}
 }
 
-// Arm begins to count points, and has the process die at the one of this number,
-// from 0; below 0 at none.
-func (m *Mortal) Arm(kill int) {
+// Arm starts recording crash points and selects the zero-based index at which to kill the process. A negative
+// index selects none.
+func (m *Mortal) Arm(killAt int) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.armed, m.kill = true, kill
+	m.armed, m.killAt = true, killAt
 }
 
-// Died is closed when its point came.
+// Died returns a channel that is closed when the selected crash point is reached.
 func (m *Mortal) Died() <-chan struct{} { return m.died }
 
-// Points are those that came since [Mortal.Arm].
+// Points returns the crash points recorded since [CrashInjector.Arm].
 func (m *Mortal) Points() []string {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return slices.Clone(m.points)
 }
 
-// Point is one moment; it answers whether the process was killed at it.
+// Point records a crash point. If it is the selected one, Point injects the fault and returns true.
 func (m *Mortal) Point(what string) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -121,7 +120,7 @@ func (m *Mortal) Point(what string) bool {
 		return false
 	}
 	m.points = append(m.points, what)
-	if len(m.points)-1 != m.kill {
+	if len(m.points)-1 != m.killAt {
 		return false
 	}
 	if !m.Spared {
@@ -131,8 +130,8 @@ func (m *Mortal) Point(what string) bool {
 	return true
 }
 
-// Between carries a call out between its two points. An answer whose process is
-// gone, or that is to be lost, is not given.
+// Between handles a request with a crash point before and after it. If either is the selected one, the response
+// is dropped.
 func (m *Mortal) Between(what string, w http.ResponseWriter, do func(http.ResponseWriter)) {
 	if m.Point("before " + what) {
 		panic(http.ErrAbortHandler)
@@ -147,8 +146,7 @@ func (m *Mortal) Between(what string, w http.ResponseWriter, do func(http.Respon
 	_, _ = w.Write(rec.Body.Bytes())
 }
 
-// WritesCredential is whether a call of the API server writes a request for a
-// credential, or a Secret.
+// WritesCredential reports whether an API server request writes a Secret or a cloud request for a credential.
 func WritesCredential(r *http.Request) bool {
 	switch r.Method {
 	case http.MethodPost, http.MethodPut, http.MethodPatch:
