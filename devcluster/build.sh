@@ -1,6 +1,6 @@
 #!/bin/sh
-# build.sh [OUTPUT [PACKAGE]]: builds the development cluster, or a program of k8s.io/kubernetes beside it.
-# Without the version stamp the API server would report v0.0.0-master, which clients that parse it refuse.
+# build.sh [OUTPUT [PACKAGE]] builds the development cluster or another program from k8s.io/kubernetes. Without the
+# version stamp the API server would report v0.0.0-master, which some clients reject.
 set -eu
 output=${1:-bin/devcluster}
 package=${2:-.}
@@ -17,4 +17,4 @@ echo "building $(basename "$output") with Kubernetes $version (the first build t
 go build -trimpath -buildvcs=false -ldflags "-s -w \
   -X $stamp.gitVersion=$version -X $stamp.gitMajor=1 -X $stamp.gitMinor=$minor \
   -X $stamp.gitTreeState=clean -X $stamp.buildDate=2026-01-01T00:00:00Z" -o "$output" "$package"
-touch "$output" # a build from an unchanged cache keeps the old time, and make would build again
+touch "$output" # A cached build keeps the old timestamp, so make would rebuild every time.

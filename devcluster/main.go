@@ -1,6 +1,6 @@
-// Command devcluster is a real Kubernetes control plane in one program, for tests, demos and development:
+// Command devcluster is a real Kubernetes control plane in one binary, for tests, demos and development.
 // `devcluster up` supervises etcd, kube-apiserver, kube-controller-manager, kube-scheduler and a fake node.
-// Every component is this program again under another sub-command, unmodified from upstream.
+// Each component runs as a subcommand of this binary, and the upstream ones are unmodified.
 package main
 
 import (
@@ -34,7 +34,7 @@ const (
 func main() { os.Exit(run()) }
 
 func run() int {
-	// Programs that look for a component by its name find it through a symlink to this one (assets).
+	// When invoked through a symlink created by the assets command, act as the component of that name.
 	if main, ok := upstream[filepath.Base(os.Args[0])]; ok {
 		return main(os.Args)
 	}
@@ -60,15 +60,15 @@ func run() int {
 	}
 	command, ok := commands[name]
 	if !ok {
-		fmt.Fprintf(os.Stderr, "devcluster: there is no command %q; devcluster help lists them\n", name)
+		fmt.Fprintf(os.Stderr, "devcluster: unknown command %q; run devcluster help for a list of commands\n", name)
 		return exitUsage
 	}
 	err := command(args)
-	var wrong *usageError
+	var usageErr *usageError
 	switch {
 	case err == nil, errors.Is(err, pflag.ErrHelp):
 		return exitOK
-	case errors.As(err, &wrong):
+	case errors.As(err, &usageErr):
 		fmt.Fprintf(os.Stderr, "devcluster %s: %v (devcluster help %s lists the flags)\n", name, err, name)
 		return exitUsage
 	default:
@@ -82,15 +82,16 @@ var commands = map[string]func(args []string) error{
 	"fake-node": fakeNode, "real-node": realNode, "load": load,
 }
 
-// usageError is a command line that cannot be meant.
+// usageError reports an invalid command line.
 type usageError struct{ error }
 
-// parse reads the flags of a command; what names its positional arguments, and there must be as many.
-func parse(fs *pflag.FlagSet, args []string, about string, what ...string) ([]string, error) {
+// parse parses a command's flags and returns its positional arguments. It requires one argument for each of
+// argNames.
+func parse(fs *pflag.FlagSet, args []string, description string, argNames ...string) ([]string, error) {
 	fs.SortFlags = false
 	fs.Usage = func() {
-		fmt.Fprintf(os.Stdout, "devcluster %s\n\n%s\n\nFlags:\n%s", strings.Join(append([]string{fs.Name(), "[flags]"}, what...), " "),
-			about, fs.FlagUsagesWrapped(100))
+		fmt.Fprintf(os.Stdout, "devcluster %s\n\n%s\n\nFlags:\n%s", strings.Join(append([]string{fs.Name(), "[flags]"}, argNames...), " "),
+			description, fs.FlagUsagesWrapped(100))
 	}
 	if err := fs.Parse(args); err != nil {
 		if errors.Is(err, pflag.ErrHelp) {
@@ -98,8 +99,8 @@ func parse(fs *pflag.FlagSet, args []string, about string, what ...string) ([]st
 		}
 		return nil, &usageError{err}
 	}
-	if fs.NArg() != len(what) {
-		return nil, &usageError{fmt.Errorf("it takes %d arguments %v, not %q", len(what), what, fs.Args())}
+	if fs.NArg() != len(argNames) {
+		return nil, &usageError{fmt.Errorf("expected %d arguments %v, got %q", len(argNames), argNames, fs.Args())}
 	}
 	return fs.Args(), nil
 }
@@ -108,28 +109,28 @@ func up(args []string) error {
 	opts := cluster.Options{Out: os.Stdout, ServiceClusterIPs: cluster.DefaultServiceClusterIPs}
 	var apiserverArgs, controllerArgs []string
 	fs := pflag.NewFlagSet("up", pflag.ContinueOnError)
-	fs.StringVar(&opts.State, "state", "", "directory for data, certificates, kubeconfigs and logs (needed; made if missing)")
-	fs.IntVar(&opts.Port, "port", 0, "port of the API server; 0 keeps the one that the state directory had, or picks a free one")
+	fs.StringVar(&opts.State, "state", "", "directory for data, certificates, kubeconfigs and logs (required; created if missing)")
+	fs.IntVar(&opts.Port, "port", 0, "port of the API server; 0 reuses the state directory's previous port or picks a free one")
 	fs.IntVar(&opts.FakeNodes, "fake-nodes", 1, "number of fake nodes, whose pods become Ready without running; 0 for none")
 	fs.StringVar(&opts.Node, "node", cluster.NodeFake,
-		"what runs the pods: fake, or real (kubelet, containerd and runc; as root, see docs/development-cluster.md)")
+		"node type: fake, or real (kubelet, containerd and runc; requires root, see docs/development-cluster.md)")
 	fs.StringArrayVar(&opts.RegistryMirrors, "registry-mirror", nil,
 		"`REGISTRY=URL` from which the real node pulls that registry's images; may be repeated")
-	fs.BoolVar(&opts.NoScheduler, "no-scheduler", false, "leave kube-scheduler out: pods stay unbound")
+	fs.BoolVar(&opts.NoScheduler, "no-scheduler", false, "do not run kube-scheduler; pods remain unscheduled")
 	fs.BoolVar(&opts.NoController, "no-controller-manager", false,
-		"leave kube-controller-manager out: no Deployments, no garbage collection, no ServiceAccounts")
-	fs.StringArrayVar(&apiserverArgs, "apiserver-args", nil, "more flags for kube-apiserver, split at spaces; may be repeated")
+		"do not run kube-controller-manager; disables Deployments, garbage collection and ServiceAccounts")
+	fs.StringArrayVar(&apiserverArgs, "apiserver-args", nil, "extra space-separated flags for kube-apiserver; may be repeated")
 	fs.StringArrayVar(&controllerArgs, "controller-manager-args", nil,
-		"more flags for kube-controller-manager, split at spaces; may be repeated")
+		"extra space-separated flags for kube-controller-manager; may be repeated")
 	fs.StringVar(&opts.ReadyFile, "ready-file", "",
-		"file to write the kubeconfig's path to once the cluster can be used; removed when it stops")
+		"file to write the kubeconfig's path to once the cluster is ready; removed when it stops")
 	if _, err := parse(fs, args,
-		`Starts a cluster on the state directory and keeps it running until SIGINT or SIGTERM; SIGQUIT kills it at once,
-for a directory that nobody uses again. A directory that had a cluster before goes on where that one stopped, on the same port and with the same authorities, so that
-old kubeconfigs stay good. Everything listens on 127.0.0.1 or on sockets inside the directory.
+		`Runs a cluster until SIGINT or SIGTERM. SIGQUIT kills it immediately, which suits a disposable state directory.
+An existing state directory resumes with the same data, port and CAs, so its kubeconfigs remain valid.
+Everything listens on 127.0.0.1 or on sockets inside the directory.
 
-When the cluster can be used (the API server is ready, the namespace default has its ServiceAccount, the
-nodes are Ready and untainted), it prints a line KUBECONFIG=PATH. A component that dies is started again.`); err != nil {
+Prints KUBECONFIG=PATH once the API server is ready, the default namespace has its ServiceAccount, and all
+nodes are Ready and untainted. Components that exit are restarted.`); err != nil {
 		return err
 	}
 	opts.APIServerArgs, opts.ControllerArgs = splitAll(apiserverArgs), splitAll(controllerArgs)
@@ -141,7 +142,7 @@ nodes are Ready and untainted), it prints a line KUBECONFIG=PATH. A component th
 		return err
 	}
 	opts.Executable, opts.RealNodePrograms = self, filepath.Join(filepath.Dir(self), "realnode")
-	signal.Ignore(syscall.SIGPIPE) // a reader that closed our output after the ready line must not end the cluster
+	signal.Ignore(syscall.SIGPIPE) // Keep running if the caller closes stdout after the KUBECONFIG line.
 	ctx, cancel := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM, syscall.SIGQUIT)
 	defer cancel()
 	kill, cancelKill := signal.NotifyContext(context.Background(), syscall.SIGQUIT)
@@ -152,20 +153,20 @@ nodes are Ready and untainted), it prints a line KUBECONFIG=PATH. A component th
 
 func stop(args []string) error {
 	fs := pflag.NewFlagSet("stop", pflag.ContinueOnError)
-	dir := fs.String("state", "", "state directory of the cluster (needed)")
-	limit := fs.Duration("timeout", time.Minute, "how long to wait for its end")
+	dir := fs.String("state", "", "state directory of the cluster (required)")
+	timeout := fs.Duration("timeout", time.Minute, "how long to wait for the cluster to stop")
 	if _, err := parse(fs, args,
-		"Stops the cluster that runs on the state directory, and returns when its last component has ended."); err != nil {
+		"Stops the cluster that uses the state directory and waits for all its components to exit."); err != nil {
 		return err
 	}
 	if *dir == "" {
-		return &usageError{errors.New("--state is needed")}
+		return &usageError{errors.New("--state is required")}
 	}
 	path, err := filepath.Abs(*dir)
 	if err != nil {
 		return err
 	}
-	err = state.Stop(path, *limit)
+	err = state.Stop(path, *timeout)
 	if errors.Is(err, state.ErrNotRunning) {
 		fmt.Println(err)
 		return nil
@@ -176,8 +177,8 @@ func stop(args []string) error {
 // assets links every upstream program into a directory.
 func assets(args []string) error {
 	fs := pflag.NewFlagSet("assets", pflag.ContinueOnError)
-	dirs, err := parse(fs, args, `Makes DIR with symlinks etcd, kube-apiserver, kubectl and the rest to this program, which acts as the
-program by whose name it is called. DIR then serves as envtest's BinaryAssetsDirectory (KUBEBUILDER_ASSETS).`, "DIR")
+	dirs, err := parse(fs, args, `Creates DIR with symlinks to this binary for etcd, kube-apiserver, kubectl and the other components.
+Each link runs the program of its name. Use DIR as envtest's BinaryAssetsDirectory (KUBEBUILDER_ASSETS).`, "DIR")
 	if err != nil {
 		return err
 	}
@@ -193,7 +194,7 @@ program by whose name it is called. DIR then serves as envtest's BinaryAssetsDir
 		if have, err := os.Readlink(link); err == nil && have == self {
 			continue
 		}
-		// A link under a temporary name replaces the old one in one step: two tests may do this at once.
+		// Replace the link atomically, because tests may run this concurrently.
 		temporary := fmt.Sprintf("%s.%d", link, os.Getpid())
 		if err := os.Symlink(self, temporary); err != nil {
 			return err
@@ -219,18 +220,18 @@ func usage(w *os.File) {
 	names := slices.Sorted(maps.Keys(upstream))
 	fmt.Fprintf(w, `devcluster is a real Kubernetes control plane in one program, for tests, demos and development.
 
-  devcluster up --state DIR      start a cluster and keep it running; DIR/admin.kubeconfig is the way in
-  devcluster stop --state DIR    stop it and wait for its end
-  devcluster kubectl ...         kubectl, of the cluster's own version
-  devcluster assets DIR          links for envtest's BinaryAssetsDirectory
-  devcluster version             versions of Kubernetes and etcd
-  devcluster load IMAGE FILE     make an image of a program and give it to the real node
-  devcluster fake-node           the fake node alone
-  devcluster help COMMAND        the flags of a command
+  devcluster up --state DIR      run a cluster; connect to it with DIR/admin.kubeconfig
+  devcluster stop --state DIR    stop a cluster and wait for it to exit
+  devcluster kubectl ...         run the kubectl that matches the cluster's version
+  devcluster assets DIR          create symlinks for envtest's BinaryAssetsDirectory
+  devcluster version             print the versions of Kubernetes and etcd
+  devcluster load IMAGE FILE     build an image from a binary and import it into the real node
+  devcluster fake-node           run only the fake node
+  devcluster help COMMAND        show the flags of a command
 
-Upstream programs under their own names: %s.
+Upstream programs available as commands: %s.
 
-An example:
+Example:
   devcluster up --state /tmp/dev &
   export KUBECONFIG=/tmp/dev/admin.kubeconfig
   devcluster kubectl create deployment web --image=any

@@ -23,19 +23,19 @@ import (
 func fakeNode(args []string) error {
 	cfg := fakenode.Config{Clock: clock.RealClock{}, Log: os.Stderr}
 	fs := pflag.NewFlagSet("fake-node", pflag.ContinueOnError)
-	kubeconfig := fs.String("kubeconfig", "", "how to reach the API server (needed)")
-	fs.IntVar(&cfg.Nodes, "nodes", 1, "how many nodes to be: fake-0, fake-1, ...")
-	fs.BoolVar(&cfg.Untaint, "untaint", false, "take the not-ready taint away, for a cluster without controller manager")
-	if _, err := parse(fs, args, `Stands in for kubelets: its nodes are Ready, and pods bound to them reach Running and Ready at once. Annotations
-on a pod change that: fakenode/fate is crash, image, never, succeed or fail; fakenode/ready-after is a
-duration for which the pod runs without being ready. `+"`devcluster up`"+` runs this by itself.`); err != nil {
+	kubeconfig := fs.String("kubeconfig", "", "path of the kubeconfig (required)")
+	fs.IntVar(&cfg.Nodes, "nodes", 1, "number of nodes to simulate: fake-0, fake-1, ...")
+	fs.BoolVar(&cfg.Untaint, "untaint", false, "remove the not-ready taint, for a cluster without a controller manager")
+	if _, err := parse(fs, args, `Simulates kubelets. The nodes are Ready, and their pods become Running and Ready immediately.
+Pod annotations change this: fakenode/fate is crash, image, never, succeed or fail; fakenode/ready-after is a
+duration for which the pod runs without being ready. `+"`devcluster up`"+` runs this automatically.`); err != nil {
 		return err
 	}
 	rc, err := clientcmd.BuildConfigFromFlags("", *kubeconfig)
 	if err != nil {
 		return err
 	}
-	rc.QPS = -1 // the API server's own priority and fairness suffices
+	rc.QPS = -1 // Rely on the server's API Priority and Fairness.
 	if cfg.Client, err = kubernetes.NewForConfig(rc); err != nil {
 		return err
 	}
@@ -51,13 +51,14 @@ func realNode(args []string) error {
 	const first = "--first-process"
 	var cfg realnode.Config
 	fs := pflag.NewFlagSet("real-node", pflag.ContinueOnError)
-	isFirst := fs.Bool(first[2:], false, "be the first process of new namespaces and run the rest as a child")
-	fs.StringVar(&cfg.Data, "data", "", "directory for images, volumes and logs (needed)")
-	fs.StringVar(&cfg.Programs, "programs", "", "directory with the node's programs (needed)")
-	fs.StringVar(&cfg.CAFile, "ca", "", "authority of the kubelet's clients (needed)")
-	fs.StringVar(&cfg.KubeletKubeconfig, "kubelet-kubeconfig", "", "the kubelet's identity (needed)")
-	fs.StringVar(&cfg.ProxyKubeconfig, "proxy-kubeconfig", "", "kube-proxy's identity (needed)")
-	if _, err := parse(fs, args, "Runs kubelet, kube-proxy and containerd. `devcluster up --node real` starts it where it belongs: in namespaces of its own."); err != nil {
+	isFirst := fs.Bool(first[2:], false, "act as the init process of the new namespaces and run the node as a child")
+	fs.StringVar(&cfg.Data, "data", "", "directory for images, volumes and logs (required)")
+	fs.StringVar(&cfg.Programs, "programs", "", "directory with the node's binaries (required)")
+	fs.StringVar(&cfg.CAFile, "ca", "", "CA file for verifying the kubelet's clients (required)")
+	fs.StringVar(&cfg.KubeletKubeconfig, "kubelet-kubeconfig", "", "kubeconfig of the kubelet (required)")
+	fs.StringVar(&cfg.ProxyKubeconfig, "proxy-kubeconfig", "", "kubeconfig of kube-proxy (required)")
+	if _, err := parse(fs, args,
+		"Runs kubelet, kube-proxy and containerd. Use `devcluster up --node real`, which starts this in its own namespaces."); err != nil {
 		return err
 	}
 	if *isFirst {
@@ -68,7 +69,7 @@ func realNode(args []string) error {
 		rest := slices.DeleteFunc(slices.Clone(args), func(a string) bool { return a == first })
 		code, err := realnode.Init(self, append([]string{"real-node"}, rest...))
 		if err == nil && code != 0 {
-			err = fmt.Errorf("the node's supervisor ended with exit status %d", code)
+			err = fmt.Errorf("the node's supervisor exited with status %d", code)
 		}
 		return err
 	}
@@ -77,17 +78,17 @@ func realNode(args []string) error {
 	return realnode.Run(ctx, cfg, os.Stdout)
 }
 
-// load makes an image of a local program and hands it to the real node.
+// load builds an image from a local binary and imports it into the real node.
 func load(args []string) error {
 	fs := pflag.NewFlagSet("load", pflag.ContinueOnError)
-	given, err := parse(fs, args, `Makes an image IMAGE of one layer, with the statically linked program FILE as its entry point, and hands it
-to the real node of this machine. Neither an engine nor a registry takes part. Pods that name the image need
+	positional, err := parse(fs, args, `Builds the single-layer image IMAGE with the static binary FILE as its entrypoint, and imports it
+into this machine's real node. No container engine or registry is required. Pods that use the image need
 imagePullPolicy: IfNotPresent or Never.`, "IMAGE", "FILE")
 	if err != nil {
 		return err
 	}
 	if _, err := os.Stat(realnode.Socket); err != nil {
-		return errors.New("no real node runs on this machine (devcluster up --node real starts one)")
+		return errors.New("no real node is running on this machine; start one with devcluster up --node real")
 	}
 	self, err := os.Executable()
 	if err != nil {
@@ -95,7 +96,7 @@ imagePullPolicy: IfNotPresent or Never.`, "IMAGE", "FILE")
 	}
 	ctx, cancel := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
 	defer cancel()
-	entry := "/" + filepath.Base(given[1])
+	entry := "/" + filepath.Base(positional[1])
 	return realnode.Load(ctx, filepath.Join(filepath.Dir(self), "realnode"), image.Spec{
-		Name: given[0], Files: map[string]string{entry: given[1]}, Entrypoint: []string{entry}})
+		Name: positional[0], Files: map[string]string{entry: positional[1]}, Entrypoint: []string{entry}})
 }

@@ -19,7 +19,7 @@ import (
 // upstream, with the program's own name first.
 var upstream = map[string]func(args []string) int{
 	"etcd": func(args []string) int {
-		etcdmain.Main(args) // exits on its own when something is wrong
+		etcdmain.Main(args) // Main exits the process on failure.
 		return 0
 	},
 	"kube-apiserver":          component(apiserver.NewAPIServerCommand),

@@ -23,8 +23,8 @@ import (
 )
 
 // The add-ons of the real node need only an API server, so they are tested without root.
-func TestAddons(t *testing.T) {
-	client := cluster(t, t.TempDir()).client()
+func TestAddonsProvideDNSAndVolumes(t *testing.T) {
+	client := startCluster(t, t.TempDir()).client()
 	t.Run("DNS resolves Services and their pods", func(t *testing.T) { testDNS(t, client) })
 	t.Run("a claim gets a directory until it is deleted", func(t *testing.T) { testVolumes(t, client) })
 }
@@ -70,12 +70,12 @@ func testDNS(t *testing.T, client kubernetes.Interface) {
 		got, err := resolver.LookupHost(t.Context(), name)
 		var failure *net.DNSError
 		if strings.Join(got, ",") != want || errors.As(err, &failure) && !failure.IsNotFound {
-			t.Errorf("%s: %v, %v; want %q", name, got, err, want)
+			t.Errorf("LookupHost(%s) = %v, %v; want %q", name, got, err, want)
 		}
 	}
 }
 
-func makeClaim(t *testing.T, client kubernetes.Interface) []corev1.Volume {
+func createClaim(t *testing.T, client kubernetes.Interface) []corev1.Volume {
 	t.Helper()
 	_, err := client.CoreV1().PersistentVolumeClaims(namespace).Create(t.Context(), &corev1.PersistentVolumeClaim{
 		ObjectMeta: metav1.ObjectMeta{Name: "data"},
@@ -97,8 +97,8 @@ func testVolumes(t *testing.T, client kubernetes.Interface) {
 	running.Go(func() { volumes.Run(t.Context()) })
 
 	d := deployment("stateful", 1, nil)
-	d.Spec.Template.Spec.Volumes = makeClaim(t, client)
-	makeDeployment(t, client, d)
+	d.Spec.Template.Spec.Volumes = createClaim(t, client)
+	createDeployment(t, client, d)
 	waitAvailable(t, client, d.Name, 1)
 	claims := client.CoreV1().PersistentVolumeClaims(namespace)
 	claim, err := claims.Get(t.Context(), "data", metav1.GetOptions{})
@@ -108,12 +108,12 @@ func testVolumes(t *testing.T, client kubernetes.Interface) {
 
 	must(t, client.AppsV1().Deployments(namespace).Delete(t.Context(), d.Name, metav1.DeleteOptions{}))
 	must(t, claims.Delete(t.Context(), "data", metav1.DeleteOptions{}))
-	eventually(t, "the volume is deleted", func() error {
+	eventually(t, "the volume to be deleted", func() error {
 		v, err := client.CoreV1().PersistentVolumes().Get(t.Context(), claim.Spec.VolumeName, metav1.GetOptions{})
 		if apierrors.IsNotFound(err) {
 			return nil
 		}
-		return errors.Join(err, fmt.Errorf("it is %s", v.Status.Phase))
+		return errors.Join(err, fmt.Errorf("the volume is %s", v.Status.Phase))
 	})
 	if _, err := os.Stat(file); !errors.Is(err, os.ErrNotExist) {
 		t.Errorf("the data was not removed: %v", err)

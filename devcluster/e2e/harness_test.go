@@ -1,4 +1,4 @@
-// Package e2e runs the built devcluster, the way tests and demos do.
+// Package e2e tests the built devcluster binary.
 package e2e
 
 import (
@@ -25,12 +25,12 @@ import (
 	watchtools "k8s.io/client-go/tools/watch"
 )
 
-// limit bounds every wait. It is an end to a hung test, not a measure of speed.
-const limit = 3 * time.Minute
+// waitTimeout limits every wait. It only stops a hung test and asserts nothing about speed.
+const waitTimeout = 3 * time.Minute
 
-// program is the path of the built devcluster. Without it the test is skipped, unless RADIAL_REQUIRE_TOOLS=1
-// says that it must be there.
-func program(t *testing.T) string {
+// binaryPath returns the path of the built devcluster. If it is missing, the test is skipped, or fails if
+// RADIAL_REQUIRE_TOOLS=1.
+func binaryPath(t *testing.T) string {
 	t.Helper()
 	if testing.Short() {
 		t.Skip("-short: this test starts clusters")
@@ -54,41 +54,41 @@ func program(t *testing.T) string {
 	return ""
 }
 
-// running is one `devcluster up`.
-type running struct {
+// upProcess is a running `devcluster up` command.
+type upProcess struct {
 	t     *testing.T
 	cmd   *exec.Cmd
 	state string
 
-	mu    sync.Mutex
-	lines []string      // what it printed
-	more  chan struct{} // closed and replaced with every line
-	ended chan struct{} // closed when it has ended
-	err   error         // how it ended; read after ended
+	mu        sync.Mutex
+	lines     []string      // output so far
+	lineAdded chan struct{} // closed and replaced with every line
+	exited    chan struct{} // closed when the process has exited
+	err       error         // result of Wait; valid once exited is closed
 }
 
-// start runs `devcluster up` on the state directory and returns at once.
-func start(t *testing.T, state string, args ...string) *running {
+// start runs `devcluster up` on the state directory without waiting for it to be ready.
+func start(t *testing.T, state string, args ...string) *upProcess {
 	t.Helper()
-	r := &running{t: t, state: state, more: make(chan struct{}), ended: make(chan struct{})}
-	r.cmd = exec.Command(program(t), append([]string{"up", "--state", state}, args...)...)
+	r := &upProcess{t: t, state: state, lineAdded: make(chan struct{}), exited: make(chan struct{})}
+	r.cmd = exec.Command(binaryPath(t), append([]string{"up", "--state", state}, args...)...)
 	r.cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	read, write := io.Pipe()
 	r.cmd.Stdout, r.cmd.Stderr = write, write
 	started := make(chan error)
 	go func() {
-		runtime.LockOSThread() // the death signal follows the thread; it ends with this function
+		runtime.LockOSThread() // Pdeathsig fires when the parent thread exits, so keep it alive.
 		started <- r.cmd.Start()
 		r.err = r.cmd.Wait()
 		write.Close()
-		close(r.ended)
+		close(r.exited)
 	}()
 	go func() {
 		for scan := bufio.NewScanner(read); scan.Scan(); {
 			r.mu.Lock()
 			r.lines = append(r.lines, scan.Text())
-			close(r.more)
-			r.more = make(chan struct{})
+			close(r.lineAdded)
+			r.lineAdded = make(chan struct{})
 			r.mu.Unlock()
 		}
 	}()
@@ -99,42 +99,42 @@ func start(t *testing.T, state string, args ...string) *running {
 	return r
 }
 
-// cluster starts `devcluster up` and waits until it can be used.
-func cluster(t *testing.T, state string, args ...string) *running {
+// startCluster runs `devcluster up` and waits until the cluster is ready.
+func startCluster(t *testing.T, state string, args ...string) *upProcess {
 	t.Helper()
 	r := start(t, state, args...)
 	r.waitLine("KUBECONFIG=")
 	return r
 }
 
-// stop asks the cluster to end and waits for that.
-func (r *running) stop() {
-	_ = r.cmd.Process.Signal(syscall.SIGTERM) // it may have ended already
-	r.waitEnd()
+// stop sends SIGTERM and waits for the process to exit.
+func (r *upProcess) stop() {
+	_ = r.cmd.Process.Signal(syscall.SIGTERM) // The process may have exited already.
+	r.waitExit()
 }
 
-func (r *running) waitEnd() {
+func (r *upProcess) waitExit() {
 	select {
-	case <-r.ended:
-	case <-time.After(limit):
+	case <-r.exited:
+	case <-time.After(waitTimeout):
 		_ = r.cmd.Process.Kill()
-		r.t.Errorf("devcluster up did not end within %s; it printed:\n%s", limit, r.output())
+		r.t.Errorf("devcluster up did not exit within %s; output:\n%s", waitTimeout, r.output())
 	}
 }
 
-func (r *running) output() string {
+func (r *upProcess) output() string {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return strings.Join(r.lines, "\n")
 }
 
 // waitLine waits for a printed line that contains the text.
-func (r *running) waitLine(text string) string {
+func (r *upProcess) waitLine(text string) string {
 	r.t.Helper()
-	end := time.After(limit)
+	deadline := time.After(waitTimeout)
 	for seen, final := 0, false; ; {
 		r.mu.Lock()
-		lines, more := r.lines, r.more
+		lines, more := r.lines, r.lineAdded
 		r.mu.Unlock()
 		for ; seen < len(lines); seen++ {
 			if strings.Contains(lines[seen], text) {
@@ -142,21 +142,21 @@ func (r *running) waitLine(text string) string {
 			}
 		}
 		if final {
-			r.t.Fatalf("devcluster up ended (%v) without a line with %q; it printed:\n%s", r.err, text, r.output())
+			r.t.Fatalf("devcluster up exited (%v) without printing %q; output:\n%s", r.err, text, r.output())
 		}
 		select {
 		case <-more:
-		case <-r.ended:
-			final = true // one more look: the last line may have come with the end
-		case <-end:
-			r.t.Fatalf("no line with %q within %s; it printed:\n%s", text, limit, r.output())
+		case <-r.exited:
+			final = true // Check once more for lines printed just before the exit.
+		case <-deadline:
+			r.t.Fatalf("devcluster up did not print %q within %s; output:\n%s", text, waitTimeout, r.output())
 		}
 	}
 }
 
-func (r *running) kubeconfig() string { return filepath.Join(r.state, "admin.kubeconfig") }
+func (r *upProcess) kubeconfig() string { return filepath.Join(r.state, "admin.kubeconfig") }
 
-func (r *running) client() kubernetes.Interface { return clientFor(r.t, r.kubeconfig()) }
+func (r *upProcess) client() kubernetes.Interface { return clientFor(r.t, r.kubeconfig()) }
 
 func clientFor(t *testing.T, kubeconfig string) kubernetes.Interface {
 	t.Helper()
@@ -172,13 +172,13 @@ func clientFor(t *testing.T, kubeconfig string) kubernetes.Interface {
 	return client
 }
 
-// component is the pid of a component: the child of the supervisor whose first argument is its name.
-func (r *running) component(name string) int {
+// componentPID returns the pid of the supervisor's child whose first argument is name.
+func (r *upProcess) componentPID(name string) int {
 	r.t.Helper()
 	for _, pid := range r.children() {
 		line, err := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", pid))
 		if err != nil {
-			continue // it has just ended
+			continue // The process has just exited.
 		}
 		if args := strings.Split(string(line), "\x00"); len(args) > 1 && args[1] == name {
 			return pid
@@ -188,7 +188,7 @@ func (r *running) component(name string) int {
 	return 0
 }
 
-func (r *running) children() []int {
+func (r *upProcess) children() []int {
 	r.t.Helper()
 	files, err := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/children", r.cmd.Process.Pid))
 	if err != nil {
@@ -214,8 +214,8 @@ func (r *running) children() []int {
 	return pids
 }
 
-// runs tells whether a process still runs; one that waits to be reaped does not.
-func runs(pid int) bool {
+// isRunning reports whether a process exists and is not a zombie.
+func isRunning(pid int) bool {
 	b, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
 	if err != nil {
 		return false
@@ -224,39 +224,39 @@ func runs(pid int) bool {
 	return !strings.HasPrefix(rest, "Z") && !strings.HasPrefix(rest, "X")
 }
 
-// wait waits on a watch until the condition holds.
+// wait watches objects until the condition is true.
 func wait(t *testing.T, what string, lw cache.ListerWatcher, kind apiruntime.Object, done watchtools.ConditionFunc) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), limit)
+	ctx, cancel := context.WithTimeout(t.Context(), waitTimeout)
 	defer cancel()
 	if _, err := watchtools.UntilWithSync(ctx, lw, kind, nil, done); err != nil {
 		t.Fatalf("%s: %v", what, err)
 	}
 }
 
-// call runs a devcluster command to its end.
-func call(t *testing.T, args ...string) (string, error) {
+// runCommand runs a devcluster command and returns its combined output.
+func runCommand(t *testing.T, args ...string) (string, error) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), limit)
+	ctx, cancel := context.WithTimeout(t.Context(), waitTimeout)
 	defer cancel()
-	out, err := exec.CommandContext(ctx, program(t), args...).CombinedOutput()
+	out, err := exec.CommandContext(ctx, binaryPath(t), args...).CombinedOutput()
 	return string(out), err
 }
 
-// eventually asks again until there is no error, for what sends no event.
-func eventually(t *testing.T, what string, ask func() error) {
+// eventually polls check until it succeeds. Use it for state that cannot be watched.
+func eventually(t *testing.T, what string, check func() error) {
 	t.Helper()
-	end := time.After(limit)
+	deadline := time.After(waitTimeout)
 	ticker := time.NewTicker(50 * time.Millisecond)
 	defer ticker.Stop()
 	for {
-		err := ask()
+		err := check()
 		if err == nil {
 			return
 		}
 		select {
-		case <-end:
-			t.Fatalf("%s: not within %s: %v", what, limit, err)
+		case <-deadline:
+			t.Fatalf("gave up waiting for %s after %s: %v", what, waitTimeout, err)
 		case <-ticker.C:
 		}
 	}

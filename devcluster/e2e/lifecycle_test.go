@@ -16,7 +16,7 @@ import (
 	"k8s.io/client-go/kubernetes"
 )
 
-func makeConfigMap(t *testing.T, client kubernetes.Interface, name string) {
+func createConfigMap(t *testing.T, client kubernetes.Interface, name string) {
 	t.Helper()
 	cm := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Name: name}, Data: map[string]string{"kept": "yes"}}
 	if _, err := client.CoreV1().ConfigMaps(namespace).Create(t.Context(), cm, metav1.CreateOptions{}); err != nil {
@@ -24,14 +24,14 @@ func makeConfigMap(t *testing.T, client kubernetes.Interface, name string) {
 	}
 }
 
-func hasConfigMap(t *testing.T, client kubernetes.Interface, name string) {
+func checkConfigMap(t *testing.T, client kubernetes.Interface, name string) {
 	t.Helper()
 	cm, err := client.CoreV1().ConfigMaps(namespace).Get(t.Context(), name, metav1.GetOptions{})
 	if err != nil {
-		t.Fatalf("what was written before is not there: %v", err)
+		t.Fatalf("get the ConfigMap after the restart: %v", err)
 	}
 	if cm.Data["kept"] != "yes" {
-		t.Errorf("data after the restart: %v", cm.Data)
+		t.Errorf("data after the restart = %v, want kept=yes", cm.Data)
 	}
 }
 
@@ -39,9 +39,9 @@ func TestRestartKeepsStateAndKubeconfig(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	readyFile := filepath.Join(t.TempDir(), "ready")
-	r := cluster(t, dir, "--ready-file", readyFile, "--fake-nodes", "2")
-	makeConfigMap(t, r.client(), "before")
-	makeDeployment(t, r.client(), deployment("web", 2, nil))
+	r := startCluster(t, dir, "--ready-file", readyFile, "--fake-nodes", "2")
+	createConfigMap(t, r.client(), "before")
+	createDeployment(t, r.client(), deployment("web", 2, nil))
 	waitAvailable(t, r.client(), "web", 2)
 	old := filepath.Join(t.TempDir(), "copied.kubeconfig")
 	content, err := os.ReadFile(r.kubeconfig())
@@ -53,57 +53,57 @@ func TestRestartKeepsStateAndKubeconfig(t *testing.T) {
 	}
 	r.stop()
 	if r.err != nil {
-		t.Errorf("SIGTERM: it ended with %v\n%s", r.err, r.output())
+		t.Errorf("exit after SIGTERM = %v, want success\n%s", r.err, r.output())
 	}
 	if _, err := os.Stat(readyFile); !errors.Is(err, os.ErrNotExist) {
 		t.Errorf("the ready file outlived the cluster: %v", err)
 	}
 
-	r = cluster(t, dir, "--ready-file", readyFile) // with one node less
+	r = startCluster(t, dir, "--ready-file", readyFile) // one node fewer than before
 	if b, err := os.ReadFile(readyFile); err != nil || strings.TrimSpace(string(b)) != r.kubeconfig() {
 		t.Errorf("ready file: %q, %v; want %s", b, err, r.kubeconfig())
 	}
 	client := clientFor(t, old)
-	hasConfigMap(t, client, "before")
+	checkConfigMap(t, client, "before")
 	waitAvailable(t, client, "web", 2)
 	nodes, err := client.CoreV1().Nodes().List(t.Context(), metav1.ListOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	if len(nodes.Items) != 1 || nodes.Items[0].Name != "fake-0" {
-		t.Errorf("%d nodes, want fake-0 alone: the other is of the start before", len(nodes.Items))
+		t.Errorf("got %d nodes, want only fake-0 after restarting with one node", len(nodes.Items))
 	}
 }
 
-func TestRefusals(t *testing.T) {
+func TestUpExplainsStartupFailures(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	r := cluster(t, dir, "--fake-nodes", "0")
+	r := startCluster(t, dir, "--fake-nodes", "0")
 
 	t.Run("a second process on the same directory", func(t *testing.T) {
-		out, err := call(t, "up", "--state", dir)
+		out, err := runCommand(t, "up", "--state", dir)
 		if err == nil {
-			t.Fatal("it started")
+			t.Fatal("the second cluster started, want an error")
 		}
 		for _, want := range []string{dir, "pid " + strconv.Itoa(r.cmd.Process.Pid), "stop", "--state"} {
 			if !strings.Contains(out, want) {
-				t.Errorf("the refusal does not say %q:\n%s", want, out)
+				t.Errorf("the error does not contain %q:\n%s", want, out)
 			}
 		}
 	})
-	t.Run("a port that is taken", func(t *testing.T) {
+	t.Run("the requested port is in use", func(t *testing.T) {
 		l, err := net.Listen("tcp", "127.0.0.1:0")
 		if err != nil {
 			t.Fatal(err)
 		}
 		defer l.Close()
 		port := strconv.Itoa(l.Addr().(*net.TCPAddr).Port)
-		out, err := call(t, "up", "--state", t.TempDir(), "--port", port)
+		out, err := runCommand(t, "up", "--state", t.TempDir(), "--port", port)
 		if err == nil || !strings.Contains(out, "port "+port) || !strings.Contains(out, "--port") {
-			t.Errorf("err %v; want a refusal that names port %s and a remedy:\n%s", err, port, out)
+			t.Errorf("got %v, want an error that names port %s and suggests --port:\n%s", err, port, out)
 		}
 	})
-	t.Run("the directory's own port, taken meanwhile", func(t *testing.T) {
+	t.Run("the saved port is in use", func(t *testing.T) {
 		other := t.TempDir()
 		l, err := net.Listen("tcp", "127.0.0.1:0")
 		if err != nil {
@@ -114,20 +114,20 @@ func TestRefusals(t *testing.T) {
 		if err := os.WriteFile(filepath.Join(other, "port"), []byte(port), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		out, err := call(t, "up", "--state", other)
+		out, err := runCommand(t, "up", "--state", other)
 		if err == nil || !strings.Contains(out, "port "+port) || !strings.Contains(out, "kubeconfigs") {
-			t.Errorf("err %v; want a refusal that names port %s and what a move means:\n%s", err, port, out)
+			t.Errorf("got %v, want an error that names port %s and warns about existing kubeconfigs:\n%s", err, port, out)
 		}
 	})
 	t.Run("a component that cannot start", func(t *testing.T) {
-		out, err := call(t, "up", "--state", t.TempDir(), "--apiserver-args", "--no-such-flag")
+		out, err := runCommand(t, "up", "--state", t.TempDir(), "--apiserver-args", "--no-such-flag")
 		if err == nil || !strings.Contains(out, "kube-apiserver") || !strings.Contains(out, "unknown flag: --no-such-flag") {
-			t.Errorf("err %v; want the component and the end of its log:\n%s", err, out)
+			t.Errorf("got %v, want an error with the component's name and the end of its log:\n%s", err, out)
 		}
 	})
-	t.Run("a command line that cannot be meant", func(t *testing.T) {
+	t.Run("invalid usage", func(t *testing.T) {
 		for _, args := range [][]string{{"up"}, {"up", "--state", dir, "--node", "virtual"}, {"up", "stray"}, {"nonsense"}, {}} {
-			_, err := call(t, args...)
+			_, err := runCommand(t, args...)
 			var exit *exec.ExitError
 			if !errors.As(err, &exit) || exit.ExitCode() != 2 {
 				t.Errorf("devcluster %v: %v, want exit status 2", args, err)
@@ -136,29 +136,29 @@ func TestRefusals(t *testing.T) {
 	})
 }
 
-// What a cluster that was killed wrote is there after the next start: nothing was lost but the order of the end.
-func TestKilledAtOnce(t *testing.T) {
+// SIGQUIT skips the graceful shutdown, but must not lose data.
+func TestDataSurvivesSIGQUIT(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	r := cluster(t, dir, "--fake-nodes", "0", "--no-scheduler", "--no-controller-manager")
-	makeConfigMap(t, r.client(), "before")
+	r := startCluster(t, dir, "--fake-nodes", "0", "--no-scheduler", "--no-controller-manager")
+	createConfigMap(t, r.client(), "before")
 	if err := r.cmd.Process.Signal(syscall.SIGQUIT); err != nil {
 		t.Fatal(err)
 	}
-	r.waitEnd()
+	r.waitExit()
 	if r.err != nil {
-		t.Errorf("SIGQUIT: it ended with %v\n%s", r.err, r.output())
+		t.Errorf("exit after SIGQUIT = %v, want success\n%s", r.err, r.output())
 	}
-	r = cluster(t, dir, "--fake-nodes", "0", "--no-scheduler", "--no-controller-manager")
-	hasConfigMap(t, r.client(), "before")
+	r = startCluster(t, dir, "--fake-nodes", "0", "--no-scheduler", "--no-controller-manager")
+	checkConfigMap(t, r.client(), "before")
 }
 
-func TestKilledComponentComesBack(t *testing.T) {
+func TestKilledComponentIsRestarted(t *testing.T) {
 	t.Parallel()
-	r := cluster(t, t.TempDir())
+	r := startCluster(t, t.TempDir())
 	client := r.client()
 	for i, name := range []string{"etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler", "fake-node"} {
-		pid := r.component(name)
+		pid := r.componentPID(name)
 		if err := syscall.Kill(pid, syscall.SIGKILL); err != nil {
 			t.Fatal(err)
 		}
@@ -168,25 +168,25 @@ func TestKilledComponentComesBack(t *testing.T) {
 			waitServing(t, client)
 		}
 		app := "after-" + strconv.Itoa(i)
-		makeDeployment(t, client, deployment(app, 2, nil))
+		createDeployment(t, client, deployment(app, 2, nil))
 		waitAvailable(t, client, app, 2)
 	}
 }
 
-// waitServing waits until the API server answers again; nothing tells when.
+// waitServing polls until the API server is ready.
 func waitServing(t *testing.T, client kubernetes.Interface) {
 	t.Helper()
-	eventually(t, "API server serving", func() error {
+	eventually(t, "the API server", func() error {
 		_, err := client.Discovery().RESTClient().Get().AbsPath("/readyz").DoRaw(t.Context())
 		return err
 	})
 }
 
-func TestKilledSupervisorTakesAllWithIt(t *testing.T) {
+func TestComponentsExitWhenSupervisorIsKilled(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	r := cluster(t, dir)
-	makeConfigMap(t, r.client(), "before")
+	r := startCluster(t, dir)
+	createConfigMap(t, r.client(), "before")
 	pids := r.children()
 	if len(pids) != 5 {
 		t.Fatalf("%d components, want 5", len(pids))
@@ -194,52 +194,53 @@ func TestKilledSupervisorTakesAllWithIt(t *testing.T) {
 	if err := r.cmd.Process.Kill(); err != nil {
 		t.Fatal(err)
 	}
-	r.waitEnd()
-	// A new start waits for the lock, which the components share: when it is up, they are gone.
-	next := cluster(t, dir)
+	r.waitExit()
+	// The old components share the lock that a new cluster waits for, so they must have exited once it is
+	// ready.
+	next := startCluster(t, dir)
 	for _, pid := range pids {
-		if runs(pid) {
+		if isRunning(pid) {
 			t.Errorf("pid %d outlived its supervisor", pid)
 		}
 	}
-	hasConfigMap(t, next.client(), "before")
+	checkConfigMap(t, next.client(), "before")
 }
 
-func TestStopCommand(t *testing.T) {
+func TestStopWaitsForAllComponents(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	r := cluster(t, dir, "--fake-nodes", "0", "--no-scheduler")
+	r := startCluster(t, dir, "--fake-nodes", "0", "--no-scheduler")
 	pids := r.children()
-	if out, err := call(t, "stop", "--state", dir); err != nil {
-		t.Fatalf("%v\n%s", err, out)
+	if out, err := runCommand(t, "stop", "--state", dir); err != nil {
+		t.Fatalf("command failed: %v\n%s", err, out)
 	}
 	for _, pid := range pids {
-		if runs(pid) {
-			t.Errorf("stop returned while pid %d ran", pid)
+		if isRunning(pid) {
+			t.Errorf("stop returned while pid %d was still running", pid)
 		}
 	}
-	r.waitEnd()
+	r.waitExit()
 	if r.err != nil {
-		t.Errorf("it ended with %v", r.err)
+		t.Errorf("exit after stop = %v, want success", r.err)
 	}
-	if out, err := call(t, "stop", "--state", dir); err != nil || !strings.Contains(out, "no cluster is running") {
-		t.Errorf("a second stop: %v\n%s", err, out)
+	if out, err := runCommand(t, "stop", "--state", dir); err != nil || !strings.Contains(out, "no cluster is running") {
+		t.Errorf("second stop = %v, want success and a note that no cluster is running:\n%s", err, out)
 	}
 }
 
-func TestWithoutControllerManager(t *testing.T) {
+func TestPodBecomesReadyWithoutControllerManager(t *testing.T) {
 	t.Parallel()
-	r := cluster(t, t.TempDir(), "--no-controller-manager")
-	makePod(t, r.client(), "bare", nil)
+	r := startCluster(t, t.TempDir(), "--no-controller-manager")
+	createPod(t, r.client(), "bare", nil)
 	waitPod(t, r.client(), "bare", "ready", func(p *corev1.Pod) bool { return p != nil && podReady(p) })
 }
 
-func TestAssets(t *testing.T) {
+func TestAssetLinksRunUpstreamPrograms(t *testing.T) {
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "assets")
-	for range 2 { // the second finds its links
-		if out, err := call(t, "assets", dir); err != nil {
-			t.Fatalf("%v\n%s", err, out)
+	for range 2 { // The second run finds existing links.
+		if out, err := runCommand(t, "assets", dir); err != nil {
+			t.Fatalf("command failed: %v\n%s", err, out)
 		}
 	}
 	for name, want := range map[string]string{"etcd": "etcd Version", "kube-apiserver": "Kubernetes v1.", "kubectl": "Client Version: v1."} {
@@ -254,7 +255,7 @@ func TestAssets(t *testing.T) {
 	}
 }
 
-func TestHelp(t *testing.T) {
+func TestHelpAndVersionArePrinted(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		args []string
@@ -267,7 +268,7 @@ func TestHelp(t *testing.T) {
 		{[]string{"help", "fake-node"}, "fakenode/fate"},
 		{[]string{"version"}, "kubernetes v1."},
 	} {
-		if out, err := call(t, c.args...); err != nil || !strings.Contains(out, c.want) {
+		if out, err := runCommand(t, c.args...); err != nil || !strings.Contains(out, c.want) {
 			t.Errorf("devcluster %v: %v, want %q in:\n%s", c.args, err, c.want, out)
 		}
 	}

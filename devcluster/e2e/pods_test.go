@@ -39,7 +39,7 @@ func podSpec() corev1.PodSpec {
 	return corev1.PodSpec{Containers: []corev1.Container{{Name: "main", Image: "example.test/app:1"}}}
 }
 
-func makeDeployment(t *testing.T, client kubernetes.Interface, d *appsv1.Deployment) {
+func createDeployment(t *testing.T, client kubernetes.Interface, d *appsv1.Deployment) {
 	t.Helper()
 	if _, err := client.AppsV1().Deployments(namespace).Create(t.Context(), d, metav1.CreateOptions{}); err != nil {
 		t.Fatal(err)
@@ -49,14 +49,15 @@ func makeDeployment(t *testing.T, client kubernetes.Interface, d *appsv1.Deploym
 // waitAvailable waits until a Deployment has that many available replicas.
 func waitAvailable(t *testing.T, client kubernetes.Interface, name string, replicas int32) {
 	t.Helper()
-	lw := cache.NewListWatchFromClient(client.AppsV1().RESTClient(), "deployments", namespace, fields.OneTermEqualSelector("metadata.name", name))
+	lw := cache.NewListWatchFromClient(client.AppsV1().RESTClient(), "deployments", namespace,
+		fields.OneTermEqualSelector("metadata.name", name))
 	wait(t, "deployment "+name+" available", lw, &appsv1.Deployment{}, func(e watch.Event) (bool, error) {
 		d := e.Object.(*appsv1.Deployment)
 		return d.Status.ObservedGeneration == d.Generation && d.Status.AvailableReplicas == replicas && d.Status.UpdatedReplicas == replicas, nil
 	})
 }
 
-func makePod(t *testing.T, client kubernetes.Interface, name string, annotations map[string]string) {
+func createPod(t *testing.T, client kubernetes.Interface, name string, annotations map[string]string) {
 	t.Helper()
 	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: name, Annotations: annotations}, Spec: podSpec()}
 	if _, err := client.CoreV1().Pods(namespace).Create(t.Context(), pod, metav1.CreateOptions{}); err != nil {
@@ -64,7 +65,7 @@ func makePod(t *testing.T, client kubernetes.Interface, name string, annotations
 	}
 }
 
-// waitPod waits until the condition holds for a pod; nil stands for a pod that is gone.
+// waitPod waits until the condition is true for a pod. The condition receives nil if the pod is deleted.
 func waitPod(t *testing.T, client kubernetes.Interface, name, what string, done func(*corev1.Pod) bool) {
 	t.Helper()
 	lw := cache.NewListWatchFromClient(client.CoreV1().RESTClient(), "pods", namespace, fields.OneTermEqualSelector("metadata.name", name))
@@ -92,14 +93,14 @@ func waitingReason(p *corev1.Pod) string {
 	return p.Status.ContainerStatuses[0].State.Waiting.Reason
 }
 
-func TestPods(t *testing.T) {
+func TestFakeNodeSimulatesPodLifecycle(t *testing.T) {
 	t.Parallel()
-	r := cluster(t, t.TempDir(), "--fake-nodes", "2")
+	r := startCluster(t, t.TempDir(), "--fake-nodes", "2")
 	client := r.client()
 
-	t.Run("a Deployment's pods become Ready, each with an address of its own", func(t *testing.T) {
+	t.Run("pods of a Deployment become Ready with distinct IPs", func(t *testing.T) {
 		t.Parallel()
-		makeDeployment(t, client, deployment("web", 5, nil))
+		createDeployment(t, client, deployment("web", 5, nil))
 		waitAvailable(t, client, "web", 5)
 		pods, err := client.CoreV1().Pods(namespace).List(t.Context(), metav1.ListOptions{LabelSelector: "app=web"})
 		if err != nil {
@@ -110,10 +111,10 @@ func TestPods(t *testing.T) {
 			ips[p.Status.PodIP] = true
 		}
 		if len(ips) != 5 {
-			t.Errorf("5 pods have the addresses %v", ips)
+			t.Errorf("pod IPs = %v, want 5 distinct ones", ips)
 		}
 	})
-	t.Run("a fate that fails shows as on a real node", func(t *testing.T) {
+	t.Run("simulated failures look like those of a real node", func(t *testing.T) {
 		t.Parallel()
 		for fate, want := range map[string]struct {
 			reason string
@@ -122,38 +123,39 @@ func TestPods(t *testing.T) {
 			"crash": {reason: "CrashLoopBackOff", phase: corev1.PodRunning},
 			"image": {reason: "ImagePullBackOff", phase: corev1.PodPending},
 		} {
-			makePod(t, client, "fate-"+fate, map[string]string{"fakenode/fate": fate})
+			createPod(t, client, "fate-"+fate, map[string]string{"fakenode/fate": fate})
 			waitPod(t, client, "fate-"+fate, want.reason, func(p *corev1.Pod) bool {
 				return p != nil && waitingReason(p) == want.reason && p.Status.Phase == want.phase && !podReady(p)
 			})
 		}
 	})
-	t.Run("a fate may change while the pod is there", func(t *testing.T) {
+	t.Run("removing the fate annotation makes a crashing pod Ready", func(t *testing.T) {
 		t.Parallel()
-		makePod(t, client, "healed", map[string]string{"fakenode/fate": "crash"})
+		createPod(t, client, "healed", map[string]string{"fakenode/fate": "crash"})
 		waitPod(t, client, "healed", "crashing", func(p *corev1.Pod) bool { return p != nil && waitingReason(p) == "CrashLoopBackOff" })
 		patch := []byte(`{"metadata":{"annotations":{"fakenode/fate":null}}}`)
-		if _, err := client.CoreV1().Pods(namespace).Patch(t.Context(), "healed", "application/merge-patch+json", patch, metav1.PatchOptions{}); err != nil {
+		_, err := client.CoreV1().Pods(namespace).Patch(t.Context(), "healed", "application/merge-patch+json", patch, metav1.PatchOptions{})
+		if err != nil {
 			t.Fatal(err)
 		}
 		waitPod(t, client, "healed", "ready", func(p *corev1.Pod) bool { return p != nil && podReady(p) })
 	})
-	t.Run("ready-after holds readiness back for that long", func(t *testing.T) {
+	t.Run("ready-after delays readiness", func(t *testing.T) {
 		t.Parallel()
-		begun := time.Now()
-		makePod(t, client, "slow", map[string]string{"fakenode/ready-after": "1500ms"})
+		created := time.Now()
+		createPod(t, client, "slow", map[string]string{"fakenode/ready-after": "1500ms"})
 		waitPod(t, client, "slow", "running", func(p *corev1.Pod) bool {
 			if p != nil && podReady(p) {
-				t.Error("ready without having run unready before")
+				t.Error("the pod is Ready, want it to be Running but not Ready first")
 			}
 			return p != nil && p.Status.Phase == corev1.PodRunning
 		})
 		waitPod(t, client, "slow", "ready", func(p *corev1.Pod) bool { return p != nil && podReady(p) })
-		if took := time.Since(begun); took < 1500*time.Millisecond {
-			t.Errorf("ready after %s, before the time that its annotation gives", took)
+		if took := time.Since(created); took < 1500*time.Millisecond {
+			t.Errorf("the pod was Ready after %s, want at least 1.5s", took)
 		}
 	})
-	t.Run("a Job ends when its pods succeed", func(t *testing.T) {
+	t.Run("a Job completes when its pods succeed", func(t *testing.T) {
 		t.Parallel()
 		spec := podSpec()
 		spec.RestartPolicy = corev1.RestartPolicyNever
@@ -172,32 +174,35 @@ func TestPods(t *testing.T) {
 			return false, nil
 		})
 	})
-	t.Run("a deleted pod goes, whatever its grace period", func(t *testing.T) {
+	t.Run("a deleted pod is removed regardless of its grace period", func(t *testing.T) {
 		t.Parallel()
-		makePod(t, client, "gone", nil)
+		createPod(t, client, "gone", nil)
 		waitPod(t, client, "gone", "ready", func(p *corev1.Pod) bool { return p != nil && podReady(p) })
-		if err := client.CoreV1().Pods(namespace).Delete(t.Context(), "gone", metav1.DeleteOptions{GracePeriodSeconds: ptr.To[int64](3600)}); err != nil {
+		err := client.CoreV1().Pods(namespace).Delete(t.Context(), "gone", metav1.DeleteOptions{GracePeriodSeconds: ptr.To[int64](3600)})
+		if err != nil {
 			t.Fatal(err)
 		}
 		waitGone(t, client, "gone")
 	})
-	t.Run("the fake node may do no more than it does", func(t *testing.T) {
+	t.Run("the fake node has minimal permissions", func(t *testing.T) {
 		t.Parallel()
 		node := clientFor(t, filepath.Join(r.state, "identities", "fake-node.kubeconfig"))
 		if _, err := node.CoreV1().Secrets("").List(t.Context(), metav1.ListOptions{}); !apierrors.IsForbidden(err) {
 			t.Errorf("list Secrets: %v, want Forbidden", err)
 		}
-		if _, err := node.CoreV1().Pods(namespace).Create(t.Context(), &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: "x"}, Spec: podSpec()}, metav1.CreateOptions{}); !apierrors.IsForbidden(err) {
+		_, err := node.CoreV1().Pods(namespace).Create(t.Context(), &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: "x"}, Spec: podSpec()},
+			metav1.CreateOptions{})
+		if !apierrors.IsForbidden(err) {
 			t.Errorf("create a Pod: %v, want Forbidden", err)
 		}
 	})
 }
 
-// waitGone waits until a pod does not exist. A watch that starts after its end sees no event for it, so the
-// watch starts from a state in which a Get answers.
+// waitGone waits until a pod does not exist. It lists before it watches, because a watch that starts after the
+// deletion receives no event.
 func waitGone(t *testing.T, client kubernetes.Interface, name string) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), limit)
+	ctx, cancel := context.WithTimeout(t.Context(), waitTimeout)
 	defer cancel()
 	pods := client.CoreV1().Pods(namespace)
 	list, err := pods.List(ctx, metav1.ListOptions{FieldSelector: "metadata.name=" + name})
@@ -217,5 +222,5 @@ func waitGone(t *testing.T, client kubernetes.Interface, name string) {
 			return
 		}
 	}
-	t.Fatalf("pod %s is still there", name)
+	t.Fatalf("pod %s still exists", name)
 }

@@ -14,34 +14,33 @@ import (
 	"k8s.io/apimachinery/pkg/util/intstr"
 )
 
-// The real node changes the machine that it runs on, so it is tried only where somebody asks for it
-// (make test-realnode, as root).
-func TestRealNode(t *testing.T) {
+// The real node modifies its host, so this test runs only on request: make test-realnode, as root.
+func TestRealNodeRunsPodsAndRestoresHost(t *testing.T) {
 	if os.Getenv("RADIAL_REAL_NODE") != "1" {
 		t.Skip("RADIAL_REAL_NODE is not 1: this test needs root and changes the machine while it runs")
 	}
-	if _, err := os.Stat(filepath.Join(filepath.Dir(program(t)), "realnode", "kubelet")); err != nil {
+	if _, err := os.Stat(filepath.Join(filepath.Dir(binaryPath(t)), "realnode", "kubelet")); err != nil {
 		t.Fatalf("%v: make realnode builds it", err)
 	}
-	before := machine(t)
+	before := hostState(t)
 	dir := t.TempDir()
-	r := cluster(t, dir, "--node", "real")
+	r := startCluster(t, dir, "--node", "real")
 	nodes, err := r.client().CoreV1().Nodes().List(t.Context(), metav1.ListOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	if len(nodes.Items) != 1 || nodes.Items[0].Name != "real-0" {
-		t.Fatalf("nodes: %v", nodes.Items)
+		t.Fatalf("nodes = %v, want only real-0", nodes.Items)
 	}
 
 	inside := filepath.Join(t.TempDir(), "inside")
 	build := exec.CommandContext(t.Context(), "go", "build", "-trimpath", "-o", inside, "./testdata/inside")
 	build.Env = append(os.Environ(), "CGO_ENABLED=0")
 	if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
+		t.Fatalf("command failed: %v\n%s", err, out)
 	}
-	if out, err := call(t, "load", "example.test/inside:1", inside); err != nil {
-		t.Fatalf("%v\n%s", err, out)
+	if out, err := runCommand(t, "load", "example.test/inside:1", inside); err != nil {
+		t.Fatalf("command failed: %v\n%s", err, out)
 	}
 	d := deployment("inside", 2, nil)
 	container := &d.Spec.Template.Spec.Containers[0]
@@ -49,9 +48,9 @@ func TestRealNode(t *testing.T) {
 	container.Resources.Limits = corev1.ResourceList{corev1.ResourceMemory: resource.MustParse("64Mi")}
 	container.ReadinessProbe = &corev1.Probe{PeriodSeconds: 1, ProbeHandler: corev1.ProbeHandler{
 		HTTPGet: &corev1.HTTPGetAction{Path: "/healthz", Port: intstr.FromInt32(8080)}}}
-	d.Spec.Template.Spec.Volumes = makeClaim(t, r.client())
+	d.Spec.Template.Spec.Volumes = createClaim(t, r.client())
 	container.VolumeMounts = []corev1.VolumeMount{{Name: "data", MountPath: "/data"}}
-	makeDeployment(t, r.client(), d)
+	createDeployment(t, r.client(), d)
 	waitAvailable(t, r.client(), "inside", 2)
 
 	pods, err := r.client().CoreV1().Pods(namespace).List(t.Context(), metav1.ListOptions{LabelSelector: "app=inside"})
@@ -60,34 +59,35 @@ func TestRealNode(t *testing.T) {
 	}
 	logs, err := r.client().CoreV1().Pods(namespace).GetLogs(pods.Items[0].Name, &corev1.PodLogOptions{}).DoRaw(t.Context())
 	if err != nil || !strings.Contains(string(logs), "started") {
-		t.Errorf("logs: %q, %v", logs, err)
+		t.Errorf("logs = %q, %v; want the startup line", logs, err)
 	}
 
 	t.Run("a second real node is refused", func(t *testing.T) {
-		out, err := call(t, "up", "--state", t.TempDir(), "--node", "real")
+		out, err := runCommand(t, "up", "--state", t.TempDir(), "--node", "real")
 		if err == nil || !strings.Contains(out, "a machine can have only one") {
-			t.Errorf("err %v\n%s", err, out)
+			t.Errorf("got %v, want an error about the running node:\n%s", err, out)
 		}
 	})
 
-	// Killed without a chance to tidy up: its containers die with it, and the next start undoes the rest.
+	// SIGKILL prevents cleanup. The containers die with the supervisor, and the next start cleans up the rest.
 	if err := r.cmd.Process.Signal(syscall.SIGKILL); err != nil {
 		t.Fatal(err)
 	}
-	r.waitEnd()
-	r = cluster(t, dir, "--node", "real")
+	r.waitExit()
+	r = startCluster(t, dir, "--node", "real")
 	waitAvailable(t, r.client(), "inside", 2)
 	r.stop()
 	if r.err != nil {
-		t.Errorf("it ended with %v\n%s", r.err, r.output())
+		t.Errorf("exit after SIGTERM = %v, want success\n%s", r.err, r.output())
 	}
-	if after := machine(t); after != before {
-		t.Errorf("the machine before:\n%s\nand after:\n%s", before, after)
+	if after := hostState(t); after != before {
+		t.Errorf("the host was not restored; before:\n%s\nafter:\n%s", before, after)
 	}
 }
 
-// machine describes what a real node changes: packet filter, interfaces, control groups, mounts, kernel settings.
-func machine(t *testing.T) string {
+// hostState returns a snapshot of the iptables rules, interfaces, cgroups, mounts, sysctls and directories that
+// a real node changes.
+func hostState(t *testing.T) string {
 	t.Helper()
 	out, err := exec.CommandContext(t.Context(), "/bin/sh", "-c", `
 		iptables-save | grep KUBE

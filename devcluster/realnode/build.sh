@@ -1,5 +1,5 @@
 #!/bin/sh
-# build.sh DIR: builds what a real node runs into DIR, and installs the two parts that are not Go modules.
+# build.sh DIR builds the real node's binaries into DIR, and installs runc, iptables and the CNI plugins if needed.
 set -eu
 output=$1
 case $output in /*) ;; *) output=$PWD/$output ;; esac

@@ -1,5 +1,5 @@
-// Package addon provides what a real node's pods expect of a cluster and what Kubernetes itself does not bring:
-// DNS for Services and a default StorageClass. Both run in the supervisor's process and need no image.
+// Package addon provides two add-ons for the real node: DNS for Services and a default StorageClass. Both run
+// in the supervisor's process and need no image.
 package addon
 
 import (
@@ -22,18 +22,18 @@ import (
 )
 
 const (
-	serviceZone = ".svc.cluster.local."
-	dnsWorkers  = 8
-	lookupLimit = 4 * time.Second
-	ttlSeconds  = 5
+	serviceZone   = ".svc.cluster.local."
+	dnsWorkers    = 8
+	lookupTimeout = 4 * time.Second
+	ttlSeconds    = 5
 	// maxAddresses keeps an answer for the longest name within the 512 bytes that every client reads over UDP.
 	maxAddresses = 15
 )
 
 var errNoSuchName = errors.New("no such name")
 
-// ServeDNS answers queries for the IPv4 addresses of Services until ctx ends, and then closes conn. It asks the
-// API server for every query, so a Service resolves as soon as it exists. No query is forwarded.
+// ServeDNS answers queries for the IPv4 addresses of Services until ctx is done, and then closes conn. It calls
+// the API server for every query, so a Service resolves as soon as it exists. No query is forwarded.
 func ServeDNS(ctx context.Context, conn net.PacketConn, client kubernetes.Interface) {
 	context.AfterFunc(ctx, func() { conn.Close() })
 	var workers sync.WaitGroup
@@ -45,8 +45,8 @@ func ServeDNS(ctx context.Context, conn net.PacketConn, client kubernetes.Interf
 				if err != nil {
 					return
 				}
-				if reply, err := answer(ctx, client, packet[:n]); err == nil {
-					_, _ = conn.WriteTo(reply, from) // A client that gets no answer asks again.
+				if reply, err := buildReply(ctx, client, packet[:n]); err == nil {
+					_, _ = conn.WriteTo(reply, from) // Clients retry if a reply is lost.
 				}
 			}
 		})
@@ -54,8 +54,8 @@ func ServeDNS(ctx context.Context, conn net.PacketConn, client kubernetes.Interf
 	workers.Wait()
 }
 
-// answer returns the reply to one packet, or an error if the packet is not a query.
-func answer(ctx context.Context, client kubernetes.Interface, packet []byte) ([]byte, error) {
+// buildReply returns the reply to one packet, or an error if the packet is not a query.
+func buildReply(ctx context.Context, client kubernetes.Interface, packet []byte) ([]byte, error) {
 	var query dnsmessage.Message
 	if err := query.Unpack(packet); err != nil {
 		return nil, err
@@ -67,7 +67,7 @@ func answer(ctx context.Context, client kubernetes.Interface, packet []byte) ([]
 	reply := dnsmessage.Message{Questions: query.Questions, Header: dnsmessage.Header{
 		ID: query.ID, Response: true, Authoritative: true, RecursionDesired: query.RecursionDesired, RecursionAvailable: true,
 	}}
-	ctx, cancel := context.WithTimeout(ctx, lookupLimit)
+	ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
 	defer cancel()
 	addresses, err := lookup(ctx, client, question.Name.String())
 	switch {

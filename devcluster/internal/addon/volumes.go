@@ -25,7 +25,7 @@ const (
 	defaultClassAnnotation  = "storageclass.kubernetes.io/is-default-class"
 	provisionedByAnnotation = "pv.kubernetes.io/provisioned-by"
 
-	// retryPeriod is how often a failed step is tried again.
+	// retryPeriod is the interval at which failed steps are retried.
 	retryPeriod = 10 * time.Second
 )
 
@@ -70,7 +70,7 @@ func (v Volumes) Run(ctx context.Context) {
 			err = v.reclaim(ctx, o)
 		}
 		if err != nil && ctx.Err() == nil && !apierrors.IsAlreadyExists(err) && !apierrors.IsNotFound(err) {
-			v.Report("volumes: %v; trying again in %s", err, retryPeriod)
+			v.Report("volumes: %v; retrying in %s", err, retryPeriod)
 		}
 	}
 	var informers sync.WaitGroup

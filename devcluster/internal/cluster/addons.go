@@ -10,21 +10,21 @@ import (
 	"github.com/radial-project/radial/devcluster/internal/realnode"
 )
 
-// startAddons starts DNS and the volume provisioner of a real node. One that cannot start is reported and left
-// out, because many pods need neither.
-func (u *up) startAddons(ctx context.Context) (stop func()) {
+// startAddons starts DNS and the volume provisioner for a real node. Failures are reported but not fatal,
+// because many pods need neither.
+func (r *runner) startAddons(ctx context.Context) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	var running sync.WaitGroup
 	if conn, err := net.ListenPacket("udp4", net.JoinHostPort(realnode.Address, "53")); err != nil {
-		u.report("pods cannot resolve Service names: %v; free that port and start the cluster again", err)
+		r.report("pods cannot resolve Service names: %v; free that port and start the cluster again", err)
 	} else {
-		running.Go(func() { addon.ServeDNS(ctx, conn, u.client) })
+		running.Go(func() { addon.ServeDNS(ctx, conn, r.client) })
 	}
 	volumes := addon.Volumes{
-		Client: u.client, Dir: filepath.Join(u.parts.realNodeConfig().Data, "volumes"), Node: realnode.NodeName, Report: u.report,
+		Client: r.client, Dir: filepath.Join(r.components.realNodeConfig().Data, "volumes"), Node: realnode.NodeName, Report: r.report,
 	}
 	if err := volumes.CreateClass(ctx); err != nil {
-		u.report("cannot create the default StorageClass: %v; the next start tries again", err)
+		r.report("cannot create the default StorageClass: %v; the next start tries again", err)
 	}
 	running.Go(func() { volumes.Run(ctx) })
 	return func() {

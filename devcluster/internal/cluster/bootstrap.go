@@ -17,13 +17,13 @@ import (
 	"github.com/radial-project/radial/devcluster/internal/realnode"
 )
 
-// kubeletClientUser is whom kubelets see when the API server fetches logs or opens a shell.
+// kubeletClientUser is the identity with which the API server calls kubelets for logs and exec.
 const kubeletClientUser = "devcluster:kubelet-client"
 
 var applyAsDevcluster = metav1.ApplyOptions{FieldManager: "devcluster", Force: true}
 
-// bootstrap grants the cluster's own identities what they need. It is repeated at each start, so that a
-// newer devcluster finds its rules on an older state directory.
+// bootstrap applies the RBAC rules for the cluster's own components. It runs on every start, so that a newer
+// devcluster updates the rules in an older state directory.
 func bootstrap(ctx context.Context, client kubernetes.Interface) error {
 	rule := func(group string, resources, verbs []string) *rbacac.PolicyRuleApplyConfiguration {
 		return rbacac.PolicyRule().WithAPIGroups(group).WithResources(resources...).WithVerbs(verbs...)
@@ -35,12 +35,12 @@ func bootstrap(ctx context.Context, client kubernetes.Interface) error {
 		rule("", []string{"pods/status"}, []string{"patch"}),
 	)
 	if _, err := client.RbacV1().ClusterRoles().Apply(ctx, role, applyAsDevcluster); err != nil {
-		return fmt.Errorf("role of the fake node: %w", err)
+		return fmt.Errorf("apply the fake node's ClusterRole: %w", err)
 	}
 	leases := rbacac.Role(fakeNodeUser, corev1.NamespaceNodeLease).WithRules(
 		rule("coordination.k8s.io", []string{"leases"}, []string{"create", "patch"}))
 	if _, err := client.RbacV1().Roles(corev1.NamespaceNodeLease).Apply(ctx, leases, applyAsDevcluster); err != nil {
-		return fmt.Errorf("lease role of the fake node: %w", err)
+		return fmt.Errorf("apply the fake node's Role for leases: %w", err)
 	}
 	user := func(name string) *rbacac.SubjectApplyConfiguration {
 		return rbacac.Subject().WithAPIGroup(rbacv1.GroupName).WithKind(rbacv1.UserKind).WithName(name)
@@ -48,9 +48,10 @@ func bootstrap(ctx context.Context, client kubernetes.Interface) error {
 	ref := func(kind, name string) *rbacac.RoleRefApplyConfiguration {
 		return rbacac.RoleRef().WithAPIGroup(rbacv1.GroupName).WithKind(kind).WithName(name)
 	}
-	leaseBinding := rbacac.RoleBinding(fakeNodeUser, corev1.NamespaceNodeLease).WithSubjects(user(fakeNodeUser)).WithRoleRef(ref("Role", fakeNodeUser))
+	leaseBinding := rbacac.RoleBinding(fakeNodeUser, corev1.NamespaceNodeLease).WithSubjects(user(fakeNodeUser)).
+		WithRoleRef(ref("Role", fakeNodeUser))
 	if _, err := client.RbacV1().RoleBindings(corev1.NamespaceNodeLease).Apply(ctx, leaseBinding, applyAsDevcluster); err != nil {
-		return fmt.Errorf("lease binding of the fake node: %w", err)
+		return fmt.Errorf("apply the fake node's RoleBinding for leases: %w", err)
 	}
 	for subject, clusterRole := range map[string]string{
 		fakeNodeUser:      fakeNodeUser,
@@ -58,14 +59,14 @@ func bootstrap(ctx context.Context, client kubernetes.Interface) error {
 	} {
 		binding := rbacac.ClusterRoleBinding(subject).WithSubjects(user(subject)).WithRoleRef(ref("ClusterRole", clusterRole))
 		if _, err := client.RbacV1().ClusterRoleBindings().Apply(ctx, binding, applyAsDevcluster); err != nil {
-			return fmt.Errorf("binding of %s: %w", subject, err)
+			return fmt.Errorf("apply the ClusterRoleBinding of %s: %w", subject, err)
 		}
 	}
 	return nil
 }
 
-// pruneNodes removes the nodes of an earlier start that this one does not run: they would stay in the cluster
-// as NotReady, and pods could be bound to them.
+// pruneNodes deletes nodes left over from an earlier run. They would otherwise remain NotReady, and pods could
+// be bound to them.
 func pruneNodes(ctx context.Context, client kubernetes.Interface, wanted []string) error {
 	keep := map[string]bool{}
 	for _, name := range wanted {
@@ -73,15 +74,15 @@ func pruneNodes(ctx context.Context, client kubernetes.Interface, wanted []strin
 	}
 	list, err := client.CoreV1().Nodes().List(ctx, metav1.ListOptions{})
 	if err != nil {
-		return fmt.Errorf("nodes: %w", err)
+		return fmt.Errorf("list nodes: %w", err)
 	}
 	for _, n := range list.Items {
-		ours := n.Labels[fakenode.Label] != "" || n.Name == realnode.NodeName
-		if !ours || keep[n.Name] {
+		managed := n.Labels[fakenode.Label] != "" || n.Name == realnode.NodeName
+		if !managed || keep[n.Name] {
 			continue
 		}
 		if err := client.CoreV1().Nodes().Delete(ctx, n.Name, metav1.DeleteOptions{}); err != nil && !apierrors.IsNotFound(err) {
-			return fmt.Errorf("node %s from an earlier start: %w", n.Name, err)
+			return fmt.Errorf("delete leftover node %s: %w", n.Name, err)
 		}
 	}
 	return nil
@@ -90,24 +91,24 @@ func pruneNodes(ctx context.Context, client kubernetes.Interface, wanted []strin
 // apiSlice is the EndpointSlice of the Service `kubernetes`.
 const apiSlice = "kubernetes"
 
-// publishAPI leads the Service `kubernetes` to an address at which pods reach the API server.
-func publishAPI(ctx context.Context, client kubernetes.Interface, address string, port int) error {
+// applyAPIEndpoints points the Service `kubernetes` at an address where pods can reach the API server.
+func applyAPIEndpoints(ctx context.Context, client kubernetes.Interface, address string, port int) error {
 	slice := discoveryac.EndpointSlice(apiSlice, corev1.NamespaceDefault).
 		WithLabels(map[string]string{discoveryv1.LabelServiceName: apiSlice, discoveryv1.LabelManagedBy: "devcluster"}).
 		WithAddressType(discoveryv1.AddressTypeIPv4).
 		WithPorts(discoveryac.EndpointPort().WithName("https").WithProtocol(corev1.ProtocolTCP).WithPort(int32(port))).
 		WithEndpoints(discoveryac.Endpoint().WithAddresses(address).WithConditions(discoveryac.EndpointConditions().WithReady(true)))
 	if _, err := client.DiscoveryV1().EndpointSlices(corev1.NamespaceDefault).Apply(ctx, slice, applyAsDevcluster); err != nil {
-		return fmt.Errorf("endpoints of the API server: %w", err)
+		return fmt.Errorf("apply the API server's endpoints: %w", err)
 	}
 	return nil
 }
 
-// withdrawAPI takes the endpoints of an earlier start with a real node away: nothing listens there now.
-func withdrawAPI(ctx context.Context, client kubernetes.Interface) error {
+// deleteAPIEndpoints deletes the stale endpoints of an earlier run with a real node.
+func deleteAPIEndpoints(ctx context.Context, client kubernetes.Interface) error {
 	err := client.DiscoveryV1().EndpointSlices(corev1.NamespaceDefault).Delete(ctx, apiSlice, metav1.DeleteOptions{})
 	if err != nil && !apierrors.IsNotFound(err) {
-		return fmt.Errorf("endpoints of the API server: %w", err)
+		return fmt.Errorf("delete the API server's endpoints: %w", err)
 	}
 	return nil
 }

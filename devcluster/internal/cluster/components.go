@@ -12,7 +12,7 @@ import (
 	"github.com/radial-project/radial/internal/platform/process"
 )
 
-// Names of the components: of their sub-command, their process and their log alike.
+// Each component's name is used for its subcommand, its process and its log file.
 const (
 	etcdName       = "etcd"
 	apiServerName  = "kube-apiserver"
@@ -22,18 +22,18 @@ const (
 	realNodeName   = "real-node"
 )
 
-// realNodeGrace is how long the real node's own programs have to stop, one after the other.
+// realNodeGrace is the total time that the real node's programs have to stop in sequence.
 const realNodeGrace = 45 * time.Second
 
-// etcdSocket is where etcd listens, relative to the state directory, which is the working directory of every
-// component: a socket's path may have 107 bytes at most, and a state directory may be deeper than that. A
-// socket in a directory of mode 0700 needs neither a port nor a certificate.
+// etcd listens on Unix sockets in a directory of mode 0700, so it needs neither a port nor a certificate. The
+// paths are relative to the state directory, which is every component's working directory, because an absolute
+// path could exceed the limit of 107 bytes.
 const (
 	etcdSocket     = "unix://etcd.sock"
 	etcdPeerSocket = "unix://etcd-peer.sock"
 )
 
-// components makes the specs of one cluster's processes.
+// components builds the process specs of a cluster.
 type components struct {
 	opts Options
 	dir  *state.Dir
@@ -53,8 +53,8 @@ func (c components) etcd() process.Spec {
 		"--listen-client-urls="+etcdSocket, "--advertise-client-urls="+etcdSocket,
 		"--listen-peer-urls="+etcdPeerSocket, "--initial-advertise-peer-urls="+etcdPeerSocket,
 		"--initial-cluster=devcluster="+etcdPeerSocket,
-		// Objects survive a killed process; a power cut may cost the last of them. No test can tell, and a
-		// write is a tenth of a millisecond instead of a disk's several.
+		// Without fsync a write takes 0.1 ms instead of several milliseconds. Data survives a killed process,
+		// but a power failure may lose the latest writes.
 		"--unsafe-no-fsync",
 		"--auto-compaction-retention=10m",
 		"--log-level=warn",
@@ -68,11 +68,12 @@ func (c components) apiServer() process.Spec {
 	args := []string{
 		"--etcd-servers=" + etcdSocket,
 		"--bind-address=127.0.0.1", "--advertise-address=127.0.0.1", "--secure-port=" + strconv.Itoa(c.port),
-		// Endpoints may not hold a loopback address; a real node publishes one that pods reach (realnode).
+		// Endpoints cannot contain a loopback address. For a real node, applyAPIEndpoints publishes a reachable
+		// one.
 		"--endpoint-reconciler-type=none",
 		"--tls-cert-file=" + pki("apiserver.crt"), "--tls-private-key-file=" + pki("apiserver.key"),
 		"--client-ca-file=" + pki("ca.crt"),
-		"--kubelet-preferred-address-types=InternalIP", // a node's host name is in no DNS
+		"--kubelet-preferred-address-types=InternalIP", // Node names do not resolve in DNS.
 		"--kubelet-client-certificate=" + pki("apiserver-kubelet-client.crt"), "--kubelet-client-key=" + pki("apiserver-kubelet-client.key"),
 		"--service-account-issuer=https://kubernetes.default.svc.cluster.local",
 		"--service-account-key-file=" + pki("service-account.pub"), "--service-account-signing-key-file=" + pki("service-account.key"),
@@ -84,7 +85,7 @@ func (c components) apiServer() process.Spec {
 		"--proxy-client-cert-file=" + pki("front-proxy-client.crt"), "--proxy-client-key-file=" + pki("front-proxy-client.key"),
 		"--anonymous-auth=false", "--profiling=false", "--allow-privileged=true",
 	}
-	if c.opts.NoController { // nobody makes the ServiceAccounts that pods would have to name
+	if c.opts.NoController { // Without the controller manager, namespaces get no default ServiceAccount.
 		args = append(args, "--disable-admission-plugins=ServiceAccount")
 	}
 	return c.spec(apiServerName, append(args, c.opts.APIServerArgs...)...)
@@ -97,9 +98,9 @@ func (c components) controllerManager() process.Spec {
 		"--service-account-private-key-file=" + c.dir.PKI("service-account.key"), "--root-ca-file=" + c.dir.PKI("ca.crt"),
 		"--cluster-signing-cert-file=" + c.dir.PKI("ca.crt"), "--cluster-signing-key-file=" + c.dir.PKI("ca.key"),
 		"--leader-elect=false",
-		// With the default of 20 a second every start takes more than five seconds longer.
+		// The default of 20 requests per second slows every start by more than five seconds.
 		"--kube-api-qps=500", "--kube-api-burst=1000",
-		"--secure-port=0", // nobody asks it anything: its end is noticed by the supervisor
+		"--secure-port=0", // No health endpoint is needed: the supervisor detects an exit.
 	}
 	return c.spec(controllerName, append(args, c.opts.ControllerArgs...)...)
 }
@@ -120,7 +121,7 @@ func (c components) fakeNode() process.Spec {
 	return c.spec(fakeNodeName, args...)
 }
 
-// realNodeConfig is the real node of this cluster.
+// realNodeConfig returns the configuration of the cluster's real node.
 func (c components) realNodeConfig() realnode.Config {
 	return realnode.Config{
 		Data:              filepath.Join(c.dir.Path(), "real-node"),
@@ -131,14 +132,14 @@ func (c components) realNodeConfig() realnode.Config {
 	}
 }
 
-// realNode runs the node's programs in a process and a mount namespace of their own, which end with their
-// first process. That one holds the claim on the machine.
-func (c components) realNode(claim *os.File) process.Spec {
+// realNode returns the spec of the real node's init process, which holds the host lock. It runs in new PID and
+// mount namespaces that are destroyed when it exits.
+func (c components) realNode(hostLock *os.File) process.Spec {
 	node := c.realNodeConfig()
 	s := c.spec(realNodeName, "--first-process",
 		"--data="+node.Data, "--programs="+node.Programs, "--ca="+node.CAFile,
 		"--kubelet-kubeconfig="+node.KubeletKubeconfig, "--proxy-kubeconfig="+node.ProxyKubeconfig)
-	s.Inherit, s.Attr.Cloneflags, s.Grace = claim, syscall.CLONE_NEWPID|syscall.CLONE_NEWNS, realNodeGrace
+	s.Inherit, s.Attr.Cloneflags, s.Grace = hostLock, syscall.CLONE_NEWPID|syscall.CLONE_NEWNS, realNodeGrace
 	s.Notify = true // The node reports restarts of its programs.
 	return s
 }

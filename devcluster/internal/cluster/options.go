@@ -1,5 +1,5 @@
-// Package cluster puts the components of a development cluster together: it makes their identities and
-// command lines, starts them in order, and says when the cluster can be used.
+// Package cluster assembles a development cluster. It creates the components' credentials and command lines,
+// starts them in order, and reports when the cluster is ready.
 package cluster
 
 import (
@@ -11,47 +11,47 @@ import (
 	"github.com/radial-project/radial/devcluster/internal/realnode"
 )
 
-// Kinds of node.
+// These are the valid values of [Options.Node].
 const (
-	NodeFake = "fake" // internal/fakenode: pods become Ready at once, nothing runs
+	NodeFake = "fake" // internal/fakenode: pods become Ready without running
 	NodeReal = "real" // internal/realnode: kubelet, containerd and runc, as root
 )
 
-// Options is what `devcluster up` takes.
+// Options configure `devcluster up`.
 type Options struct {
-	State             string // directory for everything that is kept
-	Port              int    // of the API server; 0: as before, or a free one
+	State             string // directory for all persistent state
+	Port              int    // API server port; 0 reuses the saved port or picks a free one
 	Node              string // NodeFake or NodeReal
-	FakeNodes         int    // how many, with NodeFake; may be 0
+	FakeNodes         int    // number of nodes with NodeFake; may be 0
 	NoScheduler       bool
-	NoController      bool     // leave kube-controller-manager out
+	NoController      bool     // do not run kube-controller-manager
 	APIServerArgs     []string // appended to the API server's command line
-	ControllerArgs    []string // appended to the controller manager's
-	ReadyFile         string   // written when the cluster can be used, removed when it stops
-	Executable        string   // this program, which is every component too
-	RealNodePrograms  string   // directory with kubelet, containerd and the rest, for NodeReal
+	ControllerArgs    []string // appended to the controller manager's command line
+	ReadyFile         string   // written when the cluster is ready, removed when it stops
+	Executable        string   // path of this binary, which also runs each component
+	RealNodePrograms  string   // directory with the binaries for NodeReal
 	RegistryMirrors   []string // REGISTRY=URL, for NodeReal
 	Out               io.Writer
 	ServiceClusterIPs string // range of Service addresses
 
-	// Kill, when it is closed, makes the end come by SIGKILL: for a state directory that nobody uses again.
+	// Kill, once closed, makes the shutdown use SIGKILL. It is meant for disposable state directories.
 	Kill <-chan struct{}
 }
 
-// DefaultServiceClusterIPs is the range of Service addresses unless Options say otherwise.
+// DefaultServiceClusterIPs is the default range of Service addresses.
 const DefaultServiceClusterIPs = "10.96.0.0/16"
 
-// Validate says what cannot work, before anything is touched.
+// Validate returns an error if the options are invalid. It has no side effects.
 func (o *Options) Validate() error {
 	switch {
 	case o.State == "":
-		return errors.New("--state is needed: the directory where the cluster keeps its data (it is made if missing)")
+		return errors.New("--state is required: specify a directory for the cluster's data (created if missing)")
 	case o.Port < 0 || o.Port > 65535:
-		return fmt.Errorf("--port %d is no port", o.Port)
+		return fmt.Errorf("invalid --port %d: must be between 0 and 65535", o.Port)
 	case o.FakeNodes < 0 || o.FakeNodes > 1000:
-		return fmt.Errorf("--fake-nodes %d: 0 to 1000 are possible", o.FakeNodes)
+		return fmt.Errorf("invalid --fake-nodes %d: must be between 0 and 1000", o.FakeNodes)
 	case !slices.Contains([]string{NodeFake, NodeReal}, o.Node):
-		return fmt.Errorf("--node %q: it is either %s or %s", o.Node, NodeFake, NodeReal)
+		return fmt.Errorf("invalid --node %q: must be %s or %s", o.Node, NodeFake, NodeReal)
 	case o.Node == NodeReal && (o.NoScheduler || o.NoController):
 		return errors.New("--node real needs the scheduler and the controller manager")
 	case o.Node != NodeReal && len(o.RegistryMirrors) > 0:

@@ -16,20 +16,21 @@ import (
 	watchtools "k8s.io/client-go/tools/watch"
 )
 
-// Limits of a start. They are far above what was measured (seconds), for machines that are busy with a build.
+// Startup normally takes seconds. These timeouts allow for a machine that is busy with a build.
 const (
-	etcdLimit       = time.Minute
-	apiServerLimit  = 2 * time.Minute
-	controllerLimit = 2 * time.Minute
-	nodeLimit       = 3 * time.Minute
+	etcdTimeout       = time.Minute
+	apiServerTimeout  = 2 * time.Minute
+	controllerTimeout = 2 * time.Minute
+	nodeTimeout       = 3 * time.Minute
 )
 
-// readyzPeriod is the one poll here: the API server tells nobody when /readyz turns ok.
+// readyzPeriod is the polling interval for /readyz, which cannot be watched.
 const readyzPeriod = 25 * time.Millisecond
 
-// waitReadyz returns when the API server says of itself that it serves.
+// waitReadyz waits until the API server reports that it is ready.
 func waitReadyz(ctx context.Context, client kubernetes.Interface) error {
-	ctx, cancel := context.WithTimeoutCause(ctx, apiServerLimit, fmt.Errorf("the API server's /readyz was not ok within %s", apiServerLimit))
+	ctx, cancel := context.WithTimeoutCause(ctx, apiServerTimeout,
+		fmt.Errorf("the API server's /readyz was not ok within %s", apiServerTimeout))
 	defer cancel()
 	ticker := time.NewTicker(readyzPeriod)
 	defer ticker.Stop()
@@ -41,7 +42,7 @@ func waitReadyz(ctx context.Context, client kubernetes.Interface) error {
 		select {
 		case <-ctx.Done():
 			if err != nil && context.Cause(ctx) != ctx.Err() {
-				return fmt.Errorf("%w (last answer: %w)", context.Cause(ctx), err)
+				return fmt.Errorf("%w (last error: %w)", context.Cause(ctx), err)
 			}
 			return context.Cause(ctx)
 		case <-ticker.C:
@@ -49,25 +50,27 @@ func waitReadyz(ctx context.Context, client kubernetes.Interface) error {
 	}
 }
 
-// waitServiceAccount returns when the namespace default has its ServiceAccount: from then on pods can be made
-// there, and the controller manager is known to work.
+// waitServiceAccount waits for the default namespace's ServiceAccount. Once it exists, pods can be created
+// there and the controller manager is known to work.
 func waitServiceAccount(ctx context.Context, client kubernetes.Interface) error {
-	lw := cache.NewListWatchFromClient(client.CoreV1().RESTClient(), "serviceaccounts", corev1.NamespaceDefault, fields.OneTermEqualSelector("metadata.name", "default"))
-	return waitWatch(ctx, lw, &corev1.ServiceAccount{}, controllerLimit, "the default ServiceAccount", func(e watch.Event) (bool, error) {
+	lw := cache.NewListWatchFromClient(client.CoreV1().RESTClient(), "serviceaccounts", corev1.NamespaceDefault,
+		fields.OneTermEqualSelector("metadata.name", "default"))
+	return waitWatch(ctx, lw, &corev1.ServiceAccount{}, controllerTimeout, "the default ServiceAccount", func(e watch.Event) (bool, error) {
 		return e.Type == watch.Added || e.Type == watch.Modified, nil
 	})
 }
 
-// waitNodes returns when every named node is Ready and carries no taint.
+// waitNodes waits until all named nodes are Ready and untainted.
 func waitNodes(ctx context.Context, client kubernetes.Interface, names []string) error {
 	ready := map[string]bool{}
 	lw := cache.NewListWatchFromClient(client.CoreV1().RESTClient(), "nodes", "", fields.Everything())
-	return waitWatch(ctx, lw, &corev1.Node{}, nodeLimit, fmt.Sprintf("nodes %v (Ready, without taints)", names), func(e watch.Event) (bool, error) {
-		if n, ok := e.Object.(*corev1.Node); ok {
-			ready[n.Name] = e.Type != watch.Deleted && nodeUsable(n)
-		}
-		return !slices.ContainsFunc(names, func(name string) bool { return !ready[name] }), nil
-	})
+	return waitWatch(ctx, lw, &corev1.Node{}, nodeTimeout, fmt.Sprintf("nodes %v (Ready, without taints)", names),
+		func(e watch.Event) (bool, error) {
+			if n, ok := e.Object.(*corev1.Node); ok {
+				ready[n.Name] = e.Type != watch.Deleted && nodeUsable(n)
+			}
+			return !slices.ContainsFunc(names, func(name string) bool { return !ready[name] }), nil
+		})
 }
 
 func nodeUsable(n *corev1.Node) bool {
@@ -76,9 +79,11 @@ func nodeUsable(n *corev1.Node) bool {
 	})
 }
 
-// waitWatch waits for a condition on a watch that survives a broken connection.
-func waitWatch(ctx context.Context, lw cache.ListerWatcher, kind runtime.Object, limit time.Duration, what string, done watchtools.ConditionFunc) error {
-	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("%s: not there within %s", what, limit))
+// waitWatch watches objects until the condition is true, reconnecting as needed.
+func waitWatch(
+	ctx context.Context, lw cache.ListerWatcher, kind runtime.Object, timeout time.Duration, what string, done watchtools.ConditionFunc,
+) error {
+	ctx, cancel := context.WithTimeoutCause(ctx, timeout, fmt.Errorf("timed out waiting for %s after %s", what, timeout))
 	defer cancel()
 	if _, err := watchtools.UntilWithSync(ctx, lw, kind, nil, done); err != nil {
 		if cause := context.Cause(ctx); cause != nil {
@@ -89,7 +94,7 @@ func waitWatch(ctx context.Context, lw cache.ListerWatcher, kind runtime.Object,
 	return nil
 }
 
-// newClient makes a client without the client-side throttle, which would only make a local start slower.
+// newClient returns a client without client-side rate limiting, which would only slow down startup.
 func newClient(kubeconfig *rest.Config) (kubernetes.Interface, error) {
 	kubeconfig.QPS = -1
 	return kubernetes.NewForConfig(kubeconfig)

@@ -19,7 +19,7 @@ import (
 	"github.com/radial-project/radial/internal/platform/process"
 )
 
-// Up starts a cluster and keeps it running until ctx ends; then it stops everything and returns nil.
+// Up runs a cluster until ctx is done, and then stops all components. Cancellation is not an error.
 func Up(ctx context.Context, opts Options) error {
 	if err := opts.Validate(); err != nil {
 		return err
@@ -36,194 +36,193 @@ func Up(ctx context.Context, opts Options) error {
 	if err := removeReadyFile(opts.ReadyFile); err != nil {
 		return err
 	}
-	u := &up{opts: opts, dir: dir, begun: time.Now(), parts: components{opts: opts, dir: dir, port: port}}
-	return u.run(ctx)
+	r := &runner{opts: opts, dir: dir, startedAt: time.Now(), components: components{opts: opts, dir: dir, port: port}}
+	return r.run(ctx)
 }
 
-// up is one run of a cluster.
-type up struct {
-	opts   Options
-	dir    *state.Dir
-	parts  components
-	sup    *process.Supervisor
-	client kubernetes.Interface
-	begun  time.Time
+// runner holds the state of one run of a cluster.
+type runner struct {
+	opts       Options
+	dir        *state.Dir
+	components components
+	sup        *process.Supervisor
+	client     kubernetes.Interface
+	startedAt  time.Time
 
-	host  *realnode.Host // with NodeReal
+	host  *realnode.Host // set only with NodeReal
 	relay *realnode.Relay
 }
 
-func (u *up) run(ctx context.Context) (err error) {
-	server := "https://127.0.0.1:" + strconv.Itoa(u.parts.port)
-	if _, err := makeIdentities(u.dir, server); err != nil {
+func (r *runner) run(ctx context.Context) (err error) {
+	server := "https://127.0.0.1:" + strconv.Itoa(r.components.port)
+	if _, err := writeCredentials(r.dir, server); err != nil {
 		return err
 	}
-	kubeconfig, err := clientcmd.BuildConfigFromFlags("", u.dir.AdminKubeconfig())
+	kubeconfig, err := clientcmd.BuildConfigFromFlags("", r.dir.AdminKubeconfig())
 	if err != nil {
 		return err
 	}
-	if u.client, err = newClient(kubeconfig); err != nil {
+	if r.client, err = newClient(kubeconfig); err != nil {
 		return err
 	}
-	if u.opts.Node == NodeReal {
-		release, refused := u.claimHost()
-		if refused != nil {
-			return refused
+	if r.opts.Node == NodeReal {
+		unlock, lockErr := r.lockHost()
+		if lockErr != nil {
+			return lockErr
 		}
-		defer func() { err = errors.Join(err, release()) }() // runs after the components have ended
+		defer func() { err = errors.Join(err, unlock()) }() // This runs after the components have exited.
 	}
 	var starting context.Context
-	u.sup, starting = process.NewSupervisor(ctx, process.Config{Logs: u.dir.Logs(), Report: u.report, Kill: u.opts.Kill})
+	r.sup, starting = process.NewSupervisor(ctx, process.Config{Logs: r.dir.Logs(), Report: r.report, Kill: r.opts.Kill})
 	defer func() {
 		stopping := time.Now()
-		u.sup.Shutdown()
-		u.report("stopped in %s", time.Since(stopping).Round(time.Millisecond))
+		r.sup.Shutdown()
+		r.report("stopped in %s", time.Since(stopping).Round(time.Millisecond))
 	}()
-	if err := u.start(starting); err != nil {
-		if ctx.Err() != nil { // asked to stop while starting
+	if err := r.start(starting); err != nil {
+		if ctx.Err() != nil { // The cluster was stopped during startup.
 			return nil
 		}
 		return cmp.Or(context.Cause(starting), err) // A component that cannot start cancels the other steps.
 	}
-	if u.opts.Node == NodeReal {
-		stop := u.startAddons(ctx)
+	if r.opts.Node == NodeReal {
+		stop := r.startAddons(ctx)
 		defer stop()
 	}
-	u.sup.Started()
-	u.report("ready after %s: %s", u.age(), server)
-	// The file before the line: who reads the line finds the file.
-	if u.opts.ReadyFile != "" {
-		if err := atomicfile.Write(u.opts.ReadyFile, []byte(u.dir.AdminKubeconfig()+"\n"), 0o600); err != nil {
-			return fmt.Errorf("ready file: %w", err)
+	r.sup.Started()
+	r.report("ready after %s: %s", r.elapsed(), server)
+	// Write the file first, so that it exists when a caller sees the KUBECONFIG line.
+	if r.opts.ReadyFile != "" {
+		if err := atomicfile.Write(r.opts.ReadyFile, []byte(r.dir.AdminKubeconfig()+"\n"), 0o600); err != nil {
+			return fmt.Errorf("write the ready file: %w", err)
 		}
-		defer func() { err = errors.Join(err, removeReadyFile(u.opts.ReadyFile)) }()
+		defer func() { err = errors.Join(err, removeReadyFile(r.opts.ReadyFile)) }()
 	}
-	fmt.Fprintf(u.opts.Out, "KUBECONFIG=%s\n", u.dir.AdminKubeconfig())
+	fmt.Fprintf(r.opts.Out, "KUBECONFIG=%s\n", r.dir.AdminKubeconfig())
 	<-ctx.Done()
 	return nil
 }
 
-// start brings the components up in the order in which they need each other, and returns when the cluster can
-// be used by whoever reads the kubeconfig.
-func (u *up) start(ctx context.Context) error {
-	etcd, err := u.sup.Start(u.parts.etcd())
+// start starts the components in dependency order and waits until the cluster is ready.
+func (r *runner) start(ctx context.Context) error {
+	etcd, err := r.sup.Start(r.components.etcd())
 	if err != nil {
 		return err
 	}
-	if err := etcd.WaitReady(ctx, etcdLimit); err != nil {
+	if err := etcd.WaitReady(ctx, etcdTimeout); err != nil {
 		return err
 	}
-	if _, err := u.sup.Start(u.parts.apiServer()); err != nil {
+	if _, err := r.sup.Start(r.components.apiServer()); err != nil {
 		return err
 	}
-	if err := waitReadyz(ctx, u.client); err != nil {
+	if err := waitReadyz(ctx, r.client); err != nil {
 		return err
 	}
-	u.report("API server ready after %s", u.age())
-	if err := bootstrap(ctx, u.client); err != nil {
+	r.report("API server ready after %s", r.elapsed())
+	if err := bootstrap(ctx, r.client); err != nil {
 		return err
 	}
-	nodes := u.nodeNames()
-	if err := pruneNodes(ctx, u.client, nodes); err != nil {
+	nodes := r.nodeNames()
+	if err := pruneNodes(ctx, r.client, nodes); err != nil {
 		return err
 	}
-	if !u.opts.NoController {
-		if _, err := u.sup.Start(u.parts.controllerManager()); err != nil {
+	if !r.opts.NoController {
+		if _, err := r.sup.Start(r.components.controllerManager()); err != nil {
 			return err
 		}
 	}
-	if !u.opts.NoScheduler {
-		if _, err := u.sup.Start(u.parts.scheduler()); err != nil {
+	if !r.opts.NoScheduler {
+		if _, err := r.sup.Start(r.components.scheduler()); err != nil {
 			return err
 		}
 	}
-	if err := u.startNodes(ctx); err != nil {
+	if err := r.startNodes(ctx); err != nil {
 		return err
 	}
-	if !u.opts.NoController {
-		if err := waitServiceAccount(ctx, u.client); err != nil {
+	if !r.opts.NoController {
+		if err := waitServiceAccount(ctx, r.client); err != nil {
 			return err
 		}
 	}
 	if len(nodes) > 0 {
-		return waitNodes(ctx, u.client, nodes)
+		return waitNodes(ctx, r.client, nodes)
 	}
 	return nil
 }
 
-func (u *up) startNodes(ctx context.Context) error {
-	if u.opts.Node == NodeReal {
-		return u.startRealNode(ctx)
+func (r *runner) startNodes(ctx context.Context) error {
+	if r.opts.Node == NodeReal {
+		return r.startRealNode(ctx)
 	}
-	if err := withdrawAPI(ctx, u.client); err != nil {
+	if err := deleteAPIEndpoints(ctx, r.client); err != nil {
 		return err
 	}
-	if u.opts.FakeNodes == 0 {
+	if r.opts.FakeNodes == 0 {
 		return nil
 	}
-	_, err := u.sup.Start(u.parts.fakeNode())
+	_, err := r.sup.Start(r.components.fakeNode())
 	return err
 }
 
-func (u *up) startRealNode(ctx context.Context) (err error) {
-	node := u.parts.realNodeConfig()
-	if err := node.SetMirrors(u.opts.RegistryMirrors); err != nil {
+func (r *runner) startRealNode(ctx context.Context) (err error) {
+	node := r.components.realNodeConfig()
+	if err := node.SetMirrors(r.opts.RegistryMirrors); err != nil {
 		return err
 	}
-	if err := u.host.Prepare(node); err != nil {
+	if err := r.host.Prepare(node); err != nil {
 		return err
 	}
-	if u.relay, err = realnode.StartRelay(u.parts.port); err != nil {
+	if r.relay, err = realnode.StartRelay(r.components.port); err != nil {
 		return err
 	}
-	if err := publishAPI(ctx, u.client, realnode.Address, u.parts.port); err != nil {
+	if err := applyAPIEndpoints(ctx, r.client, realnode.Address, r.components.port); err != nil {
 		return err
 	}
-	_, err = u.sup.Start(u.parts.realNode(u.host.LockFile()))
+	_, err = r.sup.Start(r.components.realNode(r.host.LockFile()))
 	return err
 }
 
-// claimHost takes the machine for a real node, and returns what gives it back.
-func (u *up) claimHost() (release func() error, err error) {
-	if err := u.parts.realNodeConfig().Check(); err != nil {
+// lockHost reserves this machine for the real node. The returned function restores and unlocks it.
+func (r *runner) lockHost() (unlock func() error, err error) {
+	if err := r.components.realNodeConfig().Check(); err != nil {
 		return nil, err
 	}
-	if u.host, err = realnode.Claim(u.opts.RealNodePrograms, u.report); err != nil {
+	if r.host, err = realnode.LockHost(r.opts.RealNodePrograms, r.report); err != nil {
 		return nil, err
 	}
 	return func() error {
 		var err error
-		if u.relay != nil {
-			err = u.relay.Close()
+		if r.relay != nil {
+			err = r.relay.Close()
 		}
-		return errors.Join(err, u.host.Release())
+		return errors.Join(err, r.host.Close())
 	}, nil
 }
 
-func (u *up) nodeNames() []string {
-	if u.opts.Node == NodeReal {
+func (r *runner) nodeNames() []string {
+	if r.opts.Node == NodeReal {
 		return []string{realnode.NodeName}
 	}
-	names := make([]string, u.opts.FakeNodes)
+	names := make([]string, r.opts.FakeNodes)
 	for i := range names {
 		names[i] = fakenode.NodeName(i)
 	}
 	return names
 }
 
-// report tells a person what happened, one line at a time.
-func (u *up) report(format string, args ...any) {
-	fmt.Fprintf(u.opts.Out, "devcluster: "+format+"\n", args...)
+// report prints one line of progress.
+func (r *runner) report(format string, args ...any) {
+	fmt.Fprintf(r.opts.Out, "devcluster: "+format+"\n", args...)
 }
 
-func (u *up) age() time.Duration { return time.Since(u.begun).Round(time.Millisecond) }
+func (r *runner) elapsed() time.Duration { return time.Since(r.startedAt).Round(time.Millisecond) }
 
 func removeReadyFile(path string) error {
 	if path == "" {
 		return nil
 	}
 	if err := os.Remove(path); err != nil && !errors.Is(err, os.ErrNotExist) {
-		return fmt.Errorf("ready file: %w", err)
+		return fmt.Errorf("remove the ready file: %w", err)
 	}
 	return nil
 }

@@ -18,31 +18,31 @@ import (
 	"k8s.io/utils/ptr"
 )
 
-// Label marks the nodes of this package.
+// Label marks fake nodes.
 const Label = "devcluster/fake-node"
 
-// NamePrefix starts the name of every fake node; what follows is its number from 0.
-const NamePrefix = "fake-"
+// namePrefix is followed by a zero-based index in the name of every fake node.
+const namePrefix = "fake-"
 
-// A lease is what the node lifecycle controller watches; it counts a node as gone after 40-50 s without one.
+// The node lifecycle controller considers a node unreachable if its lease is not renewed for 40 to 50 seconds.
 const (
-	leaseNamespace = corev1.NamespaceNodeLease
-	leaseSeconds   = 40
-	beatPeriod     = 10 * time.Second
+	leaseNamespace  = corev1.NamespaceNodeLease
+	leaseSeconds    = 40
+	heartbeatPeriod = 10 * time.Second
 )
 
-// NodeName is the name of the i-th fake node.
-func NodeName(i int) string { return fmt.Sprintf("%s%d", NamePrefix, i) }
+// NodeName returns the name of the i-th fake node.
+func NodeName(i int) string { return fmt.Sprintf("%s%d", namePrefix, i) }
 
 // node keeps one Node object and its lease alive.
 type node struct {
 	client  kubernetes.Interface
 	name    string
-	untaint bool // no controller manager will take the not-ready taint away
+	untaint bool // remove the not-ready taint, because there is no controller manager
 }
 
-// beat creates what is missing and renews the lease. It is safe to repeat.
-func (n *node) beat(ctx context.Context) error {
+// heartbeat ensures that the Node exists and is Ready, and renews its lease. It is idempotent.
+func (n *node) heartbeat(ctx context.Context) error {
 	obj, err := n.client.CoreV1().Nodes().Get(ctx, n.name, metav1.GetOptions{})
 	if apierrors.IsNotFound(err) {
 		obj, err = n.client.CoreV1().Nodes().Create(ctx, n.object(), metav1.CreateOptions{})
@@ -91,10 +91,13 @@ func (n *node) patchStatus(ctx context.Context, obj *corev1.Node) error {
 	}
 	status := corev1.NodeStatus{
 		Capacity: resources, Allocatable: resources,
-		NodeInfo:  corev1.NodeSystemInfo{KubeletVersion: "v0.0.0-fake", ContainerRuntimeVersion: "fake://0", OperatingSystem: "linux", Architecture: runtime.GOARCH},
+		NodeInfo: corev1.NodeSystemInfo{
+			KubeletVersion: "v0.0.0-fake", ContainerRuntimeVersion: "fake://0", OperatingSystem: "linux", Architecture: runtime.GOARCH,
+		},
 		Addresses: []corev1.NodeAddress{{Type: corev1.NodeInternalIP, Address: hostIP}, {Type: corev1.NodeHostName, Address: n.name}},
 		Conditions: []corev1.NodeCondition{
-			{Type: corev1.NodeReady, Status: corev1.ConditionTrue, Reason: "FakeNode", Message: "runs nothing and says so", LastHeartbeatTime: now, LastTransitionTime: now},
+			{Type: corev1.NodeReady, Status: corev1.ConditionTrue, Reason: "FakeNode", Message: "simulated node that runs no containers",
+				LastHeartbeatTime: now, LastTransitionTime: now},
 		},
 	}
 	patch, err := json.Marshal(map[string]any{"metadata": map[string]any{"uid": obj.UID}, "status": status})
@@ -106,21 +109,21 @@ func (n *node) patchStatus(ctx context.Context, obj *corev1.Node) error {
 }
 
 func (n *node) removeTaints(ctx context.Context, obj *corev1.Node) error {
-	kept := slices.DeleteFunc(slices.Clone(obj.Spec.Taints), func(t corev1.Taint) bool {
+	remaining := slices.DeleteFunc(slices.Clone(obj.Spec.Taints), func(t corev1.Taint) bool {
 		return t.Key == corev1.TaintNodeNotReady || t.Key == corev1.TaintNodeUnreachable
 	})
-	if len(kept) == len(obj.Spec.Taints) {
+	if len(remaining) == len(obj.Spec.Taints) {
 		return nil
 	}
 	patch, err := json.Marshal(map[string]any{
 		"metadata": map[string]any{"resourceVersion": obj.ResourceVersion},
-		"spec":     map[string]any{"taints": kept},
+		"spec":     map[string]any{"taints": remaining},
 	})
 	if err != nil {
 		return err
 	}
 	_, err = n.client.CoreV1().Nodes().Patch(ctx, n.name, types.MergePatchType, patch, metav1.PatchOptions{})
-	if apierrors.IsConflict(err) { // somebody else wrote the node; the next beat looks again
+	if apierrors.IsConflict(err) { // The next heartbeat retries.
 		return nil
 	}
 	return err

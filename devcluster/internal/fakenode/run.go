@@ -25,28 +25,28 @@ import (
 
 const workers = 4
 
-// Config is what Run needs.
+// Config configures [Run].
 type Config struct {
 	Client  kubernetes.Interface
 	Nodes   int
-	Untaint bool // take the not-ready taint away, because no controller manager does
+	Untaint bool // remove the not-ready taint, because there is no controller manager
 	Clock   clock.PassiveClock
 	Log     io.Writer
 }
 
-// Run keeps the nodes and their pods until ctx ends. An error means that it could not begin.
+// Run simulates the nodes and their pods until ctx is done. It returns an error only if it cannot start.
 func Run(ctx context.Context, cfg Config) error {
 	nodes := make([]*node, cfg.Nodes)
 	for i := range nodes {
 		nodes[i] = &node{client: cfg.Client, name: NodeName(i), untaint: cfg.Untaint}
-		if err := nodes[i].beat(ctx); err != nil {
+		if err := nodes[i].heartbeat(ctx); err != nil {
 			return err
 		}
 	}
 	var wg sync.WaitGroup
 	defer wg.Wait()
 	wg.Go(func() {
-		ticker := time.NewTicker(beatPeriod)
+		ticker := time.NewTicker(heartbeatPeriod)
 		defer ticker.Stop()
 		for {
 			select {
@@ -55,8 +55,8 @@ func Run(ctx context.Context, cfg Config) error {
 			case <-ticker.C:
 			}
 			for _, n := range nodes {
-				if err := n.beat(ctx); err != nil && ctx.Err() == nil {
-					fmt.Fprintln(cfg.Log, err) // the next beat tries again
+				if err := n.heartbeat(ctx); err != nil && ctx.Err() == nil {
+					fmt.Fprintln(cfg.Log, err) // The next heartbeat retries.
 				}
 			}
 		}
@@ -82,7 +82,7 @@ func Run(ctx context.Context, cfg Config) error {
 	return nil
 }
 
-// kubelet brings the status of pods on fake nodes to what statusAt says.
+// kubelet reconciles the status of pods on fake nodes with the result of statusAt.
 type kubelet struct {
 	client kubernetes.Interface
 	clock  clock.PassiveClock
@@ -91,20 +91,21 @@ type kubelet struct {
 	queue  workqueue.TypedRateLimitingInterface[types.NamespacedName]
 
 	mu sync.Mutex
-	// seen is when each pod was first met. A pod's own times have whole seconds, too coarse for a short delay.
-	seen map[types.UID]time.Time
+	// firstSeen records when each pod was first observed. A pod's own timestamps are in whole seconds, which is
+	// too coarse for short delays.
+	firstSeen map[types.UID]time.Time
 }
 
 func newKubelet(cfg Config) *kubelet {
 	return &kubelet{
-		client: cfg.Client, clock: cfg.Clock, log: cfg.Log, seen: map[types.UID]time.Time{},
+		client: cfg.Client, clock: cfg.Clock, log: cfg.Log, firstSeen: map[types.UID]time.Time{},
 		queue: workqueue.NewTypedRateLimitingQueue(workqueue.DefaultTypedControllerRateLimiter[types.NamespacedName]()),
 	}
 }
 
 func (k *kubelet) handler() cache.ResourceEventHandler {
 	enqueue := func(o any) {
-		if pod, ok := o.(*corev1.Pod); ok && strings.HasPrefix(pod.Spec.NodeName, NamePrefix) {
+		if pod, ok := o.(*corev1.Pod); ok && strings.HasPrefix(pod.Spec.NodeName, namePrefix) {
 			k.queue.Add(types.NamespacedName{Namespace: pod.Namespace, Name: pod.Name})
 		}
 	}
@@ -117,7 +118,7 @@ func (k *kubelet) handler() cache.ResourceEventHandler {
 			}
 			if pod, ok := o.(*corev1.Pod); ok {
 				k.mu.Lock()
-				delete(k.seen, pod.UID)
+				delete(k.firstSeen, pod.UID)
 				k.mu.Unlock()
 			}
 		},
@@ -130,14 +131,14 @@ func (k *kubelet) work(ctx context.Context) {
 		if quit {
 			return
 		}
-		again, err := k.sync(ctx, key)
+		requeueAfter, err := k.sync(ctx, key)
 		switch {
 		case err != nil && ctx.Err() == nil:
 			fmt.Fprintf(k.log, "pod %s: %v\n", key, err)
 			k.queue.AddRateLimited(key)
-		case again > 0:
+		case requeueAfter > 0:
 			k.queue.Forget(key)
-			k.queue.AddAfter(key, again)
+			k.queue.AddAfter(key, requeueAfter)
 		default:
 			k.queue.Forget(key)
 		}
@@ -145,7 +146,7 @@ func (k *kubelet) work(ctx context.Context) {
 	}
 }
 
-// sync does for one pod what is due now, and says after how long to look again.
+// sync reconciles one pod. It returns the delay after which to requeue the pod, or zero for no requeue.
 func (k *kubelet) sync(ctx context.Context, key types.NamespacedName) (time.Duration, error) {
 	pod, err := k.pods.Pods(key.Namespace).Get(key.Name)
 	if apierrors.IsNotFound(err) {
@@ -157,30 +158,31 @@ func (k *kubelet) sync(ctx context.Context, key types.NamespacedName) (time.Dura
 	if pod.DeletionTimestamp != nil {
 		return 0, k.finishDeletion(ctx, pod)
 	}
-	if terminal(pod) {
+	if isTerminal(pod) {
 		return 0, nil
 	}
-	s, again, err := nextStage(pod, k.age(pod))
+	s, requeueAfter, err := nextStage(pod, k.age(pod))
 	if err != nil {
-		fmt.Fprintf(k.log, "pod %s: %v\n", key, err) // nothing to repeat: a change of the pod brings it back
+		fmt.Fprintf(k.log, "pod %s: %v\n", key, err) // Do not retry: fixing the annotation requeues the pod.
 		return 0, nil
 	}
 	want := statusAt(pod, s, metav1.NewTime(k.clock.Now()))
-	if shows(pod, want) {
-		return again, nil
+	if statusMatches(pod, want) {
+		return requeueAfter, nil
 	}
 	patch, err := json.Marshal(map[string]any{"metadata": map[string]any{"uid": pod.UID}, "status": want})
 	if err != nil {
 		return 0, err
 	}
 	_, err = k.client.CoreV1().Pods(pod.Namespace).Patch(ctx, pod.Name, types.StrategicMergePatchType, patch, metav1.PatchOptions{}, "status")
-	if apierrors.IsNotFound(err) || apierrors.IsConflict(err) { // gone, or another pod of that name by now
+	if apierrors.IsNotFound(err) || apierrors.IsConflict(err) { // The pod was deleted or replaced.
 		return 0, nil
 	}
-	return again, err
+	return requeueAfter, err
 }
 
-// finishDeletion is what a kubelet does once the containers are gone. Finalizers may hold the pod longer.
+// finishDeletion deletes a terminating pod, as a kubelet does once its containers have stopped. Finalizers may
+// still delay the removal.
 func (k *kubelet) finishDeletion(ctx context.Context, pod *corev1.Pod) error {
 	if ptr.Deref(pod.DeletionGracePeriodSeconds, 1) == 0 {
 		return nil
@@ -193,17 +195,18 @@ func (k *kubelet) finishDeletion(ctx context.Context, pod *corev1.Pod) error {
 	return err
 }
 
-// age is how long the node has known the pod. A pod that another run of the node started counts from then.
+// age returns the time since the pod was first observed, or since its start time if an earlier run of the node
+// started it.
 func (k *kubelet) age(pod *corev1.Pod) time.Duration {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	first, ok := k.seen[pod.UID]
+	first, ok := k.firstSeen[pod.UID]
 	if !ok {
 		first = k.clock.Now()
 		if pod.Status.StartTime != nil {
 			first = pod.Status.StartTime.Time
 		}
-		k.seen[pod.UID] = first
+		k.firstSeen[pod.UID] = first
 	}
 	return k.clock.Since(first)
 }

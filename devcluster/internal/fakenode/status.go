@@ -1,6 +1,5 @@
-// Package fakenode stands in for kubelets: its nodes are Ready, and the pods bound to them reach the state
-// that their annotations ask for, at once and without running anything. A test gets the failures of a real
-// node on demand that way.
+// Package fakenode simulates kubelets. Its nodes are Ready, and their pods immediately reach the state that
+// their annotations request, without running anything. Tests use this to reproduce the failures of a real node.
 package fakenode
 
 import (
@@ -15,45 +14,46 @@ import (
 	"k8s.io/utils/ptr"
 )
 
-// Annotations of a pod by which a test decides what becomes of it. They may be changed while it runs.
+// These pod annotations control the simulated outcome, called the pod's fate. They may be changed while the pod
+// runs.
 const (
-	// FateAnnotation holds one of the Fate constants; a missing annotation is FateRun.
-	FateAnnotation = "fakenode/fate"
-	// ReadyAfterAnnotation delays the fate by a Go duration ("1.5s"), counted from when the node first sees
+	// fateAnnotation holds one of the Fate constants; a missing annotation is fateRun.
+	fateAnnotation = "fakenode/fate"
+	// readyAfterAnnotation delays the fate by a Go duration ("1.5s"), counted from when the node first sees
 	// the pod: until then its containers run and are not ready.
-	ReadyAfterAnnotation = "fakenode/ready-after"
+	readyAfterAnnotation = "fakenode/ready-after"
 )
 
-// Fates.
+// These are the valid values of fateAnnotation.
 const (
-	FateRun     = ""        // Running and Ready
-	FateCrash   = "crash"   // CrashLoopBackOff
-	FateImage   = "image"   // ImagePullBackOff, phase Pending
-	FateNever   = "never"   // bound to its node and never started
-	FateSucceed = "succeed" // ended with exit code 0
-	FateFail    = "fail"    // ended with exit code 1
+	fateRun     = ""        // Running and Ready
+	fateCrash   = "crash"   // CrashLoopBackOff
+	fateImage   = "image"   // ImagePullBackOff, phase Pending
+	fateNever   = "never"   // bound to its node and never started
+	fateSucceed = "succeed" // terminated with exit code 0
+	fateFail    = "fail"    // terminated with exit code 1
 )
 
 const hostIP = "127.0.0.1"
 
-// stage is how far a pod has come on the way to its fate.
+// stage is the simulated state of a pod: either stageStarting or a fate.
 type stage string
 
-const stageStarting stage = "starting" // runs, not ready: ReadyAfterAnnotation has not passed
+const stageStarting stage = "starting" // running but not ready, until the ready-after delay has passed
 
-// nextStage is the policy: what a pod's status should show when the node has known it for age, and after how
-// long to look again (0: nothing will change by time alone).
+// nextStage returns the stage of a pod of the given age, and the time until the stage changes, or zero if it
+// will not.
 func nextStage(pod *corev1.Pod, age time.Duration) (stage, time.Duration, error) {
-	fate := pod.Annotations[FateAnnotation]
+	fate := pod.Annotations[fateAnnotation]
 	switch fate {
-	case FateRun, FateCrash, FateImage, FateNever, FateSucceed, FateFail:
+	case fateRun, fateCrash, fateImage, fateNever, fateSucceed, fateFail:
 	default:
-		return "", 0, fmt.Errorf("annotation %s: %q is none of crash, image, never, succeed, fail", FateAnnotation, fate)
+		return "", 0, fmt.Errorf("annotation %s: %q is not one of crash, image, never, succeed, fail", fateAnnotation, fate)
 	}
-	if v := pod.Annotations[ReadyAfterAnnotation]; v != "" && fate != FateNever {
+	if v := pod.Annotations[readyAfterAnnotation]; v != "" && fate != fateNever {
 		after, err := time.ParseDuration(v)
 		if err != nil {
-			return "", 0, fmt.Errorf("annotation %s: %w", ReadyAfterAnnotation, err)
+			return "", 0, fmt.Errorf("annotation %s: %w", readyAfterAnnotation, err)
 		}
 		if age < after {
 			return stageStarting, after - age, nil
@@ -62,13 +62,13 @@ func nextStage(pod *corev1.Pod, age time.Duration) (stage, time.Duration, error)
 	return stage(fate), 0, nil
 }
 
-// terminal tells whether a pod has ended: that is final, as on a real node.
-func terminal(pod *corev1.Pod) bool {
+// isTerminal reports whether a pod has succeeded or failed. As on a real node, these phases are final.
+func isTerminal(pod *corev1.Pod) bool {
 	return pod.Status.Phase == corev1.PodSucceeded || pod.Status.Phase == corev1.PodFailed
 }
 
-// statusAt is the status of the pod at a stage. What the pod's status already says stays where it is still
-// true: start time, addresses, and the transition times of conditions that do not change.
+// statusAt returns the status of the pod at a stage. It preserves the start time, the addresses and the
+// transition times of unchanged conditions.
 func statusAt(pod *corev1.Pod, s stage, now metav1.Time) corev1.PodStatus {
 	st := corev1.PodStatus{
 		ObservedGeneration: pod.Generation,
@@ -81,7 +81,7 @@ func statusAt(pod *corev1.Pod, s stage, now metav1.Time) corev1.PodStatus {
 	if st.StartTime == nil {
 		st.StartTime = &now
 	}
-	if s == stage(FateNever) {
+	if s == stage(fateNever) {
 		st.Conditions = conditions(pod, now, false, false)
 		return st
 	}
@@ -90,11 +90,11 @@ func statusAt(pod *corev1.Pod, s stage, now metav1.Time) corev1.PodStatus {
 		ip = podIP(pod.UID)
 	}
 	st.PodIP, st.PodIPs = ip, []corev1.PodIP{{IP: ip}}
-	st.Conditions = conditions(pod, now, true, s == stage(FateRun))
+	st.Conditions = conditions(pod, now, true, s == stage(fateRun))
 	for _, c := range pod.Spec.InitContainers {
 		status := containerStatus(pod, c, now)
 		if ptr.Deref(c.RestartPolicy, "") == corev1.ContainerRestartPolicyAlways { // a sidecar
-			fillMain(&status, s, now)
+			setContainerState(&status, s, now)
 		} else {
 			status.Ready = true
 			status.State.Terminated = &corev1.ContainerStateTerminated{Reason: "Completed", StartedAt: now, FinishedAt: now}
@@ -103,7 +103,7 @@ func statusAt(pod *corev1.Pod, s stage, now metav1.Time) corev1.PodStatus {
 	}
 	for _, c := range pod.Spec.Containers {
 		status := containerStatus(pod, c, now)
-		fillMain(&status, s, now)
+		setContainerState(&status, s, now)
 		st.ContainerStatuses = append(st.ContainerStatuses, status)
 	}
 	return st
@@ -111,11 +111,11 @@ func statusAt(pod *corev1.Pod, s stage, now metav1.Time) corev1.PodStatus {
 
 func phaseOf(s stage) corev1.PodPhase {
 	switch s {
-	case stage(FateImage), stage(FateNever):
+	case stage(fateImage), stage(fateNever):
 		return corev1.PodPending
-	case stage(FateSucceed):
+	case stage(fateSucceed):
 		return corev1.PodSucceeded
-	case stage(FateFail):
+	case stage(fateFail):
 		return corev1.PodFailed
 	default:
 		return corev1.PodRunning
@@ -131,40 +131,42 @@ func containerStatus(pod *corev1.Pod, c corev1.Container, _ metav1.Time) corev1.
 	}
 }
 
-// fillMain sets the part of a container's status that its fate decides.
-func fillMain(status *corev1.ContainerStatus, s stage, now metav1.Time) {
+// setContainerState sets the fields of a container's status that depend on the stage.
+func setContainerState(status *corev1.ContainerStatus, s stage, now metav1.Time) {
 	switch s {
 	case stageStarting:
 		status.State.Running = &corev1.ContainerStateRunning{StartedAt: now}
 		status.Started = ptr.To(true)
-	case stage(FateRun):
+	case stage(fateRun):
 		status.State.Running = &corev1.ContainerStateRunning{StartedAt: now}
 		status.Started, status.Ready = ptr.To(true), true
-	case stage(FateCrash):
+	case stage(fateCrash):
 		status.RestartCount = 3
-		status.State.Waiting = &corev1.ContainerStateWaiting{Reason: "CrashLoopBackOff", Message: "back-off restarting failed container " + status.Name}
+		status.State.Waiting = &corev1.ContainerStateWaiting{
+			Reason: "CrashLoopBackOff", Message: "back-off restarting failed container " + status.Name,
+		}
 		status.LastTerminationState.Terminated = &corev1.ContainerStateTerminated{ExitCode: 1, Reason: "Error", StartedAt: now, FinishedAt: now}
-	case stage(FateImage):
+	case stage(fateImage):
 		status.ContainerID, status.ImageID = "", ""
 		status.State.Waiting = &corev1.ContainerStateWaiting{Reason: "ImagePullBackOff", Message: "Back-off pulling image " + status.Image}
-	case stage(FateSucceed):
+	case stage(fateSucceed):
 		status.State.Terminated = &corev1.ContainerStateTerminated{Reason: "Completed", StartedAt: now, FinishedAt: now}
-	case stage(FateFail):
+	case stage(fateFail):
 		status.State.Terminated = &corev1.ContainerStateTerminated{ExitCode: 1, Reason: "Error", StartedAt: now, FinishedAt: now}
 	}
 }
 
-// conditions are the five that a kubelet keeps. A pod with readiness gates is Ready only when those conditions,
-// which others set, are true as well.
+// conditions returns the five conditions that a kubelet maintains. A pod with readiness gates is Ready only
+// when other controllers have also set those conditions to true.
 func conditions(pod *corev1.Pod, now metav1.Time, initialized, ready bool) []corev1.PodCondition {
 	gates := true
 	for _, g := range pod.Spec.ReadinessGates {
 		gates = gates && conditionStatus(pod, g.ConditionType) == corev1.ConditionTrue
 	}
 	var out []corev1.PodCondition
-	set := func(t corev1.PodConditionType, holds bool) {
+	set := func(t corev1.PodConditionType, value bool) {
 		c := corev1.PodCondition{Type: t, Status: corev1.ConditionFalse, LastTransitionTime: now, ObservedGeneration: pod.Generation}
-		if holds {
+		if value {
 			c.Status = corev1.ConditionTrue
 		}
 		for _, old := range pod.Status.Conditions {
@@ -191,8 +193,8 @@ func conditionStatus(pod *corev1.Pod, t corev1.PodConditionType) corev1.Conditio
 	return corev1.ConditionUnknown
 }
 
-// shows tells whether the pod's status already says what want says, in what a client can act on.
-func shows(pod *corev1.Pod, want corev1.PodStatus) bool {
+// statusMatches reports whether the pod's status equals want in the fields that clients act on.
+func statusMatches(pod *corev1.Pod, want corev1.PodStatus) bool {
 	have := pod.Status
 	if have.Phase != want.Phase || have.PodIP != want.PodIP || have.ObservedGeneration != want.ObservedGeneration ||
 		len(have.ContainerStatuses) != len(want.ContainerStatuses) || len(have.InitContainerStatuses) != len(want.InitContainerStatuses) {
@@ -212,7 +214,7 @@ func shows(pod *corev1.Pod, want corev1.PodStatus) bool {
 	return true
 }
 
-// stateOf names a container's state; two of the same name are the same to a client.
+// stateOf summarizes a container's state for comparison, ignoring timestamps.
 func stateOf(s corev1.ContainerState) string {
 	switch {
 	case s.Running != nil:
@@ -226,8 +228,8 @@ func stateOf(s corev1.ContainerState) string {
 	}
 }
 
-// podIP gives a pod an address of its own in 10.128.0.0/9, from its UID: endpoints need distinct ones, and a
-// restarted node must find the same. Nothing answers there.
+// podIP derives an address in 10.128.0.0/9 from a pod's UID. Endpoints need distinct addresses that stay the
+// same when the node restarts. Nothing listens on them.
 func podIP(uid types.UID) string {
 	h := fnv.New32a()
 	h.Write([]byte(uid)) // never fails

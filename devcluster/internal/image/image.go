@@ -1,5 +1,5 @@
-// Package image writes container images without a container engine: one layer of local files, in the archive
-// format that `docker load` and `ctr images import` read. Equal input gives equal bytes.
+// Package image builds reproducible single-layer container images from local files, without a container engine.
+// It writes the archive format that `docker load` and `ctr images import` read.
 package image
 
 import (
@@ -18,9 +18,9 @@ import (
 	"time"
 )
 
-// Spec says what is in an image.
+// Spec describes an image.
 type Spec struct {
-	Name       string            // with its tag
+	Name       string            // includes the tag
 	Files      map[string]string // path in the image → file on this machine; all are executable
 	Entrypoint []string
 }
@@ -49,7 +49,7 @@ func (s Spec) Write(w io.Writer) error {
 		name    string
 		content []byte
 	}{{configName, config}, {layerName, layer}, {"manifest.json", manifest}} {
-		if err := add(tw, f.name, 0o644, f.content); err != nil {
+		if err := addFile(tw, f.name, 0o644, f.content); err != nil {
 			return err
 		}
 	}
@@ -64,15 +64,17 @@ func (s Spec) layer() ([]byte, error) {
 		if err != nil {
 			return nil, fmt.Errorf("image %s: %w", s.Name, err)
 		}
-		if err := add(tw, strings.TrimPrefix(path, "/"), 0o755, content); err != nil {
+		if err := addFile(tw, strings.TrimPrefix(path, "/"), 0o755, content); err != nil {
 			return nil, err
 		}
 	}
 	return b.Bytes(), tw.Close()
 }
 
-func add(tw *tar.Writer, name string, mode int64, content []byte) error {
-	if err := tw.WriteHeader(&tar.Header{Typeflag: tar.TypeReg, Name: name, Mode: mode, Size: int64(len(content)), ModTime: time.Unix(0, 0)}); err != nil {
+func addFile(tw *tar.Writer, name string, mode int64, content []byte) error {
+	if err := tw.WriteHeader(&tar.Header{
+		Typeflag: tar.TypeReg, Name: name, Mode: mode, Size: int64(len(content)), ModTime: time.Unix(0, 0),
+	}); err != nil {
 		return err
 	}
 	_, err := tw.Write(content)

@@ -11,7 +11,7 @@ import (
 	"testing"
 )
 
-func TestWrite(t *testing.T) {
+func TestWriteProducesReproducibleArchive(t *testing.T) {
 	program := filepath.Join(t.TempDir(), "p")
 	if err := os.WriteFile(program, []byte("program"), 0o600); err != nil {
 		t.Fatal(err)
@@ -24,7 +24,7 @@ func TestWrite(t *testing.T) {
 		}
 	}
 	if !bytes.Equal(first.Bytes(), second.Bytes()) {
-		t.Error("equal input gave different archives")
+		t.Error("the same spec produced different archives")
 	}
 	files := untar(t, &first)
 	var manifest []struct {
@@ -48,14 +48,14 @@ func TestWrite(t *testing.T) {
 		t.Errorf("manifest %v and config %v do not describe the layer", manifest, config)
 	}
 	if got := untar(t, bytes.NewReader(layer)); string(got["bin/p"]) != "program" {
-		t.Errorf("the layer holds %q", got)
+		t.Errorf("layer files = %q, want bin/p with the program", got)
 	}
 }
 
-func TestMissingFile(t *testing.T) {
+func TestWriteFailsForMissingFile(t *testing.T) {
 	err := Spec{Name: "x", Files: map[string]string{"/p": filepath.Join(t.TempDir(), "absent")}}.Write(io.Discard)
 	if !errors.Is(err, os.ErrNotExist) {
-		t.Errorf("got %v", err)
+		t.Errorf("got %v, want os.ErrNotExist", err)
 	}
 }
 

@@ -1,5 +1,5 @@
-// Package pki makes the certificates and keys of a development cluster. Authorities and service account keys
-// are kept for as long as the state directory lives; everything that they sign is made anew at each start.
+// Package pki creates the certificates and keys of a development cluster. CAs and service account keys persist
+// in the state directory. Leaf certificates are reissued on every start.
 package pki
 
 import (
@@ -23,9 +23,9 @@ import (
 )
 
 const (
-	authorityLife = 10 * 365 * 24 * time.Hour // longer than any state directory lives
-	leafLife      = 365 * 24 * time.Hour      // longer than any cluster runs without a restart
-	clockSkew     = time.Hour
+	caValidity   = 10 * 365 * 24 * time.Hour // longer than any state directory lives
+	leafValidity = 365 * 24 * time.Hour      // longer than any cluster runs without a restart
+	clockSkew    = time.Hour
 )
 
 // Authority signs certificates.
@@ -38,7 +38,8 @@ type Authority struct {
 // Pair is a certificate with its key, both in PEM.
 type Pair struct{ Cert, Key []byte }
 
-// Subject says for whom a certificate is. A server certificate is one with addresses or names.
+// Subject identifies the holder of a certificate. A subject with DNS names or IPs gets a server certificate,
+// and any other a client certificate.
 type Subject struct {
 	Name   string
 	Groups []string
@@ -46,25 +47,25 @@ type Subject struct {
 	IPs    []net.IP
 }
 
-// LoadAuthority returns the authority NAME.crt, NAME.key in dir, and makes it the first time.
+// LoadAuthority loads a CA from NAME.crt and NAME.key in dir, or creates it if a file is missing.
 func LoadAuthority(dir, name string) (*Authority, error) {
 	certPath, keyPath := filepath.Join(dir, name+".crt"), filepath.Join(dir, name+".key")
 	pair, err := tls.LoadX509KeyPair(certPath, keyPath)
 	if err == nil {
 		signer, ok := pair.PrivateKey.(crypto.Signer)
 		if !ok {
-			return nil, fmt.Errorf("authority %s: its key cannot sign", certPath)
+			return nil, fmt.Errorf("load CA %s: its key is not a signing key", certPath)
 		}
 		return &Authority{cert: pair.Leaf, key: signer, pem: certPEM(pair.Certificate[0])}, nil
 	}
 	if !errors.Is(err, os.ErrNotExist) {
-		return nil, fmt.Errorf("authority %s: %w", certPath, err)
+		return nil, fmt.Errorf("load CA %s: %w", certPath, err)
 	}
 	key, keyPEM, err := newKey()
 	if err != nil {
 		return nil, err
 	}
-	template, err := newTemplate(Subject{Name: "devcluster-" + name}, authorityLife)
+	template, err := newTemplate(Subject{Name: "devcluster-" + name}, caValidity)
 	if err != nil {
 		return nil, err
 	}
@@ -79,14 +80,14 @@ func LoadAuthority(dir, name string) (*Authority, error) {
 		return nil, err
 	}
 	a := &Authority{cert: cert, key: key, pem: certPEM(der)}
-	// The key goes first: a certificate without its key would be taken for damage, a key alone is replaced.
+	// Write the key first, so that an interrupted run leaves only a key, which the next run replaces.
 	if err := atomicfile.Write(keyPath, keyPEM, 0o600); err != nil {
 		return nil, err
 	}
 	return a, atomicfile.Write(certPath, a.pem, 0o644)
 }
 
-// PEM is the authority's certificate.
+// PEM returns the CA certificate.
 func (a *Authority) PEM() []byte { return a.pem }
 
 // Issue signs a new certificate for the subject, with a new key.
@@ -95,7 +96,7 @@ func (a *Authority) Issue(s Subject) (Pair, error) {
 	if err != nil {
 		return Pair{}, err
 	}
-	template, err := newTemplate(s, leafLife)
+	template, err := newTemplate(s, leafValidity)
 	if err != nil {
 		return Pair{}, err
 	}
@@ -122,8 +123,8 @@ func (a *Authority) IssueFiles(dir, name string, s Subject) error {
 		atomicfile.Write(filepath.Join(dir, name+".crt"), pair.Cert, 0o644))
 }
 
-// EnsureSigningKey makes the key pair NAME.key, NAME.pub in dir unless it is there: service account tokens
-// that were issued before a restart stay valid.
+// EnsureSigningKey creates the key pair NAME.key and NAME.pub in dir unless it exists, so that service account
+// tokens remain valid across restarts.
 func EnsureSigningKey(dir, name string) error {
 	pubPath := filepath.Join(dir, name+".pub")
 	if _, err := os.Stat(pubPath); err == nil {
@@ -157,7 +158,7 @@ func newKey() (*ecdsa.PrivateKey, []byte, error) {
 	return key, pem.EncodeToMemory(&pem.Block{Type: "EC PRIVATE KEY", Bytes: der}), nil
 }
 
-func newTemplate(s Subject, life time.Duration) (*x509.Certificate, error) {
+func newTemplate(s Subject, validity time.Duration) (*x509.Certificate, error) {
 	serial, err := rand.Int(rand.Reader, new(big.Int).Lsh(big.NewInt(1), 120))
 	if err != nil {
 		return nil, err
@@ -169,7 +170,7 @@ func newTemplate(s Subject, life time.Duration) (*x509.Certificate, error) {
 		DNSNames:     s.DNS,
 		IPAddresses:  s.IPs,
 		NotBefore:    now.Add(-clockSkew),
-		NotAfter:     now.Add(life),
+		NotAfter:     now.Add(validity),
 	}, nil
 }
 

@@ -7,8 +7,8 @@ import (
 	"github.com/radial-project/radial/internal/platform/atomicfile"
 )
 
-// WriteKubeconfig issues a client certificate for the subject and writes a kubeconfig that holds it. The file
-// stands alone: it may be copied anywhere.
+// WriteKubeconfig issues a client certificate for the subject and writes a kubeconfig that embeds it. The file
+// is self-contained and can be copied anywhere.
 func (a *Authority) WriteKubeconfig(path, server string, s Subject) error {
 	pair, err := a.Issue(s)
 	if err != nil {

@@ -12,35 +12,35 @@ import (
 	"k8s.io/client-go/tools/clientcmd"
 )
 
-func TestAuthorityIsKept(t *testing.T) {
+func TestAuthorityIsReusedAcrossLoads(t *testing.T) {
 	dir := t.TempDir()
 	first, err := LoadAuthority(dir, "ca")
 	if err != nil {
 		t.Fatal(err)
 	}
-	again, err := LoadAuthority(dir, "ca")
+	second, err := LoadAuthority(dir, "ca")
 	if err != nil {
 		t.Fatal(err)
 	}
-	if diff := cmp.Diff(string(first.PEM()), string(again.PEM())); diff != "" {
-		t.Errorf("old kubeconfigs would not trust the server:\n%s", diff)
+	if diff := cmp.Diff(string(first.PEM()), string(second.PEM())); diff != "" {
+		t.Errorf("the CA changed on reload (-first +second):\n%s", diff)
 	}
-	// A start that was cut off between key and certificate is made good.
+	// Simulate a run that was interrupted after it wrote the key.
 	if err := os.Remove(filepath.Join(dir, "ca.crt")); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := LoadAuthority(dir, "ca"); err != nil {
-		t.Errorf("a key without its certificate: %v", err)
+		t.Errorf("LoadAuthority with only a key = %v, want a new CA", err)
 	}
 	if err := os.WriteFile(filepath.Join(dir, "ca.crt"), []byte("damaged"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := LoadAuthority(dir, "ca"); err == nil {
-		t.Error("a damaged authority was replaced without a word")
+		t.Error("LoadAuthority with a corrupt certificate succeeded, want an error")
 	}
 }
 
-func TestIssuedCertificates(t *testing.T) {
+func TestIssuedCertificatesHaveOneUsage(t *testing.T) {
 	dir := t.TempDir()
 	ca, err := LoadAuthority(dir, "ca")
 	if err != nil {
@@ -68,16 +68,16 @@ func TestIssuedCertificates(t *testing.T) {
 				t.Error(err)
 			}
 			if _, err := pair.Leaf.Verify(x509.VerifyOptions{Roots: roots, KeyUsages: []x509.ExtKeyUsage{c.other}}); err == nil {
-				t.Error("it serves for both directions")
+				t.Error("the certificate is valid for both clients and servers, want one usage")
 			}
 			if info, err := os.Stat(filepath.Join(dir, name+".key")); err != nil || info.Mode().Perm() != 0o600 {
-				t.Errorf("key file: %v, %v", info.Mode(), err)
+				t.Errorf("key file mode = %v, %v; want 0600", info.Mode(), err)
 			}
 		})
 	}
 }
 
-func TestKubeconfigStandsAlone(t *testing.T) {
+func TestKubeconfigIsSelfContained(t *testing.T) {
 	ca, err := LoadAuthority(t.TempDir(), "ca")
 	if err != nil {
 		t.Fatal(err)
@@ -91,14 +91,14 @@ func TestKubeconfigStandsAlone(t *testing.T) {
 		t.Fatal(err)
 	}
 	if rc.Host != "https://127.0.0.1:6443" || len(rc.CAData) == 0 || len(rc.CertData) == 0 || len(rc.KeyData) == 0 {
-		t.Errorf("it lacks something: %s", rc)
+		t.Errorf("config = %s, want the server and an embedded CA, certificate and key", rc)
 	}
 	if info, err := os.Stat(path); err != nil || info.Mode().Perm() != 0o600 {
-		t.Errorf("mode %v, %v", info.Mode(), err)
+		t.Errorf("file mode = %v, %v; want 0600", info.Mode(), err)
 	}
 }
 
-func TestSigningKeyIsKept(t *testing.T) {
+func TestSigningKeyIsReused(t *testing.T) {
 	dir := t.TempDir()
 	read := func() string {
 		if err := EnsureSigningKey(dir, "sa"); err != nil {
@@ -112,6 +112,6 @@ func TestSigningKeyIsKept(t *testing.T) {
 	}
 	first := read()
 	if read() != first {
-		t.Error("tokens from before a restart would be refused")
+		t.Error("the signing key changed, want it reused so that tokens remain valid")
 	}
 }

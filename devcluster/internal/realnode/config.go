@@ -1,7 +1,7 @@
-// Package realnode runs pods for real: kubelet, kube-proxy, containerd and runc, as root, in a process and a
-// mount namespace of their own. The end of that namespace's first process is the end of every container and
-// every mount; what is left of the machine's state (control groups, a bridge, packet filter rules, kernel
-// settings) is recorded before it is touched and undone afterwards, by the next start if need be.
+// Package realnode runs real pods with kubelet, kube-proxy, containerd and runc, as root, in dedicated PID and
+// mount namespaces. When the init process exits, the kernel removes all containers and mounts. Other changes to
+// the host (cgroups, a bridge, iptables rules, sysctls) are recorded beforehand and reverted on shutdown, or on
+// the next start after a crash.
 package realnode
 
 import (
@@ -16,12 +16,12 @@ import (
 	"text/template"
 )
 
-// What a machine has one of, and why it can have only one real node at a time.
+// These names, ports and paths are global to the host, so it can run only one real node at a time.
 const (
 	NodeName = "real-0"
 	bridge   = "devcluster0"
 	podRange = "10.244.7.0/24"
-	// Address is the node's own: the bridge's. A node's address may not be a loopback one.
+	// Address is the IP of the node and its bridge. A node cannot use a loopback address.
 	Address     = "10.244.7.1"
 	addressBits = "24"
 	cgroup      = "devcluster-node"
@@ -30,9 +30,9 @@ const (
 	proxyHealthPort  = 10356
 	proxyMetricsPort = 10349
 
-	runDir     = "/run/devcluster-node" // sockets, which need a short path, and what ends with the node
+	runDir     = "/run/devcluster-node" // sockets, which need short paths, and temporary files
 	lockPath   = "/run/devcluster-node.lock"
-	recordPath = "/run/devcluster-node.json" // what has to be undone
+	recordPath = "/run/devcluster-node.json" // the restoreRecord
 	cniPlugins = "/usr/lib/cni"
 
 	pauseImage = "localhost/devcluster-pause:1"
@@ -46,17 +46,17 @@ var files embed.FS
 
 // Config describes the node of one cluster.
 type Config struct {
-	Data              string // directory for images, volumes and logs, kept between starts
+	Data              string // persistent directory for images, volumes and logs
 	Programs          string // directory with kubelet, kube-proxy, containerd, its shim, ctr and pause
-	CAFile            string // whose client certificates the kubelet accepts
+	CAFile            string // CA that the kubelet trusts for client certificates
 	KubeletKubeconfig string
 	ProxyKubeconfig   string
 }
 
-// Check says what is missing on this machine, before anything is touched.
+// Check returns an error if the host lacks a prerequisite. It has no side effects.
 func (c Config) Check() error {
 	if os.Geteuid() != 0 {
-		return errors.New("a real node needs root: containers and the packet filter do")
+		return errors.New("a real node needs root to run containers and configure iptables")
 	}
 	for _, name := range []string{"kubelet", "kube-proxy", "containerd", "containerd-shim-runc-v2", "ctr", "pause"} {
 		if _, err := os.Stat(filepath.Join(c.Programs, name)); err != nil {
@@ -74,7 +74,7 @@ func (c Config) Check() error {
 	return nil
 }
 
-// write makes the node's directories and configuration files.
+// write creates the node's directories and configuration files.
 func (c Config) write() error {
 	if err := os.RemoveAll(runDir); err != nil {
 		return err
@@ -89,7 +89,7 @@ func (c Config) write() error {
 // render writes the configuration files into the directory run.
 func (c Config) render(run, runc string) error {
 	values := map[string]any{
-		"HasMirrors": !missing(c.hostsDir()), "HostsDir": c.hostsDir(),
+		"HasMirrors": !isMissing(c.hostsDir()), "HostsDir": c.hostsDir(),
 		"Data": c.Data, "Run": run, "Socket": Socket, "Programs": c.Programs, "Runc": runc, "CNIPlugins": cniPlugins,
 		"PauseImage": pauseImage, "CAFile": c.CAFile, "Cgroup": cgroup, "Address": Address, "Bridge": bridge, "PodRange": podRange,
 		"NodeName": NodeName, "ProxyKubeconfig": c.ProxyKubeconfig,

@@ -37,21 +37,21 @@ func TestMirrorsLastForOneStart(t *testing.T) {
 func TestInvalidMirrorsAreRefused(t *testing.T) {
 	for _, values := range []string{"a.test", "a.test=m.test", "../a=http://m.test", "a.test=http://u:p@m.test", "a=http://m a=http://n"} {
 		if _, err := ParseMirrors(strings.Fields(values)); err == nil {
-			t.Errorf("%s is accepted", values)
+			t.Errorf("ParseMirrors(%s) succeeded, want an error", values)
 		}
 	}
 }
 
 func TestOnlyTheNodesLeftoversAreRemoved(t *testing.T) {
 	root := t.TempDir()
-	r := record{Data: "/state", MissingDirs: missingDirs(root)}
+	r := restoreRecord{Data: "/state", MissingDirs: missingDirs(root)}
 	for _, dir := range []string{"var/lib/kubelet/device-plugins", "run/containerd/containerd.sock", containerLogs} {
 		must(t, os.MkdirAll(filepath.Join(root, dir), 0o700))
 	}
 	must(t, os.Symlink("/state/0.log", filepath.Join(root, containerLogs, "own.log")))
 	must(t, os.Symlink("/state2/0.log", filepath.Join(root, containerLogs, "other.log")))
 
-	must(t, record{MissingDirs: missingDirs(root)}.removeLeftovers(root))
+	must(t, restoreRecord{MissingDirs: missingDirs(root)}.removeLeftovers(root))
 	if gone := missingDirs(root); len(gone) > 0 {
 		t.Errorf("%v existed before the node and were removed", gone)
 	}
@@ -59,7 +59,7 @@ func TestOnlyTheNodesLeftoversAreRemoved(t *testing.T) {
 	for path, want := range map[string]bool{
 		"var/lib/kubelet": true, "run/containerd": false, containerLogs + "/own.log": true, containerLogs + "/other.log": false,
 	} {
-		if got := missing(filepath.Join(root, path)); got != want {
+		if got := isMissing(filepath.Join(root, path)); got != want {
 			t.Errorf("%s removed: %t, want %t", path, got, want)
 		}
 	}

@@ -14,15 +14,16 @@ import (
 	"github.com/radial-project/radial/internal/platform/process"
 )
 
-// Host is this machine's claim on the one real node that it can have.
+// Host holds the lock that allows one real node on this machine, and reverts the node's changes.
 type Host struct {
 	lock     *os.File
 	programs string
 	report   func(format string, args ...any)
 }
 
-// record is what undo has to put back. It lies outside the state directory, so that it survives that.
-type record struct {
+// restoreRecord is the original host state that restore needs. It is stored outside the state directory, so
+// that it survives that directory's deletion.
+type restoreRecord struct {
 	Sysctls     map[string]string
 	Data        string   // the node's data directory
 	MissingDirs []string // the fixedDirs that did not exist
@@ -35,8 +36,9 @@ var sysctls = []string{
 	"net/ipv4/ip_forward", "net/ipv4/conf/all/route_localnet",
 }
 
-// Claim takes the machine, waits for a node that is just dying, and undoes what one that was killed has left.
-func Claim(programs string, report func(format string, args ...any)) (*Host, error) {
+// LockHost reserves the machine for a real node. It waits for a node that is still exiting, and cleans up after
+// one that was killed.
+func LockHost(programs string, report func(format string, args ...any)) (*Host, error) {
 	lock, err := process.Lock(lockPath)
 	if locked, ok := errors.AsType[*process.LockedError](err); ok && locked.Alive {
 		return nil, fmt.Errorf("pid %d runs a real node, and a machine can have only one: stop that cluster first", locked.PID)
@@ -46,30 +48,31 @@ func Claim(programs string, report func(format string, args ...any)) (*Host, err
 	}
 	h := &Host{lock: lock, programs: programs, report: report}
 	if _, err := os.Stat(recordPath); err == nil {
-		report("undoing what an earlier real node left behind")
-		if err := h.undo(); err != nil {
+		report("cleaning up after an earlier real node")
+		if err := h.restore(); err != nil {
 			return nil, errors.Join(err, lock.Close())
 		}
 	}
 	return h, nil
 }
 
-// LockFile is to be inherited by the node's first process, so that the claim lasts as long as it does.
+// LockFile returns the lock for the node's init process to inherit, so that it is held until that process
+// exits.
 func (h *Host) LockFile() *os.File { return h.lock }
 
-// Prepare changes the machine: after the record of what was there, control groups and the bridge.
+// Prepare records the host's original state, and then creates the cgroups and the bridge.
 func (h *Host) Prepare(c Config) error {
 	chains, err := kubeChains()
 	if err != nil {
 		return err
 	}
 	if len(chains) > 0 {
-		return errors.New("the packet filter has rules of another Kubernetes (chains KUBE-…): a real node would mix with it; " +
+		return errors.New("iptables has KUBE-* chains of another Kubernetes installation, which would conflict with a real node; " +
 			"use a machine without one")
 	}
-	r := record{Sysctls: map[string]string{}, Data: c.Data, MissingDirs: missingDirs("/")}
+	r := restoreRecord{Sysctls: map[string]string{}, Data: c.Data, MissingDirs: missingDirs("/")}
 	for _, name := range sysctls {
-		if b, err := os.ReadFile(filepath.Join("/proc/sys", name)); err == nil { // not every kernel has all
+		if b, err := os.ReadFile(filepath.Join("/proc/sys", name)); err == nil { // Some kernels lack some settings.
 			r.Sysctls[name] = strings.TrimSpace(string(b))
 		}
 	}
@@ -80,28 +83,28 @@ func (h *Host) Prepare(c Config) error {
 	if err := atomicfile.Write(recordPath, content, 0o600); err != nil {
 		return err
 	}
-	if err := makeCgroups(); err != nil {
-		return fmt.Errorf("control groups: %w", err)
+	if err := createCgroups(); err != nil {
+		return fmt.Errorf("create cgroups: %w", err)
 	}
 	for _, args := range [][]string{
 		{"link", "add", bridge, "type", "bridge"},
 		{"addr", "add", Address + "/" + addressBits, "dev", bridge},
 		{"link", "set", bridge, "up"},
 	} {
-		if err := command("ip", args...); err != nil {
+		if err := runCommand("ip", args...); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// Release puts the machine back as it was and gives the claim up. The node must have ended.
-func (h *Host) Release() error {
-	return errors.Join(h.undo(), h.lock.Close())
+// Close restores the host and unlocks it. The node must have exited.
+func (h *Host) Close() error {
+	return errors.Join(h.restore(), h.lock.Close())
 }
 
-// undo can be repeated, and after Prepare failed half-way: what is not there needs no undoing.
-func (h *Host) undo() error {
+// restore reverts the changes to the host. It is idempotent and also works after a partial Prepare.
+func (h *Host) restore() error {
 	content, err := os.ReadFile(recordPath)
 	if errors.Is(err, os.ErrNotExist) {
 		return nil
@@ -109,43 +112,43 @@ func (h *Host) undo() error {
 	if err != nil {
 		return err
 	}
-	var r record
+	var r restoreRecord
 	if err := json.Unmarshal(content, &r); err != nil {
 		return fmt.Errorf("%s: %w", recordPath, err)
 	}
 	errs := []error{removeKubeChains()}
 	if _, err := os.Stat("/sys/class/net/" + bridge); err == nil {
-		errs = append(errs, command("ip", "link", "del", bridge))
+		errs = append(errs, runCommand("ip", "link", "del", bridge))
 	}
 	errs = append(errs, removeCgroups())
 	for name, value := range r.Sysctls {
 		path := filepath.Join("/proc/sys", name)
 		if b, err := os.ReadFile(path); err == nil && strings.TrimSpace(string(b)) != value {
 			if err := os.WriteFile(path, []byte(value), 0); err != nil {
-				errs = append(errs, fmt.Errorf("sysctl %s back to %s: %w", name, value, err))
+				errs = append(errs, fmt.Errorf("restore sysctl %s to %s: %w", name, value, err))
 			}
 		}
 	}
 	if err := r.removeLeftovers("/"); err != nil {
-		h.report("some files of the real node are left and can be removed by hand: %v", err)
+		h.report("cannot remove some files of the real node; remove them manually: %v", err)
 	}
 	errs = append(errs, os.RemoveAll(runDir))
 	if err := errors.Join(errs...); err != nil {
-		return fmt.Errorf("undo the real node (the next start tries again): %w", err)
+		return fmt.Errorf("clean up after the real node (the next start retries): %w", err)
 	}
 	return os.Remove(recordPath)
 }
 
-// filters are the programs whose tables kube-proxy writes.
-var filters = []string{"iptables", "ip6tables"}
+// iptablesCommands manage the tables that kube-proxy writes to.
+var iptablesCommands = []string{"iptables", "ip6tables"}
 
 // kubeChains lists the chains of kube-proxy and kubelet, as "program table chain".
 func kubeChains() ([]string, error) {
 	var out []string
-	for _, program := range filters {
+	for _, program := range iptablesCommands {
 		rules, err := exec.Command(program + "-save").Output()
 		if err != nil {
-			if program == "ip6tables" { // a machine without IPv6
+			if program == "ip6tables" { // The host may not support IPv6.
 				continue
 			}
 			return nil, fmt.Errorf("%s-save: %w", program, err)
@@ -163,12 +166,12 @@ func kubeChains() ([]string, error) {
 	return out, nil
 }
 
-// removeKubeChains deletes the rules that lead into those chains, then the chains.
+// removeKubeChains deletes the rules that jump to KUBE-* chains, and then the chains.
 func removeKubeChains() error {
-	for _, program := range filters {
+	for _, program := range iptablesCommands {
 		rules, err := exec.Command(program + "-save").Output()
 		if err != nil {
-			continue // kubeChains below says what matters
+			continue // kubeChains reports relevant errors below.
 		}
 		table := ""
 		for line := range strings.SplitSeq(string(rules), "\n") {
@@ -180,7 +183,7 @@ func removeKubeChains() error {
 				continue
 			}
 			args := append([]string{"-t", table, "-D"}, splitRule(rule)...)
-			if err := command(program, args...); err != nil {
+			if err := runCommand(program, args...); err != nil {
 				return err
 			}
 		}
@@ -189,10 +192,10 @@ func removeKubeChains() error {
 	if err != nil {
 		return err
 	}
-	for _, flag := range []string{"-F", "-X"} { // all are emptied first: they lead into each other
+	for _, flag := range []string{"-F", "-X"} { // Flush all chains first, because they refer to each other.
 		for _, c := range chains {
 			f := strings.Fields(c)
-			if err := command(f[0], "-t", f[1], flag, f[2]); err != nil {
+			if err := runCommand(f[0], "-t", f[1], flag, f[2]); err != nil {
 				return err
 			}
 		}
@@ -200,7 +203,7 @@ func removeKubeChains() error {
 	return nil
 }
 
-// splitRule splits a rule of iptables-save into arguments; comments are quoted there.
+// splitRule splits a rule printed by iptables-save into arguments, keeping quoted comments intact.
 func splitRule(rule string) []string {
 	var args []string
 	for i, part := range strings.Split(rule, `"`) {
@@ -213,8 +216,8 @@ func splitRule(rule string) []string {
 	return args
 }
 
-// cgroupRoots are the directories in which the node's control group is made: one on version 2, one for each
-// controller on version 1, and one in the hierarchy of version 2 that many machines mount beside those.
+// cgroupRoots returns the hierarchies in which the node's cgroup is created. With cgroup v2 there is one. With
+// v1 there is one per controller, plus the unified hierarchy on hybrid hosts.
 func cgroupRoots() ([]string, error) {
 	const root = "/sys/fs/cgroup"
 	if _, err := os.Stat(filepath.Join(root, "cgroup.controllers")); err == nil {
@@ -234,7 +237,7 @@ func cgroupRoots() ([]string, error) {
 	return roots, nil
 }
 
-func makeCgroups() error {
+func createCgroups() error {
 	roots, err := cgroupRoots()
 	if err != nil {
 		return err
@@ -247,7 +250,7 @@ func makeCgroups() error {
 		if filepath.Base(root) != "cpuset" {
 			continue
 		}
-		for _, file := range []string{"cpuset.cpus", "cpuset.mems"} { // a new cpuset has none and takes no process
+		for _, file := range []string{"cpuset.cpus", "cpuset.mems"} { // A new cpuset accepts no process until these are set.
 			b, err := os.ReadFile(filepath.Join(root, file))
 			if err != nil {
 				return err
@@ -272,7 +275,7 @@ func removeCgroups() error {
 			if err == nil && entry.IsDir() {
 				dirs = append(dirs, path)
 			}
-			return nil // what is not there is gone already
+			return nil // Missing directories need no cleanup.
 		})
 		errs = append(errs, err)
 		slices.Reverse(dirs) // children first
@@ -285,7 +288,7 @@ func removeCgroups() error {
 	return errors.Join(errs...)
 }
 
-func command(name string, args ...string) error {
+func runCommand(name string, args ...string) error {
 	if out, err := exec.Command(name, args...).CombinedOutput(); err != nil {
 		return fmt.Errorf("%s %s: %w: %s", name, strings.Join(args, " "), err, strings.TrimSpace(string(out)))
 	}

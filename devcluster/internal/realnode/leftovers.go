@@ -10,11 +10,11 @@ import (
 
 const containerLogs = "var/log/containers"
 
-// fixedDirs are the directories that kubelet and containerd write to however they are configured. Each has the
-// name of an entry that only a regular installation of that program creates.
+// fixedDirs are the directories that kubelet and containerd write to regardless of their configuration. Each
+// maps to an entry that only a regular installation of that program creates.
 var fixedDirs = map[string]string{"var/lib/kubelet": "pods", "run/containerd": "containerd.sock"}
 
-func missing(path string) bool {
+func isMissing(path string) bool {
 	_, err := os.Lstat(path)
 	return errors.Is(err, os.ErrNotExist)
 }
@@ -22,7 +22,7 @@ func missing(path string) bool {
 // missingDirs lists the fixedDirs that do not exist below root.
 func missingDirs(root string) (dirs []string) {
 	for dir := range fixedDirs {
-		if missing(filepath.Join(root, dir)) {
+		if isMissing(filepath.Join(root, dir)) {
 			dirs = append(dirs, dir)
 		}
 	}
@@ -31,10 +31,10 @@ func missingDirs(root string) (dirs []string) {
 
 // removeLeftovers removes, below root, the links to the node's logs and the directories that the node created. A
 // directory that another kubelet or containerd has begun to use stays.
-func (r record) removeLeftovers(root string) error {
+func (r restoreRecord) removeLeftovers(root string) error {
 	var errs []error
 	for dir, foreign := range fixedDirs {
-		if slices.Contains(r.MissingDirs, dir) && missing(filepath.Join(root, dir, foreign)) {
+		if slices.Contains(r.MissingDirs, dir) && isMissing(filepath.Join(root, dir, foreign)) {
 			errs = append(errs, os.RemoveAll(filepath.Join(root, dir)))
 		}
 	}

@@ -47,7 +47,9 @@ func (c Config) SetMirrors(values []string) error {
 			return err
 		}
 		// As the server, the mirror replaces the registry: containerd does not fall back to the original.
-		if err := os.WriteFile(filepath.Join(dir, "hosts.toml"), fmt.Appendf(nil, "server = %[1]q\n\n[host.%[1]q]\n  capabilities = [\"pull\", \"resolve\"]\n", mirror), 0o600); err != nil {
+		err := os.WriteFile(filepath.Join(dir, "hosts.toml"),
+			fmt.Appendf(nil, "server = %[1]q\n\n[host.%[1]q]\n  capabilities = [\"pull\", \"resolve\"]\n", mirror), 0o600)
+		if err != nil {
 			return err
 		}
 	}

@@ -16,14 +16,14 @@ import (
 	"github.com/radial-project/radial/internal/platform/process"
 )
 
-// containerdLimit bounds the start of containerd, which takes well under a second.
-const containerdLimit = time.Minute
+// containerdTimeout limits the startup of containerd, which normally takes well under a second.
+const containerdTimeout = time.Minute
 
-// Init is the first process of the node's namespaces: it starts the rest, hands signals on, and reaps what
-// containers leave behind. When it ends, the kernel ends everything else in its namespace.
+// Init runs as PID 1 in the node's namespaces. It starts the supervisor, forwards signals to it and reaps
+// orphaned processes. When it exits, the kernel kills all other processes in the namespace.
 func Init(self string, args []string) (int, error) {
-	syscall.CloseOnExec(3) // the claim on the machine is this process's, not its children's
-	// Mounts made here stay here, and those of the machine still arrive.
+	syscall.CloseOnExec(3) // Children must not inherit the host lock.
+	// Receive the host's mounts without propagating the node's mounts back.
 	if err := syscall.Mount("", "/", "", syscall.MS_REC|syscall.MS_SLAVE, ""); err != nil {
 		return 1, fmt.Errorf("mount namespace: %w", err)
 	}
@@ -50,14 +50,14 @@ func Init(self string, args []string) (int, error) {
 		case err != nil:
 			return 1, err
 		case pid == child.Pid && status.Signaled():
-			return 1, fmt.Errorf("the node's supervisor was ended by %s", status.Signal())
+			return 1, fmt.Errorf("the node's supervisor was terminated by a signal: %s", status.Signal())
 		case pid == child.Pid:
 			return status.ExitStatus(), nil
 		}
 	}
 }
 
-// Run supervises the node's programs until ctx ends. It runs inside the namespaces that Init made.
+// Run supervises the node's programs until ctx is done. It runs as the child of [Init].
 func Run(ctx context.Context, c Config, out io.Writer) error {
 	if err := c.write(); err != nil {
 		return err
@@ -81,7 +81,7 @@ func (c Config) runPrograms(ctx context.Context, sup *process.Supervisor) error 
 	if err != nil {
 		return err
 	}
-	if err := containerd.WaitReady(ctx, containerdLimit); err != nil {
+	if err := containerd.WaitReady(ctx, containerdTimeout); err != nil {
 		return err
 	}
 	if err := Load(ctx, c.Programs,
@@ -103,8 +103,8 @@ func (c Config) runPrograms(ctx context.Context, sup *process.Supervisor) error 
 	return context.Cause(ctx)
 }
 
-// Load makes an image of local files and hands it to the node's containerd: an image without an engine and
-// without a registry.
+// Load builds an image from local files and imports it into the node's containerd. It needs no container engine
+// or registry.
 func Load(ctx context.Context, programs string, spec image.Spec) error {
 	read, write := io.Pipe()
 	go func() { write.CloseWithError(spec.Write(write)) }()

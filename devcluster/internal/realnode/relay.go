@@ -8,8 +8,8 @@ import (
 	"sync"
 )
 
-// Relay gives pods a way to the API server, which listens on loopback only: it takes connections on the
-// node's address and passes their bytes on. TLS is not ended here.
+// Relay is a TCP proxy on the node's address that lets pods reach the API server, which listens only on
+// loopback. It does not terminate TLS.
 type Relay struct {
 	listener net.Listener
 	target   string
@@ -17,7 +17,7 @@ type Relay struct {
 	cancel   context.CancelFunc // closes all connections
 }
 
-// StartRelay listens on the node's address, which Prepare has made.
+// StartRelay listens on the node's address. [Host.Prepare] must have been called.
 func StartRelay(port int) (*Relay, error) {
 	return startRelay(net.JoinHostPort(Address, strconv.Itoa(port)), net.JoinHostPort("127.0.0.1", strconv.Itoa(port)))
 }
@@ -39,11 +39,11 @@ func (r *Relay) accept(ctx context.Context) {
 		if err != nil {
 			return
 		}
-		r.wg.Go(func() { r.pass(ctx, from) })
+		r.wg.Go(func() { r.forward(ctx, from) })
 	}
 }
 
-func (r *Relay) pass(ctx context.Context, from net.Conn) {
+func (r *Relay) forward(ctx context.Context, from net.Conn) {
 	defer from.Close()
 	to, err := net.Dial("tcp", r.target)
 	if err != nil {
@@ -54,14 +54,14 @@ func (r *Relay) pass(ctx context.Context, from net.Conn) {
 	defer cancel()
 	for _, pair := range [][2]net.Conn{{from, to}, {to, from}} {
 		go func() {
-			_, _ = io.Copy(pair[0], pair[1]) // either end may go at any time
-			cancel()                         // TLS has no use for half a connection.
+			_, _ = io.Copy(pair[0], pair[1]) // Either side may disconnect at any time.
+			cancel()                         // TLS does not need half-closed connections.
 		}()
 	}
 	<-ctx.Done()
 }
 
-// Close ends the relay and every connection through it.
+// Close stops the relay and closes all its connections.
 func (r *Relay) Close() error {
 	err := r.listener.Close()
 	r.cancel()

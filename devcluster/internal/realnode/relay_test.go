@@ -9,7 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-func TestRelay(t *testing.T) {
+func TestRelayForwardsUntilClosed(t *testing.T) {
 	target, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -38,22 +38,22 @@ func TestRelay(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer c.Close()
-	answers := bufio.NewScanner(c)
+	replies := bufio.NewScanner(c)
 	for _, word := range []string{"one", "two"} {
 		fmt.Fprintln(c, word)
-		if !answers.Scan() || answers.Text() != "echo "+word {
-			t.Fatalf("answer %q, %v", answers.Text(), answers.Err())
+		if !replies.Scan() || replies.Text() != "echo "+word {
+			t.Fatalf("reply = %q, %v; want an echo", replies.Text(), replies.Err())
 		}
 	}
-	if err := r.Close(); err != nil { // returns although a connection is open
+	if err := r.Close(); err != nil { // Close must not block on the open connection.
 		t.Fatal(err)
 	}
-	if answers.Scan() {
+	if replies.Scan() {
 		t.Error("a connection outlived the relay")
 	}
 }
 
-func TestSplitRule(t *testing.T) {
+func TestSplitRuleKeepsQuotedComments(t *testing.T) {
 	got := splitRule(`PREROUTING -m comment --comment "kubernetes service portals" -j KUBE-SERVICES`)
 	want := []string{"PREROUTING", "-m", "comment", "--comment", "kubernetes service portals", "-j", "KUBE-SERVICES"}
 	if diff := cmp.Diff(want, got); diff != "" {

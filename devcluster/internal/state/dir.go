@@ -1,5 +1,5 @@
-// Package state holds what a development cluster keeps between two runs: one directory with its lock, its
-// port, its certificates, its data and its logs.
+// Package state manages the directory in which a development cluster stores its lock, port, certificates, data
+// and logs between runs.
 package state
 
 import (
@@ -13,21 +13,21 @@ import (
 	"github.com/radial-project/radial/internal/platform/process"
 )
 
-// Dir is a state directory that this process holds alone. The shape:
+// Dir is a state directory that this process has locked. It contains:
 //
 //	lock               held by flock for as long as a component runs; contains the supervisor's pid
-//	port               the API server's port, kept so that kubeconfigs stay good
-//	admin.kubeconfig   for people and tests (system:masters)
+//	port               the API server's port, saved so that kubeconfigs remain valid
+//	admin.kubeconfig   for users and tests (system:masters)
 //	identities/        one kubeconfig per component
-//	pki/               authorities, serving certificate, service account keys
+//	pki/               CAs, serving certificate, service account keys
 //	etcd/              data
-//	logs/              one file per component, and NAME.log.old from the run before
+//	logs/              one file per component, and NAME.log.old from the previous run
 type Dir struct {
 	path string
 	lock *os.File
 }
 
-// Open makes the directory if it is missing and locks it. It fails if another process holds the lock.
+// Open creates the directory if necessary and locks it. It fails if another process holds the lock.
 func Open(path string) (*Dir, error) {
 	path, err := filepath.Abs(path)
 	if err != nil {
@@ -50,20 +50,20 @@ func Open(path string) (*Dir, error) {
 	return d, nil
 }
 
-// Close gives the directory back. Components that still run and were handed the lock keep it until they end.
+// Close unlocks the directory. Components that inherited the lock hold it until they exit.
 func (d *Dir) Close() error { return d.lock.Close() }
 
-// LockFile is the lock to hand to a component: the directory counts as taken until every holder has ended,
-// so that nobody starts a second etcd on data that a dying one still writes.
+// LockFile returns the lock for components to inherit. The directory stays locked until all of them have
+// exited, so a second etcd cannot start while the first is still writing.
 func (d *Dir) LockFile() *os.File { return d.lock }
 
-// Path is the directory itself, absolute.
+// Path returns the directory's absolute path.
 func (d *Dir) Path() string { return d.path }
 
-// PKI is the path of a file with certificates or keys.
+// PKI returns the path of a certificate or key file.
 func (d *Dir) PKI(name string) string { return filepath.Join(d.path, "pki", name) }
 
-// Identity is the path of a component's kubeconfig; the empty name gives their directory.
+// Identity returns the path of a component's kubeconfig, or their directory if name is empty.
 func (d *Dir) Identity(name string) string {
 	if name == "" {
 		return filepath.Join(d.path, "identities")
@@ -71,10 +71,10 @@ func (d *Dir) Identity(name string) string {
 	return filepath.Join(d.path, "identities", name+".kubeconfig")
 }
 
-// Logs is the directory of the components' log files.
+// Logs returns the directory of the components' log files.
 func (d *Dir) Logs() string { return filepath.Join(d.path, "logs") }
 
-// AdminKubeconfig is the path of the kubeconfig that is meant for use.
+// AdminKubeconfig returns the path of the administrator's kubeconfig.
 func (d *Dir) AdminKubeconfig() string { return filepath.Join(d.path, "admin.kubeconfig") }
 
 func (d *Dir) lockPath() string { return filepath.Join(d.path, "lock") }
@@ -88,7 +88,7 @@ func (d *Dir) Port(requested int) (int, error) {
 	}
 	if requested == 0 {
 		return 0, fmt.Errorf("%w: stop it, or move this cluster with --port N; "+
-			"kubeconfigs from before name the old port and then need to be read anew", err)
+			"existing kubeconfigs contain the old port and must then be reloaded", err)
 	}
 	return 0, fmt.Errorf("%w: stop it, or choose another --port (0 picks a free one)", err)
 }

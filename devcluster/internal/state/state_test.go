@@ -14,7 +14,7 @@ import (
 	"github.com/radial-project/radial/internal/platform/process"
 )
 
-func TestPortIsKept(t *testing.T) {
+func TestPortIsReusedAcrossRuns(t *testing.T) {
 	path := t.TempDir()
 	open := func() *Dir {
 		d, err := Open(path)
@@ -33,8 +33,8 @@ func TestPortIsKept(t *testing.T) {
 	}
 	d = open()
 	defer d.Close()
-	if again, err := d.Port(0); err != nil || again != first {
-		t.Errorf("port %d, %v; want %d as before", again, err, first)
+	if got, err := d.Port(0); err != nil || got != first {
+		t.Errorf("Port(0) = %d, %v; want the saved port %d", got, err, first)
 	}
 
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -43,19 +43,19 @@ func TestPortIsKept(t *testing.T) {
 	}
 	defer l.Close()
 	taken := l.Addr().(*net.TCPAddr).Port
-	var err2 *process.PortTakenError
-	if _, err := d.Port(taken); !errors.As(err, &err2) || err2.Port != taken || !strings.Contains(err.Error(), "another --port") {
-		t.Errorf("a port that is taken: %v", err)
+	var portErr *process.PortTakenError
+	if _, err := d.Port(taken); !errors.As(err, &portErr) || portErr.Port != taken || !strings.Contains(err.Error(), "another --port") {
+		t.Errorf("Port with a port in use = %v, want an error that names it and suggests --port", err)
 	}
-	if again, err := d.Port(0); err != nil || again != first {
-		t.Errorf("a refused port replaced the kept one: %d, %v", again, err)
+	if got, err := d.Port(0); err != nil || got != first {
+		t.Errorf("Port(0) after a rejected port = %d, %v; want the saved port", got, err)
 	}
 
 	if err := os.WriteFile(d.portPath(), []byte("x"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := d.Port(0); err == nil || !strings.Contains(err.Error(), d.portPath()) {
-		t.Errorf("a damaged port file: %v", err)
+		t.Errorf("Port with a corrupt port file = %v, want an error that names the file", err)
 	}
 }
 
@@ -66,19 +66,19 @@ func TestLockNamesItsHolder(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := Open(path); err == nil || !strings.Contains(err.Error(), fmt.Sprintf("in use by pid %d:", os.Getpid())) {
-		t.Fatalf("a second holder: %v, want a refusal that names pid %d", err, os.Getpid())
+		t.Fatalf("second Open = %v, want an error that names pid %d", err, os.Getpid())
 	}
 	if err := d.Close(); err != nil {
 		t.Fatal(err)
 	}
 	if d, err = Open(path); err != nil {
-		t.Fatalf("after its holder closed it: %v", err)
+		t.Fatalf("Open after Close: %v", err)
 	}
 	defer d.Close()
 }
 
-// A supervisor that was killed leaves components that hold the lock until they have ended: the next start
-// waits for them instead of refusing.
+// The components of a killed supervisor hold the lock until they exit. The next start waits for them instead of
+// failing.
 func TestLockWaitsForDyingComponents(t *testing.T) {
 	path := t.TempDir()
 	d, err := Open(path)
@@ -94,7 +94,7 @@ func TestLockWaitsForDyingComponents(t *testing.T) {
 	if err := component.Start(); err != nil {
 		t.Fatal(err)
 	}
-	// As if the supervisor were gone: its descriptor is closed, and its pid is that of a process that ended.
+	// Simulate a dead supervisor: record the pid of an exited process and close the descriptor.
 	gone := exec.Command("/bin/true")
 	if err := gone.Run(); err != nil {
 		t.Fatal(err)
@@ -122,10 +122,10 @@ func TestLockWaitsForDyingComponents(t *testing.T) {
 	}
 }
 
-func TestStopWithoutCluster(t *testing.T) {
+func TestStopWithoutClusterReturnsErrNotRunning(t *testing.T) {
 	path := t.TempDir()
 	if err := Stop(path, time.Minute); !errors.Is(err, ErrNotRunning) {
-		t.Errorf("a directory that never had one: %v", err)
+		t.Errorf("Stop on an unused directory = %v, want ErrNotRunning", err)
 	}
 	d, err := Open(path)
 	if err != nil {
@@ -135,6 +135,6 @@ func TestStopWithoutCluster(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := Stop(path, time.Minute); !errors.Is(err, ErrNotRunning) {
-		t.Errorf("a directory whose cluster has stopped: %v", err)
+		t.Errorf("Stop on a stopped cluster = %v, want ErrNotRunning", err)
 	}
 }

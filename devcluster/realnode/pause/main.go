@@ -1,5 +1,5 @@
-// Command pause is the first process of every pod on the real node: it holds the pod's namespaces open, and
-// reaps what containers leave to it when they share their process namespace.
+// Command pause is the first process of every pod on the real node. It keeps the pod's namespaces alive, and
+// reaps orphaned processes if the containers share a PID namespace.
 package main
 
 import (

@@ -1,5 +1,5 @@
-// Command inside runs in a container on the real node. It is healthy once it has reached the API server from
-// there, with the pod's own token, by the name of the Service. It needs a volume at /data.
+// Command inside runs in a container on the real node. It is healthy if it can reach the API server by its
+// Service name with the pod's token. It needs a volume at /data.
 package main
 
 import (

@@ -25,7 +25,7 @@ imageGCHighThresholdPercent: 99
 imageGCLowThresholdPercent: 98
 evictionHard: {memory.available: 100Mi, nodefs.available: 2%, imagefs.available: 2%}
 localStorageCapacityIsolation: false
-# Without this a KUBE-FIREWALL chain would stay behind.
+# Otherwise the kubelet would leave a KUBE-FIREWALL chain behind.
 makeIPTablesUtilChains: false
 nodeStatusUpdateFrequency: 5s
 shutdownGracePeriod: 0s

@@ -9,15 +9,15 @@ import (
 	"github.com/radial-project/radial/devcluster/internal/state"
 )
 
-// fakeNodeUser is the fake node's own identity; bootstrap grants it exactly what its code calls.
+// fakeNodeUser is the fake node's identity. bootstrap grants it only the permissions that it uses.
 const fakeNodeUser = "devcluster:fake-node"
 
 // firstServiceIP is the address of the Service `kubernetes`: the first of DefaultServiceClusterIPs.
 var firstServiceIP = net.IPv4(10, 96, 0, 1)
 
-// makeIdentities writes every certificate, key and kubeconfig. Authorities and the token key are kept from
-// earlier starts, so what was handed out then is still valid.
-func makeIdentities(dir *state.Dir, server string) (*pki.Authority, error) {
+// writeCredentials writes all certificates, keys and kubeconfigs. It reuses existing CAs and the token signing
+// key, so that credentials from earlier runs remain valid.
+func writeCredentials(dir *state.Dir, server string) (*pki.Authority, error) {
 	ca, err := pki.LoadAuthority(dir.PKI(""), "ca")
 	if err != nil {
 		return nil, err
