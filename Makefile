@@ -1,4 +1,4 @@
-# Radial's commands: `make help` lists them. Everything lands in bin/; nothing is installed.
+# Run `make help` to list the targets. Binaries are written to bin/ and are not installed.
 
 BIN     := $(CURDIR)/bin
 VERSION ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo dev)
@@ -9,14 +9,14 @@ OTHER_MODULES := $(patsubst %/go.mod,%,$(wildcard devcluster/go.mod tools/*/go.m
 PROGRAMS      := $(wildcard ./cmd/* ./providers/*/cmd/*)
 TOOLS         := $(BIN)/helm $(BIN)/registry $(BIN)/staticcheck $(BIN)/mkimage $(BIN)/versitygw
 
-# One set of build flags everywhere, so that builds, checks and tests compile each package once. No VCS stamp: it
-# would fail in an exported tree, and the version comes in through -ldflags.
+# All targets share the same build flags, so that each package is compiled only once. VCS stamping is disabled
+# because it fails in an exported tree. The version is set through -ldflags instead.
 export CGO_ENABLED := 0
 export GOFLAGS     := $(shell go env GOFLAGS) -trimpath -buildvcs=false
 BUILD := go build
 STAMP := -X github.com/radial-project/radial/internal/core.Version=$(VERSION)
 
-# What a test may rely on: RADIAL_BIN holds the real programs, and one that is missing is a failure.
+# Tests find the built programs in RADIAL_BIN, and fail instead of skipping if one is missing.
 TEST_ENV     := RADIAL_BIN=$(BIN) RADIAL_REQUIRE_TOOLS=1
 TEST_TIMEOUT ?= 25m
 FUZZTIME     ?= 30s
@@ -28,7 +28,7 @@ SHELL := /bin/bash
 ##@ Build
 
 .PHONY: help
-help: ## List every command with what it does
+help: ## List all targets
 	@awk 'BEGIN {FS = ":.*## "} \
 	  /^##@ / {printf "\n%s\n", substr($$0, 5)} \
 	  /^[a-z][a-z-]*:.*## / {printf "  make %-16s %s\n", $$1, $$2}' $(firstword $(MAKEFILE_LIST))
@@ -38,7 +38,7 @@ help: ## List every command with what it does
 build: programs $(BIN)/devcluster ## Build Radial's programs and the development cluster into bin/
 
 .PHONY: programs
-programs: ## Build Radial's own programs into bin/ (seconds when warm)
+programs: ## Build only Radial's programs into bin/ (seconds with a warm cache)
 	@mkdir -p $(BIN)
 	$(BUILD) -ldflags "$(STAMP)" -o $(BIN)/ $(PROGRAMS)
 
@@ -57,13 +57,13 @@ realnode: $(BIN)/devcluster ## Build kubelet, kube-proxy and containerd for NODE
 	devcluster/realnode/build.sh $(BIN)/realnode
 
 .PHONY: tools
-tools: $(TOOLS) postgresql ## Get the real programs that tests run: helm, registry, staticcheck, mkimage, versitygw, PostgreSQL
+tools: $(TOOLS) postgresql ## Build or install the test tools: helm, registry, staticcheck, mkimage, versitygw, PostgreSQL
 
 .PHONY: postgresql
-postgresql: ## Install Debian's PostgreSQL where it is missing (root or sudo); tests start servers of their own
+postgresql: ## Install Debian's PostgreSQL if it is missing (needs root or sudo); tests start their own servers
 	@tools/install.sh postgresql
 
-# A test that misses a program names it: `make helm` builds what it asks for.
+# These shortcuts match the hint that a test prints when a program is missing, such as `make helm`.
 .PHONY: helm registry staticcheck mkimage versitygw
 helm registry staticcheck mkimage versitygw: %: $(BIN)/%
 
@@ -79,15 +79,15 @@ $(BIN)/versitygw: tools/versitygw/go.mod tools/versitygw/go.sum
 $(BIN)/mkimage: tools/mkimage/go.mod tools/mkimage/go.sum tools/mkimage/main.go
 	$(call build-tool,mkimage,.)
 
-# build-tool NAME PACKAGE: touch, because a build from an unchanged cache keeps the old time.
+# build-tool NAME PACKAGE builds a tool. It touches the result because a cached build keeps the old timestamp.
 define build-tool
 	@mkdir -p $(BIN)
 	cd tools/$(1) && $(BUILD) -ldflags "-s -w" -o $@ $(2)
 	@touch $@
 endef
 
-# Images hold one static program each, FROM scratch; nothing here needs a container engine. They are pushed to
-# REGISTRY where one is given, and lie as OCI layouts in dist/images in any case.
+# Each image contains one static binary, FROM scratch, and is built without a container engine. Images are written
+# to dist/images as OCI layouts, and also pushed if REGISTRY is set.
 IMAGES    := $(filter-out %-scripted,$(PROGRAMS))
 PLATFORMS ?= linux-$(shell go env GOARCH)
 REGISTRY  ?=
@@ -98,13 +98,17 @@ images: $(BIN)/mkimage ## Build container images into dist/images, and push them
 	  (set -x && GOOS=$${p%-*} GOARCH=$${p#*-} $(BUILD) -ldflags "-s -w $(STAMP)" -o dist/programs/$$p/ $(IMAGES)) || exit 1; done
 	@for i in $(notdir $(IMAGES)); do $(BIN)/mkimage -program $$i -from dist/programs -version $(VERSION) -layout dist/images/$$i \
 	  $(if $(REGISTRY),-push $(REGISTRY)/$$i:$(VERSION)) || exit 1; done
-	@echo "$(if $(REGISTRY),To use them add to helm install: --set-string image.registry=$(REGISTRY) --set-string image.tag=$(VERSION),Nothing was pushed: set REGISTRY=HOST/REPOSITORY to use them with the chart.)"
+	@echo "$(if $(REGISTRY),To use them add to helm install: --set-string image.registry=$(REGISTRY) \
+	  --set-string image.tag=$(VERSION),Nothing was pushed: set REGISTRY=HOST/REPOSITORY to use them with the chart.)"
 
 .PHONY: chart-files
-chart-files: ## Copy the installation's manifests into the chart, which a test holds to them
-	cp installation/controller.yaml installation/crd.yaml installation/holding.yaml installation/server.yaml installation/server-policy.yaml charts/radial/files/
-	cd installation/ankka && cp --parents crd/*.yaml base/namespace.yaml base/*-grant.yaml base/*-policy.yaml components/cloud-provider/*.yaml $(CURDIR)/charts/radial/files/ankka/
-	rm -f charts/radial/files/ankka/*/kustomization.yaml charts/radial/files/ankka/components/cloud-provider/kustomization.yaml charts/radial/files/ankka/components/cloud-provider/configmap.yaml
+chart-files: ## Copy the manifests from installation/ into the chart (a test checks that they match)
+	cp installation/controller.yaml installation/crd.yaml installation/holding.yaml \
+	  installation/server.yaml installation/server-policy.yaml charts/radial/files/
+	cd installation/ankka && cp --parents crd/*.yaml base/namespace.yaml base/*-grant.yaml base/*-policy.yaml \
+	  components/cloud-provider/*.yaml $(CURDIR)/charts/radial/files/ankka/
+	rm -f charts/radial/files/ankka/*/kustomization.yaml charts/radial/files/ankka/components/cloud-provider/kustomization.yaml \
+	  charts/radial/files/ankka/components/cloud-provider/configmap.yaml
 
 .PHONY: chart
 chart: $(BIN)/helm ## Package the chart into dist/
@@ -113,77 +117,78 @@ chart: $(BIN)/helm ## Package the chart into dist/
 ##@ Check
 
 .PHONY: check
-check: check-format check-vet check-lint check-modules check-generated check-scripts check-size check-released ## Everything that CI checks before the tests
+check: check-format check-vet check-lint check-modules check-generated check-scripts check-size check-released ## Run all CI checks
 
 GO_FILES = $(shell git ls-files -co --exclude-standard -- '*.go' | while read -r f; do [ -f "$$f" ] && echo "$$f"; done)
 
 .PHONY: check-format
-check-format: ## Source is formatted as gofmt would
-	@bad=$$(gofmt -l $(GO_FILES)); [ -z "$$bad" ] || { echo "not formatted (gofmt -w mends it):"; echo "$$bad"; exit 1; }
+check-format: ## Check formatting with gofmt
+	@bad=$$(gofmt -l $(GO_FILES)); [ -z "$$bad" ] || { echo "not formatted (run gofmt -w):"; echo "$$bad"; exit 1; }
 
 .PHONY: check-vet
-check-vet: ## go vet, every module
+check-vet: ## Run go vet on the main module and devcluster
 	go vet ./...
 	cd devcluster && go vet ./...
 
-# The devcluster's main package is left to vet: it only names the upstream components, and staticcheck would
-# read all of Kubernetes for it.
+# Only go vet checks devcluster's main package. It imports the upstream components, so staticcheck would have to
+# analyze all of Kubernetes.
 .PHONY: check-lint
-check-lint: $(BIN)/staticcheck ## staticcheck, every module (exceptions and their reasons: staticcheck.conf)
+check-lint: $(BIN)/staticcheck ## Run staticcheck on the main module and devcluster (exceptions: staticcheck.conf)
 	$(BIN)/staticcheck ./...
 	cd devcluster && $(BIN)/staticcheck ./internal/... ./e2e/... ./realnode/...
 
 .PHONY: check-modules
-check-modules: ## go.mod and go.sum are tidy and the modules are what go.sum says
+check-modules: ## Check that go.mod and go.sum are tidy, and verify module checksums
 	@for m in . $(OTHER_MODULES); do echo "tidy $$m"; go -C $$m mod tidy -diff || exit 1; done
 	go mod verify
 
 .PHONY: check-released
-check-released: programs ## Public Go packages, commands, flags, CRDs and chart values of the release still exist
+check-released: programs ## Check that the released Go packages, commands, flags, CRDs and chart values still exist
 	$(TEST_ENV) go test -timeout $(TEST_TIMEOUT) -run TestReleasedInterfaces ./test/released
 
 .PHONY: check-generated
-check-generated: ## Generated files are what their generators make
+check-generated: ## Check that generated files are up to date
 	@tools/check-generated.sh
 
 .PHONY: check-scripts
-check-scripts: ## Shell scripts parse
+check-scripts: ## Check the syntax of shell scripts
 	@git ls-files -co --exclude-standard -- '*.sh' .ci/run | while read -r f; do [ ! -f "$$f" ] || bash -n "$$f" || exit 1; done
 
 .PHONY: check-size
-check-size: ## No source file passes 800 lines (a warning from 700)
+check-size: ## Check that no Go file exceeds 800 lines (warns above 700)
 	@tools/check-size.sh 700 800
 
 ##@ Test
 
 .PHONY: test
-test: build tools ## Every test of every module, with the real programs
+test: build tools ## Run all tests with the built programs
 	@failed=; \
-	for m in . devcluster; do (cd $$m && set -x && $(TEST_ENV) go test -timeout $(TEST_TIMEOUT) $(TESTFLAGS) ./...) || failed="$$failed $$m"; done; \
+	for m in . devcluster; do \
+	  (cd $$m && set -x && $(TEST_ENV) go test -timeout $(TEST_TIMEOUT) $(TESTFLAGS) ./...) || failed="$$failed $$m"; done; \
 	[ -z "$$failed" ] || { echo "failed:$$failed" >&2; exit 1; }
 
 .PHONY: test-short
-test-short: ## Tests that need no built program: go test ./... (the others skip and say why)
+test-short: ## Run go test ./... without building programs; tests skip if one is missing
 	go test $(TESTFLAGS) ./...
 
 .PHONY: race
-race: build tools ## Every test of the main module under the race detector
+race: build tools ## Run the main module's tests with the race detector
 	$(TEST_ENV) CGO_ENABLED=1 go test -race -timeout $(TEST_TIMEOUT) $(TESTFLAGS) ./...
 
 .PHONY: compat
-compat: ## Play what Radius' clients record and send (RADIUS_CHECKOUT, CONTRIB_CHECKOUT, RADIUS_CLI, RADIUS_COMPILED; see docs/compatibility.md)
+compat: ## Replay Radius client requests (RADIUS_CHECKOUT, CONTRIB_CHECKOUT, RADIUS_CLI, RADIUS_COMPILED; see docs/compatibility.md)
 	go test -count=1 -v ./test/compat
 
 .PHONY: test-realnode
-test-realnode: realnode ## Real pods on this machine (root; changes it while it runs, and undoes that)
+test-realnode: realnode ## Test real pods on this machine (needs root; modifies the host and restores it afterwards)
 	cd devcluster && $(TEST_ENV) RADIAL_REAL_NODE=1 go test -count=1 -timeout $(TEST_TIMEOUT) -run RealNode $(TESTFLAGS) ./e2e
 
-# Packages that kill or race what is real say so by reading RADIAL_FAULT: a plain run takes a sample of their
-# points, this takes them all.
+# Packages with crash or race tests read RADIAL_FAULT. A normal run samples their fault injection points, and `make
+# fault` runs all of them.
 FAULT_PACKAGES = $(shell git grep -l RADIAL_FAULT -- '*_test.go' ':!devcluster' | xargs -n1 dirname | sort -u | sed 's|^|./|')
 
 .PHONY: fault
-fault: build tools ## Kill real processes at every write, and race them: every point of every package that samples them
+fault: build tools ## Run the crash and race tests at every fault injection point
 	$(TEST_ENV) RADIAL_FAULT=all go test -count=1 -timeout $(TEST_TIMEOUT) $(TESTFLAGS) $(FAULT_PACKAGES)
 
 .PHONY: fuzz
@@ -191,23 +196,26 @@ fuzz: ## Run every fuzz target for FUZZTIME (30s)
 	@tools/fuzz.sh $(FUZZTIME)
 
 .PHONY: bench
-bench: build tools ## Measure the figures that docs/performance.md quotes (BENCHFLAGS='-only sqlite,postgres')
+bench: build tools ## Run the benchmarks for docs/performance.md (BENCHFLAGS='-only sqlite,postgres')
 	cd test/bench/river && $(BUILD) -o $(BIN)/bench-river .
 	$(TEST_ENV) go run ./test/bench $(BENCHFLAGS)
 
-##@ See
+##@ Demo
 
 .PHONY: demo
-demo: demo-plan build $(BIN)/helm $(if $(filter real,$(NODE)),realnode) ## Show Radial on a development cluster; KEEP=1 leaves it running, NODE=real runs real pods
+demo: demo-plan build $(BIN)/helm $(if $(filter real,$(NODE)),realnode)
+demo: ## Run the demo on a development cluster; KEEP=1 leaves it running, NODE=real runs real pods
 	RADIAL_BIN=$(BIN) KEEP=$(KEEP) NODE=$(NODE) go run ./test/demo
 
 .PHONY: demo-plan
 demo-plan:
 	@echo "make demo builds Radial, Kubernetes and Helm into bin/: 5 to 10 minutes the first time, with little output."
-	@echo "Then it starts a cluster of its own and adopts the Helm chart in examples/demo, step by step."
-	@echo "$(if $(filter real,$(NODE)),NODE=real needs root: it installs missing packages and changes the network while it runs.,It installs nothing and does not use your kubeconfig.)"
-	@echo "$(if $(filter-out 0,$(KEEP)),The cluster keeps running in .radial/demo.,The cluster is removed at the end; KEEP=1 leaves it running.)"
+	@echo "Then it starts its own cluster and adopts the Helm chart in examples/demo, step by step."
+	@echo "$(if $(filter real,$(NODE)),NODE=real needs root: it installs missing packages and \
+	  changes the network while it runs.,It installs nothing and does not use your kubeconfig.)"
+	@echo "$(if $(filter-out 0,$(KEEP)),The cluster keeps running in .radial/demo.,The cluster is removed at the end; \
+	  KEEP=1 leaves it running.)"
 
 .PHONY: clean
-clean: ## Remove what the build made
+clean: ## Remove build output
 	rm -rf bin dist

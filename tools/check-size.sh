@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# check-size.sh WARN FAIL: names Go files above WARN lines and fails above FAIL. Generated files are exempt.
-# A long file is usually two concepts, and a reader finds concepts by file.
+# check-size.sh WARN FAIL warns about Go files longer than WARN lines and fails for those longer than FAIL.
+# Generated files are exempt. A long file usually mixes concepts that would be easier to find in separate files.
 set -euo pipefail
 warn=$1 fail=$2 bad=0
 while read -r file; do

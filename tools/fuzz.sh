@@ -1,19 +1,19 @@
 #!/usr/bin/env bash
-# fuzz.sh TIME: runs every fuzz target for TIME each. go test fuzzes one target of
-# one package at a time, so this lists them and walks the list.
+# fuzz.sh TIME runs each fuzz target for TIME. It loops over the targets because go test can fuzz only one at a
+# time.
 set -euo pipefail
 time=$1
 failed=0
 
-# fuzz TARGET TIME PACKAGE: inputs that are merely interesting are not made smaller for long, which would take
-# most of the time. A worker that is at an input when the time is over makes go test fail with nothing found
-# (golang/go issue 75804): that is a run without a finding.
+# fuzz TARGET TIME PACKAGE runs one target. Minimization is limited because it would otherwise use most of the time.
+# go test can fail without a finding if a worker is busy at the deadline (golang/go issue 75804), which counts as a
+# pass here.
 fuzz() {
   local log
   log=$(mktemp)
   if go test -run '^$' -fuzz "^$1\$" -fuzztime "$2" -fuzzminimizetime 1s "$3" 2>&1 | tee "$log"; then rm -f "$log"; return 0; fi
   if grep -q 'context deadline exceeded' "$log" && ! grep -qE 'Failing input written|panic:|seed corpus' "$log"; then
-    echo "no finding in $1: the time was over"
+    echo "no finding in $1: time limit reached"
     rm -f "$log"
     return 0
   fi

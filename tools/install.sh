@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
-# install.sh PACKAGE...: Debian packages that are missing, and only those, so that a prepared machine needs
-# neither network nor root for it. Elsewhere it names what is needed and goes on: tests say what they miss.
+# install.sh PACKAGE... installs the Debian packages that are missing, so a prepared machine needs neither network
+# access nor root. On other systems it only lists the packages, and tests report any that are missing.
 set -euo pipefail
 
 if ! command -v dpkg-query >/dev/null; then
-  echo "not a Debian machine: see that these are installed: $*" >&2
+  echo "not a Debian machine: make sure that these are installed: $*" >&2
   exit 0
 fi
 missing=()
@@ -19,9 +19,10 @@ if [ "$(id -u)" != 0 ]; then
   as=(sudo)
 fi
 echo "installing ${missing[*]}"
-# Another apt may be running. Installing can wait for its lock; updating cannot, so it is tried again.
-until said=$("${as[@]}" env LC_ALL=C apt-get update -qq 2>&1); do
-  [[ $said == *"Could not get lock"* && $SECONDS -lt 300 ]] || { echo "$said" >&2; exit 1; }
+# Another apt process may hold the lock. apt-get install can wait for it, but apt-get update has to be retried.
+until output=$("${as[@]}" env LC_ALL=C apt-get update -qq 2>&1); do
+  [[ $output == *"Could not get lock"* && $SECONDS -lt 300 ]] || { echo "$output" >&2; exit 1; }
   sleep 2
 done
-"${as[@]}" env DEBIAN_FRONTEND=noninteractive apt-get -o DPkg::Lock::Timeout=300 install -y -qq --no-install-recommends "${missing[@]}" >/dev/null
+"${as[@]}" env DEBIAN_FRONTEND=noninteractive apt-get -o DPkg::Lock::Timeout=300 \
+  install -y -qq --no-install-recommends "${missing[@]}" >/dev/null

@@ -1,10 +1,9 @@
-// Mkimage packs static programs into container images, FROM scratch and without
-// a container engine: one image for all platforms, the same bytes for the same
-// programs.
+// Mkimage packs a static program into a reproducible multi-platform container image, FROM scratch and without a
+// container engine.
 //
-//	mkimage -program radial-server -from dist/programs -version v1 -push localhost:5000/radial-server:v1
+// # EXAMPLE
 //
-// The programs are in directories by platform: dist/programs/linux-amd64/radial-server.
+// It expects one directory per platform, as in dist/programs/linux-amd64/radial-server.
 package main
 
 import (
@@ -30,7 +29,7 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/types"
 )
 
-// user is who the programs run as, unless the pod says otherwise.
+// user is the image's default UID and GID.
 const user = "65532:65532"
 
 type options struct {
@@ -41,11 +40,11 @@ type options struct {
 func main() {
 	var o options
 	flag.StringVar(&o.program, "program", "", "`name` of the program")
-	flag.StringVar(&o.from, "from", "", "`directory` with a directory for each platform")
-	flag.StringVar(&o.version, "version", "dev", "`version` in the labels")
+	flag.StringVar(&o.from, "from", "", "`directory` with one subdirectory per platform")
+	flag.StringVar(&o.version, "version", "dev", "`version` for the image labels")
 	flag.StringVar(&o.push, "push", "", "`reference` to push to")
 	flag.StringVar(&o.layout, "layout", "", "`directory` to write an OCI layout to")
-	flag.BoolVar(&o.plain, "plain-http", false, "push by plain HTTP also to registries that are not on this machine")
+	flag.BoolVar(&o.plain, "plain-http", false, "allow plain HTTP for remote registries")
 	flag.Parse()
 	if err := run(o, os.Stdout); err != nil {
 		fmt.Fprintln(os.Stderr, "mkimage:", err)
@@ -55,7 +54,7 @@ func main() {
 
 func run(o options, out io.Writer) error {
 	if o.program == "" || o.from == "" || o.push == "" && o.layout == "" {
-		return errors.New("give -program, -from, and -push or -layout")
+		return errors.New("-program, -from and at least one of -push and -layout are required")
 	}
 	index, err := build(o)
 	if err != nil {
@@ -72,11 +71,11 @@ func run(o options, out io.Writer) error {
 		fmt.Fprintln(out, o.layout+"@"+digest.String())
 	}
 	if o.push != "" {
-		var how []name.Option
+		var nameOptions []name.Option
 		if o.plain {
-			how = append(how, name.Insecure)
+			nameOptions = append(how, name.Insecure)
 		}
-		ref, err := name.ParseReference(o.push, how...)
+		ref, err := name.ParseReference(o.push, nameOptions...)
 		if err != nil {
 			return err
 		}
@@ -88,14 +87,14 @@ func run(o options, out io.Writer) error {
 	return nil
 }
 
-// build makes an image for each platform that has the program.
+// build returns an index with an image for each platform that the program was built for.
 func build(o options) (v1.ImageIndex, error) {
 	found, err := filepath.Glob(filepath.Join(o.from, "*", o.program))
 	if err != nil {
 		return nil, err
 	}
 	if len(found) == 0 {
-		return nil, fmt.Errorf("%s has no directory OS-ARCH with %s: build it first", o.from, o.program)
+		return nil, fmt.Errorf("%s has no OS-ARCH directory that contains %s; build it first", o.from, o.program)
 	}
 	slices.Sort(found)
 	labels := map[string]string{
@@ -128,7 +127,7 @@ func pack(path, system, arch, program string, labels map[string]string) (v1.Imag
 	if err != nil {
 		return nil, err
 	}
-	// What hardly ever changes is a layer of its own.
+	// Files that rarely change go into a separate layer.
 	base := []entry{
 		{name: "etc/", mode: 0o755},
 		{name: "etc/passwd", mode: 0o644, content: []byte("radial:x:65532:65532::/nonexistent:/sbin/nologin\n")},
@@ -141,7 +140,9 @@ func pack(path, system, arch, program string, labels map[string]string) (v1.Imag
 		if err != nil {
 			return nil, err
 		}
-		layer, err := tarball.LayerFromOpener(func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(raw)), nil }, tarball.WithMediaType(types.OCILayer))
+		layer, err := tarball.LayerFromOpener(func() (io.ReadCloser, error) {
+			return io.NopCloser(bytes.NewReader(raw)), nil
+		}, tarball.WithMediaType(types.OCILayer))
 		if err != nil {
 			return nil, err
 		}
@@ -160,12 +161,12 @@ func pack(path, system, arch, program string, labels map[string]string) (v1.Imag
 }
 
 type entry struct {
-	name    string // a directory's ends with "/"
+	name    string // ends with "/" for a directory
 	mode    int64
 	content []byte
 }
 
-// archive is a tar with no times and no owners: the same for the same content.
+// archive returns a tar file without timestamps or owners, so that it is reproducible.
 func archive(entries []entry) ([]byte, error) {
 	var b bytes.Buffer
 	w := tar.NewWriter(&b)

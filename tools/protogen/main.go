@@ -1,6 +1,6 @@
 // Protogen compiles a .proto file and writes the Go code of its messages and
 // services beside it. It needs no protoc: the compiler and both generators are
-// Go modules, at the versions that go.mod says.
+// Go modules, at the versions pinned in go.mod.
 //
 //	protogen DIRECTORY FILE.proto
 package main
@@ -31,7 +31,7 @@ func main() {
 	}
 }
 
-// generate writes the files that both generators make of a .proto file of dir.
+// generate compiles a .proto file in dir and runs both code generators on it.
 func generate(ctx context.Context, dir, file string) error {
 	compiler := protocompile.Compiler{
 		Resolver:       protocompile.WithStandardImports(&protocompile.SourceResolver{ImportPaths: []string{dir}}),
