@@ -18,23 +18,24 @@ import (
 	"github.com/radial-project/radial/provider"
 )
 
-// labelAsked holds the time of the request for which a bucket was created, in seconds (see description).
-const labelAsked = "radial-asked"
+// labelRequestedAt holds the creation time of the request for which a bucket was created, in Unix seconds (see
+// identityDescription).
+const labelRequestedAt = "radial-asked"
 
 const (
 	day = 24 * 60 * 60
-	// Google keeps removed objects for no time, or for so many days.
+	// Google's soft delete period must be zero or within this range of days.
 	minSoftDelete, maxSoftDelete = 7, 90
 	corsMaxAge                   = 3600
 )
 
-// reservedName matches what Cloud Storage allows in no bucket's name.
+// reservedName matches the words that Cloud Storage forbids in bucket names.
 var reservedName = regexp.MustCompile(`^goog|g[o0]{2}gle`)
 
 // checkBucket refuses a bucket that Cloud Storage would never create.
 func checkBucket(ask provider.BucketAsk) error {
 	if d := ask.SoftDeleteDays; d != 0 && (d < minSoftDelete || d > maxSoftDelete) {
-		return provider.Refused("softDeleteDays is %d; Google keeps removed objects for 0 days, or for %d to %d", d, minSoftDelete, maxSoftDelete)
+		return provider.Refused("softDeleteDays is %d; Cloud Storage requires 0, or %d to %d", d, minSoftDelete, maxSoftDelete)
 	}
 	word := reservedName.FindString(ask.Name)
 	if word == "" {
@@ -47,7 +48,7 @@ func checkBucket(ask provider.BucketAsk) error {
 	return provider.Refused("cannot create bucket %s: Cloud Storage reserves %q in bucket names; %s", ask.Name, word, remedy)
 }
 
-func labelled(b *storage.Bucket, r provider.Request) bool {
+func hasOwnerLabels(b *storage.Bucket, r provider.Request) bool {
 	for k, v := range cloud.OwnerLabels(r.Installation, r.Subject, cloud.BucketPurpose(r.Subject)) {
 		if got, ok := b.Labels[k]; !ok || got != v {
 			return false
@@ -56,25 +57,25 @@ func labelled(b *storage.Bucket, r provider.Request) bool {
 	return true
 }
 
-// bucket reads one of the subject's; nil if there is none of the name. Another's
-// is Taken, and one of the subject's in another account ErrMoved. Nothing is told by
-// the words of an error: two customers' buckets look alike to them.
-func (c *Cloud) bucket(ctx context.Context, r provider.Request, name string) (*storage.Bucket, error) {
+// getBucket returns the subject's bucket, or nil if no bucket has that name. It returns provider.Taken if the
+// bucket has another owner, and provider.ErrMoved if it belongs to the subject but is in another account.
+// Ownership is never inferred from error messages, which do not reliably distinguish between customers.
+func (c *Cloud) getBucket(ctx context.Context, r provider.Request, name string) (*storage.Bucket, error) {
 	b, err := c.storage.Buckets.Get(name).Projection("noAcl").Context(ctx).Do()
-	switch code(err) {
+	switch statusCode(err) {
 	case http.StatusNotFound:
 		return nil, nil
 	case http.StatusForbidden:
-		return nil, c.hidden(ctx, name, err)
+		return nil, c.classifyForbiddenBucket(ctx, name, err)
 	}
 	if err != nil {
-		return nil, c.explain(err, storageAPI, "storage.buckets.get")
+		return nil, c.classify(err, storageAPI, "storage.buckets.get")
 	}
 	number, err := c.projectNumber(ctx)
 	switch {
 	case err != nil:
 		return nil, err
-	case !labelled(b, r):
+	case !hasOwnerLabels(b, r):
 		return nil, provider.Taken(name)
 	case b.ProjectNumber != number:
 		return nil, provider.ErrMoved
@@ -82,87 +83,90 @@ func (c *Cloud) bucket(ctx context.Context, r provider.Request, name string) (*s
 	return b, nil
 }
 
-// hidden tells a bucket of another customer's from one of ours that the provider
-// may not see: the account's own list has the latter.
-func (c *Cloud) hidden(ctx context.Context, name string, err error) error {
-	if passing(err) || disabled(err) {
-		return c.explain(err, storageAPI, "storage.buckets.get")
+// classifyForbiddenBucket translates a 403 from reading a bucket. If the account's bucket list contains the
+// name, the provider lacks a permission. Otherwise the bucket belongs to another customer.
+func (c *Cloud) classifyForbiddenBucket(ctx context.Context, name string, err error) error {
+	if isTransient(err) || isAPIDisabled(err) {
+		return c.classify(err, storageAPI, "storage.buckets.get")
 	}
 	own, lerr := c.storage.Buckets.List(c.account).Prefix(name).Projection("noAcl").Context(ctx).Do()
 	if lerr != nil {
-		return c.explain(lerr, storageAPI, "storage.buckets.list")
+		return c.classify(lerr, storageAPI, "storage.buckets.list")
 	}
 	if slices.ContainsFunc(own.Items, func(b *storage.Bucket) bool { return b.Name == name }) {
-		return c.explain(err, storageAPI, "storage.buckets.get")
+		return c.classify(err, storageAPI, "storage.buckets.get")
 	}
 	return provider.Taken(name)
 }
 
 // OwnsBucket implements provider.Buckets.
 func (c *Cloud) OwnsBucket(ctx context.Context, r provider.Request, bucket string) (bool, error) {
-	b, err := c.bucket(ctx, r, bucket)
+	b, err := c.getBucket(ctx, r, bucket)
 	return b != nil, err
 }
 
 // EnsureBucket implements provider.Buckets.
-func (c *Cloud) EnsureBucket(ctx context.Context, r provider.Request, ask provider.BucketAsk) (v1alpha1.BucketAnswer, provider.Thing, error) {
+func (c *Cloud) EnsureBucket(
+	ctx context.Context, r provider.Request, ask provider.BucketAsk,
+) (v1alpha1.BucketAnswer, provider.Thing, error) {
 	var none v1alpha1.BucketAnswer
-	var thing provider.Thing
+	var info provider.Thing
 	if err := checkBucket(ask); err != nil {
-		return none, thing, err
+		return none, info, err
 	}
-	want := wanted(r, ask)
-	b, err := c.bucket(ctx, r, ask.Name)
+	want := desiredBucket(r, ask)
+	b, err := c.getBucket(ctx, r, ask.Name)
 	if err != nil {
-		return none, thing, err
+		return none, info, err
 	}
 	if ask.KMSKey != "" && (b == nil || b.Encryption == nil || b.Encryption.DefaultKmsKeyName != ask.KMSKey) {
-		if err := c.letStorageUse(ctx, ask.KMSKey); err != nil {
-			return none, thing, err
+		if err := c.grantKeyToStorageAgent(ctx, ask.KMSKey); err != nil {
+			return none, info, err
 		}
 	}
 	if b == nil {
-		made := *want
-		made.Name, made.Location = ask.Name, ask.Location
-		made.Labels[labelAsked] = strconv.FormatInt(r.CreatedAt.Unix(), 10)
-		if b, err = c.storage.Buckets.Insert(c.account, &made).Projection("noAcl").Context(ctx).Do(); err != nil {
-			if code(err) != http.StatusConflict {
-				return none, thing, c.explain(err, storageAPI, "storage.buckets.create")
+		newBucket := *want
+		newBucket.Name, newBucket.Location = ask.Name, ask.Location
+		newBucket.Labels[labelRequestedAt] = strconv.FormatInt(r.CreatedAt.Unix(), 10)
+		if b, err = c.storage.Buckets.Insert(c.account, &newBucket).Projection("noAcl").Context(ctx).Do(); err != nil {
+			if statusCode(err) != http.StatusConflict {
+				return none, info, c.classify(err, storageAPI, "storage.buckets.create")
 			}
-			// Of the same name there is one now: ours if an answer was lost.
-			switch b, err = c.bucket(ctx, r, ask.Name); {
+			// A bucket with this name now exists. It may come from an earlier call whose response was lost.
+			switch b, err = c.getBucket(ctx, r, ask.Name); {
 			case err != nil:
-				return none, thing, err
+				return none, info, err
 			case b == nil:
-				return none, thing, provider.Waiting("bucket %s is being made or removed by somebody; it is tried again", ask.Name)
+				return none, info, provider.Waiting("bucket %s is being created or deleted concurrently; retrying", ask.Name)
 			}
 		} else {
-			thing.Made = true
+			info.Made = true
 		}
 	}
 	switch {
 	case !strings.EqualFold(b.Location, ask.Location):
-		return none, thing, provider.ErrMoved
+		return none, info, provider.ErrMoved
 	case b.RetentionPolicy != nil && b.RetentionPolicy.RetentionPeriod > 0:
-		return none, thing, provider.Refused("bucket %s has a retention policy, by which nothing in it can be removed for %d s; somebody has set it in the account", ask.Name, b.RetentionPolicy.RetentionPeriod)
+		return none, info, provider.Refused("bucket %s has a retention policy, set outside Radial, that prevents deleting objects for %d s",
+			ask.Name, b.RetentionPolicy.RetentionPeriod)
 	}
-	thing.CreatedAt = madeFor(b)
-	if patch := differs(b, want); patch != nil {
+	info.CreatedAt = bucketRequestTime(b)
+	if patch := bucketPatch(b, want); patch != nil {
 		_, err := c.storage.Buckets.Patch(ask.Name, patch).IfMetagenerationMatch(b.Metageneration).Projection("noAcl").Context(ctx).Do()
-		if clash(err) && !hasReason(err, "orgPolicy") {
-			return none, thing, provider.Waiting("bucket %s is being changed by somebody else; it is tried again", ask.Name)
+		if isConflict(err) && !hasReason(err, "orgPolicy") {
+			return none, info, provider.Waiting("bucket %s was modified concurrently; retrying", ask.Name)
 		}
 		if err != nil {
-			return none, thing, c.explain(err, storageAPI, "storage.buckets.update")
+			return none, info, c.classify(err, storageAPI, "storage.buckets.update")
 		}
 	}
-	return v1alpha1.BucketAnswer{Bucket: ask.Name, Endpoint: c.s3, Region: ask.Location}, thing, nil
+	return v1alpha1.BucketAnswer{Bucket: ask.Name, Endpoint: c.s3Endpoint, Region: ask.Location}, info, nil
 }
 
-// madeFor is the time of the request that a bucket was made for, or else when it was
-// made.
-func madeFor(b *storage.Bucket) time.Time {
-	if n, err := strconv.ParseInt(b.Labels[labelAsked], 10, 64); err == nil {
+// bucketRequestTime returns the time of the request for which the bucket was created. Without that label it
+// returns the bucket's creation time.
+func bucketRequestTime(b *storage.Bucket) time.Time {
+	if n, err := strconv.ParseInt(b.Labels[labelRequestedAt], 10, 64); err == nil {
 		return time.Unix(n, 0)
 	}
 	t, err := time.Parse(time.RFC3339, b.TimeCreated)
@@ -172,20 +176,22 @@ func madeFor(b *storage.Bucket) time.Time {
 	return t
 }
 
-// wanted is the form of the bucket, in whole: what it does not have is taken
-// away.
-func wanted(r provider.Request, ask provider.BucketAsk) *storage.Bucket {
+// desiredBucket returns the complete desired configuration of the bucket. Managed settings that it leaves empty
+// are removed from an existing bucket.
+func desiredBucket(r provider.Request, ask provider.BucketAsk) *storage.Bucket {
 	b := &storage.Bucket{
 		Labels: cloud.OwnerLabels(r.Installation, r.Subject, ask.Purpose),
 		IamConfiguration: &storage.BucketIamConfiguration{
 			PublicAccessPrevention:   "enforced",
 			UniformBucketLevelAccess: &storage.BucketIamConfigurationUniformBucketLevelAccess{Enabled: true},
 		},
-		Versioning:       &storage.BucketVersioning{Enabled: ask.Versioning, ForceSendFields: []string{"Enabled"}},
-		SoftDeletePolicy: &storage.BucketSoftDeletePolicy{RetentionDurationSeconds: ask.SoftDeleteDays * day, ForceSendFields: []string{"RetentionDurationSeconds"}},
-		Cors:             []*storage.BucketCors{},
-		Lifecycle:        &storage.BucketLifecycle{Rule: []*storage.BucketLifecycleRule{}, ForceSendFields: []string{"Rule"}},
-		ForceSendFields:  []string{"Cors"},
+		Versioning: &storage.BucketVersioning{Enabled: ask.Versioning, ForceSendFields: []string{"Enabled"}},
+		SoftDeletePolicy: &storage.BucketSoftDeletePolicy{
+			RetentionDurationSeconds: ask.SoftDeleteDays * day, ForceSendFields: []string{"RetentionDurationSeconds"},
+		},
+		Cors:            []*storage.BucketCors{},
+		Lifecycle:       &storage.BucketLifecycle{Rule: []*storage.BucketLifecycleRule{}, ForceSendFields: []string{"Rule"}},
+		ForceSendFields: []string{"Cors"},
 	}
 	if len(ask.CORSOrigins) > 0 {
 		b.Cors = append(b.Cors, &storage.BucketCors{
@@ -202,32 +208,34 @@ func wanted(r provider.Request, ask provider.BucketAsk) *storage.Bucket {
 	return b
 }
 
-// differs is what to change about a bucket, nil if nothing. Labels of others
-// stay.
-func differs(b, want *storage.Bucket) *storage.Bucket {
+// bucketPatch returns the patch that turns b into want, or nil if nothing differs. It leaves labels unchanged.
+func bucketPatch(b, want *storage.Bucket) *storage.Bucket {
 	patch, n := &storage.Bucket{}, 0
-	ubla := b.IamConfiguration != nil && b.IamConfiguration.UniformBucketLevelAccess != nil && b.IamConfiguration.UniformBucketLevelAccess.Enabled
+	ubla := b.IamConfiguration != nil && b.IamConfiguration.UniformBucketLevelAccess != nil &&
+		b.IamConfiguration.UniformBucketLevelAccess.Enabled
 	if !ubla || b.IamConfiguration.PublicAccessPrevention != "enforced" {
 		patch.IamConfiguration, n = want.IamConfiguration, n+1
 	}
 	if (b.Versioning != nil && b.Versioning.Enabled) != want.Versioning.Enabled {
 		patch.Versioning, n = want.Versioning, n+1
 	}
-	var kept int64
+	var softDeleteSeconds int64
 	if b.SoftDeletePolicy != nil {
-		kept = b.SoftDeletePolicy.RetentionDurationSeconds
+		softDeleteSeconds = b.SoftDeletePolicy.RetentionDurationSeconds
 	}
-	if kept != want.SoftDeletePolicy.RetentionDurationSeconds {
+	if softDeleteSeconds != want.SoftDeletePolicy.RetentionDurationSeconds {
 		patch.SoftDeletePolicy, n = want.SoftDeletePolicy, n+1
 	}
-	if !equality.Semantic.DeepEqual(transcode[[]map[string]any](b.Cors), transcode[[]map[string]any](want.Cors)) && len(b.Cors)+len(want.Cors) > 0 {
+	if !equality.Semantic.DeepEqual(transcode[[]map[string]any](b.Cors), transcode[[]map[string]any](want.Cors)) &&
+		len(b.Cors)+len(want.Cors) > 0 {
 		patch.Cors, patch.ForceSendFields, n = want.Cors, []string{"Cors"}, n+1
 	}
 	var rules []*storage.BucketLifecycleRule
 	if b.Lifecycle != nil {
 		rules = b.Lifecycle.Rule
 	}
-	if !equality.Semantic.DeepEqual(transcode[[]map[string]any](rules), transcode[[]map[string]any](want.Lifecycle.Rule)) && len(rules)+len(want.Lifecycle.Rule) > 0 {
+	if !equality.Semantic.DeepEqual(transcode[[]map[string]any](rules), transcode[[]map[string]any](want.Lifecycle.Rule)) &&
+		len(rules)+len(want.Lifecycle.Rule) > 0 {
 		patch.Lifecycle, n = want.Lifecycle, n+1
 	}
 	key := ""
@@ -246,11 +254,11 @@ func differs(b, want *storage.Bucket) *storage.Bucket {
 	return patch
 }
 
-// letStorageUse lets Cloud Storage's own agent of the account use the key.
-func (c *Cloud) letStorageUse(ctx context.Context, key string) error {
+// grantKeyToStorageAgent allows the account's Cloud Storage service agent to use the KMS key.
+func (c *Cloud) grantKeyToStorageAgent(ctx context.Context, key string) error {
 	agent, err := c.storage.Projects.ServiceAccount.Get(c.account).Context(ctx).Do()
 	if err != nil {
-		return c.explain(err, storageAPI, "storage.projects.get (resourcemanager.projects.get)")
+		return c.classify(err, storageAPI, "storage.projects.get (resourcemanager.projects.get)")
 	}
 	return c.grantKey(ctx, key, "serviceAccount:"+agent.EmailAddress, nil)
 }
@@ -259,53 +267,54 @@ const roleCryptoKey = "roles/cloudkms.cryptoKeyEncrypterDecrypter"
 
 // EnsureWrappingKey implements provider.WrappingKeys.
 func (c *Cloud) EnsureWrappingKey(ctx context.Context, r provider.Request, ask v1alpha1.WrappingKeyAsk) error {
-	return c.grantKey(ctx, ask.Key, "serviceAccount:"+ask.Identity, c.unspreadMember(ctx, r))
+	return c.grantKey(ctx, ask.Key, "serviceAccount:"+ask.Identity, c.newMemberClassifier(ctx, r))
 }
 
-// grantKey lets a member use a key. fresh, if there is one, explains a policy
-// that Google does not take because of the member.
-func (c *Cloud) grantKey(ctx context.Context, key, member string, fresh func(error) error) error {
-	if p := strings.Split(key, "/"); len(p) != 8 || p[0] != "projects" || p[2] != "locations" || p[4] != "keyRings" || p[6] != "cryptoKeys" || slices.Contains(p, "") {
+// grantKey allows an IAM member to use a KMS key. If onBadRequest is not nil, it translates the 400 with which
+// Google rejects a policy because of the member.
+func (c *Cloud) grantKey(ctx context.Context, key, member string, onBadRequest func(error) error) error {
+	if p := strings.Split(key, "/"); len(p) != 8 || p[0] != "projects" || p[2] != "locations" || p[4] != "keyRings" ||
+		p[6] != "cryptoKeys" || slices.Contains(p, "") {
 		return provider.Refused("the installation's key is not of the form projects/…/locations/…/keyRings/…/cryptoKeys/…")
 	}
 	keys := c.kms.Projects.Locations.KeyRings.CryptoKeys
-	return c.edit(func() ([]binding, func([]binding) error, error) {
+	return c.updatePolicy(func() ([]binding, func([]binding) error, error) {
 		p, err := keys.GetIamPolicy(key).OptionsRequestedPolicyVersion(policyVersion).Context(ctx).Do()
 		switch {
-		case code(err) == http.StatusNotFound:
-			return nil, nil, provider.Refused("the installation's key is not there in Cloud KMS")
+		case statusCode(err) == http.StatusNotFound:
+			return nil, nil, provider.Refused("the installation's key does not exist in Cloud KMS")
 		case err != nil:
-			return nil, nil, c.explain(err, kmsAPI, "cloudkms.cryptoKeys.getIamPolicy")
+			return nil, nil, c.classify(err, kmsAPI, "cloudkms.cryptoKeys.getIamPolicy")
 		}
-		return bindings(p.Bindings), func(b []binding) error {
-			p.Bindings, p.Version = native[*cloudkms.Binding](b), policyVersion
+		return fromAPIBindings(p.Bindings), func(b []binding) error {
+			p.Bindings, p.Version = toAPIBindings[*cloudkms.Binding](b), policyVersion
 			_, err := keys.SetIamPolicy(key, &cloudkms.SetIamPolicyRequest{Policy: p}).Context(ctx).Do()
 			switch {
-			case clash(err):
+			case isConflict(err):
 				return err
-			case code(err) == http.StatusBadRequest && fresh != nil:
-				return fresh(err)
+			case statusCode(err) == http.StatusBadRequest && onBadRequest != nil:
+				return onBadRequest(err)
 			}
-			return c.explain(err, kmsAPI, "cloudkms.cryptoKeys.setIamPolicy")
+			return c.classify(err, kmsAPI, "cloudkms.cryptoKeys.setIamPolicy")
 		}, nil
 	}, func(b []binding) []binding { return grant(b, roleCryptoKey, member) })
 }
 
-// unspreadMember explains a policy that Google refuses to take: it does so while
-// it does not yet know the identity everywhere, in words that are not told apart;
-// but the identity is there, and was made a moment ago.
-func (c *Cloud) unspreadMember(ctx context.Context, r provider.Request) func(error) error {
+// newMemberClassifier returns a function that translates Google's rejection of a call that names the subject's
+// identity. Google rejects identities that have not propagated yet, but has no distinct error for that, so the
+// function reads the identity and returns Waiting if it is not visible or was requested recently.
+func (c *Cloud) newMemberClassifier(ctx context.Context, r provider.Request) func(error) error {
 	return func(err error) error {
-		sa, rerr := c.identity(ctx, r)
+		sa, rerr := c.getIdentity(ctx, r)
 		switch {
 		case rerr != nil:
 			return rerr
 		case sa == nil:
-			return provider.Waiting("the identity is not there yet for everybody at Google")
+			return provider.Waiting("the identity has not propagated in Google Cloud yet")
 		}
-		if asked, ok := isOurs(r, sa.Description); ok && c.options.Now().Sub(asked) < settlingAfter {
-			return provider.Waiting("the identity is made; Google needs time until it is there for everybody")
+		if requestedAt, ok := parseDescription(r, sa.Description); ok && c.options.Now().Sub(requestedAt) < propagationWindow {
+			return provider.Waiting("the identity was created but has not propagated in Google Cloud yet")
 		}
-		return c.explain(err, iamAPI, "setIamPolicy")
+		return c.classify(err, iamAPI, "setIamPolicy")
 	}
 }

@@ -23,44 +23,44 @@ import (
 	"github.com/radial-project/radial/provider"
 )
 
-// Google's documentation gives a new HMAC key up to a minute to work.
-const keySettles = time.Minute
+// defaultKeySettles is the time that a new HMAC key may need to become usable, according to Google's
+// documentation.
+const defaultKeySettles = time.Minute
 
-// Options are what an installation may say beside the settings of the platform.
+// Options holds the Google-specific settings of an installation.
 type Options struct {
-	// Endpoint serves all APIs in place of Google's own addresses, Cloud
-	// Storage's S3 API too: a private endpoint, or a fake. Empty for Google's.
+	// Endpoint, if set, replaces the addresses of all Google APIs, including Cloud Storage's S3 API. Use it for
+	// a private endpoint or a fake.
 	Endpoint string
-	// WorkloadPool is the workload identity pool of the cluster. Unless set, it
-	// is that of the cluster's own project, <project>.svc.id.goog, which need
-	// not be the account's.
+	// WorkloadPool is the cluster's workload identity pool. It defaults to <project>.svc.id.goog for the
+	// cluster's project, which may differ from the account.
 	WorkloadPool string
-	// CreatorRole and KeeperRole are the custom roles by which services make and
-	// keep their secrets: a role's full name, or its id in the account.
+	// CreatorRole and KeeperRole are the custom roles that let services create and manage their secrets. Each
+	// is a full role name or a role ID in the account.
 	CreatorRole, KeeperRole string
-	// KeySettles is how old a key must be to be taken for one that works when
-	// it cannot be tried any more, since a restart lost it; a minute unless set.
+	// KeySettles is the age at which a key is assumed to work if it cannot be probed because the provider
+	// restarted and no longer has its secret. It defaults to one minute.
 	KeySettles time.Duration
-	// Now is time.Now unless set.
+	// Now returns the current time. It defaults to time.Now.
 	Now func() time.Time
 }
 
-// Default ids of the custom roles, as docs/cloud/gcp.md has them made.
+// These are the default IDs of the custom roles. docs/cloud/gcp.md shows how to create the roles.
 const (
 	DefaultCreatorRole = "radialSecretCreator"
 	DefaultKeeperRole  = "radialSecretKeeper"
 )
 
-// Cloud is a project of Google Cloud. It implements provider.Cloud and the
-// interfaces of all six kinds.
+// Cloud manages resources in one Google Cloud project. It implements provider.Cloud and the interfaces of all
+// six request kinds.
 type Cloud struct {
 	version string
 	account string
 	options Options
 	pool    string
-	// s3 is where objects are reached.
-	s3   string
-	http *http.Client
+	// s3Endpoint is the address of Cloud Storage's S3 API.
+	s3Endpoint string
+	http       *http.Client
 
 	storage  *storage.Service
 	iam      *iam.Service
@@ -68,12 +68,12 @@ type Cloud struct {
 	secrets  *secretmanager.Service
 	kms      *cloudkms.Service
 
-	// mu guards number, the account's project number, once it is known.
+	// mu guards number, the cached project number of the account.
 	mu     sync.Mutex
 	number uint64
-	// policy has this process change the project's policy one at a time: it is
-	// one document for all services.
-	policy sync.Mutex
+	// policyMu serializes this process's updates of the project's IAM policy, which is one document shared by
+	// all services.
+	policyMu sync.Mutex
 }
 
 var (
@@ -85,15 +85,14 @@ var (
 	_ provider.WrappingKeys = (*Cloud)(nil)
 )
 
-// Connect makes the cloud under Workload Identity: tokens are the metadata
-// server's. It asks that alone: no API is called before a request asks
-// for something.
+// Connect returns a Cloud that authenticates with Workload Identity tokens from the metadata server. It
+// contacts only that server; no Google API is called until a request needs it.
 func Connect(ctx context.Context, s provider.Settings, version string, o Options) (*Cloud, error) {
 	if o.Now == nil {
 		o.Now = time.Now
 	}
 	if o.KeySettles <= 0 {
-		o.KeySettles = keySettles
+		o.KeySettles = defaultKeySettles
 	}
 	o.CreatorRole = cmp.Or(o.CreatorRole, DefaultCreatorRole)
 	o.KeeperRole = cmp.Or(o.KeeperRole, DefaultKeeperRole)
@@ -102,7 +101,7 @@ func Connect(ctx context.Context, s provider.Settings, version string, o Options
 			*r = "projects/" + s.Account + "/roles/" + *r
 		}
 	}
-	c := &Cloud{version: version, account: s.Account, options: o, pool: o.WorkloadPool, s3: "https://storage.googleapis.com"}
+	c := &Cloud{version: version, account: s.Account, options: o, pool: o.WorkloadPool, s3Endpoint: "https://storage.googleapis.com"}
 	if err := checkEndpoint(o.Endpoint); err != nil {
 		return nil, err
 	}
@@ -114,11 +113,11 @@ func Connect(ctx context.Context, s provider.Settings, version string, o Options
 	transport := http.DefaultTransport.(*http.Transport).Clone()
 	transport.MaxIdleConnsPerHost = 32
 	c.http = &http.Client{
-		Transport: &oauth2.Transport{Base: transport, Source: oauth2.ReuseTokenSourceWithExpiry(nil, identity, tokenEarly)},
-		// None of the APIs redirects, and the token goes nowhere else.
+		Transport: &oauth2.Transport{Base: transport, Source: oauth2.ReuseTokenSourceWithExpiry(nil, identity, tokenRefreshMargin)},
+		// None of the APIs redirects, and the token must not be sent to another address.
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}
-	at := func(path string) []option.ClientOption {
+	clientOptions := func(path string) []option.ClientOption {
 		opts := []option.ClientOption{option.WithHTTPClient(c.http)}
 		if o.Endpoint != "" {
 			opts = append(opts, option.WithEndpoint(strings.TrimSuffix(o.Endpoint, "/")+path))
@@ -126,38 +125,39 @@ func Connect(ctx context.Context, s provider.Settings, version string, o Options
 		return opts
 	}
 	if o.Endpoint != "" {
-		c.s3 = strings.TrimSuffix(o.Endpoint, "/")
+		c.s3Endpoint = strings.TrimSuffix(o.Endpoint, "/")
 	}
 	var errs [5]error
-	c.storage, errs[0] = storage.NewService(ctx, at("/storage/v1/")...)
-	c.iam, errs[1] = iam.NewService(ctx, at("/")...)
-	c.projects, errs[2] = cloudresourcemanager.NewService(ctx, at("/")...)
-	c.secrets, errs[3] = secretmanager.NewService(ctx, at("/")...)
-	c.kms, errs[4] = cloudkms.NewService(ctx, at("/")...)
+	c.storage, errs[0] = storage.NewService(ctx, clientOptions("/storage/v1/")...)
+	c.iam, errs[1] = iam.NewService(ctx, clientOptions("/")...)
+	c.projects, errs[2] = cloudresourcemanager.NewService(ctx, clientOptions("/")...)
+	c.secrets, errs[3] = secretmanager.NewService(ctx, clientOptions("/")...)
+	c.kms, errs[4] = cloudkms.NewService(ctx, clientOptions("/")...)
 	return c, errors.Join(errs[:]...)
 }
 
-// checkEndpoint refuses an address to which tokens and keys would go in the
-// clear, but for this machine's own.
-func checkEndpoint(text string) error {
-	if text == "" {
+// checkEndpoint rejects an address to which tokens and keys would be sent unencrypted, unless it is a loopback
+// address.
+func checkEndpoint(endpoint string) error {
+	if endpoint == "" {
 		return nil
 	}
-	u, err := url.Parse(text)
+	u, err := url.Parse(endpoint)
 	if err != nil || u.Host == "" || u.User != nil {
-		return errors.New("--endpoint is no address such as https://google.internal")
+		return errors.New("invalid --endpoint: expected a URL such as https://google.internal")
 	}
 	ip := net.ParseIP(u.Hostname())
 	if u.Scheme != "https" && (u.Scheme != "http" || u.Hostname() != "localhost" && (ip == nil || !ip.IsLoopback())) {
-		return errors.New("--endpoint: the provider's token goes over https alone")
+		return errors.New("invalid --endpoint: https is required to protect the provider's token")
 	}
 	return nil
 }
 
-// Version of the provider.
+// Version returns the provider's version.
 func (c *Cloud) Version() string { return c.version }
 
-// projectNumber is the account's, by which buckets and conditions name it.
+// projectNumber returns the account's project number, which identifies the project in buckets and IAM
+// conditions.
 func (c *Cloud) projectNumber(ctx context.Context) (uint64, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -166,22 +166,23 @@ func (c *Cloud) projectNumber(ctx context.Context) (uint64, error) {
 	}
 	p, err := c.projects.Projects.Get("projects/" + c.account).Context(ctx).Do()
 	if err != nil {
-		switch code(err) {
+		switch statusCode(err) {
 		case http.StatusNotFound:
-			return 0, provider.Refused("there is no project %s in Google Cloud", c.account)
+			return 0, provider.Refused("project %s does not exist in Google Cloud", c.account)
 		case http.StatusForbidden:
-			if !passing(err) && !disabled(err) {
-				return 0, provider.Refused("Google Cloud has no project %s for the provider: it does not exist, or permission resourcemanager.projects.get is missing", c.account)
+			if !isTransient(err) && !isAPIDisabled(err) {
+				return 0, provider.Refused("cannot read Google Cloud project %s: it does not exist, "+
+					"or permission resourcemanager.projects.get is missing", c.account)
 			}
 		}
-		return 0, c.explain(err, resourceManager, "resourcemanager.projects.get")
+		return 0, c.classify(err, resourceManager, "resourcemanager.projects.get")
 	}
 	var n uint64
 	if _, err := fmt.Sscanf(p.Name, "projects/%d", &n); err != nil || n == 0 {
-		return 0, errors.New("the project has no number")
+		return 0, errors.New("the Resource Manager response has no project number")
 	}
 	if p.State != "" && p.State != "ACTIVE" {
-		return 0, provider.Refused("project %s of Google Cloud is not active", c.account)
+		return 0, provider.Refused("Google Cloud project %s is not active", c.account)
 	}
 	c.number = n
 	return n, nil

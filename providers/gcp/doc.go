@@ -1,18 +1,16 @@
-// Package gcp is the cloud provider of Google Cloud: the calls by which a
-// project of Google Cloud serves the six kinds of cloud requests. All else is
-// package provider's.
+// Package gcp is the cloud provider for Google Cloud. It contains the API calls that fulfil the six kinds of cloud
+// requests in a Google Cloud project; package provider implements the rest.
 //
-//	identity           a service account, that the workload acts as (Workload Identity)
-//	secret-access      conditional bindings in the project's policy
-//	secret-sync        reads Secret Manager
-//	bucket             a bucket of Cloud Storage
+//	identity           a service account that the workload impersonates (Workload Identity)
+//	secret-access      conditional bindings in the project's IAM policy
+//	secret-sync        values read from Secret Manager
+//	bucket             a Cloud Storage bucket
 //	bucket-credential  an HMAC key of the service account, for the S3 API
-//	wrapping-key       a binding in the policy of the key of Cloud KMS
+//	wrapping-key       a binding in the IAM policy of the Cloud KMS key
 //
-// Google's answers are for now and not for good: what one call has made another
-// may not see for a minute. So every method reads what is there, makes the one
-// next thing that is missing, and answers Waiting where Google needs time; it
-// never sleeps, and takes no answer's message for a fact where a read can tell.
+// Google's APIs are eventually consistent: a new resource may be invisible to other calls for a minute. Every method
+// therefore reads the current state, creates the next missing resource, and returns Waiting while a change propagates.
+// Methods never sleep, and they do not rely on an error message when a read can establish the state.
 //
-// docs/cloud/gcp.md tells how it is installed and which power it has.
+// See docs/cloud/gcp.md for installation instructions and the required permissions.
 package gcp

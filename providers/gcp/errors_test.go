@@ -15,7 +15,7 @@ func TestDeletedPolicyMemberIsRetried(t *testing.T) {
 	b.clock.add(time.Hour)
 	for op, call := range map[string]func() error{
 		"storage.buckets.setIamPolicy":     func() error { return b.cloud.EnsureBucketAccess(t.Context(), r, ask) },
-		"cloudkms.cryptoKeys.setIamPolicy": func() error { return b.cloud.letStorageUse(t.Context(), testKey) },
+		"cloudkms.cryptoKeys.setIamPolicy": func() error { return b.cloud.grantKeyToStorageAgent(t.Context(), testKey) },
 		"resourcemanager.projects.setIamPolicy": func() error {
 			return b.cloud.EnsureSecretAccess(t.Context(), r, v1alpha1.SecretAccessAsk{Identity: ask.Identity, Read: []string{"p_shop_"}})
 		},
@@ -26,7 +26,7 @@ func TestDeletedPolicyMemberIsRetried(t *testing.T) {
 			"Role roles/typo does not exist.":                 v1alpha1.PhaseFailed,
 		} {
 			b.fake.Play(fakegoogle.Fault{Op: op, Code: 400, Reason: "badRequest", Message: message, Times: 1})
-			b.want(call(), phase, message)
+			b.wantPhase(call(), phase, message)
 		}
 	}
 }
@@ -38,8 +38,8 @@ func TestFullQuotaIsNotARateLimit(t *testing.T) {
 		_, _, err := b.cloud.EnsureIdentity(t.Context(), b.request("shop", "reports"), v1alpha1.IdentityAsk{ServiceAccount: "reports"})
 		return err
 	}
-	b.want(create("Maximum number of service accounts on project reached."), v1alpha1.PhaseFailed, "raise the quota")
-	b.want(create("Too many requests per minute."), v1alpha1.PhaseWaiting, "how often")
+	b.wantPhase(create("Maximum number of service accounts on project reached."), v1alpha1.PhaseFailed, "raise the quota")
+	b.wantPhase(create("Too many requests per minute."), v1alpha1.PhaseWaiting, "rate limiting")
 }
 
 func TestKeyThatStaysRefusedNamesGrantAndPolicy(t *testing.T) {
@@ -52,7 +52,7 @@ func TestKeyThatStaysRefusedNamesGrantAndPolicy(t *testing.T) {
 	}
 	for _, phase := range []v1alpha1.Phase{v1alpha1.PhaseWaiting, v1alpha1.PhaseFailed} {
 		b.clock.add(10 * time.Minute)
-		b.want(b.cloud.CredentialUsable(t.Context(), r, ask, key, issued), phase, roleObjects, "storage.restrictAuthTypes")
+		b.wantPhase(b.cloud.CredentialUsable(t.Context(), r, ask, key, issued), phase, roleObjectUser, "storage.restrictAuthTypes")
 	}
 }
 
@@ -60,13 +60,13 @@ func TestReservedBucketNameSaysWhatToRename(t *testing.T) {
 	b := newBench(t, fakegoogle.Options{})
 	for project, service := range map[string]string{"shop": "google-ads", "g00gle": "reports"} {
 		r := b.request(project, service)
-		_, _, err := b.cloud.EnsureBucket(t.Context(), r, b.ask(r))
-		b.want(err, v1alpha1.PhaseFailed, "rename the service or project")
+		_, _, err := b.cloud.EnsureBucket(t.Context(), r, b.bucketParams(r))
+		b.wantPhase(err, v1alpha1.PhaseFailed, "rename the service or project")
 	}
-	ask := b.ask(b.request("shop", "googol"))
+	ask := b.bucketParams(b.request("shop", "googol"))
 	if err := checkBucket(ask); err != nil {
 		t.Error(err)
 	}
 	ask.NamePrefix, ask.Name = "goog", "goog-shop-reports"
-	b.want(checkBucket(ask), v1alpha1.PhaseFailed, "objectStorageNamePrefix")
+	b.wantPhase(checkBucket(ask), v1alpha1.PhaseFailed, "objectStorageNamePrefix")
 }

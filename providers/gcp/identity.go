@@ -19,23 +19,23 @@ import (
 )
 
 const (
-	// annotationIdentity binds a Kubernetes ServiceAccount to Google's.
+	// annotationIdentity binds a Kubernetes ServiceAccount to a Google service account.
 	annotationIdentity = "iam.gke.io/gcp-service-account"
 	roleWorkload       = "roles/iam.workloadIdentityUser"
 
-	// Google allows ids of 6 to 30 characters, far fewer than a subject's names
-	// may have: so most of an id is a digest.
-	maxID         = 30
-	idPrefix      = "r-"
-	idDigest      = 10
-	idReadable    = maxID - len(idPrefix) - 1 - idDigest
-	maxDisplay    = 100
-	settlingAfter = 3 * time.Minute
+	// Service account IDs have 6 to 30 characters, far fewer than a subject's names may have, so an ID relies
+	// on a digest for uniqueness.
+	maxID             = 30
+	idPrefix          = "r-"
+	idDigest          = 10
+	idReadable        = maxID - len(idPrefix) - 1 - idDigest
+	maxDisplay        = 100
+	propagationWindow = 3 * time.Minute
 )
 
-// identityID is the id of a subject's service account: r-<project>-<service>
-// cut to fit, and a digest over installation, project and service that is never
-// cut. Two installations in one account have different ones.
+// identityID returns the ID of a subject's service account: r-<project>-<service>, truncated to fit, followed
+// by a fixed-length digest of the installation, project and service. Two installations in one account get
+// different IDs.
 func identityID(r provider.Request) string {
 	sum := sha256.Sum256([]byte(r.Installation + "." + r.Subject.Project + "." + r.Subject.Service))
 	readable := r.Subject.Project
@@ -45,15 +45,15 @@ func identityID(r provider.Request) string {
 	return idPrefix + readable[:min(len(readable), idReadable)] + "-" + hex.EncodeToString(sum[:])[:idDigest]
 }
 
-var identityForm = regexp.MustCompile(`^r-[-a-z0-9]{1,` + strconv.Itoa(idReadable) + `}-[0-9a-f]{10}@`)
+var identityPattern = regexp.MustCompile(`^r-[-a-z0-9]{1,` + strconv.Itoa(idReadable) + `}-[0-9a-f]{10}@`)
 
-// identityEmail names the service account everywhere.
+// identityEmail returns the email address that identifies the subject's service account in all APIs.
 func (c *Cloud) identityEmail(r provider.Request) string {
 	return identityID(r) + "@" + accountDomain(c.account)
 }
 
-// accountDomain is that of a project's service accounts: a project of a domain
-// (example.com:project) has the two turned around.
+// accountDomain returns the email domain of a project's service accounts. For a domain-scoped project
+// (example.com:project), the two parts are swapped.
 func accountDomain(project string) string {
 	if domain, id, ok := strings.Cut(project, ":"); ok {
 		project = id + "." + domain
@@ -61,99 +61,104 @@ func accountDomain(project string) string {
 	return project + ".iam.gserviceaccount.com"
 }
 
-// A service account has no labels: its description carries what they would.
-// asked is the time of the request for which it was made, in seconds: by that
-// Ready and Recovered are told apart exactly, whatever clocks say, and whenever
-// a crash came.
-func description(r provider.Request, asked time.Time) string {
-	return owned(r) + " asked=" + strconv.FormatInt(asked.Unix(), 10)
+// identityDescription returns the description that records a service account's owner, because service accounts
+// have no labels. It includes the time of the request for which the account was created, in Unix seconds. That
+// time distinguishes Ready from Recovered regardless of clock skew and crashes.
+func identityDescription(r provider.Request, requestedAt time.Time) string {
+	return ownerMarker(r) + " asked=" + strconv.FormatInt(requestedAt.Unix(), 10)
 }
 
-func owned(r provider.Request) string {
+func ownerMarker(r provider.Request) string {
 	return fmt.Sprintf("radial installation=%s project=%s service=%s purpose=identity", r.Installation, r.Subject.Project, r.Subject.Service)
 }
 
-// isOurs says whether a description is the subject's, and since when.
-func isOurs(r provider.Request, text string) (time.Time, bool) {
-	rest, ok := strings.CutPrefix(text, owned(r)+" asked=")
+// parseDescription returns the request time in a description and reports whether the description names the
+// subject as owner.
+func parseDescription(r provider.Request, text string) (time.Time, bool) {
+	rest, ok := strings.CutPrefix(text, ownerMarker(r)+" asked=")
 	n, err := strconv.ParseInt(rest, 10, 64)
 	return time.Unix(n, 0), ok && err == nil
 }
 
-// identity reads the subject's service account; nil if there is none.
-func (c *Cloud) identity(ctx context.Context, r provider.Request) (*iam.ServiceAccount, error) {
-	sa, err := c.iam.Projects.ServiceAccounts.Get(c.resource(c.identityEmail(r))).Context(ctx).Do()
+// getIdentity returns the subject's service account, or nil if it does not exist.
+func (c *Cloud) getIdentity(ctx context.Context, r provider.Request) (*iam.ServiceAccount, error) {
+	sa, err := c.iam.Projects.ServiceAccounts.Get(c.serviceAccountPath(c.identityEmail(r))).Context(ctx).Do()
 	switch {
-	case code(err) == http.StatusNotFound:
+	case statusCode(err) == http.StatusNotFound:
 		return nil, nil
 	case err != nil:
-		return nil, c.explain(err, iamAPI, "iam.serviceAccounts.get")
+		return nil, c.classify(err, iamAPI, "iam.serviceAccounts.get")
 	}
 	return sa, nil
 }
 
-func (c *Cloud) resource(email string) string {
+func (c *Cloud) serviceAccountPath(email string) string {
 	return "projects/" + c.account + "/serviceAccounts/" + email
 }
 
 // EnsureIdentity implements provider.Identities.
-func (c *Cloud) EnsureIdentity(ctx context.Context, r provider.Request, ask v1alpha1.IdentityAsk) (v1alpha1.IdentityAnswer, provider.Thing, error) {
+func (c *Cloud) EnsureIdentity(
+	ctx context.Context, r provider.Request, ask v1alpha1.IdentityAsk,
+) (v1alpha1.IdentityAnswer, provider.Thing, error) {
 	var none v1alpha1.IdentityAnswer
 	email := c.identityEmail(r)
-	sa, err := c.identity(ctx, r)
+	sa, err := c.getIdentity(ctx, r)
 	if err != nil {
 		return none, provider.Thing{}, err
 	}
-	thing := provider.Thing{}
+	info := provider.Thing{}
 	if sa == nil {
 		display := r.Subject.String()
 		sa, err = c.iam.Projects.ServiceAccounts.Create("projects/"+c.account, &iam.CreateServiceAccountRequest{
 			AccountId: identityID(r),
 			ServiceAccount: &iam.ServiceAccount{
-				DisplayName: display[:min(len(display), maxDisplay)], Description: description(r, r.CreatedAt),
+				DisplayName: display[:min(len(display), maxDisplay)], Description: identityDescription(r, r.CreatedAt),
 			},
 		}).Context(ctx).Do()
 		switch {
-		case code(err) == http.StatusConflict:
-			// Made by a call whose answer was lost, or removed a moment ago.
-			return none, thing, provider.Waiting("the identity is there already, but Google does not show it yet")
-		case code(err) == http.StatusTooManyRequests && !passing(err):
-			return none, thing, provider.Refused("the account has as many service accounts as Google allows it; ask Google to raise the quota, or delete unused service accounts")
+		case statusCode(err) == http.StatusConflict:
+			// The account was created by a call whose response was lost, or it was deleted recently.
+			return none, info, provider.Waiting("the identity already exists but is not visible in Google Cloud yet")
+		case statusCode(err) == http.StatusTooManyRequests && !isTransient(err):
+			return none, info, provider.Refused("the account has as many service accounts as Google allows; " +
+				"ask Google to raise the quota, or delete unused service accounts")
 		case err != nil:
-			return none, thing, c.explain(err, iamAPI, "iam.serviceAccounts.create")
+			return none, info, c.classify(err, iamAPI, "iam.serviceAccounts.create")
 		}
-		thing.Made = true
+		info.Made = true
 	}
-	asked, ok := isOurs(r, sa.Description)
+	requestedAt, ok := parseDescription(r, sa.Description)
 	switch {
 	case !ok:
-		return none, thing, provider.Refused("service account %s is in the account but was not made for %s; a provider never adopts it", email, r.Subject)
+		return none, info, provider.Refused("service account %s exists but was not created for %s; the provider never adopts it",
+			email, r.Subject)
 	case sa.Disabled:
-		return none, thing, provider.Refused("service account %s is disabled; enable it in the account", email)
+		return none, info, provider.Refused("service account %s is disabled; enable it in the account", email)
 	}
-	thing.CreatedAt = asked
-	// Nobody but the subject's workload may act as it.
+	info.CreatedAt = requestedAt
+	// Only the subject's workload may impersonate the service account.
 	member := fmt.Sprintf("serviceAccount:%s[%s/%s]", c.pool, r.Namespace, ask.ServiceAccount)
-	if err := c.bindWorkload(ctx, email, member, asked); err != nil {
-		return none, thing, err
+	if err := c.bindWorkload(ctx, email, member, requestedAt); err != nil {
+		return none, info, err
 	}
-	return v1alpha1.IdentityAnswer{Identity: email, ServiceAccountAnnotations: map[string]string{annotationIdentity: email}}, thing, nil
+	return v1alpha1.IdentityAnswer{Identity: email, ServiceAccountAnnotations: map[string]string{annotationIdentity: email}}, info, nil
 }
 
 // bindWorkload makes member the only workload that may act as the service account.
-func (c *Cloud) bindWorkload(ctx context.Context, email, member string, asked time.Time) error {
-	return c.edit(func() ([]binding, func([]binding) error, error) {
-		p, err := c.iam.Projects.ServiceAccounts.GetIamPolicy(c.resource(email)).OptionsRequestedPolicyVersion(policyVersion).Context(ctx).Do()
+func (c *Cloud) bindWorkload(ctx context.Context, email, member string, requestedAt time.Time) error {
+	return c.updatePolicy(func() ([]binding, func([]binding) error, error) {
+		p, err := c.iam.Projects.ServiceAccounts.GetIamPolicy(c.serviceAccountPath(email)).OptionsRequestedPolicyVersion(policyVersion).
+			Context(ctx).Do()
 		if err != nil {
-			return nil, nil, c.unspread(err, asked, "iam.serviceAccounts.getIamPolicy")
+			return nil, nil, c.classifyIdentityError(err, requestedAt, "iam.serviceAccounts.getIamPolicy")
 		}
-		return bindings(p.Bindings), func(b []binding) error {
-			p.Bindings, p.Version = native[*iam.Binding](b), policyVersion
-			_, err := c.iam.Projects.ServiceAccounts.SetIamPolicy(c.resource(email), &iam.SetIamPolicyRequest{Policy: p}).Context(ctx).Do()
-			if clash(err) {
+		return fromAPIBindings(p.Bindings), func(b []binding) error {
+			p.Bindings, p.Version = toAPIBindings[*iam.Binding](b), policyVersion
+			_, err := c.iam.Projects.ServiceAccounts.SetIamPolicy(c.serviceAccountPath(email), &iam.SetIamPolicyRequest{Policy: p}).Context(ctx).Do()
+			if isConflict(err) {
 				return err
 			}
-			return c.unspread(err, asked, "iam.serviceAccounts.setIamPolicy")
+			return c.classifyIdentityError(err, requestedAt, "iam.serviceAccounts.setIamPolicy")
 		}, nil
 	}, func(b []binding) []binding {
 		b = slices.DeleteFunc(b, func(b binding) bool { return b.Role == roleWorkload })
@@ -161,18 +166,18 @@ func (c *Cloud) bindWorkload(ctx context.Context, email, member string, asked ti
 	})
 }
 
-// unspread explains an error about a service account that is there. Google
-// answers 403, 404 or 400 about one that it has only just made.
-func (c *Cloud) unspread(err error, asked time.Time, permission string) error {
-	switch code(err) {
+// classifyIdentityError translates an error about a service account that is known to exist. Google returns 400,
+// 403 or 404 until a new account has propagated.
+func (c *Cloud) classifyIdentityError(err error, requestedAt time.Time, permission string) error {
+	switch statusCode(err) {
 	case http.StatusNotFound, http.StatusBadRequest:
-		return provider.Waiting("the identity is made; Google needs time until it is there for everybody")
+		return provider.Waiting("the identity was created but has not propagated in Google Cloud yet")
 	case http.StatusForbidden:
-		if !passing(err) && !disabled(err) && c.options.Now().Sub(asked) < settlingAfter {
-			return provider.Waiting("the identity is made; Google needs time until it is there for everybody, or permission %s is missing", permission)
+		if !isTransient(err) && !isAPIDisabled(err) && c.options.Now().Sub(requestedAt) < propagationWindow {
+			return provider.Waiting("the identity was created but has not propagated in Google Cloud yet, or permission %s is missing", permission)
 		}
 	}
-	return c.explain(err, iamAPI, permission)
+	return c.classify(err, iamAPI, permission)
 }
 
 // OwnsIdentity implements provider.Identities.
@@ -180,10 +185,10 @@ func (c *Cloud) OwnsIdentity(ctx context.Context, r provider.Request, identity s
 	if identity != c.identityEmail(r) {
 		return false, nil
 	}
-	sa, err := c.identity(ctx, r)
+	sa, err := c.getIdentity(ctx, r)
 	if err != nil || sa == nil {
 		return false, err
 	}
-	_, ok := isOurs(r, sa.Description)
+	_, ok := parseDescription(r, sa.Description)
 	return ok, nil
 }

@@ -8,12 +8,12 @@ import (
 	"github.com/radial-project/radial/provider"
 )
 
-// policyVersion is that of policies with conditions. Whoever reads or writes an
-// older one loses them without a word.
+// policyVersion is the IAM policy version that supports conditions. Reading or writing an older version
+// silently drops them.
 const policyVersion = 3
 
-// binding is one of a policy. Four APIs have a type of their own for it, of one
-// JSON form.
+// binding is an IAM policy binding. Each of the four APIs has its own Go type for it, all with the same JSON
+// encoding.
 type binding struct {
 	Role      string     `json:"role"`
 	Members   []string   `json:"members"`
@@ -34,23 +34,23 @@ func transcode[T any](from any) T {
 		err = json.Unmarshal(raw, &to)
 	}
 	if err != nil {
-		panic(err) // plain data of one form
+		panic(err) // Callers pass only plain data with matching JSON encodings.
 	}
 	return to
 }
 
-func bindings[T any](b []T) []binding { return transcode[[]binding](b) }
+func fromAPIBindings[T any](b []T) []binding { return transcode[[]binding](b) }
 
-func native[T any](b []binding) []T { return transcode[[]T](b) }
+func toAPIBindings[T any](b []binding) []T { return transcode[[]T](b) }
 
-// edits is how often a policy is read again when somebody else has written it
-// in between.
-const edits = 5
+// maxPolicyAttempts limits the attempts to update a policy that is being modified concurrently.
+const maxPolicyAttempts = 5
 
-// edit changes a policy by its etag: read answers what stands and the way to
-// write it, change what is to stand. What does not change is not written.
-func (c *Cloud) edit(read func() ([]binding, func([]binding) error, error), change func([]binding) []binding) error {
-	for range edits {
+// updatePolicy reads, modifies and writes a policy, and retries on etag conflicts. read returns the current
+// bindings and a function that writes new ones; change returns the desired bindings. An unchanged policy is not
+// written.
+func (c *Cloud) updatePolicy(read func() ([]binding, func([]binding) error, error), change func([]binding) []binding) error {
+	for range maxPolicyAttempts {
 		before, write, err := read()
 		if err != nil {
 			return err
@@ -59,19 +59,19 @@ func (c *Cloud) edit(read func() ([]binding, func([]binding) error, error), chan
 		if sameBindings(before, after) {
 			return nil
 		}
-		if err = write(after); !clash(err) {
+		if err = write(after); !isConflict(err) {
 			return err
 		}
 	}
-	return provider.Waiting("others are changing the same access policy; it is tried again")
+	return provider.Waiting("the access policy is being modified concurrently; retrying")
 }
 
-// clash is that the etag is no longer the policy's.
-func clash(err error) bool {
-	return code(err) == http.StatusConflict || code(err) == http.StatusPreconditionFailed
+// isConflict reports whether a write failed because its etag or precondition was stale.
+func isConflict(err error) bool {
+	return statusCode(err) == http.StatusConflict || statusCode(err) == http.StatusPreconditionFailed
 }
 
-// sameBindings compares without order.
+// sameBindings reports whether a and b are equal, ignoring order.
 func sameBindings(a, b []binding) bool {
 	sorted := func(in []binding) (out []string) {
 		for _, x := range in {
@@ -97,13 +97,12 @@ func grant(b []binding, role, member string) []binding {
 	return append(b, binding{Role: role, Members: []string{member}})
 }
 
-// without takes members out of the bindings that in names, and drops what is
-// left empty.
-func without(b []binding, in func(binding) bool, member func(string) bool) []binding {
+// removeMembers removes the matching members from the matching bindings and drops bindings that become empty.
+func removeMembers(b []binding, matchBinding func(binding) bool, matchMember func(string) bool) []binding {
 	var out []binding
 	for _, x := range b {
-		if in(x) {
-			x.Members = slices.DeleteFunc(slices.Clone(x.Members), member)
+		if matchBinding(x) {
+			x.Members = slices.DeleteFunc(slices.Clone(x.Members), matchMember)
 			if len(x.Members) == 0 {
 				continue
 			}

@@ -18,56 +18,55 @@ import (
 	"github.com/radial-project/radial/provider"
 )
 
-// roleRead is reading the values of secrets.
-const roleRead = "roles/secretmanager.secretAccessor"
+// roleSecretAccessor allows reading secret values.
+const roleSecretAccessor = "roles/secretmanager.secretAccessor"
 
-// A condition may have twelve logical operators.
+// maxPrefixes keeps an IAM condition within Google's limit of twelve logical operators.
 const maxPrefixes = 12
 
-// EnsureSecretAccess implements provider.SecretAccess, by conditional bindings of
-// the identity in the account's policy. Google cannot condition the making of a
-// secret by its name: whoever owns some may make any, but read and remove only
-// those of its prefixes.
+// EnsureSecretAccess implements provider.SecretAccess with conditional bindings in the account's policy. Google
+// cannot restrict secret creation by name, so an identity that owns a prefix can create any secret, but it can
+// read and delete only secrets with its prefixes.
 func (c *Cloud) EnsureSecretAccess(ctx context.Context, r provider.Request, ask v1alpha1.SecretAccessAsk) error {
 	number, err := c.projectNumber(ctx)
 	if err != nil {
 		return err
 	}
 	if len(ask.Own) > maxPrefixes || len(ask.Read) > maxPrefixes {
-		return provider.Refused("own and read have at most %d prefixes each in Google Cloud", maxPrefixes)
+		return provider.Refused("own and read are limited to %d prefixes each in Google Cloud", maxPrefixes)
 	}
 	member := "serviceAccount:" + ask.Identity
 	var want []binding
-	add := func(role, what string, prefixes []string) {
-		want = append(want, binding{Role: role, Members: []string{member}, Condition: c.condition(r, number, what, prefixes)})
+	add := func(role, action string, prefixes []string) {
+		want = append(want, binding{Role: role, Members: []string{member}, Condition: c.prefixCondition(r, number, action, prefixes)})
 	}
 	if len(ask.Own) > 0 {
 		add(c.options.KeeperRole, "keep", ask.Own)
 		want = append(want, binding{Role: c.options.CreatorRole, Members: []string{member}})
 	}
 	if len(ask.Read) > 0 {
-		add(roleRead, "read", ask.Read)
+		add(roleSecretAccessor, "read", ask.Read)
 	}
-	roles := []string{roleRead, c.options.KeeperRole, c.options.CreatorRole}
-	c.policy.Lock()
-	defer c.policy.Unlock()
+	roles := []string{roleSecretAccessor, c.options.KeeperRole, c.options.CreatorRole}
+	c.policyMu.Lock()
+	defer c.policyMu.Unlock()
 	project := "projects/" + c.account
-	return c.edit(func() ([]binding, func([]binding) error, error) {
+	return c.updatePolicy(func() ([]binding, func([]binding) error, error) {
 		p, err := c.projects.Projects.GetIamPolicy(project, &cloudresourcemanager.GetIamPolicyRequest{
 			Options: &cloudresourcemanager.GetPolicyOptions{RequestedPolicyVersion: policyVersion}}).Context(ctx).Do()
 		if err != nil {
-			return nil, nil, c.explain(err, resourceManager, "resourcemanager.projects.getIamPolicy")
+			return nil, nil, c.classify(err, resourceManager, "resourcemanager.projects.getIamPolicy")
 		}
-		return bindings(p.Bindings), func(b []binding) error {
-			p.Bindings, p.Version = native[*cloudresourcemanager.Binding](b), policyVersion
+		return fromAPIBindings(p.Bindings), func(b []binding) error {
+			p.Bindings, p.Version = toAPIBindings[*cloudresourcemanager.Binding](b), policyVersion
 			_, err := c.projects.Projects.SetIamPolicy(project, &cloudresourcemanager.SetIamPolicyRequest{Policy: p}).Context(ctx).Do()
 			switch {
-			case clash(err):
+			case isConflict(err):
 				return err
-			case code(err) == http.StatusBadRequest:
-				return c.unspreadMember(ctx, r)(err)
+			case statusCode(err) == http.StatusBadRequest:
+				return c.newMemberClassifier(ctx, r)(err)
 			}
-			return c.explain(err, resourceManager, "resourcemanager.projects.setIamPolicy")
+			return c.classify(err, resourceManager, "resourcemanager.projects.setIamPolicy")
 		}, nil
 	}, func(b []binding) []binding { return replaceBindings(b, member, roles, want) })
 }
@@ -102,17 +101,17 @@ func replaceBindings(b []binding, member string, roles []string, want []binding)
 	return out
 }
 
-// condition holds a binding to secrets whose ids start so. Google names them by
-// the project's number.
-func (c *Cloud) condition(r provider.Request, number uint64, what string, prefixes []string) *condition {
+// prefixCondition restricts a binding to secrets whose IDs start with one of the prefixes. Resource names in
+// conditions use the project number.
+func (c *Cloud) prefixCondition(r provider.Request, number uint64, action string, prefixes []string) *condition {
 	var parts []string
 	for _, p := range prefixes {
 		parts = append(parts, fmt.Sprintf(`resource.name.startsWith("projects/%d/secrets/%s")`, number, p))
 	}
-	// Two subjects' titles differ, so that nobody's binding is taken for another's.
+	// The title is unique per subject, so that the bindings of two subjects are never confused.
 	sum := sha256.Sum256([]byte(r.Installation + "." + r.Subject.Project + "." + r.Subject.Service))
 	return &condition{
-		Title:       "radial-" + what + "-" + hex.EncodeToString(sum[:8]),
+		Title:       "radial-" + action + "-" + hex.EncodeToString(sum[:8]),
 		Description: fmt.Sprintf("radial installation=%s project=%s service=%s", r.Installation, r.Subject.Project, r.Subject.Service),
 		Expression:  strings.Join(parts, " || "),
 	}
@@ -132,26 +131,26 @@ func (c *Cloud) SecretValues(ctx context.Context, r provider.Request, ids []stri
 	out := map[string][]byte{}
 	for _, id := range ids {
 		v, err := c.secrets.Projects.Secrets.Versions.Access("projects/" + c.account + "/secrets/" + id + "/versions/latest").Context(ctx).Do()
-		switch code(err) {
+		switch statusCode(err) {
 		case http.StatusNotFound:
-			continue // none yet
+			continue // The secret has no value yet.
 		case http.StatusBadRequest:
-			continue // its latest version is disabled or destroyed
+			continue // The latest version is disabled or destroyed.
 		}
 		if err != nil {
-			return nil, c.explain(err, secretManager, "secretmanager.versions.access")
+			return nil, c.classify(err, secretManager, "secretmanager.versions.access")
 		}
 		if v.Payload == nil {
-			return nil, fmt.Errorf("%s answers no value", secretManager)
+			return nil, fmt.Errorf("%s returned no value", secretManager)
 		}
 		raw, err := base64.StdEncoding.DecodeString(v.Payload.Data)
 		if err != nil {
 			if raw, err = base64.URLEncoding.DecodeString(v.Payload.Data); err != nil {
-				return nil, fmt.Errorf("%s answers a value that cannot be decoded", secretManager)
+				return nil, fmt.Errorf("%s returned a value that cannot be decoded", secretManager)
 			}
 		}
 		if sum := v.Payload.DataCrc32c; sum != 0 && sum != int64(crc32.Checksum(raw, castagnoli)) {
-			return nil, errors.New("a value of Secret Manager was damaged on its way")
+			return nil, errors.New("a value from Secret Manager does not match its checksum")
 		}
 		out[id] = raw
 	}

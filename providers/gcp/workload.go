@@ -17,25 +17,25 @@ import (
 	"golang.org/x/oauth2"
 )
 
-// tokenEarly is how long before its end a token is replaced: the metadata
-// server keeps one until shortly before.
-const tokenEarly = 225 * time.Second
+// tokenRefreshMargin is how long before its expiry a token is refreshed. The metadata server caches a token
+// until shortly before it expires.
+const tokenRefreshMargin = 225 * time.Second
 
-// scope is all of Google Cloud's: what the provider may do is its roles' to say.
-const scope = "https://www.googleapis.com/auth/cloud-platform"
+// oauthScope covers all of Google Cloud. IAM roles limit what the provider can do.
+const oauthScope = "https://www.googleapis.com/auth/cloud-platform"
 
-// workload is the identity that the Pod has by its ServiceAccount.
+// workload is the Google identity that the Pod gets through its ServiceAccount.
 type workload struct {
 	client *metadata.Client
-	// email is Google's service account, project the cluster's.
+	// email is the Google service account, and project is the cluster's project.
 	email, project string
 }
 
-// nodeAccount is the account that machines run under unless told otherwise.
+// nodeAccount matches the default service account of Compute Engine nodes.
 var nodeAccount = regexp.MustCompile(`^[0-9]+-compute@developer\.gserviceaccount\.com$`)
 
-// workloadIdentity asks the metadata server who this process is, and refuses to
-// be the machine that it runs on.
+// workloadIdentity reads the process's identity from the metadata server. It rejects the node's default service
+// account.
 func workloadIdentity(ctx context.Context) (*workload, error) {
 	ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
 	defer cancel()
@@ -45,18 +45,22 @@ func workloadIdentity(ctx context.Context) (*workload, error) {
 	w.project, err2 = w.client.GetWithContext(ctx, "project/project-id")
 	w.email, w.project = strings.TrimSpace(w.email), strings.TrimSpace(w.project)
 	if err := errors.Join(err, err2); err != nil {
-		return nil, fmt.Errorf("ask the metadata server whom this process runs as (the provider runs under Workload Identity alone, docs/cloud/gcp.md): %w", err)
+		return nil, fmt.Errorf("read the provider's identity from the metadata server (Workload Identity is required, "+
+			"see docs/cloud/gcp.md): %w", err)
 	}
 	switch {
 	case nodeAccount.MatchString(w.email):
-		return nil, fmt.Errorf("this process runs as the machine, %s: enable Workload Identity in the cluster, and bind ServiceAccount ankka-cloud-provider to the provider's service account by its annotation (docs/cloud/gcp.md)", w.email)
+		return nil, fmt.Errorf("the provider runs as the node's service account %s: "+
+			"enable Workload Identity in the cluster and annotate ServiceAccount ankka-cloud-provider with the provider's service "+
+			"account (see docs/cloud/gcp.md)", w.email)
 	case !strings.Contains(w.email, "@"):
-		return nil, fmt.Errorf("ServiceAccount ankka-cloud-provider is bound to no service account of Google's (the metadata server answers %q): annotate it (docs/cloud/gcp.md)", w.email)
+		return nil, fmt.Errorf("ServiceAccount ankka-cloud-provider is not bound to a Google service account (the metadata server "+
+			"returned %q): annotate it (see docs/cloud/gcp.md)", w.email)
 	}
 	return w, nil
 }
 
-// tokenError tells a lack of tokens from a lack of anything else.
+// tokenError is a failure to get a token from the metadata server.
 type tokenError struct{ err error }
 
 func (e *tokenError) Error() string { return "get a token from the metadata server: " + e.err.Error() }
@@ -66,12 +70,12 @@ func (e *tokenError) Unwrap() error { return e.err }
 func (w *workload) Token() (*oauth2.Token, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), 30*time.Second)
 	defer cancel()
-	text, err := w.client.GetWithContext(ctx, "instance/service-accounts/default/token?scopes="+scope)
+	text, err := w.client.GetWithContext(ctx, "instance/service-accounts/default/token?scopes="+oauthScope)
 	if err != nil {
 		var status *metadata.Error
 		if errors.As(err, &status) {
-			// Its text is not for everybody.
-			err = fmt.Errorf("it answers %d", status.Code)
+			// The response body may be sensitive, so report only the status.
+			err = fmt.Errorf("unexpected status %d", status.Code)
 		}
 		return nil, &tokenError{err}
 	}
@@ -81,42 +85,43 @@ func (w *workload) Token() (*oauth2.Token, error) {
 		TokenType   string `json:"token_type"`
 	}
 	if err := json.Unmarshal([]byte(text), &t); err != nil || t.AccessToken == "" || t.ExpiresIn <= 0 {
-		return nil, &tokenError{errors.New("it answers no token")}
+		return nil, &tokenError{errors.New("the response contains no token")}
 	}
-	return &oauth2.Token{AccessToken: t.AccessToken, TokenType: t.TokenType, Expiry: time.Now().Add(time.Duration(t.ExpiresIn) * time.Second)}, nil
+	return &oauth2.Token{
+		AccessToken: t.AccessToken, TokenType: t.TokenType, Expiry: time.Now().Add(time.Duration(t.ExpiresIn) * time.Second),
+	}, nil
 }
 
-// keyVariables are those by which Google's libraries and tools are given
-// credentials other than the workload's own.
+// keyVariables lists the environment variables that give Google's libraries and tools credentials other than
+// Workload Identity.
 var keyVariables = []string{
 	"GOOGLE_APPLICATION_CREDENTIALS", "GOOGLE_CREDENTIALS", "GOOGLE_CLOUD_KEYFILE_JSON", "GCLOUD_KEYFILE_JSON",
 	"CLOUDSDK_AUTH_CREDENTIAL_FILE_OVERRIDE", "CLOUDSDK_AUTH_ACCESS_TOKEN", "GOOGLE_OAUTH_ACCESS_TOKEN",
 }
 
-// keyFileLimit is more than any key file has.
+// keyFileLimit exceeds the size of any key file.
 const keyFileLimit = 64 << 10
 
-// RefuseKeyFiles is an error if this process was given a key of a service
-// account, whether it would use it or not: a key is for good and can be
-// copied, what Workload Identity gives is neither. environ is os.Environ's, home
-// the home directory.
+// RefuseKeyFiles returns an error if the process was given a service account key, even one that it would not
+// use. Unlike Workload Identity, a key does not expire and can be copied. environ is the result of os.Environ,
+// and home is the home directory.
 func RefuseKeyFiles(environ []string, home string) error {
-	const why = "the provider runs under Workload Identity alone and is given no key; remove it"
+	const why = "the provider supports only Workload Identity and must not be given a key; remove it"
 	for _, kv := range environ {
 		name, value, _ := strings.Cut(kv, "=")
 		if slices.Contains(keyVariables, name) && value != "" {
 			return fmt.Errorf("%s is set: %s", name, why)
 		}
 		if isKey([]byte(value)) {
-			return fmt.Errorf("variable %s holds a key of a service account: %s", name, why)
+			return fmt.Errorf("variable %s contains a service account key: %s", name, why)
 		}
 		if strings.HasPrefix(value, "/") && isKeyFile(value) {
-			return fmt.Errorf("variable %s names a key file of a service account: %s", name, why)
+			return fmt.Errorf("variable %s points to a service account key file: %s", name, why)
 		}
 	}
 	if home != "" {
 		if path := filepath.Join(home, ".config", "gcloud", "application_default_credentials.json"); exists(path) {
-			return fmt.Errorf("%s is there: %s", path, why)
+			return fmt.Errorf("%s exists: %s", path, why)
 		}
 	}
 	return nil

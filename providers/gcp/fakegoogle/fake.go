@@ -1,12 +1,10 @@
-// Package fakegoogle is Google Cloud as far as the provider uses it, over
-// net/http: the five JSON APIs, the metadata server, and Cloud Storage's S3 API
-// with signature version 4. It keeps state, has several customers, takes its
-// time until what was made is seen, knows etags and conditions of policies, and
-// plays faults. Time is injected.
+// Package fakegoogle is an HTTP fake of the parts of Google Cloud that the provider uses: five JSON APIs, the
+// metadata server, and Cloud Storage's S3 API with Signature Version 4. It is stateful and supports multiple
+// customers, propagation delays, policy etags and conditions, fault injection and an injected clock.
 //
-// It follows Google's documentation, and where that and practice differ, practice:
-// an older policy version loses conditions, a bucket's 409 does not tell whose it
-// is, a key can be deleted only some time after it was deactivated.
+// It follows Google's documentation, or Google's actual behaviour where the two differ: older policy versions
+// lose conditions, a 409 for a bucket does not identify its owner, and a key can be deleted only some time
+// after its deactivation.
 package fakegoogle
 
 import (
@@ -24,54 +22,55 @@ import (
 	"time"
 )
 
-// Options of a fake.
+// Options configures a Fake.
 type Options struct {
-	// Now is time.Now unless set.
+	// Now returns the current time. It defaults to time.Now.
 	Now func() time.Time
-	// Account is the project of the installation, ClusterProject that of the
-	// cluster.
+	// Account is the installation's project, and ClusterProject is the cluster's project.
 	Account, ClusterProject string
-	// Provider is the service account that the metadata server answers for.
+	// Provider is the service account for which the metadata server issues tokens.
 	Provider string
-	// AccountDelay is how long a new service account is not seen, KeyDelay how
-	// long a new key opens nothing, EndDelay how long a deactivated one still
-	// opens, DeleteDelay how long it cannot be deleted, GrantDelay how long a
-	// bucket's policy takes.
+	// These delays simulate eventual consistency:
+	//   - AccountDelay is the time until a new service account is visible.
+	//   - KeyDelay is the time until a new key works.
+	//   - EndDelay is the time until a deactivated key stops working.
+	//   - DeleteDelay is the time until a deactivated key can be deleted.
+	//   - GrantDelay is the time until a bucket policy takes effect.
 	AccountDelay, KeyDelay, EndDelay, DeleteDelay, GrantDelay time.Duration
-	// KeyLimit is how many keys a service account may have; 10 unless set.
+	// KeyLimit is the maximum number of keys per service account. It defaults to 10.
 	KeyLimit int
-	// Roles are the custom roles that there are, with their permissions.
+	// Roles maps the existing custom roles to their permissions.
 	Roles map[string][]string
 }
 
-// Call is one that reached the fake.
+// Call records an API call that the fake received.
 type Call struct {
-	// Op is the permission that it needs, such as storage.buckets.create.
+	// Op is the permission that the call requires, such as storage.buckets.create.
 	Op     string
 	Method string
 	Path   string
 	Body   string
-	// Code is what was answered; 0 when the answer was dropped.
+	// Code is the response status, or 0 if the response was dropped.
 	Code int
 }
 
-// Fault is played to calls.
+// Fault is a failure to inject into matching calls.
 type Fault struct {
-	// Op is the calls' permission; empty for all. On must be in path or body.
+	// Op selects calls by permission, and On by a substring of the path or body. An empty value matches all
+	// calls.
 	Op, On string
-	// Code, Reason and Message are answered instead of doing anything.
+	// Code, Reason and Message describe an error to return instead of executing the call.
 	Code            int
 	Reason, Message string
-	// Lost does what is asked, and drops the answer; Dropped does nothing and
-	// drops.
+	// Lost drops the connection after executing the call. Dropped drops it without executing the call.
 	Lost, Dropped bool
-	// Until holds the call back until it is closed, or the caller gives up.
+	// Until blocks the call until the channel is closed or the caller cancels.
 	Until <-chan struct{}
-	// Times it is played; 0 is for good.
+	// Times is the number of calls to affect. Zero means no limit.
 	Times int
 }
 
-// Fake is Google.
+// Fake is an in-memory Google Cloud that is served over HTTP.
 type Fake struct {
 	o  Options
 	mu sync.Mutex
@@ -81,31 +80,29 @@ type Fake struct {
 	buckets  map[string]*bucket
 	keys     map[string]*key
 	secrets  map[string][]byte
-	// damaged are those whose values change on their way.
-	damaged  map[string]bool
-	kms      map[string]*policy
-	tokens   map[string]string
-	denied   map[string]bool
-	disabled map[string]bool
-	faults   []*Fault
-	calls    []Call
-	etags    int
-	blind    int
-	// hook is called before and after each API call is carried out; true drops
-	// the connection.
+	// damaged holds the IDs of the secrets whose values are corrupted in responses.
+	damaged     map[string]bool
+	kms         map[string]*policy
+	tokens      map[string]string
+	denied      map[string]bool
+	disabled    map[string]bool
+	faults      []*Fault
+	calls       []Call
+	etags       int
+	blindWrites int
+	// hook is set by Hook.
 	hook func(c Call, after bool) bool
 }
 
 type project struct {
 	id     string
 	number uint64
-	// admins may do all in it.
+	// admins have every permission in the project.
 	admins []string
 	policy *policy
 }
 
-// New makes one with the account's project and another customer's, named
-// somebody-elses.
+// New returns a Fake with two projects: the account, and another customer's project named somebody-elses.
 func New(o Options) *Fake {
 	if o.Now == nil {
 		o.Now = time.Now
@@ -131,27 +128,30 @@ func New(o Options) *Fake {
 		}
 	}
 	f := &Fake{o: o, projects: map[string]*project{}, accounts: map[string]*account{}, buckets: map[string]*bucket{}, keys: map[string]*key{},
-		secrets: map[string][]byte{}, damaged: map[string]bool{}, kms: map[string]*policy{}, tokens: map[string]string{}, denied: map[string]bool{}, disabled: map[string]bool{}}
+		secrets: map[string][]byte{}, damaged: map[string]bool{}, kms: map[string]*policy{}, tokens: map[string]string{},
+		denied: map[string]bool{}, disabled: map[string]bool{}}
 	f.AddProject(o.Account, 111111111111, o.Provider)
 	f.AddProject("somebody-elses", 999999999999, "them@somebody-elses.iam.gserviceaccount.com")
 	return f
 }
 
-// AddProject adds one whose admins may do all in it.
+// AddProject adds a project in which admins have every permission.
 func (f *Fake) AddProject(id string, number uint64, admins ...string) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.projects[id] = &project{id: id, number: number, admins: admins, policy: f.newPolicy(binding{Role: "roles/owner", Members: []string{"user:owner@" + id}})}
+	f.projects[id] = &project{
+		id: id, number: number, admins: admins, policy: f.newPolicy(binding{Role: "roles/owner", Members: []string{"user:owner@" + id}}),
+	}
 }
 
-// AddKey adds a key of Cloud KMS.
+// AddKey adds a Cloud KMS key.
 func (f *Fake) AddKey(name string) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.kms[name] = f.newPolicy()
 }
 
-// SetSecret sets the value of a secret of the account; nil takes it away.
+// SetSecret sets the value of a secret in the account. A nil value deletes the secret.
 func (f *Fake) SetSecret(id string, value []byte) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -160,29 +160,29 @@ func (f *Fake) SetSecret(id string, value []byte) {
 	}
 }
 
-// Damage has the value of a secret changed on its way.
+// Damage corrupts a secret's value in responses, so that it does not match its checksum.
 func (f *Fake) Damage(id string) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.damaged[id] = true
 }
 
-// Deny takes a permission from the provider, or gives it back.
+// Deny revokes or restores one of the provider's permissions.
 func (f *Fake) Deny(permission string, denied bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.denied[permission] = denied
 }
 
-// Disable switches an API off: storage, iam, secretmanager, cloudkms or
-// resourcemanager.
+// Disable disables or enables an API: storage, iam, secretmanager, cloudkms, resourcemanager, or metadata for
+// tokens.
 func (f *Fake) Disable(api string, off bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.disabled[api] = off
 }
 
-// Play plays faults to the calls that come, the first that fits.
+// Play injects faults into future calls. Each call gets the first matching fault.
 func (f *Fake) Play(faults ...Fault) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -191,23 +191,21 @@ func (f *Fake) Play(faults ...Fault) {
 	}
 }
 
-// Heal ends all faults.
+// Heal removes all injected faults.
 func (f *Fake) Heal() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.faults = nil
 }
 
-// Hook is called before and after each API call is carried out; where it answers
-// true the connection is dropped.
+// Hook sets a function that runs before and after each API call. If it returns true, the connection is dropped.
 func (f *Fake) Hook(hook func(c Call, after bool) bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.hook = hook
 }
 
-// Calls are those of the APIs whose permission starts with one of ops; all
-// without any.
+// Calls returns the recorded API calls whose permission starts with one of ops, or all calls if ops is empty.
 func (f *Fake) Calls(ops ...string) []Call {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -216,38 +214,38 @@ func (f *Fake) Calls(ops ...string) []Call {
 	})
 }
 
-// Forget empties the log of calls.
+// Forget clears the recorded calls.
 func (f *Fake) Forget() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.calls = nil
 }
 
-// BlindWrites is how many policies were written without an etag.
+// BlindWrites returns the number of policy writes without an etag.
 func (f *Fake) BlindWrites() int {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return f.blind
+	return f.blindWrites
 }
 
-// apiError is an error of an API.
+// apiError is an error response of a JSON API.
 type apiError struct {
 	code            int
 	reason, message string
 }
 
-func fault(code int, reason, format string, args ...any) *apiError {
+func apiErrorf(code int, reason, format string, args ...any) *apiError {
 	return &apiError{code, reason, fmt.Sprintf(format, args...)}
 }
 
-// operation is a call understood: op is the permission, do carries it out and
-// answers what is marshalled.
+// operation is a routed API call. op is the required permission, and do executes the call and returns the
+// response body.
 type operation struct {
 	api, op string
 	project string
-	// open is that everybody is answered, since there is nothing to hide.
-	open bool
-	do   func() (any, *apiError)
+	// public skips the permission check.
+	public bool
+	do     func() (any, *apiError)
 }
 
 // ServeHTTP implements http.Handler.
@@ -266,31 +264,31 @@ func (f *Fake) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	c := Call{Op: op.op, Method: r.Method, Path: r.URL.Path, Body: string(raw)}
-	played, hook, at := f.begin(c)
+	injected, hook, at := f.recordCall(c)
 	finish := func(code int) {
 		f.mu.Lock()
 		defer f.mu.Unlock()
 		f.calls[at].Code = code
 	}
-	if played != nil && played.Until != nil {
+	if injected != nil && injected.Until != nil {
 		select {
-		case <-played.Until:
+		case <-injected.Until:
 		case <-r.Context().Done():
 			panic(http.ErrAbortHandler)
 		}
 	}
-	if played != nil && played.Dropped || hook != nil && hook(c, false) {
+	if injected != nil && injected.Dropped || hook != nil && hook(c, false) {
 		panic(http.ErrAbortHandler)
 	}
 	rec := httptest.NewRecorder()
 	switch {
-	case played != nil && played.Code != 0:
-		write(rec, op.api, nil, fault(played.Code, played.Reason, "%s", played.Message))
+	case injected != nil && injected.Code != 0:
+		write(rec, op.api, nil, apiErrorf(injected.Code, injected.Reason, "%s", injected.Message))
 	default:
-		answer, aerr := f.authorized(r, op)
-		write(rec, op.api, answer, aerr)
+		response, aerr := f.execute(r, op)
+		write(rec, op.api, response, aerr)
 	}
-	if played != nil && played.Lost || hook != nil && hook(c, true) {
+	if injected != nil && injected.Lost || hook != nil && hook(c, true) {
 		panic(http.ErrAbortHandler)
 	}
 	finish(rec.Code)
@@ -299,7 +297,7 @@ func (f *Fake) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	_, _ = w.Write(rec.Body.Bytes())
 }
 
-func (f *Fake) begin(c Call) (*Fault, func(Call, bool) bool, int) {
+func (f *Fake) recordCall(c Call) (*Fault, func(Call, bool) bool, int) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.calls = append(f.calls, c)
@@ -317,27 +315,27 @@ func (f *Fake) begin(c Call) (*Fault, func(Call, bool) bool, int) {
 	return nil, f.hook, len(f.calls) - 1
 }
 
-// authorized carries an operation out if its caller may.
-func (f *Fake) authorized(r *http.Request, op operation) (any, *apiError) {
+// execute authenticates and authorizes the caller, then runs the operation.
+func (f *Fake) execute(r *http.Request, op operation) (any, *apiError) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	token, _ := strings.CutPrefix(r.Header.Get("Authorization"), "Bearer ")
 	caller := f.tokens[token]
 	if caller == "" {
-		return nil, fault(http.StatusUnauthorized, "authError", "Invalid Credentials")
+		return nil, apiErrorf(http.StatusUnauthorized, "authError", "Invalid Credentials")
 	}
 	if f.disabled[op.api] {
-		return nil, fault(http.StatusForbidden, "SERVICE_DISABLED", "the API is not enabled")
+		return nil, apiErrorf(http.StatusForbidden, "SERVICE_DISABLED", "the API is not enabled")
 	}
 	p := f.projects[op.project]
-	if !op.open && (p == nil || !slices.Contains(p.admins, caller) || f.denied[op.op]) {
-		// As Google says it: of what is not there, too.
-		return nil, fault(http.StatusForbidden, "forbidden", "%s does not have %s access, or it may not exist.", caller, op.op)
+	if !op.public && (p == nil || !slices.Contains(p.admins, caller) || f.denied[op.op]) {
+		// Like Google, return 403 even if the project does not exist.
+		return nil, apiErrorf(http.StatusForbidden, "forbidden", "%s does not have %s access, or it may not exist.", caller, op.op)
 	}
 	return op.do()
 }
 
-func write(w http.ResponseWriter, api string, answer any, err *apiError) {
+func write(w http.ResponseWriter, api string, response any, err *apiError) {
 	w.Header().Set("Content-Type", "application/json; charset=UTF-8")
 	if err != nil {
 		w.WriteHeader(err.code)
@@ -346,16 +344,18 @@ func write(w http.ResponseWriter, api string, answer any, err *apiError) {
 			e["errors"] = []any{map[string]any{"domain": "global", "reason": err.reason, "message": err.message}}
 		} else {
 			e["status"] = status(err.code)
-			e["details"] = []any{map[string]any{"@type": "type.googleapis.com/google.rpc.ErrorInfo", "reason": err.reason, "domain": "googleapis.com"}}
+			e["details"] = []any{
+				map[string]any{"@type": "type.googleapis.com/google.rpc.ErrorInfo", "reason": err.reason, "domain": "googleapis.com"},
+			}
 		}
 		_ = json.NewEncoder(w).Encode(map[string]any{"error": e})
 		return
 	}
-	if answer == nil {
+	if response == nil {
 		w.WriteHeader(http.StatusNoContent)
 		return
 	}
-	_ = json.NewEncoder(w).Encode(answer)
+	_ = json.NewEncoder(w).Encode(response)
 }
 
 func status(code int) string {
@@ -363,7 +363,7 @@ func status(code int) string {
 		412: "FAILED_PRECONDITION", 429: "RESOURCE_EXHAUSTED", 503: "UNAVAILABLE"}[code]
 }
 
-// metadata is the metadata server of a cluster with Workload Identity.
+// metadata serves the metadata API of a cluster with Workload Identity.
 func (f *Fake) metadata(w http.ResponseWriter, r *http.Request, path string) {
 	if r.Header.Get("Metadata-Flavor") != "Google" {
 		http.Error(w, "Missing Metadata-Flavor:Google header.", http.StatusForbidden)
@@ -391,14 +391,14 @@ func (f *Fake) metadata(w http.ResponseWriter, r *http.Request, path string) {
 	}
 }
 
-// Tokens is how many the metadata server has given out.
+// Tokens returns the number of valid tokens that the metadata server has issued.
 func (f *Fake) Tokens() int {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return len(f.tokens)
 }
 
-// EndTokens makes all tokens invalid.
+// EndTokens revokes all tokens.
 func (f *Fake) EndTokens() {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -12,14 +12,14 @@ import (
 	"time"
 )
 
-// policy is one of access, with what it was before, since a change takes time.
+// policy is an IAM policy. It retains its previous bindings to simulate the propagation delay.
 type policy struct {
 	Bindings []binding `json:"bindings"`
 	Etag     string    `json:"etag"`
 	Version  int       `json:"version"`
 
-	before  []binding
-	changed time.Time
+	previous  []binding
+	updatedAt time.Time
 }
 
 type binding struct {
@@ -36,8 +36,7 @@ type condition struct {
 
 func (f *Fake) newPolicy(b ...binding) *policy { return &policy{Bindings: b, Etag: f.etag()} }
 
-// read is the policy as it is answered to whoever asks for a version: to one who
-// asks for less than 3, conditions are not shown.
+// read returns the policy in the requested version. Versions below 3 omit conditions.
 func (p *policy) read(version string) *policy {
 	out := &policy{Etag: p.Etag, Version: 1, Bindings: slices.Clone(p.Bindings)}
 	for i := range out.Bindings {
@@ -55,17 +54,17 @@ func (p *policy) read(version string) *policy {
 
 var serviceAccount = regexp.MustCompile(`^serviceAccount:([^\[]+)$`)
 
-// set writes the policy. clash is the code for an etag that is not the last.
-func (f *Fake) set(p *policy, raw json.RawMessage, clash int) (any, *apiError) {
+// setPolicy replaces a policy. conflictStatus is the status to return for a stale etag.
+func (f *Fake) setPolicy(p *policy, raw json.RawMessage, conflictStatus int) (any, *apiError) {
 	var next policy
 	if err := json.Unmarshal(raw, &next); err != nil {
-		return nil, fault(http.StatusBadRequest, "invalid", "no policy")
+		return nil, apiErrorf(http.StatusBadRequest, "invalid", "invalid policy")
 	}
 	switch {
 	case next.Etag == "":
-		f.blind++
+		f.blindWrites++
 	case next.Etag != p.Etag:
-		return nil, fault(clash, "conditionNotMet", "there were concurrent policy changes")
+		return nil, apiErrorf(conflictStatus, "conditionNotMet", "there were concurrent policy changes")
 	}
 	seen := map[string]bool{}
 	for i, b := range next.Bindings {
@@ -73,14 +72,14 @@ func (f *Fake) set(p *policy, raw json.RawMessage, clash int) (any, *apiError) {
 			next.Bindings[i].Condition = nil
 		}
 		if strings.HasPrefix(b.Role, "projects/") && f.o.Roles[b.Role] == nil {
-			return nil, fault(http.StatusBadRequest, "invalid", "Role %s does not exist.", b.Role)
+			return nil, apiErrorf(http.StatusBadRequest, "invalid", "Role %s does not exist.", b.Role)
 		}
 		if len(b.Members) == 0 {
-			return nil, fault(http.StatusBadRequest, "invalid", "a binding has no members")
+			return nil, apiErrorf(http.StatusBadRequest, "invalid", "a binding has no members")
 		}
 		c, _ := json.Marshal(b.Condition)
 		if key := b.Role + string(c); seen[key] {
-			return nil, fault(http.StatusBadRequest, "invalid", "two bindings of one role and condition")
+			return nil, apiErrorf(http.StatusBadRequest, "invalid", "two bindings have the same role and condition")
 		} else {
 			seen[key] = true
 		}
@@ -91,20 +90,20 @@ func (f *Fake) set(p *policy, raw json.RawMessage, clash int) (any, *apiError) {
 			}
 			_, domain, _ := strings.Cut(s[1], "@")
 			id, ok := strings.CutSuffix(domain, ".iam.gserviceaccount.com")
-			if a := f.accounts[s[1]]; ok && f.projects[id] != nil && !f.seen(a) && !slices.Contains(f.projects[id].admins, s[1]) {
-				return nil, fault(http.StatusBadRequest, "invalid", "Service account %s does not exist.", s[1])
+			if a := f.accounts[s[1]]; ok && f.projects[id] != nil && !f.isVisible(a) && !slices.Contains(f.projects[id].admins, s[1]) {
+				return nil, apiErrorf(http.StatusBadRequest, "invalid", "Service account %s does not exist.", s[1])
 			}
 		}
 	}
-	p.before, p.changed = f.effective(p), f.o.Now()
+	p.previous, p.updatedAt = f.effectiveBindings(p), f.o.Now()
 	p.Bindings, p.Etag = next.Bindings, f.etag()
 	return p.read("3"), nil
 }
 
-// effective is what a policy grants now.
-func (f *Fake) effective(p *policy) []binding {
-	if f.o.Now().Before(p.changed.Add(f.o.GrantDelay)) {
-		return p.before
+// effectiveBindings returns the bindings that are currently in effect.
+func (f *Fake) effectiveBindings(p *policy) []binding {
+	if f.o.Now().Before(p.updatedAt.Add(f.o.GrantDelay)) {
+		return p.previous
 	}
 	return p.Bindings
 }
@@ -119,17 +118,17 @@ type account struct {
 	Disabled    bool   `json:"disabled,omitempty"`
 	Etag        string `json:"etag"`
 
-	made   time.Time
-	policy *policy
+	createdAt time.Time
+	policy    *policy
 }
 
-func (f *Fake) seen(a *account) bool {
-	return a != nil && !f.o.Now().Before(a.made.Add(f.o.AccountDelay))
+func (f *Fake) isVisible(a *account) bool {
+	return a != nil && !f.o.Now().Before(a.createdAt.Add(f.o.AccountDelay))
 }
 
 var accountID = regexp.MustCompile(`^[a-z]([-a-z0-9]*[a-z0-9])$`)
 
-// PlantAccount puts a service account into the account's project.
+// PlantAccount adds a service account to the account's project.
 func (f *Fake) PlantAccount(id, description string, disabled bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -138,7 +137,7 @@ func (f *Fake) PlantAccount(id, description string, disabled bool) {
 		Description: description, Disabled: disabled, Etag: f.etag(), policy: f.newPolicy()}
 }
 
-// ActsAs are who may act as a service account.
+// ActsAs returns the members that may impersonate a service account.
 func (f *Fake) ActsAs(email string) []string {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -151,7 +150,7 @@ func (f *Fake) ActsAs(email string) []string {
 	return out
 }
 
-// Account answers a service account's id, display name and description.
+// Account returns a service account's ID, display name and description.
 func (f *Fake) Account(email string) (id, display, description string, ok bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -176,18 +175,19 @@ func (f *Fake) serviceAccounts(r *http.Request, id string, rest []string, raw []
 				AccountID      string  `json:"accountId"`
 				ServiceAccount account `json:"serviceAccount"`
 			}
-			if err := json.Unmarshal(raw, &in); err != nil || len(in.AccountID) < 6 || len(in.AccountID) > 30 || !accountID.MatchString(in.AccountID) {
-				return nil, fault(http.StatusBadRequest, "invalid", "account id %q is not 6 to 30 characters", in.AccountID)
+			if err := json.Unmarshal(raw, &in); err != nil || len(in.AccountID) < 6 || len(in.AccountID) > 30 ||
+				!accountID.MatchString(in.AccountID) {
+				return nil, apiErrorf(http.StatusBadRequest, "invalid", "account id %q is not 6 to 30 characters", in.AccountID)
 			}
 			if len(in.ServiceAccount.DisplayName) > 100 || len(in.ServiceAccount.Description) > 256 {
-				return nil, fault(http.StatusBadRequest, "invalid", "display name or description are too long")
+				return nil, apiErrorf(http.StatusBadRequest, "invalid", "display name or description are too long")
 			}
 			a := in.ServiceAccount
 			a.Email = in.AccountID + "@" + id + ".iam.gserviceaccount.com"
 			if f.accounts[a.Email] != nil {
-				return nil, fault(http.StatusConflict, "alreadyExists", "Service account %s already exists within project.", in.AccountID)
+				return nil, apiErrorf(http.StatusConflict, "alreadyExists", "Service account %s already exists within project.", in.AccountID)
 			}
-			a.Name, a.ProjectID, a.Etag, a.made, a.policy = "projects/"+id+"/serviceAccounts/"+a.Email, id, f.etag(), f.o.Now(), f.newPolicy()
+			a.Name, a.ProjectID, a.Etag, a.createdAt, a.policy = "projects/"+id+"/serviceAccounts/"+a.Email, id, f.etag(), f.o.Now(), f.newPolicy()
 			f.accounts[a.Email] = &a
 			return a, nil
 		}
@@ -196,10 +196,10 @@ func (f *Fake) serviceAccounts(r *http.Request, id string, rest []string, raw []
 	email, verb, _ := strings.Cut(rest[0], ":")
 	find := func(do func(*account) (any, *apiError)) func() (any, *apiError) {
 		return func() (any, *apiError) {
-			if a := f.accounts[email]; f.seen(a) {
+			if a := f.accounts[email]; f.isVisible(a) {
 				return do(a)
 			}
-			return nil, fault(http.StatusNotFound, "notFound", "Unknown service account")
+			return nil, apiErrorf(http.StatusNotFound, "notFound", "Unknown service account")
 		}
 	}
 	switch verb {
@@ -212,15 +212,17 @@ func (f *Fake) serviceAccounts(r *http.Request, id string, rest []string, raw []
 		})
 	case "setIamPolicy":
 		op.op = "iam.serviceAccounts.setIamPolicy"
-		op.do = find(func(a *account) (any, *apiError) { return f.set(a.policy, inner(raw), http.StatusConflict) })
+		op.do = find(func(a *account) (any, *apiError) {
+			return f.setPolicy(a.policy, unwrapPolicy(raw), http.StatusConflict)
+		})
 	default:
 		return op, false
 	}
 	return op, true
 }
 
-// inner is the policy of a request to set one.
-func inner(raw []byte) json.RawMessage {
+// unwrapPolicy extracts the policy from a setIamPolicy request.
+func unwrapPolicy(raw []byte) json.RawMessage {
 	var in struct {
 		Policy json.RawMessage `json:"policy"`
 	}
@@ -251,7 +253,9 @@ func (f *Fake) resourceManager(r *http.Request, rest string, raw []byte) (operat
 		}
 	case "setIamPolicy":
 		op.op = "resourcemanager.projects.setIamPolicy"
-		op.do = func() (any, *apiError) { return f.set(f.projects[id].policy, inner(raw), http.StatusConflict) }
+		op.do = func() (any, *apiError) {
+			return f.setPolicy(f.projects[id].policy, unwrapPolicy(raw), http.StatusConflict)
+		}
 	default:
 		return op, false
 	}
@@ -261,14 +265,14 @@ func (f *Fake) resourceManager(r *http.Request, rest string, raw []byte) (operat
 // kmsKeys serves cloudkms v1.
 func (f *Fake) kmsKeys(r *http.Request, name string, raw []byte) (operation, bool) {
 	name, verb, _ := strings.Cut(name, ":")
-	// The keys stand in the account, whatever project their name has.
+	// All keys belong to the account, regardless of the project in their name.
 	op := operation{api: "cloudkms", project: f.o.Account}
 	find := func(do func(*policy) (any, *apiError)) func() (any, *apiError) {
 		return func() (any, *apiError) {
 			if p := f.kms[name]; p != nil {
 				return do(p)
 			}
-			return nil, fault(http.StatusNotFound, "notFound", "CryptoKey not found.")
+			return nil, apiErrorf(http.StatusNotFound, "notFound", "CryptoKey not found.")
 		}
 	}
 	switch verb {
@@ -279,14 +283,14 @@ func (f *Fake) kmsKeys(r *http.Request, name string, raw []byte) (operation, boo
 		})
 	case "setIamPolicy":
 		op.op = "cloudkms.cryptoKeys.setIamPolicy"
-		op.do = find(func(p *policy) (any, *apiError) { return f.set(p, inner(raw), http.StatusConflict) })
+		op.do = find(func(p *policy) (any, *apiError) { return f.setPolicy(p, unwrapPolicy(raw), http.StatusConflict) })
 	default:
 		return op, false
 	}
 	return op, true
 }
 
-// MayWrap says whether a member may use a key.
+// MayWrap reports whether a service account may use a KMS key.
 func (f *Fake) MayWrap(key, email string) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -305,21 +309,21 @@ func (f *Fake) secretVersions(project, id string) operation {
 	return operation{api: "secretmanager", project: project, op: "secretmanager.versions.access", do: func() (any, *apiError) {
 		v, ok := f.secrets[id]
 		if !ok {
-			return nil, fault(http.StatusNotFound, "notFound", "Secret [%s] not found or has no versions.", id)
+			return nil, apiErrorf(http.StatusNotFound, "notFound", "Secret [%s] not found or has no versions.", id)
 		}
 		sent := v
 		if f.damaged[id] {
 			sent = append(slices.Clone(v), '!')
 		}
 		return map[string]any{"name": "projects/1/secrets/" + id + "/versions/1", "payload": map[string]any{
-			"data": base64.StdEncoding.EncodeToString(sent), "dataCrc32c": strconv.FormatUint(uint64(crc32.Checksum(v, crc32.MakeTable(crc32.Castagnoli))), 10)}}, nil
+			"data":       base64.StdEncoding.EncodeToString(sent),
+			"dataCrc32c": strconv.FormatUint(uint64(crc32.Checksum(v, crc32.MakeTable(crc32.Castagnoli))), 10)}}, nil
 	}}
 }
 
 var startsWith = regexp.MustCompile(`^resource\.name\.startsWith\("([^"]*)"\)$`)
 
-// May says whether the account's policy gives a service account a permission on
-// a secret.
+// May reports whether the account's policy grants a service account a permission on a secret.
 func (f *Fake) May(email, permission, secret string) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -345,7 +349,7 @@ func (f *Fake) May(email, permission, secret string) bool {
 	return false
 }
 
-// Bindings of the account's policy, as role|members|condition.
+// Bindings returns the bindings of the account's policy, formatted as role|members|condition.
 func (f *Fake) Bindings() []string {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -360,7 +364,7 @@ func (f *Fake) Bindings() []string {
 	return out
 }
 
-// AddBinding adds one to the account's policy, as somebody else does.
+// AddBinding adds a binding to the account's policy, simulating an external change.
 func (f *Fake) AddBinding(role, member, title, expression string) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -13,8 +13,7 @@ import (
 	"github.com/radial-project/radial/providers/gcp/internal/sigv4"
 )
 
-// s3 serves objects to whoever signs with a key whose service account the
-// bucket's policy lets in.
+// s3 serves the S3 API. A request must be signed with a key whose service account has access to the bucket.
 func (f *Fake) s3(w http.ResponseWriter, r *http.Request, raw []byte) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -29,7 +28,7 @@ func (f *Fake) s3(w http.ResponseWriter, r *http.Request, raw []byte) {
 	}
 	access, err := sigv4.Verify(r, f.o.Now(), func(access string) (string, bool) {
 		k := f.keys[access]
-		return secretOf(k), k != nil && f.opens(k)
+		return secretOf(k), k != nil && f.isUsable(k)
 	})
 	switch err {
 	case nil:
@@ -49,7 +48,7 @@ func (f *Fake) s3(w http.ResponseWriter, r *http.Request, raw []byte) {
 		refuse(http.StatusNotFound, "NoSuchBucket")
 		return
 	}
-	if !f.lets(b, "serviceAccount:"+f.keys[access].email) {
+	if !f.hasObjectAccess(b, "serviceAccount:"+f.keys[access].email) {
 		refuse(http.StatusForbidden, "AccessDenied")
 		return
 	}
@@ -90,21 +89,21 @@ func secretOf(k *key) string {
 	return k.secret
 }
 
-// opens says whether a key opens anything now.
-func (f *Fake) opens(k *key) bool {
+// isUsable reports whether a key is currently accepted.
+func (f *Fake) isUsable(k *key) bool {
 	now := f.o.Now()
-	if now.Before(k.made.Add(f.o.KeyDelay)) {
+	if now.Before(k.createdAt.Add(f.o.KeyDelay)) {
 		return false
 	}
-	return k.state == "ACTIVE" || now.Before(k.changed.Add(f.o.EndDelay))
+	return k.state == "ACTIVE" || now.Before(k.updatedAt.Add(f.o.EndDelay))
 }
 
-// objectRoles are those by which objects are read and written.
+// objectRoles lists the roles that allow reading and writing objects.
 var objectRoles = []string{"roles/storage.objectUser", "roles/storage.objectAdmin", "roles/storage.admin"}
 
-func (f *Fake) lets(b *bucket, member string) bool {
+func (f *Fake) hasObjectAccess(b *bucket, member string) bool {
 	for _, p := range []*policy{b.policy, b.project.policy} {
-		for _, x := range f.effective(p) {
+		for _, x := range f.effectiveBindings(p) {
 			if x.Condition == nil && slices.Contains(objectRoles, x.Role) && slices.Contains(x.Members, member) {
 				return true
 			}
@@ -113,8 +112,7 @@ func (f *Fake) lets(b *bucket, member string) bool {
 	return false
 }
 
-// Reaches writes, reads, lists and removes an object as a service does with the
-// key at an address of the fake, and says whether all of it went well.
+// Reaches reports whether a key can write, read, list and delete an object in a bucket of the fake at address.
 func Reaches(address, access, secret, bucket string, now time.Time) bool {
 	do := func(method, path, body string) (int, string) {
 		q, err := http.NewRequest(method, address+"/"+bucket+path, strings.NewReader(body))
@@ -132,32 +130,32 @@ func Reaches(address, access, secret, bucket string, now time.Time) bool {
 	put, _ := do(http.MethodPut, "/a/probe", "kept")
 	got, text := do(http.MethodGet, "/a/probe", "")
 	listed, names := do(http.MethodGet, "?list-type=2", "")
-	gone, _ := do(http.MethodDelete, "/a/probe", "")
-	return put == 200 && got == 200 && text == "kept" && listed == 200 && strings.Contains(names, "a/probe") && gone == 204
+	deleted, _ := do(http.MethodDelete, "/a/probe", "")
+	return put == 200 && got == 200 && text == "kept" && listed == 200 && strings.Contains(names, "a/probe") && deleted == 204
 }
 
-// Key is one as a test sees it.
+// Key is a snapshot of an HMAC key.
 type Key struct {
 	Access, Secret, State, Email string
 	Made                         time.Time
 }
 
-// Keys of a service account that are not deleted, the oldest first; of all of
-// the account for an empty one.
+// Keys returns the undeleted keys of a service account, oldest first. An empty email selects all service
+// accounts.
 func (f *Fake) Keys(email string) []Key {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	var out []Key
 	for _, k := range f.keys {
 		if (email == "" || k.email == email) && k.state != "DELETED" {
-			out = append(out, Key{k.access, k.secret, k.state, k.email, k.made})
+			out = append(out, Key{k.access, k.secret, k.state, k.email, k.createdAt})
 		}
 	}
 	slices.SortFunc(out, func(a, b Key) int { return a.Made.Compare(b.Made) })
 	return out
 }
 
-// Issued is how many keys were ever made for a service account.
+// Issued returns the number of keys ever created for a service account.
 func (f *Fake) Issued(email string) int {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -170,25 +168,30 @@ func (f *Fake) Issued(email string) int {
 	return n
 }
 
-// AddHMACKey makes a key as somebody else does.
+// AddHMACKey adds an active key, simulating an external change.
 func (f *Fake) AddHMACKey(access, secret, email string) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.keys[access] = &key{project: f.o.Account, access: access, secret: secret, email: email, state: "ACTIVE", etag: f.etag(), made: f.o.Now(), changed: f.o.Now()}
+	f.keys[access] = &key{
+		project: f.o.Account, access: access, secret: secret, email: email, state: "ACTIVE", etag: f.etag(),
+		createdAt: f.o.Now(), updatedAt: f.o.Now(),
+	}
 }
 
-// PlantBucket puts a bucket into a project, as somebody else does.
+// PlantBucket adds a bucket to a project, simulating an external change.
 func (f *Fake) PlantBucket(project, name string, doc map[string]any) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	p := f.projects[project]
-	d := map[string]any{"name": name, "location": "EUROPE-WEST2", "metageneration": "1", "timeCreated": f.o.Now().UTC().Format(time.RFC3339Nano)}
+	d := map[string]any{
+		"name": name, "location": "EUROPE-WEST2", "metageneration": "1", "timeCreated": f.o.Now().UTC().Format(time.RFC3339Nano),
+	}
 	maps.Copy(d, doc)
 	d["projectNumber"] = strconv.FormatUint(p.number, 10)
 	f.buckets[name] = &bucket{project: p, doc: d, policy: f.newPolicy(), objects: map[string][]byte{}}
 }
 
-// Bucket is what there is of a bucket, nil if there is none.
+// Bucket returns a bucket's metadata, or nil if the bucket does not exist.
 func (f *Fake) Bucket(name string) map[string]any {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -198,7 +201,7 @@ func (f *Fake) Bucket(name string) map[string]any {
 	return nil
 }
 
-// ChangeBucket changes a bucket, as somebody else does.
+// ChangeBucket applies a merge patch to a bucket, simulating an external change.
 func (f *Fake) ChangeBucket(name string, patch map[string]any) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -208,7 +211,7 @@ func (f *Fake) ChangeBucket(name string, patch map[string]any) {
 	f.buckets[name].doc = doc
 }
 
-// Granted are the members of a bucket's policy by role.
+// Granted returns the members of a bucket's policy by role.
 func (f *Fake) Granted(name string) map[string][]string {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -221,8 +224,8 @@ func (f *Fake) Granted(name string) map[string][]string {
 	return out
 }
 
-// Grant adds to a bucket's policy, as somebody else does; without a role it
-// takes everything of the member away.
+// Grant adds a binding to a bucket's policy, simulating an external change. An empty role removes the member
+// from all bindings.
 func (f *Fake) Grant(name, role, member string) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -242,13 +245,13 @@ func (f *Fake) Grant(name, role, member string) {
 	p.Bindings = out
 }
 
-// AllKeys are all that ever were, deleted ones too.
+// AllKeys returns every key ever created, including deleted ones.
 func (f *Fake) AllKeys() []Key {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	var out []Key
 	for _, k := range f.keys {
-		out = append(out, Key{k.access, k.secret, k.state, k.email, k.made})
+		out = append(out, Key{k.access, k.secret, k.state, k.email, k.createdAt})
 	}
 	return out
 }

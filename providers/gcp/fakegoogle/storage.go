@@ -13,7 +13,7 @@ import (
 	"time"
 )
 
-// bucket of any customer.
+// bucket is a Cloud Storage bucket in any customer's project.
 type bucket struct {
 	project *project
 	doc     map[string]any
@@ -24,14 +24,15 @@ type bucket struct {
 // key is an HMAC key.
 type key struct {
 	project, access, secret, email, state, etag string
-	made, changed                               time.Time
+	createdAt, updatedAt                        time.Time
 }
 
 var bucketName = regexp.MustCompile(`^[a-z0-9][a-z0-9-]{1,61}[a-z0-9]$`)
 
 var locations = []string{"EUROPE-WEST2", "EUROPE-WEST3", "EU", "US", "US-EAST1"}
 
-// route tells what an API call asks; false for what is none: that is S3's.
+// route returns the operation for a JSON API request. It returns false for all other requests, which the S3 API
+// handles.
 func (f *Fake) route(r *http.Request, raw []byte) (operation, bool) {
 	path := r.URL.Path
 	if rest, ok := strings.CutPrefix(path, "/storage/v1/"); ok {
@@ -74,7 +75,7 @@ func (f *Fake) storage(r *http.Request, p []string, raw []byte) (operation, bool
 			return map[string]any{"kind": "storage#buckets", "items": items}, nil
 		}
 	case len(p) >= 2 && p[0] == "b":
-		return f.ofBucket(r, p, raw)
+		return f.routeBucket(r, p, raw)
 	case len(p) >= 3 && p[0] == "projects" && p[2] == "hmacKeys":
 		return f.hmacKeys(r, p, raw)
 	case len(p) == 3 && p[0] == "projects" && p[2] == "serviceAccount":
@@ -93,21 +94,23 @@ func (f *Fake) agent(project string) string {
 func (f *Fake) insert(project string, raw []byte) (any, *apiError) {
 	doc := map[string]any{}
 	if err := json.Unmarshal(raw, &doc); err != nil {
-		return nil, fault(http.StatusBadRequest, "invalid", "no bucket")
+		return nil, apiErrorf(http.StatusBadRequest, "invalid", "invalid bucket")
 	}
 	name, _ := doc["name"].(string)
 	if !bucketName.MatchString(name) || strings.HasPrefix(name, "goog") || strings.Contains(name, "google") {
-		return nil, fault(http.StatusBadRequest, "invalid", "Invalid bucket name: '%s'", name)
+		return nil, apiErrorf(http.StatusBadRequest, "invalid", "Invalid bucket name: '%s'", name)
 	}
 	if b := f.buckets[name]; b != nil {
 		if b.project.id == project {
-			return nil, fault(http.StatusConflict, "conflict", "Your previous request to create the named bucket succeeded and you already own it.")
+			return nil, apiErrorf(http.StatusConflict, "conflict",
+				"Your previous request to create the named bucket succeeded and you already own it.")
 		}
-		return nil, fault(http.StatusConflict, "conflict", "The requested bucket name is not available. The bucket namespace is shared by all users of the system.")
+		return nil, apiErrorf(http.StatusConflict, "conflict",
+			"The requested bucket name is not available. The bucket namespace is shared by all users of the system.")
 	}
 	location, _ := doc["location"].(string)
 	if doc["location"] = strings.ToUpper(location); !slices.Contains(locations, strings.ToUpper(location)) {
-		return nil, fault(http.StatusBadRequest, "invalid", "The specified location constraint is not valid.")
+		return nil, apiErrorf(http.StatusBadRequest, "invalid", "The specified location constraint is not valid.")
 	}
 	if _, ok := doc["softDeletePolicy"]; !ok {
 		doc["softDeletePolicy"] = map[string]any{"retentionDurationSeconds": "604800"}
@@ -119,31 +122,32 @@ func (f *Fake) insert(project string, raw []byte) (any, *apiError) {
 		binding{Role: "roles/storage.legacyBucketReader", Members: []string{"projectViewer:" + project}})}
 	doc["id"], doc["projectNumber"], doc["metageneration"] = name, number, "1"
 	doc["timeCreated"] = f.o.Now().UTC().Format(time.RFC3339Nano)
-	if err := f.validBucket(doc); err != nil {
+	if err := f.validateBucket(doc); err != nil {
 		return nil, err
 	}
 	f.buckets[name] = b
 	return doc, nil
 }
 
-func (f *Fake) validBucket(doc map[string]any) *apiError {
+func (f *Fake) validateBucket(doc map[string]any) *apiError {
 	if l, ok := doc["labels"].(map[string]any); ok {
 		for k, v := range l {
 			if s, ok := v.(string); !ok || !label.MatchString(s) || !label.MatchString(k) || len(l) > 64 {
-				return fault(http.StatusBadRequest, "invalid", "Invalid label %s", k)
+				return apiErrorf(http.StatusBadRequest, "invalid", "Invalid label %s", k)
 			}
 		}
 	}
 	if s, ok := doc["softDeletePolicy"].(map[string]any); ok {
 		n, err := strconv.ParseInt(str(s["retentionDurationSeconds"]), 10, 64)
 		if err != nil || n != 0 && (n < 7*86400 || n > 90*86400) {
-			return fault(http.StatusBadRequest, "invalid", "soft delete retention must be 0 or 7 to 90 days")
+			return apiErrorf(http.StatusBadRequest, "invalid", "soft delete retention must be 0 or 7 to 90 days")
 		}
 	}
 	if e, ok := doc["encryption"].(map[string]any); ok {
 		number := str(doc["projectNumber"])
 		if !f.mayWrap(str(e["defaultKmsKeyName"]), "serviceAccount:service-"+number+"@gs-project-accounts.iam.gserviceaccount.com") {
-			return fault(http.StatusForbidden, "forbidden", "Permission denied on Cloud KMS key. Please ensure that your Cloud Storage service account has been authorized to use this key.")
+			return apiErrorf(http.StatusForbidden, "forbidden",
+				"Permission denied on Cloud KMS key. Please ensure that your Cloud Storage service account has been authorized to use this key.")
 		}
 	}
 	return nil
@@ -153,14 +157,14 @@ var label = regexp.MustCompile(`^[a-z0-9_-]{0,63}$`)
 
 func str(v any) string { s, _ := v.(string); return s }
 
-func (f *Fake) ofBucket(r *http.Request, p []string, raw []byte) (operation, bool) {
+func (f *Fake) routeBucket(r *http.Request, p []string, raw []byte) (operation, bool) {
 	op := operation{api: "storage"}
 	f.mu.Lock()
 	if b := f.buckets[p[1]]; b != nil {
 		op.project = b.project.id
 	} else {
-		// Of what is not there everybody is told so.
-		op.open = true
+		// Every caller gets a 404 for a missing bucket.
+		op.public = true
 	}
 	f.mu.Unlock()
 	find := func(do func(*bucket) (any, *apiError)) func() (any, *apiError) {
@@ -168,7 +172,7 @@ func (f *Fake) ofBucket(r *http.Request, p []string, raw []byte) (operation, boo
 			if b := f.buckets[p[1]]; b != nil {
 				return do(b)
 			}
-			return nil, fault(http.StatusNotFound, "notFound", "The specified bucket does not exist.")
+			return nil, apiErrorf(http.StatusNotFound, "notFound", "The specified bucket does not exist.")
 		}
 	}
 	iam := len(p) == 3 && p[2] == "iam"
@@ -179,16 +183,16 @@ func (f *Fake) ofBucket(r *http.Request, p []string, raw []byte) (operation, boo
 		op.op = "storage.buckets.update"
 		op.do = find(func(b *bucket) (any, *apiError) {
 			if m := r.URL.Query().Get("ifMetagenerationMatch"); m != "" && m != b.doc["metageneration"] {
-				return nil, fault(http.StatusPreconditionFailed, "conditionNotMet", "Precondition Failed")
+				return nil, apiErrorf(http.StatusPreconditionFailed, "conditionNotMet", "Precondition Failed")
 			}
 			var patch map[string]any
 			if err := json.Unmarshal(raw, &patch); err != nil {
-				return nil, fault(http.StatusBadRequest, "invalid", "no patch")
+				return nil, apiErrorf(http.StatusBadRequest, "invalid", "invalid patch")
 			}
 			next := merge(b.doc, patch)
 			n, _ := strconv.Atoi(str(b.doc["metageneration"]))
 			next["metageneration"] = strconv.Itoa(n + 1)
-			if err := f.validBucket(next); err != nil {
+			if err := f.validateBucket(next); err != nil {
 				return nil, err
 			}
 			b.doc = next
@@ -201,7 +205,7 @@ func (f *Fake) ofBucket(r *http.Request, p []string, raw []byte) (operation, boo
 		})
 	case iam && r.Method == http.MethodPut:
 		op.op = "storage.buckets.setIamPolicy"
-		op.do = find(func(b *bucket) (any, *apiError) { return f.set(b.policy, raw, http.StatusPreconditionFailed) })
+		op.do = find(func(b *bucket) (any, *apiError) { return f.setPolicy(b.policy, raw, http.StatusPreconditionFailed) })
 	case len(p) == 2 && r.Method == http.MethodDelete:
 		op.op = "storage.buckets.delete"
 		op.do = find(func(*bucket) (any, *apiError) { delete(f.buckets, p[1]); return nil, nil })
@@ -211,7 +215,7 @@ func (f *Fake) ofBucket(r *http.Request, p []string, raw []byte) (operation, boo
 	return op, true
 }
 
-// merge is a JSON merge patch.
+// merge applies a JSON merge patch to a copy of doc.
 func merge(doc, patch map[string]any) map[string]any {
 	out := maps.Clone(doc)
 	for k, v := range patch {
@@ -238,7 +242,7 @@ func (f *Fake) hmacKeys(r *http.Request, p []string, raw []byte) (operation, boo
 			if k := f.keys[p[3]]; k != nil && k.project == p[1] && k.state != "DELETED" {
 				return do(k)
 			}
-			return nil, fault(http.StatusNotFound, "notFound", "Access ID not found in project.")
+			return nil, apiErrorf(http.StatusNotFound, "notFound", "Access ID not found in project.")
 		}
 	}
 	switch email := r.URL.Query().Get("serviceAccountEmail"); {
@@ -249,7 +253,7 @@ func (f *Fake) hmacKeys(r *http.Request, p []string, raw []byte) (operation, boo
 		op.op = "storage.hmacKeys.list"
 		op.do = func() (any, *apiError) {
 			items := []any{}
-			for _, k := range f.live(email) {
+			for _, k := range f.liveKeys(email) {
 				items = append(items, k.metadata())
 			}
 			return map[string]any{"kind": "storage#hmacKeysMetadata", "items": items}, nil
@@ -261,12 +265,12 @@ func (f *Fake) hmacKeys(r *http.Request, p []string, raw []byte) (operation, boo
 			_ = json.Unmarshal(raw, &in)
 			switch {
 			case in.Etag != "" && in.Etag != k.etag:
-				return nil, fault(http.StatusPreconditionFailed, "conditionNotMet", "Precondition Failed")
+				return nil, apiErrorf(http.StatusPreconditionFailed, "conditionNotMet", "Precondition Failed")
 			case in.State != "ACTIVE" && in.State != "INACTIVE":
-				return nil, fault(http.StatusBadRequest, "invalid", "Invalid state")
+				return nil, apiErrorf(http.StatusBadRequest, "invalid", "Invalid state")
 			}
 			if k.state != in.State {
-				k.state, k.changed = in.State, f.o.Now()
+				k.state, k.updatedAt = in.State, f.o.Now()
 			}
 			k.etag = f.etag()
 			return k.metadata(), nil
@@ -274,8 +278,8 @@ func (f *Fake) hmacKeys(r *http.Request, p []string, raw []byte) (operation, boo
 	case len(p) == 4 && r.Method == http.MethodDelete:
 		op.op = "storage.hmacKeys.delete"
 		op.do = find(func(k *key) (any, *apiError) {
-			if k.state != "INACTIVE" || f.o.Now().Before(k.changed.Add(f.o.DeleteDelay)) {
-				return nil, fault(http.StatusBadRequest, "invalid", "Cannot delete keys in state ACTIVE")
+			if k.state != "INACTIVE" || f.o.Now().Before(k.updatedAt.Add(f.o.DeleteDelay)) {
+				return nil, apiErrorf(http.StatusBadRequest, "invalid", "Cannot delete keys in state ACTIVE")
 			}
 			k.state = "DELETED"
 			return nil, nil
@@ -287,13 +291,13 @@ func (f *Fake) hmacKeys(r *http.Request, p []string, raw []byte) (operation, boo
 }
 
 func (f *Fake) createKey(project, email string) (any, *apiError) {
-	if !f.seen(f.accounts[email]) {
-		return nil, fault(http.StatusNotFound, "notFound", "Service account %s was not found.", email)
+	if !f.isVisible(f.accounts[email]) {
+		return nil, apiErrorf(http.StatusNotFound, "notFound", "Service account %s was not found.", email)
 	}
-	if n := len(f.live(email)); n >= f.o.KeyLimit {
-		return nil, fault(http.StatusForbidden, "quotaExceeded", "Service account HMAC key limit reached")
+	if n := len(f.liveKeys(email)); n >= f.o.KeyLimit {
+		return nil, apiErrorf(http.StatusForbidden, "quotaExceeded", "Service account HMAC key limit reached")
 	}
-	k := &key{project: project, email: email, state: "ACTIVE", etag: f.etag(), made: f.o.Now(), changed: f.o.Now()}
+	k := &key{project: project, email: email, state: "ACTIVE", etag: f.etag(), createdAt: f.o.Now(), updatedAt: f.o.Now()}
 	k.access = "GOOG1E" + (rand.Text() + rand.Text() + rand.Text())[:55]
 	secret := make([]byte, 30)
 	_, _ = rand.Read(secret)
@@ -304,17 +308,18 @@ func (f *Fake) createKey(project, email string) (any, *apiError) {
 
 func (k *key) metadata() map[string]any {
 	return map[string]any{"kind": "storage#hmacKeyMetadata", "id": k.project + "/" + k.access, "accessId": k.access, "projectId": k.project,
-		"serviceAccountEmail": k.email, "state": k.state, "etag": k.etag, "timeCreated": k.made.UTC().Format(time.RFC3339Nano), "updated": k.changed.UTC().Format(time.RFC3339Nano)}
+		"serviceAccountEmail": k.email, "state": k.state, "etag": k.etag, "timeCreated": k.createdAt.UTC().Format(time.RFC3339Nano),
+		"updated": k.updatedAt.UTC().Format(time.RFC3339Nano)}
 }
 
-// live are the keys of a service account that are not deleted, in the order in which they were made.
-func (f *Fake) live(email string) []*key {
+// liveKeys returns the undeleted keys of a service account, oldest first.
+func (f *Fake) liveKeys(email string) []*key {
 	var out []*key
 	for _, access := range slices.Sorted(maps.Keys(f.keys)) {
 		if k := f.keys[access]; k.email == email && k.state != "DELETED" {
 			out = append(out, k)
 		}
 	}
-	slices.SortStableFunc(out, func(a, b *key) int { return a.made.Compare(b.made) })
+	slices.SortStableFunc(out, func(a, b *key) int { return a.createdAt.Compare(b.createdAt) })
 	return out
 }

@@ -5,7 +5,7 @@ metadata:
   namespace: ankka-cloud-provider
   labels: {app.kubernetes.io/part-of: radial, app.kubernetes.io/name: radial-provider-gcp}
 spec:
-  # One at a time: the grant knows no leases.
+  # Run a single instance: the provider's RBAC role has no access to Leases for leader election.
   replicas: 1
   strategy: {type: Recreate}
   selector: {matchLabels: {app.kubernetes.io/name: radial-provider-gcp}}
@@ -16,7 +16,7 @@ spec:
       serviceAccountName: ankka-cloud-provider
       automountServiceAccountToken: true
       enableServiceLinks: false
-      # A credential that was issued is brought into its Secret before the process ends.
+      # Allow time to store a newly issued credential in its Secret before the process exits.
       terminationGracePeriodSeconds: 40
       securityContext:
         runAsNonRoot: true
@@ -29,7 +29,7 @@ spec:
           envFrom:
             - configMapRef: {name: ankka-cloud}
           env:
-            # The id of this installation. Everything in the account is marked with it: never change it.
+            # The ID of this installation. Never change it: it marks every resource that the provider creates.
             - {name: RADIAL_PROVIDER_INSTALLATION, value: my-installation}
           ports:
             - {name: metrics, containerPort: 8080}

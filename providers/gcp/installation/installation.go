@@ -1,5 +1,5 @@
-// Package installation holds the manifests of the provider of Google Cloud: its
-// Deployment, and the annotation that binds its ServiceAccount.
+// Package installation holds the manifests of the Google Cloud provider: its Deployment and the Workload
+// Identity annotation of its ServiceAccount.
 package installation
 
 import "embed"

@@ -45,7 +45,7 @@ data:
   objectStorageNamePrefix: acme
 `
 
-// render is an installation's objects by kind and name.
+// render builds an installation and returns its objects by kind and name.
 func render(t *testing.T, component string) map[string]string {
 	t.Helper()
 	mem := filesys.MakeFsInMemory()
@@ -66,7 +66,9 @@ func render(t *testing.T, component string) map[string]string {
 	}
 	add(ankka.Files, "/ankka")
 	add(Files, "/ankka/components/gcp")
-	for p, text := range map[string]string{"kustomization.yaml": strings.Replace(overlay, "%s", component, 1), "platform-configmap.yaml": platform} {
+	for p, text := range map[string]string{
+		"kustomization.yaml": strings.Replace(overlay, "%s", component, 1), "platform-configmap.yaml": platform,
+	} {
 		if err := mem.WriteFile("/ankka/overlays/acme/"+p, []byte(text)); err != nil {
 			t.Fatal(err)
 		}
@@ -95,8 +97,7 @@ func read[T any](t *testing.T, text string) T {
 	return o
 }
 
-// The install adds a Deployment and an annotation, and is given no key.
-func TestRender_C38_C39_C42_C148(t *testing.T) {
+func TestComponentAddsOnlyDeploymentAndAnnotation(t *testing.T) {
 	const (
 		deployment = "Deployment ankka-cloud-provider/radial-provider-gcp"
 		account    = "ServiceAccount ankka-cloud-provider/ankka-cloud-provider"
@@ -105,15 +106,15 @@ func TestRender_C38_C39_C42_C148(t *testing.T) {
 	without, with := render(t, ""), render(t, ", ../../components/gcp")
 	for name, text := range with {
 		if name != deployment && name != account && without[name] != text {
-			t.Errorf("the install has or changes %s", name)
+			t.Errorf("the component unexpectedly adds or changes %s", name)
 		}
 	}
 	if len(with) != len(without)+1 {
-		t.Errorf("%d objects become %d", len(without), len(with))
+		t.Errorf("got %d objects without the component and %d with it, want one more", len(without), len(with))
 	}
 	sa := read[corev1.ServiceAccount](t, with[account])
 	if !strings.HasSuffix(sa.Annotations[annotation], ".iam.gserviceaccount.com") {
-		t.Errorf("annotations %v", sa.Annotations)
+		t.Errorf("got annotations %v, want a Google service account", sa.Annotations)
 	}
 	delete(sa.Annotations, annotation)
 	before := read[corev1.ServiceAccount](t, without[account])
@@ -122,21 +123,23 @@ func TestRender_C38_C39_C42_C148(t *testing.T) {
 	}
 	d := read[appsv1.Deployment](t, with[deployment])
 	pod := d.Spec.Template.Spec
-	if *d.Spec.Replicas != 1 || d.Spec.Strategy.Type != appsv1.RecreateDeploymentStrategyType || pod.ServiceAccountName != "ankka-cloud-provider" || len(pod.Containers) != 1 {
-		t.Fatalf("%+v", d.Spec)
+	if *d.Spec.Replicas != 1 || d.Spec.Strategy.Type != appsv1.RecreateDeploymentStrategyType ||
+		pod.ServiceAccountName != "ankka-cloud-provider" || len(pod.Containers) != 1 {
+		t.Fatalf("got %+v, want one replica with one container, strategy Recreate and the provider's ServiceAccount", d.Spec)
 	}
 	c := pod.Containers[0]
 	if len(c.EnvFrom) != 1 || c.EnvFrom[0].ConfigMapRef == nil || c.EnvFrom[0].ConfigMapRef.Name != "ankka-cloud" {
-		t.Errorf("envFrom %+v", c.EnvFrom)
+		t.Errorf("got envFrom %+v, want only ConfigMap ankka-cloud", c.EnvFrom)
 	}
-	if len(pod.Volumes) != 0 || len(c.VolumeMounts) != 0 || strings.Contains(with[deployment], "ecretKeyRef") || strings.Contains(with[deployment], "secretRef") {
+	if len(pod.Volumes) != 0 || len(c.VolumeMounts) != 0 || strings.Contains(with[deployment], "ecretKeyRef") ||
+		strings.Contains(with[deployment], "secretRef") {
 		t.Error("the Deployment has a volume or a Secret")
 	}
-	// What it reads is all that the provider needs to start.
+	// The Deployment's environment is sufficient to start the provider.
 	env := read[corev1.ConfigMap](t, with["ConfigMap ankka-cloud-provider/ankka-cloud"]).Data
 	for _, e := range c.Env {
 		if _, ok := env[e.Name]; ok || e.ValueFrom != nil {
-			t.Errorf("%s is set twice or from elsewhere", e.Name)
+			t.Errorf("%s is set twice or uses valueFrom", e.Name)
 		}
 		env[e.Name] = e.Value
 	}
@@ -146,17 +149,18 @@ func TestRender_C38_C39_C42_C148(t *testing.T) {
 	}
 }
 
-// The operator's program and the platform's have nothing of Google's in them.
-func TestOwnModule(t *testing.T) {
+func TestPlatformDoesNotImportGoogleLibraries(t *testing.T) {
 	out, err := exec.Command("go", "list", "-C", "../../..", "-deps", "./cmd/...").Output()
 	if err != nil {
 		t.Fatal(err)
 	}
 	deps := strings.Fields(string(out))
 	for _, d := range deps {
-		for _, of := range []string{"google.golang.org/api/", "cloud.google.com/", "golang.org/x/oauth2/google", "github.com/radial-project/radial/providers/"} {
-			if strings.HasPrefix(d, of) {
-				t.Errorf("a program of the platform holds %s", d)
+		for _, prefix := range []string{
+			"google.golang.org/api/", "cloud.google.com/", "golang.org/x/oauth2/google", "github.com/radial-project/radial/providers/",
+		} {
+			if strings.HasPrefix(d, prefix) {
+				t.Errorf("a platform program depends on %s", d)
 			}
 		}
 	}
@@ -165,11 +169,11 @@ func TestOwnModule(t *testing.T) {
 	}
 }
 
-var permission = regexp.MustCompile(`"((?:storage\.[a-zA-Z]+|iam\.serviceAccounts|resourcemanager\.projects|secretmanager\.[a-zA-Z]+|cloudkms\.[a-zA-Z]+)\.[a-zA-Z]+)`)
+var permission = regexp.MustCompile(`"((?:storage\.[a-zA-Z]+|iam\.serviceAccounts|resourcemanager\.projects|` +
+	`secretmanager\.[a-zA-Z]+|cloudkms\.[a-zA-Z]+)\.[a-zA-Z]+)`)
 
-// The page names every permission that the provider uses, and says what they
-// come to.
-func TestRoles(t *testing.T) {
+// The documentation must list every permission that the provider uses and explain their combined effect.
+func TestDocsListEveryPermission(t *testing.T) {
 	raw, err := os.ReadFile("../../../docs/cloud/gcp.md")
 	if err != nil {
 		t.Fatal(err)
@@ -191,16 +195,18 @@ func TestRoles(t *testing.T) {
 		for _, m := range permission.FindAllStringSubmatch(string(src), -1) {
 			n++
 			if !strings.Contains(page, m[1]) {
-				t.Errorf("the page does not name %s", m[1])
+				t.Errorf("docs/cloud/gcp.md does not mention %s", m[1])
 			}
 		}
 	}
 	if n < 15 {
-		t.Errorf("%d permissions found", n)
+		t.Errorf("found %d permissions in the source, want at least 15", n)
 	}
-	for _, words := range []string{"equal to an owner's", "no key file", "roles/resourcemanager.projectIamAdmin", "roles/iam.serviceAccountAdmin"} {
-		if !strings.Contains(page, words) {
-			t.Errorf("the page does not say %q", words)
+	for _, phrase := range []string{
+		"equal to an owner's", "no key file", "roles/resourcemanager.projectIamAdmin", "roles/iam.serviceAccountAdmin",
+	} {
+		if !strings.Contains(page, phrase) {
+			t.Errorf("docs/cloud/gcp.md does not contain %q", phrase)
 		}
 	}
 }

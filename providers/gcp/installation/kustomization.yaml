@@ -1,11 +1,11 @@
-# Beside component cloud-provider of an installation, which has the namespace, the account, the grant and ConfigMap
-# ankka-cloud: a Deployment, and one annotation. Copy this directory, name the installation in deployment.yaml and the
-# provider's service account here, and list the copy as a component after cloud-provider; docs/cloud/gcp.md tells the rest.
+# This component adds a Deployment and an annotation to the cloud-provider component, which supplies the namespace,
+# ServiceAccount, RBAC rules and ConfigMap ankka-cloud. Copy this directory, set the installation ID in deployment.yaml
+# and the provider's service account below, and list the copy after cloud-provider. See docs/cloud/gcp.md.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 resources: [deployment.yaml]
 patches:
-  # Workload Identity: the ServiceAccount acts as this one of Google's.
+  # Workload Identity lets the ServiceAccount impersonate this Google service account.
   - target: {kind: ServiceAccount, name: ankka-cloud-provider, namespace: ankka-cloud-provider}
     patch: |
       apiVersion: v1

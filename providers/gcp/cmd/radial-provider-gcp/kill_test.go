@@ -17,23 +17,22 @@ import (
 	"github.com/radial-project/radial/providers/gcp/fakegoogle"
 )
 
-// play has a credential issued and rotated, the process killed at point kill
-// (none below 0) and started again, and judges what is left in the account, in
-// the Secret and in the status. It answers the points that it passed.
-func play(t *testing.T, kill int) []string {
-	s := newStage(t, fmt.Sprintf("gcp-kill-%d", kill+1), fakegoogle.Options{}, "--key-settles", "100ms")
+// runRotation issues and rotates a credential, kills and restarts the provider at crash point kill (never, if
+// negative), and checks the account, the Secret and the status. It returns the crash points that were passed.
+func runRotation(t *testing.T, kill int) []string {
+	s := newHarness(t, fmt.Sprintf("gcp-kill-%d", kill+1), fakegoogle.Options{}, "--key-settles", "100ms")
 	s.start()
 	p := s.project()
 	sub := s.service(p, "reports")
-	params := s.storage(sub)
+	params := s.provisionStorage(sub)
 	identity, bucket := params[v1alpha1.ParamIdentity], params[v1alpha1.ParamBucket]
 	s.mu.Lock()
-	s.watch = func(c fakegoogle.Call) {
+	s.beforeCall = func(c fakegoogle.Call) {
 		if c.Op != "storage.hmacKeys.update" && c.Op != "storage.hmacKeys.delete" {
 			return
 		}
-		if access, _ := s.pair(sub); access != "" && strings.HasSuffix(c.Path, "/"+access) {
-			s.Errorf("%s of the key that is in the Secret", c.Op)
+		if access, _ := s.storedKey(sub); access != "" && strings.HasSuffix(c.Path, "/"+access) {
+			s.Errorf("%s was called on the key that is in the Secret", c.Op)
 		}
 	}
 	s.mu.Unlock()
@@ -44,9 +43,9 @@ func play(t *testing.T, kill int) []string {
 		defer close(restarted)
 		select {
 		case <-s.Died():
-			// An answer was lost if a key was made that the Secret does not hold.
+			// A response was lost if the newest key is not in the Secret.
 			if keys := s.fake.Keys(identity); len(keys) > 0 {
-				if access, _ := s.pair(sub); keys[len(keys)-1].Access != access {
+				if access, _ := s.storedKey(sub); keys[len(keys)-1].Access != access {
 					mu.Lock()
 					lost++
 					mu.Unlock()
@@ -58,41 +57,41 @@ func play(t *testing.T, kill int) []string {
 	}()
 	s.Arm(kill)
 	key := s.apply(sub, v1alpha1.KindBucketCredential, "", params, 1)
-	s.done(key)
-	first, firstKey := s.pair(sub)
-	if !s.reaches(first, firstKey, bucket) {
-		t.Errorf("the first key does not reach the bucket")
+	s.awaitDone(key)
+	first, firstKey := s.storedKey(sub)
+	if !s.canAccess(first, firstKey, bucket) {
+		t.Errorf("the first key cannot access the bucket")
 	}
 	s.apply(sub, v1alpha1.KindBucketCredential, "", params, 2)
 	r := s.await(key, "at generation 2", func(r *v1alpha1.CloudResource) bool {
 		return r.Status.Phase.Done() && r.Status.CredentialGeneration == 2
 	})
-	second, secondKey := s.pair(sub)
-	if second == first || !s.reaches(second, secondKey, bucket) {
-		t.Errorf("the second key is the first, or does not reach the bucket")
+	second, secondKey := s.storedKey(sub)
+	if second == first || !s.canAccess(second, secondKey, bucket) {
+		t.Errorf("the second key equals the first or cannot access the bucket")
 	}
 	due := r.Status.CredentialReportedAt.Add(grace)
-	if time.Now().Before(due.Add(-time.Second)) && !s.reaches(first, firstKey, bucket) {
-		t.Errorf("the first key ended within the grace")
+	if time.Now().Before(due.Add(-time.Second)) && !s.canAccess(first, firstKey, bucket) {
+		t.Errorf("the first key stopped working during the grace period")
 	}
 	s.eventually("one key is left", func() bool { return len(s.fake.Keys(identity)) == 1 })
 	if time.Now().Before(due) {
-		t.Errorf("the first key ended before its grace was over")
+		t.Errorf("the first key was deleted during the grace period")
 	}
 	s.await(key, "left with one key in its journal", func(r *v1alpha1.CloudResource) bool {
 		return len(r.Status.Credentials) == 1 && r.Status.Credentials[0].State == v1alpha1.CredentialInPlace && r.Status.CredentialGeneration == 2
 	})
-	if access, secret := s.pair(sub); access != second || !s.reaches(access, secret, bucket) || s.reaches(first, firstKey, bucket) {
-		t.Errorf("the key in the Secret was ended, or the one before was not")
+	if access, secret := s.storedKey(sub); access != second || !s.canAccess(access, secret, bucket) || s.canAccess(first, firstKey, bucket) {
+		t.Errorf("the key in the Secret was revoked, or the previous key was not")
 	}
 	sec := &corev1.Secret{}
-	s.must(s.in.Admin.Get(t.Context(), client.ObjectKey{Namespace: v1alpha1.Namespace(p), Name: v1alpha1.StorageSecretName(sub)}, sec))
+	s.must(s.world.Admin.Get(t.Context(), client.ObjectKey{Namespace: v1alpha1.Namespace(p), Name: v1alpha1.StorageSecretName(sub)}, sec))
 	if id := sec.Annotations[v1alpha1.AnnotationCredentialID]; strings.Contains(id, second) || id == "" {
-		t.Errorf("the Secret's annotation is %q", id)
+		t.Errorf("the Secret's credential ID is %q, want a non-empty ID without the access key", id)
 	}
 	mu.Lock()
 	if want, got := 2+lost, s.fake.Issued(identity); got != want {
-		t.Errorf("%d keys were issued for two generations, with %d answers lost", got, lost)
+		t.Errorf("%d keys were issued, want 2 plus %d for lost responses", got, lost)
 	}
 	mu.Unlock()
 	if kill >= 0 {
@@ -103,51 +102,50 @@ func play(t *testing.T, kill int) []string {
 			t.Errorf("the process was never killed: there is no point %d in %q", kill, s.Points())
 		}
 	}
-	s.clean(p)
+	s.checkInvariants(p)
 	if t.Failed() {
-		t.Logf("the provider said:\n%s", tail(s.Output.String()))
+		t.Logf("provider output:\n%s", tail(s.Output.String()))
 	}
 	return s.Points()
 }
 
-// The process is killed at every call to Google and at every write to the API
-// server of a key's issue, rotation and end, before it is carried out and after.
-// A plain run takes every fifth point, RADIAL_FAULT=all every one.
-func TestKilled(t *testing.T) {
+// The provider is killed before and after each Google call and each Kubernetes write while it issues, rotates
+// and revokes a key. By default every fifth crash point is tested; RADIAL_FAULT=all tests all of them.
+func TestKilledProviderCompletesRotation(t *testing.T) {
 	step := 5
 	if os.Getenv("RADIAL_FAULT") == "all" {
 		step = 1
 	}
 	var points []string
-	t.Run("undisturbed", func(t *testing.T) { points = play(t, -1) })
+	t.Run("baseline", func(t *testing.T) { points = runRotation(t, -1) })
 	if t.Failed() {
 		return
 	}
 	if len(points) < 40 {
-		t.Fatalf("%d points: %q", len(points), points)
+		t.Fatalf("got %d crash points, want at least 40: %q", len(points), points)
 	}
 	t.Run("killed", func(t *testing.T) {
-		slots := newSlots()
+		acquire := newSemaphore()
 		for i := 0; i < len(points); i += step {
 			t.Run(fmt.Sprintf("%02d %s", i, points[i]), func(t *testing.T) {
 				t.Parallel()
-				defer slots()()
-				play(t, i)
+				defer acquire()()
+				runRotation(t, i)
 			})
 		}
 	})
-	t.Logf("%d points, each %d", len(points), step)
+	t.Logf("%d crash points, tested in steps of %d", len(points), step)
 }
 
-// The process is killed at every call of making identity and bucket, granting
-// secrets and the key: what comes of it is made once, and Ready, not Recovered.
-func TestKilledMaking(t *testing.T) {
-	play := func(t *testing.T, kill int) []string {
-		s := newStage(t, fmt.Sprintf("gcp-make-%d", kill+1), fakegoogle.Options{})
+// The provider is killed at each call while it creates an identity and a bucket and grants access to secrets
+// and the KMS key. Each resource must be created once and become Ready, not Recovered.
+func TestKilledProviderCreatesEachResourceOnce(t *testing.T) {
+	runProvisioning := func(t *testing.T, kill int) []string {
+		s := newHarness(t, fmt.Sprintf("gcp-make-%d", kill+1), fakegoogle.Options{})
 		s.start()
 		p := s.project()
 		sub, db := s.service(p, "reports"), v1alpha1.Subject{Project: p}
-		// The one thing that is there before: what its request finds is Recovered.
+		// Only this bucket exists beforehand, so only its request becomes Recovered.
 		found := s.service(p, "found")
 		name, err := v1alpha1.BucketName("acme", p, "found")
 		s.must(err)
@@ -167,33 +165,36 @@ func TestKilledMaking(t *testing.T) {
 		buckets := s.bucket(sub, func(a *v1alpha1.BucketAsk) { a.KMSKey, a.CORSOrigins = wrapKey, []string{"*"} })
 		old := s.bucket(found, nil)
 		dbID := s.identity(db)
-		identity, database := s.done(id), s.done(dbID)
-		access := s.apply(sub, v1alpha1.KindSecretAccess, "", map[string]string{v1alpha1.ParamIdentity: identity.Status.Outputs[v1alpha1.OutputIdentity],
-			v1alpha1.ParamOwn: v1alpha1.ServiceSecretPrefix(p, "reports"), v1alpha1.ParamRead: v1alpha1.ProjectSecretPrefix(p)}, 0)
-		wrap := s.apply(db, v1alpha1.KindWrappingKey, "", map[string]string{v1alpha1.ParamIdentity: database.Status.Outputs[v1alpha1.OutputIdentity], v1alpha1.ParamKey: wrapKey}, 0)
-		for _, r := range []*v1alpha1.CloudResource{identity, database, s.done(buckets), s.done(access), s.done(wrap)} {
+		identity, database := s.awaitDone(id), s.awaitDone(dbID)
+		access := s.apply(sub, v1alpha1.KindSecretAccess, "",
+			map[string]string{v1alpha1.ParamIdentity: identity.Status.Outputs[v1alpha1.OutputIdentity],
+				v1alpha1.ParamOwn: v1alpha1.ServiceSecretPrefix(p, "reports"), v1alpha1.ParamRead: v1alpha1.ProjectSecretPrefix(p)}, 0)
+		wrap := s.apply(db, v1alpha1.KindWrappingKey, "",
+			map[string]string{v1alpha1.ParamIdentity: database.Status.Outputs[v1alpha1.OutputIdentity], v1alpha1.ParamKey: wrapKey}, 0)
+		for _, r := range []*v1alpha1.CloudResource{identity, database, s.awaitDone(buckets), s.awaitDone(access), s.awaitDone(wrap)} {
 			if r.Status.Phase != v1alpha1.PhaseReady || r.Status.Recovered {
-				t.Errorf("%s is %s", r.Name, r.Status.Phase)
+				t.Errorf("%s is %s, want Ready and not recovered", r.Name, r.Status.Phase)
 			}
 		}
-		if r := s.done(old); r.Status.Phase != v1alpha1.PhaseRecovered || !r.Status.Recovered {
-			t.Errorf("what was there is %s", r.Status.Phase)
+		if r := s.awaitDone(old); r.Status.Phase != v1alpha1.PhaseRecovered || !r.Status.Recovered {
+			t.Errorf("the existing bucket is %s, want Recovered", r.Status.Phase)
 		}
 		email := identity.Status.Outputs[v1alpha1.OutputIdentity]
-		if !s.fake.May(email, "secretmanager.versions.add", v1alpha1.ServiceSecretPrefix(p, "reports")+"x") || !s.fake.MayWrap(wrapKey, database.Status.Outputs[v1alpha1.OutputIdentity]) || len(s.fake.ActsAs(email)) != 1 {
-			t.Error("what is Ready is not granted")
+		if !s.fake.May(email, "secretmanager.versions.add", v1alpha1.ServiceSecretPrefix(p, "reports")+"x") ||
+			!s.fake.MayWrap(wrapKey, database.Status.Outputs[v1alpha1.OutputIdentity]) || len(s.fake.ActsAs(email)) != 1 {
+			t.Error("the requests are Ready, but a grant is missing")
 		}
-		// Each was made once, whatever was lost.
+		// Each resource was created once, even if responses were lost.
 		for _, op := range []string{"storage.buckets.create", "iam.serviceAccounts.create"} {
-			made := map[string]int{}
+			created := map[string]int{}
 			for _, c := range s.fake.Calls(op) {
 				if c.Code == 200 {
-					made[c.Body]++
+					created[c.Body]++
 				}
 			}
-			for _, n := range made {
+			for _, n := range created {
 				if n > 1 {
-					t.Errorf("%s succeeded %d times", op, n)
+					t.Errorf("%s succeeded %d times, want once", op, n)
 				}
 			}
 		}
@@ -202,10 +203,10 @@ func TestKilledMaking(t *testing.T) {
 			case <-s.Died():
 				<-restarted
 			default:
-				t.Logf("not killed: there was no point %d this time", kill)
+				t.Logf("the provider was not killed: this run did not reach crash point %d", kill)
 			}
 		}
-		s.clean(p)
+		s.checkInvariants(p)
 		return s.Points()
 	}
 	step := 6
@@ -213,25 +214,25 @@ func TestKilledMaking(t *testing.T) {
 		step = 1
 	}
 	var points []string
-	t.Run("undisturbed", func(t *testing.T) { points = play(t, -1) })
+	t.Run("baseline", func(t *testing.T) { points = runProvisioning(t, -1) })
 	if t.Failed() || len(points) < 30 {
-		t.Fatalf("%d points", len(points))
+		t.Fatalf("the baseline run failed or has too few crash points: got %d, want at least 30", len(points))
 	}
 	t.Run("killed", func(t *testing.T) {
-		slots := newSlots()
+		acquire := newSemaphore()
 		for i := 0; i < len(points); i += step {
 			t.Run(fmt.Sprintf("%02d", i), func(t *testing.T) {
 				t.Parallel()
-				defer slots()()
-				play(t, i)
+				defer acquire()()
+				runProvisioning(t, i)
 			})
 		}
 	})
-	t.Logf("%d points, each %d", len(points), step)
+	t.Logf("%d crash points, tested in steps of %d", len(points), step)
 }
 
-// newSlots lets four go on at a time.
-func newSlots() func() func() {
+// newSemaphore returns a function that acquires one of four slots and returns a function that frees it.
+func newSemaphore() func() func() {
 	slots := make(chan struct{}, 4)
 	return func() func() {
 		slots <- struct{}{}
@@ -239,15 +240,15 @@ func newSlots() func() func() {
 	}
 }
 
-// A request is applied a hundred times while the provider is restarted: one key.
-func TestGracefulRestarts(t *testing.T) {
-	s := newStage(t, "gcp-restarts", fakegoogle.Options{}, "--key-settles", "100ms")
+// A request is updated a hundred times while the provider restarts repeatedly.
+func TestGracefulRestartsIssueOneKey(t *testing.T) {
+	s := newHarness(t, "gcp-restarts", fakegoogle.Options{}, "--key-settles", "100ms")
 	s.start()
 	sub := s.service(s.project(), "reports")
-	params := s.storage(sub)
+	params := s.provisionStorage(sub)
 	key := s.apply(sub, v1alpha1.KindBucketCredential, "", params, 1)
 	for i := range 100 {
-		s.must(s.in.Admin.Patch(t.Context(), &v1alpha1.CloudResource{ObjectMeta: metav1.ObjectMeta{Name: key.Name, Namespace: key.Namespace}},
+		s.must(s.world.Admin.Patch(t.Context(), &v1alpha1.CloudResource{ObjectMeta: metav1.ObjectMeta{Name: key.Name, Namespace: key.Namespace}},
 			client.RawPatch(types.MergePatchType, fmt.Appendf(nil, `{"metadata":{"annotations":{"test.radapp.io/applied":"%d"}}}`, i))))
 		if i%10 == 5 {
 			s.Stop(s.T)
@@ -257,34 +258,33 @@ func TestGracefulRestarts(t *testing.T) {
 			s.eventually("the provider logs", func() bool { return len(s.Output.String()) > logged })
 		}
 	}
-	s.done(key)
-	// Asked after all of it, and so answered after.
-	s.done(s.identity(s.service(sub.Project, "after")))
+	s.awaitDone(key)
+	// Wait for a later request, so that the earlier updates have been processed.
+	s.awaitDone(s.identity(s.service(sub.Project, "after")))
 	if n := s.fake.Issued(params[v1alpha1.ParamIdentity]); n != 1 {
-		t.Errorf("%d keys were issued", n)
+		t.Errorf("%d keys were issued, want 1", n)
 	}
-	access, secret := s.pair(sub)
-	if !s.reaches(access, secret, params[v1alpha1.ParamBucket]) {
-		t.Error("the key does not reach the bucket")
+	access, secret := s.storedKey(sub)
+	if !s.canAccess(access, secret, params[v1alpha1.ParamBucket]) {
+		t.Error("the key cannot access the bucket")
 	}
 }
 
-// What Google says, however long and whatever it holds, is bounded and clean
-// before a member reads it.
-func TestHostileGoogle(t *testing.T) {
-	s := newStage(t, "gcp-hostile", fakegoogle.Options{})
+func TestGoogleErrorsAreTruncatedAndSanitized(t *testing.T) {
+	s := newHarness(t, "gcp-hostile", fakegoogle.Options{})
 	s.fake.AddHMACKey("GOOG1EHOSTILEHOSTILEHOSTILEHOSTILE", "unused", "nobody@example.com")
 	canary := "Canary" + strings.Repeat("x7Q", 20)
-	s.fake.Play(fakegoogle.Fault{Op: "storage.buckets.create", Code: 400, Reason: "invalid", Message: "Invalid argument \x1b[2J\u202e GOOG1EHOSTILEHOSTILEHOSTILEHOSTILE " + canary +
-		" -----BEGIN PRIVATE KEY-----\n" + canary + "\n-----END PRIVATE KEY----- " + strings.Repeat("hostile ", 1<<17)})
+	s.fake.Play(fakegoogle.Fault{Op: "storage.buckets.create", Code: 400, Reason: "invalid",
+		Message: "Invalid argument \x1b[2J\u202e GOOG1EHOSTILEHOSTILEHOSTILEHOSTILE " + canary +
+			" -----BEGIN PRIVATE KEY-----\n" + canary + "\n-----END PRIVATE KEY----- " + strings.Repeat("hostile ", 1<<17)})
 	s.start()
 	sub := s.service(s.project(), "reports")
 	r := s.await(s.bucket(sub, nil), "refused", func(r *v1alpha1.CloudResource) bool { return r.Status.Phase == v1alpha1.PhaseFailed })
 	if d := r.Status.Detail; len(d) > v1alpha1.MaxDetail || v1alpha1.Clean(d) != d || !strings.Contains(d, "Invalid argument") {
-		t.Errorf("%d bytes: %.200q", len(d), d)
+		t.Errorf("got a detail of %d bytes, want Google's message truncated and sanitized: %.200q", len(d), d)
 	}
 	if text := r.Status.Detail + s.Output.String(); strings.Contains(text, canary) {
-		t.Error("what looks like a key is shown")
+		t.Error("a key-like string appears in the status or the logs")
 	}
-	s.clean(sub.Project)
+	s.checkInvariants(sub.Project)
 }

@@ -1,6 +1,5 @@
-// Command radial-provider-gcp is the cloud provider of Google Cloud: it answers
-// the cloud requests of an installation whose cloud is gcp. docs/cloud/gcp.md
-// tells how it is installed.
+// Command radial-provider-gcp is the cloud provider for Google Cloud. It fulfils the cloud requests of an
+// installation whose cloud is gcp. See docs/cloud/gcp.md for installation instructions.
 package main
 
 import (
@@ -24,8 +23,8 @@ func main() {
 	os.Exit(code)
 }
 
-// run is the provider that answers to name; its exit code is
-// provider.Command's, and 2 if it was given a key file.
+// run runs the provider under the given name. It returns the exit code of provider.Command, or 2 if the process
+// was given a key file.
 func run(ctx context.Context, name string, args, environ []string, stdout, stderr io.Writer) int {
 	home, _ := os.UserHomeDir()
 	if err := gcp.RefuseKeyFiles(environ, home); err != nil {
@@ -37,11 +36,14 @@ func run(ctx context.Context, name string, args, environ []string, stdout, stder
 	return provider.Command{
 		Name: name, Version: version,
 		Flags: func(f *flag.FlagSet) {
-			f.StringVar(&o.Endpoint, "endpoint", "", "address that serves all of Google's APIs in place of their own, such as a private endpoint")
-			f.StringVar(&o.WorkloadPool, "workload-pool", "", "workload identity pool of the cluster; without it, that of the cluster's project, <project>.svc.id.goog")
-			f.StringVar(&o.CreatorRole, "secret-creator-role", gcp.DefaultCreatorRole, "custom role by which a service makes secrets: an id in the account, or a full name")
-			f.StringVar(&o.KeeperRole, "secret-keeper-role", gcp.DefaultKeeperRole, "custom role by which a service keeps its own secrets")
-			f.DurationVar(&o.KeySettles, "key-settles", 0, "how old a key must be to be taken for one that works when a restart has made it impossible to try it (default 1m, what Google's documentation gives it)")
+			f.StringVar(&o.Endpoint, "endpoint", "", "address to use for all Google APIs, such as a private endpoint")
+			f.StringVar(&o.WorkloadPool, "workload-pool", "",
+				"workload identity pool of the cluster (default <project>.svc.id.goog for the cluster's project)")
+			f.StringVar(&o.CreatorRole, "secret-creator-role", gcp.DefaultCreatorRole,
+				"custom role that lets a service create secrets: a role ID in the account, or a full name")
+			f.StringVar(&o.KeeperRole, "secret-keeper-role", gcp.DefaultKeeperRole, "custom role that lets a service manage its own secrets")
+			f.DurationVar(&o.KeySettles, "key-settles", 0,
+				"age at which a new key is assumed to work if a restart prevents testing it (default 1m, Google's documented delay)")
 		},
 		Connect: func(ctx context.Context, s provider.Settings) (provider.Cloud, error) {
 			return gcp.Connect(ctx, s, version, o)

@@ -8,20 +8,22 @@ import (
 	"time"
 )
 
-// The example of the service's documentation, "GET object" with a range.
-func TestSign(t *testing.T) {
+// The request is the "GET object" example with a range from the S3 documentation.
+func TestSignMatchesDocumentedExample(t *testing.T) {
 	r, err := http.NewRequest(http.MethodGet, "https://examplebucket.s3.amazonaws.com/test.txt", nil)
 	if err != nil {
 		t.Fatal(err)
 	}
 	r.Header.Set("Range", "bytes=0-9")
-	Sign(r, Key{Access: "AKIAIOSFODNN7EXAMPLE", Secret: "wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY", Region: "us-east-1", Service: "s3"}, time.Date(2013, 5, 24, 0, 0, 0, 0, time.UTC))
-	if got := r.Header.Get("Authorization"); !strings.HasSuffix(got, "Signature=f0e8bdb87c964420e857bd35b5d6ed310bd44f0170aba48dd91039c6036bdb41") {
-		t.Error(got)
+	Sign(r, Key{Access: "AKIAIOSFODNN7EXAMPLE", Secret: "wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY", Region: "us-east-1", Service: "s3"},
+		time.Date(2013, 5, 24, 0, 0, 0, 0, time.UTC))
+	if got := r.Header.Get("Authorization"); !strings.HasSuffix(got,
+		"Signature=f0e8bdb87c964420e857bd35b5d6ed310bd44f0170aba48dd91039c6036bdb41") {
+		t.Errorf("Authorization = %s, want the documented signature", got)
 	}
 }
 
-func TestVerify(t *testing.T) {
+func TestVerifyRejectsTamperedRequests(t *testing.T) {
 	now := time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 	secret := func(a string) (string, bool) { return "s3cret", a == "ACCESS" }
 	sign := func(k Key) *http.Request {
@@ -31,7 +33,7 @@ func TestVerify(t *testing.T) {
 	}
 	k := Key{"ACCESS", "s3cret", "auto", "s3"}
 	if a, err := Verify(sign(k), now, secret); a != "ACCESS" || err != nil {
-		t.Errorf("%q %v", a, err)
+		t.Errorf("Verify = %q, %v; want ACCESS, nil", a, err)
 	}
 	for _, c := range []struct {
 		name   string
@@ -54,7 +56,7 @@ func TestVerify(t *testing.T) {
 			c.change(r)
 		}
 		if _, err := Verify(r, c.at, secret); err != c.want {
-			t.Errorf("%s: %v", c.name, err)
+			t.Errorf("%s: got %v, want %v", c.name, err, c.want)
 		}
 	}
 }

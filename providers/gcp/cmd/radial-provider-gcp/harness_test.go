@@ -27,7 +27,7 @@ import (
 	"github.com/radial-project/radial/providers/gcp/fakegoogle"
 )
 
-func asProvider(name string) {
+func runAsProvider(name string) {
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM)
 	code := run(ctx, name, os.Args[1:], os.Environ(), os.Stdout, os.Stderr)
 	stop()
@@ -41,12 +41,12 @@ const (
 	grace    = 2 * time.Second
 )
 
-// stage is the provider's process between a fake Google and an API server that
-// are seen from here, call by call.
-type stage struct {
+// harness runs the provider process against a fake Google and a proxied API server, and observes every call to
+// both.
+type harness struct {
 	*testing.T
 	*ankkatest.Mortal
-	in     *ankkatest.World
+	world  *ankkatest.World
 	name   string
 	fake   *fakegoogle.Fake
 	google string
@@ -54,43 +54,44 @@ type stage struct {
 	args   []string
 
 	mu sync.Mutex
-	// sent are the calls to the API server.
-	sent []string
-	// watch looks at each call to Google before it is carried out.
-	watch func(fakegoogle.Call)
+	// apiCalls records the calls to the API server.
+	apiCalls []string
+	// beforeCall, if set, runs before each call to Google.
+	beforeCall func(fakegoogle.Call)
 }
 
-func newStage(t *testing.T, name string, o fakegoogle.Options, args ...string) *stage {
+func newHarness(t *testing.T, name string, o fakegoogle.Options, args ...string) *harness {
 	t.Helper()
-	in := ankkatest.Installed(t)
-	s := &stage{T: t, Mortal: ankkatest.NewMortal(), in: in, name: name, fake: fakegoogle.New(o), args: args}
+	world := ankkatest.Installed(t)
+	s := &harness{T: t, Mortal: ankkatest.NewMortal(), world: world, name: name, fake: fakegoogle.New(o), args: args}
 	s.fake.AddKey(wrapKey)
-	s.fake.Hook(s.call)
+	s.fake.Hook(s.googleHook)
 	google := httptest.NewServer(s.fake)
 	t.Cleanup(google.Close)
 	s.google = google.URL
-	s.config = in.Behind(t, ankkatest.Provider, s.api)
+	s.config = world.Behind(t, ankkatest.Provider, s.apiHook)
 	return s
 }
 
-func (s *stage) start() {
+func (s *harness) start() {
 	s.Helper()
-	args := append([]string{"--kubeconfig", s.config, "--endpoint", s.google, "--health-listen", "0", "--metrics-listen", "0", "--log-level", "debug",
+	args := append([]string{"--kubeconfig", s.config, "--endpoint", s.google, "--health-listen", "0", "--metrics-listen",
+		"0", "--log-level", "debug",
 		"--retry-min", "50ms", "--retry-max", "500ms"}, s.args...)
 	cmd := exec.Command(os.Args[0], args...)
-	cmd.Env = append(os.Environ(), runMain+"="+s.name, "GCE_METADATA_HOST="+strings.TrimPrefix(s.google, "http://"),
+	cmd.Env = append(os.Environ(), envRunProvider+"="+s.name, "GCE_METADATA_HOST="+strings.TrimPrefix(s.google, "http://"),
 		"ANKKA_CLOUD_PROVIDER="+s.name, "ANKKA_CLOUD_ACCOUNT="+account, "ANKKA_CLOUD_LOCATION="+location, "ANKKA_CLOUD_KMS_KEY="+wrapKey,
 		"ANKKA_CLOUD_ACKNOWLEDGEMENT_BOUND=2m", "ANKKA_CLOUD_ROTATION_GRACE="+grace.String(), provider.EnvInstallation+"=under-test")
 	s.must(s.Start(s.T, cmd))
 }
 
-// call is the fake's hook.
-func (s *stage) call(c fakegoogle.Call, after bool) bool {
+// googleHook adds a crash point before and after each call to Google.
+func (s *harness) googleHook(c fakegoogle.Call, after bool) bool {
 	if after {
 		return s.Point("after " + c.Op)
 	}
 	s.mu.Lock()
-	watch := s.watch
+	watch := s.beforeCall
 	s.mu.Unlock()
 	if watch != nil {
 		watch(c)
@@ -98,9 +99,9 @@ func (s *stage) call(c fakegoogle.Call, after bool) bool {
 	return s.Point("before " + c.Op)
 }
 
-func (s *stage) api(next http.Handler, w http.ResponseWriter, r *http.Request) {
+func (s *harness) apiHook(next http.Handler, w http.ResponseWriter, r *http.Request) {
 	s.mu.Lock()
-	s.sent = append(s.sent, r.Method+" "+r.URL.Path)
+	s.apiCalls = append(s.apiCalls, r.Method+" "+r.URL.Path)
 	s.mu.Unlock()
 	if !ankkatest.WritesCredential(r) {
 		next.ServeHTTP(w, r)
@@ -110,31 +111,34 @@ func (s *stage) api(next http.Handler, w http.ResponseWriter, r *http.Request) {
 	s.Between(r.Method+" "+parts[len(parts)-1], w, func(w http.ResponseWriter) { next.ServeHTTP(w, r) })
 }
 
-// project makes one that no other test has.
-func (s *stage) project() string {
+// project creates a project with a unique name.
+func (s *harness) project() string {
 	s.Helper()
 	id := "g" + strings.ToLower(rand.Text()[:9])
-	s.must(s.in.Admin.Create(s.Context(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: v1alpha1.Namespace(id)}}))
-	s.must(s.in.Admin.Create(s.Context(), &v1alpha1.AnkkaProject{ObjectMeta: metav1.ObjectMeta{Name: id, Namespace: v1alpha1.Namespace(id)}, Spec: v1alpha1.AnkkaProjectSpec{ProjectID: id}}))
+	s.must(s.world.Admin.Create(s.Context(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: v1alpha1.Namespace(id)}}))
+	s.must(s.world.Admin.Create(s.Context(), &v1alpha1.AnkkaProject{
+		ObjectMeta: metav1.ObjectMeta{Name: id, Namespace: v1alpha1.Namespace(id)}, Spec: v1alpha1.AnkkaProjectSpec{ProjectID: id},
+	}))
 	return id
 }
 
-func (s *stage) service(project, name string) v1alpha1.Subject {
+func (s *harness) service(project, name string) v1alpha1.Subject {
 	s.Helper()
-	s.must(s.in.Admin.Create(s.Context(), &v1alpha1.AnkkaService{ObjectMeta: metav1.ObjectMeta{Name: name, Namespace: v1alpha1.Namespace(project)},
-		Spec: v1alpha1.AnkkaServiceSpec{ProjectID: project, ServiceName: name, Generation: 1, Image: "registry.invalid/none"}}))
+	s.must(s.world.Admin.Create(s.Context(),
+		&v1alpha1.AnkkaService{ObjectMeta: metav1.ObjectMeta{Name: name, Namespace: v1alpha1.Namespace(project)},
+			Spec: v1alpha1.AnkkaServiceSpec{ProjectID: project, ServiceName: name, Generation: 1, Image: "registry.invalid/none"}}))
 	return v1alpha1.Subject{Project: project, Service: name}
 }
 
-func (s *stage) must(err error) {
+func (s *harness) must(err error) {
 	s.Helper()
 	if err != nil {
 		s.Fatal(err)
 	}
 }
 
-// apply writes a request as the operator does, and answers its key.
-func (s *stage) apply(sub v1alpha1.Subject, kind, secret string, params map[string]string, generation int64) client.ObjectKey {
+// apply writes a request as the operator does and returns its key.
+func (s *harness) apply(sub v1alpha1.Subject, kind, secret string, params map[string]string, generation int64) client.ObjectKey {
 	s.Helper()
 	name, err := v1alpha1.RequestName(sub, kind, secret)
 	s.must(err)
@@ -146,7 +150,7 @@ func (s *stage) apply(sub v1alpha1.Subject, kind, secret string, params map[stri
 		owner, ownerKind, ownerName = &v1alpha1.AnkkaService{}, v1alpha1.AnkkaServiceKind, sub.Service
 		subject["service"] = sub.Service
 	}
-	s.must(s.in.Admin.Get(s.Context(), client.ObjectKey{Namespace: ns, Name: ownerName}, owner))
+	s.must(s.world.Admin.Get(s.Context(), client.ObjectKey{Namespace: ns, Name: ownerName}, owner))
 	parameters := map[string]any{}
 	for k, v := range params {
 		parameters[k] = v
@@ -155,19 +159,23 @@ func (s *stage) apply(sub v1alpha1.Subject, kind, secret string, params map[stri
 	if generation > 0 {
 		spec["credentialGeneration"] = generation
 	}
-	u := &unstructured.Unstructured{Object: map[string]any{"apiVersion": v1alpha1.GroupVersion.String(), "kind": v1alpha1.CloudResourceKind, "spec": spec,
+	u := &unstructured.Unstructured{Object: map[string]any{"apiVersion": v1alpha1.GroupVersion.String(),
+		"kind": v1alpha1.CloudResourceKind, "spec": spec,
 		"metadata": map[string]any{"name": name, "namespace": ns, "ownerReferences": []any{map[string]any{
-			"apiVersion": v1alpha1.GroupVersion.String(), "kind": ownerKind, "name": ownerName, "uid": string(owner.GetUID()), "controller": true, "blockOwnerDeletion": true}}}}}
-	s.must(s.in.Admin.Apply(s.Context(), client.ApplyConfigurationFromUnstructured(u), client.FieldOwner(v1alpha1.FieldManagerOperator), client.ForceOwnership))
+			"apiVersion": v1alpha1.GroupVersion.String(), "kind": ownerKind, "name": ownerName, "uid": string(owner.GetUID()),
+			"controller": true, "blockOwnerDeletion": true}}}}}
+	s.must(s.world.Admin.Apply(s.Context(), client.ApplyConfigurationFromUnstructured(u), client.FieldOwner(v1alpha1.FieldManagerOperator),
+		client.ForceOwnership))
 	return client.ObjectKey{Namespace: ns, Name: name}
 }
 
-// await waits until a request is in a state; it watches it.
-func (s *stage) await(key client.ObjectKey, what string, in func(*v1alpha1.CloudResource) bool) *v1alpha1.CloudResource {
+// await watches a request until it satisfies the condition.
+func (s *harness) await(key client.ObjectKey, what string, condition func(*v1alpha1.CloudResource) bool) *v1alpha1.CloudResource {
 	s.Helper()
 	ctx, cancel := context.WithTimeout(s.Context(), 90*time.Second)
 	defer cancel()
-	w, err := s.in.Admin.Watch(ctx, &v1alpha1.CloudResourceList{}, client.InNamespace(key.Namespace), client.MatchingFields{"metadata.name": key.Name})
+	w, err := s.world.Admin.Watch(ctx, &v1alpha1.CloudResourceList{}, client.InNamespace(key.Namespace),
+		client.MatchingFields{"metadata.name": key.Name})
 	s.must(err)
 	defer w.Stop()
 	var last v1alpha1.CloudResourceStatus
@@ -176,7 +184,7 @@ func (s *stage) await(key client.ObjectKey, what string, in func(*v1alpha1.Cloud
 		if !ok {
 			continue
 		}
-		if last = r.Status; r.Status.ObservedGeneration == r.Generation && in(r) {
+		if last = r.Status; r.Status.ObservedGeneration == r.Generation && condition(r) {
 			return r
 		}
 	}
@@ -191,16 +199,16 @@ func tail(text string) string {
 	return text
 }
 
-func (s *stage) done(key client.ObjectKey) *v1alpha1.CloudResource {
+func (s *harness) awaitDone(key client.ObjectKey) *v1alpha1.CloudResource {
 	s.Helper()
 	return s.await(key, "done", func(r *v1alpha1.CloudResource) bool { return r.Status.Phase.Done() })
 }
 
-func (s *stage) identity(sub v1alpha1.Subject) client.ObjectKey {
+func (s *harness) identity(sub v1alpha1.Subject) client.ObjectKey {
 	return s.apply(sub, v1alpha1.KindIdentity, "", map[string]string{v1alpha1.ParamServiceAccount: v1alpha1.ServiceAccountName(sub)}, 0)
 }
 
-func (s *stage) bucket(sub v1alpha1.Subject, change func(*v1alpha1.BucketAsk)) client.ObjectKey {
+func (s *harness) bucket(sub v1alpha1.Subject, change func(*v1alpha1.BucketAsk)) client.ObjectKey {
 	a := v1alpha1.BucketAsk{Purpose: v1alpha1.PurposeService, Location: location, NamePrefix: "acme"}
 	if sub.Service == "" {
 		a.Purpose = v1alpha1.PurposeBackup
@@ -213,58 +221,59 @@ func (s *stage) bucket(sub v1alpha1.Subject, change func(*v1alpha1.BucketAsk)) c
 	return s.apply(sub, v1alpha1.KindBucket, "", p, 0)
 }
 
-// storage has identity and bucket made, and answers what asks for a credential.
-func (s *stage) storage(sub v1alpha1.Subject) map[string]string {
+// provisionStorage creates an identity and a bucket, and returns the parameters of a credential request.
+func (s *harness) provisionStorage(sub v1alpha1.Subject) map[string]string {
 	s.Helper()
 	i, b := s.identity(sub), s.bucket(sub, nil)
-	return map[string]string{v1alpha1.ParamIdentity: s.done(i).Status.Outputs[v1alpha1.OutputIdentity],
-		v1alpha1.ParamBucket: s.done(b).Status.Outputs[v1alpha1.OutputBucket], v1alpha1.ParamSecretName: v1alpha1.StorageSecretName(sub)}
+	return map[string]string{v1alpha1.ParamIdentity: s.awaitDone(i).Status.Outputs[v1alpha1.OutputIdentity],
+		v1alpha1.ParamBucket: s.awaitDone(b).Status.Outputs[v1alpha1.OutputBucket], v1alpha1.ParamSecretName: v1alpha1.StorageSecretName(sub)}
 }
 
-// pair is the credential in a subject's Secret, read as a test may and the
-// provider may not.
-func (s *stage) pair(sub v1alpha1.Subject) (access, secret string) {
+// storedKey returns the credential in a subject's Secret. It reads as an administrator, because the provider
+// cannot read Secrets.
+func (s *harness) storedKey(sub v1alpha1.Subject) (access, secret string) {
 	s.Helper()
 	sec := &corev1.Secret{}
-	err := s.in.Admin.Get(context.Background(), client.ObjectKey{Namespace: v1alpha1.Namespace(sub.Project), Name: v1alpha1.StorageSecretName(sub)}, sec)
+	err := s.world.Admin.Get(context.Background(),
+		client.ObjectKey{Namespace: v1alpha1.Namespace(sub.Project), Name: v1alpha1.StorageSecretName(sub)}, sec)
 	if err != nil && !apierrors.IsNotFound(err) {
 		s.Error(err)
 	}
 	return string(sec.Data[v1alpha1.EntryAccessKey]), string(sec.Data[v1alpha1.EntrySecretKey])
 }
 
-// eventually is for what has no watch: the account.
-func (s *stage) eventually(what string, in func() bool) {
+// eventually polls a condition. It is for state that cannot be watched, such as the cloud account.
+func (s *harness) eventually(what string, condition func() bool) {
 	s.Helper()
-	end := time.Now().Add(60 * time.Second)
+	deadline := time.Now().Add(60 * time.Second)
 	tick := time.NewTicker(20 * time.Millisecond)
 	defer tick.Stop()
-	for !in() {
-		if time.Now().After(end) {
-			s.Fatalf("it does not come about that %s\n%s", what, tail(s.Output.String()))
+	for !condition() {
+		if time.Now().After(deadline) {
+			s.Fatalf("timed out waiting until %s\n%s", what, tail(s.Output.String()))
 		}
 		<-tick.C
 	}
 }
 
-func (s *stage) reaches(access, secret, bucket string) bool {
+func (s *harness) canAccess(access, secret, bucket string) bool {
 	return fakegoogle.Reaches(s.google, access, secret, bucket, time.Now())
 }
 
-// clean fails the test if a key stands in a status or in what the provider has
-// said, or if it has sent what its grant does not hold.
-func (s *stage) clean(project string) {
+// checkInvariants fails the test if a key appears in a status or in the logs, a policy was written without an
+// etag, or the provider made a call outside its RBAC permissions.
+func (s *harness) checkInvariants(project string) {
 	s.Helper()
 	var text strings.Builder
 	text.WriteString(s.Output.String())
 	var l v1alpha1.CloudResourceList
-	s.must(s.in.Admin.List(s.Context(), &l, client.InNamespace(v1alpha1.Namespace(project))))
+	s.must(s.world.Admin.List(s.Context(), &l, client.InNamespace(v1alpha1.Namespace(project))))
 	for _, r := range l.Items {
 		fmt.Fprintf(&text, "%+v\n", r.Status)
 	}
 	for _, k := range s.fake.AllKeys() {
 		if strings.Contains(text.String(), k.Secret) || strings.Contains(text.String(), k.Access) {
-			s.Errorf("a key stands in a status or in the provider's logs")
+			s.Errorf("a key appears in a status or in the provider's logs")
 		}
 	}
 	if s.fake.BlindWrites() != 0 {
@@ -272,14 +281,14 @@ func (s *stage) clean(project string) {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for _, c := range s.sent {
+	for _, c := range s.apiCalls {
 		method, path, _ := strings.Cut(c, " ")
 		last := path[strings.LastIndex(path, "/")+1:]
 		switch {
 		case strings.Contains(path, "/cloudresources") && (method == "GET" || last == "status" && (method == "PUT" || method == "PATCH")):
 		case strings.Contains(path, "/secrets") && (method == "POST" && last == "secrets" || method == "PATCH" && last != "secrets"):
 		default:
-			s.Errorf("the provider sends %s", c)
+			s.Errorf("the provider made a call outside its RBAC permissions: %s", c)
 		}
 	}
 }
