@@ -20,20 +20,20 @@ import (
 	"github.com/radial-project/radial/provider"
 )
 
-// policyName is that of a credential's one policy.
+// policyName is the name of a credential's only inline policy.
 const policyName = "bucket"
 
-// credentialPath is of a credential's user: it says when the request was made
-// that it was issued for, in seconds. So what is an older request's is told by
-// the API server's time, not the store's.
+// credentialPath returns the IAM path of a credential's user. The path contains the request's creation time in
+// Unix seconds, so credentials of older requests are recognized by the API server's clock rather than the
+// store's.
 func credentialPath(r provider.Request, identity string) string {
 	return identityPath(r, identity) + strconv.FormatInt(r.CreatedAt.Unix(), 10) + "/"
 }
 
-// policy lets in to one bucket: reading, writing and removing objects, with what
-// clients ask about a bucket on the way. Older versions can be read, and not
-// removed: what a service removes by mistake or malice is still there.
-func policy(bucket string) string {
+// accessPolicy returns a policy that allows reading, writing and deleting objects in one bucket, plus the
+// bucket-level reads that clients need. Old versions can be read but not deleted, so they survive accidental or
+// malicious deletion by the service.
+func accessPolicy(bucket string) string {
 	type statement struct {
 		Effect   string
 		Action   []string
@@ -43,33 +43,36 @@ func policy(bucket string) string {
 		Version   string
 		Statement []statement
 	}{"2012-10-17", []statement{
-		{"Allow", []string{"s3:ListBucket", "s3:ListBucketVersions", "s3:GetBucketLocation", "s3:ListBucketMultipartUploads"}, "arn:aws:s3:::" + bucket},
-		{"Allow", []string{"s3:GetObject", "s3:GetObjectVersion", "s3:PutObject", "s3:DeleteObject", "s3:AbortMultipartUpload", "s3:ListMultipartUploadParts"}, "arn:aws:s3:::" + bucket + "/*"},
+		{"Allow", []string{"s3:ListBucket", "s3:ListBucketVersions", "s3:GetBucketLocation", "s3:ListBucketMultipartUploads"},
+			"arn:aws:s3:::" + bucket},
+		{"Allow", []string{
+			"s3:GetObject", "s3:GetObjectVersion", "s3:PutObject", "s3:DeleteObject", "s3:AbortMultipartUpload", "s3:ListMultipartUploadParts",
+		}, "arn:aws:s3:::" + bucket + "/*"},
 	}})
 	if err != nil {
-		panic(err) // text alone always marshals
+		panic(err) // Marshalling strings cannot fail.
 	}
 	return string(raw)
 }
 
-// EnsureBucketAccess implements [provider.Credentials]: the policy of each
-// credential is what it is to be.
+// EnsureBucketAccess implements [provider.Credentials]. It restores the expected policy on each credential's
+// user.
 func (c *Cloud) EnsureBucketAccess(ctx context.Context, r provider.Request, ask v1alpha1.CredentialAsk) error {
-	_, users, err := c.users(ctx, r, ask.Identity)
+	_, users, err := c.listUsers(ctx, r, ask.Identity)
 	if err != nil {
 		return err
 	}
-	want := policy(ask.Bucket)
+	want := accessPolicy(ask.Bucket)
 	for _, u := range users {
 		out, err := c.iam.GetUserPolicy(ctx, &iam.GetUserPolicyInput{UserName: u.UserName, PolicyName: aws.String(policyName)})
 		if err == nil && samePolicy(aws.ToString(out.PolicyDocument), want) {
 			continue
 		}
-		if err != nil && !is(err, "NoSuchEntity") {
-			return c.fault("iam:GetUserPolicy", err)
+		if err != nil && !hasCode(err, "NoSuchEntity") {
+			return c.classify("iam:GetUserPolicy", err)
 		}
-		if err := c.putPolicy(ctx, aws.ToString(u.UserName), want); err != nil && !is(err, "NoSuchEntity") {
-			return c.fault("iam:PutUserPolicy", err)
+		if err := c.putPolicy(ctx, aws.ToString(u.UserName), want); err != nil && !hasCode(err, "NoSuchEntity") {
+			return c.classify("iam:PutUserPolicy", err)
 		}
 	}
 	return nil
@@ -80,87 +83,96 @@ func (c *Cloud) putPolicy(ctx context.Context, user, document string) error {
 	return err
 }
 
-// samePolicy compares what a store answers, which is escaped and may be laid out
-// otherwise.
-func samePolicy(answered, want string) bool {
-	if text, err := url.QueryUnescape(answered); err == nil {
-		answered = text
+// samePolicy reports whether a policy returned by the store, which is URL-encoded and may be reformatted,
+// equals want.
+func samePolicy(got, want string) bool {
+	if text, err := url.QueryUnescape(got); err == nil {
+		got = text
 	}
 	var a, b any
-	return json.Unmarshal([]byte(answered), &a) == nil && json.Unmarshal([]byte(want), &b) == nil && reflect.DeepEqual(a, b)
+	return json.Unmarshal([]byte(got), &a) == nil && json.Unmarshal([]byte(want), &b) == nil && reflect.DeepEqual(a, b)
 }
 
 // IssueCredential implements [provider.Credentials].
 func (c *Cloud) IssueCredential(ctx context.Context, r provider.Request, ask v1alpha1.CredentialAsk) (provider.Credential, error) {
 	name := ask.Identity + "." + strings.ToLower(rand.Text()[:13])
-	if _, err := c.iam.CreateUser(ctx, &iam.CreateUserInput{UserName: &name, Path: aws.String(credentialPath(r, ask.Identity)), Tags: userTagSet(tags(r, purposeCredential))}); err != nil {
-		return provider.Credential{}, c.fault("iam:CreateUser", err)
+	if _, err := c.iam.CreateUser(ctx, &iam.CreateUserInput{
+		UserName: &name, Path: aws.String(credentialPath(r, ask.Identity)), Tags: userTagSet(resourceTags(r, purposeCredential)),
+	}); err != nil {
+		return provider.Credential{}, c.classify("iam:CreateUser", err)
 	}
-	if err := c.putPolicy(ctx, name, policy(ask.Bucket)); err != nil {
-		return provider.Credential{}, c.fault("iam:PutUserPolicy", err)
+	if err := c.putPolicy(ctx, name, accessPolicy(ask.Bucket)); err != nil {
+		return provider.Credential{}, c.classify("iam:PutUserPolicy", err)
 	}
 	out, err := c.iam.CreateAccessKey(ctx, &iam.CreateAccessKeyInput{UserName: &name})
 	if err != nil {
-		return provider.Credential{}, c.fault("iam:CreateAccessKey", err)
+		return provider.Credential{}, c.classify("iam:CreateAccessKey", err)
 	}
-	return provider.Credential{ID: name, AccessKey: aws.ToString(out.AccessKey.AccessKeyId), SecretKey: aws.ToString(out.AccessKey.SecretAccessKey)}, nil
+	return provider.Credential{
+		ID: name, AccessKey: aws.ToString(out.AccessKey.AccessKeyId), SecretKey: aws.ToString(out.AccessKey.SecretAccessKey),
+	}, nil
 }
 
-// CredentialUsable implements [provider.Credentials]. With the keys at hand the
-// credential itself is tried.
-func (c *Cloud) CredentialUsable(ctx context.Context, r provider.Request, ask v1alpha1.CredentialAsk, k provider.Credential, issuedAt time.Time) error {
+// CredentialUsable implements [provider.Credentials]. It tests the credential directly if its keys are
+// available, and otherwise relies on its age.
+func (c *Cloud) CredentialUsable(
+	ctx context.Context, r provider.Request, ask v1alpha1.CredentialAsk, k provider.Credential, issuedAt time.Time,
+) error {
 	if k.AccessKey != "" && k.SecretKey != "" {
 		key := aws.CredentialsProviderFunc(func(context.Context) (aws.Credentials, error) {
 			return aws.Credentials{AccessKeyID: k.AccessKey, SecretAccessKey: k.SecretKey}, nil
 		})
 		_, err := c.client(key).ListObjectsV2(ctx, &s3.ListObjectsV2Input{Bucket: &ask.Bucket, MaxKeys: aws.Int32(1)})
-		if denied(err) || is(err, "InvalidAccessKeyId", "SignatureDoesNotMatch", "InvalidClientTokenId") {
-			return provider.Waiting("the object store does not take the new credential yet")
+		if isAccessDenied(err) || hasCode(err, "InvalidAccessKeyId", "SignatureDoesNotMatch", "InvalidClientTokenId") {
+			return provider.Waiting("the object store does not accept the new credential yet")
 		}
-		return c.fault("s3:ListBucket", err)
+		return c.classify("s3:ListBucket", err)
 	}
-	keys, _, err := c.keys(ctx, r, ask, k.ID)
+	keys, _, err := c.listAccessKeys(ctx, r, ask, k.ID)
 	switch {
 	case err != nil:
 		return err
 	case len(keys) == 0:
-		return provider.Refused("the credential was ended in the object store; a higher storage credential generation asks for another")
+		return provider.Refused("the credential was revoked in the object store; request a new one by raising the storage credential generation")
 	case c.now().Sub(issuedAt) < c.config.Settle:
-		return provider.Waiting("the object store is given time to take the new credential")
+		return provider.Waiting("waiting for the new credential to propagate in the object store")
 	}
 	return nil
 }
 
-// EndCredential implements [provider.Credentials]. The key goes first.
+// EndCredential implements [provider.Credentials]. It deletes the access key first, then the policies and the
+// user.
 func (c *Cloud) EndCredential(ctx context.Context, r provider.Request, ask v1alpha1.CredentialAsk, id string) error {
-	keys, found, err := c.keys(ctx, r, ask, id)
+	keys, found, err := c.listAccessKeys(ctx, r, ask, id)
 	if err != nil || !found {
 		return err
 	}
 	for _, k := range keys {
-		if _, err := c.iam.DeleteAccessKey(ctx, &iam.DeleteAccessKeyInput{UserName: &id, AccessKeyId: &k}); err != nil && !is(err, "NoSuchEntity") {
-			return c.fault("iam:DeleteAccessKey", err)
+		_, err := c.iam.DeleteAccessKey(ctx, &iam.DeleteAccessKeyInput{UserName: &id, AccessKeyId: &k})
+		if err != nil && !hasCode(err, "NoSuchEntity") {
+			return c.classify("iam:DeleteAccessKey", err)
 		}
 	}
-	// Whatever else a hand has given the user, it goes.
+	// Delete all inline policies, including manually added ones.
 	policies, err := c.iam.ListUserPolicies(ctx, &iam.ListUserPoliciesInput{UserName: &id})
 	if err != nil {
-		return c.fault("iam:ListUserPolicies", err)
+		return c.classify("iam:ListUserPolicies", err)
 	}
 	for _, p := range policies.PolicyNames {
-		if _, err := c.iam.DeleteUserPolicy(ctx, &iam.DeleteUserPolicyInput{UserName: &id, PolicyName: &p}); err != nil && !is(err, "NoSuchEntity") {
-			return c.fault("iam:DeleteUserPolicy", err)
+		_, err := c.iam.DeleteUserPolicy(ctx, &iam.DeleteUserPolicyInput{UserName: &id, PolicyName: &p})
+		if err != nil && !hasCode(err, "NoSuchEntity") {
+			return c.classify("iam:DeleteUserPolicy", err)
 		}
 	}
-	if _, err := c.iam.DeleteUser(ctx, &iam.DeleteUserInput{UserName: &id}); err != nil && !is(err, "NoSuchEntity") {
-		return c.fault("iam:DeleteUser", err)
+	if _, err := c.iam.DeleteUser(ctx, &iam.DeleteUserInput{UserName: &id}); err != nil && !hasCode(err, "NoSuchEntity") {
+		return c.classify("iam:DeleteUser", err)
 	}
 	return nil
 }
 
 // ListCredentials implements [provider.Credentials].
 func (c *Cloud) ListCredentials(ctx context.Context, r provider.Request, ask v1alpha1.CredentialAsk) ([]provider.Issued, error) {
-	_, users, err := c.users(ctx, r, ask.Identity)
+	_, users, err := c.listUsers(ctx, r, ask.Identity)
 	if err != nil {
 		return nil, err
 	}
@@ -176,16 +188,15 @@ func (c *Cloud) ListCredentials(ctx context.Context, r provider.Request, ask v1a
 	return issued, nil
 }
 
-// keys are the ids of the keys of a credential's user, and whether there is such
-// a user.
-func (c *Cloud) keys(ctx context.Context, r provider.Request, ask v1alpha1.CredentialAsk, id string) ([]string, bool, error) {
-	_, users, err := c.users(ctx, r, ask.Identity)
+// listAccessKeys returns the access key IDs of a credential's user and whether the user exists.
+func (c *Cloud) listAccessKeys(ctx context.Context, r provider.Request, ask v1alpha1.CredentialAsk, id string) ([]string, bool, error) {
+	_, users, err := c.listUsers(ctx, r, ask.Identity)
 	if err != nil || !slices.ContainsFunc(users, func(u types.User) bool { return aws.ToString(u.UserName) == id }) {
 		return nil, false, err
 	}
 	out, err := c.iam.ListAccessKeys(ctx, &iam.ListAccessKeysInput{UserName: &id})
 	if err != nil {
-		return nil, false, c.fault("iam:ListAccessKeys", err)
+		return nil, false, c.classify("iam:ListAccessKeys", err)
 	}
 	var ids []string
 	for _, k := range out.AccessKeyMetadata {

@@ -1,17 +1,14 @@
-// Package s3 is the cloud provider of an installation whose cloud is an object
-// store on its own premises. It serves identity, bucket and
-// bucket-credential through two APIs that such stores speak: S3 for buckets, and
-// AWS IAM for who may reach them. The other kinds it does not implement.
+// Package s3 is the cloud provider for on-premises S3-compatible object stores. It implements only the
+// identity, bucket and bucket-credential kinds, using the S3 API for buckets and the AWS IAM API for access
+// control.
 //
-// # What stands for what
+// # Resource model
 //
-// An identity is an IAM user without a key. A credential is an IAM user of its
-// own below it, with one key and one inline policy: a user may have two keys at
-// most, and a rotation that was cut off at the wrong moment needs three. So the
-// id of a credential is the user's name, which is known before there is a key,
-// and whatever a crash leaves over is found by listing users: a key is never
-// made before the policy that confines it.
+// An identity is an IAM user without a key. Each credential is a separate IAM user under the identity's path,
+// with one key and one inline policy, because a user can have at most two keys and an interrupted rotation may
+// need three. A credential's ID is the user's name, which is known before the key exists, so listing users
+// finds anything left behind by a crash. A key is never created before the policy that restricts it.
 //
-// Everything carries tags that say whose it is, and IAM users a path as well.
-// What does not carry exactly these is left alone.
+// Tags identify the owner of every resource, and IAM users also have an identifying path. The provider does not
+// modify resources that do not match exactly.
 package s3

@@ -28,43 +28,45 @@ import (
 	"github.com/radial-project/radial/provider"
 )
 
-// stage is the provider's process between a real store and a real API server,
-// with every call to either seen before and after.
-type stage struct {
+// harness runs the provider process against a real store and a real API server, and intercepts the calls to
+// both.
+type harness struct {
 	*ankkatest.Mortal
 	t      *testing.T
-	k      *ankkatest.World
+	world  *ankkatest.World
 	store  *store
 	name   string
 	config string
-	// s3 and iam are the URLs of what stands before the store.
+	// s3 and iam are the URLs of the proxies in front of the store.
 	s3, iam string
 	grace   time.Duration
-	// kill is the point at which the process dies.
+	// kill is the crash point at which the process is killed.
 	kill int
 
 	mu sync.Mutex
-	// lose drops the answers of so many calls of an IAM action; calls is how many
-	// calls the store got in all.
-	lose  map[string]int
-	calls int
-	// keys are how many keys were made, and ended the users whose were ended.
-	keys  int
-	ended map[string]time.Time
+	// dropResponses is the number of responses to drop per IAM action. calls counts all calls to the store.
+	dropResponses map[string]int
+	calls         int
+	// keysCreated counts the created keys. revokedAt records when each user's key was deleted.
+	keysCreated int
+	revokedAt   map[string]time.Time
 }
 
-// newStage is a stage for a provider that answers to name.
-func newStage(t *testing.T, name string, kill int) *stage {
+// newHarness returns a harness for a provider with the given name.
+func newHarness(t *testing.T, name string, kill int) *harness {
 	t.Helper()
-	s := &stage{Mortal: ankkatest.NewMortal(), t: t, store: theStore(t), k: ankkatest.Installed(t), name: name, kill: kill, ended: map[string]time.Time{}, grace: 2 * time.Second}
-	s.s3, s.iam = s.before(s.store.s3URL), s.before(s.store.iamURL)
-	s.config = s.k.Behind(t, ankkatest.Provider, s.api)
+	s := &harness{
+		Mortal: ankkatest.NewMortal(), t: t, store: sharedStore(t), world: ankkatest.Installed(t), name: name, kill: kill,
+		revokedAt: map[string]time.Time{}, grace: 2 * time.Second,
+	}
+	s.s3, s.iam = s.startProxy(s.store.s3URL), s.startProxy(s.store.iamURL)
+	s.config = s.world.Behind(t, ankkatest.Provider, s.apiHook)
 	return s
 }
 
-// before stands before one of the store's APIs. Requests keep their host, which
-// is signed.
-func (s *stage) before(target string) string {
+// startProxy starts a proxy for one of the store's APIs and returns its URL. It preserves the Host header,
+// which is signed.
+func (s *harness) startProxy(target string) string {
 	u, err := url.Parse(target)
 	if err != nil {
 		s.t.Fatal(err)
@@ -86,23 +88,23 @@ func (s *stage) before(target string) string {
 		s.calls++
 		s.mu.Unlock()
 		if action == "DeleteAccessKey" {
-			s.live(form.Get("UserName"))
+			s.checkNotInUse(form.Get("UserName"))
 		}
 		s.Between("store "+what, w, func(w http.ResponseWriter) {
 			proxy.ServeHTTP(w, r)
 			rec := w.(*httptest.ResponseRecorder)
 			s.mu.Lock()
 			defer s.mu.Unlock()
-			if s.lose[action] > 0 {
-				s.lose[action]--
+			if s.dropResponses[action] > 0 {
+				s.dropResponses[action]--
 				defer panic(http.ErrAbortHandler)
 			}
 			switch {
 			case rec.Code != http.StatusOK:
 			case action == "CreateAccessKey":
-				s.keys++
+				s.keysCreated++
 			case action == "DeleteAccessKey":
-				s.ended[form.Get("UserName")] = time.Now()
+				s.revokedAt[form.Get("UserName")] = time.Now()
 			}
 		})
 	}))
@@ -110,20 +112,20 @@ func (s *stage) before(target string) string {
 	return server.URL
 }
 
-// live fails the test if what is to be ended is in a Secret.
-func (s *stage) live(id string) {
+// checkNotInUse fails the test if a credential that is about to be revoked is still in a Secret.
+func (s *harness) checkNotInUse(id string) {
 	var all corev1.SecretList
-	if err := s.k.Admin.List(context.Background(), &all, client.MatchingLabels{v1alpha1.LabelManagedBy: v1alpha1.ManagedBy}); err != nil {
+	if err := s.world.Admin.List(context.Background(), &all, client.MatchingLabels{v1alpha1.LabelManagedBy: v1alpha1.ManagedBy}); err != nil {
 		s.t.Error(err)
 	}
 	for _, x := range all.Items {
 		if x.Annotations[v1alpha1.AnnotationCredentialID] == id {
-			s.t.Errorf("the live credential of Secret %s is ended", x.Name)
+			s.t.Errorf("the credential in Secret %s is being revoked while in use", x.Name)
 		}
 	}
 }
 
-func (s *stage) api(next http.Handler, w http.ResponseWriter, r *http.Request) {
+func (s *harness) apiHook(next http.Handler, w http.ResponseWriter, r *http.Request) {
 	if !ankkatest.WritesCredential(r) {
 		next.ServeHTTP(w, r)
 		return
@@ -131,37 +133,46 @@ func (s *stage) api(next http.Handler, w http.ResponseWriter, r *http.Request) {
 	s.Between("cluster "+r.Method+" "+path.Base(r.URL.Path), w, func(w http.ResponseWriter) { next.ServeHTTP(w, r) })
 }
 
-// start starts a provider's process.
-func (s *stage) start(args ...string) {
+// start starts a provider process.
+func (s *harness) start(args ...string) {
 	s.t.Helper()
-	cmd := exec.Command(os.Args[0], append([]string{"--kubeconfig", s.config, "--health-listen", "0", "--metrics-listen", "0", "--log-level", "debug",
-		"--retry-min", "20ms", "--retry-max", "200ms", "--settle", "300ms", "--endpoint", s.s3, "--iam-endpoint", s.iam, "--region", testRegion, "--credentials-file", s.store.key}, args...)...)
-	cmd.Env = append(os.Environ(), runMain+"="+s.name, "ANKKA_CLOUD_PROVIDER="+s.name, "ANKKA_CLOUD_ACCOUNT=cellar", "ANKKA_CLOUD_LOCATION=Rack 4, Cellar",
-		"ANKKA_CLOUD_KMS_KEY=", "ANKKA_CLOUD_ACKNOWLEDGEMENT_BOUND=2m", "ANKKA_CLOUD_ROTATION_GRACE="+s.grace.String(), provider.EnvInstallation+"="+testInstallation)
+	cmd := exec.Command(os.Args[0],
+		append([]string{"--kubeconfig", s.config, "--health-listen", "0", "--metrics-listen", "0", "--log-level", "debug",
+			"--retry-min", "20ms", "--retry-max", "200ms", "--settle", "300ms", "--endpoint", s.s3, "--iam-endpoint", s.iam,
+			"--region", testRegion, "--credentials-file", s.store.key}, args...)...)
+	cmd.Env = append(os.Environ(), envRunProvider+"="+s.name, "ANKKA_CLOUD_PROVIDER="+s.name, "ANKKA_CLOUD_ACCOUNT=cellar",
+		"ANKKA_CLOUD_LOCATION=Rack 4, Cellar",
+		"ANKKA_CLOUD_KMS_KEY=", "ANKKA_CLOUD_ACKNOWLEDGEMENT_BOUND=2m", "ANKKA_CLOUD_ROTATION_GRACE="+s.grace.String(),
+		provider.EnvInstallation+"="+testInstallation)
 	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	if err := s.Start(s.t, cmd); err != nil {
 		s.t.Error(err)
 	}
 }
 
-// service is one of a project of its own, with its owner reference.
-func (s *stage) service() (v1alpha1.Subject, metav1.OwnerReference) {
+// service creates a service in a new project and returns its subject and owner reference.
+func (s *harness) service() (v1alpha1.Subject, metav1.OwnerReference) {
 	s.t.Helper()
 	sub := newRequest("reports").Subject
 	ns := v1alpha1.Namespace(sub.Project)
 	svc := &v1alpha1.AnkkaService{ObjectMeta: metav1.ObjectMeta{Name: sub.Service, Namespace: ns},
 		Spec: v1alpha1.AnkkaServiceSpec{ProjectID: sub.Project, ServiceName: sub.Service, Generation: 1, Image: "registry.invalid/none"}}
 	for _, o := range []client.Object{&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: ns}}, svc} {
-		if err := s.k.Admin.Create(s.t.Context(), o); err != nil {
+		if err := s.world.Admin.Create(s.t.Context(), o); err != nil {
 			s.t.Fatal(err)
 		}
 	}
 	yes := true
-	return sub, metav1.OwnerReference{APIVersion: v1alpha1.GroupVersion.String(), Kind: v1alpha1.AnkkaServiceKind, Name: svc.Name, UID: svc.UID, Controller: &yes}
+	return sub, metav1.OwnerReference{
+		APIVersion: v1alpha1.GroupVersion.String(), Kind: v1alpha1.AnkkaServiceKind, Name: svc.Name, UID: svc.UID, Controller: &yes,
+	}
 }
 
 // apply writes a request as the operator does.
-func (s *stage) apply(sub v1alpha1.Subject, by metav1.OwnerReference, kind string, generation int64, annotations map[string]any, parameters map[string]string, err error) string {
+func (s *harness) apply(
+	sub v1alpha1.Subject, ownerRef metav1.OwnerReference, kind string, generation int64, annotations map[string]any,
+	parameters map[string]string, err error,
+) string {
 	s.t.Helper()
 	if err != nil {
 		s.t.Fatal(err)
@@ -170,7 +181,7 @@ func (s *stage) apply(sub v1alpha1.Subject, by metav1.OwnerReference, kind strin
 	if err != nil {
 		s.t.Fatal(err)
 	}
-	owner, err := k8sruntime.DefaultUnstructuredConverter.ToUnstructured(&by)
+	owner, err := k8sruntime.DefaultUnstructuredConverter.ToUnstructured(&ownerRef)
 	if err != nil {
 		s.t.Fatal(err)
 	}
@@ -178,66 +189,73 @@ func (s *stage) apply(sub v1alpha1.Subject, by metav1.OwnerReference, kind strin
 	for k, v := range parameters {
 		params[k] = v
 	}
-	spec := map[string]any{"provider": s.name, "kind": kind, "subject": map[string]any{"project": sub.Project, "service": sub.Service}, "parameters": params}
+	spec := map[string]any{
+		"provider": s.name, "kind": kind, "subject": map[string]any{"project": sub.Project, "service": sub.Service}, "parameters": params,
+	}
 	if generation > 0 {
 		spec["credentialGeneration"] = generation
 	}
-	u := &unstructured.Unstructured{Object: map[string]any{"apiVersion": v1alpha1.GroupVersion.String(), "kind": v1alpha1.CloudResourceKind, "spec": spec,
-		"metadata": map[string]any{"name": name, "namespace": v1alpha1.Namespace(sub.Project), "ownerReferences": []any{owner}, "annotations": annotations}}}
-	if err := s.k.Admin.Apply(s.t.Context(), client.ApplyConfigurationFromUnstructured(u), client.FieldOwner(v1alpha1.FieldManagerOperator), client.ForceOwnership); err != nil {
+	u := &unstructured.Unstructured{Object: map[string]any{"apiVersion": v1alpha1.GroupVersion.String(),
+		"kind": v1alpha1.CloudResourceKind, "spec": spec,
+		"metadata": map[string]any{
+			"name": name, "namespace": v1alpha1.Namespace(sub.Project), "ownerReferences": []any{owner}, "annotations": annotations,
+		}}}
+	if err := s.world.Admin.Apply(s.t.Context(), client.ApplyConfigurationFromUnstructured(u),
+		client.FieldOwner(v1alpha1.FieldManagerOperator), client.ForceOwnership); err != nil {
 		s.t.Fatal(err)
 	}
 	return name
 }
 
-// await waits until a request is as in says.
-func (s *stage) await(sub v1alpha1.Subject, name, what string, in func(*v1alpha1.CloudResource) bool) *v1alpha1.CloudResource {
+// await watches a request until it satisfies the condition.
+func (s *harness) await(sub v1alpha1.Subject, name, what string, condition func(*v1alpha1.CloudResource) bool) *v1alpha1.CloudResource {
 	s.t.Helper()
 	ctx, cancel := context.WithTimeout(s.t.Context(), 90*time.Second)
 	defer cancel()
 	var last *v1alpha1.CloudResource
 	for ctx.Err() == nil {
-		w, err := s.k.Admin.Watch(ctx, &v1alpha1.CloudResourceList{}, client.InNamespace(v1alpha1.Namespace(sub.Project)))
+		w, err := s.world.Admin.Watch(ctx, &v1alpha1.CloudResourceList{}, client.InNamespace(v1alpha1.Namespace(sub.Project)))
 		if err != nil {
 			break
 		}
 		for e := range w.ResultChan() {
 			if o, ok := e.Object.(*v1alpha1.CloudResource); ok && o.Name == name {
-				if last = o; in(o) {
+				if last = o; condition(o) {
 					w.Stop()
 					return o
 				}
 			}
 		}
 	}
-	said := ""
+	lastStatus := ""
 	if last != nil {
-		said = fmt.Sprintf("%s: %s; %+v", last.Status.Phase, last.Status.Detail, last.Status.Credentials)
+		lastStatus = fmt.Sprintf("%s: %s; %+v", last.Status.Phase, last.Status.Detail, last.Status.Credentials)
 	}
-	s.t.Fatalf("request %s is not %s: %s\n%s", name, what, said, s.Output.String())
+	s.t.Fatalf("request %s is not %s: %s\n%s", name, what, lastStatus, s.Output.String())
 	return nil
 }
 
-func done(o *v1alpha1.CloudResource) bool {
+func isDone(o *v1alpha1.CloudResource) bool {
 	return o.Status.ObservedGeneration == o.Generation && o.Status.Phase.Done()
 }
 
-// storage asks for identity and bucket, and answers how a credential is asked
-// for.
-func (s *stage) storage(sub v1alpha1.Subject, by metav1.OwnerReference) v1alpha1.CredentialAsk {
+// provisionStorage requests an identity and a bucket, and returns the parameters of a credential request.
+func (s *harness) provisionStorage(sub v1alpha1.Subject, ownerRef metav1.OwnerReference) v1alpha1.CredentialAsk {
 	s.t.Helper()
 	ip, ierr := v1alpha1.IdentityAsk{ServiceAccount: v1alpha1.ServiceAccountName(sub)}.Parameters()
 	bp, berr := v1alpha1.BucketAsk{Purpose: v1alpha1.PurposeService, Location: "Rack 4, Cellar", NamePrefix: testPrefix}.Parameters()
-	i, b := s.apply(sub, by, v1alpha1.KindIdentity, 0, nil, ip, ierr), s.apply(sub, by, v1alpha1.KindBucket, 0, nil, bp, berr)
-	return v1alpha1.CredentialAsk{Identity: s.await(sub, i, "answered", done).Status.Outputs[v1alpha1.OutputIdentity],
-		Bucket: s.await(sub, b, "answered", done).Status.Outputs[v1alpha1.OutputBucket], SecretName: v1alpha1.StorageSecretName(sub)}
+	i, b := s.apply(sub, ownerRef, v1alpha1.KindIdentity, 0, nil, ip, ierr), s.apply(sub, ownerRef, v1alpha1.KindBucket, 0, nil, bp, berr)
+	return v1alpha1.CredentialAsk{Identity: s.await(sub, i, "fulfilled", isDone).Status.Outputs[v1alpha1.OutputIdentity],
+		Bucket: s.await(sub, b, "fulfilled", isDone).Status.Outputs[v1alpha1.OutputBucket], SecretName: v1alpha1.StorageSecretName(sub)}
 }
 
-// secret is what instances read.
-func (s *stage) secret(sub v1alpha1.Subject) (id, access, key string) {
+// secret returns the credential in a subject's Secret.
+func (s *harness) secret(sub v1alpha1.Subject) (id, access, key string) {
 	s.t.Helper()
 	x := &corev1.Secret{}
-	if err := s.k.Admin.Get(s.t.Context(), client.ObjectKey{Namespace: v1alpha1.Namespace(sub.Project), Name: v1alpha1.StorageSecretName(sub)}, x); client.IgnoreNotFound(err) != nil {
+	err := s.world.Admin.Get(s.t.Context(),
+		client.ObjectKey{Namespace: v1alpha1.Namespace(sub.Project), Name: v1alpha1.StorageSecretName(sub)}, x)
+	if client.IgnoreNotFound(err) != nil {
 		s.t.Error(err)
 	}
 	return x.Annotations[v1alpha1.AnnotationCredentialID], string(x.Data[v1alpha1.EntryAccessKey]), string(x.Data[v1alpha1.EntrySecretKey])

@@ -16,55 +16,57 @@ import (
 	"github.com/radial-project/radial/provider"
 )
 
-// identityName is the subject's user: as much of its names as fits, and a digest
-// over installation, project and service that tells it from all others. With a
-// credential's ending it stays within the 64 characters that users have.
+// identityName returns the subject's IAM user name: the service and project names, truncated to fit, and a
+// digest of the installation, project and service for uniqueness. With a credential's suffix it stays within
+// IAM's limit of 64 characters.
 func identityName(r provider.Request) string {
-	const whole, digest = 50, 10
+	const maxLength, digestLength = 50, 10
 	text := r.Subject.Project
 	if r.Subject.Service != "" {
 		text = r.Subject.Service + "." + r.Subject.Project
 	}
 	sum := sha256.Sum256([]byte(r.Installation + "\x00" + r.Subject.Project + "\x00" + r.Subject.Service))
-	return text[:min(len(text), whole-digest-1)] + "-" + hex.EncodeToString(sum[:])[:digest]
+	return text[:min(len(text), maxLength-digestLength-1)] + "-" + hex.EncodeToString(sum[:])[:digestLength]
 }
 
-// installationPath is of all users of an installation.
+// installationPath returns the IAM path prefix of all users of an installation.
 func installationPath(r provider.Request) string { return "/radial/" + r.Installation + "/" }
 
-// identityPath is of an identity and, further below, of its credentials.
+// identityPath returns the IAM path of an identity, which is also the path prefix of its credentials.
 func identityPath(r provider.Request, identity string) string {
 	return installationPath(r) + identity + "/"
 }
 
-// EnsureIdentity implements [provider.Identities]. On premises there is nothing
-// by which a ServiceAccount acts as a user: its instances reach the store by the
-// credential in their Secret, and so nothing is annotated.
-func (c *Cloud) EnsureIdentity(ctx context.Context, r provider.Request, _ v1alpha1.IdentityAsk) (v1alpha1.IdentityAnswer, provider.Thing, error) {
+// EnsureIdentity implements [provider.Identities]. It returns no annotations, because a ServiceAccount cannot
+// impersonate a user of an on-premises store. Service instances use the credential in their Secret instead.
+func (c *Cloud) EnsureIdentity(
+	ctx context.Context, r provider.Request, _ v1alpha1.IdentityAsk,
+) (v1alpha1.IdentityAnswer, provider.Thing, error) {
 	fail := func(err error) (v1alpha1.IdentityAnswer, provider.Thing, error) {
 		return v1alpha1.IdentityAnswer{}, provider.Thing{}, err
 	}
 	name := identityName(r)
-	user, _, err := c.users(ctx, r, name)
+	user, _, err := c.listUsers(ctx, r, name)
 	if err != nil {
 		return fail(err)
 	}
-	made := false
+	created := false
 	if user == nil {
-		_, err := c.iam.CreateUser(ctx, &iam.CreateUserInput{UserName: &name, Path: aws.String(identityPath(r, name)), Tags: userTagSet(tags(r, purposeIdentity))})
-		if err != nil && !is(err, "EntityAlreadyExists") {
-			return fail(c.fault("iam:CreateUser", err))
+		_, err := c.iam.CreateUser(ctx,
+			&iam.CreateUserInput{UserName: &name, Path: aws.String(identityPath(r, name)), Tags: userTagSet(resourceTags(r, purposeIdentity))})
+		if err != nil && !hasCode(err, "EntityAlreadyExists") {
+			return fail(c.classify("iam:CreateUser", err))
 		}
-		made = err == nil
-		if user, _, err = c.users(ctx, r, name); err != nil {
+		created = err == nil
+		if user, _, err = c.listUsers(ctx, r, name); err != nil {
 			return fail(err)
 		}
-		if user == nil && made {
-			return fail(provider.Waiting("the object store does not show the new identity yet"))
+		if user == nil && created {
+			return fail(provider.Waiting("the new identity is not visible in the object store yet"))
 		}
 	}
-	// Names are one set for all users of a store, wherever they are.
-	taken := provider.Refused("user %s of the object store is someone else's; a provider never adopts it", name)
+	// User names are unique across the whole store, regardless of path.
+	taken := provider.Refused("user %s in the object store belongs to someone else; the provider never adopts it", name)
 	if user == nil {
 		return fail(taken)
 	}
@@ -72,13 +74,13 @@ func (c *Cloud) EnsureIdentity(ctx context.Context, r provider.Request, _ v1alph
 	if err != nil {
 		return fail(err)
 	}
-	switch owns, here := owned(have, r, purposeIdentity); {
+	switch owns, sameLocation := checkOwnership(have, r, purposeIdentity); {
 	case !owns:
 		return fail(taken)
-	case !here:
+	case !sameLocation:
 		return fail(provider.ErrMoved)
 	}
-	return v1alpha1.IdentityAnswer{Identity: name}, thing(have, made), nil
+	return v1alpha1.IdentityAnswer{Identity: name}, creationInfo(have, created), nil
 }
 
 // OwnsIdentity implements [provider.Identities].
@@ -86,7 +88,7 @@ func (c *Cloud) OwnsIdentity(ctx context.Context, r provider.Request, identity s
 	if identity != identityName(r) {
 		return false, nil
 	}
-	user, _, err := c.users(ctx, r, identity)
+	user, _, err := c.listUsers(ctx, r, identity)
 	if err != nil || user == nil {
 		return false, err
 	}
@@ -94,43 +96,44 @@ func (c *Cloud) OwnsIdentity(ctx context.Context, r provider.Request, identity s
 	if err != nil {
 		return false, err
 	}
-	owns, here := owned(have, r, purposeIdentity)
-	return owns && here, nil
+	owns, sameLocation := checkOwnership(have, r, purposeIdentity)
+	return owns && sameLocation, nil
 }
 
-// users are an identity's user, nil if there is none, and those that are its
-// credentials. Whether a user is there is told by listing, always: asking for
-// one by name is refused where the provider's own rights end at a path and there
-// is none of that name.
-func (c *Cloud) users(ctx context.Context, r provider.Request, identity string) (itself *types.User, credentials []types.User, err error) {
+// listUsers returns an identity's user, or nil if it does not exist, and the users of its credentials.
+// Existence is always checked by listing: when the provider's permissions are limited to a path, reading a
+// missing user by name is denied.
+func (c *Cloud) listUsers(
+	ctx context.Context, r provider.Request, identity string,
+) (identityUser *types.User, credentials []types.User, err error) {
 	in := &iam.ListUsersInput{PathPrefix: aws.String(identityPath(r, identity))}
 	for {
 		out, err := c.iam.ListUsers(ctx, in)
 		if err != nil {
-			return nil, nil, c.fault("iam:ListUsers", err)
+			return nil, nil, c.classify("iam:ListUsers", err)
 		}
 		for _, u := range out.Users {
 			switch {
 			case aws.ToString(u.UserName) == identity:
-				itself = &u
+				identityUser = &u
 			case strings.HasPrefix(aws.ToString(u.UserName), identity+"."):
 				credentials = append(credentials, u)
 			}
 		}
 		if in.Marker = out.Marker; !out.IsTruncated || in.Marker == nil {
-			return itself, credentials, nil
+			return identityUser, credentials, nil
 		}
 	}
 }
 
-// userTags are those of a user that is there.
+// userTags returns the tags of an existing user.
 func (c *Cloud) userTags(ctx context.Context, name string) (map[string]string, error) {
 	tags := map[string]string{}
 	in := &iam.ListUserTagsInput{UserName: &name}
 	for {
 		out, err := c.iam.ListUserTags(ctx, in)
 		if err != nil {
-			return nil, c.fault("iam:ListUserTags", err)
+			return nil, c.classify("iam:ListUserTags", err)
 		}
 		for _, t := range out.Tags {
 			tags[aws.ToString(t.Key)] = aws.ToString(t.Value)

@@ -25,16 +25,15 @@ func manifest(t *testing.T, file string, into any) {
 		t.Fatal(err)
 	}
 	if err := yaml.UnmarshalStrict(raw, into); err != nil {
-		t.Fatalf("%s: %v", file, err)
+		t.Fatalf("parse %s: %v", file, err)
 	}
 }
 
-// The provider's install is a Deployment and its own settings, and the key comes
-// as a file.
-func TestInstallation(t *testing.T) {
+// The installation consists of a Deployment and its settings. The key is mounted as a file.
+func TestManifestsConfigureUnprivilegedProvider(t *testing.T) {
 	files, err := fs.Glob(installation.Files, "*.yaml")
 	if err != nil || !slices.Equal(files, []string{"deployment.yaml", "kustomization.yaml", "settings.yaml"}) {
-		t.Fatalf("%v, %v", files, err)
+		t.Fatalf("got manifests %v, %v; want the deployment, kustomization and settings", files, err)
 	}
 	var k struct {
 		APIVersion, Kind string
@@ -42,7 +41,7 @@ func TestInstallation(t *testing.T) {
 	}
 	manifest(t, "kustomization.yaml", &k)
 	if slices.Sort(k.Resources); !slices.Equal(k.Resources, []string{"deployment.yaml", "settings.yaml"}) {
-		t.Errorf("kustomization has %v", k.Resources)
+		t.Errorf("the kustomization lists %v, want the deployment and settings", k.Resources)
 	}
 	var d appsv1.Deployment
 	var settings corev1.ConfigMap
@@ -50,10 +49,11 @@ func TestInstallation(t *testing.T) {
 	manifest(t, "settings.yaml", &settings)
 	pod := d.Spec.Template.Spec
 	if d.Namespace != v1alpha1.ProviderNamespace || settings.Namespace != d.Namespace || pod.ServiceAccountName != v1alpha1.ProviderAccount {
-		t.Errorf("it runs in %s as %s, with settings in %s", d.Namespace, pod.ServiceAccountName, settings.Namespace)
+		t.Errorf("got namespace %s, ServiceAccount %s and settings in %s; want the provider's namespace and ServiceAccount",
+			d.Namespace, pod.ServiceAccountName, settings.Namespace)
 	}
 	if *d.Spec.Replicas != 1 || d.Spec.Strategy.Type != appsv1.RecreateDeploymentStrategyType || len(pod.Containers) != 1 {
-		t.Errorf("%+v", d.Spec)
+		t.Errorf("got %+v, want one replica with one container and strategy Recreate", d.Spec)
 	}
 	c := pod.Containers[0]
 	var from []string
@@ -64,7 +64,7 @@ func TestInstallation(t *testing.T) {
 		from = append(from, e.ConfigMapRef.Name)
 	}
 	if !slices.Equal(from, []string{v1alpha1.ProviderConfigMap, settings.Name}) || len(c.Env) != 0 {
-		t.Errorf("its environment is %v and %v", from, c.Env)
+		t.Errorf("got envFrom %v and env %v, want only the two ConfigMaps", from, c.Env)
 	}
 	flags := flag.NewFlagSet("", flag.ContinueOnError)
 	new(Config).flags(flags)
@@ -74,32 +74,34 @@ func TestInstallation(t *testing.T) {
 	})
 	for key := range settings.Data {
 		if _, ok := variables[key]; !ok && key != provider.EnvInstallation {
-			t.Errorf("settings.yaml has %s, which is no variable of the provider's", key)
+			t.Errorf("settings.yaml sets unknown variable %s", key)
 		}
 	}
 	if _, ok := settings.Data[provider.EnvInstallation]; !ok {
 		t.Errorf("settings.yaml does not have %s", provider.EnvInstallation)
 	}
 	if err := flags.Parse(c.Args); err != nil || flags.Lookup("credentials-file").Value.String() == "" {
-		t.Errorf("%v: %v", c.Args, err)
+		t.Errorf("got args %v (error: %v), want valid flags including --credentials-file", c.Args, err)
 	}
 	mount := c.VolumeMounts[0]
-	if !strings.HasPrefix(flags.Lookup("credentials-file").Value.String(), mount.MountPath+"/") || !mount.ReadOnly || pod.Volumes[0].Secret == nil || pod.Volumes[0].Name != mount.Name {
-		t.Errorf("the key is read from %s, and %s is mounted", flags.Lookup("credentials-file").Value, mount.MountPath)
+	if !strings.HasPrefix(flags.Lookup("credentials-file").Value.String(), mount.MountPath+"/") || !mount.ReadOnly ||
+		pod.Volumes[0].Secret == nil || pod.Volumes[0].Name != mount.Name {
+		t.Errorf("the key is read from %s, want a file in a read-only Secret volume at %s", flags.Lookup("credentials-file").Value,
+			mount.MountPath)
 	}
 	sc := c.SecurityContext
-	if !*pod.SecurityContext.RunAsNonRoot || *sc.AllowPrivilegeEscalation || !*sc.ReadOnlyRootFilesystem || !slices.Equal(sc.Capabilities.Drop, []corev1.Capability{"ALL"}) {
-		t.Error("it runs with more than it needs")
+	if !*pod.SecurityContext.RunAsNonRoot || *sc.AllowPrivilegeEscalation || !*sc.ReadOnlyRootFilesystem ||
+		!slices.Equal(sc.Capabilities.Drop, []corev1.Capability{"ALL"}) {
+		t.Error("the security context grants unnecessary privileges")
 	}
 }
 
-// A real API server takes both, field by field.
-func TestInstallationServed(t *testing.T) {
+func TestManifestsPassStrictValidation(t *testing.T) {
 	k := ankkatest.Installed(t)
 	for file, o := range map[string]client.Object{"deployment.yaml": &appsv1.Deployment{}, "settings.yaml": &corev1.ConfigMap{}} {
 		manifest(t, file, o)
 		if err := k.Admin.Create(t.Context(), o, client.DryRunAll, client.FieldValidation("Strict")); err != nil {
-			t.Errorf("%s: %v", file, err)
+			t.Errorf("the API server rejected %s: %v", file, err)
 		}
 	}
 }

@@ -20,16 +20,16 @@ import (
 	"github.com/radial-project/radial/provider/conformance"
 )
 
-// unimplemented are the kinds that the provider says it does not serve.
+// unimplemented lists the request kinds that the provider does not support.
 var unimplemented = []string{v1alpha1.KindSecretAccess, v1alpha1.KindSecretSync, v1alpha1.KindWrappingKey}
 
-// The suite, from outside, against the provider's real process, the real store
-// and the real API server under the shipped grant.
+// The conformance suite runs against a real provider process, object store and API server, with the shipped
+// RBAC permissions.
 func TestConformance(t *testing.T) {
-	s := newStage(t, Name, -1)
-	// Straight to the store, over TLS.
+	s := newHarness(t, Name, -1)
+	// Bypass the proxy and connect to the store over TLS.
 	s.start("--recheck", "2s", "--endpoint", s.store.s3URL, "--iam-endpoint", s.store.iamURL, "--ca-file", s.store.ca)
-	w := &conformance.World{Client: s.k.Admin, NamePrefix: testPrefix, Unimplemented: unimplemented, Limit: 60 * time.Second, Keep: true,
+	w := &conformance.World{Client: s.world.Admin, NamePrefix: testPrefix, Unimplemented: unimplemented, Limit: 60 * time.Second, Keep: true,
 		Settings: provider.Settings{Provider: Name, Account: "cellar", Location: "Rack 4, Cellar", RotationGrace: s.grace}}
 	results := conformance.Run(t.Context(), w, conformance.Scenarios())
 	text, err := conformance.Report(w, results)
@@ -42,31 +42,30 @@ func TestConformance(t *testing.T) {
 		case conformance.Passed:
 		case conformance.Skipped:
 			if !r.NeedsScript {
-				t.Errorf("%s is skipped", r.Name)
+				t.Errorf("%s was skipped unexpectedly", r.Name)
 			}
 		case conformance.NotImplemented:
 		default:
-			t.Errorf("%s is %s: %q", r.Name, r.Verdict, r.Failures)
+			t.Errorf("%s: got verdict %s, want a pass: %q", r.Name, r.Verdict, r.Failures)
 		}
 	}
 	if t.Failed() {
 		t.Log(s.Output.String())
 	}
-	s.silent()
+	s.checkNoLeaks()
 }
 
-// The suite as its documentation has it run: by go test, with a kubeconfig and
-// the installation's variables. It is the same suite once more, and so comes with
-// RADIAL_FAULT=all only.
-func TestExternal(t *testing.T) {
+// This test runs the suite as documented: with go test, a kubeconfig and the installation's variables. It
+// repeats TestConformance, so it runs only with RADIAL_FAULT=all.
+func TestDocumentedConformanceCommandPasses(t *testing.T) {
 	if os.Getenv("RADIAL_FAULT") != "all" {
-		t.Skip("the suite runs in this process; RADIAL_FAULT=all runs it by go test too")
+		t.Skip("TestConformance covers these scenarios; set RADIAL_FAULT=all to also run them with the documented command")
 	}
-	s := newStage(t, "s3-external", -1)
+	s := newHarness(t, "s3-external", -1)
 	s.start("--recheck", "2s")
 	suite := func(env ...string) (string, error) {
 		cmd := exec.CommandContext(t.Context(), "go", "test", "-v", "-count=1", "-run", "^TestExternal$", "./provider/conformance", "-args",
-			"-external="+s.k.Kubeconfig, "-unimplemented="+strings.Join(unimplemented, ","), "-name-prefix="+testPrefix, "-limit=60s", "-keep")
+			"-external="+s.world.Kubeconfig, "-unimplemented="+strings.Join(unimplemented, ","), "-name-prefix="+testPrefix, "-limit=60s", "-keep")
 		cmd.Dir = filepath.Join("..", "..")
 		cmd.Env = append(os.Environ(), env...)
 		out, err := cmd.CombinedOutput()
@@ -74,28 +73,29 @@ func TestExternal(t *testing.T) {
 	}
 	text, err := suite("ANKKA_CLOUD_PROVIDER="+s.name, "ANKKA_CLOUD_ACCOUNT=cellar", "ANKKA_CLOUD_LOCATION=Rack 4, Cellar")
 	if err != nil || !strings.Contains(text, " passed, 0 failed") {
-		t.Errorf("%v\n%s", err, text)
+		t.Errorf("the conformance command did not pass: %v\n%s", err, text)
 	}
 	t.Log(text)
-	if text, err := suite("ANKKA_CLOUD_PROVIDER="+s.name, "ANKKA_CLOUD_LOCATION=Rack 4, Cellar"); err == nil || !strings.Contains(text, "ANKKA_CLOUD_ACCOUNT") {
-		t.Errorf("without the account: %v\n%s", err, text)
+	if text, err := suite("ANKKA_CLOUD_PROVIDER="+s.name, "ANKKA_CLOUD_LOCATION=Rack 4, Cellar"); err == nil ||
+		!strings.Contains(text, "ANKKA_CLOUD_ACCOUNT") {
+		t.Errorf("got %v, want a failure that names the missing ANKKA_CLOUD_ACCOUNT\n%s", err, text)
 	}
 }
 
-// silent fails the test if what is secret was said.
-func (s *stage) silent(values ...string) {
+// checkNoLeaks fails the test if the provider's output contains one of the values, its own secret key or the
+// store's root key.
+func (s *harness) checkNoLeaks(values ...string) {
 	s.t.Helper()
 	text := s.Output.String()
 	for _, v := range append(values, s.store.providerSecret, s.store.root.SecretAccessKey) {
 		if v != "" && strings.Contains(text, v) {
-			s.t.Errorf("a key stands in the provider's output")
+			s.t.Errorf("a key appears in the provider's output")
 		}
 	}
 }
 
-// issued are the users of an identity's credentials, each with how many keys it
-// has, as the store itself tells it.
-func (s *stage) issued(sub v1alpha1.Subject, identity string) map[string]int {
+// credentialUsers queries the store for an identity's credential users and returns the number of keys of each.
+func (s *harness) credentialUsers(sub v1alpha1.Subject, identity string) map[string]int {
 	s.t.Helper()
 	api := s.store.IAM(s.store.root)
 	r := provider.Request{Installation: testInstallation, Subject: sub}
@@ -110,7 +110,7 @@ func (s *stage) issued(sub v1alpha1.Subject, identity string) map[string]int {
 			continue
 		}
 		keys, err := api.ListAccessKeys(s.t.Context(), &iam.ListAccessKeysInput{UserName: u.UserName})
-		if is(err, "NoSuchEntity") {
+		if hasCode(err, "NoSuchEntity") {
 			continue
 		}
 		if err != nil {
@@ -122,118 +122,118 @@ func (s *stage) issued(sub v1alpha1.Subject, identity string) map[string]int {
 	return users
 }
 
-// A request that is applied a hundred times while the provider is restarted
-// gracefully is issued one credential.
-func TestReapplied(t *testing.T) {
-	s := newStage(t, "s3-reapplied", -1)
+// A request is applied a hundred times while the provider restarts repeatedly.
+func TestGracefulRestartsIssueOneCredential(t *testing.T) {
+	s := newHarness(t, "s3-reapplied", -1)
 	s.start()
-	sub, by := s.service()
-	ask := s.storage(sub, by)
+	sub, ownerRef := s.service()
+	ask := s.provisionStorage(sub, ownerRef)
 	params, err := ask.Parameters()
 	var name string
 	for i := range 100 {
-		name = s.apply(sub, by, v1alpha1.KindBucketCredential, 1, map[string]any{"applied": fmt.Sprint(i)}, params, err)
+		name = s.apply(sub, ownerRef, v1alpha1.KindBucketCredential, 1, map[string]any{"applied": fmt.Sprint(i)}, params, err)
 		if i%20 == 10 {
 			s.Stop(t)
 			s.start()
 		}
 	}
-	s.await(sub, name, "answered", func(o *v1alpha1.CloudResource) bool { return done(o) && o.Annotations["applied"] == "99" })
-	// Asked after all of it, and so answered after.
-	after, byAfter := s.service()
-	s.storage(after, byAfter)
+	s.await(sub, name, "fulfilled", func(o *v1alpha1.CloudResource) bool { return isDone(o) && o.Annotations["applied"] == "99" })
+	// Wait for a later request, so that the earlier updates have been processed.
+	after, laterOwner := s.service()
+	s.provisionStorage(after, laterOwner)
 	id, access, key := s.secret(sub)
-	if got := s.issued(sub, ask.Identity); s.keys != 1 || len(got) != 1 || got[id] != 1 {
-		t.Errorf("%d keys were made, and the store has %v", s.keys, got)
+	if got := s.credentialUsers(sub, ask.Identity); s.keysCreated != 1 || len(got) != 1 || got[id] != 1 {
+		t.Errorf("%d keys were created and the store has %v, want only the key in the Secret", s.keysCreated, got)
 	}
-	if err := s.store.reaches(t.Context(), access, key, ask.Bucket); err != nil {
+	if err := s.store.checkAccess(t.Context(), access, key, ask.Bucket); err != nil {
 		t.Errorf("using the credential in the Secret: %v", err)
 	}
-	s.silent(key)
+	s.checkNoLeaks(key)
 }
 
-// play asks for a credential and has it rotated, with the process killed at the
-// stage's point, and judges what is left. It answers the points that it passed.
-func (s *stage) play() []string {
+// runRotation issues and rotates a credential, kills and restarts the provider at the harness's crash point,
+// and checks the result. It returns the crash points that were passed.
+func (s *harness) runRotation() []string {
 	t := s.t
 	t.Helper()
 	s.start()
-	sub, by := s.service()
-	ask := s.storage(sub, by)
+	sub, ownerRef := s.service()
+	ask := s.provisionStorage(sub, ownerRef)
 	params, perr := ask.Parameters()
 	lost := make(chan bool, 1)
 	s.Arm(s.kill)
 	go func() {
 		select {
 		case <-s.Died():
-			// A key was lost that was made and is not in the Secret.
+			// A key is lost if it was created but never reached the Secret.
 			id, _, _ := s.secret(sub)
-			gone := false
-			for user, keys := range s.issued(sub, ask.Identity) {
-				gone = gone || keys > 0 && user != id && !s.known(sub, user)
+			keyLost := false
+			for user, keys := range s.credentialUsers(sub, ask.Identity) {
+				keyLost = keyLost || keys > 0 && user != id && !s.isInJournal(sub, user)
 			}
-			lost <- gone
+			lost <- keyLost
 			s.start()
 		case <-t.Context().Done():
 		}
 	}()
-	name := s.apply(sub, by, v1alpha1.KindBucketCredential, 1, nil, params, perr)
-	s.await(sub, name, "answered", done)
+	name := s.apply(sub, ownerRef, v1alpha1.KindBucketCredential, 1, nil, params, perr)
+	s.await(sub, name, "fulfilled", isDone)
 	firstID, firstAccess, firstKey := s.secret(sub)
-	if err := s.store.reaches(t.Context(), firstAccess, firstKey, ask.Bucket); err != nil {
-		t.Errorf("the first credential: %v", err)
+	if err := s.store.checkAccess(t.Context(), firstAccess, firstKey, ask.Bucket); err != nil {
+		t.Errorf("the first credential does not work: %v", err)
 	}
-	s.apply(sub, by, v1alpha1.KindBucketCredential, 2, nil, params, perr)
-	o := s.await(sub, name, "answered", func(o *v1alpha1.CloudResource) bool { return done(o) && o.Status.CredentialGeneration == 2 })
+	s.apply(sub, ownerRef, v1alpha1.KindBucketCredential, 2, nil, params, perr)
+	o := s.await(sub, name, "fulfilled", func(o *v1alpha1.CloudResource) bool { return isDone(o) && o.Status.CredentialGeneration == 2 })
 	due := o.Status.CredentialReportedAt.Add(s.grace)
 	id, access, key := s.secret(sub)
 	if id == firstID || access == firstAccess {
-		t.Errorf("the second credential is the first")
+		t.Errorf("the credential did not change after the rotation")
 	}
-	s.await(sub, name, "with one credential in its journal", func(o *v1alpha1.CloudResource) bool {
+	s.await(sub, name, "left with one credential in its journal", func(o *v1alpha1.CloudResource) bool {
 		return len(o.Status.Credentials) == 1 && o.Status.Credentials[0].State == v1alpha1.CredentialInPlace && o.Status.CredentialGeneration == 2
 	})
-	if err := s.store.reaches(t.Context(), access, key, ask.Bucket); err != nil {
-		t.Errorf("the credential in place: %v", err)
+	if err := s.store.checkAccess(t.Context(), access, key, ask.Bucket); err != nil {
+		t.Errorf("the current credential does not work: %v", err)
 	}
-	if err := s.store.reaches(t.Context(), firstAccess, firstKey, ask.Bucket); !is(err, "InvalidAccessKeyId") {
-		t.Errorf("the credential before: %v", err)
+	if err := s.store.checkAccess(t.Context(), firstAccess, firstKey, ask.Bucket); !hasCode(err, "InvalidAccessKeyId") {
+		t.Errorf("previous credential: got %v, want InvalidAccessKeyId", err)
 	}
-	if got := s.issued(sub, ask.Identity); len(got) != 1 || got[id] != 1 {
-		t.Errorf("the store has %v, the Secret %s", got, id)
+	if got := s.credentialUsers(sub, ask.Identity); len(got) != 1 || got[id] != 1 {
+		t.Errorf("the store has %v, want only the Secret's credential %s", got, id)
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if at := s.ended[firstID]; !at.IsZero() && at.Before(due) {
-		t.Errorf("the credential before ended %s before its grace was over", due.Sub(at))
+	if at := s.revokedAt[firstID]; !at.IsZero() && at.Before(due) {
+		t.Errorf("the previous credential was revoked %s before the end of its grace period", due.Sub(at))
 	}
 	want := 2
 	if s.kill >= 0 {
 		select {
-		case gone := <-lost:
-			if gone {
+		case keyLost := <-lost:
+			if keyLost {
 				want++
 			}
 		default:
 			t.Errorf("the process was never killed: there is no point %d in %q", s.kill, s.Points())
 		}
 	}
-	if s.keys != want {
-		t.Errorf("%d keys were made for two generations, not %d", s.keys, want)
+	if s.keysCreated != want {
+		t.Errorf("%d keys were created for two generations, want %d", s.keysCreated, want)
 	}
-	s.silent(key, firstKey)
+	s.checkNoLeaks(key, firstKey)
 	if t.Failed() {
-		t.Logf("the provider said:\n%s", s.Output.String())
+		t.Logf("provider output:\n%s", s.Output.String())
 	}
 	return s.Points()
 }
 
-// known says whether the journal has a user as in place or followed by another:
-// then it is not lost.
-func (s *stage) known(sub v1alpha1.Subject, user string) bool {
+// isInJournal reports whether the journal lists a user as current or retiring, in which case its key is not
+// lost.
+func (s *harness) isInJournal(sub v1alpha1.Subject, user string) bool {
 	name, err := v1alpha1.RequestName(sub, v1alpha1.KindBucketCredential, "")
 	o := &v1alpha1.CloudResource{}
-	if err := errors.Join(err, s.k.Admin.Get(s.t.Context(), client.ObjectKey{Namespace: v1alpha1.Namespace(sub.Project), Name: name}, o)); err != nil {
+	if err := errors.Join(err,
+		s.world.Admin.Get(s.t.Context(), client.ObjectKey{Namespace: v1alpha1.Namespace(sub.Project), Name: name}, o)); err != nil {
 		s.t.Error(err)
 	}
 	return slices.ContainsFunc(o.Status.Credentials, func(e v1alpha1.CredentialEntry) bool {
@@ -241,19 +241,18 @@ func (s *stage) known(sub v1alpha1.Subject, user string) bool {
 	})
 }
 
-// The provider is killed at calls to the store and writes to the API server of
-// issue, rotation and ending, before they are carried out and after: at a sample
-// of them, and with RADIAL_FAULT=all at every one.
-func TestKilled(t *testing.T) {
+// The provider is killed before and after store calls and Kubernetes writes while it issues, rotates and
+// revokes a credential. By default a sample of the crash points is tested; RADIAL_FAULT=all tests all of them.
+func TestKilledProviderCompletesRotation(t *testing.T) {
 	var points []string
-	t.Run("undisturbed", func(t *testing.T) { points = newStage(t, "s3-undisturbed", -1).play() })
+	t.Run("baseline", func(t *testing.T) { points = newHarness(t, "s3-undisturbed", -1).runRotation() })
 	if t.Failed() {
 		return
 	}
 	if len(points) < 40 {
-		t.Fatalf("%d points: %q", len(points), points)
+		t.Fatalf("got %d crash points, want at least 40: %q", len(points), points)
 	}
-	t.Logf("%d points: %q", len(points), points)
+	t.Logf("%d crash points: %q", len(points), points)
 	t.Run("killed", func(t *testing.T) {
 		slots := make(chan struct{}, 3)
 		for i, what := range points {
@@ -265,7 +264,7 @@ func TestKilled(t *testing.T) {
 				t.Parallel()
 				slots <- struct{}{}
 				defer func() { <-slots }()
-				newStage(t, fmt.Sprintf("s3-killed-%d", i), i).play()
+				newHarness(t, fmt.Sprintf("s3-killed-%d", i), i).runRotation()
 			})
 		}
 	})

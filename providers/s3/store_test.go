@@ -35,12 +35,12 @@ import (
 	"github.com/radial-project/radial/providers/s3/installation"
 )
 
-// runMain makes the test binary be the provider that answers to the name that it
-// holds, so that what is tried is its real process.
-const runMain = "RADIAL_TEST_RUN_PROVIDER"
+// envRunProvider makes the test binary run as the provider named by the variable's value, so that tests can
+// start a real process.
+const envRunProvider = "RADIAL_TEST_RUN_PROVIDER"
 
 func TestMain(m *testing.M) {
-	if name := os.Getenv(runMain); name != "" {
+	if name := os.Getenv(envRunProvider); name != "" {
 		ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM)
 		code := command(name, os.LookupEnv).Run(ctx, os.Args[1:], os.LookupEnv, os.Stdout, os.Stderr)
 		stop()
@@ -53,7 +53,7 @@ func TestMain(m *testing.M) {
 		fmt.Fprintln(os.Stderr, err)
 		code = max(code, 1)
 	}
-	oneStore.stop()
+	storeInstance.stop()
 	os.Exit(code)
 }
 
@@ -71,18 +71,21 @@ type store struct {
 	root           aws.Credentials
 	processes      []*exec.Cmd
 	transport      http.RoundTripper
-	key            string // file with the provider's own key
+	key            string // key is the path of the provider's credentials file.
 	providerSecret string
 }
 
-// startStore starts one. without versioning, it is one that keeps no versions.
+// startStore starts an object store, with or without support for versioning.
 func startStore(dir string, versioning bool) (*store, error) {
-	program := filepath.Join(binaries(), "versitygw")
+	program := filepath.Join(binDir(), "versitygw")
 	if _, err := os.Stat(program); err != nil {
 		return nil, errNoStore
 	}
-	s := &store{dir: dir, ca: filepath.Join(dir, "ca.crt"), root: aws.Credentials{AccessKeyID: "root-of-the-store", SecretAccessKey: "Root9" + rand.Text()}}
-	if err := s.certificate(); err != nil {
+	s := &store{
+		dir: dir, ca: filepath.Join(dir, "ca.crt"),
+		root: aws.Credentials{AccessKeyID: "root-of-the-store", SecretAccessKey: "Root9" + rand.Text()},
+	}
+	if err := s.writeCertificate(); err != nil {
 		return nil, err
 	}
 	for _, d := range []string{"data", "versions", "iam"} {
@@ -90,16 +93,20 @@ func startStore(dir string, versioning bool) (*store, error) {
 			return nil, err
 		}
 	}
-	// A socket's path is short, wherever the directory is.
+	// Unix socket paths have a length limit, which a path in dir could exceed.
 	var err error
 	if s.sockets, err = os.MkdirTemp("", "s3-"); err != nil {
 		return nil, err
 	}
 	socket := filepath.Join(s.sockets, "iam.sock")
 	iamPort, s3Port := freePort(), freePort()
-	common := []string{"--region", testRegion, "--cert", filepath.Join(dir, "tls.crt"), "--key", filepath.Join(dir, "tls.key"), "--health", "/healthz", "--quiet"}
+	common := []string{
+		"--region", testRegion, "--cert", filepath.Join(dir, "tls.crt"), "--key", filepath.Join(dir, "tls.key"), "--health",
+		"/healthz", "--quiet",
+	}
 	iamArgs := append(append([]string{}, common...), "-p", iamPort, "iam", "--dir", filepath.Join(dir, "iam"), "--private-ports", socket)
-	s3Args := append(append([]string{}, common...), "-p", s3Port, "--iam-standalone-endpoint", socket, "posix", "--sidecar", filepath.Join(dir, "side"))
+	s3Args := append(append([]string{}, common...), "-p", s3Port, "--iam-standalone-endpoint", socket, "posix",
+		"--sidecar", filepath.Join(dir, "side"))
 	if err := os.MkdirAll(filepath.Join(dir, "side"), 0o755); err != nil {
 		return nil, err
 	}
@@ -121,18 +128,18 @@ func startStore(dir string, versioning bool) (*store, error) {
 			return nil, err
 		}
 		s.processes = append(s.processes, cmd)
-		if err := s.up([]string{s.iamURL, s.s3URL}[i], log.Name()); err != nil {
+		if err := s.waitHealthy([]string{s.iamURL, s.s3URL}[i], log.Name()); err != nil {
 			s.stop()
 			return nil, err
 		}
 	}
-	return s, s.ownUser()
+	return s, s.createProviderUser()
 }
 
 var errNoStore = fmt.Errorf("versitygw is not built: run `make versitygw`, or set RADIAL_BIN to a directory that holds it")
 
-// binaries is where the repository's programs are.
-func binaries() string {
+// binDir returns the directory of the built programs.
+func binDir() string {
 	if dir := os.Getenv("RADIAL_BIN"); dir != "" {
 		return dir
 	}
@@ -152,10 +159,10 @@ func freePort() string {
 	return l.Addr().String()
 }
 
-// up waits until the server answers: that is the only sign it gives.
-func (s *store) up(url, log string) error {
+// waitHealthy polls the health endpoint, because the server has no other readiness signal.
+func (s *store) waitHealthy(url, log string) error {
 	c := &http.Client{Transport: s.transport}
-	end := time.Now().Add(60 * time.Second)
+	deadline := time.Now().Add(60 * time.Second)
 	for {
 		r, err := c.Get(url + "/healthz")
 		if err == nil {
@@ -164,9 +171,9 @@ func (s *store) up(url, log string) error {
 				return nil
 			}
 		}
-		if time.Now().After(end) {
-			said, _ := os.ReadFile(log)
-			return fmt.Errorf("the object store does not come up: %v\n%s", err, said)
+		if time.Now().After(deadline) {
+			output, _ := os.ReadFile(log)
+			return fmt.Errorf("the object store did not become healthy: %v\n%s", err, output)
 		}
 		time.Sleep(20 * time.Millisecond)
 	}
@@ -184,12 +191,13 @@ func (s *store) stop() {
 	_ = os.RemoveAll(s.dir)
 }
 
-func (s *store) certificate() error {
+func (s *store) writeCertificate() error {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
 		return err
 	}
-	template := &x509.Certificate{SerialNumber: big.NewInt(1), NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(24 * time.Hour), IsCA: true, BasicConstraintsValid: true,
+	template := &x509.Certificate{SerialNumber: big.NewInt(1), NotBefore: time.Now().Add(-time.Hour),
+		NotAfter: time.Now().Add(24 * time.Hour), IsCA: true, BasicConstraintsValid: true,
 		KeyUsage: x509.KeyUsageDigitalSignature | x509.KeyUsageCertSign, IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1)}}
 	raw, err := x509.CreateCertificate(rand.Reader, template, template, &key.PublicKey, key)
 	if err != nil {
@@ -213,11 +221,12 @@ func (s *store) certificate() error {
 }
 
 func (s *store) config(key aws.Credentials) aws.Config {
-	return aws.Config{Region: testRegion, HTTPClient: &http.Client{Transport: &wholeBodies{s.transport}}, Retryer: func() aws.Retryer { return aws.NopRetryer{} },
+	return aws.Config{Region: testRegion, HTTPClient: &http.Client{Transport: &bufferingTransport{s.transport}},
+		Retryer:     func() aws.Retryer { return aws.NopRetryer{} },
 		Credentials: aws.CredentialsProviderFunc(func(context.Context) (aws.Credentials, error) { return key, nil })}
 }
 
-// S3 and IAM reach the store under a key, without a line of the provider's.
+// S3 returns an S3 client that uses the given key and bypasses the provider.
 func (s *store) S3(key aws.Credentials) *s3.Client {
 	return s3.NewFromConfig(s.config(key), func(o *s3.Options) { o.BaseEndpoint, o.UsePathStyle = &s.s3URL, true })
 }
@@ -226,9 +235,8 @@ func (s *store) IAM(key aws.Credentials) *iam.Client {
 	return iam.NewFromConfig(s.config(key), func(o *iam.Options) { o.BaseEndpoint, o.Region = &s.iamURL, "us-east-1" })
 }
 
-// ownUser makes the provider's own user with the rights that are shipped, and no
-// more.
-func (s *store) ownUser() error {
+// createProviderUser creates the provider's user with exactly the shipped policy.
+func (s *store) createProviderUser() error {
 	ctx := context.Background()
 	api := s.IAM(s.root)
 	user := aws.String("radial-provider")
@@ -244,7 +252,8 @@ func (s *store) ownUser() error {
 	if _, err := api.CreateUser(ctx, &iam.CreateUserInput{UserName: user}); err != nil {
 		return err
 	}
-	if _, err := api.PutUserPolicy(ctx, &iam.PutUserPolicyInput{UserName: user, PolicyName: aws.String("provider"), PolicyDocument: &document}); err != nil {
+	if _, err := api.PutUserPolicy(ctx,
+		&iam.PutUserPolicyInput{UserName: user, PolicyName: aws.String("provider"), PolicyDocument: &document}); err != nil {
 		return err
 	}
 	out, err := api.CreateAccessKey(ctx, &iam.CreateAccessKeyInput{UserName: user})
@@ -252,17 +261,18 @@ func (s *store) ownUser() error {
 		return err
 	}
 	s.key, s.providerSecret = filepath.Join(s.dir, "credentials"), *out.AccessKey.SecretAccessKey
-	return os.WriteFile(s.key, fmt.Appendf(nil, "[default]\naws_access_key_id = %s\naws_secret_access_key = %s\n", *out.AccessKey.AccessKeyId, *out.AccessKey.SecretAccessKey), 0o600)
+	return os.WriteFile(s.key, fmt.Appendf(nil, "[default]\naws_access_key_id = %s\naws_secret_access_key = %s\n",
+		*out.AccessKey.AccessKeyId, *out.AccessKey.SecretAccessKey), 0o600)
 }
 
 var (
-	oneStore  *store
-	storeOnce sync.Once
-	storeErr  error
+	storeInstance *store
+	storeOnce     sync.Once
+	storeErr      error
 )
 
-// theStore is the package's, with versions.
-func theStore(t *testing.T) *store {
+// sharedStore returns the versioning-enabled store that the package's tests share.
+func sharedStore(t *testing.T) *store {
 	t.Helper()
 	storeOnce.Do(func() {
 		dir, err := os.MkdirTemp("", "s3-store-")
@@ -270,14 +280,14 @@ func theStore(t *testing.T) *store {
 			storeErr = err
 			return
 		}
-		oneStore, storeErr = startStore(dir, true)
+		storeInstance, storeErr = startStore(dir, true)
 	})
-	s := oneStore
-	skipWithout(t, storeErr)
+	s := storeInstance
+	requireStore(t, storeErr)
 	return s
 }
 
-func skipWithout(t *testing.T, err error) {
+func requireStore(t *testing.T, err error) {
 	t.Helper()
 	switch {
 	case err == errNoStore && os.Getenv("RADIAL_REQUIRE_TOOLS") != "1":
@@ -287,10 +297,12 @@ func skipWithout(t *testing.T, err error) {
 	}
 }
 
-// cloud is the provider's side of the store, and change what is else to be.
+// cloud returns a Cloud connected to the store. If change is not nil, it modifies the configuration first.
 func (s *store) cloud(t *testing.T, change func(*Config)) *Cloud {
 	t.Helper()
-	c := Config{Endpoint: s.s3URL, IAMEndpoint: s.iamURL, Region: testRegion, CredentialsFile: s.key, CAFile: s.ca, Settle: 300 * time.Millisecond}
+	c := Config{
+		Endpoint: s.s3URL, IAMEndpoint: s.iamURL, Region: testRegion, CredentialsFile: s.key, CAFile: s.ca, Settle: 300 * time.Millisecond,
+	}
 	if change != nil {
 		change(&c)
 	}
@@ -301,9 +313,8 @@ func (s *store) cloud(t *testing.T, change func(*Config)) *Cloud {
 	return cloud
 }
 
-// reaches says whether a key opens a bucket for reading, writing and removing;
-// the error is why not.
-func (s *store) reaches(ctx context.Context, access, secret, bucket string) error {
+// checkAccess returns an error unless the key can write, read, list and delete objects in the bucket.
+func (s *store) checkAccess(ctx context.Context, access, secret, bucket string) error {
 	c := s.S3(aws.Credentials{AccessKeyID: access, SecretAccessKey: secret})
 	name := aws.String("probe-" + rand.Text())
 	if _, err := c.PutObject(ctx, &s3.PutObjectInput{Bucket: &bucket, Key: name, Body: strings.NewReader("hello")}); err != nil {
@@ -321,7 +332,7 @@ func (s *store) reaches(ctx context.Context, access, secret, bucket string) erro
 		return fmt.Errorf("list: %w", err)
 	}
 	if _, err := c.DeleteObject(ctx, &s3.DeleteObjectInput{Bucket: &bucket, Key: name}); err != nil {
-		return fmt.Errorf("remove: %w", err)
+		return fmt.Errorf("delete: %w", err)
 	}
 	return nil
 }

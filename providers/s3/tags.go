@@ -12,36 +12,36 @@ import (
 	"github.com/radial-project/radial/provider"
 )
 
-// The tags that every resource has in addition to [cloud.OwnerLabels].
+// Every resource has these tags in addition to [cloud.OwnerLabels].
 const (
 	tagAccount  = "radial-account"
 	tagLocation = "radial-location"
-	// tagRequested is when the request was made that this was made for, in
-	// seconds: the API server's time, so that no second clock has a say in
-	// whether a thing was there before. Stores tell the time of a
-	// bucket's last change, some of them.
+	// tagRequested holds the creation time of the request for which a resource was created, in Unix seconds.
+	// Whether a resource predates a request thus depends only on the API server's clock. The store's own
+	// timestamp is unreliable: some stores report a bucket's last modification instead.
 	tagRequested = "radial-requested"
 )
 
-// Purposes of what is no bucket.
+// These are the values of the purpose tag on IAM users.
 const (
 	purposeIdentity   = "identity"
 	purposeCredential = "credential"
 )
 
-var tagText = regexp.MustCompile(`^[A-Za-z0-9+=._:/@-]([A-Za-z0-9 +=._:/@-]{0,198}[A-Za-z0-9+=._:/@-])?$`)
+var validTagValue = regexp.MustCompile(`^[A-Za-z0-9+=._:/@-]([A-Za-z0-9 +=._:/@-]{0,198}[A-Za-z0-9+=._:/@-])?$`)
 
-// tagValue is text as a tag can hold it: the installation's words are free.
+// tagValue returns text if it is a valid tag value, and its hash otherwise. Account and location names are
+// free-form.
 func tagValue(text string) string {
-	if tagText.MatchString(text) {
+	if validTagValue.MatchString(text) {
 		return text
 	}
 	sum := sha256.Sum256([]byte(text))
 	return "sha256:" + hex.EncodeToString(sum[:])
 }
 
-// owner are the tags that say whose a thing is.
-func owner(r provider.Request, purpose string) map[string]string {
+// ownerTags returns the tags that identify a resource's owner.
+func ownerTags(r provider.Request, purpose string) map[string]string {
 	tags := cloud.OwnerLabels(r.Installation, r.Subject, purpose)
 	if r.Subject.Service == "" {
 		delete(tags, cloud.LabelService)
@@ -49,27 +49,27 @@ func owner(r provider.Request, purpose string) map[string]string {
 	return tags
 }
 
-// tags are all of a new thing.
-func tags(r provider.Request, purpose string) map[string]string {
-	t := owner(r, purpose)
+// resourceTags returns all tags of a new resource.
+func resourceTags(r provider.Request, purpose string) map[string]string {
+	t := ownerTags(r, purpose)
 	t[tagAccount], t[tagLocation] = tagValue(r.Account), tagValue(r.Location)
 	t[tagRequested] = strconv.FormatInt(r.CreatedAt.Unix(), 10)
 	return t
 }
 
-// owned says whether a thing with these tags is the subject's, exactly, and
-// whether it is where the installation is now.
-func owned(have map[string]string, r provider.Request, purpose string) (owns, here bool) {
-	whose := maps.Clone(have)
-	maps.DeleteFunc(whose, func(k, _ string) bool {
+// checkOwnership reports whether the tags name exactly this subject as owner, and whether they match the
+// installation's current account and location.
+func checkOwnership(have map[string]string, r provider.Request, purpose string) (owns, sameLocation bool) {
+	actual := maps.Clone(have)
+	maps.DeleteFunc(actual, func(k, _ string) bool {
 		return k != cloud.LabelInstallation && k != cloud.LabelProject && k != cloud.LabelService && k != cloud.LabelPurpose
 	})
-	return maps.Equal(whose, owner(r, purpose)), have[tagAccount] == tagValue(r.Account) && have[tagLocation] == tagValue(r.Location)
+	return maps.Equal(actual, ownerTags(r, purpose)), have[tagAccount] == tagValue(r.Account) && have[tagLocation] == tagValue(r.Location)
 }
 
-// thing tells from its tags how a thing came to be.
-func thing(have map[string]string, made bool) provider.Thing {
-	t := provider.Thing{Made: made}
+// creationInfo reports whether a resource was just created, and the request time in its tags.
+func creationInfo(have map[string]string, created bool) provider.Thing {
+	t := provider.Thing{Made: created}
 	if s, err := strconv.ParseInt(have[tagRequested], 10, 64); err == nil {
 		t.CreatedAt = time.Unix(s, 0)
 	}

@@ -5,7 +5,7 @@ metadata:
   namespace: ankka-cloud-provider
   labels: {app.kubernetes.io/name: radial-provider-s3}
 spec:
-  # One at a time: the grant knows no leases.
+  # Run a single instance: the provider's RBAC role has no access to Leases for leader election.
   replicas: 1
   strategy: {type: Recreate}
   selector: {matchLabels: {app.kubernetes.io/name: radial-provider-s3}}
@@ -14,7 +14,7 @@ spec:
       labels: {app.kubernetes.io/name: radial-provider-s3}
     spec:
       serviceAccountName: ankka-cloud-provider
-      # A credential that was issued is brought into its Secret before the process ends.
+      # Allow time to store a newly issued credential in its Secret before the process exits.
       terminationGracePeriodSeconds: 40
       securityContext:
         runAsNonRoot: true
@@ -44,6 +44,6 @@ spec:
           volumeMounts:
             - {name: store, mountPath: /etc/radial-provider-s3, readOnly: true}
       volumes:
-        # The provider's own key, and the store's authority. A file, so that it is in no dump of the environment.
+        # The provider's access key and the store's CA certificate are files, to keep the key out of environment dumps.
         - name: store
           secret: {secretName: radial-provider-s3, defaultMode: 0440}

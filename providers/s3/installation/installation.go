@@ -1,5 +1,5 @@
-// Package installation holds what is applied to install the provider, and the
-// rights that its own user needs in the object store.
+// Package installation holds the provider's manifests and the IAM policy that its user needs in the object
+// store.
 package installation
 
 import "embed"
@@ -9,8 +9,8 @@ import "embed"
 //go:embed *.yaml policy.json
 var Files embed.FS
 
-// Policy is the IAM policy of the provider's own user, with INSTALLATION and
-// PREFIX to be put in.
+// Policy is the IAM policy of the provider's user. Replace the placeholders INSTALLATION and PREFIX before
+// applying it.
 //
 //go:embed policy.json
 var Policy string

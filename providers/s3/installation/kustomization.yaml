@@ -1,5 +1,5 @@
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
-# Beside an installation with component cloud-provider, which has the namespace, the account, the grant and ConfigMap
-# ankka-cloud. Copy this directory and say, in settings.yaml, where the object store is; docs/cloud/s3.md tells the rest.
+# These manifests require the cloud-provider component, which supplies the namespace, ServiceAccount, RBAC rules and
+# ConfigMap ankka-cloud. Copy this directory and set the object store's address in settings.yaml. See docs/cloud/s3.md.
 resources: [settings.yaml, deployment.yaml]
