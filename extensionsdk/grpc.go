@@ -11,12 +11,11 @@ import (
 	"github.com/radial-project/radial/extensionsdk/rpc"
 )
 
-// ConfigIDHeader is the gRPC header in which the mark of a place travels both
-// ways, since the messages have no member for it. Who does not know it ignores
-// it.
+// ConfigIDHeader is the gRPC header that carries the config ID in requests and responses, because the messages
+// have no field for it. Implementations that do not know the header ignore it.
 const ConfigIDHeader = "radial-config-id"
 
-// GRPC makes a server of the local-deploy service.
+// GRPC returns a gRPC server that serves x as a Bicep local-deploy extension.
 func GRPC(x Extension) *grpc.Server {
 	s := grpc.NewServer(grpc.MaxRecvMsgSize(MaxRequest+64<<10), grpc.MaxSendMsgSize(MaxResponse+64<<10))
 	rpc.RegisterBicepExtensionServer(s, &grpcServer{x: x})
@@ -40,79 +39,80 @@ func (s *grpcServer) GetTypeFiles(ctx context.Context, _ *rpc.Empty) (*rpc.TypeF
 }
 
 func (s *grpcServer) Preview(ctx context.Context, r *rpc.ResourceSpecification) (*rpc.LocalExtensibilityOperationResponse, error) {
-	spec, err := specification(ctx, r)
+	spec, err := decodeSpecification(ctx, r)
 	if err != nil {
-		return failed(err)
+		return errorResponse(err)
 	}
-	answer, err := s.x.Preview(ctx, spec)
+	result, err := s.x.Preview(ctx, spec)
 	if err != nil {
-		return failed(err)
+		return errorResponse(err)
 	}
-	return made(ctx, &answer)
+	return resourceResponse(ctx, &result)
 }
 
 func (s *grpcServer) CreateOrUpdate(ctx context.Context, r *rpc.ResourceSpecification) (*rpc.LocalExtensibilityOperationResponse, error) {
-	spec, err := specification(ctx, r)
+	spec, err := decodeSpecification(ctx, r)
 	if err != nil {
-		return failed(err)
+		return errorResponse(err)
 	}
-	answer, err := s.x.CreateOrUpdate(ctx, spec)
+	result, err := s.x.CreateOrUpdate(ctx, spec)
 	if err != nil {
-		return failed(err)
+		return errorResponse(err)
 	}
-	if answer.Operation != nil {
-		if err := s.follow(ctx, *answer.Operation); err != nil {
-			return failed(err)
+	if result.Operation != nil {
+		if err := s.awaitOperation(ctx, *result.Operation); err != nil {
+			return errorResponse(err)
 		}
-		identifiers := answer.Operation.Identifiers
+		identifiers := result.Operation.Identifiers
 		if identifiers == nil {
 			preview, err := s.x.Preview(ctx, spec)
 			if err != nil {
-				return failed(err)
+				return errorResponse(err)
 			}
 			identifiers = preview.Identifiers
 		}
-		now, err := s.x.Get(ctx, Reference{Type: spec.Type, APIVersion: spec.APIVersion, Identifiers: identifiers, Config: spec.Config, ConfigID: spec.ConfigID})
+		current, err := s.x.Get(ctx,
+			Reference{Type: spec.Type, APIVersion: spec.APIVersion, Identifiers: identifiers, Config: spec.Config, ConfigID: spec.ConfigID})
 		if err != nil {
-			return failed(err)
+			return errorResponse(err)
 		}
-		return made(ctx, &now)
+		return resourceResponse(ctx, &current)
 	}
-	return made(ctx, answer.Resource)
+	return resourceResponse(ctx, result.Resource)
 }
 
 func (s *grpcServer) Get(ctx context.Context, r *rpc.ResourceReference) (*rpc.LocalExtensibilityOperationResponse, error) {
-	ref, err := reference(ctx, r)
+	ref, err := decodeReference(ctx, r)
 	if err != nil {
-		return failed(err)
+		return errorResponse(err)
 	}
-	answer, err := s.x.Get(ctx, ref)
+	result, err := s.x.Get(ctx, ref)
 	if err != nil {
-		return failed(err)
+		return errorResponse(err)
 	}
-	return made(ctx, &answer)
+	return resourceResponse(ctx, &result)
 }
 
 func (s *grpcServer) Delete(ctx context.Context, r *rpc.ResourceReference) (*rpc.LocalExtensibilityOperationResponse, error) {
-	ref, err := reference(ctx, r)
+	ref, err := decodeReference(ctx, r)
 	if err != nil {
-		return failed(err)
+		return errorResponse(err)
 	}
-	answer, err := s.x.Delete(ctx, ref)
-	if err == nil && answer.Operation != nil {
-		err = s.follow(ctx, *answer.Operation)
+	result, err := s.x.Delete(ctx, ref)
+	if err == nil && result.Operation != nil {
+		err = s.awaitOperation(ctx, *result.Operation)
 	}
 	if err != nil && !isNotFound(err) {
-		return failed(err)
+		return errorResponse(err)
 	}
-	if answer.Resource == nil {
-		answer.Resource = &Resource{Type: ref.Type, APIVersion: ref.APIVersion, Identifiers: ref.Identifiers}
+	if result.Resource == nil {
+		result.Resource = &Resource{Type: ref.Type, APIVersion: ref.APIVersion, Identifiers: ref.Identifiers}
 	}
-	return made(ctx, answer.Resource)
+	return resourceResponse(ctx, result.Resource)
 }
 
-// follow waits for an operation's end.
-func (s *grpcServer) follow(ctx context.Context, o Operation) error {
+// awaitOperation polls an operation until it finishes.
+func (s *grpcServer) awaitOperation(ctx context.Context, o Operation) error {
 	f, ok := s.x.(Follower)
 	for {
 		switch o.Status {
@@ -122,10 +122,10 @@ func (s *grpcServer) follow(ctx context.Context, o Operation) error {
 			if o.Error != nil {
 				return o.Error
 			}
-			return Errorf("OperationFailed", "the operation ended as %s", o.Status)
+			return Errorf("OperationFailed", "the operation finished with status %s", o.Status)
 		}
 		if !ok {
-			return Errorf("InternalError", "the extension answered an operation and cannot follow one")
+			return Errorf("InternalError", "the extension returned an operation but does not implement Follower")
 		}
 		wait := time.Minute
 		if o.RetryAfterSeconds != nil {
@@ -149,34 +149,34 @@ func (s *grpcServer) follow(ctx context.Context, o Operation) error {
 	}
 }
 
-func specification(ctx context.Context, r *rpc.ResourceSpecification) (Specification, error) {
+func decodeSpecification(ctx context.Context, r *rpc.ResourceSpecification) (Specification, error) {
 	s := Specification{Type: r.GetType(), APIVersion: r.GetApiVersion(), ConfigID: configID(ctx)}
 	var err error
-	if s.Properties, err = parse("properties", r.GetProperties()); err != nil {
+	if s.Properties, err = decodeObject("properties", r.GetProperties()); err != nil {
 		return s, err
 	}
 	if r.Config != nil {
-		s.Config, err = parse("config", r.GetConfig())
+		s.Config, err = decodeObject("config", r.GetConfig())
 	}
 	return s, err
 }
 
-func reference(ctx context.Context, r *rpc.ResourceReference) (Reference, error) {
+func decodeReference(ctx context.Context, r *rpc.ResourceReference) (Reference, error) {
 	ref := Reference{Type: r.GetType(), APIVersion: r.GetApiVersion(), ConfigID: configID(ctx)}
 	var err error
-	if ref.Identifiers, err = parse("identifiers", r.GetIdentifiers()); err != nil {
+	if ref.Identifiers, err = decodeObject("identifiers", r.GetIdentifiers()); err != nil {
 		return ref, err
 	}
 	if r.Config != nil {
-		ref.Config, err = parse("config", r.GetConfig())
+		ref.Config, err = decodeObject("config", r.GetConfig())
 	}
 	return ref, err
 }
 
-func parse(member, text string) (map[string]any, error) {
+func decodeObject(field, text string) (map[string]any, error) {
 	m := map[string]any{}
 	if err := Unmarshal([]byte(text), &m); err != nil {
-		return nil, Errorf(CodeInvalid, "%s is not a JSON object: %v", member, err).At("/" + member)
+		return nil, Errorf(CodeInvalid, "%s is not a JSON object: %v", field, err).At("/" + field)
 	}
 	return m, nil
 }
@@ -189,22 +189,22 @@ func configID(ctx context.Context) string {
 	return ""
 }
 
-func made(ctx context.Context, r *Resource) (*rpc.LocalExtensibilityOperationResponse, error) {
+func resourceResponse(ctx context.Context, r *Resource) (*rpc.LocalExtensibilityOperationResponse, error) {
 	if r == nil {
-		return failed(Errorf("InternalError", "the extension answered no resource"))
+		return errorResponse(Errorf("InternalError", "the extension returned no resource"))
 	}
 	if r.Status == Failed || r.Status == Canceled {
 		if r.Error != nil {
-			return failed(r.Error)
+			return errorResponse(r.Error)
 		}
-		return failed(Errorf("ResourceFailed", "the resource is %s", r.Status))
+		return errorResponse(Errorf("ResourceFailed", "the resource is %s", r.Status))
 	}
 	if r.ConfigID != "" {
 		if err := grpc.SetHeader(ctx, metadata.Pairs(ConfigIDHeader, r.ConfigID)); err != nil {
 			return nil, err
 		}
 	}
-	out := &rpc.Resource{Type: r.Type, Identifiers: text(r.Identifiers), Properties: text(r.Properties)}
+	out := &rpc.Resource{Type: r.Type, Identifiers: encodeObject(r.Identifiers), Properties: encodeObject(r.Properties)}
 	if r.APIVersion != "" {
 		out.ApiVersion = &r.APIVersion
 	}
@@ -214,7 +214,7 @@ func made(ctx context.Context, r *Resource) (*rpc.LocalExtensibilityOperationRes
 	return &rpc.LocalExtensibilityOperationResponse{Resource: out}, nil
 }
 
-func failed(err error) (*rpc.LocalExtensibilityOperationResponse, error) {
+func errorResponse(err error) (*rpc.LocalExtensibilityOperationResponse, error) {
 	e := asError(err)
 	out := &rpc.Error{Code: e.Code, Message: e.Message}
 	if e.Target != "" {

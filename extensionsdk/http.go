@@ -12,43 +12,42 @@ import (
 	"strings"
 )
 
-// HTTPOptions are settings of [HTTP].
+// HTTPOptions configures [HTTP].
 type HTTPOptions struct {
-	// Token, where it is set, answers the bearer token that callers must show.
-	// It is asked for each request, so that the token can be renewed.
+	// Token, if set, returns the bearer token that callers must present. It is called for each request, so the
+	// token can be rotated.
 	Token func() (string, error)
 }
 
-// HTTP serves an extension over contract v2. The version in the paths is the
-// caller's wish; an extension of several versions puts each behind a handler of
-// its own.
+// HTTP returns a handler that serves x over version 2 of Bicep's extensibility contract. The handler accepts
+// any extension version in the request path. To serve several versions, route each to its own handler.
 func HTTP(x Extension, o HTTPOptions) http.Handler {
 	s := &httpServer{x: x, token: o.Token}
 	mux := http.NewServeMux()
 	mux.HandleFunc("POST /{version}/resource/preview", serve(s, func(ctx context.Context, r Specification) (int, any, error) {
-		answer, err := x.Preview(ctx, r)
-		return http.StatusOK, whole(&answer), err
+		result, err := x.Preview(ctx, r)
+		return http.StatusOK, withRequiredFields(&result), err
 	}))
 	mux.HandleFunc("POST /{version}/resource/createOrUpdate", serve(s, func(ctx context.Context, r Specification) (int, any, error) {
-		answer, err := x.CreateOrUpdate(ctx, r)
+		result, err := x.CreateOrUpdate(ctx, r)
 		if err != nil {
 			return 0, nil, err
 		}
-		return answered(answer)
+		return httpResponse(result)
 	}))
 	mux.HandleFunc("POST /{version}/resource/get", serve(s, func(ctx context.Context, r Reference) (int, any, error) {
-		answer, err := x.Get(ctx, r)
-		return http.StatusOK, whole(&answer), err
+		result, err := x.Get(ctx, r)
+		return http.StatusOK, withRequiredFields(&result), err
 	}))
 	mux.HandleFunc("POST /{version}/resource/delete", serve(s, func(ctx context.Context, r Reference) (int, any, error) {
-		answer, err := x.Delete(ctx, r)
+		result, err := x.Delete(ctx, r)
 		switch {
-		case isNotFound(err), err == nil && answer.Resource == nil && answer.Operation == nil:
+		case isNotFound(err), err == nil && result.Resource == nil && result.Operation == nil:
 			return http.StatusNoContent, nil, nil
 		case err != nil:
 			return 0, nil, err
 		}
-		return answered(answer)
+		return httpResponse(result)
 	}))
 	if f, ok := x.(Follower); ok {
 		mux.HandleFunc("POST /{version}/longRunningOperation/get", serve(s, func(ctx context.Context, handle map[string]any) (int, any, error) {
@@ -65,19 +64,19 @@ type httpServer struct {
 	token func() (string, error)
 }
 
-func answered(a Answer) (int, any, error) {
+func httpResponse(a Answer) (int, any, error) {
 	switch {
 	case a.Operation != nil:
 		return http.StatusAccepted, a.Operation, nil
 	case a.Resource != nil:
-		return http.StatusOK, whole(a.Resource), nil
+		return http.StatusOK, withRequiredFields(a.Resource), nil
 	}
-	return 0, nil, Errorf("InternalError", "the extension answered neither a resource nor an operation")
+	return 0, nil, Errorf("InternalError", "the extension returned neither a resource nor an operation")
 }
 
-// whole has the members that the contract requires.
-func whole(r *Resource) *Resource {
-	r.Identifiers, r.Properties = object(r.Identifiers), object(r.Properties)
+// withRequiredFields replaces nil identifiers and properties with the empty objects that the contract requires.
+func withRequiredFields(r *Resource) *Resource {
+	r.Identifiers, r.Properties = orEmpty(r.Identifiers), orEmpty(r.Properties)
 	return r
 }
 
@@ -86,42 +85,43 @@ func isNotFound(err error) bool {
 	return errors.As(err, &e) && e.Code == CodeNotFound
 }
 
-// serve is one route: from a request's body to an answer or an error.
+// serve returns a handler that authenticates and decodes a request, invokes call, and writes the result or
+// error.
 func serve[T any](s *httpServer, call func(context.Context, T) (int, any, error)) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
-		if err := s.allow(r); err != nil {
-			fail(w, err)
+		if err := s.authenticate(r); err != nil {
+			writeError(w, err)
 			return
 		}
 		raw, err := io.ReadAll(http.MaxBytesReader(w, r.Body, MaxRequest))
 		if err != nil {
 			var large *http.MaxBytesError
 			if errors.As(err, &large) {
-				fail(w, &Error{Code: "RequestTooLarge", Message: "the request has more than 4 MB", HTTPStatus: http.StatusRequestEntityTooLarge})
+				writeError(w, &Error{Code: "RequestTooLarge", Message: "the request is larger than 4 MB", HTTPStatus: http.StatusRequestEntityTooLarge})
 			}
-			return // the caller is gone
+			return // Any other read error means that the client disconnected.
 		}
 		var request T
 		if err := Unmarshal(raw, &request); err != nil {
-			fail(w, Errorf(CodeInvalid, "the request is not what the contract says: %v", err))
+			writeError(w, Errorf(CodeInvalid, "invalid request body: %v", err))
 			return
 		}
-		status, answer, err := call(r.Context(), request)
+		status, result, err := call(r.Context(), request)
 		if err != nil {
-			fail(w, err)
+			writeError(w, err)
 			return
 		}
-		reply(w, status, answer)
+		writeResponse(w, status, result)
 	}
 }
 
-func (s *httpServer) allow(r *http.Request) error {
+func (s *httpServer) authenticate(r *http.Request) error {
 	if s.token == nil {
 		return nil
 	}
 	want, err := s.token()
 	if err != nil {
-		return &Error{Code: "InternalError", Message: "the token to compare with cannot be read", HTTPStatus: http.StatusInternalServerError}
+		return &Error{Code: "InternalError", Message: "cannot read the expected bearer token", HTTPStatus: http.StatusInternalServerError}
 	}
 	got, ok := strings.CutPrefix(r.Header.Get("Authorization"), "Bearer ")
 	a, b := sha256.Sum256([]byte(got)), sha256.Sum256([]byte(want))
@@ -131,7 +131,7 @@ func (s *httpServer) allow(r *http.Request) error {
 	return nil
 }
 
-func fail(w http.ResponseWriter, err error) {
+func writeError(w http.ResponseWriter, err error) {
 	e := asError(err)
 	status := e.HTTPStatus
 	if status == 0 {
@@ -146,7 +146,7 @@ func fail(w http.ResponseWriter, err error) {
 			status = http.StatusBadRequest
 		}
 	}
-	reply(w, status, map[string]any{"error": e})
+	writeResponse(w, status, map[string]any{"error": e})
 }
 
 func asError(err error) *Error {
@@ -157,17 +157,17 @@ func asError(err error) *Error {
 	return &Error{Code: "InternalError", Message: err.Error()}
 }
 
-func reply(w http.ResponseWriter, status int, answer any) {
-	if r, ok := answer.(*Resource); ok && r.RetryAfterSeconds != nil {
+func writeResponse(w http.ResponseWriter, status int, result any) {
+	if r, ok := result.(*Resource); ok && r.RetryAfterSeconds != nil {
 		w.Header().Set("Retry-After", strconv.Itoa(*r.RetryAfterSeconds))
 	}
-	if answer == nil {
+	if result == nil {
 		w.WriteHeader(status)
 		return
 	}
-	raw, err := json.Marshal(answer)
+	raw, err := json.Marshal(result)
 	if err != nil {
-		http.Error(w, `{"error":{"code":"InternalError","message":"the answer is not JSON"}}`, http.StatusInternalServerError)
+		http.Error(w, `{"error":{"code":"InternalError","message":"cannot encode the response as JSON"}}`, http.StatusInternalServerError)
 		return
 	}
 	w.Header().Set("Content-Type", "application/json")

@@ -7,9 +7,8 @@ import (
 	"io"
 )
 
-// Unmarshal reads one JSON value into v, which is one of this package's types
-// or a map. Whole numbers become int64, others float64, so that an identifier of
-// nineteen digits stays what it is.
+// Unmarshal decodes a single JSON value into v, which points to one of this package's types or to a map.
+// Integers become int64 and other numbers float64, so that large numeric identifiers do not lose precision.
 func Unmarshal(raw []byte, v any) error {
 	d := json.NewDecoder(bytes.NewReader(raw))
 	d.UseNumber()
@@ -17,42 +16,42 @@ func Unmarshal(raw []byte, v any) error {
 		return err
 	}
 	if _, err := d.Token(); !errors.Is(err, io.EOF) {
-		return errors.New("there is more after the JSON value")
+		return errors.New("unexpected data after the JSON value")
 	}
 	switch v := v.(type) {
 	case *map[string]any:
-		plain(*v)
+		convertNumbers(*v)
 	case *Specification:
-		plain(v.Properties, v.Config)
+		convertNumbers(v.Properties, v.Config)
 	case *Reference:
-		plain(v.Identifiers, v.Config)
+		convertNumbers(v.Identifiers, v.Config)
 	case *Resource:
-		plain(v.Identifiers, v.Properties, v.Config)
-		v.Error.plain()
+		convertNumbers(v.Identifiers, v.Properties, v.Config)
+		v.Error.convertNumbers()
 	case *Operation:
-		plain(v.Handle, v.Identifiers)
-		v.Error.plain()
+		convertNumbers(v.Handle, v.Identifiers)
+		v.Error.convertNumbers()
 	case *Error:
-		v.plain()
+		v.convertNumbers()
 	}
 	return nil
 }
 
-func (e *Error) plain() {
+func (e *Error) convertNumbers() {
 	if e != nil {
-		plain(e.Inner)
+		convertNumbers(e.Inner)
 	}
 }
 
-func plain(maps ...map[string]any) {
+func convertNumbers(maps ...map[string]any) {
 	for _, m := range maps {
 		for k, v := range m {
-			m[k] = number(v)
+			m[k] = convertValue(v)
 		}
 	}
 }
 
-func number(v any) any {
+func convertValue(v any) any {
 	switch v := v.(type) {
 	case json.Number:
 		if n, err := v.Int64(); err == nil {
@@ -61,10 +60,10 @@ func number(v any) any {
 		f, _ := v.Float64()
 		return f
 	case map[string]any:
-		plain(v)
+		convertNumbers(v)
 	case []any:
 		for i := range v {
-			v[i] = number(v[i])
+			v[i] = convertValue(v[i])
 		}
 	}
 	return v

@@ -16,13 +16,13 @@ import (
 	"time"
 )
 
-// Main is the main function of an extension: it reads the program's flags,
-// serves until it is told to end, and returns the program's exit status.
+// Main is the main function of an extension: it parses the program's flags,
+// serves until SIGINT or SIGTERM, and returns the exit code.
 //
-//	--socket PATH    gRPC on a Unix socket, as hosts start it
-//	--http ADDRESS   HTTP; [HOST:]PORT, HOST is 127.0.0.1 where it is not said
-//	--tls-cert FILE --tls-key FILE   serve HTTP by TLS
-//	--token-file FILE                the bearer token that callers must show
+//	--socket PATH    serve gRPC on a Unix socket (used when a host starts the extension)
+//	--http ADDRESS   serve HTTP on [HOST:]PORT; HOST defaults to 127.0.0.1
+//	--tls-cert FILE --tls-key FILE   serve HTTPS
+//	--token-file FILE                the bearer token that callers must present
 func Main(x Extension) int {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
@@ -33,15 +33,16 @@ func Main(x Extension) int {
 	return 0
 }
 
-// Run is [Main] with everything given to it. It writes where it listens to log.
+// Run is like [Main], but takes its context and arguments as parameters. It writes the HTTP listen address to
+// log.
 func Run(ctx context.Context, x Extension, args []string, log io.Writer) error {
 	flags := flag.NewFlagSet("extension", flag.ContinueOnError)
 	flags.SetOutput(log)
 	socket := flags.String("socket", "", "serve gRPC on this Unix socket")
 	address := flags.String("http", "", "serve HTTP on this address")
-	cert := flags.String("tls-cert", "", "file with the certificate")
-	key := flags.String("tls-key", "", "file with its key")
-	token := flags.String("token-file", "", "file with the bearer token of callers")
+	cert := flags.String("tls-cert", "", "TLS certificate file")
+	key := flags.String("tls-key", "", "TLS private key file")
+	token := flags.String("token-file", "", "file with the bearer token that callers must present")
 	if err := flags.Parse(args); err != nil {
 		return err
 	}
@@ -49,7 +50,7 @@ func Run(ctx context.Context, x Extension, args []string, log io.Writer) error {
 	case (*socket == "") == (*address == ""):
 		return errors.New("pass either --socket PATH or --http ADDRESS")
 	case (*cert == "") != (*key == ""):
-		return errors.New("--tls-cert and --tls-key go together")
+		return errors.New("--tls-cert and --tls-key must be used together")
 	case *socket != "":
 		return serveSocket(ctx, x, *socket)
 	}
@@ -85,9 +86,9 @@ func serveHTTP(ctx context.Context, h http.Handler, address, cert, key string, l
 	scheme := "http"
 	s := &http.Server{Handler: h, ReadHeaderTimeout: 10 * time.Second, TLSConfig: &tls.Config{MinVersion: tls.VersionTLS12}}
 	stop := context.AfterFunc(ctx, func() {
-		end, cancel := context.WithTimeout(context.WithoutCancel(ctx), 10*time.Second)
+		shutdownCtx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 10*time.Second)
 		defer cancel()
-		_ = s.Shutdown(end)
+		_ = s.Shutdown(shutdownCtx)
 	})
 	defer stop()
 	if cert != "" {

@@ -20,11 +20,11 @@ import (
 	"github.com/radial-project/radial/extensionsdk/rpc"
 )
 
-// echo is an extension whose resources say what was asked.
+// echo is an extension whose resources mirror the request.
 type echo struct{}
 
 func (echo) resource(typ string, config map[string]any, configID string, identifiers map[string]any) Resource {
-	return Resource{Type: typ, Identifiers: identifiers, Config: config, ConfigID: configID, Properties: map[string]any{"asked for": configID}}
+	return Resource{Type: typ, Identifiers: identifiers, Config: config, ConfigID: configID, Properties: map[string]any{"configId": configID}}
 }
 
 func (e echo) Preview(_ context.Context, s Specification) (Resource, error) {
@@ -34,7 +34,7 @@ func (e echo) Preview(_ context.Context, s Specification) (Resource, error) {
 func (e echo) CreateOrUpdate(_ context.Context, s Specification) (Answer, error) {
 	switch s.Type {
 	case "Plain":
-		return Answer{}, errors.New("no error of ours")
+		return Answer{}, errors.New("plain error")
 	case "Nothing":
 		return Answer{}, nil
 	case "Slow":
@@ -50,7 +50,11 @@ func (e echo) Get(_ context.Context, r Reference) (Resource, error) {
 		return Resource{}, Errorf(CodeNotFound, "none").At("/identifiers")
 	}
 	if r.Type == "Failed" {
-		return Resource{Status: Failed, Error: &Error{Code: "Why", Message: "because", Inner: map[string]any{"a": 1}, Details: []ErrorDetail{{Code: "D", Message: "d", Target: "/x"}}}}, nil
+		return Resource{
+			Status: Failed, Error: &Error{
+				Code: "Why", Message: "because", Inner: map[string]any{"a": 1}, Details: []ErrorDetail{{Code: "D", Message: "d", Target: "/x"}},
+			},
+		}, nil
 	}
 	return e.resource(r.Type, r.Config, r.ConfigID, r.Identifiers), nil
 }
@@ -62,30 +66,31 @@ func (e echo) Delete(_ context.Context, r Reference) (Answer, error) {
 	return Answer{}, nil
 }
 
-func TestHTTP(t *testing.T) {
+func TestHTTPMapsResultsAndErrorsToResponses(t *testing.T) {
 	s := httptest.NewServer(HTTP(echo{}, HTTPOptions{Token: func() (string, error) { return "right", nil }}))
 	defer s.Close()
 	for name, c := range map[string]struct {
 		path, body, token string
 		status            int
-		says              string
+		wantBody          string
 	}{
-		"get":                 {"resource/get", `{"type":"A","identifiers":{"id":12345678901234567}}`, "right", 200, `"identifiers":{"id":12345678901234567}`},
-		"no token":            {"resource/get", `{}`, "", 401, "Unauthorized"},
-		"a wrong token":       {"resource/get", `{}`, "wrong", 401, "Unauthorized"},
-		"no JSON":             {"resource/get", `{"type":`, "right", 400, "InvalidRequest"},
-		"two values":          {"resource/get", `{} {}`, "right", 400, "InvalidRequest"},
-		"of another type":     {"resource/get", `{"type":1}`, "right", 400, "InvalidRequest"},
-		"too large":           {"resource/get", `{"type":"` + strings.Repeat("x", MaxRequest) + `"}`, "right", 413, "RequestTooLarge"},
-		"missing":             {"resource/get", `{"type":"Missing"}`, "right", 404, `"target":"/identifiers"`},
-		"delete of missing":   {"resource/delete", `{"type":"Missing"}`, "right", 204, ""},
-		"delete":              {"resource/delete", `{"type":"A"}`, "right", 204, ""},
-		"an operation":        {"resource/createOrUpdate", `{"type":"A"}`, "right", 202, `"operationHandle":{"n":1}`},
-		"any error":           {"resource/createOrUpdate", `{"type":"Plain"}`, "right", 500, "no error of ours"},
-		"an answer of none":   {"resource/createOrUpdate", `{"type":"Nothing"}`, "right", 500, "neither a resource nor an operation"},
-		"no such call":        {"resource/list", `{}`, "right", 404, ""},
-		"nothing to follow":   {"longRunningOperation/get", `{}`, "right", 404, ""},
-		"members that are up": {"resource/preview", `{"type":"A"}`, "right", 200, `"identifiers":{},"properties":{`},
+		"get": {"resource/get", `{"type":"A","identifiers":{"id":12345678901234567}}`, "right", 200,
+			`"identifiers":{"id":12345678901234567}`},
+		"no token":         {"resource/get", `{}`, "", 401, "Unauthorized"},
+		"wrong token":      {"resource/get", `{}`, "wrong", 401, "Unauthorized"},
+		"invalid JSON":     {"resource/get", `{"type":`, "right", 400, "InvalidRequest"},
+		"two values":       {"resource/get", `{} {}`, "right", 400, "InvalidRequest"},
+		"wrong field type": {"resource/get", `{"type":1}`, "right", 400, "InvalidRequest"},
+		"too large":        {"resource/get", `{"type":"` + strings.Repeat("x", MaxRequest) + `"}`, "right", 413, "RequestTooLarge"},
+		"missing":          {"resource/get", `{"type":"Missing"}`, "right", 404, `"target":"/identifiers"`},
+		"delete missing":   {"resource/delete", `{"type":"Missing"}`, "right", 204, ""},
+		"delete":           {"resource/delete", `{"type":"A"}`, "right", 204, ""},
+		"operation":        {"resource/createOrUpdate", `{"type":"A"}`, "right", 202, `"operationHandle":{"n":1}`},
+		"plain error":      {"resource/createOrUpdate", `{"type":"Plain"}`, "right", 500, "plain error"},
+		"empty result":     {"resource/createOrUpdate", `{"type":"Nothing"}`, "right", 500, "neither a resource nor an operation"},
+		"unknown route":    {"resource/list", `{}`, "right", 404, ""},
+		"no Follower":      {"longRunningOperation/get", `{}`, "right", 404, ""},
+		"required fields":  {"resource/preview", `{"type":"A"}`, "right", 200, `"identifiers":{},"properties":{`},
 	} {
 		r, err := http.NewRequestWithContext(t.Context(), "POST", s.URL+"/1.0.0/"+c.path, strings.NewReader(c.body))
 		if err != nil {
@@ -98,21 +103,21 @@ func TestHTTP(t *testing.T) {
 		if err != nil {
 			t.Fatal(name, err)
 		}
-		var said bytes.Buffer
-		_, _ = said.ReadFrom(response.Body)
+		var body bytes.Buffer
+		_, _ = body.ReadFrom(response.Body)
 		response.Body.Close()
-		if response.StatusCode != c.status || !strings.Contains(said.String(), c.says) {
-			t.Errorf("%s: %d %s, want %d %s", name, response.StatusCode, said.String(), c.status, c.says)
+		if response.StatusCode != c.status || !strings.Contains(body.String(), c.wantBody) {
+			t.Errorf("%s: got %d %s, want %d %s", name, response.StatusCode, body.String(), c.status, c.wantBody)
 		}
 	}
 	r := httptest.NewRequest("POST", "/1/resource/createOrUpdate", strings.NewReader(`{"type":"Slow"}`))
 	w := httptest.NewRecorder()
 	if HTTP(echo{}, HTTPOptions{}).ServeHTTP(w, r); w.Code != 200 || w.Header().Get("Retry-After") != "7" {
-		t.Errorf("on its way: %d, Retry-After %s", w.Code, w.Header().Get("Retry-After"))
+		t.Errorf("resource in progress: got %d with Retry-After %q, want 200 with 7", w.Code, w.Header().Get("Retry-After"))
 	}
 }
 
-func TestGRPC(t *testing.T) {
+func TestGRPCCarriesConfigIDAndErrors(t *testing.T) {
 	dir, err := os.MkdirTemp("", "sdk")
 	if err != nil {
 		t.Fatal(err)
@@ -135,8 +140,9 @@ func TestGRPC(t *testing.T) {
 	config := `{"url":"x"}`
 	a, err := client.Get(metadata.AppendToOutgoingContext(t.Context(), ConfigIDHeader, "here"),
 		&rpc.ResourceReference{Type: "A", Identifiers: `{"id":1}`, Config: &config}, grpc.Header(&header))
-	if err != nil || a.GetResource().GetProperties() != `{"asked for":"here"}` || a.GetErrorData() != nil || len(header.Get(ConfigIDHeader)) != 1 {
-		t.Errorf("%v, %v, %v", a, header, err)
+	if err != nil || a.GetResource().GetProperties() != `{"configId":"here"}` || a.GetErrorData() != nil ||
+		len(header.Get(ConfigIDHeader)) != 1 {
+		t.Errorf("got %v, header %v, error %v; want the config ID in the properties and the header", a, header, err)
 	}
 	for typ, want := range map[string]string{"Missing": CodeNotFound, "Failed": "Why", "Broken": CodeInvalid} {
 		identifiers := "{}"
@@ -145,25 +151,27 @@ func TestGRPC(t *testing.T) {
 		}
 		a, err := client.Get(t.Context(), &rpc.ResourceReference{Type: typ, Identifiers: identifiers})
 		if e := a.GetErrorData().GetError(); err != nil || a.GetResource() != nil || e.GetCode() != want {
-			t.Errorf("%s: %v, %v", typ, a, err)
+			t.Errorf("%s: got %v, %v; want only error data with the matching code", typ, a, err)
 		}
 	}
-	if a, err := client.Delete(t.Context(), &rpc.ResourceReference{Type: "Missing", Identifiers: "{}"}); err != nil || a.GetErrorData() != nil {
-		t.Errorf("delete of what is not there: %v, %v", a, err)
+	if a, err := client.Delete(t.Context(), &rpc.ResourceReference{Type: "Missing", Identifiers: "{}"}); err != nil ||
+		a.GetErrorData() != nil {
+		t.Errorf("deleting a missing resource: got %v, %v; want success", a, err)
 	}
-	if a, err := client.CreateOrUpdate(t.Context(), &rpc.ResourceSpecification{Type: "A", Properties: "{}"}); err != nil || a.GetErrorData().GetError().GetCode() != "InternalError" {
-		t.Errorf("an operation that cannot be followed: %v, %v", a, err)
+	if a, err := client.CreateOrUpdate(t.Context(), &rpc.ResourceSpecification{Type: "A", Properties: "{}"}); err != nil ||
+		a.GetErrorData().GetError().GetCode() != "InternalError" {
+		t.Errorf("operation without a Follower: got %v, %v; want InternalError", a, err)
 	}
 	stop()
 	if err := <-done; err != nil {
-		t.Errorf("it ended with %v", err)
+		t.Errorf("Run = %v after cancellation, want nil", err)
 	}
 }
 
-func TestRun(t *testing.T) {
+func TestRunValidatesFlagsAndStopsOnCancel(t *testing.T) {
 	for _, args := range [][]string{{}, {"--socket", "a", "--http", "1"}, {"--http", "0", "--tls-cert", "x"}, {"--unknown"}} {
 		if err := Run(t.Context(), echo{}, args, t.Output()); err == nil {
-			t.Errorf("%v was taken", args)
+			t.Errorf("arguments %v were accepted, want an error", args)
 		}
 	}
 	taken, err := net.Listen("tcp", "127.0.0.1:0")
@@ -172,11 +180,11 @@ func TestRun(t *testing.T) {
 	}
 	defer taken.Close()
 	if err := Run(t.Context(), echo{}, []string{"--http", taken.Addr().String()}, t.Output()); err == nil {
-		t.Error("an address that is taken")
+		t.Error("Run succeeded on an address in use, want an error")
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
 	defer cancel()
 	if err := Run(ctx, echo{}, []string{"--http", "0"}, t.Output()); err != nil {
-		t.Errorf("told to end: %v", err)
+		t.Errorf("Run = %v after cancellation, want nil", err)
 	}
 }

@@ -1,5 +1,5 @@
-// Package rpc is the wire of extensions that run as a process of their own: the
-// gRPC service of Bicep's local deploy.
+// Package rpc defines Bicep's local-deploy gRPC service, the protocol of extensions that run as local
+// processes.
 package rpc
 
 //go:generate go -C ../../tools/protogen run . ../../extensionsdk/rpc extension.proto
