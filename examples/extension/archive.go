@@ -10,23 +10,22 @@ import (
 	sdk "github.com/radial-project/radial/extensionsdk"
 )
 
-// archive is the type Archive: {path, folder}, a folder of the directory packed
-// into a file. Packing takes its time, so that it shows how a resource tells
-// that it is on its way.
+// archive implements the Archive type: {path, folder}, a folder packed into a .tar.gz file. Packing runs in the
+// background to demonstrate how a resource reports that it is in progress.
 type archive struct{ f *files }
 
-// packing is an archive on its way, or one that failed.
-type packing struct {
-	done   chan struct{}
-	failed *sdk.Error // set before done is closed
+// packJob tracks the packing of one archive.
+type packJob struct {
+	done chan struct{}
+	err  *sdk.Error // err is set before done is closed.
 }
 
-func (a archive) check(s sdk.Specification) (body, error) {
-	p, open, err := properties(s, "path", "folder")
+func (a archive) parse(s sdk.Specification) (body, error) {
+	p, unevaluated, err := stringProperties(s, "path", "folder")
 	if err != nil {
 		return body{}, err
 	}
-	b := body{path: p["path"], folder: p["folder"], open: open}
+	b := body{path: p["path"], folder: p["folder"], unevaluated: unevaluated}
 	if b.path != "" {
 		err = checkPath(b.path, "/properties/path")
 	}
@@ -36,8 +35,11 @@ func (a archive) check(s sdk.Specification) (body, error) {
 	return b, err
 }
 
-func (a archive) preview(p *place, b body) (map[string]any, *sdk.ResourceMetadata, error) {
-	m := &sdk.ResourceMetadata{ReadOnly: []string{"/properties/size"}, Immutable: []string{"/properties/path"}, Unknown: []string{"/properties/size"}, Unevaluated: b.open}
+func (a archive) preview(p *target, b body) (map[string]any, *sdk.ResourceMetadata, error) {
+	m := &sdk.ResourceMetadata{
+		ReadOnly: []string{"/properties/size"}, Immutable: []string{"/properties/path"}, Unknown: []string{"/properties/size"},
+		Unevaluated: b.unevaluated,
+	}
 	out := map[string]any{"path": b.path}
 	if b.folder != "" {
 		out["folder"] = b.folder
@@ -45,46 +47,46 @@ func (a archive) preview(p *place, b body) (map[string]any, *sdk.ResourceMetadat
 	return out, m, nil
 }
 
-// apply begins to pack; asked again while it packs, it lets that go on.
-func (a archive) apply(p *place, b body) (map[string]any, string, error) {
+// apply starts packing, unless the archive is already being packed.
+func (a archive) apply(p *target, b body) (map[string]any, string, error) {
 	if info, err := p.root.Stat(b.folder); err != nil || !info.IsDir() {
-		return nil, "", sdk.Errorf("FolderNotFound", "there is no folder %s to pack", b.folder).At("/properties/folder")
+		return nil, "", sdk.Errorf("FolderNotFound", "folder %s does not exist", b.folder).At("/properties/folder")
 	}
 	a.f.mu.Lock()
 	defer a.f.mu.Unlock()
 	key := p.id + "/" + b.path
-	if at := a.f.packing[key]; at != nil {
+	if job := a.f.jobs[key]; job != nil {
 		select {
-		case <-at.done:
+		case <-job.done:
 		default:
 			return map[string]any{"path": b.path, "folder": b.folder}, "Packing", nil
 		}
 	}
-	root, err := p.root.OpenRoot(".") // of its own: it outlives the call
+	root, err := p.root.OpenRoot(".") // The job outlives this call, so it needs its own root.
 	if err != nil {
 		return nil, "", err
 	}
-	at := &packing{done: make(chan struct{})}
-	a.f.packing[key] = at
+	job := &packJob{done: make(chan struct{})}
+	a.f.jobs[key] = job
 	go func() {
-		defer close(at.done)
+		defer close(job.done)
 		defer root.Close()
 		if err := pack(root, b.folder, b.path); err != nil {
-			at.failed = sdk.Errorf("PackingFailed", "%s could not be packed: %v", b.folder, err)
+			job.err = sdk.Errorf("PackingFailed", "cannot pack %s: %v", b.folder, err)
 		}
 	}()
 	return map[string]any{"path": b.path, "folder": b.folder}, "Packing", nil
 }
 
-func (a archive) get(p *place, name string) (map[string]any, string, *sdk.Error, error) {
+func (a archive) get(p *target, name string) (map[string]any, string, *sdk.Error, error) {
 	a.f.mu.Lock()
-	at := a.f.packing[p.id+"/"+name]
+	job := a.f.jobs[p.id+"/"+name]
 	a.f.mu.Unlock()
-	if at != nil {
+	if job != nil {
 		select {
-		case <-at.done:
-			if at.failed != nil {
-				return map[string]any{"path": name}, sdk.Failed, at.failed, nil
+		case <-job.done:
+			if job.err != nil {
+				return map[string]any{"path": name}, sdk.Failed, job.err, nil
 			}
 		default:
 			return map[string]any{"path": name}, "Packing", nil, nil
@@ -100,20 +102,21 @@ func (a archive) get(p *place, name string) (map[string]any, string, *sdk.Error,
 		return nil, "", nil, err
 	}
 	out := map[string]any{"path": name, "size": info.Size()}
-	// What is not read back would be a change in every what-if, so the file itself says what was packed.
+	// The folder name is stored in the gzip header. If Get did not return it, every what-if would report a
+	// change.
 	if z, err := gzip.NewReader(in); err == nil && z.Comment != "" {
 		out["folder"] = z.Comment
 	}
 	return out, sdk.Succeeded, nil, nil
 }
 
-func (a archive) remove(p *place, name string) error {
+func (a archive) remove(p *target, name string) error {
 	a.f.mu.Lock()
-	at := a.f.packing[p.id+"/"+name]
-	delete(a.f.packing, p.id+"/"+name)
+	job := a.f.jobs[p.id+"/"+name]
+	delete(a.f.jobs, p.id+"/"+name)
 	a.f.mu.Unlock()
-	if at != nil {
-		<-at.done
+	if job != nil {
+		<-job.done
 	}
 	return p.root.Remove(name)
 }
@@ -130,7 +133,7 @@ func pack(root *os.Root, folder, name string) (err error) {
 	}
 	defer out.Close()
 	z := gzip.NewWriter(out)
-	if latin1(folder) { // all that the header of gzip takes
+	if isLatin1(folder) { // The gzip header supports only Latin-1.
 		z.Comment = folder
 	}
 	t := tar.NewWriter(z)
@@ -139,18 +142,18 @@ func pack(root *os.Root, folder, name string) (err error) {
 		return err
 	}
 	defer from.Close()
-	if err := t.AddFS(regular{from.FS()}); err != nil {
+	if err := t.AddFS(regularFS{from.FS()}); err != nil {
 		return err
 	}
-	for _, end := range []func() error{t.Close, z.Close, out.Close} {
-		if err := end(); err != nil {
+	for _, closeWriter := range []func() error{t.Close, z.Close, out.Close} {
+		if err := closeWriter(); err != nil {
 			return err
 		}
 	}
 	return root.Rename(temp, name)
 }
 
-func latin1(s string) bool {
+func isLatin1(s string) bool {
 	for _, r := range s {
 		if r == 0 || r > 0xff {
 			return false
@@ -159,11 +162,10 @@ func latin1(s string) bool {
 	return true
 }
 
-// regular leaves out what is neither a file nor a directory: a link may lead
-// anywhere.
-type regular struct{ fs.FS }
+// regularFS lists only regular files and directories, because a symbolic link could point anywhere.
+type regularFS struct{ fs.FS }
 
-func (r regular) ReadDir(name string) ([]fs.DirEntry, error) {
+func (r regularFS) ReadDir(name string) ([]fs.DirEntry, error) {
 	all, err := fs.ReadDir(r.FS, name)
 	var out []fs.DirEntry
 	for _, e := range all {

@@ -13,33 +13,33 @@ import (
 	sdk "github.com/radial-project/radial/extensionsdk"
 )
 
-// files is the extension. Its resources live in the file system alone, so that
-// it can be killed at any time; only archives on their way are remembered.
+// files implements the extension. Resources are stored only in the file system, so the process can be killed at
+// any time. Only packing jobs are held in memory.
 type files struct {
 	base string
 
-	mu      sync.Mutex
-	packing map[string]*packing // by mark and path
+	mu   sync.Mutex
+	jobs map[string]*packJob // jobs is keyed by directory ID and path.
 }
 
-func newFiles(base string) *files { return &files{base: base, packing: map[string]*packing{}} }
+func newFiles(base string) *files { return &files{base: base, jobs: map[string]*packJob{}} }
 
-// kind is one type of resource.
+// kind implements one resource type.
 type kind interface {
-	// check reads and judges the properties of a specification.
-	check(s sdk.Specification) (body, error)
-	// preview answers the properties that apply would make.
-	preview(p *place, b body) (map[string]any, *sdk.ResourceMetadata, error)
-	apply(p *place, b body) (properties map[string]any, status string, err error)
-	get(p *place, name string) (properties map[string]any, status string, failure *sdk.Error, err error)
-	// remove is also asked for what is not there.
-	remove(p *place, name string) error
+	// parse reads and validates the properties of a specification.
+	parse(s sdk.Specification) (body, error)
+	// preview returns the properties that apply would produce.
+	preview(p *target, b body) (map[string]any, *sdk.ResourceMetadata, error)
+	apply(p *target, b body) (properties map[string]any, status string, err error)
+	get(p *target, name string) (properties map[string]any, status string, failure *sdk.Error, err error)
+	// remove may be called for a resource that does not exist.
+	remove(p *target, name string) error
 }
 
-// body are the properties of a resource, known ones only.
+// body holds the properties of a resource whose values are known.
 type body struct {
 	path, content, folder string
-	open                  []string // pointers of what is not known yet
+	unevaluated           []string // unevaluated holds JSON pointers to values that are not known yet.
 }
 
 func (f *files) kind(name string) (kind, error) {
@@ -49,11 +49,11 @@ func (f *files) kind(name string) (kind, error) {
 	case "archive":
 		return archive{f}, nil
 	}
-	return nil, sdk.Errorf("UnknownResourceType", "there is no type %q: there are File and Archive", name).At("/type")
+	return nil, sdk.Errorf("UnknownResourceType", "unknown type %q (supported: File, Archive)", name).At("/type")
 }
 
 func (f *files) Preview(_ context.Context, s sdk.Specification) (sdk.Resource, error) {
-	k, b, p, err := f.asked(s)
+	k, b, p, err := f.resolveSpecification(s)
 	if err != nil {
 		return sdk.Resource{}, err
 	}
@@ -61,24 +61,24 @@ func (f *files) Preview(_ context.Context, s sdk.Specification) (sdk.Resource, e
 	if b.path == "" {
 		return sdk.Resource{}, sdk.Errorf(sdk.CodePreviewNotSupported, "the path is not known yet").At("/properties/path")
 	}
-	properties, about, err := k.preview(p, b)
+	properties, metadata, err := k.preview(p, b)
 	if err != nil {
 		return sdk.Resource{}, err
 	}
 	r := resource(s.Type, s.APIVersion, b.path, p)
-	r.Properties, r.Metadata = properties, about
+	r.Properties, r.Metadata = properties, metadata
 	return r, nil
 }
 
 func (f *files) CreateOrUpdate(_ context.Context, s sdk.Specification) (sdk.Answer, error) {
-	k, b, p, err := f.asked(s)
+	k, b, p, err := f.resolveSpecification(s)
 	if err != nil {
 		return sdk.Answer{}, err
 	}
 	defer p.close()
 	properties, status, err := k.apply(p, b)
 	if err != nil {
-		return sdk.Answer{}, fault(err, b.path)
+		return sdk.Answer{}, toSDKError(err, b.path)
 	}
 	r := resource(s.Type, s.APIVersion, b.path, p)
 	r.Properties, r.Status = properties, status
@@ -86,14 +86,14 @@ func (f *files) CreateOrUpdate(_ context.Context, s sdk.Specification) (sdk.Answ
 }
 
 func (f *files) Get(_ context.Context, ref sdk.Reference) (sdk.Resource, error) {
-	k, name, p, err := f.named(ref)
+	k, name, p, err := f.resolveReference(ref)
 	if err != nil {
 		return sdk.Resource{}, err
 	}
 	defer p.close()
 	properties, status, failure, err := k.get(p, name)
 	if err != nil {
-		return sdk.Resource{}, fault(err, name)
+		return sdk.Resource{}, toSDKError(err, name)
 	}
 	r := resource(ref.Type, ref.APIVersion, name, p)
 	r.Properties, r.Status, r.Error = properties, status, failure
@@ -101,13 +101,13 @@ func (f *files) Get(_ context.Context, ref sdk.Reference) (sdk.Resource, error) 
 }
 
 func (f *files) Delete(_ context.Context, ref sdk.Reference) (sdk.Answer, error) {
-	k, name, p, err := f.named(ref)
+	k, name, p, err := f.resolveReference(ref)
 	if err != nil {
 		return sdk.Answer{}, err
 	}
 	defer p.close()
 	if err := k.remove(p, name); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return sdk.Answer{}, fault(err, name)
+		return sdk.Answer{}, toSDKError(err, name)
 	}
 	return sdk.Answer{}, nil
 }
@@ -125,13 +125,13 @@ func (f *files) TypeFiles(context.Context) (string, map[string]string, error) {
 	return "index.json", out, nil
 }
 
-// asked reads a specification, and opens the directory that it is for.
-func (f *files) asked(s sdk.Specification) (kind, body, *place, error) {
+// resolveSpecification validates a specification and opens its target directory.
+func (f *files) resolveSpecification(s sdk.Specification) (kind, body, *target, error) {
 	k, err := f.kind(s.Type)
 	if err != nil {
 		return nil, body{}, nil, err
 	}
-	b, err := k.check(s)
+	b, err := k.parse(s)
 	if err != nil {
 		return nil, b, nil, err
 	}
@@ -139,7 +139,7 @@ func (f *files) asked(s sdk.Specification) (kind, body, *place, error) {
 	return k, b, p, err
 }
 
-func (f *files) named(r sdk.Reference) (kind, string, *place, error) {
+func (f *files) resolveReference(r sdk.Reference) (kind, string, *target, error) {
 	k, err := f.kind(r.Type)
 	if err != nil {
 		return nil, "", nil, err
@@ -152,24 +152,24 @@ func (f *files) named(r sdk.Reference) (kind, string, *place, error) {
 	return k, name, p, err
 }
 
-func resource(typ, apiVersion, name string, p *place) sdk.Resource {
-	return sdk.Resource{Type: typ, APIVersion: apiVersion, Identifiers: map[string]any{"path": name}, Config: p.echo, ConfigID: p.id}
+func resource(typ, apiVersion, name string, p *target) sdk.Resource {
+	return sdk.Resource{Type: typ, APIVersion: apiVersion, Identifiers: map[string]any{"path": name}, Config: p.publicConfig, ConfigID: p.id}
 }
 
-// properties reads the named properties, all of them texts. Values that are not
-// known yet are left out and told.
-func properties(s sdk.Specification, names ...string) (map[string]string, []string, error) {
-	open := map[string]bool{}
+// stringProperties reads the named string properties. It omits values that are not known yet and returns their
+// JSON pointers.
+func stringProperties(s sdk.Specification, names ...string) (map[string]string, []string, error) {
+	unevaluated := map[string]bool{}
 	var pointers []string
 	if s.Metadata != nil {
 		for _, u := range s.Metadata.Unevaluated {
-			open[u] = true
+			unevaluated[u] = true
 			pointers = append(pointers, u)
 		}
 	}
 	out := map[string]string{}
 	for k, v := range s.Properties {
-		at := "/properties/" + k
+		pointer := "/properties/" + k
 		known := false
 		for _, n := range names {
 			known = known || n == k
@@ -177,38 +177,39 @@ func properties(s sdk.Specification, names ...string) (map[string]string, []stri
 		text, ok := v.(string)
 		switch {
 		case !known:
-			return nil, nil, sdk.Errorf(sdk.CodeInvalid, "a %s has no property %q: it has %s", s.Type, k, strings.Join(names, " and ")).At(at)
-		case open[at]:
+			return nil, nil, sdk.Errorf(sdk.CodeInvalid, "type %s has no property %q (allowed: %s)", s.Type, k, strings.Join(names, ", ")).
+				At(pointer)
+		case unevaluated[pointer]:
 		case !ok:
-			return nil, nil, sdk.Errorf(sdk.CodeInvalid, "%s must be a text", k).At(at)
+			return nil, nil, sdk.Errorf(sdk.CodeInvalid, "%s must be a string", k).At(pointer)
 		default:
 			out[k] = text
 		}
 	}
 	for _, n := range names {
-		if _, ok := out[n]; !ok && !open["/properties/"+n] {
-			return nil, nil, sdk.Errorf(sdk.CodeInvalid, "a %s needs %s", s.Type, n).At("/properties/" + n)
+		if _, ok := out[n]; !ok && !unevaluated["/properties/"+n] {
+			return nil, nil, sdk.Errorf(sdk.CodeInvalid, "type %s requires property %s", s.Type, n).At("/properties/" + n)
 		}
 	}
 	return out, pointers, nil
 }
 
-func checkPath(name, at string) error {
+func checkPath(name, pointer string) error {
 	if name == "" || !fs.ValidPath(name) || name == "." || path.Base(name) == markFile {
-		return sdk.Errorf(sdk.CodeInvalid, "%q is not the path of a file in the directory: names with / between them, without .. and without / in front", name).At(at)
+		return sdk.Errorf(sdk.CodeInvalid, "invalid path %q: expected a relative, slash-separated file path without .. elements", name).
+			At(pointer)
 	}
 	return nil
 }
 
-// fault is an error of the file system as callers see it: without the path of
-// the directory, which is not theirs to know.
-func fault(err error, name string) error {
-	var refused *sdk.Error
+// toSDKError converts a file system error for callers, without revealing the directory's path on the host.
+func toSDKError(err error, name string) error {
+	var sdkErr *sdk.Error
 	switch {
-	case errors.As(err, &refused):
-		return refused
+	case errors.As(err, &sdkErr):
+		return sdkErr
 	case errors.Is(err, fs.ErrNotExist):
-		return sdk.Errorf(sdk.CodeNotFound, "there is no %s", name)
+		return sdk.Errorf(sdk.CodeNotFound, "%s does not exist", name)
 	}
 	var p *fs.PathError
 	if errors.As(err, &p) {
@@ -217,15 +218,15 @@ func fault(err error, name string) error {
 	return sdk.Errorf("FileFailed", "%s: %v", name, err)
 }
 
-// file is the type File: {path, content}.
+// file implements the File type: {path, content}.
 type file struct{}
 
-func (file) check(s sdk.Specification) (body, error) {
-	p, open, err := properties(s, "path", "content")
+func (file) parse(s sdk.Specification) (body, error) {
+	p, unevaluated, err := stringProperties(s, "path", "content")
 	if err != nil {
 		return body{}, err
 	}
-	b := body{path: p["path"], content: p["content"], open: open}
+	b := body{path: p["path"], content: p["content"], unevaluated: unevaluated}
 	if b.path != "" {
 		err = checkPath(b.path, "/properties/path")
 	}
@@ -237,26 +238,26 @@ func describe(name string, content []byte) map[string]any {
 	return map[string]any{"path": name, "content": string(content), "size": len(content), "sha256": hex.EncodeToString(sum[:])}
 }
 
-func (file) preview(_ *place, b body) (map[string]any, *sdk.ResourceMetadata, error) {
+func (file) preview(_ *target, b body) (map[string]any, *sdk.ResourceMetadata, error) {
 	m := &sdk.ResourceMetadata{ReadOnly: []string{"/properties/size", "/properties/sha256"}, Immutable: []string{"/properties/path"}}
-	if len(b.open) > 0 {
-		m.Unevaluated, m.Unknown = b.open, m.ReadOnly
+	if len(b.unevaluated) > 0 {
+		m.Unevaluated, m.Unknown = b.unevaluated, m.ReadOnly
 		return map[string]any{"path": b.path}, m, nil
 	}
 	return describe(b.path, []byte(b.content)), m, nil
 }
 
-func (file) apply(p *place, b body) (map[string]any, string, error) {
+func (file) apply(p *target, b body) (map[string]any, string, error) {
 	if old, err := p.root.ReadFile(b.path); err == nil && string(old) == b.content {
 		return describe(b.path, old), "", nil
 	}
-	if err := write(p, b.path, []byte(b.content)); err != nil {
+	if err := writeAtomic(p, b.path, []byte(b.content)); err != nil {
 		return nil, "", err
 	}
 	return describe(b.path, []byte(b.content)), "", nil
 }
 
-func (file) get(p *place, name string) (map[string]any, string, *sdk.Error, error) {
+func (file) get(p *target, name string) (map[string]any, string, *sdk.Error, error) {
 	content, err := p.root.ReadFile(name)
 	if err != nil {
 		return nil, "", nil, err
@@ -264,11 +265,11 @@ func (file) get(p *place, name string) (map[string]any, string, *sdk.Error, erro
 	return describe(name, content), "", nil, nil
 }
 
-func (file) remove(p *place, name string) error { return p.root.Remove(name) }
+func (file) remove(p *target, name string) error { return p.root.Remove(name) }
 
-// write replaces a file whole: whoever reads it, or kills us, sees the old or the
-// new one.
-func write(p *place, name string, content []byte) error {
+// writeAtomic replaces a file atomically. Readers see the old or the new content, even if the process is
+// killed.
+func writeAtomic(p *target, name string, content []byte) error {
 	if dir := path.Dir(name); dir != "." {
 		if err := p.root.MkdirAll(dir, 0o755); err != nil {
 			return err

@@ -1,6 +1,5 @@
-// An extension of Radial whose resources are files: a template's File is a file
-// in a directory, its Archive a directory packed into one. README.md shows how
-// to run it.
+// Command extension is an example Radial extension that manages files. A File resource is a file in a
+// directory, and an Archive is a folder packed into a file. README.md shows how to run it.
 package main
 
 import (
@@ -29,13 +28,13 @@ func main() {
 		fmt.Fprintln(os.Stderr, `set FILES_BASE to the directory below which templates may write, then run
   files --http PORT           to serve HTTP
   files --socket PATH         to serve gRPC, as Radial starts it
-  files mark DIRECTORY        makes a directory one that templates may name (no FILES_BASE needed)`)
+  files mark DIRECTORY        to make a directory available to templates (no FILES_BASE needed)`)
 		os.Exit(2)
 	}
 	os.Exit(sdk.Main(newFiles(base)))
 }
 
-// mark is the command that makes a directory one of the extension's.
+// mark implements the mark subcommand, which makes a directory available to templates.
 func mark(args []string) error {
 	if len(args) != 1 && (len(args) != 3 || args[1] != "--passphrase-file") {
 		return fmt.Errorf("usage: files mark DIRECTORY [--passphrase-file FILE]")
@@ -48,7 +47,7 @@ func mark(args []string) error {
 		}
 		passphrase = string(raw)
 	}
-	id, err := makeMark(args[0], passphrase)
+	id, err := createMarker(args[0], passphrase)
 	if err != nil {
 		return err
 	}

@@ -1,5 +1,5 @@
-// Command site is the demo's web site for the real node, where an image must be one static program: it says by which
-// variable it knows its Redis and where that is, never how to log in.
+// Command site is the demo's web site for the real node, whose images must be single static binaries. It shows
+// which environment variable provides its Redis URL and the Redis host, but never the credentials.
 package main
 
 import (
@@ -10,7 +10,7 @@ import (
 	"os"
 )
 
-// redis names the variable that the site reads its Redis URL from, and the host in it.
+// redis describes the variable that holds the Redis URL and the host in that URL.
 func redis() string {
 	for _, name := range []string{"CONNECTION_REDIS_URL", "DB_CONNECTION"} {
 		if u, err := url.Parse(os.Getenv(name)); err == nil && u.Host != "" {
