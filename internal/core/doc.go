@@ -1,13 +1,11 @@
-// Package core holds the vocabulary of Radial: resource ids, types, owners,
-// operations, output resources, edges and errors. It depends on the standard
-// library only, so every other package may speak its words.
+// Package core defines the types that all of Radial shares: resource ids, owners, operations, output resources,
+// edges and errors. It imports no other internal package, so every internal package can import it.
 //
 // # Guarantees
 //
-//   - Ids and type names compare without case and keep the case first written
-//     : [ID.Key] is the form to compare and to index, [ID.String] the form
-//     to show.
-//   - An operation moves accepted → leased → ended and never back. Its fence
-//     grows with every lease; only the holder of the newest fence may end it.
-//   - Errors are matched by [Code] and never hold a sensitive value.
+//   - Ids and type names are case-insensitive and preserve their original case. Use [ID.Key] to compare and
+//     index ids, and [ID.String] to display them.
+//   - An operation is accepted, then leased, then finished. Its fence increases with every lease, and only the
+//     holder of the newest fence can finish it.
+//   - Errors are matched by [Code] and never contain a sensitive value.
 package core

@@ -5,11 +5,10 @@ import (
 	"fmt"
 )
 
-// Code says of what kind an error is. Codes are those of the ARM wire; the
-// HTTP status that goes with each is [Code.Status].
+// Code is the kind of an error, as the ARM API reports it. [Code.Status] returns the matching HTTP status.
 type Code string
 
-// The codes that Radial answers with.
+// These are the error codes that Radial returns.
 const (
 	CodeBadRequest          Code = "BadRequest"
 	CodeInvalidContent      Code = "InvalidRequestContent"
@@ -44,14 +43,14 @@ const (
 	CodeInvalidTemplate  Code = "InvalidTemplate"
 	CodeTarget           Code = "TargetUnavailable"
 
-	// CodeDeploymentActive: a deployment of the name runs already.
-	// CodeInvalidDeployment: the template can be read, and cannot be deployed.
+	// CodeDeploymentActive means that a deployment with the same name is already running. CodeInvalidDeployment
+	// means that the template is well-formed but cannot be deployed.
 	CodeDeploymentActive  Code = "DeploymentActive"
 	CodeInvalidDeployment Code = "InvalidTemplateDeployment"
 	CodeInvalidLink       Code = "InvalidContentLink"
 
-	// CodeWrongTarget, CodeScopeGone and CodeCredentialsNeeded are of scopes; the
-	// extension package says what each means.
+	// CodeWrongTarget, CodeScopeGone and CodeCredentialsNeeded are scope errors. Package extension documents
+	// them.
 	CodeWrongTarget       Code = "TargetMismatch"
 	CodeScopeGone         Code = "ScopeNotFound"
 	CodeCredentialsNeeded Code = "CredentialsNeeded"
@@ -68,7 +67,7 @@ var statuses = map[Code]int{
 	CodeWrongTarget: 409, CodeScopeGone: 404, CodeCredentialsNeeded: 400,
 }
 
-// Status is the HTTP status that goes with the code, 500 where none is known.
+// Status returns the HTTP status for the code, which defaults to 500.
 func (c Code) Status() int {
 	if s, ok := statuses[c]; ok {
 		return s
@@ -76,9 +75,8 @@ func (c Code) Status() int {
 	return 500
 }
 
-// Error is an error of the ARM wire: what happened, to what, and what to do
-// next. It must never hold a sensitive value. Its JSON is the inner object of
-// the error envelope.
+// Error is an ARM API error. Its message says what happened, to what, and what to do next, and must never
+// contain a sensitive value. It is encoded as the inner object of the error envelope.
 type Error struct {
 	Code    Code    `json:"code"`
 	Message string  `json:"message"`
@@ -97,13 +95,13 @@ type ErrorInfo struct {
 	Info any    `json:"info"`
 }
 
-// Errorf makes an Error. %w keeps its operand reachable for errors.Is and As.
+// Errorf returns a new Error. As in [fmt.Errorf], the %w verb wraps its operand.
 func Errorf(code Code, format string, args ...any) *Error {
 	err := fmt.Errorf(format, args...)
 	return &Error{Code: code, Message: err.Error(), cause: errors.Unwrap(err)}
 }
 
-// WithTarget returns a copy of e that names what it is about.
+// WithTarget returns a copy of e with the given target.
 func (e *Error) WithTarget(target string) *Error {
 	c := *e
 	c.Target = target
@@ -135,15 +133,15 @@ func CodeOf(err error) Code {
 	return CodeInternal
 }
 
-// AsError returns err as an Error; one that is none becomes Internal with its
-// text.
+// AsError converts err to an Error. If err does not wrap one, the result has CodeInternal and the message of
+// err.
 func AsError(err error) *Error {
 	var e *Error
 	if errors.As(err, &e) {
 		if e.Error() == err.Error() {
 			return e
 		}
-		c := *e // wrapped on its way up: the outer text says more
+		c := *e // The error was wrapped, and the outer message has more context.
 		c.Message = err.Error()
 		return &c
 	}

@@ -14,7 +14,7 @@ type Segment struct {
 	Name string
 }
 
-// ID is a parsed resource id of the ARM wire:
+// ID is a parsed resource id in the ARM format:
 //
 //	/planes/<planeType>/<planeName>[/<scopeType>/<scopeName>…][/providers/<namespace>/<type>/<name>[/<type>/<name>…]]
 //
@@ -34,7 +34,7 @@ type ID struct {
 	Types []Segment
 }
 
-// MaxIDBytes is the greatest length of a new id.
+// MaxIDBytes is the maximum length of a new id.
 const MaxIDBytes = 2048
 
 // CheckIDLength refuses an id or a request path that is longer than
@@ -44,15 +44,16 @@ func CheckIDLength(id string) error {
 	if len(id) <= MaxIDBytes {
 		return nil
 	}
-	return Errorf(CodeBadRequest, "the id that starts with %.80q has %d bytes, and the limit is %d: use shorter names", id, len(id), MaxIDBytes)
+	return Errorf(CodeBadRequest, "the id that starts with %.80q has %d bytes, and the limit is %d: use shorter names",
+		id, len(id), MaxIDBytes)
 }
 
 // ParseID parses an id of a scope, a resource or a collection. The error
 // quotes the id and names what is missing.
 func ParseID(s string) (ID, error) {
 	var id ID
-	if !isText(s) {
-		return ID{}, Errorf(CodeBadRequest, "%q is not a resource id: it has bytes that are no text", s)
+	if !hasValidCharacters(s) {
+		return ID{}, Errorf(CodeBadRequest, "%q is not a resource id: it contains invalid characters", s)
 	}
 	rest, ok := strings.CutPrefix(s, "/")
 	if !ok {
@@ -96,9 +97,9 @@ func ParseID(s string) (ID, error) {
 	return id, nil
 }
 
-// isText reports whether s is valid UTF-8 without control characters and
-// without look-alikes; most ids are ASCII.
-func isText(s string) bool {
+// hasValidCharacters reports whether s is valid UTF-8 without control characters or letters that fold to ASCII.
+// It has a fast path for ASCII.
+func hasValidCharacters(s string) bool {
 	for i := range len(s) {
 		if c := s[i]; c < ' ' || c > '~' {
 			return utf8.ValidString(s) && !strings.ContainsFunc(s, func(c rune) bool { return unicode.IsControl(c) || PosesAsASCII(c) })
@@ -107,10 +108,9 @@ func isText(s string) bool {
 	return true
 }
 
-// PosesAsASCII reports whether c is a letter beyond ASCII that some comparison
-// without case takes for one of ASCII and another does not: the long s, the
-// Kelvin sign and the dotted capital I. Ids compare without case in many places,
-// and all of them must agree on what a request names, so no id has one.
+// FoldsToASCII reports whether c is a non-ASCII letter that some, but not all, case-insensitive comparisons
+// treat as an ASCII letter: the long s, the Kelvin sign and the dotted capital I. Ids cannot contain these
+// letters, because every comparison must agree on which resource a request refers to.
 func PosesAsASCII(c rune) bool { return c == 'ſ' || c == '\u212a' || c == 'İ' }
 
 // MustParseID is ParseID for ids written in code; it panics on a malformed one.
@@ -137,7 +137,7 @@ func (id ID) String() string {
 			size += 2 + len(t.Type) + len(t.Name)
 		}
 	}
-	// Every key of every index is made of this: one allocation.
+	// Every index key is built from this string, so allocate only once.
 	var b strings.Builder
 	b.Grow(size)
 	write := func(parts ...string) {
@@ -161,15 +161,15 @@ func (id ID) String() string {
 	return b.String()
 }
 
-// Key returns the form to compare and index by: the id in lower case.
-// Kubernetes names are lower case already; kinds are not, and compare without
-// case like every other part.
+// Key returns the id in lower case, for comparing and indexing. Kubernetes names are already lower case, and
+// kinds are case-insensitive like every other part.
 func (id ID) Key() string { return strings.ToLower(id.String()) }
 
-// Equal compares without case.
+// Equal reports whether two ids are equal, ignoring case.
 func (id ID) Equal(other ID) bool {
-	if id.Plane == other.Plane && id.Provider == other.Provider && slices.Equal(id.Scopes, other.Scopes) && slices.Equal(id.Types, other.Types) {
-		return true // most are written in one case
+	if id.Plane == other.Plane && id.Provider == other.Provider && slices.Equal(id.Scopes, other.Scopes) &&
+		slices.Equal(id.Types, other.Types) {
+		return true // Most equal ids also have the same case.
 	}
 	return id.Key() == other.Key()
 }
@@ -238,8 +238,8 @@ func (id ID) Resource(resourceType, name string) ID {
 	return r
 }
 
-// WithType returns the id with its provider and types renamed to
-// "Namespace/type", its names kept. It is how an alias becomes today's name.
+// WithType returns the id with its type replaced by resourceType ("Namespace/type") and its names unchanged. It
+// is used to resolve a type alias to the canonical type.
 func (id ID) WithType(resourceType string) ID {
 	ns, types, _ := strings.Cut(resourceType, "/")
 	names := strings.Split(types, "/")
@@ -277,10 +277,10 @@ func KubernetesID(cluster, namespace, group, kind, name string) ID {
 	return id
 }
 
-// MarshalText writes the id as shown; the zero ID is the empty text.
+// MarshalText encodes the id as [ID.String] does. The zero ID is the empty string.
 func (id ID) MarshalText() ([]byte, error) { return []byte(id.String()), nil }
 
-// UnmarshalText parses the id; empty text is the zero ID.
+// UnmarshalText parses the id. Empty input yields the zero ID.
 func (id *ID) UnmarshalText(b []byte) error {
 	if len(b) == 0 {
 		*id = ID{}

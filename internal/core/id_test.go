@@ -9,7 +9,7 @@ import (
 	"github.com/radial-project/radial/internal/testenv/fuzztest"
 )
 
-func TestParseID(t *testing.T) {
+func TestParseIDSplitsScopeTypeAndName(t *testing.T) {
 	cases := map[string]struct {
 		reason     string
 		in         string
@@ -39,7 +39,7 @@ func TestParseID(t *testing.T) {
 			in:     "/planes/radius/local", name: "local", scope: "/planes/radius/local",
 		},
 		"nested": {
-			reason: "child types join the type",
+			reason: "child types are appended to the type",
 			in:     "/planes/radius/local/providers/System.Resources/resourceproviders/My.Co/resourcetypes/redis",
 			typ:    "System.Resources/resourceproviders/resourcetypes", name: "redis", scope: "/planes/radius/local",
 		},
@@ -59,10 +59,10 @@ func TestParseID(t *testing.T) {
 				t.Errorf("%s: String() = %q, want %q", tc.reason, id, tc.in)
 			}
 			if id.Type() != tc.typ || id.Name() != tc.name && !tc.collection || id.Group() != tc.group || id.Scope().String() != tc.scope {
-				t.Errorf("%s: type %q name %q group %q scope %q", tc.reason, id.Type(), id.Name(), id.Group(), id.Scope())
+				t.Errorf("%s: unexpected type %q, name %q, group %q or scope %q", tc.reason, id.Type(), id.Name(), id.Group(), id.Scope())
 			}
 			if id.IsCollection() != tc.collection {
-				t.Errorf("%s: IsCollection() = %v", tc.reason, id.IsCollection())
+				t.Errorf("%s: IsCollection() = %v, want the opposite", tc.reason, id.IsCollection())
 			}
 			upper, err := ParseID("/PLANES" + strings.ToUpper(tc.in[len("/planes"):]))
 			if err != nil || !upper.Equal(id) {
@@ -72,12 +72,13 @@ func TestParseID(t *testing.T) {
 	}
 }
 
-func TestParseIDRefuses(t *testing.T) {
+func TestParseIDRejectsMalformedIDs(t *testing.T) {
 	for _, in := range []string{"", "/", "planes/radius/local", "/planes", "/planes/radius", "/planes/radius/", "/planes//local",
 		"/planes/radius/local/resourceGroups", "/planes/radius/local/providers", "/planes/radius/local/providers/A.B",
 		"/planes/radius/local//providers/A.B/c/d", "/subscriptions/1/resourceGroups/x",
 		"/planes/radius/\xe0\xe0", "/planes/radius/lo\ncal",
-		"/plane\u017f/radius/local", "/planes/radius/local/provider\u017f/A.B/c/d", "/planes/radius/local/resourceGroups/\u212a", "/planes/radius/local/resourceGroups/\u0130"} {
+		"/plane\u017f/radius/local", "/planes/radius/local/provider\u017f/A.B/c/d", "/planes/radius/local/resourceGroups/\u212a",
+		"/planes/radius/local/resourceGroups/\u0130"} {
 		if id, err := ParseID(in); err == nil {
 			t.Errorf("ParseID(%q) = %v, want an error", in, id)
 		} else if !IsCode(err, CodeBadRequest) {
@@ -96,9 +97,9 @@ func FuzzParseID(f *testing.F) {
 			if err != nil {
 				return
 			}
-			again, err := ParseID(id.String())
-			if err != nil || !again.Equal(id) {
-				t.Fatalf("%q → %q → %v (%v)", s, id, again, err)
+			reparsed, err := ParseID(id.String())
+			if err != nil || !reparsed.Equal(id) {
+				t.Fatalf("%q was formatted as %q, which parses as %v (%v); want the same id", s, id, reparsed, err)
 			}
 			b, err := json.Marshal(id)
 			if err != nil {
@@ -106,52 +107,54 @@ func FuzzParseID(f *testing.F) {
 			}
 			var back ID
 			if err := json.Unmarshal(b, &back); err != nil || back.String() != id.String() {
-				t.Fatalf("JSON of %q: %s, %v", id, b, err)
+				t.Fatalf("%q does not round-trip through JSON %s: %v", id, b, err)
 			}
 		})
 	})
 }
 
-// K-36's shape, laid now: the cluster's name is in every Kubernetes id.
-func TestKubernetesID(t *testing.T) {
+func TestKubernetesIDIncludesCluster(t *testing.T) {
 	got := KubernetesID("east", "demo", "", "Secret", "db").String()
 	if want := "/planes/kubernetes/east/namespaces/demo/providers/core/Secret/db"; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
-	if a, b := KubernetesID("east", "demo", "apps", "Deployment", "web"), KubernetesID("west", "demo", "apps", "Deployment", "web"); a.Equal(b) {
-		t.Error("equal objects of two clusters have one id")
+	a, b := KubernetesID("east", "demo", "apps", "Deployment", "web"), KubernetesID("west", "demo", "apps", "Deployment", "web")
+	if a.Equal(b) {
+		t.Error("objects in different clusters have the same id")
 	}
-	if got := KubernetesID(LocalCluster, "", "", "Namespace", "demo"); got.String() != "/planes/kubernetes/local/providers/core/Namespace/demo" {
-		t.Errorf("cluster-scoped: %s", got)
+	if got := KubernetesID(LocalCluster, "", "",
+		"Namespace", "demo"); got.String() != "/planes/kubernetes/local/providers/core/Namespace/demo" {
+		t.Errorf("cluster-scoped id = %s, want no namespace scope", got)
 	}
 }
 
-func TestIDRenames(t *testing.T) {
+func TestWithTypePreservesNames(t *testing.T) {
 	id := MustParseID("/planes/radius/local/resourceGroups/g/providers/Applications.Link/redisCaches/db")
-	if got := id.WithType("Applications.Datastores/redisCaches").String(); got != "/planes/radius/local/resourceGroups/g/providers/Applications.Datastores/redisCaches/db" {
-		t.Error(got)
+	got := id.WithType("Applications.Datastores/redisCaches").String()
+	if got != "/planes/radius/local/resourceGroups/g/providers/Applications.Datastores/redisCaches/db" {
+		t.Errorf("WithType() = %s, want only the type replaced", got)
 	}
 	if got := GroupID("g").Resource("A.B/c/d", "n").String(); got != "/planes/radius/local/resourceGroups/g/providers/A.B/c/d/n" {
-		t.Log("a child type without its parent's name is the caller's to complete:", got)
+		t.Log("the caller must fill in the parent name of a child type:", got)
 	}
 }
 
-func TestErrors(t *testing.T) {
+func TestErrorsCarryCodeStatusAndCause(t *testing.T) {
 	inner := Errorf(CodeNotFound, "resource %q was not found", "x")
 	outer := Errorf(CodeRecipeDeployment, "recipe failed: %w", inner)
 	if !IsCode(outer, CodeRecipeDeployment) || CodeOf(outer.Unwrap()) != CodeNotFound {
-		t.Errorf("codes: %s, %s", CodeOf(outer), CodeOf(outer.Unwrap()))
+		t.Errorf("codes = %s, %s; want RecipeDeploymentFailed wrapping NotFound", CodeOf(outer), CodeOf(outer.Unwrap()))
 	}
 	if s := CodeNameConflict.Status(); s != 409 {
-		t.Errorf("NameConflict is %d", s)
+		t.Errorf("NameConflict has status %d, want 409", s)
 	}
 	for code, want := range map[Code]int{CodeWrongTarget: 409, CodeScopeGone: 404, CodeCredentialsNeeded: 400} {
 		if s := code.Status(); s != want {
 			t.Errorf("%s has status %d, want %d", code, s, want)
 		}
 	}
-	if s := Code("unheard of").Status(); s != 500 {
-		t.Errorf("unknown code is %d", s)
+	if s := Code("Unknown").Status(); s != 500 {
+		t.Errorf("an unknown code has status %d, want 500", s)
 	}
 	d := outer.WithDetails(*inner)
 	if len(outer.Details) != 0 || len(d.Details) != 1 {
@@ -159,16 +162,15 @@ func TestErrors(t *testing.T) {
 	}
 }
 
-// TestPosesAsASCII walks all characters, so that a new version of the tables is
-// noticed.
-func TestPosesAsASCII(t *testing.T) {
+// The test checks every character, so that it detects changes in a new Unicode version.
+func TestFoldsToASCIIMatchesUnicodeTables(t *testing.T) {
 	for c := rune(0x80); c <= unicode.MaxRune; c++ {
-		poses := unicode.ToLower(c) < 0x80
+		folds := unicode.ToLower(c) < 0x80
 		for f := unicode.SimpleFold(c); f != c; f = unicode.SimpleFold(f) {
-			poses = poses || f < 0x80
+			folds = folds || f < 0x80
 		}
-		if poses != PosesAsASCII(c) {
-			t.Errorf("PosesAsASCII(%U) = %v", c, !poses)
+		if folds != PosesAsASCII(c) {
+			t.Errorf("FoldsToASCII(%U) = %v, want %v", c, !folds, folds)
 		}
 	}
 }

@@ -6,17 +6,16 @@ import (
 	"strings"
 )
 
-// LocalCluster is the name of a controller's cluster unless it is set.
+// LocalCluster is the default name of a controller's cluster.
 const LocalCluster = "local"
 
-// maxGroupName is the longest name of a resource group, in bytes.
+// maxGroupName is the maximum length of a resource group name, in bytes.
 const maxGroupName = 63
 
-// ImplicitGroup names the resource group of an application adopted from a
-// cluster: <environment>-<application>, outside cluster "local"
-// <cluster>-<environment>-<application>. Where a part holds "-", or the name
-// passes 63 bytes, it is cut and ends in eight hex digits of SHA-256 over the
-// parts, so that no two combinations share a group.
+// ImplicitGroup returns the resource group name of an application adopted from a cluster:
+// <environment>-<application> for the local cluster, and <cluster>-<environment>-<application> for others. If a
+// part contains "-" or the name exceeds 63 bytes, the name is truncated as needed and gets a suffix of eight
+// hex digits from the SHA-256 of the parts, so that different combinations do not share a group.
 func ImplicitGroup(cluster, environment, application string) string {
 	cluster, environment, application = strings.ToLower(cluster), strings.ToLower(environment), strings.ToLower(application)
 	parts := []string{environment, application}
@@ -33,19 +32,19 @@ func ImplicitGroup(cluster, environment, application string) string {
 	}
 	sum := sha256.Sum256([]byte(strings.Join(parts, "\x00")))
 	suffix := "-" + hex.EncodeToString(sum[:4])
-	if cut := maxGroupName - len(suffix); len(name) > cut {
-		name = strings.TrimRight(name[:cut], "-")
+	if limit := maxGroupName - len(suffix); len(name) > limit {
+		name = strings.TrimRight(name[:limit], "-")
 	}
 	return name + suffix
 }
 
-// HasClusterPrefix reports whether the name of a resource group begins as those do
-// that [ImplicitGroup] derives for a cluster other than the local one.
+// HasClusterPrefix reports whether a resource group name starts with the prefix that [ImplicitGroup] uses for a
+// non-local cluster.
 func HasClusterPrefix(group, cluster string) bool {
-	const kept = maxGroupName - len("-01234567")
+	const maxPrefix = maxGroupName - len("-01234567")
 	prefix := strings.ToLower(cluster) + "-"
-	if len(prefix) > kept {
-		prefix = strings.TrimRight(prefix[:kept], "-")
+	if len(prefix) > maxPrefix {
+		prefix = strings.TrimRight(prefix[:maxPrefix], "-")
 	}
 	return strings.HasPrefix(strings.ToLower(group), prefix)
 }

@@ -7,7 +7,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-func TestImplicitGroup(t *testing.T) {
+func TestImplicitGroupJoinsLowerCaseParts(t *testing.T) {
 	cases := []struct{ cluster, env, app, want string }{
 		{"local", "default", "demo", "default-demo"},
 		{"", "default", "demo", "default-demo"},
@@ -27,17 +27,17 @@ func TestImplicitGroup(t *testing.T) {
 	}
 }
 
-func TestImplicitGroupNeverShared(t *testing.T) {
+func TestImplicitGroupsDoNotCollide(t *testing.T) {
 	name := rapid.StringMatching(`[a-z0-9]([-a-z0-9]{0,30}[a-z0-9])?`)
 	rapid.Check(t, func(t *rapid.T) {
 		a := [3]string{name.Draw(t, "cluster"), name.Draw(t, "env"), name.Draw(t, "app")}
 		b := [3]string{name.Draw(t, "cluster2"), name.Draw(t, "env2"), name.Draw(t, "app2")}
-		if rapid.Bool().Draw(t, "shift") { // move a dash over a boundary: the case that must not collide
+		if rapid.Bool().Draw(t, "shift") { // Move a dash across a boundary, which is the likeliest collision.
 			b = [3]string{a[0], a[1] + "-" + strings.SplitN(a[2], "-", 2)[0], a[2]}
 		}
 		ga, gb := ImplicitGroup(a[0], a[1], a[2]), ImplicitGroup(b[0], b[1], b[2])
 		if len(ga) > 63 || len(ga) == 0 {
-			t.Fatalf("%v → %q has %d bytes", a, ga, len(ga))
+			t.Fatalf("ImplicitGroup(%v) = %q has %d bytes, want 1 to 63", a, ga, len(ga))
 		}
 		if a != b && ga == gb {
 			t.Fatalf("%v and %v share group %s", a, b, ga)
@@ -45,9 +45,8 @@ func TestImplicitGroupNeverShared(t *testing.T) {
 	})
 }
 
-// An unhashed name has exactly as many dashes as it has boundaries, so it can
-// not equal a hashed one of fewer parts by accident; this pins the form.
-func TestImplicitGroupForm(t *testing.T) {
+// An unhashed name has dashes only between its parts. Every other name must end in a hash.
+func TestAmbiguousImplicitGroupEndsInHash(t *testing.T) {
 	long := strings.Repeat("x", 60)
 	for _, c := range [][3]string{{"local", long, long}, {"local", "a-b", "c"}, {"east", "a", strings.Repeat("y", 80)}} {
 		g := ImplicitGroup(c[0], c[1], c[2])

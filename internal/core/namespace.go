@@ -5,8 +5,7 @@ import (
 	"strings"
 )
 
-// Namespace is a namespace of a cluster. Objects of equal namespaces may use each
-// other's resources.
+// Namespace identifies a namespace in a cluster. Objects in the same namespace may use each other's resources.
 type Namespace struct {
 	// Cluster is the cluster's name; "" is [LocalCluster].
 	Cluster string
@@ -14,20 +13,19 @@ type Namespace struct {
 	Name string
 }
 
-// ParseNamespace reads "<namespace>", which is one of the local cluster, or
-// "<cluster>/<namespace>".
+// ParseNamespace parses "<cluster>/<namespace>", or "<namespace>" for the local cluster.
 func ParseNamespace(text string) (Namespace, error) {
 	cluster, name, ok := strings.Cut(text, "/")
 	if !ok {
 		cluster, name = LocalCluster, text
 	}
 	if cluster == "" || name == "" || strings.ContainsAny(name, "/: \t") || strings.ContainsAny(cluster, ": \t") {
-		return Namespace{}, Errorf(CodeInvalidContent, "%q is not the name of a namespace: write <namespace> or <cluster>/<namespace>", text)
+		return Namespace{}, Errorf(CodeInvalidContent, "%q is not a valid namespace: use <namespace> or <cluster>/<namespace>", text)
 	}
 	return Namespace{cluster, name}, nil
 }
 
-// String writes the namespace as [ParseNamespace] reads it.
+// String formats the namespace in the syntax of [ParseNamespace].
 func (n Namespace) String() string {
 	if n.IsLocal() {
 		return n.Name
@@ -38,16 +36,16 @@ func (n Namespace) String() string {
 // IsLocal reports whether the namespace is in the local cluster.
 func (n Namespace) IsLocal() bool { return SameCluster(n.Cluster, LocalCluster) }
 
-// IsZero reports whether no namespace is named.
+// IsZero reports whether n is the zero value.
 func (n Namespace) IsZero() bool { return n == Namespace{} }
 
-// Contains reports whether other is the same namespace, or one of the cluster
-// where n names none.
+// Contains reports whether other is the same namespace. If n has no name, it contains every namespace of its
+// cluster.
 func (n Namespace) Contains(other Namespace) bool {
 	return SameCluster(n.Cluster, other.Cluster) && (n.Name == "" || n.Name == other.Name)
 }
 
-// SameCluster compares two names of clusters; "" is [LocalCluster].
+// SameCluster reports whether two names refer to the same cluster. An empty name means [LocalCluster].
 func SameCluster(a, b string) bool {
 	if a == "" {
 		a = LocalCluster
@@ -58,17 +56,15 @@ func SameCluster(a, b string) bool {
 	return strings.EqualFold(a, b)
 }
 
-// In is the namespace of the object.
+// ClusterNamespace returns the cluster and namespace of the owner.
 func (o Owner) In() Namespace { return Namespace{o.Cluster, o.Namespace} }
 
-// TagAllowedNamespaces is the tag in which a resource that is owned by an object of
-// a cluster lists the other namespaces of that cluster whose workloads may
-// connect to it, separated by commas; "*" is every namespace.
+// TagAllowedNamespaces is a tag on resources that a Kubernetes object owns. It is a comma-separated list of the
+// other namespaces in the owner's cluster whose workloads may connect to the resource, or "*" for all of them.
 const TagAllowedNamespaces = "radapp.io/allowed-namespaces"
 
-// Admits reports whether objects of a namespace may use a resource: its owner is
-// an object of the same namespace, or it allows this one. A
-// resource that was made through the API admits nobody by itself.
+// AllowsNamespace reports whether objects in n may use the resource, because its owner is in n or
+// [TagAllowedNamespaces] lists n. It returns false for resources created through the API, which have no owner.
 func (r Resource) Admits(n Namespace) bool {
 	if r.Owner.IsZero() {
 		return false

@@ -6,13 +6,12 @@ import (
 	"strings"
 )
 
-// Nearest returns the candidates that a misspelt name most likely meant, the
-// closest first, at most three. Case does not count. It is empty when nothing
-// is close.
+// Nearest returns up to three suggestions for a misspelled name, closest first and ignoring case. The result is
+// empty if no candidate is close.
 func Nearest(name string, candidates []string) []string {
 	type guess struct {
-		name string
-		far  int
+		name     string
+		distance int
 	}
 	lower := strings.ToLower(name)
 	limit := max(2, len(lower)/3)
@@ -24,7 +23,7 @@ func Nearest(name string, candidates []string) []string {
 		}
 	}
 	slices.SortFunc(guesses, func(a, b guess) int {
-		return cmp.Or(cmp.Compare(a.far, b.far), cmp.Compare(a.name, b.name))
+		return cmp.Or(cmp.Compare(a.distance, b.distance), cmp.Compare(a.name, b.name))
 	})
 	var out []string
 	for _, g := range guesses[:min(3, len(guesses))] {
@@ -33,8 +32,8 @@ func Nearest(name string, candidates []string) []string {
 	return out
 }
 
-// Distance is the number of inserted, dropped, changed or swapped bytes between
-// a and b, or limit+1 when it is more than limit.
+// Distance returns the edit distance between a and b, counting inserted, deleted, replaced and transposed
+// bytes. If the distance exceeds limit, it may stop early and return limit+1.
 func Distance(a, b string, limit int) int {
 	if len(a)-len(b) > limit || len(b)-len(a) > limit {
 		return limit + 1
@@ -45,7 +44,7 @@ func Distance(a, b string, limit int) int {
 	}
 	for i := 1; i <= len(a); i++ {
 		row[0] = i
-		least := i
+		rowMin := i
 		for j := 1; j <= len(b); j++ {
 			cost := 1
 			if a[i-1] == b[j-1] {
@@ -55,9 +54,9 @@ func Distance(a, b string, limit int) int {
 			if i > 1 && j > 1 && a[i-1] == b[j-2] && a[i-2] == b[j-1] {
 				row[j] = min(row[j], before[j-2]+1)
 			}
-			least = min(least, row[j])
+			rowMin = min(rowMin, row[j])
 		}
-		if least > limit {
+		if rowMin > limit {
 			return limit + 1
 		}
 		before, prev, row = prev, row, before

@@ -2,23 +2,23 @@ package core
 
 import "testing"
 
-func TestFailure(t *testing.T) {
-	why := Errorf(CodeConflict, "why")
+func TestFailureIsNilOnlyAfterSuccess(t *testing.T) {
+	cause := Errorf(CodeConflict, "why")
 	for _, c := range []struct {
 		o    Operation
 		want string
 	}{
 		{Operation{State: StateSucceeded}, ""},
-		{Operation{State: StateSucceeded, Error: why}, ""},
-		{Operation{State: StateFailed, Error: why}, why.Error()},
-		{Operation{State: StateCanceled}, Errorf(CodeInternal, "its deletion ended as Canceled").Error()},
+		{Operation{State: StateSucceeded, Error: cause}, ""},
+		{Operation{State: StateFailed, Error: cause}, cause.Error()},
+		{Operation{State: StateCanceled}, Errorf(CodeInternal, "the deletion finished with status Canceled").Error()},
 	} {
 		got := ""
-		if err := c.o.Failure("its deletion"); err != nil {
+		if err := c.o.Failure("the deletion"); err != nil {
 			got = err.Error()
 		}
 		if got != c.want {
-			t.Errorf("%s with %v: %q, want %q", c.o.State, c.o.Error, got, c.want)
+			t.Errorf("state %s with error %v: Failure() = %q, want %q", c.o.State, c.o.Error, got, c.want)
 		}
 	}
 }

@@ -8,10 +8,9 @@ import (
 // Activity counts the goroutines of one operation that have work to do. While
 // there are none, the operation needs no worker.
 type Activity interface {
-	// Begin counts one more goroutine. It blocks until the operation has a
-	// worker or is being stopped.
+	// Begin increments the count. It blocks until the operation has a worker or is being stopped.
 	Begin()
-	// End counts one goroutine less.
+	// End decrements the count.
 	End()
 }
 
@@ -52,8 +51,7 @@ func Go(ctx context.Context, work func()) {
 	}()
 }
 
-// Pause waits for a time to pass, as a [Wait]. When ctx ends first it returns its
-// cause.
+// Pause sleeps for d inside a [Wait]. If ctx is done first, it returns the context's cause.
 func Pause(ctx context.Context, d time.Duration) error {
 	return Wait(ctx, func(ctx context.Context) error { return Sleep(ctx, d) })
 }

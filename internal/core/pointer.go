@@ -7,7 +7,7 @@ var (
 	pointerUnescaper = strings.NewReplacer("~1", "/", "~0", "~")
 )
 
-// EscapePointer turns the name of an object member into a segment of a JSON pointer (RFC 6901).
+// EscapePointer escapes a property name for use as a JSON pointer segment (RFC 6901).
 func EscapePointer(name string) string { return pointerEscaper.Replace(name) }
 
 // UnescapePointer is the inverse of [EscapePointer].

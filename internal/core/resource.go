@@ -8,7 +8,7 @@ import (
 // State is the provisioning state of a resource and the status of an operation.
 type State string
 
-// The states of D-19. Succeeded, Failed and Canceled are terminal.
+// These are the provisioning states. Succeeded, Failed and Canceled are terminal.
 const (
 	StateAccepted  State = "Accepted"
 	StateUpdating  State = "Updating"
@@ -18,13 +18,13 @@ const (
 	StateCanceled  State = "Canceled"
 )
 
-// Terminal reports whether nothing more happens by itself.
+// Terminal reports whether s is a final state. The empty state counts as final.
 func (s State) Terminal() bool {
 	return s == StateSucceeded || s == StateFailed || s == StateCanceled || s == ""
 }
 
-// Owner is the object of a cluster that a resource stands for. Two
-// objects that map to the same id are told apart by UID.
+// Owner is the Kubernetes object that a resource represents. The UID distinguishes objects that map to the same
+// id.
 type Owner struct {
 	Cluster   string `json:"cluster"`
 	Namespace string `json:"namespace"`
@@ -33,10 +33,10 @@ type Owner struct {
 	UID       string `json:"uid"`
 }
 
-// IsZero reports whether there is no owner: a resource made through the API.
+// IsZero reports whether there is no owner, as for a resource created through the API.
 func (o Owner) IsZero() bool { return o == Owner{} }
 
-// SystemData says who wrote a resource and when, as the ARM wire has it.
+// SystemData records who created and last modified a resource and when, in ARM's format.
 type SystemData struct {
 	CreatedBy          string    `json:"createdBy,omitempty"`
 	CreatedByType      string    `json:"createdByType,omitempty"`
@@ -46,8 +46,7 @@ type SystemData struct {
 	LastModifiedAt     time.Time `json:"lastModifiedAt,omitzero"`
 }
 
-// Resource is one resource as the store keeps it. Sensitive values inside
-// Properties and Secrets are sealed before they get here.
+// Resource is a stored resource. Sensitive values in Properties and Secrets are already sealed.
 type Resource struct {
 	ID         ID
 	APIVersion string
@@ -56,48 +55,45 @@ type Resource struct {
 	// Properties is the JSON object of the properties bag, without
 	// provisioningState and status; sensitive values are sealed in place.
 	Properties json.RawMessage
-	// Status is the JSON object answered under properties.status
-	// (computedValues, recipe, …), nil when there is none. Output resources
-	// are not in it: they are rows of the inventory.
+	// Status is the JSON object returned as properties.status (computedValues, recipe, …), or nil. It
+	// excludes output resources, which are stored in the inventory.
 	Status json.RawMessage
 	// Secrets are the sealed secrets that a recipe returned, by name.
 	Secrets map[string]json.RawMessage
-	// Keyset is the version of the data keyset with which the oldest sealed
-	// value in Properties and Secrets was sealed, 0 when none is.
+	// Keyset is the oldest data keyset version that sealed a value in Properties or Secrets, or 0 if no value
+	// is sealed.
 	Keyset int64
 	State  State
 	// ETag changes with every change of the resource.
 	ETag string
-	// Application and Environment are the ids the resource belongs to, zero
-	// where it belongs to none. Indexed.
+	// Application and Environment are the ids of the resource's application and environment, or zero. Both are
+	// indexed.
 	Application ID
 	Environment ID
 	Owner       Owner
-	// Implicit marks a group or an application that was made with its first
-	// member and goes with its last.
+	// Implicit marks a group or application that is created with its first resource and deleted with its last.
 	Implicit   bool
 	SystemData SystemData
-	// Tenant is whose storage quota the resource counts against (package tenant),
-	// "" for nobody's.
+	// Tenant is the tenant whose storage quota the resource counts against, if any. See package tenant.
 	Tenant string `json:",omitempty"`
 }
 
-// Verb is what an operation does to its resource.
+// Verb is the HTTP method that started an operation.
 type Verb string
 
-// The verbs of operations.
+// These are the operation verbs.
 const (
 	VerbPut    Verb = "PUT"
 	VerbPatch  Verb = "PATCH"
 	VerbDelete Verb = "DELETE"
 )
 
-// Operation is one asynchronous operation: its record is the queue's entry,
-// the client's operation status and the history at once.
+// Operation is an asynchronous operation. The same record serves as the queue entry, the status that clients
+// poll, and the history entry.
 //
-// Life: accepted (waiting for a worker) → leased (held by Worker under Fence
-// until LeaseUntil; renewed or taken over) ⇄ parked (waits for its children,
-// holds no slot and no lease) → ended.
+// An accepted operation waits for a worker. Worker then leases it under Fence until LeaseUntil, and the lease
+// is renewed or taken over until the operation finishes. While it waits for its children, an operation is
+// parked and has neither a worker slot nor a lease.
 type Operation struct {
 	// ID is a UUID, the last segment of the operation status's id.
 	ID         string
@@ -105,34 +101,33 @@ type Operation struct {
 	Verb       Verb
 	APIVersion string
 	State      State
-	// Error is why it Failed or was Canceled; never a secret.
+	// Error is the reason for a Failed or Canceled state. It never contains a secret.
 	Error *Error
-	// Tenant is whose share of the workers the operation uses (package tenant).
-	// It is empty if a release without tenants accepted the operation.
+	// Tenant is the tenant whose share of the workers the operation uses. It is empty if a release without
+	// tenants accepted the operation.
 	Tenant string `json:",omitempty"`
 	// Group is the resource group. The groups of one tenant are served in turn.
 	Group string
-	// Parent is the operation that waits for this one, "" for none.
+	// Parent is the ID of the operation that waits for this one, if any.
 	Parent string
-	// Parked says that it waits for Children operations to end.
+	// Parked is true while the operation waits for its children. Children is their number.
 	Parked   bool
 	Children int
 	// Worker, Fence and LeaseUntil describe the newest lease.
 	Worker     string
 	Fence      int64
 	LeaseUntil time.Time
-	// Attempts counts leases, but those that ended in parking.
+	// Attempts counts leases, except those that ended in parking.
 	Attempts int
 	// Crashes counts the workers that were lost while they held the operation,
 	// and Blame weighs the evidence that it was the cause. Parking resets both.
 	Crashes int `json:",omitempty"`
 	Blame   int `json:",omitempty"`
-	// CancelRequested is when its end was asked for while a worker held it,
-	// zero if it was not. The worker ends it as Canceled, the one that holds
-	// it now or the next one.
+	// CancelRequested is the time at which cancellation of the leased operation was requested, or zero. The
+	// current or next worker finishes the operation as Canceled.
 	CancelRequested time.Time
-	// Trace is the W3C traceparent of the request that asked for it, "" where
-	// nobody traces: what the workers do goes on in the same trace.
+	// Trace is the W3C traceparent of the originating request, so that workers can continue the trace. It is
+	// empty if tracing is off.
 	Trace    string
 	Created  time.Time
 	Started  time.Time
@@ -140,58 +135,56 @@ type Operation struct {
 	Deadline time.Time
 }
 
-// Failure is why an operation that has ended did not succeed, nil if it did; what
-// names it where it left no reason: "its deletion".
-func (o Operation) Failure(what string) error {
+// Failure returns the error of a finished operation, or nil if it succeeded. If no error was recorded, the
+// message refers to the operation by description, such as "the deletion".
+func (o Operation) Failure(description string) error {
 	switch {
 	case o.State == StateSucceeded:
 		return nil
 	case o.Error != nil:
 		return o.Error
 	}
-	return Errorf(CodeInternal, "%s ended as %s", what, o.State)
+	return Errorf(CodeInternal, "%s finished with status %s", description, o.State)
 }
 
-// OutputState says how far an output resource has come.
+// OutputState is the creation state of an output resource.
 type OutputState string
 
-// Planned outputs are recorded in one commit before the first is made.
+// All outputs are recorded as planned in one commit before the first is created.
 const (
 	OutputPlanned OutputState = "Planned"
 	OutputMade    OutputState = "Made"
 )
 
-// Output is one resource that a recipe made or is about to make: a row of
-// the inventory.
+// Output is an inventory entry for a resource that a recipe has created or is about to create.
 type Output struct {
 	ID ID
-	// LocalID is the symbolic name in the template, "" where it has none.
+	// LocalID is the symbolic name in the template, if any.
 	LocalID string
 	State   OutputState
-	// Managed outputs are deleted with their resource; others are only shown.
+	// Managed outputs are deleted with their resource. Other outputs are only listed.
 	Managed bool
-	// Claimed outputs are their resource's alone: of all resources that have an
-	// output of this id, one at most has it so.
+	// Claimed marks exclusive ownership. Among the resources that have an output with this id, at most one can
+	// claim it.
 	Claimed bool
-	// DependsOn are the ids of outputs of the same resource that this one
-	// needs; deletion takes dependants first.
+	// DependsOn lists the outputs of the same resource that this one depends on. Dependents are deleted first.
 	DependsOn []ID
-	// Handle is what the target that made it needs to delete it: a JSON object
-	// of extension, scope, identifiers and uid. It holds no credentials.
+	// Handle is the data that the Target needs to delete the output: a JSON object with the extension, scope,
+	// identifiers and uid. It contains no credentials.
 	Handle json.RawMessage
 }
 
-// EdgeKind says what an edge of the graph means.
+// EdgeKind is the relationship that a graph edge represents.
 type EdgeKind string
 
-// Kinds of edges.
+// These are the edge kinds.
 const (
 	EdgeConnection EdgeKind = "Connection"
 	EdgeDependency EdgeKind = "Dependency"
 	EdgeReference  EdgeKind = "Reference"
 )
 
-// Edge leads from a resource to what it uses.
+// Edge links a resource to a resource that it uses.
 type Edge struct {
 	From ID
 	To   ID

@@ -2,7 +2,7 @@ package cloud
 
 import "github.com/radial-project/radial/api/ankka/v1alpha1"
 
-// The labels or tags with which providers mark the owner of a cloud resource.
+// Providers record the owner of a cloud resource in these labels or tags.
 const (
 	LabelInstallation = "radial-installation"
 	LabelProject      = "radial-project"

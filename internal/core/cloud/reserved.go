@@ -7,8 +7,8 @@ import (
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
 )
 
-// Reserved says that a variable is the platform's: the six of the cloud and the
-// five that say what is kept there.
+// Reserved reports whether a variable is reserved for the platform, that is, listed in [CloudKeys] or
+// [ChoiceKeys].
 func Reserved(variable string) bool {
 	return slices.ContainsFunc(slices.Concat(CloudKeys(), ChoiceKeys()), func(k Key) bool { return k.Variable == variable })
 }
@@ -22,11 +22,11 @@ func CheckVariable(name string) error {
 	return nil
 }
 
-// CheckSecretReference refuses the name of a Secret that a descriptor may not
-// refer to, and no project secret may have.
+// CheckSecretReference rejects reserved Secret names, which neither descriptors nor project secrets may use.
 func CheckSecretReference(name string) error {
 	if v1alpha1.ReservedSecret(name) {
-		return fmt.Errorf("secret '%s' is the platform's: names that end in %s or %s are", name, v1alpha1.ReservedSecretEnding, v1alpha1.SyncedSecretEnding)
+		return fmt.Errorf("secret '%s' is reserved for the platform, as are all names that end in %s or %s", name,
+			v1alpha1.ReservedSecretEnding, v1alpha1.SyncedSecretEnding)
 	}
 	return nil
 }

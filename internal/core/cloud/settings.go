@@ -1,7 +1,6 @@
-// Package cloud reads what an installation says of its cloud: the six
-// ANKKA_CLOUD_* variables and, for operator and control plane, what is kept
-// there. Nothing has a default: the installation says each in one place, and
-// a process that is not told something stops and names it.
+// Package cloud loads an installation's cloud settings: the six ANKKA_CLOUD_* variables and, for the operator
+// and the control plane, the choice of features that use the cloud. There are no defaults. The installation
+// defines each setting once, and a process that lacks one exits with an error that names it.
 package cloud
 
 import (
@@ -15,7 +14,7 @@ import (
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
 )
 
-// The six variables of the cloud. A provider gets these and no others.
+// These variables configure the cloud. They are the only settings that a provider receives.
 const (
 	EnvProvider             = "ANKKA_CLOUD_PROVIDER"
 	EnvAccount              = "ANKKA_CLOUD_ACCOUNT"
@@ -25,27 +24,26 @@ const (
 	EnvRotationGrace        = "ANKKA_CLOUD_ROTATION_GRACE"
 )
 
-// What is kept in the cloud, for operator and control plane alone.
+// These variables select the features that use the cloud. Only the operator and the control plane read them.
 const (
-	EnvObjectStorage           = "ANKKA_OBJECT_STORAGE"
-	EnvProjectSecrets          = "ANKKA_PROJECT_SECRETS"
-	EnvBackups                 = "ANKKA_BACKUPS"
-	EnvKeyring                 = "ANKKA_KEYRING"
-	EnvObjectStorageNamePrefix = "ANKKA_OBJECT_STORAGE_NAME_PREFIX"
+	envObjectStorage           = "ANKKA_OBJECT_STORAGE"
+	envProjectSecrets          = "ANKKA_PROJECT_SECRETS"
+	envBackups                 = "ANKKA_BACKUPS"
+	envKeyring                 = "ANKKA_KEYRING"
+	envObjectStorageNamePrefix = "ANKKA_OBJECT_STORAGE_NAME_PREFIX"
 )
 
-// None is the provider of an installation without one.
+// None is the provider name of an installation without a cloud provider.
 const None = "none"
 
-// providers are the names that the platform knows. A provider for another cloud
-// is its name here and nothing else.
+// providers lists the supported provider names. A provider for another cloud only needs to be added here.
 var providers = []string{"gcp", "s3"}
 
 // A Key is one setting: its key in ConfigMap ankka-platform and the variable
 // that the overlay copies it to.
 type Key struct{ ConfigMap, Variable string }
 
-// CloudKeys are the six of the cloud, in order.
+// CloudKeys returns the six settings that configure the cloud.
 func CloudKeys() []Key {
 	return []Key{
 		{"cloudProvider", EnvProvider},
@@ -57,76 +55,74 @@ func CloudKeys() []Key {
 	}
 }
 
-// ChoiceKeys are the five that only operator and control plane get.
+// ChoiceKeys returns the five settings that only the operator and the control plane receive.
 func ChoiceKeys() []Key {
 	return []Key{
-		{"objectStorage", EnvObjectStorage},
-		{"projectSecrets", EnvProjectSecrets},
-		{"backups", EnvBackups},
-		{"keyring", EnvKeyring},
-		{"objectStorageNamePrefix", EnvObjectStorageNamePrefix},
+		{"objectStorage", envObjectStorage},
+		{"projectSecrets", envProjectSecrets},
+		{"backups", envBackups},
+		{"keyring", envKeyring},
+		{"objectStorageNamePrefix", envObjectStorageNamePrefix},
 	}
 }
 
-// Where something is kept.
+// These values select where a feature stores its data.
 const (
 	inCloud   = "cloud"
 	inCluster = "cluster"
 	atLocal   = "local"
 )
 
-// choices are the values that each choice may have; the first is what there is
-// without a provider.
+// choices lists the valid values of each feature setting. Only the first is valid without a provider.
 var choices = []struct {
-	variable, what string
-	values         []string
+	variable, feature string
+	values            []string
 }{
-	{EnvObjectStorage, "object storage in the cloud account", []string{None, inCloud}},
-	{EnvProjectSecrets, "keeping project secrets in the cloud account", []string{inCluster, inCloud}},
-	{EnvBackups, "keeping backups in the cloud account", []string{None, inCloud}},
-	{EnvKeyring, "wrapping the keyring in the cloud account", []string{atLocal, inCloud}},
+	{envObjectStorage, "object storage in the cloud account", []string{None, inCloud}},
+	{envProjectSecrets, "storing project secrets in the cloud account", []string{inCluster, inCloud}},
+	{envBackups, "storing backups in the cloud account", []string{None, inCloud}},
+	{envKeyring, "wrapping the keyring in the cloud account", []string{atLocal, inCloud}},
 }
 
-// Settings are an installation's. The zero value is one without a provider.
+// Settings are the cloud settings of an installation. The zero value has no provider.
 type Settings struct {
 	// Provider is None (or empty), or a provider's name.
 	Provider string
-	// Account is the one account that everything is made in.
+	// Account is the cloud account in which all resources are created.
 	Account string
-	// Location is in the installation's words; only the provider reads it.
+	// Location is an opaque string that only the provider interprets.
 	Location string
-	// KMSKey is the name of the one key, or empty.
+	// KMSKey is the name of the installation's key, if any.
 	KMSKey string
-	// AcknowledgementBound is how long a request may go unanswered before that
-	// is said; RotationGrace how long a replaced credential goes on working.
+	// AcknowledgementBound is how long a request may remain unacknowledged before the status reports it.
+	// RotationGrace is how long a replaced credential remains valid.
 	AcknowledgementBound, RotationGrace time.Duration
 
-	// What is kept in the cloud.
+	// These fields are true for the features that use the cloud.
 	ObjectStorage, ProjectSecrets, Backups, Keyring bool
-	// NamePrefix starts the names of buckets.
+	// NamePrefix is the prefix of bucket names.
 	NamePrefix string
 }
 
-// HasProvider says whether there is one. Where there is none, nothing asks a
-// cloud for anything.
+// HasProvider reports whether a cloud provider is configured. Without one, no cloud requests are created.
 func (s Settings) HasProvider() bool { return s.Provider != "" && s.Provider != None }
 
 // Lookup reads a variable, as os.LookupEnv does.
 type Lookup func(name string) (value string, ok bool)
 
-// Present says whether any of the variables is set: a control plane that none
-// is set for is not one of an installation of this kind.
+// Present reports whether any of the variables is set. If none is, the control plane is not part of an Ankka
+// installation.
 func Present(lookup Lookup) bool {
 	return slices.ContainsFunc(slices.Concat(CloudKeys(), ChoiceKeys()), func(k Key) bool { _, ok := lookup(k.Variable); return ok })
 }
 
-// Load reads the settings of operator or control plane. The error names every
-// variable that is wrong, and stops the process.
+// Load reads the settings of the operator or the control plane. The error lists every invalid variable, and the
+// caller should treat it as fatal.
 func Load(lookup Lookup) (Settings, error) {
 	r := reader{lookup: lookup}
 	s := r.cloud(func(name string) error {
 		if name != None && !slices.Contains(providers, name) {
-			return fmt.Errorf("%s is not a cloud provider that the platform knows; it knows %s and %s", quoted(name), None, strings.Join(providers, ", "))
+			return fmt.Errorf("unknown cloud provider %s; valid values are %s, %s", quote(name), None, strings.Join(providers, ", "))
 		}
 		return nil
 	})
@@ -134,14 +130,13 @@ func Load(lookup Lookup) (Settings, error) {
 	return s, r.err()
 }
 
-// LoadForProvider reads the six settings of a provider process that answers to
-// name. An installation that names another provider, or none, is an error: the
-// process is not the one that it asks.
+// LoadForProvider reads the six cloud settings for the named provider. It fails unless the installation is
+// configured for that provider.
 func LoadForProvider(lookup Lookup, name string) (Settings, error) {
 	r := reader{lookup: lookup}
-	s := r.cloud(func(named string) error {
-		if named != name || name == None {
-			return fmt.Errorf("the installation names %s, and this provider answers to %s", quoted(named), quoted(name))
+	s := r.cloud(func(configured string) error {
+		if configured != name || name == None {
+			return fmt.Errorf("the installation is configured for provider %s, but this provider is %s", quote(configured), quote(name))
 		}
 		return nil
 	})
@@ -153,100 +148,101 @@ type reader struct {
 	problems []error
 }
 
-func (r *reader) fault(variable, format string, args ...any) {
+func (r *reader) errorf(variable, format string, args ...any) {
 	r.problems = append(r.problems, fmt.Errorf("%s: %w", variable, fmt.Errorf(format, args...)))
 }
 
 func (r *reader) err() error { return errors.Join(r.problems...) }
 
-// value reads a variable as it stands. What a ConfigMap's block text easily
-// adds, white space around it, would be part of a name: it is refused, as is
-// what cannot be printed.
-func (r *reader) value(variable string, needed bool) (string, bool) {
+// value reads a variable verbatim. It rejects non-printable characters and surrounding white space, which a
+// YAML block scalar easily adds and which would become part of a name.
+func (r *reader) value(variable string, required bool) (string, bool) {
 	v, ok := r.lookup(variable)
 	switch {
 	case !ok:
-		if needed {
-			r.fault(variable, "is not set; the installation's overlay copies it from ConfigMap %s", v1alpha1.SettingsConfigMap)
+		if required {
+			r.errorf(variable, "is not set; the installation's overlay copies it from ConfigMap %s", v1alpha1.SettingsConfigMap)
 		}
 	case strings.TrimSpace(v) != v || strings.ContainsFunc(v, func(c rune) bool { return !unicode.IsPrint(c) }):
-		r.fault(variable, "has white space around it or characters that cannot be printed")
+		r.errorf(variable, "has leading or trailing white space or non-printable characters")
 		return "", false
 	}
 	return v, ok
 }
 
-// cloud reads the six. known judges the provider's name.
-func (r *reader) cloud(known func(string) error) Settings {
+// cloud reads the six cloud settings. checkProvider validates the provider name.
+func (r *reader) cloud(checkProvider func(string) error) Settings {
 	var s Settings
 	provider, ok := r.value(EnvProvider, true)
 	s.Provider = provider
-	named := ok && provider != None
+	configured := ok && provider != None
 	if ok {
 		if provider == "" {
-			r.fault(EnvProvider, "is empty; name %s or a provider (%s)", None, strings.Join(providers, ", "))
-			named = false
-		} else if err := known(provider); err != nil {
-			r.fault(EnvProvider, "%w", err)
+			r.errorf(EnvProvider, "is empty; set it to %s or a provider (%s)", None, strings.Join(providers, ", "))
+			configured = false
+		} else if err := checkProvider(provider); err != nil {
+			r.errorf(EnvProvider, "%w", err)
 		}
 	}
-	s.Account = r.name(EnvAccount, named, provider)
-	s.Location = r.name(EnvLocation, named, provider)
-	s.KMSKey, _ = r.value(EnvKMSKey, named)
-	s.AcknowledgementBound = r.duration(EnvAcknowledgementBound, named)
-	s.RotationGrace = r.duration(EnvRotationGrace, named)
+	s.Account = r.nonEmpty(EnvAccount, configured, provider)
+	s.Location = r.nonEmpty(EnvLocation, configured, provider)
+	s.KMSKey, _ = r.value(EnvKMSKey, configured)
+	s.AcknowledgementBound = r.duration(EnvAcknowledgementBound, configured)
+	s.RotationGrace = r.duration(EnvRotationGrace, configured)
 	return s
 }
 
-// name reads what a named provider cannot do without.
-func (r *reader) name(variable string, needed bool, provider string) string {
+// nonEmpty reads a variable that must not be empty when a provider is configured.
+func (r *reader) nonEmpty(variable string, required bool, provider string) string {
 	before := len(r.problems)
 	v, _ := r.value(variable, false)
-	if needed && v == "" && len(r.problems) == before {
-		r.fault(variable, "is not set, and the installation names cloud provider %s", quoted(provider))
+	if required && v == "" && len(r.problems) == before {
+		r.errorf(variable, "is not set, but cloud provider %s requires it", quote(provider))
 	}
 	return v
 }
 
-func (r *reader) duration(variable string, needed bool) time.Duration {
-	text, ok := r.value(variable, needed)
-	if !ok || text == "" && !needed {
+func (r *reader) duration(variable string, required bool) time.Duration {
+	text, ok := r.value(variable, required)
+	if !ok || text == "" && !required {
 		return 0
 	}
 	d, err := time.ParseDuration(text)
 	if err != nil || d <= 0 {
-		r.fault(variable, "%s is not a duration above zero, such as 2m or 1h", quoted(text))
+		r.errorf(variable, "%s is not a positive duration, such as 2m or 1h", quote(text))
 	}
 	return d
 }
 
 func (r *reader) choices(s *Settings) {
-	into := map[string]*bool{EnvObjectStorage: &s.ObjectStorage, EnvProjectSecrets: &s.ProjectSecrets, EnvBackups: &s.Backups, EnvKeyring: &s.Keyring}
+	into := map[string]*bool{
+		envObjectStorage: &s.ObjectStorage, envProjectSecrets: &s.ProjectSecrets, envBackups: &s.Backups, envKeyring: &s.Keyring,
+	}
 	for _, c := range choices {
 		v, ok := r.value(c.variable, s.HasProvider())
 		switch {
 		case !ok || v == "" && !s.HasProvider():
 		case !slices.Contains(c.values, v):
-			r.fault(c.variable, "%s is neither %s", quoted(v), strings.Join(c.values, " nor "))
+			r.errorf(c.variable, "%s is neither %s", quote(v), strings.Join(c.values, " nor "))
 		case v == inCloud && !s.HasProvider():
-			r.fault(c.variable, "%s needs a cloud provider, and the installation has none (%s)", c.what, EnvProvider)
+			r.errorf(c.variable, "%s needs a cloud provider, and the installation has none (%s)", c.feature, EnvProvider)
 		default:
 			*into[c.variable] = v == inCloud
 		}
 	}
 	if s.Keyring && s.KMSKey == "" {
-		r.fault(EnvKeyring, "wrapping the keyring in the cloud account needs a key, and %s names none", EnvKMSKey)
+		r.errorf(envKeyring, "wrapping the keyring in the cloud account needs a key, but %s is empty", EnvKMSKey)
 	}
-	prefix, ok := r.value(EnvObjectStorageNamePrefix, s.HasProvider())
+	prefix, ok := r.value(envObjectStorageNamePrefix, s.HasProvider())
 	s.NamePrefix = prefix
 	if ok && (prefix != "" || s.ObjectStorage || s.Backups) {
 		if err := v1alpha1.ValidateNamePrefix(prefix); err != nil {
-			r.fault(EnvObjectStorageNamePrefix, "%w", err)
+			r.errorf(envObjectStorageNamePrefix, "%w", err)
 		}
 	}
 }
 
-func quoted(s string) string {
+func quote(s string) string {
 	const limit = 80
 	if r := []rune(s); len(r) > limit {
 		s = string(r[:limit]) + "…"

@@ -1,8 +1,8 @@
-// Package connection is the one rule by which the data of a resource becomes
-// the environment variables of a workload that is connected to it. The controller, the container renderer and the documentation all use
-// it; docs/connections.md shows it by examples that are tested.
+// Package connection converts the data of a resource into environment variables for the workloads connected to
+// it. The controller and the container renderer share it, and the examples in docs/connections.md are tested
+// against it.
 //
-// The package is pure.
+// The package does no I/O.
 package connection
 
 import (
@@ -19,26 +19,25 @@ import (
 	"strings"
 )
 
-// excluded are the properties that say how a resource is managed, not how to
-// reach it. Names compare without case.
-var excluded = map[string]bool{
+// managementProperties lists, in lower case, the properties that describe how a resource is managed rather than
+// how to connect to it.
+var managementProperties = map[string]bool{
 	"application": true, "environment": true, "provisioningstate": true, "resourceprovisioning": true,
 	"recipe": true, "resources": true, "connections": true, "codereference": true, "status": true,
 }
 
-// Values returns what a connection carries: the top-level properties but those
-// of management, over them the values that the recipe computed, over them the
-// secrets that listSecrets answers. A null hides nothing and is left out. Any
-// argument may be nil; none is changed.
+// Values returns the data of a connection. In increasing order of precedence, it merges the top-level
+// properties except management properties, the values that the recipe computed, and the secrets from
+// listSecrets. Nulls are ignored. The arguments may be nil and are not modified.
 func Values(properties, computed, secrets map[string]any) map[string]any {
 	out := make(map[string]any, len(properties)+len(computed)+len(secrets))
 	for name, v := range properties {
-		if v != nil && !excluded[strings.ToLower(name)] {
+		if v != nil && !managementProperties[strings.ToLower(name)] {
 			out[name] = v
 		}
 	}
-	for _, over := range []map[string]any{computed, secrets} {
-		for name, v := range over {
+	for _, overrides := range []map[string]any{computed, secrets} {
+		for name, v := range overrides {
 			if v != nil {
 				out[name] = v
 			}
@@ -47,10 +46,9 @@ func Values(properties, computed, secrets map[string]any) map[string]any {
 	return out
 }
 
-// variableName is the name of the variable that carries a property over a
-// connection: CONNECTION_<CONNECTION>_<PROPERTY> in upper case, where every
-// character outside A to Z, 0 to 9 and _ becomes _. Only ASCII letters have an
-// upper case here, so that the name never depends on a table of Unicode.
+// variableName returns CONNECTION_<CONNECTION>_<PROPERTY> in upper case, with every character other than A to
+// Z, 0 to 9 and _ replaced by _. Only ASCII letters are upper-cased, so that the name does not depend on the
+// Unicode version.
 func variableName(connection, property string) string {
 	var b strings.Builder
 	b.Grow(len("CONNECTION__") + len(connection) + len(property))
@@ -84,9 +82,8 @@ func (s Source) String() string {
 	return fmt.Sprintf("property %q of connection %q", s.Property, s.Connection)
 }
 
-// Collision is one variable that several properties claim. None of them gets
-// it: a workload with a wrong value is worse off than one with none, and which
-// would win would be chance.
+// Collision is a variable name that several properties map to. The variable is left unset, because any choice
+// would be arbitrary and a wrong value is worse than a missing one.
 type Collision struct {
 	Variable string
 	Sources  []Source // two or more, sorted
@@ -100,10 +97,8 @@ func (c Collision) String() string {
 	return fmt.Sprintf("%s is claimed by %s: rename one of them", c.Variable, strings.Join(names, " and "))
 }
 
-// Merge returns the variables of all connections of a workload, values by
-// connection name as [Values] makes them, and the collisions among them in the
-// order of their variables. Strings stand as they are; numbers, booleans,
-// objects and arrays as JSON; nulls are left out.
+// Merge takes the [Values] of a workload's connections, keyed by connection name, and returns their variables
+// and any collisions, sorted by variable. Values are formatted with [Text], and nulls are omitted.
 func Merge(connections map[string]map[string]any) (map[string]string, []Collision) {
 	sources := map[string][]Source{}
 	vars := map[string]string{}
@@ -132,32 +127,29 @@ func Merge(connections map[string]map[string]any) (map[string]string, []Collisio
 	return vars, collisions
 }
 
-// Text is a value as a variable or a key of a Secret holds it: a string as it
-// is, anything else as compact JSON with sorted keys.
+// Text formats a value for a variable or a Secret entry. Strings are unchanged, and other values become compact
+// JSON with sorted keys.
 func Text(v any) string {
 	if s, ok := v.(string); ok {
 		return s
 	}
 	var b bytes.Buffer
 	enc := json.NewEncoder(&b)
-	enc.SetEscapeHTML(false) // a & in a URL stays one
+	enc.SetEscapeHTML(false) // Do not escape & in URLs.
 	if err := enc.Encode(v); err != nil {
 		return fmt.Sprint(v)
 	}
 	return strings.TrimSuffix(b.String(), "\n")
 }
 
-// None is the hash of no data at all, whatever the key.
+// EmptyHash is the [Hash] of empty data, for any key.
 const None = "e3b0c44298fc1c149afbf4c8996fb924"
 
-// Hash identifies the content of data within scope: equal maps give equal
-// hashes, whatever the order; different ones differ. It is 32 hex digits (128
-// bits of HMAC-SHA-256), fit for the name of a Secret and for the annotation of
-// a pod template.
+// Hash returns a keyed hash of data and scope that does not depend on map order. It has 32 hex digits (128 bits
+// of HMAC-SHA-256) and is used in Secret names and pod template annotations.
 //
-// Both are read by people who may not read Secrets, and passwords are short, so
-// without the key nobody can try what a hash was made of; nor, as the scope is
-// in it, whether two workloads have one password.
+// Users without access to Secrets can read both. The key prevents them from guessing short passwords from the
+// hash, and the scope hides whether two workloads share a password.
 func Hash(key []byte, scope string, data map[string]string) string {
 	if len(data) == 0 {
 		return None

@@ -13,8 +13,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// TestValues proves what a connection carries.
-func TestValues(t *testing.T) {
+func TestValuesMergesByPrecedence(t *testing.T) {
 	properties := map[string]any{
 		"application": "/a", "environment": "/e", "provisioningState": "Succeeded", "resourceProvisioning": "recipe",
 		"recipe":    map[string]any{"name": "default"},
@@ -32,10 +31,10 @@ func TestValues(t *testing.T) {
 	v := Values(map[string]any{"password": "from the properties"}, map[string]any{"password": "computed"},
 		map[string]any{"password": "secret"})["password"]
 	if v != "secret" {
-		t.Errorf("a secret does not win over a property of its name: %v", v)
+		t.Errorf("password = %v, want the secret to take precedence", v)
 	}
 	if got := Values(nil, nil, nil); len(got) != 0 {
-		t.Errorf("nothing carries %v", got)
+		t.Errorf("Values(nil, nil, nil) = %v, want an empty map", got)
 	}
 	vars, collisions := Merge(map[string]map[string]any{"redis": got})
 	if diff := cmp.Diff(map[string]string{"CONNECTION_REDIS_HOST": "from the recipe", "CONNECTION_REDIS_PORT": "6379",
@@ -46,9 +45,8 @@ func TestValues(t *testing.T) {
 	}
 }
 
-// TestDocumentation holds the page that users read to the code: every row
-// of its tables is an example that must come out.
-func TestDocumentation(t *testing.T) {
+// Every table row in docs/connections.md is a test case.
+func TestDocumentedExamplesMatchMerge(t *testing.T) {
 	page, err := os.ReadFile("../../../docs/connections.md")
 	if err != nil {
 		t.Fatal(err)
@@ -75,7 +73,7 @@ func TestDocumentation(t *testing.T) {
 	for _, row := range tables["connection|property|variable"] {
 		vars, collisions := Merge(map[string]map[string]any{row[0]: {row[1]: "v"}})
 		if diff := cmp.Diff(map[string]string{row[2]: "v"}, vars); diff != "" || len(collisions) > 0 {
-			t.Errorf("%q: %s %v", row, diff, collisions)
+			t.Errorf("row %q (-want +got):\n%s\ncollisions: %v", row, diff, collisions)
 		}
 	}
 	for _, row := range tables["connection|property|and connection|property|both claim"] {
@@ -86,7 +84,7 @@ func TestDocumentation(t *testing.T) {
 		values[row[2]][row[3]] = "two"
 		vars, collisions := Merge(values)
 		if len(vars) != 0 || len(collisions) != 1 || collisions[0].Variable != row[4] || len(collisions[0].Sources) != 2 {
-			t.Errorf("%q: %v %v", row, vars, collisions)
+			t.Errorf("row %q: got variables %v and collisions %v, want only the documented collision", row, vars, collisions)
 			continue
 		}
 		text := collisions[0].String()
@@ -99,7 +97,7 @@ func TestDocumentation(t *testing.T) {
 	for _, row := range tables["value|variable holds"] {
 		var v any
 		if err := json.Unmarshal([]byte(row[0]), &v); err != nil {
-			t.Fatalf("%q: %v", row[0], err)
+			t.Fatalf("parse %q: %v", row[0], err)
 		}
 		vars, _ := Merge(map[string]map[string]any{"c": {"p": v}})
 		want := map[string]string{"CONNECTION_C_P": row[1]}
@@ -107,20 +105,20 @@ func TestDocumentation(t *testing.T) {
 			want = map[string]string{}
 		}
 		if diff := cmp.Diff(want, vars); diff != "" {
-			t.Errorf("%q: %s", row, diff)
+			t.Errorf("row %q (-want +got):\n%s", row, diff)
 		}
 	}
 	if len(tables) != 3 {
-		t.Errorf("the page has tables %q", slices.Collect(maps.Keys(tables)))
+		t.Errorf("the page has tables %q, want three", slices.Collect(maps.Keys(tables)))
 	}
-	for name := range excluded {
+	for name := range managementProperties {
 		if !strings.Contains(strings.ToLower(string(page)), "`"+name+"`") {
-			t.Errorf("the page leaves out that %s is not carried", name)
+			t.Errorf("the page does not mention that %s is excluded", name)
 		}
 	}
 }
 
-func TestText(t *testing.T) {
+func TestTextFormatsNonStringsAsJSON(t *testing.T) {
 	for _, tc := range []struct {
 		in   any
 		want string
@@ -129,17 +127,16 @@ func TestText(t *testing.T) {
 		{"<&>", "<&>"}, {[]any{"<"}, `["<"]`}, {json.RawMessage(`{"a": 1}`), `{"a":1}`},
 	} {
 		if got := Text(tc.in); got != tc.want {
-			t.Errorf("%v is %s, want %s", tc.in, got, tc.want)
+			t.Errorf("Text(%v) = %s, want %s", tc.in, got, tc.want)
 		}
 	}
 }
 
 var envName = regexp.MustCompile(`^CONNECTION_[A-Z0-9_]*_[A-Z0-9_]*$`)
 
-// TestMerge proves for any names: a variable has a name that every shell
-// can read, carries the value of exactly one property, and no property is lost
-// without a collision that names it.
-func TestMerge(t *testing.T) {
+// For any input, each variable has a valid shell name and the value of exactly one property, and every other
+// property is reported in a collision.
+func TestMergeAccountsForEveryProperty(t *testing.T) {
 	name := rapid.OneOf(rapid.SampledFrom([]string{"a", "A", "a_b", "a-b", "b", "b_c", "c", "", "ß", "ı", "ſ", "K"}), rapid.String())
 	rapid.Check(t, func(t *rapid.T) {
 		connections := rapid.MapOfN(name, rapid.MapOfN(name, rapid.Just(any("v")), 0, 5), 0, 4).Draw(t, "connections")
@@ -156,20 +153,20 @@ func TestMerge(t *testing.T) {
 				t.Fatal(err)
 			}
 			if !envName.MatchString(v) || variableName(from[0], from[1]) != v {
-				t.Fatalf("%q carries %q", v, from)
+				t.Fatalf("%q is not the correct variable name for %q", v, from)
 			}
 		}
 		for i, c := range collisions {
 			total += len(c.Sources)
 			if _, set := vars[c.Variable]; set || len(c.Sources) < 2 {
-				t.Fatalf("%v", c)
+				t.Fatalf("collision %v: want an unset variable and at least two sources", c)
 			}
 			if i > 0 && collisions[i-1].Variable >= c.Variable {
 				t.Fatal("collisions are not sorted")
 			}
 			for _, s := range c.Sources {
 				if variableName(s.Connection, s.Property) != c.Variable {
-					t.Fatalf("%v names %v", c, s)
+					t.Fatalf("collision %v lists the unrelated source %v", c, s)
 				}
 			}
 		}
@@ -178,29 +175,27 @@ func TestMerge(t *testing.T) {
 			want += len(values)
 		}
 		if total != want {
-			t.Fatalf("%d properties come out as %d", want, total)
+			t.Fatalf("want %d properties in variables and collisions, got %d", want, total)
 		}
 	})
 }
 
-// TestHash proves that the hash changes with the data and with nothing else,
-// and that nobody without the key can make it.
-func TestHash(t *testing.T) {
+func TestHashDependsOnlyOnKeyScopeAndData(t *testing.T) {
 	key := []byte("a key of the controller's own, of 32 bytes or so")
 	data := map[string]string{"CONNECTION_REDIS_URL": "redis://db", "CONNECTION_REDIS_HOST": "db"}
 	const want = "42a44dcabe33c1655866feaff4994320"
 	if got := Hash(key, "shop/web", data); got != want {
-		t.Errorf("the hash of data has changed to %s: every connected workload of every installation would roll", got)
+		t.Errorf("the hash changed to %s, which would restart every connected workload on upgrade", got)
 	}
 	for name, other := range map[string]string{
 		"key": Hash([]byte("another"), "shop/web", data), "no key": Hash(nil, "shop/web", data), "scope": Hash(key, "shop/web2", data),
 	} {
 		if other == want {
-			t.Errorf("another %s gives the same hash", name)
+			t.Errorf("%s: the hash is unchanged, want a different one", name)
 		}
 	}
 	if Hash(key, "a", nil) != None || Hash(nil, "b", map[string]string{}) != None {
-		t.Error("no data has several hashes")
+		t.Error("empty data does not hash to EmptyHash")
 	}
 	different := []map[string]string{
 		nil, {"a": ""}, {"": "a"}, {"a": "b"}, {"ab": ""}, {"a": "bc"}, {"ab": "c"}, {"a": "b", "c": "d"}, {"a": "bcd"},
@@ -210,17 +205,17 @@ func TestHash(t *testing.T) {
 	for i, m := range different {
 		h := Hash(key, "s", m)
 		if j, twice := seen[h]; twice {
-			t.Errorf("%v and %v have one hash", different[j], m)
+			t.Errorf("%v and %v have the same hash", different[j], m)
 		}
 		seen[h] = i
 		if len(h) != 32 {
-			t.Errorf("%q", h)
+			t.Errorf("hash = %q, want 32 digits", h)
 		}
 	}
 	rapid.Check(t, func(t *rapid.T) {
 		m := rapid.MapOf(rapid.String(), rapid.String()).Draw(t, "data")
 		if Hash(key, "s", m) != Hash(key, "s", maps.Clone(m)) {
-			t.Fatal("equal data, different hashes")
+			t.Fatal("equal data has different hashes")
 		}
 	})
 }

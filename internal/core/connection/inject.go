@@ -7,27 +7,26 @@ import (
 	"strings"
 )
 
-// This file is how a workload refers to the data of its connections: the same
-// for a Deployment that the controller adopts and for one that the control plane
-// renders.
+// This file defines how a workload refers to its connection data. Adopted and rendered Deployments do so in the
+// same way.
 
-// HashAnnotation stands on a pod template: the [Hash] of the connection data
-// that the template refers to, so that new data is a new template.
+// HashAnnotation is the pod template annotation with the [Hash] of the connection data, so that new data
+// triggers a rollout.
 const HashAnnotation = "radapp.io/connections-hash"
 
-// maxWorkload leaves room for a hash within the length of a name.
-const maxWorkload = 200
+// maxWorkloadName limits the workload part of a Secret name, so that the hash still fits.
+const maxWorkloadName = 200
 
-// secretPrefix is what the names of a workload's connection Secrets start with.
+// secretPrefix returns the name prefix of a workload's connection Secrets.
 func secretPrefix(workload string) string {
-	if len(workload) > maxWorkload {
-		workload = workload[:maxWorkload]
+	if len(workload) > maxWorkloadName {
+		workload = workload[:maxWorkloadName]
 	}
 	return workload + "-connections-"
 }
 
-// SecretName is the name of the Secret with a workload's connection data: named
-// by its content, it is never changed.
+// SecretName returns the name of the Secret with a workload's connection data. The name depends on the content,
+// so the Secret is never modified.
 func SecretName(workload, hash string) string { return secretPrefix(workload) + hash }
 
 // IsSecretName reports whether name is a [SecretName] of the workload. The prefix
@@ -48,7 +47,8 @@ func Usable(variables map[string]string) (names, skipped []string) {
 		const advice = "mount the value as a file instead"
 		switch {
 		case len(name)+len("=")+len(value) >= maxVariable:
-			skipped = append(skipped, fmt.Sprintf("%s is not set because it is too large (Linux allows %d KiB for one variable): %s", name, maxVariable>>10, advice))
+			skipped = append(skipped,
+				fmt.Sprintf("%s is not set because it is too large (Linux allows %d KiB for one variable): %s", name, maxVariable>>10, advice))
 		case strings.ContainsRune(value, 0):
 			skipped = append(skipped, fmt.Sprintf("%s is not set because a variable cannot hold a NUL character: %s", name, advice))
 		default:
@@ -58,16 +58,15 @@ func Usable(variables map[string]string) (names, skipped []string) {
 	return names, skipped
 }
 
-// Share parts the variables of a workload's connections for one container: those
-// that it takes from the Secret, and those that its user has set, which win.
-// Both keep the order of names.
-func Share(names []string, users func(name string) bool) (taken, overridden []string) {
+// Partition splits the connection variables of a container into those to inject from the Secret and those that
+// the user has overridden. It preserves the order of names.
+func Share(names []string, setByUser func(name string) bool) (injected, overridden []string) {
 	for _, name := range names {
-		if users(name) {
+		if setByUser(name) {
 			overridden = append(overridden, name)
 		} else {
-			taken = append(taken, name)
+			injected = append(injected, name)
 		}
 	}
-	return taken, overridden
+	return injected, overridden
 }

@@ -1,6 +1,5 @@
-// Package descriptor reads what a developer says of a service: a document in
-// YAML or JSON. The command line and the control plane read it by the same code,
-// and each says everything that is wrong with it at once.
+// Package descriptor parses service descriptors, which developers write in YAML or JSON. The CLI and the
+// control plane share this parser, which reports all problems of a document at once.
 //
 //	name: reports
 //	service:
@@ -10,7 +9,7 @@
 //	    - {name: STRIPE_KEY, secretKeyRef: {name: stripe, key: API_KEY}}
 //	  provisionObjectStorage: true
 //
-// It is pure: text in, a service or its problems out.
+// The package does no I/O.
 package descriptor
 
 import (
@@ -25,7 +24,7 @@ import (
 	"github.com/radial-project/radial/internal/core/document"
 )
 
-// MaxSize bounds a document, in bytes.
+// MaxSize is the maximum size of a document, in bytes.
 const MaxSize = 1 << 20
 
 // Parse reads one document. The error is a [core.Error] with a detail for each
@@ -37,39 +36,39 @@ func Parse(text []byte) (arm.ServiceDescriptor, error) {
 	}
 	var r reader
 	var d arm.ServiceDescriptor
-	r.object("", object, map[string]func(at string, v any){
-		"name":    func(at string, v any) { d.Name = r.text(at, v, 63) },
-		"service": func(at string, v any) { d.Service = r.service(at, v) },
+	r.object("", object, map[string]func(path string, v any){
+		"name":    func(path string, v any) { d.Name = r.string(path, v, 63) },
+		"service": func(path string, v any) { d.Service = r.service(path, v) },
 	}, "name", "service")
 	if d.Name != "" {
 		r.check("name", v1alpha1.ValidateName("service", d.Name))
 	}
-	return d, r.err("the descriptor")
+	return d, r.err("descriptor")
 }
 
-// FromProperties reads the service from the properties of a resource, of which
-// the names in besides are others' concern. It refuses what [Parse] does.
-func FromProperties(properties map[string]any, besides ...string) (arm.ServiceSpec, error) {
+// FromProperties parses a service from the properties of a resource, skipping the names in ignored. It applies
+// the same validation as [Parse].
+func FromProperties(properties map[string]any, ignored ...string) (arm.ServiceSpec, error) {
 	own := maps.Clone(properties)
-	for _, name := range besides {
+	for _, name := range ignored {
 		delete(own, name)
 	}
 	var r reader
 	if _, ok := own["resources"]; ok {
-		r.fault("resources", "is not known here; it is called "+instances)
+		r.errorf("resources", "unknown field; use "+instancesProperty)
 		delete(own, "resources")
 	}
-	if v, ok := own[instances]; ok {
-		delete(own, instances)
+	if v, ok := own[instancesProperty]; ok {
+		delete(own, instancesProperty)
 		own["resources"] = v
 	}
 	s := r.service("", own)
-	return s, r.err("the service")
+	return s, r.err("service")
 }
 
-// instances is what the properties of a resource call a descriptor's resources:
-// there, that name has another meaning for every type.
-const instances = "instances"
+// instancesProperty is the resource property for the descriptor's "resources" field. The name "resources" has a
+// different meaning in every resource type.
+const instancesProperty = "instances"
 
 // Properties returns the service as properties of a resource.
 func Properties(s arm.ServiceSpec) (map[string]any, error) {
@@ -79,19 +78,19 @@ func Properties(s arm.ServiceSpec) (map[string]any, error) {
 	}
 	if v, ok := out["resources"]; ok {
 		delete(out, "resources")
-		out[instances] = v
+		out[instancesProperty] = v
 	}
 	return out, nil
 }
 
-func unreadable(format string, args ...any) error {
+func readErrorf(format string, args ...any) error {
 	return core.Errorf(core.CodeInvalidContent, "the descriptor cannot be read: "+format, args...)
 }
 
-// decode reads YAML or JSON, which is YAML too: one document, no key twice.
+// decode parses a single YAML or JSON document and rejects duplicate keys.
 func decode(text []byte) (any, error) {
 	if len(text) > MaxSize {
-		return nil, unreadable("it has %d bytes, and at most %d are read", len(text), MaxSize)
+		return nil, readErrorf("it has %d bytes, and the limit is %d", len(text), MaxSize)
 	}
 	v, err := document.Read(text, readOptions)
 	return v, readError(err)
@@ -99,11 +98,10 @@ func decode(text []byte) (any, error) {
 
 var readOptions = document.Options{Shape: reflect.TypeFor[arm.ServiceDescriptor](), ExactTypes: true}
 
-// Split parts a text into its documents, which [Parse] reads; those that say
-// nothing are left out.
+// Split splits a multi-document file into documents for [Parse]. It skips empty documents.
 func Split(text []byte) ([][]byte, error) {
 	if len(text) > 16*MaxSize {
-		return nil, unreadable("it has %d bytes", len(text))
+		return nil, readErrorf("it is too large (%d bytes)", len(text))
 	}
 	values, err := document.ReadAll(text, readOptions)
 	if err != nil {
@@ -123,7 +121,7 @@ func readError(err error) error {
 	case err == nil:
 		return nil
 	case errors.Is(err, document.ErrEmpty):
-		return unreadable("it is empty; it has a name and a service")
+		return readErrorf("it is empty; a name and a service are required")
 	}
-	return unreadable("%v", err)
+	return readErrorf("%v", err)
 }

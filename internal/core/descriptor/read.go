@@ -14,90 +14,90 @@ import (
 	"github.com/radial-project/radial/internal/core/cloud"
 )
 
-// OwnStorePrefix starts the variables by which a service names an object store
-// of its own.
-const OwnStorePrefix = "ANKKA_S3_"
+// storageVariablePrefix is the prefix of the variables with which a service configures its own object store.
+const storageVariablePrefix = "ANKKA_S3_"
 
 var (
-	variable = regexp.MustCompile(`^[-._a-zA-Z][-._a-zA-Z0-9]*$`)
-	entry    = regexp.MustCompile(`^[-._a-zA-Z0-9]+$`)
-	cpu      = regexp.MustCompile(`^[0-9]+(\.[0-9]+)?m?$`)
-	memory   = regexp.MustCompile(`^[0-9]+(\.[0-9]+)?([kMGT]|[KMGT]i)?$`)
-	database = regexp.MustCompile(`^[a-z0-9]([-a-z0-9]*[a-z0-9])?$`)
-	labelKey = regexp.MustCompile(`^([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$`)
-	labelVal = regexp.MustCompile(`^([A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)?$`)
+	variablePattern   = regexp.MustCompile(`^[-._a-zA-Z][-._a-zA-Z0-9]*$`)
+	entryPattern      = regexp.MustCompile(`^[-._a-zA-Z0-9]+$`)
+	cpuPattern        = regexp.MustCompile(`^[0-9]+(\.[0-9]+)?m?$`)
+	memoryPattern     = regexp.MustCompile(`^[0-9]+(\.[0-9]+)?([kMGT]|[KMGT]i)?$`)
+	databasePattern   = regexp.MustCompile(`^[a-z0-9]([-a-z0-9]*[a-z0-9])?$`)
+	labelKeyPattern   = regexp.MustCompile(`^([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$`)
+	labelValuePattern = regexp.MustCompile(`^([A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)?$`)
 )
 
-// reader collects problems. What it says of a value never repeats one: it may
-// be a secret that stands in the wrong place.
+// reader collects validation problems. Its messages do not quote values, which may be misplaced secrets.
 type reader struct{ problems []core.Error }
 
-func (r *reader) fault(at, format string, args ...any) {
+func (r *reader) errorf(path, format string, args ...any) {
 	text := fmt.Sprintf(format, args...)
-	if at != "" {
-		text = at + ": " + text
+	if path != "" {
+		text = path + ": " + text
 	}
-	r.problems = append(r.problems, core.Error{Code: core.CodeInvalidContent, Message: text, Target: at})
+	r.problems = append(r.problems, core.Error{Code: core.CodeInvalidContent, Message: text, Target: path})
 }
 
-func (r *reader) check(at string, err error) {
+func (r *reader) check(path string, err error) {
 	if err != nil {
-		r.fault(at, "%s", err)
+		r.errorf(path, "%s", err)
 	}
 }
 
-// err is nil, or an error that says all problems.
-func (r *reader) err(what string) error {
+// err returns an error that lists all problems, or nil if there are none.
+func (r *reader) err(subject string) error {
 	switch len(r.problems) {
 	case 0:
 		return nil
 	case 1:
-		return core.Errorf(core.CodeInvalidContent, "%s is not taken: %s", what, r.problems[0].Message).WithTarget(r.problems[0].Target).WithDetails(r.problems...)
+		return core.Errorf(core.CodeInvalidContent, "invalid %s: %s", subject, r.problems[0].Message).WithTarget(r.problems[0].Target).
+			WithDetails(r.problems...)
 	}
 	texts := make([]string, len(r.problems))
 	for i, p := range r.problems {
 		texts[i] = p.Message
 	}
-	return core.Errorf(core.CodeInvalidContent, "%s is not taken, for %d reasons: %s", what, len(texts), strings.Join(texts, "; ")).WithDetails(r.problems...)
+	return core.Errorf(core.CodeInvalidContent, "invalid %s (%d errors): %s", subject, len(texts), strings.Join(texts, "; ")).
+		WithDetails(r.problems...)
 }
 
-func below(at, name string) string {
-	if at == "" {
+func joinPath(path, name string) string {
+	if path == "" {
 		return name
 	}
-	return at + "." + name
+	return path + "." + name
 }
 
-// object reads each member by its function, in the order of their names; unknown
-// ones and those of needed that are missing are problems. null is absent.
-func (r *reader) object(at string, v any, members map[string]func(at string, v any), needed ...string) {
+// object calls the function for each field, in name order. It reports unknown fields and missing required
+// fields. A null field counts as missing.
+func (r *reader) object(path string, v any, fields map[string]func(path string, v any), required ...string) {
 	o, ok := v.(map[string]any)
 	if !ok {
-		r.fault(at, "must be an object")
+		r.errorf(path, "must be an object")
 		return
 	}
-	known := slices.Sorted(maps.Keys(members))
+	known := slices.Sorted(maps.Keys(fields))
 	for _, name := range slices.Sorted(maps.Keys(o)) {
-		read, ok := members[name]
+		read, ok := fields[name]
 		switch {
 		case !ok:
-			hint := "there are " + strings.Join(known, ", ")
+			hint := "valid fields are " + strings.Join(known, ", ")
 			if near := core.Nearest(name, known); len(near) > 0 {
 				hint = "did you mean " + strings.Join(near, " or ") + "?"
 			}
-			r.fault(below(at, shortened(name)), "is not known; %s", hint)
+			r.errorf(joinPath(path, displayName(name)), "unknown field; %s", hint)
 		case o[name] != nil:
-			read(below(at, name), o[name])
+			read(joinPath(path, name), o[name])
 		}
 	}
-	for _, name := range needed {
+	for _, name := range required {
 		if o[name] == nil {
-			r.fault(below(at, name), "is required")
+			r.errorf(joinPath(path, name), "is required")
 		}
 	}
 }
 
-func shortened(name string) string {
+func displayName(name string) string {
 	name = v1alpha1.Clean(name)
 	if r := []rune(name); len(r) > 60 {
 		return string(r[:60]) + "…"
@@ -105,30 +105,30 @@ func shortened(name string) string {
 	return name
 }
 
-func (r *reader) text(at string, v any, most int) string {
+func (r *reader) string(path string, v any, limit int) string {
 	s, ok := v.(string)
 	switch {
 	case !ok:
-		r.fault(at, "must be a string%s", quoteHint(v))
+		r.errorf(path, "must be a string%s", quoteHint(v))
 	case s == "":
-		r.fault(at, "is empty")
-	case len(s) > most:
-		r.fault(at, "has %d characters, and at most %d are taken", len(s), most)
+		r.errorf(path, "is empty")
+	case len(s) > limit:
+		r.errorf(path, "has %d characters, and the limit is %d", len(s), limit)
 		return ""
 	}
 	return s
 }
 
 // matching reads a string and reports the problem unless it matches the pattern.
-func (r *reader) matching(at string, v any, most int, pattern *regexp.Regexp, problem string) string {
-	s := r.text(at, v, most)
+func (r *reader) matching(path string, v any, limit int, pattern *regexp.Regexp, problem string) string {
+	s := r.string(path, v, limit)
 	if s != "" && !pattern.MatchString(s) {
-		r.fault(at, "%s", problem)
+		r.errorf(path, "%s", problem)
 	}
 	return s
 }
 
-// quoteHint helps with YAML's numbers and booleans.
+// quoteHint suggests quotes for a value that YAML parsed as a number or boolean.
 func quoteHint(v any) string {
 	switch v.(type) {
 	case json.Number, bool, float64, int64:
@@ -137,15 +137,15 @@ func quoteHint(v any) string {
 	return ""
 }
 
-func (r *reader) flag(at string, v any) bool {
+func (r *reader) bool(path string, v any) bool {
 	b, ok := v.(bool)
 	if !ok {
-		r.fault(at, "must be true or false")
+		r.errorf(path, "must be true or false")
 	}
 	return b
 }
 
-func (r *reader) number(at string, v any, least, most int64) int64 {
+func (r *reader) number(path string, v any, minimum, limit int64) int64 {
 	var n int64
 	var err error
 	switch v := v.(type) {
@@ -158,191 +158,193 @@ func (r *reader) number(at string, v any, least, most int64) int64 {
 			err = fmt.Errorf("fraction")
 		}
 	default:
-		r.fault(at, "must be a whole number")
+		r.errorf(path, "must be a whole number")
 		return 0
 	}
-	if err != nil || n < least || n > most {
-		r.fault(at, "must be a whole number from %d to %d", least, most)
+	if err != nil || n < minimum || n > limit {
+		r.errorf(path, "must be a whole number from %d to %d", minimum, limit)
 		return 0
 	}
 	return n
 }
 
-func (r *reader) list(at string, v any, most int, each func(at string, v any)) {
+func (r *reader) list(path string, v any, limit int, each func(path string, v any)) {
 	l, ok := v.([]any)
 	switch {
 	case !ok:
-		r.fault(at, "must be a list")
+		r.errorf(path, "must be a list")
 		return
-	case len(l) > most:
-		r.fault(at, "has %d items, and at most %d are taken", len(l), most)
+	case len(l) > limit:
+		r.errorf(path, "has %d items, and the limit is %d", len(l), limit)
 		return
 	}
 	for i, e := range l {
-		each(fmt.Sprintf("%s[%d]", at, i), e)
+		each(fmt.Sprintf("%s[%d]", path, i), e)
 	}
 }
 
-func (r *reader) strings(at string, v any, each func(at, key, value string)) map[string]string {
+func (r *reader) stringMap(path string, v any, each func(path, key, value string)) map[string]string {
 	o, ok := v.(map[string]any)
 	if !ok {
-		r.fault(at, "must be an object of strings")
+		r.errorf(path, "must be an object of strings")
 		return nil
 	}
 	if len(o) > 64 {
-		r.fault(at, "has %d members, and at most 64 are taken", len(o))
+		r.errorf(path, "has %d entries, and the limit is 64", len(o))
 		return nil
 	}
 	out := map[string]string{}
 	for _, name := range slices.Sorted(maps.Keys(o)) {
 		s, ok := o[name].(string)
 		if !ok {
-			r.fault(below(at, shortened(name)), "must be a string%s", quoteHint(o[name]))
+			r.errorf(joinPath(path, displayName(name)), "must be a string%s", quoteHint(o[name]))
 			continue
 		}
-		each(below(at, shortened(name)), name, s)
+		each(joinPath(path, displayName(name)), name, s)
 		out[name] = s
 	}
 	return out
 }
 
-func (r *reader) service(at string, v any) arm.ServiceSpec {
+func (r *reader) service(path string, v any) arm.ServiceSpec {
 	var s arm.ServiceSpec
-	members := map[string]func(string, any){
-		"image": func(at string, v any) {
-			if s.Image = r.text(at, v, 1024); strings.ContainsFunc(s.Image, func(c rune) bool { return c <= ' ' || c > '~' }) {
-				r.fault(at, "is no reference to an image: it holds white space or other characters that none has")
+	fields := map[string]func(string, any){
+		"image": func(path string, v any) {
+			if s.Image = r.string(path, v, 1024); strings.ContainsFunc(s.Image, func(c rune) bool { return c <= ' ' || c > '~' }) {
+				r.errorf(path, "is not a valid image reference: it contains white space or other invalid characters")
 			}
 		},
-		"env": func(at string, v any) {
-			r.list(at, v, 512, func(at string, v any) { s.Env = append(s.Env, r.variable(at, v)) })
+		"env": func(path string, v any) {
+			r.list(path, v, 512, func(path string, v any) { s.Env = append(s.Env, r.variable(path, v)) })
 		},
-		"labels": func(at string, v any) {
-			s.Labels = r.strings(at, v, func(at, key, value string) {
-				r.ownKey(at, key)
-				if !labelVal.MatchString(value) {
-					r.fault(at, "is no label's value: at most 63 letters, digits, hyphens, underscores and dots, with a letter or digit at each end")
+		"labels": func(path string, v any) {
+			s.Labels = r.stringMap(path, v, func(path, key, value string) {
+				r.checkMetadataKey(path, key)
+				if !labelValuePattern.MatchString(value) {
+					r.errorf(path, "is not a valid label value: use at most 63 letters, digits, hyphens, underscores and dots, "+
+						"with a letter or digit at each end")
 				}
 			})
 		},
-		"annotations": func(at string, v any) {
-			s.Annotations = r.strings(at, v, func(at, key, value string) {
-				r.ownKey(at, key)
+		"annotations": func(path string, v any) {
+			s.Annotations = r.stringMap(path, v, func(path, key, value string) {
+				r.checkMetadataKey(path, key)
 				if len(value) > 65536 {
-					r.fault(at, "has %d characters, and at most 65536 are taken", len(value))
+					r.errorf(path, "has %d characters, and the limit is 65536", len(value))
 				}
 			})
 		},
-		"http":                    func(at string, v any) { s.HTTP = r.flag(at, v) },
-		"port":                    func(at string, v any) { n := int32(r.number(at, v, 1, 65535)); s.Port = &n },
-		"provisionObjectStorage":  func(at string, v any) { s.ProvisionObjectStorage = r.flag(at, v) },
-		"exposeObjectStorage":     func(at string, v any) { s.ExposeObjectStorage = r.flag(at, v) },
-		"objectStorageVersioning": func(at string, v any) { s.ObjectStorageVersioning = r.flag(at, v) },
-		"database": func(at string, v any) {
-			s.Database = r.matching(at, v, 63, database, "must be lower-case letters, digits and hyphens")
+		"http":                    func(path string, v any) { s.HTTP = r.bool(path, v) },
+		"port":                    func(path string, v any) { n := int32(r.number(path, v, 1, 65535)); s.Port = &n },
+		"provisionObjectStorage":  func(path string, v any) { s.ProvisionObjectStorage = r.bool(path, v) },
+		"exposeObjectStorage":     func(path string, v any) { s.ExposeObjectStorage = r.bool(path, v) },
+		"objectStorageVersioning": func(path string, v any) { s.ObjectStorageVersioning = r.bool(path, v) },
+		"database": func(path string, v any) {
+			s.Database = r.matching(path, v, 63, databasePattern, "must be lower-case letters, digits and hyphens")
 		},
-		"objectStorageOrigins": func(at string, v any) {
-			r.list(at, v, 64, func(at string, v any) {
-				o := r.text(at, v, 512)
+		"objectStorageOrigins": func(path string, v any) {
+			r.list(path, v, 64, func(path string, v any) {
+				o := r.string(path, v, 512)
 				if o != "" {
-					r.check(at, v1alpha1.ValidateOrigin(o))
+					r.check(path, v1alpha1.ValidateOrigin(o))
 				}
 				if slices.Contains(s.ObjectStorageOrigins, o) {
-					r.fault(at, "stands twice")
+					r.errorf(path, "is listed twice")
 				}
 				s.ObjectStorageOrigins = append(s.ObjectStorageOrigins, o)
 			})
 		},
-		"objectStorageSoftDeleteDays": func(at string, v any) { s.ObjectStorageSoftDeleteDays = r.number(at, v, 0, 36500) },
-		"objectStorageVersionAgeDays": func(at string, v any) { n := r.number(at, v, 1, 36500); s.ObjectStorageVersionAgeDays = &n },
-		"resources":                   func(at string, v any) { s.Resources = r.resources(at, v) },
+		"objectStorageSoftDeleteDays": func(path string, v any) { s.ObjectStorageSoftDeleteDays = r.number(path, v, 0, 36500) },
+		"objectStorageVersionAgeDays": func(path string, v any) { n := r.number(path, v, 1, 36500); s.ObjectStorageVersionAgeDays = &n },
+		"resources":                   func(path string, v any) { s.Resources = r.resources(path, v) },
 	}
-	r.object(at, v, members, "image")
-	r.together(at, &s)
+	r.object(path, v, fields, "image")
+	r.checkConsistency(path, &s)
 	return s
 }
 
-// ownKey refuses keys by which the platform tells its objects apart.
-func (r *reader) ownKey(at, key string) {
+// checkMetadataKey rejects label and annotation keys that are invalid or that the platform uses to identify its
+// objects.
+func (r *reader) checkMetadataKey(path, key string) {
 	switch prefix, _, _ := strings.Cut(key, "/"); {
-	case !labelKey.MatchString(key):
-		r.fault(at, "is no key of a label or annotation")
+	case !labelKeyPattern.MatchString(key):
+		r.errorf(path, "is not a valid label or annotation key")
 	case prefix == v1alpha1.Group || key == v1alpha1.LabelManagedBy || key == v1alpha1.LabelName:
-		r.fault(at, "is set by the platform and cannot be declared")
+		r.errorf(path, "is set by the platform and cannot be declared")
 	}
 }
 
-func (r *reader) variable(at string, v any) arm.EnvVar {
+func (r *reader) variable(path string, v any) arm.EnvVar {
 	var e arm.EnvVar
-	valued := false
-	r.object(at, v, map[string]func(string, any){
-		"name": func(at string, v any) {
-			e.Name = r.text(at, v, 256)
+	hasValue := false
+	r.object(path, v, map[string]func(string, any){
+		"name": func(path string, v any) {
+			e.Name = r.string(path, v, 256)
 			switch {
 			case e.Name == "":
-			case !variable.MatchString(e.Name):
-				r.fault(at, "is no name of a variable: letters, digits, hyphens, underscores and dots, and no digit first")
+			case !variablePattern.MatchString(e.Name):
+				r.errorf(path, "is not a valid variable name: use letters, digits, hyphens, underscores and dots, and do not start with a digit")
 			default:
-				r.check(at, cloud.CheckVariable(e.Name))
+				r.check(path, cloud.CheckVariable(e.Name))
 			}
 		},
-		"value": func(at string, v any) {
+		"value": func(path string, v any) {
 			s, ok := v.(string)
-			valued = true
+			hasValue = true
 			switch e.Value = s; {
 			case !ok:
-				r.fault(at, "must be a string%s", quoteHint(v))
+				r.errorf(path, "must be a string%s", quoteHint(v))
 			case len(s) > 65536:
-				r.fault(at, "has %d characters, and at most 65536 are taken", len(s))
+				r.errorf(path, "has %d characters, and the limit is 65536", len(s))
 			}
 		},
-		"secretKeyRef": func(at string, v any) {
+		"secretKeyRef": func(path string, v any) {
 			ref := &arm.SecretKeyRef{}
-			r.object(at, v, map[string]func(string, any){
-				"name": func(at string, v any) {
-					if ref.Name = r.text(at, v, 63); ref.Name == "" {
+			r.object(path, v, map[string]func(string, any){
+				"name": func(path string, v any) {
+					if ref.Name = r.string(path, v, 63); ref.Name == "" {
 						return
 					}
 					if err := cloud.CheckSecretReference(ref.Name); err != nil {
-						r.check(at, err)
+						r.check(path, err)
 						return
 					}
-					r.check(at, v1alpha1.ValidateName("secret", ref.Name))
+					r.check(path, v1alpha1.ValidateName("secret", ref.Name))
 				},
-				"key": func(at string, v any) {
-					ref.Key = r.matching(at, v, 253, entry, "is no entry's name: letters, digits, hyphens, underscores and dots")
+				"key": func(path string, v any) {
+					ref.Key = r.matching(path, v, 253, entryPattern, "is not a valid entry name: use letters, digits, hyphens, underscores and dots")
 				},
 			}, "name", "key")
 			e.SecretKeyRef = ref
 		},
 	}, "name")
-	if valued && e.SecretKeyRef != nil {
-		r.fault(at, "has a value and a secretKeyRef; it takes one of them")
+	if hasValue && e.SecretKeyRef != nil {
+		r.errorf(path, "has both value and secretKeyRef; set only one of them")
 	}
 	return e
 }
 
-func (r *reader) resources(at string, v any) *arm.ServiceResources {
+func (r *reader) resources(path string, v any) *arm.ServiceResources {
 	out := &arm.ServiceResources{}
-	r.object(at, v, map[string]func(string, any){
-		"cpu": func(at string, v any) {
-			out.CPU = r.matching(at, v, 32, cpu, "is no amount of CPU, such as \"500m\" or \"2\"")
+	r.object(path, v, map[string]func(string, any){
+		"cpu": func(path string, v any) {
+			out.CPU = r.matching(path, v, 32, cpuPattern, "must be a CPU quantity, such as \"500m\" or \"2\"")
 		},
-		"memory": func(at string, v any) {
-			out.Memory = r.matching(at, v, 32, memory, "is no amount of memory, such as \"256Mi\"")
+		"memory": func(path string, v any) {
+			out.Memory = r.matching(path, v, 32, memoryPattern, "must be a memory quantity, such as \"256Mi\"")
 		},
-		"autoscaling": func(at string, v any) {
+		"autoscaling": func(path string, v any) {
 			a := &arm.Autoscaling{}
-			r.object(at, v, map[string]func(string, any){
-				"minInstances": func(at string, v any) { n := int32(r.number(at, v, 1, 10000)); a.MinInstances = &n },
-				"maxInstances": func(at string, v any) { n := int32(r.number(at, v, 1, 10000)); a.MaxInstances = &n },
+			r.object(path, v, map[string]func(string, any){
+				"minInstances": func(path string, v any) { n := int32(r.number(path, v, 1, 10000)); a.MinInstances = &n },
+				"maxInstances": func(path string, v any) { n := int32(r.number(path, v, 1, 10000)); a.MaxInstances = &n },
 			})
-			least := int32(1)
+			minimum := int32(1)
 			if a.MinInstances != nil {
-				least = *a.MinInstances
+				minimum = *a.MinInstances
 			}
-			if a.MaxInstances != nil && *a.MaxInstances != 0 && *a.MaxInstances < least {
-				r.fault(at, "maxInstances is %d, and minInstances %d", *a.MaxInstances, least)
+			if a.MaxInstances != nil && *a.MaxInstances != 0 && *a.MaxInstances < minimum {
+				r.errorf(path, "maxInstances (%d) is less than minInstances (%d)", *a.MaxInstances, minimum)
 			}
 			out.Autoscaling = a
 		},
@@ -350,30 +352,31 @@ func (r *reader) resources(at string, v any) *arm.ServiceResources {
 	return out
 }
 
-// together are the problems that no member has alone.
-func (r *reader) together(at string, s *arm.ServiceSpec) {
+// checkConsistency reports problems that involve more than one field.
+func (r *reader) checkConsistency(path string, s *arm.ServiceSpec) {
 	seen := map[string]bool{}
 	for i, e := range s.Env {
-		at := fmt.Sprintf("%s[%d]", below(at, "env"), i)
+		path := fmt.Sprintf("%s[%d]", joinPath(path, "env"), i)
 		if e.Name == "" {
 			continue
 		}
 		if seen[e.Name] {
-			r.fault(below(at, "name"), "env var '%s' stands twice", shortened(e.Name))
+			r.errorf(joinPath(path, "name"), "env var '%s' is declared twice", displayName(e.Name))
 		}
 		seen[e.Name] = true
-		if s.ProvisionObjectStorage && strings.HasPrefix(e.Name, OwnStorePrefix) {
-			r.fault(below(at, "name"), "env var '%s' names an object store of the service's own, and provisionObjectStorage asks for the platform's; take one away", shortened(e.Name))
+		if s.ProvisionObjectStorage && strings.HasPrefix(e.Name, storageVariablePrefix) {
+			r.errorf(joinPath(path, "name"), "env var '%s' configures the service's own object store, "+
+				"which conflicts with provisionObjectStorage; remove one of them", displayName(e.Name))
 		}
 	}
-	asks := func(name string, asked bool) {
-		if asked && !s.ProvisionObjectStorage {
-			r.fault(below(at, name), "needs provisionObjectStorage")
+	requireStorage := func(name string, isSet bool) {
+		if isSet && !s.ProvisionObjectStorage {
+			r.errorf(joinPath(path, name), "requires provisionObjectStorage")
 		}
 	}
-	asks("exposeObjectStorage", s.ExposeObjectStorage)
-	asks("objectStorageOrigins", len(s.ObjectStorageOrigins) > 0)
-	asks("objectStorageVersioning", s.ObjectStorageVersioning)
-	asks("objectStorageSoftDeleteDays", s.ObjectStorageSoftDeleteDays > 0)
-	asks("objectStorageVersionAgeDays", s.ObjectStorageVersionAgeDays != nil)
+	requireStorage("exposeObjectStorage", s.ExposeObjectStorage)
+	requireStorage("objectStorageOrigins", len(s.ObjectStorageOrigins) > 0)
+	requireStorage("objectStorageVersioning", s.ObjectStorageVersioning)
+	requireStorage("objectStorageSoftDeleteDays", s.ObjectStorageSoftDeleteDays > 0)
+	requireStorage("objectStorageVersionAgeDays", s.ObjectStorageVersionAgeDays != nil)
 }

@@ -17,9 +17,9 @@ import (
 	"reflect"
 )
 
-// MaxDepth is how deeply objects and arrays may be nested. It is far below the
+// maxDepth is how deeply objects and arrays may be nested. It is far below the
 // limits of common clients, which read a value again inside a list.
-const MaxDepth = 128
+const maxDepth = 128
 
 // maxValues limits the values of a file, after YAML aliases are expanded.
 const maxValues = 200_000

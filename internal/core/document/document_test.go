@@ -33,7 +33,7 @@ func TestReadKeepsValues(t *testing.T) {
 	}
 }
 
-func TestReadRefusesWithPlaceAndReason(t *testing.T) {
+func TestReadErrorsHavePositionAndReason(t *testing.T) {
 	var many strings.Builder
 	for i := range 30 {
 		fmt.Fprintf(&many, "k%d: 1\n", i)
@@ -50,7 +50,7 @@ func TestReadRefusesWithPlaceAndReason(t *testing.T) {
 		{`["\ud800needle"]`, "surrogate"}, {`["\udc00\ud800"]`, "surrogate"},
 		{"a: *needle", "in quotes"}, {"a: !needle", "in quotes"}, {"a: .inf", "no counterpart"},
 		{"[1, // c\n2,]", "line 2, column 3: it is not valid JSON"},
-		{strings.Repeat("[", MaxDepth+1) + strings.Repeat("]", MaxDepth+1), "nested"},
+		{strings.Repeat("[", maxDepth+1) + strings.Repeat("]", maxDepth+1), "nested"},
 		{"&a [*a]", "nested"}, {"&a {<<: *a}", "nested"},
 		{"[&a " + strings.Repeat("x", 1<<16) + strings.Repeat(", *a", 300) + "]", "expands"},
 	} {

@@ -15,14 +15,14 @@ import (
 // and empty YAML documents.
 var ErrEmpty = errors.New("it is empty")
 
-// Reasons that more than one reader gives.
+// These reasons are shared by the JSON and YAML readers.
 const (
 	repeatedKey  = "the key is repeated; keep only one"
 	trailingText = "it holds more than one JSON value, or text after the first"
 )
 
 var (
-	tooDeep = fmt.Sprintf("it is nested more than %d levels deep", MaxDepth)
+	tooDeep = fmt.Sprintf("it is nested more than %d levels deep", maxDepth)
 	tooMany = fmt.Sprintf("it has more than %d values", maxValues)
 )
 

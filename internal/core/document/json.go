@@ -120,7 +120,7 @@ func (s *scanner) value(shape reflect.Type, depth int) *Error {
 		return errorAt(s.text, s.pos, tooMany)
 	case c == '"':
 		return s.quoted()
-	case (c == '{' || c == '[') && depth == MaxDepth:
+	case (c == '{' || c == '[') && depth == maxDepth:
 		return errorAt(s.text, s.pos, tooDeep)
 	case c == '{':
 		return s.object(shape, depth+1)
@@ -152,11 +152,11 @@ func (s *scanner) object(shape reflect.Type, depth int) *Error {
 		if !s.token(':') {
 			return s.expected("a colon")
 		}
-		member, reason := keys.add(key)
+		valueShape, reason := keys.add(key)
 		if reason != "" {
 			return errorAt(s.text, start, reason).inKey(string(key))
 		}
-		if err := s.value(member, depth); err != nil {
+		if err := s.value(valueShape, depth); err != nil {
 			return err.inKey(string(key))
 		}
 	}

@@ -110,7 +110,7 @@ func (c *converter) value(n *yaml.Node, shape reflect.Type, depth int) (any, *Er
 		return nil, nodeError(n, fmt.Sprintf("it expands to more than %d bytes", maxExpanded))
 	case n.Kind == yaml.ScalarNode:
 		return c.scalar(n, kindOf(shape))
-	case depth == MaxDepth:
+	case depth == maxDepth:
 		return nil, nodeError(n, tooDeep)
 	case n.Kind == yaml.MappingNode:
 		return c.mapping(n, shape, depth+1)
@@ -141,11 +141,11 @@ func (c *converter) mapping(n *yaml.Node, shape reflect.Type, depth int) (any, *
 			continue
 		}
 		c.size += len(key.Value)
-		member, reason := keys.add([]byte(key.Value))
+		valueShape, reason := keys.add([]byte(key.Value))
 		if reason != "" {
 			return nil, nodeError(key, reason).inKey(key.Value)
 		}
-		v, err := c.value(value, member, depth)
+		v, err := c.value(value, valueShape, depth)
 		if err != nil {
 			return nil, err.inKey(key.Value)
 		}
@@ -182,35 +182,35 @@ func (c *converter) merge(object map[string]any, n *yaml.Node, shape reflect.Typ
 func (c *converter) scalar(n *yaml.Node, want reflect.Kind) (any, *Error) {
 	tag, plain := n.ShortTag(), n.Style == 0
 	var flag bool
-	var whole int64
+	var integer int64
 	switch {
 	case tag == "!!null":
 		return nil, nil
 	case plain && !c.ExactTypes && want == reflect.String:
 		return n.Value, nil
-	case tag == "!!int" && !c.ExactTypes && want == reflect.Int32 && n.Decode(&whole) == nil:
-		return json.Number(fmt.Sprint(whole)), nil // Kubernetes writes file modes as 0644.
+	case tag == "!!int" && !c.ExactTypes && want == reflect.Int32 && n.Decode(&integer) == nil:
+		return json.Number(fmt.Sprint(integer)), nil // Kubernetes writes file modes as 0644.
 	case (tag == "!!bool" || plain && want == reflect.Bool) && n.Decode(&flag) == nil:
 		return flag, nil
 	case tag == "!!str" || tag == "!!timestamp" || tag == "!!merge":
 		return n.Value, nil
 	case (tag == "!!int" || tag == "!!float") && strings.ContainsAny(n.Value, "0123456789"):
-		return numberOrText(n), nil
+		return numberOrString(n), nil
 	}
 	return nil, nodeError(n, "the value has no counterpart in JSON; put it in quotes if it is text")
 }
 
 var decimal = regexp.MustCompile(`^(?:\+|(-))?(0|[1-9][0-9]*)?(?:(\.[0-9]+)|\.)?([eE][-+]?[0-9]+)?$`)
 
-// numberOrText reads a scalar that looks like a number. Forms on which YAML
+// numberOrString reads a scalar that looks like a number. Forms on which YAML
 // versions disagree, such as 0042 and 1_000, stay text.
-func numberOrText(n *yaml.Node) any {
+func numberOrString(n *yaml.Node) any {
 	if m := decimal.FindStringSubmatch(n.Value); m != nil {
 		return json.Number(m[1] + cmp.Or(m[2], "0") + m[3] + m[4])
 	}
-	var whole uint64
-	if (strings.HasPrefix(n.Value, "0x") || strings.HasPrefix(n.Value, "0o")) && n.Decode(&whole) == nil {
-		return json.Number(fmt.Sprint(whole))
+	var integer uint64
+	if (strings.HasPrefix(n.Value, "0x") || strings.HasPrefix(n.Value, "0o")) && n.Decode(&integer) == nil {
+		return json.Number(fmt.Sprint(integer))
 	}
 	return n.Value
 }

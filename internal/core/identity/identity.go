@@ -1,7 +1,6 @@
-// Package identity is how a workload asks for an identity in the cloud, and how
-// it is told about it: annotations of its Deployment. The operator reads
-// and answers them, whoever made the Deployment; the container renderer writes
-// the first, and hands on the second.
+// Package identity defines the Deployment annotations with which a workload requests a cloud identity and
+// learns the result. The operator handles the request regardless of who created the Deployment. The container
+// renderer sets the request annotation and passes the result on to the user.
 package identity
 
 import (
@@ -15,28 +14,26 @@ import (
 )
 
 const (
-	// Annotation asks, by 'true'.
+	// Annotation requests an identity when set to "true".
 	Annotation = radapp.AnnotationPrefix + "identity"
-	// AnnotationStatus is the operator's: a [Report] as JSON. It has the
-	// operator's own prefix, so that the controller, whose prefix is radapp.io,
-	// has nothing to do with it.
+	// AnnotationStatus contains the operator's [Report] as JSON. It uses the operator's prefix so that the
+	// controller, which owns radapp.io, ignores it.
 	AnnotationStatus = v1alpha1.Group + "/identity"
-	// Condition is the condition of a [Report].
+	// Condition is the condition type in a [Report].
 	Condition = "Identity"
-	// DefaultAccount is what Pods run as that name no ServiceAccount. Every Pod of
-	// its namespace may, so it gets no identity.
+	// DefaultAccount is the ServiceAccount of pods that do not specify one. It never gets an identity, because
+	// every pod in the namespace can use it.
 	DefaultAccount = "default"
 )
 
-// Report is what the operator says about the identity of a Deployment. It holds
-// nothing up.
+// Report is the status of a Deployment's identity. It is informational and never blocks a rollout.
 type Report struct {
-	// Identity that the cloud knows the workload by, once answered.
+	// Identity is the workload's cloud identity, once the provider has reported it.
 	Identity   string             `json:"identity,omitempty"`
 	Conditions []metav1.Condition `json:"conditions,omitempty"`
 }
 
-// ParseReport reads the annotation; a missing or broken one is empty.
+// ParseReport parses [AnnotationStatus]. It returns an empty report if the annotation is missing or invalid.
 func ParseReport(annotations map[string]string) Report {
 	var r Report
 	if json.Unmarshal([]byte(annotations[AnnotationStatus]), &r) != nil {
@@ -45,8 +42,8 @@ func ParseReport(annotations map[string]string) Report {
 	return r
 }
 
-// Refused is why there is no identity, by the report's words; "" where there is
-// one, or none was refused yet.
+// Failure returns the reason and message of a failed identity request, or "" if the request succeeded or is
+// pending.
 func (r Report) Refused() string {
 	for _, c := range r.Conditions {
 		if c.Type == Condition && c.Status == metav1.ConditionFalse {
@@ -56,10 +53,11 @@ func (r Report) Refused() string {
 	return ""
 }
 
-// Asks says whether a Deployment asks, and what is wrong with how.
-func Asks(annotations map[string]string) (asks bool, fault string) {
-	v, said := annotations[Annotation]
-	if !said || strings.EqualFold(annotations[radapp.AnnotationEnabled], "false") {
+// Requested reports whether a Deployment's annotations request an identity. If [Annotation] has an invalid
+// value, problem describes it.
+func Asks(annotations map[string]string) (requested bool, problem string) {
+	v, ok := annotations[Annotation]
+	if !ok || strings.EqualFold(annotations[radapp.AnnotationEnabled], "false") {
 		return false, ""
 	}
 	switch strings.ToLower(v) {
@@ -71,5 +69,5 @@ func Asks(annotations map[string]string) (asks bool, fault string) {
 	return false, Annotation + " must be 'true' or 'false'"
 }
 
-// Ask makes a Deployment ask: its annotation, which [Asks] reads.
+// Request sets the annotation that requests an identity.
 func Ask(annotations map[string]string) { annotations[Annotation] = "true" }

@@ -1,11 +1,9 @@
-// Package redact keeps secrets out of texts that are made while they are in
-// use: errors, messages and logs of a recipe's run.
+// Package redact removes secrets from the errors, messages and logs of a recipe run.
 //
-// Whoever hands a secret on registers it with the run's context; what the run
-// says goes through [Values.Text] before it is kept or shown. A template, an API
-// server or a tool may quote any value that it was given, and each in its own
-// spelling, so every value is looked for in the usual ones: plain, quoted,
-// JSON, base64, percent-encoded, and cut off.
+// Code that passes a secret on registers it with the run's context, and all output of the run goes through
+// [Values.Text] before it is stored or displayed. A template, API server or tool may quote any input in its own
+// encoding, so each value is matched in its common forms: plain, quoted, JSON, base64, percent-encoded and
+// truncated.
 package redact
 
 import (
@@ -23,22 +21,21 @@ import (
 	"github.com/radial-project/radial/internal/core/document"
 )
 
-// Mark stands where a secret stood.
+// Mark is the replacement for a redacted secret.
 const Mark = "[secret]"
 
 const (
-	// short values are looked for in quotes only: anywhere else they would
-	// take words apart.
-	short = 4
-	// cut is how many characters of either end of a value give it away.
-	cut = 12
+	// minUnquotedLength is the length below which a value is redacted only inside quotes, because it would
+	// otherwise match parts of ordinary words.
+	minUnquotedLength = 4
+	// minFragmentLength is the length from which a prefix or suffix of a value is redacted.
+	minFragmentLength = 12
 )
 
-// Values are the secrets of one run. The zero value is ready; methods may be
-// called at the same time.
+// Values is the set of secrets of one run. The zero value is ready to use, and it is safe for concurrent use.
 type Values struct {
 	mu sync.Mutex
-	// forms are spellings; sorted says that the longest come first.
+	// forms lists all encodings of the values. If sorted is true, the longest come first.
 	forms  []string
 	sorted bool
 	known  map[string]bool
@@ -46,27 +43,26 @@ type Values struct {
 
 type contextKey struct{}
 
-// With returns a context that carries values to conceal.
+// With returns a context that carries a new, empty set of values to redact.
 func With(ctx context.Context) (context.Context, *Values) {
 	v := new(Values)
 	return context.WithValue(ctx, contextKey{}, v), v
 }
 
-// Add registers every string and number in a value with the run of ctx; it does
-// nothing outside of one.
+// Add calls [Values.Add] on the values in ctx. It does nothing if ctx has none.
 func Add(ctx context.Context, v any) {
 	if values, ok := ctx.Value(contextKey{}).(*Values); ok {
 		values.Add(v)
 	}
 }
 
-// From returns the values of the run of ctx, nil outside of one.
+// From returns the values in ctx, or nil.
 func From(ctx context.Context) *Values {
 	values, _ := ctx.Value(contextKey{}).(*Values)
 	return values
 }
 
-// Text is [Values.Text] of the run of ctx.
+// Text calls [Values.Text] on the values in ctx. It returns text unchanged if ctx has none.
 func Text(ctx context.Context, text string) string {
 	if values, ok := ctx.Value(contextKey{}).(*Values); ok {
 		return values.Text(text)
@@ -91,13 +87,13 @@ func (s *Values) Has(text string) bool {
 func (s *Values) walk(v any) {
 	switch v := v.(type) {
 	case string:
-		s.value(v)
+		s.addString(v)
 	case json.Number, int, int32, int64, uint64, float64:
-		if text := fmt.Sprint(v); len(text) >= short {
-			s.form(text)
+		if text := fmt.Sprint(v); len(text) >= minUnquotedLength {
+			s.addForm(text)
 		}
 	case []byte:
-		s.value(string(v))
+		s.addString(string(v))
 	case json.RawMessage:
 		var decoded any
 		if document.Unmarshal(v, &decoded) == nil {
@@ -109,7 +105,7 @@ func (s *Values) walk(v any) {
 		}
 	case map[string]string:
 		for _, e := range v {
-			s.value(e)
+			s.addString(e)
 		}
 	case []any:
 		for _, e := range v {
@@ -118,44 +114,44 @@ func (s *Values) walk(v any) {
 	}
 }
 
-// value registers a string, and what in it is a secret by itself: the lines of
-// a key or certificate, the password in a URL.
-func (s *Values) value(text string) {
+// addString registers a string and the parts of it that are secrets on their own: the lines of a key or
+// certificate, and the password in a URL.
+func (s *Values) addString(text string) {
 	if strings.TrimSpace(text) == "" {
 		return
 	}
-	s.spell(text)
+	s.addEncodings(text)
 	if strings.Contains(text, "\n") {
 		for line := range strings.Lines(text) {
-			if line = strings.TrimSpace(line); len(line) >= cut {
-				s.spell(line)
+			if line = strings.TrimSpace(line); len(line) >= minFragmentLength {
+				s.addEncodings(line)
 			}
 		}
 	}
 	if u, err := url.Parse(text); err == nil && u.User != nil {
-		if password, ok := u.User.Password(); ok && len(password) >= short {
-			s.spell(password)
+		if password, ok := u.User.Password(); ok && len(password) >= minUnquotedLength {
+			s.addEncodings(password)
 		}
 	}
 }
 
-func (s *Values) spell(text string) {
-	s.form(text)
-	if len(text) < short {
+func (s *Values) addEncodings(text string) {
+	s.addForm(text)
+	if len(text) < minUnquotedLength {
 		return
 	}
-	s.form(strings.Trim(strconv.Quote(text), `"`))
+	s.addForm(strings.Trim(strconv.Quote(text), `"`))
 	if raw, err := json.Marshal(text); err == nil {
-		s.form(strings.Trim(string(raw), `"`))
+		s.addForm(strings.Trim(string(raw), `"`))
 	}
 	for _, encoding := range []*base64.Encoding{base64.StdEncoding, base64.RawStdEncoding, base64.URLEncoding, base64.RawURLEncoding} {
-		s.form(encoding.EncodeToString([]byte(text)))
+		s.addForm(encoding.EncodeToString([]byte(text)))
 	}
-	s.form(url.QueryEscape(text))
-	s.form(url.PathEscape(text))
+	s.addForm(url.QueryEscape(text))
+	s.addForm(url.PathEscape(text))
 }
 
-func (s *Values) form(text string) {
+func (s *Values) addForm(text string) {
 	if text == "" || s.known[text] {
 		return
 	}
@@ -166,7 +162,7 @@ func (s *Values) form(text string) {
 	s.forms, s.sorted = append(s.forms, text), false
 }
 
-// Text returns text with [Mark] in the place of every registered value.
+// Text returns text with every registered value replaced by [Mark].
 func (s *Values) Text(text string) string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -175,7 +171,7 @@ func (s *Values) Text(text string) string {
 		s.sorted = true
 	}
 	for _, f := range s.forms {
-		if len(f) < short {
+		if len(f) < minUnquotedLength {
 			for _, quote := range []string{`"`, "'", "`"} {
 				text = strings.ReplaceAll(text, quote+f+quote, quote+Mark+quote)
 			}
@@ -184,33 +180,33 @@ func (s *Values) Text(text string) string {
 		text = strings.ReplaceAll(text, f, Mark)
 	}
 	for _, f := range s.forms {
-		if len(f) > cut {
-			text = withoutEnds(text, f)
+		if len(f) > minFragmentLength {
+			text = redactFragments(text, f)
 		}
 	}
 	return text
 }
 
-// withoutEnds conceals values that a message has cut off at either end.
-func withoutEnds(text, form string) string {
+// redactFragments redacts occurrences of form that are truncated at either end.
+func redactFragments(text, form string) string {
 	for {
-		i := strings.Index(text, form[:cut])
+		i := strings.Index(text, form[:minFragmentLength])
 		if i < 0 {
 			break
 		}
-		n := cut
+		n := minFragmentLength
 		for n < len(form) && i+n < len(text) && text[i+n] == form[n] {
 			n++
 		}
 		text = text[:i] + Mark + text[i+n:]
 	}
-	tail := form[len(form)-cut:]
+	tail := form[len(form)-minFragmentLength:]
 	for {
 		i := strings.Index(text, tail)
 		if i < 0 {
 			return text
 		}
-		end, n := i+cut, cut
+		end, n := i+minFragmentLength, minFragmentLength
 		for n < len(form) && end-n > 0 && text[end-n-1] == form[len(form)-n-1] {
 			n++
 		}
@@ -218,29 +214,29 @@ func withoutEnds(text, form string) string {
 	}
 }
 
-// Error returns err with no registered value in its texts; err itself when
-// there was none. The code stays; a cause that held one does not.
+// Error returns a redacted copy of err, which has the same code but no wrapped cause. It returns err itself if
+// there is nothing to redact.
 func (s *Values) Error(err error) error {
 	if err == nil {
 		return nil
 	}
 	e := core.AsError(err)
-	clean := s.clean(*e)
-	if same(*e, clean) {
+	clean := s.redactError(*e)
+	if equalErrors(*e, clean) {
 		return err
 	}
 	return &clean
 }
 
-func (s *Values) clean(e core.Error) core.Error {
+func (s *Values) redactError(e core.Error) core.Error {
 	out := core.Error{Code: e.Code, Message: s.Text(e.Message), Target: s.Text(e.Target)}
 	for _, d := range e.Details {
-		out.Details = append(out.Details, s.clean(d))
+		out.Details = append(out.Details, s.redactError(d))
 	}
 	for _, i := range e.Info {
 		raw, err := json.Marshal(i.Info)
 		if err != nil {
-			continue // what cannot be looked at is not shown
+			continue // Drop information that cannot be checked for secrets.
 		}
 		if text := s.Text(string(raw)); text != string(raw) {
 			i.Info = nil
@@ -253,7 +249,7 @@ func (s *Values) clean(e core.Error) core.Error {
 	return out
 }
 
-func same(a, b core.Error) bool {
+func equalErrors(a, b core.Error) bool {
 	x, errX := json.Marshal(a)
 	y, errY := json.Marshal(b)
 	return errX == nil && errY == nil && string(x) == string(y)

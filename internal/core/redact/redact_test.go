@@ -14,7 +14,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-func TestText(t *testing.T) {
+func TestTextRedactsRegisteredValues(t *testing.T) {
 	const secret = "p@ss \"word\"\\\n<&>/é+canary"
 	for name, tc := range map[string]struct {
 		values     any
@@ -29,59 +29,67 @@ func TestText(t *testing.T) {
 		"nested":            {map[string]any{"a": []any{map[string]any{"b": "hunter2"}}}, "hunter2", "[secret]"},
 		"a number":          {json.Number("123456"), "port 123456", "port [secret]"},
 		"short":             {"ab", `cannot be "ab" about`, `cannot be "[secret]" about`},
-		"cut at the end":    {"abcdefghijklmnopqrstuvwxyz", "found near abcdefghijklmnop...", "found near [secret]..."},
-		"cut at the start":  {"abcdefghijklmnopqrstuvwxyz", "...klmnopqrstuvwxyz here", "...[secret] here"},
-		"a line of a key":   {"-----BEGIN KEY-----\nMIIEvQIBADANBgkqhk\n-----END KEY-----\n", "bad line MIIEvQIBADANBgkqhk", "bad line [secret]"},
-		"one in another":    {[]any{"canary", "canary-long"}, "canary-long canary", "[secret] [secret]"},
-		"nothing":           {nil, "fine", "fine"},
-		"empty":             {"", "fine", "fine"},
+		"truncated end":     {"abcdefghijklmnopqrstuvwxyz", "found near abcdefghijklmnop...", "found near [secret]..."},
+		"truncated start":   {"abcdefghijklmnopqrstuvwxyz", "...klmnopqrstuvwxyz here", "...[secret] here"},
+		"a line of a key": {"-----BEGIN KEY-----\nMIIEvQIBADANBgkqhk\n-----END KEY-----\n", "bad line MIIEvQIBADANBgkqhk",
+			"bad line [secret]"},
+		"overlapping values": {[]any{"canary", "canary-long"}, "canary-long canary", "[secret] [secret]"},
+		"nothing":            {nil, "fine", "fine"},
+		"empty":              {"", "fine", "fine"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			ctx, values := With(context.Background())
 			Add(ctx, tc.values)
 			if got := values.Text(tc.text); got != tc.want {
-				t.Errorf("%q, want %q", got, tc.want)
+				t.Errorf("Text() = %q, want %q", got, tc.want)
 			}
 		})
 	}
-	Add(context.Background(), "outside a run") // no effect, no panic
+	Add(context.Background(), "outside a run") // This must not panic.
 }
 
-func TestError(t *testing.T) {
+func TestErrorRedactsEveryField(t *testing.T) {
 	var s Values
 	s.Add("hunter2")
 	plain := core.Errorf(core.CodeConflict, "no secret: %w", context.Canceled)
 	if got := s.Error(plain); got != error(plain) || !errors.Is(got, context.Canceled) {
 		t.Errorf("an error without secrets was changed: %v", got)
 	}
-	e := core.Errorf(core.CodeRecipeDeployment, "bad hunter2").WithTarget("x.hunter2").WithDetails(core.Error{Code: "A", Message: "also hunter2",
-		Info: []core.ErrorInfo{{Type: "t", Info: map[string]any{"v": "hunter2"}}}})
+	e := core.Errorf(core.CodeRecipeDeployment, "bad hunter2").WithTarget("x.hunter2").
+		WithDetails(core.Error{Code: "A", Message: "also hunter2",
+			Info: []core.ErrorInfo{{Type: "t", Info: map[string]any{"v": "hunter2"}}}})
 	got := s.Error(fmt.Errorf("around hunter2: %w", e))
 	raw, err := json.Marshal(got)
-	if err != nil || strings.Contains(string(raw), "hunter2") || strings.Contains(got.Error(), "hunter2") || core.CodeOf(got) != core.CodeRecipeDeployment {
-		t.Errorf("%s, %v", raw, err)
+	if err != nil || strings.Contains(string(raw), "hunter2") || strings.Contains(got.Error(), "hunter2") ||
+		core.CodeOf(got) != core.CodeRecipeDeployment {
+		t.Errorf("got %s, %v; want a redacted error with the same code", raw, err)
 	}
 	if n := strings.Count(string(raw), Mark); n != 5 {
-		t.Errorf("%d marks: %s", n, raw)
+		t.Errorf("got %d redactions, want 5: %s", n, raw)
 	}
 }
 
-func TestAnySpelling(t *testing.T) {
+func TestTextRedactsEveryEncoding(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		secret := rapid.StringN(short, 40, -1).Filter(func(s string) bool { return strings.TrimSpace(s) != "" && !strings.Contains(Mark, s) }).Draw(t, "secret")
+		secret := rapid.StringN(minUnquotedLength, 40, -1).Filter(func(s string) bool {
+			return strings.TrimSpace(s) != "" && !strings.Contains(Mark, s)
+		}).
+			Draw(t, "secret")
 		raw, err := json.Marshal(secret)
 		if err != nil {
 			t.Skip()
 		}
-		if len(secret) < short {
+		if len(secret) < minUnquotedLength {
 			t.Skip()
 		}
 		var s Values
 		s.Add(map[string]any{"x": secret})
-		for _, text := range []string{secret, strings.Trim(string(raw), `"`), url.PathEscape(secret), base64.URLEncoding.EncodeToString([]byte(secret))} {
+		for _, text := range []string{
+			secret, strings.Trim(string(raw), `"`), url.PathEscape(secret), base64.URLEncoding.EncodeToString([]byte(secret)),
+		} {
 			got := s.Text("before " + text + " after")
 			if rest := strings.ReplaceAll(got, Mark, ""); strings.Contains(rest, text) {
-				t.Fatalf("%q shows in %q", text, got)
+				t.Fatalf("%q was not redacted in %q", text, got)
 			}
 		}
 	})

@@ -19,13 +19,13 @@ func (s *Schema) prepareDefaults(p *parser, c *jsonschema.Compiler) error {
 			return err
 		}
 		if validator != nil && validator.Validate(n.def) != nil {
-			p.fault(member(shownPointer(n.at), "default"), "the default does not satisfy its own schema")
+			p.errorf(Member(pointerToPath(n.pointer), "default"), "the default does not satisfy its own schema")
 		}
 	}
 	for changed := true; changed; {
 		changed = false
 		for _, n := range p.order {
-			if !n.defaultsBelow && (n.hasDefault || anyDefaults(n.below())) {
+			if !n.defaultsBelow && (n.hasDefault || anyDefaults(n.subschemas())) {
 				n.defaultsBelow, changed = true, true
 			}
 		}
@@ -73,7 +73,7 @@ func (s *Schema) prepareMissing(nodes []*node, c *jsonschema.Compiler, done map[
 			continue
 		}
 		done[n] = true
-		if err := s.prepareMissing(n.below(), c, done); err != nil {
+		if err := s.prepareMissing(n.subschemas(), c, done); err != nil {
 			return err
 		}
 		if v, ok := n.ownDefault(); ok {
@@ -99,8 +99,8 @@ func (s *Schema) prepareMissing(nodes []*node, c *jsonschema.Compiler, done map[
 	return nil
 }
 
-// recursive reports whether n stands below itself. Such an object is not made
-// of defaults: each would need the next.
+// recursive reports whether n is its own descendant. A recursive object is never created from defaults, because
+// it would be infinite.
 func (n *node) recursive() bool {
 	seen := map[*node]bool{}
 	var reaches func(m *node) bool
@@ -112,14 +112,14 @@ func (n *node) recursive() bool {
 			return false
 		}
 		seen[m] = true
-		return slices.ContainsFunc(m.below(), reaches)
+		return slices.ContainsFunc(m.subschemas(), reaches)
 	}
-	return slices.ContainsFunc(n.below(), reaches)
+	return slices.ContainsFunc(n.subschemas(), reaches)
 }
 
-// below are the nodes that a default of n may come from.
-func (n *node) below() []*node {
-	out := n.same()
+// subschemas returns the nodes that can contribute defaults to a value of n.
+func (n *node) subschemas() []*node {
+	out := n.composed()
 	for _, name := range sortedKeys(n.props) {
 		out = append(out, n.props[name])
 	}
@@ -132,8 +132,7 @@ func (n *node) below() []*node {
 	return out
 }
 
-// ownDefault is the default of the value itself: the node's, or that of what
-// it refers to.
+// ownDefault returns the default that n declares or inherits through $ref or allOf.
 func (n *node) ownDefault() (any, bool) {
 	if n.hasDefault {
 		return n.def, true
@@ -151,8 +150,7 @@ func (n *node) ownDefault() (any, bool) {
 	return nil, false
 }
 
-// isObject reports whether values of n are objects, by itself or by what it
-// refers to.
+// checkObject reports whether n has type object, directly or through $ref or allOf.
 func (n *node) isObject() bool {
 	if n.typ != "" {
 		return n.typ == "object"
@@ -160,19 +158,16 @@ func (n *node) isObject() bool {
 	return n.ref != nil && n.ref.isObject() || slices.ContainsFunc(n.all, (*node).isObject)
 }
 
-// ApplyDefaults fills in what is missing and has a default, in nested objects,
-// items and map values too. An object that is missing itself is made
-// when defaults alone make a valid one. Read-only properties get none; null is
-// a value and is left. Of a oneOf or anyOf one branch gives its defaults: the one
-// that the value fits.
+// ApplyDefaults sets missing properties to their defaults, including in nested objects, array items and map
+// values. A missing object is created if its defaults alone make it valid. Read-only properties get no default,
+// and an explicit null is preserved. For oneOf and anyOf, only the matching branch supplies defaults.
 func (s *Schema) ApplyDefaults(props map[string]any) {
 	if s.root.defaultsBelow {
 		s.fill(s.root, props)
 	}
 }
 
-// fill returns v with the defaults of n; objects and arrays are changed in
-// place.
+// fill applies the defaults of n to v and returns it. Objects and arrays are modified in place.
 func (s *Schema) fill(n *node, v any) any {
 	if !n.defaultsBelow || v == nil {
 		return v
@@ -212,9 +207,8 @@ func (s *Schema) fill(n *node, v any) any {
 	return v
 }
 
-// fillChoice fills v with the defaults of the branch that it is meant for: the
-// first that it fits as it is, else the first that it fits once filled and that
-// knows every member of v that any branch knows.
+// fillChoice applies the defaults of the first branch that v matches. If there is none, it uses the first
+// branch that covers the properties of v and that v matches once the defaults are applied.
 func (s *Schema) fillChoice(ch choice, v any) any {
 	for _, b := range ch.branches {
 		if sch := s.branches[b]; sch != nil && sch.Validate(v) == nil {
@@ -223,7 +217,7 @@ func (s *Schema) fillChoice(ch choice, v any) any {
 	}
 	for _, b := range ch.branches {
 		sch := s.branches[b]
-		if sch == nil || !b.defaultsBelow || !ch.meant(b, v) {
+		if sch == nil || !b.defaultsBelow || !ch.covers(b, v) {
 			continue
 		}
 		filled := s.fill(b, copyValue(v))
@@ -234,7 +228,7 @@ func (s *Schema) fillChoice(ch choice, v any) any {
 		if !ok {
 			return filled
 		}
-		for k, e := range filled.(map[string]any) { // in place, for whoever holds it
+		for k, e := range filled.(map[string]any) { // Update in place, because the caller may ignore the result.
 			m[k] = e
 		}
 		return m
@@ -242,9 +236,8 @@ func (s *Schema) fillChoice(ch choice, v any) any {
 	return v
 }
 
-// meant reports whether branch b knows every member of v that another branch
-// of the choice declares.
-func (ch choice) meant(b *node, v any) bool {
+// covers reports whether branch b declares every property of v that another branch declares.
+func (ch choice) covers(b *node, v any) bool {
 	m, ok := v.(map[string]any)
 	if !ok {
 		return true

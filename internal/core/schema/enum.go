@@ -11,19 +11,19 @@ import (
 // CheckEnums refuses enum values that are not of their schema's type. It is not
 // part of [Compile], because stored schemas with such values must still load.
 func (s *Schema) CheckEnums() error {
-	if len(s.enumFaults) == 0 {
+	if len(s.enumErrors) == 0 {
 		return nil
 	}
-	return core.Errorf(core.CodeInvalidContent, "%s", describe(s.enumFaults[0])).WithDetails(s.enumFaults...)
+	return core.Errorf(core.CodeInvalidContent, "%s", describe(s.enumErrors[0])).WithDetails(s.enumErrors...)
 }
 
-// enumFaults checks the enums of nodes, which are in the order of the document.
-func enumFaults(nodes []*node) []core.Error {
+// enumErrors checks the enums of nodes, which must be in document order.
+func enumErrors(nodes []*node) []core.Error {
 	var p parser
 	known := map[*node]string{}
 	for _, n := range nodes {
 		typ := n.valueType(known)
-		for _, branch := range n.same() {
+		for _, branch := range n.composed() {
 			if branch != n.ref && branch.valueType(known) == "" {
 				known[branch] = typ
 			}
@@ -38,10 +38,10 @@ func enumFaults(nodes []*node) []core.Error {
 			} else if typ == "string" {
 				advice = "put the value in quotes"
 			}
-			p.fault(fmt.Sprintf("%s[%d]", member(shownPointer(n.at), "enum"), i), "must be of type %s, not %s: %s", typ, typeName(v), advice)
+			p.errorf(fmt.Sprintf("%s[%d]", Member(pointerToPath(n.pointer), "enum"), i), "must be of type %s, not %s: %s", typ, typeName(v), advice)
 		}
 	}
-	return p.faults
+	return p.errs
 }
 
 // valueType returns the type that n declares or has by $ref or allOf, "" for none.

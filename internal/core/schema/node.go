@@ -14,20 +14,18 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// node is one subschema of a document, references resolved. A document of n
-// subschemas has n nodes; a recursive document is a cyclic graph of them.
+// node is a subschema with its references resolved. The nodes of a recursive document form a cyclic graph.
 type node struct {
-	at  string // JSON pointer in the document
-	raw map[string]any
-	typ string // "" where the schema does not say
+	pointer string // JSON pointer in the document
+	raw     map[string]any
+	typ     string // empty if unspecified
 
 	props    map[string]*node
 	required []string
-	// additional is the schema of undeclared properties, nil where there is
-	// none; open says that any value is taken instead.
+	// additional is the schema of undeclared properties, or nil. If open is true, they may have any value.
 	additional *node
 	open       bool
-	closed     bool // additionalProperties: false, written out
+	closed     bool // explicit additionalProperties: false
 	items      *node
 
 	ref *node
@@ -39,9 +37,9 @@ type node struct {
 	hasDefault                    bool
 	def                           any
 
-	// Set by later passes.
-	defaultsBelow bool // a default stands at or below this node
-	absent        any  // what a missing property of this schema becomes
+	// The remaining fields are set by later passes.
+	defaultsBelow bool // this node or a descendant has a default
+	absent        any  // the value that a missing property gets
 	hasAbsent     bool
 	loc           [2]string
 }
@@ -52,9 +50,9 @@ type choice struct {
 	branches []*node
 }
 
-// same are the nodes that describe the same value as n: what it refers to and
-// the branches of its composition.
-func (n *node) same() []*node {
+// composed returns the nodes that describe the same value as n: its $ref target and its allOf, anyOf and oneOf
+// branches.
+func (n *node) composed() []*node {
 	var out []*node
 	if n.ref != nil {
 		out = append(out, n.ref)
@@ -66,80 +64,80 @@ func (n *node) same() []*node {
 	return out
 }
 
-// maxFaults bounds how many faults one document is answered with.
-const maxFaults = 100
+// maxSchemaErrors limits the number of errors reported for one document.
+const maxSchemaErrors = 100
 
-// parser reads a document into nodes and notes every fault with its path.
+// parser parses a document into nodes and records every error with its path.
 type parser struct {
-	doc    map[string]any
-	nodes  map[string]*node
-	order  []*node
-	faults []core.Error
+	doc   map[string]any
+	nodes map[string]*node
+	order []*node
+	errs  []core.Error
 
 	references []reference
 }
 
-func (p *parser) fault(path, format string, args ...any) {
-	if len(p.faults) < maxFaults {
-		p.faults = append(p.faults, *core.Errorf(core.CodeInvalidContent, format, args...).WithTarget(path))
+func (p *parser) errorf(path, format string, args ...any) {
+	if len(p.errs) < maxSchemaErrors {
+		p.errs = append(p.errs, *core.Errorf(core.CodeInvalidContent, format, args...).WithTarget(path))
 	}
 }
 
-// place says where in the document a schema stands.
-type place int
+// position is the context in which a schema appears in the document.
+type position int
 
 const (
-	placeRoot place = iota
-	placeValue
-	placeBranch          // of allOf, anyOf, oneOf
-	placePlatformOptions // additionalProperties of a property platformOptions
+	positionRoot position = iota
+	positionValue
+	positionBranch          // a branch of allOf, anyOf or oneOf
+	positionPlatformOptions // additionalProperties of a platformOptions property
 )
 
-// keywords are the schema language, each with the check of its value.
+// keywords maps each supported keyword to a function that validates its value.
 var keywords = map[string]func(any) string{
-	"type": isString, "title": isString, "description": isString, "format": isString, "pattern": isPattern, "$ref": isString,
-	"properties": isObject, "$defs": isObject, "definitions": isObject, "components": isObject, "externalDocs": isObject,
-	"required": isNames, "enum": isList, "allOf": isList, "anyOf": isList, "oneOf": isList,
-	"additionalProperties": anything, "items": isObject, "default": anything, "example": anything, "examples": anything,
-	"nullable": isBool, "readOnly": isBool, "deprecated": isBool, "uniqueItems": isBool, sensitiveKeyword: isBool,
-	"minLength": isCount, "maxLength": isCount, "minItems": isCount, "maxItems": isCount, "minProperties": isCount, "maxProperties": isCount,
-	"minimum": isNumber, "maximum": isNumber, "multipleOf": isPositive,
-	"exclusiveMinimum": isBoolOrNumber, "exclusiveMaximum": isBoolOrNumber,
+	"type": checkString, "title": checkString, "description": checkString, "format": checkString, "pattern": checkPattern, "$ref": checkString,
+	"properties": checkObject, "$defs": checkObject, "definitions": checkObject, "components": checkObject, "externalDocs": checkObject,
+	"required": checkNames, "enum": checkList, "allOf": checkList, "anyOf": checkList, "oneOf": checkList,
+	"additionalProperties": acceptAny, "items": checkObject, "default": acceptAny, "example": acceptAny, "examples": acceptAny,
+	"nullable": checkBool, "readOnly": checkBool, "deprecated": checkBool, "uniqueItems": checkBool, sensitiveKeyword: checkBool,
+	"minLength": checkCount, "maxLength": checkCount, "minItems": checkCount, "maxItems": checkCount,
+	"minProperties": checkCount, "maxProperties": checkCount,
+	"minimum": checkNumber, "maximum": checkNumber, "multipleOf": checkPositive,
+	"exclusiveMinimum": checkBoolOrNumber, "exclusiveMaximum": checkBoolOrNumber,
 }
 
-// outside are keywords of JSON Schema that people reach for, with what to write
-// instead.
-var outside = map[string]string{
-	"not":                   "say what is allowed instead",
-	"discriminator":         "use oneOf whose branches each name their kind with a one-value enum",
+// unsupportedKeywords maps common but unsupported JSON Schema keywords to a suggested alternative.
+var unsupportedKeywords = map[string]string{
+	"not":                   "specify the allowed values instead",
+	"discriminator":         "use oneOf and identify each branch with a single-value enum",
 	"patternProperties":     "use additionalProperties",
-	"const":                 "use an enum of one value",
+	"const":                 "use a single-value enum",
 	"writeOnly":             "use " + sensitiveKeyword + ": true for a value that must not be read back",
 	"if":                    "use oneOf",
-	"unevaluatedProperties": "unknown properties are refused already",
-	"$schema":               "the language is fixed; leave it out",
-	"$id":                   "references stay inside the document",
+	"unevaluatedProperties": "unknown properties are rejected by default",
+	"$schema":               "the dialect is fixed; remove the keyword",
+	"$id":                   "only references within the document are supported",
 }
 
 const sensitiveKeyword = "x-radius-sensitive"
 
 var types = []string{"string", "number", "integer", "boolean", "object", "array"}
 
-// parse reads the schema at pointer at, shown as path.
-func (p *parser) parse(at, path string, v any, where place) *node {
+// parse parses the schema v at the JSON pointer at. Errors refer to it by path.
+func (p *parser) parse(at, path string, v any, pos position) *node {
 	if n, ok := p.nodes[at]; ok {
 		return n
 	}
-	n := &node{at: at}
+	n := &node{pointer: at}
 	p.nodes[at] = n
 	p.order = append(p.order, n)
 	m, ok := v.(map[string]any)
 	if !ok {
-		p.fault(path, "a schema must be an object, not %s", typeName(v))
+		p.errorf(path, "a schema must be an object, not %s", typeName(v))
 		return n
 	}
 	n.raw = m
-	if !p.checkKeywords(path, m, where) {
+	if !p.checkKeywords(path, m, pos) {
 		return n
 	}
 	n.typ, _ = m["type"].(string)
@@ -150,23 +148,23 @@ func (p *parser) parse(at, path string, v any, where place) *node {
 	for _, r := range asList(m["required"]) {
 		n.required = append(n.required, r.(string))
 	}
-	p.parseType(path, n, where)
+	p.parseType(path, n, pos)
 	p.parseObject(at, path, n)
 	if items, ok := m["items"]; ok {
-		n.items = p.parse(at+"/items", member(path, "items"), items, placeValue)
+		n.items = p.parse(at+"/items", Member(path, "items"), items, positionValue)
 	}
 	p.parseComposition(at, path, n)
-	if where == placeRoot {
+	if pos == positionRoot {
 		for _, k := range []string{"$defs", "definitions"} {
-			p.parseDefinitions(at+"/"+k, member(path, k), m[k])
+			p.parseDefinitions(at+"/"+k, Member(path, k), m[k])
 		}
 		if c, ok := m["components"].(map[string]any); ok {
 			for _, k := range sortedKeys(c) {
 				if k != "schemas" {
-					p.fault(member(member(path, "components"), k), "components may hold schemas only")
+					p.errorf(Member(Member(path, "components"), k), "components may contain only schemas")
 				}
 			}
-			p.parseDefinitions(at+"/components/schemas", member(member(path, "components"), "schemas"), c["schemas"])
+			p.parseDefinitions(at+"/components/schemas", Member(Member(path, "components"), "schemas"), c["schemas"])
 		}
 	}
 	return n
@@ -178,89 +176,89 @@ func (p *parser) parseDefinitions(at, path string, v any) {
 	}
 	defs, ok := v.(map[string]any)
 	if !ok {
-		p.fault(path, "must be an object of schemas, not %s", typeName(v))
+		p.errorf(path, "must be an object of schemas, not %s", typeName(v))
 		return
 	}
 	for _, name := range sortedKeys(defs) {
-		p.parse(at+"/"+core.EscapePointer(name), member(path, name), defs[name], placeValue)
+		p.parse(at+"/"+core.EscapePointer(name), Member(path, name), defs[name], positionValue)
 	}
 }
 
-// checkKeywords reports keywords outside the language and values of the wrong
-// kind; false when the schema cannot be read further.
-func (p *parser) checkKeywords(path string, m map[string]any, where place) bool {
-	fine := true
+// checkKeywords reports unsupported keywords and invalid values. It returns false if the schema cannot be
+// parsed further.
+func (p *parser) checkKeywords(path string, m map[string]any, pos position) bool {
+	valid := true
 	for _, k := range sortedKeys(m) {
-		at := member(path, k)
+		at := Member(path, k)
 		check, known := keywords[k]
-		if root := k == "$defs" || k == "definitions" || k == "components"; known && root && where != placeRoot {
-			p.fault(at, "%s may stand at the root of the schema only", k)
+		if root := k == "$defs" || k == "definitions" || k == "components"; known && root && pos != positionRoot {
+			p.errorf(at, "%s is allowed only at the root of the schema", k)
 			continue
 		}
 		if known {
 			if msg := check(m[k]); msg != "" {
-				p.fault(at, "%s", msg)
-				fine = false
+				p.errorf(at, "%s", msg)
+				valid = false
 			}
 			continue
 		}
-		if instead, ok := outside[k]; ok {
-			p.fault(at, "keyword %q is not part of the schema language: %s", k, instead)
+		if instead, ok := unsupportedKeywords[k]; ok {
+			p.errorf(at, "keyword %q is not part of the schema language: %s", k, instead)
 			continue
 		}
 		if strings.HasPrefix(k, "x-") && !strings.HasPrefix(k, "x-radius-") {
-			continue // an annotation of somebody else's tool
+			continue // Extensions of other tools are ignored.
 		}
 		if near := core.Nearest(k, sortedKeys(keywords)); len(near) > 0 {
-			p.fault(at, "unknown keyword %q: did you mean %q?", k, near[0])
+			p.errorf(at, "unknown keyword %q: did you mean %q?", k, near[0])
 		} else {
-			p.fault(at, "unknown keyword %q", k)
+			p.errorf(at, "unknown keyword %q", k)
 		}
 	}
-	return fine
+	return valid
 }
 
-func (p *parser) parseType(path string, n *node, where place) {
-	at := member(path, "type")
+func (p *parser) parseType(path string, n *node, pos position) {
+	at := Member(path, "type")
 	_, ref := n.raw["$ref"]
 	composed := n.raw["allOf"] != nil || n.raw["anyOf"] != nil || n.raw["oneOf"] != nil
 	switch {
-	case where == placeRoot && n.typ == "" && n.raw["items"] == nil:
+	case pos == positionRoot && n.typ == "" && n.raw["items"] == nil:
 		n.typ = "object"
-	case where == placeRoot && n.typ != "object":
-		p.fault(at, "the root of a schema must be of type object")
-	case n.typ == "any" && where == placePlatformOptions:
+	case pos == positionRoot && n.typ != "object":
+		p.errorf(at, "the root of a schema must be of type object")
+	case n.typ == "any" && pos == positionPlatformOptions:
 		n.typ, n.open = "", true
 	case n.typ == "any":
-		p.fault(at, "type any is allowed under additionalProperties of a property platformOptions only")
+		p.errorf(at, "type any is allowed only in additionalProperties of a platformOptions property")
 	case n.typ != "" && !slices.Contains(types, n.typ):
-		p.fault(at, "unknown type %q: use one of %s", n.typ, strings.Join(types, ", "))
+		p.errorf(at, "unknown type %q: use one of %s", n.typ, strings.Join(types, ", "))
 	case n.typ == "" && n.raw["properties"] != nil:
 		n.typ = "object"
 	case n.typ == "" && n.raw["items"] != nil:
 		n.typ = "array"
-	case n.typ == "" && where != placeBranch && !ref && !composed && n.raw["enum"] == nil:
-		p.fault(path, "a schema must say its type: one of %s", strings.Join(types, ", "))
+	case n.typ == "" && pos != positionBranch && !ref && !composed && n.raw["enum"] == nil:
+		p.errorf(path, "a schema must specify its type: one of %s", strings.Join(types, ", "))
 	}
-	if where == placeRoot && n.sensitive {
-		p.fault(member(path, sensitiveKeyword), "the root cannot be sensitive: mark its properties")
+	if pos == positionRoot && n.sensitive {
+		p.errorf(Member(path, sensitiveKeyword), "the root cannot be sensitive: mark its properties")
 	}
-	if where == placeRoot && n.nullable {
-		p.fault(member(path, "nullable"), "the root cannot be nullable")
+	if pos == positionRoot && n.nullable {
+		p.errorf(Member(path, "nullable"), "the root cannot be nullable")
 	}
-	if n.typ == "array" && n.raw["items"] == nil && where != placeBranch {
-		p.fault(path, "an array must say the schema of its items")
+	if n.typ == "array" && n.raw["items"] == nil && pos != positionBranch {
+		p.errorf(path, "an array must specify the schema of its items")
 	}
 }
 
 func (p *parser) parseObject(at, path string, n *node) {
 	if props, ok := n.raw["properties"].(map[string]any); ok {
 		if n.typ != "object" {
-			p.fault(member(path, "properties"), "properties need type object, not %s", n.typ)
+			p.errorf(Member(path, "properties"), "properties requires type object, not %s", n.typ)
 		}
 		n.props = make(map[string]*node, len(props))
 		for _, name := range sortedKeys(props) {
-			n.props[name] = p.parse(at+"/properties/"+core.EscapePointer(name), member(member(path, "properties"), name), props[name], placeValue)
+			n.props[name] = p.parse(at+"/properties/"+core.EscapePointer(name), Member(Member(path, "properties"), name), props[name], positionValue)
 		}
 	}
 	extra, ok := n.raw["additionalProperties"]
@@ -268,7 +266,7 @@ func (p *parser) parseObject(at, path string, n *node) {
 		return
 	}
 	platform := strings.HasSuffix(at, "/properties/platformOptions")
-	path = member(path, "additionalProperties")
+	path = Member(path, "additionalProperties")
 	switch v := extra.(type) {
 	case bool:
 		switch {
@@ -277,16 +275,16 @@ func (p *parser) parseObject(at, path string, n *node) {
 		case platform:
 			n.open = true
 		default:
-			p.fault(path, "additionalProperties must be a schema: true would take any value")
+			p.errorf(path, "additionalProperties must be a schema: true would accept any value")
 		}
 	case map[string]any:
-		where := placeValue
+		pos := positionValue
 		if platform {
-			where = placePlatformOptions
+			pos = positionPlatformOptions
 		}
-		n.additional = p.parse(at+"/additionalProperties", path, v, where)
+		n.additional = p.parse(at+"/additionalProperties", path, v, pos)
 	default:
-		p.fault(path, "additionalProperties must be a schema or false, not %s", typeName(extra))
+		p.errorf(path, "additionalProperties must be a schema or false, not %s", typeName(extra))
 	}
 }
 
@@ -297,11 +295,11 @@ func (p *parser) parseComposition(at, path string, n *node) {
 			continue
 		}
 		if len(list) == 0 {
-			p.fault(member(path, k), "%s must not be empty", k)
+			p.errorf(Member(path, k), "%s must not be empty", k)
 		}
 		var branches []*node
 		for i, b := range list {
-			branches = append(branches, p.parse(fmt.Sprintf("%s/%s/%d", at, k, i), fmt.Sprintf("%s[%d]", member(path, k), i), b, placeBranch))
+			branches = append(branches, p.parse(fmt.Sprintf("%s/%s/%d", at, k, i), fmt.Sprintf("%s[%d]", Member(path, k), i), b, positionBranch))
 		}
 		if k == "allOf" {
 			n.all = branches
@@ -310,27 +308,26 @@ func (p *parser) parseComposition(at, path string, n *node) {
 		}
 	}
 	if ref, ok := n.raw["$ref"].(string); ok {
-		p.references = append(p.references, reference{n, member(path, "$ref"), ref})
+		p.references = append(p.references, reference{n, Member(path, "$ref"), ref})
 	}
 }
 
-// reference is a $ref that is followed once the document is read: what it leads
-// to is then known by the place where it stands.
+// reference is an unresolved $ref. References are resolved after parsing, so that each target is parsed
+// according to its own position.
 type reference struct {
 	from *node
 	path string
 	to   string
 }
 
-// follow resolves the references of the document, and those of schemas that
-// only references lead to.
-func (p *parser) follow() {
+// resolveReferences resolves all references, including those in schemas that are reachable only by reference.
+func (p *parser) resolveReferences() {
 	for len(p.references) > 0 {
 		r := p.references[0]
 		p.references = p.references[1:]
 		pointer, inside := strings.CutPrefix(r.to, "#")
 		if !inside {
-			p.fault(r.path, "reference %q leads out of the document: only #/… is followed", r.to)
+			p.errorf(r.path, "reference %q points outside the document: only #/… is supported", r.to)
 			continue
 		}
 		if u, err := url.PathUnescape(pointer); err == nil {
@@ -340,12 +337,12 @@ func (p *parser) follow() {
 			r.from.ref = p.nodes[""]
 			continue
 		}
-		target, shown, ok := p.resolve(pointer)
+		target, path, ok := p.resolve(pointer)
 		if !ok {
-			p.fault(r.path, "reference %q leads nowhere in this document", r.to)
+			p.errorf(r.path, "reference %q was not found in this document", r.to)
 			continue
 		}
-		r.from.ref = p.parse(pointer, shown, target, placeValue)
+		r.from.ref = p.parse(pointer, path, target, positionValue)
 	}
 }
 
@@ -363,7 +360,7 @@ func (p *parser) resolve(pointer string) (v any, path string, ok bool) {
 			if v, ok = c[seg]; !ok {
 				return nil, "", false
 			}
-			path = member(path, seg)
+			path = Member(path, seg)
 		case []any:
 			i, err := strconv.Atoi(seg)
 			if err != nil || i < 0 || i >= len(c) || strconv.Itoa(i) != seg {
@@ -378,8 +375,8 @@ func (p *parser) resolve(pointer string) (v any, path string, ok bool) {
 	return v, path, true
 }
 
-// checkCycles refuses a schema that refers to itself without stepping into a
-// property or an item: no value could ever be checked against it.
+// checkCycles rejects a schema that refers to itself other than through a property or an item, because
+// validation would never terminate.
 func (p *parser) checkCycles() {
 	const (
 		onPath = 1
@@ -395,45 +392,45 @@ func (p *parser) checkCycles() {
 			return true
 		}
 		seen[n] = onPath
-		fine := true
-		for _, s := range n.same() {
-			fine = visit(s) && fine
+		valid := true
+		for _, s := range n.composed() {
+			valid = visit(s) && valid
 		}
 		seen[n] = done
-		return fine
+		return valid
 	}
 	for _, n := range p.order {
 		if !visit(n) {
-			p.fault(shownPointer(n.at), "the schema refers to itself without stepping into a property or an item")
+			p.errorf(pointerToPath(n.pointer), "the schema refers to itself without an intervening property or item")
 			return
 		}
 	}
 }
 
-func shownPointer(at string) string {
+func pointerToPath(at string) string {
 	path := ""
 	if at == "" {
 		return path
 	}
 	for seg := range strings.SplitSeq(at[1:], "/") {
-		path = member(path, core.UnescapePointer(seg))
+		path = Member(path, core.UnescapePointer(seg))
 	}
 	return path
 }
 
-func anything(any) string { return "" }
+func acceptAny(any) string { return "" }
 
-func isString(v any) string {
+func checkString(v any) string {
 	if _, ok := v.(string); !ok {
 		return "must be a string, not " + typeName(v)
 	}
 	return ""
 }
 
-func isPattern(v any) string {
+func checkPattern(v any) string {
 	s, ok := v.(string)
 	if !ok {
-		return isString(v)
+		return checkString(v)
 	}
 	if _, err := regexp.Compile(s); err != nil {
 		return "is not a regular expression (RE2): " + err.Error()
@@ -441,14 +438,14 @@ func isPattern(v any) string {
 	return ""
 }
 
-func isObject(v any) string {
+func checkObject(v any) string {
 	if _, ok := v.(map[string]any); !ok {
 		return "must be an object, not " + typeName(v)
 	}
 	return ""
 }
 
-func isList(v any) string {
+func checkList(v any) string {
 	if l, ok := v.([]any); !ok {
 		return "must be a list, not " + typeName(v)
 	} else if len(l) == 0 {
@@ -457,7 +454,7 @@ func isList(v any) string {
 	return ""
 }
 
-func isNames(v any) string {
+func checkNames(v any) string {
 	l, ok := v.([]any)
 	if !ok {
 		return "must be a list of names, not " + typeName(v)
@@ -466,24 +463,24 @@ func isNames(v any) string {
 	for _, e := range l {
 		s, ok := e.(string)
 		if !ok {
-			return "must be a list of names, not of " + typeName(e)
+			return "must be a list of names, but has an item of type " + typeName(e)
 		}
 		if seen[s] {
-			return fmt.Sprintf("names %q twice", s)
+			return fmt.Sprintf("lists %q twice", s)
 		}
 		seen[s] = true
 	}
 	return ""
 }
 
-func isBool(v any) string {
+func checkBool(v any) string {
 	if _, ok := v.(bool); !ok {
 		return "must be true or false, not " + typeName(v)
 	}
 	return ""
 }
 
-func isNumber(v any) string {
+func checkNumber(v any) string {
 	if n, ok := v.(json.Number); ok {
 		if _, err := n.Float64(); err == nil {
 			return ""
@@ -493,34 +490,34 @@ func isNumber(v any) string {
 	return "must be a number, not " + typeName(v)
 }
 
-func isPositive(v any) string {
-	if msg := isNumber(v); msg != "" {
+func checkPositive(v any) string {
+	if msg := checkNumber(v); msg != "" {
 		return msg
 	}
 	if f, _ := v.(json.Number).Float64(); f <= 0 {
-		return "must be above 0"
+		return "must be greater than 0"
 	}
 	return ""
 }
 
-func isBoolOrNumber(v any) string {
-	if isBool(v) == "" || isNumber(v) == "" {
+func checkBoolOrNumber(v any) string {
+	if checkBool(v) == "" || checkNumber(v) == "" {
 		return ""
 	}
 	return "must be true, false or a number, not " + typeName(v)
 }
 
-func isCount(v any) string {
-	if msg := isNumber(v); msg != "" {
+func checkCount(v any) string {
+	if msg := checkNumber(v); msg != "" {
 		return msg
 	}
 	if f, _ := v.(json.Number).Float64(); f < 0 || f != math.Trunc(f) || f > math.MaxInt32 {
-		return "must be a whole number from 0"
+		return "must be a non-negative integer"
 	}
 	return ""
 }
 
-// typeName names the JSON type of a value, as faults say it.
+// typeName returns the name of a value's JSON type for error messages.
 func typeName(v any) string {
 	switch v := v.(type) {
 	case nil:

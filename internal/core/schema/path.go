@@ -2,14 +2,12 @@ package schema
 
 import "strings"
 
-// Items is the segment that stands for every item of an array and every value
-// of a map in the paths of this package.
+// Items is the wildcard path segment for all items of an array or all values of a map.
 const Items = "[*]"
 
-// member appends a property's name to a path: a.b, or a["b.c"] where the name
-// could be mistaken for something else. Two different names never give one
-// path.
-func member(path, name string) string {
+// JoinPath appends a property name to a path, as a.b or, if the name has special characters, as a["b.c"].
+// Different names never yield the same path.
+func Member(path, name string) string {
 	plain := name != ""
 	for i := 0; i < len(name) && plain; i++ {
 		c := name[i]
@@ -24,15 +22,11 @@ func member(path, name string) string {
 	return path + "." + name
 }
 
-// Member is the path of the property name of the value at path.
-func Member(path, name string) string { return member(path, name) }
-
-// Path writes the names as one path, in the form that every fault of this
-// package uses.
+// Path joins property names into a path in the format of this package's errors.
 func Path(names ...string) string {
 	p := ""
 	for _, n := range names {
-		p = member(p, n)
+		p = Member(p, n)
 	}
 	return p
 }

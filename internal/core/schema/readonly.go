@@ -1,20 +1,18 @@
 package schema
 
-// DropReadOnly makes a request keep what only the service may set: read-only
-// properties of props are ignored, and those of stored stay. Objects
-// are matched by name, items of arrays by position. Both are plaintext. A
-// parent that the request leaves out goes with what stood in it, unless
-// everything that it may hold is read-only. provisioningState and status, which
-// no schema declares, are always the service's.
+// DropReadOnly replaces the read-only properties in props with those in stored. Both must be plaintext.
+// Properties are matched by name and array items by index. If props omits a parent object, its stored content
+// is dropped, unless all of its properties are read-only. The provisioningState and status properties, which no
+// schema declares, are always removed.
 func (s *Schema) DropReadOnly(props, stored map[string]any) {
 	delete(props, "provisioningState")
 	delete(props, "status")
 	if s.state.readOnlyBelow {
-		s.state.keep(props, stored)
+		s.state.restoreReadOnly(props, stored)
 	}
 }
 
-func (st *state) keep(props, stored map[string]any) {
+func (st *state) restoreReadOnly(props, stored map[string]any) {
 	for name, v := range props {
 		c := st.child(name)
 		if c == nil || !c.readOnlyBelow {
@@ -24,7 +22,7 @@ func (st *state) keep(props, stored map[string]any) {
 			delete(props, name)
 			continue
 		}
-		c.keepValue(v, stored[name])
+		c.restoreReadOnlyValue(v, stored[name])
 	}
 	for name, v := range stored {
 		c := st.child(name)
@@ -37,11 +35,11 @@ func (st *state) keep(props, stored map[string]any) {
 	}
 }
 
-func (st *state) keepValue(v, stored any) {
+func (st *state) restoreReadOnlyValue(v, stored any) {
 	switch c := v.(type) {
 	case map[string]any:
 		old, _ := stored.(map[string]any)
-		st.keep(c, old)
+		st.restoreReadOnly(c, old)
 	case []any:
 		if st.items == nil || !st.items.readOnlyBelow {
 			return
@@ -52,13 +50,12 @@ func (st *state) keepValue(v, stored any) {
 			if i < len(old) {
 				o = old[i]
 			}
-			st.items.keepValue(e, o)
+			st.items.restoreReadOnlyValue(e, o)
 		}
 	}
 }
 
-// allReadOnly reports whether st is an object all of whose members are
-// read-only.
+// allReadOnly reports whether st is an object with only read-only properties.
 func (st *state) allReadOnly() bool {
 	if len(st.props) == 0 || st.additional != nil || st.open {
 		return false

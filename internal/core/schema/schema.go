@@ -1,16 +1,13 @@
-// Package schema knows what the properties of a resource type may be. A
-// schema is written as OpenAPI 3 objects; [Compile] checks that it keeps to
-// the language, and what it returns validates, fills in, and finds the
-// sensitive places of properties.
+// Package schema validates the properties of resources. Schemas are written as OpenAPI 3 schema objects.
+// [Compile] checks that a schema uses only the supported subset and returns a [Schema], which validates
+// properties, applies defaults and locates sensitive values.
 //
-// The package is pure: no I/O, no clock. A [Schema] is immutable and safe for
-// concurrent use. Properties are what encoding/json makes of them (with
-// float64 or json.Number); a null is a value like any other and stands only
-// where the schema says nullable.
+// The package uses neither I/O nor a clock. A Schema is immutable and safe for concurrent use. Properties are
+// values decoded by encoding/json, with numbers as float64 or json.Number. Null is valid only where the schema
+// is nullable.
 //
-// Order matters to its users: [Schema.DropReadOnly], then
-// [Schema.ApplyDefaults], then [Schema.Validate] on the plaintext, then
-// [Schema.WalkSensitive] to seal.
+// Callers must process a request in this order: [Schema.DropReadOnly], [Schema.ApplyDefaults],
+// [Schema.Validate] on the plaintext, and [Schema.WalkSensitive] to seal it.
 package schema
 
 import (
@@ -29,16 +26,16 @@ type Schema struct {
 	root       *node
 	state      *state
 	validator  *jsonschema.Schema
-	branches   map[*node]*jsonschema.Schema // of choices with defaults below
-	names      []string                     // declared at the top level, sorted
-	enumFaults []core.Error
+	branches   map[*node]*jsonschema.Schema // validators for the branches of choices with defaults
+	names      []string                     // sorted top-level property names
+	enumErrors []core.Error
 }
 
-// maxDepth bounds how deep a schema document nests.
+// maxDepth limits the nesting depth of a schema document.
 const maxDepth = 64
 
-// Compile checks and compiles a schema. The error is a core.Error with one
-// detail for each fault; its Target is the path of the fault in the document.
+// Compile checks and compiles a schema. It returns a core.Error with one detail per problem, whose Target is
+// the path in the document.
 func Compile(raw json.RawMessage) (*Schema, error) {
 	dec := json.NewDecoder(bytes.NewReader(raw))
 	dec.UseNumber()
@@ -47,7 +44,7 @@ func Compile(raw json.RawMessage) (*Schema, error) {
 		return nil, core.Errorf(core.CodeInvalidContent, "the schema is not JSON: %v", err)
 	}
 	if _, err := dec.Token(); !errors.Is(err, io.EOF) {
-		return nil, core.Errorf(core.CodeInvalidContent, "the schema is not JSON: data follows its end")
+		return nil, core.Errorf(core.CodeInvalidContent, "the schema is not JSON: unexpected data after the top-level value")
 	}
 	return compile(v)
 }
@@ -55,53 +52,55 @@ func Compile(raw json.RawMessage) (*Schema, error) {
 func compile(v any) (*Schema, error) {
 	doc, ok := v.(map[string]any)
 	if !ok {
-		return nil, invalid([]core.Error{*core.Errorf(core.CodeInvalidContent, "a schema must be an object, not %s", typeName(v))})
+		return nil, invalidSchemaError([]core.Error{*core.Errorf(core.CodeInvalidContent, "a schema must be an object, not %s", typeName(v))})
 	}
 	if depth(doc) > maxDepth {
-		return nil, invalid([]core.Error{*core.Errorf(core.CodeInvalidContent, "the schema nests deeper than %d levels: use $ref", maxDepth)})
+		return nil, invalidSchemaError([]core.Error{
+			*core.Errorf(core.CodeInvalidContent, "the schema nests deeper than %d levels: use $ref", maxDepth),
+		})
 	}
 	p := &parser{doc: doc, nodes: map[string]*node{}}
-	root := p.parse("", "", doc, placeRoot)
-	p.follow()
-	if len(p.faults) == 0 {
+	root := p.parse("", "", doc, positionRoot)
+	p.resolveReferences()
+	if len(p.errs) == 0 {
 		p.checkCycles()
 	}
-	if len(p.faults) > 0 {
-		return nil, invalid(p.faults)
+	if len(p.errs) > 0 {
+		return nil, invalidSchemaError(p.errs)
 	}
 	translated := translate(root)
 	c, err := newCompiler(translated)
 	if err != nil {
-		return nil, invalid([]core.Error{*core.Errorf(core.CodeInvalidContent, "%v", err)})
+		return nil, invalidSchemaError([]core.Error{*core.Errorf(core.CodeInvalidContent, "%v", err)})
 	}
 	s := &Schema{root: root, branches: map[*node]*jsonschema.Schema{}}
 	if s.validator, err = c.Compile(documentURL); err != nil {
-		return nil, invalid([]core.Error{*core.Errorf(core.CodeInvalidContent, "the schema cannot be compiled: %v", err)})
+		return nil, invalidSchemaError([]core.Error{*core.Errorf(core.CodeInvalidContent, "the schema cannot be compiled: %v", err)})
 	}
 	if s.state, err = buildStates(root); err != nil {
-		return nil, invalid([]core.Error{*core.AsError(err)})
+		return nil, invalidSchemaError([]core.Error{*core.AsError(err)})
 	}
 	p.checkRequired(s)
 	if err := s.prepareDefaults(p, c); err != nil {
 		return nil, err
 	}
-	if len(p.faults) > 0 {
-		return nil, invalid(p.faults)
+	if len(p.errs) > 0 {
+		return nil, invalidSchemaError(p.errs)
 	}
-	s.enumFaults = enumFaults(p.order)
+	s.enumErrors = enumErrors(p.order)
 	s.names = sortedKeys(s.state.props)
 	for _, n := range p.order {
-		n.raw = nil // read; the document need not be kept
+		n.raw = nil // The source document is no longer needed.
 	}
 	return s, nil
 }
 
-func invalid(faults []core.Error) error {
-	e := core.Errorf(core.CodeInvalidContent, "the schema has %s", count(len(faults), "fault"))
-	if len(faults) == 1 {
-		e.Message = "the schema is invalid: " + describe(faults[0])
+func invalidSchemaError(errs []core.Error) error {
+	e := core.Errorf(core.CodeInvalidContent, "the schema has %s", pluralize(len(errs), "error"))
+	if len(errs) == 1 {
+		e.Message = "the schema is invalid: " + describe(errs[0])
 	}
-	return e.WithDetails(faults...)
+	return e.WithDetails(errs...)
 }
 
 func describe(f core.Error) string {
@@ -111,11 +110,11 @@ func describe(f core.Error) string {
 	return f.Target + ": " + f.Message
 }
 
-func count(n int, what string) string {
+func pluralize(n int, noun string) string {
 	if n == 1 {
-		return "1 " + what
+		return "1 " + noun
 	}
-	return fmt.Sprintf("%d %ss", n, what)
+	return fmt.Sprintf("%d %ss", n, noun)
 }
 
 func depth(v any) int {
@@ -135,8 +134,8 @@ func depth(v any) int {
 	return 0
 }
 
-// checkRequired refuses a required property that nothing declares: no value
-// could satisfy it, as unknown properties are refused.
+// checkRequired rejects required properties that are not declared. No value could satisfy them, because unknown
+// properties are rejected.
 func (p *parser) checkRequired(s *Schema) {
 	seen := map[*state]bool{}
 	var visit func(st *state)
@@ -149,7 +148,7 @@ func (p *parser) checkRequired(s *Schema) {
 			for _, n := range st.nodes {
 				for _, r := range n.required {
 					if st.props[r] == nil {
-						p.fault(member(shownPointer(n.at), "required"), "%q is required but not declared", r)
+						p.errorf(Member(pointerToPath(n.pointer), "required"), "%q is required but not declared", r)
 					}
 				}
 			}
@@ -163,22 +162,21 @@ func (p *parser) checkRequired(s *Schema) {
 	visit(s.state)
 }
 
-// Declares reports whether the schema declares a property of that name at the
-// top level. Names that only additionalProperties lets in are not declared.
+// Declares reports whether the schema declares the named top-level property. A name that is allowed only by
+// additionalProperties is not declared.
 func (s *Schema) Declares(name string) bool { return s.state.props[name] != nil }
 
-// Open reports whether the top level takes properties that it does not declare.
+// Open reports whether the schema accepts undeclared top-level properties.
 func (s *Schema) Open() bool { return s.state.additional != nil || s.state.open }
 
-// ReadOnly reports whether the property of that name is read-only: the
-// service's to set, ignored in a request.
+// ReadOnly reports whether the named property is set by the server and ignored in requests.
 func (s *Schema) ReadOnly(name string) bool {
 	st := s.state.child(name)
 	return st != nil && st.readOnly
 }
 
-// Sensitive reports whether the property of that name, declared or let in by
-// additionalProperties, is sensitive or may hold a sensitive value below it.
+// Sensitive reports whether the named property, declared or additional, is sensitive or may contain a sensitive
+// value.
 func (s *Schema) Sensitive(name string) bool {
 	st := s.state.child(name)
 	return st != nil && st.sensitiveBelow

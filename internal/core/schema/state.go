@@ -8,32 +8,30 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// state is everything that a schema says about the values at one place: the
-// union over compositions and references. A place is sensitive or read-only
-// when any branch says so, because which branch applies may depend on values,
-// and a secret must never hang on a guess.
+// state merges all nodes that describe the values at one path, across compositions and references. A path is
+// sensitive or read-only if any branch marks it so, because the protection of a secret must not depend on which
+// branch a value matches.
 type state struct {
 	nodes      []*node
 	props      map[string]*state
 	additional *state
 	items      *state
-	open       bool // free-form: any property, nothing known about it
+	open       bool // any property is allowed, without a schema
 
 	sensitive, readOnly           bool
-	sensitiveBelow, readOnlyBelow bool // here or below
+	sensitiveBelow, readOnlyBelow bool // true for this state or a descendant
 }
 
-// maxStates bounds the states of one schema; only a composition made to
-// explode comes near it.
+// maxStates limits the states of one schema. Only a deliberately exponential composition comes close.
 const maxStates = 20000
 
-// buildStates makes the states reachable from root. There are finitely many,
-// as a state is a set of nodes.
+// buildStates builds the states reachable from root. Their number is finite, because each state is a set of
+// nodes.
 func buildStates(root *node) (*state, error) {
 	number := map[*node]int{}
 	known := map[string]*state{}
 	var queue []*state
-	of := func(seeds ...*node) *state {
+	stateOf := func(seeds ...*node) *state {
 		nodes := closure(seeds)
 		ids := make([]int, len(nodes))
 		for i, n := range nodes {
@@ -52,17 +50,18 @@ func buildStates(root *node) (*state, error) {
 		queue = append(queue, st)
 		return st
 	}
-	first := of(root)
+	first := stateOf(root)
 	for i := 0; i < len(queue); i++ {
 		if i > maxStates {
-			return nil, core.Errorf(core.CodeInvalidContent, "the schema is too complex: its compositions multiply to more than %d shapes", maxStates)
+			return nil, core.Errorf(core.CodeInvalidContent,
+				"the schema is too complex: its compositions expand to more than %d combinations", maxStates)
 		}
-		queue[i].expand(of)
+		queue[i].expand(stateOf)
 	}
 	for _, st := range queue {
 		st.sensitiveBelow, st.readOnlyBelow = st.sensitive, st.readOnly
 	}
-	for changed := true; changed; { // upwards until nothing moves: states form a graph, not a tree
+	for changed := true; changed; { // States can form cycles, so propagate the flags to a fixed point.
 		changed = false
 		for _, st := range queue {
 			for c := range st.children() {
@@ -77,13 +76,13 @@ func buildStates(root *node) (*state, error) {
 	return first, nil
 }
 
-// expand sets the flags and the children of st from its nodes. of returns the state of a set of nodes.
-func (st *state) expand(of func(...*node) *state) {
+// expand sets the flags and children of st from its nodes. stateOf returns the state for a set of nodes.
+func (st *state) expand(stateOf func(...*node) *state) {
 	var additional, items []*node
 	for _, n := range st.nodes {
 		st.sensitive = st.sensitive || n.sensitive
 		st.readOnly = st.readOnly || n.readOnly
-		st.open = st.open || n.at != "" && n.freeForm(len(st.nodes) == 1)
+		st.open = st.open || n.pointer != "" && n.freeForm(len(st.nodes) == 1)
 		if n.additional != nil {
 			additional = append(additional, n.additional)
 		}
@@ -107,18 +106,18 @@ func (st *state) expand(of func(...*node) *state) {
 			if st.props == nil {
 				st.props = map[string]*state{}
 			}
-			st.props[name] = of(child...)
+			st.props[name] = stateOf(child...)
 		}
 	}
 	if additional != nil {
-		st.additional = of(additional...)
+		st.additional = stateOf(additional...)
 	}
 	if items != nil {
-		st.items = of(items...)
+		st.items = stateOf(items...)
 	}
 }
 
-// closure is the nodes and all that describe the same value as they do.
+// closure returns the given nodes and, transitively, all nodes that describe the same value.
 func closure(seeds []*node) []*node {
 	var out []*node
 	seen := map[*node]bool{}
@@ -129,7 +128,7 @@ func closure(seeds []*node) []*node {
 		}
 		seen[n] = true
 		out = append(out, n)
-		for _, m := range n.same() {
+		for _, m := range n.composed() {
 			add(m)
 		}
 	}
@@ -155,7 +154,7 @@ func (st *state) children() func(func(*state) bool) {
 	}
 }
 
-// child is the state of the property name, nil where nothing is known of it.
+// child returns the state of the named property, or nil if it has no schema.
 func (st *state) child(name string) *state {
 	if c := st.props[name]; c != nil {
 		return c
@@ -163,14 +162,11 @@ func (st *state) child(name string) *state {
 	return st.additional
 }
 
-// WalkSensitive calls f for every sensitive value in props, at any depth and
-// shape, and puts what f returns in its place; the first error ends the walk.
-// Its path is the schema's: property names, and [Items] for items of arrays
-// and values of maps, so that a value may move within its list. A sensitive
-// object or array is handed over whole. Nulls are skipped: they hold nothing.
+// WalkSensitive replaces every sensitive value in props with the result of f, and stops at the first error. The
+// path passed to f uses [Items] for array items and map values, so it does not change when a value moves within
+// its collection. A sensitive object or array is passed as a whole. Nulls are skipped.
 //
-// What is sensitive depends on the schema alone, so the same walk seals, opens
-// and redacts.
+// Only the schema determines which values are sensitive, so the same walk is used to seal, open and redact.
 func (s *Schema) WalkSensitive(props map[string]any, f func(path string, v any) (any, error)) error {
 	if !s.state.sensitiveBelow {
 		return nil
@@ -198,7 +194,7 @@ func (st *state) walk(path string, v any, f func(string, any) (any, error)) (any
 				continue
 			}
 			if at == "" {
-				at = member(path, name)
+				at = Member(path, name)
 			}
 			r, err := child.walk(at, e, f)
 			if err != nil {
@@ -221,21 +217,20 @@ func (st *state) walk(path string, v any, f func(string, any) (any, error)) (any
 	return v, nil
 }
 
-// Redact puts null in the place of every sensitive value, also under a case twin.
+// Redact replaces every sensitive value with null, including those under a case variant.
 func (s *Schema) Redact(props map[string]any) {
 	_ = s.WalkSensitive(props, func(string, any) (any, error) { return nil, nil })
-	s.redactTwins(props)
+	s.redactCaseVariants(props)
 }
 
-// secretsProperty is the property whose members answer listSecrets under their
-// own names, as the clients of the typed resources expect them.
+// secretsProperty is the object whose fields listSecrets returns at the top level, as clients of the built-in
+// types expect.
 const secretsProperty = "secrets"
 
-// Secrets returns the sensitive values of opened properties as listSecrets
-// answers them: by the name of the top-level property; below one that
-// is not sensitive itself, the object or array with only its sensitive parts;
-// the members of an object named secrets each under their own name, where no
-// other property has it. Nulls are left out. The result shares no memory with props.
+// Secrets returns the listSecrets response for opened properties, keyed by top-level property name. An object
+// or array that is not sensitive itself is reduced to its sensitive parts. The fields of the "secrets" object
+// move to the top level unless their name is already taken. Nulls are omitted. The result shares no memory with
+// props.
 func (s *Schema) Secrets(props map[string]any) map[string]any {
 	out := map[string]any{}
 	for name, v := range props {
@@ -244,12 +239,12 @@ func (s *Schema) Secrets(props map[string]any) map[string]any {
 				out[name] = secret
 			}
 		}
-		hasTwin := false
-		walkTwins(s.state, s.state, "", map[string]any{name: v}, func(_ string, twin any) any {
-			if !hasTwin { // Redact hides the twin, so its property is listed whole.
-				hasTwin, out[name] = true, copyValue(v)
+		hasVariant := false
+		walkCaseVariants(s.state, s.state, "", map[string]any{name: v}, func(_ string, variant any) any {
+			if !hasVariant { // Redact hides the case variant, so list the whole property.
+				hasVariant, out[name] = true, copyValue(v)
 			}
-			return twin
+			return variant
 		})
 	}
 	members, ok := out[secretsProperty].(map[string]any)
@@ -271,7 +266,7 @@ func (s *Schema) Secrets(props map[string]any) map[string]any {
 	return out
 }
 
-// prune returns the sensitive parts of v, false when it has none.
+// prune returns the sensitive parts of v and reports whether there are any.
 func (st *state) prune(v any) (any, bool) {
 	if v == nil || !st.sensitiveBelow {
 		return nil, false

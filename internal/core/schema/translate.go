@@ -17,24 +17,23 @@ import (
 // documentURL names the translated document; nothing is ever loaded from it.
 const documentURL = "radial:///schema"
 
-// A schema is translated in two forms. The closed form refuses properties that
-// nothing declares; it stands wherever a value stands by itself. The open form
-// leaves that to the schema around it; it stands in branches of a composition,
-// which each know a part of the properties only.
+// A schema has two translated forms. The closed form rejects undeclared properties and is used when a schema
+// describes a whole value. The open form leaves that check to the enclosing schema and is used for the branches
+// of a composition, which each declare only some of the properties.
 const (
 	open   = 0
 	closed = 1
 )
 
-// translator writes nodes as JSON Schema 2020-12.
+// translator converts nodes to JSON Schema 2020-12.
 type translator struct {
 	defs   map[string]any
 	number map[*node]int
 	queue  []func()
 }
 
-// translate returns the document for root and remembers where each node
-// stands in it (node.loc), so that it can be checked by itself.
+// translate returns the JSON Schema document for root. It records each node's location in node.loc, so that the
+// node can be compiled separately.
 func translate(root *node) map[string]any {
 	t := &translator{defs: map[string]any{}, number: map[*node]int{}}
 	doc := t.emit(root, closed, "#")
@@ -61,13 +60,13 @@ func (t *translator) reference(n *node, form int) string {
 	return ref
 }
 
-// emit writes n in a form; loc is where the result will stand.
+// emit translates n in the given form. loc is the location of the result in the document.
 func (t *translator) emit(n *node, form int, loc string) map[string]any {
 	if n.loc[form] == "" {
 		n.loc[form] = loc
 	}
-	if n.nullable && len(n.same()) > 0 {
-		// What a branch says about the type must not forbid the null.
+	if n.nullable && len(n.composed()) > 0 {
+		// The type of a branch must not rule out null.
 		inner := *n
 		inner.nullable = false
 		return map[string]any{"anyOf": []any{
@@ -79,7 +78,7 @@ func (t *translator) emit(n *node, form int, loc string) map[string]any {
 	t.emitValue(n, out)
 	if n.ref != nil {
 		f := open
-		if form == closed && n.props == nil && n.additional == nil && len(n.same()) == 1 {
+		if form == closed && n.props == nil && n.additional == nil && len(n.composed()) == 1 {
 			f = closed
 		}
 		out["$ref"] = t.reference(n.ref, f)
@@ -96,7 +95,7 @@ func (t *translator) emit(n *node, form int, loc string) map[string]any {
 	}
 	required := slices.DeleteFunc(slices.Clone(n.required), func(name string) bool {
 		c := n.props[name]
-		return c != nil && c.isReadOnly() // the service's to fill, not the client's
+		return c != nil && c.isReadOnly() // Clients cannot set a read-only property.
 	})
 	if len(required) > 0 {
 		out["required"] = asAny(required)
@@ -112,10 +111,10 @@ func (t *translator) emit(n *node, form int, loc string) map[string]any {
 		out["additionalProperties"] = t.emit(n.additional, closed, loc+"/additionalProperties")
 	case n.closed:
 		out["additionalProperties"] = false
-	case n.freeForm(form == closed) && n.at != "":
+	case n.freeForm(form == closed) && n.pointer != "":
 		out["additionalProperties"] = true
-	case form == closed && out["$ref"] == nil || form == closed && (n.props != nil || len(n.same()) > 1):
-		if n.typ == "object" || n.typ == "" && len(n.same()) > 0 {
+	case form == closed && out["$ref"] == nil || form == closed && (n.props != nil || len(n.composed()) > 1):
+		if n.typ == "object" || n.typ == "" && len(n.composed()) > 0 {
 			out["unevaluatedProperties"] = false
 		}
 	}
@@ -168,14 +167,13 @@ func (t *translator) emitValue(n *node, out map[string]any) {
 	}
 }
 
-// freeForm reports whether n is an object of which nothing is known, so that
-// any property may stand in it. A branch that only constrains what others
-// declare is none.
+// freeForm reports whether n is an object that accepts any property. A branch that only constrains properties
+// declared elsewhere is not free-form.
 func (n *node) freeForm(alone bool) bool {
 	if n.open {
 		return true
 	}
-	if n.typ != "object" || n.props != nil || n.additional != nil || n.closed || len(n.same()) > 0 {
+	if n.typ != "object" || n.props != nil || n.additional != nil || n.closed || len(n.composed()) > 0 {
 		return false
 	}
 	if alone {
@@ -184,7 +182,7 @@ func (n *node) freeForm(alone bool) bool {
 	return n.required == nil && n.raw["minProperties"] == nil && n.raw["maxProperties"] == nil
 }
 
-// isReadOnly reports whether the node or what it refers to is read-only.
+// isReadOnly reports whether n is read-only, directly or through $ref or allOf.
 func (n *node) isReadOnly() bool {
 	if n.readOnly {
 		return true
@@ -200,13 +198,12 @@ func asAny(list []string) []any {
 	return out
 }
 
-// newCompiler returns a compiler that knows the formats of OpenAPI 3 beside
-// those of JSON Schema. A format that nobody knows is documentation.
+// newCompiler returns a compiler that validates OpenAPI 3 and JSON Schema formats. Unknown formats are ignored.
 func newCompiler(doc map[string]any) (*jsonschema.Compiler, error) {
 	c := jsonschema.NewCompiler()
 	c.DefaultDraft(jsonschema.Draft2020)
 	c.AssertFormat()
-	c.UseLoader(jsonschema.SchemeURLLoader{}) // nothing is loaded
+	c.UseLoader(jsonschema.SchemeURLLoader{}) // An empty loader disables external references.
 	for name, check := range formats {
 		c.RegisterFormat(&jsonschema.Format{Name: name, Validate: check})
 	}
@@ -217,8 +214,8 @@ func newCompiler(doc map[string]any) (*jsonschema.Compiler, error) {
 }
 
 var formats = map[string]func(any) error{
-	"int32": func(v any) error { return whole(v, math.MinInt32, math.MaxInt32) },
-	"int64": func(v any) error { return whole(v, math.MinInt64, math.MaxInt64) },
+	"int32": func(v any) error { return checkIntegerRange(v, math.MinInt32, math.MaxInt32) },
+	"int64": func(v any) error { return checkIntegerRange(v, math.MinInt64, math.MaxInt64) },
 	"byte": func(v any) error {
 		if s, ok := v.(string); ok {
 			_, err := base64.StdEncoding.DecodeString(s)
@@ -228,13 +225,13 @@ var formats = map[string]func(any) error{
 	},
 }
 
-// whole checks that a number, where v is one, lies in [least, most].
-func whole(v any, least, most int64) error {
+// checkIntegerRange checks that v, if it is a number, is an integer in [lower, upper].
+func checkIntegerRange(v any, lower, upper int64) error {
 	var r *big.Rat
 	switch v := v.(type) {
 	case json.Number:
 		f, err := v.Float64()
-		if err != nil || math.Abs(f) > 1e30 { // keeps 1e999999999 from being written out
+		if err != nil || math.Abs(f) > 1e30 { // Avoid expanding numbers such as 1e999999999.
 			return fmt.Errorf("not in range")
 		}
 		r, _ = new(big.Rat).SetString(string(v))
@@ -247,13 +244,13 @@ func whole(v any, least, most int64) error {
 	default:
 		return nil
 	}
-	if r == nil || !r.IsInt() || r.Cmp(new(big.Rat).SetInt64(least)) < 0 || r.Cmp(new(big.Rat).SetInt64(most)) > 0 {
+	if r == nil || !r.IsInt() || r.Cmp(new(big.Rat).SetInt64(lower)) < 0 || r.Cmp(new(big.Rat).SetInt64(upper)) > 0 {
 		return fmt.Errorf("not in range")
 	}
 	return nil
 }
 
-// copyValue copies a JSON value deeply.
+// copyValue returns a deep copy of a JSON value.
 func copyValue(v any) any {
 	switch v := v.(type) {
 	case map[string]any:
